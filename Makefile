@@ -128,6 +128,8 @@ bench: release tools ## benchmarks; docs/performance.md has figures of a named m
 	$(GO) run ./tests/bench -scale 1
 	$(GO) run ./tests/bench -oltp
 	$(GO) run ./tests/bench -oltp -topology production -rows 100000 -warehouses 2
+	$(GO) run ./tests/bench -bulk 1000000
+	$(GO) run ./tests/bench -bulk 1000000 -topology production
 	-$(MAKE) duckdb
 	$(GO) run ./tests/bench -analytics -scale 1 -runs 5
 	$(GO) run ./tests/bench -analytics -scale 10

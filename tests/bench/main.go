@@ -1,8 +1,8 @@
 // Command bench measures Scree and MariaDB side by side on the same rows and machine and prints a table in Markdown:
 // start, idle, bulk load, the 22 queries of TPC-H; with -oltp, sysbench and TPC-C. With -analytics it compares these and other sets of queries with
 // DuckDB, with -mixed it runs TPC-H while TPC-C runs. With -changing it measures queries over rows that are being changed, with -ch
-// the CH-benCHmark, with -scaleout the work of each process of a cluster. `make bench` runs it; docs/performance.md keeps
-// the figures of a named machine.
+// the CH-benCHmark, with -scaleout the work of each process of a cluster, with -bulk large transactions. `make bench` runs it;
+// docs/performance.md keeps the figures of a named machine.
 // MariaDB (Debian: mariadb-server) and DuckDB (`make duckdb`) are left out if they are not installed.
 package main
 
@@ -33,6 +33,7 @@ type options struct {
 	analytics               analyticsOptions
 	changing                changingOptions
 	ch                      bool
+	bulkRows                int
 	topology                topology
 	portOffset, mariadbPort int
 }
@@ -47,9 +48,10 @@ func main() {
 	flag.DurationVar(&o.limit, "limit", time.Minute, "a query that takes longer is given up and counts as this long")
 	flag.BoolVar(&o.inserts, "inserts", false, "also load scale 1 by go-tpc's INSERT statements")
 	flag.BoolVar(&o.ch, "ch", false, "run the CH-benCHmark: transactions and queries over the same tables, alone and together")
+	flag.IntVar(&o.bulkRows, "bulk", 0, "run large transactions of this many rows, and the statements after them")
 	o.topology = playground
 	flag.Var(&o.topology, "topology",
-		"for -oltp, -changing and -ch: playground, or production (placement driver, three stores and gateway)")
+		"for -oltp, -bulk, -changing and -ch: playground, or production (placement driver, three stores and gateway)")
 	flag.IntVar(&o.portOffset, "port-offset", 0, "of the cluster of -topology production; 0: a free one")
 	flag.IntVar(&o.mariadbPort, "mariadb-port", 0, "MariaDB's port, or the first of Galera's nine; 0: free ones")
 	o.changing.register(flag.CommandLine)
@@ -87,6 +89,8 @@ func run(ctx context.Context, o *options) error {
 		return measureScaleOut(ctx, o, os.Stdout, dir)
 	case o.changing.enabled:
 		return measureChanging(ctx, o, os.Stdout, dir)
+	case o.bulkRows > 0:
+		return measureBulk(ctx, o, os.Stdout, dir)
 	case o.ch:
 		return measureCH(ctx, o, os.Stdout, dir)
 	case o.oltp.enabled && o.topology == production:
