@@ -13,11 +13,11 @@ import (
 // of what they replaced so that later writes can be undone. The key order is made when somebody asks for it.
 //
 // As long as new keys come in ascending order, as those of bulk loads do, a binary search finds entries. The first key
-// out of order has a map made of all.
+// out of order has a hash table made of all.
 type buffer struct {
 	entries  []entry
-	index    map[string]int32 // nil: entries are in the order of their keys
-	undo     []int32          // entry numbers; ^n: write n of replaced
+	index    entryIndex // nil: entries are in the order of their keys
+	undo     []int32    // entry numbers; ^n: write n of replaced
 	replaced []replaced
 	bytes    int
 	sorted   []int32 // entry numbers by key; stale when shorter than entries
@@ -76,8 +76,7 @@ func (b *buffer) get(key []byte) *entry {
 // find returns the number of key's entry; without one, the number that it would have in order if there is no index yet.
 func (b *buffer) find(key []byte) (int32, bool) {
 	if b.index != nil {
-		i, ok := b.index[string(key)]
-		return i, ok
+		return b.index.find(b.entries, key)
 	}
 	n := len(b.entries)
 	if n == 0 || bytes.Compare(b.entries[n-1].key, key) < 0 {
@@ -110,17 +109,17 @@ type smallBuffer struct {
 func (b *buffer) add(key, val []byte, op kvrpcpb.Op, at int32) {
 	n := int32(len(b.entries))
 	if b.index == nil && at < n {
-		b.index = make(map[string]int32, 2*n)
-		for i := range b.entries {
-			b.index[string(b.entries[i].key)] = int32(i)
-		}
+		b.index = newEntryIndex(b.entries)
 	}
 	if b.index != nil {
-		b.index[string(key)] = n
+		b.index = b.index.add(key, n)
 	}
 	if b.entries == nil {
 		room := new(smallBuffer)
 		b.entries, b.undo, b.sorted = room.entries[:0], room.undo[:0], room.sorted[:0]
+	}
+	if len(b.entries) == cap(b.entries) {
+		b.entries = slices.Grow(b.entries, len(b.entries)) // append would copy a large buffer five times in all
 	}
 	b.entries = append(b.entries, entry{key: key, val: val, op: op})
 	b.undo = append(b.undo, n)
@@ -145,13 +144,14 @@ func (b *buffer) order() []int32 {
 	if len(b.sorted) == len(b.entries) {
 		return b.sorted
 	}
-	for i := len(b.sorted); i < len(b.entries); i++ {
+	sorted := len(b.sorted)
+	for i := sorted; i < len(b.entries); i++ {
 		b.sorted = append(b.sorted, int32(i))
 	}
 	if b.index == nil {
 		return b.sorted
 	}
-	slices.SortFunc(b.sorted, func(x, y int32) int { return bytes.Compare(b.entries[x].key, b.entries[y].key) })
+	sortEntries(b.entries, b.sorted, sorted)
 	return b.sorted
 }
 
