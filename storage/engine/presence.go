@@ -174,10 +174,26 @@ func (e *Engine) Survey() error {
 	if p.knows.Load() {
 		return nil
 	}
+	if many, err := e.hasManyLocks(); many || err != nil {
+		return err
+	}
 	p.begin()
 	err := e.readLocks(p)
 	p.end(err == nil)
 	return err
+}
+
+// hasManyLocks reports whether there are more than presenceMax locks. Counting them is much cheaper than a survey that fails.
+func (e *Engine) hasManyLocks() (bool, error) {
+	it, err := e.NewIterator(storage.IterOptions{CF: storage.CFLock, NoFillCache: true})
+	if err != nil {
+		return false, err
+	}
+	n := 0
+	for ok := it.First(); ok && n <= presenceMax; ok = it.Next() {
+		n++
+	}
+	return n > presenceMax, errors.Join(it.Error(), it.Close())
 }
 
 func (e *Engine) readLocks(p *presence) error {
