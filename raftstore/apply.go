@@ -134,37 +134,71 @@ func (l *applyLoop) rejected(a *applier, version uint64) error {
 	return l.store.regions.epochNotMatch(a.current, version)
 }
 
+// groupedBytesMin is the size from which a write is applied one column family after the other.
+const groupedBytesMin = 8 << 10
+
 // applyWrite puts the changes into the batch. Their bytes go from the entry straight into it.
+//
+// A commit alternates between the families of locks and of write records. The memtable inserts an ascending run of keys without a
+// search for each, so a large write is grouped by family. The order within a family is kept.
 func (l *applyLoop) applyWrite(a *applier, body []byte) error {
 	a.bytes += uint64(len(body))
+	grouped := len(body) >= groupedBytesMin
+	var applied [256]bool // by family
 	for len(body) > 0 {
-		m, rest, err := nextModify(body)
-		if err != nil {
-			return err
+		rest := body
+		body = nil // becomes the first change that is left for another pass
+		for family := -1; len(rest) > 0; {
+			m, next, err := nextModify(rest)
+			if err != nil {
+				return err
+			}
+			if family < 0 {
+				family, applied[m.CF] = int(m.CF), true
+			}
+			if !grouped || int(m.CF) == family {
+				l.applyModify(a, m)
+			} else if body == nil && !applied[m.CF] {
+				body = rest
+			}
+			rest = next
 		}
-		switch m.Op {
-		case storage.OpPut:
-			if m.CF == cfLocal {
-				l.setBarrier(a, a.at.index+1) // this entry's
-				break
-			}
-			l.batch.Put(m.CF, m.Key, m.Value)
-			if l.shown {
-				l.store.writes.ObservePut(m.CF, m.Key, m.Value)
-			}
-		case storage.OpDelete:
-			if m.CF == cfLocal {
-				l.setBarrier(a, 0)
-				break
-			}
-			l.batch.Delete(m.CF, m.Key)
-			l.noteErased(m)
-		case storage.OpDeleteRange:
-			l.deleteRange(a, m)
-		}
-		body = rest
+		l.deleteLocks()
 	}
 	return nil
+}
+
+func (l *applyLoop) applyModify(a *applier, m storage.Modify) {
+	if m.CF == storage.CFLock {
+		if m.Op == storage.OpDelete {
+			l.unlocked = append(l.unlocked, m.Key)
+			return
+		}
+		l.deleteLocks()
+	}
+	switch {
+	case m.Op == storage.OpDeleteRange:
+		l.deleteRange(a, m)
+	case m.CF == cfLocal && m.Op == storage.OpPut:
+		l.setBarrier(a, a.at.index+1) // this entry's
+	case m.CF == cfLocal:
+		l.setBarrier(a, 0)
+	case m.Op == storage.OpPut:
+		l.batch.Put(m.CF, m.Key, m.Value)
+		if l.shown {
+			l.store.writes.ObservePut(m.CF, m.Key, m.Value)
+		}
+	default:
+		l.batch.Delete(m.CF, m.Key)
+		l.noteErased(m)
+	}
+}
+
+// deleteLocks adds the collected deletions of locks to the batch. They are in one region, which only this loop writes.
+func (l *applyLoop) deleteLocks() {
+	l.batch.DeleteLocks(l.unlocked)
+	clear(l.unlocked)
+	l.unlocked = l.unlocked[:0]
 }
 
 // deleteRange clips the range to the region: an empty end means the region's.

@@ -27,7 +27,10 @@ type applyLoop struct {
 	created []*createdPeer   // by them
 	merges  []merged         // in the batch
 	erased  []storage.Modify // deletions in CFWrite in the batch
-	applied []appliedWrite   // in the batch
+
+	unlocked [][]byte // consecutive deletions in CFLock of the current entry, which are not in the batch yet
+
+	applied []appliedWrite // in the batch
 	// checkpoint is the region whose last entry in the batch is a checkpoint, or nil.
 	checkpoint *peer
 	scratch    []byte

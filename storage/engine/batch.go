@@ -17,6 +17,8 @@ type Batch struct {
 	locks   presenceChanges
 	rows    versionChanges
 	err     error
+
+	putsLocks bool // it has a put in storage.CFLock
 }
 
 // batchRetained is up to how much memory an emptied batch keeps for its next use.
@@ -42,6 +44,7 @@ func (b *Batch) Put(cf storage.CF, key, value []byte) {
 func (b *Batch) note(what storage.Op, cf storage.CF, op *pebble.DeferredBatchOp) {
 	switch {
 	case cf == storage.CFLock:
+		b.putsLocks = b.putsLocks || what == storage.OpPut
 		b.e.presence.collect(&b.locks, what, op.Key[1:], nil)
 	case what == storage.OpPut:
 		b.e.versions.collect(&b.rows, op.Key, op.Value)
@@ -117,7 +120,7 @@ func (b *Batch) Reset() {
 	b.sampled.reset()
 	b.locks.reset()
 	b.rows.reset()
-	b.err = nil
+	b.err, b.putsLocks = nil, false
 }
 
 // Commit makes the changes visible, all or none. With sync it returns once they are durable, too; without a write-ahead
