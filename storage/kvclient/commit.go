@@ -71,6 +71,10 @@ const (
 	PrewriteBytesMax = 8 << 20
 	// commitKeysMax bounds the keys of one commit or rollback request.
 	commitKeysMax = 2048
+	// hugeCommitKeysMax and hugeCommitBytes replace that bound for a huge transaction. From about a megabyte on, a store replicates
+	// appended write records as an SSTable, which bypasses the memtables of all replicas.
+	hugeCommitKeysMax = 32 << 10
+	hugeCommitBytes   = 4 << 20
 	// asyncKeysMax and asyncBytesMax bound the keys of an async commit: the primary's lock holds them.
 	asyncKeysMax  = 256
 	asyncBytesMax = 4 << 10
@@ -292,7 +296,11 @@ func (cm *committer) rollbackLater() {
 
 // eachLock runs do, by region, on the keys that hold locks and that keep accepts.
 func (cm *committer) eachLock(ctx context.Context, keep func([]byte) bool, do sendKeys) error {
-	const most = 64 * commitKeysMax // at a time, so that memory stays bounded
+	const most = 128 * commitKeysMax // at a time, so that memory stays bounded
+	limit := commitKeysMax
+	if len(cm.items) >= hugeTxn {
+		limit = min(max(hugeCommitBytes/(cm.buf.bytes/len(cm.items)+1), limit), hugeCommitKeysMax)
+	}
 	for rest := cm.items; len(rest) > 0; {
 		n := min(len(rest), most)
 		keys := make([][]byte, 0, n)
@@ -302,7 +310,7 @@ func (cm *committer) eachLock(ctx context.Context, keep func([]byte) bool, do se
 			}
 		}
 		rest = rest[n:]
-		if err := cm.c.sendKeys(ctx, cm.c.newBackoff(cm.c.opts.WriteBudget), keys, do); err != nil {
+		if err := cm.c.sendKeysBy(ctx, cm.c.newBackoff(cm.c.opts.WriteBudget), keys, limit, do); err != nil {
 			return err
 		}
 	}
@@ -314,6 +322,11 @@ type sendKeys func(context.Context, Store, *Region, [][]byte) (*errorpb.Error, *
 
 // sendKeys runs do for ascending keys by region until each got through.
 func (c *Client) sendKeys(ctx context.Context, bo *Backoff, keys [][]byte, do sendKeys) error {
+	return c.sendKeysBy(ctx, bo, keys, commitKeysMax, do)
+}
+
+// sendKeysBy is sendKeys with at most limit keys in a request.
+func (c *Client) sendKeysBy(ctx context.Context, bo *Backoff, keys [][]byte, limit int, do sendKeys) error {
 	var each func(context.Context, *Backoff, batch) error
 	each = func(ctx context.Context, bo *Backoff, b batch) error {
 		var refused *kvrpcpb.KeyError
@@ -325,7 +338,7 @@ func (c *Client) sendKeys(ctx context.Context, bo *Backoff, keys [][]byte, do se
 		case err != nil:
 			return err
 		case !done:
-			return c.eachRegion(ctx, bo, b.keys, commitKeysMax, each)
+			return c.eachRegion(ctx, bo, b.keys, limit, each)
 		case refused != nil:
 			return keyError(refused)
 		}
@@ -334,5 +347,5 @@ func (c *Client) sendKeys(ctx context.Context, bo *Backoff, keys [][]byte, do se
 	if len(keys) == 0 {
 		return nil
 	}
-	return c.eachRegion(ctx, bo, keys, commitKeysMax, each)
+	return c.eachRegion(ctx, bo, keys, limit, each)
 }

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -272,6 +273,25 @@ func (r *resolver) ownCommit(l *kvrpcpb.LockInfo) (commitTS uint64, ok bool) {
 	defer r.mu.Unlock()
 	commitTS, ok = r.committing[l.LockVersion]
 	return commitTS, ok
+}
+
+const (
+	// awaitedLocksMin is the number of locks in the way of a write from which it waits for their background commit.
+	awaitedLocksMin = 256
+	// ownCommitPoll is how often it checks whether that has ended.
+	ownCommitPoll = 10 * time.Millisecond
+)
+
+// awaitOwnCommit waits while this client commits the secondary keys of the lock's transaction. Resolving them as well would do the
+// work twice. It returns false if the client is not doing so.
+func (r *resolver) awaitOwnCommit(ctx context.Context, l *kvrpcpb.LockInfo) (waited bool, err error) {
+	for err == nil {
+		if _, own := r.ownCommit(l); !own {
+			break
+		}
+		waited, err = true, r.c.opts.Sleep(ctx, ownCommitPoll)
+	}
+	return waited, err
 }
 
 // resolveLock sends a request to the region of a key.

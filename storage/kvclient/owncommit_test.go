@@ -63,3 +63,46 @@ func TestReadThroughOwnCommit(t *testing.T) {
 		require.Empty(t, c.resolver.committing)
 	})
 }
+
+// blockedStore reports many locks of one large transaction until release is closed.
+type blockedStore struct{ slowCommitStore }
+
+func (s *blockedStore) Dial(context.Context, string) (Store, error) { return s, nil }
+
+func (s *blockedStore) KvPrewrite(_ context.Context, req *kvrpcpb.PrewriteRequest) (*kvrpcpb.PrewriteResponse, error) {
+	select {
+	case <-s.release:
+	default:
+		if string(req.Mutations[0].Value) == "second" {
+			locked := &kvrpcpb.KeyError{Locked: &kvrpcpb.LockInfo{LockVersion: s.startTS, TxnSize: hugeTxn}}
+			return &kvrpcpb.PrewriteResponse{Errors: slices.Repeat([]*kvrpcpb.KeyError{locked}, awaitedLocksMin)}, nil
+		}
+	}
+	return &kvrpcpb.PrewriteResponse{MinCommitTs: slowCommitTS}, nil
+}
+
+// A large write waits for the background commit of its client's earlier transaction, and does not resolve the same locks.
+func TestWriterAwaitsOwnCommit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &blockedStore{slowCommitStore{stubCluster: newStub(2), release: make(chan struct{})}}
+		c := New(stubPlacement{s.stubCluster}, s, Options{})
+		begin := func(value string) *Txn {
+			txn, err := c.Begin(t.Context())
+			require.NoError(t, err)
+			for i := range 2 {
+				require.NoError(t, txn.Set(stubKey(i), []byte(value)))
+			}
+			return txn
+		}
+		first, second := begin("first"), begin("second")
+		s.startTS = first.startTS
+		require.NoError(t, first.Commit(t.Context()))
+		done := make(chan error, 1)
+		go func() { done <- second.Commit(t.Context()) }()
+		synctest.Wait()
+		require.Empty(t, done)
+		close(s.release)
+		require.NoError(t, <-done)
+		require.NoError(t, c.Close())
+	})
+}

@@ -310,6 +310,11 @@ func eachHolder(locks []*kvrpcpb.LockInfo) []*kvrpcpb.LockInfo {
 
 // resolveForWrite deals with locks in the way of a request that has been blocked since then, and may be so up to most.
 func (c *Client) resolveForWrite(ctx context.Context, bo *Backoff, locks []*kvrpcpb.LockInfo, since time.Time, most time.Duration) error {
+	if len(locks) >= awaitedLocksMin && locks[0].TxnSize >= hugeTxn {
+		if waited, err := c.resolver.awaitOwnCommit(ctx, locks[0]); waited {
+			return err
+		}
+	}
 	_, wait, err := c.resolver.resolve(ctx, bo, 0, locks, true)
 	if err != nil || !wait {
 		return err

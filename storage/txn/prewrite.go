@@ -226,7 +226,11 @@ func (p *prewrite) run(c *command) error {
 	return nil
 }
 
-// checkAll checks the keys that a command has. It ends early where the transaction turns out to be committed.
+// reportedLocksMax bounds the locks in a response. The client resolves those of a large transaction by region.
+const reportedLocksMax = 1024
+
+// checkAll checks the keys that a command has. It ends early where the transaction turns out to be committed, or is blocked by
+// reportedLocksMax locks.
 func (p *prewrite) checkAll(c *command, keys []prewriteKey) error {
 	if err := c.m.conc.CheckSafePoint(p.req.StartVersion); err != nil {
 		return err
@@ -238,7 +242,7 @@ func (p *prewrite) checkAll(c *command, keys []prewriteKey) error {
 		}}
 	}
 	for i := range keys {
-		if err := p.check(c, &keys[i]); err != nil || p.committedTS > 0 {
+		if err := p.check(c, &keys[i]); err != nil || p.committedTS > 0 || len(p.locked) >= reportedLocksMax {
 			return err
 		}
 	}
