@@ -58,12 +58,15 @@ func (w *writer) flush(calls int) {
 	if calls >= yieldMin {
 		runtime.Gosched()
 	}
-	if w.writeBuffer() && w.writeBuffer() {
-		go func() { // a steady flow of frames must not delay the caller
-			for w.writeBuffer() {
-			}
-		}()
+	for range 2 {
+		if !w.writeBuffer() {
+			return
+		}
 	}
+	go func() { // a steady flow of frames must not delay the caller
+		for w.writeBuffer() {
+		}
+	}()
 }
 
 // writeBuffer does one write. It reports whether more frames have been added meanwhile; otherwise it ends the flush.
