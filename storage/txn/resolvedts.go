@@ -36,12 +36,8 @@ func (c *Concurrency) Bound(ts uint64) uint64 {
 	return ts
 }
 
-// boundLocksMax limits the cost of LockBound, which runs every few seconds, while a large transaction has locks in a region.
-const boundLocksMax = 4096
-
 // LockBound returns the highest timestamp that no transaction with a lock in snap will commit at or below, MaxUint64
-// if there are none. Transactions that began before oldest do not count, nor do locks that change nothing. It looks at
-// the first boundLocksMax locks only.
+// if there are none. Transactions that began before oldest do not count, nor do locks that change nothing.
 func LockBound(ctx context.Context, snap storage.Snapshot, oldest uint64) (bound uint64, err error) {
 	it, err := snap.NewIterator(storage.IterOptions{CF: storage.CFLock, NoFillCache: true})
 	if err != nil {
@@ -49,7 +45,7 @@ func LockBound(ctx context.Context, snap storage.Snapshot, oldest uint64) (bound
 	}
 	defer func() { err = join(err, it.Close()) }()
 	bound = math.MaxUint64
-	for valid, n := it.First(), 0; valid && n < boundLocksMax; valid, n = it.Next(), n+1 {
+	for valid, n := it.First(), 0; valid; valid, n = it.Next(), n+1 {
 		if n%scanCheckEvery == 0 && ctx.Err() != nil {
 			return 0, ctx.Err()
 		}
