@@ -38,7 +38,7 @@ func (c *Client) ResolveBelow(ctx context.Context, ts uint64) (locks int, err er
 }
 
 // ResolvePrimariesIn finishes the transactions whose primary key lies in one of ranges, as ResolveBelow does. Call it before
-// DeleteRange erases their commit records: their remaining locks would otherwise be rolled back. It sends a request to every region.
+// DeleteRange erases their commit records: their remaining locks would otherwise be rolled back. It scans every region.
 func (c *Client) ResolvePrimariesIn(ctx context.Context, ranges []KeyRange) error {
 	if len(ranges) == 0 {
 		return nil
