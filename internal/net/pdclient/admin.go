@@ -1,7 +1,6 @@
 package pdclient
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -26,7 +25,7 @@ func (c *Client) exchange(ctx context.Context, method, path string, query url.Va
 			return err
 		}
 	}
-	resp, err := c.request(ctx, method, apiPrefix+path, query, bytes.NewReader(body))
+	resp, err := c.request(ctx, method, apiPrefix+path, query, body)
 	if err != nil {
 		return err
 	}

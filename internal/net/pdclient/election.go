@@ -76,7 +76,7 @@ func withLeader[T any](ctx context.Context, c *Client, patience time.Duration, c
 // the connection to a former leader.
 func lacksLeader(err error) bool {
 	code := status.Code(err)
-	return errs.IsLeaderChange(err) || errs.IsNetworkError(code) || code == codes.Canceled
+	return errs.IsLeaderChange(err) || errs.IsNetworkError(code) || code == codes.Canceled || errors.Is(err, errUnavailable)
 }
 
 // retryAtLeader is the interceptor of the connection to the leader. It repeats calls at the current leader; all are idempotent.

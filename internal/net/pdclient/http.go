@@ -1,6 +1,7 @@
 package pdclient
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
@@ -85,17 +86,29 @@ func newHTTPClient(secure *certificate.Mutual, router *channel.Router) *http.Cli
 	}}
 }
 
-// request asks the leader over HTTP. The caller closes the body.
-func (c *Client) request(ctx context.Context, method, path string, query url.Values, body io.Reader) (*http.Response, error) {
-	leader := c.lib().GetLeaderURL()
-	if leader == "" {
-		return nil, errors.New("the placement driver has no leader")
-	}
-	req, err := http.NewRequestWithContext(ctx, method, leader+path+"?"+query.Encode(), body)
-	if err != nil {
-		return nil, fmt.Errorf("request to the placement driver: %w", err)
-	}
-	resp, err := c.http.Do(req)
+// errUnavailable is wrapped by the error of an HTTP request that has not reached a working leader.
+var errUnavailable = errors.New("no leader is available")
+
+// request asks the leader over HTTP, and the next one if that fails; all requests are idempotent. The caller closes the body.
+func (c *Client) request(ctx context.Context, method, path string, query url.Values, body []byte) (*http.Response, error) {
+	resp, err := withLeader(ctx, c, c.failoverTime(), func() (*http.Response, error) {
+		leader := c.lib().GetLeaderURL()
+		if leader == "" {
+			return nil, errUnavailable
+		}
+		req, err := http.NewRequestWithContext(ctx, method, leader+path+"?"+query.Encode(), bytes.NewReader(body))
+		if err != nil {
+			return nil, err
+		}
+		resp, err := c.http.Do(req)
+		if err == nil && resp.StatusCode == http.StatusServiceUnavailable {
+			err = errors.Join(errors.New(resp.Status), resp.Body.Close())
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", errUnavailable, err)
+		}
+		return resp, nil
+	})
 	if err != nil {
 		return nil, fmt.Errorf("request to the placement driver: %w", err)
 	}

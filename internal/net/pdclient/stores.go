@@ -1,7 +1,6 @@
 package pdclient
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -53,7 +52,7 @@ func (c *Client) GiveUpStores(ctx context.Context, ids []uint64) ([]pdhttp.Regio
 	if err != nil {
 		return nil, err
 	}
-	resp, err := c.request(ctx, http.MethodPost, unsafeRecoveryPath, nil, bytes.NewReader(body))
+	resp, err := c.request(ctx, http.MethodPost, unsafeRecoveryPath, nil, body)
 	if err != nil {
 		return nil, err
 	}
@@ -110,13 +109,13 @@ func (c *Client) RemovalObstacle(ctx context.Context, store uint64) (string, err
 // update sends an HTTP request that changes state to the PD leader. doc is the JSON body, or nil for none. If PD rejects the
 // request, the error is PD's message.
 func (c *Client) update(ctx context.Context, method, path string, query url.Values, doc any) error {
-	var body io.Reader
+	var body []byte
 	if doc != nil {
 		text, err := json.Marshal(doc)
 		if err != nil {
 			return fmt.Errorf("request %s to the placement driver: %w", path, err)
 		}
-		body = bytes.NewReader(text)
+		body = text
 	}
 	resp, err := c.request(ctx, method, path, query, body)
 	if err != nil {
