@@ -55,6 +55,9 @@ func (f *ctlFlags) recoverStores() *cobra.Command {
 	return cmd
 }
 
+const collectedWarning = "Tables, partitions and indexes that were dropped, truncated or rebuilt since then may be back without " +
+	"their data: run ADMIN CHECK TABLE, and drop such tables again or restore them from a backup."
+
 func printStoreRecovery(out io.Writer, r ctl.Recovery) {
 	if r.Regions == 0 && r.Complete == 0 {
 		fmt.Fprintln(out, "no region has lost the majority of its replicas")
@@ -68,6 +71,11 @@ func printStoreRecovery(out io.Writer, r ctl.Recovery) {
 	case r.Complete == 0:
 		fmt.Fprintln(out, " The time up to which those that are kept are complete is unknown: any write since a surviving store was "+
 			"last up to date may be missing.")
+		fmt.Fprintln(out, collectedWarning)
+	case r.Collected:
+		fmt.Fprintf(out, " Their replicas are from %s UTC or later, and garbage collection has passed that time: older data may be "+
+			"missing too.\n", at)
+		fmt.Fprintln(out, collectedWarning)
 	default:
 		fmt.Fprintf(out, " Nothing from before %s UTC is missing in those that are kept.\n", at)
 	}

@@ -33,6 +33,9 @@ type Recovery struct {
 	Regions, Lost int
 	// Complete is the timestamp up to which no commit is missing in regions that have a surviving replica. It is 0 if unknown.
 	Complete uint64
+	// Collected is set if garbage collection has passed Complete. It may have destroyed tables and indexes that the recovered schema
+	// has again.
+	Collected bool
 	// Unreadable is the reason why the data cannot be read as of Complete, or nil.
 	Unreadable error
 	// SchemaLost is set if the catalog was in a lost region.
@@ -58,6 +61,13 @@ func (a *Admin) RecoverStores(ctx context.Context, ids []uint64, waiting func(wh
 	r := Recovery{Regions: max(status.Regions, len(regions)), Lost: max(status.Lost, len(lost)), Complete: status.Complete}
 	if r.Complete > 0 {
 		r.Unreadable = a.pd.SetGCBarrier(ctx, recoveryBarrier, r.Complete, recoveryBarrierTTL)
+	}
+	if r.Unreadable != nil {
+		state, err := a.pd.GCState(ctx)
+		if err != nil {
+			return nil, r, fmt.Errorf("regions recovered, but reading the safe point failed; run the command again: %w", err)
+		}
+		r.Collected = state.GetTxnSafePoint() > r.Complete
 	}
 	names, err := a.checkCatalog(ctx, lost)
 	if r.SchemaLost = errors.Is(err, catalog.ErrLost); r.SchemaLost {
