@@ -9,20 +9,34 @@ import (
 // recognize a copy from the last seconds. Raft would panic. Instead the peer:
 //
 //   - ends the leader's term, because only a new leader probes its log again and sends what is missing;
-//   - neither campaigns nor votes for a candidate that lacks those entries, until it has them again.
+//   - does not campaign until it has those entries again, and votes only for a candidate that is certain to have all that it may
+//     have acknowledged: that leader, or one with an entry of a later term. Without these votes, no leader might be elected.
+
+// debt describes the entries that a peer has lost.
+type debt struct {
+	index        uint64 // that the log had reached, at least
+	leader, term uint64 // the latest leader that has shown a loss
+}
+
+func asksForVote(m *raftpb.Message) bool {
+	return m.Type == raftpb.MsgVote || m.Type == raftpb.MsgPreVote
+}
 
 // screenForAmnesia reports whether a message must not reach raft because the peer has lost entries.
 func (p *peer) screenForAmnesia(m *raftpb.Message) (drop bool) {
 	switch m.Type {
 	case raftpb.MsgVote, raftpb.MsgPreVote:
-		return m.Index < p.owed && p.hasAmnesia()
+		return p.hasAmnesia() && m.LogTerm <= p.owed.term && (m.From != p.owed.leader || m.Index < p.owed.index)
 	case raftpb.MsgHeartbeat:
 		last, _ := p.log.LastIndex()
 		if m.Commit <= last {
 			return false
 		}
-		if m.Commit > p.owed {
-			p.owed = m.Commit
+		if m.Term > p.owed.term {
+			p.owed.leader, p.owed.term = m.From, m.Term
+		}
+		if m.Commit > p.owed.index {
+			p.owed.index = m.Commit
 			p.store.log.Error("replica has lost acknowledged entries; the directory is an older copy. Fetching them again",
 				"region", p.regionID, "last", last, "acknowledged", m.Commit)
 		}
@@ -40,5 +54,5 @@ func (p *peer) screenForAmnesia(m *raftpb.Message) (drop bool) {
 // hasAmnesia reports whether the log still lacks entries that the peer is known to have acknowledged.
 func (p *peer) hasAmnesia() bool {
 	last, _ := p.log.LastIndex()
-	return last < p.owed
+	return last < p.owed.index
 }

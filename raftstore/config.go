@@ -103,6 +103,7 @@ type Deps struct {
 	Data      *engine.Engine // without write-ahead log
 	Log       *raftlog.Log
 	Transport Transport     // nil: messages to other stores are dropped
+	Gate      Gate          // nil: messages of all stores are delivered
 	Placement Placement     // nil: nobody is told, and nothing can be split
 	Observer  Observer      // nil: nobody is told
 	Guard     ReadGuard     // nil: all questions of reads are answered by consent
@@ -286,6 +287,9 @@ func (noGuard) Refusal([]byte) error                              { return error
 func (d Deps) withDefaults() Deps {
 	if d.Transport == nil {
 		d.Transport = noTransport{}
+	}
+	if d.Gate == nil {
+		d.Gate = noGate{}
 	}
 	if d.Placement == nil {
 		d.Placement = noPlacement{}

@@ -213,7 +213,7 @@ func (l *writeLoop) onMessage(msg *raft_serverpb.RaftMessage) {
 		return
 	}
 	m := fromWire(msg.Message)
-	if isVote(&m) && l.mayHavePromised() || p.screenForAmnesia(&m) {
+	if isVote(&m) && l.mayHavePromised() || p.screenForAmnesia(&m) || p.screenForFork(&m, msg.ToPeer.Role) {
 		return
 	}
 	if m.Type == raftpb.MsgReadIndex {

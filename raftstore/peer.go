@@ -135,7 +135,7 @@ type core struct {
 	appliedTerm  uint64
 	changing     uint64 // the term in which a membership change is under way; 0: none
 	beganAt      uint64 // conf_ver of the region that the raft node was made with, which may be later than what is reported next
-	owed         uint64 // index that the log is known to have reached, if it has lost entries; see amnesia.go
+	owed         debt   // entries that the log has lost; see amnesia.go
 
 	forsaken    []uint64                // stores whose peers are lost for good, see unsaferecovery.go
 	contacts    map[uint64]*metapb.Peer // senders that are not in the region as known here

@@ -55,6 +55,8 @@ func (sn *snapshotter) checkSnapshot(msg *raft_serverpb.RaftMessage) (*receivedS
 		return nil, errStoreNotMatch(msg.GetToPeer().GetStoreId(), sn.cfg.StoreID)
 	case raftpb.MessageType(msg.GetMessage().GetMsgType()) != raftpb.MsgSnap || snap.GetMetadata() == nil || msg.FromPeer == nil:
 		return nil, fmt.Errorf("%w: message without snapshot", errBadSnapshot)
+	case !sn.router.passesGate(msg):
+		return nil, fmt.Errorf("the directory of store %d is not known to be current", msg.FromPeer.StoreId)
 	}
 	var head raft_serverpb.RaftSnapshotData
 	if err := head.Unmarshal(snap.Data); err != nil {

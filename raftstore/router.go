@@ -17,6 +17,9 @@ type router struct {
 	cfg *Config
 	sup *supervisor
 
+	gate   Gate
+	sender Transport // for the gate's responses
+
 	regions    *registry
 	writeLoops []*writeLoop
 }
@@ -25,7 +28,7 @@ type router struct {
 // The caller must not modify the message afterwards.
 func (rt *router) Receive(msg *raft_serverpb.RaftMessage) {
 	if !rt.sup.started.Load() || msg.GetToPeer().GetStoreId() != rt.cfg.StoreID || msg.FromPeer == nil ||
-		msg.RegionId == 0 && msg.ExtraMsg == nil {
+		!rt.passesGate(msg) || msg.RegionId == 0 && msg.ExtraMsg == nil {
 		return
 	}
 	if msg.Message != nil && (!travels(msg.Message.MsgType) || msg.Message.Snapshot != nil) {

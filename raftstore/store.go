@@ -92,7 +92,7 @@ func assemble(config Config, d Deps) *Store {
 	}
 	cfg := &s.cfg
 	s.sup = newSupervisor(cfg.StoreID, d.Tasks, log)
-	s.router = &router{cfg: cfg, sup: s.sup, regions: newRegistry()}
+	s.router = &router{cfg: cfg, sup: s.sup, gate: d.Gate, sender: d.Transport, regions: newRegistry()}
 	s.disk = &regionStorage{cfg: cfg, data: d.Data, raftLog: d.Log, observer: d.Observer, writes: d.Writes}
 	s.leaders = &leaderNotifier{sup: s.sup, observer: d.Observer, box: newMailbox[leaderNotice]()}
 	s.admission = &admission{cfg: cfg, log: log}

@@ -70,7 +70,7 @@ func (s *Store) Forsake(region uint64, lost []uint64) {
 		last, _ := p.log.LastIndex()
 		s.log.Warn("unsafe recovery: continuing without a majority of the region's replicas",
 			"region", region, "lost", lost, "applied", p.appliedIndex, "last", last)
-		p.forsaken, p.owed = lost, 0
+		p.forsaken, p.owed = lost, debt{}
 		p.dropLostPeers()
 		p.campaign()
 		l.touch(p)

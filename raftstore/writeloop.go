@@ -432,11 +432,12 @@ func (p *peer) send(m *raftpb.Message) {
 
 func (p *peer) transmit(m *raftpb.Message) {
 	to := p.findPeer(m.To)
-	if to == nil || p.leavesElection(m) || m.Type == raftpb.MsgPreVote && p.hasAmnesia() {
+	if to == nil || p.leavesElection(m) || asksForVote(m) && p.hasAmnesia() {
 		return // raft will learn of it if to has left the group
 	}
 	msg := &raft_serverpb.RaftMessage{
 		RegionId: p.regionID, FromPeer: p.self(), ToPeer: to, Message: toWire(m), DiskUsage: p.store.health.diskUsage(),
+		ExtraCtx: p.store.gate.Header(to.StoreId),
 	}
 	if r := p.region.Load(); r != nil {
 		msg.RegionEpoch = r.RegionEpoch

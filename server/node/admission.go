@@ -40,7 +40,7 @@ func (s *Store) register(ctx context.Context, meta *metapb.Store) error {
 		first.From = new(s.directory.Claim().Stamp)
 	}
 	if err == nil {
-		err = s.directory.Begin(ts)
+		err = s.directory.Begin(ts, s.ident.AcceptOld)
 	}
 	if err == nil {
 		err = s.sendClaim(ctx, first)
@@ -79,9 +79,7 @@ func (s *Store) awaitAdmission(ctx context.Context, meta *metapb.Store) error {
 // fullClaim returns a claim with an inventory and with what the store knows of the others.
 func (s *Store) fullClaim() claim.Claim {
 	c := s.directory.FullClaim()
-	s.claiming.Lock()
-	defer s.claiming.Unlock()
-	c.Peers = s.others.known
+	c.Peers = s.witness.Knowledge().Peers
 	return c
 }
 
@@ -97,6 +95,9 @@ func (s *Store) putStore(ctx context.Context, meta *metapb.Store, c claim.Claim)
 		}
 		if !logged {
 			s.log.Info("waiting for another process to give up the address or the identity of the store", "err", err)
+			if c.Starting && s.opts.Waiting != nil {
+				s.opts.Waiting(fmt.Sprintf("another process to stop, at most %v: %v", addressWait, err))
+			}
 		}
 		if clock.Sleep(ctx, addressRetry) != nil {
 			return err
@@ -123,7 +124,7 @@ func (s *Store) refusal(err error) error {
 			s.log.Warn("cannot record the removal in the directory", "err", err)
 		}
 		return removedError(id, dir)
-	case pdclient.IsOutdatedDirectory(err):
+	case isOutdated(err):
 		return fmt.Errorf("%s is an older copy of the directory of store %d (%w). Use the current directory, or an empty one to start "+
 			"a new store. If no other store has the data, accept the loss of later writes: scree ctl recover old-copy %s",
 			dir, id, err, filepath.Dir(dir))
@@ -149,9 +150,8 @@ func (s *Store) sendClaim(ctx context.Context, c claim.Claim) error {
 	if err != nil {
 		return err
 	}
-	if err := s.others.learn(peers, time.Now()); err != nil { // a full disk must not keep the store from starting
-		s.log.Warn("cannot record the stamps of other stores", "err", err)
-	}
+	s.witness.Learn(peers)
+	s.saveKnowledge()
 	return nil
 }
 
@@ -164,8 +164,13 @@ func (s *Store) announce() {
 func (s *Store) onReconnect() {
 	s.announce()
 	s.raft.ReportRegions()
+	s.requestFullClaim()
+}
+
+// requestFullClaim has keepStamping send a full claim. It does not block.
+func (s *Store) requestFullClaim() {
 	select {
-	case s.reconnected <- struct{}{}:
+	case s.fullClaimDue <- struct{}{}:
 	default:
 	}
 }
@@ -180,9 +185,12 @@ func (s *Store) keepStamping(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-s.reconnected:
+		case <-s.fullClaimDue:
 			full = true
 		case <-ticker.C:
+		}
+		if s.stopIfRefused(s.checkPeers()) {
+			return
 		}
 		if size := s.raftLog.Bytes(); size != stamped && !full {
 			if err := s.directory.Advance(s.opts.PD.LatestTS(), s.locks.SafePoint()); err != nil {
@@ -225,7 +233,7 @@ func (s *Store) reportStamp(ctx context.Context, full bool) error {
 // stopIfRefused stops serving if err says that the store was removed, or that another process has replaced this one. Other stores
 // may go on with regions that this one believes it leads.
 func (s *Store) stopIfRefused(err error) (refused bool) {
-	if !pdclient.IsRemovedStore(err) && !pdclient.IsOutdatedDirectory(err) {
+	if !pdclient.IsRemovedStore(err) && !isOutdated(err) {
 		return false
 	}
 	err = s.refusal(err)

@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"encoding/json"
 	"log/slog"
 	"net"
 	"os"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/pd"
+	"github.com/scree-db/scree/server/pd/claim"
 )
 
 func copyOf(t *testing.T, dir string) string {
@@ -120,6 +122,39 @@ func TestStoresWitnessEachOther(t *testing.T) {
 	run(second)
 	_, err := startStore(t, old, driver.PDAddr())
 	require.ErrorContains(t, err, "another store knows a later state of store 1")
+}
+
+// A store stops another one that has skipped a stamp, although the placement driver has admitted it and they share no region.
+func TestStoreExposesOlderCopy(t *testing.T) {
+	driver, first, second := startDriver(t, node.ClusterOptions{Dir: t.TempDir()}), t.TempDir(), t.TempDir()
+	defer func() { require.NoError(t, driver.Close()) }()
+	withRows(t, first, 0, 1, driver.PDAddr())
+	witness, err := startStore(t, second, driver.PDAddr())
+	require.NoError(t, err)
+	require.NoError(t, witness.Close())
+
+	path := filepath.Join(second, "store-1", "PEERS")
+	text, err := os.ReadFile(path)
+	require.NoError(t, err)
+	var known claim.Knowledge
+	require.NoError(t, json.Unmarshal(text, &known))
+	known.Unchecked = map[uint64][]claim.Stamp{1: {{Run: known.Stamps[1].Run, Seq: 1000}}}
+	text, err = json.Marshal(known)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(path, text, 0o600))
+
+	restored, err := startStore(t, first, driver.PDAddr())
+	require.NoError(t, err)
+	defer func() { require.NoError(t, restored.Close()) }()
+	witness, err = startStore(t, second, driver.PDAddr())
+	require.NoError(t, err)
+	defer func() { require.NoError(t, witness.Close()) }()
+	select {
+	case err := <-restored.Refused():
+		require.ErrorContains(t, err, "is an older copy of the directory of store 1")
+	case <-testContext(t).Done():
+		t.Fatal("the store still serves")
+	}
 }
 
 func TestIncompleteStoreDirectory(t *testing.T) {

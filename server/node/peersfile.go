@@ -15,13 +15,13 @@ import (
 )
 
 // peersEvery is how often the file is written for stamps of the same processes.
-const peersEvery = 5 * time.Second
+const peersEvery = 2 * time.Second
 
 // peersFile is the file PEERS in a store's directory, with the stamps and removals of all stores. Earlier releases ignore it.
 type peersFile struct {
-	path         string
-	known, saved claim.Peers
-	savedAt      time.Time
+	path    string
+	saved   claim.Knowledge
+	savedAt time.Time
 }
 
 func loadPeersFile(dir string) (*peersFile, error) {
@@ -36,23 +36,22 @@ func loadPeersFile(dir string) (*peersFile, error) {
 	if err := json.Unmarshal(text, &f.saved); err != nil {
 		return nil, fmt.Errorf("%s is damaged; delete it: %w", f.path, err)
 	}
-	f.known = f.saved
 	return f, nil
 }
 
-// learn adds to what is known. New processes and removals are durable when it returns.
-func (f *peersFile) learn(p claim.Peers, now time.Time) error {
-	f.known = f.known.Merge(p)
-	if f.known.SameRuns(f.saved) && (now.Sub(f.savedAt) < peersEvery || maps.Equal(f.known.Stamps, f.saved.Stamps)) {
+// update writes the file: at once for new processes and removals, and otherwise every peersEvery.
+func (f *peersFile) update(known claim.Knowledge, now time.Time) error {
+	same := known.SameRuns(f.saved.Peers) && len(known.Unchecked) == len(f.saved.Unchecked)
+	if same && (now.Sub(f.savedAt) < peersEvery || maps.Equal(known.Stamps, f.saved.Stamps)) {
 		return nil
 	}
-	text, err := json.Marshal(f.known)
+	text, err := json.Marshal(known)
 	if err != nil {
 		return err
 	}
 	if err := durable.WriteFile(f.path, append(text, '\n')); err != nil {
 		return err
 	}
-	f.saved, f.savedAt = f.known, now
+	f.saved, f.savedAt = known, now
 	return nil
 }

@@ -130,12 +130,13 @@ type Store struct {
 	log   *slog.Logger
 	ident ident
 
-	directory   *claim.Directory
-	meta        *metapb.Store // as registered
-	claiming    sync.Mutex    // held while a claim is sent; guards others
-	others      *peersFile
-	reconnected chan struct{} // capacity 1; signalled when the heartbeat stream has been reopened
-	raftLog     *raftlog.Log
+	directory    *claim.Directory
+	meta         *metapb.Store // as registered
+	claiming     sync.Mutex    // held while a claim is sent; guards others
+	others       *peersFile
+	witness      *claim.Witness
+	fullClaimDue chan struct{} // capacity 1; see requestFullClaim
+	raftLog      *raftlog.Log
 
 	listener net.Listener
 	disk     *engine.Disk
@@ -203,7 +204,7 @@ func prepareStore(ctx context.Context, o StoreOptions) (*Store, error) {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	s := &Store{opts: o, log: o.Logger, inFlight: newInFlight(), crowded: make(chan struct{}, 1)}
-	s.reconnected = make(chan struct{}, 1)
+	s.fullClaimDue = make(chan struct{}, 1)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.scans = coprocessor.NewScanPriority(runtime.GOMAXPROCS(0), time.Now, clock.Sleep)
 	for _, step := range []func(context.Context) error{s.listen, s.identify, s.openEngines, s.openColumns, s.openRaft, s.checkAPI} {
@@ -356,10 +357,12 @@ func (s *Store) openRaft(context.Context) error {
 	cfg.StoreID, cfg.ClusterID = s.ident.StoreID, s.ident.ClusterID
 	locks := txn.NewLockCollector(s.locks, s.data)
 	s.raftLog = raftlog.New(s.logs)
+	s.witness = claim.NewWitness(s.ident.StoreID, s.others.saved, s.onExposed)
 	raft, err := raftstore.Open(cfg, raftstore.Deps{
 		Data: s.data, Log: s.raftLog, Transport: s.paceSnapshots(s.transport),
 		Placement: &placement{s.opts.PD, s.beats, s.log},
 		Observer:  observer,
+		Gate:      s.witness,
 		Guard:     txn.NewReplicaGuard(s.locks),
 		Writes:    locks,
 		Ingests:   s.upgraded.Load,
@@ -373,6 +376,7 @@ func (s *Store) openRaft(context.Context) error {
 	if s.directory, err = claim.Open(raft); err != nil {
 		return err
 	}
+	s.witness.Bind(s.directory)
 	s.deadlocks = deadlock.New(deadlock.Options{
 		StoreID: s.ident.StoreID, Roles: &detectorRoles{raft, s.opts.PD}, Dial: s.dial, Logger: s.log,
 	})

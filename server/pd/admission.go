@@ -192,7 +192,7 @@ func (g storeRegistry) checkStamp(id uint64, stamp claim.Stamp, running bool) er
 	if s == nil || !stamp.Before(last) {
 		return nil
 	}
-	if !isRegistered(s) {
+	if !isRegistered(s) || last.Seq == claim.RevokedSeq {
 		return refuse(pdpb.ErrorType_DATA_COMPACTED, "another store knows a later state of store %d", id)
 	}
 	if running {
@@ -224,7 +224,7 @@ func (c *Core) ReportClaim(ctx context.Context, id uint64, cl claim.Claim) error
 	}
 	if d := c.dirs.records[id]; d.Stamp.Run != cl.Stamp.Run {
 		if cl.From != nil {
-			if err := c.saveStarts(ctx, id, append(c.starts[id], start{*cl.From, cl.Stamp.Run})); err != nil {
+			if err := c.saveStarts(ctx, id, c.starts[id].With(claim.Start{From: *cl.From, Run: cl.Stamp.Run})); err != nil {
 				return err
 			}
 		}

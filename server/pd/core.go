@@ -14,6 +14,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
+	"github.com/scree-db/scree/server/pd/claim"
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
@@ -89,7 +90,7 @@ type Core struct {
 	reports   pendingReports
 	witnesses witnesses
 	copies    oldCopies
-	starts    map[uint64][]start // by store
+	starts    map[uint64]claim.History // by store
 	// abandoned is set by preventBootstrap.
 	abandoned bool
 }

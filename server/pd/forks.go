@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 
 	"github.com/pingcap/kvproto/pkg/pdpb"
@@ -16,29 +15,19 @@ import (
 // If a placement driver and stores are restored from copies of the same time, nothing shows that they are older, and they begin a
 // second history. A store of the first history reveals that later: it knows a stamp that one of their starts has skipped.
 
-// start is the step of a store's directory from its last stamp to the first one of a new process.
-type start struct {
-	From claim.Stamp `json:"from"`
-	Run  uint64      `json:"run"`
-}
-
-// keptStarts is how many starts of each store are recorded.
-const keptStarts = 32
-
 func startsKey(id uint64) string { return fmt.Sprintf("%s%020d", keyStarts, id) }
 
 func (c *Core) loadStarts(ctx context.Context) error {
-	c.starts = map[uint64][]start{}
+	c.starts = map[uint64]claim.History{}
 	return loadByID(ctx, c.state, keyStarts, func(id uint64, value []byte) error {
-		var list []start
+		var list claim.History
 		err := json.Unmarshal(value, &list)
 		c.starts[id] = list
 		return err
 	})
 }
 
-func (c *Core) saveStarts(ctx context.Context, id uint64, list []start) error {
-	list = list[max(0, len(list)-keptStarts):]
+func (c *Core) saveStarts(ctx context.Context, id uint64, list claim.History) error {
 	value, err := json.Marshal(list)
 	if err != nil {
 		return err
@@ -54,9 +43,7 @@ func (c *Core) saveStarts(ctx context.Context, id uint64, list []start) error {
 // makes their stamps outdated, which stops them.
 func (c *Core) checkHistory(ctx context.Context, witness uint64, cl claim.Claim) error {
 	forked := slices.DeleteFunc(slices.Sorted(maps.Keys(cl.Peers.Stamps)), func(id uint64) bool {
-		seen := cl.Peers.Stamps[id]
-		skipped := func(s start) bool { return s.From.Before(seen) && seen.Run < s.Run }
-		return id == witness || c.isRemoved(id) || !slices.ContainsFunc(c.starts[id], skipped)
+		return id == witness || c.isRemoved(id) || !c.starts[id].Skips(cl.Peers.Stamps[id])
 	})
 	if len(forked) == 0 {
 		return nil
@@ -68,7 +55,7 @@ func (c *Core) checkHistory(ctx context.Context, witness uint64, cl claim.Claim)
 			"writes in this one. Start a new store on an empty directory, and keep this one if you need those writes", forked)
 	}
 	for _, id := range forked {
-		if err := c.changeDirectory(ctx, id, func(d *directory) { d.Stamp.Seq = math.MaxUint64 }); err != nil {
+		if err := c.changeDirectory(ctx, id, func(d *directory) { d.Stamp.Seq = claim.RevokedSeq }); err != nil {
 			return err
 		}
 		if err := c.saveStarts(ctx, id, nil); err != nil {

@@ -133,5 +133,5 @@ func TestTwoHistoriesStayApart(t *testing.T) {
 	m, _ = stoppedCluster(t)
 	m.start(1, witness(10, nil))
 	require.ErrorContains(t, m.admit(3, later), "stores [2], because", "one copy alone cannot have served")
-	require.ErrorContains(t, m.ReportClaim(t.Context(), 1, running(100, 1)), "was in a later state")
+	require.ErrorContains(t, m.ReportClaim(t.Context(), 1, running(100, 1)), "another store knows a later state")
 }

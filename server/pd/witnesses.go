@@ -77,6 +77,11 @@ func (c *Core) learnStamp(ctx context.Context, from, id uint64, stamp claim.Stam
 	if err := c.expectStore(ctx, id); err != nil {
 		return err
 	}
+	if stamp.Seq == claim.RevokedSeq { // the store stops, so its starts are no reason to refuse a witness
+		if err := c.saveStarts(ctx, id, nil); err != nil {
+			return err
+		}
+	}
 	stamp.Time = max(known.Time, stamp.Run)
 	return c.changeDirectory(ctx, id, func(d *directory) { d.Stamp = stamp })
 }

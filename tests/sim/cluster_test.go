@@ -61,6 +61,8 @@ type size struct {
 	down     time.Duration // until a store is given up; 0: the usual time
 	columns  *columnSetup  // nil: stores have no columnar replicas
 	watcher  watcher       // may be nil
+
+	gate func(*raftsim.Machine) raftstore.Gate // called at each boot; may be nil
 }
 
 // watcher follows the lives of stores. booted is called before raft starts.
@@ -159,7 +161,11 @@ func (c *cluster) deps(m *raftsim.Machine) raftstore.Deps {
 	if c.columns != nil {
 		n.openColumns()
 	}
-	return raftstore.Deps{Placement: n, Observer: n, Guard: txn.NewReplicaGuard(n.locks), Ingests: func() bool { return true }}
+	d := raftstore.Deps{Placement: n, Observer: n, Guard: txn.NewReplicaGuard(n.locks), Ingests: func() bool { return true }}
+	if c.gate != nil {
+		d.Gate = c.gate(m)
+	}
+	return d
 }
 
 func (c *cluster) booted(m *raftsim.Machine) {

@@ -26,12 +26,13 @@ func TestDirectories(t *testing.T) {
 
 // directories runs the admission protocol of each store, as server/node does, and injects the faults.
 type directories struct {
-	c       *cluster
-	rng     *rand.Rand
-	open    map[uint64]*claim.Directory // of the stores that are up
-	address map[uint64]string           // where it differs from the usual one
-	copies  map[uint64]oldCopy
-	spares  []*raftsim.Machine // powered off, and never registered
+	c         *cluster
+	rng       *rand.Rand
+	open      map[uint64]*claim.Directory // of the stores that are up
+	address   map[uint64]string           // where it differs from the usual one
+	copies    map[uint64]oldCopy
+	witnesses map[uint64]*claim.Witness // of the latest process of each store
+	spares    []*raftsim.Machine        // powered off, and never registered
 	// oldState is a copy of the placement driver's state, or nil.
 	oldState *pd.MemoryState
 }
@@ -47,8 +48,11 @@ const members, spares = 4, 2
 func runDirectories(w *raftsim.World) error {
 	d := &directories{
 		rng: w.Fork(), open: map[uint64]*claim.Directory{}, address: map[uint64]string{}, copies: map[uint64]oldCopy{},
+		witnesses: map[uint64]*claim.Witness{},
 	}
-	c, err := newCluster(w, size{machines: members + spares, joined: members, replicas: 3, regions: 8, down: storeDown, watcher: d})
+	c, err := newCluster(w, size{
+		machines: members + spares, joined: members, replicas: 3, regions: 8, down: storeDown, watcher: d, gate: d.gate,
+	})
 	if err != nil {
 		return err
 	}
@@ -109,27 +113,38 @@ func (d *directories) now() uint64 {
 }
 
 // admit asks the placement driver to admit a process on a directory.
-func (d *directories) admit(store *metapb.Store, replicas claim.Replicas) (*claim.Directory, error) {
-	dir, err := claim.Open(replicas)
-	if err != nil {
-		return nil, err
-	}
+func (d *directories) admit(store *metapb.Store, dir *claim.Directory) error {
 	c := dir.FullClaim()
 	c.Starting, c.Embedded = true, true
-	return dir, d.c.pd.Admit(context.Background(), store, &c)
+	return d.c.pd.Admit(context.Background(), store, &c)
+}
+
+// gate returns the witness of a new process. Only current directories are admitted here, so it must never expose one.
+func (d *directories) gate(m *raftsim.Machine) raftstore.Gate {
+	var known claim.Knowledge
+	if former := d.witnesses[m.ID]; former != nil {
+		known = former.Knowledge()
+	}
+	d.witnesses[m.ID] = claim.NewWitness(m.ID, known, func(store uint64) {
+		d.c.w.Fail(fmt.Errorf("store %d takes the current directory of store %d for an older copy", m.ID, store))
+	})
+	return d.witnesses[m.ID]
 }
 
 // booted implements watcher.
 func (d *directories) booted(c *cluster, m *raftsim.Machine) {
-	if d.c = c; !c.joined[m.ID] {
+	d.c = c
+	dir, err := claim.Open(m.Raft)
+	c.w.Fail(err)
+	if d.witnesses[m.ID].Bind(dir); !c.joined[m.ID] {
 		return
 	}
-	dir, err := d.admit(d.describe(m.ID), m.Raft)
+	err = d.admit(d.describe(m.ID), dir)
 	if d.check(err); err != nil {
 		return
 	}
 	d.open[m.ID] = dir
-	d.check(dir.Begin(d.now()))
+	d.check(dir.Begin(d.now(), false))
 	d.report(m, dir.Claim())
 }
 
@@ -167,8 +182,11 @@ func (d *directories) copy(m *raftsim.Machine) {
 // requireRefusal starts a process on a directory that must not be admitted.
 func (d *directories) requireRefusal(m *raftsim.Machine, image raftsim.Image, store *metapb.Store, want pdpb.ErrorType) {
 	err := m.Inspect(image, func(s *raftstore.Store) error {
-		_, err := d.admit(store, s)
-		return err
+		dir, err := claim.Open(s)
+		if err != nil {
+			return err
+		}
+		return d.admit(store, dir)
 	})
 	if !refusedAs(err, want) {
 		d.c.w.Fail(fmt.Errorf("store %d on a copy of its directory: want %v, got: %w", m.ID, want, err))

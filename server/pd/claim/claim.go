@@ -12,6 +12,8 @@
 // A Claim also works in the other direction. It has the greatest id and timestamp that the store has seen, so that a placement
 // driver on an older copy of its own directory can move past them.
 //
+// Stores also check each other, for a placement driver that has lost their stamps: see Witness.
+//
 // Claims travel as gRPC metadata, which earlier releases neither send nor read.
 package claim
 

@@ -19,26 +19,32 @@ type Replicas interface {
 // use.
 type Directory struct {
 	replicas Replicas
-	stamp    atomic.Pointer[Stamp] // durable
+	record   atomic.Pointer[record] // durable
+}
+
+// record is the stored form of a Directory.
+type record struct {
+	Stamp
+	History History `json:"history,omitempty"`
 }
 
 // Open reads the stamp of a store.
 func Open(r Replicas) (*Directory, error) {
 	raw, err := r.Stamp()
-	stamp := new(Stamp)
+	stored := new(record)
 	if err == nil && raw != nil {
-		err = json.Unmarshal(raw, stamp)
+		err = json.Unmarshal(raw, stored)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the directory's stamp: %w", err)
 	}
 	d := &Directory{replicas: r}
-	d.stamp.Store(stamp)
+	d.record.Store(stored)
 	return d, nil
 }
 
 // Claim returns a routine claim.
-func (d *Directory) Claim() Claim { return Claim{Stamp: *d.stamp.Load()} }
+func (d *Directory) Claim() Claim { return Claim{Stamp: d.record.Load().Stamp} }
 
 // FullClaim returns a claim with an inventory.
 func (d *Directory) FullClaim() Claim {
@@ -48,26 +54,32 @@ func (d *Directory) FullClaim() Claim {
 	return c
 }
 
-// Begin writes the first stamp of a process that has been admitted. ts is a timestamp from after the admission.
-func (d *Directory) Begin(ts uint64) error {
-	last := d.stamp.Load()
-	return d.write(Stamp{Run: max(ts, last.Run+1), Time: max(ts, last.Time), SafePoint: last.SafePoint})
+// Begin writes the first stamp of a process that has been admitted. ts is a timestamp from after the admission. acceptOld is
+// Claim.AcceptOld.
+func (d *Directory) Begin(ts uint64, acceptOld bool) error {
+	last := d.record.Load()
+	next := record{Stamp: Stamp{Run: max(ts, last.Run+1), Time: max(ts, last.Time), SafePoint: last.SafePoint}}
+	if !acceptOld {
+		next.History = last.History.With(Start{From: Stamp{Run: last.Run, Seq: last.Seq}, Run: next.Run})
+	}
+	return d.write(next)
 }
 
 // Advance writes the next stamp of the process.
 func (d *Directory) Advance(ts, safePoint uint64) error {
-	last := d.stamp.Load()
-	return d.write(Stamp{Run: last.Run, Seq: last.Seq + 1, Time: max(ts, last.Time), SafePoint: max(safePoint, last.SafePoint)})
+	next := *d.record.Load()
+	next.Seq, next.Time, next.SafePoint = next.Seq+1, max(ts, next.Time), max(safePoint, next.SafePoint)
+	return d.write(next)
 }
 
-func (d *Directory) write(s Stamp) error {
-	raw, err := json.Marshal(s)
+func (d *Directory) write(r record) error {
+	raw, err := json.Marshal(r)
 	if err == nil {
 		err = d.replicas.SetStamp(raw)
 	}
 	if err != nil {
 		return fmt.Errorf("write the directory's stamp: %w", err)
 	}
-	d.stamp.Store(&s)
+	d.record.Store(&r)
 	return nil
 }
