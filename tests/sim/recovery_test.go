@@ -41,9 +41,10 @@ type commit struct {
 
 func runRecovery(w *raftsim.World) (err error) {
 	r := &recovery{
-		directories: &directories{rng: w.Fork(), open: map[uint64]*claim.Directory{}}, trackers: map[uint64]*resolvedts.Tracker{},
+		directories: &directories{rng: w.Fork(), open: map[uint64]*claim.Directory{}, witnesses: map[uint64]*claim.Witness{}},
+		trackers:    map[uint64]*resolvedts.Tracker{},
 	}
-	c, err := newCluster(w, size{machines: 3, joined: 3, replicas: 3, watcher: r})
+	c, err := newCluster(w, size{machines: 3, joined: 3, replicas: 3, watcher: r, gate: r.gate})
 	if err != nil {
 		return err
 	}
