@@ -127,6 +127,9 @@ func (c *dagCommand) runPlan(ctx context.Context, text []byte) error {
 	if err != nil {
 		return err
 	}
+	if c.format == "csv" {
+		c.print = printPlanCSV
+	}
 	names, _ := q.Columns()
 	if err := errors.Join(c.print(ctx, c.out, names, rows), rows.Close()); err != nil {
 		return err

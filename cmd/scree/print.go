@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"database/sql"
 	"encoding/csv"
 	"encoding/json"
 	"errors"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/files/export"
 )
 
 // printFunc writes all rows of an operator, whose columns have the given names.
@@ -119,9 +121,38 @@ func printCSV(ctx context.Context, w io.Writer, names []string, rows executor.Op
 	if err := cw.Write(names); err != nil {
 		return err
 	}
-	err := eachRow(ctx, rows, func(row []*string) error { return cw.Write(texts(row)) })
+	warned := false
+	err := eachRow(ctx, rows, func(row []*string) error {
+		if !warned && slices.ContainsFunc(row, func(s *string) bool { return s != nil && *s == null }) {
+			warned = true
+			fmt.Fprintln(os.Stderr, "warning: the text NULL looks like a null value in CSV; use --format json")
+		}
+		return cw.Write(texts(row))
+	})
 	cw.Flush()
 	return errors.Join(err, cw.Error())
+}
+
+// printPlanCSV writes CSV as scree sql does: NULL is an empty cell, and the empty string a pair of quotes.
+func printPlanCSV(ctx context.Context, w io.Writer, names []string, rows executor.Operator) error {
+	bw := bufio.NewWriter(w)
+	out := export.NewCSV(bw, export.CSVOptions{})
+	columns, cells := make([]export.Column, len(names)), make([]sql.RawBytes, len(names))
+	for i, name := range names {
+		columns[i] = export.Column{Name: name, Kind: "VARCHAR"}
+	}
+	if err := out.Head(columns); err != nil {
+		return err
+	}
+	err := eachRow(ctx, rows, func(row []*string) error {
+		for i, text := range row {
+			if cells[i] = nil; text != nil {
+				cells[i] = append(sql.RawBytes{}, *text...)
+			}
+		}
+		return out.Row(cells)
+	})
+	return errors.Join(err, out.End(), bw.Flush())
 }
 
 // printJSON writes one array of strings and nulls a line.

@@ -54,6 +54,8 @@ func testPlanExamples(t *testing.T, p *process, page string) {
 	}))
 	plan = codeBlock(t, between("### Your own keys", "| field"), "json")
 	require.Equal(t, "n,total\n1,2.5\n", runDAG(t, p, plan, "--format", "csv"))
+	const nulls = `{"from": {"prefix": "order/"}, "select": ["NULL AS a", "'NULL' AS b", "'' AS c"]}`
+	require.Equal(t, "a,b,c\n,NULL,\"\"\n", runDAG(t, p, nulls, "--format", "csv"))
 	require.Contains(t, runDAG(t, p, runDAG(t, p, plan, "--tipb"), "--format", "csv"), "2.5")
 }
 
