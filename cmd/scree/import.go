@@ -33,7 +33,7 @@ type importFlags struct {
 var readFlags = []struct{ name, value, usage string }{
 	{"encoding", "", "encoding of the file, such as windows-1251 (default: detected)"},
 	{"separator", "", `field separator; "\t" is a tab (default: detected)`},
-	{"dialect", "", "quotes, backslashes and NULL: csv, tsv, escaped (INTO OUTFILE) or batch (scree sql -B) (default: detected)"},
+	{"dialect", "", "quotes, backslashes and NULL: csv, tsv, escaped, outfile, copy or batch (default: detected)"},
 	{"header", "auto", "whether the file has a header row: auto, yes or no"},
 	{"skip-rows", "", "number of rows above the header (default: detected)"},
 	{"date-order", "", "how to read 03/04/26: dmy, mdy or ymd (default: detected)"},

@@ -54,7 +54,9 @@ func (f *Files) Find(path string) ([]tabular.File, error) {
 	}
 	var files []tabular.File
 	for _, name := range names {
-		files = append(files, tabular.File{Name: filepath.Base(name), Open: func() (io.ReadCloser, error) { return f.root.Open(name) }})
+		files = append(files, tabular.File{
+			Name: filepath.Base(name), Dir: filepath.Dir(name), Open: func() (io.ReadCloser, error) { return f.root.Open(name) },
+		})
 	}
 	return files, nil
 }

@@ -3,6 +3,7 @@ package session
 import (
 	"errors"
 	"io"
+	"path"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -56,6 +57,7 @@ func (c change) fetchObjects(url string) (files []tabular.File, done func() erro
 		return nil, nil, errNotSupported("reading objects without a directory for temporary files")
 	}
 	location, name := objectstore.Split(url)
+	directory, _, _ := strings.Cut(objectstore.Redact(location), "?")
 	store, err := c.s.srv.openLocation(location)
 	if err != nil {
 		return nil, nil, err
@@ -86,7 +88,7 @@ func (c change) fetchObjects(url string) (files []tabular.File, done func() erro
 			return nil, nil, err
 		}
 		copies = append(copies, file)
-		files = append(files, tabular.File{Name: o.Name, Open: file.Open})
+		files = append(files, tabular.File{Name: o.Name, Dir: directory + "/" + path.Dir(o.Name), Open: file.Open})
 	}
 	return files, remove, nil
 }

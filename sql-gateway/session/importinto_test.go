@@ -131,7 +131,7 @@ func TestImportIntoErrors(t *testing.T) {
 // S3 objects are imported like files. Error messages do not reveal the credentials in the URL.
 func TestImportIntoFromS3(t *testing.T) {
 	server := objectstoretest.Start(t)
-	store, err := objectstore.Open(server.URL("data/year"))
+	store, err := objectstore.Open(server.URL("data/year=2026"))
 	require.NoError(t, err)
 	for name, text := range map[string]string{"1.csv": "1,a\n", "2.csv": "2,b\n", "other": "x"} {
 		require.NoError(t, store.Put(t.Context(), name, func(w io.Writer) error {
@@ -143,7 +143,8 @@ func TestImportIntoFromS3(t *testing.T) {
 	cfg.GatewayID, cfg.SlowLog.Path, cfg.Spill = t.Name(), "", spill.NewDir(new(spill.MemFS), "", 0)
 	c := connect(t, startGateway(t, cfg)).Conn
 	do(t, c, "create database objects", "use objects", "create table p (id int primary key, name varchar(9))")
-	require.Len(t, lines(t, c, "import into p from '"+server.URL("data/year/*.csv")+"'"), 1)
+	require.Len(t, lines(t, c, "import into p from '"+server.URL("data/year=2026/*.csv")+"'"), 1)
+	require.Contains(t, strings.Join(lines(t, c, "show warnings"), "\n"), "its column year is not in the file")
 	require.Equal(t, []string{"1|a", "2|b"}, lines(t, c, "select * from p order by id"))
 	do(t, c, "truncate p")
 	refused(t, c, mysql.ErrFileNotFound, "File 's3://data/year/3.csv' not found",

@@ -22,7 +22,7 @@ type fileMetadata struct {
 	Encryption format.EncryptionAlgorithm `thrift:"8,optional"`
 }
 
-// annotations tells which schema elements have a logical type. The library decodes an unknown one like none.
+// annotations shows which schema elements have a logical type. The library decodes an unknown one like none.
 type annotations struct {
 	Schema []annotation `thrift:"2,required"`
 }

@@ -78,6 +78,9 @@ type column struct {
 	fraction            int  // most digits after a point, without trailing zeros, in values like SQL's times
 	controls            bool // a cell begins with a control character
 
+	memberCheck *memberCheck   // nil unless the column is an ENUM or SET
+	files       []fileEvidence // for each file that has the column
+
 	numbers   [2]numberRange   // indexed by pointNumber and commaNumber
 	temporals [2]temporalRange // for dayMonth and monthDay
 	notations [monthDay + 1]notations
@@ -91,6 +94,7 @@ type numberRange struct {
 	digits, scale, needed, significant int
 	negative, huge                     bool
 	inexact                            bool   // a DOUBLE would lose digits
+	inexactFloat                       bool   // a FLOAT would lose digits
 	greatest                           []byte // the greatest integer part, as digits
 	unit                               string
 	sum                                float64 // of the current file
@@ -135,6 +139,9 @@ func (c *column) add(v cell, at *position) {
 		return
 	}
 	c.addEnds(v, at)
+	if c.memberCheck != nil {
+		c.memberCheck.add(v, at)
+	}
 	if len(v.text) > c.longest {
 		c.longest = max(c.longest, utf8.RuneCount(v.text))
 	}
@@ -158,6 +165,9 @@ func (c *column) add(v cell, at *position) {
 	case len(value) == 0:
 		if exact {
 			c.empty.add(nil, at)
+			c.current().emptyString = true
+		} else if len(v.text) == 0 {
+			c.current().blank.add(nil, at)
 		}
 	case v.form == notFinite || isMissing(value):
 		c.missing.add(value, at)
@@ -282,6 +292,10 @@ func (c *column) addNumber(k kind, value []byte, f form, at *position) bool {
 	r.digits, r.scale, r.needed = max(r.digits, n.digits), max(r.scale, n.scale), max(r.needed, n.needed)
 	r.significant, r.huge, r.negative = max(r.significant, n.significant), r.huge || n.huge, r.negative || out[0] == '-'
 	r.inexact = r.inexact || !n.fitsDouble(out)
+	r.inexactFloat = r.inexactFloat || !n.fitsFloat(out)
+	if n.separated && f != numeric {
+		c.addEvidence(k, value, at)
+	}
 	r.sum += approximate(out)
 	whole, fraction, _ := bytes.Cut(bytes.TrimPrefix(out, []byte("-")), []byte("."))
 	if lessNumber(r.greatest, whole) {
@@ -357,6 +371,7 @@ func (c *column) addTemporal(k kind, value []byte, at *position) bool {
 	}
 	if m.ordered {
 		r.ordered.add(value, at)
+		c.addEvidence(k, value, at)
 	}
 	if m.shortYear {
 		r.shortYear.add(value, at)

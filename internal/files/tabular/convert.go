@@ -29,8 +29,8 @@ type conversion struct {
 	offset bool
 	// local is true if a TIMESTAMP column has times without a zone.
 	local bool
-	// hex is true if cells such as 0x00ff are decoded. jsonStrings is true if strings of a JSON file stay strings in a JSON column.
-	hex, jsonStrings bool
+	// hex is true if cells such as 0x00ff are decoded.
+	hex bool
 	// members is the type of an ENUM or SET column.
 	members string
 	// keepSpaces is true if text without quotes keeps its spaces. emptyIsText is true if such a cell is not NULL when it is empty.
@@ -50,6 +50,9 @@ func (t *Table) eachRow(ctx context.Context, p part, read func(n int), fn func(v
 		for i, c := range given {
 			if t.Columns[i].isIndex(c) {
 				return fmt.Errorf("%s: %s: %s is not a member of column %s", p.file.Name, p.position(r), c.text, t.Columns[i].Name)
+			}
+			if t.Columns[i].kind == nested && c.form == textual && p.unit == "line" { // the strings of a JSON file stay strings
+				c = cell{appendJSONString(nil, c.text), document}
 			}
 			var ok bool
 			if values[i], ok = t.Columns[i].appendValue(values[i][:0], c); !ok {
@@ -86,9 +89,6 @@ func (c *conversion) appendValue(dst []byte, v cell) (_ []byte, ok bool) {
 			return appendEscaped(dst, decoded), err == nil
 		}
 		return appendEscaped(dst, v.text), true
-	}
-	if c.jsonStrings && v.form == textual {
-		return appendEscaped(dst, appendJSONString(nil, v.text)), true
 	}
 	if c.kind == nested && (v.form == verbatim || string(trim(v.text)) == jsonNull) || v.form == octets || v.form == document {
 		return appendEscaped(dst, v.text), true

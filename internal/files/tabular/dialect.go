@@ -20,6 +20,8 @@ type dialect struct {
 	noQuotes         bool
 	// escapes is true if a backslash escapes the next character. The backslash of an unknown escape is kept unless allEscapes is true.
 	escapes, allEscapes bool
+	// controlEscapes adds PostgreSQL's \f and \v, and byteEscapes its octal and hexadecimal escapes.
+	controlEscapes, byteEscapes bool
 	// escapedQuotes is true if a backslash escapes only a quote or a backslash, and only within quotes, as Spark and R write them.
 	escapedQuotes bool
 	// null is the cell that stands for NULL. If it is set and there are escapes, an empty cell is an empty string.
@@ -29,23 +31,37 @@ type dialect struct {
 	keepSpaces, keepControls bool
 }
 
+// withoutQuotes returns the Dialect that is most like d and has no quotes.
+func (d dialect) withoutQuotes() Dialect {
+	switch {
+	case d.controlEscapes:
+		return Copy
+	case d.null == `\N`:
+		return Outfile
+	case d.escapes:
+		return Batch
+	}
+	return TSV
+}
+
 // separators are the candidate cell separators, most likely first.
 var separators = []byte{',', ';', '\t', '|'}
 
 // detectDialect infers the dialect from a sample, and reads the whole file for evidence of backslash escapes.
 func (l *layout) detectDialect(ctx context.Context, sample []byte) error {
 	o, d := l.options, &l.dialect
-	d.crEnds = o.Dialect != Batch && endsLinesWithCR(sample)
+	dump := o.Dialect == Batch || o.Dialect == Outfile || o.Dialect == Copy
+	d.crEnds = !dump && endsLinesWithCR(sample)
 	first := firstLine(sample)
 	d.separator = cmp.Or(o.Separator, declaredSeparator(first))
-	if d.separator == 0 && (o.Dialect == Batch || o.Dialect == TSV) {
+	if d.separator == 0 && (dump || o.Dialect == TSV) {
 		d.separator = '\t'
 	} else if d.separator == 0 {
 		d.separator = d.detectSeparator(sample, l.file.Name)
 		l.reportOtherSeparators(sample)
 	}
 	tabs := d.separator == '\t'
-	d.keepSpaces = o.Dialect == Batch || tabs && !bytes.Contains(first, []byte(" \t")) && !bytes.Contains(first, []byte("\t ")) &&
+	d.keepSpaces = dump || tabs && !bytes.Contains(first, []byte(" \t")) && !bytes.Contains(first, []byte("\t ")) &&
 		!bytes.HasSuffix(first, []byte(" "))
 	l.plain = l.charset == charset{} && (tabs || d.separator == ',') && bytes.HasPrefix(sample[len(first):], []byte("\n"))
 	d.keepControls = l.plain
@@ -58,6 +74,11 @@ func (l *layout) detectDialect(ctx context.Context, sample []byte) error {
 	case Escaped:
 		d.escapes, d.allEscapes, d.null = true, true, `\N`
 		return nil
+	case Outfile, Copy:
+		d.escapes, d.allEscapes, d.noQuotes, d.null = true, true, true, `\N`
+		d.controlEscapes, d.byteEscapes = o.Dialect == Copy, o.Dialect == Copy
+		d.crIsText = !bytes.HasPrefix(sample[len(first):], []byte("\r\n"))
+		return nil
 	case Batch:
 		d.escapes, d.noQuotes, d.crIsText, d.null = true, true, !bytes.HasPrefix(sample[len(first):], []byte("\r\n")), "NULL"
 		return nil
@@ -67,7 +88,24 @@ func (l *layout) detectDialect(ctx context.Context, sample []byte) error {
 		return err
 	}
 	e.apply(d, o.Target != nil, l.plain)
+	l.reportBackslashes(&e)
 	return l.checkQuotes(ctx, &e)
+}
+
+// reportBackslashes reports the backslashes that another dialect with \N would read differently.
+func (l *layout) reportBackslashes(e *evidence) {
+	o, d := l.options, l.dialect
+	remedy := o.spell("dialect", string(Escaped))
+	if d.separator == '\t' {
+		remedy = o.spell("dialect", string(Outfile)) + " (MySQL) or " + o.spell("dialect", string(Copy)) + " (PostgreSQL)"
+	}
+	if e.nullEscape && !d.escapes && e.sequences.n > 0 {
+		l.report(`backslashes other than that of \N are kept, such as %s; %s reads them as escapes`, e.sequences.example(), remedy)
+	}
+	if d.escapes && d.separator == '\t' && e.octal.n > 0 {
+		l.report("%s is read as a zero byte and digits; %s reads it as an octal escape",
+			e.octal.example(), o.spell("dialect", string(Copy)))
+	}
 }
 
 // reportOtherSeparators names the separators that divide the sample as evenly as the detected one.
@@ -88,14 +126,17 @@ func (l *layout) reportOtherSeparators(sample []byte) {
 func (l *layout) checkQuotes(ctx context.Context, e *evidence) error {
 	o, first := l.options, &e.opening
 	switch {
-	case first.n == 0, e.quotedNames:
+	case first.n == 0, e.quotedFirst && !e.bareFirst && !e.inner && !e.nullEscape:
 		return nil
 	case !l.dialect.noQuotes:
 		l.report("quotes at the start of cells, such as %s, are read as enclosing them; %s keeps the quotes",
-			first.example(), o.spell("dialect", string(TSV)))
+			first.example(), o.spell("dialect", string(l.dialect.withoutQuotes())))
 		return nil
 	}
-	quoting := *l
+	quoting, enclosing := *l, CSV
+	if l.dialect.null == `\N` {
+		enclosing = Escaped
+	}
 	quoting.dialect.noQuotes, quoting.options = false, new(*o)
 	quoting.options.Dialect = CSV
 	spanning, records := 0, 0
@@ -113,16 +154,13 @@ func (l *layout) checkQuotes(ctx context.Context, e *evidence) error {
 	case err != nil && !errors.Is(err, errQuote):
 		return err
 	case err == nil && records < e.lines:
-		literal := TSV
-		if l.dialect.escapes {
-			literal = Batch
-		}
+		literal := l.dialect.withoutQuotes()
 		return o.ambiguous(fmt.Sprintf("%s: the quote in line %d can enclose a cell of several lines, or be part of a value",
 			l.file.Name, spanning), fmt.Sprintf("What does the quote in line %d do?", spanning), "dialect",
-			Reading{"it encloses a cell of several lines", string(CSV)}, Reading{"it is part of a value", string(literal)})
+			Reading{"it encloses a cell of several lines", string(enclosing)}, Reading{"it is part of a value", string(literal)})
 	}
 	l.report("quotes are read as part of the values, such as %s; %s reads them as enclosing cells",
-		first.example(), o.spell("dialect", string(CSV)))
+		first.example(), o.spell("dialect", string(enclosing)))
 	return nil
 }
 
@@ -225,11 +263,16 @@ type evidence struct {
 	escapedQuote, doubledQuote bool
 	// backslash is true if a backslash is not part of an escape.
 	backslash bool
+	// controlEscape is true if there is a \f or \v, which only PostgreSQL writes.
+	controlEscape bool
+	// sequences counts the backslashes other than those of NULL, and octal those such as \012.
+	sequences, octal tally
 
 	// The remaining fields are for tab-separated files.
 	lines, tabs int  // the number of lines, and of tabs in the first
 	ragged      bool // lines differ in their number of tabs
-	quotedNames bool // the first line has a quoted cell
+	// quotedFirst is true if the first line has a quoted cell, and bareFirst if it has one without quotes.
+	quotedFirst, bareFirst bool
 	// quoted is true if a cell is well-formed within quotes, and stray if one begins with a quote and is not.
 	quoted, stray bool
 	// inner is true if a cell has a quote but does not begin with one, which a writer that quotes would not produce.
@@ -253,13 +296,13 @@ func (e *evidence) read(ctx context.Context, l *layout) (err error) {
 		}
 		line = line[:r.contentEnd(line)]
 		e.doubledQuote = e.doubledQuote || bytes.Contains(line, []byte(`""`)) && e.doublesQuotes(line)
-		if e.addBackslashes(line); e.separator == '\t' {
+		if e.addBackslashes(line, &position{unit: "line", line: r.line}); e.separator == '\t' {
 			e.addCells(line)
 		}
 	}
 }
 
-func (e *evidence) addBackslashes(line []byte) {
+func (e *evidence) addBackslashes(line []byte, where *position) {
 	ends := func(at int) bool { return at >= len(line) || line[at] == e.separator }
 	for i := 0; i < len(line); i += 2 {
 		at := bytes.IndexByte(line[i:], '\\')
@@ -267,6 +310,12 @@ func (e *evidence) addBackslashes(line []byte) {
 			return
 		}
 		i += at
+		if ends(i+1) || line[i+1] != 'N' || i > 0 && !ends(i-1) || !ends(i+2) {
+			e.sequences.add(line[i:min(i+2, len(line))], where)
+		}
+		if i+3 < len(line) && line[i+1] == '0' && len(bytes.Trim(line[i+2:i+4], "01234567")) == 0 {
+			e.octal.add(line[i:i+4], where)
+		}
 		drive := i >= 2 && line[i-1] == ':' && isWordByte(line[i-2]) && (i == 2 || !isWordByte(line[i-3]))
 		switch {
 		case drive && (ends(i+1) || line[i+1] != '\\'), (i == 0 || ends(i-1)) && isNetworkPath(line[i:]):
@@ -279,6 +328,8 @@ func (e *evidence) addBackslashes(line []byte) {
 			e.otherEscape, e.escapedQuote = true, e.escapedQuote || !ends(i+2) && line[i+2] != '"'
 		case strings.IndexByte(`0nt\`, line[i+1]) >= 0:
 			e.escape = true
+		case line[i+1] == 'f' || line[i+1] == 'v':
+			e.controlEscape = true
 		default:
 			e.backslash = true
 		}
@@ -307,13 +358,15 @@ func (e *evidence) addCells(line []byte) {
 	for cell := range bytes.SplitSeq(line, []byte("\t")) {
 		tabs++
 		e.nullWord = e.nullWord || e.lines > 0 && string(cell) == "NULL"
-		if cell = bytes.TrimLeft(cell, " "); bytes.IndexByte(cell, '"') > 0 {
+		cell = bytes.TrimLeft(cell, " ")
+		e.bareFirst = e.bareFirst || e.lines == 0 && len(cell) > 0 && cell[0] != '"'
+		if bytes.IndexByte(cell, '"') > 0 {
 			e.inner = true
 		} else if len(cell) > 0 && cell[0] == '"' {
 			e.opening.add(cell, &position{unit: "line", line: e.lines + 1})
 			inside, closed := bytes.CutSuffix(bytes.TrimRight(cell[1:], " "), []byte(`"`))
 			closed = closed && bytes.Count(inside, []byte(`"`)) == 2*bytes.Count(inside, []byte(`""`))
-			e.quoted, e.stray, e.quotedNames = e.quoted || closed, e.stray || !closed, e.quotedNames || closed && e.lines == 0
+			e.quoted, e.stray, e.quotedFirst = e.quoted || closed, e.stray || !closed, e.quotedFirst || closed && e.lines == 0
 		}
 	}
 	if e.lines++; e.lines == 1 {
@@ -325,16 +378,19 @@ func (e *evidence) addCells(line []byte) {
 // apply sets the rules for backslashes, quotes and NULL. If expected is true, escapes apply unless there is evidence against them.
 func (e *evidence) apply(d *dialect, expected, plain bool) {
 	tabs := e.separator == '\t'
-	unquoted := tabs && !e.ragged && !e.quotedNames
+	literalQuote := e.inner && !e.doubledQuote && !e.escapedQuote
+	unquoted := tabs && !e.ragged && (!e.quotedFirst || literalQuote && (e.bareFirst || e.nullEscape))
+	e.backslash = e.backslash || e.controlEscape && !(tabs && e.nullEscape)
 	batch := unquoted && !e.backslash && !e.otherEscape && !e.nullEscape && (e.nullWord || e.escape)
 	expected = expected && (e.escape || e.otherEscape)
 	d.escapes = batch || !e.backslash && (e.escapedQuote && !unquoted || (e.nullEscape || expected) && (!e.doubledQuote || tabs))
 	d.escapedQuotes = e.escapedQuote && !unquoted && !d.escapes
 	d.noQuotes = batch || unquoted && e.stray && (!e.quoted || e.nullEscape) && e.tabs > 0 ||
-		unquoted && e.inner && !e.doubledQuote && !e.escapedQuote && e.tabs > 0
+		unquoted && literalQuote && e.tabs > 0
 	switch {
 	case e.nullEscape:
-		d.null = `\N`
+		d.null, d.controlEscapes = `\N`, d.escapes && e.controlEscape
+		d.crIsText = plain && tabs && d.escapes && (d.noQuotes || e.opening.n == 0) // MySQL does not escape a carriage return
 	case batch:
 		d.null, d.crIsText = "NULL", plain
 	}

@@ -23,6 +23,12 @@ func TestExistingTypes(t *testing.T) {
 		"zero date": {
 			"a\n0000-00-00\n2026-01-01 10:00:00.5\n", existing("datetime"), "a: 0000-00-00;2026-01-01 10:00:00.5", "are shortened",
 		},
+		"exact FLOAT":      {"a\n1234.567\n", existing("float"), "a: 1234.567", ""},
+		"rounded FLOAT":    {"a\n8589973000\n", existing("float"), "a: 8589973000", "rounded to fit float"},
+		"member":           {"a\nit's\n", existing("enum('a','it''s')"), "a: it's", ""},
+		"equal member":     {"a\nb\nÁ\n", existing("enum('a','b')"), "a: b;Á", "such as Á in line 3"},
+		"members":          {"a\n\"a,b\"\n", existing("set('a','b')"), "a: a,b", ""},
+		"member order":     {"a\n\"b,a\"\n", existing("set('a','b')"), "a: b,a", "such as b,a in line 2"},
 		"alias":            {"a\n1.5\n", with(t, "type", "a=INT8"), "a: 2", "rounded"},
 		"null in CSV":      {"a\nnull\n[1]\n", existing("json"), "a: null;[1]", ""},
 		"missing in CSV":   {"a\nnull\nn/a\n", existing("json"), "a: null;NULL", "1 value such as n/a"},

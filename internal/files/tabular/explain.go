@@ -24,6 +24,7 @@ func (in *inferrer) explain(out *Column, requested bool, doubt string) (findings
 	}
 	if out.kind == text {
 		explainFixedLength(out, t, report)
+		explainMembers(out, report)
 		if doubt != "" {
 			report(" is text, because %s%s", doubt, remedy("TYPE", "converts it"))
 		} else if c.contrary.n > 0 && !requested && !o.AllText {
@@ -67,7 +68,7 @@ func (in *inferrer) explain(out *Column, requested bool, doubt string) (findings
 		}
 		report(": %s such as %s became NULL%s%s", count(missing.n, "value"), missing.example(), others, remedy("TEXT", "keeps them"))
 	}
-	if c.empty.n > 0 && (!out.jsonStrings || c.part.dialect.separator != 0) {
+	if c.empty.n > 0 && (out.kind != nested || c.empty.at.unit != "line" || slices.ContainsFunc(c.files, isDelimited)) {
 		report(": %s, first in %s, became NULL%s", count(c.empty.n, "empty string"), c.empty.at, remedy("TEXT", "keeps them"))
 	}
 	switch out.kind {
@@ -88,6 +89,8 @@ func (in *inferrer) explain(out *Column, requested bool, doubt string) (findings
 	}
 	return findings
 }
+
+func isDelimited(e fileEvidence) bool { return e.part.dialect.separator != 0 }
 
 // explainFixedLength reports what CHAR, BINARY and BIT do to strings.
 func explainFixedLength(out *Column, t sqlType, report func(string, ...any)) {
@@ -116,7 +119,6 @@ func explainFixedLength(out *Column, t sqlType, report func(string, ...any)) {
 }
 
 func (in *inferrer) explainNumbers(out *Column, t sqlType, requested bool, report func(string, ...any)) {
-	const floatDigits = 7
 	c, o := out.values, in.options
 	r := &c.numbers[out.kind]
 	if r.unit != "" {
@@ -143,7 +145,7 @@ func (in *inferrer) explainNumbers(out *Column, t sqlType, requested bool, repor
 	switch most := string(r.greatest); {
 	case requested && r.needed > t.scale:
 		report(": values with %s are rounded to fit %s", count(r.needed, "decimal place"), out.Type)
-	case requested && c.declared != "FLOAT" && t.name == "FLOAT" && (r.significant > floatDigits || r.huge),
+	case requested && c.declared != "FLOAT" && t.name == "FLOAT" && r.inexactFloat,
 		requested && (t.name == "DOUBLE" || t.name == "REAL") && r.inexact:
 		report(": values with %d digits are rounded to fit %s", r.significant, out.Type)
 	case requested || r.scale > 0 || !nameHas(c.name, dayWords):
@@ -166,9 +168,6 @@ func (in *inferrer) explainTemporals(out *Column, t sqlType, requested bool, rep
 	}
 	if c.may(dayMonth) && c.may(monthDay) && r.ordered.n > 0 && o.Order == "" {
 		report(": %s, like the dates of another column; %s changes that", read(&r.ordered), o.spell("date-order", ""))
-	}
-	if c.possible&temporalKinds != temporalKinds && r.ordered.n > 0 && o.Order == "" && in.files > 1 {
-		report(": all files have the same order of day and month, so %s", read(&r.ordered))
 	}
 	if r.minutes.n > 0 {
 		report(": %s, in hours and minutes", read(&r.minutes))

@@ -21,6 +21,8 @@ import (
 // File is a source of bytes that can be read several times.
 type File struct {
 	Name string
+	// Dir is the directory of the file, if Name does not include it.
+	Dir  string
 	Open func() (io.ReadCloser, error)
 }
 

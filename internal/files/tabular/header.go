@@ -167,6 +167,7 @@ func shapeOf(text string) shape {
 		return noShape
 	}
 	probe := newColumn("", calendar{})
+	probe.files = make([]fileEvidence, 1)
 	probe.add(cell{[]byte(text), bare}, &position{})
 	switch {
 	case probe.may(pointNumber) || probe.may(commaNumber) || !strings.ContainsFunc(text, func(r rune) bool { return !isDigit(r) }):

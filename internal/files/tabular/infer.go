@@ -19,12 +19,14 @@ type inferrer struct {
 	separator byte
 	mixed     bool
 	files     int
+	// proofs has a cell for each decimal separator and date order that a file proves.
+	proofs map[fileKind]string
 }
 
 // inferTypes assigns types to the columns.
 func (s *survey) inferTypes() error {
 	o, t := s.options, s.table
-	t.inferrer = inferrer{options: o, rows: int(t.Rows), files: len(t.parts)}
+	t.inferrer = inferrer{options: o, rows: int(t.Rows), files: len(t.parts), proofs: make(map[fileKind]string)}
 	for _, p := range t.parts {
 		t.inferrer.mixed = t.inferrer.mixed || p.dialect.separator != t.parts[0].dialect.separator
 		if d := p.dialect; d.null == "NULL" && d.crIsText {
@@ -123,6 +125,7 @@ func (in *inferrer) findConventions(columns []*column) {
 			if k <= commaNumber && c.numbers[k].separated.n > 0 && in.numberDoubt(c, k) == "" ||
 				k >= dayMonth && c.temporals[k-dayMonth].ordered.n > 0 && in.temporalDoubt(c, k) == "" {
 				proven |= 1 << k
+				in.addProofs(c, k)
 			}
 		}
 	}
@@ -155,7 +158,8 @@ func (in *inferrer) assign(out *Column, sqlType string) (findings []string, err 
 		out.Type = c.sqlType(out.kind, in.rows)
 	}
 	in.setConversion(out)
-	return in.explain(out, sqlType != "", doubt), nil
+	findings, err = in.checkFiles(out)
+	return append(findings, in.explain(out, sqlType != "", doubt)...), err
 }
 
 func (in *inferrer) setConversion(out *Column) {
@@ -181,8 +185,6 @@ func (in *inferrer) setConversion(out *Column) {
 		}
 	case unchecked:
 		out.local = t.name == "TIMESTAMP"
-	case nested:
-		out.jsonStrings = c.part.unit == "line"
 	case text:
 		out.keepSpaces = out.keepSpaces || t.name == "BIT"
 		out.hex = !c.notHex && !c.binary && c.values > 0 && c.part.dialect.separator != 0 && t.isBinary()
@@ -289,6 +291,7 @@ func (in *inferrer) inferKind(c *column) (k kind, doubt string, err error) {
 // numberKind chooses the decimal separator of a column of numbers.
 func (in *inferrer) numberKind(c *column) (kind, error) {
 	r := &c.numbers[pointNumber]
+	semicolons := func(e fileEvidence) bool { return e.part.dialect.separator == ';' && e.undecided(pointNumber) }
 	switch {
 	case !c.may(pointNumber):
 		return commaNumber, nil
@@ -297,7 +300,7 @@ func (in *inferrer) numberKind(c *column) (kind, error) {
 	case in.decimal == ',':
 		return commaNumber, nil
 	// Where the comma is the decimal separator, files have semicolons. With another separator, 1.234 beside 987 is still suspect.
-	case r.grouped.n == 0 && in.separator != ';' &&
+	case r.grouped.n == 0 && in.separator != ';' && !slices.ContainsFunc(c.files, semicolons) &&
 		(in.separator == ',' || in.separator == 0 || r.shortest > 0 || in.options.Target != nil):
 		return pointNumber, nil
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"strings"
 
 	"github.com/scree-db/scree/internal/files/parquet"
@@ -62,11 +61,6 @@ func detectLayouts(ctx context.Context, f File, o *Options) ([]*layout, error) {
 		}
 	}
 	l := &layout{file: f, options: o, unit: "row"}
-	for directory := range strings.SplitSeq(path.Dir(f.Name), "/") {
-		if key, _, found := strings.Cut(directory, "="); found && key != "" {
-			l.report("if the directory %s is a partition, its column %s is not in the file and not imported", directory, key)
-		}
-	}
 	switch {
 	case strings.HasPrefix(head, zipMagic+"\x03\x04"), strings.HasPrefix(head, zipMagic+"\x05\x06"):
 		return l.detectZip(ctx)

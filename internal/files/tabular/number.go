@@ -159,6 +159,21 @@ func (n *number) fitsDouble(literal []byte) bool {
 		bytes.Equal(want, digits(strconv.AppendFloat(nil, f, 'e', n.significant-1, 64)))
 }
 
+// fitsFloat reports whether a FLOAT is certain to preserve a literal from appendNumber.
+func (n *number) fitsFloat(literal []byte) bool {
+	const always = 6
+	if n.huge || n.significant != always+1 {
+		return !n.huge && n.significant <= always
+	}
+	want, err := strconv.ParseFloat(string(literal), 64)
+	if err != nil {
+		return false
+	}
+	var room [32]byte
+	got, err := strconv.ParseFloat(string(strconv.AppendFloat(room[:0], float64(float32(want)), 'e', -1, 32)), 64)
+	return err == nil && got == want
+}
+
 // approximate returns the value of a literal from appendNumber with a relative error of about 1e-15. A huge literal is NaN.
 func approximate(literal []byte) float64 {
 	value, divisor, fraction := 0.0, 1.0, false

@@ -2,6 +2,7 @@ package tabular
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -67,6 +68,10 @@ const (
 	Escaped Dialect = "escaped"
 	// Batch has tabs, backslash escapes and no quotes, and the word NULL is NULL, as in the output of SQL shells in batch mode.
 	Batch Dialect = "batch"
+	// Outfile is Escaped without quotes, as SELECT ... INTO OUTFILE writes by default.
+	Outfile Dialect = "outfile"
+	// Copy is the text format of PostgreSQL's COPY. It is Outfile with other escapes.
+	Copy Dialect = "copy"
 )
 
 // Order is the order of day, month and year in dates such as 03/04/26.
@@ -100,8 +105,8 @@ func (o *Options) Set(name, value string) error {
 		}
 	case "dialect":
 		o.Dialect = Dialect(value)
-		want = "csv, tsv, escaped or batch"
-		valid = o.Dialect == CSV || o.Dialect == TSV || o.Dialect == Escaped || o.Dialect == Batch
+		want = "csv, tsv, escaped, outfile, copy or batch"
+		valid = slices.Contains([]Dialect{CSV, TSV, Escaped, Outfile, Copy, Batch}, o.Dialect)
 	case "date-order":
 		o.Order = Order(value)
 		want, valid = "dmy, mdy or ymd", o.Order == DayFirst || o.Order == MonthFirst || o.Order == YearFirst

@@ -7,7 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
@@ -66,7 +68,7 @@ func (l *layout) scanDelimited(ctx context.Context, read func(n int), fn func(*r
 			return nil
 		case errors.Is(err, errQuote) && l.dialect.separator == '\t':
 			return fmt.Errorf("%s: %w; %s reads quotes as ordinary characters",
-				l.file.Name, err, l.options.spell("dialect", string(TSV)))
+				l.file.Name, err, l.options.spell("dialect", string(l.dialect.withoutQuotes())))
 		case err != nil:
 			return fmt.Errorf("%s: %w", l.file.Name, err)
 		}
@@ -106,6 +108,9 @@ func (s *recordReader) next() (_ *record, err error) {
 	s.buf, s.ends = s.buf[:0], s.ends[:0]
 	if s.text, err = s.readLine(); err != nil {
 		return nil, err
+	}
+	if s.byteEscapes && string(s.text[:s.contentEnd(s.text)]) == `\.` {
+		return nil, fmt.Errorf(`line %d is the end marker \. of a script: remove it and the lines after it`, s.line)
 	}
 	s.record = record{cells: s.record.cells[:0], line: s.line}
 	for at := 0; at >= 0; {
@@ -230,8 +235,7 @@ func (s *recordReader) escapedCell(from int) (next int, err error) {
 		case c != '\\' || i+1 == len(s.text) || i+1 == end && s.text[end] != '\n':
 			s.buf = append(s.buf, c)
 		case i+1 < end:
-			i++
-			s.unescape(s.text[i])
+			i += s.unescape(s.text[i+1 : end])
 		default:
 			s.buf = append(s.buf, '\n')
 			if s.text, err = s.readLine(); err != nil && !errors.Is(err, io.EOF) {
@@ -245,12 +249,44 @@ func (s *recordReader) escapedCell(from int) (next int, err error) {
 	return -1, nil
 }
 
-// unescape appends what a backslash and c stand for.
-func (s *recordReader) unescape(c byte) {
-	if !s.allEscapes && c != s.separator && strings.IndexByte("0nrtbZ'\"\\\n", c) < 0 {
+// unescape appends the character of the escape at the start of text, which follows a backslash. It returns the escape's length.
+func (s *recordReader) unescape(text []byte) int {
+	c := text[0]
+	if s.byteEscapes {
+		if value, n := byteEscape(text); n > 0 {
+			s.buf = append(s.buf, value)
+			return n
+		}
+	}
+	switch {
+	case s.controlEscapes && c == 'f':
+		c = '\f'
+	case s.controlEscapes && c == 'v':
+		c = '\v'
+	case c == s.separator, strings.IndexByte("0nrtb'\"\\\n", c) >= 0, c == 'Z' && !s.byteEscapes:
+		c = syntax.Unescaped(c)
+	case s.allEscapes:
+		r, _ := utf8.DecodeRune(text)
+		s.record.warnWith("the backslash of an unknown escape was dropped", shorten(`\`+string(r)))
+	default:
 		s.buf = append(s.buf, '\\')
 	}
-	s.buf = append(s.buf, syntax.Unescaped(c))
+	s.buf = append(s.buf, c)
+	return 1
+}
+
+// byteEscape parses up to three octal digits, or x and up to two hexadecimal digits. n is 0 if text begins with neither.
+func byteEscape(text []byte) (value byte, n int) {
+	from, base := 0, 8
+	if text[0] == 'x' {
+		from, base = 1, 16
+	}
+	for n = min(len(text), 3); n > from; n-- {
+		if v, err := strconv.ParseUint(string(text[from:n]), base, 16); err == nil {
+			return byte(v), n
+		}
+	}
+	return 0, 0
 }
 
 // quotedCell reads the cell that begins at s.text[from] and has its opening quote at s.text[quote].
@@ -260,8 +296,7 @@ func (s *recordReader) quotedCell(from, quote int) (next int, _ form, err error)
 		for text := s.text; i < len(text); i++ {
 			switch c := text[i]; {
 			case c == '\\' && i+1 < len(text) && (s.escapes || s.escapedQuotes && (text[i+1] == '"' || text[i+1] == c)):
-				i++
-				s.unescape(text[i])
+				i += s.unescape(text[i+1:])
 			case stray && (c == s.separator || i >= s.contentEnd(text)): // "Hello" she said
 				s.buf = s.buf[:begin]
 				return s.bareCell(from)

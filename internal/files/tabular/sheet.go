@@ -21,7 +21,9 @@ import (
 type cellInfo struct {
 	kind           string // the attribute t
 	style          int
-	formula, value bool // the cell has these elements
+	formula, value bool         // the cell has these elements
+	index          string       // of a shared string
+	inline         *sheetString // replaces the library's value of an inline string
 }
 
 // sheetScanner reads the attributes of a sheet's cells, row by row.
@@ -76,9 +78,24 @@ func (s *sheetScanner) advance() error {
 		case e.Name.Local == "f" && last >= 0 && e.Name.Space != formulaExtension:
 			s.cells[last].formula = true
 		case (e.Name.Local == "v" || e.Name.Local == "is") && last >= 0:
-			s.cells[last].value = true
+			if err := s.readValue(&s.cells[last], &e); err != nil && s.limit.N > 0 { // the next iteration reports the limit
+				return err
+			}
 		}
 	}
+}
+
+// readValue reads the element with a cell's value if that is a shared or inline string.
+func (s *sheetScanner) readValue(info *cellInfo, e *xml.StartElement) (err error) {
+	switch info.value = true; {
+	case info.kind == "s" && e.Name.Local == "v":
+		err = s.d.DecodeElement(&info.index, e)
+	case info.kind == "inlineStr" && e.Name.Local == "is":
+		var text richText
+		err = s.d.DecodeElement(&text, e)
+		info.inline = text.decode()
+	}
+	return err
 }
 
 // formulaExtension is the namespace of formulas that belong to no cell, such as those of conditional formats.
@@ -131,13 +148,17 @@ func (w *workbook) hasValues(sheet string) (found bool, err error) {
 }
 
 // scan calls fn with each row of a sheet, and then end with the ranges of merged cells.
-func (w *workbook) scan(ctx context.Context, file, sheet string, fn func(*record) error, end func(merged tally)) (err error) {
+func (w *workbook) scan(
+	ctx context.Context, file, sheet string, shared *sharedStrings, fn func(*record) error, end func(merged tally),
+) (err error) {
 	failed := func(err error) error { return fmt.Errorf("%s: sheet %s: %w", file, shorten(sheet), err) }
 	properties, err := w.GetWorkbookProps()
 	if err != nil {
 		return failed(err)
 	}
-	cells := sheetCells{w: w, formats: make(map[int]numberFormat), from1904: properties.Date1904 != nil && *properties.Date1904}
+	cells := sheetCells{
+		w: w, shared: shared, formats: make(map[int]numberFormat), from1904: properties.Date1904 != nil && *properties.Date1904,
+	}
 	s, err := w.scanSheet(sheet)
 	if err != nil {
 		return failed(err)
@@ -179,6 +200,7 @@ func (w *workbook) scan(ctx context.Context, file, sheet string, fn func(*record
 // sheetCells converts the raw values of a sheet to cells.
 type sheetCells struct {
 	w        *workbook
+	shared   *sharedStrings
 	formats  map[int]numberFormat // by style
 	from1904 bool
 }
@@ -191,6 +213,10 @@ func (s *sheetCells) fill(r *record, values []string, infos []cellInfo) error {
 		value := ""
 		if i < len(values) {
 			value = values[i]
+		}
+		value, err := s.shared.text(r, &info, value)
+		if err != nil {
+			return err
 		}
 		c := cell{[]byte(value), textual}
 		switch {

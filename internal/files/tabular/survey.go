@@ -59,6 +59,8 @@ type survey struct {
 	columns []*column
 	byName  map[string][]int // by lower-case name
 	table   *Table
+	// partitions lists the partition columns that have been reported.
+	partitions []string
 }
 
 // Survey reads files and infers one table from them. Columns with the same name in different files are merged.
@@ -74,6 +76,7 @@ func Survey(ctx context.Context, files []File, o Options) (*Table, error) {
 			if err := s.add(ctx, l); err != nil {
 				return nil, err
 			}
+			s.reportPartitions(l, f)
 		}
 	}
 	for _, p := range s.table.parts {
@@ -87,6 +90,7 @@ func Survey(ctx context.Context, files []File, o Options) (*Table, error) {
 		return nil, fmt.Errorf("%s: the file has no columns", files[0].Name)
 	}
 	s.nameColumns()
+	s.reportAbsentColumns()
 	return s.table, s.inferTypes()
 }
 
@@ -239,8 +243,10 @@ func (p *partSurvey) addColumns() error {
 			}
 			s.columns = append(s.columns, newColumn(name, calendar{s.options.Order, s.options.FirstYear}))
 			s.byName[key], s.columns[at].declared, s.columns[at].decimal = append(s.byName[key], at), declared, s.options.Decimal
+			s.columns[at].memberCheck = newMemberCheck(name, s.options)
 		}
 		c := s.columns[at]
+		c.files = append(c.files, fileEvidence{part: p.layout})
 		if c.part, c.named = p.layout, c.named || named; c.declared != declared {
 			c.declared = "" // the files disagree, so the values decide
 		}
@@ -286,12 +292,13 @@ func (p *partSurvey) describe() {
 	}
 }
 
-// dropUnusedColumns removes the columns that have neither a name nor a value. A separator at the end of each line produces one.
+// dropUnusedColumns removes the columns without a name, a value or an explicit NULL. A separator at the end of each line
+// produces one.
 func (s *survey) dropUnusedColumns() {
 	index := make([]int, len(s.columns))
 	var kept []*column
 	for i, c := range s.columns {
-		if index[i] = -1; c.named || c.values+c.missing.n > 0 {
+		if index[i] = -1; c.named || c.values+c.missing.n+c.nulls.n > 0 {
 			index[i], kept = len(kept), append(kept, c)
 		}
 	}

@@ -33,6 +33,8 @@ type workbook struct {
 	parts map[string]string
 }
 
+var errNoPart = errors.New("the workbook has no part")
+
 // withWorkbook opens a workbook and calls fn. It returns a panic of the library as an error.
 func (f File) withWorkbook(ctx context.Context, read func(n int), fn func(*workbook) error) (err error) {
 	archive, file, err := f.openZip(ctx, read)
@@ -89,7 +91,7 @@ func (w *workbook) openPart(name string) (io.ReadCloser, error) {
 			return part.Open()
 		}
 	}
-	return nil, fmt.Errorf("the workbook has no part %s", name)
+	return nil, fmt.Errorf("%w %s", errNoPart, name)
 }
 
 func (w *workbook) decodePart(name string, into any) error {
@@ -137,9 +139,13 @@ func (w *workbook) findSheets() error {
 
 func (l *layout) detectWorkbook(ctx context.Context) error {
 	var sheet string
+	var shared *sharedStrings
 	err := l.file.withWorkbook(ctx, nil, func(w *workbook) (err error) {
 		if sheet, err = l.chooseSheet(w); err != nil {
 			return err
+		}
+		if shared, err = w.readSharedStrings(ctx); err != nil {
+			return fmt.Errorf("%s: %w", l.file.Name, err)
 		}
 		return l.reportAnnotations(w, sheet)
 	})
@@ -151,13 +157,13 @@ func (l *layout) detectWorkbook(ctx context.Context) error {
 	end := func(merged tally) {
 		if merged.n > 0 {
 			once.Do(func() {
-				l.report("in %s of merged cells, such as %s, only the first cell has the value; the others are empty",
+				l.report("in %s of merged cells, such as %s, the value is not copied from the first cell to the others",
 					count(merged.n, "range"), shorten(merged.value))
 			})
 		}
 	}
 	l.scan = func(ctx context.Context, read func(n int), fn func(*record) error) error {
-		return l.file.withWorkbook(ctx, read, func(w *workbook) error { return w.scan(ctx, l.file.Name, sheet, fn, end) })
+		return l.file.withWorkbook(ctx, read, func(w *workbook) error { return w.scan(ctx, l.file.Name, sheet, shared, fn, end) })
 	}
 	return l.detectGrid(ctx)
 }

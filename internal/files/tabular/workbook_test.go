@@ -29,8 +29,8 @@ func zipOf(t testing.TB, files ...string) string {
 	return out.String()
 }
 
-// sheetOf returns a minimal workbook whose only sheet has the given XML rows.
-func sheetOf(t testing.TB, rows string) string {
+// sheetOf returns a minimal workbook whose only sheet has the given XML rows. shared holds the items of its string table.
+func sheetOf(t testing.TB, rows string, shared ...string) string {
 	const (
 		main      = `xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"`
 		relations = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
@@ -42,6 +42,7 @@ func sheetOf(t testing.TB, rows string) string {
 		`<workbook `+main+` xmlns:r="`+relations+`"><sheets><sheet name="s" sheetId="1" r:id="b"/></sheets></workbook>`,
 		"xl/_rels/workbook.xml.rels",
 		list+`<Relationship Id="b" Type="`+relations+`/worksheet" Target="worksheets/sheet1.xml"/></Relationships>`,
+		"xl/sharedStrings.xml", `<sst `+main+`>`+strings.Join(shared, "")+`</sst>`,
 		"xl/worksheets/sheet1.xml", `<worksheet `+main+`><sheetData>`+rows+`</sheetData></worksheet>`)
 }
 

@@ -15,7 +15,7 @@ const ways = {
   header: ["Header", { [detected]: null, yes: true, no: false }],
   skip_rows: ["Skip rows"],
   separator: ["Separator", { [detected]: "", commas: ",", semicolons: ";", tabs: "\t", bars: "|" }],
-  dialect: ["Dialect", { [detected]: "", csv: "csv", tsv: "tsv", escaped: "escaped", batch: "batch" }],
+  dialect: ["Dialect", { [detected]: "", csv: "csv", tsv: "tsv", escaped: "escaped", outfile: "outfile", copy: "copy", batch: "batch" }],
   order: ["Date order", { [detected]: "", dmy: "dmy", mdy: "mdy", ymd: "ymd" }],
   first_year: ["First year"],
   decimal: ["Decimal", { [detected]: "", point: ".", comma: "," }],
