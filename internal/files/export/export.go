@@ -3,6 +3,7 @@ package export
 
 import (
 	"database/sql"
+	"errors"
 	"strings"
 )
 
@@ -55,6 +56,9 @@ func (c Column) Binary() bool {
 	}
 	return false
 }
+
+// errNotUTF8 is the error of formats that are defined for UTF-8 only.
+var errNotUTF8 = errors.New("the text is not UTF-8, which the format requires: use SET NAMES utf8mb4, or CAST it AS BINARY")
 
 // Strings converts cells to strings. A nil cell becomes "NULL".
 func Strings(cells []sql.RawBytes) []string {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/big"
 	"time"
+	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v17/parquet"
 	"github.com/apache/arrow/go/v17/parquet/compress"
@@ -49,6 +50,9 @@ func (p *parquetWriter) Head(columns []Column) (err error) {
 	p.columns = columns
 	fields := make(schema.FieldList, len(columns))
 	for i, name := range uniqueNames(columns) {
+		if !utf8.ValidString(name) {
+			return fmt.Errorf("column name %q: %w", name, errNotUTF8)
+		}
 		c := columns[i]
 		if p.decimal128 && c.WideDecimal() {
 			c.Precision = Decimal128Digits
@@ -82,7 +86,9 @@ func (u deferredErrorWriter) Write(b []byte) (int, error) {
 // Row implements Writer.
 func (p *parquetWriter) Row(cells []sql.RawBytes) error {
 	for i, cell := range cells {
-		if err := p.values[i].add(cell); err != nil {
+		if err := p.values[i].add(cell); errors.Is(err, errNotUTF8) {
+			return fmt.Errorf("column %s: %w", p.columns[i].Name, err)
+		} else if err != nil {
 			return fmt.Errorf("column %s: Parquet cannot represent %s: %w", p.columns[i].Name, cell, err)
 		}
 		p.bytes += len(cell)

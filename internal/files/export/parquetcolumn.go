@@ -5,6 +5,7 @@ import (
 	"math/big"
 	"strconv"
 	"time"
+	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v17/parquet"
 	"github.com/apache/arrow/go/v17/parquet/file"
@@ -103,8 +104,14 @@ func parquetType(c Column) (parquetColumn, storageType) {
 			return t.UnixMicro(), err
 		}, parquet.Types.Int64, schema.NewTimestampLogicalTypeForce(false, schema.TimeUnitMicros), 0)
 	}
-	text := func(cell []byte) (parquet.ByteArray, error) { return bytes.Clone(cell), nil }
-	if c.Binary() {
+	binary := c.Binary()
+	text := func(cell []byte) (parquet.ByteArray, error) {
+		if !binary && !utf8.Valid(cell) {
+			return nil, errNotUTF8
+		}
+		return bytes.Clone(cell), nil
+	}
+	if binary {
 		return newColumn(text, parquet.Types.ByteArray, schema.NoLogicalType{}, 0)
 	}
 	return newColumn(text, parquet.Types.ByteArray, schema.StringLogicalType{}, 0)

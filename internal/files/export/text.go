@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 )
 
 // tsvWriter writes tab-separated values.
@@ -222,7 +223,7 @@ func (o *jsonWriter) Head(columns []Column) error {
 	for _, name := range uniqueNames(columns) {
 		key, err := jsonString([]byte(name))
 		if err != nil {
-			return err
+			return fmt.Errorf("column name %q: %w", name, err)
 		}
 		o.keys = append(o.keys, append(key, ':'))
 	}
@@ -292,6 +293,8 @@ func jsonValue(c Column, cell []byte) ([]byte, error) {
 		return strconv.AppendUint(nil, bitValue(cell), 10), nil
 	case c.Numeric():
 		return jsonNumber(cell), nil
+	case c.Kind == "JSON" && !utf8.Valid(cell):
+		return nil, errNotUTF8
 	case c.Kind == "JSON":
 		return cell, nil
 	case c.Binary():
@@ -309,6 +312,9 @@ func jsonNumber(text []byte) []byte {
 }
 
 func jsonString(text []byte) ([]byte, error) {
+	if !utf8.Valid(text) {
+		return nil, errNotUTF8
+	}
 	var out bytes.Buffer
 	e := json.NewEncoder(&out)
 	e.SetEscapeHTML(false)
