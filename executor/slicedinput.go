@@ -17,8 +17,8 @@ type batchSlicer struct {
 	sel      []int32
 }
 
-// take returns up to n rows. It reads another batch from in if the last one is used up.
-func (s *batchSlicer) take(ctx context.Context, in Operator, n int) (b Batch, err error) {
+// read returns up to n rows. It pulls another batch from in if the last one is used up.
+func (s *batchSlicer) read(ctx context.Context, in Operator, n int) (b Batch, err error) {
 	if s.next == 0 {
 		if s.input, err = in.Next(ctx); err != nil {
 			return Batch{}, err
@@ -53,7 +53,7 @@ type slicedInput struct {
 const slicedRows = 64
 
 func (s *slicedInput) Next(ctx context.Context) (Batch, error) {
-	return s.slicer.take(ctx, s.Operator, slicedRows)
+	return s.slicer.read(ctx, s.Operator, slicedRows)
 }
 
 // generatesLongStrings reports whether an expression of e may build long strings from short arguments.

@@ -43,7 +43,7 @@ func isWide(e *tipb.Expr) bool {
 }
 
 func (p *wideProjection) Next(ctx context.Context) (Batch, error) {
-	b, err := p.slicer.take(ctx, p.in, p.step)
+	b, err := p.slicer.read(ctx, p.in, p.step)
 	if err != nil {
 		return Batch{}, err
 	}

@@ -94,6 +94,7 @@ const sharedFileSystem = "github.com/cockroachdb/pebble/v2/vfs"
 // mayUseRegexp lists the packages that match names and numbers with regular expressions.
 var mayUseRegexp = []string{
 	"sql-gateway/exec/fulltext", "sql-gateway/planner/scalar", "sql-gateway/meta/schema", "internal/files/objectstore",
+	"internal/files/tabular",
 }
 
 func TestImportLayers(t *testing.T) {

@@ -91,7 +91,7 @@ func (tg *target) hasAmbiguousTime(r []datum.Datum) bool {
 	return false
 }
 
-// copiedTime is what is known about a TIMESTAMP that an assignment reads.
+// copiedTime describes a TIMESTAMP that an assignment reads.
 type copiedTime struct {
 	datum.Datum
 	exact bool // Datum.ComesAgain is known
