@@ -142,7 +142,7 @@ func merging(f *tipb.Expr, partial bool, state []*tipb.FieldType) *tipb.Expr {
 	if partial {
 		mode = tipb.AggFunctionMode_Partial2Mode
 	}
-	g := &tipb.Expr{Tp: f.Tp, FieldType: f.FieldType, AggFuncMode: &mode}
+	g := &tipb.Expr{Tp: f.Tp, Val: f.Val, FieldType: f.FieldType, AggFuncMode: &mode}
 	for _, ft := range state {
 		g.Children = append(g.Children, &tipb.Expr{Tp: tipb.ExprType_ColumnRef, FieldType: ft})
 	}
