@@ -90,3 +90,26 @@ func TestAppendIsLikeInsert(t *testing.T) {
 	require.Equal(t, "2026-06-30 22:30:00|2026-07-01 00:30:00|2026-07-01|1|1.56|10,"+
 		"2026-10-25 00:30:00|2026-10-25 02:30:00|2026-10-25|1,2026-10-25 01:30:00|2026-10-25 02:30:00|2026-10-25|1", rows)
 }
+
+// A first cell may look like a byte order mark, and an append must not convert to other types than it has checked.
+func TestAppendKeepsFirstCellAndTypes(t *testing.T) {
+	c := testcluster.Start(t, testcluster.Options{})
+	c.Exec("CREATE TABLE test.t (b BLOB, n DECIMAL(5,2))")
+	server := mysql.NewConfig()
+	server.Net, server.Addr, server.User = "tcp", c.Gateway.Addr().String(), "root"
+	path := filepath.Join(t.TempDir(), "t.csv")
+	o := fileimport.Options{Server: server, Database: "test", Mode: fileimport.Append, Files: []tabular.File{tabular.OnDisk(path)}}
+	var plan *fileimport.Result
+	for _, mark := range []string{"FFFE6800", "EFBBBF68"} {
+		require.NoError(t, os.WriteFile(path, []byte("b,n\n0x"+mark+",1.55\n"), 0o600))
+		var err error
+		plan, err = fileimport.Plan(t.Context(), o)
+		require.NoError(t, err)
+		require.NoError(t, plan.Import(t.Context(), o))
+	}
+	c.Exec("ALTER TABLE test.t MODIFY n DECIMAL(6,3)")
+	require.ErrorContains(t, plan.Import(t.Context(), o), "column n was changed")
+	var rows string
+	require.NoError(t, c.DB.QueryRow("SELECT GROUP_CONCAT(HEX(b) ORDER BY b) FROM test.t").Scan(&rows))
+	require.Equal(t, "EFBBBF68,FFFE6800", rows)
+}

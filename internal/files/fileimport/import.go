@@ -52,6 +52,8 @@ type Result struct {
 	Name, Statement string
 	// generated holds the lower-case names of the existing table's generated columns, which an append leaves out.
 	generated map[string]bool
+	// types are the existing table's column types that the findings of an append are for.
+	types map[string]string
 }
 
 // Plan infers the table from the files. It connects to the server only to replace or append. For an append, the columns get the
@@ -70,7 +72,7 @@ func Plan(ctx context.Context, o Options) (*Result, error) {
 		return nil, err
 	}
 	r := newResult(name, t)
-	r.Findings = append(r.Findings, r.leaveOut(table.generated)...)
+	r.Findings = append(r.Findings, r.appendTo(table)...)
 	if o.Mode == Replace && o.Server != nil {
 		findings, err := r.ForReplace(ctx, o)
 		if err != nil {
@@ -98,11 +100,11 @@ func (r *Result) ForReplace(ctx context.Context, o Options) (findings []string, 
 	return []string{"the triggers of the old table are dropped with it: " + triggers.String}, nil
 }
 
-// leaveOut makes an append skip the given columns, and returns findings about them.
-func (r *Result) leaveOut(generated map[string]bool) (findings []string) {
-	r.generated = generated
+// appendTo records the target of an append, and returns findings about the generated columns, which it skips.
+func (r *Result) appendTo(table existing) (findings []string) {
+	r.generated, r.types = table.generated, table.types
 	for _, c := range r.Columns {
-		if generated[strings.ToLower(c.Name)] {
+		if r.generated[strings.ToLower(c.Name)] {
 			findings = append(findings, "column "+c.Name+" was left out, because the table generates it")
 		}
 	}
@@ -154,7 +156,7 @@ func (r *Result) ForAppend(ctx context.Context, o Options) (*Result, error) {
 		return nil, err
 	}
 	r = newResult(r.Name, t)
-	r.Findings = append(r.Findings, r.leaveOut(table.generated)...)
+	r.Findings = append(r.Findings, r.appendTo(table)...)
 	return r, nil
 }
 
@@ -406,6 +408,15 @@ func (l *loader) checkWarnings(ctx context.Context) error {
 
 // appendFrom inserts the rows of the staging table into the target table.
 func (l *loader) appendFrom(ctx context.Context, from string) error {
+	var now existing
+	if err := now.read(ctx, l.Options, l.plan.Name); err != nil {
+		return err
+	}
+	for name, planned := range l.plan.types {
+		if current, ok := now.types[name]; ok && current != planned {
+			return fmt.Errorf("column %s was changed from %s to %s during the import; nothing was appended", name, planned, current)
+		}
+	}
 	var columns []string
 	for _, c := range l.plan.Columns {
 		if !l.plan.generated[strings.ToLower(c.Name)] {

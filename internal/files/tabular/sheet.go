@@ -156,8 +156,13 @@ func (w *workbook) scan(
 	if err != nil {
 		return failed(err)
 	}
+	calculation, err := w.GetCalcProps()
+	if err != nil {
+		return failed(err)
+	}
 	cells := sheetCells{
 		w: w, shared: shared, formats: make(map[int]numberFormat), from1904: properties.Date1904 != nil && *properties.Date1904,
+		uncalculated: calculation.FullCalcOnLoad != nil && *calculation.FullCalcOnLoad,
 	}
 	s, err := w.scanSheet(sheet)
 	if err != nil {
@@ -203,6 +208,8 @@ type sheetCells struct {
 	shared   *sharedStrings
 	formats  map[int]numberFormat // by style
 	from1904 bool
+	// uncalculated is true if the workbook asks for its formulas to be calculated when it is opened.
+	uncalculated bool
 }
 
 func (s *sheetCells) fill(r *record, values []string, infos []cellInfo) error {
@@ -217,6 +224,9 @@ func (s *sheetCells) fill(r *record, values []string, infos []cellInfo) error {
 		value, err := s.shared.text(r, &info, value)
 		if err != nil {
 			return err
+		}
+		if info.formula && s.uncalculated && value == "0" {
+			r.warn("a formula's saved result 0 may be a placeholder: open and save the workbook to calculate it")
 		}
 		c := cell{[]byte(value), textual}
 		switch {

@@ -150,10 +150,20 @@ func (s *sheetCells) number(value string, f numberFormat) cell {
 		return cell{[]byte(strings.Repeat("0", max(f.width-len(value), 0)) + value), verbatim}
 	case integer:
 		return cell{[]byte(value), numeric}
+	case exceedsDouble(value, v):
+		return cell{[]byte(value), numeric}
 	case v == math.Trunc(v) && math.Abs(v) < 1e15:
 		return cell{strconv.AppendInt(nil, int64(v), 10), numeric}
 	}
 	return cell{strconv.AppendFloat(nil, v, 'g', -1, 64), numeric} // files have 1.1 as 1.1000000000000001
+}
+
+// exceedsDouble reports whether value, a plain decimal that parses as v, has digits that no printing of v has.
+func exceedsDouble(value string, v float64) bool {
+	_, fraction, found := strings.Cut(value, ".")
+	const exactMax = 15 // characters that every double reproduces
+	return found && len(value) > exactMax && strings.Trim(value, "-.0123456789") == "" &&
+		strconv.FormatFloat(v, 'f', len(fraction), 64) != value && strconv.FormatFloat(v, 'f', -1, 64) != value
 }
 
 // time converts a number of days. precise is true if the file has enough digits for microseconds.

@@ -116,6 +116,13 @@ func TestSheetCells(t *testing.T) {
 	}
 }
 
+func TestSheetDigitsBeyondDouble(t *testing.T) {
+	const rows = `<row><c t="str"><v>n</v></c></row><row><c><v>99999999999999.99</v></c></row>` +
+		`<row><c><v>9.300000000000001</v></c></row>`
+	cells, _ := summary(t, sheetOf(t, rows), Options{})
+	require.Equal(t, "n: 99999999999999.99;9.3", cells)
+}
+
 func TestWorkbookAnnotationsAreReported(t *testing.T) {
 	book := excelize.NewFile()
 	require.NoError(t, book.SetSheetCol("Sheet1", "A1", &[]any{"n", 1}))

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"io"
+	"slices"
 )
 
 // null is NULL in the format of LOAD DATA.
@@ -15,6 +16,7 @@ const null = `\N`
 func (t *Table) Write(ctx context.Context, w io.Writer, read func(n int)) error {
 	out := bufio.NewWriterSize(w, 1<<16)
 	var line []byte
+	first := true
 	for _, p := range t.parts {
 		err := t.eachRow(ctx, p, read, func(values [][]byte) error {
 			line = line[:0]
@@ -24,6 +26,10 @@ func (t *Table) Write(ctx context.Context, w io.Writer, read func(n int)) error 
 				}
 				line = append(line, v...)
 			}
+			if first && len(line) > 0 && line[0] >= 0xef { // LOAD DATA would take it for a byte order mark
+				line = slices.Insert(line, 0, '\\')
+			}
+			first = false
 			_, err := out.Write(append(line, '\n'))
 			return err
 		})
