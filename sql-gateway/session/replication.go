@@ -443,6 +443,15 @@ func setFilter(f *replica.Filter, options []dialect.ReplicationOption) error {
 	return nil
 }
 
+// WarnOfChannel implements show.Source.
+func (s source) WarnOfChannel(ctx context.Context, name string) error {
+	messages, err := replica.Warnings(ctx, s.e.s.srv.client, name)
+	for _, message := range messages {
+		s.e.s.warn("Warning", mysql.ErrBinlogUnsafeStatement, message)
+	}
+	return err
+}
+
 // Replication implements show.Source.
 func (s source) Replication(ctx context.Context) ([]replica.Status, error) {
 	list, err := replica.Statuses(ctx, s.e.s.srv.client)

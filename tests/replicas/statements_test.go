@@ -179,6 +179,14 @@ func TestWarnings(t *testing.T) {
 		{`CREATE TABLE b (s VARCHAR(9) AS (_latin1'C:\\temp'))`, "escape sequence in the expression of column s of test.b"},
 		{"CREATE TABLE c (p VARCHAR(9), CONSTRAINT f FOREIGN KEY (p) REFERENCES p (id) ON UPDATE CASCADE)", ""},
 		{"ALTER TABLE c ADD g INT AS (LENGTH(p)) STORED", "column g is generated from a column that foreign key f changes"},
+		{"CREATE TABLE z (x DATETIME, d DATE AS (DATE(x)) STORED)", "column d of test.z itself, and may get NULL"},
+		{"CREATE TABLE r (a TIMESTAMP NULL, b TIMESTAMP AS (a) STORED NULL)", "column b of test.r in its own time zone"},
+		{"CREATE TABLE v (n INT, d DECIMAL(5,3), s CHAR(3), e DECIMAL(5,3))", ""},
+		{"ALTER TABLE v MODIFY e DECIMAL(5,1)", ""}, // it has no rows
+		{"INSERT INTO v VALUES (1, 1.5, 'a', 1)", ""},
+		{"ALTER TABLE v MODIFY n BIGINT, ADD w VARCHAR(9) DEFAULT 'new', ADD at DATETIME DEFAULT NOW()", ""},
+		{"ALTER TABLE v MODIFY d DECIMAL(5,1), MODIFY s CHAR(3) CHARACTER SET latin1", "values of columns d, s of test.v themselves"},
+		{"ALTER TABLE v MODIFY n CHAR(9)", ""}, // the log has the rows
 		{"SET foreign_key_checks = 0", ""},
 		{"ALTER TABLE p CONVERT TO CHARACTER SET latin1", "Replicas lack foreign key f of test.c"},
 	} {

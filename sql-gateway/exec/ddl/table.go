@@ -2,8 +2,10 @@ package ddl
 
 import (
 	"context"
+	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -24,8 +26,12 @@ func (s *Statement) change(ctx context.Context) (wire.OK, error) {
 	}
 	s.addDefaultCollations()
 	ok, warnings, err := s.changeSchema(ctx)
+	logs := s.Vars.Text("log_bin") == "ON"
+	if !logs { // the cluster has no replicas
+		warnings = slices.DeleteFunc(warnings, func(w schema.Warning) bool { return w.Code == mysql.ErrBinlogUnsafeStatement })
+	}
 	s.warn(warnings)
-	if err == nil && s.Vars.Text("log_bin") == "ON" {
+	if err == nil && logs {
 		s.warnOfReplicas()
 	}
 	return ok, err

@@ -48,6 +48,7 @@ func replicaStatus(ctx context.Context, q *request, t *Result) error {
 	for _, s := range list {
 		if q.stmt.Table == nil || q.stmt.Table.Name.L == s.Channel.Name {
 			t.Add(replicaRow(&s, time.Now())...)
+			err = cmp.Or(err, q.WarnOfChannel(ctx, s.Channel.Name))
 		}
 	}
 	return err

@@ -36,6 +36,8 @@ type Source interface {
 	NextAutoInc(ctx context.Context, t *schema.Table) (uint64, error)
 	// Replication returns the status of the channels from which the cluster replicates.
 	Replication(ctx context.Context) ([]replica.Status, error)
+	// WarnOfChannel adds the stored warnings of a replication channel to those of the statement.
+	WarnOfChannel(ctx context.Context, name string) error
 	// ImportJobs returns the file import jobs that the user may see.
 	ImportJobs() []ImportJob
 	// Configs returns the configuration of every instance of the cluster.

@@ -52,7 +52,7 @@ func (c *Catalog) AlterTable(ctx context.Context, db string, stmt *ast.AlterTabl
 			return nil, err
 		}
 	}
-	if ctx, err = withAlteration(ctx, c.Current(), db, stmt, old, a, settings.Now); err != nil {
+	if ctx, err = c.withAlteration(ctx, db, stmt, old, a, settings.Now); err != nil {
 		return nil, err
 	}
 	renumbered := rebasesAutoInc(old, a.Table, stmt.Specs)

@@ -139,9 +139,10 @@ func (r *replay) renameTables(s *schema.Snapshot, db string, pairs []*ast.TableT
 	return nil
 }
 
-// withAlteration returns the context under which an ALTER TABLE is logged. db is the client's current database.
-func withAlteration(
-	ctx context.Context, s *schema.Snapshot, db string, stmt *ast.AlterTableStmt, old *schema.Table, a *schema.Alteration, now int64,
+// withAlteration returns the context under which an ALTER TABLE is logged. db is the client's current database. It adds a warning
+// to a if replicas compute values of existing rows themselves.
+func (c *Catalog) withAlteration(
+	ctx context.Context, db string, stmt *ast.AlterTableStmt, old *schema.Table, a *schema.Alteration, now int64,
 ) (context.Context, error) {
 	r, logged := newReplay(changes.ChangeOf(ctx))
 	if logged == nil || !slices.ContainsFunc(stmt.Specs, func(s *ast.AlterTableSpec) bool {
@@ -149,9 +150,17 @@ func withAlteration(
 	}) {
 		return changes.WithChange(ctx, nil), nil
 	}
+	s := c.Current()
 	change, err := a.ForReplica(s, old, time.UnixMicro(now), rebasesAutoInc(old, a.Table, stmt.Specs))
 	if err != nil {
 		return nil, err
+	}
+	if len(change.Computed) > 0 {
+		if some, err := hasRows(ctx, c.store, old); err != nil {
+			return nil, err
+		} else if some {
+			a.Warnings = append(a.Warnings, schema.ComputedWarning(old, change.Computed))
+		}
 	}
 	name := old.TableName()
 	if a.Renames(old, db) {

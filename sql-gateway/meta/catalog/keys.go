@@ -112,7 +112,7 @@ var kinds = []kind{
 	{"m_ys", byID, false},                       // changes: u64be(chunk): segment of the binary log
 	{"m_wc", byName, false},                     // replica: Channel as JSON
 	{"m_wp", byName, true},                      // replica: how far a channel is, which goes back with the rows
-	{"m_ws", byName, false},                     // replica: State as JSON
+	{"m_ws", byName, false},                     // replica: State and warnings as JSON
 }
 
 // keys are all that a record of the kind may have. Ids are positive and less than 1<<56, and no text has a byte 0xff.

@@ -28,6 +28,8 @@ type Portability struct {
 	Columns []*Column
 	// UsesCollation is set if the expression compares text or changes its letter case.
 	UsesCollation bool
+
+	convertsDates bool // a value becomes a DATE or DATETIME, for which the sql_mode decides whether zero dates are NULL
 }
 
 // Exception is a part of an expression that is portable only for some values.
@@ -136,6 +138,9 @@ func (p *portabilityCheck) fill(c *Column, text string) {
 	if !p.converts(from, to, c.Type.Decimal) || c.HasScale() || len(c.Type.Elems) > 0 && !from.is(textClass) {
 		p.reject("the conversion of " + text + " to " + TypeString(c.Type))
 	}
+	if to.class == timestampClass {
+		p.Exceptions = append(p.Exceptions, Exception{Where: InRepeatedHour(text), Part: "a time that occurs twice in the time zone"})
+	}
 }
 
 func operandOf(c *Column) operand {
@@ -182,6 +187,7 @@ func (p *portabilityCheck) converts(from, to operand, scale int32) bool {
 	case bytesClass:
 		return from.is(bytesClass) || from.plain
 	case dateClass, datetimeClass:
+		p.convertsDates = true
 		return from.is(temporalClasses) && from.fraction <= to.fraction
 	case timestampClass:
 		return from.is(timestampClass) && from.fraction <= to.fraction
@@ -469,6 +475,7 @@ func (p *portabilityCheck) call(n *ast.FuncCallExpr) operand {
 		return operand{}
 	}
 	args := p.scalars(n.Args...)
+	p.convertsDates = p.convertsDates || name == ast.Date
 	switch {
 	case name == ast.Concat && allAre(args, printedClasses), name == ast.ConcatWS && allAre(args, printedClasses):
 		return operand{class: textClass}

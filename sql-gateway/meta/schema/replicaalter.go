@@ -17,6 +17,8 @@ type ReplicaAlteration struct {
 	// Reloads is set if the replica could compute other values. It must empty the table before Statements, and receive all rows
 	// afterwards.
 	Reloads bool
+	// Computed are the columns whose values the replica converts, fills in or computes itself. There are none if it reloads.
+	Computed []*Column
 	// Removed are the physical IDs of emptied partitions that have other rows on the replica. It must receive their rows as deletes.
 	Removed []int64
 }
@@ -28,6 +30,10 @@ type ReplicaStatement struct{ DB, Text string }
 // the time of the statement. renumbered is set if the statement sets the AUTO_INCREMENT counter.
 func (a *Alteration) ForReplica(s *Snapshot, old *Table, now time.Time, renumbered bool) (*ReplicaAlteration, error) {
 	d := &tableDiff{ReplicaAlteration: ReplicaAlteration{Reloads: a.computesOwnValues(old)}, mayCopy: a.replicaMayCopy(old)}
+	if !d.Reloads { // the log has the time zone as an offset, and CURRENT_TIMESTAMP as a constant
+		d.Computed = slices.DeleteFunc(ComputedColumns(old, a.Table, Execution{MayCopy: d.mayCopy, Strict: !a.session.Lenient}),
+			func(c *Column) bool { return old.columnByID(c.ID) == nil && c.DefaultExpr != "" })
+	}
 	d.now = now.In(cmp.Or(a.session.Zone, time.UTC))
 	var err error
 	if d.old, err = s.forReplica(old); err != nil {

@@ -52,12 +52,18 @@ func (s *Snapshot) forReplica(t *Table) (_ *Table, err error) {
 }
 
 // withMariaDBAlternatives adapts a table definition to MariaDB. It hides the introducer of a literal with an escape sequence,
-// which MariaDB would store unescaped and then fail to parse.
+// which MariaDB would store unescaped and then fail to parse, and the NULL or NOT NULL of a generated column, which it rejects.
 func withMariaDBAlternatives(text string) string {
 	parts := syntax.Parts(text, 0)
 	for i := len(parts) - 2; i >= 0; i-- {
-		if p := parts[i]; p.Word == "_utf8mb4" && isEscapedLiteral(parts[i+1]) {
+		switch p, next := parts[i], parts[i+1]; {
+		case p.Word == "_utf8mb4" && isEscapedLiteral(next):
 			text = text[:p.From] + "/*!80000 _utf8mb4 */" + text[p.To():]
+		case p.Word != "stored" && p.Word != "virtual":
+		case next.Word == "null":
+			text = text[:next.From] + "/*!50700 NULL */" + text[next.To():]
+		case next.Word == "not":
+			text = text[:next.From] + "/*!50700 NOT NULL */" + text[parts[i+2].To():]
 		}
 	}
 	return withMariaDBCollations(text)

@@ -25,6 +25,8 @@ func (s *Snapshot) ReplicaWarnings(t *Table) (warnings []Warning) {
 		case !t.isPortable(c):
 			warn("A MySQL replica computes column %s of %s.%s itself, and may get other values from %s",
 				c.Name, t.DB, t.Name, t.PortabilityOf(c, c.Generated.Expr).Doubt())
+		case t.convertsZeroDates(c):
+			warn("A MySQL replica computes column %s of %s.%s itself, and may get NULL from a date with zeros", c.Name, t.DB, t.Name)
 		}
 	}
 	mixed := func(child, parent *Table, f *ForeignKey) {
@@ -45,6 +47,20 @@ func (s *Snapshot) ReplicaWarnings(t *Table) (warnings []Warning) {
 		}
 	}
 	return warnings
+}
+
+// ComputedWarning returns the warning for the columns of t in ReplicaAlteration.Computed.
+func ComputedWarning(t *Table, columns []*Column) Warning {
+	return Warnf(mysql.ErrBinlogUnsafeStatement, "MySQL and MariaDB replicas compute the values of %s of %s.%s themselves, "+
+		"and may get others: compare the tables", NameColumns(columns), t.DB, t.Name)
+}
+
+// convertsZeroDates reports whether the generated column c makes a date of a column that can hold dates with zeros.
+func (t *Table) convertsZeroDates(c *Column) bool {
+	p := t.PortabilityOf(c, c.Generated.Expr)
+	return p.convertsDates && slices.ContainsFunc(p.Columns, func(in *Column) bool {
+		return operandOf(in).class&(dateClass|datetimeClass) != 0
+	})
 }
 
 // hasForeignEscape reports whether an expression has an escape sequence in a literal whose introducer the log cannot hide.

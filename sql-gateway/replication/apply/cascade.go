@@ -4,7 +4,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
@@ -42,4 +46,43 @@ func (a *Applier) repeatsCascade(d *deletedRows, changes []replica.Change, at in
 		}
 	}
 	return d.images[deletedImage(c)]
+}
+
+// checkPaddedCascade returns an error if an update cascades a short value of a CHAR column to a VARCHAR column. InnoDB copies the
+// padding, and the source has not logged the child rows.
+func (a *Applier) checkPaddedCascade(st *rowsStatement, c *replica.Change) error {
+	if c.Kind != replica.Update || !c.ForeignKeyChecks {
+		return nil
+	}
+	for _, r := range st.table.ReferencedBy {
+		if r.Key.OnUpdate != schema.Cascade {
+			continue
+		}
+		for i, name := range r.Key.RefColumns {
+			key := st.table.Column(name)
+			if key == nil || key.Type.Tp != column.TypeString || !isText(key) || !setsShortText(c, st.position(key), key) {
+				continue
+			}
+			child, err := a.catalog.Current().BaseTable(r.Child.DB, r.Child.Name)
+			if err != nil {
+				return err
+			}
+			if to := child.Columns[child.ChildColumns(r.Key)[i]]; to.Type.Tp == column.TypeVarchar {
+				return sqlError(mysql.ErrNotSupportedYet, "The source cascades CHAR column %s with its padding to VARCHAR column %s of "+
+					"%s.%s, and has not logged the values: give both columns one type, and copy the tables again",
+					key.Name, to.Name, child.DB, child.Name)
+			}
+		}
+	}
+	return nil
+}
+
+// setsShortText reports whether an update changes the logged column at a position to a text that does not fill it.
+func setsShortText(c *replica.Change, at int, col *schema.Column) bool {
+	if !c.After.Has(at) || c.After.Values[at] == nil {
+		return false
+	}
+	text := fmt.Sprintf("%s", c.After.Values[at])
+	changed := !c.Before.Has(at) || fmt.Sprintf("%s", c.Before.Values[at]) != text
+	return changed && (utf8.RuneCountInString(text) < int(col.Type.Flen) || isWide(col.Type.Charset))
 }

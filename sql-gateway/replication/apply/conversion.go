@@ -44,6 +44,9 @@ func (x *alteration) conversionRisks(was, c *schema.Column) {
 	case from.Tp == column.TypeString && isString(c) && (to.Tp != from.Tp || to.Charset == "binary") && from.Charset != "binary" &&
 		mysql.SQLMode(x.st.SQLMode).HasPadCharToFullLengthMode():
 		x.add(name+" IS NOT NULL", "has padded the values of %s under PAD_CHAR_TO_FULL_LENGTH", x.describe(was))
+	case from.Tp == column.TypeString && to.Tp == from.Tp && to.Charset == "binary" && from.Charset != "binary" &&
+		!strings.HasPrefix(from.Charset, "utf8") && !x.st.Source.MariaDB:
+		x.add(fmt.Sprintf("CHAR_LENGTH(%s) < %d", name, from.Flen), "has padded the values of %s with spaces, not zeros", x.describe(was))
 	case isString(c) && from.Tp == column.TypeJSON:
 		x.add("CAST("+name+" AS CHAR) LIKE '%{%,%'", "has its own order of the members of the objects in %s", x.describe(was))
 	case isNumber && hasMembers(c) && x.st.Source.MariaDB:
@@ -70,6 +73,10 @@ func (x *alteration) lenientRisks(was, c *schema.Column) {
 	from, to, name := was.Type, c.Type, was.Reference()
 	if to.Tp == column.TypeTimestamp && from.Tp == to.Tp && to.Flag&^from.Flag&column.FlagNotNull != 0 {
 		x.add(name+" IS NULL", "may have replaced NULL in %s by the current time", x.describe(was))
+	}
+	if x.st.Source.MariaDB && to.Flag&^from.Flag&column.FlagNotNull != 0 &&
+		(was.HasDefault && !was.DefaultNull || was.DefaultExpr != "" || was.DefaultGenerated != "") {
+		x.add(name+" IS NULL", "may have replaced NULL in %s by the column's previous default", x.describe(was))
 	}
 	text, clock := "CONVERT("+name+" USING utf8mb4)", ":[0-9]{2}:[0-9]{2}([.][0-9]+)?"
 	where := ""

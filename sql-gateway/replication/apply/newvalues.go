@@ -2,12 +2,14 @@ package apply
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
@@ -86,6 +88,30 @@ func (x *alteration) expressionRisks(was, c *schema.Column) {
 	}
 }
 
+// backslashRisks adds the risk of a backslash in an expression that MySQL evaluates under NO_BACKSLASH_ESCAPES. It prints the
+// expression with escapes, and parses that text without them. was is nil for a new column.
+func (x *alteration) backslashRisks(was, c *schema.Column) {
+	if x.st.Source.MariaDB || !mysql.SQLMode(x.st.SQLMode).HasNoBackslashEscapesMode() {
+		return
+	}
+	escapes := func(in *schema.Column) bool { return in.Generated != nil && strings.Contains(in.Generated.Expr, `\`) }
+	if was == nil && strings.Contains(c.DefaultGenerated+c.Default, `\`) && x.hasDefaultExpression() ||
+		c.IsStored() && (x.method != inPlace || !x.keepsValues(c)) && slices.ContainsFunc(append(x.altered.Inputs(c), c), escapes) {
+		x.add(allRows, "has filled %s by an expression whose backslashes it doubles under NO_BACKSLASH_ESCAPES", x.describe(c))
+	}
+}
+
+// hasDefaultExpression reports whether the statement has DEFAULT (expr). The parser drops the parentheses around a literal.
+func (x *alteration) hasDefaultExpression() bool {
+	parts := syntax.Parts(x.st.Text, mysql.SQLMode(x.st.SQLMode))
+	for i := 1; i < len(parts); i++ {
+		if parts[i-1].Word == "default" && parts[i].Word == "(" {
+			return true
+		}
+	}
+	return false
+}
+
 // keepsType reports whether a column of the altered table had the same type before, or a narrower one with the same values.
 func (x *alteration) keepsType(c *schema.Column) bool {
 	was := x.before(c)
@@ -138,7 +164,7 @@ func (x *alteration) reencodes(c *schema.Column) bool {
 		!slices.Contains([]string{"ascii", "utf8", "utf8mb3", "ucs2"}, was.Type.Charset)
 }
 
-// warnOfVirtualColumns logs the virtual columns that a statement has defined, and that may have other values here.
+// warnOfVirtualColumns warns of the virtual columns that a statement has defined, and that may have other values here.
 func (a *Applier) warnOfVirtualColumns(node ast.StmtNode, st *replica.Statement) {
 	var name *ast.TableName
 	var defined []*ast.ColumnDef
@@ -163,8 +189,8 @@ func (a *Applier) warnOfVirtualColumns(node ast.StmtNode, st *replica.Statement)
 	for _, def := range defined {
 		if c := t.Column(def.Name.Name.O); c != nil && c.Generated != nil && !c.IsStored() {
 			if doubt := t.PortabilityOf(c, c.Generated.Expr).Doubt(); doubt != "" {
-				a.log.Warn("a virtual column may have other values than at the replication source; compare with scree import --verify",
-					"db", t.DB, "table", t.Name, "column", c.Name, "reason", doubt)
+				a.warn(st, "The source and this cluster each compute virtual column %s of %s.%s themselves, and may differ in %s",
+					c.Name, t.DB, t.Name, doubt)
 			}
 		}
 	}

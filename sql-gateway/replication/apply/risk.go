@@ -13,8 +13,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
-// The log does not have the rows that ALTER TABLE writes. Unless MySQL and MariaDB are known to arrive at the same values as Scree,
-// the rows in question are either changed to the source's values beforehand, or they stop the channel.
+// The log does not have the rows that ALTER TABLE writes. Where MySQL or MariaDB may arrive at other values than Scree, the rows
+// in question are either changed to the source's values beforehand, or they stop the channel. Other computed values get a warning.
 
 // risk is one way in which the result of an ALTER TABLE can differ.
 type risk struct {
@@ -24,7 +24,7 @@ type risk struct {
 	effect string
 	// repair, if not empty, is the assignment that gives those rows the source's values.
 	repair string
-	// onlyWarns is set if the risk depends on a setting that is rarely changed, and that the log does not have.
+	// onlyWarns is set if no difference is known, or if it depends on a rarely changed setting that the log does not have.
 	onlyWarns bool
 }
 
@@ -57,6 +57,8 @@ func (x *alteration) findRisks(old, altered *schema.Table) error {
 		was := x.before(c)
 		x.numberingRisks(was, c)
 		x.expressionRisks(was, c)
+		x.repeatedHourRisks(was, c)
+		x.backslashRisks(was, c)
 		if was == nil {
 			x.literalRisks(c)
 			continue
@@ -70,6 +72,7 @@ func (x *alteration) findRisks(old, altered *schema.Table) error {
 		x.add(allRows, "has discarded the rows of %s.%s by changing its engine to BLACKHOLE", old.DB, old.Name)
 	}
 	x.renameRisks()
+	x.computedRisk()
 	if len(x.risks) > 0 {
 		return errRisks
 	}
@@ -95,6 +98,7 @@ func (x *alteration) add(where, format string, args ...any) {
 
 // resolveRisks returns an error if a risk without a repair applies, and otherwise runs the repairs. They may be run again.
 func (a *Applier) resolveRisks(ctx context.Context, x *alteration) (err error) {
+	var warnings []string
 	for _, r := range x.risks {
 		applies := r.where == ""
 		if !applies && r.repair == "" {
@@ -103,10 +107,13 @@ func (a *Applier) resolveRisks(ctx context.Context, x *alteration) (err error) {
 			}
 		}
 		if applies && r.onlyWarns {
-			a.log.Warn("the replication source " + r.effect + "; compare with scree import --verify")
+			warnings = append(warnings, r.effect)
 		} else if applies {
 			return sqlError(mysql.ErrNotSupportedYet, "The source %s, and has not logged the values: "+copyAgain, r.effect)
 		}
+	}
+	for _, effect := range warnings {
+		a.warn(x.st, "The source %s", effect)
 	}
 	kept := ""
 	for _, c := range x.old.Columns {

@@ -155,6 +155,9 @@ func (a *Applier) applyBatch(ctx context.Context, changes []replica.Change) (fou
 	if err != nil {
 		return false, err
 	}
+	if err := a.checkPaddedCascade(st, first); err != nil {
+		return false, err
+	}
 	var params []wire.Param
 	for i := range changes {
 		if params, err = st.params(params, &changes[i]); err != nil {

@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/value"
@@ -22,6 +21,7 @@ import (
 // Execute implements replica.Session.
 func (a *Applier) Execute(ctx context.Context, st *replica.Statement, f *replica.Filter, record replica.Record) error {
 	defer a.configureForRows()
+	st.Warnings = nil
 	if err := a.configureForStatement(st); err != nil {
 		return a.describeStatementError(ctx, st, st.Text, err)
 	}
@@ -59,7 +59,7 @@ func (a *Applier) repeat(ctx, recorded context.Context, st *replica.Statement, s
 	repetition := catalog.Repetition{
 		TruncatesFractions: st.TruncatesFractions, RoundsLikeMySQL: !st.Source.Scree, KeepsGenerated: !st.Source.Scree,
 	}
-	if n, ok := s.Node().(*ast.AlterTableStmt); ok && !st.Source.Scree {
+	if n := asAlteration(s.Node()); n != nil && !st.Source.Scree {
 		// The first attempt only finds the risks, if there are any. They cannot be examined while it has the table locked.
 		first, found := repetition, newAlteration(n, st)
 		first.Check = found.findRisks

@@ -149,12 +149,12 @@ func (e *Edit) Get(name string) (*Channel, error) {
 // Put stores a channel.
 func (e *Edit) Put(ch *Channel) error { return setJSON(e.txn, channelKey(ch.Name), ch) }
 
-// Drop deletes a channel with its progress and state.
+// Drop deletes a channel with its progress, state and warnings.
 func (e *Edit) Drop(name string) error {
 	if _, err := e.removeProgress(name); err != nil {
 		return err
 	}
-	return errors.Join(e.txn.Delete(channelKey(name)), e.txn.Delete(stateKey(name)))
+	return errors.Join(e.txn.Delete(channelKey(name)), e.txn.Delete(stateKey(name)), e.txn.Delete(warningsKey(name)))
 }
 
 // SetPosition discards the progress and state of a channel, so that it resumes at the given position.
@@ -205,7 +205,7 @@ func (e *Edit) removeProgress(name string) (progress, error) {
 	return p, err
 }
 
-func getJSON(ctx context.Context, txn *kvclient.Txn, key []byte, into any) (found bool, err error) {
+func getJSON(ctx context.Context, txn KV, key []byte, into any) (found bool, err error) {
 	val, err := txn.Get(ctx, key)
 	if err != nil || val == nil {
 		return false, err

@@ -20,9 +20,13 @@ func (a *applier) runStatement(ctx context.Context, j *job) error {
 	if !accepted {
 		w.written = w.stored
 		recorded, record := false, w.record(func(p *progress) { p.Accepted = j.ID })
+		warned, warn := 0, func(ctx context.Context, txn KV) error { return storeWarnings(ctx, txn, a.ch.Name, j.Transaction) }
 		err := w.session.Execute(ctx, j.Statement, &a.ch.Filter, func(ctx context.Context, txn KV) error {
-			recorded = true
-			return record(ctx, txn)
+			recorded, warned = true, len(j.Statement.Warnings)
+			if err := record(ctx, txn); err != nil {
+				return err
+			}
+			return warn(ctx, txn)
 		})
 		if err != nil {
 			if stored := w.diagnose(ctx, err); !recorded || !errors.Is(stored, ErrTakenOver) { // else its own record is in the way
@@ -31,6 +35,11 @@ func (a *applier) runStatement(ctx context.Context, j *job) error {
 			return err
 		}
 		w.stored = w.written
+		if len(j.Statement.Warnings) > warned { // those about the resulting definition
+			if err := w.session.Apply(ctx, new(Transaction), warn); err != nil {
+				return err
+			}
+		}
 	}
 	if len(j.Changes) == 0 {
 		return a.addNoop(ctx, j)

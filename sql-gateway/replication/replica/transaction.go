@@ -52,6 +52,8 @@ type Statement struct {
 	// ShortQuotients is set if the global div_precision_increment of the source is below its default.
 	ShortQuotients bool
 	Variables
+	// Warnings is set by Session.Execute. It names the values that may differ from the source's after the statement.
+	Warnings []string
 
 	child object // the table that the statement gives foreign keys, if any
 }

@@ -99,3 +99,14 @@ ALTER TABLE t MODIFY k BIGINT;
 CREATE TABLE t (s VARCHAR(9), l INT AS (LENGTH(s)) STORED, a INT AS (s = 'a') STORED) COLLATE latin1_bin;
 INSERT INTO t (s) VALUES ('ü'), ('A');
 ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci;
+
+-- case: generated_timestamp
+SET time_zone = '+00:00';
+CREATE TABLE t (id INT PRIMARY KEY, d DATETIME, ts TIMESTAMP AS (d) VIRTUAL);
+INSERT INTO t (id) VALUES (1);
+
+-- case: generated_not_null
+-- only: MySQL
+CREATE TABLE t (id INT PRIMARY KEY, n INT AS (id + 1) STORED NOT NULL);
+INSERT INTO t (id) VALUES (1);
+ALTER TABLE t ADD m INT AS (id + 2) VIRTUAL NOT NULL;

@@ -318,3 +318,26 @@ ALTER TABLE p RENAME TO o, MODIFY x BIGINT;
 CREATE TABLE p (id INT PRIMARY KEY);
 SET default_storage_engine = MyISAM;
 CREATE TABLE c (p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE);
+
+-- case: char_to_binary
+-- only: MySQL
+-- error: column b of copies_0.t with spaces
+CREATE TABLE t (b CHAR(9)) CHARACTER SET latin1;
+INSERT INTO t VALUES ('x');
+ALTER TABLE t MODIFY b BINARY(9);
+
+-- case: null_to_default
+-- only: MariaDB
+-- error: column a of copies_0.t by the column's previous default
+SET sql_mode = '';
+CREATE TABLE t (id INT PRIMARY KEY, a INT DEFAULT 5);
+INSERT INTO t VALUES (1, NULL);
+ALTER TABLE t MODIFY a INT NOT NULL DEFAULT 6;
+
+-- case: doubled_backslash
+-- only: MySQL
+-- error: column b of copies_0.t by an expression whose backslashes
+CREATE TABLE t (id INT PRIMARY KEY);
+INSERT INTO t VALUES (1);
+SET sql_mode = 'NO_BACKSLASH_ESCAPES';
+ALTER TABLE t ADD b VARCHAR(20) DEFAULT ('C:\x');

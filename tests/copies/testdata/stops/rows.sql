@@ -24,3 +24,12 @@ SET GLOBAL mysql56_temporal_format = OFF;
 CREATE TABLE t (a TIME(2));
 SET GLOBAL mysql56_temporal_format = ON;
 INSERT INTO t VALUES ('1:2:3.45');
+
+-- case: padded_cascade
+-- only: MariaDB
+-- error: CHAR column k with its padding to VARCHAR column k of copies_0.c
+CREATE TABLE p (k CHAR(4) PRIMARY KEY);
+CREATE TABLE c (id INT PRIMARY KEY, k VARCHAR(6), FOREIGN KEY (k) REFERENCES p (k) ON UPDATE CASCADE);
+INSERT INTO p VALUES ('a');
+INSERT INTO c VALUES (1, 'a');
+UPDATE p SET k = 'b';

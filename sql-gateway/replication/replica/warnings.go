@@ -1,0 +1,76 @@
+package replica
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// maxWarnings bounds the stored warnings of a channel.
+const maxWarnings = 50
+
+// warning says that a statement of the source may have left other values here.
+type warning struct {
+	// ID and Time are those of the source's transaction.
+	ID      string    `json:"id"`
+	Time    time.Time `json:"time"`
+	Message string    `json:"message"`
+}
+
+// warningList has the latest warnings of a channel, oldest first. It is stored until the channel is dropped.
+type warningList struct {
+	Latest    []warning `json:"latest"`
+	Discarded int       `json:"discarded,omitempty"`
+}
+
+func warningsKey(name string) []byte { return []byte(statePrefix + name + "\x00warnings") }
+
+// storeWarnings adds the warnings of t's statement to those of a channel. It may be repeated for a statement.
+func storeWarnings(ctx context.Context, txn KV, channel string, t *Transaction) error {
+	if len(t.Statement.Warnings) == 0 {
+		return nil
+	}
+	var list warningList
+	if _, err := getJSON(ctx, txn, warningsKey(channel), &list); err != nil {
+		return err
+	}
+	for _, message := range t.Statement.Warnings {
+		if !slices.ContainsFunc(list.Latest, func(w warning) bool { return w.ID == t.ID && w.Message == message }) {
+			list.Latest = append(list.Latest, warning{t.ID, t.Statement.Time, message})
+		}
+	}
+	excess := max(len(list.Latest)-maxWarnings, 0)
+	val, err := json.Marshal(warningList{list.Latest[excess:], list.Discarded + excess})
+	if err != nil {
+		return err
+	}
+	return txn.Set(warningsKey(channel), val)
+}
+
+// Warnings returns the messages of a channel's stored warnings, oldest first.
+func Warnings(ctx context.Context, c *kvclient.Client, channel string) ([]string, error) {
+	txn, err := c.Begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer txn.Rollback()
+	var list warningList
+	if _, err := getJSON(ctx, txn, warningsKey(channel), &list); err != nil {
+		return nil, err
+	}
+	return list.messages(channel), nil
+}
+
+func (l *warningList) messages(channel string) (out []string) {
+	if l.Discarded > 0 {
+		out = append(out, fmt.Sprintf("Channel '%s': %d earlier warnings are only in the gateways' logs", channel, l.Discarded))
+	}
+	for _, w := range l.Latest {
+		out = append(out, fmt.Sprintf("Channel '%s', %s UTC: %s", channel, w.Time.UTC().Format(time.DateTime), w.Message))
+	}
+	return out
+}
