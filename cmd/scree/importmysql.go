@@ -132,6 +132,9 @@ func (m *migrateFlags) switchOver(cmd *cobra.Command, o mysqlimport.Options) err
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "The cluster has caught up; writes were blocked for %s. The source stays read-only.\n"+
 		"No rows were compared. To compare them, use --verify in place of --switch before anything writes to the cluster.\n",
 		c.Paused.Round(time.Millisecond))
+	for _, w := range c.ChannelWarnings {
+		fmt.Fprintf(cmd.ErrOrStderr(), "Warning: %s.\n", w)
+	}
 	if c.Warning != "" {
 		fmt.Fprintf(cmd.ErrOrStderr(), "Warning: %s. To find such writes, use --writes-since %s in place of --switch.\n",
 			c.Warning, c.End)

@@ -93,8 +93,12 @@ func TestMove(t *testing.T) {
 		for range cap(failed) {
 			require.NoError(t, <-failed)
 		}
+		run(t, source, "CREATE TABLE scree_move.altered (a INT); INSERT INTO scree_move.altered VALUES (1); "+
+			"ALTER TABLE scree_move.altered MODIFY a CHAR(3)")
 		cutover, err := mysqlimport.Switch(t.Context(), o)
 		require.NoError(t, err)
+		require.Len(t, cutover.ChannelWarnings, 1)
+		require.Contains(t, cutover.ChannelWarnings[0], "column a of scree_move.altered")
 		if f.mariaDB {
 			require.Contains(t, cutover.Warning, "'root'@")
 		} else {

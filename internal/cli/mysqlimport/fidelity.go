@@ -47,6 +47,10 @@ func (c *copier) checkDefinitions(ctx context.Context) error {
 		if p.kind == "view" && slices.ContainsFunc(syntax.Parts(c.definitions[p.object].text, 0), isBinary) {
 			c.result.addProblem("%s: its literals lose the introducer _binary; create it again with CAST(... AS BINARY)", p)
 		}
+		if d := c.definitions[p.object]; hasRecodedLiteral(d.text, d.settings) {
+			c.result.addNote("The non-ASCII literals of %s were defined in a character set other than UTF-8, and may have other "+
+				"bytes here: compare its results.", p)
+		}
 		if p.kind == "event" && slices.Contains(c.definitions[p.object].settings, "SET time_zone = 'SYSTEM'") {
 			c.result.addNote("The schedule of %s is in the time zone SYSTEM, which is now that of the gateways.", p)
 		}
@@ -140,6 +144,16 @@ func (c *copier) checkMembers(ctx context.Context, t *table, col column) (err er
 			t, quoteText(actual[i]), col.name)
 	}
 	return err
+}
+
+// hasRecodedLiteral reports whether a definition has a non-ASCII literal, and settings with a connection collation outside UTF-8.
+func hasRecodedLiteral(text string, settings []string) bool {
+	return slices.ContainsFunc(settings, func(s string) bool {
+		collation, ok := strings.CutPrefix(s, "SET collation_connection = '")
+		return ok && !strings.HasPrefix(collation, "utf8")
+	}) && slices.ContainsFunc(syntax.Parts(text, 0), func(p syntax.Part) bool {
+		return p.Kind == syntax.String && strings.ContainsFunc(p.Text, func(r rune) bool { return r >= utf8.RuneSelf })
+	})
 }
 
 // garbledLiteral returns a literal in an expression of MySQL's SHOW CREATE TABLE that has lost characters, or "". MySQL prints "?"

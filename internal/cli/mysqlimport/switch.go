@@ -13,6 +13,8 @@ const switchTimeout = 30 * time.Second
 
 // Cutover is the result of Switch.
 type Cutover struct {
+	// ChannelWarnings name the columns in which replicated statements may have left other values than at the source.
+	ChannelWarnings []string
 	// Paused is how long writes were unavailable.
 	Paused time.Duration
 	// Warning names the accounts that can still write to the source. It is empty if none can.
@@ -50,10 +52,28 @@ func Switch(ctx context.Context, o Options) (*Cutover, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("switch aborted; keep writing to the source: %w", err), from.undo(ctx, state.restore...))
 	}
-	if err := endReplication(ctx, from, to, channel, databases); err != nil {
+	warnings, err := channelWarnings(ctx, to, channel) // they are dropped with the channel
+	if err == nil {
+		err = endReplication(ctx, from, to, channel, databases)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("the cluster has all changes and the source stays read-only, but the switch is incomplete: %w", err)
 	}
-	return &Cutover{Paused: time.Since(begin), Warning: state.warning, End: fmt.Sprintf("%s:%d", at.file, at.offset)}, nil
+	return &Cutover{
+		Paused: time.Since(begin), Warning: state.warning, ChannelWarnings: warnings, End: fmt.Sprintf("%s:%d", at.file, at.offset),
+	}, nil
+}
+
+// channelWarnings returns the stored warnings of a channel.
+func channelWarnings(ctx context.Context, to querier, channel string) (messages []string, err error) {
+	if _, err := queryRow(ctx, to, "SHOW REPLICA STATUS FOR CHANNEL "+quoteText(channel)); err != nil {
+		return nil, err
+	}
+	rows, err := queryRows(ctx, to, "SHOW WARNINGS")
+	for _, row := range rows {
+		messages = append(messages, row[2])
+	}
+	return messages, err
 }
 
 // readOnly describes how to make the source read-only.

@@ -1,0 +1,14 @@
+package mysqlimport
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestRecodedLiterals(t *testing.T) {
+	latin1, utf8mb4 := []string{"SET collation_connection = 'latin1_bin'"}, []string{"SET collation_connection = 'utf8mb4_bin'"}
+	require.True(t, hasRecodedLiteral("RETURN HEX('é')", latin1))
+	require.False(t, hasRecodedLiteral("RETURN HEX('e') /* é */", latin1))
+	require.False(t, hasRecodedLiteral("RETURN HEX('é')", utf8mb4))
+}
