@@ -43,8 +43,7 @@ var harmlessSyntax = map[string]string{
 		UpdateStmt.Priority
 	`,
 	"it selects an execution strategy and does not change the result": `
-		AlterTableSpec.OrderByList
-		CreateIndexStmt.LockAlg DeleteStmt.Quick DropIndexStmt.LockAlg
+		AlterTableSpec.OrderByList DeleteStmt.Quick
 		SelectStmtOpts.SQLBigResult SelectStmtOpts.SQLBufferResult
 		SelectStmtOpts.SQLCache SelectStmtOpts.SQLSmallResult
 	`,
