@@ -16,6 +16,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/pdpb"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"google.golang.org/grpc"
 
@@ -131,11 +132,12 @@ func (f memberFile) judge(all []testimony, dir string) error {
 	if f.ClusterID != 0 && len(all) > 0 && !slices.ContainsFunc(all, func(t testimony) bool { return t.listed }) {
 		return ErrRemoved
 	}
+	confirmed := slices.ContainsFunc(all, func(t testimony) bool { return t.stamp >= f.Committed })
 	for _, t := range all {
 		if t.stamp > f.Stamp {
 			return olderCopyError(dir, f.Addr, t.addr)
 		}
-		if t.behind {
+		if t.behind && !confirmed {
 			return fmt.Errorf("the other placement drivers run on older copies of their directories, and have gone on without the "+
 				"later state in %s. Run scree ctl remove-member %s, and start with an empty directory and --join %s",
 				dir, f.Addr, t.addr)
@@ -233,7 +235,9 @@ func (s *Server) stamp(ctx context.Context) error {
 	s.file = f
 	ctx, cancel := context.WithTimeout(ctx, memberStampEvery)
 	defer cancel()
-	_, err := s.client.Put(ctx, memberKey(f.MemberID), strconv.FormatInt(f.Stamp, 10))
+	// A request that has timed out may still be applied, after later ones. Stamps have equally many digits.
+	key, value := memberKey(f.MemberID), strconv.FormatInt(f.Stamp, 10)
+	_, err := s.client.Txn(ctx).If(clientv3.Compare(clientv3.Value(key), ">", value)).Else(clientv3.OpPut(key, value)).Commit()
 	if err != nil {
 		return err
 	}
