@@ -1,6 +1,7 @@
 package process
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,13 +10,17 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/scree-db/scree/codec/value"
 )
 
 // A process in a container of 512 MiB takes 70 % of that as its memory limit. It answers 64 groupings, joins and windows at
 // the same time, each of which would like to hold some 10 MiB: they share a quarter of the limit and put the rest into files.
-// Their answers are right, and the process never has more than the container.
+// Their answers are right, and the process never has more than the container. If nearly all overlap, the limit is too small for
+// their input batches, and some are refused; these succeed later.
 func TestManyLargeQueries(t *testing.T) {
 	// Not parallel: peak memory depends on the garbage collector getting enough CPU time.
 	if runtime.GOOS != "linux" {
@@ -41,21 +46,35 @@ func TestManyLargeQueries(t *testing.T) {
 	for i := range rows {
 		sum += i % 1000
 	}
+	check := func(stmt string) error {
+		var n, m, s int
+		if err := db.QueryRow(stmt).Scan(&n, &m, &s); err != nil {
+			return fmt.Errorf("%s: %w", stmt, err)
+		}
+		if n != rows || m != rows || s != sum {
+			return fmt.Errorf("%s: %d, %d, %d", stmt, n, m, s)
+		}
+		return nil
+	}
 	var group errgroup.Group
+	refused := make(chan string, queries)
 	for i := range queries {
 		group.Go(func() error {
-			var n, m, s int
 			stmt := statements[i%len(statements)]
-			if err := db.QueryRow(stmt).Scan(&n, &m, &s); err != nil {
-				return fmt.Errorf("%s: %w", stmt, err)
+			err := check(stmt)
+			if e := new(mysql.MySQLError); errors.As(err, &e) && e.Number == value.CodeMemoryQuota {
+				refused <- stmt
+				return nil
 			}
-			if n != rows || m != rows || s != sum {
-				return fmt.Errorf("%s: %d, %d, %d", stmt, n, m, s)
-			}
-			return nil
+			return err
 		})
 	}
 	require.NoError(t, group.Wait())
+	close(refused)
+	require.Less(t, len(refused), queries/2)
+	for stmt := range refused {
+		require.NoError(t, check(stmt))
+	}
 	peak := peakMemory(t, p.cmd.Process.Pid)
 	t.Logf("peak of %d MiB", peak>>20)
 	require.Less(t, peak, int64(container))
