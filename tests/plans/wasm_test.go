@@ -103,7 +103,8 @@ func (c *cluster) testWasmSQL(t *testing.T) {
 		"SELECT SUM(m > 500) FROM (SELECT $mean AS m FROM orders GROUP BY id) AS t",
 		"SELECT IFNULL((SELECT $mean FROM orders WHERE city = c), 'none') FROM (SELECT 'Oslo' AS c UNION SELECT 'X') AS t ORDER BY c",
 		"SELECT (SELECT $mean) FROM orders",
-		"SELECT /*+ SET_VAR(scree_disabled_optimizations='size_thresholds') */ $mean FROM orders GROUP BY amount ORDER BY 1",
+		"SELECT /*+ SET_VAR(scree_disabled_optimizations='size_thresholds') */ $mean " +
+			"FROM orders WHERE id >= 0 GROUP BY amount ORDER BY 1",
 		"SELECT $mean FROM (SELECT id, amount FROM orders UNION ALL SELECT id, amount + 1 FROM orders) AS t",
 	} {
 		require.Equal(t, c.sqlRows(t, builtin.Replace(query)), c.sqlRows(t, user.Replace(query)), query)

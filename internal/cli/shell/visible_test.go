@@ -53,5 +53,6 @@ func TestEscapeSequences(t *testing.T) {
 			require.Contains(t, shown, `| \x1b[1m       | n |`)
 		}
 	}
-	require.Equal(t, "\x1b[1m\tn\n\x1b[2J\u009b\t0\n", string(printed(t, c, TSV, query)))
+	rows, _, _ := strings.Cut(string(printed(t, c, TSV, query)), "Warning") // which follows on standard error
+	require.Equal(t, "\x1b[1m\tn\n\x1b[2J\u009b\t0\n", rows)
 }

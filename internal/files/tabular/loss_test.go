@@ -18,6 +18,9 @@ func summary(t *testing.T, text string, o Options) (cells, warnings string) {
 	for _, c := range table.Columns {
 		names = append(names, c.Name)
 	}
+	if len(rows) > 0 && hasByteOrderMark([]byte(rows[1:])) {
+		rows = strings.TrimPrefix(rows, `\`)
+	}
 	rows = strings.NewReplacer("\\\t", `\t`, "\t", "|", "\n", ";", `\N`, "NULL", `\\`, `\`).Replace(strings.TrimSuffix(rows, "\n"))
 	return strings.Join(names, "|") + ": " + rows, strings.Join(table.Warnings(), "\n")
 }

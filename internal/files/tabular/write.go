@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"slices"
+	"strings"
 )
 
 // null is NULL in the format of LOAD DATA.
@@ -26,7 +27,7 @@ func (t *Table) Write(ctx context.Context, w io.Writer, read func(n int)) error 
 				}
 				line = append(line, v...)
 			}
-			if first && len(line) > 0 && line[0] >= 0xef { // LOAD DATA would take it for a byte order mark
+			if first && hasByteOrderMark(line) { // which LOAD DATA would interpret
 				line = slices.Insert(line, 0, '\\')
 			}
 			first = false
@@ -38,6 +39,11 @@ func (t *Table) Write(ctx context.Context, w io.Writer, read func(n int)) error 
 		}
 	}
 	return out.Flush()
+}
+
+func hasByteOrderMark(line []byte) bool {
+	start := string(line[:min(len(line), 3)])
+	return start == "\xef\xbb\xbf" || strings.HasPrefix(start, "\xff\xfe") || strings.HasPrefix(start, "\xfe\xff")
 }
 
 func appendEscaped(dst, value []byte) []byte {
