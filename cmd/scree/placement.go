@@ -19,6 +19,9 @@ import (
 // pdTimeout bounds the search for the cluster that a command asks something of: that is expected to run.
 const pdTimeout = 5 * time.Second
 
+// pdFailoverTimeout replaces pdTimeout for several placement drivers, which may be electing a leader.
+const pdFailoverTimeout = 20 * time.Second
+
 // clusterFlags say how a command reaches a cluster.
 type clusterFlags struct {
 	pd    string // addresses with commas between them
@@ -39,7 +42,11 @@ func (f *clusterFlags) connect(ctx context.Context, dialer *node.Dialer) (*pdcli
 		return nil, err
 	}
 	dialer.UseTLS(secure)
-	limited, cancel := context.WithTimeout(ctx, pdTimeout)
+	timeout := pdTimeout
+	if strings.Contains(f.pd, ",") {
+		timeout = pdFailoverTimeout
+	}
+	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	pd, err := pdclient.Connect(limited, strings.Split(f.pd, ","), pdclient.Options{TLS: secure})
 	if err != nil && ctx.Err() == nil && limited.Err() != nil {
