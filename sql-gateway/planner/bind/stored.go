@@ -45,12 +45,10 @@ func (c *clause) storedCall(n *ast.FuncCallExpr, unknown error) (*scalar.Expr, e
 		return nil, err
 	}
 	if inliner, ok := funcs.(Inliner); ok && slices.ContainsFunc(args, func(a *scalar.Expr) bool { return a.Hex }) {
-		err := inliner.EnterFunction(full, func(p *program.Program, _ uint64) error {
-			hexToNumbers(args, p.Params)
-			return nil
-		})
-		if err != nil {
-			return nil, err
+		var params []program.Param
+		readParams := func(p *program.Program, _ uint64) error { params = p.Params; return nil }
+		if inliner.EnterFunction(full, readParams) == nil { // otherwise the call is interpreted, and raises its own errors
+			hexToNumbers(args, params)
 		}
 	}
 	if e, err := c.inlinedCall(full, args); err == nil || c.b.ctx.InlinesOnly {
