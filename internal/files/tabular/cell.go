@@ -28,6 +28,7 @@ const (
 	verbatim              // text
 	octets                // a binary string
 	numeric               // a number with a decimal point and no grouping
+	floating              // a binary floating-point number, in the shortest spelling that identifies it as a DOUBLE
 	notFinite             // NaN or an infinity
 	dated                 // a date or time in ISO 8601 format
 	truth                 // true or false

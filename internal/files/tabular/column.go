@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 )
 
@@ -34,7 +35,7 @@ const (
 // kindsOf has the kinds that may be inferred for a cell of each form. Strings convert to other scalar kinds too, on request.
 var kindsOf = [document + 1]kinds{
 	bare: scalarKinds, spaced: scalarKinds, quoted: scalarKinds, textual: temporalKinds,
-	numeric: 1 << pointNumber, dated: temporalKinds, truth: 1 << boolean, document: 1 << nested,
+	numeric: 1 << pointNumber, floating: 1 << pointNumber, dated: temporalKinds, truth: 1 << boolean, document: 1 << nested,
 }
 
 // column accumulates statistics about the cells of a column, from which its type is inferred.
@@ -69,6 +70,8 @@ type column struct {
 	// lossyJSON the first that a JSON column would change. notHex is true unless all values are like 0x00ff.
 	notTime, lossyJSON tally
 	notHex             bool
+	// clockOnly counts the times in SQL's format that have no date.
+	clockOnly tally
 	// nullInJSON counts the cells that become NULL in a JSON column, and nulls those that are NULL in the file.
 	nullInJSON, nulls tally
 	// paddedEnd and spaceEnd count the cells that end with a space, which is padding in the first and part of the value in the second.
@@ -94,12 +97,14 @@ type numberRange struct {
 	digits, scale, needed, significant int
 	negative, huge                     bool
 	inexact                            bool   // a DOUBLE would lose digits
-	inexactFloat                       bool   // a FLOAT would lose digits
+	roundedDouble, roundedFloat        bool   // the type would lose digits, or store another integer
 	greatest                           []byte // the greatest integer part, as digits
 	unit                               string
 	sum                                float64 // of the current file
 
-	separated, plus, exponent, grouped, padded, zero, small tally
+	separated, plus, exponent, grouped, padded, zero tally
+	// shortYear counts the values that a YEAR column reads as two-digit years, and zeroYear those like 0 that it reads as 0000.
+	shortYear, zeroYear tally
 	// either counts values such as 1.234 that are read as thousands. both is true if a value has thousands and a fraction.
 	either tally
 	both   bool
@@ -145,7 +150,7 @@ func (c *column) add(v cell, at *position) {
 	if len(v.text) > c.longest {
 		c.longest = max(c.longest, utf8.RuneCount(v.text))
 	}
-	c.checkRequestable(v.text, at)
+	c.checkRequestable(v.text, v.form, at)
 	switch v.form {
 	case octets:
 		c.values, c.possible, c.binary = c.values+1, 0, true
@@ -207,7 +212,7 @@ func (c *column) addEnds(v cell, at *position) {
 	}
 }
 
-func (c *column) checkRequestable(value []byte, at *position) {
+func (c *column) checkRequestable(value []byte, f form, at *position) {
 	if value = trim(value); len(value) == 0 {
 		return
 	}
@@ -217,13 +222,16 @@ func (c *column) checkRequestable(value []byte, at *position) {
 		c.notTime.add(value, at)
 	}
 	if c.notTime.n == 0 {
+		if colon := bytes.IndexByte(value, ':'); colon >= 0 && colon < len(time.DateOnly) {
+			c.clockOnly.add(value, at)
+		}
 		_, fraction, _ := bytes.Cut(value, []byte("."))
 		fraction = fraction[:len(fraction)-len(bytes.TrimLeft(fraction, "0123456789"))]
 		c.fraction = max(c.fraction, len(bytes.TrimRight(fraction, "0")))
 	}
 	const alwaysExact = 15 // digits of a number
-	if (value[0] == '{' || value[0] == '[' || len(value) > alwaysExact && isPlainNumber(value)) && c.lossyJSON.n == 0 &&
-		JSONColumnChanges(value) {
+	number := isSQLNumber(value, pointNumber) && (len(value) > alwaysExact || bytes.ContainsAny(value, "eE"))
+	if (value[0] == '{' || value[0] == '[' || number && f != floating) && c.lossyJSON.n == 0 && JSONColumnChanges(value) {
 		c.lossyJSON.add(value, at)
 	}
 }
@@ -280,7 +288,8 @@ func (c *column) addNumber(k kind, value []byte, f form, at *position) bool {
 	out, n, ok := appendNumber(c.scratch[:0], value, decimalOf(k))
 	c.scratch = out
 	r := &c.numbers[k]
-	if !ok || c.values > 1 && n.unit != r.unit || n.separated && f != numeric && c.decimal != 0 && c.decimal != decimalOf(k) {
+	separated := n.separated && f != numeric && f != floating
+	if !ok || c.values > 1 && n.unit != r.unit || separated && c.decimal != 0 && c.decimal != decimalOf(k) {
 		return false
 	}
 	if !isSQLNumber(value, k) {
@@ -291,9 +300,12 @@ func (c *column) addNumber(k kind, value []byte, f form, at *position) bool {
 	}
 	r.digits, r.scale, r.needed = max(r.digits, n.digits), max(r.scale, n.scale), max(r.needed, n.needed)
 	r.significant, r.huge, r.negative = max(r.significant, n.significant), r.huge || n.huge, r.negative || out[0] == '-'
-	r.inexact = r.inexact || !n.fitsDouble(out)
-	r.inexactFloat = r.inexactFloat || !n.fitsFloat(out)
-	if n.separated && f != numeric {
+	if f != floating {
+		r.inexact = r.inexact || !n.fitsDouble(out)
+		r.roundedDouble = r.roundedDouble || r.inexact || n.losesInteger(out, 64)
+	}
+	r.roundedFloat = r.roundedFloat || c.declared != "FLOAT" && !n.fitsFloat(out, f)
+	if separated {
 		c.addEvidence(k, value, at)
 	}
 	r.sum += approximate(out)
@@ -322,8 +334,11 @@ func (r *numberRange) addNotation(n *number, value []byte, at *position) {
 	}
 	if n.significant == 0 {
 		r.zero.add(value, at)
-	} else if n.digits <= 2 {
-		r.small.add(value, at)
+	}
+	if n.significant > 0 && n.digits <= 2 || string(value) == centuryYear {
+		r.shortYear.add(value, at)
+	} else if n.significant == 0 && string(value) != zeroYear {
+		r.zeroYear.add(value, at)
 	}
 	if r.both = r.both || n.group != 0 && n.pointed; (n.group == '.' || n.group == ',') && !n.pointed && n.digits <= 6 {
 		r.either.add(value, at)

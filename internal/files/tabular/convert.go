@@ -2,10 +2,13 @@ package tabular
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
+	"math"
 	"math/big"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -23,8 +26,8 @@ type conversion struct {
 	scale int
 	// bits is true for a BIT column, which LOAD DATA reads as bytes and not as digits.
 	bits bool
-	// year is true for a YEAR column, which reads 0 as 2000.
-	year bool
+	// year is true for a YEAR column, and single for a FLOAT column.
+	year, single bool
 	// offset is true if instants are written with an offset, because the session that loads them may have any time zone.
 	offset bool
 	// local is true if a TIMESTAMP column has times without a zone.
@@ -99,6 +102,11 @@ func (c *conversion) appendValue(dst []byte, v cell) (_ []byte, ok bool) {
 	}
 	switch c.kind {
 	case pointNumber, commaNumber:
+		if v.form == floating {
+			if out, done := c.appendFloating(dst, value); done {
+				return c.finishInteger(out, begin, value), true
+			}
+		}
 		if c.literal {
 			return append(dst, value...), true
 		}
@@ -111,7 +119,7 @@ func (c *conversion) appendValue(dst []byte, v cell) (_ []byte, ok bool) {
 				dst = append(dst[:begin], exact.FloatString(c.scale)...)
 			}
 		}
-		return c.finishInteger(dst, begin), ok
+		return c.finishInteger(dst, begin, value), ok
 	case dayMonth, monthDay:
 		dst, m, ok := c.calendar.appendTemporal(dst, value, c.kind == dayMonth)
 		if ok && c.dateOnly {
@@ -124,15 +132,57 @@ func (c *conversion) appendValue(dst []byte, v cell) (_ []byte, ok bool) {
 		if dst = append(dst, '0'); value[0]|0x20 == 't' {
 			dst[begin] = '1'
 		}
-		return c.finishInteger(dst, begin), isBoolean(value)
+		return c.finishInteger(dst, begin, value), isBoolean(value)
 	}
 	return appendEscaped(dst, value), true
 }
 
-// finishInteger converts the digits in dst[begin:] to the form that a BIT or YEAR column needs.
-func (c *conversion) finishInteger(dst []byte, begin int) []byte {
-	if c.year && string(dst[begin:]) == "0" {
-		return append(dst, "000"...)
+// appendFloating appends a floating-point cell if the column needs another spelling than the cell's: all digits if the column's
+// scale holds the exact value, and fewer for a FLOAT.
+func (c *conversion) appendFloating(dst, value []byte) (_ []byte, done bool) {
+	if c.scale > scaleMax && !c.single {
+		return dst, false
+	}
+	f, err := strconv.ParseFloat(string(value), 64)
+	if err != nil {
+		return dst, false
+	}
+	if c.scale <= scaleMax {
+		shifted := math.Ldexp(f, c.scale) // each binary digit of a fraction takes one decimal digit
+		if shifted != math.Trunc(shifted) {
+			return dst, false
+		}
+		return strconv.AppendFloat(dst, f, 'f', c.scale, 64), true
+	}
+	// The server parses a DOUBLE and narrows it. For a few floats, that takes the shortest spelling out of range or to a neighbor.
+	out := strconv.AppendFloat(dst, f, 'g', -1, 32)
+	parsed, err := strconv.ParseFloat(string(out[len(dst):]), 64)
+	return out, err == nil && math.Abs(parsed) <= math.MaxFloat32 && float64(float32(parsed)) == f
+}
+
+// A YEAR column reads centuryYear as a two-digit year, and every other zero as zeroYear. sqlFirstYear is the first of the years that
+// two digits stand for in SQL.
+const (
+	centuryYear  = "00"
+	zeroYear     = "0000"
+	sqlFirstYear = 1970
+)
+
+// yearCalendar returns the calendar for the two-digit years of a YEAR column.
+func (c *conversion) yearCalendar() calendar {
+	return calendar{firstYear: cmp.Or(c.calendar.firstYear, sqlFirstYear)}
+}
+
+// finishInteger converts the digits in dst[begin:], which were read from value, to the form that a BIT or YEAR column needs.
+func (c *conversion) finishInteger(dst []byte, begin int, value []byte) []byte {
+	if c.year {
+		switch n, err := strconv.Atoi(string(dst[begin:])); {
+		case err != nil || n < 0 || n > 99:
+		case n == 0 && string(value) != centuryYear:
+			return append(dst[:begin], zeroYear...)
+		default:
+			return strconv.AppendInt(dst[:begin], int64(c.yearCalendar().fullYear(n)), 10)
+		}
 	}
 	if !c.bits {
 		return dst

@@ -21,7 +21,7 @@ func TestExistingTypes(t *testing.T) {
 		"trailing spaces": {"a\n\"x \"\n", existing("char(3)"), "a: x ", "drops the trailing spaces of 1 value"},
 		"short binary":    {"a\nx\n", existing("binary(2)"), "a: x", "padded with zero bytes"},
 		"zero date": {
-			"a\n0000-00-00\n2026-01-01 10:00:00.5\n", existing("datetime"), "a: 0000-00-00;2026-01-01 10:00:00.5", "are shortened",
+			"a\n0000-00-00\n2026-01-01 10:00:00.5\n", existing("datetime"), "a: 0000-00-00;2026-01-01 10:00:00.5", "are rounded",
 		},
 		"exact FLOAT":      {"a\n1234.567\n", existing("float"), "a: 1234.567", ""},
 		"rounded FLOAT":    {"a\n8589973000\n", existing("float"), "a: 8589973000", "rounded to fit float"},

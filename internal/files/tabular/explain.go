@@ -1,6 +1,7 @@
 package tabular
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,6 +26,7 @@ func (in *inferrer) explain(out *Column, requested bool, doubt string) (findings
 	if out.kind == text {
 		explainFixedLength(out, t, report)
 		explainMembers(out, report)
+		in.explainText(out, t, report)
 		if doubt != "" {
 			report(" is text, because %s%s", doubt, remedy("TYPE", "converts it"))
 		} else if c.contrary.n > 0 && !requested && !o.AllText {
@@ -83,14 +85,39 @@ func (in *inferrer) explain(out *Column, requested bool, doubt string) (findings
 	case unchecked:
 		if t.kinds != temporalKinds {
 			report(": not all values are numbers in one notation, so the server converts them and may round them to fit %s", out.Type)
-		} else if c.fraction > t.scale {
-			report(": fractions of seconds with %s are shortened to fit %s", count(c.fraction, "digit"), out.Type)
+			break
+		}
+		first := cmp.Or(c.outlier, c.first)
+		report(": because of values such as %s, the server converts all to %s by the rules of SQL", first.example(), out.Type)
+		if c.fraction > t.scale && t.name != "DATE" {
+			report(": fractions of seconds with %s are rounded to fit %s", count(c.fraction, "digit"), out.Type)
 		}
 	}
 	return findings
 }
 
 func isDelimited(e fileEvidence) bool { return e.part.dialect.separator != 0 }
+
+// explainText reports the empty cells that become empty strings, and the bytes that decoding changes.
+func (in *inferrer) explainText(out *Column, t sqlType, report func(string, ...any)) {
+	o := in.options
+	var blank tally
+	encoding := ""
+	for _, e := range out.values.files {
+		n := blank.n + e.blank.n
+		blank = cmp.Or(blank, e.blank)
+		if blank.n = n; e.part.unit == "line" && e.part.charset.String() != "UTF-8" {
+			encoding = e.part.charset.String()
+		}
+	}
+	if out.emptyIsText && blank.n > 0 && !o.Target.find(out.Name).NotNull && !strings.HasPrefix(out.Name, "@") {
+		report(": the empty string, not NULL, is stored for %s, first in %s; %s='' stores NULL",
+			count(blank.n, "empty cell"), blank.at, o.spell("fields_defined_null_by", ""))
+	}
+	if encoding != "" && (t.isBinary() || t.name == "BIT") && !out.hex && out.values.values > 0 {
+		report(": the values are converted from %s to UTF-8, so their bytes may differ from those of the file", encoding)
+	}
+}
 
 // explainFixedLength reports what CHAR, BINARY and BIT do to strings.
 func explainFixedLength(out *Column, t sqlType, report func(string, ...any)) {
@@ -127,14 +154,15 @@ func (in *inferrer) explainNumbers(out *Column, t sqlType, requested bool, repor
 	read := func(first *tally) string { return c.reading(out.kind, first) }
 	switch both := c.possible&numberKinds == numberKinds; {
 	case o.Decimal != 0 || r.separated.n == 0:
-	case both && (in.separator != ',' || r.grouped.n > 0):
-		report(": %s; %s changes that", read(&r.separated), o.spell("decimal", string(decimalOf(out.kind^1))))
+	case both && (in.separator != ',' || r.grouped.n > 0 || r.shortest == 0):
+		other, _, _ := appendNumber(nil, []byte(r.separated.value), decimalOf(out.kind^1))
+		report(": %s; %s changes that to %s", read(&r.separated), o.spell("decimal", string(decimalOf(out.kind^1))), other)
 	case !both && r.either.n > 0 && !r.both && (r.pointed > 0 || in.files > 1):
 		report(": %s, to agree with the other values", read(&r.either))
 	}
-	if out.year && r.small.n > 0 {
-		report(": years such as %s stand for 1970 to 2069", r.small.example())
-	} else if r.padded.n > 0 && !out.literal && !out.year {
+	if out.year {
+		in.explainYears(out, report)
+	} else if r.padded.n > 0 && !out.literal {
 		report(": %s", read(&r.padded))
 	} else if r.paddedScale > r.shortest && !out.literal && !out.whole && !requested {
 		report(": the values differ in their number of trailing zeros, which %s does not keep", out.Type)
@@ -145,14 +173,28 @@ func (in *inferrer) explainNumbers(out *Column, t sqlType, requested bool, repor
 	switch most := string(r.greatest); {
 	case requested && r.needed > t.scale:
 		report(": values with %s are rounded to fit %s", count(r.needed, "decimal place"), out.Type)
-	case requested && c.declared != "FLOAT" && t.name == "FLOAT" && r.inexactFloat,
-		requested && (t.name == "DOUBLE" || t.name == "REAL") && r.inexact:
-		report(": values with %d digits are rounded to fit %s", r.significant, out.Type)
+	case out.single && r.roundedFloat, slices.Contains([]string{"FLOAT", "DOUBLE", "REAL"}, t.name) && r.roundedDouble:
+		report(": values with %d digits are rounded to fit %s", max(r.significant, r.digits), out.Type)
 	case requested || r.scale > 0 || !nameHas(c.name, dayWords):
 	case len(most) == 8 && (most[:2] == "19" || most[:2] == "20"):
 		report(" is numeric; if it holds dates, convert them with CAST(`%s` AS DATE)", out.Name)
 	case len(most) == 5 && most >= "20000" && most < "80000": // days since 1899-12-30, from cells that have lost their date format
 		report(" is numeric; if it holds spreadsheet serial dates, convert them with '1899-12-30' + INTERVAL `%s` DAY", out.Name)
+	}
+}
+
+func (in *inferrer) explainYears(out *Column, report func(string, ...any)) {
+	r := &out.values.numbers[out.kind]
+	if r.shortYear.n > 0 {
+		first, remedy := out.yearCalendar().century(), ""
+		if in.options.FirstYear == 0 {
+			remedy = "; " + in.options.spell("first-year", "") + " changes that"
+		}
+		year, _ := out.appendValue(nil, cell{[]byte(r.shortYear.value), bare})
+		report(": two-digit years stand for %d to %d, so %s is read as %s%s", first, first+99, r.shortYear.example(), year, remedy)
+	}
+	if r.zeroYear.n > 0 {
+		report(": %s is read as the year %s", r.zeroYear.example(), zeroYear)
 	}
 }
 
@@ -184,7 +226,12 @@ func (in *inferrer) explainTemporals(out *Column, t sqlType, requested bool, rep
 		report(": the times of day are dropped to fit DATE")
 	case requested && t.name == "TIME" && r.date:
 		report(": the dates are dropped to fit TIME")
-	case requested && r.needed > t.scale:
-		report(": fractions of seconds with %s are shortened to fit %s", count(r.needed, "digit"), out.Type)
+	}
+	if requested && r.needed > t.scale && (t.name != "DATE" || !r.daytime) {
+		effect := "rounded"
+		if t.scale == fractionMax { // appendTemporal drops the other digits, so the server has none to round
+			effect = "truncated"
+		}
+		report(": fractions of seconds with %s are %s to fit %s", count(r.needed, "digit"), effect, out.Type)
 	}
 }

@@ -170,7 +170,7 @@ func (in *inferrer) setConversion(out *Column) {
 		r := &c.numbers[out.kind]
 		out.Unit = cmp.Or(out.Unit, r.unit)
 		out.bits = t.name == "BIT"
-		out.year = t.name == "YEAR"
+		out.year, out.single = t.name == "YEAR", t.name == "FLOAT" && t.length <= floatBits
 		out.round, out.scale = r.needed > t.scale, t.scale
 		out.whole = t.scale == 0 && r.needed == 0
 		out.Key = c.ascending && r.scale == 0 && !r.huge && c.values == in.rows && c.values > 0 && t.scale == 0 && isKeyName(c.name) &&
@@ -220,7 +220,10 @@ func (in *inferrer) requestedKind(c *column, t sqlType) (kind, error) {
 	case t.kinds == temporalKinds && c.notTime.n > 0: // the server would guess: 45123 is 2045-12-03 to it
 		first := cmp.Or(c.outlier, c.notTime)
 		return 0, fmt.Errorf("%s: column %s: %s is not a valid %s", first.at.file, c.name, first.example(), t.name)
-	case t.kinds != temporalKinds && c.decimal == ',' && c.part.dialect.separator != 0: // the server knows only the point
+	case t.kinds == temporalKinds && t.name != "TIME" && c.clockOnly.n > 0: // the server would read 10:11:12 as 2010-11-12
+		return 0, fmt.Errorf("%s: column %s: %s is a time without a date", c.clockOnly.at.file, c.name, c.clockOnly.example())
+	case t.name == "YEAR", // the server has its own rule for two-digit years
+		t.kinds != temporalKinds && c.decimal == ',' && c.part.dialect.separator != 0: // the server knows only the point
 		first := cmp.Or(c.outlier, c.first)
 		return 0, fmt.Errorf("%s: column %s: %s is not a valid %s", first.at.file, c.name, first.example(), t.name)
 	}

@@ -197,10 +197,10 @@ func TestRequestedTypes(t *testing.T) {
 		"date":               {"a\n2026-01-02 10:00\n", with(t, "type", "a=DATE"), "a: 2026-01-02", "times of day are dropped"},
 		"bits":               {"a\n65\n", with(t, "type", "a=BIT(8)"), "a: A", ""},
 		"zeros":              {"a\n007\n01.5\n", with(t, "type", "a=INT"), "a: 7;2", "rounded to fit INT"},
-		"year":               {"a\n0\n26\n", with(t, "type", "a=YEAR"), "a: 0000;26", "stand for 1970 to 2069"},
+		"year":               {"a\n0\n26\n", with(t, "type", "a=YEAR"), "a: 0000;2026", "stand for 1970 to 2069"},
 		"number in a string": {`{"a":"1.5"}`, with(t, "type", "a=INT"), "a: 2", "rounded to fit INT"},
 		"JSON number":        {"a\n9007199254740993.5\n", with(t, "type", "a=JSON"), "a: 9007199254740993.5", "not keep all digits"},
-		"compact date":       {"a\n20260102\n", with(t, "type", "a=DATE"), "a: 20260102", ""},
+		"compact date":       {"a\n20260102\n", with(t, "type", "a=DATE"), "a: 20260102", "by the rules of SQL"},
 		"hexadecimal":        {"a\n0x6162\n", with(t, "type", "a=BLOB"), "a: ab", "read as hexadecimal"},
 		"JSON strings":       {`{"a":"12"}{"a":12}{"a":""}`, with(t, "type", "a=JSON"), `a: "12";12;""`, ""},
 		"JSON digits": {

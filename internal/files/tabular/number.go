@@ -21,7 +21,9 @@ type number struct {
 	needed, significant int
 	// huge is true if the number is too large or too small for a decimal, and was written with an exponent.
 	huge bool
-	unit string // before or after the number, such as € or kg
+	// scientific is true if the number was written with an exponent.
+	scientific bool
+	unit       string // before or after the number, such as € or kg
 
 	notation notation
 
@@ -127,7 +129,8 @@ func (n *number) appendUnsigned(dst, cell []byte, decimal byte) (_ []byte, ok bo
 	}
 	dst = append(dst, fraction...)
 	n.pointed = n.pointed || hasFraction
-	n.exponent = len(mantissa) < len(cell) && !n.pointed
+	n.scientific = len(mantissa) < len(cell)
+	n.exponent = n.scientific && !n.pointed
 	n.significant = len(trimZeros(dst[begin:]))
 	digits := n.digits + exponent
 	if digits > precisionMax || digits > digitsMax && exponent != 0 || len(fraction)-exponent > scaleMax {
@@ -159,19 +162,40 @@ func (n *number) fitsDouble(literal []byte) bool {
 		bytes.Equal(want, digits(strconv.AppendFloat(nil, f, 'e', n.significant-1, 64)))
 }
 
-// fitsFloat reports whether a FLOAT is certain to preserve a literal from appendNumber.
-func (n *number) fitsFloat(literal []byte) bool {
+// fitsFloat reports whether a FLOAT is certain to preserve a literal from appendNumber, for a cell of form f.
+func (n *number) fitsFloat(literal []byte, f form) bool {
 	const always = 6
-	if n.huge || n.significant != always+1 {
-		return !n.huge && n.significant <= always
+	if f != floating && n.losesInteger(literal, 32) {
+		return false
+	}
+	if f != floating && !n.huge && n.significant <= always {
+		return true
 	}
 	want, err := strconv.ParseFloat(string(literal), 64)
 	if err != nil {
 		return false
 	}
+	if exact := float64(float32(want)) == want; exact || f == floating {
+		return exact && n.fitsDouble(literal)
+	}
 	var room [32]byte
 	got, err := strconv.ParseFloat(string(strconv.AppendFloat(room[:0], float64(float32(want)), 'e', -1, 32)), 64)
-	return err == nil && got == want
+	return err == nil && got == want && !n.huge && n.significant == always+1
+}
+
+// losesInteger reports whether a literal from appendNumber is an integer, written out in full, that no float of the given width
+// equals. The nearest float may well print as that integer: the FLOAT 1234569984 prints as 1234570000.
+func (n *number) losesInteger(literal []byte, bits int) bool {
+	always := 7
+	if bits == 64 {
+		always = 15
+	}
+	if n.scientific || n.huge || n.needed > 0 || n.digits <= always {
+		return false
+	}
+	f, err := strconv.ParseFloat(string(literal), bits)
+	var room [precisionMax]byte
+	return err != nil || !bytes.Equal(strconv.AppendFloat(room[:0], f, 'f', n.scale, 64), literal)
 }
 
 // approximate returns the value of a literal from appendNumber with a relative error of about 1e-15. A huge literal is NaN.

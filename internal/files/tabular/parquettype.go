@@ -85,7 +85,7 @@ func annotatedLeaf(n *parquet.Node) leaf {
 	case *format.Float16Type:
 		if fixed(2) {
 			return leaf{"FLOAT", func(dst, v []byte) ([]byte, form) {
-				return appendFloat(dst, halfFloat(binary.LittleEndian.Uint16(v)), 32)
+				return appendFloat(dst, halfFloat(binary.LittleEndian.Uint16(v)))
 			}}
 		}
 	case *format.DecimalType:
@@ -126,10 +126,10 @@ var physicalLeaves = map[format.Type]leaf{
 	format.Int64:   {"BIGINT", appendInteger},
 	format.Int96:   {"DATETIME(6)", appendInt96},
 	format.Float: {"FLOAT", func(dst, v []byte) ([]byte, form) {
-		return appendFloat(dst, float64(math.Float32frombits(binary.LittleEndian.Uint32(v))), 32)
+		return appendFloat(dst, float64(math.Float32frombits(binary.LittleEndian.Uint32(v))))
 	}},
 	format.Double: {"DOUBLE", func(dst, v []byte) ([]byte, form) {
-		return appendFloat(dst, math.Float64frombits(binary.LittleEndian.Uint64(v)), 64)
+		return appendFloat(dst, math.Float64frombits(binary.LittleEndian.Uint64(v)))
 	}},
 	format.ByteArray:         {"LONGBLOB", appendOctets},
 	format.FixedLenByteArray: {"LONGBLOB", appendOctets},
@@ -163,14 +163,12 @@ func appendDocument(dst, v []byte) ([]byte, form) {
 	return append(dst, bytes.Trim(v, jsonSpace)...), document
 }
 
-func appendFloat(dst []byte, f float64, bits int) ([]byte, form) {
-	if math.IsNaN(f) || math.IsInf(f, 0) {
-		return strconv.AppendFloat(dst, f, 'g', -1, bits), notFinite
+// appendFloat spells floats of every width as a DOUBLE. A narrower float's own shortest spelling is another number in wider types.
+func appendFloat(dst []byte, f float64) ([]byte, form) {
+	if dst = strconv.AppendFloat(dst, f, 'g', -1, 64); math.IsNaN(f) || math.IsInf(f, 0) {
+		return dst, notFinite
 	}
-	if bits == 32 && math.Abs(f) == math.MaxFloat32 { // its shortest form is greater, and out of range
-		bits = 64
-	}
-	return strconv.AppendFloat(dst, f, 'g', -1, bits), numeric
+	return dst, floating
 }
 
 // halfFloat decodes an IEEE 754 binary16.

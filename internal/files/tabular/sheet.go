@@ -231,8 +231,11 @@ func (s *sheetCells) fill(r *record, values []string, infos []cellInfo) error {
 		c := cell{[]byte(value), textual}
 		switch {
 		case value == "":
-			if c.form = bare; info.formula && info.kind != "str" {
-				r.warn("a formula without a saved result became NULL")
+			switch c.form = bare; {
+			case info.value && (info.kind == "str" || info.kind == "inlineStr" || info.index != ""):
+				r.warn("an empty string, as a value or as the result of a formula, is read as an empty cell")
+			case info.formula:
+				r.warn("a formula without a saved result is read as an empty cell")
 			}
 		case info.kind == "b":
 			c = cell{strconv.AppendBool(nil, value != "0" && !strings.EqualFold(value, "false")), truth}

@@ -146,11 +146,13 @@ func (p *partSurvey) addRecord(r *record) error {
 		p.warnings[w.message].add([]byte(w.example), new(p.position(r)))
 	}
 	if p.grid && (r.isEmpty() || !p.isRow(r)) {
-		if p.gap = true; p.isRow(r) {
-			p.rows, p.emptyRows = p.rows+1, p.emptyRows+1
-		}
 		if len(r.cells) > 1 || len(p.names) == 1 {
 			p.empty.add(nil, &position{p.file.Name, p.unit, r.line})
+		}
+		if p.gap = true; p.isRow(r) && p.options.Target != nil { // text columns receive its cells, and there is no footer
+			return p.addRow(r)
+		} else if p.isRow(r) {
+			p.rows, p.emptyRows = p.rows+1, p.emptyRows+1
 		}
 		return nil
 	}
@@ -248,7 +250,7 @@ func (p *partSurvey) addColumns() error {
 		c := s.columns[at]
 		c.files = append(c.files, fileEvidence{part: p.layout})
 		if c.part, c.named = p.layout, c.named || named; c.declared != declared {
-			c.declared = "" // the files disagree, so the values decide
+			c.declared = commonType(c.declared, declared)
 		}
 		if i < len(p.units) && (p.grid || p.units[i] != "") {
 			if c.unit != "" && c.unit != p.units[i] {
@@ -276,6 +278,8 @@ func (p *partSurvey) describe() {
 	}
 	switch kept := p.isRow(&record{cells: slices.Repeat([]cell{{form: bare}}, len(p.names))}); {
 	case kept && len(p.footer) > 0 && p.empty.n <= p.emptyRows, p.empty.n == 0:
+	case kept && (p.options.Target != nil || p.options.AllText): // text columns keep spaces, or take empty cells as empty strings
+		p.report("kept %s without values, first in %s", count(p.empty.n, "row"), p.empty.at)
 	case kept:
 		p.report("%s without values, first in %s, became NULL in every column", count(p.empty.n, "row"), p.empty.at)
 	case p.options.Target != nil:

@@ -35,6 +35,9 @@ const defaultFirstYear = 1930
 
 func (c calendar) century() int { return cmp.Or(c.firstYear, defaultFirstYear) }
 
+// fullYear returns the year that two digits stand for.
+func (c calendar) fullYear(short int) int { return c.century() + (short-c.century()%100+100)%100 }
+
 // fractionMax is the highest number of fractional digits of SQL's times.
 const fractionMax = 6
 
@@ -209,7 +212,7 @@ func (c calendar) readDate(s string, dayFirst bool) (d time.Time, m temporal, ok
 		return d, m, false
 	}
 	if m.date, m.shortYear = true, len(parts[year]) == 2; m.shortYear {
-		n[year] = c.century() + (n[year]-c.century()%100+100)%100
+		n[year] = c.fullYear(n[year])
 	}
 	twoDigits := len(parts[month]) == 2 && len(parts[day]) == 2
 	m.doubtful = name < 0 && (m.shortYear && mark != '/' || mark == '.' && year == 0 && !twoDigits)

@@ -45,8 +45,10 @@ func parseType(text string) sqlType {
 		t.name = "VARCHAR"
 	}
 	switch t.name {
-	case "TINYINT", "SMALLINT", "MEDIUMINT", "INT", "INTEGER", "BIGINT", "BOOLEAN", "BOOL", "BIT", "YEAR":
+	case "TINYINT", "SMALLINT", "MEDIUMINT", "INT", "INTEGER", "BIGINT", "BOOLEAN", "BOOL", "BIT":
 		t.kinds = numberKinds | 1<<boolean
+	case "YEAR":
+		t.kinds = numberKinds
 	case "DECIMAL", "DEC", "NUMERIC":
 		t.kinds, t.scale = numberKinds|1<<boolean, argument(2)
 	case "FLOAT", "DOUBLE", "REAL":
@@ -59,6 +61,14 @@ func parseType(text string) sqlType {
 		t.kinds = 1 << nested
 	}
 	return t
+}
+
+// commonType returns the type of a column that two files declare differently, or "" if the values decide.
+func commonType(a, b string) string {
+	if min(a, b) == "DOUBLE" && max(a, b) == "FLOAT" {
+		return "DOUBLE"
+	}
+	return ""
 }
 
 // sqlType returns the type that holds all values of kind k, in a table with the given number of rows.
@@ -83,6 +93,9 @@ func (c *column) sqlType(k kind, rows int) string {
 	}
 	return textType(c.longest)
 }
+
+// floatBits is the highest p for which FLOAT(p) is not a DOUBLE.
+const floatBits = 24
 
 // decimal18 is the highest precision of decimals that fit in 64 bits, which are the fastest.
 const decimal18 = 18
