@@ -4,6 +4,7 @@ package export
 import (
 	"database/sql"
 	"errors"
+	"reflect"
 	"strings"
 )
 
@@ -35,8 +36,32 @@ func ColumnsOf(rows *sql.Rows) ([]Column, error) {
 		out[i].Name = t.Name()
 		out[i].Kind, out[i].Unsigned = strings.CutPrefix(t.DatabaseTypeName(), "UNSIGNED ")
 		out[i].Precision, out[i].Scale, _ = t.DecimalSize()
+		if out[i].Kind == "DECIMAL" && hasUnsignedFlag(rows, i) { // the driver has subtracted a sign from the column's length
+			out[i].Precision++
+		}
 	}
 	return out, nil
+}
+
+// hasUnsignedFlag reports whether the definition of column i has the protocol's UNSIGNED flag. The driver's API has the flag only
+// for integers, so this reads its unexported fields. It returns false if they are not as expected.
+func hasUnsignedFlag(rows *sql.Rows, i int) bool {
+	field := func(v reflect.Value, name string) reflect.Value {
+		for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
+			v = v.Elem()
+		}
+		if v.Kind() != reflect.Struct {
+			return reflect.Value{}
+		}
+		return v.FieldByName(name)
+	}
+	columns := field(field(field(reflect.ValueOf(rows), "rowsi"), "rs"), "columns")
+	if columns.Kind() != reflect.Slice || i >= columns.Len() {
+		return false
+	}
+	const unsignedFlag = 32
+	flags := field(columns.Index(i), "flags")
+	return flags.CanUint() && flags.Uint()&unsignedFlag != 0
 }
 
 // Numeric reports whether the column holds numbers, which are right-aligned.

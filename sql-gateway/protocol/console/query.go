@@ -16,6 +16,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/scree-db/scree/internal/files/export"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -208,11 +209,15 @@ func (s *session) ask(ctx context.Context, text string, limit int) (*answer, err
 	if len(types) == 0 {
 		return s.changed(ctx, rows)
 	}
+	described, err := export.ColumnsOf(rows)
+	if err != nil {
+		return nil, err
+	}
 	a := &answer{Columns: make([]column, len(types)), Rows: [][]*string{}}
 	for i, t := range types {
 		a.Columns[i] = column{Name: t.Name(), Type: t.DatabaseTypeName()}
 		if s.detailed && a.Columns[i].Type == "DECIMAL" {
-			a.Columns[i].Precision, a.Columns[i].Scale, _ = t.DecimalSize()
+			a.Columns[i].Precision, a.Columns[i].Scale = described[i].Precision, described[i].Scale
 		}
 	}
 	err = a.read(rows, limit)
