@@ -160,8 +160,8 @@ func (c *conversion) appendFloating(dst, value []byte) (_ []byte, done bool) {
 	return out, err == nil && math.Abs(parsed) <= math.MaxFloat32 && float64(float32(parsed)) == f
 }
 
-// A YEAR column reads centuryYear as a two-digit year, and every other zero as zeroYear. sqlFirstYear is the first of the years that
-// two digits stand for in SQL.
+// A YEAR column reads centuryYear as a two-digit year, and every other zero as zeroYear. sqlFirstYear is the first of the years
+// that two digits stand for in SQL.
 const (
 	centuryYear  = "00"
 	zeroYear     = "0000"

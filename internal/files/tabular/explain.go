@@ -137,7 +137,7 @@ func explainFixedLength(out *Column, t sqlType, report func(string, ...any)) {
 		if out.hex {
 			size = (size - len("0x")) / 2
 		}
-		if c.values > 0 && size < t.length {
+		if c.values+c.missing.n > 0 && size < t.length || c.empty.n > 0 {
 			report(": shorter values are padded with zero bytes to fit %s", out.Type)
 		}
 	case "BIT":
