@@ -1,6 +1,7 @@
 package dml
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -162,7 +164,7 @@ func (c *cascade) applyAction(ctx context.Context, ref *reference, p pair, paren
 	for i, col := range ref.to {
 		row[col], touched[col] = datum.Datum{}, true
 		if action == schema.Cascade {
-			row[col] = parent[ref.from[i]]
+			row[col] = tg.fields[col].withoutPadding(parent[ref.from[i]])
 		}
 		if !tg.fields[col].accepts(row[col]) {
 			return refused
@@ -193,6 +195,14 @@ func (c *cascade) currentRow(ctx context.Context, tg *target, handle []byte) (*E
 	}
 	e, err := tg.encode(r, rowIDOf(tg, handle))
 	return &e, err
+}
+
+// withoutPadding returns d, a value of a compatible column, as f stores it: a CHAR column has no trailing spaces.
+func (f *field) withoutPadding(d datum.Datum) datum.Datum {
+	if d.Kind() != datum.Bytes || f.ft.Tp != column.TypeString || f.IsBinary() {
+		return d
+	}
+	return datum.NewBytes(bytes.TrimRight(d.Bytes(), " "))
 }
 
 // accepts reports whether d, a value of a compatible column, satisfies the NOT NULL constraint and the length of f.

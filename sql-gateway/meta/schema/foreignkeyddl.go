@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
+	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -77,12 +77,14 @@ func CheckTruncate(ctx context.Context, t *Table) error {
 	return nil
 }
 
-// renameGeneratedKeys updates the generated foreign key names after the table was renamed from old.
+// renameGeneratedKeys updates the generated foreign key names after the table was renamed from old. As in MySQL and MariaDB, a name
+// that only begins like a generated one counts too.
 func (t *Table) renameGeneratedKeys(old string) {
 	for i, f := range t.ForeignKeys {
-		if n, ok := f.generatedNumber(old); ok {
+		suffix, prefixed := strings.CutPrefix(f.Name, old+generatedKeyInfix)
+		if _, numbered := f.generatedNumber(old); numbered || prefixed && suffix != "" {
 			renamed := *f
-			renamed.Name = t.Name + generatedKeyInfix + strconv.Itoa(n)
+			renamed.Name = t.Name + generatedKeyInfix + f.Name[len(old)+len(generatedKeyInfix):]
 			t.ForeignKeys[i] = &renamed
 		}
 	}
