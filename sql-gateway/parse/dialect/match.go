@@ -1,18 +1,26 @@
 package dialect
 
 // match parenthesizes MATCH (...) AGAINST (...) if an operator follows. The parser treats it as a predicate, which cannot be an
-// operand.
+// operand. It also adds the parentheses around the columns, which MySQL omits in the text of a view.
 //
 //	MATCH (a) AGAINST ('x') > 0  =>  (MATCH (a) AGAINST ('x')) > 0
 func (r *rewriter) match(i int) {
-	end := r.closingParen(i + 1)
-	if r.at(i+1) != "(" || end < 0 || r.at(end+1) != "against" || r.at(end+2) != "(" {
+	enclosed, last := r.at(i+1) == "(", i+1
+	if enclosed {
+		last = r.closingParen(i + 1)
+	}
+	for !enclosed && (r.at(last+1) == "." || r.at(last+1) == ",") {
+		last += 2
+	}
+	if last < 0 || r.at(last+1) != "against" || r.at(last+2) != "(" {
 		return
 	}
-	if end = r.closingParen(end + 2); end < 0 || !infixOperators[r.at(end+1)] {
-		return
+	if !enclosed {
+		r.replace(r.tokens[i+1].From, r.tokens[last].To(), "("+r.span(i+1, last+1)+")")
 	}
-	r.replace(r.tokens[i].From, r.tokens[end].To(), "("+r.span(i, end+1)+")")
+	if end := r.closingParen(last + 2); end >= 0 && infixOperators[r.at(end+1)] {
+		r.replace(r.tokens[i].From, r.tokens[end].To(), "("+r.span(i, end+1)+")")
+	}
 }
 
 // infixOperators are the comparison, bitwise and arithmetic operators that have a left operand.

@@ -44,6 +44,7 @@ func TestRewrite(t *testing.T) {
 		{`select interval(1, 2, 3) day`, ``},
 		{`select match(a, b) against('x') > 0 from t`, `select (match(a, b) against('x')) > 0 from t`},
 		{`select match(a) against('x') from t`, ``},
+		{`select match t.a,t.b against('x') > 0 from t`, `select (match (t.a,t.b) against('x')) > 0 from t`},
 		{`select a, b from (values row(1, 2)) as t (a, b)`, `select a, b from LATERAL (values row(1, 2)) as t (a, b)`},
 		{
 			`select * from a full outer join b on a.c = b.c or a.d where 1`,
