@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/scree-db/scree/sql-gateway/meta/tablediff"
 )
 
 // Comparison is the result of Verify.
@@ -64,7 +66,12 @@ func Verify(ctx context.Context, o Options) (*Comparison, error) {
 	if err != nil {
 		return nil, err
 	}
+	dangling, err := danglingKeys(ctx, from, databases)
+	if err != nil {
+		return nil, fmt.Errorf("source: %w", err)
+	}
 	tables, differences := compareObjects(source, here)
+	differences = append(differences, dangling...)
 	existing, err := queryStrings(ctx, to, "SHOW DATABASES")
 	if err != nil {
 		return nil, err
@@ -192,8 +199,20 @@ func (c *Comparison) compareTables(ctx context.Context, from, to querier, tables
 		if err != nil {
 			return fmt.Errorf("%s: %w", t, err)
 		}
-		differences, skipped := compareDefinitions(t, copied, there[definitionColumns["table"]], here[definitionColumns["table"]])
+		differences, skipped := tablediff.Compare(t.printed(there), copied.printed(here))
 		c.Differences, c.NotCompared = append(c.Differences, differences...), append(c.NotCompared, skipped...)
 	}
 	return nil
+}
+
+// printed returns the table's definition. row is the result of SHOW CREATE TABLE.
+func (t *table) printed(row map[string]string) tablediff.Table {
+	out := tablediff.Table{DB: t.db, Name: t.name, Definition: row[definitionColumns["table"]]}
+	for _, c := range t.columns {
+		out.Columns = append(out.Columns, tablediff.Column{
+			Name: c.name, Kind: c.kind, Collation: c.collation, Scale: c.scale,
+			Generated: c.generated, Stored: c.stored, Nullable: c.nullable,
+		})
+	}
+	return out
 }

@@ -1,83 +1,46 @@
-package mysqlimport
+package tablediff
 
 import (
 	"encoding/hex"
-	"fmt"
 	"math/big"
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// Servers print the same definition in different ways, so Verify compares a normal form of SHOW CREATE TABLE.
-
 // tableShape is the normal form of a table's definition.
 type tableShape struct {
 	columns []columnShape
-	// constraints has the indexes, foreign keys and checks without their names.
-	constraints []string
+	// indexes and checks lack their names.
+	indexes     []indexShape
+	checks      []string
+	foreignKeys []foreignKeyShape
 }
 
 type columnShape struct {
-	// definition has the type and the attributes other than the default.
-	definition   string
-	defaultValue string
+	// declaration has the type. attributes has the others, apart from the default and the generation expression.
+	declaration, attributes string
+	// expression is the generation expression, and storage is " stored" or " virtual". Both are empty for other columns.
+	expression, storage string
+	defaultValue        string
+	// computesDefault is set if the default is not a literal.
+	computesDefault bool
 }
 
-// compareDefinitions describes how the definition of a table differs from that of its copy, which has the same columns. The texts
-// are the output of SHOW CREATE TABLE. skipped names what a server does not print exactly.
-func compareDefinitions(source, copied *table, sourceText, copiedText string) (differences, skipped []string) {
-	a, b := shapeOf(source, sourceText), shapeOf(copied, copiedText)
-	if len(a.columns) != len(source.columns) || len(b.columns) != len(source.columns) {
-		return []string{fmt.Sprintf("%s: its definition cannot be compared, or has changed meanwhile", source)}, nil
-	}
-	differ := func(what, there, here string) {
-		switch {
-		case there == here:
-		case isInexact(there, here) || isInexact(here, there):
-			skipped = append(skipped, fmt.Sprintf("%s: %s %s, which is not printed exactly", source, what, strings.ToValidUTF8(there, "?")))
-		default:
-			differences = append(differences, fmt.Sprintf("%s differs: %s %s at the source, %s in the cluster", source, what, there, here))
-		}
-	}
-	for i, c := range source.columns {
-		differ("column "+c.name+" is", a.columns[i].definition, b.columns[i].definition)
-		differ("the default of column "+c.name+" is", a.columns[i].defaultValue, b.columns[i].defaultValue)
-	}
-	differ("it has", lacking(a.constraints, b.constraints), lacking(b.constraints, a.constraints))
-	return differences, skipped
+type indexShape struct {
+	// outline has a placeholder for each expression in text.
+	text, outline string
+	unique        bool
 }
 
-// isInexact reports whether printed can be the text exact, with "?" for characters or bytes that the server cannot print.
-func isInexact(printed, exact string) bool {
-	ascii := func(text string) string {
-		return strings.Map(func(r rune) rune {
-			if r == '?' || r >= utf8.RuneSelf {
-				return -1
-			}
-			return r
-		}, text)
-	}
-	return strings.Count(printed, "?") > strings.Count(exact, "?") && !isASCII(exact) && ascii(printed) == ascii(exact)
-}
-
-func isASCII(text string) bool {
-	return !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf })
-}
-
-// lacking prints the elements of list that other does not have as often.
-func lacking(list, other []string) string {
-	list = slices.Sorted(slices.Values(list))
-	for _, text := range other {
-		if i := slices.Index(list, text); i >= 0 {
-			list = slices.Delete(list, i, i+1)
-		}
-	}
-	return "[" + strings.Join(list, ", ") + "]"
+type foreignKeyShape struct {
+	name, columns string
+	// parent is in the spelling of the definition.
+	parent                 schema.TableName
+	parentColumns, actions string
 }
 
 // clause is a sequence of tokens of a definition.
@@ -157,37 +120,38 @@ func (c clause) expression() string {
 	return c.String()
 }
 
-func shapeOf(t *table, definition string) (s tableShape) {
-	body, _ := clause(syntax.Parts(definition, 0)).enclosed()
+func shapeOf(t Table) (s tableShape) {
+	body, _ := clause(syntax.Parts(t.Definition, 0)).enclosed()
 	for _, item := range body.split() {
 		if len(item) == 0 {
 			continue
 		}
 		isColumn := item[0].Kind == syntax.Name
-		if isColumn && len(s.columns) < len(t.columns) {
-			s.columns = append(s.columns, t.columns[len(s.columns)].shape(item))
+		if isColumn && len(s.columns) < len(t.Columns) {
+			s.columns = append(s.columns, t.Columns[len(s.columns)].shape(item))
 		}
 		if rest, isCheck := item.find("check"); isCheck {
 			inner, rest := rest.enclosed()
 			// MariaDB adds a JSON_VALID check to a JSON column.
 			if text := inner.expression(); !strings.HasPrefix(text, "json_valid(") {
-				s.constraints = append(s.constraints, strings.TrimSpace("check "+text+" "+rest.String()))
+				s.checks = append(s.checks, strings.TrimSpace("check "+text+" "+rest.String()))
 			}
-		} else if rest, isForeign := item.find("foreign", "key"); isForeign {
-			s.constraints = append(s.constraints, foreignKeyShape(rest, t.db))
+		} else if _, isForeign := item.find("foreign", "key"); isForeign {
+			s.foreignKeys = append(s.foreignKeys, item.foreignKey(t.DB))
 		} else if !isColumn {
-			s.constraints = append(s.constraints, indexShape(item))
+			s.indexes = append(s.indexes, item.index())
 		}
 	}
 	return s
 }
 
-func (c clause) keyParts() string {
+// keyParts prints the parts of a key. show prints those that are expressions.
+func (c clause) keyParts(show func(clause) string) string {
 	var parts []string
 	for _, part := range c.split() {
 		if len(part) > 0 && part[0].Word == "(" {
 			inner, _ := part.enclosed()
-			parts = append(parts, inner.expression())
+			parts = append(parts, show(inner))
 		} else {
 			parts = append(parts, strings.TrimSuffix(part.String(), " desc"))
 		}
@@ -195,38 +159,55 @@ func (c clause) keyParts() string {
 	return "(" + strings.Join(parts, ",") + ")"
 }
 
-func indexShape(item clause) string {
-	parts, _ := item.enclosed()
-	return strings.TrimPrefix(item[0].Word+" key ", "key ") + parts.keyParts()
+func (c clause) index() indexShape {
+	parts, _ := c.enclosed()
+	kind := strings.TrimPrefix(c[0].Word+" key ", "key ")
+	return indexShape{
+		text: kind + parts.keyParts(clause.expression), outline: kind + parts.keyParts(func(clause) string { return anExpression }),
+		unique: c[0].Word == "primary" || c[0].Word == "unique",
+	}
 }
 
-func foreignKeyShape(c clause, db string) string {
+// foreignKey returns the normal form of a foreign key of a table in the database db.
+func (c clause) foreignKey(db string) (f foreignKeyShape) {
+	if c[0].Word == "constraint" && len(c) > 1 {
+		f.name, _ = c[1].Identifier()
+	}
 	columns, rest := c.enclosed()
 	rest, _ = rest.find("references")
-	parent := rest[:max(slices.IndexFunc(rest, func(p syntax.Part) bool { return p.Word == "(" }), 0)]
+	f.parent.Name = db
+	for _, p := range rest[:max(slices.IndexFunc(rest, func(p syntax.Part) bool { return p.Word == "(" }), 0)] {
+		if name, ok := p.Identifier(); ok {
+			f.parent = schema.TableName{DB: f.parent.Name, Name: name}
+		}
+	}
 	keys, actions := rest.enclosed()
-	text := "foreign key " + columns.keyParts() + " to " +
-		strings.TrimPrefix(parent.String(), strings.ToLower(db)+".") + keys.keyParts()
+	f.columns, f.parentColumns = columns.keyParts(clause.String), keys.keyParts(clause.String)
 	for _, event := range []string{"delete", "update"} {
 		for _, action := range []string{"cascade", "set null", "set default"} {
 			if _, found := actions.find(strings.Fields("on " + event + " " + action)...); found {
-				text += " on " + event + " " + action
+				f.actions += " on " + event + " " + action
 			}
 		}
 	}
-	return text
+	return f
+}
+
+// text prints the key, without its name, with parent as the name of the parent table.
+func (f foreignKeyShape) text(parent string) string {
+	return "foreign key " + f.columns + " to " + parent + f.parentColumns + f.actions
 }
 
 // shape returns the normal form of the column, whose definition is item.
-func (c column) shape(item clause) columnShape {
-	s := columnShape{definition: c.comparedType(item), defaultValue: "null"}
+func (c Column) shape(item clause) columnShape {
+	s := columnShape{declaration: c.comparedType(item), defaultValue: "null"}
 	if rest, generated := item.find("as"); generated {
 		inner, _ := rest.enclosed()
-		s.definition += " as " + inner.expression() + map[bool]string{true: " stored", false: " virtual"}[c.stored]
+		s.expression, s.storage = inner.expression(), map[bool]string{true: " stored", false: " virtual"}[c.Stored]
 	}
 	for _, attribute := range []string{"auto_increment", "on update", "invisible"} {
 		if _, found := item.find(strings.Fields(attribute)...); found {
-			s.definition += " " + attribute
+			s.attributes += " " + attribute
 		}
 	}
 	if rest, _ := item.find("default"); len(rest) > 0 {
@@ -237,14 +218,25 @@ func (c column) shape(item clause) columnShape {
 			rest = rest[:end]
 		}
 		s.defaultValue = c.comparedDefault(rest)
+		s.computesDefault = slices.ContainsFunc(rest, func(p syntax.Part) bool {
+			return p.Kind == syntax.Name || p.Word == "(" || p.Word == "current_timestamp"
+		})
 	}
 	return s
 }
 
+// definition prints the column without its default. expression stands for the generation expression.
+func (s columnShape) definition(expression string) string {
+	if s.storage == "" {
+		return s.declaration + s.attributes
+	}
+	return s.declaration + " as " + expression + s.storage + s.attributes
+}
+
 // comparedType returns the type of the column without the display width of integers.
-func (c column) comparedType(item clause) string {
-	text := c.kind
-	if len(item) > 2 && item[2].Word == "(" && !strings.HasSuffix(c.kind, "int") && c.kind != "year" {
+func (c Column) comparedType(item clause) string {
+	text := c.Kind
+	if len(item) > 2 && item[2].Word == "(" && !strings.HasSuffix(c.Kind, "int") && c.Kind != "year" {
 		parameters, _ := item.enclosed()
 		text += "(" + parameters.String() + ")"
 	}
@@ -253,17 +245,17 @@ func (c column) comparedType(item clause) string {
 			text += " " + attribute
 		}
 	}
-	if c.charset != "" && c.charset != "binary" && c.kind != "json" {
-		text += " " + strings.Replace(c.collation, "utf8mb3", "utf8", 1)
+	if c.Collation != "" && c.Collation != "binary" && c.Kind != "json" {
+		text += " " + strings.Replace(c.Collation, "utf8mb3", "utf8", 1)
 	}
-	if !c.nullable && !c.generated {
+	if !c.Nullable && !c.Generated {
 		text += " not null"
 	}
 	return text
 }
 
 // comparedDefault returns the normal form of a default. MySQL quotes numbers, and MariaDB does not.
-func (c column) comparedDefault(value clause) string {
+func (c Column) comparedDefault(value clause) string {
 	if inner, rest := value.enclosed(); value[0].Word == "(" && len(rest) == 0 && len(inner) > 0 {
 		return c.comparedDefault(inner)
 	}
@@ -282,13 +274,13 @@ func (c column) comparedDefault(value clause) string {
 		}
 	}
 	switch number, err := strconv.ParseFloat(text, 64); {
-	case c.kind == "binary":
+	case c.Kind == "binary":
 		text = strings.TrimRight(text, "\x00")
 	case err != nil:
-	case c.kind == "float", c.kind == "double": // the source prints no more digits
-		return strconv.FormatFloat(number, 'g', map[string]int{"float": 6, "double": 15}[c.kind], 64)
-	case c.kind == "decimal", c.kind == "year", strings.HasSuffix(c.kind, "int"):
-		scale, _ := strconv.Atoi(c.scale) // 0 for a YEAR
+	case c.Kind == "float", c.Kind == "double": // the source prints no more digits
+		return strconv.FormatFloat(number, 'g', map[string]int{"float": 6, "double": 15}[c.Kind], 64)
+	case c.Kind == "decimal", c.Kind == "year", strings.HasSuffix(c.Kind, "int"):
+		scale, _ := strconv.Atoi(c.Scale) // 0 for a YEAR
 		if exact, ok := new(big.Rat).SetString(text); ok {
 			return exact.FloatString(scale)
 		}
