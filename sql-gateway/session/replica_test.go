@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -313,6 +314,10 @@ func (s *transferStream) Read() replica.Position {
 func (s *transferStream) Server() (uint32, string) { return 1, "" }
 func (s *transferStream) ExpiresRows() bool        { return false }
 func (s *transferStream) Close()                   {}
+
+func (s *transferStream) Catalog(context.Context) (replica.SourceCatalog, error) {
+	return nil, errors.ErrUnsupported
+}
 
 // A channel applies each transaction exactly once when other gateways take it over, even while its previous owners are still
 // running.

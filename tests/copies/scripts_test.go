@@ -61,6 +61,9 @@ func testScripts(t *testing.T, peer, cluster *server) {
 	})
 	t.Run("filters", func(t *testing.T) { testFilters(t, peer, cluster) })
 	t.Run("default engine", func(t *testing.T) { testDefaultEngine(t, peer, cluster) })
+	t.Run("schema drift", func(t *testing.T) { testSchemaDrift(t, peer, cluster) })
+	t.Run("unchecked table", func(t *testing.T) { testUncheckedTable(t, peer, cluster) })
+	t.Run("dangling key", func(t *testing.T) { testDanglingKey(t, peer, cluster) })
 	if peer.kind == mariaDB {
 		t.Run("failed replacement", func(t *testing.T) { testFailedReplacement(t, peer, cluster) })
 	}

@@ -89,6 +89,10 @@ func adjustDefault(c *ast.ColumnDef, set string) error {
 	isText := types.IsTypeChar(tp) || types.IsTypeBlob(tp) || tp == mysql.TypeEnum || tp == mysql.TypeSet
 	known := true
 	switch v.Kind() {
+	case driver.KindInt64:
+		if negative && v.GetInt64() == 0 {
+			option.Expr = v
+		}
 	case driver.KindMysqlDecimal:
 		if negative && strings.Trim(v.GetMysqlDecimal().String(), "0.") == "" {
 			option.Expr = v // an exact zero has no sign

@@ -31,7 +31,10 @@ func (a *Applier) adjustDefinition(node ast.StmtNode, st *replica.Statement) err
 		if db, err := a.catalog.Current().Database(schema.DatabaseOf(n.Table, st.DB)); err == nil { // else the statement fails
 			inherited = db.Collate
 		}
-		return adjustLiterals(n.Cols, tableCollation(n.Options, inherited), st)
+		inherited = tableCollation(n.Options, inherited)
+		a.warnOfEngine(n.Table, n.Options, st)
+		a.warnOfLiterals(n.Table, n.Cols, inherited, st)
+		return adjustLiterals(n.Cols, inherited, st)
 	case *ast.CreateViewStmt:
 		return checkViewLiterals(n, st)
 	case *ast.DropTableStmt:
@@ -48,6 +51,10 @@ func (a *Applier) adjustDefinition(node ast.StmtNode, st *replica.Statement) err
 			}
 		}
 		a.adjustAlter(n, t, st)
+		for _, spec := range n.Specs {
+			a.warnOfEngine(n.Table, spec.Options, st)
+			a.warnOfLiterals(n.Table, spec.NewColumns, t.Collate, st)
+		}
 		return adjustAlterLiterals(n, t, st)
 	}
 	return nil
@@ -67,11 +74,13 @@ func (a *Applier) adjustCreate(n *ast.CreateTableStmt, st *replica.Statement) {
 	n.Constraints = append(columnReferences(n.Cols, st), n.Constraints...)
 	for _, c := range n.Constraints {
 		a.completeReference(c, n.Table, st)
+		a.restrictSetDefault(c, n.Table, st)
 	}
 	createForeignKeys(n, st)
 }
 
 func (a *Applier) adjustAlter(n *ast.AlterTableStmt, t *schema.Table, st *replica.Statement) {
+	a.applyKeyConditions(n, t, st)
 	n.Specs = slices.DeleteFunc(n.Specs, func(spec *ast.AlterTableSpec) bool { return !applyCondition(spec, t) })
 	var columns []*ast.ColumnDef
 	for _, spec := range n.Specs { // it does not visit the specs that it appends
@@ -92,6 +101,7 @@ func (a *Applier) adjustAlter(n *ast.AlterTableStmt, t *schema.Table, st *replic
 	for _, spec := range n.Specs {
 		if spec.Constraint != nil {
 			a.completeReference(spec.Constraint, n.Table, st)
+			a.restrictSetDefault(spec.Constraint, n.Table, st)
 		}
 	}
 	alterForeignKeys(n, t, st)
@@ -149,7 +159,7 @@ func applyCondition(spec *ast.AlterTableSpec, t *schema.Table) bool {
 		return len(spec.NewColumns)+len(spec.NewConstraints) > 0
 	case ast.AlterTableAddConstraint:
 		if c.Tp == ast.ConstraintForeignKey {
-			return !c.IfNotExists || t.ForeignKey(c.Name) == nil
+			return true // see applyKeyConditions
 		}
 		name := c.Name
 		if name == "" && len(c.Keys) > 0 && c.Keys[0].Column != nil {

@@ -58,6 +58,23 @@ func (a *Applier) completeReference(c *ast.Constraint, child *ast.TableName, st 
 	}
 }
 
+// restrictSetDefault replaces the action SET DEFAULT, which InnoDB accepts and treats as RESTRICT.
+func (a *Applier) restrictSetDefault(c *ast.Constraint, child *ast.TableName, st *replica.Statement) {
+	if c.Tp != ast.ConstraintForeignKey {
+		return
+	}
+	found := false
+	if on := c.Refer.OnDelete; on != nil && on.ReferOpt == ast.ReferOptionSetDefault {
+		on.ReferOpt, found = ast.ReferOptionRestrict, true
+	}
+	if on := c.Refer.OnUpdate; on != nil && on.ReferOpt == ast.ReferOptionSetDefault {
+		on.ReferOpt, found = ast.ReferOptionRestrict, true
+	}
+	if found {
+		a.warn(st, "A foreign key of %s has the action RESTRICT here in place of SET DEFAULT", qualifiedName(child, st))
+	}
+}
+
 // engineOf returns the storage engine that table options select, in lower case, or else current.
 func engineOf(options []*ast.TableOption, current string) string {
 	for _, o := range options {

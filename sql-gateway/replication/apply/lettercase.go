@@ -2,6 +2,7 @@ package apply
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -75,4 +76,81 @@ func (a *Applier) checkLetterCase(node ast.StmtNode, st *replica.Statement, f *r
 		return errLetterCase(database, db.Name)
 	}
 	return nil
+}
+
+// checkParentSpelling rejects a statement after which a foreign key would name its parent in another letter case. The key would
+// refer to no table at the source, and cascade here.
+func (a *Applier) checkParentSpelling(node ast.StmtNode, st *replica.Statement) error {
+	if !st.CaseSensitive || st.Source.Scree {
+		return nil
+	}
+	var child *ast.TableName
+	var keys []*ast.Constraint
+	var created []*ast.TableName
+	switch n := node.(type) {
+	case *ast.CreateTableStmt:
+		child, keys, created = n.Table, n.Constraints, append(created, n.Table)
+	case *ast.AlterTableStmt:
+		child = n.Table
+		for _, spec := range n.Specs {
+			if keys = append(append(keys, spec.Constraint), spec.NewConstraints...); spec.Tp == ast.AlterTableRenameTable {
+				created = append(created, spec.NewTable)
+			}
+		}
+	case *ast.RenameTableStmt:
+		for _, pair := range n.TableToTables {
+			created = append(created, pair.NewTable)
+		}
+	}
+	for _, c := range keys {
+		if c != nil && c.Tp == ast.ConstraintForeignKey {
+			if err := a.checkParentName(c.Refer.Table, child, st); err != nil {
+				return err
+			}
+		}
+	}
+	for _, name := range created {
+		if err := a.checkDanglingKeys(schema.DatabaseOf(name, st.DB), name.Name.O); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func errParentSpelling(child, written, parent string) error {
+	return sqlError(mysql.ErrNotSupportedYet, "A foreign key of %s refers to %s. The source distinguishes that from %s, so the key "+
+		"would cascade only here: run the statement here, drop the key here, and skip the statement", child, written, parent)
+}
+
+// checkParentName returns an error if the parent of a new foreign key has another spelling than name.
+func (a *Applier) checkParentName(name, child *ast.TableName, st *replica.Statement) error {
+	written := schema.TableName{DB: schema.DatabaseOf(name, schema.DatabaseOf(child, st.DB)), Name: name.Name.O}
+	actual := schema.TableName{DB: schema.DatabaseOf(child, st.DB), Name: child.Name.O} // a new table may refer to itself
+	if t, err := a.catalog.Current().BaseTable(written.DB, written.Name); err == nil {
+		actual = t.TableName()
+	}
+	if name.Schema.O == "" && strings.EqualFold(written.DB, actual.DB) { // the filter may have renamed it
+		actual.DB = written.DB
+	}
+	there, here := written.DB+"."+written.Name, actual.DB+"."+actual.Name
+	if there != here && strings.EqualFold(there, here) {
+		return errParentSpelling(qualifiedName(child, st), there, here)
+	}
+	return nil
+}
+
+// checkDanglingKeys returns an error if a foreign key without a parent spells the new table db.name in another way.
+func (a *Applier) checkDanglingKeys(db, name string) (err error) {
+	current := a.catalog.Current()
+	if _, missing := current.Table(db, name); missing != nil {
+		current.SomeTable(func(t *schema.Table) bool {
+			for _, f := range t.ForeignKeys {
+				if f.RefTable != name && strings.EqualFold(f.RefTable, name) && strings.EqualFold(f.RefDB, db) {
+					err = errParentSpelling(t.DB+"."+t.Name, f.RefDB+"."+f.RefTable, db+"."+name)
+				}
+			}
+			return err != nil
+		})
+	}
+	return err
 }

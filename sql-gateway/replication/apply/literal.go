@@ -2,6 +2,7 @@ package apply
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tidb/pkg/parser/types"
 
+	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
@@ -73,7 +75,7 @@ func adjustLiterals(columns []*ast.ColumnDef, inherited string, st *replica.Stat
 	for _, c := range columns {
 		collation := columnCollation(c, inherited)
 		set, _, _ := strings.Cut(collation, "_")
-		if err := cmp.Or(checkBytes(c, set, st), checkBinaryMembers(c, set, st)); err != nil {
+		if err := cmp.Or(checkBytes(c, set, st), checkBinaryMembers(c, set, st), checkHexMembers(c, set, st)); err != nil {
 			return err
 		}
 		if !st.Source.Scree {
@@ -83,6 +85,10 @@ func adjustLiterals(columns []*ast.ColumnDef, inherited string, st *replica.Stat
 		}
 		if c.Tp == nil {
 			continue
+		}
+		// TEXT(n) counts characters at the source, and bytes here.
+		if cs := charset.Find(set); cs != nil && c.Tp.GetType() == mysql.TypeBlob && c.Tp.GetFlen() > 0 && !st.Source.Scree {
+			c.Tp.SetFlen(min(c.Tp.GetFlen()*cs.MaxLen, math.MaxInt32))
 		}
 		if st.TruncatesFractions {
 			truncateDefault(c)

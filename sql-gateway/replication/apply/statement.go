@@ -90,6 +90,9 @@ func (a *Applier) translate(ctx context.Context, st *replica.Statement, text str
 	if err = restrictToFilter(node, st.DB, f); err == nil {
 		err = errors.Join(a.checkLetterCase(node, st, f), a.checkDroppedDatabase(node, f), a.adjustDefinition(node, st))
 	}
+	if err == nil {
+		err = a.checkParentSpelling(node, st)
+	}
 	if err != nil {
 		return nil, "", a.describeStatementError(ctx, st, text, err)
 	}

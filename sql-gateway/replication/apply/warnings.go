@@ -22,6 +22,17 @@ func (a *Applier) warn(st *replica.Statement, format string, args ...any) {
 	a.log.Warn("a replicated statement may have left other values than at the source", "warning", message)
 }
 
+// exactEngines are the storage engines whose tables hold the rows that the source logs for them. BLACKHOLE is handled separately.
+var exactEngines = []string{"", "innodb", "myisam", "aria", "memory", "heap", "archive", "blackhole"}
+
+// warnOfEngine warns of an engine such as CSV, which rounds values after they are logged, or MERGE, which has other tables' rows.
+func (a *Applier) warnOfEngine(table *ast.TableName, options []*ast.TableOption, st *replica.Statement) {
+	if engine := engineOf(options, ""); !st.Source.Scree && !slices.Contains(exactEngines, engine) {
+		a.warn(st, "Table %s has the engine %s at the source, which may hold other values than it logs",
+			qualifiedName(table, st), strings.ToUpper(engine))
+	}
+}
+
 // zoneHasTransitions reports whether the statement has used a time zone whose UTC offset has changed since 1970.
 func (x *alteration) zoneHasTransitions() bool {
 	if x.st.TimeZone == "" {

@@ -154,7 +154,8 @@ func (e *Edit) Drop(name string) error {
 	if _, err := e.removeProgress(name); err != nil {
 		return err
 	}
-	return errors.Join(e.txn.Delete(channelKey(name)), e.txn.Delete(stateKey(name)), e.txn.Delete(warningsKey(name)))
+	return errors.Join(
+		e.txn.Delete(channelKey(name)), e.txn.Delete(stateKey(name)), e.txn.Delete(warningsKey(name)), e.txn.Delete(driftKey(name)))
 }
 
 // SetPosition discards the progress and state of a channel, so that it resumes at the given position.

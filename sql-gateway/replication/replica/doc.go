@@ -12,6 +12,8 @@
 // commit. A large transaction is split into parts, which are committed one at a time. A transaction that cannot be applied stops
 // the channel after all earlier ones are applied.
 //
+// After DDL, the channel compares the definitions of the changed tables with the source's, and stops if they differ (drift.go).
+//
 // Each commit also writes the worker's progress record. The record has the low-water mark, before which every transaction is
 // applied, and the transactions beyond it that the worker has applied. Whenever the gateway dies, the records of all workers
 // together identify exactly the applied transactions. A gateway that takes over rewrites all records. This fences the previous

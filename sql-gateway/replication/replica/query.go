@@ -149,9 +149,11 @@ func (a *assembler) statement(h *replication.EventHeader, ev *replication.QueryE
 	var decoded, named bool
 	st.Text, decoded = decodeStatement(text, st.Client, mode, generated)
 	if !a.version.Scree {
-		st.Text = closeTiDBComments(st.Text, mode)
+		st.Text = withImpliedCharsets(closeTiDBComments(st.Text, mode), mode)
 	}
 	if a.version.MariaDB {
+		first := syntax.New(openMariaDBComments(st.Text, mode), mode)
+		st.OwnVariables = first.Next().Is("set")
 		st.Text, st.Drop = fromMariaDB(st.Text, mode)
 		st.Text, st.DropsIfExists = withoutConstraintConditions(st.Text, mode)
 	}
@@ -182,7 +184,7 @@ func (a *assembler) statement(h *replication.EventHeader, ev *replication.QueryE
 		return &sqlerr.Error{Code: ev.ErrorCode, Message: fmt.Sprintf(
 			"The statement failed on the source with error %d, and may have been partly executed there: %s", ev.ErrorCode, st.Text)}
 	case t.Refused == nil:
-		t.Statement, st.child = st, childTable(parts, s)
+		t.Statement, st.child, st.tables = st, childTable(parts, s), definedTables(parts, s)
 	}
 	return nil
 }

@@ -30,6 +30,10 @@ type runner struct {
 	savedAt time.Time
 	// skippedParts is set if parts of the incoming transaction were skipped.
 	skippedParts bool
+	// drift and defaulted belong to the current connection to the source.
+	drift *driftCheck
+	// defaulted has the tables for which warnOfDefaults has warned.
+	defaulted map[object]bool
 }
 
 const (
@@ -140,6 +144,10 @@ func (r *runner) runOnce(ctx context.Context) (connected bool, err error) {
 	if err := r.storeExpiresRows(ctx, stream.ExpiresRows()); err != nil {
 		return true, err
 	}
+	if r.drift, err = r.startDriftCheck(ctx, stream, p); err != nil {
+		return true, err
+	}
+	r.defaulted = make(map[object]bool)
 	r.state.Connected, r.state.Applying, r.state.IOError = true, true, nil
 	r.state.ServerID, r.state.ServerUUID = stream.Server()
 	r.saved, r.savedAt = p.Low.Seq, r.m.o.Now()
@@ -233,13 +241,26 @@ func (r *runner) applyOrSkip(ctx context.Context, a *applier, t *Transaction) er
 	case t.Part && r.ch.Skip > 0:
 		r.skippedParts = true
 		return nil
-	case t.Part:
-		return a.addPart(ctx, t)
 	case r.ch.Skip > 0 && (r.skippedParts || !t.isEmpty()) && !a.alreadyApplied(t):
 		r.skippedParts = false
 		return r.skip(ctx, a, t)
 	}
-	return a.add(ctx, t)
+	if err := r.warnOfDefaults(ctx, t); err != nil {
+		return err
+	}
+	if t.Part {
+		return a.addPart(ctx, t)
+	}
+	if t.Statement == nil {
+		return a.add(ctx, t)
+	}
+	if err := r.drift.note(ctx, t.Statement); err != nil {
+		return err
+	}
+	if err := a.add(ctx, t); err != nil {
+		return err
+	}
+	return r.drift.note(ctx, t.Statement) // other tables may refer to the new names
 }
 
 // handleStreamError applies the transactions received before a stream error, and then classifies the error.
@@ -282,9 +303,13 @@ func (r *runner) skip(ctx context.Context, a *applier, t *Transaction) error {
 	return err
 }
 
-// tick updates and stores the state. It also stores the position if nothing is in flight. It returns the applier's error, if any.
+// tick checks for schema drift, and updates and stores the state. It also stores the position if nothing is in flight. It returns
+// the applier's error, if any.
 func (r *runner) tick(ctx context.Context, a *applier, stream Stream) error {
 	low, last, inFlight := a.position()
+	if err := r.drift.run(ctx, a, low); err != nil { // first, so that whoever waits for a position also sees the result
+		return err
+	}
 	now := r.m.o.Now()
 	r.state.Read, r.state.Applied, r.state.Behind = stream.Read(), low, 0
 	if inFlight > 0 && !last.IsZero() {

@@ -28,6 +28,8 @@ type Stream interface {
 	Server() (id uint32, uuid string)
 	// ExpiresRows reports whether the source deletes the expired rows of tables with a TTL.
 	ExpiresRows() bool
+	// Catalog connects to the source for reading definitions. It may be called concurrently with Next.
+	Catalog(ctx context.Context) (SourceCatalog, error)
 	Close()
 }
 

@@ -40,6 +40,8 @@ type Statement struct {
 	// DB is the local name of the default database.
 	DB     string
 	Source Version
+	// OwnVariables is set if Text has lost MariaDB's SET STATEMENT. The source has parsed it before it set those variables.
+	OwnVariables bool
 	// DropsIfExists is set if Text has lost MariaDB's IF EXISTS after DROP FOREIGN KEY or DROP CONSTRAINT.
 	DropsIfExists bool
 	// CaseSensitive is set if the source has lower_case_table_names = 0, so that t and T are different tables there.
@@ -55,7 +57,8 @@ type Statement struct {
 	// Warnings is set by Session.Execute. It names the values that may differ from the source's after the statement.
 	Warnings []string
 
-	child object // the table that the statement gives foreign keys, if any
+	child  object   // the table that the statement gives foreign keys, if any
+	tables []object // the tables whose definitions the statement may change
 }
 
 // Variables holds the session variables of the source that a statement depends on.

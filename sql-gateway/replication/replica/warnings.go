@@ -31,16 +31,21 @@ func warningsKey(name string) []byte { return []byte(statePrefix + name + "\x00w
 
 // storeWarnings adds the warnings of t's statement to those of a channel. It may be repeated for a statement.
 func storeWarnings(ctx context.Context, txn KV, channel string, t *Transaction) error {
-	if len(t.Statement.Warnings) == 0 {
+	return addWarnings(ctx, txn, channel, t.ID, t.Statement.Time, t.Statement.Warnings)
+}
+
+// addWarnings stores the messages that the channel does not have for the transaction id. id is empty for those about a table.
+func addWarnings(ctx context.Context, txn KV, channel, id string, at time.Time, messages []string) error {
+	if len(messages) == 0 {
 		return nil
 	}
 	var list warningList
 	if _, err := getJSON(ctx, txn, warningsKey(channel), &list); err != nil {
 		return err
 	}
-	for _, message := range t.Statement.Warnings {
-		if !slices.ContainsFunc(list.Latest, func(w warning) bool { return w.ID == t.ID && w.Message == message }) {
-			list.Latest = append(list.Latest, warning{t.ID, t.Statement.Time, message})
+	for _, message := range messages {
+		if !slices.ContainsFunc(list.Latest, func(w warning) bool { return w.ID == id && w.Message == message }) {
+			list.Latest = append(list.Latest, warning{id, at, message})
 		}
 	}
 	excess := max(len(list.Latest)-maxWarnings, 0)
@@ -51,7 +56,7 @@ func storeWarnings(ctx context.Context, txn KV, channel string, t *Transaction) 
 	return txn.Set(warningsKey(channel), val)
 }
 
-// Warnings returns the messages of a channel's stored warnings, oldest first.
+// Warnings returns the messages of a channel's stored warnings, oldest first, and one for the tables that await a drift check.
 func Warnings(ctx context.Context, c *kvclient.Client, channel string) ([]string, error) {
 	txn, err := c.Begin(ctx)
 	if err != nil {
@@ -62,7 +67,11 @@ func Warnings(ctx context.Context, c *kvclient.Client, channel string) ([]string
 	if _, err := getJSON(ctx, txn, warningsKey(channel), &list); err != nil {
 		return nil, err
 	}
-	return list.messages(channel), nil
+	var drift driftRecord
+	if _, err := getJSON(ctx, txn, driftKey(channel), &drift); err != nil {
+		return nil, err
+	}
+	return append(list.messages(channel), drift.messages(channel)...), nil
 }
 
 func (l *warningList) messages(channel string) (out []string) {
