@@ -9,7 +9,7 @@ on:
 jobs:
   package:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 120
     permissions:
       contents: write # to create the release
     steps:
@@ -20,6 +20,8 @@ jobs:
         with:
           go-version-file: go.mod
       - run: make package
+        env:
+          PLATFORMS: linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 # as docs/install.md promises
       - run: tools/package/test.sh
       - uses: actions/upload-artifact@v4
         with:
