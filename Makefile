@@ -22,6 +22,8 @@ LINTED_SINCE = $(firstword $(shell cat tests/process/testdata/releases))
 API       = storage/kvclient server/embedded server/flight executor/dagjson codec/column codec/datum codec/value codec/memcmp sql-gateway/kvclient \
             sql-gateway/planclient executor/wasm/guest
 RELEASE   = $(lastword $(shell cat tests/process/testdata/releases))
+# The packages whose tests check the generated sections of docs/. Two of them write the same page, hence -p 1 below.
+REFERENCE = ./tests/reference ./sql-gateway/planner/scalar ./sql-gateway/meta/sysvar ./cmd/scree
 # Tests and simulations run with the assertions of internal/invariants.
 TEST      = $(GO) test -tags invariants
 # Many tests wait for leases and elections, so one more package than cores runs at a time, the slowest first. make lint runs vet.
@@ -35,7 +37,7 @@ export CGO_ENABLED ?= 0
 export GOFLAGS += -trimpath
 
 .DEFAULT_GOAL := help
-.PHONY: help build release package image run dev fmt lint api test test-short releases sim sim-txn differential copies scale-pd explore race check bench pgo judge fuzz audit clean tools clients browser drivers replication applications ycsb juicefs kernels duckdb tpcds
+.PHONY: help build release package image run dev fmt reference lint api test test-short releases sim sim-txn differential copies scale-pd explore race check bench pgo judge fuzz audit clean tools clients browser drivers replication applications ycsb juicefs kernels duckdb tpcds
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -64,6 +66,9 @@ dev: fmt lint test-short ## what to run before a commit
 
 fmt: ## format the code
 	@gofmt -l -w $$(git ls-files '*.go')
+
+reference: ## regenerate the references of functions, system variables, commands, errors and metrics in docs/
+	SCREE_REWRITE_REFERENCE=1 $(TEST) -vet=off -count 1 -p 1 -run '^TestReference' $(REFERENCE)
 
 lint: bin/golangci-lint ## formatting, vet, linters for new code, style, import layers
 	@out=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$out" ]; then echo "gofmt would change:"; echo "$$out"; exit 1; fi

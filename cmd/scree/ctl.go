@@ -52,7 +52,8 @@ func newCtl() *cobra.Command {
 		f.recover(),
 		f.check(),
 		f.config(), f.operators(), f.scheduler(), f.evictLeaders(), f.diagnose(), f.ready(),
-		f.command("label-store ID LABEL=VALUE...", "Set labels of a store, which tell where it is; LABEL= removes one", cobra.MinimumNArgs(2), labelStore),
+		f.command("label-store ID LABEL=VALUE...", "Set topology labels of a store; LABEL= removes one",
+			cobra.MinimumNArgs(2), labelStore),
 		f.ranged("regions [KEY]", "List the regions, or those of some keys", func(ctx context.Context, a *ctl.Admin, r kvclient.KeyRange) (*ctl.Table, error) {
 			return a.Regions(ctx, r)
 		}),
@@ -72,7 +73,7 @@ func newCtl() *cobra.Command {
 		f.command("flashback TIMESTAMP", "Restore all tables to a timestamp, to finish an interrupted FLASHBACK CLUSTER", cobra.ExactArgs(1), flashback),
 		f.command("members", "List the placement drivers", cobra.NoArgs,
 			func(ctx context.Context, a *ctl.Admin, _ []string) (*ctl.Table, error) { return a.Members(ctx) }),
-		f.command("remove-member ADDRESS", "Remove a placement driver for good, whether it runs or not", cobra.ExactArgs(1),
+		f.command("remove-member ADDRESS", "Permanently remove a running or stopped placement driver", cobra.ExactArgs(1),
 			func(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error) {
 				return a.RemoveMember(ctx, args[0])
 			}),

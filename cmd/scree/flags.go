@@ -26,8 +26,9 @@ func processFlags(flags *pflag.FlagSet, file *string, dataDir string) {
 
 // loginFlags are those of commands that run a gateway.
 func loginFlags(flags *pflag.FlagSet) {
-	flags.Bool("skip-grant-tables", false, "let everybody on this machine in without a password, and nobody else: for a lost password")
-	flags.Duration("graceful-wait-before-shutdown", time.Duration(process.DefaultConfig().GracefulWait), "how long clients may go on with their transactions when the process is told to stop")
+	flags.Bool("skip-grant-tables", false, "admit only local clients, without passwords, to reset a lost password")
+	flags.Duration("graceful-wait-before-shutdown", time.Duration(process.DefaultConfig().GracefulWait),
+		"how long a stopping process lets clients finish their transactions")
 	flags.Bool("log-bin", false, "write a binary log of the cluster's changes, and serve it to MySQL's replicas")
 	flags.StringSlice("console-hosts", nil, "further host names under which the console may be opened, comma-separated")
 	flags.String("socket", "", "Unix socket for MySQL clients, such as /run/mysqld/mysqld.sock, where they look for localhost (default: none)")
@@ -38,7 +39,7 @@ func loginFlags(flags *pflag.FlagSet) {
 // storeFlags are those of commands that run stores.
 func storeFlags(flags *pflag.FlagSet) {
 	d := process.DefaultConfig()
-	flags.StringToString("labels", nil, "where the store is, as region=eu,zone=a,rack=1,host=h1: replicas are kept apart by it")
+	flags.StringToString("labels", nil, "topology labels for spreading replicas, such as region=eu,zone=a,rack=1,host=h1")
 	flags.Int("api-version", d.Storage.APIVersion, "API version for TiKV clients: 1 or 2")
 	flags.Bool("columnar", d.Columnar.Enabled, "build columnar replicas of tables for large scans")
 	flags.Bool("enable-ttl", d.Storage.EnableTTL, "let raw keys expire; with API version 1 the cluster then serves raw keys only")

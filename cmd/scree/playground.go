@@ -26,7 +26,7 @@ func newPlayground() *cobra.Command {
 	loginFlags(flags)
 	collationFlags(flags)
 	flags.StringVar(&do.restore, "restore", "", "directory or URL of a backup to restore first, into a new data directory")
-	flags.StringVar(&at, "restore-at", "", "time (UTC) or timestamp to restore, from a place with a log of changes")
+	flags.StringVar(&at, "restore-at", "", "time (UTC) or timestamp to restore, from a backup location with a log of changes")
 	do.access.add(flags)
 	for _, name := range []string{"key-file", "rate-limit"} {
 		flags.Lookup(name).Usage = "for --restore: " + flags.Lookup(name).Usage

@@ -45,7 +45,7 @@ func newGateway() *cobra.Command {
 	})
 	loginFlags(cmd.Flags())
 	collationFlags(cmd.Flags())
-	cmd.Flags().StringToString("labels", nil, "where the gateway is, as zone=a: tidb_replica_read = 'closest-replicas' reads from stores there")
+	cmd.Flags().StringToString("labels", nil, "topology labels, such as zone=a, for tidb_replica_read = 'closest-replicas'")
 	return cmd
 }
 
