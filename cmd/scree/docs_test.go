@@ -166,3 +166,22 @@ func TestConfigTemplate(t *testing.T) {
 	want.Security.InsecureListen = session.ListenRefuse // the template is stricter, for new installations
 	require.Equal(t, want, c)
 }
+
+var releaseRow = regexp.MustCompile(`(?m)^\| (\d+\.\d+\.\d+) \| ([^|]+) \| \d+ \|$`)
+
+// The table of releases agrees with the commits of the upgrade tests, with nextVersion and with the changelog.
+func TestDocsReleases(t *testing.T) {
+	all := pages(t)
+	listed, err := os.ReadFile("../../tests/process/testdata/releases")
+	require.NoError(t, err)
+	commits := strings.Fields(string(listed))
+	rows := releaseRow.FindAllStringSubmatch(all["../../docs/storage-format.md"], -1)
+	require.Len(t, rows, len(commits)+1)
+	for i, commit := range commits {
+		require.True(t, strings.HasPrefix(commit, rows[i][2]), "release %s is commit %s", rows[i][1], commit)
+	}
+	require.Equal(t, nextVersion, rows[len(commits)][1])
+	for _, row := range rows {
+		require.Contains(t, all["../../CHANGELOG.md"], "\n## "+row[1])
+	}
+}
