@@ -47,6 +47,7 @@ type Grouper struct {
 	null  int32   // the number of the NULL key of formWord, -1 if there is none yet
 	fresh []int32 // rows of the batch that gave new groups
 	words []uint64
+	parts []uint64 // scratch for packInterned: the first integer of all keys, then the second, and so on
 	bytes byteKeys
 }
 
@@ -185,10 +186,13 @@ func (g *Grouper) recordUsage() {
 
 // share begins an empty table of words in lanes, or of tuples if there are none.
 func (g *Grouper) share(lanes []lane) {
-	if g.lanes = lanes; lanes != nil {
-		g.table = g.newWordTable()
-	} else {
+	switch g.lanes = lanes; {
+	case lanes == nil:
 		g.table = newTupleTable(len(g.cols) + 1)
+	case wordsOf(lanes) == 1:
+		g.table = g.newWordTable()
+	default:
+		g.table = newTupleTable(wordsOf(lanes))
 	}
 }
 
@@ -390,6 +394,11 @@ func (g *Grouper) promote(cols []arrow.Array) {
 	default:
 		g.become(formBytes)
 	}
+	g.reinsert()
+}
+
+// reinsert fills the empty table of a new form with the keys so far.
+func (g *Grouper) reinsert() {
 	if g.count == 0 {
 		return
 	}

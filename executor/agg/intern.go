@@ -94,19 +94,30 @@ func (g *Grouper) internedLanes() []lane {
 
 // packInterned is packWords for keys with interned strings.
 func (g *Grouper) packInterned(cols []arrow.Array, rows int) (ok bool) {
-	g.words = resize(g.words, rows)
-	clear(g.words)
+	stride := wordsOf(g.lanes)
+	g.words = resize(g.words, rows*stride)
+	parts := g.words
+	if stride > 1 {
+		g.parts = resize(g.parts, rows*stride)
+		parts = g.parts
+	}
+	clear(parts)
 	for c, l := range g.lanes {
-		n := g.names[c]
+		n, part := g.names[c], parts[l.word*rows:][:rows]
 		if n == nil {
-			ok = g.cols[c].pack(g.words, l, cols[c], false)
+			ok = g.cols[c].pack(part, l, cols[c], false)
 		} else {
 			n.words = resize(n.words, rows)
 			n.put(n.words, 1, cols[c])
-			ok = packInts(g.words, l, n.words, 0, column.NullBits(cols[c]), false)
+			ok = packInts(part, l, n.words, 0, column.NullBits(cols[c]), false)
 		}
 		if !ok {
 			return false
+		}
+	}
+	for word := 0; stride > 1 && word < stride; word++ {
+		for i, w := range parts[word*rows:][:rows] {
+			g.words[i*stride+word] = w
 		}
 	}
 	return true
@@ -183,8 +194,11 @@ func (g *Grouper) Numbers(a arrow.Array) bool {
 	return false
 }
 
-// decodeForForm returns the columns in a representation that the current key form accepts. An empty grouper that receives a
-// column.Picked switches to interned strings instead of decoding it.
+// internSwitchGroupsMax is the largest number of groups that are inserted again to switch to interned strings.
+const internSwitchGroupsMax = 1 << 16
+
+// decodeForForm returns the columns in a representation that the current key form accepts. Instead of decoding them, it switches to
+// interned strings if an empty grouper receives a column.Picked, or if all string keys of a small one are dictionary-encoded.
 func (g *Grouper) decodeForForm(cols []arrow.Array) []arrow.Array {
 	if !g.named || g.form == formNames || !slices.ContainsFunc(cols, column.IsEncoded) {
 		return cols
@@ -193,8 +207,14 @@ func (g *Grouper) decodeForForm(cols []arrow.Array) []arrow.Array {
 		_, ok := a.(*column.Picked)
 		return ok
 	}
-	if g.count == 0 && slices.ContainsFunc(cols, isPicked) {
+	isPlainString := func(a arrow.Array) bool {
+		_, ok := a.(*array.Binary)
+		return ok
+	}
+	allCoded := !slices.ContainsFunc(cols, isPicked) && !slices.ContainsFunc(cols, isPlainString)
+	if g.count == 0 && slices.ContainsFunc(cols, isPicked) || g.count <= internSwitchGroupsMax && allCoded {
 		g.become(formNames)
+		g.reinsert()
 		return cols
 	}
 	plain := make([]arrow.Array, len(cols))

@@ -55,7 +55,7 @@ func TestInternedStringsPreserveGroups(t *testing.T) {
 				switch {
 				case rng.IntN(3) == 0 || seed%3 == 0:
 					inputs[c] = flat[c]
-				case rng.IntN(2) == 0 && len(types) > 1:
+				case rng.IntN(2) == 0:
 					inputs[c] = dictionaryEncode(flat[c].(*array.Binary))
 				}
 				require.True(t, !column.IsEncoded(inputs[c]) || interning.Numbers(inputs[c]))

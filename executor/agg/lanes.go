@@ -14,24 +14,19 @@ import (
 //
 // A string has its length above its bytes. A signed integer is biased by a quarter of the lane's range, so that small negative
 // values fit. Both encodings reserve one code for NULL, and one for a value that does not fit, which equals no key.
-type lane struct{ shift, width uint }
+//
+// A key with interned strings may span several integers; word is the index of the one that holds the lane.
+type lane struct {
+	shift, width uint
+	word         int
+}
+
+// wordsOf returns the number of integers in a key with these lanes.
+func wordsOf(lanes []lane) int { return lanes[len(lanes)-1].word + 1 }
 
 // lanesOf divides 64 bits evenly among n columns.
 func lanesOf(n int) []lane {
-	widths := make([]uint, n)
-	for i := range widths {
-		widths[i] = uint(64 / n)
-	}
-	return lanesOfWidths(widths)
-}
-
-func lanesOfWidths(widths []uint) []lane {
-	out, shift := make([]lane, len(widths)), uint(0)
-	for i, width := range widths {
-		out[i] = lane{shift, width}
-		shift += width
-	}
-	return out
+	return packLanes(make([]uint, n))
 }
 
 // lengthBits is the width of a string's length field.
@@ -44,25 +39,43 @@ func (l lane) stringMax() int { return min((int(l.width)-lengthBits)/8, wordStri
 // reinserts all keys.
 const minInternedWidth = 20
 
-// fitLanes divides the 64 bits again, by the widths that the existing keys and those of cols need. It returns nil if they do not
+// fitLanes lays out the lanes again, by the widths that the existing keys and those of cols need. It returns nil if they do not
 // fit.
 func (g *Grouper) fitLanes(cols []arrow.Array) []lane {
-	widths, spare := make([]uint, len(g.cols)), 64
+	widths := make([]uint, len(g.cols))
 	for i := range widths {
 		if g.form == formNames && g.names[i] != nil {
 			widths[i] = max(uint(bits.Len(uint(g.names[i].count)))+2, minInternedWidth)
 		} else {
 			widths[i] = max(g.cols[i].laneWidth(cols[i]), g.cols[i].laneWidth(g.keys[i].Array()))
 		}
-		spare -= int(widths[i])
 	}
-	if spare < 0 {
+	lanes := packLanes(widths)
+	if lanes == nil || wordsOf(lanes) > 1 && g.form != formNames {
 		return nil
 	}
-	for i := range widths {
-		widths[i] += uint(spare / len(widths))
+	return lanes
+}
+
+// packLanes fills one integer after another with lanes of at least the given widths. The lanes of an integer share its spare bits.
+// It returns nil if a lane is wider than an integer.
+func packLanes(widths []uint) (lanes []lane) {
+	for word := 0; len(widths) > 0; word++ {
+		n, spare := 0, uint(64)
+		for ; n < len(widths) && widths[n] <= spare; n++ {
+			spare -= widths[n]
+		}
+		if n == 0 {
+			return nil
+		}
+		shift := uint(0)
+		for _, width := range widths[:n] {
+			width += spare / uint(n)
+			lanes, shift = append(lanes, lane{shift: shift, width: width, word: word}), shift+width
+		}
+		widths = widths[n:]
 	}
-	return lanesOfWidths(widths)
+	return lanes
 }
 
 // laneWidth returns the lane width that all values of a column need. A result above 64 means that they cannot be packed.

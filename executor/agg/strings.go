@@ -12,13 +12,30 @@ import (
 // strings that the grouper stores, so a string is copied once for each group instead of being serialized for each row.
 type stringTable struct {
 	hashSlots
+	inline  *inlineTable    // used instead of hashSlots while it can hold the keys; nil afterwards
 	strings *column.Builder // owned by the grouper
 	trimmed bool            // trailing spaces are ignored
 	null    uint32          // the number of the NULL key plus 1, or 0 if there is none
 }
 
 func newStringTable(strings *column.Builder, trimmed bool) *stringTable {
-	return &stringTable{hashSlots: newHashSlots(), strings: strings, trimmed: trimmed}
+	return &stringTable{hashSlots: newHashSlots(), inline: newInlineTable(trimmed), strings: strings, trimmed: trimmed}
+}
+
+func (t *stringTable) size() int64 {
+	if t.inline != nil {
+		return t.inline.size()
+	}
+	return t.hashSlots.size()
+}
+
+// leaveInline moves the keys of the inline table, if it is still used, to hashSlots.
+func (t *stringTable) leaveInline() {
+	if t.inline != nil {
+		t.hashes, t.null = t.inline.stringHashes()
+		t.rehash(len(t.inline.slots))
+		t.inline = nil
+	}
 }
 
 func (t *stringTable) trim(s []byte) []byte {
@@ -56,6 +73,10 @@ func (t *stringTable) probe(a *array.Binary, i, stored int, fresh []int32) (id u
 }
 
 func (t *stringTable) insert(keys *batchKeys, next int, out []uint32, fresh []int32) ([]uint32, []int32) {
+	if t.inline != nil && t.inline.setBatch(keys.strings, keys.valid) {
+		return t.inline.insert(out, fresh)
+	}
+	t.leaveInline()
 	t.hashAndPrefetch(keys.strings)
 	for i := range keys.rows {
 		if !column.IsValid(keys.valid, i) {
@@ -78,6 +99,7 @@ func (t *stringTable) insert(keys *batchKeys, next int, out []uint32, fresh []in
 }
 
 func (t *stringTable) find(keys *batchKeys, out []int32) []int32 {
+	t.leaveInline()
 	t.hashAndPrefetch(keys.strings)
 	for i := range keys.rows {
 		if id, _, found := t.probe(keys.strings, i, len(t.hashes), nil); found {
@@ -90,5 +112,6 @@ func (t *stringTable) find(keys *batchKeys, out []int32) []int32 {
 }
 
 func (t *stringTable) finder() finder {
+	t.leaveInline()
 	return &stringTable{hashSlots: t.hashSlots.withoutScratch(), strings: t.strings, trimmed: t.trimmed, null: t.null}
 }
