@@ -69,7 +69,7 @@ func newAggregation(e *tipb.Executor, inputs []Operator, env *Env) (Operator, er
 	switch {
 	case plan.groupBy == 0 && len(a.table.divisible()) == 0:
 		a.dir = nil
-	case a.dir != nil && plan.groupBy > 0 && plan.mergeable():
+	case a.dir != nil && plan.groupBy > 0 && plan.spillsState():
 		a.state, err = plan.overState()
 	}
 	parallel := env.workersFor(optimization.ParallelAggregation) > 1

@@ -8,7 +8,7 @@ import (
 )
 
 // frozenGroups are the groups that an aggregation had when memory became tight, where its functions need all rows of a group
-// together: DISTINCT, or GROUP_CONCAT in an order. Their rows go on into the table; those of other groups go to files, by a
+// together, as with DISTINCT. Their rows go on into the table; those of other groups go to files, by a
 // hash of the group, and are aggregated file by file when the table's groups are put out. What a frozen group holds still
 // grows, but for values of DISTINCT, see overflow: a few groups of long lists that do not fit in memory end the query.
 //

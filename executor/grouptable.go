@@ -32,6 +32,8 @@ type funcPlan struct {
 	args    []int
 	merge   bool // arguments are partial state
 	partial bool // and so is the result
+
+	spilledRows bool // the state to merge is that of a GROUP_CONCAT with ORDER BY
 }
 
 func compileGroups(d *tipb.Aggregation, in Operator, env *Env) (*evaluator, *groupPlan, error) {
@@ -112,6 +114,16 @@ func (p *groupPlan) mergeable() bool {
 	return !slices.ContainsFunc(p.funcs, func(fn funcPlan) bool { return fn.isWhole() })
 }
 
+// spillsState reports whether groups can be put together from their state in spill files. Unlike mergeable, it holds for
+// GROUP_CONCAT with ORDER BY.
+func (p *groupPlan) spillsState() bool {
+	return !slices.ContainsFunc(p.funcs, func(fn funcPlan) bool { return fn.isWhole() && !fn.isOrderedConcat() })
+}
+
+func (fn *funcPlan) isOrderedConcat() bool {
+	return fn.f.Tp == tipb.ExprType_GroupConcat && len(fn.f.OrderBy) > 0 && !fn.f.HasDistinct
+}
+
 // overState is the plan that merges rows of stateTypes and gives what p gives.
 func (p *groupPlan) overState() (*groupPlan, error) {
 	q := *p
@@ -126,6 +138,11 @@ func (p *groupPlan) overState() (*groupPlan, error) {
 		for range state {
 			fn.args = append(fn.args, at)
 			at++
+		}
+		if fn.isOrderedConcat() {
+			fn.merge, fn.spilledRows = true, true
+			q.funcs = append(q.funcs, fn)
+			continue
 		}
 		fn.f, fn.types, fn.merge = merging(fn.f, fn.partial, state), state, true
 		if n := len(fn.f.Children); n > len(state) {
@@ -233,7 +250,11 @@ func (p *groupPlan) newStates() (*groupTable, error) {
 	t := &groupTable{plan: p}
 	for i := range p.funcs {
 		fn := &p.funcs[i]
-		acc, err := agg.New(fn.f, fn.types, p.env.Expr)
+		newAccumulator := agg.New
+		if fn.spilledRows {
+			newAccumulator = agg.NewOrderedConcatMerger
+		}
+		acc, err := newAccumulator(fn.f, fn.types, p.env.Expr)
 		if err != nil {
 			return nil, err
 		}

@@ -204,6 +204,15 @@ func TestAggregationWholeSpills(t *testing.T) {
 	})
 }
 
+// All groups begin before memory gets tight, and then grow. Rows with equal sort keys stay in the order of their arrival.
+func TestOrderedConcatSpills(t *testing.T) {
+	ordered := fn(tipb.ExprType_GroupConcat, varchar, col(4, bigint), col(1, folded), strConst("; "))
+	ordered.OrderBy = []*tipb.ByItem{by(true, col(3, double)), by(false, col(1, folded))}
+	groupBy := exprs(call(tipb.ScalarFuncSig_ModIntSignedSigned, col(4, bigint), intConst(300)))
+	root := aggOf(leaf(0), groupBy, ordered, fn(tipb.ExprType_Count, bigint, col(0, bigint)))
+	sameSpilled(t, 400_000, false, root, randomTable(1, 30_000, 5))
+}
+
 // One group, or none to group by, with more distinct values than fit: they wait in files. Some rows have NULLs, strings differ
 // in case, and values that are there already when memory gets tight come again.
 func TestDistinctSpills(t *testing.T) {

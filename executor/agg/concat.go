@@ -51,7 +51,7 @@ type sortItem struct {
 	desc bool
 }
 
-func newConcat(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Context) (Accumulator, error) {
+func newConcat(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Context) (*concat, error) {
 	n := len(f.Children)
 	if len(args) != n+len(f.OrderBy) || n == 0 {
 		return nil, unsupported(f, "without the values of its ORDER BY")
@@ -110,8 +110,7 @@ func (c *concat) addRow(g *concatGroup, args []arrow.Array, row int) error {
 		c.size += int64(len(g.text) - before)
 		return c.checkLen(len(g.text))
 	}
-	before := cap(g.data) + concatRowBytes*cap(g.rows)
-	r := concatRow{key: uint32(len(g.data))}
+	before, key := g.bytes(), len(g.data)
 	for k, item := range c.order {
 		from := len(g.data)
 		var err error
@@ -124,15 +123,24 @@ func (c *concat) addRow(g *concatGroup, args []arrow.Array, row int) error {
 			}
 		}
 	}
-	var head [8]byte
-	copy(head[:], g.data[r.key:])
-	r.head, r.text = binary.BigEndian.Uint64(head[:]), uint32(len(g.data))
-	if g.data = c.appendText(g.data, args, row); len(g.data) > column.MaxData {
+	text := len(g.data)
+	g.data = c.appendText(g.data, args, row)
+	return c.endRow(g, key, text, before)
+}
+
+// bytes is the memory of the group's rows.
+func (g *concatGroup) bytes() int { return cap(g.data) + concatRowBytes*cap(g.rows) }
+
+// endRow records the row at the end of g.data, whose sort key and text begin at the given offsets. before is g.bytes() without it.
+func (c *concat) endRow(g *concatGroup, key, text, before int) error {
+	if len(g.data) > column.MaxData {
 		return c.checkLen(len(g.data))
 	}
-	r.end = uint32(len(g.data))
-	g.rows = append(column.Grow(g.rows, 1), r)
-	c.size += int64(cap(g.data) + concatRowBytes*cap(g.rows) - before)
+	var head [8]byte
+	copy(head[:], g.data[key:text])
+	g.rows = append(column.Grow(g.rows, 1),
+		concatRow{head: binary.BigEndian.Uint64(head[:]), key: uint32(key), text: uint32(text), end: uint32(len(g.data))})
+	c.size += int64(g.bytes() - before)
 	return nil
 }
 
@@ -153,6 +161,10 @@ func (c *concat) checkLen(n int) error {
 func (c *concat) Merge(groups []uint32, state []arrow.Array) error { return c.Update(groups, state) }
 
 func (c *concat) Partial(from, to int) ([]arrow.Array, error) {
+	if len(c.order) > 0 {
+		state, err := c.orderedState(from, to)
+		return []arrow.Array{state}, err
+	}
 	texts, err := c.texts(from, to)
 	if err != nil {
 		return nil, err
