@@ -138,6 +138,7 @@ bench: release tools ## benchmarks; docs/performance.md has figures of a named m
 	$(GO) run ./tests/bench -analytics -set reports -scale 1 -runs 3
 	$(GO) run ./tests/bench -analytics -set ssb -scale 1 -runs 3
 	$(GO) run ./tests/bench -analytics -set hits -scale 1 -runs 3
+	$(GO) run ./tests/bench -analytics -set h2o -scale 1 -runs 3
 	$(GO) run ./tests/bench -mixed -scale 1 -time 30s
 	$(GO) run ./tests/bench -changing
 	$(GO) run ./tests/bench -ch -warehouses 10 -time 60s
