@@ -131,13 +131,17 @@ func measureReplicatedOLTP(ctx context.Context, o *options, w io.Writer, dir str
 	if err != nil {
 		return err
 	}
-	servers := []server{replicated{d}}
+	cluster := &budgeted{replicated: replicated{d}}
+	servers := []server{cluster}
 	if peer := newGalera(o, dir); peer != nil {
 		servers = append(servers, peer)
 	} else {
 		log.Printf("Galera is left out, as there is no program %q or no library %q", o.mariadbd, o.oltp.galera)
 	}
-	return measureOLTP(ctx, o, w, servers)
+	if err := measureOLTP(ctx, o, w, servers); err != nil {
+		return err
+	}
+	return cluster.report(w)
 }
 
 // replicated is a deployment whose start waits for all replicas.
@@ -203,7 +207,13 @@ func (l *suite) compare(ctx context.Context, o *options, w io.Writer, servers []
 		if err != nil {
 			return err
 		}
-		r, err := l.run(ctx, o, s, size, connections, name)
+		run := func() (result, error) { return l.run(ctx, o, s, size, connections, name) }
+		var r result
+		if cluster, ok := s.(*budgeted); ok {
+			r, err = cluster.record(ctx, fmt.Sprintf("%s | %d | %d", name, size, connections), run)
+		} else {
+			r, err = run()
+		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.name(), err)
 		}

@@ -23,8 +23,18 @@ const maxStores = 6
 
 // work is the resource usage of one process.
 type work struct {
-	cpu   time.Duration
-	bytes int64 // written to sockets and files
+	cpu     time.Duration
+	bytes   int64 // written to sockets and files
+	writes  int64 // system calls that wrote them
+	wakeups int64 // times that a thread was scheduled
+}
+
+// plus returns w + n*other.
+func (w work) plus(other work, n int64) work {
+	return work{
+		cpu: w.cpu + time.Duration(n)*other.cpu, bytes: w.bytes + n*other.bytes,
+		writes: w.writes + n*other.writes, wakeups: w.wakeups + n*other.wakeups,
+	}
 }
 
 // workShares has the work of each process, in the order of deployment.processes.
@@ -32,7 +42,7 @@ type workShares []work
 
 func (s workShares) total() (sum work) {
 	for _, w := range s {
-		sum.cpu, sum.bytes = sum.cpu+w.cpu, sum.bytes+w.bytes
+		sum = sum.plus(w, 1)
 	}
 	return sum
 }
@@ -42,7 +52,7 @@ func (s workShares) plus(other workShares, n int64) workShares {
 	sum := make(workShares, len(other))
 	copy(sum, s)
 	for i, w := range other {
-		sum[i].cpu, sum[i].bytes = sum[i].cpu+time.Duration(n)*w.cpu, sum[i].bytes+n*w.bytes
+		sum[i] = sum[i].plus(w, n)
 	}
 	return sum
 }
@@ -58,19 +68,23 @@ func processWork(pid int) (w work, err error) {
 		if err != nil {
 			return w, err
 		}
-		var ns int64
-		if _, err := fmt.Sscan(string(text), &ns); err != nil {
+		var ns, waited, scheduled int64
+		if _, err := fmt.Sscan(string(text), &ns, &waited, &scheduled); err != nil {
 			return w, fmt.Errorf("%s: %w", file, err)
 		}
-		w.cpu += time.Duration(ns)
+		w.cpu, w.wakeups = w.cpu+time.Duration(ns), w.wakeups+scheduled
 	}
 	counters, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
 	if err != nil {
 		return w, err
 	}
-	_, rest, _ := strings.Cut(string(counters), "wchar:")
-	_, err = fmt.Sscan(rest, &w.bytes)
-	return w, err
+	for name, counter := range map[string]*int64{"wchar:": &w.bytes, "syscw:": &w.writes} {
+		_, rest, _ := strings.Cut(string(counters), name)
+		if _, err := fmt.Sscan(rest, counter); err != nil {
+			return w, fmt.Errorf("%s of process %d: %w", name, pid, err)
+		}
+	}
+	return w, nil
 }
 
 func (d *deployment) work() (all workShares, err error) {
