@@ -101,12 +101,29 @@ func loadGroup(ctx context.Context, db *sql.DB, name string, src Source, group [
 	return g.Wait()
 }
 
-func loadTable(ctx context.Context, db *sql.DB, name, table string, rows io.Reader) error {
+// loadTable uses a dedicated connection: after a lost one, sql.DB would repeat the statement with what is left of rows.
+func loadTable(ctx context.Context, db *sql.DB, name, table string, rows *countingReader) error {
+	conn, err := db.Conn(ctx)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	// The generator feeds several tables in turn, so one statement's rows pause while the server is busy with another's.
+	if _, err := conn.ExecContext(ctx, "SET SESSION net_read_timeout = 3600"); err != nil {
+		return err
+	}
 	handler := fmt.Sprintf("tpch-%d", readerNames.Add(1))
 	mysql.RegisterReaderHandler(handler, func() io.Reader { return rows })
 	defer mysql.DeregisterReaderHandler(handler)
-	_, err := db.ExecContext(ctx, fmt.Sprintf(
+	result, err := conn.ExecContext(ctx, fmt.Sprintf(
 		"LOAD DATA LOCAL INFILE 'Reader::%s' INTO TABLE `%s`.`%s` FIELDS TERMINATED BY '|' LINES TERMINATED BY '\\n'", handler, name, table))
+	if err != nil {
+		return err
+	}
+	loaded, err := result.RowsAffected()
+	if err == nil && loaded != rows.lines {
+		err = fmt.Errorf("the server has loaded %d of the %d rows of %s", loaded, rows.lines, table)
+	}
 	return err
 }
 
