@@ -30,14 +30,15 @@ func flashbackRanges() []kvclient.KeyRange {
 // Flashback puts all tables of the cluster, rows and definitions, back to ts, when the schema was then. All tables are taken
 // from all transactions for that; those that cannot end in time are waited for as by other DDL.
 //
-// What a DROP INDEX deletes is gone, and so are partitions, and tables whose rows have been removed: such a past is refused.
+// It refuses to go back past a table rebuild, a DROP INDEX or the removal of a partition. Their data is retained for backups only:
+// a rebuild deletes the id counters of the old table, and a flashback does not restore counters.
 func (c *Catalog) Flashback(ctx context.Context, ts uint64, then *schema.Snapshot) error {
 	held, err := c.excludeAll(ctx)
 	if err != nil {
 		return err
 	}
 	defer held.release(ctx)
-	if err := c.lost(ctx, then); err != nil {
+	if err := c.checkFlashback(ctx, ts, then); err != nil {
 		return err
 	}
 	if err := PutBack(ctx, c.store, ts); err != nil {
@@ -70,16 +71,24 @@ func (c *Catalog) excludeAll(ctx context.Context) (*exclusive, error) {
 	}
 }
 
-// lost is the error of a flashback to a time whose data is not all there.
-func (c *Catalog) lost(ctx context.Context, then *schema.Snapshot) error {
+// checkFlashback fails if a flashback cannot restore then, the schema at ts.
+func (c *Catalog) checkFlashback(ctx context.Context, ts uint64, then *schema.Snapshot) error {
 	what, err := lostSince(then, func(id int64) (*schema.Table, error) { return c.withRows(ctx, id) })
-	if err == nil && what != "" {
-		err = &mysql.SQLError{
-			Code: mysql.ErrUnknown, State: mysql.DefaultMySQLState,
-			Message: "FLASHBACK is not possible: " + what + " since that time, and its data is not kept",
-		}
+	if err != nil || what == "" {
+		return err
 	}
-	return err
+	deleted, err := LostSince(ctx, c.store, ts)
+	if err != nil {
+		return err
+	}
+	advice := fmt.Sprintf("scree backup DIRECTORY --at %d copies the tables of that time", ts)
+	if deleted != "" {
+		advice = fmt.Sprintf("the data of %s is not kept", deleted)
+	}
+	return &mysql.SQLError{
+		Code: mysql.ErrUnknown, State: mysql.DefaultMySQLState,
+		Message: "FLASHBACK is not possible: " + what + " since that time; " + advice,
+	}
 }
 
 // lostSince says which table or index of a past schema is not there now, as its data may be gone; empty: all are. find gives the tables that
@@ -95,9 +104,9 @@ func lostSince(then *schema.Snapshot, find func(id int64) (*schema.Table, error)
 		case err != nil:
 			return "", err
 		case t == nil:
-			return fmt.Sprintf("table %s.%s has been dropped or truncated", old.DB, old.Name), nil
+			return fmt.Sprintf("table %s.%s has been rebuilt, replaced or purged", old.DB, old.Name), nil
 		case !t.HasPartitionsOf(old):
-			return fmt.Sprintf("a partition of table %s.%s has been dropped, truncated or reorganized", old.DB, old.Name), nil
+			return fmt.Sprintf("a partition of table %s.%s has been dropped, truncated, exchanged or reorganized", old.DB, old.Name), nil
 		}
 		for _, ix := range old.Indexes {
 			if !slices.ContainsFunc(t.Indexes, func(i *schema.Index) bool { return i.ID == ix.ID }) {

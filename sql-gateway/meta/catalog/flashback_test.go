@@ -59,7 +59,7 @@ func TestFlashbackOfLostData(t *testing.T) {
 	second := f.run(t, "drop table b")
 	require.NoError(t, f.Purge(ctx, second))
 	third := f.run(t, "alter table a drop index k")
-	for ts, text := range map[uint64]string{first: "test.b has been dropped", second: "index k of table test.a has been dropped"} {
+	for ts, text := range map[uint64]string{first: "data of test.b is not kept", second: "index k of table test.a has been dropped"} {
 		past, err := f.At(ctx, ts)
 		require.NoError(t, err)
 		version := f.Current().Version

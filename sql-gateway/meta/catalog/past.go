@@ -44,7 +44,8 @@ func (sc *schemaCache) Kept(ctx context.Context, t *schema.Table) (*schema.Table
 	if now == nil || !now.HasPartitionsOf(t) {
 		return nil, &mysql.SQLError{
 			Code: mysql.ErrNoSuchTable, State: mysql.MySQLState[mysql.ErrNoSuchTable],
-			Message: fmt.Sprintf("Table '%s.%s' has been dropped or truncated since the time that is read; its rows of then are not kept", t.DB, t.Name),
+			Message: fmt.Sprintf("Table '%s.%s' cannot be read as of that time: it has been rebuilt, repartitioned or removed since",
+				t.DB, t.Name),
 		}
 	}
 	if now == t {
@@ -63,6 +64,11 @@ func (sc *schemaCache) withRows(ctx context.Context, id int64) (*schema.Table, e
 		return nil, err
 	}
 	defer txn.Rollback()
+	return retainedTable(ctx, txn, id)
+}
+
+// retainedTable returns a dropped table whose rows are retained, or nil.
+func retainedTable(ctx context.Context, txn Txn, id int64) (*schema.Table, error) {
 	d, err := readDropped(ctx, txn, id)
 	if d == nil || err != nil {
 		return nil, err
