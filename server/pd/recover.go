@@ -45,7 +45,7 @@ const (
 type Recovery struct {
 	// Lost lists the addresses of the members that were removed from the cluster.
 	Lost []string
-	// Known is the time, to within a few seconds, up to which this member had replicated the others' writes.
+	// Known is a time, by this member's clock, before which it has every acknowledged write. It is zero if unknown.
 	Known time.Time
 }
 
@@ -57,9 +57,15 @@ func Recover(ctx context.Context, dir string, log *slog.Logger) (r Recovery, err
 	if r.Lost, err = lostMembers(ctx, dir, log); err != nil {
 		return r, err
 	}
+	self, err := ownID(dir, log)
+	if err != nil {
+		return r, err
+	}
 	err = rewrite(ctx, dir, log, func(etcd *clientv3.Client) (err error) {
-		r.Known, err = advance(ctx, etcd, time.Now())
-		return err
+		if r.Known, err = lastReplicatedStamp(ctx, etcd, self); err != nil {
+			return err
+		}
+		return advance(ctx, etcd, time.Now())
 	})
 	if err != nil {
 		return r, err
@@ -215,25 +221,39 @@ func startAlone(ctx context.Context, dir string, log *slog.Logger) (*embed.Etcd,
 	return nil, fmt.Errorf("etcd did not become ready: %w", err)
 }
 
-// advance advances timestamps and IDs, and deletes the leader record so that this member can lead immediately. It
-// returns the previously stored timestamp bound.
-func advance(ctx context.Context, etcd *clientv3.Client, now time.Time) (known time.Time, err error) {
+// lastReplicatedStamp returns the time of a member's last stamp in etcd, or the zero time if it has none. The member read its clock
+// before it proposed the stamp, so every write that was acknowledged by then precedes the stamp in the log. The timestamp bound
+// cannot serve for this, because it is ahead of the clock by a varying amount.
+func lastReplicatedStamp(ctx context.Context, etcd clientv3.KV, member uint64) (time.Time, error) {
+	resp, err := etcd.Get(ctx, memberKey(member))
+	if err != nil || len(resp.Kvs) == 0 {
+		return time.Time{}, err
+	}
+	stamp, err := strconv.ParseInt(string(resp.Kvs[0].Value), 10, 64)
+	if err != nil {
+		return time.Time{}, fmt.Errorf("stored %s is not a number: %w", memberKey(member), err)
+	}
+	return time.UnixMilli(stamp), nil
+}
+
+// advance advances timestamps and IDs, and deletes the leader record so that this member can lead immediately.
+func advance(ctx context.Context, etcd *clientv3.Client, now time.Time) error {
 	numbers := map[string]int64{keyTSO: 0, keyIDs: 0}
 	for key := range numbers {
 		resp, err := etcd.Get(ctx, key)
 		if err != nil {
-			return known, err
+			return err
 		}
 		for _, kv := range resp.Kvs {
 			if numbers[key], err = strconv.ParseInt(string(kv.Value), 10, 64); err != nil {
-				return known, fmt.Errorf("stored %s is not a number: %w", key, err)
+				return fmt.Errorf("stored %s is not a number: %w", key, err)
 			}
 		}
 	}
 	bound := max(numbers[keyTSO], now.UnixMilli()) + recoverAhead.Milliseconds()
-	_, err = etcd.Txn(ctx).Then(
+	_, err := etcd.Txn(ctx).Then(
 		clientv3.OpPut(keyTSO, strconv.FormatInt(bound, 10)), clientv3.OpPut(keyIDs, strconv.FormatInt(numbers[keyIDs]+recoverIDs, 10)),
 		clientv3.OpDelete(keyLeader),
 	).Commit()
-	return time.UnixMilli(numbers[keyTSO]), err
+	return err
 }

@@ -65,7 +65,9 @@ func (c *Core) GiveUpStores(ctx context.Context, ids []uint64) ([]pdhttp.RegionI
 	}
 	record, before := c.recovery, c.affected
 	if record.Done {
-		record, before = recoveryRecord{}, nil
+		// Replicas on the stores of earlier recoveries may not have been replaced yet. They count as lost in this one too.
+		earlier := slices.DeleteFunc(c.failedStores(), func(id uint64) bool { return c.regions.Held(id).Count == 0 })
+		record, before = recoveryRecord{Stores: earlier}, nil
 	}
 	record.Stores = slices.Compact(slices.Sorted(slices.Values(slices.Concat(record.Stores, pending))))
 	record.Unknown = record.Unknown || !c.allReportComplete(pending)
@@ -188,6 +190,48 @@ func (c *Core) failedStores() (ids []uint64) {
 	return ids
 }
 
+// hasRecovered reports whether every region has a leader and a quorum without the lost stores. It does not wait for their replicas
+// to be replaced, which placement rules or a lack of stores can prevent indefinitely.
+func (c *Core) hasRecovered(lost []uint64) bool {
+	if len(lost) == 0 {
+		return true
+	}
+	ok := c.regions.AllLed()
+	c.regions.Ascend(nil, func(r *cluster.Region) bool {
+		ok = ok && worksWithout(r, lost)
+		return ok
+	})
+	return ok
+}
+
+// worksWithout reports whether a region that has a leader is known to be available without the lost stores. That is unknown during
+// a membership change that involves them, because its next step may have been committed without being reported.
+func worksWithout(r *cluster.Region, lost []uint64) bool {
+	onLost, changing := false, false
+	for _, p := range r.Meta.Peers {
+		isLost := slices.Contains(lost, p.StoreId)
+		onLost = onLost || isLost
+		changing = changing || p.Role != metapb.PeerRole_Voter && (isLost || p.Role != metapb.PeerRole_Learner)
+	}
+	if !onLost {
+		return true
+	}
+	_, quorum := survivingVoters(r, lost)
+	return quorum && !changing && !slices.Contains(lost, r.Leader.StoreId)
+}
+
+// unmetGroups returns the ids of the placement rule groups that too few stores satisfy.
+func (c *Core) unmetGroups() (ids []string) {
+	for id, g := range c.placement.groups {
+		places := c.placement.places.Within(g.Rules[0].StartKey, g.Rules[0].EndKey)
+		if slices.ContainsFunc(places, func(p cluster.Place) bool { return !c.canPlace(p.Spec) }) {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
 // RescuePlan returns a store's part of the current unsafe recovery, or nil if no recovery is in progress.
 func (c *Core) RescuePlan(store uint64) *pdpb.RecoveryPlan {
 	c.mu.Lock()
@@ -214,7 +258,7 @@ func (c *Core) replaceLostRegions(ctx context.Context) error {
 	defer c.mu.Unlock()
 	lost, now := c.failedStores(), c.now()
 	switch {
-	case lost == nil:
+	case c.hasRecovered(lost):
 		c.rescue = unsafeRecovery{}
 		return c.endRecovery(ctx)
 	case c.rescue.since.IsZero():
@@ -284,6 +328,8 @@ type Rescue struct {
 	Complete uint64 `json:"complete_ts"`
 	// AwaitsLeases is set while the recovery waits for the schema leases of gateways to expire.
 	AwaitsLeases bool `json:"awaits_leases,omitempty"`
+	// UnmetGroups lists the placement rule groups that the remaining stores cannot satisfy. It is empty until Done.
+	UnmetGroups []string `json:"unmet_groups,omitempty"`
 }
 
 // RescueStatus returns the progress of the unsafe recovery.
@@ -291,7 +337,8 @@ func (c *Core) RescueStatus() (status Rescue) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	status.Regions, status.Lost = c.recovery.Regions, c.recovery.Lost
-	if status.Done = c.recovery.Done || c.failedStores() == nil; status.Done {
+	if status.Done = c.recovery.Done || c.hasRecovered(c.failedStores()); status.Done {
+		status.UnmetGroups = c.unmetGroups()
 		if !c.recovery.Unknown {
 			status.Complete = c.recovery.Complete
 		}

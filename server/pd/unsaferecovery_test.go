@@ -76,7 +76,7 @@ func TestUnsafeRecoveryRecreatesLostRegions(t *testing.T) {
 	made := append(core.RescuePlan(4).Creates, core.RescuePlan(5).Creates...)[0]
 	require.Equal(t, "g", string(made.StartKey))
 	require.NoError(t, report(made))
-	require.False(t, core.RescueStatus().Done, "regions still have peers on lost stores")
+	require.False(t, core.RescueStatus().Done, "the last known leader of region 1 is on a lost store")
 	for _, r := range []*metapb.Region{region(1, 4, "", "g", 4, 5), region(3, 4, "m", "", 4, 5)} {
 		r.RegionEpoch.ConfVer++
 		require.NoError(t, report(r))

@@ -77,6 +77,8 @@ type Rescue struct {
 	Complete uint64 `json:"complete_ts"`
 	// AwaitsLeases is set while the recovery waits for the schema leases of gateways to expire.
 	AwaitsLeases bool `json:"awaits_leases"`
+	// UnmetGroups lists the placement rule groups that the remaining stores cannot satisfy. It is empty until Done.
+	UnmetGroups []string `json:"unmet_groups"`
 }
 
 // RescueStatus returns the state of the unsafe recovery that GiveUpStores has started.
