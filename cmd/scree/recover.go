@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"path/filepath"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -48,56 +46,12 @@ func (f *ctlFlags) recoverStores() *cobra.Command {
 			return t, err
 		})
 	cmd.Long = "Removes permanently lost stores. Regions that had a majority of their replicas there continue from the surviving\n" +
-		"replicas. The most recent writes may be lost; the command prints the time up to which the data is complete.\n" +
-		"Run it again to see that time again. Delete the directories of the lost stores: a placement driver on an older copy of\n" +
-		"its directory may admit them again, and writes that they acknowledge then are lost."
+		"replicas. The most recent writes may be lost; the command prints the time of the last complete snapshot, and the\n" +
+		"tables whose definition has changed since, which can lack older rows too. Run it again to see the result again.\n" +
+		"Delete the directories of the lost stores: a placement driver on an older copy of its directory may admit them again,\n" +
+		"and writes that they acknowledge then are lost."
 	cmd.Example = "  scree ctl recover stores 4 6"
 	return cmd
-}
-
-const collectedWarning = "Tables, partitions and indexes that were dropped, truncated or rebuilt since then may be back without " +
-	"their data: run ADMIN CHECK TABLE, and drop such tables again or restore them from a backup."
-
-func printStoreRecovery(out io.Writer, r ctl.Recovery) {
-	if r.Regions == 0 && r.Complete == 0 {
-		fmt.Fprintln(out, "no region has lost the majority of its replicas")
-		return
-	}
-	fmt.Fprintf(out, "%d regions have lost the majority of their replicas.", r.Regions)
-	at := ctl.FormatTS(r.Complete)
-	switch {
-	case r.Regions == r.Lost && r.Complete == 0:
-		fmt.Fprintln(out)
-	case r.Complete == 0:
-		fmt.Fprintln(out, " The time up to which those that are kept are complete is unknown: any write since a surviving store was "+
-			"last up to date may be missing.")
-		fmt.Fprintln(out, collectedWarning)
-	case r.Collected:
-		fmt.Fprintf(out, " Their replicas are from %s UTC or later, and garbage collection has passed that time: older data may be "+
-			"missing too.\n", at)
-		fmt.Fprintln(out, collectedWarning)
-	default:
-		fmt.Fprintf(out, " Nothing from before %s UTC is missing in those that are kept.\n", at)
-	}
-	fmt.Fprintln(out, "Delete the directories of the lost stores: if they ever form a majority again, writes are lost.")
-	if len(r.Unaware) > 0 {
-		fmt.Fprintf(out, "Gateways %v have not loaded the recovered schema yet: check their logs, or restart them.\n", r.Unaware)
-	}
-	if r.Lost > 0 {
-		fmt.Fprintf(out, "%d of them had no replica left, and are empty now.\n", r.Lost)
-	}
-	switch {
-	case r.SchemaLost:
-		fmt.Fprintln(out, "The schema and the accounts are lost. The remaining rows cannot be read, and no gateway serves this cluster "+
-			"again.\nRestore a backup into a new cluster: scree restore DIRECTORY")
-	case r.Lost > 0:
-		fmt.Fprintln(out, "Drop the tables concerned, and restore them from a backup.")
-	case r.Unreadable != nil:
-		fmt.Fprintf(out, "The tables cannot be read as they were then: %v\n", r.Unreadable)
-	case r.Complete > 0:
-		fmt.Fprintf(out, "For a day, this has all tables as they were then: scree backup DIRECTORY --at '%s'\n", at)
-		fmt.Fprintf(out, "This puts them back to that time, without later writes: FLASHBACK CLUSTER TO TSO %d\n", r.Complete)
-	}
 }
 
 // offline returns the function of a command that changes the data directory in its argument while no process uses it.
@@ -138,7 +92,7 @@ func (f *ctlFlags) recoverPD() *cobra.Command {
 		dir = filepath.Join(dir, "pd")
 		if !cmd.Flags().Changed("cluster-id") {
 			r, err := pd.Recover(ctx, dir, slog.Default())
-			row := []any{strings.Join(r.Lost, ","), r.Known.UTC().Format(time.DateTime)}
+			row := []any{strings.Join(r.Lost, ","), formatRecordsUntil(r.Known)}
 			return &ctl.Table{Columns: []string{"removed", "records_until"}, Rows: [][]any{row}}, err
 		}
 		if clusterID == 0 {

@@ -17,6 +17,7 @@ import (
 // timestamps and IDs keep increasing, and new members can join.
 func TestPlacementDriversLost(t *testing.T) {
 	parallel(t, light, 20)
+	started := time.Now()
 	m := startMembers(t)
 	m.role("store", 0, "--pd", m.addrs())
 	gateway := m.role("gateway", 0, "--pd", m.addrs())
@@ -28,6 +29,7 @@ func TestPlacementDriversLost(t *testing.T) {
 	require.Equal(t, 1, code)
 	require.Contains(t, stderr, "in use by process")
 	m.drivers[2].kill(t)
+	killed := time.Now()
 	_, stderr, code = scree(t, "ctl", "recover", "pd", m.dirOf(2))
 	require.Equal(t, 1, code)
 	require.Contains(t, stderr, "still runs")
@@ -37,6 +39,11 @@ func TestPlacementDriversLost(t *testing.T) {
 	stdout, stderr, code := scree(t, "ctl", "recover", "pd", m.dirOf(2))
 	require.Equal(t, 0, code, stderr)
 	require.Contains(t, stdout, lost)
+	_, text, _ := strings.Cut(stdout, lost)
+	text, _, _ = strings.Cut(text, "\n")
+	until, err := time.Parse(time.DateTime+" MST", strings.TrimSpace(text))
+	require.NoError(t, err)
+	require.WithinRange(t, until, started.Truncate(time.Second), killed, "records_until is a lower bound")
 
 	m.start(2)
 	require.Len(t, ctl(t, m.drivers[2], "members"), 1)
@@ -104,7 +111,8 @@ func TestStoresLost(t *testing.T) {
 	at, _, _ = strings.Cut(at, "'")
 	again, stderr, code := scree(t, "ctl", "recover", "stores", lost[0], lost[1], "--pd", pd.pd)
 	require.Equal(t, 0, code, stderr)
-	require.Contains(t, stderr, "before "+at)
+	require.Contains(t, stderr, "as of "+at)
+	require.Contains(t, stderr, "test.t: new index v")
 	require.Equal(t, stdout, again)
 	_, stderr, code = scree(t, "backup", filepath.Join(dir, "backup"), "--at", at, "--pd", pd.pd)
 	require.Equal(t, 0, code, stderr)

@@ -12,6 +12,7 @@ import (
 
 	pdhttp "github.com/tikv/pd/client/http"
 
+	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/recoveryepoch"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
@@ -32,12 +33,19 @@ type Recovery struct {
 	// Regions is the number of those regions, and Lost the number of them that had no surviving replica.
 	Regions, Lost int
 	// Complete is the timestamp up to which no commit is missing in regions that have a surviving replica. It is 0 if unknown.
+	// It is a whole millisecond, so that its printed time denotes the same snapshot.
 	Complete uint64
 	// Collected is set if garbage collection has passed Complete. It may have destroyed tables and indexes that the recovered schema
 	// has again.
 	Collected bool
 	// Unreadable is the reason why the data cannot be read as of Complete, or nil.
 	Unreadable error
+	// Changes are the schema changes since Complete. They are unknown if Complete is, if SchemaLost is set, or if Unchecked is not
+	// nil.
+	Changes   catalog.SchemaChanges
+	Unchecked error
+	// UnmetPolicies describes the placement policies that the remaining stores cannot satisfy.
+	UnmetPolicies []string
 	// SchemaLost is set if the catalog was in a lost region.
 	SchemaLost bool
 	// Unaware are the addresses of running gateways that have not loaded the recovered schema.
@@ -58,7 +66,8 @@ func (a *Admin) RecoverStores(ctx context.Context, ids []uint64, waiting func(wh
 		return nil, Recovery{}, err
 	}
 	lost := slices.DeleteFunc(slices.Clone(regions), func(r pdhttp.RegionInfo) bool { return len(r.Peers) > 0 })
-	r := Recovery{Regions: max(status.Regions, len(regions)), Lost: max(status.Lost, len(lost)), Complete: status.Complete}
+	r := Recovery{Regions: max(status.Regions, len(regions)), Lost: max(status.Lost, len(lost))}
+	r.Complete = tso.At(tso.Time(status.Complete))
 	if r.Complete > 0 {
 		r.Unreadable = a.pd.SetGCBarrier(ctx, recoveryBarrier, r.Complete, recoveryBarrierTTL)
 	}
@@ -80,6 +89,10 @@ func (a *Admin) RecoverStores(ctx context.Context, ids []uint64, waiting func(wh
 		if r.Unaware, err = a.repairCatalog(ctx); err != nil {
 			return nil, r, fmt.Errorf("regions recovered, but advancing the id counters failed; run the command again: %w", err)
 		}
+		if r.Complete > 0 {
+			r.Changes, r.Unchecked = catalog.ChangesSince(ctx, catalog.FromClient(a.kv), r.Complete)
+		}
+		r.UnmetPolicies = policiesOf(names.schema, status.UnmetGroups)
 	}
 	t, err := regionsTable(regions, names)
 	return t, r, err

@@ -74,7 +74,7 @@ func (a *Admin) unrecoveredRanges(ctx context.Context) (string, error) {
 		}
 	}
 	if len(holes) == 0 {
-		return "regions to drop their replicas on the lost stores; those without any other are created again after 30 seconds", nil
+		return "regions to regain a majority; those without a surviving replica are created again after 30 seconds", nil
 	}
 	return fmt.Sprintf("leaders of %d key ranges, such as %s. If this lasts, search the logs of the stores for \"unsafe recovery\", "+
 		"stop a store whose replicas cannot go on, and list it as lost too", len(holes),

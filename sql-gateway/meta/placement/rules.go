@@ -268,8 +268,11 @@ func Groups(s *schema.Snapshot) ([]*pdhttp.GroupBundle, error) {
 	return groups, nil
 }
 
+// GroupID returns the id of the rule group of a physical table.
+func GroupID(id int64) string { return fmt.Sprintf("TiDB_DDL_%d", id) }
+
 func group(id int64, rules []*pdhttp.Rule) *pdhttp.GroupBundle {
-	g := &pdhttp.GroupBundle{ID: fmt.Sprintf("TiDB_DDL_%d", id), Override: true, Rules: rules}
+	g := &pdhttp.GroupBundle{ID: GroupID(id), Override: true, Rules: rules}
 	keys := tablekey.TableRange(id)
 	for i, r := range rules {
 		r.GroupID, r.ID, r.Index = g.ID, strconv.Itoa(i), i
