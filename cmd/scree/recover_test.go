@@ -16,7 +16,7 @@ import (
 func TestRecoveryPromise(t *testing.T) {
 	const (
 		ts        = 471413789898047489
-		promise   = "UTC is complete"
+		promise   = "UTC is missing in those that are kept"
 		collected = "may be back without their data"
 		unchecked = "could not be checked"
 		unchanged = "has no table, partition or index"

@@ -52,7 +52,7 @@ func printCompleteness(out io.Writer, r ctl.Recovery) {
 	case r.SchemaLost || snapshotObstacle(r) != nil:
 		fmt.Fprintf(out, " The replicas of those that are kept are from %s UTC or later.\n", at)
 	default:
-		fmt.Fprintf(out, " In those that are kept, the snapshot as of %s UTC is complete. This holds only for that snapshot.\n", at)
+		fmt.Fprintf(out, " Nothing from before %s UTC is missing in those that are kept, if they are read as of that time.\n", at)
 	}
 }
 

@@ -111,7 +111,7 @@ func TestStoresLost(t *testing.T) {
 	at, _, _ = strings.Cut(at, "'")
 	again, stderr, code := scree(t, "ctl", "recover", "stores", lost[0], lost[1], "--pd", pd.pd)
 	require.Equal(t, 0, code, stderr)
-	require.Contains(t, stderr, "as of "+at)
+	require.Contains(t, stderr, "before "+at)
 	require.Contains(t, stderr, "test.t: new index v")
 	require.Equal(t, stdout, again)
 	_, stderr, code = scree(t, "backup", filepath.Join(dir, "backup"), "--at", at, "--pd", pd.pd)
