@@ -170,8 +170,7 @@ func appendBounded(b *column.Builder, a arrow.Array, sel []int32) error {
 			size += int(offsets[r+1] - offsets[r])
 		}
 		if sel == nil || len(b.Data)+size > column.MaxData {
-			return value.Errorf(value.CodeMemoryQuota,
-				"Your query has been cancelled due to exceeding the allowed memory limit: 2 GiB of strings in one column")
+			return errColumnTooLarge()
 		}
 	}
 	b.AppendRows(a, sel)
@@ -222,4 +221,9 @@ func gatherAll(out, cols []arrow.Array, rows []int32) []arrow.Array {
 		out = append(out, column.Gather(c, rows))
 	}
 	return out
+}
+
+func errColumnTooLarge() error {
+	return value.Errorf(value.CodeMemoryQuota,
+		"Your query has been cancelled due to exceeding the allowed memory limit: 2 GiB of strings in one column")
 }

@@ -36,6 +36,7 @@ type window struct {
 	spans  *cursor // reads what is put out
 	next   int64   // the first row that is not put out
 	ended  bool    // no more input
+	states int64   // the memory that the functions have charged
 	account
 }
 
@@ -155,14 +156,22 @@ func (w *window) read(ctx context.Context) error {
 	}
 	w.edges.add(b, w.log.end)
 	w.log.append(b)
-	tight, err := w.resize(w.log.bytes + w.edges.bytes())
+	return w.chargeState(0)
+}
+
+func (w *window) bytes() int64 { return w.log.bytes + w.edges.bytes() + w.states }
+
+// chargeState charges a change in the memory of a function's state. It spills the log if memory is tight.
+func (w *window) chargeState(delta int64) error {
+	w.states += delta
+	tight, err := w.resize(w.bytes())
 	if !tight {
 		return err
 	}
 	if err := w.log.spill(); err != nil {
 		return err
 	}
-	return w.set(w.edges.bytes())
+	return w.set(w.bytes())
 }
 
 // output evaluates the functions on the next span.
@@ -204,7 +213,7 @@ func (w *window) forget() error {
 	if err := w.log.forget(keep); err != nil {
 		return err
 	}
-	return w.set(w.log.bytes + w.edges.bytes())
+	return w.set(w.bytes())
 }
 
 var _ Operator = (*window)(nil)

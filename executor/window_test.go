@@ -125,7 +125,7 @@ func TestWindowAggregates(t *testing.T) {
 
 func TestWindowUnsupported(t *testing.T) {
 	for name, w := range map[string]*tipb.Executor{
-		"distinct":     windowOf(leaf(0), nil, nil, nil, distinct(fn(tipb.ExprType_Count, bigint, col(0, bigint)))),
+		"distinct":     windowOf(leaf(0), nil, nil, nil, distinct(fn(tipb.ExprType_Sum, bigint, col(2, varchar)))),
 		"concat":       windowOf(leaf(0), nil, nil, nil, fn(tipb.ExprType_GroupConcat, varchar, col(2, varchar))),
 		"ntile(0)":     windowOf(leaf(0), nil, nil, nil, fn(tipb.ExprType_Ntile, bigint, intConst(0))),
 		"ntile of":     windowOf(leaf(0), nil, nil, nil, fn(tipb.ExprType_Ntile, bigint, col(0, bigint))),

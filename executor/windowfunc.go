@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/agg"
 )
 
 // compile makes the functions and learns how far they look.
@@ -77,6 +78,10 @@ func (w *window) newFunc(f *tipb.Expr, env *Env) (windowFunc, lookahead, error) 
 		return w.newRank(f, lookahead{partition: true})
 	case tipb.ExprType_Lead, tipb.ExprType_Lag, tipb.ExprType_FirstValue, tipb.ExprType_LastValue, tipb.ExprType_NthValue:
 		return w.newRowValue(f)
+	}
+	if agg.Slides(f) {
+		fn, err := w.newSlidingAgg(f, env)
+		return fn, lookahead{}, err
 	}
 	fn, err := w.newFrameAgg(f, env)
 	return fn, lookahead{}, err
@@ -238,6 +243,10 @@ func (w *window) newRowValue(f *tipb.Expr) (windowFunc, lookahead, error) {
 			return nil, ahead, value.Errorf(codeWrongArguments, "Incorrect arguments to nth_value")
 		}
 		r.target, r.pinned = r.nth(count-1), w.frame.fixedStart()
+	}
+	if string(f.Val) == IgnoreNulls && count > 0 { // an offset of 0 is the current row, even if its value is NULL
+		fn, ahead := w.ignoringNulls(f, r, count)
+		return fn, ahead, nil
 	}
 	return r, ahead, nil
 }

@@ -87,6 +87,9 @@ func newPlain(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Context) (Accumula
 	case TypeWasm:
 		return newWasm(f, args, ctx)
 	default:
+		if IsAnalytical(f.Tp) {
+			return newAnalytical(f, args)
+		}
 		return nil, unsupported(f, "")
 	}
 }
@@ -135,6 +138,9 @@ func PartialTypes(f *tipb.Expr) ([]*tipb.FieldType, error) {
 	case TypeWasm:
 		return []*tipb.FieldType{wasm.StateType()}, nil
 	default:
+		if IsAnalytical(f.Tp) {
+			return []*tipb.FieldType{AnalyticalStateType()}, nil
+		}
 		return []*tipb.FieldType{f.FieldType}, nil
 	}
 }

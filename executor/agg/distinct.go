@@ -55,7 +55,7 @@ func isDivisible(tp tipb.ExprType) bool {
 		tipb.ExprType_StddevPop, tipb.ExprType_StddevSamp, tipb.ExprType_VarPop, tipb.ExprType_VarSamp, tipb.ExprType_Variance:
 		return true
 	}
-	return false
+	return IsAnalytical(tp)
 }
 
 // Divisible tells whether the set may be drained: the function gives the same for values in whatever order.

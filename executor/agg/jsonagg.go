@@ -11,10 +11,11 @@ import (
 
 // jsonAgg is JSON_ARRAYAGG(value) and JSON_OBJECTAGG(key, value): the JSON values of a group's rows in the order of arrival,
 // SQL's NULL as JSON's. Of equal keys the last one counts; NULL is no key. A group without rows is NULL. Partial state is a
-// result; merging joins arrays and objects.
+// result; merging joins arrays and objects. An additional first argument is the function's FILTER: a row is skipped if it is NULL.
 type jsonAgg struct {
 	out    *tipb.FieldType
 	keyed  bool
+	filter bool
 	groups [][]value.JSONMember // without keys for arrays
 	size   int64
 }
@@ -24,6 +25,9 @@ func newJSONAgg(f *tipb.Expr, args []*tipb.FieldType) (Accumulator, error) {
 	want := 1
 	if j.keyed && !merges(f) {
 		want = 2
+	}
+	if j.filter = len(args) == want+1 && !merges(f); j.filter {
+		args = args[1:]
 	}
 	if len(args) != want || args[want-1].Tp != column.TypeJSON || f.FieldType.Tp != column.TypeJSON {
 		return nil, unsupported(f, "of these types")
@@ -41,8 +45,14 @@ func (j *jsonAgg) Resize(groups int) { j.groups = grow(j.groups, groups) }
 func (j *jsonAgg) Bytes() int64      { return j.size + int64(24*cap(j.groups)) }
 
 func (j *jsonAgg) Update(groups []uint32, args []arrow.Array) error {
-	values := args[len(args)-1]
+	first, values := args[0], args[len(args)-1]
+	if j.filter {
+		args = args[1:]
+	}
 	for i, g := range groups {
+		if j.filter && first.IsNull(i) {
+			continue
+		}
 		m := value.JSONMember{Value: value.JSONNull()}
 		if j.keyed {
 			if args[0].IsNull(i) {

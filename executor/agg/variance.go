@@ -69,7 +69,7 @@ func (v *variance) Update(groups []uint32, args []arrow.Array) error {
 		m.n++
 		delta := vals[i] - m.mean
 		m.mean += delta / float64(m.n)
-		m.m2 += delta * (vals[i] - m.mean)
+		m.m2 += float64(delta * (vals[i] - m.mean)) // the conversion prevents a fused multiply-add, which has other digits
 	}
 	return nil
 }

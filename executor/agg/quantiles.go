@@ -1,0 +1,259 @@
+package agg
+
+import (
+	"cmp"
+	"encoding/binary"
+	"math"
+	"math/bits"
+	"slices"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+)
+
+// quantiles is the accumulator of the percentile functions. The exact ones keep all items of a group.
+//
+// APPROX_PERCENTILE keeps a KLL sketch (Karnin, Lang and Liberty): a stack of levels, in which an item of level h stands for 2^h
+// values. A level that exceeds its capacity is sorted, and every other item moves up. Capacities shrink geometrically from the top,
+// so a sketch has at most about 3 * kllCapacity items, plus kllMinCapacity for each level.
+//
+// The partial state lists the levels from 0, each as a uvarint count and the items.
+type quantiles[T cmp.Ordered] struct {
+	percentileResult[T]
+	approximate bool
+	groups      []quantileGroup[T]
+	bytes       int64
+}
+
+// quantileGroup holds level 0 itself, and the higher levels behind a pointer, because most groups have none.
+type quantileGroup[T cmp.Ordered] struct {
+	items []T
+	upper *upperLevels[T]
+}
+
+type upperLevels[T cmp.Ordered] struct {
+	levels [][]T  // from level 1
+	random uint64 // the state of the generator that chooses which items move up
+}
+
+const (
+	// kllCapacity is the capacity of the top level. The percentiles of a group with at most so many values are exact.
+	kllCapacity    = 1024
+	kllMinCapacity = 64
+	// kllMaxLevels bounds the levels of a decoded state.
+	kllMaxLevels = 48
+)
+
+// kllCapacities holds the capacity of a level by its distance from the top.
+var kllCapacities = func() (capacities [8]int) {
+	c := kllCapacity
+	for depth := range capacities {
+		capacities[depth], c = max(c, kllMinCapacity), c*2/3
+	}
+	return capacities
+}()
+
+func newPercentile(f *tipb.Expr, arg *tipb.FieldType) (Accumulator, error) {
+	p, err := parsePercentile(f, arg)
+	if err != nil {
+		return nil, err
+	}
+	approximate := f.Tp == TypeApproxPercentile
+	if cellWidth(column.KindOf(p.Input)) == 8 {
+		return &quantiles[uint64]{percentileResult: newPercentileResult[uint64](f, p, wordItems{}), approximate: approximate}, nil
+	}
+	cells, err := newCellItems(f, p.Input)
+	return &quantiles[string]{percentileResult: newPercentileResult(f, p, cells), approximate: approximate}, err
+}
+
+func (g *quantileGroup[T]) height() int {
+	if g.upper == nil {
+		return 1
+	}
+	return 1 + len(g.upper.levels)
+}
+
+// level returns level h, which it creates if necessary. That invalidates the pointers to other levels.
+func (g *quantileGroup[T]) level(h int) *[]T {
+	if h == 0 {
+		return &g.items
+	}
+	if g.upper == nil {
+		g.upper = new(upperLevels[T])
+	}
+	g.upper.levels = grow(g.upper.levels, h)
+	return &g.upper.levels[h-1]
+}
+
+func (g *quantileGroup[T]) capacity(h int) int {
+	return kllCapacities[min(g.height()-1-h, len(kllCapacities)-1)]
+}
+
+func (q *quantiles[T]) Resize(groups int) { q.groups = grow(q.groups, groups) }
+func (q *quantiles[T]) Bytes() int64      { return q.bytes + int64(32*cap(q.groups)) }
+
+func (q *quantiles[T]) push(level *[]T, item T) {
+	before := cap(*level)
+	*level = append(*level, item)
+	q.bytes += int64(q.items.heapSize(item))
+	if grown := cap(*level) - before; grown > 0 {
+		q.bytes += int64(grown * q.items.size())
+	}
+}
+
+func (q *quantiles[T]) Update(groups []uint32, args []arrow.Array) error {
+	valid := column.NullBits(args[0])
+	for i, id := range groups {
+		if !column.IsValid(valid, i) {
+			continue
+		}
+		g := &q.groups[id]
+		q.push(&g.items, q.items.item(args[0], i))
+		if q.approximate && len(g.items) > g.capacity(0) {
+			q.compact(g)
+		}
+	}
+	return nil
+}
+
+// compact halves each level that exceeds its capacity. An odd item stays, so the weights still add up to the number of values.
+func (q *quantiles[T]) compact(g *quantileGroup[T]) {
+	for h := 0; h < g.height(); h++ {
+		items, capacity := *g.level(h), g.capacity(h)
+		if len(items) <= capacity {
+			continue
+		}
+		slices.Sort(items)
+		above, stay := g.level(h+1), len(items)%2
+		g.upper.random = g.upper.random*6364136223846793005 + 1442695040888963407 // Knuth's linear congruential generator
+		for i := stay + int(g.upper.random>>63); i < len(items); i += 2 {
+			q.push(above, items[i])
+		}
+		for _, item := range items[stay:] {
+			q.bytes -= int64(q.items.heapSize(item))
+		}
+		clear(items[stay:])
+		if items = items[:stay]; cap(items) > 2*capacity { // the level was larger when it was nearer to the top
+			smaller := slices.Clone(items)
+			q.bytes -= int64((cap(items) - cap(smaller)) * q.items.size())
+			items = smaller
+		}
+		*g.level(h) = items
+	}
+}
+
+func (q *quantiles[T]) Merge(groups []uint32, state []arrow.Array) error {
+	return eachState(groups, state[0], func(id uint32, b []byte) (err error) {
+		g := &q.groups[id]
+		for h := 0; len(b) > 0; h++ {
+			count, n := binary.Uvarint(b)
+			if n <= 0 || h >= kllMaxLevels || h > 0 && !q.approximate {
+				return errDamagedState
+			}
+			level := g.level(h)
+			for b = b[n:]; count > 0; count-- {
+				var item T
+				if item, b, err = q.items.decode(b); err != nil {
+					return err
+				}
+				q.push(level, item)
+			}
+		}
+		if q.approximate {
+			q.compact(g)
+		}
+		return nil
+	})
+}
+
+func (q *quantiles[T]) Partial(from, to int) ([]arrow.Array, error) {
+	return stateColumn(from, to, func(dst []byte, id int) []byte {
+		g := &q.groups[id]
+		if len(g.items) == 0 && g.upper == nil {
+			return dst
+		}
+		for h := range g.height() {
+			dst = binary.AppendUvarint(dst, uint64(len(*g.level(h))))
+			for _, item := range *g.level(h) {
+				dst = q.items.encode(dst, item)
+			}
+		}
+		return dst
+	})
+}
+
+func (q *quantiles[T]) Final(from, to int) (arrow.Array, error) {
+	b := column.NewBuilder(q.out, to-from)
+	for id := from; id < to; id++ {
+		var err error
+		if g := &q.groups[id]; g.upper == nil {
+			err = q.appendTo(b, uint64(len(g.items)), func(rank uint64) T { return quickselect(g.items, int(rank)) })
+		} else {
+			err = q.appendEstimate(b, g)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return b.Detach(), nil
+}
+
+// appendEstimate appends the percentile of the weighted items of a sketch.
+func (q *quantiles[T]) appendEstimate(b *column.Builder, g *quantileGroup[T]) error {
+	type weighted struct {
+		item   T
+		weight uint64
+	}
+	var all []weighted
+	total := uint64(0)
+	for h := range g.height() {
+		for _, item := range *g.level(h) {
+			if total > math.MaxUint64-1<<h {
+				return errDamagedState
+			}
+			all, total = append(all, weighted{item, 1 << h}), total+1<<h
+		}
+	}
+	slices.SortFunc(all, func(a, b weighted) int { return cmp.Compare(a.item, b.item) })
+	return q.appendTo(b, total, func(rank uint64) T {
+		i := 0
+		for ; rank >= all[i].weight; i++ {
+			rank -= all[i].weight
+		}
+		return all[i].item
+	})
+}
+
+// quickselect reorders items and returns the one of the given ascending rank. It takes linear time on average, and sorts what is
+// left if too many pivots were poor.
+func quickselect[T cmp.Ordered](items []T, rank int) T {
+	for tries := 2 * bits.Len(uint(len(items))); len(items) > 16 && tries > 0; tries-- {
+		a, b, c := items[0], items[len(items)/2], items[len(items)-1]
+		pivot := max(min(a, b), min(max(a, b), c))
+		i, j := 0, len(items)-1
+		for i <= j {
+			for items[i] < pivot {
+				i++
+			}
+			for items[j] > pivot {
+				j--
+			}
+			if i <= j {
+				items[i], items[j] = items[j], items[i]
+				i, j = i+1, j-1
+			}
+		}
+		switch {
+		case rank <= j:
+			items = items[:j+1]
+		case rank >= i:
+			items, rank = items[i:], rank-i
+		default:
+			return pivot
+		}
+	}
+	slices.Sort(items)
+	return items[rank]
+}
