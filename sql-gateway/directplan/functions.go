@@ -28,7 +28,13 @@ type functions struct {
 	entered    []*schema.Routine // whose bodies are being bound, outermost first
 }
 
-var _ planner.Inliner = (*functions)(nil)
+var (
+	_ planner.Inliner = (*functions)(nil)
+	_ planner.Stores  = (*functions)(nil)
+)
+
+// StoresRunAnalytics implements planner.Stores.
+func (f *functions) StoresRunAnalytics() bool { return f.supported() }
 
 func (q *Query) newFunctions(ctx context.Context, vars defaults) *functions {
 	f := &functions{

@@ -177,6 +177,18 @@ func parseSelect(text, collation string) (*ast.SelectStmt, error) {
 
 // parse parses statements in the gateway's dialect.
 func parse(text string, mode mysql.SQLMode, charset, collation string) ([]ast.StmtNode, error) {
+	parseText := func(text string) ([]ast.StmtNode, error) { return parseMySQL(text, mode, charset, collation) }
+	nodes, err := parseText(text)
+	if err != nil {
+		if rewritten, changed, failure := dialect.ParseAnalytical(text, mode, parseText); changed && failure == nil {
+			return rewritten, nil
+		}
+	}
+	return nodes, err
+}
+
+// parseMySQL parses statements without analytical syntax.
+func parseMySQL(text string, mode mysql.SQLMode, charset, collation string) ([]ast.StmtNode, error) {
 	p := parser.New()
 	if mode != 0 {
 		p.SetSQLMode(mode)

@@ -62,6 +62,8 @@ func settingsOf(ctx *Context) planSettings {
 type planDeps struct {
 	tables []tableDep
 	vars   []varDep
+	// absentFuncs are the names that no stored function of the current database had.
+	absentFuncs []string
 	// singleUse is set if the plan is valid for one execution only.
 	singleUse bool
 }
@@ -270,5 +272,5 @@ func (w *planDeps) current(ctx *Context) bool {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(w.tables, func(t tableDep) bool { return !t.isCurrent(ctx.Schema) })
+	return w.funcsStillAbsent(ctx.Vars) && !slices.ContainsFunc(w.tables, func(t tableDep) bool { return !t.isCurrent(ctx.Schema) })
 }

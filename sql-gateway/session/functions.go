@@ -21,7 +21,11 @@ var (
 	_ planner.Vars         = functions{}
 	_ planner.SessionFuncs = functions{}
 	_ expr.Session         = functions{}
+	_ planner.Stores       = functions{}
 )
+
+// StoresRunAnalytics implements planner.Stores. The release that added user-defined functions added these, too.
+func (f functions) StoresRunAnalytics() bool { return f.e.s.srv.client.CanRunFunctions(f.e.ctx) }
 
 // SysVar implements planner.Vars.
 func (f functions) SysVar(name string, global bool) (string, bool) {

@@ -226,6 +226,25 @@ func (p *sqlParser) parseSafely(text, charset, collation string) (nodes []ast.St
 			nodes, err = nil, &parserError{cause}
 		}
 	}()
+	if nodes, err = p.parseMySQL(text, charset, collation); err == nil {
+		return nodes, nil
+	}
+	nodes, changed, later := dialect.ParseAnalytical(text, p.mode, func(text string) ([]ast.StmtNode, error) {
+		return p.parseMySQL(text, charset, collation)
+	})
+	if !changed || later != nil && isBefore(text, later, err) {
+		return nil, err
+	}
+	return nodes, later
+}
+
+// isBefore reports whether a is a syntax error that is not further on in text than b.
+func isBefore(text string, a, b error) bool {
+	return strings.Contains(a.Error(), `near "`) && errorOffset(text, a.Error()) <= errorOffset(text, b.Error())
+}
+
+// parseMySQL parses a text without analytical syntax.
+func (p *sqlParser) parseMySQL(text, charset, collation string) (nodes []ast.StmtNode, err error) {
 	if !dialect.Misread(text, p.mode) {
 		if nodes, p.warnings, err = p.Parse(text, charset, collation); err == nil {
 			return nodes, nil

@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
 // CreateView stores a view. columns are those of its SELECT, which the caller has planned; text is the SELECT as SelectText prints
@@ -124,7 +125,8 @@ func CreateViewText(v *schema.Table, db string) string {
 		cols[i] = sqlquote.Identifier(c.Name)
 	}
 	out := fmt.Sprintf("CREATE ALGORITHM=%s DEFINER=%s@%s SQL SECURITY %s VIEW %s (%s) AS %s", v.View.AlgorithmName(),
-		sqlquote.Identifier(v.View.Definer[:max(at, 0)]), sqlquote.Identifier(v.View.Definer[at+1:]), v.View.SecurityType(), name, strings.Join(cols, ", "), text)
+		sqlquote.Identifier(v.View.Definer[:max(at, 0)]), sqlquote.Identifier(v.View.Definer[at+1:]), v.View.SecurityType(), name, strings.Join(cols, ", "),
+		dialect.ShowAnalytical(text))
 	if v.View.CheckOption != "" {
 		out += " WITH " + v.View.CheckOption + " CHECK OPTION"
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
 // Source is what the tables tell about.
@@ -504,7 +505,7 @@ func views(src *scope) []Row {
 	var rows []Row
 	src.eachTable(false, func(t *schema.Table) {
 		if v := t.View; v != nil {
-			query := v.Select
+			query := dialect.ShowAnalytical(v.Select)
 			if p, _ := src.Access().Table(strings.ToLower(t.DB), strings.ToLower(t.Name)); p&account.ShowView == 0 {
 				query = ""
 			}

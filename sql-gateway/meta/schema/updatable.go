@@ -22,7 +22,11 @@ type aggregateFinder struct{ found bool }
 
 // Enter implements ast.Visitor.
 func (v *aggregateFinder) Enter(n ast.Node) (ast.Node, bool) {
-	switch n.(type) {
+	switch n := n.(type) {
+	case *ast.FuncCallExpr: // a view qualifies the names of stored functions
+		if _, ok := AnalyticalAggregate(n.FnName.L); ok && n.Schema.L == "" {
+			v.found = true
+		}
 	case *ast.AggregateFuncExpr, *ast.WindowFuncExpr:
 		v.found = true
 	case *ast.SubqueryExpr:

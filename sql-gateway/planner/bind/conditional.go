@@ -96,7 +96,7 @@ func (b *builder) mayFail(n logical.Node) bool {
 	switch n := n.(type) {
 	case *logical.Apply:
 		fails = n.Single
-	case *logical.Recursive, *logical.JSONTable:
+	case *logical.Recursive, *logical.JSONTable, *logical.Series:
 		fails = true
 	}
 	logical.Expressions(n, func(e *scalar.Expr) { fails = fails || b.MayFail(e) })

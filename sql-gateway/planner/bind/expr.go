@@ -70,11 +70,11 @@ func (c *clause) buildNode(node ast.ExprNode) (*scalar.Expr, error) {
 		if n.FnName.L == ast.Nullif && n.Schema.L == "" && len(n.Args) == 2 && HasSubquery(n.Args[1]) {
 			return c.nullIf(n)
 		}
-		return c.funcCall(n)
+		return c.callOrAggregate(n)
 	case *ast.FuncCastExpr:
 		return c.funcCast(n)
 	case *ast.AggregateFuncExpr:
-		return c.aggregate(n)
+		return c.callOrAggregate(n)
 	case *ast.WindowFuncExpr:
 		return c.windowFunc(n)
 	case *ast.BetweenExpr:

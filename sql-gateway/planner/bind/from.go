@@ -62,6 +62,9 @@ func (b *builder) tableSource(ts *ast.TableSource, sc *scope) (logical.Node, []*
 		if ts.AsName.L == "" {
 			return nil, nil, sqlerr.New(mysql.ErrDerivedMustHaveAlias)
 		}
+		if call := seriesCall(ts); call != nil {
+			return b.series(call, ts, sc)
+		}
 		parent := sc.parent
 		if ts.Lateral {
 			parent = &scope{names: sc.before, parent: sc.parent, ctes: sc.ctes}

@@ -10,9 +10,21 @@ import (
 
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
+
+// callOrAggregate builds a function call, which may be that of an aggregate function even if the parser does not know it.
+func (c *clause) callOrAggregate(n ast.ExprNode) (*scalar.Expr, error) {
+	switch call, ok, err := c.b.aggregateCallOf(n); {
+	case err != nil:
+		return nil, err
+	case ok:
+		return c.aggregate(call)
+	}
+	return c.funcCall(n.(*ast.FuncCallExpr))
+}
 
 func (c *clause) funcCall(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 	name := n.FnName.L
@@ -36,12 +48,16 @@ func (c *clause) funcCall(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 		return c.char(n)
 	case ast.AnyValue:
 		if c.group != nil && len(n.Args) == 1 {
-			return c.aggregate(&ast.AggregateFuncExpr{F: ast.AggFuncFirstRow, Args: n.Args})
+			return c.aggregate(aggregateCall{AggregateFuncExpr: &ast.AggregateFuncExpr{F: ast.AggFuncFirstRow, Args: n.Args}})
 		}
 	case ast.Grouping:
 		return c.grouping(n.Args)
 	case ast.GetFormat:
 		return c.getFormat(n)
+	case dateTrunc, schema.BuiltinPrefix + dateTrunc:
+		if c.b.callsBuiltin(n, false) {
+			return c.dateTrunc(n)
+		}
 	}
 	if !scalar.IsBuiltin(name, len(n.Args)) { // before the arguments are built, which an aggregate does below its aggregation
 		if r, err := c.b.ctx.wasmFunc(n); err != nil {

@@ -3,13 +3,13 @@ package bind
 import (
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -45,7 +45,8 @@ type grouping struct {
 // groupBy builds GROUP BY, if the query groups at all.
 func (q *selectBuilder) groupBy() error {
 	var err error
-	if q.s.GroupBy == nil {
+	by := q.groupByClause()
+	if by == nil {
 		if aggregates, err := q.aggregates(); err != nil || !aggregates {
 			return err
 		}
@@ -53,10 +54,10 @@ func (q *selectBuilder) groupBy() error {
 	g := &grouping{b: q.b, agg: &logical.Aggregate{}, byKey: map[string]*scalar.Column{}, above: map[*scalar.Column]bool{}, funcs: map[string]*logical.AggFunc{},
 		named: map[string]*scalar.Expr{}}
 	var sets [][]int
-	if q.s.GroupBy != nil {
+	if by != nil && len(by.Items) > 0 {
 		c := q.clause("group statement")
 		c.aliases, c.aliasLate = q.list, true
-		if sets, err = g.readKeys(c, q.s.GroupBy); err != nil {
+		if sets, err = g.readKeys(c, by); err != nil {
 			return err
 		}
 	}
@@ -236,8 +237,11 @@ var aggTypes = map[string]tipb.ExprType{
 }
 
 // aggregate builds an aggregate function; its arguments are below the aggregation.
-func (c *clause) aggregate(n *ast.AggregateFuncExpr) (*scalar.Expr, error) {
-	home, err := c.aggregationClause(n)
+func (c *clause) aggregate(n aggregateCall) (*scalar.Expr, error) {
+	if len(n.Args) == 0 {
+		return nil, sqlerr.New(mysql.ErrWrongParamcountToNativeFct, n.F)
+	}
+	home, err := c.aggregationClause(n.operands())
 	switch {
 	case err != nil:
 		return nil, err
@@ -252,35 +256,29 @@ func (c *clause) aggregate(n *ast.AggregateFuncExpr) (*scalar.Expr, error) {
 }
 
 // ownAggregate builds an aggregate function of the clause's own query.
-func (c *clause) ownAggregate(n *ast.AggregateFuncExpr) (*scalar.Expr, error) {
+func (c *clause) ownAggregate(n aggregateCall) (*scalar.Expr, error) {
 	if c.group == nil {
 		if c.where == "order clause" {
 			return nil, aggregateInOrder(c.item)
 		}
 		return nil, sqlerr.New(mysql.ErrInvalidGroupFuncUse)
 	}
-	name := n.F
-	tp, ok := aggTypes[name]
-	if !ok {
-		name = strings.ToLower(n.F)
-		if tp, ok = aggTypes[name]; !ok {
-			return nil, sqlerr.NotSupported("aggregate function %s", n.F)
-		}
-	}
 	inner := c.belowAggregation()
-	args, err := inner.buildAll(n.Args)
+	f, err := c.b.aggregateFunc(n, inner.buildAll)
 	if err != nil {
 		return nil, err
 	}
-	f := &logical.AggFunc{Tp: tp, Name: name, Args: args, Distinct: n.Distinct}
 	if n.Order != nil {
 		for _, it := range n.Order.Items {
-			e, err := inner.argumentOr(it, args[:len(args)-1])
+			e, err := inner.argumentOr(it, f.Args[:len(f.Args)-1])
 			if err != nil {
 				return nil, err
 			}
 			f.OrderBy = append(f.OrderBy, logical.OrderItem{Expr: e, Desc: it.Desc})
 		}
+	}
+	if err := c.b.applyFilter(f, n.filter, inner.buildAll); err != nil {
+		return nil, err
 	}
 	return c.group.add(f)
 }
@@ -344,7 +342,7 @@ func (g *grouping) enter(f *logical.AggFunc, key string, ft *tipb.FieldType) *sc
 		return same.Out
 	}
 	f.Out = g.b.NewColumn(ft, "")
-	if f.Tp == tipb.ExprType_Min || f.Tp == tipb.ExprType_Max || f.Tp == tipb.ExprType_First {
+	if returnsArgument(f.Tp) {
 		f.Out.InheritCoercion(f.Args[0])
 	}
 	g.funcs[key] = f
@@ -393,13 +391,16 @@ func (b *builder) aggType(f *logical.AggFunc) (*tipb.FieldType, error) {
 		return scalar.RealType(), err
 	case tipb.ExprType_JsonArrayAgg, tipb.ExprType_JsonObjectAgg:
 		last := len(f.Args) - 1
-		if last > 0 {
-			if f.Args[0], err = b.memberName(f.Args[0]); err != nil {
+		if f.Tp == tipb.ExprType_JsonObjectAgg {
+			if f.Args[last-1], err = b.memberName(f.Args[last-1]); err != nil {
 				return nil, err
 			}
 		}
 		f.Args[last], err = b.JSONValue(f.Args[last])
 		return scalar.JSONType(), err
+	}
+	if agg.IsAnalytical(f.Tp) {
+		return b.analyticalType(f)
 	}
 	return nil, sqlerr.NotSupported("aggregate function %s", f.Name)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
@@ -36,12 +37,12 @@ func (c *clause) aggregationClause(n *ast.AggregateFuncExpr) (*clause, error) {
 }
 
 func (c *clause) mayAggregate() bool {
-	return c.where == "field list" || c.where == "having clause" || c.where == "order clause"
+	return c.where == "field list" || c.where == "having clause" || c.where == "order clause" || c.where == "qualify clause"
 }
 
 // aggregateLevel returns the innermost scope that supplies a column to the arguments of n, or nil if they have no columns.
 func (c *clause) aggregateLevel(n *ast.AggregateFuncExpr) (*scope, error) {
-	f := new(argumentFinder)
+	f := &argumentFinder{b: c.b}
 	for _, a := range n.Args {
 		a.Accept(f)
 	}
@@ -99,7 +100,7 @@ func (q *selectBuilder) aggregates() (bool, error) {
 	if q.b.grouped[q.s] {
 		return true, nil
 	}
-	list, having := new(argumentFinder), new(argumentFinder)
+	list, having := &argumentFinder{b: q.b}, &argumentFinder{b: q.b}
 	for _, it := range q.list.items {
 		if it.node != nil {
 			it.node.Accept(list)
@@ -150,6 +151,7 @@ func (b *builder) retryGrouped(s *ast.SelectStmt, build func() (*rel, error)) (*
 // argumentFinder collects the columns, subqueries and aggregate functions of an expression. It does not descend into the latter
 // two.
 type argumentFinder struct {
+	b          *builder
 	names      []*ast.ColumnName
 	subqueries []*ast.SubqueryExpr
 	aggregates []*ast.AggregateFuncExpr
@@ -160,13 +162,31 @@ func (f *argumentFinder) Enter(n ast.Node) (ast.Node, bool) {
 	case *ast.SubqueryExpr:
 		f.subqueries = append(f.subqueries, n)
 		return n, true
-	case *ast.AggregateFuncExpr:
-		f.aggregates = append(f.aggregates, n)
-		return n, true
+	case *ast.AggregateFuncExpr, *ast.FuncCallExpr:
+		return n, f.enterCall(n)
 	case *ast.ColumnNameExpr:
 		f.names = append(f.names, n.Name)
 	}
 	return n, false
+}
+
+// enterCall reports whether n is an aggregate function, or one that is used as a window function. The operands of the latter belong
+// to the surrounding expression.
+func (f *argumentFinder) enterCall(n ast.Node) bool {
+	over, windowed := internalCall(n, dialect.Over, 1)
+	if windowed {
+		n = over[0]
+	}
+	call, ok, _ := f.b.aggregateCallOf(n) // an error is left to the binding of n
+	switch {
+	case ok && windowed:
+		for _, operand := range call.operands().Args {
+			operand.Accept(f)
+		}
+	case ok:
+		f.aggregates = append(f.aggregates, call.operands())
+	}
+	return ok
 }
 
 func (f *argumentFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }

@@ -80,7 +80,7 @@ func (b *builder) selectStmt(s *ast.SelectStmt, parent *scope, ctes *cteScope) (
 }
 
 // selectBuilder puts one SELECT together, clause by clause, from below:
-// FROM, WHERE, GROUP BY, HAVING, windows, select list, DISTINCT, ORDER BY, LIMIT.
+// FROM, WHERE, GROUP BY, HAVING, windows, QUALIFY, select list, DISTINCT, ORDER BY, LIMIT.
 type selectBuilder struct {
 	b     *builder
 	s     *ast.SelectStmt
@@ -103,7 +103,7 @@ func (q *selectBuilder) clause(where string) *clause {
 }
 
 func (q *selectBuilder) build() (*rel, error) {
-	for _, step := range []func() error{q.where, q.windows, q.expand, q.groupBy, q.fields, q.having, q.orderBy} {
+	for _, step := range []func() error{q.where, q.windows, q.expand, q.groupBy, q.fields, q.having, q.qualify, q.orderBy} {
 		if err := step(); err != nil {
 			return nil, err
 		}

@@ -14,8 +14,12 @@ import (
 // the view.
 func parseView(v *schema.View) (ast.StmtNode, error) {
 	stmt, err := dialect.ParseQuery(v.Select)
-	if err != nil || v.Collate == "" {
-		return stmt, err
+	if err != nil {
+		return nil, err
+	}
+	stmt.Accept(builtinPinner{})
+	if v.Collate == "" {
+		return stmt, nil
 	}
 	co, err := value.CollationByName(v.Collate)
 	if err != nil {

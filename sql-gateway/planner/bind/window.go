@@ -9,6 +9,8 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/agg"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -23,6 +25,8 @@ type windowing struct {
 	outs scalar.ColumnSet
 	// postponed put the joins with subqueries that use window functions over a plan.
 	postponed []func(left logical.Node) logical.Node
+	// qualify has the conditions of QUALIFY.
+	qualify []*scalar.Expr
 }
 
 // windowSpec is a window's definition, the windows that it refers to included.
@@ -102,8 +106,6 @@ func (c *clause) windowFunc(n *ast.WindowFuncExpr) (*scalar.Expr, error) {
 	switch {
 	case w == nil:
 		return nil, sqlerr.New(mysql.ErrWindowInvalidWindowFuncUse, strings.ToLower(n.Name))
-	case n.IgnoreNull:
-		return nil, sqlerr.NotSupported("IGNORE NULLS")
 	case n.FromLast:
 		return nil, sqlerr.NotSupported("FROM LAST")
 	}
@@ -126,18 +128,21 @@ func (c *clause) windowFunc(n *ast.WindowFuncExpr) (*scalar.Expr, error) {
 
 // windowCall builds the function itself.
 func (c *clause) windowCall(n *ast.WindowFuncExpr) (*logical.WindowFunc, error) {
-	f := &logical.WindowFunc{Name: strings.ToLower(n.Name)}
+	f := &logical.WindowFunc{Name: strings.ToLower(n.Name), IgnoreNulls: n.IgnoreNull}
+	if _, ok := aggTypes[f.Name]; ok {
+		return c.windowAggregate(n)
+	}
 	var err error
 	if f.Args, err = c.windowArgs(n.Args); err != nil {
 		return nil, err
 	}
-	ft, err := c.b.windowType(f, n.Distinct)
+	ft, err := c.b.windowType(f)
 	if err != nil {
 		return nil, err
 	}
 	f.Out = c.b.NewColumn(ft, "")
 	switch f.Name {
-	case "min", "max", "first_value", "last_value", "nth_value", "lead", "lag":
+	case "first_value", "last_value", "nth_value", "lead", "lag":
 		f.Out.InheritCoercion(f.Args[0])
 	}
 	return f, nil
@@ -158,7 +163,7 @@ func (c *clause) windowArgs(nodes []ast.ExprNode) ([]*scalar.Expr, error) {
 }
 
 // windowType checks a function's arguments and gives its result type.
-func (b *builder) windowType(f *logical.WindowFunc, distinct bool) (*tipb.FieldType, error) {
+func (b *builder) windowType(f *logical.WindowFunc) (*tipb.FieldType, error) {
 	arity := map[string][2]int{
 		ast.WindowFuncRowNumber: {0, 0}, ast.WindowFuncRank: {0, 0}, ast.WindowFuncDenseRank: {0, 0}, ast.WindowFuncCumeDist: {0, 0},
 		ast.WindowFuncPercentRank: {0, 0}, ast.WindowFuncNtile: {1, 1}, ast.WindowFuncLead: {1, 3}, ast.WindowFuncLag: {1, 3},
@@ -166,7 +171,7 @@ func (b *builder) windowType(f *logical.WindowFunc, distinct bool) (*tipb.FieldT
 	}
 	n, ok := arity[f.Name]
 	if !ok {
-		return b.windowAggType(f, distinct)
+		return nil, sqlerr.NotSupported("%s as a window function", f.Name)
 	}
 	if len(f.Args) < n[0] || len(f.Args) > n[1] {
 		return nil, sqlerr.New(mysql.ErrWrongParamcountToNativeFct, f.Name)
@@ -221,18 +226,42 @@ func (b *builder) offsetType(f *logical.WindowFunc) (*tipb.FieldType, error) {
 	return ft, nil
 }
 
-func (b *builder) windowAggType(f *logical.WindowFunc, distinct bool) (*tipb.FieldType, error) {
-	tp, ok := aggTypes[f.Name]
-	switch {
-	case !ok || tp == tipb.ExprType_GroupConcat || tp == tipb.ExprType_JsonArrayAgg || tp == tipb.ExprType_JsonObjectAgg || tp == tipb.ExprType_ApproxCountDistinct:
-		return nil, sqlerr.NotSupported("%s as a window function", f.Name)
-	case distinct:
-		return nil, sqlerr.NotSupported("<window function>(DISTINCT ..)")
+// windowAggregate builds an aggregate function that is used as a window function.
+func (c *clause) windowAggregate(n *ast.WindowFuncExpr) (*logical.WindowFunc, error) {
+	var node ast.Node = &ast.AggregateFuncExpr{F: n.Name, Args: n.Args, Distinct: n.Distinct}
+	if over, ok := internalCall(n.Args[0], dialect.Over, 1); ok {
+		node = over[0]
 	}
-	a := &logical.AggFunc{Tp: tp, Name: f.Name, Args: f.Args}
-	ft, err := b.aggType(a)
-	f.Tp, f.Args = tp, a.Args
-	return ft, err
+	call, ok, err := c.b.aggregateCallOf(node)
+	if err != nil {
+		return nil, err
+	}
+	if !ok {
+		return nil, sqlerr.NotSupported("OVER with %s", calledName(node))
+	}
+	switch call.F {
+	case ast.AggFuncGroupConcat, ast.AggFuncJsonArrayagg, ast.AggFuncJsonObjectAgg, ast.AggFuncApproxCountDistinct:
+		return nil, sqlerr.NotSupported("%s as a window function", call.F)
+	}
+	a, err := c.b.aggregateFunc(call, c.windowArgs)
+	if err != nil {
+		return nil, err
+	}
+	if a.Distinct && agg.IsAnalytical(a.Tp) {
+		return nil, sqlerr.NotSupported("%s(DISTINCT ...) as a window function", a.Name)
+	}
+	if err := c.b.applyFilter(a, call.filter, c.windowArgs); err != nil {
+		return nil, err
+	}
+	ft, err := c.b.aggType(a)
+	if err != nil {
+		return nil, err
+	}
+	f := &logical.WindowFunc{Tp: a.Tp, Name: a.Name, Args: a.Args, Distinct: a.Distinct, Description: a.Description}
+	if f.Out = c.b.NewColumn(ft, ""); returnsArgument(f.Tp) {
+		f.Out.InheritCoercion(f.Args[0])
+	}
+	return f, nil
 }
 
 // windowOver builds the window of a definition.
@@ -325,7 +354,7 @@ func (w *windowing) place(node logical.Node) logical.Node {
 	for _, join := range w.postponed {
 		node = join(node)
 	}
-	return node
+	return logical.NewSelect(node, w.qualify)
 }
 
 // postpone keeps a join with a subquery for place, if it uses a window function. n is the node, and j its join.

@@ -135,6 +135,8 @@ func (est *Estimator) estimateNode(n logical.Node) *Estimate {
 		return &Estimate{Rows: float64(len(n.Rows))}
 	case *logical.Shared:
 		return est.estimateShared(n)
+	case *logical.Series:
+		return &Estimate{Rows: n.Rows, Ndv: map[*scalar.Column]float64{n.Out: n.Rows}}
 	case *logical.JSONTable:
 		return &Estimate{Rows: JSONTableRows * est.Estimate(n.Child).Rows}
 	case *logical.Recursive:

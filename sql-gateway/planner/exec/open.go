@@ -548,6 +548,8 @@ func (o *opener) root(p physical.Node) (executor.Operator, error) {
 		return executor.NewValues(p.Types(), o.parts[p.Of]...), nil
 	case *physical.Apply:
 		return o.apply(p)
+	case *physical.Series:
+		return o.series(p)
 	case *physical.JSONTable:
 		return o.jsonTable(p)
 	case *physical.Lock:

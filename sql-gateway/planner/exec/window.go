@@ -38,7 +38,11 @@ func (o *opener) window(p *physical.Window, child *tipb.Executor) (*tipb.Executo
 		if err != nil {
 			return nil, err
 		}
-		w.FuncDesc = append(w.FuncDesc, &tipb.Expr{Tp: f.Tp, FieldType: f.Out.Type, Children: args})
+		call := &tipb.Expr{Tp: f.Tp, FieldType: f.Out.Type, Children: args, HasDistinct: f.Distinct, Val: f.Description}
+		if f.IgnoreNulls {
+			call.Val = []byte(executor.IgnoreNulls)
+		}
+		w.FuncDesc = append(w.FuncDesc, call)
 	}
 	e := o.executor(p, tipb.ExecType_TypeWindow)
 	e.Window = w

@@ -16,6 +16,9 @@ func (f *AggFunc) Key() string {
 	if f.Distinct {
 		k += " distinct"
 	}
+	if agg.IsPercentile(f.Tp) {
+		k += " " + strconv.Quote(string(f.Description))
+	}
 	for _, a := range f.Args {
 		k += "," + a.Key()
 		if a.IsVolatile() { // SUM(RAND()) differs from another SUM(RAND())
@@ -36,8 +39,9 @@ type AggFunc struct {
 	Distinct bool
 	Out      *scalar.Column
 	OrderBy  []OrderItem // of GROUP_CONCAT; the separator is the last argument
-	// Description is the marshalled wasm.Function of a user-defined aggregate.
+	// Description is the marshalled wasm.Function of a user-defined aggregate, or the marshalled Percentile.
 	Description []byte
+	Percentile  agg.Percentile
 }
 
 // Aggregate groups by keys; without keys it gives exactly one row. KeyCols[i] carries Keys[i].
@@ -62,10 +66,10 @@ func splittable(tp tipb.ExprType) bool {
 	switch tp {
 	case tipb.ExprType_Count, tipb.ExprType_Sum, tipb.ExprType_Avg, tipb.ExprType_Min, tipb.ExprType_Max, tipb.ExprType_First,
 		tipb.ExprType_Agg_BitAnd, tipb.ExprType_Agg_BitOr, tipb.ExprType_Agg_BitXor, tipb.ExprType_ApproxCountDistinct,
-		agg.TypeWasm:
+		agg.TypeWasm, agg.TypeMaxBy, agg.TypeMinBy, agg.TypeApproxPercentile: // the state of an exact percentile is all of its input
 		return true
 	}
-	return false
+	return agg.IsBivariate(tp)
 }
 
 // Shape tells whether a grouping has DISTINCT aggregates, and whether all its functions can be split.

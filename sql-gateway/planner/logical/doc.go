@@ -16,6 +16,7 @@
 //	Shared               a reference to a materialized CTE or view (SharedQuery)
 //	Recursive, Working   a recursive CTE and its working table
 //	JSONTable, Lock      JSON_TABLE; FOR UPDATE and FOR SHARE
+//	Series               generate_series
 //	Part                 one batch of a table in a batched join
 //
 // For example, SELECT a, COUNT(*) FROM t WHERE b > 1 GROUP BY a is bound as

@@ -384,6 +384,8 @@ func MapInputs(n Node, f func(Node) Node) {
 		n.Child = f(n.Child)
 	case *JSONTable:
 		n.Child = f(n.Child)
+	case *Series:
+		n.Child = f(n.Child)
 	case *Single:
 		n.Child = f(n.Child)
 	case *Lock:

@@ -25,6 +25,10 @@ type WindowFunc struct {
 	Name string
 	Args []*scalar.Expr
 	Out  *scalar.Column
+
+	Distinct    bool
+	IgnoreNulls bool
+	Description []byte // as in AggFunc
 }
 
 // Frame is ROWS or RANGE between two bounds.
@@ -57,14 +61,15 @@ func (f *WindowFunc) HasFrame() bool {
 func (f *WindowFunc) TakesAnyOrder() bool {
 	switch f.Tp {
 	case tipb.ExprType_Count, tipb.ExprType_Sum, tipb.ExprType_Avg, tipb.ExprType_Min, tipb.ExprType_Max:
-		return true
+		return !f.Distinct
 	}
 	return false
 }
 
 // Key is a text that equal functions share.
 func (f *WindowFunc) Key() string {
-	return (&AggFunc{Name: f.Name, Args: f.Args}).Key()
+	call := &AggFunc{Tp: f.Tp, Name: f.Name, Args: f.Args, Distinct: f.Distinct, Description: f.Description}
+	return call.Key() + "/" + strconv.FormatBool(f.IgnoreNulls)
 }
 
 // SortItems are the partition's keys and the order's.

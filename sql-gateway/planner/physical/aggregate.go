@@ -33,6 +33,22 @@ func (pl *Planner) aggregation(n *logical.Aggregate) (Node, error) {
 	return pl.groupedAtOnce(n)
 }
 
+// Stores tells what the stores of the cluster support. The Vars of a statement may implement it.
+type Stores interface {
+	// StoresRunAnalytics reports whether all stores have the aggregate functions of agg.IsAnalytical.
+	StoresRunAnalytics() bool
+}
+
+// shape is n.Shape, except that a function cannot be split while a store of an earlier release lacks it.
+func (pl *Planner) shape(n *logical.Aggregate) (distinct, split bool) {
+	distinct, split = n.Shape()
+	if split && slices.ContainsFunc(n.Aggs, func(f *logical.AggFunc) bool { return agg.IsAnalytical(f.Tp) }) {
+		stores, ok := pl.Ctx.Vars.(Stores)
+		split = ok && stores.StoresRunAnalytics()
+	}
+	return distinct, split
+}
+
 // groupedAtOnce plans a grouping by all keys of the rows that come.
 func (pl *Planner) groupedAtOnce(n *logical.Aggregate) (Node, error) {
 	if ends, err := pl.minMaxToTopN(n); err != nil || ends != nil {
@@ -44,7 +60,7 @@ func (pl *Planner) groupedAtOnce(n *logical.Aggregate) (Node, error) {
 	}
 	rows := pl.Estimate(n).Rows
 	if r := pushTarget(child); r != nil && pl.pushable(n.Keys) {
-		switch distinct, split := n.Shape(); {
+		switch distinct, split := pl.shape(n); {
 		case !distinct && split && pl.pushableAggs(n.Aggs) && pl.partsReduce(n, r, rows) &&
 			pl.Apply(optimization.AggregationPushdown):
 			return pl.splitAgg(n, r, rows), nil
@@ -169,7 +185,11 @@ func (pl *Planner) halves(n *logical.Aggregate, rows float64) (root, part *Aggre
 		case agg.TypeWasm:
 			pf.Args = []*scalar.Expr{partial(f, f.Tp, f.Name, wasm.StateType())}
 		default:
-			pf.Args = []*scalar.Expr{partial(f, f.Tp, f.Name, f.Out.Type)}
+			state := f.Out.Type
+			if agg.IsAnalytical(f.Tp) {
+				state = agg.AnalyticalStateType()
+			}
+			pf.Args = []*scalar.Expr{partial(f, f.Tp, f.Name, state)}
 		}
 		root.Aggs = append(root.Aggs, pf)
 	}

@@ -312,6 +312,8 @@ func plainInputs(p Node) (slots []*Node) {
 		return []*Node{&p.Child}
 	case *Stepwise:
 		return []*Node{&p.Child}
+	case *Series:
+		return []*Node{&p.Child}
 	case *JSONTable:
 		return []*Node{&p.Child}
 	case *Lock:

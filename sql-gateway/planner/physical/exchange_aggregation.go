@@ -39,7 +39,7 @@ func (d *distributor) aggregate(p *Aggregate, want demand) (a alternatives) {
 		}
 		a.gateway = in.gateway.then(d.cluster.Aggregation(rows, p.Rows), attach)
 	}
-	distinct, known := n.Shape()
+	distinct, known := d.shape(n)
 	if want.reader == nil && (!known || !d.pushable(exprs)) { // other functions depend on state that the stores do not receive
 		return a
 	}

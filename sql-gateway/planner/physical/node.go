@@ -306,6 +306,8 @@ func (pl *Planner) rootOnly(n logical.Node) (Node, error) {
 		return &Recursive{pl.newBase("CTE", n.Out, kids[0].Basics().Rows*recursiveRounds), n, kids[0], kids[1]}, nil
 	case *logical.Working:
 		return &Working{pl.newBase("CTETable", n.Out, 1), n.Of}, nil
+	case *logical.Series:
+		return &Series{pl.newBase("Series", n.Columns(), n.Rows), kids[0], n}, nil
 	case *logical.JSONTable:
 		return pl.jsonTable(n, kids[0]), nil
 	case *logical.Part:

@@ -24,7 +24,14 @@ func (p *Window) Children() []Plan { return plans(p.Child) }
 func (p *Window) Explain() Explain {
 	parts := make([]string, len(p.Node.Funcs))
 	for i, f := range p.Node.Funcs {
-		parts[i] = f.Name + "(" + scalar.JoinStrings(f.Args) + ")->" + f.Out.Name
+		args := scalar.JoinStrings(f.Args)
+		if f.Distinct {
+			args = "distinct " + args
+		}
+		if f.IgnoreNulls {
+			args += " ignore nulls"
+		}
+		parts[i] = f.Name + "(" + args + ")->" + f.Out.Name
 	}
 	var over []string
 	if len(p.Node.Partition) > 0 {

@@ -63,6 +63,8 @@ func (r *Rewriter) Prune(n logical.Node, needed scalar.ColumnSet) {
 		r.Prune(n.Child, needed.With(n.Keys...))
 	case *logical.JSONTable:
 		r.Prune(n.Child, needed.With(scalar.Ref(n.Doc)))
+	case *logical.Series:
+		r.Prune(n.Child, scalar.SetOf(n.Args[:]))
 	case *logical.Union:
 		r.pruneUnion(n, needed)
 	case *logical.Recursive:

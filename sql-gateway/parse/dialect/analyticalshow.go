@@ -1,0 +1,84 @@
+package dialect
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+)
+
+// ShowAnalytical reverses the rewrites of ParseAnalytical in a query that the parser has printed. Views store the internal form,
+// which the parser can read, and show this one.
+func ShowAnalytical(text string) string {
+	r := &rewriter{text: text, tokens: syntax.Parts(text, 0)}
+	for i := len(r.tokens) - 1; i > 0; i-- { // backwards, so that nested occurrences come first
+		if name, _ := r.identifier(i); name == Qualify {
+			r.showQualify(i)
+		} else if strings.HasPrefix(r.at(i), "scree_") && r.at(i+1) == "(" && r.at(i-1) != "." {
+			r.showCall(i)
+		}
+	}
+	return r.render(0, len(text))
+}
+
+// showCall restores the syntax that the internal function at token i stands for.
+func (r *rewriter) showCall(i int) {
+	last := r.closingParen(i + 1)
+	args, ok := r.arguments(i+1, last)
+	if !ok {
+		return
+	}
+	with := ""
+	switch name := r.at(i); {
+	case name == GroupByAll && len(args) == 0:
+		with = "ALL"
+	case name == Filter && len(args) == 2:
+		with = args[0] + " FILTER (WHERE " + args[1] + ")"
+	case name == WithinGroup && len(args) == 3:
+		with = args[0] + " WITHIN GROUP (ORDER BY " + args[1] + map[string]string{"1": " DESC"}[args[2]] + ")"
+	case name == Distinct && len(args) == 1:
+		with = strings.Replace(args[0], "(", "(DISTINCT ", 1)
+	case name == Over && len(args) == 1 && r.at(i-2) == "max" && r.at(last+1) == ")":
+		with, i, last = args[0], i-2, last+1
+	case name == SeriesStep && r.at(i+6) == "interval" && last > i+8:
+		with = r.span(i+6, last-1)
+	case name == Series && r.at(i-1) == "select" && r.at(i-2) == "(" && r.at(i-3) == "lateral":
+		with, i, last = "GENERATE_SERIES("+strings.Join(args, ", ")+")", i-3, r.closingParen(i-2)
+	}
+	if with != "" && last > 0 {
+		r.replace(r.tokens[i].From, r.tokens[last].To(), with)
+	}
+}
+
+// arguments returns the texts of the arguments between the parentheses open and last. ok is false if one is empty, or last is -1.
+func (r *rewriter) arguments(open, last int) (args []string, ok bool) {
+	for start, k := open+1, open+1; k <= last && last > open+1; k++ {
+		if k < last && (r.at(k) != "," || r.tokens[k].Depth != r.tokens[open].Depth+1) {
+			continue
+		}
+		if k == start {
+			return nil, false
+		}
+		args, start = append(args, r.span(start, k)), k+1
+	}
+	return args, last > 0
+}
+
+// showQualify restores QUALIFY from the window whose name is at token i. That is the first or the last of its WINDOW clause.
+func (r *rewriter) showQualify(i int) {
+	if !slices.Equal([]string{r.at(i + 1), r.at(i + 2), r.at(i + 3), r.at(i + 5)}, []string{"as", "(", "partition", "("}) {
+		return
+	}
+	last := r.closingParen(i + 2)
+	if last < i+8 {
+		return
+	}
+	with := "QUALIFY " + r.span(i+6, last-1)
+	if r.at(i-1) == "," {
+		with = " " + with
+	}
+	if r.at(last+1) == "," {
+		with, last = with+" WINDOW ", last+1
+	}
+	r.replace(r.tokens[i-1].From, r.tokens[last].To(), with)
+}

@@ -1,0 +1,52 @@
+package bind
+
+import (
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+)
+
+// groupByClause returns the GROUP BY of the query, or nil. It replaces ALL with the positions of the select items that use a column
+// and contain no aggregate or window function. Without such items, the clause is empty and all rows form one group.
+func (q *selectBuilder) groupByClause() *ast.GroupByClause {
+	by := q.s.GroupBy
+	if by == nil || len(by.Items) != 1 {
+		return by
+	}
+	if _, all := internalCall(by.Items[0].Expr, dialect.GroupByAll, 0); !all {
+		return by
+	}
+	keys := &ast.GroupByClause{Rollup: by.Rollup}
+	for i, it := range q.list.items {
+		if it.node == nil || q.b.isGroupKey(it.node) {
+			keys.Items = append(keys.Items, &ast.ByItem{Expr: &ast.PositionExpr{N: i + 1}})
+		}
+	}
+	return keys
+}
+
+func (b *builder) isGroupKey(item ast.ExprNode) bool {
+	f := &groupKeyFinder{argumentFinder: argumentFinder{b: b}}
+	item.Accept(f)
+	return len(f.names)+len(f.subqueries) > 0 && len(f.aggregates) == 0 && !f.afterGrouping
+}
+
+// groupKeyFinder also detects the other functions that are evaluated after the grouping.
+type groupKeyFinder struct {
+	argumentFinder
+	afterGrouping bool
+}
+
+// Enter implements ast.Visitor.
+func (f *groupKeyFinder) Enter(n ast.Node) (ast.Node, bool) {
+	switch n := n.(type) {
+	case *ast.WindowFuncExpr:
+		f.afterGrouping = true
+	case *ast.FuncCallExpr:
+		// An error is left to the binding of the select list.
+		if r, _ := f.b.ctx.wasmFunc(n); r != nil && r.Aggregate || n.FnName.L == ast.Grouping || n.FnName.L == ast.AnyValue {
+			f.afterGrouping = true
+		}
+	}
+	return f.argumentFinder.Enter(n)
+}

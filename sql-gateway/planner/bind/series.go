@@ -1,0 +1,149 @@
+package bind
+
+import (
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+const generateSeries = "generate_series"
+
+// seriesCall returns the call by which the parser represents generate_series, or nil if ts is another table source.
+func seriesCall(ts *ast.TableSource) *ast.FuncCallExpr {
+	s, ok := ts.Source.(*ast.SelectStmt)
+	if !ok || !ts.Lateral || s.From != nil || s.Fields == nil || len(s.Fields.Fields) != 1 {
+		return nil
+	}
+	if call, ok := s.Fields.Fields[0].Expr.(*ast.FuncCallExpr); ok && call.FnName.L == dialect.Series {
+		return call
+	}
+	return nil
+}
+
+// seriesUnits are the units of a step.
+var seriesUnits = map[ast.TimeUnitType]value.Interval{
+	ast.TimeUnitMicrosecond: {Micros: 1}, ast.TimeUnitSecond: {Micros: 1e6}, ast.TimeUnitMinute: {Micros: 60e6},
+	ast.TimeUnitHour: {Micros: 3600e6}, ast.TimeUnitDay: {Days: 1}, ast.TimeUnitWeek: {Days: 7},
+	ast.TimeUnitMonth: {Months: 1}, ast.TimeUnitQuarter: {Months: 3}, ast.TimeUnitYear: {Months: 12},
+}
+
+// series builds generate_series(start, stop[, step]). Its arguments may come from tables to its left.
+func (b *builder) series(call *ast.FuncCallExpr, ts *ast.TableSource, sc *scope) (logical.Node, []*name, error) {
+	node, nodes, err := seriesArguments(call)
+	if err != nil {
+		return nil, nil, err
+	}
+	var plan logical.Node = &logical.Values{Rows: [][]*scalar.Expr{{}}}
+	left := &scope{names: sc.before, parent: sc.parent, ctes: sc.ctes}
+	c := &clause{b: b, scope: &scope{parent: left, ctes: sc.ctes}, where: "a table function argument", plan: &plan}
+	args, err := c.buildAll(nodes)
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(args) == 2 {
+		args = append(args, scalar.IntConst(1))
+	}
+	ft, err := b.seriesType(args, node.Unit)
+	if err != nil {
+		return nil, nil, err
+	}
+	project := &logical.Project{Child: plan, Exprs: args}
+	for i, e := range args {
+		node.Args[i] = b.NewColumn(e.Type, "")
+		project.Out = append(project.Out, node.Args[i])
+	}
+	node.Child, node.Out = project, b.NewColumn(scalar.WithFlag(ft, column.FlagNotNull, 0), generateSeries)
+	node.EstimateRows(args)
+	r := &rel{node: node, cols: node.Columns(), fields: []logical.Field{{Name: generateSeries, Type: node.Out.Type}}}
+	if err := renameColumns(r, ciNames(ts.ColumnNames)); err != nil {
+		return nil, nil, err
+	}
+	rows, names, err := b.derived(r, ts.AsName.O, sc)
+	if err != nil || len(ts.ColumnNames) > 0 || ts.AsName.L == generateSeries {
+		return rows, names, err
+	}
+	byAlias := *names[0] // as in PostgreSQL, the alias of the table also names its column
+	byAlias.attr, byAlias.label, byAlias.invisible = strings.ToLower(ts.AsName.O), ts.AsName.O, true
+	return rows, append(names[:1:1], &byAlias), nil
+}
+
+// seriesArguments returns a node with the unit of the step, and the arguments without that unit.
+func seriesArguments(call *ast.FuncCallExpr) (*logical.Series, []ast.ExprNode, error) {
+	if len(call.Args) < 2 || len(call.Args) > 3 {
+		return nil, nil, sqlerr.New(mysql.ErrWrongParamcountToNativeFct, generateSeries)
+	}
+	step, ok := internalCall(call.Args[len(call.Args)-1], dialect.SeriesStep, 1)
+	if !ok {
+		return new(logical.Series), call.Args, nil
+	}
+	if interval, ok := internalCall(step[0], ast.DateAdd, 3); ok && len(call.Args) == 3 {
+		if unit, ok := interval[2].(*ast.TimeUnitExpr); ok {
+			if size, ok := seriesUnits[unit.Unit]; ok {
+				return &logical.Series{Unit: size}, []ast.ExprNode{call.Args[0], call.Args[1], interval[1]}, nil
+			}
+			return nil, nil, sqlerr.NotSupported("generate_series with a step in %s", unit.Unit)
+		}
+	}
+	return nil, nil, sqlerr.New(mysql.ErrWrongArguments, generateSeries)
+}
+
+// seriesType converts the start, stop and step of a series, and returns the type of its values.
+func (b *builder) seriesType(args []*scalar.Expr, unit value.Interval) (ft *tipb.FieldType, err error) {
+	ft = scalar.IntType()
+	integers := args
+	if unit != (value.Interval{}) {
+		for i := range args[:2] {
+			if args[i], err = b.seriesTime(args[i]); err != nil {
+				return nil, err
+			}
+		}
+		switch integers = args[2:]; {
+		case unit.Micros == 1:
+			ft = scalar.TimeType(column.TypeDatetime, scalar.MaxFsp)
+		case unit.Micros == 0 && args[0].Type.Tp == column.TypeDate:
+			ft = scalar.TimeType(column.TypeDate, 0)
+		default:
+			ft = scalar.TimeType(column.TypeDatetime, scalar.FspOf(args[0].Type))
+		}
+	}
+	for i, e := range integers {
+		if !isWholeNumber(e) {
+			return nil, sqlerr.NotSupported("generate_series of other than integers, or of times without a whole INTERVAL as the step")
+		}
+		if integers[i], err = b.As(e, scalar.EvalInt); err != nil {
+			return nil, err
+		}
+	}
+	return ft, nil
+}
+
+// seriesTime converts a bound to a temporal type. A constant such as '2024-01-31' is a DATE.
+func (b *builder) seriesTime(e *scalar.Expr) (*scalar.Expr, error) {
+	if e.IsConst() && scalar.EvalOf(e.Type) == scalar.EvalString {
+		if _, ok := value.ParsePlainDate([]byte(scalar.ConstText(e))); ok {
+			return b.CastTo(e, scalar.TimeType(column.TypeDate, 0))
+		}
+	}
+	return b.As(e, scalar.EvalTime)
+}
+
+// isWholeNumber reports whether converting e to an integer loses no fraction.
+func isWholeNumber(e *scalar.Expr) bool {
+	switch eval := scalar.EvalOf(e.Type); {
+	case eval == scalar.EvalInt, eval == scalar.EvalDecimal && e.Type.Decimal == 0, e.IsNull():
+		return true
+	case e.IsConst() && eval <= scalar.EvalString:
+		d, whole, err := value.ParseDecimal([]byte(scalar.ConstText(e)))
+		return err == nil && whole && d.Cmp(d.Floor()) == 0
+	}
+	return false
+}
