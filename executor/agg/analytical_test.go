@@ -32,7 +32,9 @@ func analytical(t *testing.T, tp tipb.ExprType, mode tipb.AggFunctionMode, fract
 func TestApproxPercentile(t *testing.T) {
 	const n = 200_000
 	shuffled := rand.New(rand.NewPCG(1, 2)).Perm(n)
-	orders := []func(i int) int{func(i int) int { return i }, func(i int) int { return n - 1 - i }, func(i int) int { return shuffled[i] }}
+	orders := []func(i int) int{
+		func(i int) int { return i }, func(i int) int { return n - 1 - i }, func(i int) int { return shuffled[i] },
+	}
 	for _, order := range orders {
 		for _, parts := range []int{1, 8, 500} {
 			var states []arrow.Array
@@ -56,6 +58,34 @@ func TestApproxPercentile(t *testing.T) {
 				require.InDelta(t, percent*n/100, int64s(result)[0], n/100, "%d parts", parts)
 			}
 		}
+	}
+}
+
+// A sliding percentile equals that of the sorted frame while blocks split and vanish on both sides of the rank.
+func TestSlidingPercentile(t *testing.T) {
+	const n = 20_000
+	rng := rand.New(rand.NewPCG(7, 8))
+	val, err := Percentile{Fraction: fractionOne / 2, Input: bigint()}.Marshal()
+	require.NoError(t, err)
+	for _, trend := range []int{-1, 0, 1} {
+		args := []arrow.Array{int64Column(n, func(i int) int64 { return int64(trend*i + rng.IntN(700)) })}
+		s, err := NewSliding(&tipb.Expr{Tp: TypePercentileDisc, FieldType: bigint(), Val: val}, []*tipb.FieldType{bigint()}, nil)
+		require.NoError(t, err)
+		for from, to := 0, 0; to < n; {
+			start := from
+			if rng.IntN(3) == 0 {
+				start = min(from+rng.IntN(2400), to)
+			}
+			end := min(to+1+rng.IntN(900), n)
+			s.Remove(args, from, start)
+			s.Add(args, to, end)
+			from, to = start, end
+			b := column.NewBuilder(bigint(), 1)
+			require.NoError(t, s.AppendResult(b))
+			require.Equal(t, slices.Sorted(slices.Values(int64s(args[0])[from:to]))[(to-from-1)/2], b.I64[0])
+		}
+		s.Reset()
+		require.Zero(t, s.Bytes())
 	}
 }
 

@@ -43,13 +43,15 @@ func NewSliding(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Context) (Slidin
 }
 
 // slidingPercentile keeps the items of a frame in a sorted list that is split into blocks. An insertion or deletion moves part of
-// one block, and finding a rank adds up the lengths of the blocks.
+// one block. The search for a rank starts at the block of the previous one, which is near.
 type slidingPercentile[T cmp.Ordered] struct {
 	percentileResult[T]
 	blocks [][]T // none is empty
 	count  int
 	heap   int64
 	slots  int // the capacity of all blocks
+	// finger is the block of the last rank, or the end of the list, and before is the number of items in the blocks before it.
+	finger, before int
 }
 
 // sortedBlockMax is the length at which a block is split.
@@ -68,7 +70,9 @@ func newSlidingPercentile(f *tipb.Expr, arg *tipb.FieldType) (Sliding, error) {
 }
 
 func (s *slidingPercentile[T]) Bytes() int64 { return s.heap + int64(s.slots*s.items.size()) }
-func (s *slidingPercentile[T]) Reset()       { s.blocks, s.count, s.heap, s.slots = nil, 0, 0, 0 }
+func (s *slidingPercentile[T]) Reset() {
+	*s = slidingPercentile[T]{percentileResult: s.percentileResult}
+}
 
 // locate returns the block and the position of the first item that is not less than item, or the end of the last block.
 func (s *slidingPercentile[T]) locate(item T) (block, at int) {
@@ -95,9 +99,15 @@ func (s *slidingPercentile[T]) insert(item T) {
 	}
 	block := slices.Insert(s.blocks[k], at, item)
 	s.count, s.heap, s.slots = s.count+1, s.heap+int64(s.items.heapSize(item)), s.slots+cap(block)-cap(s.blocks[k])
+	if k < s.finger {
+		s.before++
+	}
 	if s.blocks[k] = block; len(block) >= sortedBlockMax {
 		lower, upper := slices.Clone(block[:len(block)/2]), slices.Clone(block[len(block)/2:])
 		s.blocks, s.slots = slices.Replace(s.blocks, k, k+1, lower, upper), s.slots+cap(lower)+cap(upper)-cap(block)
+		if k < s.finger {
+			s.finger++
+		}
 	}
 }
 
@@ -109,20 +119,30 @@ func (s *slidingPercentile[T]) Remove(args []arrow.Array, from, to int) {
 		item := s.items.item(args[0], i)
 		k, at := s.locate(item)
 		s.count, s.heap = s.count-1, s.heap-int64(s.items.heapSize(item))
+		if k < s.finger {
+			s.before--
+		}
 		if s.blocks[k] = slices.Delete(s.blocks[k], at, at+1); len(s.blocks[k]) == 0 {
 			s.slots -= cap(s.blocks[k])
 			s.blocks = slices.Delete(s.blocks, k, k+1)
+			if k < s.finger {
+				s.finger--
+			}
 		}
 	}
 }
 
 func (s *slidingPercentile[T]) AppendResult(b *column.Builder) error {
 	return s.appendTo(b, uint64(s.count), func(rank uint64) T {
-		k := 0
-		for ; rank >= uint64(len(s.blocks[k])); k++ {
-			rank -= uint64(len(s.blocks[k]))
+		for int(rank) < s.before {
+			s.finger--
+			s.before -= len(s.blocks[s.finger])
 		}
-		return s.blocks[k][rank]
+		for int(rank) >= s.before+len(s.blocks[s.finger]) {
+			s.before += len(s.blocks[s.finger])
+			s.finger++
+		}
+		return s.blocks[s.finger][int(rank)-s.before]
 	})
 }
 
