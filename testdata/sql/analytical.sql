@@ -41,6 +41,9 @@ SELECT JSON_ARRAYAGG(v) FILTER (WHERE g = 1), JSON_OBJECTAGG(id, v) FILTER (WHER
 SELECT g, COUNT(*), MEDIAN(id), GROUPING(g) FROM t GROUP BY ALL WITH ROLLUP;
 SELECT (SELECT MEDIAN(t.v)), (SELECT COUNT(*) FILTER (WHERE t.v > 10)) FROM t;
 SELECT DATE_TRUNC('Months', '2024-02-10 10:00:00'), DATE_TRUNC('hour', DATE '2024-02-10'), DATE_TRUNC('day', NULL);
+SET @calls = 0;
+SET @start = (SELECT DATE_TRUNC('quarter', day + INTERVAL 100 * (@calls := @calls + 1) DAY) FROM t WHERE id = 1);
+SELECT @start, @calls;
 SELECT n, generate_series FROM generate_series('2024-01-01', '2024-01-02', INTERVAL 1 DAY) n;
 SELECT * FROM generate_series(1, 1e18) LIMIT 2;
 ----
@@ -51,7 +54,10 @@ a	1.250000	2024-01-01 12:00:00	\N	{"a": 1}	1	1.175000
 2	2	3.5	0
 \N	4	2.5	1
 30	2
-2024-02-01	2024-02-10	\N
+2024-02-01 00:00:00	2024-02-10	\N
+OK, 0 rows affected
+OK, 0 rows affected
+2024-04-01	1
 2024-01-01	2024-01-01
 2024-01-02	2024-01-02
 1

@@ -95,7 +95,7 @@ func TestAnalyticalSQL(t *testing.T) {
 	checkDuckDBCases(t, conn, "SET scree_disabled_optimizations = 'size_thresholds'", queries)
 }
 
-// TestAnalyticalSQLOnThreeStores does the same for the aggregations, whose partial states then come from six regions or an exchange.
+// TestAnalyticalSQLOnThreeStores does the same for aggregations, whose partial states come from six regions or an exchange.
 func TestAnalyticalSQLOnThreeStores(t *testing.T) {
 	parallelSlow(t)
 	setup, all := duckDBCases(t)
@@ -107,7 +107,7 @@ func TestAnalyticalSQLOnThreeStores(t *testing.T) {
 	}
 	c := testcluster.Start(t, testcluster.Options{Stores: 3})
 	conn := loadAnalytical(t, c.Remote(), append(setup, "SPLIT TABLE t BETWEEN (0) AND (6000) REGIONS 6", "ANALYZE TABLE t"))
-	const explain = "EXPLAIN SELECT g, CORR(f, i), MAX_BY(b, u), APPROX_PERCENTILE(i, 5), SUM(i) FILTER (WHERE k > 1) FROM t GROUP BY g"
+	const explain = "EXPLAIN SELECT g, CORR(f, i), MAX_BY(b, u), APPROX_PERCENTILE(i, 5), SUM(i) FILTER (WHERE k) FROM t GROUP BY g"
 	plan := strings.Join(answers(t, conn, atGateway, []string{explain})[0], "\n")
 	require.Regexp(t, `cop\[.*funcs:corr.*funcs:max_by.*funcs:approx_percentile.*funcs:sum`, plan)
 	checkDuckDBCases(t, conn, atGateway, queries)
@@ -122,7 +122,8 @@ func TestAnalyticalSQLSpills(t *testing.T) {
 	queries := []string{
 		"SELECT SUM(a), SUM(b), ROUND(SUM(c)), SUM(d) FROM (SELECT MEDIAN(n) a, MAX_BY(n, n % 7) b, COVAR_POP(n, n % 4) c," +
 			" APPROX_PERCENTILE(n, 30) d" + rows + " GROUP BY n % 40001) g",
-		"SELECT SUM(a), SUM(b), SUM(c) FROM (SELECT COUNT(DISTINCT n % 90) OVER () a, LEAD(IF(n % 9999, NULL, n)) IGNORE NULLS OVER () b," +
+		"SELECT SUM(a), SUM(b), SUM(c) FROM (SELECT COUNT(DISTINCT n % 90) OVER () a," +
+			" LEAD(IF(n % 9999, NULL, n)) IGNORE NULLS OVER () b," +
 			" MEDIAN(n) OVER (ROWS BETWEEN 5000 PRECEDING AND 9 FOLLOWING) c" + rows + ") w",
 		"SELECT ABS(APPROX_PERCENTILE(n, 50) - 1e6) < 1e4 FROM generate_series(1, 2000000) s (n)",
 	}

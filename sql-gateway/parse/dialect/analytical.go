@@ -230,7 +230,7 @@ func (r *analyticalRewriter) qualify(i int) {
 	r.substitute(i, end, head, tail)
 }
 
-// isQualifyKeyword tells the keyword at token i from a name: it follows a complete operand, and an expression follows it.
+// isQualifyKeyword distinguishes the keyword at token i from a name: it follows a complete operand, and an expression follows it.
 func (r *analyticalRewriter) isQualifyKeyword(i int) bool {
 	before, after := r.at(i-1), r.at(i+1)
 	switch {
@@ -250,7 +250,8 @@ func (r *analyticalRewriter) isQualifyKeyword(i int) bool {
 
 // isInfix reports whether token i can be an operator that follows an operand.
 func (r *analyticalRewriter) isInfix(i int) bool {
-	return r.kind(i) == syntax.Operator && r.at(i) != "(" || slices.Contains([]string{"is", "in", "between", "like", "and", "or"}, r.at(i))
+	return r.kind(i) == syntax.Operator && r.at(i) != "(" ||
+		slices.Contains([]string{"is", "in", "between", "like", "and", "or"}, r.at(i))
 }
 
 var (

@@ -160,8 +160,8 @@ func returnsArgument(tp tipb.ExprType) bool {
 }
 
 // applyFilter implements FILTER (WHERE condition). Aggregate functions ignore a row with a NULL argument, so the first argument
-// becomes CASE WHEN condition THEN argument END, and all rules and stores handle the function as any other. The JSON aggregates keep
-// NULLs, and get that expression as an additional argument.
+// becomes CASE WHEN condition THEN argument END, and all rules and stores handle the function as any other. The JSON aggregates
+// keep NULLs, and get that expression as an additional argument.
 func (b *builder) applyFilter(f *logical.AggFunc, filter ast.ExprNode, build argumentBuilder) error {
 	if filter == nil {
 		return nil

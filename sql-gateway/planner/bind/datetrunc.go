@@ -84,10 +84,14 @@ func (x *truncation) to(unit string) (*scalar.Expr, error) {
 	if x.err != nil {
 		return nil, x.err
 	}
+	ft := scalar.TimeType(column.TypeDatetime, fsp)
 	if x.t.Type.Tp == column.TypeDate {
-		return x.b.CastTo(e, scalar.TimeType(column.TypeDate, 0))
+		ft = scalar.TimeType(column.TypeDate, 0)
 	}
-	return x.b.CastTo(e, scalar.TimeType(column.TypeDatetime, fsp))
+	if e.IsNull() || e.Type.Tp == ft.Tp {
+		return x.b.CastTo(e, ft)
+	}
+	return x.b.Cast(e, ft) // CastTo would keep a DATE or a TIMESTAMP
 }
 
 // part applies a function of one argument to t.

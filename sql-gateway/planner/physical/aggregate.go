@@ -33,7 +33,7 @@ func (pl *Planner) aggregation(n *logical.Aggregate) (Node, error) {
 	return pl.groupedAtOnce(n)
 }
 
-// Stores tells what the stores of the cluster support. The Vars of a statement may implement it.
+// Stores describes what the stores of the cluster support. The Vars of a statement may implement it.
 type Stores interface {
 	// StoresRunAnalytics reports whether all stores have the aggregate functions of agg.IsAnalytical.
 	StoresRunAnalytics() bool

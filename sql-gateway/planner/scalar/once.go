@@ -35,7 +35,7 @@ func (b *Builder) EvaluateOnce(operands []*Expr, build func(operands []*Expr) (*
 	if err != nil || e.Kind != KindFunc {
 		return e, err
 	}
-	if e.Name != "case" { // the optimizer splits AND and OR, but not this wrapper
+	if e.Name != "case" && EvalOf(e.Type) == EvalInt { // the optimizer splits AND and OR, but not this wrapper
 		e = &Expr{
 			Kind: KindFunc, Type: e.Type, Sig: tipb.ScalarFuncSig_IntIsTrueWithNull, Name: "istrue_with_null",
 			Args: []*Expr{e}, Coercion: 5,
