@@ -152,7 +152,8 @@ ours
 PREPARE q FROM 'SELECT MEDIAN(v) FROM t WHERE id > 2';
 EXECUTE q;
 EXECUTE q;
-SELECT @@last_plan_from_cache;
+SET @cached = @@last_plan_from_cache;
+SELECT @cached;
 CREATE FUNCTION median(a INT) RETURNS INT DETERMINISTIC RETURN a + 1;
 CREATE FUNCTION date_trunc(a INT) RETURNS INT DETERMINISTIC RETURN a + 2;
 CREATE FUNCTION generate_series(a INT, b INT) RETURNS DATE DETERMINISTIC RETURN '2020-01-01';
@@ -168,6 +169,7 @@ SELECT * FROM generate_series ORDER BY a;
 OK, 0 rows affected
 37.5
 37.5
+OK, 0 rows affected
 1
 OK, 0 rows affected
 OK, 0 rows affected
