@@ -70,6 +70,8 @@ type column struct {
 	// lossyJSON the first that a JSON column would change. notHex is true unless all values are like 0x00ff.
 	notTime, lossyJSON tally
 	notHex             bool
+	// notNumber is the first value that is not a number in SQL's notation.
+	notNumber tally
 	// clockOnly counts the times in SQL's format that have no date.
 	clockOnly tally
 	// nullInJSON counts the cells that become NULL in a JSON column, and nulls those that are NULL in the file.
@@ -80,6 +82,11 @@ type column struct {
 	shortest            int  // length of the shortest cell that is not empty, in bytes
 	fraction            int  // most digits after a point, without trailing zeros, in values like SQL's times
 	controls            bool // a cell begins with a control character
+
+	// strings is true if a cell is a string of a typed format, and nonStrings counts its numbers, booleans and nested values.
+	strings    bool
+	nonStrings tally
+	mixedUnits bool // files give different units
 
 	memberCheck *memberCheck   // nil unless the column is an ENUM or SET
 	files       []fileEvidence // for each file that has the column
@@ -157,6 +164,10 @@ func (c *column) add(v cell, at *position) {
 		return
 	case verbatim:
 		c.inferable = 0
+	case textual:
+		c.strings = true
+	case numeric, truth, document:
+		c.nonStrings.add(v.text, at)
 	}
 	value, exact := trim(v.text), v.form == quoted || v.form == textual || v.form == verbatim
 	switch {
@@ -228,6 +239,9 @@ func (c *column) checkRequestable(value []byte, f form, at *position) {
 		_, fraction, _ := bytes.Cut(value, []byte("."))
 		fraction = fraction[:len(fraction)-len(bytes.TrimLeft(fraction, "0123456789"))]
 		c.fraction = max(c.fraction, len(bytes.TrimRight(fraction, "0")))
+	}
+	if c.notNumber.n == 0 && f != notFinite && !isSQLNumber(value, pointNumber) && !isMissing(value) {
+		c.notNumber.add(value, at)
 	}
 	const alwaysExact = 15 // digits of a number
 	number := isSQLNumber(value, pointNumber) && (len(value) > alwaysExact || bytes.ContainsAny(value, "eE"))

@@ -14,6 +14,9 @@ func TestExistingTypes(t *testing.T) {
 	escaped := existing("bit(16)")
 	escaped.Dialect = Escaped
 	checkCases(t, map[string]lossCase{
+		"plus sign":       {"a\n+4930123\n", existing("bigint"), "a: 4930123", "without its plus sign"},
+		"signs":           {"a\n+4\n-3\n", existing("bigint"), "a: 4;-3", ""},
+		"mixed JSON":      {`{"a":1}{"a":"1"}`, existing("text"), "a: 1;1", "JSON values such as 1 in line 1"},
 		"bits":            {"a\n65\n", existing("bit(16)"), "a: A", ""},
 		"rounded bits":    {"a\n64.6\n", existing("bit(16)"), "a: A", "rounded"},
 		"escaped bits":    {"a\n65\n\\N\n", escaped, "a: A;NULL", "read as numbers"},
@@ -53,4 +56,27 @@ func TestFindingsFollowTypes(t *testing.T) {
 	table, err = table.Into(map[string]string{"b": "text"}, nil)
 	require.NoError(t, err)
 	require.Equal(t, []string{"column b is text in the table, so the type INT has no effect"}, table.Warnings())
+}
+
+// Readings that are valid but may not be meant are reported.
+func TestDoubtfulReadings(t *testing.T) {
+	target := &Target{Columns: []TargetColumn{
+		{Name: "first", Type: "text"}, {Name: "last", Type: "text"}, {Name: "zip", Type: "int"},
+	}}
+	const swapped, misplaced = "last,first,Zip Code\nDoe,Jane,1\n", "last into column first, first into column last"
+	for _, c := range []struct {
+		text    string
+		o       Options
+		warning string
+	}{
+		{swapped, Options{Target: target, Skip: 1}, misplaced},
+		{swapped, Options{Target: target, Header: WithHeader}, misplaced},
+		{"a\n1E5\n", existing("int"), "1E5 in line 2 is read as a number with an exponent"},
+		{"id,s,p\n" + `1,"5\" disk","\\server\share, x"` + "\n", Options{}, `\\ within quotes as one backslash`},
+	} {
+		_, warnings := summary(t, c.text, c.o)
+		require.Contains(t, warnings, c.warning)
+	}
+	_, warnings := summary(t, "first,last,Zip Code\nJane,Doe,1\n", Options{Target: target, Skip: 1})
+	require.Empty(t, warnings)
 }

@@ -36,6 +36,9 @@ func (in *inferrer) explain(out *Column, requested bool, doubt string) (findings
 		} else if parseType(c.declared).kinds != 0 && !requested && !o.AllText {
 			report(" is text, because %s cannot hold its values", c.declared)
 		}
+		if c.strings && c.nonStrings.n > 0 && c.nonStrings.at.unit == "line" {
+			report(": JSON values such as %s are stored as text, like the strings of the column", c.nonStrings.example())
+		}
 		if out.hex {
 			report(": values such as %s are read as hexadecimal", c.first.example())
 		} else if requested && t.isBinary() && c.values > 0 && c.part.unit == "line" && c.part.dialect.separator == 0 {
@@ -166,6 +169,14 @@ func (in *inferrer) explainNumbers(out *Column, t sqlType, requested bool, repor
 		report(": %s", read(&r.padded))
 	} else if r.paddedScale > r.shortest && !out.literal && !out.whole && !requested {
 		report(": the values differ in their number of trailing zeros, which %s does not keep", out.Type)
+	}
+	if written := c.part.dialect.separator != 0 || c.strings; requested && written && r.pointed == 0 { // phone numbers and codes
+		if r.plus.n > 0 && !r.negative {
+			report(": %s, without its plus sign", read(&r.plus))
+		}
+		if r.exponent.n > 0 {
+			report(": %s is read as a number with an exponent", r.exponent.example())
+		}
 	}
 	if o.Target != nil && o.Target.find(out.Name) != nil && o.Target.find(out.Name).AutoIncrement && r.zero.n > 0 {
 		report(": %s gets a generated value unless sql_mode has NO_AUTO_VALUE_ON_ZERO", r.zero.example())

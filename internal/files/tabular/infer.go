@@ -137,6 +137,9 @@ func (in *inferrer) findConventions(columns []*column) {
 func (in *inferrer) assign(out *Column, sqlType string) (findings []string, err error) {
 	c, o := out.values, in.options
 	*out = Column{Name: out.Name, FullName: out.FullName, Unit: c.unit, Type: sqlType, values: c, chosen: out.chosen}
+	if c.mixedUnits {
+		out.Unit = ""
+	}
 	doubt := ""
 	switch declared := parseType(c.declared); {
 	case sqlType != "":

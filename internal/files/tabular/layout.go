@@ -133,7 +133,7 @@ func (l *layout) describeDialect() {
 		rules = append(rules, `backslashes are read as escapes, such as \n for a line break`)
 	}
 	if d.escapedQuotes {
-		rules = append(rules, `\" within quotes is read as a quote`)
+		rules = append(rules, `\" within quotes is read as a quote`, `\\ within quotes as one backslash`)
 	}
 	if d.null != "" && d.escapes {
 		rules = append(rules, "an empty cell is read as an empty string")

@@ -192,7 +192,7 @@ func TestConversionsLoseNothing(t *testing.T) {
 func TestRequestedTypes(t *testing.T) {
 	checkCases(t, map[string]lossCase{
 		"text":               {"a,b\n1.50,n/a\n2,3\n", with(t, "type", "A=text", "type", "b=CHAR(3)"), "a|b: 1.50|n/a;2|3", ""},
-		"number":             {"a\n+1\n2E3\n", with(t, "type", "a=BIGINT"), "a: 1;2000", ""},
+		"number":             {"a\n+1\n2E3\n", with(t, "type", "a=BIGINT"), "a: 1;2000", "plus sign"},
 		"rounded":            {"a\n1.25\n", with(t, "type", "a=DECIMAL(5,1)"), "a: 1.3", "rounded to fit DECIMAL(5,1)"},
 		"date":               {"a\n2026-01-02 10:00\n", with(t, "type", "a=DATE"), "a: 2026-01-02", "times of day are dropped"},
 		"bits":               {"a\n65\n", with(t, "type", "a=BIT(8)"), "a: A", ""},

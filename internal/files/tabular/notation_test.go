@@ -115,6 +115,7 @@ func TestSheetFormats(t *testing.T) {
 		{45000.5, "h:mm", "2023-03-15 12:00:00", "read as dates"}, {45000.5, "dd/mm hh:mm", "2023-03-15 12:00:00", ""},
 		{3, "yyyy-mm-dd", "1900-01-03", "3 is read as 1900-01-03"}, {0.12, "0%", "0.12", "percentages"},
 		{1200, "0.0,", "1200", "without their format 0.0,"}, {1, `0;0;"off"`, "1", "without their format"},
+		{7, "-0.00", "7", "without their format -0.00"}, {7, "(0.00)", "7", "without their format"}, {7, "0.0E-00", "7", ""},
 		{7, "000", "007", "padded with zeros"}, {-1.5, `#,##0.00_);[Red]\(#,##0.00\)`, "-1.5", ""},
 	} {
 		book := excelize.NewFile()

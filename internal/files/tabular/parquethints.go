@@ -31,10 +31,33 @@ var omittedMetadata = []struct{ key, finding string }{
 const legacyCalendar = "Spark wrote the file in its legacy calendar, " +
 	"so dates before 1582-10-15 differ by some days from those it shows"
 
+// hasImplicitLegacyCalendar reports whether a file has times from a Spark that always wrote its legacy calendar, and no key for it:
+// before 3.0, and for INT96 before 3.1. The oldest versions write their schema but not their number.
+func hasImplicitLegacyCalendar(file *parquet.File) bool {
+	version, numbered := file.Metadata["org.apache.spark.version"]
+	_, hasSchema := file.Metadata["org.apache.spark.sql.parquet.row.metadata"]
+	before3 := hasSchema && !numbered || strings.HasPrefix(version, "1.") || strings.HasPrefix(version, "2.")
+	var affected func(n *parquet.Node) bool
+	affected = func(n *parquet.Node) bool {
+		if len(n.Children) > 0 {
+			return slices.ContainsFunc(n.Children, affected)
+		}
+		switch logicalType(n).(type) {
+		case *format.DateType, *format.TimestampType:
+			return before3
+		}
+		return n.Type.V == format.Int96
+	}
+	return (before3 || strings.HasPrefix(version, "3.0.")) && slices.ContainsFunc(file.Fields, affected)
+}
+
 // readHints applies the metadata of a file to the layout's columns, and reports what it cannot apply.
 func (l *layout) readHints(file *parquet.File) parquetHints {
 	h := parquetHints{leaves: make(map[int]leaf)}
 	l.units = make([]string, len(file.Fields))
+	if hasImplicitLegacyCalendar(file) {
+		l.report("%s", legacyCalendar)
+	}
 	for _, m := range omittedMetadata {
 		if _, ok := file.Metadata[m.key]; ok {
 			l.report("%s", m.finding)

@@ -21,8 +21,12 @@ import (
 
 // withMetadata returns a Parquet file whose column v has the integers 1 and -1, and that has one entry of metadata.
 func withMetadata(t testing.TB, key, value string) string {
+	return typedWithMetadata(t, arrow.PrimitiveTypes.Int64, key, value)
+}
+
+func typedWithMetadata(t testing.TB, dataType arrow.DataType, key, value string) string {
 	metadata := arrow.MetadataFrom(map[string]string{key: value})
-	schema := arrow.NewSchema([]arrow.Field{field("v", arrow.PrimitiveTypes.Int64)}, &metadata)
+	schema := arrow.NewSchema([]arrow.Field{field("v", dataType)}, &metadata)
 	record, _, err := array.RecordFromJSON(memory.DefaultAllocator, schema, strings.NewReader(`[{"v": 1}, {"v": -1}]`))
 	require.NoError(t, err)
 	defer record.Release()
@@ -106,4 +110,17 @@ func FuzzParquetMetadata(f *testing.F) {
 			require.Equal(t, index.Start == index.Stop || (index.Start < index.Stop) != (index.Step > 0), index.Len() == 0)
 		}
 	})
+}
+
+// Spark before 3.0 writes its legacy calendar without a key that says so.
+func TestSparkLegacyCalendar(t *testing.T) {
+	const key = "org.apache.spark.version"
+	for file, legacy := range map[string]bool{
+		typedWithMetadata(t, arrow.FixedWidthTypes.Date32, key, "2.4.8"): true,
+		typedWithMetadata(t, arrow.FixedWidthTypes.Date32, key, "3.0.1"): false,
+		withMetadata(t, key, "2.4.8"):                                    false,
+	} {
+		_, warnings := summary(t, file, Options{})
+		require.Equal(t, legacy, strings.Contains(warnings, legacyCalendar), warnings)
+	}
 }

@@ -1,6 +1,7 @@
 package tabular
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"regexp"
@@ -76,10 +77,16 @@ func (s *sheetCells) format(style int) (numberFormat, error) {
 		f = numberFormat{plain: id <= 13 || id >= 37 && id <= 49, percent: id == 9 || id == 10}
 	}
 	if f.code == "" {
-		f.code = fmt.Sprintf("number %d", found.NumFmt)
+		f.code = cmp.Or(builtinCodes[found.NumFmt], fmt.Sprintf("number %d", found.NumFmt))
 	}
 	s.formats[style] = f
 	return f, nil
+}
+
+// builtinCodes has the codes of the built-in time formats that do not depend on the locale.
+var builtinCodes = map[int]string{
+	15: "d-mmm-yy", 16: "d-mmm", 17: "mmm-yy", 18: "h:mm AM/PM", 19: "h:mm:ss AM/PM", 20: "h:mm", 21: "h:mm:ss",
+	45: "mm:ss", 46: "[h]:mm:ss", 47: "mm:ss.0",
 }
 
 var (
@@ -131,7 +138,9 @@ func parseNumberFormat(code string) (f numberFormat) {
 		}
 	}
 	f.text = strings.TrimSpace(f.text)
-	f.plain = !scaled.MatchString(letters) && strings.Trim(decoration.ReplaceAllString(code, ""), f.text+`"\`) == ""
+	// The first section is for positive numbers, so a minus or a parenthesis in it shows them as something else.
+	signed := f.width == 0 && strings.ContainsAny(strings.ReplaceAll(letters, "e-", ""), "-(")
+	f.plain = !signed && !scaled.MatchString(letters) && strings.Trim(decoration.ReplaceAllString(code, ""), f.text+`"\`) == ""
 	return f
 }
 

@@ -46,6 +46,17 @@ func (t *Table) HasLocalTimes() bool {
 	return slices.ContainsFunc(t.Columns, func(c Column) bool { return c.local })
 }
 
+// InvalidNumber returns an error for the first cell that is left to the server to convert to a number and is none, or nil.
+func (t *Table) InvalidNumber() error {
+	for _, c := range t.Columns {
+		if bad := &c.values.notNumber; c.kind == unchecked && parseType(c.Type).kinds&numberKinds != 0 && bad.n > 0 {
+			return fmt.Errorf("%s: column %s: %s is not a valid %s, and the values are not all in one notation",
+				bad.at.file, c.Name, bad.example(), c.Type)
+		}
+	}
+	return nil
+}
+
 // part is one file of a table.
 type part struct {
 	*layout
@@ -255,6 +266,7 @@ func (p *partSurvey) addColumns() error {
 		if i < len(p.units) && (p.grid || p.units[i] != "") {
 			if c.unit != "" && c.unit != p.units[i] {
 				p.report("column %s has the unit %q here and %q in another file; values are not converted", name, p.units[i], c.unit)
+				c.mixedUnits = true
 			}
 			c.unit = p.units[i]
 		}

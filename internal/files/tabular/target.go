@@ -75,4 +75,23 @@ func (t *Target) findHeader(l *layout, records []*record) {
 			return
 		}
 	}
+	if o.Header == WithHeader && first < len(records) {
+		t.reportMisplacedNames(l, records[first])
+	} else if o.Skip > 0 && len(records) > 0 {
+		t.reportMisplacedNames(l, records[0])
+	}
+}
+
+// reportMisplacedNames reports the cells of a skipped header that name a column other than the one that they are loaded into.
+func (t *Target) reportMisplacedNames(l *layout, header *record) {
+	var misplaced []string
+	for i, c := range t.Columns[:min(len(t.Columns), len(header.cells))] {
+		if name := header.at(i); t.find(name) != nil && !strings.EqualFold(name, c.Name) && !strings.HasPrefix(c.Name, "@") {
+			misplaced = append(misplaced, name+" into column "+c.Name)
+		}
+	}
+	if len(misplaced) > 0 {
+		l.report("cells are loaded by position, because %s does not have the names of all columns: %s",
+			l.position(header), strings.Join(misplaced, ", "))
+	}
 }
