@@ -19,7 +19,7 @@ const module = "github.com/scree-db/scree/"
 // layers lists the packages from the bottom up. A package imports only from lower layers. "dir/*" stands for the packages below
 // dir; "sql-gateway/" is abbreviated to "@".
 var layers = []string{
-	"internal/invariants internal/spelling internal/yield internal/logfile internal/clock internal/sqlquote",
+	"internal/invariants internal/spelling internal/yield internal/logfile internal/clock internal/sqlquote internal/sqlclient",
 	"internal/setting internal/files/durable",
 	"codec/* executor/optimization internal/ratelimit internal/recoveryepoch executor/wasm/meter executor/wasm/guest",
 	"executor/wasm executor/wasm/guest/example executor/wasm/wasmtest",

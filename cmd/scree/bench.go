@@ -8,12 +8,12 @@ import (
 	"os"
 	"time"
 
-	"github.com/go-sql-driver/mysql"
 	"github.com/spf13/cobra"
 
 	"github.com/scree-db/scree/internal/cli/bench"
 	"github.com/scree-db/scree/internal/cli/ctl"
 	"github.com/scree-db/scree/internal/cli/tpch"
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // benchFlags are what all of `scree bench` has in common.
@@ -160,11 +160,10 @@ func (f *benchFlags) with(cmd *cobra.Command, do func(db *sql.DB) (*ctl.Table, e
 	if err != nil {
 		return err
 	}
-	connector, err := mysql.NewConnector(server)
+	db, err := sqlclient.Tool.Open(server)
 	if err != nil {
 		return err
 	}
-	db := sql.OpenDB(connector)
 	defer func() { err = errors.Join(err, db.Close()) }()
 	table, err := do(db)
 	if err != nil {

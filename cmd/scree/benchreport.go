@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +16,7 @@ import (
 	"github.com/scree-db/scree/internal/cli/bench"
 	"github.com/scree-db/scree/internal/cli/mysqlimport"
 	"github.com/scree-db/scree/internal/cli/tpch"
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // benchReport holds the flags of `scree bench --report`.
@@ -86,11 +86,10 @@ func (r *benchReport) command() string {
 func (r *benchReport) measure(
 	ctx context.Context, server *mysql.Config, scale tpch.Scale, log io.Writer,
 ) (_ *bench.Measured, err error) {
-	connector, err := mysql.NewConnector(server)
+	db, err := sqlclient.Tool.Open(server)
 	if err != nil {
 		return nil, err
 	}
-	db := sql.OpenDB(connector)
 	defer func() { err = errors.Join(err, db.Close()) }()
 	m := &bench.Measured{Name: server.Addr}
 	if err := db.QueryRowContext(ctx, "SELECT CONCAT(@@version_comment, ' ', VERSION())").Scan(&m.Version); err != nil {

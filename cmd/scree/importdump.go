@@ -54,7 +54,7 @@ func (f *importFlags) runDumps(cmd *cobra.Command, paths []string) (err error) {
 	if err := shell.Run(cmd.Context(), first); err != nil {
 		return explainLogin(err)
 	}
-	server.DBName = f.database
+	server.DBName, o.Dump = f.database, true
 	sources, err := openSources(cmd.Context(), paths)
 	if err != nil {
 		return err

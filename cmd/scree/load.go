@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"net"
@@ -14,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/scree-db/scree/internal/cli/tpch"
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // loadSpec is a data set: tpch:SCALE.
@@ -67,11 +67,10 @@ func newLoad() *cobra.Command {
 
 // load fills the database, unless it holds that very data already. Progress goes to out.
 func (l *loadSpec) load(ctx context.Context, cfg *mysql.Config, out *os.File) (err error) {
-	connector, err := mysql.NewConnector(cfg)
+	db, err := sqlclient.Tool.Open(cfg)
 	if err != nil {
 		return err
 	}
-	db := sql.OpenDB(connector)
 	defer func() { err = errors.Join(err, db.Close()) }()
 	loaded, err := tpch.Loaded(ctx, db, loadDatabase, l.scale)
 	if err != nil {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +11,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/scree-db/scree/internal/cli/shell"
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // showcase is a query on the loaded data, most of which runs in the coprocessor.
@@ -34,11 +34,10 @@ func show(ctx context.Context, server *mysql.Config, out io.Writer) error {
 // showPlan runs the showcase once more, and prints how many rows each operator gave, and whether it ran in the gateway (root) or in a
 // store (cop): what of EXPLAIN ANALYZE fits every terminal.
 func showPlan(ctx context.Context, server *mysql.Config, out io.Writer) (err error) {
-	connector, err := mysql.NewConnector(server)
+	db, err := sqlclient.Tool.Open(server)
 	if err != nil {
 		return err
 	}
-	db := sql.OpenDB(connector)
 	defer func() { err = errors.Join(err, db.Close()) }()
 	rows, err := db.QueryContext(ctx, "EXPLAIN ANALYZE "+showcase)
 	if err != nil {

@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/exec/program"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -88,6 +90,9 @@ func (e *eventScheduler) runEvent(ctx context.Context, r *schema.Routine, due ti
 	}
 	return ses.runAs(&r.Origin, r.DB, true, func() error {
 		_, err := p.Run(ctx, ses.programHost(ctx, nil, nil), &program.Frame{})
+		if err == nil && ses.txn.Underway() {
+			return sqlError(mysql.ErrUnknown, "The event ended in an open transaction, which was rolled back")
+		}
 		return err
 	})
 }

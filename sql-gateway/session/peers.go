@@ -14,6 +14,7 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -37,11 +38,10 @@ func (m *membership) withPeer(ctx context.Context, g coordination.Gateway, loc *
 	cfg.TLSConfig = "preferred" // the signature says who this is; who answers is not checked
 	cfg.ParseTime, cfg.Loc, cfg.Logger = true, time.FixedZone("", offset), &driver.NopLogger{}
 	cfg.Params = map[string]string{"time_zone": "'" + now.Format("-07:00") + "'"}
-	connector, err := driver.NewConnector(cfg)
+	db, err := sqlclient.Portable.Open(cfg)
 	if err != nil {
 		return err
 	}
-	db := sql.OpenDB(connector)
 	defer db.Close()
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()

@@ -25,6 +25,7 @@ func (s *Server) newReplicaSession() replica.Session {
 	txns := *s.txns
 	txns.ReadOnly = func() bool { return false }
 	ses := newSessionIn(s, &txns, nil)
+	ses.pinInternalDefaults()
 	ses.replicates, ses.quiet = true, true
 	return apply.New(replicaSession{ses}, s.catalog, s.log)
 }

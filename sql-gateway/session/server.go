@@ -239,7 +239,11 @@ func (s *Server) joinCluster() error {
 }
 
 // newInternalSession returns a session for the server's own work.
-func (s *Server) newInternalSession() *Session { return newSession(s, nil) }
+func (s *Server) newInternalSession() *Session {
+	ses := newSession(s, nil)
+	ses.pinInternalDefaults()
+	return ses
+}
 
 // spreadsTables reports whether the cluster has more stores than Config.SharedRegionStores, or may have.
 func (s *Server) spreadsTables(ctx context.Context) bool {

@@ -118,6 +118,17 @@ func (s *Session) setDefaults() {
 	s.useHandshakeCharset()
 }
 
+// pinInternalDefaults overrides the global defaults that are meant for clients. In a session without a client they would roll back
+// writes, truncate results or hide warnings unnoticed.
+func (s *Session) pinInternalDefaults() {
+	for name, val := range map[string]string{
+		"autocommit": "ON", "completion_type": "NO_CHAIN", "sql_select_limit": "9223372036854775807",
+		"max_error_count": "1024", "sql_notes": "ON",
+	} {
+		s.vars.Set(name, val)
+	}
+}
+
 func (s *Session) setMode(text string) {
 	if _, mode, err := sysvar.ParseSQLMode(text); err == nil {
 		s.parser.setMode(mode)

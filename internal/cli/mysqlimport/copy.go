@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 
 	"github.com/go-sql-driver/mysql"
+
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // Options configures Copy, CatchUp, Verify and Switch.
@@ -29,10 +31,10 @@ type Options struct {
 
 // connect connects to the source and to the cluster.
 func (o *Options) connect(ctx context.Context) (from, to *server, err error) {
-	if to, err = connect(ctx, o.Server); err != nil {
+	if to, err = connect(ctx, o.Server, sqlclient.Tool); err != nil {
 		return nil, nil, err
 	}
-	if from, err = connect(ctx, o.Source.Server); err != nil {
+	if from, err = connect(ctx, o.Source.Server, sqlclient.Portable); err != nil {
 		to.close()
 		return nil, nil, fmt.Errorf("source: %w", err)
 	}

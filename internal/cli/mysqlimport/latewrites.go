@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // WritesSince describes what has been changed in the databases of the source since a position of its log, such as Cutover.End. It
@@ -16,7 +18,7 @@ func WritesSince(ctx context.Context, source *Source, since string) (writes []st
 	if _, err := strconv.ParseUint(offset, 10, 64); err != nil {
 		return nil, fmt.Errorf("%q is not a position of the form FILE:OFFSET", since)
 	}
-	from, err := connect(ctx, source.Server)
+	from, err := connect(ctx, source.Server, sqlclient.Portable)
 	if err != nil {
 		return nil, fmt.Errorf("source: %w", err)
 	}

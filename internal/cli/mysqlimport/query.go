@@ -4,17 +4,18 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/go-sql-driver/mysql"
+
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // sessionSettings override the global variables that would change what a connection reads or writes.
-var sessionSettings = map[string]string{
-	"time_zone": "'+00:00'", "sql_mode": "''", "autocommit": "1", "sql_quote_show_create": "1",
+var sessionSettings = sqlclient.Settings{
+	"time_zone": "'+00:00'", "sql_mode": "''", "sql_quote_show_create": "1",
 	"sql_select_limit":     "18446744073709551615",
 	"group_concat_max_len": "1048576",
 	"net_write_timeout":    "3600", // the source waits while the cluster is slow to accept rows
@@ -28,12 +29,9 @@ type server struct {
 	pool *sql.DB
 }
 
-func connect(ctx context.Context, config *mysql.Config) (*server, error) {
+func connect(ctx context.Context, config *mysql.Config, base sqlclient.Settings) (*server, error) {
 	config = config.Clone()
-	if config.Params == nil {
-		config.Params = map[string]string{}
-	}
-	maps.Copy(config.Params, sessionSettings)
+	config.Params = base.With(config.Params).With(sessionSettings)
 	if err := config.Apply(mysql.Charset("utf8mb4", "")); err != nil {
 		return nil, err
 	}

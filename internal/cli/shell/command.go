@@ -214,7 +214,7 @@ func (s *shell) edit(ctx context.Context, _ string) (err error) {
 func (s *shell) status(ctx context.Context, _ string) error {
 	var user, version, comment, client, connection, server string
 	err := s.conn.QueryRowContext(ctx, "SELECT CURRENT_USER(), @@version, @@version_comment, "+
-		"@@character_set_client, @@character_set_connection, @@character_set_server").
+		"@@character_set_client, @@character_set_connection, @@character_set_server LIMIT 1").
 		Scan(&user, &version, &comment, &client, &connection, &server)
 	if err != nil {
 		return pretty(err)

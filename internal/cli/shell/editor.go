@@ -47,7 +47,7 @@ func (s *shell) prompt() string {
 	if s.database != "" {
 		name += ":" + visible(s.database)
 	}
-	if s.inTransaction {
+	if s.txn.Open {
 		name += "*"
 	}
 	if s.sp.pending() {

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/go-sql-driver/mysql"
+
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // killWait bounds the connecting to a gateway to kill a statement.
@@ -28,7 +30,7 @@ type backend struct {
 }
 
 func backendOf(ctx context.Context, conn *sql.Conn) (b backend, err error) {
-	err = conn.QueryRowContext(ctx, "SELECT CONNECTION_ID(), @@hostname, @@port").Scan(&b.connection, &b.host, &b.port)
+	err = conn.QueryRowContext(ctx, "SELECT CONNECTION_ID(), @@hostname, @@port LIMIT 1").Scan(&b.connection, &b.host, &b.port)
 	return b, err
 }
 
@@ -86,11 +88,10 @@ func (s *shell) killQuery(ctx context.Context) error {
 	defer cancel()
 	server := s.server.Clone()
 	server.DBName = "" // which may be gone
-	connector, err := mysql.NewConnector(server)
+	db, err := sqlclient.Portable.Open(server)
 	if err != nil {
 		return err
 	}
-	db := sql.OpenDB(connector)
 	defer db.Close()
 	conn, err := db.Conn(ctx)
 	if err != nil {

@@ -17,6 +17,8 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/reeflective/readline"
 	"golang.org/x/term"
+
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // Options say where to connect and what to run.
@@ -36,6 +38,8 @@ type Options struct {
 	Spreadsheet bool
 	// Decimal128 limits decimals in Parquet to 38 digits. A value that needs more is an error.
 	Decimal128 bool
+	// Dump summarizes the warnings of all statements at the end, and fails if a transaction is still open then.
+	Dump bool
 	// Force goes on after a statement that failed.
 	Force bool
 	In    *os.File
@@ -59,21 +63,30 @@ func run(ctx context.Context, o Options) error {
 	if o.Format == Parquet && isTerminal(o.Out) {
 		return errors.New("a terminal cannot show Parquet: redirect the output to a file")
 	}
+	typed := o.Execute == "" && o.Input == nil && term.IsTerminal(int(o.In.Fd()))
+	if !typed { // at a terminal, the session has the server's defaults, as in MySQL's client
+		o.Server = sqlclient.Statements.Pin(o.Server)
+	}
 	s, err := connect(ctx, o)
 	if err != nil {
 		return err
 	}
 	defer s.close()
 	switch {
+	case typed:
+		err = s.interact(ctx)
 	case o.Execute != "":
-		return s.runAll(ctx, strings.NewReader(o.Execute))
+		err = s.runAll(ctx, strings.NewReader(o.Execute))
 	case o.Input != nil:
-		return s.runAll(ctx, o.Input)
-	case term.IsTerminal(int(o.In.Fd())):
-		return s.interact(ctx)
+		err = s.runAll(ctx, o.Input)
 	default:
-		return s.runInput(ctx, o.In)
+		err = s.runInput(ctx, o.In)
 	}
+	if err == nil {
+		err = s.dumpWarnings.collect(ctx, s.conn, "")
+	}
+	s.dumpWarnings.print(s.Err)
+	return s.reportRollback(err)
 }
 
 type shell struct {
@@ -97,7 +110,8 @@ type shell struct {
 	colors              bool
 	quiet               bool   // without warnings
 	elapsed             func() // ends the display of progress; nil: there is none
-	inTransaction       bool
+	txn                 sqlclient.Transaction
+	dumpWarnings        warningSummary
 	skipWait            time.Duration
 	paging              atomic.Bool // a pager has the terminal
 	// interrupts has Ctrl-C in an interactive session; nil otherwise: there it ends the context of Run.
@@ -130,7 +144,7 @@ func connect(ctx context.Context, o Options) (*shell, error) {
 
 // open makes the connection that statements run on.
 func (s *shell) open(ctx context.Context) error {
-	s.conn, s.inTransaction = nil, false
+	s.conn, s.txn = nil, sqlclient.Transaction{}
 	conn, err := s.db.Conn(ctx)
 	if err != nil {
 		return fmt.Errorf("connect to %s: %w", s.server.Addr, err)
@@ -145,7 +159,7 @@ func (s *shell) open(ctx context.Context) error {
 // askMode learns in which SQL mode the session reads statements.
 func (s *shell) askMode(ctx context.Context) error {
 	var names string
-	if err := s.conn.QueryRowContext(ctx, "SELECT @@sql_mode").Scan(&names); err != nil {
+	if err := s.conn.QueryRowContext(ctx, "SELECT @@sql_mode LIMIT 1").Scan(&names); err != nil {
 		return pretty(err)
 	}
 	s.mode = parseMode(names)
@@ -155,7 +169,7 @@ func (s *shell) askMode(ctx context.Context) error {
 // askDatabase learns the session's default database.
 func (s *shell) askDatabase(ctx context.Context) error {
 	var name sql.NullString
-	err := s.conn.QueryRowContext(ctx, "SELECT DATABASE()").Scan(&name)
+	err := s.conn.QueryRowContext(ctx, "SELECT DATABASE() LIMIT 1").Scan(&name)
 	s.database = name.String
 	return pretty(err)
 }
@@ -203,7 +217,7 @@ func (s *shell) interact(ctx context.Context) (err error) {
 // greet says what the session is connected to.
 func (s *shell) greet(ctx context.Context) error {
 	var version, user string
-	if err := s.conn.QueryRowContext(ctx, "SELECT @@version, CURRENT_USER()").Scan(&version, &user); err != nil {
+	if err := s.conn.QueryRowContext(ctx, "SELECT @@version, CURRENT_USER() LIMIT 1").Scan(&version, &user); err != nil {
 		return pretty(err)
 	}
 	if err := s.askDatabase(ctx); err != nil {
@@ -260,9 +274,6 @@ func (s *shell) runInteractive(ctx context.Context, st statement) error {
 	statement, done := s.interruptible(ctx)
 	err := s.runStatement(statement, st)
 	done()
-	if !connectionLost(err) {
-		err = errors.Join(err, s.noteTransaction(ctx, err != nil))
-	}
 	if !connectionLost(err) || ctx.Err() != nil {
 		return err
 	}
@@ -294,12 +305,24 @@ func (s *shell) runStatement(ctx context.Context, st statement) error {
 	if st.command != "" {
 		return s.runCommand(ctx, st)
 	}
+	if err := s.dumpWarnings.collect(ctx, s.conn, st.text); err != nil {
+		return err
+	}
 	err := s.execute(ctx, st)
-	if err == nil && (!s.format.machineReadable() || withRows[st.first]) && !s.quiet && st.first != "SHOW" {
+	if !connectionLost(err) {
+		if observed := s.txn.Observe(ctx, s.conn, st.first, err != nil); observed != nil {
+			err = errors.Join(err, observed)
+		}
+	}
+	switch {
+	case err != nil || s.quiet || st.first == "SHOW":
+	case s.Dump:
+		s.dumpWarnings.pending = &st
+	case !s.format.machineReadable() || withRows[st.first]:
 		err = s.printWarnings(ctx)
 	}
 	if err == nil && (st.first == "EXECUTE" || strings.Contains(strings.ToLower(st.text), "sql_mode")) {
-		err = s.askMode(ctx) // it may be another one now
+		err = errors.Join(s.dumpWarnings.collect(ctx, s.conn, ""), s.askMode(ctx)) // it may be another one now
 	}
 	if !s.interactive {
 		return err

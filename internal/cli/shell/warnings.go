@@ -1,9 +1,15 @@
 package shell
 
 import (
+	"cmp"
 	"context"
+	"database/sql"
+	"errors"
 	"fmt"
+	"io"
 	"strings"
+
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // warningsShown is the number of warnings printed after a statement. SHOW WARNINGS lists them all.
@@ -41,4 +47,78 @@ func (s *shell) printWarnings(ctx context.Context) error {
 		fmt.Fprintln(s.Err, visible(strings.TrimSuffix(line, "\n")))
 	}
 	return rows.Err()
+}
+
+// warningSummary counts the warnings of a dump and keeps the first ones.
+type warningSummary struct {
+	count int
+	first []string
+	// capped is true if a statement may have had more warnings than the server keeps.
+	capped bool
+	// pending is the last statement if its warnings have not been read. skipped is the first line whose warnings were never read.
+	pending *statement
+	skipped int
+}
+
+// summaryShown is the number of warnings that a summary prints.
+const summaryShown = 10
+
+// collect adds the warnings of the pending statement, unless reading them would change the result of the next one. It skips the
+// notes of IF EXISTS and IF NOT EXISTS.
+func (w *warningSummary) collect(ctx context.Context, conn *sql.Conn, next string) (err error) {
+	st := w.pending
+	if w.pending = nil; st == nil {
+		return nil
+	}
+	if next = strings.ToLower(next); strings.Contains(next, "row_count(") || strings.Contains(next, "found_rows(") {
+		w.skipped = cmp.Or(w.skipped, st.line)
+		return nil
+	}
+	rows, err := conn.QueryContext(ctx, "SHOW WARNINGS")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, rows.Close()) }()
+	for n := 1; rows.Next(); n++ {
+		var level, message string
+		var code int
+		if err := rows.Scan(&level, &code, &message); err != nil {
+			return err
+		}
+		exists := code == codeTableExists || code == codeDatabaseExists
+		if level == "Note" && (st.first == "DROP" || st.first == "CREATE" && exists) {
+			continue
+		}
+		w.count, w.capped = w.count+1, w.capped || n == sqlclient.WarningsMax
+		if len(w.first) < summaryShown {
+			w.first = append(w.first, fmt.Sprintf("%s (code %d) at line %d: %s", level, code, st.line, message))
+		}
+	}
+	return rows.Err()
+}
+
+// ER_DB_CREATE_EXISTS and ER_TABLE_EXISTS_ERROR.
+const (
+	codeDatabaseExists = 1007
+	codeTableExists    = 1050
+)
+
+func (w *warningSummary) print(out io.Writer) {
+	if w.skipped > 0 {
+		fmt.Fprintf(out, "The warnings of line %d are unknown: reading them would change ROW_COUNT() or FOUND_ROWS()\n", w.skipped)
+	}
+	if w.count == 0 {
+		return
+	}
+	total := fmt.Sprint(w.count)
+	if w.capped {
+		total = "at least " + total
+	}
+	if w.count > len(w.first) {
+		total += fmt.Sprintf(", of which the first %d follow", len(w.first))
+	}
+	fmt.Fprintln(out, "Warnings:", total)
+	for _, line := range w.first {
+		fmt.Fprintln(out, visible(line))
+	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/scree-db/scree/internal/files/tabular"
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
@@ -85,11 +86,10 @@ func Plan(ctx context.Context, o Options) (*Result, error) {
 
 // ForReplace returns findings about the triggers that are dropped with the existing table.
 func (r *Result) ForReplace(ctx context.Context, o Options) (findings []string, err error) {
-	connector, err := mysql.NewConnector(o.Server)
+	db, err := sqlclient.Tool.Open(o.Server)
 	if err != nil {
 		return nil, err
 	}
-	db := sql.OpenDB(connector)
 	defer func() { err = errors.Join(err, db.Close()) }()
 	var triggers sql.NullString
 	err = db.QueryRowContext(ctx, "SELECT GROUP_CONCAT(TRIGGER_NAME SEPARATOR ', ') FROM information_schema.TRIGGERS "+
@@ -119,11 +119,10 @@ type existing struct {
 }
 
 func (e *existing) read(ctx context.Context, o Options, table string) (err error) {
-	connector, err := mysql.NewConnector(o.Server)
+	db, err := sqlclient.Tool.Open(o.Server)
 	if err != nil {
 		return err
 	}
-	db := sql.OpenDB(connector)
 	defer func() { err = errors.Join(err, db.Close()) }()
 	rows, err := db.QueryContext(ctx, "SHOW COLUMNS FROM "+sqlquote.Identifier(o.Database)+"."+sqlquote.Identifier(table))
 	if isCode(err, codeNoSuchTable) || isCode(err, codeNoSuchDatabase) {
@@ -222,11 +221,10 @@ func (r *Result) FirstRows() string {
 
 // Import executes the plan. If it fails, existing tables are unchanged and the partly loaded table is dropped.
 func (r *Result) Import(ctx context.Context, o Options) (err error) {
-	connector, err := mysql.NewConnector(o.Server)
+	db, err := sqlclient.Tool.Open(o.Server)
 	if err != nil {
 		return err
 	}
-	db := sql.OpenDB(connector)
 	defer func() { err = errors.Join(err, db.Close()) }()
 	conn, err := db.Conn(ctx)
 	if err != nil {
@@ -287,6 +285,9 @@ func (l *loader) run(ctx context.Context) error {
 		return err
 	}
 	if err = l.loadRows(ctx, into); err == nil {
+		err = l.checkCommitted(ctx, into)
+	}
+	if err == nil {
 		err = finish(ctx, into)
 	}
 	if err != nil || l.Mode == Append {
@@ -348,11 +349,10 @@ const cleanupTimeout = 10 * time.Second
 
 // drop drops a table over a new connection, because cancelling a statement closes its connection.
 func (l *loader) drop(ctx context.Context, table string) (err error) {
-	connector, err := mysql.NewConnector(l.Server)
+	db, err := sqlclient.Tool.Open(l.Server)
 	if err != nil {
 		return err
 	}
-	db := sql.OpenDB(connector)
 	defer func() { err = errors.Join(err, db.Close()) }()
 	_, err = db.ExecContext(ctx, "DROP TABLE IF EXISTS "+sqlquote.Identifier(l.Database)+"."+sqlquote.Identifier(table))
 	return err
@@ -403,7 +403,26 @@ func (l *loader) checkWarnings(ctx context.Context) error {
 	case err != nil:
 		return err
 	}
+	if invalid := l.plan.InvalidNumber(); invalid != nil { // the server's first warning may be about a value that it only rounded
+		return fmt.Errorf("the rows do not fit into the table: %w", invalid)
+	}
 	return fmt.Errorf("the rows do not fit into the table: %s (%d)", message, code)
+}
+
+// checkCommitted fails unless another session sees all loaded rows in the new table.
+func (l *loader) checkCommitted(ctx context.Context, table string) (err error) {
+	db, err := sqlclient.Tool.Open(l.Server)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	var found int64
+	query := "SELECT COUNT(*) FROM " + sqlquote.Identifier(l.Database) + "." + sqlquote.Identifier(table)
+	if err := db.QueryRowContext(ctx, query).Scan(&found); err != nil || found >= l.plan.Rows {
+		return err
+	}
+	// An open transaction would block the removal of the table.
+	return errors.Join(fmt.Errorf("%d rows were loaded, but only %d were committed", l.plan.Rows, found), l.exec(ctx, "ROLLBACK"))
 }
 
 // appendFrom inserts the rows of the staging table into the target table.

@@ -149,6 +149,7 @@ func TestNoSilentConversion(t *testing.T) {
 	var rows bytes.Buffer
 	mysql.RegisterReaderHandler("matrix", func() io.Reader { return &rows })
 	defer mysql.DeregisterReaderHandler("matrix")
+	surveyed := make([]*tabular.Table, len(sources))
 	for sqlType, read := range matrixTypes {
 		c.Exec("DROP TABLE IF EXISTS test.m", "CREATE TABLE test.m (id INT PRIMARY KEY, v "+sqlType+" NULL)")
 		for i, s := range sources {
@@ -156,7 +157,15 @@ func TestNoSilentConversion(t *testing.T) {
 			if s.format == "CSV" || s.format == "xlsx" {
 				o.Header = tabular.WithHeader
 			}
-			table, err := tabular.Survey(t.Context(), []tabular.File{tabular.OnDisk(path + strconv.Itoa(i))}, o)
+			var table *tabular.Table
+			if surveyed[i] != nil && !strings.Contains(sqlType, "'") { // the members of ENUM and SET are checked during a survey
+				table, err = surveyed[i].Into(o.Existing, nil)
+			} else {
+				table, err = tabular.Survey(t.Context(), []tabular.File{tabular.OnDisk(path + strconv.Itoa(i))}, o)
+				if err == nil && !strings.Contains(sqlType, "'") {
+					surveyed[i] = table
+				}
+			}
 			rows.Reset()
 			if err != nil || len(table.Warnings()) > 0 || table.Write(t.Context(), &rows, nil) != nil {
 				continue

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"encoding/hex"
@@ -17,6 +18,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/scree-db/scree/internal/files/export"
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -29,16 +31,17 @@ type session struct {
 	// detailed selects detailed answers, for which past follows the statements.
 	detailed bool
 	past     sessionPast
+	txn      sqlclient.Transaction
 }
 
 // open logs in as the request's user.
 func (c *Console) open(r *http.Request, db string, quiet bool) (*session, error) {
 	s := &session{server: c.server}
-	connector, err := mysql.NewConnector(c.config(r, db, quiet, func(id uint64) { s.id = id }))
+	pool, err := sqlclient.Statements.Open(c.config(r, db, quiet, func(id uint64) { s.id = id }))
 	if err != nil {
 		return nil, err
 	}
-	s.db = sql.OpenDB(connector)
+	s.db = pool
 	if s.conn, err = s.db.Conn(r.Context()); err != nil {
 		s.close()
 		return nil, err
@@ -168,6 +171,9 @@ func (c *Console) run(w http.ResponseWriter, r *http.Request, q question, quiet 
 	defer context.AfterFunc(r.Context(), func() { c.server.Kill(ses.id) })()
 	begin := time.Now()
 	a, err := ses.ask(r.Context(), q.SQL, min(q.Limit, rowsMax))
+	if err == nil && ses.txn.Writes {
+		err = errRolledBack
+	}
 	if err != nil {
 		c.fail(w, err)
 		return
@@ -187,7 +193,25 @@ var changing = []string{
 	"alter", "begin", "commit", "create", "delete", "drop", "grant", "insert", "load", "rename", "replace", "revoke", "rollback", "set", "truncate", "update", "use",
 }
 
+// errRolledBack reports the writes that are lost when the session of a request is closed.
+var errRolledBack = &mysql.MySQLError{
+	Number: 1105, SQLState: [5]byte([]byte("HY000")), // ER_UNKNOWN_ERROR
+	Message: "The request ended in an open transaction, so its changes were rolled back. " +
+		"Each request has its own session: send COMMIT in the same one",
+}
+
+// ask runs a statement and tracks the session's transaction.
 func (s *session) ask(ctx context.Context, text string, limit int) (*answer, error) {
+	a, err := s.execute(ctx, text, limit)
+	if err != nil && !s.txn.Open {
+		return a, err
+	}
+	scan := syntax.New(text, 0)
+	observed := s.txn.Observe(ctx, s.conn, scan.Next().Text, err != nil)
+	return a, cmp.Or(err, observed)
+}
+
+func (s *session) execute(ctx context.Context, text string, limit int) (*answer, error) {
 	scan := syntax.New(text, 0)
 	if first := scan.Next(); slices.ContainsFunc(changing, first.Is) {
 		done, err := s.conn.ExecContext(ctx, text)

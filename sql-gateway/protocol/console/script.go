@@ -66,6 +66,12 @@ func (c *Console) script(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
+	if ses.txn.Writes {
+		p, _ := problemOf(errRolledBack)
+		if err := out.Encode(statementResult{SQL: "ROLLBACK", Error: &p}); err != nil {
+			c.log.Debug("write console response", "err", err)
+		}
+	}
 }
 
 // runNext runs the first statement of text and returns the remaining text. Where the statement ends depends on the session's SQL
@@ -139,7 +145,7 @@ func (s *session) sqlMode(ctx context.Context, text string) (mysql.SQLMode, erro
 		return 0, nil
 	}
 	var name string
-	if err := s.conn.QueryRowContext(ctx, "SELECT @@sql_mode").Scan(&name); err != nil {
+	if err := s.conn.QueryRowContext(ctx, "SELECT @@sql_mode LIMIT 1").Scan(&name); err != nil {
 		return 0, err
 	}
 	return mysql.GetSQLMode(name)

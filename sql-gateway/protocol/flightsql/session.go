@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
@@ -50,11 +51,11 @@ func openSession(ctx context.Context, g Gateway, l *login) (*session, error) {
 		conn, s.id = g.Relay(&wire.Relay{Addr: l.addr, TLS: l.tls, Results: s})
 		return conn, nil
 	}
-	connector, err := mysql.NewConnector(cfg)
+	db, err := sqlclient.Statements.Open(cfg)
 	if err != nil {
 		return nil, err
 	}
-	s.db = sql.OpenDB(connector)
+	s.db = db
 	if s.conn, err = s.db.Conn(ctx); err != nil {
 		return nil, errors.Join(err, s.db.Close())
 	}
