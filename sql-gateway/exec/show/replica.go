@@ -56,6 +56,9 @@ func replicaStatus(ctx context.Context, q *request, t *Result) error {
 
 func replicaRow(s *replica.Status, now time.Time) []any {
 	ch, state := s.Channel, s.State
+	if state.Generation != ch.Generation { // START REPLICA clears the errors of the previous run
+		state.IOError, state.SQLError = nil, nil
+	}
 	alive := ch.Run && state.Generation == ch.Generation && now.Sub(state.Updated) < maxStatusAge
 	read := state.Read
 	if read.File == "" {
