@@ -34,7 +34,8 @@ func (w *workload) place(t *table) string {
 
 func (w *workload) addColumn(t *table) {
 	c := w.newColumn(w.anyType(), w.oneIn(2))
-	if base := w.writable(t); w.oneIn(8) && !base.refers { // MySQL has no stored column on one that a foreign key changes
+	// MySQL has no stored column on one that a foreign key changes. Only MariaDB has generated columns on AUTO_INCREMENT.
+	if base := w.writable(t); w.oneIn(8) && !base.refers && !strings.Contains(base.options, "AUTO_INCREMENT") {
 		c = w.newGenerated(base)
 	}
 	if w.alter(t, "ADD COLUMN "+c.definition()+w.place(t)) {
@@ -122,7 +123,11 @@ func (w *workload) replaceTable(t *table) {
 			w.try("INSERT INTO " + name + " (" + list + ") SELECT " + list + " FROM " + t.name)
 		}
 	case 2:
-		w.try("CREATE TABLE " + name + " AS SELECT " + names(writableColumns(t)) + " FROM " + t.name)
+		// MariaDB logs "?" for the bytes of a binary default that are not text, and the cluster stops.
+		columns := slices.DeleteFunc(slices.Clone(writableColumns(t)), func(c *column) bool {
+			return w.origin.kind == mariaDB && c.family == binaries && strings.Contains(c.options, "DEFAULT")
+		})
+		w.try("CREATE TABLE " + name + " AS SELECT " + names(columns) + " FROM " + t.name)
 	case 3:
 		w.try("TRUNCATE TABLE " + t.name)
 	default:

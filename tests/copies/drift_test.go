@@ -4,7 +4,6 @@ import (
 	"net"
 	"os/exec"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -39,9 +38,7 @@ func testSchemaDrift(t *testing.T, peer, cluster *server) {
 	w.must("SET binlog_row_image = MINIMAL; INSERT INTO t (id) VALUES (1); ALTER TABLE t ADD b INT")
 	cluster.exec(t, "SET GLOBAL sql_replica_skip_counter = 1")
 	cluster.exec(t, "START REPLICA")
-	require.Eventually(t, func() bool { // the status has the old error until the channel reports
-		return cluster.records(t, "SHOW REPLICA STATUS")[0]["Last_SQL_Error"] == ""
-	}, timeout, 50*time.Millisecond)
+	require.Empty(t, cluster.records(t, "SHOW REPLICA STATUS")[0]["Last_SQL_Error"])
 	cluster.catchUp(t, peer)
 	require.Len(t, cluster.records(t, "SELECT b FROM copies_0.t"), 1)
 	warnings := cluster.channelWarnings(t)
@@ -74,4 +71,18 @@ func testDanglingKey(t *testing.T, peer, cluster *server) {
 		require.Error(t, err, mode)
 		require.Contains(t, string(out), "foreign key k refers to copies_0.users, which is no table at the source", mode)
 	}
+}
+
+// testExchangedTables shows that the channel warns of MariaDB's renames if they leave the same names, and of no others.
+func testExchangedTables(t *testing.T, peer, cluster *server) {
+	start := peer.endOfLog(t)
+	w := newWorkload(t, 0, peer, cluster)
+	w.must("CREATE TABLE t (i INT); CREATE TABLE fresh LIKE t; RENAME TABLE t TO old, fresh TO t; DROP TABLE old")
+	w.must("CREATE TABLE a (i INT); CREATE TABLE b (i INT); CREATE TEMPORARY TABLE a (i INT); CREATE TEMPORARY TABLE b (i INT)")
+	w.must("RENAME TABLE a TO x, b TO a, x TO b")
+	cluster.follow(t, peer, start)
+	cluster.catchUp(t, peer)
+	warnings := cluster.channelWarnings(t)
+	require.Contains(t, warnings, "RENAME TABLE has exchanged the tables copies_0.a, copies_0.b.")
+	require.NotContains(t, warnings, "copies_0.t")
 }

@@ -66,6 +66,7 @@ func testScripts(t *testing.T, peer, cluster *server) {
 	t.Run("dangling key", func(t *testing.T) { testDanglingKey(t, peer, cluster) })
 	if peer.kind == mariaDB {
 		t.Run("failed replacement", func(t *testing.T) { testFailedReplacement(t, peer, cluster) })
+		t.Run("exchanged tables", func(t *testing.T) { testExchangedTables(t, peer, cluster) })
 	}
 }
 

@@ -48,6 +48,9 @@ func (w *workload) newColumn(t columnType, nullable bool) *column {
 	case !t.large && t.sql != "FLOAT" && w.oneIn(3): // MySQL and MariaDB may cut a FLOAT's default to six digits
 		// SHOW CREATE TABLE cannot print characters beyond utf8mb3, and Scree rejects an invalid date as a default.
 		c.options, c.optional = c.options+" DEFAULT "+strings.NewReplacer("😀", "a", "02-30", "02-28").Replace(t.value()), true
+	case t.family == timestamps && !nullable:
+		// Without a default, any ALTER TABLE may add ON UPDATE, by a setting that MySQL does not log. The cluster then stops.
+		c.options += " DEFAULT '2001-02-03 04:05:06'"
 	}
 	if c.optional && w.oneIn(12) {
 		c.options += " INVISIBLE"

@@ -23,6 +23,8 @@ type Check struct {
 	Expr string `json:"expr"` // as ExprText prints it
 	// Idle is true if the constraint is NOT ENFORCED.
 	Idle bool `json:"idle,omitempty"`
+	// InColumn is set if the constraint was part of a column definition. Earlier releases do not keep it.
+	InColumn bool `json:"in_column,omitempty"`
 	// Collation is the collation of the literals in Expr; see Generated.Collation.
 	Collation string `json:"collation,omitempty"`
 }

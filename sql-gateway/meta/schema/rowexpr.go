@@ -164,7 +164,7 @@ func (b *tableBuilder) addCheck(c *ast.Constraint) error {
 	if !isCondition(c.Expr) {
 		return errText(codeCheckNotBoolean, "An expression of non-boolean type specified to a check constraint '%s'.", name)
 	}
-	b.Table.Checks = append(b.Table.Checks, &Check{Name: name, Expr: text, Idle: !c.Enforced})
+	b.Table.Checks = append(b.Table.Checks, &Check{Name: name, Expr: text, Idle: !c.Enforced, InColumn: c.InColumn})
 	return nil
 }
 

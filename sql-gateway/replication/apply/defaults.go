@@ -78,6 +78,7 @@ func isWide(set string) bool {
 
 // adjustDefault gives a literal default the value that it has at the source, or rejects it. set is the column's character set.
 func adjustDefault(c *ast.ColumnDef, set string) error {
+	dropEmptyIntroducer(c)
 	v, negative, option := defaultLiteral(c)
 	if v == nil {
 		return nil
@@ -114,6 +115,23 @@ func adjustDefault(c *ast.ColumnDef, set string) error {
 			"run the statement here with a plain literal, and skip it", c.Name.Name.O)
 	}
 	return nil
+}
+
+// dropEmptyIntroducer removes the introducer from a default that is an empty string. It has no bytes to interpret.
+func dropEmptyIntroducer(c *ast.ColumnDef) {
+	for _, o := range c.Options {
+		e := o.Expr
+		if fn, ok := e.(*ast.FuncCallExpr); ok && fn.FnName.L == schema.DefaultFunction && len(fn.Args) == 1 {
+			e = fn.Args[0]
+		}
+		if inner, ok := e.(*ast.ParenthesesExpr); ok {
+			e = inner.Expr
+		}
+		v, ok := e.(*driver.ValueExpr)
+		if ok && o.Tp == ast.ColumnOptionDefaultValue && v.Kind() == driver.KindString && v.GetString() == "" {
+			o.Expr = ast.NewValueExpr("", "", "")
+		}
+	}
 }
 
 // literalRisks adds the risk of a new column whose default is a literal of another type, unless that has a plain notation.

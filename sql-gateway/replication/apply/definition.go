@@ -71,6 +71,7 @@ func (a *Applier) adjustCreate(n *ast.CreateTableStmt, st *replica.Statement) {
 		}
 	}
 	dropNullAttributes(n.Cols, st)
+	dropBlobDefaults(n.Cols, st)
 	n.Constraints = append(columnReferences(n.Cols, st), n.Constraints...)
 	for _, c := range n.Constraints {
 		a.completeReference(c, n.Table, st)
@@ -111,6 +112,11 @@ func (a *Applier) adjustAlter(n *ast.AlterTableStmt, t *schema.Table, st *replic
 		addTimestampDefaults(columns, firstTimestamp(t, n.Specs), st)
 	}
 	dropNullAttributes(columns, st)
+	dropBlobDefaults(columns, st)
+	if st.Source.MariaDB {
+		dropColumnChecks(n, t)
+		dropOnUpdate(n, t)
+	}
 }
 
 // convertDefinedColumns makes CONVERT TO CHARACTER SET override the character sets of the columns that the same statement defines.

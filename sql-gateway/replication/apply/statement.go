@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/value"
@@ -88,6 +89,9 @@ func (a *Applier) translate(ctx context.Context, st *replica.Statement, text str
 		return nil, "", nil
 	}
 	if err = restrictToFilter(node, st.DB, f); err == nil {
+		if n, ok := node.(*ast.RenameTableStmt); ok && st.Source.MariaDB && !a.restrictToExisting(n, st) {
+			return nil, "", nil
+		}
 		err = errors.Join(a.checkLetterCase(node, st, f), a.checkDroppedDatabase(node, f), a.adjustDefinition(node, st))
 	}
 	if err == nil {

@@ -111,8 +111,8 @@ func (d *driftCheck) store(ctx context.Context, warnings []string) error {
 	})
 }
 
-// note records the tables of a statement, and those that refer to them, as unchecked.
-func (d *driftCheck) note(ctx context.Context, st *Statement) error {
+// note records the tables of a statement, and those that refer to them, as unchecked. renames are those that it is about to apply.
+func (d *driftCheck) note(ctx context.Context, st *Statement, renames []rename) error {
 	if st.Source.Scree { // it logs the resulting definitions, not the statements of its clients
 		return nil
 	}
@@ -137,10 +137,10 @@ func (d *driftCheck) note(ctx context.Context, st *Statement) error {
 			}
 		}
 	}
-	if len(d.record.Unchecked) == before {
+	if len(d.record.Unchecked) == before && len(renames) == 0 {
 		return nil
 	}
-	return d.store(ctx, nil)
+	return d.store(ctx, d.noteRenames(renames))
 }
 
 // sourceDatabase returns the source's name of a local database. It prefers likely if several have that local name.
@@ -159,7 +159,9 @@ func sourceDatabase(f *Filter, local, likely string) string {
 // run compares the unchecked tables. low is the low-water mark. It returns an error that stops the channel if one differs.
 func (d *driftCheck) run(ctx context.Context, a *applier, low Position) error {
 	before := len(d.record.Unchecked)
-	d.record.Unchecked = slices.DeleteFunc(d.record.Unchecked, func(name schema.TableName) bool { return d.local(name) == nil })
+	d.record.Unchecked = slices.DeleteFunc(d.record.Unchecked, func(name schema.TableName) bool {
+		return d.local(name) == nil && !d.isRenamed(name)
+	})
 	warnings := d.findSuspects(ctx)
 	var stopped []string
 	d.record.Unchecked = slices.DeleteFunc(d.record.Unchecked, func(name schema.TableName) bool {
@@ -183,6 +185,9 @@ func (d *driftCheck) run(ctx context.Context, a *applier, low Position) error {
 		}
 		return len(stopped) == known
 	})
+	if !slices.ContainsFunc(d.record.Unchecked, d.isRenamed) {
+		d.record.Renamed = nil
+	}
 	if len(d.record.Unchecked) == before && len(warnings)+len(stopped) == 0 {
 		return nil
 	}
@@ -211,7 +216,11 @@ func (d *driftCheck) local(name schema.TableName) *schema.Table {
 // compare compares a table with its definition at the source, which is nil if there is none. The results begin with its name.
 func (d *driftCheck) compare(name schema.TableName, source *tablediff.Table) (differences, notes []string) {
 	t := d.local(name)
-	if t == nil || d.names.CaseSensitive && t.Name != name.Name { // dropped or renamed
+	exists := t != nil && (!d.names.CaseSensitive || t.Name == name.Name)
+	if text := d.renameDifference(name, source != nil, exists); text != "" {
+		return []string{text}, nil
+	}
+	if !exists { // dropped or renamed
 		return nil, nil
 	}
 	resolved := *t

@@ -72,7 +72,7 @@ func (a *assembler) query(h *replication.EventHeader, ev *replication.QueryEvent
 	case "XA":
 		return a.xa(h, rest)
 	}
-	text, withRows := strings.CutSuffix(text, " START TRANSACTION") // CREATE TABLE ... SELECT: the rows follow
+	text, withRows := cutStartTransaction(text, mysql.SQLMode(readVariables(ev.StatusVars, a.version).SQLMode))
 	a.inTxn = a.inTxn || withRows
 	if !slices.Contains(a.ignore, h.ServerID) {
 		if err := a.statement(h, ev, text); err != nil {
@@ -83,6 +83,20 @@ func (a *assembler) query(h *replication.EventHeader, ev *replication.QueryEvent
 		return nil
 	}
 	return a.end(h)
+}
+
+// cutStartTransaction removes the table option START TRANSACTION, with which MySQL logs CREATE TABLE ... SELECT. Rows follow.
+func cutStartTransaction(text string, mode mysql.SQLMode) (_ string, found bool) {
+	if !strings.HasPrefix(text, "CREATE TABLE ") {
+		return text, false
+	}
+	parts := syntax.Parts(text, mode)
+	for i := 2; i < len(parts); i++ {
+		if parts[i].Depth == 0 && parts[i-1].Word == "start" && parts[i].Word == "transaction" {
+			return text[:parts[i-2].To()] + text[parts[i].To():], true
+		}
+	}
+	return text, false
 }
 
 // xa processes an XA statement, without its first word. An XA transaction is refused if it changes replicated tables. So is the
@@ -169,8 +183,7 @@ func (a *assembler) statement(h *replication.EventHeader, ev *replication.QueryE
 		return errStatementFormat(st.Text)
 	case !decoded:
 		return sqlerr.NotSupported("a statement of a replication source in the character set of collation %d: %q", st.Client, text)
-	case h.Flags&replication.LOG_EVENT_THREAD_SPECIFIC_F != 0 && len(parts) > 0 &&
-		slices.Contains([]string{"truncate", "alter", "rename"}, parts[0].Word):
+	case h.Flags&replication.LOG_EVENT_THREAD_SPECIFIC_F != 0 && acceptsTemporaryTable(parts):
 		return errStatementFormat(st.Text + " (it may refer to a temporary table, and can then be skipped)")
 	case !named:
 		what := "an account statement" // its text may have a password
@@ -185,6 +198,9 @@ func (a *assembler) statement(h *replication.EventHeader, ev *replication.QueryE
 			"The statement failed on the source with error %d, and may have been partly executed there: %s", ev.ErrorCode, st.Text)}
 	case t.Refused == nil:
 		t.Statement, st.child, st.tables = st, childTable(parts, s), definedTables(parts, s)
+		if a.version.MariaDB {
+			st.renames = renamedTables(parts, s)
+		}
 	}
 	return nil
 }

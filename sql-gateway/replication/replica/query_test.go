@@ -47,3 +47,16 @@ func TestRefusedTransactionsEnd(t *testing.T) {
 	assert.Equal(t, []string{"refused", "1"}, assemble(0, 100, "BEGIN", "+", "DELETE FROM t", "+", "COMMIT", "BEGIN", "+", "COMMIT"))
 	assert.Equal(t, []string{"refused", "0"}, assemble(0, 100, "XA COMMIT X'78',X'',1", "XA ROLLBACK X'79',X'',1"))
 }
+
+func TestCutStartTransaction(t *testing.T) {
+	for text, want := range map[string]string{
+		"CREATE TABLE t (a int) START TRANSACTION":               "CREATE TABLE t (a int)",
+		"CREATE TABLE t (a int) START TRANSACTION ENGINE=InnoDB": "CREATE TABLE t (a int) ENGINE=InnoDB",
+		"CREATE TABLE t (a int) COMMENT ' START TRANSACTION'":    "CREATE TABLE t (a int) COMMENT ' START TRANSACTION'",
+		"CREATE PROCEDURE p() START TRANSACTION":                 "CREATE PROCEDURE p() START TRANSACTION",
+	} {
+		got, found := cutStartTransaction(text, 0)
+		assert.Equal(t, want, got)
+		assert.Equal(t, want != text, found, text)
+	}
+}

@@ -254,13 +254,13 @@ func (r *runner) applyOrSkip(ctx context.Context, a *applier, t *Transaction) er
 	if t.Statement == nil {
 		return a.add(ctx, t)
 	}
-	if err := r.drift.note(ctx, t.Statement); err != nil {
+	if err := r.drift.note(ctx, t.Statement, t.Statement.renames); err != nil {
 		return err
 	}
 	if err := a.add(ctx, t); err != nil {
 		return err
 	}
-	return r.drift.note(ctx, t.Statement) // other tables may refer to the new names
+	return r.drift.note(ctx, t.Statement, nil) // other tables may refer to the new names
 }
 
 // handleStreamError applies the transactions received before a stream error, and then classifies the error.

@@ -59,6 +59,8 @@ type Statement struct {
 
 	child  object   // the table that the statement gives foreign keys, if any
 	tables []object // the tables whose definitions the statement may change
+	// renames has the pairs of MariaDB's RENAME TABLE, which may refer to temporary tables.
+	renames []rename
 }
 
 // Variables holds the session variables of the source that a statement depends on.
