@@ -8,6 +8,17 @@ INSERT INTO t VALUES (1, 1, 10, 1.10, 'z', '{"a": 1}', '2024-01-01', 1, 1), (2, 
 OK, 0 rows affected
 OK, 4 rows affected
 
+# The condition of QUALIFY may use the window functions that the parser lacks.
+ours
+SELECT id FROM t QUALIFY v > MEDIAN(v) OVER (PARTITION BY g);
+SELECT id FROM t QUALIFY COUNT(DISTINCT g) OVER () = id AND SUM(v) FILTER (WHERE id > 1) OVER () = 75;
+SELECT id FROM t QUALIFY LEAD(v IGNORE NULLS) OVER (ORDER BY id) = 30 ORDER BY id;
+----
+4
+2
+1
+2
+
 # The new words are still names.
 ours
 SELECT id filter, v qualify FROM t qualify WHERE qualify.id = 1;

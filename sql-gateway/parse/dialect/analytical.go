@@ -46,7 +46,7 @@ func ParseAnalytical(text string, mode mysql.SQLMode, parse Parser) (_ []ast.Stm
 	r := &analyticalRewriter{rewriter: &rewriter{text: text, mode: mode, tokens: syntax.Parts(text, mode)}}
 	r.applyRules(map[string]func(i int){
 		"(": r.call, "all": r.groupByAll, "qualify": r.qualify, "generate_series": r.generateSeries,
-	})
+	}, "qualify")
 	if len(r.edits) == 0 {
 		return nil, false, nil
 	}

@@ -1,6 +1,7 @@
 package dialect
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -75,15 +76,18 @@ func Rewrite(text string, mode mysql.SQLMode) (_ Text, changed bool, err error) 
 }
 
 // applyRules calls, for each token, the rule registered for its word. It visits the most deeply nested tokens first, so that the
-// rewrite of an outer expression includes the rewrites of its operands.
-func (r *rewriter) applyRules(rules map[string]func(i int)) {
+// rewrite of an outer expression includes the rewrites of its operands. At each depth, the words in clauses come last, because their
+// rewrites include the calls that follow them.
+func (r *rewriter) applyRules(rules map[string]func(i int), clauses ...string) {
 	var found []int
 	for i, t := range r.tokens {
 		if rules[t.Word] != nil {
 			found = append(found, i)
 		}
 	}
-	slices.SortStableFunc(found, func(a, b int) int { return r.tokens[b].Depth - r.tokens[a].Depth })
+	slices.SortStableFunc(found, func(a, b int) int {
+		return cmp.Or(r.tokens[b].Depth-r.tokens[a].Depth, slices.Index(clauses, r.at(a))-slices.Index(clauses, r.at(b)))
+	})
 	for _, i := range found {
 		rules[r.tokens[i].Word](i)
 	}
