@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/session"
 	"github.com/scree-db/scree/storage/kvclient"
 	"github.com/scree-db/scree/tests/testcluster"
@@ -226,4 +227,37 @@ func transfer(db *sql.DB) error {
 		}
 	}
 	return txn.Commit()
+}
+
+// A flashback that removes tables says so, and another one undoes it until the schema changes again.
+func TestFlashbackIsUndone(t *testing.T) {
+	parallel(t)
+	c := testcluster.Start(t, testcluster.Options{})
+	conn, err := c.DB.Conn(t.Context())
+	require.NoError(t, err)
+	defer conn.Close()
+	flashback := func(ts uint64) error {
+		_, err := conn.ExecContext(t.Context(), fmt.Sprintf("FLASHBACK CLUSTER TO TSO %d", ts))
+		return err
+	}
+	c.Exec("CREATE TABLE old (v INT)", "INSERT INTO old VALUES (1)")
+	before := now(t, c)
+	c.Exec("TRUNCATE old", "INSERT INTO old VALUES (20)", "ALTER TABLE old ADD KEY (v)",
+		"CREATE TABLE later (v INT)", "INSERT INTO later VALUES (300)")
+	after := now(t, c)
+	require.ErrorContains(t, catalog.FinishFlashback(t.Context(), catalog.FromClient(c.Client), before), "at a gateway")
+
+	require.NoError(t, flashback(before))
+	var level, code, message string
+	require.NoError(t, conn.QueryRowContext(t.Context(), "SHOW WARNINGS").Scan(&level, &code, &message))
+	require.Contains(t, message, "test.later: created")
+	require.NoError(t, flashback(after))
+	c.Exec("INSERT INTO later VALUES (4000)", "ADMIN CHECK TABLE old")
+	var sum int
+	require.NoError(t, c.DB.QueryRow("SELECT (SELECT SUM(v) FROM old) + (SELECT SUM(v) FROM later)").Scan(&sum))
+	require.Equal(t, 4320, sum)
+
+	require.NoError(t, flashback(before))
+	c.Exec("CREATE TABLE other (v INT)")
+	require.ErrorContains(t, flashback(after), "FLASHBACK is not possible")
 }

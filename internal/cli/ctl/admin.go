@@ -150,10 +150,9 @@ func (a *Admin) GC(ctx context.Context) (*Table, error) {
 	return t, nil
 }
 
-// Flashback puts all tables of the cluster back to what they were at a timestamp, with no regard to gateways: it is for a
-// flashback that one of them could not finish, which leaves regions closed.
+// Flashback restores all tables to a timestamp. It is for a flashback that a gateway could not finish, which leaves regions closed.
 func (a *Admin) Flashback(ctx context.Context, ts uint64) (*Table, error) {
-	if err := catalog.PutBack(ctx, catalog.FromClient(a.kv), ts); err != nil {
+	if err := catalog.FinishFlashback(ctx, catalog.FromClient(a.kv), ts); err != nil {
 		return nil, err
 	}
 	t := &Table{Columns: []string{"back_to", "time"}}

@@ -119,8 +119,8 @@ func (b *copier) copySnapshot(ctx context.Context) (err error) {
 		return err
 	}
 	if lost != "" {
-		return fmt.Errorf("rows of table %s were removed during the backup, by a gateway of an older release "+
-			"or because a disk was full: repeat the backup", lost)
+		return fmt.Errorf("rows of table %s were removed during the backup or since its time, by a flashback, by a gateway of an "+
+			"older release or because a disk was full: repeat the backup at a later time", lost)
 	}
 	m.Files = slices.DeleteFunc(b.files, func(f File) bool { return f.Pairs == 0 })
 	return nil

@@ -34,20 +34,20 @@ func (s *Statement) dropDatabase(ctx context.Context, stmt *ast.DropDatabaseStmt
 
 // flashback executes FLASHBACK CLUSTER TO. It opens a transaction at the target timestamp, which protects the versions that it
 // reads from garbage collection.
-func (s *Statement) flashback(ctx context.Context, stmt *ast.FlashBackToTimestampStmt) error {
+func (s *Statement) flashback(ctx context.Context, stmt *ast.FlashBackToTimestampStmt) ([]schema.Warning, error) {
 	if len(stmt.Tables) > 0 || stmt.DBName.O != "" {
-		return schema.NotSupported("FLASHBACK of single databases and tables")
+		return nil, schema.NotSupported("FLASHBACK of single databases and tables")
 	}
 	ts := stmt.FlashbackTSO
 	if stmt.FlashbackTS != nil {
 		var err error
 		if ts, err = s.Timestamp(stmt.FlashbackTS); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	historical, err := s.Txn.OpenAt(ctx, ts)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer s.Txn.Rollback()
 	return s.Catalog.Flashback(ctx, ts, historical.Snapshot.Schema)

@@ -85,7 +85,8 @@ func (s *Statement) changeSchema(ctx context.Context) (ok wire.OK, warnings []sc
 		warnings, err = s.Catalog.DropResourceGroup(ctx, stmt)
 		return wire.OK{}, warnings, err
 	case *ast.FlashBackToTimestampStmt:
-		return wire.OK{}, nil, s.flashback(ctx, stmt)
+		warnings, err = s.flashback(ctx, stmt)
+		return wire.OK{}, warnings, err
 	default:
 		warnings, err = s.changeTable(ctx)
 		return wire.OK{}, warnings, err

@@ -85,7 +85,7 @@ func changedTables(then, now *schema.Snapshot, jobs map[int64]*Job) (list []stri
 		switch old, namesake := then.ByID(id), byName[name{t.DB, t.Name}]; {
 		case old == nil && namesake == nil:
 			changes = []string{"created, or rebuilt under a new name"}
-		case old == nil:
+		case old == nil, old.ID != id: // ByID also finds the table of a partition, which may have been exchanged
 			changes = []string{"rebuilt, truncated or replaced"}
 		case old != namesake:
 			changes = append(newKeys(old, t), fmt.Sprintf("renamed from %s.%s", old.DB, old.Name))
@@ -127,7 +127,7 @@ func newKeys(old, t *schema.Table) (changes []string) {
 			changes = append(changes, "new index "+ix.Name)
 		}
 	}
-	if len(changes) == 0 && t.SchemaTS != old.SchemaTS {
+	if len(changes) == 0 && (t.SchemaTS != old.SchemaTS || len(t.ForeignKeys) > len(old.ForeignKeys)) {
 		return []string{"altered"}
 	}
 	return changes

@@ -32,25 +32,49 @@ func flashbackRanges() []kvclient.KeyRange {
 //
 // It refuses to go back past a table rebuild, a DROP INDEX or the removal of a partition. Their data is retained for backups only:
 // a rebuild deletes the id counters of the old table, and a flashback does not restore counters.
-func (c *Catalog) Flashback(ctx context.Context, ts uint64, then *schema.Snapshot) error {
+func (c *Catalog) Flashback(ctx context.Context, ts uint64, then *schema.Snapshot) ([]schema.Warning, error) {
+	if err := checkNoJobAt(then); err != nil {
+		return nil, err
+	}
 	held, err := c.excludeAll(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer held.release(ctx)
 	if err := c.checkFlashback(ctx, ts, then); err != nil {
-		return err
+		return nil, err
+	}
+	undoTS, err := c.store.TS(ctx)
+	if err != nil {
+		return nil, err
+	}
+	warnings, err := removalWarnings(then, c.Current(), undoTS)
+	if err != nil {
+		return nil, err
 	}
 	if err := PutBack(ctx, c.store, ts); err != nil {
-		return fmt.Errorf("flashback to %d: %w", ts, err)
+		return nil, fmt.Errorf("flashback to %d: %w", ts, err)
 	}
 	if err := errors.Join(c.reload(ctx), c.loadStats(ctx)); err != nil {
-		return fmt.Errorf("flashback finished, but the schema cannot be read: %w", err)
+		return nil, fmt.Errorf("flashback finished, but the schema cannot be read: %w", err)
 	}
 	if err := c.waitForVersion(ctx, c.Current().Version); err != nil {
 		c.log.Warn("flashback finished, but not all gateways have confirmed the new schema", "err", err)
 	}
-	return nil
+	return warnings, nil
+}
+
+// checkNoJobAt fails if a DDL job was changing a table of then. A flashback would leave that table waiting for the job forever.
+func checkNoJobAt(then *schema.Snapshot) (err error) {
+	then.SomeTable(func(t *schema.Table) bool {
+		if t.JobID != 0 {
+			err = &mysql.SQLError{Code: mysql.ErrUnknown, State: mysql.DefaultMySQLState, Message: fmt.Sprintf(
+				"FLASHBACK is not possible: DDL job %d was changing table %s.%s at that time; choose a time before or after it",
+				t.JobID, t.DB, t.Name)}
+		}
+		return err != nil
+	})
+	return err
 }
 
 // excludeAll takes all tables, as they are when it returns.
@@ -75,6 +99,9 @@ func (c *Catalog) excludeAll(ctx context.Context) (*exclusive, error) {
 func (c *Catalog) checkFlashback(ctx context.Context, ts uint64, then *schema.Snapshot) error {
 	what, err := lostSince(then, func(id int64) (*schema.Table, error) { return c.withRows(ctx, id) })
 	if err != nil || what == "" {
+		return err
+	}
+	if undoes, err := undoesFlashback(ctx, c.store, ts, then); err != nil || undoes {
 		return err
 	}
 	deleted, err := LostSince(ctx, c.store, ts)
@@ -153,6 +180,9 @@ func raiseVersion(ctx context.Context, store Store, ts uint64) error {
 		}
 	}
 	if err := txn.Set(versionKey, strconv.AppendInt(nil, version+1, 10)); err != nil {
+		return err
+	}
+	if err := setJSON(txn, lastFlashbackKey, lastFlashback{Target: ts, Version: version + 1}); err != nil {
 		return err
 	}
 	return txn.Commit(ctx)

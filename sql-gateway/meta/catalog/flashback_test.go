@@ -19,7 +19,7 @@ func TestFlashback(t *testing.T) {
 	version := f.Current().Version
 	past, err := f.At(ctx, then)
 	require.NoError(t, err)
-	require.NoError(t, f.Flashback(ctx, then, past))
+	require.NoError(t, f.flashback(ctx, then, past))
 	require.Equal(t, version+1, f.Current().Version)
 	a, err := f.Current().Table("test", "a")
 	require.NoError(t, err)
@@ -44,7 +44,7 @@ func TestFlashbackOfRoutines(t *testing.T) {
 	require.Nil(t, f.Current().Routine(schema.ProcedureKind, "d", "p"))
 	past, err := f.At(ctx, then)
 	require.NoError(t, err)
-	require.NoError(t, f.Flashback(ctx, then, past))
+	require.NoError(t, f.flashback(ctx, then, past))
 	require.NotNil(t, f.Current().Routine(schema.ProcedureKind, "d", "p"))
 }
 
@@ -55,7 +55,7 @@ func TestFlashbackOfLostData(t *testing.T) {
 	f.run(t, "drop table b")
 	past, err := f.At(ctx, first)
 	require.NoError(t, err)
-	require.NoError(t, f.Flashback(ctx, first, past))
+	require.NoError(t, f.flashback(ctx, first, past))
 	second := f.run(t, "drop table b")
 	require.NoError(t, f.Purge(ctx, second))
 	third := f.run(t, "alter table a drop index k")
@@ -63,10 +63,26 @@ func TestFlashbackOfLostData(t *testing.T) {
 		past, err := f.At(ctx, ts)
 		require.NoError(t, err)
 		version := f.Current().Version
-		require.ErrorContains(t, f.Flashback(ctx, ts, past), text)
+		require.ErrorContains(t, f.flashback(ctx, ts, past), text)
 		require.Equal(t, version, f.Current().Version)
 	}
 	past, err = f.At(ctx, third)
 	require.NoError(t, err)
-	require.NoError(t, f.Flashback(ctx, third, past))
+	require.NoError(t, f.flashback(ctx, third, past))
+}
+
+func (f *fixture) flashback(ctx context.Context, ts uint64, then *schema.Snapshot) error {
+	_, err := f.Flashback(ctx, ts, then)
+	return err
+}
+
+func TestFlashbackIntoAJobIsRefused(t *testing.T) {
+	ctx, f := t.Context(), newFixture(t)
+	ts := f.run(t, "create table a (id int primary key)")
+	past, err := ReadAt(ctx, f.store, ts)
+	require.NoError(t, err)
+	a, err := past.Table("test", "a")
+	require.NoError(t, err)
+	a.JobID = 7
+	require.ErrorContains(t, f.flashback(ctx, ts, past), "DDL job 7 was changing table test.a")
 }

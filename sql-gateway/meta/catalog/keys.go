@@ -19,6 +19,7 @@ var (
 	accountsVersionKey = []byte("m_uv")
 
 	recoveryEpochKey = []byte("m_f")
+	lastFlashbackKey = []byte("m_vf")
 
 	// lastBlockKey shares its letter with runPrefix; an id follows there, and nothing here.
 	lastBlockKey = []byte("m_q")
@@ -79,6 +80,7 @@ var kinds = []kind{
 	{string(globalIDKey), single, false},        // greatest id given out, to a database, table, partition, routine or job, decimal
 	{string(collateKey), single, false},         // "mysql" in a cluster with MySQL's default collations
 	{string(recoveryEpochKey), single, false},   // recoveryepoch.Epoch of the last repair as JSON
+	{string(lastFlashbackKey), single, false},   // lastFlashback as JSON
 	{databasePrefix, byID, true},                // Database as JSON
 	{tablePrefix, byID, true},                   // Table as JSON, see schema.TableRecord
 	{autoIncPrefix, byID, false},                // of a table: first AUTO_INCREMENT value not yet reserved, u64be
