@@ -40,6 +40,9 @@ func (c cell) isEmpty() bool {
 	return c.form == bare && len(trim(c.text)) == 0 || c.form == spaced && len(c.text) == 0
 }
 
+// isWhiteSpace reports whether the cell has only white space, which is its value and not padding.
+func (c cell) isWhiteSpace() bool { return c.form != bare && len(c.text) > 0 && len(trim(c.text)) == 0 }
+
 // record is a row of cells as the file has it.
 type record struct {
 	cells []cell

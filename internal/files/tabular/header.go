@@ -49,7 +49,9 @@ func (l *layout) findHeader(records []*record) error {
 	}
 	l.skip++
 	for i := range l.names {
-		l.names[i] = head.at(i)
+		if l.names[i] = head.at(i); head.cells[i].isWhiteSpace() {
+			l.report("the name of column %d is only white space and was left out", i+1)
+		}
 	}
 	if !o.KeepRows && !o.AllText && len(below) > 1 && isUnits(below[0], below[1:]) && len(below[0].cells) <= len(l.names) {
 		l.skip++

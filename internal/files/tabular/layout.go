@@ -38,6 +38,8 @@ type layout struct {
 	plain bool
 	// ragged is true if records may differ in width, as in a sheet.
 	ragged bool
+	// width is the number of names before the first scan adds any. Both scans must select the same rows, so they use this number.
+	width int
 	// skip is the number of records before the first row. end, if it is not 0, is the number of records before the footer.
 	skip, end int
 }
@@ -192,10 +194,10 @@ func (l *layout) detectGrid(ctx context.Context) error {
 // isRow reports whether a record between header and footer is a row. A record without values is one if the file shows that it is
 // meant so: a program writes a row of NULLs as separators alone, while a spreadsheet writes its empty rows so.
 func (l *layout) isRow(r *record) bool {
-	if !l.grid {
+	if !l.grid || l.ragged && l.options.KeepRows {
 		return true
 	}
-	if len(r.cells) <= 1 && len(l.names) > 1 { // an empty line
+	if len(r.cells) <= 1 && l.width > 1 { // an empty line
 		return r.at(0) != "" || !r.isEmpty() && r.cells[0].form == absent
 	}
 	return !r.isEmpty() || l.options.KeepRows || l.plain && l.options.Target == nil || l.options.Target != nil && len(r.cells) > 1

@@ -117,7 +117,8 @@ type partSurvey struct {
 	lastRow, emptyRows int
 	gap                bool // an empty record follows the last row
 	empty, short       tally
-	falseTotal         int // the line of the last row if it has the label of a total
+	whiteSpace         tally // cells of white space that are in no row or beyond the last column
+	falseTotal         int   // the line of the last row if it has the label of a total
 	// warnings counts the records with each warning, by message, and messages lists these in order.
 	warnings map[string]*tally
 	messages []string
@@ -128,6 +129,7 @@ func (p *partSurvey) column(i int) *column { return p.s.columns[p.columns[i]] }
 // add reads a whole file and updates the statistics of its columns.
 func (s *survey) add(ctx context.Context, l *layout) error {
 	p := &partSurvey{part: part{layout: l}, s: s, lastRow: l.skip, warnings: make(map[string]*tally)}
+	l.width = len(l.names)
 	for _, c := range s.columns {
 		c.numbers[pointNumber].sum, c.numbers[commaNumber].sum = 0, 0
 	}
@@ -157,8 +159,10 @@ func (p *partSurvey) addRecord(r *record) error {
 		p.warnings[w.message].add([]byte(w.example), new(p.position(r)))
 	}
 	if p.grid && (r.isEmpty() || !p.isRow(r)) {
-		if len(r.cells) > 1 || len(p.names) == 1 {
+		if len(r.cells) > 1 || p.width == 1 || p.isRow(r) {
 			p.empty.add(nil, &position{p.file.Name, p.unit, r.line})
+		} else if slices.ContainsFunc(r.cells, cell.isWhiteSpace) {
+			p.whiteSpace.add(nil, new(p.position(r)))
 		}
 		if p.gap = true; p.isRow(r) && p.options.Target != nil { // text columns receive its cells, and there is no footer
 			return p.addRow(r)
@@ -190,13 +194,15 @@ func (p *partSurvey) addRecord(r *record) error {
 func (p *partSurvey) addRow(r *record) error {
 	at := p.position(r)
 	for i := len(p.names); i < len(r.cells); i++ {
-		if r.at(i) == "" {
-			continue
-		}
-		if p.options.Target != nil || !p.ragged && !p.options.KeepRows {
+		switch whiteSpace := r.cells[i].isWhiteSpace(); {
+		case r.at(i) == "" && !whiteSpace:
+		case p.options.Target == nil && (p.ragged || p.options.KeepRows):
+			p.names = append(p.names, make([]string, i+1-len(p.names))...)
+		case whiteSpace:
+			p.whiteSpace.add(nil, &at)
+		default:
 			return p.tooWide(r)
 		}
-		p.names = append(p.names, make([]string, i+1-len(p.names))...)
 	}
 	if err := p.addColumns(); err != nil {
 		return err
@@ -299,6 +305,9 @@ func (p *partSurvey) describe() {
 	default:
 		p.report("left out %s without values, first in %s; %s keeps them", count(p.empty.n, "row"), p.empty.at, keep)
 	}
+	if p.whiteSpace.n > 0 {
+		p.report("left out %s with only white space, first in %s", count(p.whiteSpace.n, "cell"), p.whiteSpace.at)
+	}
 	if p.short.n > 0 {
 		p.report("fewer cells than columns in %s, first in %s; the missing cells are NULL", count(p.short.n, "row"), p.short.at)
 	}
@@ -316,6 +325,9 @@ func (s *survey) dropUnusedColumns() {
 	for i, c := range s.columns {
 		if index[i] = -1; c.named || c.values+c.missing.n+c.nulls.n > 0 {
 			index[i], kept = len(kept), append(kept, c)
+		} else if c.longest > 0 || c.empty.n > 0 {
+			s.table.Findings = append(s.table.Findings,
+				fmt.Sprintf("column %s has no name and only white space or empty strings, and was left out", c.name))
 		}
 	}
 	s.columns = kept
