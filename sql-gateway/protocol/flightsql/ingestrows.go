@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -27,25 +28,28 @@ const (
 // target is the table that an ingestion fills.
 type target struct {
 	table string // quoted
-	// columns has an entry for each field of the stream. Its type is empty if the table lacks the column.
-	columns []targetColumn
+	// columns has an entry for each field of the stream.
+	columns []*targetColumn
 	// sqlMode is that of the session, with the modes that keep values from being adjusted or replaced.
 	sqlMode string
 }
 
 // describe reads the column types of a table.
 func (in *ingestion) describe(ctx context.Context, table string) (*target, error) {
-	t := &target{table: table, columns: make([]targetColumn, in.schema.NumFields())}
-	types := make(map[string]string)
+	t := &target{table: table, columns: make([]*targetColumn, in.schema.NumFields())}
+	columns := make(map[string]*targetColumn)
 	err := in.c.queryRowsIn(ctx, in.txn, func(row []string) error {
-		types[strings.Clone(strings.ToLower(row[0]))] = strings.Clone(row[1])
+		columns[strings.Clone(strings.ToLower(row[0]))] = parseTargetColumn(strings.Clone(row[1]), row[2])
 		return nil
-	}, "SHOW COLUMNS FROM "+table)
+	}, "SHOW FULL COLUMNS FROM "+table)
 	if err != nil {
 		return nil, err
 	}
 	for i, f := range in.schema.Fields() {
-		t.columns[i] = parseTargetColumn(types[strings.ToLower(f.Name)])
+		t.columns[i] = columns[strings.ToLower(f.Name)]
+		if t.columns[i] == nil {
+			return nil, status.Errorf(codes.InvalidArgument, "table %s has no column %s", table, f.Name)
+		}
 	}
 	return t, in.c.queryRowsIn(ctx, in.txn, func(row []string) error {
 		t.sqlMode = strings.TrimPrefix(row[0]+",NO_AUTO_VALUE_ON_ZERO,STRICT_ALL_TABLES", ",")
@@ -126,22 +130,38 @@ func (t *target) insertArguments(record arrow.Record, from int) (args []any, err
 
 // value returns the argument for a value of column i.
 func (t *target) value(i int, name string, a arrow.Array, row int) (any, error) {
-	if d, ok := a.(*array.Dictionary); ok && d.IsValid(row) {
-		a, row = d.Dictionary(), d.GetValueIndex(row)
-	}
+	a, row = leafOf(a, row)
 	if hasNanoseconds(a, row) {
 		return nil, status.Errorf(codes.InvalidArgument, "column %s has nanoseconds, which would be lost: round it to microseconds", name)
 	}
 	v, err := valueOf(a, row)
-	if err != nil {
+	if err != nil || v == nil {
 		return nil, err
 	}
-	argument, ok := t.columns[i].argument(v, a.DataType().ID())
+	const millisecondsPerDay = 86_400_000
+	if d, ok := a.(*array.Date64); ok && d.Value(row)%millisecondsPerDay != 0 {
+		v = time.UnixMilli(int64(d.Value(row))).UTC().Format(datetimeLayout) // valueOf drops the time of day
+	}
+	source := newSourceValue(v, a.DataType().ID())
+	argument, ok := t.columns[i].convert(source)
 	if !ok {
-		return nil, status.Errorf(codes.InvalidArgument, "column %s: %s cannot hold the value %.40q unchanged: cast or round it first",
-			name, t.columns[i].sqlType, textOf(v))
+		return nil, status.Errorf(codes.InvalidArgument, "column %s: %s cannot hold the %s value %.80q exactly: cast it first",
+			name, t.columns[i].sqlType, a.DataType(), source.text())
 	}
 	return argument, nil
+}
+
+// leafOf follows dictionaries and unions to the array that holds a value.
+func leafOf(a arrow.Array, row int) (arrow.Array, int) {
+	switch a := a.(type) {
+	case *array.Dictionary:
+		if a.IsValid(row) {
+			return leafOf(a.Dictionary(), a.GetValueIndex(row))
+		}
+	case array.Union:
+		return leafOf(a.Field(a.ChildID(row)), unionRow(a, row))
+	}
+	return a, row
 }
 
 // hasNanoseconds reports whether a value is a time with a fraction of a microsecond.
