@@ -39,12 +39,21 @@ func widened(t arrow.DataType) convert {
 // epoch is 1970-01-01 as value.Time counts days.
 const epoch = 719528
 
+// epochDays returns the days from 1970-01-01 to t. Year 0 has a leap day in Arrow's calendar, but not in MySQL's.
+func epochDays(t value.Time) int {
+	days := t.ToDays() - epoch
+	if t.Year() == 0 && t.Month() <= 2 {
+		days--
+	}
+	return days
+}
+
 func dates(a arrow.Array) (arrow.Array, error) {
 	in, nulls := a.(*array.Uint64).Uint64Values(), nullsOf(a)
 	out := make([]int32, len(in))
 	for i, v := range in {
 		if t := value.Time(v); t.IsValid() {
-			out[i] = int32(t.ToDays() - epoch)
+			out[i] = int32(epochDays(t))
 		} else {
 			nulls.set(i)
 		}
@@ -63,7 +72,7 @@ func times(a arrow.Array) (arrow.Array, error) {
 			continue
 		}
 		h, m, s, us := t.Clock()
-		out[i] = (int64(t.ToDays()-epoch)*day+int64(h*3600+m*60+s))*second + int64(us)
+		out[i] = (int64(epochDays(t))*day+int64(h*3600+m*60+s))*second + int64(us)
 	}
 	return primitive(localTime, nulls, len(in), arrow.Int64Traits.CastToBytes(out)), nil
 }

@@ -277,6 +277,14 @@ func (c *Converter) integer(f *Target, d datum.Datum, src *tipb.FieldType) (datu
 		return c.settle(f, v, fits, nil)
 	case datum.Float64:
 		d = roundedFloat(d.Float64())
+		switch x := d.Float64(); { // not through a decimal, which has only the digits that identify x
+		case x >= -1<<63 && x < 1<<63:
+			v, fits := f.fitInt(int64(x))
+			return c.settle(f, v, fits, nil)
+		case x >= 1<<63 && x < 1<<64 && column.IsUnsigned(f.ft):
+			v, fits := f.fitUint(uint64(x))
+			return c.settle(f, v, fits, nil)
+		}
 	case datum.Time: // rounded as a time, so that 59.6 seconds carry to the minute
 		d = datum.NewTime(d.Time().Round(0))
 	case datum.Duration:

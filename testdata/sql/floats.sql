@@ -48,3 +48,15 @@ OK, 3 rows affected
 0.1
 1
 3.3
+
+# A double keeps all its digits in an integer column.
+sql
+CREATE TABLE w (id INT PRIMARY KEY, s BIGINT, u BIGINT UNSIGNED);
+INSERT INTO w VALUES (1, POW(2, 62), POW(2, 63)), (2, -POW(2, 63), POW(2, 62)), (3, -POW(2, 62), -0.4e0);
+SELECT s, u FROM w ORDER BY id;
+----
+OK, 0 rows affected
+OK, 3 rows affected
+4611686018427387904	9223372036854775808
+-9223372036854775808	4611686018427387904
+-4611686018427387904	0
