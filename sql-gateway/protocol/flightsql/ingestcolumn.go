@@ -141,6 +141,9 @@ func (c *targetColumn) toInteger(v sourceValue) (any, bool) {
 
 func (c *targetColumn) toDecimal(v sourceValue) (any, bool) {
 	n, ok := v.number()
+	if f, isFloat := v.value.(float64); ok && isFloat && !new(big.Rat).Mul(n, c.unit).IsInt() {
+		n, ok = shortDecimal(f)
+	}
 	if !ok || c.unsigned && n.Sign() < 0 {
 		return nil, false
 	}

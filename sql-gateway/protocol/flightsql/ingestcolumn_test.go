@@ -40,7 +40,8 @@ func conversionCases() map[string][]conversionCase {
 		"BIGINT UNSIGNED": {{double, "9223372036854775808", "9223372036854775808"}, {integer, "-1", refused}},
 		"DECIMAL(30,0)":   {{double, pow62, pow62}, {double, "1e30", refused}, {double, "1e23", "99999999999999991611392"}},
 		"DECIMAL(12,2)": {
-			{single, "1073741824", "1073741824.00"}, {double, "-0.25", "-0.25"}, {double, "0.1", refused}, {text, `"1e-1"`, "0.10"},
+			{single, "1073741824", "1073741824.00"}, {double, "-0.25", "-0.25"}, {double, "0.1", "0.10"}, {text, `"1e-1"`, "0.10"},
+			{double, "0.30000000000000004", refused}, {double, "19.999", refused}, {single, "0.1", refused},
 			{integer, "10000000000", refused},
 		},
 		"FLOAT": {
@@ -49,7 +50,7 @@ func conversionCases() map[string][]conversionCase {
 		},
 		"DOUBLE": {
 			{integer, `"4611686018427388000"`, refused}, {unsigned, "9007199254740992", "9.007199254740992e15"}, {double, "0.1", "0.1"},
-			{decimal, `"0.1"`, refused}, {decimal, `"0.125"`, "0.125"}, {text, `"0.1"`, refused}, {double, `"Inf"`, refused},
+			{decimal, `"0.1"`, "0.1"}, {decimal, `"0.125"`, "0.125"}, {text, `"0.10000000000000001"`, refused}, {double, `"Inf"`, refused},
 		},
 		"DOUBLE(5,2)":         {{double, "19.99", "19.99"}, {double, "0.125", refused}, {double, "1000", refused}},
 		"FLOAT(5,2) UNSIGNED": {{single, "0.1", "0.10000000149011612"}, {single, "0.125", refused}, {single, "-1", refused}},
@@ -77,7 +78,7 @@ func conversionCases() map[string][]conversionCase {
 		},
 		"SET('a', 'b')": {{text, `"a,b"`, "a,b"}, {text, `""`, ""}, {text, `"b,a"`, refused}, {text, `"a,a"`, refused}},
 		"JSON": {
-			{boolean, "true", "true"}, {double, "2", "2.0"}, {single, "0.1", "0.10000000149011612"}, {decimal, `"0.1"`, refused},
+			{boolean, "true", "true"}, {double, "2", "2.0"}, {single, "0.1", "0.10000000149011612"}, {decimal, `"0.1"`, "0.1"},
 			{decimal, `"0.5"`, "0.5"}, {integer, "-7", "-7"}, {text, `"x"`, refused}, {binary, `"WzFd"`, "[1]"},
 			{date, `"2026-01-01"`, refused},
 		},

@@ -109,7 +109,18 @@ func (v sourceValue) unsigned(bits int) (_ uint64, ok bool) {
 	return n.Num().Uint64(), true
 }
 
-// double returns the value if it is exactly a float64.
+// shortDecimal returns the decimal number of up to 15 significant digits that f stands for, if there is one. Such a number survives
+// the conversion to a float64 and back.
+func shortDecimal(f float64) (_ *big.Rat, ok bool) {
+	const digits = 15
+	text := strconv.FormatFloat(f, 'e', digits-1, 64)
+	if back, err := strconv.ParseFloat(text, 64); err != nil || back != f {
+		return nil, false
+	}
+	return parseNumber(text)
+}
+
+// double returns the value if it is exactly a float64, or the shortDecimal of one.
 func (v sourceValue) double() (_ float64, ok bool) {
 	if f, ok := v.value.(float64); ok {
 		return f, true
@@ -118,7 +129,12 @@ func (v sourceValue) double() (_ float64, ok bool) {
 	if !ok {
 		return 0, false
 	}
-	return n.Float64()
+	f, exact := n.Float64()
+	if exact {
+		return f, true
+	}
+	short, ok := shortDecimal(f)
+	return f, ok && short.Cmp(n) == 0
 }
 
 // parseNumber parses a decimal number. It bounds the length and the exponent, on which the cost depends.
