@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 )
 
-// The state of a GROUP_CONCAT with ORDER BY is its rows in the order of their arrival. Each is the length of its sort key and of its
+// The state of a GROUP_CONCAT with ORDER BY is its rows in arrival order. Each is the length of its sort key and of its
 // text, as little-endian uint32, followed by both. Only spill files hold this state: it is not part of the DAG protocol.
 
 const concatRowHeaderBytes = 8

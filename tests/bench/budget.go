@@ -17,7 +17,7 @@ type budgeted struct {
 	lines []string
 }
 
-// clusterUsage is what a cluster has used since its start.
+// clusterUsage holds the counters of a cluster since its start.
 type clusterUsage struct {
 	processes workShares
 	syncs     float64 // of raft logs
@@ -67,7 +67,7 @@ func (b *budgeted) record(ctx context.Context, label string, run func() (result,
 }
 
 func (b *budgeted) report(w io.Writer) error {
-	_, err := io.WriteString(w, "\n| per transaction | size | connections | gateway, CPU ms | stores | placement driver | write calls | "+
-		"wake-ups | raft log syncs |\n| ---"+strings.Repeat(" | ---:", 8)+" |\n"+strings.Join(b.lines, ""))
+	_, err := io.WriteString(w, "\n| per transaction | size | connections | gateway, CPU ms | stores | placement driver | "+
+		"write calls | wake-ups | raft log syncs |\n| ---"+strings.Repeat(" | ---:", 8)+" |\n"+strings.Join(b.lines, ""))
 	return err
 }

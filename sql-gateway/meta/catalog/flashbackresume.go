@@ -13,7 +13,7 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// FinishFlashback restores all tables to ts without a gateway, as after an interrupted flashback. It cannot exclude transactions, so
+// FinishFlashback restores all tables to ts without a gateway, after an interrupted flashback. It cannot exclude transactions, so
 // it changes table definitions only if an interrupted flashback has made them unreadable. It returns when the running gateways have
 // loaded the result.
 func FinishFlashback(ctx context.Context, store Store, ts uint64) error {

@@ -76,8 +76,8 @@ func Rewrite(text string, mode mysql.SQLMode) (_ Text, changed bool, err error) 
 }
 
 // applyRules calls, for each token, the rule registered for its word. It visits the most deeply nested tokens first, so that the
-// rewrite of an outer expression includes the rewrites of its operands. At each depth, the words in clauses come last, because their
-// rewrites include the calls that follow them.
+// rewrite of an outer expression includes the rewrites of its operands. At each depth, the words in clauses come last, because
+// their rewrites include the calls that follow them.
 func (r *rewriter) applyRules(rules map[string]func(i int), clauses ...string) {
 	var found []int
 	for i, t := range r.tokens {
