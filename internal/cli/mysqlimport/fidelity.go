@@ -28,6 +28,10 @@ func (c *copier) checkDefinitions(ctx context.Context) error {
 			if (col.charset == "" || col.charset == "binary") && hasPaddedMember(col) {
 				c.result.addProblem("%s has a binary member that loses its trailing spaces", what)
 			}
+			if c.Follow && col.kind == "set" && hasEmptyMember(col) {
+				c.result.addNote("The SET column %s of %s has an empty member: later values may read with other commas here.",
+					col.name, t)
+			}
 			if err := c.result.addRefusal(what, c.copyDefault(ctx, t, col)); err != nil {
 				return err
 			}
@@ -76,6 +80,12 @@ func (c *copier) checkDefinitions(ctx context.Context) error {
 func hasPaddedMember(c column) bool {
 	return slices.ContainsFunc(syntax.Parts(c.fullType, 0), func(p syntax.Part) bool {
 		return p.Kind == syntax.String && strings.HasSuffix(p.Value(0), " ")
+	})
+}
+
+func hasEmptyMember(c column) bool {
+	return slices.ContainsFunc(syntax.Parts(c.fullType, 0), func(p syntax.Part) bool {
+		return p.Kind == syntax.String && p.Value(0) == ""
 	})
 }
 
@@ -180,10 +190,10 @@ func garbledLiteral(definition string) string {
 }
 
 // checkCascades reports the foreign keys through which a table outside the copy changes copied rows without the log showing it.
-// MySQL logs such changes since 9.6.
+// MySQL logs such changes since 9.6, but only for writes in row format.
 func (c *copier) checkCascades(ctx context.Context) error {
 	native, err := queryRow(ctx, c.from, "SHOW GLOBAL VARIABLES LIKE 'innodb_native_foreign_keys'")
-	if err != nil || native["Value"] == "OFF" {
+	if err != nil {
 		return err
 	}
 	version, err := queryStrings(ctx, c.from, "SELECT VERSION()")
@@ -198,7 +208,12 @@ func (c *copier) checkCascades(ctx context.Context) error {
 			return err
 		}
 		for _, row := range rows {
-			if !slices.Contains(c.result.Databases, row[2]) {
+			switch {
+			case slices.Contains(c.result.Databases, row[2]):
+			case native["Value"] == "OFF":
+				c.result.addNote("Foreign key %s of %s cascades from %s.%s, which is not copied. The cluster misses what a "+
+					"write to it cascades unless binlog_format is ROW.", row[1], object{"table", db, row[0]}, row[2], row[3])
+			default:
 				c.result.addProblem("%s: the source does not log what foreign key %s cascades from %s.%s; copy that database too",
 					object{"table", db, row[0]}, row[1], row[2], row[3])
 			}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -87,6 +88,15 @@ func New(ses Session, c *catalog.Catalog, log *slog.Logger) *Applier {
 	a := &Applier{ses: ses, catalog: c, log: log, statements: make(map[rowsKey]*rowsStatement), checks: true}
 	a.configureForRows()
 	return a
+}
+
+// Tables implements replica.Session.
+func (a *Applier) Tables() (tables []*schema.Table) {
+	current := a.catalog.Current()
+	for _, db := range current.Databases() {
+		tables = append(tables, current.Tables(db.Name)...)
+	}
+	return tables
 }
 
 // Close implements replica.Session.

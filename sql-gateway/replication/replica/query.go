@@ -56,11 +56,11 @@ func (a *assembler) query(h *replication.EventHeader, ev *replication.QueryEvent
 		}
 		return a.end(h)
 	case "SAVEPOINT":
-		a.savepoints = append(a.savepoints, savepoint{rest, a.rowsRead, len(t.Changes)})
+		a.savepoints = append(a.savepoints, savepoint{savepointName(rest), a.rowsRead, len(t.Changes)})
 		return nil
 	case "ROLLBACK":
 		if _, name, ok := strings.Cut(rest, "TO "); ok {
-			a.rollbackTo(name)
+			a.rollbackTo(savepointName(name))
 			return nil
 		}
 		// MariaDB logs the DROP TABLE of a failed CREATE OR REPLACE in a transaction that it rolls back. The table stays dropped.
@@ -129,15 +129,39 @@ type savepoint struct {
 	rows, changes int
 }
 
+// savepointName removes the quotes of a logged name. They depend on the session's sql_mode and sql_quote_show_create.
+func savepointName(text string) string {
+	if len(text) < 2 || text[0] != '`' && text[0] != '"' {
+		return text
+	}
+	quote := text[:1]
+	return strings.ReplaceAll(text[1:len(text)-1], quote+quote, quote)
+}
+
+// savepointCollation is utf8mb3_general_ci, in which sources compare the names of savepoints.
+const savepointCollation = 33
+
 // rollbackTo processes ROLLBACK TO SAVEPOINT. A source logs it, with the changes that it undoes, if the transaction has also used
 // non-transactional or temporary tables.
 func (a *assembler) rollbackTo(name string) {
+	collator, err := value.CollatorByID(-savepointCollation)
+	if err != nil {
+		a.refuse(err)
+		return
+	}
 	for i, s := range slices.Backward(a.savepoints) {
-		if strings.EqualFold(strings.Trim(s.name, "`\""), strings.Trim(name, "`\"")) {
-			a.savepoints = a.savepoints[:i+1]
-			a.discardAfter(s)
+		if collator.Compare([]byte(s.name+"."), []byte(name+".")) != 0 { // the suffix makes trailing spaces significant
+			continue
+		}
+		// Since 11.5, MariaDB compares identifiers in an accent-sensitive collation.
+		if a.version.MariaDB && a.version.AtLeast(11, 5) && !strings.EqualFold(s.name, name) {
+			a.refuse(sqlerr.NotSupported("savepoints of a replication source whose names differ only in accents: %s and %s",
+				s.name, name))
 			return
 		}
+		a.savepoints = a.savepoints[:i+1]
+		a.discardAfter(s)
+		return
 	}
 	a.refuse(sqlerr.New(mysql.ErrSpDoesNotExist, "SAVEPOINT", name))
 }

@@ -42,6 +42,20 @@ func TestRollbacksInTheLog(t *testing.T) {
 	assert.Equal(t, []string{"0", "1"}, assemble(0, 100, "BEGIN", "+", "ROLLBACK", "BEGIN", "+", "COMMIT"))
 }
 
+func TestSavepointNames(t *testing.T) {
+	for _, c := range [][4]string{ // two savepoints, the name in ROLLBACK TO, and the number of rows that remain
+		{"`é`", "`e`", "`é`", "2"},
+		{"`é`", "E", `"é"`, "2"},
+		{"`a`", "`a `", "`a`", "1"},
+		{"`a`", "`\"a\"`", "a", "1"},
+		{"`a``b`", "b", "\"a`b\"", "1"},
+		{"`a`", "`b`", "`c`", "refused"},
+	} {
+		got := assemble(0, 100, "BEGIN", "+", "SAVEPOINT "+c[0], "+", "SAVEPOINT "+c[1], "+", "ROLLBACK TO "+c[2], "COMMIT")
+		assert.Equal(t, c[3:], got, c)
+	}
+}
+
 // A refused transaction is read to its end, so that it can be skipped.
 func TestRefusedTransactionsEnd(t *testing.T) {
 	assert.Equal(t, []string{"refused", "1"}, assemble(0, 100, "BEGIN", "+", "DELETE FROM t", "+", "COMMIT", "BEGIN", "+", "COMMIT"))

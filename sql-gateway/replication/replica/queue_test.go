@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 // fakeSession records which rows are committed together. It blocks the first transaction until resume is closed, and fails the
@@ -40,6 +42,7 @@ func (c *fakeSession) Apply(_ context.Context, t *Transaction, _ Record) error {
 
 func (*fakeSession) Execute(context.Context, *Statement, *Filter, Record) error { return nil }
 func (*fakeSession) Await(context.Context, *Statement) (bool, error)            { return true, nil }
+func (*fakeSession) Tables() []*schema.Table                                    { return nil }
 func (*fakeSession) Close()                                                     {}
 
 func startWorkers(t *testing.T, sessions ...Session) *applier {

@@ -30,8 +30,11 @@ type runner struct {
 	savedAt time.Time
 	// skippedParts is set if parts of the incoming transaction were skipped.
 	skippedParts bool
-	// drift and defaulted belong to the current connection to the source.
-	drift *driftCheck
+	// The remaining fields belong to the current connection to the source.
+	drift     *driftCheck
+	fromScree bool
+	hazards   hazards
+	warned    map[string]bool // the messages that warnOnce has stored
 	// defaulted has the tables for which warnOfDefaults has warned.
 	defaulted map[object]bool
 }
@@ -147,7 +150,11 @@ func (r *runner) runOnce(ctx context.Context) (connected bool, err error) {
 	if r.drift, err = r.startDriftCheck(ctx, stream, p); err != nil {
 		return true, err
 	}
-	r.defaulted = make(map[object]bool)
+	r.defaulted, r.warned, r.hazards = make(map[object]bool), make(map[string]bool), hazards{}
+	r.fromScree = stream.ExpiresRows() // no other source has row TTL
+	if err := r.checkHazards(ctx, a); err != nil {
+		return true, err
+	}
 	r.state.Connected, r.state.Applying, r.state.IOError = true, true, nil
 	r.state.ServerID, r.state.ServerUUID = stream.Server()
 	r.saved, r.savedAt = p.Low.Seq, r.m.o.Now()
@@ -248,6 +255,9 @@ func (r *runner) applyOrSkip(ctx context.Context, a *applier, t *Transaction) er
 	if err := r.warnOfDefaults(ctx, t); err != nil {
 		return err
 	}
+	if err := r.warnOnce(ctx, r.hazards.skippedWrites(t, &r.ch.Filter)); err != nil {
+		return err
+	}
 	if t.Part {
 		return a.addPart(ctx, t)
 	}
@@ -258,6 +268,9 @@ func (r *runner) applyOrSkip(ctx context.Context, a *applier, t *Transaction) er
 		return err
 	}
 	if err := a.add(ctx, t); err != nil {
+		return err
+	}
+	if err := r.checkHazards(ctx, a); err != nil {
 		return err
 	}
 	return r.drift.note(ctx, t.Statement, nil) // other tables may refer to the new names
