@@ -27,7 +27,7 @@ type Oracle interface {
 
 // checkFutureTS rejects a request with a timestamp that the placement driver cannot have issued.
 func (s *Service) checkFutureTS(ctx context.Context, req any) error {
-	if s.d.Oracle == nil || req.(request).GetContext().GetStaleRead() { // stale reads are served only below the safe timestamp
+	if s.d.Oracle == nil { // stale reads are checked too: above the safe timestamp, a leader serves them like any other read
 		return nil
 	}
 	ts := greatestTS(req)

@@ -24,6 +24,9 @@ type Flashback struct {
 	// Prepared, if set, is called when nobody else reads or writes the ranges any more. The timestamp of the flashback is
 	// taken by then; an error calls the flashback off.
 	Prepared func(ctx context.Context) error
+	// Resuming, if set, is called before anything else is changed if an interrupted flashback has left regions closed. An error
+	// leaves them as they are.
+	Resuming func(ctx context.Context) error
 }
 
 // Flashback runs f: regions are cut at the bounds of the ranges, closed, put back, and opened again. Transactions that are
@@ -46,6 +49,11 @@ func (c *Client) Flashback(ctx context.Context, f Flashback) error {
 	resumed, err := c.finishTxns(ctx, f.Ranges, startTS)
 	if err != nil {
 		return fmt.Errorf("finish running transactions: %w", err)
+	}
+	if resumed && f.Resuming != nil {
+		if err := f.Resuming(ctx); err != nil {
+			return err
+		}
 	}
 	step := flashbackStep{c: c, version: f.Version, startTS: startTS}
 	err = step.each(ctx, f.Ranges, step.prepare)

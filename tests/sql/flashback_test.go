@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/session"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -260,4 +261,56 @@ func TestFlashbackIsUndone(t *testing.T) {
 	require.NoError(t, flashback(before))
 	c.Exec("CREATE TABLE other (v INT)")
 	require.ErrorContains(t, flashback(after), "FLASHBACK is not possible")
+}
+
+// interruptedStore ends a flashback with its regions closed, after it has been recorded.
+type interruptedStore struct {
+	catalog.Store
+	client *kvclient.Client
+}
+
+var errInterrupted = errors.New("interrupted")
+
+func (s interruptedStore) Flashback(ctx context.Context, f kvclient.Flashback) error {
+	rows := f.Ranges[len(f.Ranges)-1]
+	if err := s.client.Split(ctx, [][]byte{rows.Start, rows.End}); err != nil {
+		return err
+	}
+	start, err := s.client.TS(ctx)
+	if err != nil {
+		return err
+	}
+	err = s.client.Do(ctx, rows.Start, func(st kvclient.Store, pb *kvrpcpb.Context) (*errorpb.Error, error) {
+		request := &kvrpcpb.PrepareFlashbackToVersionRequest{Context: pb, Version: f.Version, StartTs: start}
+		resp, err := st.KvPrepareFlashbackToVersion(ctx, request)
+		return resp.GetRegionError(), err
+	})
+	return errors.Join(err, f.Prepared(ctx), errInterrupted)
+}
+
+// An interrupted flashback may have rewritten some rows only, so no flashback goes to a time between it and the next one.
+func TestFlashbackRefusesTornStates(t *testing.T) {
+	parallel(t)
+	c := testcluster.Start(t, testcluster.Options{})
+	c.Exec("CREATE TABLE t (id INT PRIMARY KEY)", "INSERT INTO t VALUES (1)")
+	then := now(t, c)
+	c.Exec("INSERT INTO t VALUES (2)")
+	require.ErrorIs(t, catalog.PutBack(t.Context(), interruptedStore{catalog.FromClient(c.Client), c.Client}, then), errInterrupted)
+	toTorn := fmt.Sprintf("FLASHBACK CLUSTER TO TSO %d", now(t, c))
+	_, err := c.DB.Exec(toTorn)
+	require.ErrorContains(t, err, fmt.Sprintf("go to TSO %d to finish it", then))
+	c.Exec(fmt.Sprintf("FLASHBACK CLUSTER TO TSO %d", then), "INSERT INTO t VALUES (3)")
+	_, err = c.DB.Exec(toTorn)
+	require.ErrorContains(t, err, "rewritten only some rows")
+	c.Exec(fmt.Sprintf("FLASHBACK CLUSTER TO TSO %d", now(t, c)))
+}
+
+// A stale read in the future must not raise the store's maximum read timestamp, above which later transactions commit.
+func TestStaleReadInTheFutureIsRefused(t *testing.T) {
+	parallel(t)
+	c := testcluster.Start(t, testcluster.Options{})
+	future := c.Client.BeginAt(tso.Add(now(t, c), time.Hour))
+	defer future.Rollback()
+	_, err := future.Get(t.Context(), []byte("key"))
+	require.ErrorContains(t, err, "ahead of the placement driver's")
 }

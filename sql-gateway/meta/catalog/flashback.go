@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 
@@ -148,18 +149,54 @@ func lostSince(then *schema.Snapshot, find func(id int64) (*schema.Table, error)
 // a new version of the schema. It is written while the tables are closed and after the timestamp of the flashback was
 // taken: a change of the schema that has begun before conflicts with it, and what begins later sees what is put back.
 func PutBack(ctx context.Context, store Store, ts uint64) error {
-	return store.Flashback(ctx, kvclient.Flashback{Ranges: flashbackRanges(), Version: ts, Prepared: func(ctx context.Context) error {
-		for {
-			if err := raiseVersion(ctx, store, ts); !isRace(err) {
+	var last lastFlashback
+	err := inTxn(ctx, store, func(txn Txn) (err error) {
+		last, err = readLastFlashback(ctx, txn)
+		return err
+	})
+	if err == nil {
+		err = checkNotTorn(last.Torn, ts)
+	}
+	if err != nil {
+		return err
+	}
+	record, resuming := lastFlashback{Target: ts, Torn: last.Torn}, false
+	if record.Started, err = store.TS(ctx); err != nil {
+		return err
+	}
+	err = store.Flashback(ctx, kvclient.Flashback{
+		Ranges: flashbackRanges(), Version: ts,
+		Resuming: func(context.Context) error {
+			resuming = true
+			return checkNotTorn(last.tornUntil(math.MaxUint64), ts)
+		},
+		Prepared: func(ctx context.Context) error {
+			now, err := store.TS(ctx) // after the commit timestamp of the rewritten rows
+			if err != nil {
 				return err
 			}
-		}
-	}})
+			if resuming {
+				record.Torn = last.tornUntil(now)
+			}
+			for {
+				if err := raiseVersion(ctx, store, record); !isRace(err) {
+					return err
+				}
+			}
+		},
+	})
+	if err != nil {
+		return err
+	}
+	if err := finishLastFlashback(context.WithoutCancel(ctx), store, record.Started); err != nil {
+		return fmt.Errorf("flashback finished, but that cannot be recorded: %w", err)
+	}
+	return nil
 }
 
-// raiseVersion tells gateways, and the binary log if the schema has changed since ts.
-func raiseVersion(ctx context.Context, store Store, ts uint64) error {
-	past := store.BeginAt(ts)
+// raiseVersion tells gateways, and the binary log if the schema has changed since the flashback's target.
+func raiseVersion(ctx context.Context, store Store, record lastFlashback) error {
+	past := store.BeginAt(record.Target)
 	defer past.Rollback()
 	then, err := getInt(ctx, past, versionKey)
 	if err != nil {
@@ -182,7 +219,8 @@ func raiseVersion(ctx context.Context, store Store, ts uint64) error {
 	if err := txn.Set(versionKey, strconv.AppendInt(nil, version+1, 10)); err != nil {
 		return err
 	}
-	if err := setJSON(txn, lastFlashbackKey, lastFlashback{Target: ts, Version: version + 1}); err != nil {
+	record.Version = version + 1
+	if err := setJSON(txn, lastFlashbackKey, record); err != nil {
 		return err
 	}
 	return txn.Commit(ctx)

@@ -17,6 +17,13 @@ import (
 // it changes table definitions only if an interrupted flashback has made them unreadable. It returns when the running gateways have
 // loaded the result.
 func FinishFlashback(ctx context.Context, store Store, ts uint64) error {
+	now, err := store.TS(ctx)
+	if err != nil {
+		return err
+	}
+	if ts > now {
+		return fmt.Errorf("timestamp %d is in the future", ts)
+	}
 	if err := checkSameTables(ctx, store, ts); err != nil && !errors.Is(err, kvclient.ErrInFlashback) {
 		return err
 	}

@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"strings"
 
@@ -14,12 +13,6 @@ import (
 // A flashback deletes later tables, partitions and indexes by writing versions, so their data stays until garbage collection. No
 // record of the catalog refers to it any more, however. It is known to be intact only while the schema has not changed again.
 
-// lastFlashback is the record of the most recent flashback.
-type lastFlashback struct {
-	Target  uint64 `json:"target"`  // the timestamp that it restored
-	Version int64  `json:"version"` // the schema version that it wrote
-}
-
 // undoesFlashback reports whether the last schema change is a flashback, and then, the schema at ts, is the one just before it.
 func undoesFlashback(ctx context.Context, store Store, ts uint64, then *schema.Snapshot) (undoes bool, err error) {
 	past := store.BeginAt(ts)
@@ -29,13 +22,9 @@ func undoesFlashback(ctx context.Context, store Store, ts uint64, then *schema.S
 		return false, err
 	}
 	var last lastFlashback
-	err = inTxn(ctx, store, func(txn Txn) error {
-		text, err := txn.Get(ctx, lastFlashbackKey)
-		if err != nil || text == nil {
+	err = inTxn(ctx, store, func(txn Txn) (err error) {
+		if last, err = readLastFlashback(ctx, txn); err != nil {
 			return err
-		}
-		if err := json.Unmarshal(text, &last); err != nil {
-			return fmt.Errorf("meta key %q: %w", lastFlashbackKey, err)
 		}
 		version, err := getInt(ctx, txn, versionKey)
 		undoes = version == last.Version && versionThen == version-1
