@@ -81,7 +81,7 @@ func (f File) decompress(ctx context.Context, read func(n int)) (*decompressed, 
 	case len(magic) == magicBytes && magic[:3] == "BZh" && isDigit(rune(magic[3])):
 		z, err = bzip2.NewReader(p.Reader), nil
 	case magic == "\xfd7zX":
-		z, err = xz.NewReader(&xzGuard{r: p.Reader})
+		z, err = xz.NewReader(&xzGuard{r: &xzFooterReader{r: p.Reader}})
 	default:
 		return p, nil
 	}
@@ -95,6 +95,8 @@ func (f File) decompress(ctx context.Context, read func(n int)) (*decompressed, 
 // windowMax bounds the memory of a decompressor.
 const windowMax = 512 << 20
 
+var errTruncated = errors.New("the compressed file is truncated")
+
 // truncationReader replaces a decompressor's io.ErrUnexpectedEOF, which io.ReadFull's callers would take for the end of the text.
 type truncationReader struct{ io.Reader }
 
@@ -102,7 +104,7 @@ type truncationReader struct{ io.Reader }
 func (t truncationReader) Read(p []byte) (int, error) {
 	n, err := t.Reader.Read(p)
 	if errors.Is(err, io.ErrUnexpectedEOF) {
-		err = errors.New("the compressed file is truncated")
+		err = errTruncated
 	}
 	return n, err
 }
@@ -134,6 +136,40 @@ func (g *xzGuard) Read(p []byte) (int, error) {
 		err = nil
 	}
 	return n, err
+}
+
+// xzFooterReader fails at the end of an xz file that does not end with a stream footer and optional padding. The xz library
+// verifies an index and a footer that it finds, but accepts a file that ends before or within a block header.
+type xzFooterReader struct {
+	r     io.Reader
+	tail  [12]byte // the bytes that end with the last nonzero byte
+	zeros int      // the number of zero bytes after tail, up to its length
+}
+
+// Read implements io.Reader.
+func (f *xzFooterReader) Read(p []byte) (int, error) {
+	n, err := f.r.Read(p)
+	data := bytes.TrimRight(p[:n], "\x00")
+	if len(data) > 0 {
+		var zeros [len(f.tail)]byte
+		f.push(zeros[:f.zeros])
+		f.push(data)
+		f.zeros = 0
+	}
+	f.zeros = min(f.zeros+n-len(data), len(f.tail))
+	if errors.Is(err, io.EOF) {
+		sum, fields, magic := f.tail[:4], f.tail[4:10], f.tail[10:]
+		if string(magic) != "YZ" || crc32.ChecksumIEEE(fields) != binary.LittleEndian.Uint32(sum) {
+			err = errTruncated
+		}
+	}
+	return n, err
+}
+
+func (f *xzFooterReader) push(b []byte) {
+	b = b[max(len(b)-len(f.tail), 0):]
+	kept := copy(f.tail[:], f.tail[len(b):])
+	copy(f.tail[kept:], b)
 }
 
 // head returns the first bytes of the decompressed file.
