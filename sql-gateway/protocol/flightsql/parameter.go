@@ -54,7 +54,7 @@ func eachRow(r flight.MessageReader, do func([]any) error) error {
 		for row := range int(record.NumRows()) {
 			args := make([]any, record.NumCols())
 			for i, a := range record.Columns() {
-				if args[i], err = valueOf(a, row); err != nil {
+				if args[i], err = argumentOf(a, row); err != nil {
 					return err
 				}
 			}
@@ -82,7 +82,7 @@ const (
 	instantLayout  = datetimeLayout + "-07:00"
 )
 
-// valueOf converts an Arrow value to an argument for the MySQL driver.
+// valueOf converts an Arrow value to an argument for the MySQL driver. It rounds times to microseconds.
 func valueOf(a arrow.Array, row int) (any, error) {
 	if a.IsNull(row) || a.DataType().ID() == arrow.NULL {
 		return nil, nil
@@ -102,19 +102,24 @@ func valueOf(a arrow.Array, row int) (any, error) {
 	case *array.Time32:
 		return a.Value(row).ToTime(a.DataType().(*arrow.Time32Type).Unit).Format(clockLayout), nil
 	case *array.Time64:
-		return a.Value(row).ToTime(a.DataType().(*arrow.Time64Type).Unit).Format(clockLayout), nil
+		t := a.Value(row).ToTime(a.DataType().(*arrow.Time64Type).Unit)
+		rounded := t.Round(time.Microsecond)
+		if rounded.Day() != t.Day() {
+			return "24:00:00", nil
+		}
+		return rounded.Format(clockLayout), nil
 	case *array.Timestamp:
 		t, layout := a.DataType().(*arrow.TimestampType), datetimeLayout
 		if t.TimeZone != "" {
 			layout = instantLayout // the session converts it to its own time zone
 		}
-		return a.Value(row).ToTime(t.Unit).Format(layout), nil
+		return a.Value(row).ToTime(t.Unit).Round(time.Microsecond).Format(layout), nil
 	case *array.Duration:
 		n, unit := time.Duration(a.Value(row)), a.DataType().(*arrow.DurationType).Unit.Multiplier()
 		if n*unit/unit != n {
 			return nil, status.Errorf(codes.InvalidArgument, "the duration %s is out of range", a.ValueStr(row))
 		}
-		return formatDuration(n * unit), nil
+		return formatDuration((n * unit).Round(time.Microsecond)), nil
 	case *array.Dictionary:
 		return valueOf(a.Dictionary(), a.GetValueIndex(row))
 	case array.Union:

@@ -87,7 +87,10 @@ func (p *prepared) execution(s *session, args []any) execution {
 			}
 			p.session, p.st = s, st
 		}
-		return p.st.ExecContext(ctx, args...)
+		plain, typed := p.splitArgs(args)
+		s.typed = typed
+		defer func() { s.typed = nil }()
+		return p.st.ExecContext(ctx, plain...)
 	}
 }
 

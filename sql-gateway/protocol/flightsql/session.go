@@ -17,14 +17,15 @@ import (
 )
 
 // session is a connection to the gateway, owned by a client. It runs one statement at a time: a statement holds lock until it has
-// ended. lock also guards txn and described. mu guards changes of current, so that kill never cancels a later statement.
+// ended. lock also guards txn, typed and described. mu guards changes of current, so that kill never cancels a later statement.
 type session struct {
 	gateway Gateway
 	id      uint64
 	db      *sql.DB
 	conn    *sql.Conn
 	lock    sessionLock
-	txn     string // handle of the session's transaction, or empty
+	txn     string       // handle of the session's transaction, or empty
+	typed   []wire.Param // typed parameters of the running statement; see splitArgs
 
 	mu      sync.Mutex
 	current *result // result of the running statement
@@ -48,7 +49,7 @@ func openSession(ctx context.Context, g Gateway, l *login) (*session, error) {
 	cfg.Net, cfg.Addr, cfg.Logger = "relay", "gateway", &mysql.NopLogger{}
 	cfg.ConnectionAttributes = "program_name:Flight SQL"
 	cfg.DialFunc = func(context.Context, string, string) (conn net.Conn, err error) {
-		conn, s.id = g.Relay(&wire.Relay{Addr: l.addr, TLS: l.tls, Results: s})
+		conn, s.id = g.Relay(&wire.Relay{Addr: l.addr, TLS: l.tls, Results: s, Bind: s.bindTyped})
 		return conn, nil
 	}
 	db, err := sqlclient.Statements.Open(cfg)

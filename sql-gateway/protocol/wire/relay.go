@@ -17,6 +17,9 @@ type Relay struct {
 	// TLS is the TLS state of the client's own connection, or nil if that is not encrypted.
 	TLS     *tls.ConnectionState
 	Results Results
+	// Bind, if not nil, may replace the parameters of a prepared statement before it runs, to give them types that the service's
+	// driver cannot send. It is called while the service waits for the response.
+	Bind func(params []Param)
 }
 
 // Results receives the result sets of a relayed connection. On the connection itself, an OK packet replaces each result set. The

@@ -122,6 +122,9 @@ func (c *Conn) execute(ctx context.Context, arg []byte) error {
 	if err != nil {
 		return err
 	}
+	if c.relay != nil && c.relay.Bind != nil {
+		c.relay.Bind(args)
+	}
 	w := &Writer{c: c, binary: true}
 	if flags&cursorReadOnly != 0 {
 		w.cursorOf = st
