@@ -3,6 +3,7 @@ package flightsql
 import (
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -28,7 +29,9 @@ func argumentOf(a arrow.Array, row int) (any, error) {
 	}
 	switch v := v.(type) {
 	case []byte:
-		return typedArg{v, wire.BinaryParam(v)}, nil
+		if !utf8.Valid(v) { // other bytes are text, as released programs expect in calls such as JSON_EXTRACT
+			return typedArg{v, wire.BinaryParam(v)}, nil
+		}
 	case string:
 		a, row = leafOf(a, row)
 		if param, ok := typedParam(a, row, v); ok {
