@@ -36,7 +36,7 @@ func (s *logStream) Catalog(ctx context.Context) (SourceCatalog, error) {
 	if err != nil {
 		return nil, err
 	}
-	const settings = "SET NAMES utf8mb4, sql_mode = '', sql_quote_show_create = 1, time_zone = '+00:00', lock_wait_timeout = 2"
+	const settings = "SET time_zone = '+00:00', lock_wait_timeout = 2"
 	if _, err := conn.Execute(settings); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}

@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"log/slog"
 	"strconv"
@@ -176,13 +177,30 @@ func inspectSource(ctx context.Context, ch *Channel, from Position) (info source
 
 const connectTimeout = 10 * time.Second
 
+// sessionSettings override the source's global variables that would end a query or change its result. All sources have those of
+// the first statement.
+var sessionSettings = []string{
+	"SET NAMES utf8mb4, sql_mode = '', sql_quote_show_create = 1, autocommit = 1, sql_big_selects = 1, " +
+		"sql_select_limit = 9223372036854775807",
+	"SET max_execution_time = 0", "SET max_statement_time = 0", "SET show_gipk_in_create_table_and_information_schema = ON",
+}
+
 // connect opens a connection for queries to the source.
 func connect(ctx context.Context, ch *Channel) (*client.Conn, error) {
-	return client.ConnectWithContext(ctx, ch.Addr(), ch.User, ch.Password, "", connectTimeout, func(c *client.Conn) error {
+	conn, err := client.ConnectWithContext(ctx, ch.Addr(), ch.User, ch.Password, "", connectTimeout, func(c *client.Conn) error {
 		c.SetTLSConfig(tlsOf(ch))
 		c.ReadTimeout = readTimeout(ch)
 		return nil
 	})
+	if err != nil {
+		return nil, err
+	}
+	for i, statement := range sessionSettings {
+		if _, err := conn.Execute(statement); err != nil && (i == 0 || sourceCode(err) != binlog.ER_UNKNOWN_SYSTEM_VARIABLE) {
+			return nil, errors.Join(err, conn.Close())
+		}
+	}
+	return conn, nil
 }
 
 func queryString(conn *client.Conn, query string) (string, error) {
