@@ -34,14 +34,7 @@ func (o *Options) connect(ctx context.Context) (from, to *server, err error) {
 	if to, err = connect(ctx, o.Server, sqlclient.Tool); err != nil {
 		return nil, nil, err
 	}
-	if from, err = connect(ctx, o.Source.Server, sqlclient.Portable); err != nil {
-		to.close()
-		return nil, nil, fmt.Errorf("source: %w", err)
-	}
-	// MySQL can hide the primary keys that it has generated, which are in its log all the same.
-	err = exec(ctx, from, "SET SESSION show_gipk_in_create_table_and_information_schema = ON")
-	if err != nil && !isCode(err, codeUnknownVariable) {
-		from.close()
+	if from, err = o.Source.connect(ctx); err != nil {
 		to.close()
 		return nil, nil, fmt.Errorf("source: %w", err)
 	}

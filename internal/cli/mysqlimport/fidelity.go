@@ -64,17 +64,50 @@ func (c *copier) checkDefinitions(ctx context.Context) error {
 		return err
 	}
 	c.result.Problems = append(c.result.Problems, dangling...)
-	if !c.Follow {
-		return nil
-	}
-	status, err := logStatus(ctx, c.from)
+	prepared, _, err := preparedXA(ctx, c.from)
 	if err != nil {
 		return err
 	}
-	if status["Binlog_Do_DB"]+status["Binlog_Ignore_DB"] != "" {
-		c.result.addNote("The source has binlog-do-db or binlog-ignore-db: it does not log DDL from sessions in an excluded database.")
+	if prepared != "" {
+		c.result.addNote("The copy lacks the changes of the source's %s.", prepared)
+	}
+	if err := c.noteKeyPartitions(ctx); err != nil || !c.Follow {
+		return err
+	}
+	filtered, err := logFilterWarning(ctx, c.from)
+	if err != nil {
+		return err
+	}
+	if filtered != "" {
+		c.result.addNote("%s.", filtered)
 	}
 	return c.checkCascades(ctx)
+}
+
+// isPartitionedByKey reports whether a result of SHOW CREATE TABLE has the clause PARTITION BY KEY.
+func isPartitionedByKey(definition string) bool {
+	parts := syntax.Parts(definition, 0)
+	for i := 2; i < len(parts); i++ {
+		if parts[i].Word == "key" && (parts[i-1].Word == "by" || parts[i-1].Word == "linear" && parts[i-2].Word == "by") {
+			return true
+		}
+	}
+	return false
+}
+
+// noteKeyPartitions names the tables whose rows are in other partitions here, because Scree has its own hash function.
+func (c *copier) noteKeyPartitions(ctx context.Context) error {
+	version, err := queryStrings(ctx, c.from, "SELECT VERSION()")
+	if err != nil || strings.Contains(version[0], "-Scree") {
+		return err
+	}
+	for _, t := range c.objects.tables {
+		if isPartitionedByKey(c.definitions[t.object].text) {
+			c.result.addNote("The KEY partitions of %s hold other rows here: a statement that names one, such as TRUNCATE PARTITION, "+
+				"affects other rows than at the source.", t)
+		}
+	}
+	return nil
 }
 
 func hasPaddedMember(c column) bool {

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // WritesSince describes what has been changed in the databases of the source since a position of its log, such as Cutover.End. It
@@ -18,7 +16,7 @@ func WritesSince(ctx context.Context, source *Source, since string) (writes []st
 	if _, err := strconv.ParseUint(offset, 10, 64); err != nil {
 		return nil, fmt.Errorf("%q is not a position of the form FILE:OFFSET", since)
 	}
-	from, err := connect(ctx, source.Server, sqlclient.Portable)
+	from, err := source.connect(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("source: %w", err)
 	}
@@ -60,6 +58,9 @@ func WritesSince(ctx context.Context, source *Source, since string) (writes []st
 
 // describeWrite describes an event of SHOW BINLOG EVENTS that may change one of the databases. It returns "" for any other.
 func describeWrite(kind, info string, databases []string) string {
+	if kind == "Query" && strings.HasPrefix(info, "XA COMMIT ") { // its rows were logged at XA PREPARE, which may be earlier
+		return fmt.Sprintf("statement %q, which may have changed any database", info)
+	}
 	for _, db := range databases {
 		switch {
 		case kind == "Table_map" && strings.Contains(info, " ("+db+"."):

@@ -70,6 +70,15 @@ func checkLog(ctx context.Context, q querier, databases []string) error {
 	return err
 }
 
+// logFilterWarning returns a warning if the source filters its log by database.
+func logFilterWarning(ctx context.Context, q querier) (string, error) {
+	status, err := logStatus(ctx, q)
+	if err != nil || status["Binlog_Do_DB"]+status["Binlog_Ignore_DB"] == "" {
+		return "", err
+	}
+	return "The source has binlog-do-db or binlog-ignore-db: it does not log DDL from sessions in an excluded database", nil
+}
+
 // checkRelayedChanges returns an error if the source is itself a replica, and keeps what it applies out of its log.
 func checkRelayedChanges(ctx context.Context, q querier) error {
 	setting, err := queryRow(ctx, q, "SHOW GLOBAL VARIABLES LIKE 'log_slave_updates'")

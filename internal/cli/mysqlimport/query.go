@@ -27,9 +27,11 @@ type server struct {
 	*sql.Conn
 	// pool opens further connections. It keeps no idle ones, so closing a connection releases its locks and its transaction.
 	pool *sql.DB
+	// optional has assignments to session variables that only some servers have.
+	optional []string
 }
 
-func connect(ctx context.Context, config *mysql.Config, base sqlclient.Settings) (*server, error) {
+func connect(ctx context.Context, config *mysql.Config, base sqlclient.Settings, optional ...string) (*server, error) {
 	config = config.Clone()
 	config.Params = base.With(config.Params).With(sessionSettings)
 	if err := config.Apply(mysql.Charset("utf8mb4", "")); err != nil {
@@ -39,9 +41,9 @@ func connect(ctx context.Context, config *mysql.Config, base sqlclient.Settings)
 	if err != nil {
 		return nil, err
 	}
-	s := &server{pool: sql.OpenDB(connector)}
+	s := &server{pool: sql.OpenDB(connector), optional: optional}
 	s.pool.SetMaxIdleConns(0)
-	if s.Conn, err = s.pool.Conn(ctx); err != nil {
+	if s.Conn, err = s.open(ctx); err != nil {
 		return nil, errors.Join(err, s.pool.Close())
 	}
 	return s, nil
@@ -57,6 +59,11 @@ func (s *server) open(ctx context.Context, statements ...string) (*sql.Conn, err
 	conn, err := s.pool.Conn(ctx)
 	if err != nil {
 		return nil, err
+	}
+	for _, setting := range s.optional {
+		if err := exec(ctx, conn, "SET SESSION "+setting); err != nil && !isCode(err, codeUnknownVariable) {
+			return nil, errors.Join(err, conn.Close())
+		}
 	}
 	if err := exec(ctx, conn, statements...); err != nil {
 		conn.Close()
@@ -179,6 +186,7 @@ const (
 	codeSpecificAccessDenied = 1227
 	codeNotSupported         = 1235
 	codeNoSuchRoutine        = 1305
+	codeXAResourceManager    = 1401
 	codeUnknownPrivilege     = 3929
 )
 

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/go-sql-driver/mysql"
+
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // Source is a running server and the databases to migrate from it.
@@ -48,6 +50,13 @@ func ParseURL(text string) (*Source, error) {
 		s.Databases = strings.Split(path, ",")
 	}
 	return s, nil
+}
+
+// connect connects to the source, and overrides the global variables that would end a query or hide a part of its result.
+func (s *Source) connect(ctx context.Context) (*server, error) {
+	return connect(ctx, s.Server, sqlclient.Portable.With(sqlclient.Settings{"sql_big_selects": "1"}),
+		"max_execution_time = 0", "max_statement_time = 0", "sql_auto_is_null = 0",
+		"show_gipk_in_create_table_and_information_schema = ON") // generated primary keys are in the log even if they are hidden
 }
 
 // systemDatabases are not migrated by default.

@@ -13,7 +13,8 @@ const switchTimeout = 30 * time.Second
 
 // Cutover is the result of Switch.
 type Cutover struct {
-	// ChannelWarnings name the columns in which replicated statements may have left other values than at the source.
+	// ChannelWarnings name the columns in which replicated statements may have left other values than at the source, and
+	// the changes that the channel may have missed.
 	ChannelWarnings []string
 	// Paused is how long writes were unavailable.
 	Paused time.Duration
@@ -48,6 +49,14 @@ func Switch(ctx context.Context, o Options) (*Cutover, error) {
 	} else if len(dangling) > 0 {
 		return nil, errors.New("switch aborted; keep writing to the source: " + strings.Join(dangling, "; "))
 	}
+	unlisted, err := checkNoPreparedXA(ctx, from)
+	if err != nil {
+		return nil, fmt.Errorf("switch aborted; keep writing to the source: %w", err)
+	}
+	filtered, err := logFilterWarning(ctx, from)
+	if err != nil {
+		return nil, fmt.Errorf("source: %w", err)
+	}
 	state, err := readOnlyState(ctx, from)
 	if err != nil {
 		return nil, fmt.Errorf("source: %w", err)
@@ -63,6 +72,11 @@ func Switch(ctx context.Context, o Options) (*Cutover, error) {
 	}
 	if err != nil {
 		return nil, fmt.Errorf("the cluster has all changes and the source stays read-only, but the switch is incomplete: %w", err)
+	}
+	for _, w := range []string{filtered, unlisted} {
+		if w != "" {
+			warnings = append(warnings, w)
+		}
 	}
 	return &Cutover{
 		Paused: time.Since(begin), Warning: state.warning, ChannelWarnings: warnings, End: fmt.Sprintf("%s:%d", at.file, at.offset),
@@ -126,6 +140,9 @@ func drain(ctx context.Context, from, to querier, channel string, state readOnly
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, switchTimeout, fmt.Errorf("the cluster did not catch up within %s", switchTimeout))
 	defer cancel()
+	if _, err := checkNoPreparedXA(ctx, from); err != nil { // one may have been prepared since the first check
+		return at, err
+	}
 	if at, err = logEnd(ctx, from); err != nil {
 		return at, err
 	}

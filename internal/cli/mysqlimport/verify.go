@@ -58,6 +58,13 @@ func Verify(ctx context.Context, o Options) (*Comparison, error) {
 	if result.Differences, err = o.Source.hiddenObjects(ctx, from, databases); err != nil {
 		return nil, fmt.Errorf("source: %w", err)
 	}
+	prepared, _, err := preparedXA(ctx, from)
+	if err != nil {
+		return nil, fmt.Errorf("source: %w", err)
+	}
+	if prepared != "" {
+		result.NotCompared = append(result.NotCompared, "the changes of the source's "+prepared)
+	}
 	source, err := listObjects(ctx, from, databases)
 	if err != nil {
 		return nil, fmt.Errorf("source: %w", err)
