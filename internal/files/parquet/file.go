@@ -86,6 +86,9 @@ func Open(r io.ReaderAt, size int64) (*File, error) {
 		return nil, errors.New("encrypted Parquet files are not supported")
 	}
 	f := &File{r: r, size: size, groups: meta.RowGroups}
+	if err := f.checkSingleFile(size - int64(len(tail)) - length); err != nil {
+		return nil, err
+	}
 	root, err := f.readNode(&meta.Schema, nil, 0)
 	if err != nil {
 		return nil, err

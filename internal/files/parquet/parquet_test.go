@@ -169,3 +169,10 @@ func FuzzValues(f *testing.F) {
 		decodeHadoopLZ4(make([]byte, physical), data)
 	})
 }
+
+func TestConcatenatedFilesAreRefused(t *testing.T) {
+	one := write(t, randomRows(3), &writer.Uncompressed, 2)
+	two := bytes.Repeat(one, 2)
+	_, err := Open(bytes.NewReader(two), int64(len(two)))
+	require.ErrorIs(t, err, errConcatenated)
+}

@@ -41,6 +41,7 @@ type columnChunk struct {
 	MetaData struct {
 		Codec                format.CompressionCodec `thrift:"4,required"`
 		NumValues            int64                   `thrift:"5,required"`
+		CompressedSize       int64                   `thrift:"7,optional"`
 		DataPageOffset       int64                   `thrift:"9,required"`
 		DictionaryPageOffset int64                   `thrift:"11,optional"`
 	} `thrift:"3,optional"`
