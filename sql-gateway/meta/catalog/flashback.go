@@ -178,8 +178,11 @@ func PutBack(ctx context.Context, store Store, ts uint64) error {
 			if resuming {
 				record.Torn = last.tornUntil(now)
 			}
-			for {
-				if err := raiseVersion(ctx, store, record); !isRace(err) {
+			for attempt := 1; ; attempt++ {
+				if err := raiseVersion(ctx, store, record); !isRace(err) || attempt == raiseAttempts {
+					return err
+				}
+				if err := pause(ctx, membersPoll); err != nil {
 					return err
 				}
 			}
@@ -193,6 +196,9 @@ func PutBack(ctx context.Context, store Store, ts uint64) error {
 	}
 	return nil
 }
+
+// raiseAttempts bounds the retries of raiseVersion, during which all tables are closed.
+const raiseAttempts = 500
 
 // raiseVersion tells gateways, and the binary log if the schema has changed since the flashback's target.
 func raiseVersion(ctx context.Context, store Store, record lastFlashback) error {
