@@ -128,7 +128,7 @@ func (c *Converter) duration(f *Target, d datum.Datum, src *tipb.FieldType) (dat
 		v, err = value.DurationFromDecimal(dec, fsp)
 	default:
 		if text := c.text(d, src); len(value.TrimSpaces(text)) > 0 { // the empty string is 00:00:00
-			v, err = value.ParseDuration(text, fsp)
+			v, err = value.ParseDurationIn(text, fsp, c.Location)
 		}
 	}
 	if err != nil {

@@ -49,3 +49,17 @@ sql
 SELECT ADDTIME(101112, 1), SUBTIME(101112, 2), TIMEDIFF(101112, 1), ADDTIME(20200101101112, 1), ADDTIME(1.5, 1), ADDTIME('101112', 1), ADDTIME(-101112, 1);
 ----
 10:11:13	10:11:10	10:11:11	2020-01-01 10:11:13	00:00:02.500000	2010-11-12 00:00:01	-10:11:11
+
+# A compound unit reads a time as text, and a TIME column converts a string with an offset to the session's zone.
+sql
+SET time_zone = '+02:00';
+CREATE TABLE clocks (t TIME);
+INSERT INTO clocks VALUES ('2026-07-01 22:30:00+00:00');
+SELECT t, TIMESTAMP '2026-01-01 00:00:00' + INTERVAL TIME '01:02:03' HOUR_SECOND FROM clocks;
+SET time_zone = DEFAULT;
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 1 rows affected
+00:30:00	2026-01-01 01:02:03
+OK, 0 rows affected

@@ -1,6 +1,8 @@
 package scalar
 
 import (
+	"strings"
+
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/opcode"
 	"github.com/pingcap/tipb/go-tipb"
@@ -11,11 +13,13 @@ import (
 )
 
 // intervalAmount is the number of an INTERVAL in a class that signatures know: an ENUM counts by its number, a time by the
-// one that its digits spell.
-func (b *Builder) intervalAmount(e *Expr) (*Expr, error) {
+// one that its digits spell. A compound unit such as HOUR_SECOND reads a time as text.
+func (b *Builder) intervalAmount(e *Expr, unit ast.TimeUnitType) (*Expr, error) {
 	switch et := EvalOf(e.Type); {
 	case IsEnumSet(e.Type), e.Hex:
 		return b.As(e, EvalInt)
+	case isTemporal(e.Type) && strings.Contains(unit.String(), "_"):
+		return b.As(e, EvalString)
 	case isTemporal(e.Type):
 		return b.As(e, EvalDecimal)
 	case et == EvalJSON:
@@ -37,7 +41,7 @@ func (b *Builder) DateArith(date, amount *Expr, unit ast.TimeUnitType, add bool)
 		date, err = b.As(date, EvalTime)
 	}
 	if err == nil {
-		amount, err = b.intervalAmount(amount)
+		amount, err = b.intervalAmount(amount, unit)
 	}
 	if err != nil {
 		return nil, err
