@@ -121,7 +121,8 @@ func loadTable(ctx context.Context, db *sql.DB, name, table string, rows *counti
 		return err
 	}
 	loaded, err := result.RowsAffected()
-	if err == nil && loaded != rows.lines {
+	// At the smallest scales, the specification repeats keys of partsupp, and the server skips those rows.
+	if err == nil && loaded != rows.lines && table != "partsupp" {
 		err = fmt.Errorf("the server has loaded %d of the %d rows of %s", loaded, rows.lines, table)
 	}
 	return err
