@@ -44,6 +44,9 @@ func (s *Service) run(outer context.Context, c *command, req any) (resp any, err
 			return c.refuse(text)
 		}
 		if err := s.checkFutureTS(outer, req); err != nil {
+			if resp := s.refuseStaleRead(outer, c, pb, req); resp != nil {
+				return resp, nil
+			}
 			return c.deny(err.Error())
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"math"
 	"time"
 
+	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+
 	"github.com/scree-db/scree/codec/tso"
 )
 
@@ -42,6 +44,19 @@ func (s *Service) checkFutureTS(ctx context.Context, req any) error {
 	if ts > tso.Add(now, s.d.AheadMax) {
 		return fmt.Errorf("timestamp %d (%s) is ahead of the placement driver's (%s); get timestamps from the placement driver",
 			ts, tso.Time(ts).UTC().Format(time.RFC3339), tso.Time(now).UTC().Format(time.RFC3339))
+	}
+	return nil
+}
+
+// refuseStaleRead returns a follower's response to a stale read in the future, which is DataIsNotReady. Otherwise it returns nil.
+func (s *Service) refuseStaleRead(ctx context.Context, c *command, pb *kvrpcpb.Context, req any) any {
+	if !pb.GetStaleRead() {
+		return nil
+	}
+	if err := s.d.Txn.CheckStaleRead(ctx, pb, greatestTS(req)); err != nil {
+		if refusal := regionError(ctx, err); refusal != nil {
+			return c.regionError(refusal)
+		}
 	}
 	return nil
 }

@@ -37,6 +37,15 @@ func ReadOptions(pb *kvrpcpb.Context, ts uint64, span *Span) (o storage.ReadOpti
 	return o, err
 }
 
+// CheckStaleRead returns the error with which the replica would refuse a stale read at ts, or nil. It does not raise max_ts.
+func (m *Manager) CheckStaleRead(ctx context.Context, pb *kvrpcpb.Context, ts uint64) error {
+	snap, err := m.store.Snapshot(ctx, RegionOf(pb), storage.ReadOptions{StaleReadTS: ts})
+	if err != nil {
+		return err
+	}
+	return snap.Close()
+}
+
 // questionRangesMax bounds the ranges in a question. Of more, it names what they lie in: a lock between them makes the
 // reader wait without need, which is rare and does no harm.
 const questionRangesMax = 256
