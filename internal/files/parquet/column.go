@@ -40,11 +40,7 @@ func (f *File) openColumn(n *Node, chunk *columnChunk, codecs *decompressor, mem
 	if chunk.FilePath != "" {
 		return nil, errors.New("the Parquet file has only metadata: import the files that it refers to")
 	}
-	meta := &chunk.MetaData
-	start := meta.DataPageOffset
-	if at := meta.DictionaryPageOffset; at > 0 && (at < start || start == 0) {
-		start = at
-	}
+	meta, start := &chunk.MetaData, chunk.start()
 	if start < 0 || start > f.size {
 		return nil, damaged("column %q is outside the file", n.Name)
 	}

@@ -18,11 +18,7 @@ func (f *File) checkSingleFile(footerStart int64) error {
 	end := int64(0)
 	for _, group := range f.groups {
 		for _, chunk := range group.Columns {
-			start := chunk.MetaData.DataPageOffset
-			if at := chunk.MetaData.DictionaryPageOffset; at > 0 && (at < start || start == 0) {
-				start = at
-			}
-			end = max(end, start+chunk.MetaData.CompressedSize)
+			end = max(end, chunk.start()+chunk.MetaData.CompressedSize)
 		}
 	}
 	buffer := make([]byte, stride+len(boundary))

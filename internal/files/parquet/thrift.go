@@ -47,6 +47,15 @@ type columnChunk struct {
 	} `thrift:"3,optional"`
 }
 
+// start returns the file offset of the chunk's first page.
+func (c *columnChunk) start() int64 {
+	start := c.MetaData.DataPageOffset
+	if at := c.MetaData.DictionaryPageOffset; at > 0 && (at < start || start == 0) {
+		return at
+	}
+	return start
+}
+
 // decodeThrift decodes a structure of at most size bytes. It returns a panic of the library as an error.
 func decodeThrift(r io.Reader, size int64, into any) (err error) {
 	defer func() {
