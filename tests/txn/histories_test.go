@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -20,8 +21,16 @@ import (
 
 const (
 	lists       = 6
-	historyTxns = 250 // of each client, and more until leaders have moved
+	historyTxns = 250 // of each client, and more until leaders have moved and clients have died at every step
 )
+
+// fatalSteps are the steps of the protocols at which some client must die.
+var fatalSteps = []string{
+	"before prewrite in one phase", "after prewrite in one phase",
+	"before prewrite of an async commit", "after prewrite of an async commit",
+	"before prewrite in two phases", "after prewrite in two phases",
+	"before commit", "after commit", "before pessimistic lock", "after pessimistic lock", "before flush", "after flush",
+}
 
 func list(i int) string { return fmt.Sprintf("list%02d", i) }
 
@@ -61,11 +70,7 @@ func TestHistories(t *testing.T) {
 	}
 	t.Logf("committed, aborted, unknown: %v; deaths: %v", count, h.steps)
 	require.Greater(t, count[listappend.Committed], historyTxns)
-	for _, step := range []string{"before prewrite in one phase", "after prewrite in one phase", "before prewrite of an async commit",
-		"after prewrite of an async commit", "before prewrite in two phases", "after prewrite in two phases", "before commit", "after commit", "before pessimistic lock", "after pessimistic lock",
-		"before flush", "after flush"} {
-		require.Positive(t, h.steps[step], "clients died %s", step)
-	}
+	require.Empty(t, h.missedSteps(), "steps at which no client died")
 }
 
 // leaders are the stores that lead the regions of the lists. All were one region, and so on one store, at first.
@@ -99,6 +104,13 @@ func (h *historian) add(txn listappend.Txn) {
 	h.history = append(h.history, txn)
 }
 
+// missedSteps returns the fatal steps at which no client has died yet.
+func (h *historian) missedSteps() []string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(fatalSteps), func(step string) bool { return h.steps[step] > 0 })
+}
+
 // writer runs transactions in one client after the other.
 type writer struct {
 	h    *historian
@@ -110,7 +122,7 @@ type writer struct {
 
 func (w *writer) run(t *testing.T) {
 	w.mine = map[string]int{}
-	for i := 0; i < historyTxns || !w.h.moved.Load(); i++ {
+	for i := 0; i < historyTxns || !w.h.moved.Load() || i < 10*historyTxns && len(w.h.missedSteps()) > 0; i++ {
 		if w.m == nil || w.m.ctx.Err() != nil {
 			w.reborn(t)
 		}
