@@ -108,7 +108,7 @@ func (s idleStore) commitOnePhase(ctx context.Context, req *kvrpcpb.PrewriteRequ
 	for _, m := range req.Mutations {
 		commit.Keys = append(commit.Keys, m.Key)
 	}
-	done, err := s.Store.KvCommit(ctx, commit)
+	done, err := s.commitPushed(ctx, commit)
 	if err == nil && (done.RegionError != nil || done.Error != nil) {
 		err = fmt.Errorf("emulate a one-phase commit: %v", done)
 	}
@@ -121,7 +121,24 @@ func (s idleStore) KvCommit(ctx context.Context, req *kvrpcpb.CommitRequest) (*k
 			return &kvrpcpb.CommitResponse{}, nil
 		}
 	}
+	if protocol, ok := s.d.protocols.Load(req.StartVersion); ok && (protocol == onePhase || protocol == asyncCommit) {
+		return s.commitPushed(ctx, req)
+	}
 	return s.Store.KvCommit(ctx, req)
+}
+
+// commitPushed commits the plain locks that stand in for those of a one-phase or async commit. Unlike with real ones, a background
+// reader can push their min_commit_ts, and the acknowledged transaction would then lose its primary key.
+func (s idleStore) commitPushed(ctx context.Context, req *kvrpcpb.CommitRequest) (*kvrpcpb.CommitResponse, error) {
+	commit := *req
+	for {
+		resp, err := s.Store.KvCommit(ctx, &commit)
+		expired := resp.GetError().GetCommitTsExpired()
+		if expired == nil {
+			return resp, err
+		}
+		commit.CommitVersion = expired.MinCommitTs
+	}
 }
 
 // stalledWriter is an autocommit statement that has its start timestamp but no metadata lock yet, like one that waits for DDL.
