@@ -86,20 +86,9 @@ func appendPicked[T any](dst, in []T, rows []int32) []T {
 }
 
 func (b *Builder) appendPickedBytes(a *array.Binary, rows []int32) {
-	offsets, data := a.ValueOffsets(), a.ValueBytes()
-	size := 0
-	for _, r := range rows {
-		if r >= 0 {
-			size += int(offsets[r+1] - offsets[r])
-		}
-	}
-	b.Data, b.Ends = Grow(b.Data, size), Grow(b.Ends, len(rows))
-	for _, r := range rows {
-		if r >= 0 {
-			b.Data = append(b.Data, data[offsets[r]-offsets[0]:offsets[r+1]-offsets[0]]...)
-		}
-		b.Ends = append(b.Ends, int32(len(b.Data)))
-	}
+	at, first, size := len(b.Data), len(b.Ends), gatheredSize(a, rows)
+	b.Data, b.Ends = Grow(b.Data, size)[:at+size], Grow(b.Ends, len(rows))[:first+len(rows)]
+	copyStrings(b.Data, at, b.Ends[first:], a, rows)
 }
 
 func anyNegative(rows []int32) bool {

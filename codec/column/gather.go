@@ -95,23 +95,8 @@ func pick[T any](in []T, rows []int32) []T {
 }
 
 func gatherBytes(a *array.Binary, rows []int32, valid []byte, nulls int) arrow.Array {
-	offsets, data := a.ValueOffsets(), a.ValueBytes()
-	if a.Len() > 0 && offsets[0] != 0 {
-		panic("column: sliced binary array")
-	}
-	size := 0
-	for _, r := range rows {
-		if r >= 0 {
-			size += int(offsets[r+1] - offsets[r])
-		}
-	}
-	out, ends := make([]byte, 0, size), make([]int32, len(rows)+1)
-	for i, r := range rows {
-		if r >= 0 {
-			out = append(out, data[offsets[r]:offsets[r+1]]...)
-		}
-		ends[i+1] = int32(len(out))
-	}
+	out, ends := make([]byte, gatheredSize(a, rows)), make([]int32, len(rows)+1)
+	copyStrings(out, 0, ends[1:], a, rows)
 	return Binary(len(rows), ends, out, valid, nulls)
 }
 
