@@ -18,6 +18,11 @@ func bindReal(symbol byte, row rowFn) func(*frame) (kernel, error) {
 
 // tryRealArith computes the operation for all rows into out, and reports whether every result is finite.
 func tryRealArith(symbol byte, a, b *vec, out []float64, rows rowset) bool {
+	if !rows.sparse() && a.mask&b.mask == -1 && len(a.f64) >= rows.n && len(b.f64) >= rows.n {
+		if denseRealArith(symbol, a.f64, b.f64, out[:rows.n]) {
+			return true
+		}
+	}
 	finite := true
 	for k := range rows.len() {
 		i := rows.at(k)
@@ -35,6 +40,34 @@ func tryRealArith(symbol byte, a, b *vec, out []float64, rows rowset) bool {
 		out[i], finite = x, finite && isFinite(x)
 	}
 	return finite
+}
+
+// denseRealArith is tryRealArith for all rows of two columns, selected or not.
+func denseRealArith(symbol byte, a, b, out []float64) bool {
+	a, b = a[:len(out)], b[:len(out)]
+	switch symbol {
+	case '+':
+		for i := range out {
+			out[i] = a[i] + b[i]
+		}
+	case '-':
+		for i := range out {
+			out[i] = a[i] - b[i]
+		}
+	case '*':
+		for i := range out {
+			out[i] = a[i] * b[i]
+		}
+	default:
+		for i := range out {
+			out[i] = a[i] / b[i]
+		}
+	}
+	var carries uint64 // only the exponent of infinities and NaNs carries into the sign bit
+	for _, x := range out {
+		carries |= math.Float64bits(x)&^(1<<63) + 1<<52
+	}
+	return carries>>63 == 0
 }
 
 func isFinite(x float64) bool { return math.Abs(x) <= math.MaxFloat64 }
