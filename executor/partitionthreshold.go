@@ -36,8 +36,11 @@ type partitionThreshold struct {
 const (
 	// partitionThresholdLimitMax is the largest supported limit: inserting a prefix moves up to limit others.
 	partitionThresholdLimitMax = 1 << 10
-	// partitionThresholdSample is the number of rows after which the threshold is abandoned unless it drops more than half of them.
-	partitionThresholdSample = 1 << 16
+	// partitionThresholdSample is the number of rows after which the threshold is abandoned unless it drops a tenth of them. It
+	// is large, because nothing is dropped from a partition until it is full, and a lookup costs a fraction of sorting a row.
+	partitionThresholdSample = 1 << 19
+	// partitionThresholdPrefixesMax is the number of stored prefixes at which it is abandoned unless it drops half of the rows.
+	partitionThresholdPrefixesMax = 1 << 21
 )
 
 // newPartitionThreshold returns nil if the precondition does not hold or the partition keys cannot be hashed.
@@ -76,7 +79,10 @@ func (p *partitionThreshold) filter(b Batch, keys []arrow.Array, spec *sortSpec,
 		}
 	}
 	p.seen, p.kept = p.seen+b.Len(), p.kept+len(p.rows)
-	return p.rows, p.seen < p.sampleRows || 2*p.kept < p.seen
+	if len(p.least) > partitionThresholdPrefixesMax {
+		return p.rows, 2*p.kept < p.seen
+	}
+	return p.rows, p.seen < p.sampleRows || 10*p.kept < 9*p.seen
 }
 
 // assignPartitions numbers the partitions of the rows of b, and extends least for new partitions.

@@ -16,7 +16,7 @@ func TestRankLimitedSortMatchesFullSort(t *testing.T) {
 	if testing.Short() {
 		t.Skip("large input")
 	}
-	const rows = 3 * partitionThresholdSample
+	const rows = 200_000
 	rng := rand.New(rand.NewPCG(7, 8))
 	fields := types(bigint, bigint, bigint)
 	partition, order := by(false, col(0, bigint)), by(true, col(1, bigint))
