@@ -36,17 +36,18 @@ type aggregation struct {
 	ready  bool
 	cuts   *boundaryGroups // nil: nobody asks which groups are whole
 
-	order     *keyOrder    // nil: groups may come again at any time
-	gain      *aggBypass   // nil: all rows are grouped
-	flushed   bool         // the table was put out before the input's end
-	trial     *groupSample // whether the groups are many enough to spread them; nil: that is decided
-	spread    *partitionedAgg
-	output    *partitionedOutput // of the groups that were spread; nil: there are none
-	frozen    *frozenGroups
-	overflows []*overflow
-	parts     *partitions // of the groups being read; nil: all fit so far
-	pending   []part      // to be merged
-	usage     optimization.Usage
+	order      *keyOrder    // nil: groups may come again at any time
+	gain       *aggBypass   // nil: all rows are grouped
+	flushed    bool         // the table was put out before the input's end
+	trial      *groupSample // whether the groups are many enough to spread them; nil: that is decided
+	spread     *partitionedAgg
+	output     *partitionedOutput // of the groups that were spread; nil: there are none
+	singletons *singletonBypass   // nil: all groups are in tables
+	frozen     *frozenGroups
+	overflows  []*overflow
+	parts      *partitions // of the groups being read; nil: all fit so far
+	pending    []part      // to be merged
+	usage      optimization.Usage
 	account
 }
 
@@ -99,6 +100,9 @@ func (a *aggregation) Next(ctx context.Context) (Batch, error) {
 		}
 		a.ready = true
 	}
+	if b, err := a.nextSingletons(ctx); !errors.Is(err, io.EOF) {
+		return b, err
+	}
 	if b, err := a.output.next(ctx); !errors.Is(err, io.EOF) {
 		return b, err
 	}
@@ -139,17 +143,17 @@ func (a *aggregation) consume(ctx context.Context) error {
 		if a.trial != nil && a.trial.rows == 0 && a.eval.hasPickedKeys(b) {
 			a.trial = nil // one goroutine numbers rows of tables faster than several do strings
 		}
-		cols, err := a.eval.dense(b, a.trial == nil && a.spread == nil && a.frozen == nil)
+		cols, err := a.eval.dense(b, a.isSerial())
 		if err != nil {
 			return err
 		}
 		switch {
-		case a.spread != nil:
-			err = a.addPartitioned(ctx, cols, b.Len())
+		case a.singletons != nil:
+			err = a.addSingletons(ctx, cols, b.Len())
 		case a.trial != nil:
 			err = a.addSample(ctx, cols, b.Len())
 		default:
-			err = a.add(ctx, cols, b.Len(), 0)
+			err = a.addGrouped(ctx, cols, b.Len())
 		}
 		if err != nil {
 			return err
@@ -160,6 +164,19 @@ func (a *aggregation) consume(ctx context.Context) error {
 			return nil
 		}
 	}
+}
+
+// isSerial reports whether all input rows go straight to the table.
+func (a *aggregation) isSerial() bool {
+	return a.trial == nil && a.spread == nil && a.singletons == nil && a.frozen == nil
+}
+
+// addGrouped adds dense input rows to the partitions' tables, or to the only table. A spill changes from the former to the latter.
+func (a *aggregation) addGrouped(ctx context.Context, cols []arrow.Array, rows int) error {
+	if a.spread != nil {
+		return a.addPartitioned(ctx, cols, rows)
+	}
+	return a.add(ctx, cols, rows, 0)
 }
 
 // add takes dense rows of what the table aggregates, which was split depth times.
@@ -183,7 +200,7 @@ func (a *aggregation) add(ctx context.Context, cols []arrow.Array, rows, depth i
 }
 
 func (a *aggregation) bytes() int64 {
-	n := a.table.bytes() + a.spread.bytes() + a.parts.bytes() + a.frozen.bytes()
+	n := a.table.bytes() + a.spread.bytes() + a.singletons.bytes() + a.parts.bytes() + a.frozen.bytes()
 	for _, o := range a.overflows {
 		n += o.parts.bytes()
 	}

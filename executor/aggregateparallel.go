@@ -97,34 +97,42 @@ func (a *aggregation) addSample(ctx context.Context, cols []arrow.Array, rows in
 	return a.endSample(ctx, withinLimit)
 }
 
-// endSample aggregates the buffered rows. It switches to partitioned aggregation if mayPartition is set and they have many groups.
-func (a *aggregation) endSample(ctx context.Context, mayPartition bool) (err error) {
+// endSample aggregates the buffered rows. If mayPartition is set and they have many groups, it switches to partitioned aggregation
+// or to a singletonBypass.
+func (a *aggregation) endSample(ctx context.Context, mayPartition bool) error {
 	t := a.trial
 	if a.trial = nil; t == nil {
 		return nil
 	}
 	if mayPartition {
-		if a.spread, err = newPartitionedAgg(a.plan, t.workers); err != nil {
+		hasher, err := agg.NewHasher(a.plan.keys())
+		if err != nil {
 			return err
 		}
-		if t.estimateGroups(a.spread.hasher, a.plan) < t.rows/aggSampleRatio {
-			a.spread.stop()
-			a.spread = nil
-		} else {
-			optimization.ParallelAggregation.Applied()
+		groups := t.estimateGroups(hasher, a.plan)
+		switch unique := 100*groups >= singletonPercent*t.rows; {
+		case groups < t.rows/aggSampleRatio, unique && a.gain != nil: // aggBypass needs no buffer
+		case unique && a.plan.env.Expr.Enabled(optimization.SingletonBypass):
+			a.startSingletons(t, hasher)
+			return nil
+		default:
+			if err := a.startPartitions(t.workers); err != nil {
+				return err
+			}
 		}
 	}
 	for _, b := range t.batches {
-		if a.spread != nil { // a spill ends the parallel phase
-			err = a.addPartitioned(ctx, b.Cols, b.Rows)
-		} else {
-			err = a.add(ctx, b.Cols, b.Rows, 0)
-		}
-		if err != nil {
+		if err := a.addGrouped(ctx, b.Cols, b.Rows); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (a *aggregation) startPartitions(workers int) (err error) {
+	optimization.ParallelAggregation.Applied()
+	a.spread, err = newPartitionedAgg(a.plan, workers)
+	return err
 }
 
 // estimateGroups estimates the number of distinct keys by counting the occupied slots in a bitmap of their hashes.
@@ -296,7 +304,7 @@ func (a *aggregation) addPartitioned(ctx context.Context, cols []arrow.Array, ro
 	if err := a.spread.add(a.plan, cols, rows); err != nil {
 		return err
 	}
-	tight, err := a.resize(a.spread.bytes())
+	tight, err := a.resize(a.bytes())
 	if !tight {
 		return err
 	}

@@ -340,25 +340,34 @@ func (t *groupTable) output(from, to int, state bool) (Batch, error) {
 	if t.rows != nil {
 		return t.outputRows(from, to), nil
 	}
+	cols, err := t.results(from, to, state)
+	if err != nil {
+		return Batch{}, err
+	}
+	if t.plan.groupBy > 0 {
+		cols = append(cols, t.grouper.Keys(from, to)...)
+	}
+	return Batch{Cols: cols, Rows: to - from}, nil
+}
+
+// results returns the columns of output that precede the keys.
+func (t *groupTable) results(from, to int, state bool) ([]arrow.Array, error) {
 	cols := make([]arrow.Array, 0, len(t.plan.stateTypes))
 	for i := range t.funcs {
 		f := &t.funcs[i]
 		if f.partial || state {
 			parts, err := f.Partial(from, to)
 			if err != nil {
-				return Batch{}, err
+				return nil, err
 			}
 			cols = append(cols, parts...)
 			continue
 		}
 		c, err := f.Final(from, to)
 		if err != nil {
-			return Batch{}, err
+			return nil, err
 		}
 		cols = append(cols, c)
 	}
-	if t.plan.groupBy > 0 {
-		cols = append(cols, t.grouper.Keys(from, to)...)
-	}
-	return Batch{Cols: cols, Rows: to - from}, nil
+	return cols, nil
 }

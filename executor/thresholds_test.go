@@ -46,6 +46,7 @@ func TestParallelAggregationSpillsDuringReplay(t *testing.T) {
 	fs := &spill.MemFS{}
 	env := lowerThresholds(spilling(fs, 1<<30))
 	env.Workers = 2
+	env.Expr.Flags |= optimization.Set{}.With(optimization.SingletonBypass).Flags
 	before := optimization.ParallelAggregation.Applications()
 	require.Equal(t, integerResult(t, testEnv(), root, in), integerResult(t, env, root, in))
 	require.Greater(t, optimization.ParallelAggregation.Applications(), before)

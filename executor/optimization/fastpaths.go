@@ -41,6 +41,9 @@ const (
 	NarrowDecimals
 	InListHashing
 	PatternSpecialization
+
+	// Aggregations.
+	SingletonBypass
 )
 
 var fastPathNames = [SizeThresholds]string{
@@ -71,6 +74,7 @@ var fastPathNames = [SizeThresholds]string{
 	NarrowDecimals:           "narrow_decimals",
 	InListHashing:            "in_list_hashing",
 	PatternSpecialization:    "pattern_specialization",
+	SingletonBypass:          "singleton_bypass",
 }
 
 // Usage records the fast paths that one operator or expression has applied. It serves fast paths that depend on the data and

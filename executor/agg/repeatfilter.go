@@ -1,0 +1,48 @@
+package agg
+
+import "math/bits"
+
+// RepeatFilter finds the hashes that may occur more than once, with two blocked Bloom filters: one of all hashes, and one of those
+// that the first already contained when they were added. It has false positives, but no false negatives.
+type RepeatFilter struct{ seen, repeated []uint64 }
+
+// hashesPerWord is the greatest average number of hashes in a word of a filter. It leaves about 1 % of false positives.
+const hashesPerWord = 4
+
+// NewRepeatFilter returns a filter for n hashes, of which about the given number are repetitions.
+func NewRepeatFilter(n, repeats int) *RepeatFilter {
+	words := func(n int) []uint64 { return make([]uint64, 1<<bits.Len(uint(n/hashesPerWord))) }
+	return &RepeatFilter{seen: words(n), repeated: words(repeats + n/64)}
+}
+
+// filterBits returns the four bits that a hash sets. The word is chosen by other bits of the hash.
+func filterBits(h uint64) uint64 { return 1<<(h>>58) | 1<<(h>>52&63) | 1<<(h>>46&63) | 1<<(h>>40&63) }
+
+// Add adds hashes.
+func (f *RepeatFilter) Add(hashes []uint64) {
+	seen, mask := f.seen, uint64(len(f.seen)-1)
+	for _, h := range hashes {
+		set, word := filterBits(h), &seen[h&mask]
+		if *word&set == set {
+			f.repeated[h&uint64(len(f.repeated)-1)] |= set
+		}
+		*word |= set
+	}
+}
+
+// Split appends the positions of the hashes that were added exactly once to single, and the others to repeated. It may put some of
+// the former among the latter, but always all occurrences of a hash in the same list.
+func (f *RepeatFilter) Split(hashes []uint64, single, repeated []int32) (_, _ []int32) {
+	mask := uint64(len(f.repeated) - 1)
+	for i, h := range hashes {
+		if set := filterBits(h); f.repeated[h&mask]&set == set {
+			repeated = append(repeated, int32(i))
+		} else {
+			single = append(single, int32(i))
+		}
+	}
+	return single, repeated
+}
+
+// Bytes returns the size of the filter.
+func (f *RepeatFilter) Bytes() int64 { return int64(8 * (len(f.seen) + len(f.repeated))) }
