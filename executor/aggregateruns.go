@@ -87,7 +87,7 @@ func (e *evaluator) dense(b Batch, allowEncoded bool) ([]arrow.Array, error) {
 		}
 		_, picked := e.cols[i].(*column.Picked)
 		accepted := picked && e.firsts[i] || i < len(e.keys) && !e.args[i] && e.grouper.Numbers(e.cols[i])
-		if err == nil && (e.cols[i] == nil || column.IsEncoded(e.cols[i]) && !(accepted && b.Sel == nil)) {
+		if err == nil && (e.cols[i] == nil || column.IsEncoded(e.cols[i]) && !(accepted && isCompactable(e.cols[i], b.Sel))) {
 			e.cols[i], err = e.eval(i, b)
 		}
 		if err != nil {
@@ -96,6 +96,12 @@ func (e *evaluator) dense(b Batch, allowEncoded bool) ([]arrow.Array, error) {
 	}
 	e.compact.compact(e.cols, b.Sel)
 	return e.cols, nil
+}
+
+// isCompactable reports whether the encoded column a stays encoded when a compactor applies the selection.
+func isCompactable(a arrow.Array, sel []int32) bool {
+	_, coded := a.(*column.Coded)
+	return coded || sel == nil
 }
 
 // hasPickedKeys reports whether b has string keys and all of them are references into a stable column (column.Picked), such as the
@@ -140,7 +146,7 @@ func (e *evaluator) group(t *groupTable, b Batch) (ok bool, err error) {
 		return true, nil
 	}
 	for i := range keys {
-		if column.IsEncoded(keys[i]) && !(b.Sel == nil && t.grouper.Numbers(keys[i])) {
+		if column.IsEncoded(keys[i]) && !(isCompactable(keys[i], b.Sel) && t.grouper.Numbers(keys[i])) {
 			if keys[i], err = e.exprs[i].Eval(b); err != nil {
 				return false, err
 			}
@@ -191,8 +197,7 @@ func (t *groupTable) supportsRuns() bool {
 // nothing.
 func (a *aggregation) addRuns(ctx context.Context, b Batch) (ok bool, err error) {
 	t := a.table
-	if !a.inRuns || a.cuts != nil || a.trial != nil || a.spread != nil || a.frozen != nil ||
-		t.count > agg.FewGroups || b.Rows > column.BatchSize {
+	if !a.inRuns || a.cuts != nil || !a.isSerial() || t.count > agg.FewGroups || b.Rows > column.BatchSize {
 		return false, nil
 	}
 	if ok, err = a.eval.group(t, b); !ok || err != nil {

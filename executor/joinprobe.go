@@ -158,16 +158,21 @@ func (p *probeSide) loadNeeded() error {
 
 // keepFound drops the rows without candidates.
 func (p *probeSide) keepFound() {
-	p.found = p.found[:0]
-	for i, g := range p.groups {
-		if g >= 0 {
-			p.groups[len(p.found)] = g
-			p.found = append(p.found, int32(p.batch.Row(i)))
+	groups, sel := p.groups, p.batch.Sel
+	found, n := slices.Grow(p.found[:0], len(groups))[:len(groups)], 0
+	for i, g := range groups { // branch-free, because matches are unpredictable
+		groups[n], found[n] = g, int32(i)
+		n += int(^uint32(g) >> 31)
+	}
+	if p.found = found[:n]; n == len(groups) {
+		return
+	}
+	if sel != nil {
+		for i, at := range p.found {
+			p.found[i] = sel[at]
 		}
 	}
-	if len(p.found) < len(p.groups) {
-		p.groups, p.batch.Sel = p.groups[:len(p.found)], p.found
-	}
+	p.groups, p.batch.Sel = groups[:n], p.found
 }
 
 func (p *probeSide) lookUp(build *buildSide) error {

@@ -264,6 +264,10 @@ func (c *compactor) compact(cols []arrow.Array, sel []int32) {
 		c.runs = column.Runs(c.runs, sel)
 	}
 	for i := range cols {
+		if coded, ok := cols[i].(*column.Coded); ok {
+			cols[i] = coded.Select(sel)
+			continue
+		}
 		b := c.builder(i, cols[i])
 		b.Reset()
 		if len(c.runs) > 0 && len(c.runs)*runLen <= len(sel) {

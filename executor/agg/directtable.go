@@ -10,9 +10,10 @@ import (
 // and a slot takes a fraction of the memory of a hash slot. It requires 64-bit keys in a narrow range, as foreign keys typically
 // are.
 type directTable struct {
-	low  uint64
-	ids  []uint32 // by key - low: the group number plus 1, or 0 if the key is absent
-	rows int      // rows looked up so far
+	low     uint64
+	ids     []uint32 // by key - low: the group number plus 1, or 0 if the key is absent
+	rows    int      // rows looked up so far
+	settled bool     // the last batch had no new key
 }
 
 const (
@@ -74,6 +75,21 @@ func (n *directTable) cover(least, greatest uint64) bool {
 		copy(ids[n.low-low:], n.ids)
 	}
 	n.low, n.ids = low, ids
+	return true
+}
+
+// lookUpAll writes the group numbers of a batch without NULLs. It returns false if some key is new.
+func (n *directTable) lookUpAll(words []uint64, out []uint32) bool {
+	ids, low := n.ids, n.low
+	out = out[:len(words)]
+	for i, k := range words {
+		at := k - low
+		if at >= uint64(len(ids)) || ids[at] == 0 {
+			return false
+		}
+		out[i] = ids[at] - 1
+	}
+	n.rows += len(words)
 	return true
 }
 

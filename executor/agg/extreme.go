@@ -55,7 +55,8 @@ func newExtreme(f *tipb.Expr, in *tipb.FieldType) (Accumulator, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &extremeBytes{in: in, out: f.FieldType, better: wants(isMax, coll.Compare)}, nil
+		prefix, err := newPrefixOrder(in, isMax)
+		return &extremeBytes{in: in, out: f.FieldType, better: wants(isMax, coll.Compare), prefix: prefix}, err
 	}
 }
 
@@ -140,46 +141,6 @@ func (e *extreme[T]) Final(from, to int) (arrow.Array, error) {
 		}
 	}
 	return retype(b.Detach(), e.in, e.out)
-}
-
-// extremeBytes is MIN or MAX of strings in the order of their collation.
-type extremeBytes struct {
-	in, out *tipb.FieldType
-	best    [][]byte // nil: none yet
-	size    int64    // of all best
-	better  func(a, b []byte) bool
-}
-
-func (e *extremeBytes) Resize(groups int) { e.best = grow(e.best, groups) }
-func (e *extremeBytes) Bytes() int64      { return e.size + int64(24*cap(e.best)) }
-
-func (e *extremeBytes) Update(groups []uint32, args []arrow.Array) error {
-	a := args[0].(*array.Binary)
-	valid := column.NullBits(a)
-	for i, g := range groups {
-		if !column.IsValid(valid, i) {
-			continue
-		}
-		v, best := a.Value(i), e.best[g]
-		if best == nil || e.better(v, best) {
-			e.size += int64(len(v) - len(best))
-			e.best[g] = append(append(best[:0], v...), 0)[:len(v)] // never nil
-		}
-	}
-	return nil
-}
-
-func (e *extremeBytes) Merge(groups []uint32, state []arrow.Array) error {
-	return e.Update(groups, state)
-}
-
-func (e *extremeBytes) Partial(from, to int) ([]arrow.Array, error) {
-	a, err := e.Final(from, to)
-	return []arrow.Array{a}, err
-}
-
-func (e *extremeBytes) Final(from, to int) (arrow.Array, error) {
-	return retype(stringColumn(e.in, e.best[from:to]), e.in, e.out)
 }
 
 // stringColumn makes a column of strings, nil ones NULL.

@@ -291,6 +291,9 @@ func (g *Grouper) Keys(from, to int) []arrow.Array {
 // Group returns the group numbers of the rows of cols, dense columns, in out's memory. New keys get new numbers in the
 // order of rows.
 func (g *Grouper) Group(cols []arrow.Array, rows int, out []uint32) []uint32 {
+	if c := singleCodedKey(cols); c != nil && g.picks == nil {
+		return g.groupByCodes(c, out)
+	}
 	if g.useLateKeys(cols) {
 		out = g.picks.group(cols, rows, out)
 		g.count = g.picks.inner.count

@@ -1,6 +1,7 @@
 package agg
 
 import (
+	"slices"
 	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -148,12 +149,15 @@ func (t *denseTable) place(words []uint64, first int, ids []uint32, from, to uin
 
 func (t *denseTable) find(keys *batchKeys, out []int32) []int32 {
 	ids, lo := t.ids, t.lo
-	for _, k := range keys.words {
-		id := int32(-1)
-		if at := k - lo; at < uint64(len(ids)) {
-			id = int32(ids[at]) - 1
+	first := len(out)
+	out = slices.Grow(out, len(keys.words))[:first+len(keys.words)]
+	found, last := out[first:][:len(keys.words)], uint64(len(ids)-1)
+	for i, k := range keys.words { // branch-free, because a key outside the range is unpredictable
+		at, mask := k-lo, ^uint32(0)
+		if at > last {
+			at, mask = 0, 0
 		}
-		out = append(out, id)
+		found[i] = int32(ids[at]&mask) - 1
 	}
 	return out
 }

@@ -36,6 +36,8 @@ type wordTable struct {
 	used     int
 	recent   *recentKeys // nil: there are too many keys for it
 	rows     int         // that were looked for in recent
+	// retryAt is the number of keys at which direct indexing is tried again; 0 means never.
+	retryAt int
 }
 
 // wordSlot is free where id is 0; else id-1 is the key's number.
@@ -117,14 +119,22 @@ func (t *wordTable) insertNear(keys *batchKeys, next uint32, out []uint32, fresh
 			return fresh, false
 		}
 		t.rising = nil
+	} else if t.near.settled && keys.valid == nil && t.near.lookUpAll(keys.words[:keys.rows], out) {
+		return fresh, true
 	} else if !t.near.coverBatch(keys) {
 		return fresh, false
 	}
-	return t.near.insert(keys, next, out, fresh), true
+	known := len(fresh)
+	fresh = t.near.insert(keys, next, out, fresh)
+	t.near.settled = len(fresh) == known
+	return fresh, true
 }
 
 func (t *wordTable) insert(keys *batchKeys, next int, out []uint32, fresh []int32) ([]uint32, []int32) {
 	out = slices.Grow(out, keys.rows)[:keys.rows]
+	if t.slots != nil && t.retryAt > 0 && t.used >= t.retryAt {
+		t.retryDirect()
+	}
 	if t.slots == nil {
 		if keys.valid == nil && t.near == nil {
 			if fresh, ok := t.insertRising(keys.words, out, fresh); ok {
@@ -135,6 +145,7 @@ func (t *wordTable) insert(keys *batchKeys, next int, out []uint32, fresh []int3
 			return out, fresh
 		}
 		t.settle()
+		t.retryAt = max(t.retryAt, directRetryKeys)
 	}
 	if keys.valid != nil {
 		return out, t.insertNullable(keys, uint32(next), out, fresh)
@@ -144,6 +155,31 @@ func (t *wordTable) insert(keys *batchKeys, next int, out []uint32, fresh []int3
 		i, id, fresh = t.insertRecent(keys.words, id, out, fresh)
 	}
 	return out, t.insertRest(keys.words, i, id, out, fresh)
+}
+
+// directRetryKeys is the number of keys from which direct indexing is retried. The first batches may have had too few rows to
+// justify an array for their range.
+const directRetryKeys = 1 << 11
+
+// retryDirect replaces the slots by a directTable if the range of the keys is narrow enough.
+func (t *wordTable) retryDirect() {
+	t.retryAt = 4 * t.used
+	least, greatest := ^uint64(0), uint64(0)
+	for _, s := range t.slots {
+		if s.id != 0 {
+			least, greatest = min(least, s.key), max(greatest, s.key)
+		}
+	}
+	near := &directTable{rows: t.used}
+	if !near.cover(least, greatest) {
+		return
+	}
+	for _, s := range t.slots {
+		if s.id != 0 {
+			near.ids[s.key-near.low] = s.id
+		}
+	}
+	t.near, t.slots, t.used, t.recent = near, nil, 0, nil
 }
 
 // insertRecent is insert as long as most keys are those that came last. It returns how far it went and the next number.

@@ -1,0 +1,169 @@
+package agg
+
+import (
+	"encoding/binary"
+	"math/bits"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/value"
+)
+
+// extremeBytes is MIN or MAX of strings in the order of their collation. Of equal strings it keeps the first.
+type extremeBytes struct {
+	in, out *tipb.FieldType
+	best    [][]byte // nil: none yet
+	size    int64    // of all best
+	better  func(a, b []byte) bool
+	prefix  *prefixOrder // nil if the collation does not compare bytes
+	rows    []int32
+}
+
+var _ RunAccumulator = (*extremeBytes)(nil)
+
+// prefixOrder ranks strings that compare bytewise by their first eight bytes. A string with a lower rank than another is not the
+// better one; for equal ranks, the whole strings decide.
+type prefixOrder struct {
+	trimmed bool
+	flip    uint64 // all ones for MIN
+	words   []uint64
+}
+
+// newPrefixOrder returns nil unless strings of type ft compare bytewise.
+func newPrefixOrder(ft *tipb.FieldType, isMax bool) (*prefixOrder, error) {
+	c, err := newKeyColumn(ft)
+	if err != nil || !c.fitsWord() {
+		return nil, err
+	}
+	p := &prefixOrder{trimmed: c.trimmed}
+	if !isMax {
+		p.flip = ^uint64(0)
+	}
+	return p, nil
+}
+
+// rank returns the rank of s.
+func (p *prefixOrder) rank(s []byte) uint64 {
+	if p.trimmed {
+		s = value.TrimSpaces(s)
+	}
+	return bits.ReverseBytes64(lastString(s[:min(len(s), 8)])) ^ p.flip
+}
+
+// upperBounds returns a bound of the rank of each string in a run. It reads the offsets of all strings before any of their bytes,
+// so that the cache misses overlap.
+func (p *prefixOrder) upperBounds(run Run, a *array.Binary) []uint64 {
+	offsets, data := a.ValueOffsets(), a.ValueBytes()
+	p.words = resize(p.words, run.N)
+	words := p.words
+	for k := range words {
+		i := run.at(k)
+		words[k] = uint64(offsets[i])<<32 | uint64(offsets[i+1]-offsets[i])
+	}
+	for k, w := range words {
+		from, n := int(w>>32), min(uint32(w), 8)
+		if from+8 <= len(data) {
+			w = binary.BigEndian.Uint64(data[from:]) &^ (^uint64(0) >> (8 * n))
+		} else {
+			w = bits.ReverseBytes64(lastString(data[from:][:n]))
+		}
+		words[k] = w ^ p.flip
+	}
+	if p.trimmed && p.flip != 0 { // any space may be a trailing one, which counts as a zero byte
+		const spaces, low7 = 0x2020202020202020, 0x7f7f7f7f7f7f7f7f
+		for k, w := range words {
+			x := ^w ^ spaces
+			words[k] = w | ^(x&low7+low7|x|low7)>>2
+		}
+	}
+	return words
+}
+
+func (e *extremeBytes) Resize(groups int) { e.best = grow(e.best, groups) }
+func (e *extremeBytes) Bytes() int64      { return e.size + int64(24*cap(e.best)) }
+
+func (e *extremeBytes) Update(groups []uint32, args []arrow.Array) error {
+	a := args[0].(*array.Binary)
+	valid := column.NullBits(a)
+	for i, g := range groups {
+		if column.IsValid(valid, i) {
+			e.offer(g, a.Value(i))
+		}
+	}
+	return nil
+}
+
+// offer makes v the value of group g if it is better than the present one.
+func (e *extremeBytes) offer(g uint32, v []byte) {
+	if best := e.best[g]; best == nil || e.better(v, best) {
+		e.size += int64(len(v) - len(best))
+		e.best[g] = append(append(best[:0], v...), 0)[:len(v)] // never nil
+	}
+}
+
+// UpdateRun implements RunAccumulator. It reads encoded strings in place.
+func (e *extremeBytes) UpdateRun(run Run, args []arrow.Array) error {
+	e.updateRun(run, args[0])
+	return nil
+}
+
+func (e *extremeBytes) updateRun(run Run, a arrow.Array) {
+	run = run.valid(a)
+	switch a := a.(type) {
+	case *column.Coded:
+		var seen [column.EntriesMax]bool
+		for k := range run.N {
+			if code := a.Codes[run.at(k)]; !seen[code] {
+				seen[code] = true
+				e.offer(run.Group, a.Entry(int(code)))
+			}
+		}
+	case *column.Picked:
+		source, rows := a.Source()
+		if run.Rows != nil {
+			e.rows = resize(e.rows, run.N)
+			for k, r := range run.Rows {
+				e.rows[k] = rows[r]
+			}
+			rows = e.rows
+		}
+		if run.N > 0 {
+			e.updateRun(Run{Group: run.Group, Rows: rows, N: run.N}, source)
+		}
+	case *array.Binary:
+		e.offerRows(run, a)
+	}
+}
+
+// offerRows offers the strings of a run without NULLs.
+func (e *extremeBytes) offerRows(run Run, a *array.Binary) {
+	if e.prefix == nil {
+		for k := range run.N {
+			e.offer(run.Group, a.Value(int(run.at(k))))
+		}
+		return
+	}
+	var threshold uint64
+	for k, bound := range e.prefix.upperBounds(run, a) {
+		if bound >= threshold {
+			e.offer(run.Group, a.Value(int(run.at(k))))
+			threshold = e.prefix.rank(e.best[run.Group])
+		}
+	}
+}
+
+func (e *extremeBytes) Merge(groups []uint32, state []arrow.Array) error {
+	return e.Update(groups, state)
+}
+
+func (e *extremeBytes) Partial(from, to int) ([]arrow.Array, error) {
+	a, err := e.Final(from, to)
+	return []arrow.Array{a}, err
+}
+
+func (e *extremeBytes) Final(from, to int) (arrow.Array, error) {
+	return retype(stringColumn(e.in, e.best[from:to]), e.in, e.out)
+}
