@@ -156,6 +156,7 @@ func (c change) importFiles(stmt *ast.LoadDataStmt, files []tabular.File) (*dml.
 		name := strings.ToLower(column.Name)
 		o.Defaults[name] = column.HasDefault && !column.DefaultNull || column.DefaultExpr != "" || column.DefaultGenerated != ""
 		generated[name] = column.Generated != nil
+		o.ExistingColumns = append(o.ExistingColumns, tabular.ExistingColumn{Name: column.Name, Comment: column.Comment})
 	}
 	running := c.s.groups.running.Load()
 	o.Target, o.Read = target, func(n int) {
@@ -219,7 +220,7 @@ func importTarget(t *schema.Table, list []*ast.ColumnNameOrUserVar) (*tabular.Ta
 	for _, c := range t.Named() {
 		target.Others = append(target.Others, tabular.TargetColumn{
 			Name: c.Name, Type: schema.TypeString(c.Type),
-			NotNull: mysql.HasNotNullFlag(uint(c.Type.Flag)), AutoIncrement: c.IsAutoIncrement(),
+			NotNull: mysql.HasNotNullFlag(uint(c.Type.Flag)), AutoIncrement: c.IsAutoIncrement(), Generated: c.Generated != nil,
 		})
 	}
 	for i, dest := range list {

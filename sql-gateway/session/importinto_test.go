@@ -35,15 +35,18 @@ func (f testFiles) Find(path string) (files []tabular.File, err error) {
 func (f testFiles) Dir() string { return "" }
 
 var serverFiles = testFiles{
-	"plain": "1,Total ,31.12.2026\n2,,\n",
-	"names": "born;name;id\n28.02.1985;Bob;3\n",
-	"twice": "5,a,\n5,b,\n",
-	"bad":   "6,a,\nx,b,\n",
-	"many":  manyRows(),
-	"exact": "at,price,path,flags\n2026-03-01T10:00:00Z,1.255,C:\\new,5\n2026-03-01T10:00:00+02:00,n/a,\"\",\n,+2,,0\n",
-	"dates": "03/04/47\n",
-	"bits":  "\\N,1\nx,10\n",
-	"keyed": `{"a": 1, "n": 1.255, "g": 9} {"n": 1}`,
+	"plain":     "1,Total ,31.12.2026\n2,,\n",
+	"names":     "born;name;id\n28.02.1985;Bob;3\n",
+	"twice":     "5,a,\n5,b,\n",
+	"bad":       "6,a,\nx,b,\n",
+	"many":      manyRows(),
+	"exact":     "at,price,path,flags\n2026-03-01T10:00:00Z,1.255,C:\\new,5\n2026-03-01T10:00:00+02:00,n/a,\"\",\n,+2,,0\n",
+	"dates":     "03/04/47\n",
+	"bits":      "\\N,1\nx,10\n",
+	"generated": "a,g,b\n1,9,3\n",
+	"upper":     `{"T": 200}`,
+	"swapped":   `{"T": 200, "t": 2}`,
+	"keyed":     `{"a": 1, "n": 1.255, "g": 9} {"n": 1}`,
 }
 
 // manyRows returns enough rows to trigger a staged load.
@@ -112,6 +115,21 @@ func TestImportIntoChecksEveryColumn(t *testing.T) {
 	require.Contains(t, warnings, "column a is NULL, not its default, in 1 row")
 	require.Contains(t, warnings, "rounded to fit decimal(5,2)")
 	require.Contains(t, warnings, "column g was left out")
+}
+
+// A header may name generated columns, and names that differ only in case are matched exactly or refused.
+func TestImportIntoMatchesNames(t *testing.T) {
+	c := sessions(t, 1)[0]
+	do(t, c, "create table g (a int, g int as (a + 1), b int)", "create table n (t int, T_2 int)",
+		"create table r (t int, T_2 int comment 'T')")
+	lines(t, c, "import into g from 'generated'")
+	require.Equal(t, []string{"Warning|1105|column g was left out, because the table generates it"}, lines(t, c, "show warnings"))
+	require.Equal(t, []string{"1|2|3"}, lines(t, c, "select * from g"))
+	refused(t, c, mysql.ErrUnknown, "can mean column t or T_2", "import into n from 'upper'")
+	lines(t, c, "import into n from 'swapped'")
+	require.Equal(t, []string{"2|200"}, lines(t, c, "select * from n"))
+	lines(t, c, "import into r from 'upper'")
+	require.Equal(t, []string{"200"}, lines(t, c, "select T_2 from r where t is null"))
 }
 
 // Unsupported options, missing files and open transactions are rejected.

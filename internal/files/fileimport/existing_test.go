@@ -43,6 +43,13 @@ func TestExistingTable(t *testing.T) {
 	c.Exec("CREATE TABLE test.logged (id INT)", "CREATE TRIGGER test.stamp BEFORE INSERT ON test.logged FOR EACH ROW SET NEW.id = 1")
 	require.NoError(t, load(fileimport.Replace, "id\n7\n"))
 	require.Contains(t, findings, "the triggers of the old table are dropped with it: stamp")
+	table = "cased"
+	require.NoError(t, load(fileimport.Create, "t,T,w\n,,kg\n1,100,5\n2,200,6\n"))
+	require.NoError(t, load(fileimport.Append, "T,w\n,lb\n300,7\n400,8\n"))
+	require.Contains(t, findings, `column w has the unit "lb" here and the comment "kg" in the table; values are not converted`)
+	var sums string
+	require.NoError(t, c.DB.QueryRow("SELECT CONCAT(SUM(t), ' ', SUM(T_2)) FROM test.cased").Scan(&sums))
+	require.Equal(t, "3 1000", sums)
 	table = "v"
 	require.ErrorContains(t, load(fileimport.Replace, "id\n7\n"), "it is a view")
 	database = "latin"

@@ -67,7 +67,7 @@ func Plan(ctx context.Context, o Options) (*Result, error) {
 			return nil, err
 		}
 	}
-	o.Survey.Existing, o.Survey.Defaults = table.types, table.defaults
+	o.Survey.Existing, o.Survey.Defaults, o.Survey.ExistingColumns = table.types, table.defaults, table.columns
 	t, err := tabular.Survey(ctx, o.Files, o.Survey)
 	if err != nil {
 		return nil, err
@@ -116,6 +116,7 @@ type existing struct {
 	types     map[string]string
 	generated map[string]bool
 	defaults  map[string]bool // the default is not NULL
+	columns   []tabular.ExistingColumn
 }
 
 func (e *existing) read(ctx context.Context, o Options, table string) (err error) {
@@ -124,7 +125,7 @@ func (e *existing) read(ctx context.Context, o Options, table string) (err error
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	rows, err := db.QueryContext(ctx, "SHOW COLUMNS FROM "+sqlquote.Identifier(o.Database)+"."+sqlquote.Identifier(table))
+	rows, err := db.QueryContext(ctx, "SHOW FULL COLUMNS FROM "+sqlquote.Identifier(o.Database)+"."+sqlquote.Identifier(table))
 	if isCode(err, codeNoSuchTable) || isCode(err, codeNoSuchDatabase) {
 		return nil
 	} else if err != nil {
@@ -133,11 +134,12 @@ func (e *existing) read(ctx context.Context, o Options, table string) (err error
 	defer func() { err = errors.Join(err, rows.Close()) }()
 	e.types, e.generated, e.defaults = make(map[string]string), make(map[string]bool), make(map[string]bool)
 	for rows.Next() {
-		var name, sqlType, extra string
+		var name, sqlType, extra, comment string
 		var other, initial any
-		if err := rows.Scan(&name, &sqlType, &other, &other, &initial, &extra); err != nil {
+		if err := rows.Scan(&name, &sqlType, &other, &other, &other, &initial, &extra, &other, &comment); err != nil {
 			return err
 		}
+		e.columns = append(e.columns, tabular.ExistingColumn{Name: name, Comment: comment})
 		e.types[strings.ToLower(name)], e.defaults[strings.ToLower(name)] = sqlType, initial != nil
 		e.generated[strings.ToLower(name)] = strings.Contains(extra, " GENERATED") // but not DEFAULT_GENERATED
 	}
@@ -150,7 +152,7 @@ func (r *Result) ForAppend(ctx context.Context, o Options) (*Result, error) {
 	if err := table.read(ctx, o, r.Name); err != nil {
 		return nil, err
 	}
-	t, err := r.Into(table.types, table.defaults)
+	t, err := r.Into(table.types, table.defaults, table.columns...)
 	if err != nil {
 		return nil, err
 	}
@@ -183,11 +185,8 @@ func TableName(file string) string {
 	return string(name[:min(len(name), nameMax)])
 }
 
-// MySQL's maximum lengths of a table name and of a column's comment, in characters.
-const (
-	nameMax    = 64
-	commentMax = 1024
-)
+// nameMax is MySQL's maximum length of a table name, in characters.
+const nameMax = 64
 
 func quoteText(text string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, "'", "''", "\n", `\n`, "\x00", `\0`).Replace(text) + "'"
@@ -207,7 +206,7 @@ func createTable(name string, t *tabular.Table) string {
 			b.WriteString(" PRIMARY KEY")
 		}
 		if comment := []rune(strings.TrimSpace(c.FullName + " " + c.Unit)); len(comment) > 0 {
-			b.WriteString(" COMMENT " + quoteText(string(comment[:min(len(comment), commentMax)])))
+			b.WriteString(" COMMENT " + quoteText(string(comment[:min(len(comment), tabular.CommentMax)])))
 		}
 	}
 	b.WriteString("\n)")

@@ -48,6 +48,11 @@ type column struct {
 	calendar calendar
 	decimal  byte // the decimal separator of cells that are text, if the user has given it
 
+	// spellings lists the different names that files have for the column, before normalization, and spelling is that of the last.
+	spellings   []string
+	spelling    string
+	nameFinding string // says that the column has another name than in the file
+
 	// possible holds the kinds that are consistent with all cells so far, and inferable those that their forms allow.
 	possible, inferable kinds
 	values              int   // number of cells that are neither empty nor missing

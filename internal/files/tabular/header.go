@@ -58,7 +58,11 @@ func (l *layout) findHeader(records []*record) error {
 		for i := range below[0].cells {
 			l.units = append(l.units, below[0].at(i))
 		}
-		l.report("%s has units, which became comments of the columns: %s", l.position(below[0]), below[0])
+		effect := "became comments of the columns"
+		if len(o.Existing) > 0 {
+			effect = "were left out"
+		}
+		l.report("%s has units, which %s: %s", l.position(below[0]), effect, below[0])
 	}
 	return nil
 }
@@ -284,6 +288,12 @@ func isSeries(r *record) bool {
 // startsSeries reports whether a series is the default header of a data frame with its index: an empty name, then 0, 1 and so on.
 func startsSeries(r *record) bool { return r.at(0) == "" && r.at(1) == "0" && r.at(2) == "1" }
 
+// isKnownUnit reports whether text is a common unit, a currency, or anything in brackets.
+func isKnownUnit(text string) bool {
+	last := len(text) - 1
+	return last >= 0 && (text[0] == '[' && text[last] == ']' || text[0] == '(' && text[last] == ')' || measures[text] || isCurrency(text))
+}
+
 // isUnits reports whether the record below the header holds units of the numbers and dates below it.
 func isUnits(r *record, below []*record) bool {
 	filled, known := 0, 0
@@ -296,8 +306,7 @@ func isUnits(r *record, below []*record) bool {
 		if shapeOf(text) > wordShape || len(text) > 24 || shape != numberShape && shape != timeShape {
 			return false
 		}
-		bracketed := text[0] == '[' && text[len(text)-1] == ']' || text[0] == '(' && text[len(text)-1] == ')'
-		if filled++; bracketed || measures[text] || isCurrency(text) {
+		if filled++; isKnownUnit(text) {
 			known++
 		}
 	}

@@ -76,6 +76,7 @@ func (t *Table) assignTypes() error {
 			return err
 		}
 		t.Findings = append(t.Findings, findings...)
+		t.explainUnit(c)
 	}
 	t.explainNotations()
 	return nil
@@ -88,6 +89,7 @@ func (t *Table) With(columns []Column) (*Table, error) {
 	changed.Columns = slices.Clone(t.Columns)
 	for i, c := range columns {
 		own := &changed.Columns[i]
+		own.renamed = own.renamed || own.Name != c.Name
 		if own.Name = c.Name; !strings.EqualFold(own.Type, c.Type) {
 			own.chosen = c.Type
 		}
@@ -102,11 +104,16 @@ func (t *Table) With(columns []Column) (*Table, error) {
 	return &changed, nil
 }
 
-// Into returns a copy of the table as if it had been surveyed with the given Options.Existing and Options.Defaults.
-func (t *Table) Into(existing map[string]string, defaults map[string]bool) (*Table, error) {
+// Into returns a copy of the table as if it had been surveyed with the given Options.Existing, Defaults and ExistingColumns.
+func (t *Table) Into(existing map[string]string, defaults map[string]bool, columns ...ExistingColumn) (*Table, error) {
 	changed, o := *t, *t.inferrer.options
-	o.Existing, o.Defaults = existing, defaults
+	o.Existing, o.Defaults, o.ExistingColumns = existing, defaults, columns
 	changed.Columns, changed.inferrer.options = slices.Clone(t.Columns), &o
+	changed.Findings = slices.Clone(t.Findings[:t.fileFindings])
+	if err := changed.matchNames(columns); err != nil {
+		return nil, err
+	}
+	changed.fileFindings = len(changed.Findings)
 	if err := changed.assignTypes(); err != nil {
 		return nil, err
 	}
@@ -136,7 +143,7 @@ func (in *inferrer) findConventions(columns []*column) {
 // assign sets the type of a column and how its cells are converted. If sqlType is empty, the type is inferred.
 func (in *inferrer) assign(out *Column, sqlType string) (findings []string, err error) {
 	c, o := out.values, in.options
-	*out = Column{Name: out.Name, FullName: out.FullName, Unit: c.unit, Type: sqlType, values: c, chosen: out.chosen}
+	*out = Column{Name: out.Name, FullName: out.FullName, Unit: c.unit, Type: sqlType, values: c, chosen: out.chosen, renamed: out.renamed}
 	if c.mixedUnits {
 		out.Unit = ""
 	}

@@ -31,6 +31,8 @@ type Options struct {
 	Types map[string]string
 	// Existing is like Types, for the table that the rows will be appended to. It may have other columns too. It overrides Types.
 	Existing map[string]string
+	// ExistingColumns lists the columns of that table, or of Target, in their order.
+	ExistingColumns []ExistingColumn
 	// Defaults holds the lower-case names of the existing table's columns whose default is not NULL.
 	Defaults map[string]bool
 	// Sheet is the name or the number, from 1, of a workbook's sheet.

@@ -2,6 +2,7 @@ package tabular
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/xml"
 	"errors"
@@ -33,6 +34,7 @@ type sheetScanner struct {
 	io.Closer
 	row, next int // the number of the current row, and that of the following one or 0
 	cells     []cellInfo
+	inData    bool  // within the element sheetData
 	merged    tally // ranges of merged cells, which follow the rows
 }
 
@@ -62,44 +64,46 @@ func (s *sheetScanner) advance() error {
 		case err != nil:
 			return err
 		}
-		e, ok := token.(xml.StartElement)
-		if !ok {
-			continue
-		}
-		switch last := len(s.cells) - 1; {
-		case e.Name.Local == "row":
-			return s.startRow(attribute(e, "r"))
-		case e.Name.Local == "mergeCell":
-			s.merged.add([]byte(attribute(e, "ref")), new(position))
-		case e.Name.Local == "c" && s.row > 0:
-			if err := s.startCell(e); err != nil {
-				return err
+		switch e := token.(type) {
+		case xml.CharData:
+			if s.inData && len(bytes.TrimSpace(e)) > 0 {
+				return fmt.Errorf("the text %s after the start of row %d is in no cell", shorten(string(e)), s.row)
 			}
-		case e.Name.Local == "f" && last >= 0 && e.Name.Space != formulaExtension:
-			s.cells[last].formula = true
-		case (e.Name.Local == "v" || e.Name.Local == "is") && last >= 0:
-			if err := s.readValue(&s.cells[last], &e); err != nil && s.limit.N > 0 { // the next iteration reports the limit
+		case xml.EndElement:
+			s.inData = s.inData && e.Name.Local != "sheetData"
+		case xml.StartElement:
+			if e.Name.Local == "row" {
+				return s.startRow(attribute(e, "r"))
+			}
+			if err := s.readElement(e); err != nil && s.limit.N > 0 { // the next iteration reports the limit
 				return err
 			}
 		}
 	}
 }
 
-// readValue reads the element with a cell's value if that is a shared or inline string.
-func (s *sheetScanner) readValue(info *cellInfo, e *xml.StartElement) (err error) {
-	switch info.value = true; {
-	case info.kind == "s" && e.Name.Local == "v":
-		err = s.d.DecodeElement(&info.index, e)
-	case info.kind == "inlineStr" && e.Name.Local == "is":
-		var text richText
-		err = s.d.DecodeElement(&text, e)
-		info.inline = text.decode()
+// readElement handles the start of an element other than a row.
+func (s *sheetScanner) readElement(e xml.StartElement) error {
+	switch e.Name.Local {
+	case "sheetData":
+		s.inData = true
+	case "mergeCell":
+		s.merged.add([]byte(attribute(e, "ref")), new(position))
+	case "extLst":
+		return s.d.Skip()
+	case "c":
+		if s.row == 0 || !s.inData {
+			return errors.New("a cell is outside the rows")
+		}
+		if err := s.startCell(e); err != nil {
+			return err
+		}
+		if err := s.readCell(&s.cells[len(s.cells)-1]); err != nil {
+			return fmt.Errorf("malformed cell in row %d, column %d: %w", s.row, len(s.cells), err)
+		}
 	}
-	return err
+	return nil
 }
-
-// formulaExtension is the namespace of formulas that belong to no cell, such as those of conditional formats.
-const formulaExtension = "http://schemas.microsoft.com/office/excel/2006/main"
 
 func attribute(e xml.StartElement, name string) string {
 	for _, a := range e.Attr {
@@ -237,7 +241,7 @@ func (s *sheetCells) fill(r *record, values []string, infos []cellInfo) error {
 			case info.formula:
 				r.warn("a formula without a saved result is read as an empty cell")
 			}
-		case info.kind == "b":
+		case info.kind == "b" && (value == "0" || value == "1" || isBoolean([]byte(value))):
 			c = cell{strconv.AppendBool(nil, value != "0" && !strings.EqualFold(value, "false")), truth}
 		case info.kind == "e":
 			c.form = bare

@@ -23,6 +23,7 @@ type numberFormat struct {
 	// month is true if a month or a year is shown. Without them, a small number with a clock is a duration.
 	month   bool
 	percent bool
+	micros  bool // seconds have more than three decimal places
 	// plain is true if a number is shown as itself, apart from rounding, separators, percent and text.
 	plain bool
 	code  string // for messages
@@ -35,6 +36,12 @@ const durationMax = 10_000
 func (f numberFormat) explain(r *record, stored string, c cell) {
 	example := func() string { return shorten(stored) + " is read as " + shorten(string(c.text)) }
 	isDate := c.form == dated && len(c.text) >= len(time.DateOnly) && c.text[4] == '-'
+	if c.form == dated {
+		days, err := strconv.ParseFloat(stored, 64)
+		if _, rounded := f.microseconds(days, stored); rounded && err == nil {
+			r.warnWith("times are rounded to milliseconds", example())
+		}
+	}
 	switch {
 	case isDate && (!f.month || string(c.text) < "1901"):
 		r.warnWith("numbers with the format "+f.code+" are read as dates", example())
@@ -126,6 +133,7 @@ func parseNumberFormat(code string) (f numberFormat) {
 	f.clock = f.elapsed || strings.ContainsAny(letters, "hs")
 	f.date = !f.elapsed && (strings.ContainsAny(letters, "yd") || !f.clock && strings.Contains(letters, "m"))
 	f.month = f.date && strings.ContainsAny(minutes.ReplaceAllString(letters, ""), "ym")
+	f.micros = strings.Contains(letters, ".0000")
 	f.code, f.percent = shorten(code), strings.Contains(letters, "%")
 	if zeros := strings.Count(letters, "0"); zeros > 1 && strings.Trim(letters, "0- ") == "" {
 		if f.width = zeros; strings.Contains(letters, "-") {
@@ -152,7 +160,7 @@ func (s *sheetCells) number(value string, f numberFormat) cell {
 	}
 	const daysMin, daysMax = -693_593, 2_958_466 // the years 1 to 9999
 	if (f.date || f.clock) && v >= daysMin && v < daysMax {
-		return s.time(v, len(value) > len("45000.1234567890"), f)
+		return s.time(v, value, f)
 	}
 	switch integer := strings.Trim(value, "0123456789") == ""; {
 	case integer && f.width > 0:
@@ -175,15 +183,44 @@ func exceedsDouble(value string, v float64) bool {
 		strconv.FormatFloat(v, 'f', len(fraction), 64) != value && strconv.FormatFloat(v, 'f', -1, 64) != value
 }
 
-// time converts a number of days. precise is true if the file has enough digits for microseconds.
-func (s *sheetCells) time(days float64, precise bool, f numberFormat) cell {
-	const day, noise = secondsPerDay * 1e6, 10 // in microseconds
+// microseconds converts a number of days, which the file spells as stored. A time that differs from a whole millisecond only by
+// the imprecision of the number is that millisecond. rounded is true if the difference may have been meant.
+func (f numberFormat) microseconds(days float64, stored string) (micros int64, rounded bool) {
+	const ( // in microseconds
+		day = secondsPerDay * 1e6
+		// The errors of a date that is a double, of one with 15 significant digits, and of one that results from arithmetic.
+		doubleError, printError, arithmeticError = 1.1, 5, 10
+	)
 	whole, fraction := math.Modf(days)
-	exact := int64(whole)*day + int64(math.Round(fraction*day))
-	micros := int64(math.Round(float64(exact)/1e3)) * 1e3
-	if precise && max(exact-micros, micros-exact) > noise {
-		micros = exact
+	exact := fraction * day
+	nearest := math.Round(exact/1e3) * 1e3
+	off := math.Abs(exact - nearest)
+	if off < 0.5 {
+		return int64(whole)*day + int64(nearest), false
 	}
+	const epsilon = 0x1p-52
+	significant := off > (lastPlace(stored)/2+math.Abs(days)*epsilon)*day
+	if significant && (f.micros || off > arithmeticError) || f.micros && off > printError {
+		return int64(whole)*day + int64(math.Round(exact)), false
+	}
+	return int64(whole)*day + int64(nearest), significant || off > printError || f.micros && off > doubleError
+}
+
+// lastPlace returns the place value of the last digit of a number.
+func lastPlace(number string) float64 {
+	mantissa, exponent, _ := strings.Cut(strings.ToLower(number), "e")
+	_, fraction, _ := strings.Cut(mantissa, ".")
+	power, err := strconv.Atoi(exponent)
+	if err != nil {
+		power = 0
+	}
+	return math.Pow10(power - len(fraction))
+}
+
+// time converts a number of days, which the file spells as stored.
+func (s *sheetCells) time(days float64, stored string, f numberFormat) cell {
+	const day = secondsPerDay * 1e6 // in microseconds
+	micros, _ := f.microseconds(days, stored)
 	if f.elapsed || f.clock && !f.month && days < durationMax || f.clock && micros > 0 && micros < day && !s.from1904 {
 		sign := ""
 		if micros < 0 {

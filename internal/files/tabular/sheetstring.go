@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -18,13 +19,20 @@ import (
 
 // richText is a shared or inline string.
 type richText struct {
-	Text string `xml:"t"`
-	Runs []struct {
-		Text  string `xml:"t"`
-		Align struct {
-			Value string `xml:"val,attr"`
-		} `xml:"rPr>vertAlign"`
-	} `xml:"r"`
+	textRun
+	Runs []textRun `xml:"r"`
+	// Phonetic consumes the phonetic guides, which are not part of the value.
+	Phonetic []struct{} `xml:"rPh"`
+}
+
+// textRun is a part of a string with one font.
+type textRun struct {
+	Text  []xmlText `xml:"t"`
+	Align struct {
+		Value string `xml:"val,attr"`
+	} `xml:"rPr>vertAlign"`
+	Stray  string    `xml:",chardata"`
+	Others []xmlText `xml:",any"`
 }
 
 // sheetString is a decoded string, with the warnings for the rows that have it.
@@ -33,21 +41,30 @@ type sheetString struct {
 	warnings []warning
 }
 
-// decode returns the text of all runs, or nil if it needs neither decoding nor a warning.
-func (t *richText) decode() *sheetString {
-	text, shifted := []byte(t.Text), false
-	for _, run := range t.Runs {
-		text = append(text, run.Text...)
+// decode returns the raw text of all runs, and the decoded string unless it needs neither decoding nor a warning.
+func (t *richText) decode() (raw string, s *sheetString, err error) {
+	var text []byte
+	shifted := false
+	for _, run := range append([]textRun{t.textRun}, t.Runs...) {
+		if len(run.Text) > 1 {
+			return "", nil, errors.New("more than one text in a run of a string")
+		}
+		if (xmlText{run.Stray, run.Others}).hasText() || slices.ContainsFunc(run.Text, xmlText.hasNestedText) {
+			return "", nil, errStrayText
+		}
+		for _, part := range run.Text {
+			text = append(text, part.Text...)
+		}
 		shifted = shifted || run.Align.Value == "superscript" || run.Align.Value == "subscript"
 	}
-	if !shifted && !strings.Contains(string(text), "_x") {
-		return nil
+	if raw = string(text); !shifted && !strings.Contains(raw, "_x") {
+		return raw, nil, nil
 	}
-	s := decodeSheetString(string(text))
+	s = decodeSheetString(raw)
 	if shifted {
 		s.warnings = append(s.warnings, warning{"superscripts and subscripts became ordinary characters", shorten(s.text)})
 	}
-	return s
+	return raw, s, nil
 }
 
 const sheetEscapeLength = len("_x000D_")
@@ -115,8 +132,11 @@ func (w *workbook) readSharedStrings(ctx context.Context) (_ *sharedStrings, err
 		token, err := d.Token()
 		if e, ok := token.(xml.StartElement); ok && e.Name.Local == "si" {
 			var item richText
-			err = d.DecodeElement(&item, &e)
-			if s := item.decode(); s != nil {
+			var s *sheetString
+			if err = d.DecodeElement(&item, &e); err == nil {
+				_, s, err = item.decode()
+			}
+			if s != nil {
 				table.decoded[table.count] = s
 			}
 			table.count++

@@ -28,7 +28,7 @@ type Column struct {
 	Type string
 	// Unit is the unit that the file gives next to the values or below the name, such as kg.
 	Unit string
-	// FullName is the name in the file, if it had to be shortened.
+	// FullName is the name in the file, if it had to be shortened or differs from another only in case or white space.
 	FullName string
 	// Key is true if the values are strictly increasing integers and the name suggests a key.
 	Key bool
@@ -36,6 +36,8 @@ type Column struct {
 	values *column
 	// chosen is the type that the user has asked for, if any.
 	chosen string
+	// renamed is true if the user has chosen the name.
+	renamed bool
 }
 
 // Warnings returns the findings that say what was left out or changed.
@@ -101,6 +103,9 @@ func Survey(ctx context.Context, files []File, o Options) (*Table, error) {
 		return nil, fmt.Errorf("%s: the file has no columns", files[0].Name)
 	}
 	s.nameColumns()
+	if err := s.table.matchNames(o.ExistingColumns); err != nil {
+		return nil, err
+	}
 	s.reportAbsentColumns()
 	return s.table, s.inferTypes()
 }
@@ -241,16 +246,16 @@ func (p *partSurvey) tooWide(r *record) error {
 func (p *partSurvey) addColumns() error {
 	s := p.s
 	for i := len(p.columns); i < len(p.names); i++ {
-		name := strings.Join(strings.Fields(printable(p.names[i], len(p.names[i]))), " ")
+		name, original := normalizeName(p.names[i]), p.names[i]
 		named := name != ""
 		if !named {
 			name = fmt.Sprintf("c%d", i+1)
+			original = name
 		}
-		key, at := strings.ToLower(name), -1
-		for _, other := range s.byName[key] {
-			if c := s.columns[other]; c.part != p.layout && (at < 0 || c.name == name && s.columns[at].name != name) {
-				at = other
-			}
+		key := strings.ToLower(name)
+		at, err := p.mergeCandidate(name, original)
+		if err != nil {
+			return err
 		}
 		declared := ""
 		if i < len(p.declared) {
@@ -265,6 +270,9 @@ func (p *partSurvey) addColumns() error {
 			s.columns[at].memberCheck = newMemberCheck(name, s.options)
 		}
 		c := s.columns[at]
+		if c.spelling = original; !slices.Contains(c.spellings, original) {
+			c.spellings = append(c.spellings, original)
+		}
 		c.files = append(c.files, fileEvidence{part: p.layout})
 		if c.part, c.named = p.layout, c.named || named; c.declared != declared {
 			c.declared = commonType(c.declared, declared)

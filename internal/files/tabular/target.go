@@ -21,8 +21,8 @@ type Target struct {
 type TargetColumn struct {
 	Name string
 	// Type is the SQL type. A text column receives cells verbatim, including surrounding spaces.
-	Type                   string
-	NotNull, AutoIncrement bool
+	Type                              string
+	NotNull, AutoIncrement, Generated bool
 }
 
 // find returns the column with the given name, or nil.
@@ -39,13 +39,19 @@ func findColumn(columns []TargetColumn, name string) *TargetColumn {
 	return nil
 }
 
-// isHeader reports whether a record consists of the names of all columns, in any order.
+// isHeader reports whether a record consists of the names of all columns, in any order. It may name generated columns too.
 func (t *Target) isHeader(r *record) bool {
-	seen := make(map[*TargetColumn]bool)
+	seen, listed := make(map[*TargetColumn]bool), 0
 	for i := range r.cells {
-		seen[findColumn(t.Columns, r.at(i))] = true
+		c := findColumn(t.Columns, r.at(i))
+		if c != nil {
+			listed++
+		} else if c = findColumn(t.Others, r.at(i)); c == nil || !c.Generated {
+			return false
+		}
+		seen[c] = true
 	}
-	return len(r.cells) == len(t.Columns) && len(seen) == len(t.Columns) && !seen[nil]
+	return listed == len(t.Columns) && len(seen) == len(r.cells)
 }
 
 // findHeader sets the first row of l and the column of each cell. records begins with the last skipped record, if there is one. The
@@ -65,12 +71,15 @@ func (t *Target) findHeader(l *layout, records []*record) {
 	}
 	for at, r := range records[:min(first+1, len(records))] {
 		if o.Header != NoHeader && t.isHeader(r) {
-			if !slices.EqualFunc(l.names, r.cells, func(name string, c cell) bool { return strings.EqualFold(name, string(trim(c.text))) }) {
+			names := make([]string, len(r.cells))
+			for i := range names {
+				names[i] = r.at(i)
+			}
+			listed := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return findColumn(t.Columns, name) == nil })
+			if !slices.EqualFunc(l.names, listed, strings.EqualFold) {
 				l.report("the cells go by the names in %s, not by the order of the columns", l.position(r))
 			}
-			for i := range l.names {
-				l.names[i] = r.at(i)
-			}
+			l.names = names
 			l.skip = base + at + 1
 			return
 		}
