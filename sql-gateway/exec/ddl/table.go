@@ -43,6 +43,8 @@ func (s *Statement) warnOfReplicas() {
 	switch stmt := s.Node.(type) {
 	case *ast.CreateTableStmt:
 		name = stmt.Table
+	case *ast.CreateIndexStmt:
+		name = stmt.Table
 	case *ast.AlterTableStmt:
 		name = stmt.Table
 		for _, spec := range stmt.Specs {

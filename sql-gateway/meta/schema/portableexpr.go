@@ -30,6 +30,7 @@ type Portability struct {
 	UsesCollation bool
 
 	convertsDates bool // a value becomes a DATE or DATETIME, for which the sql_mode decides whether zero dates are NULL
+	countsDays    bool // an interval is added to a date, or its day is numbered: servers differ for dates that do not exist
 }
 
 // Exception is a part of an expression that is portable only for some values.
@@ -40,7 +41,7 @@ type Exception struct {
 	IsQuotient bool
 	// IsFraction is set if the part is a division that is portable unless div_precision_increment is below its default.
 	IsFraction bool
-	// isRemote is set for values that applications do not use. The rows are examined, but a definition is not warned of.
+	// isRemote is set for values that applications do not use. The rows are examined, but Doubt leaves it out.
 	isRemote bool
 }
 
@@ -57,6 +58,22 @@ func (t *Table) PortabilityOf(c *Column, text string) *Portability {
 	p := &portabilityCheck{table: t}
 	p.fill(c, text)
 	return &p.Portability
+}
+
+// VirtualDoubt names what other servers may compute differently for the virtual column c of t, or returns "". Unlike Doubt, it
+// includes zero and invalid dates, because the rows that will be written cannot be examined.
+func (t *Table) VirtualDoubt(c *Column) string {
+	p := t.PortabilityOf(c, c.Generated.Expr)
+	if p.Doubt() == "" && p.needsValidDates(temporalClasses) {
+		return "a zero or invalid date, or one in the year 0"
+	}
+	return p.Doubt()
+}
+
+// needsValidDates reports whether the expression reads a column of the given classes, and is portable only for valid dates.
+func (p *Portability) needsValidDates(classes valueClass) bool {
+	return (p.convertsDates || p.countsDays) &&
+		slices.ContainsFunc(p.Columns, func(c *Column) bool { return operandOf(c).is(classes) })
 }
 
 // valueClass is a set of the kinds of values that the allowlist distinguishes. An operand has one, or none if it is unknown.
@@ -240,6 +257,8 @@ func (p *portabilityCheck) operand(node ast.ExprNode) (result operand) {
 		return p.operand(n.Expr)
 	case *ast.ColumnNameExpr:
 		return p.column(n.Name.Name.O)
+	case *ast.TrimDirectionExpr, *ast.TimeUnitExpr, *ast.GetFormatSelectorExpr:
+		return operand{} // a keyword matches no signature, so its function is rejected by name
 	case *driver.ValueExpr:
 		result = literalOperand(n)
 	case *ast.IsNullExpr:
@@ -470,12 +489,14 @@ func (p *portabilityCheck) call(n *ast.FuncCallExpr) operand {
 				Where: fmt.Sprintf("YEAR(%[1]s) = 0 AND MONTH(%[1]s) > 0", p.text(n.Args[0])),
 				Part:  "an interval in the year 0", isRemote: true,
 			})
+			p.countsDays = true
 			return from
 		}
 		return operand{}
 	}
 	args := p.scalars(n.Args...)
 	p.convertsDates = p.convertsDates || name == ast.Date
+	p.countsDays = p.countsDays || name == ast.DayOfWeek || name == ast.Weekday || name == ast.DayOfYear
 	switch {
 	case name == ast.Concat && allAre(args, printedClasses), name == ast.ConcatWS && allAre(args, printedClasses):
 		return operand{class: textClass}

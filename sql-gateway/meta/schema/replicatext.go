@@ -86,17 +86,25 @@ func withMariaDBCollations(text string) string {
 		if name.Word == "=" {
 			name = parts[i+2]
 		}
-		if !strings.Contains(name.Word, "_0900_") {
+		other := mariaDBCollation(name.Word)
+		if other == name.Word {
 			continue
-		}
-		other := "utf8mb4_nopad_bin"
-		if strings.HasSuffix(name.Word, "_ai_ci") {
-			other = "utf8mb4_unicode_520_nopad_ci"
 		}
 		b.WriteString(text[end:p.From] + "/*!80000 COLLATE " + name.Word + " */ /*M! COLLATE " + other + " */")
 		end = name.To()
 	}
 	return b.String() + text[end:]
+}
+
+// mariaDBCollation returns the collation that the log gives a MariaDB replica for the named one.
+func mariaDBCollation(name string) string {
+	switch {
+	case !strings.Contains(name, "_0900_"):
+		return name
+	case strings.HasSuffix(name, "_ai_ci"):
+		return "utf8mb4_unicode_520_nopad_ci"
+	}
+	return "utf8mb4_nopad_bin"
 }
 
 // columnNameMax is the length of the longest column name that MySQL accepts.

@@ -5,7 +5,9 @@ import (
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -19,16 +21,23 @@ func (s *Snapshot) ReplicaWarnings(t *Table) (warnings []Warning) {
 			warn("A MariaDB replica misreads the escape sequence in the expression of column %s of %s.%s", c.Name, t.DB, t.Name)
 		}
 		switch {
+		case c.Generated == nil:
 		case !c.IsStored():
+			if doubt := t.VirtualDoubt(c); doubt != "" {
+				warn("MySQL and MariaDB replicas compute virtual column %s of %s.%s themselves, and may get other values from %s",
+					c.Name, t.DB, t.Name, doubt)
+			}
 		case t.ReadsTimestamp(c):
 			warn("A MySQL replica computes column %s of %s.%s in its own time zone, and may get other values", c.Name, t.DB, t.Name)
 		case !t.isPortable(c):
 			warn("A MySQL replica computes column %s of %s.%s itself, and may get other values from %s",
 				c.Name, t.DB, t.Name, t.PortabilityOf(c, c.Generated.Expr).Doubt())
-		case t.convertsZeroDates(c):
-			warn("A MySQL replica computes column %s of %s.%s itself, and may get NULL from a date with zeros", c.Name, t.DB, t.Name)
+		case t.PortabilityOf(c, c.Generated.Expr).needsValidDates(dateClass | datetimeClass):
+			warn("A MySQL replica computes column %s of %s.%s itself, and may get NULL from a date with zeros or an invalid one",
+				c.Name, t.DB, t.Name)
 		}
 	}
+	warnings = append(warnings, t.collationWarnings()...)
 	mixed := func(child, parent *Table, f *ForeignKey) {
 		if mixesCollations(child, parent, f) {
 			warn("Replicas lack foreign key %s of %s.%s until both of its sides have the same collation", f.Name, child.DB, child.Name)
@@ -55,12 +64,39 @@ func ComputedWarning(t *Table, columns []*Column) Warning {
 		"and may get others: compare the tables", NameColumns(columns), t.DB, t.Name)
 }
 
-// convertsZeroDates reports whether the generated column c makes a date of a column that can hold dates with zeros.
-func (t *Table) convertsZeroDates(c *Column) bool {
-	p := t.PortabilityOf(c, c.Generated.Expr)
-	return p.convertsDates && slices.ContainsFunc(p.Columns, func(in *Column) bool {
-		return operandOf(in).class&(dateClass|datetimeClass) != 0
-	})
+// collationWarnings names the expressions that a MariaDB replica evaluates itself, in a substitute for a collation of MySQL 8.
+func (t *Table) collationWarnings() (warnings []Warning) {
+	check := func(what string, c *Column) {
+		// An expression that is not portable may compare text in any of its parts.
+		if p := t.PortabilityOf(c, c.Generated.Expr); !p.UsesCollation && p.Obstacle == "" {
+			return
+		}
+		for _, in := range t.Inputs(c) {
+			// The substitute for utf8mb4_0900_bin has the same rules.
+			if own := CollationName(in.Type); mariaDBCollation(own) != own && own != "utf8mb4_0900_bin" {
+				warnings = append(warnings, Warnf(mysql.ErrBinlogUnsafeStatement,
+					"A MariaDB replica has %s in place of %s for column %s, and may get other results for %s of %s.%s",
+					mariaDBCollation(own), own, in.Name, what, t.DB, t.Name))
+				return
+			}
+		}
+	}
+	for _, c := range t.Named() {
+		if c.Generated != nil && !c.IsStored() {
+			check("virtual column "+c.Name, c)
+		}
+	}
+	for _, index := range t.Indexes {
+		for _, part := range index.Columns {
+			if c := t.Columns[part.Offset]; c.Hidden && c.Generated != nil {
+				check("index "+index.Name, c)
+			}
+		}
+	}
+	for _, c := range t.Checks {
+		check("check constraint "+c.Name, &Column{Type: &tipb.FieldType{Tp: column.TypeLongLong}, Generated: &Generated{Expr: c.Expr}})
+	}
+	return warnings
 }
 
 // hasForeignEscape reports whether an expression has an escape sequence in a literal whose introducer the log cannot hide.
