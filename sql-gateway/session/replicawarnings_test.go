@@ -38,7 +38,6 @@ func TestReplicaWarnsOfComputedValues(t *testing.T) {
 		{table: "(a int) select 1 a", text: "alter table @ modify a int not null", mode: mysql.ModeStrictAllTables},
 		{table: "(a int, g int as (a) stored) select 1 a", text: "alter table @ add b int"},
 		{table: "(a int, g int as (a) stored) select 1 a", text: "create index i on @ (a) algorithm = copy", warning: "column g of"},
-		{table: "(a int)", text: "alter table @ add v char(9) as (lpad(a, 5, ''))", warning: "virtual column v of"},
 		{table: stamp, text: "alter table @ modify n bigint", zone: "+01:00"},
 		{table: stamp, text: "alter table @ modify n bigint", zone: berlin, warning: "column a of"},
 		{table: repeated, text: "alter table @ modify n bigint", zone: berlin, mariaDB: true, warning: "column a of"},

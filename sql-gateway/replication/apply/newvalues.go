@@ -10,7 +10,6 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
-	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
 // numberingRisks adds the risk of a column that becomes AUTO_INCREMENT. Rows are numbered in the order in which a server keeps
@@ -162,36 +161,4 @@ func (x *alteration) reencodes(c *schema.Column) bool {
 	was := x.before(c)
 	return was != nil && c.Generated == nil && isText(was) && isText(c) && was.Type.Charset != c.Type.Charset &&
 		!slices.Contains([]string{"ascii", "utf8", "utf8mb3", "ucs2"}, was.Type.Charset)
-}
-
-// warnOfVirtualColumns warns of the virtual columns that a statement has defined, and that may have other values here.
-func (a *Applier) warnOfVirtualColumns(node ast.StmtNode, st *replica.Statement) {
-	var name *ast.TableName
-	var defined []*ast.ColumnDef
-	switch n := node.(type) {
-	case *ast.CreateTableStmt:
-		name, defined = n.Table, n.Cols
-	case *ast.AlterTableStmt:
-		name = n.Table
-		for _, spec := range n.Specs {
-			if defined = append(defined, spec.NewColumns...); spec.Tp == ast.AlterTableRenameTable {
-				name = spec.NewTable
-			}
-		}
-	}
-	if len(defined) == 0 || st.Source.Scree {
-		return
-	}
-	t, err := a.catalog.Current().BaseTable(schema.DatabaseOf(name, st.DB), name.Name.O)
-	if err != nil {
-		return // another session has dropped it
-	}
-	for _, def := range defined {
-		if c := t.Column(def.Name.Name.O); c != nil && c.Generated != nil && !c.IsStored() {
-			if doubt := t.PortabilityOf(c, c.Generated.Expr).Doubt(); doubt != "" {
-				a.warn(st, "The source and this cluster each compute virtual column %s of %s.%s themselves, and may differ in %s",
-					c.Name, t.DB, t.Name, doubt)
-			}
-		}
-	}
 }

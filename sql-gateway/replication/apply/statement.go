@@ -48,11 +48,7 @@ func (a *Applier) Execute(ctx context.Context, st *replica.Statement, f *replica
 		ctx = schema.WithFollowedRenames(ctx)
 	}
 	recorded := catalog.WithRecord(ctx, func(ctx context.Context, txn catalog.Txn) error { return record(ctx, txn) })
-	if err := a.repeat(ctx, recorded, st, s, text); err != nil {
-		return err
-	}
-	a.warnOfVirtualColumns(s.Node(), st)
-	return nil
+	return a.repeat(ctx, recorded, st, s, text)
 }
 
 // repeat runs a statement of the source under the context recorded, unless it may have another result here.

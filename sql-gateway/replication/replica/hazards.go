@@ -43,6 +43,14 @@ func findHazards(tables []*schema.Table, f *Filter) hazards {
 					"The SET column %s of %s has an empty member, so its values may read with "+
 						"other commas than at the source; compare with scree import --verify", c.Name, name))
 			}
+			if c.Generated == nil || c.IsStored() || c.Hidden {
+				continue
+			}
+			if doubt := t.VirtualDoubt(c); doubt != "" {
+				h.warnings = append(h.warnings, fmt.Sprintf(
+					"The source and this cluster each compute virtual column %s of %s themselves, and may differ in %s; "+
+						"compare with scree import --verify", c.Name, name, doubt))
+			}
 		}
 	}
 	return h

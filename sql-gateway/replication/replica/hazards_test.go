@@ -45,3 +45,17 @@ func TestSetWithEmptyMember(t *testing.T) {
 	require.Len(t, h.warnings, 1)
 	require.Contains(t, h.warnings[0], "column s of d.t has an empty member")
 }
+
+func TestVirtualColumnsThatMayDiffer(t *testing.T) {
+	date, integer := &tipb.FieldType{Tp: column.TypeDate}, &tipb.FieldType{Tp: column.TypeLong}
+	h := findHazards([]*schema.Table{{DB: "d", Name: "t", Columns: []*schema.Column{
+		{Name: "a", Type: date},
+		{Name: "next", Type: date, Generated: &schema.Generated{Expr: "a + interval 1 day"}},
+		{Name: "week", Type: integer, Generated: &schema.Generated{Expr: "week(a)"}},
+		{Name: "year", Type: integer, Generated: &schema.Generated{Expr: "year(a)"}},
+		{Name: "logged", Type: date, Generated: &schema.Generated{Expr: "date(a)", Stored: true}},
+	}}}, &Filter{})
+	require.Len(t, h.warnings, 2)
+	require.Contains(t, h.warnings[0], "virtual column next of d.t themselves, and may differ in a zero or invalid date")
+	require.Contains(t, h.warnings[1], "virtual column week of d.t themselves, and may differ in WEEK()")
+}

@@ -155,3 +155,23 @@ func withoutConstraintConditions(text string, mode mysql.SQLMode) (_ string, fou
 	}
 	return text, found
 }
+
+// partitionConversion recognizes ALTER TABLE ... CONVERT PARTITION and CONVERT TABLE. It returns the name of the clause, or "", and
+// the table that the clause creates or consumes.
+func partitionConversion(parts []syntax.Part, db string) (clause string, table object) {
+	w := &words{rest: parts, db: db}
+	if w.next() != "alter" || w.next() != "table" {
+		return "", object{}
+	}
+	if w.name(); w.next() != "convert" {
+		return "", object{}
+	}
+	switch w.next() {
+	case "partition":
+		w.seek("table")
+		return "CONVERT PARTITION", w.name()
+	case "table":
+		return "CONVERT TABLE", w.name()
+	}
+	return "", object{}
+}

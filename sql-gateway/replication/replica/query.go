@@ -199,8 +199,11 @@ func (a *assembler) statement(h *replication.EventHeader, ev *replication.QueryE
 	parts := syntax.Parts(st.Text, mode)
 	s, foreign := scopeOf(parts, string(ev.Schema)), foreignMode(parts, st.mariaDBModes)
 	a.open.defines = a.open.defines || s.kind == schemaScope
+	conversion, converted := partitionConversion(parts, string(ev.Schema))
 	switch t := a.open; {
 	case st.uncommitted:
+	case conversion != "" && (!a.filter.excludes(s) || a.filter.includes(converted)):
+		return sqlerr.NotSupported("MariaDB's ALTER TABLE ... %s at a replication source: %s", conversion, st.Text)
 	case a.filter.excludes(s):
 		return a.noteExcluded(s, parts, string(ev.Schema), st.Text)
 	case s.kind == rowScope, t.Statement != nil, len(t.Changes) > 0:

@@ -74,3 +74,26 @@ func TestCutStartTransaction(t *testing.T) {
 		assert.Equal(t, want != text, found, text)
 	}
 }
+
+// A conversion between a partition and a table is refused by name if either table is replicated.
+func TestPartitionConversionsAreRefused(t *testing.T) {
+	for text, want := range map[string]string{
+		"alter table t convert partition p to table u":                        "... CONVERT PARTITION",
+		"alter online table o.t wait 1 convert partition p to table d.u":      "... CONVERT PARTITION",
+		"ALTER TABLE o.t CONVERT TABLE u TO PARTITION p VALUES LESS THAN (9)": "... CONVERT TABLE",
+		"alter table t convert table o.u to partition p values in (1)":        "... CONVERT TABLE",
+		"alter table o.t convert partition p to table o.u":                    "",
+		"alter table t convert to character set utf8mb4":                      "",
+	} {
+		a := newAssembler(&Filter{DoDB: []string{"d"}}, nil, Position{}, 100)
+		a.version.MariaDB = true
+		got := a.add(&replication.BinlogEvent{
+			Header: &replication.EventHeader{}, Event: &replication.QueryEvent{Schema: []byte("d"), Query: []byte(text)},
+		})
+		if want == "" {
+			assert.NoError(t, got.Refused, text)
+		} else {
+			assert.ErrorContains(t, got.Refused, want, text)
+		}
+	}
+}

@@ -85,7 +85,7 @@ func DialSource(log *slog.Logger, partBytes int) Dial {
 			User: ch.User, Password: ch.Password, TLSConfig: tlsOf(ch),
 			RawModeEnabled: true, VerifyChecksum: true, DisableRetrySync: true, DiscardGTIDSet: true,
 			HeartbeatPeriod: time.Duration(ch.Heartbeat * float64(time.Second)), ReadTimeout: readTimeout(ch), EventCacheCount: eventsAhead,
-			Logger: slog.New(quietHandler{log.Handler()}),
+			Logger: slog.New(quietHandler{log.Handler()}), Option: configureSession,
 		}
 		if server.maria {
 			cfg.Flavor, cfg.FillZeroLogPos = binlog.MariaDBFlavor, true
@@ -195,12 +195,20 @@ func connect(ctx context.Context, ch *Channel) (*client.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	for i, statement := range sessionSettings {
-		if _, err := conn.Execute(statement); err != nil && (i == 0 || sourceCode(err) != binlog.ER_UNKNOWN_SYSTEM_VARIABLE) {
-			return nil, errors.Join(err, conn.Close())
-		}
+	if err := configureSession(conn); err != nil {
+		return nil, errors.Join(err, conn.Close())
 	}
 	return conn, nil
+}
+
+// configureSession applies sessionSettings. The connection that reads the log needs them too, for the queries of its handshake.
+func configureSession(conn *client.Conn) error {
+	for i, statement := range sessionSettings {
+		if _, err := conn.Execute(statement); err != nil && (i == 0 || sourceCode(err) != binlog.ER_UNKNOWN_SYSTEM_VARIABLE) {
+			return err
+		}
+	}
+	return nil
 }
 
 func queryString(conn *client.Conn, query string) (string, error) {

@@ -82,7 +82,7 @@ func Start(t testing.TB, log Log) *Source {
 			}
 			served.Go(func() {
 				defer nc.Close()
-				conn, err := conf.NewCustomizedConn(nc, users, s)
+				conn, err := conf.NewCustomizedConn(nc, users, &session{Source: s})
 				for err == nil {
 					err = conn.HandleCommand()
 				}
@@ -101,10 +101,20 @@ func Start(t testing.TB, log Log) *Source {
 	return s
 }
 
+// session is a connection to a Source. Like a server with a low global max_join_size, it refuses queries without sql_big_selects.
+type session struct {
+	*Source
+	bigSelects bool
+}
+
 // HandleQuery implements server.Handler.
-func (s *Source) HandleQuery(query string) (*mysql.Result, error) {
+func (s *session) HandleQuery(query string) (*mysql.Result, error) {
 	if strings.HasPrefix(query, "SET") || strings.HasPrefix(query, "KILL") {
+		s.bigSelects = s.bigSelects || strings.Contains(query, "sql_big_selects = 1")
 		return nil, nil
+	}
+	if !s.bigSelects {
+		return nil, mysql.NewDefaultError(mysql.ER_TOO_BIG_SELECT)
 	}
 	value := ""
 	for part, v := range map[string]string{
