@@ -34,7 +34,7 @@ func (o *analyticsOptions) register(fs *flag.FlagSet) {
 	fs.BoolVar(&o.enabled, "analytics", false,
 		"run the queries of -set on Scree and DuckDB in turn, and compare answers, times, CPU and memory")
 	fs.StringVar(&o.set, "set", "tpch", "for -analytics: tpch, reports (other queries over its tables), tpcds, "+
-		"ssb (Star Schema Benchmark), hits (a wide table of web hits) or h2o (groupings and joins by random keys)")
+		"ssb (Star Schema Benchmark), hits (a wide table of web hits), events (dashboards) or h2o (groupings and joins by random keys)")
 	fs.StringVar(&o.queries, "queries", "", "for -analytics: a pattern of the names of queries to run; empty: all")
 	fs.StringVar(&o.tpcds, "tpcds", "bin/tpcds-kit", "for -set tpcds: its generators, from `make tpcds`")
 	fs.BoolVar(&o.mixed, "mixed", false, "run the queries of TPC-H while TPC-C runs, "+

@@ -26,6 +26,7 @@ var querySetFiles embed.FS
 // querySets maps the values of -set to their constructors.
 var querySets = map[string]func(o *options) (*querySet, error){
 	"tpch": newTPCH, "reports": newReports, "tpcds": newTPCDS, "ssb": newSSB, "hits": newHits, "h2o": newH2O,
+	"events": newEvents,
 }
 
 func newTPCH(o *options) (*querySet, error) {

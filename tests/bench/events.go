@@ -1,0 +1,42 @@
+package main
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"time"
+)
+
+// newEvents returns dashboard queries over half a year of a product's events: 3 million at scale 1. Their primary key is a random
+// UUID, so no other column is clustered.
+func newEvents(o *options) (*querySet, error) {
+	const eventsPerUser, days = 15, 181
+	rows := max(int(3_000_000*float64(o.scale)), 1000)
+	users, start := rows/eventsPerUser, time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
+	return newEmbeddedSet("events", func(files rowFiles) error {
+		r := rand.New(rand.NewPCG(5, 6))
+		skewed := func(n int) int { return r.IntN(1 + r.IntN(n)) }
+		oneOf := func(values ...string) string { return values[skewed(len(values))] }
+		signup := func(user int) int { return user * 7919 % days }
+		err := files.writeTable("users", func(w *rowWriter) {
+			for user := range users {
+				w.row(user, start.AddDate(0, 0, signup(user)).Format(time.DateOnly), oneOf("free", "pro", "team"))
+			}
+		})
+		if err != nil {
+			return err
+		}
+		return files.writeTable("events", func(w *rowWriter) {
+			for range rows {
+				id, user := fmt.Sprintf("%016x%016x", r.Uint64(), r.Uint64()), skewed(users)
+				at := start.AddDate(0, 0, signup(user)).Add(time.Duration(r.IntN((days-signup(user))*24*3600)) * time.Second)
+				kind, amount := oneOf("view", "click", "search", "cart", "purchase"), `\N`
+				if kind == "purchase" {
+					amount = fmt.Sprintf("%d.%02d", skewed(500), r.IntN(100))
+				}
+				w.row(id[:8]+"-"+id[8:12]+"-"+id[12:16]+"-"+id[16:20]+"-"+id[20:], user, at.Format(time.DateTime), kind,
+					oneOf("US", "DE", "IN", "BR", "JP", "GB", "FR", "PL", "NG", "MX"), oneOf("phone", "desktop", "tablet"),
+					fmt.Sprintf("/catalog/item/%d", skewed(20_000)), amount, skewed(30_000))
+			}
+		})
+	})
+}
