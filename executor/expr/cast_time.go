@@ -3,6 +3,7 @@ package expr
 import (
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
 )
 
@@ -13,8 +14,8 @@ func castFromTimes() functions {
 		tipb.ScalarFuncSig_CastTimeAsReal:     {spec: "t:r", row: castTimeAsReal},
 		tipb.ScalarFuncSig_CastTimeAsString:   {spec: "t:s", row: castTimeAsString},
 		tipb.ScalarFuncSig_CastTimeAsDecimal:  {spec: "t:d", row: castTimeAsDecimal},
-		tipb.ScalarFuncSig_CastTimeAsTime:     {spec: "t:t", row: castTimeAsTime},
-		tipb.ScalarFuncSig_CastTimeAsDuration: {spec: "t:u", row: castTimeAsDuration},
+		tipb.ScalarFuncSig_CastTimeAsTime:     {spec: "t:t", bind: bindTimeAsTime},
+		tipb.ScalarFuncSig_CastTimeAsDuration: {spec: "t:u", bind: bindTimeAsDuration},
 
 		tipb.ScalarFuncSig_CastDurationAsInt:      {spec: "u:i", row: castDurationAsInt},
 		tipb.ScalarFuncSig_CastDurationAsReal:     {spec: "u:r", row: castDurationAsReal},
@@ -48,10 +49,17 @@ func castTimeAsString(f *frame, i int) error {
 
 func castTimeAsDecimal(f *frame, i int) error { return f.castDec(i, f.timeDecimal(i)) }
 
-func castTimeAsTime(f *frame, i int) error { return f.putTime(i, f.a[0].time(i), nil) }
+func bindTimeAsTime(f *frame) (kernel, error) {
+	if f.expr.FieldType.Tp == column.TypeDate { // the last half second of a day is of that day
+		return mapTemporal(value.Time.DateOnly), nil
+	}
+	digits := fsp(f.expr.FieldType)
+	return mapTemporal(func(t value.Time) value.Time { return t.Round(digits) }), nil
+}
 
-func castTimeAsDuration(f *frame, i int) error {
-	return f.putDur(i, f.a[0].time(i).Duration(), nil)
+func bindTimeAsDuration(f *frame) (kernel, error) {
+	digits := fsp(f.expr.FieldType)
+	return mapTemporal(func(t value.Time) value.Duration { return t.Duration().Round(digits) }), nil
 }
 
 func castDurationAsInt(f *frame, i int) error {

@@ -1,6 +1,9 @@
 package expr
 
 import (
+	"slices"
+	"time"
+
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -15,12 +18,12 @@ func timeFunctions() functions {
 		tipb.ScalarFuncSig_Month:            {spec: "t:i", total: true, bind: bindPart(value.Time.Month)},
 		tipb.ScalarFuncSig_DayOfMonth:       {spec: "t:i", total: true, bind: bindPart(value.Time.Day)},
 		tipb.ScalarFuncSig_Quarter:          {spec: "t:i", total: true, bind: bindPart(value.Time.Quarter)},
-		tipb.ScalarFuncSig_Hour:             {spec: "u:i", row: durationRow(func(h, _, _, _ int64) int64 { return h })},
-		tipb.ScalarFuncSig_Minute:           {spec: "u:i", row: durationRow(func(_, m, _, _ int64) int64 { return m })},
-		tipb.ScalarFuncSig_Second:           {spec: "u:i", row: durationRow(func(_, _, s, _ int64) int64 { return s })},
-		tipb.ScalarFuncSig_MicroSecond:      {spec: "u:i", row: durationRow(func(_, _, _, us int64) int64 { return us })},
+		tipb.ScalarFuncSig_Hour:             {spec: "u:i", bind: bindPart(func(d value.Duration) int { return clockField(d, time.Hour) })},
+		tipb.ScalarFuncSig_Minute:           {spec: "u:i", bind: bindPart(func(d value.Duration) int { return clockField(d, time.Minute) % 60 })},
+		tipb.ScalarFuncSig_Second:           {spec: "u:i", bind: bindPart(func(d value.Duration) int { return clockField(d, time.Second) % 60 })},
+		tipb.ScalarFuncSig_MicroSecond:      {spec: "u:i", bind: bindPart(microseconds)},
 		tipb.ScalarFuncSig_TimeToSec:        {spec: "u:i", row: timeToSecRow},
-		tipb.ScalarFuncSig_Date:             {spec: "t:t", row: dateRow},
+		tipb.ScalarFuncSig_Date:             {spec: "t:t", bind: bindDate},
 		tipb.ScalarFuncSig_DayOfWeek:        {spec: "t:i", row: dayRow(func(t value.Time) int { return (t.Weekday()+1)%7 + 1 })},
 		tipb.ScalarFuncSig_WeekDay:          {spec: "t:i", row: dayRow(value.Time.Weekday)},
 		tipb.ScalarFuncSig_DayOfYear:        {spec: "t:i", row: dayRow(value.Time.YearDay)},
@@ -50,24 +53,38 @@ func timeFunctions() functions {
 }
 
 // bindPart takes a part of every date: a loop of its own, as grouping by year or month is what reports do.
-func bindPart(field func(value.Time) int) func(*frame) (kernel, error) {
-	return func(*frame) (kernel, error) {
-		return func(f *frame, rows rowset) error {
-			v, out := f.a[0], f.out.i64
-			if rows.sel == nil && !v.isConst() {
-				out = out[:rows.n]
-				for i, x := range v.i64[:rows.n] {
-					out[i] = int64(field(value.Time(x)))
-				}
-				return nil
-			}
-			for j := range rows.len() {
-				i := rows.at(j)
-				out[i] = int64(field(v.time(i)))
+func bindPart[T value.Time | value.Duration](field func(T) int) func(*frame) (kernel, error) {
+	return func(*frame) (kernel, error) { return mapTemporal(field), nil }
+}
+
+// mapTemporal returns the kernel of a function of one temporal argument that neither fails nor warns.
+func mapTemporal[T value.Time | value.Duration, R int | value.Time | value.Duration](fn func(T) R) kernel {
+	return func(f *frame, rows rowset) error {
+		v, out := f.a[0], f.out.i64
+		if rows.sel == nil && !v.isConst() {
+			out = out[:rows.n]
+			for i, x := range v.i64[:rows.n] {
+				out[i] = int64(fn(T(x)))
 			}
 			return nil
-		}, nil
+		}
+		for j := range rows.len() {
+			i := rows.at(j)
+			out[i] = int64(fn(T(v.int(i))))
+		}
+		return nil
 	}
+}
+
+// bindDate binds DATE(). Only a batch with a zero date is evaluated row by row.
+func bindDate(*frame) (kernel, error) {
+	fast, slow := mapTemporal(value.Time.DateOnly), eachRow(dateRow)
+	return func(f *frame, rows rowset) error {
+		if rows.sparse() || slices.Contains(f.a[0].i64, 0) {
+			return slow(f, rows)
+		}
+		return fast(f, rows)
+	}, nil
 }
 
 // dayRow is for functions that need a day of the calendar.
@@ -101,13 +118,10 @@ func toSeconds(t value.Time) int {
 	return t.ToDays()*86400 + h*3600 + m*60 + s
 }
 
-func durationRow(pick func(h, m, s, us int64) int64) rowFn {
-	return func(f *frame, i int) error {
-		_, h, m, s, us := f.a[0].dur(i).Fields()
-		f.out.i64[i] = pick(h, m, s, us)
-		return nil
-	}
-}
+// clockField returns the number of whole units in the absolute value of d.
+func clockField(d value.Duration, unit time.Duration) int { return int(time.Duration(d).Abs() / unit) }
+
+func microseconds(d value.Duration) int { return clockField(d, time.Microsecond) % 1e6 }
 
 func timeToSecRow(f *frame, i int) error {
 	neg, h, m, s, _ := f.a[0].dur(i).Fields()
