@@ -49,6 +49,13 @@ func (r *ndvEstimator) count() (values, once int) {
 	return values, once
 }
 
+// An estimate is inversely proportional to the number of repetitions in the sample. Fewer than repeatsMin of them among at least
+// sampledMin rows are as likely to be chance, and would make nearly unique keys look worth aggregating early.
+const (
+	repeatsMin = 3
+	sampledMin = 100
+)
+
 // Distinct estimates the number of distinct value combinations of some columns in a table with the given number of rows. columns
 // hold a sample of sampled rows. It returns 0 if the types cannot be hashed.
 //
@@ -63,7 +70,10 @@ func Distinct(columns []arrow.Array, types []*tipb.FieldType, sampled int, rows 
 	r := ndvEstimator{h.Hash(columns, sampled, nil)}
 	scanned := math.Min(float64(rows), scanRowsMax)
 	scannedNDV := r.distinct(scanned)
-	_, once := r.count()
+	values, once := r.count()
+	if sampled-values < repeatsMin && sampled >= sampledMin && scanned > float64(sampled) {
+		return float64(rows)
+	}
 	scale := math.Pow(float64(rows)/math.Max(scanned, 1), float64(once)/math.Max(float64(sampled), 1))
 	return math.Min(scannedNDV*scale, math.Max(float64(rows), 1))
 }

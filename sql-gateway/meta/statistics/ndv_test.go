@@ -50,5 +50,7 @@ func TestDistinctExtrapolatesClusteredValues(t *testing.T) {
 		return Distinct([]arrow.Array{b.NewArray()}, []*tipb.FieldType{long}, sampled, rows)
 	}
 	require.Greater(t, estimate(func(row int64) int64 { return row / 4 }), rows/16.0)
+	calls := int64(0)
+	require.EqualValues(t, rows, estimate(func(int64) int64 { calls++; return max(calls, 2) }), "a single repetition")
 	require.InDelta(t, 50, estimate(func(row int64) int64 { return row % 50 }), 10)
 }
