@@ -46,9 +46,9 @@ func (b hashedBatch) bytes() int64 { return column.Size(b.Batch) + int64(8*cap(b
 const (
 	// repeatSampleStep is the inverse of the fraction of keys whose repetitions are counted.
 	repeatSampleStep = 256
-	// repeatRatioMax is the inverse of the fraction of rows that may repeat an earlier key. At that point, half of the rows need the
-	// hash table.
-	repeatRatioMax = 4
+	// repeatRatioMax is the inverse of the fraction of rows that may repeat an earlier key. At that point, a quarter of the rows need
+	// the hash table, which a single goroutine fills.
+	repeatRatioMax = 8
 	// singletonPercent is the ratio of estimated groups to rows in a groupSample from which the bypass starts. The estimate is 94 %
 	// for unique keys.
 	singletonPercent = 90
@@ -144,7 +144,7 @@ func (a *aggregation) nextSingletons(ctx context.Context) (Batch, error) {
 			return Batch{}, err
 		}
 		b := s.pop()
-		s.single, s.repeated = s.filter.Split(b.hashes, s.single[:0], s.repeated[:0])
+		s.single, s.repeated = s.filter.Split(b.hashes, s.single, s.repeated)
 		out, ok := a.plan.finalizeRows(b.Batch)
 		if !ok {
 			s.single, s.repeated = s.single[:0], append(s.repeated, s.single...)

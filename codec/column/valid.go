@@ -1,6 +1,8 @@
 package column
 
 import (
+	mathbits "math/bits"
+
 	"github.com/apache/arrow/go/v17/arrow/bitutil"
 )
 
@@ -10,6 +12,13 @@ import (
 func gatherValidBits(dst []byte, at int, bits []byte, rows []int32) (nulls int) {
 	if len(rows) == 0 {
 		return 0
+	}
+	if at&7 == 0 && bits != nil && len(rows) >= 8 {
+		whole := len(rows) &^ 7
+		return gatherValidBytes(dst[at>>3:], bits, rows[:whole]) + gatherValidBits(dst, at+whole, bits, rows[whole:])
+	}
+	if head := -at & 7; bits != nil && len(rows) >= head+8 {
+		return gatherValidBits(dst, at, bits, rows[:head]) + gatherValidBits(dst, at+head, bits, rows[head:])
 	}
 	acc := uint32(dst[at>>3]) & (1<<(at&7) - 1)
 	valid := 0
@@ -29,6 +38,21 @@ func gatherValidBits(dst []byte, at int, bits []byte, rows []int32) (nulls int) 
 		dst[at>>3] = byte(acc)
 	}
 	return len(rows) - valid
+}
+
+// gatherValidBytes is gatherValidBits for whole bytes of dst and a source with NULLs.
+func gatherValidBytes(dst, src []byte, rows []int32) (nulls int) {
+	bit := func(r int32) byte {
+		row := uint32(r &^ (r >> 31))
+		return src[row>>3] >> (row & 7) & byte(uint32(^r)>>31)
+	}
+	for i := range dst[:len(rows)/8] {
+		r := (*[8]int32)(rows[8*i:])
+		b := bit(r[0]) | bit(r[1])<<1 | bit(r[2])<<2 | bit(r[3])<<3 | bit(r[4])<<4 | bit(r[5])<<5 | bit(r[6])<<6 | bit(r[7])<<7
+		dst[i] = b
+		nulls += mathbits.OnesCount8(^b)
+	}
+	return nulls
 }
 
 // allValid reports whether none of the given rows is NULL.

@@ -23,6 +23,8 @@ type extreme[T any] struct {
 	values  func(arrow.Array) []T
 	better  func(a, b T) bool
 	build   func(b *column.Builder, v T)
+	// updateDense is Update for values without NULLs, with the comparison inlined; nil: there is none.
+	updateDense func(best []T, seen []bool, groups []uint32, vals []T)
 }
 
 func newExtreme(f *tipb.Expr, in *tipb.FieldType) (Accumulator, error) {
@@ -99,11 +101,40 @@ func wants[T any](isMax bool, compare func(a, b T) int) func(a, b T) bool {
 
 func newOrdered[T cmp.Ordered](f *tipb.Expr, in *tipb.FieldType, isMax bool, values func(arrow.Array) []T,
 	build func(*column.Builder, T)) Accumulator {
-	better := func(a, b T) bool { return a < b }
+	e := &extreme[T]{in: in, out: f.FieldType, values: values, build: build}
+	e.better, e.updateDense = func(a, b T) bool { return a < b }, updateMin[T]
 	if isMax {
-		better = func(a, b T) bool { return a > b }
+		e.better, e.updateDense = func(a, b T) bool { return a > b }, updateMax[T]
 	}
-	return &extreme[T]{in: in, out: f.FieldType, values: values, better: better, build: build}
+	return e
+}
+
+// updateMin and updateMax compile to conditional moves for integers. A mispredicted branch would stall the cache misses of
+// later rows.
+func updateMin[T cmp.Ordered](best []T, seen []bool, groups []uint32, vals []T) {
+	for i, g := range groups {
+		v, b := vals[i], best[g]
+		if !seen[g] {
+			b = v
+		}
+		if v < b {
+			b = v
+		}
+		best[g], seen[g] = b, true
+	}
+}
+
+func updateMax[T cmp.Ordered](best []T, seen []bool, groups []uint32, vals []T) {
+	for i, g := range groups {
+		v, b := vals[i], best[g]
+		if !seen[g] {
+			b = v
+		}
+		if v > b {
+			b = v
+		}
+		best[g], seen[g] = b, true
+	}
 }
 
 func (e *extreme[T]) Resize(groups int) { e.best, e.seen = grow(e.best, groups), grow(e.seen, groups) }
@@ -111,6 +142,10 @@ func (e *extreme[T]) Bytes() int64      { return int64(33 * cap(e.best)) }
 
 func (e *extreme[T]) Update(groups []uint32, args []arrow.Array) error {
 	vals, valid := e.values(args[0]), column.NullBits(args[0])
+	if valid == nil && e.updateDense != nil {
+		e.updateDense(e.best, e.seen, groups, vals)
+		return nil
+	}
 	for i, g := range groups {
 		if !column.IsValid(valid, i) {
 			continue

@@ -145,17 +145,11 @@ func (s *keySource) idColumn() arrow.Array {
 
 // assignIDs computes the IDs of the source rows in s.missing.
 func (s *keySource) assignIDs() {
-	s.bytes.data, s.bytes.ends = s.bytes.data[:0], s.bytes.ends[:0]
-	for _, r := range s.missing {
-		for c := range s.keys {
-			if r < 0 {
-				s.bytes.data = append(s.bytes.data, 0)
-			} else {
-				s.bytes.data = s.keys[c].appendKey(s.bytes.data, s.columns[c], int(r))
-			}
-		}
-		s.bytes.ends = append(s.bytes.ends, len(s.bytes.data))
+	values := make([]arrow.Array, len(s.columns))
+	for c, a := range s.columns { // a column at a time, so that the cache misses overlap
+		values[c] = column.Gather(a, s.missing)
 	}
+	s.bytes.encode(s.keys, values, len(s.missing))
 	keys := batchKeys{rows: len(s.missing), bytes: &s.bytes}
 	s.out, s.fresh = s.table.insert(&keys, s.count, s.out[:0], s.fresh[:0])
 	s.count += len(s.fresh)

@@ -4,7 +4,10 @@ import "math/bits"
 
 // RepeatFilter finds the hashes that may occur more than once, with two blocked Bloom filters: one of all hashes, and one of those
 // that the first already contained when they were added. It has false positives, but no false negatives.
-type RepeatFilter struct{ seen, repeated []uint64 }
+type RepeatFilter struct {
+	seen, repeated []uint64
+	again          []uint64 // scratch for Add
+}
 
 // hashesPerWord is the greatest average number of hashes in a word of a filter. It leaves about 1 % of false positives.
 const hashesPerWord = 4
@@ -18,30 +21,40 @@ func NewRepeatFilter(n, repeats int) *RepeatFilter {
 // filterBits returns the four bits that a hash sets. The word is chosen by other bits of the hash.
 func filterBits(h uint64) uint64 { return 1<<(h>>58) | 1<<(h>>52&63) | 1<<(h>>46&63) | 1<<(h>>40&63) }
 
+// contains returns 1 if word has all bits of set, or else 0. The callers count with it instead of branching, so that their cache
+// misses overlap.
+func contains(word, set uint64) int {
+	if word&set == set {
+		return 1
+	}
+	return 0
+}
+
 // Add adds hashes.
 func (f *RepeatFilter) Add(hashes []uint64) {
-	seen, mask := f.seen, uint64(len(f.seen)-1)
+	f.again = resize(f.again, len(hashes))
+	seen, again, mask, n := f.seen, f.again, uint64(len(f.seen)-1), 0
 	for _, h := range hashes {
 		set, word := filterBits(h), &seen[h&mask]
-		if *word&set == set {
-			f.repeated[h&uint64(len(f.repeated)-1)] |= set
-		}
+		again[n] = h
+		n += contains(*word, set)
 		*word |= set
+	}
+	for _, h := range again[:n] {
+		f.repeated[h&uint64(len(f.repeated)-1)] |= filterBits(h)
 	}
 }
 
-// Split appends the positions of the hashes that were added exactly once to single, and the others to repeated. It may put some of
-// the former among the latter, but always all occurrences of a hash in the same list.
+// Split returns the positions of the hashes that were added exactly once, and those of the others, in the memory of its arguments.
+// It may put some of the former among the latter, but always all occurrences of a hash in the same list.
 func (f *RepeatFilter) Split(hashes []uint64, single, repeated []int32) (_, _ []int32) {
-	mask := uint64(len(f.repeated) - 1)
+	single, repeated = resize(single, len(hashes)), resize(repeated, len(hashes))
+	mask, n := uint64(len(f.repeated)-1), 0
 	for i, h := range hashes {
-		if set := filterBits(h); f.repeated[h&mask]&set == set {
-			repeated = append(repeated, int32(i))
-		} else {
-			single = append(single, int32(i))
-		}
+		single[i-n], repeated[n] = int32(i), int32(i)
+		n += contains(f.repeated[h&mask], filterBits(h))
 	}
-	return single, repeated
+	return single[:len(hashes)-n], repeated[:n]
 }
 
 // Bytes returns the size of the filter.
