@@ -1,0 +1,29 @@
+//go:build !amd64 || purego
+
+package simd
+
+const useAVX2 = false
+
+// Without assembly, the vector functions process no rows and leave all of them to the scalar code.
+
+func selectRangeVector[T Integer]([]int32, []T, []int32, T, T, bool) (rows []int32, ok bool) {
+	return nil, false
+}
+
+func selectDifferenceVector([]int32, []uint16, []uint16, []int32, uint32, uint32, bool) (rows []int32, ok bool) {
+	return nil, false
+}
+
+func selectCodesVector([]int32, []byte, []int32, *CodeSet) (rows []int32, ok bool) { return nil, false }
+
+func selectMembersVector[T Integer]([]int32, []T, []int32, Members, uint64, int, bool) (rows []int32, ok bool) {
+	return nil, false
+}
+
+func selectSetBitsVector([]int32, []byte, []int32) (read, written int)    { return 0, 0 }
+func widenVector[D int32 | uint64, S Narrow]([]D, []S, D, int) (done int) { return 0 }
+func sumVector[T Narrow]([]T) (sum uint64, done int)                      { return 0, 0 }
+func sumHalvesVector([]int64) (low uint64, high int64, done int)          { return 0, 0, 0 }
+func addVector(_, _, _ []int64) (overflow bool, done int)                 { return false, 0 }
+func subtractVector(_, _, _ []int64) (overflow bool, done int)            { return false, 0 }
+func multiplyVector(_, _, _ []int64) (done int)                           { return 0 }
