@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // Encoded is a column whose values are not materialized. Coded (dictionary encoding) and Packed (frame-of-reference encoding) are
@@ -175,18 +177,26 @@ func (c *Coded) decodeAll(offsets []int32, data []byte) {
 func (c *Coded) decodeSelected(offsets []int32, data []byte, sel []int32) (size int) {
 	from := 0
 	for _, r := range sel {
-		for i := range offsets[from : r+1] {
-			offsets[from+i] = int32(size)
-		}
+		fillOffsets(offsets[from:], int(r)+1-from, int32(size))
 		code := int(c.Codes[r])
 		copySlot((*[SlotBytes]byte)(data[size:]), (*[SlotBytes]byte)(c.slots[code*SlotBytes:]))
 		size += int(c.lengths[code])
 		from = int(r) + 1
 	}
-	for i := range offsets[from:] {
-		offsets[from+i] = int32(size)
-	}
+	fillOffsets(offsets[from:], len(offsets)-from, int32(size))
 	return size
+}
+
+// fillOffsets sets the first n offsets to v. It writes eight at a time, so it may overwrite up to seven more.
+func fillOffsets(offsets []int32, n int, v int32) {
+	eight := [8]int32{v, v, v, v, v, v, v, v}
+	for ; n > 0 && len(offsets) >= len(eight); n -= len(eight) {
+		*(*[8]int32)(offsets) = eight
+		offsets = offsets[len(eight):]
+	}
+	for i := range n {
+		offsets[i] = v
+	}
 }
 
 // copySlot copies eight bytes at a time, because a memmove call per row would cost more than the copy.
@@ -220,10 +230,18 @@ func NewPacked(k Kind, rows int, base uint64, shift, width int, numbers, valid [
 // sparseDecodeCost is the cost of decoding one selected row, relative to the cost per row of decoding the whole column.
 const sparseDecodeCost = 4
 
+// sparseUnpackCost is sparseDecodeCost for packed columns.
+func sparseUnpackCost() int {
+	if simd.Accelerated() {
+		return 2 * sparseDecodeCost
+	}
+	return sparseDecodeCost
+}
+
 // Plain implements Encoded.
 func (p *Packed) Plain(buf *Buffer, sel []int32) arrow.Array {
 	values := buf.numbers(p.rows)
-	if sel != nil && sparseDecodeCost*len(sel) < p.rows && p.Width > 0 {
+	if sel != nil && sparseUnpackCost()*len(sel) < p.rows && p.Width > 0 {
 		p.unpackSelected(values, sel)
 	} else {
 		Unpack(values, p.Numbers, p.Width, p.Base, p.Shift)
@@ -256,18 +274,11 @@ func Unpack[D int32 | uint64](dst []D, packed []byte, width int, base D, shift i
 			dst[i] = base
 		}
 	case 1:
-		widen(dst, packed, base, shift)
+		simd.Widen(dst, packed, base, shift)
 	case 2:
-		widen(dst, arrow.Uint16Traits.CastFromBytes(packed), base, shift)
+		simd.Widen(dst, arrow.Uint16Traits.CastFromBytes(packed), base, shift)
 	default:
-		widen(dst, arrow.Uint32Traits.CastFromBytes(packed), base, shift)
-	}
-}
-
-func widen[D int32 | uint64, S uint8 | uint16 | uint32](dst []D, src []S, base D, shift int) {
-	src = src[:len(dst)]
-	for i := range dst {
-		dst[i] = base + D(src[i])<<(shift&63)
+		simd.Widen(dst, arrow.Uint32Traits.CastFromBytes(packed), base, shift)
 	}
 }
 
@@ -290,10 +301,7 @@ func (p *Packed) SumNumbers(sel []int32) uint64 {
 
 func sumRows[S uint8 | uint16 | uint32](numbers []S, sel []int32) (sum uint64) {
 	if sel == nil {
-		for _, v := range numbers {
-			sum += uint64(v)
-		}
-		return sum
+		return simd.Sum(numbers)
 	}
 	for _, r := range sel {
 		sum += uint64(numbers[r])
