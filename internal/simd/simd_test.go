@@ -20,7 +20,7 @@ func requireSame[T comparable](t *testing.T, want, got []T) {
 	}
 }
 
-// checkSelection runs both implementations on a random selection of n rows. The kernel gets the smallest dst allowed, or sel itself.
+// checkSelection runs both implementations on a random selection of n rows. The kernel gets the smallest valid dst, or sel.
 func checkSelection(t *testing.T, g *generator, n int, scalar, kernel func(dst, sel []int32) []int32) {
 	sel := g.selection(n)
 	want := scalar(make([]int32, n), sel)
