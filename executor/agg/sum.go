@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // exactSum sums integers and decimals in 128 bits a group, which 2^63 values of 64 bits cannot overflow. Wider values
@@ -103,12 +104,7 @@ func (s *exactSum) addInt64(groups []uint32, vals []int64, valid []byte) {
 
 // addAll adds the halves of the values apart, each sum safe in 64 bits for up to 2^31 values.
 func (s *sum128) addAll(vals []int64) {
-	var lo uint64
-	var hi int64
-	for _, v := range vals {
-		lo += uint64(uint32(v))
-		hi += v >> 32
-	}
+	lo, hi := simd.SumHalves(vals)
 	s.addHalves(lo, hi, len(vals))
 }
 

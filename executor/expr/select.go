@@ -5,12 +5,12 @@ import (
 	"math"
 	"math/big"
 
-	"github.com/apache/arrow/go/v17/arrow/bitutil"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 	"github.com/apache/arrow/go/v17/arrow/decimal256"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 func (c *compareNode) selector() selectFn { return c.sel }
@@ -178,31 +178,18 @@ func (r *rangeNode) choose(x []int64, rows rowset, dst []int32) []int32 {
 	if r.empty && !r.invert {
 		return dst[:0]
 	}
-	lo, width := uint64(r.lo), uint64(r.hi)-uint64(r.lo)
-	flip := int(b2i(r.invert))
 	if r.empty {
-		width, flip = math.MaxUint64, 0
+		return allRows(rows, dst)
 	}
-	if rows.sel == nil {
-		return denseRange(x[:rows.n], lo, width, flip, dst)
-	}
-	k := 0
-	for _, i := range rows.sel {
-		dst[k] = i
-		k += int(b2i(uint64(x[i])-lo <= width)) ^ flip
-	}
-	return dst[:k]
+	return simd.SelectRange(dst, batchValues(x, rows), rows.sel, r.lo, r.hi-r.lo, r.invert)
 }
 
-// denseRange is the hot loop of filtering: no branch depends on the data.
-func denseRange(x []int64, lo, width uint64, flip int, dst []int32) []int32 {
-	dst = dst[:len(x)]
-	k := 0
-	for i, v := range x {
-		dst[k] = int32(i)
-		k += int(b2i(uint64(v)-lo <= width)) ^ flip
+// batchValues returns the values of the physical rows of a batch. With a selection, a column need only contain the selected rows.
+func batchValues[T any](values []T, rows rowset) []T {
+	if rows.sel != nil && len(values) < rows.n {
+		return values
 	}
-	return dst[:k]
+	return values[:rows.n]
 }
 
 // dropNulls removes the rows that are not valid.
@@ -210,12 +197,7 @@ func dropNulls(valid []byte, rows []int32) []int32 {
 	if valid == nil {
 		return rows
 	}
-	k := 0
-	for _, i := range rows {
-		rows[k] = i
-		k += int(b2i(bitutil.BitIsSet(valid, int(i))))
-	}
-	return rows[:k]
+	return simd.SelectSetBits(rows, valid, rows)
 }
 
 // fuseRanges turns comparisons of words into ranges and joins those over one column.

@@ -2,11 +2,13 @@ package expr
 
 import (
 	"errors"
+	"math"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // This file holds selection kernels for encoded execution: predicates that run on encoded columns without decoding them. A
@@ -58,31 +60,20 @@ func allRows(rows rowset, dst []int32) []int32 {
 	return dst
 }
 
-// chooseNumbers selects the rows whose numbers are in [low, low+width], or with invert the other rows. It is branch-free.
-func chooseNumbers[T uint8 | uint16 | uint32](numbers []T, low, width T, invert bool, rows rowset, dst []int32) []int32 {
-	flip, k := int(b2i(invert)), 0
-	if rows.sel == nil {
-		numbers, dst = numbers[:rows.n], dst[:rows.n]
-		for i, v := range numbers {
-			dst[k] = int32(i)
-			k += int(b2i(v-low <= width)) ^ flip
-		}
-		return dst[:k]
-	}
-	for _, i := range rows.sel {
-		dst[k] = i
-		k += int(b2i(numbers[i]-low <= width)) ^ flip
-	}
-	return dst[:k]
+// chooseNumbers selects the rows whose numbers are in [low, low+width], or with invert the other rows.
+func chooseNumbers[T simd.Narrow](numbers []T, low, width T, invert bool, rows rowset, dst []int32) []int32 {
+	return simd.SelectRange(dst, batchValues(numbers, rows), rows.sel, low, width, invert)
 }
 
 // selectCodes selects the rows of a dictionary-encoded column. It calls test once for each dictionary entry.
 func selectCodes(c *column.Coded, test func(code int) bool, rows rowset, dst []int32) []int32 {
-	var passed [column.EntriesMax]uint8
+	var passed simd.CodeSet
 	none, all := true, true
 	for code := range c.Entries() {
 		ok := test(code)
-		passed[code] = uint8(b2i(ok))
+		if ok {
+			passed.Add(byte(code))
+		}
 		none, all = none && !ok, all && ok
 	}
 	switch {
@@ -91,20 +82,7 @@ func selectCodes(c *column.Coded, test func(code int) bool, rows rowset, dst []i
 	case all:
 		return dropNulls(column.NullBits(c), allRows(rows, dst))
 	}
-	k := 0
-	if rows.sel == nil {
-		dst = dst[:rows.n]
-		for i, code := range c.Codes[:rows.n] {
-			dst[k] = int32(i)
-			k += int(passed[code])
-		}
-	} else {
-		for _, i := range rows.sel {
-			dst[k] = i
-			k += int(passed[c.Codes[i]])
-		}
-	}
-	return dropNulls(column.NullBits(c), dst[:k])
+	return dropNulls(column.NullBits(c), simd.SelectCodes(dst, batchValues(c.Codes, rows), rows.sel, &passed))
 }
 
 // pickedTest evaluates a predicate on late-materialized join output (column.Picked) without copying the strings. It tests each
@@ -194,25 +172,11 @@ func (d *denseMembers) choosePacked(p *column.Packed, invert bool, rows rowset, 
 }
 
 // chooseMembers selects the rows whose bit at offset + number<<shift is set, or with invert the other rows.
-func chooseMembers[T uint8 | uint16 | uint32 | int64](
+func chooseMembers[T simd.Integer](
 	d *denseMembers, numbers []T, offset uint64, shift int, invert bool, rows rowset, dst []int32,
 ) []int32 {
-	flip, k, none := uint64(b2i(invert)), 0, d.span+1
-	if rows.sel == nil {
-		numbers, dst = numbers[:rows.n], dst[:rows.n]
-		for i, v := range numbers {
-			at := min(offset+uint64(v)<<(shift&63), none)
-			dst[k] = int32(i)
-			k += int(d.bits[at/64]>>(at%64)&1 ^ flip)
-		}
-		return dst[:k]
-	}
-	for _, i := range rows.sel {
-		at := min(offset+uint64(numbers[i])<<(shift&63), none)
-		dst[k] = i
-		k += int(d.bits[at/64]>>(at%64)&1 ^ flip)
-	}
-	return dst[:k]
+	set := simd.Members{Bits: d.bits, Span: d.span}
+	return simd.SelectMembers(dst, batchValues(numbers, rows), rows.sel, set, offset, shift, invert)
 }
 
 // selectPairs returns a selection kernel for a comparison of two columns. They must be integers, times or durations of the same
@@ -236,8 +200,7 @@ func selectPairs(c *compareNode) selectFn {
 		p, okP := a.(*column.Packed)
 		q, okQ := b.(*column.Packed)
 		if okP && okQ && p.Width == 2 && q.Width == 2 && p.Len() >= in.n && q.Len() >= in.n { // typical of dates
-			x, y := arrow.Uint16Traits.CastFromBytes(p.Numbers), arrow.Uint16Traits.CastFromBytes(q.Numbers)
-			rows := choosePairs(x, y, [2]uint64{p.Base, q.Base}, [2]int{p.Shift, q.Shift}, flip, c.op, in.rowset, dst)
+			rows := choosePackedPairs(p, q, flip, c.op, in.rowset, dst)
 			return dropNulls(column.NullBits(q), dropNulls(column.NullBits(p), rows)), nil
 		}
 		v, err := left.eval(in)
@@ -251,6 +214,29 @@ func selectPairs(c *compareNode) selectFn {
 		rows := choosePairs(v.i64, w.i64, [2]uint64{}, [2]int{}, flip, c.op, in.rowset, dst)
 		return dropNulls(w.valid, dropNulls(v.valid, rows)), nil
 	}
+}
+
+// choosePackedPairs is choosePairs for two columns that are packed in 2 bytes. If their values are multiples of the same step from
+// a common origin, the comparison is a range test on the difference of the packed numbers.
+func choosePackedPairs(p, q *column.Packed, flip uint64, op compareOp, rows rowset, dst []int32) []int32 {
+	x, y := arrow.Uint16Traits.CastFromBytes(p.Numbers)[:rows.n], arrow.Uint16Traits.CastFromBytes(q.Numbers)[:rows.n]
+	left, right := p.Base^flip, q.Base^flip
+	distance := max(left, right) - min(left, right)
+	if p.Shift != q.Shift || distance&(1<<p.Shift-1) != 0 {
+		return choosePairs(x, y, [2]uint64{p.Base, q.Base}, [2]int{p.Shift, q.Shift}, flip, op, rows, dst)
+	}
+	// equal is the value of x-y in rows with equal values. All distances beyond the range of x-y have the same effect.
+	equal := uint32(min(distance>>p.Shift, math.MaxUint16+1))
+	if right < left {
+		equal = -equal
+	}
+	switch op {
+	case opEQ, opNE:
+		return simd.SelectDifference(dst, x, y, rows.sel, equal, 0, op == opNE)
+	case opGE, opLT:
+		return simd.SelectDifference(dst, x, y, rows.sel, equal, math.MaxInt32, op == opLT)
+	}
+	return simd.SelectDifference(dst, x, y, rows.sel, equal+1, math.MaxInt32, op == opLE)
 }
 
 // choosePairs selects the rows for which op holds between x and y. Each value is computed as base + number<<shift.
