@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // keyBitmap is an exact bitmap filter in front of a join's hash table, with one bit for each integer from the least key to the
@@ -136,22 +137,14 @@ func (m *Members) at(distance uint64) int {
 	return int(m.bits[distance/64] >> (distance % 64) & 1)
 }
 
-func among[S uint8 | uint16 | uint32](m *Members, numbers []S, p *column.Packed, sel, dst []int32) []int32 {
-	base, shift, n := p.Base-m.lo, p.Shift&63, len(dst)
-	if sel == nil {
-		dst = slices.Grow(dst, len(numbers))[:n+len(numbers)]
-		for i, v := range numbers { // branch-free, because matches are unpredictable
-			dst[n] = int32(i)
-			n += m.at(base + uint64(v)<<shift)
-		}
-		return dst[:n]
+func among[S simd.Narrow](m *Members, numbers []S, p *column.Packed, sel, dst []int32) []int32 {
+	n, considered := len(dst), len(numbers)
+	if sel != nil {
+		considered = len(sel)
 	}
-	dst = slices.Grow(dst, len(sel))[:n+len(sel)]
-	for _, r := range sel {
-		dst[n] = r
-		n += m.at(base + uint64(numbers[r])<<shift)
-	}
-	return dst[:n]
+	dst = slices.Grow(dst, considered)
+	rows := simd.SelectMembers(dst[n:], numbers, sel, simd.Members{Bits: m.bits, Span: m.span}, p.Base-m.lo, p.Shift, false)
+	return dst[:n+len(rows)]
 }
 
 // usesBitmap reports whether find tests the bitmap before the hash table.

@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // arithFunctions has + - * / DIV and %. The signatures that name the signs of their arguments do what the plain ones do:
@@ -131,41 +132,11 @@ func (v *vec) words(n int, buf *[]int64) []int64 {
 	return *buf
 }
 
-func densePlus(a, b, out []int64) uint64 {
-	b, out = b[:len(a)], out[:len(a)]
-	bad := int64(0)
-	for i, x := range a {
-		y := b[i]
-		s := x + y
-		bad |= (x ^ s) & (y ^ s)
-		out[i] = s
-	}
-	return uint64(bad) >> 63
-}
+func densePlus(a, b, out []int64) uint64 { return uint64(b2i(simd.Add(out, a, b))) }
 
-func denseMinus(a, b, out []int64) uint64 {
-	b, out = b[:len(a)], out[:len(a)]
-	bad := int64(0)
-	for i, x := range a {
-		y := b[i]
-		d := x - y
-		bad |= (x ^ y) & (x ^ d)
-		out[i] = d
-	}
-	return uint64(bad) >> 63
-}
+func denseMinus(a, b, out []int64) uint64 { return uint64(b2i(simd.Subtract(out, a, b))) }
 
-func denseTimes(a, b, out []int64) uint64 {
-	b, out = b[:len(a)], out[:len(a)]
-	bad := int64(0)
-	for i, x := range a {
-		p := mul64(x, b[i])
-		lo := int64(p.LowBits())
-		bad |= p.HighBits() ^ lo>>63
-		out[i] = lo
-	}
-	return uint64(bad)
-}
+func denseTimes(a, b, out []int64) uint64 { return uint64(b2i(simd.Multiply(out, a, b))) }
 
 func addWide(a, b wideInt) (_ wideInt, carry bool) {
 	if a.neg == b.neg {

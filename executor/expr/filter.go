@@ -7,6 +7,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // Filter keeps rows for which every condition is true (NULL and 0 drop).
@@ -173,14 +174,10 @@ func (c *condition) rows(in *input, dst []int32) ([]int32, error) {
 
 // selectTrue lists the rows where a value is neither NULL nor 0.
 func selectTrue(v *vec, rows rowset, dst []int32) []int32 {
-	k := 0
 	if rows.sel == nil && v.valid == nil && v.isInt() {
-		for i, x := range v.i64[:rows.n] {
-			dst[k] = int32(i)
-			k += int(b2i(x != 0))
-		}
-		return dst[:k]
+		return simd.SelectRange(dst, v.i64[:rows.n], nil, 0, 0, true)
 	}
+	k := 0
 	for j := range rows.len() {
 		i := rows.at(j)
 		dst[k] = int32(i)

@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 func logicFunctions() functions {
@@ -128,7 +129,8 @@ type logicNode struct {
 	left, right node
 	out         vec
 	rest        []int32
-	both        bool // see isHarmless
+	flags       []uint8 // 1 for each physical row that an OR has selected
+	both        bool    // see isHarmless
 
 	// for selection
 	conds  [2]condition
@@ -245,6 +247,9 @@ func (n *logicNode) selectEither(in *input, dst []int32) ([]int32, error) {
 	if err != nil {
 		return nil, err
 	}
+	if in.len()*denseUnionRatio >= in.n {
+		return n.selectEitherDense(in, first, dst)
+	}
 	n.rest = appendOthers(n.rest[:0], in.rowset, first)
 	if len(n.rest) == 0 {
 		return append(dst[:0], first...), nil
@@ -255,6 +260,31 @@ func (n *logicNode) selectEither(in *input, dst []int32) ([]int32, error) {
 		return nil, err
 	}
 	return mergeRows(dst[:0], first, second), nil
+}
+
+// denseUnionRatio is the ratio of physical to selected rows up to which OR marks rows instead of merging lists.
+const denseUnionRatio = 8
+
+// selectEitherDense completes selectEither with one flag for each physical row, which needs no unpredictable branches.
+func (n *logicNode) selectEitherDense(in *input, first, dst []int32) ([]int32, error) {
+	if len(first) == in.len() {
+		return append(dst[:0], first...), nil
+	}
+	flags := resize(n.flags, in.n)
+	clear(flags)
+	for _, i := range first {
+		flags[i] = 1
+	}
+	n.flags, n.rest = flags, simd.SelectRange(resize(n.rest, in.len()), flags, in.sel, 0, 0, false)
+	n.chosen[1] = resize(n.chosen[1], len(n.rest))
+	second, err := n.conds[1].rows(in.on(n.rest), n.chosen[1])
+	if err != nil {
+		return nil, err
+	}
+	for _, i := range second {
+		flags[i] = 1
+	}
+	return simd.SelectRange(dst, flags, in.sel, 1, 0, false), nil
 }
 
 // appendOthers appends the rows of the set that are not in chosen, a subsequence of it.
