@@ -268,29 +268,44 @@ func (s *sortSpec) putStrings(words []uint64, a *array.Binary) {
 		return
 	}
 	var key []byte
+	identity, empty := s.coll.KeyIsIdentity(), headOf(s.coll.AppendKey(nil, nil))
+	offsets, data := a.ValueOffsets(), a.ValueBytes()
 	for i := range a.Len() {
-		v := a.Value(i)
-		if !s.coll.KeyIsIdentity() {
+		switch v := data[offsets[i]-offsets[0] : offsets[i+1]-offsets[0]]; {
+		case len(v) == 0:
+			words[i] = empty
+		case identity:
+			words[i] = headOf(v)
+		default:
 			key = s.coll.AppendKey(key[:0], v)
-			v = key
+			words[i] = headOf(key)
 		}
-		if len(v) >= 8 {
-			words[i] = binary.BigEndian.Uint64(v)
-			continue
-		}
-		var head [8]byte
-		copy(head[:], v)
-		words[i] = binary.BigEndian.Uint64(head[:])
 	}
 }
 
+// headOf returns the first eight bytes of a sort key, padded with zeros.
+func headOf(key []byte) uint64 {
+	if len(key) >= 8 {
+		return binary.BigEndian.Uint64(key)
+	}
+	var head [8]byte
+	copy(head[:], key)
+	return binary.BigEndian.Uint64(head[:])
+}
+
 // comparer compares two rows of a column: NULL first, or last where it descends.
-func (s *sortSpec) comparer(a arrow.Array) func(i, j int) int {
-	compare := s.valueComparer(a)
-	if bits := column.NullBits(a); bits != nil {
+func (s *sortSpec) comparer(a arrow.Array) func(i, j int) int { return s.comparerOf(a, a) }
+
+// comparerOf compares row i of a with row j of b, a column of the same type.
+func (s *sortSpec) comparerOf(a, b arrow.Array) func(i, j int) int {
+	if s.desc {
+		a, b = b, a
+	}
+	compare := s.valueComparer(a, b)
+	if validA, validB := column.NullBits(a), column.NullBits(b); validA != nil || validB != nil {
 		plain := compare
 		compare = func(i, j int) int {
-			vi, vj := column.IsValid(bits, i), column.IsValid(bits, j)
+			vi, vj := column.IsValid(validA, i), column.IsValid(validB, j)
 			switch {
 			case vi && vj:
 				return plain(i, j)
@@ -308,23 +323,29 @@ func (s *sortSpec) comparer(a arrow.Array) func(i, j int) int {
 	return compare
 }
 
-func (s *sortSpec) valueComparer(a arrow.Array) func(i, j int) int {
+func (s *sortSpec) valueComparer(a, other arrow.Array) func(i, j int) int {
 	switch a := a.(type) {
 	case *array.Int64:
-		return func(i, j int) int { return cmp.Compare(a.Value(i), a.Value(j)) }
+		b := other.(*array.Int64)
+		return func(i, j int) int { return cmp.Compare(a.Value(i), b.Value(j)) }
 	case *array.Uint64:
-		return func(i, j int) int { return cmp.Compare(a.Value(i), a.Value(j)) }
+		b := other.(*array.Uint64)
+		return func(i, j int) int { return cmp.Compare(a.Value(i), b.Value(j)) }
 	case *array.Float64:
-		return func(i, j int) int { return cmp.Compare(a.Value(i), a.Value(j)) }
+		b := other.(*array.Float64)
+		return func(i, j int) int { return cmp.Compare(a.Value(i), b.Value(j)) }
 	case *array.Decimal128:
-		return func(i, j int) int { return a.Value(i).Cmp(a.Value(j)) }
+		b := other.(*array.Decimal128)
+		return func(i, j int) int { return a.Value(i).Cmp(b.Value(j)) }
 	case *array.Decimal256:
-		return func(i, j int) int { return a.Value(i).Cmp(a.Value(j)) }
+		b := other.(*array.Decimal256)
+		return func(i, j int) int { return a.Value(i).Cmp(b.Value(j)) }
 	case *array.Binary:
+		b := other.(*array.Binary)
 		if s.coll != nil && s.coll.KeyIsIdentity() {
-			return func(i, j int) int { return bytes.Compare(a.Value(i), a.Value(j)) }
+			return func(i, j int) int { return bytes.Compare(a.Value(i), b.Value(j)) }
 		}
-		return func(i, j int) int { return s.compareBytes(a.Value(i), a.Value(j)) }
+		return func(i, j int) int { return s.compareBytes(a.Value(i), b.Value(j)) }
 	default:
 		panic("executor: no such physical type " + a.DataType().String())
 	}

@@ -115,7 +115,7 @@ func (t *topN) consume(ctx context.Context) error {
 		}
 		sel := b.Sel
 		if len(t.specs) > 0 && t.x.Enabled(optimization.TopNThreshold) {
-			if sel = t.threshold.filter(b, &t.specs[0], t.rows.evals[0]); sel != nil && len(sel) < b.Len() {
+			if sel = t.threshold.filter(b, t.specs, t.rows.evals); sel != nil && len(sel) < b.Len() {
 				t.usage.Record(optimization.TopNThreshold)
 			}
 		}
@@ -145,8 +145,7 @@ func (t *topN) prune(ctx context.Context) error {
 	t.rows.keep(t.order[:t.limit])
 	t.order = nil
 	if len(t.specs) > 0 {
-		prefixes, _ := t.specs[0].prefixes(t.rows.values()[0])
-		t.threshold.lower(prefixes[t.limit-1])
+		t.threshold.setLast(t.specs, gatherAll(nil, t.rows.values(), []int32{int32(t.limit - 1)}))
 	}
 	return t.account.set(t.rows.bytes())
 }

@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -59,5 +60,37 @@ func TestNthSmallestMatchesSort(t *testing.T) {
 		keys[0] = []uint64{0, math.MaxUint64, 1 << 63}[rng.IntN(3)]
 		n := rng.IntN(len(keys))
 		require.Equal(t, slices.Sorted(slices.Values(keys))[n], nthSmallest(slices.Clone(keys), n))
+	}
+}
+
+// Rows whose first sort column or its prefix ties with the N-th row are ordered by the rest of their keys.
+func TestTopNBreaksTiesLikeSort(t *testing.T) {
+	rng := rand.New(rand.NewPCG(9, 10))
+	fields := types(bigint, folded, bigint)
+	in := batchesOf(50, fields, 2000, func(i int, out []*column.Builder) {
+		out[0].AppendInt64(rng.Int64N(2))
+		if out[2].AppendInt64(int64(i)); rng.IntN(100) == 0 {
+			out[1].AppendNull()
+		} else {
+			out[1].AppendBytes(fmt.Appendf(nil, "the same prefix %c%d", "aA"[i%2], rng.IntN(30)))
+		}
+	})
+	answer := func(root *tipb.Executor) []string {
+		leaf := func(*tipb.Executor) (Operator, error) { return NewValues(fields, slices.Clone(in)...), nil }
+		op, err := Build(root, leaf, lowerThresholds(testEnv()))
+		require.NoError(t, err)
+		got, err := drain(t, op)
+		require.NoError(t, err)
+		require.NoError(t, op.Close())
+		return got
+	}
+	for _, desc := range []bool{false, true} {
+		number, text := by(!desc, col(0, bigint)), by(desc, col(1, folded))
+		for _, order := range [][]*tipb.ByItem{{number}, {text}, {number, text}, {text, number}} {
+			all := answer(topNOf(leaf(0), 2000, order...))
+			for _, limit := range []uint64{1, 15, 60} {
+				require.Equal(t, all[:limit], answer(topNOf(leaf(0), limit, order...)))
+			}
+		}
 	}
 }

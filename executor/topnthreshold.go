@@ -22,6 +22,10 @@ type topNThreshold struct {
 	prefixes []uint64 // of the current batch
 	least    []uint64 // scratch space for nthSmallest
 	rows     []int32  // result of filter; never nil, which would select all rows
+
+	// last holds the sort columns of the N-th row at the latest prune, and lastPrefix its prefix. It is nil before that.
+	last       []arrow.Array
+	lastPrefix uint64
 }
 
 func newTopNThreshold(limit int) topNThreshold {
@@ -30,9 +34,40 @@ func newTopNThreshold(limit int) topNThreshold {
 
 func (t *topNThreshold) lower(prefix uint64) { t.prefix = min(t.prefix, prefix) }
 
-// filter selects the rows of b that may be among the first N. values is the first ORDER BY column.
-func (t *topNThreshold) filter(b Batch, spec *sortSpec, values arrow.Array) []int32 {
-	if t.prefix == math.MaxUint64 && b.Len() <= t.limit {
+// setLast records the sort columns of a row that has N-1 rows before it.
+func (t *topNThreshold) setLast(specs []sortSpec, row []arrow.Array) {
+	prefixes, _ := specs[0].prefixes(row[0])
+	t.last, t.lastPrefix = row, prefixes[0]
+	t.lower(t.lastPrefix)
+}
+
+// dropTies removes from t.rows those with the prefix of the last row that do not sort before it. Prefixes alone drop nothing if
+// most rows tie, as in ORDER BY COUNT(*) DESC, name, or for strings that begin alike.
+func (t *topNThreshold) dropTies(specs []sortSpec, keys []arrow.Array) {
+	if t.last == nil || t.lastPrefix != t.prefix || len(t.rows) == 0 {
+		return
+	}
+	comparers := make([]func(i, j int) int, len(specs))
+	for k := range specs {
+		comparers[k] = specs[k].comparerOf(keys[k], t.last[k])
+	}
+	t.rows = slices.DeleteFunc(t.rows, func(r int32) bool {
+		if t.prefixes[r] != t.lastPrefix {
+			return false
+		}
+		for _, compare := range comparers {
+			if c := compare(int(r), 0); c != 0 {
+				return c > 0
+			}
+		}
+		return true // the sort is stable
+	})
+}
+
+// filter selects the rows of b that may be among the first N. keys are the ORDER BY columns.
+func (t *topNThreshold) filter(b Batch, specs []sortSpec, keys []arrow.Array) []int32 {
+	spec, values := &specs[0], keys[0]
+	if t.prefix == math.MaxUint64 && t.last == nil && b.Len() <= t.limit {
 		return b.Sel
 	}
 	t.prefixes = slices.Grow(t.prefixes[:0], values.Len())[:values.Len()]
@@ -44,7 +79,7 @@ func (t *topNThreshold) filter(b Batch, spec *sortSpec, values arrow.Array) []in
 			t.rows = append(t.rows, int32(r))
 		}
 	}
-	if len(t.rows) <= t.limit {
+	if t.dropTies(specs, keys); len(t.rows) <= t.limit {
 		return t.rows
 	}
 	t.least = t.least[:0]

@@ -2,6 +2,7 @@ package expr
 
 import (
 	"bytes"
+	"encoding/binary"
 	"unicode/utf8"
 
 	"github.com/scree-db/scree/codec/value"
@@ -109,7 +110,16 @@ func (c *chars) count(s []byte) int {
 	if c.binary {
 		return len(s)
 	}
-	return utf8.RuneCount(s)
+	return runeCount(s)
+}
+
+// runeCount is utf8.RuneCount, but skips leading ASCII characters eight at a time.
+func runeCount(s []byte) int {
+	n := 0
+	for n+8 <= len(s) && binary.LittleEndian.Uint64(s[n:])&0x8080808080808080 == 0 {
+		n += 8
+	}
+	return n + utf8.RuneCount(s[n:])
 }
 
 // cut is how many bytes the first n characters take.

@@ -17,7 +17,7 @@ func stringFunctions() functions {
 		tipb.ScalarFuncSig_Length:         {spec: "s:i", total: true, row: func(f *frame, i int) error { return f.setInt(i, len(f.a[0].str(i))) }},
 		tipb.ScalarFuncSig_BitLength:      {spec: "s:i", total: true, row: func(f *frame, i int) error { return f.setInt(i, 8*len(f.a[0].str(i))) }},
 		tipb.ScalarFuncSig_CharLength:     {spec: "s:i", total: true, row: func(f *frame, i int) error { return f.setInt(i, len(f.a[0].str(i))) }},
-		tipb.ScalarFuncSig_CharLengthUTF8: {spec: "s:i", total: true, row: func(f *frame, i int) error { return f.setInt(i, utf8.RuneCount(f.a[0].str(i))) }},
+		tipb.ScalarFuncSig_CharLengthUTF8: {spec: "s:i", total: true, row: func(f *frame, i int) error { return f.setInt(i, runeCount(f.a[0].str(i))) }},
 		tipb.ScalarFuncSig_ASCII:          {spec: "s:i", row: asciiRow},
 		tipb.ScalarFuncSig_Ord:            {spec: "s:i", row: ordRow},
 		tipb.ScalarFuncSig_Concat:         {spec: "s*:s", row: concatRow},
