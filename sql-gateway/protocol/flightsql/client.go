@@ -10,7 +10,6 @@ import (
 	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow/flight"
-	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
@@ -18,11 +17,12 @@ import (
 // resultsMax bounds the number of unread results of a client.
 const resultsMax = 100
 
-// client is one authenticated user on one gRPC connection. Its statements share a session, so that variables and temporary tables
-// persist. A transaction occupies a session until it ends; statements outside it use another.
+// client is one authenticated user on one gRPC connection. Requests without a transaction id run in its main session, and thus in
+// the transaction that is open there: drivers send no id with bulk ingestion, metadata requests and prepared statements. Only a
+// transaction that begins while the main session already has one gets another session.
 //
-// The connection owns the client, and concurrent calls share it. mu guards the fields below it and login. Every session
-// in txns is also in sessions.
+// The connection owns the client, and concurrent calls share it. mu guards the fields below it and login. main and every session
+// in txns are also in sessions.
 type client struct {
 	gateway Gateway
 	login   *login
@@ -32,7 +32,9 @@ type client struct {
 	header   string     // the last databaseHeader that took effect
 
 	mu       sync.Mutex
+	main     *session // nil if it was lost and has not been replaced yet
 	sessions []*session
+	lost     map[string]bool     // transactions whose session was lost, until the client ends them or begins another
 	txns     map[string]*session // by transaction handle
 	prepared map[string]*prepared
 	results  map[string]*result
@@ -44,7 +46,7 @@ func newClient(ctx, life context.Context, g Gateway, l *login) (*client, error) 
 		return nil, err
 	}
 	return &client{
-		gateway: g, login: l, life: life, header: l.database, sessions: []*session{s},
+		gateway: g, login: l, life: life, header: l.database, main: s, sessions: []*session{s}, lost: make(map[string]bool),
 		txns: make(map[string]*session), prepared: make(map[string]*prepared), results: make(map[string]*result),
 	}, nil
 }
@@ -53,8 +55,9 @@ func newClient(ctx, life context.Context, g Gateway, l *login) (*client, error) 
 func (c *client) close() {
 	c.mu.Lock()
 	sessions, results := c.sessions, c.results
-	c.sessions, c.results = nil, make(map[string]*result)
+	c.main, c.sessions, c.results = nil, nil, make(map[string]*result)
 	clear(c.txns)
+	clear(c.lost)
 	clear(c.prepared)
 	c.mu.Unlock()
 	for _, s := range sessions {
@@ -65,26 +68,31 @@ func (c *client) close() {
 	}
 }
 
-// session returns the session of transaction txn. If txn is empty, it returns the first session that is not in a transaction.
+// session returns the session of transaction txn, or the main session if txn is empty.
 func (c *client) session(ctx context.Context, txn string) (*session, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if txn != "" {
-		if s := c.txns[txn]; s != nil {
-			return s, nil
-		}
+	switch {
+	case c.txns[txn] != nil:
+		return c.txns[txn], nil
+	case c.lost[txn] || txn == "" && len(c.lost) > 0:
+		return nil, errTxnLost
+	case txn != "":
 		return nil, status.Error(codes.NotFound, "the transaction has ended, or was lost with its connection")
 	}
-	return c.freeSession(ctx)
+	return c.mainSession(ctx)
 }
 
-// freeSession finds or opens a session without a transaction. The caller holds c.mu.
-func (c *client) freeSession(ctx context.Context) (*session, error) {
-	for _, s := range c.sessions {
-		if !c.inTransaction(s) {
-			return s, nil
-		}
+// mainSession returns the main session, and replaces it if it was lost. The caller holds c.mu.
+func (c *client) mainSession(ctx context.Context) (s *session, err error) {
+	if c.main == nil {
+		c.main, err = c.addSession(ctx)
 	}
+	return c.main, err
+}
+
+// addSession opens a session. The caller holds c.mu.
+func (c *client) addSession(ctx context.Context) (*session, error) {
 	s, err := openSession(ctx, c.gateway, c.login)
 	if err != nil {
 		return nil, err
@@ -93,33 +101,33 @@ func (c *client) freeSession(ctx context.Context) (*session, error) {
 	return s, nil
 }
 
-func (c *client) inTransaction(s *session) bool {
-	for _, taken := range c.txns {
-		if taken == s {
-			return true
-		}
-	}
-	return false
-}
-
 // dropSession removes a session whose connection has ended, for example after wait_timeout.
 func (c *client) dropSession(s *session) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.sessions = slices.DeleteFunc(c.sessions, func(other *session) bool { return other == s })
+	if c.main == s {
+		c.main = nil
+	}
 	for txn, taken := range c.txns {
 		if taken == s {
 			delete(c.txns, txn)
+			c.lost[txn] = true
 		}
 	}
 	go s.close()
 }
 
-// inSession calls do with the session for txn, which is empty outside a transaction. It retries with another session if a
-// transaction has occupied the first in the meantime, and retries once if the session's connection had ended.
+// inSession calls do with the session of transaction txn, or with the main session if txn is empty.
 func (c *client) inSession(ctx context.Context, txn string, do func(*session) error) error {
+	return c.withSession(func() (*session, error) { return c.session(ctx, txn) }, do)
+}
+
+// withSession calls do with the session that choose returns. It chooses again if the session's transaction has changed in the
+// meantime, and once if the session's connection had ended.
+func (c *client) withSession(choose func() (*session, error), do func(*session) error) error {
 	for lost := 0; ; {
-		s, err := c.session(ctx, txn)
+		s, err := choose()
 		if err != nil {
 			return err
 		}
@@ -127,7 +135,7 @@ func (c *client) inSession(ctx context.Context, txn string, do func(*session) er
 		switch {
 		case errors.Is(err, errTxnChanged):
 			continue
-		case !errors.Is(err, driver.ErrBadConn) && !errors.Is(err, sql.ErrConnDone):
+		case !isConnectionLost(err):
 			return err
 		}
 		c.dropSession(s)
@@ -135,6 +143,10 @@ func (c *client) inSession(ctx context.Context, txn string, do func(*session) er
 			return status.Error(codes.Unavailable, "lost the connection to the gateway")
 		}
 	}
+}
+
+func isConnectionLost(err error) bool {
+	return errors.Is(err, driver.ErrBadConn) || errors.Is(err, sql.ErrConnDone)
 }
 
 // run starts a statement whose result is read later.
@@ -179,59 +191,6 @@ func (c *client) popResult(name []byte) (*result, error) {
 	}
 	delete(c.results, string(name))
 	return r, nil
-}
-
-// BeginTransaction implements flightsql.Server. It turns autocommit off instead of running START TRANSACTION. DDL commits
-// implicitly, and drivers with autocommit off promise that the statements after it are in a transaction again.
-func (s *Service) BeginTransaction(ctx context.Context, _ flightsql.ActionBeginTransactionRequest) ([]byte, error) {
-	c, txn := clientOf(ctx), rand.Text()
-	err := c.inSession(ctx, "", func(s *session) error {
-		_, err := s.exec(ctx, "", func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
-			done, err := conn.ExecContext(ctx, "SET autocommit = 0")
-			if err == nil {
-				c.bind(s, txn)
-			}
-			return done, err
-		})
-		return err
-	})
-	return []byte(txn), err
-}
-
-// bind assigns a session to a transaction. The caller holds the session's lock.
-func (c *client) bind(s *session, txn string) {
-	s.txn = txn
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.txns[txn] = s
-}
-
-// release detaches a session from its transaction. The caller holds the session's lock.
-func (c *client) release(s *session) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	delete(c.txns, s.txn)
-	s.txn = ""
-}
-
-// EndTransaction implements flightsql.Server.
-func (s *Service) EndTransaction(ctx context.Context, req flightsql.ActionEndTransactionRequest) error {
-	c, txn, text := clientOf(ctx), string(req.GetTransactionId()), "ROLLBACK"
-	if txn == "" {
-		return status.Error(codes.InvalidArgument, "missing transaction id")
-	}
-	if req.GetAction() == flightsql.EndTransactionCommit {
-		text = "COMMIT"
-	}
-	return c.inSession(ctx, txn, func(s *session) error {
-		_, err := s.exec(ctx, txn, func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
-			defer c.release(s) // the transaction has ended even if COMMIT fails
-			done, err := conn.ExecContext(ctx, text)
-			_, on := conn.ExecContext(ctx, "SET autocommit = 1")
-			return done, errors.Join(err, on)
-		})
-		return err
-	})
 }
 
 // CloseSession implements flightsql.Server.

@@ -7,7 +7,7 @@
 //	service.go    the gRPC server
 //	transport.go  TLS and plaintext on one port
 //	login.go      authentication by password or token
-//	client.go     one user on one connection, with its sessions and transactions
+//	client.go     one user on one connection, with its sessions; transaction.go assigns transactions to them
 //	session.go    one connection to the gateway, which runs one statement at a time
 //	result.go     streaming of rows from a session to the client
 //	statement.go  queries and updates

@@ -41,7 +41,12 @@ func (s *Service) DoPutCommandStatementIngest(
 	if err := r.Err(); err != nil {
 		return 0, readError("columns", err)
 	}
-	in := &ingestion{c: clientOf(ctx), txn: string(q.GetTransactionId()), temporary: q.GetTemporary(), schema: schema, rows: r}
+	c := clientOf(ctx)
+	txn, err := c.transactionOf(q.GetTransactionId())
+	if err != nil {
+		return 0, err
+	}
+	in := &ingestion{c: c, txn: txn, temporary: q.GetTemporary(), schema: schema, rows: r}
 	switch {
 	case in.schema == nil || in.schema.NumFields() == 0:
 		return 0, status.Error(codes.InvalidArgument, "the data has no columns")
@@ -57,6 +62,14 @@ func (s *Service) DoPutCommandStatementIngest(
 		in.database = sqlquote.Identifier(q.GetSchema()) + "."
 	}
 	table, options := in.database+sqlquote.Identifier(q.GetTable()), q.GetTableDefinitionOptions()
+	sess, err := c.session(ctx, txn)
+	if err != nil {
+		return 0, err
+	}
+	if _, err := sess.txnLock.acquire(ctx); err != nil {
+		return 0, err
+	}
+	defer sess.txnLock.release()
 	exists, err := in.exists(ctx, table)
 	switch {
 	case err != nil:
@@ -158,20 +171,16 @@ func (in *ingestion) insert(ctx context.Context, table string) (n int64, err err
 	if err != nil {
 		return 0, err
 	}
-	begin, commit, rollback := "START TRANSACTION", "COMMIT", "ROLLBACK"
-	if in.txn != "" {
-		begin, commit, rollback = "SAVEPOINT _ingest", "RELEASE SAVEPOINT _ingest", "ROLLBACK TO SAVEPOINT _ingest"
-	}
-	_, err = in.c.exec(ctx, in.txn, func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
-		if _, err := conn.ExecContext(ctx, begin); err != nil {
-			return nil, err
-		}
-		if n, err = t.insertRows(ctx, conn, in.rows); err != nil {
-			_, undone := conn.ExecContext(ctx, rollback)
-			return nil, noRetry(errors.Join(err, undone))
-		}
-		_, err := conn.ExecContext(ctx, commit)
-		return nil, noRetry(err)
+	err = in.c.inSession(ctx, in.txn, func(s *session) error {
+		_, err := s.exec(ctx, in.txn, func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
+			block, err := s.beginAtomic(ctx)
+			if err != nil {
+				return nil, err
+			}
+			n, err = t.insertRows(ctx, conn, in.rows)
+			return nil, block.end(ctx, conn, err)
+		})
+		return err
 	})
 	if err != nil {
 		return 0, err

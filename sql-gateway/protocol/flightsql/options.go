@@ -2,6 +2,7 @@ package flightsql
 
 import (
 	"context"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow/flight"
 	"google.golang.org/grpc/metadata"
@@ -64,22 +65,31 @@ func (c *client) followDatabaseHeader(ctx context.Context) error {
 	return nil
 }
 
-// use changes the default database of the statements outside open transactions.
+// use changes the default database of all sessions of the client.
 func (c *client) use(ctx context.Context, database string) error {
-	if _, err := c.exec(ctx, "", statement("USE "+sqlquote.Identifier(database))); err != nil {
+	use := statement("USE " + sqlquote.Identifier(database))
+	if _, err := c.exec(ctx, "", use); err != nil {
 		return err
 	}
-	c.setDatabase(database)
+	for _, s := range c.setDatabase(database) {
+		if _, err := s.exec(ctx, "", use); isConnectionLost(err) {
+			c.dropSession(s)
+		} else if err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
-// setDatabase sets the default database of the sessions that the client opens later.
-func (c *client) setDatabase(database string) {
+// setDatabase sets the default database of the sessions that the client opens later. It returns the open sessions other than the
+// main one.
+func (c *client) setDatabase(database string) []*session {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	l := *c.login
 	l.database = database
 	c.login = &l
+	return slices.DeleteFunc(slices.Clone(c.sessions), func(s *session) bool { return s == c.main })
 }
 
 // GetSessionOptions implements flightsql.Server.

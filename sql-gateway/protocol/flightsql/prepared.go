@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"database/sql"
-	"database/sql/driver"
 	"errors"
 	"io"
 	"sync"
@@ -94,14 +93,16 @@ func (p *prepared) execution(s *session, args []any) execution {
 	}
 }
 
-// transaction returns the transaction in which p runs: the one in which it was prepared while that is open, and none afterwards.
-func (c *client) transaction(p *prepared) string {
+// transaction returns the transaction id with which p runs: that of its preparation until that transaction ends, and none
+// afterwards. Drivers keep a statement across transactions, and the protocol has no id in the requests that execute it.
+func (c *client) transaction(p *prepared) (string, error) {
 	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.txns[p.txn] == nil {
-		return ""
+	open := c.txns[p.txn] != nil || c.lost[p.txn]
+	c.mu.Unlock()
+	if open {
+		return p.txn, nil
 	}
-	return p.txn
+	return c.transactionOf(nil)
 }
 
 // GetFlightInfoPreparedStatement implements flightsql.Server.
@@ -119,8 +120,11 @@ func (s *Service) GetFlightInfoPreparedStatement(
 	if len(args) != p.params {
 		return nil, p.paramCountError(len(args))
 	}
+	txn, err := c.transaction(p)
+	if err != nil {
+		return nil, err
+	}
 	var r *result
-	txn := c.transaction(p)
 	err = c.inSession(ctx, txn, func(s *session) error {
 		r, err = s.run(ctx, c.life, txn, p.execution(s, args))
 		return err
@@ -195,15 +199,17 @@ func (s *Service) DoPutPreparedStatementUpdate(
 	return c.executePrepared(ctx, p, func(do func([]any) error) error { return eachRow(r, do) })
 }
 
-// executePrepared executes an update for each row of parameters that rows yields. Outside a transaction, several rows run in a
-// transaction of their own.
+// executePrepared executes an update for each row of parameters that rows yields. All rows take effect, or none.
 func (c *client) executePrepared(
 	ctx context.Context, p *prepared, rows func(do func([]any) error) error,
 ) (affected int64, err error) {
-	txn := c.transaction(p)
+	txn, err := c.transaction(p)
+	if err != nil {
+		return 0, err
+	}
 	err = c.inSession(ctx, txn, func(s *session) error {
 		_, err := s.exec(ctx, txn, func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
-			m := &batchUpdate{ctx: ctx, conn: conn, p: p, s: s, inTransaction: txn != ""}
+			m := &batchUpdate{ctx: ctx, conn: conn, p: p, s: s}
 			err := m.end(rows(m.add))
 			affected = m.affected
 			return nil, err
@@ -214,17 +220,16 @@ func (c *client) executePrepared(
 }
 
 // batchUpdate executes an update for successive rows of parameters. It delays each row until the next one arrives, because only a
-// batch of several rows needs a transaction.
+// batch of several rows needs an atomicBlock.
 type batchUpdate struct {
-	ctx           context.Context
-	conn          *sql.Conn
-	p             *prepared
-	s             *session
-	inTransaction bool
-	ownsTxn       bool // the batch began the transaction
-	next          []any
-	pending       bool // next has not been executed yet
-	affected      int64
+	ctx      context.Context
+	conn     *sql.Conn
+	p        *prepared
+	s        *session
+	block    *atomicBlock // nil until the second row arrives
+	next     []any
+	pending  bool // next has not been executed yet
+	affected int64
 }
 
 func (m *batchUpdate) add(args []any) error {
@@ -232,11 +237,12 @@ func (m *batchUpdate) add(args []any) error {
 		return m.p.paramCountError(len(args))
 	}
 	if m.pending {
-		if !m.inTransaction {
-			if _, err := m.conn.ExecContext(m.ctx, "START TRANSACTION"); err != nil {
+		if m.block == nil {
+			block, err := m.s.beginAtomic(m.ctx)
+			if err != nil {
 				return noRetry(err)
 			}
-			m.inTransaction, m.ownsTxn = true, true
+			m.block = block
 		}
 		if err := m.execute(); err != nil {
 			return err
@@ -256,27 +262,24 @@ func (m *batchUpdate) execute() error {
 	return err
 }
 
-// end executes the last row unless err is set, and commits or rolls back the transaction if the batch began it.
+// end executes the last row unless err is set, and ends the atomic block if there is one.
 func (m *batchUpdate) end(err error) error {
 	if err == nil && m.pending {
 		err = m.execute()
 	}
-	if !m.ownsTxn {
-		return err
+	if m.block != nil {
+		err = m.block.end(m.ctx, m.conn, err)
 	}
 	if err != nil {
 		m.affected = 0
-		_, undone := m.conn.ExecContext(m.ctx, "ROLLBACK")
-		return errors.Join(err, undone)
 	}
-	_, err = m.conn.ExecContext(m.ctx, "COMMIT")
-	return noRetry(err)
+	return err
 }
 
 // noRetry converts a lost connection to a status that inSession does not retry. The parameters have been consumed, so the statement
 // cannot run again on another connection.
 func noRetry(err error) error {
-	if errors.Is(err, driver.ErrBadConn) || errors.Is(err, sql.ErrConnDone) {
+	if isConnectionLost(err) {
 		return status.Error(codes.Unavailable, "lost the connection to the gateway")
 	}
 	return err

@@ -27,6 +27,9 @@ type session struct {
 	txn     string       // handle of the session's transaction, or empty
 	typed   []wire.Param // typed parameters of the running statement; see splitArgs
 
+	// txnLock keeps txn from changing between the statements of an ingestion. It is acquired before lock.
+	txnLock sessionLock
+
 	mu      sync.Mutex
 	current *result // result of the running statement
 	// described is the description of the statement prepared last.
@@ -83,13 +86,13 @@ func statement(text string, args ...any) execution {
 // errTxnChanged means that the session's transaction changed while the statement waited for the session.
 var errTxnChanged = errors.New("the session is in another transaction")
 
-// acquire locks the session for a statement of transaction txn, which is empty outside a transaction. It returns errTxnChanged if
-// the session is no longer in that transaction.
+// acquire locks the session for a statement of transaction txn. It returns errTxnChanged if the session is no longer in that
+// transaction. If txn is empty, the statement joins whichever transaction the session is in.
 func (s *session) acquire(ctx context.Context, txn string) (contended <-chan struct{}, err error) {
 	if contended, err = s.lock.acquire(ctx); err != nil {
 		return nil, err
 	}
-	if s.txn != txn {
+	if txn != "" && s.txn != txn {
 		s.lock.release()
 		return nil, errTxnChanged
 	}

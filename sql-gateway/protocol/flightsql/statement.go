@@ -14,7 +14,11 @@ func (s *Service) GetFlightInfoStatement(
 	ctx context.Context, q flightsql.StatementQuery, d *flight.FlightDescriptor,
 ) (*flight.FlightInfo, error) {
 	c := clientOf(ctx)
-	r, err := c.run(ctx, string(q.GetTransactionId()), statement(q.GetQuery()))
+	txn, err := c.transactionOf(q.GetTransactionId())
+	if err != nil {
+		return nil, err
+	}
+	r, err := c.run(ctx, txn, statement(q.GetQuery()))
 	if err != nil {
 		return nil, err
 	}
@@ -100,5 +104,10 @@ func (d description) schema() *arrow.Schema { return converterOf(d.columns, d.de
 
 // DoPutCommandStatementUpdate implements flightsql.Server.
 func (s *Service) DoPutCommandStatementUpdate(ctx context.Context, q flightsql.StatementUpdate) (int64, error) {
-	return clientOf(ctx).exec(ctx, string(q.GetTransactionId()), statement(q.GetQuery()))
+	c := clientOf(ctx)
+	txn, err := c.transactionOf(q.GetTransactionId())
+	if err != nil {
+		return 0, err
+	}
+	return c.exec(ctx, txn, statement(q.GetQuery()))
 }

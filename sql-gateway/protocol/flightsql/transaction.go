@@ -1,0 +1,177 @@
+package flightsql
+
+import (
+	"context"
+	"crypto/rand"
+	"database/sql"
+	"errors"
+
+	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
+	"github.com/go-sql-driver/mysql"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+var (
+	errTxnLost = status.Error(codes.NotFound, "the transaction was lost with its session: roll it back, or begin a new one")
+
+	errTxnAmbiguous = status.Error(codes.FailedPrecondition,
+		"the request names no open transaction, and this connection has concurrent transactions: "+
+			"send a transaction id, prepare the statement in its transaction, or use another connection")
+
+	errNoSuchSavepoint = &mysql.MySQLError{Number: 1305}
+)
+
+// transactionOf returns the transaction id of a request that executes a statement. It refuses an empty id while a transaction is
+// open outside the main session, because the request may be meant for that transaction.
+func (c *client) transactionOf(id []byte) (string, error) {
+	if len(id) > 0 {
+		return string(id), nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, s := range c.txns {
+		if s != c.main {
+			return "", errTxnAmbiguous
+		}
+	}
+	return "", nil
+}
+
+// BeginTransaction implements flightsql.Server. It turns autocommit off instead of running START TRANSACTION. DDL commits
+// implicitly, and drivers with autocommit off promise that the statements after it are in a transaction again.
+func (s *Service) BeginTransaction(ctx context.Context, _ flightsql.ActionBeginTransactionRequest) ([]byte, error) {
+	c, txn := clientOf(ctx), rand.Text()
+	err := c.withSession(func() (*session, error) { return c.freeSession(ctx) }, func(s *session) error {
+		return s.changeTransaction(ctx, "", func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
+			if s.txn != "" {
+				return nil, errTxnChanged
+			}
+			done, err := conn.ExecContext(ctx, "SET autocommit = 0")
+			if err == nil {
+				c.bind(s, txn)
+			}
+			return done, err
+		})
+	})
+	return []byte(txn), err
+}
+
+// freeSession finds or opens a session for a new transaction. It prefers the main session.
+func (c *client) freeSession(ctx context.Context) (*session, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if s, err := c.mainSession(ctx); err != nil || !c.inTransaction(s) {
+		return s, err
+	}
+	for _, s := range c.sessions {
+		if !c.inTransaction(s) {
+			return s, nil
+		}
+	}
+	return c.addSession(ctx)
+}
+
+func (c *client) inTransaction(s *session) bool {
+	for _, taken := range c.txns {
+		if taken == s {
+			return true
+		}
+	}
+	return false
+}
+
+// changeTransaction runs an execution that begins or ends a transaction, after any running ingestion has finished.
+func (s *session) changeTransaction(ctx context.Context, txn string, execute execution) error {
+	if _, err := s.txnLock.acquire(ctx); err != nil {
+		return err
+	}
+	defer s.txnLock.release()
+	_, err := s.exec(ctx, txn, execute)
+	return err
+}
+
+// bind assigns a session to a transaction. The caller holds the session's lock.
+func (c *client) bind(s *session, txn string) {
+	s.txn = txn
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.txns[txn] = s
+	clear(c.lost)
+}
+
+// release detaches a session from its transaction. The caller holds the session's lock.
+func (c *client) release(s *session) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.txns, s.txn)
+	s.txn = ""
+}
+
+// EndTransaction implements flightsql.Server.
+func (s *Service) EndTransaction(ctx context.Context, req flightsql.ActionEndTransactionRequest) error {
+	c, txn, text := clientOf(ctx), string(req.GetTransactionId()), "ROLLBACK"
+	if txn == "" {
+		return status.Error(codes.InvalidArgument, "missing transaction id")
+	}
+	commit := req.GetAction() == flightsql.EndTransactionCommit
+	if commit {
+		text = "COMMIT"
+	}
+	err := c.inSession(ctx, txn, func(s *session) error {
+		return s.changeTransaction(ctx, txn, func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
+			done, err := conn.ExecContext(ctx, text)
+			if isConnectionLost(err) {
+				return nil, err
+			}
+			defer c.release(s) // the transaction has ended even if COMMIT fails
+			_, on := conn.ExecContext(ctx, "SET autocommit = 1")
+			return done, errors.Join(err, on)
+		})
+	})
+	if !errors.Is(err, errTxnLost) {
+		return err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.lost, txn)
+	if commit {
+		return status.Error(codes.NotFound, "the transaction was lost with its session and has been rolled back")
+	}
+	return nil
+}
+
+// atomicBlock makes several statements take effect together or not at all.
+type atomicBlock struct{ commit, rollback string }
+
+// beginAtomic sets a savepoint if the session is in a transaction, and starts a transaction otherwise. The caller holds the
+// session's lock.
+func (s *session) beginAtomic(ctx context.Context) (*atomicBlock, error) {
+	const savepoint = "SAVEPOINT _flight_sql_batch"
+	nested := &atomicBlock{commit: "RELEASE " + savepoint, rollback: "ROLLBACK TO " + savepoint}
+	if _, err := s.conn.ExecContext(ctx, savepoint); err != nil || s.txn != "" {
+		return nested, err
+	}
+	// SQL statements can open a transaction too, which START TRANSACTION would commit. Without one, the savepoint is already gone.
+	if _, err := s.conn.ExecContext(ctx, nested.rollback); !errors.Is(err, errNoSuchSavepoint) {
+		return nested, err
+	}
+	_, err := s.conn.ExecContext(ctx, "START TRANSACTION")
+	return &atomicBlock{commit: "COMMIT", rollback: "ROLLBACK"}, err
+}
+
+// end undoes the block's statements if err is set, and keeps them otherwise.
+func (b *atomicBlock) end(ctx context.Context, conn *sql.Conn, err error) error {
+	if err == nil {
+		_, err = conn.ExecContext(ctx, b.commit)
+		if errors.Is(err, errNoSuchSavepoint) { // a statement has committed implicitly
+			return nil
+		}
+		return noRetry(err)
+	}
+	_, undone := conn.ExecContext(ctx, b.rollback)
+	if errors.Is(undone, errNoSuchSavepoint) { // a deadlock has rolled back the whole transaction
+		undone = nil
+	}
+	return noRetry(errors.Join(err, undone))
+}

@@ -1,0 +1,143 @@
+package flightsql_test
+
+import (
+	"testing"
+
+	"github.com/apache/arrow/go/v17/arrow/flight"
+	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+func (c *client) begin() *flightsql.Txn {
+	c.Helper()
+	tx, err := c.BeginTransaction(c.ctx)
+	require.NoError(c, err)
+	return tx
+}
+
+func (c *client) prepared(st *flightsql.PreparedStatement, err error) *flightsql.PreparedStatement {
+	c.Helper()
+	require.NoError(c, err)
+	return st
+}
+
+// update executes a prepared statement with one row of parameters for each value, and returns the status.
+func (c *client) update(st *flightsql.PreparedStatement, values ...string) codes.Code {
+	st.SetParameters(numbers(c.T, values...))
+	_, err := st.ExecuteUpdate(c.ctx)
+	return status.Code(err)
+}
+
+// ADBC keeps a prepared statement across transactions.
+func TestPreparedStatementJoinsOpenTransaction(t *testing.T) {
+	c, other := connect(t), connect(t)
+	c.exec("CREATE TABLE reused (n INT PRIMARY KEY)")
+	c.exec("SET @offset = 10")
+	const insert, all = "INSERT INTO reused VALUES (? + @offset)", "SELECT n FROM reused ORDER BY n"
+	before := c.prepared(c.Prepare(c.ctx, insert))
+	tx := c.begin()
+	earlier, query := c.prepared(tx.Prepare(c.ctx, insert)), c.prepared(tx.Prepare(c.ctx, all))
+	require.Equal(t, codes.OK, c.update(earlier, "1"))
+	require.NoError(t, tx.Commit(c.ctx))
+
+	tx = c.begin()
+	require.Equal(t, codes.OK, c.update(earlier, "2"))
+	require.Equal(t, codes.OK, c.update(before, "3"))
+	c.exec("INSERT INTO reused VALUES (14)")
+	require.Equal(t, []string{"11", "12", "13", "14"}, c.rows(query.Execute(c.ctx)))
+	require.Equal(t, []string{"11"}, other.query(all))
+	require.NoError(t, tx.Rollback(c.ctx))
+	require.Equal(t, codes.OK, c.update(earlier, "5"))
+	require.Equal(t, []string{"11", "15"}, other.query(all))
+}
+
+// ADBC sends no transaction id with an ingestion or a session option.
+func TestIngestionJoinsOpenTransaction(t *testing.T) {
+	c := connect(t)
+	createDigits(c)
+	c.exec("CREATE DATABASE joined")
+	c.exec("CREATE TABLE joined.t (n INT PRIMARY KEY)")
+	c.exec("INSERT INTO joined.t VALUES (1)")
+	tx := c.begin()
+	unread, err := tx.Execute(c.ctx, "SELECT a.d FROM digits a, digits b, digits c, digits d")
+	require.NoError(t, err)
+	options, err := flight.NewSessionOptionValues(map[string]any{"schema": "joined"})
+	require.NoError(t, err)
+	_, err = c.SetSessionOptions(c.ctx, &flight.SetSessionOptionsRequest{SessionOptions: options})
+	require.NoError(t, err)
+	require.Equal(t, codes.OK, c.ingest(into("t", ifExistsAppend), numbers(t, "7", "8")))
+	require.Equal(t, codes.AlreadyExists, c.ingest(into("t", ifExistsAppend), numbers(t, "9"), numbers(t, "7")))
+	temporary := into("scratch", ifExistsFail)
+	temporary.Temporary = true
+	require.Equal(t, codes.OK, c.ingest(temporary, numbers(t, "5")))
+	require.Equal(t, []string{"1", "5", "7", "8"},
+		c.rows(tx.Execute(c.ctx, "SELECT n FROM t UNION ALL SELECT n FROM scratch ORDER BY n")))
+	require.NoError(t, tx.Rollback(c.ctx))
+	require.Equal(t, []string{"1"}, c.query("SELECT n FROM t"))
+	require.Len(t, c.rows(unread, nil), 10_000)
+}
+
+// A batch neither leaves some of its rows in a transaction nor ends the transaction, however that was opened.
+func TestBatchIsAtomicInTransaction(t *testing.T) {
+	connect(t).exec("CREATE TABLE batch (n INT PRIMARY KEY)")
+	for _, begin := range []string{"BeginTransaction", "BEGIN", "SET autocommit = 0"} {
+		t.Run(begin, func(t *testing.T) {
+			c := connect(t)
+			c.exec("DELETE FROM batch")
+			prepare, rollback := c.Prepare, func() { c.exec("ROLLBACK") }
+			if begin == "BeginTransaction" {
+				tx := c.begin()
+				prepare, rollback = tx.Prepare, func() { require.NoError(t, tx.Rollback(c.ctx)) }
+			} else {
+				c.exec(begin)
+			}
+			insert := c.prepared(prepare(c.ctx, "INSERT INTO batch VALUES (?)"))
+			query := c.prepared(prepare(c.ctx, "SELECT n FROM batch ORDER BY n"))
+			require.Equal(t, codes.OK, c.update(insert, "1", "2"))
+			require.Equal(t, codes.AlreadyExists, c.update(insert, "3", "4", "3", "5"))
+			require.Equal(t, []string{"1", "2"}, c.rows(query.Execute(c.ctx)))
+			require.Equal(t, codes.OK, c.ingest(into("batch", ifExistsAppend), numbers(t, "6")))
+			rollback()
+			require.Empty(t, c.rows(query.Execute(c.ctx)))
+		})
+	}
+}
+
+func TestConcurrentTransactionsNeedIDs(t *testing.T) {
+	c := connect(t)
+	c.exec("CREATE TABLE concurrent (n INT PRIMARY KEY)")
+	const insert = "INSERT INTO concurrent VALUES (?)"
+	first, second := c.begin(), c.begin()
+	inFirst, inSecond := c.prepared(first.Prepare(c.ctx, insert)), c.prepared(second.Prepare(c.ctx, insert))
+	require.Equal(t, codes.OK, c.update(inFirst, "1"))
+	require.Equal(t, codes.OK, c.update(inSecond, "2"))
+	_, err := c.Execute(c.ctx, "SELECT 1")
+	require.Equal(t, codes.FailedPrecondition, status.Code(err))
+	_, err = c.ExecuteUpdate(c.ctx, "DELETE FROM concurrent")
+	require.Equal(t, codes.FailedPrecondition, status.Code(err))
+	require.Equal(t, codes.FailedPrecondition, c.ingest(into("concurrent", ifExistsAppend), numbers(t, "3")))
+	require.NotEmpty(t, c.rows(c.GetDBSchemas(c.ctx, &flightsql.GetDBSchemasOpts{})), "metadata needs no id")
+	require.NoError(t, first.Rollback(c.ctx))
+	require.Equal(t, codes.FailedPrecondition, c.update(inFirst, "4"))
+	require.NoError(t, second.Commit(c.ctx))
+	require.Equal(t, codes.OK, c.update(inSecond, "5"))
+	require.Equal(t, []string{"2", "5"}, c.query("SELECT n FROM concurrent ORDER BY n"))
+}
+
+// Requests do not fall back to autocommit in a new session while the client believes that its transaction is open.
+func TestLostTransactionRefusesRequests(t *testing.T) {
+	c, other := connect(t), connect(t)
+	c.exec("CREATE TABLE lost (n INT PRIMARY KEY)")
+	tx := c.begin()
+	insert := c.prepared(tx.Prepare(c.ctx, "INSERT INTO lost VALUES (?)"))
+	other.exec("KILL " + c.rows(tx.Execute(c.ctx, "SELECT CONNECTION_ID()"))[0])
+	_, err := tx.Execute(c.ctx, "SELECT SLEEP(60)") // returns when the session has ended
+	require.Error(t, err)
+	require.Equal(t, codes.NotFound, c.ingest(into("lost", ifExistsAppend), numbers(t, "1")))
+	require.Equal(t, codes.NotFound, c.update(insert, "2"))
+	require.NoError(t, tx.Rollback(c.ctx))
+	require.Equal(t, codes.OK, c.update(insert, "3"))
+	require.Equal(t, []string{"3"}, other.query("SELECT n FROM lost"))
+}
