@@ -55,7 +55,13 @@ func (l *layout) detectParquet(ctx context.Context) error {
 func (l *layout) reportLeaves(column *parquet.Node) {
 	for _, n := range leavesOf(column) {
 		name := shorten(column.Name)
+		clock, _ := logicalType(n).(*format.TimeType)
+		decimal, _ := logicalType(n).(*format.DecimalType)
 		switch applied := annotatedLeaf(n).append != nil; {
+		case applied && clock != nil && clock.IsAdjustedToUTC:
+			l.report("column %s has times of day that are marked as UTC; they are stored unchanged, without a time zone", name)
+		case applied && decimal != nil && decimal.Scale > 0 && isNested(column):
+			l.report("column %s has nested decimals; JSON numbers have no scale, so 1.10 becomes 1.1", name)
 		case n.Type.V == format.Int96:
 			l.report("column %s has INT96 timestamps, which have no time zone; most writers mean UTC", name)
 		case applied && n.ConvertedType.Valid && n.ConvertedType.V == deprecated.Interval:

@@ -99,6 +99,14 @@ func TestParquetValues(t *testing.T) {
 		"strings as numbers": {
 			parquetOf(t, `[{"s": "1.50"}]`, field("s", arrow.BinaryTypes.String)), with(t, "type", "s=INT"), "s: 2", "rounded",
 		},
+		"nested decimals": {
+			text:  parquetOf(t, `[{"l": ["1.10"]}]`, field("l", arrow.ListOf(&arrow.Decimal128Type{Precision: 5, Scale: 2}))),
+			cells: "l: [1.10]", warning: "1.10 becomes 1.1",
+		},
+		"times in UTC": {
+			text:  parquetOf(t, `[{"t": "10:00:00"}]`, field("t", arrow.FixedWidthTypes.Time64us)),
+			cells: "t: 10:00:00", warning: "marked as UTC",
+		},
 		"half floats": {text: parquetOf(t, `[{"h": 1.5}, {"h": -2}]`, field("h", arrow.FixedWidthTypes.Float16)), cells: "h: 1.5;-2"},
 		"not finite": {
 			text: parquetOf(t, `[{"f": "NaN"}, {"f": "-Inf"}]`, field("f", arrow.PrimitiveTypes.Float64)), cells: "f: NULL;NULL",
