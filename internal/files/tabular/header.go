@@ -291,7 +291,8 @@ func startsSeries(r *record) bool { return r.at(0) == "" && r.at(1) == "0" && r.
 // isKnownUnit reports whether text is a common unit, a currency, or anything in brackets.
 func isKnownUnit(text string) bool {
 	last := len(text) - 1
-	return last >= 0 && (text[0] == '[' && text[last] == ']' || text[0] == '(' && text[last] == ')' || measures[text] || isCurrency(text))
+	return last >= 0 && (text[0] == '[' && text[last] == ']' || text[0] == '(' && text[last] == ')' ||
+		measures[text] || isCurrency(text))
 }
 
 // isUnits reports whether the record below the header holds units of the numbers and dates below it.

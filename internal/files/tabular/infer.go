@@ -143,7 +143,9 @@ func (in *inferrer) findConventions(columns []*column) {
 // assign sets the type of a column and how its cells are converted. If sqlType is empty, the type is inferred.
 func (in *inferrer) assign(out *Column, sqlType string) (findings []string, err error) {
 	c, o := out.values, in.options
-	*out = Column{Name: out.Name, FullName: out.FullName, Unit: c.unit, Type: sqlType, values: c, chosen: out.chosen, renamed: out.renamed}
+	*out = Column{
+		Name: out.Name, FullName: out.FullName, Unit: c.unit, Type: sqlType, values: c, chosen: out.chosen, renamed: out.renamed,
+	}
 	if c.mixedUnits {
 		out.Unit = ""
 	}

@@ -18,8 +18,8 @@ import (
 const resultsMax = 100
 
 // client is one authenticated user on one gRPC connection. Requests without a transaction id run in its main session, and thus in
-// the transaction that is open there: drivers send no id with bulk ingestion, metadata requests and prepared statements. Only a
-// transaction that begins while the main session already has one gets another session.
+// the transaction that is open there: drivers send no id with bulk ingestion, metadata requests and prepared statements. While the
+// main session has a transaction, further transactions and ad hoc statements without an id get another session.
 //
 // The connection owns the client, and concurrent calls share it. mu guards the fields below it and login. main and every session
 // in txns are also in sessions.
@@ -70,6 +70,9 @@ func (c *client) close() {
 
 // session returns the session of transaction txn, or the main session if txn is empty.
 func (c *client) session(ctx context.Context, txn string) (*session, error) {
+	if txn == noTransaction {
+		return c.freeSession(ctx)
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {

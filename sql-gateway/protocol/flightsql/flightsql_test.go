@@ -290,8 +290,7 @@ func TestTransactions(t *testing.T) {
 	c := connect(t)
 	c.exec("CREATE TABLE account (id INT PRIMARY KEY, balance INT)")
 	c.exec("INSERT INTO account VALUES (1, 100)")
-	other := connect(t)
-	balance := func() []string { return other.query("SELECT balance FROM account") }
+	balance := func() []string { return c.query("SELECT balance FROM account") }
 	for _, commit := range []bool{false, true} {
 		tx, err := c.BeginTransaction(c.ctx)
 		require.NoError(t, err)

@@ -107,7 +107,7 @@ func TestIngestInTransaction(t *testing.T) {
 	require.Equal(t, codes.OK, c.ingest(o, numbers(t, many...)))
 	require.Equal(t, codes.InvalidArgument, c.ingest(o, numbers(t, "-1"), numbers(t, "null")))
 	const summary = "SELECT COUNT(*), MIN(n), MAX(n) FROM ingest_txn"
-	require.Equal(t, []string{"0|(null)|(null)"}, connect(t).query(summary))
+	require.Equal(t, []string{"0|(null)|(null)"}, c.query(summary))
 	require.NoError(t, txn.Commit(c.ctx))
 	require.Equal(t, []string{"20000|0|19999"}, c.query(summary))
 }

@@ -1,6 +1,7 @@
 package flightsql
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -92,7 +93,7 @@ func (s *session) acquire(ctx context.Context, txn string) (contended <-chan str
 	if contended, err = s.lock.acquire(ctx); err != nil {
 		return nil, err
 	}
-	if txn != "" && s.txn != txn {
+	if txn != "" && cmp.Or(s.txn, noTransaction) != txn {
 		s.lock.release()
 		return nil, errTxnChanged
 	}

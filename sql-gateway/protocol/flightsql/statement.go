@@ -14,11 +14,7 @@ func (s *Service) GetFlightInfoStatement(
 	ctx context.Context, q flightsql.StatementQuery, d *flight.FlightDescriptor,
 ) (*flight.FlightInfo, error) {
 	c := clientOf(ctx)
-	txn, err := c.transactionOf(q.GetTransactionId())
-	if err != nil {
-		return nil, err
-	}
-	r, err := c.run(ctx, txn, statement(q.GetQuery()))
+	r, err := c.run(ctx, adHocTransaction(q.GetTransactionId()), statement(q.GetQuery()))
 	if err != nil {
 		return nil, err
 	}
@@ -104,10 +100,5 @@ func (d description) schema() *arrow.Schema { return converterOf(d.columns, d.de
 
 // DoPutCommandStatementUpdate implements flightsql.Server.
 func (s *Service) DoPutCommandStatementUpdate(ctx context.Context, q flightsql.StatementUpdate) (int64, error) {
-	c := clientOf(ctx)
-	txn, err := c.transactionOf(q.GetTransactionId())
-	if err != nil {
-		return 0, err
-	}
-	return c.exec(ctx, txn, statement(q.GetQuery()))
+	return clientOf(ctx).exec(ctx, adHocTransaction(q.GetTransactionId()), statement(q.GetQuery()))
 }

@@ -1,6 +1,7 @@
 package flightsql
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"database/sql"
@@ -22,7 +23,14 @@ var (
 	errNoSuchSavepoint = &mysql.MySQLError{Number: 1305}
 )
 
-// transactionOf returns the transaction id of a request that executes a statement. It refuses an empty id while a transaction is
+// noTransaction stands for the transaction id of a statement that must run outside all of the client's transactions.
+const noTransaction = "none"
+
+// adHocTransaction returns the transaction of a statement that is not prepared. Drivers send the id with each such statement of a
+// transaction, so one without an id commits by itself, as the protocol specifies.
+func adHocTransaction(id []byte) string { return cmp.Or(string(id), noTransaction) }
+
+// transactionOf returns the transaction id of an ingestion or a prepared statement. It refuses an empty id while a transaction is
 // open outside the main session, because the request may be meant for that transaction.
 func (c *client) transactionOf(id []byte) (string, error) {
 	if len(id) > 0 {
@@ -57,7 +65,7 @@ func (s *Service) BeginTransaction(ctx context.Context, _ flightsql.ActionBeginT
 	return []byte(txn), err
 }
 
-// freeSession finds or opens a session for a new transaction. It prefers the main session.
+// freeSession finds or opens a session without a transaction. It prefers the main session.
 func (c *client) freeSession(ctx context.Context) (*session, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
