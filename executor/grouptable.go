@@ -121,7 +121,7 @@ func (p *groupPlan) spillsState() bool {
 }
 
 func (fn *funcPlan) isOrderedConcat() bool {
-	return fn.f.Tp == tipb.ExprType_GroupConcat && len(fn.f.OrderBy) > 0 && !fn.f.HasDistinct
+	return agg.IsOrderedConcat(fn.f, fn.types)
 }
 
 // overState is the plan that merges rows of stateTypes and gives what p gives.

@@ -213,6 +213,17 @@ func TestOrderedConcatSpills(t *testing.T) {
 	sameSpilled(t, 400_000, false, root, randomTable(1, 30_000, 5))
 }
 
+// With DISTINCT, a value that comes again after a spill, perhaps in another case or with another sort key, does not count.
+func TestDistinctOrderedConcatSpills(t *testing.T) {
+	rest := func(n int64) *tipb.Expr {
+		return call(tipb.ScalarFuncSig_ModIntSignedSigned, col(4, bigint), intConst(n))
+	}
+	ordered := distinct(fn(tipb.ExprType_GroupConcat, varchar, rest(7), col(1, folded), strConst("; ")))
+	ordered.OrderBy = []*tipb.ByItem{by(true, col(3, double))}
+	root := aggOf(leaf(0), exprs(rest(300)), ordered, fn(tipb.ExprType_Count, bigint, col(0, bigint)))
+	sameSpilled(t, 600_000, false, root, randomTable(1, 60_000, 10))
+}
+
 // One group, or none to group by, with more distinct values than fit: they wait in files. Some rows have NULLs, strings differ
 // in case, and values that are there already when memory gets tight come again.
 func TestDistinctSpills(t *testing.T) {

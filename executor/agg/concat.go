@@ -29,6 +29,9 @@ type concat struct {
 	limit  uint64
 	groups []concatGroup
 	size   int64
+	// identifies is set for DISTINCT with ORDER BY. Each row then begins with its identity: the keys of its arguments, by which
+	// duplicates in different spills are recognized.
+	identifies bool
 }
 
 // concatGroup is what a group has so far: its text, or, with an order, its rows apart.
@@ -40,8 +43,8 @@ type concatGroup struct {
 
 // concatRow is where a row has a key whose byte order is the ORDER BY's, and behind it its text. It has no pointers, as there may be millions.
 type concatRow struct {
-	head           uint64 // of the key
-	key, text, end uint32
+	head                     uint64 // of the key
+	identity, key, text, end uint32
 }
 
 const concatRowBytes = 24
@@ -76,6 +79,7 @@ func newConcat(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Context) (*concat
 		}
 		c.order = append(c.order, sortItem{ft: args[n+i], desc: item.Desc})
 	}
+	c.identifies = f.HasDistinct && IsOrderedConcat(f, args)
 	return c, nil
 }
 
@@ -110,7 +114,16 @@ func (c *concat) addRow(g *concatGroup, args []arrow.Array, row int) error {
 		c.size += int64(len(g.text) - before)
 		return c.checkLen(len(g.text))
 	}
-	before, key := g.bytes(), len(g.data)
+	before := g.bytes()
+	if c.identifies {
+		for k, ft := range c.in {
+			var err error
+			if g.data, err = datum.AppendKey(g.data, datum.FromColumn(args[k], row, ft), ft); err != nil {
+				return err
+			}
+		}
+	}
+	key := len(g.data)
 	for k, item := range c.order {
 		from := len(g.data)
 		var err error
@@ -138,8 +151,11 @@ func (c *concat) endRow(g *concatGroup, key, text, before int) error {
 	}
 	var head [8]byte
 	copy(head[:], g.data[key:text])
-	g.rows = append(column.Grow(g.rows, 1),
-		concatRow{head: binary.BigEndian.Uint64(head[:]), key: uint32(key), text: uint32(text), end: uint32(len(g.data))})
+	r := concatRow{head: binary.BigEndian.Uint64(head[:]), key: uint32(key), text: uint32(text), end: uint32(len(g.data))}
+	if n := len(g.rows); n > 0 {
+		r.identity = g.rows[n-1].end
+	}
+	g.rows = append(column.Grow(g.rows, 1), r)
 	c.size += int64(g.bytes() - before)
 	return nil
 }
