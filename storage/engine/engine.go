@@ -38,6 +38,22 @@ type Engine struct {
 // Open opens the database in dir, creating both where absent. It holds a lock on the directory until Close; an error that
 // names dir says that another engine has it.
 func Open(dir string, o Options) (*Engine, error) {
+	e, err := openOnce(dir, o)
+	if err != nil || e.db.Metrics().MemTable.Size < reopenBytes {
+		return e, err
+	}
+	// Replaying the write-ahead log has grown the memtables. They are flushed by now, but Pebble never shrinks them, and
+	// keeps a spare one. After another open they start small again.
+	if err := e.Close(); err != nil {
+		return nil, err
+	}
+	return openOnce(dir, o)
+}
+
+// reopenBytes is the size of an empty memtable that is worth opening the database a second time.
+const reopenBytes = 16 << 20
+
+func openOnce(dir string, o Options) (*Engine, error) {
 	o = o.withDefaults()
 	if err := makeDir(o.FS, dir); err != nil {
 		return nil, fmt.Errorf("create data directory %s: %w", dir, err)

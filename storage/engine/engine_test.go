@@ -42,6 +42,22 @@ func put(t testing.TB, e *Engine, cf storage.CF, kv ...string) {
 	})
 }
 
+// A database that has replayed a long write-ahead log has its contents, and does not keep large memtables.
+func TestMemTablesAreSmallAfterReplay(t *testing.T) {
+	fs, value := vfs.NewMem(), string(make([]byte, 64<<10))
+	e := open(t, fs, Options{})
+	for i := range 1700 {
+		put(t, e, storage.CFDefault, fmt.Sprint(i), value)
+	}
+	require.NoError(t, e.Close())
+	e = open(t, fs, Options{})
+	require.Less(t, e.Metrics().MemTableBytes, uint64(reopenBytes))
+	last, err := e.Get(storage.CFDefault, []byte("1699"))
+	require.NoError(t, err)
+	require.Len(t, last, len(value))
+	require.NoError(t, e.Close())
+}
+
 type reader interface {
 	NewIterator(storage.IterOptions) (storage.Iterator, error)
 }
