@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
@@ -138,6 +139,7 @@ func (s *columnScan) openPlans(ctx context.Context) error {
 	for i, kr := range ranges {
 		scan := &columnar.Scan{
 			Start: kr.Start, End: kr.End, Columns: s.keys, Options: &s.reader.opts, Writes: s.reader.writes, Served: s.markServed,
+			NoFillCache: s.run.req.Tp == dag.RequestAnalyze, // it reads all columns, also those that no query needs
 		}
 		p, err := r.store.Plan(scan)
 		if err != nil {

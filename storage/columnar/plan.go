@@ -21,6 +21,8 @@ type Scan struct {
 	Writes []mvcc.Mutation
 	// Served, if set, is called once Plan has found segments for the scan, before it reads their deltas.
 	Served func()
+	// NoFillCache keeps the blocks that the scan reads out of the cache.
+	NoFillCache bool
 
 	verifies bool // see Store.Verify
 }
@@ -109,7 +111,7 @@ func (p *Plan) choose(scan *Scan) {
 	for _, g := range usable {
 		if start, end := storage.MaxKey(at, g.start), storage.MinKey(scan.End, g.end); bytes.Compare(start, end) < 0 {
 			v := s.newView(g, scan.Columns)
-			v.start, v.end, v.fillCache, at = start, end, !scan.verifies, end
+			v.start, v.end, v.fillCache, at = start, end, !scan.verifies && !scan.NoFillCache, end
 			if p.views = append(p.views, v); !scan.verifies {
 				s.uses++
 				g.used = s.uses
