@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -38,6 +39,8 @@ type Cluster struct {
 	memory  *executor.Memory
 	modules wasm.Cache
 	log     *slog.Logger
+
+	cacheCut atomic.Int64 // see SetMemoryPressure
 	// stopRenewal ends the renewal of encryption keys.
 	stopRenewal func()
 	closePlans  func() error // nil if the stores serve no JSON plans
@@ -175,7 +178,7 @@ func (c *Cluster) startStores(ctx context.Context, o ClusterOptions) error {
 			if c.stores[i], err = prepareStore(ctx, own); err != nil {
 				return err
 			}
-			c.stores[i].operators = func() int64 { return o.Coprocessor.Memory.Used() / int64(o.Stores) }
+			c.stores[i].operators = func() int64 { return (o.Coprocessor.Memory.Used() + c.cacheCut.Load()) / int64(o.Stores) }
 			c.stores[i].columns.GiveWay(c.stores[i].operators)
 			return nil
 		})

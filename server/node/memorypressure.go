@@ -25,6 +25,12 @@ func (s *Store) shrinkCaches(ctx context.Context) {
 	}
 }
 
+// SetMemoryPressure makes the caches give up cacheCut bytes, in addition to what query operators use, and calls MakeRoom.
+func (c *Cluster) SetMemoryPressure(cacheCut int64) {
+	c.cacheCut.Store(cacheCut)
+	c.MakeRoom()
+}
+
 // MakeRoom asks the stores to shrink their caches in favour of query operators now. It does not wait for them. Call it under memory
 // pressure.
 func (c *Cluster) MakeRoom() {

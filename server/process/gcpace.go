@@ -27,6 +27,8 @@ const (
 	limitHeadroom = 16
 	// pressureDivisor defines memory pressure: caches must shrink when the live heap exceeds 1/2 of the runtime's limit.
 	pressureDivisor = 2
+	// garbageDivisor reserves 1/4 of the runtime's limit for garbage. Caches give up what the live heap has beyond the rest.
+	garbageDivisor = 4
 )
 
 // paceGC adjusts GOGC and the runtime's memory limit after each collection. The runtime's limit is the process limit minus off-heap
@@ -58,15 +60,17 @@ type gcPacer struct {
 	lastLive                 uint64           // live bytes after the previous collection
 	limit, runtimeLimit      int64            // memory limits of the process and of the runtime
 	fixedPercent, fixedLimit bool
-	pressure                 atomic.Pointer[func()] // see onPressure; may be nil
-	nextLimit                atomic.Int64           // see setLimit
+	cacheCut                 int64                       // see onPressure
+	pressure                 atomic.Pointer[func(int64)] // see onPressure; may be nil
+	nextLimit                atomic.Int64                // see setLimit
 }
 
 // setLimit changes the memory limit of the process that the pacer works with, from the next collection on.
 func (p *gcPacer) setLimit(limit int64) { p.nextLimit.Store(limit) }
 
-// onPressure registers f to be called after each collection that ends under memory pressure.
-func (p *gcPacer) onPressure(f func()) { p.pressure.Store(&f) }
+// onPressure registers f to be called after each collection that ends under memory pressure, or changes cacheCut. That is
+// how many bytes the caches must give up for memory that no account knows of, such as the rows of a load on their way.
+func (p *gcPacer) onPressure(f func(cacheCut int64)) { p.pressure.Store(&f) }
 
 // gcSentinel is an unreachable object whose finalizer runs after the next collection.
 type gcSentinel struct{ pacer *gcPacer }
@@ -94,10 +98,17 @@ func (p *gcPacer) afterGC(*gcSentinel) {
 			p.runtimeLimit = rest
 		}
 	}
-	if f := p.pressure.Load(); f != nil && live > uint64(p.runtimeLimit/pressureDivisor) {
-		(*f)()
+	cut := nextCacheCut(p.cacheCut, int64(live), p.runtimeLimit)
+	if f := p.pressure.Load(); f != nil && (cut != p.cacheCut || live > uint64(p.runtimeLimit/pressureDivisor)) {
+		(*f)(cut)
 	}
+	p.cacheCut = cut
 	runtime.SetFinalizer(&gcSentinel{pacer: p}, p.afterGC)
+}
+
+// nextCacheCut adds to cut what the live heap has too much, or subtracts what it has to spare. limit is the runtime's.
+func nextCacheCut(cut, live, limit int64) int64 {
+	return min(max(cut+live-(limit-limit/garbageDivisor), 0), limit)
 }
 
 // gcPercent returns GOGC for the given live heap, previous live heap, mapped heap memory and minimum heap goal, all in bytes. It

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"math"
 	"testing"
 	"time"
 
@@ -22,6 +23,16 @@ func TestGCPercentWithGrowingLiveHeap(t *testing.T) {
 	require.Equal(t, minGCPercent, gcPercent(live, last, live, least))
 	require.Equal(t, 15, gcPercent(live, last, live+200<<20, least))
 	require.Equal(t, 25, gcPercent(live, last, 4<<30, least))
+}
+
+// Caches give up memory until a quarter of the limit is free, and get it back when more is.
+func TestNextCacheCut(t *testing.T) {
+	require.Zero(t, nextCacheCut(0, 300, 400))
+	require.EqualValues(t, 70, nextCacheCut(20, 350, 400))
+	require.EqualValues(t, 70, nextCacheCut(70, 300, 400))
+	require.EqualValues(t, 30, nextCacheCut(70, 260, 400))
+	require.EqualValues(t, 400, nextCacheCut(390, 900, 400))
+	require.Zero(t, nextCacheCut(70, 1<<30, math.MaxInt64))
 }
 
 // A process is idle when it has allocated little for a while and has memory to release.

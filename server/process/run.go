@@ -74,7 +74,7 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, cluster.Close()) }()
-	settings.pacer.onPressure(cluster.MakeRoom)
+	settings.pacer.onPressure(cluster.SetMemoryPressure)
 	defer settings.follow(cluster, o.Roles)()
 	var front *gateway
 	if o.Roles.Gateway && c.Storage.sql() {
