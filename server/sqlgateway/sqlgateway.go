@@ -26,6 +26,13 @@ type Gateway struct {
 	serving chan error // receives the result of Serve
 }
 
+// Rows on their way to the stores are not charged to a query. Their buffers are fractions of the memory limit of all queries, and
+// small ones, because a store holds several copies of each: as a request, a raft entry, and a batch of each engine.
+const (
+	ingestShare, ingestBytesMax = 8, 1 << 30
+	flushShare, flushBytesMax   = 16, 32 << 20
+)
+
 // Start starts a gateway for cluster, whose nodes are in this process or reachable from it. It fills in the fields of c that come
 // from the cluster: the clients, the placement driver, the memory budget and the spill directory.
 func Start(cluster *node.Cluster, c session.Config) (*Gateway, error) {
@@ -35,7 +42,11 @@ func Start(cluster *node.Cluster, c session.Config) (*Gateway, error) {
 	}
 	g := &Gateway{etcd: etcd, Traffic: new(insight.Traffic), serving: make(chan error, 1)}
 	dialer := countingDialer{cluster.Dialer(), g.Traffic}
-	g.Client = kvclient.New(cluster.Placement(), dialer, kvclient.Options{Logger: c.Logger, Zone: cluster.Zone()})
+	g.Client = kvclient.New(cluster.Placement(), dialer, kvclient.Options{
+		Logger: c.Logger, Zone: cluster.Zone(),
+		IngestBytes: int(cluster.Memory().Share(ingestShare, ingestBytesMax)),
+		FlushBytes:  int(cluster.Memory().Share(flushShare, flushBytesMax)),
+	})
 	c.Client, c.Etcd, c.SafePoints, c.Cluster, c.Placement = g.Client, etcd, cluster.PD(), cluster.PD(), cluster.PD()
 	c.ClusterID, c.Keyspaces = cluster.PD().ClusterID(), cluster.PD().Keyspaces
 	c.DataDir, c.Spill, c.Memory, c.Modules = cluster.Dir(), cluster.Spill(), cluster.Memory(), cluster.Modules()

@@ -32,6 +32,9 @@ func (e *execution) change(p *plan) (wire.OK, error) {
 	c := change{execution: e, env: newEnv(e)}
 	if p != nil {
 		c.rows = p.Plan
+		if e.fillsNewTable && !p.locks() { // a locking read is repeated after a conflict
+			c.env.Ingest = e.ingest
+		}
 	}
 	res, err := c.run()
 	if !e.txn.Pessimistic {
@@ -87,7 +90,7 @@ func newEnv(e *execution) *dml.Env {
 		}
 		env.Kept = e.cache.exprs
 	}
-	env.Guard = e.guard(env)
+	env.Guard, env.Autocommit = e.guard(env), alone && !e.txn.Pessimistic
 	if alone && e.mode != transaction.Bulk {
 		e.s.txn.CommitInBatches(env, e.mode)
 	}

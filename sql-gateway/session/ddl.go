@@ -64,7 +64,7 @@ func (c schemaChange) Plan(query ast.ResultSetNode, star func(*ast.WildCardField
 // Insert implements ddl.Session.
 func (c schemaChange) Insert(i ddl.Insert) (wire.OK, error) {
 	e := c.s.newExecution(c.ctx, &statement{node: i.InsertStmt, text: c.text, params: c.params, effect: writesRows}, c.m, c.w, 1)
-	e.unlisted = i.Unlisted
+	e.unlisted, e.fillsNewTable = i.Unlisted, i.Unpublished
 	if i.KeepZero {
 		e.expr.SQLMode |= uint64(mysql.ModeNoAutoValueOnZero)
 	}

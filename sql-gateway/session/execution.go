@@ -62,6 +62,8 @@ type execution struct {
 	viewDepth int
 	// unlisted is a table that is not in the schema but visible to this statement, which runs as part of DDL. It is usually nil.
 	unlisted *schema.Table
+	// fillsNewTable is set if the statement inserts into unlisted; see ddl.Insert.Unpublished.
+	fillsNewTable bool
 	// txn is the transaction that open has opened, or nil if the statement writes nothing. undoTo is its savepoint at the start of
 	// the statement.
 	txn    *transaction.Transaction

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -24,9 +25,11 @@ func (e *execution) isRerunnable() bool {
 }
 
 // retry reports whether the statement should be retried after this attempt ended with err. If so, it first backs off and resets the
-// warnings and user variables. A bulk write that has flushed rows is not retried, because all rows would have to be sent again.
+// warnings and user variables. A bulk write that tidb_dml_type requested is not retried once it has flushed rows, because they
+// might not fit in the memory of the next attempt, which is pessimistic.
 func (e *execution) retry(err error) bool {
-	if err == nil || e.attempt == attemptsMax || !e.rerunnable || !retryable(err) || e.txn != nil && e.txn.Flushed() {
+	flushed := e.mode == transaction.Bulk && e.txn != nil && e.txn.Flushed()
+	if err == nil || e.attempt == attemptsMax || !e.rerunnable || !retryable(err) || flushed {
 		return false
 	}
 	timer := time.NewTimer(retryPause << min(e.attempt, 6))

@@ -36,6 +36,14 @@ func (e *execution) beginStage(ctx context.Context, t *schema.Table) (load.Stage
 	return &stage{Stage: s, e: e, table: t}, nil
 }
 
+// ingest implements dml.Env.Ingest.
+func (e *execution) ingest(ctx context.Context, t *dml.Table, write func(add func(dml.EncodedRow) error) error) (bool, error) {
+	if can, err := e.s.srv.client.CanIngest(ctx); err != nil || !can {
+		return false, err
+	}
+	return true, e.staging().Fill(ctx, t, write)
+}
+
 // Publish implements load.Stage. It rolls back the statement's transaction, whose metadata lock would block the replacement of the
 // table. If the rows are not published, it takes the lock again, and the caller continues in a new transaction.
 func (s *stage) Publish(ctx context.Context, rows int64) (bool, error) {

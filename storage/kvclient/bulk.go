@@ -47,6 +47,15 @@ func (c *Client) BeginBulk(ctx context.Context) (*Txn, error) {
 	return t, err
 }
 
+// SwitchToBulk makes an optimistic transaction a bulk write, if it has not yet written or locked anything. It reports whether the
+// transaction is a bulk write. No read of the transaction may be in progress.
+func (t *Txn) SwitchToBulk() bool {
+	if t.bulk == nil && t.pess == nil && t.guard == nil && len(t.buf.entries)+len(t.references)+len(t.removals) == 0 {
+		t.bulk = &bulk{t: t}
+	}
+	return t.Bulk()
+}
+
 // Bulk reports whether the transaction is a bulk write.
 func (t *Txn) Bulk() bool { return t.bulk != nil }
 

@@ -21,6 +21,8 @@ type Options struct {
 	TxnBytesMax int
 	// FlushBytes is how much a bulk write has in its buffer when it is sent with some 100 bytes for each key (default 32 MiB).
 	FlushBytes int
+	// IngestBytes bounds the pairs that all ingestions have in flight together (default 1 GiB). Below 64 MiB, SSTables get smaller.
+	IngestBytes int
 	// Concurrency is the number of region requests that one operation has in flight (default: twice the cores, at least 4).
 	Concurrency int
 	// ReadBudget and WriteBudget bound the time an operation spends in back-off (defaults 20 s and 40 s).
@@ -42,6 +44,7 @@ type TLSFiles = certificate.Files
 func (o *Options) fill() {
 	setDefault(&o.TxnBytesMax, 1<<30)
 	setDefault(&o.FlushBytes, 32<<20)
+	setDefault(&o.IngestBytes, 1<<30)
 	setDefault(&o.Concurrency, max(4, 2*runtime.GOMAXPROCS(0)))
 	setDefault(&o.ReadBudget, 20*time.Second)
 	setDefault(&o.WriteBudget, 40*time.Second)
@@ -76,6 +79,8 @@ type Client struct {
 	plain     *router     // by raw keys of API V1
 	owned     []io.Closer // what Open has made
 
+	ingestSlots chan struct{} // has an element for each SSTable in flight
+
 	// background runs secondary commits and roll-backs of failed prewrites; Close lets it finish.
 	background sync.WaitGroup
 	ctx        context.Context
@@ -90,7 +95,7 @@ type Client struct {
 // New makes a client of a cluster that is reached by other means than those of Open, such as one in the same process.
 func New(p Placement, d Dialer, opts Options) *Client {
 	opts.fill()
-	c := &Client{placement: p}
+	c := &Client{placement: p, ingestSlots: make(chan struct{}, max(opts.IngestBytes/opts.sstableBytes(), 1))}
 	c.router = &router{opts: opts, stores: newStores(p, d), regions: newRegionCache(p, txnKeys, opts.Now), metrics: newMetrics()}
 	c.plain = &router{opts: opts, stores: c.stores, regions: newRegionCache(p, plainKeys, opts.Now), metrics: c.metrics}
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())

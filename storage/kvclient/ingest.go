@@ -67,12 +67,18 @@ func allAtLeastVersion(stores []*metapb.Store, version string) bool {
 }
 
 const (
-	// ingestBytes is the size of the pairs that go into one SSTable.
-	ingestBytes = 16 << 20
+	// sstableBytesMin and sstableBytesMax bound the size of the pairs that go into one SSTable.
+	sstableBytesMin = 1 << 20
+	sstableBytesMax = 16 << 20
 	// ingestsMax is the maximum number of SSTables that are built and replicated concurrently. Each first uses a core and then
 	// waits for disks.
 	ingestsMax = 4
 )
+
+// sstableBytes returns the size of the pairs that go into one SSTable.
+func (o *Options) sstableBytes() int {
+	return min(max(o.IngestBytes/ingestsMax, sstableBytesMin), sstableBytesMax)
+}
 
 var errCannotIngest = errors.New("the store does not support ingestion")
 
@@ -118,7 +124,7 @@ func (c *Client) NewIngestion(ctx context.Context, ts uint64) *Ingestion {
 
 // Add adds a copy of a pair. Keys must be added in strictly ascending order.
 func (in *Ingestion) Add(key, val []byte) error {
-	if in.batch != nil && (in.batch.Bytes() >= ingestBytes || len(in.end) > 0 && bytes.Compare(key, in.end) >= 0) {
+	if in.batch != nil && (in.batch.Bytes() >= in.c.opts.sstableBytes() || len(in.end) > 0 && bytes.Compare(key, in.end) >= 0) {
 		in.send()
 		if in.ctx.Err() != nil {
 			return context.Cause(in.ctx)
@@ -147,11 +153,18 @@ func (in *Ingestion) End(err error) error {
 	return err
 }
 
-// send ingests the batch in the background.
+// send ingests the batch in the background. It first waits until the client has room for it.
 func (in *Ingestion) send() {
 	batch := in.batch
 	in.batch = nil
+	select {
+	case in.c.ingestSlots <- struct{}{}:
+	case <-in.ctx.Done():
+		in.g.Go(func() error { return context.Cause(in.ctx) })
+		return
+	}
 	in.g.Go(func() error {
+		defer func() { <-in.c.ingestSlots }()
 		if err := in.c.ingestBatch(in.ctx, in.c.newBackoff(in.c.opts.WriteBudget), in.ts, batch); err != nil {
 			return err
 		}

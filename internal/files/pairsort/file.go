@@ -15,14 +15,16 @@ import (
 
 var fileTypes = []*tipb.FieldType{{Tp: column.TypeBlob}, {Tp: column.TypeBlob}}
 
-// frameBytes is the approximate size of a batch in a spill file, and so the memory that a run needs while it is read back.
-const frameBytes = 256 << 10
+// framesPerRun is the approximate number of batches in a spill file. A run needs the memory of one while it is read back, so the
+// memory of a merge does not depend on the size of the runs.
+const framesPerRun = 128
 
 // spill writes the sorted run to a file.
 func (r *run) spill(dir *spill.Dir) (err error) {
 	w := dir.NewWriter(fileTypes)
 	keys, values := column.NewBuilder(fileTypes[0], 0), column.NewBuilder(fileTypes[1], 0)
 	var scratch []byte
+	frameBytes := len(r.data) / framesPerRun
 	for i, size := 0, 0; i < len(r.refs); i++ {
 		key, value, unique := r.pair(r.refs[i])
 		scratch = append(scratch[:0], 0)

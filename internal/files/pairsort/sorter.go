@@ -7,8 +7,9 @@
 //	it, err := s.Sorted()
 //	key, value, ok, err := it.Next() ...
 //
-// Pairs are collected in runs of about 32 MiB. Each full run is sorted in the background while the next one fills. The first runs
-// stay in memory if there is memory to spare, and the rest are spilled to temporary files. Sorted merges the runs.
+// Pairs are collected in runs of up to 32 MiB, depending on the memory limit. Each full run is sorted in the background while the
+// next one fills. The first runs stay in memory if there is memory to spare, and the rest are spilled to temporary files. Sorted
+// merges the runs.
 package pairsort
 
 import (
@@ -43,15 +44,23 @@ type Sorter struct {
 }
 
 const (
-	runBytes = 32 << 20
+	runBytesMin = 1 << 20
+	runBytesMax = 32 << 20
+	// runShare is the fraction, 1/8, of a query's memory that the runs being filled may take. They are not charged, and neither
+	// are the runs being spilled.
+	runShare = 8
 	// keptMax bounds the bytes that one sorter keeps in memory. A higher limit would save little time: spilling and reading back
 	// pairs costs a small fraction of producing and ingesting them.
-	keptMax = 2 * runBytes
+	keptMax = 2 * runBytesMax
 )
 
 // New returns a Sorter that charges its memory to the given account, which may be nil. If dir is nil, it never spills.
-func New(memory *executor.Memory, dir *spill.Dir) *Sorter {
-	return &Sorter{memory: memory, dir: dir, runBytes: runBytes}
+func New(memory *executor.Memory, dir *spill.Dir) *Sorter { return NewOneOf(1, memory, dir) }
+
+// NewOneOf is New for one of n sorters that are filled at the same time, and so share the memory for runs.
+func NewOneOf(n int, memory *executor.Memory, dir *spill.Dir) *Sorter {
+	size := memory.Share(runShare*int64(n), runBytesMax)
+	return &Sorter{memory: memory, dir: dir, runBytes: max(size, runBytesMin)}
 }
 
 // Add copies a pair into the sorter. If unique is true, no other pair may have the same key.

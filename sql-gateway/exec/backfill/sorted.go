@@ -142,7 +142,7 @@ func (p *sortedPart) add(b *copyBatch) error {
 
 func (p *sortedPart) sort(kind int, x dml.Entry) error {
 	for len(p.sorters) <= kind {
-		p.sorters = append(p.sorters, pairsort.New(p.c.space.Memory, p.c.space.Spill))
+		p.sorters = append(p.sorters, pairsort.NewOneOf(len(p.c.rows.new.Indexes)+1, p.c.space.Memory, p.c.space.Spill))
 	}
 	p.bytes += len(x.Key) + len(x.Value)
 	return p.sorters[kind].Add(x.Key, x.Value, x.Unique)

@@ -175,7 +175,7 @@ func (s *Statement) insertSelected(stmt *ast.CreateTableStmt, columns []*schema.
 	for _, c := range columns {
 		insert.Columns = append(insert.Columns, &ast.ColumnName{Name: ast.NewCIStr(c.Name)})
 	}
-	return s.Insert(Insert{InsertStmt: insert, Unlisted: unlisted})
+	return s.Insert(Insert{InsertStmt: insert, Unlisted: unlisted, Unpublished: unlisted != nil})
 }
 
 func insertInto(name *ast.TableName) *ast.TableRefsClause {

@@ -70,6 +70,8 @@ type Insert struct {
 	*ast.InsertStmt
 	// Unlisted is a table that is not in any schema and is visible only to this INSERT. It may be nil.
 	Unlisted *schema.Table
+	// Unpublished says that Unlisted is the target, that it is empty, and that its rows are deleted if the statement fails.
+	Unpublished bool
 	// KeepZero stores 0 in an AUTO_INCREMENT column as it is, instead of generating a value.
 	KeepZero bool
 }

@@ -47,6 +47,13 @@ type Env struct {
 	// it writes, and has to keep away from its keys, until Settle has waited for it and put a newer transaction in Txn; what
 	// Txn had buffered must have been flushed before. The next Flush or Settle returns the error of the commit.
 	Settle func(ctx context.Context) error
+	// Ingest, when not nil, says that the target of INSERT ... SELECT is empty and not yet visible to others, and that the statement
+	// is not run again. It writes the rows that write passes to add, without the transaction. It returns false, and does not call
+	// write, if the stores cannot ingest.
+	Ingest func(ctx context.Context, t *Table, write func(add func(EncodedRow) error) error) (bool, error)
+	// Autocommit says that Txn has only this statement, and is rolled back if that fails. INSERT ... SELECT may then make it a bulk
+	// write.
+	Autocommit bool
 	// Guard keeps others from changing keys until the transaction ends, and tells which of them exist: those of parents that rows are about to refer to. It waits for
 	// transactions that change them. nil: nobody does, or COMMIT finds out.
 	Guard func(ctx context.Context, keys [][]byte) (exist map[string]bool, err error)

@@ -9,8 +9,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/codec/assign"
-	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -447,68 +445,4 @@ func (in *inserter) fromValues(ctx context.Context, lists [][]ast.ExprNode) erro
 		}
 	}
 	return in.write(ctx)
-}
-
-// fromPlan inserts the rows of a query, which may read the table.
-func (in *inserter) fromPlan(ctx context.Context, stmt *ast.InsertStmt, plan *planner.Plan) (err error) {
-	width := len(plan.Fields)
-	if width != len(in.maker.columns) {
-		return errorf(mysql.ErrWrongValueCountOnRow, 1)
-	}
-	if in.dup == dupUpdate {
-		if in.update, err = newDupUpdater(ctx, in, stmt.OnDuplicate, plan.Source); err != nil {
-			return err
-		}
-		in.update.exactSource = make(map[int]bool)
-		for at := range plan.Instants {
-			if at >= width {
-				in.update.exactSource[at-width] = true
-			}
-		}
-	}
-	src, err := openPlan(ctx, in.env, plan.Query)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, src.close()) }()
-	if err := in.tg.rejectGenerated(in.maker.columns...); err != nil {
-		return err
-	}
-	types := src.types
-	in.maker.conv.Row = 0
-	return src.each(ctx, func(b rowBatch) error {
-		for i := range b.rows {
-			r := in.next()
-			in.maker.conv.Row++
-			for j, col := range in.maker.columns {
-				d, ft := b.datum(i, j), types[j]
-				if plan.Fields[j].Hex && !d.IsNull() && in.tg.fields[col].IsNumeric() {
-					if n, fits := assign.BigEndian(d.Bytes()); fits {
-						d, ft = datum.NewUint64(n), nil
-					}
-				}
-				if ft != nil && ft.Tp == column.TypeTimestamp {
-					if copied := withInstant(in.env, plan.Instants, &b, i, j); copied.exact {
-						d, ft = copied.Datum, types[plan.Instants[j]]
-					}
-				}
-				if err := in.maker.assign(r, col, d, ft); err != nil {
-					return err
-				}
-			}
-			if len(plan.Source) > 0 {
-				source := make([]datum.Datum, len(plan.Source))
-				for k := range source {
-					source[k] = withInstant(in.env, plan.Instants, &b, i, width+k).Datum
-				}
-				in.source = append(in.source, source)
-			}
-			if in.full() {
-				if err := in.write(ctx); err != nil {
-					return err
-				}
-			}
-		}
-		return in.write(ctx)
-	})
 }

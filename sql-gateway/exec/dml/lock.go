@@ -66,7 +66,7 @@ func (l *lockedRows) find(ctx context.Context) error {
 		f := &freeRows{env: l.env, tables: l.tables, src: l.found, offset: l.lock.Offset, count: l.lock.Count}
 		return f.read(ctx, l.Operator)
 	}
-	if err := l.found.fill(ctx, l.Operator); err != nil {
+	if err := l.found.fill(ctx, l.Operator, nil); err != nil {
 		return err
 	}
 	keys, err := l.keys()
@@ -97,7 +97,7 @@ func (l *lockedRows) keys() (keys [][]byte, err error) {
 
 // ReadRows runs a query to its end. Its rows are charged to the statement's memory until they are read or the operator is closed.
 func ReadRows(ctx context.Context, env *Env, q *planner.Query) (executor.Operator, error) {
-	src, err := readAll(ctx, env, q)
+	src, err := readAll(ctx, env, q, false)
 	if err != nil {
 		return nil, err
 	}

@@ -67,7 +67,7 @@ func eachChunk(
 		}
 		return do(0, rows, rowBatch{})
 	}
-	src, err := openPlan(ctx, env, plan.Query)
+	src, err := openPlan(ctx, env, plan.Query, false)
 	if err != nil {
 		return err
 	}

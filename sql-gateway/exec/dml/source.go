@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
@@ -21,6 +23,9 @@ type source struct {
 	op      executor.Operator // of a bulk write: where batches come from
 	memory  *executor.Memory  // charged for the batches
 	held    int64
+	// rows and bytes are the size of a result that was read to its end. spilled has the batches that follow those in memory.
+	rows, bytes int64
+	spilled     *spill.Run
 }
 
 // rowBatch is a dense batch with its types.
@@ -36,9 +41,9 @@ func (b *rowBatch) datum(i, col int) datum.Datum {
 }
 
 // openPlan begins to run a query, and unless it is for a bulk write, runs it to its end.
-func openPlan(ctx context.Context, env *Env, q *planner.Query) (*source, error) {
+func openPlan(ctx context.Context, env *Env, q *planner.Query, maySpill bool) (*source, error) {
 	if !env.Txn.Bulk() {
-		return readAll(ctx, env, q)
+		return readAll(ctx, env, q, maySpill)
 	}
 	op, err := q.Open(ctx, env.Runtime)
 	if err != nil {
@@ -47,33 +52,52 @@ func openPlan(ctx context.Context, env *Env, q *planner.Query) (*source, error) 
 	return &source{types: op.Fields(), op: op}, nil
 }
 
-// readAll runs a query to its end. The batches are charged to the statement's memory until close.
-func readAll(ctx context.Context, env *Env, q *planner.Query) (src *source, err error) {
+// readAll runs a query to its end. The batches are charged to the statement's memory until close. With maySpill, those for
+// which there is no memory to spare go to a file.
+func readAll(ctx context.Context, env *Env, q *planner.Query, maySpill bool) (src *source, err error) {
 	op, err := q.Open(ctx, env.Runtime)
 	if err != nil {
 		return nil, err
 	}
 	src = &source{types: op.Fields(), memory: env.Runtime.Env().Memory}
-	if err = errors.Join(src.fill(ctx, op), op.Close()); err != nil {
-		src.release()
+	var dir *spill.Dir
+	if maySpill {
+		dir = env.Runtime.Env().Spill
+	}
+	if err = errors.Join(src.fill(ctx, op, dir), op.Close()); err != nil {
+		err = errors.Join(err, src.close())
 		return nil, err
 	}
 	return src, nil
 }
 
-func (s *source) fill(ctx context.Context, op executor.Operator) error {
-	for {
-		b, err := op.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			return nil
+// fill reads all batches of op. dir is nil if they must stay in memory.
+func (s *source) fill(ctx context.Context, op executor.Operator, dir *spill.Dir) error {
+	var file *spill.Writer
+	err := eachBatch(ctx, op, func(b column.Batch) error {
+		size := batchBytes(b)
+		s.rows, s.bytes = s.rows+int64(b.Rows), s.bytes+size
+		switch {
+		case dir == nil:
+			return s.add(b)
+		case file != nil:
+			return file.Write(b)
+		case s.held+size > s.memory.Share(spillShare, math.MaxInt64) || !s.memory.GrowSpare(size):
+			file = dir.NewWriter(s.types)
+			return file.Write(b)
 		}
-		if err != nil {
-			return err
-		}
-		if err := s.add(column.Compact(b)); err != nil {
-			return err
-		}
+		s.held += size
+		s.batches = append(s.batches, b)
+		return nil
+	})
+	switch {
+	case file == nil:
+	case err != nil:
+		err = errors.Join(err, file.Abort())
+	default:
+		s.spilled, err = file.Finish()
 	}
+	return err
 }
 
 // add takes over a dense batch.
@@ -85,6 +109,26 @@ func (s *source) add(b column.Batch) error {
 	s.held += size
 	s.batches = append(s.batches, b)
 	return nil
+}
+
+// spillShare is the fraction, 1/4, of the statement's memory that a result may take before it is spilled. The query that
+// produces it needs the rest.
+const spillShare = 4
+
+// eachBatch calls f with the batches of op, made dense.
+func eachBatch(ctx context.Context, op executor.Operator, f func(column.Batch) error) error {
+	for {
+		b, err := op.Next(ctx)
+		switch {
+		case errors.Is(err, io.EOF):
+			return nil
+		case err == nil:
+			err = f(column.Compact(b))
+		}
+		if err != nil {
+			return err
+		}
+	}
 }
 
 // batchBytes is the memory of a dense batch.
@@ -105,6 +149,9 @@ func (s *source) close() error {
 		return s.op.Close()
 	}
 	s.release()
+	if s.spilled != nil {
+		return s.spilled.Remove()
+	}
 	return nil
 }
 
@@ -117,7 +164,7 @@ func (s *source) release() {
 // each hands out the batches, once.
 func (s *source) each(ctx context.Context, f func(b rowBatch) error) error {
 	if s.op != nil {
-		return s.eachRead(ctx, f)
+		return eachBatch(ctx, s.op, func(b column.Batch) error { return f(rowBatch{Batch: b, types: s.types, rows: b.Rows}) })
 	}
 	for i, b := range s.batches {
 		if err := ctx.Err(); err != nil {
@@ -128,22 +175,31 @@ func (s *source) each(ctx context.Context, f func(b rowBatch) error) error {
 		}
 		s.batches[i] = column.Batch{}
 	}
+	if s.spilled != nil {
+		s.release()
+		return s.eachSpilled(ctx, f)
+	}
 	return nil
 }
 
-// eachRead hands out the batches as they are read.
-func (s *source) eachRead(ctx context.Context, f func(b rowBatch) error) error {
-	for {
-		b, err := s.op.Next(ctx)
+// eachSpilled hands out the batches in the file.
+func (s *source) eachSpilled(ctx context.Context, f func(b rowBatch) error) (err error) {
+	r, err := s.spilled.Open()
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, r.Close()) }()
+	for ctx.Err() == nil {
+		b, err := r.Next()
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err == nil:
-			b = column.Compact(b)
 			err = f(rowBatch{Batch: b, types: s.types, rows: b.Rows})
 		}
 		if err != nil {
 			return err
 		}
 	}
+	return ctx.Err()
 }

@@ -124,7 +124,7 @@ func (a *arena) keep(b []byte) []byte {
 
 // reset hands out the same memory again, in one block with room for as much as there was. Nobody may use what was taken.
 func (a *arena) reset() {
-	if a.used > cap(a.block) {
+	if oversized := cap(a.block) > max(2*a.used, arenaMost); oversized || a.used > cap(a.block) {
 		a.block = make([]byte, 0, a.used+a.used/arenaSpare)
 	}
 	a.block, a.used = a.block[:0], 0

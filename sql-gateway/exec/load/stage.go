@@ -40,10 +40,11 @@ type Stage interface {
 // stagedLoad is a load into a Stage.
 type stagedLoad struct {
 	*Staging
-	stage Stage
-	ts    uint64
-	rows  int64
-	key   []byte // reusable buffer
+	stage   Stage // nil for a table that is itself unpublished, see Fill
+	tableID int64 // of the keys that are written
+	ts      uint64
+	rows    int64
+	key     []byte // reusable buffer
 	// records ingests the records for as long as their keys ascend. last is the greatest key that it has received.
 	records *kvclient.Ingestion
 	last    []byte
@@ -76,15 +77,11 @@ func (l *loader) startStage(ctx context.Context) error {
 	if err != nil || stage == nil {
 		return err
 	}
-	s := &stagedLoad{Staging: l.opts.Staging, stage: stage}
+	s := &stagedLoad{Staging: l.opts.Staging, stage: stage, tableID: stage.ID()}
 	l.staged = s
 	l.inserter.Redirect(s.add)
-	if s.ts, err = s.Client.TS(ctx); err != nil {
+	if err := s.begin(ctx, l.table); err != nil {
 		return err
-	}
-	s.records = s.Client.NewIngestion(ctx, s.ts)
-	for range l.table.Indexes {
-		s.indexes = append(s.indexes, pairsort.New(s.Space.Memory, s.Space.Spill))
 	}
 	for i := range early {
 		if err := s.add(early[i]); err != nil {
@@ -95,6 +92,24 @@ func (l *loader) startStage(ctx context.Context) error {
 	l.inserter.Result().Affected = 0
 	clear(l.inserter.Result().RowDelta)
 	return l.env.Settle(ctx)
+}
+
+// begin prepares for the rows of t.
+func (s *stagedLoad) begin(ctx context.Context, t *dml.Table) (err error) {
+	if s.ts, err = s.Client.TS(ctx); err != nil {
+		return err
+	}
+	s.records = s.Client.NewIngestion(ctx, s.ts)
+	s.indexes = make([]*pairsort.Sorter, len(t.Indexes))
+	for i := range s.indexes {
+		s.indexes[i] = s.newSorter()
+	}
+	return nil
+}
+
+// newSorter returns a sorter for an index or for the records.
+func (s *stagedLoad) newSorter() *pairsort.Sorter {
+	return pairsort.NewOneOf(len(s.indexes)+1, s.Space.Memory, s.Space.Spill)
 }
 
 // add writes a row to the stage.
@@ -113,7 +128,7 @@ func (s *stagedLoad) add(e dml.EncodedRow) error {
 
 // stageKey returns key with the table id replaced by the stage's. The result is valid until the next call.
 func (s *stagedLoad) stageKey(key []byte) []byte {
-	s.key = append(tablekey.AppendTablePrefix(s.key[:0], s.stage.ID()), key[tablekey.TablePrefixLen:]...)
+	s.key = append(tablekey.AppendTablePrefix(s.key[:0], s.tableID), key[tablekey.TablePrefixLen:]...)
 	return s.key
 }
 
@@ -123,7 +138,7 @@ func (s *stagedLoad) addRecord(key, val []byte) error {
 		return s.records.Add(key, val)
 	}
 	if s.unordered == nil {
-		s.unordered = pairsort.New(s.Space.Memory, s.Space.Spill)
+		s.unordered = s.newSorter()
 	}
 	s.val = append(binary.BigEndian.AppendUint64(s.val[:0], uint64(s.rows)), val...)
 	return s.unordered.Add(key, s.val, true)
@@ -198,7 +213,16 @@ func (p numberedPairs) Next() (key, val []byte, ok bool, err error) {
 }
 
 // close releases the load's resources, and discards the stage unless it was published.
-func (s *stagedLoad) close(ctx context.Context, published bool) (err error) {
+func (s *stagedLoad) close(ctx context.Context, published bool) error {
+	err := s.release()
+	if !published {
+		s.stage.Discard(ctx)
+	}
+	return err
+}
+
+// release waits for the ingestion in flight, and frees the memory and the files of the sorters.
+func (s *stagedLoad) release() (err error) {
 	if s.records != nil {
 		err = s.records.End(errAbandoned)
 		if errors.Is(err, errAbandoned) {
@@ -209,9 +233,6 @@ func (s *stagedLoad) close(ctx context.Context, published bool) (err error) {
 		if x != nil {
 			err = errors.Join(err, x.Close())
 		}
-	}
-	if !published {
-		s.stage.Discard(ctx)
 	}
 	return err
 }

@@ -78,7 +78,7 @@ func (r *stagedRecords) Next() (key, val []byte, ok bool, err error) {
 		if err != nil {
 			return nil, nil, false, err
 		}
-		span := kvclient.KeyRange(tablekey.RecordRange(r.s.stage.ID()))
+		span := kvclient.KeyRange(tablekey.RecordRange(r.s.tableID))
 		if r.next != nil {
 			span.Start = r.next
 		}
@@ -106,7 +106,7 @@ func (s *stagedLoad) unorderedInFileOrder() (_ kvclient.Iterator, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, byKey.Close()) }()
-	s.byNumber = pairsort.New(s.Space.Memory, s.Space.Spill)
+	s.byNumber = s.newSorter()
 	for {
 		key, val, ok, err := byKey.Next()
 		if dup := (*pairsort.DuplicateError)(nil); errors.As(err, &dup) {

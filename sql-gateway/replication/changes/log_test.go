@@ -198,6 +198,19 @@ func TestLogRecordsRowsAndSchemaChanges(t *testing.T) {
 	}
 }
 
+// The ingested rows of CREATE TABLE ... SELECT are logged once, after the table's definition.
+func TestIngestedTableIsLogged(t *testing.T) {
+	t.Parallel()
+	r := newFixture(t, 1)
+	defer r.startWriter(r.log)()
+	r.exec("SET cte_max_recursion_depth = 20000; CREATE TABLE s "+
+		"WITH RECURSIVE r (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM r WHERE i < 12000) SELECT i FROM r", "DROP TABLE s")
+	r.next() // CREATE DATABASE
+	require.Contains(t, r.next(), "CREATE TABLE `s`")
+	require.Equal(t, 12000, strings.Count(r.next(), "s ->"))
+	require.Equal(t, "test: DROP TABLE `s`", r.next())
+}
+
 // An event is logged with the offset of its time zone.
 func TestEventKeepsItsTimeZone(t *testing.T) {
 	t.Parallel()

@@ -1,0 +1,34 @@
+package load
+
+import (
+	"context"
+	"errors"
+
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/internal/files/pairsort"
+	"github.com/scree-db/scree/sql-gateway/exec/dml"
+)
+
+// Fill ingests the rows that write passes to add into t, a new table that no other statement can see. t must not have partitions
+// or postings. After an error t may have some of the rows, and the caller must delete them.
+func (st *Staging) Fill(ctx context.Context, t *dml.Table, write func(add func(dml.EncodedRow) error) error) error {
+	s := &stagedLoad{Staging: st, tableID: t.Schema.ID}
+	err := s.begin(ctx, t)
+	if err == nil {
+		err = write(s.add)
+	}
+	if err == nil {
+		err = s.finish(ctx)
+	}
+	if dup := (*pairsort.DuplicateError)(nil); errors.As(err, &dup) {
+		val := dup.Value
+		if key, keyErr := tablekey.Decode(dup.Key); keyErr == nil && !key.Index {
+			val = val[numberBytes:]
+		}
+		err = dml.DuplicateError(t.Schema, dup.Key, val)
+	}
+	if failed := s.release(); failed != nil {
+		return errors.Join(err, failed)
+	}
+	return err
+}
