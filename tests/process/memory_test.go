@@ -1,8 +1,10 @@
 package process
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -106,6 +108,33 @@ func TestMemoryLimit(t *testing.T) {
 	t.Logf("peak of %d MiB", peak>>20)
 	const slack = 4 // the limit is a soft one: a quarter more would be a part that does not know of it
 	require.Less(t, peak, int64(limit+limit/slack))
+}
+
+// Statements that write more rows than fit in memory keep within the limit: a load with unordered keys and indexes,
+// CREATE TABLE ... SELECT and INSERT ... SELECT.
+func TestLoadsKeepToMemoryLimit(t *testing.T) {
+	// Not parallel, like TestManyLargeQueries.
+	if runtime.GOOS != "linux" || testing.Short() {
+		t.Skip("reads /proc, and fills large tables")
+	}
+	const limit, rows = 320 << 20, 100_000
+	p := start(t, t.TempDir(), "--config", tempFile(t, "scree.toml", `memory-limit = "320MiB"`), "--port-offset", freeOffset(t))
+	db := p.open(t)
+	var text []byte
+	for i := range rows {
+		text = fmt.Appendf(text, "%d\t%0500d\n", i*7919%rows, i)
+	}
+	mysql.RegisterReaderHandler(t.Name(), func() io.Reader { return bytes.NewReader(text) })
+	defer mysql.DeregisterReaderHandler(t.Name())
+	mustExec(t, db, "CREATE TABLE loaded (id INT PRIMARY KEY, k VARCHAR(500) COLLATE utf8mb4_bin, INDEX (k))",
+		"LOAD DATA LOCAL INFILE 'Reader::"+t.Name()+"' INTO TABLE loaded",
+		"CREATE TABLE created SELECT * FROM loaded", "INSERT INTO created SELECT * FROM loaded")
+	var n, sum int
+	require.NoError(t, db.QueryRow("SELECT COUNT(*), SUM(id) FROM created").Scan(&n, &sum))
+	require.Equal(t, [2]int{2 * rows, rows * (rows - 1)}, [2]int{n, sum})
+	peak := peakMemory(t, p.cmd.Process.Pid)
+	t.Logf("peak of %d MiB", peak>>20)
+	require.Less(t, peak, int64(limit+limit/8))
 }
 
 // peakMemory is the most resident memory that a process has had, in bytes.
