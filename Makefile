@@ -30,6 +30,7 @@ TEST      = $(GO) test -tags invariants
 SUITE     = -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout 20m
 SLOWEST   = $(if $(filter ./...,$(PKGS)),./tests/process ./sql-gateway/session ./tests/sql ./raftstore/raftsim)
 SIM       = $(TEST) -count 1 -timeout 24h -run TestSeeds $(if $(SEED),-v)
+OLTP      = -oltp -workloads 'point_select|read_only|write_only|tpcc' -rows 100000 -warehouses 2 -connections 8,64 -time 6s
 SIMARGS   = -args -first $(FIRST) -seeds $(SEEDS) $(if $(SEED),-seed $(SEED))
 
 export CGO_ENABLED ?= 0
@@ -37,7 +38,7 @@ export CGO_ENABLED ?= 0
 export GOFLAGS += -trimpath
 
 .DEFAULT_GOAL := help
-.PHONY: help build release package image run dev fmt reference lint api test test-short releases sim sim-txn differential copies scale-pd explore race check bench pgo judge fuzz audit clean tools clients browser drivers replication applications ycsb juicefs kernels duckdb tpcds
+.PHONY: help build release package image run dev fmt reference lint api test test-short releases sim sim-txn differential copies scale-pd explore race check bench bench-long bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications ycsb juicefs kernels duckdb tpcds
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -125,29 +126,37 @@ race: ## tests of concurrent packages under the race detector (needs cgo)
 
 check: lint api test ## what CI runs
 
-bench: release tools ## benchmarks; docs/performance.md has figures of a named machine
-	$(GO) test -run '^$$' -bench . -benchtime 1s ./codec/... ./executor/... ./storage/... ./raftstore/... ./coprocessor/...
-	$(GO) test -run '^$$' -bench 'RowLeaf|ColumnLeaf' -benchtime 10x ./tests/bench
-	$(GO) test -run '^$$' -bench Overwritten -benchtime 10x ./tests/bench
-	$(GO) run ./tests/bench/kv
-	$(GO) run ./tests/bench -scale 1
-	$(GO) run ./tests/bench -oltp
-	$(GO) run ./tests/bench -oltp -topology production -rows 100000 -warehouses 2
-	$(GO) run ./tests/bench -bulk 1000000
-	$(GO) run ./tests/bench -bulk 1000000 -topology production
+bench: release tools bin/bench ## the benchmarks of docs/performance.md, beside the peers that are installed
 	-$(MAKE) duckdb
-	$(GO) run ./tests/bench -analytics -scale 1 -runs 5
-	$(GO) run ./tests/bench -analytics -scale 10
-	$(GO) run ./tests/bench -scaleout 1,3,6 -scale 1 -runs 5
-	-$(MAKE) tpcds && $(GO) run ./tests/bench -analytics -set tpcds -scale 1 -runs 3
-	$(GO) run ./tests/bench -analytics -set reports -scale 1 -runs 3
-	$(GO) run ./tests/bench -analytics -set ssb -scale 1 -runs 3
-	$(GO) run ./tests/bench -analytics -set hits -scale 1 -runs 3
-	$(GO) run ./tests/bench -analytics -set h2o -scale 1 -runs 3
-	$(GO) run ./tests/bench -mixed -scale 1 -time 30s
-	$(GO) run ./tests/bench -changing
-	$(GO) run ./tests/bench -ch -warehouses 10 -time 60s
-	$(GO) run ./tests/bench -ch -warehouses 10 -time 60s -topology production
+	for set in tpch ssb hits h2o events reports; do bin/bench -analytics -set $$set -scale 1 -runs 3 || exit 1; done
+	-$(MAKE) tpcds && bin/bench -analytics -set tpcds -scale 1 -runs 3
+	bin/bench -scaleout 3 -scale 1 -runs 2
+	bin/bench $(OLTP)
+	bin/bench $(OLTP) -topology production
+	bin/bench -oltp -log-bin -workloads 'write_only|insert' -rows 20000 -connections 8,8,8 -time 3s
+	bin/bench -bulk 200000
+	bin/bench -bulk 200000 -topology production
+	bin/bench -changing -topology production -orders 1000000 -scenarios update-1,delete-10,writer -duration 30s
+	$(GO) run ./tests/bench/kv
+	$(TEST) -vet=off -count 1 -parallel 1 -v -run 'TestFaults$$|TestRollingRestart$$' ./tests/process
+
+bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed workloads; takes about two hours
+	$(GO) test -run '^$$' -bench . -benchtime 1s ./codec/... ./executor/... ./internal/simd ./storage/... ./raftstore/... ./coprocessor/...
+	$(GO) test -run '^$$' -bench 'RowLeaf|ColumnLeaf|Overwritten|Cancel' -benchtime 10x ./tests/bench
+	bin/bench -scale 1
+	bin/bench -oltp
+	bin/bench -bulk 1000000
+	bin/bench -bulk 1000000 -topology production
+	-$(MAKE) duckdb
+	bin/bench -analytics -scale 10
+	bin/bench -scaleout 1,3,6 -scale 1 -runs 5
+	bin/bench -mixed -scale 1 -time 30s
+	bin/bench -changing
+	bin/bench -ch -warehouses 10 -time 60s
+	bin/bench -ch -warehouses 10 -time 60s -topology production
+
+bin/bench:
+	$(GO) build -o $@ ./tests/bench
 
 pgo: build tools ## record the CPU profile by which releases are optimized (needs sysbench)
 	tools/pgo.sh
