@@ -1,6 +1,8 @@
 package ddl
 
 import (
+	"slices"
+
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
@@ -19,8 +21,14 @@ func (s *Statement) addDefaultCollations() {
 		stmt.Options = s.withTableCollation(stmt.Options)
 		s.addColumnCollations(stmt.Cols)
 	case *ast.AlterTableStmt:
+		namesCollation := slices.ContainsFunc(stmt.Specs, func(spec *ast.AlterTableSpec) bool {
+			return !schema.ConvertsCharset(spec) &&
+				slices.ContainsFunc(spec.Options, func(o *ast.TableOption) bool { return o.Tp == ast.TableOptionCollate })
+		})
 		for _, spec := range stmt.Specs {
-			spec.Options = s.withTableCollation(spec.Options)
+			if !namesCollation || schema.ConvertsCharset(spec) {
+				spec.Options = s.withTableCollation(spec.Options)
+			}
 			s.addColumnCollations(spec.NewColumns)
 		}
 	}

@@ -16,12 +16,16 @@ type Alteration struct {
 	Removed []*Index
 	Rename  *ast.TableName
 	partitionChanges
+	specs []*ast.AlterTableSpec
 }
 
 // Alter applies the clauses of an ALTER TABLE to a draft of old.
 func Alter(ctx context.Context, old *Table, specs []*ast.AlterTableSpec, typeOf TypeExpr) (*Alteration, error) {
-	a := &Alteration{tableBuilder: tableBuilder{Table: old.Clone(), old: old, typeOf: typeOf, session: sessionOf(ctx)}}
+	a := &Alteration{tableBuilder: tableBuilder{Table: old.Clone(), old: old, typeOf: typeOf, session: sessionOf(ctx)}, specs: specs}
 	a.restoreKeys()
+	if err := a.setDefaultCharset(); err != nil {
+		return nil, err
+	}
 	for _, spec := range inExecutionOrder(specs) {
 		if err := a.apply(spec); err != nil {
 			return nil, err
@@ -43,7 +47,8 @@ func Alter(ctx context.Context, old *Table, specs []*ast.AlterTableSpec, typeOf 
 }
 
 // inExecutionOrder sorts the clauses into the order in which they take effect. Drops come first, so that they refer to existing
-// objects and free their names for reuse. New constraints come last, so that they see the table's final columns.
+// objects and free their names for reuse. CONVERT TO follows all column definitions, which it overrides. New constraints come last,
+// so that they see the table's final columns.
 func inExecutionOrder(specs []*ast.AlterTableSpec) []*ast.AlterTableSpec {
 	rank := func(s *ast.AlterTableSpec) int {
 		switch s.Tp {
@@ -51,9 +56,14 @@ func inExecutionOrder(specs []*ast.AlterTableSpec) []*ast.AlterTableSpec {
 			return 0
 		case ast.AlterTableDropColumn:
 			return 1
-		case ast.AlterTableAddConstraint:
+		case ast.AlterTablePartition:
 			return 3
+		case ast.AlterTableAddConstraint:
+			return 4
 		default:
+			if ConvertsCharset(s) {
+				return 3
+			}
 			return 2
 		}
 	}
@@ -87,7 +97,7 @@ func (a *Alteration) apply(spec *ast.AlterTableSpec) error {
 		a.Rename = spec.NewTable
 		return nil
 	case ast.AlterTableOption:
-		return a.tableOptions(spec.Options)
+		return a.tableOptions(spec)
 	case ast.AlterTableRemoveTTL:
 		a.Table.TTL = nil
 		return nil
@@ -139,12 +149,9 @@ func (a *Alteration) applyIndex(spec *ast.AlterTableSpec) error {
 	}
 }
 
-func (a *Alteration) tableOptions(opts []*ast.TableOption) error {
-	convert := slices.ContainsFunc(opts, func(o *ast.TableOption) bool {
-		return o.Tp == ast.TableOptionCharset && o.UintValue == ast.TableOptionCharsetWithConvertTo
-	})
-	if err := a.options(opts); err != nil || !convert {
-		return err
+func (a *Alteration) tableOptions(spec *ast.AlterTableSpec) error {
+	if ConvertsCharset(spec) {
+		return a.convertCharset(spec)
 	}
-	return a.convertCharset()
+	return a.options(slices.DeleteFunc(slices.Clone(spec.Options), isCharsetOption)) // see setDefaultCharset
 }

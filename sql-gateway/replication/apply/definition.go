@@ -53,7 +53,7 @@ func (a *Applier) adjustDefinition(node ast.StmtNode, st *replica.Statement) err
 		a.adjustAlter(n, t, st)
 		for _, spec := range n.Specs {
 			a.warnOfEngine(n.Table, spec.Options, st)
-			a.warnOfLiterals(n.Table, spec.NewColumns, t.Collate, st)
+			a.warnOfLiterals(n.Table, spec.NewColumns, alteredCollation(n, t), st)
 		}
 		return adjustAlterLiterals(n, t, st)
 	}
@@ -122,16 +122,11 @@ func (a *Applier) adjustAlter(n *ast.AlterTableStmt, t *schema.Table, st *replic
 // convertDefinedColumns makes CONVERT TO CHARACTER SET override the character sets of the columns that the same statement defines.
 // Those keep their TEXT types, except that MySQL promotes the ones that existed before.
 func convertDefinedColumns(n *ast.AlterTableStmt, st *replica.Statement) {
-	at := slices.IndexFunc(n.Specs, func(spec *ast.AlterTableSpec) bool {
-		return slices.ContainsFunc(spec.Options, func(o *ast.TableOption) bool {
-			return o.Tp == ast.TableOptionCharset && o.UintValue == ast.TableOptionCharsetWithConvertTo
-		})
-	})
+	at := slices.IndexFunc(n.Specs, schema.ConvertsCharset)
 	if at < 0 || st.Source.Scree {
 		return
 	}
 	set, _, _ := strings.Cut(tableCollation(n.Specs[at].Options, ""), "_")
-	n.Specs = slices.Concat(n.Specs[:at], n.Specs[at+1:], n.Specs[at:at+1])
 	for _, spec := range n.Specs {
 		for _, c := range spec.NewColumns {
 			keepsType := st.Source.MariaDB || spec.Tp == ast.AlterTableAddColumns

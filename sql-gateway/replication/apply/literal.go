@@ -36,6 +36,15 @@ func tableCollation(options []*ast.TableOption, inherited string) string {
 	return inherited
 }
 
+// alteredCollation is tableCollation for all clauses of an ALTER TABLE of t.
+func alteredCollation(n *ast.AlterTableStmt, t *schema.Table) string {
+	var options []*ast.TableOption
+	for _, spec := range n.Specs {
+		options = append(options, spec.Options...)
+	}
+	return tableCollation(options, t.Collate)
+}
+
 // columnCollation is tableCollation for a column. The result is in lower case.
 func columnCollation(c *ast.ColumnDef, inherited string) string {
 	if c.Tp != nil {
@@ -51,10 +60,7 @@ func columnCollation(c *ast.ColumnDef, inherited string) string {
 
 // adjustAlterLiterals calls adjustLiterals for the columns that a statement defines in t.
 func adjustAlterLiterals(n *ast.AlterTableStmt, t *schema.Table, st *replica.Statement) error {
-	inherited := t.Collate
-	for _, spec := range n.Specs {
-		inherited = tableCollation(spec.Options, inherited)
-	}
+	inherited := alteredCollation(n, t)
 	for _, spec := range n.Specs {
 		collation := inherited
 		if spec.Tp == ast.AlterTableAlterColumn {
