@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
@@ -30,13 +31,17 @@ var definitionColumns = map[string]string{
 
 // readDefinitions returns the definitions of all tables and programs.
 func readDefinitions(ctx context.Context, from querier, inv *inventory) (map[object]definition, error) {
+	version, err := queryStrings(ctx, from, "SELECT VERSION()")
+	if err != nil {
+		return nil, err
+	}
 	out := map[object]definition{}
 	for _, t := range inv.tables {
 		row, err := queryRow(ctx, from, "SHOW CREATE TABLE "+t.quoted())
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", t, err)
 		}
-		out[t.object] = definition{text: row[definitionColumns["table"]]}
+		out[t.object] = definition{text: definitionText(row, "table", version[0])}
 	}
 	for _, p := range inv.programs {
 		if definitionColumns[p.kind] == "" {
@@ -44,7 +49,7 @@ func readDefinitions(ctx context.Context, from querier, inv *inventory) (map[obj
 			continue
 		}
 		row, err := queryRow(ctx, from, "SHOW CREATE "+p.kind+" "+p.quoted())
-		d := definition{text: row[definitionColumns[p.kind]], settings: []string{"SET sql_mode = " + quoteText(row["sql_mode"])}}
+		d := definition{text: definitionText(row, p.kind, version[0]), settings: []string{"SET sql_mode = " + quoteText(row["sql_mode"])}}
 		switch {
 		case isRefusal(err):
 			d.unavailable = err.Error()
@@ -62,6 +67,15 @@ func readDefinitions(ctx context.Context, from querier, inv *inventory) (map[obj
 		out[p.object] = d
 	}
 	return out, nil
+}
+
+// definitionText returns the statement in a result of SHOW CREATE. What is a comment to a source of that version stays one.
+func definitionText(row map[string]string, kind, version string) string {
+	text := row[definitionColumns[kind]]
+	if strings.Contains(version, "-Scree") {
+		return text
+	}
+	return syntax.CloseTiDBComments(text, syntax.ModeOf(row["sql_mode"]))
 }
 
 // changedObjects returns the objects that were created, dropped or altered between two calls of readDefinitions.

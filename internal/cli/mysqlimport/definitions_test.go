@@ -35,3 +35,18 @@ func TestChangedObjects(t *testing.T) {
 			"filled": "(a int AUTO_INCREMENT) ENGINE=InnoDB AUTO_INCREMENT=5", "altered": "(a bigint)", "created": "(a int)",
 		})))
 }
+
+func TestDefinitionsKeepComments(t *testing.T) {
+	for _, c := range []struct{ mode, text, want string }{
+		{"", "SELECT 1 /*T! +100 */, '/*T! x */'", "SELECT 1 /* ! +100 */, '/*T! x */'"},
+		{"", "SELECT 1 /*T! it's */ /*T![ttl] +1 */", "SELECT 1 /* ! it's */ /* ![ttl] +1 */"},
+		{"", "SELECT 1 /*T![other] /* */ /*T! +1 */", "SELECT 1 /* ![other] /* */ /* ! +1 */"},
+		{"ANSI_QUOTES,NO_BACKSLASH_ESCAPES", `SELECT '\' /*T! +1 */`, `SELECT '\' /* ! +1 */`},
+	} {
+		for kind, name := range definitionColumns {
+			row := map[string]string{name: c.text, "sql_mode": c.mode}
+			require.Equal(t, c.want, definitionText(row, kind, "9.7.0"))
+			require.Equal(t, c.text, definitionText(row, kind, "8.0.11-Scree"))
+		}
+	}
+}

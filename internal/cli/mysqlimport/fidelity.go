@@ -59,11 +59,14 @@ func (c *copier) checkDefinitions(ctx context.Context) error {
 			c.result.addNote("The schedule of %s is in the time zone SYSTEM, which is now that of the gateways.", p)
 		}
 	}
-	dangling, err := danglingKeys(ctx, c.from, c.result.Databases)
+	dangling, orphans, err := danglingKeys(ctx, c.from, c.result.Databases)
 	if err != nil {
 		return err
 	}
 	c.result.Problems = append(c.result.Problems, dangling...)
+	for _, note := range orphans {
+		c.result.addNote("%s", note)
+	}
 	prepared, _, err := preparedXA(ctx, c.from)
 	if err != nil {
 		return err

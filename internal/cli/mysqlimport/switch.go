@@ -44,7 +44,7 @@ func Switch(ctx context.Context, o Options) (*Cutover, error) {
 	if err := checkRelayedChanges(ctx, from); err != nil {
 		return nil, err
 	}
-	if dangling, err := danglingKeys(ctx, from, databases); err != nil {
+	if dangling, _, err := danglingKeys(ctx, from, databases); err != nil {
 		return nil, fmt.Errorf("source: %w", err)
 	} else if len(dangling) > 0 {
 		return nil, errors.New("switch aborted; keep writing to the source: " + strings.Join(dangling, "; "))

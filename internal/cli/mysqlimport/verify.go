@@ -73,7 +73,7 @@ func Verify(ctx context.Context, o Options) (*Comparison, error) {
 	if err != nil {
 		return nil, err
 	}
-	dangling, err := danglingKeys(ctx, from, databases)
+	dangling, _, err := danglingKeys(ctx, from, databases)
 	if err != nil {
 		return nil, fmt.Errorf("source: %w", err)
 	}

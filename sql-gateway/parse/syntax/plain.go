@@ -141,3 +141,24 @@ func Quote(value string, mode mysql.SQLMode) string {
 	}
 	return "'" + strings.ReplaceAll(value, "'", "''") + "'"
 }
+
+// CloseTiDBComments turns the comments that only TiDB and Scree execute into ordinary ones, as they are in MySQL and MariaDB.
+func CloseTiDBComments(text string, mode mysql.SQLMode) string {
+	for s := New(text, mode); ; {
+		switch t := s.Scan(); {
+		case t.Kind == End:
+			return text
+		case strings.HasPrefix(t.Text, "/*T!"):
+			text = text[:t.From] + "/* !" + text[t.From+len("/*T!"):]
+			s = New(text, mode) // the content is no longer SQL: a quote in it opens no string
+		}
+	}
+}
+
+// ModeOf returns the SQL mode for another server's value of sql_mode. It ignores unknown names, which do not affect scanning.
+func ModeOf(names string) (mode mysql.SQLMode) {
+	for name := range strings.SplitSeq(names, ",") {
+		mode |= mysql.Str2SQLMode[name]
+	}
+	return mode
+}

@@ -187,7 +187,7 @@ func (a *assembler) statement(h *replication.EventHeader, ev *replication.QueryE
 	var decoded, named bool
 	st.Text, decoded = decodeStatement(text, st.Client, mode, generated)
 	if !a.version.Scree {
-		st.Text = withImpliedCharsets(closeTiDBComments(st.Text, mode), mode)
+		st.Text = withImpliedCharsets(syntax.CloseTiDBComments(st.Text, mode), mode)
 	}
 	if a.version.MariaDB {
 		first := syntax.New(openMariaDBComments(st.Text, mode), mode)
@@ -230,18 +230,6 @@ func (a *assembler) statement(h *replication.EventHeader, ev *replication.QueryE
 		}
 	}
 	return nil
-}
-
-// closeTiDBComments turns the comments that only TiDB and Scree execute into ordinary ones, as they are at other sources.
-func closeTiDBComments(text string, mode mysql.SQLMode) string {
-	out := []byte(text)
-	s := syntax.New(text, mode)
-	for t := s.Scan(); t.Kind != syntax.End; t = s.Scan() {
-		if t.Kind == syntax.Mark && strings.HasPrefix(t.Text, "/*T!") {
-			out[t.From+len("/*")] = ' '
-		}
-	}
-	return string(out)
 }
 
 // MariaDB's collation IDs in this range belong to utf8mb3 and utf8mb4.
