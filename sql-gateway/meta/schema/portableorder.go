@@ -1,11 +1,14 @@
 package schema
 
 import (
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/charset"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -46,6 +49,42 @@ func (c *Column) UnportableOrder() string {
 var portablePartitionWords = strings.Fields("year quarter month dayofmonth dayofweek weekday dayofyear yearweek hour minute " +
 	"second to_days to_seconds time_to_sec datediff unix_timestamp extract from year_month day abs floor ceiling mod div")
 
+// calendarWords are those of portablePartitionWords that servers compute alike only for valid dates from the year 1 on.
+var calendarWords = strings.Fields("dayofweek weekday dayofyear yearweek")
+
+// IsPortablePartitionFunction reports whether all servers compute the function alike for integers and valid dates. name is in lower
+// case.
+func IsPortablePartitionFunction(name string) bool {
+	return slices.Contains(portablePartitionWords, name)
+}
+
+// irregularDate returns the condition for the rows in which c is a zero or invalid date, or one in the year 0.
+func (c *Column) irregularDate() string {
+	part := func(from, length int) string {
+		return fmt.Sprintf("SUBSTRING(CAST(%s AS CHAR), %d, %d)", c.Reference(), from, length)
+	}
+	return fmt.Sprintf("%s = '0000' OR %s = '00' OR %s = '00' OR %s > CAST(LAST_DAY(CONCAT(%s, '-01')) AS CHAR)",
+		part(1, 4), part(6, 2), part(9, 2), part(1, 10), part(1, 7))
+}
+
+// plainTime matches a date or time without a zone offset. Its group has the fractional digits without trailing zeros.
+var plainTime = regexp.MustCompile(`^(?:[-0-9]+|(?:[-0-9]+[ T]|-)?[0-9:]+(?:\.([0-9]*?)0*)?)$`)
+
+// hasInexactBound reports whether servers may read a value of the partitioning column at position i, which is c, as different
+// times: they differ in rounding, and in the notations that they accept.
+func (p *Partitioning) hasInexactBound(i int, c *Column) bool {
+	if p.Method != PartitionByRangeColumns && p.Method != PartitionByListColumns ||
+		!slices.Contains([]int32{column.TypeDate, column.TypeDatetime, column.TypeDuration}, c.Type.Tp) {
+		return false
+	}
+	return slices.ContainsFunc(p.Partitions, func(part *Partition) bool {
+		return slices.ContainsFunc(part.Values, func(values PartitionValues) bool {
+			v, match := values[i], plainTime.FindStringSubmatch(values[i].Text)
+			return !v.Max && !v.Null && (match == nil || len(match[1]) > int(max(c.Type.Decimal, 0)))
+		})
+	})
+}
+
 // UnportablePlacement returns the condition for the rows that other servers may keep in another partition of t. It is ""
 // if there are none. It leaves out KEY partitioning and what PlacesNullElsewhere reports.
 func (t *Table) UnportablePlacement() string {
@@ -58,11 +97,16 @@ func (t *Table) UnportablePlacement() string {
 	plainBounds := !slices.ContainsFunc(p.Partitions, func(part *Partition) bool {
 		return slices.ContainsFunc(slices.Concat(part.Values...), func(v PartitionValue) bool { return !isPrintableASCII(v.Text) })
 	})
+	usesCalendar := slices.ContainsFunc(syntax.Parts(p.Function, 0), func(part syntax.Part) bool {
+		return part.Kind == syntax.Word && slices.Contains(calendarWords, part.Word)
+	})
 	var conditions []string
-	for _, offset := range t.PartitionColumns() {
+	for i, offset := range t.PartitionColumns() {
 		switch c := t.Columns[offset]; {
-		case c.Generated != nil && !c.IsStored() && !t.isPortable(c):
+		case c.Generated != nil && !c.IsStored() && (t.VirtualDoubt(c) != "" || t.ReadsTimestamp(c)), p.hasInexactBound(i, c):
 			return "TRUE"
+		case usesCalendar && operandOf(c).is(dateClass|datetimeClass):
+			conditions = append(conditions, c.irregularDate())
 		case !c.isCollated(), p.IsList() && (plainBounds || strings.HasSuffix(CollationName(c.Type), "_bin")):
 		case !plainBounds:
 			return "TRUE"

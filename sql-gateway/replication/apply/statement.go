@@ -91,7 +91,7 @@ func (a *Applier) translate(ctx context.Context, st *replica.Statement, text str
 		err = errors.Join(a.checkLetterCase(node, st, f), a.checkDroppedDatabase(node, f), a.adjustDefinition(node, st))
 	}
 	if err == nil {
-		err = a.checkParentSpelling(node, st)
+		err = errors.Join(a.checkParentSpelling(node, st), a.checkBounds(node, st))
 	}
 	if err != nil {
 		return nil, "", a.describeStatementError(ctx, st, text, err)
