@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // setTarget adapts the session to sysvar.Target for a SET statement.
@@ -61,6 +62,9 @@ func (t setTarget) Apply(name, val string) error {
 	switch name {
 	case "autocommit":
 		if val != s.vars.Text(name) {
+			if s.conn.InManagedTransaction() {
+				return sqlerr.NotSupported("SET autocommit = 1 in a Flight SQL transaction")
+			}
 			if err := s.txn.Commit(e.ctx); err != nil {
 				return err
 			}

@@ -71,7 +71,7 @@ func (c *client) close() {
 // session returns the session of transaction txn, or the main session if txn is empty.
 func (c *client) session(ctx context.Context, txn string) (*session, error) {
 	if txn == noTransaction {
-		return c.freeSession(ctx)
+		return c.freeSession(ctx, c.inTransaction)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -89,16 +89,22 @@ func (c *client) session(ctx context.Context, txn string) (*session, error) {
 // mainSession returns the main session, and replaces it if it was lost. The caller holds c.mu.
 func (c *client) mainSession(ctx context.Context) (s *session, err error) {
 	if c.main == nil {
-		c.main, err = c.addSession(ctx)
+		c.main, err = c.addSession(ctx, false)
 	}
 	return c.main, err
 }
 
 // addSession opens a session. The caller holds c.mu.
-func (c *client) addSession(ctx context.Context) (*session, error) {
+func (c *client) addSession(ctx context.Context, separate bool) (*session, error) {
 	s, err := openSession(ctx, c.gateway, c.login)
 	if err != nil {
 		return nil, err
+	}
+	if s.separate = separate; separate {
+		if err := s.resetTransaction(ctx); err != nil { // the global autocommit or init_connect may have turned autocommit off
+			s.close()
+			return nil, err
+		}
 	}
 	c.sessions = append(c.sessions, s)
 	return s, nil

@@ -21,6 +21,7 @@ import (
 var (
 	errTableExists = &mysql.MySQLError{Number: 1050}
 	errNoSuchTable = &mysql.MySQLError{Number: 1146}
+	errTableDenied = &mysql.MySQLError{Number: 1142}
 )
 
 // ingestion is one bulk ingestion. Either all of its rows arrive, or the table stays as it was.
@@ -79,7 +80,7 @@ func (s *Service) DoPutCommandStatementIngest(
 	case !exists:
 		return 0, status.Errorf(codes.NotFound, "table %s does not exist", table)
 	case options.GetIfExists() == flightsql.TableDefinitionOptionsTableExistsOptionAppend:
-		return in.insert(ctx, table)
+		return in.appendRows(ctx, table)
 	case options.GetIfExists() == flightsql.TableDefinitionOptionsTableExistsOptionReplace:
 		return in.replace(ctx, table)
 	}
@@ -123,6 +124,34 @@ func (in *ingestion) exists(ctx context.Context, table string) (bool, error) {
 	return true, err
 }
 
+// definedAs reports whether the definition of the table begins with prefix. It reports false if the user may not see the
+// definition, which never applies to a temporary table.
+func (in *ingestion) definedAs(ctx context.Context, table, prefix string) (found bool, err error) {
+	err = in.c.queryRowsIn(ctx, in.txn, func(row []string) error {
+		found = strings.HasPrefix(row[1], prefix)
+		return nil
+	}, "SHOW CREATE TABLE "+table)
+	if errors.Is(err, errTableDenied) {
+		return false, nil
+	}
+	return found, err
+}
+
+// appendRows adds the rows to an existing table. It refuses a temporary table unless the request asks for one.
+func (in *ingestion) appendRows(ctx context.Context, table string) (int64, error) {
+	if !in.temporary {
+		hidden, err := in.definedAs(ctx, table, "CREATE TEMPORARY ")
+		if err != nil {
+			return 0, err
+		}
+		if hidden {
+			return 0, status.Errorf(codes.FailedPrecondition,
+				"%s is a temporary table, but the ingestion is not temporary: set the temporary option, or drop that table", table)
+		}
+	}
+	return in.insert(ctx, table)
+}
+
 // create creates and fills a table, and drops it again if that fails.
 func (in *ingestion) create(ctx context.Context, table string) (int64, error) {
 	columns, err := columnDefinitions(in.schema)
@@ -141,6 +170,15 @@ func (in *ingestion) create(ctx context.Context, table string) (int64, error) {
 
 // replace fills a new table, which takes the place of the old one once it is complete.
 func (in *ingestion) replace(ctx context.Context, table string) (int64, error) {
+	if !in.temporary {
+		view, err := in.definedAs(ctx, table, "CREATE ALGORITHM")
+		if err != nil {
+			return 0, err
+		}
+		if view {
+			return 0, status.Errorf(codes.FailedPrecondition, "%s is a view, and an ingestion can replace only a table", table)
+		}
+	}
 	name := in.database + "_ingest_" + strings.ToLower(rand.Text())
 	staged, old := name+"_new", name+"_old"
 	n, err := in.create(ctx, staged)
@@ -151,7 +189,7 @@ func (in *ingestion) replace(ctx context.Context, table string) (int64, error) {
 		if err := in.drop(ctx, table); err != nil {
 			return 0, errors.Join(err, in.drop(ctx, staged))
 		}
-		return n, in.exec(context.WithoutCancel(ctx), "ALTER TABLE "+staged+" RENAME TO "+table)
+		return n, in.renameTemporary(context.WithoutCancel(ctx), staged, table)
 	}
 	if err := in.exec(ctx, "RENAME TABLE "+table+" TO "+old+", "+staged+" TO "+table); err != nil {
 		return 0, errors.Join(err, in.drop(ctx, staged))
@@ -163,6 +201,24 @@ func (in *ingestion) replace(ctx context.Context, table string) (int64, error) {
 		return 0, errors.Join(err, in.drop(ctx, staged))
 	}
 	return n, nil
+}
+
+// renameTemporary renames a temporary table. ALTER TABLE commits implicitly, so in a transaction it copies the table instead.
+func (in *ingestion) renameTemporary(ctx context.Context, from, to string) error {
+	return in.c.inSession(ctx, in.txn, func(s *session) error {
+		_, err := s.exec(ctx, in.txn, func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
+			if s.autocommits() {
+				return conn.ExecContext(ctx, "ALTER TABLE "+from+" RENAME TO "+to)
+			}
+			_, err := conn.ExecContext(ctx, "CREATE TEMPORARY TABLE "+to+" LIKE "+from)
+			if err == nil {
+				_, err = conn.ExecContext(ctx, "INSERT INTO "+to+" SELECT * FROM "+from)
+			}
+			_, dropped := conn.ExecContext(ctx, "DROP TEMPORARY TABLE "+from)
+			return nil, errors.Join(err, dropped)
+		})
+		return err
+	})
 }
 
 // insert inserts all rows or none: in a transaction of their own, or after a savepoint in that of the client.

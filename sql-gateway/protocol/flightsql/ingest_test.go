@@ -214,3 +214,13 @@ func TestIngestRefusesChangedValues(t *testing.T) {
 	periods := record(t, arrow.NewSchema([]arrow.Field{period}, nil), `[{"i": 1}]`)
 	require.Equal(t, codes.Unimplemented, c.ingest(into("exact", ifExistsAppend), periods))
 }
+
+func TestIngestRefusesOtherKindsOfTable(t *testing.T) {
+	c := connect(t)
+	c.exec("CREATE TABLE hidden (n INT)")
+	c.exec("CREATE VIEW over_hidden AS SELECT n FROM hidden")
+	require.Equal(t, codes.FailedPrecondition, c.ingest(into("over_hidden", ifExistsReplace), numbers(t, "1")))
+	c.exec("CREATE TEMPORARY TABLE hidden (n INT)")
+	require.Equal(t, codes.FailedPrecondition, c.ingest(into("hidden", ifExistsAppend), numbers(t, "1")))
+	require.Empty(t, c.query("SELECT n FROM hidden"))
+}

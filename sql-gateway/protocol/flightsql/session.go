@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net"
 	"sync"
+	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/go-sql-driver/mysql"
@@ -27,6 +28,11 @@ type session struct {
 	lock    sessionLock
 	txn     string       // handle of the session's transaction, or empty
 	typed   []wire.Param // typed parameters of the running statement; see splitArgs
+
+	separate bool          // not the client's main session; immutable
+	status   atomic.Uint32 // SERVER_STATUS_ flags after the last command
+	managed  atomic.Bool   // txn is set
+	sqlTxn   atomic.Bool   // the last execution left a transaction open that SQL statements have begun
 
 	// txnLock keeps txn from changing between the statements of an ingestion. It is acquired before lock.
 	txnLock sessionLock
@@ -53,7 +59,10 @@ func openSession(ctx context.Context, g Gateway, l *login) (*session, error) {
 	cfg.Net, cfg.Addr, cfg.Logger = "relay", "gateway", &mysql.NopLogger{}
 	cfg.ConnectionAttributes = "program_name:Flight SQL"
 	cfg.DialFunc = func(context.Context, string, string) (conn net.Conn, err error) {
-		conn, s.id = g.Relay(&wire.Relay{Addr: l.addr, TLS: l.tls, Results: s, Bind: s.bindTyped})
+		conn, s.id = g.Relay(&wire.Relay{
+			Addr: l.addr, TLS: l.tls, Results: s, Bind: s.bindTyped,
+			Status: func(flags uint16) { s.status.Store(uint32(flags)) }, ManagesTransaction: s.managed.Load,
+		})
 		return conn, nil
 	}
 	db, err := sqlclient.Statements.Open(cfg)
@@ -63,6 +72,10 @@ func openSession(ctx context.Context, g Gateway, l *login) (*session, error) {
 	s.db = db
 	if s.conn, err = s.db.Conn(ctx); err != nil {
 		return nil, errors.Join(err, s.db.Close())
+	}
+	if err := s.conn.PingContext(ctx); err != nil { // sets status
+		s.close()
+		return nil, err
 	}
 	return s, nil
 }
@@ -120,6 +133,7 @@ func (s *session) run(ctx, life context.Context, txn string, execute execution) 
 		done, err := execute(context.WithoutCancel(life), s.conn) // the driver would close the connection on cancellation
 		stop()
 		s.setCurrent(nil)
+		err = s.settle(context.WithoutCancel(life), err)
 		var affected int64
 		if err == nil && done != nil {
 			affected, err = done.RowsAffected()

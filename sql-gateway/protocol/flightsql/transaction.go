@@ -9,6 +9,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
 	"github.com/go-sql-driver/mysql"
+	protocol "github.com/pingcap/tidb/pkg/parser/mysql"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
@@ -20,7 +21,17 @@ var (
 		"the request names no open transaction, and this connection has concurrent transactions: "+
 			"send a transaction id, prepare the statement in its transaction, or use another connection")
 
+	errTxnInSeparateSession = status.Error(codes.FailedPrecondition,
+		"a statement without a transaction id cannot begin a transaction or turn autocommit off while a Flight SQL transaction is open; "+
+			"its uncommitted changes have been rolled back: use BeginTransaction or another connection")
+
 	errNoSuchSavepoint = &mysql.MySQLError{Number: 1305}
+)
+
+// The service's own statements do not depend on the session's completion_type.
+const (
+	commitStatement   = "COMMIT AND NO CHAIN NO RELEASE"
+	rollbackStatement = "ROLLBACK AND NO CHAIN NO RELEASE"
 )
 
 // noTransaction stands for the transaction id of a statement that must run outside all of the client's transactions.
@@ -50,9 +61,10 @@ func (c *client) transactionOf(id []byte) (string, error) {
 // implicitly, and drivers with autocommit off promise that the statements after it are in a transaction again.
 func (s *Service) BeginTransaction(ctx context.Context, _ flightsql.ActionBeginTransactionRequest) ([]byte, error) {
 	c, txn := clientOf(ctx), rand.Text()
-	err := c.withSession(func() (*session, error) { return c.freeSession(ctx) }, func(s *session) error {
+	busy := func(s *session) bool { return c.inTransaction(s) || s.sqlTxn.Load() }
+	err := c.withSession(func() (*session, error) { return c.freeSession(ctx, busy) }, func(s *session) error {
 		return s.changeTransaction(ctx, "", func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
-			if s.txn != "" {
+			if s.txn != "" || s.hasStatus(protocol.ServerStatusInTrans) {
 				return nil, errTxnChanged
 			}
 			done, err := conn.ExecContext(ctx, "SET autocommit = 0")
@@ -65,19 +77,19 @@ func (s *Service) BeginTransaction(ctx context.Context, _ flightsql.ActionBeginT
 	return []byte(txn), err
 }
 
-// freeSession finds or opens a session without a transaction. It prefers the main session.
-func (c *client) freeSession(ctx context.Context) (*session, error) {
+// freeSession finds or opens a session that is not busy. It prefers the main session, and calls busy with c.mu held.
+func (c *client) freeSession(ctx context.Context, busy func(*session) bool) (*session, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if s, err := c.mainSession(ctx); err != nil || !c.inTransaction(s) {
+	if s, err := c.mainSession(ctx); err != nil || !busy(s) {
 		return s, err
 	}
 	for _, s := range c.sessions {
-		if !c.inTransaction(s) {
+		if !busy(s) {
 			return s, nil
 		}
 	}
-	return c.addSession(ctx)
+	return c.addSession(ctx, true)
 }
 
 func (c *client) inTransaction(s *session) bool {
@@ -87,6 +99,38 @@ func (c *client) inTransaction(s *session) bool {
 		}
 	}
 	return false
+}
+
+func (s *session) hasStatus(flag uint16) bool { return s.status.Load()&uint32(flag) != 0 }
+
+// autocommits reports whether the session's next statement commits by itself.
+func (s *session) autocommits() bool {
+	return s.hasStatus(protocol.ServerStatusAutocommit) && !s.hasStatus(protocol.ServerStatusInTrans)
+}
+
+// resetTransaction rolls back any open transaction and turns autocommit on. The caller has exclusive use of the session.
+func (s *session) resetTransaction(ctx context.Context) error {
+	if s.hasStatus(protocol.ServerStatusInTrans) {
+		if _, err := s.conn.ExecContext(ctx, rollbackStatement); err != nil {
+			return err
+		}
+	}
+	_, err := s.conn.ExecContext(ctx, "SET autocommit = 1")
+	return err
+}
+
+// settle records the transaction state after an execution that returned err, and returns the execution's final error. A separate
+// session must not keep a transaction that SQL has begun, because a later COMMIT may run in another session. The caller holds the
+// session's lock.
+func (s *session) settle(ctx context.Context, err error) error {
+	if s.separate && s.txn == "" && !s.autocommits() && !isConnectionLost(err) {
+		if failed := s.resetTransaction(ctx); failed != nil {
+			s.close() // rolls back; the next request replaces the session
+		}
+		err = cmp.Or(err, errTxnInSeparateSession)
+	}
+	s.sqlTxn.Store(s.txn == "" && s.hasStatus(protocol.ServerStatusInTrans))
+	return err
 }
 
 // changeTransaction runs an execution that begins or ends a transaction, after any running ingestion has finished.
@@ -102,6 +146,7 @@ func (s *session) changeTransaction(ctx context.Context, txn string, execute exe
 // bind assigns a session to a transaction. The caller holds the session's lock.
 func (c *client) bind(s *session, txn string) {
 	s.txn = txn
+	s.managed.Store(true)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.txns[txn] = s
@@ -118,13 +163,13 @@ func (c *client) release(s *session) {
 
 // EndTransaction implements flightsql.Server.
 func (s *Service) EndTransaction(ctx context.Context, req flightsql.ActionEndTransactionRequest) error {
-	c, txn, text := clientOf(ctx), string(req.GetTransactionId()), "ROLLBACK"
+	c, txn, text := clientOf(ctx), string(req.GetTransactionId()), rollbackStatement
 	if txn == "" {
 		return status.Error(codes.InvalidArgument, "missing transaction id")
 	}
 	commit := req.GetAction() == flightsql.EndTransactionCommit
 	if commit {
-		text = "COMMIT"
+		text = commitStatement
 	}
 	err := c.inSession(ctx, txn, func(s *session) error {
 		return s.changeTransaction(ctx, txn, func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
@@ -132,9 +177,9 @@ func (s *Service) EndTransaction(ctx context.Context, req flightsql.ActionEndTra
 			if isConnectionLost(err) {
 				return nil, err
 			}
+			s.managed.Store(false)
 			defer c.release(s) // the transaction has ended even if COMMIT fails
-			_, on := conn.ExecContext(ctx, "SET autocommit = 1")
-			return done, errors.Join(err, on)
+			return done, errors.Join(err, s.resetTransaction(ctx))
 		})
 	})
 	if !errors.Is(err, errTxnLost) {
@@ -156,16 +201,12 @@ type atomicBlock struct{ commit, rollback string }
 // session's lock.
 func (s *session) beginAtomic(ctx context.Context) (*atomicBlock, error) {
 	const savepoint = "SAVEPOINT _flight_sql_batch"
-	nested := &atomicBlock{commit: "RELEASE " + savepoint, rollback: "ROLLBACK TO " + savepoint}
-	if _, err := s.conn.ExecContext(ctx, savepoint); err != nil || s.txn != "" {
-		return nested, err
-	}
-	// SQL statements can open a transaction too, which START TRANSACTION would commit. Without one, the savepoint is already gone.
-	if _, err := s.conn.ExecContext(ctx, nested.rollback); !errors.Is(err, errNoSuchSavepoint) {
-		return nested, err
+	if !s.autocommits() {
+		_, err := s.conn.ExecContext(ctx, savepoint)
+		return &atomicBlock{commit: "RELEASE " + savepoint, rollback: "ROLLBACK TO " + savepoint}, err
 	}
 	_, err := s.conn.ExecContext(ctx, "START TRANSACTION")
-	return &atomicBlock{commit: "COMMIT", rollback: "ROLLBACK"}, err
+	return &atomicBlock{commit: commitStatement, rollback: rollbackStatement}, err
 }
 
 // end undoes the block's statements if err is set, and keeps them otherwise.

@@ -137,3 +137,74 @@ func TestLostTransactionRefusesRequests(t *testing.T) {
 	require.Equal(t, codes.OK, c.update(insert, "3"))
 	require.Equal(t, []string{"3"}, other.query("SELECT n FROM lost"))
 }
+
+func TestBeginTransactionLeavesSQLTransactionAlone(t *testing.T) {
+	other := connect(t)
+	other.exec("CREATE TABLE beside (n INT PRIMARY KEY)")
+	for _, begin := range []string{"BEGIN", "SET autocommit = 0"} {
+		c := connect(t)
+		c.exec(begin)
+		c.exec("INSERT INTO beside VALUES (1)")
+		tx := c.begin()
+		_, err := tx.ExecuteUpdate(c.ctx, "INSERT INTO beside VALUES (2)")
+		require.NoError(t, err)
+		require.NoError(t, tx.Commit(c.ctx))
+		c.exec("ROLLBACK")
+		require.Equal(t, []string{"2"}, other.query("SELECT n FROM beside"), begin)
+		other.exec("DELETE FROM beside")
+	}
+}
+
+func TestTransactionControlThatWouldLoseRowsIsRefused(t *testing.T) {
+	c, other := connect(t), connect(t)
+	c.exec("CREATE TABLE control (n INT PRIMARY KEY)")
+	tx := c.begin()
+	insert := c.prepared(tx.Prepare(c.ctx, "INSERT INTO control VALUES (?)"))
+	require.Equal(t, codes.OK, c.update(insert, "1"))
+	_, err := tx.ExecuteUpdate(c.ctx, "SET autocommit = 1")
+	require.Equal(t, codes.Unimplemented, status.Code(err))
+	require.Equal(t, codes.OK, c.update(insert, "2"))
+	for _, text := range []string{"BEGIN", "SET autocommit = 0", "COMMIT AND CHAIN"} {
+		_, err := c.ExecuteUpdate(c.ctx, text)
+		require.Equal(t, codes.FailedPrecondition, status.Code(err), text)
+	}
+	c.exec("INSERT INTO control VALUES (3)")
+	require.NoError(t, tx.Rollback(c.ctx))
+	require.Equal(t, []string{"3"}, other.query("SELECT n FROM control"))
+	c.exec("SET autocommit = 0")
+	c.exec("SET autocommit = 1")
+}
+
+func TestServiceIgnoresCompletionType(t *testing.T) {
+	other := connect(t)
+	other.exec("CREATE TABLE completion (n INT PRIMARY KEY)")
+	for _, completion := range []string{"CHAIN", "RELEASE"} {
+		c := connect(t)
+		c.exec("SET completion_type = '" + completion + "'")
+		require.NoError(t, c.begin().Commit(c.ctx))
+		require.Equal(t, codes.OK, c.ingest(into("completion", ifExistsAppend), numbers(t, "1")))
+		require.Equal(t, codes.AlreadyExists, c.ingest(into("completion", ifExistsAppend), numbers(t, "1")))
+		c.exec("INSERT INTO completion VALUES (2)")
+		require.Equal(t, []string{"1", "2"}, other.query("SELECT n FROM completion ORDER BY n"), completion)
+		require.Equal(t, []string{completion}, c.query("SELECT @@completion_type"))
+		other.exec("DELETE FROM completion")
+	}
+}
+
+func TestReplacingTemporaryTableCommitsNothing(t *testing.T) {
+	c := connect(t)
+	c.exec("CREATE TABLE staging (n INT PRIMARY KEY)")
+	stage := into("stage", ifExistsReplace)
+	stage.Temporary = true
+	require.Equal(t, codes.OK, c.ingest(stage, numbers(t, "7")))
+	tx := c.begin()
+	require.Equal(t, codes.OK, c.ingest(into("staging", ifExistsAppend), numbers(t, "1")))
+	require.Equal(t, codes.OK, c.ingest(stage, numbers(t, "8")))
+	require.Equal(t, []string{"8"}, c.rows(tx.Execute(c.ctx, "SELECT n FROM stage")))
+	require.NoError(t, tx.Rollback(c.ctx))
+	require.Empty(t, c.query("SELECT n FROM staging"))
+	tx = c.begin()
+	require.Equal(t, codes.OK, c.ingest(stage, numbers(t, "9")))
+	require.NoError(t, tx.Commit(c.ctx))
+	require.Equal(t, []string{"9"}, c.query("SELECT n FROM stage"))
+}

@@ -32,6 +32,7 @@ func (c *Conn) commands(ctx context.Context) error {
 		c.net.startWatch()
 		err = c.answer(ctx, b[0], b[1:])
 		if err == nil {
+			c.relayStatus()
 			err = c.io.flush()
 		}
 		c.net.stopWatch()

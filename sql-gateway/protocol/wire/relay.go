@@ -20,6 +20,12 @@ type Relay struct {
 	// Bind, if not nil, may replace the parameters of a prepared statement before it runs, to give them types that the service's
 	// driver cannot send. It is called while the service waits for the response.
 	Bind func(params []Param)
+	// Status, if not nil, receives the session's SERVER_STATUS_ flags before the response to a command is sent, also if that is an
+	// error.
+	Status func(flags uint16)
+	// ManagesTransaction, if not nil, reports whether the service has a transaction open on behalf of its client. It is called while
+	// the service waits for a response.
+	ManagesTransaction func() bool
 }
 
 // Results receives the result sets of a relayed connection. On the connection itself, an OK packet replaces each result set. The
@@ -36,6 +42,18 @@ type Results interface {
 
 // Relay marks the connection as relayed for the client r. It must be called before Serve.
 func (c *Conn) Relay(r *Relay) { c.relay = r }
+
+// InManagedTransaction reports whether the relaying service has a transaction open, which depends on autocommit staying off.
+func (c *Conn) InManagedTransaction() bool {
+	return c != nil && c.relay != nil && c.relay.ManagesTransaction != nil && c.relay.ManagesTransaction()
+}
+
+// relayStatus reports the session's status to the relaying service, if there is one.
+func (c *Conn) relayStatus() {
+	if c.relay != nil && c.relay.Status != nil && c.session != nil {
+		c.relay.Status(c.session.Status())
+	}
+}
 
 // relayColumns begins a result set of a relayed connection.
 func (w *Writer) relayColumns(cols []Column) error {

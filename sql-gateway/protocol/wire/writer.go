@@ -303,6 +303,7 @@ func (c *Conn) sendError(err error) error {
 	if !errors.As(err, &e) {
 		e = &mysql.SQLError{Code: mysql.ErrUnknown, State: mysql.DefaultMySQLState, Message: err.Error()}
 	}
+	c.relayStatus()
 	c.io.begin()
 	b := append(c.io.out, mysql.ErrHeader)
 	b = binary.LittleEndian.AppendUint16(b, e.Code)
