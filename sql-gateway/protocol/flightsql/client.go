@@ -33,6 +33,7 @@ type client struct {
 
 	mu       sync.Mutex
 	main     *session // nil if it was lost and has not been replaced yet
+	broken   bool     // main was lost in a transaction that SQL had begun, or with autocommit off
 	sessions []*session
 	lost     map[string]bool     // transactions whose session was lost, until the client ends them or begins another
 	txns     map[string]*session // by transaction handle
@@ -58,6 +59,7 @@ func (c *client) close() {
 	c.main, c.sessions, c.results = nil, nil, make(map[string]*result)
 	clear(c.txns)
 	clear(c.lost)
+	c.broken = false
 	clear(c.prepared)
 	c.mu.Unlock()
 	for _, s := range sessions {
@@ -88,6 +90,9 @@ func (c *client) session(ctx context.Context, txn string) (*session, error) {
 
 // mainSession returns the main session, and replaces it if it was lost. The caller holds c.mu.
 func (c *client) mainSession(ctx context.Context) (s *session, err error) {
+	if c.broken {
+		return nil, errSQLTxnLost
+	}
 	if c.main == nil {
 		c.main, err = c.addSession(ctx, false)
 	}
@@ -116,7 +121,7 @@ func (c *client) dropSession(s *session) {
 	defer c.mu.Unlock()
 	c.sessions = slices.DeleteFunc(c.sessions, func(other *session) bool { return other == s })
 	if c.main == s {
-		c.main = nil
+		c.main, c.broken = nil, !c.inTransaction(s) && !s.autocommits()
 	}
 	for txn, taken := range c.txns {
 		if taken == s {

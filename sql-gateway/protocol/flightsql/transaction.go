@@ -17,6 +17,11 @@ import (
 var (
 	errTxnLost = status.Error(codes.NotFound, "the transaction was lost with its session: roll it back, or begin a new one")
 
+	// A new session would autocommit the statements that the client means for its transaction, and its COMMIT would succeed.
+	errSQLTxnLost = status.Error(codes.NotFound,
+		"the session was lost in a transaction or with autocommit off, and its uncommitted changes have been rolled back: "+
+			"close the session or reconnect")
+
 	errTxnAmbiguous = status.Error(codes.FailedPrecondition,
 		"the request names no open transaction, and this connection has concurrent transactions: "+
 			"send a transaction id, prepare the statement in its transaction, or use another connection")

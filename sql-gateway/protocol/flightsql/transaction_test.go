@@ -2,6 +2,7 @@ package flightsql_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/apache/arrow/go/v17/arrow/flight"
 	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
@@ -207,4 +208,28 @@ func TestReplacingTemporaryTableCommitsNothing(t *testing.T) {
 	require.Equal(t, codes.OK, c.ingest(stage, numbers(t, "9")))
 	require.NoError(t, tx.Commit(c.ctx))
 	require.Equal(t, []string{"9"}, c.query("SELECT n FROM stage"))
+}
+
+// A transaction that SQL has begun does not continue in autocommit mode in a new session.
+func TestLostSQLTransactionRefusesRequests(t *testing.T) {
+	other := connect(t)
+	other.exec("CREATE TABLE lost_sql (n INT PRIMARY KEY)")
+	for _, begin := range []string{"BEGIN", "SET autocommit = 0"} {
+		c := connect(t)
+		c.exec(begin)
+		c.exec("INSERT INTO lost_sql VALUES (1)")
+		id := c.query("SELECT CONNECTION_ID()")[0]
+		other.exec("KILL " + id)
+		require.Eventually(t, func() bool {
+			return len(other.query("SELECT id FROM information_schema.processlist WHERE id = "+id)) == 0
+		}, time.Minute, time.Millisecond)
+		for _, text := range []string{"INSERT INTO lost_sql VALUES (2)", "COMMIT"} {
+			_, err := c.ExecuteUpdate(c.ctx, text)
+			require.Equal(t, codes.NotFound, status.Code(err), "%s after %s", text, begin)
+		}
+		require.Equal(t, codes.NotFound, c.ingest(into("lost_sql", ifExistsAppend), numbers(t, "3")))
+		_, err := c.CloseSession(c.ctx, &flight.CloseSessionRequest{})
+		require.NoError(t, err)
+		require.Empty(t, c.query("SELECT n FROM lost_sql"))
+	}
 }
