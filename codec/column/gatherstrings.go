@@ -21,8 +21,8 @@ func gatheredSize(a *array.Binary, rows []int32) (size int) {
 	return size
 }
 
-// copyStrings writes the given rows of a to dst, starting at offset at, and the offset of each row's end to ends. dst must end where
-// the last string does.
+// copyStrings writes the given rows of a to dst, starting at offset at, and the offset of each row's end to ends. dst must end
+// where the last string does.
 func copyStrings(dst []byte, at int, ends []int32, a *array.Binary, rows []int32) {
 	offsets, data := a.ValueOffsets(), a.ValueBytes()
 	ends = ends[:len(rows)]

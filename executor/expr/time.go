@@ -18,10 +18,10 @@ func timeFunctions() functions {
 		tipb.ScalarFuncSig_Month:            {spec: "t:i", total: true, bind: bindPart(value.Time.Month)},
 		tipb.ScalarFuncSig_DayOfMonth:       {spec: "t:i", total: true, bind: bindPart(value.Time.Day)},
 		tipb.ScalarFuncSig_Quarter:          {spec: "t:i", total: true, bind: bindPart(value.Time.Quarter)},
-		tipb.ScalarFuncSig_Hour:             {spec: "u:i", bind: bindPart(func(d value.Duration) int { return clockField(d, time.Hour) })},
-		tipb.ScalarFuncSig_Minute:           {spec: "u:i", bind: bindPart(func(d value.Duration) int { return clockField(d, time.Minute) % 60 })},
-		tipb.ScalarFuncSig_Second:           {spec: "u:i", bind: bindPart(func(d value.Duration) int { return clockField(d, time.Second) % 60 })},
-		tipb.ScalarFuncSig_MicroSecond:      {spec: "u:i", bind: bindPart(microseconds)},
+		tipb.ScalarFuncSig_Hour:             {spec: "u:i", bind: bindPart(hourOf)},
+		tipb.ScalarFuncSig_Minute:           {spec: "u:i", bind: bindPart(minuteOf)},
+		tipb.ScalarFuncSig_Second:           {spec: "u:i", bind: bindPart(secondOf)},
+		tipb.ScalarFuncSig_MicroSecond:      {spec: "u:i", bind: bindPart(microsecondOf)},
 		tipb.ScalarFuncSig_TimeToSec:        {spec: "u:i", row: timeToSecRow},
 		tipb.ScalarFuncSig_Date:             {spec: "t:t", bind: bindDate},
 		tipb.ScalarFuncSig_DayOfWeek:        {spec: "t:i", row: dayRow(func(t value.Time) int { return (t.Weekday()+1)%7 + 1 })},
@@ -52,7 +52,7 @@ func timeFunctions() functions {
 	}
 }
 
-// bindPart takes a part of every date: a loop of its own, as grouping by year or month is what reports do.
+// bindPart binds a function that extracts a field of a date or time.
 func bindPart[T value.Time | value.Duration](field func(T) int) func(*frame) (kernel, error) {
 	return func(*frame) (kernel, error) { return mapTemporal(field), nil }
 }
@@ -121,7 +121,10 @@ func toSeconds(t value.Time) int {
 // clockField returns the number of whole units in the absolute value of d.
 func clockField(d value.Duration, unit time.Duration) int { return int(time.Duration(d).Abs() / unit) }
 
-func microseconds(d value.Duration) int { return clockField(d, time.Microsecond) % 1e6 }
+func hourOf(d value.Duration) int        { return clockField(d, time.Hour) }
+func minuteOf(d value.Duration) int      { return clockField(d, time.Minute) % 60 }
+func secondOf(d value.Duration) int      { return clockField(d, time.Second) % 60 }
+func microsecondOf(d value.Duration) int { return clockField(d, time.Microsecond) % 1e6 }
 
 func timeToSecRow(f *frame, i int) error {
 	neg, h, m, s, _ := f.a[0].dur(i).Fields()
