@@ -165,6 +165,13 @@ func (c *copier) prepareTarget(ctx context.Context) error {
 			return fmt.Errorf("the cluster has a database %s with tables: drop it, or copy into another cluster", db)
 		}
 	}
+	t, err := readTopology(ctx, c.from, c.to)
+	if err == nil {
+		_, err = t.obsoleteChannels(c.result.Databases)
+	}
+	if err != nil && (c.Follow || !isCode(err, codeSpecificAccessDenied)) { // --once needs no replication privilege
+		return err
+	}
 	return exec(ctx, c.to, targetSettings...)
 }
 
@@ -207,6 +214,9 @@ func (c *copier) finish(ctx context.Context, at position) error {
 	}
 	defer from.close()
 	defer to.close()
+	if err := c.from.identity.checkSame(from.identity); err != nil {
+		return err
+	}
 	c.from, c.to = from, to
 	if err := c.checkDefinitions(ctx); err != nil {
 		return err

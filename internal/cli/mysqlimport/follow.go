@@ -13,17 +13,17 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// ChannelOf returns the name of the replication channel for the given databases.
-func ChannelOf(databases []string) string {
-	name := []rune(strings.ToLower(strings.Join(databases, "_")))
-	return string(name[:min(len(name), channelNameMax)])
-}
-
-const channelNameMax = 64
-
 // startReplication makes the cluster replicate from the source, starting at the position of the copied snapshot.
 func (c *copier) startReplication(ctx context.Context, at position) error {
-	c.result.Channel = ChannelOf(c.result.Databases)
+	t, err := readTopology(ctx, c.from, c.to)
+	if err != nil {
+		return err
+	}
+	obsolete, err := t.obsoleteChannels(c.result.Databases)
+	if err != nil {
+		return err
+	}
+	c.result.Channel = t.newChannelName(c.result.Databases, obsolete)
 	host, port, err := net.SplitHostPort(c.Source.Server.Addr)
 	if err != nil {
 		return err
@@ -53,6 +53,11 @@ func (c *copier) startReplication(ctx context.Context, at position) error {
 	for _, db := range c.result.Databases {
 		replicated = append(replicated, sqlquote.Identifier(db))
 	}
+	for _, name := range obsolete { // its filters and position must not outlive the copy that they belong to
+		if err := exec(ctx, c.to, removeChannel(name)...); err != nil {
+			return err
+		}
+	}
 	channel := " FOR CHANNEL " + quoteText(c.result.Channel)
 	return exec(ctx, c.to, "CHANGE REPLICATION SOURCE TO "+strings.Join(options, ", ")+channel,
 		"CHANGE REPLICATION FILTER REPLICATE_DO_DB = ("+strings.Join(replicated, ", ")+")"+channel, "START REPLICA"+channel)
@@ -65,37 +70,35 @@ type Lag struct {
 	Reached bool
 }
 
-// errNotFollowing means that the replication channel does not exist.
-var errNotFollowing = errors.New("the cluster does not follow this source")
-
-// replicationLag returns the lag of a channel and whether it has reached position at. It fails if replication has stopped.
-func replicationLag(ctx context.Context, from, to querier, channel string, at position) (lag Lag, err error) {
-	row, err := queryRow(ctx, to, "SHOW REPLICA STATUS FOR CHANNEL "+quoteText(channel))
+// replicationLag returns the lag of a channel and whether it has reached position at. It fails if replication has stopped,
+// or if the channel is connected to another server, whose positions are not comparable.
+func replicationLag(ctx context.Context, from *server, to querier, name string, at position) (lag Lag, err error) {
+	row, err := readChannel(ctx, to, name)
 	if err != nil {
 		return lag, err
 	}
 	switch {
-	case len(row) == 0:
-		return lag, errNotFollowing
 	case row["Last_SQL_Error"] != "":
 		return lag, fmt.Errorf("replication has stopped: %s", row["Last_SQL_Error"])
 	case row["Replica_IO_Running"] != "Yes" && row["Last_IO_Error"] != "":
 		return lag, fmt.Errorf("the cluster cannot read the source's log: %s", row["Last_IO_Error"])
 	case row["Replica_IO_Running"] == "No":
-		return lag, errors.New("replication is stopped: START REPLICA FOR CHANNEL " + quoteText(channel))
+		return lag, errors.New("replication is stopped: START REPLICA FOR CHANNEL " + quoteText(name))
 	}
 	seconds, _ := strconv.Atoi(row["Seconds_Behind_Source"]) // NULL until the channel has connected
 	lag.Behind = time.Duration(seconds) * time.Second
 	if row["Replica_IO_Running"] != "Yes" { // a new channel is at its position before it has shown that it can read the log
 		return lag, nil
 	}
+	if row.source() != from.identity {
+		return lag, row.otherSource("has " + from.identity.String())
+	}
 	if at.gtids != "" {
-		subset, err := queryStrings(ctx, from, "SELECT GTID_SUBSET("+quoteText(at.gtids)+", "+quoteText(row["Executed_Gtid_Set"])+")")
-		lag.Reached = len(subset) > 0 && subset[0] == "1"
+		lag.Reached, err = isGTIDSubset(ctx, from, at.gtids, row["Executed_Gtid_Set"])
 		return lag, err
 	}
-	pos, err := strconv.ParseUint(row["Exec_Source_Log_Pos"], 10, 64)
-	lag.Reached = position{file: row["Relay_Source_Log_File"], offset: pos}.compare(at) >= 0
+	applied, err := row.applied()
+	lag.Reached = applied.compare(at) >= 0
 	return lag, err
 }
 
@@ -104,7 +107,7 @@ const pollInterval = 200 * time.Millisecond
 
 // awaitPosition waits until a channel has applied everything up to position at. progress, if not nil, receives the lag after each
 // poll.
-func awaitPosition(ctx context.Context, from, to querier, channel string, at position, progress func(Lag)) error {
+func awaitPosition(ctx context.Context, from *server, to querier, channel string, at position, progress func(Lag)) error {
 	for {
 		lag, err := replicationLag(ctx, from, to, channel, at)
 		if err != nil || lag.Reached {
@@ -119,17 +122,21 @@ func awaitPosition(ctx context.Context, from, to querier, channel string, at pos
 	}
 }
 
-// awaitLogEnd waits until a channel has applied everything that the source has committed so far. Without the channel it returns
-// errNotFollowing, and needs no binary log.
-func awaitLogEnd(ctx context.Context, from, to querier, channel string, progress func(Lag)) error {
-	if _, err := replicationLag(ctx, from, to, channel, position{}); err != nil {
-		return err
+// awaitLogEnd waits until the channels have applied everything that the source has committed so far, and returns that position.
+// Without channels it needs no binary log.
+func awaitLogEnd(ctx context.Context, from *server, to querier, channels []string, progress func(Lag)) (at position, err error) {
+	if len(channels) == 0 {
+		return at, nil
 	}
-	at, err := logEnd(ctx, from)
-	if err != nil {
-		return err
+	if at, err = logEnd(ctx, from); err != nil {
+		return at, err
 	}
-	return awaitPosition(ctx, from, to, channel, at, progress)
+	for _, name := range channels {
+		if err := awaitPosition(ctx, from, to, name, at, progress); err != nil {
+			return at, err
+		}
+	}
+	return at, nil
 }
 
 // CatchUp waits until the cluster has applied everything that the source had committed at the time of the call.
@@ -140,5 +147,9 @@ func CatchUp(ctx context.Context, o Options, channel string, progress func(Lag))
 	}
 	defer from.close()
 	defer to.close()
-	return awaitLogEnd(ctx, from, to, channel, progress)
+	if err := checkSource(ctx, from, to, channel); err != nil {
+		return err
+	}
+	_, err = awaitLogEnd(ctx, from, to, []string{channel}, progress)
+	return err
 }

@@ -47,8 +47,8 @@ func logEnd(ctx context.Context, q querier) (position, error) {
 	return p, err
 }
 
-// checkLog returns an error unless the source logs the changed rows of all the databases.
-func checkLog(ctx context.Context, q querier, databases []string) error {
+// checkLogged returns an error unless the source logs the changes of all the databases.
+func checkLogged(ctx context.Context, q querier, databases []string) error {
 	status, err := logStatus(ctx, q)
 	if err != nil {
 		return err
@@ -60,7 +60,12 @@ func checkLog(ctx context.Context, q querier, databases []string) error {
 			return fmt.Errorf("the source does not log changes of database %s: see its options binlog-do-db and binlog-ignore-db", db)
 		}
 	}
-	if err := checkRelayedChanges(ctx, q); err != nil {
+	return checkRelayedChanges(ctx, q)
+}
+
+// checkLog returns an error unless the source logs the changed rows of all the databases.
+func checkLog(ctx context.Context, q querier, databases []string) error {
+	if err := checkLogged(ctx, q, databases); err != nil {
 		return err
 	}
 	row, err := queryRow(ctx, q, "SELECT @@global.binlog_format AS format")
@@ -85,9 +90,19 @@ func checkRelayedChanges(ctx context.Context, q querier) error {
 	if err != nil || setting["Value"] != "OFF" {
 		return err
 	}
+	replica, err := isReplica(ctx, q)
+	if err == nil && replica {
+		err = errors.New("the source is a replica, and does not log what it applies: restart it with --log-slave-updates, " +
+			"use its own source, or run RESET REPLICA ALL on it")
+	}
+	return err
+}
+
+// isReplica reports whether a MySQL or MariaDB server has a replication channel.
+func isReplica(ctx context.Context, q querier) (bool, error) {
 	version, err := queryStrings(ctx, q, "SELECT VERSION()")
 	if err != nil || strings.Contains(version[0], "-Scree") {
-		return err
+		return false, err
 	}
 	query := "SHOW SLAVE STATUS"
 	if strings.Contains(version[0], "MariaDB") {
@@ -101,9 +116,5 @@ func checkRelayedChanges(ctx context.Context, q querier) error {
 		channels, err = queryRows(ctx, q,
 			"SHOW GLOBAL STATUS WHERE variable_name IN ('Slave_running', 'Slaves_running') AND value NOT IN ('OFF', '0')")
 	}
-	if err == nil && len(channels) > 0 {
-		err = errors.New("the source is a replica, and does not log what it applies: restart it with --log-slave-updates, " +
-			"use its own source, or run RESET REPLICA ALL on it")
-	}
-	return err
+	return len(channels) > 0, err
 }

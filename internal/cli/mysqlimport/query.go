@@ -29,6 +29,8 @@ type server struct {
 	pool *sql.DB
 	// optional has assignments to session variables that only some servers have.
 	optional []string
+	// identity is set for the source. All its connections must reach that server.
+	identity identity
 }
 
 func connect(ctx context.Context, config *mysql.Config, base sqlclient.Settings, optional ...string) (*server, error) {
@@ -59,6 +61,15 @@ func (s *server) open(ctx context.Context, statements ...string) (*sql.Conn, err
 	conn, err := s.pool.Conn(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if s.identity != (identity{}) {
+		now, err := readIdentity(ctx, conn)
+		if err == nil {
+			err = s.identity.checkSame(now)
+		}
+		if err != nil {
+			return nil, errors.Join(err, conn.Close())
+		}
 	}
 	for _, setting := range s.optional {
 		if err := exec(ctx, conn, "SET SESSION "+setting); err != nil && !isCode(err, codeUnknownVariable) {

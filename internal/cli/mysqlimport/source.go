@@ -54,9 +54,17 @@ func ParseURL(text string) (*Source, error) {
 
 // connect connects to the source, and overrides the global variables that would end a query or hide a part of its result.
 func (s *Source) connect(ctx context.Context) (*server, error) {
-	return connect(ctx, s.Server, sqlclient.Portable.With(sqlclient.Settings{"sql_big_selects": "1"}),
+	from, err := connect(ctx, s.Server, sqlclient.Portable.With(sqlclient.Settings{"sql_big_selects": "1"}),
 		"max_execution_time = 0", "max_statement_time = 0", "sql_auto_is_null = 0",
 		"show_gipk_in_create_table_and_information_schema = ON") // generated primary keys are in the log even if they are hidden
+	if err != nil {
+		return nil, err
+	}
+	if from.identity, err = readIdentity(ctx, from); err != nil {
+		from.close()
+		return nil, err
+	}
+	return from, nil
 }
 
 // systemDatabases are not migrated by default.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -37,11 +38,11 @@ func Switch(ctx context.Context, o Options) (*Cutover, error) {
 	if err != nil {
 		return nil, err
 	}
-	channel := ChannelOf(databases)
-	if err := awaitLogEnd(ctx, from, to, channel, nil); err != nil { // while the source is still writable
-		return nil, err
+	channels, err := checkFollowed(ctx, from, to, databases) // while the source is still writable
+	if err != nil {
+		return nil, fmt.Errorf("switch aborted; keep writing to the source: %w", err)
 	}
-	if err := checkRelayedChanges(ctx, from); err != nil {
+	if err := checkLogged(ctx, from, databases); err != nil {
 		return nil, err
 	}
 	if dangling, _, err := danglingKeys(ctx, from, databases); err != nil {
@@ -53,46 +54,137 @@ func Switch(ctx context.Context, o Options) (*Cutover, error) {
 	if err != nil {
 		return nil, fmt.Errorf("switch aborted; keep writing to the source: %w", err)
 	}
-	filtered, err := logFilterWarning(ctx, from)
+	warnings, err := sourceWarnings(ctx, o.Source, from, databases)
 	if err != nil {
 		return nil, fmt.Errorf("source: %w", err)
+	}
+	if unlisted != "" {
+		warnings = append(warnings, unlisted)
 	}
 	state, err := readOnlyState(ctx, from)
 	if err != nil {
 		return nil, fmt.Errorf("source: %w", err)
 	}
 	begin := time.Now()
-	at, err := drain(ctx, from, to, channel, state)
+	at, err := drain(ctx, from, to, databases, channels, state)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("switch aborted; keep writing to the source: %w", err), from.undo(ctx, state.restore...))
 	}
-	warnings, err := channelWarnings(ctx, to, channel) // they are dropped with the channel
+	stored, err := channelWarnings(ctx, to, channels) // they are dropped with the channels
 	if err == nil {
-		err = endReplication(ctx, from, to, channel, databases)
+		err = endReplication(ctx, from, to, channels, databases)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("the cluster has all changes and the source stays read-only, but the switch is incomplete: %w", err)
 	}
-	for _, w := range []string{filtered, unlisted} {
-		if w != "" {
-			warnings = append(warnings, w)
-		}
-	}
+	warnings = append(stored, warnings...)
 	return &Cutover{
 		Paused: time.Since(begin), Warning: state.warning, ChannelWarnings: warnings, End: fmt.Sprintf("%s:%d", at.file, at.offset),
 	}, nil
 }
 
-// channelWarnings returns the stored warnings of a channel.
-func channelWarnings(ctx context.Context, to querier, channel string) (messages []string, err error) {
-	if _, err := queryRow(ctx, to, "SHOW REPLICA STATUS FOR CHANNEL "+quoteText(channel)); err != nil {
+// checkFollowed returns the channels that replicate the databases. It fails unless they replicate all of them and nothing else from
+// this server, and the cluster has all their tables and views. It waits until the channels have caught up.
+func checkFollowed(ctx context.Context, from *server, to querier, databases []string) ([]string, error) {
+	t, err := readTopology(ctx, from, to)
+	if err != nil {
 		return nil, err
 	}
-	rows, err := queryRows(ctx, to, "SHOW WARNINGS")
-	for _, row := range rows {
-		messages = append(messages, row[2])
+	channels, err := t.exactChannels(databases)
+	if err != nil {
+		return nil, err
 	}
-	return messages, err
+	for _, name := range channels {
+		if err := checkSource(ctx, from, to, name); err != nil {
+			return nil, err
+		}
+	}
+	if _, err := awaitLogEnd(ctx, from, to, channels, nil); err != nil {
+		return nil, err
+	}
+	return channels, checkTablesExist(ctx, from, to, databases)
+}
+
+// checkTablesExist returns an error that names the databases, tables and views of the source that the cluster lacks.
+func checkTablesExist(ctx context.Context, from, to querier, databases []string) error {
+	existing, err := queryStrings(ctx, to, "SHOW DATABASES")
+	if err != nil {
+		return err
+	}
+	var missing []string
+	for _, db := range databases {
+		if !containsFold(existing, db) {
+			missing = append(missing, "database "+db)
+			continue
+		}
+		query := "SELECT IF(table_type = 'VIEW', 'view', 'table'), table_name FROM information_schema.tables" +
+			" WHERE table_schema = " + quoteText(db) + " ORDER BY 2"
+		there, err := queryRows(ctx, from, query)
+		if err != nil {
+			return fmt.Errorf("source: %w", err)
+		}
+		here, err := queryRows(ctx, to, query)
+		if err != nil {
+			return err
+		}
+		copies := map[object]bool{}
+		for _, row := range here {
+			copies[object{row[0], db, strings.ToLower(row[1])}] = true
+		}
+		for _, row := range there {
+			key := object{row[0], db, strings.ToLower(row[1])}
+			if !copies[key] {
+				missing = append(missing, object{row[0], db, row[1]}.String())
+			}
+			delete(copies, key) // one copy cannot stand for two names that differ in letter case
+		}
+	}
+	if len(missing) > 0 {
+		return fmt.Errorf("the cluster lacks %s: import the database again, or create what is missing and run --verify",
+			strings.Join(missing, ", "))
+	}
+	return nil
+}
+
+// sourceWarnings describes the changes and objects of the source that a switch cannot account for.
+func sourceWarnings(ctx context.Context, source *Source, from *server, databases []string) (warnings []string, err error) {
+	hidden, err := source.hiddenObjects(ctx, from, databases)
+	if err != nil {
+		return nil, err
+	}
+	for _, what := range hidden {
+		warnings = append(warnings, "The cluster may lack "+what)
+	}
+	filtered, err := logFilterWarning(ctx, from)
+	if err != nil {
+		return nil, err
+	}
+	if filtered != "" {
+		warnings = append(warnings, filtered)
+	}
+	replica, err := isReplica(ctx, from)
+	if replica {
+		warnings = append(warnings, "The source is a replica: its own source still accepts writes, "+
+			"and the cluster lacks those that this replica has not applied")
+	}
+	return warnings, err
+}
+
+// channelWarnings returns the stored warnings of the channels.
+func channelWarnings(ctx context.Context, to querier, channels []string) (messages []string, err error) {
+	for _, name := range channels {
+		if _, err := readChannel(ctx, to, name); err != nil {
+			return nil, err
+		}
+		rows, err := queryRows(ctx, to, "SHOW WARNINGS")
+		if err != nil {
+			return nil, err
+		}
+		for _, row := range rows {
+			messages = append(messages, row[2])
+		}
+	}
+	return messages, nil
 }
 
 // readOnly describes how to make the source read-only.
@@ -133,7 +225,7 @@ func readOnlyState(ctx context.Context, from querier) (state readOnly, err error
 }
 
 // drain makes the source read-only and waits until the cluster has applied all of its log. It returns the log's end.
-func drain(ctx context.Context, from, to querier, channel string, state readOnly) (at position, err error) {
+func drain(ctx context.Context, from *server, to querier, databases, channels []string, state readOnly) (at position, err error) {
 	// The server waits for running writes, and new ones queue behind it.
 	if err := exec(ctx, from, "SET SESSION lock_wait_timeout = 5", "SET GLOBAL "+state.variable+" = 1"); err != nil {
 		return at, fmt.Errorf("cannot make the source read-only: %w", err)
@@ -143,10 +235,20 @@ func drain(ctx context.Context, from, to querier, channel string, state readOnly
 	if _, err := checkNoPreparedXA(ctx, from); err != nil { // one may have been prepared since the first check
 		return at, err
 	}
-	if at, err = logEnd(ctx, from); err != nil {
+	if at, err = awaitLogEnd(ctx, from, to, channels, nil); err != nil {
 		return at, err
 	}
-	if err := awaitPosition(ctx, from, to, channel, at, nil); err != nil {
+	// Channels and tables may have changed since the first check, which can take as long as the cluster was behind.
+	t, err := readTopology(ctx, from, to)
+	if err != nil {
+		return at, err
+	}
+	if now, err := t.exactChannels(databases); err != nil {
+		return at, err
+	} else if !slices.Equal(now, channels) {
+		return at, errors.New("the cluster's channels have changed: run --switch again")
+	}
+	if err := checkTablesExist(ctx, from, to, databases); err != nil {
 		return at, err
 	}
 	after, err := logEnd(ctx, from)
@@ -159,11 +261,12 @@ func drain(ctx context.Context, from, to querier, channel string, state readOnly
 	return at, errors.New("the source's log has grown while it was read-only: if it is a replica, stop its replication first")
 }
 
-// endReplication removes the channel, and enables the events that are enabled at the source.
-func endReplication(ctx context.Context, from, to querier, channel string, databases []string) error {
-	err := exec(ctx, to, "STOP REPLICA FOR CHANNEL "+quoteText(channel), "RESET REPLICA ALL FOR CHANNEL "+quoteText(channel))
-	if err != nil {
-		return err
+// endReplication removes the channels, and enables the events that are enabled at the source.
+func endReplication(ctx context.Context, from, to querier, channels, databases []string) error {
+	for _, name := range channels {
+		if err := exec(ctx, to, removeChannel(name)...); err != nil {
+			return err
+		}
 	}
 	var failed []error
 	for _, db := range databases {

@@ -3,7 +3,6 @@ package mysqlimport
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -45,11 +44,13 @@ func Verify(ctx context.Context, o Options) (*Comparison, error) {
 	if err != nil {
 		return nil, err
 	}
+	channels, err := channelsFrom(ctx, from, to, databases)
+	if err != nil {
+		return nil, err
+	}
 	catchUp := func(ctx context.Context) error {
-		if err := awaitLogEnd(ctx, from, to, ChannelOf(databases), nil); !errors.Is(err, errNotFollowing) {
-			return err
-		}
-		return nil
+		_, err := awaitLogEnd(ctx, from, to, channels, nil)
+		return err
 	}
 	if err := catchUp(ctx); err != nil { // without blocking writes, so that little remains for later
 		return nil, err

@@ -1,0 +1,71 @@
+package move
+
+import (
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/internal/cli/mysqlimport"
+	"github.com/scree-db/scree/tests/mariadbtest"
+)
+
+func TestSwitchChecksChannels(t *testing.T) {
+	forEachSource(t, func(t *testing.T, f *fixture) {
+		const a, b, ab = "scree_a", "scree_b", "scree_a_scree_b"
+		var o mysqlimport.Options
+		for _, db := range []string{a, b, ab} {
+			o = f.database(t, db, "CREATE TABLE t (id INT PRIMARY KEY); CREATE VIEW v AS SELECT 1 AS one")
+		}
+		defer run(t, f.source, "SET GLOBAL read_only = 0")
+		of := func(databases ...string) mysqlimport.Options {
+			o.Source.Databases, o.Follow, o.Users = databases, true, true
+			return o
+		}
+		follow := func(databases ...string) string {
+			r, err := mysqlimport.Copy(t.Context(), of(databases...))
+			require.NoError(t, err)
+			return r.Channel
+		}
+		refused := func(want string, databases ...string) {
+			t.Helper()
+			_, err := mysqlimport.Switch(t.Context(), of(databases...))
+			require.ErrorContains(t, err, want)
+			require.Equal(t, "0", query(t, f.source, "SELECT @@read_only + 0"))
+		}
+		first := follow(a, b)
+		refused("does not follow this source for database "+ab, ab)
+		refused("also replicates "+b, a)
+		require.NotEqual(t, first, follow(ab))
+
+		if f.mariaDB {
+			addr := o.Source.Server.Addr
+			o.Source.Server.Addr = mariadbtest.Start(t, "--log-bin=bin", "--binlog-format=ROW")
+			other := mariadbtest.Connect(t, o.Source.Server.Addr)
+			run(t, other, "CREATE DATABASE "+ab)
+			for id, want := range map[int]string{8: "has server_id 8", 7: "the addressed server has no "} {
+				run(t, other, "SET GLOBAL server_id = "+strconv.Itoa(id))
+				refused(want, ab)
+			}
+			o.Source.Server.Addr = addr
+		}
+
+		channel := " FOR CHANNEL '" + first + "';"
+		ignore := func(tables string) {
+			run(t, f.cluster, "STOP REPLICA"+channel+"CHANGE REPLICATION FILTER REPLICATE_IGNORE_TABLE = ("+tables+")"+channel+
+				"START REPLICA"+channel)
+		}
+		ignore("scree_a.t")
+		refused("Replicate_Ignore_Table = scree_a.t", a, b)
+		ignore("")
+		run(t, f.cluster, "DROP VIEW scree_b.v")
+		refused("the cluster lacks view scree_b.v", a, b)
+		run(t, f.cluster, "CREATE VIEW scree_b.v AS SELECT 1 AS one")
+
+		run(t, f.source, "INSERT INTO scree_b.t VALUES (1); INSERT INTO "+ab+".t VALUES (2)")
+		_, err := mysqlimport.Switch(t.Context(), of(b, ab, a))
+		require.NoError(t, err)
+		f.requireSame(t, "SELECT * FROM scree_b.t, "+ab+".t AS u")
+		require.Empty(t, query(t, f.cluster, "SHOW REPLICA STATUS"))
+	})
+}
