@@ -68,6 +68,21 @@ func TestCreateSelectIngests(t *testing.T) {
 	require.Greater(t, c.ask(t, "select seq from t2 where id = 0"), int64(selectedRows))
 }
 
+// Each partition of a table that is created from a query has its own keys.
+func TestCreateSelectPartitions(t *testing.T) {
+	c := inDatabase(t)
+	for _, table := range []string{"a", "b"} {
+		c.exec(t, "create table "+table+" (primary key (id)) partition by hash (id) partitions 2 "+
+			"select id, '"+table+"' name from (select 1 id union all select 2 union all select 3) v")
+	}
+	require.Equal(t, int64(4), c.ask(t, "select count(distinct nullif(tidb_partition_id, 0)) from information_schema.partitions "+
+		"where table_schema = database()"))
+	c.exec(t, "alter table b truncate partition p1")
+	require.Equal(t, int64(3), c.ask(t, "select count(*) from a where name = 'a'"))
+	require.Equal(t, int64(2), c.ask(t, "select count(*) from a partition (p1)"))
+	require.Equal(t, int64(2), c.ask(t, "select sum(id) from b"))
+}
+
 // A CREATE TABLE ... SELECT that fails after it has ingested rows leaves neither the table nor its keys.
 func TestFailedCreateSelectLeavesNothing(t *testing.T) {
 	c := withSource(t)

@@ -162,6 +162,9 @@ func check(ctx context.Context, s Session, t *schema.Table) ([]message, error) {
 		return []message{statusOK}, err
 	}
 	var lines []message
+	if t.LacksPartitionIDs() {
+		lines = append(lines, message{"error", "The partitions have no ids and may share rows with other tables: copy the table"})
+	}
 	for _, ix := range t.Indexes {
 		if ix.Clustered {
 			continue // a clustered index is the table itself

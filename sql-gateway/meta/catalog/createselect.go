@@ -12,7 +12,7 @@ import (
 // CREATE TABLE ... SELECT writes its rows before the table becomes visible. It calls PrepareTable, then either PublishTable or
 // AbandonTable.
 
-// PrepareTable builds a table and reserves its id without adding it to the schema. It returns error 1050 if the name is in use.
+// PrepareTable builds a table and reserves its ids without adding it to the schema. It returns error 1050 if the name is in use.
 func (c *Catalog) PrepareTable(
 	ctx context.Context, db string, stmt *ast.CreateTableStmt, model schema.Model,
 ) (*schema.Table, []schema.Warning, error) {
@@ -33,8 +33,7 @@ func (c *Catalog) PrepareTable(
 	if err := c.Current().CheckNames(nil, t); err != nil {
 		return nil, nil, err
 	}
-	t.ID, err = c.reserved.reserveIDs(ctx, 1, func(txn Txn) (int64, error) { return (&edit{ctx: ctx, txn: txn}).newID() })
-	if err != nil {
+	if err := c.reserved.reserveTable(ctx, t); err != nil {
 		return nil, nil, err
 	}
 	c.reserved.prepare(t)
@@ -84,7 +83,7 @@ func (c *Catalog) AbandonTable(ctx context.Context, t *schema.Table) {
 	defer cancel()
 	c.ids.Forget(t.ID)
 	c.dropStats(t.ID)
-	if err := c.reserved.removeReserved(ctx, reservationPrefix, t.ID, 1); err != nil {
+	if err := c.reserved.removeReserved(ctx, reservationPrefix, t.ID, idCount(t)); err != nil {
 		c.reserved.remove(t.ID) // sweepAbandoned retries
 		c.log.Warn("cannot delete rows after a failed CREATE TABLE ... SELECT; retrying",
 			"table", t.DB+"."+t.Name, "id", t.ID, "err", err)

@@ -16,6 +16,23 @@ func (e *edit) assignIDs(t *schema.Table) (err error) {
 	return e.assignPartitionIDs(t.Partitioning.Partitions)
 }
 
+// idCount returns the number of ids that assignIDs assigns to t.
+func idCount(t *schema.Table) int64 {
+	if t.Partitioning == nil {
+		return 1
+	}
+	return 1 + int64(len(t.Partitioning.Partitions))
+}
+
+// reserveTable assigns consecutive ids to a table that is not in the schema yet and to its partitions, and reserves them.
+func (rs *reservations) reserveTable(ctx context.Context, t *schema.Table) error {
+	_, err := rs.reserveIDs(ctx, idCount(t), func(txn Txn) (int64, error) {
+		err := (&edit{ctx: ctx, txn: txn}).assignIDs(t)
+		return t.ID, err
+	})
+	return err
+}
+
 // assignPartitionIDs replaces each partition in list with a copy that has a new physical id.
 func (e *edit) assignPartitionIDs(list []*schema.Partition) error {
 	for i, p := range list {

@@ -39,7 +39,6 @@ type RestoredTable struct {
 	// IDs maps the physical ids in the backup to the new ones.
 	IDs      map[int64]int64
 	name     string // name after the restore
-	reserved int64  // number of reserved ids
 	counters []kvclient.Pair
 }
 
@@ -51,6 +50,10 @@ func (r *RestoredTable) As() schema.TableName { return schema.TableName{DB: r.DB
 func (c *Catalog) PrepareRestored(
 	ctx context.Context, from *Backup, old *schema.Table, as schema.TableName, parent func(schema.TableName) schema.TableName,
 ) (*RestoredTable, error) {
+	if old.LacksPartitionIDs() {
+		return nil, schema.NotSupported("RESTORE of %s.%s, whose partitions have no ids; restore the whole cluster instead",
+			old.DB, old.Name)
+	}
 	for _, name := range old.PolicyNames() {
 		if err := c.restorePolicy(ctx, from, name); err != nil {
 			return nil, err
@@ -65,30 +68,13 @@ func (c *Catalog) PrepareRestored(
 		key.RefDB, key.RefTable = now.DB, now.Name
 		t.ForeignKeys[i] = &key
 	}
-	r := &RestoredTable{Table: t, IDs: make(map[int64]int64), name: as.Name, reserved: 1}
-	if t.Partitioning != nil {
-		r.reserved += int64(len(t.Partitioning.Partitions))
-	}
-	var err error
-	t.ID, err = c.reserved.reserveIDs(ctx, r.reserved, func(txn Txn) (int64, error) {
-		e, last := &edit{ctx: ctx, txn: txn}, int64(0)
-		for range r.reserved {
-			if last, err = e.newID(); err != nil {
-				return 0, err
-			}
-		}
-		return last - r.reserved + 1, nil
-	})
-	if err != nil {
+	if err := c.reserved.reserveTable(ctx, t); err != nil {
 		return nil, err
 	}
-	r.IDs[old.ID] = t.ID
-	if t.Partitioning != nil {
-		for i, p := range t.Partitioning.Partitions {
-			fresh := *p
-			fresh.ID = t.ID + 1 + int64(i)
-			r.IDs[p.ID], t.Partitioning.Partitions[i] = fresh.ID, &fresh
-		}
+	r := &RestoredTable{Table: t, IDs: map[int64]int64{old.ID: t.ID}, name: as.Name}
+	fresh := t.PhysicalIDs()
+	for i, id := range old.PhysicalIDs() {
+		r.IDs[id] = fresh[i]
 	}
 	for _, prefix := range []string{autoIncPrefix, rowIDPrefix} {
 		val, err := from.meta.Get(ctx, metaKey(prefix, old.ID))
@@ -149,7 +135,7 @@ func (c *Catalog) PublishRestored(ctx context.Context, r *RestoredTable) (warnin
 func (c *Catalog) AbandonRestored(ctx context.Context, r *RestoredTable) {
 	ctx, cancel := afterwards(ctx)
 	defer cancel()
-	if err := c.reserved.removeReserved(ctx, reservationPrefix, r.ID, r.reserved); err != nil {
+	if err := c.reserved.removeReserved(ctx, reservationPrefix, r.ID, idCount(r.Table)); err != nil {
 		c.reserved.remove(r.ID) // sweepAbandoned retries
 		c.log.Warn("cannot delete rows after a failed table restore; retrying", "table", r.DB+"."+r.name, "id", r.ID, "err", err)
 	}

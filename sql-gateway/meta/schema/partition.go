@@ -135,6 +135,12 @@ func (t *Table) PhysicalIDs() []int64 {
 	return ids
 }
 
+// LacksPartitionIDs reports whether CREATE TABLE ... SELECT of 0.3.0 or earlier has left the partitions with the ID 0. All such
+// partitions of a cluster share their rows.
+func (t *Table) LacksPartitionIDs() bool {
+	return t.Partitioning != nil && slices.Contains(t.PhysicalIDs(), 0)
+}
+
 // HasPartitionsOf reports whether t still has all physical IDs of old, an earlier definition of the table. It is always true if
 // neither is partitioned.
 func (t *Table) HasPartitionsOf(old *Table) bool {
