@@ -39,6 +39,7 @@ func (e txnControl) run() error {
 		if !txn.MultiStatement() {
 			return nil
 		}
+		txn.ReadOnly() // resolves the access mode, in case this statement starts the transaction
 		open, err := e.transaction(e.ctx)
 		if err == nil {
 			open.SetSavepoint(stmt.Name)
