@@ -44,7 +44,7 @@ func (e *execution) call(stmt *ast.CallStmt) (*result, error) {
 	}
 	for i, v := range out {
 		if v != nil && !sent[i] {
-			e.s.userVars[into[i]] = newUserVar(v.Datum, v.Type)
+			e.s.setUserVar(into[i], newUserVar(v.Datum, v.Type))
 			out[i] = nil
 		}
 	}

@@ -28,16 +28,19 @@ func (e command) run() error {
 		_, err := stmt.Run(e.ctx, e.s.programHost(e.ctx, e.w, nil), new(program.Frame))
 		return err
 	case *ast.PrepareStmt:
+		e.s.stateChanges++
 		return e.prepare(stmt)
 	case *ast.DeallocateStmt:
 		return e.deallocate(stmt)
 	case *ast.KillStmt:
 		return e.kill(stmt)
 	case *ast.SetResourceGroupStmt:
+		e.s.stateChanges++
 		return e.s.setResourceGroup(stmt.Name.O)
 	case *ast.DropQueryWatchStmt:
 		return queryWatch(e).remove(stmt)
 	case *ast.SetRoleStmt:
+		e.s.stateChanges++
 		return e.s.setRole(stmt)
 	case *ast.FlushStmt:
 		return e.flush(stmt)

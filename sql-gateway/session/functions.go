@@ -57,7 +57,7 @@ func (f functions) UserVar(name string) (datum.Datum, *tipb.FieldType) {
 // SetUserVar implements expr.Session.
 func (f functions) SetUserVar(name string, val datum.Datum, ft *tipb.FieldType) {
 	f.e.saveUserVars()
-	f.e.s.userVars[name] = newUserVar(val, ft)
+	f.e.s.setUserVar(name, newUserVar(val, ft))
 }
 
 // saveUserVars saves the user variables before the statement first changes them, so that a retry can start from the same values.

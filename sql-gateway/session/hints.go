@@ -80,6 +80,9 @@ func (a *hintScope) set(v hint.SetVar) error {
 		return err
 	}
 	s := a.s
+	if err := s.checkTextVariable(v.Name, val); err != nil {
+		return err
+	}
 	if !a.changed {
 		a.changed, a.vars, a.mode, a.location = true, s.vars, s.parser.mode, s.location
 		s.vars = s.vars.Clone()

@@ -33,7 +33,11 @@ func (b wireBackend) Open(ctx context.Context, c *wire.Conn) (wire.Session, erro
 		ses.Close()
 		return nil, err
 	}
-	if err := ses.initConnect(ctx); err != nil {
+	err := ses.initConnect(ctx)
+	if err == nil {
+		err = ses.startRelayed(ctx)
+	}
+	if err != nil {
 		ses.Close()
 		b.srv.log.Warn("init_connect failed", "connection", c.ID(), "user", ses.user(), "err", err)
 		db := "unconnected"

@@ -241,7 +241,7 @@ func (h *programHost) SetUserVar(name string, v program.Value) {
 		functions{h.outer}.SetUserVar(name, v.Datum, v.Type)
 		return
 	}
-	h.s.userVars[name] = newUserVar(v.Datum, v.Type)
+	h.s.setUserVar(name, newUserVar(v.Datum, v.Type))
 }
 
 // Diagnose implements program.Host. It returns false for errors that condition handlers must not catch, because they end the whole

@@ -44,6 +44,9 @@ type Session struct {
 	slow     time.Duration // long_query_time, if slowSet
 	slowSet  bool
 
+	utf8Only     bool   // see checkTextVariable
+	stateChanges uint64 // see wire.SessionState.Changes
+
 	groups    resourceGroups
 	txn       *transaction.State
 	temporary ddl.TemporaryTables

@@ -29,7 +29,7 @@ func (t setTarget) Eval(node ast.ExprNode) (datum.Datum, *tipb.FieldType, error)
 
 // SetUser implements sysvar.Target.
 func (t setTarget) SetUser(name string, val datum.Datum, ft *tipb.FieldType) {
-	t.e.s.userVars[name] = newUserVar(val, ft)
+	t.e.s.setUserVar(name, newUserVar(val, ft))
 }
 
 // Get implements sysvar.Target.
@@ -58,6 +58,12 @@ func (t setTarget) Apply(name, val string) error {
 	e, s := t.e, t.e.s
 	if err := s.srv.replication.checkLogSetting(name, val); err != nil {
 		return err
+	}
+	if err := s.checkTextVariable(name, val); err != nil {
+		return err
+	}
+	if name != "autocommit" && val != s.vars.Text(name) {
+		s.stateChanges++
 	}
 	switch name {
 	case "autocommit":

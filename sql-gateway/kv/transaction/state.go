@@ -356,6 +356,9 @@ func (s *State) SetNext(change func(*Characteristics)) error {
 	return nil
 }
 
+// Next returns the characteristics that SET TRANSACTION has specified and no transaction has used yet.
+func (s *State) Next() Characteristics { return s.next }
+
 // EndNext clears the isolation level and access mode that SET TRANSACTION specified. The session calls it after an autocommit
 // statement, which was the transaction that they applied to.
 func (s *State) EndNext() { s.next.Isolation, s.next.ReadOnly = "", "" }

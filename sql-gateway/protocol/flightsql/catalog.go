@@ -30,12 +30,12 @@ func metadataInfo(d *flight.FlightDescriptor, schema *arrow.Schema) (*flight.Fli
 	}, nil
 }
 
-// queryRows runs a query and calls do with each row as strings. NULL becomes the empty string.
+// queryRows runs a SELECT and calls do with each row as strings, whatever sql_select_limit is. NULL becomes the empty string.
 func (c *client) queryRows(ctx context.Context, do func(row []string) error, text string, args ...any) error {
-	return c.queryRowsIn(ctx, "", do, text, args...)
+	return c.queryRowsIn(ctx, "", do, text+" LIMIT 9223372036854775807", args...)
 }
 
-// queryRowsIn is queryRows in the transaction txn.
+// queryRowsIn runs any statement in the transaction txn, and calls do as queryRows does.
 func (c *client) queryRowsIn(ctx context.Context, txn string, do func(row []string) error, text string, args ...any) error {
 	r, err := c.run(ctx, txn, statement(text, args...))
 	if err != nil {
@@ -105,17 +105,20 @@ func (s *Service) DoGetDBSchemas(ctx context.Context, q flightsql.GetDBSchemas) 
 			return nil
 		}
 		return clientOf(ctx).queryRows(ctx, add,
-			`SELECT catalog_name, schema_name FROM information_schema.schemata WHERE schema_name LIKE ? ORDER BY schema_name`,
+			`SELECT catalog_name, schema_name FROM information_schema.schemata WHERE schema_name LIKE ? ESCAPE '!' ORDER BY schema_name`,
 			pattern(q.GetDBSchemaFilterPattern()))
 	})
 }
 
-// pattern returns the LIKE pattern of a filter. A nil filter matches all names.
+// patternEscapes replaces the escape character of a filter, because the meaning of a backslash in LIKE depends on sql_mode.
+var patternEscapes = strings.NewReplacer(`\\`, `\`, `\%`, `!%`, `\_`, `!_`, `\!`, `!!`, `!`, `!!`)
+
+// pattern returns the pattern of a filter for LIKE with ESCAPE '!'. A nil filter matches all names.
 func pattern(filter *string) string {
 	if filter == nil {
 		return "%"
 	}
-	return *filter
+	return patternEscapes.Replace(*filter)
 }
 
 // GetFlightInfoTables implements flightsql.Server.
@@ -142,7 +145,7 @@ const (
 func (s *Service) DoGetTables(ctx context.Context, q flightsql.GetTables) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	c := clientOf(ctx)
 	text := `SELECT table_catalog, table_schema, table_name, table_type FROM information_schema.tables` +
-		` WHERE table_schema LIKE ? AND table_name LIKE ?`
+		` WHERE table_schema LIKE ? ESCAPE '!' AND table_name LIKE ? ESCAPE '!'`
 	args := []any{pattern(q.GetDBSchemaFilterPattern()), pattern(q.GetTableNameFilterPattern())}
 	types := q.GetTableTypes()
 	if len(types) > 0 {

@@ -17,6 +17,9 @@ import (
 // resultsMax bounds the number of unread results of a client.
 const resultsMax = 100
 
+var errStateLost = status.Error(codes.NotFound,
+	"the session was lost with its state (USE, variables, temporary tables, locks or PREPARE): close the session or reconnect")
+
 // client is one authenticated user on one gRPC connection. Requests without a transaction id run in its main session, and thus in
 // the transaction that is open there: drivers send no id with bulk ingestion, metadata requests and prepared statements. While the
 // main session has a transaction, further transactions and ad hoc statements without an id get another session.
@@ -33,7 +36,7 @@ type client struct {
 
 	mu       sync.Mutex
 	main     *session // nil if it was lost and has not been replaced yet
-	broken   bool     // main was lost in a transaction that SQL had begun, or with autocommit off
+	broken   error    // set if main was lost with state that a new session would not have
 	sessions []*session
 	lost     map[string]bool     // transactions whose session was lost, until the client ends them or begins another
 	txns     map[string]*session // by transaction handle
@@ -59,7 +62,7 @@ func (c *client) close() {
 	c.main, c.sessions, c.results = nil, nil, make(map[string]*result)
 	clear(c.txns)
 	clear(c.lost)
-	c.broken = false
+	c.broken = nil
 	clear(c.prepared)
 	c.mu.Unlock()
 	for _, s := range sessions {
@@ -90,8 +93,8 @@ func (c *client) session(ctx context.Context, txn string) (*session, error) {
 
 // mainSession returns the main session, and replaces it if it was lost. The caller holds c.mu.
 func (c *client) mainSession(ctx context.Context) (s *session, err error) {
-	if c.broken {
-		return nil, errSQLTxnLost
+	if c.broken != nil {
+		return nil, c.broken
 	}
 	if c.main == nil {
 		c.main, err = c.addSession(ctx, false)
@@ -121,7 +124,13 @@ func (c *client) dropSession(s *session) {
 	defer c.mu.Unlock()
 	c.sessions = slices.DeleteFunc(c.sessions, func(other *session) bool { return other == s })
 	if c.main == s {
-		c.main, c.broken = nil, !c.inTransaction(s) && !s.autocommits()
+		c.main = nil
+		switch {
+		case !c.inTransaction(s) && !s.autocommits():
+			c.broken = errSQLTxnLost
+		case !s.replaceable(c.login):
+			c.broken = errStateLost
+		}
 	}
 	for txn, taken := range c.txns {
 		if taken == s {

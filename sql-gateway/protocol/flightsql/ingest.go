@@ -24,6 +24,12 @@ var (
 	errTableDenied = &mysql.MySQLError{Number: 1142}
 )
 
+// errNextReadOnly refuses an ingestion whose preparatory statements would use up a pending SET TRANSACTION READ ONLY.
+var errNextReadOnly = &mysql.MySQLError{
+	Number: 1792, SQLState: [5]byte{'2', '5', '0', '0', '6'},
+	Message: "Cannot execute statement in a READ ONLY transaction: SET TRANSACTION has made the next transaction read-only",
+}
+
 // ingestion is one bulk ingestion. Either all of its rows arrive, or the table stays as it was.
 type ingestion struct {
 	c         *client
@@ -71,6 +77,9 @@ func (s *Service) DoPutCommandStatementIngest(
 		return 0, err
 	}
 	defer sess.txnLock.release()
+	if !in.temporary && sess.state.Load().NextReadOnly {
+		return 0, errNextReadOnly
+	}
 	exists, err := in.exists(ctx, table)
 	switch {
 	case err != nil:

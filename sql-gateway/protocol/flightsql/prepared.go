@@ -13,6 +13,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/memory"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // prepared is a prepared statement of a client. Concurrent calls may share it. mu guards the fields below it; the others are
@@ -76,11 +78,11 @@ func (c *client) statement(handle []byte) (*prepared, error) {
 
 // execution returns a function that runs the statement with args in session s. It first prepares the statement there if necessary.
 func (p *prepared) execution(s *session, args []any) execution {
-	return func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
+	return func(ctx context.Context, _ *sql.Conn) (sql.Result, error) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		if p.session != s {
-			st, err := conn.PrepareContext(ctx, p.text)
+			st, err := p.prepareAgain(ctx, s)
 			if err != nil {
 				return nil, err
 			}
@@ -91,6 +93,28 @@ func (p *prepared) execution(s *session, args []any) execution {
 		defer func() { s.typed = nil }()
 		return p.st.ExecContext(ctx, plain...)
 	}
+}
+
+// prepareAgain prepares the statement in another session, with the default database of its first preparation. The caller holds the
+// session's lock.
+func (p *prepared) prepareAgain(ctx context.Context, s *session) (*sql.Stmt, error) {
+	current := s.state.Load().Database
+	switch {
+	case p.database == "" || p.database == current:
+		return s.conn.PrepareContext(ctx, p.text)
+	case current == "": // USE could not be undone
+		return nil, status.Errorf(codes.FailedPrecondition,
+			"the statement was prepared in database %s, and this session has no database: prepare it again", p.database)
+	}
+	if _, err := s.conn.ExecContext(ctx, "USE "+sqlquote.Identifier(p.database)); err != nil {
+		return nil, err
+	}
+	st, err := s.conn.PrepareContext(ctx, p.text)
+	if _, failed := s.conn.ExecContext(ctx, "USE "+sqlquote.Identifier(current)); failed != nil {
+		s.close() // it must not continue in the wrong database
+		return nil, failed
+	}
+	return st, err
 }
 
 // transaction returns the transaction id with which p runs: that of its preparation until that transaction ends, and none
@@ -209,6 +233,9 @@ func (c *client) executePrepared(
 	}
 	err = c.inSession(ctx, txn, func(s *session) error {
 		_, err := s.exec(ctx, txn, func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
+			if err := conn.PingContext(ctx); err != nil { // detects a lost session while the parameters are still unread
+				return nil, err
+			}
 			m := &batchUpdate{ctx: ctx, conn: conn, p: p, s: s}
 			err := m.end(rows(m.add))
 			affected = m.affected

@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"errors"
 	"net"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -34,6 +35,14 @@ type session struct {
 	managed  atomic.Bool   // txn is set
 	sqlTxn   atomic.Bool   // the last execution left a transaction open that SQL statements have begun
 
+	state   atomic.Pointer[wire.SessionState] // after the last command
+	initial wire.SessionState                 // before the client's first statement; immutable
+	login   *login                            // with which the session was opened; immutable
+
+	// leader is the main session, from which a separate session copies settings; see follow. lock guards copied.
+	leader atomic.Pointer[session]
+	copied wire.SessionState
+
 	// txnLock keeps txn from changing between the statements of an ingestion. It is acquired before lock.
 	txnLock sessionLock
 
@@ -48,12 +57,14 @@ type description struct {
 	params     int
 	paramTypes []*tipb.FieldType // nil where the type cannot be inferred
 	columns    []wire.Column
-	decimal128 bool // the client cannot read decimal256
+	database   string // the default database at the time
+	decimal128 bool   // the client cannot read decimal256
 }
 
 // openSession connects to the gateway and logs in.
 func openSession(ctx context.Context, g Gateway, l *login) (*session, error) {
-	s := &session{gateway: g}
+	s := &session{gateway: g, login: l}
+	s.state.Store(new(wire.SessionState))
 	cfg := mysql.NewConfig()
 	cfg.User, cfg.Passwd, cfg.DBName = l.user, l.password, l.database
 	cfg.Net, cfg.Addr, cfg.Logger = "relay", "gateway", &mysql.NopLogger{}
@@ -62,6 +73,7 @@ func openSession(ctx context.Context, g Gateway, l *login) (*session, error) {
 		conn, s.id = g.Relay(&wire.Relay{
 			Addr: l.addr, TLS: l.tls, Results: s, Bind: s.bindTyped,
 			Status: func(flags uint16) { s.status.Store(uint32(flags)) }, ManagesTransaction: s.managed.Load,
+			State: func(state wire.SessionState) { s.state.Store(&state) },
 		})
 		return conn, nil
 	}
@@ -77,7 +89,18 @@ func openSession(ctx context.Context, g Gateway, l *login) (*session, error) {
 		s.close()
 		return nil, err
 	}
+	s.initial = *s.state.Load()
+	s.copied = s.initial
 	return s, nil
+}
+
+// replaceable reports whether a new session of login l would have the same state, apart from the transaction.
+func (s *session) replaceable(l *login) bool {
+	state, database := s.state.Load(), l.database
+	if l.database == s.login.database {
+		database = s.initial.Database // init_connect may have chosen it
+	}
+	return state.Changes == s.initial.Changes && (!state.Holds || s.initial.Holds) && strings.EqualFold(state.Database, database)
 }
 
 // close kills the running statement and closes the session.
@@ -130,7 +153,11 @@ func (s *session) run(ctx, life context.Context, txn string, execute execution) 
 	go func() {
 		defer s.lock.release()
 		stop := context.AfterFunc(r.ctx, func() { s.kill(r) })
-		done, err := execute(context.WithoutCancel(life), s.conn) // the driver would close the connection on cancellation
+		var done sql.Result
+		err := s.follow(context.WithoutCancel(life)) // the driver would close the connection on cancellation
+		if err == nil {
+			done, err = execute(context.WithoutCancel(life), s.conn)
+		}
 		stop()
 		s.setCurrent(nil)
 		err = s.settle(context.WithoutCancel(life), err)
@@ -184,7 +211,7 @@ func (s *session) prepare(ctx context.Context, txn, text string) (*sql.Stmt, des
 	}
 	defer s.lock.release()
 	st, err := s.conn.PrepareContext(context.WithoutCancel(ctx), text)
-	s.described.decimal128 = decimal128
+	s.described.decimal128, s.described.database = decimal128, s.state.Load().Database
 	return st, s.described, err
 }
 

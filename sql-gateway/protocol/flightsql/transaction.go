@@ -12,6 +12,8 @@ import (
 	protocol "github.com/pingcap/tidb/pkg/parser/mysql"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 var (
@@ -86,15 +88,45 @@ func (s *Service) BeginTransaction(ctx context.Context, _ flightsql.ActionBeginT
 func (c *client) freeSession(ctx context.Context, busy func(*session) bool) (*session, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if s, err := c.mainSession(ctx); err != nil || !busy(s) {
-		return s, err
+	main, err := c.mainSession(ctx)
+	if err != nil || !busy(main) {
+		return main, err
 	}
 	for _, s := range c.sessions {
 		if !busy(s) {
+			s.leader.Store(main)
 			return s, nil
 		}
 	}
-	return c.addSession(ctx, true)
+	s, err := c.addSession(ctx, true)
+	if err == nil {
+		s.leader.Store(main)
+	}
+	return s, err
+}
+
+// follow copies the main session's database, time_zone and sql_mode to a separate session that has no transaction, if they have
+// changed since the last copy. The caller holds the session's lock.
+func (s *session) follow(ctx context.Context) error {
+	leader := s.leader.Load()
+	if leader == nil || s.txn != "" {
+		return nil
+	}
+	want := *leader.state.Load()
+	if want.Database != s.copied.Database && want.Database != "" {
+		if _, err := s.conn.ExecContext(ctx, "USE "+sqlquote.Identifier(want.Database)); err != nil {
+			return err
+		}
+	}
+	for _, v := range [][3]string{{"time_zone", want.TimeZone, s.copied.TimeZone}, {"sql_mode", want.SQLMode, s.copied.SQLMode}} {
+		if name, value, last := v[0], v[1], v[2]; value != last {
+			if _, err := s.conn.ExecContext(ctx, "SET "+name+" = ?", value); err != nil {
+				return err
+			}
+		}
+	}
+	s.copied = want
+	return nil
 }
 
 func (c *client) inTransaction(s *session) bool {

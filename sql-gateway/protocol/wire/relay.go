@@ -23,9 +23,27 @@ type Relay struct {
 	// Status, if not nil, receives the session's SERVER_STATUS_ flags before the response to a command is sent, also if that is an
 	// error.
 	Status func(flags uint16)
+	// State, if not nil, is called with Status, provided that the session implements StateReporter.
+	State func(SessionState)
 	// ManagesTransaction, if not nil, reports whether the service has a transaction open on behalf of its client. It is called while
 	// the service waits for a response.
 	ManagesTransaction func() bool
+}
+
+// SessionState describes to a relaying service what a new session would not have.
+type SessionState struct {
+	Database, TimeZone, SQLMode string
+	// Changes counts the changes of variables other than autocommit, roles, the resource group and SQL prepared statements.
+	Changes uint64
+	// Holds is true if the session has locks or a pending SET TRANSACTION, or has had temporary tables.
+	Holds bool
+	// NextReadOnly is true if SET TRANSACTION has made the next transaction read-only.
+	NextReadOnly bool
+}
+
+// StateReporter is a Session that can describe its state.
+type StateReporter interface {
+	RelayState() SessionState
 }
 
 // Results receives the result sets of a relayed connection. On the connection itself, an OK packet replaces each result set. The
@@ -43,6 +61,9 @@ type Results interface {
 // Relay marks the connection as relayed for the client r. It must be called before Serve.
 func (c *Conn) Relay(r *Relay) { c.relay = r }
 
+// Relayed reports whether a service speaks on behalf of the client.
+func (c *Conn) Relayed() bool { return c != nil && c.relay != nil }
+
 // InManagedTransaction reports whether the relaying service has a transaction open, which depends on autocommit staying off.
 func (c *Conn) InManagedTransaction() bool {
 	return c != nil && c.relay != nil && c.relay.ManagesTransaction != nil && c.relay.ManagesTransaction()
@@ -50,8 +71,14 @@ func (c *Conn) InManagedTransaction() bool {
 
 // relayStatus reports the session's status to the relaying service, if there is one.
 func (c *Conn) relayStatus() {
-	if c.relay != nil && c.relay.Status != nil && c.session != nil {
+	if c.relay == nil || c.session == nil {
+		return
+	}
+	if c.relay.Status != nil {
 		c.relay.Status(c.session.Status())
+	}
+	if s, ok := c.session.(StateReporter); ok && c.relay.State != nil {
+		c.relay.State(s.RelayState())
 	}
 }
 
