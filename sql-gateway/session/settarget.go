@@ -62,7 +62,7 @@ func (t setTarget) Apply(name, val string) error {
 	if err := s.checkTextVariable(name, val); err != nil {
 		return err
 	}
-	if name != "autocommit" && val != s.vars.Text(name) {
+	if name != "autocommit" && name != "wait_timeout" && val != s.vars.Text(name) {
 		s.stateChanges++
 	}
 	switch name {

@@ -67,6 +67,7 @@ func TestPreparedUpdateSurvivesStatelessSession(t *testing.T) {
 	c.exec("USE elsewhere")
 	insert := c.prepared(c.Prepare(c.ctx, "INSERT INTO survivor VALUES (?)"))
 	c.exec("USE test")
+	c.exec("SET wait_timeout = 1000")
 	require.NoError(t, c.begin().Commit(c.ctx))
 	other.endSession(c.connectionID())
 	require.Equal(t, codes.OK, c.update(insert, "1", "2"))

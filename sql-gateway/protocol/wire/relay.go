@@ -33,7 +33,7 @@ type Relay struct {
 // SessionState describes to a relaying service what a new session would not have.
 type SessionState struct {
 	Database, TimeZone, SQLMode string
-	// Changes counts the changes of variables other than autocommit, roles, the resource group and SQL prepared statements.
+	// Changes counts the changes of variables (except autocommit and wait_timeout), roles, the resource group and PREPARE.
 	Changes uint64
 	// Holds is true if the session has locks or a pending SET TRANSACTION, or has had temporary tables.
 	Holds bool
