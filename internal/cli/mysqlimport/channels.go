@@ -90,17 +90,17 @@ func (t *topology) carries(c channel, db string) bool {
 		return false
 	case names("Replicate_Rewrite_DB", ",", ")"), names("Replicate_Do_Table", ",", "."), names("Replicate_Wild_Do_Table", ",", "."):
 		return true
-	case c["Replicate_Do_Table"]+c["Replicate_Wild_Do_Table"] != "" && !hasDatabasePattern(c["Replicate_Wild_Do_Table"]):
+	case c["Replicate_Do_Table"]+c["Replicate_Wild_Do_Table"] != "" && !hasPatternFor(c["Replicate_Wild_Do_Table"], db):
 		return false
 	}
 	return c.source() == t.source
 }
 
-// hasDatabasePattern reports whether a list of table patterns has % in the name of a database.
-func hasDatabasePattern(list string) bool {
-	return slices.ContainsFunc(strings.Split(list, ","), func(pattern string) bool {
-		db, _, _ := strings.Cut(pattern, ".")
-		return strings.Contains(db, "%")
+// hasPatternFor reports whether the database part of one of a list of table patterns matches db.
+func hasPatternFor(list, db string) bool {
+	return slices.ContainsFunc(strings.Split(strings.ToLower(list), ","), func(pattern string) bool {
+		databases, _, _ := strings.Cut(pattern, ".")
+		return matchesDatabase([]rune(databases), []rune(strings.ToLower(db)))
 	})
 }
 

@@ -58,3 +58,14 @@ func TestObsoleteChannels(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []string{"old"}, names)
 }
+
+func TestWildcardChannelBlocksMatchingDatabases(t *testing.T) {
+	c := testChannel("wild", "")
+	c["Replicate_Wild_Do_Table"] = `my%.%,a_c.t%,x\_y.%,p+.%`
+	for db, blocked := range map[string]bool{
+		"my": true, "MyShop": true, "kimy353": false, "abc": true, "abcd": false, "x_y": true, "xzy": false, "p+": true, "pp": false,
+	} {
+		_, err := testTopology(c).obsoleteChannels([]string{db})
+		require.Equal(t, blocked, err != nil, db)
+	}
+}

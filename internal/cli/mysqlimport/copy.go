@@ -166,11 +166,20 @@ func (c *copier) prepareTarget(ctx context.Context) error {
 		}
 	}
 	t, err := readTopology(ctx, c.from, c.to)
+	var obsolete []string
 	if err == nil {
-		_, err = t.obsoleteChannels(c.result.Databases)
+		obsolete, err = t.obsoleteChannels(c.result.Databases)
 	}
 	if err != nil && (c.Follow || !isCode(err, codeSpecificAccessDenied)) { // --once needs no replication privilege
 		return err
+	}
+	if !c.Follow { // otherwise startReplication replaces them
+		for _, name := range obsolete {
+			if err := exec(ctx, c.to, removeChannel(name)...); err != nil {
+				return fmt.Errorf("remove channel %s of an earlier import: %w", quoteText(name), err)
+			}
+			c.result.addNote("The stopped channel %s of an earlier import was removed.", quoteText(name))
+		}
 	}
 	return exec(ctx, c.to, targetSettings...)
 }
