@@ -53,6 +53,9 @@ func (e *execution) backUpOrRestore(stmt, as *ast.BRIEStmt) (*result, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := e.warnChannelsOfRestore(to); err != nil {
+		return nil, err
+	}
 	done, err := e.restoreTables(location, at, names, to)
 	if err != nil {
 		return nil, err

@@ -31,6 +31,9 @@ func (c schemaChange) run() (wire.OK, error) {
 	if err := s.srv.jobs.placement.checkSupported(c.ctx, c.node); err != nil {
 		return wire.OK{}, err
 	}
+	if err := c.warnChannelsOfRemoval(); err != nil {
+		return wire.OK{}, err
+	}
 	ok, err := stmt.Run(c.ctx)
 	if err == nil {
 		c.syncPlacement()

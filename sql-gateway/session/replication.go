@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -192,10 +193,16 @@ func (e channelControl) change(edit *replica.Edit, stmt *dialect.ReplicationStmt
 		if stmt.All {
 			return edit.Drop(name)
 		}
-		return edit.SetPosition(name, replica.Position{})
+		return errors.Join(edit.SetPosition(name, replica.Position{}), e.warnChannel(edit, ch, "RESET REPLICA discarded the position"))
 	}
+	before := ch.Filter
 	if err := setFilter(&ch.Filter, stmt.Options); err != nil {
 		return err
+	}
+	if !reflect.DeepEqual(before, ch.Filter) {
+		if err := e.warnChannel(edit, ch, "CHANGE REPLICATION FILTER changed the filters"); err != nil {
+			return err
+		}
 	}
 	return edit.Put(ch)
 }
@@ -298,6 +305,7 @@ func (e channelControl) changeSource(edit *replica.Edit, stmt *dialect.Replicati
 	if err != nil {
 		return err
 	}
+	ignored := ch.IgnoreServers
 	before, set := at, sourceOptions{ch: ch, at: &at, host: ch.Host, port: ch.Port}
 	for _, o := range stmt.Options {
 		if err := set.apply(o); err != nil {
@@ -308,7 +316,13 @@ func (e channelControl) changeSource(edit *replica.Edit, stmt *dialect.Replicati
 		return err
 	}
 	if at != before {
-		if err := edit.SetPosition(ch.Name, at); err != nil {
+		action := fmt.Sprintf("CHANGE REPLICATION SOURCE replaced the position %s:%d", before.File, before.Pos)
+		if err := errors.Join(edit.SetPosition(ch.Name, at), e.warnChannel(edit, ch, action)); err != nil {
+			return err
+		}
+	}
+	if !slices.Equal(ignored, ch.IgnoreServers) {
+		if err := e.warnChannel(edit, ch, "CHANGE REPLICATION SOURCE changed IGNORE_SERVER_IDS"); err != nil {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/cli/mysqlimport"
+	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
 	"github.com/scree-db/scree/tests/mariadbtest"
 )
 
@@ -67,5 +68,34 @@ func TestSwitchChecksChannels(t *testing.T) {
 		require.NoError(t, err)
 		f.requireSame(t, "SELECT * FROM scree_b.t, "+ab+".t AS u")
 		require.Empty(t, query(t, f.cluster, "SHOW REPLICA STATUS"))
+	})
+}
+
+// A channel's position belongs to the copy that it was created for.
+func TestReplacedDatabase(t *testing.T) {
+	forEachSource(t, func(t *testing.T, f *fixture) {
+		o := f.database(t, "scree_replaced", "CREATE TABLE t (id INT PRIMARY KEY)")
+		defer run(t, f.source, "SET GLOBAL read_only = 0")
+		copyWith := func(follow bool) {
+			o.Follow = follow
+			_, err := mysqlimport.Copy(t.Context(), o)
+			require.NoError(t, err)
+		}
+		copyWith(true)
+		run(t, f.cluster, "STOP REPLICA; DROP DATABASE scree_replaced")
+		copyWith(false)
+		require.Empty(t, query(t, f.cluster, "SHOW REPLICA STATUS"))
+
+		run(t, f.cluster, "DROP DATABASE scree_replaced")
+		copyWith(true)
+		location := "'" + objectstoretest.Start(t).URL("bucket/replaced") + "'"
+		run(t, f.cluster, "BACKUP DATABASE scree_replaced TO "+location)
+		run(t, f.cluster, "DROP DATABASE scree_replaced")
+		run(t, f.cluster, "RESTORE DATABASE scree_replaced FROM "+location)
+		cutover, err := mysqlimport.Switch(t.Context(), o)
+		require.NoError(t, err)
+		require.Len(t, cutover.ChannelWarnings, 2)
+		require.Contains(t, cutover.ChannelWarnings[0], "DROP DATABASE was issued for scree_replaced")
+		require.Contains(t, cutover.ChannelWarnings[1], "RESTORE was issued for scree_replaced")
 	})
 }

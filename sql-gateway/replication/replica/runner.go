@@ -307,7 +307,7 @@ func (r *runner) skip(ctx context.Context, a *applier, t *Transaction) error {
 				return err
 			}
 			ch.Skip = r.ch.Skip - 1
-			return errors.Join(e.Put(ch), do(e))
+			return errors.Join(e.Put(ch), e.Warn(r.m.o.Logger, ch, r.m.o.Now(), skipAction(t)), do(e))
 		})
 	})
 	if err == nil {

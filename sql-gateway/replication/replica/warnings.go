@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -54,6 +55,25 @@ func addWarnings(ctx context.Context, txn KV, channel, id string, at time.Time, 
 		return err
 	}
 	return txn.Set(warningsKey(channel), val)
+}
+
+// Warn stores a warning about an operator's action, after which the cluster may differ from the source. It does nothing for a
+// channel that has never been started, which is still being set up.
+func (e *Edit) Warn(log *slog.Logger, ch *Channel, at time.Time, action string) error {
+	if ch.Generation == 0 {
+		return nil
+	}
+	log.Warn("the cluster may differ from the replication source", "channel", ch.Name, "reason", action)
+	return addWarnings(e.ctx, e.txn, ch.Name, "", at, []string{action + "; compare with scree import --verify"})
+}
+
+// skipAction describes the skipping of t, for Edit.Warn.
+func skipAction(t *Transaction) string {
+	text := fmt.Sprintf("sql_replica_skip_counter skipped the transaction that ends at %s:%d", t.End.File, t.End.Pos)
+	if t.GTID != "" {
+		text += " (GTID " + t.GTID + ")"
+	}
+	return text
 }
 
 // Warnings returns the messages of a channel's stored warnings, oldest first, and one for the tables that await a drift check.
