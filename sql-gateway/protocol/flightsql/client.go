@@ -37,6 +37,7 @@ type client struct {
 	mu       sync.Mutex
 	main     *session // nil if it was lost and has not been replaced yet
 	broken   error    // set if main was lost with state that a new session would not have
+	insertID uint64   // LAST_INSERT_ID() of the main session that was lost last
 	sessions []*session
 	lost     map[string]bool     // transactions whose session was lost, until the client ends them or begins another
 	txns     map[string]*session // by transaction handle
@@ -62,7 +63,7 @@ func (c *client) close() {
 	c.main, c.sessions, c.results = nil, nil, make(map[string]*result)
 	clear(c.txns)
 	clear(c.lost)
-	c.broken = nil
+	c.broken, c.insertID = nil, 0
 	clear(c.prepared)
 	c.mu.Unlock()
 	for _, s := range sessions {
@@ -109,10 +110,13 @@ func (c *client) addSession(ctx context.Context, separate bool) (*session, error
 		return nil, err
 	}
 	if s.separate = separate; separate {
-		if err := s.resetTransaction(ctx); err != nil { // the global autocommit or init_connect may have turned autocommit off
-			s.close()
-			return nil, err
-		}
+		err = s.resetTransaction(ctx) // the global autocommit or init_connect may have turned autocommit off
+	} else if c.insertID != 0 {
+		_, err = s.conn.ExecContext(ctx, "DO LAST_INSERT_ID(?)", c.insertID)
+	}
+	if err != nil {
+		s.close()
+		return nil, err
 	}
 	c.sessions = append(c.sessions, s)
 	return s, nil
@@ -124,7 +128,7 @@ func (c *client) dropSession(s *session) {
 	defer c.mu.Unlock()
 	c.sessions = slices.DeleteFunc(c.sessions, func(other *session) bool { return other == s })
 	if c.main == s {
-		c.main = nil
+		c.main, c.insertID = nil, s.state.Load().LastInsertID
 		switch {
 		case !c.inTransaction(s) && !s.autocommits():
 			c.broken = errSQLTxnLost

@@ -39,9 +39,10 @@ type session struct {
 	initial wire.SessionState                 // before the client's first statement; immutable
 	login   *login                            // with which the session was opened; immutable
 
-	// leader is the main session, from which a separate session copies settings; see follow. lock guards copied.
-	leader atomic.Pointer[session]
-	copied wire.SessionState
+	// leader is the main session, from which a separate session copies settings; see follow. lock guards copied, the
+	// leader's state at the last copy, and baseline, this session's state after it.
+	leader           atomic.Pointer[session]
+	copied, baseline wire.SessionState
 
 	// txnLock keeps txn from changing between the statements of an ingestion. It is acquired before lock.
 	txnLock sessionLock
@@ -90,17 +91,24 @@ func openSession(ctx context.Context, g Gateway, l *login) (*session, error) {
 		return nil, err
 	}
 	s.initial = *s.state.Load()
-	s.copied = s.initial
+	s.copied, s.baseline = s.initial, s.initial
 	return s, nil
 }
 
 // replaceable reports whether a new session of login l would have the same state, apart from the transaction.
 func (s *session) replaceable(l *login) bool {
-	state, database := s.state.Load(), l.database
-	if l.database == s.login.database {
-		database = s.initial.Database // init_connect may have chosen it
+	fresh := s.initial // init_connect may have chosen its database
+	if l.database != s.login.database {
+		fresh.Database = l.database
 	}
-	return state.Changes == s.initial.Changes && (!state.Holds || s.initial.Holds) && strings.EqualFold(state.Database, database)
+	return !s.changedSince(fresh)
+}
+
+// changedSince reports whether the session has gained state since it had the given one.
+func (s *session) changedSince(old wire.SessionState) bool {
+	now := s.state.Load()
+	return now.Changes != old.Changes || now.Holds && !old.Holds || now.Collation != old.Collation ||
+		!strings.EqualFold(now.Database, old.Database)
 }
 
 // close kills the running statement and closes the session.
@@ -160,7 +168,7 @@ func (s *session) run(ctx, life context.Context, txn string, execute execution) 
 		}
 		stop()
 		s.setCurrent(nil)
-		err = s.settle(context.WithoutCancel(life), err)
+		err = s.settle(context.WithoutCancel(life), txn == noTransaction, err)
 		var affected int64
 		if err == nil && done != nil {
 			affected, err = done.RowsAffected()

@@ -44,6 +44,7 @@ func TestLostStateRefusesRequests(t *testing.T) {
 	for _, text := range []string{
 		"USE mysql", "SET time_zone = '+01:00'", "SET @a = 1", "DO @a := 1", "CREATE TEMPORARY TABLE own (n INT)",
 		"DO GET_LOCK('lost_state', 0)", "PREPARE p FROM 'SELECT 1'", "SET TRANSACTION READ ONLY", "LOCK TABLES lost_state READ",
+		"SET NAMES utf8mb4 COLLATE utf8mb4_bin",
 	} {
 		c := connect(t)
 		id := c.connectionID()
@@ -138,4 +139,31 @@ func TestSeparateSessionFollowsMainSession(t *testing.T) {
 		require.NoError(t, second.Commit(c.ctx))
 		require.NoError(t, first.Commit(c.ctx))
 	}
+}
+
+func TestLastInsertIDSurvivesSession(t *testing.T) {
+	c := connect(t)
+	c.exec("CREATE TABLE numbered (id INT AUTO_INCREMENT PRIMARY KEY) AUTO_INCREMENT = 7")
+	c.exec("INSERT INTO numbered VALUES ()")
+	connect(t).endSession(c.connectionID())
+	require.Equal(t, []string{"7"}, c.query("SELECT LAST_INSERT_ID()"))
+}
+
+// State that a statement gives to a separate session neither reaches unrelated statements nor vanishes unnoticed.
+func TestSeparateSessionKeepsNoState(t *testing.T) {
+	c := connect(t)
+	const settings = "SELECT DATABASE(), @@time_zone, @a"
+	want, first := c.query(settings), c.begin()
+	for _, text := range []string{"USE mysql", "SET time_zone = '+09:00'", "SET @a = 1", "CREATE TEMPORARY TABLE own (n INT)"} {
+		_, err := c.ExecuteUpdate(c.ctx, text)
+		require.Equal(t, codes.FailedPrecondition, status.Code(err), text)
+		require.Equal(t, want, c.query(settings), text)
+
+		second := c.begin()
+		_, err = second.ExecuteUpdate(c.ctx, text)
+		require.NoError(t, err, text)
+		require.NoError(t, second.Commit(c.ctx))
+		require.Equal(t, want, c.query(settings), text)
+	}
+	require.NoError(t, first.Commit(c.ctx))
 }

@@ -32,6 +32,10 @@ var (
 		"a statement without a transaction id cannot begin a transaction or turn autocommit off while a Flight SQL transaction is open; "+
 			"its uncommitted changes have been rolled back: use BeginTransaction or another connection")
 
+	errStateInSeparateSession = status.Error(codes.FailedPrecondition,
+		"the statement has run, but its changes of session state are discarded, because it has no transaction id while a "+
+			"Flight SQL transaction is open: send the id, or use another connection")
+
 	errNoSuchSavepoint = &mysql.MySQLError{Number: 1305}
 )
 
@@ -125,7 +129,7 @@ func (s *session) follow(ctx context.Context) error {
 			}
 		}
 	}
-	s.copied = want
+	s.copied, s.baseline = want, *s.state.Load()
 	return nil
 }
 
@@ -156,10 +160,17 @@ func (s *session) resetTransaction(ctx context.Context) error {
 	return err
 }
 
-// settle records the transaction state after an execution that returned err, and returns the execution's final error. A separate
-// session must not keep a transaction that SQL has begun, because a later COMMIT may run in another session. The caller holds the
-// session's lock.
-func (s *session) settle(ctx context.Context, err error) error {
+// settle records the transaction state after an execution that returned err, and returns the execution's final error. Outside its
+// own transaction, a separate session must keep neither a transaction that SQL has begun nor other state, because later statements
+// may run in another session. adHoc marks a client's statement without a transaction id. The caller holds the session's lock.
+func (s *session) settle(ctx context.Context, adHoc bool, err error) error {
+	if s.separate && s.txn == "" && s.leader.Load() != nil && !isConnectionLost(err) && s.changedSince(s.baseline) {
+		s.close() // the next request replaces the session
+		if adHoc {
+			return cmp.Or(err, errStateInSeparateSession)
+		}
+		return err
+	}
 	if s.separate && s.txn == "" && !s.autocommits() && !isConnectionLost(err) {
 		if failed := s.resetTransaction(ctx); failed != nil {
 			s.close() // rolls back; the next request replaces the session

@@ -33,6 +33,8 @@ type Relay struct {
 // SessionState describes to a relaying service what a new session would not have.
 type SessionState struct {
 	Database, TimeZone, SQLMode string
+	Collation                   string // of the connection
+	LastInsertID                uint64
 	// Changes counts the changes of variables (except autocommit and wait_timeout), roles, the resource group and PREPARE.
 	Changes uint64
 	// Holds is true if the session has locks or a pending SET TRANSACTION, or has had temporary tables.
