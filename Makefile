@@ -126,7 +126,7 @@ race: ## tests of concurrent packages under the race detector (needs cgo)
 
 check: lint api test ## what CI runs
 
-bench: release tools bin/bench ## the benchmarks of docs/performance.md, beside the peers that are installed
+bench: release tools bin/bench ## the main benchmarks of docs/performance.md, beside the peers that are installed
 	-$(MAKE) duckdb
 	for set in tpch ssb hits h2o events reports; do bin/bench -analytics -set $$set -scale 1 -runs 3 || exit 1; done
 	-$(MAKE) tpcds && bin/bench -analytics -set tpcds -scale 1 -runs 3
