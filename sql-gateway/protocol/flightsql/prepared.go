@@ -249,14 +249,16 @@ func (c *client) executePrepared(
 // batchUpdate executes an update for successive rows of parameters. It delays each row until the next one arrives, because only a
 // batch of several rows needs an atomicBlock.
 type batchUpdate struct {
-	ctx      context.Context
-	conn     *sql.Conn
-	p        *prepared
-	s        *session
-	block    *atomicBlock // nil until the second row arrives
-	next     []any
-	pending  bool // next has not been executed yet
-	affected int64
+	ctx       context.Context
+	conn      *sql.Conn
+	p         *prepared
+	s         *session
+	block     *atomicBlock // nil until the second row arrives
+	executed  int          // rows
+	unwrapped bool         // the session was outside a transaction after the last row
+	next      []any
+	pending   bool // next has not been executed yet
+	affected  int64
 }
 
 func (m *batchUpdate) add(args []any) error {
@@ -286,6 +288,12 @@ func (m *batchUpdate) execute() error {
 	}
 	n, err := done.RowsAffected()
 	m.affected += n
+	// A procedure can end the batch's own transaction. After the first row that is harmless, and the others commit by themselves.
+	if m.executed++; err == nil && m.block != nil && m.executed > 1 && !m.unwrapped && m.s.autocommits() {
+		return status.Errorf(codes.FailedPrecondition, "row %d has committed or rolled back the earlier rows of parameters, "+
+			"and the later ones have not run: send the rows one at a time", m.executed)
+	}
+	m.unwrapped = m.s.autocommits()
 	return err
 }
 

@@ -147,6 +147,9 @@ func TestLastInsertIDSurvivesSession(t *testing.T) {
 	c.exec("INSERT INTO numbered VALUES ()")
 	connect(t).endSession(c.connectionID())
 	require.Equal(t, []string{"7"}, c.query("SELECT LAST_INSERT_ID()"))
+	tx := c.begin()
+	require.Equal(t, []string{"7"}, c.query("SELECT LAST_INSERT_ID()"), "in a separate session")
+	require.NoError(t, tx.Rollback(c.ctx))
 }
 
 // State that a statement gives to a separate session neither reaches unrelated statements nor vanishes unnoticed.

@@ -109,8 +109,8 @@ func (c *client) freeSession(ctx context.Context, busy func(*session) bool) (*se
 	return s, err
 }
 
-// follow copies the main session's database, time_zone and sql_mode to a separate session that has no transaction, if they have
-// changed since the last copy. The caller holds the session's lock.
+// follow copies the main session's database, time_zone, sql_mode and LAST_INSERT_ID() to a separate session that has no
+// transaction, if they have changed since the last copy. The caller holds the session's lock.
 func (s *session) follow(ctx context.Context) error {
 	leader := s.leader.Load()
 	if leader == nil || s.txn != "" {
@@ -127,6 +127,11 @@ func (s *session) follow(ctx context.Context) error {
 			if _, err := s.conn.ExecContext(ctx, "SET "+name+" = ?", value); err != nil {
 				return err
 			}
+		}
+	}
+	if want.LastInsertID != s.copied.LastInsertID {
+		if _, err := s.conn.ExecContext(ctx, "DO LAST_INSERT_ID(?)", want.LastInsertID); err != nil {
+			return err
 		}
 	}
 	s.copied, s.baseline = want, *s.state.Load()
