@@ -82,8 +82,11 @@ func checkSource(ctx context.Context, from *server, to querier, name string) err
 	if from.identity.uuid != "" {
 		return nil
 	}
-	row, err := queryRow(ctx, from, "SELECT BINLOG_GTID_POS("+quoteText(applied.file)+", "+strconv.FormatUint(applied.offset, 10)+
-		") IS NULL AS absent, SUBSTRING_INDEX(CURRENT_USER(), '@', 1) AS name,"+
+	// BINLOG_GTID_POS is also NULL after an event that exceeds max_allowed_packet, so it proves nothing for larger offsets.
+	offset := strconv.FormatUint(applied.offset, 10)
+	row, err := queryRow(ctx, from, "SELECT "+offset+" <= @@max_allowed_packet"+
+		" AND BINLOG_GTID_POS("+quoteText(applied.file)+", "+offset+") IS NULL AS absent,"+
+		" SUBSTRING_INDEX(CURRENT_USER(), '@', 1) AS name,"+
 		" (SELECT COUNT(*) FROM information_schema.processlist WHERE command = 'Binlog Dump') AS replicas")
 	switch {
 	case err != nil:
