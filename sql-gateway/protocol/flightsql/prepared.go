@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // prepared is a prepared statement of a client. Concurrent calls may share it. mu guards the fields below it; the others are
@@ -223,7 +224,8 @@ func (s *Service) DoPutPreparedStatementUpdate(
 	return c.executePrepared(ctx, p, func(do func([]any) error) error { return eachRow(r, do) })
 }
 
-// executePrepared executes an update for each row of parameters that rows yields. All rows take effect, or none.
+// executePrepared executes an update for each row of parameters that rows yields. All rows take effect, or none,
+// unless it is a CALL.
 func (c *client) executePrepared(
 	ctx context.Context, p *prepared, rows func(do func([]any) error) error,
 ) (affected int64, err error) {
@@ -236,7 +238,7 @@ func (c *client) executePrepared(
 			if err := conn.PingContext(ctx); err != nil { // detects a lost session while the parameters are still unread
 				return nil, err
 			}
-			m := &batchUpdate{ctx: ctx, conn: conn, p: p, s: s}
+			m := &batchUpdate{ctx: ctx, conn: conn, p: p, s: s, isCall: isCall(p.text)}
 			err := m.end(rows(m.add))
 			affected = m.affected
 			return nil, err
@@ -246,19 +248,23 @@ func (c *client) executePrepared(
 	return affected, err
 }
 
+func isCall(text string) bool {
+	parts := syntax.Parts(text, 0)
+	return len(parts) > 0 && parts[0].Word == "call"
+}
+
 // batchUpdate executes an update for successive rows of parameters. It delays each row until the next one arrives, because only a
 // batch of several rows needs an atomicBlock.
 type batchUpdate struct {
-	ctx       context.Context
-	conn      *sql.Conn
-	p         *prepared
-	s         *session
-	block     *atomicBlock // nil until the second row arrives
-	executed  int          // rows
-	unwrapped bool         // the session was outside a transaction after the last row
-	next      []any
-	pending   bool // next has not been executed yet
-	affected  int64
+	ctx      context.Context
+	conn     *sql.Conn
+	p        *prepared
+	s        *session
+	block    *atomicBlock // nil until the second row arrives
+	isCall   bool         // runs row by row: a procedure may control transactions itself, which would undo or commit a block
+	next     []any
+	pending  bool // next has not been executed yet
+	affected int64
 }
 
 func (m *batchUpdate) add(args []any) error {
@@ -266,7 +272,7 @@ func (m *batchUpdate) add(args []any) error {
 		return m.p.paramCountError(len(args))
 	}
 	if m.pending {
-		if m.block == nil {
+		if m.block == nil && !m.isCall {
 			block, err := m.s.beginAtomic(m.ctx)
 			if err != nil {
 				return noRetry(err)
@@ -288,12 +294,6 @@ func (m *batchUpdate) execute() error {
 	}
 	n, err := done.RowsAffected()
 	m.affected += n
-	// A procedure can end the batch's own transaction. After the first row that is harmless, and the others commit by themselves.
-	if m.executed++; err == nil && m.block != nil && m.executed > 1 && !m.unwrapped && m.s.autocommits() {
-		return status.Errorf(codes.FailedPrecondition, "row %d has committed or rolled back the earlier rows of parameters, "+
-			"and the later ones have not run: send the rows one at a time", m.executed)
-	}
-	m.unwrapped = m.s.autocommits()
 	return err
 }
 
