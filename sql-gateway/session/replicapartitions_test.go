@@ -78,3 +78,87 @@ func TestReplicaChecksPlacement(t *testing.T) {
 		}
 	}
 }
+
+// A bound on a YEAR column is rejected unless it means the same as in MySQL.
+func TestYearPartitionBounds(t *testing.T) {
+	db := open(t, "")
+	mustExec(t, db, "create table y (a year) partition by range (a) "+
+		"(partition z values less than (0), partition p values less than (1901), partition q values less than (2155))")
+	mustExec(t, db, "create table l (a year) partition by list (a) (partition p values in (0, null), partition q values in (2000))")
+	mustExec(t, db, "create table i (a int) partition by range (a) (partition p values less than (70))")
+	mustExec(t, db, "insert into y values (0), (1901), (1999)")
+	var n int
+	require.NoError(t, db.QueryRow("select count(*) from y partition (q)").Scan(&n))
+	assert.Equal(t, 2, n)
+	for _, text := range []string{
+		"create table t (a year) partition by range (a) (partition p values less than (1))",
+		"create table t (a year) partition by range (a) (partition p values less than (1900))",
+		"create table t (a year) partition by list (a) (partition p values in (2000, 99))",
+		"alter table y add partition (partition r values less than (9999))",
+		"alter table l reorganize partition q into (partition q values in (2000, 20))",
+		"alter table y partition by range (a) (partition p values less than (69))",
+		"alter table i modify a year",
+	} {
+		_, err := db.Exec(text)
+		assert.ErrorContains(t, err, "on a YEAR column", text)
+	}
+}
+
+// MariaDB moves no rows when a partitioning column gets another collation.
+func TestReplicaChecksPartitionCollation(t *testing.T) {
+	const modify = "modify s varchar(5) collate utf8mb4_general_ci"
+	db := open(t, "")
+	s := testServer.newReplicaSession()
+	defer s.Close()
+	for i, c := range []struct {
+		clause               string
+		mariaDB, rows, stops bool
+	}{
+		{modify, true, true, true},
+		{"convert to character set latin1", true, true, true},
+		{modify, true, false, false},
+		{modify, false, true, false},
+		{modify + ", algorithm = copy", true, true, false},
+		{"modify v varchar(5) collate utf8mb4_general_ci", true, true, false},
+	} {
+		mustExec(t, db, fmt.Sprintf("create table t%d (s varchar(5), v varchar(5)) collate utf8mb4_bin partition by range columns (s) "+
+			"(partition a values less than ('M'), partition b values less than (maxvalue))", i))
+		if c.rows {
+			mustExec(t, db, fmt.Sprintf("insert into t%d values ('a', 'a')", i))
+		}
+		st := replicaStatementOf("db_testreplicacheckspartitioncollation", fmt.Sprintf("alter table t%d %s", i, c.clause))
+		st.Source.MariaDB = c.mariaDB
+		if err := s.Execute(t.Context(), st, new(replica.Filter), noRecord); c.stops {
+			assert.ErrorContains(t, err, fmt.Sprintf("collation of the partitioning column s of %s.t%d", st.DB, i), c)
+		} else {
+			assert.NoError(t, err, c)
+		}
+	}
+}
+
+// Statements that may misplace rows, or move misplaced ones, get a warning.
+func TestReplicaWarnsOfMisplacedRows(t *testing.T) {
+	db := open(t, "")
+	mustExec(t, db, "create table t (a int) partition by range (a) (partition p values less than (10))")
+	mustExec(t, db, "create table e (a int)")
+	s := testServer.newReplicaSession()
+	defer s.Close()
+	for _, c := range [][2]string{
+		{"exchange partition p with table e", ""},
+		{"exchange partition p with table e without validation", ".t WITHOUT VALIDATION"},
+		{"optimize partition p", ""},
+		{"repair partition p", "REPAIR PARTITION on"},
+		{"repair partition all", "REPAIR PARTITION on"},
+	} {
+		for _, scree := range []bool{false, true} {
+			st := replicaStatementOf("db_testreplicawarnsofmisplacedrows", "alter table t "+c[0])
+			st.Source.Scree = scree
+			require.NoError(t, s.Execute(t.Context(), st, new(replica.Filter), noRecord), c)
+			if scree || c[1] == "" {
+				assert.Empty(t, st.Warnings, c)
+			} else {
+				assert.Contains(t, strings.Join(st.Warnings, "\n"), c[1], c)
+			}
+		}
+	}
+}

@@ -43,6 +43,11 @@ func Alter(ctx context.Context, old *Table, specs []*ast.AlterTableSpec, typeOf 
 	if err := a.checkPartitionColumnChanges(old, followsRenames); err != nil {
 		return nil, err
 	}
+	if a.Table.isPartitionedByYear() && !old.isPartitionedByYear() {
+		if err := a.Table.checkYearBounds(a.Table.Partitioning.Partitions); err != nil {
+			return nil, err
+		}
+	}
 	return a, a.finish()
 }
 

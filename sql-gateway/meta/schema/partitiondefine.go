@@ -151,7 +151,7 @@ func (b *tableBuilder) definePartitions(defs []*ast.PartitionDefinition) ([]*Par
 		}
 		out[i] = p
 	}
-	return out, nil
+	return out, b.Table.checkYearBounds(out)
 }
 
 func (b *tableBuilder) partitionValues(def *ast.PartitionDefinition) ([]PartitionValues, error) {

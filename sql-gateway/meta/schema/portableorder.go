@@ -91,7 +91,7 @@ func (t *Table) UnportablePlacement() string {
 	p := t.Partitioning
 	if slices.ContainsFunc(syntax.Parts(p.Function, 0), func(part syntax.Part) bool {
 		return part.Kind == syntax.Word && !slices.Contains(portablePartitionWords, part.Word)
-	}) {
+	}) || t.checkYearBounds(p.Partitions) != nil {
 		return "TRUE"
 	}
 	plainBounds := !slices.ContainsFunc(p.Partitions, func(part *Partition) bool {

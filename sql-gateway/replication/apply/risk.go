@@ -71,6 +71,7 @@ func (x *alteration) findRisks(old, altered *schema.Table) error {
 	if altered.Engine == "blackhole" && old.Engine != altered.Engine {
 		x.add(allRows, "has discarded the rows of %s.%s by changing its engine to BLACKHOLE", old.DB, old.Name)
 	}
+	x.partitionCollationRisks()
 	x.renameRisks()
 	x.computedRisk()
 	if len(x.risks) > 0 {

@@ -81,7 +81,10 @@ func (a *Applier) translate(ctx context.Context, st *replica.Statement, text str
 	case kind == ChangesRows:
 		return nil, "", sqlError(mysql.ErrNotSupportedYet, "The source has logged a row change as a statement: "+
 			"set its binlog_format to ROW, and copy the data again. The statement: %s", text)
-	case kind == Other, !isReplicated(node, kind, st.DB, names):
+	case kind == Other:
+		a.warnOfPartitionRepair(node, st, names)
+		return nil, "", nil
+	case !isReplicated(node, kind, st.DB, names):
 		return nil, "", nil
 	}
 	if err = restrictToFilter(node, st.DB, f); err == nil {
@@ -92,6 +95,7 @@ func (a *Applier) translate(ctx context.Context, st *replica.Statement, text str
 	}
 	if err == nil {
 		err = errors.Join(a.checkParentSpelling(node, st), a.checkBounds(node, st))
+		a.warnOfUnvalidatedExchange(node, st)
 	}
 	if err != nil {
 		return nil, "", a.describeStatementError(ctx, st, text, err)
