@@ -34,7 +34,7 @@ func (s *Session) startRelayed(ctx context.Context) error {
 func (s *Session) checkTextVariable(name, val string) error {
 	for _, variable := range textVariables {
 		if s.utf8Only && name == variable && !isUTF8(val) {
-			return sqlerr.NotSupported(name + " = " + val + " in a Flight SQL session, whose text is always UTF-8")
+			return sqlerr.NotSupported("%s = %s in a Flight SQL session, whose text is always UTF-8", name, val)
 		}
 	}
 	return nil
