@@ -41,6 +41,9 @@ func (e *execution) backUpOrRestore(stmt, as *ast.BRIEStmt) (*result, error) {
 	}
 	res, begin := show.BackupResult(stmt.Kind), time.Now().In(e.s.location)
 	if stmt.Kind == ast.BRIEKindBackup {
+		if snapshot := e.s.txn.Snapshot(); snapshot != nil && at == 0 {
+			at = snapshot.TS
+		}
 		m, err := e.backUp(location, at, names)
 		if err != nil {
 			return nil, err
@@ -48,6 +51,9 @@ func (e *execution) backUpOrRestore(stmt, as *ast.BRIEStmt) (*result, error) {
 		_, size := m.Size()
 		res.Add(location.String(), size, int64(m.TS), begin, begin)
 		return memoryResult(res)
+	}
+	if err := e.s.txn.CheckSnapshot(); err != nil {
+		return nil, err
 	}
 	to, err := e.backupNames(as)
 	if err != nil {
