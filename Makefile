@@ -130,6 +130,7 @@ bench: release tools bin/bench ## the main benchmarks of docs/performance.md, be
 	-$(MAKE) duckdb
 	for set in tpch ssb hits h2o events reports; do bin/bench -analytics -set $$set -scale 1 -runs 3 || exit 1; done
 	-$(MAKE) tpcds && bin/bench -analytics -set tpcds -scale 1 -runs 3
+	for set in tpch ssb h2o; do bin/bench -analytics -set $$set -scale 1 -runs 3 -topology production || exit 1; done
 	bin/bench -scaleout 3 -scale 1 -runs 2
 	bin/bench $(OLTP)
 	bin/bench $(OLTP) -topology production

@@ -71,7 +71,7 @@ type sqlEngine interface {
 	name() string
 	start(ctx context.Context) error
 	stop() error
-	pid() int
+	pids() []int
 	// load loads the rows and returns true, or returns false if they are already loaded.
 	load(ctx context.Context, s *querySet, rows func() (rowFiles, error)) (bool, error)
 	// query runs a query and discards its rows. answer returns them in the format of tpch.Rows.
@@ -108,7 +108,12 @@ func measureAnalytics(ctx context.Context, o *options, w io.Writer, dir string) 
 	if err := s.filter(o.analytics.queries); err != nil {
 		return err
 	}
-	scree, err := newScreeEngine(o, s.name, filepath.Join(dir, "scree"))
+	var scree sqlEngine
+	if o.topology == production {
+		scree, err = newReplicatedEngine(o, s.name, dir)
+	} else {
+		scree, err = newScreeEngine(o, s.name, filepath.Join(dir, "scree"))
+	}
 	if err != nil {
 		return err
 	}
@@ -129,6 +134,11 @@ func measureAnalytics(ctx context.Context, o *options, w io.Writer, dir string) 
 	if err := os.RemoveAll(filepath.Join(dir, "rows")); err != nil {
 		return err
 	}
+	if e, ok := scree.(*replicatedEngine); ok {
+		if err := e.cluster.settle(ctx); err != nil {
+			return err
+		}
+	}
 	if err := runInterleaved(ctx, o, s, all); err != nil {
 		return err
 	}
@@ -148,15 +158,17 @@ func (a *engineStats) measureLoad(ctx context.Context, s *querySet, rows func() 
 	}
 	a.loading = time.Since(begin)
 	log.Printf("%s: rows loaded in %.1f s", a.name(), a.loading.Seconds())
-	a.peakLoading, err = peakMemory(a.pid())
+	a.peakLoading, err = sumOver(a.pids(), peakMemory)
 	return err
 }
 
 // runInterleaved runs each query on the engines alternately, then once more after restarting them.
 func runInterleaved(ctx context.Context, o *options, s *querySet, all []*engineStats) error {
 	for _, a := range all {
-		if err := resetPeak(a.pid()); err != nil {
-			return err
+		for _, pid := range a.pids() {
+			if err := resetPeak(pid); err != nil {
+				return err
+			}
 		}
 	}
 	var refused []error
@@ -183,7 +195,7 @@ func runInterleaved(ctx context.Context, o *options, s *querySet, all []*engineS
 }
 
 func (a *engineStats) run(ctx context.Context, q tpch.Query) error {
-	_, before, err := usage(a.pid())
+	before, err := sumOver(a.pids(), cpuTime)
 	if err != nil {
 		return err
 	}
@@ -192,7 +204,7 @@ func (a *engineStats) run(ctx context.Context, q tpch.Query) error {
 		return err
 	}
 	took := time.Since(begin)
-	_, after, err := usage(a.pid())
+	after, err := sumOver(a.pids(), cpuTime)
 	if err != nil {
 		return err
 	}
@@ -207,7 +219,7 @@ func (a *engineStats) run(ctx context.Context, q tpch.Query) error {
 
 // runRestarted records the peak memory so far, restarts the engine, and runs each query once.
 func (a *engineStats) runRestarted(ctx context.Context, s *querySet) (err error) {
-	if a.peakQueries, err = peakMemory(a.pid()); err != nil {
+	if a.peakQueries, err = sumOver(a.pids(), peakMemory); err != nil {
 		return err
 	}
 	if err := a.stop(); err != nil {
@@ -223,7 +235,7 @@ func (a *engineStats) runRestarted(ctx context.Context, s *querySet) (err error)
 		}
 		a.queries[q.Name].restart = time.Since(begin)
 	}
-	a.restarted, err = peakMemory(a.pid())
+	a.restarted, err = sumOver(a.pids(), peakMemory)
 	return err
 }
 

@@ -32,6 +32,8 @@ func newScreeEngine(o *options, database, dir string) (*screeEngine, error) {
 	return &screeEngine{server: s, database: database}, err
 }
 
+func (s *screeEngine) pids() []int { return []int{s.pid()} }
+
 func (s *screeEngine) start(ctx context.Context) (err error) {
 	if err := s.server.start(); err != nil {
 		return err
@@ -116,7 +118,7 @@ type duckDB struct {
 }
 
 func (d *duckDB) name() string { return "DuckDB" }
-func (d *duckDB) pid() int     { return d.cmd.Process.Pid }
+func (d *duckDB) pids() []int  { return []int{d.cmd.Process.Pid} }
 
 func (d *duckDB) start(ctx context.Context) (err error) {
 	d.cmd = exec.Command(d.binary, "-file", d.file)

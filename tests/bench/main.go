@@ -51,7 +51,7 @@ func main() {
 	flag.IntVar(&o.bulkRows, "bulk", 0, "run large transactions of this many rows, and the statements after them")
 	o.topology = playground
 	flag.Var(&o.topology, "topology",
-		"for -oltp, -bulk, -changing and -ch: playground, or production (placement driver, three stores and gateway)")
+		"for -analytics, -oltp, -bulk, -changing and -ch: playground, or production (placement driver, three stores and gateway)")
 	flag.IntVar(&o.portOffset, "port-offset", 0, "of the cluster of -topology production; 0: a free one")
 	flag.IntVar(&o.mariadbPort, "mariadb-port", 0, "MariaDB's port, or the first of Galera's nine; 0: free ones")
 	o.changing.register(flag.CommandLine)

@@ -1,0 +1,51 @@
+package main
+
+import (
+	"context"
+	"time"
+)
+
+// replicatedEngine is the engine of -analytics -topology production. Its CPU time and memory are those of all its processes.
+type replicatedEngine struct {
+	*screeEngine
+	cluster *deployment
+}
+
+func newReplicatedEngine(o *options, database, parent string) (*replicatedEngine, error) {
+	d, err := newDeployment(o, production, parent)
+	return &replicatedEngine{screeEngine: &screeEngine{server: d, database: database}, cluster: d}, err
+}
+
+func (e *replicatedEngine) start(ctx context.Context) error {
+	if err := e.screeEngine.start(ctx); err != nil {
+		return err
+	}
+	if err := e.cluster.awaitStores(ctx); err != nil {
+		return err
+	}
+	return e.cluster.awaitReplicas(ctx)
+}
+
+func (e *replicatedEngine) pids() (pids []int) {
+	for _, p := range e.cluster.processes() {
+		pids = append(pids, p.pid())
+	}
+	return pids
+}
+
+// sumOver adds up a measure of several processes.
+func sumOver[T ~int64](pids []int, measure func(pid int) (T, error)) (sum T, err error) {
+	for _, pid := range pids {
+		v, err := measure(pid)
+		if err != nil {
+			return 0, err
+		}
+		sum += v
+	}
+	return sum, nil
+}
+
+func cpuTime(pid int) (time.Duration, error) {
+	_, cpu, err := usage(pid)
+	return cpu, err
+}
