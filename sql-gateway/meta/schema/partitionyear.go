@@ -29,7 +29,7 @@ func (t *Table) checkYearBounds(partitions []*Partition) error {
 	for _, p := range partitions {
 		for _, v := range slices.Concat(p.Values...) {
 			if n, err := strconv.ParseUint(v.Text, 10, 64); err == nil && n != 0 && (n < minYear || n > maxYear) {
-				return NotSupported("the partition bound " + v.Text + " on a YEAR column: use 1901 to 2155, or MAXVALUE")
+				return NotSupported("the partition bound %s on a YEAR column: use 1901 to 2155, or MAXVALUE", v.Text)
 			}
 		}
 	}
