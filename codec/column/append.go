@@ -93,6 +93,9 @@ func (b *Builder) appendPickedBytes(a *array.Binary, rows []int32) {
 
 func anyNegative(rows []int32) bool {
 	bits := int32(0)
+	for ; len(rows) >= 8; rows = rows[8:] {
+		bits |= rows[0] | rows[1] | rows[2] | rows[3] | rows[4] | rows[5] | rows[6] | rows[7]
+	}
 	for _, r := range rows {
 		bits |= r
 	}

@@ -25,6 +25,8 @@ type extreme[T any] struct {
 	build   func(b *column.Builder, v T)
 	// updateDense is Update for values without NULLs, with the comparison inlined; nil: there is none.
 	updateDense func(best []T, seen []bool, groups []uint32, vals []T)
+	// foldDense returns the best of a value and a batch without NULLs, with the comparison inlined; nil: there is none.
+	foldDense func(best T, vals []T) T
 }
 
 func newExtreme(f *tipb.Expr, in *tipb.FieldType) (Accumulator, error) {
@@ -102,9 +104,9 @@ func wants[T any](isMax bool, compare func(a, b T) int) func(a, b T) bool {
 func newOrdered[T cmp.Ordered](f *tipb.Expr, in *tipb.FieldType, isMax bool, values func(arrow.Array) []T,
 	build func(*column.Builder, T)) Accumulator {
 	e := &extreme[T]{in: in, out: f.FieldType, values: values, build: build}
-	e.better, e.updateDense = func(a, b T) bool { return a < b }, updateMin[T]
+	e.better, e.updateDense, e.foldDense = func(a, b T) bool { return a < b }, updateMin[T], foldMin[T]
 	if isMax {
-		e.better, e.updateDense = func(a, b T) bool { return a > b }, updateMax[T]
+		e.better, e.updateDense, e.foldDense = func(a, b T) bool { return a > b }, updateMax[T], foldMax[T]
 	}
 	return e
 }
@@ -135,6 +137,25 @@ func updateMax[T cmp.Ordered](best []T, seen []bool, groups []uint32, vals []T) 
 		}
 		best[g], seen[g] = b, true
 	}
+}
+
+// foldMin and foldMax keep the first of equal values, such as 0 and -0, which the built-in min and max do not.
+func foldMin[T cmp.Ordered](best T, vals []T) T {
+	for _, v := range vals {
+		if v < best {
+			best = v
+		}
+	}
+	return best
+}
+
+func foldMax[T cmp.Ordered](best T, vals []T) T {
+	for _, v := range vals {
+		if v > best {
+			best = v
+		}
+	}
+	return best
 }
 
 func (e *extreme[T]) Resize(groups int) { e.best, e.seen = grow(e.best, groups), grow(e.seen, groups) }

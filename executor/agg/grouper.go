@@ -94,6 +94,7 @@ type keyColumn struct {
 	kind    column.Kind
 	coll    keyEncoder // nil: bytes as they are
 	trimmed bool       // bytes without trailing spaces
+	zeros   int        // see zeroBits
 }
 
 // keyEncoder maps equal values to identical keys.
@@ -197,7 +198,7 @@ func (g *Grouper) share(lanes []lane) {
 }
 
 func newKeyColumn(ft *tipb.FieldType) (keyColumn, error) {
-	c := keyColumn{ft: ft, kind: column.KindOf(ft)}
+	c := keyColumn{ft: ft, kind: column.KindOf(ft), zeros: zeroBits(ft)}
 	if ft.Tp == column.TypeJSON {
 		c.coll = jsonKeyEncoder{}
 		return c, nil

@@ -24,6 +24,8 @@ var (
 	realType     = &tipb.FieldType{Tp: column.TypeDouble}
 	wideType     = &tipb.FieldType{Tp: column.TypeDecimal, Flen: 30, Decimal: 2}
 	widestType   = &tipb.FieldType{Tp: column.TypeDecimal, Flen: 60, Decimal: 2}
+	dateType     = &tipb.FieldType{Tp: column.TypeDate}
+	datetimeType = &tipb.FieldType{Tp: column.TypeDatetime}
 	binType      = &tipb.FieldType{Tp: column.TypeVarchar, Collate: -46}
 	foldedType   = &tipb.FieldType{Tp: column.TypeVarchar, Collate: -45}
 )
@@ -63,6 +65,12 @@ func genCell(t *rapid.T, ft *tipb.FieldType, c cells) (datum.Datum, string) {
 			n <<= 40
 		}
 		return datum.NewUint64(uint64(n)), fmt.Sprint(n)
+	case dateType, datetimeType:
+		v := uint64(n+3) << value.DayBits * 100_000
+		if c.long && n > 1 { // a fraction of a second, which neither type should have
+			v = 100_000<<value.DayBits + uint64(n)
+		}
+		return datum.NewUint64(v), fmt.Sprint(v)
 	case widestType:
 		if !c.long {
 			return datum.NewInt64(n), fmt.Sprint(n)
@@ -85,8 +93,8 @@ func genCell(t *rapid.T, ft *tipb.FieldType, c cells) (datum.Datum, string) {
 
 // The numbers are those of a map from the texts of keys, whatever form the table has and however it changes on the way.
 func TestGrouperAgainstMap(t *testing.T) {
-	all := []*tipb.FieldType{intType, unsignedType, realType, wideType, widestType, binType, foldedType}
-	small := []*tipb.FieldType{intType, unsignedType, binType}
+	all := []*tipb.FieldType{intType, unsignedType, realType, wideType, widestType, binType, foldedType, dateType, datetimeType}
+	small := []*tipb.FieldType{intType, unsignedType, binType, dateType, datetimeType}
 	rapid.Check(t, func(t *rapid.T) {
 		from := rapid.SampledFrom([][]*tipb.FieldType{all, small}).Draw(t, "all types or those of small keys")
 		types := rapid.SliceOfN(rapid.SampledFrom(from), 1, 5).Draw(t, "types")
@@ -303,4 +311,16 @@ func TestRisingKeys(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A date shares an integer with another key column.
+func TestDatesArePacked(t *testing.T) {
+	types := []*tipb.FieldType{dateType, intType}
+	g, err := NewGrouper(types)
+	require.NoError(t, err)
+	dates, ids := column.NewBuilder(dateType, 1), column.NewBuilder(intType, 1)
+	dates.AppendUint64((9999*13+12)<<(5+value.DayBits) | 31<<value.DayBits)
+	ids.AppendInt64(1 << 35)
+	g.Group([]arrow.Array{dates.Array(), ids.Array()}, 1, nil)
+	require.Equal(t, formLanes, g.form)
 }

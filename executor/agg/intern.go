@@ -109,7 +109,7 @@ func (g *Grouper) packInterned(cols []arrow.Array, rows int) (ok bool) {
 		} else {
 			n.words = resize(n.words, rows)
 			n.put(n.words, 1, cols[c])
-			ok = packInts(part, l, n.words, 0, column.NullBits(cols[c]), false)
+			ok = packInts(part, l, n.words, 0, 0, column.NullBits(cols[c]), false)
 		}
 		if !ok {
 			return false

@@ -5,8 +5,10 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/value"
 )
 
 // lane is the bit field of one column in a packed key: width bits, starting at bit shift. Key packing combines several columns into
@@ -27,6 +29,18 @@ func wordsOf(lanes []lane) int { return lanes[len(lanes)-1].word + 1 }
 // lanesOf divides 64 bits evenly among n columns.
 func lanesOf(n int) []lane {
 	return packLanes(make([]uint, n))
+}
+
+// zeroBits returns the number of low bits that are zero in the values of a temporal type. A lane holds a value rotated right by
+// that number, so a DATE needs 21 bits instead of 62. The rotation loses nothing: a value with other low bits just does not fit.
+func zeroBits(ft *tipb.FieldType) int {
+	switch {
+	case ft.Tp == column.TypeDate || ft.Tp == column.TypeNewDate:
+		return value.DayBits
+	case (ft.Tp == column.TypeDatetime || ft.Tp == column.TypeTimestamp) && ft.Decimal <= 0:
+		return value.SecondBits
+	}
+	return 0
 }
 
 // lengthBits is the width of a string's length field.
@@ -94,7 +108,7 @@ func (c *keyColumn) laneWidth(a arrow.Array) uint {
 		all := uint64(1)
 		for i, v := range a.Uint64Values() {
 			if column.IsValid(valid, i) {
-				all |= v
+				all |= bits.RotateLeft64(v, -c.zeros)
 			}
 		}
 		return uint(bits.Len64(all)) + 1

@@ -88,9 +88,13 @@ func (e *extreme[T]) UpdateRun(run Run, args []arrow.Array) error {
 	if e.seen[g] {
 		best = e.best[g]
 	}
-	for k := range run.N {
-		if v := vals[run.at(k)]; e.better(v, best) {
-			best = v
+	if run.Rows == nil && e.foldDense != nil {
+		best = e.foldDense(best, vals[:run.N])
+	} else {
+		for k := range run.N {
+			if v := vals[run.at(k)]; e.better(v, best) {
+				best = v
+			}
 		}
 	}
 	e.best[g], e.seen[g] = best, true

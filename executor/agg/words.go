@@ -186,28 +186,28 @@ func (c *keyColumn) letters(a arrow.Array) []byte {
 func (c *keyColumn) pack(out []uint64, l lane, a arrow.Array, mark bool) (ok bool) {
 	switch a := a.(type) {
 	case *array.Int64:
-		return packInts(out, l, a.Int64Values(), 1<<(l.width-2), column.NullBits(a), mark)
+		return packInts(out, l, a.Int64Values(), 1<<(l.width-2), 0, column.NullBits(a), mark)
 	case *array.Uint64:
-		return packInts(out, l, a.Uint64Values(), 0, column.NullBits(a), mark)
+		return packInts(out, l, a.Uint64Values(), 0, c.zeros, column.NullBits(a), mark)
 	case *array.Binary:
 		return c.packStrings(out, l, a, mark)
 	}
 	return false
 }
 
-func packInts[T int64 | uint64](out []uint64, l lane, vals []T, up uint64, valid []byte, mark bool) (ok bool) {
+func packInts[T int64 | uint64](out []uint64, l lane, vals []T, up uint64, zeros int, valid []byte, mark bool) (ok bool) {
 	limit := uint64(1) << (l.width - 1)
 	if valid == nil && !mark {
 		seen := uint64(0)
 		for i, v := range vals[:len(out)] {
-			code := uint64(v) + up
+			code := bits.RotateLeft64(uint64(v), -zeros) + up
 			seen |= code
 			out[i] |= code << (l.shift & 63)
 		}
 		return seen < limit
 	}
 	for i, v := range vals[:len(out)] {
-		code := uint64(v) + up
+		code := bits.RotateLeft64(uint64(v), -zeros) + up
 		switch {
 		case !column.IsValid(valid, i):
 			code = limit
