@@ -59,21 +59,42 @@ const (
 // Distinct estimates the number of distinct value combinations of some columns in a table with the given number of rows. columns
 // hold a sample of sampled rows. It returns 0 if the types cannot be hashed.
 //
-// ANALYZE scans only some key ranges of a large table. Rows with the same combination are often adjacent, like the line items of an
-// order, so unscanned ranges hold other combinations. The larger the share of combinations that occur once in the sample, the more
-// new ones are assumed in the unscanned rows.
+// Rows with a NULL are estimated as a separate stratum. NULL is often the only frequent value of a foreign key, and the estimator
+// would take its repetitions as typical of all values.
 func Distinct(columns []arrow.Array, types []*tipb.FieldType, sampled int, rows int64) float64 {
 	h, err := agg.NewHasher(types)
 	if err != nil {
 		return 0
 	}
-	r := ndvEstimator{h.Hash(columns, sampled, nil)}
-	scanned := math.Min(float64(rows), scanRowsMax)
-	scannedNDV := r.distinct(scanned)
+	var complete, withNull ndvEstimator
+	for i, hash := range h.Hash(columns, sampled, nil) {
+		if slices.ContainsFunc(columns, func(c arrow.Array) bool { return c.IsNull(i) }) {
+			withNull.hashes = append(withNull.hashes, hash)
+		} else {
+			complete.hashes = append(complete.hashes, hash)
+		}
+	}
+	scanned, distinct := math.Min(float64(rows), scanRowsMax), 0.0
+	for _, r := range []ndvEstimator{complete, withNull} {
+		if len(r.hashes) > 0 {
+			share := float64(len(r.hashes)) / float64(sampled)
+			distinct += r.extrapolate(share*scanned, share*float64(rows))
+		}
+	}
+	return math.Min(distinct, math.Max(float64(rows), 1))
+}
+
+// extrapolate estimates the number of distinct values in rows rows, if the sample was drawn from scanned of them.
+//
+// ANALYZE scans only some key ranges of a large table. Rows with the same combination are often adjacent, like the line items of an
+// order, so unscanned ranges hold other combinations. The larger the share of combinations that occur once in the sample, the more
+// new ones are assumed in the unscanned rows.
+func (r *ndvEstimator) extrapolate(scanned, rows float64) float64 {
+	sampled := len(r.hashes)
 	values, once := r.count()
 	if sampled-values < repeatsMin && sampled >= sampledMin && scanned > float64(sampled) {
-		return float64(rows)
+		return rows
 	}
-	scale := math.Pow(float64(rows)/math.Max(scanned, 1), float64(once)/math.Max(float64(sampled), 1))
-	return math.Min(scannedNDV*scale, math.Max(float64(rows), 1))
+	scale := math.Pow(rows/math.Max(scanned, 1), float64(once)/float64(sampled))
+	return math.Min(r.distinct(scanned)*scale, math.Max(rows, 1))
 }

@@ -54,3 +54,17 @@ func TestDistinctExtrapolatesClusteredValues(t *testing.T) {
 	require.EqualValues(t, rows, estimate(func(int64) int64 { calls++; return max(calls, 2) }), "a single repetition")
 	require.InDelta(t, 50, estimate(func(row int64) int64 { return row % 50 }), 10)
 }
+
+// Repeated NULLs do not make the other values look repeated.
+func TestDistinctSeparatesNulls(t *testing.T) {
+	const rows, sampled = 3_000_000, 1000
+	b := array.NewInt64Builder(memory.DefaultAllocator)
+	for i := range int64(sampled) {
+		if i%20 == 0 {
+			b.AppendNull()
+		} else {
+			b.Append(i)
+		}
+	}
+	require.InEpsilon(t, 0.95*rows, Distinct([]arrow.Array{b.NewArray()}, []*tipb.FieldType{{Tp: 8}}, sampled, rows), 0.01)
+}
