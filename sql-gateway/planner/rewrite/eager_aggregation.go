@@ -51,9 +51,7 @@ func (r *Rewriter) aggregateEagerly(a *logical.Aggregate) logical.Node {
 		}
 		partial := late.buildPartial(r, a)
 		groups := r.Estimate(partial.Aggregate)
-		if joint := r.GroupsOf(r.determiningColumns(partial.Aggregate), r.Estimate(a.Child)); joint > 0 {
-			groups.Rows = min(groups.Rows, joint)
-		}
+		groups.Rows = r.countGroups(partial.Aggregate, a.Child)
 		if groups.Rows*eagerReduction > rows {
 			continue
 		}
@@ -97,6 +95,15 @@ func (l *postponedJoin) hasStringKeys(a *logical.Aggregate) bool {
 	return slices.ContainsFunc(a.Keys, func(k *scalar.Expr) bool {
 		return k.Touches(own) && scalar.EvalOf(k.Type) == scalar.EvalString
 	})
+}
+
+// countGroups estimates the groups of a in input. It improves on the estimate of a by following keys to their foreign keys.
+func (r *Rewriter) countGroups(a *logical.Aggregate, input logical.Node) float64 {
+	groups := r.Estimate(a).Rows
+	if joint := r.GroupsOf(r.determiningColumns(a), r.Estimate(input)); joint > 0 {
+		return min(groups, joint)
+	}
+	return groups
 }
 
 // determiningColumns returns columns that determine the group keys of a: for each key, the foreign key that references the key's

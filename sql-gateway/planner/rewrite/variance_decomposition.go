@@ -1,6 +1,8 @@
 package rewrite
 
 import (
+	"slices"
+
 	"github.com/pingcap/tidb/pkg/parser/opcode"
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -31,7 +33,11 @@ const (
 //
 // It changes a in place and returns the projection, whose child the caller sets. It returns nil if the rule does not apply.
 func (r *Rewriter) decomposeVariances(a *logical.Aggregate) *logical.Project {
-	if below := r.Estimate(a.Child).Rows; below < r.MinRows(largeAggregationRows) || below < varianceMinGroupRows*r.Estimate(a).Rows {
+	if !slices.ContainsFunc(a.Aggs, func(f *logical.AggFunc) bool { return exactVarianceArg(f) != nil }) {
+		return nil
+	}
+	below := r.Estimate(a.Child).Rows
+	if below < r.MinRows(largeAggregationRows) || below < varianceMinGroupRows*r.countGroups(a, a.Child) {
 		return nil
 	}
 	made, kept := map[*scalar.Column]*scalar.Expr{}, logical.Aggregate{}
@@ -47,7 +53,7 @@ func (r *Rewriter) decomposeVariances(a *logical.Aggregate) *logical.Project {
 		}
 		made[f.Out] = e
 	}
-	if len(made) == 0 || !r.Apply(optimization.VarianceDecomposition) {
+	if !r.Apply(optimization.VarianceDecomposition) {
 		return nil
 	}
 	p, rows := projectionOf(a.Columns(), made), r.Estimate(a)
