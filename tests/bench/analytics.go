@@ -195,7 +195,7 @@ func runInterleaved(ctx context.Context, o *options, s *querySet, all []*engineS
 }
 
 func (a *engineStats) run(ctx context.Context, q tpch.Query) error {
-	before, err := sumOver(a.pids(), cpuTime)
+	before, err := sumOver(a.pids(), processCPU)
 	if err != nil {
 		return err
 	}
@@ -204,7 +204,7 @@ func (a *engineStats) run(ctx context.Context, q tpch.Query) error {
 		return err
 	}
 	took := time.Since(begin)
-	after, err := sumOver(a.pids(), cpuTime)
+	after, err := sumOver(a.pids(), processCPU)
 	if err != nil {
 		return err
 	}

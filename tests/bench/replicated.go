@@ -45,7 +45,7 @@ func sumOver[T ~int64](pids []int, measure func(pid int) (T, error)) (sum T, err
 	return sum, nil
 }
 
-func cpuTime(pid int) (time.Duration, error) {
+func processCPU(pid int) (time.Duration, error) {
 	_, cpu, err := usage(pid)
 	return cpu, err
 }
