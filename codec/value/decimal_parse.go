@@ -1,5 +1,7 @@
 package value
 
+import "bytes"
+
 // ParseDecimal reads a decimal literal with optional sign, fraction and exponent. It returns the value and whether
 // the whole input was used (false: trailing garbage, value of the valid prefix). Spaces around it do not count. Digits beyond
 // 30 after the point, or beyond 65 in all, are rounded away. An error is an overflow: more than 65 digits before the
@@ -14,6 +16,14 @@ func ParseDecimal(s []byte) (d Decimal, whole bool, err error) {
 		err = Errorf(CodeDataOutOfRange, "DECIMAL value is out of range in '%s'", clip(s))
 	}
 	return d, lit.whole, err
+}
+
+// RoundsDecimal reports whether ParseDecimal rounds away a fraction digit of s that is not zero.
+func RoundsDecimal(s []byte) bool {
+	lit := scanNumber(s)
+	d, ok := lit.decimal()
+	digits := len(bytes.TrimRight(lit.frac, "0"))
+	return ok && digits > 0 && digits-lit.exp > int(d.Scale)
 }
 
 // clip bounds the input that an error message quotes.

@@ -50,8 +50,8 @@ func literalValue(f *Field, v *driver.ValueExpr) (d datum.Datum, ok bool) {
 	case driver.KindString, driver.KindBytes:
 		return datum.NewBytes(v.GetBytes()), true
 	case driver.KindMysqlDecimal:
-		dec, _, err := value.ParseDecimal(v.GetMysqlDecimal().ToString())
-		return datum.NewDecimal(dec), err == nil
+		dec, ok := exactDecimal(v)
+		return datum.NewDecimal(dec), ok
 	case driver.KindBinaryLiteral:
 		raw := v.GetBytes()
 		if f.IsNumeric() {
@@ -90,10 +90,17 @@ func negative(v *driver.ValueExpr) (d datum.Datum, ok bool) {
 	case driver.KindFloat32, driver.KindFloat64:
 		return datum.NewFloat64(-v.GetFloat64()), true
 	case driver.KindMysqlDecimal:
-		dec, _, err := value.ParseDecimal(v.GetMysqlDecimal().ToString())
-		return datum.NewDecimal(dec.Neg()), err == nil
+		dec, ok := exactDecimal(v)
+		return datum.NewDecimal(dec.Neg()), ok
 	}
 	return d, false
+}
+
+// exactDecimal returns the value of a decimal literal, unless it has too many digits. The binder reports those.
+func exactDecimal(v *driver.ValueExpr) (_ value.Decimal, ok bool) {
+	text := v.GetMysqlDecimal().ToString()
+	dec, _, err := value.ParseDecimal(text)
+	return dec, err == nil && (len(text) <= column.MaxScale || !value.RoundsDecimal(text))
 }
 
 // needsRecode reports whether a literal for column f involves a character set other than UTF-8, through its introducer or the

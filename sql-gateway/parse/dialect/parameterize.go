@@ -88,7 +88,7 @@ func (l *lifter) token(t syntax.Token) bool {
 		l.literalAllowed = false
 	case syntax.Number:
 		l.literalAllowed = false
-		if liftable && isDecimal(t.Text) {
+		if liftable && len(t.Text) <= exactDigits && isDecimal(t.Text) {
 			return l.extract(Literal{Text: t.Text})
 		}
 	case syntax.String:
@@ -183,6 +183,9 @@ func (l *lifter) word(text string) bool {
 	}
 	return true
 }
+
+// exactDigits is the length up to which a decimal literal is never rounded. Longer ones are left to the binder, which warns.
+const exactDigits = 30
 
 // isDecimal reports whether a number token consists only of digits, with at most a decimal point between them.
 func isDecimal(text string) bool {

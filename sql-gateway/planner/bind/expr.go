@@ -180,9 +180,13 @@ func (b *builder) literal(v *test_driver.ValueExpr) (*scalar.Expr, error) {
 	case test_driver.KindFloat32, test_driver.KindFloat64:
 		return scalar.Const(datum.NewFloat64(v.GetFloat64()), scalar.WithFlag(scalar.RealType(), column.FlagNotNull, 0)), nil
 	case test_driver.KindMysqlDecimal:
-		d, _, err := value.ParseDecimal(v.GetMysqlDecimal().ToString())
+		text := v.GetMysqlDecimal().ToString()
+		d, _, err := value.ParseDecimal(text)
 		if err != nil {
 			return nil, &sqlerr.Error{Code: mysql.ErrDataOutOfRange, Message: err.Error()}
+		}
+		if value.RoundsDecimal(text) {
+			b.warn(value.CodeTruncatedWrong, "Truncated incorrect DECIMAL value: '"+string(text)+"'")
 		}
 		e := scalar.DecimalConst(d)
 		e.Type = scalar.WithFlag(e.Type, column.FlagNotNull, 0)

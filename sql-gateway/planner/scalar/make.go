@@ -348,6 +348,10 @@ func (b *Builder) FspFor(e *Expr) int {
 
 // textFsp is the number of fraction digits in the text of a time. Points that separate the parts of a date do not count.
 func textFsp(s []byte) int {
+	s = bytes.TrimSpace(s)
+	if at := len(s) - len("+00:00"); at > 0 && (s[at] == '+' || s[at] == '-') && s[at+3] == ':' {
+		s = s[:at] // a UTC offset
+	}
 	point := bytes.LastIndexByte(s, '.')
 	if point < 0 || bytes.LastIndexByte(s, ':') > point || bytes.Count(s, []byte(".")) == 2 && !bytes.ContainsRune(s, ':') {
 		return 0

@@ -48,7 +48,8 @@ func typedParam(a arrow.Array, row int, text string) (wire.Param, bool) {
 	whole, fraction, _ := strings.Cut(text, ".")
 	switch a := a.(type) {
 	case *array.Decimal128, *array.Decimal256:
-		return wire.DecimalParam(text), len(strings.TrimLeft(whole, "-0"))+len(fraction) <= column.MaxPrecision
+		fits := len(strings.TrimLeft(whole, "-0"))+len(fraction) <= column.MaxPrecision
+		return wire.DecimalParam(text), fits && !value.RoundsDecimal([]byte(text))
 	case *array.Date32, *array.Date64:
 		if t, err := time.Parse(dateLayout, text); err == nil {
 			return wire.DateParam(t), true
