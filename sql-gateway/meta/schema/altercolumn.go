@@ -196,6 +196,7 @@ func (a *Alteration) modify(old string, spec *ast.AlterTableSpec) error {
 			return NewError(mysql.ErrPrimaryCantHaveNull)
 		}
 		fresh.Type.Flag |= column.FlagNotNull
+		fresh.dropNullDefault()
 	}
 	fresh.ID, fresh.Offset, fresh.OrigDefault = col.ID, col.Offset, col.OrigDefault
 	a.Table.Columns[col.Offset] = fresh

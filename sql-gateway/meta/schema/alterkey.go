@@ -8,6 +8,14 @@ import (
 
 // addPrimary implements ADD PRIMARY KEY. The primary key becomes the first index, as in CREATE TABLE.
 func (a *Alteration) addPrimary(c *ast.Constraint) error {
+	for _, k := range c.Keys {
+		if k.Column == nil || a.definesColumn(k.Column.Name.O) {
+			continue
+		}
+		if col := a.Table.Column(k.Column.Name.L); col != nil {
+			col.dropNullDefault() // as in MySQL, only a DEFAULT NULL in the same statement conflicts with the key
+		}
+	}
 	if err := a.addPrimaryKey(c); err != nil {
 		return err
 	}
@@ -16,6 +24,13 @@ func (a *Alteration) addPrimary(c *ast.Constraint) error {
 	a.Table.Indexes = slices.Insert(a.Table.Indexes[:last], 0, ix)
 	a.Added = append(a.Added, ix)
 	return nil
+}
+
+// definesColumn reports whether the statement has a full definition of the named column.
+func (a *Alteration) definesColumn(name string) bool {
+	return slices.ContainsFunc(a.specs, func(s *ast.AlterTableSpec) bool {
+		return s.Tp != ast.AlterTableAlterColumn && findColumnDef(s.NewColumns, name) != nil
+	})
 }
 
 // dropFromIndex removes a dropped column from an index. The index is rebuilt on its remaining columns, or dropped if none remain.

@@ -44,6 +44,9 @@ func (m Model) Build(ctx context.Context, d *Database, stmt *ast.CreateTableStmt
 			if from.DefaultGenerated != "" { // the expression may reference columns that the new table lacks
 				c.dropDefault()
 			}
+			if c.Type.Flag&column.FlagNotNull != 0 { // for example, by the new table's primary key
+				c.dropNullDefault()
+			}
 			c.Type.Flag |= from.Type.Flag & uint32(mysql.OnUpdateNowFlag)
 		}
 	}

@@ -197,3 +197,10 @@ func isNumber(tp int32) bool {
 	}
 	return mysql.IsIntegerType(byte(tp))
 }
+
+// dropNullDefault removes DEFAULT NULL from a column that becomes NOT NULL.
+func (c *Column) dropNullDefault() {
+	if c.DefaultNull {
+		c.dropDefault()
+	}
+}

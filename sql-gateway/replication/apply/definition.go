@@ -71,6 +71,7 @@ func (a *Applier) adjustCreate(n *ast.CreateTableStmt, st *replica.Statement) {
 		}
 	}
 	dropNullAttributes(n.Cols, st)
+	dropNullKeyDefaults(n.Cols, n.Constraints, st)
 	dropBlobDefaults(n.Cols, st)
 	n.Constraints = append(columnReferences(n.Cols, st), n.Constraints...)
 	for _, c := range n.Constraints {
@@ -99,8 +100,11 @@ func (a *Applier) adjustAlter(n *ast.AlterTableStmt, t *schema.Table, st *replic
 			columns = append(columns, spec.NewColumns...)
 		}
 	}
+	var constraints []*ast.Constraint
 	for _, spec := range n.Specs {
+		constraints = append(constraints, spec.NewConstraints...)
 		if spec.Constraint != nil {
+			constraints = append(constraints, spec.Constraint)
 			a.completeReference(spec.Constraint, n.Table, st)
 			a.restrictSetDefault(spec.Constraint, n.Table, st)
 		}
@@ -112,6 +116,7 @@ func (a *Applier) adjustAlter(n *ast.AlterTableStmt, t *schema.Table, st *replic
 		addTimestampDefaults(columns, firstTimestamp(t, n.Specs), st)
 	}
 	dropNullAttributes(columns, st)
+	dropNullKeyDefaults(columns, constraints, st)
 	dropBlobDefaults(columns, st)
 	if st.Source.MariaDB {
 		dropColumnChecks(n, t)
@@ -176,6 +181,29 @@ func dropNullAttributes(columns []*ast.ColumnDef, st *replica.Statement) {
 	for _, c := range columns {
 		if st.Source.MariaDB && !hasOption(c, ast.ColumnOptionNotNull) {
 			c.Options = slices.DeleteFunc(c.Options, func(o *ast.ColumnOption) bool { return o.Tp == ast.ColumnOptionNull })
+		}
+	}
+}
+
+// dropNullKeyDefaults removes DEFAULT NULL from the columns of a new primary key. MariaDB ignores it, and MySQL rejects it.
+func dropNullKeyDefaults(columns []*ast.ColumnDef, constraints []*ast.Constraint, st *replica.Statement) {
+	if !st.Source.MariaDB {
+		return
+	}
+	inKey := make(map[string]bool)
+	for _, c := range constraints {
+		for _, part := range c.Keys {
+			if c.Tp == ast.ConstraintPrimaryKey && part.Column != nil {
+				inKey[part.Column.Name.L] = true
+			}
+		}
+	}
+	for _, c := range columns {
+		if inKey[c.Name.Name.L] || hasOption(c, ast.ColumnOptionPrimaryKey) {
+			c.Options = slices.DeleteFunc(c.Options, func(o *ast.ColumnOption) bool {
+				v, ok := o.Expr.(ast.ValueExpr)
+				return ok && o.Tp == ast.ColumnOptionDefaultValue && v.GetValue() == nil
+			})
 		}
 	}
 }
