@@ -21,7 +21,7 @@ func TestParentsFirst(t *testing.T) {
 	tables := []chosenTable{
 		table("a", "c", "elsewhere"), table("b", "b"), table("c", "D"), table("d"), table("e", "f"), table("f", "e"),
 	}
-	for _, x := range parentsFirst(tables) {
+	for _, x := range inDependencyOrder(tables) {
 		names = append(names, x.Name)
 	}
 	require.Equal(t, []string{"d", "c", "a", "b", "f", "e"}, names)

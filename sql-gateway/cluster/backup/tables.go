@@ -146,7 +146,7 @@ func (r *tablesRestore) prepare(ctx context.Context) error {
 			return err
 		}
 	}
-	r.chosen = parentsFirst(r.chosen)
+	r.chosen = inDependencyOrder(r.chosen)
 	for _, n := range names {
 		db, err := r.backup.RealDatabase(n.From.DB)
 		if err != nil {
@@ -211,32 +211,6 @@ func (r *tablesRestore) choose(n Renamed) error {
 	return nil
 }
 
-// parentsFirst orders tables so that each follows the tables that its foreign keys reference. Replicas need this order because they
-// check foreign keys as they apply the rows.
-func parentsFirst(tables []chosenTable) []chosenTable {
-	left := make(map[schema.TableName]chosenTable, len(tables))
-	for _, t := range tables {
-		left[lower(t.TableName())] = t
-	}
-	ordered := make([]chosenTable, 0, len(tables))
-	var add func(name schema.TableName)
-	add = func(name schema.TableName) {
-		t, ok := left[name]
-		if !ok {
-			return
-		}
-		delete(left, name)
-		for _, f := range t.ForeignKeys {
-			add(lower(f.Parent()))
-		}
-		ordered = append(ordered, t)
-	}
-	for _, t := range tables {
-		add(lower(t.TableName()))
-	}
-	return ordered
-}
-
 func lower(n schema.TableName) schema.TableName {
 	return schema.TableName{DB: strings.ToLower(n.DB), Name: strings.ToLower(n.Name)}
 }
@@ -294,7 +268,8 @@ func (r *tablesRestore) finishIngestion(err error) error {
 	return in.End(err)
 }
 
-// publish adds the tables to the schema, followed by the views and routines.
+// publish adds the tables to the schema, followed by the routines, views and events. Replicas create them in this order, and
+// need the functions that a view calls.
 func (r *tablesRestore) publish(ctx context.Context) error {
 	for len(r.tables) > 0 {
 		t := r.tables[0]
@@ -312,6 +287,9 @@ func (r *tablesRestore) publish(ctx context.Context) error {
 		}
 		r.updateRowCounts(t)
 	}
+	if err := r.publishRoutines(ctx, false); err != nil {
+		return err
+	}
 	for _, t := range r.chosen {
 		if t.View == nil {
 			continue
@@ -321,11 +299,19 @@ func (r *tablesRestore) publish(ctx context.Context) error {
 		}
 		r.added.add("VIEW", t.as, 0)
 	}
+	return r.publishRoutines(ctx, true)
+}
+
+// publishRoutines adds either the events, or the procedures and functions, of the restored databases.
+func (r *tablesRestore) publishRoutines(ctx context.Context, events bool) error {
 	for _, n := range r.Names {
 		if n.From.Name != "" {
 			continue
 		}
 		for _, p := range r.backup.Routines(n.From.DB) {
+			if (p.Kind == schema.EventKind) != events {
+				continue
+			}
 			if err := r.Catalog.RestoreRoutine(ctx, r.backup, r.disableCopiedEvent(p, n), n.To.DB); err != nil {
 				return err
 			}
