@@ -44,6 +44,8 @@ type assembler struct {
 	savepoints []savepoint
 	version    Version
 	annotation annotation // of the current statement
+	// userVariables has the bodies of the USER_VAR events of the open transaction.
+	userVariables [][]byte
 	// caseSensitive is set if the source has lower_case_table_names = 0.
 	caseSensitive  bool
 	defaultEngine  string // see Statement.DefaultEngine
@@ -139,6 +141,8 @@ func (a *assembler) other(h *replication.EventHeader, body []byte) *Transaction 
 	case replication.LOAD_EVENT, replication.NEW_LOAD_EVENT:
 		a.current(h)
 		a.refuse(errStatementFormat("LOAD DATA"))
+	case replication.USER_VAR_EVENT:
+		a.userVariables = append(a.userVariables, slices.Clone(body))
 	case replication.XA_PREPARE_LOG_EVENT:
 		return a.prepareXA(h, body)
 	case replication.INCIDENT_EVENT:
@@ -183,7 +187,7 @@ func (a *assembler) end(h *replication.EventHeader) *Transaction {
 		a.rowsRead, a.applied = 0, 0
 	}
 	clear(a.tables)
-	a.annotation = annotation{}
+	a.annotation, a.userVariables = annotation{}, nil
 	t.End.File, t.End.Pos = a.file, h.LogPos
 	if t.ID = t.GTID; t.ID == "" {
 		t.ID = fmt.Sprintf("%s:%d", a.file, h.LogPos)

@@ -175,3 +175,23 @@ func partitionConversion(parts []syntax.Part, db string) (clause string, table o
 	}
 	return "", object{}
 }
+
+// usesSystemVersioning reports whether a CREATE TABLE or ALTER TABLE has a clause of system-versioned tables.
+func usesSystemVersioning(parts []syntax.Part) bool {
+	w := &words{rest: parts}
+	verb := w.next()
+	if w.skip("or", "replace"); verb != "create" && verb != "alter" || w.next() != "table" {
+		return false
+	}
+	for len(w.rest) > 1 {
+		switch first := w.next(); first + " " + w.rest[0].Word {
+		case "with system", "without system", "add system", "drop system":
+			if len(w.rest) > 1 && w.rest[1].Word == "versioning" {
+				return true
+			}
+		case "for system_time", "by system_time":
+			return true
+		}
+	}
+	return false
+}

@@ -196,6 +196,8 @@ func (a *assembler) statement(h *replication.EventHeader, ev *replication.QueryE
 		st.Text, st.DropsIfExists = withoutConstraintConditions(st.Text, mode)
 	}
 	st.Text, named = withInvoker(st.Text, mode, st.invoker)
+	var unknownVariable string
+	st.Text, unknownVariable = withScheduleValues(st.Text, mode, a.userVariables)
 	parts := syntax.Parts(st.Text, mode)
 	s, foreign := scopeOf(parts, string(ev.Schema)), foreignMode(parts, st.mariaDBModes)
 	a.open.defines = a.open.defines || s.kind == schemaScope
@@ -218,6 +220,11 @@ func (a *assembler) statement(h *replication.EventHeader, ev *replication.QueryE
 			what = st.Text
 		}
 		return sqlerr.NotSupported("a statement that depends on the user who has run it, whom the source has not logged: %s", what)
+	case unknownVariable != "":
+		return sqlerr.NotSupported("the user variable %s in the schedule of an event at a replication source: %s",
+			unknownVariable, st.Text)
+	case a.version.MariaDB && usesSystemVersioning(parts):
+		return sqlerr.NotSupported("MariaDB's SYSTEM VERSIONING at a replication source: %s", st.Text)
 	case foreign != "":
 		return sqlerr.NotSupported("a definition that depends on the source's sql_mode %s: %s", foreign, st.Text)
 	case ev.ErrorCode != 0:

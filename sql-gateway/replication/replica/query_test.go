@@ -97,3 +97,27 @@ func TestPartitionConversionsAreRefused(t *testing.T) {
 		}
 	}
 }
+
+// The clauses of system-versioned tables are refused by name, unless the filter excludes the table.
+func TestSystemVersioningIsRefused(t *testing.T) {
+	for text, refused := range map[string]bool{
+		"alter table t add system versioning":                      true,
+		"ALTER TABLE t DROP SYSTEM VERSIONING":                     true,
+		"create or replace table t (a int) with system versioning": true,
+		"create table t (a int with system versioning)":            true,
+		"alter table t add period for system_time (a, b)":          true,
+		"alter table o.t add system versioning":                    false,
+		"alter table t add system int comment 'system versioning'": false,
+	} {
+		a := newAssembler(&Filter{DoDB: []string{"d"}}, nil, Position{}, 100)
+		a.version.MariaDB = true
+		got := a.add(&replication.BinlogEvent{
+			Header: &replication.EventHeader{}, Event: &replication.QueryEvent{Schema: []byte("d"), Query: []byte(text)},
+		})
+		if refused {
+			assert.ErrorContains(t, got.Refused, "MariaDB's SYSTEM VERSIONING", text)
+		} else {
+			assert.NoError(t, got.Refused, text)
+		}
+	}
+}
