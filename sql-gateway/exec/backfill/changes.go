@@ -121,7 +121,7 @@ func (c *Copier) applyBatch(ctx context.Context, handles [][]byte, to uint64, de
 				return err
 			}
 		}
-		return c.writeNew(txn, was, now)
+		return c.writeNew(ctx, txn, was, now)
 	})
 }
 
@@ -141,14 +141,14 @@ func (c *Copier) deleteObsolete(txn *kvclient.Txn, was, now [][]dml.Entry) error
 }
 
 // writeNew writes the keys in now that are missing from was or have another value there.
-func (c *Copier) writeNew(txn *kvclient.Txn, was, now [][]dml.Entry) error {
+func (c *Copier) writeNew(ctx context.Context, txn *kvclient.Txn, was, now [][]dml.Entry) error {
 	for i := range now {
 		for j, x := range now[i] {
 			var err error
 			old := c.rows.find(was[i], j, x.Key)
 			switch {
 			case old == nil:
-				err = c.insert(txn, x)
+				err = c.insert(ctx, txn, x)
 			case !bytes.Equal(old.Value, x.Value):
 				err = txn.Set(x.Key, x.Value)
 			}

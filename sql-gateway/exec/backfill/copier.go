@@ -181,7 +181,7 @@ func (c *Copier) write(ctx context.Context, b *copyBatch) error {
 		}
 		for _, entries := range b.entries {
 			for _, x := range entries {
-				if err := c.insert(txn, x); err != nil {
+				if err := c.insert(ctx, txn, x); err != nil {
 					return err
 				}
 			}
@@ -199,15 +199,20 @@ func (c *Copier) markCopied(number int64, end []byte, last bool) {
 }
 
 // insert writes a key that is new for its row. A unique key must not exist yet.
-func (c *Copier) insert(txn *kvclient.Txn, x dml.Entry) error {
+func (c *Copier) insert(ctx context.Context, txn *kvclient.Txn, x dml.Entry) error {
 	if !x.Unique {
 		return txn.Set(x.Key, x.Value)
 	}
 	err := txn.Insert(x.Key, x.Value)
 	if exists := (*kvclient.KeyExistsError)(nil); errors.As(err, &exists) {
-		return c.rows.duplicate(x)
+		return c.duplicate(ctx, txn.Get, x)
 	}
 	return err
+}
+
+// duplicate returns error 1062 for an entry. get reads the entry's row.
+func (c *Copier) duplicate(ctx context.Context, get func(context.Context, []byte) ([]byte, error), x dml.Entry) error {
+	return dml.DuplicateError(c.rows.new.Schema, x.Key, x.Value, func(key []byte) ([]byte, error) { return get(ctx, key) })
 }
 
 // commit runs write in a transaction and commits it. With save, the transaction also stores the job.
@@ -234,7 +239,7 @@ func (c *Copier) commit(ctx context.Context, save bool, write func(*kvclient.Txn
 		if getErr != nil {
 			val = nil // the message then shows the raw key
 		}
-		return c.rows.duplicate(dml.Entry{Key: exists.Key, Value: val})
+		return c.duplicate(ctx, txn.Get, dml.Entry{Key: exists.Key, Value: val})
 	}
 	return err
 }

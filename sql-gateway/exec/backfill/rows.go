@@ -8,7 +8,6 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tablekey"
-	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -217,9 +216,4 @@ func (c *rowCopier) find(entries []dml.Entry, at int, key []byte) *dml.Entry {
 		return nil
 	}
 	return &entries[first+i]
-}
-
-// duplicate returns error 1062 for a duplicate key.
-func (c *rowCopier) duplicate(x dml.Entry) *value.Error {
-	return dml.DuplicateError(c.new.Schema, x.Key, x.Value)
 }

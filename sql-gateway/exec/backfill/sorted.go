@@ -164,7 +164,7 @@ func (c *Copier) ingest(ctx context.Context, s *pairsort.Sorter, ts uint64) (err
 	defer func() { fresh.Close(); err = errors.Join(err, sorted.Close(), s.Close()) }()
 	err = c.client.Ingest(ctx, ts, fresh)
 	if dup := (*pairsort.DuplicateError)(nil); errors.As(err, &dup) {
-		return c.rows.duplicate(dml.Entry{Key: dup.Key, Value: dup.Value})
+		return c.duplicate(ctx, c.client.Snapshot(ts).Get, dml.Entry{Key: dup.Key, Value: dup.Value})
 	}
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)

@@ -218,7 +218,7 @@ func TestDuplicateErrorOfKey(t *testing.T) {
 		if !ok {
 			break
 		}
-		got = append(got, DuplicateError(tbl, k, v).Error())
+		got = append(got, DuplicateError(tbl, k, v, nil).Error())
 	}
 	require.Equal(t, []string{
 		"Duplicate entry '2024-01-02' for key 'd.uc' (1062)",

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"bytes"
 	"context"
 	"errors"
 
@@ -25,10 +26,32 @@ func (st *Staging) Fill(ctx context.Context, t *dml.Table, write func(add func(d
 		if key, keyErr := tablekey.Decode(dup.Key); keyErr == nil && !key.Index {
 			val = val[numberBytes:]
 		}
-		err = dml.DuplicateError(t.Schema, dup.Key, val)
+		err = dml.DuplicateError(t.Schema, dup.Key, val, func(key []byte) ([]byte, error) { return s.readRecord(ctx, key) })
 	}
 	if failed := s.release(); failed != nil {
 		return errors.Join(err, failed)
 	}
 	return err
+}
+
+// readRecord returns the value of a record after finish has failed, or nil if there is none.
+func (s *stagedLoad) readRecord(ctx context.Context, key []byte) (_ []byte, err error) {
+	val, err := s.Client.Snapshot(s.ts).Get(ctx, key)
+	if err != nil || val != nil || s.unordered == nil {
+		return val, err
+	}
+	sorted, err := s.unordered.Sorted()
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, sorted.Close()) }()
+	for {
+		next, numbered, ok, err := sorted.Next()
+		if err != nil || !ok {
+			return nil, err
+		}
+		if bytes.Equal(next, key) {
+			return bytes.Clone(numbered[numberBytes:]), nil
+		}
+	}
 }

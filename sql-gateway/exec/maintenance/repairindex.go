@@ -241,7 +241,7 @@ func (r *IndexRepair) addEntry(ctx context.Context, txn *kvclient.Txn, s suspect
 			return false, err
 		}
 		if owned != nil {
-			r.Warn(dml.DuplicateError(r.table, s.entry, have))
+			r.Warn(dml.DuplicateError(r.table, s.entry, have, func(key []byte) ([]byte, error) { return txn.Get(ctx, key) }))
 			return false, nil
 		}
 	}

@@ -112,5 +112,5 @@ func (g *Gateway) NameDuplicate(ctx context.Context, txn *kvclient.Txn, err erro
 	if gerr != nil {
 		val = nil // the message then shows the key's bytes
 	}
-	return dml.DuplicateError(t, exists.Key, val)
+	return dml.DuplicateError(t, exists.Key, val, func(key []byte) ([]byte, error) { return txn.Get(ctx, key) })
 }
