@@ -187,13 +187,18 @@ func (a *applier) addPart(ctx context.Context, t *Transaction) error {
 		return err
 	}
 	w := a.workers[0]
-	if err := w.session.Apply(ctx, t, w.record(func(p *progress) { p.Low.Rows = t.End.Rows })); err != nil {
+	record := w.record(func(p *progress) {
+		p.Low.Rows = t.End.Rows
+		p.Low.Last.advance(t.End.Last)
+	})
+	if err := w.session.Apply(ctx, t, record); err != nil {
 		return w.diagnose(ctx, err)
 	}
 	w.stored = w.written
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.low.Rows, a.last = t.End.Rows, t.Time
+	a.low.Last.advance(t.End.Last)
 	return nil
 }
 
@@ -253,6 +258,7 @@ func (a *applier) drain(ctx context.Context) error {
 // markApplied records that j is applied and advances the low-water mark. The caller holds mu.
 func (a *applier) markApplied(j *job) {
 	a.queue.finish(j)
+	a.low.Last.advance(j.End.Last)
 	for len(a.inFlight) > 0 && a.inFlight[0].finished {
 		first := a.inFlight[0]
 		a.inFlight = a.inFlight[1:]

@@ -166,7 +166,7 @@ func (e *Edit) SetPosition(name string, at Position) error {
 	if _, err := e.removeProgress(name); err != nil {
 		return err
 	}
-	at.Rows = 0
+	at.Rows, at.Last = 0, fingerprint{}
 	return e.putProgress(name, progress{Low: at, Epoch: e.txn.StartTS()})
 }
 

@@ -19,6 +19,8 @@ type Position struct {
 	GTIDs string `json:"gtids,omitempty"`
 	// Rows is the number of applied row changes of the next transaction. A large transaction is applied in parts.
 	Rows int `json:"rows,omitempty"`
+	// Last identifies the latest applied transaction or part. In a low-water mark, that may be beyond the position.
+	Last fingerprint `json:"last,omitzero"`
 }
 
 // progress is a worker's stored record of which transactions are applied.
@@ -49,6 +51,8 @@ func readProgress(ctx context.Context, txn *kvclient.Txn, name string) (progress
 		if err := json.Unmarshal(val, &p); err != nil {
 			return err
 		}
+		p.Low.Last.advance(all.Low.Last)
+		all.Low.Last = p.Low.Last
 		if cmp.Or(cmp.Compare(p.Low.Seq, all.Low.Seq), cmp.Compare(p.Low.Rows, all.Low.Rows)) >= 0 {
 			all.Low = p.Low
 		}

@@ -19,7 +19,10 @@ func (a *applier) runStatement(ctx context.Context, j *job) error {
 	}
 	if !accepted {
 		w.written = w.stored
-		recorded, record := false, w.record(func(p *progress) { p.Accepted = j.ID })
+		recorded, record := false, w.record(func(p *progress) {
+			p.Accepted = j.ID
+			p.Low.Last.advance(j.End.Last)
+		})
 		warned, warn := 0, func(ctx context.Context, txn KV) error { return storeWarnings(ctx, txn, a.ch.Name, j.Transaction) }
 		err := w.session.Execute(ctx, j.Statement, &a.ch.Filter, func(ctx context.Context, txn KV) error {
 			recorded, warned = true, len(j.Statement.Warnings)

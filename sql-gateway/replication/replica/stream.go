@@ -53,7 +53,8 @@ type logStream struct {
 	// indirections is the result of indirectionsOf. It is nil until a statement needs it, and after DDL.
 	indirections map[indirection]string
 	// skipped has the tables whose writes in statement format have been warned of.
-	skipped map[object]bool
+	skipped      map[object]bool
+	fingerprints fingerprinter
 
 	mu        sync.Mutex
 	read      Position
@@ -90,13 +91,23 @@ func DialSource(log *slog.Logger, partBytes int) Dial {
 		if server.maria {
 			cfg.Flavor, cfg.FillZeroLogPos = binlog.MariaDBFlavor, true
 		}
+		byGTID, last := server.maria && from.GTIDs != "" || ch.AutoPosition, from.Last
+		found, err := logCheck{cfg: cfg, from: from, byPos: !byGTID}.run(ctx, server)
+		if err != nil {
+			return nil, err
+		}
+		from.Last = fingerprint{}
 		s := &logStream{
 			syncer: replication.NewBinlogSyncer(cfg), assembler: *newAssembler(&ch.Filter, ch.IgnoreServers, from, partBytes),
 			ch: ch, log: log.With("channel", ch.Name), server: server, read: from, delivered: from, skipped: make(map[object]bool),
 		}
 		s.caseSensitive, s.defaultEngine, s.shortQuotients = server.caseSensitive, server.defaultEngine, server.shortQuotients
+		s.fingerprints.current = fingerprint{Seq: last.Seq, ServerID: server.id, ServerUUID: server.uuid}
+		if found {
+			s.fingerprints.verified = last
+		}
 		var events *replication.BinlogStreamer
-		if server.maria && from.GTIDs != "" || ch.AutoPosition {
+		if byGTID {
 			var set binlog.GTIDSet
 			if set, err = binlog.ParseGTIDSet(cfg.Flavor, from.GTIDs); err == nil {
 				events, err = s.syncer.StartSyncGTID(set)
@@ -108,7 +119,13 @@ func DialSource(log *slog.Logger, partBytes int) Dial {
 			s.syncer.Close()
 			return nil, err
 		}
-		s.events = newDecoder(cfg.Flavor, events.GetEvent)
+		s.events = newDecoder(cfg.Flavor, func(ctx context.Context) (*replication.BinlogEvent, error) {
+			e, err := events.GetEvent(ctx)
+			if err == nil {
+				s.fingerprints.observe(s.file, e)
+			}
+			return e, err
+		})
 		return s, nil
 	}
 }
@@ -259,6 +276,9 @@ func (s *logStream) Next(ctx context.Context) (*Transaction, error) {
 		s.mu.Unlock()
 		if t != nil {
 			s.ready = append(s.ready, t)
+		}
+		for _, t := range s.ready {
+			s.fingerprints.stamp(t)
 		}
 	}
 }

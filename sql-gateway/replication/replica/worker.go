@@ -117,7 +117,12 @@ func (w *worker) record(add func(*progress)) Record {
 
 // markDone returns a function that adds the jobs in list to a progress record.
 func markDone(list []*job) func(*progress) {
-	return func(p *progress) { p.Done = append(p.Done, toAppliedTxns(list)...) }
+	return func(p *progress) {
+		p.Done = append(p.Done, toAppliedTxns(list)...)
+		for _, j := range list {
+			p.Low.Last.advance(j.End.Last)
+		}
+	}
 }
 
 func toAppliedTxns(list []*job) []appliedTxn {
