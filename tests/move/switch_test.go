@@ -2,7 +2,9 @@ package move
 
 import (
 	"strconv"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -97,5 +99,57 @@ func TestReplacedDatabase(t *testing.T) {
 		require.Len(t, cutover.ChannelWarnings, 2)
 		require.Contains(t, cutover.ChannelWarnings[0], "DROP DATABASE was issued for scree_replaced")
 		require.Contains(t, cutover.ChannelWarnings[1], "RESTORE was issued for scree_replaced")
+	})
+}
+
+func TestSwitchNamesMissedEventRuns(t *testing.T) {
+	forEachSource(t, func(t *testing.T, f *fixture) {
+		defer run(t, f.source, "SET GLOBAL read_only = 0; SET GLOBAL event_scheduler = "+query(t, f.source, "SELECT @@event_scheduler"))
+		o := f.database(t, "scree_events", `SET GLOBAL event_scheduler = OFF; SET time_zone = '+05:00';
+			CREATE EVENT later ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01' DO DO 1;
+			CREATE EVENT missed ON SCHEDULE EVERY 1 DAY DO DO 1;
+			CREATE EVENT once ON SCHEDULE AT NOW() + INTERVAL 1 SECOND ON COMPLETION PRESERVE DO DO 1`)
+		o.Follow = true
+		_, err := mysqlimport.Copy(t.Context(), o)
+		require.NoError(t, err)
+		due := func(name string) string {
+			return query(t, f.source, "SELECT IFNULL(starts, execute_at) FROM information_schema.events WHERE event_name = '"+name+"'")
+		}
+		overdue := "SELECT UTC_TIMESTAMP() + INTERVAL 5 HOUR >= '" + due("once") + "'"
+		require.Eventually(t, func() bool { return query(t, f.source, overdue) == "1" }, time.Minute, 20*time.Millisecond)
+		cutover, err := mysqlimport.Switch(t.Context(), o)
+		require.NoError(t, err)
+		require.Len(t, cutover.ChannelWarnings, 3)
+		for i, name := range []string{"missed", "once"} {
+			require.Contains(t, cutover.ChannelWarnings[i], name+" may be missing, incomplete or repeated: due at "+due(name))
+		}
+		require.Contains(t, cutover.ChannelWarnings[2], "scree_events.once has ended")
+		require.Equal(t, "later; missed",
+			query(t, f.cluster, "SELECT event_name FROM information_schema.events WHERE status = 'ENABLED' ORDER BY 1"))
+	})
+}
+
+// A source that has lost the end of its log assigns the same GTIDs and positions to other transactions.
+func TestSourceReusesLog(t *testing.T) {
+	forEachSource(t, func(t *testing.T, f *fixture) {
+		o := f.database(t, "scree_reused", "CREATE TABLE t (id INT PRIMARY KEY)")
+		reset := "RESET BINARY LOGS AND GTIDS;"
+		if f.mariaDB {
+			reset = "RESET MASTER;"
+		}
+		run(t, f.source, reset+"INSERT INTO scree_reused.t VALUES (1)")
+		o.Follow = true
+		r, err := mysqlimport.Copy(t.Context(), o)
+		require.NoError(t, err)
+		run(t, f.source, "INSERT INTO scree_reused.t VALUES (2)")
+		require.NoError(t, mysqlimport.CatchUp(t.Context(), o, r.Channel, nil))
+		run(t, f.cluster, "STOP REPLICA")
+		run(t, f.source, reset+"INSERT INTO scree_reused.t VALUES (3); INSERT INTO scree_reused.t VALUES (4)")
+		run(t, f.cluster, "START REPLICA")
+		require.Eventually(t, func() bool {
+			return strings.Contains(query(t, f.cluster, "SHOW REPLICA STATUS"), "restored from an older copy")
+		}, 30*time.Second, 20*time.Millisecond)
+		_, err = mysqlimport.Switch(t.Context(), o)
+		require.ErrorContains(t, err, "restored from an older copy")
 	})
 }

@@ -14,8 +14,8 @@ const switchTimeout = 30 * time.Second
 
 // Cutover is the result of Switch.
 type Cutover struct {
-	// ChannelWarnings name the columns in which replicated statements may have left other values than at the source, and
-	// the changes that the channel may have missed.
+	// ChannelWarnings name the columns in which replicated statements may have left other values than at the source,
+	// the changes that the channel may have missed, and the runs of events that may be missing.
 	ChannelWarnings []string
 	// Paused is how long writes were unavailable.
 	Paused time.Duration
@@ -66,18 +66,30 @@ func Switch(ctx context.Context, o Options) (*Cutover, error) {
 		return nil, fmt.Errorf("source: %w", err)
 	}
 	begin := time.Now()
+	handover := eventHandover{began: begin, wasReadOnly: state.wasOn}
+	if handover.events, err = readEvents(ctx, from, databases); err != nil {
+		return nil, fmt.Errorf("source: %w", err)
+	}
 	at, err := drain(ctx, from, to, databases, channels, state)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("switch aborted; keep writing to the source: %w", err), from.undo(ctx, state.restore...))
+		err = errors.Join(fmt.Errorf("switch aborted; keep writing to the source: %w", err), from.undo(ctx, state.restore...))
+		return nil, errors.Join(err, handover.abortWarnings())
 	}
 	stored, err := channelWarnings(ctx, to, channels) // they are dropped with the channels
 	if err == nil {
-		err = endReplication(ctx, from, to, channels, databases)
+		err = removeChannels(ctx, to, channels)
+	}
+	var runs []string
+	if err == nil {
+		runs, err = handover.finish(ctx, from, to, databases)
 	}
 	if err != nil {
+		for _, text := range runs {
+			err = errors.Join(err, errors.New(text))
+		}
 		return nil, fmt.Errorf("the cluster has all changes and the source stays read-only, but the switch is incomplete: %w", err)
 	}
-	warnings = append(stored, warnings...)
+	warnings = slices.Concat(stored, warnings, runs)
 	return &Cutover{
 		Paused: time.Since(begin), Warning: state.warning, ChannelWarnings: warnings, End: fmt.Sprintf("%s:%d", at.file, at.offset),
 	}, nil
@@ -190,6 +202,8 @@ func channelWarnings(ctx context.Context, to querier, channels []string) (messag
 // readOnly describes how to make the source read-only.
 type readOnly struct {
 	variable string
+	// wasOn is set if the source was read-only before the switch.
+	wasOn bool
 	// restore has the statements that bring back the previous state.
 	restore []string
 	// warning names the accounts that the variable does not stop.
@@ -208,6 +222,8 @@ func readOnlyState(ctx context.Context, from querier) (state readOnly, err error
 		}
 		if row[1] == "OFF" || row[1] == "0" {
 			state.restore = append(state.restore, "SET GLOBAL "+row[0]+" = 0")
+		} else {
+			state.wasOn = true
 		}
 	}
 	if state.variable == "super_read_only" {
@@ -261,33 +277,12 @@ func drain(ctx context.Context, from *server, to querier, databases, channels []
 	return at, errors.New("the source's log has grown while it was read-only: if it is a replica, stop its replication first")
 }
 
-// endReplication removes the channels, and enables the events that are enabled at the source.
-func endReplication(ctx context.Context, from, to querier, channels, databases []string) error {
+// removeChannels ends the replication.
+func removeChannels(ctx context.Context, to querier, channels []string) error {
 	for _, name := range channels {
 		if err := exec(ctx, to, removeChannel(name)...); err != nil {
 			return err
 		}
 	}
-	var failed []error
-	for _, db := range databases {
-		list := "SELECT event_name, definer FROM information_schema.events WHERE event_schema = " + quoteText(db) + " AND status = "
-		waiting, err := queryRows(ctx, to, list+"'SLAVESIDE_DISABLED'")
-		if err != nil {
-			return err
-		}
-		for _, row := range waiting {
-			event := object{"event", db, row[0]}
-			enabled, err := queryRows(ctx, from, list+"'ENABLED' AND event_name = "+quoteText(event.name))
-			if len(enabled) > 0 {
-				// Without DEFINER, the event would run with the privileges of the user who altered it.
-				at := strings.LastIndexByte(row[1], '@')
-				definer := account{row[1][:max(at, 0)], row[1][at+1:]}
-				err = exec(ctx, to, "ALTER DEFINER = "+definer.String()+" EVENT "+event.quoted()+" ENABLE")
-			}
-			if err != nil {
-				failed = append(failed, fmt.Errorf("%s is not enabled: %w", event, err))
-			}
-		}
-	}
-	return errors.Join(failed...)
+	return nil
 }
