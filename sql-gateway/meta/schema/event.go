@@ -20,7 +20,7 @@ type Schedule struct {
 	Unit   string `json:"unit,omitempty"`
 	Starts int64  `json:"starts,omitempty"`
 	Ends   int64  `json:"ends,omitempty"`
-	// TimeZone is the zone in which the times were specified and in which months are added.
+	// TimeZone is the zone in which the times were specified and whose wall clock the runs follow.
 	TimeZone string `json:"time_zone"`
 	// Preserve keeps the event after its last run (ON COMPLETION PRESERVE).
 	Preserve bool   `json:"preserve,omitempty"`
@@ -55,12 +55,17 @@ func (s *Schedule) Next(after time.Time, zone *time.Location) (_ time.Time, ok b
 	return next, s.Ends == 0 || next.UnixMicro() <= s.Ends
 }
 
-// nextOccurrence returns the first time in the series start, start + iv, start + 2*iv, ... that is later than after.
+// nextOccurrence returns the first time in the series start, start + iv, start + 2*iv, ... that is later than after. As in
+// MySQL, the series follows the wall clock of the zone, so a daily event keeps its time of day when daylight saving time changes.
+// Steps of up to an hour are elapsed time, so that frequent events do not pause in the repeated hour.
 func nextOccurrence(iv value.Interval, start, after time.Time, zone *time.Location) time.Time {
 	const day = 24 * time.Hour
 	step := time.Duration(iv.Micros)*time.Microsecond + time.Duration(iv.Days)*day
-	if iv.Months == 0 {
+	switch {
+	case iv.Months == 0 && step <= time.Hour:
 		return start.Add((after.Sub(start)/step + 1) * step)
+	case iv.Months == 0:
+		return nextOnWallClock(step, start, after.In(zone))
 	}
 	from := value.FromGoTime(start, value.MaxFsp)
 	months := int64(after.Year()-start.Year())*12 + int64(after.Month()) - int64(start.Month())
@@ -68,6 +73,24 @@ func nextOccurrence(iv value.Interval, start, after time.Time, zone *time.Locati
 		t, ok := from.AddInterval(value.Interval{Months: n * iv.Months})
 		next, valid := t.GoTime(zone)
 		if !ok || !valid || next.After(after) {
+			return next
+		}
+	}
+}
+
+// nextOnWallClock is nextOccurrence for a fixed step. Both times must be in the schedule's zone.
+func nextOnWallClock(step time.Duration, start, after time.Time) time.Time {
+	wallClock := func(t time.Time) time.Time {
+		_, offset := t.Zone()
+		return t.UTC().Add(time.Duration(offset) * time.Second)
+	}
+	first := wallClock(start)
+	for wall := first.Add(wallClock(after).Sub(first) / step * step); ; wall = wall.Add(step) {
+		next, valid := value.FromGoTime(wall, value.MaxFsp).GoTime(start.Location())
+		if !valid {
+			return wall
+		}
+		if next.After(after) {
 			return next
 		}
 	}
