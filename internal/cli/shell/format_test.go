@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"io"
+	"math"
 	"syscall"
 	"testing"
 
@@ -130,4 +131,21 @@ func TestParquetDecimal128(t *testing.T) {
 	}
 	_, err := write(true, "1"+most)
 	require.ErrorContains(t, err, "column total: Parquet cannot represent 1"+most+": more than 38 digits")
+}
+
+// Parquet has the binary values of floats, and the text formats keep the display decimals.
+func TestParquetHasExactFloats(t *testing.T) {
+	c := testcluster.Start(t, testcluster.Options{})
+	c.Exec("CREATE TABLE test.p (x DOUBLE(10,2), f FLOAT, g FLOAT(10,2))", "INSERT INTO test.p VALUES (0.01, 1.2345678, 123456.78)")
+	const query = "SELECT x * x, x / 3, PI(), f, g, g * g FROM test.p"
+	table, err := pqarrow.ReadTable(t.Context(), bytes.NewReader(printed(t, c, Parquet, query)), nil,
+		pqarrow.ArrowReadProperties{}, memory.DefaultAllocator)
+	require.NoError(t, err)
+	defer table.Release()
+	x, g := 0.01, float32(123456.78)
+	for i, want := range []any{x * x, x / 3, math.Pi, float32(1.2345678), g, float64(g) * float64(g)} {
+		require.Equal(t, want, table.Column(i).Data().Chunk(0).GetOneForMarshal(0), table.Column(i).Name())
+	}
+	require.Equal(t, "a,b,c\n0,3.141593,0.0001\n",
+		string(printed(t, c, CSV, "SELECT x * x a, PI() b, CAST(x * x AS DOUBLE) c FROM test.p")))
 }

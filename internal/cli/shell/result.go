@@ -23,6 +23,12 @@ func (s *shell) printRows(ctx context.Context, rows *sql.Rows, st statement, sta
 		fmt.Fprintf(s.Err, "Note: column %s has more than %d digits. Use --decimal128 for Polars, DuckDB and Spark.\n",
 			visible(columns[i].Name), export.Decimal128Digits)
 	}
+	for _, c := range columns {
+		if s.format == Parquet && c.Rounded() && !s.quiet {
+			fmt.Fprintf(s.Err, "Warning: the server rounds column %s to %d decimals. CAST it AS DOUBLE for all digits.\n",
+				visible(c.Name), c.Scale)
+		}
+	}
 	sink, err := s.openSink(ctx)
 	if err != nil {
 		return false, err

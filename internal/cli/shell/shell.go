@@ -18,6 +18,7 @@ import (
 	"github.com/reeflective/readline"
 	"golang.org/x/term"
 
+	"github.com/scree-db/scree/internal/files/export"
 	"github.com/scree-db/scree/internal/sqlclient"
 )
 
@@ -123,6 +124,9 @@ func connect(ctx context.Context, o Options) (*shell, error) {
 	cfg.MaxAllowedPacket = 0        // ask the server
 	cfg.AllowAllFiles = true        // LOAD DATA LOCAL of the files that the user names
 	cfg.Logger = &mysql.NopLogger{} // errors are printed where they matter
+	if o.Format == Parquet {
+		cfg.ConnectionAttributes = strings.TrimPrefix(cfg.ConnectionAttributes+","+export.ExactFloats, ",")
+	}
 	connector, err := mysql.NewConnector(cfg)
 	if err != nil {
 		return nil, err

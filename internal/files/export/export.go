@@ -22,7 +22,7 @@ type Column struct {
 	Kind string // the driver's type name without UNSIGNED, such as BIGINT or VARBINARY
 	// Unsigned is valid only for integer types.
 	Unsigned         bool
-	Precision, Scale int64 // for DECIMAL; time types also have a scale
+	Precision, Scale int64 // for DECIMAL; time and floating-point types also have a scale
 }
 
 // ColumnsOf describes the columns of the current result set.
@@ -71,6 +71,16 @@ func (c Column) Numeric() bool {
 		return true
 	}
 	return false
+}
+
+// ExactFloats is the connection attribute that asks a gateway not to round floats to the display decimals of their type. Other
+// servers ignore it.
+const ExactFloats = "scree_exact_floats:1"
+
+// Rounded reports whether the server rounds the floats of a column from ColumnsOf to Scale decimals.
+func (c Column) Rounded() bool {
+	const notFixedDecimals = 31
+	return (c.Kind == "FLOAT" || c.Kind == "DOUBLE") && c.Scale < notFixedDecimals
 }
 
 // Binary reports whether the column holds binary data rather than text.

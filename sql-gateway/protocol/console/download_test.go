@@ -185,3 +185,13 @@ func TestDownloadReportsWarnings(t *testing.T) {
 	require.Equal(t, "n\n1\n", string(content))
 	require.Contains(t, marshal(t, d.next()["warnings"]), "Truncated incorrect INTEGER value")
 }
+
+// A download has floats without display rounding, and the page learns that the rows it shows are no substitute.
+func TestDownloadHasExactFloats(t *testing.T) {
+	const query = "SELECT PI() AS p"
+	require.Equal(t, "p\n3.141592653589793\n", startDownload(t, object{"format": "csv", "sql": query}).complete(1))
+	require.Contains(t, startDownload(t, object{"format": "json", "sql": query}).complete(1), `{"p":3.141592653589793}`)
+	_, shown := ask(t, open, "/api/script", marshal(t, object{"sql": query + "; SELECT 1e0 / 3", "detailed": true}), nil)
+	require.Contains(t, shown, `"3.141593"`)
+	require.Equal(t, 1, strings.Count(shown, `"rounded":true`), shown)
+}

@@ -66,7 +66,7 @@ func (c *Console) queriedRows(r *http.Request, q *downloadRequest) (*rowSource, 
 	if reason := past.whyNotRepeatable(q.SQL); reason != "" {
 		return nil, fmt.Errorf("%w: the statement is not run again because %s", errBadRequest, reason)
 	}
-	ses, err := c.open(r, q.DB, false)
+	ses, err := c.open(r, q.DB, false, export.ExactFloats)
 	if err != nil {
 		return nil, err
 	}

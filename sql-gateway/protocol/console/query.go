@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -34,10 +35,12 @@ type session struct {
 	txn      sqlclient.Transaction
 }
 
-// open logs in as the request's user.
-func (c *Console) open(r *http.Request, db string, quiet bool) (*session, error) {
+// open logs in as the request's user, with the given connection attributes.
+func (c *Console) open(r *http.Request, db string, quiet bool, attributes ...string) (*session, error) {
 	s := &session{server: c.server}
-	pool, err := sqlclient.Statements.Open(c.config(r, db, quiet, func(id uint64) { s.id = id }))
+	config := c.config(r, db, quiet, func(id uint64) { s.id = id })
+	config.ConnectionAttributes = strings.Join(attributes, ",")
+	pool, err := sqlclient.Statements.Open(config)
 	if err != nil {
 		return nil, err
 	}
@@ -128,6 +131,8 @@ type answer struct {
 	Warnings  []warning `json:"warnings,omitempty"`
 	// Inexact is set in a detailed answer if a value is cut or written in hexadecimal.
 	Inexact bool `json:"inexact,omitempty"`
+	// Rounded is set in a detailed answer if floats are rounded to the display decimals of their type.
+	Rounded bool `json:"rounded,omitempty"`
 	// NotRepeatable says in a detailed answer why /api/download would not run the statement again.
 	NotRepeatable string `json:"not_repeatable,omitempty"`
 }
@@ -246,6 +251,7 @@ func (s *session) execute(ctx context.Context, text string, limit int) (*answer,
 	}
 	err = a.read(rows, limit)
 	a.Inexact = a.Inexact && s.detailed
+	a.Rounded = s.detailed && len(a.Rows) > 0 && slices.ContainsFunc(described, export.Column.Rounded)
 	return a, err
 }
 

@@ -14,6 +14,7 @@
 //	statement.go    prepared statements, long data; execute.go decodes their parameters, fetch.go serves cursors
 //	replication.go  the commands of readers of the binary log
 //	writer.go       OK, ERR, EOF, result sets; row.go encodes rows from column batches
+//	exactfloat.go   floats without display rounding, for clients that ask for them
 //
 // The result of a cursor is complete, in memory or in a temporary file, before COM_STMT_EXECUTE is answered: so a failure can still be
 // that answer, and neither snapshot nor locks wait for a client that fetches slowly.

@@ -101,6 +101,9 @@ func (w *Writer) Columns(cols []Column) error {
 	if w.c.relay != nil {
 		return w.relayColumns(cols)
 	}
+	if w.c.hello.attrs[exactFloatsAttribute] == "1" {
+		cols = withExactFloats(cols)
+	}
 	if set := w.c.textForm().set; !w.c.encoder.suits(cols, w.binary, set) {
 		w.c.encoder = newRowEncoder(cols, w.binary, set)
 	}

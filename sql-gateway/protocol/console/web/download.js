@@ -1,5 +1,5 @@
-// The download of a result. The gateway writes the file: from the rows that the page has if these are all, and otherwise by running
-// the query again.
+// The download of a result. The gateway writes the file: from the rows that the page has if these are all and exact, and otherwise
+// by running the query again.
 import { lines } from "./api.js";
 import { el, count, several } from "./dom.js";
 
@@ -8,7 +8,7 @@ const wide = (column) => column.precision > 38;
 // downloads returns the menu of a result, and the line that reports on a download. origin has the database in which the result's
 // script began, and the statements before it.
 export function downloads(r, origin) {
-  const incomplete = r.truncated || r.inexact;
+  const incomplete = r.truncated || r.inexact || r.rounded;
   const again = incomplete && !r.not_repeatable;
   const partial = incomplete && !again;
   const status = el("div", { role: "status" });
