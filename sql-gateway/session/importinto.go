@@ -210,7 +210,8 @@ func (c change) loadThroughPipe(stmt *ast.LoadDataStmt, from *tabular.Table) (*d
 // to the corresponding column or user variable of LOAD DATA.
 func importTarget(t *schema.Table, list []*ast.ColumnNameOrUserVar) (*tabular.Target, map[string]*ast.ColumnNameOrUserVar) {
 	target, destinations := new(tabular.Target), make(map[string]*ast.ColumnNameOrUserVar)
-	if len(list) == 0 {
+	implicit := len(list) == 0
+	if implicit {
 		for _, i := range t.Listed() {
 			if c := t.Columns[i]; c.Generated == nil {
 				list = append(list, &ast.ColumnNameOrUserVar{ColumnName: &ast.ColumnName{Name: ast.NewCIStr(c.Name)}})
@@ -219,7 +220,7 @@ func importTarget(t *schema.Table, list []*ast.ColumnNameOrUserVar) (*tabular.Ta
 	}
 	for _, c := range t.Named() {
 		target.Others = append(target.Others, tabular.TargetColumn{
-			Name: c.Name, Type: schema.TypeString(c.Type),
+			Name: c.Name, Type: schema.TypeString(c.Type), Optional: implicit && c.Invisible,
 			NotNull: mysql.HasNotNullFlag(uint(c.Type.Flag)), AutoIncrement: c.IsAutoIncrement(), Generated: c.Generated != nil,
 		})
 	}

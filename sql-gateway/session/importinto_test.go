@@ -207,3 +207,12 @@ func TestStatementsCannotRedirectCredentials(t *testing.T) {
 	require.Contains(t, job[0], "s3://data/a.csv?access-key=<secret>")
 	require.NotContains(t, job[0], "hunter2")
 }
+
+// A header may name invisible columns, unless the statement lists the columns.
+func TestImportIntoInvisibleColumn(t *testing.T) {
+	c := sessions(t, 1)[0]
+	do(t, c, "create table v (a int, g int invisible, b int)", "create table w like v")
+	lines(t, c, "import into v from 'generated'")
+	require.Equal(t, []string{"1|9|3"}, lines(t, c, "select a, g, b from v"))
+	refused(t, c, mysql.ErrUnknown, "line 1 has 3 cells", "import into w (a, b) from 'generated'")
+}

@@ -93,6 +93,10 @@ type column struct {
 	nonStrings tally
 	mixedUnits bool // files give different units
 
+	// asTime has the statistics of a column of durations that is read as TIME. unitFindings apply to its other types.
+	asTime       *column
+	unitFindings []string
+
 	memberCheck *memberCheck   // nil unless the column is an ENUM or SET
 	files       []fileEvidence // for each file that has the column
 

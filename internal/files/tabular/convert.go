@@ -32,6 +32,8 @@ type conversion struct {
 	offset bool
 	// local is true if a TIMESTAMP column has times without a zone.
 	local bool
+	// durations is true if Parquet durations are converted to TIME.
+	durations bool
 	// hex is true if cells such as 0x00ff are decoded.
 	hex bool
 	// members is the type of an ENUM or SET column.
@@ -47,7 +49,9 @@ func (t *Table) eachRow(ctx context.Context, p part, read func(n int), fn func(v
 		clear(given)
 		for i, c := range r.cells[:min(len(r.cells), len(p.columns))] {
 			if column := p.columns[i]; column >= 0 {
-				given[column] = c
+				if given[column] = c; t.Columns[column].durations {
+					given[column] = p.asTime(i, c)
+				}
 			}
 		}
 		for i, c := range given {

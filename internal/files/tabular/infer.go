@@ -71,7 +71,7 @@ func (t *Table) assignTypes() error {
 			t.Findings = append(t.Findings, fmt.Sprintf("column %s is %s in the table, so the type %s has no effect",
 				c.Name, existing, c.chosen))
 		}
-		findings, err := t.inferrer.assign(c, cmp.Or(existing, c.chosen))
+		findings, err := t.inferrer.assignColumn(c, cmp.Or(existing, c.chosen))
 		if err != nil {
 			return err
 		}
@@ -100,6 +100,9 @@ func (t *Table) With(columns []Column) (*Table, error) {
 	for i, c := range columns {
 		own, name := &changed.Columns[i], parseType(c.Type).name
 		own.Unit, own.Key = c.Unit, c.Key && !strings.HasSuffix(name, "TEXT") && !strings.HasSuffix(name, "BLOB") && name != "JSON"
+		if own.durations && own.Unit == own.values.unit {
+			own.Unit = ""
+		}
 	}
 	return &changed, nil
 }

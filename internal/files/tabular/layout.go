@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/scree-db/scree/internal/files/parquet"
 )
@@ -25,6 +26,8 @@ type layout struct {
 	names []string
 	// declared holds the SQL types of a Parquet file's columns, and units the row below the header. Entries may be empty.
 	declared, units []string
+	// durations has the units of a Parquet file's duration columns, by their indexes.
+	durations map[int]time.Duration
 
 	// keyed is true for JSON objects. There an absent cell has the text null, unless the object lacks the key.
 	keyed bool

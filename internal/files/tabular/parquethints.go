@@ -54,7 +54,7 @@ func hasImplicitLegacyCalendar(file *parquet.File) bool {
 // readHints applies the metadata of a file to the layout's columns, and reports what it cannot apply.
 func (l *layout) readHints(file *parquet.File) parquetHints {
 	h := parquetHints{leaves: make(map[int]leaf)}
-	l.units = make([]string, len(file.Fields))
+	l.units, l.durations = make([]string, len(file.Fields)), make(map[int]time.Duration)
 	if hasImplicitLegacyCalendar(file) {
 		l.report("%s", legacyCalendar)
 	}
@@ -140,6 +140,9 @@ func (l *layout) applyArrowField(h *parquetHints, i int, n *parquet.Node, f parq
 		l.units[i] = "closed: " + shorten(parameters.Closed)
 		l.report("column %s has pandas intervals (%s), which are stored as their bounds", name, l.units[i])
 		f.Extension = ""
+	case f.DurationUnit != "" && integer:
+		l.units[i], l.durations[i] = f.DurationUnit, durationUnits[f.DurationUnit]
+		f.DurationUnit = "" // reported once the column has a type
 	case f.DurationUnit != "":
 		l.units[i] = f.DurationUnit
 	}

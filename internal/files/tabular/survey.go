@@ -218,6 +218,9 @@ func (p *partSurvey) addRow(r *record) error {
 	for i, c := range r.cells[:min(len(r.cells), len(p.columns))] {
 		if !p.keyed || c.form != absent || len(c.text) > 0 {
 			p.column(i).add(c, &at)
+			if times := p.column(i).asTime; times != nil {
+				times.add(p.asTime(i, c), &at)
+			}
 		}
 	}
 	p.rows++
@@ -274,12 +277,18 @@ func (p *partSurvey) addColumns() error {
 			c.spellings = append(c.spellings, original)
 		}
 		c.files = append(c.files, fileEvidence{part: p.layout})
+		p.addDurationFile(c, i)
 		if c.part, c.named = p.layout, c.named || named; c.declared != declared {
 			c.declared = commonType(c.declared, declared)
 		}
 		if i < len(p.units) && (p.grid || p.units[i] != "") {
 			if c.unit != "" && c.unit != p.units[i] {
-				p.report("column %s has the unit %q here and %q in another file; values are not converted", name, p.units[i], c.unit)
+				const mixed = "column %s has the unit %q here and %q in another file; values are not converted"
+				if c.asTime != nil && p.durations[i] != 0 {
+					c.unitFindings = append(c.unitFindings, p.file.Name+": "+fmt.Sprintf(mixed, name, p.units[i], c.unit))
+				} else {
+					p.report(mixed, name, p.units[i], c.unit)
+				}
 				c.mixedUnits = true
 			}
 			c.unit = p.units[i]

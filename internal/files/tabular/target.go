@@ -23,6 +23,8 @@ type TargetColumn struct {
 	// Type is the SQL type. A text column receives cells verbatim, including surrounding spaces.
 	Type                              string
 	NotNull, AutoIncrement, Generated bool
+	// Optional is true for a column of Others that a header may name, such as an invisible one.
+	Optional bool
 }
 
 // find returns the column with the given name, or nil.
@@ -39,14 +41,15 @@ func findColumn(columns []TargetColumn, name string) *TargetColumn {
 	return nil
 }
 
-// isHeader reports whether a record consists of the names of all columns, in any order. It may name generated columns too.
+// isHeader reports whether a record consists of the names of all columns, in any order. It may name generated and optional
+// columns too.
 func (t *Target) isHeader(r *record) bool {
 	seen, listed := make(map[*TargetColumn]bool), 0
 	for i := range r.cells {
 		c := findColumn(t.Columns, r.at(i))
 		if c != nil {
 			listed++
-		} else if c = findColumn(t.Others, r.at(i)); c == nil || !c.Generated {
+		} else if c = findColumn(t.Others, r.at(i)); c == nil || !c.Generated && !c.Optional {
 			return false
 		}
 		seen[c] = true
