@@ -148,6 +148,7 @@ func (f *importFlags) run(cmd *cobra.Command, paths []string) (err error) {
 	}
 	loading, done := newBar("loaded", sources.size())
 	o.Loaded = done
+	o.Warn = func(message string) { r.Findings = append(r.Findings, message) }
 	err = errors.Join(r.Import(cmd.Context(), o), sources.close()) // clean up first: printing to a closed pipe ends the process
 	loading.end()
 	if err != nil {
@@ -158,7 +159,11 @@ func (f *importFlags) run(cmd *cobra.Command, paths []string) (err error) {
 	}
 	fmt.Fprintf(out, "%d rows are in table %s of database %s. First rows:\n", r.Rows, r.Name, f.database)
 	o.Server.DBName = f.database
-	return shell.Run(cmd.Context(), shell.Options{Server: o.Server, Execute: r.FirstRows(), Out: out, Err: cmd.ErrOrStderr()})
+	err = shell.Run(cmd.Context(), shell.Options{Server: o.Server, Execute: r.FirstRows(), Out: out, Err: cmd.ErrOrStderr()})
+	if err != nil { // a failed command would be repeated
+		fmt.Fprintln(cmd.ErrOrStderr(), "the import is complete, but its first rows cannot be shown:", err)
+	}
+	return nil
 }
 
 // newBar returns a progress bar and a function that advances it by n bytes. total is 0 if the size is unknown.

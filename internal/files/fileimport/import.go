@@ -44,6 +44,8 @@ type Options struct {
 	Survey tabular.Options
 	// Loaded, if not nil, is called during the load with the number of file bytes read since its last call.
 	Loaded func(n int)
+	// Warn receives a failure to clean up after an import that has succeeded. If it is nil, Import returns that failure.
+	Warn func(message string)
 }
 
 // Result is the plan of an import: the inferred table and its definition.
@@ -218,18 +220,19 @@ func (r *Result) FirstRows() string {
 	return "SELECT * FROM " + sqlquote.Identifier(r.Name) + " LIMIT 5"
 }
 
-// Import executes the plan. If it fails, existing tables are unchanged and the partly loaded table is dropped.
-func (r *Result) Import(ctx context.Context, o Options) (err error) {
+// Import executes the plan. If it fails, existing tables are unchanged and the partly loaded table is dropped, unless the error
+// says otherwise.
+func (r *Result) Import(ctx context.Context, o Options) error {
 	db, err := sqlclient.Tool.Open(o.Server)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, db.Close()) }()
+	defer func() { _ = db.Close() }() // a failure to disconnect must not make a committed import look failed
 	conn, err := db.Conn(ctx)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, conn.Close()) }()
+	defer func() { _ = conn.Close() }()
 	l := loader{Options: o, plan: r, conn: conn}
 	return l.run(ctx)
 }
@@ -280,6 +283,11 @@ func (l *loader) run(ctx context.Context) error {
 	err := l.exec(ctx, create)
 	if isCode(err, codeTableExists) {
 		return fmt.Errorf("%w: %s", ErrExists, l.plan.Name)
+	} else if isUndetermined(err) && l.Mode == Create { // it is not dropped, because the name may be that of an older table
+		return unknownOutcome(err, "no rows were loaded, but an empty table %s may exist; check with SHOW CREATE TABLE %[1]s",
+			l.qualified(into))
+	} else if isUndetermined(err) {
+		return l.cleanUp(ctx, into, err)
 	} else if err != nil {
 		return err
 	}
@@ -290,11 +298,9 @@ func (l *loader) run(ctx context.Context) error {
 		err = finish(ctx, into)
 	}
 	if err != nil || l.Mode == Append {
-		clean, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
-		defer cancel()
-		err = errors.Join(err, l.drop(clean, into))
+		return l.cleanUp(ctx, into, err)
 	}
-	return err
+	return nil
 }
 
 // useUTC selects the one time zone in which no hour occurs twice, so that instants stay distinct.
@@ -348,12 +354,14 @@ const cleanupTimeout = 10 * time.Second
 
 // drop drops a table over a new connection, because cancelling a statement closes its connection.
 func (l *loader) drop(ctx context.Context, table string) (err error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
 	db, err := sqlclient.Tool.Open(l.Server)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	_, err = db.ExecContext(ctx, "DROP TABLE IF EXISTS "+sqlquote.Identifier(l.Database)+"."+sqlquote.Identifier(table))
+	_, err = db.ExecContext(ctx, "DROP TABLE IF EXISTS "+l.qualified(table))
 	return err
 }
 
@@ -442,8 +450,16 @@ func (l *loader) appendFrom(ctx context.Context, from string) error {
 		}
 	}
 	list := strings.Join(columns, ", ")
-	return l.exec(ctx, "SET sql_mode = CONCAT_WS(',', NULLIF(@@sql_mode, ''), 'NO_AUTO_VALUE_ON_ZERO,STRICT_ALL_TABLES')",
-		"INSERT INTO "+sqlquote.Identifier(l.plan.Name)+" ("+list+") SELECT "+list+" FROM "+sqlquote.Identifier(from))
+	err := l.exec(ctx, "SET sql_mode = CONCAT_WS(',', NULLIF(@@sql_mode, ''), 'NO_AUTO_VALUE_ON_ZERO,STRICT_ALL_TABLES')")
+	if err != nil {
+		return err
+	}
+	err = l.exec(ctx, "INSERT INTO "+sqlquote.Identifier(l.plan.Name)+" ("+list+") SELECT "+list+" FROM "+sqlquote.Identifier(from))
+	if isUndetermined(err) {
+		return unknownOutcome(err, "either all %d rows were appended or none; before you repeat the import, "+
+			"which could add them twice, look for them or check SELECT COUNT(*) FROM %s", l.plan.Rows, l.qualified(l.plan.Name))
+	}
+	return err
 }
 
 // replaceBy renames the staging table to the target name and drops the previous table, if there is one.
@@ -452,11 +468,18 @@ func (l *loader) replaceBy(ctx context.Context, by string) error {
 	err := l.exec(ctx, "RENAME TABLE "+sqlquote.Identifier(l.plan.Name)+" TO "+sqlquote.Identifier(old)+", "+
 		sqlquote.Identifier(by)+" TO "+sqlquote.Identifier(l.plan.Name))
 	if isCode(err, codeNoSuchTable) {
-		return l.exec(ctx, "RENAME TABLE "+sqlquote.Identifier(by)+" TO "+sqlquote.Identifier(l.plan.Name))
+		err = l.exec(ctx, "RENAME TABLE "+sqlquote.Identifier(by)+" TO "+sqlquote.Identifier(l.plan.Name))
+		if isUndetermined(err) {
+			return unknownOutcome(err, "if table %s exists now, it has all rows", l.qualified(l.plan.Name))
+		}
+		return err
+	} else if isUndetermined(err) {
+		return unknownOutcome(err, "table %s has either its old rows or all new ones; if %s exists, it was replaced, "+
+			"and that table has the old rows and can be dropped", l.qualified(l.plan.Name), l.qualified(old))
 	} else if err != nil {
 		return err
 	}
-	return l.exec(ctx, "DROP TABLE "+sqlquote.Identifier(old))
+	return l.dropAfterSuccess(ctx, "old table", old)
 }
 
 func isCode(err error, code uint16) bool {

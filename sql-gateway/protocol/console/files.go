@@ -271,6 +271,7 @@ const progressInterval = 200 * time.Millisecond
 func (l *fileLoad) run(ctx context.Context) (ok bool, err error) {
 	var read atomic.Int64
 	l.options.Loaded = func(n int) { read.Add(int64(n)) }
+	l.options.Warn = func(message string) { l.findings = append(slices.Clip(l.findings), message) }
 	ended := make(chan error, 1)
 	go func() { ended <- executor.Guarded(func() error { return l.plan.Import(ctx, l.options) }) }()
 	ticker := time.NewTicker(progressInterval)
