@@ -3,10 +3,8 @@ package session
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
-	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -16,7 +14,6 @@ import (
 	"github.com/scree-db/scree/internal/files/tabular"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/load"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -173,14 +170,21 @@ func (c change) importFiles(stmt *ast.LoadDataStmt, files []tabular.File) (*dml.
 	own := *stmt
 	own.ColumnsAndUserVars = nil
 	for _, column := range found.Columns {
-		if generated[strings.ToLower(column.Name)] {
+		dest := destinations[strings.ToLower(column.Name)]
+		if generated[strings.ToLower(column.Name)] && (dest == nil || dest.UserVar == nil) {
 			c.s.warn("Warning", mysql.ErrUnknown, "column "+column.Name+" was left out, because the table generates it")
 		}
-		dest := destinations[strings.ToLower(column.Name)]
 		if dest == nil { // Parquet and JSON files supply their own column names
+			if len(stmt.ColumnsAndUserVars) > 0 && !generated[strings.ToLower(column.Name)] {
+				c.s.warn("Warning", mysql.ErrUnknown, "column "+column.Name+" was loaded by its name, though the column list lacks it; "+
+					"list @"+column.Name+" to leave it out")
+			}
 			dest = &ast.ColumnNameOrUserVar{ColumnName: &ast.ColumnName{Name: ast.NewCIStr(column.Name)}}
 		}
 		own.ColumnsAndUserVars = append(own.ColumnsAndUserVars, dest)
+	}
+	if err := checkImportVariables(stmt, own.ColumnsAndUserVars); err != nil {
+		return nil, err
 	}
 	utf8 := "utf8mb4"
 	own.Charset = &utf8
@@ -204,38 +208,4 @@ func (c change) loadThroughPipe(stmt *ast.LoadDataStmt, from *tabular.Table) (*d
 		return nil, werr
 	}
 	return res, err
-}
-
-// importTarget returns the target columns for the fields of an input record. It also returns a map from each lower-case target name
-// to the corresponding column or user variable of LOAD DATA.
-func importTarget(t *schema.Table, list []*ast.ColumnNameOrUserVar) (*tabular.Target, map[string]*ast.ColumnNameOrUserVar) {
-	target, destinations := new(tabular.Target), make(map[string]*ast.ColumnNameOrUserVar)
-	implicit := len(list) == 0
-	if implicit {
-		for _, i := range t.Listed() {
-			if c := t.Columns[i]; c.Generated == nil {
-				list = append(list, &ast.ColumnNameOrUserVar{ColumnName: &ast.ColumnName{Name: ast.NewCIStr(c.Name)}})
-			}
-		}
-	}
-	for _, c := range t.Named() {
-		target.Others = append(target.Others, tabular.TargetColumn{
-			Name: c.Name, Type: schema.TypeString(c.Type), Optional: implicit && c.Invisible,
-			NotNull: mysql.HasNotNullFlag(uint(c.Type.Flag)), AutoIncrement: c.IsAutoIncrement(), Generated: c.Generated != nil,
-		})
-	}
-	for i, dest := range list {
-		to := tabular.TargetColumn{Name: fmt.Sprintf("@%d", i+1), Type: "TEXT"}
-		if dest.ColumnName != nil {
-			to.Name = dest.ColumnName.Name.O
-			at := slices.IndexFunc(target.Others, func(c tabular.TargetColumn) bool { return strings.EqualFold(c.Name, to.Name) })
-			if at >= 0 {
-				to = target.Others[at]
-				target.Others = slices.Delete(target.Others, at, at+1)
-			}
-		}
-		target.Columns = append(target.Columns, to)
-		destinations[strings.ToLower(to.Name)] = dest
-	}
-	return target, destinations
 }

@@ -44,6 +44,7 @@ var serverFiles = testFiles{
 	"dates":     "03/04/47\n",
 	"bits":      "\\N,1\nx,10\n",
 	"generated": "a,g,b\n1,9,3\n",
+	"priced":    `{"id": 1, "price": 0.05}`,
 	"upper":     `{"T": 200}`,
 	"swapped":   `{"T": 200, "t": 2}`,
 	"keyed":     `{"a": 1, "n": 1.255, "g": 9} {"n": 1}`,
@@ -215,4 +216,20 @@ func TestImportIntoInvisibleColumn(t *testing.T) {
 	lines(t, c, "import into v from 'generated'")
 	require.Equal(t, []string{"1|9|3"}, lines(t, c, "select a, g, b from v"))
 	refused(t, c, mysql.ErrUnknown, "line 1 has 3 cells", "import into w (a, b) from 'generated'")
+}
+
+// A file with its own column names fills variables by name, and a column that the list lacks gets a warning.
+func TestImportIntoVariablesByName(t *testing.T) {
+	c := sessions(t, 1)[0]
+	do(t, c, "create table v (id int, price int)", "set @price = 9, @other = 9")
+	refused(t, c, mysql.ErrUnknown, "@other needs exactly one column", "import into v (id, @other) set price = @other from 'priced'")
+	lines(t, c, "import into v (id, @price) set price = @price * 100 from 'priced'")
+	require.Equal(t, []string{"1|5"}, lines(t, c, "select * from v"))
+
+	do(t, c, "create table w (id int, price double)")
+	lines(t, c, "import into w (id, @skipped) from 'priced'")
+	require.Contains(t, strings.Join(lines(t, c, "show warnings"), "\n"), "column price was loaded by its name")
+	do(t, c, "truncate w")
+	lines(t, c, "import into w (id, @price) from 'priced'")
+	require.Equal(t, []string{"1"}, lines(t, c, "select price is null from w"))
 }

@@ -1,0 +1,90 @@
+package session
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/internal/files/tabular"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// importTarget returns the target columns for the fields of an input record. It also returns a map from each lower-case target name
+// to the corresponding column or user variable of LOAD DATA.
+func importTarget(t *schema.Table, list []*ast.ColumnNameOrUserVar) (*tabular.Target, map[string]*ast.ColumnNameOrUserVar) {
+	target, destinations := new(tabular.Target), make(map[string]*ast.ColumnNameOrUserVar)
+	implicit := len(list) == 0
+	if implicit {
+		for _, i := range t.Listed() {
+			if c := t.Columns[i]; c.Generated == nil {
+				list = append(list, &ast.ColumnNameOrUserVar{ColumnName: &ast.ColumnName{Name: ast.NewCIStr(c.Name)}})
+			}
+		}
+	}
+	for _, c := range t.Named() {
+		target.Others = append(target.Others, tabular.TargetColumn{
+			Name: c.Name, Type: schema.TypeString(c.Type), Optional: implicit && c.Invisible,
+			NotNull: mysql.HasNotNullFlag(uint(c.Type.Flag)), AutoIncrement: c.IsAutoIncrement(), Generated: c.Generated != nil,
+		})
+	}
+	for i, dest := range list {
+		to := tabular.TargetColumn{Name: fmt.Sprintf("@%d", i+1), Type: "TEXT"}
+		if dest.ColumnName != nil {
+			to.Name = dest.ColumnName.Name.O
+			at := slices.IndexFunc(target.Others, func(c tabular.TargetColumn) bool { return strings.EqualFold(c.Name, to.Name) })
+			if at >= 0 {
+				to = target.Others[at]
+				target.Others = slices.Delete(target.Others, at, at+1)
+			}
+		}
+		target.Columns = append(target.Columns, to)
+		destinations[strings.ToLower(to.Name)] = dest
+	}
+	for _, dest := range list { // a file with its own column names fills the variable of the same name
+		if dest.UserVar == nil || destinations[strings.ToLower(dest.UserVar.Name)] != nil {
+			continue
+		}
+		name := dest.UserVar.Name
+		target.Others = slices.DeleteFunc(target.Others, func(c tabular.TargetColumn) bool { return strings.EqualFold(c.Name, name) })
+		target.Others = append(target.Others, tabular.TargetColumn{Name: name, Type: "TEXT"})
+		destinations[strings.ToLower(name)] = dest
+	}
+	return target, destinations
+}
+
+// checkImportVariables fails unless each variable that the SET clause of stmt reads is filled by exactly one column of the
+// files. filled lists the destinations of these columns.
+func checkImportVariables(stmt *ast.LoadDataStmt, filled []*ast.ColumnNameOrUserVar) error {
+	if len(filled) == 0 { // empty files
+		return nil
+	}
+	read := variableSet{}
+	for _, a := range stmt.ColumnAssignments {
+		a.Expr.Accept(read)
+	}
+	for _, dest := range stmt.ColumnsAndUserVars {
+		if dest.UserVar == nil || !read[strings.ToLower(dest.UserVar.Name)] {
+			continue
+		}
+		if at := slices.Index(filled, dest); at < 0 || slices.Contains(filled[at+1:], dest) {
+			return sqlError(mysql.ErrUnknown, "The variable @%s needs exactly one column of the files. "+
+				"In Parquet and JSON, that is the column of the same name", dest.UserVar.Name)
+		}
+	}
+	return nil
+}
+
+// variableSet is a visitor that collects the lower-case names of user variables.
+type variableSet map[string]bool
+
+func (s variableSet) Enter(n ast.Node) (ast.Node, bool) {
+	if v, ok := n.(*ast.VariableExpr); ok && !v.IsSystem {
+		s[strings.ToLower(v.Name)] = true
+	}
+	return n, false
+}
+
+func (variableSet) Leave(n ast.Node) (ast.Node, bool) { return n, true }
