@@ -71,6 +71,9 @@ func (e importInto) run(p *plan) (*result, error) {
 	job := e.s.srv.imports.begin(e.s, e.imports)
 	options.job = job
 	ok, err := e.change(p)
+	if err != nil {
+		err = e.withRemainingRows(err)
+	}
 	e.s.srv.imports.end(job, ok.Affected, err)
 	if err != nil {
 		return nil, err
@@ -80,27 +83,48 @@ func (e importInto) run(p *plan) (*result, error) {
 
 // checkEmpty returns an error if the table has rows.
 func (e importInto) checkEmpty(name *ast.TableName) error {
-	t, err := tables{e.execution}.Table(name.Schema.L, name.Name.L)
-	if err != nil {
-		return err
-	}
 	txn, err := e.transaction(e.ctx)
 	if err != nil {
 		return err
 	}
+	found, err := e.hasRows(name, txn.Scan)
+	if found {
+		return sqlError(codePrecheck, "PreCheck failed: target table is not empty")
+	}
+	return err
+}
+
+// hasRows reports whether scan finds a row in the table.
+func (e importInto) hasRows(name *ast.TableName, scan func(context.Context, kvclient.KeyRange, bool) kvclient.Iterator) (bool, error) {
+	t, err := tables{e.execution}.Table(name.Schema.L, name.Name.L)
+	if err != nil {
+		return false, err
+	}
 	for _, id := range t.PhysicalIDs() {
 		r := tablekey.RecordRange(id)
-		rows := txn.Scan(e.ctx, kvclient.KeyRange{Start: r.Start, End: r.End}, false)
+		rows := scan(e.ctx, kvclient.KeyRange{Start: r.Start, End: r.End}, false)
 		_, _, found, err := rows.Next()
 		rows.Close()
-		if err != nil {
-			return err
-		}
-		if found {
-			return sqlError(codePrecheck, "PreCheck failed: target table is not empty")
+		if found || err != nil {
+			return found, err
 		}
 	}
-	return nil
+	return false, nil
+}
+
+// withRemainingRows extends the error of a failed import if the table has committed rows. That can happen in a table that cannot be
+// staged, which is loaded in batches. If the check itself fails, the import's error is the one to report.
+func (e importInto) withRemainingRows(failure error) error {
+	ts, err := e.s.srv.client.TS(e.ctx)
+	if err != nil {
+		return failure
+	}
+	if found, _ := e.hasRows(e.imports.Table, e.s.srv.client.Snapshot(ts).Scan); !found {
+		return failure
+	}
+	extended := *toSQLError(e.ctx, failure)
+	extended.Message += "; the table keeps the rows of earlier batches: truncate it before you repeat the import"
+	return &extended
 }
 
 // codePrecheck is TiDB's ErrLoadDataPreCheckFailed.

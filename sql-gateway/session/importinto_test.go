@@ -40,6 +40,7 @@ var serverFiles = testFiles{
 	"twice":     "5,a,\n5,b,\n",
 	"bad":       "6,a,\nx,b,\n",
 	"many":      manyRows(),
+	"repeated":  manyRows() + stagedRow(5),
 	"exact":     "at,price,path,flags\n2026-03-01T10:00:00Z,1.255,C:\\new,5\n2026-03-01T10:00:00+02:00,n/a,\"\",\n,+2,,0\n",
 	"dates":     "03/04/47\n",
 	"bits":      "\\N,1\nx,10\n",
@@ -232,4 +233,25 @@ func TestImportIntoVariablesByName(t *testing.T) {
 	do(t, c, "truncate w")
 	lines(t, c, "import into w (id, @price) from 'priced'")
 	require.Equal(t, []string{"1"}, lines(t, c, "select price is null from w"))
+}
+
+// A header is no row if the column list has variables.
+func TestImportIntoHeaderWithVariables(t *testing.T) {
+	c := sessions(t, 1)[0]
+	do(t, c, "create table v (a text, b text)")
+	for _, list := range []string{"(a, @skipped, @x) set b = @x", "(@a, @g, @b) set a = @a, b = @b"} {
+		lines(t, c, "import into v "+list+" from 'generated'")
+		require.Equal(t, []string{"1|3"}, lines(t, c, "select * from v"), list)
+		do(t, c, "truncate v")
+	}
+}
+
+// A duplicate key at the end of a large file leaves no rows, or the error says that it does.
+func TestFailedLargeImport(t *testing.T) {
+	c := sessions(t, 1)[0]
+	const columns = "(id int primary key, mail varchar(20), k int)"
+	do(t, c, "create table staged "+columns, "create table batched "+columns+" partition by hash (id) partitions 2")
+	refused(t, c, mysql.ErrDupEntry, "Duplicate entry '5'", `import into staged from 'repeated' with fields_terminated_by='\t'`)
+	require.Equal(t, []string{"0"}, lines(t, c, "select count(*) from staged"))
+	refused(t, c, mysql.ErrDupEntry, "keeps the rows", `import into batched from 'repeated' with fields_terminated_by='\t'`)
 }

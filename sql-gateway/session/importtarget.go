@@ -32,7 +32,9 @@ func importTarget(t *schema.Table, list []*ast.ColumnNameOrUserVar) (*tabular.Ta
 	}
 	for i, dest := range list {
 		to := tabular.TargetColumn{Name: fmt.Sprintf("@%d", i+1), Type: "TEXT"}
-		if dest.ColumnName != nil {
+		if dest.ColumnName == nil {
+			to.Variable = dest.UserVar.Name
+		} else {
 			to.Name = dest.ColumnName.Name.O
 			at := slices.IndexFunc(target.Others, func(c tabular.TargetColumn) bool { return strings.EqualFold(c.Name, to.Name) })
 			if at >= 0 {

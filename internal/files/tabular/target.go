@@ -25,6 +25,8 @@ type TargetColumn struct {
 	NotNull, AutoIncrement, Generated bool
 	// Optional is true for a column of Others that a header may name, such as an invisible one.
 	Optional bool
+	// Variable is the name of the user variable that receives the cells, if they are not for a column of the table.
+	Variable string
 }
 
 // find returns the column with the given name, or nil.
@@ -57,6 +59,21 @@ func (t *Target) isHeader(r *record) bool {
 	return listed == len(t.Columns) && len(seen) == len(r.cells)
 }
 
+// isHeaderWithVariables reports whether Columns has variables, and a record names all other columns at their positions. If there
+// are only variables, it must name these.
+func (t *Target) isHeaderWithVariables(r *record) bool {
+	if len(r.cells) != len(t.Columns) || !slices.ContainsFunc(t.Columns, func(c TargetColumn) bool { return c.Variable != "" }) {
+		return false
+	}
+	onlyVariables := !slices.ContainsFunc(t.Columns, func(c TargetColumn) bool { return c.Variable == "" })
+	for i, c := range t.Columns {
+		if (c.Variable == "" || onlyVariables) && !strings.EqualFold(r.at(i), cmp.Or(c.Variable, c.Name)) {
+			return false
+		}
+	}
+	return true
+}
+
 // findHeader sets the first row of l and the column of each cell. records begins with the last skipped record, if there is one. The
 // header is that record or the one after it.
 func (t *Target) findHeader(l *layout, records []*record) {
@@ -73,6 +90,10 @@ func (t *Target) findHeader(l *layout, records []*record) {
 		l.skip++
 	}
 	for at, r := range records[:min(first+1, len(records))] {
+		if o.Header != NoHeader && t.isHeaderWithVariables(r) {
+			l.skip = base + at + 1
+			return
+		}
 		if o.Header != NoHeader && t.isHeader(r) {
 			names := make([]string, len(r.cells))
 			for i := range names {

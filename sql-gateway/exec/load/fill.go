@@ -22,16 +22,21 @@ func (st *Staging) Fill(ctx context.Context, t *dml.Table, write func(add func(d
 		err = s.finish(ctx)
 	}
 	if dup := (*pairsort.DuplicateError)(nil); errors.As(err, &dup) {
-		val := dup.Value
-		if key, keyErr := tablekey.Decode(dup.Key); keyErr == nil && !key.Index {
-			val = val[numberBytes:]
-		}
-		err = dml.DuplicateError(t.Schema, dup.Key, val, func(key []byte) ([]byte, error) { return s.readRecord(ctx, key) })
+		err = s.duplicateError(ctx, t, dup)
 	}
 	if failed := s.release(); failed != nil {
 		return errors.Join(err, failed)
 	}
 	return err
+}
+
+// duplicateError returns error 1062 for a duplicate key that finish has found.
+func (s *stagedLoad) duplicateError(ctx context.Context, t *dml.Table, dup *pairsort.DuplicateError) error {
+	val := dup.Value
+	if key, err := tablekey.Decode(dup.Key); err == nil && !key.Index {
+		val = val[numberBytes:]
+	}
+	return dml.DuplicateError(t.Schema, dup.Key, val, func(key []byte) ([]byte, error) { return s.readRecord(ctx, key) })
 }
 
 // readRecord returns the value of a record after finish has failed, or nil if there is none.

@@ -40,6 +40,7 @@ type Options struct {
 type loader struct {
 	env      *dml.Env
 	opts     Options
+	handling ast.OnDuplicateKeyHandlingType
 	table    *dml.Table
 	builder  *dml.RowBuilder
 	inserter *dml.Inserter   // nil in the loader of a part
@@ -71,7 +72,7 @@ func Run(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.Reader,
 		return nil, err
 	}
 	handling := loadHandling(stmt)
-	l.opts, l.inserter = opts, dml.NewInserter(l.builder, handling, opts.Staging != nil)
+	l.opts, l.handling, l.inserter = opts, handling, dml.NewInserter(l.builder, handling, opts.Staging != nil)
 	before := env.WarningCount()
 	if stmt.IgnoreLines != nil {
 		if err := l.scan.skip(*stmt.IgnoreLines); err != nil {

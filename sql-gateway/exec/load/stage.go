@@ -6,6 +6,8 @@ import (
 	"encoding/binary"
 	"errors"
 
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/internal/files/pairsort"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
@@ -15,8 +17,8 @@ import (
 
 // A large file for an empty table is loaded into a stage: a temporary table id that no query reads. The keys are ingested as SST
 // files. Records are ingested as they arrive while their keys ascend; other records and all index entries are sorted first. The
-// stage then replaces the empty table atomically. If it cannot, because of a duplicate key or because the table is no longer empty,
-// the rows are inserted into the table normally, in file order.
+// stage then replaces the empty table atomically. If it cannot, because duplicate keys are to be ignored or replaced, or because
+// the table is no longer empty, the rows are inserted into the table normally, in file order.
 
 // Staging provides what LOAD DATA needs to fill an empty table through a Stage.
 type Staging struct {
@@ -251,6 +253,8 @@ func (l *loader) publish(ctx context.Context) error {
 	}
 	if dup := (*pairsort.DuplicateError)(nil); err != nil && !errors.As(err, &dup) {
 		return err
+	} else if err != nil && l.handling == ast.OnDuplicateKeyHandlingError {
+		return s.duplicateError(ctx, l.table, dup)
 	}
 	l.staged = nil
 	l.inserter.Redirect(nil)
