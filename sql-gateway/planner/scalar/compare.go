@@ -2,6 +2,7 @@ package scalar
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -143,6 +144,32 @@ func wholeText(e *Expr) bool {
 	})
 }
 
+// doubleDigits is the number of decimal digits that a DOUBLE always holds.
+const doubleDigits = 15
+
+// longNumberBeside converts text to an exact number if col is an integer column, and text is a constant string that spells a number
+// which a DOUBLE may not hold. Like MySQL, this keeps id = '1234567890123456701' from matching the neighbouring values.
+func (b *Builder) longNumberBeside(col, text *Expr) *Expr {
+	if !col.IsCol() || EvalOf(col.Type) != EvalInt || text.Hex || !exactText(text) || wholeText(text) ||
+		!text.Is(func(d datum.Datum) bool { return len(d.Bytes()) > doubleDigits }) {
+		return text
+	}
+	number := b.computed(text, func(_ *Builder, text *Expr) *Expr {
+		d, _, err := value.ParseDecimal(text.val.Bytes())
+		if err != nil {
+			return nil
+		}
+		if n, ok := d.Int64(); ok && value.DecimalFromInt64(n).Cmp(d) == 0 {
+			return IntConst(n)
+		}
+		if n, ok := d.Uint64(); ok && value.DecimalFromUint64(n).Cmp(d) == 0 {
+			return Const(datum.NewUint64(n), WithFlag(IntType(), column.FlagNotNull|column.FlagUnsigned, 0))
+		}
+		return DecimalConst(d)
+	})
+	return cmp.Or(number, text)
+}
+
 // Compare makes a comparison. Constants are brought to the type of what they are compared with here, so that no row pays
 // for it and ranges can be cut from them.
 func (b *Builder) Compare(op CmpOp, l, r *Expr) (*Expr, error) {
@@ -156,6 +183,7 @@ func (b *Builder) Compare(op CmpOp, l, r *Expr) (*Expr, error) {
 	if l.Type.Tp == column.TypeYear {
 		r = yearConst(r)
 	}
+	r = b.longNumberBeside(l, r)
 	et := compareClass(l, r)
 	if et == EvalDecimal && EvalOf(l.Type) == EvalInt && r.IsConst() && !l.IsConst() {
 		if e, ok := b.compareIntWithDecimal(op, l, r); ok {

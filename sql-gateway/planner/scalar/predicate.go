@@ -26,6 +26,12 @@ func (b *Builder) InList(e *Expr, list []*Expr) (*Expr, error) {
 			list[i] = yearConst(x)
 		}
 	}
+	if EvalOf(e.Type) == EvalInt {
+		list = slices.Clone(list)
+		for i, x := range list {
+			list[i] = b.longNumberBeside(e, x)
+		}
+	}
 	et, uniform := inClass(e, list)
 	if !uniform {
 		parts := make([]*Expr, len(list))
