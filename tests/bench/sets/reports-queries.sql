@@ -60,7 +60,8 @@ SELECT l_orderkey FROM lineitem ORDER BY l_extendedprice, l_orderkey LIMIT 5 OFF
 SELECT o_orderpriority, AVG(o_totalprice) FROM (SELECT o_orderpriority, o_totalprice, ROW_NUMBER() OVER (PARTITION BY o_orderpriority ORDER BY o_totalprice) r, COUNT(*) OVER (PARTITION BY o_orderpriority) n FROM orders) t WHERE r IN (FLOOR((n + 1) / 2), FLOOR((n + 2) / 2)) GROUP BY 1 ORDER BY 1;
 SELECT MAX(a), MAX(b) FROM (SELECT AVG(o_totalprice) OVER (PARTITION BY o_custkey ORDER BY o_orderdate, o_orderkey ROWS 2 PRECEDING) a, SUM(o_totalprice) OVER (PARTITION BY o_custkey ORDER BY o_orderdate, o_orderkey) b FROM orders) t;
 SELECT q, MIN(o_totalprice), COUNT(*) FROM (SELECT o_totalprice, NTILE(10) OVER (ORDER BY o_totalprice) q FROM orders) t GROUP BY 1 ORDER BY 1;
-SELECT COUNT(*) FROM (SELECT l_extendedprice / SUM(l_extendedprice) OVER (PARTITION BY l_orderkey) s FROM lineitem) t WHERE s > 0.5;
+-- The division is outside the subquery, because DuckDB 2.0 otherwise counts every row.
+SELECT COUNT(*) FROM (SELECT l_extendedprice p, SUM(l_extendedprice) OVER (PARTITION BY l_orderkey) s FROM lineitem) t WHERE p / s > 0.5;
 SELECT MAX(s) FROM (SELECT SUM(o_totalprice) OVER (PARTITION BY o_clerk ORDER BY o_orderdate RANGE BETWEEN INTERVAL 30 DAY PRECEDING AND CURRENT ROW) s FROM orders) t;
 SELECT SUM(s) FROM (SELECT MAX(o_totalprice) OVER (ORDER BY o_orderkey ROWS BETWEEN 100 PRECEDING AND 100 FOLLOWING) s FROM orders) t;
 SELECT COUNT(*) FROM (SELECT o_totalprice, AVG(o_totalprice) OVER () a FROM orders) t WHERE o_totalprice > a;
