@@ -126,24 +126,21 @@ race: ## tests of concurrent packages under the race detector (needs cgo)
 
 check: lint api test ## what CI runs
 
-bench: release tools bin/bench ## the main benchmarks of docs/performance.md, beside the peers that are installed
+bench: release tools bin/bench ## the benchmarks of docs/performance.md, beside the peers that are installed
 	-$(MAKE) duckdb
 	for set in tpch ssb hits h2o events reports; do bin/bench -analytics -set $$set -scale 1 -runs 3 || exit 1; done
 	-$(MAKE) tpcds && bin/bench -analytics -set tpcds -scale 1 -runs 3
-	for set in tpch ssb h2o; do bin/bench -analytics -set $$set -scale 1 -runs 3 -topology production || exit 1; done
-	bin/bench -scaleout 3 -scale 1 -runs 2
+	bin/bench -analytics -set tpch -scale 1 -runs 3 -topology production
 	bin/bench $(OLTP)
 	bin/bench $(OLTP) -topology production
 	bin/bench -oltp -log-bin -workloads 'write_only|insert' -rows 20000 -connections 8,8,8 -time 3s
-	bin/bench -bulk 200000
 	bin/bench -bulk 200000 -topology production
-	bin/bench -changing -topology production -orders 1000000 -scenarios update-1,delete-10,writer -duration 30s
-	$(GO) run ./tests/bench/kv
 	$(TEST) -vet=off -count 1 -parallel 1 -v -run 'TestFaults$$|TestRollingRestart$$' ./tests/process
 
 bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed workloads; takes about two hours
 	$(GO) test -run '^$$' -bench . -benchtime 1s ./codec/... ./executor/... ./internal/simd ./storage/... ./raftstore/... ./coprocessor/...
 	$(GO) test -run '^$$' -bench 'RowLeaf|ColumnLeaf|Overwritten|Cancel' -benchtime 10x ./tests/bench
+	$(GO) run ./tests/bench/kv
 	bin/bench -scale 1
 	bin/bench -oltp
 	bin/bench -bulk 1000000
@@ -153,6 +150,7 @@ bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed 
 	bin/bench -scaleout 1,3,6 -scale 1 -runs 5
 	bin/bench -mixed -scale 1 -time 30s
 	bin/bench -changing
+	bin/bench -changing -topology production -orders 1000000 -scenarios update-1,delete-10,writer -duration 30s
 	bin/bench -ch -warehouses 10 -time 60s
 	bin/bench -ch -warehouses 10 -time 60s -topology production
 

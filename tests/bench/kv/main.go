@@ -1,6 +1,6 @@
 // Command kv measures Scree as a key-value store beside etcd, a peer, and bare Pebble, the limit, in one run on one machine,
 // and prints the figures and their ratios as tables in Markdown: raw gets and puts, single-key commits, point gets beside
-// a pushed full scan, the scan of many versions. `make bench` runs it; docs/performance.md keeps figures of a named machine.
+// a pushed full scan, the scan of many versions. `make bench-long` runs it.
 //
 // Servers are processes of their own, on the same cores as the clients; etcd is this program again.
 package main
