@@ -94,8 +94,11 @@ func (e importInto) checkEmpty(name *ast.TableName) error {
 	return err
 }
 
+// rangeScanner is the Scan method of a transaction or a snapshot.
+type rangeScanner func(ctx context.Context, r kvclient.KeyRange, reverse bool) kvclient.Iterator
+
 // hasRows reports whether scan finds a row in the table.
-func (e importInto) hasRows(name *ast.TableName, scan func(context.Context, kvclient.KeyRange, bool) kvclient.Iterator) (bool, error) {
+func (e importInto) hasRows(name *ast.TableName, scan rangeScanner) (bool, error) {
 	t, err := tables{e.execution}.Table(name.Schema.L, name.Name.L)
 	if err != nil {
 		return false, err
