@@ -126,7 +126,7 @@ func (e importInto) withRemainingRows(failure error) error {
 		return failure
 	}
 	extended := *toSQLError(e.ctx, failure)
-	extended.Message += "; the table keeps the rows of earlier batches: truncate it before you repeat the import"
+	extended.Message += "; the table keeps the rows of earlier batches or of other sessions: check them before you retry"
 	return &extended
 }
 
