@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"errors"
+	"expvar"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -19,6 +20,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	"go.etcd.io/etcd/server/v3/embed"
+	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -44,7 +46,8 @@ func (s *Server) startEtcd(ctx context.Context, share bool) error {
 	cfg.ListenPeerUrls, cfg.AdvertisePeerUrls = []url.URL{peer}, []url.URL{s.url(o.AdvertisePeerAddr)}
 	cfg.InitialCluster = cfg.InitialClusterFromName(cfg.Name)
 	cfg.InitialClusterToken = rand.Text() // or a second cluster at the same address would have the same cluster and member ids
-	if len(o.Join) > 0 && !hasData(o.Dir) {
+	s.restarted = hasData(o.Dir)
+	if len(o.Join) > 0 && !s.restarted {
 		err := s.retryDuringElection(ctx, func() (err error) {
 			cfg.InitialCluster, err = s.join(ctx)
 			return err
@@ -149,14 +152,29 @@ func (s *Server) electSoleMember(ctx context.Context) {
 	etcd := s.etcd.Server
 	self := uint64(etcd.MemberID())
 	for etcd.Lead() == 0 && len(etcd.Cluster().Members()) <= 1 {
-		if err := etcd.Process(ctx, raftpb.Message{Type: raftpb.MsgTimeoutNow, From: self, To: self}); err != nil {
-			s.o.Logger.Debug("cannot start an early election", "err", err)
-			return
+		if !s.restarted || logReplayed(self) {
+			if err := etcd.Process(ctx, raftpb.Message{Type: raftpb.MsgTimeoutNow, From: self, To: self}); err != nil {
+				s.o.Logger.Debug("cannot start an early election", "err", err)
+				return
+			}
 		}
 		if clock.Sleep(ctx, etcdTick/5) != nil {
 			return
 		}
 	}
+}
+
+// logReplayed reports whether the member's raft node has applied all committed entries. Until then an election can panic: it scans
+// the unapplied entries, and etcd may compact them before raft learns that they were applied.
+//
+// etcd publishes only the status of the process's newest node. Any other member waits for the election timeout.
+func logReplayed(member uint64) bool {
+	published, ok := expvar.Get("raft.status").(expvar.Func)
+	if !ok {
+		return false
+	}
+	node, ok := published().(raft.Status)
+	return ok && node.ID == member && node.Applied >= node.Commit
 }
 
 // retryDuringElection repeats a step of the startup while it fails because a leader is missing or changes.

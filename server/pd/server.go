@@ -72,6 +72,7 @@ func (o *Options) setDefaults() {
 type Server struct {
 	o         Options
 	etcd      *embed.Etcd
+	restarted bool             // etcd started with an existing raft log
 	client    *clientv3.Client // of etcd, without a network
 	elections *elections
 	service   *Service

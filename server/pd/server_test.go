@@ -77,6 +77,27 @@ func TestServerRestart(t *testing.T) {
 	require.Equal(t, []string{"http://" + s.Addr()}, list.Members[0].ClientURLs)
 }
 
+// etcd compacts its raft log while it replays more than 100 entries. The early election of a sole member must not read that log.
+func TestServerRestartAfterManyWrites(t *testing.T) {
+	ctx := context.Background()
+	dir := t.TempDir()
+	s := startServer(t, dir)
+	const writes = 120
+	client := meta_storagepb.NewMetaStorageClient(dial(t, s))
+	for i := range byte(writes) {
+		_, err := client.Put(ctx, &meta_storagepb.PutRequest{Key: []byte{'a', i}})
+		require.NoError(t, err)
+	}
+	require.NoError(t, s.Close())
+
+	s = startServer(t, dir)
+	defer func() { require.NoError(t, s.Close()) }()
+	client = meta_storagepb.NewMetaStorageClient(dial(t, s))
+	got, err := client.Get(ctx, &meta_storagepb.GetRequest{Key: []byte("a"), RangeEnd: []byte("b")})
+	require.NoError(t, err)
+	require.Len(t, got.Kvs, writes)
+}
+
 // Clients find and keep settings through the meta storage, and see them change.
 func TestMetaStorage(t *testing.T) {
 	s := startServer(t, t.TempDir())
