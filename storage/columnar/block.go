@@ -82,16 +82,17 @@ func (b *Block) Selected(col int, sel []int32, buf *Buffer) (arrow.Array, error)
 	if buf == nil {
 		buf = new(Buffer)
 	}
-	if b.IsStored() {
-		return b.baseColumn(col, &buf.Buffer)
-	}
 	if buf.block == b && buf.column == col && !buf.partial {
 		return buf.array, nil
+	}
+	buf.block = nil // buf.array may alias buf.raw
+	if b.IsStored() {
+		return b.baseColumn(col, &buf.raw, &buf.Buffer)
 	}
 	var base, values arrow.Array
 	if len(b.patch.copies) > 0 {
 		var err error
-		if base, err = b.baseColumn(col, &buf.base); err != nil {
+		if base, err = b.baseColumn(col, &buf.raw, &buf.base); err != nil {
 			return nil, err
 		}
 	}
@@ -102,9 +103,9 @@ func (b *Block) Selected(col int, sel []int32, buf *Buffer) (arrow.Array, error)
 	return buf.array, nil
 }
 
-func (b *Block) baseColumn(col int, buf *column.Buffer) (a arrow.Array, err error) {
+func (b *Block) baseColumn(col int, scratch *[]byte, buf *column.Buffer) (a arrow.Array, err error) {
 	v, c := b.v, b.v.columns[col]
-	raw, err := c.load(v.s.cache, b.patch.block, v.fillCache)
+	raw, err := c.load(v.s.cache, b.patch.block, v.fillCache, scratch)
 	if err == nil {
 		a, err = c.decode(raw, c.kind, v.g.blocks.Blocks[b.patch.block].Rows, buf)
 	}

@@ -5,12 +5,11 @@ import (
 	"sync/atomic"
 )
 
-// cache keeps blocks as they are in files, within a budget: in memory they would be three times as large decoded, and to decode them takes
-// about as long as to read what is decoded. Each block has a slot, which a hit reads without a lock.
+// cache keeps extents in their stored form, within a budget. Decoded, they would be three times as large and hardly faster to read.
+// Each extent has a slot, which a hit reads without a lock.
 //
-// What goes is chosen by a clock: a hand walks round the entries and takes the first that was not used since it last came
-// by. A table larger than the cache, scanned again and again, would so lose each block just before it is wanted. Hence
-// only one of admitEvery misses gets in once the cache is full: a part of the table stays, and is hit.
+// Eviction uses the CLOCK algorithm. Repeated scans of a table that is larger than the cache would lose each extent just before they
+// need it. A full cache therefore admits only one of admitEvery extents, so that a part of the table stays.
 type cache struct {
 	max          int64
 	hits, misses atomic.Uint64
@@ -26,17 +25,17 @@ type cache struct {
 
 const admitEvery = 4
 
-// slot is a block's place for its entry. The zero value is empty.
+// slot is an extent's place for its entry. The zero value is empty.
 type slot = atomic.Pointer[cached]
 
 type cached struct {
-	block []byte
-	used  atomic.Bool
-	slot  *slot
-	at    int // in entries
+	data []byte
+	used atomic.Bool
+	slot *slot
+	at   int // in entries
 }
 
-func (e *cached) size() int64 { return int64(len(e.block)) }
+func (e *cached) size() int64 { return int64(len(e.data)) }
 
 // get returns what is in a slot; nil if nothing is.
 func (c *cache) get(s *slot) []byte {
@@ -49,16 +48,16 @@ func (c *cache) get(s *slot) []byte {
 		e.used.Store(true)
 	}
 	c.hits.Add(1)
-	return e.block
+	return e.data
 }
 
-// put offers a block for an empty slot.
-func (c *cache) put(s *slot, block []byte) {
-	e := &cached{block: block, slot: s}
+// put stores an admitted extent in its slot, unless the slot is taken or the budget has become too small.
+func (c *cache) put(s *slot, data []byte) {
+	e := &cached{data: data, slot: s}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	limit := c.limit()
-	if s.Load() != nil || e.size() > limit || !c.admits(e, limit) {
+	if s.Load() != nil || e.size() > limit {
 		return
 	}
 	c.shrink(limit - e.size())
@@ -94,9 +93,12 @@ func (c *cache) relieve() {
 	c.shrink(c.limit())
 }
 
-func (c *cache) admits(e *cached, limit int64) bool {
-	if c.bytes+e.size() <= limit {
-		return true
+// admits reports whether an extent of the given size should be read for put.
+func (c *cache) admits(size int64) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if limit := c.limit(); size > limit || c.bytes+size <= limit {
+		return size <= limit
 	}
 	c.refused = (c.refused + 1) % admitEvery
 	return c.refused == 0
@@ -126,12 +128,12 @@ func (c *cache) remove(e *cached) {
 	c.bytes -= e.size()
 }
 
-// drop empties slots that nobody will read again.
-func (c *cache) drop(slots []slot) {
+// drop removes extents that nobody will read again.
+func (c *cache) drop(extents []extent) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for i := range slots {
-		if e := slots[i].Load(); e != nil {
+	for i := range extents {
+		if e := extents[i].slot.Load(); e != nil {
 			c.remove(e)
 		}
 	}

@@ -33,43 +33,19 @@ type segmentFile struct {
 
 // storedColumn is a column of a base.
 type storedColumn struct {
-	key    ColumnKey // empty for the key column
-	kind   column.Kind
-	file   *segmentFile
-	blocks []blockPlace
-	slots  []slot // cached blocks
+	key     ColumnKey // empty for the key column
+	kind    column.Kind
+	file    *segmentFile
+	blocks  []blockPlace
+	extents []extent
 }
 
 // blockPlace is the location and the zone map of a block.
 type blockPlace struct {
 	offset int64
 	length int32
+	extent int32 // index in storedColumn.extents
 	zone   zone
-}
-
-// read returns a verified block from the file.
-func (c *storedColumn) read(block int) ([]byte, error) {
-	at := &c.blocks[block]
-	raw, err := c.file.readAt(at.offset, int64(at.length))
-	if err != nil {
-		return nil, err
-	}
-	if err := verify(raw); err != nil {
-		return nil, fmt.Errorf("%s at %d: %w", c.file.name, at.offset, err)
-	}
-	return raw, nil
-}
-
-// load returns a block through the cache. It caches the block only if fill is set.
-func (c *storedColumn) load(cache *cache, block int, fill bool) ([]byte, error) {
-	if raw := cache.get(&c.slots[block]); raw != nil {
-		return raw, nil
-	}
-	raw, err := c.read(block)
-	if err == nil && fill {
-		cache.put(&c.slots[block], raw)
-	}
-	return raw, err
 }
 
 // decode returns the array of a block that load has returned.
@@ -81,12 +57,12 @@ func (c *storedColumn) decode(raw []byte, kind column.Kind, rows int32, buf *col
 	return a, nil
 }
 
-func (f *segmentFile) readAt(offset, length int64) ([]byte, error) {
-	raw := make([]byte, length)
+// readAt fills raw from the file.
+func (f *segmentFile) readAt(raw []byte, offset int64) error {
 	if n, err := f.file.ReadAt(raw, offset); err != nil && (!errors.Is(err, io.EOF) || n < len(raw)) {
-		return nil, fmt.Errorf("%w: read %s: %w", ErrDamaged, f.name, err)
+		return fmt.Errorf("%w: read %s: %w", ErrDamaged, f.name, err)
 	}
-	return raw, nil
+	return nil
 }
 
 // discard closes the file, and removes it unless it is kept.
@@ -142,12 +118,12 @@ func (f *segmentFile) unmarshalFooter(raw []byte) (*blockIndex, error) {
 	if err := unmarshal(raw, &footer); err != nil {
 		return nil, err
 	}
-	index := &footer.Index
+	index := new(footer.Index) // a copy, so that the rest of the footer can be freed
 	if !index.validate() {
 		return nil, fmt.Errorf("%w: block index", ErrDamaged)
 	}
 	for _, in := range footer.Columns {
-		c := &storedColumn{key: in.Key, kind: in.Kind, file: f, slots: make([]slot, len(in.Blocks))}
+		c := &storedColumn{key: in.Key, kind: in.Kind, file: f}
 		for _, b := range in.Blocks {
 			at := blockPlace{offset: b.Offset, length: b.Length, zone: zone{nulls: b.Nulls, bounded: b.Bounded, open: b.Open}}
 			inFile := b.Offset >= 0 && b.Length >= 0 && b.Offset <= f.footer-int64(b.Length)

@@ -58,7 +58,7 @@ type keyBlock struct {
 
 // keyBlock loads the keys of a block. The result is valid until buf is used again.
 func (b *base) keyBlock(cache *cache, block int, fill bool, buf *column.Buffer) (keyBlock, error) {
-	raw, err := b.keys.load(cache, block, fill)
+	raw, err := b.keys.load(cache, block, fill, nil)
 	if err != nil {
 		return keyBlock{}, err
 	}

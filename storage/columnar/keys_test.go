@@ -64,11 +64,11 @@ func TestKeySearch(t *testing.T) {
 func cachedSegment(block *encodedBlock, kinds []column.Kind) (*segment, *cache) {
 	c, file := &cache{max: math.MaxInt32}, &segmentFile{}
 	for i, raw := range block.columns {
-		stored := &storedColumn{file: file, blocks: block.places[i : i+1], slots: make([]slot, 1)}
+		stored := &storedColumn{file: file, blocks: block.places[i : i+1], extents: make([]extent, 1)}
 		if i > 0 {
 			stored.key, stored.kind = ColumnKey(kinds[i-1].String()), kinds[i-1]
 		}
-		c.put(&stored.slots[0], bytes.Clone(raw))
+		c.put(&stored.extents[0].slot, bytes.Clone(raw))
 		file.columns = append(file.columns, stored)
 	}
 	g := &segment{keyRange: newKeyRange(tableStart, tableEnd), base: base{blocks: new(blockIndex)}}

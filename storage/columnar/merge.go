@@ -44,9 +44,6 @@ func (b *Build) Merge(ctx context.Context, o MergeOptions) error {
 	if err := b.install(&b.s.stats.Merged, m.outputs...); err != nil {
 		return err
 	}
-	for _, w := range m.warm {
-		b.s.cache.put(&w.column.slots[w.block], w.raw)
-	}
 	b.s.mu.Lock()
 	defer b.s.mu.Unlock()
 	b.s.stats.MergedBytes += uint64(b.reserved)
@@ -70,16 +67,10 @@ type merger struct {
 	remaining   int64 // rows that are not written yet
 	block       blockBuilder
 	buffers     []Buffer
+	copied      [][]byte // scratch memory of copyBlock, keys first
 	keyBuffer   column.Buffer
 	// cached lists the columns, keys first, that had blocks in the cache. Their new blocks are cached, so that scans stay fast.
 	cached []bool
-	warm   []warmBlock
-}
-
-type warmBlock struct {
-	column *storedColumn
-	block  int
-	raw    []byte
 }
 
 // openInputs pins the segments, captures their deltas and chooses the timestamp of the new bases.
@@ -153,15 +144,6 @@ func (m *merger) makesProgress() bool {
 // allColumns returns the key column followed by the view's columns.
 func (v *view) allColumns() []*storedColumn { return append([]*storedColumn{v.g.keys}, v.columns...) }
 
-func (c *storedColumn) isCached() bool {
-	for i := range c.slots {
-		if c.slots[i].Load() != nil {
-			return true
-		}
-	}
-	return false
-}
-
 // plan returns the blocks of the snapshot at the new timestamp.
 func (m *merger) plan() (blocks []*Block, err error) {
 	for _, v := range m.views {
@@ -185,7 +167,7 @@ func (m *merger) plan() (blocks []*Block, err error) {
 // few blocks as possible.
 func (m *merger) write(blocks []*Block) (err error) {
 	m.block.columns, m.block.encoder.preferDictionary = m.schema.newBuilders(), m.smallRows > 0
-	m.buffers = make([]Buffer, len(m.schema.columns))
+	m.buffers, m.copied = make([]Buffer, len(m.schema.columns)), make([][]byte, 1+len(m.schema.columns))
 	if err := m.beginOutput(m.start); err != nil {
 		return err
 	}
@@ -212,8 +194,8 @@ func (m *merger) write(blocks []*Block) (err error) {
 func (m *merger) copyBlock(b *Block) error {
 	g, n := b.v.g, b.patch.block
 	out := encodedBlock{rows: b.Rows(), prefix: int(g.blocks.Blocks[n].Prefix), marks: g.blocks.marks(n)}
-	for _, c := range b.v.allColumns() {
-		raw, err := c.load(m.s.cache, n, false)
+	for i, c := range b.v.allColumns() {
+		raw, err := c.load(m.s.cache, n, false, &m.copied[i])
 		if err != nil {
 			m.s.fail(g, err)
 			return err
@@ -306,11 +288,6 @@ func (m *merger) add(block *encodedBlock) error {
 		}
 	}
 	m.remaining -= int64(block.rows)
-	for i, c := range m.w.file.columns {
-		if m.cached[i] {
-			m.warm = append(m.warm, warmBlock{c, len(c.blocks), bytes.Clone(block.columns[i])})
-		}
-	}
 	if err := m.w.add(block); err != nil {
 		return err
 	}
@@ -326,6 +303,14 @@ func (m *merger) beginOutput(start []byte) (err error) {
 func (m *merger) finishOutput(end []byte) error {
 	if err := m.w.finish(); err != nil {
 		return err
+	}
+	for i, c := range m.w.file.columns {
+		if !m.cached[i] {
+			continue
+		}
+		if err := c.preload(m.s.cache); err != nil {
+			return err
+		}
 	}
 	g := &segment{
 		keyRange: newKeyRange(m.outputStart, end), base: base{ts: m.baseTS, blocks: m.w.index, smallRows: m.smallRows},

@@ -175,7 +175,7 @@ func (m *patchModel) checkBlock(b *Block, rows [][]byte) {
 		got, err := b.Column(col, buf)
 		require.NoError(m.t, err)
 		if b.DeltaRows() > 0 && len(b.patch.copies) > 0 {
-			base, err := b.baseColumn(col, nil)
+			base, err := b.baseColumn(col, nil, nil)
 			require.NoError(m.t, err)
 			m.seen[encodingName(base)+" to "+encodingName(got)] = true
 		}

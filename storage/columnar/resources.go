@@ -41,7 +41,7 @@ func (s *Store) release(f *segmentFile) {
 
 func (s *Store) uncache(f *segmentFile) {
 	for _, c := range f.columns {
-		s.cache.drop(c.slots)
+		s.cache.drop(c.extents)
 	}
 }
 

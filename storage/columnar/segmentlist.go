@@ -250,6 +250,7 @@ func (r *restorer) openFile(l listedFile) (f *segmentFile, err error) {
 	if r.indexes[f], err = f.readFooter(); err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w", f.name, err), f.file.Close())
 	}
+	f.divide(r.s.opts.CacheMax)
 	r.files[l.Name] = f
 	return f, nil
 }
@@ -262,8 +263,8 @@ func (f *segmentFile) readFooter() (*blockIndex, error) {
 	if f.footer < 0 || f.footer > f.bytes || info.Size() < f.bytes { // an encrypted file is larger than its content
 		return nil, fmt.Errorf("%w: %d bytes instead of %d", ErrDamaged, info.Size(), f.bytes)
 	}
-	raw, err := f.readAt(f.footer, f.bytes-f.footer)
-	if err != nil {
+	raw := make([]byte, f.bytes-f.footer)
+	if err := f.readAt(raw, f.footer); err != nil {
 		return nil, err
 	}
 	return f.unmarshalFooter(raw)

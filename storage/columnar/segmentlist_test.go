@@ -123,7 +123,7 @@ func readStoredBlock(t *testing.T, s *Store, g *segment, block int) {
 	}
 	for _, c := range g.columns {
 		c.blocks[block].zone.public(c.kind)
-		raw, err := c.load(s.cache, block, true)
+		raw, err := c.load(s.cache, block, true, nil)
 		if err == nil {
 			_, err = c.decode(raw, c.kind, g.blocks.Blocks[block].Rows, new(column.Buffer))
 		}

@@ -358,6 +358,7 @@ func TestCacheGivesWay(t *testing.T) {
 	f.s.GiveWay(func() int64 { return used })
 	f.loadAll("value")
 	f.shape("value")
+	f.shape("value")
 	before := f.s.Stats().CacheBytes
 	used = 4000 - before/2
 	f.s.GiveBlocks()

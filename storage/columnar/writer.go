@@ -173,12 +173,12 @@ func (w *fileWriter) checkSpace() error {
 // finish writes the footer, syncs the file and opens it for reading.
 func (w *fileWriter) finish() error {
 	f := w.file
-	for i, c := range f.columns {
+	for i := range f.columns {
 		if err := w.flush(i); err != nil {
 			return err
 		}
-		c.slots = make([]slot, len(c.blocks))
 	}
+	f.divide(w.b.s.opts.CacheMax)
 	f.footer = f.bytes
 	footer, err := f.marshalFooter(w.index)
 	if err != nil {

@@ -1,0 +1,66 @@
+package columnar
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// readBlocks reads the column "value" of all blocks once, and returns the cache's hits and size, and the first error.
+func (f *fixture) readBlocks() (hits uint64, cached int64, err error) {
+	p := f.plan(tableScan(f.clock, "value"))
+	defer p.Close()
+	before := f.s.Stats().CacheHits
+	var buf Buffer
+	for _, b := range p.Spans[0].Blocks {
+		if _, err = b.Column(0, &buf); err != nil {
+			break
+		}
+	}
+	after := f.s.Stats()
+	return after.CacheHits - before, after.CacheBytes, err
+}
+
+func TestSecondScanFillsCache(t *testing.T) {
+	f := newTable(t, 20, Options{BlockRows: 5})
+	f.loadAll("value")
+	for scan, want := range []uint64{0, 3, 4} {
+		hits, cached, err := f.readBlocks()
+		require.NoError(t, err)
+		require.Equal(t, want, hits, "scan %d", scan)
+		require.Equal(t, scan > 0, cached > 0, "scan %d", scan)
+	}
+	require.Equal(t, "BBBB", f.shape("value"))
+
+	f.put(6, 7, "second")
+	require.NoError(t, f.merge(tableStart, tableEnd, f.clock))
+	hits, _, err := f.readBlocks()
+	require.NoError(t, err)
+	require.EqualValues(t, 4, hits, "a merge keeps a cached column cached")
+}
+
+func TestDamagedExtentIsNotCached(t *testing.T) {
+	f := newTable(t, 20, Options{BlockRows: 5})
+	f.loadAll("value")
+	_, _, err := f.readBlocks()
+	require.NoError(t, err)
+	f.damageFirstBlock(f.s.segments[0].columns["value"])
+	_, cached, err := f.readBlocks()
+	require.ErrorIs(t, err, ErrDamaged)
+	require.Zero(t, cached)
+}
+
+// A patched column may alias the block that was read into the buffer, so reading another block must invalidate it.
+func TestBufferAlternatesBetweenUncachedBlocks(t *testing.T) {
+	f := newTable(t, 20, Options{BlockRows: 5, CacheMax: 1, DeltaMax: 1 << 20})
+	f.put(0, 5, "other")
+	f.loadAll("value")
+	f.put(6, 7, "second")
+	scan := tableScan(f.clock, "value")
+	p := f.plan(scan)
+	defer p.Close()
+	rows, buffers := f.expectedRows(scan), make([]Buffer, 1)
+	for _, n := range []int{1, 0, 1, 1, 2} {
+		f.checkBlock(p.Spans[0].Blocks[n], scan.Columns, rows[5*n:][:5], buffers)
+	}
+}
