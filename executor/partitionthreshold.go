@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // partitionThreshold is a topNThreshold per partition (optimization.TopNThreshold). It serves a sort whose consumer needs only the
@@ -68,11 +69,15 @@ func (p *partitionThreshold) filter(b Batch, keys []arrow.Array, spec *sortSpec,
 	clear(p.prefixes)
 	spec.putPrefixes(p.prefixes, values)
 	p.rows = p.rows[:0]
+	for i := range p.numbers {
+		p.numbers[i] *= uint32(p.limit)
+	}
+	simd.Prefetch(p.least, p.numbers)
 	for i := range b.Len() {
 		r := b.Row(i)
 		at := 0
 		if p.groups != nil {
-			at = int(p.numbers[i]) * p.limit
+			at = int(p.numbers[i])
 		}
 		if p.admits(p.least[at:at+p.limit], p.prefixes[r]) {
 			p.rows = append(p.rows, int32(r))

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // topNThreshold is an upper bound on the N-th smallest sort-key prefix (see sortSpec.prefixes) seen so far. A row with a greater
@@ -73,12 +75,11 @@ func (t *topNThreshold) filter(b Batch, specs []sortSpec, keys []arrow.Array) []
 	t.prefixes = slices.Grow(t.prefixes[:0], values.Len())[:values.Len()]
 	clear(t.prefixes)
 	spec.putPrefixes(t.prefixes, values)
-	t.rows = t.rows[:0]
-	for i := range b.Len() {
-		if r := b.Row(i); t.prefixes[r] <= t.prefix {
-			t.rows = append(t.rows, int32(r))
-		}
+	prefixes := arrow.Int64Traits.CastFromBytes(arrow.Uint64Traits.CastToBytes(t.prefixes))
+	if b.Sel == nil {
+		prefixes = prefixes[:b.Rows]
 	}
+	t.rows = simd.SelectRange(slices.Grow(t.rows[:0], b.Len()), prefixes, b.Sel, 0, int64(t.prefix), false)
 	if t.dropTies(specs, keys); len(t.rows) <= t.limit {
 		return t.rows
 	}

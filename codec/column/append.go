@@ -74,14 +74,7 @@ func (b *Builder) appendAll(a arrow.Array) {
 func appendPicked[T any](dst, in []T, rows []int32) []T {
 	from := len(dst)
 	dst = Grow(dst, len(rows))[:from+len(rows)]
-	out := dst[from:]
-	for i, r := range rows {
-		var v T
-		if r >= 0 {
-			v = in[r]
-		}
-		out[i] = v
-	}
+	pickInto(dst[from:], in, rows)
 	return dst
 }
 

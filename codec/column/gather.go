@@ -7,6 +7,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/bitutil"
 	"github.com/apache/arrow/go/v17/arrow/memory"
+
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // Compact returns a dense copy of the selected rows that lives as long as the caller wants.
@@ -86,12 +88,25 @@ func Gather(a arrow.Array, rows []int32) arrow.Array {
 
 func pick[T any](in []T, rows []int32) []T {
 	out := make([]T, len(rows))
-	for i, r := range rows {
-		if r >= 0 {
-			out[i] = in[r]
-		}
-	}
+	pickInto(out, in, rows)
 	return out
+}
+
+// pickInto copies the listed values of in to out. A negative row yields the zero value.
+func pickInto[T any](out, in []T, rows []int32) {
+	for len(rows) > 0 {
+		piece := rows[:min(len(rows), simd.PrefetchRows)]
+		simd.Prefetch(in, piece)
+		to := out[:len(piece)]
+		for i, r := range piece {
+			var v T
+			if r >= 0 {
+				v = in[r]
+			}
+			to[i] = v
+		}
+		out, rows = out[len(piece):], rows[len(piece):]
+	}
 }
 
 func gatherBytes(a *array.Binary, rows []int32, valid []byte, nulls int) arrow.Array {

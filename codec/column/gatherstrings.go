@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 
 	"github.com/apache/arrow/go/v17/arrow/array"
+
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // shortCopyBytes is the length up to which a string is copied with two fixed-size moves instead of a call to memmove. Besides the
@@ -13,6 +15,7 @@ const shortCopyBytes = 16
 // gatheredSize returns the total length of the given rows of a. A negative row is empty.
 func gatheredSize(a *array.Binary, rows []int32) (size int) {
 	offsets := a.ValueOffsets()
+	simd.Prefetch(offsets, rows)
 	for _, r := range rows {
 		if r >= 0 {
 			size += int(offsets[r+1] - offsets[r])
@@ -26,6 +29,13 @@ func gatheredSize(a *array.Binary, rows []int32) (size int) {
 func copyStrings(dst []byte, at int, ends []int32, a *array.Binary, rows []int32) {
 	offsets, data := a.ValueOffsets(), a.ValueBytes()
 	ends = ends[:len(rows)]
+	if simd.ExceedsCache(data) {
+		starts := ends[:min(len(rows), simd.PrefetchRows)]
+		for i := range starts {
+			starts[i] = offsets[max(rows[i], 0)] - offsets[0]
+		}
+		simd.Prefetch(data, starts)
+	}
 	for i, r := range rows {
 		if r >= 0 {
 			from, n := int(offsets[r]-offsets[0]), int(offsets[r+1]-offsets[r])

@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // bivariate is CORR, COVAR_POP, COVAR_SAMP and the REGR functions. It updates co-moments by Welford's recurrence and merges them by
@@ -44,6 +45,7 @@ func (v *bivariate) Resize(groups int) { v.state = grow(v.state, groups) }
 func (v *bivariate) Bytes() int64      { return int64(coMomentsSize * cap(v.state)) }
 
 func (v *bivariate) Update(groups []uint32, args []arrow.Array) error {
+	simd.Prefetch(v.state, groups)
 	ys, validY := float64s(args[0]), column.NullBits(args[0])
 	xs, validX := float64s(args[1]), column.NullBits(args[1])
 	for i, g := range groups {

@@ -4,6 +4,8 @@ import (
 	"math/bits"
 	"slices"
 	"sync/atomic"
+
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // indexTable finds keys of one word that came all at once. A large table's look-ups mostly wait for memory, and for the
@@ -81,19 +83,33 @@ func (t *indexTable) fill(words []uint64, workers int, stop func() error) ([]uin
 // count adds up how many keys the buckets [from, to) get.
 func (t *indexTable) count(words []uint64, from, to uint64) {
 	mask, buckets := uint64(len(t.buckets)-1), t.buckets[from:to]
-	for _, k := range words {
-		if at := hashWord(k)&mask - from; at < uint64(len(buckets)) {
-			buckets[at].size++
+	var scratch [missedMax]uint64
+	for piece := range slices.Chunk(words, missedMax) {
+		for _, h := range t.hashAndPrefetch(&scratch, piece) {
+			if at := h&mask - from; at < uint64(len(buckets)) {
+				buckets[at].size++
+			}
 		}
 	}
+}
+
+// hashAndPrefetch returns the hashes of up to missedMax words, and starts loading their buckets.
+func (t *indexTable) hashAndPrefetch(scratch *[missedMax]uint64, words []uint64) []uint64 {
+	simd.Hash(scratch[:], words)
+	simd.PrefetchSlots(t.buckets, scratch[:len(words)])
+	return scratch[:len(words)]
 }
 
 // place puts the keys of the buckets [from, to) there. The number of a key is the row where it comes first, counted from first; ids gets it for
 // each row. It returns how many different keys there were.
 func (t *indexTable) place(words []uint64, first int, ids []uint32, from, to uint64) (keys int64) {
 	mask, buckets := uint64(len(t.buckets)-1), t.buckets[from:to]
+	var hashes [missedMax]uint64
 	for i, k := range words {
-		h := hashWord(k)
+		if i%missedMax == 0 {
+			t.hashAndPrefetch(&hashes, words[i:min(i+missedMax, len(words))])
+		}
+		h := hashes[i%missedMax]
 		at := h&mask - from
 		if at >= uint64(len(buckets)) {
 			continue
@@ -178,16 +194,16 @@ type indexProbe struct {
 
 func (t *indexTable) findSome(words []uint64, out []int32) {
 	p := t.probe
-	for i, k := range words {
-		p.hashes[i&511] = hashWord(k)
-	}
+	simd.Hash(p.hashes[:], words)
+	simd.PrefetchSlots(t.buckets, p.hashes[:len(words)])
 	mask := uint64(len(t.buckets) - 1)
 	for i, h := range p.hashes[:len(words)] {
 		p.buckets[i&511] = t.buckets[h&mask]
 	}
 	p.match(len(words))
+	simd.Prefetch(t.entries, p.at[:len(words)])
 	for i, at := range p.at[:len(words)] {
-		p.entries[i&511] = t.entries[max(at, 0)]
+		p.entries[i&511] = t.entries[at&^(at>>31)] // max(at, 0) would be a branch
 	}
 	for _, i := range p.others[:p.verify(words, out)] {
 		out[i] = t.search(&p.buckets[i&511], words[i])

@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // count counts the rows whose arguments are all not NULL.
@@ -21,6 +22,7 @@ func (c *count) Bytes() int64      { return int64(8 * cap(c.counts)) }
 
 func (c *count) Update(groups []uint32, args []arrow.Array) error {
 	bits := c.common(args, len(groups))
+	simd.Prefetch(c.counts, groups)
 	switch {
 	case bits == nil && len(c.counts) == 1:
 		c.counts[0] += int64(len(groups))
@@ -57,6 +59,7 @@ func (c *count) common(args []arrow.Array, rows int) []byte {
 }
 
 func (c *count) Merge(groups []uint32, state []arrow.Array) error {
+	simd.Prefetch(c.counts, groups)
 	if counts, ok := state[0].(*array.Int64); ok && counts.NullN() == 0 {
 		for i, n := range counts.Int64Values() {
 			c.counts[groups[i]] += n

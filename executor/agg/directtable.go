@@ -4,6 +4,7 @@ import (
 	"math/bits"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // directTable implements direct indexing for grouping: an array with one slot for each possible key. A lookup needs no comparison,
@@ -82,6 +83,7 @@ func (n *directTable) cover(least, greatest uint64) bool {
 func (n *directTable) lookUpAll(words []uint64, out []uint32) bool {
 	ids, low := n.ids, n.low
 	out = out[:len(words)]
+	simd.PrefetchKeys(ids, words, low)
 	for i, k := range words {
 		at := k - low
 		if at >= uint64(len(ids)) || ids[at] == 0 {
@@ -96,6 +98,7 @@ func (n *directTable) lookUpAll(words []uint64, out []uint32) bool {
 // insert is wordTable.insert for a batch that coverBatch has accepted.
 func (n *directTable) insert(keys *batchKeys, id uint32, out []uint32, fresh []int32) []int32 {
 	ids, low := n.ids, n.low
+	simd.PrefetchKeys(ids, keys.words[:len(out)], low)
 	for i, k := range keys.words[:len(out)] {
 		if keys.valid != nil && !column.IsValid(keys.valid, i) {
 			if *keys.null < 0 {

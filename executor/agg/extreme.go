@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // extreme is MIN or MAX of values held as T. NULLs do not count; a group without values has NULL.
@@ -163,6 +164,7 @@ func (e *extreme[T]) Bytes() int64      { return int64(33 * cap(e.best)) }
 
 func (e *extreme[T]) Update(groups []uint32, args []arrow.Array) error {
 	vals, valid := e.values(args[0]), column.NullBits(args[0])
+	simd.Prefetch(e.best, groups)
 	if valid == nil && e.updateDense != nil {
 		e.updateDense(e.best, e.seen, groups, vals)
 		return nil

@@ -7,6 +7,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // Hasher hashes keys: those that a Grouper takes for the same have the same hash. It splits rows between files, so its
@@ -63,8 +64,9 @@ func (h *Hasher) Hash(cols []arrow.Array, rows int, out []uint64) []uint64 {
 			if !column.IsValid(valid, i) {
 				w = nullWord
 			}
-			out[i] = hashWord(out[i] ^ w)
+			out[i] ^= w
 		}
+		simd.Hash(out, out)
 	}
 	return out
 }

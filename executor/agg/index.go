@@ -1,6 +1,7 @@
 package agg
 
 import (
+	"math/bits"
 	"slices"
 	"sync/atomic"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // Index is Group for an empty grouper that takes all of its keys at once and will then only be asked to Find: Keys has
@@ -133,6 +135,9 @@ func (t *denseTable) fill(words []uint64, workers int, stop func() error) ([]uin
 func (t *denseTable) place(words []uint64, first int, ids []uint32, from, to uint64) (keys int64) {
 	part, lo := t.ids[from:to], t.lo+from
 	for i, k := range words {
+		if i%missedMax == 0 {
+			simd.PrefetchKeys(part, words[i:min(i+missedMax, len(words))], lo)
+		}
 		at := k - lo
 		if at >= uint64(len(part)) {
 			continue
@@ -152,12 +157,11 @@ func (t *denseTable) find(keys *batchKeys, out []int32) []int32 {
 	first := len(out)
 	out = slices.Grow(out, len(keys.words))[:first+len(keys.words)]
 	found, last := out[first:][:len(keys.words)], uint64(len(ids)-1)
+	simd.PrefetchKeys(ids, keys.words, lo)
 	for i, k := range keys.words { // branch-free, because a key outside the range is unpredictable
-		at, mask := k-lo, ^uint32(0)
-		if at > last {
-			at, mask = 0, 0
-		}
-		found[i] = int32(ids[at]&mask) - 1
+		_, outside := bits.Sub64(last, k-lo, 0)
+		mask := outside - 1
+		found[i] = int32(ids[(k-lo)&mask]&uint32(mask)) - 1
 	}
 	return out
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // inlineTable is a hash table that stores short strings in its slots. A lookup compares two integers, and does not follow a
@@ -111,8 +112,13 @@ func (t *inlineTable) insert(out []uint32, fresh []int32) ([]uint32, []int32) {
 func (t *inlineTable) lookup(keys []inlineKey, out []uint32, missed *[missedMax]int32) (n int) {
 	slots, mask := t.slots, uint64(len(t.slots)-1)
 	out = out[:len(keys)]
+	var hashes [missedMax]uint64
 	for i, k := range keys {
-		s := &slots[k.hash()&mask]
+		hashes[i] = k.hash()
+	}
+	simd.PrefetchSlots(slots, hashes[:len(keys)])
+	for i, k := range keys {
+		s := &slots[hashes[i]&mask]
 		differs := (s.low ^ k.low) | (s.high ^ k.high)
 		if s.id == 0 {
 			differs = 1

@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // lateKeys implements late materialization of string group keys: neither batches nor groups hold copies of the strings. The key
@@ -127,6 +128,7 @@ func (p *lateKeys) group(cols []arrow.Array, rows int, out []uint32) []uint32 {
 // idColumn returns the IDs of the rows of the current batch.
 func (s *keySource) idColumn() arrow.Array {
 	s.missing = s.missing[:0]
+	simd.Prefetch(s.ids[1:], s.rows)
 	for _, r := range s.rows {
 		if s.ids[r+1] == 0 {
 			s.ids[r+1] = 1 // placeholder, so that the row is listed only once

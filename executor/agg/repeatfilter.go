@@ -1,6 +1,10 @@
 package agg
 
-import "math/bits"
+import (
+	"math/bits"
+
+	"github.com/scree-db/scree/internal/simd"
+)
 
 // RepeatFilter finds the hashes that may occur more than once, with two blocked Bloom filters: one of all hashes, and one of those
 // that the first already contained when they were added. It has false positives, but no false negatives.
@@ -34,6 +38,7 @@ func contains(word, set uint64) int {
 func (f *RepeatFilter) Add(hashes []uint64) {
 	f.again = resize(f.again, len(hashes))
 	seen, again, mask, n := f.seen, f.again, uint64(len(f.seen)-1), 0
+	simd.PrefetchSlots(seen, hashes)
 	for _, h := range hashes {
 		set, word := filterBits(h), &seen[h&mask]
 		again[n] = h
@@ -50,6 +55,7 @@ func (f *RepeatFilter) Add(hashes []uint64) {
 func (f *RepeatFilter) Split(hashes []uint64, single, repeated []int32) (_, _ []int32) {
 	single, repeated = resize(single, len(hashes)), resize(repeated, len(hashes))
 	mask, n := uint64(len(f.repeated)-1), 0
+	simd.PrefetchSlots(f.repeated, hashes)
 	for i, h := range hashes {
 		single[i-n], repeated[n] = int32(i), int32(i)
 		n += contains(f.repeated[h&mask], filterBits(h))

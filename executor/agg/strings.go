@@ -52,6 +52,7 @@ func (t *stringTable) hashAndPrefetch(a *array.Binary) {
 		hash[i] = xxh3.Hash(t.trim(a.Value(i)))
 	}
 	t.fetch()
+	prefetchStrings(&t.hashSlots, t.strings.Ends, t.strings.Data)
 }
 
 // probe returns the number of the i-th string of the batch that hashAndPrefetch has processed, or else the free slot where it

@@ -56,6 +56,7 @@ func (s *exactSum) bytes() int64 { return int64(24*cap(s.sums) + 32*cap(s.wide))
 
 // add adds the values of a column. counts, if not nil, says for how many values each stands.
 func (s *exactSum) add(groups []uint32, a arrow.Array) error {
+	simd.Prefetch(s.sums, groups)
 	valid := column.NullBits(a)
 	switch a := a.(type) {
 	case *array.Int64:
@@ -238,6 +239,8 @@ func (s *realSum) bytes() int64      { return int64(8*cap(s.sums) + 8*cap(s.n) +
 func (s *realSum) add(groups []uint32, a arrow.Array) error {
 	vals := floats(a, s.in, s.buf)
 	valid := column.NullBits(a)
+	simd.Prefetch(s.sums, groups)
+	simd.Prefetch(s.n, groups)
 	for i, g := range groups {
 		if column.IsValid(valid, i) {
 			s.sums[g] += vals[i]

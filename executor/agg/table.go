@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // minSlots is the size of an empty table. Sizes are powers of two; tables are at most half full.
@@ -208,6 +209,7 @@ func (t *wordTable) insertRest(words []uint64, i int, id uint32, out []uint32, f
 	var missed [missedMax]int32
 	for ; i < len(words); i += missedMax {
 		piece := words[i:min(i+missedMax, len(words))]
+		t.prefetch(piece)
 		for _, at := range missed[:t.lookup(piece, out[i:], &missed)] {
 			row := i + int(at)
 			if out[row] = t.number(words[row], id); out[row] == id {
@@ -217,6 +219,15 @@ func (t *wordTable) insertRest(words []uint64, i int, id uint32, out []uint32, f
 		}
 	}
 	return fresh
+}
+
+// prefetch starts loading the first slots of up to missedMax words.
+func (t *wordTable) prefetch(words []uint64) {
+	if simd.ExceedsCache(t.slots) {
+		var hashes [missedMax]uint64
+		simd.Hash(hashes[:], words)
+		simd.PrefetchSlots(t.slots, hashes[:len(words)])
+	}
 }
 
 // missedMax is how many words lookup takes at a time, at most.
@@ -245,6 +256,9 @@ func (t *wordTable) lookup(words []uint64, out []uint32, missed *[missedMax]int3
 
 func (t *wordTable) insertNullable(keys *batchKeys, id uint32, out []uint32, fresh []int32) []int32 {
 	for i, k := range keys.words[:len(out)] {
+		if i%missedMax == 0 {
+			t.prefetch(keys.words[i:min(i+missedMax, len(out))])
+		}
 		if column.IsValid(keys.valid, i) {
 			out[i] = t.number(k, id)
 		} else {
@@ -297,7 +311,10 @@ func (t *wordTable) resize(size int) {
 func (t *wordTable) find(keys *batchKeys, out []int32) []int32 {
 	t.settle()
 	slots, mask := t.slots, uint64(len(t.slots)-1)
-	for _, k := range keys.words {
+	for i, k := range keys.words {
+		if i%missedMax == 0 {
+			t.prefetch(keys.words[i:min(i+missedMax, len(keys.words))])
+		}
 		h := hashWord(k) & mask
 		for slots[h].id != 0 && slots[h].key != k {
 			h = (h + 1) & mask
@@ -320,8 +337,9 @@ type hashSlots struct {
 	slots  []hashSlot
 	hashes []uint64 // by key number, for growing
 
-	hash  []uint64   // of each key of the batch at hand
-	first []hashSlot // and the slot where the search for it begins
+	hash      []uint64   // of each key of the batch at hand
+	first     []hashSlot // and the slot where the search for it begins
+	positions []uint32   // scratch for prefetching
 }
 
 // hashSlot is free where id is 0; else id-1 is the key's number.
@@ -358,9 +376,39 @@ func (t *hashSlots) begin(rows int) []uint64 {
 func (t *hashSlots) fetch() {
 	t.first = slices.Grow(t.first[:0], len(t.hash))[:len(t.hash)]
 	slots, mask := t.slots, uint64(len(t.slots)-1)
-	for i, h := range t.hash {
-		t.first[i] = slots[h&mask]
+	for from := 0; from < len(t.hash); from += simd.PrefetchRows {
+		piece := t.hash[from:min(from+simd.PrefetchRows, len(t.hash))]
+		simd.PrefetchSlots(slots, piece)
+		for i, h := range piece {
+			t.first[from+i] = slots[h&mask]
+		}
 	}
+}
+
+// firstPositions returns stride times the key number in each fetched slot. A free slot yields 0.
+func (t *hashSlots) firstPositions(stride int) []uint32 {
+	t.positions = resize(t.positions, len(t.first))
+	for i, s := range t.first {
+		t.positions[i] = s.number() * uint32(stride)
+	}
+	return t.positions
+}
+
+// number returns the key's number, or 0 for a free slot. It has no branch: the compiler does not use conditional moves for values
+// that become addresses.
+func (s hashSlot) number() uint32 { return (s.id - 1) &^ uint32((uint64(s.id)-1)>>32) }
+
+// prefetchStrings starts loading the keys of the fetched slots, where key n begins at data[starts[n]].
+func prefetchStrings[P int32 | int](t *hashSlots, starts []P, data []byte) {
+	if !simd.ExceedsCache(data) {
+		return
+	}
+	positions := t.firstPositions(1)
+	simd.Prefetch(starts, positions)
+	for i, n := range positions {
+		positions[i] = uint32(starts[n])
+	}
+	simd.Prefetch(data, positions)
 }
 
 // add puts the next key number into a free slot.
@@ -376,6 +424,9 @@ func (t *hashSlots) rehash(size int) {
 	t.slots = make([]hashSlot, size)
 	mask := uint64(size - 1)
 	for i, h := range t.hashes {
+		if i%missedMax == 0 {
+			simd.PrefetchSlots(t.slots, t.hashes[i:min(i+missedMax, len(t.hashes))])
+		}
 		at := h & mask
 		for t.slots[at].id != 0 {
 			at = (at + 1) & mask
@@ -415,8 +466,9 @@ func (t *tupleTable) look(words []uint64, rows int) {
 		for k, w := range words[i*t.stride:][:t.stride] {
 			sum += w * tupleFactors[k]
 		}
-		hash[i] = hashWord(sum)
+		hash[i] = sum
 	}
+	simd.Hash(hash, hash)
 	t.fetch()
 }
 
@@ -462,11 +514,11 @@ func (t *tupleTable) compare(words []uint64) {
 		return
 	}
 	stride := t.stride
+	if simd.ExceedsCache(t.keys) {
+		simd.Prefetch(t.keys, t.firstPositions(stride))
+	}
 	for i, s := range t.first {
-		at, differs := int(s.id-1)*stride, uint64(0)
-		if s.id == 0 {
-			at, differs = 0, 1
-		}
+		at, differs := int(s.number())*stride, (uint64(s.id)-1)>>63
 		have, want := t.keys[at:at+stride], words[i*stride:][:stride]
 		for k, w := range want {
 			differs |= have[k] ^ w
@@ -501,20 +553,16 @@ func (t *tupleTable) finder() finder {
 // byteTable has serialized keys.
 type byteTable struct {
 	hashSlots
-	data []byte
-	ends []int // of each key in data, by number
+	data   []byte
+	starts []int // of each key in data, by number, followed by the end of the last
 }
 
-func newByteTable() *byteTable { return &byteTable{hashSlots: newHashSlots()} }
+func newByteTable() *byteTable { return &byteTable{hashSlots: newHashSlots(), starts: []int{0}} }
 
-func (t *byteTable) size() int64 { return t.hashSlots.size() + int64(cap(t.data)+8*cap(t.ends)) }
+func (t *byteTable) size() int64 { return t.hashSlots.size() + int64(cap(t.data)+8*cap(t.starts)) }
 
 func (t *byteTable) equal(id uint32, key []byte) bool {
-	from := 0
-	if id > 0 {
-		from = t.ends[id-1]
-	}
-	return bytes.Equal(t.data[from:t.ends[id]], key)
+	return bytes.Equal(t.data[t.starts[id]:t.starts[id+1]], key)
 }
 
 // look hashes the keys of a batch and fetches their slots.
@@ -524,6 +572,7 @@ func (t *byteTable) look(keys *byteKeys) {
 		hash[i] = xxh3.Hash(keys.at(i))
 	}
 	t.fetch()
+	prefetchStrings(&t.hashSlots, t.starts, t.data)
 }
 
 // number returns the number of the i-th key of the batch that look has seen, or the free slot where it belongs.
@@ -538,7 +587,7 @@ func (t *byteTable) number(keys *byteKeys, i int) (id uint32, slot int, found bo
 func (t *byteTable) insert(keys *batchKeys, _ int, out []uint32, fresh []int32) ([]uint32, []int32) {
 	t.look(keys.bytes)
 	if t.data == nil && keys.rows > 0 { // most keys of a first batch are new, or it has few
-		t.data, t.ends = make([]byte, 0, len(keys.bytes.data)), make([]int, 0, keys.rows)
+		t.data, t.starts = make([]byte, 0, len(keys.bytes.data)), column.Grow(t.starts, keys.rows)
 	}
 	for i := range keys.rows {
 		id, slot, found := t.number(keys.bytes, i)
@@ -546,7 +595,7 @@ func (t *byteTable) insert(keys *batchKeys, _ int, out []uint32, fresh []int32) 
 			id = uint32(len(t.hashes))
 			key := keys.bytes.at(i)
 			t.data = append(column.Grow(t.data, len(key)), key...)
-			t.ends = append(column.Grow(t.ends, 1), len(t.data))
+			t.starts = append(column.Grow(t.starts, 1), len(t.data))
 			t.add(t.hash[i], slot)
 			fresh = append(fresh, int32(i))
 		}
@@ -569,7 +618,7 @@ func (t *byteTable) find(keys *batchKeys, out []int32) []int32 {
 }
 
 func (t *byteTable) finder() finder {
-	return &byteTable{hashSlots: t.hashSlots.withoutScratch(), data: t.data, ends: t.ends}
+	return &byteTable{hashSlots: t.hashSlots.withoutScratch(), data: t.data, starts: t.starts}
 }
 
 // byteKeys are serialized keys of a batch: per column a byte 1 and the value, or a byte 0 for NULL; strings as sort keys

@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // variance is VAR_POP, VAR_SAMP and their square roots, by Welford's recurrence: the mean and the sum of squared
@@ -60,6 +61,7 @@ func (v *variance) Resize(groups int) { v.state = grow(v.state, groups) }
 func (v *variance) Bytes() int64      { return int64(momentsSize * cap(v.state)) }
 
 func (v *variance) Update(groups []uint32, args []arrow.Array) error {
+	simd.Prefetch(v.state, groups)
 	vals, valid := floats(args[0], v.in, v.buf), column.NullBits(args[0])
 	for i, g := range groups {
 		if !column.IsValid(valid, i) {

@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // encodeWords fills g.words with whole words, and a word of NULL marks a row if there are several columns. A string of more
@@ -126,11 +127,7 @@ func lastString(s []byte) (w uint64) {
 	return w
 }
 
-// hashWord mixes a word so that all bits of the result depend on all of it.
-func hashWord(w uint64) uint64 {
-	hi, lo := bits.Mul64(w^0x9e3779b97f4a7c15, 0xd6e8feb86659fd93)
-	return hi ^ lo
-}
+func hashWord(w uint64) uint64 { return simd.HashWord(w) }
 
 // fitsLane reports whether a column can share a word, as long as its values are small.
 func (c *keyColumn) fitsLane() bool { return c.kind != column.Float64 && c.fitsWord() }

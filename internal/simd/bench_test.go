@@ -90,3 +90,10 @@ func BenchmarkNumbers(b *testing.B) {
 		})
 	}
 }
+
+func BenchmarkHash(b *testing.B) {
+	words := make([]uint64, maxRows)
+	for b.Loop() {
+		Hash(words, words)
+	}
+}

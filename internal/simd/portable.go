@@ -2,7 +2,12 @@
 
 package simd
 
-const useAVX2 = false
+import "unsafe"
+
+const (
+	useAVX2     = false
+	hasPrefetch = false
+)
 
 // Without assembly, the vector functions process no rows and leave all of them to the scalar code.
 
@@ -27,3 +32,7 @@ func sumHalvesVector([]int64) (low uint64, high int64, done int)          { retu
 func addVector(_, _, _ []int64) (overflow bool, done int)                 { return false, 0 }
 func subtractVector(_, _, _ []int64) (overflow bool, done int)            { return false, 0 }
 func multiplyVector(_, _, _ []int64) (done int)                           { return 0 }
+func hashVector(_, _ []uint64) (done int)                                 { return 0 }
+
+func prefetchRows(unsafe.Pointer, int, uintptr, unsafe.Pointer, int)           {}
+func prefetchWords(unsafe.Pointer, int, uintptr, *uint64, int, uint64, uint64) {}
