@@ -1,19 +1,45 @@
 package expr
 
-import "math"
+import (
+	"math"
+
+	"github.com/scree-db/scree/codec/column"
+)
 
 // bindReal binds floating-point arithmetic. The fast path is a vectorized loop without error handling, and is valid if all results
 // are finite. Otherwise the batch is evaluated again with row, which handles overflow and division by zero.
 func bindReal(symbol byte, row rowFn) func(*frame) (kernel, error) {
 	return func(*frame) (kernel, error) {
 		slow := eachRow(row)
+		var repeated [2]*vec
 		return func(f *frame, rows rowset) error {
-			if tryRealArith(symbol, f.a[0], f.a[1], f.out.f64, rows) {
+			a, b := repeatReal(f.a[0], rows, &repeated[0]), repeatReal(f.a[1], rows, &repeated[1])
+			if tryRealArith(symbol, a, b, f.out.f64, rows) {
 				return nil
 			}
 			return slow(f, rows)
 		}, nil
 	}
+}
+
+// repeatMinRows is the batch size from which repeating a constant pays off.
+const repeatMinRows = 16
+
+// repeatReal expands a constant to a column in *scratch, if the batch is dense enough for denseRealArith. It returns other vectors
+// unchanged.
+func repeatReal(v *vec, rows rowset, scratch **vec) *vec {
+	if !v.isConst() || rows.n < repeatMinRows || rows.sparse() {
+		return v
+	}
+	if *scratch == nil {
+		*scratch = new(vec)
+	}
+	out, x := *scratch, v.f64[0]
+	out.reset(column.Float64, rows.n)
+	for i := range out.f64 {
+		out.f64[i] = x
+	}
+	return out
 }
 
 // tryRealArith computes the operation for all rows into out, and reports whether every result is finite.

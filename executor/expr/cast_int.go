@@ -29,7 +29,7 @@ func castFromNumbers() functions {
 		tipb.ScalarFuncSig_CastRealAsDuration: {spec: "r:u", row: castRealAsDuration},
 
 		tipb.ScalarFuncSig_CastDecimalAsInt:      {spec: "d:i", bind: bindDecimalAsInt},
-		tipb.ScalarFuncSig_CastDecimalAsReal:     {spec: "d:r", row: castDecimalAsReal},
+		tipb.ScalarFuncSig_CastDecimalAsReal:     {spec: "d:r", bind: bindDecimalAsReal},
 		tipb.ScalarFuncSig_CastDecimalAsString:   {spec: "d:s", row: castDecimalAsString},
 		tipb.ScalarFuncSig_CastDecimalAsDecimal:  {spec: "d:d", bind: bindCastDecimal},
 		tipb.ScalarFuncSig_CastDecimalAsTime:     {spec: "d:t", row: castDecimalAsTime},
@@ -415,8 +415,8 @@ func castDecimalAsReal(f *frame, i int) error {
 
 // decAsReal divides one exact number by another where both are floats exactly, which rounds once and so rightly.
 func (v *vec) decAsReal(i int) float64 {
-	const exact = 1 << 53
-	if w, ok := v.word(i); ok && w < exact && w > -exact && v.scale <= 15 {
+	const exact = 1 << exactRealBits
+	if w, ok := v.word(i); ok && w < exact && w > -exact && v.scale <= exactRealScale {
 		return float64(w) / float64(pow10(v.scale))
 	}
 	return v.dec(i).Float64()

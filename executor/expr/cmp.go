@@ -118,6 +118,9 @@ func bindCompare(f *frame, op compareOp) (kernel, error) {
 			return nil
 		}, nil
 	}
+	if compareAsInts(f.args[0], f.args[1]) {
+		return compareInts(op, column.Int64, column.Int64), nil
+	}
 	order, err := bindOrder(f, f.args[0], f.args[1])
 	if err != nil {
 		return nil, err
@@ -130,6 +133,11 @@ func bindCompare(f *frame, op compareOp) (kernel, error) {
 		}
 		return nil
 	}, nil
+}
+
+// compareAsInts reports whether both types are 64-bit decimals of one scale, whose coefficients compare like signed integers.
+func compareAsInts(a, b *tipb.FieldType) bool {
+	return column.KindOf(a) == column.Decimal64 && column.KindOf(b) == column.Decimal64 && scaleOf(a) == scaleOf(b)
 }
 
 // compareInts compares integers of equal or mixed sign. A signed column is brought to unsigned order by flipping the

@@ -31,7 +31,7 @@ func (a doubleDouble) add(b doubleDouble) doubleDouble {
 }
 
 func (a doubleDouble) mul(b doubleDouble) doubleDouble {
-	p := a.hi * b.hi
+	p := float64(a.hi * b.hi) // the conversion prevents fusing the product into the sum, as arm64 would
 	return fastTwoSum(p, math.FMA(a.hi, b.hi, -p)+(a.hi*b.lo+a.lo*b.hi))
 }
 

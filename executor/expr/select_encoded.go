@@ -180,15 +180,19 @@ func chooseMembers[T simd.Integer](
 }
 
 // selectPairs returns a selection kernel for a comparison of two columns. They must be integers, times or durations of the same
-// signedness; otherwise it returns nil. If both columns are packed in 2 bytes, the kernel does not decode them.
+// signedness, or 64-bit decimals of the same scale; otherwise it returns nil. If both columns are packed in 2 bytes, the kernel
+// does not decode them.
 func selectPairs(c *compareNode) selectFn {
 	left, okL := c.nums[0].(*columnNode)
 	right, okR := c.nums[1].(*columnNode)
-	if !okL || !okR || left.kind != right.kind || left.kind != column.Int64 && left.kind != column.Uint64 {
+	if !okL || !okR || left.kind != right.kind {
+		return nil
+	}
+	if left.kind != column.Int64 && left.kind != column.Uint64 && !compareAsInts(left.ft, right.ft) {
 		return nil
 	}
 	flip := uint64(0)
-	if left.kind == column.Int64 {
+	if left.kind != column.Uint64 {
 		flip = 1 << 63 // maps signed to unsigned order
 	}
 	return func(in *input, dst []int32) ([]int32, error) {
