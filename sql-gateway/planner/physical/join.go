@@ -183,6 +183,7 @@ func (pl *Planner) joinKeys(j *Join, n *logical.Join) error {
 		switch {
 		case !ok || scalar.EvalOf(l.Type) == scalar.EvalJSON || !pl.Apply(optimization.HashJoin):
 			j.Other = append(j.Other, c)
+			continue
 		case info.Op == scalar.CmpNullEQ:
 			if err := pl.nullSafeKey(j, l, r); err != nil {
 				return err
@@ -192,8 +193,22 @@ func (pl *Planner) joinKeys(j *Join, n *logical.Join) error {
 				return err
 			}
 		}
+		if lossyKey(l, r) {
+			j.Other = append(j.Other, c)
+		}
 	}
 	return pl.nullAwareKeys(j, n, left, right)
+}
+
+// lossyKey reports whether l and r are decimals whose values do not all fit in one type. Their keys are the nearest doubles,
+// so the join must check the equality again.
+func lossyKey(l, r *scalar.Expr) bool {
+	if scalar.EvalOf(l.Type) != scalar.EvalDecimal {
+		return false
+	}
+	lp, ls := scalar.DecimalShape(l.Type)
+	rp, rs := scalar.DecimalShape(r.Type)
+	return max(lp-ls, rp-rs)+max(ls, rs) > column.MaxPrecision
 }
 
 // nullAwareKeys: the equalities of NOT IN are keys of their own kind if they are all there is, else conditions beside.
@@ -207,7 +222,7 @@ func (pl *Planner) nullAwareKeys(j *Join, n *logical.Join, left, right scalar.Co
 	}
 	l, r, ok := cost.EquiPair(n.NullAware[0], left, right)
 	// Equal JSON documents may differ in their bytes.
-	if !ok || scalar.EvalOf(l.Type) == scalar.EvalJSON || !pl.Apply(optimization.HashJoin) {
+	if !ok || scalar.EvalOf(l.Type) == scalar.EvalJSON || lossyKey(l, r) || !pl.Apply(optimization.HashJoin) {
 		j.InEq = n.NullAware
 		return nil
 	}
@@ -220,6 +235,9 @@ func (pl *Planner) addKey(j *Join, l, r *scalar.Expr) error {
 	l, r = scalar.WithCollation(l), scalar.WithCollation(r)
 	if scalar.EvalOf(l.Type) == scalar.EvalDecimal && column.Scale(l.Type) != column.Scale(r.Type) {
 		ft := scalar.MergeTypes(l.Type, r.Type)
+		if lossyKey(l, r) {
+			ft = scalar.RealType()
+		}
 		var err error
 		if l, err = pl.CastTo(l, ft); err != nil {
 			return err
