@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -34,7 +35,10 @@ func TestStoresJoinAndLeave(t *testing.T) {
 		load.worstPause()
 		begin := time.Now()
 		change()
-		require.Eventually(t, func() bool { return evenStores(t, c.pd, stores) }, 3*time.Minute, 500*time.Millisecond, what)
+		if !assert.Eventually(t, func() bool { return evenStores(t, c.pd, stores) }, 3*time.Minute, 500*time.Millisecond, what) {
+			logScheduling(t, c.pd)
+			t.FailNow()
+		}
 		load.awaitAll(t)
 		t.Logf("%-30s even after %-6v no writes for %v", what,
 			time.Since(begin).Round(100*time.Millisecond), load.worstPause().Round(10*time.Millisecond))
@@ -57,6 +61,15 @@ func TestStoresJoinAndLeave(t *testing.T) {
 	load.stop()
 	require.Empty(t, load.takeFailures())
 	load.check(t, db)
+}
+
+// logScheduling logs the state that the scheduler bases its decisions on.
+func logScheduling(t *testing.T, pd *process) {
+	t.Helper()
+	for _, command := range []string{"stores", "regions", "operators"} {
+		out, stderr, _ := scree(t, "ctl", "--pd", pd.pd, command)
+		t.Logf("ctl %s:\n%s%s", command, out, stderr)
+	}
 }
 
 // storeAt is the id of the store at a port.

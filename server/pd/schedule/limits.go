@@ -60,8 +60,14 @@ func (p planner) mayTransfer(from, to uint64) bool {
 	return p.influence[from].transfers < transfersMax && p.influence[to].transfers < transfersMax
 }
 
-// lowSpace returns the free space below which a store is nearly full: a fifth of its capacity, but at most 16 GiB.
-func lowSpace(s *cluster.Store) uint64 { return min(s.Stats.GetCapacity()/5, 16<<30) }
+// Bounds of lowSpace.
+const lowSpaceMin, lowSpaceMax = 4 << 30, 16 << 30
+
+// lowSpace returns the free space below which a store is nearly full: a fifth of its space for replicas, within the bounds, and at
+// most a fifth of the disk. Other files on the disk do not raise it.
+func lowSpace(s *cluster.Store) uint64 {
+	return min(max(space(s)/5, lowSpaceMin), lowSpaceMax, s.Stats.GetCapacity()/5)
+}
 
 // free returns a store's free space after the incoming replicas have arrived. ok is false if the store has not reported its
 // capacity.

@@ -392,6 +392,27 @@ func TestUnevenDisks(t *testing.T) {
 	})
 }
 
+// Other files take most of each disk, but the stores have ample space for their data. New stores get their share, unless their
+// disks are nearly full.
+func TestStoresOnDisksWithOtherFiles(t *testing.T) {
+	eachSeed(t, func(m *model) {
+		const regions, capacity, nearlyFull = 20, 250 * gibibyte, 6
+		free := uint64(8+m.rng.IntN(15)) * gibibyte
+		for id := uint64(1); id <= nearlyFull; id++ {
+			m.join(id, capacity)
+			m.stores[id].others = capacity - free
+		}
+		m.stores[nearlyFull].others = capacity - 5*gibibyte
+		m.fill(regions, func() uint64 { return mebibyte })
+		m.runUntilStable(3000)
+		m.requireFullyReplicated()
+		for id := uint64(1); id < nearlyFull; id++ {
+			require.InDelta(m, regions*replicas/5, m.regions.Held(id).Count, 1, "store %d", id)
+		}
+		require.Zero(m, m.regions.Held(nearlyFull).Count)
+	})
+}
+
 // All data is in one region among many empty ones. No move can balance the bytes, so scheduling must still converge.
 func TestBalanceConvergesWithOneLargeRegion(t *testing.T) {
 	eachSeed(t, func(m *model) {
