@@ -1,12 +1,15 @@
 package expr
 
 import (
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"testing"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/pingcap/tipb/go-tipb"
 	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
 
 	"github.com/scree-db/scree/codec/column"
 )
@@ -43,5 +46,42 @@ func TestPackedPairsMatchDecodedComparison(t *testing.T) {
 			want := choosePairs(x, y, [2]uint64{}, [2]int{}, flip, op, rows, make([]int32, n))
 			require.Equal(t, want, choosePackedPairs(p, q, flip, op, rows, make([]int32, n)))
 		}
+	}
+}
+
+// TestDecimalPairsMatchRationals filters by a comparison of two decimal columns, with equal and with different scales.
+func TestDecimalPairsMatchRationals(t *testing.T) {
+	for _, w := range comparisons() {
+		t.Run(w.name, func(t *testing.T) {
+			rapid.Check(t, func(r *rapid.T) {
+				const rows = 40
+				b := column.Batch{Rows: rows}
+				var types []*tipb.FieldType
+				var cells [][]string
+				for _, name := range []string{"a", "b"} {
+					precision := rapid.SampledFrom([]int{2, 18, 19}).Draw(r, name+" precision")
+					typ := ft(t, fmt.Sprintf("decimal(%d,%d)", precision, rapid.IntRange(1, 2).Draw(r, name+" scale")))
+					texts := numberColumn(r, typ, name, rows)
+					types, cells, b.Cols = append(types, typ), append(cells, texts), append(b.Cols, buildColumn(t, typ, texts))
+				}
+				var want []int32
+				for i := range int32(rows) {
+					if p, q, ok := parseRats(cells[0][i], cells[1][i]); ok {
+						if holds, _ := w.op(p, q); holds.Sign() != 0 {
+							want = append(want, i)
+						}
+					}
+				}
+				sig := tipb.ScalarFuncSig(tipb.ScalarFuncSig_value[w.name+"Decimal"])
+				f, err := NewFilter([]*tipb.Expr{call(sig, boolType, colRef(0), colRef(1))}, types, &Context{})
+				require.NoError(r, err)
+				got, err := f.Apply(b)
+				require.NoError(r, err)
+				if got == nil {
+					got = column.Ascending(rows)
+				}
+				require.Equal(r, want, append([]int32(nil), got...))
+			})
+		})
 	}
 }
