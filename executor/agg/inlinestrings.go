@@ -49,7 +49,7 @@ var inlineMasks = func() (masks [inlineKeyBytes]inlineKey) {
 	return masks
 }()
 
-func (k inlineKey) hash() uint64 { return hashWord(hashWord(k.low) + k.high) }
+func (k inlineKey) hash() uint64 { return simd.HashWord(simd.HashWord(k.low) + k.high) }
 
 func newInlineTable(trimmed bool) *inlineTable {
 	return &inlineTable{column: keyColumn{trimmed: trimmed}, slots: make([]inlineSlot, minSlots)}

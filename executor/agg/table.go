@@ -238,7 +238,7 @@ func (t *wordTable) lookup(words []uint64, out []uint32, missed *[missedMax]int3
 	slots, mask := t.slots, uint64(len(t.slots)-1)
 	out = out[:len(words)]
 	for i, k := range words {
-		s := &slots[hashWord(k)&mask]
+		s := &slots[simd.HashWord(k)&mask]
 		other := s.key ^ k
 		if s.id == 0 {
 			other = 1
@@ -278,7 +278,7 @@ func (t *wordTable) insertNullable(keys *batchKeys, id uint32, out []uint32, fre
 // number returns the number of k, which is next if k is new.
 func (t *wordTable) number(k uint64, next uint32) uint32 {
 	slots, mask := t.slots, uint64(len(t.slots)-1)
-	h := hashWord(k) & mask
+	h := simd.HashWord(k) & mask
 	for slots[h].id != 0 {
 		if slots[h].key == k {
 			return slots[h].id - 1
@@ -300,7 +300,7 @@ func (t *wordTable) resize(size int) {
 		if s.id == 0 {
 			continue
 		}
-		h := hashWord(s.key) & mask
+		h := simd.HashWord(s.key) & mask
 		for t.slots[h].id != 0 {
 			h = (h + 1) & mask
 		}
@@ -315,7 +315,7 @@ func (t *wordTable) find(keys *batchKeys, out []int32) []int32 {
 		if i%missedMax == 0 {
 			t.prefetch(keys.words[i:min(i+missedMax, len(keys.words))])
 		}
-		h := hashWord(k) & mask
+		h := simd.HashWord(k) & mask
 		for slots[h].id != 0 && slots[h].key != k {
 			h = (h + 1) & mask
 		}

@@ -12,7 +12,6 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/internal/simd"
 )
 
 // encodeWords fills g.words with whole words, and a word of NULL marks a row if there are several columns. A string of more
@@ -126,8 +125,6 @@ func lastString(s []byte) (w uint64) {
 	}
 	return w
 }
-
-func hashWord(w uint64) uint64 { return simd.HashWord(w) }
 
 // fitsLane reports whether a column can share a word, as long as its values are small.
 func (c *keyColumn) fitsLane() bool { return c.kind != column.Float64 && c.fitsWord() }
