@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 
 	binlog "github.com/go-mysql-org/go-mysql/mysql"
 )
@@ -73,11 +72,7 @@ func (g *stopCondition) reachedAt(at Position) bool {
 }
 
 // compareFiles orders log file names by their numeric suffix, which can grow in length.
-func compareFiles(a, b string) int {
-	number := func(name string) string { return strings.TrimLeft(name[strings.LastIndexByte(name, '.')+1:], "0") }
-	x, y := number(a), number(b)
-	return cmp.Or(cmp.Compare(len(x), len(y)), cmp.Compare(x, y))
-}
+func compareFiles(a, b string) int { return cmp.Compare(fileNumber(a), fileNumber(b)) }
 
 // stopAtUntil waits until all submitted transactions are applied and then stops the channel. On success it returns ErrTakenOver,
 // which ends the runner.
