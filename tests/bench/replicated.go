@@ -26,12 +26,7 @@ func (e *replicatedEngine) start(ctx context.Context) error {
 	return e.cluster.awaitReplicas(ctx)
 }
 
-func (e *replicatedEngine) pids() (pids []int) {
-	for _, p := range e.cluster.processes() {
-		pids = append(pids, p.pid())
-	}
-	return pids
-}
+func (e *replicatedEngine) pids() []int { return pidsOf(e.cluster.processes()) }
 
 // sumOver adds up a measure of several processes.
 func sumOver[T ~int64](pids []int, measure func(pid int) (T, error)) (sum T, err error) {

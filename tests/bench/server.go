@@ -56,15 +56,15 @@ func (p *process) exited() <-chan struct{} { return p.ended }
 
 func (p *process) cpu() (time.Duration, error) { return totalCPU([]*process{p}) }
 
-func totalCPU(processes []*process) (total time.Duration, err error) {
+func totalCPU(processes []*process) (time.Duration, error) {
+	return sumOver(pidsOf(processes), processCPU)
+}
+
+func pidsOf(processes []*process) (pids []int) {
 	for _, p := range processes {
-		_, used, err := usage(p.pid())
-		if err != nil {
-			return 0, err
-		}
-		total += used
+		pids = append(pids, p.pid())
 	}
-	return total, nil
+	return pids
 }
 
 func (p *process) lastWords() string {
