@@ -21,6 +21,7 @@ type move struct {
 	from, to     uint64 // store IDs; from is 0 if a replica is only added
 	into         uint64 // the merge target that the move prepares for, or 0
 	isLearner    bool   // the new replica is a permanent learner
+	peersBefore  int    // peersInRole at the start
 	since        time.Time
 	influence    influence
 }
@@ -32,7 +33,8 @@ func (p planner) moveReplica(desc string, from, to uint64) *operator {
 	return op
 }
 
-// isOver reports whether the move has finished or timed out.
+// isOver reports whether the move has finished or timed out. It has also finished if a replica other than its source was removed,
+// such as one that was lost meanwhile.
 func (m *move) isOver(p planner, r *cluster.Region) bool {
 	switch age := p.Now.Sub(m.since); {
 	case age > moveTimeout:
@@ -40,7 +42,17 @@ func (m *move) isOver(p planner, r *cluster.Region) bool {
 	case r.PeerOn(m.to) == nil:
 		return age > p.cfg.OperatorTimeout
 	}
-	return m.hasArrived(r) && r.PeerOn(m.from) == nil
+	return m.hasArrived(r) && (r.PeerOn(m.from) == nil || m.peersInRole(r) <= m.peersBefore)
+}
+
+// peersInRole returns the number of the region's learners if the move is of a learner, and of its voters otherwise.
+func (m *move) peersInRole(r *cluster.Region) (n int) {
+	for _, p := range r.Meta.Peers {
+		if (p.Role == metapb.PeerRole_Learner) == m.isLearner {
+			n++
+		}
+	}
+	return n
 }
 
 // hasArrived reports whether the new replica has reached its final role.
@@ -69,7 +81,7 @@ func (s *Scheduler) startMove(m *move, r *cluster.Region) {
 	if old := s.moves[r.Meta.Id]; old != nil {
 		s.addInfluence(old.influence, -1)
 	}
-	m.influence = m.pendingInfluence(r)
+	m.peersBefore, m.influence = m.peersInRole(r), m.pendingInfluence(r)
 	s.moves[r.Meta.Id] = m
 	s.addInfluence(m.influence, 1)
 }

@@ -368,6 +368,23 @@ func TestRebalancesWhenStoresJoinAndLeave(t *testing.T) {
 	})
 }
 
+// A store is removed while replicas move to a new one, which then replace its replicas instead of their sources.
+// The moves end anyway.
+func TestMovesEndWhenAnotherReplicaLeaves(t *testing.T) {
+	eachSeed(t, func(m *model) {
+		for id := range uint64(4) {
+			m.join(id+1, 100*gibibyte)
+		}
+		m.fill(12, func() uint64 { return mebibyte })
+		m.round()
+		m.stores[3].meta = &metapb.Store{Id: 3, Version: m.version, State: metapb.StoreState_Offline}
+		m.runUntilStable(3000)
+		m.requireFullyReplicated()
+		require.Zero(m, m.regions.Held(3).Count)
+		require.Empty(m, m.s.Running(m.view()))
+	})
+}
+
 // Disks of different sizes are used in proportion to their space. Replicas move off a disk that other files fill.
 func TestUnevenDisks(t *testing.T) {
 	if testing.Short() {
