@@ -1,6 +1,7 @@
 package raftstore_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/pingcap/kvproto/pkg/eraftpb"
@@ -46,6 +47,21 @@ func TestReplacePeer(t *testing.T) {
 		require.NotEqual(t, out.Id, p.Id)
 	}
 	c.eventually("the old replica is gone", func() bool { _, there := c.live[out.StoreId].store.Region(1); return !there })
+	require.Equal(t, "value", c.read(1, "key"))
+}
+
+// A leader that is to be removed transfers its leadership to a voter that is alive.
+func TestLeaderIsRemovedWhileVoterIsDown(t *testing.T) {
+	c := newCluster(t, 4, raftstore.Config{})
+	for store := uint64(2); store <= 4; store++ {
+		c.addVoter(1, store)
+	}
+	c.write(1, put("key", "value"))
+	r, _ := c.awaitLeader(1).store.Region(1)
+	peers := r.Region.Peers
+	leader := peers[slices.IndexFunc(peers, func(p *metapb.Peer) bool { return p.Id == r.PeerID })]
+	c.halt(peers[slices.IndexFunc(peers, func(p *metapb.Peer) bool { return p != leader })].StoreId)
+	c.change(1, eraftpb.ConfChangeType_RemoveNode, leader, func(r *metapb.Region) bool { return len(r.Peers) == 3 })
 	require.Equal(t, "value", c.read(1, "key"))
 }
 

@@ -179,17 +179,19 @@ func (p *peer) changePeer(region *metapb.Region, c *pdpb.ChangePeer) {
 	p.proposeChange(region, change)
 }
 
-// mayRemove tells whether a peer can be removed now. A leader gives up leadership first; the order will come again.
+// mayRemove tells whether a peer can be removed now. A leader first transfers its leadership to a voter, if possible one that
+// keeps up; the order will come again.
 func (p *peer) mayRemove(region *metapb.Region, m *metapb.Peer) bool {
 	if m.Id != p.id {
 		return true
 	}
+	var to uint64
 	for _, other := range region.Peers {
-		if other.Id != p.id && other.Role == metapb.PeerRole_Voter {
-			p.transferLeader(other.Id)
-			break
+		if other.Id != p.id && other.Role == metapb.PeerRole_Voter && (to == 0 || !p.keepsUp(to) && p.keepsUp(other.Id)) {
+			to = other.Id
 		}
 	}
+	p.transferLeader(to)
 	return false
 }
 
