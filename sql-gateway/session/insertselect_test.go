@@ -90,8 +90,11 @@ func TestFailedCreateSelectLeavesNothing(t *testing.T) {
 	var failure error
 	hook := func(pairs *kvbatch.Pairs) error {
 		key, err := tablekey.Decode(pairs.Keys.At(0))
+		if err != nil {
+			return err
+		}
 		table = key.TableID
-		return errors.Join(err, failure)
+		return failure // unwrapped, or the client would retry it
 	}
 	testFlushes.afterIngest.Store(&hook)
 	defer testFlushes.afterIngest.Store(nil)
