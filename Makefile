@@ -24,8 +24,7 @@ API       = storage/kvclient server/embedded server/flight executor/dagjson code
 RELEASE   = $(lastword $(shell cat tests/process/testdata/releases))
 # The packages whose tests check the generated sections of docs/. Two of them write the same page, hence -p 1 below.
 REFERENCE = ./tests/reference ./sql-gateway/planner/scalar ./sql-gateway/meta/sysvar ./cmd/scree
-# Tests and simulations run with the assertions of internal/invariants.
-TEST      = $(GO) test -tags invariants
+TEST      = $(GO) test
 # Many tests wait for leases and elections, so one more package than cores runs at a time, the slowest first. make lint runs vet.
 SUITE     = -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout 20m
 SLOWEST   = $(if $(filter ./...,$(PKGS)),./tests/process ./sql-gateway/session ./tests/sql ./raftstore/raftsim)

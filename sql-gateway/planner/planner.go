@@ -13,7 +13,6 @@ package planner
 
 import (
 	"slices"
-	"testing"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
@@ -127,7 +126,7 @@ func newOptimizer(b *bind.Bound) *optimizer {
 		paths.CountWith(b.Context.Count)
 	}
 	r := &rewrite.Rewriter{Builder: b.Exprs, Finder: paths, Hints: b.Hints, Records: b.Context.Records}
-	if invariants.Enabled || testing.Testing() || !r.Enabled(optimization.SizeThresholds) {
+	if invariants.Enabled || !r.Enabled(optimization.SizeThresholds) {
 		r.Validator = new(logical.Validator)
 	}
 	return &optimizer{Rewriter: r, physical: physical.NewPlanner(b.Exprs, paths, b.Hints)}

@@ -20,7 +20,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
@@ -41,11 +40,7 @@ type codeUsage struct {
 
 // analyzeGateway type-checks the gateway's packages. It loads their imports from the build cache.
 func analyzeGateway(t *testing.T) *codeUsage {
-	tags := "" // with other tags than this test's, go list would compile the packages again
-	if invariants.Enabled {
-		tags = "invariants"
-	}
-	list := exec.Command("go", "list", "-tags="+tags, "-export", "-deps", "-f",
+	list := exec.Command("go", "list", "-export", "-deps", "-f",
 		`{{.ImportPath}} {{.Export}} {{.Dir}} {{range .GoFiles}}{{.}},{{end}}`, "../...")
 	var failure bytes.Buffer
 	list.Stderr = &failure
