@@ -2,6 +2,7 @@ package flightsql
 
 import (
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -64,7 +65,10 @@ func (s *Service) Addr() net.Addr { return s.listener.Addr() }
 // Close ends all calls and connections.
 func (s *Service) Close() error {
 	s.grpc.Stop()
-	return <-s.served
+	if err := <-s.served; !errors.Is(err, grpc.ErrServerStopped) { // which Serve returns if Stop came first
+		return err
+	}
+	return nil
 }
 
 // server adds Handshake to Arrow's Flight SQL server.
