@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"context"
 	"crypto/md5" // S3's entity tags
 	"encoding/base64"
 	"encoding/hex"
@@ -13,6 +14,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -45,7 +47,9 @@ type Server struct {
 // Start runs a server on 127.0.0.1 until the test ends.
 func Start(t testing.TB) *Server {
 	s := &Server{objects: make(map[string][]byte), uploads: make(map[string]map[int][]byte), requests: make(map[string]int)}
-	s.http = httptest.NewServer(s)
+	s.http = httptest.NewUnstartedServer(s)
+	s.http.Config.BaseContext = func(net.Listener) context.Context { return t.Context() } // Close waits for the handlers
+	s.http.Start()
 	t.Cleanup(s.http.Close)
 	return s
 }
@@ -181,7 +185,12 @@ func readBody(r *http.Request) ([]byte, error) {
 		}
 		size, _, _ := strings.Cut(strings.TrimSpace(line), ";")
 		n, err := strconv.ParseInt(size, 16, 64)
-		if err != nil || n == 0 {
+		if err != nil {
+			return nil, err
+		}
+		if n == 0 {
+			// net/http notices that a client has disconnected, and cancels the request's context, only after the end of the body.
+			_, err := io.Copy(io.Discard, in)
 			return out.Bytes(), err
 		}
 		if _, err := io.CopyN(&out, in, n); err != nil {
