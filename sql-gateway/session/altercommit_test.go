@@ -180,6 +180,7 @@ const secondRegion = 100
 func newIdleTable(t *testing.T, rows int) (*client, *idleStores) {
 	c := inDatabase(t)
 	c.exec(t, "set cte_max_recursion_depth = 100000")
+	c.exec(t, "drop table if exists t, other") // of an earlier run with -count
 	c.exec(t, "create table t (id int primary key, a int)")
 	c.exec(t, fmt.Sprintf("insert into t with recursive n (i) as (select 1 union all select i + 1 from n where i < %d) "+
 		"select i, i from n", rows))
