@@ -43,6 +43,9 @@ const undecoded = -2
 // errMissingValue reports a record whose long value was neither written with it nor with its lock.
 var errMissingValue = errors.New("the value of a record is not in the change log")
 
+// errLateCommit reports a commit at or below the timestamp of the base, of a lock that the base did not wait for.
+var errLateCommit = errors.New("a transaction has committed below the timestamp of the segment")
+
 // deltaBytesMax keeps the offsets of a delta within 32 bits.
 const deltaBytesMax = 1 << 30
 
@@ -101,7 +104,7 @@ func (p *logParser) add(record logRecord) error {
 		}
 	}
 	c, err := p.parse(record.kind, record.key, record.value)
-	if err == nil && (c.kind != changeCommit || c.commitTS > p.d.g.ts) { // else the base has it
+	if err == nil {
 		p.changes = append(p.changes, c)
 	}
 	return err
@@ -293,6 +296,15 @@ func (h *keyHistory) load(entries []entry) {
 	h.versions = append(h.versions, entries...)
 }
 
+// checkInBase checks a commit at or below the timestamp of the base. The base has it if it was logged before the snapshot of a build,
+// whose delta then lacks its lock. Otherwise its client has taken the commit timestamp before the lock was written.
+func (h *keyHistory) checkInBase(c *change) error {
+	if h.lock.isLock() && h.lock.ts == c.startTS {
+		return fmt.Errorf("%w: key %x at %d", errLateCommit, c.key, c.commitTS)
+	}
+	return nil
+}
+
 func (u *deltaUpdate) applyToKey(r *run, h *keyHistory, c *change) error {
 	at := 0
 	switch c.kind {
@@ -300,6 +312,9 @@ func (u *deltaUpdate) applyToKey(r *run, h *keyHistory, c *change) error {
 		h.locked = false
 		return nil
 	case changeCommit:
+		if c.commitTS <= u.g.ts {
+			return h.checkInBase(c)
+		}
 		var known bool
 		at, known = slices.BinarySearchFunc(h.versions, c.commitTS, func(e entry, ts uint64) int { return cmp.Compare(e.ts, ts) })
 		if known && !c.ingested {

@@ -23,6 +23,9 @@
 // store calls Applied before it acknowledges a write, so a segment is at least as recent as any linearizable read that was opened
 // before Plan. Garbage collection does not affect it, since it keeps its own versions.
 //
+// The row store accepts any commit timestamp that a lock allows, also from a client that has taken it too early. A delta that sees
+// its lock committed at or below T therefore drops the segment.
+//
 // A detached segment has no delta and serves no scans. Segments are detached after a restart, when they are cut at a region
 // boundary, and under memory pressure. Build.Load attaches them again by reading the newer versions from the row store, see
 // catchUp.

@@ -222,6 +222,8 @@ func (s *Store) fail(g *segment, err error) {
 	level := slog.LevelError
 	if errors.As(err, new(*decodeError)) {
 		level = slog.LevelInfo
+	} else if errors.Is(err, errLateCommit) {
+		level = slog.LevelWarn
 	}
 	for _, other := range slices.Concat(s.segments, s.retired) {
 		if other == g || errors.Is(err, ErrDamaged) && other.keys == g.keys {
