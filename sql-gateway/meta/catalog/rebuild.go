@@ -102,12 +102,13 @@ func (jr *jobRunner) startJob(ctx context.Context, held *exclusive, job *Job) (u
 			return err
 		}
 		e.needs = append(e.needs, job.Table.Needs()...) // reject now what could not be published at the end
+		during := now.Clone()
+		// No later job gets the ids of this one's indexes, because the cleanup of a rollback may delete their ranges at any time.
+		during.MaxIndexID = max(during.MaxIndexID, job.Table.MaxIndexID)
 		if job.Exclusive == "" {
-			logged := now.Clone()
-			logged.JobID, logged.ChangeLog = job.ID, job.FirstSegment
-			err = e.putTable(logged)
+			during.JobID, during.ChangeLog = job.ID, job.FirstSegment
 		}
-		return errors.Join(err, e.setJSON(metaKey(jobPrefix, job.ID), job))
+		return errors.Join(e.putTable(during), e.setJSON(metaKey(jobPrefix, job.ID), job))
 	}
 	if err = jr.changer.changeLocal(ctx, held, start); isIncompatibleGateway(err) {
 		job.Exclusive = err.Error()
