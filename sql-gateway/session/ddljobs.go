@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/scree-db/scree/sql-gateway/exec/backfill"
@@ -56,9 +57,20 @@ func (c *copier) pinSnapshot(ctx context.Context) error {
 // Apply implements catalog.Copier.
 func (c *copier) Apply(ctx context.Context, segment int64, to uint64) error {
 	if err := c.Copier.Apply(ctx, segment, to); err != nil {
-		return err
+		return asInconsistency(err)
 	}
 	return c.pinSnapshot(ctx)
+}
+
+// Verify implements catalog.Copier.
+func (c *copier) Verify(ctx context.Context) error { return asInconsistency(c.Copier.Verify(ctx)) }
+
+// asInconsistency gives a failed verification the code of a failed ADMIN CHECK TABLE.
+func asInconsistency(err error) error {
+	if mismatch := new(backfill.MismatchError); errors.As(err, &mismatch) {
+		return sqlError(codeInconsistent, "data inconsistency: %s", mismatch.Error()+". The table is unchanged: run the statement again")
+	}
+	return err
 }
 
 // Warnings implements catalog.Copier.

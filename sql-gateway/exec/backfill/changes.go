@@ -21,6 +21,13 @@ const applyRows = 2048
 // A single batch is applied in one transaction. Several batches are not atomic, so the job is marked as not resumable until they
 // are all applied.
 func (c *Copier) Apply(ctx context.Context, segment int64, to uint64) error {
+	if err := c.applySegment(ctx, segment, to); err != nil {
+		return err
+	}
+	return c.check.compareChanges(ctx)
+}
+
+func (c *Copier) applySegment(ctx context.Context, segment int64, to uint64) error {
 	changes := c.client.Snapshot(to).Scan(ctx, catalog.ChangeLogRange(c.job.OldID, segment), false)
 	defer changes.Close()
 	handles, err := c.nextHandles(changes)

@@ -34,6 +34,18 @@ func (c *rowCopier) keepStoredValues(ignoresWidening, strict bool) {
 	})
 }
 
+// findVolatile sets volatile and volatileKeys.
+func (c *rowCopier) findVolatile() error {
+	columns, err := c.local.VolatileColumns()
+	t := c.new.Schema
+	c.volatile = len(columns) > 0
+	c.volatileKeys = slices.ContainsFunc(columns, func(col int) bool {
+		return t.IsKeyPart(col) || slices.Contains(c.new.HandleColumns, col) || slices.Contains(t.PartitionColumns(), col) ||
+			slices.ContainsFunc(t.Fulltext, func(ix *schema.FulltextIndex) bool { return slices.Contains(ix.Columns, col) })
+	})
+	return err
+}
+
 // compute fills in computed columns and checks constraints in the statement's zone. TIMESTAMPs are in UTC before and after.
 func (c *rowCopier) compute(rows [][]datum.Datum) error {
 	if !c.local.HasExpressions {

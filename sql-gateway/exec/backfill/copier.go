@@ -15,7 +15,7 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Copier backfills the rows or index entries of a DDL job. It implements the Copy and Apply methods of catalog.Copier; the caller
+// Copier backfills the rows or index entries of a DDL job. It implements most methods of catalog.Copier; the caller
 // must protect the snapshot at Job.AsOf from GC. A Copier is the only writer of its destination keys, and is not safe for
 // concurrent use.
 //
@@ -31,6 +31,7 @@ type Copier struct {
 	job    *catalog.Job
 	rows   *rowCopier
 	space  dml.SortSpace
+	check  *verifier
 }
 
 const (
@@ -46,7 +47,20 @@ const (
 // any.
 func NewCopier(env *dml.Env, client *kvclient.Client, old *schema.Table, job *catalog.Job, space dml.SortSpace) (*Copier, error) {
 	rows, err := newRowCopier(env, old, job)
-	return &Copier{client: client, job: job, rows: rows, space: space}, err
+	if err != nil {
+		return nil, err
+	}
+	c := &Copier{client: client, job: job, rows: rows, space: space}
+	c.check, err = newVerifier(c, env, old)
+	return c, err
+}
+
+// NeedsLock implements catalog.Copier. Apply finds the obsolete keys of a changed row by computing them again.
+func (c *Copier) NeedsLock() string {
+	if c.rows.volatileKeys {
+		return "a key depends on a default that is not deterministic"
+	}
+	return ""
 }
 
 // copyBatch is a batch of encoded rows.
@@ -116,27 +130,11 @@ func (c *Copier) eachBatch(
 
 // read reads and encodes the next batch of at most limit rows. number is the last number assigned to a row.
 func (c *Copier) read(ctx context.Context, it kvclient.Iterator, limit int, number int64) (*copyBatch, error) {
-	b := &copyBatch{number: number}
-	for n, size := 0, 0; n < limit && size < copyBytes; n++ {
-		if n%yieldRows == 0 {
-			if err := c.Yield(ctx); err != nil {
-				return nil, err
-			}
-		}
-		key, val, ok, err := it.Next()
-		if err != nil {
-			return nil, err
-		}
-		if !ok {
-			b.last = true
-			break
-		}
-		if err := c.rows.reader.add(key, val); err != nil {
-			return nil, err
-		}
-		size += len(key) + len(val)
-		b.end = append(append(b.end[:0], key...), 0)
+	end, more, err := c.fill(ctx, c.rows.reader, it, limit)
+	if err != nil {
+		return nil, err
 	}
+	b := &copyBatch{number: number, end: end, last: !more}
 	rows, err := c.rows.reader.finishBatch()
 	if err != nil {
 		return nil, err
@@ -148,6 +146,27 @@ func (c *Copier) read(ctx context.Context, it kvclient.Iterator, limit int, numb
 	}
 	b.entries, err = c.rows.entries(rows)
 	return b, err
+}
+
+// fill adds a batch of at most limit rows to r. end is the key after the last one, and more is false if the iterator has ended.
+func (c *Copier) fill(ctx context.Context, r *batchReader, it kvclient.Iterator, limit int) (end []byte, more bool, err error) {
+	for n, size := 0, 0; n < limit && size < copyBytes; n++ {
+		if n%yieldRows == 0 {
+			if err := c.Yield(ctx); err != nil {
+				return nil, false, err
+			}
+		}
+		key, val, ok, err := it.Next()
+		if err != nil || !ok {
+			return end, false, err
+		}
+		if err := r.add(key, val); err != nil {
+			return nil, false, err
+		}
+		size += len(key) + len(val)
+		end = append(append(end[:0], key...), 0)
+	}
+	return end, true, nil
 }
 
 // assignNumber assigns the next number to r if it needs one.

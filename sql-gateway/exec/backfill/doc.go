@@ -2,6 +2,6 @@
 // the whole table with another definition.
 //
 // A Copier scans a snapshot of the old table, converts and encodes each row, and commits or ingests the keys together with the
-// job's progress. It then catches up with concurrent writes by replaying the table's change log. Package catalog schedules the
-// jobs.
+// job's progress. It then catches up with concurrent writes by replaying the table's change log. Before the job publishes
+// the keys, the Copier compares them with the table by checksum. Package catalog schedules the jobs.
 package backfill

@@ -31,6 +31,8 @@ type rowCopier struct {
 	slab     []datum.Datum  // reusable buffer for convert
 	// retyped is set if some column changes its type. MySQL then reports a different error for NULL in a NOT NULL column.
 	retyped bool
+	// volatile is set if converting a row again may give other values, and volatileKeys if it may give other keys.
+	volatile, volatileKeys bool
 }
 
 // copiedColumn describes the source of a column's values.
@@ -91,6 +93,9 @@ func newRowCopier(env *dml.Env, old *schema.Table, job *catalog.Job) (*rowCopier
 		c.columns[i].unused = from >= 0 && !c.needs(from)
 	}
 	c.keepStoredValues(job.Settings.KeepsGenerated, env.Strict)
+	if err := c.findVolatile(); err != nil {
+		return nil, err
+	}
 	c.reader, err = newBatchReader(c.old, c.needs)
 	return c, err
 }

@@ -12,18 +12,31 @@ import (
 
 // scanSource iterates over the rows that remain to be copied, one partition after another.
 func (c *Copier) scanSource(ctx context.Context) kvclient.Iterator {
-	s := &sourceScan{open: func(r kvclient.KeyRange) kvclient.Iterator { return c.client.Snapshot(c.job.AsOf).Scan(ctx, r, false) }}
-	for _, id := range c.job.Source() {
-		r := kvclient.KeyRange(tablekey.RecordRange(id))
+	var rest []kvclient.KeyRange
+	for _, r := range c.sourceRanges() {
 		if bytes.Compare(r.End, c.job.Position) <= 0 {
 			continue
 		}
 		if bytes.Compare(r.Start, c.job.Position) < 0 {
 			r.Start = c.job.Position
 		}
-		s.ranges = append(s.ranges, r)
+		rest = append(rest, r)
 	}
-	return s
+	return c.scan(ctx, rest, c.job.AsOf)
+}
+
+// sourceRanges returns the ranges of the records that the job reads, in ascending order.
+func (c *Copier) sourceRanges() (ranges []kvclient.KeyRange) {
+	for _, id := range c.job.Source() {
+		ranges = append(ranges, kvclient.KeyRange(tablekey.RecordRange(id)))
+	}
+	return ranges
+}
+
+// scan iterates over ranges as of ts.
+func (c *Copier) scan(ctx context.Context, ranges []kvclient.KeyRange, ts uint64) kvclient.Iterator {
+	open := func(r kvclient.KeyRange) kvclient.Iterator { return c.client.Snapshot(ts).Scan(ctx, r, false) }
+	return &sourceScan{open: open, ranges: ranges}
 }
 
 // sourceScan concatenates the scans of several ranges.

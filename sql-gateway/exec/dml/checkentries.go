@@ -16,14 +16,22 @@ type EntryCount struct {
 	Found, Want uint64
 }
 
-// entryDigest is the number of entries and the sum of their checksums. It does not depend on the order of the entries.
-type entryDigest struct{ count, sum uint64 }
+// EntryDigest is the number of entries and the sum of their checksums. It does not depend on the order of the entries.
+type EntryDigest struct{ Count, Sum uint64 }
 
 var crcTable = crc64.MakeTable(crc64.ECMA)
 
-func (t *entryDigest) add(key, val []byte) {
-	t.count++
-	t.sum += crc64.Update(crc64.Checksum(key, crcTable), crcTable, val)
+// DigestOf returns the digest of one entry.
+func DigestOf(key, val []byte) EntryDigest {
+	return EntryDigest{1, crc64.Update(crc64.Checksum(key, crcTable), crcTable, val)}
+}
+
+// Add adds the entries of other.
+func (d *EntryDigest) Add(other EntryDigest) { d.Count, d.Sum = d.Count+other.Count, d.Sum+other.Sum }
+
+// Remove is the inverse of Add.
+func (d *EntryDigest) Remove(other EntryDigest) {
+	d.Count, d.Sum = d.Count-other.Count, d.Sum-other.Sum
 }
 
 // CheckInverted compares the FULLTEXT and multi-valued indexes of a table with its rows, and returns the inconsistent ones.
@@ -43,28 +51,28 @@ func CheckInverted(ctx context.Context, env *Env, t *schema.Table) (wrong []Entr
 		return nil, err
 	}
 	for id, name := range names {
-		var found entryDigest
+		var found EntryDigest
 		err := eachPair(ctx, env.Txn, tablekey.IndexRange(t.ID, id), func(key, val []byte) error {
-			found.add(key, val)
+			found.Add(DigestOf(key, val))
 			return nil
 		})
 		if err != nil {
 			return nil, err
 		}
 		if found != want[id] {
-			wrong = append(wrong, EntryCount{name, found.count, want[id].count})
+			wrong = append(wrong, EntryCount{name, found.Count, want[id].Count})
 		}
 	}
 	return wrong, nil
 }
 
 // expectedEntries computes from the rows of t the digest that each FULLTEXT and multi-valued index should have, by index id.
-func expectedEntries(ctx context.Context, env *Env, t *schema.Table) (map[int64]entryDigest, error) {
+func expectedEntries(ctx context.Context, env *Env, t *schema.Table) (map[int64]EntryDigest, error) {
 	tg, err := newTarget(env, t)
 	if err != nil {
 		return nil, err
 	}
-	want := make(map[int64]entryDigest)
+	want := make(map[int64]EntryDigest)
 	return want, eachPair(ctx, env.Txn, tablekey.RecordRange(t.ID), func(key, val []byte) error {
 		handle, err := tablekey.RecordHandle(key)
 		if err != nil {
@@ -84,7 +92,7 @@ func expectedEntries(ctx context.Context, env *Env, t *schema.Table) (map[int64]
 				return err
 			}
 			sum := want[k.IndexID]
-			sum.add(x.Key, x.Value)
+			sum.Add(DigestOf(x.Key, x.Value))
 			want[k.IndexID] = sum
 		}
 		return nil

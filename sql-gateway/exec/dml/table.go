@@ -156,6 +156,27 @@ func (t *Table) ComputeVirtual(rows [][]datum.Datum) error { return t.tg.compute
 // IncludeDefault makes Compute also fill in a column whose default is an expression.
 func (t *Table) IncludeDefault(column int) { t.tg.rules.exprFor(column).allRows = true }
 
+// VolatileColumns returns the columns to which Compute may give other values each time, such as those with the default UUID().
+func (t *Table) VolatileColumns() (columns []int, err error) {
+	if !t.HasExpressions {
+		return nil, nil
+	}
+	for _, r := range t.tg.rules.computed {
+		if t.Fields[r.column].Generated == nil && !r.allRows {
+			continue
+		}
+		if r.RowExpr == nil {
+			if err := t.tg.rules.compile(r); err != nil {
+				return nil, err
+			}
+		}
+		if r.Typed.IsVolatile() || slices.ContainsFunc(r.Reads, func(c int) bool { return slices.Contains(columns, c) }) {
+			columns = append(columns, r.column)
+		}
+	}
+	return columns, nil
+}
+
 // ExcludeGenerated makes Compute skip the generated columns for which skip returns true. It calls skip once for each of them, in
 // the table's order, with the columns that its expression reads.
 func (t *Table) ExcludeGenerated(skip func(column int, reads []int) bool) {

@@ -52,6 +52,8 @@ func (c *fakeCopier) Copy(context.Context, int) (bool, error) {
 }
 
 func (c *fakeCopier) Apply(context.Context, int64, uint64) error { return nil }
+func (c *fakeCopier) Verify(context.Context) error               { return nil }
+func (c *fakeCopier) NeedsLock() string                          { return "" }
 func (c *fakeCopier) Warnings() []schema.Warning                 { return nil }
 func (c *fakeCopier) Close()                                     {}
 

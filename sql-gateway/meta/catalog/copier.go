@@ -14,6 +14,11 @@ type Copier interface {
 	// Apply advances the copied data from Job.AsOf to the timestamp to. The change log segment lists the handles of the rows that
 	// changed in between. Rows that Copy has not reached yet are skipped.
 	Apply(ctx context.Context, segment int64, to uint64) error
+	// Verify compares the complete copy with the rows as of Job.AsOf, and fails if they differ. From then on, Apply does so too,
+	// for all that has changed since, whether the change log lists it or not.
+	Verify(ctx context.Context) error
+	// NeedsLock returns the reason why Apply cannot follow concurrent writes, or "" if it can.
+	NeedsLock() string
 	// Warnings returns the warnings about values that were adjusted during conversion.
 	Warnings() []schema.Warning
 	Close()

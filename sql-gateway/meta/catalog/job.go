@@ -152,8 +152,8 @@ func (j *Job) Source() []int64 {
 	return slices.Sorted(slices.Values(j.Physical))
 }
 
-// writtenRanges returns the key ranges that the job writes.
-func (j *Job) writtenRanges() (ranges []kvclient.KeyRange) {
+// WrittenRanges returns the key ranges that the job writes.
+func (j *Job) WrittenRanges() (ranges []kvclient.KeyRange) {
 	if !j.WritesRows() {
 		return indexRanges(j.Physical, j.Build)
 	}

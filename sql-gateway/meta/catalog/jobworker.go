@@ -220,7 +220,7 @@ func (jr *jobRunner) resumeJob(ctx context.Context, job *Job) error {
 
 // restartJob deletes the data that a job has written and resets its checkpoint.
 func (jr *jobRunner) restartJob(ctx context.Context, job *Job) error {
-	for _, r := range job.writtenRanges() {
+	for _, r := range job.WrittenRanges() {
 		if err := jr.store.DeleteRange(ctx, r); err != nil {
 			return err
 		}

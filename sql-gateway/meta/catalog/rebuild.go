@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -21,13 +22,14 @@ import (
 //	catch up  exclusive   writers switch to a new segment of the change log
 //	                      the rows in the closed segment are updated in the copy; this happens periodically
 //	                      while a large table is copied, and afterwards until a round is fast
+//	verify                the complete copy is compared with the table by checksum; so is what each later catch-up changes
 //	end       exclusive   the last segment is applied and the new definition replaces the old one
 //
 // Writers therefore never wait for the backfill, and never fail on a constraint of the new definition. After each step the copy
 // matches the table at a single timestamp, so a duplicate unique key in the copy is a real violation.
 //
 // Gateways of the first release do not write a change log. While one of them runs, a job locks the table for its whole duration, as
-// those gateways do.
+// those gateways do. So does a job whose copy cannot catch up, see Copier.NeedsLock.
 
 const (
 	// catchUpMax is the duration below which a catch-up round is fast enough to start the final, exclusive step.
@@ -146,6 +148,9 @@ func (jr *jobRunner) runJob(ctx context.Context, held *exclusive, job *Job) (_ [
 		return nil, err
 	}
 	defer copier.Close()
+	if job.Exclusive = cmp.Or(job.Exclusive, copier.NeedsLock()); job.Exclusive != "" && held == nil {
+		return nil, errAbandoned
+	}
 	var warnings []schema.Warning
 	if held != nil {
 		if done, err = copier.Copy(ctx, 1); err != nil {
@@ -158,7 +163,11 @@ func (jr *jobRunner) runJob(ctx context.Context, held *exclusive, job *Job) (_ [
 			}
 		}
 	}
-	if !done {
+	if done {
+		if err := copier.Verify(ctx); err != nil {
+			return nil, err
+		}
+	} else {
 		held.release(ctx)
 		if held, err = jr.copyOnline(ctx, job, copier); err != nil {
 			return nil, err
@@ -176,7 +185,8 @@ func copyLocked(ctx context.Context, copier Copier) (done bool, err error) {
 	return done, err
 }
 
-// copyOnline backfills the table while transactions use it. On success the copy is complete and the table is locked exclusively.
+// copyOnline backfills the table while transactions use it. On success the copy is complete and verified, and the table is
+// locked exclusively.
 func (jr *jobRunner) copyOnline(ctx context.Context, job *Job, copier Copier) (*exclusive, error) {
 	if err := jr.leases.waitForVersion(ctx, jr.schemas.Current().Version); err != nil {
 		return nil, err
@@ -191,6 +201,9 @@ func (jr *jobRunner) copyOnline(ctx context.Context, job *Job, copier Copier) (*
 				return nil, err
 			}
 		}
+	}
+	if err := copier.Verify(ctx); err != nil {
+		return nil, err
 	}
 	for range catchUpRounds {
 		took, err := jr.catchUp(ctx, job, copier)
@@ -408,7 +421,7 @@ func (jr *jobRunner) cleanUpJob(ctx context.Context, job *Job) error {
 	var useless []kvclient.KeyRange
 	left := ended.obsoleteData()
 	if ended.State == JobCancelled {
-		useless, left = ended.writtenRanges(), deleteRange{}
+		useless, left = ended.WrittenRanges(), deleteRange{}
 	}
 	for _, r := range useless {
 		if err := jr.store.DeleteRange(ctx, r); err != nil {

@@ -1,0 +1,172 @@
+package session
+
+// These tests show that a DDL job publishes only what matches the table, and that CHECK TABLE agrees with it.
+
+import (
+	"bytes"
+	"context"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// onlineRows exceeds the first batch of a backfill, and the size from which ANALYZE builds a columnar replica.
+const onlineRows = 8300
+
+// atCatchUp has the job call do once, after it has closed its first segment and before it reads it. The result reports whether it
+// has.
+func (d *idleStores) atCatchUp(do func()) *atomic.Bool {
+	called := new(atomic.Bool)
+	d.beforeScan = func(start []byte) {
+		def := testServer.catalog.Current().ByID(d.table)
+		if def != nil && def.JobID != 0 && bytes.Equal(start, catalog.ChangeLogRange(def.ID, def.ChangeLog-1).Start) && !called.Swap(true) {
+			do()
+		}
+	}
+	return called
+}
+
+// alterOn runs ALTER TABLE t on srv.
+func alterOn(t *testing.T, srv *Server, clause string) error {
+	owner := connect(t, srv)
+	owner.exec(t, "use "+databaseOf(t))
+	_, err := owner.ExecContext(t.Context(), "alter table t "+clause)
+	return err
+}
+
+// A columnar replica does not hide a commit below its timestamp, as idleStores makes one after an analysis. It would give CHECK
+// TABLE other rows than those from which the index was built.
+func TestCheckSeesCommitBelowColumnarReplica(t *testing.T) {
+	c, stores := newIdleTable(t, onlineRows)
+	c.exec(t, "alter table t add index (a)")
+	w := stores.stall(t, stores.startGateway(t, ""), transaction.Optimistic, asyncCommit, "update t set a = -a where id = 1000")
+	c.exec(t, "analyze table t")
+	w.resume(t)
+	stores.awaitUnlocked(t)
+	assert.Equal(t, int64(1), c.ask(t, "select count(*) from t force index (a) where a < 0"), "in the index")
+	assert.Equal(t, int64(1), c.ask(t, "select count(*) from t use index () where a < 0"), "in the table")
+	requireTableConsistent(t, c)
+}
+
+// changeUnlogged changes rows of a table directly in the store, so that a job does not find them in its change log.
+func changeUnlogged(ctx context.Context, table int64, change func(txn *kvclient.Txn, keys, values [2][]byte) error) error {
+	txn, err := testServer.client.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	defer txn.Rollback()
+	var keys, values [2][]byte
+	for i := range keys {
+		keys[i] = memcmp.AppendInt64(tablekey.RecordPrefix(table), int64(i+1))
+		if values[i], err = txn.Get(ctx, keys[i]); err != nil {
+			return err
+		}
+	}
+	if err := change(txn, keys, values); err != nil {
+		return err
+	}
+	return txn.Commit(ctx)
+}
+
+// A job that has missed a write fails and is rolled back. The statement succeeds when it is run again.
+func TestAlterRejectsMissedWrite(t *testing.T) {
+	swap := func(txn *kvclient.Txn, keys, values [2][]byte) error {
+		if err := txn.Set(keys[0], values[1]); err != nil {
+			return err
+		}
+		return txn.Set(keys[1], values[0])
+	}
+	remove := func(txn *kvclient.Txn, keys, _ [2][]byte) error { return txn.Delete(keys[0]) }
+	for name, test := range map[string]struct {
+		clause, want string
+		change       func(*kvclient.Txn, [2][]byte, [2][]byte) error
+	}{
+		"swap":   {"add index (a)", "New index 'a' does not match the table's rows: other values", swap},
+		"delete": {"add unique index u (a)", "New index 'u' does not match the table's rows: 8300 entries, not 8299", remove},
+		"copy":   {"modify a varchar(20)", "The copy does not match the table's rows: other values", swap},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, stores := newIdleTable(t, onlineRows)
+			stores.atCatchUp(func() { assert.NoError(t, changeUnlogged(t.Context(), stores.table, test.change)) })
+			requireRejected(t, c, alterOn(t, stores.startGateway(t, ""), test.clause), test.want)
+			c.exec(t, "alter table t "+test.clause)
+			requireTableConsistent(t, c)
+		})
+	}
+}
+
+// A job fails if its index has an entry that belongs to no row, whether it keeps the table locked or not.
+func TestAlterRejectsStrayEntry(t *testing.T) {
+	for name, test := range map[string]struct {
+		rows int
+		want string
+	}{"locked": {10, "11 entries, not 10"}, "online": {onlineRows, "8301 entries, not 8300"}} {
+		t.Run(name, func(t *testing.T) {
+			c, stores := newIdleTable(t, test.rows)
+			index := tablekey.IndexRange(stores.table, testServer.catalog.Current().ByID(stores.table).MaxIndexID+1)
+			stray := sync.OnceFunc(func() {
+				assert.NoError(t, changeUnlogged(t.Context(), stores.table, func(txn *kvclient.Txn, _, _ [2][]byte) error {
+					return txn.Set(append(bytes.Clone(index.Start), "stray"...), []byte("0"))
+				}))
+			})
+			stores.beforeScan = func(start []byte) {
+				if bytes.Equal(start, tablekey.RecordRange(stores.table).Start) && testServer.catalog.Current().ByID(stores.table) != nil {
+					stray()
+				}
+			}
+			err := alterOn(t, stores.startGateway(t, ""), "add index (a)")
+			requireRejected(t, c, err, "New index 'a' does not match the table's rows: "+test.want)
+			now, err := testServer.client.TS(t.Context())
+			require.NoError(t, err)
+			left, _, err := testServer.client.Snapshot(now).Last(t.Context(), kvclient.KeyRange(index))
+			require.NoError(t, err)
+			require.Nil(t, left, "an entry of the rejected index")
+		})
+	}
+}
+
+// requireRejected checks that a job has failed its verification, and has left the table of newIdleTable as it was.
+func requireRejected(t *testing.T, c *client, err error, want string) {
+	requireCode(t, codeInconsistent, err)
+	require.ErrorContains(t, err, want)
+	require.Equal(t, catalog.JobCancelled, latestJob(t, databaseOf(t)).State)
+	require.Equal(t, int64(1), c.ask(t, "select count(*) from information_schema.columns "+
+		"where table_schema = database() and column_name = 'a' and data_type = 'int' and column_key = ''"))
+}
+
+// A catch-up cannot find the keys that were computed from a volatile default, so a job with such keys locks the table. Other jobs
+// with such a default stay online.
+func TestAlterWithVolatileDefault(t *testing.T) {
+	const add = "add u char(36) not null default (uuid()), "
+	for name, test := range map[string]struct {
+		clause string
+		online bool
+	}{
+		"index":     {add + "add index (u)", false},
+		"primary":   {add + "drop primary key, add primary key (u)", false},
+		"generated": {add + "add g char(8) as (left(u, 8)), add index (g)", false},
+		"unindexed": {add + "add index (a)", true},
+		"constant":  {"add u int default (a + 1), add index (u)", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, stores := newIdleTable(t, onlineRows)
+			online := stores.atCatchUp(func() {
+				_, err := c.ExecContext(t.Context(), "update t set a = -a where id = 1")
+				assert.NoError(t, err)
+			})
+			require.NoError(t, alterOn(t, stores.startGateway(t, ""), test.clause))
+			require.Equal(t, int64(onlineRows), c.ask(t, "select count(*) from t use index ()"))
+			requireTableConsistent(t, c)
+			require.Equal(t, test.online, online.Load())
+		})
+	}
+}
