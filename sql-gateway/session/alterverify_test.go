@@ -5,6 +5,7 @@ package session
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -168,5 +169,40 @@ func TestAlterWithVolatileDefault(t *testing.T) {
 			requireTableConsistent(t, c)
 			require.Equal(t, test.online, online.Load())
 		})
+	}
+}
+
+// Each kind of job passes its verification after a catch-up, also if a row has violated the new definition in between.
+func TestAlterVerifiesCatchUp(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs many jobs")
+	}
+	c, _ := newIdleTable(t, onlineRows)
+	for i, clause := range []string{
+		"add unique index u (a), add check (a is not null)",
+		"drop index u, drop primary key", // assigns hidden row ids
+		"add n int not null auto_increment, add index (n)",
+		"partition by hash (id) partitions 3",
+		"add index (a)",
+		"coalesce partition 1",
+		"remove partitioning",
+		"add s varchar(20) as (concat('word', a)) stored, add fulltext index (s)",
+	} {
+		def, err := testServer.catalog.Current().Table(databaseOf(t), "t")
+		require.NoError(t, err)
+		stores := &idleStores{Dialer: testFlushes.Dialer, table: def.ID}
+		online := stores.atCatchUp(func() {
+			for _, text := range []string{
+				"update t set a = null where id = 1 and @i = 0", "update t set a = -@i - 1 where id = 1",
+				"delete from t where id = 10 + @i", "insert into t (id, a) values (10000 + @i, 10000 + @i)",
+			} {
+				_, err := c.ExecContext(t.Context(), text)
+				assert.NoError(t, err, text)
+			}
+		})
+		c.exec(t, fmt.Sprintf("set @i = %d", i))
+		require.NoError(t, alterOn(t, stores.startGateway(t, fmt.Sprint(i)), clause), clause)
+		require.True(t, online.Load(), clause)
+		requireTableConsistent(t, c)
 	}
 }
