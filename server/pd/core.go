@@ -93,6 +93,8 @@ type Core struct {
 	starts    map[uint64]claim.History // by store
 	// abandoned is set by preventBootstrap.
 	abandoned bool
+	// slewing is set from the warning that timestamps are ahead of the wall clock until they no longer are.
+	slewing bool
 }
 
 // known is what the parts of a Core share.
@@ -123,15 +125,16 @@ func (k *known) enter() error {
 }
 
 // NewCore loads what state holds. rng gives a new cluster its id.
-func NewCore(ctx context.Context, cfg Config, state State, now func() time.Time, rng *rand.Rand) (*Core, error) {
-	k := &known{state: state, now: now, stores: make(map[uint64]*cluster.Store), regions: cluster.NewRegions(), loads: cluster.NewLoads()}
+func NewCore(ctx context.Context, cfg Config, state State, clock Clock, rng *rand.Rand) (*Core, error) {
+	k := &known{state: state, now: clock.Now, stores: make(map[uint64]*cluster.Store), regions: cluster.NewRegions(), loads: cluster.NewLoads()}
 	k.log = slog.New(slog.DiscardHandler)
 	c := &Core{known: k, storeRegistry: storeRegistry{k}, regionCache: newRegionCache(k), cfg: cfg.withDefaults()}
 	c.copies.waiting = map[uint64]waitingCopy{}
 	c.scheduling = newScheduling(k, c.cfg, c.AllocID)
 	for _, load := range []func(context.Context) error{
 		func(ctx context.Context) error { return c.loadClusterID(ctx, rng) },
-		c.loadAllocators, c.loadCluster, c.loadStores, c.loadRegions, c.loadGC, c.loadKeyspaces, c.loadPlacement,
+		func(ctx context.Context) error { return c.loadAllocators(ctx, clock) },
+		c.loadCluster, c.loadStores, c.loadRegions, c.loadGC, c.loadKeyspaces, c.loadPlacement,
 		c.loadSteering, c.loadOverrides,
 		c.loadDirectories, c.loadRecovery, c.loadWitnesses, c.loadStarts, c.expectReports,
 	} {
@@ -173,8 +176,8 @@ func newClusterID(now time.Time, rng *rand.Rand) uint64 {
 	return uint64(now.Unix())<<32 | uint64(rng.Uint32())
 }
 
-func (c *Core) loadAllocators(ctx context.Context) (err error) {
-	if c.oracle, err = newOracle(ctx, c.state, c.now); err != nil {
+func (c *Core) loadAllocators(ctx context.Context, clock Clock) (err error) {
+	if c.oracle, err = newOracle(ctx, c.state, clock); err != nil {
 		return err
 	}
 	c.ids, err = newIDAllocator(ctx, c.state)
@@ -261,8 +264,25 @@ func (c *Core) Tick(ctx context.Context) error {
 		return err
 	}
 	c.tickReports()
+	c.logLead()
 	return errors.Join(c.updateStoreStates(ctx), c.replaceLostRegions(ctx), c.flushRegions(ctx), c.flushDirectories(ctx),
 		c.completeState(ctx))
+}
+
+// logLead logs when timestamps get ahead of the wall clock by more than a second, and when it has caught up.
+func (c *Core) logLead() {
+	lead := c.oracle.lead()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case !c.slewing && lead > time.Second:
+		c.slewing = true
+		c.log.Warn("timestamps are ahead of this machine's clock; they advance more slowly until it has caught up",
+			"ahead", lead.Round(time.Millisecond))
+	case c.slewing && lead == 0:
+		c.slewing = false
+		c.log.Info("timestamps follow this machine's clock again")
+	}
 }
 
 // Close writes what Tick would have written later, and takes the bound of timestamps back to what was handed out, so

@@ -39,7 +39,7 @@ func newCore(t *testing.T, stores int) (*pd.Core, *clock) {
 }
 
 func openCore(t require.TestingT, state pd.State, c *clock) *pd.Core {
-	core, err := pd.NewCore(context.Background(), pd.Config{}, state, c.now, rand.New(rand.NewPCG(1, 2)))
+	core, err := pd.NewCore(context.Background(), pd.Config{}, state, pd.ClockOf(c.now), rand.New(rand.NewPCG(1, 2)))
 	require.NoError(t, err)
 	return core
 }

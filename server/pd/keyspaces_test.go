@@ -23,7 +23,7 @@ func names(spaces []*keyspacepb.KeyspaceMeta) (out []string) {
 func TestKeyspacesStay(t *testing.T) {
 	ctx, state, c := context.Background(), pd.NewMemoryState(), new(clock)
 	open := func(keyspaces ...string) (*pd.Core, error) {
-		return pd.NewCore(ctx, pd.Config{Keyspaces: keyspaces}, state, c.now, rand.New(rand.NewPCG(1, 1)))
+		return pd.NewCore(ctx, pd.Config{Keyspaces: keyspaces}, state, pd.ClockOf(c.now), rand.New(rand.NewPCG(1, 1)))
 	}
 	core, err := open()
 	require.NoError(t, err)

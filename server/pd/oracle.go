@@ -30,31 +30,53 @@ func (t Timestamp) Logical() int64 { return int64(t & logicalMax) }
 // Oracle hands out timestamps that strictly increase over the life of a cluster.
 //
 // The invariant: no timestamp is handed out at or above bound, and bound is durable before it takes effect. So whoever
-// starts from the stored bound starts above everything that was ever handed out. Time that runs backwards only makes
-// the physical part stand still while the logical part counts; when that is used up the physical part steps ahead.
+// starts from the stored bound starts above everything that was ever handed out.
+//
+// TTLs of locks, leases and the GC life time are differences of physical parts, so these must keep pace with real time even if the
+// wall clock is set back. They come from a slewedClock. Only where the oracle has to start above that clock, the physical part
+// stands still while the logical part counts; when that is used up the physical part steps ahead.
 type Oracle struct {
 	state State
-	now   func() time.Time
 
 	saving *semaphore.Weighted // held while the bound is written; taken before mu
 
 	mu    sync.Mutex
+	clock slewedClock
 	last  Timestamp
 	count uint64 // given out since the start
 	bound int64  // milliseconds; protected by mu, changed under saving only
 }
 
 // newOracle continues from the stored bound.
-func newOracle(ctx context.Context, state State, now func() time.Time) (*Oracle, error) {
-	o := &Oracle{state: state, now: now, saving: semaphore.NewWeighted(1)}
+func newOracle(ctx context.Context, state State, clock Clock) (*Oracle, error) {
+	o := &Oracle{state: state, clock: newSlewedClock(clock), saving: semaphore.NewWeighted(1)}
 	bound, err := loadInt(ctx, state, keyTSO)
 	if err != nil {
 		return nil, err
 	}
 	o.bound = int64(bound)
-	start := max(o.bound, now().UnixMilli())
+	o.resume(o.bound)
+	start := max(o.bound, o.now())
 	o.last = Timestamp(start) << logicalBits
 	return o, o.extend(ctx, start)
+}
+
+// resume continues the clock of a former oracle that has reserved or handed out the given millisecond. That can have been a window
+// ahead of its clock. Counting the window as time that has passed would take it from the TTLs of live transactions.
+func (o *Oracle) resume(reached int64) { o.clock.advanceTo(time.UnixMilli(reached).Add(-tsoWindow)) }
+
+// now reads the clock in milliseconds. The caller holds mu.
+func (o *Oracle) now() int64 {
+	now, _ := o.clock.read()
+	return now.UnixMilli()
+}
+
+// lead returns how far the oracle's clock is ahead of the wall clock.
+func (o *Oracle) lead() time.Duration {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	_, lead := o.clock.read()
+	return lead
 }
 
 // Next reserves count timestamps and returns the last: they are [last-count+1, last].
@@ -75,9 +97,9 @@ func (o *Oracle) Next(ctx context.Context, count uint32) (Timestamp, error) {
 
 // take is Next if the bound allows it; else want is the millisecond that the bound must exceed.
 func (o *Oracle) take(count uint32) (last Timestamp, ok bool, want int64) {
-	now := o.now().UnixMilli()
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	now := o.now()
 	physical, logical := o.last.Physical(), o.last.Logical()+int64(count)
 	if now > physical {
 		physical, logical = now, int64(count)
@@ -99,6 +121,7 @@ func (o *Oracle) skip(used Timestamp, gap time.Duration) (skipped bool) {
 	if used <= o.last {
 		return false
 	}
+	o.resume(used.Physical())
 	o.last = Timestamp(used.Physical()+gap.Milliseconds()) << logicalBits
 	return true
 }
@@ -110,19 +133,20 @@ func (o *Oracle) given() (last Timestamp, count uint64) {
 	return o.last, o.count
 }
 
-// extend makes the bound durable at a window past the given millisecond.
+// extend makes the bound durable above the given millisecond. The window counts from the clock, so that restarts in quick
+// succession do not add up their windows.
 func (o *Oracle) extend(ctx context.Context, past int64) error {
 	if err := o.saving.Acquire(ctx, 1); err != nil {
 		return err
 	}
 	defer o.saving.Release(1)
 	o.mu.Lock()
-	enough := o.bound > past
+	enough, bound := o.bound > past, max(past+1, o.now()+tsoWindow.Milliseconds())
 	o.mu.Unlock()
 	if enough {
 		return nil // somebody else extended it while this call waited
 	}
-	return o.saveBound(ctx, past+tsoWindow.Milliseconds())
+	return o.saveBound(ctx, bound)
 }
 
 // saveBound writes and then uses a new bound. The caller holds saving.
@@ -140,13 +164,13 @@ func (o *Oracle) saveBound(ctx context.Context, bound int64) error {
 // refresh moves the bound ahead in good time, so that Next need not wait for it. While nobody asks for timestamps it
 // does nothing.
 func (o *Oracle) refresh(ctx context.Context) error {
-	now := o.now().UnixMilli()
 	half := tsoWindow.Milliseconds() / 2
 	if err := o.saving.Acquire(ctx, 1); err != nil {
 		return err
 	}
 	defer o.saving.Release(1)
 	o.mu.Lock()
+	now := o.now()
 	used := o.last.Physical() > o.bound-2*half
 	ample := o.bound-now > half
 	bound := max(o.bound, now+2*half)

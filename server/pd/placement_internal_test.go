@@ -18,7 +18,7 @@ import (
 func TestPlacementRulesSurviveRestart(t *testing.T) {
 	ctx, state := context.Background(), NewMemoryState()
 	open := func() *Core {
-		core, err := NewCore(ctx, Config{}, state, time.Now, rand.New(rand.NewPCG(1, 2)))
+		core, err := NewCore(ctx, Config{}, state, ClockOf(time.Now), rand.New(rand.NewPCG(1, 2)))
 		require.NoError(t, err)
 		return core
 	}
@@ -58,7 +58,7 @@ func TestPlacementRulesSurviveRestart(t *testing.T) {
 // stores.
 func TestReplicatedStateCountsLearners(t *testing.T) {
 	ctx := context.Background()
-	core, err := NewCore(ctx, Config{}, NewMemoryState(), time.Now, rand.New(rand.NewPCG(1, 2)))
+	core, err := NewCore(ctx, Config{}, NewMemoryState(), ClockOf(time.Now), rand.New(rand.NewPCG(1, 2)))
 	require.NoError(t, err)
 	region := &metapb.Region{Id: 1, Peers: []*metapb.Peer{{Id: 11, StoreId: 1}}}
 	require.NoError(t, core.Bootstrap(ctx, &metapb.Store{Id: 1, Address: "a:1", Version: "8.5.3"}, region))

@@ -206,7 +206,7 @@ func (s *Server) begin(ctx context.Context) (*leaderTerm, error) {
 	if err != nil {
 		return nil, errors.Join(err, office.resign(ctx))
 	}
-	core, err := NewCore(ctx, s.o.Config, state, s.o.Now, s.o.Rand)
+	core, err := NewCore(ctx, s.o.Config, state, ClockOf(s.o.Now), s.o.Rand)
 	if err == nil {
 		err = s.metrics.Register(core)
 	}

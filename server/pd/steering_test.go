@@ -44,7 +44,7 @@ func (replicasProcess) DriverConfig(list setting.Overrides) (c pd.Config) {
 func TestInstructionsSurviveLeaderChange(t *testing.T) {
 	ctx, state, now := context.Background(), pd.NewMemoryState(), &clock{time.Unix(1_700_000_000, 0)}
 	lead := func() *pd.Core {
-		core, err := pd.NewCore(ctx, pd.Config{Process: replicasProcess{}}, state, now.now, rand.New(rand.NewPCG(1, 2)))
+		core, err := pd.NewCore(ctx, pd.Config{Process: replicasProcess{}}, state, pd.ClockOf(now.now), rand.New(rand.NewPCG(1, 2)))
 		require.NoError(t, err)
 		return core
 	}

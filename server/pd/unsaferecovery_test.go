@@ -14,7 +14,8 @@ import (
 // is recreated empty, but only after all remaining stores have sent heartbeats.
 func TestUnsafeRecoveryRecreatesLostRegions(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
-	core, err := NewCore(t.Context(), Config{}, NewMemoryState(), func() time.Time { return now }, rand.New(rand.NewPCG(1, 1)))
+	clock := ClockOf(func() time.Time { return now })
+	core, err := NewCore(t.Context(), Config{}, NewMemoryState(), clock, rand.New(rand.NewPCG(1, 1)))
 	require.NoError(t, err)
 	_, err = core.AllocID(t.Context(), 100)
 	require.NoError(t, err)

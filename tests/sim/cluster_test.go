@@ -109,7 +109,7 @@ func newCluster(w *raftsim.World, sz size) (*cluster, error) {
 func (c *cluster) startDriver() (err error) {
 	now := func() time.Time { return epoch.Add(c.w.Now() + c.links.skew) }
 	cfg := pd.Config{MaxReplicas: c.replicas, MaxStoreDownTime: c.down}
-	c.pd, err = pd.NewCore(context.Background(), cfg, c.state, now, c.w.Fork())
+	c.pd, err = pd.NewCore(context.Background(), cfg, c.state, pd.Clock{Now: now, Elapsed: c.w.Now}, c.w.Fork())
 	return err
 }
 

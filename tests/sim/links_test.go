@@ -1,11 +1,8 @@
 package sim
 
 import (
-	"context"
 	"math/rand/v2"
 	"time"
-
-	"github.com/scree-db/scree/codec/tso"
 )
 
 // linkFaults are the faults that raftsim does not know: those of the links to clients and to the placement driver, and of the
@@ -57,21 +54,6 @@ func (c *cluster) jumpDriverClock(rng *rand.Rand, _ uint64) {
 	d := upTo(rng, 2*jumpMax) - jumpMax
 	c.w.Note("the placement driver's clock jumps by %v", d)
 	c.links.skew += d
-}
-
-// awaitDriverClock waits until the placement driver's clock has reached its timestamps. After it was set back they stand still, and
-// the locks of dead clients do not age. Such locks get time to expire, because their TTL includes the pause.
-func (c *cluster) awaitDriverClock() error {
-	ts, err := c.pd.Oracle().Next(context.Background(), 1)
-	if err != nil {
-		return err
-	}
-	ahead := tso.Time(uint64(ts)).Sub(epoch.Add(c.w.Now() + c.links.skew))
-	if ahead <= 0 {
-		return nil
-	}
-	until := c.w.Now() + ahead + chaos
-	return c.w.Run("the placement driver's clock", 5*time.Minute, func() bool { return c.w.Now() >= until })
 }
 
 // lacksDriver reports whether nothing passes between a store and the placement driver.

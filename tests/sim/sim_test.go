@@ -156,9 +156,6 @@ func runChaos(c *cluster, calm func(), placed func() error) (err error) {
 	if err := w.Run("the writers", 5*time.Minute, wl.done); err != nil {
 		return err
 	}
-	if err := c.awaitDriverClock(); err != nil {
-		return err
-	}
 	wl.look()
 	if err := w.Run("the last look", 5*time.Minute, wl.done); err != nil {
 		return err
