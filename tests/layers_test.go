@@ -36,7 +36,7 @@ var layers = []string{
 	"server/authz server/pd/cluster server/pd/claim",
 	"server/pd/schedule",
 	"server/kvservice server/flight server/transport server/deadlock server/garbage server/importer server/pd",
-	"server/resolvedts server/status server/consistency",
+	"server/admission server/resolvedts server/status server/consistency",
 	"server/node",
 
 	"@sqlerr @parse/syntax @kvclient @meta/account @meta/statistics @exec/fulltext @protocol/wire @cluster/coordination",

@@ -113,6 +113,7 @@ type Machine struct {
 	ID    uint64
 	Raft  *raftstore.Store // while it is up
 	Data  *engine.Engine
+	Log   *raftlog.Log
 	Tasks *Tasks // of this life
 	FS    vfs.FS // of this life
 
@@ -187,7 +188,8 @@ func (m *Machine) open(first *metapb.Region) (err error) {
 	if m.c.o.Deps != nil {
 		d = m.c.o.Deps(m)
 	}
-	d.Data, d.Log = m.Data, raftlog.New(m.log)
+	m.Log = raftlog.New(m.log)
+	d.Data, d.Log = m.Data, m.Log
 	d.Transport, d.Clock, d.Tasks, d.Logger = &port{m.c.net, m, m.life}, m.clock, m.Tasks, quiet
 	cfg := m.c.o.Raft
 	cfg.StoreID = m.ID

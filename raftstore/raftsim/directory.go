@@ -40,7 +40,7 @@ func (m *Machine) PowerOn(directory Image) {
 
 // Inspect opens the machine's store on an unencrypted directory without starting it, as a process does before it is admitted. The
 // machine is not affected.
-func (m *Machine) Inspect(directory Image, use func(*raftstore.Store) error) (err error) {
+func (m *Machine) Inspect(directory Image, use func(*raftstore.Store, vfs.FS) error) (err error) {
 	disk := directory.disk()
 	data, err := engine.Open("data", engine.Options{FS: disk, CacheBytes: 1 << 20, DisableWAL: true, Logger: quiet})
 	if err != nil {
@@ -58,7 +58,7 @@ func (m *Machine) Inspect(directory Image, use func(*raftstore.Store) error) (er
 	if err != nil {
 		return err
 	}
-	return errors.Join(use(store), store.Stop())
+	return errors.Join(use(store, disk), store.Stop())
 }
 
 // Isolate cuts all links of the machine until heal is called.

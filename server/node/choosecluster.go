@@ -7,8 +7,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/pdclient"
+	"github.com/scree-db/scree/server/admission"
 )
 
 // A placement driver that starts on an empty directory without --join founds a cluster, even if its address is that of a member of
@@ -27,7 +30,7 @@ func chooseDrivers(ctx context.Context, o ClusterOptions, addrs []string) ([]str
 	if len(addrs) == 1 {
 		return addrs, nil
 	}
-	own, err := loadIdent(o.storeDir(0))
+	own, err := admission.LoadIdent(vfs.Default, o.storeDir(0))
 	if err != nil {
 		return nil, err
 	}

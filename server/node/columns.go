@@ -16,7 +16,7 @@ func (s *Store) coprocessorOptions() coprocessor.Options {
 	if s.opts.NoColumns {
 		return o
 	}
-	o.Columns, o.TS, o.Replicas, o.StoreID = s.columns, s.opts.PD.TS, s.replicas, s.ident.StoreID
+	o.Columns, o.TS, o.Replicas, o.StoreID = s.columns, s.opts.PD.TS, s.replicas, s.id
 	if !s.opts.NoFollowerColumns {
 		o.Announce = s.announceColumns
 	}

@@ -12,7 +12,7 @@ import (
 // newChecker connects the consistency checks to the store's replicas and to the other stores.
 func (s *Store) newChecker() *consistency.Checker {
 	return consistency.New(consistency.Deps{
-		StoreID: s.ident.StoreID, Raft: s.raft, Columns: s.endpoint, Now: time.Now, Sleep: clock.Sleep, Logger: s.log,
+		StoreID: s.id, Raft: s.raft, Columns: s.endpoint, Now: time.Now, Sleep: clock.Sleep, Logger: s.log,
 		Dial: func(ctx context.Context, store uint64) (checkrpc.Service, error) {
 			conn, err := s.peer(ctx, store)
 			return checkrpc.NewClient(conn), err

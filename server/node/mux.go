@@ -10,7 +10,7 @@ import (
 
 // newMux returns the server of multiplexed connections, over which gateways and other stores send their frequent messages.
 func (s *Store) newMux() *mux.Server {
-	server := mux.NewServer(mux.ServerOptions{ClusterID: s.ident.ClusterID, Calls: s.inFlight})
+	server := mux.NewServer(mux.ServerOptions{ClusterID: s.clusterID, Calls: s.inFlight})
 	s.service.RegisterMux(server)
 	s.transport.RegisterMux(server)
 	server.HandleStream(authz.FlightGet, func(stream grpc.ServerStream) error {

@@ -30,14 +30,14 @@ var errAPIVersion = errors.New("store has data of another API version")
 // checkAPI holds the store's data, and what its raft log is about to add to it, against the API version that it shall speak,
 // and notes a change.
 func (s *Store) checkAPI(context.Context) error {
-	if s.ident.API == s.opts.API.Version {
+	stored := s.member.Ident().API
+	if stored == s.opts.API.Version {
 		return nil
 	}
 	if err := errors.Join(s.onlyTables(), s.raft.Unapplied(onlyTable)); err != nil {
-		return fmt.Errorf("%s has data of API version %s, want %s: %w", s.opts.Dir, s.ident.API, s.opts.API.Version, err)
+		return fmt.Errorf("%s has data of API version %s, want %s: %w", s.opts.Dir, stored, s.opts.API.Version, err)
 	}
-	s.ident.API = s.opts.API.Version
-	return s.ident.save(s.opts.Dir)
+	return s.member.SetAPI(s.opts.API.Version)
 }
 
 // What is the same under every API version: the data of SQL tables and their catalog, whose keys begin with 'm' and 't'.

@@ -117,7 +117,7 @@ func (s *Store) catchUp(ctx context.Context, id uint64) (term uint64, err error)
 
 // votesIn reports whether the store has a voter of a region, which may be nil.
 func (s *Store) votesIn(region *metapb.Region) bool {
-	peer := cluster.PeerOn(region, s.ident.StoreID)
+	peer := cluster.PeerOn(region, s.id)
 	return peer != nil && peer.Role != metapb.PeerRole_Learner
 }
 

@@ -48,7 +48,7 @@ func (s *Store) regionsLedElsewhere(ctx context.Context) (list []*metapb.Region,
 			return nil, err
 		}
 		for _, r := range page {
-			if start = r.Region.EndKey; r.Leader.GetStoreId() != s.ident.StoreID {
+			if start = r.Region.EndKey; r.Leader.GetStoreId() != s.id {
 				list = append(list, r.Region)
 			}
 		}
@@ -106,10 +106,10 @@ func (s *Store) salvage(region *metapb.Region, newer []*metapb.Region, lost []ui
 		if err != nil {
 			return err
 		}
-		part.Id, part.Peers = id, []*metapb.Peer{{Id: id + 1, StoreId: s.ident.StoreID}}
+		part.Id, part.Peers = id, []*metapb.Peer{{Id: id + 1, StoreId: s.id}}
 		part.RegionEpoch = &metapb.RegionEpoch{Version: region.RegionEpoch.GetVersion(), ConfVer: 1}
 	}
-	if err := s.reportComplete([]*metapb.Region{region}); err != nil {
+	if err := s.member.ReportComplete(s.ctx, s.raft.CompleteTS([]*metapb.Region{region})); err != nil {
 		return err
 	}
 	s.raft.Salvage(region, parts, lost)

@@ -32,7 +32,6 @@ import (
 
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/internal/clock"
-	"github.com/scree-db/scree/internal/files/durable"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/internal/net/checkrpc"
@@ -40,6 +39,7 @@ import (
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/raftstore/raftlog"
+	"github.com/scree-db/scree/server/admission"
 	"github.com/scree-db/scree/server/authz"
 	"github.com/scree-db/scree/server/consistency"
 	"github.com/scree-db/scree/server/deadlock"
@@ -49,7 +49,6 @@ import (
 	"github.com/scree-db/scree/server/importer"
 	"github.com/scree-db/scree/server/kvservice"
 	"github.com/scree-db/scree/server/pd"
-	"github.com/scree-db/scree/server/pd/claim"
 	"github.com/scree-db/scree/server/resolvedts"
 	"github.com/scree-db/scree/server/status"
 	"github.com/scree-db/scree/server/transport"
@@ -126,17 +125,12 @@ const sidesMax = 1 << 30
 
 // Store is a running storage node.
 type Store struct {
-	opts  StoreOptions
-	log   *slog.Logger
-	ident ident
+	opts StoreOptions
+	log  *slog.Logger
 
-	directory    *claim.Directory
-	meta         *metapb.Store // as registered
-	claiming     sync.Mutex    // held while a claim is sent; guards others
-	others       *peersFile
-	witness      *claim.Witness
-	fullClaimDue chan struct{} // capacity 1; see requestFullClaim
-	raftLog      *raftlog.Log
+	id, clusterID uint64
+	member        *admission.Member
+	raftLog       *raftlog.Log
 
 	listener net.Listener
 	disk     *engine.Disk
@@ -204,7 +198,6 @@ func prepareStore(ctx context.Context, o StoreOptions) (*Store, error) {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	s := &Store{opts: o, log: o.Logger, inFlight: newInFlight(), crowded: make(chan struct{}, 1)}
-	s.fullClaimDue = make(chan struct{}, 1)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.scans = coprocessor.NewScanPriority(runtime.GOMAXPROCS(0), time.Now, clock.Sleep)
 	for _, step := range []func(context.Context) error{s.listen, s.identify, s.openEngines, s.openColumns, s.openRaft, s.checkAPI} {
@@ -245,44 +238,6 @@ func (s *Store) listen(context.Context) error {
 	return nil
 }
 
-// identify reads who the store is, or has an id allocated.
-func (s *Store) identify(ctx context.Context) error {
-	if err := durable.MakeDir(s.opts.Dir); err != nil {
-		return fmt.Errorf("store directory: %w", err)
-	}
-	id, err := loadIdent(s.opts.Dir)
-	if err != nil {
-		return err
-	}
-	if id.Removed {
-		return removedError(id.StoreID, s.opts.Dir)
-	}
-	if err := checkParts(s.opts.Dir, id); err != nil {
-		return err
-	}
-	if s.others, err = loadPeersFile(s.opts.Dir); err != nil {
-		return err
-	}
-	cluster := s.opts.PD.ClusterID()
-	if id.StoreID == 0 {
-		if id.StoreID, err = s.opts.PD.AllocID(ctx, 1); err != nil {
-			return fmt.Errorf("allocate a store id: %w", err)
-		}
-		id.ClusterID, id.API, id.Format = cluster, s.opts.API.Version, storageFormat
-		if err := id.save(s.opts.Dir); err != nil {
-			return err
-		}
-	}
-	if id.ClusterID != cluster {
-		return fmt.Errorf("store in %s belongs to cluster %d, want %d: check --pd, and that the placement driver has its data. "+
-			"If all placement drivers are lost, stop this one and run: scree ctl recover pd NEW_DIRECTORY --cluster-id %[2]d",
-			s.opts.Dir, id.ClusterID, cluster)
-	}
-	s.ident = id
-	s.log = s.log.With("store", id.StoreID)
-	return nil
-}
-
 func (s *Store) openEngines(context.Context) error {
 	var err error
 	s.disk, err = engine.NewDisk(s.opts.FS, s.opts.Dir, s.diskReserve(), s.log)
@@ -308,17 +263,7 @@ func (s *Store) openEngines(context.Context) error {
 		return err
 	}
 	s.opened(s.logs.Close)
-	return s.noteFormat()
-}
-
-// noteFormat has earlier releases know that the directory is no longer theirs. There is space for it even on a full disk, as the
-// engines have just been opened.
-func (s *Store) noteFormat() error {
-	if s.ident.Format >= storageFormat {
-		return nil
-	}
-	s.ident.Format = storageFormat
-	return s.ident.save(s.opts.Dir)
+	return s.member.UpgradeFormat() // there is space for it even on a full disk, as the engines have just been opened
 }
 
 func (s *Store) diskReserve() uint64 {
@@ -349,36 +294,34 @@ func (s *Store) openRaft(context.Context) error {
 	s.beats = s.opts.PD.Heartbeats(s.onOrder)
 	s.opened(func() error { s.beats.Close(); return nil })
 	s.transport = transport.New(s.resolve, transport.Options{
-		ClusterID: s.ident.ClusterID, TLS: s.opts.TLS, Router: s.opts.PD.Router(), Logger: s.log,
+		ClusterID: s.clusterID, TLS: s.opts.TLS, Router: s.opts.PD.Router(), Logger: s.log,
 	})
 	s.opened(s.transport.Close)
 	observer := &observer{ctx: s.ctx, pd: s.opts.PD, locks: s.locks, columns: s.columns, log: s.log}
 	cfg := s.opts.Raft
-	cfg.StoreID, cfg.ClusterID = s.ident.StoreID, s.ident.ClusterID
+	cfg.StoreID, cfg.ClusterID = s.id, s.clusterID
 	locks := txn.NewLockCollector(s.locks, s.data)
 	s.raftLog = raftlog.New(s.logs)
-	s.witness = claim.NewWitness(s.ident.StoreID, s.others.saved, s.onExposed)
 	raft, err := raftstore.Open(cfg, raftstore.Deps{
 		Data: s.data, Log: s.raftLog, Transport: s.paceSnapshots(s.transport),
 		Placement: &placement{s.opts.PD, s.beats, s.log},
 		Observer:  observer,
-		Gate:      s.witness,
+		Gate:      s.member.Witness(),
 		Guard:     txn.NewReplicaGuard(s.locks),
 		Writes:    locks,
 		Ingests:   s.upgraded.Load,
 		Rand:      rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), Logger: s.log,
 	})
 	if err != nil {
-		return fmt.Errorf("open store %d: %w", s.ident.StoreID, err)
+		return fmt.Errorf("open store %d: %w", s.id, err)
 	}
 	s.raft = raft
 	s.opened(raft.Stop)
-	if s.directory, err = claim.Open(raft); err != nil {
+	if err := s.member.Bind(raft); err != nil {
 		return err
 	}
-	s.witness.Bind(s.directory)
 	s.deadlocks = deadlock.New(deadlock.Options{
-		StoreID: s.ident.StoreID, Roles: &detectorRoles{raft, s.opts.PD}, Dial: s.dial, Logger: s.log,
+		StoreID: s.id, Roles: &detectorRoles{raft, s.opts.PD}, Dial: s.dial, Logger: s.log,
 	})
 	s.opened(s.deadlocks.Close)
 	s.raw = raw.New(s.raft, raw.Options{API: s.opts.API.Version, Now: time.Now})
@@ -393,18 +336,18 @@ func (s *Store) openRaft(context.Context) error {
 		return err
 	}
 	s.flight = flight.New(flight.Deps{
-		ClusterID: s.ident.ClusterID, Coprocessor: s.endpoint, Placement: s.opts.PD, Sides: s.opts.Coprocessor.Memory.Query(sidesMax),
-		Guard: s.guard, TLS: s.opts.TLS != nil, StoreID: s.ident.StoreID, Peer: s.peer,
+		ClusterID: s.clusterID, Coprocessor: s.endpoint, Placement: s.opts.PD, Sides: s.opts.Coprocessor.Memory.Query(sidesMax),
+		Guard: s.guard, TLS: s.opts.TLS != nil, StoreID: s.id, Peer: s.peer,
 	})
 	s.peers.TLS, s.peers.Router = s.opts.TLS, s.opts.PD.Router()
 	s.opened(s.peers.Close)
 	s.safe = resolvedts.New(resolvedts.Deps{
-		StoreID: s.ident.StoreID, Regions: raft, Locks: s.locks, TS: s.opts.PD.TS, Tell: s.checkLeader,
+		StoreID: s.id, Regions: raft, Locks: s.locks, TS: s.opts.PD.TS, Tell: s.checkLeader,
 		Interval: s.opts.ResolveInterval, Logger: s.log,
 	})
 	s.load, s.reported = hotspot.New(s.opts.Load), time.Now()
 	s.service = kvservice.New(kvservice.Deps{
-		ClusterID: s.ident.ClusterID, StoreID: s.ident.StoreID, API: s.opts.API.Version, Txn: s.manager, Locks: locks, Raw: s.raw,
+		ClusterID: s.clusterID, StoreID: s.id, API: s.opts.API.Version, Txn: s.manager, Locks: locks, Raw: s.raw,
 		Coprocessor: s.endpoint, Splitter: raft, SafeTimestamps: s.safe, Raft: s.transport, Load: s.load, Oracle: s.opts.PD, AheadMax: s.opts.AheadMax,
 		Guard: s.guard, Logger: s.log,
 	})
@@ -456,24 +399,9 @@ func (s *Store) checkLeader(ctx context.Context, storeID uint64, req *kvrpcpb.Ch
 	return err
 }
 
-// join makes the store a member of the cluster. In a new one it makes the first region, unless another store is faster.
-func (s *Store) join(ctx context.Context) error {
-	meta := s.describe()
-	bootstrapped, err := s.opts.PD.IsBootstrapped(ctx)
-	if err != nil {
-		return fmt.Errorf("check whether the cluster is bootstrapped: %w", err)
-	}
-	if !bootstrapped && !s.hasServed() || s.raft.Bootstrapped() != nil {
-		if err := s.bootstrap(ctx, meta); err != nil {
-			return fmt.Errorf("bootstrap the cluster: %w", err)
-		}
-	}
-	return s.register(ctx, meta)
-}
-
 func (s *Store) describe() *metapb.Store {
 	return &metapb.Store{
-		Id: s.ident.StoreID, Address: s.opts.AdvertiseAddr, PeerAddress: s.opts.AdvertiseAddr,
+		Id: s.id, Address: s.opts.AdvertiseAddr, PeerAddress: s.opts.AdvertiseAddr,
 		StatusAddress: cmp.Or(s.opts.AdvertiseStatusAddr, s.opts.StatusAddr), Version: wireVersion, GitHash: s.opts.Release,
 		StartTimestamp: time.Now().Unix(), DeployPath: s.opts.Dir, Labels: pd.Labels(s.opts.Labels),
 	}
@@ -482,7 +410,7 @@ func (s *Store) describe() *metapb.Store {
 // serve starts raft, gRPC, heartbeats and the status server.
 func (s *Store) serve() error {
 	if err := s.raft.Start(); err != nil {
-		return fmt.Errorf("start store %d: %w", s.ident.StoreID, err)
+		return fmt.Errorf("start store %d: %w", s.id, err)
 	}
 	s.beats.OnReopen(s.onReconnect)
 	s.announce()
@@ -568,7 +496,7 @@ func (s *Store) Close() error {
 }
 
 // ID is the store's id.
-func (s *Store) ID() uint64 { return s.ident.StoreID }
+func (s *Store) ID() uint64 { return s.id }
 
 // Addr is the address that others dial.
 func (s *Store) Addr() string { return s.opts.AdvertiseAddr }

@@ -27,7 +27,7 @@ type StoreStatus struct {
 // Status reads the store's state.
 func (s *Store) Status() *StoreStatus {
 	return &StoreStatus{
-		Version: s.opts.Release, ClusterID: s.ident.ClusterID, StoreID: s.ident.StoreID, Address: s.Addr(),
+		Version: s.opts.Release, ClusterID: s.clusterID, StoreID: s.id, Address: s.Addr(),
 		Directory: s.opts.Dir, Raft: s.raft.Stats(), Regions: s.raft.Regions(),
 		Data: s.data.Metrics(), Log: s.logs.Metrics(), Columns: s.endpoint.Columns(), GC: s.collector.Status(),
 		Encryption: s.encryptionStatus(),

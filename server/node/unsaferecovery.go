@@ -1,13 +1,10 @@
 package node
 
 import (
-	"context"
-
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
 	"github.com/scree-db/scree/raftstore"
-	"github.com/scree-db/scree/server/pd/claim"
 )
 
 // applyRecoveryPlan carries out the placement driver's unsafe recovery plan for regions that have lost their quorum. It skips a
@@ -54,19 +51,11 @@ func (s *Store) forsake(regions []*metapb.Region, lost []uint64) error {
 	if len(regions) == 0 {
 		return nil
 	}
-	if err := s.reportComplete(regions); err != nil {
+	if err := s.member.ReportComplete(s.ctx, s.raft.CompleteTS(regions)); err != nil {
 		return err
 	}
 	for _, region := range regions {
 		s.raft.Forsake(region.Id, lost)
 	}
 	return nil
-}
-
-// reportComplete reports to the placement driver up to when this store's replicas of the regions are complete.
-func (s *Store) reportComplete(regions []*metapb.Region) error {
-	ctx, cancel := context.WithTimeout(s.ctx, heartbeatTimeout)
-	defer cancel()
-	complete := s.raft.CompleteTS(regions)
-	return s.sendClaim(ctx, claim.Claim{Complete: &complete})
 }

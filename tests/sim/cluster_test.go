@@ -62,7 +62,7 @@ type size struct {
 	columns  *columnSetup  // nil: stores have no columnar replicas
 	watcher  watcher       // may be nil
 
-	gate func(*raftsim.Machine) raftstore.Gate // called at each boot; may be nil
+	gate func(*cluster, *raftsim.Machine) raftstore.Gate // called at each boot; may be nil
 }
 
 // watcher follows the lives of stores. booted is called before raft starts.
@@ -163,7 +163,7 @@ func (c *cluster) deps(m *raftsim.Machine) raftstore.Deps {
 	}
 	d := raftstore.Deps{Placement: n, Observer: n, Guard: txn.NewReplicaGuard(n.locks), Ingests: func() bool { return true }}
 	if c.gate != nil {
-		d.Gate = c.gate(m)
+		d.Gate = c.gate(c, m)
 	}
 	return d
 }

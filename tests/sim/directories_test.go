@@ -5,16 +5,19 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
+	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/raftstore/raftsim"
+	"github.com/scree-db/scree/server/admission"
 	"github.com/scree-db/scree/server/pd"
-	"github.com/scree-db/scree/server/pd/claim"
 )
 
 // TestDirectories adds empty, stale and duplicated directories to the usual faults. The current directory of a store is always
@@ -24,32 +27,42 @@ func TestDirectories(t *testing.T) {
 	eachSeed(t, runDirectories)
 }
 
-// directories runs the admission protocol of each store, as server/node does, and injects the faults.
+// directories runs package admission for each store, and injects the faults.
 type directories struct {
 	c         *cluster
 	rng       *rand.Rand
-	open      map[uint64]*claim.Directory // of the stores that are up
-	address   map[uint64]string           // where it differs from the usual one
+	processes map[uint64]*process // of the machines that are up, except those that know of their removal
+	address   map[uint64]string   // where it differs from the usual one
 	copies    map[uint64]oldCopy
-	witnesses map[uint64]*claim.Witness // of the latest process of each store
-	spares    []*raftsim.Machine        // powered off, and never registered
+	spares    []*raftsim.Machine // powered off, and never registered
+	latest    uint64             // the last result of now
 	// oldState is a copy of the placement driver's state, or nil.
 	oldState *pd.MemoryState
 }
 
-// oldCopy is a copy of a store's directory. It is outdated once the store has reported a later stamp.
+// process is a store from its boot to its crash.
+type process struct {
+	*admission.Member
+	serving bool // admitted, and not refused since
+}
+
+// oldCopy is a copy of a store's directory.
 type oldCopy struct {
 	raftsim.Image
-	outdated bool
+	over     func() bool // reports whether the process has ended that ran at the time
+	logBytes int64
+}
+
+func newDirectories(w *raftsim.World) *directories {
+	d := &directories{rng: w.Fork(), processes: map[uint64]*process{}, address: map[uint64]string{}, copies: map[uint64]oldCopy{}}
+	w.Every(func() time.Duration { return admission.StepEvery }, d.stepAll)
+	return d
 }
 
 const members, spares = 4, 2
 
 func runDirectories(w *raftsim.World) error {
-	d := &directories{
-		rng: w.Fork(), open: map[uint64]*claim.Directory{}, address: map[uint64]string{}, copies: map[uint64]oldCopy{},
-		witnesses: map[uint64]*claim.Witness{},
-	}
+	d := newDirectories(w)
 	c, err := newCluster(w, size{
 		machines: members + spares, joined: members, replicas: 3, regions: 8, down: storeDown, watcher: d, gate: d.gate,
 	})
@@ -65,9 +78,8 @@ func runDirectories(w *raftsim.World) error {
 		acts[len(acts)-1] = d.restoreDriver
 	}
 	over := false
-	w.Every(func() time.Duration { return time.Second }, d.stampAll)
 	w.Every(func() time.Duration { return time.Duration(d.rng.Int64N(int64(1500 * time.Millisecond))) }, func() {
-		if m := c.Machines()[d.rng.IntN(members)]; !over && m.Up() && !d.isRemoved(m) && len(c.Led()) > 0 {
+		if m := c.Machines()[d.rng.IntN(members)]; !over && d.isServing(m) && !d.isRemoved(m) && len(c.Led()) > 0 {
 			acts[d.rng.IntN(len(acts))](m)
 		}
 	})
@@ -94,14 +106,14 @@ func (d *directories) isRemoved(m *raftsim.Machine) bool {
 	return err == nil && s.State == metapb.StoreState_Tombstone
 }
 
-func refusedAs(err error, t pdpb.ErrorType) bool {
-	var refusal *pd.Error
-	return errors.As(err, &refusal) && refusal.Type == t
+func (d *directories) isServing(m *raftsim.Machine) bool {
+	p := d.processes[m.ID]
+	return m.Up() && p != nil && p.serving
 }
 
 // check fails the run for any error except the refusal of a removed store.
 func (d *directories) check(err error) {
-	if !refusedAs(err, pdpb.ErrorType_STORE_TOMBSTONE) {
+	if !errors.Is(err, admission.ErrStoreRemoved) && !pdclient.IsRemovedStore(asClientError(err)) {
 		d.c.w.Fail(err)
 	}
 }
@@ -109,98 +121,111 @@ func (d *directories) check(err error) {
 func (d *directories) now() uint64 {
 	ts, err := d.c.pd.Oracle().Next(context.Background(), 1)
 	d.c.w.Fail(err)
-	return uint64(ts)
+	d.latest = uint64(ts)
+	return d.latest
 }
 
-// admit asks the placement driver to admit a process on a directory.
-func (d *directories) admit(store *metapb.Store, dir *claim.Directory) error {
-	c := dir.FullClaim()
-	c.Starting, c.Embedded = true, true
-	return d.c.pd.Admit(context.Background(), store, &c)
-}
-
-// gate returns the witness of a new process. Only current directories are admitted here, so it must never expose one.
-func (d *directories) gate(m *raftsim.Machine) raftstore.Gate {
-	var known claim.Knowledge
-	if former := d.witnesses[m.ID]; former != nil {
-		known = former.Knowledge()
-	}
-	d.witnesses[m.ID] = claim.NewWitness(m.ID, known, func(store uint64) {
-		d.c.w.Fail(fmt.Errorf("store %d takes the current directory of store %d for an older copy", m.ID, store))
+// open begins a process of a store on a disk. It gives up where a real one would wait and ask again.
+func (d *directories) open(store uint64, disk vfs.FS, lost func() bool) (*admission.Member, error) {
+	return admission.Open(context.Background(), admission.Deps{
+		FS: disk, Dir: "/", Driver: driverLink{d, store, lost}, Embedded: true, Logger: quiet,
+		Now:   func() time.Time { return epoch.Add(d.c.w.Now()) },
+		Sleep: func(context.Context, time.Duration) error { return errors.New("the store does not wait") },
+		Exposed: func(exposed uint64) { // only current directories are admitted here
+			d.c.w.Fail(fmt.Errorf("store %d takes the current directory of store %d for an older copy", store, exposed))
+		},
 	})
-	return d.witnesses[m.ID]
+}
+
+// gate begins the process of a machine that boots, and returns its witness. A boot cannot wait, so it always reaches the placement
+// driver.
+func (d *directories) gate(c *cluster, m *raftsim.Machine) raftstore.Gate {
+	d.c = c
+	p, over := new(process), m.Life()
+	var err error
+	p.Member, err = d.open(m.ID, m.FS, func() bool { return over() || p.serving && c.lacksDriver(m.ID) })
+	if d.check(err); err != nil {
+		return nil
+	}
+	d.processes[m.ID] = p
+	return p.Witness()
 }
 
 // booted implements watcher.
 func (d *directories) booted(c *cluster, m *raftsim.Machine) {
-	d.c = c
-	dir, err := claim.Open(m.Raft)
-	c.w.Fail(err)
-	if d.witnesses[m.ID].Bind(dir); !c.joined[m.ID] {
+	p := d.processes[m.ID]
+	if p == nil {
 		return
 	}
-	err = d.admit(d.describe(m.ID), dir)
-	if d.check(err); err != nil {
-		return
+	if c.w.Fail(p.Bind(m.Raft)); c.joined[m.ID] {
+		err := p.Join(context.Background(), d.describe(m.ID))
+		d.check(err)
+		p.serving = err == nil
 	}
-	d.open[m.ID] = dir
-	d.check(dir.Begin(d.now(), false))
-	d.report(m, dir.Claim())
 }
 
 // crashed implements watcher. The placement driver sees the end of the store's stream.
 func (d *directories) crashed(m *raftsim.Machine) {
-	if d.open[m.ID] != nil {
-		delete(d.open, m.ID)
+	if p := d.processes[m.ID]; p != nil && p.serving {
 		_, err := d.c.pd.StoreHeartbeat(&pdpb.StoreStats{StoreId: m.ID, IsStopping: true})
 		d.check(err)
 	}
+	delete(d.processes, m.ID)
 }
 
-func (d *directories) report(m *raftsim.Machine, c claim.Claim) {
-	d.check(d.c.pd.ReportClaim(context.Background(), m.ID, c))
-	if old, ok := d.copies[m.ID]; ok {
-		d.copies[m.ID] = oldCopy{old.Image, true}
-	}
-}
-
-func (d *directories) stampAll() {
+// stepAll lets each store write and report its stamp.
+func (d *directories) stepAll() {
+	d.now() // as the resolved timestamps of a real store do
 	for _, m := range d.c.Machines() {
-		if dir := d.open[m.ID]; dir != nil && m.Up() {
-			if d.check(dir.Advance(d.now(), 0)); m.Up() && !d.c.silent { // the write may have cut the power
-				d.report(m, dir.Claim())
-			}
+		if d.isServing(m) {
+			d.step(m)
 		}
 	}
+}
+
+func (d *directories) step(m *raftsim.Machine) {
+	p := d.processes[m.ID]
+	err := p.Step(context.Background(), m.Log.Bytes(), 0)
+	d.check(err)
+	p.serving = err == nil
 }
 
 func (d *directories) copy(m *raftsim.Machine) {
 	d.c.w.Note("store %d: its directory is copied", m.ID)
-	d.copies[m.ID] = oldCopy{Image: m.Copy()}
+	d.copies[m.ID] = oldCopy{m.Copy(), m.Life(), m.Log.Bytes()}
 }
 
 // requireRefusal starts a process on a directory that must not be admitted.
-func (d *directories) requireRefusal(m *raftsim.Machine, image raftsim.Image, store *metapb.Store, want pdpb.ErrorType) {
-	err := m.Inspect(image, func(s *raftstore.Store) error {
-		dir, err := claim.Open(s)
+func (d *directories) requireRefusal(m *raftsim.Machine, image raftsim.Image, store *metapb.Store, wanted func(error) bool) {
+	err := m.Inspect(image, func(s *raftstore.Store, disk vfs.FS) error {
+		member, err := d.open(m.ID, disk, func() bool { return false })
+		if err == nil {
+			err = member.Bind(s)
+		}
 		if err != nil {
 			return err
 		}
-		return d.admit(store, dir)
+		return member.Join(context.Background(), store)
 	})
-	if !refusedAs(err, want) {
-		d.c.w.Fail(fmt.Errorf("store %d on a copy of its directory: want %v, got: %w", m.ID, want, err))
+	if !wanted(err) {
+		d.c.w.Fail(errors.Join(fmt.Errorf("store %d at %s is not refused on a copy of its directory", m.ID, store.Address), err))
 	}
 }
 
-// startStale restarts a store on an older copy of its directory, or without its raft log, and then on its own directory.
+// startStale restarts a store on an older copy of its directory, or without its raft log, and then on its own directory. A copy is
+// older if the store has restarted since, or has changed its raft log and had the chance to report that.
 func (d *directories) startStale(m *raftsim.Machine) {
-	old := d.copies[m.ID]
-	if !old.outdated {
+	old, ok := d.copies[m.ID]
+	for range 2 { // the first step may have to repeat a report
+		if d.step(m); !d.isServing(m) { // a write has cut the power
+			return
+		}
+	}
+	if older := ok && (old.over() || old.logBytes != m.Log.Bytes() && !d.c.lacksDriver(m.ID)); !older {
 		old.Image = raftsim.EmptyImage()
 	}
 	current := m.PowerOff()
-	d.requireRefusal(m, old.Image, d.describe(m.ID), pdpb.ErrorType_DATA_COMPACTED)
+	d.requireRefusal(m, old.Image, d.describe(m.ID), pdclient.IsOutdatedDirectory)
 	d.c.w.After(time.Duration(d.rng.Int64N(int64(time.Second))), func() { m.PowerOn(current) })
 }
 
@@ -210,7 +235,7 @@ func (d *directories) startDuplicate(m *raftsim.Machine) {
 	d.check(err)
 	second := meta(m.ID)
 	second.Address = "elsewhere"
-	d.requireRefusal(m, m.Copy(), second, pdpb.ErrorType_DUPLICATED_ENTRY)
+	d.requireRefusal(m, m.Copy(), second, pdclient.IsDuplicatedAddress)
 }
 
 // startEmpty restarts a store without its disk, so that a new store has its address. Later the disk is mounted, and the new store
@@ -244,7 +269,7 @@ func (d *directories) restoreDriver(*raftsim.Machine) {
 		c.w.Fail(err)
 		return
 	}
-	if len(d.open) < members {
+	if slices.ContainsFunc(c.Machines()[:members], func(m *raftsim.Machine) bool { return !d.isServing(m) }) {
 		return // a real placement driver would wait for the missing reports
 	}
 	c.w.Note("the placement driver returns to an older state")
@@ -252,18 +277,15 @@ func (d *directories) restoreDriver(*raftsim.Machine) {
 	c.state, d.oldState = d.oldState, nil
 	clear(d.copies)
 	c.w.Fail(c.startDriver())
+	silent, cut := c.silent, c.links.drivers
+	c.silent, c.links.drivers = false, nil // for the same reason
 	for _, m := range c.Machines()[:members] {
-		cl := d.open[m.ID].FullClaim()
-		cl.Stamp.Time, used = last, max(used, cl.Inventory.MaxID)
-		if m.Up() {
-			d.report(m, cl)
-		} else { // its power is cut, and its last stamp may not be durable
-			cl.Stamp = claim.Stamp{Time: last}
-			if err := c.pd.ReportClaim(ctx, m.ID, cl); !refusedAs(err, pdpb.ErrorType_DATA_COMPACTED) {
-				d.check(err)
-			}
-		}
+		id, _ := m.Raft.Inventory()
+		used = max(used, id)
+		d.processes[m.ID].RequestFullClaim()
+		d.step(m)
 	}
+	c.silent, c.links.drivers = silent, cut
 	if id, err := c.pd.AllocID(ctx, 1); err != nil || id <= used || d.now() <= last {
 		c.w.Fail(errors.Join(fmt.Errorf("the placement driver continues at id %d, although %d is in use, or in the past", id, used), err))
 	}

@@ -15,7 +15,6 @@ import (
 
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/raftstore/raftsim"
-	"github.com/scree-db/scree/server/pd/claim"
 	"github.com/scree-db/scree/server/resolvedts"
 )
 
@@ -40,10 +39,7 @@ type commit struct {
 }
 
 func runRecovery(w *raftsim.World) (err error) {
-	r := &recovery{
-		directories: &directories{rng: w.Fork(), open: map[uint64]*claim.Directory{}, witnesses: map[uint64]*claim.Witness{}},
-		trackers:    map[uint64]*resolvedts.Tracker{},
-	}
+	r := &recovery{directories: newDirectories(w), trackers: map[uint64]*resolvedts.Tracker{}}
 	c, err := newCluster(w, size{machines: 3, joined: 3, replicas: 3, watcher: r, gate: r.gate})
 	if err != nil {
 		return err
@@ -183,9 +179,7 @@ func (r *recovery) followPlan(m *raftsim.Machine) {
 	if len(orphans) == 0 {
 		return
 	}
-	c, complete := r.open[m.ID].Claim(), m.Raft.CompleteTS(orphans)
-	c.Complete = &complete
-	r.report(m, c)
+	r.c.w.Fail(r.processes[m.ID].ReportComplete(context.Background(), m.Raft.CompleteTS(orphans)))
 	for _, region := range orphans {
 		m.Raft.Forsake(region.Id, lost)
 	}

@@ -1,16 +1,15 @@
-package node
+package admission
 
 import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
-	"path/filepath"
 	"time"
 
-	"github.com/scree-db/scree/internal/files/durable"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/scree-db/scree/server/pd/claim"
 )
 
@@ -19,15 +18,16 @@ const peersEvery = 2 * time.Second
 
 // peersFile is the file PEERS in a store's directory, with the stamps and removals of all stores. Earlier releases ignore it.
 type peersFile struct {
+	fs      vfs.FS
 	path    string
 	saved   claim.Knowledge
 	savedAt time.Time
 }
 
-func loadPeersFile(dir string) (*peersFile, error) {
-	f := &peersFile{path: filepath.Join(dir, "PEERS")}
-	text, err := os.ReadFile(f.path)
-	if errors.Is(err, fs.ErrNotExist) {
+func loadPeersFile(fs vfs.FS, dir string) (*peersFile, error) {
+	f := &peersFile{fs: fs, path: fs.PathJoin(dir, "PEERS")}
+	text, err := readFile(fs, f.path)
+	if errors.Is(err, os.ErrNotExist) {
 		return f, nil
 	}
 	if err != nil {
@@ -49,7 +49,7 @@ func (f *peersFile) update(known claim.Knowledge, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	if err := durable.WriteFile(f.path, append(text, '\n')); err != nil {
+	if err := replaceFile(f.fs, f.path, append(text, '\n')); err != nil {
 		return err
 	}
 	f.saved, f.savedAt = known, now

@@ -1,10 +1,11 @@
-package node
+package admission
 
 import (
 	"os"
 	"path/filepath"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 )
 
@@ -13,17 +14,17 @@ func TestStorageFormat(t *testing.T) {
 	dir := t.TempDir()
 	write := func(text string) { require.NoError(t, os.WriteFile(filepath.Join(dir, "IDENT"), []byte(text), 0o644)) }
 	write(`{"cluster_id":7,"store_id":1,"api_version":0}`)
-	id, err := loadIdent(dir)
+	id, err := LoadIdent(vfs.Default, dir)
 	require.NoError(t, err)
 	require.Zero(t, id.Format)
 
 	id.Format = storageFormat
-	require.NoError(t, id.save(dir))
-	again, err := loadIdent(dir)
+	require.NoError(t, id.save(vfs.Default, dir))
+	again, err := LoadIdent(vfs.Default, dir)
 	require.NoError(t, err)
 	require.Equal(t, id, again)
 
 	write(`{"cluster_id":7,"store_id":1,"api_version":0,"format":99}`)
-	_, err = loadIdent(dir)
+	_, err = LoadIdent(vfs.Default, dir)
 	require.ErrorContains(t, err, "storage format 99")
 }

@@ -2,64 +2,13 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
-	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
-	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/raftstore"
 )
-
-// bootstrap makes the first region of a new cluster: durable here first, then known to the placement driver. A crash in
-// between leaves a store with one region in a cluster without any, and the next start goes on from there. Where another store has made
-// the first region, this one gives up its own, which nobody has seen.
-func (s *Store) bootstrap(ctx context.Context, meta *metapb.Store) error {
-	region, err := s.firstRegion(ctx)
-	if err != nil {
-		return err
-	}
-	err = s.opts.PD.Bootstrap(ctx, meta, region)
-	if !pdclient.IsAlreadyBootstrapped(err) {
-		return err
-	}
-	known, _, err := s.opts.PD.Region(ctx, nil)
-	switch {
-	case err != nil:
-		return err
-	case known == nil:
-		return errors.New("the placement driver does not know the first region")
-	case known.Id == region.Id:
-		return nil
-	}
-	s.log.Info("cluster already bootstrapped by another store")
-	return s.raft.Unbootstrap()
-}
-
-// hasServed reports whether the store has been a member of a bootstrapped cluster. It must then not create a first region, even
-// for a placement driver that knows of none.
-func (s *Store) hasServed() bool {
-	c := s.directory.FullClaim()
-	return s.raft.Bootstrapped() == nil && (c.Stamp.Run != 0 || c.Inventory.MaxID != 0)
-}
-
-// firstRegion is the one that an interrupted bootstrap has left, or a new one.
-func (s *Store) firstRegion(ctx context.Context) (*metapb.Region, error) {
-	if left := s.raft.Bootstrapped(); left != nil {
-		return left, nil
-	}
-	id, err := s.opts.PD.AllocID(ctx, 2)
-	if err != nil {
-		return nil, err
-	}
-	region := &metapb.Region{
-		Id: id, RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1},
-		Peers: []*metapb.Peer{{Id: id + 1, StoreId: s.ident.StoreID}},
-	}
-	return region, s.raft.Bootstrap(region)
-}
 
 const (
 	heartbeatEvery   = 10 * time.Second
@@ -68,7 +17,7 @@ const (
 	healthEvery = time.Second
 )
 
-// heartbeats tells the placement driver how the store is, until it stops.
+// heartbeats reports the store's state to the placement driver, until it stops.
 func (s *Store) heartbeats() {
 	ticker := time.NewTicker(healthEvery)
 	defer ticker.Stop()
@@ -78,7 +27,8 @@ func (s *Store) heartbeats() {
 	for {
 		if now, health := time.Now(), s.raft.Health(); now.Sub(last) >= heartbeatEvery || health.Differs(told) || rescuing {
 			plan, err := s.heartbeat(s.ctx, health)
-			if s.stopIfRefused(err) {
+			if refusal := s.member.Refused(err); refusal != nil {
+				s.stopRefused(refusal)
 				return
 			}
 			if rescuing = plan != nil; rescuing {
@@ -97,7 +47,7 @@ func (s *Store) heartbeats() {
 	}
 }
 
-// term tells the term that a region's group is in; ok is false if the region is not here.
+// term returns the term that a region's group is in; ok is false if the region is not here.
 func (s *Store) term(regionID uint64) (term uint64, ok bool) {
 	r, ok := s.raft.Region(regionID)
 	return r.Term, ok
@@ -114,7 +64,7 @@ func (s *Store) heartbeat(ctx context.Context, health raftstore.Health) (*pdpb.R
 	now, since := time.Now(), s.reported
 	s.reported = now
 	resp, err := s.opts.PD.StoreHeartbeat(ctx, &pdpb.StoreStats{
-		StoreId: s.ident.StoreID, RegionCount: uint32(s.raft.Stats().RegionCount),
+		StoreId: s.id, RegionCount: uint32(s.raft.Stats().RegionCount),
 		Capacity: disk.total, Available: disk.free,
 		UsedSize:  s.data.Metrics().DiskBytes + s.logs.Metrics().DiskBytes,
 		SlowScore: health.SlowScore, IsBusy: health.Busy(), IsStopping: health.Leaving, DamagedRegionsId: health.Damaged,
