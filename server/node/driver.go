@@ -47,7 +47,7 @@ func startDriver(ctx context.Context, o pd.Options, dir string, refused func(err
 	var disk *engine.Disk
 	var err error
 	if dir != "" {
-		if disk, err = engine.NewDisk(nil, dir, driverReserve, o.Logger); err != nil {
+		if disk, err = engine.NewDisk(hostFS(), dir, driverReserve, o.Logger); err != nil {
 			return nil, err
 		}
 	}

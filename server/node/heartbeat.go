@@ -57,7 +57,7 @@ func (s *Store) heartbeat(ctx context.Context, health raftstore.Health) (*pdpb.R
 	s.manager.Retain(s.term)
 	ctx, cancel := context.WithTimeout(ctx, heartbeatTimeout)
 	defer cancel()
-	disk, err := diskSpace(s.opts.Dir)
+	disk, err := diskUsage(s.opts.FS, s.opts.Dir)
 	if err != nil {
 		return nil, fmt.Errorf("disk space: %w", err)
 	}
@@ -65,7 +65,7 @@ func (s *Store) heartbeat(ctx context.Context, health raftstore.Health) (*pdpb.R
 	s.reported = now
 	resp, err := s.opts.PD.StoreHeartbeat(ctx, &pdpb.StoreStats{
 		StoreId: s.id, RegionCount: uint32(s.raft.Stats().RegionCount),
-		Capacity: disk.total, Available: disk.free,
+		Capacity: disk.TotalBytes, Available: disk.AvailBytes,
 		UsedSize:  s.data.Metrics().DiskBytes + s.logs.Metrics().DiskBytes,
 		SlowScore: health.SlowScore, IsBusy: health.Busy(), IsStopping: health.Leaving, DamagedRegionsId: health.Damaged,
 		Interval:  &pdpb.TimeInterval{StartTimestamp: uint64(since.Unix()), EndTimestamp: uint64(now.Unix())},

@@ -109,6 +109,9 @@ func (o *ClusterOptions) setDefaults() error {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
+	if o.FS == nil {
+		o.FS = hostFS()
+	}
 	dir, err := filepath.Abs(o.Dir)
 	if err != nil {
 		return fmt.Errorf("data directory: %w", err)
@@ -135,11 +138,11 @@ func (o *ClusterOptions) storeDir(i int) string {
 func (o *ClusterOptions) columns() (columnar.Options, error) {
 	c, stores := o.Columns, int64(o.Stores)
 	if c.DiskMax == 0 && !o.NoColumns {
-		disk, err := diskSpace(o.Dir)
+		disk, err := diskUsage(o.FS, o.Dir)
 		if err != nil {
 			return c, fmt.Errorf("space for columnar segments: %w", err)
 		}
-		c.DiskMax = int64(disk.free / 4)
+		c.DiskMax = int64(disk.AvailBytes / 4)
 	}
 	c.DiskMax, c.CacheMax = c.DiskMax/stores, c.CacheMax/stores
 	return c, nil
