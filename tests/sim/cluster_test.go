@@ -277,8 +277,9 @@ type store struct {
 
 var _ storage.WholeStore = store{}
 
-// Snapshot implements storage.Store.
+// Snapshot implements storage.Store. The name includes the region, because one caller may read several, in the order of a map.
 func (s store) Snapshot(ctx context.Context, at storage.Region, o storage.ReadOptions) (storage.Snapshot, error) {
+	ctx = raftsim.WithName(ctx, fmt.Sprintf("%s reads region %d", raftsim.Name(ctx), at.ID))
 	s.tasks.Await(ctx, always)
 	return s.Store.Snapshot(ctx, at, o)
 }

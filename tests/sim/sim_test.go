@@ -35,7 +35,7 @@ var (
 	seed  = flag.Uint64("seed", 0, "replay this seed and print its trace")
 	first = flag.Uint64("first", 1, "the first seed")
 	seeds = flag.Uint64("seeds", 16, "how many seeds")
-	same  = flag.Uint64("same", 2, "how many seeds are run twice")
+	same  = flag.Uint64("same", 1, "how many seeds of each simulation are run twice")
 
 	columnSeeds = flag.Uint64("column-seeds", 4, "how many seeds of TestColumns")
 )
@@ -61,23 +61,33 @@ func eachOfSeeds(t *testing.T, count uint64, run func(*raftsim.World) error) {
 	}
 }
 
-// TestSameSeedSameRun shows that seeds replay. As the scheduler may preempt, not each attempt has to succeed.
+// TestSameSeedSameRun shows that the seeds of each simulation replay. As the scheduler may preempt, one attempt has to succeed.
 func TestSameSeedSameRun(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	const attempts = 5
-	for n := range *same {
-		n += 1_000_000 // seeds that the other test does not have
-		difference := "not tried"
-		for range attempts {
-			if difference = firstDifference(runSeed(t, n, run), runSeed(t, n, run)); difference == "" {
-				break
-			}
-			t.Logf("seed %d: %s", n, difference)
+	columns := func(w *raftsim.World) error { return runColumns(t, w) }
+	for name, run := range map[string]func(*raftsim.World) error{
+		"transactions": run, "stores": runStores, "directories": runDirectories, "recovery": runRecovery,
+		"log": runLog, "columns": columns,
+	} {
+		for n := range *same {
+			n += 1_000_001 // seeds that the other tests do not have
+			t.Run(fmt.Sprint(name, "/", n), func(t *testing.T) { requireReplay(t, n, run) })
 		}
-		require.Empty(t, difference, "seed %d", n)
 	}
+}
+
+func requireReplay(t *testing.T, n uint64, run func(*raftsim.World) error) {
+	const attempts = 3
+	var difference string
+	for range attempts {
+		if difference = firstDifference(runSeed(t, n, run), runSeed(t, n, run)); difference == "" {
+			return
+		}
+		t.Log(difference)
+	}
+	require.Empty(t, difference)
 }
 
 // firstDifference shows where two traces part, with what was before.
