@@ -27,8 +27,9 @@ var ErrCorrupt = errors.New("corrupt raft log")
 
 // Log is the raft logs of a store. Safe for concurrent use; each Storage belongs to one goroutine at a time.
 type Log struct {
-	eng   *engine.Engine
-	bytes atomic.Int64
+	eng     *engine.Engine
+	bytes   atomic.Int64
+	changes atomic.Uint64
 }
 
 // New returns the logs kept in eng, which must have a write-ahead log. The caller closes eng after the last use.
@@ -36,6 +37,9 @@ func New(eng *engine.Engine) *Log { return &Log{eng: eng} }
 
 // Bytes is the approximate size of all entries that are not truncated, of the regions opened.
 func (l *Log) Bytes() int64 { return l.bytes.Load() }
+
+// Changes counts the changes of entries, terms and votes since New. Unlike Bytes, it never returns to an earlier value.
+func (l *Log) Changes() uint64 { return l.changes.Load() }
 
 // Pressure tells how far writes of the log are ahead of its engine.
 func (l *Log) Pressure() engine.Pressure { return l.eng.Pressure() }

@@ -298,6 +298,7 @@ func (s *Storage) TrimCache(index uint64, keepBytes int) {
 func (s *Storage) SetHardState(b *Batch, hs raftpb.HardState) {
 	if hs.Term != s.hard.Term || hs.Vote != s.hard.Vote {
 		b.sync = true
+		s.log.changes.Add(1)
 	}
 	s.hard = hs
 	s.putState(b)
@@ -374,9 +375,10 @@ func (s *Storage) Destroy(b *Batch) {
 	s.cache = nil
 }
 
-// addBytes keeps the sizes, never below zero.
+// addBytes records a change of entries. It keeps the sizes, never below zero.
 func (s *Storage) addBytes(n int64) {
 	n = max(n, -s.bytes)
 	s.bytes += n
 	s.log.bytes.Add(n)
+	s.log.changes.Add(1)
 }

@@ -90,7 +90,7 @@ type Member struct {
 	wake         chan struct{} // capacity 1
 
 	// These belong to Step.
-	stamped  int64 // size of the raft log at the last stamp
+	stamped  uint64 // changes of the raft log at the last stamp
 	reported time.Time
 }
 

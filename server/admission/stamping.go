@@ -29,19 +29,19 @@ func (m *Member) RequestFullClaim() {
 // Wake signals that Step should be called before StepEvery has passed.
 func (m *Member) Wake() <-chan struct{} { return m.wake }
 
-// Step writes and reports a stamp if one is due. logBytes is the size of the raft log, and safePoint the store's GC safe point.
+// Step writes and reports a stamp if one is due. logChanges is raftlog.Log.Changes, and safePoint the store's GC safe point.
 // It returns an error only if the store must stop serving, see Refused; a later Step repeats what has failed. It may hang with the
 // disk.
-func (m *Member) Step(ctx context.Context, logBytes int64, safePoint uint64) error {
+func (m *Member) Step(ctx context.Context, logChanges, safePoint uint64) error {
 	full := m.fullClaimDue.Swap(false)
 	if err := m.checkPeers(); err != nil {
 		return m.refusal(err)
 	}
-	if logBytes != m.stamped && !full {
+	if logChanges != m.stamped && !full {
 		if err := m.directory.Advance(m.d.Driver.LatestTS(), safePoint); err != nil {
 			m.log.Warn("cannot stamp the directory", "err", err)
 		}
-		m.stamped, m.reported = logBytes, time.Time{}
+		m.stamped, m.reported = logChanges, time.Time{}
 	}
 	if !full && m.d.Now().Sub(m.reported) < reportEvery {
 		return nil

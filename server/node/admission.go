@@ -95,7 +95,7 @@ func (s *Store) keepStamping(ctx context.Context) {
 		case <-s.member.Wake():
 		case <-ticker.C:
 		}
-		if refusal := s.member.Step(ctx, s.raftLog.Bytes(), s.locks.SafePoint()); refusal != nil {
+		if refusal := s.member.Step(ctx, s.raftLog.Changes(), s.locks.SafePoint()); refusal != nil {
 			s.stopRefused(refusal)
 			return
 		}

@@ -49,8 +49,8 @@ type process struct {
 // oldCopy is a copy of a store's directory.
 type oldCopy struct {
 	raftsim.Image
-	over     func() bool // reports whether the process has ended that ran at the time
-	logBytes int64
+	over       func() bool // reports whether the process has ended that ran at the time
+	logChanges uint64
 }
 
 func newDirectories(w *raftsim.World) *directories {
@@ -185,14 +185,14 @@ func (d *directories) stepAll() {
 
 func (d *directories) step(m *raftsim.Machine) {
 	p := d.processes[m.ID]
-	err := p.Step(context.Background(), m.Log.Bytes(), 0)
+	err := p.Step(context.Background(), m.Log.Changes(), 0)
 	d.check(err)
 	p.serving = err == nil
 }
 
 func (d *directories) copy(m *raftsim.Machine) {
 	d.c.w.Note("store %d: its directory is copied", m.ID)
-	d.copies[m.ID] = oldCopy{m.Copy(), m.Life(), m.Log.Bytes()}
+	d.copies[m.ID] = oldCopy{m.Copy(), m.Life(), m.Log.Changes()}
 }
 
 // requireRefusal starts a process on a directory that must not be admitted.
@@ -221,7 +221,7 @@ func (d *directories) startStale(m *raftsim.Machine) {
 			return
 		}
 	}
-	if older := ok && (old.over() || old.logBytes != m.Log.Bytes() && !d.c.lacksDriver(m.ID)); !older {
+	if older := ok && (old.over() || old.logChanges != m.Log.Changes() && !d.c.lacksDriver(m.ID)); !older {
 		old.Image = raftsim.EmptyImage()
 	}
 	current := m.PowerOff()
