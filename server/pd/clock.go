@@ -16,9 +16,9 @@ func ClockOf(now func() time.Time) Clock {
 	return Clock{Now: now, Elapsed: func() time.Duration { return now().Sub(start) }}
 }
 
-// slewDivisor sets how much slower a slewedClock runs while it is ahead: by a tenth. A faster slew would end the lead sooner, but
-// stretch the TTLs of locks more.
-const slewDivisor = 10
+// slewDivisor sets how much slower a slewedClock runs while it is ahead: by 2 %. A faster slew would end the lead sooner, but
+// stretch the TTLs of locks beyond the time for which readers wait.
+const slewDivisor = 50
 
 // slewedClock is the time of timestamps. It equals the wall clock, except that it never goes back or stops: while it is ahead, it
 // runs a little slower than the monotonic clock, until the wall clock has caught up. It follows a step forward at once, because

@@ -16,6 +16,8 @@ const (
 	// tsoWindow is how far ahead of the clock the durable bound runs. After a crash timestamps start at the bound, so a
 	// longer window saves writes and costs a longer time during which physical time stands still.
 	tsoWindow = 3 * time.Second
+	// tsoPauseMax is how far a crash and a recovery can put the stored bound ahead of a correct clock. A new oracle waits that out.
+	tsoPauseMax = tsoWindow + recoverAhead
 )
 
 // Timestamp is physical milliseconds and a counter within them, as one number: physical<<18 | logical.
@@ -55,15 +57,19 @@ func newOracle(ctx context.Context, state State, clock Clock) (*Oracle, error) {
 		return nil, err
 	}
 	o.bound = int64(bound)
-	o.resume(o.bound)
+	o.resume()
 	start := max(o.bound, o.now())
 	o.last = Timestamp(start) << logicalBits
 	return o, o.extend(ctx, start)
 }
 
-// resume continues the clock of a former oracle that has reserved or handed out the given millisecond. That can have been a window
-// ahead of its clock. Counting the window as time that has passed would take it from the TTLs of live transactions.
-func (o *Oracle) resume(reached int64) { o.clock.advanceTo(time.UnixMilli(reached).Add(-tsoWindow)) }
+// resume continues the clock of the former oracle if the stored bound shows that this machine's is behind it. The bound can have
+// been a window ahead of that clock. Counting the window as time that has passed would take it from the TTLs of live locks.
+func (o *Oracle) resume() {
+	if o.bound-o.now() > tsoPauseMax.Milliseconds() {
+		o.clock.advanceTo(time.UnixMilli(o.bound).Add(-tsoWindow))
+	}
+}
 
 // now reads the clock in milliseconds. The caller holds mu.
 func (o *Oracle) now() int64 {
@@ -121,8 +127,8 @@ func (o *Oracle) skip(used Timestamp, gap time.Duration) (skipped bool) {
 	if used <= o.last {
 		return false
 	}
-	o.resume(used.Physical())
 	o.last = Timestamp(used.Physical()+gap.Milliseconds()) << logicalBits
+	o.clock.advanceTo(time.UnixMilli(o.last.Physical()))
 	return true
 }
 

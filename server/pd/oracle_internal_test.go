@@ -51,7 +51,7 @@ func (r *oracleRig) pass(d time.Duration) time.Duration {
 	return r.physical().Sub(before)
 }
 
-// Timestamps keep nine tenths of their pace while the wall clock is behind them, and equal it again after ten times the step.
+// Timestamps keep 98 % of their pace while the wall clock is behind them, and equal it again after 50 times the step.
 func TestTimestampsSlewAfterClockIsSetBack(t *testing.T) {
 	for name, set := range map[string]func(*oracleRig){
 		"back":             func(r *oracleRig) { r.skew = -time.Minute },
@@ -60,9 +60,9 @@ func TestTimestampsSlewAfterClockIsSetBack(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := newOracleRig(t)
 			set(r)
-			require.Equal(t, 9*time.Second, r.pass(10*time.Second))
+			require.Equal(t, 49*time.Second, r.pass(50*time.Second))
 			require.Equal(t, 59*time.Second, r.oracle.lead())
-			r.pass(590 * time.Second)
+			r.pass(2950 * time.Second)
 			require.Equal(t, r.wall(), r.physical())
 			require.Equal(t, 10*time.Second, r.pass(10*time.Second))
 		})
@@ -91,7 +91,7 @@ func TestSuccessorWithLateClockKeepsPace(t *testing.T) {
 			used, _ := r.oracle.given()
 			r.state = NewMemoryState()
 			r.restart()
-			require.True(r.t, r.oracle.skip(used, recoverAhead))
+			require.True(r.t, r.oracle.skip(used, 0))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -99,10 +99,10 @@ func TestSuccessorWithLateClockKeepsPace(t *testing.T) {
 			before := r.physical()
 			r.skew = -time.Hour
 			succeed(r)
-			r.pass(20 * time.Second)
+			r.pass(50 * time.Second)
 			passed := r.physical().Sub(before)
-			require.GreaterOrEqual(t, passed, 18*time.Second-tsoWindow)
-			require.LessOrEqual(t, passed, 18*time.Second, "the window is not time that has passed")
+			require.GreaterOrEqual(t, passed, 49*time.Second-tsoWindow)
+			require.LessOrEqual(t, passed, 49*time.Second, "the window is not time that has passed")
 		})
 	}
 }
@@ -116,5 +116,14 @@ func TestCrashesDoNotPutTimestampsAhead(t *testing.T) {
 		r.physical()
 	}
 	r.pass(tsoWindow)
+	require.Equal(t, r.wall(), r.physical())
+}
+
+// With a correct clock, timestamps wait for it after a recovery, and do not stay ahead.
+func TestRecoveryDoesNotKeepTimestampsAhead(t *testing.T) {
+	r := newOracleRig(t)
+	require.NoError(t, r.oracle.saveBound(t.Context(), r.wall().Add(tsoPauseMax).UnixMilli()))
+	r.restart()
+	r.pass(tsoPauseMax)
 	require.Equal(t, r.wall(), r.physical())
 }

@@ -54,7 +54,7 @@ func (wl *workload) outliveClockStep() error {
 		}
 		return false
 	}
-	if !obtains("dying", pessimisticTTL*5/4) || w.Now()-began < pessimisticTTL {
+	if !obtains("dying", pessimisticTTL*11/10) || w.Now()-began < pessimisticTTL {
 		return fmt.Errorf("the wait for the lock of a dead client ends after %v, want about %v", w.Now()-began, pessimisticTTL)
 	}
 	if obtains("live", 3*pessimisticTTL) {
