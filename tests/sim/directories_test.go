@@ -27,6 +27,16 @@ func TestDirectories(t *testing.T) {
 	eachSeed(t, runDirectories)
 }
 
+// TestDirectoriesAfterClockSteps runs seeds whose last reads meet the lock of a dead client after the clock was set back.
+func TestDirectoriesAfterClockSteps(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	for _, n := range []uint64{65, 67} {
+		t.Run(fmt.Sprint(n), func(t *testing.T) { runSeed(t, n, runDirectories) })
+	}
+}
+
 // directories runs package admission for each store, and injects the faults.
 type directories struct {
 	c         *cluster
