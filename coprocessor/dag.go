@@ -101,6 +101,8 @@ func (r *dagRun) execute(ctx context.Context) (*coprocessor.Response, error) {
 			return nil, err
 		}
 		r.slot.free = freeBatches
+		r.e.holders.add(r.env.Memory, r.view.opts.TS)
+		defer r.e.holders.remove(r.env.Memory)
 		if err := r.checkLocks(); err != nil {
 			return nil, err
 		}
@@ -116,6 +118,7 @@ func (r *dagRun) execute(ctx context.Context) (*coprocessor.Response, error) {
 		return nil, err
 	}
 	if err != nil {
+		evaluation = r.e.holders.explain(evaluation, r.view.opts.TS, r.e.opts.Memory.Limit())
 		out.response.Error = &tipb.Error{Code: int32(evaluation.Code), Msg: evaluation.Message}
 		finished = true
 	}

@@ -78,6 +78,7 @@ type Endpoint struct {
 	slots    *slots
 	replicas *replicas // nil where there are no columns
 	quiet    unchangedRegions
+	holders  memoryHolders
 	metrics
 
 	running   atomic.Int64

@@ -3,7 +3,6 @@ package executor
 import (
 	"sync/atomic"
 
-	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/spill"
 )
@@ -16,7 +15,21 @@ type Memory struct {
 	used   atomic.Int64
 	peak   atomic.Int64
 	active atomic.Int64 // accounts that draw on this one and have something charged
+	// observer is informed when the peak first exceeds largeBytes; it may be nil.
+	observer LargeObserver
 }
+
+// LargeObserver learns that an account has grown large.
+type LargeObserver interface {
+	// NoteLarge is called at most once for each account, by any goroutine. It must not wait or use the account.
+	NoteLarge()
+}
+
+// largeBytes is more than point queries and other small statements hold.
+const largeBytes = 1 << 20
+
+// Observe sets the observer of an account that is not in use yet.
+func (m *Memory) Observe(o LargeObserver) { m.observer = o }
 
 // NewMemory makes an account of limit bytes; 0 or less is unbounded.
 func NewMemory(limit int64) *Memory { return (*Memory)(nil).Query(limit) }
@@ -44,6 +57,9 @@ func (m *Memory) Grow(n int64) error {
 	}
 	if err := m.within.Grow(n); err != nil {
 		m.charge(-n)
+		if p := m.within; p.within == nil && used > p.limit.Load() {
+			return p.exceededAlone()
+		}
 		return err
 	}
 	m.notePeak(used)
@@ -81,19 +97,16 @@ func (m *Memory) charge(n int64) (used int64) {
 func (m *Memory) notePeak(used int64) {
 	for {
 		peak := m.peak.Load()
-		if used <= peak || m.peak.CompareAndSwap(peak, used) {
+		if used <= peak {
+			return
+		}
+		if m.peak.CompareAndSwap(peak, used) {
+			if peak <= largeBytes && used > largeBytes && m.observer != nil {
+				m.observer.NoteLarge()
+			}
 			return
 		}
 	}
-}
-
-func (m *Memory) exceeded() error {
-	if m.within == nil && m.active.Load() > 0 {
-		return value.Errorf(value.CodeMemoryQuota,
-			"Your query has been cancelled due to exceeding the allowed memory limit for all queries together: %d bytes", m.limit.Load())
-	}
-	return value.Errorf(value.CodeMemoryQuota,
-		"Your query has been cancelled due to exceeding the allowed memory limit for a single SQL query: %d bytes", m.limit.Load())
 }
 
 // Overdraw charges n bytes whatever the limits say: for what is there already, and little.

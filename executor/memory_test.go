@@ -33,6 +33,19 @@ func TestMemoryOfProcess(t *testing.T) {
 	require.NoError(t, (*Memory)(nil).Query(0).Grow(1<<40))
 }
 
+// A refusal says whether the query could succeed once others have ended.
+func TestMemoryContention(t *testing.T) {
+	process := NewMemory(1000)
+	a, b := process.Query(0), process.Query(0)
+	require.NoError(t, a.Grow(600))
+	require.True(t, IsMemoryContention(b.Grow(1000)))
+	require.True(t, IsMemoryContention(b.Query(0).Grow(1000)))
+	for _, err := range []error{b.Grow(1001), b.Query(0).Grow(1001), a.Grow(401), process.Query(10).Grow(11)} {
+		require.ErrorContains(t, err, "for a single SQL query")
+		require.False(t, IsMemoryContention(err))
+	}
+}
+
 // Who has to spill depends on how many share the process's memory: with more queries smaller shares are called in.
 func TestMemoryTight(t *testing.T) {
 	process := NewMemory(64 << 10)
