@@ -34,6 +34,9 @@ func (f functions) exchangeStores() string {
 
 // Exchange implements planner.Exchanger.
 func (r reader) Exchange(ctx context.Context, opts distsql.ExchangeOptions) (planner.Exchange, error) {
+	if err := r.e.Admit(ctx); err != nil {
+		return nil, err
+	}
 	txn, err := r.e.transaction(ctx)
 	if err != nil {
 		return nil, err

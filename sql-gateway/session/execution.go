@@ -36,6 +36,8 @@ type execution struct {
 	w       *wire.Writer
 	m       *measurement
 	attempt int // starts at 1
+	// admission is Session.admission at the start of the attempt.
+	admission *admissionState
 
 	// values and types hold the statement's parameters after the first call of parameters.
 	values []datum.Datum
@@ -83,7 +85,7 @@ type execution struct {
 }
 
 func (s *Session) newExecution(ctx context.Context, st *statement, m *measurement, w *wire.Writer, attempt int) *execution {
-	e := &execution{statement: st, s: s, ctx: ctx, w: w, m: m, attempt: attempt, now: s.clock()}
+	e := &execution{statement: st, s: s, ctx: ctx, w: w, m: m, attempt: attempt, admission: s.admission, now: s.clock()}
 	e.warnings.Limit = maxWarnings
 	e.expr = expr.Context{
 		Flags:   exprFlags(st.node, s.parser.mode) | dag.FlagMySQLErrors,
@@ -102,6 +104,9 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 		e.expr.Flags, e.expr.DisabledRules = e.expr.Flags|disabled.Flags, disabled.Rules
 	}
 	e.env = executor.Env{Expr: &e.expr, Memory: s.memory(), Spill: s.srv.cfg.Spill, Workers: runtime.GOMAXPROCS(0)}
+	if e.admission != nil {
+		e.env.Memory.Observe(&e.admission.ticket)
+	}
 	e.wasm = wasm.Env{Context: ctx, Cache: s.srv.cfg.Modules, Source: s.srv.readModule, Memory: e.env.Memory}
 	m.memory.Store(e.env.Memory)
 	return e

@@ -19,6 +19,7 @@ func (e *execution) deliver(res *result) error {
 	case e.into != nil:
 		return e.assignRow(res)
 	case e.statement.rowSink != nil:
+		e.admission.markIrreversible()
 		return e.statement.rowSink(res)
 	}
 	return e.send(res)
@@ -68,11 +69,14 @@ func (e *execution) send(res *result) (err error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
+	e.admission.markIrreversible()
 	if err := e.w.Columns(res.columns); err != nil {
 		return err
 	}
 	for ; err == nil; b, err = res.rows.Next(e.ctx) {
-		if err := e.w.Rows(b); err != nil {
+		e.admission.setPaused(true)
+		err := e.w.Rows(b)
+		if e.admission.setPaused(false); err != nil {
 			return err
 		}
 	}

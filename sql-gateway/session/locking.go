@@ -23,8 +23,8 @@ func (r reader) Lock(l *planner.RowLock, rows executor.Operator) (executor.Opera
 		if len(keys) == 0 {
 			return nil
 		}
-		r.e.s.process.setWaitingForLocks(true)
-		defer r.e.s.process.setWaitingForLocks(false)
+		r.e.SetWaiting(true)
+		defer r.e.SetWaiting(false)
 		return locks.Acquire(ctx, r.e.txn.Txn, keys)
 	})
 }
@@ -35,9 +35,9 @@ func (e *execution) guard(env *dml.Env) func(context.Context, [][]byte) (map[str
 		return nil // it waits for nobody until COMMIT
 	}
 	return func(ctx context.Context, keys [][]byte) (exist map[string]bool, err error) {
-		e.s.process.setWaitingForLocks(true)
+		e.SetWaiting(true)
 		exist, err = env.Txn.Guard(ctx, keys, e.s.vars.At(sysvar.InnodbLockWaitTimeout).Seconds())
-		e.s.process.setWaitingForLocks(false)
+		e.SetWaiting(false)
 		if _, load := e.node.(*ast.LoadDataStmt); load || !e.txn.Pessimistic { // else lockRows does so
 			e.s.srv.stats.deadlocks.record(err, e.s.srv.conns)
 			err = e.s.txn.LockError(ctx, err)
@@ -96,7 +96,10 @@ func (e *execution) Restart() {
 }
 
 // SetWaiting implements record.Session: the process list shows it.
-func (e *execution) SetWaiting(waits bool) { e.s.process.setWaitingForLocks(waits) }
+func (e *execution) SetWaiting(waits bool) {
+	e.s.process.setWaitingForLocks(waits)
+	e.admission.setPaused(waits)
+}
 
 // beginLocking opens the transaction of a plan that locks rows. A statement by itself holds its locks for as long as it runs.
 func (e *execution) beginLocking() error {

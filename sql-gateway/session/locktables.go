@@ -241,6 +241,8 @@ func (t tables) checkLocks(def *schema.Table) error {
 	defer cancel()
 	s.process.setWaiting(infoschema.MetadataLockState)
 	defer s.process.setWaiting("")
+	t.e.admission.setPaused(true)
+	defer t.e.admission.setPaused(false)
 	return s.srv.catalog.AwaitTableLock(ctx, def.ID, s.id, writes)
 }
 

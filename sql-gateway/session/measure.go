@@ -27,6 +27,8 @@ type measurement struct {
 	watchPlan func(*planner.Query) error
 	// rows counts the rows returned, and affected the rows changed.
 	rows, affected uint64
+	// admission is stored here to save an allocation; see Session.admission.
+	admission admissionState
 }
 
 // start adds a statement to the process list and begins to measure it. As in MySQL, max_execution_time applies only to queries.

@@ -11,6 +11,14 @@ var (
 	runningDesc     = prometheus.NewDesc("scree_gateway_running_statements", "Number of running statements.", nil, nil)
 	memoryDesc      = prometheus.NewDesc("scree_query_memory_bytes",
 		"Memory used by query operators, and its limit.", []string{"type"}, nil)
+	queueDesc = prometheus.NewDesc("scree_query_memory_statements",
+		"Number of large statements that are waiting for memory, or have been admitted.", []string{"state"}, nil)
+	waitedDesc = prometheus.NewDesc("scree_query_memory_wait_seconds_total",
+		"Time that statements have waited for memory.", nil, nil)
+	retriesDesc = prometheus.NewDesc("scree_query_memory_retries_total",
+		"Number of times that a statement was queued again because others held the memory that it needed.", nil, nil)
+	timeoutsDesc = prometheus.NewDesc("scree_query_memory_timeouts_total",
+		"Number of statements that failed after waiting for memory for scree_memory_wait_timeout.", nil, nil)
 	uptimeDesc = prometheus.NewDesc("scree_gateway_start_time_seconds",
 		"Start time of the gateway in seconds since the Unix epoch.", nil, nil)
 )
@@ -20,7 +28,9 @@ var _ prometheus.Collector = (*Server)(nil)
 // Describe implements prometheus.Collector.
 func (s *Server) Describe(ch chan<- *prometheus.Desc) {
 	s.stats.insight.Describe(ch)
-	for _, d := range []*prometheus.Desc{connectionsDesc, runningDesc, memoryDesc, uptimeDesc} {
+	for _, d := range []*prometheus.Desc{
+		connectionsDesc, runningDesc, memoryDesc, queueDesc, waitedDesc, retriesDesc, timeoutsDesc, uptimeDesc,
+	} {
 		ch <- d
 	}
 }
@@ -36,6 +46,12 @@ func (s *Server) Collect(ch chan<- prometheus.Metric) {
 	gauge(runningDesc, float64(running))
 	gauge(memoryDesc, float64(s.cfg.Memory.Used()), "used")
 	gauge(memoryDesc, float64(s.cfg.Memory.Limit()), "limit")
+	queue := s.admission.Stats()
+	gauge(queueDesc, float64(queue.Waiting), "waiting")
+	gauge(queueDesc, float64(queue.Admitted), "admitted")
+	ch <- prometheus.MustNewConstMetric(waitedDesc, prometheus.CounterValue, queue.Waited.Seconds())
+	ch <- prometheus.MustNewConstMetric(retriesDesc, prometheus.CounterValue, float64(queue.Retries))
+	ch <- prometheus.MustNewConstMetric(timeoutsDesc, prometheus.CounterValue, float64(queue.Timeouts))
 	gauge(uptimeDesc, float64(s.stats.started.Unix()))
 }
 

@@ -55,7 +55,8 @@ func (s *Session) queryOne(ctx context.Context, text string, w *wire.Writer) err
 //	run        open the operators of a query, or apply a change
 //	finish     send the rows, commit or undo the statement, and record the outcome
 //
-// Autocommit DML that conflicts with another transaction is retried from begin.
+// Autocommit DML that conflicts with another transaction is retried from begin. So is a statement that needs memory which
+// others hold; see admission.go.
 func (s *Session) execute(ctx context.Context, st *statement, w *wire.Writer) error {
 	st, err := s.resolve(st)
 	if st.db != nil && *st.db != s.db {
@@ -72,14 +73,32 @@ func (s *Session) execute(ctx context.Context, st *statement, w *wire.Writer) er
 	if err == nil {
 		err = s.govern(ctx, st, m, h.resourceGroup)
 	}
-	again := err == nil
-	for attempt := 1; again; attempt++ {
-		h.reportWarnings()
-		e := s.newExecution(ctx, st, m, w, attempt)
-		err = e.runAttempt()
-		again = e.retry(err)
+	if err == nil {
+		err = s.runAttempts(ctx, st, m, w, h.reportWarnings)
 	}
 	return s.finish(ctx, st, m, err)
+}
+
+// runAttempts runs a statement until it succeeds or fails permanently. It calls before at the start of each attempt.
+func (s *Session) runAttempts(ctx context.Context, st *statement, m *measurement, w *wire.Writer, before func()) error {
+	outermost := s.beginAdmission(st, m)
+	if outermost {
+		defer s.endAdmission()
+	}
+	for attempt := 1; ; {
+		before()
+		e := s.newExecution(ctx, st, m, w, attempt)
+		err := e.runAttempt()
+		again := e.retry(err)
+		if again {
+			attempt++ // only conflicts count
+		} else if outermost {
+			again, err = e.retryWithMemory(err)
+		}
+		if !again {
+			return err
+		}
+	}
 }
 
 // runAttempt runs the steps that a retry repeats.
@@ -88,6 +107,8 @@ func (e *execution) runAttempt() error {
 	if err != nil {
 		return err
 	}
+	e.admission.setPaused(true) // a commit may wait for locks
+	defer e.admission.setPaused(false)
 	return e.commitAndReply(res)
 }
 
@@ -141,14 +162,7 @@ func (s *Session) runProgramStatement(ctx context.Context, st *statement, w *wir
 	if s.txn.Inner() && endsTransaction(st) {
 		return errCode(mysql.ErrCommitNotAllowedInSfOrTrg)
 	}
-	m := &measurement{begin: time.Now()}
-	for attempt := 1; ; attempt++ {
-		h.reportWarnings()
-		e := s.newExecution(ctx, st, m, w, attempt)
-		if err = e.runAttempt(); !e.retry(err) {
-			return err
-		}
-	}
+	return s.runAttempts(ctx, st, &measurement{begin: time.Now()}, w, h.reportWarnings)
 }
 
 // runInternal authorizes an internal statement as the session's user, and runs it.

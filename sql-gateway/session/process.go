@@ -154,6 +154,15 @@ func (p *process) setWaitingForLocks(waits bool) {
 	}
 }
 
+// setWaitingForMemory records whether the statement waits in the admission queue.
+func (p *process) setWaitingForMemory(waits bool) {
+	if waits {
+		p.setWaiting(memoryWaitState)
+	} else {
+		p.setWaiting("")
+	}
+}
+
 func (p *process) setDB(name string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

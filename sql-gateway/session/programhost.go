@@ -35,6 +35,7 @@ type programHost struct {
 var _ program.Host = (*programHost)(nil)
 
 func (s *Session) programHost(ctx context.Context, w *wire.Writer, outer *execution) *programHost {
+	s.admission.markIrreversible() // a program may change variables and take user-level locks
 	h := &programHost{s: s, w: w, outer: outer}
 	h.convertExec = s.newExecution(ctx, &statement{node: &ast.InsertStmt{}}, new(measurement), nil, 1)
 	h.evalExec = s.newExecution(ctx, &statement{node: &ast.DoStmt{}}, new(measurement), nil, 1)

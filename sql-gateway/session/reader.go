@@ -42,6 +42,9 @@ func (r reader) Read(ctx context.Context, req *planner.ReadRequest) (executor.Op
 		}
 		return r.readLocally(req, func(desc bool) pairIterator { return record.Read(ctx, from, req.Records, desc) })
 	}
+	if err := r.e.admitRead(ctx, req); err != nil {
+		return nil, err
+	}
 	txn, err := r.e.transaction(ctx)
 	if err != nil {
 		return nil, err
@@ -98,7 +101,7 @@ func (r reader) Find(ctx context.Context, req *planner.FindRequest) (*distsql.Fo
 func (r reader) governedRequest(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.Request {
 	dreq := r.request(txn, req)
 	if g := r.e.s.groups.running.Load(); g != nil {
-		dreq.Governor = g
+		dreq.Governor = pausingGovernor{g, r.e.admission}
 	}
 	return dreq
 }
@@ -113,6 +116,7 @@ func (r reader) request(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.Re
 		KeepOrder: req.KeepOrder, Desc: req.Desc, Few: req.Rows <= fewRows,
 		Concurrency: int(r.e.s.vars.At(sysvar.TiDBDistSQLScanConcurrency).Int),
 		Memory:      r.e.env.Memory,
+		Admission:   r.e,
 		Env:         &r.e.env,
 		Warn:        r.warn,
 		Tally:       &r.e.m.tally,

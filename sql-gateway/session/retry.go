@@ -36,12 +36,17 @@ func (e *execution) retry(err error) bool {
 	defer timer.Stop()
 	select {
 	case <-timer.C:
-		e.s.warnings = nil
-		e.restoreUserVars()
+		e.resetForRetry()
 		return true
 	case <-e.ctx.Done():
 		return false
 	}
+}
+
+// resetForRetry reverts what a failed attempt has changed in the session.
+func (e *execution) resetForRetry() {
+	e.s.warnings = nil
+	e.restoreUserVars()
 }
 
 // retryable reports whether running the whole transaction again may succeed.

@@ -26,6 +26,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"
 	"github.com/scree-db/scree/sql-gateway/cluster/resourcegroup"
+	"github.com/scree-db/scree/sql-gateway/exec/admission"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/kv/userlock"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -139,6 +140,7 @@ type Server struct {
 	caches     statementCaches
 	stats      *statementStats
 	governor   *resourcegroup.Governor
+	admission  *admission.Queue
 	tableLocks *tableLockers
 	locks      userlock.Locks
 	imports    importJobs
@@ -163,7 +165,7 @@ func NewServer(cfg Config) (*Server, error) {
 		cfg: cfg, log: cfg.Logger, client: cfg.Client, tasks: newTaskGroup(),
 		listeners: listeners{main: cfg.Listener, socket: cfg.Socket, log: cfg.Logger},
 		conns:     newConnRegistry(cfg.Logger), cluster: &membership{log: cfg.Logger},
-		splitter: newTableSplitter(cfg.Client, cfg.Logger),
+		splitter: newTableSplitter(cfg.Client, cfg.Logger), admission: admission.NewQueue(cfg.Memory),
 	}
 	var err error
 	if s.stats, err = newStatementStats(cfg); err != nil {

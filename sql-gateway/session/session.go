@@ -52,6 +52,8 @@ type Session struct {
 	temporary ddl.TemporaryTables
 	diagnostics
 	process process
+	// admission belongs to the outermost query or DML statement that is running, or is nil.
+	admission *admissionState
 
 	questions uint64            // statements so far
 	counts    map[string]uint64 // the same by type

@@ -14,6 +14,9 @@ import (
 // userLock calls a user-level lock function, such as GET_LOCK.
 func (f functions) userLock(name string, args []datum.Datum) (datum.Datum, error) {
 	s, ctx := f.e.s, f.e.ctx
+	f.e.admission.markIrreversible()
+	f.e.admission.setPaused(true)
+	defer f.e.admission.setPaused(false)
 	if name == "release_all_locks" {
 		return datum.NewInt64(int64(s.srv.locks.ReleaseAll(s.id))), nil
 	}

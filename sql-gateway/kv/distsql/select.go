@@ -54,12 +54,20 @@ type Request struct {
 	Tally *Tally
 	// Memory accounts for batches that wait to be read.
 	Memory *executor.Memory
+	// Admission is awaited once the rows turn out to be many, or Memory to be large; nil: the request never waits.
+	Admission Admission
 	// Env is for joins that a store has no room for, and so run here; nil: then they fail with executor.ErrNoRoom.
 	Env *executor.Env
 	// Governor holds the request to the limits of a resource group; nil: there are none.
 	Governor Governor
 	// Warn receives the stores' warnings, in no particular order, one call at a time.
 	Warn func([]*tipb.Error)
+}
+
+// Admission delays a statement until there is memory for it.
+type Admission interface {
+	// Admit waits until the statement may read many rows. It is safe for concurrent use.
+	Admit(ctx context.Context) error
 }
 
 // Governor slows a statement down as its resource group wants it. Safe for concurrent use.
@@ -104,11 +112,24 @@ func Select(ctx context.Context, c *kvclient.Client, req *Request) (executor.Ope
 			s.closeBroadcastParts()
 			return nil, err
 		}
+		if err := s.awaitAdmission(ctx); err != nil {
+			s.closeBroadcastParts()
+			return nil, err
+		}
 	}
 	s.ctx, s.cancel = context.WithCancel(ctx)
 	s.taken = make(chan struct{}, 1)
 	s.start(tasks)
 	return s, nil
+}
+
+// awaitAdmission waits for the request's Admission, the first time that it is called.
+func (s *selector) awaitAdmission(ctx context.Context) error {
+	if s.admitted || s.req.Admission == nil {
+		return nil
+	}
+	s.admitted = true
+	return s.req.Admission.Admit(ctx)
 }
 
 // runHere runs a task of few rows to its end before the first of them is read: what most applications do all day costs no goroutine and no
@@ -127,7 +148,7 @@ func (s *selector) runHere(ctx context.Context, t kvclient.Task) error {
 // errNotFew ends runHere.
 var errNotFew = errors.New("more rows than expected")
 
-// fewBytes is how much runHere keeps.
+// fewBytes is how much runHere keeps, and how much a statement reads or holds without admission.
 const fewBytes = 1 << 20
 
 // keep is deliver for runHere.
@@ -161,6 +182,9 @@ type selector struct {
 	// streams that the reader has still to drain, the current one first.
 	streams []*stream
 	held    int64 // bytes of the batch that the reader looks at
+	// read counts the bytes of the batches that the reader has finished. admitted is set once awaitAdmission has been called.
+	read     int64
+	admitted bool
 	// taken tells workers that wait for memory that the reader has given some back.
 	taken chan struct{}
 
@@ -406,7 +430,13 @@ func (s *selector) Fields() []*tipb.FieldType { return s.req.Fields }
 func (s *selector) Lasting() bool { return true }
 
 func (s *selector) Next(ctx context.Context) (executor.Batch, error) {
+	s.read += s.held
 	s.release()
+	if max(s.read, s.req.Memory.Peak()) > fewBytes {
+		if err := s.awaitAdmission(ctx); err != nil {
+			return executor.Batch{}, err
+		}
+	}
 	if s.req.Governor == nil {
 		return s.next(ctx)
 	}

@@ -22,6 +22,7 @@ const (
 	NetReadTimeout
 	NetWriteTimeout
 	ScreeDisabledOptimizations
+	ScreeMemoryWaitTimeout
 	SQLBigSelects
 	SQLRequirePrimaryKey
 	SQLSafeUpdates
@@ -59,6 +60,7 @@ var frequentNames = [frequentCount]string{
 	NetReadTimeout:                   "net_read_timeout",
 	NetWriteTimeout:                  "net_write_timeout",
 	ScreeDisabledOptimizations:       "scree_disabled_optimizations",
+	ScreeMemoryWaitTimeout:           "scree_memory_wait_timeout",
 	SQLBigSelects:                    "sql_big_selects",
 	SQLRequirePrimaryKey:             "sql_require_primary_key",
 	SQLSafeUpdates:                   "sql_safe_updates",

@@ -152,6 +152,7 @@ var effective = []*Definition{
 	onOff("tidb_wait_split_region_finish", "ON"),
 	number("tidb_wait_split_region_timeout", 300, 1, YearSeconds),
 	number("tidb_mem_quota_query", 2<<30, -1, maxInt63),
+	number("scree_memory_wait_timeout", 600, 0, YearSeconds),
 	onOff("tidb_opt_broadcast_join", "ON"),
 	onOff("tidb_opt_use_invisible_indexes", "OFF").only(Session),
 
