@@ -2,7 +2,7 @@ package process
 
 import (
 	"bytes"
-	"errors"
+	"database/sql"
 	"fmt"
 	"io"
 	"os"
@@ -11,81 +11,100 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
-
-	"github.com/scree-db/scree/codec/value"
 )
 
-// A process in a container of 512 MiB takes 70 % of that as its memory limit. It answers 64 groupings, joins and windows at
-// the same time, each of which would like to hold some 10 MiB: they share a quarter of the limit and put the rest into files.
-// Their answers are right, and the process never has more than the container. If nearly all overlap, the limit is too small for
-// their input batches, and some are refused; these succeed later.
+// container is the memory of a small container. A process takes 70 % of it as its memory limit.
+const container, containerConfig = 512 << 20, `memory-limit = "358MiB"`
+
+// A process in a container of 512 MiB answers 64 groupings, joins and windows at the same time, each of which would like to hold
+// some 10 MiB: they wait for their turn, share a quarter of the limit and put the rest into files. None is refused, their answers
+// are right, and the process never has more than the container.
 func TestManyLargeQueries(t *testing.T) {
-	// Not parallel: peak memory depends on the garbage collector getting enough CPU time.
+	parallel(t, heavy, 10)
 	if runtime.GOOS != "linux" {
 		t.Skip("reads /proc")
 	}
-	const container, queries, rows = 512 << 20, 64, 1 << 15
-	dir := t.TempDir()
-	config := filepath.Join(dir, "scree.toml")
-	require.NoError(t, os.WriteFile(config, []byte(`memory-limit = "358MiB"`), 0o600))
-	p := start(t, filepath.Join(dir, "data"), "--config", config, "--port-offset", freeOffset(t))
+	p := start(t, t.TempDir(), "--config", tempFile(t, "scree.toml", containerConfig), "--port-offset", freeOffset(t))
 	db := p.open(t)
-	mustExec(t, db, "CREATE TABLE big (id INT PRIMARY KEY, k VARCHAR(100), v INT)",
-		"INSERT INTO big VALUES (0, CONCAT(REPEAT('k', 80), '0'), 0)")
-	for n := 1; n < rows; n *= 2 {
-		mustExec(t, db, fmt.Sprintf("INSERT INTO big SELECT id + %d, CONCAT(REPEAT('k', 80), id + %d), (id + %d) %% 1000 FROM big", n, n, n))
-	}
-	statements := []string{
-		"SELECT COUNT(*), SUM(n), SUM(s) FROM (SELECT k, COUNT(*) n, SUM(v) s FROM big GROUP BY k) x",
+	fillBig(t, db)
+	requireAnswers(t, db, 64, grouping,
 		"SELECT COUNT(*), COUNT(*), SUM(b.v) FROM big a JOIN big b ON a.k = b.k WHERE LENGTH(a.k) + LENGTH(b.k) > 0",
-		"SELECT COUNT(*), MAX(r), SUM(v) FROM (SELECT v, ROW_NUMBER() OVER (ORDER BY k) r FROM big) x",
-	}
-	sum := 0
-	for i := range rows {
-		sum += i % 1000
-	}
-	check := func(stmt string) error {
-		var n, m, s int
-		if err := db.QueryRow(stmt).Scan(&n, &m, &s); err != nil {
-			return fmt.Errorf("%s: %w", stmt, err)
-		}
-		if n != rows || m != rows || s != sum {
-			return fmt.Errorf("%s: %d, %d, %d", stmt, n, m, s)
-		}
-		return nil
-	}
-	var group errgroup.Group
-	refused := make(chan string, queries)
-	for i := range queries {
-		group.Go(func() error {
-			stmt := statements[i%len(statements)]
-			err := check(stmt)
-			if e := new(mysql.MySQLError); errors.As(err, &e) && e.Number == value.CodeMemoryQuota {
-				refused <- stmt
-				return nil
-			}
-			return err
-		})
-	}
-	require.NoError(t, group.Wait())
-	close(refused)
-	require.Less(t, len(refused), queries/2)
-	for stmt := range refused {
-		require.NoError(t, check(stmt))
-	}
+		"SELECT COUNT(*), MAX(r), SUM(v) FROM (SELECT v, ROW_NUMBER() OVER (ORDER BY k) r FROM big) x")
 	peak := peakMemory(t, p.cmd.Process.Pid)
 	t.Logf("peak of %d MiB", peak>>20)
 	require.Less(t, peak, int64(container))
 }
 
-// A process keeps within its memory limit while it takes many rows, analyzes them, and groups and joins them: what is written, read and computed
-// shares the limit.
+// Groupings all succeed although the store has memory for only a few at a time. The gateway, in another process, has plenty.
+func TestQueriesWaitForStoreMemory(t *testing.T) {
+	parallel(t, heavy, 10)
+	offset := freeOffset(t)
+	pd := startRole(t, "pd", t.TempDir(), "--port-offset", offset)
+	config := tempFile(t, "scree.toml", `query-memory-limit = "4MiB"`)
+	startRole(t, "store", t.TempDir(), "--pd", pd.pd, "--config", config, "--port-offset", offset)
+	db := startRole(t, "gateway", t.TempDir(), "--pd", pd.pd, "--port-offset", offset).open(t)
+	fillBig(t, db)
+	requireAnswers(t, db, 24, grouping)
+}
+
+const (
+	bigRows  = 1 << 15
+	grouping = "SELECT COUNT(*), SUM(n), SUM(s) FROM (SELECT k, COUNT(*) n, SUM(v) s FROM big GROUP BY k) x"
+)
+
+func fillBig(t *testing.T, db *sql.DB) {
+	mustExec(t, db, "CREATE TABLE big (id INT PRIMARY KEY, k VARCHAR(100), v INT)",
+		"INSERT INTO big VALUES (0, CONCAT(REPEAT('k', 80), '0'), 0)")
+	for n := 1; n < bigRows; n *= 2 {
+		const double = "INSERT INTO big SELECT id + %[1]d, CONCAT(REPEAT('k', 80), id + %[1]d), (id + %[1]d) %% 1000 FROM big"
+		mustExec(t, db, fmt.Sprintf(double, n))
+	}
+}
+
+// requireAnswers starts so many queries at once. Each must return the number of rows of big twice, and the sum of v.
+func requireAnswers(t *testing.T, db *sql.DB, queries int, statements ...string) {
+	sum := 0
+	for i := range bigRows {
+		sum += i % 1000
+	}
+	barrier, err := db.Conn(t.Context())
+	require.NoError(t, err)
+	defer barrier.Close()
+	_, err = barrier.ExecContext(t.Context(), "LOCK TABLES big WRITE")
+	require.NoError(t, err)
+	var group errgroup.Group
+	for i := range queries {
+		group.Go(func() error {
+			stmt := statements[i%len(statements)]
+			var n, m, s int
+			if err := db.QueryRow(stmt).Scan(&n, &m, &s); err != nil {
+				return fmt.Errorf("%s: %w", stmt, err)
+			}
+			if n != bigRows || m != bigRows || s != sum {
+				return fmt.Errorf("%s: %d, %d, %d", stmt, n, m, s)
+			}
+			return nil
+		})
+	}
+	require.Eventually(t, func() bool {
+		const count = "SELECT COUNT(*) FROM information_schema.processlist WHERE state = 'Waiting for table metadata lock'"
+		var waiting int
+		return db.QueryRow(count).Scan(&waiting) == nil && waiting == queries
+	}, patience, 20*time.Millisecond)
+	_, err = barrier.ExecContext(t.Context(), "UNLOCK TABLES")
+	require.NoError(t, err)
+	require.NoError(t, group.Wait())
+}
+
+// A process keeps within its memory limit while it takes many rows, analyzes them, and groups and joins them: what is written, read
+// and computed shares the limit.
 func TestMemoryLimit(t *testing.T) {
-	// Not parallel, like TestManyLargeQueries.
+	parallel(t, heavy, 20)
 	if runtime.GOOS != "linux" {
 		t.Skip("reads /proc")
 	}
@@ -95,7 +114,8 @@ func TestMemoryLimit(t *testing.T) {
 	require.NoError(t, os.WriteFile(config, []byte(`memory-limit = "320MiB"`), 0o600))
 	p := start(t, filepath.Join(dir, "data"), "--config", config, "--port-offset", freeOffset(t))
 	db := p.open(t)
-	mustExec(t, db, "CREATE TABLE long_rows (id INT PRIMARY KEY, k VARCHAR(300))", "INSERT INTO long_rows VALUES (0, CONCAT(REPEAT('k', 250), '0'))")
+	mustExec(t, db, "CREATE TABLE long_rows (id INT PRIMARY KEY, k VARCHAR(300))",
+		"INSERT INTO long_rows VALUES (0, CONCAT(REPEAT('k', 250), '0'))")
 	for n := 1; n < rows; n += min(n, step) {
 		mustExec(t, db, fmt.Sprintf("INSERT INTO long_rows SELECT id + %d, CONCAT(REPEAT('k', 250), id + %d) FROM long_rows WHERE id < %d", n, n, step))
 	}
@@ -113,7 +133,7 @@ func TestMemoryLimit(t *testing.T) {
 // Statements that write more rows than fit in memory keep within the limit: a load with unordered keys and indexes,
 // CREATE TABLE ... SELECT and INSERT ... SELECT.
 func TestLoadsKeepToMemoryLimit(t *testing.T) {
-	// Not parallel, like TestManyLargeQueries.
+	parallel(t, heavy, 10)
 	if runtime.GOOS != "linux" || testing.Short() {
 		t.Skip("reads /proc, and fills large tables")
 	}
