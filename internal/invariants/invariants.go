@@ -1,7 +1,7 @@
 // Package invariants supports assertions that are too expensive for production. Guard each of them with Enabled.
 //
-// The switch is read at run time, so that tests and the binary share their compiled packages. Pebble's own assertions need the build
-// tag "invariants", see `make pebble-invariants`.
+// The switch is read at run time, so that tests and the binary share their compiled packages. Pebble's own assertions need the
+// build tag "invariants", see `make pebble-invariants`.
 package invariants
 
 import (
@@ -19,7 +19,7 @@ const Variable = "SCREE_INVARIANTS"
 var Enabled = enabled(os.Getenv(Variable), testing.Testing(), os.Args)
 
 func enabled(variable string, test bool, args []string) bool {
-	benchmarks := slices.ContainsFunc(args, func(arg string) bool { return arg == "-test.bench" || strings.HasPrefix(arg, "-test.bench=") })
+	benchmarks := slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg+"=", "-test.bench=") })
 	return variable == "1" || test && !benchmarks
 }
 

@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/scree-db/scree/tests/ports"
 )
 
 // topology is the set of processes of a deployment. It implements flag.Value.
@@ -56,7 +58,7 @@ type deployment struct {
 func newDeployment(o *options, t topology, parent string, storeArgs ...string) (*deployment, error) {
 	offset, err := o.portOffset, error(nil)
 	if offset == 0 {
-		offset, err = freeOffset()
+		offset, err = ports.ProcessOffset()
 	}
 	if err != nil {
 		return nil, err
@@ -68,7 +70,7 @@ func newDeployment(o *options, t topology, parent string, storeArgs ...string) (
 	member := func(role, name string, offset int, more ...string) *process {
 		data := filepath.Join(dir, name)
 		args := []string{role, "--data-dir", data, "--port-offset", strconv.Itoa(offset)}
-		return &process{label: name, binary: o.scree, logFile: data + ".log", env: []string{"TZ=" + serverZone},
+		return &process{label: name, binary: o.scree, env: []string{"TZ=" + serverZone},
 			args: slices.Concat(args, o.analytics.configArgs(), more)}
 	}
 	d := &deployment{dir: dir, offset: offset}
@@ -127,26 +129,23 @@ func (d *deployment) stop() error {
 // kill ends all running processes with SIGKILL.
 func (d *deployment) kill() error { return killAll(d.processes()) }
 
-func killAll(processes []*process) error {
-	started := slices.DeleteFunc(slices.Clone(processes),
-		func(p *process) bool { return p.ended == nil || p.cmd.Process == nil })
-	for _, p := range started {
-		if err := p.cmd.Process.Kill(); err != nil && !errors.Is(err, os.ErrProcessDone) {
-			return err
-		}
+func killAll(processes []*process) (err error) {
+	started := slices.DeleteFunc(slices.Clone(processes), func(p *process) bool { return p.running == nil })
+	for _, p := range started { // all at once, so that none reacts to the end of another
+		err = errors.Join(err, p.running.Signal(os.Kill))
 	}
 	for _, p := range started {
-		<-p.ended
+		err = errors.Join(err, p.running.Kill())
 	}
-	return nil
+	return err
 }
 
 // crashed returns an error for each process that has ended.
 func (d *deployment) crashed() (err error) {
 	for _, p := range d.processes() {
 		select {
-		case <-p.ended:
-			err = errors.Join(err, fmt.Errorf("%s has ended (%v): %s", p.name(), p.cmd.ProcessState, p.lastWords()))
+		case <-p.exited():
+			err = errors.Join(err, fmt.Errorf("%s has ended: %s", p.name(), p.lastWords()))
 		default:
 		}
 	}

@@ -4,19 +4,18 @@ import (
 	"bytes"
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
 	"os/user"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
+
+	"github.com/scree-db/scree/tests/launch"
+	"github.com/scree-db/scree/tests/ports"
 )
 
 // server is a MySQL-speaking server that the benchmark starts and stops, on loopback ports that were free.
@@ -38,21 +37,18 @@ type server interface {
 type process struct {
 	label   string
 	mysql   int
-	cmd     *exec.Cmd
 	args    []string
 	env     []string // added to the environment
 	binary  string
 	prepare func() error
-	logFile string
-	ended   chan struct{} // closed after the process's end; err is set before
-	err     error
+	running *launch.Process // nil before the first start
 }
 
 func (p *process) name() string { return p.label }
-func (p *process) pid() int     { return p.cmd.Process.Pid }
+func (p *process) pid() int     { return p.running.Pid() }
 func (p *process) port() int    { return p.mysql }
 
-func (p *process) exited() <-chan struct{} { return p.ended }
+func (p *process) exited() <-chan struct{} { return p.running.Exited() }
 
 func (p *process) cpu() (time.Duration, error) { return totalCPU([]*process{p}) }
 
@@ -67,89 +63,38 @@ func pidsOf(processes []*process) (pids []int) {
 	return pids
 }
 
-func (p *process) lastWords() string {
-	text, err := os.ReadFile(p.logFile)
-	if err != nil {
-		return err.Error()
-	}
-	return string(tail(text))
-}
+func (p *process) lastWords() string { return p.running.Report() }
 
 func (p *process) dsn() string {
 	return fmt.Sprintf("root@tcp(127.0.0.1:%d)/?multiStatements=true", p.mysql)
 }
 
-func (p *process) start() error {
+func (p *process) start() (err error) {
 	if p.prepare != nil {
 		if err := p.prepare(); err != nil {
 			return err
 		}
 	}
-	out, err := os.Create(p.logFile)
-	if err != nil {
-		return err
-	}
-	defer out.Close()
-	p.cmd = exec.Command(p.binary, p.args...)
-	p.cmd.Stdout, p.cmd.Stderr = out, out
-	p.cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GOGC=") }) // it may be meant for compilers
-	p.cmd.Env = append(p.cmd.Env, p.env...)
-	if err := p.cmd.Start(); err != nil {
-		return err
-	}
-	p.ended = make(chan struct{})
-	go func() {
-		p.err = p.cmd.Wait()
-		close(p.ended)
-	}()
-	return nil
+	cmd := exec.Command(p.binary, p.args...)
+	cmd.Env = append(os.Environ(), p.env...)
+	p.running, err = launch.Start(cmd)
+	return err
 }
 
-func (p *process) stop() error {
-	if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
-		return err
-	}
-	<-p.ended
-	return p.err
-}
+func (p *process) stop() error { return p.running.Stop() }
 
 // newScree is a playground; its ports are the default ones moved to where all of them are free. more are further arguments.
 func newScree(binary, dir string, more ...string) (*process, error) {
-	offset, err := freeOffset()
+	offset, err := ports.ProcessOffset()
 	if err != nil {
 		return nil, err
 	}
-	return &process{label: "Scree", mysql: mysqlPort + offset, binary: binary, logFile: dir + ".log",
+	return &process{label: "Scree", mysql: mysqlPort + offset, binary: binary,
 		args: append([]string{"playground", "--data-dir", dir, "--port-offset", strconv.Itoa(offset)}, more...)}, nil
 }
 
-// mysqlPort is a playground's own, and screePorts are all of a cluster with maxStores stores.
+// mysqlPort is a playground's own.
 const mysqlPort = 4000
-
-var screePorts = []int{
-	2379, 2380, mysqlPort, 8815, 10080, 12321, 20160, 20161, 20162, 20163, 20164, 20165, 20180, 20181, 20182, 20183, 20184, 20185,
-}
-
-// freeOffset looks for a --port-offset from a random one on, as other benchmarks may look at the same time.
-func freeOffset() (int, error) {
-	const from, step, most = 1000, 50, 230 // below the ephemeral ports, which could be taken while a server restarts
-	first := rand.N(most)
-	for i := range most {
-		offset := from + (first+i)%most*step
-		if !slices.ContainsFunc(screePorts, func(port int) bool { return !isFree(port + offset) }) {
-			return offset, nil
-		}
-	}
-	return 0, errors.New("no port offset is free on 127.0.0.1")
-}
-
-func isFree(port int) bool {
-	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
-	if err != nil {
-		return false
-	}
-	return l.Close() == nil
-}
 
 // newMariaDB is a throwaway MariaDB with full durability, or nil if there is none.
 func newMariaDB(binary, dir string, port int) *process {
@@ -160,7 +105,7 @@ func newMariaDB(binary, dir string, port int) *process {
 	if err != nil {
 		return nil
 	}
-	p := &process{label: "MariaDB", mysql: port, binary: binary, logFile: dir + ".log", args: []string{
+	p := &process{label: "MariaDB", mysql: port, binary: binary, args: []string{
 		"--no-defaults", "--user=" + account.Username, "--datadir=" + dir, "--socket=" + filepath.Join(dir, "s.sock"),
 		"--port=" + strconv.Itoa(port), "--bind-address=127.0.0.1", "--local-infile=1", "--max-connections=1000",
 		"--innodb-buffer-pool-size=4G", "--innodb-flush-log-at-trx-commit=1", "--innodb-log-file-size=1G",

@@ -2,13 +2,10 @@
 package client
 
 import (
-	"os"
 	"testing"
 
 	"github.com/scree-db/scree/tests/clientsuite"
 )
-
-func TestMain(m *testing.M) { os.Exit(clientsuite.Main(m)) }
 
 var version = clientsuite.Version{
 	Reverse: func(txn *clientsuite.Txn, upper, _ []byte) (clientsuite.Iterator, error) {

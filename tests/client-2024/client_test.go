@@ -2,7 +2,6 @@
 package client
 
 import (
-	"os"
 	"testing"
 
 	"github.com/tikv/client-go/v2/tikv"
@@ -10,8 +9,6 @@ import (
 
 	"github.com/scree-db/scree/tests/clientsuite"
 )
-
-func TestMain(m *testing.M) { os.Exit(clientsuite.Main(m)) }
 
 var version = clientsuite.Version{
 	Reverse: func(txn *clientsuite.Txn, upper, lower []byte) (clientsuite.Iterator, error) {

@@ -2,7 +2,6 @@ package clientsuite
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
@@ -12,6 +11,8 @@ import (
 	"github.com/tikv/client-go/v2/rawkv"
 	"github.com/tikv/client-go/v2/txnkv"
 	"github.com/tikv/client-go/v2/util"
+
+	"github.com/scree-db/scree/tests/clientsuite/launch"
 )
 
 // RunTTL tests a cluster of raw keys that may expire, with clients that call themselves V1 and V1TTL.
@@ -153,7 +154,7 @@ func (s *suite) backup(t *testing.T, config string) {
 	s.put(t, "kept", "1")
 	require.NoError(t, s.raw.PutWithTTL(ctx, []byte("kept"), []byte("2"), 1000))
 	place := filepath.Join(t.TempDir(), "backup")
-	out, err := exec.Command(scree(t), "backup", place, "--pd", s.cluster.PD).CombinedOutput()
+	out, err := launch.Command(launch.Scree(t), "backup", place, "--pd", s.cluster.PD).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	restored := connect(t, s.Version, Start(t, "--config", config, "--stores", "1", "--restore", place), s.api, s.keyspace)
 	require.Equal(t, "1", restored.get(t, "kept"))

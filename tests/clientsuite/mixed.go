@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/clientsuite/launch"
 )
 
 // peer is a process with Scree's own transaction client (tests/kvpeer).
@@ -23,7 +25,7 @@ type peer struct {
 // peer starts one. The test's end ends it.
 func (s *suite) peer(t *testing.T) *peer {
 	t.Helper()
-	p := &peer{cmd: exec.Command(program(t, "kvpeer", "./tests/kvpeer"), s.cluster.PD)}
+	p := &peer{cmd: exec.Command(launch.Program(t, "./tests/kvpeer"), s.cluster.PD)}
 	var err error
 	p.in, err = p.cmd.StdinPipe()
 	require.NoError(t, err)

@@ -12,7 +12,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 
@@ -22,10 +21,9 @@ import (
 )
 
 var (
-	binary = flag.String("scree", os.Getenv("SCREE_BIN"), "the binary under test (default: built from this tree)")
-	first  = flag.Uint64("first", 1, "the first seed")
-	seeds  = flag.Uint64("seeds", 2, "the number of seeds")
-	steps  = flag.Int("steps", 40, "statements or transactions between two comparisons")
+	first = flag.Uint64("first", 1, "the first seed")
+	seeds = flag.Uint64("seeds", 2, "the number of seeds")
+	steps = flag.Int("steps", 40, "statements or transactions between two comparisons")
 )
 
 // rounds is the number of comparisons for each seed and way of copying.
@@ -34,14 +32,6 @@ const rounds = 3
 func TestCopies(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
-	}
-	if *binary == "" {
-		*binary = filepath.Join(t.TempDir(), "scree")
-		t.Cleanup(func() { *binary = "" })
-		build := exec.Command("go", "build", "-trimpath", "-ldflags=-w", "-o", *binary, "../../cmd/scree")
-		build.Env = append(os.Environ(), "CGO_ENABLED=0")
-		out, err := build.CombinedOutput()
-		require.NoError(t, err, string(out))
 	}
 	t.Run("MariaDB", func(t *testing.T) {
 		t.Parallel()

@@ -2,10 +2,11 @@ package copies
 
 import (
 	"net"
-	"os/exec"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/launch"
 )
 
 // channelWarnings returns the warnings of the cluster's channel.
@@ -67,7 +68,7 @@ func testDanglingKey(t *testing.T, peer, cluster *server) {
 	require.NoError(t, err)
 	for _, mode := range []string{"--once", "--verify"} {
 		source := "mysql://root@" + peer.addr + "/" + w.database
-		out, err := exec.CommandContext(t.Context(), *binary, "import", "--port", port, "--no-users", mode, source).CombinedOutput()
+		out, err := launch.CommandContext(t.Context(), launch.Scree(t), "import", "--port", port, "--no-users", mode, source).CombinedOutput()
 		require.Error(t, err, mode)
 		require.Contains(t, string(out), "foreign key k refers to copies_0.users, which is no table at the source", mode)
 	}

@@ -1,20 +1,16 @@
 package copies
 
 import (
-	"bufio"
 	"context"
 	"database/sql"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/tests/launch"
 	"github.com/scree-db/scree/tests/mariadbtest"
 	"github.com/scree-db/scree/tests/ports"
 )
@@ -51,42 +47,12 @@ func connect(t *testing.T, kind serverKind, addr string) *server {
 
 // startScree starts a playground in a time zone. It is killed when the test ends.
 func startScree(t *testing.T, zone string, flags ...string) *server {
-	offset := ports.Offset(t)
-	logPath := filepath.Join(t.ArtifactDir(), "scree.log")
-	log, err := os.Create(logPath)
-	require.NoError(t, err)
-	defer log.Close()
-	args := []string{"playground", "--data-dir", t.TempDir(), "--port-offset", fmt.Sprint(offset)}
-	cmd := exec.Command(*binary, append(args, flags...)...)
-	cmd.Env, cmd.Stderr = append(os.Environ(), "TZ="+zone), log
-	out, err := cmd.StdoutPipe()
-	require.NoError(t, err)
-	require.NoError(t, cmd.Start())
-	ready := make(chan bool, 2)
-	go func() {
-		for lines := bufio.NewScanner(out); lines.Scan(); {
-			if strings.HasPrefix(lines.Text(), "ready in") {
-				ready <- true
-			}
-		}
-		close(ready)
-	}()
-	t.Cleanup(func() {
-		assert.NoError(t, cmd.Process.Kill())
-		assert.Error(t, cmd.Wait()) // it was killed
-	})
-	select {
-	case ok := <-ready:
-		if !ok {
-			text, err := os.ReadFile(logPath)
-			require.NoError(t, err)
-			t.Fatalf("scree ended before it was ready:\n%s", text)
-		}
-	case <-time.After(timeout):
-		t.Fatal("scree is not ready")
-	}
-	s := connect(t, scree, fmt.Sprint("127.0.0.1:", 4000+offset))
-	s.pd = fmt.Sprint("127.0.0.1:", 2379+offset)
+	args := []string{"playground", "--data-dir", t.TempDir(), "--port-offset", fmt.Sprint(ports.Offset(t))}
+	cmd := launch.Command(launch.Scree(t), append(args, flags...)...)
+	cmd.Env = append(cmd.Env, "TZ="+zone)
+	_, endpoints := launch.Serve(t, cmd)
+	s := connect(t, scree, endpoints.MySQL)
+	s.pd = endpoints.PD
 	require.NotEqual(t, "0", s.records(t, "SELECT TIMESTAMPDIFF(MINUTE, UTC_TIMESTAMP(), NOW()) AS n")[0]["n"], "Scree runs in UTC")
 	return s
 }
@@ -96,8 +62,8 @@ func command(t *testing.T, args ...string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, *binary, args...)
-	cmd.Env = append(os.Environ(), "TZ="+otherZone)
+	cmd := launch.CommandContext(ctx, launch.Scree(t), args...)
+	cmd.Env = append(cmd.Env, "TZ="+otherZone)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("scree %s: %v\n%s", strings.Join(args, " "), err, out)
 	}

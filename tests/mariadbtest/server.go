@@ -13,6 +13,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/tests/launch"
 	"github.com/scree-db/scree/tests/ports"
 )
 
@@ -34,14 +35,9 @@ func Start(t *testing.T, options ...string) string {
 	addr := ports.Addr(t)
 	_, port, err := net.SplitHostPort(addr)
 	require.NoError(t, err)
-	cmd := exec.Command("mariadbd", append([]string{"--no-defaults", "--user=" + me.Username, "--datadir=" + data,
+	launch.Run(t, exec.Command("mariadbd", append([]string{"--no-defaults", "--user=" + me.Username, "--datadir=" + data,
 		"--bind-address=127.0.0.1", "--port=" + port,
-		"--socket=" + socket, "--innodb-flush-log-at-trx-commit=0", "--innodb-buffer-pool-size=32M"}, options...)...)
-	require.NoError(t, cmd.Start())
-	t.Cleanup(func() {
-		require.NoError(t, cmd.Process.Kill())
-		require.Error(t, cmd.Wait()) // it was killed
-	})
+		"--socket=" + socket, "--innodb-flush-log-at-trx-commit=0", "--innodb-buffer-pool-size=32M"}, options...)...))
 	return addr
 }
 

@@ -3,8 +3,11 @@
 package ports
 
 import (
+	"errors"
+	"io"
 	"net"
 	"strconv"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -19,25 +22,52 @@ const (
 	firstLock = 31000
 )
 
-// defaultPorts are the ports of a cluster without an offset.
-var defaultPorts = []int{2379, 2380, 4000, 8815, 10080, 12321, 20160, 20161, 20162, 20180, 20181, 20182}
+// defaultPorts are the ports of a cluster of up to six stores without an offset.
+var defaultPorts = []int{
+	2379, 2380, 4000, 8815, 10080, 12321, 20160, 20161, 20162, 20163, 20164, 20165, 20180, 20181, 20182, 20183, 20184, 20185,
+}
 
-// Offset reserves a --port-offset for one cluster until the test ends.
-func Offset(t testing.TB) int {
-	t.Helper()
-	for slot := range slots {
+// reserve reserves the first free slot from first on, until the reservation is closed.
+func reserve(first int) (offset int, reservation io.Closer, err error) {
+	for slot := first; slot < slots; slot++ {
 		lock := listen(firstLock + slot)
 		if lock == nil {
 			continue
 		}
 		if offset := slot * perSlot; free(offset) {
-			t.Cleanup(func() { require.NoError(t, lock.Close()) })
-			return offset
+			return offset, lock, nil
 		}
-		require.NoError(t, lock.Close())
+		if err := lock.Close(); err != nil {
+			return 0, nil, err
+		}
 	}
-	require.FailNow(t, "no ports are free")
-	return 0
+	return 0, nil, errors.New("no port offset is free on 127.0.0.1")
+}
+
+// Offset reserves a --port-offset for one cluster until the test ends.
+func Offset(t testing.TB) int {
+	t.Helper()
+	return offsetFrom(t, 0)
+}
+
+func offsetFrom(t testing.TB, first int) int {
+	t.Helper()
+	offset, reservation, err := reserve(first)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, reservation.Close()) })
+	return offset
+}
+
+// held keeps the reservations of ProcessOffset from being closed by the garbage collector.
+var held sync.Map
+
+// ProcessOffset reserves a --port-offset for one cluster until the process ends.
+func ProcessOffset() (int, error) {
+	offset, reservation, err := reserve(0)
+	if err == nil {
+		held.Store(offset, reservation)
+	}
+	return offset, err
 }
 
 // Addr reserves an address for one server until the test ends.

@@ -24,12 +24,9 @@ func TestOffset(t *testing.T) {
 	require.False(t, free(l.Addr().(*net.TCPAddr).Port-4000))
 }
 
+// The test uses the last slots, for which other test processes do not compete.
 func TestOffsetIsReleasedAfterTest(t *testing.T) {
 	var first int
-	t.Run("first", func(t *testing.T) { first = Offset(t) })
-	lock := listen(firstLock + first/perSlot)
-	if lock == nil {
-		t.Skip("another test process has taken it")
-	}
-	require.NoError(t, lock.Close())
+	t.Run("first", func(t *testing.T) { first = offsetFrom(t, slots-5) })
+	require.Equal(t, first, offsetFrom(t, slots-5))
 }

@@ -3,7 +3,6 @@ package process
 import (
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -12,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
+	"github.com/scree-db/scree/tests/launch"
 )
 
 // An encrypted backup is restored into a playground, whose statements obey the configured S3 endpoints.
@@ -49,7 +49,7 @@ func TestS3UsesProxy(t *testing.T) {
 	})
 	// Loopback addresses bypass proxies. 0.0.0.0 does not, but a direct connection to it would also end at the server.
 	location := strings.Replace(server.URL("bucket"), "127.0.0.1", "0.0.0.0", 1)
-	cmd := exec.CommandContext(t.Context(), binary, "backup", "verify", location)
+	cmd := launch.CommandContext(t.Context(), launch.Scree(t), "backup", "verify", location)
 	cmd.Env = []string{"HTTP_PROXY=" + server.Endpoint(), "HOME=" + t.TempDir()}
 	out, err := cmd.CombinedOutput()
 	require.Error(t, err)

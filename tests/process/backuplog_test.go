@@ -45,7 +45,7 @@ func TestRestoreToAnyTime(t *testing.T) {
 	from, to := runMixedChanges(t, db)
 	require.NotZero(t, stop())
 	points := randomRestorePoints(t, db, from, to, envInt(t, "RESTORES", 2))
-	require.Equal(t, 0, log.stop(t), log.stderr.String())
+	require.Equal(t, 0, log.stop(t), log.Stderr())
 	mustExec(t, db, "SET GLOBAL max_connections = 78")
 	out, stderr, code := scree(t, "backup", "log", location, "--pd", p.pd, "--once")
 	require.Zero(t, code, stderr)
@@ -89,8 +89,8 @@ func awaitLog(t *testing.T, server *objectstoretest.Server, log *process) {
 	for begin := time.Now(); !slices.ContainsFunc(server.Objects(), begun); time.Sleep(10 * time.Millisecond) {
 		require.Less(t, time.Since(begin), patience)
 		select {
-		case <-log.exited:
-			require.FailNow(t, "the log backup exited early", log.stderr.String())
+		case <-log.Exited():
+			require.FailNow(t, "the log backup exited early", log.Stderr())
 		default:
 		}
 	}

@@ -26,13 +26,13 @@ func TestStopAndStartAgain(t *testing.T) {
 	_, stderr, code := scree(t, "playground", "--data-dir", dir, "--port-offset", freeOffset(t))
 	require.NotZero(t, code)
 	require.Contains(t, stderr, dir)
-	require.Contains(t, stderr, fmt.Sprintf("in use by process %d", first.cmd.Process.Pid))
+	require.Contains(t, stderr, fmt.Sprintf("in use by process %d", first.Pid()))
 	_, stderr, code = scree(t, "playground", "--data-dir", t.TempDir(), "--port-offset", offset)
 	require.NotZero(t, code)
 	require.Contains(t, stderr, "address already in use")
 
-	require.Equal(t, 0, first.stop(t), first.stderr.String())
-	require.Empty(t, first.stderr.String(), "an orderly end has nothing to complain about")
+	require.Equal(t, 0, first.stop(t), first.Stderr())
+	require.Empty(t, first.Stderr(), "an orderly end has nothing to complain about")
 
 	second := start(t, dir, "--port-offset", offset)
 	rows := queryShell(t, second, "SELECT * FROM test.t ORDER BY a")

@@ -3,6 +3,7 @@ package process
 import (
 	"database/sql"
 	"errors"
+	"fmt"
 	"math/rand"
 	"os"
 	"os/exec"
@@ -22,13 +23,19 @@ type disk struct{ dir string }
 
 const diskBytes = 512 << 20
 
+// mounted has the directories of all disks as its keys.
+var mounted sync.Map
+
 // mountDisk makes a file system in a file and mounts it at dir, which it creates. That takes root and loop devices; without them
-// it returns nil, and the test says so.
+// it returns nil, and reports a skipped subtest.
 func mountDisk(t *testing.T, dir string) *disk {
 	t.Helper()
-	if os.Getuid() != 0 {
-		t.Log("no disk faults: mounting takes root")
+	skip := func(reason string) *disk {
+		t.Run("disk faults", func(t *testing.T) { t.Skip(reason) })
 		return nil
+	}
+	if os.Getuid() != 0 {
+		return skip("mounting takes root")
 	}
 	image := filepath.Join(t.TempDir(), "disk")
 	f, err := os.Create(image)
@@ -38,12 +45,12 @@ func mountDisk(t *testing.T, dir string) *disk {
 	require.NoError(t, os.MkdirAll(dir, 0o755))
 	for _, command := range [][]string{{"mkfs.ext4", "-q", "-F", "-m", "0", image}, {"mount", "-o", "loop", image, dir}} {
 		if out, err := exec.Command(command[0], command[1:]...).CombinedOutput(); err != nil {
-			t.Logf("no disk faults: %v: %v %s", command, err, out)
-			return nil
+			return skip(fmt.Sprintf("%s: %v %s", command[0], err, out))
 		}
 	}
 	// Lazily, as a process that does not end keeps it busy.
 	t.Cleanup(func() { require.NoError(t, syscall.Unmount(dir, syscall.MNT_DETACH)) })
+	mounted.Store(dir, nil)
 	return &disk{dir}
 }
 

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/launch"
 )
 
 // codeBlock is the one code block of a language in a page.
@@ -47,7 +49,7 @@ func TestDAGPage(t *testing.T) {
 
 	program := filepath.Join(t.TempDir(), "main.go")
 	require.NoError(t, os.WriteFile(program, []byte(codeBlock(t, page, "go")), 0o644))
-	run := goCommand("run", program, p.pd, strconv.FormatInt(table, 10), "15")
+	run := launch.Go("run", program, p.pd, strconv.FormatInt(table, 10), "15")
 	answer, err := run.CombinedOutput()
 	require.NoError(t, err, string(answer))
 	require.Equal(t, "2\n", string(answer))

@@ -69,8 +69,8 @@ var faults = []struct {
 		return func() { c.stores[1] = c.restarts[1]() }
 	}},
 	{"a store hangs", func(t *testing.T, c *faultCluster) func() {
-		require.NoError(t, c.stores[2].cmd.Process.Signal(syscall.SIGSTOP))
-		return func() { require.NoError(t, c.stores[2].cmd.Process.Signal(syscall.SIGCONT)) }
+		require.NoError(t, c.stores[2].Signal(syscall.SIGSTOP))
+		return func() { require.NoError(t, c.stores[2].Signal(syscall.SIGCONT)) }
 	}},
 	{"a store's host vanishes", func(_ *testing.T, c *faultCluster) func() { return c.relays[0].vanish() }},
 	{"a firewall forgets connections to a store", func(_ *testing.T, c *faultCluster) func() { return c.relays[1].forget() }},

@@ -29,7 +29,7 @@ func TestGracefulStop(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, http.StatusOK, p.health(t))
 
-	require.NoError(t, p.cmd.Process.Signal(syscall.SIGTERM))
+	require.NoError(t, p.Signal(syscall.SIGTERM))
 	require.Eventually(t, func() bool { return p.health(t) == http.StatusServiceUnavailable }, patience, tick)
 	require.Eventually(t, func() bool { return idle.PingContext(context.Background()) != nil }, patience, tick)
 	require.Error(t, p.open(t).Ping())

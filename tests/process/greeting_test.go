@@ -6,12 +6,13 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os/exec"
 	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/launch"
 )
 
 // A playground tells how to use it, in an order that people rely on; with --sql it is a shell, whose end is its own.
@@ -19,7 +20,7 @@ func TestGreetingAndShell(t *testing.T) {
 	parallel(t, light, 1)
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, binary, "playground", "--sql", "--data-dir", t.TempDir(), "--port-offset", freeOffset(t))
+	cmd := launch.CommandContext(ctx, launch.Scree(t), "playground", "--sql", "--data-dir", t.TempDir(), "--port-offset", freeOffset(t))
 	cmd.Stdin = strings.NewReader("SELECT 6 * 7 AS answer;\n")
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
@@ -56,5 +57,5 @@ func TestConsoleIsThere(t *testing.T) {
 	}
 	require.Equal(t, "1\n", strings.TrimPrefix(queryShell(t, p, "SET long_query_time = 0.001; DO SLEEP(0.01); SELECT COUNT(*) > 0 AS n FROM information_schema.slow_query"), "n\n"))
 	require.FileExists(t, dir+"/scree-slow.log")
-	require.Equal(t, 0, p.stop(t), p.stderr.String())
+	require.Equal(t, 0, p.stop(t), p.Stderr())
 }

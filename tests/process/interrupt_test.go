@@ -86,8 +86,8 @@ func killBlockedStatements(t *testing.T, db *sql.DB, hanging *process) {
 		_, err = conns[i].ExecContext(t.Context(), w.before)
 		require.NoError(t, err, w.before)
 	}
-	require.NoError(t, hanging.cmd.Process.Signal(syscall.SIGSTOP))
-	defer func() { require.NoError(t, hanging.cmd.Process.Signal(syscall.SIGCONT)) }()
+	require.NoError(t, hanging.Signal(syscall.SIGSTOP))
+	defer func() { require.NoError(t, hanging.Signal(syscall.SIGCONT)) }()
 	for i, w := range blockingStatements {
 		ended := make(chan error, 1)
 		go func() {

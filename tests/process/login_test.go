@@ -2,12 +2,13 @@ package process
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/launch"
 )
 
 // TestPasswordFromEnvironment checks that commands read root's password from MYSQL_PWD, mention that variable when a login fails,
@@ -25,8 +26,8 @@ func TestPasswordFromEnvironment(t *testing.T) {
 	require.Equal(t, 0, p.stop(t))
 
 	playground := func(password string, flags ...string) (string, error) {
-		cmd := exec.Command(binary, append([]string{"playground", "--data-dir", dir, "--port-offset", offset}, flags...)...)
-		cmd.Env = append(os.Environ(), "MYSQL_PWD="+password)
+		cmd := launch.Command(launch.Scree(t), append([]string{"playground", "--data-dir", dir, "--port-offset", offset}, flags...)...)
+		cmd.Env = append(cmd.Env, "MYSQL_PWD="+password)
 		cmd.Stdin = strings.NewReader("SELECT COUNT(*) AS n FROM tpch.region;\n")
 		out, err := cmd.CombinedOutput()
 		return string(out), err
@@ -55,8 +56,8 @@ func TestFIPS(t *testing.T) {
 	parallel(t, light, 1)
 	dir, offset := t.TempDir(), freeOffset(t)
 	playground := func(mode string) (string, error) {
-		cmd := exec.Command(binary, "playground", "--sql", "--data-dir", dir, "--port-offset", offset)
-		cmd.Env = append(os.Environ(), "GODEBUG=fips140="+mode)
+		cmd := launch.Command(launch.Scree(t), "playground", "--sql", "--data-dir", dir, "--port-offset", offset)
+		cmd.Env = append(cmd.Env, "GODEBUG=fips140="+mode)
 		cmd.Stdin = strings.NewReader("SELECT MD5('a') AS digest;\n")
 		out, err := cmd.CombinedOutput()
 		return string(out), err

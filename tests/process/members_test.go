@@ -27,8 +27,8 @@ func TestPlacementDriversFail(t *testing.T) {
 	}{
 		{"is killed", func(i int) func() { m.drivers[i].kill(t); return func() { m.start(i) } }},
 		{"hangs", func(i int) func() {
-			require.NoError(t, m.drivers[i].cmd.Process.Signal(syscall.SIGSTOP))
-			return func() { require.NoError(t, m.drivers[i].cmd.Process.Signal(syscall.SIGCONT)) }
+			require.NoError(t, m.drivers[i].Signal(syscall.SIGSTOP))
+			return func() { require.NoError(t, m.drivers[i].Signal(syscall.SIGCONT)) }
 		}},
 		{"is stopped", func(i int) func() { require.Equal(t, 0, m.drivers[i].stop(t)); return func() { m.start(i) } }},
 	} {
@@ -119,7 +119,7 @@ func (m *memberCluster) remove(t *testing.T, i int) {
 	require.Equal(t, 1, removed.wait(t))
 	m.leader(t)
 	require.Len(t, ctl(t, m.drivers[(i+1)%3], "members"), 2)
-	require.Contains(t, removed.stderr.String(), "removed from the cluster")
+	require.Contains(t, removed.Stderr(), "removed from the cluster")
 	_, stderr, code := scree(t, "pd", "--data-dir", m.dirOf(i), "--port-offset", strconv.Itoa(m.offsets[i]))
 	require.Equal(t, 1, code)
 	require.Contains(t, stderr, "removed from the cluster")

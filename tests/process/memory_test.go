@@ -35,7 +35,7 @@ func TestManyLargeQueries(t *testing.T) {
 	requireAnswers(t, db, 64, grouping,
 		"SELECT COUNT(*), COUNT(*), SUM(b.v) FROM big a JOIN big b ON a.k = b.k WHERE LENGTH(a.k) + LENGTH(b.k) > 0",
 		"SELECT COUNT(*), MAX(r), SUM(v) FROM (SELECT v, ROW_NUMBER() OVER (ORDER BY k) r FROM big) x")
-	peak := peakMemory(t, p.cmd.Process.Pid)
+	peak := peakMemory(t, p.Pid())
 	t.Logf("peak of %d MiB", peak>>20)
 	require.Less(t, peak, int64(container))
 }
@@ -124,7 +124,7 @@ func TestMemoryLimit(t *testing.T) {
 	require.NoError(t, db.QueryRow("SELECT COUNT(*) FROM (SELECT k FROM long_rows GROUP BY k) x").Scan(&groups))
 	require.NoError(t, db.QueryRow("SELECT COUNT(*) FROM long_rows a JOIN long_rows b ON a.k = b.k").Scan(&pairs))
 	require.Equal(t, [2]int{rows, rows}, [2]int{groups, pairs})
-	peak := peakMemory(t, p.cmd.Process.Pid)
+	peak := peakMemory(t, p.Pid())
 	t.Logf("peak of %d MiB", peak>>20)
 	const slack = 4 // the limit is a soft one: a quarter more would be a part that does not know of it
 	require.Less(t, peak, int64(limit+limit/slack))
@@ -152,7 +152,7 @@ func TestLoadsKeepToMemoryLimit(t *testing.T) {
 	var n, sum int
 	require.NoError(t, db.QueryRow("SELECT COUNT(*), SUM(id) FROM created").Scan(&n, &sum))
 	require.Equal(t, [2]int{2 * rows, rows * (rows - 1)}, [2]int{n, sum})
-	peak := peakMemory(t, p.cmd.Process.Pid)
+	peak := peakMemory(t, p.Pid())
 	t.Logf("peak of %d MiB", peak>>20)
 	require.Less(t, peak, int64(limit+limit/8))
 }

@@ -43,7 +43,6 @@ var scheduler admission
 // initScheduler takes the number of cores from go test's -parallel flag, whose default is GOMAXPROCS. It then lifts go test's own
 // limit, which would count tests that wait in the queue. With -parallel 1, no two heavy tests overlap.
 func initScheduler() error {
-	flag.Parse()
 	cores, err := strconv.Atoi(flag.Lookup("test.parallel").Value.String())
 	if err != nil {
 		return err

@@ -2,7 +2,6 @@ package process
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/executor/dagjson"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/launch"
 )
 
 func tempFile(t *testing.T, name, text string) string {
@@ -42,7 +42,7 @@ func testPlanExamples(t *testing.T, p *process, page string) {
 	require.Equal(t, between("$ scree dag -f plan.json\n", "```"), runDAG(t, p, plan))
 	require.Equal(t, "ok\n", runDAG(t, p, runDAG(t, p, plan, "--tipb"), "--check"))
 
-	answer, err := goCommand("run", tempFile(t, "main.go", codeBlock(t, page, "go")), p.pd).Output()
+	answer, err := launch.Go("run", tempFile(t, "main.go", codeBlock(t, page, "go")), p.pd).Output()
 	require.NoError(t, err)
 	require.Equal(t, "n [3]\n", string(answer))
 
@@ -110,9 +110,9 @@ func TestLargeDAGResultStreams(t *testing.T) {
 	require.NoError(t, err)
 	plan := tempFile(t, "plan.json", string(text))
 	var printed byteCounter
-	cmd := exec.CommandContext(t.Context(), binary, "dag", "--pd", p.pd, "-f", plan)
+	cmd := launch.CommandContext(t.Context(), launch.Scree(t), "dag", "--pd", p.pd, "-f", plan)
 	cmd.Stdout = &printed
 	require.NoError(t, cmd.Run())
 	require.Greater(t, int64(printed), int64(rows*width))
-	require.Less(t, peakMemory(t, p.cmd.Process.Pid), int64(limit))
+	require.Less(t, peakMemory(t, p.Pid()), int64(limit))
 }

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/launch"
 )
 
 // TestPluginsPage runs the first example of docs/plugins.md, and calls its function again after a restart.
@@ -23,7 +25,7 @@ func TestPluginsPage(t *testing.T) {
 	source := filepath.Join(work, "main.go")
 	require.NoError(t, os.WriteFile(source, []byte(codeBlock(t, string(text), "go")), 0o600))
 	script := strings.NewReplacer("main.go", source, "score.wasm", filepath.Join(work, "score.wasm"),
-		"scree sql", binary+" sql --port "+port).Replace(codeBlock(t, string(text), "sh"))
+		"scree sql", launch.Scree(t)+" sql --port "+port).Replace(codeBlock(t, string(text), "sh"))
 	out, err := exec.CommandContext(t.Context(), "sh", "-ec", script).CombinedOutput()
 	require.NoError(t, err, "%.1000s", out)
 	require.Equal(t, "44\n", string(out))

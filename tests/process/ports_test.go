@@ -277,7 +277,7 @@ func TestPorts(t *testing.T) {
 	s.checkHTTP(t, clients)
 	s.checkMySQL(t)
 	for _, p := range []*process{s.gateway, s.store, s.pd} {
-		require.Equal(t, 0, p.stop(t), p.stderr.String())
+		require.Equal(t, 0, p.stop(t), p.Stderr())
 	}
 }
 

@@ -16,6 +16,8 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/launch"
 )
 
 // buildRelease builds the binary of an earlier release from the git history. testdata/releases lists the release commits, oldest
@@ -30,7 +32,7 @@ func buildRelease(t *testing.T, commit string) string {
 	out := filepath.Join(dir, "scree")
 	text, err := exec.Command("sh", "-c", `git -C "$1" archive "$2" | tar -x -C "$3"`, "sh", root, commit, dir).CombinedOutput()
 	require.NoError(t, err, "%s", text)
-	build := goCommand("build", "-o", out, "./cmd/scree")
+	build := launch.Go("build", "-o", out, "./cmd/scree")
 	build.Dir, build.Env = dir, append(build.Env, "GOWORK=off")
 	text, err = build.CombinedOutput()
 	require.NoError(t, err, "%s", text)
@@ -90,7 +92,7 @@ func (u *upgrade) start(release, role string, i int) *process {
 func (u *upgrade) replace(p **process, role string, i int) {
 	u.t.Helper()
 	require.Equal(u.t, 0, (*p).stop(u.t))
-	*p = u.start(binary, role, i)
+	*p = u.start(launch.Scree(u.t), role, i)
 }
 
 func (u *upgrade) run() {

@@ -50,7 +50,7 @@ func TestGatewayStartsDuringRestore(t *testing.T) {
 	}
 	refused()
 	slow.release(t)
-	require.Equal(t, 0, restoring.wait(t), restoring.stderr.String())
+	require.Equal(t, 0, restoring.wait(t), restoring.Stderr())
 
 	db := startRole(t, "gateway", filepath.Join(dir, "gateway"), gateway...).open(t)
 	for i := range 10 {
@@ -117,7 +117,7 @@ func (h *heldFile) awaitReader(t *testing.T, p *process) bool {
 		require.ErrorIs(t, err, syscall.ENXIO)
 		require.Less(t, time.Since(begin), patience)
 		select {
-		case <-p.exited:
+		case <-p.Exited():
 			return false
 		default:
 		}

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -12,6 +11,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/launch"
 )
 
 // TestServiceManager checks that a process reports readiness and shutdown through sd_notify, reopens its rotated log on SIGHUP, and
@@ -30,8 +31,8 @@ func TestServiceManager(t *testing.T) {
 		return string(text[:n])
 	}
 	data := filepath.Join(dir, "data")
-	cmd := exec.Command(binary, "pd", "--data-dir", data, "--port-offset", freeOffset(t))
-	cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+filepath.Join(dir, "notify"))
+	cmd := launch.Command(launch.Scree(t), "pd", "--data-dir", data, "--port-offset", freeOffset(t))
+	cmd.Env = append(cmd.Env, "NOTIFY_SOCKET="+filepath.Join(dir, "notify"))
 	out, err := cmd.StdoutPipe()
 	require.NoError(t, err)
 	require.NoError(t, cmd.Start())

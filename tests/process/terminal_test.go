@@ -11,6 +11,8 @@ import (
 	"github.com/creack/pty"
 	"github.com/hinshun/vt10x"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/launch"
 )
 
 // screen is an emulated terminal that runs a program.
@@ -62,8 +64,8 @@ func TestShellOnTerminal(t *testing.T) {
 	script := filepath.Join(home, "people.sql")
 	require.NoError(t, os.WriteFile(script, []byte("CREATE TABLE people (id INT PRIMARY KEY, surname VARCHAR(20));\n"+
 		"INSERT INTO people VALUES (1, 'Ada'),\n(2, 'Kurt');\nSELECT 'loaded' AS people_are;"), 0o600))
-	cmd := exec.Command(binary, shellArgs(t, p)...)
-	cmd.Env = append(os.Environ(), "HOME="+home, "TERM=xterm")
+	cmd := launch.Command(launch.Scree(t), shellArgs(t, p)...)
+	cmd.Env = append(cmd.Env, "HOME="+home, "TERM=xterm")
 	s := openScreen(t, cmd)
 	s.enter("", "Connected to ", "scree> ")
 	s.enter("use test\r", "Database changed", "scree:test> ")
@@ -101,8 +103,8 @@ func TestPagerOnTerminal(t *testing.T) {
 	}
 	parallel(t, light, 5)
 	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
-	cmd := exec.Command(binary, shellArgs(t, p)...)
-	cmd.Env = append(os.Environ(), "HOME="+t.TempDir(), "TERM=xterm", "LESS=")
+	cmd := launch.Command(launch.Scree(t), shellArgs(t, p)...)
+	cmd.Env = append(cmd.Env, "HOME="+t.TempDir(), "TERM=xterm", "LESS=")
 	s := openScreen(t, cmd)
 	s.enter("", "scree> ")
 	s.enter("set @kept = 6 * 7;\r", "Query OK")

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/launch"
 )
 
 // tutorialPrelude defines scree for the tutorial's commands. It adds the test cluster's addresses, and shortens the benchmarks.
@@ -43,7 +45,7 @@ func TestTutorial(t *testing.T) {
 	dir := t.TempDir()
 	for _, step := range steps {
 		shell := exec.CommandContext(t.Context(), "bash", "-c", tutorialPrelude+step[1])
-		shell.Dir, shell.Env = dir, append(os.Environ(), "SCREE="+binary, "PD="+p.pd, "PORT="+port)
+		shell.Dir, shell.Env = dir, append(os.Environ(), "SCREE="+launch.Scree(t), "PD="+p.pd, "PORT="+port)
 		out, err := shell.CombinedOutput()
 		require.NoError(t, err, "%s\n%s", step[1], out)
 		require.Contains(t, string(out), step[2], step[1])

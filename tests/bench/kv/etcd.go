@@ -14,6 +14,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/embed"
+
+	"github.com/scree-db/scree/tests/launch"
 )
 
 // serveEtcd is what this program does as a child of itself: one etcd of one member, until it is told to stop.
@@ -42,7 +44,7 @@ func serveEtcd(dir, addr, peerAddr string) error {
 
 // etcd is an etcd server in a process of its own.
 type etcd struct {
-	cmd     *exec.Cmd
+	server  *launch.Process
 	clients []*clientv3.Client
 }
 
@@ -58,9 +60,9 @@ func startEtcd(ctx context.Context, dir string) (e *etcd, err error) {
 			return nil, err
 		}
 	}
-	e = &etcd{cmd: exec.Command(os.Args[0], "-serve-etcd", dir, "-etcd-addr", addrs[0], "-etcd-peer", addrs[1])}
-	e.cmd.Stderr = os.Stderr
-	if err := e.cmd.Start(); err != nil {
+	e = new(etcd)
+	e.server, err = launch.Start(exec.Command(os.Args[0], "-serve-etcd", dir, "-etcd-addr", addrs[0], "-etcd-peer", addrs[1]))
+	if err != nil {
 		return nil, err
 	}
 	for range connections {
@@ -85,8 +87,7 @@ func (e *etcd) stop() error {
 	for _, c := range e.clients {
 		err = errors.Join(err, c.Close())
 	}
-	err = errors.Join(err, e.cmd.Process.Signal(syscall.SIGTERM))
-	waitErr := e.cmd.Wait()
+	waitErr := e.server.Stop()
 	var exit *exec.ExitError
 	if errors.As(waitErr, &exit) && exit.Sys().(syscall.WaitStatus).Signaled() {
 		waitErr = nil // it has not got to its handler yet

@@ -1,17 +1,11 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
-	"fmt"
-	"net"
-	"os"
 	"os/exec"
 	"strconv"
-	"strings"
 	"sync"
-	"syscall"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/kvproto/pkg/tikvpb"
@@ -19,6 +13,8 @@ import (
 
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/internal/net/pdclient"
+	"github.com/scree-db/scree/tests/launch"
+	"github.com/scree-db/scree/tests/ports"
 )
 
 // connections a client of TiKV opens to a store; each has one stream of batches.
@@ -26,7 +22,7 @@ const connections = 4
 
 // cluster is a playground in a process of its own, and its first region as long as that has all keys.
 type cluster struct {
-	cmd    *exec.Cmd
+	server *launch.Process
 	mysql  string // host:port
 	pd     *pdclient.Client
 	region *kvrpcpb.Context
@@ -36,18 +32,13 @@ type cluster struct {
 
 // startScree starts a playground of one store.
 func startScree(ctx context.Context, binary, dir string, flags ...string) (c *cluster, err error) {
-	offset, err := freeOffset()
+	offset, err := ports.ProcessOffset()
 	if err != nil {
 		return nil, err
 	}
 	c = &cluster{}
-	c.cmd = exec.Command(binary, append([]string{"playground", "--data-dir", dir, "--port-offset", strconv.Itoa(offset)}, flags...)...)
-	c.cmd.Stderr = os.Stderr
-	out, err := c.cmd.StdoutPipe()
-	if err != nil {
-		return nil, err
-	}
-	if err := c.cmd.Start(); err != nil {
+	args := append([]string{"playground", "--data-dir", dir, "--port-offset", strconv.Itoa(offset)}, flags...)
+	if c.server, err = launch.Start(exec.Command(binary, args...)); err != nil {
 		return nil, err
 	}
 	defer func() {
@@ -56,20 +47,12 @@ func startScree(ctx context.Context, binary, dir string, flags ...string) (c *cl
 			c = nil
 		}
 	}()
-	var pd string
-	for lines := bufio.NewScanner(out); !strings.HasPrefix(lines.Text(), "ready in"); {
-		if !lines.Scan() {
-			return c, fmt.Errorf("%s ended before it was ready", binary)
-		}
-		label, text, _ := strings.Cut(lines.Text(), ":")
-		switch words := strings.Fields(text); label {
-		case "Connect":
-			c.mysql = net.JoinHostPort(words[2], words[4]) // mysql --host H --port P
-		case "PD (TiKV client)":
-			pd = words[0]
-		}
+	endpoints, err := c.server.Ready()
+	if err != nil {
+		return c, err
 	}
-	return c, c.connect(ctx, pd)
+	c.mysql = endpoints.MySQL
+	return c, c.connect(ctx, endpoints.PD)
 }
 
 func (c *cluster) connect(ctx context.Context, pd string) (err error) {
@@ -109,7 +92,7 @@ func (c *cluster) stop() error {
 	if c.pd != nil {
 		err = errors.Join(err, c.pd.Close())
 	}
-	return errors.Join(err, c.cmd.Process.Signal(syscall.SIGTERM), c.cmd.Wait())
+	return errors.Join(err, c.server.Stop())
 }
 
 // unary is a client that makes a call of each request.
@@ -211,25 +194,4 @@ func (l *lane) receive() {
 		}
 		l.mu.Unlock()
 	}
-}
-
-// freeOffset is a port offset that moves the default ports to free ones.
-func freeOffset() (int, error) {
-	for offset := 1000; offset < 30000; offset += 50 {
-		free := true
-		for _, port := range []int{2379, 2380, 4000, 10080, 12321, 20160, 20180} {
-			l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port+offset)))
-			if err != nil {
-				free = false
-				break
-			}
-			if err := l.Close(); err != nil {
-				return 0, err
-			}
-		}
-		if free {
-			return offset, nil
-		}
-	}
-	return 0, errors.New("no ports are free")
 }
