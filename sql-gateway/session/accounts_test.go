@@ -49,7 +49,7 @@ func openAdmin(t *testing.T, users ...string) *sql.DB {
 	list := strings.Join(users, ", ")
 	mustExec(t, db, "drop user if exists "+list)
 	t.Cleanup(func() {
-		root, err := sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/", testServer.Addr()))
+		root, err := sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/", serverOf(t).Addr()))
 		require.NoError(t, err)
 		mustExec(t, root, "drop user if exists "+list)
 		require.NoError(t, root.Close())
@@ -72,6 +72,7 @@ func queryString(t *testing.T, conn *sql.Conn, text string) (out string) {
 // TestLogins logs in with both authentication plugins, with a correct, wrong and empty password, and to locked, expired and unknown
 // accounts.
 func TestLogins(t *testing.T) {
+	parallel(t)
 	db := openAdmin(t, "sha2", "native", "open", "locked", "expired", "few")
 	mustExec(t, db, "create user sha2 identified with caching_sha2_password by 'secret', "+
 		"native identified with mysql_native_password by 'secret', open")
@@ -87,38 +88,39 @@ func TestLogins(t *testing.T) {
 		{"open", "", 0}, {"open", "any", 1045}, {"missing", "", 1045}, {"missing", "secret", 1045},
 		{"locked", "secret", 3118}, {"locked", "wrong", 1045}, {"expired", "secret", 1862}, {"expired", "wrong", 1045},
 	} {
-		_, err := login(t, testServer, c.user, c.password, "", "")
+		_, err := login(t, serverOf(t), c.user, c.password, "", "")
 		if c.code == 0 {
 			require.NoError(t, err, "%v", c)
 			continue
 		}
 		requireCode(t, c.code, err)
 	}
-	mustLogin(t, testServer, "few", "secret", "")
-	_, err := login(t, testServer, "few", "secret", "", "")
+	mustLogin(t, serverOf(t), "few", "secret", "")
+	_, err := login(t, serverOf(t), "few", "secret", "", "")
 	requireCode(t, 1203, err)
 
 	mustExec(t, db, "alter user locked account unlock")
 	mustExec(t, db, "set password for locked = 'new'")
-	_, err = login(t, testServer, "locked", "secret", "", "")
+	_, err = login(t, serverOf(t), "locked", "secret", "", "")
 	requireCode(t, 1045, err)
-	require.Equal(t, "locked@%", queryString(t, mustLogin(t, testServer, "locked", "new", ""), "select current_user()"))
+	require.Equal(t, "locked@%", queryString(t, mustLogin(t, serverOf(t), "locked", "new", ""), "select current_user()"))
 }
 
 // After enough consecutive failed logins, every gateway rejects even the correct password.
 func TestFailedLoginsBlockAccount(t *testing.T) {
+	parallel(t)
 	db, other := openAdmin(t, "guessed"), secondGateway(t)
 	mustExec(t, db, "create user guessed identified by 'secret' failed_login_attempts 3 password_lock_time 2")
 	wrong := func(s *Server, code uint16) {
 		_, err := login(t, s, "guessed", "wrong", "", "")
 		requireCode(t, code, err)
 	}
-	wrong(testServer, 1045)
+	wrong(serverOf(t), 1045)
 	wrong(other, 1045)
-	mustLogin(t, testServer, "guessed", "secret", "")
-	wrong(testServer, 1045)
+	mustLogin(t, serverOf(t), "guessed", "secret", "")
+	wrong(serverOf(t), 1045)
 	wrong(other, 1045)
-	wrong(testServer, 3955)
+	wrong(serverOf(t), 3955)
 	_, err := login(t, other, "guessed", "secret", "", "")
 	requireCode(t, 3955, err)
 	require.ErrorContains(t, err, "Account is blocked for 2 day(s) (2 day(s) remaining) due to 3 consecutive failed logins.")
@@ -128,6 +130,7 @@ func TestFailedLoginsBlockAccount(t *testing.T) {
 
 // GRANT and REVOKE affect open connections on all gateways, including their prepared statements and views.
 func TestRevokeTakesEffect(t *testing.T) {
+	parallel(t)
 	db, other := openAdmin(t, "worker"), secondGateway(t)
 	mustExec(t, db, "create table t (a int primary key, b int)")
 	mustExec(t, db, "insert into t values (1, 2)")
@@ -136,7 +139,7 @@ func TestRevokeTakesEffect(t *testing.T) {
 	var name string
 	require.NoError(t, db.QueryRow("select database()").Scan(&name))
 	mustExec(t, db, "grant select, insert on "+name+".* to worker")
-	for _, s := range []*Server{testServer, other} {
+	for _, s := range []*Server{serverOf(t), other} {
 		conn := mustLogin(t, s, "worker", "", name)
 		stmt, err := conn.PrepareContext(t.Context(), "select b from t where a = ?")
 		require.NoError(t, err)
@@ -156,15 +159,16 @@ func TestRevokeTakesEffect(t *testing.T) {
 		mustExec(t, db, "grant select, insert on "+name+".* to worker")
 		require.NoError(t, read())
 	}
-	_, err := login(t, testServer, "worker", "", "mysql", "")
+	_, err := login(t, serverOf(t), "worker", "", "mysql", "")
 	requireCode(t, 1044, err)
 }
 
 // The process list and KILL cover only a user's own connections, unless the user has PROCESS or CONNECTION_ADMIN.
 func TestUsersSeeAndKillOnlyOwnConnections(t *testing.T) {
+	parallel(t)
 	db, other := openAdmin(t, "one", "two"), secondGateway(t)
 	mustExec(t, db, "create user one, two")
-	one, two := mustLogin(t, testServer, "one", "", ""), mustLogin(t, testServer, "two", "", "")
+	one, two := mustLogin(t, serverOf(t), "one", "", ""), mustLogin(t, serverOf(t), "two", "", "")
 	far := mustLogin(t, other, "two", "", "")
 	require.Equal(t, "one", queryString(t, one, "select group_concat(distinct user) from information_schema.processlist"))
 	require.Equal(t, "one", queryString(t, one, "select group_concat(distinct user) from information_schema.cluster_processlist"))
@@ -178,13 +182,14 @@ func TestUsersSeeAndKillOnlyOwnConnections(t *testing.T) {
 
 // read_only applies to users without SUPER or CONNECTION_ADMIN, and super_read_only to all users.
 func TestReadOnly(t *testing.T) {
+	parallel(t)
 	db := openAdmin(t, "writer")
 	mustExec(t, db, "create table t (a int)")
 	mustExec(t, db, "create user writer")
 	mustExec(t, db, "grant all on `"+"db\\_%"+"`.* to writer")
 	var name string
 	require.NoError(t, db.QueryRow("select database()").Scan(&name))
-	writer := mustLogin(t, testServer, "writer", "", name)
+	writer := mustLogin(t, serverOf(t), "writer", "", name)
 	require.NoError(t, tryExec(t, writer, "insert into t values (1)"))
 	mustExec(t, db, "set global read_only = on")
 	defer mustExec(t, db, "set global read_only = off")
@@ -197,6 +202,7 @@ func TestReadOnly(t *testing.T) {
 
 // Passwords and their hashes do not appear in statement summaries, the slow log or the process list.
 func TestPasswordsAreRedacted(t *testing.T) {
+	parallel(t)
 	db := openAdmin(t, "kept")
 	hash := auth.EncodePassword("hunter2")
 	for _, text := range []string{
@@ -236,6 +242,7 @@ func TestPasswordsAreRedacted(t *testing.T) {
 
 // Clients may use TLS. An account's REQUIRE clause and require_secure_transport make it mandatory.
 func TestEncryption(t *testing.T) {
+	parallel(t)
 	dir, now := t.TempDir(), time.Now()
 	ca, _, err := certificate.OpenAuthority(dir, time.Hour, now)
 	require.NoError(t, err)
@@ -244,7 +251,7 @@ func TestEncryption(t *testing.T) {
 	files := certificate.Files{CA: filepath.Join(dir, "ca.pem"), Cert: cert, Key: key}
 	source, err := certificate.Open(files, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
-	cfg := testServer.cfg
+	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog.Path, cfg.TLS = t.Name(), "", source.Config()
 	srv := startGateway(t, cfg)
 
@@ -295,7 +302,7 @@ func TestEncryption(t *testing.T) {
 	require.NoError(t, tryExec(t, root, "set global require_secure_transport = on"))
 	defer func() {
 		require.NoError(t, tryExec(t, root, "set global require_secure_transport = off"))
-		require.Eventually(t, func() bool { return !testServer.globals.On("require_secure_transport") }, time.Minute, time.Millisecond)
+		require.Eventually(t, func() bool { return !serverOf(t).globals.On("require_secure_transport") }, time.Minute, time.Millisecond)
 	}()
 	_, err = login(t, srv, "plain", "secret", "", "")
 	requireCode(t, codeInsecure, err)
@@ -305,21 +312,23 @@ func TestEncryption(t *testing.T) {
 
 // With --skip-grant-tables, any local client has all privileges and can reset a password.
 func TestSkipGrantTables(t *testing.T) {
+	parallel(t)
 	db := openAdmin(t, "lost")
 	mustExec(t, db, "create user lost identified by 'forgotten'")
-	cfg := testServer.cfg
+	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog.Path, cfg.SkipGrantTables = t.Name(), "", true
 	srv := startGateway(t, cfg)
 	conn := mustLogin(t, srv, "anybody", "wrong", "mysql")
 	require.NoError(t, tryExec(t, conn, "alter user lost identified by 'found'"))
-	mustLogin(t, testServer, "lost", "found", "")
+	mustLogin(t, serverOf(t), "lost", "found", "")
 }
 
 // If accounts without a password exist, Config.InsecureListen decides whether a gateway may listen on a non-loopback address.
 func TestInsecureListenPolicy(t *testing.T) {
-	cfg := testServer.cfg
+	parallel(t)
+	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog.Path, cfg.InsecureListen = t.Name(), "", ListenRefuse
-	s := &Server{cfg: cfg, catalog: testServer.catalog, log: slog.New(slog.DiscardHandler)}
+	s := &Server{cfg: cfg, catalog: serverOf(t).catalog, log: slog.New(slog.DiscardHandler)}
 	require.NoError(t, s.checkExposure("127.0.0.1:4000"))
 	require.NoError(t, s.checkExposure("[::1]:4000"))
 	for _, addr := range []string{"0.0.0.0:4000", "[::]:4000", ":4000", "10.0.0.1:4000"} {
@@ -334,9 +343,10 @@ func TestInsecureListenPolicy(t *testing.T) {
 
 // An account without privileges may run the listed statements, but no administrative ones.
 func TestStatementsWithoutPrivileges(t *testing.T) {
+	parallel(t)
 	db := openAdmin(t, "nothing")
 	mustExec(t, db, "create user nothing")
-	conn := mustLogin(t, testServer, "nothing", "", "")
+	conn := mustLogin(t, serverOf(t), "nothing", "", "")
 	for _, text := range []string{
 		"select 1", "set @a = 1", "begin", "commit", "show variables", "show grants", "set role none", "do 1", "show databases",
 		"select * from information_schema.tables", "select current_role()", "show warnings", "set names utf8mb4",
@@ -346,9 +356,9 @@ func TestStatementsWithoutPrivileges(t *testing.T) {
 	}
 	require.Equal(t, "information_schema,performance_schema",
 		queryString(t, conn, "select group_concat(schema_name) from information_schema.schemata"))
-	name := testServer.catalog.Accounts().Match("nothing", "127.0.0.1").Name
-	s := &Session{srv: testServer, identity: identity{principal: principal{account: name}}}
-	c := s.checker(testServer.catalog.Current())
+	name := serverOf(t).catalog.Accounts().Match("nothing", "127.0.0.1").Name
+	s := &Session{srv: serverOf(t), identity: identity{principal: principal{account: name}}}
+	c := s.checker(serverOf(t).catalog.Current())
 	for _, node := range []ast.StmtNode{
 		&ast.AdminStmt{}, &ast.BRIEStmt{}, &ast.CreateResourceGroupStmt{}, &ast.ShutdownStmt{}, &ast.FlushStmt{},
 	} {
@@ -363,6 +373,7 @@ func requireAccessDenied(t *testing.T, err error) {
 
 // Checking the privileges of a prepared statement again does not allocate, for administrators or other users.
 func TestPrivilegeRecheckDoesNotAllocate(t *testing.T) {
+	startCluster(t)
 	db := openAdmin(t, "reader")
 	mustExec(t, db, "create table t (a int primary key)")
 	mustExec(t, db, "create user reader")
@@ -372,8 +383,8 @@ func TestPrivilegeRecheckDoesNotAllocate(t *testing.T) {
 	nodes, err := newParser(slog.New(slog.DiscardHandler)).parse("select a from t where a = ?", "utf8mb4", "")
 	require.NoError(t, err)
 	for _, user := range []string{"root", "reader"} {
-		matched := testServer.catalog.Accounts().Match(user, "127.0.0.1").Name
-		s := &Session{srv: testServer, db: name, identity: identity{principal: principal{account: matched}}}
+		matched := serverOf(t).catalog.Accounts().Match(user, "127.0.0.1").Name
+		s := &Session{srv: serverOf(t), db: name, identity: identity{principal: principal{account: matched}}}
 		st := &statement{node: nodes[0], cache: &planCache{}}
 		require.NoError(t, s.checkPrivileges(st))
 		require.Zero(t, testing.AllocsPerRun(100, func() {
@@ -386,6 +397,7 @@ func TestPrivilegeRecheckDoesNotAllocate(t *testing.T) {
 
 // No form of statement can read a column that was not granted.
 func TestColumnPrivilegesCannotBeBypassed(t *testing.T) {
+	parallel(t)
 	db := openAdmin(t, "curious")
 	mustExec(t, db, "create table s (a int primary key, secret int)")
 	mustExec(t, db, "create table mine (a int primary key, b int)")
@@ -396,7 +408,7 @@ func TestColumnPrivilegesCannotBeBypassed(t *testing.T) {
 	mustExec(t, db, "grant select (a) on "+name+".s to curious")
 	mustExec(t, db, "grant all on "+name+".mine to curious")
 	mustExec(t, db, "grant create temporary tables on "+name+".* to curious")
-	conn := mustLogin(t, testServer, "curious", "", name)
+	conn := mustLogin(t, serverOf(t), "curious", "", name)
 	for _, text := range []string{
 		"insert into mine select a, a from s on duplicate key update b = s.secret",
 		"select 1 as secret, count(*) from s group by secret",
@@ -431,6 +443,7 @@ func TestColumnPrivilegesCannotBeBypassed(t *testing.T) {
 
 // init_connect runs for all users except administrators. If it fails, the connection is rejected.
 func TestInitConnect(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	mustExec(t, db, "create user initiated")
 	mustExec(t, db, "set global init_connect = 'set @a = 5; set sql_safe_updates = 1'")
@@ -440,7 +453,7 @@ func TestInitConnect(t *testing.T) {
 	})
 	connectAs := func(user string) (a sql.NullInt64, err error) {
 		t.Helper()
-		conn, err := sql.Open("mysql", fmt.Sprintf("%s@tcp(%s)/", user, testServer.Addr()))
+		conn, err := sql.Open("mysql", fmt.Sprintf("%s@tcp(%s)/", user, serverOf(t).Addr()))
 		require.NoError(t, err)
 		defer conn.Close()
 		return a, conn.QueryRowContext(context.Background(), "select @a * @@sql_safe_updates").Scan(&a)

@@ -30,12 +30,12 @@ func newRepairTest(t *testing.T, definition string) *ddlTest {
 
 // stored returns the records of table r, or its index entries.
 func (d *ddlTest) stored(entries bool) (pairs []kvclient.Pair) {
-	table, err := testServer.catalog.Current().Table(d.db, "r")
+	table, err := serverOf(d.t).catalog.Current().Table(d.db, "r")
 	require.NoError(d.t, err)
-	ts, err := testServer.client.TS(d.t.Context())
+	ts, err := serverOf(d.t).client.TS(d.t.Context())
 	require.NoError(d.t, err)
 	for _, id := range table.PhysicalIDs() {
-		it := testServer.client.Snapshot(ts).Scan(d.t.Context(), kvclient.KeyRange(tablekey.TableRange(id)), false)
+		it := serverOf(d.t).client.Snapshot(ts).Scan(d.t.Context(), kvclient.KeyRange(tablekey.TableRange(id)), false)
 		for {
 			key, val, ok, err := it.Next()
 			require.NoError(d.t, err)
@@ -53,7 +53,7 @@ func (d *ddlTest) stored(entries bool) (pairs []kvclient.Pair) {
 
 // write sets pairs, or deletes their keys, without SQL.
 func (d *ddlTest) write(pairs []kvclient.Pair, deletes bool) {
-	require.NoError(d.t, testServer.client.Update(d.t.Context(), func(txn *kvclient.Txn) (err error) {
+	require.NoError(d.t, serverOf(d.t).client.Update(d.t.Context(), func(txn *kvclient.Txn) (err error) {
 		for i := 0; i < len(pairs) && err == nil; i++ {
 			if deletes {
 				err = txn.Delete(pairs[i].Key)
@@ -66,6 +66,7 @@ func (d *ddlTest) write(pairs []kvclient.Pair, deletes bool) {
 }
 
 func TestAdminRepairsIndexes(t *testing.T) {
+	parallel(t)
 	for _, definition := range []string{
 		"key i (a, at))", "primary key (id), unique i (a))", "primary key (s, id), key i (a))", "primary key (s), unique i (a, s(3)))",
 		"primary key (id), unique i (s))", "primary key (id), key i ((a * 2), (hour(at))))",
@@ -97,6 +98,7 @@ func TestAdminRepairsIndexes(t *testing.T) {
 }
 
 func TestAdminRecoverOfUniqueIndex(t *testing.T) {
+	parallel(t)
 	d := newRepairTest(t, "primary key (id), unique i (a))")
 	entries := d.stored(true) // the first is that of NULL
 	d.write(entries[1:2], true)
@@ -108,6 +110,7 @@ func TestAdminRecoverOfUniqueIndex(t *testing.T) {
 }
 
 func TestAdminRepairBesideWriters(t *testing.T) {
+	parallel(t)
 	for _, definition := range []string{"primary key (id), key i (a))", "primary key (id), unique i (a))"} {
 		d := newRepairTest(t, definition)
 		dangling := d.stored(true)
@@ -118,7 +121,7 @@ func TestAdminRepairBesideWriters(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		var writers errgroup.Group
 		for w := range 2 {
-			c := connect(t, testServer)
+			c := connect(t, serverOf(t))
 			c.exec(t, "use "+d.db)
 			writers.Go(func() (err error) {
 				for n := 0; ctx.Err() == nil && err == nil; n++ {
@@ -142,6 +145,7 @@ func TestAdminRepairBesideWriters(t *testing.T) {
 
 // A repair waits for the transaction that changes the row, and then judges the new row.
 func TestAdminRecoverWaitsForRowLock(t *testing.T) {
+	parallel(t)
 	d := newRepairTest(t, "primary key (id), key i (a))")
 	d.write(d.stored(true)[1:3], true)
 	d.run(d.other, "begin; update r set a = -1 where id = 1")
@@ -155,6 +159,7 @@ func TestAdminRecoverWaitsForRowLock(t *testing.T) {
 }
 
 func TestAdminChecksumTable(t *testing.T) {
+	parallel(t)
 	d := newRepairTest(t, "key i (a)) partition by hash (id) partitions 3")
 	var sum uint64
 	size := 0
@@ -167,6 +172,7 @@ func TestAdminChecksumTable(t *testing.T) {
 }
 
 func TestAdminRepairRefusals(t *testing.T) {
+	parallel(t)
 	d := newRepairTest(t, "primary key (id), key i (a))")
 	d.run(d.txn, "create view v as select 1; create user repairer; grant all on "+d.db+".* to repairer")
 	defer d.run(d.other, "drop user repairer")
@@ -178,7 +184,7 @@ func TestAdminRepairRefusals(t *testing.T) {
 	d.run(d.txn, "start transaction read only")
 	d.fails(mysql.ErrCantExecuteInReadOnlyTransaction, "admin cleanup index r i")
 
-	db, err := sql.Open("mysql", fmt.Sprintf("repairer@tcp(%s)/%s", testServer.Addr(), d.db))
+	db, err := sql.Open("mysql", fmt.Sprintf("repairer@tcp(%s)/%s", serverOf(t).Addr(), d.db))
 	require.NoError(t, err)
 	defer func() { require.NoError(t, db.Close()) }()
 	for _, text := range []string{"admin recover index r i", "admin cleanup index r i", "admin checksum table r"} {

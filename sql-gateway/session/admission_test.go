@@ -40,7 +40,7 @@ func newAdmissionTest(t *testing.T) *admissionTest {
 	a := &admissionTest{T: t, memory: executor.NewMemory(admissionLimit)}
 	require.NoError(t, db.QueryRow("select database()").Scan(&a.db))
 	t.Cleanup(func() { mustExec(t, db, "drop table big") })
-	cfg := testServer.cfg
+	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog.Path, cfg.Memory = t.Name(), "", a.memory
 	a.srv = startGateway(t, cfg)
 	return a
@@ -82,6 +82,7 @@ func (a *admissionTest) start(c *client, text, state string) <-chan error {
 
 // While the queue is full, small statements run and large ones wait. A wait ends with KILL, at a time limit, or with admission.
 func TestLargeStatementsWaitForMemory(t *testing.T) {
+	parallel(t)
 	a := newAdmissionTest(t)
 	release := a.reserve(4)
 	impatient := a.connect("set scree_memory_wait_timeout = 0", "select * from big where id = 1", "select * from big where id < 100",
@@ -110,6 +111,7 @@ func TestLargeStatementsWaitForMemory(t *testing.T) {
 
 // The holder of a row lock is admitted although the last reservation went to a statement that waits for this lock.
 func TestLockWaitDoesNotBlockAdmission(t *testing.T) {
+	parallel(t)
 	a := newAdmissionTest(t)
 	defer a.reserve(3)()
 	holder := a.connect("begin", "update big set pad = 'y' where id = 8000")
@@ -121,6 +123,7 @@ func TestLockWaitDoesNotBlockAdmission(t *testing.T) {
 
 // A client that does not read its result keeps no other statement waiting.
 func TestSlowClientDoesNotBlockAdmission(t *testing.T) {
+	parallel(t)
 	a := newAdmissionTest(t)
 	defer a.reserve(3)()
 	rows, err := a.connect().QueryContext(t.Context(), "select a.pad from big a, big b where b.id < 32")
@@ -131,6 +134,7 @@ func TestSlowClientDoesNotBlockAdmission(t *testing.T) {
 
 // A statement that is refused memory which others hold runs again, from the same user variables. One that can never fit fails.
 func TestRefusedStatementRunsAgain(t *testing.T) {
+	parallel(t)
 	a := newAdmissionTest(t)
 	c := a.connect("set @runs = 0")
 	fits := fmt.Sprintf(hungryQuery, 900)

@@ -51,12 +51,13 @@ func TestAlterUnderWrites(t *testing.T) {
 	if testing.Short() {
 		t.Skip("fills large tables")
 	}
+	parallel(t)
 	const writers, rows = 3, 20000
 	db := open(t, "")
 	mustExec(t, db, "create table t (id int primary key, a int, b varchar(30), c int, key (a))")
 	var schema string
 	require.NoError(t, db.QueryRow("select database()").Scan(&schema))
-	gateways := []*Server{testServer, secondGateway(t)}
+	gateways := []*Server{serverOf(t), secondGateway(t)}
 	var list []*alterWriter
 	for n := range writers {
 		c := connect(t, gateways[n%2])

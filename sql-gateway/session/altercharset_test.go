@@ -9,6 +9,7 @@ import (
 
 // The character set of an ALTER TABLE applies to all its column definitions, in any order of the clauses.
 func TestAlterCharsetAppliesToAllClauses(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	for _, c := range [][3]string{
 		{"add z char(3) default 'ł'", "charset utf8mb4 collate utf8mb4_bin", "char utf8mb4_bin"},

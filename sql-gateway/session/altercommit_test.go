@@ -53,9 +53,9 @@ func (d *idleStores) Dial(ctx context.Context, addr string) (kvclient.Store, err
 }
 
 func (d *idleStores) startGateway(t *testing.T, name string) *Server {
-	client := kvclient.New(testPlacement, d, kvclient.Options{})
+	client := kvclient.New(placementOf(t), d, kvclient.Options{})
 	t.Cleanup(func() { require.NoError(t, client.Close()) })
-	cfg := testServer.cfg
+	cfg := serverOf(t).cfg
 	cfg.Client, cfg.GatewayID, cfg.SlowLog = client, t.Name()+name, insight.LogFile{}
 	return startGateway(t, cfg)
 }
@@ -184,18 +184,19 @@ func newIdleTable(t *testing.T, rows int) (*client, *idleStores) {
 	c.exec(t, "create table t (id int primary key, a int)")
 	c.exec(t, fmt.Sprintf("insert into t with recursive n (i) as (select 1 union all select i + 1 from n where i < %d) "+
 		"select i, i from n", rows))
-	def, err := testServer.catalog.Current().Table(databaseOf(t), "t")
+	def, err := serverOf(t).catalog.Current().Table(databaseOf(t), "t")
 	require.NoError(t, err)
-	require.NoError(t, testServer.client.Split(t.Context(), [][]byte{memcmp.AppendInt64(tablekey.RecordPrefix(def.ID), secondRegion)}))
-	return c, &idleStores{Dialer: testFlushes.Dialer, table: def.ID, beforeScan: func([]byte) {}}
+	splitKey := memcmp.AppendInt64(tablekey.RecordPrefix(def.ID), secondRegion)
+	require.NoError(t, serverOf(t).client.Split(t.Context(), [][]byte{splitKey}))
+	return c, &idleStores{Dialer: flushesOf(t).Dialer, table: def.ID, beforeScan: func([]byte) {}}
 }
 
 // awaitUnlocked waits for the background part of commits to the table.
 func (d *idleStores) awaitUnlocked(t *testing.T) {
-	now, err := testServer.client.TS(t.Context())
+	now, err := serverOf(t).client.TS(t.Context())
 	require.NoError(t, err)
 	require.Eventually(t, func() bool {
-		locks, err := testServer.client.Locks(t.Context(), kvclient.TableRange(d.table), now, 1)
+		locks, err := serverOf(t).client.Locks(t.Context(), kvclient.TableRange(d.table), now, 1)
 		return err == nil && len(locks) == 0
 	}, time.Minute, time.Millisecond)
 }
@@ -203,16 +204,17 @@ func (d *idleStores) awaitUnlocked(t *testing.T) {
 // Statements that started before a job closed a segment of its change log, and log to the next one, reach the new index or table.
 // A transaction whose primary key is a log key stays committed when the log is deleted.
 func TestAlterFindsEarlyCommits(t *testing.T) {
+	parallel(t)
 	for name, clause := range map[string]string{"index": "add index (a)", "copy": "modify a varchar(20)"} {
 		t.Run(name, func(t *testing.T) {
 			c, stores := newIdleTable(t, 8300)
 			c.exec(t, "create table other (id int primary key, a int)")
 			c.exec(t, "insert into other values (1, 0)")
-			require.NoError(t, testServer.client.Split(t.Context(), [][]byte{kvclient.TableRange(stores.table).End}))
+			require.NoError(t, serverOf(t).client.Split(t.Context(), [][]byte{kvclient.TableRange(stores.table).End}))
 			closed, proceed := make(chan struct{}), make(chan struct{})
 			pause := sync.OnceFunc(func() { close(closed); <-proceed })
 			stores.beforeScan = func(start []byte) {
-				def := testServer.catalog.Current().ByID(stores.table)
+				def := serverOf(t).catalog.Current().ByID(stores.table)
 				if def != nil && def.JobID != 0 && bytes.Equal(start, catalog.ChangeLogRange(def.ID, def.ChangeLog-1).Start) {
 					pause()
 				}
@@ -267,10 +269,11 @@ func (d *idleStores) stallAll(t *testing.T, gateways []*Server) (writers []*stal
 // A statement that uses a definition commits after the DDL that made it, although it started earlier. Otherwise a snapshot between
 // the two would have the old index, without the statement's entries.
 func TestCommitFollowsSchemaChange(t *testing.T) {
+	parallel(t)
 	c, stores := newIdleTable(t, 1)
 	c.exec(t, "alter table t add index (a)")
 	w := stores.stall(t, stores.startGateway(t, ""), transaction.Optimistic, onePhase, "update t set a = -a where id = 1")
-	before, err := testServer.client.TS(t.Context())
+	before, err := serverOf(t).client.TS(t.Context())
 	require.NoError(t, err)
 	c.exec(t, "alter table t drop index a")
 	w.resume(t)

@@ -22,7 +22,7 @@ const ingestedRows = 20000
 
 // inDatabase returns a connection that uses a database specific to the test.
 func inDatabase(t *testing.T) *client {
-	c := connect(t, testServer)
+	c := connect(t, serverOf(t))
 	db := databaseOf(t)
 	c.exec(t, "create database if not exists "+db)
 	c.exec(t, "use "+db)
@@ -51,6 +51,7 @@ func TestAlterIngestsDuringWrites(t *testing.T) {
 	if testing.Short() {
 		t.Skip("fills large tables")
 	}
+	parallel(t)
 	for name, clause := range map[string]string{
 		"indexes": "add index (a), add unique index (b(300), id)",
 		"rewrite": "drop primary key, add primary key (a, id), add index (b(30))",
@@ -58,7 +59,7 @@ func TestAlterIngestsDuringWrites(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := inDatabase(t)
 			fillIngested(t, c)
-			before := testFlushes.ingested.Load()
+			before := flushesOf(t).ingested.Load()
 			altered := c.start(t, "alter table t "+clause)
 			writer := inDatabase(t)
 			n := 0
@@ -73,7 +74,7 @@ func TestAlterIngestsDuringWrites(t *testing.T) {
 				default:
 				}
 			}
-			require.Greater(t, testFlushes.ingested.Load(), before)
+			require.Greater(t, flushesOf(t).ingested.Load(), before)
 			requireTableConsistent(t, writer)
 			require.Equal(t, int64(n), writer.ask(t, fmt.Sprintf("select count(*) from t where id > %d", ingestedRows)))
 		})
@@ -85,6 +86,7 @@ func TestAlterIngestDetectsDuplicates(t *testing.T) {
 	if testing.Short() {
 		t.Skip("fills large tables")
 	}
+	parallel(t)
 	c := inDatabase(t)
 	fillIngested(t, c)
 	for _, ids := range [][2]int{{19000, 19001}, {5, 19500}} {
@@ -106,7 +108,8 @@ func TestIngestionSurvivesGatewayShutdown(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for another gateway to take over")
 	}
-	cfg := testServer.cfg
+	parallel(t)
+	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog.Path = t.Name(), ""
 	other, err := NewServer(cfg)
 	require.NoError(t, err)
@@ -115,7 +118,7 @@ func TestIngestionSurvivesGatewayShutdown(t *testing.T) {
 	c := inDatabase(t)
 	fillIngested(t, c)
 	db := databaseOf(t)
-	table, err := testServer.catalog.Current().Table(db, "t")
+	table, err := serverOf(t).catalog.Current().Table(db, "t")
 	require.NoError(t, err)
 
 	arrived := make(chan struct{})
@@ -123,12 +126,12 @@ func TestIngestionSurvivesGatewayShutdown(t *testing.T) {
 		if !bytes.HasPrefix(pairs.Keys.At(0), tablekey.TableRange(table.ID).Start) {
 			return nil
 		}
-		testFlushes.afterIngest.Store(nil)
+		flushesOf(t).afterIngest.Store(nil)
 		close(arrived)
 		<-other.tasks.ctx.Done()
 		return errors.New("response lost")
 	}
-	testFlushes.afterIngest.Store(&lost)
+	flushesOf(t).afterIngest.Store(&lost)
 	d := connect(t, other)
 	d.exec(t, "use "+db)
 	failed := d.start(t, "alter table t add index (a), add index (b(30))")
@@ -151,9 +154,10 @@ func TestAlterWithoutIngestion(t *testing.T) {
 	if testing.Short() {
 		t.Skip("fills large tables")
 	}
-	cfg := testServer.cfg
+	parallel(t)
+	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog.Path = t.Name(), ""
-	cfg.Client = kvclient.New(olderPlacement{testPlacement}, &testFlushes, kvclient.Options{})
+	cfg.Client = kvclient.New(olderPlacement{placementOf(t)}, flushesOf(t), kvclient.Options{})
 	other, err := NewServer(cfg)
 	require.NoError(t, err)
 	served := make(chan error, 1)
@@ -162,9 +166,9 @@ func TestAlterWithoutIngestion(t *testing.T) {
 	fillIngested(t, c)
 	d := connect(t, other)
 	d.exec(t, "use "+databaseOf(t))
-	before := testFlushes.ingested.Load()
+	before := flushesOf(t).ingested.Load()
 	d.exec(t, "alter table t add index (a), add index (b(30))")
-	require.Equal(t, before, testFlushes.ingested.Load())
+	require.Equal(t, before, flushesOf(t).ingested.Load())
 	requireTableConsistent(t, c)
 	require.NoError(t, other.Close())
 	require.NoError(t, <-served)

@@ -38,7 +38,7 @@ func startJob(t *testing.T, c *client, clause string) *jobTest {
 
 // tryJob is one attempt of startJob.
 func tryJob(t *testing.T, c *client, clause string) *jobTest {
-	j := &jobTest{holder: connect(t, testServer)}
+	j := &jobTest{holder: connect(t, serverOf(t))}
 	db := "job_" + strings.ToLower(strings.ReplaceAll(t.Name(), "/", "_"))
 	before := latestJob(t, db)
 	for _, text := range []string{
@@ -60,7 +60,7 @@ func tryJob(t *testing.T, c *client, clause string) *jobTest {
 }
 
 func latestJob(t *testing.T, db string) *catalog.Job {
-	jobs, err := testServer.catalog.Jobs(t.Context())
+	jobs, err := serverOf(t).catalog.Jobs(t.Context())
 	require.NoError(t, err)
 	for _, j := range jobs {
 		if j.Table.DB == db {
@@ -77,7 +77,7 @@ func (j *jobTest) await(t *testing.T, state catalog.JobState) {
 		return job.ID == j.job.ID && job.Ended != 0 && job.State == state
 	}, time.Minute, time.Millisecond)
 	require.Eventually(t, func() bool { // the gateway loads the new schema after the job ends
-		now, err := testServer.catalog.Current().Table(j.job.Table.DB, "t")
+		now, err := serverOf(t).catalog.Current().Table(j.job.Table.DB, "t")
 		return err == nil && now.JobID == 0
 	}, time.Minute, time.Millisecond)
 	unused := []kvclient.KeyRange{
@@ -88,10 +88,10 @@ func (j *jobTest) await(t *testing.T, state catalog.JobState) {
 		unused = unused[1:] // the new rows are in use; the old ones remain until garbage collection
 	}
 	require.Eventually(t, func() bool {
-		ts, err := testServer.client.TS(t.Context())
+		ts, err := serverOf(t).client.TS(t.Context())
 		require.NoError(t, err)
 		for _, r := range unused {
-			it := testServer.client.Snapshot(ts).Scan(t.Context(), r, false)
+			it := serverOf(t).client.Snapshot(ts).Scan(t.Context(), r, false)
 			_, _, found, err := it.Next()
 			it.Close()
 			require.NoError(t, err)
@@ -112,7 +112,8 @@ func TestAlterSurvivesGatewayShutdown(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for another gateway to take over")
 	}
-	cfg := testServer.cfg
+	parallel(t)
+	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog.Path = t.Name(), ""
 	other, err := NewServer(cfg)
 	require.NoError(t, err)
@@ -132,6 +133,7 @@ func TestAlterCancelled(t *testing.T) {
 	if testing.Short() {
 		t.Skip("fills large tables")
 	}
+	parallel(t)
 	for name, test := range map[string]struct {
 		end  func(*client, *jobTest) string
 		code uint16
@@ -140,9 +142,9 @@ func TestAlterCancelled(t *testing.T) {
 		"cancel": {func(_ *client, j *jobTest) string { return fmt.Sprintf("admin cancel ddl jobs %d", j.job.ID) }, 8214},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := connect(t, testServer)
+			c := connect(t, serverOf(t))
 			j := startJob(t, c, "drop primary key")
-			rows, err := connect(t, testServer).QueryContext(t.Context(), test.end(c, j))
+			rows, err := connect(t, serverOf(t)).QueryContext(t.Context(), test.end(c, j))
 			require.NoError(t, err)
 			require.NoError(t, rows.Close())
 			requireCode(t, test.code, <-j.failed)
@@ -156,9 +158,10 @@ func TestAlterCancelled(t *testing.T) {
 
 // Other DDL on the table waits for a running ALTER TABLE, or times out. ADMIN SHOW DDL JOBS lists the job.
 func TestAlterBlocksOtherDDL(t *testing.T) {
-	c := connect(t, testServer)
+	parallel(t)
+	c := connect(t, serverOf(t))
 	j := startJob(t, c, "modify b varchar(10) not null")
-	d := connect(t, testServer)
+	d := connect(t, serverOf(t))
 	d.exec(t, "use "+j.job.Table.DB)
 	d.exec(t, "set lock_wait_timeout = 1")
 	_, err := d.ExecContext(t.Context(), "drop table t")

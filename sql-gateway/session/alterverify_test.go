@@ -4,7 +4,6 @@ package session
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -25,11 +24,14 @@ const onlineRows = 8300
 
 // atCatchUp has the job call do once, after it has closed its first segment and before it reads it. The result reports whether it
 // has.
-func (d *idleStores) atCatchUp(do func()) *atomic.Bool {
+func (d *idleStores) atCatchUp(t *testing.T, do func()) *atomic.Bool {
 	called := new(atomic.Bool)
 	d.beforeScan = func(start []byte) {
-		def := testServer.catalog.Current().ByID(d.table)
-		if def != nil && def.JobID != 0 && bytes.Equal(start, catalog.ChangeLogRange(def.ID, def.ChangeLog-1).Start) && !called.Swap(true) {
+		def := serverOf(t).catalog.Current().ByID(d.table)
+		if def == nil || def.JobID == 0 {
+			return
+		}
+		if bytes.Equal(start, catalog.ChangeLogRange(def.ID, def.ChangeLog-1).Start) && !called.Swap(true) {
 			do()
 		}
 	}
@@ -47,6 +49,7 @@ func alterOn(t *testing.T, srv *Server, clause string) error {
 // A columnar replica does not hide a commit below its timestamp, as idleStores makes one after an analysis. It would give CHECK
 // TABLE other rows than those from which the index was built.
 func TestCheckSeesCommitBelowColumnarReplica(t *testing.T) {
+	parallel(t)
 	c, stores := newIdleTable(t, onlineRows)
 	c.exec(t, "alter table t add index (a)")
 	w := stores.stall(t, stores.startGateway(t, ""), transaction.Optimistic, asyncCommit, "update t set a = -a where id = 1000")
@@ -59,8 +62,9 @@ func TestCheckSeesCommitBelowColumnarReplica(t *testing.T) {
 }
 
 // changeUnlogged changes rows of a table directly in the store, so that a job does not find them in its change log.
-func changeUnlogged(ctx context.Context, table int64, change func(txn *kvclient.Txn, keys, values [2][]byte) error) error {
-	txn, err := testServer.client.Begin(ctx)
+func changeUnlogged(t *testing.T, table int64, change func(txn *kvclient.Txn, keys, values [2][]byte) error) error {
+	ctx := t.Context()
+	txn, err := serverOf(t).client.Begin(ctx)
 	if err != nil {
 		return err
 	}
@@ -80,6 +84,7 @@ func changeUnlogged(ctx context.Context, table int64, change func(txn *kvclient.
 
 // A job that has missed a write fails and is rolled back. The statement succeeds when it is run again.
 func TestAlterRejectsMissedWrite(t *testing.T) {
+	parallel(t)
 	swap := func(txn *kvclient.Txn, keys, values [2][]byte) error {
 		if err := txn.Set(keys[0], values[1]); err != nil {
 			return err
@@ -97,7 +102,7 @@ func TestAlterRejectsMissedWrite(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, stores := newIdleTable(t, onlineRows)
-			stores.atCatchUp(func() { assert.NoError(t, changeUnlogged(t.Context(), stores.table, test.change)) })
+			stores.atCatchUp(t, func() { assert.NoError(t, changeUnlogged(t, stores.table, test.change)) })
 			requireRejected(t, c, alterOn(t, stores.startGateway(t, ""), test.clause), test.want)
 			c.exec(t, "alter table t "+test.clause)
 			requireTableConsistent(t, c)
@@ -107,28 +112,29 @@ func TestAlterRejectsMissedWrite(t *testing.T) {
 
 // A job fails if its index has an entry that belongs to no row, whether it keeps the table locked or not.
 func TestAlterRejectsStrayEntry(t *testing.T) {
+	parallel(t)
 	for name, test := range map[string]struct {
 		rows int
 		want string
 	}{"locked": {10, "11 entries, not 10"}, "online": {onlineRows, "8301 entries, not 8300"}} {
 		t.Run(name, func(t *testing.T) {
 			c, stores := newIdleTable(t, test.rows)
-			index := tablekey.IndexRange(stores.table, testServer.catalog.Current().ByID(stores.table).MaxIndexID+1)
+			index := tablekey.IndexRange(stores.table, serverOf(t).catalog.Current().ByID(stores.table).MaxIndexID+1)
 			stray := sync.OnceFunc(func() {
-				assert.NoError(t, changeUnlogged(t.Context(), stores.table, func(txn *kvclient.Txn, _, _ [2][]byte) error {
+				assert.NoError(t, changeUnlogged(t, stores.table, func(txn *kvclient.Txn, _, _ [2][]byte) error {
 					return txn.Set(append(bytes.Clone(index.Start), "stray"...), []byte("0"))
 				}))
 			})
 			stores.beforeScan = func(start []byte) {
-				if bytes.Equal(start, tablekey.RecordRange(stores.table).Start) && testServer.catalog.Current().ByID(stores.table) != nil {
+				if bytes.Equal(start, tablekey.RecordRange(stores.table).Start) && serverOf(t).catalog.Current().ByID(stores.table) != nil {
 					stray()
 				}
 			}
 			err := alterOn(t, stores.startGateway(t, ""), "add index (a)")
 			requireRejected(t, c, err, "New index 'a' does not match the table's rows: "+test.want)
-			now, err := testServer.client.TS(t.Context())
+			now, err := serverOf(t).client.TS(t.Context())
 			require.NoError(t, err)
-			left, _, err := testServer.client.Snapshot(now).Last(t.Context(), kvclient.KeyRange(index))
+			left, _, err := serverOf(t).client.Snapshot(now).Last(t.Context(), kvclient.KeyRange(index))
 			require.NoError(t, err)
 			require.Nil(t, left, "an entry of the rejected index")
 		})
@@ -147,6 +153,7 @@ func requireRejected(t *testing.T, c *client, err error, want string) {
 // A catch-up cannot find the keys that were computed from a volatile default, so a job with such keys locks the table. Other jobs
 // with such a default stay online.
 func TestAlterWithVolatileDefault(t *testing.T) {
+	parallel(t)
 	const add = "add u char(36) not null default (uuid()), "
 	for name, test := range map[string]struct {
 		clause string
@@ -160,7 +167,7 @@ func TestAlterWithVolatileDefault(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, stores := newIdleTable(t, onlineRows)
-			online := stores.atCatchUp(func() {
+			online := stores.atCatchUp(t, func() {
 				_, err := c.ExecContext(t.Context(), "update t set a = -a where id = 1")
 				assert.NoError(t, err)
 			})
@@ -177,6 +184,7 @@ func TestAlterVerifiesCatchUp(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs many jobs")
 	}
+	parallel(t)
 	c, _ := newIdleTable(t, onlineRows)
 	for i, clause := range []string{
 		"add unique index u (a), add check (a is not null)",
@@ -188,10 +196,10 @@ func TestAlterVerifiesCatchUp(t *testing.T) {
 		"remove partitioning",
 		"add s varchar(20) as (concat('word', a)) stored, add fulltext index (s)",
 	} {
-		def, err := testServer.catalog.Current().Table(databaseOf(t), "t")
+		def, err := serverOf(t).catalog.Current().Table(databaseOf(t), "t")
 		require.NoError(t, err)
-		stores := &idleStores{Dialer: testFlushes.Dialer, table: def.ID}
-		online := stores.atCatchUp(func() {
+		stores := &idleStores{Dialer: flushesOf(t).Dialer, table: def.ID}
+		online := stores.atCatchUp(t, func() {
 			for _, text := range []string{
 				"update t set a = null where id = 1 and @i = 0", "update t set a = -@i - 1 where id = 1",
 				"delete from t where id = 10 + @i", "insert into t (id, a) values (10000 + @i, 10000 + @i)",

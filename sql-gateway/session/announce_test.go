@@ -100,11 +100,11 @@ func startAnnounceFixture(t *testing.T) *announceFixture {
 	if testing.Short() {
 		t.Skip("waits for timers")
 	}
-	f := &announceFixture{scanRecorder: &scanRecorder{Dialer: &testFlushes}, t: t}
+	f := &announceFixture{scanRecorder: &scanRecorder{Dialer: flushesOf(t)}, t: t}
 	require.NoError(t, open(t, "").QueryRow("select database()").Scan(&f.db))
-	kv := kvclient.New(testPlacement, f.scanRecorder, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
+	kv := kvclient.New(placementOf(t), f.scanRecorder, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
 	t.Cleanup(func() { require.NoError(t, kv.Close()) })
-	cfg := testServer.cfg
+	cfg := serverOf(t).cfg
 	cfg.Client, cfg.GatewayID, cfg.SlowLog = kv, t.Name(), insight.LogFile{}
 	f.gateway = startGateway(t, cfg)
 	f.conn = connect(t, f.gateway)
@@ -142,6 +142,7 @@ func (f *announceFixture) last(tp int64, name string) recordedScan {
 }
 
 func TestAnnouncementsFollowAllWaysOfAddingRows(t *testing.T) {
+	parallel(t)
 	f := startAnnounceFixture(t)
 	var file, values strings.Builder
 	for i := range distsql.AnnounceRows {
@@ -179,6 +180,7 @@ func TestAnnouncementsFollowAllWaysOfAddingRows(t *testing.T) {
 }
 
 func TestAnnouncementsMatchQueriesAndFollowDDL(t *testing.T) {
+	parallel(t)
 	f := startAnnounceFixture(t)
 	f.exec(`create table t (k varchar(9), id int, e enum('a', 'b') default 'b', v int as (id + 1), j json, at timestamp null,
 		primary key (k, id) clustered)`, "insert into t (k, id) select 'k', id from ids")
@@ -218,6 +220,7 @@ func TestAnnouncementsMatchQueriesAndFollowDDL(t *testing.T) {
 }
 
 func TestAnnouncementSchedule(t *testing.T) {
+	t.Parallel()
 	var g growth
 	var now time.Time
 	rows := int64(1_000_000)

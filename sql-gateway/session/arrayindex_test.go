@@ -19,6 +19,7 @@ import (
 // TestCheckInvertedIndexes deletes one entry each of a FULLTEXT index and a multi-valued index directly in the store. CHECK TABLE
 // must report both indexes.
 func TestCheckInvertedIndexes(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	for _, stmt := range []string{
 		"create table t (id int primary key, j json, b text, unique key a ((cast(j as unsigned array))), fulltext f (b))",
@@ -30,10 +31,10 @@ func TestCheckInvertedIndexes(t *testing.T) {
 
 	var name string
 	require.NoError(t, db.QueryRow("select database()").Scan(&name))
-	tbl, err := testServer.Catalog().Current().Table(name, "t")
+	tbl, err := serverOf(t).Catalog().Current().Table(name, "t")
 	require.NoError(t, err)
 	ctx := context.Background()
-	txn, err := testServer.client.Begin(ctx)
+	txn, err := serverOf(t).client.Begin(ctx)
 	require.NoError(t, err)
 	for _, id := range []int64{tbl.Arrays[0].ID, tbl.Fulltext[0].ID} {
 		entries := txn.Scan(ctx, kvclient.KeyRange(tablekey.IndexRange(tbl.ID, id)), false)
@@ -88,6 +89,7 @@ func TestArrayIndexAgreesWithRows(t *testing.T) {
 	if testing.Short() {
 		t.Skip("long random run")
 	}
+	parallel(t)
 	db := open(t, "")
 	db.SetMaxOpenConns(1)
 	for seed, index := range []string{

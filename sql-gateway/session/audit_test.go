@@ -48,7 +48,7 @@ func (w *memoryLog) String() string {
 func startLoggingGateway(t *testing.T) (srv *Server, audited, logged *memoryLog, slow string) {
 	t.Helper()
 	audited, logged, slow = new(memoryLog), new(memoryLog), filepath.Join(t.TempDir(), "slow.log")
-	cfg := testServer.cfg
+	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.Audit = t.Name(), audit.New(audited, func(error) {})
 	cfg.Logger = slog.New(slog.NewTextHandler(logged, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	cfg.SlowLog, cfg.SlowAfter = insight.LogFile{Path: slow}, time.Nanosecond
@@ -57,6 +57,7 @@ func startLoggingGateway(t *testing.T) (srv *Server, audited, logged *memoryLog,
 
 // The audit log records the account, client address, statement and outcome.
 func TestAudit(t *testing.T) {
+	parallel(t)
 	openAdmin(t, "clerk")
 	srv, audited, _, _ := startLoggingGateway(t)
 	root, err := login(t, srv, "root", "", "", "")
@@ -110,6 +111,7 @@ func TestAudit(t *testing.T) {
 // TestSecretsNeverReachLogs passes a known password through every statement that accepts credentials. It then searches for the
 // password in everything that a gateway logs or exposes.
 func TestSecretsNeverReachLogs(t *testing.T) {
+	parallel(t)
 	db := openAdmin(t, "holder", "other", "third")
 	srv, audited, logged, slow := startLoggingGateway(t)
 	mustExec(t, db, "create user holder, other")
@@ -189,6 +191,7 @@ func TestSecretsNeverReachLogs(t *testing.T) {
 
 // An account's hourly limits on queries, updates and connections are enforced.
 func TestHourlyLimits(t *testing.T) {
+	parallel(t)
 	db := openAdmin(t, "counted")
 	mustExec(t, db, "create table t (a int)")
 	mustExec(t, db, "create user counted with max_queries_per_hour 5 max_updates_per_hour 2 max_connections_per_hour 2")
@@ -204,18 +207,18 @@ func TestHourlyLimits(t *testing.T) {
 		require.Equal(t, uint16(1226), answer.Number)
 		require.Contains(t, answer.Message, "has exceeded the '"+resource+"' resource")
 	}
-	conn := mustLogin(t, testServer, "counted", "", name)
+	conn := mustLogin(t, serverOf(t), "counted", "", name)
 	require.NoError(t, tryExec(t, conn, "insert into t values (1)"))
 	require.NoError(t, tryExec(t, conn, "create table u (a int)"))
 	exceeded(tryExec(t, conn, "insert into t values (1)"), "max_updates")
 	require.NoError(t, tryExec(t, conn, "do 1"))
 	require.NoError(t, tryExec(t, conn, "do 1"))
 	exceeded(tryExec(t, conn, "do 1"), "max_questions")
-	mustLogin(t, testServer, "counted", "", "")
-	_, err := login(t, testServer, "counted", "", "", "")
+	mustLogin(t, serverOf(t), "counted", "", "")
+	_, err := login(t, serverOf(t), "counted", "", "", "")
 	exceeded(err, "max_connections_per_hour")
 	mustExec(t, db, "alter user counted with max_queries_per_hour 0")
 	require.NoError(t, tryExec(t, conn, "do 1"))
 	mustExec(t, db, "flush privileges")
-	mustLogin(t, testServer, "counted", "", "")
+	mustLogin(t, serverOf(t), "counted", "", "")
 }

@@ -14,6 +14,7 @@ import (
 
 // Every statement type of the parser has an entry in effects. The test fails if a parser upgrade adds a type.
 func TestEffectsOfAllStatements(t *testing.T) {
+	t.Parallel()
 	known := make(map[string]bool)
 	for typ := range effects {
 		known[typ.Elem().Name()] = true

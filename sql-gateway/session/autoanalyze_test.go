@@ -9,6 +9,7 @@ import (
 )
 
 func TestAutoAnalyze(t *testing.T) {
+	parallel(t)
 	ctx := context.Background()
 	db := open(t, "")
 	for _, sql := range []string{
@@ -21,12 +22,12 @@ func TestAutoAnalyze(t *testing.T) {
 	}
 	var name string
 	require.NoError(t, db.QueryRowContext(ctx, "SELECT DATABASE()").Scan(&name))
-	table, err := testServer.catalog.Current().Table(name, "t")
+	table, err := serverOf(t).catalog.Current().Table(name, "t")
 	require.NoError(t, err)
-	require.Equal(t, 10.0, testServer.catalog.RowCount(table), "counted as they were written")
-	require.NoError(t, testServer.jobs.analyze.analyzeQuietly(ctx, table))
-	require.Equal(t, 10.0, testServer.catalog.RowCount(table))
-	st, _ := testServer.catalog.Stats(table.ID)
+	require.Equal(t, 10.0, serverOf(t).catalog.RowCount(table), "counted as they were written")
+	require.NoError(t, serverOf(t).jobs.analyze.analyzeQuietly(ctx, table))
+	require.Equal(t, 10.0, serverOf(t).catalog.RowCount(table))
+	st, _ := serverOf(t).catalog.Stats(table.ID)
 	b := st.Values.Column(table.Columns[1].ID)
 	require.Equal(t, 2.0, b.Distinct)
 	require.Equal(t, 2.0, b.Nulls)
@@ -38,6 +39,7 @@ func TestAutoAnalyzeVariables(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for timers")
 	}
+	parallel(t)
 	ctx := context.Background()
 	db := open(t, "")
 	exec := func(text string) {
@@ -57,11 +59,11 @@ func TestAutoAnalyzeVariables(t *testing.T) {
 	exec("DELETE FROM t WHERE a <= 200")
 	var name string
 	require.NoError(t, db.QueryRowContext(ctx, "SELECT DATABASE()").Scan(&name))
-	table, err := testServer.catalog.Current().Table(name, "t")
+	table, err := serverOf(t).catalog.Current().Table(name, "t")
 	require.NoError(t, err)
 	changed := func(at time.Time) int64 {
-		testServer.jobs.analyze.analyzeStale(ctx, at)
-		st, _ := testServer.catalog.Stats(table.ID)
+		serverOf(t).jobs.analyze.analyzeStale(ctx, at)
+		st, _ := serverOf(t).catalog.Stats(table.ID)
 		return st.Changed
 	}
 	in := func(hours int) time.Time { return time.Now().UTC().Add(time.Duration(hours) * time.Hour) }
@@ -79,6 +81,7 @@ func TestAutoAnalyzeVariables(t *testing.T) {
 }
 
 func TestRandomFunctions(t *testing.T) {
+	parallel(t)
 	var a, b string
 	var r float64
 	require.NoError(t, open(t, "").QueryRowContext(context.Background(), "SELECT UUID(), UUID(), RAND()").Scan(&a, &b, &r))

@@ -8,6 +8,7 @@ import (
 
 // AUTO_RANDOM values increment below the shard bits, and the rows of one statement share their shard bits.
 func TestAutoRandom(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 1)[0]
 	do(t, c, "create table r (id bigint auto_random(3) primary key, a int)",
 		"insert into r (a) values (1), (2)", "insert into r (a) values (3)")

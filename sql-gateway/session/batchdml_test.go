@@ -11,6 +11,7 @@ import (
 
 // Each batch is a separate transaction, and together the batches have the effect of the plain statement.
 func TestBatchDML(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 1)[0]
 	do(t, c, "create table b (id int primary key, g int, n int default 0, key g (g))",
 		"create table hidden (a int)", "create table copied like b",

@@ -12,7 +12,7 @@ import (
 
 // benchTable makes a table of n rows.
 func benchTable(b *testing.B, n int) *sql.Conn {
-	db, err := sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/test", testServer.Addr()))
+	db, err := sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/test", serverOf(b).Addr()))
 	require.NoError(b, err)
 	ctx := context.Background()
 	conn, err := db.Conn(ctx)
@@ -38,6 +38,7 @@ func benchTable(b *testing.B, n int) *sql.Conn {
 }
 
 func BenchmarkPointSelect(b *testing.B) {
+	startCluster(b)
 	conn := benchTable(b, 10_000)
 	ctx := context.Background()
 	st, err := conn.PrepareContext(ctx, "select c from bench where id = ?")
@@ -51,6 +52,7 @@ func BenchmarkPointSelect(b *testing.B) {
 }
 
 func BenchmarkUpdateByKey(b *testing.B) {
+	startCluster(b)
 	conn := benchTable(b, 1000)
 	ctx := context.Background()
 	st, err := conn.PrepareContext(ctx, "update bench set k = k + 1 where id = ?")
@@ -65,6 +67,7 @@ func BenchmarkUpdateByKey(b *testing.B) {
 
 // BenchmarkLockByUniqueKey locks a row that a unique key finds, in a transaction of its own.
 func BenchmarkLockByUniqueKey(b *testing.B) {
+	startCluster(b)
 	conn := benchTable(b, 1000)
 	ctx := context.Background()
 	_, err := conn.ExecContext(ctx, "alter table bench add unique key (c)")
@@ -86,6 +89,7 @@ func BenchmarkLockByUniqueKey(b *testing.B) {
 
 // BenchmarkSelectAll streams a table to the client.
 func BenchmarkSelectAll(b *testing.B) {
+	startCluster(b)
 	const n = 50_000
 	conn := benchTable(b, n)
 	ctx := context.Background()
@@ -104,6 +108,7 @@ func BenchmarkSelectAll(b *testing.B) {
 
 // BenchmarkUpsert runs an INSERT with computed values, and an UPDATE with computed assignments, in one transaction: without the cost of commits.
 func BenchmarkUpsert(b *testing.B) {
+	startCluster(b)
 	conn := benchTable(b, 1000)
 	ctx := context.Background()
 	insert, err := conn.PrepareContext(ctx, "insert into bench values (?, ? + 1, concat(?, now())) on duplicate key update k = k + values(k), c = concat(left(c, 50), ?)")
@@ -126,6 +131,7 @@ func BenchmarkUpsert(b *testing.B) {
 
 // BenchmarkUpdateAll changes all rows of a table, in transactions that are rolled back.
 func BenchmarkUpdateAll(b *testing.B) {
+	startCluster(b)
 	conn := benchTable(b, 10_000)
 	ctx := context.Background()
 	for b.Loop() {
@@ -138,6 +144,7 @@ func BenchmarkUpdateAll(b *testing.B) {
 
 // BenchmarkPointSelectIn reads five records by their keys.
 func BenchmarkPointSelectIn(b *testing.B) {
+	startCluster(b)
 	conn := benchTable(b, 1000)
 	ctx := context.Background()
 	st, err := conn.PrepareContext(ctx, "select id, c from bench where id in (?, ?, ?, ?, ?)")
@@ -158,6 +165,7 @@ func BenchmarkPointSelectIn(b *testing.B) {
 
 // BenchmarkByKeyInTransaction has one transaction lock, change and delete records by their keys, and add children to others: without the cost of commits.
 func BenchmarkByKeyInTransaction(b *testing.B) {
+	startCluster(b)
 	conn := benchTable(b, 1000)
 	ctx := context.Background()
 	_, err := conn.ExecContext(ctx, "create table if not exists benchchild (id int primary key, parent int, foreign key (parent) references bench (id))")
@@ -196,8 +204,9 @@ func BenchmarkByKeyInTransaction(b *testing.B) {
 
 // BenchmarkHotUpserts has eight transactions at a time insert or change the same rows, which two unique keys find.
 func BenchmarkHotUpserts(b *testing.B) {
+	startCluster(b)
 	benchTable(b, 0)
-	db, err := sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/test", testServer.Addr()))
+	db, err := sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/test", serverOf(b).Addr()))
 	require.NoError(b, err)
 	defer db.Close()
 	ctx := context.Background()

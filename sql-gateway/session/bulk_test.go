@@ -30,8 +30,6 @@ type flushCounter struct {
 	afterIngest atomic.Pointer[func(*kvbatch.Pairs) error]
 }
 
-var testFlushes flushCounter
-
 func (c *flushCounter) Dial(ctx context.Context, addr string) (kvclient.Store, error) {
 	st, err := c.Dialer.Dial(ctx, addr)
 	if err != nil {
@@ -108,7 +106,7 @@ func (p *bulkPair) must(name, text string) {
 // none.
 func (p *bulkPair) both(text string) (code uint16) {
 	p.t.Helper()
-	before := testFlushes.n.Load()
+	before := flushesOf(p.t).n.Load()
 	var affected [2]int64
 	var codes [2]uint16
 	for i, name := range pairTables {
@@ -120,7 +118,7 @@ func (p *bulkPair) both(text string) (code uint16) {
 			require.NoError(p.t, err)
 		}
 	}
-	require.Greater(p.t, testFlushes.n.Load(), before, "the bulk write is not large enough to flush: %s", text)
+	require.Greater(p.t, flushesOf(p.t).n.Load(), before, "the bulk write is not large enough to flush: %s", text)
 	require.Equal(p.t, affected[0], affected[1], "rows affected by %s", text)
 	require.Equal(p.t, codes[0], codes[1], "error of %s", text)
 	require.Equal(p.t, p.content("plain"), p.content("bulk"), "after %s", text)
@@ -157,6 +155,7 @@ func TestBulk(t *testing.T) {
 	if testing.Short() {
 		t.Skip("fills large tables")
 	}
+	parallel(t)
 	p := newBulkPair(t)
 	var values []string
 	for i := range 1000 {
@@ -181,6 +180,7 @@ func TestBulk(t *testing.T) {
 
 // TestBulkLoad: LOAD DATA as a bulk write is all or nothing.
 func TestBulkLoad(t *testing.T) {
+	parallel(t)
 	p := newBulkPair(t)
 	var file strings.Builder
 	for i := range 1200 {
@@ -195,6 +195,7 @@ func TestBulkLoad(t *testing.T) {
 
 // TestBulkFallsBack: what cannot be a bulk write says so, and is done.
 func TestBulkFallsBack(t *testing.T) {
+	parallel(t)
 	p := newBulkPair(t)
 	warned := func(text string) {
 		t.Helper()
@@ -217,6 +218,7 @@ func TestBulkFallsBack(t *testing.T) {
 
 // TestBulkConflict: a row that others change meanwhile fails a bulk write that has sent rows, with the code of a conflict.
 func TestBulkConflict(t *testing.T) {
+	parallel(t)
 	p := newBulkPair(t)
 	var values []string
 	for i := range 1000 {
@@ -225,12 +227,12 @@ func TestBulkConflict(t *testing.T) {
 	p.must("plain", "insert into bulk values "+strings.Join(values, ","))
 	p.must("plain", "begin")
 	p.must("plain", "update bulk set v = 'theirs' where id = 999")
-	before, failed := testFlushes.n.Load(), make(chan error)
+	before, failed := flushesOf(t).n.Load(), make(chan error)
 	go func() {
 		_, err := p.exec("bulk", "update bulk set v = concat(v, 'ours')")
 		failed <- err
 	}()
-	require.Eventually(t, func() bool { return testFlushes.n.Load() > before }, time.Minute, time.Millisecond, "it gets its snapshot")
+	require.Eventually(t, func() bool { return flushesOf(t).n.Load() > before }, time.Minute, time.Millisecond, "it gets its snapshot")
 	p.must("plain", "commit")
 	requireCode(t, codeWriteConflict, <-failed)
 	var n int

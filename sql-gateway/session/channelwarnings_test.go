@@ -16,13 +16,14 @@ import (
 
 // An operator's action that can make the cluster differ from the source leaves a warning on the channel.
 func TestChannelWarnsOfLocalActions(t *testing.T) {
+	parallel(t)
 	const name, channel = "db_testchannelwarnsoflocalactions", " for channel 'local'"
 	s := replicatest.Start(t, replicatest.MySQL)
 	db := open(t, "")
 	db.SetMaxOpenConns(1)
 	seen := 0
 	fresh := func() string {
-		all, err := replica.Warnings(t.Context(), testServer.client, "local")
+		all, err := replica.Warnings(t.Context(), serverOf(t).client, "local")
 		require.NoError(t, err)
 		all = slices.DeleteFunc(all, func(w string) bool { return strings.Contains(w, "still to be compared") })
 		added := all[seen:]
@@ -74,6 +75,7 @@ func TestChannelWarnsOfLocalActions(t *testing.T) {
 }
 
 func TestReplicatedObjects(t *testing.T) {
+	t.Parallel()
 	f := &replica.Filter{DoDB: []string{"a"}}
 	require.Empty(t, replicatedObjects(f, []schema.TableName{{DB: "b"}, {DB: "b", Name: "t"}}))
 	require.Equal(t, "A.t and 1 more", replicatedObjects(f, []schema.TableName{{DB: "b"}, {DB: "A", Name: "t"}, {DB: "a"}}))

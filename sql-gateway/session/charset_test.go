@@ -10,6 +10,7 @@ import (
 
 // Clients with other character sets send and receive text in their own encoding, including names, parameters and binary data.
 func TestClientCharsets(t *testing.T) {
+	parallel(t)
 	for _, c := range []struct{ set, text, utf8 string }{
 		{"latin1", "caf\xe9\x80", "café€"},
 		{"gbk", "\xd6\xd0\xbf\\", "中縗"}, // the second character ends in a backslash byte
@@ -54,6 +55,7 @@ func TestClientCharsets(t *testing.T) {
 
 // Bytes that are invalid in the client's character set are stored unchanged in binary columns, and rejected by text columns.
 func TestInvalidBytesInClientCharset(t *testing.T) {
+	parallel(t)
 	conn, err := open(t, "").Conn(context.Background())
 	require.NoError(t, err)
 	defer conn.Close()

@@ -79,10 +79,11 @@ func incrementUnlocked(db *sql.DB, ids ...int) (n int64, err error) {
 // A statement finishes although other transactions change some of its rows between each of its reads and its request for locks.
 // It loses none of their changes.
 func TestStatementBesideHotRows(t *testing.T) {
-	stores := &contendingStores{Dialer: testFlushes.Dialer}
-	client := kvclient.New(testPlacement, stores, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
+	parallel(t)
+	stores := &contendingStores{Dialer: flushesOf(t).Dialer}
+	client := kvclient.New(placementOf(t), stores, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
 	t.Cleanup(func() { require.NoError(t, client.Close()) })
-	cfg := testServer.cfg
+	cfg := serverOf(t).cfg
 	cfg.Client, cfg.GatewayID, cfg.SlowLog = client, t.Name(), insight.LogFile{}
 	db, conn := open(t, ""), connect(t, startGateway(t, cfg))
 	conn.exec(t, "use db_teststatementbesidehotrows")

@@ -31,6 +31,7 @@ func fillKeyed(t *testing.T, c *client) {
 
 // Dumps wrap a table's rows in DISABLE KEYS and ENABLE KEYS. In between, the non-unique indexes are not maintained.
 func TestDisabledKeys(t *testing.T) {
+	parallel(t)
 	c := inDatabase(t)
 	createKeyed(t, c)
 	whole := definitionOf(t, c)
@@ -55,6 +56,7 @@ func TestDisabledKeysAreRebuilt(t *testing.T) {
 	if testing.Short() {
 		t.Skip("fills large tables")
 	}
+	parallel(t)
 	for name, end := range map[string]func(c, other *client){
 		"altered":  func(c, _ *client) { c.exec(t, "alter table t drop column c, add key (a, b)") },
 		"unlocked": func(c, _ *client) { c.exec(t, "unlock tables") },
@@ -78,6 +80,7 @@ func TestDisabledKeysAreRebuilt(t *testing.T) {
 
 // DISABLE KEYS has no effect on a table that is not locked or not empty.
 func TestKeysStayEnabled(t *testing.T) {
+	parallel(t)
 	c := inDatabase(t)
 	createKeyed(t, c)
 	c.exec(t, "alter table t disable keys")

@@ -17,7 +17,7 @@ type ddlTest struct {
 }
 
 func newDDLTest(t *testing.T) *ddlTest {
-	d := &ddlTest{t: t, txn: connect(t, testServer), other: connect(t, testServer)}
+	d := &ddlTest{t: t, txn: connect(t, serverOf(t)), other: connect(t, serverOf(t))}
 	d.db = fmt.Sprint("ddl_", d.txn.id)
 	for _, text := range []string{
 		"create database " + d.db, "use " + d.db,
@@ -55,6 +55,7 @@ var onlineChanges = []string{
 
 // As in MySQL, a transaction that has only changed rows has no snapshot that DDL could invalidate.
 func TestDDLBeforeFirstQuery(t *testing.T) {
+	parallel(t)
 	for _, change := range onlineChanges {
 		for _, first := range []string{"begin pessimistic; update other set n = 1", "begin optimistic"} {
 			d := newDDLTest(t)
@@ -73,6 +74,7 @@ func TestDDLBeforeFirstQuery(t *testing.T) {
 
 // Queries keep their snapshot, and statements that change or lock rows read the latest ones.
 func TestDDLAfterFirstQuery(t *testing.T) {
+	parallel(t)
 	for _, change := range onlineChanges {
 		for _, first := range []string{"begin; select * from other", "start transaction with consistent snapshot"} {
 			d := newDDLTest(t)
@@ -95,6 +97,7 @@ func TestDDLAfterFirstQuery(t *testing.T) {
 }
 
 func TestIndexNewerThanSnapshot(t *testing.T) {
+	parallel(t)
 	d := newDDLTest(t)
 	d.run(d.txn, "set optimizer_switch = 'use_invisible_indexes=on'; begin; select * from other")
 	d.run(d.other, "update t set a = 21 where id = 2; alter table t add unique ia (a); alter table t add c int default 5")
@@ -108,6 +111,7 @@ func TestIndexNewerThanSnapshot(t *testing.T) {
 }
 
 func TestInvertedIndexNewerThanSnapshot(t *testing.T) {
+	parallel(t)
 	for _, change := range []string{"update t set j = '[3]'", "delete from t"} { // an empty table needs no job
 		d := newDDLTest(t)
 		d.run(d.txn, "begin; select * from other")
@@ -120,6 +124,7 @@ func TestInvertedIndexNewerThanSnapshot(t *testing.T) {
 
 // The copy has no past, and the former table lacks the transaction's writes.
 func TestTableCopiedAfterSnapshot(t *testing.T) {
+	parallel(t)
 	d := newDDLTest(t)
 	d.run(d.txn, "begin; select * from other")
 	d.run(d.other, "alter table t modify a varchar(10), add c int")
@@ -131,6 +136,7 @@ func TestTableCopiedAfterSnapshot(t *testing.T) {
 }
 
 func TestDDLInReadCommitted(t *testing.T) {
+	parallel(t)
 	d := newDDLTest(t)
 	d.run(d.txn, "set transaction isolation level read committed; begin; select * from other")
 	d.run(d.other, "update t set a = 21 where id = 2; alter table t modify a varchar(10), add index ia (a)")
@@ -139,6 +145,7 @@ func TestDDLInReadCommitted(t *testing.T) {
 
 // The table of a foreign key is resolved while the statement runs.
 func TestDDLOnTableOfForeignKey(t *testing.T) {
+	parallel(t)
 	for _, mode := range []string{"pessimistic", "optimistic"} {
 		d := newDDLTest(t)
 		d.run(d.other, "create table child (id int primary key, t int, n int, foreign key (t) references t (id));"+
@@ -157,6 +164,7 @@ func TestDDLOnTableOfForeignKey(t *testing.T) {
 
 // Whatever an optimistic transaction has read or written binds it to its snapshot.
 func TestOptimisticTransactionKeepsSnapshot(t *testing.T) {
+	parallel(t)
 	firsts := []string{
 		"select * from other", "select * from other for update", "update other set n = 1", "update other set n = 0 where id = 1",
 		"insert ignore into other values (1, 1)",
@@ -181,6 +189,7 @@ func TestOptimisticTransactionKeepsSnapshot(t *testing.T) {
 
 // The snapshot lacks the entries of the new index, so COMMIT has to find the duplicate.
 func TestOptimisticInsertIntoNewIndex(t *testing.T) {
+	parallel(t)
 	for _, change := range []string{"add unique (a)", "modify a varchar(10), add unique (a)"} {
 		d := newDDLTest(t)
 		d.run(d.txn, "begin optimistic; select * from other")
@@ -194,6 +203,7 @@ func TestOptimisticInsertIntoNewIndex(t *testing.T) {
 }
 
 func TestTableNewerThanSnapshot(t *testing.T) {
+	parallel(t)
 	const fill = "insert into t (id, a) values (1, 10)"
 	const swap = "insert into u select * from t where id = 1; rename table t to v, u to t"
 	for _, test := range []struct{ before, after string }{
@@ -221,6 +231,7 @@ func TestTableNewerThanSnapshot(t *testing.T) {
 }
 
 func TestNewTableWithoutFixedSnapshot(t *testing.T) {
+	parallel(t)
 	for _, first := range []string{
 		"begin; update other set n = 1", "set transaction isolation level read committed; begin; select * from other",
 	} {
@@ -233,6 +244,7 @@ func TestNewTableWithoutFixedSnapshot(t *testing.T) {
 }
 
 func TestRenamedAndTemporaryTablesStayReadable(t *testing.T) {
+	parallel(t)
 	d := newDDLTest(t)
 	d.run(d.txn, "begin; select * from other")
 	d.run(d.other, "delete from t; rename table t to u; create view v as select id from u")
@@ -244,6 +256,7 @@ func TestRenamedAndTemporaryTablesStayReadable(t *testing.T) {
 
 // An autocommit statement starts as an optimistic transaction. It is retried if its trigger meets a table that is newer than that.
 func TestDDLDuringAutocommitStatement(t *testing.T) {
+	parallel(t)
 	d := newDDLTest(t)
 	d.run(d.other, "do get_lock(concat(database(), 'resume'), 0)")
 	d.other.exec(t, "create trigger later after update on other for each row begin "+

@@ -10,10 +10,10 @@ import (
 )
 
 // descriptionsOf returns the shared descriptions of a text, one for each combination of parse settings.
-func descriptionsOf(text string) (out []*description) {
-	testServer.caches.descriptions.mu.RLock()
-	defer testServer.caches.descriptions.mu.RUnlock()
-	for key, d := range testServer.caches.descriptions.byText {
+func descriptionsOf(t *testing.T, text string) (out []*description) {
+	serverOf(t).caches.descriptions.mu.RLock()
+	defer serverOf(t).caches.descriptions.mu.RUnlock()
+	for key, d := range serverOf(t).caches.descriptions.byText {
 		if key.text == text {
 			out = append(out, d)
 		}
@@ -24,6 +24,7 @@ func descriptionsOf(text string) (out []*description) {
 // A session that prepares the same text as another one reuses the description without planning, and still gets its own rows.
 // Different table columns, a different SQL mode or a different user prevent the reuse.
 func TestSharedDescription(t *testing.T) {
+	parallel(t)
 	ctx := context.Background()
 	db := open(t, "")
 	mustExec(t, db, "CREATE TABLE d (id BIGINT PRIMARY KEY, a INT)")
@@ -41,7 +42,7 @@ func TestSharedDescription(t *testing.T) {
 	const text = `SELECT *, "a" FROM d WHERE id = ? LIMIT ?`
 	_, one, err := prepare(db, "", text)
 	require.NoError(t, err)
-	shared := descriptionsOf(text)
+	shared := descriptionsOf(t, text)
 	require.Len(t, shared, 1)
 	conn, other, err := prepare(db, "", text)
 	require.NoError(t, err)
@@ -50,7 +51,7 @@ func TestSharedDescription(t *testing.T) {
 	_, err = conn.ExecContext(ctx, "SET sql_mode = 'ANSI'")
 	require.NoError(t, err)
 	require.Equal(t, "[id a a]\n[{2 true} {20 true} {a true}]\n<nil>", formatResult(other.Query(2, 5)))
-	require.Same(t, shared[0], descriptionsOf(text)[0], "the second session planned the statement")
+	require.Same(t, shared[0], descriptionsOf(t, text)[0], "the second session planned the statement")
 
 	_, ansi, err := prepare(db, "ANSI", text)
 	require.NoError(t, err)
@@ -71,7 +72,7 @@ func TestSharedDescription(t *testing.T) {
 	require.Equal(t, "[a]\n[{12 true}]\n<nil>", formatResult(db.Query("SELECT a FROM d WHERE id = 1")))
 	mustExec(t, db, "CREATE USER describer")
 	mustExec(t, db, "GRANT SELECT ON db_testshareddescription.* TO describer")
-	limited, err := sql.Open("mysql", fmt.Sprintf("describer@tcp(%s)/db_testshareddescription", testServer.Addr()))
+	limited, err := sql.Open("mysql", fmt.Sprintf("describer@tcp(%s)/db_testshareddescription", serverOf(t).Addr()))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, limited.Close()) })
 	_, _, err = prepare(limited, "", change)

@@ -45,10 +45,11 @@ func (s lockLeavingStore) KvCommit(ctx context.Context, req *kvrpcpb.CommitReque
 
 // Deleting the range that holds a transaction's primary key must not roll back its writes to other tables.
 func TestCommitOutlivesItsPrimaryKey(t *testing.T) {
-	stores := &lockLeaver{Dialer: testFlushes.Dialer}
-	client := kvclient.New(testPlacement, stores, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
+	parallel(t)
+	stores := &lockLeaver{Dialer: flushesOf(t).Dialer}
+	client := kvclient.New(placementOf(t), stores, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
 	t.Cleanup(func() { require.NoError(t, client.Close()) })
-	cfg := testServer.cfg
+	cfg := serverOf(t).cfg
 	cfg.Client, cfg.GatewayID, cfg.SlowLog = client, t.Name(), insight.LogFile{}
 	gateway, db := startGateway(t, cfg), open(t, "")
 	var home string

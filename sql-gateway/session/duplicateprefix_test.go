@@ -8,6 +8,7 @@ import (
 
 // A duplicate that is found among encoded index entries is reported with the text of a column prefix, not with its sort key.
 func TestDuplicateOfColumnPrefix(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	const column = "s varchar(20) collate utf8mb4_general_ci"
 	const rows = " select 20000 - n id, concat('é', lpad(n % 11999, 5, 0), 'tail') s from generate_series(1, 12000) n"

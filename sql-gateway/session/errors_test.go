@@ -14,6 +14,7 @@ import (
 
 // A full disk has MySQL's error, be it a store's or the one that a query puts rows on.
 func TestDiskFullError(t *testing.T) {
+	parallel(t)
 	for _, err := range []error{
 		fmt.Errorf("commit: %w", &kvclient.DiskFullError{Stores: []uint64{4}}),
 		fmt.Errorf("spill: %w", &fs.PathError{Op: "write", Path: "spill/1", Err: syscall.ENOSPC}),

@@ -91,11 +91,12 @@ func (s failingStore) RunStageTask(
 // If a store fails during an exchange, the gateway falls back to joining the tables itself. If result rows have already been sent,
 // the statement fails instead. It never returns too few or too many rows. The same holds for stores that lack a feature.
 func TestStoreDiesDuringExchange(t *testing.T) {
-	stores := &failingStores{Dialer: testFlushes.Dialer}
+	parallel(t)
+	stores := &failingStores{Dialer: flushesOf(t).Dialer}
 	stores.taskBytes.Store(math.MaxInt64)
-	client := kvclient.New(testPlacement, stores, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
+	client := kvclient.New(placementOf(t), stores, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
 	t.Cleanup(func() { require.NoError(t, client.Close()) })
-	cfg := testServer.cfg
+	cfg := serverOf(t).cfg
 	cfg.Client, cfg.GatewayID, cfg.SlowLog = client, t.Name(), insight.LogFile{}
 	gateway := startGateway(t, cfg)
 

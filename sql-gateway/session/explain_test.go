@@ -48,6 +48,7 @@ func planShape(t *testing.T, v any) string {
 
 // The output has the layout of MySQL 9.7 with explain_json_format_version = 1.
 func TestExplainJSON(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 1)[0]
 	do(t, c, "create table p (id int primary key, a int, key a (a))", "create table c (id int primary key, pid int, key pid (pid))")
 	for query, want := range map[string]string{
@@ -81,6 +82,7 @@ func TestExplainJSON(t *testing.T) {
 
 // FORMAT='named' calls computed columns by their aliases or their expressions. Other formats keep the numbers.
 func TestExplainNamed(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 1)[0]
 	do(t, c, "create table t (id int primary key, a int, d date, s text)")
 	for query, want := range map[string]string{

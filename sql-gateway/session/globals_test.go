@@ -11,7 +11,7 @@ import (
 
 // resetLater brings global variables back to their defaults at the end of a test.
 func resetLater(t *testing.T, names ...string) {
-	c := connect(t, testServer)
+	c := connect(t, serverOf(t))
 	t.Cleanup(func() {
 		for _, name := range names {
 			_, err := c.ExecContext(context.Background(), "set global "+name+" = default")
@@ -22,13 +22,14 @@ func resetLater(t *testing.T, names ...string) {
 
 // SET GLOBAL holds for new sessions of all gateways, also of those that start later, until it is set back.
 func TestSetGlobal(t *testing.T) {
+	parallel(t)
 	other := secondGateway(t)
-	a := connect(t, testServer)
+	a := connect(t, serverOf(t))
 	before := connect(t, other)
 	follows := func(name string, want int64) {
 		t.Helper()
 		require.Equal(t, want, a.ask(t, "select @@global."+name))
-		require.Equal(t, want, connect(t, testServer).ask(t, "select @@"+name))
+		require.Equal(t, want, connect(t, serverOf(t)).ask(t, "select @@"+name))
 		require.Eventually(t, func() bool { return before.ask(t, "select @@global."+name) == want }, time.Minute, time.Millisecond)
 		require.Equal(t, want, connect(t, other).ask(t, "select @@"+name))
 	}
@@ -49,11 +50,11 @@ func TestSetGlobal(t *testing.T) {
 	follows("wait_timeout", 28_800)
 
 	a.exec(t, "set global tx_isolation = 'READ-COMMITTED'")
-	require.Equal(t, int64(1), connect(t, testServer).ask(t, "select @@transaction_isolation = 'READ-COMMITTED'"), "another name of it")
+	require.Equal(t, int64(1), connect(t, serverOf(t)).ask(t, "select @@transaction_isolation = 'READ-COMMITTED'"), "another name of it")
 
 	before.exec(t, "set instance wait_timeout = 80")
 	require.Equal(t, int64(80), connect(t, other).ask(t, "select @@wait_timeout"))
-	require.Equal(t, int64(28_800), connect(t, testServer).ask(t, "select @@wait_timeout"))
+	require.Equal(t, int64(28_800), connect(t, serverOf(t)).ask(t, "select @@wait_timeout"))
 	for _, text := range []string{"set persist_only wait_timeout = 5", "reset persist"} {
 		_, err := a.ExecContext(t.Context(), text)
 		requireCode(t, mysql.ErrNotSupportedYet, err)
@@ -62,10 +63,11 @@ func TestSetGlobal(t *testing.T) {
 
 // The slow log's threshold follows SET GLOBAL in all gateways, under both of its names, and returns to the configuration's.
 func TestSetGlobalThreshold(t *testing.T) {
+	parallel(t)
 	other := secondGateway(t)
 	configured := other.stats.insight.SlowAfter()
 	resetLater(t, "long_query_time")
-	a := connect(t, testServer)
+	a := connect(t, serverOf(t))
 	for text, want := range map[string]time.Duration{
 		"set global long_query_time = 0.0025": 2500 * time.Microsecond, "set global tidb_slow_log_threshold = 7000": 7 * time.Second,
 	} {

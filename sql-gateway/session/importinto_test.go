@@ -62,6 +62,7 @@ func manyRows() string {
 
 // IMPORT INTO fills an empty table atomically. It maps fields by position or by the names in the file, and its job is listed.
 func TestImportInto(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 1)[0]
 	do(t, c, "create table p (id int primary key, name varchar(9) not null, born date)", "create table q like p")
 	job := lines(t, c, "import into p from 'plain names'")
@@ -90,6 +91,7 @@ func TestImportInto(t *testing.T) {
 
 // IMPORT INTO converts cells as `scree import` does, in any time zone, and warns about what it changes.
 func TestImportIntoReportsChanges(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 1)[0]
 	do(t, c, "set time_zone = '+05:00'", "create table p (at timestamp null, price decimal(5,2), path text, flags bit(8))",
 		"create table d (day date)")
@@ -108,6 +110,7 @@ func TestImportIntoReportsChanges(t *testing.T) {
 
 // BIT columns get numbers in every dialect. Columns that a file names are checked even if the statement does not list them.
 func TestImportIntoChecksEveryColumn(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 1)[0]
 	do(t, c, "create table b (s text, v bit(16))", "create table k (a int default 5, n decimal(5,2), g int as (a + 1))")
 	lines(t, c, "import into b from 'bits'")
@@ -121,6 +124,7 @@ func TestImportIntoChecksEveryColumn(t *testing.T) {
 
 // A header may name generated columns, and names that differ only in case are matched exactly or refused.
 func TestImportIntoMatchesNames(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 1)[0]
 	do(t, c, "create table g (a int, g int as (a + 1), b int)", "create table n (t int, T_2 int)",
 		"create table r (t int, T_2 int comment 'T')")
@@ -136,6 +140,7 @@ func TestImportIntoMatchesNames(t *testing.T) {
 
 // Unsupported options, missing files and open transactions are rejected.
 func TestImportIntoErrors(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 1)[0]
 	do(t, c, "create table p (id int)")
 	for _, text := range []string{
@@ -150,6 +155,7 @@ func TestImportIntoErrors(t *testing.T) {
 
 // S3 objects are imported like files. Error messages do not reveal the credentials in the URL.
 func TestImportIntoFromS3(t *testing.T) {
+	parallel(t)
 	server := objectstoretest.Start(t)
 	store, err := objectstore.Open(server.URL("data/year=2026"))
 	require.NoError(t, err)
@@ -159,7 +165,7 @@ func TestImportIntoFromS3(t *testing.T) {
 			return err
 		}))
 	}
-	cfg := testServer.cfg
+	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog.Path, cfg.Spill = t.Name(), "", spill.NewDir(new(spill.MemFS), "", 0)
 	c := connect(t, startGateway(t, cfg)).Conn
 	do(t, c, "create database objects", "use objects", "create table p (id int primary key, name varchar(9))")
@@ -174,13 +180,14 @@ func TestImportIntoFromS3(t *testing.T) {
 
 // Statements send the gateway's credentials to configured endpoints only, and do not read local files through a URL.
 func TestStatementsCannotRedirectCredentials(t *testing.T) {
+	startCluster(t) // not parallel: it changes the environment
 	own, listed, other := objectstoretest.Start(t), objectstoretest.Start(t), objectstoretest.Start(t)
 	own.Isolate(t)
 	objectstoretest.SetCredentials(t)
 	for _, s := range []*objectstoretest.Server{own, listed, other} {
 		s.Change("data/a.csv", func([]byte) []byte { return []byte("1\n") })
 	}
-	cfg := testServer.cfg
+	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog.Path, cfg.Spill = t.Name(), "", spill.NewDir(new(spill.MemFS), "", 0)
 	cfg.Files, cfg.S3.Endpoints = nil, []string{listed.Endpoint()}
 	c := connect(t, startGateway(t, cfg)).Conn
@@ -212,6 +219,7 @@ func TestStatementsCannotRedirectCredentials(t *testing.T) {
 
 // A header may name invisible columns, unless the statement lists the columns.
 func TestImportIntoInvisibleColumn(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 1)[0]
 	do(t, c, "create table v (a int, g int invisible, b int)", "create table w like v")
 	lines(t, c, "import into v from 'generated'")
@@ -221,6 +229,7 @@ func TestImportIntoInvisibleColumn(t *testing.T) {
 
 // A file with its own column names fills variables by name, and a column that the list lacks gets a warning.
 func TestImportIntoVariablesByName(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 1)[0]
 	do(t, c, "create table v (id int, price int)", "set @price = 9, @other = 9")
 	refused(t, c, mysql.ErrUnknown, "@other needs exactly one column", "import into v (id, @other) set price = @other from 'priced'")
@@ -237,6 +246,7 @@ func TestImportIntoVariablesByName(t *testing.T) {
 
 // A header is no row if the column list has variables.
 func TestImportIntoHeaderWithVariables(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 1)[0]
 	do(t, c, "create table v (a text, b text)")
 	for _, list := range []string{"(a, @skipped, @x) set b = @x", "(@a, @g, @b) set a = @a, b = @b"} {
@@ -248,6 +258,7 @@ func TestImportIntoHeaderWithVariables(t *testing.T) {
 
 // A duplicate key at the end of a large file leaves no rows, or the error says that it does.
 func TestFailedLargeImport(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 1)[0]
 	const columns = "(id int primary key, mail varchar(20), k int)"
 	do(t, c, "create table staged "+columns, "create table batched "+columns+" partition by hash (id) partitions 2")

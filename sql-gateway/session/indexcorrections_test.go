@@ -4,6 +4,7 @@ import "testing"
 
 // Every access path shows the rows that the transaction has written, and the snapshot's version of all others, as in MySQL.
 func TestIndexesAfterWritesToNewerRows(t *testing.T) {
+	parallel(t)
 	for _, key := range []string{"primary key (id)", "primary key (id, p)", "unique (id)"} {
 		d := newDDLTest(t)
 		d.run(d.other, "create table w (id int, p char(1) default 'p', v int, w int, u int, key w (w), unique u (u), "+key+");"+
@@ -32,6 +33,7 @@ func TestIndexesAfterWritesToNewerRows(t *testing.T) {
 }
 
 func TestPartitionedIndexAfterWritesToNewerRows(t *testing.T) {
+	parallel(t)
 	d := newDDLTest(t)
 	d.run(d.other, "alter table t add index ia (a); alter table t partition by hash (id) partitions 2")
 	d.run(d.txn, "begin; select * from other")
@@ -43,6 +45,7 @@ func TestPartitionedIndexAfterWritesToNewerRows(t *testing.T) {
 }
 
 func TestInvertedIndexesAfterWritesToNewerRows(t *testing.T) {
+	parallel(t)
 	d := newDDLTest(t)
 	d.run(d.other, "create fulltext index ib on t (b); alter table t add index ij ((cast(j as signed array)))")
 	d.run(d.txn, "begin; select * from other")

@@ -38,6 +38,7 @@ func requireCopy(t *testing.T, c *client, table string) {
 
 // CREATE TABLE ... SELECT ingests many rows, whatever the table's keys, unless it has to look for duplicates or to route the rows.
 func TestCreateSelectIngests(t *testing.T) {
+	parallel(t)
 	c := withSource(t)
 	for i, test := range []struct {
 		setting, definition string
@@ -52,13 +53,13 @@ func TestCreateSelectIngests(t *testing.T) {
 		{"autocommit = 1, tidb_mem_quota_query = 1000000", "", 1},
 	} {
 		c.exec(t, "set "+test.setting)
-		table, before := fmt.Sprint("t", i), testFlushes.ingested.Load()
+		table, before := fmt.Sprint("t", i), flushesOf(t).ingested.Load()
 		res, err := c.ExecContext(t.Context(), "create table "+table+" "+test.definition+" select * from src")
 		require.NoError(t, err, test)
 		affected, err := res.RowsAffected()
 		require.NoError(t, err)
 		require.Equal(t, int64(selectedRows), affected, test)
-		require.Equal(t, test.keys*selectedRows, testFlushes.ingested.Load()-before, test)
+		require.Equal(t, test.keys*selectedRows, flushesOf(t).ingested.Load()-before, test)
 		c.exec(t, "set tidb_mem_quota_query = default")
 		requireCopy(t, c, table)
 	}
@@ -70,6 +71,7 @@ func TestCreateSelectIngests(t *testing.T) {
 
 // Each partition of a table that is created from a query has its own keys.
 func TestCreateSelectPartitions(t *testing.T) {
+	parallel(t)
 	c := inDatabase(t)
 	for _, table := range []string{"a", "b"} {
 		c.exec(t, "create table "+table+" (primary key (id)) partition by hash (id) partitions 2 "+
@@ -85,6 +87,7 @@ func TestCreateSelectPartitions(t *testing.T) {
 
 // A CREATE TABLE ... SELECT that fails after it has ingested rows leaves neither the table nor its keys.
 func TestFailedCreateSelectLeavesNothing(t *testing.T) {
+	parallel(t)
 	c := withSource(t)
 	var table int64
 	var failure error
@@ -96,8 +99,8 @@ func TestFailedCreateSelectLeavesNothing(t *testing.T) {
 		table = key.TableID
 		return failure // unwrapped, or the client would retry it
 	}
-	testFlushes.afterIngest.Store(&hook)
-	defer testFlushes.afterIngest.Store(nil)
+	flushesOf(t).afterIngest.Store(&hook)
+	defer flushesOf(t).afterIngest.Store(nil)
 	requireFails := func(definition, want string) {
 		table = 0
 		_, err := c.ExecContext(t.Context(), "create table t "+definition+
@@ -106,9 +109,9 @@ func TestFailedCreateSelectLeavesNothing(t *testing.T) {
 		_, err = c.ExecContext(t.Context(), "select * from t")
 		requireCode(t, mysql.ErrNoSuchTable, err)
 		require.NotZero(t, table)
-		ts, err := testServer.client.TS(t.Context())
+		ts, err := serverOf(t).client.TS(t.Context())
 		require.NoError(t, err)
-		keys := testServer.client.Snapshot(ts).Scan(t.Context(), kvclient.KeyRange(tablekey.TableRange(table)), false)
+		keys := serverOf(t).client.Snapshot(ts).Scan(t.Context(), kvclient.KeyRange(tablekey.TableRange(table)), false)
 		defer keys.Close()
 		_, _, some, err := keys.Next()
 		require.NoError(t, err)
@@ -124,14 +127,15 @@ func TestFailedCreateSelectLeavesNothing(t *testing.T) {
 // An autocommit INSERT ... SELECT whose rows exceed its memory becomes a bulk write. It is still atomic, and does not read
 // its own rows.
 func TestLargeInsertSelectFlushes(t *testing.T) {
+	parallel(t)
 	c := withSource(t)
 	c.exec(t, "create table t like src")
 	flushes := func(statement string) (int64, error) {
 		c.exec(t, "set tidb_mem_quota_query = 1000000")
 		defer c.exec(t, "set tidb_mem_quota_query = default")
-		before := testFlushes.n.Load()
+		before := flushesOf(t).n.Load()
 		_, err := c.ExecContext(t.Context(), statement)
-		return testFlushes.n.Load() - before, err
+		return flushesOf(t).n.Load() - before, err
 	}
 	n, err := flushes("insert into t select if(id = 11000, 7, id), n, mail, d, at from src")
 	require.ErrorContains(t, err, "Duplicate entry '7' for key 't.PRIMARY'")

@@ -11,6 +11,7 @@ func TestStatementsAfterLargeTransaction(t *testing.T) {
 	if testing.Short() {
 		t.Skip("writes 20 MB")
 	}
+	parallel(t)
 	const rows = 200 * 200 // too large for a one-phase commit
 	db := open(t, "")
 	db.SetMaxOpenConns(1)

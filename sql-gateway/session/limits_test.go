@@ -13,12 +13,13 @@ import (
 
 // max_connections and max_user_connections limit new connections as soon as they are set globally.
 func TestConnectionLimits(t *testing.T) {
-	c := connect(t, testServer)
+	parallel(t)
+	c := connect(t, serverOf(t))
 	for name, code := range map[string]uint16{
 		"max_connections": mysql.ErrConCount, "max_user_connections": mysql.ErrTooManyUserConnections,
 	} {
 		c.exec(t, fmt.Sprintf("set global %s = 1", name))
-		db, err := sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/", testServer.Addr()))
+		db, err := sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/", serverOf(t).Addr()))
 		require.NoError(t, err)
 		err = db.PingContext(context.Background())
 		c.exec(t, fmt.Sprintf("set global %s = default", name))
@@ -29,12 +30,13 @@ func TestConnectionLimits(t *testing.T) {
 
 // A connection is closed when its open transaction has been idle for too long, and after COMMIT RELEASE.
 func TestIdleTimeoutAndReleaseCloseConnection(t *testing.T) {
+	parallel(t)
 	for _, last := range []string{"set tidb_idle_transaction_timeout = 1", "commit release"} {
-		c := connect(t, testServer)
+		c := connect(t, serverOf(t))
 		id := c.ask(t, "select connection_id()")
 		c.exec(t, "begin")
 		c.exec(t, last)
-		watch := connect(t, testServer)
+		watch := connect(t, serverOf(t))
 		require.Eventually(t, func() bool {
 			return watch.ask(t, fmt.Sprintf("select count(*) from information_schema.processlist where id = %d", id)) == 0
 		}, time.Minute, 10*time.Millisecond, last)

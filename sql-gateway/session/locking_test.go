@@ -19,6 +19,7 @@ func unlockedIDs(t *testing.T, c *sql.Conn, table string) []string {
 // A locking clause locks the rows of its own query block, wherever that block is. The expected unlocked rows are those of MySQL
 // 9.7.
 func TestLockingClauseOfEachQueryBlock(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 2)
 	do(t, c[0], "create table p (id int primary key, a int, key (a))", "insert into p values (1, 1), (2, 2), (3, 3)",
 		"create table c (id int primary key, pid int, key (pid))", "insert into c values (10, 1), (20, 2), (30, 3)",
@@ -74,6 +75,7 @@ func TestLockingClauseOfEachQueryBlock(t *testing.T) {
 // Workers claim jobs from a queue with one UPDATE that has SKIP LOCKED in a derived table, both in a transaction and in autocommit
 // mode.
 func TestClaimJobsInOneStatement(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 3)
 	do(t, c[0], "create table jobs (id int primary key, worker int)", "insert into jobs (id) values (1), (2), (3)", "begin")
 	const claim = "update jobs set worker = %d where id in " +
@@ -88,6 +90,7 @@ func TestClaimJobsInOneStatement(t *testing.T) {
 
 // A locking subquery waits for other transactions and then reads the latest committed rows.
 func TestLockingSubqueryReadsLatestRows(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 2)
 	do(t, c[0], "create table n (id int primary key, v int)", "insert into n values (1, 1)", "begin", "update n set v = 2")
 	do(t, c[1], "begin")
@@ -108,6 +111,7 @@ func TestLockingSubqueryReadsLatestRows(t *testing.T) {
 
 // An optimistic transaction checks the locks of its locking reads at commit, even if their plans came from the plan cache.
 func TestOptimisticLocksWithCachedPlans(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 2)
 	do(t, c[0], "create table o (id int primary key, v int)", "insert into o values (1, 1), (2, 1)")
 	for range 3 {
@@ -122,6 +126,7 @@ func TestOptimisticLocksWithCachedPlans(t *testing.T) {
 
 // Statements that find rows by a unique key lock the rows that have that key when the lock is granted.
 func TestLocksByUniqueKey(t *testing.T) {
+	parallel(t)
 	const swap = "update p set u = -u where id in (1, 3); update p set u = 40 + u where id in (1, 3)"
 	r := rowLockTest{T: t, db: open(t, ""), conns: make(map[string]*rowLockConn)}
 	for _, tc := range []struct{ change, waits, want, after string }{

@@ -8,6 +8,7 @@ import (
 
 // TestSerializable checks from a second connection which rows the queries of a SERIALIZABLE transaction have locked.
 func TestSerializable(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 2)
 	const free = "select * from q order by id for update skip locked"
 	do(t, c[0], "create table q (id int primary key)", "insert into q values "+rowsFrom(1, 7, 1),
@@ -42,6 +43,7 @@ func TestSerializable(t *testing.T) {
 
 // With NOWAIT, an autocommit query also fails if another transaction has locked its rows.
 func TestNoWait(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 2)
 	do(t, c[0], "create table q (id int primary key)", "insert into q values "+rowsFrom(1, 4, 1), "begin")
 	lines(t, c[0], "select * from q where id = 2 for update")

@@ -13,8 +13,9 @@ func TestLockTables(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for timers")
 	}
+	parallel(t)
 	other := secondGateway(t)
-	a, b, c := connect(t, testServer), connect(t, testServer), connect(t, other)
+	a, b, c := connect(t, serverOf(t)), connect(t, serverOf(t)), connect(t, other)
 	a.exec(t, "create database locked")
 	defer a.exec(t, "drop database locked")
 	for _, x := range []*client{a, b, c} {
@@ -52,7 +53,8 @@ func TestLockTables(t *testing.T) {
 
 // Table locks are released by the next LOCK TABLES, by UNLOCK TABLES, by START TRANSACTION, and when the connection closes.
 func TestTableLocksAreReleased(t *testing.T) {
-	a, b := connect(t, testServer), connect(t, testServer)
+	parallel(t)
+	a, b := connect(t, serverOf(t)), connect(t, serverOf(t))
 	a.exec(t, "create database ended")
 	defer b.exec(t, "drop database ended")
 	a.exec(t, "create table ended.t (id int primary key)")
@@ -72,6 +74,7 @@ func TestTableLocksAreReleased(t *testing.T) {
 
 // TestLockTablesOfDumps runs the statements that mysqldump writes around a table's rows.
 func TestLockTablesOfDumps(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 1)[0]
 	do(t, c, "create table p (id int primary key)", "create table t (id int primary key, p int, foreign key (p) references p (id))",
 		"insert into p values (1)", "lock tables t write", "/*!40000 alter table t disable keys */", "insert into t values (1, 1)",

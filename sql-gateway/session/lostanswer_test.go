@@ -114,12 +114,13 @@ func TestCommitWithoutAnswer(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for timers")
 	}
-	stores := &faultyStores{Dialer: testFlushes.Dialer}
-	client := kvclient.New(testPlacement, stores, kvclient.Options{
+	parallel(t)
+	stores := &faultyStores{Dialer: flushesOf(t).Dialer}
+	client := kvclient.New(placementOf(t), stores, kvclient.Options{
 		FlushBytes: 32 << 10, ReadBudget: 10 * time.Second, WriteBudget: 5 * time.Second, Sleep: briefly, Logger: slog.New(slog.DiscardHandler),
 	})
 	t.Cleanup(func() { require.NoError(t, client.Close()) })
-	cfg := testServer.cfg
+	cfg := serverOf(t).cfg
 	cfg.Client, cfg.GatewayID, cfg.SlowLog = client, t.Name(), insight.LogFile{}
 	gateway := startGateway(t, cfg)
 

@@ -30,6 +30,7 @@ func checkMessages(t *testing.T, db *sql.DB, query string) (out []string) {
 // TestCheckTableFindsDamage deletes one index entry directly in the store. CHECK TABLE must report the index, and pass again after
 // the index is rebuilt.
 func TestCheckTableFindsDamage(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	for _, stmt := range []string{
 		"create table t (id int primary key, a int, b varchar(9), key ka (a), key kb (b))",
@@ -42,10 +43,10 @@ func TestCheckTableFindsDamage(t *testing.T) {
 
 	var name string
 	require.NoError(t, db.QueryRow("select database()").Scan(&name))
-	tbl, err := testServer.Catalog().Current().Table(name, "t")
+	tbl, err := serverOf(t).Catalog().Current().Table(name, "t")
 	require.NoError(t, err)
 	ctx := context.Background()
-	txn, err := testServer.client.Begin(ctx)
+	txn, err := serverOf(t).client.Begin(ctx)
 	require.NoError(t, err)
 	entries := txn.Scan(ctx, kvclient.KeyRange(tablekey.IndexRange(tbl.ID, tbl.Indexes[1].ID)), true)
 	key, _, ok, err := entries.Next()
@@ -64,6 +65,7 @@ func TestCheckTableFindsDamage(t *testing.T) {
 
 // TestStatusCounts runs statements and compares SHOW STATUS before and after.
 func TestStatusCounts(t *testing.T) {
+	parallel(t)
 	conn, err := open(t, "").Conn(context.Background())
 	require.NoError(t, err)
 	defer conn.Close()

@@ -19,12 +19,12 @@ import (
 // secondGateway starts another gateway of the tests' cluster.
 func secondGateway(t *testing.T) *Server {
 	t.Helper()
-	cfg := testServer.cfg
+	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog = t.Name(), insight.LogFile{}
 	return startGateway(t, cfg)
 }
 
-func startGateway(t *testing.T, cfg Config) *Server {
+func startGateway(t testing.TB, cfg Config) *Server {
 	t.Helper()
 	s, err := NewServer(cfg)
 	require.NoError(t, err)
@@ -85,7 +85,7 @@ func (c *client) start(t *testing.T, text string) <-chan error {
 		}
 		failed <- err
 	}()
-	observer := connect(t, testServer)
+	observer := connect(t, serverOf(t))
 	require.Eventually(t, func() bool {
 		return len(failed) > 0 || observer.ask(t, "select count(*) from information_schema.cluster_processlist where id = ? and info = ?", c.id, text) == 1
 	}, time.Minute, time.Millisecond)
@@ -95,8 +95,9 @@ func (c *client) start(t *testing.T, text string) <-chan error {
 // A user-level lock excludes connections of all gateways. It belongs to the connection: neither transactions nor planning alone
 // have a say in it, and it ends with COM_RESET_CONNECTION or the connection.
 func TestUserLocks(t *testing.T) {
+	parallel(t)
 	other := secondGateway(t)
-	a, b := connect(t, testServer), connect(t, other)
+	a, b := connect(t, serverOf(t)), connect(t, other)
 	require.NotEqual(t, a.id, b.id)
 	require.Equal(t, int64(1), a.ask(t, "select get_lock('Migrate', 0)"))
 	require.Equal(t, int64(0), b.ask(t, "select get_lock('migrate', 0)"))
@@ -121,8 +122,9 @@ func TestUserLocks(t *testing.T) {
 
 // Errors of user-level locks: a deadlock between gateways, and KILL of a connection that waits.
 func TestUserLockErrors(t *testing.T) {
+	parallel(t)
 	other := secondGateway(t)
-	a, b := connect(t, testServer), connect(t, other)
+	a, b := connect(t, serverOf(t)), connect(t, other)
 	require.Equal(t, int64(1), a.ask(t, "select get_lock('a', 0)"))
 	require.Equal(t, int64(1), b.ask(t, "select get_lock('b', 0)"))
 	failed := a.start(t, "select get_lock('b', 600)")
@@ -135,17 +137,18 @@ func TestUserLockErrors(t *testing.T) {
 		requireCode(t, 3058, err)
 		return true
 	}, time.Minute, time.Millisecond)
-	connect(t, testServer).exec(t, fmt.Sprintf("kill query %d", a.id))
+	connect(t, serverOf(t)).exec(t, fmt.Sprintf("kill query %d", a.id))
 	requireCode(t, mysql.ErrQueryInterrupted, <-failed)
 	require.Equal(t, int64(1), a.ask(t, "select release_lock('a')"), "the connection and its locks live on")
 }
 
 // A gateway that loses its lease closes the connections that hold user-level locks, and no others.
 func TestLeaseLost(t *testing.T) {
+	parallel(t)
 	other := secondGateway(t)
 	holder, bystander := connect(t, other), connect(t, other)
 	require.Equal(t, int64(1), holder.ask(t, "select get_lock('lease', 0)"))
-	etcd := testServer.cfg.Etcd
+	etcd := serverOf(t).cfg.Etcd
 	record, err := etcd.Get(t.Context(), fmt.Sprint("/scree/sql/gateway/", other.cluster.member.Number()))
 	require.NoError(t, err)
 	_, err = etcd.Revoke(t.Context(), clientv3.LeaseID(record.Kvs[0].Lease))
@@ -155,13 +158,14 @@ func TestLeaseLost(t *testing.T) {
 		return err != nil
 	}, time.Minute, time.Millisecond)
 	require.Equal(t, bystander.id, bystander.ask(t, "select connection_id()"))
-	require.Equal(t, int64(1), connect(t, testServer).ask(t, "select get_lock('lease', 0)"))
+	require.Equal(t, int64(1), connect(t, serverOf(t)).ask(t, "select get_lock('lease', 0)"))
 }
 
 // KILL and the tables about the cluster reach the connections of all gateways.
 func TestKillElsewhere(t *testing.T) {
+	parallel(t)
 	other := secondGateway(t)
-	killer, victim := connect(t, testServer), connect(t, other)
+	killer, victim := connect(t, serverOf(t)), connect(t, other)
 	failed := victim.start(t, "select sleep(600)")
 	killer.exec(t, fmt.Sprint("kill query ", victim.id))
 	requireCode(t, mysql.ErrQueryInterrupted, <-failed)
@@ -182,8 +186,9 @@ func TestKillElsewhere(t *testing.T) {
 
 // Tables about the cluster have the rows of every gateway, in the same form, and leave out the connections between gateways.
 func TestClusterTables(t *testing.T) {
+	parallel(t)
 	other := secondGateway(t)
-	a, b := connect(t, testServer), connect(t, other)
+	a, b := connect(t, serverOf(t)), connect(t, other)
 	b.exec(t, "start transaction with consistent snapshot")
 	for _, name := range []string{"processlist", "statements_summary", "slow_query", "tidb_trx", "memory_usage"} {
 		rows, err := a.QueryContext(t.Context(), "select * from information_schema.cluster_"+name)
@@ -207,10 +212,11 @@ func TestClusterTables(t *testing.T) {
 
 // A gateway that does not answer is left out of tables about the cluster, with a warning.
 func TestUnreachableGateway(t *testing.T) {
-	cfg := testServer.cfg
+	parallel(t)
+	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog, cfg.AdvertiseAddr = t.Name(), insight.LogFile{}, ports.Addr(t)
 	lonely := connect(t, startGateway(t, cfg))
-	a := connect(t, testServer)
+	a := connect(t, serverOf(t))
 	require.Equal(t, int64(1), a.ask(t, "select count(*) from information_schema.cluster_memory_usage"))
 	require.Equal(t, int64(1), a.ask(t, "select @@warning_count"))
 	_, err := a.ExecContext(t.Context(), fmt.Sprint("kill ", lonely.id))

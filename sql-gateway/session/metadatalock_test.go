@@ -14,6 +14,7 @@ import (
 // An ALTER TABLE that waits for a transaction does not block readers and writers. The process list, METADATA_LOCKS and the timeout
 // error show the wait and the blocking connection.
 func TestAlterWaitsForTransaction(t *testing.T) {
+	parallel(t)
 	db, ctx := open(t, ""), context.Background()
 	conn := func() (c *sql.Conn, id uint64) {
 		c, err := db.Conn(ctx)

@@ -12,15 +12,17 @@ import (
 )
 
 func TestCreateUserAsMySQLShowsIt(t *testing.T) {
+	parallel(t)
 	db := openAdmin(t, "shown")
 	mustExec(t, db, "CREATE USER shown IDENTIFIED BY 'x' REQUIRE NONE PASSWORD EXPIRE DEFAULT ACCOUNT UNLOCK "+
 		"PASSWORD HISTORY DEFAULT PASSWORD REUSE INTERVAL DEFAULT PASSWORD REQUIRE CURRENT DEFAULT")
 	mustExec(t, db, "ALTER USER shown PASSWORD REQUIRE CURRENT DEFAULT")
-	require.Equal(t, "shown@%", queryString(t, mustLogin(t, testServer, "shown", "x", ""), "SELECT CURRENT_USER()"))
+	require.Equal(t, "shown@%", queryString(t, mustLogin(t, serverOf(t), "shown", "x", ""), "SELECT CURRENT_USER()"))
 }
 
 // Views from MySQL name root@localhost as their definer, where the cluster has root@%.
 func TestViewDefinerMatchesHostPattern(t *testing.T) {
+	parallel(t)
 	db := openAdmin(t, "viewer")
 	var name string
 	require.NoError(t, db.QueryRow("SELECT DATABASE()").Scan(&name))
@@ -31,12 +33,13 @@ func TestViewDefinerMatchesHostPattern(t *testing.T) {
 	} {
 		mustExec(t, db, text)
 	}
-	viewer := mustLogin(t, testServer, "viewer", "", name)
+	viewer := mustLogin(t, serverOf(t), "viewer", "", name)
 	require.Equal(t, "7", queryString(t, viewer, "SELECT a FROM v"))
 	requireCode(t, mysql.ErrNoSuchUser, tryExec(t, viewer, "SELECT a FROM w"))
 }
 
 func TestLoadKeepsGenerated(t *testing.T) {
+	parallel(t)
 	const rows = 70_000 // enough to be loaded in parts, and staged
 	var text strings.Builder
 	for i := range rows {
@@ -52,9 +55,9 @@ func TestLoadKeepsGenerated(t *testing.T) {
 	mustExec(t, db, "CREATE USER loader")
 	mustExec(t, db, "GRANT ALL ON "+name+".* TO loader")
 	const load = "LOAD DATA LOCAL INFILE 'Reader::generated' INTO TABLE t (id, a, @b, virt) SET b = @b * 2 WITH keep_generated"
-	requireCode(t, mysql.ErrSpecificAccessDenied, tryExec(t, mustLogin(t, testServer, "loader", "", name), load))
+	requireCode(t, mysql.ErrSpecificAccessDenied, tryExec(t, mustLogin(t, serverOf(t), "loader", "", name), load))
 	mustExec(t, db, "GRANT REPLICATION_APPLIER ON *.* TO loader")
-	loader := mustLogin(t, testServer, "loader", "", name)
+	loader := mustLogin(t, serverOf(t), "loader", "", name)
 	require.NoError(t, tryExec(t, loader, load))
 	require.Equal(t, fmt.Sprint(rows),
 		queryString(t, loader, "SELECT COUNT(*) FROM t FORCE INDEX (a) WHERE a = -1 AND b = -4 AND unnamed = -10 AND virt = 3"))

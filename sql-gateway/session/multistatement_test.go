@@ -10,6 +10,7 @@ import (
 // The statements of a multi-statement text run one at a time. Those before a syntax error take effect, and each is parsed with the
 // settings that the previous ones left.
 func TestMultiStatements(t *testing.T) {
+	parallel(t)
 	db := open(t, "?multiStatements=true")
 	mustExec(t, db, "create table t (id int primary key); insert into t values (1); insert into t values (2)")
 	_, err := db.Exec("insert into t values (3); insert into t valeus (4); insert into t values (5)")

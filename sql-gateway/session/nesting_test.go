@@ -10,6 +10,7 @@ import (
 
 // What the parser would make a deep tree of is refused, however it is written; wide statements and long strings pass.
 func TestCheckNesting(t *testing.T) {
+	parallel(t)
 	const n = maxLiveTokens
 	for name, text := range map[string]string{
 		"parentheses": "SELECT " + strings.Repeat("(", n),

@@ -48,6 +48,7 @@ func query(t *testing.T, conn *sql.Conn, text string) string {
 
 // Statements that differ in literals count as one kind, with what they returned and what the stores did; prepared ones, too.
 func TestStatementsSummary(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	conn := asRoot(t, db)
 	for _, text := range []string{
@@ -81,6 +82,7 @@ func TestStatementsSummary(t *testing.T) {
 
 // What is slower than long_query_time comes into the slow log, with its plan.
 func TestSlowQuery(t *testing.T) {
+	parallel(t)
 	conn := asRoot(t, open(t, ""))
 	require.Equal(t, "0.300000\n", query(t, conn, "SELECT @@long_query_time"))
 	query(t, conn, "SET long_query_time = 100000")
@@ -97,18 +99,20 @@ func TestSlowQuery(t *testing.T) {
 
 // SET GLOBAL of either name moves both, for all sessions.
 func TestSlowThreshold(t *testing.T) {
+	parallel(t)
 	conn := asRoot(t, open(t, ""))
 	defer query(t, conn, "SET GLOBAL tidb_slow_log_threshold = 300")
 	query(t, conn, "SET GLOBAL tidb_slow_log_threshold = 12345")
 	require.Equal(t, "12.345000\n", query(t, conn, "SELECT @@GLOBAL.long_query_time"))
-	require.Equal(t, 12345*time.Millisecond, testServer.stats.insight.SlowAfter())
+	require.Equal(t, 12345*time.Millisecond, serverOf(t).stats.insight.SlowAfter())
 	query(t, conn, "SET GLOBAL long_query_time = 23.5")
 	require.Equal(t, "23500\n", query(t, conn, "SELECT @@GLOBAL.tidb_slow_log_threshold"))
-	require.Equal(t, 23500*time.Millisecond, testServer.stats.insight.SlowAfter())
+	require.Equal(t, 23500*time.Millisecond, serverOf(t).stats.insight.SlowAfter())
 }
 
 // The process list shows what runs and since when; an open transaction is among TIDB_TRX.
 func TestProcessesAndTransactions(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	conn := asRoot(t, db)
 	require.Equal(t, "root|1|1|executing\n", query(t, conn,
@@ -125,6 +129,7 @@ func TestProcessesAndTransactions(t *testing.T) {
 
 // Who waits for a row is among DATA_LOCK_WAITS, with whom it waits for and what it runs.
 func TestDataLockWaits(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	holder, waiter := asRoot(t, db), asRoot(t, db)
 	query(t, holder, "CREATE TABLE held (a INT PRIMARY KEY, b INT)")
@@ -147,6 +152,7 @@ func TestDataLockWaits(t *testing.T) {
 
 // A table that was split has regions of its own, which both ways to ask tell of.
 func TestRegions(t *testing.T) {
+	parallel(t)
 	conn := asRoot(t, open(t, ""))
 	query(t, conn, "CREATE TABLE parts (a INT PRIMARY KEY, b INT, KEY ib (b))")
 	require.Equal(t, "3|1\n", query(t, conn, "SPLIT TABLE parts BETWEEN (0) AND (4000) REGIONS 4"))
@@ -178,10 +184,12 @@ func TestRegions(t *testing.T) {
 
 // The server's metrics count what it does.
 func TestMetrics(t *testing.T) {
+	parallel(t)
 	conn := asRoot(t, open(t, ""))
 	query(t, conn, "SELECT 1")
+	do(t, conn, "CREATE TABLE t (a INT)", "BEGIN", "INSERT INTO t VALUES (1)", "COMMIT")
 	r := prometheus.NewRegistry()
-	r.MustRegister(testServer)
+	r.MustRegister(serverOf(t))
 	families, err := r.Gather()
 	require.NoError(t, err)
 	seen := make(map[string]float64)

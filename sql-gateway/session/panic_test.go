@@ -11,13 +11,14 @@ import (
 
 // A panic fails and undoes only its statement. The session continues with its transaction.
 func TestPanicFailsStatement(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	_, err := db.Exec("create table t (id int primary key)")
 	require.NoError(t, err)
 	var name string
 	require.NoError(t, db.QueryRow("select database()").Scan(&name))
 	ctx := context.Background()
-	ses := newSession(testServer, nil)
+	ses := newSession(serverOf(t), nil)
 	defer ses.Close()
 	require.NoError(t, ses.Use(ctx, name))
 	run := func(text string, rows func(*result) error) error {

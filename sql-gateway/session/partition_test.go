@@ -123,6 +123,7 @@ func TestPartitionedMatchesUnpartitioned(t *testing.T) {
 	if testing.Short() {
 		t.Skip("long random run")
 	}
+	parallel(t)
 	db := open(t, "")
 	db.SetMaxOpenConns(1)
 	for i, p := range partitionings {

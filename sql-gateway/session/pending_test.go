@@ -12,9 +12,10 @@ import (
 
 // Clients that connect but never log in do not lock others out, and are disconnected after connect_timeout.
 func TestHalfOpenConnections(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	dial := func() net.Conn {
-		conn, err := net.Dial("tcp", testServer.Addr().String())
+		conn, err := net.Dial("tcp", serverOf(t).Addr().String())
 		require.NoError(t, err)
 		t.Cleanup(func() { conn.Close() })
 		_, err = conn.Read(make([]byte, 1)) // the greeting shows that the server has accepted the connection
@@ -32,7 +33,7 @@ func TestHalfOpenConnections(t *testing.T) {
 		dial()
 	}
 	ended(first)
-	mustLogin(t, testServer, "root", "", "")
+	mustLogin(t, serverOf(t), "root", "", "")
 	mustExec(t, db, "set global connect_timeout = 2")
 	defer mustExec(t, db, "set global connect_timeout = default")
 	ended(dial())

@@ -13,6 +13,7 @@ import (
 
 // All statements go through one pipeline: each step, and the optimizer, is called only from the expected files.
 func TestOnePipeline(t *testing.T) {
+	t.Parallel()
 	for method, callers := range map[string][]string{
 		"execute":          {"pipeline.go", "prepare.go"}, // for text queries and prepared statements
 		"authorize":        {"pipeline.go"},

@@ -11,6 +11,7 @@ import (
 // Placement policies can be created, assigned to databases and tables, and shown in TiDB's format. A policy in use cannot be
 // dropped. A policy that no store satisfies is PENDING.
 func TestPlacementPolicies(t *testing.T) {
+	parallel(t)
 	conn := asRoot(t, open(t, ""))
 	query(t, conn, "CREATE PLACEMENT POLICY pp FOLLOWERS=2 CONSTRAINTS='[+disk=ssd]'")
 	query(t, conn, "CREATE PLACEMENT POLICY IF NOT EXISTS pp FOLLOWERS=1")
@@ -66,6 +67,7 @@ func TestPlacementPolicies(t *testing.T) {
 }
 
 func TestPolicyWithoutFollowers(t *testing.T) {
+	parallel(t)
 	conn := asRoot(t, open(t, ""))
 	for _, options := range []string{"FOLLOWERS=0", "followers 00", "VOTERS=1", "FOLLOWERS=3, FOLLOWERS = 0 VOTERS=1"} {
 		query(t, conn, "CREATE OR REPLACE PLACEMENT POLICY alone "+options)
@@ -81,6 +83,7 @@ func TestPolicyWithoutFollowers(t *testing.T) {
 
 // A partition has its own policy or inherits the table's. The output of SHOW CREATE TABLE recreates the same placement.
 func TestPlacementOfPartitions(t *testing.T) {
+	parallel(t)
 	conn := asRoot(t, open(t, ""))
 	query(t, conn, "CREATE PLACEMENT POLICY far CONSTRAINTS='[+zone=far]'")
 	query(t, conn, "CREATE PLACEMENT POLICY near CONSTRAINTS='[-zone=far]'")

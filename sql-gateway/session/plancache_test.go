@@ -133,6 +133,7 @@ func formatResult(rows *sql.Rows, err error) string {
 // A prepared statement returns the same results with and without the plan cache, for parameters of all types and after changes to
 // the schema and the session.
 func TestPlanCache(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	planned, none := cacheRun(t, db, "OFF")
 	mustExec(t, db, "DROP TABLE pc")
@@ -202,6 +203,7 @@ func textRun(t *testing.T, db *sql.DB, cache string) (out []string, hits int) {
 
 // A text query returns the same results whether or not its literals are parameterized.
 func TestTextPlanCache(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	planned, none := textRun(t, db, "OFF")
 	mustExec(t, db, "DROP TABLE pc")
@@ -213,6 +215,7 @@ func TestTextPlanCache(t *testing.T) {
 
 // Sessions that execute the same statements concurrently share pooled syntax trees and expressions without interfering.
 func TestSharedStatements(t *testing.T) {
+	parallel(t)
 	ctx := context.Background()
 	db := open(t, "")
 	_, err := db.ExecContext(ctx, "CREATE TABLE t (id INT PRIMARY KEY, n INT, s VARCHAR(2000))")

@@ -44,6 +44,7 @@ var pointStatements = []string{
 // TestPointAccessMatchesOperators is a differential test. It runs the same statements on two tables, on one by record key and on
 // the other through operators, inside and outside transactions. Rows, counts, warnings and errors must be equal.
 func TestPointAccessMatchesOperators(t *testing.T) {
+	parallel(t)
 	conn := sessions(t, 1)[0]
 	for _, table := range []string{"fast", "slow"} {
 		do(t, conn, "create table "+table+` (a int, b varchar(5), c int default 7, d decimal(10, 2), e varchar(40) not null, f datetime,
@@ -105,6 +106,7 @@ func outcome(t *testing.T, conn *sql.Conn, text string) string {
 
 // Updates by record key follow ORDER BY, so that a row can take the unique key that another row has just vacated.
 func TestPointUpdatesFollowOrderBy(t *testing.T) {
+	parallel(t)
 	conn := sessions(t, 1)[0]
 	do(t, conn, "create table moved (id int primary key, u int, unique key (u))", "insert into moved values (1, 1), (2, 2), (3, 3)")
 	for range 2 {
@@ -120,6 +122,7 @@ func TestPointUpdatesFollowOrderBy(t *testing.T) {
 // UPDATE evaluates its assignments row by row, and each assignment sees the earlier ones, whichever access path finds the rows.
 // Warnings come in the same order. The expected values are MySQL's.
 func TestAssignmentsInOrder(t *testing.T) {
+	parallel(t)
 	conn := sessions(t, 1)[0]
 	do(t, conn, "create table marks (id int primary key, a int, b int, c varchar(3) default '')")
 	for _, where := range []string{"id in (1, 2, 3, 4, 5)", "id + 0 > 0"} {

@@ -11,6 +11,7 @@ import (
 
 // A column with DEFAULT NULL loses that default when it becomes part of a primary key. The errors are those of MySQL 9.7.
 func TestPrimaryKeyOnNullDefault(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	mustExec(t, db, "create table s (a varchar(5) default null, b int default 4)")
 	mustExec(t, db, "insert into s values ('x', 1)")
@@ -45,8 +46,9 @@ func TestPrimaryKeyOnNullDefault(t *testing.T) {
 
 // MariaDB ignores DEFAULT NULL in the statement that defines the primary key, too.
 func TestReplicaPrimaryKeyOnNullDefault(t *testing.T) {
+	parallel(t)
 	open(t, "")
-	s := testServer.newReplicaSession()
+	s := serverOf(t).newReplicaSession()
 	defer s.Close()
 	for _, text := range []string{
 		"create table a (a int default null, primary key (a))",

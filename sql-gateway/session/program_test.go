@@ -12,6 +12,7 @@ import (
 
 // KILL QUERY stops a procedure in an infinite loop, even if the procedure has a handler for all errors.
 func TestKillProcedure(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	ctx := context.Background()
 	mustExec(t, db, "create procedure forever() begin declare continue handler for sqlexception begin end; "+
@@ -39,6 +40,7 @@ func TestKillProcedure(t *testing.T) {
 
 // A trigger counts all rows that are inserted concurrently, in autocommit mode and in explicit transactions.
 func TestConcurrentTriggers(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	execAll(t, db, "create table t (id int auto_increment primary key, n int)",
 		"create table counts (id int primary key, n int)", "insert into counts values (1, 0)",
@@ -81,6 +83,7 @@ func TestConcurrentTriggers(t *testing.T) {
 
 // Triggers and routines run with their definer's privileges. Calling a routine requires EXECUTE.
 func TestProgramPrivileges(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	name := "db_testprogramprivileges"
 	execAll(t, db, "create table t (a int)", "create table secret (a int)",
@@ -88,7 +91,7 @@ func TestProgramPrivileges(t *testing.T) {
 		"create procedure d() select count(*) from secret", "create procedure i() sql security invoker select count(*) from secret",
 		"create user programs_user", "grant insert on "+name+".t to programs_user")
 	t.Cleanup(func() { mustExec(t, db, "drop user programs_user") })
-	user := mustLogin(t, testServer, "programs_user", "", name)
+	user := mustLogin(t, serverOf(t), "programs_user", "", name)
 	do := func(text string) error {
 		_, err := user.ExecContext(t.Context(), text)
 		return err
@@ -106,6 +109,7 @@ func TestProgramPrivileges(t *testing.T) {
 
 // An event runs exactly once when it is due, and is dropped after its last run.
 func TestEvents(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	mustExec(t, db, "create table log (n int auto_increment primary key, what varchar(20))")
 	mustExec(t, db, "create event every_hour on schedule every 1 hour starts '2040-01-01 00:30:00' ends '2040-01-01 03:00:00' "+
@@ -118,7 +122,7 @@ func TestEvents(t *testing.T) {
 		{at(0, 0), at(0, 20)}, {at(0, 20), at(0, 40)}, {at(0, 20), at(0, 40)},
 		{at(0, 40), at(1, 10)}, {at(1, 10), at(1, 40)}, {at(3, 10), at(4, 0)},
 	} {
-		testServer.jobs.events.runDue(context.Background(), step[0], step[1])
+		serverOf(t).jobs.events.runDue(context.Background(), step[0], step[1])
 	}
 	count := func(query string) (n int) {
 		require.NoError(t, db.QueryRow(query).Scan(&n))
@@ -142,6 +146,7 @@ func TestEvents(t *testing.T) {
 // A prepared CALL accepts parameter markers for OUT parameters. A client without CLIENT_PS_MULTI_RESULTS receives only the result
 // sets.
 func TestOutParameters(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	mustExec(t, db, "create procedure p(in a int, out b varchar(10), inout c int) "+
 		"begin select a, c; set b = concat('<', a, '>'), c = c + a; end")

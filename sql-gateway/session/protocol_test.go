@@ -11,6 +11,7 @@ import (
 
 // Preparing a statement with a result set returns its columns, because clients allocate their buffers from them.
 func TestPreparedColumns(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	for _, stmt := range []string{"create table t (id int primary key, a varchar(9))", "create view v as select id from t"} {
 		_, err := db.Exec(stmt)
@@ -19,7 +20,7 @@ func TestPreparedColumns(t *testing.T) {
 	var name string
 	require.NoError(t, db.QueryRow("select database()").Scan(&name))
 	ctx := context.Background()
-	ses := newSession(testServer, nil)
+	ses := newSession(serverOf(t), nil)
 	defer ses.Close()
 	require.NoError(t, ses.Use(ctx, name))
 	for text, want := range map[string]string{
@@ -59,6 +60,7 @@ func TestPreparedColumns(t *testing.T) {
 
 // The character set of the handshake has the same effect as SET NAMES.
 func TestHandshakeCharset(t *testing.T) {
+	parallel(t)
 	for _, c := range []struct{ collation, want string }{
 		{"utf8mb4_unicode_ci", "utf8mb4 utf8mb4 utf8mb4 utf8mb4_unicode_ci"},
 		{"utf8_general_ci", "utf8 utf8 utf8 utf8_general_ci"},
@@ -74,6 +76,7 @@ func TestHandshakeCharset(t *testing.T) {
 
 // COM_FIELD_LIST returns the same defaults as MariaDB does for these columns.
 func TestFieldList(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	_, err := db.Exec(`create table t (i int not null primary key, j int default 5, v varchar(10) not null default 'x', ` +
 		`n varchar(10), z varchar(10) not null,
@@ -83,7 +86,7 @@ func TestFieldList(t *testing.T) {
 	var name string
 	require.NoError(t, db.QueryRow("select database()").Scan(&name))
 	ctx := context.Background()
-	ses := newSession(testServer, nil)
+	ses := newSession(serverOf(t), nil)
 	defer ses.Close()
 	require.NoError(t, ses.Use(ctx, name))
 	list := func(pattern string) string {

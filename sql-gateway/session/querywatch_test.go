@@ -13,7 +13,8 @@ const codeQuarantined = 8254
 
 // A watch applies on all gateways, including those that start later, until it is removed.
 func TestQueryWatch(t *testing.T) {
-	a, b := connect(t, testServer), connect(t, secondGateway(t))
+	parallel(t)
+	a, b := connect(t, serverOf(t)), connect(t, secondGateway(t))
 	a.exec(t, "create database pasture")
 	defer a.exec(t, "drop database pasture")
 	a.exec(t, "create table pasture.cow (id int primary key, milk int)")
@@ -49,7 +50,8 @@ func TestQueryWatch(t *testing.T) {
 
 // Watches also match a prepared statement that has a cached plan or a cached point get.
 func TestPreparedQueryWatch(t *testing.T) {
-	a := connect(t, testServer)
+	parallel(t)
+	a := connect(t, serverOf(t))
 	a.exec(t, "create database barn")
 	defer a.exec(t, "drop database barn")
 	a.exec(t, "use barn")
@@ -78,7 +80,8 @@ func TestQueryWatchExpires(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for timers")
 	}
-	a := connect(t, testServer)
+	parallel(t)
+	a := connect(t, serverOf(t))
 	a.exec(t, "create database meadow")
 	defer a.exec(t, "drop database meadow")
 	a.exec(t, "use meadow")
@@ -94,5 +97,5 @@ func TestQueryWatchExpires(t *testing.T) {
 		var n int
 		return a.QueryRowContext(t.Context(), query).Scan(&n) == nil && n == 500
 	}, time.Minute, 10*time.Millisecond)
-	require.Eventually(t, func() bool { return !testServer.catalog.Current().HasRunawayWatches() }, time.Minute, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return !serverOf(t).catalog.Current().HasRunawayWatches() }, time.Minute, 10*time.Millisecond)
 }

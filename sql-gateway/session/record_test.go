@@ -31,6 +31,7 @@ func resultText(t *testing.T, rows *sql.Rows, err error) (lines []string) {
 
 // A prepared read of one record gives with every parameter what the statement gives that is planned with it.
 func TestPreparedReadsOfRecords(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	execAll(t, db, "create table ints (id int unsigned primary key, y year, v varchar(20) default 'none', ts timestamp null)",
 		"insert into ints values (1, 2024, 'one', '2024-01-01 10:00:00'), (0, 1999, '', null), (4294967295, 2000, 'max', null)",
@@ -94,6 +95,7 @@ func product(lists [][]any) (out [][]any) {
 
 // What a prepared read has learned gives way to what the session or the table has become.
 func TestPreparedReadsFollowTheSession(t *testing.T) {
+	parallel(t)
 	ctx := context.Background()
 	db := open(t, "")
 	execAll(t, db, "create table t (id int primary key, v varchar(20), ts timestamp)", "insert into t values (1, 'one', '2024-01-01 10:00:00'), (2, 'two', '2024-01-01 10:00:00')",
@@ -159,6 +161,7 @@ func TestPreparedReadsFollowTheSession(t *testing.T) {
 
 // sql_select_limit bounds queries that have no LIMIT of their own, prepared ones, too.
 func TestSelectLimit(t *testing.T) {
+	parallel(t)
 	ctx := context.Background()
 	db := open(t, "")
 	execAll(t, db, "create table t (id int primary key)", "insert into t values (1), (2), (3)")

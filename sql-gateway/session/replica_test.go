@@ -70,6 +70,7 @@ func rowsOf(t *testing.T, db *sql.DB, query string) (out []string) {
 
 // A replica applies recorded binary logs that contain row events for many column types, DDL, and CREATE TABLE ... SELECT.
 func TestReplicaAppliesLogs(t *testing.T) {
+	parallel(t)
 	for name, log := range map[string]replicatest.Log{"mysql": replicatest.MySQL, "mariadb": replicatest.MariaDB} {
 		t.Run(name, func(t *testing.T) {
 			s := replicatest.Start(t, log)
@@ -114,6 +115,7 @@ func followRecorded(t *testing.T, db *sql.DB, s *replicatest.Source) (channel st
 
 // After the statements of edges.sql, a replica answers queries as its source did.
 func TestReplicaEqualsSource(t *testing.T) {
+	parallel(t)
 	for name, log := range map[string]replicatest.Log{"mysql": replicatest.MySQLEdges, "mariadb": replicatest.MariaDBEdges} {
 		t.Run(name, func(t *testing.T) {
 			s := replicatest.Start(t, log)
@@ -140,11 +142,12 @@ func noRecord(context.Context, replica.KV) error { return nil }
 
 // After a takeover, a channel finds the DDL job of its statement, and learns that the job was rolled back.
 func TestReplicaFindsItsJob(t *testing.T) {
+	parallel(t)
 	const to = "db_testreplicafindsitsjob"
 	db := open(t, "")
 	mustExec(t, db, "create table t (a int)")
 	mustExec(t, db, "insert into t values (1), (1)")
-	s := testServer.newReplicaSession()
+	s := serverOf(t).newReplicaSession()
 	defer s.Close()
 	f := &replica.Filter{RewriteDB: [][2]string{{"awaited", to}}}
 	for _, text := range []string{"alter table awaited.t add unique (a)", "create unique index i on awaited.t (a)"} {
@@ -158,11 +161,12 @@ func TestReplicaFindsItsJob(t *testing.T) {
 
 // A statement whose effect cannot be repeated fails with the object and the reason.
 func TestReplicaRefusesStatements(t *testing.T) {
+	parallel(t)
 	const name = "db_testreplicarefusesstatements"
 	db := open(t, "")
 	mustExec(t, db, "create table t (a int)")
 	mustExec(t, db, "create table ignored (a int)")
-	s := testServer.newReplicaSession()
+	s := serverOf(t).newReplicaSession()
 	defer s.Close()
 	f := &replica.Filter{IgnoreTable: []string{name + ".ignored"}}
 	execute := func(text string) error { return s.Execute(t.Context(), replicaStatementOf(name, text), f, noRecord) }
@@ -181,12 +185,13 @@ func TestReplicaRefusesStatements(t *testing.T) {
 
 // TRUNCATE PARTITION removes the rows that the source has in a KEY partition. The expected rows are those of MySQL 9.7.
 func TestReplicaTruncatesKeyPartitions(t *testing.T) {
+	parallel(t)
 	const name = "db_testreplicatruncateskeypartitions"
 	db := open(t, "")
 	mustExec(t, db, "create table t (a smallint not null) partition by key (a) partitions 3")
 	mustExec(t, db, "insert into t values (1), (2), (3), (4), (97), (98), (99), (-1), (-2), (8193), (8194), (8195), (8224), (288)")
 	mustExec(t, db, "create table s (a char(1)) partition by key (a) partitions 3")
-	s := testServer.newReplicaSession()
+	s := serverOf(t).newReplicaSession()
 	defer s.Close()
 	f := new(replica.Filter)
 	execute := func(text string) error { return s.Execute(t.Context(), replicaStatementOf(name, text), f, noRecord) }
@@ -197,6 +202,7 @@ func TestReplicaTruncatesKeyPartitions(t *testing.T) {
 
 // The skip counter is meant for one channel.
 func TestSkipCounterNeedsOneChannel(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	s := replicatest.Start(t, replicatest.MySQL)
 	for _, name := range []string{"skip1", "skip2"} {
@@ -211,6 +217,7 @@ func TestSkipCounterNeedsOneChannel(t *testing.T) {
 
 // A channel stops at the position given by START REPLICA UNTIL, and later resumes from there.
 func TestReplicaUntil(t *testing.T) {
+	parallel(t)
 	s := replicatest.Start(t, replicatest.MySQL)
 	db := open(t, "")
 	mustExec(t, db, "change replication source to source_host='127.0.0.1', source_port="+s.Port+
@@ -238,6 +245,7 @@ func TestReplicaUntil(t *testing.T) {
 
 // A transaction that cannot be applied stops the channel with MySQL's error code, and can be skipped.
 func TestReplicaStops(t *testing.T) {
+	parallel(t)
 	s := replicatest.Start(t, replicatest.MySQL)
 	db := open(t, "")
 	source := "change replication source to source_host='127.0.0.1', source_port=" + s.Port +
@@ -325,6 +333,7 @@ func TestReplicaTakenOver(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for another gateway to take over")
 	}
+	parallel(t)
 	const count, accounts = 3000, 40
 	db := open(t, "")
 	mustExec(t, db, "create table account (id int primary key, n int)")
@@ -343,14 +352,14 @@ func TestReplicaTakenOver(t *testing.T) {
 		mustExec(t, db, "insert into account values (?, 0)", i)
 	}
 	channel := &replica.Channel{Name: "taken", Host: "x", Run: true, Generation: 1, Cluster: 5, ConnectRetry: 1}
-	require.NoError(t, replica.EditChannels(t.Context(), testServer.client, func(e *replica.Edit) error { return e.Put(channel) }))
+	require.NoError(t, replica.EditChannels(t.Context(), serverOf(t).client, func(e *replica.Edit) error { return e.Put(channel) }))
 	var ended sync.WaitGroup
 	defer ended.Wait()
 	start := func(id string) (stop context.CancelFunc) {
 		ctx, cancel := context.WithCancel(t.Context())
 		m := replica.NewManager(replica.Options{
 			ID: id, Cluster: func(context.Context) (uint64, error) { return 5, nil },
-			Client: testServer.client, Session: testServer.newReplicaSession,
+			Client: serverOf(t).client, Session: serverOf(t).newReplicaSession,
 			Lead: func(context.Context, string) (bool, error) { return true, nil }, Leave: func(context.Context, string) {},
 			Workers: func() int { return 6 },
 			Dial: func(_ context.Context, _ *replica.Channel, from replica.Position) (replica.Stream, error) {
@@ -359,7 +368,7 @@ func TestReplicaTakenOver(t *testing.T) {
 				}
 				return &transferStream{db: "db_testreplicatakenover", count: count, next: int(from.Pos), rows: from.Rows, model: model}, nil
 			},
-			Table:   testServer.replication.replicaTable,
+			Table:   serverOf(t).replication.replicaTable,
 			Failure: func(_ context.Context, err error) (uint16, string) { return 1, err.Error() },
 			Passing: isTransient, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
 		})
@@ -388,15 +397,16 @@ func TestReplicaTakenOver(t *testing.T) {
 		require.NoError(t, db.QueryRow("select n from account where id = ?", i).Scan(&got))
 		require.Equal(t, want, got, "account %d", i)
 	}
-	require.NoError(t, replica.EditChannels(t.Context(), testServer.client, func(e *replica.Edit) error { return e.Drop("taken") }))
+	require.NoError(t, replica.EditChannels(t.Context(), serverOf(t).client, func(e *replica.Edit) error { return e.Drop("taken") }))
 }
 
 // An internal statement keeps its literals, also when the plan cache has seen its form.
 func TestInternalStatementKeepsLiterals(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	mustExec(t, db, "create table t (a int)")
 	mustExec(t, db, "insert into t values (1)")
-	s := newSessionIn(testServer, testServer.txns, nil)
+	s := newSessionIn(serverOf(t), serverOf(t).txns, nil)
 	defer s.Close()
 	replicaSession{s}.Configure(map[string]string{"tidb_enable_non_prepared_plan_cache": "ON"}, time.UTC)
 	for range 3 {

@@ -12,11 +12,12 @@ import (
 
 // A replicated definition that may have another meaning at the source gets a warning, or fails.
 func TestReplicaDoubtsDefinitions(t *testing.T) {
+	parallel(t)
 	const name, latin1, utf8mb4 = "db_testreplicadoubtsdefinitions", 8, 45
 	db := open(t, "")
 	mustExec(t, db, "create table Users (id int primary key)")
 	mustExec(t, db, "create table c (u int, foreign key (u) references Users (id))")
-	s := testServer.newReplicaSession()
+	s := serverOf(t).newReplicaSession()
 	defer s.Close()
 	for _, c := range []struct {
 		text, warning, stop string

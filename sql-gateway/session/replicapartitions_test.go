@@ -13,9 +13,10 @@ import (
 
 // A bound that the source may have computed differently stops the channel or gets a warning.
 func TestReplicaChecksBounds(t *testing.T) {
+	parallel(t)
 	const stop, warning = "occurs twice or never", "other bounds for the partitions p of"
 	db := open(t, "")
-	s := testServer.newReplicaSession()
+	s := serverOf(t).newReplicaSession()
 	defer s.Close()
 	for i, c := range [][2]string{
 		{"-5 + 2 * 9", ""},
@@ -50,11 +51,12 @@ func TestReplicaChecksBounds(t *testing.T) {
 
 // A partition is not truncated while the source may have other rows in it.
 func TestReplicaChecksPlacement(t *testing.T) {
+	parallel(t)
 	const weekday = "range (weekday(d)) (partition p values less than (9))"
 	db := open(t, "")
 	db.SetMaxOpenConns(1)
 	mustExec(t, db, "set sql_mode = 'ALLOW_INVALID_DATES'")
-	s := testServer.newReplicaSession()
+	s := serverOf(t).newReplicaSession()
 	defer s.Close()
 	for i, c := range []struct {
 		method, date string
@@ -81,6 +83,7 @@ func TestReplicaChecksPlacement(t *testing.T) {
 
 // A bound on a YEAR column is rejected unless it means the same as in MySQL.
 func TestYearPartitionBounds(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	mustExec(t, db, "create table y (a year) partition by range (a) "+
 		"(partition z values less than (0), partition p values less than (1901), partition q values less than (2155))")
@@ -106,9 +109,10 @@ func TestYearPartitionBounds(t *testing.T) {
 
 // MariaDB moves no rows when a partitioning column gets another collation.
 func TestReplicaChecksPartitionCollation(t *testing.T) {
+	parallel(t)
 	const modify = "modify s varchar(5) collate utf8mb4_general_ci"
 	db := open(t, "")
-	s := testServer.newReplicaSession()
+	s := serverOf(t).newReplicaSession()
 	defer s.Close()
 	for i, c := range []struct {
 		clause               string
@@ -138,10 +142,11 @@ func TestReplicaChecksPartitionCollation(t *testing.T) {
 
 // Statements that may misplace rows, or move misplaced ones, get a warning.
 func TestReplicaWarnsOfMisplacedRows(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	mustExec(t, db, "create table t (a int) partition by range (a) (partition p values less than (10))")
 	mustExec(t, db, "create table e (a int)")
-	s := testServer.newReplicaSession()
+	s := serverOf(t).newReplicaSession()
 	defer s.Close()
 	for _, c := range [][2]string{
 		{"exchange partition p with table e", ""},

@@ -15,13 +15,14 @@ import (
 
 // A replicated statement that computes values of existing rows gets a warning, or fails if a difference is known.
 func TestReplicaWarnsOfComputedValues(t *testing.T) {
+	parallel(t)
 	const name, berlin = "db_testreplicawarnsofcomputedvalues", "Europe/Berlin"
 	const stamp = "(a timestamp null, n int) select '2024-07-01' a"
 	const repeated = "(a timestamp null, n int) select '2024-10-27 00:30:00' a"
 	db := open(t, "")
 	db.SetMaxOpenConns(1)
 	mustExec(t, db, "set time_zone = '+00:00'")
-	s := testServer.newReplicaSession()
+	s := serverOf(t).newReplicaSession()
 	defer s.Close()
 	for i, c := range []struct {
 		table, text, zone string
@@ -64,6 +65,7 @@ func TestReplicaWarnsOfComputedValues(t *testing.T) {
 
 // SHOW REPLICA STATUS has the warnings of a channel until the channel is dropped.
 func TestReplicaStatusHasWarnings(t *testing.T) {
+	parallel(t)
 	s := replicatest.Start(t, replicatest.MySQLEdges)
 	db := open(t, "")
 	db.SetMaxOpenConns(1)
@@ -94,6 +96,7 @@ func TestReplicaStatusHasWarnings(t *testing.T) {
 
 // Without a binary log, ALTER TABLE does not warn of what replicas compute.
 func TestNoReplicaWarningsWithoutLog(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	db.SetMaxOpenConns(1)
 	mustExec(t, db, "create table t (d decimal(5,3)) select 1.5 d")

@@ -10,10 +10,11 @@ import (
 
 // Statements whose type the default group lists as a background task run at low priority. Others keep their group's priority.
 func TestBackgroundStatements(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 1)[0]
 	do(t, c, "alter resource group `default` background = (task_types = 'br, lightning')")
 	defer do(t, c, "alter resource group `default` background = null")
-	s := newSession(testServer, nil)
+	s := newSession(serverOf(t), nil)
 	defer s.Close()
 	for text, priority := range map[string]uint64{
 		"backup database * to '/b'":         ast.LowPriorityValue,

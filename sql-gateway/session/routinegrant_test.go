@@ -24,6 +24,7 @@ func grantsOf(t *testing.T, conn *sql.Conn) (lines []string) {
 // Privileges on individual routines are granted and shown as in MySQL 9.7. A routine's creator receives them automatically, and
 // dropping the routine revokes them.
 func TestRoutineGrants(t *testing.T) {
+	parallel(t)
 	db := openAdmin(t, "caller", "maker", "may_call")
 	var name string
 	require.NoError(t, db.QueryRow("select database()").Scan(&name))
@@ -35,7 +36,7 @@ func TestRoutineGrants(t *testing.T) {
 	} {
 		mustExec(t, db, stmt)
 	}
-	caller, maker := mustLogin(t, testServer, "caller", "", name), mustLogin(t, testServer, "maker", "", name)
+	caller, maker := mustLogin(t, serverOf(t), "caller", "", name), mustLogin(t, serverOf(t), "maker", "", name)
 	require.Equal(t, []string{
 		"GRANT USAGE ON *.* TO `caller`@`%`",
 		"GRANT EXECUTE ON PROCEDURE `" + name + "`.`p` TO `caller`@`%`",

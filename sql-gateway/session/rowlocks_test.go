@@ -181,6 +181,7 @@ var rowLockTables = []string{
 }
 
 func TestRowLocks(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	defer mustExec(t, db, rowLockTables[0])
 	for _, text := range strings.Split(strings.TrimSpace(rowLockCases), "\n\n") {
@@ -202,6 +203,7 @@ func TestRowLocks(t *testing.T) {
 // Two transactions each hold a lock that the other waits for. Whichever of them closes the cycle, one receives a deadlock error and
 // the other continues.
 func TestDeadlocksOfSharedRowLocks(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	defer mustExec(t, db, rowLockTables[0])
 	for _, tc := range []struct {
@@ -346,6 +348,7 @@ func rowLockError(err error) string {
 
 // TestDataLocks inspects locks through performance_schema, as MySQL's tools do.
 func TestDataLocks(t *testing.T) {
+	parallel(t)
 	r := rowLockTest{T: t, db: open(t, ""), conns: make(map[string]*rowLockConn)}
 	for _, statement := range rowLockTables {
 		mustExec(t, r.db, statement)
@@ -384,6 +387,7 @@ func (r rowLockTest) await(want []string, query string) {
 
 // Concurrent upserts of the same rows lose no updates, regardless of the order in which they list the rows.
 func TestConcurrentUpsertsLoseNoUpdates(t *testing.T) {
+	parallel(t)
 	ctx := context.Background()
 	db := open(t, "")
 	_, err := db.ExecContext(ctx, "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, a INT UNIQUE, n INT)")

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -18,65 +17,12 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
-
-	"github.com/scree-db/scree/server/node"
-	"github.com/scree-db/scree/sql-gateway/observe/insight"
-	"github.com/scree-db/scree/storage/kvclient"
 )
-
-// The tests share one cluster of one store in this process, and one gateway on it; each has a database of its own.
-var (
-	testServer    *Server
-	testPlacement kvclient.Placement
-)
-
-func TestMain(m *testing.M) {
-	code, err := withServer(m.Run)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		code = 1
-	}
-	os.Exit(code)
-}
-
-func withServer(run func() int) (code int, err error) {
-	dir, err := os.MkdirTemp("", "session-test")
-	if err != nil {
-		return 1, err
-	}
-	defer os.RemoveAll(dir)
-	ctx := context.Background()
-	cluster, err := node.StartCluster(ctx, node.ClusterOptions{Dir: dir, Stores: 1})
-	if err != nil {
-		return 1, err
-	}
-	defer func() { err = errors.Join(err, cluster.Close()) }()
-	if err := cluster.WaitReady(ctx); err != nil {
-		return 1, err
-	}
-	testFlushes.Dialer, testPlacement = cluster.Dialer(), cluster.Placement()
-	kv := kvclient.New(cluster.Placement(), &testFlushes, kvclient.Options{FlushBytes: 32 << 10})
-	defer func() { err = errors.Join(err, kv.Close()) }()
-	etcd, err := cluster.PD().Etcd()
-	if err != nil {
-		return 1, err
-	}
-	defer func() { err = errors.Join(err, etcd.Close()) }()
-	testServer, err = NewServer(Config{Addr: "127.0.0.1:0", Client: kv, Version: "test", SafePoints: cluster.PD(), Etcd: etcd, GatewayID: "test",
-		Cluster: cluster.PD(), Placement: cluster.PD(), SlowLog: insight.LogFile{Path: filepath.Join(dir, "slow.log")}, Files: serverFiles})
-	if err != nil {
-		return 1, err
-	}
-	served := make(chan error, 1)
-	go func() { served <- testServer.Serve(ctx) }()
-	code = run()
-	return code, errors.Join(testServer.Close(), <-served)
-}
 
 // open connects with a database of the test's own.
 func open(t *testing.T, params string) *sql.DB {
 	name := "db_" + strings.ToLower(strings.NewReplacer("/", "_", "#", "_").Replace(t.Name()))
-	dsn := fmt.Sprintf("root@tcp(%s)/", testServer.Addr())
+	dsn := fmt.Sprintf("root@tcp(%s)/", serverOf(t).Addr())
 	admin, err := sql.Open("mysql", dsn)
 	require.NoError(t, err)
 	_, err = admin.Exec("create database if not exists " + name)
@@ -90,11 +36,12 @@ func open(t *testing.T, params string) *sql.DB {
 
 // Clients of the Unix socket are those of this machine.
 func TestSocketClientsAccepted(t *testing.T) {
+	parallel(t)
 	mustExec(t, open(t, ""), "create user here@localhost")
 	path := filepath.Join(t.TempDir(), "mysql.sock")
 	socket, err := net.Listen("unix", path)
 	require.NoError(t, err)
-	cfg := testServer.cfg
+	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog.Path, cfg.Socket = t.Name(), "", socket
 	startGateway(t, cfg)
 	db, err := sql.Open("mysql", "here@unix("+path+")/")
@@ -124,6 +71,7 @@ func requireCode(t *testing.T, code uint16, err error) {
 // TestScripts runs texts of statements. Each statement prints its rows with a bar between values, or what it affected,
 // or its error.
 func TestScripts(t *testing.T) {
+	parallel(t)
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		conn, err := open(t, "").Conn(context.Background())
 		require.NoError(t, err)
@@ -209,6 +157,7 @@ func printError(err error, out *strings.Builder) {
 // TestConcurrentIncrements adds to one row from many connections: conflicting statements outside transactions run again
 // until all have counted.
 func TestConcurrentIncrements(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	mustExec(t, db, "create table t (id int primary key, n int)")
 	mustExec(t, db, "insert into t values (1, 0)")
@@ -243,6 +192,7 @@ func TestConcurrentIncrements(t *testing.T) {
 
 // TestConflictAtCommit: of two optimistic transactions that change a row, the second to commit fails and leaves nothing.
 func TestConflictAtCommit(t *testing.T) {
+	parallel(t)
 	db := open(t, "?tidb_txn_mode='optimistic'")
 	mustExec(t, db, "create table t (id int primary key, n int)")
 	mustExec(t, db, "insert into t values (1, 0), (2, 0)")
@@ -260,6 +210,7 @@ func TestConflictAtCommit(t *testing.T) {
 }
 
 func TestKillQuery(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	ctx := context.Background()
 	victim, err := db.Conn(ctx)
@@ -288,6 +239,7 @@ func TestKillQuery(t *testing.T) {
 }
 
 func TestMaxExecutionTime(t *testing.T) {
+	parallel(t)
 	db := open(t, "?max_execution_time=20")
 	_, err := db.Exec("select sleep(600)")
 	requireCode(t, mysql.ErrMaxExecTimeExceeded, err)
@@ -296,6 +248,7 @@ func TestMaxExecutionTime(t *testing.T) {
 
 // TestPrepared sends parameters in the binary form, again and again with the same statement.
 func TestPrepared(t *testing.T) {
+	parallel(t)
 	db := open(t, "?parseTime=true")
 	mustExec(t, db, "create table t (id bigint primary key, d decimal(10,2), s varchar(20), at datetime(6), f double)")
 	st, err := db.Prepare("insert into t values (?, ?, ?, ?, ?)")
@@ -330,6 +283,7 @@ func TestPrepared(t *testing.T) {
 }
 
 func TestPreparedKeepsItsDatabase(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	mustExec(t, db, "create table t (id int primary key)")
 	for range 2 { // the second connection shares the description of the first
@@ -351,6 +305,7 @@ func TestPreparedKeepsItsDatabase(t *testing.T) {
 }
 
 func TestLoadData(t *testing.T) {
+	parallel(t)
 	var text strings.Builder
 	for i := range 5000 {
 		fmt.Fprintf(&text, "%d|name %d|%d.5\n", i, i, i)
@@ -374,6 +329,7 @@ func TestLoadData(t *testing.T) {
 
 // TestRowCounts: transactions count their rows when they commit, without what they rolled back.
 func TestRowCounts(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	mustExec(t, db, "create table t (a int primary key)")
 	count := func() (n int) {
@@ -397,6 +353,7 @@ func TestRowCounts(t *testing.T) {
 
 // TestDDLWaits: a change of a table waits for the transaction that uses it, and gives up in time.
 func TestDDLWaits(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	mustExec(t, db, "create table t (a int)")
 	txn, err := db.Begin()
@@ -420,6 +377,7 @@ func TestDDLWaits(t *testing.T) {
 
 // TestUniqueOverDuplicates: an index that the rows do not allow is refused and leaves nothing behind.
 func TestUniqueOverDuplicates(t *testing.T) {
+	parallel(t)
 	db := open(t, "")
 	mustExec(t, db, "create table t (id int primary key, a int)")
 	mustExec(t, db, "insert into t values (1, 5), (2, 5)")
@@ -434,6 +392,7 @@ func TestUniqueOverDuplicates(t *testing.T) {
 
 // TestReplicaRead: reads say whom they ask; without followers the leader answers. A transaction's own writes stay in sight.
 func TestReplicaRead(t *testing.T) {
+	parallel(t)
 	db := open(t, "?tidb_replica_read='follower'")
 	mustExec(t, db, "create table t (id int primary key, n int)")
 	mustExec(t, db, "insert into t values (1, 10), (2, 20)")

@@ -37,6 +37,7 @@ func rowsFrom(from, to, step int) string {
 }
 
 func TestSkipLocked(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 4)
 	do(t, c[0], "create table q (id int primary key)", "insert into q values "+rowsFrom(1, 13, 1))
 	for _, conn := range c[:3] {
@@ -63,6 +64,7 @@ func TestSkipLocked(t *testing.T) {
 }
 
 func TestSkipLockedOfJoins(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 2)
 	do(t, c[0], "create table a (id int primary key)", "create table b (id int primary key)",
 		"insert into a values "+rowsFrom(0, 2000, 1), "insert into b values "+rowsFrom(0, 2000, 2), "begin")
@@ -87,6 +89,7 @@ func TestSkipLockedOfJoins(t *testing.T) {
 
 // TestSkipLockedQueue: workers take jobs from a table, and none gets what another has.
 func TestSkipLockedQueue(t *testing.T) {
+	parallel(t)
 	const workers, jobs = 4, 60
 	c := sessions(t, workers)
 	do(t, c[0], "create table jobs (id int primary key)", "insert into jobs values "+rowsFrom(0, jobs, 1))

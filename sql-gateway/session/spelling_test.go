@@ -53,6 +53,7 @@ func canonicalForm(t *rapid.T, p *sqlParser, text string) (string, ast.StmtNode)
 // The spelling of a statement and the SQL mode do not affect its syntax tree, its boundaries in a multi-statement text, or its
 // digest.
 func TestSpellingDoesNotAffectParsing(t *testing.T) {
+	t.Parallel()
 	rec, err := insight.New(insight.Options{})
 	require.NoError(t, err)
 	rapid.Check(t, func(t *rapid.T) {
@@ -84,6 +85,7 @@ func TestSpellingDoesNotAffectParsing(t *testing.T) {
 
 // A password is redacted regardless of how its statement is spelled.
 func TestSpellingDoesNotAffectRedaction(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		p := newParser(slog.New(slog.DiscardHandler))
 		mode := rapid.SampledFrom([]mysql.SQLMode{0, mysql.ModeNoBackslashEscapes, mysql.ModeANSIQuotes}).Draw(t, "mode")

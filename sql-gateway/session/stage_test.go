@@ -61,6 +61,7 @@ func TestStagedLoad(t *testing.T) {
 	if testing.Short() {
 		t.Skip("fills large tables")
 	}
+	parallel(t)
 	rows := make([]string, stagedRows)
 	for i := range rows {
 		rows[i] = stagedRow(i + 1)
@@ -79,12 +80,12 @@ func TestStagedLoad(t *testing.T) {
 			createStaged(t, c, "t")
 			createStaged(t, c, "plain")
 			c.exec(t, "insert into plain values (-1, 'there', 0)")
-			before := testFlushes.ingested.Load()
+			before := flushesOf(t).ingested.Load()
 			loadRows(t, c, "t", file)
-			require.Greater(t, testFlushes.ingested.Load(), before)
-			staged := testFlushes.ingested.Load()
+			require.Greater(t, flushesOf(t).ingested.Load(), before)
+			staged := flushesOf(t).ingested.Load()
 			loadRows(t, c, "plain", file)
-			require.Equal(t, staged, testFlushes.ingested.Load())
+			require.Equal(t, staged, flushesOf(t).ingested.Load())
 			requireTableConsistent(t, c)
 			want := c.ask(t, "select count(*) - 1 from plain")
 			require.GreaterOrEqual(t, want, int64(stagedRows))
@@ -100,15 +101,16 @@ func TestStagedLoad(t *testing.T) {
 
 // A load from server files is staged from the first row, including when duplicates are errors.
 func TestStagedServerFile(t *testing.T) {
+	parallel(t)
 	for name, statement := range map[string]string{
 		"load": "load data infile 'many' into table t", "import": `import into t from 'many' with fields_terminated_by='\t'`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := inDatabase(t)
 			createStaged(t, c, "t")
-			before := testFlushes.ingested.Load()
+			before := flushesOf(t).ingested.Load()
 			c.exec(t, statement)
-			require.Greater(t, testFlushes.ingested.Load(), before)
+			require.Greater(t, flushesOf(t).ingested.Load(), before)
 			requireTableConsistent(t, c)
 			require.Equal(t, int64(stagedRows), c.ask(t, "select count(*) from t"))
 			require.Equal(t, int64(1), c.ask(t, "select min(id) from t"))
@@ -118,15 +120,16 @@ func TestStagedServerFile(t *testing.T) {
 
 // A staged load evaluates SET expressions.
 func TestStagedLoadEvaluatesSet(t *testing.T) {
+	parallel(t)
 	c := inDatabase(t)
 	c.exec(t, "create table t (id int primary key, mail varchar(20), k int, note text)")
 	rows := make([]string, stagedRows)
 	for i := range rows {
 		rows[i] = fmt.Sprintf("%d\tm%d\t%s\n", i, i, []string{"", `\N`, "7"}[i%3])
 	}
-	before := testFlushes.ingested.Load()
+	before := flushesOf(t).ingested.Load()
 	loadRows(t, c, `t (id, @mail, @k) set mail = upper(@mail), k = nullif(@k, ""), note = concat(@mail, ifnull(@k, "-"))`, rows)
-	require.Greater(t, testFlushes.ingested.Load(), before)
+	require.Greater(t, flushesOf(t).ingested.Load(), before)
 	requireTableConsistent(t, c)
 	require.Equal(t, int64(stagedRows), c.ask(t, "select count(*) from t"))
 	require.Zero(t, c.ask(t, `select count(*) from t where not (binary mail = concat('M', id) and k <=> if(id % 3 = 2, 7, null)
@@ -152,7 +155,7 @@ func startStaged(t *testing.T, c *client) (w *bufio.Writer, end io.Closer, faile
 // requireStageDiscarded waits until the stage's keys are deleted and its job is cancelled.
 func requireStageDiscarded(t *testing.T, job *catalog.Job) {
 	require.Eventually(t, func() bool {
-		txn, err := testServer.client.Begin(t.Context())
+		txn, err := serverOf(t).client.Begin(t.Context())
 		require.NoError(t, err)
 		defer txn.Rollback()
 		keys := txn.Scan(t.Context(), kvclient.KeyRange(tablekey.TableRange(job.Table.ID)), false)
@@ -168,6 +171,7 @@ func TestStagedLoadDuringWrites(t *testing.T) {
 	if testing.Short() {
 		t.Skip("fills large tables")
 	}
+	parallel(t)
 	c, other := inDatabase(t), inDatabase(t)
 	w, end, failed, job := startStaged(t, c)
 	require.Zero(t, other.ask(t, "select count(*) from t"))
@@ -189,6 +193,7 @@ func TestStagedLoadsOfOneTable(t *testing.T) {
 	if testing.Short() {
 		t.Skip("fills large tables")
 	}
+	parallel(t)
 	c, other := inDatabase(t), inDatabase(t)
 	w, end, failed, _ := startStaged(t, c)
 	more := make([]string, stagedRows)
@@ -208,6 +213,7 @@ func TestStagedLoadKilled(t *testing.T) {
 	if testing.Short() {
 		t.Skip("fills large tables")
 	}
+	parallel(t)
 	for _, kill := range []string{"kill query", "kill connection"} {
 		t.Run(strings.ReplaceAll(kill, " ", "_"), func(t *testing.T) {
 			c, other := inDatabase(t), inDatabase(t)
@@ -226,10 +232,11 @@ func TestStagedLoadKilled(t *testing.T) {
 
 // A load onto a full disk reports that error and leaves nothing behind.
 func TestStagedLoadOnFullDisk(t *testing.T) {
+	parallel(t)
 	c := inDatabase(t)
 	full := func(*kvbatch.Pairs) error { return kvclient.Permanent(&kvclient.DiskFullError{Stores: []uint64{1}}) }
-	testFlushes.afterIngest.Store(&full)
-	defer testFlushes.afterIngest.Store(nil)
+	flushesOf(t).afterIngest.Store(&full)
+	defer flushesOf(t).afterIngest.Store(nil)
 	_, end, failed, job := startStaged(t, c)
 	require.NoError(t, end.Close())
 	requireCode(t, mysql.ErrDiskFull, <-failed)
@@ -242,7 +249,8 @@ func TestStagedLoadGatewayShutdown(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for another gateway to take over")
 	}
-	cfg := testServer.cfg
+	parallel(t)
+	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog.Path = t.Name(), ""
 	gateway, err := NewServer(cfg)
 	require.NoError(t, err)

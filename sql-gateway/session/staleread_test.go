@@ -19,7 +19,7 @@ import (
 func moment(t *testing.T) string {
 	t.Helper()
 	clock := func() int64 {
-		ts, err := testServer.client.TS(context.Background())
+		ts, err := serverOf(t).client.TS(context.Background())
 		require.NoError(t, err)
 		return tso.Physical(ts)
 	}
@@ -84,6 +84,7 @@ func refused(t *testing.T, conn *sql.Conn, code uint16, message, statement strin
 }
 
 func TestReadAsOf(t *testing.T) {
+	parallel(t)
 	conn := pastConn(t)
 	do(t, conn, "create table t (id int primary key, a int, key (a))", "insert into t values (1, 10), (2, 20)")
 	then := moment(t)
@@ -113,10 +114,11 @@ func TestReadAsOf(t *testing.T) {
 
 // TestPastReadsFromReplicas: whatever tidb_replica_read says, but in transactions of the past alone.
 func TestPastReadsFromReplicas(t *testing.T) {
+	parallel(t)
 	ctx := context.Background()
-	s := newSession(testServer, nil)
+	s := newSession(serverOf(t), nil)
 	defer s.Close()
-	now, err := testServer.client.TS(ctx)
+	now, err := serverOf(t).client.TS(ctx)
 	require.NoError(t, err)
 	replicas := func() kvclient.ReadFrom {
 		return reader{s.newExecution(ctx, &statement{node: &ast.SelectStmt{}}, new(measurement), nil, 1)}.readFrom(4096)
@@ -138,6 +140,7 @@ func TestPastReadsFromReplicas(t *testing.T) {
 }
 
 func TestReadAsOfRefuses(t *testing.T) {
+	parallel(t)
 	conn := pastConn(t)
 	do(t, conn, "create table t (id int primary key)", "create table u (id int)")
 	then := moment(t)
@@ -162,6 +165,7 @@ func TestReadAsOfRefuses(t *testing.T) {
 }
 
 func TestTransactionAsOf(t *testing.T) {
+	parallel(t)
 	conn := pastConn(t)
 	do(t, conn, "create table t (id int primary key)", "insert into t values (1)")
 	then := moment(t)
@@ -210,6 +214,7 @@ func TestTransactionAsOf(t *testing.T) {
 }
 
 func TestSnapshotVariable(t *testing.T) {
+	parallel(t)
 	conn := pastConn(t)
 	do(t, conn, "create table t (id int primary key)", "insert into t values (1)")
 	then := moment(t)
@@ -241,6 +246,7 @@ func TestSnapshotVariable(t *testing.T) {
 }
 
 func TestSchemaOfThePast(t *testing.T) {
+	parallel(t)
 	conn := pastConn(t)
 	do(t, conn, "create table t (id int primary key, a int, b int, key gone (a))", "insert into t values (1, 10, 100), (2, 20, 200)",
 		"create view v as select b from t")
@@ -259,6 +265,7 @@ func TestSchemaOfThePast(t *testing.T) {
 }
 
 func TestStaleness(t *testing.T) {
+	parallel(t)
 	conn := pastConn(t)
 	do(t, conn, "create table t (id int primary key)", "insert into t values (1)")
 	replicasReach(t)
@@ -285,7 +292,7 @@ func TestStaleness(t *testing.T) {
 func replicasReach(t *testing.T) {
 	t.Helper()
 	ctx := context.Background()
-	now, err := testServer.client.TS(ctx)
+	now, err := serverOf(t).client.TS(ctx)
 	require.NoError(t, err)
-	require.Eventually(t, func() bool { return testServer.client.SafeTS(ctx) > tso.Add(now, time.Millisecond) }, time.Minute, 20*time.Millisecond)
+	require.Eventually(t, func() bool { return serverOf(t).client.SafeTS(ctx) > tso.Add(now, time.Millisecond) }, time.Minute, 20*time.Millisecond)
 }

@@ -168,6 +168,7 @@ func TestNoSyntaxIsSilentlyIgnored(t *testing.T) {
 	if testing.Short() {
 		t.Skip("type-checks the gateway's packages")
 	}
+	parallel(t)
 	known := map[string]bool{}
 	for reason, names := range harmlessSyntax {
 		for _, name := range strings.Fields(names) {
@@ -198,6 +199,7 @@ func TestNoSyntaxIsSilentlyIgnored(t *testing.T) {
 }
 
 func TestUnsupportedSyntaxFailsOrWarns(t *testing.T) {
+	parallel(t)
 	conn, err := open(t, "").Conn(context.Background())
 	require.NoError(t, err)
 	defer conn.Close()
@@ -253,6 +255,7 @@ func TestVariablesHaveEffect(t *testing.T) {
 	if testing.Short() {
 		t.Skip("type-checks the gateway's packages")
 	}
+	parallel(t)
 	r := analyzeGateway(t)
 	var unread, used []string
 	for _, name := range sysvar.Names() {

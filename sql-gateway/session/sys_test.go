@@ -9,6 +9,7 @@ import (
 
 // The sys views can be queried, but SHOW DATABASES omits sys so that dumps do not copy it.
 func TestSysViews(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 2)
 	do(t, c[0], "create table r (id int unsigned auto_increment primary key, a int, b int, key a (a), key ab (a, b))",
 		"insert into r (a) values (1)")

@@ -22,6 +22,7 @@ func largeScan(table int64) *planner.ReadRequest {
 // Only large scans of the records of unpartitioned tables queue a table, and only once. One that finds the queue full is
 // queued later.
 func TestTableSplitterQueue(t *testing.T) {
+	t.Parallel()
 	s := newTableSplitter(nil, nil)
 	small, index, partitioned := largeScan(1), largeScan(1), largeScan(1)
 	small.Scanned--
@@ -48,6 +49,7 @@ func TestTableSplitterQueue(t *testing.T) {
 
 // A table's records get their own region if there are several stores in other processes.
 func TestTableSplitterSplits(t *testing.T) {
+	t.Parallel()
 	ctx, log := t.Context(), slog.New(slog.DiscardHandler)
 	cluster, err := node.StartCluster(ctx, node.ClusterOptions{Dir: t.TempDir(), Stores: 2})
 	require.NoError(t, err)

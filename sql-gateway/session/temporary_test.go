@@ -10,6 +10,7 @@ import (
 
 // A temporary table is visible only to the session that created it.
 func TestTemporaryTablesBelongToASession(t *testing.T) {
+	parallel(t)
 	ctx := context.Background()
 	db := open(t, "")
 	a, err := db.Conn(ctx)

@@ -26,12 +26,13 @@ func (p *countingPlacement) TS(ctx context.Context) (uint64, error) {
 // In a transaction, a statement that locks rows by key sees their latest versions without fetching a timestamp. Other locking
 // statements need one.
 func TestLocksNeedNoTimestamps(t *testing.T) {
-	placement := &countingPlacement{Placement: testPlacement}
-	client := kvclient.New(placement, &testFlushes, kvclient.Options{})
+	parallel(t)
+	placement := &countingPlacement{Placement: placementOf(t)}
+	client := kvclient.New(placement, flushesOf(t), kvclient.Options{})
 	t.Cleanup(func() { require.NoError(t, client.Close()) })
-	cfg := testServer.cfg
+	cfg := serverOf(t).cfg
 	cfg.Client, cfg.GatewayID, cfg.SlowLog.Path = client, t.Name(), ""
-	c, other := connect(t, startGateway(t, cfg)), connect(t, testServer)
+	c, other := connect(t, startGateway(t, cfg)), connect(t, serverOf(t))
 	c.exec(t, "create database stamps")
 	defer other.exec(t, "drop database stamps")
 	for _, text := range []string{

@@ -22,7 +22,7 @@ func newTTLWorker(t *testing.T, now *time.Time) *ttlworker.Worker {
 		mustExec(t, db, "SET GLOBAL tidb_ttl_job_enable = DEFAULT")
 		mustExec(t, db, "SET GLOBAL tidb_ttl_delete_batch_size = DEFAULT")
 	})
-	o := testServer.jobs.ttl.options(func() time.Time { return *now })
+	o := serverOf(t).jobs.ttl.options(func() time.Time { return *now })
 	o.Leads = func(context.Context) (bool, error) { return true, nil }
 	settings := o.Settings
 	o.Settings = func(now time.Time) ttlworker.Settings {
@@ -35,6 +35,7 @@ func newTTLWorker(t *testing.T, now *time.Time) *ttlworker.Worker {
 
 // Expired rows are deleted in batches of three, for every kind of record key. Other rows remain.
 func TestTTL(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 1)[0]
 	now := time.Date(2030, 1, 31, 12, 0, 0, 0, time.Local)
 	const old, young = "('2030-01-01 00:00:00')", "('2030-01-30 00:00:00')"
@@ -85,19 +86,20 @@ func TestTTL(t *testing.T) {
 
 // The rows of a table that is replicated from another cluster expire there, until the channel is removed.
 func TestTTLLeavesReplicatedRows(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 1)[0]
 	now := time.Date(2031, 1, 1, 0, 0, 0, 0, time.Local)
 	for _, name := range []string{"replicated", "own"} {
 		do(t, c, "create table "+name+" (at datetime) ttl = at + interval 1 day", "insert into "+name+" values ('2030-01-01')")
 	}
 	filter := replica.Filter{DoTable: []string{lines(t, c, "select database()")[0] + ".replicated"}}
-	require.NoError(t, replica.EditChannels(t.Context(), testServer.client, func(e *replica.Edit) error {
+	require.NoError(t, replica.EditChannels(t.Context(), serverOf(t).client, func(e *replica.Edit) error {
 		return e.Put(&replica.Channel{Name: "expires", Filter: filter, SourceExpiresRows: true})
 	}))
 	w := newTTLWorker(t, &now)
 	remaining := func() []string {
 		now = now.Add(24 * time.Hour)
-		for range testServer.jobs.ttl.expiringTables() { // each round starts at least one job
+		for range serverOf(t).jobs.ttl.expiringTables() { // each round starts at least one job
 			require.NoError(t, w.Step(t.Context()))
 			w.Wait()
 		}
@@ -110,6 +112,7 @@ func TestTTLLeavesReplicatedRows(t *testing.T) {
 }
 
 func TestTTLDefinitions(t *testing.T) {
+	parallel(t)
 	c := sessions(t, 1)[0]
 	definition := func() string {
 		t.Helper()

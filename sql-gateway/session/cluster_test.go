@@ -1,0 +1,64 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/server/node"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// testCluster is one store and one gateway in this process. Each top-level test has its own and shares it with its subtests, so
+// global variables, accounts and injected faults do not reach other tests.
+type testCluster struct {
+	server    *Server
+	placement kvclient.Placement
+	flushes   flushCounter
+}
+
+// testClusters maps the name of each running top-level test to its *testCluster.
+var testClusters sync.Map
+
+// parallel marks a top-level test as parallel, and starts its cluster.
+func parallel(t *testing.T) {
+	t.Parallel()
+	startCluster(t)
+}
+
+// startCluster starts the cluster of a top-level test or benchmark, until that ends.
+func startCluster(t testing.TB) {
+	ctx, dir := context.Background(), t.TempDir()
+	nodes, err := node.StartCluster(ctx, node.ClusterOptions{Dir: dir, Stores: 1})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, nodes.Close()) })
+	require.NoError(t, nodes.WaitReady(ctx))
+	c := &testCluster{placement: nodes.Placement(), flushes: flushCounter{Dialer: nodes.Dialer()}}
+	etcd, err := nodes.PD().Etcd()
+	require.NoError(t, err)
+	kv := kvclient.New(c.placement, &c.flushes, kvclient.Options{FlushBytes: 32 << 10})
+	t.Cleanup(func() { require.NoError(t, errors.Join(etcd.Close(), kv.Close())) })
+	c.server = startGateway(t, Config{
+		Addr: "127.0.0.1:0", Client: kv, Version: "test", SafePoints: nodes.PD(), Etcd: etcd, GatewayID: "test", Cluster: nodes.PD(),
+		Placement: nodes.PD(), SlowLog: insight.LogFile{Path: filepath.Join(dir, "slow.log")}, Files: serverFiles,
+	})
+	testClusters.Store(t.Name(), c)
+	t.Cleanup(func() { testClusters.Delete(t.Name()) })
+}
+
+func clusterOf(t testing.TB) *testCluster {
+	top, _, _ := strings.Cut(t.Name(), "/")
+	c, ok := testClusters.Load(top)
+	require.True(t, ok, "%s must call parallel or startCluster", top)
+	return c.(*testCluster)
+}
+
+func serverOf(t testing.TB) *Server               { return clusterOf(t).server }
+func placementOf(t testing.TB) kvclient.Placement { return clusterOf(t).placement }
+func flushesOf(t testing.TB) *flushCounter        { return &clusterOf(t).flushes }
