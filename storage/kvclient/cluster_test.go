@@ -1,25 +1,30 @@
 package kvclient_test
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"os"
+	"path/filepath"
+	"strconv"
 	"testing"
 
+	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"github.com/stretchr/testify/require"
+
 	"github.com/scree-db/scree/internal/net/zaplog"
-	"github.com/scree-db/scree/server/node"
-	"github.com/scree-db/scree/sql-gateway/session"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/launch"
+	"github.com/scree-db/scree/tests/ports"
 )
 
-// Addresses of the in-process cluster that the examples and tests use.
+// Addresses of the playground that the examples and tests share. It is a process of its own: linking a cluster into these tests
+// would compile the whole server again with the package's test variant, and once more for the race detector.
 var pdAddr, mysqlDSN string
 
 func TestMain(m *testing.M) {
 	zaplog.ReplaceGlobals(slog.New(slog.DiscardHandler))
-	code, err := withCluster(m.Run)
+	code, err := withPlayground(m.Run)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		code = 1
@@ -27,38 +32,49 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// withCluster runs f while a single-store cluster with a SQL gateway is up.
-func withCluster(f func() int) (code int, err error) {
-	ctx := context.Background()
+// withPlayground runs f while the shared playground is up.
+func withPlayground(f func() int) (code int, err error) {
+	binary, err := launch.Binary()
+	if err != nil {
+		return 0, err
+	}
+	offset, err := ports.ProcessOffset()
+	if err != nil {
+		return 0, err
+	}
 	dir, err := os.MkdirTemp("", "kvclient")
 	if err != nil {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	cluster, err := node.StartCluster(ctx, node.ClusterOptions{Dir: dir})
+	p, err := launch.Start(launch.Command(binary, "playground", "--data-dir", dir, "--port-offset", strconv.Itoa(offset)))
 	if err != nil {
 		return 0, err
 	}
-	defer func() { err = errors.Join(err, cluster.Close()) }()
-	if err := cluster.WaitReady(ctx); err != nil {
-		return 0, err
-	}
-	client := kvclient.New(cluster.Placement(), cluster.Dialer(), kvclient.Options{})
-	defer func() { err = errors.Join(err, client.Close()) }()
-	etcd, err := cluster.PD().Etcd()
+	defer func() { err = errors.Join(err, p.Stop()) }()
+	at, err := p.Ready()
 	if err != nil {
 		return 0, err
 	}
-	defer func() { err = errors.Join(err, etcd.Close()) }()
-	gateway, err := session.NewServer(session.Config{
-		Addr: "127.0.0.1:0", Client: client, Version: "test", SafePoints: cluster.PD(), Etcd: etcd, GatewayID: "test",
-	})
-	if err != nil {
-		return 0, err
+	pdAddr, mysqlDSN = at.PD, fmt.Sprintf("root@tcp(%s)/test?multiStatements=true", at.MySQL)
+	if code = f(); code != 0 {
+		fmt.Fprintln(os.Stderr, p.Report())
 	}
-	served := make(chan error, 1)
-	go func() { served <- gateway.Serve(ctx) }()
-	defer func() { err = errors.Join(err, gateway.Close(), <-served) }()
-	pdAddr, mysqlDSN = cluster.PDAddr(), fmt.Sprintf("root@tcp(%s)/test?multiStatements=true", gateway.Addr())
-	return f(), nil
+	return code, nil
+}
+
+// openCluster starts a playground with the given API version.
+func openCluster(t *testing.T, api kvrpcpb.APIVersion) *kvclient.Client {
+	settings := map[kvrpcpb.APIVersion]string{
+		kvrpcpb.APIVersion_V1TTL: "enable-ttl = true",
+		kvrpcpb.APIVersion_V2:    "enable-ttl = true\napi-version = 2",
+	}
+	config := filepath.Join(t.TempDir(), "scree.toml")
+	require.NoError(t, os.WriteFile(config, []byte("[storage]\n"+settings[api]), 0o600))
+	p, at := launch.Serve(t, launch.Command(launch.Scree(t), "playground", "--config", config, "--data-dir", t.TempDir(),
+		"--port-offset", strconv.Itoa(ports.Offset(t))))
+	client, err := kvclient.Open(t.Context(), at.PD, kvclient.Options{})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, errors.Join(client.Close(), p.Stop())) })
+	return client
 }

@@ -12,13 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -167,22 +165,6 @@ func TestRawAgainstModel(t *testing.T) {
 			})
 		})
 	}
-}
-
-// openCluster starts a cluster with the given API version.
-func openCluster(t *testing.T, api kvrpcpb.APIVersion) *kvclient.Client {
-	cluster, err := node.StartCluster(t.Context(), node.ClusterOptions{
-		Dir: t.TempDir(), FS: vfs.NewMem(), API: node.APIOptions{Version: api},
-	})
-	require.NoError(t, err)
-	require.NoError(t, cluster.WaitReady(t.Context()))
-	client, err := kvclient.Open(t.Context(), cluster.PDAddr(), kvclient.Options{})
-	require.NoError(t, err)
-	t.Cleanup(func() {
-		require.NoError(t, client.Close())
-		require.NoError(t, cluster.Close())
-	})
-	return client
 }
 
 // splitRaw splits the model's keys into four regions.

@@ -14,41 +14,55 @@ import (
 	"testing"
 )
 
-// Scree returns the path of the binary under test: $SCREE_BIN, or else one that is built from the source tree.
+const screePackage = "./cmd/scree"
+
+// Binary returns the path of the scree under test: $SCREE_BIN, or else one that is built from the source tree.
+func Binary() (string, error) {
+	if binary := os.Getenv("SCREE_BIN"); binary != "" {
+		return binary, nil
+	}
+	return buildOnce(screePackage)
+}
+
+// Scree is Binary for a test.
 func Scree(t testing.TB) string {
 	t.Helper()
 	binary := os.Getenv("SCREE_BIN")
 	if binary == "" {
-		return Program(t, "./cmd/scree")
+		return Program(t, screePackage)
 	}
-	if _, err := os.Stat(binary); err != nil { // this also makes the binary an input of go test's result cache
+	if _, err := os.Stat(binary); err != nil { // see visitSources
 		t.Fatal(err)
 	}
 	return binary
 }
 
-// built maps the name of a main package to a function that builds it once.
-var built sync.Map
-
-// Program builds a main package of the source tree into bin/test, and returns the path of the executable. All test processes
-// share it, so it is linked once.
+// Program builds a main package of the source tree, and returns the path of the executable.
 func Program(t testing.TB, pkg string) string {
 	t.Helper()
-	once, _ := built.LoadOrStore(pkg, sync.OnceValues(func() (string, error) { return build(pkg) }))
-	executable, err := once.(func() (string, error))()
-	if err != nil {
-		t.Fatalf("build %s: %v", pkg, err)
+	executable, err := buildOnce(pkg)
+	if err := errors.Join(err, visitSources()); err != nil {
+		t.Fatal(err)
 	}
 	return executable
 }
 
+// built maps the name of a main package to a function that builds it once.
+var built sync.Map
+
+func buildOnce(pkg string) (string, error) {
+	once, _ := built.LoadOrStore(pkg, sync.OnceValues(func() (string, error) { return build(pkg) }))
+	return once.(func() (string, error))()
+}
+
+// build builds into bin/test. All test processes share the executable, and the go command links it only if it is out of date.
 func build(pkg string) (executable string, err error) {
 	root, err := sourceRoot()
 	if err != nil {
 		return "", err
 	}
 	executable = filepath.Join(root, "bin", "test", path.Base(pkg))
-	if err := errors.Join(visitSources(root), os.MkdirAll(filepath.Dir(executable), 0o755)); err != nil {
+	if err := os.MkdirAll(filepath.Dir(executable), 0o755); err != nil {
 		return "", err
 	}
 	lock, err := os.Create(executable + ".lock")
@@ -62,7 +76,7 @@ func build(pkg string) (executable string, err error) {
 	cmd := Go("build", "-o", executable, pkg)
 	cmd.Dir = root
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%w: %s", err, out)
+		return "", fmt.Errorf("build %s: %w: %s", pkg, err, out)
 	}
 	return executable, nil
 }
@@ -89,13 +103,20 @@ func sourceRoot() (string, error) {
 	return "", errors.New("the working directory is not in Scree's source tree")
 }
 
-// visitSources lists all source directories. go test caches a result until a file or directory that the test has opened changes,
-// and does not see what a build reads.
-func visitSources(root string) error {
+// visitSources lists all source directories. go test caches a result until a file or directory changes that a running test has
+// looked at, and does not see what a build reads.
+var visitSources = sync.OnceValue(func() error {
+	root, err := sourceRoot()
+	if err != nil {
+		return err
+	}
 	return filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
-		if err == nil && d.IsDir() && path != root && (strings.HasPrefix(d.Name(), ".") || d.Name() == "bin" || d.Name() == "scree-data") {
+		if err != nil || !d.IsDir() || path == root {
+			return err
+		}
+		if name := d.Name(); strings.HasPrefix(name, ".") || name == "bin" || name == "scree-data" {
 			return fs.SkipDir
 		}
-		return err
+		return nil
 	})
-}
+})

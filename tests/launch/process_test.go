@@ -12,7 +12,8 @@ import (
 // The addresses are taken from the greeting, and SIGTERM reaches the process.
 func TestServe(t *testing.T) {
 	p, endpoints := Serve(t, exec.Command("sh", "-c", `trap 'exit 0' TERM
-		printf 'Connect: mysql --host ::1 --port 4000 -u root\nConsole: http://[::1]:12321/\nPD (TiKV client): [::1]:2379\nready in 1 ms\n'
+		printf 'Connect: mysql --host ::1 --port 4000 -u root\nConsole: http://[::1]:12321/\n'
+		printf 'PD (TiKV client): [::1]:2379\nready in 1 ms\n'
 		while :; do sleep 0.01; done`))
 	require.Equal(t, Endpoints{MySQL: "[::1]:4000", PD: "[::1]:2379", Console: "http://[::1]:12321/"}, endpoints)
 	require.NoError(t, p.Stop())
