@@ -238,6 +238,7 @@ func TestErasureIsToldFirst(t *testing.T) {
 func TestErasureOfRegions(t *testing.T) {
 	c := replicated(t, raftstore.Config{})
 	ranges := make(chan storage.Modify, 100)
+	c.watch.mu.Lock()
 	c.watch.onErase = func(removals []storage.Modify) func() {
 		for _, m := range removals {
 			select {
@@ -247,6 +248,7 @@ func TestErasureOfRegions(t *testing.T) {
 		}
 		return nil
 	}
+	c.watch.mu.Unlock()
 	leader := c.awaitLeader(1)
 	c.write(1, put("a", "1"))
 	r, _ := leader.store.Region(1)
