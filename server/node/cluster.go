@@ -201,7 +201,7 @@ func (c *Cluster) startStores(ctx context.Context, o ClusterOptions) error {
 
 func (c *Cluster) storeOptions(o ClusterOptions, i int) StoreOptions {
 	return StoreOptions{
-		Dir: o.storeDir(i), PD: c.client, FS: o.FS, Keys: o.Keys,
+		Dir: o.storeDir(i), PD: c.client, FS: o.FS, RaftClock: o.RaftClock, Keys: o.Keys,
 		Labels: o.Labels, AdvertiseStatusAddr: o.advertise(o.Ports.StoreStatus, i),
 		Addr: o.addr(o.Ports.Store, i), StatusAddr: o.addr(o.Ports.StoreStatus, i), AdvertiseAddr: o.advertise(o.Ports.Store, i),
 		CacheBytes: o.CacheBytes / int64(o.Stores), MemTableBytes: o.MemTableBytes / int64(o.Stores), Raft: o.Raft, Coprocessor: o.Coprocessor,

@@ -58,6 +58,8 @@ type ClusterOptions struct {
 	Etcd                pd.EtcdConfig
 	// FS is what the stores' databases are on; nil: the operating system's.
 	FS vfs.FS
+	// RaftClock drives the stores' raft groups; nil: the operating system's.
+	RaftClock raftstore.Clock
 	// CacheBytes is shared by the stores' block caches; 0 leaves each with the engine's default.
 	CacheBytes int64
 	// MemTableBytes is for the memtables of all stores together; 0 leaves their sizes to the engine.

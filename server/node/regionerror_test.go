@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"runtime"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -15,6 +17,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/tikvpb"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -298,18 +301,46 @@ func TestDiskFull(t *testing.T) {
 	}, limit, 5*time.Millisecond)
 }
 
-// skipWithoutLeader ends a test of what a follower says that waits for its leader: a slow machine may have taken so long to
-// stop the leader that the follower has given it up.
-func skipWithoutLeader(t *testing.T, e *errorpb.Error) {
-	if e.GetNotLeader() != nil && e.NotLeader.Leader == nil {
-		t.Skip("the leader was missed before it was asked")
+// pausableClock is the system's clock, except that it drops all ticks while it is paused. No election timeout then ends.
+type pausableClock struct {
+	raftstore.SystemClock
+	paused atomic.Bool
+}
+
+func (c *pausableClock) NewTicker(d time.Duration) (<-chan time.Time, func()) {
+	ticks, stopped := make(chan time.Time, 1), make(chan struct{})
+	go func() {
+		for source := time.Tick(d); ; {
+			select {
+			case <-stopped:
+				return
+			case now := <-source:
+				if !c.paused.Load() && len(ticks) == 0 {
+					ticks <- now
+				}
+			}
+		}
+	}()
+	return ticks, sync.OnceFunc(func() { close(stopped) })
+}
+
+// getAwaitsReadIndex reports whether a KvGet in this process is blocked on a read index.
+func getAwaitsReadIndex() bool {
+	stacks := make([]byte, 16<<20)
+	for stack := range strings.SplitSeq(string(stacks[:runtime.Stack(stacks, true)]), "\n\n") {
+		if strings.Contains(stack, "[select") && strings.Contains(stack, ".awaitRead(") && strings.Contains(stack, ".KvGet(") {
+			return true
+		}
 	}
+	return false
 }
 
 // What a follower says: who leads, as long as it knows; then that nobody does.
 func TestFollowerErrors(t *testing.T) {
-	r := newRegionErrors(t, node.ClusterOptions{Stores: 3})
+	clock := new(pausableClock)
+	r := newRegionErrors(t, node.ClusterOptions{Stores: 3, RaftClock: clock})
 	group := awaitReplicas(t, r.cluster)
+	clock.paused.Store(true) // the follower keeps its leader, however long the other stores take to stop
 	follower := group.followers[0]
 	pb := func() *kvrpcpb.Context { return group.context(follower) }
 	for _, s := range r.cluster.Stores() {
@@ -346,13 +377,17 @@ func TestFollowerErrors(t *testing.T) {
 		hurried.MaxExecutionDurationMs = 1
 		e, err := reads["Get"](testContext(t), r.client, &hurried, rowKey(1))
 		require.NoError(t, err)
-		skipWithoutLeader(t, e)
 		require.Contains(t, e.GetMessage(), "Deadline is exceeded")
 	})
 	t.Run("ReadIndexNotReady", func(t *testing.T) {
+		var resuming sync.WaitGroup
+		defer resuming.Wait()
+		resuming.Go(func() {
+			assert.Eventually(t, getAwaitsReadIndex, limit, 20*time.Millisecond)
+			clock.paused.Store(false)
+		})
 		e, err := reads["Get"](testContext(t), r.client, replica, rowKey(1))
 		require.NoError(t, err)
-		skipWithoutLeader(t, e)
 		require.Equal(t, group.region.Id, e.GetReadIndexNotReady().GetRegionId(), "%v", e)
 	})
 	t.Run("NotLeaderWithoutHint", func(t *testing.T) {

@@ -84,6 +84,8 @@ type StoreOptions struct {
 	CacheBytes int64
 	// MemTableBytes bounds the memtables of both databases together; 0: they have their usual sizes.
 	MemTableBytes int64
+	// RaftClock drives the raft groups; nil: the operating system's.
+	RaftClock raftstore.Clock
 	// Raft tunes replication; its ids are filled in.
 	Raft        raftstore.Config
 	Coprocessor coprocessor.Options
@@ -313,6 +315,7 @@ func (s *Store) openRaft(context.Context) error {
 		Guard:     txn.NewReplicaGuard(s.locks),
 		Writes:    locks,
 		Ingests:   s.upgraded.Load,
+		Clock:     s.opts.RaftClock,
 		Rand:      rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), Logger: s.log,
 	})
 	if err != nil {
