@@ -153,7 +153,7 @@ func TestRollingRestart(t *testing.T) {
 
 // readAgain runs a query until ctx ends, which is no error, or it fails.
 func readAgain(ctx context.Context, db *sql.DB, query string) error {
-	for {
+	for pace := time.Tick(loadInterval); ; <-pace {
 		rows, err := db.QueryContext(ctx, query)
 		if err == nil {
 			for rows.Next() {
@@ -207,7 +207,8 @@ func startWriters(t *testing.T, c *faultCluster, db *sql.DB) *writeLoad {
 	for w := range writers {
 		l.writers[w].last = time.Now()
 		l.done.Go(func() {
-			for n := 0; ctx.Err() == nil; n++ {
+			for n, pace := 0, time.Tick(loadInterval); ctx.Err() == nil; n++ {
+				<-pace
 				l.record(w, insertRow(db, w*writerSpan+n))
 			}
 		})

@@ -20,7 +20,8 @@ func TestGreetingAndShell(t *testing.T) {
 	parallel(t, light, 1)
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	cmd := launch.CommandContext(ctx, launch.Scree(t), "playground", "--sql", "--data-dir", t.TempDir(), "--port-offset", freeOffset(t))
+	cmd := launch.CommandContext(ctx, launch.Scree(t), "playground", "--sql", "--data-dir", t.TempDir(),
+		"--port-offset", freeOffset(t))
 	cmd.Stdin = strings.NewReader("SELECT 6 * 7 AS answer;\n")
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr

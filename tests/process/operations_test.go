@@ -68,7 +68,7 @@ func (c *operatedCluster) ask(port int, path, body string, change func(*http.Req
 
 func (c *operatedCluster) await(what string, done func() bool) {
 	c.Helper()
-	for end := time.Now().Add(patience); !done(); time.Sleep(100 * time.Millisecond) {
+	for end := time.Now().Add(patience); !done(); time.Sleep(commandTick) {
 		require.True(c, time.Now().Before(end), what)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"strconv"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
@@ -39,6 +40,10 @@ func TestMain(m *testing.M) {
 
 // patience bounds everything that a test waits for.
 const patience = launch.Patience
+
+// loadInterval limits the rate of each client that runs in the background. Most of its time passes while a test waits for leases
+// and elections, and without a limit it would take the CPU time of other tests.
+const loadInterval = 20 * time.Millisecond
 
 // process is a running playground, or a role of a cluster of several processes.
 type process struct {

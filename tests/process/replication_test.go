@@ -190,7 +190,7 @@ func openLedger(t *testing.T, db *sql.DB, name string) {
 // transactions are not retried, because their gateway may be down.
 func moveMoney(ctx context.Context, clusters []*sql.DB, peer *sql.DB, seed uint64, committed *atomic.Int64) {
 	rnd := rand.New(rand.NewPCG(seed, 0))
-	for ctx.Err() == nil {
+	for pace := time.Tick(4 * loadInterval); ctx.Err() == nil; <-pace {
 		if moveOnce(ctx, clusters[rnd.IntN(len(clusters))], "scree_out", rnd) == nil {
 			committed.Add(1)
 			_ = moveOnce(ctx, peer, "scree_in", rnd) // may fail with a deadlock

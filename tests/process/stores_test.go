@@ -35,7 +35,7 @@ func TestStoresJoinAndLeave(t *testing.T) {
 		load.worstPause()
 		begin := time.Now()
 		change()
-		if !assert.Eventually(t, func() bool { return evenStores(t, c.pd, stores) }, 3*time.Minute, 500*time.Millisecond, what) {
+		if !assert.Eventually(t, func() bool { return evenStores(t, c.pd, stores) }, 3*time.Minute, 3*commandTick, what) {
 			logScheduling(t, c.pd)
 			t.FailNow()
 		}
