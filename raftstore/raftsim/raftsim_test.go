@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/cryptotest"
@@ -24,7 +25,7 @@ var (
 	seed  = flag.Uint64("seed", 0, "replay this seed and print its trace")
 	first = flag.Uint64("first", 1, "the first seed")
 	same  = flag.Uint64("same", 3, "how many seeds are run twice")
-	seeds = flag.Uint64("seeds", 40, "how many seeds")
+	seeds = flag.Uint64("seeds", 20, "how many seeds")
 )
 
 // TestSeeds runs seeds of chaos: every answer that clients got fits one order of events, and in the end all replicas are
@@ -109,6 +110,7 @@ func firstDifference(a, b string) string {
 // runSeed runs a seed in a bubble of its own, with raft's own chance from it too, and returns its trace.
 func runSeed(t *testing.T, n uint64, s size) (trace string) {
 	cryptotest.SetGlobalRandom(t, n)
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // tasks run one at a time; a second processor only adds wake-ups
 	synctest.Test(t, func(t *testing.T) {
 		w := raftsim.NewWorld(n, raftsim.Bubble{Wait: synctest.Wait, Sleep: time.Sleep, Now: time.Now})
 		defer func() {

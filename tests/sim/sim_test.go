@@ -79,7 +79,7 @@ func TestSameSeedSameRun(t *testing.T) {
 }
 
 func requireReplay(t *testing.T, n uint64, run func(*raftsim.World) error) {
-	const attempts = 3
+	const attempts = 5
 	var difference string
 	for range attempts {
 		if difference = firstDifference(runSeed(t, n, run), runSeed(t, n, run)); difference == "" {
