@@ -1,5 +1,7 @@
 # What `make lint` asks of code that is newer than the linters.
 version: "2"
+run:
+  relative-path-mode: gomod
 issues:
   max-issues-per-linter: 0
   max-same-issues: 0
@@ -20,7 +22,10 @@ linters:
         - name: redundant-import-alias
         - name: unreachable-code
     staticcheck:
-      checks: [all, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -QF*]
+      checks: [
+        all, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -QF*,
+        -S1011, -SA4017, -SA4018, -SA4023, -SA5012, # only in `make lint DEEP=1`: they analyze the code of all dependencies
+      ]
   exclusions:
     presets: [std-error-handling]
     rules:

@@ -7,11 +7,13 @@ COMMIT   ?= $(shell git describe --always --abbrev=12 --exclude '*' --dirty=.dir
 PGO       = -pgo=cmd/scree/oltp.pgo
 LDFLAGS   = -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 PKGS      = ./...
+BASE     ?= HEAD
 FUZZTIME ?= 20s
 IMAGE    ?= scree
 SEEDS    ?= 1000
 CHECKS   ?= 1000
 FIRST    ?= 1
+TESTS    ?= TestSeeds
 STATEMENTS ?= 700
 STORES   ?= 1000
 REGIONS  ?= 1000000
@@ -24,29 +26,38 @@ API       = storage/kvclient server/embedded server/flight executor/dagjson code
 RELEASE   = $(lastword $(shell cat tests/process/testdata/releases))
 # The packages whose tests check the generated sections of docs/. Two of them write the same page, hence -p 1 below.
 REFERENCE = ./tests/reference ./sql-gateway/planner/scalar ./sql-gateway/meta/sysvar ./cmd/scree
-TEST      = $(GO) test
-# Many tests wait for leases and elections, so one more package than cores runs at a time, the slowest first. make lint runs vet.
-SUITE     = -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout 20m
-SLOWEST   = $(if $(filter ./...,$(PKGS)),./tests/process ./sql-gateway/session ./tests/sql ./raftstore/raftsim)
-SIM       = $(TEST) -count 1 -timeout 24h -run TestSeeds $(if $(SEED),-v)
+# gotestsum prints a line for each package and the output of failed tests, and keeps all events in bin/NAME.json.
+SUITE     = bin/gotestsum --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile bin/$@.json -- $(SUITEARGS)
+# Many tests wait for leases and elections, so more packages than cores run at a time, the slowest first. make lint runs vet.
+SUITEARGS = -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout 40m
+SLOWEST   = $(if $(filter ./...,$(PKGS)),./tests/process ./sql-gateway/session ./tests/sql ./tests/copies ./raftstore/raftsim ./tests/...)
+# Tests that start processes use the binary of `make build`.
+BINARY    = SCREE_BIN=$(CURDIR)/bin/scree
+# The packages that every run of CI tests under the race detector.
+RACE_CORE = ./raftstore ./storage/txn ./storage/kvclient ./internal/net/mux ./storage/columnar
+# Releases have Pebble's zstd in Go too. Without inlining, compiling takes 40 % less time.
+RACE      = -race -tags pebblegozstd -gcflags='all=-dwarf=false -l'
+SIM       = $(GO) test -count 1 -timeout 24h -run '$(TESTS)' $(if $(SEED),-v)
 OLTP      = -oltp -workloads 'point_select|read_only|write_only|tpcc' -rows 100000 -warehouses 2 -connections 8,64 -time 6s
 SIMARGS   = -args -first $(FIRST) -seeds $(SEEDS) $(if $(SEED),-seed $(SEED))
 
 export CGO_ENABLED ?= 0
-# With the same flag everywhere, builds, linters and tests share their compiled packages.
-export GOFLAGS += -trimpath
+# With the same flags everywhere, builds, linters and tests share their compiled packages. Omitting DWARF and collecting garbage less
+# often halves the compiler's CPU time. Stack traces and profiles do not need DWARF; for a debugger, use go build.
+export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
+export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help build release package image run dev fmt reference lint api test test-short releases sim sim-txn differential copies scale-pd explore race check bench bench-long bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications ycsb juicefs kernels duckdb tpcds
+.PHONY: help build release package image run dev fmt reference lint api test test-short releases sim sim-txn differential copies scale-pd explore race race-core pebble-invariants mysql check bench bench-long bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications ycsb juicefs kernels duckdb tpcds
 
 help: ## list the targets
-	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## build bin/scree
-	$(GO) build -trimpath -ldflags "$(LDFLAGS)" -o bin/scree ./cmd/scree
+	$(GO) build -ldflags "-w $(LDFLAGS)" -o bin/scree ./cmd/scree
 
 release: ## build bin/scree without symbols, for shipping
-	$(GO) build -trimpath $(PGO) -ldflags "-s -w $(LDFLAGS)" -o bin/scree ./cmd/scree
+	$(GO) build $(PGO) -ldflags "-s -w $(LDFLAGS)" -o bin/scree ./cmd/scree
 
 package: build bin/nfpm bin/cyclonedx-gomod ## build dist/: archives, Debian packages, bills of materials, checksums
 	$(GO) build -o bin/licences ./tests/licences
@@ -62,23 +73,29 @@ image: ## build a container image, named IMAGE (needs docker)
 run: build ## build, then start a cluster with TPC-H sample data
 	./bin/scree playground --load tpch:0.01
 
-dev: fmt lint test-short ## what to run before a commit
+dev: fmt ## before a commit: compile everything, lint and run the short tests of the packages that differ from BASE (HEAD)
+	$(GO) build ./...
+	@packages=$$(tools/changed-packages.sh $(BASE)) && $(MAKE) --no-print-directory lint test-short PKGS="./tests $$packages"
 
 fmt: ## format the code
 	@gofmt -l -w $$(git ls-files '*.go')
 
 reference: ## regenerate the references of functions, system variables, commands, errors and metrics in docs/
-	SCREE_REWRITE_REFERENCE=1 $(TEST) -vet=off -count 1 -p 1 -run '^TestReference' $(REFERENCE)
+	SCREE_REWRITE_REFERENCE=1 $(GO) test -vet=off -count 1 -p 1 -run '^TestReference' $(REFERENCE)
 
-lint: bin/golangci-lint ## formatting, vet, linters for new code, style, import layers
+lint: bin/golangci-lint bin/actionlint ## formatting, workflows, vet and other linters for new code; DEEP=1 adds the slow checks
 	@out=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$out" ]; then echo "gofmt would change:"; echo "$$out"; exit 1; fi
-	$(GO) vet $(PKGS)
-	@if git rev-parse -q --verify $(LINTED_SINCE)^{commit} >/dev/null; then ./bin/golangci-lint run --new-from-rev $(LINTED_SINCE); \
-	else echo "golangci-lint: skipped, as the history is not here that tells new code from old"; fi
-	$(GO) test ./tests
+	bin/actionlint
+	$(if $(DEEP),grep -v DEEP=1 .golangci.yml >bin/deep.yml)
+	@if git rev-parse -q --verify $(LINTED_SINCE)^{commit} >/dev/null; then \
+		GOMEMLIMIT=6GiB bin/golangci-lint run $(if $(DEEP),--config bin/deep.yml) --new-from-rev $(LINTED_SINCE) $(PKGS); \
+	else echo "golangci-lint: skipped, as the history is not here that tells new code from old"; $(GO) vet $(PKGS); fi
 
-bin/golangci-lint: tools/lint/go.mod
-	cd tools/lint && $(GO) build -o ../../bin/golangci-lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+bin/golangci-lint bin/actionlint: tools/lint/install.sh
+	tools/lint/install.sh $(@F)
+
+bin/gotestsum: tools/lint/go.mod
+	cd tools/lint && $(GO) build -ldflags -w -o ../../bin/ gotest.tools/gotestsum
 
 api: bin/apicheck ## apidiff: the Go API is compatible with the last release (needs the history)
 	@if git rev-parse -q --verify $(RELEASE)^{commit} >/dev/null; then \
@@ -86,30 +103,31 @@ api: bin/apicheck ## apidiff: the Go API is compatible with the last release (ne
 	else echo "apicheck: skipped, the last release is not in this clone's history"; fi
 
 bin/apicheck: tools/lint/go.mod tools/lint/apicheck/main.go
-	cd tools/lint && $(GO) build -o ../../bin/apicheck ./apicheck
+	cd tools/lint && $(GO) build -ldflags -w -o ../../bin/apicheck ./apicheck
 
-test: ## all tests
-	$(TEST) $(SUITE) $(SLOWEST) $(PKGS)
+test: build bin/gotestsum ## all tests, and a list of the skipped ones; STRICT=1 fails on those that tests/skips/allowed.txt lacks
+	$(BINARY) $(SUITE) $(SLOWEST) $(PKGS)
+	@$(GO) run ./tests/skips $(if $(STRICT),-strict) bin/test.json
 
-test-short: ## tests without clusters of processes and long random runs
-	$(TEST) $(SUITE) -short $(SLOWEST) $(PKGS)
+test-short: bin/gotestsum ## tests without clusters of processes and long random runs
+	$(SUITE) -short $(SLOWEST) $(PKGS)
 
 releases: ## clusters of all earlier releases are replaced process by process (needs the history)
 	SCREE_ALL_RELEASES=1 $(GO) test -count 1 -timeout 1h -v -run TestReleases ./tests/process
 
-sim: ## stores in a seeded simulation: make sim SEEDS=1000 FIRST=1; make sim SEED=7 replays one and prints its trace
+sim: ## stores in a seeded simulation: make sim SEEDS=1000 FIRST=1 TESTS=.; make sim SEED=7 replays one and prints its trace
 	$(SIM) ./raftstore/raftsim $(SIMARGS)
 
 sim-txn: ## whole clusters with transactions in a seeded simulation, with the same variables
 	$(SIM) -run 'TestSeeds|TestColumns|TestDirectories|TestRecovery' ./tests/sim $(SIMARGS) -column-seeds $(SEEDS)
 
 differential: ## generated statements with and without optimizations: make differential SEEDS=20 STATEMENTS=2000, or SEED=7; JUDGE adds MySQL
-	$(TEST) -count 1 -timeout 24h -v ./tests/differential -args -first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS)) \
+	$(GO) test -count 1 -timeout 24h -v ./tests/differential -args -first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS)) \
 		-statements $(STATEMENTS) -judge '$(JUDGE)'
 
 copies: build ## random databases through replication, import and backup: make copies SEEDS=20, or SEED=7; MYSQL=127.0.0.1:3306 adds MySQL
-	SCREE_TEST_MYSQL=$(MYSQL) $(GO) test -count 1 -timeout 24h -v -artifacts -outputdir $(CURDIR)/bin ./tests/copies \
-		-args -scree $(CURDIR)/bin/scree -first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS))
+	$(BINARY) SCREE_TEST_MYSQL=$(MYSQL) $(GO) test -count 1 -timeout 24h -v -artifacts -outputdir $(CURDIR)/bin \
+		./tests/copies -args -first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS))
 
 scale-pd: ## the placement driver alone with STORES and REGIONS: the costs of heartbeats and patrols, and its memory
 	$(GO) test -count 1 -timeout 1h -v -run TestScale ./server/pd -args -stores $(STORES) -regions $(REGIONS)
@@ -120,10 +138,20 @@ explore: ## property tests with new cases, CHECKS of each: make explore CHECKS=2
 			./$$dir -rapid.seed=0 -rapid.checks=$(CHECKS) || exit 1; \
 	done
 
-race: ## tests of concurrent packages under the race detector (needs cgo)
-	CGO_ENABLED=1 $(GO) test -race ./storage/... ./raftstore/... ./server/... ./sql-gateway/... ./coprocessor/... ./executor/...
+race: build bin/gotestsum ## all tests under the race detector (needs a C compiler)
+	$(BINARY) CGO_ENABLED=1 $(SUITE) -timeout 3h $(RACE) $(PKGS)
 
-check: lint api test ## what CI runs
+race-core: build bin/gotestsum ## the short tests of the core concurrent packages under the race detector
+	@if command -v $$($(GO) env CC) >/dev/null; then $(BINARY) CGO_ENABLED=1 $(SUITE) -short $(RACE) $(RACE_CORE); \
+	else echo "race-core: skipped, there is no C compiler"; test -z "$(STRICT)"; fi
+
+pebble-invariants: build bin/gotestsum ## storage tests with Pebble's own assertions and random choices, which no seed repeats
+	$(BINARY) $(SUITE) -tags invariants ./storage/... ./raftstore ./raftstore/raftlog ./coprocessor/... ./server/node ./tests/txn ./tests/gc
+
+check: ## what CI runs: build, lint, api, test and race-core, with the time of each
+	@for step in build lint api test race-core; do \
+		start=$$(date +%s); $(MAKE) --no-print-directory $$step || exit; echo "make $$step took $$(($$(date +%s) - start)) s"; \
+	done
 
 bench: release tools bin/bench ## the benchmarks of docs/performance.md, beside the peers that are installed
 	-$(MAKE) duckdb
@@ -134,11 +162,11 @@ bench: release tools bin/bench ## the benchmarks of docs/performance.md, beside 
 	bin/bench $(OLTP) -topology production
 	bin/bench -oltp -log-bin -workloads 'write_only|insert' -rows 20000 -connections 8,8,8 -time 3s
 	bin/bench -bulk 200000 -topology production
-	$(TEST) -vet=off -count 1 -parallel 1 -v -run 'TestFaults$$|TestRollingRestart$$' ./tests/process
+	$(GO) test -vet=off -count 1 -parallel 1 -v -run 'TestFaults$$|TestRollingRestart$$' ./tests/process
 
 bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed workloads; takes about two hours
-	$(GO) test -run '^$$' -bench . -benchtime 1s ./codec/... ./executor/... ./internal/simd ./storage/... ./raftstore/... ./coprocessor/...
-	$(GO) test -run '^$$' -bench 'RowLeaf|ColumnLeaf|Overwritten|Cancel' -benchtime 10x ./tests/bench
+	GOGC=100 $(GO) test -run '^$$' -bench . -benchtime 1s ./codec/... ./executor/... ./internal/simd ./storage/... ./raftstore/... ./coprocessor/...
+	GOGC=100 $(GO) test -run '^$$' -bench 'RowLeaf|ColumnLeaf|Overwritten|Cancel' -benchtime 10x ./tests/bench
 	$(GO) run ./tests/bench/kv
 	bin/bench -scale 1
 	bin/bench -oltp
@@ -170,7 +198,7 @@ kernels: ## operators in memory beside the machine's bandwidth and DuckDB (needs
 	cd tools/kernels && CGO_ENABLED=1 $(GO) run .
 
 judge: ## functions and whole queries against MySQL 9.7: make judge JUDGE='root@tcp(127.0.0.1:3306)/'
-	$(GO) test ./tests/judge -count 1 -v -run 'TestJudge|TestModes|TestCollations|TestAggregates|TestQueries|TestPrograms' -judge '$(JUDGE)'
+	$(GO) test ./tests/judge -count 1 -timeout 2h -v -skip TestRecorded -judge '$(JUDGE)'
 	$(GO) test ./tests/sql -count 1 -timeout 1h -run TestKeys -tables 100 -judge '$(JUDGE)'
 
 fuzz: ## each fuzz target for FUZZTIME
@@ -183,17 +211,21 @@ tools: ## build bin/go-tpc, the load generator of tests and benchmarks
 	cd tools && $(GO) build -o ../bin/go-tpc github.com/pingcap/go-tpc/cmd/go-tpc
 
 clients: build ## tests of TiKV's own Go client of two years against bin/scree
-	cd tests/client-2024 && SCREE_BIN=$(CURDIR)/bin/scree $(GO) test -count 1 ./...
-	cd tests/client-2023 && SCREE_BIN=$(CURDIR)/bin/scree $(GO) test -count 1 ./...
+	cd tests/client-2024 && $(BINARY) $(GO) test -count 1 ./...
+	cd tests/client-2023 && $(BINARY) $(GO) test -count 1 ./...
 
 browser: build ## the console in Debian's Chromium; PICTURES=directory keeps what it looks like
-	cd tests/browser && SCREE_BIN=$(CURDIR)/bin/scree $(GO) test -count 1 ./...
+	cd tests/browser && $(BINARY) $(GO) test -count 1 ./...
 
 docs/console.png: build ## the picture in the README
-	cd tests/browser && SCREE_BIN=$(CURDIR)/bin/scree PICTURE=$(CURDIR)/$@ $(GO) test -count 1 -run TestPicture .
+	cd tests/browser && $(BINARY) PICTURE=$(CURDIR)/$@ $(GO) test -count 1 -run TestPicture .
 
 replication: tools ## TPC-C here and on a MySQL server that replicate each other, through faults, and ten restores: make replication MYSQL=127.0.0.1:3306
 	SCREE_TEST_MYSQL=$(MYSQL) GO_TPC=$(CURDIR)/bin/go-tpc RESTORES=10 $(GO) test -count 1 -timeout 2h -v -run 'TPCCThroughFaults|RestoreToAnyTime' ./tests/process
+
+mysql: build ## the tests of import and replication that need a MySQL server, one package at a time: make mysql MYSQL=127.0.0.1:3306
+	$(BINARY) SCREE_TEST_MYSQL=$(or $(MYSQL),$(error MYSQL is not set)) $(GO) test -count 1 -p 1 -timeout 1h \
+		./tests/move ./tests/copies ./tests/process
 
 drivers: build ## test suites of MySQL's drivers and ORMs: make drivers DRIVERS=directory, see tests/drivers/run.sh
 	tests/drivers/run.sh $(DRIVERS)

@@ -6,21 +6,13 @@ on:
 jobs:
   check:
     runs-on: ubuntu-latest
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@v4
-        with:
-          fetch-depth: 0 # the linters look at what is new
-      - uses: actions/setup-go@v5
-        with:
-          go-version-file: go.mod
-      - run: bash .ci/run
-  race:
-    runs-on: ubuntu-latest
     timeout-minutes: 45
+    container:
+      image: golang:1.26-bookworm
+      options: --privileged --volume /dev:/dev # loop devices, for the tests of disk faults
     steps:
       - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
-      - run: make race
+          fetch-depth: 0 # the linters look at what is new, and the last release is built from the history
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: bash .ci/run

@@ -18,7 +18,8 @@ jobs:
           fetch-depth: 0 # the version comes from the tags
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x # go.mod names the oldest release that works; packages get the newest fixes
+          check-latest: true
       - run: make package
         env:
           PLATFORMS: linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 # as docs/install.md promises

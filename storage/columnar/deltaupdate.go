@@ -296,8 +296,8 @@ func (h *keyHistory) load(entries []entry) {
 	h.versions = append(h.versions, entries...)
 }
 
-// checkInBase checks a commit at or below the timestamp of the base. The base has it if it was logged before the snapshot of a build,
-// whose delta then lacks its lock. Otherwise its client has taken the commit timestamp before the lock was written.
+// checkInBase checks a commit at or below the timestamp of the base. The base has it if it was logged before the snapshot of a
+// build, whose delta then lacks its lock. Otherwise its client took the commit timestamp before the lock was written.
 func (h *keyHistory) checkInBase(c *change) error {
 	if h.lock.isLock() && h.lock.ts == c.startTS {
 		return fmt.Errorf("%w: key %x at %d", errLateCommit, c.key, c.commitTS)

@@ -68,7 +68,8 @@ func testDanglingKey(t *testing.T, peer, cluster *server) {
 	require.NoError(t, err)
 	for _, mode := range []string{"--once", "--verify"} {
 		source := "mysql://root@" + peer.addr + "/" + w.database
-		out, err := launch.CommandContext(t.Context(), launch.Scree(t), "import", "--port", port, "--no-users", mode, source).CombinedOutput()
+		cmd := launch.CommandContext(t.Context(), launch.Scree(t), "import", "--port", port, "--no-users", mode, source)
+		out, err := cmd.CombinedOutput()
 		require.Error(t, err, mode)
 		require.Contains(t, string(out), "foreign key k refers to copies_0.users, which is no table at the source", mode)
 	}

@@ -2,9 +2,7 @@
 # Runs the test suites that MySQL's drivers and ORMs bring along against bin/scree, and fails for a test that fails here and is not in
 # the list of known ones. Usage: tests/drivers/run.sh DIRECTORY [SUITE...]
 #
-# DIRECTORY holds checkouts of the suites, each under its name: go-sql-driver (github.com/go-sql-driver/mysql), pymysql
-# (github.com/PyMySQL/PyMySQL), sqlalchemy (github.com/sqlalchemy/sqlalchemy, branch rel_1_4), mysql2 (github.com/sidorares/node-mysql2),
-# sequelize (github.com/sequelize/sequelize, v6.37.8) and django (github.com/django/django, 3.2.25). Python's need pytest and PyMySQL, Django's
+# DIRECTORY holds checkouts of the suites, as clone.sh makes them. Python's need pytest and PyMySQL, Django's
 # what Debian's python3-django and python3-mysqldb need, Node's get their packages from npm. The last three take about 20 minutes on two cores.
 set -euo pipefail
 

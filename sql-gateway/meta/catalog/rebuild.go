@@ -22,7 +22,7 @@ import (
 //	catch up  exclusive   writers switch to a new segment of the change log
 //	                      the rows in the closed segment are updated in the copy; this happens periodically
 //	                      while a large table is copied, and afterwards until a round is fast
-//	verify                the complete copy is compared with the table by checksum; so is what each later catch-up changes
+//	verify                the complete copy is compared with the table by checksum, and again after each later catch-up
 //	end       exclusive   the last segment is applied and the new definition replaces the old one
 //
 // Writers therefore never wait for the backfill, and never fail on a constraint of the new definition. After each step the copy
