@@ -148,6 +148,10 @@ func (m *Machine) Life() (over func() bool) { return m.life.over }
 
 var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
 
+// dataCacheBytes is less than the smallest memtable, which Pebble charges to its cache, so no block is cached. A cached block hides
+// damage to its file, and which ones are cached differs between runs of a seed.
+const dataCacheBytes = 128 << 10
+
 // boot opens the engines on what the disk has, and the store on them.
 func (m *Machine) boot(first *metapb.Region) (err error) {
 	m.life = &life{disk: m.disk}
@@ -155,7 +159,8 @@ func (m *Machine) boot(first *metapb.Region) (err error) {
 	if m.FS, err = m.files(); err != nil {
 		return err
 	}
-	if m.Data, err = engine.Open("data", engine.Options{FS: m.FS, CacheBytes: 1 << 20, DisableWAL: true, Logger: quiet}); err != nil {
+	data := engine.Options{FS: m.FS, CacheBytes: dataCacheBytes, DisableWAL: true, Logger: quiet}
+	if m.Data, err = engine.Open("data", data); err != nil {
 		return err
 	}
 	if m.log, err = engine.Open("log", engine.Options{FS: m.FS, CacheBytes: 1 << 20, Logger: quiet}); err != nil {

@@ -76,22 +76,14 @@ func runSeeds(t *testing.T, s size) {
 	}
 }
 
-// TestSameSeedSameRun shows that a seed is all that chance depends on. As the scheduler may preempt the database's own goroutines, not
-// each attempt has to succeed.
+// TestSameSeedSameRun shows that a seed is all that chance depends on.
 func TestSameSeedSameRun(t *testing.T) {
 	if testing.Short() {
 		t.Skip("long simulation")
 	}
 	s := size{machines: 4, replicas: replicas}
 	for n := range *same {
-		var difference string
-		for range attempts {
-			if difference = firstDifference(runSeed(t, 1_000_000+n, s), runSeed(t, 1_000_000+n, s)); difference == "" {
-				break
-			}
-			t.Log("seed", 1_000_000+n, difference)
-		}
-		require.Empty(t, difference, "seed %d", 1_000_000+n)
+		require.Empty(t, firstDifference(runSeed(t, 1_000_000+n, s), runSeed(t, 1_000_000+n, s)), "seed %d", 1_000_000+n)
 	}
 	require.NotEqual(t, runSeed(t, 100, s), runSeed(t, 101, s))
 }
@@ -129,7 +121,6 @@ func runSeed(t *testing.T, n uint64, s size) (trace string) {
 }
 
 const (
-	attempts = 10 // to have two runs of a seed alike
 	replicas = 3
 	clients  = 4
 	chaos    = 12 * time.Second
