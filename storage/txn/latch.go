@@ -31,6 +31,7 @@ type latches struct {
 	now    func() time.Time
 	// onWait is called when a command has started to wait for a latch.
 	onWait func()
+	resume func(context.Context) // see ManagerOptions.Resume
 	// bulkMin is the number of latches from which on a command is large.
 	bulkMin int
 }
@@ -64,7 +65,7 @@ type inheritance struct {
 }
 
 func newLatches(now func() time.Time) *latches {
-	l := &latches{now: now, onWait: func() {}, bulkMin: bulkLatchesMin}
+	l := &latches{now: now, onWait: func() {}, resume: func(context.Context) {}, bulkMin: bulkLatchesMin}
 	for i := range l.shards {
 		l.shards[i].held = make(map[uint64]latch)
 	}
@@ -111,6 +112,7 @@ func (l *latches) acquire(ctx context.Context, set latchSet, by *latchClaim) (wa
 		asked := l.now()
 		select {
 		case <-wait:
+			l.resume(ctx)
 			waited += l.now().Sub(asked)
 			i++
 		case <-ctx.Done():

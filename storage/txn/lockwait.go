@@ -100,6 +100,7 @@ func (r *lockRequest) enterWait(c *command, k *lockKey, holder *mvcc.Lock) {
 func (m *Manager) await(ctx context.Context, r *lockRequest, timeout <-chan time.Time) error {
 	waits := m.detect(r)
 	err := m.awaitEvents(ctx, r, timeout, &waits)
+	m.opts.Resume(ctx)
 	m.detected(waits)
 	if err == nil || !m.waits.remove(r.wait) {
 		return err

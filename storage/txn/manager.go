@@ -31,6 +31,9 @@ type ManagerOptions struct {
 	After func(time.Duration) <-chan time.Time
 	// Now is the clock by which waits are measured, time.Now by default.
 	Now func() time.Time
+	// Resume, if set, is called by a command that has waited for a latch or a lock, before it continues. A simulation orders the
+	// commands there that one event has woken.
+	Resume func(ctx context.Context)
 	// ResponseBytesMax bounds the pairs of one response: beyond it reads fail, 512 MiB by default.
 	ResponseBytesMax int
 	// LongRecords tells whether all stores read write records with up to mvcc.RecordValueMax bytes of a value; nil: they do.
@@ -66,6 +69,7 @@ func NewManager(store storage.Store, c *Concurrency, o ManagerOptions) *Manager 
 		store: store, regions: regions, conc: c, latches: newLatches(o.Now), memory: newMemoryLocks(o.LockMemory), recent: newRecentWrites(recentBits),
 		waits: newLockWaits(), opts: o, metrics: newMetrics(),
 	}
+	m.latches.resume = o.Resume
 	if m.deferring, _ = store.(storage.DeferringStore); m.deferring != nil {
 		m.latches.onWait = m.deferring.FlushDeferred
 	}
@@ -83,6 +87,9 @@ func (o ManagerOptions) withDefaults() ManagerOptions {
 	}
 	if o.Now == nil {
 		o.Now = time.Now
+	}
+	if o.Resume == nil {
+		o.Resume = func(context.Context) {}
 	}
 	if o.Detector == nil {
 		o.Detector = loneDetector{NewWaitGraph(o.LockWait, o.Now)}

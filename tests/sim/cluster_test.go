@@ -170,7 +170,8 @@ func (c *cluster) deps(m *raftsim.Machine) raftstore.Deps {
 
 func (c *cluster) booted(m *raftsim.Machine) {
 	n := c.nodes[m.ID]
-	options := txn.ManagerOptions{Logger: quiet}
+	tasks := m.Tasks // of this life
+	options := txn.ManagerOptions{Logger: quiet, Resume: func(ctx context.Context) { tasks.Await(ctx, always) }}
 	endpoint := coprocessor.NewEndpoint(store{n.m.Raft, n.m.Tasks}, n.locks, coprocessor.Options{})
 	if n.columns != nil {
 		endpoint, options.LongRecords = n.startColumns(), func() bool { return c.columns.longRecords }
