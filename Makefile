@@ -142,7 +142,7 @@ race: build bin/gotestsum ## all tests under the race detector (needs a C compil
 	$(BINARY) CGO_ENABLED=1 $(SUITE) -timeout 3h $(RACE) $(PKGS)
 
 race-core: build bin/gotestsum ## the short tests of the core concurrent packages under the race detector
-	@if command -v $$($(GO) env CC) >/dev/null; then $(BINARY) CGO_ENABLED=1 $(SUITE) -short $(RACE) $(RACE_CORE); \
+	@if command -v $$($(GO) env CC) >/dev/null; then $(BINARY) CGO_ENABLED=1 $(SUITE) -timeout 10m -short $(RACE) $(RACE_CORE); \
 	else echo "race-core: skipped, there is no C compiler"; test -z "$(STRICT)"; fi
 
 pebble-invariants: build bin/gotestsum ## storage tests with Pebble's own assertions and random choices, which no seed repeats

@@ -135,14 +135,24 @@ func submit(t *testing.T, m *machine, first, n int) (outcomes []<-chan error) {
 	return outcomes
 }
 
+// bootWithSyncsHeld boots a store and closes the gate of its disk. It reads first, because a new leader serves no read until
+// its first entry is synced.
+func bootWithSyncsHeld(t *testing.T) (*machine, slowDisk) {
+	disk := newSlowDisk()
+	m := bootSingle(t, disk)
+	t.Cleanup(func() {
+		disk.gate.set(false)
+		m.stop()
+	})
+	require.Empty(t, get(t, m.store, 1, "k0"))
+	disk.gate.set(true)
+	return m, disk
+}
+
 // Batches of the log overlap with the sync of the first. No write in them is acknowledged, or visible, before the disk has it,
 // whichever batch that is.
 func TestNoAnswerBeforeItsSync(t *testing.T) {
-	disk := newSlowDisk()
-	m := bootSingle(t, disk)
-	defer m.stop()
-	defer disk.gate.set(false)
-	disk.gate.set(true)
+	m, disk := bootWithSyncsHeld(t)
 
 	outcomes := submit(t, m, 0, 1)
 	disk.gate.await(func(queued, _ int) bool { return queued > 0 })
@@ -173,11 +183,7 @@ func requireWrites(t *testing.T, fs vfs.FS, n int) {
 
 // Power is cut after each sync of a run whose batches overlap: what was acknowledged by then is there.
 func TestPowerCutAfterEachSync(t *testing.T) {
-	disk := newSlowDisk()
-	m := bootSingle(t, disk)
-	defer m.stop()
-	defer disk.gate.set(false)
-	disk.gate.set(true)
+	m, disk := bootWithSyncsHeld(t)
 	var outcomes []<-chan error
 	acknowledged := 0
 	for round := range 8 {
