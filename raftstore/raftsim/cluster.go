@@ -51,7 +51,7 @@ type leadership struct{ region, term uint64 }
 // NewCluster makes machines whose disks are empty.
 func NewCluster(w *World, o Options) *Cluster {
 	c := &Cluster{w: w, o: o, driver: driver{next: 1000}, leaders: map[leadership]uint64{}}
-	c.net = &network{c: c, cut: map[link]bool{}}
+	c.net = &network{c: c, cut: map[link]bool{}, backlog: map[link]time.Duration{}}
 	w.watch(c.net)
 	if o.Encrypted {
 		c.master = encryption.NewMasterKey()
@@ -271,7 +271,7 @@ func (m *Machine) take(step raftstore.Step, l *life) {
 	}
 }
 
-// Stall has the machine stand still for a while.
+// Stall pauses the machine for a while. Messages to it wait in their connections.
 func (m *Machine) Stall(d time.Duration) { m.stalled = m.c.w.Now() + d }
 
 // HangDisk has no sync of the log end for a while. One that the store waits for ends all the same.

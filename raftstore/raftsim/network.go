@@ -31,6 +31,7 @@ type network struct {
 	weather Weather
 	cut     map[link]bool
 	outbox  []parcel
+	backlog map[link]time.Duration // when a stalled machine will have read what has come over a link
 }
 
 type link struct{ from, to uint64 }
@@ -134,7 +135,7 @@ func (n *network) post(p parcel) {
 		if n.chance(n.weather.Late) {
 			d += time.Duration(n.c.w.rng.Int64N(int64(n.weather.LateBy)))
 		}
-		n.c.w.After(d, func() { n.deliver(p) })
+		n.c.w.After(d, func() { n.arrive(p) })
 	}
 	if copies == 0 {
 		n.lost(p)
@@ -161,6 +162,19 @@ func (n *network) answer(p parcel, err error) {
 			p.done(err)
 		}
 	})
+}
+
+// arrive delivers a message, unless its receiver is stalled. Such a machine reads its connections when it resumes: each in order, but
+// interleaved by chance.
+func (n *network) arrive(p parcel) {
+	w, to := n.c.w, n.c.machine(p.to)
+	if to == nil || w.Now() >= to.stalled {
+		n.deliver(p)
+		return
+	}
+	l := link{p.from.m.ID, p.to}
+	n.backlog[l] = max(n.backlog[l], to.stalled) + w.Delay()
+	w.After(n.backlog[l]-w.Now(), func() { n.deliver(p) })
 }
 
 // deliver hands a message over, if there is a way to its receiver.
