@@ -216,15 +216,13 @@ func (l *writeLoop) onMessage(msg *raft_serverpb.RaftMessage) {
 	if isVote(&m) && l.mayHavePromised() || p.screenForAmnesia(&m) || p.screenForFork(&m, msg.ToPeer.Role) {
 		return
 	}
-	if m.Type == raftpb.MsgReadIndex {
-		if err := p.answerQuestions(&m); err != nil {
-			l.store.log.Warn("message dropped", "region", p.regionID, "from", msg.FromPeer, "err", err)
-			return
-		}
-	}
 	p.note(msg.FromPeer)
 	p.noteAcknowledgement(msg.FromPeer, &m)
-	p.step(m)
+	if m.Type != raftpb.MsgReadIndex {
+		p.step(m)
+	} else if err := p.stepReadIndex(m); err != nil {
+		l.store.log.Warn("message dropped", "region", p.regionID, "from", msg.FromPeer, "err", err)
+	}
 	l.touch(p)
 }
 

@@ -3,6 +3,7 @@ package raftstore
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -13,15 +14,23 @@ import (
 //
 //	bytes
 //	16      name of the asker: peer id, time of opening
-//	8       number of the round
+//	6       number of the round
+//	2       number of the attempt
 //	1       'q' on the way to the leader, 'a' on the way back; absent with what follows if no read asks anything
 //	uvarint place of the read in the round       (once for each question, or answer that does not consent)
 //	uvarint length, question or answer
 //
 // The leader replaces the questions by the answers before raft takes the message: the read index is taken, and the
 // leadership confirmed, after that.
+//
+// Raft matches acknowledgements of heartbeats to requests by their context alone. If a context came twice, a late acknowledgement
+// of the first would confirm the second and all reads before it, also at a leader that has been deposed (etcd-io/etcd#20418).
+// The network may duplicate a request, and a peer of 0.4.0 repeats its contexts. The leader therefore appends a nonce to the context
+// of another peer, and removes it from the response.
 const (
 	readNameBytes    = 24
+	attemptBits      = 16
+	nonceBytes       = 8
 	questionsPayload = 'q'
 	answersPayload   = 'a'
 )
@@ -63,15 +72,38 @@ func eachPlaced(payload []byte, fn func(place uint64, text []byte) error) error 
 // leads tells whether raft takes the peer for the leader now; isLeader follows with the next Ready.
 func (p *peer) leads() bool { return p.raftState().RaftState == raft.StateLeader }
 
-// answerQuestions replaces the questions in a message by their answers if this peer leads; else raft passes the message on
-// to who does. The error says that the message cannot be read.
-func (p *peer) answerQuestions(m *raftpb.Message) error {
-	if len(m.Entries) != 1 || len(m.Entries[0].Data) < readNameBytes {
+// stepReadIndex gives raft a request for the read index that has come from another store. The error says that it cannot be read.
+func (p *peer) stepReadIndex(m raftpb.Message) error {
+	switch {
+	case len(m.Entries) != 1 || len(m.Entries[0].Data) < readNameBytes:
 		return fmt.Errorf("%w: read index without name", errBadCommand)
+	case !p.leads():
+		p.step(m) // raft forwards it to the leader
+	case m.From == p.id || m.From == raft.None: // forwarded back to the peer that has asked, which has since been elected
+		p.askAgain()
+	default:
+		request, err := p.answerQuestions(m.Entries[0].Data)
+		if err != nil {
+			return err
+		}
+		p.readSeq++
+		m.Entries[0].Data = binary.BigEndian.AppendUint64(slices.Clip(request), p.readSeq)
+		p.step(m)
 	}
-	name, payload := m.Entries[0].Data[:readNameBytes], m.Entries[0].Data[readNameBytes:]
-	if len(payload) == 0 || payload[0] != questionsPayload || !p.leads() {
-		return nil
+	return nil
+}
+
+// removeNonce restores the asker's context in a response to a request for the read index.
+func removeNonce(m *raftpb.Message) {
+	request := m.Entries[0].Data
+	m.Entries = []raftpb.Entry{{Data: request[:len(request)-nonceBytes]}}
+}
+
+// answerQuestions returns the context of a request with its questions replaced by their answers.
+func (p *peer) answerQuestions(request []byte) ([]byte, error) {
+	name, payload := request[:readNameBytes], request[readNameBytes:]
+	if len(payload) == 0 || payload[0] != questionsPayload {
+		return request, nil
 	}
 	data := append(append(make([]byte, 0, readNameBytes+1), name...), answersPayload)
 	err := eachPlaced(payload[1:], func(place uint64, question []byte) error {
@@ -81,8 +113,7 @@ func (p *peer) answerQuestions(m *raftpb.Message) error {
 		}
 		return err
 	})
-	m.Entries[0].Data = data
-	return err
+	return data, err
 }
 
 // answerHere puts the questions of a round to this store, which leads, and answers the reads that are refused.

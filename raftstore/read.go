@@ -35,6 +35,7 @@ type read struct {
 // readRound is reads that one question to the quorum serves.
 type readRound struct {
 	id      uint64
+	attempt uint16 // how often it has been asked
 	issued  time.Time
 	reads   []*read
 	guarded bool   // the leader's store is asked too: no other round's answer will do
@@ -174,9 +175,10 @@ func (p *peer) confirmKnown() {
 }
 
 // ask puts the question of a round. Its name is unique in the group, also after a restart, when old answers may arrive:
-// peer, time of opening and count.
+// peer, time of opening, round and attempt. An answer to any attempt holds for the round.
 func (p *peer) ask(round *readRound) {
-	name := binary.BigEndian.AppendUint64(p.readName(), round.id)
+	round.attempt++
+	name := binary.BigEndian.AppendUint64(p.readName(), round.id<<attemptBits|uint64(round.attempt))
 	if p.leads() {
 		p.answerHere(round)
 	} else {
@@ -209,7 +211,7 @@ func (p *peer) refuseReads() {
 func (p *peer) onReadStates(states []raft.ReadState) {
 	for _, st := range states {
 		if len(st.RequestCtx) >= readNameBytes && bytes.Equal(st.RequestCtx[:16], p.readName()) {
-			p.confirm(binary.BigEndian.Uint64(st.RequestCtx[16:]), st.Index, st.RequestCtx[readNameBytes:])
+			p.confirm(binary.BigEndian.Uint64(st.RequestCtx[16:])>>attemptBits, st.Index, st.RequestCtx[readNameBytes:])
 		}
 	}
 	if len(states) > 0 {

@@ -425,6 +425,9 @@ func (p *peer) tick() {
 
 // send gives a message to the transport, now or by the next tick.
 func (p *peer) send(m *raftpb.Message) {
+	if m.Type == raftpb.MsgReadIndexResp {
+		removeNonce(m)
+	}
 	if !p.deferCommit(m) {
 		p.transmit(m)
 	}
