@@ -8,6 +8,8 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 // gcLocksMax is the number of locks that one request of ResolveBelow asks for.
@@ -129,6 +131,9 @@ func (c *Client) scanLocks(ctx context.Context, bo *Backoff, ts uint64, rest Key
 			resp, err = st.KvScanLock(ctx, &kvrpcpb.ScanLockRequest{
 				Context: r.Context(), MaxVersion: ts, StartKey: part.Start, EndKey: part.End, Limit: gcLocksMax,
 			})
+			if status.Code(err) == codes.PermissionDenied {
+				return nil, permanent{err}
+			}
 			return resp.GetRegionError(), err
 		})
 		switch {

@@ -11,6 +11,8 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/codec/tso"
 )
@@ -52,8 +54,8 @@ type txnStatus struct {
 // be waited for. With forWrite nothing can be passed: every lock is resolved or waited for.
 func (r *resolver) resolve(ctx context.Context, bo *Backoff, callerTS uint64, locks []*kvrpcpb.LockInfo, forWrite bool) (pass bypass, wait bool, err error) {
 	r.c.metrics.locks.Add(float64(len(locks)))
-	cleaned := map[uint64]bool{}
-	for _, l := range locks {
+	for _, held := range byOwner(locks) {
+		l := held[0]
 		st, err := r.status(ctx, bo, callerTS, l)
 		if err != nil {
 			return pass, false, err
@@ -70,19 +72,70 @@ func (r *resolver) resolve(ctx context.Context, bo *Backoff, callerTS uint64, lo
 		default:
 			pass.ignore = append(pass.ignore, l.LockVersion)
 		}
-		if !forWrite && l.TxnSize >= hugeTxn && l.LockType != kvrpcpb.Op_PessimisticLock {
-			r.finishLater(l, st.commitTS)
-			continue
+		if l.LockType == kvrpcpb.Op_PessimisticLock {
+			err = r.unlock(ctx, bo, held)
+		} else {
+			err = r.finishAll(ctx, bo, held, st.commitTS, forWrite)
 		}
-		if cleaned[l.LockVersion] && l.TxnSize >= bigTxn && l.LockType != kvrpcpb.Op_PessimisticLock {
-			continue
-		}
-		cleaned[l.LockVersion] = true
-		if err := r.finish(ctx, bo, l, st.commitTS); err != nil {
+		if err != nil {
 			return pass, false, err
 		}
 	}
 	return pass, wait, nil
+}
+
+// byOwner groups the locks for which one answer of a primary holds, in the order of their first appearance. A live transaction may have
+// left pessimistic locks behind that name an earlier primary, so its start timestamp alone does not identify them.
+func byOwner(locks []*kvrpcpb.LockInfo) (groups [][]*kvrpcpb.LockInfo) {
+	type owner struct {
+		startTS     uint64
+		primary     string
+		pessimistic bool
+	}
+	places := map[owner]int{}
+	for _, l := range locks {
+		o := owner{l.LockVersion, string(l.PrimaryLock), l.LockType == kvrpcpb.Op_PessimisticLock}
+		i, known := places[o]
+		if !known {
+			i, places[o], groups = len(groups), len(groups), append(groups, nil)
+		}
+		groups[i] = append(groups[i], l)
+	}
+	return groups
+}
+
+// sweep resolves the other locks that the transactions of ended have in the region of a request. A request for pessimistic locks waits at
+// the first lock in its way, and reports only that one: each lock of a dead client would cost a wait. A rollback without keys would
+// not do, as it also removes locks that name another primary.
+func (r *resolver) sweep(ctx context.Context, bo *Backoff, b batch, ended []*kvrpcpb.LockInfo) error {
+	for _, l := range ended {
+		if l.LockType != kvrpcpb.Op_PessimisticLock {
+			continue
+		}
+		err := r.resolveRange(ctx, bo, l.LockVersion, b.region.Range)
+		if status.Code(err) == codes.PermissionDenied { // the client has rights to a part of the region only
+			err = r.resolveRange(ctx, bo, l.LockVersion, KeyRange{Start: l.Key, End: append(bytes.Clone(b.keys[len(b.keys)-1]), 0)})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// resolveRange resolves the locks of a transaction in a range within one region.
+func (r *resolver) resolveRange(ctx context.Context, bo *Backoff, startTS uint64, rest KeyRange) error {
+	for {
+		found, _, err := r.c.scanLocks(ctx, bo, startTS, rest)
+		if err != nil {
+			return err
+		}
+		own := slices.DeleteFunc(slices.Clone(eachHolder(found)), func(l *kvrpcpb.LockInfo) bool { return l.LockVersion != startTS })
+		if _, _, err := r.resolve(ctx, bo, 0, own, true); err != nil || len(found) < gcLocksMax {
+			return err
+		}
+		rest.Start = append(bytes.Clone(found[len(found)-1].Key), 0)
+	}
 }
 
 const (
@@ -211,12 +264,23 @@ func (r *resolver) checkSecondaries(ctx context.Context, bo *Backoff, primary *k
 		Key: primary.PrimaryLock, LockVersion: primary.LockVersion, TxnSize: 1}, commitTS)
 }
 
-// finish commits or rolls back a lock whose transaction's outcome is known: this key of a small transaction, all of the
-// region's of a big one. A pessimistic lock just goes: it is not part of what the transaction wrote.
-func (r *resolver) finish(ctx context.Context, bo *Backoff, l *kvrpcpb.LockInfo, commitTS uint64) error {
-	if l.LockType == kvrpcpb.Op_PessimisticLock {
-		return r.unlock(ctx, bo, l)
+// finishAll commits or rolls back prewritten locks of one transaction whose outcome is known.
+func (r *resolver) finishAll(ctx context.Context, bo *Backoff, locks []*kvrpcpb.LockInfo, commitTS uint64, forWrite bool) error {
+	for i, l := range locks {
+		if !forWrite && l.TxnSize >= hugeTxn {
+			r.finishLater(l, commitTS)
+		} else if i == 0 || l.TxnSize < bigTxn {
+			if err := r.finish(ctx, bo, l, commitTS); err != nil {
+				return err
+			}
+		}
 	}
+	return nil
+}
+
+// finish commits or rolls back a lock whose transaction's outcome is known: this key of a small transaction, all of the
+// region's of a big one.
+func (r *resolver) finish(ctx context.Context, bo *Backoff, l *kvrpcpb.LockInfo, commitTS uint64) error {
 	req := &kvrpcpb.ResolveLockRequest{StartVersion: l.LockVersion, CommitVersion: commitTS}
 	if l.TxnSize < bigTxn {
 		req.Keys = [][]byte{l.Key}
@@ -316,15 +380,13 @@ func (r *resolver) resolveLockAs(
 	return err
 }
 
-func (r *resolver) unlock(ctx context.Context, bo *Backoff, l *kvrpcpb.LockInfo) error {
-	return r.c.send(ctx, bo, l.Key, func(st Store, reg *Region) (*errorpb.Error, error) {
-		resp, err := st.KVPessimisticRollback(ctx, &kvrpcpb.PessimisticRollbackRequest{Context: reg.Context(),
-			StartVersion: l.LockVersion, ForUpdateTs: l.LockForUpdateTs, Keys: [][]byte{l.Key}})
-		if errs := resp.GetErrors(); err == nil && len(errs) > 0 {
-			return nil, permanent{keyError(errs[0])}
-		}
-		return resp.GetRegionError(), err
-	})
+// unlock removes pessimistic locks of one transaction. They are not part of what it wrote, so its outcome does not matter.
+func (r *resolver) unlock(ctx context.Context, bo *Backoff, locks []*kvrpcpb.LockInfo) error {
+	keys, forUpdateTS := make([][]byte, len(locks)), uint64(0)
+	for i, l := range locks {
+		keys[i], forUpdateTS = l.Key, max(forUpdateTS, l.LockForUpdateTs)
+	}
+	return r.c.sendKeys(ctx, bo, sortedSet(keys), pessimisticRollback(locks[0].LockVersion, forUpdateTS))
 }
 
 func (r *resolver) outcome(startTS uint64) (commitTS uint64, ok bool) {

@@ -244,7 +244,7 @@ func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 			l.cacheValues(b.keys, resp)
 			return nil
 		}
-		if err := l.blocked(ctx, bo, locks); err != nil {
+		if err := l.blocked(ctx, bo, b, locks); err != nil {
 			return err
 		}
 	}
@@ -300,7 +300,7 @@ func (l *lockCall) timeout() int64 {
 }
 
 // blocked deals with locks that the store waited for in vain, or met while told not to wait.
-func (l *lockCall) blocked(ctx context.Context, bo *Backoff, locks []*kvrpcpb.LockInfo) error {
+func (l *lockCall) blocked(ctx context.Context, bo *Backoff, b batch, locks []*kvrpcpb.LockInfo) error {
 	c := l.t.c
 	// A lock that has changed hands while the store waited has a holder that lives. To look after it would hold up its commit.
 	since := time.Duration(locks[0].DurationToLastUpdateMs) * time.Millisecond
@@ -310,8 +310,10 @@ func (l *lockCall) blocked(ctx context.Context, bo *Backoff, locks []*kvrpcpb.Lo
 	}
 	_, alive, err := c.resolver.resolve(ctx, bo, 0, locks, true)
 	switch {
-	case err != nil || !alive:
+	case err != nil:
 		return err
+	case !alive:
+		return c.resolver.sweep(ctx, bo, b, locks)
 	case l.wait < 0:
 		return &lockHeldError{locks[0].Key}
 	case !c.opts.Now().Before(l.until):
@@ -371,16 +373,8 @@ func (t *Txn) release(p *pessimism, keys [][]byte) {
 	if slices.ContainsFunc(keys, func(k []byte) bool { return bytes.Equal(k, p.primary) }) {
 		p.stopHeartbeat() // the next lock is the first one, and chooses the primary
 	}
-	c, startTS, forUpdateTS := t.c, t.startTS, p.forUpdateTS
-	release := func(ctx context.Context, st Store, r *Region, keys [][]byte) (*errorpb.Error, *kvrpcpb.KeyError, error) {
-		resp, err := st.KVPessimisticRollback(ctx, &kvrpcpb.PessimisticRollbackRequest{Context: r.Context(), StartVersion: startTS,
-			ForUpdateTs: forUpdateTS, Keys: keys})
-		var refused *kvrpcpb.KeyError
-		if errs := resp.GetErrors(); len(errs) > 0 {
-			refused = errs[0]
-		}
-		return resp.GetRegionError(), refused, err
-	}
+	c, startTS := t.c, t.startTS
+	release := pessimisticRollback(startTS, p.forUpdateTS)
 	err := c.sendKeys(c.ctx, c.newBackoff(releaseMax), keys, release)
 	if err == nil {
 		return
@@ -397,6 +391,19 @@ func (t *Txn) release(p *pessimism, keys [][]byte) {
 			giveUp(err)
 		}
 	})
+}
+
+// pessimisticRollback is the request that removes a transaction's pessimistic locks at or below forUpdateTS.
+func pessimisticRollback(startTS, forUpdateTS uint64) sendKeys {
+	return func(ctx context.Context, st Store, r *Region, keys [][]byte) (*errorpb.Error, *kvrpcpb.KeyError, error) {
+		resp, err := st.KVPessimisticRollback(ctx, &kvrpcpb.PessimisticRollbackRequest{Context: r.Context(), StartVersion: startTS,
+			ForUpdateTs: forUpdateTS, Keys: keys})
+		var refused *kvrpcpb.KeyError
+		if errs := resp.GetErrors(); len(errs) > 0 {
+			refused = errs[0]
+		}
+		return resp.GetRegionError(), refused, err
+	}
 }
 
 // locks reports whether there are locks.
