@@ -98,13 +98,10 @@ func (s *Server) reclaimSpace(ctx context.Context) (spaceUsage, error) {
 		u = s.measureSpace()
 	}
 	if u.needsDefragmentation() {
-		if err := s.etcd.Server.Defragment(); err != nil {
+		if err := s.defragmentInTurn(ctx, u); err != nil {
 			return u, fmt.Errorf("defragment etcd's database: %w", err)
 		}
-		before := u.size
 		u = s.measureSpace()
-		defragmentations.Inc()
-		s.o.Logger.Info("defragmented etcd's database", "bytes_before", before, "bytes", u.size, "quota", u.quota)
 	}
 	if len(u.alarms) > 0 && u.ratio() >= relievedRatio {
 		return u, fmt.Errorf("etcd refuses writes: it has %d bytes of live data, and its quota is %d; raise pd.quota-backend-bytes",
