@@ -1,6 +1,7 @@
 package pd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -98,7 +99,7 @@ func (g storeRegistry) member(id uint64) (*cluster.Store, error) {
 }
 
 // checkRemoval rejects the removal of a store if the other stores are too few or too full for its replicas, or if placement rules
-// need it. A dead store without replicas can always be removed.
+// or evictions need it. A dead store without replicas can always be removed.
 func (c *Core) checkRemoval(id uint64) error {
 	if c.regions.Held(id).Count == 0 && c.isGone(c.stores[id]) && c.regions.AllLed() {
 		return nil
@@ -121,10 +122,28 @@ func (c *Core) checkRemoval(id uint64) error {
 			"store %d cannot be removed: it has %s of data, and other stores have only %s free; start another store first",
 			id, sizeText(held), sizeText(free))
 	}
-	if reason := c.placementObstacle(id); reason != "" {
+	if reason := cmp.Or(c.placementObstacle(id), c.evictionObstacle(id)); reason != "" {
 		return refuse(pdpb.ErrorType_INVALID_VALUE, "store %d cannot be removed: %s", id, reason)
 	}
 	return nil
+}
+
+// evictionObstacle explains why no other store could take the leaders of a store. It returns "" if one may.
+func (c *Core) evictionObstacle(id uint64) string {
+	if evicted := c.currentSteering().Evicted; len(evicted) > 0 && !c.anotherMayLead(id, evicted) {
+		return "the leaders of all other stores are evicted; cancel that for one of them: scree ctl evict-leaders ID --cancel"
+	}
+	return ""
+}
+
+// anotherMayLead reports whether a store besides id is in state Up and not evicted.
+func (g storeRegistry) anotherMayLead(id uint64, evicted []uint64) bool {
+	for other, s := range g.stores {
+		if other != id && s.Serving() && !slices.Contains(evicted, other) {
+			return true
+		}
+	}
+	return false
 }
 
 // placementObstacle explains why placement rules keep a voter on a store. It returns "" if all voters can move.
@@ -164,7 +183,7 @@ func (c *Core) canReplace(r *cluster.Region, leaving uint64, spec *cluster.Spec)
 	return false
 }
 
-// removalStatus answers GET store/{id}/removal with the reason why the removal of a store cannot end, if there is one.
+// removalStatus answers GET store/{id}/removal with what the removal of a store waits for.
 func removalStatus(c *Core, r *http.Request) (any, error) {
 	id, err := parseID(r.PathValue("id"))
 	if err != nil {
@@ -172,7 +191,7 @@ func removalStatus(c *Core, r *http.Request) (any, error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return map[string]string{"obstacle": c.placementObstacle(id)}, nil
+	return map[string]string{"obstacle": cmp.Or(c.placementObstacle(id), c.scheduler.RemovalObstacle(c.view(), id))}, nil
 }
 
 // serving returns the number of stores in state Up, whether or not they are running.

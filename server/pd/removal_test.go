@@ -116,3 +116,15 @@ func TestOutdatedStoreIsNotWaitedFor(t *testing.T) {
 	require.NoError(t, m.PutStore(ctx, version(3, "8.5.2")))
 	require.False(t, destroyed())
 }
+
+func TestRemovalNeedsStoreThatMayLead(t *testing.T) {
+	m, ctx := newMembers(t, 4), t.Context()
+	m.heartbeat(regionAt(1, 1))
+	for _, id := range []uint64{2, 3, 4} {
+		require.NoError(t, m.EvictLeaders(ctx, id))
+	}
+	require.ErrorContains(t, m.RemoveStore(ctx, 1), "the leaders of all other stores are evicted")
+	require.Equal(t, metapb.StoreState_Up, m.state(1))
+	require.NoError(t, m.AdmitLeaders(ctx, 2))
+	require.NoError(t, m.RemoveStore(ctx, 1))
+}

@@ -119,13 +119,11 @@ func (c *Core) EvictLeaders(ctx context.Context, store uint64) error {
 		if _, err := c.member(store); err != nil {
 			return err
 		}
-		for id, other := range c.stores {
-			if id != store && other.Serving() && !slices.Contains(s.Evicted, id) {
-				s.Evicted = slices.Compact(slices.Sorted(slices.Values(append(s.Evicted, store))))
-				return nil
-			}
+		if !c.anotherMayLead(store, s.Evicted) {
+			return fmt.Errorf("cannot evict the leaders of store %d: no other store may lead", store)
 		}
-		return fmt.Errorf("cannot evict the leaders of store %d: no other store may lead", store)
+		s.Evicted = slices.Compact(slices.Sorted(slices.Values(append(s.Evicted, store))))
+		return nil
 	})
 }
 

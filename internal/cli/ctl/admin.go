@@ -39,7 +39,7 @@ type Placement interface {
 	// whether these are back, and which stores are missing that may have some.
 	GiveUpStores(ctx context.Context, ids []uint64) ([]pdhttp.RegionInfo, error)
 	RescueStatus(ctx context.Context) (pdclient.Rescue, error)
-	// RemovalObstacle returns the reason why the removal of a store cannot end, or "".
+	// RemovalObstacle returns what the removal of a store waits for, or "".
 	RemovalObstacle(ctx context.Context, store uint64) (string, error)
 	// Etcd connects to the placement driver's etcd. The caller closes the client.
 	Etcd() (*clientv3.Client, error)

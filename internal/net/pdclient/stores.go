@@ -87,7 +87,7 @@ func (c *Client) RescueStatus(ctx context.Context) (r Rescue, err error) {
 	return r, err
 }
 
-// RemovalObstacle returns the reason why the removal of a store cannot end, or "" if the placement driver names none.
+// RemovalObstacle returns what the removal of a store waits for, or "" if the placement driver names nothing.
 func (c *Client) RemovalObstacle(ctx context.Context, store uint64) (string, error) {
 	path := pdhttp.StoreByID(store) + "/removal"
 	resp, err := c.request(ctx, http.MethodGet, path, nil, nil)

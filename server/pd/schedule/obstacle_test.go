@@ -1,0 +1,41 @@
+package schedule_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/pingcap/kvproto/pkg/metapb"
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/server/pd/schedule"
+)
+
+// A removal that cannot end names its reason, and ends once that is gone.
+func TestRemovalObstacles(t *testing.T) {
+	for want, obstruct := range map[string]func(*model){
+		"replica-checker is paused until":                         func(m *model) { m.pause(time.Hour, schedule.ReplicaChecker) },
+		"has no store for a new replica: store 4 is disconnected": func(m *model) { m.stores[4].dead = true; m.now = m.now.Add(time.Minute) },
+		"has no store for a new replica: store 4 lacks the space": func(m *model) { m.stores[4].others = m.stores[4].capacity },
+		"has no replica that may take over as leader: store 2 has its leaders evicted, store 3 has": func(m *model) {
+			m.s.Steer(schedule.Steering{Evicted: []uint64{2, 3, 4}})
+		},
+	} {
+		t.Run(want, func(t *testing.T) {
+			m := steeredModel(t, 4)
+			obstruct(m)
+			m.stores[1].meta.State = metapb.StoreState_Offline
+			m.rounds(100)
+			require.Positive(t, m.regions.Held(1).Count)
+			require.Contains(t, m.s.RemovalObstacle(m.view(), 1), want)
+
+			m.s.Steer(schedule.Steering{})
+			m.stores[4].dead, m.stores[4].others = false, 0
+			for round := 0; m.regions.Held(1).Count > 0; round++ {
+				require.Less(t, round, 1000)
+				require.Contains(t, m.s.RemovalObstacle(m.view(), 1), " waits for ")
+				m.round()
+			}
+			require.Empty(t, m.s.RemovalObstacle(m.view(), 1))
+		})
+	}
+}
