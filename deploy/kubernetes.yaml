@@ -28,47 +28,18 @@ spec:
   selector: {app: scree, role: store}
   ports: [{name: store, port: 20160}]
 ---
-# The first placement driver begins the cluster. The others join it.
+# scree-pd-0 finds its own address in --join, and begins the cluster. One StatefulSet has all members, so that they restart one at a time.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: scree-pd}
 spec:
   serviceName: scree-pd
-  replicas: 1
-  selector: {matchLabels: {app: scree, role: pd, member: first}}
-  template:
-    metadata: {labels: {app: scree, role: pd, member: first}}
-    spec:
-      securityContext: {runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
-      affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - {weight: 100, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: scree, role: pd}}}}
-            - {weight: 50, podAffinityTerm: {topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: scree, role: pd}}}}
-      containers:
-        - name: scree
-          image: scree
-          args: ["pd", "--data-dir", "/data/pd", "--host", "0.0.0.0", "--advertise-host", "$(NAME).scree-pd"]
-          env: [{name: NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
-          resources: {requests: {cpu: "250m", memory: 1Gi}, limits: {memory: 1Gi}}
-          readinessProbe: {httpGet: {path: /pd/api/v2/ready, port: 2379}, periodSeconds: 5, timeoutSeconds: 3}
-          volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]
-      volumes: [{name: tmp, emptyDir: {}}]
-  volumeClaimTemplates:
-    - metadata: {name: data}
-      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 5Gi}}}
----
-apiVersion: apps/v1
-kind: StatefulSet
-metadata: {name: scree-pd-more}
-spec:
-  serviceName: scree-pd
-  replicas: 2
+  replicas: 3
   # A member is ready only with a majority, so none may wait for another to become ready.
   podManagementPolicy: Parallel
-  selector: {matchLabels: {app: scree, role: pd, member: more}}
+  selector: {matchLabels: {app: scree, role: pd}}
   template:
-    metadata: {labels: {app: scree, role: pd, member: more}}
+    metadata: {labels: {app: scree, role: pd}}
     spec:
       securityContext: {runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
       affinity:
@@ -112,7 +83,7 @@ spec:
         - name: scree
           image: scree
           args: ["store", "--data-dir", "/data/store", "--host", "0.0.0.0", "--advertise-host", "$(NAME).scree-store", "--labels", "host=$(NODE)",
-                 "--pd", "scree-pd-0.scree-pd:2379,scree-pd-more-0.scree-pd:2379,scree-pd-more-1.scree-pd:2379"]
+                 "--pd", "scree-pd-0.scree-pd:2379,scree-pd-1.scree-pd:2379,scree-pd-2.scree-pd:2379"]
           env:
             - {name: NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
@@ -146,7 +117,7 @@ spec:
           image: scree
           args: ["gateway", "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "$(IP)",
                  "--console-hosts", "scree,scree.$(NAMESPACE),scree.$(NAMESPACE).svc,scree.$(NAMESPACE).svc.cluster.local",
-                 "--pd", "scree-pd-0.scree-pd:2379,scree-pd-more-0.scree-pd:2379,scree-pd-more-1.scree-pd:2379"]
+                 "--pd", "scree-pd-0.scree-pd:2379,scree-pd-1.scree-pd:2379,scree-pd-2.scree-pd:2379"]
           env:
             - {name: IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}

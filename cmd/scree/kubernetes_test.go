@@ -72,7 +72,7 @@ func TestKubernetesWorkloads(t *testing.T) {
 	require.Equal(t, map[string]int{"pd": 1, "store": 1, "gateway": 1}, budgets)
 	types := map[string]string{"pd": setting.PD, "store": setting.Store, "gateway": setting.Gateway}
 	ports := map[string]int{"pd": 2379, "store": 20180, "gateway": 10080}
-	require.GreaterOrEqual(t, len(workloads), len(ports))
+	require.Len(t, workloads, len(ports), "workloads are updated concurrently, so each role must have one")
 	for _, w := range workloads {
 		name, pod := w.Metadata.Name, w.Spec.Template.Spec
 		c, role := pod.Containers[0], w.Spec.Selector.Labels["role"]
@@ -83,7 +83,7 @@ func TestKubernetesWorkloads(t *testing.T) {
 		require.Equal(t, ports[role], c.Probe.Get.Port, name)
 		require.Contains(t, c.Mounts, map[string]string{"name": "tmp", "mountPath": "/tmp"}, name)
 		if w.Kind == "StatefulSet" { // members become ready together, so they must start and find each other while not ready
-			require.True(t, w.Spec.Replicas == 1 || w.Spec.PodManagement == "Parallel", name)
+			require.Equal(t, "Parallel", w.Spec.PodManagement, name)
 			require.True(t, publishesAll[w.Spec.ServiceName], name)
 		} else {
 			require.Contains(t, strings.Split(c.Args[slices.Index(c.Args, "--console-hosts")+1], ","), "scree.$(NAMESPACE).svc")

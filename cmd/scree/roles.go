@@ -18,7 +18,7 @@ func newPD() *cobra.Command {
 		Example: "  scree pd --data-dir /var/lib/scree/pd\n" +
 			"  scree pd --data-dir /var/lib/scree/pd --advertise-host 10.0.0.2 --join 10.0.0.1:2379",
 	})
-	cmd.Flags().StringSlice("join", nil, "placement drivers to join, comma-separated; without effect once the data directory has data")
+	cmd.Flags().StringSlice("join", nil, "placement drivers to join, comma-separated; ignores its own address, and all once it has data")
 	return cmd
 }
 

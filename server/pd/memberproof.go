@@ -52,6 +52,7 @@ func (s *Server) checkOwnDirectory(ctx context.Context) (err error) {
 		}
 	}
 	if !hasData(s.o.Dir) {
+		s.o.Join = slices.DeleteFunc(slices.Clone(s.o.Join), func(addr string) bool { return addr == s.o.AdvertiseAddr })
 		if len(s.o.Join) == 0 {
 			s.o.Join = slices.Concat(f.Join, f.Peers)
 		}

@@ -3,6 +3,7 @@ package pd_test
 import (
 	"context"
 	"fmt"
+	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -130,4 +131,20 @@ func requestTimestamps(t *testing.T, servers []*pd.Server, greatest *atomic.Uint
 			old = greatest.Load()
 		}
 	}
+}
+
+// All pods of a StatefulSet have the same arguments, so the first member is told to join itself.
+func TestMemberThatJoinsItselfFoundsCluster(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	advertised, err := net.Listen("tcp", "127.0.0.1:0") // reserves an address at which no member answers
+	require.NoError(t, err)
+	defer advertised.Close()
+	addr := advertised.Addr().String()
+	s, err := pd.Start(ctx, pd.Options{
+		Dir: t.TempDir(), ClientAddr: "127.0.0.1:0", PeerAddr: "127.0.0.1:0", AdvertiseAddr: addr, Join: []string{addr},
+	})
+	require.NoError(t, err)
+	require.NotNil(t, s.Core())
+	require.NoError(t, s.Close())
 }

@@ -36,7 +36,7 @@ type Options struct {
 	ClientAddr, PeerAddr string
 	// AdvertiseAddr is what clients are told to dial, AdvertisePeerAddr the same for other members; empty: where they are served.
 	AdvertiseAddr, AdvertisePeerAddr string
-	// Join are addresses of members that run: this one joins them if Dir is new. None: it is the first.
+	// Join are addresses of members that run: this one joins them if Dir is new. None but its own: it is the first.
 	Join []string
 	// SelfContained is set if the process also runs stores. A copy of its directory may then run beside the original.
 	SelfContained bool
