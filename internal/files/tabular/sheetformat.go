@@ -5,13 +5,12 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
-
-	"github.com/xuri/excelize/v2"
 )
 
 // numberFormat is the meaning that a display format gives a number.
@@ -65,29 +64,49 @@ func (s *sheetCells) format(style int) (numberFormat, error) {
 	if known {
 		return f, nil
 	}
-	found, err := s.w.GetStyle(style)
-	if err != nil && style == 0 { // a workbook need not have styles
-		found = new(excelize.Style)
-	} else if err != nil {
-		return f, err
+	f, err := s.w.numberFormat(style)
+	if err == nil {
+		s.formats[style] = f
 	}
-	switch id := found.NumFmt; { // the built-in formats of ECMA-376, part 1, 18.8.30
-	case found.CustomNumFmt != nil:
-		f = parseNumberFormat(*found.CustomNumFmt)
+	return f, err
+}
+
+// numberFormat returns the format of a cell style. The workbook's own definitions come first, whatever their IDs are: the library's
+// GetStyle ignores those with the ID of a built-in format, and some writers count from 60.
+func (w *workbook) numberFormat(style int) (numberFormat, error) {
+	id := 0
+	if all := w.Styles.CellXfs; all != nil && style >= 0 && style < len(all.Xf) {
+		if named := all.Xf[style].NumFmtID; named != nil {
+			id = *named
+		}
+	} else if style != 0 { // a workbook need not have styles
+		return numberFormat{}, fmt.Errorf("invalid style ID %d", style)
+	}
+	if own := w.Styles.NumFmts; own != nil {
+		for _, f := range slices.Backward(own.NumFmt) {
+			if f.NumFmtID == id && f.FormatCode != "" {
+				return parseNumberFormat(f.FormatCode), nil
+			}
+		}
+	}
+	return builtinFormat(id), nil
+}
+
+// builtinFormat returns a format of ECMA-376, part 1, 18.8.30. Other IDs stand for the general format.
+func builtinFormat(id int) (f numberFormat) {
+	switch {
 	case id >= 18 && id <= 21, id == 32, id == 33, id >= 45 && id <= 47, id == 75, id == 76, id >= 78 && id <= 80:
 		f = numberFormat{clock: true, elapsed: id == 46 || id == 79}
 	case id >= 14 && id <= 22, id >= 27 && id <= 36, id >= 50 && id <= 58, id >= 71 && id <= 81:
 		f = numberFormat{date: true, month: true, clock: id == 22 || id == 77}
 	case id >= 5 && id <= 8, id == 42, id == 44:
 		f = numberFormat{plain: true, text: "¤"} // the currency of the reader's locale
+	case id >= 59 && id <= 62, id >= 67 && id <= 70: // Thai numbers
 	default:
-		f = numberFormat{plain: id <= 13 || id >= 37 && id <= 49, percent: id == 9 || id == 10}
+		f = numberFormat{plain: true, percent: id == 9 || id == 10}
 	}
-	if f.code == "" {
-		f.code = cmp.Or(builtinCodes[found.NumFmt], fmt.Sprintf("number %d", found.NumFmt))
-	}
-	s.formats[style] = f
-	return f, nil
+	f.code = cmp.Or(builtinCodes[id], fmt.Sprintf("number %d", id))
+	return f
 }
 
 // builtinCodes has the codes of the built-in time formats that do not depend on the locale.

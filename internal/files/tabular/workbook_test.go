@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"encoding/binary"
+	"fmt"
 	"hash/crc32"
 	"io"
 	"strings"
@@ -31,19 +32,50 @@ func zipOf(t testing.TB, files ...string) string {
 
 // sheetOf returns a minimal workbook whose only sheet has the given XML rows. shared holds the items of its string table.
 func sheetOf(t testing.TB, rows string, shared ...string) string {
+	return styledSheetOf(t, "", rows, shared...)
+}
+
+// styledSheetOf is sheetOf with the contents of a style sheet. If styles is empty, the workbook has none.
+func styledSheetOf(t testing.TB, styles, rows string, shared ...string) string {
 	const (
 		main      = `xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"`
 		relations = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
 		list      = `<Relationships xmlns="http://schemas.openxmlformats.org/package/2006/relationships">`
 	)
-	return zipOf(t, "[Content_Types].xml", `<Types xmlns="http://schemas.openxmlformats.org/package/2006/content-types"/>`,
+	var parts []string
+	if styles != "" {
+		parts = []string{"xl/styles.xml", `<styleSheet ` + main + `>` + styles + `</styleSheet>`}
+	}
+	return zipOf(t, append(parts,
+		"[Content_Types].xml", `<Types xmlns="http://schemas.openxmlformats.org/package/2006/content-types"/>`,
 		"_rels/.rels", list+`<Relationship Id="a" Type="`+relations+`/officeDocument" Target="xl/workbook.xml"/></Relationships>`,
 		"xl/workbook.xml",
 		`<workbook `+main+` xmlns:r="`+relations+`"><sheets><sheet name="s" sheetId="1" r:id="b"/></sheets></workbook>`,
 		"xl/_rels/workbook.xml.rels",
 		list+`<Relationship Id="b" Type="`+relations+`/worksheet" Target="worksheets/sheet1.xml"/></Relationships>`,
 		"xl/sharedStrings.xml", `<sst `+main+`>`+strings.Join(shared, "")+`</sst>`,
-		"xl/worksheets/sheet1.xml", `<worksheet `+main+`><sheetData>`+rows+`</sheetData></worksheet>`)
+		"xl/worksheets/sheet1.xml", `<worksheet `+main+`><sheetData>`+rows+`</sheetData></worksheet>`)...)
+}
+
+// A format that the workbook defines counts, even if a built-in format has its ID.
+func TestOwnFormatsWithBuiltinIDs(t *testing.T) {
+	book := func(id int, code, value string) string {
+		styles := fmt.Sprintf(`<cellXfs><xf/><xf numFmtId="%d"/></cellXfs>`, id)
+		if code != "" {
+			styles = fmt.Sprintf(`<numFmts><numFmt numFmtId="%d" formatCode="%s"/></numFmts>`, id, code) + styles
+		}
+		return styledSheetOf(t, styles, `<row><c t="str"><v>n</v></c></row><row><c s="1"><v>`+value+`</v></c></row>`)
+	}
+	cases := map[string]lossCase{
+		"built-in date":     {text: book(14, "", "45000"), cells: "n: 2023-03-15"},
+		"built-in currency": {text: book(7, "", "1510"), cells: "n: 1510", warning: "without the text ¤"},
+		"undefined":         {text: book(200, "", "1510"), cells: "n: 1510"},
+	}
+	for _, id := range []int{1, 14, 20, 56, 60, 67, 71, 81, 164} {
+		cases[fmt.Sprint("date ", id)] = lossCase{text: book(id, "yyyy-mm-dd", "45000"), cells: "n: 2023-03-15"}
+		cases[fmt.Sprint("number ", id)] = lossCase{text: book(id, "#,##0.0", "1510"), cells: "n: 1510"}
+	}
+	checkCases(t, cases)
 }
 
 func TestWorkbook(t *testing.T) {
