@@ -7,12 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"reflect"
 	"time"
 	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v17/parquet"
 	"github.com/apache/arrow/go/v17/parquet/compress"
 	"github.com/apache/arrow/go/v17/parquet/file"
+	"github.com/apache/arrow/go/v17/parquet/metadata"
 	"github.com/apache/arrow/go/v17/parquet/schema"
 )
 
@@ -107,11 +109,31 @@ func (p *parquetWriter) flush() error {
 		if err != nil {
 			return err
 		}
+		if err := omitDistinctCount(column); err != nil {
+			return err
+		}
 		if err := errors.Join(values.write(column), column.Close()); err != nil {
 			return err
 		}
 	}
 	return group.Close()
+}
+
+// omitDistinctCount keeps a new column writer from stating that its first page and its chunk have 0 distinct values. The library
+// never counts them, but new statistics claim a count until they are reset. Those of the chunk are in an unexported field.
+func omitDistinctCount(w file.ColumnChunkWriter) error {
+	field := reflect.ValueOf(w).Elem().FieldByName("chunkStatistics")
+	if !field.IsValid() || field.Type() != reflect.TypeFor[metadata.TypedStatistics]() {
+		return errors.New("the Parquet library does not have the statistics of a column chunk")
+	}
+	chunk := *(*metadata.TypedStatistics)(field.Addr().UnsafePointer())
+	for _, statistics := range []metadata.TypedStatistics{w.PageStatistics(), chunk} {
+		if statistics != nil {
+			statistics.Reset()
+			statistics.IncNulls(0) // Reset also drops the count of NULLs
+		}
+	}
+	return nil
 }
 
 // End implements Writer.
