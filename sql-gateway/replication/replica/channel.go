@@ -37,7 +37,7 @@ type Channel struct {
 	// ConnectRetry is the delay between connection attempts, in seconds. RetryCount limits the attempts; 0 means no limit.
 	ConnectRetry int `json:"connect_retry"`
 	RetryCount   int `json:"retry_count"`
-	// Heartbeat is the interval in seconds at which an idle source sends heartbeats.
+	// Heartbeat is the longest interval in seconds between the heartbeats of an idle source; see heartbeatMax and readTimeout.
 	Heartbeat float64 `json:"heartbeat"`
 	// IgnoreServers lists the server IDs whose changes are ignored.
 	IgnoreServers []uint32 `json:"ignore_servers,omitempty"`

@@ -177,7 +177,7 @@ func (c logCheck) isPurged(ctx context.Context) (purged bool, err error) {
 // dump passes the raw events from a position on to visit, until that is done or fails.
 func (c logCheck) dump(ctx context.Context, at binlog.Position, visit func(*replication.BinlogEvent) (done bool, err error)) error {
 	c.cfg.HeartbeatPeriod = checkHeartbeat
-	syncer := replication.NewBinlogSyncer(c.cfg)
+	syncer := newSyncer(c.cfg)
 	defer syncer.Close()
 	events, err := syncer.StartSync(at)
 	if err != nil {

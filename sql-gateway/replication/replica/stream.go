@@ -98,7 +98,7 @@ func DialSource(log *slog.Logger, partBytes int) Dial {
 		}
 		from.Last = fingerprint{}
 		s := &logStream{
-			syncer: replication.NewBinlogSyncer(cfg), assembler: *newAssembler(&ch.Filter, ch.IgnoreServers, from, partBytes),
+			syncer: newSyncer(cfg), assembler: *newAssembler(&ch.Filter, ch.IgnoreServers, from, partBytes),
 			ch: ch, log: log.With("channel", ch.Name), server: server, read: from, delivered: from, skipped: make(map[object]bool),
 		}
 		s.caseSensitive, s.defaultEngine, s.shortQuotients = server.caseSensitive, server.defaultEngine, server.shortQuotients

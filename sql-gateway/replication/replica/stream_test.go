@@ -40,6 +40,28 @@ func TestCompressedTimestampsAreInUTC(t *testing.T) {
 	}
 }
 
+// Neither the stream nor the check of the log sends KILL, which may reach another server than the dump did. Frequent heartbeats
+// let the source notice the closed connection instead.
+func TestClosingKillsNoSession(t *testing.T) {
+	s := replicatest.Start(t, replicatest.MySQL)
+	port, err := strconv.ParseUint(s.Port, 10, 16)
+	require.NoError(t, err)
+	ch := &replica.Channel{Host: "127.0.0.1", Port: uint16(port), User: "repl", Password: "secret", ServerID: 5, Heartbeat: 3600}
+	from := replica.Position{File: replicatest.File, Pos: 4}
+	for range 2 { // the second time with a fingerprint to check
+		stream, err := replica.DialSource(slog.New(slog.DiscardHandler), 1<<20)(t.Context(), ch, from)
+		require.NoError(t, err)
+		tx, err := stream.Next(t.Context())
+		require.NoError(t, err)
+		from = tx.End
+		stream.Close()
+	}
+	queries := strings.Join(s.Queries(), "\n")
+	require.NotContains(t, queries, "KILL")
+	require.Equal(t, 2, strings.Count(queries, "@master_heartbeat_period = 1000000000,"))
+	require.Equal(t, 1, strings.Count(queries, "@master_heartbeat_period = 100000000,"), "the check")
+}
+
 func TestAddr(t *testing.T) {
 	for host, want := range map[string]string{"db": "db:3306", "::1": "[::1]:3306", "[::1]": "[::1]:3306"} {
 		require.Equal(t, want, (&replica.Channel{Host: host, Port: 3306}).Addr())

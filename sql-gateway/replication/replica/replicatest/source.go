@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -51,15 +52,23 @@ var (
 // File is the file name under which a log is served.
 const File = "bin.000002"
 
-// Source serves a log to the user "repl" with the password "secret". Each connection has its own goroutine. mu guards streams,
-// which the test's cleanup terminates.
+// Source serves a log to the user "repl" with the password "secret". Each connection has its own goroutine. mu guards queries,
+// and streams, which the test's cleanup terminates.
 type Source struct {
 	server.EmptyReplicationHandler
 	Port string
 	log  Log
 
 	mu      sync.Mutex
+	queries []string
 	streams []*replication.BinlogStreamer
+}
+
+// Queries returns the statements that the source has received.
+func (s *Source) Queries() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.queries)
 }
 
 // Start starts a source that stops when the test ends.
@@ -109,7 +118,10 @@ type session struct {
 
 // HandleQuery implements server.Handler.
 func (s *session) HandleQuery(query string) (*mysql.Result, error) {
-	if strings.HasPrefix(query, "SET") || strings.HasPrefix(query, "KILL") {
+	s.mu.Lock()
+	s.queries = append(s.queries, strings.Clone(query))
+	s.mu.Unlock()
+	if strings.HasPrefix(query, "SET") {
 		s.bigSelects = s.bigSelects || strings.Contains(query, "sql_big_selects = 1")
 		return nil, nil
 	}
