@@ -8,6 +8,8 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/apache/arrow/go/v17/arrow/flight"
 	"google.golang.org/grpc/codes"
@@ -18,42 +20,46 @@ import (
 const resultsMax = 100
 
 var errStateLost = status.Error(codes.NotFound,
-	"the session was lost with its state (USE, variables, temporary tables, locks or PREPARE): close the session or reconnect")
+	"the session was lost with its state (USE, variables, temporary tables, locks or PREPARE): close the session, or connect again")
 
-// client is one authenticated user on one gRPC connection. Requests without a transaction id run in its main session, and thus in
-// the transaction that is open there: drivers send no id with bulk ingestion, metadata requests and prepared statements. While the
-// main session has a transaction, further transactions and ad hoc statements without an id get another session.
+// client is one login. Its token names it on any connection, so it outlives a reconnect and can report what was lost then. Requests
+// without a transaction id run in its main session, and thus in the transaction that is open there: drivers send no id with bulk
+// ingestion, metadata requests and prepared statements. While the main session has a transaction, further transactions and ad hoc
+// statements without an id get another session.
 //
-// The connection owns the client, and concurrent calls share it. mu guards the fields below it and login. main and every session
-// in txns are also in sessions.
+// Connections and concurrent calls share the client. mu guards the fields below it and login. main and every session in txns are
+// also in sessions.
 type client struct {
 	gateway Gateway
 	login   *login
-	life    context.Context // cancelled when the connection ends
+
+	token      string
+	knowsToken atomic.Bool               // the peer has asked for the token, or has sent one
+	expires    atomic.Pointer[time.Time] // nil while the client has references
 
 	headerMu sync.Mutex // guards header, and is held while the database changes
 	header   string     // the last databaseHeader that took effect
 
 	mu       sync.Mutex
+	refs     int      // see ref
 	main     *session // nil if it was lost and has not been replaced yet
 	broken   error    // set if main was lost with state that a new session would not have
 	insertID uint64   // LAST_INSERT_ID() of the main session that was lost last
 	sessions []*session
-	lost     map[string]bool     // transactions whose session was lost, until the client ends them or begins another
+	// lost has the transactions whose session was lost, and whether a request has failed for that. One stays until the client ends
+	// it, or begins another after such a failure.
+	lost     map[string]bool
 	txns     map[string]*session // by transaction handle
 	prepared map[string]*prepared
 	results  map[string]*result
+	uploads  map[*call]string // the transaction of each running upload
 }
 
-func newClient(ctx, life context.Context, g Gateway, l *login) (*client, error) {
-	s, err := openSession(ctx, g, l)
-	if err != nil {
-		return nil, err
-	}
+func newClient(g Gateway, l *login) *client {
 	return &client{
-		gateway: g, login: l, life: life, header: l.database, main: s, sessions: []*session{s}, lost: make(map[string]bool),
-		txns: make(map[string]*session), prepared: make(map[string]*prepared), results: make(map[string]*result),
-	}, nil
+		gateway: g, login: l, token: rand.Text(), header: l.database, lost: make(map[string]bool), txns: make(map[string]*session),
+		prepared: make(map[string]*prepared), results: make(map[string]*result), uploads: make(map[*call]string),
+	}
 }
 
 // close ends the client's sessions and discards its results and prepared statements. It is idempotent.
@@ -81,12 +87,16 @@ func (c *client) session(ctx context.Context, txn string) (*session, error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	switch {
-	case c.txns[txn] != nil:
-		return c.txns[txn], nil
-	case c.lost[txn] || txn == "" && len(c.lost) > 0:
-		return nil, errTxnLost
-	case txn != "":
+	if s := c.txns[txn]; s != nil {
+		return s, nil
+	}
+	for lost := range c.lost {
+		if txn == lost || txn == "" {
+			c.lost[lost] = true
+			return nil, errTxnLost
+		}
+	}
+	if txn != "" {
 		return nil, status.Error(codes.NotFound, "the transaction has ended, or was lost with its connection")
 	}
 	return c.mainSession(ctx)
@@ -98,14 +108,14 @@ func (c *client) mainSession(ctx context.Context) (s *session, err error) {
 		return nil, c.broken
 	}
 	if c.main == nil {
-		c.main, err = c.addSession(ctx, false)
+		c.main, err = c.addSession(ctx, c.login, false)
 	}
 	return c.main, err
 }
 
 // addSession opens a session. The caller holds c.mu.
-func (c *client) addSession(ctx context.Context, separate bool) (*session, error) {
-	s, err := openSession(ctx, c.gateway, c.login)
+func (c *client) addSession(ctx context.Context, l *login, separate bool) (*session, error) {
+	s, err := openSession(ctx, c.gateway, l)
 	if err != nil {
 		return nil, err
 	}
@@ -126,6 +136,11 @@ func (c *client) addSession(ctx context.Context, separate bool) (*session, error
 func (c *client) dropSession(s *session) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.dropSessionLocked(s)
+}
+
+// dropSessionLocked ends a session and records what is lost with it. The caller holds c.mu.
+func (c *client) dropSessionLocked(s *session) {
 	c.sessions = slices.DeleteFunc(c.sessions, func(other *session) bool { return other == s })
 	if c.main == s {
 		c.main, c.insertID = nil, s.state.Load().LastInsertID
@@ -139,7 +154,7 @@ func (c *client) dropSession(s *session) {
 	for txn, taken := range c.txns {
 		if taken == s {
 			delete(c.txns, txn)
-			c.lost[txn] = true
+			c.lost[txn] = false
 		}
 	}
 	go s.close()
@@ -179,7 +194,7 @@ func isConnectionLost(err error) bool {
 // run starts a statement whose result is read later.
 func (c *client) run(ctx context.Context, txn string, execute execution) (r *result, err error) {
 	err = c.inSession(ctx, txn, func(s *session) error {
-		r, err = s.run(ctx, c.life, txn, execute)
+		r, err = s.run(ctx, context.WithoutCancel(ctx), txn, execute)
 		return err
 	})
 	return r, err
@@ -214,23 +229,16 @@ func (c *client) popResult(name []byte) (*result, error) {
 	r := c.results[string(name)]
 	if r == nil {
 		return nil, status.Error(codes.NotFound,
-			"result not found: a ticket is valid for one DoGet, on the connection that requested it")
+			"result not found: a ticket is valid for one DoGet, until the connection that requested it ends")
 	}
 	delete(c.results, string(name))
 	return r, nil
 }
 
-// CloseSession implements flightsql.Server.
+// CloseSession implements flightsql.Server. The token stays valid, and the next request starts a new session.
 func (s *Service) CloseSession(ctx context.Context, _ *flight.CloseSessionRequest) (*flight.CloseSessionResult, error) {
 	c := clientOf(ctx)
-	conn := ctx.Value(connectionKey{}).(*connection)
-	conn.mu.Lock()
-	for header, other := range conn.clients {
-		if other == c {
-			delete(conn.clients, header)
-		}
-	}
-	conn.mu.Unlock()
 	c.close()
+	c.forgetDatabase()
 	return &flight.CloseSessionResult{Status: flight.CloseSessionResultClosed}, nil
 }

@@ -6,13 +6,16 @@
 //
 //	service.go    the gRPC server
 //	transport.go  TLS and plaintext on one port
-//	login.go      authentication by password or token
-//	client.go     one user on one connection, with its sessions; transaction.go assigns transactions to them
+//	call.go       what precedes and follows every call
+//	login.go      passwords, tokens and cookies; anonymous.go restricts calls without a token
+//	connection.go which clients a connection has, and what ends with it
+//	client.go     one login, with its sessions; transaction.go assigns transactions to them
 //	session.go    one connection to the gateway, which runs one statement at a time
 //	result.go     streaming of rows from a session to the client
 //	statement.go  queries and updates
 //	prepared.go   prepared statements; parameter.go converts their parameters
 //	ingest.go     bulk ingestion; ingestrows.go converts its columns and rows
+//	upload.go     the end of streams that a client has abandoned
 //	decimal.go    the header that limits decimals to 38 digits
 //	catalog.go    metadata: databases, tables, keys
 //	describe.go   server information and data types

@@ -349,6 +349,19 @@ func TestTLS(t *testing.T) {
 		require.Equal(t, c.code, status.Code(err), "%v", err)
 		require.NoError(t, client.Close())
 	}
+
+	// The token of an open session is refused on a connection that its account does not accept.
+	secure, err := flightsql.NewClient(service.Addr().String(), nil, nil,
+		grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{InsecureSkipVerify: true})))
+	require.NoError(t, err)
+	defer secure.Close()
+	token, err := secure.Client.AuthenticateBasicToken(context.Background(), "careful", "x")
+	require.NoError(t, err)
+	plain, err := flightsql.NewClient(service.Addr().String(), nil, nil, grpc.WithTransportCredentials(insecure.NewCredentials()))
+	require.NoError(t, err)
+	defer plain.Close()
+	_, err = plain.Execute(token, "SELECT 1")
+	require.Equal(t, codes.Unauthenticated, status.Code(err))
 }
 
 type withTLS struct {

@@ -49,10 +49,14 @@ func (s *Service) DoPutCommandStatementIngest(
 		return 0, readError("columns", err)
 	}
 	c := clientOf(ctx)
+	if err := c.checkJoin(ctx, q.GetTransactionId()); err != nil {
+		return 0, err
+	}
 	txn, err := c.transactionOf(q.GetTransactionId())
 	if err != nil {
 		return 0, err
 	}
+	defer c.trackUpload(ctx, txn)()
 	in := &ingestion{c: c, txn: txn, temporary: q.GetTemporary(), schema: schema, rows: r}
 	switch {
 	case in.schema == nil || in.schema.NumFields() == 0:
@@ -158,7 +162,7 @@ func (in *ingestion) appendRows(ctx context.Context, table string) (int64, error
 				"%s is a temporary table, but the ingestion is not temporary: set the temporary option, or drop that table", table)
 		}
 	}
-	return in.insert(ctx, table)
+	return in.insert(ctx, table, nil)
 }
 
 // create creates and fills a table, and drops it again if that fails.
@@ -170,11 +174,15 @@ func (in *ingestion) create(ctx context.Context, table string) (int64, error) {
 	if err := in.exec(ctx, "CREATE "+in.kind()+table+" ("+columns+")"); err != nil {
 		return 0, err
 	}
-	n, err := in.insert(ctx, table)
-	if err != nil {
+	dropped := false
+	n, err := in.insert(ctx, table, func(ctx context.Context, conn *sql.Conn) {
+		_, err := conn.ExecContext(ctx, "DROP "+in.kind()+table) // now, or it would commit a statement that waits for the session
+		dropped = err == nil
+	})
+	if err != nil && !dropped {
 		return 0, errors.Join(err, in.drop(ctx, table))
 	}
-	return n, nil
+	return n, err
 }
 
 // replace fills a new table, which takes the place of the old one once it is complete.
@@ -230,20 +238,25 @@ func (in *ingestion) renameTemporary(ctx context.Context, from, to string) error
 	})
 }
 
-// insert inserts all rows or none: in a transaction of their own, or after a savepoint in that of the client.
-func (in *ingestion) insert(ctx context.Context, table string) (n int64, err error) {
+// insert inserts all rows or none: in a transaction of their own, or after a savepoint in that of the client. If it has undone
+// them, it calls cleanup, unless that is nil, while it still has the session.
+func (in *ingestion) insert(ctx context.Context, table string, cleanup func(context.Context, *sql.Conn)) (n int64, err error) {
 	t, err := in.describe(ctx, table)
 	if err != nil {
 		return 0, err
 	}
 	err = in.c.inSession(ctx, in.txn, func(s *session) error {
-		_, err := s.exec(ctx, in.txn, func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
-			block, err := s.beginAtomic(ctx)
+		callOf(ctx).occupies = s
+		_, err := s.exec(ctx, in.txn, func(uncancelled context.Context, conn *sql.Conn) (sql.Result, error) {
+			block, err := s.beginAtomic(uncancelled)
 			if err != nil {
 				return nil, err
 			}
 			n, err = t.insertRows(ctx, conn, in.rows)
-			return nil, block.end(ctx, conn, err)
+			if err = block.end(uncancelled, conn, err); err != nil && cleanup != nil {
+				cleanup(uncancelled, conn)
+			}
+			return nil, err
 		})
 		return err
 	})

@@ -78,7 +78,8 @@ func checkMetadata(schema *arrow.Schema) error {
 	return nil
 }
 
-// insertRows inserts the rows of a stream into the columns of the same names, and returns their number.
+// insertRows inserts the rows of a stream into the columns of the same names, and returns their number. If ctx is cancelled, it
+// stops before the next INSERT.
 func (t *target) insertRows(ctx context.Context, conn *sql.Conn, r flight.MessageReader) (n int64, err error) {
 	names := make([]string, r.Schema().NumFields())
 	for i, f := range r.Schema().Fields() {
@@ -92,15 +93,19 @@ func (t *target) insertRows(ctx context.Context, conn *sql.Conn, r flight.Messag
 			return n, nil
 		}
 		if err != nil {
-			return 0, status.Errorf(codes.InvalidArgument, "read rows: %v", err)
+			return 0, readError("rows", err)
 		}
 		for from := 0; from < int(record.NumRows()); {
+			if err := ctx.Err(); err != nil {
+				return 0, err
+			}
 			args, err := t.insertArguments(record, from)
 			if err != nil {
 				return 0, err
 			}
 			rows := len(args) / len(names)
-			if _, err := conn.ExecContext(ctx, head+markers+strings.Repeat(","+markers, rows-1), args...); err != nil {
+			text := head + markers + strings.Repeat(","+markers, rows-1)
+			if _, err := conn.ExecContext(context.WithoutCancel(ctx), text, args...); err != nil { // or the driver would disconnect
 				return 0, err
 			}
 			from, n = from+rows, n+int64(rows)

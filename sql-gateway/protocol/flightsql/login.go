@@ -2,21 +2,18 @@ package flightsql
 
 import (
 	"context"
-	"crypto/rand"
 	"crypto/tls"
 	"encoding/base64"
 	"net"
+	"net/http"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/apache/arrow/go/v17/arrow/flight"
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
-	"google.golang.org/grpc/stats"
 	"google.golang.org/grpc/status"
 )
 
@@ -28,218 +25,124 @@ type login struct {
 	tls            *tls.ConnectionState
 }
 
-const (
-	authorization = "authorization"
-	basic         = "basic "
-	bearer        = "bearer "
-	// databaseHeader is the header that sets a client's default database; see followDatabaseHeader.
-	databaseHeader = "database"
-)
-
-var errNoLogin = status.Error(codes.Unauthenticated, "user name and password are missing: use those of a MySQL user, such as root")
-
-// tokenTTL is how long a token stays valid after its last use.
-const tokenTTL = 24 * time.Hour
-
-// tokenStore maps bearer tokens to the credentials that they were issued for. The Service owns it, and all connections share it. mu
-// guards tokens and its entries.
-type tokenStore struct {
-	mu     sync.Mutex
-	tokens map[string]*tokenUser
-}
-
-type tokenUser struct {
-	user, password string
-	used           time.Time
-}
-
-// add issues a token and removes the expired ones.
-func (l *tokenStore) add(user, password string) string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	now := time.Now()
-	for token, u := range l.tokens {
-		if now.Sub(u.used) > tokenTTL {
-			delete(l.tokens, token)
-		}
-	}
-	if l.tokens == nil {
-		l.tokens = make(map[string]*tokenUser)
-	}
-	token := rand.Text()
-	l.tokens[token] = &tokenUser{user, password, now}
-	return token
-}
-
-func (l *tokenStore) find(token string) (user, password string, ok bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	u := l.tokens[token]
-	if u == nil || time.Since(u.used) > tokenTTL {
-		return "", "", false
-	}
-	u.used = time.Now()
-	return u.user, u.password, true
-}
-
-// credentialsOf returns the user and password for an authorization header.
-func (l *tokenStore) credentialsOf(header string) (user, password string, err error) {
-	switch lower := strings.ToLower(header); {
-	case strings.HasPrefix(lower, basic):
-		text, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(header[len(basic):], "=")) // some clients omit the padding
-		user, password, ok := strings.Cut(string(text), ":")
-		if err != nil || !ok {
-			return "", "", status.Error(codes.Unauthenticated, "malformed basic authorization")
-		}
-		return user, password, nil
-	case strings.HasPrefix(lower, bearer):
-		user, password, ok := l.find(header[len(bearer):])
-		if !ok {
-			return "", "", status.Error(codes.Unauthenticated, "the token is unknown or has expired: log in again")
-		}
-		return user, password, nil
-	}
-	return "", "", errNoLogin
-}
-
-// connection is the state of one gRPC connection. It has one client for each user. The calls on the connection share it, and mu
-// guards clients.
-type connection struct {
-	ctx     context.Context // cancelled when the connection ends
-	end     context.CancelFunc
-	mu      sync.Mutex
-	clients map[string]*client // by authorization header
-}
-
-type connectionKey struct{}
-
-// connTracker is a stats.Handler that creates a connection when a gRPC connection begins, and closes it when that ends.
-type connTracker struct{}
-
-var _ stats.Handler = connTracker{}
-
-// TagConn implements stats.Handler.
-func (connTracker) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context {
-	c := &connection{clients: make(map[string]*client)}
-	c.ctx, c.end = context.WithCancel(context.Background())
-	return context.WithValue(ctx, connectionKey{}, c)
-}
-
-// HandleConn implements stats.Handler.
-func (connTracker) HandleConn(ctx context.Context, s stats.ConnStats) {
-	if _, ended := s.(*stats.ConnEnd); ended {
-		ctx.Value(connectionKey{}).(*connection).close()
-	}
-}
-
-// TagRPC implements stats.Handler.
-func (connTracker) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context { return ctx }
-
-// HandleRPC implements stats.Handler.
-func (connTracker) HandleRPC(context.Context, stats.RPCStats) {}
-
-func (c *connection) close() {
-	c.end()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for header, cl := range c.clients {
-		delete(c.clients, header)
-		go cl.close() // its statements may be slow to cancel
-	}
-}
-
-// client returns the client of a call, in the database that the call asks for.
-func (s *Service) client(ctx context.Context) (*client, error) {
-	c, err := s.authenticate(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return c, c.followDatabaseHeader(ctx)
-}
-
-// authenticate returns the client of a call, and logs it in on its first call.
-func (s *Service) authenticate(ctx context.Context) (*client, error) {
-	md, _ := metadata.FromIncomingContext(ctx)
-	header := strings.Join(md.Get(authorization), "")
-	conn := ctx.Value(connectionKey{}).(*connection)
-	conn.mu.Lock()
-	defer conn.mu.Unlock()
-	if c := conn.clients[header]; c != nil {
-		return c, nil
-	}
-	l, err := s.login(ctx, header)
-	if err != nil {
-		return nil, err
-	}
-	c, err := newClient(ctx, conn.ctx, s.gateway, l)
-	if err != nil {
-		return nil, err
-	}
-	conn.clients[header] = c
-	return c, nil
-}
-
-func (s *Service) login(ctx context.Context, header string) (*login, error) {
-	l := new(login)
-	var err error
-	if l.user, l.password, err = s.logins.credentialsOf(header); err != nil {
-		return nil, err
-	}
-	l.database = requestedDatabase(ctx)
+// from returns a copy of l with the properties of a call's connection.
+func (l login) from(ctx context.Context) *login {
+	l.addr, l.tls = nil, nil
 	if p, ok := peer.FromContext(ctx); ok {
 		l.addr = p.Addr
 		if t, ok := p.AuthInfo.(credentials.TLSInfo); ok {
 			l.tls = &t.State
 		}
 	}
-	return l, nil
+	return &l
 }
 
-type clientKey struct{}
+const (
+	authorization = "authorization"
+	basic         = "basic "
+	bearer        = "bearer "
+	// tokenCookie carries the token of a client that sends its password with each call. Arrow's own servers use this name.
+	tokenCookie = "arrow_flight_session_id"
+	// databaseHeader is the header that sets a client's default database; see followDatabaseHeader.
+	databaseHeader = "database"
+)
 
-// clientOf returns the client of a call, which the interceptors have stored in ctx.
-func clientOf(ctx context.Context) *client { return ctx.Value(clientKey{}).(*client) }
+var (
+	errNoLogin = status.Error(codes.Unauthenticated, "user name and password are missing: use those of a MySQL user, such as root")
 
-func (s *Service) interceptUnary(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
-	c, err := s.client(ctx)
-	if err != nil {
-		return nil, statusOf(err)
+	errUnknownToken = status.Error(codes.Unauthenticated,
+		"the token has expired, or is from another gateway or from before a restart, and its session is lost: log in again")
+
+	errUnknownSession = status.Error(codes.NotFound,
+		"the session has expired, or is from another user, another gateway or before a restart: close the session, or connect again")
+)
+
+// identity names the client of a call, with a password, a token, or both.
+type identity struct {
+	hasPassword    bool
+	user, password string
+	token          string
+}
+
+// identityOf reads the headers of a call.
+func identityOf(ctx context.Context) (id identity, err error) {
+	for _, header := range metadata.ValueFromIncomingContext(ctx, authorization) {
+		switch lower := strings.ToLower(header); {
+		case strings.HasPrefix(lower, basic):
+			text, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(header[len(basic):], "=")) // some omit the padding
+			if id.user, id.password, id.hasPassword = strings.Cut(string(text), ":"); err != nil || !id.hasPassword {
+				return id, status.Error(codes.Unauthenticated, "malformed basic authorization")
+			}
+		case strings.HasPrefix(lower, bearer):
+			id.token = header[len(bearer):]
+		}
 	}
-	resp, err := handler(context.WithValue(ctx, clientKey{}, c), req)
-	return resp, statusOf(err)
-}
-
-func (s *Service) interceptStream(srv any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
-	c, err := s.client(stream.Context())
-	if err != nil {
-		return statusOf(err)
+	switch {
+	case id.token != "":
+	case !id.hasPassword:
+		return id, errNoLogin
+	default:
+		request := http.Request{Header: http.Header{"Cookie": metadata.ValueFromIncomingContext(ctx, "cookie")}}
+		if cookie, err := request.Cookie(tokenCookie); err == nil {
+			id.token = cookie.Value
+		}
 	}
-	return statusOf(handler(srv, &clientStream{stream, context.WithValue(stream.Context(), clientKey{}, c)}))
+	return id, nil
 }
 
-// clientStream is a stream whose context carries the client.
-type clientStream struct {
-	grpc.ServerStream
-	ctx context.Context
+// tokenHeaders returns the response headers that offer a token in both forms that drivers send back.
+func tokenHeaders(token string) metadata.MD {
+	return metadata.Pairs(authorization, "Bearer "+token, "set-cookie", tokenCookie+"="+token)
 }
 
-// Context implements grpc.ServerStream.
-func (s *clientStream) Context() context.Context { return s.ctx }
+const (
+	// tokenTTL is how long a token stays valid after the last connection of its client has ended.
+	tokenTTL = 24 * time.Hour
+	// offerTTL replaces tokenTTL if the client has neither asked for the token nor used it.
+	offerTTL = time.Minute
+)
 
-// handshake issues a bearer token to an authenticated client.
-func (s *Service) handshake(stream flight.FlightService_HandshakeServer) error {
-	c := clientOf(stream.Context())
-	l := c.currentLogin()
-	header := "Bearer " + s.logins.add(l.user, l.password)
-	conn := stream.Context().Value(connectionKey{}).(*connection)
-	conn.mu.Lock()
-	conn.clients[header] = c
-	conn.mu.Unlock()
-	return stream.SendHeader(metadata.Pairs(authorization, header))
+// tokenStore finds clients by their tokens. The Service owns it, and all connections share it. mu guards the other fields.
+type tokenStore struct {
+	mu      sync.Mutex
+	clients map[string]*client
+	swept   time.Time // when expired clients were last removed
 }
 
-// currentLogin returns the client's login. The caller may read it without the lock, because setDatabase replaces the login instead
-// of modifying it.
+// add makes a client's token valid, and removes the expired ones.
+func (t *tokenStore) add(c *client) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if now := time.Now(); now.Sub(t.swept) > offerTTL {
+		t.swept = now
+		for token, other := range t.clients {
+			if other.expired(now) {
+				delete(t.clients, token)
+			}
+		}
+	}
+	if t.clients == nil {
+		t.clients = make(map[string]*client)
+	}
+	t.clients[c.token] = c
+}
+
+// find returns the client of id's token. It returns nil if there is none, or if id has another user or password.
+func (t *tokenStore) find(id identity) *client {
+	t.mu.Lock()
+	c := t.clients[id.token]
+	t.mu.Unlock()
+	if c == nil || c.expired(time.Now()) {
+		return nil
+	}
+	if l := c.currentLogin(); id.hasPassword && (id.user != l.user || id.password != l.password) {
+		return nil
+	}
+	return c
+}
+
+// currentLogin returns the client's login. The caller may read it without the lock, because the login is replaced instead of
+// modified.
 func (c *client) currentLogin() *login {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -1,45 +1,39 @@
 package flightsql
 
 import (
-	"context"
 	"testing"
+	"time"
 
-	"github.com/apache/arrow/go/v17/arrow/flight"
 	"github.com/stretchr/testify/require"
-	"google.golang.org/grpc/metadata"
 )
 
-// handshakeStream is a Handshake call that records the response header.
-type handshakeStream struct {
-	flight.FlightService_HandshakeServer
-	ctx    context.Context
-	header metadata.MD
-}
-
-func (s *handshakeStream) Context() context.Context { return s.ctx }
-
-func (s *handshakeStream) SendHeader(header metadata.MD) error {
-	s.header = header
-	return nil
-}
-
-// Calls on one connection share a client, so a handshake can run while SetSessionOptions replaces the client's login. The race
-// detector fails this test if the handshake reads the login without the lock.
-func TestHandshakeWhileDatabaseChanges(t *testing.T) {
-	s, c := new(Service), &client{login: &login{user: "shop", password: "s3cret"}}
-	stream := &handshakeStream{ctx: context.WithValue(connTracker{}.TagConn(t.Context(), nil), clientKey{}, c)}
+// Calls share a client, so one can present its token while SetSessionOptions replaces the client's login. The race detector fails
+// this test if the login is read without the lock.
+func TestLoginWhileDatabaseChanges(t *testing.T) {
+	var tokens tokenStore
+	c := newClient(nil, &login{user: "shop", password: "s3cret"})
+	tokens.add(c)
 
 	changed := make(chan struct{})
 	go func() {
 		defer close(changed)
 		c.setDatabase("orders")
 	}()
-	err := s.handshake(stream)
+	found := tokens.find(identity{hasPassword: true, user: "shop", password: "s3cret", token: c.token})
 	<-changed
-	require.NoError(t, err)
+	require.Same(t, c, found)
+	require.Nil(t, tokens.find(identity{hasPassword: true, user: "shop", password: "other", token: c.token}))
+}
 
-	user, password, err := s.logins.credentialsOf(stream.header.Get(authorization)[0])
-	require.NoError(t, err)
-	require.Equal(t, "shop", user)
-	require.Equal(t, "s3cret", password)
+// A token expires only after its last connection has ended, and soon if it was never used.
+func TestTokenExpiry(t *testing.T) {
+	for knowsToken, ttl := range map[bool]time.Duration{false: offerTTL, true: tokenTTL} {
+		c := newClient(nil, new(login))
+		c.knowsToken.Store(knowsToken)
+		c.ref()
+		require.False(t, c.expired(time.Now().Add(2*ttl)))
+		c.unref()
+		require.False(t, c.expired(time.Now().Add(ttl/2)))
+		require.True(t, c.expired(time.Now().Add(2*ttl)))
+	}
 }

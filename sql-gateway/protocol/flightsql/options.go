@@ -65,6 +65,14 @@ func (c *client) followDatabaseHeader(ctx context.Context) error {
 	return nil
 }
 
+// forgetDatabase makes the next session start without a database, unless its first call has the header.
+func (c *client) forgetDatabase() {
+	c.headerMu.Lock()
+	defer c.headerMu.Unlock()
+	c.header = ""
+	c.setDatabase("")
+}
+
 // use changes the default database of all sessions of the client.
 func (c *client) use(ctx context.Context, database string) error {
 	use := statement("USE " + sqlquote.Identifier(database))

@@ -1,6 +1,7 @@
 package flightsql
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -41,8 +42,8 @@ func (d description) parameters() *arrow.Schema {
 	return arrow.NewSchema(fields, nil)
 }
 
-// eachRow calls do for each row of parameters.
-func eachRow(r flight.MessageReader, do func([]any) error) error {
+// eachRow calls do for each row of parameters, until ctx is cancelled.
+func eachRow(ctx context.Context, r flight.MessageReader, do func([]any) error) error {
 	for {
 		record, err := r.Read()
 		if errors.Is(err, io.EOF) {
@@ -52,6 +53,9 @@ func eachRow(r flight.MessageReader, do func([]any) error) error {
 			return readError("parameters", err)
 		}
 		for row := range int(record.NumRows()) {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
 			args := make([]any, record.NumCols())
 			for i, a := range record.Columns() {
 				if args[i], err = argumentOf(a, row); err != nil {
@@ -68,6 +72,9 @@ func eachRow(r flight.MessageReader, do func([]any) error) error {
 // readError describes a failure to read a client's Arrow stream. The Arrow library predates decimal32 and decimal64, and reports
 // them only in the text of its error.
 func readError(what string, err error) error {
+	if errors.Is(err, errStalled) {
+		return errStalled
+	}
 	if _, bits, _ := strings.Cut(err.Error(), "invalid decimal bitwidth: "); bits == "32" || bits == "64" {
 		return status.Errorf(codes.Unimplemented, "%s of type decimal%s are not supported: cast them to decimal128", what, bits)
 	}

@@ -40,6 +40,6 @@ func TestNarrowDecimalsAreNamed(t *testing.T) {
 		want := fmt.Sprintf("decimal%d are not supported", bits)
 		_, err := new(Service).DoPutCommandStatementIngest(t.Context(), nil, open())
 		require.ErrorContains(t, err, want)
-		require.ErrorContains(t, eachRow(open(), nil), want)
+		require.ErrorContains(t, eachRow(t.Context(), open(), nil), want)
 	}
 }

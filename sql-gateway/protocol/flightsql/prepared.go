@@ -36,6 +36,9 @@ func (s *Service) CreatePreparedStatement(
 	ctx context.Context, req flightsql.ActionCreatePreparedStatementRequest,
 ) (res flightsql.ActionCreatePreparedStatementResult, err error) {
 	c := clientOf(ctx)
+	if err := c.checkJoin(ctx, req.GetTransactionId()); err != nil {
+		return res, err
+	}
 	p := &prepared{text: req.GetQuery(), txn: string(req.GetTransactionId())}
 	err = c.inSession(ctx, p.txn, func(s *session) error {
 		p.st, p.description, err = s.prepare(ctx, p.txn, p.text)
@@ -74,7 +77,7 @@ func (c *client) statement(handle []byte) (*prepared, error) {
 	if p := c.prepared[string(handle)]; p != nil {
 		return p, nil
 	}
-	return nil, status.Error(codes.NotFound, "there is no such prepared statement on this connection")
+	return nil, status.Error(codes.NotFound, "there is no such prepared statement in this session")
 }
 
 // execution returns a function that runs the statement with args in session s. It first prepares the statement there if necessary.
@@ -122,7 +125,8 @@ func (p *prepared) prepareAgain(ctx context.Context, s *session) (*sql.Stmt, err
 // afterwards. Drivers keep a statement across transactions, and the protocol has no id in the requests that execute it.
 func (c *client) transaction(p *prepared) (string, error) {
 	c.mu.Lock()
-	open := c.txns[p.txn] != nil || c.lost[p.txn]
+	_, lost := c.lost[p.txn]
+	open := lost || c.txns[p.txn] != nil
 	c.mu.Unlock()
 	if open {
 		return p.txn, nil
@@ -151,7 +155,7 @@ func (s *Service) GetFlightInfoPreparedStatement(
 	}
 	var r *result
 	err = c.inSession(ctx, txn, func(s *session) error {
-		r, err = s.run(ctx, c.life, txn, p.execution(s, args))
+		r, err = s.run(ctx, context.WithoutCancel(ctx), txn, p.execution(s, args))
 		return err
 	})
 	if err != nil {
@@ -184,7 +188,7 @@ func (s *Service) DoPutPreparedStatementQuery(
 		return nil, err
 	}
 	var all [][]any
-	if err := eachRow(r, func(args []any) error {
+	if err := eachRow(ctx, r, func(args []any) error {
 		all = append(all, args)
 		if len(all) > 1 {
 			return status.Error(codes.Unimplemented, "a query with several rows of parameters is not supported: run it for each of them")
@@ -221,7 +225,7 @@ func (s *Service) DoPutPreparedStatementUpdate(
 		}
 		return c.executePrepared(ctx, p, func(do func([]any) error) error { return do(nil) })
 	}
-	return c.executePrepared(ctx, p, func(do func([]any) error) error { return eachRow(r, do) })
+	return c.executePrepared(ctx, p, func(do func([]any) error) error { return eachRow(ctx, r, do) })
 }
 
 // executePrepared executes an update for each row of parameters that rows yields. All rows take effect, or none,
@@ -233,7 +237,9 @@ func (c *client) executePrepared(
 	if err != nil {
 		return 0, err
 	}
+	defer c.trackUpload(ctx, txn)()
 	err = c.inSession(ctx, txn, func(s *session) error {
+		callOf(ctx).occupies = s
 		_, err := s.exec(ctx, txn, func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
 			if err := conn.PingContext(ctx); err != nil { // detects a lost session while the parameters are still unread
 				return nil, err

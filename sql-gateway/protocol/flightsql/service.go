@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"runtime/debug"
 
 	"github.com/apache/arrow/go/v17/arrow/flight"
 	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
@@ -25,16 +26,17 @@ type Gateway interface {
 	Version() string
 }
 
-// messageMax bounds the size of a message from a client, such as a batch of parameters or rows.
-const messageMax = 64 << 20
+// messageMax returns the size limit of a message from a client, such as a batch of parameters or rows. That is the limit of a
+// transaction, unless memory is short: gRPC and Arrow hold up to four copies of a message.
+func messageMax(memoryLimit int64) int { return int(min(max(memoryLimit/4, 64<<20), 1<<30)) }
 
 // Service serves Flight SQL until it is closed. The caller of Start owns it and calls Close once. gRPC runs each call in its own
-// goroutine; mutable state is in logins and in the per-connection state, which have their own mutexes.
+// goroutine; mutable state is in tokens, connections and clients, which have their own mutexes.
 type Service struct {
 	flightsql.BaseServer
 	gateway  Gateway
 	log      *slog.Logger
-	logins   tokenStore
+	tokens   tokenStore
 	listener net.Listener
 	grpc     *grpc.Server
 	served   chan error // receives the result of Serve
@@ -51,10 +53,10 @@ func Start(addr string, g Gateway, log *slog.Logger) (*Service, error) {
 		return nil, fmt.Errorf("listen for Flight SQL clients: %w", err)
 	}
 	s.grpc = grpc.NewServer(
-		grpc.Creds(newTransport(g.TLS())), grpc.MaxRecvMsgSize(messageMax), grpc.StatsHandler(connTracker{}), grpc.WaitForHandlers(true),
-		grpc.UnaryInterceptor(s.interceptUnary), grpc.StreamInterceptor(s.interceptStream),
+		grpc.Creds(newTransport(g.TLS())), grpc.MaxRecvMsgSize(messageMax(debug.SetMemoryLimit(-1))),
+		grpc.StatsHandler(connTracker{}), grpc.WaitForHandlers(true), grpc.StreamInterceptor(s.interceptStream),
 	)
-	flight.RegisterFlightServiceServer(s.grpc, &server{flightsql.NewFlightServer(s), s})
+	s.grpc.RegisterService(s.serviceDesc(), server{flightsql.NewFlightServer(s)})
 	go func() { s.served <- s.grpc.Serve(s.listener) }()
 	return s, nil
 }
@@ -72,12 +74,30 @@ func (s *Service) Close() error {
 }
 
 // server adds Handshake to Arrow's Flight SQL server.
-type server struct {
-	flight.FlightServer
-	s *Service
+type server struct{ flight.FlightServer }
+
+// Handshake implements flight.FlightServer. It sends the headers in which serve has put the client's token.
+func (server) Handshake(stream flight.FlightService_HandshakeServer) error {
+	return stream.SendHeader(nil)
 }
 
-// Handshake implements flight.FlightServer. A client that has sent a user and password receives a token to use instead.
-func (s *server) Handshake(stream flight.FlightService_HandshakeServer) error {
-	return s.s.handshake(stream)
+// DoPut implements flight.FlightServer. Arrow's server panics if the first message has no descriptor.
+func (s server) DoPut(stream flight.FlightService_DoPutServer) error {
+	return s.FlightServer.DoPut(&putStream{FlightService_DoPutServer: stream})
+}
+
+// putStream is a stream whose first message must have a descriptor.
+type putStream struct {
+	flight.FlightService_DoPutServer
+	begun bool
+}
+
+// Recv implements flight.FlightService_DoPutServer.
+func (p *putStream) Recv() (*flight.FlightData, error) {
+	data, err := p.FlightService_DoPutServer.Recv()
+	if err == nil && !p.begun && data.FlightDescriptor == nil {
+		return nil, errors.New("the first message has no descriptor")
+	}
+	p.begun = true
+	return data, err
 }

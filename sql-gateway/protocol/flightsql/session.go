@@ -163,11 +163,13 @@ func (s *session) run(ctx, life context.Context, txn string, execute execution) 
 		stop := context.AfterFunc(r.ctx, func() { s.kill(r) })
 		var done sql.Result
 		err := s.follow(context.WithoutCancel(life)) // the driver would close the connection on cancellation
+		before := s.state.Load()
 		if err == nil {
 			done, err = execute(context.WithoutCancel(life), s.conn)
 		}
 		stop()
 		s.setCurrent(nil)
+		err = s.confine(context.WithoutCancel(life), before, err)
 		err = s.settle(context.WithoutCancel(life), txn == noTransaction, err)
 		var affected int64
 		if err == nil && done != nil {
@@ -245,9 +247,11 @@ func (s *session) Columns(cols []wire.Column, buffer func() wire.RowBuffer) erro
 // Rows implements wire.Results.
 func (s *session) Rows(b column.Batch) error { return s.current.add(b) }
 
-// sessionLock is a mutex that can be awaited with a context and that notifies its holder of contention. mu guards all fields. The
-// channels are replaced on each acquisition. Waiters are not served in order.
+// sessionLock is a mutex that can be awaited with a context and that notifies its holder of contention. mu guards the fields
+// below it. The channels are replaced on each acquisition. Waiters are not served in order.
 type sessionLock struct {
+	waiters atomic.Int32 // the number of running calls of acquire
+
 	mu        sync.Mutex
 	held      bool
 	notified  bool          // contended is closed
@@ -257,6 +261,8 @@ type sessionLock struct {
 
 // acquire waits for the lock. The returned channel is closed when another statement starts to wait for it.
 func (t *sessionLock) acquire(ctx context.Context) (contended <-chan struct{}, err error) {
+	t.waiters.Add(1)
+	defer t.waiters.Add(-1)
 	for {
 		t.mu.Lock()
 		if !t.held {

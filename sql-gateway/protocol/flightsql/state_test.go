@@ -18,6 +18,10 @@ func (c *client) connectionID() string { return c.query("SELECT CONNECTION_ID()"
 // endSession kills a session and waits until it has ended.
 func (c *client) endSession(id string) {
 	c.exec("KILL " + id)
+	c.awaitEnd(id)
+}
+
+func (c *client) awaitEnd(id string) {
 	require.Eventually(c, func() bool {
 		return len(c.query("SELECT id FROM information_schema.processlist WHERE id = "+id)) == 0
 	}, time.Minute, time.Millisecond)

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"database/sql"
 	"errors"
+	"maps"
 
 	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
 	"github.com/go-sql-driver/mysql"
@@ -22,7 +23,7 @@ var (
 	// A new session would autocommit the statements that the client means for its transaction, and its COMMIT would succeed.
 	errSQLTxnLost = status.Error(codes.NotFound,
 		"the session was lost in a transaction or with autocommit off, and its uncommitted changes have been rolled back: "+
-			"close the session or reconnect")
+			"close the session, or connect again")
 
 	errTxnAmbiguous = status.Error(codes.FailedPrecondition,
 		"the request names no open transaction, and this connection has concurrent transactions: "+
@@ -37,6 +38,7 @@ var (
 			"Flight SQL transaction is open: send the id, or use another connection")
 
 	errNoSuchSavepoint = &mysql.MySQLError{Number: 1305}
+	errInterrupted     = &mysql.MySQLError{Number: 1317}
 )
 
 // The service's own statements do not depend on the session's completion_type.
@@ -52,20 +54,24 @@ const noTransaction = "none"
 // transaction, so one without an id commits by itself, as the protocol specifies.
 func adHocTransaction(id []byte) string { return cmp.Or(string(id), noTransaction) }
 
-// transactionOf returns the transaction id of an ingestion or a prepared statement. It refuses an empty id while a transaction is
-// open outside the main session, because the request may be meant for that transaction.
-func (c *client) transactionOf(id []byte) (string, error) {
+// transactionOf returns the transaction of an ingestion or a prepared statement. Without an id, that is the one that is open in the
+// main session now, so that the request fails if it ends first. An empty id is refused while a transaction is open outside the main
+// session, because the request may be meant for that transaction.
+func (c *client) transactionOf(id []byte) (open string, err error) {
 	if len(id) > 0 {
 		return string(id), nil
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, s := range c.txns {
+	for txn, s := range c.txns {
 		if s != c.main {
 			return "", errTxnAmbiguous
 		}
+		if len(c.lost) == 0 { // otherwise the request may be meant for a lost one, which client.session reports
+			open = txn
+		}
 	}
-	return "", nil
+	return open, nil
 }
 
 // BeginTransaction implements flightsql.Server. It turns autocommit off instead of running START TRANSACTION. DDL commits
@@ -102,7 +108,7 @@ func (c *client) freeSession(ctx context.Context, busy func(*session) bool) (*se
 			return s, nil
 		}
 	}
-	s, err := c.addSession(ctx, true)
+	s, err := c.addSession(ctx, c.login, true)
 	if err == nil {
 		s.leader.Store(main)
 	}
@@ -203,7 +209,7 @@ func (c *client) bind(s *session, txn string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.txns[txn] = s
-	clear(c.lost)
+	maps.DeleteFunc(c.lost, func(_ string, reported bool) bool { return reported })
 }
 
 // release detaches a session from its transaction. The caller holds the session's lock.
@@ -223,6 +229,8 @@ func (s *Service) EndTransaction(ctx context.Context, req flightsql.ActionEndTra
 	commit := req.GetAction() == flightsql.EndTransactionCommit
 	if commit {
 		text = commitStatement
+	} else {
+		c.cancelUploads(txn)
 	}
 	err := c.inSession(ctx, txn, func(s *session) error {
 		return s.changeTransaction(ctx, txn, func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
@@ -272,6 +280,9 @@ func (b *atomicBlock) end(ctx context.Context, conn *sql.Conn, err error) error 
 		return noRetry(err)
 	}
 	_, undone := conn.ExecContext(ctx, b.rollback)
+	if errors.Is(undone, errInterrupted) { // a cancelled call kills one statement, whichever is running
+		_, undone = conn.ExecContext(ctx, b.rollback)
+	}
 	if errors.Is(undone, errNoSuchSavepoint) { // a deadlock has rolled back the whole transaction
 		undone = nil
 	}
