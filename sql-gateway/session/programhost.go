@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -283,3 +284,6 @@ func (h *programHost) SetDiagnostics(list []program.Diagnostic) {
 
 // RowCount implements program.Host.
 func (h *programHost) RowCount() int64 { return h.s.rowCount }
+
+// Zone implements program.Host.
+func (h *programHost) Zone() *time.Location { return h.s.location }

@@ -2,6 +2,7 @@ package program
 
 import (
 	"context"
+	"time"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -38,6 +39,8 @@ type Host interface {
 	SetDiagnostics([]Diagnostic)
 	// RowCount returns the value of ROW_COUNT().
 	RowCount() int64
+	// Zone returns the session's time zone.
+	Zone() *time.Location
 }
 
 // Rows is the materialized result of a finished query.

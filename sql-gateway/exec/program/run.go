@@ -1,11 +1,14 @@
 package program
 
 import (
+	"cmp"
 	"context"
 	"strings"
+	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -29,6 +32,7 @@ type interpreter struct {
 	handled *Diagnostic // the condition that activated the running handler
 	cause   error       // the error behind handled; nil for a warning
 	result  Value
+	zone    *time.Location // that of the TIMESTAMP values in locals
 }
 
 // completion describes where control goes after a statement.
@@ -53,6 +57,7 @@ const (
 func (p *Program) Run(ctx context.Context, host Host, f *Frame) (_ Value, err error) {
 	r := &interpreter{Program: p, Frame: f, host: host, locals: make([]Value, len(p.Variables)), cursors: make([]Rows, p.cursors)}
 	copy(r.locals, f.Params)
+	r.zone = host.Zone()
 	defer r.closeCursors()
 	e, err := r.execute(ctx, p.Body)
 	if err != nil {
@@ -104,7 +109,7 @@ func (r *interpreter) execute(ctx context.Context, s Statement) (completion, err
 		}
 		return completion{flow: flowReturn}, nil
 	}
-	if err := r.executeSimple(ctx, s); err != nil {
+	if err := cmp.Or(r.executeSimple(ctx, s), r.followZone()); err != nil {
 		return r.handle(ctx, err)
 	}
 	return r.handleWarnings(ctx)
@@ -233,7 +238,32 @@ func (r *interpreter) loop(ctx context.Context, l *Loop) (completion, error) {
 }
 
 func (r *interpreter) evaluate(ctx context.Context, s *SQL) (Value, error) {
-	return r.host.Evaluate(ctx, s, r.values(s))
+	v, err := r.host.Evaluate(ctx, s, r.values(s))
+	return v, cmp.Or(err, r.followZone())
+}
+
+// followZone keeps the instants of TIMESTAMP variables after the session's time zone has changed.
+func (r *interpreter) followZone() error {
+	from, to := r.zone, r.host.Zone()
+	if from == to {
+		return nil
+	}
+	r.zone = to
+	for i, v := range r.locals {
+		if v.IsNull() || r.Variables[i].Type.Tp != column.TypeTimestamp {
+			continue
+		}
+		utc, err := v.Time().UTC(from, v.ComesAgain())
+		if err != nil {
+			return err
+		}
+		local, again, err := utc.Local(to)
+		if err != nil {
+			return err
+		}
+		r.locals[i].Datum = datum.NewLocalTime(local, again)
+	}
+	return nil
 }
 
 // evaluateCondition reports whether the condition s is true. The compiler has wrapped it in IS TRUE, so it evaluates to 0 or 1.
@@ -268,6 +298,9 @@ func (r *interpreter) read(at Place) Value {
 }
 
 func (r *interpreter) assign(ctx context.Context, at Place, v Value) (err error) {
+	if err := r.followZone(); err != nil { // v may come from a routine that has changed the zone
+		return err
+	}
 	switch at.Kind {
 	case UserVar:
 		r.host.SetUserVar(at.User, v)
