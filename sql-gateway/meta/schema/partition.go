@@ -181,3 +181,16 @@ func (t *Table) partitionTypes() []*tipb.FieldType {
 func (m PartitionMethod) ByColumns() bool {
 	return m == PartitionByRangeColumns || m == PartitionByListColumns || m == PartitionByKey
 }
+
+// PlacementWarning returns the warning for a statement that selects the rows of t by the names of partitions, or "" if MySQL has
+// the same rows in them.
+func (t *Table) PlacementWarning() string {
+	switch {
+	case t.Partitioning == nil:
+	case t.Partitioning.Method == PartitionByKey:
+		return "The KEY partitions of table '" + t.Name + "' hold other rows than in MySQL"
+	case t.PlacesNullElsewhere():
+		return "Rows of table '" + t.Name + "' whose HASH value is NULL are in another partition than in MySQL"
+	}
+	return ""
+}

@@ -153,6 +153,9 @@ func (a *Alteration) truncatePartitions(spec *ast.AlterTableSpec) error {
 	if err != nil {
 		return err
 	}
+	if text := a.old.PlacementWarning(); text != "" && !spec.OnAllPartitions {
+		a.Warnings = append(a.Warnings, Warning{Code: mysql.ErrNotSupportedYet, Message: text})
+	}
 	for at, x := range p.Partitions {
 		if spec.OnAllPartitions || slices.Contains(indexes, at) {
 			fresh := *x

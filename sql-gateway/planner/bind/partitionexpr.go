@@ -77,6 +77,11 @@ func (b *builder) bindPartitions(s *logical.Scan, names []ast.CIStr) (err error)
 	if s.Partitions, err = SelectPartitions(s.Table, names); err != nil || s.Table.Partitioning == nil {
 		return err
 	}
+	if len(names) > 0 {
+		if text := s.Table.PlacementWarning(); text != "" {
+			b.warn(mysql.ErrNotSupportedYet, text)
+		}
+	}
 	f, err := PartitionFunction(s.Table)
 	if f != nil {
 		s.PartitionFunction = f.PartitionFunction
