@@ -259,7 +259,8 @@ func (p *sqlParser) parseRewritten(text, charset, collation string, failure erro
 	p.warnings = nil
 	other, changed, refused := dialect.Rewrite(text, p.mode)
 	if changed {
-		if nodes, _, err := p.Parse(other.SQL, charset, collation); err == nil {
+		if nodes, warnings, err := p.Parse(other.SQL, charset, collation); err == nil {
+			p.warnings = warnings
 			other.Restore(text, nodes)
 			return nodes, nil
 		}
@@ -271,6 +272,7 @@ func (p *sqlParser) parseRewritten(text, charset, collation string, failure erro
 		}
 		text = persist
 	}
-	nodes, _, err := p.Parse(text, charset, collation)
+	nodes, warnings, err := p.Parse(text, charset, collation)
+	p.warnings = warnings
 	return nodes, err
 }

@@ -2,6 +2,7 @@ package ddl
 
 import (
 	"context"
+	"errors"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -37,7 +38,13 @@ func (s *Statement) createView(ctx context.Context, stmt *ast.CreateViewStmt) er
 	if err != nil {
 		return err
 	}
-	return s.Catalog.CreateView(ctx, s.DB, stmt, cols, dialect.ShowQuery(text), s.User.Plain(), dialect.CheckOption(s.Text, s.Mode))
+	err = s.Catalog.CreateView(ctx, s.DB, stmt, cols, dialect.ShowQuery(text), s.User.Plain(), dialect.CheckOption(s.Text, s.Mode))
+	var refused *mysql.SQLError
+	if errors.As(err, &refused) && refused.Code == mysql.ErrTableExists && dialect.IfViewNotExists(s.Text, s.Mode) {
+		s.Warn(schema.NoteOf(err))
+		return nil
+	}
+	return err
 }
 
 // viewColumns are the columns of a view over a query: described as those of a table that is made from it.

@@ -297,6 +297,8 @@ func DefaultOf(c *schema.Column) any {
 	switch {
 	case c.DefaultGenerated != "":
 		return exprText(c.DefaultGenerated)
+	case strings.HasPrefix(c.DefaultExpr, "("):
+		return c.DefaultExpr[1 : len(c.DefaultExpr)-1]
 	case c.DefaultExpr != "":
 		return c.DefaultExpr
 	case c.HasDefault && !c.DefaultNull:

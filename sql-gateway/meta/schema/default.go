@@ -19,19 +19,52 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 )
 
-// setDefault reads a DEFAULT clause into col and checks that the column can hold the value. The parser does not tell DEFAULT 1 from
-// DEFAULT (1).
+// DefaultFunction is a pseudo-function in which package dialect wraps the operand of DEFAULT. The parser accepts only function
+// calls there, and drops the parentheses that make the operand an expression.
+const DefaultFunction = "scree_default"
+
+// unwrapDefault returns the operand of DEFAULT without DefaultFunction and parentheses, and reports whether it has parentheses.
+func unwrapDefault(node ast.ExprNode) (_ ast.ExprNode, enclosed bool) {
+	if fn, ok := node.(*ast.FuncCallExpr); ok && fn.FnName.L == DefaultFunction && len(fn.Args) == 1 {
+		node = fn.Args[0]
+	}
+	for p, ok := node.(*ast.ParenthesesExpr); ok; p, ok = node.(*ast.ParenthesesExpr) {
+		node, enclosed = p.Expr, true
+	}
+	return node, enclosed
+}
+
+// DefaultLiteral returns the operand of DEFAULT without its parentheses if it is a literal, perhaps with a sign, and otherwise nil.
+func DefaultLiteral(node ast.ExprNode) ast.ExprNode {
+	node, _ = unwrapDefault(node)
+	if _, err := literalOf(node); err != nil {
+		return nil
+	}
+	return node
+}
+
+// setDefault reads a DEFAULT clause into col. An operand in parentheses is an expression, whose value is assigned to the column
+// whatever the types are. It is kept as a constant or as CURRENT_TIMESTAMP where that gives the same value.
 func (b *tableBuilder) setDefault(col *Column, expr ast.ExprNode) error {
 	col.dropDefault()
 	col.HasDefault = true
-	expr = unwrapDefault(expr)
+	expr, enclosed := unwrapDefault(expr)
 	if fn, ok := expr.(*ast.FuncCallExpr); ok {
-		return setDefaultCall(col, fn)
+		return setDefaultCall(col, fn, enclosed)
 	}
 	lit, err := literalOf(expr)
-	if err != nil {
+	if err != nil || enclosed && lit.kind == literalNumber && len(col.Type.Elems) > 0 { // the number selects members by position
 		return setDefaultExpr(col, expr)
 	}
+	if err := b.setConstantDefault(col, expr, lit); err == nil || !enclosed {
+		return err
+	}
+	col.Default = ""
+	return setDefaultExpr(col, expr)
+}
+
+// setConstantDefault checks that the column can hold lit, the value of expr, and makes it the default.
+func (b *tableBuilder) setConstantDefault(col *Column, expr ast.ExprNode, lit literal) error {
 	if lit.kind == literalNull {
 		if col.Type.Flag&column.FlagNotNull != 0 {
 			return NewError(mysql.ErrInvalidDefault, col.Name)
@@ -63,16 +96,21 @@ func (b *tableBuilder) setDefault(col *Column, expr ast.ExprNode) error {
 }
 
 // setDefaultCall reads CURRENT_TIMESTAMP, or another call.
-func setDefaultCall(col *Column, fn *ast.FuncCallExpr) error {
-	fsp, ok := nowFsp(fn)
+func setDefaultCall(col *Column, fn *ast.FuncCallExpr, enclosed bool) (err error) {
+	fsp, isNow := nowFsp(fn)
+	fits := isNow && (col.Type.Tp == column.TypeTimestamp || col.Type.Tp == column.TypeDatetime) && fsp == int(col.Type.Decimal)
 	switch {
-	case !ok || col.Type.Tp == column.TypeDate || col.Type.Tp == column.TypeDuration:
-		return setDefaultExpr(col, fn)
-	case col.Type.Tp != column.TypeTimestamp && col.Type.Tp != column.TypeDatetime || fsp != int(col.Type.Decimal):
-		return NewError(mysql.ErrInvalidDefault, col.Name)
+	case fits && enclosed:
+		col.DefaultExpr, err = ExprText(fn)
+		col.DefaultExpr = "(" + col.DefaultExpr + ")"
+	case fits:
+		col.DefaultExpr = nowText(fsp)
+	case !isNow || enclosed || col.Type.Tp == column.TypeDate || col.Type.Tp == column.TypeDuration:
+		err = setDefaultExpr(col, fn)
+	default:
+		err = NewError(mysql.ErrInvalidDefault, col.Name)
 	}
-	col.DefaultExpr = nowText(fsp)
-	return nil
+	return err
 }
 
 // dropDefault leaves a column without a DEFAULT clause.
@@ -129,9 +167,9 @@ func literalOf(expr ast.ExprNode) (literal, error) {
 	case *ast.UnaryOperationExpr:
 		lit, err := literalOf(e.V)
 		switch {
-		case err != nil || lit.kind != literalNumber || e.Op == opcode.Plus:
+		case err != nil || e.Op == opcode.Plus:
 			return lit, err
-		case e.Op == opcode.Minus:
+		case e.Op == opcode.Minus && lit.kind == literalNumber:
 			return literal{literalNumber, "-" + lit.text}, nil
 		}
 	case *ast.ParenthesesExpr:

@@ -23,10 +23,23 @@ func WithoutForeignKeyChecks(ctx context.Context) context.Context {
 // ChecksForeignKeys reports whether foreign_key_checks is on for the statement of ctx.
 func ChecksForeignKeys(ctx context.Context) bool { return ctx.Value(uncheckedKeysKey{}) == nil }
 
+// IndexNameMark is the prefix that package dialect gives the name in FOREIGN KEY name (column), which the parser takes for the name
+// of the constraint.
+const IndexNameMark = "scree_index:"
+
+// ForeignKeyNames returns the names that the definition of a foreign key gives the constraint and its index. Both may be empty.
+func ForeignKeyNames(c *ast.Constraint) (constraint, index string) {
+	if name, marked := strings.CutPrefix(c.Name, IndexNameMark); marked {
+		return "", name
+	}
+	return c.Name, c.Name
+}
+
 // addForeignKey adds a foreign key and validates the child side. If no index supports the key, it creates one and returns it.
 // Snapshot.CheckForeignKey validates the parent side.
 func (b *tableBuilder) addForeignKey(c *ast.Constraint) (*Index, error) {
-	f := &ForeignKey{Name: c.Name, RefDB: DatabaseOf(c.Refer.Table, b.Table.DB), RefTable: c.Refer.Table.Name.O}
+	given, name := ForeignKeyNames(c)
+	f := &ForeignKey{Name: given, RefDB: DatabaseOf(c.Refer.Table, b.Table.DB), RefTable: c.Refer.Table.Name.O}
 	if c.Refer.Match == ast.MatchFull || c.Refer.Match == ast.MatchPartial {
 		b.Warnings = append(b.Warnings, Warnf(mysql.ErrNotSupportedYet,
 			"MATCH is ignored, as in MySQL: a key that contains NULL references no row"))
@@ -49,7 +62,7 @@ func (b *tableBuilder) addForeignKey(c *ast.Constraint) (*Index, error) {
 		return nil, err
 	}
 	if len(c.Refer.IndexPartSpecifications) != len(parts) {
-		return nil, NewError(mysql.ErrWrongFkDef, nameOrNone(c.Name), "Key reference and table reference don't match")
+		return nil, NewError(mysql.ErrWrongFkDef, nameOrNone(name), "Key reference and table reference don't match")
 	}
 	offsets := make([]int, len(parts))
 	for i, part := range parts {
@@ -65,13 +78,12 @@ func (b *tableBuilder) addForeignKey(c *ast.Constraint) (*Index, error) {
 	}
 	b.Table.ForeignKeys = append(b.Table.ForeignKeys, f)
 	if ix := b.Table.KeyIndex(offsets); ix != nil {
-		if ix.Implicit && len(ix.Columns) == len(offsets) && c.Name != "" && !b.Table.hasIndexNamed(c.Name) {
-			ix.Name = c.Name // MySQL replaces the index with a new one of this name
+		if ix.Implicit && len(ix.Columns) == len(offsets) && name != "" && !b.Table.hasIndexNamed(name) {
+			ix.Name = name // MySQL replaces the index with a new one of this name
 		}
 		return nil, nil
 	}
-	name := c.Name
-	if b.Table.Index(name) != nil {
+	if given != "" && b.Table.Index(name) != nil {
 		name = "" // addIndex names it after its first column
 	}
 	ix, err := b.addIndex(name, c.Keys, nil, false)

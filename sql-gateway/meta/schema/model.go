@@ -107,7 +107,7 @@ type Column struct {
 	Offset  int             `json:"offset"`
 	Type    *tipb.FieldType `json:"type"`
 	Comment string          `json:"comment"`
-	// HasDefault: DEFAULT was given. DefaultNull / Default (text) / DefaultExpr ("CURRENT_TIMESTAMP(n)") say which.
+	// HasDefault: DEFAULT was given. DefaultNull / Default (text) / DefaultExpr ("CURRENT_TIMESTAMP(n)" or "(now(n))") say which.
 	HasDefault  bool   `json:"has_default"`
 	DefaultNull bool   `json:"default_null"`
 	Default     string `json:"default"` // see MarshalJSON

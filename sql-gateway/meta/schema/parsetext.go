@@ -163,7 +163,7 @@ func parseElems(ft *tipb.FieldType, text string) (datum.Datum, error) {
 // parseElem finds an element by its name; numbers, which values may be, are no defaults.
 func parseElem(elems []string, text string, c value.Collator) (uint64, error) {
 	n, ok := value.ParseEnum(elems, []byte(text), c)
-	if !ok || c.Compare([]byte(elems[n-1]), value.TrimSpaces([]byte(text))) != 0 {
+	if !ok || n == 0 || c.Compare([]byte(elems[n-1]), value.TrimSpaces([]byte(text))) != 0 {
 		return 0, fmt.Errorf("%q is not an element", text)
 	}
 	return n, nil

@@ -484,18 +484,6 @@ func (a *Alteration) NewChecks() bool {
 	return slices.ContainsFunc(a.Table.Checks, func(c *Check) bool { return !c.Idle && !slices.Contains(a.old.Checks, c) })
 }
 
-// unwrapDefault returns the argument of a call of DefaultFunction, or node itself if it is not such a call.
-func unwrapDefault(node ast.ExprNode) ast.ExprNode {
-	if fn, ok := node.(*ast.FuncCallExpr); ok && fn.FnName.L == DefaultFunction && len(fn.Args) == 1 {
-		return fn.Args[0]
-	}
-	return node
-}
-
-// DefaultFunction is a pseudo-function in which package dialect wraps the expression of DEFAULT (expr). The parser accepts only
-// function calls there.
-const DefaultFunction = "scree_default"
-
 // sameGeneration reports whether two columns are generated and stored in the same way, so that existing rows and index entries
 // remain valid.
 func sameGeneration(old, fresh *Column) bool {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
@@ -20,11 +21,42 @@ func (r *rewriter) definesTable() bool {
 //	DEFAULT (a + 1)  =>  DEFAULT (<schema.DefaultFunction>((a + 1)))
 func (r *rewriter) defaultExpr(i int) {
 	at := i + 1
-	if r.at(at) != "(" && r.at(at+1) != "(" {
+	inQuery := slices.ContainsFunc(r.tokens[:i], func(t syntax.Part) bool { return t.Word == "select" }) // the function DEFAULT
+	if r.at(at) != "(" && r.at(at+1) != "(" || inQuery {
 		return
 	}
 	if end := r.operandEnd(at); end > 0 {
 		r.replace(r.tokens[at].From, r.tokens[end-1].To(), "("+schema.DefaultFunction+"("+r.span(at, end)+"))")
+	}
+}
+
+// foreignKeyName marks the name that follows FOREIGN KEY as that of the index. The parser ignores it after CONSTRAINT name.
+//
+//	FOREIGN KEY k (a)  =>  FOREIGN KEY `<schema.IndexNameMark>k` (a)
+func (r *rewriter) foreignKeyName(i int) {
+	if name, ok := r.identifier(i + 2); ok && r.at(i+1) == "key" && r.at(i+3) == "(" {
+		r.replace(r.tokens[i+2].From, r.tokens[i+2].To(), " "+sqlquote.Identifier(schema.IndexNameMark+name))
+	}
+}
+
+// enclosedQuery inserts AS before a query in parentheses that follows the name in CREATE TABLE. The parser expects columns there.
+//
+//	CREATE TABLE t (SELECT 1) UNION (SELECT 2)  =>  CREATE TABLE t AS (SELECT 1) UNION (SELECT 2)
+func (r *rewriter) enclosedQuery() {
+	name := slices.IndexFunc(r.tokens, func(t syntax.Part) bool { return t.Word == "table" }) + 1
+	if r.at(name) == "if" {
+		name += 3
+	}
+	open := name + 1
+	if r.at(open) == "." {
+		open += 2
+	}
+	first := open
+	for r.at(first) == "(" {
+		first++
+	}
+	if r.at(0) == "create" && first > open && r.startsQuery(first) {
+		r.replace(r.tokens[open].From, r.tokens[open].From, " AS ")
 	}
 }
 
@@ -120,12 +152,31 @@ func (r *rewriter) visibility(i int) {
 			function = schema.VisibleFunction
 		}
 		r.replace(r.tokens[i].From, r.tokens[i].To(), "DEFAULT ("+function+"())")
-	case r.definesKey(first) || r.at(first) == "alter":
+	case !r.isColumnOption(i):
 	case visible:
 		r.replace(r.tokens[i].From, r.tokens[i].To(), " ")
 	default:
 		r.replace(r.tokens[i].From, r.tokens[i].To(), "SECONDARY_ENGINE_ATTRIBUTE '"+schema.InvisibleMark+"'")
 	}
+}
+
+// isColumnOption reports whether token i stands among the options of a column definition, and is not a name.
+func (r *rewriter) isColumnOption(i int) bool {
+	first := r.clauseStart(i)
+	if r.columnType(i) < 0 || r.at(i-1) == "after" || r.tokens[i].Depth > 1 {
+		return false
+	}
+	if r.tokens[i].Depth == 0 {
+		return slices.Contains([]string{"add", "modify", "change"}, r.at(first))
+	}
+	open := first - 1
+	for open > 0 && r.tokens[open].Depth > 0 {
+		open--
+	}
+	if r.at(0) == "alter" {
+		return slices.Contains([]string{"add", "column", "exists"}, r.at(open-1))
+	}
+	return open == slices.IndexFunc(r.tokens, func(t syntax.Part) bool { return t.Word == "(" })
 }
 
 // clauseStart returns the first token of the column definition, key definition or ALTER TABLE clause that contains token i, or -1

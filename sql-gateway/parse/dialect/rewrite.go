@@ -45,6 +45,7 @@ func Rewrite(text string, mode mysql.SQLMode) (_ Text, changed bool, err error) 
 		"as": r.rowAlias, "check": r.checkOption, "at": r.atTimeZone, "(": r.columnList, "row": r.rowFormat,
 	})
 	r.applyRules(map[string]func(i int){"true": r.booleanItem, "false": r.booleanItem, "with": r.nestedWith})
+	r.applyRules(map[string]func(i int){"select": r.dual, "tables": r.pluralTables, "view": r.conditionalView})
 	r.applyRules(standardRules(r))
 	r.applyRules(map[string]func(i int){"cast": r.castTarget, "convert": r.castTarget})
 	for i := len(r.tokens) - 1; i >= 0; i-- { // backwards, so that nested occurrences come first
@@ -64,7 +65,9 @@ func Rewrite(text string, mode mysql.SQLMode) (_ Text, changed bool, err error) 
 		r.applyRules(map[string]func(i int){"default": r.defaultExpr, "visible": r.visibility, "invisible": r.visibility})
 		r.applyRules(map[string]func(i int){
 			"ascii": r.charsetShorthand, "unicode": r.charsetShorthand, "default": r.temporalDefault, "unique": r.conditionalUnique,
+			"foreign": r.foreignKeyName,
 		})
+		r.enclosedQuery()
 	}
 	if r.definesPolicy() {
 		r.noFollowers()
@@ -101,13 +104,21 @@ func (r *rewriter) applyRules(rules map[string]func(i int), clauses ...string) {
 //   - A backslash in a double-quoted identifier under ANSI_QUOTES, which it reads as an escape.
 //   - TRUE or FALSE in a BY list, which it reads as a position.
 //   - WITH ... (WITH ...), where it drops the inner clause.
+//   - DEFAULT (expression) in a table definition, where it drops the parentheses.
+//   - FOREIGN KEY name, which it reads as the name of the constraint.
 func Misread(text string, mode mysql.SQLMode) bool {
 	s := syntax.New(text, mode)
 	var previous syntax.Token
 	introduced := false                 // the previous token is a string that follows an introducer
 	afterBy, afterQuery := false, false // afterQuery: the last tokens were ") ("
+	defines := false                    // there was the word TABLE
+	afterForeignKey := false
 	for t := s.Next(); t.Kind != syntax.End; t = s.Next() {
 		switch {
+		case t.Is("table"):
+			defines = true
+		case defines && (t.Is("(") && previous.Is("default") || afterForeignKey && !t.Is("(")):
+			return true
 		case t.Is("with") && afterQuery:
 			return true
 		case t.Is("by"):
@@ -118,6 +129,7 @@ func Misread(text string, mode mysql.SQLMode) bool {
 			return true
 		}
 		introduced, afterQuery = isIntroducer(previous, t), t.Is("(") && previous.Is(")")
+		afterForeignKey = t.Is("key") && previous.Is("foreign")
 		previous = t
 	}
 	return false
@@ -165,6 +177,11 @@ func (r *rewriter) identifier(i int) (string, bool) {
 		return "", false
 	}
 	return r.tokens[i].Identifier()
+}
+
+// startsQuery reports whether token i is the first word of a query.
+func (r *rewriter) startsQuery(i int) bool {
+	return slices.Contains([]string{"select", "with", "values", "table"}, r.at(i))
 }
 
 // span returns the text of tokens [i, end) with the edits applied.
@@ -256,7 +273,7 @@ func (r *rewriter) interval(i int) {
 	if end < 0 {
 		return
 	}
-	if isQuery := slices.Contains([]string{"select", "with", "values", "table"}, r.at(i+2)); isQuery {
+	if r.startsQuery(i + 2) {
 		r.replace(r.tokens[i+1].From, r.tokens[end].To(), "scree_value("+r.span(i+1, end+1)+")")
 		return
 	}

@@ -99,8 +99,11 @@ var statementForms = []statementForm{
 	{"drop trigger", false, parseDropRoutine},
 	{"drop event", false, parseDropRoutine},
 	{"check table", false, parseTableMaintenance},
+	{"check tables", false, parseTableMaintenance},
 	{"checksum table", false, parseTableMaintenance},
+	{"checksum tables", false, parseTableMaintenance},
 	{"repair table", false, parseTableMaintenance},
+	{"repair tables", false, parseTableMaintenance},
 	{"repair local table", false, parseTableMaintenance},
 	{"restore database", false, parseRestoreAs},
 	{"restore schema", false, parseRestoreAs},
@@ -195,12 +198,20 @@ func parseDescribePattern(s *source, parse Parser) (ast.StmtNode, error) {
 		" LIKE " + s.text[s.tokens[last].From:s.tokens[last].To()])
 }
 
+// pluralTables rewrites TABLES to TABLE in the statements for which the parser lacks that synonym.
+func (r *rewriter) pluralTables(i int) {
+	follows := i == 1 || i == 2 && (r.at(1) == "local" || r.at(1) == "no_write_to_binlog")
+	if follows && slices.Contains([]string{"rename", "analyze", "optimize"}, r.at(0)) {
+		r.replace(r.tokens[i].From, r.tokens[i].To(), "TABLE")
+	}
+}
+
 // tableOptions are the keywords that may follow the table names in a table maintenance statement.
 var tableOptions = []string{"for", "upgrade", "quick", "fast", "medium", "extended", "changed", "use_frm"}
 
 // parseTableMaintenance parses CHECK, CHECKSUM or REPAIR TABLE. It parses the table names as those of an OPTIMIZE TABLE.
 func parseTableMaintenance(s *source, parse Parser) (ast.StmtNode, error) {
-	table := slices.IndexFunc(s.tokens, func(tok syntax.Part) bool { return tok.Word == "table" })
+	table := slices.IndexFunc(s.tokens, func(tok syntax.Part) bool { return tok.Word == "table" || tok.Word == "tables" })
 	end := len(s.tokens)
 	stmt := &TableStmt{Op: s.tokens[0].Word}
 	// A word that comes first, or after a comma or a dot, is a table name even if it is spelled like an option.

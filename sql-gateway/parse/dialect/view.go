@@ -47,3 +47,21 @@ func CheckOption(text string, mode mysql.SQLMode) string {
 	}
 	return "CASCADED"
 }
+
+// conditionalView removes the condition from CREATE VIEW IF NOT EXISTS, see IfViewNotExists. It cannot be combined with OR REPLACE.
+func (r *rewriter) conditionalView(i int) {
+	if r.isConditionalView(i) {
+		r.replace(r.tokens[i+1].From, r.tokens[i+3].To(), "")
+	}
+}
+
+func (r *rewriter) isConditionalView(i int) bool {
+	return r.at(0) == "create" && r.at(1) != "or" && r.at(i) == "view" &&
+		r.at(i+1) == "if" && r.at(i+2) == "not" && r.at(i+3) == "exists"
+}
+
+// IfViewNotExists reports whether a CREATE VIEW text has IF NOT EXISTS, for which the AST has no field.
+func IfViewNotExists(text string, mode mysql.SQLMode) bool {
+	r := &rewriter{text: text, tokens: syntax.Parts(text, mode)}
+	return r.isConditionalView(slices.IndexFunc(r.tokens, func(t syntax.Part) bool { return t.Word == "if" }) - 1)
+}

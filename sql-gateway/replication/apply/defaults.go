@@ -50,6 +50,24 @@ func plainNotation(c *schema.Column) string {
 	return ""
 }
 
+// dropParentheses removes the parentheses from defaults that are literals, so that these are examined like others. They stay
+// around a number that MySQL takes for the positions of members.
+func dropParentheses(columns []*ast.ColumnDef, st *replica.Statement) {
+	for _, c := range columns {
+		for _, o := range c.Options {
+			if o.Tp != ast.ColumnOptionDefaultValue && c.Tp != nil { // ALTER COLUMN ... SET DEFAULT has no type
+				continue
+			}
+			literal := schema.DefaultLiteral(o.Expr)
+			v, isValue := literal.(*driver.ValueExpr)
+			isText := isValue && v.Kind() == driver.KindString
+			if literal != nil && (isText || st.Source.MariaDB || c.Tp == nil || len(c.Tp.GetElems()) == 0) {
+				o.Expr = literal
+			}
+		}
+	}
+}
+
 // defaultLiteral returns the literal that is the default of a column, or nil.
 func defaultLiteral(c *ast.ColumnDef) (v *driver.ValueExpr, negative bool, option *ast.ColumnOption) {
 	for _, o := range c.Options {
@@ -120,14 +138,7 @@ func adjustDefault(c *ast.ColumnDef, set string) error {
 // dropEmptyIntroducer removes the introducer from a default that is an empty string. It has no bytes to interpret.
 func dropEmptyIntroducer(c *ast.ColumnDef) {
 	for _, o := range c.Options {
-		e := o.Expr
-		if fn, ok := e.(*ast.FuncCallExpr); ok && fn.FnName.L == schema.DefaultFunction && len(fn.Args) == 1 {
-			e = fn.Args[0]
-		}
-		if inner, ok := e.(*ast.ParenthesesExpr); ok {
-			e = inner.Expr
-		}
-		v, ok := e.(*driver.ValueExpr)
+		v, ok := o.Expr.(*driver.ValueExpr)
 		if ok && o.Tp == ast.ColumnOptionDefaultValue && v.Kind() == driver.KindString && v.GetString() == "" {
 			o.Expr = ast.NewValueExpr("", "", "")
 		}

@@ -64,6 +64,7 @@ func (a *Applier) adjustCreate(n *ast.CreateTableStmt, st *replica.Statement) {
 	if st.DefaultEngine != "" && n.ReferTable == nil && engineOf(n.Options, "") == "" {
 		n.Options = append(n.Options, &ast.TableOption{Tp: ast.TableOptionEngine, StrValue: st.DefaultEngine})
 	}
+	dropParentheses(n.Cols, st)
 	convertMariaDBJSON(n.Cols, st)
 	if st.ImplicitTimestamps {
 		if first := slices.IndexFunc(n.Cols, isTimestamp); first >= 0 {
@@ -75,6 +76,7 @@ func (a *Applier) adjustCreate(n *ast.CreateTableStmt, st *replica.Statement) {
 	dropBlobDefaults(n.Cols, st)
 	n.Constraints = append(columnReferences(n.Cols, st), n.Constraints...)
 	for _, c := range n.Constraints {
+		nameForeignKey(c, st)
 		a.completeReference(c, n.Table, st)
 		a.restrictSetDefault(c, n.Table, st)
 	}
@@ -82,6 +84,13 @@ func (a *Applier) adjustCreate(n *ast.CreateTableStmt, st *replica.Statement) {
 }
 
 func (a *Applier) adjustAlter(n *ast.AlterTableStmt, t *schema.Table, st *replica.Statement) {
+	for _, spec := range n.Specs {
+		dropParentheses(spec.NewColumns, st)
+		nameForeignKey(spec.Constraint, st)
+		for _, c := range spec.NewConstraints {
+			nameForeignKey(c, st)
+		}
+	}
 	a.applyKeyConditions(n, t, st)
 	n.Specs = slices.DeleteFunc(n.Specs, func(spec *ast.AlterTableSpec) bool { return !applyCondition(spec, t) })
 	var columns []*ast.ColumnDef

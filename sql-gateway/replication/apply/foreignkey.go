@@ -10,7 +10,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/types"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
@@ -102,7 +101,7 @@ func alterForeignKeys(n *ast.AlterTableStmt, t *schema.Table, st *replica.Statem
 		switch c := spec.Constraint; {
 		case spec.Tp == ast.AlterTableDropForeignKey && t.ForeignKey(spec.Name) == nil && (ignored || st.DropsIfExists):
 		case spec.Tp == ast.AlterTableDropCheck && st.DropsIfExists && !hasConstraint(t, c.Name):
-		case spec.Tp == ast.AlterTableAddConstraint && c.Tp == ast.ConstraintForeignKey && (ignored || namesIndex(c, st)):
+		case spec.Tp == ast.AlterTableAddConstraint && c.Tp == ast.ConstraintForeignKey && ignored:
 			var offsets []int
 			for _, part := range c.Keys {
 				if col := t.Column(part.Column.Name.O); col != nil {
@@ -111,9 +110,6 @@ func alterForeignKeys(n *ast.AlterTableStmt, t *schema.Table, st *replica.Statem
 			}
 			if len(offsets) < len(c.Keys) || t.KeyIndex(offsets) == nil {
 				specs = append(specs, &ast.AlterTableSpec{Tp: ast.AlterTableAddConstraint, Constraint: indexFor(c)})
-			}
-			if c.Name = ""; !ignored {
-				specs = append(specs, spec)
 			}
 		default:
 			specs = append(specs, spec)
@@ -127,36 +123,29 @@ func hasConstraint(t *schema.Table, name string) bool {
 		slices.ContainsFunc(t.Checks, func(c *schema.Check) bool { return strings.EqualFold(c.Name, name) })
 }
 
-// namesIndex reports whether the name of a foreign key is only that of its index, as in MySQL's FOREIGN KEY name (column) without a
-// CONSTRAINT name. The parser does not distinguish the two.
-func namesIndex(c *ast.Constraint, st *replica.Statement) bool {
-	if c.Name == "" || st.Source.MariaDB || st.Source.Scree || !st.Source.AtLeast(8, 0) {
-		return false
+// nameForeignKey makes the name in FOREIGN KEY name (column) that of the constraint, as it is in sources other than MySQL 8 and
+// later. Scree logs the names of constraints, unless it is a release that has taken them from there.
+func nameForeignKey(c *ast.Constraint, st *replica.Statement) {
+	if c != nil && c.Tp == ast.ConstraintForeignKey && (st.Source.MariaDB || st.Source.Scree || !st.Source.AtLeast(8, 0)) {
+		_, c.Name = schema.ForeignKeyNames(c)
 	}
-	parts := syntax.Parts(st.Text, mysql.SQLMode(st.SQLMode))
-	for i := 1; i < len(parts); i++ {
-		if name, _ := parts[i].Identifier(); parts[i-1].Word == "constraint" && strings.EqualFold(name, c.Name) {
-			return false
-		}
-	}
-	return true
 }
 
 func indexFor(f *ast.Constraint) *ast.Constraint {
-	return &ast.Constraint{Tp: ast.ConstraintIndex, Name: f.Name, Keys: f.Keys}
+	_, name := schema.ForeignKeyNames(f)
+	return &ast.Constraint{Tp: ast.ConstraintIndex, Name: name, Keys: f.Keys}
 }
 
-// createForeignKeys adds the indexes of a new table's foreign keys where the keys are ignored, or where the indexes have their own
-// names.
+// createForeignKeys replaces the foreign keys of a new table by their indexes if its engine ignores them.
 func createForeignKeys(n *ast.CreateTableStmt, st *replica.Statement) {
-	ignored := !st.Source.Scree && lacksForeignKeys(engineOf(n.Options, ""))
+	if st.Source.Scree || !lacksForeignKeys(engineOf(n.Options, "")) {
+		return
+	}
 	var kept, foreign []*ast.Constraint
 	for _, c := range n.Constraints {
-		isForeign := c.Tp == ast.ConstraintForeignKey
-		if isForeign && (ignored || namesIndex(c, st)) {
+		if c.Tp == ast.ConstraintForeignKey {
 			foreign = append(foreign, c)
-		}
-		if !isForeign || !ignored {
+		} else {
 			kept = append(kept, c)
 		}
 	}
@@ -165,15 +154,13 @@ func createForeignKeys(n *ast.CreateTableStmt, st *replica.Statement) {
 	}
 	for _, f := range foreign {
 		indexed := slices.ContainsFunc(kept, func(c *ast.Constraint) bool {
-			return c.Tp != ast.ConstraintForeignKey && len(c.Keys) >= len(f.Keys) &&
-				slices.EqualFunc(c.Keys[:len(f.Keys)], f.Keys, sameColumn)
+			return len(c.Keys) >= len(f.Keys) && slices.EqualFunc(c.Keys[:len(f.Keys)], f.Keys, sameColumn)
 		}) || len(f.Keys) == 1 && slices.ContainsFunc(n.Cols, func(c *ast.ColumnDef) bool {
 			return c.Name.Name.L == f.Keys[0].Column.Name.L && hasOption(c, ast.ColumnOptionPrimaryKey, ast.ColumnOptionUniqKey)
 		})
 		if !indexed {
 			kept = append(kept, indexFor(f))
 		}
-		f.Name = ""
 	}
 	n.Constraints = kept
 }
