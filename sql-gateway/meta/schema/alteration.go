@@ -17,31 +17,47 @@ type Alteration struct {
 	Rename  *ast.TableName
 	partitionChanges
 	specs []*ast.AlterTableSpec
+
+	applied     map[*ast.AlterTableSpec]bool
+	columnKeys  []columnKey
+	definitions map[int64]*ast.ColumnDef // of the columns that the statement adds or redefines, by ID
+	moves       []columnMove
+	renamed     map[*string]bool // the names of the indexes that the statement has renamed
+	orphans     []*Index         // indexes all of whose columns the statement has replaced
 }
 
-// Alter applies the clauses of an ALTER TABLE to a draft of old.
+// Alter derives a draft from old and the clauses of an ALTER TABLE. As in MySQL, the clauses take effect together. Those that drop
+// or change something name it as old does. AFTER and all new definitions use the new names. Only the result has to be valid.
+//
+// A name that old lacks, or that an earlier clause has dropped or renamed, refers to whatever the earlier clauses have given it to.
+// MySQL rejects such statements, as in ADD c, MODIFY c. MariaDB accepts some of them, and earlier releases all.
 func Alter(ctx context.Context, old *Table, specs []*ast.AlterTableSpec, typeOf TypeExpr) (*Alteration, error) {
-	a := &Alteration{tableBuilder: tableBuilder{Table: old.Clone(), old: old, typeOf: typeOf, session: sessionOf(ctx)}, specs: specs}
+	a := &Alteration{
+		tableBuilder: tableBuilder{Table: old.Clone(), old: old, typeOf: typeOf, session: sessionOf(ctx)}, specs: specs,
+		applied: make(map[*ast.AlterTableSpec]bool), definitions: make(map[int64]*ast.ColumnDef), renamed: make(map[*string]bool),
+	}
 	a.restoreKeys()
-	if err := a.setDefaultCharset(); err != nil {
-		return nil, err
-	}
-	for _, spec := range inExecutionOrder(specs) {
-		if err := a.apply(spec); err != nil {
-			return nil, err
-		}
-	}
-	if err := a.fillOrigDefaults(); err != nil {
-		return nil, err
-	}
 	followsRenames := ctx.Value(followsRenamesKey{}) != nil
-	if followsRenames {
-		if err := a.followRenames(); err != nil {
+	for _, step := range []func() error{
+		a.setDefaultCharset,
+		a.clausesOf(dropKeys),
+		a.clausesOf(alterKeys),
+		a.clausesOf(dropColumns),
+		a.clausesOf(defineColumns),
+		a.arrangeColumns,
+		a.inheritKeys,
+		func() error { return a.inheritExprs(followsRenames) },
+		a.addColumnKeys,
+		a.clausesOf(alterNewKeys),
+		a.clausesOf(alterWhole),
+		a.clausesOf(addKeys),
+		a.checkIndexNames,
+		a.fillOrigDefaults,
+		func() error { return a.checkPartitionColumnChanges(old, followsRenames) },
+	} {
+		if err := step(); err != nil {
 			return nil, err
 		}
-	}
-	if err := a.checkPartitionColumnChanges(old, followsRenames); err != nil {
-		return nil, err
 	}
 	if a.Table.isPartitionedByYear() && !old.isPartitionedByYear() {
 		if err := a.Table.checkYearBounds(a.Table.Partitioning.Partitions); err != nil {
@@ -51,28 +67,57 @@ func Alter(ctx context.Context, old *Table, specs []*ast.AlterTableSpec, typeOf 
 	return a, a.finish()
 }
 
-// inExecutionOrder sorts the clauses into the order in which they take effect. Drops come first, so that they refer to existing
-// objects and free their names for reuse. CONVERT TO follows all column definitions, which it overrides. New constraints come last,
-// so that they see the table's final columns.
-func inExecutionOrder(specs []*ast.AlterTableSpec) []*ast.AlterTableSpec {
-	rank := func(s *ast.AlterTableSpec) int {
-		switch s.Tp {
-		case ast.AlterTableDropForeignKey, ast.AlterTableDropPrimaryKey, ast.AlterTableDropIndex:
-			return 0
-		case ast.AlterTableDropColumn:
-			return 1
-		case ast.AlterTablePartition:
-			return 3
-		case ast.AlterTableAddConstraint:
-			return 4
-		default:
-			if ConvertsCharset(s) {
-				return 3
+// phase is a group of clauses that Alter applies together, in the order of the statement. Until inheritKeys, the key parts of the
+// draft have the column offsets of the old table.
+type phase int
+
+const (
+	dropKeys      phase = iota // indexes and constraints
+	alterKeys                  // indexes and constraints that exist by then
+	dropColumns                // before other columns take their names
+	defineColumns              // ADD, CHANGE, MODIFY, RENAME and ALTER COLUMN
+	alterNewKeys               // those that column definitions have added
+	alterWhole                 // options, CONVERT TO and partitions, which need the final columns
+	addKeys
+)
+
+// clausesOf returns the step that applies the clauses of a phase.
+func (a *Alteration) clausesOf(p phase) func() error {
+	return func() error {
+		for _, spec := range a.specs {
+			if a.applied[spec] || !a.isDue(spec, p) {
+				continue
 			}
-			return 2
+			a.applied[spec] = true
+			if err := a.apply(spec); err != nil {
+				return err
+			}
 		}
+		return nil
 	}
-	return slices.SortedStableFunc(slices.Values(specs), func(x, y *ast.AlterTableSpec) int { return rank(x) - rank(y) })
+}
+
+// isDue reports whether a clause can be applied in a phase.
+func (a *Alteration) isDue(s *ast.AlterTableSpec, p phase) bool {
+	switch s.Tp {
+	case ast.AlterTableDropForeignKey, ast.AlterTableDropPrimaryKey, ast.AlterTableDropIndex, ast.AlterTableDropCheck:
+		return p == dropKeys
+	case ast.AlterTableRenameIndex:
+		return p == alterKeys && a.Table.hasIndexNamed(s.FromKey.O) || p == alterNewKeys
+	case ast.AlterTableIndexInvisible:
+		return p == alterKeys && a.Table.hasIndexNamed(s.IndexName.O) || p == alterNewKeys
+	case ast.AlterTableAlterCheck:
+		return p == alterKeys && a.Table.checkIndex(s.Constraint.Name) >= 0 || p == alterNewKeys
+	case ast.AlterTableDropColumn:
+		return p == dropColumns
+	case ast.AlterTableAddColumns, ast.AlterTableModifyColumn, ast.AlterTableChangeColumn, ast.AlterTableRenameColumn,
+		ast.AlterTableAlterColumn:
+		return p == defineColumns
+	case ast.AlterTableAddConstraint:
+		return p == addKeys
+	default:
+		return p == alterWhole
+	}
 }
 
 // Renames reports whether the statement changes the table's name or database. db is the session's current database.

@@ -1,8 +1,8 @@
 package schema
 
 import (
-	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -13,41 +13,70 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 )
 
+// columnNamed returns the column that a clause refers to, or nil. While the clauses are applied, several columns may have one name.
+// The one that had it before the statement is meant.
+func (a *Alteration) columnNamed(name string) *Column {
+	if was := a.old.Column(name); was != nil {
+		if col := a.Table.columnWithID(was.ID); col != nil && strings.EqualFold(col.Name, name) {
+			return col
+		}
+	}
+	return a.Table.Column(name)
+}
+
 func (a *Alteration) addColumns(spec *ast.AlterTableSpec) error {
 	for _, def := range spec.NewColumns {
 		if spec.IfNotExists && a.Table.Column(def.Name.Name.L) != nil {
 			a.Warnings = append(a.Warnings, NoteOf(NewError(mysql.ErrDupFieldName, def.Name.Name.O)))
 			continue
 		}
-		at, err := a.position(spec.Position, len(a.Table.Named()))
+		col, err := a.addColumn(def)
 		if err != nil {
 			return err
 		}
-		if err := a.addColumn(def, at); err != nil {
-			return err
-		}
+		a.recordDefinition(col, def, spec.Position)
 	}
-	for _, c := range append(columnConstraints(spec.NewColumns), spec.NewConstraints...) {
-		if err := a.addKey(c); err != nil {
-			return err
-		}
+	for _, c := range spec.NewConstraints {
+		a.columnKeys = append(a.columnKeys, columnKey{Constraint: c})
 	}
 	return nil
 }
 
-// position returns the column offset that FIRST or AFTER specifies, or fallback if there is no such clause.
-func (a *Alteration) position(p *ast.ColumnPosition, fallback int) (int, error) {
+// columnKey is an index or constraint within a column clause. col is nil unless it is an option of that column.
+type columnKey struct {
+	*ast.Constraint
+	col *Column
+}
+
+// recordDefinition keeps the parts of a column clause that take effect once the columns are final.
+func (a *Alteration) recordDefinition(col *Column, def *ast.ColumnDef, p *ast.ColumnPosition) {
+	a.definitions[col.ID] = def
+	for _, c := range columnConstraints([]*ast.ColumnDef{def}) {
+		a.columnKeys = append(a.columnKeys, columnKey{c, col})
+	}
 	if p == nil || p.Tp == ast.ColumnPositionNone {
-		return fallback, nil
+		return
 	}
-	if p.Tp == ast.ColumnPositionFirst {
-		return 0, nil
+	m := columnMove{col: col, maxID: a.Table.MaxColumnID}
+	if p.Tp == ast.ColumnPositionAfter {
+		m.after = p.RelativeColumn.Name.O
+		m.earlier = a.columnNamed(m.after)
 	}
-	after := a.Table.Column(p.RelativeColumn.Name.L)
-	if after == nil {
-		return 0, NewError(mysql.ErrBadField, p.RelativeColumn.Name.O, a.Table.Name)
+	a.moves = append(a.moves, m)
+}
+
+// addColumnKeys adds the indexes and constraints that are part of column clauses.
+func (a *Alteration) addColumnKeys() error {
+	for _, k := range a.columnKeys {
+		if k.col != nil && k.Tp != ast.ConstraintCheck && k.Keys[0].Column.Name.O != k.col.Name { // a later clause has renamed it
+			k.Name = a.freeIndexName(k.Keys[0].Column.Name.O)
+			k.Keys[0].Column = &ast.ColumnName{Name: ast.NewCIStr(k.col.Name)}
+		}
+		if err := a.addKey(k.Constraint); err != nil {
+			return err
+		}
 	}
-	return after.Offset + 1, nil
+	return nil
 }
 
 // fillOrigDefaults gives existing rows the values of the new columns. Later clauses may have changed their defaults.
@@ -121,7 +150,7 @@ func zeroValue(tp int32, col *Column) (datum.Datum, error) {
 func (a *Alteration) dropColumn(spec *ast.AlterTableSpec) error {
 	name := spec.OldColumnName.Name.O
 	col := a.Table.Column(name)
-	if col == nil {
+	if col == nil || col.Hidden {
 		missing := NewError(mysql.ErrCantDropFieldOrKey, name)
 		if spec.IfExists {
 			a.Warnings = append(a.Warnings, NoteOf(missing))
@@ -129,58 +158,14 @@ func (a *Alteration) dropColumn(spec *ast.AlterTableSpec) error {
 		}
 		return missing
 	}
-	if len(a.Table.Columns) == 1 {
-		return NewError(mysql.ErrCantRemoveAllFields)
-	}
-	if err := errors.Join(a.checkNotTTLColumn(col), a.dropChecksOf(name)); err != nil {
-		return err
-	}
-	at := col.Offset
-	for _, ix := range slices.Clone(a.Table.Indexes) {
-		if !slices.ContainsFunc(ix.Columns, func(p IndexColumn) bool { return p.Offset == at }) {
-			continue
-		}
-		if err := a.dropFromIndex(ix, at); err != nil {
-			return err
-		}
-	}
-	if err := errors.Join(a.dropFromFulltext(at), a.adjustArrays(at, true)); err != nil {
-		return err
-	}
-	a.Table.Columns = slices.Delete(a.Table.Columns, at, at+1)
-	a.renumber(func(offset int) int {
-		if offset > at {
-			return offset - 1
-		}
-		return offset
-	})
-	return nil
-}
-
-// renumber updates all column offsets in the table after the columns were reordered. to maps an old offset to the new one.
-func (a *Alteration) renumber(to func(int) int) {
-	for i, c := range a.Table.Columns {
-		c.Offset = i
-	}
-	for _, ix := range a.Table.Keys() {
-		for i := range ix.Columns {
-			ix.Columns[i].Offset = to(ix.Columns[i].Offset)
-		}
-	}
-	for _, ix := range a.Table.Fulltext {
-		for i := range ix.Columns {
-			ix.Columns[i] = to(ix.Columns[i])
-		}
-	}
-	if a.Table.IntHandle >= 0 {
-		a.Table.IntHandle = to(a.Table.IntHandle)
-	}
+	a.Table.Columns = slices.DeleteFunc(a.Table.Columns, func(c *Column) bool { return c == col })
+	return a.dropChecksOf(name)
 }
 
 // modify applies MODIFY COLUMN or CHANGE COLUMN to the draft. Rewrites decides later whether the rows must be rewritten.
 func (a *Alteration) modify(old string, spec *ast.AlterTableSpec) error {
 	def := spec.NewColumns[0]
-	col := a.Table.Column(old)
+	col := a.columnNamed(old)
 	if col == nil {
 		return NewError(mysql.ErrBadField, old, a.Table.Name)
 	}
@@ -188,61 +173,58 @@ func (a *Alteration) modify(old string, spec *ast.AlterTableSpec) error {
 	if err != nil {
 		return err
 	}
-	if other := a.Table.Column(fresh.Name); other != nil && other != col {
-		return NewError(mysql.ErrDupFieldName, fresh.Name)
-	}
-	if slices.ContainsFunc(a.Table.Indexes, func(ix *Index) bool { return ix.Primary && ix.Has(col.Offset) }) {
-		if slices.ContainsFunc(def.Options, func(o *ast.ColumnOption) bool { return o.Tp == ast.ColumnOptionNull }) {
-			return NewError(mysql.ErrPrimaryCantHaveNull)
-		}
-		fresh.Type.Flag |= column.FlagNotNull
-		fresh.dropNullDefault()
-	}
-	fresh.ID, fresh.Offset, fresh.OrigDefault = col.ID, col.Offset, col.OrigDefault
-	a.Table.Columns[col.Offset] = fresh
-	if err := a.adjustKeys(fresh); err != nil {
-		return err
-	}
-	if err := a.move(fresh, spec.Position); err != nil {
-		return err
-	}
-	for _, c := range columnConstraints(spec.NewColumns) {
-		if err := a.addKey(c); err != nil {
-			return err
-		}
-	}
+	fresh.ID, fresh.OrigDefault = col.ID, col.OrigDefault
+	*col = *fresh
+	a.recordDefinition(col, def, spec.Position)
 	return nil
 }
 
-// move repositions a column as FIRST or AFTER specifies. Stored rows identify columns by ID, so only the definition changes.
-func (a *Alteration) move(col *Column, p *ast.ColumnPosition) error {
-	to, err := a.position(p, col.Offset)
-	if err != nil || to == col.Offset {
+// columnMove is a FIRST or AFTER clause. It is resolved once all columns have their new names.
+type columnMove struct {
+	col   *Column
+	after string // empty for FIRST
+	// earlier is the column that had the name after at the clause, or nil. It is meant if no column has that name in the end.
+	earlier *Column
+	// maxID is the ID of the last column that was added up to the clause. AFTER cannot name a later one.
+	maxID int64
+}
+
+// arrangeColumns validates the final list of columns and puts it in order. Stored rows identify columns by ID, so a move changes
+// only the definition.
+func (a *Alteration) arrangeColumns() error {
+	t := a.Table
+	if len(t.Named()) == 0 {
+		return NewError(mysql.ErrCantRemoveAllFields)
+	}
+	if err := t.checkColumnNames(); err != nil {
 		return err
 	}
-	before := slices.Clone(a.Table.Columns)
-	if to > col.Offset {
-		to--
+	for _, m := range a.moves {
+		after := t.Column(m.after)
+		if after == nil || after.ID > m.maxID {
+			after = m.earlier
+		}
+		if m.after != "" && (after == nil || after.Hidden || after == m.col && a.old.columnWithID(after.ID) == nil) {
+			return NewError(mysql.ErrBadField, m.after, t.Name)
+		}
+		if after != m.col {
+			t.Columns = slices.DeleteFunc(t.Columns, func(c *Column) bool { return c == m.col })
+			t.Columns = slices.Insert(t.Columns, slices.Index(t.Columns, after)+1, m.col)
+		}
 	}
-	a.Table.Columns = slices.Insert(slices.Delete(a.Table.Columns, col.Offset, col.Offset+1), to, col)
-	newOffset := make(map[*Column]int, len(before))
-	for i, c := range a.Table.Columns {
-		newOffset[c] = i
+	for i, c := range t.Columns {
+		c.Offset = i
 	}
-	a.renumber(func(offset int) int { return newOffset[before[offset]] })
 	return nil
 }
 
 func (a *Alteration) renameColumn(from, to string) error {
-	col := a.Table.Column(from)
+	col := a.columnNamed(from)
 	if col == nil {
 		return NewError(mysql.ErrBadField, from, a.Table.Name)
 	}
 	if err := CheckNameOr(to, mysql.ErrWrongColumnName); err != nil {
 		return err
-	}
-	if other := a.Table.Column(to); other != nil && other != col {
-		return NewError(mysql.ErrDupFieldName, to)
 	}
 	col.Name = to
 	return nil
@@ -259,7 +241,7 @@ const (
 
 // alterInPlace implements ALTER COLUMN ... SET DEFAULT, DROP DEFAULT, SET VISIBLE and SET INVISIBLE.
 func (a *Alteration) alterInPlace(def *ast.ColumnDef) error {
-	col := a.Table.Column(def.Name.Name.L)
+	col := a.columnNamed(def.Name.Name.L)
 	if col == nil {
 		return NewError(mysql.ErrBadField, def.Name.Name.O, a.Table.Name)
 	}
@@ -271,6 +253,9 @@ func (a *Alteration) alterInPlace(def *ast.ColumnDef) error {
 	if fn, ok := value.(*ast.FuncCallExpr); ok && (fn.FnName.L == VisibleFunction || fn.FnName.L == InvisibleFunction) {
 		col.Invisible = fn.FnName.L == InvisibleFunction
 		return nil
+	}
+	if literal := DefaultLiteral(value); literal != nil {
+		value = literal // as in MySQL, parentheses do not make it an expression here
 	}
 	return a.setDefault(col, value)
 }

@@ -9,6 +9,7 @@ import (
 )
 
 func (a *Alteration) addKey(c *ast.Constraint) error {
+	a.dropOrphan(c)
 	if c.Tp == ast.ConstraintPrimaryKey {
 		return a.addPrimary(c)
 	}
@@ -21,72 +22,123 @@ func (a *Alteration) addKey(c *ast.Constraint) error {
 		return err
 	}
 	a.Added = append(a.Added, ix)
-	return a.dropImplicit(ix)
+	a.dropImplicit(ix)
+	return nil
+}
+
+// dropOrphan drops the index that has lost all its columns to new ones, if c defines an index of its name. MySQL rejects such a
+// statement, and earlier releases accept it.
+func (a *Alteration) dropOrphan(c *ast.Constraint) {
+	if c.Tp == ast.ConstraintCheck || c.Tp == ast.ConstraintForeignKey {
+		return
+	}
+	for _, ix := range a.orphans {
+		replaces := strings.EqualFold(ix.Name, c.Name) && !c.IfNotExists
+		if c.Tp == ast.ConstraintPrimaryKey {
+			replaces = ix.Primary
+		}
+		if replaces && slices.Contains(a.Table.Indexes, ix) {
+			a.removeIndex(ix)
+		}
+	}
 }
 
 // dropImplicit drops the indexes that were created implicitly for foreign keys and that the index by makes redundant.
-func (a *Alteration) dropImplicit(by *Index) error {
+func (a *Alteration) dropImplicit(by *Index) {
 	for _, ix := range slices.Clone(a.Table.Indexes) {
 		if ix == by || !ix.Implicit || len(ix.Columns) > len(by.Columns) {
 			continue
 		}
 		if slices.EqualFunc(ix.Columns, by.Columns[:len(ix.Columns)], func(p, q IndexColumn) bool { return q.isWhole(p.Offset) }) {
-			if err := a.dropIndex(ix.Name, false); err != nil {
-				return err
-			}
+			a.removeIndex(ix)
 		}
+	}
+}
+
+func (a *Alteration) dropIndex(name string, ifExists bool) error {
+	missing := NewError(mysql.ErrCantDropFieldOrKey, name)
+	switch ix, fulltext := a.Table.Key(name), a.Table.fulltextNamed(name); {
+	case ix != nil:
+		a.removeIndex(ix)
+	case fulltext != nil:
+		a.removeFulltext(fulltext)
+	case ifExists:
+		a.Warnings = append(a.Warnings, NoteOf(missing))
+	default:
+		return missing
 	}
 	return nil
 }
 
-func (a *Alteration) dropIndex(name string, ifExists bool) error {
-	i := slices.IndexFunc(a.Table.Indexes, func(ix *Index) bool { return strings.EqualFold(ix.Name, name) })
-	if i < 0 && (a.dropFulltext(name) || a.dropArray(name)) {
-		return nil
-	}
-	if i < 0 {
-		missing := NewError(mysql.ErrCantDropFieldOrKey, name)
-		if ifExists {
-			a.Warnings = append(a.Warnings, NoteOf(missing))
-			return nil
-		}
-		return missing
-	}
-	ix := a.Table.Indexes[i]
+// removeIndex removes one of the draft's Keys.
+func (a *Alteration) removeIndex(ix *Index) {
+	t, is := a.Table, func(o *Index) bool { return o == ix }
 	if ix.Clustered {
-		a.Table.IntHandle, a.Table.CommonHandle = -1, false
+		t.IntHandle, t.CommonHandle = -1, false
 	}
-	a.Table.Indexes = slices.Delete(a.Table.Indexes, i, i+1)
-	if j := slices.Index(a.Added, ix); j >= 0 {
-		a.Added = slices.Delete(a.Added, j, j+1)
-		return nil
+	if !slices.Contains(a.Added, ix) {
+		a.Removed = append(a.Removed, ix)
 	}
-	a.Removed = append(a.Removed, ix)
+	t.Indexes, t.Arrays, a.Added = slices.DeleteFunc(t.Indexes, is), slices.DeleteFunc(t.Arrays, is), slices.DeleteFunc(a.Added, is)
+}
+
+// indexNames returns the fields that hold the names of all indexes.
+func (t *Table) indexNames() (names []*string) {
+	for _, ix := range t.Keys() {
+		names = append(names, &ix.Name)
+	}
+	for _, ix := range t.Fulltext {
+		names = append(names, &ix.Name)
+	}
+	return names
+}
+
+// indexNamed is like columnNamed. It returns the field with the index's name, or nil, and the index unless it is a FULLTEXT index.
+func (a *Alteration) indexNamed(name string) (field *string, key *Index) {
+	for _, n := range a.Table.indexNames() {
+		if strings.EqualFold(*n, name) && (field == nil || a.renamed[field]) {
+			field = n
+		}
+	}
+	for _, ix := range a.Table.Keys() {
+		if &ix.Name == field {
+			key = ix
+		}
+	}
+	return field, key
+}
+
+// checkIndexNames rejects two indexes with the same name.
+func (a *Alteration) checkIndexNames() error {
+	names := a.Table.indexNames()
+	for i, name := range names {
+		if slices.ContainsFunc(names[:i], func(n *string) bool { return strings.EqualFold(*n, *name) }) {
+			return NewError(mysql.ErrDupKeyName, *name)
+		}
+	}
 	return nil
 }
 
 func (a *Alteration) renameIndex(from, to string) error {
-	if strings.EqualFold(from, primaryKeyName) {
-		return NewError(mysql.ErrWrongNameForIndex, from)
+	for _, name := range []string{from, to} {
+		if strings.EqualFold(name, primaryKeyName) {
+			return NewError(mysql.ErrWrongNameForIndex, name)
+		}
 	}
-	if a.Table.hasIndexNamed(to) && !strings.EqualFold(from, to) {
-		return NewError(mysql.ErrDupKeyName, to)
-	}
-	if ft := a.Table.fulltextNamed(from); ft != nil {
-		ft.Name = to
-		return CheckNameOr(to, mysql.ErrWrongNameForIndex)
-	}
-	ix := a.Table.Key(from)
-	if ix == nil {
+	name, ix := a.indexNamed(from)
+	if name == nil {
 		return NewError(mysql.ErrKeyDoesNotExist, from, a.Table.Name)
 	}
-	ix.Name, ix.Implicit = to, false
+	if ix != nil {
+		ix.Implicit = false
+	}
+	*name, a.renamed[name] = to, true
 	return CheckNameOr(to, mysql.ErrWrongNameForIndex)
 }
 
 // setIndexVisible implements ALTER INDEX ... VISIBLE and INVISIBLE.
 func (a *Alteration) setIndexVisible(name string, visible bool) error {
-	ix := a.Table.Key(name)
+	_, ix := a.indexNamed(name)
 	switch {
 	case ix == nil:
 		return NewError(mysql.ErrKeyDoesNotExist, name, a.Table.Name)

@@ -3,6 +3,7 @@ package schema
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 )
@@ -15,48 +16,51 @@ func WithFollowedRenames(ctx context.Context) context.Context {
 	return context.WithValue(ctx, followsRenamesKey{}, true)
 }
 
-// followRenames updates the expressions that the draft has inherited from the old table.
-func (a *Alteration) followRenames() (err error) {
-	follow := func(text string) string {
-		if err == nil && text != "" {
+// inheritExprs handles the expressions that the draft has from the old table. It updates them if follow is set. Otherwise the
+// columns that they read have to keep their names, even if other columns would take those.
+func (a *Alteration) inheritExprs(follow bool) (err error) {
+	inherit := func(text string, where exprContext, name string) string {
+		switch {
+		case err != nil || text == "":
+		case follow:
 			text, err = withNewNames(text, a.old, a.Table)
+		default:
+			err = a.checkInputsKept(text, where, name)
 		}
 		return text
 	}
-	for _, was := range a.old.Columns {
-		col := a.Table.columnWithID(was.ID)
-		if col == nil {
-			continue
-		}
-		if col.Generated != nil && col.Generated == was.Generated {
-			g := *col.Generated
-			g.Expr = follow(g.Expr)
-			col.Generated = &g
-		}
-		if col.DefaultGenerated == was.DefaultGenerated {
-			col.DefaultGenerated = follow(col.DefaultGenerated)
-		}
-	}
 	for i, check := range a.Table.Checks {
-		if !slices.Contains(a.old.Checks, check) {
-			continue
-		}
-		if text := follow(check.Expr); text != check.Expr {
+		if text := inherit(check.Expr, inCheck, check.Name); text != check.Expr {
 			renamed := *check
 			renamed.Expr = text
 			a.Table.Checks[i] = &renamed
 		}
 	}
-	if p, was := a.Table.Partitioning, a.old.Partitioning; p != nil && was != nil && p.Function == was.Function {
-		p.Function = follow(p.Function)
+	for _, col := range a.Table.Columns {
+		switch was := a.old.columnWithID(col.ID); {
+		case was == nil:
+		case col.Generated != nil && col.Generated == was.Generated:
+			g := *col.Generated
+			g.Expr = inherit(col.expression())
+			col.Generated = &g
+		case col.Generated == nil && col.DefaultGenerated == was.DefaultGenerated && (follow || a.definitions[col.ID] == nil):
+			col.DefaultGenerated = inherit(col.expression())
+		}
+	}
+	if p := a.Table.Partitioning; err == nil && follow && p != nil && p.Function != "" {
+		p.Function, err = withNewNames(p.Function, a.old, a.Table)
 	}
 	return err
 }
 
-// onlyRenamesInputs reports whether a generated column is computed and stored as before, from columns that may have new names.
-func (a *Alteration) onlyRenamesInputs(was, col *Column) bool {
-	o, g := was.Generated, col.Generated
-	return o != nil && g != nil && o.InRow == g.InRow && SameExpr(a.old, o.Expr, a.Table, g.Expr)
+// checkInputsKept rejects dropping or renaming a column that an expression of the old table reads.
+func (a *Alteration) checkInputsKept(text string, where exprContext, name string) error {
+	for _, was := range a.old.columnsIn(text) {
+		if col := a.Table.columnWithID(was.ID); col == nil || !strings.EqualFold(col.Name, was.Name) {
+			return a.errMissingColumn(was.Name, where, name)
+		}
+	}
+	return nil
 }
 
 func (t *Table) columnWithID(id int64) *Column {
@@ -86,11 +90,13 @@ func withNewNames(text string, old, altered *Table) (string, error) {
 	return ExprText(node)
 }
 
-// SameExpr reports whether an expression of the table old equals one of altered, apart from the names of renamed columns.
+// SameExpr reports whether an expression of the table old equals one of altered, apart from the names of renamed columns. Equal
+// texts differ if their names belong to other columns now.
 func SameExpr(old *Table, oldText string, altered *Table, text string) bool {
-	if oldText == text {
-		return true
+	if oldText != text {
+		if renamed, err := withNewNames(oldText, old, altered); err != nil || renamed != text {
+			return false
+		}
 	}
-	renamed, err := withNewNames(oldText, old, altered)
-	return err == nil && renamed == text
+	return slices.EqualFunc(old.columnsIn(oldText), altered.columnsIn(text), func(a, b *Column) bool { return a.ID == b.ID })
 }

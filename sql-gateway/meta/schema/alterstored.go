@@ -49,7 +49,7 @@ func (a *Alteration) Rewrites(old *Table) (bool, error) {
 			continue
 		}
 		was := old.Columns[i]
-		if !sameEncoding(was, col) || !sameGeneration(was, col) && !a.onlyRenamesInputs(was, col) ||
+		if !sameEncoding(was, col) || !sameGeneration(old, was, a.Table, col) ||
 			was.Type.Collate != col.Type.Collate && old.isIndexed(i) && isText(col.Type) ||
 			col.Generated != nil && (col.Generated.InRow || old.isIndexed(i)) && a.changesInputs(old, col) {
 			return true, nil
@@ -73,14 +73,24 @@ func (t *Table) Inputs(c *Column) []*Column {
 		if found[i].Generated == nil {
 			continue
 		}
-		for _, p := range syntax.Parts(found[i].Generated.Expr, 0) {
-			name, _ := p.Identifier()
-			if in := t.Column(name); p.Kind == syntax.Name && in != nil && !slices.Contains(found, in) {
+		for _, in := range t.columnsIn(found[i].Generated.Expr) {
+			if !slices.Contains(found, in) {
 				found = append(found, in)
 			}
 		}
 	}
 	return found[1:]
+}
+
+// columnsIn returns the column for each reference in an expression that ExprText has printed.
+func (t *Table) columnsIn(text string) (columns []*Column) {
+	for _, p := range syntax.Parts(text, 0) {
+		name, _ := p.Identifier()
+		if c := t.Column(name); p.Kind == syntax.Name && c != nil {
+			columns = append(columns, c)
+		}
+	}
+	return columns
 }
 
 // ReadsDifferently reports whether an expression can have another result for the same stored value of a column, because its

@@ -47,9 +47,12 @@ func BuildTable(ctx context.Context, db *Database, stmt *ast.CreateTableStmt, ty
 		return nil, nil, err
 	}
 	for _, def := range stmt.Cols {
-		if err := b.addColumn(def, len(b.Table.Columns)); err != nil {
+		if _, err := b.addColumn(def); err != nil {
 			return nil, nil, err
 		}
+	}
+	if err := b.Table.checkColumnNames(); err != nil {
+		return nil, nil, err
 	}
 	constraints := append(columnConstraints(stmt.Cols), stmt.Constraints...)
 	if err := b.addConstraints(constraints); err != nil {
@@ -124,33 +127,27 @@ func (b *tableBuilder) options(opts []*ast.TableOption) error {
 	return err
 }
 
-// addColumn puts a column at a position. Its key options are left to addConstraints.
-func (b *tableBuilder) addColumn(def *ast.ColumnDef, at int) error {
+// addColumn appends a column to those that statements can name. Its key options are left to addConstraints.
+func (b *tableBuilder) addColumn(def *ast.ColumnDef) (*Column, error) {
 	col, err := b.column(def)
 	if err != nil {
-		return err
-	}
-	if b.Table.Column(col.Name) != nil {
-		return NewError(mysql.ErrDupFieldName, col.Name)
+		return nil, err
 	}
 	if len(b.Table.Columns) >= maxColumns {
-		return NewError(mysql.ErrTooManyFields)
+		return nil, NewError(mysql.ErrTooManyFields)
 	}
 	b.Table.MaxColumnID++
-	col.ID = b.Table.MaxColumnID
-	b.Table.Columns = slices.Insert(b.Table.Columns, at, col)
-	for i, c := range b.Table.Columns {
-		c.Offset = i
-	}
-	for _, ix := range b.Table.Keys() {
-		for i := range ix.Columns {
-			if ix.Columns[i].Offset >= at {
-				ix.Columns[i].Offset++
-			}
+	col.ID, col.Offset = b.Table.MaxColumnID, len(b.Table.Named())
+	b.Table.Columns = slices.Insert(b.Table.Columns, col.Offset, col)
+	return col, nil
+}
+
+// checkColumnNames rejects two columns with the same name.
+func (t *Table) checkColumnNames() error {
+	for _, c := range t.Named() {
+		if t.Column(c.Name) != c {
+			return NewError(mysql.ErrDupFieldName, c.Name)
 		}
-	}
-	if b.Table.IntHandle >= at {
-		b.Table.IntHandle++
 	}
 	return nil
 }
@@ -481,7 +478,6 @@ func (b *tableBuilder) finish() error {
 	if err := errors.Join(b.finishTTL(), b.finishAutoRandom()); err != nil {
 		return err
 	}
-	b.dropHidden()
 	if len(b.Table.Listed()) == 0 {
 		return errNothingVisible()
 	}

@@ -65,7 +65,7 @@ func (a *Alteration) FinishForeignKeys(ctx context.Context, s *Snapshot, old *Ta
 				return err
 			}
 		}
-		if child.ForeignKey(r.Key.Name) != nil {
+		if f := child.ForeignKey(r.Key.Name); f != nil && (child != a.Table || slices.Contains(old.ForeignKeys, f)) {
 			if err := a.checkParentSide(old, child, r.Key, checked); err != nil {
 				return err
 			}
@@ -131,10 +131,14 @@ func (t *Table) renameRefColumns(old, now *Table) (changed bool) {
 		}
 		renamed := *f
 		renamed.RefColumns = slices.Clone(f.RefColumns)
+		added := t == now && !slices.Contains(old.ForeignKeys, f) // then it has the new names
 		for j, name := range f.RefColumns {
-			if was := old.Column(name); was != nil {
-				at := slices.IndexFunc(now.Columns, func(c *Column) bool { return c.ID == was.ID })
-				renamed.RefColumns[j] = now.Columns[at].Name
+			was := old.Column(name)
+			if was == nil || added && now.Column(name) != nil {
+				continue
+			}
+			if col := now.columnWithID(was.ID); col != nil {
+				renamed.RefColumns[j] = col.Name
 			}
 		}
 		if !slices.Equal(renamed.RefColumns, f.RefColumns) {

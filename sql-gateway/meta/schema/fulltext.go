@@ -145,28 +145,29 @@ func (t *Table) fulltextNamed(name string) *FulltextIndex {
 	return t.Fulltext[i]
 }
 
-// dropFulltext drops the FULLTEXT index with the given name and reports whether it existed.
-func (a *Alteration) dropFulltext(name string) bool {
-	ix := a.Table.fulltextNamed(name)
-	if ix != nil {
-		a.Table.Fulltext = slices.DeleteFunc(a.Table.Fulltext, func(o *FulltextIndex) bool { return o == ix })
-		a.Removed = append(a.Removed, &Index{ID: ix.ID, Name: ix.Name})
-	}
-	return ix != nil
+func (a *Alteration) removeFulltext(ix *FulltextIndex) {
+	a.Table.Fulltext = slices.DeleteFunc(a.Table.Fulltext, func(o *FulltextIndex) bool { return o == ix })
+	a.Removed = append(a.Removed, &Index{ID: ix.ID, Name: ix.Name})
 }
 
-// dropFromFulltext drops the FULLTEXT indexes on a dropped column. It fails if one of them also has other columns.
-func (a *Alteration) dropFromFulltext(offset int) error {
-	for _, ix := range slices.Clone(a.Table.Fulltext) {
-		switch {
-		case !slices.Contains(ix.Columns, offset):
-		case len(ix.Columns) > 1:
-			return NotSupported("dropping column %s, which is in index %s", a.Table.Columns[offset].Name, ix.Name)
-		default:
-			a.dropFulltext(ix.Name)
+// inheritFulltext is inheritIndex for a FULLTEXT index.
+func (a *Alteration) inheritFulltext(ix *FulltextIndex) {
+	var offsets []int
+	same := true
+	for _, offset := range ix.Columns {
+		was := a.old.Columns[offset]
+		col := a.successor(was)
+		if col != nil {
+			offsets = append(offsets, col.Offset)
 		}
+		same = same && col != nil && col.ID == was.ID
 	}
-	return nil
+	if ix.Columns = offsets; len(offsets) == 0 {
+		a.removeFulltext(ix)
+	} else if !same {
+		a.Table.MaxIndexID++
+		ix.ID = a.Table.MaxIndexID
+	}
 }
 
 func fulltextText(t *Table, ix *FulltextIndex) string {

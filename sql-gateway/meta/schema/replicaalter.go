@@ -111,10 +111,16 @@ func (d *tableDiff) columns() {
 		switch was, text := d.old.columnByID(c.ID), explicitColumnText(c); {
 		case was == nil:
 			d.addColumn(c, position)
-		case position != "" || text != explicitColumnText(was):
+		case position != "" || text != explicitColumnText(was) || d.readsOtherColumns(c):
 			d.main = append(d.main, "CHANGE COLUMN "+was.Reference()+" "+text+position)
 		}
 	}
+}
+
+// readsOtherColumns reports whether the names in the expression of c belonged to other columns in the old table.
+func (d *tableDiff) readsOtherColumns(c *Column) bool {
+	text, _, _ := c.expression()
+	return !SameExpr(d.old, text, d.fresh, text)
 }
 
 // addColumn adds a column. If its default is computed, that is set afterwards: existing rows get the source's CURRENT_TIMESTAMP as
@@ -225,7 +231,7 @@ func (d *tableDiff) constraints() {
 		}
 	}
 	for _, c := range d.old.Checks {
-		if !d.fresh.hasCheck(c) {
+		if !d.keepsCheck(c) {
 			kind := "CONSTRAINT" // MariaDB has no DROP CHECK
 			if d.old.hasIndexNamed(c.Name) || d.old.ForeignKey(c.Name) != nil {
 				kind = "CHECK"
@@ -234,14 +240,17 @@ func (d *tableDiff) constraints() {
 		}
 	}
 	for _, c := range d.fresh.Checks {
-		if !d.old.hasCheck(c) {
+		if !d.keepsCheck(c) {
 			d.newConstraints = append(d.newConstraints, "ADD "+c.text())
 		}
 	}
 }
 
-func (t *Table) hasCheck(c *Check) bool {
-	return slices.ContainsFunc(t.Checks, func(o *Check) bool { return o.text() == c.text() })
+// keepsCheck reports whether both tables have the constraint c, on the same columns.
+func (d *tableDiff) keepsCheck(c *Check) bool {
+	same := func(o *Check) bool { return o.text() == c.text() }
+	return slices.ContainsFunc(d.old.Checks, same) && slices.ContainsFunc(d.fresh.Checks, same) &&
+		SameExpr(d.old, c.Expr, d.fresh, c.Expr)
 }
 
 // parentKey identifies the columns that a foreign key of t references. If they belong to t, it does not depend on their names.

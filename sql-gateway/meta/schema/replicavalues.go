@@ -33,7 +33,7 @@ func (a *Alteration) computesOwnValues(old *Table) bool {
 			}
 		case c.IsStored() && a.retypesInputs(old, c), was.Type.Collate != c.Type.Collate && (was.RepeatsMember() || c.RepeatsMember()):
 			return true
-		case !sameEncoding(was, c) || !sameGeneration(was, c):
+		case !sameEncoding(was, c) || redefinesGeneration(old, was, a.Table, c):
 			if a.session.Lenient || !convertsAlike(was, c) {
 				return true
 			}
@@ -72,7 +72,7 @@ func ChangesColumnsInPlace(old, altered *Table) bool {
 			if moves = true; c.IsStored() || c.IsAutoIncrement() || c.DefaultGenerated != "" {
 				return false
 			}
-		case !SameColumnType(was, c) || !sameGeneration(was, c) || was.IsAutoIncrement() != c.IsAutoIncrement():
+		case !SameColumnType(was, c) || redefinesGeneration(old, was, altered, c) || was.IsAutoIncrement() != c.IsAutoIncrement():
 			return false
 		case was.Offset != c.Offset:
 			moves = true
@@ -80,6 +80,11 @@ func ChangesColumnsInPlace(old, altered *Table) bool {
 	}
 	isVirtual := func(c *Column) bool { return c.Generated != nil && !c.Generated.Stored }
 	return !moves || !slices.ContainsFunc(old.Columns, isVirtual) && !slices.ContainsFunc(altered.Columns, isVirtual)
+}
+
+// redefinesGeneration reports whether a column's generation has another meaning or another text, as after a rename of its inputs.
+func redefinesGeneration(old *Table, was *Column, altered *Table, c *Column) bool {
+	return !sameGeneration(old, was, altered, c) || c.Generated != nil && c.Generated.Expr != was.Generated.Expr
 }
 
 // SameColumnType reports whether two columns have the same type, collation and nullability.

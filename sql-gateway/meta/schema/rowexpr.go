@@ -3,6 +3,7 @@ package schema
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -168,13 +169,20 @@ func (b *tableBuilder) addCheck(c *ast.Constraint) error {
 	return nil
 }
 
-// freeCheckName generates the name <table>_chk_<n> for an unnamed constraint, with the lowest unused n.
+// freeCheckName generates the name <table>_chk_<n> for an unnamed constraint. As in MySQL, CREATE TABLE counts from 1, and ALTER
+// TABLE from the highest number that remains.
 func (b *tableBuilder) freeCheckName() string {
-	for i := 1; ; i++ {
-		if name := fmt.Sprint(b.Table.Name, checkNameInfix, i); b.Table.checkIndex(name) < 0 {
-			return name
+	prefix, n := b.Table.Name+checkNameInfix, 1
+	for _, c := range b.Table.Checks {
+		digits, generated := strings.CutPrefix(c.Name, prefix)
+		if number, err := strconv.Atoi(digits); b.old != nil && generated && err == nil {
+			n = max(n, number+1)
 		}
 	}
+	for b.Table.checkIndex(prefix+strconv.Itoa(n)) >= 0 {
+		n++
+	}
+	return prefix + strconv.Itoa(n)
 }
 
 // isCondition reports whether an expression is boolean, as CHECK requires. It accepts all function calls, because this package does
@@ -208,9 +216,13 @@ func (b *tableBuilder) keyColumn(k *ast.IndexPartSpecification, index string, pa
 		return nil, NewError(mysql.ErrKeyColumnDoesNotExits, k.Column.Name.O)
 	}
 	if index == primaryKeyName && col.Generated != nil && !col.Generated.Stored {
-		return nil, NewError(mysql.ErrUnsupportedOnGeneratedColumn, "Defining a virtual generated column as primary key")
+		return nil, errVirtualPrimaryKey()
 	}
 	return col, nil
+}
+
+func errVirtualPrimaryKey() error {
+	return NewError(mysql.ErrUnsupportedOnGeneratedColumn, "Defining a virtual generated column as primary key")
 }
 
 // exprKey adds and returns the hidden generated column for a key part of an expression index.
@@ -324,13 +336,8 @@ func (b *tableBuilder) checkExprs() error {
 		}
 	}
 	for _, col := range b.Table.Columns {
-		text, where, name := col.DefaultGenerated, inDefault, col.Name
-		switch {
-		case col.Hidden:
-			text, where, name = col.Generated.Expr, inIndex, strings.SplitN(strings.TrimPrefix(col.Name, hiddenPrefix), "!", 2)[0]
-		case col.Generated != nil:
-			text, where = col.Generated.Expr, inGenerated
-		case text == "":
+		text, where, name := col.expression()
+		if text == "" {
 			continue
 		}
 		ft, err := b.checkExpr(text, where, col, name)
@@ -344,6 +351,18 @@ func (b *tableBuilder) checkExprs() error {
 		}
 	}
 	return nil
+}
+
+// expression returns the expression that generates the column or its default, or "". name is the column or index, for errors.
+func (c *Column) expression() (text string, where exprContext, name string) {
+	switch {
+	case c.Hidden:
+		return c.Generated.Expr, inIndex, strings.SplitN(strings.TrimPrefix(c.Name, hiddenPrefix), "!", 2)[0]
+	case c.Generated != nil:
+		return c.Generated.Expr, inGenerated, c.Name
+	default:
+		return c.DefaultGenerated, inDefault, c.Name
+	}
 }
 
 func (b *tableBuilder) checkExpr(text string, where exprContext, col *Column, name string) (*tipb.FieldType, error) {
@@ -484,14 +503,14 @@ func (a *Alteration) NewChecks() bool {
 	return slices.ContainsFunc(a.Table.Checks, func(c *Check) bool { return !c.Idle && !slices.Contains(a.old.Checks, c) })
 }
 
-// sameGeneration reports whether two columns are generated and stored in the same way, so that existing rows and index entries
-// remain valid.
-func sameGeneration(old, fresh *Column) bool {
-	o, f := old.Generated, fresh.Generated
-	if o == nil || f == nil {
-		return o == f
+// sameGeneration reports whether the column was of old and the column c of altered are generated and stored in the same way, so
+// that existing rows and index entries remain valid. The columns that they read may have been renamed.
+func sameGeneration(old *Table, was *Column, altered *Table, c *Column) bool {
+	o, g := was.Generated, c.Generated
+	if o == nil || g == nil {
+		return o == g
 	}
-	return o.Expr == f.Expr && o.InRow == f.InRow
+	return o.InRow == g.InRow && SameExpr(old, o.Expr, altered, g.Expr)
 }
 
 // renameChecks updates the generated CHECK constraint names after the table was renamed from old.

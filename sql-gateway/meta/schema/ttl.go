@@ -141,19 +141,15 @@ func (b *tableBuilder) finishTTL() error {
 		ttl.JobInterval = *o.jobInterval
 	}
 	b.Table.TTL = &ttl
-	if c := b.Table.TTLColumn(); !isTime(c.Type) || c.Type.Tp == column.TypeDuration {
+	c := b.Table.TTLColumn()
+	if c == nil {
+		return TTLError(codeTTLColumnDrop, "Cannot drop column '%s': needed by TTL config", b.old.TTLColumn().Name)
+	}
+	if !isTime(c.Type) || c.Type.Tp == column.TypeDuration {
 		return TTLError(codeTTLColumnType, messageTTLColumn, c.Name)
 	}
 	if o.ttl != nil && b.old != nil && len(b.old.ReferencedBy) > 0 {
 		return TTLError(codeReferencedTTL, messageReferredTTL)
-	}
-	return nil
-}
-
-// checkNotTTLColumn rejects dropping col if it is the time column of the TTL.
-func (a *Alteration) checkNotTTLColumn(col *Column) error {
-	if a.Table.TTLColumn() == col {
-		return TTLError(codeTTLColumnDrop, "Cannot drop column '%s': needed by TTL config", col.Name)
 	}
 	return nil
 }

@@ -58,7 +58,10 @@ func firstTimestamp(t *schema.Table, specs []*ast.AlterTableSpec) *ast.ColumnDef
 		return slices.IndexFunc(order, func(e entry) bool { return strings.EqualFold(e.name, name.Name.O) })
 	}
 	remove := func(name *ast.ColumnName) int {
-		at := find(name)
+		at := slices.IndexFunc(order, func(e entry) bool { return e.def == nil && strings.EqualFold(e.name, name.Name.O) })
+		if at < 0 { // see schema.Alter
+			at = find(name)
+		}
 		if at < 0 {
 			return len(order)
 		}
