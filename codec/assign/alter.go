@@ -11,9 +11,6 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// flagZerofill marks the type of a ZEROFILL column.
-const flagZerofill = 1 << 6
-
 // Alter converts d, a non-NULL value of column was, to column f. ALTER TABLE converts as INSERT does, with MySQL's exceptions.
 func (c *Converter) Alter(was, f *Target, d datum.Datum) (datum.Datum, error) {
 	d, src, err := c.alterSource(was, f, d)
@@ -43,7 +40,7 @@ func (c *Converter) alterSource(was, f *Target, d datum.Datum) (_ datum.Datum, _
 	case isNumber && (isEnumSet(f.ft) || f.ft.Tp == column.TypeJSON), (isNumber || isEnumSet(was.ft)) && isTemporal(f.ft):
 		return datum.NewBytes(d.AppendText(nil, was.ft)), nil, nil
 	case isNumber && from != column.EvalReal && column.EvalOf(f.ft) == column.EvalString && was.ft.Tp != column.TypeYear &&
-		was.ft.Flag&flagZerofill != 0:
+		was.ft.Flag&column.FlagZerofill != 0:
 		return datum.NewBytes(zerofilled(d, was.ft)), nil, nil
 	case from == column.EvalReal && column.EvalOf(f.ft) == column.EvalString:
 		return datum.NewBytes(datum.AppendFloatString(nil, d.Float64(), was.ft)), nil, nil

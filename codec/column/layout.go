@@ -64,6 +64,7 @@ const (
 	FlagPrimaryKey   = 1 << 1
 	FlagUniqueKey    = 1 << 2
 	FlagUnsigned     = 1 << 5
+	FlagZerofill     = 1 << 6
 	FlagBinary       = 1 << 7
 	FlagAutoIncr     = 1 << 9
 	FlagParseToJSON  = 1 << 18
@@ -72,6 +73,7 @@ const (
 	FlagPartialDate  = 1 << 25 // of a cast to a date: see expr's castTimeMode
 	FlagCastToYear   = 1 << 26 // of a cast of a string or decimal to an integer: it is CAST(... AS YEAR)
 	FlagDateOrTime   = 1 << 27 // of a cast of a string to a date or TIME: see expr's castsPart
+	FlagBoundedLen   = 1 << 28 // of a computed BIGINT: Flen bounds its digits. That of a declared one is only a display width
 )
 
 // MySQL's bounds of DECIMAL.

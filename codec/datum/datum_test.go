@@ -151,7 +151,7 @@ func TestText(t *testing.T) {
 	enum := ft(column.TypeEnum)
 	enum.Elems = []string{"a", "b"}
 	fill := ft(column.TypeLong)
-	fill.Flen, fill.Flag = 5, flagZerofill
+	fill.Flen, fill.Flag = 5, column.FlagZerofill
 	datetime := ft(column.TypeDatetime)
 	datetime.Decimal = 0
 	for _, c := range []struct {

@@ -10,8 +10,6 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-const flagZerofill = 1 << 6
-
 // AppendText formats d as the MySQL text protocol shows a column of type ft. NULL appends nothing: the protocol has a
 // marker of its own for it. JSON that is not well formed, which only a damaged value can be, appends nothing either.
 func (d Datum) AppendText(dst []byte, ft *tipb.FieldType) []byte {
@@ -47,7 +45,7 @@ func appendInteger(dst []byte, d Datum, ft *tipb.FieldType) []byte {
 	if ft.Tp == column.TypeYear {
 		return zeroPad(dst, strconv.AppendInt(nil, d.Int64(), 10), 4)
 	}
-	if ft.Flag&flagZerofill != 0 {
+	if ft.Flag&column.FlagZerofill != 0 {
 		return zeroPad(dst, strconv.AppendInt(nil, d.Int64(), 10), int(ft.Flen))
 	}
 	return strconv.AppendInt(dst, d.Int64(), 10)
@@ -64,7 +62,7 @@ func appendUnsigned(dst []byte, d Datum, ft *tipb.FieldType) []byte {
 	case column.TypeSet:
 		return value.AppendSetNames(dst, ft.Elems, d.Uint64())
 	}
-	if ft.Flag&flagZerofill != 0 {
+	if ft.Flag&column.FlagZerofill != 0 {
 		return zeroPad(dst, strconv.AppendUint(nil, d.Uint64(), 10), int(ft.Flen))
 	}
 	return strconv.AppendUint(dst, d.Uint64(), 10)

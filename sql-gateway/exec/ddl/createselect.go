@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -141,7 +142,7 @@ func storedType(from *tipb.FieldType) *tipb.FieldType {
 	case column.TypeNull:
 		ft.Tp, ft.Flen, ft.Charset, ft.Collate = column.TypeVarchar, 0, "binary", -mysql.BinaryDefaultCollationID
 	case column.TypeLongLong:
-		if ft.Flen > 0 && ft.Flen < intDigitsMax {
+		if scalar.DisplayLen(from) < intDigitsMax {
 			ft.Tp = column.TypeLong
 		}
 		ft.Flen = -1

@@ -225,10 +225,9 @@ func (c *clause) funcCast(n *ast.FuncCastExpr) (*scalar.Expr, error) {
 		ft.Flen = scalar.IntLen
 	case scalar.EvalString:
 		if ft.Flen < 0 {
-			ft.Flen = int32(scalar.DisplayLen(e.Type))
-			if scalar.IsBinaryString(ft) {
-				ft.Flen = int32(scalar.ByteLen(e.Type))
-			}
+			ft.Flen = int32(scalar.LenAs(e.Type, ft))
+		} else if n.FunctionType != ast.CastBinaryOperator {
+			ft = scalar.Declared(ft)
 		}
 		if !scalar.IsBinaryString(ft) {
 			if e, err = c.b.FromBytes(e, ft); err != nil {

@@ -133,10 +133,11 @@ func (b *builder) clampToInteger(e *scalar.Expr, ft *tipb.FieldType) (_ *scalar.
 		}
 	}
 	same := unsigned == scalar.IsUnsigned(e.Type)
+	precision, _ := scalar.DecimalShape(e.Type)
 	switch {
 	case same && (digits == 0 || e.Type.Tp == ft.Tp):
 		return e, nil
-	case !unsigned && e.Type.Flen > 0 && e.Type.Flen <= digits:
+	case !unsigned && precision <= int(digits):
 		if same {
 			return e, nil
 		}

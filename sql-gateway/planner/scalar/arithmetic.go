@@ -94,10 +94,12 @@ func (b *Builder) addOrMultiply(op opcode.Op, l, r *Expr) (*Expr, error) {
 				sig = tipb.ScalarFuncSig_MultiplyIntUnsigned
 			}
 		}
-		if n := max(DisplayLen(l.Type), DisplayLen(r.Type)) + 1; op != opcode.Mul && n < IntLen {
-			ft.Flen = int32(n)
-		} else if n := DisplayLen(l.Type) + DisplayLen(r.Type); op == opcode.Mul && n < IntLen {
-			ft.Flen = int32(n)
+		n := max(DisplayLen(l.Type), DisplayLen(r.Type)) + 1
+		if op == opcode.Mul {
+			n = DisplayLen(l.Type) + DisplayLen(r.Type)
+		}
+		if n < IntLen {
+			ft.Flen, ft.Flag = int32(n), ft.Flag|column.FlagBoundedLen
 		}
 	case EvalDecimal:
 		ft = sumShape(l.Type, r.Type)

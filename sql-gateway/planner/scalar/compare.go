@@ -603,7 +603,7 @@ func WithCollation(e *Expr) *Expr {
 		return e
 	}
 	ft := *e.Type
-	ft.Tp = column.TypeVarchar // a cast to BINARY(n) would fill up with zeros
+	ft.Tp = column.TypeVarString // neither cut nor padded
 	return &Expr{Kind: KindFunc, Sig: tipb.ScalarFuncSig_CastStringAsString, Name: "cast", Args: []*Expr{Ref(e.Col)}, Type: &ft, Coercion: e.Coercion}
 }
 

@@ -310,7 +310,7 @@ func (e *Expr) Pb(offsets map[*Column]int) (*tipb.Expr, error) {
 		}
 		return constPB(e.val, e.Type), nil
 	}
-	out := &tipb.Expr{Tp: tipb.ExprType_ScalarFunc, Sig: e.Sig, FieldType: e.Type, Children: make([]*tipb.Expr, len(e.Args))}
+	out := &tipb.Expr{Tp: tipb.ExprType_ScalarFunc, Sig: e.Sig, FieldType: e.callType(), Children: make([]*tipb.Expr, len(e.Args))}
 	if e.mark != "" {
 		out.Val = []byte(e.mark)
 	}
@@ -325,6 +325,16 @@ func (e *Expr) Pb(offsets map[*Column]int) (*tipb.Expr, error) {
 		out.Children = append(out.Children, e.body)
 	}
 	return out, nil
+}
+
+// callType is the type of a call in tipb. Executors cut the result of a cast to the length of its type, so an estimate is left out.
+func (e *Expr) callType() *tipb.FieldType {
+	if e.Type.Tp != column.TypeVarString || e.Name != "cast" && e.Name != "convert" {
+		return e.Type
+	}
+	ft := *e.Type
+	ft.Flen = column.UnspecifiedLength
+	return &ft
 }
 
 func columnRef(off int, ft *tipb.FieldType) *tipb.Expr {

@@ -167,7 +167,7 @@ func (b *Builder) jsonValueDocument(e *Expr, nullOnError bool) (*Expr, error) {
 // jsonPathValue is JSON_VALUE(document, path). The clauses behind it, which the parser does not know, have become arguments by
 // then: a NULL of the type wanted, and for ON EMPTY and ON ERROR each what to do (a word) and the value of DEFAULT.
 func jsonPathValue(b *Builder, name string, a []*Expr) (*Expr, error) {
-	ft := StringType(512, utf8Type(512))
+	ft := Declared(utf8Type(512))
 	instead := [2]*Expr{NullConst(), NullConst()}
 	fail := int64(0)
 	if len(a) > 2 {

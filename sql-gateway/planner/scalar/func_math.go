@@ -66,7 +66,7 @@ func conv(b *Builder, name string, a []*Expr) (*Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return b.Call(tipb.ScalarFuncSig_Conv, name, StringType(64, b.ConnType), digits, a[1], a[2])
+	return b.Call(tipb.ScalarFuncSig_Conv, name, StringType(lenConverted, b.ConnType), digits, a[1], a[2])
 }
 
 // Number converts e to the class in which arithmetic takes it.

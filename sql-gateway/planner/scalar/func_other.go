@@ -99,7 +99,7 @@ func (b *Builder) ConvertUsing(e *Expr, charset string) (*Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	ft := StringType(DisplayLen(e.Type), like)
+	ft := StringType(LenAs(e.Type, like), like)
 	if !IsBinaryString(ft) {
 		if e, err = b.FromBytes(e, ft); err != nil {
 			return nil, err

@@ -27,7 +27,8 @@ func stringFunctions() map[string]fnDef {
 		"rpad":    twoFaced("sis", tipb.ScalarFuncSig_RpadUTF8, tipb.ScalarFuncSig_Rpad, lenPadded),
 		"ltrim":   textual("s", tipb.ScalarFuncSig_LTrim, lenOfFirst), "rtrim": textual("s", tipb.ScalarFuncSig_RTrim, lenOfFirst),
 		"repeat": textual("si", tipb.ScalarFuncSig_Repeat, lenRepeated), "replace": textual("sss", tipb.ScalarFuncSig_Replace, lenReplaced),
-		"space": textual("i", tipb.ScalarFuncSig_Space, lenSpace), "quote": textual("s", tipb.ScalarFuncSig_Quote, lenEscaped(2)),
+		"space":           textual("i", tipb.ScalarFuncSig_Space, lenSpace),
+		"quote":           textual("s", tipb.ScalarFuncSig_Quote, lenAtLeast(len("NULL"), lenEscaped(2))),
 		"substring_index": textual("ssi", tipb.ScalarFuncSig_SubstringIndex, lenOfFirst),
 		"substring":       {"si?i", substring},
 		"locate":          {"ss?i", locate},
@@ -44,13 +45,13 @@ func stringFunctions() map[string]fnDef {
 			return b.byNumber(name, a[0], tipb.ScalarFuncSig_HexIntArg, tipb.ScalarFuncSig_HexStrArg, max(lenProduct(lenInBytes(a), 2), 16))
 		}},
 		"oct": {"x", inBase(8, tipb.ScalarFuncSig_OctInt)}, "bin": {"x", inBase(2, tipb.ScalarFuncSig_Bin)},
-		"export_set": byCount("iss?si", 3, func(b *Builder, a []*Expr) *tipb.FieldType { return b.TextType(lenOfBits(a), a[1:]...) },
+		"export_set": byCount("iss?si", 3, func(b *Builder, a []*Expr) *tipb.FieldType { return b.sizedText(lenOfBits, a) },
 			tipb.ScalarFuncSig_ExportSet3Arg, tipb.ScalarFuncSig_ExportSet4Arg, tipb.ScalarFuncSig_ExportSet5Arg),
 		"unhex":     sizedBinary("s", tipb.ScalarFuncSig_UnHex, lenUnhex),
 		"to_base64": plainText("s", tipb.ScalarFuncSig_ToBase64, lenBase64), "from_base64": sizedBinary("s", tipb.ScalarFuncSig_FromBase64, lenFromBase64),
 		"format":       {"xi?s", format},
 		"format_bytes": {"x", amount(expr.SigFormatBytes)}, "format_pico_time": {"x", amount(expr.SigFormatPicoTime)},
-		"soundex": textual("s", expr.SigSoundex, lenOfFirst), "weight_string": {"x?si", weightString},
+		"soundex": textual("s", expr.SigSoundex, lenAtLeast(len("A000"), lenOfFirst)), "weight_string": {"x?si", weightString},
 		"scree_like_pattern": textual("ss", expr.SigLikePattern, lenUnknown), // what LIKE ... ESCAPE becomes where that is no literal
 		"md5":                plainText("s", tipb.ScalarFuncSig_MD5, lenFixed(32)),
 		"sha1":               plainText("s", tipb.ScalarFuncSig_SHA1, lenFixed(40)),
@@ -164,7 +165,7 @@ func weightString(b *Builder, name string, a []*Expr) (*Expr, error) {
 		args = append(args, a[2])
 		if strings.EqualFold(ConstText(a[1]), "binary") {
 			var err error
-			if args[0], err = b.CastTo(text, BinaryType(int(a[2].Value().Int64()))); err != nil {
+			if args[0], err = b.CastTo(text, Declared(BinaryType(int(a[2].Value().Int64())))); err != nil {
 				return nil, err
 			}
 		}

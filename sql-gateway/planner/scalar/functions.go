@@ -38,7 +38,7 @@ func fixed(args string, sig tipb.ScalarFuncSig, ft func() *tipb.FieldType) fnDef
 // characters long.
 func textual(args string, sig tipb.ScalarFuncSig, length func(a []*Expr) int) fnDef {
 	return fnDef{args, func(b *Builder, name string, a []*Expr) (*Expr, error) {
-		return b.Call(sig, name, b.TextType(length(a), a...), a...)
+		return b.Call(sig, name, b.sizedText(length, a), a...)
 	}}
 }
 
@@ -52,7 +52,7 @@ func plainText(args string, sig tipb.ScalarFuncSig, length func(a []*Expr) int) 
 // twoFaced is a function of strings that works on characters (utf8), or on bytes where an argument is binary.
 func twoFaced(args string, utf8, bytes tipb.ScalarFuncSig, length func(a []*Expr) int) fnDef {
 	return fnDef{args, func(b *Builder, name string, a []*Expr) (*Expr, error) {
-		ft := b.TextType(length(a), a...)
+		ft := b.sizedText(length, a)
 		if IsBinaryString(ft) {
 			return b.Call(bytes, name, ft, a...)
 		}

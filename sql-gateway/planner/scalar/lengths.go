@@ -2,8 +2,11 @@ package scalar
 
 import (
 	"strings"
+	"unicode/utf8"
 
 	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/datum"
 )
 
 // The functions in this file compute an upper bound for the length of a function's result: in characters, or in bytes for a binary
@@ -42,10 +45,13 @@ func lenPadded(a []*Expr) int {
 }
 
 func lenConst(a []*Expr, i int) (int, bool) {
-	if i < len(a) && a[i].IsConst() && !a[i].IsNull() && EvalOf(a[i].Type) == EvalInt {
-		return int(min(max(a[i].Value().Int64(), 0), maxBlobLen)), true
+	if i >= len(a) || !a[i].IsConst() || a[i].IsNull() || EvalOf(a[i].Type) != EvalInt {
+		return 0, false
 	}
-	return 0, false
+	if a[i].Value().Int64() < 0 && !IsUnsigned(a[i].Type) {
+		return 0, true
+	}
+	return int(min(a[i].Value().Uint64(), maxBlobLen)), true
 }
 
 func lenSum(a, b int) int     { return min(a+b, maxBlobLen) }
@@ -75,8 +81,9 @@ func lenJoined(a []*Expr) int {
 // lenReplaced bounds REPLACE(text, from, to). The text can grow if from is shorter than to.
 func lenReplaced(a []*Expr) int {
 	text, from, to := DisplayLen(a[0].Type), 1, DisplayLen(a[2].Type)
-	if a[1].IsConst() && !a[1].IsNull() {
-		from = max(DisplayLen(a[1].Type), 1)
+	if a[1].IsConst() && a[1].ValueKind() == datum.Bytes {
+		from = max(utf8.RuneCount(a[1].Peek().Bytes()), 1)
+		a[1].Is(func(d datum.Datum) bool { return utf8.RuneCount(d.Bytes()) >= from }) // a cached plan is valid for no shorter one
 	}
 	if to <= from {
 		return text
@@ -118,6 +125,39 @@ func ByteLen(ft *tipb.FieldType) int {
 	}
 	return n
 }
+
+// LenAs returns the maximum length of a value of type ft after its conversion to the character set of like.
+func LenAs(ft, like *tipb.FieldType) int {
+	if IsBinaryString(like) {
+		return ByteLen(ft)
+	}
+	return DisplayLen(ft)
+}
+
+// sizedText is the type of a string that a function makes of its arguments. If that is binary, text among them counts in bytes.
+func (b *Builder) sizedText(length func(a []*Expr) int, args []*Expr) *tipb.FieldType {
+	ft := b.TextType(length(args), args...)
+	if !IsBinaryString(ft) {
+		return ft
+	}
+	inBytes := make([]*Expr, len(args))
+	for i, e := range args {
+		if inBytes[i] = e; EvalOf(e.Type) == EvalString && e.Coercion < 5 { // the text of a number has a byte for each character
+			c := *e
+			c.Type = BinaryType(ByteLen(e.Type))
+			inBytes[i] = &c
+		}
+	}
+	return BinaryType(length(inBytes))
+}
+
+// lenAtLeast raises a bound to n.
+func lenAtLeast(n int, length func([]*Expr) int) func([]*Expr) int {
+	return func(a []*Expr) int { return max(n, length(a)) }
+}
+
+// lenConverted bounds CONV: a sign and 64 binary digits.
+const lenConverted = 65
 
 func lenInBytes(a []*Expr) int { return ByteLen(a[0].Type) }
 

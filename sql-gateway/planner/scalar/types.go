@@ -67,7 +67,16 @@ func nullType() *tipb.FieldType { return numericType(column.TypeNull, 0, 0) }
 func IntType() *tipb.FieldType { return numericType(column.TypeLongLong, IntLen, 0) }
 
 // ConstIntType is BIGINT of n digits.
-func ConstIntType(n int) *tipb.FieldType { return numericType(column.TypeLongLong, n, 0) }
+func ConstIntType(n int) *tipb.FieldType {
+	ft := numericType(column.TypeLongLong, n, 0)
+	ft.Flag |= column.FlagBoundedLen
+	return ft
+}
+
+// hasBoundedLen reports whether the values of an integer type have at most Flen digits. A column of type BIGINT(5) can have 19.
+func hasBoundedLen(ft *tipb.FieldType) bool {
+	return ft.Tp == column.TypeLongLong && ft.Flen > 0 && ft.Flag&(column.FlagBoundedLen|column.FlagIsBoolean) != 0
+}
 
 // RealType is DOUBLE.
 func RealType() *tipb.FieldType {
@@ -118,7 +127,8 @@ func DurationType(fsp int) *tipb.FieldType {
 	return numericType(column.TypeDuration, flen, fsp)
 }
 
-// StringType is VARCHAR(flen) with the charset and collation of like.
+// StringType is that of a computed string with the charset and collation of like. flen is an estimate for clients and for new columns:
+// a cast to the type keeps a longer value. See Declared.
 func StringType(flen int, like *tipb.FieldType) *tipb.FieldType {
 	if flen < 0 || flen > maxBlobLen {
 		flen = maxBlobLen
@@ -131,6 +141,16 @@ func StringType(flen int, like *tipb.FieldType) *tipb.FieldType {
 		ft.Tp = column.TypeLongBlob
 	}
 	return ft
+}
+
+// Declared is a string type whose length the statement names. A cast to it cuts longer values.
+func Declared(ft *tipb.FieldType) *tipb.FieldType {
+	if ft.Tp != column.TypeVarString {
+		return ft
+	}
+	c := *ft
+	c.Tp = column.TypeVarchar
+	return &c
 }
 
 // BinaryType is VARBINARY(flen).
@@ -224,11 +244,11 @@ func DecimalShape(ft *tipb.FieldType) (precision, scale int) {
 		if !ok {
 			n = 20
 		}
-		if IsUnsigned(ft) && ft.Tp == column.TypeLongLong {
-			n = 20
+		if IsUnsigned(ft) && (ft.Tp == column.TypeLongLong || ft.Tp == column.TypeInt24) {
+			n++
 		}
-		if ft.Flen > 0 && int(ft.Flen) < n && ft.Tp == column.TypeLongLong {
-			n = int(ft.Flen)
+		if hasBoundedLen(ft) {
+			n = min(n, int(ft.Flen))
 		}
 		return n, 0
 	case EvalTime:
@@ -246,13 +266,16 @@ func DecimalShape(ft *tipb.FieldType) (precision, scale int) {
 func DisplayLen(ft *tipb.FieldType) int {
 	switch EvalOf(ft) {
 	case EvalInt:
-		if ft.Tp == column.TypeLongLong && ft.Flen > 0 {
+		n, ok := intDigits[ft.Tp]
+		switch {
+		case hasBoundedLen(ft):
 			return int(ft.Flen)
+		case !ok:
+			return IntLen
+		case ft.Flag&column.FlagZerofill != 0:
+			return max(n+1, int(ft.Flen))
 		}
-		if n, ok := intDigits[ft.Tp]; ok {
-			return n + 1
-		}
-		return IntLen
+		return n + 1
 	case EvalReal:
 		if hasFixedDigits(ft) { // sign and point
 			return max(int(ft.Flen), realLen+int(ft.Decimal)) + 2
@@ -320,7 +343,7 @@ func mergeNonNull(a, b *tipb.FieldType) *tipb.FieldType {
 	if ea != EvalString || (eb == EvalString && IsBinaryString(b)) {
 		like = b
 	}
-	return StringType(max(DisplayLen(a), DisplayLen(b)), like)
+	return StringType(max(LenAs(a, like), LenAs(b, like)), like)
 }
 
 // mergeReals is FLOAT for FLOATs and integers other than INT, as in MySQL, else DOUBLE. It has a fixed number of digits where both have one.
