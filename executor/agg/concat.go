@@ -197,7 +197,9 @@ func (c *concat) Final(from, to int) (arrow.Array, error) {
 		for i, text := range texts {
 			if uint64(len(text)) > c.ctx.GroupConcatMaxLen {
 				texts[i] = c.cut(text, int(c.ctx.GroupConcatMaxLen))
-				c.ctx.Warnings.Add(value.Errorf(codeCutValue, "Row %d was cut by GROUP_CONCAT()", from+i+1))
+				if err := c.ctx.WarnOrFail(value.Errorf(codeCutValue, "Row %d was cut by GROUP_CONCAT()", from+i+1)); err != nil {
+					return nil, err
+				}
 			}
 		}
 	}

@@ -165,7 +165,10 @@ func (c *Context) divByZero() error {
 }
 
 // badTime deals with a value that is no date or time; the result is NULL. A write in strict mode fails.
-func (c *Context) badTime(err *value.Error) error {
+func (c *Context) badTime(err *value.Error) error { return c.WarnOrFail(err) }
+
+// WarnOrFail returns err in a write in strict mode, and otherwise records it as a warning.
+func (c *Context) WarnOrFail(err *value.Error) error {
 	if c.writes() && c.strict() && !c.has(dag.FlagTruncateAsWarning|dag.FlagIgnoreTruncate) {
 		return err
 	}

@@ -374,12 +374,7 @@ func (b *builder) aggType(f *logical.AggFunc) (*tipb.FieldType, error) {
 		}
 		return scalar.WithFlag(f.Args[0].Type, 0, column.FlagNotNull|column.FlagPrimaryKey|column.FlagUniqueKey|column.FlagAutoIncr), nil
 	case tipb.ExprType_GroupConcat:
-		for i := range f.Args {
-			if f.Args[i], err = b.As(f.Args[i], scalar.EvalString); err != nil {
-				return nil, err
-			}
-		}
-		return b.TextType(1024, f.Args[:len(f.Args)-1]...), nil
+		return b.concatType(f)
 	case tipb.ExprType_Agg_BitAnd, tipb.ExprType_Agg_BitOr, tipb.ExprType_Agg_BitXor:
 		if scalar.IsBytes(f.Args[0]) {
 			return scalar.WithFlag(scalar.BinaryType(scalar.DisplayLen(f.Args[0].Type)), column.FlagNotNull, 0), nil

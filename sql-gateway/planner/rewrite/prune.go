@@ -146,21 +146,21 @@ func columnToCount(n *logical.Scan, read scalar.ColumnSet) *scalar.Column {
 func (r *Rewriter) pruneAgg(n *logical.Aggregate, needed scalar.ColumnSet) {
 	r.eliminateGroupKeys(n, needed)
 	var aggs []*logical.AggFunc
-	below := scalar.ColumnSet{}
-	below.AddColumns(n.Keys...)
 	for _, f := range n.Aggs {
-		if !needed[f.Out] {
-			continue
-		}
-		aggs = append(aggs, f)
-		below.AddColumns(f.Args...)
-		for _, o := range f.OrderBy {
-			below.AddColumns(o.Expr)
+		if needed[f.Out] {
+			aggs = append(aggs, f)
 		}
 	}
 	if len(aggs) == 0 && len(n.Keys) == 0 && len(n.Aggs) > 0 {
 		aggs = n.Aggs[:1]
-		below.AddColumns(aggs[0].Args...)
+	}
+	below := scalar.ColumnSet{}
+	below.AddColumns(n.Keys...)
+	for _, f := range aggs {
+		below.AddColumns(f.Args...)
+		for _, o := range f.OrderBy {
+			below.AddColumns(o.Expr)
+		}
 	}
 	n.Aggs = aggs
 	r.Prune(n.Child, below)

@@ -1,0 +1,49 @@
+package bind
+
+import (
+	"math"
+
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+)
+
+// maxConcatVarchar is the largest group_concat_max_len with which GROUP_CONCAT is a VARCHAR, as in MySQL.
+const maxConcatVarchar = 512
+
+// concatType converts the arguments of GROUP_CONCAT and returns its type. As in MySQL, DISTINCT without ORDER BY orders by the
+// arguments. Volatile ones are not evaluated again for that.
+func (b *builder) concatType(f *logical.AggFunc) (*tipb.FieldType, error) {
+	values := f.Args[:len(f.Args)-1]
+	sorts := f.Distinct && len(f.OrderBy) == 0 && !scalar.AnyVolatile(values)
+	for i, arg := range f.Args {
+		// The function prints integers itself. With the order among its arguments, the stores can remove the duplicates.
+		if !sorts || scalar.EvalOf(arg.Type) != scalar.EvalInt || arg.Type.Tp == column.TypeBit {
+			var err error
+			if f.Args[i], err = b.As(arg, scalar.EvalString); err != nil {
+				return nil, err
+			}
+		}
+		if scalar.EvalOf(arg.Type) == scalar.EvalJSON { // has no sort key
+			arg = f.Args[i]
+		}
+		if sorts && !arg.IsConst() {
+			f.OrderBy = append(f.OrderBy, logical.OrderItem{Expr: arg})
+		}
+	}
+	length := math.MaxInt32
+	if x := b.Ctx.Expr; x != nil && x.GroupConcatMaxLen > 0 {
+		length = int(min(x.GroupConcatMaxLen, math.MaxInt32))
+	}
+	ft := b.TextType(length, values...)
+	switch size := scalar.ByteLen(ft); {
+	case length <= maxConcatVarchar:
+	case size < 1<<16:
+		ft.Tp = column.TypeBlob
+	case size < 1<<24:
+		ft.Tp = column.TypeMedBlob
+	}
+	return ft, nil
+}
