@@ -1,7 +1,6 @@
 package assign
 
 import (
-	"bytes"
 	"errors"
 
 	"github.com/pingcap/tipb/go-tipb"
@@ -41,20 +40,11 @@ func (c *Converter) alterSource(was, f *Target, d datum.Datum) (_ datum.Datum, _
 		return datum.NewBytes(d.AppendText(nil, was.ft)), nil, nil
 	case isNumber && from != column.EvalReal && column.EvalOf(f.ft) == column.EvalString && was.ft.Tp != column.TypeYear &&
 		was.ft.Flag&column.FlagZerofill != 0:
-		return datum.NewBytes(zerofilled(d, was.ft)), nil, nil
+		return datum.NewBytes(d.AppendZerofilled(nil, was.ft)), nil, nil
 	case from == column.EvalReal && column.EvalOf(f.ft) == column.EvalString:
 		return datum.NewBytes(datum.AppendFloatString(nil, d.Float64(), was.ft)), nil, nil
 	}
 	return d, was.ft, nil
-}
-
-// zerofilled returns the text of an integer or decimal in a ZEROFILL column.
-func zerofilled(d datum.Datum, ft *tipb.FieldType) []byte {
-	text, width := d.AppendText(nil, ft), int(ft.Flen)
-	if ft.Tp == column.TypeDecimal && ft.Decimal > 0 {
-		width++ // the point
-	}
-	return append(bytes.Repeat([]byte("0"), max(width-len(text), 0)), text...)
 }
 
 // rounded rounds a number or a TIME to an integer, and returns other values unchanged.

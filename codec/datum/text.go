@@ -68,6 +68,25 @@ func appendUnsigned(dst []byte, d Datum, ft *tipb.FieldType) []byte {
 	return strconv.AppendUint(dst, d.Uint64(), 10)
 }
 
+// ZerofillWidth is the number of characters to which a ZEROFILL integer or decimal is padded, and 0 without ZEROFILL.
+func ZerofillWidth(ft *tipb.FieldType) int {
+	switch {
+	case ft.Flag&column.FlagZerofill == 0:
+		return 0
+	case ft.Tp == column.TypeDecimal && ft.Decimal > 0:
+		return int(ft.Flen) + 1 // the point
+	}
+	return int(ft.Flen)
+}
+
+// AppendZerofilled is AppendText that also pads a decimal.
+func (d Datum) AppendZerofilled(dst []byte, ft *tipb.FieldType) []byte {
+	if width := ZerofillWidth(ft); width > 0 {
+		return zeroPad(dst, d.AppendText(nil, ft), width)
+	}
+	return d.AppendText(dst, ft)
+}
+
 // zeroPad appends digits, filled with zeros to width (bounded, whatever a field type says).
 func zeroPad(dst, digits []byte, width int) []byte {
 	if pad := min(width, 255) - len(digits); pad > 0 {

@@ -423,7 +423,7 @@ func (v *vec) decAsReal(i int) float64 {
 }
 
 func castDecimalAsString(f *frame, i int) error {
-	f.out.data = f.a[0].dec(i).Append(f.out.data)
+	f.out.data = datum.NewDecimal(f.a[0].dec(i)).AppendZerofilled(f.out.data, f.args[0])
 	return f.endCast(i)
 }
 

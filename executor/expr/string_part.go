@@ -2,6 +2,8 @@ package expr
 
 import (
 	"unicode/utf8"
+
+	"github.com/scree-db/scree/codec/dag"
 )
 
 func runes(s []byte, binary bool) int {
@@ -102,7 +104,10 @@ func padRow(left bool) func(binary bool) rowFn {
 				return f.put(i, s[:cutAt(s, want, binary)])
 			}
 			if len(pad) == 0 {
-				return f.put(i, nil)
+				if !f.ctx.has(dag.FlagMySQLErrors) { // TiKV's answer
+					s = nil
+				}
+				return f.put(i, s)
 			}
 			width := 4
 			if binary {

@@ -364,15 +364,11 @@ func (b *builder) aggType(f *logical.AggFunc) (*tipb.FieldType, error) {
 	case tipb.ExprType_Sum, tipb.ExprType_Avg:
 		return b.sumType(f)
 	case tipb.ExprType_Min, tipb.ExprType_Max, tipb.ExprType_First:
+		ft := scalar.WithFlag(f.Args[0].Type, 0, column.FlagNotNull|column.FlagPrimaryKey|column.FlagUniqueKey|column.FlagAutoIncr)
 		if f.Tp != tipb.ExprType_First {
-			f.Distinct = false
-			if f.Args[0].Type.Tp == column.TypeBit { // the number, not the bytes
-				if f.Args[0], err = b.Call(tipb.ScalarFuncSig_CastIntAsInt, "cast", scalar.UintType(), f.Args[0]); err != nil {
-					return nil, err
-				}
-			}
+			f.Distinct, ft = false, scalar.WithFlag(ft, 0, column.FlagZerofill)
 		}
-		return scalar.WithFlag(f.Args[0].Type, 0, column.FlagNotNull|column.FlagPrimaryKey|column.FlagUniqueKey|column.FlagAutoIncr), nil
+		return ft, nil
 	case tipb.ExprType_GroupConcat:
 		return b.concatType(f)
 	case tipb.ExprType_Agg_BitAnd, tipb.ExprType_Agg_BitOr, tipb.ExprType_Agg_BitXor:

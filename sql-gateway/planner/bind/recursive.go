@@ -91,7 +91,7 @@ func (b *builder) recursiveType(ft *tipb.FieldType) *tipb.FieldType {
 	switch {
 	case ft.Tp == column.TypeNull:
 		return scalar.StringType(maxRecursiveText, b.ConnType)
-	case scalar.IsEnumSet(ft):
+	case scalar.IsEnumSet(ft), ft.Tp == column.TypeBit:
 		return scalar.Nullable(ft)
 	}
 	switch scalar.EvalOf(ft) {

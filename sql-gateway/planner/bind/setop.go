@@ -189,16 +189,12 @@ func (b *builder) union(rels []*rel, ops []ast.SetOprType) (*rel, error) {
 	of := unite(rels, ops)
 	out := &rel{fields: make([]logical.Field, len(rels[0].fields)), united: &of}
 	casts := make([][]*scalar.Expr, len(of.parts))
-	places := make([]int, len(of.parts))
-	for k := range places {
-		places[k] = k
-	}
 	for i, f := range rels[0].fields {
 		list := make([]*scalar.Expr, len(of.parts))
 		for k, part := range of.parts {
 			list[k] = scalar.Ref(part.cols[i])
 		}
-		ft, err := b.Unify(list, places)
+		ft, err := b.UnifyColumns(list)
 		if err != nil {
 			return nil, err
 		}
@@ -243,7 +239,7 @@ func (b *builder) membership(l, r *rel, not, all bool) (*rel, error) {
 	var left, right []*scalar.Expr
 	for i := range l.cols {
 		pair := []*scalar.Expr{scalar.Ref(l.cols[i]), scalar.Ref(r.cols[i])}
-		ft, err := b.Unify(pair, []int{0, 1})
+		ft, err := b.UnifyColumns(pair)
 		if err != nil {
 			return nil, err
 		}

@@ -60,6 +60,31 @@ func (b *Builder) unifyResults(args []*Expr, places []int) (*tipb.FieldType, err
 	return ft, nil
 }
 
+// UnifyColumns brings the operands of a column of a set operation to one type, which it returns. Unlike the results of functions,
+// BITs remain BITs.
+func (b *Builder) UnifyColumns(list []*Expr) (*tipb.FieldType, error) {
+	places, bits, onlyBits := make([]int, len(list)), int32(0), true
+	for i, e := range list {
+		if places[i] = i; e.Type.Tp == column.TypeBit {
+			bits = max(bits, e.Type.Flen)
+		} else if e.Type.Tp != column.TypeNull {
+			onlyBits = false
+		}
+	}
+	if !onlyBits || bits == 0 {
+		return b.Unify(list, places)
+	}
+	ft := inheritNotNull(WithFlag(numericType(column.TypeBit, int(bits), 0), column.FlagUnsigned, 0), list...)
+	for i, e := range list {
+		e, err := b.CastTo(e, ft)
+		if err != nil {
+			return nil, err
+		}
+		list[i] = Conform(e, ft)
+	}
+	return ft, nil
+}
+
 // Unify brings the arguments at the given places to one type, which it returns.
 func (b *Builder) Unify(args []*Expr, places []int) (*tipb.FieldType, error) {
 	ft := args[places[0]].Type

@@ -149,13 +149,13 @@ func SameValueType(a, b *tipb.FieldType) bool {
 	same := func(tp int32) bool { return (a.Tp == tp) == (b.Tp == tp) }
 	switch class {
 	case EvalInt:
-		const flags = column.FlagUnsigned | column.FlagIsBoolean
+		const flags = column.FlagUnsigned | column.FlagIsBoolean | column.FlagZerofill
 		return a.Flag&flags == b.Flag&flags && same(column.TypeYear) && same(column.TypeBit) &&
 			(a.Tp != column.TypeBit || a.Flen == b.Flen)
 	case EvalReal:
 		return a.Tp == b.Tp && a.Decimal == b.Decimal
 	case EvalDecimal:
-		return column.Scale(a) == column.Scale(b)
+		return column.Scale(a) == column.Scale(b) && (a.Flag^b.Flag)&column.FlagZerofill == 0
 	case EvalString:
 		return sameCollate(a, b) && same(column.TypeEnum) && same(column.TypeSet) && sameElems(a, b)
 	case EvalTime:

@@ -12,11 +12,11 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/bitutil"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 	"github.com/apache/arrow/go/v17/arrow/decimal256"
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 )
 
@@ -94,7 +94,7 @@ type columnEncoder struct {
 	typ   byte // MySQL type code
 	scale int  // DECIMAL: fraction digits; times: fsp; floats: fixed digits or -1
 	width int  // bytes of a BIT; bytes of an integer in the binary form
-	pad   int  // digits that ZEROFILL pads an integer to, or those of a YEAR
+	pad   int  // width that ZEROFILL pads an integer or decimal to, or those of a YEAR
 	nulls []byte
 	ft    *tipb.FieldType
 
@@ -157,11 +157,8 @@ func (c *columnEncoder) initFloat(ft *tipb.FieldType) {
 
 func (c *columnEncoder) initByKind(ft *tipb.FieldType) {
 	c.width = intWidth(byte(ft.Tp))
-	switch {
-	case ft.Tp == column.TypeYear:
+	if c.pad = min(datum.ZerofillWidth(ft), maxPad); ft.Tp == column.TypeYear {
 		c.pad = yearDigits
-	case mysql.HasZerofillFlag(uint(ft.Flag)):
-		c.pad = min(int(ft.Flen), maxPad)
 	}
 	switch column.KindOf(ft) {
 	case column.Int64:
@@ -262,11 +259,11 @@ func (r *rowEncoder) appendText(dst []byte, c *columnEncoder, row int) []byte {
 	case formFloat64:
 		dst = appendFloat(dst, c.f64[row], c.scale, 64)
 	case formDecimal64:
-		dst = appendDecimal64(dst, c.i64[row], c.scale)
+		dst = zeroPad(appendDecimal64(dst, c.i64[row], c.scale), at+1, c.pad)
 	case formDecimal128:
-		dst = appendDecimal128(dst, c.d128[row], c.scale)
+		dst = zeroPad(appendDecimal128(dst, c.d128[row], c.scale), at+1, c.pad)
 	case formDecimal256:
-		dst = value.Decimal{Coef: c.d256[row], Scale: int32(c.scale)}.Append(dst)
+		dst = zeroPad(value.Decimal{Coef: c.d256[row], Scale: int32(c.scale)}.Append(dst), at+1, c.pad)
 	case formTime:
 		dst = value.Time(c.u64[row]).Append(dst, c.typ, c.scale)
 	case formDuration:
