@@ -74,6 +74,9 @@ const (
 	FlagCastToYear   = 1 << 26 // of a cast of a string or decimal to an integer: it is CAST(... AS YEAR)
 	FlagDateOrTime   = 1 << 27 // of a cast of a string to a date or TIME: see expr's castsPart
 	FlagBoundedLen   = 1 << 28 // of a computed BIGINT: Flen bounds its digits. That of a declared one is only a display width
+	FlagTimeText     = 1 << 29 // of the text that date arithmetic returns, and of its cast to a number, which is yyyymmddhhmmss
+	FlagQuietNumber  = 1 << 30 // of a cast of a string to an integer or DOUBLE: text that is no number is not reported
+	FlagLongNumber   = 1 << 31 // of a cast of a string to a decimal: see expr's textAsLongNumber
 )
 
 // MySQL's bounds of DECIMAL.

@@ -157,6 +157,9 @@ func castStringAsInt(f *frame, i int) error {
 	if f.castsToYear() {
 		return castStringAsYear(f, i)
 	}
+	if f.castHas(column.FlagTimeText) {
+		return f.castDecToInt(i, timeTextNumber(f.a[0].str(i)))
+	}
 	return f.textAsInt(i, f.a[0].str(i))
 }
 
@@ -173,14 +176,14 @@ func (f *frame) textAsInt(i int, s []byte) error {
 		if p.neg {
 			f.out.i64[i] = math.MinInt64
 		}
-		return f.ctx.truncated(truncatedWrong("INTEGER", s))
+		return f.notANumber("INTEGER", s)
 	case p.neg:
 		f.out.i64[i] = -int64(p.abs)
 	default:
 		f.out.i64[i] = int64(p.abs)
 	}
 	if !p.whole {
-		return f.ctx.truncated(truncatedWrong("INTEGER", s))
+		return f.notANumber("INTEGER", s)
 	}
 	switch {
 	case unsigned && p.neg && p.abs > 0:
@@ -197,25 +200,44 @@ func truthOfText(s []byte) bool {
 	return x != 0
 }
 
-func castStringAsReal(f *frame, i int) error { return f.textAsReal(i, f.a[0].str(i)) }
+func castStringAsReal(f *frame, i int) error {
+	if f.castHas(column.FlagTimeText) {
+		return f.narrowReal(i, timeTextNumber(f.a[0].str(i)).Float64())
+	}
+	return f.textAsReal(i, f.a[0].str(i))
+}
 
-// textAsReal reads a number. Text without a character other than spaces is 0, as in MySQL, which complains of it only where an integer or
-// a decimal is wanted.
 func (f *frame) textAsReal(i int, s []byte) error {
-	x, whole, ok := value.ParseFloat(s)
+	x, err := f.readReal(s)
+	if err != nil {
+		return err
+	}
 	if column.IsUnsigned(f.expr.FieldType) && x < 0 {
 		x = 0
 	}
-	if err := f.narrowReal(i, x); err != nil {
-		return err
-	}
-	if (!whole || !ok) && len(bytes.TrimLeft(s, " \t\n\v\f\r")) > 0 {
-		return f.ctx.truncated(truncatedWrong("DOUBLE", s))
-	}
-	return nil
+	return f.narrowReal(i, x)
 }
 
-func castStringAsDecimal(f *frame, i int) error { return f.textAsDec(i, f.a[0].str(i)) }
+// readReal reads a number. Text without a character other than spaces is 0, as in MySQL, which complains of it only where an
+// integer or a decimal is wanted.
+func (f *frame) readReal(s []byte) (float64, error) {
+	x, whole, ok := value.ParseFloat(s)
+	if (!whole || !ok) && len(bytes.TrimLeft(s, " \t\n\v\f\r")) > 0 {
+		return x, f.notANumber("DOUBLE", s)
+	}
+	return x, nil
+}
+
+func castStringAsDecimal(f *frame, i int) error {
+	switch s := f.a[0].str(i); {
+	case f.castHas(column.FlagTimeText):
+		return f.castDec(i, timeTextNumber(s))
+	case f.castHas(column.FlagLongNumber):
+		return f.textAsLongNumber(i, s)
+	default:
+		return f.textAsDec(i, s)
+	}
+}
 
 func (f *frame) textAsDec(i int, s []byte) error {
 	d, whole, err := value.ParseDecimal(s)
@@ -228,7 +250,7 @@ func (f *frame) textAsDec(i int, s []byte) error {
 }
 
 // castsPart reports whether the cast extracts its part from a text that is either a date with a time of day, or a TIME.
-func (f *frame) castsPart() bool { return f.expr.FieldType.Flag&column.FlagDateOrTime != 0 }
+func (f *frame) castsPart() bool { return f.castHas(column.FlagDateOrTime) }
 
 func castStringAsTime(f *frame, i int) error {
 	s := f.a[0].str(i)

@@ -235,6 +235,9 @@ func (c *clause) funcCast(n *ast.FuncCastExpr) (*scalar.Expr, error) {
 			}
 		}
 	}
+	if to := scalar.EvalOf(ft); to == scalar.EvalReal || to == scalar.EvalDecimal { // MySQL casts the plain text to an integer
+		ft = scalar.NumberType(e, ft)
+	}
 	if e.IsNull() {
 		return c.b.CastTo(e, ft)
 	}

@@ -86,7 +86,7 @@ func compareClass(l, r *Expr) EvalType {
 		return EvalInt
 	case a <= EvalDecimal && a != EvalReal && b <= EvalDecimal && b != EvalReal:
 		return EvalDecimal
-	case a == EvalDecimal && exactText(r), b == EvalDecimal && exactText(l):
+	case a == EvalDecimal && exactText(r), b == EvalDecimal && exactText(l), needsAllDigits(l, r), needsAllDigits(r, l):
 		return EvalDecimal
 	case a == EvalInt && wholeText(r), b == EvalInt && wholeText(l):
 		return EvalInt
@@ -182,6 +182,12 @@ func (b *Builder) Compare(op CmpOp, l, r *Expr) (*Expr, error) {
 	}
 	if l.Type.Tp == column.TypeYear {
 		r = yearConst(r)
+	}
+	if r.IsConst() && isTimeText(r.Type) && EvalOf(l.Type) == EvalInt { // an index on l remains usable
+		var err error
+		if r, err = b.As(r, EvalDecimal); err != nil {
+			return nil, err
+		}
 	}
 	r = b.longNumberBeside(l, r)
 	et := compareClass(l, r)
@@ -410,10 +416,11 @@ func isMidnight(t value.Time) bool { return uint64(t)&(1<<41-1) == 0 }
 // decimalPair gives a constant the scale of the column it is compared with, where that changes nothing: the comparison is
 // then one of plain integers.
 func (b *Builder) decimalPair(l, r *Expr) (_, _ *Expr, err error) {
-	if l, err = b.As(l, EvalDecimal); err != nil {
+	left := l
+	if l, err = b.comparedDecimal(l, r); err != nil {
 		return nil, nil, err
 	}
-	if r, err = b.As(r, EvalDecimal); err != nil {
+	if r, err = b.comparedDecimal(r, left); err != nil {
 		return nil, nil, err
 	}
 	if r.IsConst() && !r.IsNull() && !l.IsConst() {

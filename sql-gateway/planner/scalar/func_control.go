@@ -148,7 +148,7 @@ func (b *Builder) extremeTime(name string, sig tipb.ScalarFuncSig, dates *tipb.F
 	if err != nil {
 		return nil, err
 	}
-	return b.As(best, EvalString)
+	return b.CastTo(best, timeTextType(b.naturalType(best, EvalString)))
 }
 
 // family makes a call whose arguments and result are all of one type.

@@ -83,14 +83,14 @@ func (b *Builder) unitFsp(amount *Expr, unit ast.TimeUnitType) int {
 // dateArithType names the class of the date and gives the result's type: a DATE stays one while whole days are added. The
 // interval has unitFsp fraction digits.
 func dateArithType(date *Expr, unit ast.TimeUnitType, unitFsp int, b *Builder) (string, *tipb.FieldType) {
-	fsp := max(FspOf(date.Type), unitFsp)
+	fsp, text := max(FspOf(date.Type), unitFsp), timeTextType(StringType(datetimeLen+1+MaxFsp, b.ConnType))
 	switch EvalOf(date.Type) {
 	case EvalInt:
-		return "Int", StringType(datetimeLen+1+MaxFsp, b.ConnType)
+		return "Int", text
 	case EvalReal:
-		return "Real", StringType(datetimeLen+1+MaxFsp, b.ConnType)
+		return "Real", text
 	case EvalDecimal:
-		return "Decimal", StringType(datetimeLen+1+MaxFsp, b.ConnType)
+		return "Decimal", text
 	case EvalTime:
 		if date.Type.Tp == column.TypeDate && UnitIsDays(unit) {
 			return "Datetime", TimeType(column.TypeDate, 0)
@@ -99,7 +99,7 @@ func dateArithType(date *Expr, unit ast.TimeUnitType, unitFsp int, b *Builder) (
 	case EvalDuration:
 		return "Duration", DurationType(fsp)
 	}
-	return "String", StringType(datetimeLen+1+MaxFsp, b.ConnType)
+	return "String", text
 }
 
 // UnitIsDays reports whether an interval of the unit consists of whole days.

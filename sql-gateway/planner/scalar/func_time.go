@@ -227,7 +227,7 @@ func timeDiff(b *Builder, name string, a []*Expr) (*Expr, error) {
 func addTime(b *Builder, name string, a []*Expr) (*Expr, error) {
 	word := map[string]string{"addtime": "Add", "subtime": "Sub"}[name]
 	fsp := max(FspOf(a[0].Type), b.FspFor(a[1]))
-	first, ft, et := "String", b.TextType(datetimeLen+1+MaxFsp, a[0]), EvalString
+	first, ft, et := "String", timeTextType(b.TextType(datetimeLen+1+MaxFsp, a[0])), EvalString
 	switch {
 	case EvalOf(a[0].Type) == EvalTime:
 		first, ft, et = "Datetime", TimeType(column.TypeDatetime, fsp), EvalTime

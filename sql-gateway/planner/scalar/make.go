@@ -230,7 +230,7 @@ func (b *Builder) today(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 // sameShape reports whether a value of type a is one of type b as it is.
 func sameShape(a, b *tipb.FieldType) bool {
 	ea := EvalOf(a)
-	if ea != EvalOf(b) {
+	if ea != EvalOf(b) || a.Flag&^b.Flag&column.FlagZerofill != 0 {
 		return false
 	}
 	switch ea {
@@ -258,7 +258,7 @@ func (b *Builder) As(e *Expr, to EvalType) (*Expr, error) {
 	if e.Hex && to <= EvalDecimal {
 		return b.As(HexNumber(e), to)
 	}
-	if e.IsConst() && to == EvalDecimal && e.val.Kind() == datum.Bytes {
+	if e.IsConst() && to == EvalDecimal && e.val.Kind() == datum.Bytes && !isTimeText(e.Type) {
 		return b.stringToDecimal(e)
 	}
 	if EvalOf(e.Type) == EvalJSON && to == EvalString { // JSON text is utf8mb4_bin, whatever the connection's collation
@@ -268,7 +268,11 @@ func (b *Builder) As(e *Expr, to EvalType) (*Expr, error) {
 		}
 		return WithCoercion(text, 2), nil
 	}
-	cast, err := b.CastTo(e, b.naturalType(e, to))
+	ft := b.naturalType(e, to)
+	if to <= EvalDecimal {
+		ft = NumberType(e, ft)
+	}
+	cast, err := b.CastTo(e, ft)
 	if err == nil && e.Type.Tp == column.TypeBit && to == EvalString && !cast.IsNull() { // as binary as a VARBINARY column
 		return WithCoercion(cast, 2), nil
 	}
@@ -497,7 +501,7 @@ func (b *Builder) ConstOf(d datum.Datum, ft *tipb.FieldType) *Expr {
 		return Const(d, StringType(len(d.Bytes()), b.ConnType))
 	}
 	c := *ft
-	c.Flen = int32(len(d.Bytes()))
+	c.Flen, c.Flag = int32(len(d.Bytes())), c.Flag&^column.FlagTimeText
 	if c.Collate == 0 {
 		c.Collate, c.Charset = b.ConnType.Collate, b.ConnType.Charset
 	}

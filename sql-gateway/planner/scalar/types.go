@@ -127,8 +127,8 @@ func DurationType(fsp int) *tipb.FieldType {
 	return numericType(column.TypeDuration, flen, fsp)
 }
 
-// StringType is that of a computed string with the charset and collation of like. flen is an estimate for clients and for new columns:
-// a cast to the type keeps a longer value. See Declared.
+// StringType is that of a computed string with the charset and collation of like. flen is an estimate for clients and for new
+// columns: a cast to the type keeps a longer value. See Declared.
 func StringType(flen int, like *tipb.FieldType) *tipb.FieldType {
 	if flen < 0 || flen > maxBlobLen {
 		flen = maxBlobLen
@@ -307,7 +307,7 @@ func MergeTypes(a, b *tipb.FieldType) *tipb.FieldType {
 	case b.Tp == column.TypeNull:
 		return Nullable(a)
 	}
-	ft := mergeNonNull(a, b)
+	ft := mergeTimeText(mergeNonNull(a, b), a, b)
 	if !NotNull(a) || !NotNull(b) {
 		ft = Nullable(ft)
 	} else {

@@ -1,0 +1,54 @@
+package expr
+
+import (
+	"math"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/value"
+)
+
+// This file has the variants of casts from strings to numbers that flags of the result's type select.
+
+func (f *frame) castHas(flag uint32) bool { return f.expr.FieldType.Flag&flag != 0 }
+
+// notANumber deals with a text that is not wholly a number of the named type.
+func (f *frame) notANumber(what string, s []byte) error {
+	if f.castHas(column.FlagQuietNumber) {
+		return nil
+	}
+	return f.ctx.truncated(truncatedWrong(what, s))
+}
+
+// timeTextNumber is the number of a printed date, time or exact number: its sign, digits and fraction.
+func timeTextNumber(s []byte) value.Decimal {
+	digits := make([]byte, 0, len("99991231235959.999999"))
+	for k, c := range s {
+		if isDigit(c) || c == '.' || c == '-' && k == 0 {
+			digits = append(digits, c)
+		}
+	}
+	d, _, _ := value.ParseDecimal(digits) // such digits fit a decimal
+	return d
+}
+
+// textAsLongNumber converts a text for a comparison with integers. The result compares with them as the text's DOUBLE does, and
+// has the same warnings, except that from 2^53 on, where a DOUBLE is equal to several integers, all digits count.
+func (f *frame) textAsLongNumber(i int, s []byte) error {
+	x, err := f.readReal(s)
+	if err != nil {
+		return err
+	}
+	if math.Abs(x) < 1<<53 {
+		tenths := 10 * int64(math.Floor(x))
+		if x != math.Floor(x) { // every fraction compares alike
+			tenths += 5
+		}
+		return f.castDec(i, value.DecimalFromScaled(tenths, 1))
+	}
+	most := value.MaxDecimal(column.Precision(f.expr.FieldType), column.Scale(f.expr.FieldType), x < 0)
+	d, _, overflow := value.ParseDecimal(s)
+	if overflow != nil || d.Abs().Cmp(most.Abs()) > 0 {
+		d = most
+	}
+	return f.castDec(i, d)
+}
