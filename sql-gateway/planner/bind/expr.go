@@ -273,32 +273,6 @@ func (c *clause) chain(n *ast.BinaryOperationExpr) (*scalar.Expr, error) {
 	return c.b.LogicAll(tipb.ScalarFuncSig_LogicalOr, "or", operands)
 }
 
-// comparison handles rows, too: (a, b) = (c, d).
-func (c *clause) comparison(op scalar.CmpOp, ln, rn ast.ExprNode) (*scalar.Expr, error) {
-	lr, lok := unparen(ln).(*ast.RowExpr)
-	rr, rok := unparen(rn).(*ast.RowExpr)
-	switch {
-	case lok && rok:
-		return c.rowComparison(op, lr.Values, rr.Values)
-	case lok:
-		if sub, ok := unparen(rn).(*ast.SubqueryExpr); ok {
-			return c.rowSubquery(op, lr.Values, sub)
-		}
-		return nil, sqlerr.New(mysql.ErrOperandColumns, len(lr.Values))
-	case rok:
-		return nil, sqlerr.New(mysql.ErrOperandColumns, 1)
-	}
-	l, err := c.build(ln)
-	if err != nil {
-		return nil, err
-	}
-	r, err := c.build(rn)
-	if err != nil {
-		return nil, err
-	}
-	return c.b.Compare(op, l, r)
-}
-
 func unparen(n ast.ExprNode) ast.ExprNode {
 	for {
 		p, ok := n.(*ast.ParenthesesExpr)
@@ -332,23 +306,6 @@ func (c *clause) buildAll(nodes []ast.ExprNode) ([]*scalar.Expr, error) {
 		out[i] = e
 	}
 	return out, nil
-}
-
-func (c *clause) rowComparison(op scalar.CmpOp, ln, rn []ast.ExprNode) (*scalar.Expr, error) {
-	if len(ln) != len(rn) {
-		return nil, sqlerr.New(mysql.ErrOperandColumns, len(ln))
-	}
-	l, err := c.buildAll(ln)
-	if err != nil {
-		return nil, err
-	}
-	r, err := c.buildAll(rn)
-	if err != nil {
-		return nil, err
-	}
-	return c.b.EvaluateOnce(slices.Concat(l, r), func(once []*scalar.Expr) (*scalar.Expr, error) {
-		return c.b.CompareRows(op, once[:len(l)], once[len(l):])
-	})
 }
 
 func (c *clause) unary(n *ast.UnaryOperationExpr) (*scalar.Expr, error) {

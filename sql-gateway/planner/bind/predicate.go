@@ -4,12 +4,10 @@ import (
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // between is two comparisons, of texts in one collation for all three.
@@ -32,50 +30,38 @@ func (c *clause) in(n *ast.PatternInExpr) (*scalar.Expr, error) {
 	if n.Sel != nil {
 		return c.inSubquery(n)
 	}
-	if row, ok := unparen(n.Expr).(*ast.RowExpr); ok {
-		return c.inRows(row, n)
-	}
-	e, err := c.build(n.Expr)
+	left, err := c.operand(n.Expr)
 	if err != nil {
 		return nil, err
 	}
-	list, err := c.buildAll(n.List)
-	if err != nil {
-		return nil, err
-	}
-	out, err := c.b.EvaluateOnce([]*scalar.Expr{e}, func(once []*scalar.Expr) (*scalar.Expr, error) { return c.b.InList(once[0], list) })
+	out, err := c.b.EvaluateOnce(left.values, func(once []*scalar.Expr) (*scalar.Expr, error) {
+		if left.shape != nil {
+			return c.inRows(comparand{once, left.shape}, n.List)
+		}
+		list, err := c.buildAll(n.List)
+		if err != nil {
+			return nil, err
+		}
+		return c.b.InList(once[0], list)
+	})
 	if err != nil || !n.Not {
 		return out, err
 	}
 	return c.b.Not(out)
 }
 
-func (c *clause) inRows(row *ast.RowExpr, n *ast.PatternInExpr) (*scalar.Expr, error) {
-	left, err := c.buildAll(row.Values)
-	if err != nil {
-		return nil, err
-	}
-	out, err := c.b.EvaluateOnce(left, func(left []*scalar.Expr) (*scalar.Expr, error) {
-		parts := make([]*scalar.Expr, len(n.List))
-		for i, item := range n.List {
-			r, ok := unparen(item).(*ast.RowExpr)
-			if !ok || len(r.Values) != len(left) {
-				return nil, sqlerr.New(mysql.ErrOperandColumns, len(left))
-			}
-			right, err := c.buildAll(r.Values)
-			if err != nil {
-				return nil, err
-			}
-			if parts[i], err = c.b.CompareRows(scalar.CmpEQ, left, right); err != nil {
-				return nil, err
-			}
+func (c *clause) inRows(left comparand, list []ast.ExprNode) (*scalar.Expr, error) {
+	parts := make([]*scalar.Expr, len(list))
+	for i, item := range list {
+		right, err := c.operandLike(left.shape, item)
+		if err != nil {
+			return nil, err
 		}
-		return scalar.JoinOr(parts), nil
-	})
-	if err != nil || !n.Not {
-		return out, err
+		if parts[i], err = c.b.CompareRows(scalar.CmpEQ, left.values, right); err != nil {
+			return nil, err
+		}
 	}
-	return c.b.Not(out)
+	return scalar.JoinOr(parts), nil
 }
 
 func (c *clause) like(n *ast.PatternLikeOrIlikeExpr) (*scalar.Expr, error) {

@@ -134,26 +134,6 @@ func (c *clause) scalarSubquery(n *ast.SubqueryExpr) (*scalar.Expr, error) {
 	return row[0], nil
 }
 
-// rowSubquery is (a, b) = (SELECT c, d …).
-func (c *clause) rowSubquery(op scalar.CmpOp, left []ast.ExprNode, sub *ast.SubqueryExpr) (*scalar.Expr, error) {
-	l, err := c.buildAll(left)
-	if err != nil {
-		return nil, err
-	}
-	r, err := c.subquery(sub)
-	if err != nil {
-		return nil, err
-	}
-	if len(r.cols) != len(l) {
-		return nil, sqlerr.New(mysql.ErrOperandColumns, len(l))
-	}
-	right, err := c.scalar(r)
-	if err != nil {
-		return nil, err
-	}
-	return c.b.CompareRows(op, l, right)
-}
-
 // conjunct joins a subquery that is a condition of its own: EXISTS, IN and their negations. It reports false for
 // anything else.
 func (c *clause) conjunct(node ast.ExprNode) (joined bool, err error) {
@@ -289,11 +269,7 @@ func (c *clause) mark(j logical.Join) (*scalar.Expr, error) {
 
 // inPairs builds the two sides of IN and the equalities between them.
 func (c *clause) inPairs(left, sel ast.ExprNode) (*rel, []*scalar.Expr, error) {
-	nodes := []ast.ExprNode{left}
-	if row, ok := unparen(left).(*ast.RowExpr); ok {
-		nodes = row.Values
-	}
-	l, err := c.buildAll(nodes)
+	row, err := c.operand(left)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -301,9 +277,10 @@ func (c *clause) inPairs(left, sel ast.ExprNode) (*rel, []*scalar.Expr, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(r.cols) != len(l) {
-		return nil, nil, sqlerr.New(mysql.ErrOperandColumns, len(l))
+	if err := row.shape.check(flatShape(len(r.cols))); err != nil {
+		return nil, nil, err
 	}
+	l := row.values
 	pairs := make([]*scalar.Expr, len(l))
 	for i := range l {
 		if l[i], err = c.finish(l[i]); err != nil {
