@@ -47,8 +47,8 @@ func (p *plan) recordKeys() [][]byte {
 // locks reports whether the plan locks rows other than those that the statement modifies.
 func (p *plan) locks() bool { return p.Plan != nil && p.Locks }
 
-// foundRows returns the value of FOUND_ROWS() after a query. It is the number of rows sent or, with SQL_CALC_FOUND_ROWS, the number
-// of rows before LIMIT.
+// foundRows returns the value of FOUND_ROWS() after a query. It is the number of rows sent or skipped by an offset or, with
+// SQL_CALC_FOUND_ROWS, the number of rows before LIMIT.
 func (p *plan) foundRows(sent uint64) uint64 {
 	if p != nil && p.Plan != nil {
 		if n, counted := p.FoundRows(); counted {

@@ -152,7 +152,7 @@ func (r *programRows) fill(ctx context.Context, s *Session, res *result) (err er
 	for {
 		b, err := rows.Next(ctx)
 		if errors.Is(err, io.EOF) {
-			s.foundRows, res.ok.Affected = n, n
+			s.foundRows, res.ok.Affected = res.plan.foundRows(n), n
 			return r.buffer.Finish()
 		}
 		if err != nil {

@@ -39,7 +39,7 @@ func (e *execution) assignRow(res *result) (err error) {
 		e.s.warn("Warning", mysql.ErrSpFetchNoData, mysql.MySQLErrName[mysql.ErrSpFetchNoData].Raw)
 	}
 	res.ok = wire.OK{Affected: uint64(found)}
-	e.s.foundRows, e.m.rows = uint64(found), uint64(found)
+	e.s.foundRows, e.m.rows = res.plan.foundRows(uint64(found)), uint64(found)
 	return nil
 }
 

@@ -210,13 +210,6 @@ func (b *builder) limit(node logical.Node, l *ast.Limit) (logical.Node, error) {
 	return &logical.Limit{Child: node, Offset: offset, Count: count}, nil
 }
 
-// countAll has a query's LIMIT count what it leaves out: SQL_CALC_FOUND_ROWS of the outermost query.
-func countAll(n logical.Node, opts *ast.SelectStmtOpts) {
-	if l, ok := n.(*logical.Limit); ok && opts != nil && opts.CalcFoundRows {
-		l.CountAll = true
-	}
-}
-
 // Query binds a SELECT, set operation, VALUES or TABLE statement.
 func Query(ctx *Context, stmt ast.ResultSetNode) (*Bound, error) {
 	return bindToFixpoint(ctx, stmt, func(b *builder) (*Bound, error) {
@@ -225,6 +218,7 @@ func Query(ctx *Context, stmt ast.ResultSetNode) (*Bound, error) {
 		if err != nil {
 			return nil, err
 		}
+		countFoundRows(stmt, r.node)
 		return b.bound(r), nil
 	})
 }

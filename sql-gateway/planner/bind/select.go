@@ -297,9 +297,6 @@ func (q *selectBuilder) finish() (*rel, error) {
 	if node, err = limit(node); err != nil {
 		return nil, err
 	}
-	if q.outermost && q.s.Limit != nil {
-		countAll(node, q.s.SelectStmtOpts)
-	}
 	r := &rel{node: node, cols: cols, fields: make([]logical.Field, q.list.shown)}
 	r.stored = q.s.Distinct || q.s.Limit != nil || q.group != nil || q.window != nil && len(q.window.nodes) > 0
 	if all := withExact(cols); !slices.Equal(node.Columns(), all) {

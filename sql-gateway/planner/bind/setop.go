@@ -20,18 +20,11 @@ func (b *builder) setOperation(s *ast.SetOprStmt, parent *scope, ctes *cteScope)
 	if only := parenthesized(s); only != nil {
 		return b.selectStmt(only, parent, ctes)
 	}
-	outermost := b.queries == 1
 	r, err := b.setOperands(s.SelectList, parent, ctes)
 	if err != nil {
 		return nil, err
 	}
-	if r, err = b.orderedBlock(r, s.OrderBy, s.Limit, parent, ctes); err != nil || !outermost || s.Limit == nil {
-		return r, err
-	}
-	if first, ok := s.SelectList.Selects[0].(*ast.SelectStmt); ok {
-		countAll(r.node, first.SelectStmtOpts)
-	}
-	return r, nil
+	return b.orderedBlock(r, s.OrderBy, s.Limit, parent, ctes)
 }
 
 // parenthesized is the SELECT that a statement consists of, in parentheses, with the ORDER BY and LIMIT behind them; nil if there is more

@@ -300,7 +300,7 @@ func (o *opener) tree(p physical.Node) (*tipb.Executor, error) {
 		}
 		return o.describe(p, child)
 	case *physical.Limit:
-		if p.CountAll {
+		if p.Found == logical.FoundAll {
 			return o.leaf(p, func() (executor.Operator, error) { return o.countAll(p) }), nil
 		}
 		child, err := o.tree(p.Child)
@@ -332,7 +332,11 @@ func (o *opener) executor(p physical.Node, tp tipb.ExecType) *tipb.Executor {
 // skip drops the rows before a LIMIT's offset.
 func (o *opener) skip(p *physical.Limit, child *tipb.Executor) (*tipb.Executor, error) {
 	return o.over(p, child, func(in executor.Operator) (executor.Operator, error) {
-		return &skipOp{Operator: in, skip: p.Offset, left: p.Count}, nil
+		op := &skipOp{Operator: in, skip: p.Offset, left: p.Count}
+		if p.Found == logical.FoundSkipped {
+			o.query.found = &op.passed
+		}
+		return op, nil
 	}), nil
 }
 

@@ -21,6 +21,7 @@ import (
 type skipOp struct {
 	executor.Operator
 	skip, left uint64
+	passed     uint64 // rows that were dropped or returned
 	sel        []int32
 }
 
@@ -32,12 +33,12 @@ func (s *skipOp) Next(ctx context.Context) (executor.Batch, error) {
 		}
 		n := uint64(b.Len())
 		if n <= s.skip {
-			s.skip -= n
+			s.skip, s.passed = s.skip-n, s.passed+n
 			continue
 		}
 		from := s.skip
 		to := from + min(n-from, s.left) // left may be near the greatest number there is
-		s.skip, s.left = 0, s.left-(to-from)
+		s.skip, s.left, s.passed = 0, s.left-(to-from), s.passed+to
 		if from == 0 && to == n {
 			return b, nil
 		}

@@ -151,8 +151,8 @@ func (q *Query) Values() []datum.Datum {
 	return q.values
 }
 
-// FoundRows is the number of rows that the last run had without its LIMIT, if the statement says SQL_CALC_FOUND_ROWS. It is complete
-// when the run has given its last row.
+// FoundRows is the number of rows of the last run, with those that logical.FoundRows names. counted is false if there is no such
+// LIMIT. The number is complete when the run has given its last row.
 func (q *Query) FoundRows() (n uint64, counted bool) {
 	if q.found == nil && q.Fallback != nil {
 		return q.Fallback.FoundRows()

@@ -177,9 +177,17 @@ func (n *Sort) Ranked() bool { return n.First > 0 && n.Number != tipb.ExprType_R
 type Limit struct {
 	Child         Node
 	Offset, Count uint64
-	// CountAll: the rows that are left out are counted (SQL_CALC_FOUND_ROWS).
-	CountAll bool
+	Found         FoundRows
 }
+
+// FoundRows selects the rows of a Limit's input that count for FOUND_ROWS(), besides those that it returns.
+type FoundRows uint8
+
+const (
+	FoundNone    FoundRows = iota // the Limit is not the outermost one
+	FoundSkipped                  // those before the offset
+	FoundAll                      // SQL_CALC_FOUND_ROWS
+)
 
 // Union gives the rows of all children, which have as many columns as out, of the same types.
 type Union struct {

@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
@@ -384,14 +385,14 @@ func (d *distributor) sort(p *Sort, want demand) alternatives {
 }
 
 func (d *distributor) limit(p *Limit, want demand) alternatives {
-	want.firstRows = !p.CountAll
+	want.firstRows = p.Found != logical.FoundAll
 	in := d.place(p.Child, want)
 	attach := func(input Node) Node {
 		p.Child, p.Cols = input, input.Basics().Cols
 		return p
 	}
 	var partial func(Node) Node
-	if !p.CountAll && p.Count <= math.MaxUint64-p.Offset && d.Enabled(optimization.LimitPushdown) {
+	if want.firstRows && p.Count <= math.MaxUint64-p.Offset && d.Enabled(optimization.LimitPushdown) {
 		partial = func(input Node) Node {
 			return &Limit{Base: d.newBase("Limit", input.Basics().Cols, p.Rows), Child: input, Count: p.Offset + p.Count}
 		}

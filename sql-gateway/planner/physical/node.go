@@ -88,7 +88,7 @@ type (
 		Base
 		Child         Node
 		Offset, Count uint64
-		CountAll      bool // see logical.Limit
+		Found         logical.FoundRows
 	}
 	Join struct {
 		Base
@@ -419,12 +419,12 @@ func (p *Reader) gives(cols []*scalar.Column) bool {
 }
 
 func (pl *Planner) limited(n *logical.Limit) (Node, error) {
-	if n.CountAll {
+	if n.Found == logical.FoundAll {
 		child, err := pl.under(false, n.Child)
 		if err != nil {
 			return nil, err
 		}
-		return &Limit{pl.newBase("Limit", child.Basics().Cols, float64(n.Count)), child, n.Offset, n.Count, true}, nil
+		return &Limit{pl.newBase("Limit", child.Basics().Cols, float64(n.Count)), child, n.Offset, n.Count, n.Found}, nil
 	}
 	if n.Count == 0 {
 		return &Values{Base: pl.newBase("TableDual", n.Columns(), 0)}, nil
@@ -438,7 +438,7 @@ func (pl *Planner) limited(n *logical.Limit) (Node, error) {
 		if err != nil || n.Offset == 0 {
 			return p, err
 		}
-		return &Limit{pl.newBase("Limit", p.Basics().Cols, float64(n.Count)), p, n.Offset, n.Count, false}, nil
+		return &Limit{pl.newBase("Limit", p.Basics().Cols, float64(n.Count)), p, n.Offset, n.Count, n.Found}, nil
 	}
 	child, err := pl.under(true, n.Child)
 	if err != nil {
@@ -446,7 +446,7 @@ func (pl *Planner) limited(n *logical.Limit) (Node, error) {
 	}
 	child = pl.pushLimit(child, total)
 	rows := math.Min(child.Basics().Rows, float64(n.Count))
-	return &Limit{pl.newBase("Limit", child.Basics().Cols, rows), child, n.Offset, n.Count, false}, nil
+	return &Limit{pl.newBase("Limit", child.Basics().Cols, rows), child, n.Offset, n.Count, n.Found}, nil
 }
 
 // pushLimit lets every store stop early; projections and selections do not stand in the way of a reader's own limit
@@ -457,7 +457,7 @@ func (pl *Planner) pushLimit(p Node, count uint64) Node {
 		if _, isAgg := p.Child.(*Aggregate); !isAgg && pl.Apply(optimization.LimitPushdown) {
 			p.scaleToLimit(float64(count))
 			rows := math.Min(p.Child.Basics().Rows, float64(count))
-			p.Child = &Limit{pl.newBase("Limit", p.Child.Basics().Cols, rows), p.Child, 0, count, false}
+			p.Child = &Limit{pl.newBase("Limit", p.Child.Basics().Cols, rows), p.Child, 0, count, logical.FoundNone}
 			p.Rows = rows
 		}
 	case *Project:
@@ -504,7 +504,8 @@ func (pl *Planner) sorted(n *logical.Sort, count uint64, topN bool) (Node, error
 			return child, nil
 		}
 		child = pl.pushLimit(child, count)
-		return &Limit{pl.newBase("Limit", child.Basics().Cols, math.Min(child.Basics().Rows, float64(count))), child, 0, count, false}, nil
+		rows := math.Min(child.Basics().Rows, float64(count))
+		return &Limit{pl.newBase("Limit", child.Basics().Cols, rows), child, 0, count, logical.FoundNone}, nil
 	}
 	if topN && n.Keys == 0 {
 		first, err := pl.batchedJoin(n, count, child)
@@ -512,7 +513,7 @@ func (pl *Planner) sorted(n *logical.Sort, count uint64, topN bool) (Node, error
 			return nil, err
 		}
 		if first != nil {
-			return &Limit{pl.newBase("Limit", first.Basics().Cols, first.Basics().Rows), first, 0, count, false}, nil
+			return &Limit{pl.newBase("Limit", first.Basics().Cols, first.Basics().Rows), first, 0, count, logical.FoundNone}, nil
 		}
 	}
 	name, rows := "Sort", child.Basics().Rows

@@ -223,7 +223,7 @@ func (r *Rewriter) HoistProjections(n logical.Node) logical.Node {
 			by[i] = logical.OrderItem{Expr: o.Expr.Substitute(m), Desc: o.Desc}
 		}
 		return &logical.Project{Exprs: p.Exprs, Out: p.Out,
-			Child: &logical.Limit{Offset: n.Offset, Count: n.Count, CountAll: n.CountAll, Child: &logical.Sort{Child: p.Child, By: by}}}
+			Child: &logical.Limit{Offset: n.Offset, Count: n.Count, Found: n.Found, Child: &logical.Sort{Child: p.Child, By: by}}}
 	case *logical.Project:
 		if p, ok := n.Child.(*logical.Project); ok && !scalar.AnyVolatile(p.Exprs) && r.Apply(optimization.ProjectionMerge) {
 			m := p.Mapping()
