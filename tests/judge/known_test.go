@@ -151,7 +151,6 @@ var knownDifferences = []knownDifference{
 		not(expr(`^\w+\((HEX|WEIGHT_STRING\()?c_(s1|s2|gc|uc|tx)\)+$`)))},
 	{"NULL, negative and fractional options", anyOf(
 		valueWhere(args(`NULL|\(-\d|'-\d|e-\d|\.\d+e`), expr(`WEEK\(|BIN_TO_UUID`)), valueWhere(args(`NULL`), expr(`IS_IPV`)))},
-	{"empty padding", valueWhere(expr(`PAD\(`), results(`^$`, ``))},
 	{"bytes that are not text", valueWhere(expr(`SOUNDEX|EXTRACTVALUE|CHAR\(`), args(`0x|\\0|USING`))},
 	{"collations that pad", valueWhere(anyOf(expr(comparing), expr(`STRCMP`)), args(`\\[0t]|'\^`))},
 	{"addresses", valueWhere(expr(`INET_ATON`), args(`'\.`))},
@@ -178,7 +177,6 @@ var aggregateDifferences = []knownDifference{
 	{"digits of quotients", valueWhere(expr(`/ 3`), within(1e-3))},
 	{"last digit of floating-point functions", valueWhere(expr(`c_db`), within(1e-15))},
 	{"integer arguments beyond BIGINT", valueWhere(expr(`BIT_\w+\(c_(fl|sn|d6)`))},
-	{"BIT and hexadecimal literals as strings", valueWhere(expr(`(MIN|MAX)\(.*c_b(8|64)`))},
 	{"collations that pad", anyOf(valueWhere(expr(`MIN\(.*c_sn|ORDER BY c_sn`)),
 		valueWhere(expr(`ORDER BY c_(s1|s2|gc|uc|tx)`), samePieces))},
 	{"DISTINCT among equal strings", valueWhere(expr(`GROUP_CONCAT\(DISTINCT c_(s1|s2|gc|uc|tx)`))},
