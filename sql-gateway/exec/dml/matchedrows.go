@@ -38,7 +38,7 @@ func newTableRows(env *Env, t *planner.DMLTable, res *Result, multiTable bool) (
 	if t.Partitions != nil {
 		tg.partitions.selected = t.Partitions
 	}
-	if multiTable {
+	if multiTable || t.View != nil { // a view may join
 		tr.seen = map[string]struct{}{}
 	}
 	return tr, nil

@@ -144,9 +144,8 @@ func (s *source) lockedScans() []*logical.Scan {
 	case s.scan != nil && !s.table.Virtual:
 		return []*logical.Scan{s.scan}
 	case s.view != nil && s.viewOf.View.AlgorithmName() != "TEMPTABLE":
-		if scans, ok := updatableScans(s.view); ok {
-			return scans
-		}
+		scans, _ := updatableScans(s.view)
+		return scans
 	}
 	return nil
 }

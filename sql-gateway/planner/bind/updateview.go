@@ -11,31 +11,36 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// UPDATE and DELETE can change the base tables of a view whose rows correspond to table rows. The plan of such a view has only
-// filters, joins, sorts and projections, and its plain columns are columns of the scans.
+// UPDATE and DELETE can change a base table of a view if each row of the view comes from one row of that table. The plan above
+// its scan has only filters, joins, sorts and projections, and the view's plain columns are columns of the scan. The other side of
+// an inner join may be anything, such as a grouping.
 
-// updatableScans returns the scans whose rows correspond to the rows of n. ok is false if n is not updatable.
-func updatableScans(n logical.Node) (scans []*logical.Scan, ok bool) {
+// updatableScans returns the scans of which each row of n has one row. all is false if n has other sources of rows.
+func updatableScans(n logical.Node) (scans []*logical.Scan, all bool) {
 	switch n := n.(type) {
 	case *logical.Scan:
-		return []*logical.Scan{n}, !n.Table.Virtual
+		if !n.Table.Virtual {
+			return []*logical.Scan{n}, true
+		}
 	case *logical.Select, *logical.Project, *logical.Sort:
 		return updatableScans(n.Inputs()[0])
 	case *logical.Apply:
-		if !n.Single && n.Kind.RightColumns() {
-			return nil, false // LATERAL
+		left, all := updatableScans(n.Left)
+		switch {
+		case n.Single || !n.Kind.RightColumns():
+			return left, all
+		case n.Kind == logical.JoinInner: // LATERAL
+			return left, false
 		}
-		return updatableScans(n.Left)
 	case *logical.Join:
-		if n.Kind == logical.JoinFull {
-			return nil, false
+		left, allLeft := updatableScans(n.Left)
+		if !n.Kind.RightColumns() {
+			return left, allLeft
 		}
-		left, ok := updatableScans(n.Left)
-		if !ok || !n.Kind.RightColumns() {
-			return left, ok
+		right, allRight := updatableScans(n.Right)
+		if all = allLeft && allRight; n.Kind == logical.JoinInner || n.Kind == logical.JoinLeft && all {
+			return append(left, right...), all
 		}
-		right, ok := updatableScans(n.Right)
-		return append(left, right...), ok
 	}
 	return nil, false
 }
@@ -52,12 +57,11 @@ func (d *dmlBuilder) baseTables(s *source) []*source {
 		return found
 	}
 	var out []*source
-	if scans, ok := updatableScans(s.view); ok {
-		for _, scan := range scans {
-			table := *d.b.scans[scan]
-			table.alias, table.db, table.viewOf = s.alias, s.db, s.viewOf
-			out = append(out, &table)
-		}
+	scans, _ := updatableScans(s.view)
+	for _, scan := range scans {
+		table := *d.b.scans[scan]
+		table.alias, table.db, table.viewOf = s.alias, s.db, s.viewOf
+		out = append(out, &table)
 	}
 	d.views[s] = out
 	return out
@@ -83,7 +87,7 @@ func (d *dmlBuilder) viewOwner(n *name) (*source, int, error) {
 			}
 			return t, t.offsets[i], nil
 		}
-		if tables != nil {
+		if _, all := updatableScans(s.view); all {
 			return nil, 0, sqlerr.New(mysql.ErrNonupdateableColumn, n.label)
 		}
 	}
@@ -152,10 +156,11 @@ func (d *dmlBuilder) deleteTarget(s *source) (*source, error) {
 	if s.scan != nil {
 		return s, nil
 	}
-	switch tables := d.baseTables(s); len(tables) {
-	case 0:
+	tables := d.baseTables(s)
+	if len(tables) == 0 {
 		return nil, sqlerr.New(mysql.ErrNonUpdatableTable, s.alias, "DELETE")
-	case 1:
+	}
+	if _, all := updatableScans(s.view); all && len(tables) == 1 {
 		return tables[0], nil
 	}
 	return nil, &sqlerr.Error{
