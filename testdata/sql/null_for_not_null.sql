@@ -60,3 +60,29 @@ ERROR 1048
 2	3
 3	0
 4	77
+
+# A virtual NOT NULL column has the zero of its type in place of NULL, in rows as in its index.
+sql
+CREATE TABLE virt (id INT PRIMARY KEY, a INT, v INT AS (a + 1) NOT NULL, w INT AS (v + 1), s VARCHAR(5) AS (CONCAT(a, 'x')) NOT NULL,
+  e ENUM('p', 'q') AS (ELT(a, 'p', 'q')) NOT NULL, m SET('p', 'q') AS (a) NOT NULL, j JSON AS (CAST(a AS JSON)) NOT NULL,
+  t TIME AS (SEC_TO_TIME(a)) NOT NULL, b BINARY(2) AS (a) NOT NULL, d DECIMAL(4, 1) AS (a) NOT NULL, f DOUBLE AS (a) NOT NULL,
+  u BIGINT UNSIGNED AS (a) NOT NULL, bits BIT(4) AS (a) NOT NULL, day DATE AS (FROM_DAYS(a + 730000)) NOT NULL, KEY (v), KEY (s));
+INSERT IGNORE INTO virt (id, a) VALUES (1, NULL), (2, 1);
+SELECT id, v, w, s, e, e + 0, m, j, t, HEX(b), d, f, u, bits + 0, day FROM virt ORDER BY id;
+SELECT id FROM virt FORCE INDEX (v) WHERE v = 0;
+SELECT id FROM virt IGNORE INDEX (v) WHERE v = 0;
+SELECT id FROM virt FORCE INDEX (s) WHERE CONCAT(a, 'x') IS NULL;
+SELECT id FROM virt FORCE INDEX (s) WHERE CONCAT(a, 'x') = '1x';
+UPDATE IGNORE virt SET a = NULL WHERE id = 2;
+SELECT SUM(v), COUNT(s) FROM virt IGNORE INDEX (v, s)
+----
+OK, 0 rows affected
+OK, 2 rows affected
+1	0	1			0		null	00:00:00	0000	0.0	0	0	0	0000-00-00
+2	2	3	1x	p	1	p	1	00:00:01	3100	1.0	1	1	1	1998-09-04
+1
+1
+1
+2
+OK, 1 rows affected
+0	2

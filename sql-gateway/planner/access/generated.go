@@ -38,23 +38,20 @@ func (f *Finder) substituteGenerated(s *logical.Scan, conds []*scalar.Expr) []*s
 		return conds
 	}
 	columns := make(map[string]*scalar.Column, len(s.Generated))
+	nullable := map[string]*scalar.Column{} // expressions that equal their column unless they are NULL
 	for _, g := range s.Generated {
 		if !g.Expr.DependsOnZone() || f.inUTC && s.ColumnAt(g.Offset) == nil {
 			columns[g.Expr.PlainIdentity()] = g.Col
+			if g.Nullable != nil {
+				nullable[g.Nullable.PlainIdentity()] = g.Col
+			}
 		}
 	}
 	out := conds[:len(conds):len(conds)]
 	for _, c := range conds {
-		restated := c.Rewrite(func(e *scalar.Expr) *scalar.Expr {
-			if e.Kind != scalar.KindFunc {
-				return e
-			}
-			if col := columns[e.PlainIdentity()]; col != nil {
-				return refAs(col, e.Type)
-			}
-			return e
-		})
-		if restated != c {
+		if restated := restate(c, columns); restated != c {
+			out = append(out, restated)
+		} else if restated = restate(c, nullable); restated != c && rejectsNullOfEach(restated, nullable) {
 			out = append(out, restated)
 		}
 		for _, g := range s.Generated {
@@ -66,6 +63,32 @@ func (f *Finder) substituteGenerated(s *logical.Scan, conds []*scalar.Expr) []*s
 		}
 	}
 	return out
+}
+
+// restate replaces the calls in c that columns has, by their identity.
+func restate(c *scalar.Expr, columns map[string]*scalar.Column) *scalar.Expr {
+	if len(columns) == 0 {
+		return c
+	}
+	return c.Rewrite(func(e *scalar.Expr) *scalar.Expr {
+		if e.Kind != scalar.KindFunc {
+			return e
+		}
+		if col := columns[e.PlainIdentity()]; col != nil {
+			return refAs(col, e.Type)
+		}
+		return e
+	})
+}
+
+// rejectsNullOfEach reports whether c cannot hold if any of the columns that it reads is NULL.
+func rejectsNullOfEach(c *scalar.Expr, columns map[string]*scalar.Column) bool {
+	for _, col := range columns {
+		if one := (scalar.ColumnSet{col: true}); c.Touches(one) && !scalar.RejectsNull(c, one) {
+			return false
+		}
+	}
+	return true
 }
 
 // comparesWithin reports whether c compares g.Wide, the generating expression before its conversion to the column type, with

@@ -7,6 +7,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/assign"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -19,7 +20,7 @@ import (
 // Scan.Generated, so that they can be matched with indexes.
 func (b *builder) projectVirtualColumns(src *source) (logical.Node, error) {
 	t, scan := src.table, src.scan
-	values, wide, err := b.generated(t, scan)
+	values, err := b.generated(t, scan)
 	if err != nil {
 		return nil, err
 	}
@@ -42,13 +43,14 @@ func (b *builder) projectVirtualColumns(src *source) (logical.Node, error) {
 		}
 		if c.IsVirtual() && !schema.IsLong(c.Type) ||
 			c.Generated != nil && slices.ContainsFunc(t.Indexes, func(ix *schema.Index) bool { return ix.Has(i) }) {
-			scan.Generated = append(scan.Generated, logical.GeneratedColumn{Offset: i, Col: col, Expr: values[i], Wide: wide[i]})
+			values[i].Offset, values[i].Col = i, col
+			scan.Generated = append(scan.Generated, values[i])
 		}
 		switch {
 		case c.Hidden: // no statement can refer to it
 			add(i, col, scalar.Const(datum.Datum{}, scalar.Nullable(c.Type)))
 		case c.IsVirtual():
-			add(i, col, values[i])
+			add(i, col, values[i].Expr)
 		default:
 			add(i, col, scalar.Ref(col))
 		}
@@ -64,14 +66,13 @@ func (b *builder) projectVirtualColumns(src *source) (logical.Node, error) {
 	return p, nil
 }
 
-// generated returns the expressions of the generated columns over the columns of a scan, by column offset. If an integer expression
-// is clamped to a narrower column type, wide holds the unclamped expression.
-func (b *builder) generated(t *schema.Table, scan *logical.Scan) (out, wide []*scalar.Expr, err error) {
+// generated returns the expressions of the generated columns over the columns of a scan, by column offset.
+func (b *builder) generated(t *schema.Table, scan *logical.Scan) ([]logical.GeneratedColumn, error) {
 	defs, err := TableExprs(t)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	out, wide = make([]*scalar.Expr, len(t.Columns)), make([]*scalar.Expr, len(t.Columns))
+	out := make([]logical.GeneratedColumn, len(t.Columns))
 	of := make(map[*scalar.Column]*scalar.Expr, len(t.Columns)) // maps the definition's columns to the scan's
 	for i, c := range t.Columns {
 		if !c.IsVirtual() {
@@ -79,20 +80,48 @@ func (b *builder) generated(t *schema.Table, scan *logical.Scan) (out, wide []*s
 		}
 	}
 	for i, c := range t.Columns {
-		if c.Generated != nil {
-			e := defs.Generated[i].Typed.Substitute(of)
-			if out[i], err = b.convertForColumn(e, c.Type); err != nil {
-				return nil, nil, err
-			}
-			if out[i] != e && scalar.EvalOf(e.Type) == scalar.EvalInt && scalar.EvalOf(c.Type) == scalar.EvalInt {
-				wide[i] = e
+		if c.Generated == nil {
+			continue
+		}
+		e, g := defs.Generated[i].Typed.Substitute(of), &out[i]
+		if g.Expr, err = b.convertForColumn(e, c.Type); err != nil {
+			return nil, err
+		}
+		if g.Expr != e && scalar.EvalOf(e.Type) == scalar.EvalInt && scalar.EvalOf(c.Type) == scalar.EvalInt {
+			g.Wide = e
+		}
+		if c.IsVirtual() && scalar.NotNull(c.Type) && !scalar.NotNull(e.Type) {
+			g.Nullable = g.Expr
+			if g.Expr, err = b.zeroIfNull(e, g.Expr, c); err != nil {
+				return nil, err
 			}
 		}
 		if c.IsVirtual() {
-			of[defs.Cols[i]] = out[i]
+			of[defs.Cols[i]] = g.Expr
 		}
 	}
-	return out, wide, nil
+	return out, nil
+}
+
+// zeroIfNull returns converted, the value e in the type of the NOT NULL column c, with NULL replaced as storing it outside strict
+// mode does. The indexes of c have that value.
+func (b *builder) zeroIfNull(e, converted *scalar.Expr, c *schema.Column) (*scalar.Expr, error) {
+	if scalar.IsEnumSet(c.Type) { // IFNULL would return text
+		none := b.TextConst("")
+		if scalar.IsNumeric(e.Type) {
+			none = scalar.IntConst(0)
+		}
+		e, err := b.IfNull(e, none)
+		if err != nil {
+			return nil, err
+		}
+		return b.convertForColumn(e, c.Type)
+	}
+	target, err := assign.NewTarget(c.Name, c.Type)
+	if err != nil {
+		return nil, err
+	}
+	return b.OrElse(converted, assign.ImplicitDefault(&target))
 }
 
 // convertForColumn converts e as storing it in a column of type ft does outside strict mode: a value that does not fit becomes the

@@ -45,6 +45,8 @@ type GeneratedColumn struct {
 	Expr   *scalar.Expr // over the columns of the scan
 	// Wide is the same before it became an integer of the column's type, which may have fewer values; nil for others.
 	Wide *scalar.Expr
+	// Nullable is Expr before a virtual NOT NULL column replaces NULL; nil for others.
+	Nullable *scalar.Expr
 }
 
 // PartitionFunction is the partitioning function of a table over columns of its own, in the order of Table.PartitionColumns.

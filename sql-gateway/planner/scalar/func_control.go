@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -84,6 +85,12 @@ func (b *Builder) IfNull(e, other *Expr) (*Expr, error) {
 		ft = WithFlag(ft, column.FlagNotNull, 0)
 	}
 	return b.Call(ifNullSigs[EvalOf(ft)], "ifnull", ft, a...)
+}
+
+// OrElse is IFNULL(e, d) in exactly the type of e.
+func (b *Builder) OrElse(e *Expr, d datum.Datum) (*Expr, error) {
+	ft := WithFlag(e.Type, column.FlagNotNull, 0)
+	return b.Call(ifNullSigs[EvalOf(ft)], "ifnull", ft, e, Const(d, ft))
 }
 
 // extreme is GREATEST or LEAST, which compare.
