@@ -55,3 +55,24 @@ ERROR 1054
 1	5	12	1
 2	7	1	1
 3	6	1	1
+
+# In VALUES, a column that has no value yet reads as its default, and the AUTO_INCREMENT column as 0.
+sql
+CREATE TABLE unset (id INT AUTO_INCREMENT PRIMARY KEY, x INT, y INT NOT NULL DEFAULT 7, z INT DEFAULT 8);
+INSERT INTO unset (x) VALUES (id), (id + 1);
+INSERT INTO unset (id, x) VALUES (NULL, id), (10, id);
+INSERT INTO unset (x, y, id) VALUES (y + id, y + 1, 20);
+INSERT INTO unset (z, x, id) VALUES (NULL, z, 21);
+SELECT * FROM unset ORDER BY id
+----
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 2 rows affected
+OK, 1 rows affected
+OK, 1 rows affected
+1	0	7	8
+2	1	7	8
+3	0	7	8
+10	10	7	8
+20	7	8	8
+21	\N	7	\N

@@ -97,11 +97,6 @@ func (ev *evaluator) compileQuery(node ast.ExprNode) (*rowExpr, error) {
 	return &rowExpr{ft: q.Fields[0].Type, query: run, width: len(ev.fields)}, err
 }
 
-// eval computes one value over rows, one behind the other; its type is e's.
-func (ev *evaluator) eval(e *rowExpr, rows ...[]datum.Datum) (datum.Datum, error) {
-	return e.eval(columnsOf(rows...))
-}
-
 // columnsOf reads rows, one behind the other.
 func columnsOf(rows ...[]datum.Datum) columnReader {
 	return func(place int) datum.Datum {

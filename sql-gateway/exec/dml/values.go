@@ -1,7 +1,9 @@
 package dml
 
 import (
+	"cmp"
 	"context"
+	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -148,11 +150,31 @@ func (m *rowMaker) setExpr(r []datum.Datum, col int, e ast.ExprNode) error {
 		return err
 	}
 	m.rowByRow = m.rowByRow || compiled.callsStoredFunction()
-	d, err := m.eval.eval(compiled, r)
-	if err != nil {
+	var readErr error
+	d, err := compiled.eval(func(place int) datum.Datum {
+		d, err := m.read(r, place, col)
+		readErr = cmp.Or(readErr, err)
+		return d
+	})
+	if err = cmp.Or(readErr, err); err != nil {
 		return err
 	}
 	return m.assign(r, col, d, compiled.ft)
+}
+
+// read returns column place of r as the value for column col sees it. A column that is not assigned yet has its default, and an
+// AUTO_INCREMENT value that is not generated yet is 0.
+func (m *rowMaker) read(r []datum.Datum, place, col int) (datum.Datum, error) {
+	switch f := m.tg.fields[place]; {
+	case !r[place].IsNull():
+	case place == m.tg.autoInc:
+		return convert.ImplicitDefault(&f.Field), nil
+	case slices.Index(m.columns, place) >= slices.Index(m.columns, col):
+		lenient := *m.conv
+		lenient.Strict, lenient.Warnings = false, nil
+		return m.tg.defaultValue(&lenient, f)
+	}
+	return r[place], nil
 }
 
 // assign converts a value and stores it. NULL is let through to AUTO_INCREMENT, which replaces it.
