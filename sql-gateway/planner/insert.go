@@ -28,7 +28,7 @@ func planInsert(ctx *Context, stmt *ast.InsertStmt, try Trial) (*Plan, error) {
 	}
 	instants := b.AddInstants(positions)
 	q, err := plan(b, try)
-	return &Plan{Query: q, Source: source, Instants: instants}, err
+	return &Plan{Query: q, Source: source, Instants: instants, Reads: b.Reads, Functions: b.Exprs.Functions}, err
 }
 
 // PlanRow plans an expression with subqueries over the given columns. The arguments are those of BuildScalar.

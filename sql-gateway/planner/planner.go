@@ -37,6 +37,14 @@ type Plan struct {
 	Source []Field
 	// Instants locates the UTC values of the TIMESTAMPs that the statement may copy. They are the last columns.
 	Instants bind.Instants
+	// Reads are the IDs of the tables that a change reads itself, and Functions the stored functions that it calls.
+	Reads     []int64
+	Functions []string
+}
+
+// HasInstants reports whether the output has the UTC value of a TIMESTAMP.
+func (p *Plan) HasInstants() bool {
+	return slices.ContainsFunc(p.Root.Basics().Cols, func(c *scalar.Column) bool { return c.InUTC })
 }
 
 // Optimize plans a statement that reads rows: a SELECT, set operation, VALUES or TABLE statement, an UPDATE, DELETE or INSERT ... SELECT.
@@ -110,7 +118,10 @@ func planChange(c *bind.Change, err error, try Trial) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Plan{Query: q, Tables: bind.Assign(c.Tables, q.Values()), Instants: c.Instants}, nil
+	return &Plan{
+		Query: q, Tables: bind.Assign(c.Tables, q.Values()), Instants: c.Instants,
+		Reads: c.Rows.Reads, Functions: c.Rows.Exprs.Functions,
+	}, nil
 }
 
 // optimizer takes the logical plans of a statement to physical ones.

@@ -32,6 +32,9 @@ func (e *execution) change(p *plan) (wire.OK, error) {
 	c := change{execution: e, env: newEnv(e)}
 	if p != nil {
 		c.rows = p.Plan
+		if len(p.Functions) > 0 {
+			c.env.FunctionReads = e.s.functionReads
+		}
 		if e.fillsNewTable && !p.locks() { // a locking read is repeated after a conflict
 			c.env.Ingest = e.ingest
 		}

@@ -67,8 +67,9 @@ func (e *execution) saveUserVars() {
 	}
 }
 
-// restoreUserVars resets the user variables to their values from before the statement.
-func (e *execution) restoreUserVars() {
+// undoAssignments resets the user variables and LAST_INSERT_ID() to their values from before the statement.
+func (e *execution) undoAssignments() {
+	e.lastInsertID = nil
 	if e.savedUserVars != nil {
 		e.s.userVars, e.savedUserVars = e.savedUserVars, nil
 	}
@@ -101,7 +102,7 @@ func (f functions) Info(name string) (datum.Datum, bool) {
 	case "TIDB_VERSION":
 		return datum.NewString("Release Version: " + s.srv.cfg.Version + "\nEdition: Scree"), true
 	case "LAST_INSERT_ID":
-		return datum.NewUint64(s.lastInsertID), true
+		return datum.NewUint64(f.insertID()), true
 	case "ROW_COUNT":
 		return datum.NewInt64(s.rowCount), true
 	case "FOUND_ROWS":
@@ -109,6 +110,14 @@ func (f functions) Info(name string) (datum.Datum, bool) {
 	default:
 		return datum.Datum{}, false
 	}
+}
+
+// insertID implements LAST_INSERT_ID(), which sees an earlier LAST_INSERT_ID(id) of the same statement.
+func (f functions) insertID() uint64 {
+	if id := f.e.lastInsertID; id != nil {
+		return *id
+	}
+	return f.e.s.lastInsertID
 }
 
 // setInsertID implements LAST_INSERT_ID(id).
@@ -130,6 +139,9 @@ func (f functions) Call(name string, args []datum.Datum) (datum.Datum, error) {
 	case "tidb_bounded_staleness":
 		return staleRead{f.e}.boundedStaleness(args[0], args[1])
 	case "last_insert_id":
+		if len(args) == 0 {
+			return datum.NewInt64(int64(f.insertID())), nil
+		}
 		return f.setInsertID(args[0]), nil
 	case "ps_thread_id": // a connection's performance_schema thread id is its connection id
 		return args[0], nil

@@ -92,7 +92,7 @@ func (e *execution) InsertsOnly() bool {
 func (e *execution) Restart() {
 	list := e.savedWarnings.List
 	e.warnings.List, e.warnings.Count = list[:len(list):len(list)], e.savedWarnings.Count
-	e.restoreUserVars()
+	e.undoAssignments()
 }
 
 // SetWaiting implements record.Session: the process list shows it.

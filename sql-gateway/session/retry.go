@@ -46,7 +46,7 @@ func (e *execution) retry(err error) bool {
 // resetForRetry reverts what a failed attempt has changed in the session.
 func (e *execution) resetForRetry() {
 	e.s.warnings = nil
-	e.restoreUserVars()
+	e.undoAssignments()
 }
 
 // retryable reports whether running the whole transaction again may succeed.

@@ -1,7 +1,9 @@
 package session
 
 import (
+	"cmp"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -65,4 +67,34 @@ func (f functions) CallStored(name string, args []datum.Datum, types []*tipb.Fie
 		err = errors.Join(ctx.Err(), err)
 	}
 	return out.Datum, r.Returns, err
+}
+
+// functionReads implements dml.Env.FunctionReads.
+func (s *Session) functionReads(name string, t *schema.Table) bool {
+	db, name, _ := strings.Cut(name, ".")
+	return s.routineReads(schema.FunctionKind, program.Name{DB: db, Name: name}, t, map[int64]bool{})
+}
+
+// routineReads reports whether a routine, or one that it calls, may read t. It assumes so for views, for tables with triggers,
+// and for routines that it cannot inspect. seen has the routines that were examined.
+func (s *Session) routineReads(kind string, name program.Name, t *schema.Table, seen map[int64]bool) bool {
+	now := s.srv.catalog.Current()
+	r := now.Routine(kind, name.DB, name.Name)
+	if r == nil || seen[r.ID] {
+		return false
+	}
+	seen[r.ID] = true
+	_, p, err := s.findRoutine(kind, name)
+	if err != nil {
+		return true
+	}
+	calls := func(kind string, names []program.Name) bool {
+		return slices.ContainsFunc(names, func(n program.Name) bool {
+			return s.routineReads(kind, program.Name{DB: cmp.Or(n.DB, r.DB), Name: n.Name}, t, seen)
+		})
+	}
+	return slices.ContainsFunc(p.Uses.Tables, func(n program.Name) bool {
+		other, err := now.Table(cmp.Or(n.DB, r.DB), n.Name)
+		return strings.EqualFold(n.Name, t.Name) || err == nil && (other.View != nil || len(other.Triggers) > 0)
+	}) || calls(schema.FunctionKind, p.Uses.Functions) || calls(schema.ProcedureKind, p.Uses.Procedures)
 }

@@ -25,7 +25,10 @@ func Delete(ctx context.Context, env *Env, stmt *ast.DeleteStmt, plan *planner.P
 			t.done()
 		}
 	}()
-	return res, eachChunk(ctx, env, plan, tables, func(table int, rows []matchedRow, _ rowBatch) error { return tables[table].remove(ctx, rows, res) })
+	asFound := stmt.Order == nil && !Joins(stmt)
+	return res, eachChunk(ctx, env, plan, tables, asFound, func(table int, rows []matchedRow, _ rowBatch) error {
+		return tables[table].remove(ctx, rows, res)
+	})
 }
 
 // deletedTables finds the tables' rows in the output of a plan. A table may be named twice: its rows are deleted once.

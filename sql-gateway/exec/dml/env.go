@@ -64,6 +64,8 @@ type Env struct {
 	Replicates bool
 	// Triggers runs the triggers of tables that have some; nil: there are none to run.
 	Triggers Triggers
+	// FunctionReads reports whether the stored function with a qualified name may read a table; nil: none does.
+	FunctionReads func(name string, t *schema.Table) bool
 	// Kept has the expressions of earlier executions of the statement; nil: there are none, or it is not prepared.
 	Kept *KeptExprs
 	// SharesLocks: SKIP LOCKED locks rows so that others may lock them, too.

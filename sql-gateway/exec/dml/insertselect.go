@@ -20,7 +20,8 @@ import (
 //	bulk write    an autocommit statement whose writes would not fit in memory
 //	transaction   all others
 //
-// If one of the first two is possible, the result may be spilled to a file.
+// If one of the first two is possible, the result may be spilled to a file. See interleave.go for stored functions that read the
+// table.
 
 const (
 	// ingestRowsMin is the number of rows from which an SSTable is cheaper than a transaction.
@@ -50,7 +51,8 @@ func (in *inserter) fromPlan(ctx context.Context, stmt *ast.InsertStmt, plan *pl
 			}
 		}
 	}
-	src, err := openPlan(ctx, in.env, plan.Query, in.canIngest() || in.canSwitchToBulk())
+	maySpill := in.canIngest() || in.canSwitchToBulk()
+	src, err := openPlan(ctx, in.env, plan.Query, maySpill, interleavesInsert(in.env, plan, in.tg.table))
 	if err != nil {
 		return err
 	}

@@ -97,7 +97,11 @@ func (l *lockedRows) keys() (keys [][]byte, err error) {
 
 // ReadRows runs a query to its end. Its rows are charged to the statement's memory until they are read or the operator is closed.
 func ReadRows(ctx context.Context, env *Env, q *planner.Query) (executor.Operator, error) {
-	src, err := readAll(ctx, env, q, false)
+	op, err := q.Open(ctx, env.Runtime)
+	if err != nil {
+		return nil, err
+	}
+	src, err := drain(ctx, env, op, false)
 	if err != nil {
 		return nil, err
 	}
@@ -110,25 +114,17 @@ var _ executor.Operator = (*readRows)(nil)
 
 func (r *readRows) Fields() []*tipb.FieldType { return r.src.types }
 
-func (r *readRows) Next(context.Context) (executor.Batch, error) {
-	b, ok := r.src.pop()
-	if !ok {
-		return executor.Batch{}, io.EOF
-	}
-	return b, nil
-}
+func (r *readRows) Next(context.Context) (executor.Batch, error) { return r.src.next() }
 
-func (r *readRows) Close() error {
-	r.src.release()
-	return nil
-}
+func (r *readRows) Close() error { return r.src.close() }
 
 // pop takes the first batch out.
 func (s *source) pop() (b column.Batch, ok bool) {
 	if len(s.batches) == 0 {
 		return b, false
 	}
-	b, s.batches = s.batches[0], s.batches[1:]
+	b, s.batches[0] = s.batches[0], column.Batch{}
+	s.batches = s.batches[1:]
 	size := batchBytes(b)
 	s.memory.Shrink(size)
 	s.held -= size

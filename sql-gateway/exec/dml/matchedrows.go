@@ -52,12 +52,13 @@ func (tr *tableRows) done() {
 }
 
 // eachChunk finds the rows that an UPDATE or DELETE matches, and calls do with each chunk of each table. from is the batch of the
-// plan's output that the rows come from.
+// plan's output that the rows come from. asFound means that the statement has one table and no ORDER BY, so that MySQL changes
+// each row as it finds it.
 //
 // Most OLTP statements change a few rows whose record keys the plan knows. Those rows are read by point gets, because running the
 // operators would take longer than the rest of the statement. from is then empty, since there are no columns besides the table's.
 func eachChunk(
-	ctx context.Context, env *Env, plan *planner.Plan, tables []*tableRows,
+	ctx context.Context, env *Env, plan *planner.Plan, tables []*tableRows, asFound bool,
 	do func(table int, rows []matchedRow, from rowBatch) error,
 ) (err error) {
 	if keys := pointKeys(env, plan); keys != nil {
@@ -67,7 +68,7 @@ func eachChunk(
 		}
 		return do(0, rows, rowBatch{})
 	}
-	src, err := openPlan(ctx, env, plan.Query, false)
+	src, err := openPlan(ctx, env, plan.Query, false, asFound && interleavesChange(env, plan))
 	if err != nil {
 		return err
 	}
@@ -89,7 +90,7 @@ func eachChunk(
 // pointKeys returns the record keys of exactly the rows that a plan returns. It returns nil if the keys are unknown or may include
 // other rows, or if the write needs the rows in the form in which the plan returns them.
 func pointKeys(env *Env, plan *planner.Plan) [][]byte {
-	if env.Txn.Bulk() || len(plan.Tables) != 1 || !plan.TakesKeyOrder() {
+	if env.Txn.Bulk() || len(plan.Tables) != 1 || !plan.TakesKeyOrder() || plan.HasInstants() {
 		return nil
 	}
 	t := &plan.Tables[0]

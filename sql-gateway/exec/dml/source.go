@@ -16,16 +16,18 @@ import (
 )
 
 // source is the rows of a query. All are read before the first is handed out: what the statement then writes must not show
-// up in what it reads. Scans of a bulk write never show that, so that its rows come as they are read.
+// up in what it reads. Scans of a bulk write never show that, so that its rows come as they are read. So do those of
+// an interleaved statement.
 type source struct {
 	types   []*tipb.FieldType
 	batches []column.Batch
-	op      executor.Operator // of a bulk write: where batches come from
+	op      executor.Operator // where batches come from, if they are not read first
 	memory  *executor.Memory  // charged for the batches
 	held    int64
 	// rows and bytes are the size of a result that was read to its end. spilled has the batches that follow those in memory.
 	rows, bytes int64
 	spilled     *spill.Run
+	file        *spill.Reader // of spilled
 }
 
 // rowBatch is a dense batch with its types.
@@ -40,25 +42,27 @@ func (b *rowBatch) datum(i, col int) datum.Datum {
 	return datum.FromColumn(b.Cols[col], i, b.types[col])
 }
 
-// openPlan begins to run a query, and unless it is for a bulk write, runs it to its end.
-func openPlan(ctx context.Context, env *Env, q *planner.Query, maySpill bool) (*source, error) {
-	if !env.Txn.Bulk() {
-		return readAll(ctx, env, q, maySpill)
+// openPlan begins to run a query, and runs it to its end unless it is for a bulk write or is interleaved.
+func openPlan(ctx context.Context, env *Env, q *planner.Query, maySpill, interleave bool) (*source, error) {
+	streams := env.Txn.Bulk()
+	if interleave && !streams {
+		if oneByOne := interleaved(env, q); oneByOne != nil {
+			q, streams = oneByOne, true
+		}
 	}
 	op, err := q.Open(ctx, env.Runtime)
-	if err != nil {
+	switch {
+	case err != nil:
 		return nil, err
+	case streams:
+		return &source{types: op.Fields(), op: op}, nil
 	}
-	return &source{types: op.Fields(), op: op}, nil
+	return drain(ctx, env, op, maySpill)
 }
 
-// readAll runs a query to its end. The batches are charged to the statement's memory until close. With maySpill, those for
+// drain reads op to its end and closes it. The batches are charged to the statement's memory until close. With maySpill, those for
 // which there is no memory to spare go to a file.
-func readAll(ctx context.Context, env *Env, q *planner.Query, maySpill bool) (src *source, err error) {
-	op, err := q.Open(ctx, env.Runtime)
-	if err != nil {
-		return nil, err
-	}
+func drain(ctx context.Context, env *Env, op executor.Operator, maySpill bool) (src *source, err error) {
 	src = &source{types: op.Fields(), memory: env.Runtime.Env().Memory}
 	var dir *spill.Dir
 	if maySpill {
@@ -149,10 +153,15 @@ func (s *source) close() error {
 		return s.op.Close()
 	}
 	s.release()
-	if s.spilled != nil {
-		return s.spilled.Remove()
+	var err error
+	if s.file != nil {
+		err = s.file.Close()
 	}
-	return nil
+	if s.spilled != nil {
+		err = errors.Join(err, s.spilled.Remove())
+	}
+	s.file, s.spilled = nil, nil
+	return err
 }
 
 // release gives back the memory of rows that were all read.
@@ -161,45 +170,41 @@ func (s *source) release() {
 	s.held, s.batches = 0, nil
 }
 
-// each hands out the batches, once.
-func (s *source) each(ctx context.Context, f func(b rowBatch) error) error {
-	if s.op != nil {
-		return eachBatch(ctx, s.op, func(b column.Batch) error { return f(rowBatch{Batch: b, types: s.types, rows: b.Rows}) })
+// next takes the first batch out of a result that was read to its end. It returns io.EOF after the last.
+func (s *source) next() (b column.Batch, err error) {
+	if b, ok := s.pop(); ok {
+		return b, nil
 	}
-	for i, b := range s.batches {
-		if err := ctx.Err(); err != nil {
-			return err
+	if s.spilled == nil {
+		return b, io.EOF
+	}
+	if s.file == nil {
+		if s.file, err = s.spilled.Open(); err != nil {
+			return b, err
 		}
-		if err := f(rowBatch{Batch: b, types: s.types, rows: b.Rows}); err != nil {
-			return err
-		}
-		s.batches[i] = column.Batch{}
 	}
-	if s.spilled != nil {
-		s.release()
-		return s.eachSpilled(ctx, f)
-	}
-	return nil
+	return s.file.Next()
 }
 
-// eachSpilled hands out the batches in the file.
-func (s *source) eachSpilled(ctx context.Context, f func(b rowBatch) error) (err error) {
-	r, err := s.spilled.Open()
-	if err != nil {
-		return err
+// each hands out the batches, once.
+func (s *source) each(ctx context.Context, f func(b rowBatch) error) error {
+	give := func(b column.Batch) error { return f(rowBatch{Batch: b, types: s.types, rows: b.Rows}) }
+	if s.op != nil {
+		return eachBatch(ctx, s.op, give)
 	}
-	defer func() { err = errors.Join(err, r.Close()) }()
-	for ctx.Err() == nil {
-		b, err := r.Next()
-		switch {
-		case errors.Is(err, io.EOF):
+	for {
+		b, err := s.next()
+		if errors.Is(err, io.EOF) {
 			return nil
-		case err == nil:
-			err = f(rowBatch{Batch: b, types: s.types, rows: b.Rows})
+		}
+		if err == nil {
+			err = ctx.Err()
+		}
+		if err == nil {
+			err = give(b)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return ctx.Err()
 }

@@ -49,7 +49,10 @@ func Update(ctx context.Context, env *Env, stmt *ast.UpdateStmt, plan *planner.P
 		}
 		rows[i], tables[i].instants = &tables[i].tableRows, plan.Instants
 	}
-	err := eachChunk(ctx, env, plan, rows, func(table int, rows []matchedRow, from rowBatch) error { return tables[table].change(ctx, rows, from) })
+	asFound := stmt.Order == nil && !Joins(stmt)
+	err := eachChunk(ctx, env, plan, rows, asFound, func(table int, rows []matchedRow, from rowBatch) error {
+		return tables[table].change(ctx, rows, from)
+	})
 	if err != nil {
 		return nil, err
 	}

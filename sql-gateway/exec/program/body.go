@@ -228,6 +228,9 @@ func (p *parser) returnStatement() Statement {
 func (p *parser) call() Statement {
 	p.expect("call")
 	c := &Call{Name: p.name()}
+	if p.program != nil {
+		p.program.Uses.Procedures = append(p.program.Uses.Procedures, c.Name)
+	}
 	if !p.accept("(") {
 		return c
 	}

@@ -209,6 +209,7 @@ func (p *parser) bind(s *SQL, node ast.Node, counts []Place) {
 	if len(counts) > 0 {
 		b.numberMarkers(node)
 	}
+	node.Accept(&p.program.Uses)
 	node.Accept(b)
 	if b.err != nil {
 		p.fail(b.err)

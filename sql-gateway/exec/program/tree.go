@@ -22,6 +22,8 @@ type Program struct {
 	Returns *Variable
 	// Formula is the expression of a function whose body is one RETURN, unless preventsFormula finds something in it.
 	Formula *SQL
+	// Uses has the names that the body refers to.
+	Uses Uses
 }
 
 // Param is a parameter of a procedure or function.

@@ -26,10 +26,10 @@ func (p *Path) Follows(s *logical.Scan, by []logical.OrderItem) bool {
 		if !o.Expr.IsCol() || o.Desc != by[0].Desc {
 			return false
 		}
-		for at < len(keys) && p.isPinned(at) && s.ColumnAt(keys[at].Offset) != o.Expr.Col {
+		for at < len(keys) && p.isPinned(at) && !s.Reads(o.Expr.Col, keys[at].Offset) {
 			at++ // a column with one value does not affect the order
 		}
-		if at >= len(keys) || keys[at].Length >= 0 || s.ColumnAt(keys[at].Offset) != o.Expr.Col ||
+		if at >= len(keys) || keys[at].Length >= 0 || !s.Reads(o.Expr.Col, keys[at].Offset) ||
 			p.IntHandle() && scalar.IsUnsigned(o.Expr.Type) {
 			return false
 		}

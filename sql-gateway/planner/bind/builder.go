@@ -48,6 +48,8 @@ type builder struct {
 	keeps      map[logical.Node]bool // subqueries that are to stay Applys
 	// grouped are the SELECTs of which an inner query has an aggregate function.
 	grouped map[*ast.SelectStmt]bool
+	// sessionZones are the arguments of CONVERT_TZ that stand for @@session.time_zone, as in what AT TIME ZONE is parsed to.
+	sessionZones []*scalar.Expr
 }
 
 // rel is a planned query block: its rows and how its columns are called.
@@ -78,9 +80,14 @@ type Bound struct {
 	Hints   *logical.Hints
 	Locks   bool // there are logical.Locks
 	Defers  bool // some logical.Apply has a Failure column
+	// Reads are the IDs of the tables that the statement reads itself.
+	Reads []int64
 }
 
-func (b *builder) bound(r *rel) *Bound {
+func (b *builder) bound(r *rel) (*Bound, error) {
+	if err := b.useInstants(r.node); err != nil {
+		return nil, err
+	}
 	if b.Acts {
 		r.node = b.isolateEffects(r.node)
 		for _, s := range b.scalars {
@@ -90,10 +97,14 @@ func (b *builder) bound(r *rel) *Bound {
 	for i := range r.fields {
 		r.fields[i].Type = r.cols[i].Type
 	}
+	var reads []int64
+	for scan := range b.scans {
+		reads = append(reads, scan.Table.ID)
+	}
 	return &Bound{
 		Context: b.ctx, Exprs: b.Builder, Node: r.node, Cols: r.cols, Fields: r.fields, Scalars: b.scalars, Hints: b.hints,
-		Locks: b.locks, Defers: len(b.failures) > 0,
-	}
+		Locks: b.locks, Defers: len(b.failures) > 0, Reads: reads,
+	}, nil
 }
 
 // checkpoint returns a function that discards the scalar subqueries and the uses of shared queries that are bound after the call.
@@ -219,6 +230,6 @@ func Query(ctx *Context, stmt ast.ResultSetNode) (*Bound, error) {
 			return nil, err
 		}
 		countFoundRows(stmt, r.node)
-		return b.bound(r), nil
+		return b.bound(r)
 	})
 }

@@ -58,6 +58,9 @@ func (a *Assignment) Constant() (d datum.Datum, ft *tipb.FieldType, ok bool) {
 	return a.value.ValueIn(a.params), a.value.Type, true
 }
 
+// HasEffect reports whether the value has a side effect or observes one; see scalar.Expr.HasEffect.
+func (a Assignment) HasEffect() bool { return !a.Default && a.value.HasEffect() }
+
 // Counter is a value that a number column of the row has with something added to it: SET n = n + 1.
 type Counter struct {
 	Column int // of the query's output
@@ -194,14 +197,14 @@ func (d *dmlBuilder) change(s *source) (*DMLTable, error) {
 	return &d.plan.Tables[len(d.plan.Tables)-1], nil
 }
 
-func (d *dmlBuilder) finish() *Change {
+func (d *dmlBuilder) finish() (_ *Change, err error) {
 	exposeColumns(d.node, d.out)
 	r := &rel{node: passColumns(d.node, d.out), cols: d.out, fields: make([]logical.Field, len(d.out))}
 	for i, c := range d.out {
 		r.fields[i].Name = c.Name
 	}
-	d.plan.Rows = d.b.bound(r)
-	return d.plan
+	d.plan.Rows, err = d.b.bound(r)
+	return d.plan, err
 }
 
 // owner finds the source whose column a SET names.
@@ -244,15 +247,17 @@ func (b *builder) update(stmt *ast.UpdateStmt) (*Change, error) {
 	}
 	b.applyHints(stmt.TableHints, d.scope)
 	d.lenient = stmt.IgnoreErr || !b.Strict()
-	items, err := d.setItems(stmt.List)
+	items, err := d.orderedItems(stmt)
 	if err != nil {
 		return nil, err
 	}
-	if err := d.order(stmt.Order, stmt.Limit); err != nil {
+	if err := d.outputFor(items); err != nil {
 		return nil, err
 	}
-	d.outputFor(items)
-	plan := d.finish()
+	plan, err := d.finish()
+	if err != nil {
+		return nil, err
+	}
 	offsets := scalar.OffsetsOf(d.out)
 	var foreign []int
 	for _, it := range items {
@@ -272,6 +277,27 @@ func (b *builder) update(stmt *ast.UpdateStmt) (*Change, error) {
 		plan.Instants = plan.Rows.AddInstants(foreign)
 	}
 	return plan, nil
+}
+
+// orderedItems builds SET, ORDER BY and LIMIT. The subqueries of SET run only for the rows that LIMIT leaves.
+func (d *dmlBuilder) orderedItems(stmt *ast.UpdateStmt) ([]setItem, error) {
+	if stmt.Limit == nil {
+		items, err := d.setItems(stmt.List)
+		if err != nil {
+			return nil, err
+		}
+		return items, d.order(stmt.Order, nil)
+	}
+	if err := d.order(stmt.Order, stmt.Limit); err != nil {
+		return nil, err
+	}
+	limited := d.node
+	items, err := d.setItems(stmt.List)
+	sort, ok := limited.Inputs()[0].(*logical.Sort)
+	if ok && d.node != limited && !slices.ContainsFunc(sort.By, func(o logical.OrderItem) bool { return o.Expr.IsVolatile() }) {
+		d.node = &logical.Sort{Child: d.node, By: slices.Clone(sort.By)} // joins with subqueries do not keep the order
+	}
+	return items, err
 }
 
 // setItems builds SET and enters the tables it changes.
@@ -305,12 +331,16 @@ func (d *dmlBuilder) setItems(list []*ast.Assignment) ([]setItem, error) {
 // outputFor puts out the inputs of the values of SET. The results of independent subqueries, and deferred errors, exist only in
 // the query, so it computes the parts of a value that use them. It cannot compute a part that reads a column that an earlier item
 // assigns.
-func (d *dmlBuilder) outputFor(items []setItem) {
+func (d *dmlBuilder) outputFor(items []setItem) error {
 	have, assigned := scalar.SetOf(d.out), scalar.ColumnSet{}
 	originals := d.viewCopies(have)
 	for i, it := range items {
 		if it.expr != nil {
-			items[i].expr = it.expr.Substitute(originals).Substitute(d.viewValues(have, assigned)).Rewrite(func(e *scalar.Expr) *scalar.Expr {
+			value, err := d.withInstants(it.expr.Substitute(originals).Substitute(d.viewValues(have, assigned)), assigned)
+			if err != nil {
+				return err
+			}
+			items[i].expr = value.Rewrite(func(e *scalar.Expr) *scalar.Expr {
 				switch {
 				case d.usesScalar(e) && !e.Touches(assigned):
 					return d.computed(e)
@@ -323,6 +353,7 @@ func (d *dmlBuilder) outputFor(items []setItem) {
 		}
 		assigned[d.out[d.plan.Tables[it.table].First+it.column]] = true
 	}
+	return nil
 }
 
 func (d *dmlBuilder) isScalar(c *scalar.Column) bool {
@@ -388,7 +419,7 @@ func (b *builder) delete(stmt *ast.DeleteStmt) (*Change, error) {
 	if err := d.order(stmt.Order, stmt.Limit); err != nil {
 		return nil, err
 	}
-	return d.finish(), nil
+	return d.finish()
 }
 
 func (d *dmlBuilder) target(t *ast.TableName) *source {

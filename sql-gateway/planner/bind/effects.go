@@ -1,6 +1,11 @@
 package bind
 
 import (
+	"slices"
+
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -10,17 +15,31 @@ import (
 //	Project[@n := @n + 1](x)  =>  Stepwise[@n := @n + 1](x)
 //
 // Those of a select list are evaluated after ORDER BY and LIMIT, for the result rows in their order, unless the order depends on
-// them.
+// them. Those of conditions are not evaluated once LIMIT has its rows.
 func (b *builder) isolateEffects(n logical.Node) logical.Node {
+	if l, ok := n.(*logical.Limit); ok {
+		sortBeforeEffects(l)
+	}
 	n = pullUpEffects(n)
 	logical.MapInputs(n, b.isolateEffects)
 	switch n := n.(type) {
 	case *logical.Project:
-		if scalar.AnyEffect(n.Exprs) {
-			return &logical.Stepwise{Child: n.Child, Exprs: n.Exprs, Out: n.Out}
+		if !scalar.AnyEffect(n.Exprs) {
+			break
 		}
+		s := &logical.Stepwise{Child: n.Child, Exprs: n.Exprs, Out: n.Out}
+		if filter, ok := n.Child.(*logical.Stepwise); ok && !scalar.AnyEffect(filter.Exprs) {
+			s.Child, s.Conds = filter.Child, filter.Conds
+		}
+		return s
 	case *logical.Select:
-		return b.isolateFilterEffects(n)
+		if rows, effects := splitFilter(n); effects != nil {
+			s := passStepwise(rows)
+			s.Conds = effects
+			return s
+		}
+	case *logical.Limit:
+		limitEffects(n)
 	case *logical.Sort:
 		by := make([]*scalar.Expr, len(n.By))
 		for i, o := range n.By {
@@ -41,24 +60,93 @@ func (b *builder) isolateEffects(n logical.Node) logical.Node {
 	return n
 }
 
-// isolateFilterEffects evaluates conditions with side effects only for the rows that pass the other conditions.
-//
-//	Select[plain AND effect](x)  =>  Project(Select[c](Stepwise[c = effect](Select[plain](x))))
-func (b *builder) isolateFilterEffects(n *logical.Select) logical.Node {
-	var plain, effects []*scalar.Expr
-	for _, c := range n.Conds {
+// splitFilter separates the conditions with side effects from n, if it is a filter. They are evaluated for the rows that pass the
+// others.
+func splitFilter(n logical.Node) (rows logical.Node, effects []*scalar.Expr) {
+	filter, ok := n.(*logical.Select)
+	if !ok {
+		return n, nil
+	}
+	var plain []*scalar.Expr
+	for _, c := range filter.Conds {
 		if c.HasEffect() {
 			effects = append(effects, c)
 		} else {
 			plain = append(plain, c)
 		}
 	}
-	if effects == nil {
-		return n
+	return logical.NewSelect(filter.Child, plain), effects
+}
+
+// passStepwise returns a Stepwise that passes on all columns of n.
+func passStepwise(n logical.Node) *logical.Stepwise {
+	s := &logical.Stepwise{Child: n}
+	for _, c := range n.Columns() {
+		s.Exprs, s.Out = append(s.Exprs, scalar.Ref(c)), append(s.Out, c)
 	}
-	child := logical.NewSelect(n.Child, plain)
-	computed := b.computeBelow(child, effects)
-	return passColumns(&logical.Select{Child: computed, Conds: effects}, child.Columns())
+	return s
+}
+
+// limitEffects makes the conditions with side effects below l stop at the last row that l needs.
+func limitEffects(l *logical.Limit) {
+	n := l.Child
+	for p, ok := n.(*logical.Project); ok; p, ok = n.(*logical.Project) {
+		n = p.Child
+	}
+	if s, ok := n.(*logical.Stepwise); ok && s.Conds != nil && l.Found != logical.FoundAll && l.Offset+l.Count >= l.Count {
+		s.Count = l.Offset + l.Count
+	}
+}
+
+// sortBeforeEffects moves the sort of ORDER BY ... LIMIT below the conditions with side effects, so that the limit stops them.
+//
+//	Limit(Sort(Project(Select[plain AND effect](x))))  =>  Limit(Project(Select[effect](Sort(Select[plain](x)))))
+//
+// MySQL has this effect where it reads an index in order. UPDATE and DELETE, which have no projection here, get it for any order,
+// so that a claim reports the row that it changes. That needs conditions that read no variable, which would depend on the order of
+// evaluation.
+func sortBeforeEffects(l *logical.Limit) {
+	sort, ok := l.Child.(*logical.Sort)
+	if !ok {
+		return
+	}
+	top, filter, by := &l.Child, sort.Child, slices.Clone(sort.By)
+	p, isQuery := filter.(*logical.Project)
+	if isQuery {
+		top, filter = &p.Child, p.Child
+		for i := range by {
+			by[i].Expr = by[i].Expr.Substitute(p.Mapping())
+		}
+	}
+	rows, effects := splitFilter(filter)
+	if effects == nil || slices.ContainsFunc(by, func(o logical.OrderItem) bool { return o.Expr.HasEffect() }) ||
+		!isIndexed(rows, by) && (isQuery || slices.ContainsFunc(effects, readsVariable)) {
+		return
+	}
+	l.Child = sort.Child
+	*top = &logical.Select{Child: &logical.Sort{Child: rows, By: by}, Conds: effects}
+}
+
+// readsVariable reports whether e reads a user variable that the statement assigns.
+func readsVariable(e *scalar.Expr) bool {
+	return e.Sig == tipb.ScalarFuncSig_GetVar || slices.ContainsFunc(e.Args, readsVariable)
+}
+
+// isIndexed reports whether n reads one table, and one of its keys has all items of by.
+func isIndexed(n logical.Node, by []logical.OrderItem) bool {
+	switch n := n.(type) {
+	case *logical.Select, *logical.Project:
+		return isIndexed(n.Inputs()[0], by)
+	case *logical.Scan:
+		hasAll := func(ix *schema.Index) bool {
+			return !slices.ContainsFunc(by, func(o logical.OrderItem) bool {
+				i := slices.Index(n.Cols, o.Expr.Col)
+				return i < 0 || !slices.Contains(n.Table.HandleColumns(), n.Offsets[i]) && (ix == nil || !ix.Has(n.Offsets[i]))
+			})
+		}
+		return hasAll(nil) || slices.ContainsFunc(n.Table.Indexes, hasAll)
+	}
+	return false
 }
 
 // computeBelow adds a Stepwise above n that computes the expressions of list that have side effects. It replaces them in list by
@@ -67,10 +155,7 @@ func (b *builder) computeBelow(n logical.Node, list []*scalar.Expr) logical.Node
 	if !scalar.AnyEffect(list) {
 		return n
 	}
-	s := &logical.Stepwise{Child: n}
-	for _, c := range n.Columns() {
-		s.Exprs, s.Out = append(s.Exprs, scalar.Ref(c)), append(s.Out, c)
-	}
+	s := passStepwise(n)
 	for i, e := range list {
 		if e.HasEffect() {
 			out := b.NewColumn(e.Type, "")
@@ -81,37 +166,46 @@ func (b *builder) computeBelow(n logical.Node, list []*scalar.Expr) logical.Node
 	return s
 }
 
-// pullUpEffects moves the side effects of a projection above the Sort and Limit directly on top of it. It requires that no sort key
-// depends on them.
+// pullUpEffects moves the side effects of a projection above the Sort, Limit and Lock directly on top of it. It requires that no
+// sort key depends on them.
 //
 //	Limit(Sort(Project[a, effect](x)))  =>  Project[a, effect](Limit(Sort(Project[a](x))))
 func pullUpEffects(n logical.Node) logical.Node {
-	rest := n
-	limit, _ := rest.(*logical.Limit)
-	if limit != nil {
-		rest = limit.Child
+	rest := &n
+	if lock, ok := n.(*logical.Lock); ok {
+		rest = &lock.Child
 	}
-	sort, _ := rest.(*logical.Sort)
-	if sort != nil {
-		rest = sort.Child
+	if limit, ok := (*rest).(*logical.Limit); ok {
+		if rest == &n && alternates(limit) {
+			return n
+		}
+		rest = &limit.Child
 	}
-	p, ok := rest.(*logical.Project)
-	if !ok || rest == n || !scalar.AnyEffect(p.Exprs) {
+	var by []logical.OrderItem
+	if sort, ok := (*rest).(*logical.Sort); ok {
+		rest, by = &sort.Child, sort.By
+	}
+	p, ok := (*rest).(*logical.Project)
+	if !ok || rest == &n || !scalar.AnyEffect(p.Exprs) {
 		return n
 	}
 	below, above, effects := splitEffects(p)
-	if sort != nil {
-		for _, o := range sort.By {
-			if o.Expr.Touches(effects) {
-				return n
-			}
-		}
-		sort.Child = below
-	} else {
-		limit.Child = below
+	if slices.ContainsFunc(by, func(o logical.OrderItem) bool { return o.Expr.Touches(effects) }) {
+		return n
 	}
-	above.Child = n
+	*rest, above.Child = below, n
 	return above
+}
+
+// alternates reports whether the select list below l is evaluated in turns with conditions that have side effects, for exactly the
+// rows that l returns.
+func alternates(l *logical.Limit) bool {
+	p, ok := l.Child.(*logical.Project)
+	if !ok || l.Offset > 0 || l.Found == logical.FoundAll {
+		return false
+	}
+	_, effects := splitFilter(p.Child)
+	return effects != nil
 }
 
 // splitEffects splits a projection into two. The upper one computes the expressions with side effects, whose output columns are

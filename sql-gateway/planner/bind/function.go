@@ -70,14 +70,24 @@ func (c *clause) funcCall(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
+	if name == ast.LastInsertId && len(args) == 0 && c.where == "field list" && c.b.vars != nil && c.b.vars.find().insertID {
+		return c.b.SessionCall(name, nil)
+	}
 	if e, ok, err := c.b.Session(name, args); ok || err != nil {
 		return e, err
 	}
 	e, err := c.b.Function(name, args)
-	if isUnknownFunction(err) {
+	switch {
+	case isUnknownFunction(err):
 		return c.storedCall(n, err)
+	case err != nil:
+		return nil, err
+	case e.Sig == tipb.ScalarFuncSig_Elt && name == ast.Elt && scalar.AnyEffect(e.Args[1:]):
+		return c.b.ShortCircuitElt(e)
+	case e.Sig == tipb.ScalarFuncSig_ConvertTz && name == ast.ConvertTz && isSessionZone(n.Args[1]):
+		c.b.sessionZones = append(c.b.sessionZones, e.Args[1])
 	}
-	return e, err
+	return e, nil
 }
 
 // char is CHAR(n, ... [USING charset]); the parser puts the character set last, NULL where there is none.

@@ -18,7 +18,7 @@ func InsertSource(ctx *Context, stmt *ast.InsertStmt) (_ *Bound, source []logica
 			return nil, err
 		}
 		source = b.source
-		return b.bound(r), nil
+		return b.bound(r)
 	})
 	return rows, source, err
 }

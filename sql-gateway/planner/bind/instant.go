@@ -10,8 +10,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// A plan has TIMESTAMPs as wall-clock times, which stand for two instants when clocks are set back. A statement that stores a copy
-// of such a column therefore reads it a second time, in UTC.
+// A plan has TIMESTAMPs as wall-clock times, which stand for two instants when clocks are set back. Where the instant matters, the
+// statement therefore reads the column a second time, in UTC: to store a copy, to sort, and for UNIX_TIMESTAMP and AT TIME ZONE.
+// Comparisons, grouping and all other functions use the wall-clock time, as in MySQL.
 
 // Instants maps the position of a TIMESTAMP in the output of a query to the position of the same value in UTC.
 type Instants map[int]int
@@ -19,29 +20,43 @@ type Instants map[int]int
 // AddInstants appends the UTC columns for the given positions to the output. It leaves out those that are not copies of a table's
 // column.
 func (b *Bound) AddInstants(positions []int) Instants {
-	if x := b.Context.Expr; x == nil || x.Location == nil || hasFixedOffset(x.Location) {
+	if !b.Context.zoneShifts() {
 		return nil
 	}
-	instants := Instants{}
+	instants, columns := Instants{}, utcColumns{Builder: b.Exprs, unions: true}
 	for _, at := range positions {
 		if b.Cols[at].Type.Tp != column.TypeTimestamp || instants[at] != 0 {
 			continue
 		}
-		if utc := b.exposeUTC(b.Node, b.Cols[at]); utc != nil {
-			instants[at], b.Cols = len(b.Cols), append(slices.Clip(b.Cols), utc)
+		if utc := columns.expose(b.Node, b.Cols[at]); utc != nil {
+			if !slices.Contains(b.Cols, utc) {
+				b.Cols = append(slices.Clip(b.Cols), utc)
+			}
+			instants[at] = slices.Index(b.Cols, utc)
 		}
 	}
 	return instants
 }
 
-func hasFixedOffset(zone *time.Location) bool {
-	start, end := time.Unix(0, 0).In(zone).ZoneBounds()
-	return start.IsZero() && end.IsZero()
+// zoneShifts reports whether the session's time zone has ever changed its offset.
+func (ctx *Context) zoneShifts() bool {
+	if ctx.Expr == nil || ctx.Expr.Location == nil {
+		return false
+	}
+	start, end := time.Unix(0, 0).In(ctx.Expr.Location).ZoneBounds()
+	return !start.IsZero() || !end.IsZero()
 }
 
-// exposeUTC adds the UTC value of column c to the columns of n. It returns nil, and changes nothing, if c is computed or if rows
+// utcColumns adds the UTC values of TIMESTAMP columns to a plan.
+type utcColumns struct {
+	*scalar.Builder
+	// unions allows columns of UNION ALL. Their UTC value is NULL in the rows of an operand that has none.
+	unions bool
+}
+
+// expose adds the UTC value of column c to the columns of n. It returns nil, and changes nothing, if c is computed or if rows
 // are merged on its way.
-func (b *Bound) exposeUTC(n logical.Node, c *scalar.Column) *scalar.Column {
+func (b utcColumns) expose(n logical.Node, c *scalar.Column) *scalar.Column {
 	at := slices.Index(n.Columns(), c)
 	if at < 0 || c.Type.Tp != column.TypeTimestamp {
 		return nil
@@ -51,6 +66,11 @@ func (b *Bound) exposeUTC(n logical.Node, c *scalar.Column) *scalar.Column {
 		if n.Table.Virtual {
 			return nil
 		}
+		for i, have := range n.Cols {
+			if have.InUTC && n.Offsets[i] == n.Offsets[at] {
+				return have
+			}
+		}
 		utc := b.utcColumn(c)
 		utc.InUTC, n.Cols, n.Offsets = true, append(slices.Clip(n.Cols), utc), append(slices.Clip(n.Offsets), n.Offsets[at])
 		return utc
@@ -58,16 +78,19 @@ func (b *Bound) exposeUTC(n logical.Node, c *scalar.Column) *scalar.Column {
 		if !n.Exprs[at].IsCol() {
 			return nil
 		}
-		utc := b.exposeUTC(n.Child, n.Exprs[at].Col)
-		if utc != nil {
+		utc := b.expose(n.Child, n.Exprs[at].Col)
+		if utc != nil && !slices.Contains(n.Out, utc) {
 			n.Exprs, n.Out = append(slices.Clip(n.Exprs), scalar.Ref(utc)), append(slices.Clip(n.Out), utc)
 		}
 		return utc
 	case *logical.Union:
+		if !b.unions {
+			return nil
+		}
 		utc := b.utcColumn(c)
 		for i, child := range n.Children {
 			cols, last, value := slices.Clone(child.Columns()), b.utcColumn(c), scalar.Const(datum.Datum{}, utc.Type)
-			if own := b.exposeUTC(child, cols[at]); own != nil {
+			if own := b.expose(child, cols[at]); own != nil {
 				value = scalar.Ref(own)
 			}
 			n.Children[i] = passColumns(logical.WithColumn(child, last, value), append(cols, last))
@@ -77,15 +100,15 @@ func (b *Bound) exposeUTC(n logical.Node, c *scalar.Column) *scalar.Column {
 	case *logical.Select, *logical.Sort, *logical.Limit, *logical.Lock, *logical.Window, *logical.Join, *logical.Apply:
 		for _, input := range n.Inputs() {
 			if slices.Contains(input.Columns(), c) {
-				return b.exposeUTC(input, c)
+				return b.expose(input, c)
 			}
 		}
 	}
 	return nil
 }
 
-func (b *Bound) utcColumn(c *scalar.Column) *scalar.Column {
+func (b utcColumns) utcColumn(c *scalar.Column) *scalar.Column {
 	stored := *c.Type
 	stored.Tp, stored.Flag = column.TypeDatetime, stored.Flag&^column.FlagNotNull
-	return b.Exprs.NewColumn(&stored, c.Name)
+	return b.NewColumn(&stored, c.Name)
 }

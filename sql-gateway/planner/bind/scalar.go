@@ -78,7 +78,7 @@ func RowQuery(ctx *Context, node ast.ExprNode, columns []logical.Field, values m
 			return nil, err
 		}
 		p := b.newProject(plan, []*scalar.Expr{b.ExactQuotient(e)})
-		return b.bound(&rel{node: p, cols: p.Out, fields: make([]logical.Field, 1)}), nil
+		return b.bound(&rel{node: p, cols: p.Out, fields: make([]logical.Field, 1)})
 	})
 	return row, given, err
 }

@@ -127,11 +127,27 @@ func (c *clause) scalarSubquery(n *ast.SubqueryExpr) (*scalar.Expr, error) {
 	if len(r.cols) != 1 {
 		return nil, sqlerr.New(mysql.ErrOperandColumns, 1)
 	}
+	if e := soleExpression(r); e != nil && e.HasEffect() &&
+		(!c.b.isIndependent(r.node) || c.where == "field list" && e.CallsStored()) {
+		return c.b.enumAsText(e) // as in MySQL, the effect happens when, and as often as, the enclosing expression needs the value
+	}
 	row, err := c.scalar(r)
 	if err != nil {
 		return nil, err
 	}
 	return row[0], nil
+}
+
+// soleExpression returns e if r is SELECT e without any clause, and otherwise nil.
+func soleExpression(r *rel) *scalar.Expr {
+	p, ok := r.node.(*logical.Project)
+	if !ok || len(p.Exprs) != 1 {
+		return nil
+	}
+	if v, ok := p.Child.(*logical.Values); !ok || len(v.Rows) != 1 || len(v.Out) > 0 {
+		return nil
+	}
+	return p.Exprs[0]
 }
 
 // conjunct joins a subquery that is a condition of its own: EXISTS, IN and their negations. It reports false for

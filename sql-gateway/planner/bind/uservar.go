@@ -13,7 +13,7 @@ import (
 // the statement and every value that the statement assigns.
 type userVars struct {
 	root     ast.Node // the statement
-	assigned map[string]bool
+	assigned *assignmentFinder
 	types    map[string]*tipb.FieldType
 	widened  bool // a type was widened after expressions had been built with it
 }
@@ -33,26 +33,36 @@ func bindToFixpoint[T any](ctx *Context, root ast.Node, bind func(b *builder) (T
 }
 
 // isAssigned reports whether the statement assigns a variable.
-func (v *userVars) isAssigned(name string) bool {
+func (v *userVars) isAssigned(name string) bool { return v.find().vars[name] }
+
+// find returns what the statement assigns.
+func (v *userVars) find() *assignmentFinder {
 	if v.assigned == nil {
-		f := assignmentFinder{}
-		v.root.Accept(f)
-		v.assigned = f
+		v.assigned = &assignmentFinder{vars: map[string]bool{}}
+		v.root.Accept(v.assigned)
 	}
-	return v.assigned[name]
+	return v.assigned
 }
 
-// assignmentFinder collects the variables that expressions assign.
-type assignmentFinder map[string]bool
+// assignmentFinder collects what expressions assign.
+type assignmentFinder struct {
+	vars     map[string]bool
+	insertID bool // there is a LAST_INSERT_ID(x)
+}
 
-func (f assignmentFinder) Enter(n ast.Node) (ast.Node, bool) {
-	if v, ok := n.(*ast.VariableExpr); ok && !v.IsSystem && v.Value != nil {
-		f[varName(v)] = true
+func (f *assignmentFinder) Enter(n ast.Node) (ast.Node, bool) {
+	switch n := n.(type) {
+	case *ast.VariableExpr:
+		if !n.IsSystem && n.Value != nil {
+			f.vars[varName(n)] = true
+		}
+	case *ast.FuncCallExpr:
+		f.insertID = f.insertID || n.FnName.L == ast.LastInsertId && len(n.Args) == 1
 	}
 	return n, false
 }
 
-func (f assignmentFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }
+func (f *assignmentFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 // varType returns the type inferred so far for a variable that the statement assigns.
 func (b *builder) varType(name string) *tipb.FieldType {

@@ -320,7 +320,7 @@ func (w *windowing) add(n *logical.Window, f *logical.WindowFunc) (*scalar.Expr,
 // find returns the node of a window. Functions without a frame share that of any frame.
 func (w *windowing) find(n *logical.Window, framed bool) *logical.Window {
 	for _, have := range w.nodes {
-		if have.SortKey() != n.SortKey() {
+		if have.SortKey() != n.SortKey() || rangesOverTimestamp(have) != rangesOverTimestamp(n) {
 			continue
 		}
 		has := slices.ContainsFunc(have.Funcs, (*logical.WindowFunc).HasFrame)

@@ -46,6 +46,8 @@ type Query struct {
 	// does not; see fallbackOp.
 	Optimistic bool
 	Fallback   *Query
+	// buffer is set by Interleaved.
+	buffer Buffer
 }
 
 // Plans are those of the query and of its subqueries.

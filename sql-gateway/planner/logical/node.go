@@ -256,6 +256,7 @@ func Expressions(n Node, f func(*scalar.Expr)) {
 	case *Project:
 		each(n.Exprs)
 	case *Stepwise:
+		each(n.Conds)
 		each(n.Exprs)
 	case *Join:
 		each(n.On)
@@ -287,6 +288,48 @@ func Expressions(n Node, f func(*scalar.Expr)) {
 		for _, r := range n.Rows {
 			each(r)
 		}
+	}
+}
+
+// MapExpressions replaces, in place, the expressions that a bound node evaluates over the columns of its inputs.
+func MapExpressions(n Node, f func(*scalar.Expr) *scalar.Expr) {
+	each := func(list []*scalar.Expr) {
+		for i, e := range list {
+			list[i] = f(e)
+		}
+	}
+	order := func(by []OrderItem) {
+		for i, o := range by {
+			by[i].Expr = f(o.Expr)
+		}
+	}
+	switch n := n.(type) {
+	case *Select:
+		each(n.Conds)
+	case *Project:
+		each(n.Exprs)
+	case *Join:
+		each(n.On)
+		each(n.NullAware)
+	case *Apply:
+		MapExpressions(&n.Join, f)
+	case *Aggregate:
+		each(n.Keys)
+		for _, a := range n.Aggs {
+			each(a.Args)
+			order(a.OrderBy)
+		}
+	case *Expand:
+		each(n.Keys)
+	case *Sort:
+		order(n.By)
+	case *Window:
+		each(n.Partition)
+		order(n.Order)
+		for _, fn := range n.Funcs {
+			each(fn.Args)
+		}
+		n.Frame.mapValues(f)
 	}
 }
 
@@ -434,6 +477,12 @@ func (n *Scan) ColumnAt(offset int) *scalar.Column {
 		}
 	}
 	return nil
+}
+
+// Reads reports whether c is the column with an offset in the table, or its value in UTC.
+func (n *Scan) Reads(c *scalar.Column, offset int) bool {
+	i := slices.Index(n.Cols, c)
+	return i >= 0 && n.Offsets[i] == offset
 }
 
 // Output are the columns that a reader of the scan gives.

@@ -119,6 +119,18 @@ func (n *Window) Expressions(visit func(*scalar.Expr)) {
 // HasValues reports whether a bound is a value: RANGE n PRECEDING.
 func (f *Frame) HasValues() bool { return f.Start.Value != nil || f.End.Value != nil }
 
+// mapValues replaces the bounds that are values. f may be nil.
+func (f *Frame) mapValues(with func(*scalar.Expr) *scalar.Expr) {
+	if f == nil {
+		return
+	}
+	for _, b := range [2]*Bound{&f.Start, &f.End} {
+		if b.Value != nil {
+			b.Value = with(b.Value)
+		}
+	}
+}
+
 // Key tells frames apart; the default's is empty.
 func (f *Frame) Key() string {
 	if f == nil {

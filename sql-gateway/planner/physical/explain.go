@@ -198,8 +198,14 @@ func (p *Select) Explain() Explain {
 
 func (p *Project) Explain() Explain { return p.line(computedText(p.Exprs, p.Cols)) }
 
-// Explain shows a projection.
-func (p *Stepwise) Explain() Explain { return p.line(computedText(p.Exprs, p.Cols)) }
+// Explain shows a projection and its conditions.
+func (p *Stepwise) Explain() Explain {
+	text := computedText(p.Exprs, p.Cols)
+	if len(p.Conds) > 0 {
+		text = strings.TrimSpace(text + " where " + scalar.JoinStrings(p.Conds))
+	}
+	return p.line(text)
+}
 
 func computedText(exprs []*scalar.Expr, cols []*scalar.Column) string {
 	parts := make([]string, len(exprs))

@@ -163,7 +163,9 @@ type (
 	Stepwise struct {
 		Base
 		Child Node
+		Conds []*scalar.Expr
 		Exprs []*scalar.Expr
+		Count uint64
 	}
 	Apply struct {
 		Base
@@ -282,7 +284,7 @@ func (pl *Planner) rootOnly(n logical.Node) (Node, error) {
 	var kids []Node
 	_, united := n.(*logical.Union) // what stands above it may go on to its parts
 	for _, c := range n.Inputs() {
-		p, err := pl.planSkipLockedInput(n, c)
+		p, err := pl.planFirstRows(n, c)
 		if p == nil && err == nil {
 			p, err = pl.under(united && pl.reduced, c)
 		}
@@ -315,7 +317,7 @@ func (pl *Planner) rootOnly(n logical.Node) (Node, error) {
 	case *logical.Lock:
 		return pl.lock(n, kids[0]), nil
 	case *logical.Stepwise:
-		return &Stepwise{pl.newBase("Projection", n.Out, kids[0].Basics().Rows), kids[0], n.Exprs}, nil
+		return &Stepwise{pl.newBase("Projection", n.Out, kids[0].Basics().Rows), kids[0], n.Conds, n.Exprs, n.Count}, nil
 	case *logical.Single:
 		return &Single{pl.newBase("MaxOneRow", kids[0].Basics().Cols, pl.Estimate(n).Rows), kids[0], n.Count}, nil
 	}

@@ -217,15 +217,24 @@ func (p *Reader) FirstRows(count uint64) Node {
 	return &Limit{Base: Base{name: "Limit", Cols: p.Child.Basics().Cols, Rows: float64(count)}, Child: p.Child, Count: count}
 }
 
-// planSkipLockedInput plans child, the sorted input of a lock with SKIP LOCKED and LIMIT, as an ordered read. The lock can then
-// stop reading as soon as it has enough rows. It returns nil for other nodes, and if no index provides the order.
-func (pl *Planner) planSkipLockedInput(n, child logical.Node) (Node, error) {
-	l, ok := n.(*logical.Lock)
+// planFirstRows plans child as an ordered read if it is the sorted input of an operator that drops some rows and stops when it has
+// enough: a lock with SKIP LOCKED, or a filter with side effects, each with a LIMIT. It returns nil for other nodes, and if no
+// index provides the order.
+func (pl *Planner) planFirstRows(n, child logical.Node) (Node, error) {
+	var count uint64
+	switch n := n.(type) {
+	case *logical.Lock:
+		if n.Count != math.MaxUint64 {
+			count = n.Offset + n.Count
+		}
+	case *logical.Stepwise:
+		count = n.Count
+	}
 	s, sorts := child.(*logical.Sort)
-	if !ok || !sorts || l.Count == math.MaxUint64 || s.First > 0 {
+	if count == 0 || !sorts || s.First > 0 {
 		return nil, nil
 	}
-	pl.chooseOrderedPath(s, l.Offset+l.Count)
+	pl.chooseOrderedPath(s, count)
 	p, err := pl.under(false, s.Child)
 	if err != nil || !pl.useScanOrder(p, s.By, true) {
 		return nil, err

@@ -88,6 +88,7 @@ func (r *Rewriter) pruneStepwise(n *logical.Stepwise, needed scalar.ColumnSet) {
 	var exprs []*scalar.Expr
 	var out []*scalar.Column
 	below := scalar.ColumnSet{}
+	below.AddColumns(n.Conds...)
 	for i, e := range n.Exprs {
 		if needed[n.Out[i]] || e.HasEffect() {
 			exprs, out = append(exprs, e), append(out, n.Out[i])

@@ -30,6 +30,8 @@ type Builder struct {
 	ConnType *tipb.FieldType // of string literals
 	// Acts: there are expressions with effects, see Expr.HasEffect.
 	Acts bool
+	// Functions are the qualified names of the stored functions that are called and not inlined.
+	Functions []string
 	// Params are the parameters that constants stand for, each behind those that it is computed from.
 	Params []*Parameter
 	// sharedOperands counts the operands that EvaluateOnce has marked.

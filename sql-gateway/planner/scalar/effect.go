@@ -73,7 +73,7 @@ func (b *Builder) AssignVar(name string, e *Expr) (*Expr, error) {
 
 // SessionCall builds a call of a function that has a side effect on the session or the server. It is evaluated for each row.
 func (b *Builder) SessionCall(name string, args []*Expr) (*Expr, error) {
-	if name == "last_insert_id" {
+	if name == "last_insert_id" && len(args) == 1 {
 		id, err := b.As(args[0], EvalInt)
 		if err != nil {
 			return nil, err
@@ -82,4 +82,23 @@ func (b *Builder) SessionCall(name string, args []*Expr) (*Expr, error) {
 	}
 	b.Acts = true
 	return b.volatileCall(tipb.ScalarFuncSig_Lock, name, ConstIntType(21), append([]*Expr{b.TextConst(name)}, args...)...)
+}
+
+// ShortCircuitElt makes a call of ELT evaluate only the argument that it returns.
+func (b *Builder) ShortCircuitElt(call *Expr) (*Expr, error) {
+	return b.EvaluateOnce(call.Args[:1], func(index []*Expr) (*Expr, error) {
+		out := *call
+		out.Args = []*Expr{index[0]}
+		for i, arg := range call.Args[1:] {
+			chosen, err := b.Compare(CmpEQ, index[0], IntConst(int64(i+1)))
+			if err == nil {
+				arg, err = b.CaseOf([]*Expr{chosen, arg})
+			}
+			if err != nil {
+				return nil, err
+			}
+			out.Args = append(out.Args, arg)
+		}
+		return &out, nil
+	})
 }

@@ -1,12 +1,14 @@
 package scalar
 
 import (
+	"slices"
+
 	"github.com/pingcap/tipb/go-tipb"
 )
 
 // StoredCall builds a call of a stored function, which the gateway interprets for each row.
 func (b *Builder) StoredCall(name string, returns *tipb.FieldType, args []*Expr) (*Expr, error) {
-	b.Acts = true
+	b.Acts, b.Functions = true, append(b.Functions, name)
 	args = append([]*Expr{b.TextConst(name)}, args...)
 	e, err := b.volatileCall(tipb.ScalarFuncSig_GetParamString, "stored function", Nullable(returns), args...)
 	if err == nil {
@@ -18,12 +20,10 @@ func (b *Builder) StoredCall(name string, returns *tipb.FieldType, args []*Expr)
 // CallsStoredFunction reports whether the expression calls a stored function, which may read the rows that the statement has
 // written so far.
 func (r *Run) CallsStoredFunction() bool {
-	found := false
-	if r.program.singleUse.Load() { // true for every program with side effects
-		r.program.expr.walk(func(x *Expr) bool {
-			found = found || x.Kind == KindFunc && x.Sig == tipb.ScalarFuncSig_GetParamString
-			return !found
-		})
-	}
-	return found
+	return r.program.singleUse.Load() && r.program.expr.CallsStored() // every program with side effects is single-use
+}
+
+// CallsStored reports whether e calls a stored function that is not inlined.
+func (e *Expr) CallsStored() bool {
+	return e.Kind == KindFunc && e.Sig == tipb.ScalarFuncSig_GetParamString || slices.ContainsFunc(e.Args, (*Expr).CallsStored)
 }

@@ -1,0 +1,42 @@
+package dml
+
+import (
+	"context"
+	"slices"
+
+	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
+)
+
+// A statement normally runs its query to the end before it writes. That cannot be told from MySQL's row-by-row execution, unless
+// a stored function reads the table that is written, or SET reads what a condition has assigned. Such a statement is interleaved:
+// it reads its tables first, but writes each row before it evaluates the side effects for the next.
+
+// functionsRead reports whether a stored function of the plan may read t.
+func functionsRead(env *Env, plan *planner.Plan, t *schema.Table) bool {
+	return env.FunctionReads != nil &&
+		slices.ContainsFunc(plan.Functions, func(name string) bool { return env.FunctionReads(name, t) })
+}
+
+// interleavesInsert reports whether INSERT ... SELECT into t is interleaved. As in MySQL, it is not if the query itself reads t.
+func interleavesInsert(env *Env, plan *planner.Plan, t *schema.Table) bool {
+	return !slices.Contains(plan.Reads, t.ID) && functionsRead(env, plan, t)
+}
+
+// interleavesChange reports whether an UPDATE or DELETE of one table, without ORDER BY, is interleaved.
+func interleavesChange(env *Env, plan *planner.Plan) bool {
+	t := &plan.Tables[0]
+	return slices.ContainsFunc(t.Assign, planner.Assignment.HasEffect) || functionsRead(env, plan, t.Table)
+}
+
+// interleaved returns the interleaved form of q, or nil if it has none.
+func interleaved(env *Env, q *planner.Query) *planner.Query {
+	return q.Interleaved(func(ctx context.Context, op executor.Operator) (executor.Operator, error) {
+		src, err := drain(ctx, env, op, true)
+		if err != nil {
+			return nil, err
+		}
+		return &readRows{src: src}, nil
+	})
+}

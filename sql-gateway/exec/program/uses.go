@@ -1,0 +1,20 @@
+package program
+
+import "github.com/pingcap/tidb/pkg/parser/ast"
+
+// Uses lists the names in a program as they are written. Tables include views and CTEs, and Functions the built-in ones.
+type Uses struct{ Tables, Functions, Procedures []Name }
+
+// Enter implements ast.Visitor.
+func (u *Uses) Enter(n ast.Node) (ast.Node, bool) {
+	switch n := n.(type) {
+	case *ast.TableName:
+		u.Tables = append(u.Tables, Name{n.Schema.O, n.Name.O})
+	case *ast.FuncCallExpr:
+		u.Functions = append(u.Functions, Name{n.Schema.O, n.FnName.O})
+	}
+	return n, false
+}
+
+// Leave implements ast.Visitor.
+func (u *Uses) Leave(n ast.Node) (ast.Node, bool) { return n, true }
