@@ -72,6 +72,7 @@ func TestAdminRepairsIndexes(t *testing.T) {
 		"primary key (id), unique i (s))", "primary key (id), key i ((a * 2), (hour(at))))",
 		"primary key (id), key i (a, (cast(j as signed array))))", "primary key (s), unique i ((cast(j as signed array))))",
 		"primary key (id), fulltext i (s))", "unique i (a, id)) partition by hash (id) partitions 3",
+		"key i (a) invisible)", "primary key (id), unique i (s) invisible)", "key i ((cast(j as signed array))) invisible)",
 	} {
 		t.Run(definition, func(t *testing.T) {
 			d := newRepairTest(t, definition)
@@ -95,6 +96,18 @@ func TestAdminRepairsIndexes(t *testing.T) {
 			d.run(d.txn, "admin check table r")
 		})
 	}
+}
+
+// DDL jobs build and verify an invisible index, and CHECK TABLE reads it without making it visible to the session's queries.
+func TestCheckTableReadsInvisibleIndex(t *testing.T) {
+	parallel(t)
+	d := newRepairTest(t, "primary key (id))")
+	d.run(d.txn, "alter table r add key i (a) invisible; alter table r modify a varchar(9)")
+	d.want(d.db+".r|check|status|OK", "check table r")
+	d.fails(mysql.ErrKeyDoesNotExist, "select a from r force index (i)")
+	d.write(d.stored(true)[:1], true)
+	d.want(fmt.Sprintf("%s.r|check|error|Index 'i' does not match the table's rows: %d of %d %[1]s.r|check|error|Corrupt",
+		d.db, repairRows-1, repairRows), "check table r")
 }
 
 func TestAdminRecoverOfUniqueIndex(t *testing.T) {

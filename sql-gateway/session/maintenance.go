@@ -49,6 +49,8 @@ func (e tableMaintenance) Row(ctx context.Context, query string) (_ []string, er
 	if err != nil {
 		return nil, err
 	}
+	hints := e.s.applyHints(ctx, &statement{node: nodes[0]})
+	defer hints.restore()
 	p, err := e.optimize(e.planContext(), nodes[0])
 	if err != nil {
 		return nil, err

@@ -30,6 +30,7 @@ type Session interface {
 	// Table resolves a table and locks it against DDL. An empty db means the current database.
 	Table(db, name string) (*schema.Table, error)
 	// Row runs a single-row query and returns its values as text. All queries of one statement read the same snapshot.
+	// A SET_VAR hint applies to its query.
 	Row(ctx context.Context, query string) ([]string, error)
 	// CheckInverted returns a description of each FULLTEXT or multi-valued index that is inconsistent with the table's rows.
 	CheckInverted(ctx context.Context, t *schema.Table) ([]string, error)
@@ -214,15 +215,20 @@ func check(ctx context.Context, s Session, t *schema.Table) ([]message, error) {
 // rowDigest is the number of rows and the sum of their checksums. It does not depend on row order.
 type rowDigest struct{ count, sum string }
 
-// digest computes the rowDigest of the given columns over all rows. hint is an index hint that selects the access path.
+// digest computes the rowDigest of the given columns over all rows. hint is an index hint that selects the access path. It may name
+// an invisible index.
 func digest(ctx context.Context, s Session, t *schema.Table, cols []*schema.Column, hint string) (rowDigest, error) {
 	parts := make([]string, 0, 2*len(cols))
 	for _, c := range cols {
 		name := c.Reference()
 		parts = append(parts, "ISNULL("+name+")", name)
 	}
-	row, err := s.Row(ctx, fmt.Sprintf("SELECT COUNT(*), IFNULL(SUM(CRC32(CONCAT_WS('|', %s))), 0) FROM %s %s",
-		strings.Join(parts, ", "), qualifiedName(t), hint))
+	useInvisible := ""
+	if hint != "" {
+		useInvisible = "/*+ SET_VAR(tidb_opt_use_invisible_indexes = ON) */"
+	}
+	row, err := s.Row(ctx, fmt.Sprintf("SELECT %s COUNT(*), IFNULL(SUM(CRC32(CONCAT_WS('|', %s))), 0) FROM %s %s",
+		useInvisible, strings.Join(parts, ", "), qualifiedName(t), hint))
 	if err != nil {
 		return rowDigest{}, err
 	}
