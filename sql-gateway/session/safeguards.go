@@ -40,6 +40,8 @@ func (s *Session) checkWrite(st *statement) error {
 	switch {
 	case st.effect == readsRows:
 		return nil
+	case s.conn.ForbidsWrites():
+		return errCode(mysql.ErrCantExecuteInReadOnlyTransaction)
 	case s.srv.readOnly() && !s.isPeer():
 		return transaction.ErrReadOnly
 	case s.srv.globals.On("read_only") && !s.access().Has(account.Super, account.ConnectionAdmin):

@@ -137,6 +137,9 @@ func (s *State) Inner() bool { return s.inner > 0 }
 // Underway reports whether a multi-statement transaction is in progress.
 func (s *State) Underway() bool { return s.begun || s.txn != nil && s.MultiStatement() }
 
+// Uncommitted reports whether the open transaction was begun explicitly or has writes.
+func (s *State) Uncommitted() bool { return s.begun || s.txn != nil && s.txn.Len() > 0 }
+
 // Open returns the transaction for a statement, starting one if none is open. single is the mode of an autocommit transaction.
 func (s *State) Open(ctx context.Context, single Mode) (*Transaction, error) {
 	if s.txn != nil {

@@ -12,9 +12,9 @@ import (
 // call is the state of one authenticated gRPC call.
 type call struct {
 	client *client
-	// anonymous is set if the call has no token; see anonymous.go.
-	anonymous bool
-	cancel    context.CancelCauseFunc
+	cancel context.CancelCauseFunc
+	// statement is the client's SQL text that the call executes, if there is one; see executeGuarded.
+	statement string
 	// occupies is the session whose running statement reads the call's stream, or nil; see upload.go.
 	occupies *session
 }
@@ -35,13 +35,14 @@ func (s *Service) serve(ctx context.Context, handshake bool, handle func(context
 	if handshake && id.hasPassword { // a login does not continue the session of an old cookie
 		id.token = ""
 	}
-	c, err := s.authenticate(ctx, id)
+	c, err := s.authenticate(ctx, id, handshake)
 	if err != nil {
 		return statusOf(err)
 	}
 	defer c.unref()
 	if handshake || id.token != "" {
 		c.knowsToken.Store(true)
+		c.inherited.Store(0)
 	}
 	if handshake || id.token != c.token {
 		if err := grpc.SetHeader(ctx, tokenHeaders(c.token)); err != nil {
@@ -50,7 +51,7 @@ func (s *Service) serve(ctx context.Context, handshake bool, handle func(context
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	ctx = context.WithValue(ctx, callKey{}, &call{client: c, anonymous: id.token == "", cancel: cancel})
+	ctx = context.WithValue(ctx, callKey{}, &call{client: c, cancel: cancel})
 	if err = c.followDatabaseHeader(ctx); err == nil {
 		err = handle(ctx)
 	}

@@ -37,8 +37,11 @@ type client struct {
 	knowsToken atomic.Bool               // the peer has asked for the token, or has sent one
 	expires    atomic.Pointer[time.Time] // nil while the client has references
 
-	headerMu sync.Mutex // guards header, and is held while the database changes
-	header   string     // the last databaseHeader that took effect
+	origin    origin        // immutable
+	inherited atomic.Uint32 // the kinds of loss that restrict the client; see loss.go
+
+	headerMu sync.Mutex // is held while the database changes
+	header   string     // the last databaseHeader that took effect; changing it requires headerMu and mu
 
 	mu       sync.Mutex
 	refs     int      // see ref
@@ -70,6 +73,7 @@ func (c *client) close() {
 	clear(c.txns)
 	clear(c.lost)
 	c.broken, c.insertID = nil, 0
+	c.inherited.Store(0)
 	clear(c.prepared)
 	c.mu.Unlock()
 	for _, s := range sessions {

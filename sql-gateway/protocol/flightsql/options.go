@@ -61,7 +61,7 @@ func (c *client) followDatabaseHeader(ctx context.Context) error {
 	if err := c.use(ctx, database); err != nil {
 		return err
 	}
-	c.header = database
+	c.setHeader(database)
 	return nil
 }
 
@@ -69,8 +69,15 @@ func (c *client) followDatabaseHeader(ctx context.Context) error {
 func (c *client) forgetDatabase() {
 	c.headerMu.Lock()
 	defer c.headerMu.Unlock()
-	c.header = ""
+	c.setHeader("")
 	c.setDatabase("")
+}
+
+// setHeader records the databaseHeader that has taken effect. The caller holds c.headerMu.
+func (c *client) setHeader(database string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.header = database
 }
 
 // use changes the default database of all sessions of the client.

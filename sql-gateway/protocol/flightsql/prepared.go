@@ -36,9 +36,6 @@ func (s *Service) CreatePreparedStatement(
 	ctx context.Context, req flightsql.ActionCreatePreparedStatementRequest,
 ) (res flightsql.ActionCreatePreparedStatementResult, err error) {
 	c := clientOf(ctx)
-	if err := c.checkJoin(ctx, req.GetTransactionId()); err != nil {
-		return res, err
-	}
 	p := &prepared{text: req.GetQuery(), txn: string(req.GetTransactionId())}
 	err = c.inSession(ctx, p.txn, func(s *session) error {
 		p.st, p.description, err = s.prepare(ctx, p.txn, p.text)
@@ -153,6 +150,7 @@ func (s *Service) GetFlightInfoPreparedStatement(
 	if err != nil {
 		return nil, err
 	}
+	callOf(ctx).statement = p.text
 	var r *result
 	err = c.inSession(ctx, txn, func(s *session) error {
 		r, err = s.run(ctx, context.WithoutCancel(ctx), txn, p.execution(s, args))
@@ -238,6 +236,7 @@ func (c *client) executePrepared(
 		return 0, err
 	}
 	defer c.trackUpload(ctx, txn)()
+	callOf(ctx).statement = p.text
 	err = c.inSession(ctx, txn, func(s *session) error {
 		callOf(ctx).occupies = s
 		_, err := s.exec(ctx, txn, func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {

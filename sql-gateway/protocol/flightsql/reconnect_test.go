@@ -72,6 +72,7 @@ func openChannel(t *testing.T, kind string) *channel {
 	ch := &channel{target: addr}
 	options := []grpc.DialOption{
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithUserAgent(t.Name()), // keeps the losses of one test from the others
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
 			ch.mu.Lock()
 			defer ch.mu.Unlock()
@@ -218,7 +219,8 @@ func TestReconnectToOtherGateway(t *testing.T) {
 		c.exec("BEGIN")
 		c.abandon(service.Addr().String())
 		for range 2 {
-			require.Equal(t, want, c.code("COMMIT"), kind)
+			_, err := c.Execute(c.ctx, "COMMIT") // ExecuteUpdate returns EOF if its stream is refused before it has sent anything
+			require.Equal(t, want, status.Code(err), kind)
 		}
 		if kind == byCookie {
 			_, err := c.CloseSession(c.ctx, &flight.CloseSessionRequest{})
@@ -226,43 +228,4 @@ func TestReconnectToOtherGateway(t *testing.T) {
 			c.exec("DO 1")
 		}
 	}
-}
-
-// A client that cannot be recognized after a reconnect gets no transaction or database that its calls do not name.
-func TestPasswordOnlyNamesTransactionAndDatabase(t *testing.T) {
-	c := openChannel(t, byPasswordOnly)
-	c.exec("CREATE TABLE unnamed (n INT)")
-	c.exec("SET @kept = 1")
-	c.exec("USE test")
-	for _, text := range []string{"BEGIN", "SET autocommit = 0", "COMMIT AND CHAIN", "USE mysql"} {
-		require.Equal(t, codes.FailedPrecondition, c.code(text), text)
-		require.Equal(t, []string{"test|1|1"}, c.query("SELECT DATABASE(), @@autocommit, @kept"), text)
-	}
-	options, err := flight.NewSessionOptionValues(map[string]any{"schema": "mysql"})
-	require.NoError(t, err)
-	_, err = c.SetSessionOptions(c.ctx, &flight.SetSessionOptionsRequest{SessionOptions: options})
-	require.Equal(t, codes.FailedPrecondition, status.Code(err))
-	named := metadata.AppendToOutgoingContext(c.ctx, "database", "mysql")
-	require.Equal(t, []string{"mysql"}, c.rows(c.Execute(named, "SELECT DATABASE()")))
-
-	session, earlier := c.connectionID(), c.prepared(c.Prepare(c.ctx, "INSERT INTO unnamed VALUES (?)"))
-	tx := c.begin()
-	require.Equal(t, codes.OK, c.update(earlier, "1"))
-	o := into("unnamed", ifExistsAppend)
-	require.Equal(t, codes.FailedPrecondition, c.ingest(o, numbers(t, "2")))
-	_, err = c.Prepare(c.ctx, "DELETE FROM unnamed")
-	require.Equal(t, codes.FailedPrecondition, status.Code(err))
-	o.TransactionId = tx.ID()
-	require.Equal(t, codes.OK, c.ingest(o, numbers(t, "3")))
-	c.disconnect(session)
-	require.Equal(t, codes.NotFound, c.ingest(o, numbers(t, "4")))
-	require.NotEqual(t, codes.OK, c.update(earlier, "5"))
-	require.Equal(t, codes.NotFound, status.Code(tx.Commit(c.ctx)))
-	require.Empty(t, c.query("SELECT n FROM unnamed"))
-
-	c.ctx = metadata.AppendToOutgoingContext(t.Context(), "authorization",
-		"Basic "+base64.StdEncoding.EncodeToString([]byte("root:"+password)))
-	c.Client = dial(t)
-	require.Equal(t, codes.FailedPrecondition, c.code("USE test"))
-	require.Equal(t, []string{"(null)"}, c.query("SELECT DATABASE()"))
 }

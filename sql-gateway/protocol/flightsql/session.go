@@ -34,6 +34,7 @@ type session struct {
 	status   atomic.Uint32 // SERVER_STATUS_ flags after the last command
 	managed  atomic.Bool   // txn is set
 	sqlTxn   atomic.Bool   // the last execution left a transaction open that SQL statements have begun
+	readOnly atomic.Bool   // the running execution must not write; see executeGuarded
 
 	state   atomic.Pointer[wire.SessionState] // after the last command
 	initial wire.SessionState                 // before the client's first statement; immutable
@@ -74,7 +75,7 @@ func openSession(ctx context.Context, g Gateway, l *login) (*session, error) {
 		conn, s.id = g.Relay(&wire.Relay{
 			Addr: l.addr, TLS: l.tls, Results: s, Bind: s.bindTyped,
 			Status: func(flags uint16) { s.status.Store(uint32(flags)) }, ManagesTransaction: s.managed.Load,
-			State: func(state wire.SessionState) { s.state.Store(&state) },
+			State: func(state wire.SessionState) { s.state.Store(&state) }, ReadOnly: s.readOnly.Load,
 		})
 		return conn, nil
 	}
@@ -163,13 +164,11 @@ func (s *session) run(ctx, life context.Context, txn string, execute execution) 
 		stop := context.AfterFunc(r.ctx, func() { s.kill(r) })
 		var done sql.Result
 		err := s.follow(context.WithoutCancel(life)) // the driver would close the connection on cancellation
-		before := s.state.Load()
 		if err == nil {
-			done, err = execute(context.WithoutCancel(life), s.conn)
+			done, err = s.executeGuarded(context.WithoutCancel(life), execute)
 		}
 		stop()
 		s.setCurrent(nil)
-		err = s.confine(context.WithoutCancel(life), before, err)
 		err = s.settle(context.WithoutCancel(life), txn == noTransaction, err)
 		var affected int64
 		if err == nil && done != nil {

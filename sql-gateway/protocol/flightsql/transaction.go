@@ -39,6 +39,7 @@ var (
 
 	errNoSuchSavepoint = &mysql.MySQLError{Number: 1305}
 	errInterrupted     = &mysql.MySQLError{Number: 1317}
+	errReadOnly        = &mysql.MySQLError{Number: 1792}
 )
 
 // The service's own statements do not depend on the session's completion_type.
@@ -209,6 +210,7 @@ func (c *client) bind(s *session, txn string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.txns[txn] = s
+	c.inherited.And(^lostTxn)
 	maps.DeleteFunc(c.lost, func(_ string, reported bool) bool { return reported })
 }
 
@@ -226,6 +228,7 @@ func (s *Service) EndTransaction(ctx context.Context, req flightsql.ActionEndTra
 	if txn == "" {
 		return status.Error(codes.InvalidArgument, "missing transaction id")
 	}
+	c.inherited.And(^lostTxn) // the unknown id reports the loss
 	commit := req.GetAction() == flightsql.EndTransactionCommit
 	if commit {
 		text = commitStatement
