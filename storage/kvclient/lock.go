@@ -84,8 +84,8 @@ func (r *resolver) resolve(ctx context.Context, bo *Backoff, callerTS uint64, lo
 	return pass, wait, nil
 }
 
-// byOwner groups the locks for which one answer of a primary holds, in the order of their first appearance. A live transaction may have
-// left pessimistic locks behind that name an earlier primary, so its start timestamp alone does not identify them.
+// byOwner groups the locks for which one answer of a primary holds, in the order of their first appearance. A live transaction
+// may have left pessimistic locks behind that name an earlier primary, so its start timestamp alone does not identify them.
 func byOwner(locks []*kvrpcpb.LockInfo) (groups [][]*kvrpcpb.LockInfo) {
 	type owner struct {
 		startTS     uint64
@@ -104,38 +104,39 @@ func byOwner(locks []*kvrpcpb.LockInfo) (groups [][]*kvrpcpb.LockInfo) {
 	return groups
 }
 
-// sweep resolves the other locks that the transactions of ended have in the region of a request. A request for pessimistic locks waits at
-// the first lock in its way, and reports only that one: each lock of a dead client would cost a wait. A rollback without keys would
-// not do, as it also removes locks that name another primary.
-func (r *resolver) sweep(ctx context.Context, bo *Backoff, b batch, ended []*kvrpcpb.LockInfo) error {
-	for _, l := range ended {
-		if l.LockType != kvrpcpb.Op_PessimisticLock {
-			continue
-		}
-		err := r.resolveRange(ctx, bo, l.LockVersion, b.region.Range)
-		if status.Code(err) == codes.PermissionDenied { // the client has rights to a part of the region only
-			err = r.resolveRange(ctx, bo, l.LockVersion, KeyRange{Start: l.Key, End: append(bytes.Clone(b.keys[len(b.keys)-1]), 0)})
-		}
-		if err != nil {
-			return err
-		}
+// sweep resolves all expired locks in the region of a request, if the lock that the request has met was one. A request for
+// pessimistic locks waits at the first lock in its way, and reports only that one, so each lock of a dead client would cost a wait. A
+// rollback without keys would not do: it covers one transaction, and also removes its locks that name another primary.
+func (r *resolver) sweep(ctx context.Context, bo *Backoff, b batch, met *kvrpcpb.LockInfo) error {
+	now, err := r.c.TS(ctx)
+	if err != nil || !hasExpired(met, now) {
+		return err
 	}
-	return nil
+	err = r.resolveExpired(ctx, bo, now, b.region.Range)
+	if status.Code(err) == codes.PermissionDenied { // the client has rights to a part of the region only
+		return r.resolveExpired(ctx, bo, now, KeyRange{Start: met.Key, End: append(bytes.Clone(b.keys[len(b.keys)-1]), 0)})
+	}
+	return err
 }
 
-// resolveRange resolves the locks of a transaction in a range within one region.
-func (r *resolver) resolveRange(ctx context.Context, bo *Backoff, startTS uint64, rest KeyRange) error {
+// resolveExpired resolves the expired locks in a range within one region, unless their primaries are alive.
+func (r *resolver) resolveExpired(ctx context.Context, bo *Backoff, now uint64, rest KeyRange) error {
 	for {
-		found, _, err := r.c.scanLocks(ctx, bo, startTS, rest)
+		found, _, err := r.c.scanLocks(ctx, bo, now, rest)
 		if err != nil {
 			return err
 		}
-		own := slices.DeleteFunc(slices.Clone(eachHolder(found)), func(l *kvrpcpb.LockInfo) bool { return l.LockVersion != startTS })
-		if _, _, err := r.resolve(ctx, bo, 0, own, true); err != nil || len(found) < gcLocksMax {
+		expired := slices.DeleteFunc(slices.Clone(eachHolder(found)), func(l *kvrpcpb.LockInfo) bool { return !hasExpired(l, now) })
+		if _, _, err := r.resolve(ctx, bo, 0, expired, true); err != nil || len(found) < gcLocksMax {
 			return err
 		}
 		rest.Start = append(bytes.Clone(found[len(found)-1].Key), 0)
 	}
+}
+
+// hasExpired reports whether the lock's own TTL has passed. Only that of the primary is renewed.
+func hasExpired(l *kvrpcpb.LockInfo, now uint64) bool {
+	return tso.Physical(l.LockVersion)+int64(l.LockTtl) < tso.Physical(now)
 }
 
 const (
@@ -161,10 +162,10 @@ func (r *resolver) status(ctx context.Context, bo *Backoff, callerTS uint64, l *
 
 // statusAt judges by now what has expired.
 func (r *resolver) statusAt(ctx context.Context, bo *Backoff, callerTS, now uint64, l *kvrpcpb.LockInfo) (txnStatus, error) {
-	expired := tso.Physical(l.LockVersion)+int64(l.LockTtl) < tso.Physical(now)
 	req := &kvrpcpb.CheckTxnStatusRequest{
 		PrimaryKey: l.PrimaryLock, LockTs: l.LockVersion, CallerStartTs: callerTS, CurrentTs: now,
-		RollbackIfNotExist: expired, ResolvingPessimisticLock: l.LockType == kvrpcpb.Op_PessimisticLock, VerifyIsPrimary: true,
+		RollbackIfNotExist: hasExpired(l, now), ResolvingPessimisticLock: l.LockType == kvrpcpb.Op_PessimisticLock,
+		VerifyIsPrimary: true,
 	}
 	st, err := r.checkPrimary(ctx, bo, req)
 	if err == nil && st.primary != nil {

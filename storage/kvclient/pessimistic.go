@@ -313,7 +313,7 @@ func (l *lockCall) blocked(ctx context.Context, bo *Backoff, b batch, locks []*k
 	case err != nil:
 		return err
 	case !alive:
-		return c.resolver.sweep(ctx, bo, b, locks)
+		return c.resolver.sweep(ctx, bo, b, locks[0])
 	case l.wait < 0:
 		return &lockHeldError{locks[0].Key}
 	case !c.opts.Now().Before(l.until):

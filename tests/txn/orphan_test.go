@@ -14,10 +14,10 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// lockCounter is a dialer whose stores count the requests that resolve pessimistic locks.
+// lockCounter is a dialer whose stores count the requests that resolve pessimistic locks, and those that meet a lock.
 type lockCounter struct {
 	kvclient.Dialer
-	requests atomic.Int64
+	requests, blocked atomic.Int64
 }
 
 func (c *lockCounter) Dial(ctx context.Context, addr string) (kvclient.Store, error) {
@@ -37,6 +37,16 @@ func (s lockCountingStore) KvCheckTxnStatus(
 	return s.Store.KvCheckTxnStatus(ctx, req)
 }
 
+func (s lockCountingStore) KvPessimisticLock(
+	ctx context.Context, req *kvrpcpb.PessimisticLockRequest,
+) (*kvrpcpb.PessimisticLockResponse, error) {
+	resp, err := s.Store.KvPessimisticLock(ctx, req)
+	if len(resp.GetErrors()) > 0 {
+		s.c.blocked.Add(1)
+	}
+	return resp, err
+}
+
 func (s lockCountingStore) KVPessimisticRollback(
 	ctx context.Context, req *kvrpcpb.PessimisticRollbackRequest,
 ) (*kvrpcpb.PessimisticRollbackResponse, error) {
@@ -44,11 +54,11 @@ func (s lockCountingStore) KVPessimisticRollback(
 	return s.Store.KVPessimisticRollback(ctx, req)
 }
 
-// The pessimistic locks of a dead client are resolved in batches, however they are met. Those of the same transaction that name a live
-// primary stay.
+// The pessimistic locks of a dead client are resolved in batches, however they are met. Those of the same transaction that name
+// a live primary stay.
 func TestOrphanedLocksAreResolvedInBatches(t *testing.T) {
 	t.Parallel()
-	const count = 3000
+	const count, others = 3000, 5 // keys; transactions that have one each
 	ctx, c := t.Context(), startCluster(t, 1)
 	counter := &lockCounter{Dialer: c.Dialer()}
 	client := kvclient.New(c.Placement(), counter, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
@@ -92,11 +102,16 @@ func TestOrphanedLocksAreResolvedInBatches(t *testing.T) {
 			require.NoError(t, err)
 			startTS := now - 1000<<18 // a second ago
 			live := keys(name + "/0001 live")
-			lock(t, startTS, 1, orphans)
+			lock(t, startTS, 1, orphans[:count-others])
+			for i := range others {
+				lock(t, startTS+1+uint64(i), 1, orphans[count-1-i:count-i])
+			}
 			lock(t, startTS, 3_600_000, live)
 			counter.requests.Store(0)
+			counter.blocked.Store(0)
 			meet(t, orphans)
-			require.Less(t, counter.requests.Load(), int64(count/100))
+			require.Less(t, counter.requests.Load(), int64(count/50))
+			require.LessOrEqual(t, counter.blocked.Load(), int64(1), "each blocked request waits at the store")
 			require.ErrorIs(t, beginPessimistic(t, client).Lock(ctx, live, kvclient.NoWait), kvclient.ErrLockNoWait)
 		})
 	}
