@@ -96,7 +96,11 @@ func (s *Server) join(ctx context.Context) (string, error) {
 	defer etcd.Close()
 	peer := s.url(s.o.AdvertisePeerAddr)
 	for {
-		list, err := etcd.MemberAddAsLearner(ctx, []string{peer.String()})
+		var list *clientv3.MemberAddResponse
+		err := changeMembership(ctx, func(ctx context.Context) (err error) {
+			list, err = etcd.MemberAddAsLearner(ctx, []string{peer.String()})
+			return err
+		})
 		if err == nil {
 			return s.initialCluster(list.Members), nil
 		}
@@ -156,12 +160,19 @@ func (s *Server) updateMembership(ctx context.Context) error {
 	}
 	peer := s.url(s.o.AdvertisePeerAddr)
 	if want := []string{peer.String()}; !slices.Equal(self.PeerURLs, want) {
-		if err := s.updatePeerURLs(ctx, uint64(id), want); err != nil {
+		err := changeMembership(ctx, func(ctx context.Context) error {
+			_, err := s.client.MemberUpdate(ctx, uint64(id), want)
+			return err
+		})
+		if err != nil {
 			return fmt.Errorf("update the peer address to %s: %w", want[0], err)
 		}
 	}
 	for self.IsLearner {
-		_, err := s.client.MemberPromote(ctx, uint64(id))
+		err := changeMembership(ctx, func(ctx context.Context) error {
+			_, err := s.client.MemberPromote(ctx, uint64(id))
+			return err
+		})
 		if err == nil || errors.Is(err, rpctypes.ErrMemberNotLearner) {
 			return nil
 		}
@@ -175,15 +186,15 @@ func (s *Server) updateMembership(ctx context.Context) error {
 	return nil
 }
 
-// memberUpdateTimeout bounds one attempt of updatePeerURLs.
+// memberUpdateTimeout bounds one attempt of changeMembership.
 const memberUpdateTimeout = 2 * time.Second
 
-// updatePeerURLs retries the update until ctx ends. Raft silently drops a configuration change while an earlier one may be
-// unapplied, which happens just after a start.
-func (s *Server) updatePeerURLs(ctx context.Context, id uint64, urls []string) error {
+// changeMembership retries a change that times out until ctx ends. Raft silently drops a configuration change while an earlier
+// one may be unapplied, which happens just after a start, and when members join at the same time.
+func changeMembership(ctx context.Context, change func(context.Context) error) error {
 	for {
 		attempt, cancel := context.WithTimeout(ctx, memberUpdateTimeout)
-		_, err := s.client.MemberUpdate(attempt, id, urls)
+		err := change(attempt)
 		deadline, _ := attempt.Deadline() // the server can notice it first, and reports that with several codes
 		timedOut := time.Until(deadline) < memberRetry || errors.Is(err, rpctypes.ErrTimeout) ||
 			status.Code(err) == codes.DeadlineExceeded

@@ -148,3 +148,24 @@ func TestMemberThatJoinsItselfFoundsCluster(t *testing.T) {
 	require.NotNil(t, s.Core())
 	require.NoError(t, s.Close())
 }
+
+// Raft drops one of two concurrent membership changes.
+func TestMembersJoinAtOnce(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for members to join")
+	}
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	servers, errs := []*pd.Server{startServer(t, t.TempDir()), nil, nil}, make([]error, 3)
+	var joining sync.WaitGroup
+	for i := 1; i < len(servers); i++ {
+		o := pd.Options{Dir: t.TempDir(), ClientAddr: "127.0.0.1:0", PeerAddr: "127.0.0.1:0", Join: []string{servers[0].Addr()}}
+		joining.Go(func() { servers[i], errs[i] = pd.Start(ctx, o) })
+	}
+	joining.Wait()
+	for i, s := range servers {
+		require.NoError(t, errs[i])
+		require.NoError(t, s.Close())
+	}
+}
