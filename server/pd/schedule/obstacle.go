@@ -46,7 +46,7 @@ func (s *Scheduler) RemovalObstacle(v *cluster.View, store uint64) (obstacle str
 	return obstacle
 }
 
-// removalState describes what a region's replica on a leaving store waits for. blocked is true if no operator can be created for it.
+// removalState describes what a region's replica on a leaving store waits for. blocked is true if that is more than time.
 func (p planner) removalState(region *cluster.Region, store uint64) (text string, blocked bool) {
 	if region.Leader == nil {
 		return "has not reported a leader", true
@@ -58,6 +58,9 @@ func (p planner) removalState(region *cluster.Region, store uint64) (text string
 	for _, m := range r.Meta.Peers {
 		switch {
 		case isLearner(m) && r.IsPending(m.Id):
+			if reason := p.unavailability(p.Stores[m.StoreId]); reason != "" {
+				return fmt.Sprintf("waits for its new replica on store %d, which %s", m.StoreId, reason), true
+			}
 			return fmt.Sprintf("waits for its new replica on store %d to catch up", m.StoreId), false
 		case !isVoter(m):
 			return "waits for the end of a membership change", false

@@ -13,9 +13,9 @@ import (
 // A removal that cannot end names its reason, and ends once that is gone.
 func TestRemovalObstacles(t *testing.T) {
 	for want, obstruct := range map[string]func(*model){
-		"replica-checker is paused until":                         func(m *model) { m.pause(time.Hour, schedule.ReplicaChecker) },
-		"has no store for a new replica: store 4 is disconnected": func(m *model) { m.stores[4].dead = true; m.now = m.now.Add(time.Minute) },
-		"has no store for a new replica: store 4 lacks the space": func(m *model) { m.stores[4].others = m.stores[4].capacity },
+		"replica-checker is paused until":            func(m *model) { m.pause(time.Hour, schedule.ReplicaChecker) },
+		"for a new replica: store 4 is disconnected": func(m *model) { m.stores[4].dead, m.now = true, m.now.Add(time.Minute) },
+		"for a new replica: store 4 lacks the space": func(m *model) { m.stores[4].others = m.stores[4].capacity },
 		"has no replica that may take over as leader: store 2 has its leaders evicted, store 3 has": func(m *model) {
 			m.s.Steer(schedule.Steering{Evicted: []uint64{2, 3, 4}})
 		},
@@ -38,4 +38,18 @@ func TestRemovalObstacles(t *testing.T) {
 			require.Empty(t, m.s.RemovalObstacle(m.view(), 1))
 		})
 	}
+}
+
+func TestRemovalNamesDisconnectedTarget(t *testing.T) {
+	m := newModel(t, 1)
+	for id := range uint64(4) {
+		m.join(id+1, 1000*gibibyte)
+	}
+	m.fill(1, func() uint64 { return gibibyte })
+	m.stores[1].meta.State = metapb.StoreState_Offline
+	for m.regions.Held(4).Count == 0 {
+		m.round()
+	}
+	m.stores[4].dead, m.now = true, m.now.Add(30*time.Second)
+	require.Contains(t, m.s.RemovalObstacle(m.view(), 1), "waits for its new replica on store 4, which is disconnected")
 }
