@@ -164,8 +164,8 @@ func (n *network) answer(p parcel, err error) {
 	})
 }
 
-// arrive delivers a message, unless its receiver is stalled. Such a machine reads its connections when it resumes: each in order, but
-// interleaved by chance.
+// arrive delivers a message, unless its receiver is stalled. Such a machine reads its connections when it resumes: each in
+// order, but interleaved by chance.
 func (n *network) arrive(p parcel) {
 	w, to := n.c.w, n.c.machine(p.to)
 	if to == nil || w.Now() >= to.stalled {

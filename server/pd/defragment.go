@@ -28,7 +28,7 @@ const (
 )
 
 // defragmentInTurn defragments once no other member does. During an alarm it does not wait: etcd refuses the lock like any write,
-// so there is no availability to protect. Nor does a member that is starting, and serves nobody yet.
+// so there is no availability to protect. Nor does a member that is still starting.
 func (s *Server) defragmentInTurn(ctx context.Context, u spaceUsage) error {
 	for since := s.o.Now(); len(u.alarms) == 0 && s.service != nil && s.voters() > 1; u = s.measureSpace() {
 		if s.o.Now().Sub(since) > followersWait || s.followersDefragmented(ctx, u) {
@@ -89,8 +89,9 @@ func (s *Server) lockDefragmentation(ctx context.Context) (clientv3.LeaseID, err
 	return clientv3.NoLease, errors.Join(err, s.elections.revoke(ctx, lease.ID))
 }
 
-// followersDefragmented reports whether the members that precede this one have had their turn: followers precede etcd's leader, which
-// precedes the placement driver's. A member has had it if its database is closer in size to this one's live data than to its file.
+// followersDefragmented reports whether the members that precede this one have had their turn: followers precede etcd's
+// leader, which precedes the placement driver's. A member has had it if its database is closer in size to this one's live data than
+// to its file.
 func (s *Server) followersDefragmented(ctx context.Context, u spaceUsage) bool {
 	list := s.listMembers()
 	rank := func(id uint64) int {

@@ -36,7 +36,7 @@ var harmlessSyntax = map[string]string{
 		SelectStmtOpts.ExplicitAll SelectStmtOpts.TableHints SetOprStmt.IsInBraces
 		SplitSyntaxOption.HasRegionFor SubqueryExpr.Correlated SubqueryExpr.Evaluated SubqueryExpr.Exists
 		SubqueryExpr.MultiRows TableName.IsAlias TableOptionType.TableOptionNone UpdateStmt.MultipleTable
-		UserSpec.IsRole VariableExpr.ExplicitScope VariableExpr.IsInstance
+		UserSpec.IsRole VariableExpr.IsInstance
 	`,
 	"statements are not queued by priority": `
 		DeleteStmt.Priority InsertStmt.Priority LoadDataStmt.LowPriority SelectStmtOpts.Priority

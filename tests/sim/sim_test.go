@@ -69,13 +69,16 @@ func TestSameSeedSameRun(t *testing.T) {
 	} {
 		for n := range *same {
 			n += 1_000_001 // seeds that the other tests do not have
-			t.Run(fmt.Sprint(name, "/", n), func(t *testing.T) { require.Empty(t, firstDifference(runSeed(t, n, run), runSeed(t, n, run))) })
+			t.Run(fmt.Sprint(name, "/", n), func(t *testing.T) {
+				require.Empty(t, firstDifference(runSeed(t, n, run), runSeed(t, n, run)))
+			})
 		}
 	}
 }
 
-// TestReplayWithColumns shows that no chance but the seed's and the Go scheduler's enters a simulation with columnar replicas. Their
-// maintenance is woken within a step, so a preemption can change the order: of ten runs, two consecutive ones must be equal.
+// TestReplayWithColumns shows that no chance but the seed's and the Go scheduler's enters a simulation with columnar
+// replicas. Their maintenance is woken within a step, so a preemption can change the order: of ten runs, two consecutive ones must
+// be equal.
 func TestReplayWithColumns(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

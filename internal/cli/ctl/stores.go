@@ -46,7 +46,7 @@ type Removal struct {
 	Regions, Leaders int // remaining on the store
 	// Stuck is the number of the store's regions that have no leader because a majority of their replicas is down.
 	Stuck int
-	// Obstacle is what the removal waits for, once it has stalled.
+	// Obstacle describes the cause of a stall.
 	Obstacle string
 }
 
