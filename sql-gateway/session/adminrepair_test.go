@@ -110,6 +110,33 @@ func TestCheckTableReadsInvisibleIndex(t *testing.T) {
 		d.db, repairRows-1, repairRows), "check table r")
 }
 
+// A query cannot read these entries without their rows, so the check has to read their keys.
+func TestCheckTableFindsStaleEntries(t *testing.T) {
+	parallel(t)
+	for _, definition := range []string{
+		"v int as (a * 2), primary key (id), key i (v))", "primary key (s), unique i ((a + 1)))", "primary key (id), key i (s(9)))",
+		"key i ((a * 2), at)) partition by hash (id) partitions 3",
+	} {
+		t.Run(definition, func(t *testing.T) {
+			d := newDDLTest(t)
+			d.run(d.txn, "create table r (id int not null, a int, s varchar(20) not null, at timestamp null, "+definition)
+			d.run(d.txn, "insert into r (id, a, s, at) values (1, 1, 'x', '2020-01-02'); set time_zone = '+03:00'; admin check table r")
+			stale := d.stored(true)
+			d.run(d.txn, "update r set a = 2, s = 'y'")
+			d.write(d.stored(true), true)
+			d.write(stale, false)
+			d.fails(codeInconsistent, "admin check table r")
+			d.want("1", "admin cleanup index r i")
+			d.want("1|1", "admin recover index r i")
+			d.run(d.txn, "admin check table r; delete from r")
+			d.write(stale, false)
+			d.fails(codeInconsistent, "admin check table r")
+			d.want("1", "admin cleanup index r i")
+			d.run(d.txn, "admin check table r")
+		})
+	}
+}
+
 func TestAdminRecoverOfUniqueIndex(t *testing.T) {
 	parallel(t)
 	d := newRepairTest(t, "primary key (id), unique i (a))")

@@ -92,6 +92,16 @@ func (e tableMaintenance) CheckInverted(ctx context.Context, t *schema.Table) ([
 	return lines, err
 }
 
+// DigestIndex implements maintenance.Session.
+func (e tableMaintenance) DigestIndex(ctx context.Context, t *schema.Table, index int64) (found, want dml.EntryDigest, err error) {
+	txn, err := e.transaction(ctx)
+	if err != nil {
+		return found, want, err
+	}
+	env := &dml.Env{Plan: e.planContext(), Runtime: reader{e.execution}, Txn: txn.Txn}
+	return dml.DigestIndex(ctx, env, t, index)
+}
+
 // Analyze implements maintenance.Session.
 func (e tableMaintenance) Analyze(_ context.Context, t *schema.Table) error { return e.analyzeTable(t) }
 

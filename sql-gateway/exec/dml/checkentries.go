@@ -112,3 +112,33 @@ func eachPair(ctx context.Context, txn *kvclient.Txn, r tablekey.Range, do func(
 		}
 	}
 }
+
+// DigestIndex returns the digest of the entries that an index has, and of those that the rows of t require. It covers the key of
+// each entry and the record that it points to.
+func DigestIndex(ctx context.Context, env *Env, t *schema.Table, index int64) (found, want EntryDigest, err error) {
+	codec, err := NewIndexCodec(env, t, index)
+	if err != nil {
+		return found, want, err
+	}
+	addRow := func(key, val []byte) error {
+		entries, err := codec.Entries(key, val)
+		for _, e := range entries {
+			want.Add(DigestOf(e.Key, key))
+		}
+		return err
+	}
+	addEntry := func(key, val []byte) error {
+		record, _ := codec.RecordKey(key, val)
+		found.Add(DigestOf(key, record))
+		return nil
+	}
+	for _, id := range t.PhysicalIDs() {
+		if err := eachPair(ctx, env.Txn, tablekey.RecordRange(id), addRow); err != nil {
+			return found, want, err
+		}
+		if err := eachPair(ctx, env.Txn, tablekey.IndexRange(id, index), addEntry); err != nil {
+			return found, want, err
+		}
+	}
+	return found, want, nil
+}

@@ -12,12 +12,14 @@ import (
 	"math"
 	"math/big"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -34,6 +36,8 @@ type Session interface {
 	Row(ctx context.Context, query string) ([]string, error)
 	// CheckInverted returns a description of each FULLTEXT or multi-valued index that is inconsistent with the table's rows.
 	CheckInverted(ctx context.Context, t *schema.Table) ([]string, error)
+	// DigestIndex returns the digest of the entries that an index has, and of those that the table's rows require.
+	DigestIndex(ctx context.Context, t *schema.Table, index int64) (found, want dml.EntryDigest, err error)
 	// Analyze recomputes the statistics of a table.
 	Analyze(ctx context.Context, t *schema.Table) error
 	// Warn adds a warning to the statement's warnings.
@@ -170,18 +174,7 @@ func check(ctx context.Context, s Session, t *schema.Table) ([]message, error) {
 		if ix.Clustered {
 			continue // a clustered index is the table itself
 		}
-		cols := make([]*schema.Column, len(ix.Columns))
-		for i, p := range ix.Columns {
-			cols[i] = t.Columns[p.Offset]
-		}
-		for _, h := range t.HandleColumns() {
-			cols = append(cols, t.Columns[h])
-		}
-		rows, err := digest(ctx, s, t, cols, "USE INDEX ()")
-		if err != nil {
-			return nil, err
-		}
-		entries, err := digest(ctx, s, t, cols, "FORCE INDEX ("+sqlquote.Identifier(ix.Name)+")")
+		entries, rows, err := digestIndex(ctx, s, t, ix)
 		if err != nil {
 			return nil, err
 		}
@@ -210,6 +203,32 @@ func check(ctx context.Context, s Session, t *schema.Table) ([]message, error) {
 		}
 	}
 	return []message{statusOK}, nil
+}
+
+// digestIndex returns the digests of an index and of the rows, which are equal if the two are consistent.
+func digestIndex(ctx context.Context, s Session, t *schema.Table, ix *schema.Index) (entries, rows rowDigest, err error) {
+	var cols []*schema.Column
+	for _, p := range ix.Columns {
+		c := t.Columns[p.Offset]
+		if c.IsVirtual() || p.Length > 0 {
+			// A query would take the value from the row, and skip an entry without one. So the keys are read directly.
+			found, want, err := s.DigestIndex(ctx, t, ix.ID)
+			return digestText(found), digestText(want), err
+		}
+		cols = append(cols, c)
+	}
+	for _, h := range t.HandleColumns() {
+		cols = append(cols, t.Columns[h])
+	}
+	if rows, err = digest(ctx, s, t, cols, "USE INDEX ()"); err != nil {
+		return entries, rows, err
+	}
+	entries, err = digest(ctx, s, t, cols, "FORCE INDEX ("+sqlquote.Identifier(ix.Name)+")")
+	return entries, rows, err
+}
+
+func digestText(d dml.EntryDigest) rowDigest {
+	return rowDigest{strconv.FormatUint(d.Count, 10), strconv.FormatUint(d.Sum, 10)}
 }
 
 // rowDigest is the number of rows and the sum of their checksums. It does not depend on row order.
