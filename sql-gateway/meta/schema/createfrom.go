@@ -40,17 +40,36 @@ func (m Model) Build(ctx context.Context, d *Database, stmt *ast.CreateTableStmt
 		if c := t.Column(from.Name); findColumnDef(stmt.Cols, from.Name) == nil {
 			c.Comment, c.OnUpdateNow = from.Comment, from.OnUpdateNow
 			c.HasDefault, c.DefaultNull, c.Default, c.DefaultExpr = from.HasDefault, from.DefaultNull, from.Default, from.DefaultExpr
-			c.DefaultUTC = from.DefaultUTC
-			if from.DefaultGenerated != "" { // the expression may reference columns that the new table lacks
-				c.dropDefault()
-			}
+			c.DefaultUTC, c.DefaultGenerated, c.DefaultCollation = from.DefaultUTC, from.DefaultGenerated, from.DefaultCollation
 			if c.Type.Flag&column.FlagNotNull != 0 { // for example, by the new table's primary key
 				c.dropNullDefault()
 			}
 			c.Type.Flag |= from.Type.Flag & uint32(mysql.OnUpdateNowFlag)
 		}
 	}
-	return t, warnings, nil
+	return t, append(warnings, dropInvalidDefaults(t, typeOf)...), nil
+}
+
+// dropInvalidDefaults drops the copied default expressions that are not valid in t, for example because it lacks a column that they
+// reference. MySQL fails then, but release 0.4.0 accepted such statements.
+func dropInvalidDefaults(t *Table, typeOf TypeExpr) (warnings []Warning) {
+	b := &tableBuilder{Table: t}
+	for _, c := range t.Columns {
+		if c.DefaultGenerated == "" {
+			continue
+		}
+		_, err := b.checkExpr(c.DefaultGenerated, inDefault, c, c.Name)
+		if err == nil && typeOf != nil {
+			_, err = typeOf(t, c.DefaultGenerated, c.DefaultCollation)
+		}
+		if err != nil {
+			cause := NoteOf(err)
+			warnings = append(warnings, Warnf(cause.Code, "The default of column '%s' was not copied: %s", c.Name, cause.Message))
+			c.dropDefault()
+			c.DefaultCollation = ""
+		}
+	}
+	return warnings
 }
 
 // definitions returns the new table's column definitions: first those in own that the SELECT lacks, then one per SELECT column. A
