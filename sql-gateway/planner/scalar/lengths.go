@@ -205,6 +205,9 @@ func lenOfFormat(a []*Expr) int {
 	return min(n, maxBlobLen)
 }
 
+// lenOfTimeFormat bounds TIME_FORMAT, which puts the sign of a negative time before any format.
+func lenOfTimeFormat(a []*Expr) int { return min(lenOfFormat(a)+1, maxBlobLen) }
+
 // lenOfSpecifier bounds the output of one format specifier. It allows for names in any locale, and for the hours of a TIME.
 func lenOfSpecifier(c rune) int {
 	switch {
