@@ -193,13 +193,11 @@ func (c *concat) Final(from, to int) (arrow.Array, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.ctx != nil && c.ctx.GroupConcatMaxLen > 0 {
+	if c.ctx != nil && c.ctx.GroupConcatMaxLen > 0 && !c.ctx.RejectsLongConcat() {
 		for i, text := range texts {
 			if uint64(len(text)) > c.ctx.GroupConcatMaxLen {
 				texts[i] = c.cut(text, int(c.ctx.GroupConcatMaxLen))
-				if err := c.ctx.WarnOrFail(value.Errorf(codeCutValue, "Row %d was cut by GROUP_CONCAT()", from+i+1)); err != nil {
-					return nil, err
-				}
+				c.ctx.Warnings.Add(value.Errorf(codeCutValue, "Row %d was cut by GROUP_CONCAT()", from+i+1))
 			}
 		}
 	}

@@ -23,7 +23,9 @@ type Context struct {
 	MaxAllowedPacket      uint64
 	// GroupConcatMaxLen cuts the results of GROUP_CONCAT, in bytes; 0 does not.
 	GroupConcatMaxLen uint64
-	Warnings          *Warnings
+	// Assigns is set if a stored program assigns the value to a variable, a parameter, a column of NEW or its result.
+	Assigns  bool
+	Warnings *Warnings
 	// Now is the statement's time for functions that need one (on a store: that of its timestamp).
 	Now func() time.Time
 	// Random gives random words for RAND, UUID and RANDOM_BYTES; nil where there is no source of them.
@@ -165,15 +167,22 @@ func (c *Context) divByZero() error {
 }
 
 // badTime deals with a value that is no date or time; the result is NULL. A write in strict mode fails.
-func (c *Context) badTime(err *value.Error) error { return c.WarnOrFail(err) }
-
-// WarnOrFail returns err in a write in strict mode, and otherwise records it as a warning.
-func (c *Context) WarnOrFail(err *value.Error) error {
-	if c.writes() && c.strict() && !c.has(dag.FlagTruncateAsWarning|dag.FlagIgnoreTruncate) {
+func (c *Context) badTime(err *value.Error) error {
+	if c.writesStrictly() {
 		return err
 	}
 	c.Warnings.Add(err)
 	return nil
+}
+
+func (c *Context) writesStrictly() bool {
+	return c.writes() && c.strict() && !c.has(dag.FlagTruncateAsWarning|dag.FlagIgnoreTruncate)
+}
+
+// RejectsLongConcat reports whether a result of GROUP_CONCAT above GroupConcatMaxLen is an error. The aggregate then leaves it
+// whole, and the plan raises the error where it uses the result.
+func (c *Context) RejectsLongConcat() bool {
+	return c.GroupConcatMaxLen > 0 && (c.writesStrictly() || c.Assigns && c.strict())
 }
 
 // rejected handles an argument for which a function has no result. TiKV only warns of it; MySQL fails a write in strict mode.

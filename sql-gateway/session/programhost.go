@@ -190,7 +190,7 @@ func (r *programRows) Next() ([]program.Value, error) {
 func (r *programRows) Close() error { return r.buffer.Close() }
 
 // Evaluate implements program.Host.
-func (h *programHost) Evaluate(ctx context.Context, q *program.SQL, args []program.Value) (program.Value, error) {
+func (h *programHost) Evaluate(ctx context.Context, q *program.SQL, args []program.Value, assigned bool) (program.Value, error) {
 	s := h.s
 	if q.Pure {
 		s.warnings = nil
@@ -204,6 +204,7 @@ func (h *programHost) Evaluate(ctx context.Context, q *program.SQL, args []progr
 		}
 	}
 	e := s.newExecution(ctx, st, new(measurement), nil, 1)
+	e.expr.Assigns = assigned
 	v, err := evaluator{e}.programValue(q, args)
 	if err != nil {
 		return program.Value{}, e.undo(err)

@@ -153,3 +153,74 @@ OK, 1 rows affected
 1.50
 1.50
 0003	ab
+
+# A list that is too long is no error if the change drops it.
+sql
+CREATE TABLE part (id INT PRIMARY KEY, g INT, v VARCHAR(600), KEY (g));
+INSERT INTO part VALUES (1, 1, 'x'), (2, 2, REPEAT('a', 600)), (3, 2, REPEAT('b', 600));
+CREATE TABLE whole (id INT PRIMARY KEY);
+INSERT INTO whole VALUES (1), (2);
+CREATE TABLE joined (g INT, t TEXT);
+INSERT INTO joined SELECT g, GROUP_CONCAT(v) FROM part GROUP BY g ORDER BY g LIMIT 1;
+INSERT INTO joined SELECT g, CONCAT(GROUP_CONCAT(v ORDER BY id), '!') FROM part GROUP BY g ORDER BY g LIMIT 1;
+INSERT INTO joined SELECT id, (SELECT GROUP_CONCAT(v) FROM part WHERE g = whole.id) FROM whole ORDER BY id LIMIT 1;
+INSERT INTO joined SELECT id, (SELECT GROUP_CONCAT(v) FROM part WHERE g = whole.id) FROM whole WHERE id + 0 = 1;
+INSERT INTO joined SELECT g, GROUP_CONCAT(v) FROM part GROUP BY g ORDER BY g LIMIT 1, 1;
+INSERT INTO joined SELECT g, LENGTH(GROUP_CONCAT(v)) FROM part GROUP BY g;
+INSERT INTO joined SELECT g, '' FROM part GROUP BY g HAVING LENGTH(GROUP_CONCAT(v)) = 1;
+INSERT INTO joined SELECT id, (SELECT GROUP_CONCAT(v) FROM part WHERE g = whole.id) FROM whole ORDER BY id DESC LIMIT 1;
+SELECT * FROM joined ORDER BY LENGTH(t);
+----
+OK, 0 rows affected
+OK, 3 rows affected
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 0 rows affected
+OK, 1 rows affected
+OK, 1 rows affected
+OK, 1 rows affected
+OK, 1 rows affected
+ERROR 1260
+ERROR 1260
+ERROR 1260
+ERROR 1260
+1	x
+1	x
+1	x
+1	x!
+
+# A strict stored program does not assign a cut list, except to a user variable.
+sql
+CREATE TRIGGER fill BEFORE INSERT ON joined FOR EACH ROW SET NEW.t = (SELECT GROUP_CONCAT(v) FROM part WHERE g = NEW.g);
+INSERT INTO joined VALUES (1, '');
+INSERT INTO joined VALUES (2, '');
+CREATE FUNCTION all_parts() RETURNS TEXT READS SQL DATA RETURN (SELECT GROUP_CONCAT(v) FROM part);
+SELECT LENGTH(all_parts());
+CREATE PROCEDURE take(x TEXT) DO x;
+CALL take((SELECT GROUP_CONCAT(v) FROM part));
+CREATE PROCEDURE keep_parts() SET @parts = (SELECT GROUP_CONCAT(v) FROM part);
+CALL keep_parts();
+SELECT LENGTH(@parts);
+----
+OK, 0 rows affected
+OK, 1 rows affected
+ERROR 1260
+OK, 0 rows affected
+ERROR 1260
+OK, 0 rows affected
+ERROR 1260
+OK, 0 rows affected
+OK, 0 rows affected
+1024
+
+# The column for TIME_FORMAT has room for the sign.
+sql
+CREATE TABLE span (t TIME(3));
+INSERT INTO span VALUES ('-838:59:58.123');
+CREATE TABLE span_text SELECT TIME_FORMAT(t, '%H:%i:%s') a, TIME_FORMAT(t, '%k') b FROM span;
+SELECT * FROM span_text;
+----
+OK, 0 rows affected
+OK, 1 rows affected
+OK, 1 rows affected
+-838:59:58	-838

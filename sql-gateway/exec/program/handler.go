@@ -140,7 +140,7 @@ func signalDefaults(state string) (uint16, string) {
 // applySignalItems applies the assignments of SIGNAL ... SET to d.
 func (r *interpreter) applySignalItems(ctx context.Context, d *Diagnostic, items []SignalItem) error {
 	for _, item := range items {
-		v, err := r.evaluate(ctx, item.Value)
+		v, err := r.evaluate(ctx, item.Value, false)
 		if err != nil {
 			return err
 		}

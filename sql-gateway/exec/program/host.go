@@ -21,8 +21,9 @@ type Host interface {
 	Run(ctx context.Context, s *SQL, args []Value) error
 	// Query executes a query and returns its rows. The caller must close them.
 	Query(ctx context.Context, s *SQL, args []Value) (Rows, error)
-	// Evaluate evaluates an expression.
-	Evaluate(ctx context.Context, s *SQL, args []Value) (Value, error)
+	// Evaluate evaluates an expression. assigned is set if the value goes to a variable or parameter of a program, a column of NEW
+	// or a function's result.
+	Evaluate(ctx context.Context, s *SQL, args []Value, assigned bool) (Value, error)
 	// Convert converts v to the type of a variable.
 	Convert(ctx context.Context, to *Variable, v Value) (Value, error)
 	// Call executes a procedure. It returns one entry per parameter: the final value of an OUT or INOUT parameter, and nil for an

@@ -100,7 +100,7 @@ func (r *interpreter) execute(ctx context.Context, s Statement) (completion, err
 		}
 		return completion{flow: flowLeave, label: s.Label}, nil
 	case *Return:
-		v, err := r.evaluate(ctx, s.Value)
+		v, err := r.evaluate(ctx, s.Value, true)
 		if err == nil {
 			r.result, err = r.host.Convert(ctx, r.Returns, v)
 		}
@@ -121,7 +121,8 @@ func (r *interpreter) executeSimple(ctx context.Context, s Statement) error {
 	case *SQL:
 		return r.sql(ctx, s)
 	case *Assign:
-		v, err := r.evaluate(ctx, s.Value)
+		untyped := s.To.Kind == UserVar || s.To.Kind == Local && r.Variables[s.To.Index].Type == nil // the operand of a CASE
+		v, err := r.evaluate(ctx, s.Value, !untyped)
 		if err != nil {
 			return err
 		}
@@ -180,7 +181,7 @@ func (r *interpreter) declare(ctx context.Context, v *Variable) error {
 	if v.Default == nil {
 		return nil
 	}
-	val, err := r.evaluate(ctx, v.Default)
+	val, err := r.evaluate(ctx, v.Default, true)
 	if err != nil {
 		return err
 	}
@@ -237,8 +238,8 @@ func (r *interpreter) loop(ctx context.Context, l *Loop) (completion, error) {
 	}
 }
 
-func (r *interpreter) evaluate(ctx context.Context, s *SQL) (Value, error) {
-	v, err := r.host.Evaluate(ctx, s, r.values(s))
+func (r *interpreter) evaluate(ctx context.Context, s *SQL, assigned bool) (Value, error) {
+	v, err := r.host.Evaluate(ctx, s, r.values(s), assigned)
 	return v, cmp.Or(err, r.followZone())
 }
 
@@ -268,7 +269,7 @@ func (r *interpreter) followZone() error {
 
 // evaluateCondition reports whether the condition s is true. The compiler has wrapped it in IS TRUE, so it evaluates to 0 or 1.
 func (r *interpreter) evaluateCondition(ctx context.Context, s *SQL) (bool, error) {
-	v, err := r.evaluate(ctx, s)
+	v, err := r.evaluate(ctx, s, false)
 	if err != nil || v.IsNull() {
 		return false, err
 	}

@@ -85,7 +85,7 @@ func (r *interpreter) call(ctx context.Context, c *Call) error {
 		var err error
 		if c.Out[i] != nil {
 			args[i] = r.read(*c.Out[i])
-		} else if args[i], err = r.evaluate(ctx, x); err != nil {
+		} else if args[i], err = r.evaluate(ctx, x, true); err != nil {
 			return err
 		}
 	}
@@ -126,7 +126,7 @@ func (r *interpreter) diagnostics(ctx context.Context, g *Diagnostics) error {
 		}
 		return nil
 	}
-	v, err := r.evaluate(ctx, g.Number)
+	v, err := r.evaluate(ctx, g.Number, false)
 	if err != nil {
 		return err
 	}

@@ -36,7 +36,9 @@ type builder struct {
 	position position
 	// failures are the columns that carry deferred errors of correlated subqueries.
 	failures scalar.ColumnSet
-	locks    bool // rows are to be locked
+	// checksConcat is set if a result of GROUP_CONCAT may raise a deferred error.
+	checksConcat bool
+	locks        bool // rows are to be locked
 	// named are columns that the outermost query puts out behind its own if its FROM clause has them, and source those that it has.
 	named  []*ast.ColumnName
 	source []logical.Field
@@ -79,7 +81,7 @@ type Bound struct {
 	Scalars []*logical.ScalarSubquery // in the order of evaluation
 	Hints   *logical.Hints
 	Locks   bool // there are logical.Locks
-	Defers  bool // some logical.Apply has a Failure column
+	Defers  bool // some logical.Apply has a Failure column, or the length of a GROUP_CONCAT is checked
 	// Reads are the IDs of the tables that the statement reads itself.
 	Reads []int64
 }
@@ -103,7 +105,7 @@ func (b *builder) bound(r *rel) (*Bound, error) {
 	}
 	return &Bound{
 		Context: b.ctx, Exprs: b.Builder, Node: r.node, Cols: r.cols, Fields: r.fields, Scalars: b.scalars, Hints: b.hints,
-		Locks: b.locks, Defers: len(b.failures) > 0, Reads: reads,
+		Locks: b.locks, Defers: len(b.failures) > 0 || b.checksConcat, Reads: reads,
 	}, nil
 }
 

@@ -47,3 +47,14 @@ func (b *builder) concatType(f *logical.AggFunc) (*tipb.FieldType, error) {
 	}
 	return ft, nil
 }
+
+// checkConcat makes a result of GROUP_CONCAT fail where it is used, if it is too long and must not be cut. The aggregation itself
+// must not fail: it also computes groups that LIMIT or a join drops.
+func (b *builder) checkConcat(list *scalar.Expr) (*scalar.Expr, error) {
+	x := b.Ctx.Expr
+	if x == nil || !x.RejectsLongConcat() {
+		return list, nil
+	}
+	b.checksConcat = true
+	return b.UnlessLonger(list, int64(min(x.GroupConcatMaxLen, math.MaxInt64)))
+}

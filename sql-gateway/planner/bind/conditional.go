@@ -96,8 +96,6 @@ func (b *builder) mayFail(n logical.Node) bool {
 	switch n := n.(type) {
 	case *logical.Apply:
 		fails = n.Single
-	case *logical.Aggregate:
-		fails = b.Strict() && logical.HasGroupConcat(n)
 	case *logical.Recursive, *logical.JSONTable, *logical.Series:
 		fails = true
 	}

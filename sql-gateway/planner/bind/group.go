@@ -327,6 +327,9 @@ func (g *grouping) add(f *logical.AggFunc) (*scalar.Expr, error) {
 		return g.b.Rounded(g.enter(f, f.Key(), ft), shown)
 	}
 	out := g.enter(f, f.Key(), shown)
+	if f.Tp == tipb.ExprType_GroupConcat {
+		return g.b.checkConcat(scalar.Ref(out))
+	}
 	if f.Tp == tipb.ExprType_Avg && out.Exact == nil {
 		if ft := g.b.ExactMean(shown, f.Args[0].Type); ft != shown {
 			all := *f // whichever of the two nobody uses is not computed

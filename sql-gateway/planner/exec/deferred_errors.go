@@ -21,7 +21,7 @@ import (
 // so an error number stays valid.
 type deferredErrors struct {
 	mu   sync.Mutex
-	list []error // error number n is at n-1; number 0 is scalar.TooManyRows
+	list []error // error number n is at n-scalar.SharedFailures
 }
 
 // maxDeferred is the list size from which an error is stored only if its code is new.
@@ -45,11 +45,11 @@ func (d *deferredErrors) add(err error) (n int, ok bool) {
 	defer d.mu.Unlock()
 	if len(d.list) >= maxDeferred { // reuse an error with the same code; only the message may differ
 		if i := slices.IndexFunc(d.list, func(e error) bool { c, _ := evaluationCode(e); return c == code }); i >= 0 {
-			return i + 1, true
+			return scalar.SharedFailures + i, true
 		}
 	}
 	d.list = append(d.list, err)
-	return len(d.list), true
+	return scalar.SharedFailures + len(d.list) - 1, true
 }
 
 // restore returns the deferred error for which err is the placeholder, or else err.
@@ -60,12 +60,14 @@ func (d *deferredErrors) restore(err error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch n, ok := scalar.FailureIn(err.Error()); {
-	case !ok || n > len(d.list):
+	case !ok || n >= scalar.SharedFailures+len(d.list):
 		return err
 	case n == scalar.TooManyRows:
 		return sqlerr.New(mysql.ErrSubqueryNo1Row)
+	case n == scalar.ConcatTooLong:
+		return &sqlerr.Error{Code: mysql.ErrCutValueGroupConcat, Message: "A row was cut by GROUP_CONCAT()"}
 	default:
-		return d.list[n-1]
+		return d.list[n-scalar.SharedFailures]
 	}
 }
 

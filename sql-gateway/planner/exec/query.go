@@ -40,7 +40,7 @@ type Query struct {
 	listed  bool
 	// Locks: it locks rows, and so has to run to its end before any of them is shown.
 	Locks bool
-	// Defers is set if correlated subqueries defer their errors; see logical.Apply.
+	// Defers is set if correlated subqueries or GROUP_CONCAT defer their errors; see logical.Apply.
 	Defers bool
 	// Optimistic is set if the plan may raise the error of a subquery whose result no row needs. Fallback is the slower plan that
 	// does not; see fallbackOp.

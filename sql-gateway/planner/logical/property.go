@@ -3,8 +3,6 @@ package logical
 import (
 	"slices"
 
-	"github.com/pingcap/tipb/go-tipb"
-
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
@@ -18,12 +16,4 @@ func AnyExpression(n Node, test func(*scalar.Expr) bool) bool {
 // IsRandom reports whether n has a volatile expression without side effects, such as RAND() or UUID().
 func IsRandom(n Node) bool {
 	return AnyExpression(n, func(e *scalar.Expr) bool { return e.IsVolatile() && !e.HasEffect() })
-}
-
-// HasGroupConcat reports whether n or a node below it computes GROUP_CONCAT. In a strict change, that fails for a list that is too
-// long.
-func HasGroupConcat(n Node) bool {
-	a, ok := n.(*Aggregate)
-	return ok && slices.ContainsFunc(a.Aggs, func(f *AggFunc) bool { return f.Tp == tipb.ExprType_GroupConcat }) ||
-		slices.ContainsFunc(n.Inputs(), HasGroupConcat)
 }

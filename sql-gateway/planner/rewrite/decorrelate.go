@@ -169,7 +169,7 @@ func (r *Rewriter) pullJoin(n *logical.Join, outer scalar.ColumnSet) (logical.No
 // pullAgg groups in addition by the inner sides of the pulled conditions, which must be equalities with outer sides.
 func (r *Rewriter) pullAgg(n *logical.Aggregate, outer scalar.ColumnSet) (logical.Node, []*scalar.Expr, bool) {
 	// The aggregation then also computes groups that no outer row refers to, and must not fail for those.
-	movable := !r.Strict() || !logical.HasGroupConcat(n)
+	movable := true
 	logical.Expressions(n, func(e *scalar.Expr) { movable = movable && !e.Touches(outer) && r.CanSpeculate(e) })
 	if !movable {
 		return nil, nil, false

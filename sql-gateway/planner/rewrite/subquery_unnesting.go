@@ -59,8 +59,7 @@ type domainPlan struct {
 // It returns nil if the rule does not apply.
 func (r *Rewriter) unnest(a *logical.Apply) logical.Node {
 	u := &unnesting{Rewriter: r, left: a.Left, outer: scalar.ColumnSet{}, stopsEarly: a.Kind == logical.JoinSemi}
-	u.exact = a.Single && a.Failure == nil || r.Strict() && logical.HasGroupConcat(a.Right) ||
-		logical.AnyExpression(a.Right, func(e *scalar.Expr) bool { return !r.CanSpeculate(e) })
+	u.exact = a.Single && a.Failure == nil || logical.AnyExpression(a.Right, func(e *scalar.Expr) bool { return !r.CanSpeculate(e) })
 	free := logical.FreeColumns(a.Right)
 	for _, c := range a.Left.Columns() {
 		if free[c] && !u.outer[c] {

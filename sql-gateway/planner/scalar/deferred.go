@@ -15,8 +15,12 @@ import (
 // firstFailureCode is the code of a statement's first deferred error. It is an arbitrary number that queries are unlikely to use.
 const firstFailureCode int64 = 7_413_902_658_000_000_000
 
-// TooManyRows is the number of the deferred error 1242, which all statements share.
-const TooManyRows = 0
+// The numbers of the deferred errors that all statements share. A statement's own errors follow them.
+const (
+	TooManyRows    = iota // error 1242
+	ConcatTooLong         // error 1260
+	SharedFailures        // their count
+)
 
 // FailureCode returns the code of a statement's deferred error number n.
 func FailureCode(n int) int64 { return firstFailureCode + int64(n) }
@@ -48,4 +52,23 @@ func Failing(n int, ft *tipb.FieldType) *Expr {
 // code.
 func (b *Builder) UnlessFailed(failure *Column, e *Expr) (*Expr, error) {
 	return b.CaseOf([]*Expr{raise(Ref(failure)), NullConst(), e})
+}
+
+// UnlessLonger returns an expression that evaluates to list, a result of GROUP_CONCAT, but raises ConcatTooLong in rows where that
+// has more than limit bytes.
+func (b *Builder) UnlessLonger(list *Expr, limit int64) (*Expr, error) {
+	length := &Expr{Kind: KindFunc, Type: IntType(), Sig: tipb.ScalarFuncSig_Length, Name: "length", Args: []*Expr{list}, Coercion: 5}
+	long, err := b.Compare(CmpGT, length, IntConst(limit))
+	if err != nil {
+		return nil, err
+	}
+	code, err := b.CaseOf([]*Expr{long, IntConst(FailureCode(ConcatTooLong))})
+	if err != nil {
+		return nil, err
+	}
+	args := []*Expr{raise(code), {Kind: KindConst, Type: list.Type, Coercion: 6}, list}
+	return &Expr{
+		Kind: KindFunc, Type: list.Type, Sig: caseSigs[EvalString], Name: "case", Args: args,
+		Coercion: list.Coercion, Yields: list.Yields,
+	}, nil
 }
