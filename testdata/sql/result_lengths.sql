@@ -165,6 +165,8 @@ INSERT INTO joined SELECT g, GROUP_CONCAT(v) FROM part GROUP BY g ORDER BY g LIM
 INSERT INTO joined SELECT g, CONCAT(GROUP_CONCAT(v ORDER BY id), '!') FROM part GROUP BY g ORDER BY g LIMIT 1;
 INSERT INTO joined SELECT id, (SELECT GROUP_CONCAT(v) FROM part WHERE g = whole.id) FROM whole ORDER BY id LIMIT 1;
 INSERT INTO joined SELECT id, (SELECT GROUP_CONCAT(v) FROM part WHERE g = whole.id) FROM whole WHERE id + 0 = 1;
+INSERT INTO joined SELECT id, (SELECT GROUP_CONCAT(v) FROM part WHERE g <= whole.id) FROM whole ORDER BY id LIMIT 1;
+INSERT INTO joined SELECT id, (SELECT GROUP_CONCAT(v) FROM part WHERE g = whole.id GROUP BY g) FROM whole ORDER BY id LIMIT 1;
 INSERT INTO joined SELECT g, GROUP_CONCAT(v) FROM part GROUP BY g ORDER BY g LIMIT 1, 1;
 INSERT INTO joined SELECT g, LENGTH(GROUP_CONCAT(v)) FROM part GROUP BY g;
 INSERT INTO joined SELECT g, '' FROM part GROUP BY g HAVING LENGTH(GROUP_CONCAT(v)) = 1;
@@ -180,10 +182,14 @@ OK, 1 rows affected
 OK, 1 rows affected
 OK, 1 rows affected
 OK, 1 rows affected
+OK, 1 rows affected
+OK, 1 rows affected
 ERROR 1260
 ERROR 1260
 ERROR 1260
 ERROR 1260
+1	x
+1	x
 1	x
 1	x
 1	x

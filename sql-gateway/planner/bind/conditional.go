@@ -65,10 +65,11 @@ func (c *clause) maySkip() bool {
 }
 
 // deferErrors defers the errors of a correlated subquery until its results are evaluated. It applies if the subquery is in a
-// conditional branch and can fail.
+// conditional branch and can fail, or if LIMIT may drop a row whose GROUP_CONCAT is too long.
 func (c *clause) deferErrors(a *logical.Apply, results []*scalar.Expr) error {
 	b := c.b
-	if !b.position.branch {
+	limited := c.where == "field list" && c.query != nil && c.query.s.Limit != nil
+	if !b.position.branch && (!limited || !b.checksConcat) {
 		return nil
 	}
 	if a.Fallible = b.mayFail(a.Right); !a.Fallible && !a.Single {
