@@ -120,7 +120,8 @@ func TestCheckTableFindsStaleEntries(t *testing.T) {
 		t.Run(definition, func(t *testing.T) {
 			d := newDDLTest(t)
 			d.run(d.txn, "create table r (id int not null, a int, s varchar(20) not null, at timestamp null, "+definition)
-			d.run(d.txn, "insert into r (id, a, s, at) values (1, 1, 'x', '2020-01-02'); set time_zone = '+03:00'; admin check table r")
+			d.run(d.txn, "insert into r (id, a, s, at) values (1, 1, 'x', '2020-01-02')")
+			d.run(d.txn, "set time_zone = '+03:00'; admin check table r")
 			stale := d.stored(true)
 			d.run(d.txn, "update r set a = 2, s = 'y'")
 			d.write(d.stored(true), true)

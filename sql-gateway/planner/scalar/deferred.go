@@ -57,7 +57,9 @@ func (b *Builder) UnlessFailed(failure *Column, e *Expr) (*Expr, error) {
 // UnlessLonger returns an expression that evaluates to list, a result of GROUP_CONCAT, but raises ConcatTooLong in rows where that
 // has more than limit bytes.
 func (b *Builder) UnlessLonger(list *Expr, limit int64) (*Expr, error) {
-	length := &Expr{Kind: KindFunc, Type: IntType(), Sig: tipb.ScalarFuncSig_Length, Name: "length", Args: []*Expr{list}, Coercion: 5}
+	length := &Expr{
+		Kind: KindFunc, Type: IntType(), Sig: tipb.ScalarFuncSig_Length, Name: "length", Args: []*Expr{list}, Coercion: 5,
+	}
 	long, err := b.Compare(CmpGT, length, IntConst(limit))
 	if err != nil {
 		return nil, err

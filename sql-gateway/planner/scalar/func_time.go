@@ -20,10 +20,11 @@ func timeFunctions() map[string]fnDef {
 		"datediff": fixed("tt", tipb.ScalarFuncSig_DateDiff, IntType), "from_days": fixed("i", tipb.ScalarFuncSig_FromDays, dateOnly),
 		"date_format": textual("ps", tipb.ScalarFuncSig_DateFormatSig, lenOfFormat),
 		"time_format": textual("us", tipb.ScalarFuncSig_TimeFormat, lenOfTimeFormat),
-		"monthname":   textual("p", tipb.ScalarFuncSig_MonthName, lenFixed(10)), "dayname": textual("t", tipb.ScalarFuncSig_DayName, lenFixed(10)),
-		"week":     {"t?i", week},
-		"yearweek": byCount("t?i", 1, typed(IntType), tipb.ScalarFuncSig_YearWeekWithoutMode, tipb.ScalarFuncSig_YearWeekWithMode),
-		"makedate": fixed("ii", tipb.ScalarFuncSig_MakeDate, dateOnly),
+		"monthname":   textual("p", tipb.ScalarFuncSig_MonthName, lenFixed(10)),
+		"dayname":     textual("t", tipb.ScalarFuncSig_DayName, lenFixed(10)),
+		"week":        {"t?i", week},
+		"yearweek":    byCount("t?i", 1, typed(IntType), tipb.ScalarFuncSig_YearWeekWithoutMode, tipb.ScalarFuncSig_YearWeekWithMode),
+		"makedate":    fixed("ii", tipb.ScalarFuncSig_MakeDate, dateOnly),
 		"maketime": {"iix", func(b *Builder, name string, a []*Expr) (*Expr, error) {
 			ft := DurationType(FspOf(a[2].Type))
 			var err error
