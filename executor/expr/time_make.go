@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/value"
 )
 
@@ -65,7 +66,24 @@ func (f *frame) unixMicros(t value.Time) int64 {
 	if !ok || us < 0 || us > unixMaxMicros {
 		return 0
 	}
+	if f.args[0].Tp == column.TypeTimestamp && f.ctx.has(dag.FlagMySQLErrors) {
+		f.warnIfRepeated(t, g)
+	}
 	return us
+}
+
+// codeUnknown is ER_UNKNOWN_ERROR.
+const codeUnknown = 1105
+
+// warnIfRepeated warns if the TIMESTAMP t, which is taken to be the instant first, may be a later one. The planner avoids the
+// function where it knows the instant.
+func (f *frame) warnIfRepeated(t value.Time, first time.Time) {
+	if _, end := first.ZoneBounds(); !end.IsZero() && end.Sub(first) <= 24*time.Hour && t.ComesTwice(f.ctx.zone()) {
+		f.ctx.Warnings.Add(value.Errorf(codeUnknown,
+			"TIMESTAMP '%s' occurs twice in this time zone; UNIX_TIMESTAMP assumes the first. "+
+				"SET time_zone = '+00:00' keeps the instant",
+			t.Append(nil, column.TypeTimestamp, 0)))
+	}
 }
 
 func unixIntRow(f *frame, i int) error {

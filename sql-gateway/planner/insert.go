@@ -26,9 +26,9 @@ func planInsert(ctx *Context, stmt *ast.InsertStmt, try Trial) (*Plan, error) {
 	for i := range positions {
 		positions[i] = i
 	}
-	instants := b.AddInstants(positions)
+	instants, calls := b.AddInstants(positions), b.Calls()
 	q, err := plan(b, try)
-	return &Plan{Query: q, Source: source, Instants: instants, Reads: b.Reads, Functions: b.Exprs.Functions}, err
+	return &Plan{Query: q, Source: source, Instants: instants, Reads: b.Reads, Functions: b.Exprs.Functions, Calls: calls}, err
 }
 
 // PlanRow plans an expression with subqueries over the given columns. The arguments are those of BuildScalar.

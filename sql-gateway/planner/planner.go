@@ -40,6 +40,8 @@ type Plan struct {
 	// Reads are the IDs of the tables that a change reads itself, and Functions the stored functions that it calls.
 	Reads     []int64
 	Functions []string
+	// Calls are the calls of those functions that the query makes, as opposed to the assignments.
+	Calls []bind.Call
 }
 
 // HasInstants reports whether the output has the UTC value of a TIMESTAMP.
@@ -114,13 +116,14 @@ func planChange(c *bind.Change, err error, try Trial) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	calls := c.Rows.Calls()
 	q, err := plan(c.Rows, try)
 	if err != nil {
 		return nil, err
 	}
 	return &Plan{
 		Query: q, Tables: bind.Assign(c.Tables, q.Values()), Instants: c.Instants,
-		Reads: c.Rows.Reads, Functions: c.Rows.Exprs.Functions,
+		Reads: c.Rows.Reads, Functions: c.Rows.Exprs.Functions, Calls: calls,
 	}, nil
 }
 

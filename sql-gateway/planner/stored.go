@@ -41,6 +41,12 @@ func (v recordingVars) StoredFunc(db, name string) (string, *tipb.FieldType, err
 	return full, returns, err
 }
 
+// FunctionWrites implements bind.FunctionWriters.
+func (v recordingVars) FunctionWrites(full string) bool {
+	s, ok := v.Vars.(bind.FunctionWriters)
+	return ok && s.FunctionWrites(full)
+}
+
 // funcsStillAbsent reports whether none of absentFuncs has been created.
 func (w *planDeps) funcsStillAbsent(vars Vars) bool {
 	s, ok := vars.(StoredFuncs)

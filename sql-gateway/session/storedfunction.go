@@ -69,32 +69,40 @@ func (f functions) CallStored(name string, args []datum.Datum, types []*tipb.Fie
 	return out.Datum, r.Returns, err
 }
 
-// functionReads implements dml.Env.FunctionReads.
+// functionReads implements dml.Env.FunctionReads. It assumes that views and tables with triggers read t.
 func (s *Session) functionReads(name string, t *schema.Table) bool {
-	db, name, _ := strings.Cut(name, ".")
-	return s.routineReads(schema.FunctionKind, program.Name{DB: db, Name: name}, t, map[int64]bool{})
+	now := s.srv.catalog.Current()
+	return s.functionUses(name, func(db string, uses *program.Uses) bool {
+		return slices.ContainsFunc(uses.Tables, func(n program.Name) bool {
+			other, err := now.Table(cmp.Or(n.DB, db), n.Name)
+			return strings.EqualFold(n.Name, t.Name) || err == nil && (other.View != nil || len(other.Triggers) > 0)
+		})
+	})
 }
 
-// routineReads reports whether a routine, or one that it calls, may read t. It assumes so for views, for tables with triggers,
-// and for routines that it cannot inspect. seen has the routines that were examined.
-func (s *Session) routineReads(kind string, name program.Name, t *schema.Table, seen map[int64]bool) bool {
-	now := s.srv.catalog.Current()
-	r := now.Routine(kind, name.DB, name.Name)
-	if r == nil || seen[r.ID] {
-		return false
-	}
-	seen[r.ID] = true
-	_, p, err := s.findRoutine(kind, name)
-	if err != nil {
-		return true
-	}
-	calls := func(kind string, names []program.Name) bool {
-		return slices.ContainsFunc(names, func(n program.Name) bool {
-			return s.routineReads(kind, program.Name{DB: cmp.Or(n.DB, r.DB), Name: n.Name}, t, seen)
+// FunctionWrites implements bind.FunctionWriters.
+func (f functions) FunctionWrites(name string) bool {
+	return f.e.s.functionUses(name, func(_ string, uses *program.Uses) bool { return uses.Writes })
+}
+
+// functionUses reports whether test holds for the function with a qualified name, or for a routine that it calls. It assumes so for
+// routines that it cannot inspect. db is the routine's database.
+func (s *Session) functionUses(full string, test func(db string, uses *program.Uses) bool) bool {
+	now, seen := s.srv.catalog.Current(), map[int64]bool{}
+	var visit func(kind, db string, names []program.Name) bool
+	visit = func(kind, db string, names []program.Name) bool {
+		return slices.ContainsFunc(names, func(name program.Name) bool {
+			name.DB = cmp.Or(name.DB, db)
+			r := now.Routine(kind, name.DB, name.Name)
+			if r == nil || seen[r.ID] {
+				return false
+			}
+			seen[r.ID] = true
+			_, p, err := s.findRoutine(kind, name)
+			return err != nil || test(r.DB, &p.Uses) ||
+				visit(schema.FunctionKind, r.DB, p.Uses.Functions) || visit(schema.ProcedureKind, r.DB, p.Uses.Procedures)
 		})
 	}
-	return slices.ContainsFunc(p.Uses.Tables, func(n program.Name) bool {
-		other, err := now.Table(cmp.Or(n.DB, r.DB), n.Name)
-		return strings.EqualFold(n.Name, t.Name) || err == nil && (other.View != nil || len(other.Triggers) > 0)
-	}) || calls(schema.FunctionKind, p.Uses.Functions) || calls(schema.ProcedureKind, p.Uses.Procedures)
+	db, name, _ := strings.Cut(full, ".")
+	return visit(schema.FunctionKind, db, []program.Name{{Name: name}})
 }

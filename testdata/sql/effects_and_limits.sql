@@ -173,3 +173,85 @@ SELECT GROUP_CONCAT(n ORDER BY id) FROM invoice
 ----
 OK, 3 rows affected
 18,0,0,19,19,19
+
+# It does in conditions, also in the order of an index and with locks.
+sql
+CREATE TABLE j (id INT PRIMARY KEY);
+INSERT INTO j VALUES (1), (2), (3), (4), (5), (6);
+CREATE TABLE lg (v INT);
+CREATE FUNCTION has(x INT) RETURNS INT READS SQL DATA RETURN EXISTS (SELECT 1 FROM lg WHERE v = x);
+CREATE FUNCTION n() RETURNS INT READS SQL DATA RETURN (SELECT COUNT(*) FROM lg);
+CREATE FUNCTION logged(x INT) RETURNS INT MODIFIES SQL DATA BEGIN INSERT INTO lg VALUES (x); RETURN x; END;
+INSERT INTO lg SELECT id % 2 FROM j WHERE NOT has(id % 2) ORDER BY id;
+SELECT @@warning_count;
+INSERT INTO lg SELECT id FROM j WHERE n() < 4 ORDER BY id DESC;
+INSERT INTO lg SELECT id + 10 FROM j WHERE n() < 6 FOR UPDATE;
+INSERT INTO lg SELECT n() + 20 FROM j WHERE n() < 8 ORDER BY id LIMIT 5 FOR UPDATE;
+INSERT INTO lg SELECT id + 30 FROM j WHERE n() < 10 ORDER BY id DESC LIMIT 5 FOR UPDATE SKIP LOCKED;
+SELECT GROUP_CONCAT(v ORDER BY v) FROM lg;
+DELETE FROM lg
+----
+OK, 0 rows affected
+OK, 6 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 2 rows affected
+0
+OK, 2 rows affected
+OK, 2 rows affected
+OK, 2 rows affected
+OK, 2 rows affected
+0,1,5,6,11,12,26,27,35,36
+OK, 10 rows affected
+
+# The conditions of a locking read end with its last row.
+sql
+BEGIN;
+SELECT id FROM j WHERE LAST_INSERT_ID(id) ORDER BY id LIMIT 2, 1 FOR UPDATE SKIP LOCKED;
+SELECT LAST_INSERT_ID();
+SELECT id FROM j WHERE (@v := id) > 1 LIMIT 1 FOR SHARE SKIP LOCKED;
+SELECT @v;
+SELECT id FROM j WHERE (@v := id) ORDER BY id DESC LIMIT 2 FOR UPDATE NOWAIT;
+SELECT @v;
+SELECT id FROM j WHERE logged(id) ORDER BY id LIMIT 2 FOR UPDATE SKIP LOCKED;
+SELECT GROUP_CONCAT(v ORDER BY v) FROM lg;
+ROLLBACK
+----
+OK, 0 rows affected
+3
+3
+2
+2
+6
+5
+5
+1
+2
+1,2
+OK, 0 rows affected
+
+# Where the order of calls and writes may differ from MySQL's, there is a warning.
+ours
+INSERT INTO lg SELECT DISTINCT id FROM j WHERE n() < 3;
+SELECT @@warning_count;
+UPDATE lg JOIN j ON v = id SET v = v + 1 WHERE NOT has(id + 6);
+SELECT @@warning_count;
+UPDATE lg JOIN j ON v = id SET v = v + n();
+SELECT @@warning_count;
+SELECT x FROM (SELECT id, logged(id) AS x FROM j) d WHERE id = 2;
+SELECT @@warning_count;
+SELECT x FROM (SELECT id, has(id) AS x FROM j) d WHERE id = 2;
+SELECT @@warning_count
+----
+OK, 6 rows affected
+1
+OK, 6 rows affected
+1
+OK, 5 rows affected
+0
+2
+1
+1
+0

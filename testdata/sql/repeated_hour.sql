@@ -123,3 +123,43 @@ OK, 4 rows affected
 OK, 0 rows affected
 OK, 1 rows affected
 0	1
+
+# The instant passes a grouping by the primary key, and an assignment.
+sql
+CREATE TABLE u (id INT PRIMARY KEY, ts TIMESTAMP NULL, x BIGINT);
+INSERT INTO u (id, ts) VALUES (1, '2025-10-26 02:10:00+01:00'), (2, '2025-10-26 02:20:00+02:00'), (3, NULL), (4, NULL);
+SELECT DISTINCT id, ts FROM u WHERE id < 3 ORDER BY ts;
+SELECT id, UNIX_TIMESTAMP(ts) FROM u WHERE id < 3 GROUP BY id ORDER BY ts;
+SELECT @@warning_count;
+UPDATE u SET ts = ts, x = UNIX_TIMESTAMP(ts);
+SELECT GROUP_CONCAT(x ORDER BY id) FROM u;
+UPDATE u SET ts = '2025-10-26 02:30:00+01:00', x = UNIX_TIMESTAMP(ts) WHERE id = 3;
+UPDATE u SET ts = 0, x = UNIX_TIMESTAMP(ts) WHERE id = 4;
+SELECT x FROM u WHERE id > 2 ORDER BY id
+----
+OK, 0 rows affected
+OK, 4 rows affected
+2	2025-10-26 02:20:00
+1	2025-10-26 02:10:00
+2	1761438000
+1	1761441000
+0
+OK, 2 rows affected
+1761441000,1761438000
+OK, 1 rows affected
+OK, 1 rows affected
+1761442200
+0
+
+# Where it is lost, UNIX_TIMESTAMP warns.
+ours
+SELECT UNIX_TIMESTAMP(ts) FROM u WHERE id IN (1, 4) GROUP BY ts ORDER BY 1;
+SELECT @@warning_count;
+INSERT INTO u (id) VALUES (1) ON DUPLICATE KEY UPDATE x = UNIX_TIMESTAMP(ts);
+SELECT @@warning_count
+----
+0
+1761437400
+1
+OK, 2 rows affected
+1

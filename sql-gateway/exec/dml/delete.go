@@ -25,8 +25,7 @@ func Delete(ctx context.Context, env *Env, stmt *ast.DeleteStmt, plan *planner.P
 			t.done()
 		}
 	}()
-	asFound := stmt.Order == nil && !Joins(stmt)
-	return res, eachChunk(ctx, env, plan, tables, asFound, func(table int, rows []matchedRow, _ rowBatch) error {
+	return res, eachChunk(ctx, env, plan, tables, stmt, stmt.Order != nil, func(table int, rows []matchedRow, _ rowBatch) error {
 		return tables[table].remove(ctx, rows, res)
 	})
 }

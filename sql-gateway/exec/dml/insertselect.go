@@ -52,7 +52,8 @@ func (in *inserter) fromPlan(ctx context.Context, stmt *ast.InsertStmt, plan *pl
 		}
 	}
 	maySpill := in.canIngest() || in.canSwitchToBulk()
-	src, err := openPlan(ctx, in.env, plan.Query, maySpill, interleavesInsert(in.env, plan, in.tg.table))
+	interleave := interleavesInsert(in.env, plan, in.tg.table)
+	src, err := openPlan(ctx, in.env, plan.Query, maySpill, interleave)
 	if err != nil {
 		return err
 	}
@@ -69,7 +70,10 @@ func (in *inserter) fromPlan(ctx context.Context, stmt *ast.InsertStmt, plan *pl
 	if in.canSwitchToBulk() && in.exceedsMemory(src) {
 		in.env.Txn.SwitchToBulk()
 	}
-	return in.writeSource(ctx, plan, src)
+	if err = in.writeSource(ctx, plan, src); err == nil && interleave {
+		warnOfUnseenWrites(in.env, plan, src, in.tg.table)
+	}
+	return err
 }
 
 // writeSource converts and writes the rows of plan, which src has.

@@ -4,6 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -39,4 +42,21 @@ func interleaved(env *Env, q *planner.Query) *planner.Query {
 		}
 		return &readRows{src: src}, nil
 	})
+}
+
+// warnOfUnseenWrites warns if a stored function may have read t without the rows that the statement had written before. src has
+// handed out all its rows.
+func warnOfUnseenWrites(env *Env, plan *planner.Plan, src *source, t *schema.Table) {
+	if src.rows < 2 || !functionsRead(env, plan, t) {
+		return
+	}
+	unseen := env.Txn.Bulk()
+	for _, c := range plan.Calls {
+		unseen = unseen || (src.op == nil || !c.Streams) && env.FunctionReads(c.Function, t)
+	}
+	if unseen {
+		env.Plan.Expr.Warnings.Add(value.Errorf(mysql.ErrUnknown,
+			"A stored function that may read table '%s' did not see the rows that this statement wrote; in MySQL it may see them",
+			t.Name))
+	}
 }

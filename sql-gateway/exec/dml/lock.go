@@ -17,7 +17,8 @@ import (
 )
 
 // LockRows gives rows once the rows of tables that they come of are locked, as l wants it: take locks their records. Under SKIP LOCKED
-// it gives those that no other transaction holds. All are there before the first is given; they are charged to the statement's memory.
+// it gives those that no other transaction holds. Unless l.OneByOne is set, all are there before the first is given; they are
+// charged to the statement's memory.
 func LockRows(env *Env, l *planner.RowLock, rows executor.Operator, take func(ctx context.Context, keys [][]byte) error) (executor.Operator, error) {
 	out := &lockedRows{Operator: rows, env: env, lock: l, take: take}
 	for _, t := range l.Tables {
@@ -38,12 +39,24 @@ type lockedRows struct {
 	take   func(ctx context.Context, keys [][]byte) error
 	tables []*keyReader
 	found  *source // nil: nothing has been read
+	free   freeRows
+	// With RowLock.OneByOne, in is the current batch of the input, and next the position in it.
+	in   column.Batch
+	next int
 }
 
 func (l *lockedRows) Next(ctx context.Context) (executor.Batch, error) {
 	if l.found == nil {
 		l.found = &source{types: l.Fields(), memory: l.env.Runtime.Env().Memory}
-		if err := l.find(ctx); err != nil {
+		l.free = freeRows{env: l.env, tables: l.tables, src: l.found, offset: l.lock.Offset, count: l.lock.Count}
+		if !l.lock.OneByOne {
+			if err := l.find(ctx); err != nil {
+				return executor.Batch{}, err
+			}
+		}
+	}
+	for l.lock.OneByOne && len(l.found.batches) == 0 && l.free.count > 0 {
+		if err := l.findNext(ctx); err != nil {
 			return executor.Batch{}, err
 		}
 	}
@@ -63,12 +76,36 @@ func (l *lockedRows) Close() error {
 
 func (l *lockedRows) find(ctx context.Context) error {
 	if planner.SkipsLocked(l.lock.Clause) {
-		f := &freeRows{env: l.env, tables: l.tables, src: l.found, offset: l.lock.Offset, count: l.lock.Count}
-		return f.read(ctx, l.Operator)
+		return l.free.read(ctx, l.Operator)
 	}
 	if err := l.found.fill(ctx, l.Operator, nil); err != nil {
 		return err
 	}
+	return l.lockFound(ctx)
+}
+
+// findNext locks or skips one row of the input. It returns io.EOF after the last.
+func (l *lockedRows) findNext(ctx context.Context) error {
+	for l.next == l.in.Rows {
+		b, err := l.Operator.Next(ctx)
+		if err != nil {
+			return err
+		}
+		l.in, l.next = column.Compact(b), 0
+	}
+	row, at := l.in, l.next
+	l.next++
+	if planner.SkipsLocked(l.lock.Clause) {
+		return l.free.keep(ctx, row, at, at+1)
+	}
+	row.Sel = []int32{int32(at)}
+	if err := l.found.add(column.Compact(row)); err != nil {
+		return err
+	}
+	return l.lockFound(ctx)
+}
+
+func (l *lockedRows) lockFound(ctx context.Context) error {
 	keys, err := l.keys()
 	if err != nil {
 		return err

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
@@ -52,13 +54,13 @@ func (tr *tableRows) done() {
 }
 
 // eachChunk finds the rows that an UPDATE or DELETE matches, and calls do with each chunk of each table. from is the batch of the
-// plan's output that the rows come from. asFound means that the statement has one table and no ORDER BY, so that MySQL changes
-// each row as it finds it.
+// plan's output that the rows come from. ordered means that stmt has an ORDER BY. Without it, MySQL may change each row as it
+// finds it.
 //
 // Most OLTP statements change a few rows whose record keys the plan knows. Those rows are read by point gets, because running the
 // operators would take longer than the rest of the statement. from is then empty, since there are no columns besides the table's.
 func eachChunk(
-	ctx context.Context, env *Env, plan *planner.Plan, tables []*tableRows, asFound bool,
+	ctx context.Context, env *Env, plan *planner.Plan, tables []*tableRows, stmt ast.StmtNode, ordered bool,
 	do func(table int, rows []matchedRow, from rowBatch) error,
 ) (err error) {
 	if keys := pointKeys(env, plan); keys != nil {
@@ -68,12 +70,12 @@ func eachChunk(
 		}
 		return do(0, rows, rowBatch{})
 	}
-	src, err := openPlan(ctx, env, plan.Query, false, asFound && interleavesChange(env, plan))
+	src, err := openPlan(ctx, env, plan.Query, false, !ordered && !Joins(stmt) && interleavesChange(env, plan))
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, src.close()) }()
-	return src.each(ctx, func(b rowBatch) error {
+	err = src.each(ctx, func(b rowBatch) error {
 		for i, t := range tables {
 			rows, err := t.extract(ctx, b)
 			if err == nil {
@@ -85,6 +87,12 @@ func eachChunk(
 		}
 		return env.Txn.Relieve(ctx)
 	})
+	if err == nil && !ordered {
+		for _, t := range plan.Tables {
+			warnOfUnseenWrites(env, plan, src, t.Table)
+		}
+	}
+	return err
 }
 
 // pointKeys returns the record keys of exactly the rows that a plan returns. It returns nil if the keys are unknown or may include

@@ -24,7 +24,8 @@ type source struct {
 	op      executor.Operator // where batches come from, if they are not read first
 	memory  *executor.Memory  // charged for the batches
 	held    int64
-	// rows and bytes are the size of a result that was read to its end. spilled has the batches that follow those in memory.
+	// rows and bytes are the size of a result that was read to its end. With op, rows counts those handed out. spilled has the
+	// batches that follow those in memory.
 	rows, bytes int64
 	spilled     *spill.Run
 	file        *spill.Reader // of spilled
@@ -190,7 +191,10 @@ func (s *source) next() (b column.Batch, err error) {
 func (s *source) each(ctx context.Context, f func(b rowBatch) error) error {
 	give := func(b column.Batch) error { return f(rowBatch{Batch: b, types: s.types, rows: b.Rows}) }
 	if s.op != nil {
-		return eachBatch(ctx, s.op, give)
+		return eachBatch(ctx, s.op, func(b column.Batch) error {
+			s.rows += int64(b.Rows)
+			return give(b)
+		})
 	}
 	for {
 		b, err := s.next()

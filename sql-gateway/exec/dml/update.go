@@ -24,6 +24,7 @@ type updater struct {
 	from     rowBatch
 	columns  columnReader // of changing
 	instants map[int]int  // see planner.Plan.Instants
+	inUTC    map[int]int  // see planner.DMLTable.InUTC
 }
 
 // Update runs UPDATE on the rows of its plan.
@@ -49,8 +50,7 @@ func Update(ctx context.Context, env *Env, stmt *ast.UpdateStmt, plan *planner.P
 		}
 		rows[i], tables[i].instants = &tables[i].tableRows, plan.Instants
 	}
-	asFound := stmt.Order == nil && !Joins(stmt)
-	err := eachChunk(ctx, env, plan, rows, asFound, func(table int, rows []matchedRow, from rowBatch) error {
+	err := eachChunk(ctx, env, plan, rows, stmt, stmt.Order != nil, func(table int, rows []matchedRow, from rowBatch) error {
 		return tables[table].change(ctx, rows, from)
 	})
 	if err != nil {
@@ -98,7 +98,7 @@ func (u *updater) begin(env *Env, t *planner.DMLTable, res *Result, ignore, seve
 		return err
 	}
 	tg := u.tg
-	u.res, u.columns = res, u.column
+	u.res, u.columns, u.inUTC = res, u.column, t.InUTC
 	u.set = assignments{
 		tg: tg, conv: newConverter(env, env.Strict && !ignore), touched: make([]bool, len(tg.fields)), list: make([]assignment, 0, len(t.Assign)),
 	}
@@ -139,7 +139,9 @@ type change struct {
 // change makes the changes of a chunk of rows.
 func (u *updater) change(ctx context.Context, rows []matchedRow, from rowBatch) error {
 	u.from = from
-	u.set.precompute(from)
+	if u.inUTC == nil {
+		u.set.precompute(from)
+	}
 	byRow := u.tg.triggers.fires(schema.Before, schema.OnUpdate) || u.tg.triggers.fires(schema.After, schema.OnUpdate) ||
 		slices.ContainsFunc(u.set.list, func(a assignment) bool { return a.expr.callsStoredFunction() })
 	changes := make([]change, 0, len(rows))
@@ -182,9 +184,20 @@ func (u *updater) column(place int) datum.Datum {
 		return u.now[own]
 	case own == len(u.now) && len(u.tg.handles) == 0:
 		return datum.NewInt64(u.changing.rowID)
-	default:
+	}
+	col, ok := u.inUTC[place]
+	if !ok {
 		return u.from.datum(u.changing.batchIdx, place)
 	}
+	d := u.now[col]
+	if d.IsNull() {
+		return d
+	}
+	utc, err := d.Time().UTC(u.tg.env.Location(), d.ComesAgain())
+	if err != nil { // not a valid date, whose UNIX_TIMESTAMP is 0
+		return datum.NewTime(0)
+	}
+	return datum.NewTime(utc)
 }
 
 // input implements assignments.input.

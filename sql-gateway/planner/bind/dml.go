@@ -30,6 +30,9 @@ type DMLTable struct {
 	Assign []Assignment
 	// Partitions are those that PARTITION (...) names: changed rows have to stay there. Nil: all.
 	Partitions []bool
+	// InUTC maps a position in the query's output to the assigned TIMESTAMP column (offset in the table) whose UTC value it has.
+	// Assignments must read it from the row as it is by then.
+	InUTC map[int]int
 }
 
 // Assignment sets column Column (offset in the table).
@@ -140,6 +143,8 @@ type dmlBuilder struct {
 	plan    *Change
 	first   map[*source]int
 	views   map[*source][]*source // see baseTables
+	// assignedInstants maps the UTC columns that SET reads to the TIMESTAMP columns that it has assigned before.
+	assignedInstants map[*scalar.Column]*scalar.Column
 }
 
 func newDML(b *builder, with *ast.WithClause, refs *ast.TableRefsClause, where ast.ExprNode) (*dmlBuilder, error) {
@@ -246,6 +251,7 @@ func (b *builder) update(stmt *ast.UpdateStmt) (*Change, error) {
 		return nil, err
 	}
 	b.applyHints(stmt.TableHints, d.scope)
+	d.assignedInstants = map[*scalar.Column]*scalar.Column{}
 	d.lenient = stmt.IgnoreErr || !b.Strict()
 	items, err := d.orderedItems(stmt)
 	if err != nil {
@@ -272,6 +278,14 @@ func (b *builder) update(stmt *ast.UpdateStmt) (*Change, error) {
 		a := Assignment{Column: it.column, Default: it.expr == nil, value: it.expr, offsets: offsets, kept: new(keptProgram)}
 		t := &plan.Tables[it.table]
 		t.Assign = append(t.Assign, a)
+		for utc, c := range d.assignedInstants {
+			if at, ok := offsets[utc]; ok && offsets[c] == t.First+it.column {
+				if t.InUTC == nil {
+					t.InUTC = map[int]int{}
+				}
+				t.InUTC[at] = it.column
+			}
+		}
 	}
 	if len(foreign) > 0 {
 		plan.Instants = plan.Rows.AddInstants(foreign)

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"math"
 	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
@@ -17,9 +18,13 @@ import (
 // Those of a select list are evaluated after ORDER BY and LIMIT, for the result rows in their order, unless the order depends on
 // them. Those of conditions are not evaluated once LIMIT has its rows.
 func (b *builder) isolateEffects(n logical.Node) logical.Node {
-	if l, ok := n.(*logical.Limit); ok {
-		sortBeforeEffects(l)
+	if l, ok := n.(*logical.Lock); ok {
+		n = b.lockBeforeEffects(l)
 	}
+	if l, ok := n.(*logical.Limit); ok {
+		l.Child = sortBeforeEffects(l.Child, true)
+	}
+	n = sortBeforeEffects(n, false)
 	n = pullUpEffects(n)
 	logical.MapInputs(n, b.isolateEffects)
 	switch n := n.(type) {
@@ -98,19 +103,20 @@ func limitEffects(l *logical.Limit) {
 	}
 }
 
-// sortBeforeEffects moves the sort of ORDER BY ... LIMIT below the conditions with side effects, so that the limit stops them.
+// sortBeforeEffects moves n, if it is a sort, below the conditions with side effects. They are then evaluated in its order, and a
+// LIMIT stops them. limited means that there is one.
 //
-//	Limit(Sort(Project(Select[plain AND effect](x))))  =>  Limit(Project(Select[effect](Sort(Select[plain](x)))))
+//	Sort(Project(Select[plain AND effect](x)))  =>  Project(Select[effect](Sort(Select[plain](x))))
 //
-// MySQL has this effect where it reads an index in order. UPDATE and DELETE, which have no projection here, get it for any order,
-// so that a claim reports the row that it changes. That needs conditions that read no variable, which would depend on the order of
-// evaluation.
-func sortBeforeEffects(l *logical.Limit) {
-	sort, ok := l.Child.(*logical.Sort)
+// MySQL has this effect where it reads an index in order. UPDATE and DELETE, which have no projection here, get it only with LIMIT,
+// but for any order, so that a claim reports the row that it changes. That needs conditions that read no variable, which would
+// depend on the order of evaluation.
+func sortBeforeEffects(n logical.Node, limited bool) logical.Node {
+	sort, ok := n.(*logical.Sort)
 	if !ok {
-		return
+		return n
 	}
-	top, filter, by := &l.Child, sort.Child, slices.Clone(sort.By)
+	top, filter, by := &n, sort.Child, slices.Clone(sort.By)
 	p, isQuery := filter.(*logical.Project)
 	if isQuery {
 		top, filter = &p.Child, p.Child
@@ -119,12 +125,57 @@ func sortBeforeEffects(l *logical.Limit) {
 		}
 	}
 	rows, effects := splitFilter(filter)
-	if effects == nil || slices.ContainsFunc(by, func(o logical.OrderItem) bool { return o.Expr.HasEffect() }) ||
+	if effects == nil || !isQuery && !limited ||
+		slices.ContainsFunc(by, func(o logical.OrderItem) bool { return o.Expr.HasEffect() }) ||
 		!isIndexed(rows, by) && (isQuery || slices.ContainsFunc(effects, readsVariable)) {
-		return
+		return n
 	}
-	l.Child = sort.Child
+	n = sort.Child
 	*top = &logical.Select{Child: &logical.Sort{Child: rows, By: by}, Conds: effects}
+	return n
+}
+
+// lockBeforeEffects moves a lock below conditions that change something, so that they are evaluated only for rows that the
+// statement holds. As in MySQL, the rows that they reject stay locked.
+//
+//	Lock(Limit(Project(Select[effect](x))))  =>  Limit(Project(Select[effect](Lock(x))))
+func (b *builder) lockBeforeEffects(l *logical.Lock) logical.Node {
+	body := &l.Child
+	limit, limited := l.Child.(*logical.Limit)
+	if limited {
+		body = &limit.Child
+	}
+	*body = sortBeforeEffects(*body, false)
+	n := *body
+	sort, sortsLast := n.(*logical.Sort)
+	if sortsLast {
+		n = sort.Child
+	}
+	p, ok := n.(*logical.Project)
+	if !ok || sortsLast && !logical.Skips(l.Clause) {
+		return l
+	}
+	rows, effects := splitFilter(p.Child)
+	if !slices.ContainsFunc(effects, b.changesState) {
+		return l
+	}
+	top := l.Child
+	if l.Count != math.MaxUint64 || l.Offset > 0 {
+		limit, limited = &logical.Limit{Child: top, Offset: l.Offset, Count: l.Count}, true
+		top = limit
+	}
+	below := &logical.Lock{Child: rows, Tables: l.Tables, Clause: l.Clause, Count: math.MaxUint64}
+	if limited && !sortsLast {
+		below.Expected = max(limit.Offset+limit.Count, 1)
+	}
+	p.Child = &logical.Select{Child: below, Conds: effects}
+	return top
+}
+
+// changesState reports whether e has a side effect, other than calls of stored functions that only read.
+func (b *builder) changesState(e *scalar.Expr) bool {
+	return e.Sig == tipb.ScalarFuncSig_SetVar || e.Sig == tipb.ScalarFuncSig_Lock || b.callsWriter(e) ||
+		slices.ContainsFunc(e.Args, b.changesState)
 }
 
 // readsVariable reports whether e reads a user variable that the statement assigns.

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/pingcap/tipb/go-tipb"
+
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -52,6 +54,8 @@ type utcColumns struct {
 	*scalar.Builder
 	// unions allows columns of UNION ALL. Their UTC value is NULL in the rows of an operand that has none.
 	unions bool
+	// groups allows columns that have one value in each group of an aggregation.
+	groups bool
 }
 
 // expose adds the UTC value of column c to the columns of n. It returns nil, and changes nothing, if c is computed or if rows
@@ -83,6 +87,8 @@ func (b utcColumns) expose(n logical.Node, c *scalar.Column) *scalar.Column {
 			n.Exprs, n.Out = append(slices.Clip(n.Exprs), scalar.Ref(utc)), append(slices.Clip(n.Out), utc)
 		}
 		return utc
+	case *logical.Aggregate:
+		return b.exposeGrouped(n, c)
 	case *logical.Union:
 		if !b.unions {
 			return nil
@@ -105,6 +111,31 @@ func (b utcColumns) expose(n logical.Node, c *scalar.Column) *scalar.Column {
 		}
 	}
 	return nil
+}
+
+// exposeGrouped is expose for an aggregation. A key may stand for two instants, unless the other keys determine it.
+func (b utcColumns) exposeGrouped(n *logical.Aggregate, c *scalar.Column) *scalar.Column {
+	if !b.groups {
+		return nil
+	}
+	var from *scalar.Expr
+	if i := slices.Index(n.KeyCols, c); i >= 0 {
+		var all dependencies
+		all.gather(n.Child)
+		if all.determine(scalar.SetOf(slices.Delete(slices.Clone(n.KeyCols), i, i+1)), c) {
+			from = n.Keys[i]
+		}
+	} else if f := n.Aggs[slices.Index(n.Columns(), c)]; f.Tp == tipb.ExprType_First {
+		from = f.Args[0]
+	}
+	if from == nil || !from.IsCol() {
+		return nil
+	}
+	utc := b.expose(n.Child, from.Col)
+	if utc != nil && !slices.Contains(n.Columns(), utc) {
+		n.Aggs = append(n.Aggs, firstOf(utc))
+	}
+	return utc
 }
 
 func (b utcColumns) utcColumn(c *scalar.Column) *scalar.Column {

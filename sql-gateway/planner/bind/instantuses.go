@@ -21,8 +21,8 @@ type instantUses struct {
 	*builder
 	// sources are the nodes whose columns the current expression may read: the inputs of its node, and those of enclosing queries.
 	sources []logical.Node
-	// changed are columns whose value is no longer the one that was read.
-	changed scalar.ColumnSet
+	// used, unless it is nil, receives the UTC column of each column that is rewritten.
+	used    map[*scalar.Column]*scalar.Column
 	visited map[*logical.SharedQuery]bool
 	err     error
 }
@@ -40,13 +40,18 @@ func (b *builder) useInstants(root logical.Node) error {
 	return u.err
 }
 
-// withInstants rewrites a value of SET. assigned are the columns that earlier items assign.
+// withInstants rewrites a value of SET. assigned are the columns that earlier items assign; it adds their UTC columns to them.
 func (d *dmlBuilder) withInstants(e *scalar.Expr, assigned scalar.ColumnSet) (*scalar.Expr, error) {
 	if !d.b.ctx.zoneShifts() {
 		return e, nil
 	}
-	u := &instantUses{builder: d.b, sources: []logical.Node{d.node}, changed: assigned}
+	u := &instantUses{builder: d.b, sources: []logical.Node{d.node}, used: map[*scalar.Column]*scalar.Column{}}
 	e = u.calls(e)
+	for c, utc := range u.used {
+		if assigned[c] {
+			assigned[utc], d.assignedInstants[utc] = true, c
+		}
+	}
 	return e, u.err
 }
 
@@ -89,11 +94,14 @@ func (u *instantUses) keepingColumns(n logical.Node, outer []logical.Node) logic
 
 // utc returns the UTC value of e, or e itself if it is not a copy of a table's TIMESTAMP column.
 func (u *instantUses) utc(e *scalar.Expr) *scalar.Expr {
-	if !e.IsCol() || e.Type.Tp != column.TypeTimestamp || u.changed[e.Col] {
+	if !e.IsCol() || e.Type.Tp != column.TypeTimestamp {
 		return e
 	}
 	for _, n := range u.sources {
-		if utc := (utcColumns{Builder: u.Builder}).expose(n, e.Col); utc != nil {
+		if utc := (utcColumns{Builder: u.Builder, groups: true}).expose(n, e.Col); utc != nil {
+			if u.used != nil {
+				u.used[e.Col] = utc
+			}
 			return scalar.Ref(utc)
 		}
 	}

@@ -74,6 +74,7 @@ func (b *builder) selectStmt(s *ast.SelectStmt, parent *scope, ctes *cteScope) (
 			return nil, err
 		}
 		b.hintBlock(s, sc)
+		b.warnOfEarlyCalls(s, node)
 		q := &selectBuilder{b: b, s: s, scope: sc, node: node, outermost: outermost}
 		return q.build()
 	})

@@ -11,8 +11,10 @@ import (
 
 // RowLock describes the locks that a locking read acquires for its input rows; see Runtime.Lock.
 type RowLock struct {
-	Tables []LockedTable
-	Clause *ast.SelectLockInfo
+	// OneByOne means that each row is locked and returned before the next one is read from the input.
+	OneByOne bool
+	Tables   []LockedTable
+	Clause   *ast.SelectLockInfo
 	// Offset and Count are the LIMIT of a SKIP LOCKED read. A joined row counts only if all of its table rows can be locked.
 	Offset, Count uint64
 }
@@ -27,6 +29,8 @@ type LockedTable struct {
 func (o *opener) lock(p *physical.Lock) (executor.Operator, error) {
 	at := scalar.OffsetsOf(p.Child.Basics().Cols)
 	l := &RowLock{Clause: p.Node.Clause, Offset: p.Node.Offset, Count: p.Node.Count}
+	step := o.interleavedStep()
+	l.OneByOne = p.Node.Expected > 0 || step != nil && step == firstStep(p)
 	for _, t := range p.Node.Tables {
 		handle := make([]int, len(t.Handle))
 		for i, c := range t.Handle {

@@ -43,11 +43,11 @@ type stepwiseOp struct {
 // Buffer reads an operator to its end, closes it, and returns one with the same rows.
 type Buffer func(context.Context, executor.Operator) (executor.Operator, error)
 
-// Interleaved returns a query that returns each row before it evaluates the last side effects for the next one, so that these can
+// Interleaved returns a query that returns each row before it evaluates the side effects for the next one, so that these can
 // observe what the caller does with it. Their input goes through buffer, and does not observe that. It returns nil if the rows are
 // sorted, joined, united or grouped after all side effects.
 func (q *Query) Interleaved(buffer Buffer) *Query {
-	if lastStep(q.Root) == nil {
+	if firstStep(q.Root) == nil {
 		return nil
 	}
 	out := *q
@@ -55,18 +55,26 @@ func (q *Query) Interleaved(buffer Buffer) *Query {
 	return &out
 }
 
-// lastStep returns the Stepwise whose rows reach the output of p one by one. It returns nil if there is none, or if it has only one
-// row.
-func lastStep(p physical.Node) *physical.Stepwise {
+// firstStep returns the lowest Stepwise whose rows reach the output of p one by one. It returns nil if there is none, or if it has
+// only one row.
+func firstStep(p physical.Node) *physical.Stepwise {
 	switch p := p.(type) {
 	case *physical.Stepwise:
 		if p.Count != 1 {
-			return p
+			return cmp.Or(firstStep(p.Child), p)
 		}
-	case *physical.Project, *physical.Select, *physical.Limit:
-		return lastStep(p.Inputs()[0])
+	case *physical.Project, *physical.Select, *physical.Limit, *physical.Lock:
+		return firstStep(p.Inputs()[0])
 	}
 	return nil
+}
+
+// interleavedStep returns the Stepwise whose input is buffered, or nil if the query is not interleaved.
+func (o *opener) interleavedStep() *physical.Stepwise {
+	if o.query.buffer == nil {
+		return nil
+	}
+	return firstStep(o.query.Root)
 }
 
 func (o *opener) stepwise(p *physical.Stepwise) (_ executor.Operator, err error) {
@@ -77,7 +85,7 @@ func (o *opener) stepwise(p *physical.Stepwise) (_ executor.Operator, err error)
 	if s.Operator, err = o.open(p.Child); err != nil {
 		return nil, err
 	}
-	if s.oneByOne = o.query.buffer != nil && lastStep(o.query.Root) == p; s.oneByOne {
+	if s.oneByOne = o.interleavedStep() == p; s.oneByOne {
 		if s.Operator, err = o.query.buffer(o.ctx, s.Operator); err != nil {
 			return nil, err
 		}

@@ -15,6 +15,8 @@ type Lock struct {
 	Clause *ast.SelectLockInfo
 	// Offset and Count are the LIMIT of a SKIP LOCKED read. Skipped rows do not count towards them.
 	Offset, Count uint64
+	// Expected, unless it is 0, estimates how many rows the operators above need. Each row is then locked when they ask for it.
+	Expected uint64
 }
 
 // LockedTable is a table whose rows are locked, with the columns that identify them.

@@ -224,7 +224,7 @@ func (pl *Planner) planFirstRows(n, child logical.Node) (Node, error) {
 	var count uint64
 	switch n := n.(type) {
 	case *logical.Lock:
-		if n.Count != math.MaxUint64 {
+		if count = n.Expected; n.Count != math.MaxUint64 {
 			count = n.Offset + n.Count
 		}
 	case *logical.Stepwise:

@@ -27,3 +27,14 @@ func (r *Run) CallsStoredFunction() bool {
 func (e *Expr) CallsStored() bool {
 	return e.Kind == KindFunc && e.Sig == tipb.ScalarFuncSig_GetParamString || slices.ContainsFunc(e.Args, (*Expr).CallsStored)
 }
+
+// StoredCalls returns the qualified names of the stored functions that e calls and that are not inlined.
+func (e *Expr) StoredCalls() (names []string) {
+	e.walk(func(x *Expr) bool {
+		if x.Kind == KindFunc && x.Sig == tipb.ScalarFuncSig_GetParamString {
+			names = append(names, string(x.Args[0].Value().Bytes()))
+		}
+		return true
+	})
+	return names
+}

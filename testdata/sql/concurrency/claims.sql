@@ -82,3 +82,36 @@ sql b
 SELECT LAST_INSERT_ID();
 ----
 2
+
+# A row that is skipped has no side effects.
+sql a
+BEGIN;
+SELECT id FROM job WHERE id = 1 FOR UPDATE
+----
+OK, 0 rows affected
+1
+
+sql b
+BEGIN;
+SET @seen = '';
+SELECT id FROM job WHERE LENGTH(@seen := CONCAT(@seen, id)) ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED;
+SELECT @seen
+----
+OK, 0 rows affected
+OK, 0 rows affected
+2
+2
+
+sql a
+SELECT id FROM job WHERE id = 2 AND LAST_INSERT_ID(id + 7) LIMIT 1 FOR UPDATE SKIP LOCKED;
+SELECT LAST_INSERT_ID();
+COMMIT
+----
+no rows
+1
+OK, 0 rows affected
+
+sql b
+COMMIT
+----
+OK, 0 rows affected

@@ -1,0 +1,90 @@
+package bind
+
+import (
+	"slices"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+)
+
+// FunctionWriters reports which stored functions have side effects. The Vars of a Context may implement it.
+type FunctionWriters interface {
+	// FunctionWrites reports whether the function with a qualified name may change a table or a user variable.
+	FunctionWrites(full string) bool
+}
+
+// callsWriter reports whether e calls a stored function that has side effects.
+func (b *builder) callsWriter(e *scalar.Expr) bool {
+	funcs, ok := b.Ctx.Vars.(FunctionWriters)
+	return ok && slices.ContainsFunc(e.StoredCalls(), funcs.FunctionWrites)
+}
+
+// warnOfEarlyCalls warns if s may exclude rows of a view or derived table after a function has had side effects for them. from is
+// its FROM clause.
+func (b *builder) warnOfEarlyCalls(s *ast.SelectStmt, from logical.Node) {
+	if !b.Acts || s.From == nil {
+		return
+	}
+	if _, joins := from.(*logical.Join); (joins || s.Where != nil || s.Limit != nil) && b.selectsWriter(from) {
+		b.warn(mysql.ErrUnknown, "A stored function with side effects in the select list of a view or derived table "+
+			"also runs for rows that the outer query excludes; call it in the outer query")
+	}
+}
+
+// selectsWriter reports whether a select list in n that MySQL would merge into the outer query calls a function with side effects.
+func (b *builder) selectsWriter(n logical.Node) bool {
+	switch n := n.(type) {
+	case *logical.Project:
+		_, groups := n.Child.(*logical.Aggregate)
+		return !groups && slices.ContainsFunc(n.Exprs, b.callsWriter) || b.selectsWriter(n.Child)
+	case *logical.Shared:
+		return b.selectsWriter(n.Q.Node)
+	case *logical.Select, *logical.Sort, *logical.Join, *logical.Apply:
+		return slices.ContainsFunc(n.Inputs(), b.selectsWriter)
+	}
+	return false
+}
+
+// Call is a call of a stored function in a query.
+type Call struct {
+	Function string
+	// Streams means that the rows go from the call to the output one by one. See exec.Query.Interleaved.
+	Streams bool
+}
+
+// Calls lists the calls of stored functions in the query and its subqueries.
+func (b *Bound) Calls() (calls []Call) {
+	if len(b.Exprs.Functions) == 0 {
+		return nil
+	}
+	seen := map[*logical.SharedQuery]bool{}
+	var visit func(n logical.Node, streams bool)
+	visit = func(n logical.Node, streams bool) {
+		switch n := n.(type) {
+		case *logical.Stepwise, *logical.Project, *logical.Select, *logical.Limit, *logical.Lock:
+		case *logical.Shared:
+			if !seen[n.Q] {
+				seen[n.Q] = true
+				visit(n.Q.Node, false)
+			}
+		default:
+			streams = false
+		}
+		logical.Expressions(n, func(e *scalar.Expr) {
+			for _, name := range e.StoredCalls() {
+				calls = append(calls, Call{Function: name, Streams: streams})
+			}
+		})
+		for _, in := range n.Inputs() {
+			visit(in, streams)
+		}
+	}
+	visit(b.Node, true)
+	for _, s := range b.Scalars {
+		visit(s.Node, false)
+	}
+	return calls
+}
