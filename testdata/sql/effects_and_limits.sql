@@ -206,7 +206,7 @@ OK, 2 rows affected
 0,1,5,6,11,12,26,27,35,36
 OK, 10 rows affected
 
-# The conditions of a locking read end with its last row.
+# The conditions of a locking read end with its last row. Parentheses keep the query that writes from being asked twice.
 sql
 BEGIN;
 SELECT id FROM j WHERE LAST_INSERT_ID(id) ORDER BY id LIMIT 2, 1 FOR UPDATE SKIP LOCKED;
@@ -215,7 +215,7 @@ SELECT id FROM j WHERE (@v := id) > 1 LIMIT 1 FOR SHARE SKIP LOCKED;
 SELECT @v;
 SELECT id FROM j WHERE (@v := id) ORDER BY id DESC LIMIT 2 FOR UPDATE NOWAIT;
 SELECT @v;
-SELECT id FROM j WHERE logged(id) ORDER BY id LIMIT 2 FOR UPDATE SKIP LOCKED;
+(SELECT id FROM j WHERE logged(id) ORDER BY id LIMIT 2 FOR UPDATE SKIP LOCKED);
 SELECT GROUP_CONCAT(v ORDER BY v) FROM lg;
 ROLLBACK
 ----
