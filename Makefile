@@ -20,7 +20,7 @@ REGIONS  ?= 1000000
 TPCDS_KIT ?= https://github.com/gregrahn/tpcds-kit
 # Code that is older than the linters, which the first release has, is left as it is.
 LINTED_SINCE = $(firstword $(shell cat tests/process/testdata/releases))
-# The Go API, as docs/go-client.md lists it, and the last release, with which it must stay compatible.
+# The Go API, as docs/guides/go-client.md lists it, and the last release, with which it must stay compatible.
 API       = storage/kvclient server/embedded server/flight executor/dagjson codec/column codec/datum codec/value codec/memcmp sql-gateway/kvclient \
             sql-gateway/planclient executor/wasm/guest
 RELEASE   = $(lastword $(shell cat tests/process/testdata/releases))
@@ -160,7 +160,7 @@ check: ## what CI runs: build, lint, api, test and race-core, with the time of e
 		start=$$(date +%s); $(MAKE) --no-print-directory $$step || exit; echo "make $$step took $$(($$(date +%s) - start)) s"; \
 	done
 
-bench: release tools bin/bench ## the benchmarks of docs/performance.md, beside the peers that are installed
+bench: release tools bin/bench ## the benchmarks of docs/reference/performance.md, beside the peers that are installed
 	-$(MAKE) duckdb
 	for set in tpch ssb hits h2o events reports; do bin/bench -analytics -set $$set -scale 1 -runs 3 || exit 1; done
 	-$(MAKE) tpcds && bin/bench -analytics -set tpcds -scale 1 -runs 3

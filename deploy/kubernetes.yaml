@@ -1,4 +1,4 @@
-# A cluster for Kubernetes: three placement drivers, three stores, two gateways. docs/containers.md says how stores come and go.
+# A cluster for Kubernetes: three placement drivers, three stores, two gateways. docs/operating/containers.md says how stores come and go.
 apiVersion: v1
 kind: Service
 metadata: {name: scree}

@@ -138,9 +138,10 @@ func TestSQLIsNotParsedWithRegexp(t *testing.T) {
 	}
 }
 
-// TestDocumentedTreeMatchesPackages compares the packages with the tree in docs/architecture.md, where indentation shows nesting.
+// TestDocumentedTreeMatchesPackages compares the packages with the tree in docs/internals/architecture.md, where indentation shows
+// nesting.
 func TestDocumentedTreeMatchesPackages(t *testing.T) {
-	_, tree, _ := strings.Cut(readFile(t, "docs/architecture.md"), "## Packages")
+	_, tree, _ := strings.Cut(readFile(t, "docs/internals/architecture.md"), "## Packages")
 	tree = strings.Split(tree, "```\n")[1]
 	var documented, parents []string
 	for line := range strings.Lines(tree) {

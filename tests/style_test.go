@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestStyle checks the line length of .editorconfig and the words to avoid of docs/glossary.md. A file that is older than the
-// linter may keep the number of violations that testdata/exempt.txt gives for it.
+// TestStyle checks the line length of .editorconfig and the words to avoid of docs/reference/glossary.md. A file that is older than
+// the linter may keep the number of violations that testdata/exempt.txt gives for it.
 func TestStyle(t *testing.T) {
 	rules, exempt := loadStyleRules(t), loadExemptions(t)
 	walkSource(t, func(path string, entry fs.DirEntry) {
@@ -49,7 +49,7 @@ func loadStyleRules(t *testing.T) styleRules {
 	require.NotNil(t, setting)
 	length, err := strconv.Atoi(setting[1])
 	require.NoError(t, err)
-	glossary := readFile(t, "docs/glossary.md")
+	glossary := readFile(t, "docs/reference/glossary.md")
 	// alternatives joins the quoted words of the glossary's list item that begins with label.
 	alternatives := func(label string) string {
 		item := regexp.MustCompile("(?m)^- " + label + ": `(.*)`$").FindStringSubmatch(glossary)

@@ -22,7 +22,7 @@ jobs:
           check-latest: true
       - run: make package
         env:
-          PLATFORMS: linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 # as docs/install.md promises
+          PLATFORMS: linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 # as docs/start/install.md promises
       - run: tools/package/test.sh
       - uses: actions/upload-artifact@v4
         with:

@@ -1,4 +1,4 @@
-# Alert rules for Scree. docs/monitoring.md has the scrape configuration, whose job must be named scree.
+# Alert rules for Scree. docs/operating/monitoring.md has the scrape configuration, whose job must be named scree.
 groups:
   - name: scree-availability
     rules:
@@ -21,7 +21,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: No placement driver leads, so no transaction can begin.
-          runbook: Start a majority of the placement drivers. If their data is gone, see "Lost majorities" in docs/recovery.md.
+          runbook: Start a majority of the placement drivers. If their data is gone, see "Lost majorities" in docs/operating/recovery.md.
       - alert: ScreeStoreDisconnected
         expr: pd_cluster_status{type="store_disconnected_count"} > 0
         for: 5m
@@ -42,7 +42,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} regions have the majority of their replicas on stores that are down."
-          runbook: Start the stores that are down. If they are lost, see "Lost majorities" in docs/recovery.md.
+          runbook: Start the stores that are down. If they are lost, see "Lost majorities" in docs/operating/recovery.md.
       - alert: ScreeRegionsWithoutLeader
         expr: pd_regions_status{type="no-leader-region-count"} > 0
         for: 3m
@@ -150,14 +150,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reaches {{ $labels.target }} only through another member."
-          runbook: Repair the network between the two; see docs/network-faults.md.
+          runbook: Repair the network between the two; see docs/operating/network-faults.md.
       - alert: ScreePlacementDriverDetached
         expr: scree_pd_detached == 1
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot reach the majority of the placement drivers."
-          runbook: Check the peer port (2380) in both directions; see docs/network-faults.md.
+          runbook: Check the peer port (2380) in both directions; see docs/operating/network-faults.md.
 
   - name: scree-etcd
     rules:
@@ -189,4 +189,4 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A check led by {{ $labels.instance }} has found a region whose replicas have no majority that agrees."
-          runbook: Nothing is rebuilt. Run `scree ctl check`, and see docs/consistency-checks.md.
+          runbook: Nothing is rebuilt. Run `scree ctl check`, and see docs/operating/consistency-checks.md.

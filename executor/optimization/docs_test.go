@@ -9,7 +9,7 @@ import (
 )
 
 func TestManualListsEveryOptimization(t *testing.T) {
-	page, err := os.ReadFile("../../docs/optimizations.md")
+	page, err := os.ReadFile("../../docs/reference/optimizations.md")
 	require.NoError(t, err)
 	var listed, names []string
 	for _, row := range regexp.MustCompile("(?m)^\\| `(\\w+)` \\|").FindAllSubmatch(page, -1) {

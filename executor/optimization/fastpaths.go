@@ -1,7 +1,7 @@
 package optimization
 
 // Executor fast paths. An ID is a bit of the DAG request's flags, so it is never renumbered or reused.
-// docs/optimizations.md describes each.
+// docs/reference/optimizations.md describes each.
 const (
 	// Scans.
 

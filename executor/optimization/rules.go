@@ -1,6 +1,6 @@
 package optimization
 
-// Optimizer rules. docs/optimizations.md describes each.
+// Optimizer rules. docs/reference/optimizations.md describes each.
 const (
 	// Subqueries and common table expressions.
 

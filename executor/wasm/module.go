@@ -1,4 +1,4 @@
-// Package wasm runs user-defined functions in WebAssembly, a batch of rows per call. docs/plugins.md specifies the ABI.
+// Package wasm runs user-defined functions in WebAssembly, a batch of rows per call. docs/guides/plugins.md specifies the ABI.
 //
 //	Function ──► Env.Source ──► meter.Instrument ──► Cache: compiled module, idle instances
 //	                                                    │ one instance for the duration of a call

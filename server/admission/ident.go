@@ -26,7 +26,7 @@ type Ident struct {
 	Removed bool `json:"removed,omitempty"`
 }
 
-// storageFormat is the format that this release writes; it opens all earlier ones. docs/storage-format.md lists them.
+// storageFormat is the format that this release writes; it opens all earlier ones. docs/internals/storage-format.md lists them.
 const storageFormat = 5
 
 // LoadIdent reads the identity of the store in dir. It is zero for a new store.

@@ -1,5 +1,5 @@
 // Package flight serves coprocessor requests over Arrow Flight, beside tikvpb on a store's gRPC port, for clients that
-// work on Arrow columns. docs/flight.md shows them how.
+// work on Arrow columns. docs/reference/flight.md shows them how.
 //
 //	GetFlightInfo(cmd)   cmd is a coprocessor.Request without a region: a DAG and key ranges. The answer has an endpoint
 //	                     for each region that they touch, in key order: the leader's address, and a ticket

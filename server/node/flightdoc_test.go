@@ -16,12 +16,12 @@ import (
 	"github.com/scree-db/scree/server/node"
 )
 
-// The program in docs/flight.md compiles, and prints a table in two regions.
+// The program in docs/reference/flight.md compiles, and prints a table in two regions.
 func TestFlightDocument(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles a program")
 	}
-	page, err := os.ReadFile("../../docs/flight.md")
+	page, err := os.ReadFile("../../docs/reference/flight.md")
 	require.NoError(t, err)
 	_, rest, ok := strings.Cut(string(page), "```go\n")
 	require.True(t, ok)

@@ -2,7 +2,7 @@
 // start, idle, bulk load, the 22 queries of TPC-H; with -oltp, sysbench and TPC-C. With -analytics it compares these and other sets of queries with
 // DuckDB, with -mixed it runs TPC-H while TPC-C runs. With -changing it measures queries over rows that are being changed, with -ch
 // the CH-benCHmark, with -scaleout the work of each process of a cluster, with -bulk large transactions. `make bench` runs it;
-// docs/performance.md keeps the figures of a named machine.
+// docs/reference/performance.md keeps the figures of a named machine.
 // MariaDB (Debian: mariadb-server) and DuckDB (`make duckdb`) are left out if they are not installed.
 package main
 

@@ -1,6 +1,7 @@
 // Package judge has differential tests with MySQL 9.7 as the oracle. Expressions over every function and operator are evaluated
 // with every type of argument, as constants and as columns of corner values, by a store, by the gateway and by the oracle. Store
-// and gateway must always agree. A difference from the oracle must be a known one (known_test.go), listed in docs/limitations.md.
+// and gateway must always agree. A difference from the oracle must be a known one (known_test.go), listed in
+// docs/reference/limitations.md.
 //
 //	make judge JUDGE='root@tcp(127.0.0.1:3306)/'
 //

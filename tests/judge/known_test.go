@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// knownDifference is a kind of difference from MySQL that docs/limitations.md lists under its name.
+// knownDifference is a kind of difference from MySQL that docs/reference/limitations.md lists under its name.
 type knownDifference struct {
 	name    string
 	matches predicate
@@ -194,9 +194,9 @@ func samePieces(d difference) bool {
 	return slices.Equal(sorted(d.ours), sorted(d.oracle))
 }
 
-// TestKnownDifferencesAreDocumented checks that each name is a row of the table in docs/limitations.md.
+// TestKnownDifferencesAreDocumented checks that each name is a row of the table in docs/reference/limitations.md.
 func TestKnownDifferencesAreDocumented(t *testing.T) {
-	doc, err := os.ReadFile("../../docs/limitations.md")
+	doc, err := os.ReadFile("../../docs/reference/limitations.md")
 	require.NoError(t, err)
 	text := re("`").ReplaceAllString(string(doc), "")
 	listed := func(name string) {

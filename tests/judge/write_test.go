@@ -53,7 +53,7 @@ var writtenValues = []string{
 	`DATE'2020-01-02'`, `TIMESTAMP'2020-01-02 10:11:12'`, `TIME'10:11:12'`, `CAST('a' AS BINARY)`, `'1' + 0`,
 }
 
-// writeDifferences are the known differences of stored values. docs/limitations.md lists them under their names.
+// writeDifferences are the known differences of stored values. docs/reference/limitations.md lists them under their names.
 var writeDifferences = []struct {
 	name          string
 	types, values *regexp.Regexp

@@ -22,10 +22,10 @@ func codeBlock(t *testing.T, page, language string) string {
 	return text + "\n"
 }
 
-// docs/dag.md tells the truth: its request and its program give what it says.
+// docs/reference/dag.md tells the truth: its request and its program give what it says.
 func TestDAGPage(t *testing.T) {
 	parallel(t, light, 1)
-	text, err := os.ReadFile("../../docs/dag.md")
+	text, err := os.ReadFile("../../docs/reference/dag.md")
 	require.NoError(t, err)
 	plans, page, _ := strings.Cut(string(text), "\n## DAG requests\n")
 	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))

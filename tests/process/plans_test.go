@@ -29,7 +29,7 @@ func runDAG(t *testing.T, p *process, text string, flags ...string) string {
 	return out
 }
 
-// testPlanExamples runs the examples of the part of docs/dag.md that is about plans.
+// testPlanExamples runs the examples of the part of docs/reference/dag.md that is about plans.
 func testPlanExamples(t *testing.T, p *process, page string) {
 	between := func(from, to string) string {
 		_, text, ok := strings.Cut(page, from)

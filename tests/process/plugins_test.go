@@ -13,10 +13,10 @@ import (
 	"github.com/scree-db/scree/tests/launch"
 )
 
-// TestPluginsPage runs the first example of docs/plugins.md, and calls its function again after a restart.
+// TestPluginsPage runs the first example of docs/guides/plugins.md, and calls its function again after a restart.
 func TestPluginsPage(t *testing.T) {
 	parallel(t, light, 1)
-	text, err := os.ReadFile("../../docs/plugins.md")
+	text, err := os.ReadFile("../../docs/guides/plugins.md")
 	require.NoError(t, err)
 	data, work := t.TempDir(), t.TempDir()
 	p := start(t, data, "--port-offset", freeOffset(t), "--log-bin")

@@ -31,10 +31,10 @@ var (
 	tutorialStep = regexp.MustCompile("(?s)```sh\n(.*?)```\n(?:\n```text\n(.*?)```\n)?")
 )
 
-// The commands of docs/tutorial.md succeed in their order, and print what the page shows.
+// The commands of docs/start/tutorial.md succeed in their order, and print what the page shows.
 func TestTutorial(t *testing.T) {
 	parallel(t, heavy, 5)
-	text, err := os.ReadFile("../../docs/tutorial.md")
+	text, err := os.ReadFile("../../docs/start/tutorial.md")
 	require.NoError(t, err)
 	flags, steps := tutorialStart.FindStringSubmatch(string(text)), tutorialStep.FindAllStringSubmatch(string(text), -1)
 	require.NotNil(t, flags)

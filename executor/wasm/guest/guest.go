@@ -3,7 +3,7 @@
 //
 //	GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared -o functions.wasm
 //
-// Functions must be deterministic and keep nothing between calls. See docs/plugins.md and the package example.
+// Functions must be deterministic and keep nothing between calls. See docs/guides/plugins.md and the package example.
 package guest
 
 import (

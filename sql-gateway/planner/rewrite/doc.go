@@ -2,7 +2,8 @@
 // which package physical then chooses operators.
 //
 // A [Rewriter] serves one statement on one goroutine. Rules may change nodes in place, so a caller uses only the returned plan.
-// Every rule has a name in package optimization, by which a session can disable it; docs/optimizations.md lists the names.
+// Every rule has a name in package optimization, by which a session can disable it; docs/reference/optimizations.md lists the
+// names.
 //
 // # Passes
 //

@@ -1,4 +1,5 @@
-// Package flightsql serves Arrow Flight SQL for Arrow's ADBC, JDBC and ODBC drivers. docs/flight-sql.md shows how to connect.
+// Package flightsql serves Arrow Flight SQL for Arrow's ADBC, JDBC and ODBC drivers. docs/reference/flight-sql.md shows how to
+// connect.
 //
 // Every statement runs in a gateway session, like those of MySQL clients. The package speaks the MySQL protocol to the gateway over
 // an in-process connection, but receives result sets as column batches (wire.Relay). Accounts, privileges, variables, transactions,
