@@ -175,7 +175,7 @@ func TestDocsReleases(t *testing.T) {
 	listed, err := os.ReadFile("../../tests/process/testdata/releases")
 	require.NoError(t, err)
 	commits := strings.Fields(string(listed))
-	rows := releaseRow.FindAllStringSubmatch(all["../../docs/internals/storage-format.md"], -1)
+	rows := releaseRow.FindAllStringSubmatch(all["../../docs/operating/upgrade.md"], -1)
 	require.Len(t, rows, len(commits)+1)
 	for i, commit := range commits {
 		require.True(t, strings.HasPrefix(commit, rows[i][2]), "release %s is commit %s", rows[i][1], commit)

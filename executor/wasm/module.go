@@ -1,4 +1,5 @@
-// Package wasm runs user-defined functions in WebAssembly, a batch of rows per call. docs/guides/plugins.md specifies the ABI.
+// Package wasm runs user-defined functions in WebAssembly, a batch of rows per call. docs/reference/plugin-abi.md specifies the
+// ABI.
 //
 //	Function ──► Env.Source ──► meter.Instrument ──► Cache: compiled module, idle instances
 //	                                                    │ one instance for the duration of a call

@@ -4,7 +4,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -16,20 +15,16 @@ import (
 	"github.com/scree-db/scree/server/node"
 )
 
-// The program in docs/reference/flight.md compiles, and prints a table in two regions.
+// The program of docs/reference/flight.md compiles, and prints a table in two regions.
 func TestFlightDocument(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles a program")
 	}
-	page, err := os.ReadFile("../../docs/reference/flight.md")
+	program, err := os.ReadFile("../../docs/reference/examples/flight.go")
 	require.NoError(t, err)
-	_, rest, ok := strings.Cut(string(page), "```go\n")
-	require.True(t, ok)
-	program, _, ok := strings.Cut(rest, "```")
-	require.True(t, ok)
 	dir := t.TempDir()
 	source, plan := filepath.Join(dir, "main.go"), filepath.Join(dir, "plan.json")
-	require.NoError(t, os.WriteFile(source, []byte(program), 0o600))
+	require.NoError(t, os.WriteFile(source, program, 0o600))
 	all := tablekey.RecordRange(tableID)
 	text, err := dagjson.Marshal(&dagjson.Document{DAG: scanDAG(), Ranges: []dagjson.Range{{Start: all.Start, End: all.End}}})
 	require.NoError(t, err)

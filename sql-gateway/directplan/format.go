@@ -1,5 +1,5 @@
 // Package directplan runs plans that people write: JSON documents with table names, column names and SQL expressions.
-// docs/reference/dag.md describes the format. No gateway takes part:
+// docs/guides/plans.md describes the format. No gateway takes part:
 //
 //	format.go    the document
 //	sql.go       its fields as one SELECT statement

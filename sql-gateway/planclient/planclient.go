@@ -1,5 +1,5 @@
 // Package planclient runs plans from a Go program and returns Arrow records. A plan is a JSON document that names a table or a
-// range of keys, and has SQL expressions; docs/reference/dag.md describes it. The program sends the compiled DAG request to the
+// range of keys, and has SQL expressions; docs/guides/plans.md describes it. The program sends the compiled DAG request to the
 // stores and merges the results of their regions. No gateway is needed.
 package planclient
 

@@ -25,11 +25,9 @@ func codeBlock(t *testing.T, page, language string) string {
 // docs/reference/dag.md tells the truth: its request and its program give what it says.
 func TestDAGPage(t *testing.T) {
 	parallel(t, light, 1)
-	text, err := os.ReadFile("../../docs/reference/dag.md")
-	require.NoError(t, err)
-	plans, page, _ := strings.Cut(string(text), "\n## DAG requests\n")
+	page := readPage(t, "reference/dag.md")
 	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
-	testPlanExamples(t, p, plans)
+	testPlanOutput(t, p)
 	mustExec(t, p.open(t), "CREATE TABLE orders (id BIGINT PRIMARY KEY, amount BIGINT)",
 		"INSERT INTO orders VALUES (1, 10), (2, 20), (3, 30), (4, NULL)")
 	out, stderr, code := scree(t, shellArgs(t, p, "-NB", "-e", "SELECT tidb_table_id FROM information_schema.tables WHERE table_schema = 'test' AND table_name = 'orders'")...)
@@ -47,9 +45,8 @@ func TestDAGPage(t *testing.T) {
 	require.Equal(t, "c0\n2\n(1 rows)\n", out)
 	testDocuments(t, p, document)
 
-	program := filepath.Join(t.TempDir(), "main.go")
-	require.NoError(t, os.WriteFile(program, []byte(codeBlock(t, page, "go")), 0o644))
-	run := launch.Go("run", program, p.pd, strconv.FormatInt(table, 10), "15")
+	run := launch.Go("run", "../../docs/reference/examples/count.go", p.pd, strconv.FormatInt(table, 10), "15")
+	readPage(t, "reference/examples/count.go") // go test repeats a cached test only if a file that it has read changes
 	answer, err := run.CombinedOutput()
 	require.NoError(t, err, string(answer))
 	require.Equal(t, "2\n", string(answer))

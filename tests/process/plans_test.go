@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/executor/dagjson"
-	"github.com/scree-db/scree/storage/kvclient"
 	"github.com/scree-db/scree/tests/launch"
 )
 
@@ -29,30 +28,14 @@ func runDAG(t *testing.T, p *process, text string, flags ...string) string {
 	return out
 }
 
-// testPlanExamples runs the examples of the part of docs/reference/dag.md that is about plans.
-func testPlanExamples(t *testing.T, p *process, page string) {
-	between := func(from, to string) string {
-		_, text, ok := strings.Cut(page, from)
-		require.True(t, ok, from)
-		text, _, _ = strings.Cut(text, to)
-		return text
-	}
-	queryShell(t, p, between(`scree sql -e "`, `"`))
-	plan := codeBlock(t, page, "json")
-	require.Equal(t, between("$ scree dag -f plan.json\n", "```"), runDAG(t, p, plan))
-	require.Equal(t, "ok\n", runDAG(t, p, runDAG(t, p, plan, "--tipb"), "--check"))
+// testPlanOutput checks the CSV of plans, and that the DAG requests which --tipb prints for them are valid.
+func testPlanOutput(t *testing.T, p *process) {
+	queryShell(t, p, shopFixture)
+	const grouped = `{"from": "shop.orders", "where": "amount > 12.5", "group_by": ["city"], "select": ["city", "AVG(amount)"]}`
+	require.Equal(t, "ok\n", runDAG(t, p, runDAG(t, p, grouped, "--tipb"), "--check"))
 
-	answer, err := launch.Go("run", tempFile(t, "main.go", codeBlock(t, page, "go")), p.pd).Output()
-	require.NoError(t, err)
-	require.Equal(t, "n [3]\n", string(answer))
-
-	client, err := kvclient.Open(t.Context(), p.pd, kvclient.Options{})
-	require.NoError(t, err)
-	defer func() { require.NoError(t, client.Close()) }()
-	require.NoError(t, client.Update(t.Context(), func(txn *kvclient.Txn) error {
-		return txn.Set([]byte("order/1"), []byte(`{"city": "Oslo", "amount": 2.5}`))
-	}))
-	plan = codeBlock(t, between("### Your own keys", "| field"), "json")
+	putOrderKey(t, p)
+	const plan = `{"from": {"prefix": "order/"}, "select": ["COUNT(*) AS n", "SUM(value->'$.amount') AS total"]}`
 	require.Equal(t, "n,total\n1,2.5\n", runDAG(t, p, plan, "--format", "csv"))
 	const nulls = `{"from": {"prefix": "order/"}, "select": ["NULL AS a", "'NULL' AS b", "'' AS c"]}`
 	require.Equal(t, "a,b,c\n,NULL,\"\"\n", runDAG(t, p, nulls, "--format", "csv"))

@@ -39,8 +39,8 @@ func buildRelease(t *testing.T, commit string) string {
 	return out
 }
 
-// TestReleases performs the rolling upgrade of docs/start/install.md from the last release, with DML and DDL at both gateways after
-// each step. SCREE_ALL_RELEASES=1 does so from every release.
+// TestReleases performs the rolling upgrade of docs/operating/upgrade.md from the last release, with DML and DDL at both gateways
+// after each step. SCREE_ALL_RELEASES=1 does so from every release.
 func TestReleases(t *testing.T) {
 	parallel(t, heavy, 60)
 	text, err := os.ReadFile("testdata/releases")

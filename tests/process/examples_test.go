@@ -1,0 +1,164 @@
+package process
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/launch"
+	"github.com/scree-db/scree/tests/mariadbtest"
+)
+
+// examplePrelude defines the programs of the manual's examples. It adds the test cluster's addresses to scree, and shortens the
+// benchmarks. go runs inside the module, and with the flags of other tests, whose build cache it shares.
+const examplePrelude = `set -e -o pipefail
+scree() {
+	case "$1 $2" in
+	"backup verify") "$SCREE" "$@" ;;
+	backup* | ctl* | dag*) "$SCREE" "$@" --pd "$PD" ;;
+	"bench tpch") "$SCREE" "$@" --port "$PORT" --runs 1 ;;
+	bench*) "$SCREE" "$@" --port "$PORT" --time 200ms --warmup 0s ;;
+	*) "$SCREE" "$@" --port "$PORT" ;;
+	esac
+}
+go() {
+	local args=() arg
+	for arg; do
+		case $arg in
+		run) args+=(run -trimpath "-ldflags=-s -w") ;;
+		*.go | *.wasm) args+=("$PWD/$arg") ;;
+		*) args+=("$arg") ;;
+		esac
+	done
+	CGO_ENABLED=0 command go -C "$PACKAGE" "${args[@]}"
+}
+mariadb() { command mariadb --no-defaults "$@"; }
+mariadb-dump() { command mariadb-dump --no-defaults "$@"; }
+`
+
+// shopFixture is the database that the tutorial leaves, and that the other pages start with.
+const shopFixture = `CREATE DATABASE shop;
+	CREATE TABLE shop.orders (id INT PRIMARY KEY, city TEXT, amount DECIMAL(8,2), day DATE);
+	INSERT INTO shop.orders VALUES (1, 'Oslo', 20, '2026-01-05'), (2, 'Oslo', 40, '2026-02-01'),
+		(3, 'Lima', 20.5, '2026-01-09'), (4, 'Pune', 8.25, '2026-02-14')`
+
+// mysqlHost is the name of the MySQL server in examples.
+const mysqlHost = "db.example"
+
+// exampleBlock matches a block of code, and the block with a part of its output if one follows.
+var exampleBlock = regexp.MustCompile("(?s)```(sh|sql|go)\n(.*?)```\n(?:\n```text\n(.*?)```\n)?")
+
+// readPage returns the text of a file below docs/.
+func readPage(t *testing.T, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("../../docs", name))
+	require.NoError(t, err)
+	return string(text)
+}
+
+// startsInMySQL reports whether a page expects shopFixture at the MySQL server instead of in the cluster.
+func startsInMySQL(name string) bool { return strings.HasSuffix(name, "-from-mysql.md") }
+
+// runExamples runs the sh blocks of a page in their order, and in a guide also the sql blocks. A Go program is saved as main.go
+// for the following commands. mysqlPort is the port of the local server that stands for mysqlHost, if the page needs one.
+func runExamples(t *testing.T, p *process, name, mysqlPort string) {
+	_, port, err := net.SplitHostPort(p.mysql)
+	require.NoError(t, err)
+	pkg, err := os.Getwd()
+	require.NoError(t, err)
+	dir, database := t.TempDir(), "shop"
+	if startsInMySQL(name) {
+		database = "test"
+	}
+	addresses := strings.NewReplacer("127.0.0.1:2379", p.pd, "4000", port, mysqlHost, "127.0.0.1", "3306", mysqlPort)
+	for _, block := range exampleBlock.FindAllStringSubmatch(readPage(t, name), -1) {
+		language, script, want := block[1], addresses.Replace(block[2]), block[3]
+		switch {
+		case language == "go" && strings.HasPrefix(script, "package main\n"):
+			require.NoError(t, os.WriteFile(filepath.Join(dir, "main.go"), []byte(script), 0o600))
+			continue
+		case language == "sql" && strings.HasPrefix(name, "guides/"):
+			script = "scree sql -B " + database + " <<'SQL'\n" + script + "SQL\n"
+		case language != "sh":
+			continue
+		}
+		shell := exec.CommandContext(t.Context(), "bash", "-c", examplePrelude+script)
+		shell.Dir, shell.Env = dir, append(os.Environ(), "SCREE="+launch.Scree(t), "PD="+p.pd, "PORT="+port, "PACKAGE="+pkg)
+		out, err := shell.CombinedOutput()
+		require.NoError(t, err, "%s\n%.2000s", script, out)
+		require.Contains(t, string(out), want, script)
+	}
+}
+
+// examplePages lists the guides and operating pages that use MySQL's port, or those that do not. The page of plug-ins has a test
+// of its own.
+func examplePages(t *testing.T, withMySQL bool) (names []string) {
+	for _, section := range []string{"guides", "operating"} {
+		files, err := os.ReadDir(filepath.Join("../../docs", section))
+		require.NoError(t, err)
+		for _, file := range files {
+			name := section + "/" + file.Name()
+			if name != pluginsPage && strings.Contains(readPage(t, name), "3306") == withMySQL {
+				names = append(names, name)
+			}
+		}
+	}
+	require.NotEmpty(t, names)
+	return names
+}
+
+// The examples of the guides and of the operating pages succeed, and print what the pages show.
+func TestManualExamples(t *testing.T) {
+	parallel(t, light, 5)
+	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
+	putOrderKey(t, p)
+	cluster := mariadbtest.Connect(t, p.mysql)
+	for _, name := range examplePages(t, false) {
+		t.Run(name, func(t *testing.T) {
+			mustExec(t, cluster, "DROP DATABASE IF EXISTS shop", shopFixture)
+			runExamples(t, p, name, "")
+		})
+	}
+}
+
+// The same holds for the guides in which data moves from or to a MySQL server, here MariaDB.
+func TestManualExamplesWithMySQL(t *testing.T) {
+	parallel(t, light, 5)
+	addr := mariadbtest.Start(t, "--log-bin=binlog", "--binlog-format=ROW", "--server-id=7")
+	_, port, err := net.SplitHostPort(addr)
+	require.NoError(t, err)
+	p := start(t, t.TempDir(), "--port-offset", freeOffset(t), "--log-bin")
+	cluster, server := mariadbtest.Connect(t, p.mysql), mariadbtest.Connect(t, addr)
+	mustExec(t, server, "CREATE USER repl IDENTIFIED BY 'secret'",
+		"GRANT REPLICATION SLAVE, REPLICATION CLIENT, SELECT ON *.* TO repl")
+	for _, name := range examplePages(t, true) {
+		t.Run(name, func(t *testing.T) {
+			mustExec(t, server, "STOP SLAVE", "RESET SLAVE ALL", "SET GLOBAL read_only = OFF")
+			mustExec(t, server, "DROP DATABASE IF EXISTS shop", "RESET MASTER")
+			mustExec(t, cluster, "DROP DATABASE IF EXISTS shop", "DROP USER IF EXISTS repl")
+			if startsInMySQL(name) {
+				mustExec(t, server, shopFixture)
+			} else {
+				mustExec(t, cluster, shopFixture)
+			}
+			runExamples(t, p, name, port)
+		})
+	}
+}
+
+// putOrderKey writes the key that the examples of plans read.
+func putOrderKey(t *testing.T, p *process) {
+	client, err := kvclient.Open(t.Context(), p.pd, kvclient.Options{})
+	require.NoError(t, err)
+	defer func() { require.NoError(t, client.Close()) }()
+	require.NoError(t, client.Update(t.Context(), func(txn *kvclient.Txn) error {
+		return txn.Set([]byte("order/1"), []byte(`{"city": "Oslo", "amount": 2.5}`))
+	}))
+}
