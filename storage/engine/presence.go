@@ -1,10 +1,13 @@
 package engine
 
 import (
+	"bytes"
 	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"github.com/google/btree"
 
 	"github.com/scree-db/scree/storage"
 )
@@ -23,9 +26,9 @@ type presence struct {
 	knows atomic.Bool // there is a set: batches collect their changes
 
 	mu       sync.RWMutex
-	keys     map[string]struct{} // nil: nothing is known
-	complete bool                // it has all keys, not only those put since Survey began
-	unknown  int                 // batches being committed whose changes were missed
+	keys     *keySet // nil: nothing is known
+	complete bool    // it has all keys, not only those put since Survey began
+	unknown  int     // batches being committed whose changes were missed
 	// recent are the last keys that were deleted, oldest first. With them it has all keys of the views after forgotten.
 	recent    []deletedLock
 	forgotten uint64
@@ -33,22 +36,30 @@ type presence struct {
 	deleted atomic.Uint64 // the newest view that may have a key of which nothing is known any more
 }
 
+// keySet is an ordered set of keys, whose bytes are immutable.
+type keySet = btree.BTreeG[[]byte]
+
+func newKeySet() *keySet {
+	const degree = 16
+	return btree.NewG(degree, func(a, b []byte) bool { return bytes.Compare(a, b) < 0 })
+}
+
 // presenceMax bounds the keys in mind, to some 10 MiB. It is a variable for tests.
 var presenceMax = 64 << 10
 
 // deletedLock is a key that views up to the given one may have.
 type deletedLock struct {
-	key  string
+	key  []byte
 	view uint64
 }
 
-// narrowLocksMax bounds the present keys, and the recent ones, that narrow examines. It is a variable for tests.
-var narrowLocksMax = 256
+// recentLocksMax bounds presence.recent. It is a variable for tests.
+var recentLocksMax = 2048
 
 // presenceChange is one change of the family, in a batch.
 type presenceChange struct {
-	key string
-	end string // of a deleted range [key, end)
+	key []byte
+	end []byte // of a deleted range [key, end)
 	op  storage.Op
 }
 
@@ -57,11 +68,14 @@ type presenceChanges struct {
 	list    []presenceChange
 	missed  bool // there were others
 	entered bool // enter counted them in unknown
+	deletes bool // list has more than puts
+	// putInto is the set into which enter has put the keys.
+	putInto *keySet
 }
 
 func (c *presenceChanges) reset() {
 	clear(c.list)
-	c.list, c.missed, c.entered = c.list[:0], false, false
+	*c = presenceChanges{list: c.list[:0]}
 }
 
 // collect notes a change for settle.
@@ -70,7 +84,8 @@ func (p *presence) collect(c *presenceChanges, op storage.Op, key, end []byte) {
 		c.missed = true
 		return
 	}
-	c.list = append(c.list, presenceChange{string(key), string(end), op})
+	c.list = append(c.list, presenceChange{bytes.Clone(key), bytes.Clone(end), op})
+	c.deletes = c.deletes || op != storage.OpPut
 }
 
 // enter takes in the keys that a batch is going to put, before its commit. settle has to follow.
@@ -91,9 +106,10 @@ func (p *presence) enter(c *presenceChanges) {
 	for i := range c.list {
 		// A running Survey may miss a key that is being deleted, and end before settle.
 		if op := c.list[i].op; op == storage.OpPut || op == storage.OpDelete && !p.complete {
-			p.keys[c.list[i].key] = struct{}{}
+			p.keys.ReplaceOrInsert(c.list[i].key)
 		}
 	}
+	c.putInto = p.keys
 	p.none.Store(false)
 }
 
@@ -104,7 +120,7 @@ func (p *presence) settle(c *presenceChanges) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if c.missed || slices.ContainsFunc(c.list, func(c presenceChange) bool { return c.op != storage.OpPut }) {
+	if c.missed || c.deletes {
 		p.deleted.Store(p.views.made.Load())
 	}
 	p.remember(c)
@@ -118,8 +134,10 @@ func (p *presence) settle(c *presenceChanges) {
 	if p.keys == nil {
 		return
 	}
-	for i := range c.list {
-		p.change(&c.list[i])
+	if c.deletes || c.putInto != p.keys {
+		for i := range c.list {
+			p.change(&c.list[i])
+		}
 	}
 	p.judge()
 }
@@ -130,7 +148,7 @@ func (p *presence) remember(c *presenceChanges) {
 	for i := range c.list {
 		switch change := &c.list[i]; {
 		case change.op == storage.OpPut:
-		case change.op == storage.OpDeleteRange || len(c.list) > narrowLocksMax:
+		case change.op == storage.OpDeleteRange || len(c.list) > recentLocksMax:
 			p.forgotten = view
 		default:
 			p.recent = append(p.recent, deletedLock{change.key, view})
@@ -139,53 +157,66 @@ func (p *presence) remember(c *presenceChanges) {
 	if c.missed {
 		p.forgotten = view
 	}
-	if extra := len(p.recent) - narrowLocksMax; extra > 0 {
+	if extra := len(p.recent) - recentLocksMax; extra > 0 {
 		p.forgotten, p.recent = max(p.forgotten, p.recent[extra-1].view), p.recent[extra:]
 	}
 }
 
-// narrow shrinks the bounds of an iterator to the first and the last key that a view may have between them, and reports whether
-// there may be any. Each commit leaves a tombstone in the family, and Pebble steps over those of a queue's whole history until they
-// are compacted.
-func (p *presence) narrow(view uint64, o *storage.IterOptions) (found bool) {
+// candidates returns, in scan order, the first keys of s that a view may have: n of them, or all. An empty upper bound is open. The
+// keys are read-only.
+func (p *presence) candidates(view uint64, s span, desc bool, n int) (keys [][]byte, known bool) {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
-	if !p.complete || len(p.keys) > narrowLocksMax || view <= p.forgotten {
-		return true
+	if !p.complete || view <= p.forgotten {
+		return nil, false
 	}
-	var first, last string
-	add := func(key string) {
-		if key < string(o.Lower) || len(o.Upper) > 0 && key >= string(o.Upper) {
-			return
-		}
-		if !found {
-			first, found = key, true
-		}
-		first, last = min(first, key), max(last, key)
+	within := func(key []byte) bool {
+		return bytes.Compare(s.lower, key) <= 0 && (len(s.upper) == 0 || bytes.Compare(key, s.upper) < 0)
 	}
-	for key := range p.keys {
-		add(key)
+	visit := func(key []byte) bool {
+		if !within(key) {
+			return desc && bytes.Equal(key, s.upper)
+		}
+		keys = append(keys, key)
+		return len(keys) < n
+	}
+	switch {
+	case !desc:
+		p.keys.AscendGreaterOrEqual(s.lower, visit)
+	case len(s.upper) > 0:
+		p.keys.DescendLessOrEqual(s.upper, visit)
+	default:
+		p.keys.Descend(visit)
 	}
 	for i := len(p.recent) - 1; i >= 0 && p.recent[i].view >= view; i-- {
-		add(p.recent[i].key)
+		if within(p.recent[i].key) {
+			keys = append(keys, p.recent[i].key)
+		}
 	}
-	if found {
-		o.Lower, o.Upper = []byte(first), successor([]byte(last))
+	slices.SortFunc(keys, bytes.Compare)
+	if keys = slices.CompactFunc(keys, bytes.Equal); desc {
+		slices.Reverse(keys)
 	}
-	return found
+	return keys[:min(len(keys), n)], true
 }
 
 func (p *presence) change(c *presenceChange) {
 	switch c.op {
 	case storage.OpPut:
-		p.keys[c.key] = struct{}{}
+		p.keys.ReplaceOrInsert(c.key)
 	case storage.OpDelete:
-		delete(p.keys, c.key)
+		p.keys.Delete(c.key)
 	case storage.OpDeleteRange:
-		for k := range p.keys {
-			if k >= c.key && (c.end == "" || k < c.end) {
-				delete(p.keys, k)
+		var gone [][]byte
+		p.keys.AscendGreaterOrEqual(c.key, func(key []byte) bool {
+			if len(c.end) > 0 && bytes.Compare(key, c.end) >= 0 {
+				return false
 			}
+			gone = append(gone, key)
+			return true
+		})
+		for _, key := range gone {
+			p.keys.Delete(key)
 		}
 	}
 }
@@ -198,11 +229,14 @@ func (p *presence) forget() {
 }
 
 func (p *presence) judge() {
-	if len(p.keys) > presenceMax {
+	if p.keys == nil {
+		return
+	}
+	if p.keys.Len() > presenceMax {
 		p.forget()
 		return
 	}
-	p.none.Store(p.complete && len(p.keys) == 0)
+	p.none.Store(p.complete && p.keys.Len() == 0)
 }
 
 // Absent is storage.Snapshot's, of the present.
@@ -220,8 +254,7 @@ func (p *presence) absent(key []byte) bool {
 	}
 	p.mu.RLock()
 	defer p.mu.RUnlock()
-	_, there := p.keys[string(key)]
-	return p.complete && !there
+	return p.complete && !p.keys.Has(key)
 }
 
 // absentIn reports whether a view lacks a key. False says nothing.
@@ -274,7 +307,7 @@ func (e *Engine) readLocks(p *presence) error {
 func (p *presence) begin() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.keys = make(map[string]struct{})
+	p.keys = newKeySet()
 	p.knows.Store(true)
 }
 
@@ -299,7 +332,7 @@ func (p *presence) found(key []byte) bool {
 	if p.keys == nil {
 		return false
 	}
-	p.keys[string(key)] = struct{}{}
+	p.keys.ReplaceOrInsert(bytes.Clone(key))
 	p.judge()
 	return p.keys != nil
 }

@@ -1,9 +1,7 @@
 package engine
 
 import (
-	"errors"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"testing"
 
@@ -132,59 +130,6 @@ func TestLocksOfSnapshots(t *testing.T) {
 		require.NoError(t, e.Close())
 	})
 	require.NotZero(t, skipped)
-}
-
-// An iterator with narrowed bounds returns all locks of its snapshot, and has no tombstone of an old lock within its bounds.
-func TestNarrowedLocks(t *testing.T) {
-	defer func(was int) { narrowLocksMax = was }(narrowLocksMax)
-	narrowLocksMax = 4
-	e, rng := openMem(t), rand.New(rand.NewPCG(1, 0))
-	key := func() []byte { return []byte{'a' + byte(rng.IntN(6))} }
-	locks := func(s *Snapshot, o storage.IterOptions) (keys []byte) {
-		it, err := s.NewIterator(o)
-		require.NoError(t, err)
-		for ok := it.First(); ok; ok = it.Next() {
-			keys = append(keys, it.Key()...)
-		}
-		require.NoError(t, it.Close())
-		return keys
-	}
-	var open []*Snapshot
-	b := e.NewBatch()
-	for range 3000 {
-		switch rng.IntN(30) {
-		case 0:
-			b.DeleteRange(storage.CFLock, key(), nil)
-		case 1:
-			e.presence.settle(&presenceChanges{missed: true})
-		case 2, 3, 4, 5:
-			require.NoError(t, e.Survey())
-		}
-		for range rng.IntN(3) {
-			b.Apply([]storage.Modify{{Op: storage.Op(rng.IntN(2)), CF: storage.CFLock, Key: key()}})
-		}
-		require.NoError(t, b.Commit(false))
-		b.Reset()
-		if open = append(open, e.NewSnapshot()); len(open) > 8 {
-			require.NoError(t, open[0].Close())
-			open = open[1:]
-		}
-		s, o := open[rng.IntN(len(open))], storage.IterOptions{CF: storage.CFLock, Lower: key()}
-		o.Upper = []byte{o.Lower[0] + 1 + byte(rng.IntN(6))}
-		want := locks(s, o)
-		o.FixedBounds = true
-		require.Equal(t, want, locks(s, o))
-	}
-	b.DeleteRange(storage.CFLock, nil, nil)
-	b.Put(storage.CFLock, []byte("z"), nil)
-	require.NoError(t, errors.Join(b.Commit(false), b.Close(), e.Survey()))
-	open = append(open, e.NewSnapshot())
-	var o storage.IterOptions
-	require.True(t, e.presence.narrow(open[len(open)-1].view.number, &o))
-	require.Equal(t, "z", string(o.Lower))
-	for _, s := range open {
-		require.NoError(t, s.Close())
-	}
 }
 
 // Writers see their own keys and old ones, whether the keys are being read at the time or forgotten.

@@ -34,8 +34,10 @@ func (s *Snapshot) Get(cf storage.CF, key []byte) ([]byte, error) {
 // NewIterator iterates the snapshot. Bounds that are nil are the family's ends.
 func (s *Snapshot) NewIterator(o storage.IterOptions) (storage.Iterator, error) {
 	switch {
-	case o.CF == storage.CFLock && (s.e.presence.emptyIn(s.view.number) || o.FixedBounds && !s.e.presence.narrow(s.view.number, &o)):
+	case o.CF == storage.CFLock && s.e.presence.emptyIn(s.view.number):
 		return emptyIterator{}, nil
+	case o.CF == storage.CFLock && o.FixedBounds:
+		return s.newLockIterator(o)
 	case o.CF == storage.CFWrite && o.Prefix && o.MinTS == 0:
 		return s.newPointIterator(o), nil
 	case o.CF == storage.CFWrite && o.MinTS == 0:

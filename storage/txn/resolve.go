@@ -224,7 +224,7 @@ func (f *lockFinder) add(key []byte, lock *mvcc.Lock) (done bool, err error) {
 }
 
 func (q *lockQuery) iterOptions() storage.IterOptions {
-	o := storage.IterOptions{CF: storage.CFLock}
+	o := storage.IterOptions{CF: storage.CFLock, FixedBounds: true}
 	if len(q.start) > 0 {
 		o.Lower = mvcc.EncodeKey(q.start)
 	}

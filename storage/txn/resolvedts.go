@@ -39,7 +39,7 @@ func (c *Concurrency) Bound(ts uint64) uint64 {
 // LockBound returns the highest timestamp that no transaction with a lock in snap will commit at or below, MaxUint64
 // if there are none. Transactions that began before oldest do not count, nor do locks that change nothing.
 func LockBound(ctx context.Context, snap storage.Snapshot, oldest uint64) (bound uint64, err error) {
-	it, err := snap.NewIterator(storage.IterOptions{CF: storage.CFLock, NoFillCache: true})
+	it, err := snap.NewIterator(storage.IterOptions{CF: storage.CFLock, NoFillCache: true, FixedBounds: true})
 	if err != nil {
 		return 0, err
 	}
