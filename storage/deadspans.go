@@ -8,4 +8,8 @@ type DeadSpans interface {
 	FindDead(key []byte, ts uint64) (lower, upper []byte, found bool)
 	// ReportDead states that [lower, upper) is dead from ts on in the iterator's view.
 	ReportDead(lower, upper []byte, ts uint64)
+	// EndAtTombstones makes the iterator end where the next span with the engine's tombstones begins, and returns that span: a scan
+	// cannot see them, and one step may pass any number. The search begins at from in scan order, or at the iterator's bound if from
+	// is nil. Without such a span the result is nil, and the iterator has its own bounds. It must be positioned afterwards.
+	EndAtTombstones(from []byte, desc bool, ts uint64) (lower, upper []byte)
 }

@@ -162,7 +162,7 @@ type IterOptions struct {
 	Once bool
 	// PrefixSame: the caller only ever seeks keys with one user key per seek (uses blooms).
 	Prefix bool
-	// FixedBounds promises that SetBounds is not called, so the engine may narrow the bounds to the keys that exist.
+	// FixedBounds promises that SetBounds is not called, so the engine may visit only the keys that it knows of.
 	FixedBounds bool
 }
 
@@ -185,6 +185,12 @@ type Iterator interface {
 	SetBounds(lower, upper []byte)
 	Error() error
 	Close() error
+}
+
+// VersionSkipper may be implemented by an Iterator of CFWrite.
+type VersionSkipper interface {
+	// NextUserKey moves a valid iterator forward past all versions of its current key. It is cheaper than a seek.
+	NextUserKey() bool
 }
 
 // RegionError is a routing failure in the words of the wire protocol: the client refreshes its region cache and tries

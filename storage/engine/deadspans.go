@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 	"sync"
+	"sync/atomic"
 
 	"github.com/scree-db/scree/storage"
 )
@@ -22,6 +23,8 @@ import (
 // whose timestamp is a little behind the last delete can still use all but the newest.
 type deadSpans struct {
 	views *views
+	// tombstones is a sorted sample of the deleted versions in spans. It is replaced under mu, and the slice is immutable.
+	tombstones atomic.Pointer[[][]byte]
 
 	mu       sync.Mutex
 	list     []*deadSpan     // disjoint and in order
@@ -61,6 +64,11 @@ func (d *deadSpans) search(key []byte) int {
 	return sort.Search(len(d.list), func(i int) bool { return bytes.Compare(d.list[i].upper, key) > 0 })
 }
 
+// covers reports whether key is in the span at i, which is the result of search.
+func (d *deadSpans) covers(i int, key []byte) bool {
+	return i < len(d.list) && bytes.Compare(d.list[i].lower, key) <= 0
+}
+
 // overlapping returns the indexes [from, to) of the spans that overlap s.
 func (d *deadSpans) overlapping(s span) (from, to int) {
 	from = d.search(s.lower)
@@ -85,7 +93,7 @@ func (d *deadSpans) find(key []byte, view, ts uint64) (_ span, found bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	i := d.search(key)
-	if i == len(d.list) || bytes.Compare(d.list[i].lower, key) > 0 || !d.list[i].serves(view, ts) {
+	if !d.covers(i, key) || !d.list[i].serves(view, ts) {
 		return span{}, false
 	}
 	from, to := d.extent(i, func(s *deadSpan) bool { return s.serves(view, ts) })
@@ -163,17 +171,21 @@ func (d *deadSpans) evict() {
 type writeChanges struct {
 	keys  [][]byte // in storage.CFWrite; owned by the batch
 	spans []span
+
+	deletions  int      // in storage.CFWrite
+	tombstones [][]byte // a sample of them
 }
 
 func (c *writeChanges) isEmpty() bool { return len(c.keys) == 0 && len(c.spans) == 0 }
 
 func (c *writeChanges) reset() {
 	clear(c.keys)
-	c.keys = c.keys[:0]
+	*c = writeChanges{keys: c.keys[:0]}
 }
 
 // begin comes before a commit. The caller must call end, even if the commit fails.
 func (d *deadSpans) begin(c *writeChanges) {
+	d.addTombstones(c.tombstones)
 	if c.isEmpty() {
 		return
 	}
@@ -198,7 +210,7 @@ func (d *deadSpans) cut(c *writeChanges) {
 		return
 	}
 	for _, key := range c.keys {
-		if i := d.search(key); i < len(d.list) && bytes.Compare(d.list[i].lower, key) <= 0 {
+		if d.covers(d.search(key), key) {
 			d.cutKeys(key, key)
 		}
 	}

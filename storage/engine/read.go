@@ -38,7 +38,7 @@ func newIterator(r pebble.Reader, c *blockCache, o storage.IterOptions, damaged 
 	if err != nil {
 		return nil, fmt.Errorf("iterate family %q: %w", byte(o.CF), readError(err, damaged))
 	}
-	i := &iterator{it: it, cf: o.CF, prefix: o.Prefix, damaged: damaged, cache: c}
+	i := &iterator{it: it, cf: o.CF, prefix: o.Prefix, bounds: span{po.LowerBound, po.UpperBound}, damaged: damaged, cache: c}
 	switch {
 	case o.Once:
 		i.beginScan()
@@ -54,7 +54,8 @@ type iterator struct {
 	cf     storage.CF
 	prefix bool
 	key    []byte // scratch of the seeks
-	upper  []byte // and of SetBounds
+	bounds span
+	fenced bool // Pebble has narrower bounds; see EndAtTombstones
 	err    error
 
 	damaged error // see get
@@ -84,6 +85,17 @@ func (i *iterator) Next() bool {
 	return i.it.Next()
 }
 
+// NextUserKey implements storage.VersionSkipper.
+func (i *iterator) NextUserKey() bool {
+	i.step()
+	if !i.fenced && split(i.bounds.upper) == len(i.bounds.upper) { // Pebble refuses NextPrefix below a bound with a suffix
+		return i.it.NextPrefix()
+	}
+	key := i.it.Key()
+	i.key = immediateSuccessor(i.key[:0], key[:split(key)])
+	return i.it.SeekGE(i.key)
+}
+
 func (i *iterator) Prev() bool {
 	i.step()
 	return i.it.Prev()
@@ -107,8 +119,8 @@ func (i *iterator) SeekLT(key []byte) bool {
 }
 
 func (i *iterator) SetBounds(lower, upper []byte) {
-	i.key, i.upper = familyKey(i.key[:0], i.cf, lower), familyKey(i.upper[:0], i.cf, upper)
-	i.it.SetBounds(i.key, i.upper) // copies them
+	i.bounds, i.fenced = span{familyKey(i.bounds.lower[:0], i.cf, lower), familyKey(i.bounds.upper[:0], i.cf, upper)}, false
+	i.it.SetBounds(i.bounds.lower, i.bounds.upper) // copies them
 }
 
 func (i *iterator) Value() []byte {

@@ -9,16 +9,22 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
+// lockLookahead is the number of ignored locks that a lockScan passes at a time.
+const lockLookahead = 32
+
 // lockScan runs beside a scan of CFWrite and stops at the locks that matter to the reader. Nearly always there are none,
-// and the scan learns it from one seek.
+// and the scan learns it from one seek. A lazy one also pauses among ignored locks, so that a short scan does not read all those of a
+// large transaction.
 type lockScan struct {
 	it   storage.Iterator // nil: locks are not looked at
 	opts *ReadOptions
+	lazy bool
 	end  []byte // locks from here on are not looked at yet; nil: there is no such bound
 
 	// At a lock that matters: pending is true, encoded is its key, and either blocked is the error or lock is to be read
-	// through. encoded and lock alias the iterator.
+	// through. encoded and lock alias the iterator. If paused is true as well, the lock is an ignored one.
 	pending bool
+	paused  bool
 	encoded []byte
 	lock    Lock
 	blocked error
@@ -61,15 +67,26 @@ func (s *lockScan) step() bool {
 	return s.it.Next()
 }
 
-// settle moves from the current lock to one that matters.
+// resume passes up to n more locks if the scan is paused.
+func (s *lockScan) resume(n int) error {
+	for ; s.paused && n > 0; n -= lockLookahead {
+		if err := s.next(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// settle moves from the current lock to one that matters, or pauses.
 func (s *lockScan) settle(valid bool) error {
-	for s.pending = false; valid && !s.isBehind(); valid = s.step() {
+	s.pending, s.paused = false, false
+	for n := 1; valid && !s.isBehind(); valid, n = s.step(), n+1 {
 		matters, err := s.look()
 		if err != nil {
 			return err
 		}
-		if matters {
-			s.pending = true
+		if matters || s.lazy && n == lockLookahead {
+			s.pending, s.paused = true, !matters
 			return nil
 		}
 	}

@@ -11,6 +11,9 @@ import (
 // nearSteps is how many versions a scan steps over before it seeks instead. Stepping is some ten times cheaper.
 const nearSteps = 8
 
+// deepKeys is how many keys after one with more than nearSteps versions are assumed to have as many.
+const deepKeys = 32
+
 // Scanner walks the keys of a range that are visible under its options, in key order or against it.
 //
 // A scan is one walk over CFWrite. At each key it passes versions above the timestamp, takes the newest one at or below
@@ -27,15 +30,18 @@ const nearSteps = 8
 // ends the scan.
 type Scanner struct {
 	opts  ReadOptions
-	it    storage.Iterator // CFWrite
+	it    storage.Iterator  // CFWrite
+	spans storage.DeadSpans // it, if it has them
 	locks lockScan
 	long  longValues
 	stats ScanStats
 	run   deadRun
+	fence deadSpan // at which the iterator ends, if any
 
 	started bool
 	failed  error
 	behind  bool   // forward: the iterator still stands at a version of encoded, which is done
+	deep    int    // forward: the number of keys whose old versions are jumped over without a step
 	encoded []byte // the key being looked at
 	key     []byte // the same, decoded
 	value   []byte // scratch of backward scans
@@ -69,10 +75,11 @@ func NewSpanScanner(snap storage.Snapshot, start, end, spanEnd []byte, o ReadOpt
 	if s.locks, err = newLockScan(snap, span.Lower, span.Upper, &s.opts); err != nil {
 		return nil, err
 	}
-	s.locks.end = iter.Upper
+	s.locks.end, s.locks.lazy = iter.Upper, true
 	if s.it, err = snap.NewIterator(iter); err != nil {
 		return nil, errors.Join(err, s.locks.close())
 	}
+	s.spans, _ = s.it.(storage.DeadSpans)
 	return s, nil
 }
 
@@ -89,7 +96,7 @@ func encodeBound(key []byte) []byte {
 func (s *Scanner) NextRange(start, end []byte) error {
 	s.lower, s.upper = AppendKey(s.lower[:0], start), AppendKey(s.upper[:0], end)
 	s.it.SetBounds(s.lower, s.upper)
-	s.it.SeekGE(s.lower)
+	s.seekFrom(s.lower)
 	s.started, s.behind = true, false
 	err := errors.Join(s.it.Error(), s.locks.nextRange(s.lower, s.upper))
 	if err != nil {
@@ -147,11 +154,7 @@ func (s *Scanner) Close() error {
 
 func (s *Scanner) start() error {
 	s.started = true
-	if s.opts.Desc {
-		s.it.Last()
-	} else {
-		s.it.First()
-	}
+	s.seekFrom(nil)
 	return errors.Join(s.it.Error(), s.locks.first())
 }
 
@@ -172,6 +175,10 @@ func (s *Scanner) nextForward() (val []byte, ok bool, err error) {
 		}
 		s.behind = false
 		switch {
+		case !valid && s.fence.known():
+			err = s.skipSpan(s.fence)
+		case s.locks.paused && s.lockIsNext(valid):
+			err = s.locks.next()
 		case s.locks.pending && s.lockIsNext(valid):
 			s.behind = s.enterLock(valid)
 			val, ok, err = s.takeLock()
@@ -245,6 +252,10 @@ func (s *Scanner) sameKey() bool {
 
 // passKey leaves the versions of the current key.
 func (s *Scanner) passKey() (valid bool) {
+	if s.deep > 0 {
+		s.deep--
+		return s.jumpKey()
+	}
 	for range nearSteps {
 		if !s.it.Next() {
 			return false
@@ -254,8 +265,17 @@ func (s *Scanner) passKey() (valid bool) {
 		}
 		s.stats.TotalKeys++
 	}
-	s.seek = AppendVersion(s.seek[:0], s.encoded, 0)
-	return s.it.SeekGE(append(s.seek, 0)) // behind the oldest version there can be
+	s.deep = deepKeys
+	return s.jumpKey()
+}
+
+// jumpKey is passKey at a cost that hardly depends on the number of versions.
+func (s *Scanner) jumpKey() (valid bool) {
+	if it, ok := s.it.(storage.VersionSkipper); ok {
+		return it.NextUserKey()
+	}
+	s.seek = s.appendEdge(s.seek[:0], true)
+	return s.it.SeekGE(s.seek)
 }
 
 // passNewer leaves the versions of the current key above the timestamp. same is false if there are no others.

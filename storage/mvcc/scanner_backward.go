@@ -7,6 +7,10 @@ func (s *Scanner) nextBackward() (val []byte, ok bool, err error) {
 	for !ok && err == nil {
 		valid := s.it.Valid()
 		switch {
+		case !valid && s.fence.known():
+			err = s.skipSpan(s.fence)
+		case s.locks.paused && s.lockIsNext(valid):
+			err = s.locks.next()
 		case s.locks.pending && s.lockIsNext(valid):
 			if s.enterLock(valid) {
 				s.it.SeekLT(s.encoded)

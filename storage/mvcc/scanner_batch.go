@@ -11,8 +11,11 @@ import (
 //
 // Most of a table is rows with one version, put long ago: a loop of its own takes them, and leaves the rest to Next.
 func (s *Scanner) NextBatch(b *kvbatch.Pairs, rows int) (more bool, err error) {
+	if s.failed == nil {
+		s.failed = s.locks.resume(rows) // a paused lock scan keeps takePlain from running
+	}
 	for b.Len() < rows && !b.Full() {
-		if s.behind && !s.locks.pending && !s.opts.Desc {
+		if s.behind && s.failed == nil && s.deep == 0 && !s.locks.pending && !s.opts.Desc {
 			s.takePlain(b, rows)
 			if b.Len() == rows {
 				break

@@ -27,6 +27,11 @@ type deadRun struct {
 	newer    bool // the current key has a version above the reader's timestamp
 }
 
+// deadSpan is a known span; see storage.DeadSpans. The zero value is none.
+type deadSpan struct{ lower, upper []byte }
+
+func (d *deadSpan) known() bool { return d.upper != nil }
+
 // noteNewer records a version above the timestamp.
 func (s *Scanner) noteNewer() { s.stats.MetNewer, s.run.newer = true, true }
 
@@ -41,11 +46,10 @@ func (s *Scanner) passInvisible() error {
 	if r.keys++; r.keys%deadLookupKeys != 0 {
 		return nil
 	}
-	spans, ok := s.it.(storage.DeadSpans)
-	if !ok {
+	if s.spans == nil {
 		return nil
 	}
-	lower, upper, found := spans.FindDead(s.encoded, s.opts.TS)
+	lower, upper, found := s.spans.FindDead(s.encoded, s.opts.TS)
 	if !found {
 		if len(r.from) == 0 {
 			r.from = s.appendEdge(r.from, s.opts.Desc)
@@ -53,20 +57,43 @@ func (s *Scanner) passInvisible() error {
 		r.to = s.appendEdge(r.to[:0], !s.opts.Desc)
 		return nil
 	}
-	near, far := s.inScanOrder(lower, upper)
+	return s.skipSpan(deadSpan{lower, upper})
+}
+
+// skipSpan seeks past a span that the scan has reached.
+func (s *Scanner) skipSpan(span deadSpan) error {
+	if err := s.it.Error(); err != nil {
+		return err
+	}
+	r := &s.run
+	near, far := s.inScanOrder(span.lower, span.upper)
 	if len(r.from) > 0 {
 		s.reportRun(near)
 	}
 	*r = deadRun{skipped: true, from: append(r.from[:0], far...), to: r.to[:0]}
-	if s.behind = false; s.opts.Desc {
-		s.it.SeekLT(far)
-	} else {
-		s.it.SeekGE(far)
-	}
+	s.behind = false
+	s.seekFrom(far)
 	if invariants.Enabled {
-		return errors.Join(s.it.Error(), s.checkDead(lower, upper))
+		return errors.Join(s.it.Error(), s.checkDead(span.lower, span.upper))
 	}
 	return s.it.Error()
+}
+
+// seekFrom goes to the first record past a bound in scan order; nil is the start of the range.
+func (s *Scanner) seekFrom(bound []byte) {
+	if s.spans != nil {
+		s.fence.lower, s.fence.upper = s.spans.EndAtTombstones(bound, s.opts.Desc, s.opts.TS)
+	}
+	switch {
+	case bound == nil && s.opts.Desc:
+		s.it.Last()
+	case bound == nil:
+		s.it.First()
+	case s.opts.Desc:
+		s.it.SeekLT(bound)
+	default:
+		s.it.SeekGE(bound)
+	}
 }
 
 // appendEdge appends the bound before the versions of the current key, or the one after them.
@@ -86,9 +113,9 @@ func (s *Scanner) inScanOrder(a, b []byte) (first, second []byte) {
 }
 
 func (s *Scanner) reportRun(to []byte) {
-	if spans, ok := s.it.(storage.DeadSpans); ok {
+	if s.spans != nil {
 		lower, upper := s.inScanOrder(s.run.from, to)
-		spans.ReportDead(lower, upper, s.run.ts)
+		s.spans.ReportDead(lower, upper, s.run.ts)
 	}
 }
 

@@ -1,6 +1,7 @@
 package mvcc
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -95,6 +96,25 @@ func TestDeletedKeysAreSkipped(t *testing.T) {
 	}
 }
 
+// collectDeleted removes all versions of the keys whose newest one is a delete, as garbage collection does.
+func (q *queue) collectDeleted() {
+	snap := q.snapshot()
+	it, err := snap.NewIterator(storage.IterOptions{CF: storage.CFWrite})
+	require.NoError(q, err)
+	var mods []storage.Modify
+	current, deleted := "", false
+	for ok := it.First(); ok; ok = it.Next() {
+		if key := string(it.Key()[:len(it.Key())-tsSize]); key != current {
+			current, deleted = key, WriteType(it.Value()[0]) == WriteDelete
+		}
+		if deleted {
+			mods = append(mods, storage.Modify{Op: storage.OpDelete, CF: storage.CFWrite, Key: slices.Clone(it.Key())})
+		}
+	}
+	require.NoError(q, errors.Join(it.Close(), snap.Close()))
+	q.apply(mods)
+}
+
 // withoutSpans is a snapshot whose scans read every version.
 type withoutSpans struct{ storage.Snapshot }
 
@@ -130,6 +150,12 @@ func TestDeadSpansChangeNoResult(t *testing.T) {
 				q.apply([]storage.Modify{{Op: storage.OpDeleteRange, CF: storage.CFLock}, {CF: storage.CFLock, Key: key, Value: l.Append(nil)}})
 			case 6, 7, 8:
 				views = append(views, q.snapshot())
+			case 9: // rows with many versions
+				for range nearSteps + 2 {
+					q.write(WritePut, from, from+3)
+				}
+			case 10:
+				q.collectDeleted()
 			}
 			snap := views[max(len(views)-1-rng.IntN(3), 0)]
 			o := ReadOptions{TS: q.ts - min(q.ts, rng.Uint64N(3)*rng.Uint64N(10)), Desc: rng.IntN(2) == 0}
@@ -173,4 +199,41 @@ func TestDeadSpansBesideWrites(t *testing.T) {
 	}
 	close(done)
 	scans.Wait()
+}
+
+// A scan reads the locks of another transaction only as far as it gets, and finds one that blocks it among any number of ignored ones.
+func TestIgnoredLocksAreReadLazily(t *testing.T) {
+	const keys = 10 * lockLookahead
+	for _, blocking := range []int{1, lockLookahead - 1, lockLookahead, lockLookahead + 1, keys / 2, keys - lockLookahead, keys - 2} {
+		q := newQueue(t)
+		q.write(WritePut, 0, keys)
+		var mods []storage.Modify
+		for n := range keys {
+			l := Lock{Type: LockPessimistic, StartTS: 1, ForUpdateTS: 1, Primary: []byte("p")}
+			if n == blocking {
+				l = Lock{Type: LockDelete, StartTS: 1, Primary: []byte("p")}
+			}
+			mods = append(mods, storage.Modify{CF: storage.CFLock, Key: EncodeKey([]byte(jobKey(n))), Value: l.Append(nil)})
+		}
+		q.apply(mods)
+		snap := q.snapshot()
+		for _, desc := range []bool{false, true} {
+			o := ReadOptions{TS: q.ts, Desc: desc, AccessLocks: []uint64{1}}
+			s, err := NewScanner(snap, nil, nil, o)
+			require.NoError(t, err)
+			_, _, _, err = s.Next()
+			require.NoError(t, errors.Join(err, s.Close()))
+			require.LessOrEqual(t, s.locks.seen, lockLookahead)
+
+			rows, _ := scanAll(t, snap, "", "", o)
+			require.Len(t, rows, keys-1)
+			require.NotContains(t, fmt.Sprint(rows), jobKey(blocking))
+			require.Equal(t, rows, scanBatches(t, snap, "", "", o, 7))
+			var locked *LockedError
+			require.ErrorAs(t, CheckLocks(snap, nil, nil, func([]byte) bool { return true }, ReadOptions{TS: q.ts}), &locked)
+			_, err = CheckResolved(snap, nil, nil, ReadOptions{TS: q.ts})
+			require.ErrorAs(t, err, &locked)
+		}
+		require.NoError(t, snap.Close())
+	}
 }
