@@ -85,7 +85,7 @@ func (p *PointReader) newest(key []byte) ([]byte, uint64, error) {
 		from = TSMax
 	}
 	p.seek = AppendVersion(p.seek[:0], p.encoded, from)
-	for valid := p.it.SeekGE(p.seek); valid; valid = p.it.Next() {
+	for valid := p.it.SeekGE(p.seek); valid; {
 		encoded, ts, err := SplitVersion(p.it.Key())
 		if err != nil {
 			return nil, 0, err
@@ -101,10 +101,14 @@ func (p *PointReader) newest(key []byte) ([]byte, uint64, error) {
 			if err := p.opts.newer(&w, ts, key); err != nil {
 				return nil, 0, err
 			}
-			continue
-		}
-		if w.ChangesData() {
+		} else if w.ChangesData() {
 			return p.version(&w, ts)
+		}
+		if w.farFromLastChange(ts) {
+			p.seek = AppendVersion(p.seek[:0], p.encoded, w.LastChangeTS)
+			valid = p.it.SeekGE(p.seek)
+		} else {
+			valid = p.it.Next()
 		}
 	}
 	return nil, 0, p.it.Error()

@@ -110,9 +110,29 @@ func (r *Reader) version(key []byte, valid bool) (v Version, ok bool, err error)
 
 // NewestData returns the newest put or delete at or below ts.
 func (r *Reader) NewestData(key []byte, ts uint64) (v Version, ok bool, err error) {
-	for v, ok, err = r.Newest(key, ts); ok && !v.ChangesData(); v, ok, err = r.Older(key) {
+	for v, ok, err = r.Newest(key, ts); ok && !v.ChangesData(); {
+		if v.farFromLastChange(v.CommitTS) {
+			v, ok, err = r.Newest(key, v.LastChangeTS)
+		} else {
+			v, ok, err = r.Older(key)
+		}
 	}
 	return v, ok, err
+}
+
+// LastChange returns Write.LastChangeTS and Write.LastChangeVersions for a lock record that is committed at ts.
+func (r *Reader) LastChange(key []byte, ts uint64) (changeTS, versions uint64, err error) {
+	v, ok, err := r.Newest(key, ts)
+	for versions = 1; ok; versions++ {
+		switch {
+		case v.ChangesData():
+			return v.CommitTS, versions, nil
+		case v.LastChangeVersions > 0:
+			return v.LastChangeTS, versions + v.LastChangeVersions, nil
+		}
+		v, ok, err = r.Older(key)
+	}
+	return 0, versions, err
 }
 
 // Value returns the value of a put; the slice is the caller's.

@@ -225,11 +225,21 @@ func (s *Scanner) visibleForward() (val []byte, ok bool, err error) {
 			s.behind = true
 			return nil, false, nil
 		}
-		if !s.it.Next() || !s.sameKey() {
+		if !s.older() || !s.sameKey() {
 			return nil, false, s.it.Error()
 		}
 		s.stats.TotalKeys++
 	}
+}
+
+// older moves from a lock or rollback record towards the last change of the current key.
+func (s *Scanner) older() (valid bool) {
+	w, err := ParseWrite(s.it.Value())
+	if err != nil || !w.farFromLastChange(s.ts) { // resolve has reported the error
+		return s.it.Next()
+	}
+	s.seek = AppendVersion(s.seek[:0], s.encoded, w.LastChangeTS)
+	return s.it.SeekGE(s.seek)
 }
 
 func (s *Scanner) emit(val []byte) []byte {

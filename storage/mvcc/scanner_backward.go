@@ -97,7 +97,7 @@ func (s *Scanner) seekNewest() (val []byte, newest version, ts uint64, err error
 		s.seek = AppendVersion(s.seek[:0], s.encoded, s.opts.TS)
 		valid = s.it.SeekGE(s.seek)
 	}
-	for ; valid && s.sameKey(); valid = s.it.Next() {
+	for ; valid && s.sameKey(); valid = s.older() {
 		v, found, err := s.resolve(s.it.Value())
 		if err != nil || found != versionNone {
 			return s.keep(v), found, s.ts, err

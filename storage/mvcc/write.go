@@ -41,6 +41,8 @@ type Write struct {
 	HasGCFence bool
 	GCFence    uint64
 
+	// A lock record may point to the next older put or delete: LastChangeTS is its commit_ts, or 0 if there is none, and it lies
+	// LastChangeVersions records further. If both are 0, nothing is known.
 	LastChangeTS, LastChangeVersions uint64
 	TxnSource                        uint64
 }
@@ -61,6 +63,11 @@ func (w *Write) Protected() bool {
 
 // ChangesData tells puts and deletes from locks and rollbacks.
 func (w *Write) ChangesData() bool { return w.Type == WritePut || w.Type == WriteDelete }
+
+// farFromLastChange reports whether a reader should seek to LastChangeTS from this record, which was committed at commitTS.
+func (w *Write) farFromLastChange(commitTS uint64) bool {
+	return w.LastChangeVersions > nearSteps && w.LastChangeTS < commitTS
+}
 
 // collected tells whether a newer version than w, gone by now, was visible at ts.
 func (w *Write) collected(ts uint64) bool { return w.HasGCFence && w.GCFence != 0 && w.GCFence <= ts }

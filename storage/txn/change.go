@@ -187,14 +187,30 @@ func (c *command) dropValue(key []byte, l *mvcc.Lock) {
 }
 
 // commitLock turns a lock of the transaction into its write record.
-func (c *command) commitLock(key []byte, l *mvcc.Lock, commitTS uint64) {
+func (c *command) commitLock(key []byte, l *mvcc.Lock, commitTS uint64) (err error) {
 	c.deleteLock(key, l)
-	if t, ok := l.Type.WriteType(); ok {
-		c.putWrite(key, commitTS, &mvcc.Write{
-			Type: t, StartTS: l.StartTS, ShortValue: l.ShortValue, TxnSource: l.TxnSource,
-			Overlapped: slices.Contains(l.RollbackTS, commitTS),
-		})
+	t, ok := l.Type.WriteType()
+	if !ok {
+		return nil
 	}
+	w := mvcc.Write{
+		Type: t, StartTS: l.StartTS, ShortValue: l.ShortValue, TxnSource: l.TxnSource, Overlapped: slices.Contains(l.RollbackTS, commitTS),
+	}
+	if t == mvcc.WriteLock {
+		if w.LastChangeTS, w.LastChangeVersions, err = c.lastChange(key, commitTS); err != nil {
+			return err
+		}
+	}
+	c.putWrite(key, commitTS, &w)
+	return nil
+}
+
+// lastChange is mvcc.Reader.LastChange. It is unknown after an early lock release, when the last change may not be applied yet.
+func (c *command) lastChange(key []byte, ts uint64) (changeTS, versions uint64, err error) {
+	if len(c.claim.joined) > 0 {
+		return 0, 0, nil
+	}
+	return c.reader.LastChange(key, ts)
 }
 
 // rollbackLock removes a lock of the transaction and leaves a rollback record. A pessimistic lock may be what a late

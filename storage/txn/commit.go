@@ -84,8 +84,7 @@ func (c *command) commitKey(k txnKey, startTS, commitTS uint64) error {
 			StartTs: startTS, AttemptedCommitTs: commitTS, Key: k.user, MinCommitTs: lock.MinCommitTS,
 		}}
 	}
-	c.commitLock(k.encoded, lock, commitTS)
-	return nil
+	return c.commitLock(k.encoded, lock, commitTS)
 }
 
 func (c *command) findCommit(k txnKey, startTS uint64) error {

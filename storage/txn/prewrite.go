@@ -61,6 +61,8 @@ type prewriteKey struct {
 	own        *mvcc.Lock // the transaction's lock that is to be replaced: a pessimistic one, or one of an earlier flush
 	flushed    bool       // own is the latter
 	rolledBack uint64     // start_ts of the newest rollback above this transaction; a commit must not take its place
+
+	lastChangeTS, lastChangeVersions uint64 // for the lock record of a one-phase commit; see mvcc.Write
 }
 
 // pending tells whether the key is still to be written.
@@ -242,7 +244,12 @@ func (p *prewrite) checkAll(c *command, keys []prewriteKey) error {
 		}}
 	}
 	for i := range keys {
-		if err := p.check(c, &keys[i]); err != nil || p.committedTS > 0 || len(p.locked) >= reportedLocksMax {
+		k := &keys[i]
+		err := p.check(c, k)
+		if err == nil && k.Op == kvrpcpb.Op_Lock && p.req.TryOnePc {
+			k.lastChangeTS, k.lastChangeVersions, err = c.lastChange(k.encoded, mvcc.TSMax)
+		}
+		if err != nil || p.committedTS > 0 || len(p.locked) >= reportedLocksMax {
 			return err
 		}
 	}
@@ -397,6 +404,7 @@ func (p *prewrite) commitAtOnce(c *command, keys []prewriteKey, commitTS uint64)
 func (p *prewrite) commitKey(c *command, k *prewriteKey, commitTS uint64) {
 	t, _ := lockType(k.Op).WriteType()
 	w := mvcc.Write{Type: t, StartTS: p.req.StartVersion, TxnSource: p.req.Context.GetTxnSource()}
+	w.LastChangeTS, w.LastChangeVersions = k.lastChangeTS, k.lastChangeVersions
 	if t == mvcc.WritePut {
 		w.ShortValue = p.value(c, k, c.m.recordValueMax())
 	}
