@@ -15,6 +15,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
@@ -48,6 +49,8 @@ type dagRun struct {
 	begin    time.Time
 	// rows that were output, of them the page counts.
 	rows uint64
+	// checksLocksLate is set while checkLocks is put off because the plan has a small limit; see emit.
+	checksLocksLate bool
 	// responseMemory is the charge of the encoded rows to env.Memory.
 	responseMemory int64
 	// withheld counts the operators that hold back scanned rows; see executor.Env.Withhold.
@@ -103,8 +106,10 @@ func (r *dagRun) execute(ctx context.Context) (*coprocessor.Response, error) {
 		r.slot.free = freeBatches
 		r.e.holders.add(r.env.Memory, r.view.opts.TS)
 		defer r.e.holders.remove(r.env.Memory)
-		if err := r.checkLocks(); err != nil {
-			return nil, err
+		if r.checksLocksLate = r.sink != nil && rowLimit(r.root) <= column.BatchSize; !r.checksLocksLate {
+			if err := r.checkLocks(); err != nil {
+				return nil, err
+			}
 		}
 	}
 	r.initParallelScan(ctx)
@@ -282,7 +287,7 @@ func (r *dagRun) pull(ctx context.Context, out *output) (finished bool, err erro
 			return false, err
 		}
 		r.rows += uint64(b.Len())
-		if err := out.add(ctx, b); err != nil {
+		if err := r.emit(ctx, out, b, r.rows >= limit); err != nil {
 			return false, err
 		}
 		pageIsFull := r.rows >= page || page != math.MaxUint64 && out.bytes >= pageBytesMax
@@ -293,6 +298,21 @@ func (r *dagRun) pull(ctx context.Context, out *output) (finished bool, err erro
 			return false, err
 		}
 	}
+}
+
+// emit adds a batch to out. If the first rows complete the request, the scan has met all locks that matter to them, and those in the
+// rest of the ranges are not read.
+func (r *dagRun) emit(ctx context.Context, out *output, b executor.Batch, last bool) error {
+	if r.checksLocksLate && !last {
+		if b.Len() == 0 {
+			return nil
+		}
+		if err := r.checkLocks(); err != nil {
+			return err
+		}
+		r.checksLocksLate = false
+	}
+	return out.add(ctx, b)
 }
 
 // pageSize is the number of rows after which a page may end. Where an executor keeps rows back, what was read is not what

@@ -115,3 +115,21 @@ func TestStreamRefused(t *testing.T) {
 	require.Equal(t, key(4000), list[0].Locked.GetKey())
 	require.Empty(t, list[0].Data)
 }
+
+// A stream whose first batch satisfies its limit does not read distant locks. Any other still meets them before its first row.
+func TestStreamWithLimitAndLock(t *testing.T) {
+	tb := newBigTable(t, 5000)
+	tb.prewrite(900, 901)
+	tb.ts++
+	limit := func(n uint64) []message {
+		return tb.stream(tb.request(scan(false, &tipb.Executor{Tp: tipb.ExecType_TypeLimit, Limit: &tipb.Limit{Limit: n}})))
+	}
+	list := limit(1)
+	require.Len(t, list, 1)
+	require.Nil(t, list[0].Locked)
+	require.NotEmpty(t, list[0].Data)
+	list = limit(1000)
+	require.Len(t, list, 1)
+	require.Equal(t, key(900), list[0].Locked.GetKey())
+	require.Empty(t, list[0].Data)
+}
