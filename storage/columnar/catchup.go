@@ -49,7 +49,7 @@ func (c *catchUp) readVersions() error {
 }
 
 func (c *catchUp) readLocks() error {
-	return c.read(storage.IterOptions{CF: storage.CFLock}, func(it storage.Iterator) error {
+	return c.read(storage.IterOptions{CF: storage.CFLock, FixedBounds: true}, func(it storage.Iterator) error {
 		l, err := mvcc.ParseLock(it.Value())
 		if err != nil || !changesRow(&l) {
 			return err

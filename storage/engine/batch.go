@@ -54,9 +54,6 @@ func (b *Batch) note(what storage.Op, cf storage.CF, op *pebble.DeferredBatchOp)
 		}
 	default:
 		b.e.versions.collect(&b.rows, op.Key, nil)
-		if cf == storage.CFWrite {
-			b.puts.noteDeletion(op.Key)
-		}
 	}
 }
 

@@ -20,11 +20,11 @@ import (
 // scan of a later view confirms what is left of it.
 //
 // Adjacent spans are merged only as they age. The head of a queue is thus covered by a logarithmic number of spans, and a reader
-// whose timestamp is a little behind the last delete can still use all but the newest.
+// whose timestamp is a little behind the last delete can still use all but the newest. One that is far behind pins its boundary.
 type deadSpans struct {
 	views *views
-	// tombstones is a sorted sample of the deleted versions in spans. It is replaced under mu, and the slice is immutable.
-	tombstones atomic.Pointer[[][]byte]
+	// gaps are the ranges in which scans have met many tombstones, disjoint and in order. The slice is immutable, and replaced under mu.
+	gaps atomic.Pointer[[]span]
 
 	mu       sync.Mutex
 	list     []*deadSpan     // disjoint and in order
@@ -32,7 +32,11 @@ type deadSpans struct {
 	changed  uint64          // the newest view that may lack a committed put
 	newestTS uint64          // of all reports
 	clock    uint64          // counts uses
+	pins     []spanPin       // oldest first
 }
+
+// spanPin keeps the spans that are dead at ts from being merged with newer ones, until newestTS reaches expires.
+type spanPin struct{ ts, expires uint64 }
 
 // deadSpan has keys with the family byte. The bytes of its bounds are immutable.
 type deadSpan struct {
@@ -40,6 +44,7 @@ type deadSpan struct {
 	after     uint64 // all later views have the puts that the range has now
 	confirmed bool
 	ts        uint64 // if confirmed
+	oldestTS  uint64 // the least ts of the spans that were merged into it
 	used      uint64 // deadSpans.clock at the last use
 }
 
@@ -48,6 +53,8 @@ const (
 	deadSpansMax = 4096
 	// deadSpanMergeAge is the age from which adjacent spans are always merged: a minute, in timestamps with 18 logical bits.
 	deadSpanMergeAge = 60_000 << 18
+	spanPinsMax      = 8
+	spanPinLifetime  = 10 * deadSpanMergeAge
 )
 
 func (s *deadSpan) serves(view, ts uint64) bool { return s.confirmed && view > s.after && ts >= s.ts }
@@ -118,8 +125,11 @@ func (d *deadSpans) report(dead span, view, ts uint64) {
 		}
 		s := known.part(lower, upper)
 		if reported && view > s.after && !s.serves(view, ts) {
+			if s.confirmed {
+				d.pin(ts)
+			}
 			// Earlier views are excluded, because they may have versions that have been removed since.
-			s.after, s.confirmed, s.ts, s.used = view-1, true, ts, d.clock
+			s.after, s.confirmed, s.ts, s.oldestTS, s.used = view-1, true, ts, ts, d.clock
 		}
 		parts = append(parts, s)
 	}
@@ -141,15 +151,30 @@ func (d *deadSpans) report(dead span, view, ts uint64) {
 	d.evict()
 }
 
-// mergeAround merges the confirmed spans next to the one at i whose timestamps are closer to each other than to the present.
+// pin is called when a reader has found a known span dead at an earlier timestamp.
+func (d *deadSpans) pin(ts uint64) {
+	if ts == 0 || d.newestTS-ts < deadSpanMergeAge {
+		return
+	}
+	d.pins = slices.DeleteFunc(d.pins, func(p spanPin) bool { return p.ts == ts })
+	d.pins = append(d.pins[max(len(d.pins)+1-spanPinsMax, 0):], spanPin{ts, d.newestTS + spanPinLifetime})
+}
+
+// mayMerge reports whether the timestamps in two spans are closer to each other than to the present, with no pin between them.
+func (d *deadSpans) mayMerge(a, b *deadSpan) bool {
+	ts := max(a.ts, b.ts)
+	return a.confirmed && b.confirmed && d.newestTS-ts >= min(ts-min(a.oldestTS, b.oldestTS), deadSpanMergeAge) &&
+		!slices.ContainsFunc(d.pins, func(p spanPin) bool { return min(a.ts, b.ts) <= p.ts && p.ts < ts && d.newestTS < p.expires })
+}
+
+// mergeAround merges the spans next to the one at i as far as mayMerge allows.
 func (d *deadSpans) mergeAround(i int) {
 	from, to := d.extent(i, func(*deadSpan) bool { return true })
 	last := from
 	for _, b := range d.list[from+1 : to] {
-		a := d.list[last]
-		ts := max(a.ts, b.ts)
-		if a.confirmed && b.confirmed && d.newestTS-ts >= min(ts-min(a.ts, b.ts), deadSpanMergeAge) {
-			a.upper, a.after, a.ts, a.used = b.upper, max(a.after, b.after), ts, max(a.used, b.used)
+		if a := d.list[last]; d.mayMerge(a, b) {
+			a.upper, a.after, a.used = b.upper, max(a.after, b.after), max(a.used, b.used)
+			a.ts, a.oldestTS = max(a.ts, b.ts), min(a.oldestTS, b.oldestTS)
 			continue
 		}
 		last++
@@ -171,21 +196,17 @@ func (d *deadSpans) evict() {
 type writeChanges struct {
 	keys  [][]byte // in storage.CFWrite; owned by the batch
 	spans []span
-
-	deletions  int      // in storage.CFWrite
-	tombstones [][]byte // a sample of them
 }
 
 func (c *writeChanges) isEmpty() bool { return len(c.keys) == 0 && len(c.spans) == 0 }
 
 func (c *writeChanges) reset() {
 	clear(c.keys)
-	*c = writeChanges{keys: c.keys[:0]}
+	c.keys = c.keys[:0]
 }
 
 // begin comes before a commit. The caller must call end, even if the commit fails.
 func (d *deadSpans) begin(c *writeChanges) {
-	d.addTombstones(c.tombstones)
 	if c.isEmpty() {
 		return
 	}
@@ -222,9 +243,13 @@ func (d *deadSpans) cut(c *writeChanges) {
 // afterVersions sorts after every timestamp of a key.
 var afterVersions = append(bytes.Repeat([]byte{0xFF}, timestampSize), 0)
 
+// boundBefore and boundAfter return the bounds around all versions of a key.
+func boundBefore(key []byte) []byte { return bytes.Clone(key[:split(key)]) }
+func boundAfter(key []byte) []byte  { return slices.Concat(key[:split(key)], afterVersions) }
+
 // cutKeys removes all versions of the keys from first to last.
 func (d *deadSpans) cutKeys(first, last []byte) {
-	hole := span{bytes.Clone(first[:split(first)]), slices.Concat(last[:split(last)], afterVersions)}
+	hole := span{boundBefore(first), boundAfter(last)}
 	from, to := d.overlapping(hole)
 	if from == to {
 		return

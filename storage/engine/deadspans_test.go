@@ -47,3 +47,27 @@ func TestDeadSpansStayFew(t *testing.T) {
 		require.LessOrEqual(t, len(d.list), deadSpansMax)
 	}
 }
+
+// A reader that is behind a queue loses no more of its spans than its own age. One that is far behind loses them only once.
+func TestDeadSpansServeOldReaders(t *testing.T) {
+	const jobs, jobTime = 10_000, 100 << 18
+	d := deadSpans{views: new(views)}
+	skips := func(job int) bool {
+		dead, found := d.find(numberedKey(0), 1, uint64(job)*jobTime)
+		return found && string(dead.upper) >= string(numberedKey(job))
+	}
+	for n := range jobs {
+		d.report(span{numberedKey(n), numberedKey(n + 1)}, 1, uint64(n+1)*jobTime)
+		for _, lag := range []int{5, 50} {
+			if n > 3*lag {
+				dead, _ := d.find(numberedKey(0), 1, uint64(n-lag)*jobTime)
+				require.GreaterOrEqual(t, string(dead.upper), string(numberedKey(n-2*lag-2)))
+			}
+		}
+		if n == jobs/2 {
+			require.False(t, skips(jobs/10))
+			d.report(span{numberedKey(0), numberedKey(jobs / 10)}, 1, jobs/10*jobTime)
+		}
+	}
+	require.True(t, skips(jobs/10))
+}

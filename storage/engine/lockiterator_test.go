@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/cockroachdb/pebble/v2"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/storage"
@@ -48,6 +47,9 @@ func TestLockIteratorEqualsPlain(t *testing.T) {
 		for step := range 10 {
 			change()
 			at := key()
+			value, err := get(s.view.snap, storage.CFLock, at, nil)
+			require.NoError(t, err)
+			require.False(t, value != nil && e.presence.absentIn(s.view.number, at))
 			moves := []func(storage.Iterator) bool{
 				storage.Iterator.First, storage.Iterator.Last,
 				func(it storage.Iterator) bool { return it.SeekGE(at) }, func(it storage.Iterator) bool { return it.SeekLT(at) },
@@ -64,12 +66,6 @@ func TestLockIteratorEqualsPlain(t *testing.T) {
 		require.NoError(t, errors.Join(plain.Close(), it.Close(), s.Close()))
 	}
 	require.NoError(t, b.Close())
-}
-
-// internalSteps is the number of entries that Pebble has stepped over.
-func (i *iterator) internalSteps() int {
-	stats := i.it.Stats()
-	return stats.ForwardStepCount[pebble.InternalIterCall] + stats.ReverseStepCount[pebble.InternalIterCall]
 }
 
 // The tombstones between two locks are not read, also beside many locks in other ranges.
@@ -91,6 +87,21 @@ func TestLockIteratorSkipsTombstones(t *testing.T) {
 	require.Equal(t, []bool{true, true, false, true, true, false}, []bool{it.First(), it.Next(), it.Next(), it.Last(), it.Prev(), it.Prev()})
 	locks, ok := it.(*lockIterator)
 	require.True(t, ok)
-	require.Less(t, locks.internalSteps(), 10)
+	require.Less(t, internalSteps(locks.it), 10)
 	require.NoError(t, errors.Join(it.Close(), s.Close()))
+}
+
+// Locks that were deleted while a survey read them are forgotten by the next survey.
+func TestSurveyDropsStaleLocks(t *testing.T) {
+	e := openMem(t)
+	e.presence.begin()
+	b := e.NewBatch()
+	b.DeleteRange(storage.CFLock, nil, nil)
+	require.NoError(t, errors.Join(b.Commit(false), b.Close()))
+	for n := range staleLocksMax {
+		e.presence.found(numberedKey(n))
+	}
+	e.presence.end(true)
+	require.NoError(t, e.Survey())
+	require.True(t, e.presence.none.Load())
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"slices"
+	"sort"
 	"sync"
 	"sync/atomic"
 
@@ -29,6 +30,7 @@ type presence struct {
 	keys     *keySet // nil: nothing is known
 	complete bool    // it has all keys, not only those put since Survey began
 	unknown  int     // batches being committed whose changes were missed
+	stale    int     // at most so many of keys were deleted while Survey was reading them
 	// recent are the last keys that were deleted, oldest first. With them it has all keys of the views after forgotten.
 	recent    []deletedLock
 	forgotten uint64
@@ -52,6 +54,9 @@ type deletedLock struct {
 	key  []byte
 	view uint64
 }
+
+// staleLocksMax is the value of presence.stale from which the next Survey reads the keys again.
+const staleLocksMax = 256
 
 // recentLocksMax bounds presence.recent. It is a variable for tests.
 var recentLocksMax = 2048
@@ -188,9 +193,9 @@ func (p *presence) candidates(view uint64, s span, desc bool, n int) (keys [][]b
 	default:
 		p.keys.Descend(visit)
 	}
-	for i := len(p.recent) - 1; i >= 0 && p.recent[i].view >= view; i-- {
-		if within(p.recent[i].key) {
-			keys = append(keys, p.recent[i].key)
+	for _, l := range p.deletedSince(view) {
+		if within(l.key) {
+			keys = append(keys, l.key)
 		}
 	}
 	slices.SortFunc(keys, bytes.Compare)
@@ -205,8 +210,13 @@ func (p *presence) change(c *presenceChange) {
 	case storage.OpPut:
 		p.keys.ReplaceOrInsert(c.key)
 	case storage.OpDelete:
-		p.keys.Delete(c.key)
+		if p.keys.Delete(c.key); !p.complete {
+			p.stale++
+		}
 	case storage.OpDeleteRange:
+		if !p.complete {
+			p.stale += staleLocksMax
+		}
 		var gone [][]byte
 		p.keys.AscendGreaterOrEqual(c.key, func(key []byte) bool {
 			if len(c.end) > 0 && bytes.Compare(key, c.end) >= 0 {
@@ -259,7 +269,21 @@ func (p *presence) absent(key []byte) bool {
 
 // absentIn reports whether a view lacks a key. False says nothing.
 func (p *presence) absentIn(view uint64, key []byte) bool {
-	return p.absent(key) && view > p.deleted.Load() // in this order: see settle
+	if p.emptyIn(view) {
+		return true
+	}
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	if !p.complete || p.keys.Has(key) {
+		return false
+	}
+	return view > p.deleted.Load() ||
+		view > p.forgotten && !slices.ContainsFunc(p.deletedSince(view), func(l deletedLock) bool { return bytes.Equal(l.key, key) })
+}
+
+// deletedSince returns the recent keys that a view may still have. The caller holds mu.
+func (p *presence) deletedSince(view uint64) []deletedLock {
+	return p.recent[sort.Search(len(p.recent), func(i int) bool { return p.recent[i].view >= view }):]
 }
 
 // emptyIn reports whether a view has no keys at all. False says nothing.
@@ -269,7 +293,7 @@ func (p *presence) emptyIn(view uint64) bool { return p.none.Load() && view > p.
 // called from time to time, one call after the other.
 func (e *Engine) Survey() error {
 	p := &e.presence
-	if p.knows.Load() {
+	if p.forgetIfStale(); p.knows.Load() {
 		return nil
 	}
 	if many, err := e.hasManyLocks(); many || err != nil {
@@ -304,10 +328,19 @@ func (e *Engine) readLocks(p *presence) error {
 	return errors.Join(it.Error(), it.Close())
 }
 
+// forgetIfStale forgets a set that may have many keys that are gone, each of which costs scans a seek.
+func (p *presence) forgetIfStale() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.keys != nil && min(p.stale, p.keys.Len()) >= staleLocksMax {
+		p.forget()
+	}
+}
+
 func (p *presence) begin() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.keys = newKeySet()
+	p.keys, p.stale = newKeySet(), 0
 	p.knows.Store(true)
 }
 

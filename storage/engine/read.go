@@ -55,13 +55,17 @@ type iterator struct {
 	prefix bool
 	key    []byte // scratch of the seeks
 	bounds span
-	fenced bool // Pebble has narrower bounds; see EndAtTombstones
+	fence  span // Pebble's narrower bounds, if any; see EndAtTombstones
 	err    error
 
 	damaged error // see get
 
 	dead *deadSpans // nil unless the iterator has all versions of storage.CFWrite in a view
 	view uint64
+	// After EndAtTombstones the iterator is watched for gaps.
+	watched  bool
+	gapsLeft int // to report
+	steps    int // internalSteps after the last move
 
 	cache      *blockCache
 	untilCheck int  // steps to the next check; 0 or less: there is none
@@ -77,28 +81,28 @@ func (i *iterator) step() {
 	}
 }
 
-func (i *iterator) First() bool { return i.it.First() }
-func (i *iterator) Last() bool  { return i.it.Last() }
+func (i *iterator) First() bool { return i.moved(i.it.First(), false) }
+func (i *iterator) Last() bool  { return i.moved(i.it.Last(), true) }
 
 func (i *iterator) Next() bool {
 	i.step()
-	return i.it.Next()
+	return i.moved(i.it.Next(), false)
 }
 
 // NextUserKey implements storage.VersionSkipper.
 func (i *iterator) NextUserKey() bool {
 	i.step()
-	if !i.fenced && split(i.bounds.upper) == len(i.bounds.upper) { // Pebble refuses NextPrefix below a bound with a suffix
-		return i.it.NextPrefix()
+	if i.fence.upper == nil && split(i.bounds.upper) == len(i.bounds.upper) { // Pebble refuses NextPrefix below a bound with a suffix
+		return i.moved(i.it.NextPrefix(), false)
 	}
 	key := i.it.Key()
 	i.key = immediateSuccessor(i.key[:0], key[:split(key)])
-	return i.it.SeekGE(i.key)
+	return i.moved(i.it.SeekGE(i.key), false)
 }
 
 func (i *iterator) Prev() bool {
 	i.step()
-	return i.it.Prev()
+	return i.moved(i.it.Prev(), true)
 }
 
 func (i *iterator) Valid() bool { return i.err == nil && i.it.Valid() }
@@ -110,16 +114,16 @@ func (i *iterator) SeekGE(key []byte) bool {
 	if i.prefix {
 		return i.it.SeekPrefixGE(i.key)
 	}
-	return i.it.SeekGE(i.key)
+	return i.moved(i.it.SeekGE(i.key), false)
 }
 
 func (i *iterator) SeekLT(key []byte) bool {
 	i.key = familyKey(i.key[:0], i.cf, key)
-	return i.it.SeekLT(i.key)
+	return i.moved(i.it.SeekLT(i.key), true)
 }
 
 func (i *iterator) SetBounds(lower, upper []byte) {
-	i.bounds, i.fenced = span{familyKey(i.bounds.lower[:0], i.cf, lower), familyKey(i.bounds.upper[:0], i.cf, upper)}, false
+	i.bounds, i.fence = span{familyKey(i.bounds.lower[:0], i.cf, lower), familyKey(i.bounds.upper[:0], i.cf, upper)}, span{}
 	i.it.SetBounds(i.bounds.lower, i.bounds.upper) // copies them
 }
 
@@ -133,7 +137,7 @@ func (i *iterator) Value() []byte {
 
 func (i *iterator) NextEntry() (key, value []byte, ok bool) {
 	i.step()
-	if !i.it.Next() {
+	if !i.moved(i.it.Next(), false) {
 		return nil, nil, false
 	}
 	return i.it.Key()[1:], i.Value(), true

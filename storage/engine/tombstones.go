@@ -2,66 +2,122 @@ package engine
 
 import (
 	"bytes"
+	"errors"
+	"math"
 	"slices"
+	"sort"
+
+	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/scree-db/scree/storage"
 )
 
-// A scan looks for a dead span when it meets deleted keys. Once garbage collection has replaced them by tombstones, it would meet none
-// and yet step over all. A sample of the tombstones therefore marks the spans that scans look up in advance. Other spans are not: puts
-// may have cut them into parts that are not worth a seek. The sample is only a hint, and may outlast the tombstones.
+// A scan looks for a dead span when it meets deleted keys. Once garbage collection has replaced them by tombstones, it meets none,
+// and Pebble steps over all of them in one move. An iterator therefore reports the gap that such a move has crossed as a dead span,
+// and later scans look up the spans of gaps in advance. They do not so for other spans, which puts may have cut into parts that are not
+// worth a seek. The list of gaps is only a hint, and may outlast the tombstones.
+
+// gapStepsMin is the number of Pebble's steps in one move that makes a gap. It is a variable for tests.
+var gapStepsMin = 512
 
 const (
-	// tombstoneStride is the number of deletions of which one is sampled.
-	tombstoneStride = 128
-	// tombstonesMax is the size above which the sample is halved.
-	tombstonesMax = 4096
-	// tombstoneProbes is the number of samples at which a scan looks for a span.
-	tombstoneProbes = 8
+	// gapsPerIterator bounds the gaps that one iterator reports, each of which it has to cross a second time.
+	gapsPerIterator = 8
+	// gapsMax is the number of gaps at which all are forgotten.
+	gapsMax = 1024
+	// gapProbes is the number of gaps in which a scan looks for a span.
+	gapProbes = 8
 )
 
-func (c *writeChanges) noteDeletion(key []byte) {
-	if c.deletions++; c.deletions%tombstoneStride == 0 {
-		c.tombstones = append(c.tombstones, bytes.Clone(key))
-	}
+// internalSteps returns the number of entries that an iterator has stepped over.
+func internalSteps(it *pebble.Iterator) int {
+	stats := it.Stats()
+	return stats.ForwardStepCount[pebble.InternalIterCall] + stats.ReverseStepCount[pebble.InternalIterCall]
 }
 
-func (d *deadSpans) sample() [][]byte {
-	if keys := d.tombstones.Load(); keys != nil {
-		return *keys
+// moved follows each move of the iterator, and returns its result.
+func (i *iterator) moved(valid, desc bool) bool {
+	if i.gapsLeft == 0 {
+		return valid
+	}
+	before := i.steps
+	if i.steps = internalSteps(i.it); i.steps-before >= gapStepsMin && i.it.Error() == nil {
+		i.gapsLeft--
+		i.err = errors.Join(i.err, i.reportGap(valid, desc))
+	}
+	return valid
+}
+
+// reportGap reports the range between the current key, or the bound that the iterator has reached, and the key behind it.
+func (i *iterator) reportGap(valid, desc bool) error {
+	back, err := i.it.Clone(pebble.CloneOptions{})
+	if err != nil {
+		return err
+	}
+	bounds := i.bounds
+	if i.fence.upper != nil {
+		bounds = i.fence
+	}
+	gap := span{bytes.Clone(bounds.lower), bytes.Clone(storage.MinKey(bounds.upper, []byte{byte(i.cf), math.MaxUint8}))}
+	if desc {
+		if valid {
+			gap.lower = boundAfter(i.it.Key())
+		}
+		if back.SeekGE(gap.lower) {
+			gap.upper = boundBefore(back.Key())
+		}
+	} else {
+		if valid {
+			gap.upper = boundBefore(i.it.Key())
+		}
+		if back.SeekLT(gap.upper) {
+			gap.lower = boundAfter(back.Key())
+		}
+	}
+	steps := internalSteps(back)
+	if err := errors.Join(back.Error(), back.Close()); err != nil {
+		return err
+	}
+	if 2*steps >= gapStepsMin && bytes.Compare(gap.lower, gap.upper) < 0 { // or the tombstones were versions of one key
+		i.dead.report(gap, i.view, 0)
+		i.dead.addGap(gap)
 	}
 	return nil
 }
 
-// addTombstones adds keys to the sample, and drops those that no span covers.
-func (d *deadSpans) addTombstones(keys [][]byte) {
-	if len(keys) == 0 {
-		return
+// gapsIn returns all gaps, and the indexes [from, to) of those that overlap s.
+func (d *deadSpans) gapsIn(s span) (gaps []span, from, to int) {
+	if list := d.gaps.Load(); list != nil {
+		gaps = *list
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	keys = slices.DeleteFunc(slices.Concat(d.sample(), keys), func(key []byte) bool { return !d.covers(d.search(key), key) })
-	slices.SortFunc(keys, bytes.Compare)
-	if len(keys) > tombstonesMax {
-		for i := range len(keys) / 2 {
-			keys[i] = keys[2*i]
-		}
-		keys = keys[:len(keys)/2]
-	}
-	d.tombstones.Store(&keys)
+	from = sort.Search(len(gaps), func(i int) bool { return bytes.Compare(gaps[i].upper, s.lower) > 0 })
+	to = sort.Search(len(gaps), func(i int) bool { return bytes.Compare(gaps[i].lower, s.upper) >= 0 })
+	return gaps, from, to
 }
 
-// findTombstones returns the first span in scan order that has a sampled tombstone within s.
-func (d *deadSpans) findTombstones(s span, desc bool, view, ts uint64) (_ span, found bool) {
-	keys := d.sample()
-	from, _ := slices.BinarySearchFunc(keys, s.lower, bytes.Compare)
-	count, _ := slices.BinarySearchFunc(keys[from:], s.upper, bytes.Compare)
-	for n := range min(count, tombstoneProbes) {
+// addGap replaces the gaps that overlap a new one.
+func (d *deadSpans) addGap(gap span) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	gaps, from, to := d.gapsIn(gap)
+	if gaps = slices.Concat(gaps[:from], []span{gap}, gaps[to:]); len(gaps) > gapsMax {
+		gaps = []span{gap}
+	}
+	d.gaps.Store(&gaps)
+}
+
+// findGap returns the dead span of the first gap of s in scan order.
+func (d *deadSpans) findGap(s span, desc bool, view, ts uint64) (_ span, found bool) {
+	if bytes.Compare(s.lower, s.upper) >= 0 {
+		return span{}, false
+	}
+	gaps, from, to := d.gapsIn(s)
+	for n := range min(to-from, gapProbes) {
 		i := from + n
 		if desc {
-			i = from + count - 1 - n
+			i = to - 1 - n
 		}
-		if dead, found := d.find(keys[i], view, ts); found {
+		if dead, found := d.find(storage.MaxKey(gaps[i].lower, s.lower), view, ts); found {
 			return dead, true
 		}
 	}
@@ -73,6 +129,9 @@ func (i *iterator) EndAtTombstones(from []byte, desc bool, ts uint64) (lower, up
 	if i.dead == nil {
 		return nil, nil
 	}
+	if !i.watched {
+		i.watched, i.gapsLeft, i.steps = true, gapsPerIterator, internalSteps(i.it)
+	}
 	rest, bounds := i.bounds, i.bounds
 	i.key = familyKey(i.key[:0], i.cf, from)
 	switch {
@@ -81,18 +140,20 @@ func (i *iterator) EndAtTombstones(from []byte, desc bool, ts uint64) (lower, up
 	case from != nil:
 		rest.lower = storage.MaxKey(rest.lower, i.key)
 	}
-	dead, found := i.dead.findTombstones(rest, desc, i.view, ts)
+	dead, found := i.dead.findGap(rest, desc, i.view, ts)
 	switch {
 	case found && desc:
 		bounds.lower = storage.MinKey(dead.upper, bounds.upper)
 	case found:
 		bounds.upper = storage.MaxKey(dead.lower, bounds.lower)
 	}
-	if found || i.fenced {
+	if found || i.fence.upper != nil {
 		i.it.SetBounds(bounds.lower, bounds.upper)
 	}
-	if i.fenced = found; !found {
+	if !found {
+		i.fence = span{}
 		return nil, nil
 	}
+	i.fence = bounds
 	return dead.lower[1:], dead.upper[1:]
 }

@@ -3,6 +3,8 @@ package engine
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -40,7 +42,7 @@ func scanSteps(t *testing.T, e *Engine, desc bool) (keys []string, steps int) {
 		}
 		keys = append(keys, string(key))
 	}
-	steps = snap.writes.internalSteps()
+	steps = internalSteps(snap.writes.it)
 	require.NoError(t, errors.Join(s.Close(), snap.of.Close()))
 	return keys, steps
 }
@@ -49,8 +51,14 @@ func jobVersion(n int, ts uint64) []byte {
 	return mvcc.VersionKey(mvcc.EncodeKey(fmt.Appendf(nil, "job%05d", n)), ts)
 }
 
-// A scan does not step over the tombstones that garbage collection leaves in a dead span, at the start of its range or after a row.
+// Only the first scan steps over the tombstones that garbage collection leaves, at the start of its range or after a row.
 func TestTombstonesAreSkipped(t *testing.T) {
+	for _, firstDesc := range []bool{false, true} {
+		checkTombstonesAreSkipped(t, firstDesc)
+	}
+}
+
+func checkTombstonesAreSkipped(t *testing.T, firstDesc bool) {
 	const jobs, stuck = 6000, 3000
 	e := openMem(t)
 	b := e.NewBatch()
@@ -62,8 +70,6 @@ func TestTombstonesAreSkipped(t *testing.T) {
 		b.Put(storage.CFWrite, jobVersion(n, 2), w.Append(nil))
 	}
 	require.NoError(t, b.Commit(false))
-	scanSteps(t, e, false)
-	scanSteps(t, e, false)
 	b.Reset()
 	for n := range jobs {
 		if n != stuck {
@@ -71,6 +77,7 @@ func TestTombstonesAreSkipped(t *testing.T) {
 		}
 	}
 	require.NoError(t, errors.Join(b.Commit(false), b.Close()))
+	scanSteps(t, e, firstDesc)
 	for _, desc := range []bool{false, true} {
 		keys, steps := scanSteps(t, e, desc)
 		require.Equal(t, []string{"job03000"}, keys)
@@ -91,4 +98,43 @@ func TestOldVersionsAreJumpedOver(t *testing.T) {
 	keys, steps := scanSteps(t, e, false)
 	require.Len(t, keys, rows)
 	require.Less(t, steps, 3*rows)
+}
+
+// Scans return the keys of a model while runs of keys are put, deleted and collected.
+func TestGapsChangeNoResult(t *testing.T) {
+	defer func(was int) { gapStepsMin = was }(gapStepsMin)
+	gapStepsMin = 4
+	const keys = 120
+	e, rng := openMem(t), rand.New(rand.NewPCG(1, 0))
+	var versions [keys][]uint64
+	var live [keys]bool
+	for ts := uint64(2); ts < 600; ts++ {
+		b, op, from := e.NewBatch(), rng.IntN(3), rng.IntN(keys)
+		for n := from; n < min(from+1+rng.IntN(1+op*keys), keys); n++ {
+			if op < 2 {
+				w := mvcc.Write{Type: []mvcc.WriteType{mvcc.WritePut, mvcc.WriteDelete}[op], StartTS: 1, ShortValue: []byte("v")}
+				b.Put(storage.CFWrite, jobVersion(n, ts), w.Append(nil))
+				versions[n], live[n] = append(versions[n], ts), op == 0
+			} else if !live[n] {
+				for _, ts := range versions[n] {
+					b.Delete(storage.CFWrite, jobVersion(n, ts))
+				}
+				versions[n] = nil
+			}
+		}
+		require.NoError(t, errors.Join(b.Commit(false), b.Close()))
+		var want []string
+		for n := range keys {
+			if live[n] {
+				want = append(want, fmt.Sprintf("job%05d", n))
+			}
+		}
+		desc := rng.IntN(2) == 0
+		if desc {
+			slices.Reverse(want)
+		}
+		got, _ := scanSteps(t, e, desc)
+		require.Equal(t, want, got)
+	}
+	require.NotNil(t, e.dead.gaps.Load())
 }
