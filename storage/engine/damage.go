@@ -7,8 +7,11 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/scree-db/scree/storage"
 )
 
 // damage keeps the tables whose contents could not be read. What is in them is lost here: whoever has other replicas of it clears
@@ -16,6 +19,32 @@ import (
 type damage struct {
 	mu     sync.Mutex
 	tables []DamagedTable
+	// dropped are the tables that were excised, which also removes their ranges from the open views: those up to droppedView.
+	dropped     []droppedTable
+	droppedView atomic.Uint64
+}
+
+type droppedTable struct {
+	DamagedTable
+	view uint64
+}
+
+var errDropped = errors.New("the range was dropped with a damaged table after the snapshot was taken")
+
+// checkDropped follows a read of a range, or the opening of an iterator. It fails if the snapshot may have lost a part of the range.
+func (s *Snapshot) checkDropped(cf storage.CF, start, end []byte) error {
+	d := &s.e.damage
+	if s.view.number > d.droppedView.Load() {
+		return nil
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, t := range d.dropped {
+		if s.view.number <= t.view && t.Overlaps([]Range{{CF: cf, Start: start, End: end}}) {
+			return errors.Join(s.Damaged, errDropped)
+		}
+	}
+	return nil
 }
 
 // DamagedTable is a table that cannot be read, in whole or in part.
@@ -58,6 +87,11 @@ func (e *Engine) DamagedTables() []DamagedTable {
 
 // DropDamaged removes a damaged table without reading it, and with it whatever else lies between its first key and its last.
 func (e *Engine) DropDamaged(t DamagedTable) error {
+	view := e.views.made.Load()
+	e.damage.mu.Lock()
+	e.damage.dropped = append(e.damage.dropped, droppedTable{t, view})
+	e.damage.droppedView.Store(view)
+	e.damage.mu.Unlock()
 	err := e.withInvalidation([]span{allKeys}, func() error {
 		return e.db.Excise(context.Background(), pebble.KeyRange{Start: t.lower, End: t.upper})
 	})

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"errors"
 	"sync"
 	"sync/atomic"
 
@@ -22,6 +23,14 @@ func (e *Engine) NewSnapshot() *Snapshot { return &Snapshot{e: e, view: e.views.
 
 // Get is Engine.Get on the snapshot.
 func (s *Snapshot) Get(cf storage.CF, key []byte) ([]byte, error) {
+	value, err := s.get(cf, key)
+	if value == nil && err == nil && s.view.number <= s.e.damage.droppedView.Load() {
+		err = s.checkDropped(cf, key, successor(key))
+	}
+	return value, err
+}
+
+func (s *Snapshot) get(cf storage.CF, key []byte) ([]byte, error) {
 	switch {
 	case cf == storage.CFLock && s.e.presence.absentIn(s.view.number, key):
 		return nil, nil
@@ -33,6 +42,17 @@ func (s *Snapshot) Get(cf storage.CF, key []byte) ([]byte, error) {
 
 // NewIterator iterates the snapshot. Bounds that are nil are the family's ends.
 func (s *Snapshot) NewIterator(o storage.IterOptions) (storage.Iterator, error) {
+	it, err := s.newIterator(o)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.checkDropped(o.CF, o.Lower, o.Upper); err != nil {
+		return nil, errors.Join(err, it.Close())
+	}
+	return it, nil
+}
+
+func (s *Snapshot) newIterator(o storage.IterOptions) (storage.Iterator, error) {
 	switch {
 	case o.CF == storage.CFLock && s.e.presence.emptyIn(s.view.number):
 		return emptyIterator{}, nil
