@@ -150,6 +150,8 @@ func anyVersion(naiveVersion) bool { return true }
 
 func (p *naivePrewrite) checkVersions(k *naiveKey, mu *kvrpcpb.Mutation, i int) *kvrpcpb.KeyError {
 	if p.req.SkipConstraintCheck && !p.pessimistic {
+		newest, _, _ := k.newest(mvcc.TSMax, anyVersion)
+		p.floor = max(p.floor, newest)
 		return nil
 	}
 	if e := p.conflicts(k, mu, i); e != nil || p.committed > 0 {

@@ -57,10 +57,10 @@ type prewriteKey struct {
 	action        kvrpcpb.PrewriteRequest_PessimisticAction
 	wantForUpdate uint64 // constraint on the pessimistic lock's for_update_ts; 0: none
 
-	held       bool       // prewritten by an earlier request
-	own        *mvcc.Lock // the transaction's lock that is to be replaced: a pessimistic one, or one of an earlier flush
-	flushed    bool       // own is the latter
-	rolledBack uint64     // start_ts of the newest rollback above this transaction; a commit must not take its place
+	held        bool       // prewritten by an earlier request
+	own         *mvcc.Lock // the transaction's lock that is to be replaced: a pessimistic one, or one of an earlier flush
+	flushed     bool       // own is the latter
+	commitFloor uint64     // a commit must lie above it: the newest record above the transaction's start that is no conflict
 
 	lastChangeTS, lastChangeVersions uint64 // for the lock record of a one-phase commit; see mvcc.Write
 }
@@ -335,7 +335,7 @@ func (p *prewrite) publish(c *command, onePC bool) bool {
 		if k.own != nil {
 			floor = max(floor, k.own.ForUpdateTS, max(k.own.MinCommitTS, 1)-1)
 		}
-		floor = max(floor, k.rolledBack)
+		floor = max(floor, k.commitFloor)
 	}
 	g := c.m.conc.publish(p.changedKeys(), lock, floor)
 	if p.req.MaxCommitTs != 0 && g.lock.MinCommitTS > p.req.MaxCommitTs {

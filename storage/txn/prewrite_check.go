@@ -107,7 +107,7 @@ func (p *prewrite) amend(c *command, k *prewriteKey) error {
 // existence.
 func (p *prewrite) checkVersions(c *command, k *prewriteKey) error {
 	if p.req.SkipConstraintCheck && !p.pessimistic() {
-		return nil
+		return p.raiseCommitFloor(c, k)
 	}
 	none, err := p.conflicts(c, k)
 	switch {
@@ -118,6 +118,17 @@ func (p *prewrite) checkVersions(c *command, k *prewriteKey) error {
 	default:
 		return p.checkExistence(c, k)
 	}
+}
+
+// raiseCommitFloor keeps a commit that does not look for conflicts above the key's records. A lock record would hide a change below it;
+// see mvcc.Write.LastChangeTS.
+func (p *prewrite) raiseCommitFloor(c *command, k *prewriteKey) error {
+	if !p.choosesTS() || c.unwritten(k.encoded, p.req.StartVersion) {
+		return nil
+	}
+	v, _, err := c.reader.Newest(k.encoded, mvcc.TSMax)
+	k.commitFloor = v.CommitTS
+	return err
 }
 
 // conflicts looks at the versions from the transaction's start on: others', and its own if the request is a repetition.
@@ -137,7 +148,7 @@ func (p *prewrite) conflicts(c *command, k *prewriteKey) (none bool, err error) 
 			return false, p.unlessCommitted(c, k, conflict)
 		}
 		if v.Type == mvcc.WriteRollback && v.CommitTS > p.req.StartVersion {
-			k.rolledBack = max(k.rolledBack, v.CommitTS)
+			k.commitFloor = max(k.commitFloor, v.CommitTS)
 		}
 	}
 	return none, err
