@@ -91,17 +91,31 @@ func TestLockIteratorSkipsTombstones(t *testing.T) {
 	require.NoError(t, errors.Join(it.Close(), s.Close()))
 }
 
-// Locks that were deleted while a survey read them are forgotten by the next survey.
-func TestSurveyDropsStaleLocks(t *testing.T) {
+// A survey does not keep locks that are deleted while it reads them.
+func TestSurveyDropsDeletedLocks(t *testing.T) {
 	e := openMem(t)
 	e.presence.begin()
 	b := e.NewBatch()
-	b.DeleteRange(storage.CFLock, nil, nil)
+	b.Delete(storage.CFLock, []byte("a"))
+	b.DeleteRange(storage.CFLock, []byte("b"), nil)
 	require.NoError(t, errors.Join(b.Commit(false), b.Close()))
-	for n := range staleLocksMax {
-		e.presence.found(numberedKey(n))
-	}
+	e.presence.found([]byte("a"))
+	e.presence.found([]byte("c"))
 	e.presence.end(true)
-	require.NoError(t, e.Survey())
 	require.True(t, e.presence.none.Load())
+}
+
+// A survey proves nothing while a batch from before it is being committed: older views may have a lock that it has deleted.
+func TestSurveyWaitsForEarlierBatches(t *testing.T) {
+	e := openMem(t)
+	require.NoError(t, e.Survey())
+	var c presenceChanges
+	e.presence.collect(&c, storage.OpDelete, []byte("a"), nil)
+	e.presence.enter(&c)
+	e.presence.settle(&presenceChanges{missed: true})
+	require.NoError(t, e.Survey())
+	require.False(t, e.Absent(storage.CFLock, []byte("a")))
+	e.presence.settle(&c)
+	require.NoError(t, e.Survey())
+	require.True(t, e.Absent(storage.CFLock, []byte("a")))
 }

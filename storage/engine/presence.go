@@ -17,8 +17,7 @@ import (
 // are about to commit, but to find that out from tables costs a search in each memtable, which every small transaction would
 // pay for.
 //
-// What it knows is complete: keys enter before the batch that puts them is committed, and leave when the batch that deletes them is. It may
-// have keys that are gone: those deleted while Survey was reading them, or of a commit that failed.
+// What it knows is complete: keys enter before the batch that puts them is committed, and leave when the batch that deletes them is.
 //
 // With more than presenceMax keys it forgets all of them until the next Survey, and so it does after an ingestion.
 type presence struct {
@@ -29,8 +28,12 @@ type presence struct {
 	mu       sync.RWMutex
 	keys     *keySet // nil: nothing is known
 	complete bool    // it has all keys, not only those put since Survey began
-	unknown  int     // batches being committed whose changes were missed
-	stale    int     // at most so many of keys were deleted while Survey was reading them
+	// committing counts the batches between enter and settle, and straddling those of them that entered before the last Survey began.
+	committing, straddling int
+	surveys                int
+	// gone are the deletions that were settled during the current Survey, which may still read their keys.
+	gone       *keySet
+	goneRanges []span
 	// recent are the last keys that were deleted, oldest first. With them it has all keys of the views after forgotten.
 	recent    []deletedLock
 	forgotten uint64
@@ -55,9 +58,6 @@ type deletedLock struct {
 	view uint64
 }
 
-// staleLocksMax is the value of presence.stale from which the next Survey reads the keys again.
-const staleLocksMax = 256
-
 // recentLocksMax bounds presence.recent. It is a variable for tests.
 var recentLocksMax = 2048
 
@@ -72,7 +72,8 @@ type presenceChange struct {
 type presenceChanges struct {
 	list    []presenceChange
 	missed  bool // there were others
-	entered bool // enter counted them in unknown
+	entered bool // enter has counted them
+	survey  int  // presence.surveys at that time
 	deletes bool // list has more than puts
 	// putInto is the set into which enter has put the keys.
 	putInto *keySet
@@ -100,10 +101,10 @@ func (p *presence) enter(c *presenceChanges) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	c.entered, c.survey = true, p.surveys
+	p.committing++
 	if c.missed {
 		p.forget()
-		c.entered = true
-		p.unknown++
 	}
 	if p.keys == nil {
 		return
@@ -134,7 +135,9 @@ func (p *presence) settle(c *presenceChanges) {
 	}
 	if c.entered {
 		c.entered = false
-		p.unknown--
+		if p.committing--; c.survey != p.surveys {
+			p.straddling--
+		}
 	}
 	if p.keys == nil {
 		return
@@ -167,6 +170,11 @@ func (p *presence) remember(c *presenceChanges) {
 	}
 }
 
+// contains reports whether key is in a span whose upper bound is exclusive, and open if it is empty.
+func (s span) contains(key []byte) bool {
+	return bytes.Compare(s.lower, key) <= 0 && (len(s.upper) == 0 || bytes.Compare(key, s.upper) < 0)
+}
+
 // candidates returns, in scan order, the first keys of s that a view may have: n of them, or all. An empty upper bound is open. The
 // keys are read-only.
 func (p *presence) candidates(view uint64, s span, desc bool, n int) (keys [][]byte, known bool) {
@@ -175,11 +183,8 @@ func (p *presence) candidates(view uint64, s span, desc bool, n int) (keys [][]b
 	if !p.complete || view <= p.forgotten {
 		return nil, false
 	}
-	within := func(key []byte) bool {
-		return bytes.Compare(s.lower, key) <= 0 && (len(s.upper) == 0 || bytes.Compare(key, s.upper) < 0)
-	}
 	visit := func(key []byte) bool {
-		if !within(key) {
+		if !s.contains(key) {
 			return desc && bytes.Equal(key, s.upper)
 		}
 		keys = append(keys, key)
@@ -194,7 +199,7 @@ func (p *presence) candidates(view uint64, s span, desc bool, n int) (keys [][]b
 		p.keys.Descend(visit)
 	}
 	for _, l := range p.deletedSince(view) {
-		if within(l.key) {
+		if s.contains(l.key) {
 			keys = append(keys, l.key)
 		}
 	}
@@ -211,15 +216,15 @@ func (p *presence) change(c *presenceChange) {
 		p.keys.ReplaceOrInsert(c.key)
 	case storage.OpDelete:
 		if p.keys.Delete(c.key); !p.complete {
-			p.stale++
+			p.gone.ReplaceOrInsert(c.key)
 		}
 	case storage.OpDeleteRange:
 		if !p.complete {
-			p.stale += staleLocksMax
+			p.goneRanges = append(p.goneRanges, span{c.key, c.end})
 		}
 		var gone [][]byte
 		p.keys.AscendGreaterOrEqual(c.key, func(key []byte) bool {
-			if len(c.end) > 0 && bytes.Compare(key, c.end) >= 0 {
+			if !(span{c.key, c.end}).contains(key) {
 				return false
 			}
 			gone = append(gone, key)
@@ -293,7 +298,7 @@ func (p *presence) emptyIn(view uint64) bool { return p.none.Load() && view > p.
 // called from time to time, one call after the other.
 func (e *Engine) Survey() error {
 	p := &e.presence
-	if p.forgetIfStale(); p.knows.Load() {
+	if p.knows.Load() {
 		return nil
 	}
 	if many, err := e.hasManyLocks(); many || err != nil {
@@ -328,30 +333,18 @@ func (e *Engine) readLocks(p *presence) error {
 	return errors.Join(it.Error(), it.Close())
 }
 
-// forgetIfStale forgets a set that may have many keys that are gone, each of which costs scans a seek.
-func (p *presence) forgetIfStale() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.keys != nil && min(p.stale, p.keys.Len()) >= staleLocksMax {
-		p.forget()
-	}
-}
-
 func (p *presence) begin() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.keys, p.stale = newKeySet(), 0
+	p.keys, p.gone, p.straddling = newKeySet(), newKeySet(), p.committing
+	p.surveys++
 	p.knows.Store(true)
 }
 
 func (p *presence) end(ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !ok {
-		p.forget()
-		return
-	}
-	if p.unknown > 0 {
+	if p.gone, p.goneRanges = nil, nil; !ok || p.straddling > 0 {
 		p.forget()
 	}
 	p.complete = p.keys != nil // or there were too many
@@ -364,6 +357,9 @@ func (p *presence) found(key []byte) bool {
 	defer p.mu.Unlock()
 	if p.keys == nil {
 		return false
+	}
+	if p.gone.Has(key) || slices.ContainsFunc(p.goneRanges, func(s span) bool { return s.contains(key) }) {
+		return true
 	}
 	p.keys.ReplaceOrInsert(bytes.Clone(key))
 	p.judge()
