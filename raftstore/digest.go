@@ -47,6 +47,9 @@ func (c *checker) Digest(
 	sum.Write(appendBytes(appendBytes(nil, descriptor.StartKey), descriptor.EndKey))
 	for {
 		chunk, err := source.Next()
+		if c.router.regions.get(region) != p { // dropping the damaged files of a removed replica affects open views
+			return Digest{}, ErrIndexPassed
+		}
 		if errors.Is(err, io.EOF) {
 			break
 		}
@@ -58,9 +61,6 @@ func (c *checker) Digest(
 		if err != nil {
 			return Digest{}, err
 		}
-	}
-	if c.router.regions.get(region) != p { // dropping the damaged files of a removed replica affects open views
-		return Digest{}, ErrIndexPassed
 	}
 	d.Sum = hex.EncodeToString(sum.Sum(nil))
 	return d, nil

@@ -10,8 +10,6 @@ import (
 	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
-
-	"github.com/scree-db/scree/storage"
 )
 
 // damage keeps the tables whose contents could not be read. What is in them is lost here: whoever has other replicas of it clears
@@ -31,8 +29,8 @@ type droppedTable struct {
 
 var errDropped = errors.New("the range was dropped with a damaged table after the snapshot was taken")
 
-// checkDropped follows a read of a range, or the opening of an iterator. It fails if the snapshot may have lost a part of the range.
-func (s *Snapshot) checkDropped(cf storage.CF, start, end []byte) error {
+// dropped returns the tables whose ranges the snapshot may have lost. An iterator that was opened before the call has lost no others.
+func (s *Snapshot) dropped() (tables []DamagedTable) {
 	d := &s.e.damage
 	if s.view.number > d.droppedView.Load() {
 		return nil
@@ -40,9 +38,17 @@ func (s *Snapshot) checkDropped(cf storage.CF, start, end []byte) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, t := range d.dropped {
-		if s.view.number <= t.view && t.Overlaps([]Range{{CF: cf, Start: start, End: end}}) {
-			return errors.Join(s.Damaged, errDropped)
+		if s.view.number <= t.view {
+			tables = append(tables, t.DamagedTable)
 		}
+	}
+	return tables
+}
+
+// checkDropped fails if a range overlaps one of the dropped tables. For damaged see get.
+func checkDropped(dropped []DamagedTable, r Range, damaged error) error {
+	if slices.ContainsFunc(dropped, func(t DamagedTable) bool { return t.Overlaps([]Range{r}) }) {
+		return errors.Join(damaged, errDropped)
 	}
 	return nil
 }

@@ -29,11 +29,10 @@ func (s *Snapshot) newLockIterator(o storage.IterOptions) (storage.Iterator, err
 	if keys, known := s.e.presence.candidates(s.view.number, span{o.Lower, o.Upper}, false, 1); known && len(keys) == 0 {
 		return emptyIterator{}, nil
 	}
-	it, err := newIterator(s.view.snap, s.e.cache, o, s.Damaged)
+	it, err := s.newIterator(o)
 	if err != nil {
 		return nil, err
 	}
-	it.view = s.view.number
 	return &lockIterator{iterator: it, presence: &s.e.presence, bounds: span{bytes.Clone(o.Lower), bytes.Clone(o.Upper)}}, nil
 }
 

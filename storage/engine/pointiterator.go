@@ -34,10 +34,7 @@ func (i *pointIterator) open() bool {
 	at := i.cached
 	i.cached = nil
 	if i.it == nil && i.err == nil {
-		i.it, i.err = newIterator(i.s.view.snap, i.s.e.cache, i.opts, i.s.Damaged)
-		if i.err == nil {
-			i.err = i.s.checkDropped(i.opts.CF, i.opts.Lower, i.opts.Upper)
-		}
+		i.it, i.err = i.s.newIterator(i.opts)
 	}
 	if i.err == nil && at != nil {
 		i.it.SeekGE(at.key[1:])
@@ -113,7 +110,7 @@ func (i *pointIterator) SetBounds(lower, upper []byte) {
 }
 
 func (i *pointIterator) Error() error {
-	if i.it == nil || i.err != nil {
+	if i.it == nil {
 		return i.err
 	}
 	return i.it.Error()

@@ -58,14 +58,17 @@ type iterator struct {
 	fence  span // Pebble's narrower bounds, if any; see EndAtTombstones
 	err    error
 
-	damaged error // see get
+	damaged error          // see get
+	dropped []DamagedTable // see Snapshot.dropped
 
 	dead *deadSpans // nil unless the iterator has all versions of storage.CFWrite in a view
 	view uint64
 	// After EndAtTombstones the iterator is watched for gaps.
 	watched  bool
-	gapsLeft int // to report
-	steps    int // internalSteps after the last move
+	from     []byte // of the last call
+	rest     span   // of Pebble's bounds, from there on
+	gapsLeft int    // to report
+	steps    int    // internalSteps after the last move
 
 	cache      *blockCache
 	untilCheck int  // steps to the next check; 0 or less: there is none
@@ -125,6 +128,9 @@ func (i *iterator) SeekLT(key []byte) bool {
 func (i *iterator) SetBounds(lower, upper []byte) {
 	i.bounds, i.fence = span{familyKey(i.bounds.lower[:0], i.cf, lower), familyKey(i.bounds.upper[:0], i.cf, upper)}, span{}
 	i.it.SetBounds(i.bounds.lower, i.bounds.upper) // copies them
+	if i.dropped != nil && i.err == nil {
+		i.err = checkDropped(i.dropped, Range{CF: i.cf, Start: lower, End: upper}, i.damaged)
+	}
 }
 
 func (i *iterator) Value() []byte {

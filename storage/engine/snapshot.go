@@ -24,8 +24,8 @@ func (e *Engine) NewSnapshot() *Snapshot { return &Snapshot{e: e, view: e.views.
 // Get is Engine.Get on the snapshot.
 func (s *Snapshot) Get(cf storage.CF, key []byte) ([]byte, error) {
 	value, err := s.get(cf, key)
-	if value == nil && err == nil && s.view.number <= s.e.damage.droppedView.Load() {
-		err = s.checkDropped(cf, key, successor(key))
+	if dropped := s.dropped(); dropped != nil && err == nil {
+		err = checkDropped(dropped, Range{CF: cf, Start: key, End: successor(key)}, s.Damaged)
 	}
 	return value, err
 }
@@ -42,17 +42,6 @@ func (s *Snapshot) get(cf storage.CF, key []byte) ([]byte, error) {
 
 // NewIterator iterates the snapshot. Bounds that are nil are the family's ends.
 func (s *Snapshot) NewIterator(o storage.IterOptions) (storage.Iterator, error) {
-	it, err := s.newIterator(o)
-	if err != nil {
-		return nil, err
-	}
-	if err := s.checkDropped(o.CF, o.Lower, o.Upper); err != nil {
-		return nil, errors.Join(err, it.Close())
-	}
-	return it, nil
-}
-
-func (s *Snapshot) newIterator(o storage.IterOptions) (storage.Iterator, error) {
 	switch {
 	case o.CF == storage.CFLock && s.e.presence.emptyIn(s.view.number):
 		return emptyIterator{}, nil
@@ -60,15 +49,28 @@ func (s *Snapshot) newIterator(o storage.IterOptions) (storage.Iterator, error) 
 		return s.newLockIterator(o)
 	case o.CF == storage.CFWrite && o.Prefix && o.MinTS == 0:
 		return s.newPointIterator(o), nil
-	case o.CF == storage.CFWrite && o.MinTS == 0:
-		it, err := newIterator(s.view.snap, s.e.cache, o, s.Damaged)
-		if err != nil {
-			return nil, err
-		}
-		it.dead, it.view = &s.e.dead, s.view.number
-		return it, nil
 	}
-	return s.e.cache.iterator(s.view.snap, o, s.Damaged)
+	it, err := s.newIterator(o)
+	if err != nil {
+		return nil, err
+	}
+	if o.CF == storage.CFWrite && o.MinTS == 0 {
+		it.dead = &s.e.dead
+	}
+	return it, nil
+}
+
+// newIterator opens an iterator of Pebble's on the view.
+func (s *Snapshot) newIterator(o storage.IterOptions) (*iterator, error) {
+	it, err := newIterator(s.view.snap, s.e.cache, o, s.Damaged)
+	if err != nil {
+		return nil, err
+	}
+	it.view, it.dropped = s.view.number, s.dropped()
+	if err := checkDropped(it.dropped, Range{CF: o.CF, Start: o.Lower, End: o.Upper}, s.Damaged); err != nil {
+		return nil, errors.Join(err, it.Close())
+	}
+	return it, nil
 }
 
 // Absent implements storage.Snapshot, for storage.CFLock.

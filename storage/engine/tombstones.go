@@ -50,29 +50,25 @@ func (i *iterator) moved(valid, desc bool) bool {
 
 // reportGap reports the range between the current key, or the bound that the iterator has reached, and the key behind it.
 func (i *iterator) reportGap(valid, desc bool) error {
-	back, err := i.it.Clone(pebble.CloneOptions{})
+	gap := span{bytes.Clone(i.rest.lower), bytes.Clone(storage.MinKey(i.rest.upper, []byte{byte(i.cf), math.MaxUint8}))}
+	switch {
+	case valid && desc:
+		gap.lower = boundAfter(i.it.Key())
+	case valid:
+		gap.upper = boundBefore(i.it.Key())
+	}
+	if bytes.Compare(gap.lower, gap.upper) >= 0 {
+		return nil
+	}
+	back, err := i.it.Clone(pebble.CloneOptions{IterOptions: &pebble.IterOptions{LowerBound: gap.lower, UpperBound: gap.upper}})
 	if err != nil {
 		return err
 	}
-	bounds := i.bounds
-	if i.fence.upper != nil {
-		bounds = i.fence
-	}
-	gap := span{bytes.Clone(bounds.lower), bytes.Clone(storage.MinKey(bounds.upper, []byte{byte(i.cf), math.MaxUint8}))}
-	if desc {
-		if valid {
-			gap.lower = boundAfter(i.it.Key())
-		}
-		if back.SeekGE(gap.lower) {
-			gap.upper = boundBefore(back.Key())
-		}
-	} else {
-		if valid {
-			gap.upper = boundBefore(i.it.Key())
-		}
-		if back.SeekLT(gap.upper) {
-			gap.lower = boundAfter(back.Key())
-		}
+	switch {
+	case desc && back.First():
+		gap.upper = boundBefore(back.Key())
+	case !desc && back.Last():
+		gap.lower = boundAfter(back.Key())
 	}
 	steps := internalSteps(back)
 	if err := errors.Join(back.Error(), back.Close()); err != nil {
@@ -132,20 +128,22 @@ func (i *iterator) EndAtTombstones(from []byte, desc bool, ts uint64) (lower, up
 	if !i.watched {
 		i.watched, i.gapsLeft, i.steps = true, gapsPerIterator, internalSteps(i.it)
 	}
-	rest, bounds := i.bounds, i.bounds
-	i.key = familyKey(i.key[:0], i.cf, from)
+	i.rest, i.from = i.bounds, familyKey(i.from[:0], i.cf, from)
 	switch {
 	case from != nil && desc:
-		rest.upper = storage.MinKey(rest.upper, i.key)
+		i.rest.upper = storage.MinKey(i.rest.upper, i.from)
 	case from != nil:
-		rest.lower = storage.MaxKey(rest.lower, i.key)
+		i.rest.lower = storage.MaxKey(i.rest.lower, i.from)
 	}
-	dead, found := i.dead.findGap(rest, desc, i.view, ts)
+	bounds := i.bounds
+	dead, found := i.dead.findGap(i.rest, desc, i.view, ts)
 	switch {
 	case found && desc:
 		bounds.lower = storage.MinKey(dead.upper, bounds.upper)
+		i.rest.lower = bounds.lower
 	case found:
 		bounds.upper = storage.MaxKey(dead.lower, bounds.lower)
+		i.rest.upper = bounds.upper
 	}
 	if found || i.fence.upper != nil {
 		i.it.SetBounds(bounds.lower, bounds.upper)
