@@ -23,10 +23,12 @@ type looseReader struct {
 	r       *rangeReader
 	start   int  // the length of the keys' table or index prefix
 	columns int  // the number of key columns that a group shares
-	last    bool // the last key of each group is needed
+	min     bool // the least value of the next column is needed
+	max     bool // the greatest one is needed
 	steps   int  // the number of keys of a group that are read before a seek
 
 	group    []byte // the prefix of the current group
+	desc     bool   // the next column is in descending form, so the current group ends before the NULLs with its prefix
 	returned int    // the keys of the current group so far
 	key, val []byte // a copy of the last key returned, and the value of a group's last key
 }
@@ -71,7 +73,7 @@ func (r *dagRun) newLooseReader(scan *tipb.Executor, reader *rangeReader) *loose
 		if !extreme && f.GetTp() != tipb.ExprType_First || len(f.Children) != 1 || !use(f.Children[0], extreme) {
 			return nil
 		}
-		l.last = l.last || f.Tp == tipb.ExprType_Max
+		l.min, l.max = l.min || f.Tp == tipb.ExprType_Min, l.max || f.Tp == tipb.ExprType_Max
 	}
 	return l
 }
@@ -119,8 +121,9 @@ func (l *looseReader) Next() (key, val []byte, ok bool, err error) {
 	if key, val, ok, err = l.r.Next(); !ok || err != nil {
 		return nil, nil, false, err
 	}
-	if l.returned == 0 || !bytes.HasPrefix(key, l.group) {
+	if l.returned == 0 || !bytes.HasPrefix(key, l.group) || l.desc && beginsWithNull(key[len(l.group):]) {
 		l.group, l.returned = append(l.group[:0], l.groupOf(key)...), 0
+		l.desc = datum.IsDescending(key[len(l.group):]) && !beginsWithNull(key[len(l.group):])
 	}
 	if len(l.group) > 0 {
 		l.key = append(l.key[:0], key...)
@@ -141,10 +144,15 @@ func (l *looseReader) groupOf(key []byte) []byte {
 			return nil // the scan reports the error
 		}
 	}
-	if len(rest) > 0 && rest[0] == 0 { // NULL
+	if beginsWithNull(rest) {
 		rest = rest[1:]
 	}
 	return key[:len(key)-len(rest)]
+}
+
+// beginsWithNull reports whether datums begins with NULL.
+func beginsWithNull(datums []byte) bool {
+	return len(datums) > 0 && (datums[0] == datum.FlagNull || datums[0] == datum.FlagNullDesc)
 }
 
 // skipGroup moves past the rest of the current group within the open range. found reports that l.key and l.val are its last pair.
@@ -154,6 +162,10 @@ func (l *looseReader) skipGroup() (found bool, err error) {
 		return false, nil
 	}
 	rest := &coprocessor.KeyRange{Start: tablekey.PrefixNext(l.group), End: r.ranges[r.next-1].End}
+	needsLast := l.max
+	if l.desc {
+		rest.Start, needsLast = append(slices.Clone(l.group), datum.FlagNullDesc), l.min
+	}
 	if len(rest.Start) == 0 {
 		return false, nil
 	}
@@ -161,7 +173,7 @@ func (l *looseReader) skipGroup() (found bool, err error) {
 	if atEnd {
 		rest.Start = rest.End
 	}
-	if l.last {
+	if needsLast {
 		if found, err = l.readLast(&coprocessor.KeyRange{Start: append(slices.Clone(l.key), 0), End: rest.Start}); err != nil {
 			return false, err
 		}

@@ -9,6 +9,8 @@
 //	1 bytes, mce     4 uint, u64be        7 duration, i64cmp              10 JSON
 //	2 bytes, length  5 float, f64cmp      8 int, varint                  250 greater than everything
 //
+// In an index key, a datum may have a descending form instead, with a flag from 232 to 239; see Invert.
+//
 // The encodings carry no MySQL type: a Time is written as a uint, an ENUM by its number. Of gives a decoded datum the
 // kind that its column's type asks for.
 package datum

@@ -129,6 +129,51 @@ func TestKeyOrder(t *testing.T) {
 	})
 }
 
+// The descending form has the opposite order, whatever follows it, and gives every value back. No prefix of it is valid.
+func TestDescendingForm(t *testing.T) {
+	keyed := genTyped().Filter(func(v typed) bool { return v.d.Kind() != JSON })
+	rapid.Check(t, func(t *rapid.T) {
+		var asc, desc [2][]byte
+		for i := range asc {
+			in := keyed.Draw(t, "datum")
+			key, err := AppendKey(nil, in.d, in.ft)
+			require.NoError(t, err)
+			asc[i], desc[i] = key, bytes.Clone(key)
+			Invert(desc[i])
+			require.True(t, IsDescending(desc[i]) && !IsDescending(key))
+			for n := range desc[i] {
+				_, err := Skip(desc[i][:n])
+				require.ErrorIs(t, err, ErrInvalid)
+			}
+			tail := rapid.SliceOfN(rapid.Byte(), 1, 80).Draw(t, "tail")
+			desc[i] = append(desc[i], tail...)
+			got, rest, err := Decode(desc[i])
+			require.NoError(t, err)
+			require.Equal(t, in.d, got.Of(in.ft))
+			require.Equal(t, tail, rest)
+			back, _, err := AppendAscending([]byte("head"), desc[i])
+			require.NoError(t, err)
+			require.Equal(t, "head"+string(key), string(back))
+		}
+		if order := bytes.Compare(asc[0], asc[1]); order != 0 {
+			require.Equal(t, -order, bytes.Compare(desc[0], desc[1]))
+		}
+	})
+}
+
+// The descending form is stored in index keys, so it must never change.
+func TestDescendingLayout(t *testing.T) {
+	for asc, want := range map[string]string{
+		"00": "ef", "037fffffffffffffff": "ec8000000000000000", "016162630000000000fa": "ee9e9d9cffffffffff05",
+		"060602800117": "e9f9fd7ffee8",
+	} {
+		key, err := hex.DecodeString(asc)
+		require.NoError(t, err)
+		Invert(key)
+		require.Equal(t, want, hex.EncodeToString(key))
+	}
+}
+
 // A column takes what it can hold without changing the value, rounds decimals to its scale and refuses the rest.
 func TestAppendTo(t *testing.T) {
 	b := column.NewBuilder(decimalType(10, 1), 0)
@@ -183,7 +228,7 @@ func TestText(t *testing.T) {
 
 func FuzzDecode(f *testing.F) {
 	for _, h := range []string{"00", "037fffffffffffffff", "0801", "09ac02", "0206616263", "016162630000000000fa", "060602800117",
-		"0a0401", "0a0c0141", "fa", "01", "0a01ffffffffffffffff"} {
+		"0a0401", "0a0c0141", "fa", "01", "0a01ffffffffffffffff", "ef", "ee9e9d9cffffffffff05", "e9f9fd7ffee8", "ed"} {
 		b, _ := hex.DecodeString(h)
 		f.Add(b)
 	}

@@ -17,6 +17,9 @@ func Decode(b []byte) (d Datum, rest []byte, err error) {
 	if len(b) == 0 {
 		return Datum{}, nil, fmt.Errorf("%w: no bytes", ErrInvalid)
 	}
+	if IsDescending(b) {
+		return decodeDescending(b)
+	}
 	flag, b := b[0], b[1:]
 	switch flag {
 	case FlagNull:
@@ -110,6 +113,9 @@ func Skip(b []byte) (rest []byte, err error) {
 		}
 		return memcmp.SkipBytes(b[1:])
 	default:
+		if IsDescending(b) {
+			return skipDescending(b)
+		}
 		_, rest, err = Decode(b)
 		return rest, err
 	}

@@ -15,7 +15,7 @@ import (
 //
 // The key of an entry has the indexed columns as datums, strings as sort keys; the handle follows in the key where the
 // index is not unique (or a NULL makes the entry so), else it is in the value. Where a sort key does not give the string
-// back, the value has it as restored data, a small row of its own.
+// back, the value has it as restored data, a small row of its own. An indexed column may be in descending form (datum.Invert).
 type IndexDecoder struct {
 	keys    []indexColumn // the leading columns, which the key's datums fill one by one
 	handles []int         // outputs that take an integer handle
@@ -198,7 +198,7 @@ func parseOptions(b []byte) (v indexValue, err error) {
 }
 
 // find looks a column up in the restored data.
-func (v indexValue) find(id int64) (val []byte, ok bool) {
+func (v *indexValue) find(id int64) (val []byte, ok bool) {
 	b := v.restored
 	if len(b) < headerLen {
 		return nil, false

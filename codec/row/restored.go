@@ -37,6 +37,8 @@ type indexColumn struct {
 	// exact indicates that the sort key loses only trailing spaces. Restored data of version 1 holds their count.
 	exact bool
 	codes *charset.Charset // the character set in which an exact sort key is encoded; nil means UTF-8
+
+	ascending []byte // a buffer for the ascending form of a descending datum
 }
 
 func newIndexColumn(c Column, out int, loc *time.Location) (indexColumn, error) {
@@ -59,20 +61,29 @@ func newIndexColumn(c Column, out int, loc *time.Location) (indexColumn, error) 
 func appendParts(cols []indexColumn, datums []byte, v indexValue, out []*column.Builder) (rest []byte, err error) {
 	for i := range cols {
 		c := &cols[i]
-		restored, ok := v.find(c.id)
-		switch {
-		case ok:
-			datums, err = c.appendRestored(datums, restored, v.version1, out[c.out])
-		case c.codes != nil && isText(datums):
-			datums, err = c.appendKeyText(datums, 0, out[c.out])
-		default:
-			datums, err = c.decodeDatum(datums, out[c.out])
+		if !datum.IsDescending(datums) {
+			datums, err = c.appendPart(datums, &v, out[c.out])
+		} else if c.ascending, datums, err = datum.AppendAscending(c.ascending[:0], datums); err != nil {
+			err = fmt.Errorf("%w: %w", ErrInvalid, err)
+		} else {
+			_, err = c.appendPart(c.ascending, &v, out[c.out])
 		}
 		if err != nil {
 			return nil, fmt.Errorf("index column %d: %w", c.id, err)
 		}
 	}
 	return datums, nil
+}
+
+// appendPart decodes the ascending datum that key begins with, and returns the remaining bytes.
+func (c *indexColumn) appendPart(key []byte, v *indexValue, b *column.Builder) (rest []byte, err error) {
+	if restored, ok := v.find(c.id); ok {
+		return c.appendRestored(key, restored, v.version1, b)
+	}
+	if c.codes != nil && isText(key) {
+		return c.appendKeyText(key, 0, b)
+	}
+	return c.decodeDatum(key, b)
 }
 
 // appendRestored appends a value from the restored data. key begins with the column's datum, and rest is the part after it.

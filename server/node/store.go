@@ -116,8 +116,9 @@ type StoreOptions struct {
 
 // wireVersion is the TiKV version whose protocols the store speaks: clients and placement drivers switch features by it. Since 8.5.1
 // stores merge regions, since 8.5.2 they ingest tables and read long write records, since 8.5.3 replicas take the place of others in one step, and
-// stores exchange the rows of queries, since 8.5.4 they evaluate user-defined functions.
-const wireVersion = "8.5.4"
+// stores exchange the rows of queries, since 8.5.4 they evaluate user-defined functions, since 8.5.5 they decode descending
+// index columns.
+const wireVersion = "8.5.5"
 
 // logCacheBytes is small, as the log is read from memory, and from disk only by peers far behind.
 const logCacheBytes = 8 << 20
