@@ -216,7 +216,7 @@ func (s *Server) openCatalog() (err error) {
 		ID: s.cfg.GatewayID, Logger: s.log, Virtual: infoschema.Tables(), Copier: ddl.newCopier, CheckRows: ddl.checkForeignKeys,
 		CheckPartition: ddl.checkPartitionRows, TypeExpr: planner.ExprType, Stopping: s.tasks.interrupted, Now: time.Now,
 		RootPassword: s.cfg.RootPassword, Registered: s.cluster.isRegistered, Bootstrapped: bootstrapped,
-		Spread: s.spreadsTables, MySQLCollations: s.cfg.MySQLCollations,
+		Spread: s.spreadsTables, MySQLCollations: s.cfg.MySQLCollations, ScansDescending: s.client.CanScanDescendingKeys,
 		RecoveryEpoch: func(ctx context.Context) (recoveryepoch.Epoch, error) {
 			return coordination.RecoveryEpoch(ctx, s.cfg.Etcd)
 		},

@@ -69,8 +69,8 @@ type tableDef struct {
 
 var tables = []tableDef{
 	{"t1", ", KEY (i), KEY (sg, u), KEY (sa), KEY (d2), KEY (ts), KEY (p3), KEY (sb), KEY (r)" +
-		", KEY (w, sa, b), KEY (p4, dt, i), KEY (u, ts), KEY (b, r), KEY (r, i), KEY (ch, d3)", "", 200},
-	{"t2", ", KEY (u), KEY (da), KEY (p4, d2)", " PARTITION BY HASH (id) PARTITIONS 3", 50},
+		", KEY (w, sa DESC, b), KEY (p4, dt, i), KEY (u, ts), KEY (b, r), KEY (r DESC, i), KEY (ch, d3 DESC)", "", 200},
+	{"t2", ", KEY (u), KEY (da), KEY (p4 DESC, d2)", " PARTITION BY HASH (id) PARTITIONS 3", 50},
 	{"t3", "", "", 12},
 	{"t4", "", "", 5},
 }

@@ -164,6 +164,7 @@ var definitions = []definition{
 	{"ALTER TABLE t# ADD INDEX by_v (v)", "SELECT COUNT(*) FROM t# FORCE INDEX (by_v) WHERE v = 5"},
 	{"ALTER TABLE t# ADD COLUMN w INT DEFAULT 4, ADD UNIQUE (s, id)", "SELECT w FROM t#"},
 	{"ALTER TABLE t# MODIFY v BIGINT", "SELECT v FROM t#"},
+	{"ALTER TABLE t# ADD INDEX mixed (v DESC, s)", "SELECT v, s FROM t# FORCE INDEX (mixed) ORDER BY v DESC, s LIMIT 5"},
 	{"CREATE TABLE part# (id INT PRIMARY KEY) PARTITION BY HASH (id) PARTITIONS 3", "SELECT * FROM part#"},
 	{"CREATE TABLE child# (id INT PRIMARY KEY, parent INT, FOREIGN KEY (parent) REFERENCES t# (id))", "SELECT * FROM child#"},
 	{"CREATE TABLE checked# (id INT PRIMARY KEY, twice INT AS (id * 2) STORED, CHECK (id > 0))", "SELECT * FROM checked#"},

@@ -23,15 +23,17 @@ func TestIndexShortcuts(t *testing.T) {
 	parallel(t)
 	c := testcluster.Start(t, testcluster.Options{})
 	c.Exec("SET GLOBAL tidb_enable_auto_analyze = OFF",
-		`CREATE TABLE e (id INT PRIMARY KEY, tenant INT, at INT, score INT, v INT, KEY (tenant, at), KEY (score DESC, at))`,
+		`CREATE TABLE e (id INT PRIMARY KEY, tenant INT, at INT, score INT, v INT, KEY (tenant, at), KEY (score, at))`,
+		"CREATE TABLE d (id INT PRIMARY KEY, state INT, at INT, v INT, KEY (state DESC, at), KEY (v, at DESC))",
 		"CREATE TABLE k (name VARCHAR(9) COLLATE utf8mb4_general_ci, n INT, v INT, PRIMARY KEY (name, n))",
 		"CREATE TABLE tenants (n INT PRIMARY KEY)")
 	insertMany(c, "e", 9000, func(i int) string {
 		return fmt.Sprintf("(%d, NULLIF(%d, 19), NULLIF(%d, 47), %d, %d)", i, i%20, i, i*31%100, i%7)
 	})
+	c.Exec("INSERT INTO d SELECT id, id % 3, NULLIF(at % 4000, 100), v FROM e")
 	insertMany(c, "k", 6000, func(i int) string { return fmt.Sprintf("('%c', %d, 0)", "abc"[i%3], i) })
 	insertMany(c, "tenants", 20, func(i int) string { return fmt.Sprintf("(%d)", i) })
-	c.Exec("ANALYZE TABLE e, k, tenants")
+	c.Exec("ANALYZE TABLE e, d, k, tenants")
 	conn, err := c.DB.Conn(t.Context())
 	require.NoError(t, err)
 	defer conn.Close()
@@ -65,8 +67,17 @@ func TestIndexShortcuts(t *testing.T) {
 		"SELECT name, MAX(n) FROM k WHERE name < 'c' GROUP BY name ORDER BY name",
 		"SELECT * FROM e ORDER BY score DESC, at LIMIT 20",
 		"SELECT * FROM e WHERE tenant IN (6, 7, 9) ORDER BY at DESC LIMIT 5",
+		"SELECT * FROM d ORDER BY state DESC, at, id LIMIT 20",
+		"SELECT * FROM d ORDER BY state, at DESC, id DESC LIMIT 20",
+		"SELECT * FROM d WHERE state < 2 ORDER BY state DESC, at, id LIMIT 20",
+		"SELECT * FROM d WHERE v = 3 AND at <= 3000 ORDER BY v, at, id DESC LIMIT 20",
+		"SELECT * FROM d WHERE v IN (1, 2) ORDER BY at DESC, id LIMIT 5",
+		"SELECT * FROM d WHERE v = 3 ORDER BY at DESC, id DESC LIMIT 5",
+		"SELECT v, MIN(at), MAX(at) FROM d GROUP BY v ORDER BY v",
+		"SELECT v, MIN(at) FROM d GROUP BY v ORDER BY v",
 	}
-	const writes = "BEGIN; DELETE FROM e WHERE id IN (7, 27, 8987, 129); UPDATE e SET at = 9000, score = 100 WHERE id = 3006"
+	const writes = "BEGIN; DELETE FROM e WHERE id IN (7, 27, 8987, 129); UPDATE e SET at = 9000, score = 100 WHERE id = 3006; " +
+		"DELETE FROM d WHERE id IN (2, 5); UPDATE d SET state = 3, at = -1 WHERE id = 77"
 	for _, before := range []string{"DO 1", writes} {
 		answers(t, conn, before, nil)
 		want := answers(t, conn, "SET scree_disabled_optimizations = 'index_access,sort_elimination,loose_index_scan,"+

@@ -80,6 +80,7 @@ type keyedTable struct {
 	r       *rand.Rand
 	columns []*keyedColumn // but for n
 	keys    [][]*keyedColumn
+	desc    [][]bool // by key and part
 	indexes []string // names of the secondary ones
 	unique  map[*keyedColumn]bool
 	options []string // the keys as CREATE TABLE has them
@@ -129,18 +130,18 @@ func (t *keyedTable) subset(unique bool) []*keyedColumn {
 }
 
 func (t *keyedTable) addKey(kind string, columns []*keyedColumn, unique bool) {
-	parts := make([]string, len(columns))
+	parts, desc := make([]string, len(columns)), make([]bool, len(columns))
 	for i, c := range columns {
 		parts[i] = c.name
 		if c.isText() && !unique && t.r.IntN(4) == 0 {
 			parts[i] += "(2)"
 		}
-		if t.r.IntN(5) == 0 {
+		if desc[i] = t.r.IntN(5) < 2; desc[i] {
 			parts[i] += " DESC"
 		}
 		t.unique[c] = t.unique[c] || unique
 	}
-	t.keys = append(t.keys, columns)
+	t.keys, t.desc = append(t.keys, columns), append(t.desc, desc)
 	t.options = append(t.options, kind+" ("+strings.Join(parts, ", ")+")")
 }
 
@@ -294,15 +295,14 @@ func (t *keyedTable) operand(c *keyedColumn) string {
 	return pickOf(t.r, "NULL", "-1", "1.5", "2.0", "'2'", "'1.5'", "1e0", "99999999999999999999", "-99999999999")
 }
 
-// order draws an order by the columns of a key, which id makes a total one.
+// order draws an order by the columns of a key, mostly in its directions or in the opposite ones.
 func (t *keyedTable) order() string {
-	key := pickOf(t.r, t.keys...)
-	desc := pickOf(t.r, "", " DESC")
+	k, backward := t.r.IntN(len(t.keys)), t.r.IntN(2) == 0
 	var by []string
-	for _, c := range key[t.r.IntN(len(key)):] {
-		by = append(by, c.name+desc)
-		if t.r.IntN(8) == 0 {
-			desc = ""
+	for i := t.r.IntN(len(t.keys[k])); i < len(t.keys[k]); i++ {
+		by = append(by, t.keys[k][i].name+map[bool]string{true: " DESC"}[t.desc[k][i] != backward])
+		if t.r.IntN(6) == 0 {
+			backward = !backward
 		}
 	}
 	return strings.Join(by, ", ")

@@ -61,7 +61,16 @@ func (tg *target) appendKeyPart(b []byte, r []datum.Datum, part schema.IndexColu
 	if part.Length >= 0 && d.Kind() == datum.Bytes {
 		d = datum.NewBytes(f.Prefix(d.Bytes(), part.Length))
 	}
-	return datum.AppendKey(b, d, f.ft)
+	return appendKeyDatum(b, d, f, part.StoredDesc)
+}
+
+// appendKeyDatum appends a stored value of f in key form, which is the descending one if desc is set.
+func appendKeyDatum(b []byte, d datum.Datum, f *field, desc bool) ([]byte, error) {
+	key, err := datum.AppendKey(b, d, f.ft)
+	if err == nil && desc {
+		datum.Invert(key[len(b):])
+	}
+	return key, err
 }
 
 func (tg *target) recordKey(handle []byte) []byte {

@@ -137,7 +137,7 @@ func (tg *target) keyPrefix(index int, columns []int, row []datum.Datum, from []
 		if d, err = tg.stored(f, d); err != nil {
 			return nil, err
 		}
-		if key, err = datum.AppendKey(key, d, f.ft); err != nil {
+		if key, err = appendKeyDatum(key, d, f, index != clustered && tg.indexes[index].StoresDesc(col)); err != nil {
 			return nil, err
 		}
 	}

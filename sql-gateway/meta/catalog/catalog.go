@@ -34,6 +34,8 @@ type Options struct {
 	Copier func(ctx context.Context, job *Job) (Copier, error)
 	// Spread reports whether there are enough stores for tables to be spread over; nil: there are.
 	Spread func(ctx context.Context) bool
+	// ScansDescending reports whether all stores decode index keys with descending columns; nil: they do.
+	ScansDescending func(ctx context.Context) (bool, error)
 	// Stopping ends when the gateway stops. ALTER TABLEs under way are left to other gateways then; nil: they are undone.
 	Stopping context.Context
 	// TypeExpr gives the types of expressions in definitions. Without, they are not looked at, and indexes cannot have any.

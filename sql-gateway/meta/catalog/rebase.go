@@ -77,14 +77,14 @@ func maxAutoValue(ctx context.Context, store Store, t *schema.Table) (greatest u
 	return greatest, nil
 }
 
-// maxAutoValueIn is maxAutoValue for one physical id. It reads the last key of an index that starts with the column.
+// maxAutoValueIn is maxAutoValue for one physical id. It reads one end of an index that starts with the column.
 func maxAutoValueIn(ctx context.Context, store Store, t *schema.Table, id int64) (uint64, error) {
 	col := t.AutoColumn()
-	keys := tablekey.RecordRange(id)
+	keys, backward := tablekey.RecordRange(id), true
 	if t.IntHandle != col.Offset {
 		i := slices.IndexFunc(t.Indexes, func(ix *schema.Index) bool { return ix.Columns[0].Offset == col.Offset })
 		if ix := t.Indexes[i]; !ix.Clustered { // schema validation ensures that the index exists
-			keys = tablekey.IndexRange(id, ix.ID)
+			keys, backward = tablekey.IndexRange(id, ix.ID), !ix.Columns[0].StoredDesc
 		}
 	}
 	txn, err := store.Begin(ctx)
@@ -92,7 +92,7 @@ func maxAutoValueIn(ctx context.Context, store Store, t *schema.Table, id int64)
 		return 0, err
 	}
 	defer txn.Rollback()
-	last := txn.Scan(ctx, kvclient.KeyRange(keys), true)
+	last := txn.Scan(ctx, kvclient.KeyRange(keys), backward)
 	defer last.Close()
 	key, _, ok, err := last.Next()
 	if err != nil || !ok {

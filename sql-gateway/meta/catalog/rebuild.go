@@ -108,7 +108,7 @@ func (jr *jobRunner) startJob(ctx context.Context, held *exclusive, job *Job) (u
 		// No later job gets the ids of this one's indexes, because the cleanup of a rollback may delete their ranges at any time.
 		during.MaxIndexID = max(during.MaxIndexID, job.Table.MaxIndexID)
 		if job.Exclusive == "" {
-			during.JobID, during.ChangeLog = job.ID, job.FirstSegment
+			during.JobID, during.ChangeLog, during.JobDescending = job.ID, job.FirstSegment, job.Table.HasDescendingIndex()
 		}
 		return errors.Join(e.putTable(during), e.setJSON(metaKey(jobPrefix, job.ID), job))
 	}
@@ -367,7 +367,7 @@ func (jr *jobRunner) rollbackJob(ctx context.Context, job *Job, cause error) err
 		e.logged = nil
 		if t := e.next.ByID(job.OldID); t != nil && t.JobID == job.ID {
 			t = t.Clone()
-			t.JobID, t.ChangeLog = 0, 0
+			t.JobID, t.ChangeLog, t.JobDescending = 0, 0, false
 			if err := e.putTable(t); err != nil {
 				return err
 			}

@@ -89,6 +89,25 @@ func (ch *schemaChanger) schemaUnreadableWith(known []string) bool {
 		ch.schemas.Current().SomeTable(func(t *schema.Table) bool { return slices.ContainsFunc(t.GuardedNeeds(), unreadable) })
 }
 
+// supportsDescending reports whether all stores and live gateways support descending indexes. If an older gateway joins before such
+// an index is published, checkCompatibility rejects the change.
+func (c *Catalog) supportsDescending(ctx context.Context) (bool, error) {
+	if c.opts.ScansDescending != nil {
+		if ok, err := c.opts.ScansDescending(ctx); err != nil || !ok {
+			return false, err
+		}
+	}
+	txn, err := c.store.Begin(ctx)
+	if err != nil {
+		return false, err
+	}
+	defer txn.Rollback()
+	if err = c.checkCompatibility(ctx, txn, []string{schema.DescendingProperty}); isIncompatibleGateway(err) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
 // CheckLogged returns an error if a live gateway other than id does not support the binary log. Such a gateway would change the
 // schema without logging the change.
 func CheckLogged(ctx context.Context, store Store, id string) error {

@@ -3,6 +3,8 @@ package catalog
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"math"
 	"slices"
 	"testing"
 	"time"
@@ -85,6 +87,62 @@ func TestChangesUnreadableByOlderGatewayAreRejected(t *testing.T) {
 		_, err := f.exec(text)
 		require.NoError(t, err, text)
 	}
+}
+
+// Beside an older store or gateway, an index with mixed directions is stored in ascending order, and stays so afterwards.
+func TestDescendingIndexNeedsAllProcesses(t *testing.T) {
+	f := newGateways(t, 1)[0]
+	keepsLease(t, f)
+	run := func(text, name string) (descending bool, notes int) {
+		warnings, err := f.exec(text)
+		require.NoError(t, err, text)
+		table, err := f.Current().Table("test", name)
+		require.NoError(t, err)
+		return slices.Contains(table.GuardedNeeds(), schema.DescendingProperty), len(warnings)
+	}
+	requireAscending := func(text, name string, notes int) {
+		descending, got := run(text, name)
+		require.False(t, descending, text)
+		require.Equal(t, notes, got, text)
+	}
+	const partitioned = " (a int, b int, key k (a desc, b)) partition by hash (a) partitions 2"
+	f.opts.ScansDescending = func(context.Context) (bool, error) { return false, nil }
+	requireAscending("create table p"+partitioned, "p", 1)
+	f.opts.ScansDescending = nil
+
+	older := member{Expires: math.MaxUint64, Version: math.MaxInt64}
+	older.Knows = slices.DeleteFunc(schema.Properties(), func(name string) bool { return name == schema.DescendingProperty })
+	require.NoError(t, f.inTxn(t.Context(), func(txn Txn) error { return setJSON(txn, memberKey("old"), older) }))
+	requireAscending("create table u (a int, b int, key k (a, b desc))", "u", 1)
+	require.NoError(t, f.inTxn(t.Context(), func(txn Txn) error { return txn.Delete(memberKey("old")) }))
+
+	requireAscending("alter table u modify b varchar(20)", "u", 0)
+	requireAscending("create table v (a int, b int, primary key (a, b desc), key (b desc, a desc))", "v", 0)
+	for _, text := range []string{"alter table u drop key k, add key k (a, b desc)", "alter table u modify b varchar(30)"} {
+		descending, _ := run(text, "u")
+		require.True(t, descending, text)
+	}
+
+	// A table adopts the stored order of the partition that it is exchanged for, which it can do only while it is empty.
+	run("create table x (a int, b int, key k (a desc, b))", "x")
+	requireAscending("alter table p exchange partition p0 with table x without validation", "x", 0)
+}
+
+// While a job builds a descending index, older gateways cannot read its table, so none of them can resume the job.
+func TestDescendingIndexJobIsGuarded(t *testing.T) {
+	f := newGateways(t, 1)[0]
+	_, err := f.exec("alter table t add extra int")
+	require.NoError(t, err)
+	f.addRow(t, f.table(t))
+	var during []string
+	f.newCopier = func(context.Context, *Job) (Copier, error) {
+		during = f.table(t).GuardedNeeds()
+		return nil, errors.New("injected failure")
+	}
+	_, err = f.exec("alter table t add index (a, extra desc)")
+	require.ErrorContains(t, err, "injected")
+	require.Contains(t, during, schema.DescendingProperty)
+	require.Empty(t, f.table(t).GuardedNeeds())
 }
 
 // requireReadable checks that the first release can decode all table records.

@@ -119,7 +119,7 @@ func (a *Alteration) inheritPart(ix *Index, p IndexColumn, col *Column) (IndexCo
 		}
 	}
 	part, _, err := keyPart(col, length)
-	part.Desc = p.Desc
+	part.Desc, part.StoredDesc = p.Desc, p.StoredDesc
 	return part, err
 }
 

@@ -31,6 +31,8 @@ type tableBuilder struct {
 	session  Session
 	Warnings []Warning
 	ttl      ttlOptions
+
+	descending func() (bool, error) // see WithDescending; may be nil
 }
 
 // BuildTable makes the table that stmt describes, without an id.
@@ -39,6 +41,7 @@ func BuildTable(ctx context.Context, db *Database, stmt *ast.CreateTableStmt, ty
 		return nil, nil, err
 	}
 	b := &tableBuilder{typeOf: typeOf, session: sessionOf(ctx), Table: &Table{DBID: db.ID, DB: db.Name, Name: stmt.Table.Name.O, IntHandle: -1, AutoIncStart: 1}}
+	b.descending = descendingOf(ctx)
 	if err := checkName(b.Table.Name); err != nil {
 		return nil, nil, err
 	}
@@ -395,7 +398,7 @@ func (b *tableBuilder) addIndex(name string, keys []*ast.IndexPartSpecification,
 		return nil, err
 	}
 	b.Table.Indexes = append(b.Table.Indexes, ix)
-	return ix, nil
+	return ix, b.chooseStoredOrder(ix)
 }
 
 func (b *tableBuilder) freeIndexName(base string) string {

@@ -68,6 +68,8 @@ type Table struct {
 	// number of a segment of the change log; see ChangeLogPrefix.
 	JobID     int64 `json:"job_id,omitempty"`
 	ChangeLog int64 `json:"change_log,omitempty"`
+	// JobDescending is set if the result of the job has a descending index. It keeps out gateways that would resume it wrongly.
+	JobDescending bool `json:"job_descending,omitempty"`
 	// TTL is nil for a table whose rows do not expire.
 	TTL *TTL `json:"ttl,omitempty"`
 	// Placement names the table's placement policy; empty: it has none.
@@ -182,8 +184,10 @@ type Index struct {
 type IndexColumn struct {
 	Offset int `json:"offset"` // of the column in Table.Columns
 	Length int `json:"length"` // prefix length in characters, -1 = whole
-	// Desc: the index was declared so. Its entries ascend all the same, and are read from either end.
+	// Desc is set if the part was declared DESC. It does not affect the keys.
 	Desc bool `json:"desc,omitempty"`
+	// StoredDesc is set if the keys have the part in descending form, see descending.go.
+	StoredDesc bool `json:"stored_desc,omitempty"`
 }
 
 // isWhole reports whether the part is all of the column at an offset.

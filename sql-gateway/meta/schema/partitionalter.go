@@ -343,27 +343,31 @@ func sameColumns(t, other *Table) bool {
 func sameIndexes(t, other *Table) bool {
 	return slices.EqualFunc(t.Indexes, other.Indexes, func(a, b *Index) bool {
 		return a.Name == b.Name && a.Unique == b.Unique && a.Primary == b.Primary && a.Clustered == b.Clustered &&
-			slices.Equal(a.Columns, b.Columns)
+			slices.EqualFunc(a.Columns, b.Columns, func(p, q IndexColumn) bool {
+				return p.Offset == q.Offset && p.Length == q.Length && p.Desc == q.Desc
+			})
 	})
 }
 
-// TakeIDs copies the column IDs, original defaults and index IDs of from into the draft t, so that t can read from's stored data.
-// Both tables must have the same columns and indexes.
+// TakeIDs copies the column IDs, original defaults, index IDs and stored orders of from into the draft t, so that t can read from's
+// stored data. Both tables must have the same columns and indexes.
 func (t *Table) TakeIDs(from *Table) {
 	for i, c := range from.Columns {
 		t.Columns[i].ID, t.Columns[i].OrigDefault = c.ID, c.OrigDefault
 	}
 	for i, ix := range from.Indexes {
-		t.Indexes[i].ID = ix.ID
+		t.Indexes[i].ID, t.Indexes[i].Columns = ix.ID, slices.Clone(ix.Columns)
 	}
 	t.MaxColumnID, t.MaxIndexID = max(t.MaxColumnID, from.MaxColumnID), max(t.MaxIndexID, from.MaxIndexID)
 }
 
-// SameIDs reports whether two tables have the same column IDs, original defaults and index IDs, so that each can read the other's
-// stored data.
+// SameIDs reports whether two tables have the same column IDs, original defaults, index IDs and stored orders, so that each can
+// read the other's stored data.
 func SameIDs(t, other *Table) bool {
 	return slices.EqualFunc(t.Columns, other.Columns, func(a, b *Column) bool {
 		return a.ID == b.ID && string(a.OrigDefault) == string(b.OrigDefault)
 	}) &&
-		slices.EqualFunc(t.Indexes, other.Indexes, func(a, b *Index) bool { return a.ID == b.ID })
+		slices.EqualFunc(t.Indexes, other.Indexes, func(a, b *Index) bool {
+			return a.ID == b.ID && slices.Equal(a.Columns, b.Columns)
+		})
 }

@@ -90,7 +90,7 @@ func (t *Table) AnalyzeSubject(inputs []int) *statistics.Subject {
 			if !ok || c.Length >= 0 {
 				break
 			}
-			k.Columns = append(k.Columns, at)
+			k.Columns, k.Desc = append(k.Columns, at), append(k.Desc, c.StoredDesc)
 		}
 		if len(k.Columns) > 1 {
 			s.Keys = append(s.Keys, k)

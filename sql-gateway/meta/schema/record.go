@@ -50,6 +50,7 @@ var properties = []property{
 	{name: "collations of expressions", has: (*Table).hasExprCollation},
 	{name: NoFollowersProperty, has: func(*Table) bool { return false }, unguarded: true}, // of policies
 	{name: WasmProperty, has: func(*Table) bool { return false }, unguarded: true},        // of routines
+	{name: DescendingProperty, has: (*Table).HasDescendingIndex},
 }
 
 // registeredPropertyCount is the number of properties supported by gateways that register in the cluster but do not advertise their

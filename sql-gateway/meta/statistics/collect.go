@@ -39,6 +39,8 @@ type Computed struct {
 type KeySubject struct {
 	ID      int64
 	Columns []int64
+	// Desc marks the columns that the keys of the index, and so those of its histogram, have in descending form. It may be nil.
+	Desc []bool
 }
 
 const (
@@ -202,8 +204,11 @@ func (c *Collector) addRow(row []datum.Datum, weight float64) error {
 	}
 	for i, k := range c.subject.Keys {
 		c.indexKey = c.indexKey[:0]
-		for _, at := range k.Columns {
-			c.indexKey = append(c.indexKey, value(at)...)
+		for n, at := range k.Columns {
+			start := len(c.indexKey)
+			if c.indexKey = append(c.indexKey, value(at)...); n < len(k.Desc) && k.Desc[n] {
+				datum.Invert(c.indexKey[start:])
+			}
 		}
 		c.keys[i] = append(c.keys[i], c.sampleOf(c.indexKey, weight))
 	}

@@ -2,6 +2,7 @@ package statistics
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -15,6 +16,10 @@ import (
 func Value(key []byte, ft *tipb.FieldType) datum.Datum {
 	d, _, err := datum.Decode(key)
 	if err != nil {
+		if datum.IsDescending(key) {
+			key = slices.Clone(key)
+			datum.Invert(key)
+		}
 		return datum.NewBytes(decodeTruncatedString(key[1:]))
 	}
 	return d.Of(ft)

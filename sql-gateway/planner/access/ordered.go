@@ -14,6 +14,12 @@ import (
 
 // Follows reports whether a forward or backward scan of the path returns the rows of s in the order by, within each partition.
 func (p *Path) Follows(s *logical.Scan, by []logical.OrderItem) bool {
+	_, ok := p.Direction(s, by)
+	return ok
+}
+
+// Direction is Follows, and also reports whether it is the backward scan that has the order.
+func (p *Path) Direction(s *logical.Scan, by []logical.OrderItem) (backward, ok bool) {
 	keys := KeyColumns(p.Table, p.Index)
 	if p.Index != nil { // index keys end with the handle
 		for _, h := range KeyColumns(p.Table, nil) {
@@ -22,24 +28,29 @@ func (p *Path) Follows(s *logical.Scan, by []logical.OrderItem) bool {
 			}
 		}
 	}
-	at := 0
+	at, decided := 0, false
 	for i, o := range by {
-		if !o.Expr.IsCol() || o.Desc != by[0].Desc {
-			return false
+		if !o.Expr.IsCol() {
+			return false, false
 		}
 		for at < len(keys) && p.isPinned(at) && !s.Reads(o.Expr.Col, keys[at].Offset) {
 			at++ // a column with one value does not affect the order
 		}
 		if at >= len(keys) || keys[at].Length >= 0 || !s.Reads(o.Expr.Col, keys[at].Offset) ||
 			p.IntHandle() && scalar.IsUnsigned(o.Expr.Type) {
-			return false
+			return false, false
 		}
 		if i < len(by)-1 && scalar.EvalOf(o.Expr.Type) == scalar.EvalReal && !p.isPinned(at) {
-			return false // -0 equals 0, but has keys of its own, so that later columns are out of order
+			return false, false // -0 equals 0, but has keys of its own, so that later columns are out of order
+		}
+		if reversed := o.Desc != keys[at].Desc; !decided {
+			backward, decided = reversed, !p.isPinned(at)
+		} else if reversed != backward && !p.isPinned(at) {
+			return false, false
 		}
 		at++
 	}
-	return len(by) > 0
+	return backward, len(by) > 0
 }
 
 // isPinned reports whether a key column has a single key value in all ranges. A floating-point zero has two.

@@ -21,6 +21,8 @@ type PartialOrder struct {
 	// Leading are the first key columns, if the order begins with those of them that have several values. If it is nil, the rows
 	// are in order within each of the path's Runs.
 	Leading []*scalar.Column
+	// Backward is the direction in which the path is scanned.
+	Backward bool
 }
 
 // PartialOrderPath returns the cheapest partial order for the first count rows of s in the order by. It returns nil if none costs
@@ -79,11 +81,12 @@ func (f *Finder) inRuns(s *logical.Scan, p *Path, by []logical.OrderItem, count 
 			one.Parts[i].Points = part.Points[:1]
 		}
 	}
-	if !one.Follows(s, by) {
+	backward, ok := one.Direction(s, by)
+	if !ok {
 		return nil
 	}
 	f.estimatePartialOrder(s, p, float64(runs)*count, 0, float64(runs)*count, float64(runs))
-	return &PartialOrder{Path: p}
+	return &PartialOrder{Path: p, Backward: backward}
 }
 
 // byLeadingColumns returns p with its cost if it provides a proper prefix of the order by.
@@ -113,7 +116,8 @@ func (f *Finder) byLeadingColumns(s *logical.Scan, p *Path, by []logical.OrderIt
 	}
 	rows, _ := f.TableRows(s.Table)
 	f.estimatePartialOrder(s, p, 2*count, rows*math.Min(1/distinct, p.Share), count, 1)
-	return &PartialOrder{Path: p, Leading: leading}
+	backward, _ := p.Direction(s, by[:matched])
+	return &PartialOrder{Path: p, Leading: leading, Backward: backward}
 }
 
 // estimatePartialOrder sets the cost of a path that reads until count entries have passed the predicates, and then ties more. found
@@ -151,15 +155,15 @@ func (p *Path) Runs(ranges []kvclient.KeyRange) (runs [][]kvclient.KeyRange, ok 
 	return runs, true
 }
 
-// UpTo returns the range of the path's keys up to the last one that begins with values, in ascending or descending order. ok is
-// false if a value has no key encoding.
+// UpTo returns the range of the path's keys up to the last one that begins with values, in a forward or backward (desc) scan.
+// ok is false if a value has no key encoding.
 func (p *Path) UpTo(values []datum.Datum, desc bool) (r kvclient.KeyRange, ok bool) {
 	key := p.KeyPrefix()
 	for i, kc := range KeyColumns(p.Table, p.Index)[:len(values)] {
 		form := p.Form(Part{offset: kc.Offset})
 		var fit keyrange.Fit
 		if values[i].IsNull() {
-			key = append(key, 0)
+			key, _ = form.AppendPoint(key, nil)
 		} else if key, fit = form.AppendDatum(key, values[i]); fit != keyrange.Fits {
 			return r, false
 		} else if desc {

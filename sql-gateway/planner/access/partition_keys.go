@@ -111,8 +111,8 @@ func (p *Path) locator() func(key []byte) (at int, ok bool) {
 	}
 }
 
-// splitKey splits key, without its prefix, into one value per part of the path, each in index key encoding. ok is false if the key
-// has fewer values.
+// splitKey splits key, without its prefix, into one value per part of the path, each in ascending key encoding. ok is false if the
+// key has fewer values.
 func (p *Path) splitKey(key []byte) (list [][]byte, ok bool) {
 	if p.IntHandle() {
 		v, _, err := memcmp.DecodeInt64(key)
@@ -130,11 +130,11 @@ func (p *Path) splitKey(key []byte) (list [][]byte, ok bool) {
 		if len(key) == 0 {
 			return nil, false
 		}
-		rest, err := datum.Skip(key)
+		one, rest, err := datum.AppendAscending(nil, key)
 		if err != nil {
 			return nil, false
 		}
-		list, key = append(list, key[:len(key)-len(rest)]), rest
+		list, key = append(list, one), rest
 	}
 	return list, true
 }

@@ -75,6 +75,7 @@ func (p Part) mayHaveTwoKeys() bool { return scalar.EvalOf(p.Col.Type) == scalar
 type keyColumn struct {
 	Offset int
 	Length int
+	Desc   bool // stored in descending order
 }
 
 // KeyColumns lists the key's columns in order: of an index, or of the handle.
@@ -82,16 +83,16 @@ func KeyColumns(t *schema.Table, ix *schema.Index) []keyColumn {
 	if ix == nil {
 		var out []keyColumn
 		for _, off := range t.HandleColumns() {
-			out = append(out, keyColumn{off, -1})
+			out = append(out, keyColumn{Offset: off, Length: -1})
 		}
 		if out == nil {
-			out = []keyColumn{{-1, -1}}
+			out = []keyColumn{{Offset: -1, Length: -1}}
 		}
 		return out
 	}
 	out := make([]keyColumn, len(ix.Columns))
 	for i, c := range ix.Columns {
-		out[i] = keyColumn{c.Offset, c.Length}
+		out[i] = keyColumn{c.Offset, c.Length, c.StoredDesc}
 	}
 	return out
 }

@@ -40,7 +40,7 @@ func (p *Path) PartType(part Part) *tipb.FieldType {
 
 // Form is how a part's column stands in the path's keys.
 func (p *Path) Form(part Part) keyrange.Form {
-	return keyrange.Form{Type: p.PartType(part), Bare: p.IntHandle()}
+	return keyrange.Form{Type: p.PartType(part), Bare: p.IntHandle(), Desc: p.Index.StoresDesc(part.offset)}
 }
 
 // Ranges returns the key ranges of a path whose parts are constants, in ascending order and disjoint. exact is false where
@@ -118,7 +118,7 @@ func SortRanges(list []kvclient.KeyRange) []kvclient.KeyRange {
 	return out
 }
 
-// BoundKeys are the keys between which a comparison with a part's column holds.
+// BoundKeys are the keys between which a comparison with a part's column holds, in ascending form.
 func (p *Path) BoundKeys(pre []byte, c *scalar.Expr, ft *tipb.FieldType) (lo, hi []byte, exact bool) {
 	return keyrange.Form{Type: ft, Bare: p.IntHandle()}.BoundKeys(pre, c)
 }

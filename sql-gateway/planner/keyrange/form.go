@@ -31,6 +31,8 @@ type Form struct {
 	Type *tipb.FieldType
 	// Bare is set if the key is an integer without a datum flag byte, as in a record key with an integer handle.
 	Bare bool
+	// Desc is set if the key has the values in descending form: greater ones first, and NULL last.
+	Desc bool
 }
 
 // Ordered reports whether the keys of a type have the same equality and order as comparisons of its values with constants.
@@ -58,7 +60,10 @@ func (f Form) AppendPoint(pre []byte, pt *scalar.Expr) ([]byte, Fit) {
 		if f.Bare {
 			return nil, Never
 		}
-		return append(pre, 0), Fits
+		if f.Desc {
+			return append(pre, datum.FlagNullDesc), Fits
+		}
+		return append(pre, datum.FlagNull), Fits
 	}
 	if !pt.IsConst() {
 		return nil, Unknown
@@ -82,19 +87,40 @@ func (f Form) AppendDatum(pre []byte, d datum.Datum) ([]byte, Fit) {
 	if err != nil {
 		return nil, Unknown
 	}
+	if f.Desc {
+		if bytes.Equal(key[len(pre):], zeroKey) { // see LeastEqual
+			copy(key[len(pre):], negativeZeroKey)
+		}
+		datum.Invert(key[len(pre):])
+	}
 	return key, Fits
 }
 
 // LeastEqual returns the smallest key whose value equals that of key, a result of AppendDatum. It differs from key only for a
-// floating-point zero: -0 has its own key, directly before that of 0.
+// floating-point zero: -0 and 0 have adjacent keys, of which AppendDatum returns the greater.
 func (f Form) LeastEqual(key []byte) []byte {
-	if scalar.EvalOf(f.Type) != scalar.EvalReal || !bytes.HasSuffix(key, zeroKey) {
+	least, greatest := negativeZeroKey, zeroKey
+	if f.Desc {
+		least, greatest = zeroKeyDesc, negativeZeroKeyDesc
+	}
+	if scalar.EvalOf(f.Type) != scalar.EvalReal || !bytes.HasSuffix(key, greatest) {
 		return key
 	}
-	return memcmp.AppendFloat64(slices.Clip(key[:len(key)-len(zeroKey)+1]), math.Copysign(0, -1))
+	return slices.Concat(key[:len(key)-len(greatest)], least)
 }
 
-var zeroKey = memcmp.AppendFloat64([]byte{datum.FlagFloat}, 0)
+var (
+	zeroKey                          = memcmp.AppendFloat64([]byte{datum.FlagFloat}, 0)
+	negativeZeroKey                  = memcmp.AppendFloat64([]byte{datum.FlagFloat}, math.Copysign(0, -1))
+	zeroKeyDesc, negativeZeroKeyDesc = appendInverted(nil, zeroKey), appendInverted(nil, negativeZeroKey)
+)
+
+// appendInverted returns a copy of pre, followed by the descending form of one datum or of its prefix.
+func appendInverted(pre, one []byte) []byte {
+	key := slices.Concat(pre, one)
+	datum.Invert(key[len(pre):])
+	return key
+}
 
 // keyDatum converts d to the datum kind of a key column of type ft.
 func keyDatum(d datum.Datum, ft *tipb.FieldType) (datum.Datum, Fit) {
@@ -172,7 +198,10 @@ func keyInt(d datum.Datum, unsigned bool) (datum.Datum, Fit) {
 // empty, and exact is false if it may contain keys that fail a bound. Without a prefix, a nil End means unbounded.
 func (f Form) Between(pre []byte, bounds []*scalar.Expr) (r kvclient.KeyRange, ok, exact bool) {
 	r = kvclient.KeyRange{Start: pre, End: tablekey.PrefixNext(pre)}
-	if !f.Bare {
+	switch {
+	case f.Desc:
+		r.End = append(slices.Clip(pre), datum.FlagNullDesc)
+	case !f.Bare:
 		r.Start = append(pre[:len(pre):len(pre)], 1) // after NULL
 	}
 	exact = true
@@ -192,6 +221,9 @@ func (f Form) Between(pre []byte, bounds []*scalar.Expr) (r kvclient.KeyRange, o
 // BoundKeys returns the range [lo, hi) of the keys that satisfy the comparison c. A nil lo or hi is unbounded. Unsigned integer
 // handles are ordered as signed numbers, so their range is always unbounded.
 func (f Form) BoundKeys(pre []byte, c *scalar.Expr) (lo, hi []byte, exact bool) {
+	if f.Desc {
+		return f.descendingBoundKeys(pre, c)
+	}
 	if f.Bare && scalar.IsUnsigned(f.Type) {
 		return nil, nil, false
 	}
@@ -231,6 +263,22 @@ func (f Form) BoundKeys(pre []byte, c *scalar.Expr) (lo, hi []byte, exact bool) 
 		return tablekey.PrefixNext(key), nil, true
 	}
 	return f.LeastEqual(key), nil, true
+}
+
+// descendingBoundKeys mirrors the bounds of the ascending form. A datum is at least a bound b exactly if its descending form begins
+// with that of b or is less, because no datum is a proper prefix of a bound.
+func (f Form) descendingBoundKeys(pre []byte, c *scalar.Expr) (lo, hi []byte, exact bool) {
+	from, to, exact := Form{Type: f.Type}.BoundKeys(nil, c)
+	if to != nil && len(to) == 0 { // no value
+		return nil, to, exact
+	}
+	if to != nil {
+		lo = tablekey.PrefixNext(appendInverted(pre, to))
+	}
+	if from != nil {
+		hi = tablekey.PrefixNext(appendInverted(pre, from))
+	}
+	return lo, hi, exact
 }
 
 // clampInt checks a bound whose signedness differs from the column's. It reports whether the comparison holds for all values or for

@@ -63,15 +63,15 @@ func (p *Reader) StageStart() Node {
 	return nil
 }
 
-// LeadingKey returns the first column of the scan's keys if it is a signed integer, and the bytes that precede its eight in every
-// key. The scan's regions partition its rows by ranges of that column. It returns nil for other scans.
+// LeadingKey returns the first column of the scan's keys if it is an ascending signed integer, and the bytes that precede its eight
+// in every key. The scan's regions partition its rows by ranges of that column. It returns nil for other scans.
 func (p *Scan) LeadingKey() (col *scalar.Column, prefix []byte) {
 	t := p.Path.Table
 	if t.Partitioning != nil || t.Inverted || t.Virtual {
 		return nil, nil
 	}
 	offset := access.KeyColumns(t, p.Path.Index)[0].Offset
-	if col = p.Scan.ColumnAt(offset); offset < 0 || col == nil || !IsSignedInt(scalar.Ref(col)) {
+	if col = p.Scan.ColumnAt(offset); offset < 0 || col == nil || !IsSignedInt(scalar.Ref(col)) || p.Path.Index.StoresDesc(offset) {
 		return nil, nil
 	}
 	if prefix = p.Path.KeyPrefix(); !p.Path.IntHandle() {

@@ -15,8 +15,8 @@ import (
 // of a group consecutively has almost all of its groups complete, and need not send those that fail the predicates. The caller
 // still evaluates all predicates above p.
 //
-// Precondition: p merges the partial aggregates of one reader. The scan reads one partition, in the order of the first group key,
-// which is an integer. The predicate is not volatile, and uses only keys and functions whose partial state is their result.
+// Precondition: p merges the partial aggregates of one reader. The scan reads one partition, in ascending order of the first group
+// key, which is an integer. The predicate is not volatile, and uses only keys and functions whose partial state is their result.
 //
 //	Select[s > 300](FinalAggregate(Reader(PartialAggregate[id; SUM(x) AS s](t))))
 //	=>  Select[s > 300](FinalAggregate(Reader(Select[s > 300 if complete](PartialAggregate[id; SUM(x) AS s](t)))))
@@ -30,8 +30,10 @@ func (pl *Planner) pushHaving(p Node, conds []*scalar.Expr) {
 		return
 	}
 	part, ok := r.Child.(*Aggregate)
-	if !ok || len(part.Keys) == 0 || scalar.EvalOf(part.Keys[0].Type) != scalar.EvalInt || !r.Scan.Path.Pruning.One() ||
-		!r.Scan.Path.Follows(r.Scan.Scan, []logical.OrderItem{{Expr: part.Keys[0]}}) {
+	if !ok || len(part.Keys) == 0 || scalar.EvalOf(part.Keys[0].Type) != scalar.EvalInt || !r.Scan.Path.Pruning.One() {
+		return
+	}
+	if backward, ok := r.Scan.Path.Direction(r.Scan.Scan, []logical.OrderItem{{Expr: part.Keys[0]}}); !ok || backward {
 		return
 	}
 	same, results := partialEquivalents(final), scalar.SetOf(final.Cols)

@@ -43,11 +43,13 @@ func scanBelow(n logical.Node, by []logical.OrderItem) (*logical.Scan, []logical
 //
 //	Sort[id](Reader(Scan(t)))  =>  Reader(Scan[keep order](t))
 func (pl *Planner) useScanOrder(p Node, by []logical.OrderItem, first bool) bool {
-	r, l := inKeyOrder(p, by), (*Lookup)(nil)
+	var l *Lookup
+	r, backward := inKeyOrder(p, by)
 	if r == nil && first {
-		l, by = lookupBelow(p, by)
-		if l != nil && l.Merged == nil && l.Index.Order == nil && l.Index.Scan.Path.Follows(l.Table.Scan.Scan, by) {
-			r = l.Index
+		if l, by = lookupBelow(p, by); l != nil && l.Merged == nil && l.Index.Order == nil {
+			if reversed, ok := l.Index.Scan.Path.Direction(l.Table.Scan.Scan, by); ok {
+				r, backward = l.Index, reversed
+			}
 		}
 	}
 	if r == nil || !r.Scan.Path.Pruning.One() {
@@ -56,7 +58,7 @@ func (pl *Planner) useScanOrder(p Node, by []logical.OrderItem, first bool) bool
 	if may, _ := r.Scan.Scan.Hints.Orders(r.Scan.Path.Index); !may || !pl.Apply(optimization.SortElimination) {
 		return false
 	}
-	r.Order = &scanOrder{Desc: by[0].Desc}
+	r.Order = &scanOrder{Desc: backward}
 	r.Scan.Order = r.Order
 	if l != nil {
 		l.Order = by
@@ -64,25 +66,25 @@ func (pl *Planner) useScanOrder(p Node, by []logical.OrderItem, first bool) bool
 	return true
 }
 
-// inKeyOrder returns the reader below projections whose key order within each partition is by, or its reverse. It returns nil if
-// there is none, or if the reader already keeps an order.
-func inKeyOrder(p Node, by []logical.OrderItem) *Reader {
+// inKeyOrder returns the reader below projections whose key order within each partition is by, or its reverse (backward). It
+// returns nil if there is none, or if the reader already keeps an order.
+func inKeyOrder(p Node, by []logical.OrderItem) (r *Reader, backward bool) {
 	if pr, ok := p.(*Project); ok {
 		return inKeyOrder(pr.Child, pr.below(by))
 	}
 	r, ok := p.(*Reader)
 	if !ok || r.Order != nil {
-		return nil
+		return nil, false
 	}
 	switch r.Child.(type) {
 	case *Scan, *Select:
 	default:
-		return nil
+		return nil, false
 	}
-	if !r.Scan.Path.Follows(r.Scan.Scan, by) {
-		return nil
+	if backward, ok = r.Scan.Path.Direction(r.Scan.Scan, by); !ok {
+		return nil, false
 	}
-	return r
+	return r, backward
 }
 
 // lookupBelow returns the index lookup below projections, and by expressed over its columns. It returns nil if p is any other plan.

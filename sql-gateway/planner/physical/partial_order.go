@@ -48,7 +48,7 @@ func (pl *Planner) partialOrder(n *logical.Sort, count uint64) Node {
 	if r == nil || !r.gives(scalar.SortedColumns(needed)) {
 		return nil
 	}
-	order := &scanOrder{Desc: n.By[0].Desc}
+	order := &scanOrder{Desc: o.Backward}
 	if o.Leading == nil {
 		optimization.OrderedInList.Applied()
 		r.Apart, r.Scan.Order = true, order

@@ -23,12 +23,12 @@ func (pl *Planner) limitEachPartition(p Node, n *logical.Sort, count uint64) boo
 	if n.Keys > 0 || count > maxPushedTopN {
 		return false
 	}
-	r := inKeyOrder(p, n.By)
+	r, backward := inKeyOrder(p, n.By)
 	if r == nil || r.Scan.Path.Pruning == nil || r.Scan.Rows < pl.MinRows(requestRows)*float64(len(r.Scan.Path.Pruning.Names())) ||
 		!pl.Apply(optimization.TopNPushdown) {
 		return false
 	}
-	r.Apart, r.Scan.Order = true, &scanOrder{Desc: n.By[0].Desc}
+	r.Apart, r.Scan.Order = true, &scanOrder{Desc: backward}
 	pl.pushLimit(r, count)
 	return true
 }
