@@ -71,6 +71,32 @@ type Job struct {
 	Progress
 }
 
+// plainJob is a Job without its JSON methods.
+type plainJob Job
+
+// guardedJob has the table in the form of its own record.
+type guardedJob struct {
+	*plainJob
+	Table schema.TableRecord `json:"table"`
+}
+
+// MarshalJSON guards a table with descending indexes. Release 0.4.0 adopts orphaned jobs even if it cannot read the schema, and would
+// continue such an index in ascending order. It must be able to read all other jobs.
+func (j Job) MarshalJSON() ([]byte, error) {
+	if j.Table == nil || !j.Table.HasDescendingIndex() {
+		return json.Marshal(plainJob(j))
+	}
+	return json.Marshal(guardedJob{(*plainJob)(&j), schema.TableRecord{Table: j.Table}})
+}
+
+// UnmarshalJSON reads both forms.
+func (j *Job) UnmarshalJSON(b []byte) error {
+	guarded := guardedJob{plainJob: (*plainJob)(j)}
+	err := json.Unmarshal(b, &guarded)
+	j.Table = guarded.Table.Table
+	return err
+}
+
 // Name is a qualified table name.
 type Name struct{ DB, Table string }
 

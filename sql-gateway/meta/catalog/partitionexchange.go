@@ -66,6 +66,9 @@ func alignRowFormat(e *edit, t, other *schema.Table, at int) error {
 		return err
 	case some && numbered:
 		return schema.NotSupported("EXCHANGE PARTITION with a table that has rows, but no clustered primary key")
+	case some && t.HasDescendingIndex() != other.HasDescendingIndex():
+		return schema.NotSupported("EXCHANGE PARTITION with a table that has rows, if only one table stores its DESC indexes in " +
+			"descending order: drop and add the indexes that were created by release 0.4.0 or earlier")
 	case some:
 		return schema.NotSupported("EXCHANGE PARTITION with a table that has rows and a different ALTER TABLE history: " +
 			"use CREATE TABLE ... LIKE and REMOVE PARTITIONING to create a matching table")

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -54,6 +55,12 @@ func (c *Catalog) PrepareRestored(
 		return nil, schema.NotSupported("RESTORE of %s.%s, whose partitions have no ids; restore the whole cluster instead",
 			old.DB, old.Name)
 	}
+	if old.HasDescendingIndex() {
+		if ok, err := c.supportsDescending(ctx); !ok {
+			return nil, cmp.Or(err, schema.NotSupported("RESTORE of %s.%s, which has a descending index, before all processes are upgraded",
+				old.DB, old.Name))
+		}
+	}
 	for _, name := range old.PolicyNames() {
 		if err := c.restorePolicy(ctx, from, name); err != nil {
 			return nil, err
@@ -61,7 +68,7 @@ func (c *Catalog) PrepareRestored(
 	}
 	t := old.Clone()
 	t.DB, t.ReferencedBy, t.Locks = as.DB, nil, nil
-	t.SchemaTS, t.JobID, t.ChangeLog = 0, 0, 0
+	t.SchemaTS, t.JobID, t.ChangeLog, t.JobDescending = 0, 0, 0, false
 	for i, f := range t.ForeignKeys {
 		key := *f
 		now := parent(f.Parent())

@@ -89,8 +89,8 @@ func (ch *schemaChanger) schemaUnreadableWith(known []string) bool {
 		ch.schemas.Current().SomeTable(func(t *schema.Table) bool { return slices.ContainsFunc(t.GuardedNeeds(), unreadable) })
 }
 
-// supportsDescending reports whether all stores and live gateways support descending indexes. If an older gateway joins before such
-// an index is published, checkCompatibility rejects the change.
+// supportsDescending reports whether all stores and live gateways support descending indexes. An older gateway that joins later
+// makes checkCompatibility reject the change, or cannot read the schema and loses its lease.
 func (c *Catalog) supportsDescending(ctx context.Context) (bool, error) {
 	if c.opts.ScansDescending != nil {
 		if ok, err := c.opts.ScansDescending(ctx); err != nil || !ok {

@@ -135,8 +135,14 @@ func TestDescendingIndexJobIsGuarded(t *testing.T) {
 	require.NoError(t, err)
 	f.addRow(t, f.table(t))
 	var during []string
-	f.newCopier = func(context.Context, *Job) (Copier, error) {
+	f.newCopier = func(_ context.Context, job *Job) (Copier, error) {
 		during = f.table(t).GuardedNeeds()
+		record, err := json.Marshal(job)
+		require.NoError(t, err)
+		require.Error(t, json.Unmarshal(record, new(plainJob)), "release 0.4.0 cannot read the job")
+		var read Job
+		require.NoError(t, json.Unmarshal(record, &read))
+		require.True(t, read.ID == job.ID && read.Table.HasDescendingIndex())
 		return nil, errors.New("injected failure")
 	}
 	_, err = f.exec("alter table t add index (a, extra desc)")
