@@ -179,15 +179,21 @@ func (j *Job) Source() []int64 {
 }
 
 // WrittenRanges returns the key ranges that the job writes.
-func (j *Job) WrittenRanges() (ranges []kvclient.KeyRange) {
+func (j *Job) WrittenRanges() []kvclient.KeyRange {
+	d := j.writtenData()
+	return append(tableRanges(d.Tables), indexRanges(d.IndexesOf, d.Indexes)...)
+}
+
+// writtenData returns the data that the job writes.
+func (j *Job) writtenData() deleteRange {
 	if !j.WritesRows() {
-		return indexRanges(j.Physical, j.Build)
+		return deleteRange{IndexesOf: j.Physical, Indexes: j.Build}
 	}
 	fresh := slices.DeleteFunc(j.Table.PhysicalIDs(), func(id int64) bool { return slices.Contains(j.Physical, id) })
 	if j.Rewrites() {
 		fresh = append(fresh, j.Table.ID) // the job's own records about rows are under this id
 	}
-	return tableRanges(fresh)
+	return deleteRange{Tables: fresh}
 }
 
 // obsoleteData returns the data that becomes obsolete when the job completes.

@@ -1,11 +1,13 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -218,20 +220,51 @@ func (jr *jobRunner) resumeJob(ctx context.Context, job *Job) error {
 	return err
 }
 
-// restartJob deletes the data that a job has written and resets its checkpoint.
+// restartJob resets the checkpoint of a job, and gives it new key ranges to write.
+//
+// Emptying the old ranges would not be safe. Neither DeleteRange nor an ingestion is conditional on the job's record, so a former
+// owner that has stalled could still delete from or add to them after they were published.
 func (jr *jobRunner) restartJob(ctx context.Context, job *Job) error {
-	for _, r := range job.WrittenRanges() {
-		if err := jr.store.DeleteRange(ctx, r); err != nil {
-			return err
+	var next Job // the new ids are valid only once they are committed
+	err := jr.closeSegment(ctx, job.OldID, func(e *edit, t *schema.Table) (*Job, error) {
+		next = *job
+		next.Progress, next.Table = Progress{}, job.Table.Clone()
+		id, err := e.newID()
+		if err != nil {
+			return nil, err
 		}
-	}
-	job.Progress = Progress{}
-	if err := jr.closeSegment(ctx, job); err != nil {
+		return &next, errors.Join(jr.deletes.scheduleDelete(ctx, e.txn, id, job.writtenData()), e.reassignIDs(&next, t))
+	})
+	if err != nil {
 		return err
 	}
-	closed := job.Closed
-	job.Progress = Progress{AsOf: job.ClosedAt}
-	return jr.deleteLog(ctx, ChangeLogRange(job.OldID, closed))
+	*job = next
+	job.Progress = Progress{AsOf: next.ClosedAt}
+	return jr.deleteLog(ctx, ChangeLogRange(job.OldID, next.Closed))
+}
+
+// reassignIDs replaces the ids of the table, partitions or indexes that a job writes. during is the draft of its source.
+func (e *edit) reassignIDs(job *Job, during *schema.Table) error {
+	t := job.Table
+	switch {
+	case job.Rewrites():
+		return e.assignIDs(t)
+	case job.WritesRows():
+		return e.assignNewPartitionIDs(t, job.Physical)
+	}
+	fresh := make(map[int64]int64)
+	job.Build = slices.Clone(job.Build)
+	for i, old := range job.Build {
+		during.MaxIndexID = max(during.MaxIndexID, t.MaxIndexID) + 1
+		t.MaxIndexID, job.Build[i], fresh[old] = during.MaxIndexID, during.MaxIndexID, during.MaxIndexID
+	}
+	for _, ix := range t.Keys() {
+		ix.ID = cmp.Or(fresh[ix.ID], ix.ID)
+	}
+	for _, ix := range t.Fulltext {
+		ix.ID = cmp.Or(fresh[ix.ID], ix.ID)
+	}
+	return nil
 }
 
 // CancelJob requests the cancellation of a job on any gateway. It returns TiDB's error 8224 if the job is not running.

@@ -232,7 +232,7 @@ func (jr *jobRunner) copyOnline(ctx context.Context, job *Job, copier Copier) (*
 // catchUp closes a segment of the change log and applies it to the copy. It returns how long applying and deleting it took.
 func (jr *jobRunner) catchUp(ctx context.Context, job *Job, copier Copier) (time.Duration, error) {
 	if job.Closed == 0 {
-		if err := jr.closeSegment(ctx, job); err != nil {
+		if err := jr.closeSegment(ctx, job.OldID, func(*edit, *schema.Table) (*Job, error) { return job, nil }); err != nil {
 			return 0, err
 		}
 	}
@@ -244,8 +244,10 @@ func (jr *jobRunner) catchUp(ctx context.Context, job *Job, copier Copier) (time
 	return jr.now().Sub(began), err
 }
 
-func (jr *jobRunner) closeSegment(ctx context.Context, job *Job) error {
-	held, err := jr.leases.exclude(ctx, job.OldID)
+// closeSegment switches the writers of a table to the next segment of its change log. prepare runs in the schema change. It may
+// edit the draft of the table, and returns the job in which the closed segment is to be recorded.
+func (jr *jobRunner) closeSegment(ctx context.Context, table int64, prepare func(*edit, *schema.Table) (*Job, error)) error {
+	held, err := jr.leases.exclude(ctx, table)
 	if err != nil {
 		return err
 	}
@@ -256,7 +258,15 @@ func (jr *jobRunner) closeSegment(ctx context.Context, job *Job) error {
 	}
 	return jr.changer.change(ctx, held, func(e *edit) error {
 		e.logged = nil
-		t := e.next.ByID(job.OldID).Clone()
+		t := e.next.ByID(table)
+		if t == nil { // another owner has completed the job
+			return errJobLost
+		}
+		t = t.Clone()
+		job, err := prepare(e, t)
+		if err != nil {
+			return err
+		}
 		job.Closed, job.ClosedAt = t.ChangeLog, ts
 		t.ChangeLog++
 		if err := jr.fenceSegment(ctx, ChangeLogRange(t.ID, t.ChangeLog)); err != nil {
