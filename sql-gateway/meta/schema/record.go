@@ -3,9 +3,12 @@ package schema
 import (
 	"encoding/json"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/scree-db/scree/internal/invariants"
 )
 
 // property is a table feature that a release must support to read and write the table correctly. A release without it would drop
@@ -120,6 +123,20 @@ func (r TableRecord) MarshalJSON() ([]byte, error) {
 
 // UnmarshalJSON implements json.Unmarshaler.
 func (r *TableRecord) UnmarshalJSON(b []byte) error {
+	if r.Table = decodeCanonical(b); r.Table == nil {
+		return r.unmarshalAny(b)
+	}
+	if invariants.Enabled {
+		var want TableRecord
+		if err := want.unmarshalAny(b); err != nil || !reflect.DeepEqual(want.Table, r.Table) {
+			invariants.Failf("encoding/json decodes the table record %q differently (error: %v)", b, err)
+		}
+	}
+	return nil
+}
+
+// unmarshalAny decodes a record that need not be in canonical form.
+func (r *TableRecord) unmarshalAny(b []byte) error {
 	var guard struct {
 		Needs []string        `json:"needs"`
 		Table json.RawMessage `json:"table"`
@@ -130,16 +147,24 @@ func (r *TableRecord) UnmarshalJSON(b []byte) error {
 	if guard.Needs == nil {
 		return json.Unmarshal(b, &r.Table)
 	}
-	if err := json.Unmarshal(guard.Table, &r.Table); err != nil {
+	r.Table = new(Table)
+	if err := json.Unmarshal(guard.Table, r.Table); err != nil {
 		return err
 	}
-	unknown := slices.DeleteFunc(guard.Needs, func(name string) bool {
-		return slices.ContainsFunc(properties, func(p property) bool { return p.name == name })
-	})
-	if len(unknown) > 0 {
+	if unknown := unknownProperties(guard.Needs); len(unknown) > 0 {
 		return fmt.Errorf("table %s requires a later release that supports: %s", r.Name, strings.Join(unknown, ", "))
 	}
 	return nil
+}
+
+// unknownProperties returns those of names that this release does not support.
+func unknownProperties(names []string) (unknown []string) {
+	for _, name := range names {
+		if !slices.ContainsFunc(properties, func(p property) bool { return p.name == name }) {
+			unknown = append(unknown, name)
+		}
+	}
+	return unknown
 }
 
 // UsersGuardID is the ID of a guard record, a table record that belongs to no database. Releases without user accounts fail to
