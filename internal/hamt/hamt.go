@@ -166,3 +166,40 @@ func (n *node[K, V]) each(yield func(K, V) bool) bool {
 	}
 	return true
 }
+
+// Changed iterates in no particular order over the keys that only one of two maps has, or whose values differ. It skips the nodes
+// that the maps share, so its cost follows the number of changes if one map was derived from the other.
+func Changed[K, V comparable](a, b Map[K, V]) iter.Seq[K] {
+	return func(yield func(K) bool) {
+		inA := func(key K, val V) bool {
+			n := b.root.find(maphash.Comparable(seed, key), key)
+			return n != nil && n.val == val || yield(key)
+		}
+		inB := func(key K, _ V) bool { return a.root.find(maphash.Comparable(seed, key), key) != nil || yield(key) }
+		eachUnshared(a.root, b.root, inA, inB)
+	}
+}
+
+// eachUnshared calls inA and inB for the leaves of two tries of the same depth, except for those below shared nodes.
+func eachUnshared[K comparable, V any](a, b *node[K, V], inA, inB func(K, V) bool) bool {
+	if a == b {
+		return true
+	}
+	if a == nil || b == nil || a.present == 0 || b.present == 0 {
+		return a.each(inA) && b.each(inB)
+	}
+	for slot := range uint64(1 << levelBits) {
+		if !eachUnshared(a.child(slot), b.child(slot), inA, inB) {
+			return false
+		}
+	}
+	return true
+}
+
+// child returns the child of a branch in a slot, or nil.
+func (n *node[K, V]) child(slot uint64) *node[K, V] {
+	if bit, i := n.slot(slot, 0); n.present&bit != 0 {
+		return n.children[i]
+	}
+	return nil
+}

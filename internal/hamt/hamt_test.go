@@ -3,6 +3,7 @@ package hamt
 import (
 	"maps"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -60,4 +61,27 @@ func TestEqualContentsAreDeeplyEqual(t *testing.T) {
 	}
 	require.Equal(t, b, a)
 	require.Equal(t, []int{99, 0}, []int{a.Get(99), a.Get(100)})
+}
+
+// Changed returns each key in which two versions of a map differ, once.
+func TestChanged(t *testing.T) {
+	var m Map[int, int]
+	rng := rand.New(rand.NewPCG(1, 2))
+	for range 300 {
+		before := m
+		for range rng.IntN(20) {
+			if k := rng.IntN(200); rng.IntN(3) > 0 {
+				m.Set(k, 1+rng.IntN(2))
+			} else {
+				m.Delete(k)
+			}
+		}
+		var want []int
+		for k := range 200 {
+			if before.Get(k) != m.Get(k) {
+				want = append(want, k)
+			}
+		}
+		require.Equal(t, want, slices.Sorted(Changed(before, m)))
+	}
 }

@@ -125,8 +125,8 @@ func (a *announcer) followSchema(now time.Time) {
 	if a.schema = a.catalog.Current(); a.schema == before {
 		return
 	}
-	maps.DeleteFunc(a.tables, func(id int64, _ *growth) bool { return a.schema.ByID(id) == nil })
-	for _, id := range a.catalog.LargeTables(distsql.AnnounceRows) {
+	maps.DeleteFunc(a.tables, func(id int64, _ *growth) bool { return a.schema.EntryByID(id) == nil })
+	for id := range a.schema.ChangedSince(before) {
 		if t, _ := a.largeTable(id); t != nil && !hasSameScans(before.ByID(id), t) {
 			a.tables[id] = &growth{active: now}
 		}
@@ -136,8 +136,8 @@ func (a *announcer) followSchema(now time.Time) {
 // largeTable returns a table and its row count. It returns nil if the table is small or missing, or if id is that of a partition.
 func (a *announcer) largeTable(id int64) (*schema.Table, int64) {
 	st, _ := a.catalog.Stats(id)
-	if t := a.schema.ByID(id); t != nil && t.ID == id && st.Rows >= distsql.AnnounceRows {
-		return t, st.Rows
+	if t := a.schema.EntryByID(id); t != nil && t.ID == id && st.Rows >= distsql.AnnounceRows {
+		return t.Table(), st.Rows
 	}
 	return nil, 0
 }

@@ -1,7 +1,6 @@
 package session
 
 import (
-	"sync/atomic"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -10,11 +9,9 @@ import (
 )
 
 // identity is the account that a session runs as, with caches that depend on its privileges. It belongs to the session's goroutine.
-// visible is atomic because the operators of a running statement may also update it.
 type identity struct {
 	principal
-	visible atomic.Pointer[visibleSchema]
-	views   viewQueries
+	views viewQueries
 }
 
 // principal is the account whose privileges are checked. While a stored program runs with its definer's privileges, it is the

@@ -102,12 +102,11 @@ func (e command) flushWithReadLock(stmt *ast.FlushStmt) error {
 		return err
 	}
 	var wanted []catalog.WantedLock
-	e.s.srv.catalog.Current().SomeTable(func(t *schema.Table) bool {
-		if !t.Virtual && t.View == nil {
+	for t := range e.s.srv.catalog.Current().StoredEntries() {
+		if !t.IsView {
 			wanted = append(wanted, catalog.WantedLock{DB: t.DB, Name: t.Name})
 		}
-		return false
-	})
+	}
 	return e.lock(wanted, true)
 }
 

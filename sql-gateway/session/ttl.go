@@ -71,12 +71,9 @@ func (j *ttlJob) options(now func() time.Time) ttlworker.Options {
 
 // expiringTables returns the tables that have TTL enabled.
 func (j *ttlJob) expiringTables() (out []ttlworker.Table) {
-	now := j.catalog.Current()
-	for _, db := range now.Databases() {
-		for _, t := range now.Tables(db.Name) {
-			if t.TTL != nil && t.TTL.Enable {
-				out = append(out, ttlworker.Table{ID: t.ID, DB: t.DB, Name: t.Name, Every: t.TTL.Every()})
-			}
+	for _, t := range j.catalog.Current().TablesWith(schema.HasTTL) {
+		if t.TTL.Enable {
+			out = append(out, ttlworker.Table{ID: t.ID, DB: t.DB, Name: t.Name, Every: t.TTL.Every()})
 		}
 	}
 	return out

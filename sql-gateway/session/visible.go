@@ -14,14 +14,6 @@ import (
 
 // This file restricts what SHOW and information_schema reveal to accounts with limited privileges.
 
-// visibleSchema is the part of the schema snapshot full that is visible with the privileges access. The session caches the last
-// one, because schema queries tend to come in series.
-type visibleSchema struct {
-	access *account.Access
-	full   *schema.Snapshot
-	schema *schema.Snapshot
-}
-
 // visibleSchema returns all without the databases and tables on which the session's account has no privileges. It is called during
 // execution, and uses the privileges with which the statement was authorized.
 func (s *Session) visibleSchema(all *schema.Snapshot) *schema.Snapshot {
@@ -29,15 +21,10 @@ func (s *Session) visibleSchema(all *schema.Snapshot) *schema.Snapshot {
 	if s.unrestricted || access == nil || access.Global()&account.OnTable != 0 {
 		return all
 	}
-	if v := s.visible.Load(); v != nil && v.access == access && v.full == all {
-		return v.schema
-	}
-	seen := all.Restrict(func(db string) bool { return privilege.IsSystemDB(db) || access.Sees(db) }, func(t *schema.Table) bool {
+	return all.Restrict(func(db string) bool { return privilege.IsSystemDB(db) || access.Sees(db) }, func(t *schema.Entry) bool {
 		own, columns := access.Table(strings.ToLower(t.DB), strings.ToLower(t.Name))
 		return privilege.IsSystemDB(t.DB) || (own|columns)&account.OnTable != 0
 	})
-	s.visible.Store(&visibleSchema{access, all, seen})
-	return seen
 }
 
 // seesColumn reports whether the session's account has any privilege on a column, so that an error message may name it.

@@ -22,12 +22,13 @@ func placements(ctx context.Context, q *request, t *Result) error {
 	for _, p := range s.Policies() {
 		t.Add("POLICY "+p.Name, p.Settings(), nil)
 	}
+	placed := s.TablesWith(schema.HasPolicy)
 	for _, db := range s.Databases() {
 		if err := addDatabasePlacement(ctx, q, db, t); err != nil {
 			return err
 		}
-		for _, tbl := range s.Tables(db.Name) {
-			if err := addTablePlacement(ctx, q, tbl, t); err != nil {
+		for ; len(placed) > 0 && strings.EqualFold(placed[0].DB, db.Name); placed = placed[1:] {
+			if err := addTablePlacement(ctx, q, placed[0], t); err != nil {
 				return err
 			}
 		}

@@ -3,6 +3,7 @@ package show
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -78,8 +79,8 @@ func tables(_ context.Context, q *request, t *Result) error {
 	if err != nil {
 		return err
 	}
-	for _, tbl := range q.Schema().Tables(db.Name) {
-		row := []any{tbl.Name, infoschema.TableType(tbl)}
+	for _, tbl := range slices.SortedFunc(q.Schema().Entries(db.Name), schema.CompareNames) {
+		row := []any{tbl.Name, infoschema.TableType(tbl.Virtual, tbl.IsView)}
 		t.Add(row[:len(t.Fields)]...)
 	}
 	return nil

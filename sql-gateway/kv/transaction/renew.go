@@ -19,7 +19,7 @@ func (t *Transaction) Knows(def *schema.Table) bool {
 	if t.Snapshot != nil || def.View != nil || schema.IsTemporary(def.ID) {
 		return true
 	}
-	old := t.known.ByID(def.ID)
+	old := t.known.EntryByID(def.ID)
 	return old != nil && old.Name == def.Name && old.DB == def.DB
 }
 

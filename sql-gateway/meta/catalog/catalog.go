@@ -222,22 +222,15 @@ func readFrom(ctx context.Context, txn Txn, virtual []*schema.Table) (s *schema.
 	if err := scanJSON(ctx, txn, databasePrefix, s.PutDatabase); err != nil {
 		return nil, err
 	}
-	if err := scanJSON(ctx, txn, tablePrefix, func(r *schema.TableRecord) { addTable(s, r.Table) }); err != nil {
-		return s, err
+	err = scanPairs(ctx, txn, tablePrefix, func(key, val []byte) error {
+		_, err := s.AddRecord(val)
+		return recordError(key, err)
+	})
+	if err != nil {
+		return nil, err
 	}
+	s.Publish()
 	return s, errors.Join(readRoutines(ctx, txn, s), readSettings(ctx, txn, s))
-}
-
-// addTable adds a decoded table to s, and reports whether its database exists. Guard records have none.
-func addTable(s *schema.Snapshot, t *schema.Table) bool {
-	db := s.DatabaseByID(t.DBID)
-	if db == nil {
-		return false
-	}
-	t.DB = db.Name
-	s.PutTable(t)
-	s.TakeTouched() // nothing is stored
-	return true
 }
 
 // readSettings replaces the placement policies, resource groups and runaway watches of s with the stored ones.
@@ -253,6 +246,17 @@ func scanJSON[T any](ctx context.Context, txn Txn, prefix string, each func(*T))
 
 // scanRecords decodes all keys and values under a prefix, the values as JSON.
 func scanRecords[T any](ctx context.Context, txn Txn, prefix string, each func(key []byte, v *T) error) error {
+	return scanPairs(ctx, txn, prefix, func(key, val []byte) error {
+		v := new(T)
+		if err := json.Unmarshal(val, v); err != nil {
+			return recordError(key, err)
+		}
+		return each(key, v)
+	})
+}
+
+// scanPairs calls each for all keys and values under a prefix.
+func scanPairs(ctx context.Context, txn Txn, prefix string, each func(key, val []byte) error) error {
 	it := txn.Scan(ctx, keysOf(prefix), false)
 	defer it.Close()
 	for {
@@ -260,14 +264,18 @@ func scanRecords[T any](ctx context.Context, txn Txn, prefix string, each func(k
 		if err != nil || !ok {
 			return err
 		}
-		v := new(T)
-		if err := json.Unmarshal(val, v); err != nil {
-			return fmt.Errorf("meta key %q: %w", key, err)
-		}
-		if err := each(key, v); err != nil {
+		if err := each(key, val); err != nil {
 			return err
 		}
 	}
+}
+
+// recordError adds the key to the error of decoding a record. It returns nil if err is nil.
+func recordError(key []byte, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("meta key %q: %w", key, err)
 }
 
 func getInt(ctx context.Context, txn Txn, key []byte) (int64, error) {
@@ -347,7 +355,11 @@ func (e *edit) storeTable(t *schema.Table) error {
 		return err
 	}
 	e.needs = append(e.needs, t.Needs()...)
-	return e.setJSON(metaKey(tablePrefix, t.ID), schema.TableRecord{Table: t})
+	record, err := json.Marshal(schema.TableRecord{Table: t})
+	if err != nil {
+		return err
+	}
+	return errors.Join(e.next.SetRecord(t.ID, record), e.txn.Set(metaKey(tablePrefix, t.ID), record))
 }
 
 // putTouched writes the tables that have changed because others did.

@@ -152,7 +152,12 @@ func (f *fixture) script(t *testing.T, text string) string {
 	}
 	before := f.Current()
 	f.reopen(t)
-	require.Equal(t, before, f.Current())
+	require.Equal(t, before.Version, f.Current().Version)
+	require.Equal(t, before.Databases(), f.Current().Databases())
+	require.Equal(t, before.TableIDs(), f.Current().TableIDs())
+	for _, db := range before.Databases() {
+		require.Equal(t, before.Tables(db.Name), f.Current().Tables(db.Name))
+	}
 	if out.Len() == 0 {
 		return "ok\n"
 	}

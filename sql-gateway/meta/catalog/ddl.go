@@ -178,7 +178,7 @@ func (c *Catalog) CreateTable(ctx context.Context, db string, stmt *ast.CreateTa
 		if err != nil {
 			return err
 		}
-		if _, err := e.next.Table(dbName, stmt.Table.Name.O); err == nil {
+		if e.next.Entry(dbName, stmt.Table.Name.O) != nil {
 			return exists
 		}
 		if stmt.ReferTable != nil {

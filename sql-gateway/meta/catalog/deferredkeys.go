@@ -49,12 +49,8 @@ func (c *Catalog) disableKeys(ctx context.Context, db string, t *schema.Table, s
 
 // buildDeferredIndexes builds, in the background, the deferred indexes of tables that were unlocked without ENABLE KEYS.
 func (c *Catalog) buildDeferredIndexes(ctx context.Context, background *sync.WaitGroup) {
-	var left []*schema.Table
-	c.Current().SomeTable(func(t *schema.Table) bool {
-		if len(t.Deferred) > 0 && len(t.Locks) == 0 && t.JobID == 0 {
-			left = append(left, t)
-		}
-		return false
+	left := slices.DeleteFunc(c.Current().TablesWith(schema.HasDeferredKeys), func(t *schema.Table) bool {
+		return len(t.Locks) > 0 || t.JobID != 0
 	})
 	if len(left) == 0 || !c.enabling.CompareAndSwap(false, true) {
 		return

@@ -46,7 +46,7 @@ func (q *deleteQueue) scheduleDelete(ctx context.Context, txn Txn, id int64, g d
 
 // purgeRanges deletes the data of the records that are older than safePoint, and then the records. It skips the rows under the
 // physical ids in used.
-func (q *deleteQueue) purgeRanges(ctx context.Context, safePoint uint64, used map[int64]bool) error {
+func (q *deleteQueue) purgeRanges(ctx context.Context, safePoint uint64, used func(int64) bool) error {
 	txn, err := q.store.Begin(ctx)
 	if err != nil {
 		return err
@@ -56,7 +56,7 @@ func (q *deleteQueue) purgeRanges(ctx context.Context, safePoint uint64, used ma
 		if g.TS >= safePoint {
 			return nil
 		}
-		free := slices.DeleteFunc(g.Tables, func(id int64) bool { return used[id] })
+		free := slices.DeleteFunc(g.Tables, used)
 		ranges := append(tableRanges(free), indexRanges(g.IndexesOf, g.Indexes)...)
 		if err := q.store.ResolvePrimariesIn(ctx, ranges); err != nil {
 			return fmt.Errorf("resolve the transactions of obsolete table or index data: %w", err)

@@ -3,7 +3,6 @@ package catalog
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -35,8 +34,8 @@ func (e *edit) releaseModule(gone *schema.Routine) error {
 	if gone.Module == "" {
 		return nil
 	}
-	for _, db := range e.next.Databases() {
-		if slices.ContainsFunc(e.next.Routines(db.Name), func(r *schema.Routine) bool { return r.Module == gone.Module }) {
+	for r := range e.next.AllRoutines() {
+		if r.Module == gone.Module {
 			return nil
 		}
 	}

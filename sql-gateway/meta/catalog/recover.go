@@ -190,7 +190,7 @@ func (q *deleteQueue) Purge(ctx context.Context, safePoint uint64) error {
 }
 
 // purge deletes a dropped table. It first sets Gone in the record, so that the table can no longer be recovered.
-func (q *deleteQueue) purge(ctx context.Context, d *droppedTable, used map[int64]bool) error {
+func (q *deleteQueue) purge(ctx context.Context, d *droppedTable, used func(int64) bool) error {
 	record, kept := metaKey(droppedPrefix, d.Table.ID), false
 	d.Gone = true
 	text, err := json.Marshal(d)
@@ -207,7 +207,7 @@ func (q *deleteQueue) purge(ctx context.Context, d *droppedTable, used map[int64
 	if err != nil || !kept {
 		return err
 	}
-	free := slices.DeleteFunc(d.Table.PhysicalIDs(), func(id int64) bool { return used[id] })
+	free := slices.DeleteFunc(d.Table.PhysicalIDs(), used)
 	for _, r := range tableRanges(free) {
 		if err := q.store.DeleteRange(ctx, r); err != nil {
 			return fmt.Errorf("remove the rows of dropped table %s.%s: %w", d.DB, d.Table.Name, err)
@@ -215,7 +215,7 @@ func (q *deleteQueue) purge(ctx context.Context, d *droppedTable, used map[int64
 	}
 	return inTxn(ctx, q.store, func(txn Txn) error {
 		prefixes := []string{droppedPrefix, autoIncPrefix, rowIDPrefix}
-		if used[d.Table.ID] {
+		if used(d.Table.ID) {
 			prefixes = prefixes[:1]
 		}
 		for _, prefix := range prefixes {

@@ -175,7 +175,7 @@ func (rs *reservations) sweepAbandoned(ctx context.Context) error {
 // removeReserved deletes the rows under reserved ids, and then the reservation.
 func (rs *reservations) removeReserved(ctx context.Context, prefix string, first, count int64) error {
 	rows := kvclient.KeyRange{Start: tablekey.TableRange(first).Start, End: tablekey.TableRange(first + count - 1).End}
-	shared := !schema.IsTemporary(first) && rs.schemas.usedPhysicalIDs()[first] // a table in the schema has the id, see repairIDs
+	shared := !schema.IsTemporary(first) && rs.schemas.usedPhysicalIDs()(first) // a table in the schema has the id, see repairIDs
 	if schema.IsTemporary(first) {
 		if err := rs.store.ResolvePrimariesIn(ctx, []kvclient.KeyRange{rows}); err != nil {
 			return fmt.Errorf("resolve the transactions of temporary tables: %w", err)

@@ -3,6 +3,7 @@ package catalog
 import (
 	"context"
 	"fmt"
+	"sync"
 	"sync/atomic"
 
 	"golang.org/x/sync/semaphore"
@@ -101,16 +102,20 @@ func (sc *schemaCache) storedVersion(ctx context.Context) (int64, error) {
 	return getInt(ctx, txn, versionKey)
 }
 
-// usedPhysicalIDs returns the physical ids of the tables in the current schema.
-func (sc *schemaCache) usedPhysicalIDs() map[int64]bool {
-	ids := make(map[int64]bool)
-	sc.Current().SomeTable(func(t *schema.Table) bool {
-		for _, id := range t.PhysicalIDs() {
-			ids[id] = true
+// usedPhysicalIDs returns a function that reports whether a table of the current schema has a physical id. Its first call examines
+// all tables.
+func (sc *schemaCache) usedPhysicalIDs() func(id int64) bool {
+	s := sc.Current()
+	used := sync.OnceValue(func() map[int64]bool {
+		ids := make(map[int64]bool)
+		for e := range s.StoredEntries() {
+			for _, id := range e.PhysicalIDs() {
+				ids[id] = true
+			}
 		}
-		return false
+		return ids
 	})
-	return ids
+	return func(id int64) bool { return used()[id] }
 }
 
 // jobOn returns the id of a DDL job that runs on one of the tables, or 0.

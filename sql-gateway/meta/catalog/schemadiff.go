@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -157,6 +156,9 @@ func changedAccountKeys(ctx context.Context, txn Txn, from, to int64) (keySet, e
 	return keys, nil
 }
 
+// batchRecords bounds the number of large records that are read at once.
+const batchRecords = 256
+
 // batchGet returns the values of the keys that exist. It uses one request if the transaction supports that.
 func batchGet(ctx context.Context, txn Txn, keys [][]byte) (map[string][]byte, error) {
 	if b, ok := txn.(interface {
@@ -188,7 +190,7 @@ func getRecords[T any](ctx context.Context, txn Txn, keys [][]byte) ([]*T, error
 		if val := values[string(key)]; val != nil {
 			list[i] = new(T)
 			if err := json.Unmarshal(val, list[i]); err != nil {
-				return nil, fmt.Errorf("meta key %q: %w", key, err)
+				return nil, recordError(key, err)
 			}
 		}
 	}

@@ -65,6 +65,21 @@ func requireLoaded(t *testing.T, c *Catalog, store Store, history ...string) {
 	requireSame(t, full.Accounts(), c.Accounts(), history)
 }
 
+// requireSameDefinitions compares the definitions that a gateway has written with those decoded from their records.
+func requireSameDefinitions(t *testing.T, c *Catalog, history []string) {
+	t.Helper()
+	loaded, err := Read(t.Context(), c.store)
+	require.NoError(t, err)
+	requireSame(t, c.Current().TableIDs(), loaded.TableIDs(), history)
+	for _, id := range loaded.TableIDs() {
+		written, decoded := c.Current().ByID(id), loaded.ByID(id)
+		same, err := sameTable(written, decoded)
+		require.NoError(t, err)
+		require.True(t, same, "%s after %s", written.Name, history)
+		requireSame(t, written.ReferencedBy, decoded.ReferencedBy, history)
+	}
+}
+
 func requireSame(t *testing.T, want, got any, history []string) {
 	t.Helper()
 	if !reflect.DeepEqual(want, got) {
@@ -184,6 +199,7 @@ func TestDiffsGiveFullLoad(t *testing.T) {
 				if rng.IntN(8) > 0 {
 					continue
 				}
+				requireSameDefinitions(t, f.Catalog, history)
 				require.NoError(t, lazy.reload(ctx))
 				requireLoaded(t, lazy, f.store, history...)
 				ts := times[max(len(times)-1-rng.IntN(20), 0)]

@@ -111,14 +111,14 @@ func (p *patch) checkNotVirtual(db, table string) error {
 func (p *patch) removeTables(keys [][]byte) error {
 	for _, key := range keys {
 		id := idOfKey(tablePrefix, key)
-		t := p.s.ByID(id)
+		t := p.s.EntryByID(id)
 		if t == nil || t.ID != id { // EXCHANGE PARTITION passes ids between tables and partitions
 			continue
 		}
 		if err := p.checkNotVirtual(t.DB, t.Name); err != nil {
 			return err
 		}
-		p.s.DropTable(t)
+		p.s.DropEntry(t)
 	}
 	return nil
 }
@@ -139,7 +139,7 @@ func (p *patch) replaceDatabases(keys [][]byte) error {
 	}
 	for i, key := range keys {
 		if old := p.s.DatabaseByID(idOfKey(databasePrefix, key)); old != nil && list[i] == nil {
-			if len(p.s.Tables(old.Name)) > 0 { // virtual ones
+			for range p.s.Entries(old.Name) { // virtual ones
 				return errNeedsFullLoad
 			}
 			p.s.DropDatabase(old.Name)
@@ -158,19 +158,30 @@ func (p *patch) replaceDatabases(keys [][]byte) error {
 }
 
 func (p *patch) addTables(keys [][]byte) error {
-	list, err := getRecords[schema.TableRecord](p.ctx, p.txn, keys)
-	if err != nil {
-		return err
-	}
-	for _, r := range list {
-		if r == nil || !addTable(p.s, r.Table) {
-			continue
-		}
-		if err := p.checkNotVirtual(r.DB, r.Name); err != nil {
+	for part := range slices.Chunk(keys, batchRecords) {
+		values, err := batchGet(p.ctx, p.txn, part)
+		if err != nil {
 			return err
+		}
+		for _, key := range part {
+			if err := p.addTable(key, values[string(key)]); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
+}
+
+// addTable adds the table with a record. val is nil if the record has been deleted.
+func (p *patch) addTable(key, val []byte) error {
+	if val == nil {
+		return nil
+	}
+	t, err := p.s.AddRecord(val)
+	if t == nil {
+		return recordError(key, err)
+	}
+	return p.checkNotVirtual(t.DB, t.Name)
 }
 
 func (p *patch) addRoutines(keys [][]byte) error {

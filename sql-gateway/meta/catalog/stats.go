@@ -133,18 +133,6 @@ func (s *statsCache) TakeAdded() map[int64]int64 {
 	return added
 }
 
-// LargeTables returns the IDs of the tables and partitions that have at least the given number of rows.
-func (s *statsCache) LargeTables(rows int64) (ids []int64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for id, st := range s.tables {
-		if st.Rows >= rows {
-			ids = append(ids, id)
-		}
-	}
-	return ids
-}
-
 const (
 	// staleChanges is how many rows have to change before a table is analyzed again.
 	staleChanges = 100
@@ -170,13 +158,13 @@ func (s *statsCache) Stale(quiet time.Duration, share float64) []*schema.Table {
 			continue
 		}
 		delete(s.written, id)
-		st, t := s.tables[id], current.ByID(id)
+		st, t := s.tables[id], current.EntryByID(id)
 		switch {
 		case st == nil || t == nil || t.ID != id:
 		case st.Changed < staleChanges || float64(st.Changed) < share*float64(st.Rows):
 			s.written[id] = writes{fresh: share}
 		default:
-			out = append(out, t)
+			out = append(out, t.Table())
 		}
 	}
 	slices.SortFunc(out, func(a, b *schema.Table) int { return cmp.Compare(a.ID, b.ID) })
@@ -231,7 +219,7 @@ func (s *statsCache) FlushStats(ctx context.Context) error {
 	records := make(map[int64]*TableStats, len(batch))
 	err := inTxn(ctx, s.store, func(txn Txn) error {
 		for id, n := range batch {
-			if s.schemas.Current().ByID(id) == nil {
+			if s.schemas.Current().EntryByID(id) == nil {
 				continue // dropped meanwhile
 			}
 			st, err := readStats(ctx, txn, id)
@@ -424,8 +412,8 @@ func ReadLargeTables(ctx context.Context, store Store, rows int64) (tables []*sc
 		}
 		tables = nil
 		return scanJSON(ctx, txn, statsPrefix, func(st *TableStats) {
-			if t := s.ByID(st.TableID); t != nil && t.ID == st.TableID && st.Rows >= rows {
-				tables = append(tables, t)
+			if t := s.EntryByID(st.TableID); t != nil && t.ID == st.TableID && st.Rows >= rows {
+				tables = append(tables, t.Table())
 			}
 		})
 	})

@@ -56,18 +56,14 @@ func (ch *schemaChanger) LockTables(ctx context.Context, conn uint64, wanted []W
 // UnlockTables releases the table locks that over selects. It does not wait for running transactions.
 func (ch *schemaChanger) UnlockTables(ctx context.Context, over func(schema.TableLock) bool) error {
 	held := func(t *schema.Table) bool { return slices.ContainsFunc(t.Locks, over) }
-	if !ch.schemas.Current().SomeTable(held) {
+	if !slices.ContainsFunc(ch.schemas.Current().TablesWith(schema.HasLocks), held) {
 		return nil
 	}
 	return ch.change(ctx, nil, func(e *edit) error {
-		var tables []*schema.Table
-		e.next.SomeTable(func(t *schema.Table) bool {
-			if held(t) {
-				tables = append(tables, t)
+		for _, t := range e.next.TablesWith(schema.HasLocks) {
+			if !held(t) {
+				continue
 			}
-			return false
-		})
-		for _, t := range tables {
 			free := t.Clone()
 			if free.Locks = slices.DeleteFunc(slices.Clone(t.Locks), over); len(free.Locks) == 0 {
 				free.Locks = nil

@@ -18,7 +18,7 @@ import (
 // usedIDs describes the ids that occur in a cluster's meta records.
 type usedIDs struct {
 	greatest int64
-	tables   []*schema.Table
+	tables   []*schema.Entry
 	// rows maps a physical id to the names of the tables that use it. There is more than one only if the id was allocated twice.
 	rows map[int64][]string
 }
@@ -26,16 +26,14 @@ type usedIDs struct {
 // findUsedIDs collects the ids of the tables in s and of all other records that get their id from newID.
 func findUsedIDs(ctx context.Context, txn Txn, s *schema.Snapshot) (*usedIDs, error) {
 	u := &usedIDs{rows: make(map[int64][]string)}
-	for _, d := range s.Databases() {
-		for _, t := range s.Tables(d.Name) {
-			if !t.Virtual && t.View == nil {
-				u.tables = append(u.tables, t)
-				u.add(t.DB+"."+t.Name, t)
-			}
+	for _, id := range s.TableIDs() {
+		if t := s.EntryByID(id); !t.IsView {
+			u.tables = append(u.tables, t)
+			u.add(t.DB+"."+t.Name, t.PhysicalIDs())
 		}
 	}
 	err := errors.Join(
-		scanJSON(ctx, txn, droppedPrefix, func(d *droppedTable) { u.add(d.DB+"."+d.Table.Name+" (dropped)", d.Table.Table) }),
+		scanJSON(ctx, txn, droppedPrefix, func(d *droppedTable) { u.add(d.DB+"."+d.Table.Name+" (dropped)", d.Table.PhysicalIDs()) }),
 		scanJSON(ctx, txn, jobPrefix, func(j *Job) { u.greatest = max(u.greatest, slices.Max(j.Table.PhysicalIDs())) }),
 	)
 	for _, k := range kinds {
@@ -51,8 +49,8 @@ func findUsedIDs(ctx context.Context, txn Txn, s *schema.Snapshot) (*usedIDs, er
 // isOfBinaryLog reports whether records belong to the binary log, which numbers its files and transactions by itself.
 func isOfBinaryLog(k kind) bool { return strings.HasPrefix(k.name, string(changes.Keys().Start)) }
 
-func (u *usedIDs) add(name string, t *schema.Table) {
-	for _, id := range t.PhysicalIDs() {
+func (u *usedIDs) add(name string, physical []int64) {
+	for _, id := range physical {
 		u.greatest = max(u.greatest, id)
 		u.rows[id] = append(u.rows[id], name)
 	}

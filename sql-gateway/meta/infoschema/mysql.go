@@ -1,8 +1,6 @@
 package infoschema
 
 import (
-	"slices"
-
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -53,6 +51,13 @@ event
 // IsListed reports whether a database appears in listings. The mysql and sys databases appear only if they contain user tables. A
 // tool that copies all databases therefore does not overwrite the accounts of another server.
 func IsListed(src Source, db *schema.Database) bool {
-	return db.Name != SystemName && db.Name != SysName ||
-		slices.ContainsFunc(src.Schema().Tables(db.Name), func(t *schema.Table) bool { return !t.Virtual })
+	if db.Name != SystemName && db.Name != SysName {
+		return true
+	}
+	for e := range src.Schema().Entries(db.Name) {
+		if !e.Virtual {
+			return true
+		}
+	}
+	return false
 }

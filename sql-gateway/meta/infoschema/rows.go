@@ -200,11 +200,11 @@ func schemata(src *scope) []Row {
 }
 
 // TableType is a table's type as clients know it.
-func TableType(t *schema.Table) string {
+func TableType(virtual, view bool) string {
 	switch {
-	case t.Virtual:
+	case virtual:
 		return "SYSTEM VIEW"
-	case t.View != nil:
+	case view:
 		return "VIEW"
 	default:
 		return "BASE TABLE"
@@ -244,7 +244,7 @@ func tableRow(src Source, t *schema.Table, autoInc func(*schema.Table) uint64) R
 	if t.AutoColumn() != nil {
 		auto = autoInc(t)
 	}
-	return Row{catalogName, t.DB, t.Name, TableType(t), engine, uint64(10), "Compact", count, width, count * width,
+	return Row{catalogName, t.DB, t.Name, TableType(t.Virtual, false), engine, uint64(10), "Compact", count, width, count * width,
 		uint64(0), count * 16 * uint64(len(t.Indexes)), uint64(0), auto, created, nil, nil, t.Collate, nil, createOptions(t), t.Comment, t.ID}
 }
 

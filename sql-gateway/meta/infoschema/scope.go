@@ -64,31 +64,35 @@ func prune[T any](filter schema.NameFilter, list []T, db, table func(T) string) 
 
 // databases returns the requested databases.
 func (s *scope) databases() []*schema.Database {
-	return prune(s.filter, s.Schema().Databases(), func(db *schema.Database) string { return db.Name }, nil)
+	list := prune(s.filter, s.Schema().UnsortedDatabases(), func(db *schema.Database) string { return db.Name }, nil)
+	slices.SortFunc(list, schema.CompareDatabases)
+	return list
 }
 
-// eachTable calls f for the requested tables and views, ordered by database and name. It includes virtual tables if virtual is set.
-func (s *scope) eachTable(virtual bool, f func(*schema.Table)) {
-	type entry struct {
-		*schema.Table
-		db int // position in databases
-	}
-	var list []entry
+// entries returns the requested tables and views, ordered by database and name. It includes virtual tables if virtual is set.
+func (s *scope) entries(virtual bool) []*schema.Entry {
+	var list []*schema.Entry
+	position, all := make(map[string]int), s.Schema()
 	for i, db := range s.databases() {
-		for t := range s.Schema().UnsortedTables(db.Name) {
-			if virtual || !t.Virtual {
-				list = append(list, entry{t, i})
+		for e := range all.Entries(db.Name) {
+			if virtual || !e.Virtual {
+				list, position[e.DB] = append(list, e), i
 			}
 		}
 	}
-	list = prune(s.filter, list, func(e entry) string { return e.DB }, func(e entry) string { return e.Name })
-	slices.SortFunc(list, func(a, b entry) int {
-		if a.db != b.db {
-			return cmp.Compare(a.db, b.db)
+	list = prune(s.filter, list, func(e *schema.Entry) string { return e.DB }, func(e *schema.Entry) string { return e.Name })
+	slices.SortFunc(list, func(a, b *schema.Entry) int {
+		if i, j := position[a.DB], position[b.DB]; i != j {
+			return cmp.Compare(i, j)
 		}
-		return schema.CompareNames(a.Table, b.Table)
+		return schema.CompareNames(a, b)
 	})
-	for _, e := range list {
-		f(e.Table)
+	return list
+}
+
+// eachTable calls f for the definitions of entries.
+func (s *scope) eachTable(virtual bool, f func(*schema.Table)) {
+	for _, e := range s.entries(virtual) {
+		f(e.Table())
 	}
 }

@@ -1,6 +1,7 @@
 package infoschema
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -89,9 +90,9 @@ func (s *subject) row() Row { return Row{s.table.DB, s.table.Name, "", s.name, s
 
 func eachAnalyzed(src Source, do func(*schema.Table, catalog.TableStats)) {
 	for _, db := range src.Schema().Databases() {
-		for _, t := range src.Schema().Tables(db.Name) {
+		for _, t := range slices.SortedFunc(src.Schema().Entries(db.Name), schema.CompareNames) {
 			if st, ok := src.Stats(t.ID); ok && !t.Virtual {
-				do(t, st)
+				do(t.Table(), st)
 			}
 		}
 	}

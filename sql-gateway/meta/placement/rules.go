@@ -250,19 +250,17 @@ func Groups(s *schema.Snapshot) ([]*pdhttp.GroupBundle, error) {
 	if !s.HasPlacement() {
 		return groups, nil
 	}
-	for _, db := range s.Databases() {
-		for _, t := range s.Tables(db.Name) {
-			for _, id := range t.PhysicalIDs() {
-				p := s.Policy(t.PolicyOf(id))
-				if p == nil {
-					continue
-				}
-				rules, err := Rules(p)
-				if err != nil {
-					return nil, err
-				}
-				groups = append(groups, group(id, rules))
+	for _, t := range s.TablesWith(schema.HasPolicy) {
+		for _, id := range t.PhysicalIDs() {
+			p := s.Policy(t.PolicyOf(id))
+			if p == nil {
+				continue
 			}
+			rules, err := Rules(p)
+			if err != nil {
+				return nil, err
+			}
+			groups = append(groups, group(id, rules))
 		}
 	}
 	return groups, nil

@@ -11,40 +11,39 @@ import (
 // database is a database of a snapshot with its tables. Immutable.
 type database struct {
 	*Database
-	tables hamt.Map[string, *Table] // by lower-case name
+	tables hamt.Map[string, *Entry] // by lower-case name
 	// owners maps the name of a constraint or trigger to the tables that have one of that name, keyed like tables.
-	owners hamt.Map[string, hamt.Map[string, *Table]]
+	owners hamt.Map[string, hamt.Map[string, *Entry]]
 }
 
-// with returns a copy of d in which name refers to t, or to nothing if t is nil.
-func (d *database) with(name string, t *Table) *database {
+// with returns a copy of d in which name refers to e, or to nothing if e is nil.
+func (d *database) with(name string, e *Entry) *database {
 	out, key := *d, strings.ToLower(name)
-	for _, part := range d.tables.Get(key).partNames() {
-		owners := out.owners.Get(part)
-		if owners.Delete(key); owners.Len() == 0 {
-			out.owners.Delete(part)
-		} else {
-			out.owners.Set(part, owners)
+	if old := d.tables.Get(key); old != nil {
+		for _, part := range old.partNames {
+			owners := out.owners.Get(part)
+			if owners.Delete(key); owners.Len() == 0 {
+				out.owners.Delete(part)
+			} else {
+				out.owners.Set(part, owners)
+			}
 		}
 	}
-	for _, part := range t.partNames() {
+	if e == nil {
+		out.tables.Delete(key)
+		return &out
+	}
+	for _, part := range e.partNames {
 		owners := out.owners.Get(part)
-		owners.Set(key, t)
+		owners.Set(key, e)
 		out.owners.Set(part, owners)
 	}
-	if t == nil {
-		out.tables.Delete(key)
-	} else {
-		out.tables.Set(key, t)
-	}
+	out.tables.Set(key, e)
 	return &out
 }
 
-// partNames returns the case-folded names of the constraints and triggers of t, which may be nil.
+// partNames returns the case-folded names of the constraints and triggers of t.
 func (t *Table) partNames() (names []string) {
-	if t == nil {
-		return nil
-	}
 	for _, f := range t.ForeignKeys {
 		names = append(names, foldCase(f.Name))
 	}
@@ -60,16 +59,11 @@ func (t *Table) partNames() (names []string) {
 // ownersOf returns the tables of a database that have a foreign key, CHECK constraint or trigger with a name, sorted by their
 // names.
 func (s *Snapshot) ownersOf(db, name string) []*Table {
-	d := s.dbs.Get(strings.ToLower(db))
+	d := s.database(db)
 	if d == nil {
 		return nil
 	}
-	return slices.SortedFunc(d.owners.Get(foldCase(name)).Values(), CompareNames)
-}
-
-// CompareNames orders the tables of a database.
-func CompareNames(a, b *Table) int {
-	return strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name))
+	return tablesOf(slices.SortedFunc(s.shown(d.owners.Get(foldCase(name)).Values()), CompareNames))
 }
 
 // foldCase maps two strings to the same one exactly if strings.EqualFold holds for them.

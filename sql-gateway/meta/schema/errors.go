@@ -29,11 +29,11 @@ func NoSuchTable(db, name string) error { return NewError(mysql.ErrNoSuchTable, 
 const suggestAmong = 1000
 
 // noSuchTable is error 1146, with the table that was meant if one has a similar name.
-func (d *database) noSuchTable(name string) error {
+func (s *Snapshot) noSuchTable(d *database, name string) error {
 	e := mysql.NewErr(mysql.ErrNoSuchTable, d.Name, name)
 	if d.tables.Len() <= suggestAmong {
 		names := make([]string, 0, d.tables.Len())
-		for t := range d.tables.Values() {
+		for t := range s.shown(d.tables.Values()) {
 			names = append(names, t.Name)
 		}
 		slices.Sort(names)

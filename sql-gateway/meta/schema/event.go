@@ -97,12 +97,8 @@ func nextOnWallClock(step time.Duration, start, after time.Time) time.Time {
 }
 
 // Events lists the events of all databases.
-func (s *Snapshot) Events() (list []*Routine) {
-	for r := range s.routines.Values() {
-		if r.Schedule != nil {
-			list = append(list, r)
-		}
-	}
+func (s *Snapshot) Events() []*Routine {
+	list := slices.Collect(s.events.Values())
 	slices.SortFunc(list, func(a, b *Routine) int { return strings.Compare(a.DB+"."+a.Name, b.DB+"."+b.Name) })
 	return list
 }

@@ -151,7 +151,7 @@ func (t *Table) renameRefColumns(old, now *Table) (changed bool) {
 // FollowAltered propagates the column renames of an altered table to the foreign keys of its children.
 func (s *Snapshot) FollowAltered(old, now *Table) {
 	for _, id := range slices.Clone(s.referrers.Get(old.TableName().key())) {
-		if child := s.byID.Get(id).Clone(); id != now.ID && child.renameRefColumns(old, now) {
+		if child := s.ByID(id).Clone(); id != now.ID && child.renameRefColumns(old, now) {
 			s.PutTable(child)
 			s.touch(id)
 		}

@@ -206,7 +206,7 @@ func (s *Snapshot) CheckForeignKey(t *Table, f *ForeignKey, needed, collations b
 // checkChildren checks that t, a new or changed table, is a valid parent for the foreign keys that reference it.
 func (s *Snapshot) checkChildren(t *Table, collations bool) error {
 	for _, id := range s.referrers.Get(t.TableName().key()) {
-		child := s.byID.Get(id)
+		child := s.ByID(id)
 		if id == t.ID {
 			child = t
 		}

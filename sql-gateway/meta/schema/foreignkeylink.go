@@ -7,27 +7,58 @@ import (
 	"strings"
 )
 
-// link updates Table.ReferencedBy in all affected parents when table old is replaced by t. old is nil for a new table, and t is nil
+// link updates Table.ReferencedBy in all affected parents when table old is replaced by e. old is nil for a new table, and e is nil
 // for a dropped one.
-func (s *Snapshot) link(old, t *Table) {
+func (s *Snapshot) link(old, e *Entry) {
 	if old != nil {
-		for _, f := range old.ForeignKeys {
+		for _, f := range old.foreignKeys {
 			s.setReferrer(f.Parent(), old.ID, false)
 		}
 	}
-	if t != nil {
-		for _, f := range t.ForeignKeys {
-			s.setReferrer(f.Parent(), t.ID, true)
+	if e != nil {
+		for _, f := range e.foreignKeys {
+			s.setReferrer(f.Parent(), e.ID, true)
 		}
-		s.refreshReferencedBy(t.TableName())
+		s.refreshReferencedBy(e.TableName())
 	}
-	for _, x := range []*Table{old, t} {
+	for _, x := range []*Entry{old, e} {
 		if x != nil {
-			for _, f := range x.ForeignKeys {
+			for _, f := range x.foreignKeys {
 				s.refreshReferencedBy(f.Parent())
 			}
 		}
 	}
+}
+
+// linkLater is link for one of many new tables. Publish refreshes each parent once, not once for each child.
+func (s *Snapshot) linkLater(e *Entry) {
+	if s.unlinked == nil {
+		s.unlinked = make(map[TableName]struct{})
+	}
+	for _, f := range e.foreignKeys {
+		s.setReferrer(f.Parent(), e.ID, true)
+		s.unlinked[f.Parent()] = struct{}{}
+	}
+	if s.referrers.Get(e.TableName().key()) != nil {
+		s.unlinked[e.TableName()] = struct{}{}
+	}
+}
+
+// Referrers returns the foreign keys that reference a name, whether or not a table has it.
+func (s *Snapshot) Referrers(name TableName) (by []Referrer) {
+	key := name.key()
+	for _, id := range s.referrers.Get(key) {
+		child := s.byID.Get(id)
+		for _, f := range child.foreignKeys {
+			if f.Parent().key() == key {
+				by = append(by, Referrer{child.TableName(), f})
+			}
+		}
+	}
+	slices.SortFunc(by, func(a, b Referrer) int {
+		return cmp.Or(strings.Compare(a.Child.DB, b.Child.DB), strings.Compare(a.Key.Name, b.Key.Name))
+	})
+	return by
 }
 
 func (s *Snapshot) setReferrer(parent TableName, child int64, refers bool) {
@@ -45,29 +76,14 @@ func (s *Snapshot) setReferrer(parent TableName, child int64, refers bool) {
 
 // refreshReferencedBy recomputes a table's ReferencedBy. Tables are immutable, so a change replaces the table with a copy.
 func (s *Snapshot) refreshReferencedBy(name TableName) {
-	t, err := s.Table(name.DB, name.Name)
-	if err != nil || t.Virtual {
+	e := s.Entry(name.DB, name.Name)
+	if e == nil || e.Virtual {
 		return
 	}
-	var by []Referrer
-	for _, id := range s.referrers.Get(name.key()) {
-		child := s.byID.Get(id)
-		for _, f := range child.ForeignKeys {
-			if f.RefersTo(t) {
-				by = append(by, Referrer{child.TableName(), f})
-			}
-		}
+	if by := s.Referrers(name); !reflect.DeepEqual(by, e.referencedBy) {
+		s.setEntry(e.withReferrers(by))
+		s.touch(e.ID)
 	}
-	slices.SortFunc(by, func(a, b Referrer) int {
-		return cmp.Or(strings.Compare(a.Child.DB, b.Child.DB), strings.Compare(a.Key.Name, b.Key.Name))
-	})
-	if reflect.DeepEqual(by, t.ReferencedBy) {
-		return
-	}
-	linked := *t
-	linked.ReferencedBy = by
-	s.setTable(&linked)
-	s.touch(t.ID)
 }
 
 // touch records that a table must be stored again because another table changed.
@@ -80,7 +96,7 @@ func (s *Snapshot) touch(id int64) {
 // renameParent updates the foreign keys that reference a table renamed from old to now.
 func (s *Snapshot) renameParent(old, now TableName) {
 	for _, id := range s.referrers.Get(old.key()) {
-		child := s.byID.Get(id).Clone()
+		child := s.ByID(id).Clone()
 		for i, f := range child.ForeignKeys {
 			if f.Parent().key() == old.key() {
 				renamed := *f

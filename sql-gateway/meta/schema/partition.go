@@ -101,25 +101,6 @@ func (p *Partitioning) Clone() *Partitioning {
 // Memo returns the cached result of compute; see Table.Memo.
 func (p *Partitioning) Memo(compute func() any) any { return p.typed.get(compute) }
 
-// setPartitions updates byPartition when table old is replaced by t, and creates the caches of t's partitioning. Either table may
-// be nil.
-func (s *Snapshot) setPartitions(old, t *Table) {
-	if old != nil && old.Partitioning != nil {
-		for _, p := range old.Partitioning.Partitions {
-			s.byPartition.Delete(p.ID)
-		}
-	}
-	if t == nil || t.Partitioning == nil {
-		return
-	}
-	if p := t.Partitioning; p.compiled == nil {
-		p.compiled, p.typed = new(memo), new(memo)
-	}
-	for _, p := range t.Partitioning.Partitions {
-		s.byPartition.Set(p.ID, t)
-	}
-}
-
 // PhysicalIDs returns the table IDs in the table's keys: one per partition, or the table's own ID if it is not partitioned.
 func (t *Table) PhysicalIDs() []int64 {
 	if t.Partitioning == nil {

@@ -238,7 +238,7 @@ func (s *Snapshot) DropPolicy(p *Policy) error {
 		}
 	}
 	isNamed := func(name string) bool { return strings.EqualFold(name, p.Name) }
-	if s.SomeTable(func(t *Table) bool { return slices.ContainsFunc(t.PolicyNames(), isNamed) }) {
+	if slices.ContainsFunc(s.TablesWith(HasPolicy), func(t *Table) bool { return slices.ContainsFunc(t.PolicyNames(), isNamed) }) {
 		return PolicyInUse(p.Name)
 	}
 	s.policies = maps.Clone(s.policies)
@@ -258,5 +258,5 @@ func (s *Snapshot) CheckPolicy(names ...string) error {
 
 // HasPlacement reports whether a table or partition has a placement policy.
 func (s *Snapshot) HasPlacement() bool {
-	return len(s.policies) > 0 && s.SomeTable(func(t *Table) bool { return len(t.PolicyNames()) > 0 })
+	return len(s.policies) > 0 && s.byTrait[HasPolicy].Len() > 0
 }

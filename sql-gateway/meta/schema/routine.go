@@ -2,6 +2,7 @@ package schema
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 
@@ -59,25 +60,22 @@ type Traits struct {
 	Comment       string `json:"comment,omitempty"`
 }
 
-// routineKey is the map key of a routine. db and name are in lower case.
-type routineKey struct{ db, kind, name string }
+// routineKey identifies a routine within its database. name is in lower case.
+type routineKey struct{ kind, name string }
 
-func (r *Routine) key() routineKey {
-	return routineKey{strings.ToLower(r.DB), r.Kind, strings.ToLower(r.Name)}
-}
+func (r *Routine) key() routineKey { return routineKey{r.Kind, strings.ToLower(r.Name)} }
 
 // Routine returns the routine with the given kind and name, or nil.
 func (s *Snapshot) Routine(kind, db, name string) *Routine {
-	return s.routines.Get(routineKey{strings.ToLower(db), kind, strings.ToLower(name)})
+	return s.routines.Get(strings.ToLower(db)).Get(routineKey{kind, strings.ToLower(name)})
 }
 
+// AllRoutines iterates in no particular order over the routines of all databases.
+func (s *Snapshot) AllRoutines() iter.Seq[*Routine] { return s.routineByID.Values() }
+
 // Routines returns the routines of a database, sorted by name.
-func (s *Snapshot) Routines(db string) (list []*Routine) {
-	for r := range s.routines.Values() {
-		if strings.EqualFold(r.DB, db) {
-			list = append(list, r)
-		}
-	}
+func (s *Snapshot) Routines(db string) []*Routine {
+	list := slices.Collect(s.routines.Get(strings.ToLower(db)).Values())
 	slices.SortFunc(list, func(a, b *Routine) int {
 		return strings.Compare(strings.ToLower(a.Name)+a.Kind, strings.ToLower(b.Name)+b.Kind)
 	})
@@ -86,8 +84,14 @@ func (s *Snapshot) Routines(db string) (list []*Routine) {
 
 // PutRoutine adds or replaces a routine.
 func (s *Snapshot) PutRoutine(r *Routine) {
-	s.routines.Set(r.key(), r)
+	db := strings.ToLower(r.DB)
+	inDB := s.routines.Get(db)
+	inDB.Set(r.key(), r)
+	s.routines.Set(db, inDB)
 	s.routineByID.Set(r.ID, r)
+	if r.Schedule != nil {
+		s.events.Set(r.ID, r)
+	}
 }
 
 // RoutineByID returns the routine with an id, or nil.
@@ -132,6 +136,13 @@ func CreateRoutineText(r *Routine) string {
 
 // DropRoutine removes a routine.
 func (s *Snapshot) DropRoutine(r *Routine) {
-	s.routines.Delete(r.key())
+	db := strings.ToLower(r.DB)
+	inDB := s.routines.Get(db)
+	if inDB.Delete(r.key()); inDB.Len() == 0 {
+		s.routines.Delete(db)
+	} else {
+		s.routines.Set(db, inDB)
+	}
+	s.events.Delete(r.ID)
 	s.routineByID.Delete(r.ID)
 }

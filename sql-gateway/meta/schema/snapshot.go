@@ -1,7 +1,9 @@
 package schema
 
 import (
+	"cmp"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 
@@ -11,6 +13,7 @@ import (
 // Snapshot is a schema as it was at one moment. Immutable.
 //
 // Whatever grows with the number of tables is in persistent maps, so a change shares nearly all memory with the previous snapshot.
+// Methods that return a Table may have to decode it; those that return an Entry do not.
 type Snapshot struct {
 	Version int64
 	// MySQLCollations tells that character sets have MySQL\'s own default collations. It never changes.
@@ -19,14 +22,17 @@ type Snapshot struct {
 	dbs hamt.Map[string, *database] // by lower-case name
 	// dbByID are the stored databases, without those that exist only for virtual tables.
 	dbByID hamt.Map[int64, *Database]
-	byID   hamt.Map[int64, *Table]
+	byID   hamt.Map[int64, *Entry]
 	// byPartition are the partitioned tables by their physical ids.
-	byPartition hamt.Map[int64, *Table]
+	byPartition hamt.Map[int64, *Entry]
+	byTrait     [traitCount]hamt.Map[int64, *Entry]
+	definitions *definitionCache
 	// referrers maps a parent's TableName.key to the sorted IDs of the tables that reference it. The parent need not exist.
 	referrers hamt.Map[string, []int64]
-	// routines are the procedures, functions and events.
-	routines    hamt.Map[routineKey, *Routine]
+	// routines are the procedures, functions and events, by the lower-case name of their database.
+	routines    hamt.Map[string, hamt.Map[routineKey, *Routine]]
 	routineByID hamt.Map[int64, *Routine]
+	events      hamt.Map[int64, *Routine]
 	// policies are by lower-case name. The map is replaced when one changes.
 	policies map[string]*Policy
 	// resourceGroups are by lower-case name. The map is replaced when one changes.
@@ -35,70 +41,136 @@ type Snapshot struct {
 	watches map[WatchList]map[string]*RunawayWatch
 	// touched are tables that changed because others did, since the snapshot was cloned.
 	touched []int64
+	// unlinked are the tables whose ReferencedBy Publish must refresh.
+	unlinked map[TableName]struct{}
+	// restriction is nil if all databases and tables are visible.
+	restriction *restriction
 }
 
 // NewSnapshot makes a schema without databases.
-func NewSnapshot() *Snapshot { return new(Snapshot) }
+func NewSnapshot() *Snapshot {
+	return &Snapshot{definitions: &definitionCache{limit: definitionCacheBytes}}
+}
+
+// database returns the database with a name, or nil.
+func (s *Snapshot) database(name string) *database {
+	if d := s.dbs.Get(strings.ToLower(name)); d != nil && s.showsDatabase(d.Name) {
+		return d
+	}
+	return nil
+}
 
 // Database finds a database; the error is 1049.
 func (s *Snapshot) Database(name string) (*Database, error) {
-	if db := s.dbs.Get(strings.ToLower(name)); db != nil {
-		return db.Database, nil
+	if d := s.database(name); d != nil {
+		return d.Database, nil
 	}
 	return nil, errNoDatabase(name)
 }
 
 // DatabaseByID finds a stored database; nil if there is none.
-func (s *Snapshot) DatabaseByID(id int64) *Database { return s.dbByID.Get(id) }
+func (s *Snapshot) DatabaseByID(id int64) *Database {
+	if db := s.dbByID.Get(id); db != nil && s.showsDatabase(db.Name) {
+		return db
+	}
+	return nil
+}
 
 // Databases lists all databases by name.
 func (s *Snapshot) Databases() []*Database {
-	out := make([]*Database, 0, s.dbs.Len())
-	for db := range s.dbs.Values() {
-		out = append(out, db.Database)
+	return slices.SortedFunc(slices.Values(s.UnsortedDatabases()), CompareDatabases)
+}
+
+// UnsortedDatabases is Databases in no particular order.
+func (s *Snapshot) UnsortedDatabases() (list []*Database) {
+	for d := range s.dbs.Values() {
+		if s.showsDatabase(d.Name) {
+			list = append(list, d.Database)
+		}
 	}
-	slices.SortFunc(out, func(a, b *Database) int { return strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)) })
-	return out
+	return list
+}
+
+// CompareDatabases orders databases by name.
+func CompareDatabases(a, b *Database) int {
+	return strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name))
 }
 
 // Table finds a table or view; the error is 1146, or 1049 where even the database does not exist.
 func (s *Snapshot) Table(db, name string) (*Table, error) {
-	d := s.dbs.Get(strings.ToLower(db))
-	if d == nil {
-		return nil, errNoDatabase(db)
+	if e := s.Entry(db, name); e != nil {
+		return e.Table(), nil
 	}
-	if t := d.tables.Get(strings.ToLower(name)); t != nil {
-		return t, nil
+	if d := s.database(db); d != nil {
+		return nil, s.noSuchTable(d, name)
 	}
-	return nil, d.noSuchTable(name)
+	return nil, errNoDatabase(db)
+}
+
+// Entry is Table without the definition. It returns nil if there is no such table.
+func (s *Snapshot) Entry(db, name string) *Entry {
+	if d := s.dbs.Get(strings.ToLower(db)); d != nil {
+		return s.ifShown(d.tables.Get(strings.ToLower(name)))
+	}
+	return nil
 }
 
 // Tables lists the tables and views of a database by name; nil for an unknown one.
 func (s *Snapshot) Tables(db string) []*Table {
-	return slices.SortedFunc(s.UnsortedTables(db), CompareNames)
+	return tablesOf(slices.SortedFunc(s.Entries(db), CompareNames))
 }
 
-// UnsortedTables is Tables in no particular order.
-func (s *Snapshot) UnsortedTables(db string) iter.Seq[*Table] {
-	d := s.dbs.Get(strings.ToLower(db))
+// Entries iterates in no particular order over the tables and views of a database.
+func (s *Snapshot) Entries(db string) iter.Seq[*Entry] {
+	d := s.database(db)
 	if d == nil {
 		d = new(database)
 	}
-	return d.tables.Values()
+	return s.shown(d.tables.Values())
+}
+
+// StoredEntries iterates in no particular order over all tables and views that are not virtual.
+func (s *Snapshot) StoredEntries() iter.Seq[*Entry] {
+	return func(yield func(*Entry) bool) {
+		for e := range s.shown(s.byID.Values()) {
+			if !e.Virtual && !yield(e) {
+				return
+			}
+		}
+	}
+}
+
+// TableCount returns the number of tables and views, including virtual ones.
+func (s *Snapshot) TableCount() int { return s.byID.Len() }
+
+// TablesWith lists the tables that have a trait, by the names of their databases and their own.
+func (s *Snapshot) TablesWith(trait Trait) []*Table {
+	return tablesOf(slices.SortedFunc(s.shown(s.byTrait[trait].Values()), func(a, b *Entry) int {
+		return cmp.Or(strings.Compare(strings.ToLower(a.DB), strings.ToLower(b.DB)), CompareNames(a, b))
+	}))
+}
+
+// ChangedSince iterates over the ids of the tables that may have been created, changed or dropped between another snapshot and s.
+func (s *Snapshot) ChangedSince(before *Snapshot) iter.Seq[int64] {
+	return hamt.Changed(before.byID, s.byID)
 }
 
 // ByID finds a table by its id, or by that of a partition; nil if there is none.
-func (s *Snapshot) ByID(id int64) *Table {
-	if t := s.byID.Get(id); t != nil {
-		return t
+func (s *Snapshot) ByID(id int64) *Table { return s.EntryByID(id).Table() }
+
+// EntryByID is ByID without the definition.
+func (s *Snapshot) EntryByID(id int64) *Entry {
+	e := s.byID.Get(id)
+	if e == nil {
+		e = s.byPartition.Get(id)
 	}
-	return s.byPartition.Get(id)
+	return s.ifShown(e)
 }
 
 // Clone returns a draft that can be edited without changing s. It takes constant time.
 func (s *Snapshot) Clone() *Snapshot {
 	out := *s
-	out.touched = nil
+	out.touched, out.unlinked = nil, maps.Clone(s.unlinked)
 	return &out
 }
 
@@ -118,40 +190,63 @@ func (s *Snapshot) PutDatabase(db *Database) {
 func (s *Snapshot) DropDatabase(name string) {
 	key := strings.ToLower(name)
 	d := s.dbs.Get(key)
-	for t := range d.tables.Values() {
-		s.byID.Delete(t.ID)
-		s.setPartitions(t, nil)
+	for e := range d.tables.Values() {
+		s.unindex(e)
 	}
 	s.dbs.Delete(key)
 	s.dbByID.Delete(d.ID)
 }
 
-// setName makes a name refer to t, or to nothing if t is nil.
-func (s *Snapshot) setName(name TableName, t *Table) {
+// setName makes a name refer to e, or to nothing if e is nil.
+func (s *Snapshot) setName(name TableName, e *Entry) {
 	key := strings.ToLower(name.DB)
-	s.dbs.Set(key, s.dbs.Get(key).with(name.Name, t))
+	s.dbs.Set(key, s.dbs.Get(key).with(name.Name, e))
 }
 
+// PutTable adds a table to the draft s, or replaces the one with its id.
 func (s *Snapshot) PutTable(t *Table) {
-	old := s.byID.Get(t.ID)
-	s.setTable(t)
-	s.link(old, t)
+	t.createMemos()
+	old, e := s.byID.Get(t.ID), entryOf(t)
+	s.setEntry(e)
+	s.link(old, e)
 }
 
-func (s *Snapshot) setTable(t *Table) {
-	if t.memo == nil {
-		t.memo = new(memo)
+func (s *Snapshot) setEntry(e *Entry) {
+	s.setName(e.TableName(), e)
+	if old := s.byID.Get(e.ID); old != nil {
+		s.unindex(old)
 	}
-	s.setName(t.TableName(), t)
-	s.setPartitions(s.byID.Get(t.ID), t)
-	s.byID.Set(t.ID, t)
+	s.byID.Set(e.ID, e)
+	for _, id := range e.partitions {
+		s.byPartition.Set(id, e)
+	}
+	for trait, has := range e.traits {
+		if has {
+			s.byTrait[trait].Set(e.ID, e)
+		}
+	}
 }
 
-func (s *Snapshot) DropTable(t *Table) {
-	s.setName(t.TableName(), nil)
-	s.byID.Delete(t.ID)
-	s.setPartitions(t, nil)
-	s.link(t, nil)
+// unindex removes a table from the maps that are keyed by ids.
+func (s *Snapshot) unindex(e *Entry) {
+	s.byID.Get(e.ID).evict()
+	s.byID.Delete(e.ID)
+	for _, id := range e.partitions {
+		s.byPartition.Delete(id)
+	}
+	for trait := range s.byTrait {
+		s.byTrait[trait].Delete(e.ID)
+	}
+}
+
+// DropTable removes a table from the draft s.
+func (s *Snapshot) DropTable(t *Table) { s.DropEntry(entryOf(t)) }
+
+// DropEntry is DropTable without the definition.
+func (s *Snapshot) DropEntry(e *Entry) {
+	s.setName(e.TableName(), nil)
+	s.unindex(e)
+	s.link(e, nil)
 }
 
 // Column finds a column by name.
@@ -213,8 +308,8 @@ func cloneIndexes(list []*Index) []*Index {
 
 // TableIDs lists the ids of all tables in ascending order.
 func (s *Snapshot) TableIDs() (ids []int64) {
-	for _, db := range s.Databases() {
-		ids = append(ids, IDsOf(s.Tables(db.Name))...)
+	for e := range s.StoredEntries() {
+		ids = append(ids, e.ID)
 	}
 	slices.Sort(ids)
 	return ids
@@ -236,7 +331,7 @@ func (s *Snapshot) AddVirtual(tables []*Table) {
 		if _, err := s.Database(t.DB); err != nil {
 			s.PutDatabase(&Database{Name: t.DB, Charset: DefaultCharset, Collate: DefaultCollate})
 		}
-		if _, err := s.Table(t.DB, t.Name); err == nil && t.View != nil {
+		if s.Entry(t.DB, t.Name) != nil && t.View != nil {
 			continue // somebody's own, from before there was this one
 		}
 		s.PutTable(t)
@@ -246,8 +341,8 @@ func (s *Snapshot) AddVirtual(tables []*Table) {
 // With is the schema with a temporary table in it, which hides another one of its name.
 func (s *Snapshot) With(t *Table) *Snapshot {
 	out := s.Clone()
-	if old, err := out.Table(t.DB, t.Name); err == nil {
-		out.DropTable(old)
+	if old := out.Entry(t.DB, t.Name); old != nil {
+		out.DropEntry(old)
 	}
 	if _, err := out.Database(t.DB); err == nil {
 		out.PutTable(t)
@@ -279,4 +374,10 @@ func (s *Snapshot) TakeTouched() []int64 {
 func (s *Snapshot) ClearSettings() { s.policies, s.resourceGroups, s.watches = nil, nil, nil }
 
 // Publish ends the changes of a draft.
-func (s *Snapshot) Publish() { s.touched = nil }
+func (s *Snapshot) Publish() {
+	for name := range s.unlinked {
+		s.refreshReferencedBy(name)
+		s.touched = nil
+	}
+	s.touched, s.unlinked = nil, nil
+}

@@ -37,10 +37,10 @@ func (t *Table) LockedFor(conn uint64, writes bool) *TableLock {
 	return nil
 }
 
-// SomeTable reports whether f is true for any table that is not virtual.
+// SomeTable reports whether f is true for any table that is not virtual. It may decode all definitions.
 func (s *Snapshot) SomeTable(f func(*Table) bool) bool {
-	for t := range s.byID.Values() {
-		if !t.Virtual && f(t) {
+	for e := range s.StoredEntries() {
+		if f(e.Table()) {
 			return true
 		}
 	}

@@ -90,14 +90,8 @@ func New(ses Session, c *catalog.Catalog, log *slog.Logger) *Applier {
 	return a
 }
 
-// Tables implements replica.Session.
-func (a *Applier) Tables() (tables []*schema.Table) {
-	current := a.catalog.Current()
-	for _, db := range current.Databases() {
-		tables = append(tables, current.Tables(db.Name)...)
-	}
-	return tables
-}
+// Schema implements replica.Session.
+func (a *Applier) Schema() *schema.Snapshot { return a.catalog.Current() }
 
 // Close implements replica.Session.
 func (a *Applier) Close() { a.ses.Close() }

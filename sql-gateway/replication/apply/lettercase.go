@@ -140,17 +140,15 @@ func (a *Applier) checkParentName(name, child *ast.TableName, st *replica.Statem
 }
 
 // checkDanglingKeys returns an error if a foreign key without a parent spells the new table db.name in another way.
-func (a *Applier) checkDanglingKeys(db, name string) (err error) {
+func (a *Applier) checkDanglingKeys(db, name string) error {
 	current := a.catalog.Current()
-	if _, missing := current.Table(db, name); missing != nil {
-		current.SomeTable(func(t *schema.Table) bool {
-			for _, f := range t.ForeignKeys {
-				if f.RefTable != name && strings.EqualFold(f.RefTable, name) && strings.EqualFold(f.RefDB, db) {
-					err = errParentSpelling(t.DB+"."+t.Name, f.RefDB+"."+f.RefTable, db+"."+name)
-				}
-			}
-			return err != nil
-		})
+	if current.Entry(db, name) != nil {
+		return nil
 	}
-	return err
+	for _, r := range current.Referrers(schema.TableName{DB: db, Name: name}) {
+		if r.Key.RefTable != name {
+			return errParentSpelling(r.Child.DB+"."+r.Child.Name, r.Key.RefDB+"."+r.Key.RefTable, db+"."+name)
+		}
+	}
+	return nil
 }

@@ -32,8 +32,8 @@ type Session interface {
 	// Await waits for a DDL job that the cluster has already accepted for s. done is false if the job was rolled back and the
 	// statement must be executed again.
 	Await(ctx context.Context, s *Statement) (done bool, err error)
-	// Tables returns the current definitions of all tables. It may be called concurrently with the other methods.
-	Tables() []*schema.Table
+	// Schema returns the current schema. It may be called concurrently with the other methods.
+	Schema() *schema.Snapshot
 	Close()
 }
 

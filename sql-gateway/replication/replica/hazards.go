@@ -16,6 +16,30 @@ type hazards struct {
 	warnings []string
 	// children has, for each excluded table, the replicated tables to which it cascades. Keys are local names in lower case.
 	children map[object][]string
+
+	schema *schema.Snapshot // in which they were found; nil before the first update
+	tables []*schema.Table  // that have any
+}
+
+// update returns the hazards of another schema. It examines only the tables that had hazards or have changed.
+func (h hazards) update(now *schema.Snapshot, f *Filter) hazards {
+	if h.schema == nil {
+		h.schema = schema.NewSnapshot()
+	}
+	ids := slices.AppendSeq(schema.IDsOf(h.tables), now.ChangedSince(h.schema))
+	slices.Sort(ids)
+	var tables []*schema.Table
+	for _, id := range slices.Compact(ids) {
+		if t := now.ByID(id); t != nil && t.ID == id && len(findHazards([]*schema.Table{t}, f).warnings) > 0 {
+			tables = append(tables, t)
+		}
+	}
+	slices.SortFunc(tables, func(a, b *schema.Table) int {
+		return strings.Compare(strings.ToLower(a.DB+"\x00"+a.Name), strings.ToLower(b.DB+"\x00"+b.Name))
+	})
+	h = findHazards(tables, f)
+	h.schema, h.tables = now, tables
+	return h
 }
 
 func findHazards(tables []*schema.Table, f *Filter) hazards {
@@ -82,7 +106,7 @@ func (r *runner) checkHazards(ctx context.Context, a *applier) error {
 	if r.fromScree { // it logs every cascade, and reads values as this cluster does
 		return nil
 	}
-	r.hazards = findHazards(a.workers[0].session.Tables(), &r.ch.Filter)
+	r.hazards = r.hazards.update(a.workers[0].session.Schema(), &r.ch.Filter)
 	return r.warnOnce(ctx, r.hazards.warnings)
 }
 

@@ -59,3 +59,21 @@ func TestVirtualColumnsThatMayDiffer(t *testing.T) {
 	require.Contains(t, h.warnings[0], "virtual column next of d.t themselves, and may differ in a zero or invalid date")
 	require.Contains(t, h.warnings[1], "virtual column week of d.t themselves, and may differ in WEEK()")
 }
+
+// Hazards follow the tables that are created and dropped.
+func TestHazardsFollowSchema(t *testing.T) {
+	f, s := &Filter{DoDB: []string{"d"}}, schema.NewSnapshot()
+	s.PutDatabase(&schema.Database{ID: 1, Name: "d"})
+	var h hazards
+	children := func() []string {
+		h, s = h.update(s, f), s.Clone()
+		return h.children[object{"o", "p"}]
+	}
+	keys := []*schema.ForeignKey{{Name: "f", RefDB: "o", RefTable: "p", OnDelete: schema.Cascade}}
+	s.PutTable(&schema.Table{ID: 2, DB: "d", Name: "b", ForeignKeys: keys})
+	require.Equal(t, []string{"d.b"}, children())
+	s.PutTable(&schema.Table{ID: 3, DB: "d", Name: "a", ForeignKeys: keys})
+	require.Equal(t, []string{"d.a", "d.b"}, children())
+	s.DropTable(s.ByID(2))
+	require.Equal(t, []string{"d.a"}, children())
+}

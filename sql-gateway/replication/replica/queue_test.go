@@ -42,7 +42,7 @@ func (c *fakeSession) Apply(_ context.Context, t *Transaction, _ Record) error {
 
 func (*fakeSession) Execute(context.Context, *Statement, *Filter, Record) error { return nil }
 func (*fakeSession) Await(context.Context, *Statement) (bool, error)            { return true, nil }
-func (*fakeSession) Tables() []*schema.Table                                    { return nil }
+func (*fakeSession) Schema() *schema.Snapshot                                   { return schema.NewSnapshot() }
 func (*fakeSession) Close()                                                     {}
 
 func startWorkers(t *testing.T, sessions ...Session) *applier {
