@@ -13,10 +13,10 @@ import (
 // that has an earlier version reads only these records. A diff holds no definitions, so the records remain the only source of the
 // schema.
 //
-// A version may have no diff, and the reader then loads all records. That is so for versions that an earlier release, a flashback
-// or a repair has written, and for very large changes. Diffs are kept in a ring of diffSlots records, so old ones are
-// overwritten. Versions are never reused, also not after a restore or an unsafe recovery, so a diff that names the wanted version
-// is the right one.
+// A version may have no diff, and the reader then compares all records with those that it has. That is so for versions that an
+// earlier release, a flashback or a repair has written, and for very large changes. Diffs are kept in a ring of diffSlots records,
+// so old ones are overwritten. Versions are never reused, also not after a restore or an unsafe recovery, so a diff that names the
+// wanted version is the right one.
 const (
 	diffSlots = 256
 	// diffBytesMax bounds the size of a diff. It has room for the keys of about 3,400 tables.
@@ -113,7 +113,7 @@ func decodeDiff(val []byte, version int64) *schemaDiff {
 // changedKeys returns the keys of the records that may differ between two schema versions. txn must see the later one. The result
 // is nil if a diff is missing.
 func changedKeys(ctx context.Context, txn Txn, from, to int64) (keySet, error) {
-	if from == 0 || to-from > diffSlots { // the first change also chooses the default collations
+	if to-from > diffSlots {
 		return nil, nil
 	}
 	var slots [][]byte

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -258,7 +259,7 @@ func TestChangeCostIsIndependentOfSchemaSize(t *testing.T) {
 	require.Less(t, manyBytes, 2*fewBytes)
 }
 
-// Diffs take bounded space. A gateway that has missed more changes than there are slots, or a very large one, loads all records.
+// Diffs take bounded space. A gateway that has missed more changes than there are slots, or a very large one, scans all records.
 func TestDiffsAreBounded(t *testing.T) {
 	ctx, f := t.Context(), newGateways(t, 1)[0]
 	require.NoError(t, createUser(ctx, f.Catalog, "first"))
@@ -278,4 +279,19 @@ func TestDiffsAreBounded(t *testing.T) {
 	diffs, err := firstKeys(ctx, f.store.BeginAt(f.run(t)), keysOf(diffPrefix), 2*diffSlots)
 	require.NoError(t, err)
 	require.Len(t, diffs, diffSlots)
+}
+
+// After a change without a diff, such as one of an earlier release, the unchanged tables keep their entries.
+func TestChangeWithoutDiffKeepsOtherTables(t *testing.T) {
+	ctx, f := t.Context(), newGateways(t, 1)[0]
+	f.addTables(t, 20)
+	follower, _ := newFollower(t, f.store)
+	before := follower.Current()
+	f.schemaChanger.gateway = ""
+	for _, text := range []string{"drop table many3", "create table u (a int)", "alter table t add b int"} {
+		require.NoError(t, f.execChange(ctx, text))
+	}
+	require.NoError(t, follower.reload(ctx))
+	require.Len(t, slices.Collect(follower.Current().ChangedSince(before)), 3)
+	requireLoaded(t, follower, f.store)
 }

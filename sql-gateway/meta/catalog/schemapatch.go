@@ -1,7 +1,9 @@
 package catalog
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -11,7 +13,7 @@ import (
 )
 
 // readSince returns the schema that txn sees, like readFrom. It derives it from base, an earlier or later schema with the same
-// virtual tables, if the diffs between the two are stored. base may be nil.
+// virtual tables, and decodes only the records that differ. base may be nil.
 func readSince(
 	ctx context.Context, store Store, txn Txn, base *schema.Snapshot, virtual []*schema.Table,
 ) (*schema.Snapshot, error) {
@@ -21,9 +23,10 @@ func readSince(
 	}
 	var keys keySet
 	switch {
-	case base == nil:
-	case version == base.Version:
+	case base != nil && version == base.Version:
 		return base, nil
+	case base == nil || min(version, base.Version) == 0: // the first change also chooses the default collations
+		return readFrom(ctx, txn, virtual)
 	case version > base.Version:
 		keys, err = changedKeys(ctx, txn, base.Version, version)
 	default:
@@ -32,19 +35,20 @@ func readSince(
 			return err
 		})
 	}
-	if err != nil {
+	p := &patch{ctx: ctx, txn: txn, virtual: virtual, s: base.Clone()}
+	if p.s.Version = version; err == nil && keys == nil {
+		keys, err = p.compare()
+	}
+	if err == nil {
+		err = p.apply(keys)
+	}
+	switch {
+	case errors.Is(err, errNeedsFullLoad):
+		return readFrom(ctx, txn, virtual)
+	case err != nil:
 		return nil, err
 	}
-	if keys != nil {
-		p := &patch{ctx: ctx, txn: txn, virtual: virtual, s: base.Clone()}
-		p.s.Version = version
-		if err := p.apply(keys); err == nil {
-			return p.s, nil
-		} else if !errors.Is(err, errNeedsFullLoad) {
-			return nil, err
-		}
-	}
-	return readFrom(ctx, txn, virtual)
+	return p.s, nil
 }
 
 // errNeedsFullLoad reports that a patch cannot give the result of readFrom.
@@ -56,6 +60,49 @@ type patch struct {
 	txn     Txn
 	virtual []*schema.Table
 	s       *schema.Snapshot
+}
+
+// compare stands in for missing diffs. It scans all records, and returns the keys of the tables, databases and routines that differ
+// from those of s. The settings are few, so it replaces them.
+func (p *patch) compare() (keySet, error) {
+	var databases, routines []int64
+	for _, db := range p.s.UnsortedDatabases() {
+		if db.ID != 0 {
+			databases = append(databases, db.ID)
+		}
+	}
+	for r := range p.s.AllRoutines() {
+		routines = append(routines, r.ID)
+	}
+	encodes := func(v any, val []byte) bool {
+		text, err := json.Marshal(v)
+		return err == nil && bytes.Equal(text, val)
+	}
+	keys := make(keySet)
+	return keys, errors.Join(
+		p.compareKind(keys, tablePrefix, p.s.TableIDs(), p.s.HasRecord),
+		p.compareKind(keys, databasePrefix, databases, func(id int64, val []byte) bool { return encodes(p.s.DatabaseByID(id), val) }),
+		p.compareKind(keys, routinePrefix, routines, func(id int64, val []byte) bool { return encodes(p.s.RoutineByID(id), val) }),
+		readSettings(p.ctx, p.txn, p.s),
+	)
+}
+
+// compareKind adds to keys those of the records under a prefix that same rejects, and those of the known ids that have no record.
+func (p *patch) compareKind(keys keySet, prefix string, known []int64, same func(id int64, val []byte) bool) error {
+	stored := make(map[int64]bool, len(known))
+	err := scanPairs(p.ctx, p.txn, prefix, func(key, val []byte) error {
+		id := idOfKey(prefix, key)
+		if stored[id] = true; !same(id, val) {
+			keys.add(key)
+		}
+		return nil
+	})
+	for _, id := range known {
+		if !stored[id] {
+			keys.add(metaKey(prefix, id))
+		}
+	}
+	return err
 }
 
 // apply removes all old records before it adds the new ones, because names may have passed from one to another.
@@ -138,8 +185,8 @@ func (p *patch) replaceDatabases(keys [][]byte) error {
 		return err
 	}
 	for i, key := range keys {
-		if old := p.s.DatabaseByID(idOfKey(databasePrefix, key)); old != nil && list[i] == nil {
-			for range p.s.Entries(old.Name) { // virtual ones
+		if old := p.s.DatabaseByID(idOfKey(databasePrefix, key)); old != nil && (list[i] == nil || list[i].Name != old.Name) {
+			for range p.s.Entries(old.Name) { // virtual ones, or the id has passed to another database
 				return errNeedsFullLoad
 			}
 			p.s.DropDatabase(old.Name)
