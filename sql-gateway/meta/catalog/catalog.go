@@ -129,12 +129,13 @@ func Open(ctx context.Context, store Store, opts Options) (*Catalog, error) {
 	if err := errors.Join(c.reserved.guardRoutines(ctx), c.repairIDs(ctx)); err != nil {
 		return nil, fmt.Errorf("look after the records of earlier releases: %w", err)
 	}
-	if c.members != nil {
-		if err := c.renewLease(ctx); err != nil {
-			return nil, fmt.Errorf("join the cluster's gateways: %w", err)
-		}
+	if err := c.loadStats(ctx); err != nil { // before the lease begins, which nothing renews until Run
+		return nil, fmt.Errorf("load table statistics: %w", err)
 	}
-	return c, c.loadStats(ctx)
+	if err := c.joinMembers(ctx); err != nil {
+		return nil, fmt.Errorf("join the cluster's gateways: %w", err)
+	}
+	return c, nil
 }
 
 // Run keeps the statistics in step with the cluster, and the schema with other gateways, and goes on with DDL jobs that have lost theirs,

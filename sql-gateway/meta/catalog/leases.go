@@ -2,7 +2,9 @@ package catalog
 
 import (
 	"context"
+	"errors"
 	"log/slog"
+	"time"
 )
 
 // leaseManager owns the schema lease and the metadata locks of this gateway. It renews the lease and drains the tables that other
@@ -23,6 +25,11 @@ type leaseManager struct {
 
 	locks   *Locks
 	members *membership // nil if there are no other gateways
+
+	// loading receives the result of the schema load that a renewal has started; nil if there is none. A renewal waits for it until
+	// loadWait fires. Only the renewing goroutine uses them.
+	loading  chan error
+	loadWait func() <-chan time.Time
 }
 
 func newLeaseManager(store Store, log *slog.Logger, gateway string, schemas *schemaCache, onGraceExpired func()) *leaseManager {
@@ -30,7 +37,18 @@ func newLeaseManager(store Store, log *slog.Logger, gateway string, schemas *sch
 	return &leaseManager{
 		store: store, log: log, schemas: schemas, onGraceExpired: onGraceExpired,
 		locks: newLocks(func() int64 { return members.current().epoch }), members: members,
+		loadWait: func() <-chan time.Time { return time.After(changeWait) },
 	}
+}
+
+// joinMembers acquires the first schema lease, unless there are no other gateways.
+func (lm *leaseManager) joinMembers(ctx context.Context) error {
+	for lm.members != nil {
+		if err := lm.renewLease(ctx); !errors.Is(err, errLoading) {
+			return err
+		}
+	}
+	return nil
 }
 
 // Locks returns the metadata locks of this gateway.

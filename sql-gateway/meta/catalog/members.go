@@ -3,6 +3,7 @@ package catalog
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -223,7 +224,7 @@ func (lm *leaseManager) Fence(h *LockHolder) kvclient.Fence {
 func (lm *leaseManager) keepLease(ctx context.Context) {
 	m := lm.members
 	for ctx.Err() == nil {
-		if err := lm.renewLease(ctx); err != nil && ctx.Err() == nil {
+		if err := lm.renewLease(ctx); err != nil && !errors.Is(err, errLoading) && ctx.Err() == nil {
 			lm.log.Warn("cannot renew the schema lease; retrying", "err", err)
 		}
 		select {
@@ -232,6 +233,9 @@ func (lm *leaseManager) keepLease(ctx context.Context) {
 		case <-m.renew:
 		}
 		m.poll = nextPoll(m.poll, membersTick)
+	}
+	if lm.loading != nil {
+		<-lm.loading // it ends with ctx
 	}
 	m.end() // before a change elsewhere goes on that has waited for this gateway
 	m.releaseTables(func(exclusion) bool { return true })
@@ -386,8 +390,14 @@ func (lm *leaseManager) followChanges(ctx context.Context, now uint64) (version 
 	if err != nil {
 		return 0, false, err
 	}
+	if lm.loading != nil { // it may have begun before txn
+		if err := lm.awaitLoad(); err != nil {
+			return 0, false, err
+		}
+	}
 	if version != lm.schemas.Current().Version {
-		if err := lm.schemas.reload(ctx); err != nil {
+		lm.startLoad(ctx)
+		if err := lm.awaitLoad(); err != nil {
 			return 0, false, err
 		}
 		lm.members.poll = pollMin
@@ -399,6 +409,27 @@ func (lm *leaseManager) followChanges(ctx context.Context, now uint64) (version 
 		}
 	}
 	return version, len(changes) > 0, lm.sweep(ctx, txn, changes, now)
+}
+
+// errLoading ends a renewal while the schema is being loaded. The load continues, and the next renewals keep the lease meanwhile.
+var errLoading = errors.New("the schema is still being loaded")
+
+// startLoad reloads the schema in the background.
+func (lm *leaseManager) startLoad(ctx context.Context) {
+	done := make(chan error, 1)
+	lm.loading = done
+	go func() { done <- lm.schemas.reload(ctx) }()
+}
+
+// awaitLoad returns the result of the load in progress, or errLoading after loadWait.
+func (lm *leaseManager) awaitLoad() error {
+	select {
+	case err := <-lm.loading:
+		lm.loading = nil
+		return err
+	case <-lm.loadWait():
+		return errLoading
+	}
 }
 
 // drainTables keeps new transactions from the tables of a change at once, unless that is Waiting, and records when those that use them

@@ -374,3 +374,34 @@ func TestLeavingGateway(t *testing.T) {
 	require.NoError(t, err)
 	requireSQLError(t, leaving.write(h), 8028)
 }
+
+// stalledStore begins no transaction until resume is closed.
+type stalledStore struct {
+	Store
+	resume chan struct{}
+}
+
+func (s stalledStore) Begin(ctx context.Context) (Txn, error) {
+	<-s.resume
+	return s.Store.Begin(ctx)
+}
+
+// A gateway keeps its lease, and its transactions, while it loads a schema for longer than the lease lasts.
+func TestLeaseOutlastsSlowLoad(t *testing.T) {
+	gateways, ctx := newGateways(t, 2), t.Context()
+	f, slow := gateways[0], gateways[1]
+	h, stalled, wait := slow.share(t), stalledStore{f.store, make(chan struct{})}, slow.loadWait
+	slow.schemaCache.store = stalled
+	slow.loadWait = func() <-chan time.Time { return time.After(0) }
+	require.NoError(t, f.changeLocal(ctx, nil, func(*edit) error { return nil }))
+	for range 3 {
+		f.store.pass(leaseTime * 2 / 3)
+		require.ErrorIs(t, slow.renewLease(ctx), errLoading)
+		require.NoError(t, slow.write(h))
+	}
+	slow.loadWait = wait
+	close(stalled.resume)
+	require.NoError(t, slow.joinMembers(ctx))
+	require.Equal(t, f.Current().Version, slow.members.written.Version)
+	require.NoError(t, slow.write(h))
+}
