@@ -7,7 +7,9 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 
+	"github.com/pingcap/kvproto/pkg/cdcpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
 	"github.com/scree-db/scree/internal/recoveryepoch"
@@ -23,6 +25,7 @@ type memStore struct {
 	deleted  []kvclient.KeyRange
 	splitErr error
 	epoch    recoveryepoch.Epoch
+	read     atomic.Int64 // keys that were requested or scanned
 }
 
 type memValue struct {
@@ -82,6 +85,21 @@ func (s *memStore) Begin(context.Context) (Txn, error) {
 
 func (s *memStore) BeginAt(ts uint64) Txn { return &memTxn{s: s, start: ts} }
 
+// Changes reports only the keys.
+func (s *memStore) Changes(
+	_ context.Context, ranges []kvclient.KeyRange, from, to uint64, fn func([]*cdcpb.Event_Row) error,
+) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var rows []*cdcpb.Event_Row
+	for key := range s.data {
+		if key >= string(ranges[0].Start) && key < string(ranges[0].End) && s.at(key, to).ts > from {
+			rows = append(rows, &cdcpb.Event_Row{Key: []byte(key)})
+		}
+	}
+	return fn(rows)
+}
+
 // at is the newest version of a key at or below ts. s.mu is held.
 func (s *memStore) at(key string, ts uint64) (v memValue) {
 	for _, version := range s.data[key] {
@@ -102,6 +120,7 @@ type memTxn struct {
 func (t *memTxn) SetFence(f kvclient.Fence) { t.fence = f }
 
 func (t *memTxn) Get(_ context.Context, key []byte) ([]byte, error) {
+	t.s.read.Add(1)
 	if v, ok := t.writes[string(key)]; ok {
 		return v, nil
 	}
@@ -113,7 +132,7 @@ func (t *memTxn) Get(_ context.Context, key []byte) ([]byte, error) {
 func (t *memTxn) Scan(_ context.Context, r kvclient.KeyRange, reverse bool) kvclient.Iterator {
 	t.s.mu.Lock()
 	defer t.s.mu.Unlock()
-	it := &memIterator{}
+	it := &memIterator{read: &t.s.read}
 	for k := range t.s.data {
 		v := t.s.at(k, t.start)
 		if v.val != nil && bytes.Compare([]byte(k), r.Start) >= 0 && bytes.Compare([]byte(k), r.End) < 0 {
@@ -153,12 +172,16 @@ func (t *memTxn) Commit(ctx context.Context) error {
 
 type memPair struct{ Key, Value []byte }
 
-type memIterator struct{ pairs []memPair }
+type memIterator struct {
+	pairs []memPair
+	read  *atomic.Int64
+}
 
 func (it *memIterator) Next() (key, val []byte, ok bool, err error) {
 	if len(it.pairs) == 0 {
 		return nil, nil, false, nil
 	}
+	it.read.Add(1)
 	p := it.pairs[0]
 	it.pairs = it.pairs[1:]
 	return p.Key, p.Value, true, nil

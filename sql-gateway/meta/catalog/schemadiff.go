@@ -181,6 +181,9 @@ func batchGet(ctx context.Context, txn Txn, keys [][]byte) (map[string][]byte, e
 
 // getRecords decodes the values of keys as JSON. The element for a missing key is nil.
 func getRecords[T any](ctx context.Context, txn Txn, keys [][]byte) ([]*T, error) {
+	if len(keys) == 0 {
+		return nil, nil
+	}
 	values, err := batchGet(ctx, txn, keys)
 	if err != nil {
 		return nil, err

@@ -11,10 +11,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pingcap/kvproto/pkg/cdcpb"
 	"golang.org/x/sync/semaphore"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // TableStats are what the planner knows of a table's contents.
@@ -56,14 +58,12 @@ type statsCache struct {
 	written map[int64]writes
 	added   map[int64]int64 // rows that tables have gained through this gateway since TakeAdded
 	follows bool            // another gateway has tables analyzed
+	share   float64         // of the last call of Stale
+	readTS  uint64          // at which the cluster's records were last read; 0: never
 }
 
 // writes are when a table was written to since Stale has looked at it.
-type writes struct {
-	first, last time.Time
-	// fresh is the share of changed rows by which Stale has found the table's statistics to be good; 0: it has not looked.
-	fresh float64
-}
+type writes struct{ first, last time.Time }
 
 func newStatsCache(store Store, opts Options, schemas *schemaCache, cacheOf func(table int64) *statsCache) *statsCache {
 	return &statsCache{
@@ -90,7 +90,7 @@ func (s *statsCache) statsOf(id int64) *TableStats {
 // the lock held.
 func (s *statsCache) wrote(id, rows int64, now time.Time) {
 	w, ok := s.written[id]
-	if !ok || w.fresh > 0 {
+	if !ok {
 		w = writes{first: now}
 	}
 	if w.last = now; rows >= loadRows {
@@ -148,22 +148,28 @@ const (
 func (s *statsCache) Stale(quiet time.Duration, share float64) []*schema.Table {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.written) == 0 || s.follows {
+	if s.follows {
 		return nil
+	}
+	if share != s.share {
+		s.share = share
+		for id := range s.tables {
+			if _, ok := s.written[id]; !ok {
+				s.written[id] = writes{}
+			}
+		}
 	}
 	now, current := s.now(), s.schemas.Current()
 	var out []*schema.Table
-	for id, w := range s.written {
-		if w.fresh == share || w.fresh == 0 && now.Sub(w.last) < quiet && now.Sub(w.first) < busyMax {
+	written := s.written
+	s.written = make(map[int64]writes) // iterating over a map costs its greatest size, which is that of the schema at the start
+	for id, w := range written {
+		if now.Sub(w.last) < quiet && now.Sub(w.first) < busyMax {
+			s.written[id] = w
 			continue
 		}
-		delete(s.written, id)
 		st, t := s.tables[id], current.EntryByID(id)
-		switch {
-		case st == nil || t == nil || t.ID != id:
-		case st.Changed < staleChanges || float64(st.Changed) < share*float64(st.Rows):
-			s.written[id] = writes{fresh: share}
-		default:
+		if st != nil && t != nil && t.ID == id && st.Changed >= staleChanges && float64(st.Changed) >= share*float64(st.Rows) {
 			out = append(out, t.Table())
 		}
 	}
@@ -251,6 +257,9 @@ func (s *statsCache) FlushStats(ctx context.Context) error {
 		}
 	}
 	for _, st := range records {
+		if old := s.tables[st.TableID]; old != nil && old.Values != nil {
+			st.Analyzed = old.Analyzed // so that learn notices an ANALYZE of another gateway, whose values were not read here
+		}
 		s.put(st)
 	}
 	return nil
@@ -327,6 +336,7 @@ func (s *statsCache) SetStats(ctx context.Context, before TableStats, found *sta
 func (s *statsCache) loadStats(ctx context.Context) error {
 	s.mu.Lock()
 	clear(s.tables)
+	s.readTS = 0
 	s.mu.Unlock()
 	return s.readStats(ctx)
 }
@@ -362,43 +372,107 @@ func (s *statsCache) followStats(ctx context.Context) error {
 	return s.readStats(ctx)
 }
 
-// readStats reads the cluster's records, and the values of tables that were analyzed since they were last read.
+// readStats reads the cluster's records that have changed since its last call.
 func (s *statsCache) readStats(ctx context.Context) error {
-	return inTxn(ctx, s.store, func(txn Txn) error {
-		var records []*TableStats
-		err := scanJSON(ctx, txn, statsPrefix, func(st *TableStats) { records = append(records, st) })
-		if err != nil {
+	ts, err := s.store.TS(ctx)
+	if err != nil {
+		return err
+	}
+	txn := s.store.BeginAt(ts)
+	defer txn.Rollback()
+	s.mu.Lock()
+	since := s.readTS
+	s.mu.Unlock()
+	var records []*TableStats
+	if keys, ok := s.changedStats(ctx, since, ts); ok {
+		records, err = s.readChanged(ctx, txn, keys.sorted())
+	} else {
+		err = scanJSON(ctx, txn, statsPrefix, func(st *TableStats) { records = append(records, st) })
+	}
+	if err != nil {
+		return err
+	}
+	for part := range slices.Chunk(records, batchRecords) {
+		if err := s.learn(ctx, txn, part); err != nil {
 			return err
 		}
-		for _, st := range records {
-			if err := s.learn(ctx, txn, st); err != nil {
-				return err
-			}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.readTS = ts
+	return nil
+}
+
+// changeReader is a Store that can read the changes between two timestamps, as kvclient.Client does.
+type changeReader interface {
+	Changes(ctx context.Context, ranges []kvclient.KeyRange, from, to uint64, fn func([]*cdcpb.Event_Row) error) error
+}
+
+var _ changeReader = clientStore{}
+
+// changedStats returns the keys of the records that were written in (from, to]. The stores know them, so gateways of all releases
+// are covered. ok is false if they are not available, as after garbage collection has passed from.
+func (s *statsCache) changedStats(ctx context.Context, from, to uint64) (keys keySet, ok bool) {
+	reader, ok := s.store.(changeReader)
+	if !ok || from == 0 || from >= to {
+		return nil, false
+	}
+	keys = make(keySet)
+	err := reader.Changes(ctx, []kvclient.KeyRange{keysOf(statsPrefix)}, from, to, func(rows []*cdcpb.Event_Row) error {
+		for _, row := range rows {
+			keys.add(row.Key)
 		}
 		return nil
 	})
+	return keys, err == nil
 }
 
-// learn takes in a record.
-func (s *statsCache) learn(ctx context.Context, txn Txn, st *TableStats) error {
-	old, known := s.Stats(st.TableID)
-	if st.Analyzed != 0 && (st.Analyzed != old.Analyzed || old.Values == nil) {
-		var err error
-		if st.Values, err = readValues(ctx, txn, st.TableID); err != nil {
-			return err
+// readChanged returns the records with some keys, and forgets the statistics of those that have been deleted.
+func (s *statsCache) readChanged(ctx context.Context, txn Txn, keys [][]byte) ([]*TableStats, error) {
+	records, err := getRecords[TableStats](ctx, txn, keys)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for i, st := range records {
+		if st == nil {
+			id := idOfKey(statsPrefix, keys[i])
+			delete(s.tables, id)
+			delete(s.written, id)
 		}
-		if st.Values == nil { // analyzed by a version that did not look at values
+	}
+	return slices.DeleteFunc(records, func(st *TableStats) bool { return st == nil }), err
+}
+
+// learn takes in records, with the values of the tables that were analyzed since they were last read.
+func (s *statsCache) learn(ctx context.Context, txn Txn, records []*TableStats) error {
+	var (
+		analyzed []*TableStats
+		keys     [][]byte
+	)
+	for _, st := range records {
+		if old, _ := s.Stats(st.TableID); st.Analyzed != 0 && (st.Analyzed != old.Analyzed || old.Values == nil) {
+			analyzed, keys = append(analyzed, st), append(keys, metaKey(valuesPrefix, st.TableID))
+		}
+	}
+	values, err := getRecords[statistics.Table](ctx, txn, keys)
+	if err != nil {
+		return err
+	}
+	for i, st := range analyzed {
+		if st.Values = values[i]; st.Values == nil { // analyzed by a version that did not look at values
 			st.Analyzed, st.Changed = 0, max(st.Changed, st.Rows)
 		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.put(st)
-	switch {
-	case !known:
-		s.written[st.TableID] = writes{} // perhaps stale since long
-	case s.tables[st.TableID].Changed > old.Changed:
-		s.wrote(st.TableID, 0, s.now())
+	for _, st := range records {
+		old := s.tables[st.TableID]
+		s.put(st)
+		switch {
+		case old == nil:
+			s.written[st.TableID] = writes{} // perhaps stale since long
+		case st.Changed > old.Changed:
+			s.wrote(st.TableID, 0, s.now())
+		}
 	}
 	return nil
 }
@@ -418,16 +492,4 @@ func ReadLargeTables(ctx context.Context, store Store, rows int64) (tables []*sc
 		})
 	})
 	return tables, err
-}
-
-func readValues(ctx context.Context, txn Txn, id int64) (*statistics.Table, error) {
-	b, err := txn.Get(ctx, metaKey(valuesPrefix, id))
-	if err != nil || b == nil {
-		return nil, err
-	}
-	v := new(statistics.Table)
-	if err := json.Unmarshal(b, v); err != nil {
-		return nil, fmt.Errorf("values of table %d: %w", id, err)
-	}
-	return v, nil
 }

@@ -2,10 +2,13 @@ package catalog
 
 import (
 	"context"
+	"errors"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 )
 
@@ -44,4 +47,52 @@ func TestStatsAreSharedBetweenGateways(t *testing.T) {
 		require.EqualValues(t, 7, st.Changed)
 		require.Equal(t, found, st.Values)
 	}
+}
+
+// A gateway that writes to a table gets the values of another one's ANALYZE, although its own flush reads the record first.
+func TestAnalyzeReachesWritingGateway(t *testing.T) {
+	gateways, ctx := newGateways(t, 2), t.Context()
+	first, second := gateways[0], gateways[1]
+	id := first.table(t).ID
+	for round := range int64(2) {
+		first.statsCache.now = func() time.Time { return time.Unix(1+round, 0) }
+		require.NoError(t, first.SetStats(ctx, TableStats{TableID: id}, &statistics.Table{Rows: round}))
+		second.AddRows(map[int64]int64{id: 1})
+		require.NoError(t, errors.Join(second.FlushStats(ctx), second.followStats(ctx)))
+		st, _ := second.Stats(id)
+		require.Equal(t, round, st.Values.Rows)
+	}
+}
+
+// The periodic work of a gateway reads and decodes as much among many tables with statistics as among few. It forgets the
+// statistics of a table that another gateway has dropped.
+func TestPeriodicWorkIsIndependentOfSchemaSize(t *testing.T) {
+	cost := func(tables int) int64 {
+		ctx, f := t.Context(), newGateways(t, 1)[0]
+		f.addTables(t, tables)
+		for _, id := range f.Current().TableIDs() {
+			f.AddRows(map[int64]int64{id: 1})
+		}
+		require.NoError(t, f.FlushStats(ctx))
+		other := &fixture{id: "analyzer", store: f.store}
+		other.reopen(t)
+		require.Empty(t, other.Stale(0, 0.5))
+		require.Empty(t, other.statsCache.written, "tables that the next call examines")
+
+		f.AddRows(map[int64]int64{f.table(t).ID: 1})
+		require.NoError(t, f.FlushStats(ctx))
+		dropped := f.Current().Entry("test", "many1")
+		require.NoError(t, f.changeLocal(ctx, nil, func(e *edit) error { return e.dropTable(dropped.Table()) }))
+		before := f.store.read.Load()
+		other.buildDeferredIndexes(ctx, nil)
+		require.NoError(t, errors.Join(
+			other.renewLease(ctx), other.followStats(ctx), other.Purge(ctx, 1),
+			other.UnlockTables(ctx, func(schema.TableLock) bool { return true }),
+		))
+		require.Zero(t, other.Current().DecodedTables())
+		require.EqualValues(t, 2, other.RowCount(f.table(t)))
+		require.Negative(t, other.RowCount(dropped.Table()))
+		return f.store.read.Load() - before
+	}
+	require.Equal(t, cost(10), cost(300))
 }
