@@ -36,8 +36,8 @@ func (src source) Stats(table int64) (catalog.TableStats, bool) {
 }
 
 // AutoIncs implements infoschema.Source.
-func (src source) AutoIncs(ctx context.Context) (next func(*schema.Table) uint64, err error) {
-	return src.e.s.srv.catalog.PeekAutoIncs(ctx)
+func (src source) AutoIncs(ctx context.Context, ids []int64) (next func(*schema.Table) uint64, err error) {
+	return src.e.s.srv.catalog.PeekAutoIncs(ctx, ids)
 }
 
 // Processes implements infoschema.Source.

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"sync"
 
@@ -236,25 +235,25 @@ func (a *Allocator) ReleaseUnused(ctx context.Context) error {
 	}
 }
 
-// PeekAutoIncs is PeekAutoInc for all tables that outlive their session, which have such a column. What other gateways have reserved counts
-// as given out.
-func (a *Allocator) PeekAutoIncs(ctx context.Context) (next func(*schema.Table) uint64, err error) {
-	stored, err := a.storedAutoIncs(ctx)
+// PeekAutoIncs is PeekAutoInc for the tables with some ids, which outlive their session and have such a column. What other gateways
+// have reserved counts as given out.
+func (a *Allocator) PeekAutoIncs(ctx context.Context, ids []int64) (next func(*schema.Table) uint64, err error) {
+	stored, err := a.storedAutoIncs(ctx, ids)
 	if err != nil {
 		return nil, err
 	}
 	own := make(map[int64]idRange)
-	a.mu.Lock()
-	ranges := maps.Clone(a.ranges)
-	a.mu.Unlock()
-	for key, r := range ranges {
-		if key.prefix != AutoIncPrefix {
+	for _, id := range ids {
+		a.mu.Lock()
+		r := a.ranges[idKey{prefix: AutoIncPrefix, table: id}]
+		a.mu.Unlock()
+		if r == nil {
 			continue
 		}
 		if err := r.use.Acquire(ctx, 1); err != nil {
 			return nil, err
 		}
-		own[key.table] = idRange{next: r.next, end: r.end, era: r.era}
+		own[id] = idRange{next: r.next, end: r.end, era: r.era}
 		r.use.Release(1)
 	}
 	return func(t *schema.Table) uint64 {
@@ -265,27 +264,29 @@ func (a *Allocator) PeekAutoIncs(ctx context.Context) (next func(*schema.Table) 
 	}, nil
 }
 
-// storedAutoIncs are the counters of all tables.
-func (a *Allocator) storedAutoIncs(ctx context.Context) (map[int64]uint64, error) {
+// storedAutoIncs returns the counters of those among some tables that have one.
+func (a *Allocator) storedAutoIncs(ctx context.Context, ids []int64) (map[int64]uint64, error) {
 	txn, err := a.begin(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer txn.Rollback()
-	counters := make(map[int64]uint64)
-	it := txn.Scan(ctx, counterKeys(AutoIncPrefix), false)
-	defer it.Close()
-	for {
-		key, val, ok, err := it.Next()
-		if err != nil || !ok {
-			return counters, err
-		}
-		id, _, err := memcmp.DecodeInt64(key[len(AutoIncPrefix):])
-		if err != nil || len(val) != 8 {
-			return nil, fmt.Errorf("meta key %q: not a counter of a table", key)
-		}
-		counters[id] = binary.BigEndian.Uint64(val)
+	keys := make([][]byte, len(ids))
+	for i, id := range ids {
+		keys[i] = counterKey(AutoIncPrefix, id)
 	}
+	var malformed error
+	counters := make(map[int64]uint64)
+	scan := func(r kvclient.KeyRange) kvclient.Iterator { return txn.Scan(ctx, r, false) }
+	err = kvclient.ScanPrefixes(scan, keys, func(_, key, val []byte) bool {
+		if id, _, err := memcmp.DecodeInt64(key[len(AutoIncPrefix):]); err == nil && len(val) == 8 {
+			counters[id] = binary.BigEndian.Uint64(val)
+		} else {
+			malformed = fmt.Errorf("meta key %q: not a counter of a table", key)
+		}
+		return false
+	})
+	return counters, errors.Join(err, malformed)
 }
 
 // PeekAutoInc is the next AUTO_INCREMENT value as SHOW CREATE TABLE shows it, or 0 for a table without such a column.

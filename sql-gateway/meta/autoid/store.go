@@ -25,12 +25,6 @@ type Txn interface {
 
 func counterKey(prefix string, table int64) []byte { return memcmp.AppendInt64([]byte(prefix), table) }
 
-// counterKeys returns the range of all counters with a prefix. Table ids are positive and below 1<<56, so their encoding
-// starts with the byte 0x80.
-func counterKeys(prefix string) kvclient.KeyRange {
-	return kvclient.KeyRange{Start: []byte(prefix + "\x80"), End: []byte(prefix + "\x81")}
-}
-
 // inTxn runs do in a transaction and commits it.
 func (a *Allocator) inTxn(ctx context.Context, do func(Txn) error) error {
 	txn, err := a.begin(ctx)

@@ -28,7 +28,7 @@ func (c *Catalog) PeekAutoInc(ctx context.Context, t *schema.Table) (uint64, err
 	return c.of(t.ID).ids.PeekAutoInc(ctx, t)
 }
 
-// PeekAutoIncs is like PeekAutoInc, but reads the counters of all tables in one scan. It does not cover temporary tables.
-func (c *Catalog) PeekAutoIncs(ctx context.Context) (next func(*schema.Table) uint64, err error) {
-	return c.ids.PeekAutoIncs(ctx)
+// PeekAutoIncs is like PeekAutoInc, but reads the counters of many tables at once. It does not cover temporary tables.
+func (c *Catalog) PeekAutoIncs(ctx context.Context, ids []int64) (next func(*schema.Table) uint64, err error) {
+	return c.ids.PeekAutoIncs(ctx, ids)
 }

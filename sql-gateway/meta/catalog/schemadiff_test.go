@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -294,4 +295,22 @@ func TestChangeWithoutDiffKeepsOtherTables(t *testing.T) {
 	require.NoError(t, follower.reload(ctx))
 	require.Len(t, slices.Collect(follower.Current().ChangedSince(before)), 3)
 	requireLoaded(t, follower, f.store)
+}
+
+// information_schema.TABLES reads the AUTO_INCREMENT counters of the requested tables, and few others.
+func TestPeekAutoIncsSkipsOtherTables(t *testing.T) {
+	f, ctx := newFixture(t), t.Context()
+	require.NoError(t, f.inTxn(ctx, func(txn Txn) (err error) {
+		for id := uint64(100); id < 1100 && err == nil; id++ {
+			err = txn.Set(metaKey(autoIncPrefix, int64(id)), binary.BigEndian.AppendUint64(nil, id))
+		}
+		return err
+	}))
+	before := f.store.read.Load()
+	next, err := f.PeekAutoIncs(ctx, []int64{1099, 2000, 100, 99, 101})
+	require.NoError(t, err)
+	for id, want := range map[int64]uint64{99: 1, 100: 100, 101: 101, 1099: 1099, 2000: 1} {
+		require.Equal(t, want, next(&schema.Table{ID: id, AutoIncStart: 1}))
+	}
+	require.Less(t, f.store.read.Load()-before, int64(200))
 }

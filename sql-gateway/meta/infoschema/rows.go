@@ -27,8 +27,8 @@ import (
 type Source interface {
 	Schema() *schema.Snapshot
 	Stats(table int64) (catalog.TableStats, bool)
-	// AutoIncs tells the next AUTO_INCREMENT value of tables that have such a column.
-	AutoIncs(ctx context.Context) (next func(*schema.Table) uint64, err error)
+	// AutoIncs tells the next AUTO_INCREMENT value of those tables among ids that have such a column.
+	AutoIncs(ctx context.Context, ids []int64) (next func(*schema.Table) uint64, err error)
 	Activity
 	// LockWaits are the lock requests that wait.
 	LockWaits(ctx context.Context) ([]*deadlock.WaitForEntry, error)
@@ -212,19 +212,26 @@ func TableType(virtual, view bool) string {
 }
 
 func tables(ctx context.Context, src *scope) ([]Row, error) {
-	autoInc, err := src.AutoIncs(ctx)
+	var ids []int64
+	entries := src.entries(true)
+	for _, e := range entries {
+		if !e.Virtual && !e.IsView {
+			ids = append(ids, e.ID)
+		}
+	}
+	autoInc, err := src.AutoIncs(ctx, ids)
 	if err != nil {
 		return nil, err
 	}
 	var rows []Row
-	src.eachTable(true, func(t *schema.Table) {
-		if t.View != nil {
+	for _, t := range entries {
+		if t.IsView {
 			rows = append(rows, Row{catalogName, t.DB, t.Name, "VIEW", nil, nil, nil, nil, nil, nil, nil, nil, nil, nil,
 				time.Unix(t.Created, 0).UTC(), nil, nil, nil, nil, nil, "VIEW", t.ID})
-			return
+			continue
 		}
-		rows = append(rows, tableRow(src, t, autoInc))
-	})
+		rows = append(rows, tableRow(src, t.Table(), autoInc))
+	}
 	return rows, nil
 }
 
