@@ -310,7 +310,7 @@ func (w *segmentBuilder) add(out io.Writer, key []byte, ts uint64, val []byte) e
 // later changes. No segment has their earlier keys, because DDL backfilled them with earlier timestamps while they were not yet
 // visible.
 func (w *segmentBuilder) addPublished(ctx context.Context, out io.Writer, ts uint64) error {
-	now, err := catalog.VisibleAt(ctx, catalog.FromClient(w.c), ts)
+	now, err := w.visible.At(ctx, catalog.FromClient(w.c), ts)
 	if err != nil {
 		return err
 	}

@@ -32,7 +32,7 @@ func ReadBackup(ctx context.Context, meta []kvclient.Pair) (*Backup, error) {
 }
 
 // Visible returns the tables and indexes in the schema of the backup.
-func (b *Backup) Visible() *Visible { return visibleIn(b.Snapshot) }
+func (b *Backup) Visible() *Visible { return &Visible{schema: b.Snapshot} }
 
 // RestoredTable is a table from a backup that has not been added to the schema yet.
 type RestoredTable struct {

@@ -314,3 +314,20 @@ func TestPeekAutoIncsSkipsOtherTables(t *testing.T) {
 	}
 	require.Less(t, f.store.read.Load()-before, int64(200))
 }
+
+// A log backup finds the new data of a schema change without reading or decoding the other tables.
+func TestVisibleFollowsDiffs(t *testing.T) {
+	ctx, f := t.Context(), newGateways(t, 1)[0]
+	f.addTables(t, 50)
+	before, err := VisibleAt(ctx, f.store, f.run(t))
+	require.NoError(t, err)
+	table := mustExec(t, f, "alter table t add index (a)")
+	index, read := kvclient.IndexRange(table.ID, table.Indexes[0].ID), f.store.read.Load()
+	now, err := before.At(ctx, f.store, f.run(t))
+	require.NoError(t, err)
+	require.Equal(t, []kvclient.KeyRange{index}, now.Since(before))
+	require.True(t, now.Has(index.Start))
+	require.False(t, before.Has(index.Start))
+	require.Less(t, f.store.read.Load()-read, int64(10))
+	require.EqualValues(t, 2, now.schema.DecodedTables())
+}

@@ -16,7 +16,10 @@ import (
 // Visible is the set of tables and indexes in a schema. DDL backfills new ones with past timestamps before it adds them to the
 // schema, and deletes all their versions if it fails. A log of MVCC versions therefore ignores keys that are not visible, and
 // copies a table or index in full when it first appears in a schema.
-type Visible struct{ data *retainedData }
+type Visible struct {
+	schema *schema.Snapshot
+	data   *retainedData // instead of schema, see KeptBy
+}
 
 // Data identifies the rows of a table or partition, or the entries of an index. It holds the physical id, and the index id or 0 for
 // rows.
@@ -32,14 +35,26 @@ func DataOf(key []byte) (d Data, all, ok bool) {
 // Has reports whether key belongs to a visible table or index.
 func (v *Visible) Has(key []byte) bool {
 	d, _, ok := DataOf(key)
-	return ok && (v.data.indexes[d] || v.data.tables[d[0]])
+	return ok && v.has(d)
+}
+
+func (v *Visible) has(d Data) bool {
+	if v.schema == nil {
+		return v.data.indexes[d] || v.data.tables[d[0]]
+	}
+	t := v.schema.ByID(d[0])
+	if t == nil || t.View != nil || t.Partitioning != nil && t.ID == d[0] {
+		return false
+	}
+	return d[1] == 0 || slices.ContainsFunc(t.Keys(), func(ix *schema.Index) bool { return ix.ID == d[1] }) ||
+		slices.ContainsFunc(t.Fulltext, func(ix *schema.FulltextIndex) bool { return ix.ID == d[1] })
 }
 
 // KeptBy returns the tables and indexes whose data a backup contains, including dropped ones that can be recovered. meta are the
 // meta records of the backup in key order.
 func KeptBy(ctx context.Context, meta []kvclient.Pair) (*Visible, error) {
 	data, err := findRetained(ctx, records(meta))
-	return &Visible{data}, err
+	return &Visible{data: data}, err
 }
 
 // records is a read-only Txn over key-value pairs in key order.
@@ -101,29 +116,31 @@ func (r records) Rollback() {}
 
 // VisibleAt returns the tables and indexes in the schema at ts.
 func VisibleAt(ctx context.Context, store Store, ts uint64) (*Visible, error) {
-	s, err := ReadAt(ctx, store, ts)
+	return new(Visible).At(ctx, store, ts)
+}
+
+// At is VisibleAt, but decodes only the tables that differ from those of v.
+func (v *Visible) At(ctx context.Context, store Store, ts uint64) (*Visible, error) {
+	h := &History{Store: store}
+	h.last.Store(v.schema)
+	s, err := h.At(ctx, ts)
 	if err != nil {
 		return nil, err
 	}
-	return visibleIn(s), nil
+	return &Visible{schema: s}, nil
 }
 
-func visibleIn(s *schema.Snapshot) *Visible {
-	v := &Visible{data: &retainedData{indexes: make(map[[2]int64]bool)}}
-	s.SomeTable(func(t *schema.Table) bool {
-		if t.View == nil {
-			v.data.addTable(t)
-		}
-		return false
-	})
-	return v
-}
-
-// Since returns, in ascending order, the key ranges that are visible in v but not in before.
+// Since returns, in ascending order, the key ranges that are visible in v but not in before. Both are results of VisibleAt or At.
 func (v *Visible) Since(before *Visible) (fresh []kvclient.KeyRange) {
-	for id := range v.data.indexes {
+	changed := &retainedData{indexes: make(map[[2]int64]bool)}
+	for id := range v.schema.ChangedSince(before.schema) {
+		if t := v.schema.ByID(id); t != nil && t.View == nil {
+			changed.addTable(t)
+		}
+	}
+	for id := range changed.indexes {
 		switch {
-		case before.data.indexes[id]:
+		case before.has(id):
 		case id[1] == 0:
 			fresh = append(fresh, kvclient.TableRange(id[0]))
 		default:
