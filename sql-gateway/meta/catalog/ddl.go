@@ -217,11 +217,15 @@ func (c *Catalog) buildTable(ctx context.Context, d *schema.Database, stmt *ast.
 	return t, append(warnings, repeated...), err
 }
 
+// ownRegionTablesMax is the size of a schema beyond which new tables share regions. Each region costs heartbeats and scheduling,
+// and this many already spread the tables over all stores.
+const ownRegionTablesMax = 2000
+
 // split gives a new table a region of its own, for it to be on a store of its own. On few stores, tables share regions until
 // these are large or hot: a transaction on several tables then commits in one phase.
 // The table works without, so failing is a warning.
 func (c *Catalog) split(ctx context.Context, t *schema.Table) []schema.Warning {
-	if c.opts.Spread != nil && !c.opts.Spread(ctx) {
+	if c.Current().TableCount() > ownRegionTablesMax || c.opts.Spread != nil && !c.opts.Spread(ctx) {
 		return nil
 	}
 	key := tablekey.AppendTablePrefix(nil, slices.Min(t.PhysicalIDs()))

@@ -331,3 +331,12 @@ func TestVisibleFollowsDiffs(t *testing.T) {
 	require.Less(t, f.store.read.Load()-read, int64(10))
 	require.EqualValues(t, 2, now.schema.DecodedTables())
 }
+
+// The number of regions does not grow with that of the tables in a large schema.
+func TestLargeSchemaSharesRegions(t *testing.T) {
+	f := newGateways(t, 1)[0]
+	require.Len(t, f.store.splits, 1)
+	f.addTables(t, ownRegionTablesMax)
+	mustExec(t, f, "create table u (a int)")
+	require.Len(t, f.store.splits, 1)
+}
