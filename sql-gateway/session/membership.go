@@ -71,5 +71,12 @@ func (m *membership) isRegistered(ctx context.Context, id string) (bool, error) 
 	return slices.ContainsFunc(gateways, func(g coordination.Gateway) bool { return g.ID == id }), err
 }
 
+// notifySchemaChange is catalog.Options.Notify.
+func (m *membership) notifySchemaChange() {
+	if m.member != nil { // else this gateway is starting
+		m.member.NotifySchemaChange()
+	}
+}
+
 // joinTimeout bounds the wait for the placement driver at the start.
 const joinTimeout = 30 * time.Second

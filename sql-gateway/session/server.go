@@ -196,6 +196,7 @@ func NewServer(cfg Config) (*Server, error) {
 	if err := s.joinCluster(); err != nil {
 		return nil, errors.Join(err, s.listeners.main.Close())
 	}
+	s.cluster.member.FollowSchemaChanges(s.catalog.Wake)
 	s.auth = &authenticator{
 		ctx: s.tasks.ctx, tls: cfg.TLS, skipGrantTables: cfg.SkipGrantTables, audit: cfg.Audit,
 		catalog: s.catalog, globals: s.globals, cluster: s.cluster, conns: s.conns,
@@ -217,6 +218,7 @@ func (s *Server) openCatalog() (err error) {
 		CheckPartition: ddl.checkPartitionRows, TypeExpr: planner.ExprType, Stopping: s.tasks.interrupted, Now: time.Now,
 		RootPassword: s.cfg.RootPassword, Registered: s.cluster.isRegistered, Bootstrapped: bootstrapped,
 		Spread: s.spreadsTables, MySQLCollations: s.cfg.MySQLCollations, ScansDescending: s.client.CanScanDescendingKeys,
+		Notify: s.cluster.notifySchemaChange,
 		RecoveryEpoch: func(ctx context.Context) (recoveryepoch.Epoch, error) {
 			return coordination.RecoveryEpoch(ctx, s.cfg.Etcd)
 		},

@@ -8,6 +8,7 @@
 //	/scree/sql/fence/NAME/ID  marks a removed entry that a delayed request must not create again
 //	/scree/sql/variable/NAME  value of a global variable
 //	/scree/sql/restore        the backup that is being restored
+//	/scree/sql/schema         number of the gateway that last announced a schema change
 //	/scree/sql/cluster        number that tells the cluster from others
 //
 // Gateways and locks are attached to the lease of a Member: they expire soon after its process has died, and go at once when it

@@ -29,6 +29,8 @@ const (
 	restoreKey     = prefix + "restore"
 	restorerKey    = prefix + "restorer"
 	clusterKey     = prefix + "cluster"
+
+	schemaNoticeKey = prefix + "schema"
 )
 
 // A member renews its lease of leaseTime every renewEvery. It gives the lease up when the last renewal is abandonAfter old: before
@@ -72,6 +74,7 @@ type Member struct {
 	variables follower
 
 	expired chan struct{} // an operation has found the lease expired
+	notices chan struct{} // a notice of a schema change is pending
 
 	ctx  context.Context
 	stop context.CancelFunc
@@ -87,7 +90,7 @@ type lease struct {
 
 // Join makes a gateway a member until Close.
 func Join(ctx context.Context, o Options) (*Member, error) {
-	m := &Member{o: o, etcd: o.Etcd, log: o.Logger, expired: make(chan struct{}, 1)}
+	m := &Member{o: o, etcd: o.Etcd, log: o.Logger, expired: make(chan struct{}, 1), notices: make(chan struct{}, 1)}
 	m.variables.reading = semaphore.NewWeighted(1)
 	m.ctx, m.stop = context.WithCancel(context.Background())
 	enter := func() error {

@@ -1,6 +1,7 @@
 package coordination_test
 
 import (
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -68,4 +69,18 @@ func TestCloseWhileJoining(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, members, 1)
 	}
+}
+
+// A notice of a schema change wakes the other gateways, and not its sender.
+func TestSchemaNotice(t *testing.T) {
+	etcd := startEtcd(t)
+	a, b := join(t, etcd, "a"), join(t, etcd, "b")
+	var wokeA, wokeB atomic.Bool
+	a.FollowSchemaChanges(func() { wokeA.Store(true) })
+	b.FollowSchemaChanges(func() { wokeB.Store(true) })
+	require.Eventually(t, func() bool { // the watch starts in the background
+		a.NotifySchemaChange()
+		return wokeB.Load()
+	}, time.Minute, time.Millisecond)
+	require.False(t, wokeA.Load())
 }

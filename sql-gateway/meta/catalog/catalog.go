@@ -44,6 +44,8 @@ type Options struct {
 	Now func() time.Time
 	// Registered reports whether a gateway has registered with the placement driver, which the first release does not; nil: none has.
 	Registered func(ctx context.Context, id string) (bool, error)
+	// Notify asks the other gateways to call Wake. It must not block. They also poll, so it may fail or be nil.
+	Notify func()
 	// Bootstrapped is set if the cluster is known, from before the call of Open, to have had a catalog.
 	Bootstrapped bool
 	// RecoveryEpoch reports unsafe recoveries; nil: there are none.
@@ -83,6 +85,9 @@ func newCatalog(store Store, opts Options) *Catalog {
 	c.schemaCache = newSchemaCache(store, opts.Virtual, c.accountCache)
 	c.leaseManager = newLeaseManager(store, c.log, opts.ID, c.schemaCache, c.loseReservations)
 	c.repair, c.onRepair = rollbackRepair{store, c.log, opts.RecoveryEpoch}, c.ids.Reset
+	if c.notify = opts.Notify; c.notify == nil {
+		c.notify = func() {}
+	}
 	c.schemaChanger = &schemaChanger{
 		store: store, log: c.log, gateway: opts.ID, registered: opts.Registered,
 		schemas: c.schemaCache, accounts: c.accountCache, leases: c.leaseManager,

@@ -31,10 +31,16 @@ type schemaChanger struct {
 // change runs fn on an edit, commits it, and publishes the result on all gateways. held are the exclusive metadata locks of the
 // change, or nil. They are released on success and kept on failure. fn may run more than once.
 func (ch *schemaChanger) change(ctx context.Context, held *exclusive, fn func(*edit) error) error {
-	if err := ch.changeLocal(ctx, held, fn); err != nil {
+	err := ch.changeLocal(ctx, held, func(e *edit) error {
+		if err := fn(e); err != nil {
+			return err
+		}
+		return held.withdrawIn(e)
+	})
+	if err != nil {
 		return err
 	}
-	held.release(ctx)
+	held.releaseWithdrawn()
 	if err := ch.leases.waitForVersion(ctx, ch.schemas.Current().Version); err != nil {
 		ch.log.Warn("schema changed, but not all gateways have confirmed it", "err", err)
 	}

@@ -186,6 +186,31 @@ func (x *exclusive) release(ctx context.Context) {
 	x.request.release()
 }
 
+// withdrawIn removes the exclusions in the transaction of a change, which saves a commit. guard has checked them.
+func (x *exclusive) withdrawIn(e *edit) error {
+	if x == nil || x.record == (exclusion{}) {
+		return nil
+	}
+	for _, id := range x.request.ids {
+		if err := e.txn.Delete(metaKey(exclusionPrefix, id)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// releaseWithdrawn is release after the transaction of withdrawIn has committed.
+func (x *exclusive) releaseWithdrawn() {
+	if x == nil {
+		return
+	}
+	if x.record != (exclusion{}) {
+		x.leases.members.own.remove(x.record.TS)
+		x.record = exclusion{}
+	}
+	x.request.release()
+}
+
 // errBusy says that another gateway changes a table.
 var errBusy = errors.New("another gateway is changing the table")
 
@@ -238,6 +263,7 @@ func (x *exclusive) withdraw(ctx context.Context) {
 		lm.log.Warn("cannot release tables after DDL; retrying", "tables", x.request.ids, "err", err)
 	}
 	x.record = exclusion{}
+	lm.notify()
 }
 
 // removeExclusions removes x from those of its tables that still have it.
@@ -312,6 +338,9 @@ func (lm *leaseManager) waitForMembers(ctx context.Context, done func(member) bo
 		all, err := lm.allMembers(ctx, func(id string, m member) bool { return done(m) || lost.isLost(id, m) })
 		if err != nil || all {
 			return err
+		}
+		if poll == pollMin {
+			lm.notify()
 		}
 		if err := pause(ctx, poll); err != nil {
 			return err

@@ -22,6 +22,7 @@ type leaseManager struct {
 	// repair runs before a new lease is used. onRepair is called when any gateway has repaired the catalog.
 	repair   rollbackRepair
 	onRepair func()
+	notify   func() // Options.Notify
 
 	locks   *Locks
 	members *membership // nil if there are no other gateways
@@ -49,6 +50,13 @@ func (lm *leaseManager) joinMembers(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// Wake has this gateway look for changes of other gateways now, instead of at its next poll. It does not block.
+func (lm *leaseManager) Wake() {
+	if lm.members != nil {
+		lm.members.triggerRenewal()
+	}
 }
 
 // Locks returns the metadata locks of this gateway.

@@ -28,6 +28,8 @@ import (
 // not wait, until the transactions have ended that are in the way (exclusive.acquire). When the change is done the exclusions are removed, and the others read the new schema
 // before they let transactions use the tables again. A statement returns when all members plan with the new schema.
 //
+// Members poll these records. A gateway that waits for them also notifies them (Options.Notify), which only shortens the wait.
+//
 // Members whose lease has run out are not waited for. So a transaction commits only below the end of its gateway's lease (Fence): the
 // stores check the commit timestamp. Had the lease lapsed since the transaction began, it commits if nobody has changed the schema
 // meanwhile, nor is about to. A gateway that joins late, or again, writes its record first and reads exclusions then; the one that

@@ -405,3 +405,26 @@ func TestLeaseOutlastsSlowLoad(t *testing.T) {
 	require.Equal(t, f.Current().Version, slow.members.written.Version)
 	require.NoError(t, slow.write(h))
 }
+
+// A change notifies the other gateways once for each wait, so it completes although they never poll. It commits its exclusions'
+// removal together with the schema.
+func TestChangeNotifiesOthers(t *testing.T) {
+	gateways, ctx := newGateways(t, 2), t.Context()
+	f, other := gateways[0], gateways[1]
+	notices := 0
+	f.notify = func() {
+		notices++
+		require.NoError(t, other.renewLease(ctx))
+		if notices == 1 && len(other.members.written.Drained) == 0 {
+			<-other.members.renew // the drain has completed
+			require.NoError(t, other.renewLease(ctx))
+		}
+	}
+	id := f.table(t).ID
+	_, err := f.exec("drop table t")
+	require.NoError(t, err)
+	require.Equal(t, 2, notices)
+	require.Nil(t, other.Current().ByID(id))
+	require.Empty(t, other.members.drains)
+	require.Len(t, f.store.data[string(metaKey(exclusionPrefix, id))], 2, "written and deleted")
+}
