@@ -27,7 +27,7 @@ func (sc *schemaCache) At(ctx context.Context, ts uint64) (*schema.Snapshot, err
 	if s := sc.past.get(version); s != nil {
 		return s, nil
 	}
-	s, err := readSince(ctx, sc.store, txn, sc.Current(), sc.virtual)
+	s, err := readSince(ctx, sc.store, txn, version, sc.Current(), sc.virtual)
 	if err != nil {
 		return nil, fmt.Errorf("schema at %d: %w", ts, err)
 	}
@@ -117,7 +117,11 @@ type History struct {
 func (h *History) At(ctx context.Context, ts uint64) (*schema.Snapshot, error) {
 	txn := h.Store.BeginAt(ts)
 	defer txn.Rollback()
-	s, err := readSince(ctx, h.Store, txn, h.last.Load(), nil)
+	version, err := getInt(ctx, txn, versionKey)
+	if err != nil {
+		return nil, fmt.Errorf("schema at %d: %w", ts, err)
+	}
+	s, err := readSince(ctx, h.Store, txn, version, h.last.Load(), nil)
 	if err != nil {
 		return nil, fmt.Errorf("schema at %d: %w", ts, err)
 	}

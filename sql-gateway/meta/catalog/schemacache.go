@@ -63,7 +63,7 @@ func (sc *schemaCache) load(ctx context.Context) error {
 		}
 		base = nil // an unsafe recovery has rolled the catalog back
 	}
-	s, err := readSince(ctx, sc.store, txn, base, sc.virtual)
+	s, err := readSince(ctx, sc.store, txn, version, base, sc.virtual)
 	if err == nil {
 		err = sc.accounts.loadAccounts(ctx)
 	}
@@ -77,8 +77,7 @@ func (sc *schemaCache) load(ctx context.Context) error {
 // gateways, and the caller of reload must still renew the schema lease in time.
 const changeWait = leaseTime / 8
 
-// reload loads the schema if the stored version differs from the current one. It waits for a local schema change first, which may
-// already bring the cache up to date.
+// reload is load under the DDL lock. It waits for a local schema change first, which may already bring the cache up to date.
 func (sc *schemaCache) reload(ctx context.Context) error {
 	bounded, cancel := context.WithTimeout(ctx, changeWait)
 	defer cancel()
@@ -86,20 +85,7 @@ func (sc *schemaCache) reload(ctx context.Context) error {
 		return fmt.Errorf("wait for a local schema change: %w", err)
 	}
 	defer sc.unlockDDL()
-	version, err := sc.storedVersion(ctx)
-	if err != nil || version == sc.Current().Version {
-		return err
-	}
 	return sc.load(ctx)
-}
-
-func (sc *schemaCache) storedVersion(ctx context.Context) (int64, error) {
-	txn, err := sc.store.Begin(ctx)
-	if err != nil {
-		return 0, err
-	}
-	defer txn.Rollback()
-	return getInt(ctx, txn, versionKey)
 }
 
 // usedPhysicalIDs returns a function that reports whether a table of the current schema has a physical id. Its first call examines

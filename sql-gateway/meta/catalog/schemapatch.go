@@ -12,15 +12,11 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// readSince returns the schema that txn sees, like readFrom. It derives it from base, an earlier or later schema with the same
-// virtual tables, and decodes only the records that differ. base may be nil.
+// readSince returns the schema that txn sees, like readFrom; version is its version. It derives it from base, an earlier or later
+// schema with the same virtual tables, and decodes only the records that differ. base may be nil.
 func readSince(
-	ctx context.Context, store Store, txn Txn, base *schema.Snapshot, virtual []*schema.Table,
-) (*schema.Snapshot, error) {
-	version, err := getInt(ctx, txn, versionKey)
-	if err != nil {
-		return nil, err
-	}
+	ctx context.Context, store Store, txn Txn, version int64, base *schema.Snapshot, virtual []*schema.Table,
+) (_ *schema.Snapshot, err error) {
 	var keys keySet
 	switch {
 	case base != nil && version == base.Version:
