@@ -41,7 +41,7 @@ func (c *Catalog) exchangePartition(
 		if err := alignRowFormat(e, t, other, at); err != nil {
 			return err
 		}
-		return c.exchange(ctx, e, t, other, at)
+		return c.exchange(ctx, e, t, other, at, !schema.SameIDs(t, before))
 	})
 	if err == nil {
 		c.ids.Forget(before.ID)
@@ -81,7 +81,8 @@ func alignRowFormat(e *edit, t, other *schema.Table, at int) error {
 	return e.txn.Set(metaKey(rowIDPrefix, t.Partitioning.Partitions[at].ID), next)
 }
 
-func (c *Catalog) exchange(ctx context.Context, e *edit, t, other *schema.Table, at int) error {
+// exchange swaps the physical ids of other and of partition at of t. tookIDs says that other is empty and has had other index ids.
+func (c *Catalog) exchange(ctx context.Context, e *edit, t, other *schema.Table, at int, tookIDs bool) error {
 	was := other.ID
 	partition := *t.Partitioning.Partitions[at]
 	next := uint64(1)
@@ -97,9 +98,26 @@ func (c *Catalog) exchange(ctx context.Context, e *edit, t, other *schema.Table,
 	}
 	other.ID, other.SchemaTS, partition.ID = partition.ID, t.SchemaTS, was
 	t.Partitioning.Partitions[at] = &partition
+	if tookIDs { // a dropped index of other that awaits garbage collection may have the id of an index of t
+		if err := c.replacePartition(e, t, at); err != nil {
+			return err
+		}
+	}
 	for _, x := range []*schema.Table{t, other} {
+		// Each table gets the data of the other's dropped columns and indexes, so it must not reuse their ids.
+		x.MaxColumnID, x.MaxIndexID = max(t.MaxColumnID, other.MaxColumnID), max(t.MaxIndexID, other.MaxIndexID)
 		x.AutoIncStart = next
 		x.AutoIncEra++
 	}
 	return errors.Join(e.putTable(t), e.putTable(other))
+}
+
+// replacePartition gives an empty partition of the draft t a new physical id, and leaves the old one to garbage collection.
+func (c *Catalog) replacePartition(e *edit, t *schema.Table, at int) error {
+	id, err := e.newID()
+	if err != nil {
+		return err
+	}
+	old := deleteRange{Tables: []int64{t.Partitioning.Partitions[at].ID}}
+	return errors.Join(c.scheduleDelete(e.ctx, e.txn, id, old), e.assignPartitionIDs(t.Partitioning.Partitions[at:at+1]))
 }
