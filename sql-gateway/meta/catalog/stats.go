@@ -50,7 +50,9 @@ type statsCache struct {
 	// cacheOf returns the cache that holds a table's statistics: that of its session for a temporary table, otherwise this one.
 	cacheOf func(table int64) *statsCache
 
-	flushing *semaphore.Weighted // held while counted goes to the cluster's records: two at a time would add it twice
+	// flushing is held from a read or write of the cluster's records until the cache has the result. Otherwise two flushes would add
+	// counted twice, and an older record could replace a newer one, which is not read again.
+	flushing *semaphore.Weighted
 
 	mu      sync.Mutex
 	tables  map[int64]*TableStats
@@ -306,6 +308,10 @@ func (s *statsCache) BeginAnalyze(ctx context.Context, t *schema.Table) (before 
 // counted on top.
 func (s *statsCache) SetStats(ctx context.Context, before TableStats, found *statistics.Table) error {
 	s = s.cacheOf(before.TableID)
+	if err := s.flushing.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer s.flushing.Release(1)
 	var st *TableStats
 	for {
 		err := inTxn(ctx, s.store, func(txn Txn) error {
@@ -334,6 +340,10 @@ func (s *statsCache) SetStats(ctx context.Context, before TableStats, found *sta
 
 // loadStats reads all statistics.
 func (s *statsCache) loadStats(ctx context.Context) error {
+	if err := s.flushing.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer s.flushing.Release(1)
 	s.mu.Lock()
 	clear(s.tables)
 	s.readTS = 0
@@ -369,10 +379,14 @@ func (s *statsCache) followStats(ctx context.Context) error {
 	if !others {
 		return nil
 	}
+	if err := s.flushing.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer s.flushing.Release(1)
 	return s.readStats(ctx)
 }
 
-// readStats reads the cluster's records that have changed since its last call.
+// readStats reads the cluster's records that have changed since its last call. The caller holds flushing.
 func (s *statsCache) readStats(ctx context.Context) error {
 	ts, err := s.store.TS(ctx)
 	if err != nil {

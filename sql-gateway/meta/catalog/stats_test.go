@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -95,4 +96,28 @@ func TestPeriodicWorkIsIndependentOfSchemaSize(t *testing.T) {
 		return f.store.read.Load() - before
 	}
 	require.Equal(t, cost(10), cost(300))
+}
+
+// Whatever copies the cluster's records to the cache waits for its turn, so an older record cannot replace a newer one.
+func TestStatsTransfersAreSerialized(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, ctx := newGateways(t, 2)[0], t.Context()
+		table := f.table(t)
+		analyze := func(ctx context.Context) error {
+			return f.SetStats(ctx, TableStats{TableID: table.ID, Rows: 7}, &statistics.Table{Rows: 7})
+		}
+		f.AddRows(map[int64]int64{table.ID: 7})
+		require.NoError(t, f.FlushStats(ctx))
+		for _, transfer := range []func(context.Context) error{f.loadStats, f.followStats, analyze} {
+			require.True(t, f.flushing.TryAcquire(1))
+			done := make(chan error, 1)
+			go func() { done <- transfer(ctx) }()
+			synctest.Wait()
+			require.Empty(t, done)
+			require.EqualValues(t, 7, f.RowCount(table))
+			f.flushing.Release(1)
+			require.NoError(t, <-done)
+			require.EqualValues(t, 7, f.RowCount(table))
+		}
+	})
 }
