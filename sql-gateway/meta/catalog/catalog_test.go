@@ -72,6 +72,7 @@ func (f *fixture) reopen(t *testing.T) {
 		CheckRows: func(context.Context, *schema.Table, []*schema.ForeignKey, []*schema.Table) error { return nil },
 	})
 	require.NoError(t, err)
+	f.loadWait = func() <-chan time.Time { return nil } // a renewal awaits the load, however busy the machine is
 }
 
 func (f *fixture) inTxn(ctx context.Context, do func(Txn) error) error {

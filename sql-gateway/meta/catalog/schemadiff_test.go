@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -67,19 +68,17 @@ func requireLoaded(t *testing.T, c *Catalog, store Store, history ...string) {
 	requireSame(t, full.Accounts(), c.Accounts(), history)
 }
 
-// requireSameDefinitions compares the definitions that a gateway has written with those decoded from their records.
+// requireSameDefinitions compares the definitions that a gateway has written with those decoded from their records. The garbage
+// collector must be off: a snapshot has only a weak pointer to a written definition until its first lookup.
 func requireSameDefinitions(t *testing.T, c *Catalog, history []string) {
 	t.Helper()
 	loaded, err := Read(t.Context(), c.store)
 	require.NoError(t, err)
 	requireSame(t, c.Current().TableIDs(), loaded.TableIDs(), history)
 	for _, id := range loaded.TableIDs() {
-		written, decoded := c.Current().ByID(id), loaded.ByID(id)
-		same, err := sameTable(written, decoded)
-		require.NoError(t, err)
-		require.True(t, same, "%s after %s", written.Name, history)
-		requireSame(t, written.ReferencedBy, decoded.ReferencedBy, history)
+		require.Equal(t, c.Current().ByID(id).Clone(), loaded.ByID(id).Clone(), "after %s", history) // clones have no memos
 	}
+	runtime.GC()
 }
 
 func requireSame(t *testing.T, want, got any, history []string) {
@@ -171,6 +170,7 @@ func (f *fixture) execChange(ctx context.Context, text string) (err error) {
 // After random changes, the schema and the accounts that diffs give are those of a full load. That holds for one change and for
 // many at once, for past versions, and across flashbacks and changes without a diff.
 func TestDiffsGiveFullLoad(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // for requireSameDefinitions
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			ctx, rng, f := t.Context(), rand.New(rand.NewPCG(seed, 0)), newGateways(t, 1)[0]
