@@ -273,8 +273,7 @@ func (lm *leaseManager) renewLease(ctx context.Context) error {
 			lm.onGraceExpired()
 		}
 		m.releaseTables(func(exclusion) bool { return true })
-		lease = leaseAt(lease.epoch+1, now)
-		if err := lm.writeMember(ctx, m.record(lease, known), lease.until); err != nil {
+		if lease, err = lm.beginLease(ctx, lease, now); err != nil {
 			return err
 		}
 		if err := lm.repair.run(ctx); err != nil {
@@ -323,8 +322,17 @@ func (lm *leaseManager) extendLease(ctx context.Context, l lease, rec member, no
 	return l, lm.writeMember(ctx, rec, bound)
 }
 
-func leaseAt(epoch int64, now uint64) lease {
-	return lease{epoch: epoch, until: tso.Add(now, leaseTime)}
+// beginLease returns the successor of a lease that has ended, once the record has it. During a load it keeps a record that has more
+// than half of its time left, because more frequent writes would mark this gateway as lost; see expiredLeases.
+func (lm *leaseManager) beginLease(ctx context.Context, ended lease, now uint64) (lease, error) {
+	m := lm.members
+	l := lease{epoch: ended.epoch + 1, until: tso.Add(now, leaseTime)}
+	rec := m.record(l, ended.version)
+	if lm.loading != nil && rec.equal(m.written) && tso.Add(now, leaseTime/2) < m.written.Expires {
+		l.until = m.written.Expires
+		return l, nil
+	}
+	return l, lm.writeMember(ctx, rec, l.until)
 }
 
 // record is what this gateway has to tell.
@@ -387,6 +395,10 @@ func (lm *leaseManager) followChanges(ctx context.Context, now uint64) (version 
 	defer txn.Rollback()
 	if version, err = getInt(ctx, txn, versionKey); err != nil {
 		return 0, false, err
+	}
+	if l := lm.members.current(); now < l.until && generation(version) != generation(l.version) {
+		l.until = now // nothing commits with the lost schema while the repaired one is loaded
+		lm.members.set(l, time.Time{})
 	}
 	changes, err := exclusions(ctx, txn)
 	if err != nil {

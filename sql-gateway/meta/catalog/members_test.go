@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -386,45 +387,96 @@ func (s stalledStore) Begin(ctx context.Context) (Txn, error) {
 	return s.Store.Begin(ctx)
 }
 
+// stallLoads makes the gateway's renewals end with errLoading, until the result is called. That completes the load and a renewal.
+func (f *fixture) stallLoads(t *testing.T) (finish func()) {
+	stalled, wait := stalledStore{f.store, make(chan struct{})}, f.loadWait
+	resume := sync.OnceFunc(func() { close(stalled.resume) })
+	t.Cleanup(resume)
+	f.schemaCache.store = stalled
+	f.loadWait = func() <-chan time.Time { return time.After(0) }
+	return func() {
+		f.loadWait = wait
+		resume()
+		require.NoError(t, f.renewLease(t.Context()))
+	}
+}
+
 // A gateway keeps its lease, and its transactions, while it loads a schema for longer than the lease lasts.
 func TestLeaseOutlastsSlowLoad(t *testing.T) {
-	gateways, ctx := newGateways(t, 2), t.Context()
-	f, slow := gateways[0], gateways[1]
-	h, stalled, wait := slow.share(t), stalledStore{f.store, make(chan struct{})}, slow.loadWait
-	slow.schemaCache.store = stalled
-	slow.loadWait = func() <-chan time.Time { return time.After(0) }
-	require.NoError(t, f.changeLocal(ctx, nil, func(*edit) error { return nil }))
-	for range 3 {
-		f.store.pass(leaseTime * 2 / 3)
-		require.ErrorIs(t, slow.renewLease(ctx), errLoading)
+	synctest.Test(t, func(t *testing.T) {
+		gateways, ctx := newGateways(t, 2), t.Context()
+		f, slow := gateways[0], gateways[1]
+		h, finish := slow.share(t), slow.stallLoads(t)
+		require.NoError(t, f.changeLocal(ctx, nil, func(*edit) error { return nil }))
+		for range 3 {
+			f.store.pass(leaseTime * 2 / 3)
+			require.ErrorIs(t, slow.renewLease(ctx), errLoading)
+			require.NoError(t, slow.write(h))
+		}
+		finish()
+		require.Equal(t, f.Current().Version, slow.members.written.Version)
 		require.NoError(t, slow.write(h))
-	}
-	slow.loadWait = wait
-	close(stalled.resume)
-	require.NoError(t, slow.joinMembers(ctx))
-	require.Equal(t, f.Current().Version, slow.members.written.Version)
-	require.NoError(t, slow.write(h))
+	})
+}
+
+// DDL keeps waiting for a gateway whose lease had lapsed and that loads the schema for a long time.
+func TestLoadingGatewayIsNotLost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		gateways, ctx := newGateways(t, 2), t.Context()
+		f, slow := gateways[0], gateways[1]
+		h, finish := slow.share(t), slow.stallLoads(t)
+		require.NoError(t, f.changeLocal(ctx, nil, func(*edit) error { return nil }))
+		f.store.pass(leaseTime)
+		lost := expiredLeases{f.Catalog.log, make(map[string]leaseHistory)}
+		for range 20 {
+			require.ErrorIs(t, slow.renewLease(ctx), errLoading)
+			f.store.pass(changeWait + membersTick)
+			require.Greater(t, slow.members.written.Expires, f.run(t))
+			require.False(t, lost.isLost(slow.id, slow.members.written))
+		}
+		finish()
+		require.ErrorIs(t, slow.write(h), errSchemaChanged)
+		require.NoError(t, slow.write(slow.share(t)))
+	})
+}
+
+// A gateway that has noticed a repair commits nothing until it has loaded the repaired schema.
+func TestRepairEndsLeaseBeforeLoad(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, ctx := newGateways(t, 1)[0], t.Context()
+		h, finish := f.share(t), f.stallLoads(t)
+		f.store.epoch.Count++
+		require.NoError(t, f.repair.run(ctx))
+		for range 3 {
+			require.ErrorIs(t, f.renewLease(ctx), errLoading)
+			require.ErrorIs(t, f.write(h), kvclient.ErrFenced)
+			f.store.pass(leaseTime * 2 / 3)
+		}
+		finish()
+		require.ErrorIs(t, f.write(h), errSchemaChanged)
+		require.NoError(t, f.write(f.share(t)))
+	})
 }
 
 // A change notifies the other gateways once for each wait, so it completes although they never poll. It commits its exclusions'
 // removal together with the schema.
 func TestChangeNotifiesOthers(t *testing.T) {
-	gateways, ctx := newGateways(t, 2), t.Context()
-	f, other := gateways[0], gateways[1]
-	notices := 0
-	f.notify = func() {
-		notices++
-		require.NoError(t, other.renewLease(ctx))
-		if notices == 1 && len(other.members.written.Drained) == 0 {
-			<-other.members.renew // the drain has completed
+	synctest.Test(t, func(t *testing.T) {
+		gateways, ctx := newGateways(t, 2), t.Context()
+		f, other := gateways[0], gateways[1]
+		notices := 0
+		f.notify = func() {
+			notices++
+			require.NoError(t, other.renewLease(ctx))
+			synctest.Wait() // for the drain
 			require.NoError(t, other.renewLease(ctx))
 		}
-	}
-	id := f.table(t).ID
-	_, err := f.exec("drop table t")
-	require.NoError(t, err)
-	require.Equal(t, 2, notices)
-	require.Nil(t, other.Current().ByID(id))
-	require.Empty(t, other.members.drains)
-	require.Len(t, f.store.data[string(metaKey(exclusionPrefix, id))], 2, "written and deleted")
+		id := f.table(t).ID
+		_, err := f.exec("drop table t")
+		require.NoError(t, err)
+		require.Equal(t, 2, notices)
+		require.Nil(t, other.Current().ByID(id))
+		require.Empty(t, other.members.drains)
+		require.Len(t, f.store.data[string(metaKey(exclusionPrefix, id))], 2, "written and deleted")
+	})
 }
