@@ -120,6 +120,7 @@ func (x *exclusive) awaitOld(ctx context.Context) error {
 	x.request.open()
 	if x.record != (exclusion{}) {
 		x.withdraw(ctx)
+		x.leases.notify()
 		if err := x.announce(ctx, true); err != nil {
 			return err
 		}
@@ -127,6 +128,7 @@ func (x *exclusive) awaitOld(ctx context.Context) error {
 			return err
 		}
 		x.withdraw(ctx)
+		x.leases.notify()
 	}
 	return x.request.awaitOld(ctx)
 }
@@ -182,6 +184,7 @@ func (x *exclusive) release(ctx context.Context) {
 	}
 	if x.record != (exclusion{}) {
 		x.withdraw(ctx)
+		x.leases.notify()
 	}
 	x.request.release()
 }
@@ -263,7 +266,6 @@ func (x *exclusive) withdraw(ctx context.Context) {
 		lm.log.Warn("cannot release tables after DDL; retrying", "tables", x.request.ids, "err", err)
 	}
 	x.record = exclusion{}
-	lm.notify()
 }
 
 // removeExclusions removes x from those of its tables that still have it.

@@ -480,3 +480,21 @@ func TestChangeNotifiesOthers(t *testing.T) {
 		require.Len(t, f.store.data[string(metaKey(exclusionPrefix, id))], 2, "written and deleted")
 	})
 }
+
+// A change that waits for another gateway's change of its table sends no notices. The release of the table sends one.
+func TestWaitForBusyTableSendsNoNotices(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		gateways, ctx := newGateways(t, 2), t.Context()
+		f, other := gateways[0], gateways[1]
+		id, notices := f.table(t).ID, 0
+		f.notify = func() { notices++ }
+		other.notify = f.notify
+		held := &exclusive{leases: other.leaseManager, request: other.Locks().request(0, id)}
+		require.NoError(t, held.announce(ctx, false))
+		_, err := f.exclude(WithLockWait(ctx, 1, time.Second), id)
+		requireSQLError(t, err, mysql.ErrLockWaitTimeout)
+		require.Zero(t, notices)
+		held.release(ctx)
+		require.Equal(t, 1, notices)
+	})
+}
