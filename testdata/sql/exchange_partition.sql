@@ -57,3 +57,13 @@ OK, 1 rows affected
 2	b	3
 OK, 0 rows affected
 ERROR 1736
+
+# A FULLTEXT index is a difference too: it would have no entries for the partition's rows.
+sql
+CREATE TABLE texts (id INT PRIMARY KEY, body TEXT) PARTITION BY HASH (id) PARTITIONS 2;
+CREATE TABLE searched (id INT PRIMARY KEY, body TEXT, FULLTEXT (body));
+ALTER TABLE texts EXCHANGE PARTITION p0 WITH TABLE searched;
+----
+OK, 0 rows affected
+OK, 0 rows affected
+ERROR 1736

@@ -341,6 +341,9 @@ func sameColumns(t, other *Table) bool {
 }
 
 func sameIndexes(t, other *Table) bool {
+	if len(other.Fulltext) > 0 || len(other.Arrays) > 0 { // a partitioned table has none
+		return false
+	}
 	return slices.EqualFunc(t.Indexes, other.Indexes, func(a, b *Index) bool {
 		return a.Name == b.Name && a.Unique == b.Unique && a.Primary == b.Primary && a.Clustered == b.Clustered &&
 			slices.EqualFunc(a.Columns, b.Columns, func(p, q IndexColumn) bool {
