@@ -349,7 +349,10 @@ func (d *dmlBuilder) outputFor(items []setItem) error {
 	originals := d.viewCopies(have)
 	for i, it := range items {
 		if it.expr != nil {
-			value, err := d.withInstants(it.expr.Substitute(originals).Substitute(d.viewValues(have, assigned)), assigned)
+			value, err := d.withViewValues(it.expr.Substitute(originals), have, assigned)
+			if err == nil {
+				value, err = d.withInstants(value, assigned)
+			}
 			if err != nil {
 				return err
 			}

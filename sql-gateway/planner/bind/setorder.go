@@ -72,10 +72,10 @@ func (d *dmlBuilder) refuseDerivedViewColumns(node ast.ExprNode, earlier []*ast.
 		if err != nil {
 			return err
 		}
-		base := scalar.ColumnSet{baseColumn(view, assigned.col): true}
+		base := baseColumn(view, assigned.col)
 		for _, n := range d.scope.sources[0].names {
 			named := slices.ContainsFunc(read, func(cn *ast.ColumnName) bool { return strings.EqualFold(cn.Name.O, n.label) })
-			if named && n != assigned && baseExpr(view, scalar.Ref(n.col)).Touches(base) {
+			if named && n != assigned && baseInputs(view, n.col)[base] {
 				return sqlerr.NotSupported("a subquery in SET that reads the view column %s after an assignment to %s", n.label, assigned.label)
 			}
 		}

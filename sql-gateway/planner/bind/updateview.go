@@ -1,7 +1,6 @@
 package bind
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -124,31 +123,68 @@ func (d *dmlBuilder) viewCopies(of scalar.ColumnSet) map[*scalar.Column]*scalar.
 	return originals
 }
 
-// baseExpr expands the columns that the projections of a view compute.
-func baseExpr(n logical.Node, e *scalar.Expr) *scalar.Expr {
-	if p, ok := n.(*logical.Project); ok {
-		e = e.Substitute(p.Mapping())
-	}
-	for _, in := range n.Inputs() {
-		e = baseExpr(in, e)
-	}
-	return e
+// baseInputs returns the columns that col is computed from by the projections of a view.
+func baseInputs(view logical.Node, col *scalar.Column) scalar.ColumnSet {
+	inputs := scalar.ColumnSet{col: true}
+	eachProjection(view, func(p *logical.Project) {
+		for c, e := range p.Mapping() {
+			if inputs[c] {
+				delete(inputs, c)
+				inputs.AddColumns(e)
+			}
+		}
+	})
+	return inputs
 }
 
-// viewValues maps the columns of views that are computed from assigned columns to their expressions over the available ones.
-func (d *dmlBuilder) viewValues(available, assigned scalar.ColumnSet) map[*scalar.Column]*scalar.Expr {
-	values := map[*scalar.Column]*scalar.Expr{}
+// eachProjection visits the projections in n, each before those below it.
+func eachProjection(n logical.Node, visit func(*logical.Project)) {
+	if p, ok := n.(*logical.Project); ok {
+		visit(p)
+	}
+	for _, in := range n.Inputs() {
+		eachProjection(in, visit)
+	}
+}
+
+// maxViewValueGrowth is the number of nodes by which a level of nested views may inflate the expression of a column.
+const maxViewValueGrowth = 1 << 16
+
+// baseExpr expands a column that the projections of a view compute.
+func baseExpr(view logical.Node, n *name) (e *scalar.Expr, err error) {
+	e = scalar.Ref(n.col)
+	eachProjection(view, func(p *logical.Project) {
+		if m := p.Mapping(); err == nil && !e.Inflates(m, maxViewValueGrowth) {
+			e = e.Substitute(m)
+		} else {
+			err = sqlerr.NotSupported("reading the deeply nested view column %s after an assignment to its inputs", n.label)
+		}
+	})
+	return e, err
+}
+
+// withViewValues replaces the columns of views in value that are computed from assigned columns by their expressions over the
+// available ones.
+func (d *dmlBuilder) withViewValues(value *scalar.Expr, available, assigned scalar.ColumnSet) (_ *scalar.Expr, err error) {
+	used, values := scalar.ColumnSet{}.With(value), map[*scalar.Column]*scalar.Expr{}
 	for s := range d.views {
 		for _, n := range s.names {
-			e, inputs := baseExpr(s.view, scalar.Ref(n.col)), scalar.ColumnSet{}
-			inputs.AddColumns(e)
-			maps.DeleteFunc(inputs, func(c *scalar.Column, _ bool) bool { return available[c] })
-			if len(inputs) == 0 && e.Touches(assigned) {
-				values[n.col] = e
+			if !used[n.col] {
+				continue
+			}
+			complete, changed := true, false
+			for c := range baseInputs(s.view, n.col) {
+				complete, changed = complete && available[c], changed || assigned[c]
+			}
+			if !complete || !changed {
+				continue
+			}
+			if values[n.col], err = baseExpr(s.view, n); err != nil {
+				return nil, err
 			}
 		}
 	}
-	return values
+	return value.Substitute(values), nil
 }
 
 // deleteTarget returns the base table that a DELETE from s changes.

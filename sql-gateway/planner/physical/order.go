@@ -2,6 +2,7 @@ package physical
 
 import (
 	"math"
+	"slices"
 
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -184,7 +185,12 @@ func (pl *Planner) pushTopNBelowUnion(u *Union, by []logical.OrderItem, count ui
 		}
 		own := below(by, exprs, u.Cols)
 		for p, ok := part.(*Project); ok && !scalar.AnyVolatile(p.Exprs); p, ok = part.(*Project) {
-			part, own = p.Child, p.below(own)
+			lower, input := p.below(own), scalar.SetOf(p.Child.Basics().Cols)
+			computed := slices.DeleteFunc(slices.Clone(p.Cols), func(c *scalar.Column) bool { return input[c] })
+			if slices.ContainsFunc(lower, func(o logical.OrderItem) bool { return o.Expr.Touches(scalar.SetOf(computed)) }) {
+				break
+			}
+			part, own = p.Child, lower
 		}
 		if rows := part.Basics().Rows; rows > float64(count) {
 			pl.pushTopN(part, &logical.Sort{By: own}, count, float64(count))

@@ -105,6 +105,11 @@ func (p *Project) below(by []logical.OrderItem) []logical.OrderItem {
 	return below(by, p.Exprs, p.Cols)
 }
 
+// maxOrderGrowth is the number of nodes by which an item of an order may be inflated; see scalar.Expr.Inflates.
+const maxOrderGrowth = 128
+
+// below substitutes exprs for cols in an order. It does not change an item that this would inflate. Such an item still refers to
+// cols, so it matches no order below them.
 func below(by []logical.OrderItem, exprs []*scalar.Expr, cols []*scalar.Column) []logical.OrderItem {
 	m := map[*scalar.Column]*scalar.Expr{}
 	for i, c := range cols {
@@ -112,7 +117,10 @@ func below(by []logical.OrderItem, exprs []*scalar.Expr, cols []*scalar.Column) 
 	}
 	out := make([]logical.OrderItem, len(by))
 	for i, o := range by {
-		out[i] = logical.OrderItem{Expr: o.Expr.Substitute(m), Desc: o.Desc}
+		if !o.Expr.Inflates(m, maxOrderGrowth) {
+			o.Expr = o.Expr.Substitute(m)
+		}
+		out[i] = o
 	}
 	return out
 }

@@ -43,7 +43,7 @@ func (u *ctePredicates) visit(n logical.Node, conds []*scalar.Expr) {
 	case *logical.Select:
 		u.visit(n.Child, append(conds[:len(conds):len(conds)], n.Conds...))
 	case *logical.Project:
-		u.visit(n.Child, substituteAll(conds, n.Mapping()))
+		u.visit(n.Child, restatePredicates(conds, n.Mapping()))
 	case *logical.Aggregate:
 		u.visit(n.Child, u.onKeys(n, conds))
 	case *logical.Sort:
@@ -94,10 +94,10 @@ func (u *ctePredicates) onKeys(n *logical.Aggregate, conds []*scalar.Expr) (list
 	keys := scalar.SetOf(n.KeyCols)
 	for _, c := range conds {
 		if referencesOnly(c, keys) && c.RespectsEquality(keys) {
-			list = append(list, c.Substitute(m))
+			list = append(list, c)
 		}
 	}
-	return list
+	return restatePredicates(list, m)
 }
 
 func (u *ctePredicates) addReference(n *logical.Shared, conds []*scalar.Expr) {
@@ -135,6 +135,16 @@ func referencesOnly(c *scalar.Expr, set scalar.ColumnSet) bool {
 		}
 	}
 	return len(columns) > 0 && !c.IsVolatile()
+}
+
+// restatePredicates substitutes m in conds. It omits the predicates that this would inflate, which only weakens the filter.
+func restatePredicates(conds []*scalar.Expr, m map[*scalar.Column]*scalar.Expr) (out []*scalar.Expr) {
+	for _, c := range conds {
+		if !c.Inflates(m, maxPushdownGrowth) {
+			out = append(out, c.Substitute(m))
+		}
+	}
+	return out
 }
 
 func substituteAll(conds []*scalar.Expr, m map[*scalar.Column]*scalar.Expr) []*scalar.Expr {

@@ -37,6 +37,8 @@
 //     [scalar.Builder.CanSpeculate].
 //   - The difference between equal and identical values. 'a' and 'A' may be one group, but HEX() distinguishes them; see
 //     [scalar.Expr.RespectsEquality].
+//   - The size of expressions, within a limit. A column that is computed once must not be inlined many times at each of many
+//     levels; see [scalar.Expr.Inflates].
 //
 // # Decorrelation (decorrelate.go)
 //

@@ -78,7 +78,7 @@ func joinOperand(j *logical.Join, u *logical.Union, part logical.Node, added []*
 	}
 	for {
 		p, ok := part.(*logical.Project)
-		if !ok || scalar.AnyVolatile(p.Exprs) {
+		if !ok || scalar.AnyVolatile(p.Exprs) || anyInflates(out.Exprs, p.Mapping(), maxPushdownGrowth) {
 			break
 		}
 		part, out.Exprs = p.Child, substituteAll(out.Exprs, p.Mapping())

@@ -205,17 +205,20 @@ func (r *Rewriter) HoistProjections(n logical.Node) logical.Node {
 	logical.MapInputs(n, r.HoistProjections)
 	switch n := n.(type) {
 	case *logical.Aggregate:
-		if p, ok := n.Child.(*logical.Project); ok && !scalar.AnyVolatile(p.Exprs) && r.Apply(optimization.ProjectionMerge) {
+		for {
+			p, ok := n.Child.(*logical.Project)
+			if !ok || !r.mergesInto(n, p, maxPushdownGrowth) || !r.Apply(optimization.ProjectionMerge) {
+				return r.deferGroupKeys(n)
+			}
 			restateAgg(n, p)
 		}
-		return r.deferGroupKeys(n)
 	case *logical.Limit:
 		s, ok := n.Child.(*logical.Sort)
 		if !ok {
 			return n
 		}
 		p, ok := s.Child.(*logical.Project)
-		if !ok || scalar.AnyVolatile(p.Exprs) || !r.Apply(optimization.LateProjection) {
+		if !ok || !r.mergesInto(s, p, maxPushdownGrowth) || !r.Apply(optimization.LateProjection) {
 			return n
 		}
 		m := p.Mapping()
@@ -226,7 +229,7 @@ func (r *Rewriter) HoistProjections(n logical.Node) logical.Node {
 		return &logical.Project{Exprs: p.Exprs, Out: p.Out,
 			Child: &logical.Limit{Offset: n.Offset, Count: n.Count, Found: n.Found, Child: &logical.Sort{Child: p.Child, By: by}}}
 	case *logical.Project:
-		if p, ok := n.Child.(*logical.Project); ok && !scalar.AnyVolatile(p.Exprs) && r.Apply(optimization.ProjectionMerge) {
+		if p, ok := n.Child.(*logical.Project); ok && r.mergesInto(n, p, maxMergeGrowth) && r.Apply(optimization.ProjectionMerge) {
 			m := p.Mapping()
 			for i, e := range n.Exprs {
 				n.Exprs[i] = e.Substitute(m)

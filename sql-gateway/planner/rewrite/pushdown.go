@@ -111,7 +111,7 @@ func (r *Rewriter) pushProject(n *logical.Project, preds []*scalar.Expr) (logica
 	}
 	var below, above []*scalar.Expr
 	for _, p := range preds {
-		if p.Touches(unmovable) || p.IsVolatile() {
+		if p.Touches(unmovable) || p.IsVolatile() || r.inflatesPredicate(p, m, n.Child) {
 			above = append(above, p)
 			continue
 		}
@@ -134,7 +134,9 @@ func (r *Rewriter) pushAggregate(n *logical.Aggregate, preds []*scalar.Expr) (lo
 		keys[c] = true
 	}
 	// A predicate may filter the input only if all rows of a group agree on it.
-	dropsWholeGroups := func(p *scalar.Expr) bool { return p.RespectsEquality(keys) && !p.Substitute(m).IsVolatile() }
+	dropsWholeGroups := func(p *scalar.Expr) bool {
+		return p.RespectsEquality(keys) && !r.inflatesPredicate(p, m, n.Child) && !p.Substitute(m).IsVolatile()
+	}
 	others := scalar.ColumnSet{}
 	for _, f := range n.Aggs {
 		if !keys[f.Out] {

@@ -58,7 +58,7 @@ func inlineProjections(a *logical.Aggregate) *logical.Aggregate {
 	out := *a
 	for {
 		p, ok := out.Child.(*logical.Project)
-		if !ok || scalar.AnyVolatile(p.Exprs) {
+		if !ok || scalar.AnyVolatile(p.Exprs) || anyInflates(out.Keys, p.Mapping(), maxMergeGrowth) {
 			return &out
 		}
 		out.Keys, out.Child = substituteAll(out.Keys, p.Mapping()), p.Child

@@ -1,0 +1,70 @@
+package planner
+
+// These tests show that the work for a statement grows no faster than its text and its data. They measure allocations.
+
+import (
+	"fmt"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// allocated returns the bytes that f allocates.
+func allocated(f func()) float64 {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	f()
+	runtime.ReadMemStats(&after)
+	return float64(after.TotalAlloc - before.TotalAlloc)
+}
+
+// numbered joins n copies of format, in which %[1]d counts from 0 and %[2]d from 1.
+func numbered(n int, separator, format string) string {
+	parts := make([]string, n)
+	for i := range parts {
+		parts[i] = strings.NewReplacer("%[1]d", fmt.Sprint(i), "%[2]d", fmt.Sprint(i+1)).Replace(format)
+	}
+	return strings.Join(parts, separator)
+}
+
+// Each view doubles the expression of the one below, if it is inlined.
+func TestNestedViewsDoNotGrowExponentially(t *testing.T) {
+	const shallow, deep = 13, 17
+	w := newWorld(t)
+	w.ddl("CREATE TABLE t (id INT PRIMARY KEY, v BIGINT)")
+	w.insert("t", "1|1", "2|0")
+	for name, level := range map[string]string{
+		"twice":   "SELECT id, v + v AS v, u FROM %s",
+		"crossed": "SELECT id, v + u AS v, u + v AS u FROM %s",
+		"grouped": "SELECT id, v + v AS v, 0 AS u FROM %s GROUP BY id, v + v",
+	} {
+		w.ddl("CREATE VIEW " + name + "0 AS SELECT id, v, v AS u FROM t")
+		for i := range deep {
+			w.ddl(fmt.Sprintf("CREATE VIEW %s%d AS ", name, i+1) + fmt.Sprintf(level, fmt.Sprint(name, i)))
+		}
+		for _, query := range []string{
+			"SELECT v FROM %s WHERE id = 1", "SELECT v FROM %s WHERE v > 0", "SELECT SUM(v) FROM %s",
+			"SELECT v FROM %s ORDER BY v DESC LIMIT 1", "SELECT v FROM %s UNION ALL SELECT v FROM t ORDER BY 1 DESC LIMIT 1",
+			"SELECT v FROM %s EXCEPT SELECT v FROM t",
+			"SELECT MAX(x.v) FROM (SELECT id, v FROM %s UNION ALL TABLE t) x JOIN t USING (id)",
+		} {
+			work := func(depth int) float64 {
+				return allocated(func() {
+					rows, err := w.query(fmt.Sprintf(query, fmt.Sprint(name, depth)))
+					require.NoError(t, err)
+					require.Equal(t, []string{fmt.Sprint(1 << depth)}, rows, "%s: %s", name, query)
+				})
+			}
+			require.Less(t, work(deep), 3*work(shallow), "%s: %s", name, query)
+		}
+	}
+	update := func(depth int) float64 {
+		return allocated(func() {
+			_, err := w.plan(fmt.Sprintf("UPDATE twice%d SET id = v WHERE id = 1", depth))
+			require.NoError(t, err)
+		})
+	}
+	require.Less(t, update(deep), 3*update(shallow))
+}

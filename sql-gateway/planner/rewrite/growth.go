@@ -1,0 +1,55 @@
+package rewrite
+
+import (
+	"slices"
+
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+)
+
+// The number of nodes by which a rule may inflate an expression; see scalar.Expr.Inflates.
+const (
+	maxMergeGrowth    = 128  // the rule saves an operator
+	maxPushdownGrowth = 1024 // the rule may let the stores filter or aggregate rows
+)
+
+// anyInflates reports whether substituting m inflates one of list by more than limit nodes.
+func anyInflates(list []*scalar.Expr, m map[*scalar.Column]*scalar.Expr, limit int) bool {
+	return slices.ContainsFunc(list, func(e *scalar.Expr) bool { return e.Inflates(m, limit) })
+}
+
+// inflates is anyInflates with a limit that tests can lower.
+func (r *Rewriter) inflates(list []*scalar.Expr, m map[*scalar.Column]*scalar.Expr, limit int) bool {
+	return anyInflates(list, m, expr.Threshold(r.Ctx.Expr, limit, 8))
+}
+
+// inflatesPredicate reports whether p must stay above the operator that computes m from child. The last substitution on the way to
+// a scan is always made: it may yield a condition on an indexed expression, and cannot be compounded.
+func (r *Rewriter) inflatesPredicate(p *scalar.Expr, m map[*scalar.Column]*scalar.Expr, child logical.Node) bool {
+	return r.inflates([]*scalar.Expr{p}, m, maxPushdownGrowth) && computesColumns(child)
+}
+
+// computesColumns reports whether a projection or a group key in n calls a function.
+func computesColumns(n logical.Node) bool {
+	var exprs []*scalar.Expr
+	switch n := n.(type) {
+	case *logical.Project:
+		exprs = n.Exprs
+	case *logical.Aggregate:
+		exprs = n.Keys
+	}
+	return slices.ContainsFunc(exprs, func(e *scalar.Expr) bool { return e.Kind == scalar.KindFunc }) ||
+		slices.ContainsFunc(n.Inputs(), computesColumns)
+}
+
+// mergesInto reports whether projection p may be inlined into n, the operator above it.
+func (r *Rewriter) mergesInto(n logical.Node, p *logical.Project, limit int) bool {
+	var list []*scalar.Expr
+	logical.Expressions(n, func(e *scalar.Expr) {
+		if e.Kind == scalar.KindFunc {
+			list = append(list, e)
+		}
+	})
+	return !scalar.AnyVolatile(p.Exprs) && (list == nil || !r.inflates(list, p.Mapping(), limit))
+}
