@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
 // allocated returns the bytes that f allocates.
@@ -67,4 +69,37 @@ func TestNestedViewsDoNotGrowExponentially(t *testing.T) {
 		})
 	}
 	require.Less(t, update(deep), 3*update(shallow))
+}
+
+func TestJSONTableDoesNotRepeatItsDocument(t *testing.T) {
+	w := newWorld(t)
+	w.ddl("CREATE TABLE t (id INT PRIMARY KEY, doc TEXT)")
+	for _, n := range []int{1000, 5000} {
+		w.insert("t", fmt.Sprintf("%d|[%s]", n, numbered(n, ",", "%[2]d")))
+	}
+	for _, join := range []string{"JOIN", "LEFT JOIN"} {
+		work := func(n int) float64 {
+			text, _, err := dialect.Rewrite(fmt.Sprintf(
+				"SELECT SUM(j.i), MIN(id) FROM t %s JSON_TABLE(doc, '$[*]' COLUMNS (i INT PATH '$')) j ON TRUE WHERE id = %d", join, n), 0)
+			require.NoError(t, err)
+			return allocated(func() {
+				rows, err := w.query(text.SQL)
+				require.NoError(t, err)
+				require.Equal(t, []string{fmt.Sprintf("%d\t%d", n*(n+1)/2, n)}, rows)
+			})
+		}
+		require.Less(t, work(5000), 10*work(1000), join)
+	}
+	beside := func(n int) float64 {
+		text, _, err := dialect.Rewrite(fmt.Sprintf("SELECT d->>'$[1]', i FROM (SELECT CAST(doc AS JSON) AS d FROM t WHERE id = %d) x, "+
+			"JSON_TABLE(d, '$[*]' COLUMNS (i INT PATH '$')) j WHERE i > d->'$[2]'", n), 0)
+		require.NoError(t, err)
+		return allocated(func() {
+			rows, err := w.query(text.SQL)
+			require.NoError(t, err)
+			require.Len(t, rows, n-3)
+			require.Equal(t, "2\t4", rows[0])
+		})
+	}
+	require.Less(t, beside(5000), 10*beside(1000))
 }

@@ -125,13 +125,23 @@ func (a *applyOp) joinRow(out *rowSink, b executor.Batch, i int, rows [][]datum.
 	return a.pairs(out, b, i, rows)
 }
 
+// isUnused reports whether left column k is a string or a document that only the right side reads. It is not repeated in each pair.
+func (a *applyOp) isUnused(k int) bool {
+	c := a.p.Left.Basics().Cols[k]
+	return column.KindOf(c.Type) == column.Bytes && a.p.Node.Needed != nil && !a.p.Node.Needed[c]
+}
+
 func (a *applyOp) pairs(out *rowSink, b executor.Batch, i int, rows [][]datum.Datum) error {
 	if len(rows) == 0 && a.p.Kind() == logical.JoinLeft {
 		rows = [][]datum.Datum{make([]datum.Datum, len(a.p.Right.Basics().Cols))}
 	}
 	for _, r := range rows {
-		if err := out.appendColumns(0, b.Cols, i); err != nil {
-			return err
+		for k, c := range b.Cols {
+			if a.isUnused(k) {
+				out.cols[k].AppendZero()
+			} else {
+				out.cols[k].AppendFrom(c, i)
+			}
 		}
 		if err := out.appendDatums(len(b.Cols), r); err != nil {
 			return err

@@ -8,11 +8,14 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -24,56 +27,88 @@ type jsonTableOp struct {
 	executor.Operator
 	node     *logical.JSONTable
 	fields   []*tipb.FieldType
-	doc      int // the position of the document in the input
-	produced int // the rows produced so far, for error messages
+	x        *expr.Context
+	doc      int   // the position of the document in the input
+	passed   []int // the positions of the input columns that are output
+	produced int   // the rows produced so far, for error messages
+
+	input     executor.Batch
+	next      int           // the first row of input that has not been expanded
+	width     int           // the bytes of the passed strings and documents in the row before next
+	extracted []datum.Datum // the rows of its document, one after another
+	sent      int           // the number of values in extracted that have been output
 }
+
+// maxJSONTableBytes ends a batch. The input values that a row repeats may be as large as the document.
+const maxJSONTableBytes = 4 << 20
 
 func (o *opener) jsonTable(p *physical.JSONTable) (executor.Operator, error) {
 	child, err := o.open(p.Child)
 	if err != nil {
 		return nil, err
 	}
-	t := &jsonTableOp{Operator: child, node: p.Node, fields: p.Types()}
-	for i, c := range p.Child.Basics().Cols {
-		if c == p.Node.Doc {
-			t.doc = i
-		}
+	at := scalar.OffsetsOf(p.Child.Basics().Cols)
+	t := &jsonTableOp{Operator: child, node: p.Node, fields: p.Types(), x: o.env.Expr, doc: at[p.Node.Doc]}
+	for _, c := range p.Cols[:len(p.Cols)-len(p.Node.Out)] {
+		t.passed = append(t.passed, at[c])
 	}
 	return t, nil
 }
 
 func (t *jsonTableOp) Fields() []*tipb.FieldType { return t.fields }
 
-func (t *jsonTableOp) Next(ctx context.Context) (executor.Batch, error) {
-	for {
-		b, err := t.Operator.Next(ctx)
-		if err != nil {
-			return b, err
-		}
-		out := newRowSink(t.fields)
-		for i := range b.Len() {
-			if err := t.expand(out, b, b.Row(i)); err != nil {
-				return executor.Batch{}, err
+func (t *jsonTableOp) Next(ctx context.Context) (_ executor.Batch, err error) {
+	out, rows, size := newRowSink(t.fields), 0, 0
+	for rows < expr.Threshold(t.x, column.BatchSize, 4) && size < maxJSONTableBytes && err == nil {
+		switch {
+		case t.sent < len(t.extracted):
+			row := t.extracted[t.sent:][:len(t.node.Out)]
+			t.sent += len(row)
+			rows, size = rows+1, size+t.width+payloadSize(row...)
+			for k, at := range t.passed {
+				out.cols[k].AppendFrom(t.input.Cols[at], t.input.Row(t.next-1))
 			}
-		}
-		if res := out.batch(); res.Rows > 0 {
-			return res, nil
+			err = out.appendDatums(len(t.passed), row)
+		case t.next < t.input.Len():
+			err = t.expand()
+		case rows > 0:
+			return out.batch(), ctx.Err()
+		default:
+			t.next = 0
+			t.input, err = t.Operator.Next(ctx)
 		}
 	}
+	if err != nil {
+		return executor.Batch{}, err
+	}
+	return out.batch(), ctx.Err()
 }
 
-// expand appends the rows of the document in row i.
-func (t *jsonTableOp) expand(out *rowSink, b executor.Batch, i int) error {
-	doc, err := document(datum.FromColumn(b.Cols[t.doc], i, t.Operator.Fields()[t.doc]))
+// payloadSize returns the bytes of the strings and documents in row.
+func payloadSize(row ...datum.Datum) (n int) {
+	for _, d := range row {
+		if d.Kind() == datum.Bytes || d.Kind() == datum.JSON {
+			n += len(d.Bytes())
+		}
+	}
+	return n
+}
+
+// expand extracts the rows of the document in the next input row.
+func (t *jsonTableOp) expand() error {
+	i, fields := t.input.Row(t.next), t.Operator.Fields()
+	t.next, t.width, t.extracted, t.sent = t.next+1, 0, t.extracted[:0], 0
+	doc, err := document(datum.FromColumn(t.input.Cols[t.doc], i, fields[t.doc]))
 	if doc == nil || err != nil {
 		return err
 	}
+	for _, at := range t.passed {
+		t.width += payloadSize(datum.FromColumn(t.input.Cols[at], i, fields[at]))
+	}
 	return t.rows(t.node.Rows, doc, make([]datum.Datum, len(t.node.Out)), func(row []datum.Datum) error {
 		t.produced++
-		if err := out.appendColumns(0, b.Cols, i); err != nil {
-			return err
-		}
-		return out.appendDatums(len(b.Cols), row)
+		t.extracted = append(t.extracted, row...)
+		return nil
 	})
 }
 
@@ -151,6 +186,14 @@ func clearColumns(r *logical.JSONRows, row []datum.Datum) {
 	}
 }
 
+// extract returns a copy of what JSON_EXTRACT finds at path.
+func extract(doc []byte, path *value.JSONPath) (found []byte, ok bool, err error) {
+	if path.HasWildcard() {
+		return value.ExtractJSON(doc, path)
+	}
+	return value.AppendJSONAt(nil, doc, path)
+}
+
 func matchesOf(doc []byte, path *value.JSONPath) ([][]byte, error) {
 	found, ok, err := value.ExtractJSON(doc, path)
 	if err != nil || !ok {
@@ -172,7 +215,7 @@ func (t *jsonTableOp) value(c *logical.JSONColumn, doc []byte, n int) (datum.Dat
 	if c.Path == nil {
 		return datum.NewInt64(int64(n)), nil
 	}
-	found, ok, err := value.ExtractJSON(doc, c.Path)
+	found, ok, err := extract(doc, c.Path)
 	if err != nil {
 		return datum.Datum{}, err
 	}

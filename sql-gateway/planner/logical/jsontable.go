@@ -1,6 +1,8 @@
 package logical
 
 import (
+	"slices"
+
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -37,10 +39,10 @@ type JSONFallback struct {
 	Value datum.Datum
 }
 
-// Columns implements Node.
+// Columns implements Node. They lack Doc, which would be copied for each row that is extracted from it.
 func (n *JSONTable) Columns() []*scalar.Column {
-	cols := n.Child.Columns()
-	return append(cols[:len(cols):len(cols)], n.Out...)
+	passed := slices.DeleteFunc(slices.Clone(n.Child.Columns()), func(c *scalar.Column) bool { return c == n.Doc })
+	return append(passed, n.Out...)
 }
 
 // Inputs implements Node.

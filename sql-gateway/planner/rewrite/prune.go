@@ -43,6 +43,7 @@ func (r *Rewriter) Prune(n logical.Node, needed scalar.ColumnSet) {
 		r.Prune(n.Left, below)
 		r.Prune(n.Right, below)
 	case *logical.Apply:
+		n.Needed = needed
 		below := needed.With(append(n.On[:len(n.On):len(n.On)], n.NullAware...)...)
 		r.Prune(n.Right, below)
 		for c := range logical.FreeColumns(n.Right) {
@@ -208,6 +209,7 @@ func (r *Rewriter) HoistProjections(n logical.Node) logical.Node {
 		for {
 			p, ok := n.Child.(*logical.Project)
 			if !ok || !r.mergesInto(n, p, maxPushdownGrowth) || !r.Apply(optimization.ProjectionMerge) {
+				r.extractEarly(n)
 				return r.deferGroupKeys(n)
 			}
 			restateAgg(n, p)
@@ -236,6 +238,7 @@ func (r *Rewriter) HoistProjections(n logical.Node) logical.Node {
 			}
 			n.Child = p.Child
 		}
+		r.extractEarly(n)
 	}
 	return n
 }
