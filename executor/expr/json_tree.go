@@ -11,7 +11,7 @@ import (
 type jsonTree struct {
 	kind   byte        // value.JSONObject, value.JSONArray, or the type of a scalar
 	scalar []byte      // binary form of a scalar
-	keys   [][]byte    // of an object, in its order; parallel to elems
+	keys   [][]byte    // of an object, in byte order; parallel to elems
 	elems  []*jsonTree // of a container
 }
 
@@ -77,16 +77,20 @@ func (t *jsonTree) isNull() bool { return t.kind == value.JSONLiteral && t.scala
 
 // member is the position of a key, or -1.
 func (t *jsonTree) member(key []byte) int {
-	return slices.IndexFunc(t.keys, func(k []byte) bool { return bytes.Equal(k, key) })
+	if k, found := slices.BinarySearchFunc(t.keys, key, bytes.Compare); found {
+		return k
+	}
+	return -1
 }
 
 // set puts a member.
 func (t *jsonTree) set(key []byte, v *jsonTree) {
-	if k := t.member(key); k >= 0 {
+	k, found := slices.BinarySearchFunc(t.keys, key, bytes.Compare)
+	if found {
 		t.elems[k] = v
 		return
 	}
-	t.keys, t.elems = append(t.keys, key), append(t.elems, v)
+	t.keys, t.elems = slices.Insert(t.keys, k, key), slices.Insert(t.elems, k, v)
 }
 
 // remove takes element k out.
@@ -124,12 +128,7 @@ func (t *jsonTree) contains(o *jsonTree) bool {
 		}
 		return true
 	case t.isArray() && o.isArray():
-		for _, e := range o.elems {
-			if !slices.ContainsFunc(t.elems, func(x *jsonTree) bool { return x.contains(e) }) {
-				return false
-			}
-		}
-		return true
+		return t.containsElements(o.elems)
 	case t.isArray():
 		return slices.ContainsFunc(t.elems, func(x *jsonTree) bool { return x.contains(o) })
 	case t.isObject() || o.isObject() || o.isArray():
@@ -139,17 +138,90 @@ func (t *jsonTree) contains(o *jsonTree) bool {
 	}
 }
 
-// mergeTrees is JSON_MERGE_PRESERVE: arrays are joined, objects united, anything else made an array first.
-func mergeTrees(a, b *jsonTree) *jsonTree {
-	if a.isObject() && b.isObject() {
-		for k, key := range b.keys {
-			v := b.elems[k]
-			if at := a.member(key); at >= 0 {
-				v = mergeTrees(a.elems[at], v)
+// containsElements reports whether each of wanted is contained in an element of the array t.
+func (t *jsonTree) containsElements(wanted []*jsonTree) bool {
+	var scalars jsonSet
+	if len(wanted) > maxLinearSearches {
+		scalars = newJSONSet(t.appendScalars(nil))
+	}
+	for _, e := range wanted {
+		if scalars != nil && !e.isArray() && !e.isObject() {
+			if !scalars.has(e) {
+				return false
 			}
-			a.set(key, v)
+		} else if !slices.ContainsFunc(t.elems, func(x *jsonTree) bool { return x.contains(e) }) {
+			return false
 		}
-		return a
+	}
+	return true
+}
+
+// appendScalars appends the scalars of an array and of the arrays nested in it.
+func (t *jsonTree) appendScalars(dst []*jsonTree) []*jsonTree {
+	for _, e := range t.elems {
+		if e.isArray() {
+			dst = e.appendScalars(dst)
+		} else if !e.isObject() {
+			dst = append(dst, e)
+		}
+	}
+	return dst
+}
+
+// maxLinearSearches is the number of searches in an array above which it is sorted first.
+const maxLinearSearches = 16
+
+// jsonSet is a sorted list of binary documents.
+type jsonSet [][]byte
+
+func newJSONSet(values []*jsonTree) jsonSet {
+	set := make(jsonSet, 0, len(values))
+	for _, v := range values {
+		if doc, err := v.encode(); err == nil { // as in equals
+			set = append(set, doc)
+		}
+	}
+	slices.SortFunc(set, compareJSON)
+	return set
+}
+
+// has reports whether the set has a value that equals v.
+func (s jsonSet) has(v *jsonTree) bool {
+	doc, err := v.encode()
+	if err != nil {
+		return false
+	}
+	_, found := slices.BinarySearchFunc(s, doc, compareJSON)
+	return found
+}
+
+// mergeMembers returns the object with the members of a and b. The value for a key of b is the result of combine, whose old is nil
+// if a lacks the key. A nil result removes the member.
+func mergeMembers(a, b *jsonTree, combine func(old, v *jsonTree) *jsonTree) *jsonTree {
+	out, at := &jsonTree{kind: value.JSONObject}, 0
+	for k, key := range b.keys {
+		n, found := slices.BinarySearchFunc(a.keys[at:], key, bytes.Compare)
+		out.keys, out.elems = append(out.keys, a.keys[at:at+n]...), append(out.elems, a.elems[at:at+n]...)
+		var old *jsonTree
+		if at += n; found {
+			old = a.elems[at]
+			at++
+		}
+		if v := combine(old, b.elems[k]); v != nil {
+			out.keys, out.elems = append(out.keys, key), append(out.elems, v)
+		}
+	}
+	out.keys, out.elems = append(out.keys, a.keys[at:]...), append(out.elems, a.elems[at:]...)
+	return out
+}
+
+// mergeTrees is JSON_MERGE_PRESERVE: arrays are joined, objects united, anything else made an array first. a may be nil.
+func mergeTrees(a, b *jsonTree) *jsonTree {
+	if a == nil {
+		return b
+	}
+	if a.isObject() && b.isObject() {
+		return mergeMembers(a, b, mergeTrees)
 	}
 	out := &jsonTree{kind: value.JSONArray}
 	for _, t := range []*jsonTree{a, b} {
@@ -162,26 +234,18 @@ func mergeTrees(a, b *jsonTree) *jsonTree {
 	return out
 }
 
-// patchTree is JSON_MERGE_PATCH (RFC 7396).
+// patchTree is JSON_MERGE_PATCH (RFC 7396). target may be nil.
 func patchTree(target, patch *jsonTree) *jsonTree {
 	if !patch.isObject() {
 		return patch
 	}
-	if !target.isObject() {
+	if target == nil || !target.isObject() {
 		target = &jsonTree{kind: value.JSONObject}
 	}
-	for k, key := range patch.keys {
-		at := target.member(key)
-		switch {
-		case !patch.elems[k].isNull():
-			old := &jsonTree{kind: value.JSONLiteral}
-			if at >= 0 {
-				old = target.elems[at]
-			}
-			target.set(key, patchTree(old, patch.elems[k]))
-		case at >= 0:
-			target.remove(at)
+	return mergeMembers(target, patch, func(old, v *jsonTree) *jsonTree {
+		if v.isNull() {
+			return nil
 		}
-	}
-	return target
+		return patchTree(old, v)
+	})
 }

@@ -20,6 +20,8 @@ func (t *jsonTree) overlaps(o *jsonTree) bool {
 			k := t.member(key)
 			return k >= 0 && t.elems[k].equals(o.elems[o.member(key)])
 		})
+	case t.isArray() && o.isArray() && min(len(t.elems), len(o.elems)) > maxLinearSearches:
+		return slices.ContainsFunc(o.elems, newJSONSet(t.elems).has)
 	case t.isArray() && o.isArray():
 		return slices.ContainsFunc(o.elems, t.hasElement)
 	case t.isArray():
