@@ -110,9 +110,9 @@ func changedTables(then, now *schema.Snapshot, jobs map[int64]*Job) (list []stri
 // newKeys describes the partitions and indexes that t has gained since old, its earlier definition with the same id.
 func newKeys(old, t *schema.Table) (changes []string) {
 	if t.Partitioning != nil {
-		had := old.PhysicalIDs()
+		had := schema.IDSet(old.PhysicalIDs())
 		for _, p := range t.Partitioning.Partitions {
-			if !slices.Contains(had, p.ID) {
+			if !had[p.ID] {
 				changes = append(changes, "new or replaced partition "+p.Name)
 			}
 		}

@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"context"
-	"slices"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
@@ -52,8 +51,9 @@ func (e *edit) assignNewPartitionIDs(t *schema.Table, had []int64) error {
 		return nil
 	}
 	t.Partitioning = t.Partitioning.Clone()
+	kept := schema.IDSet(had)
 	for i, p := range t.Partitioning.Partitions {
-		if !slices.Contains(had, p.ID) {
+		if !kept[p.ID] {
 			if err := e.assignPartitionIDs(t.Partitioning.Partitions[i : i+1]); err != nil {
 				return err
 			}

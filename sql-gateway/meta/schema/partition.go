@@ -113,6 +113,15 @@ func (t *Table) PhysicalIDs() []int64 {
 	return ids
 }
 
+// IDSet returns ids as a set. A table can have thousands of physical IDs.
+func IDSet(ids []int64) map[int64]bool {
+	set := make(map[int64]bool, len(ids))
+	for _, id := range ids {
+		set[id] = true
+	}
+	return set
+}
+
 // LacksPartitionIDs reports whether CREATE TABLE ... SELECT of 0.3.0 or earlier has left the partitions with the ID 0. All such
 // partitions of a cluster share their rows.
 func (t *Table) LacksPartitionIDs() bool {
@@ -125,8 +134,8 @@ func (t *Table) HasPartitionsOf(old *Table) bool {
 	if t.Partitioning == nil && old.Partitioning == nil {
 		return true
 	}
-	ids := t.PhysicalIDs()
-	return !slices.ContainsFunc(old.PhysicalIDs(), func(id int64) bool { return !slices.Contains(ids, id) })
+	ids := IDSet(t.PhysicalIDs())
+	return !slices.ContainsFunc(old.PhysicalIDs(), func(id int64) bool { return !ids[id] })
 }
 
 // PartitionColumns returns the offsets of the partitioning columns.

@@ -3,6 +3,7 @@ package schema
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -335,10 +336,13 @@ func (t *Table) checkPartitions() error {
 	if len(p.Partitions) > maxPartitions {
 		return NewError(mysql.ErrTooManyPartitions)
 	}
+	seen := make(map[string]bool, len(p.Partitions))
 	for i, x := range p.Partitions {
-		if p.Find(x.Name) != i {
+		folded := strings.ToLower(strings.ToUpper(x.Name)) // the same for equal names, and for a few others
+		if seen[folded] && p.Find(x.Name) != i {
 			return NewError(mysql.ErrSameNamePartition, x.Name)
 		}
+		seen[folded] = true
 		if p.Method == PartitionByRange && x.Values[0][0].Max && i < len(p.Partitions)-1 {
 			return NewError(mysql.ErrPartitionMaxvalue)
 		}
