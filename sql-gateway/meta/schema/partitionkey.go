@@ -204,9 +204,32 @@ func (t *Table) LocateRange(start, end []byte, marked []bool) {
 				marked[l.partition] = true
 			}
 		}
-	default:
+	case !t.locateEach(start, end, marked):
 		for i := range marked {
 			marked[i] = true
 		}
 	}
+}
+
+// locateEach is LocateRange for HASH and KEY partitioning by one integer column. It returns false unless the range has fewer values
+// than there are partitions.
+func (t *Table) locateEach(start, end []byte, marked []bool) bool {
+	types := t.partitionKeys().types
+	if len(types) != 1 || types[0] == nil || !isIntegerType(types[0].Tp) || len(start) == 0 || len(end) == 0 || start[0] != end[0] {
+		return false
+	}
+	// A key is a flag and eight bytes in the order of the values. A bound may lack trailing zeros.
+	var key, limit [1 + 8]byte
+	if copy(key[:], start) < len(start) || copy(limit[:], end) < len(end) {
+		return false
+	}
+	from, to := binary.BigEndian.Uint64(key[1:]), binary.BigEndian.Uint64(limit[1:])
+	if to-from >= uint64(len(marked)) {
+		return false
+	}
+	for n := from; n != to; n++ {
+		binary.BigEndian.PutUint64(key[1:], n)
+		marked[t.Locate(key[:])] = true
+	}
+	return true
 }

@@ -81,7 +81,7 @@ func (f *Finder) FirstPath(s *logical.Scan, by []logical.OrderItem, count float6
 			continue
 		}
 		p := f.pathFor(s, ix, s.Conds)
-		if !p.Follows(s, by) || !p.Pruning.One() {
+		if !p.Follows(s, by) || !p.OrdersPartitions(s, by) {
 			continue
 		}
 		may, must := s.Hints.Orders(ix)

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -19,8 +20,8 @@ import (
 // Pruning determines the partitions that can contain rows of a scan (rule partition_pruning). Like a Path, it holds predicates
 // whose values may be known only at execution time; see Bind.
 //
-// Precondition: predicates restrict the leading partitioning columns. Hash and key partitioning need equalities on all of them. A
-// range can be pruned through a partitioning function only if that is monotonic.
+// Precondition: predicates restrict the leading partitioning columns. Hash and key partitioning need equalities on all of them, or
+// a short range of a single integer column. A range can be pruned through a partitioning function only if that is monotonic.
 //
 //	Scan[year = 2001](t: p2000, p2001, p2002)  =>  Scan[year = 2001](t: p2001)
 type Pruning struct {
@@ -142,6 +143,26 @@ func (p *Pruning) One() bool {
 		!slices.ContainsFunc(p.parts, func(part Part) bool { return !part.IsPoint() || len(part.Points) != 1 })
 }
 
+// OrdersPartitions reports whether the path, which Follows by within each partition, also does so across the partitions that it
+// reads. Of several partitions that holds if by begins with the only column of RANGE partitioning, and their physical IDs ascend.
+// They do unless a partition has been truncated or reorganized after a later one was made.
+func (p *Path) OrdersPartitions(s *logical.Scan, by []logical.OrderItem) bool {
+	if p.Pruning.One() {
+		return true
+	}
+	def, offsets := p.Table.Partitioning, p.Table.PartitionColumns()
+	if !def.IsRange() || def.Function != "" || len(offsets) != 1 || !s.Reads(by[0].Expr.Col, offsets[0]) {
+		return false
+	}
+	for _, ix := range p.Table.Indexes {
+		descends := func(c schema.IndexColumn) bool { return c.Desc && c.Offset == offsets[0] }
+		if (ix == p.Index || ix.Clustered) && slices.ContainsFunc(ix.Columns, descends) {
+			return false // the keys of a partition may be in the reverse order of the partitions
+		}
+	}
+	return slices.IsSortedFunc(def.Partitions, func(a, b *schema.Partition) int { return cmp.Compare(a.ID, b.ID) })
+}
+
 func count(marked []bool) (n int) {
 	for _, m := range marked {
 		if m {
@@ -215,7 +236,7 @@ func (p *Pruning) mark(out []bool) bool {
 		return p.markByFunction(out)
 	}
 	form := func(part Part) keyrange.Form { return keyrange.Form{Type: p.table.Columns[part.offset].Type} }
-	if !p.table.Partitioning.IsRange() && !p.table.Partitioning.IsList() {
+	if !p.table.Partitioning.IsRange() && !p.table.Partitioning.IsList() && p.parts[0].IsPoint() {
 		return p.markPoints(out, form)
 	}
 	ranges, _ := rangesOf(nil, stepsOf(p.parts, nil), form)

@@ -38,8 +38,8 @@ func scanBelow(n logical.Node, by []logical.OrderItem) (*logical.Scan, []logical
 // useScanOrder makes the reader in p return its rows in key order, so that no sort is needed (rule sort_elimination). It reports
 // whether it did.
 //
-// Precondition: p is a filtered scan of one partition, possibly below projections. Its key order, or the reverse, is by, and no
-// hint forbids using it. An index lookup qualifies only if first says that just the first rows are needed, because it must sort
+// Precondition: p is a filtered scan, possibly below projections. Its key order, or the reverse, is by across all partitions, and
+// no hint forbids using it. An index lookup qualifies only if first says that just the first rows are needed, because it must sort
 // each batch of table rows.
 //
 //	Sort[id](Reader(Scan(t)))  =>  Reader(Scan[keep order](t))
@@ -53,7 +53,7 @@ func (pl *Planner) useScanOrder(p Node, by []logical.OrderItem, first bool) bool
 			}
 		}
 	}
-	if r == nil || !r.Scan.Path.Pruning.One() {
+	if r == nil || !ordersPartitions(p, r, l, by) {
 		return false
 	}
 	if may, _ := r.Scan.Scan.Hints.Orders(r.Scan.Path.Index); !may || !pl.Apply(optimization.SortElimination) {
@@ -86,6 +86,19 @@ func inKeyOrder(p Node, by []logical.OrderItem) (r *Reader, backward bool) {
 		return nil, false
 	}
 	return r, backward
+}
+
+// ordersPartitions reports whether reader r, which has the order by within each partition, has it overall. by is over the columns
+// of l if r is the index of that lookup, and else over those of p.
+func ordersPartitions(p Node, r *Reader, l *Lookup, by []logical.OrderItem) bool {
+	switch {
+	case r.Scan.Path.Pruning == nil:
+		return true
+	case l != nil:
+		return r.Scan.Path.OrdersPartitions(l.Table.Scan.Scan, by)
+	}
+	_, by = lookupBelow(p, by)
+	return r.Scan.Path.OrdersPartitions(r.Scan.Scan, by)
 }
 
 // lookupBelow returns the index lookup below projections, and by expressed over its columns. It returns nil if p is any other plan.
