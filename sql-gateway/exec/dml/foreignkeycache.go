@@ -3,6 +3,7 @@ package dml
 import (
 	"bytes"
 	"context"
+	"math"
 	"slices"
 
 	"github.com/scree-db/scree/codec/datum"
@@ -21,6 +22,8 @@ type readCache struct {
 	guarded map[string]bool
 	// scans holds the pairs under each scanned prefix at the time they were read.
 	scans map[string][]pair
+	// samples holds the first pairs under prefixes that have more, and that are not in scans for that reason.
+	samples map[string][]pair
 	// added holds the keys written since the last reset, grouped by indexPrefix.
 	added map[string][][]byte
 	// onDemand lists the prefixes that were scanned without having been prefetched.
@@ -147,17 +150,36 @@ func (v *readCache) uncached(prefixes [][]byte) [][]byte {
 
 // prefetchScans scans and caches the pairs under prefixes, which must all belong to one index.
 func (v *readCache) prefetchScans(ctx context.Context, prefixes [][]byte) error {
+	return v.prefetchUpTo(ctx, prefixes, math.MaxInt)
+}
+
+// prefetchUpTo is prefetchScans, but keeps only a sample of a prefix with more than limit pairs.
+func (v *readCache) prefetchUpTo(ctx context.Context, prefixes [][]byte, limit int) error {
 	prefixes = v.uncached(prefixes)
 	if v.scans == nil {
-		v.scans = make(map[string][]pair, len(prefixes))
+		v.scans, v.samples = make(map[string][]pair, len(prefixes)), map[string][]pair{}
 	}
 	for _, p := range prefixes {
 		v.scans[string(p)] = nil
 	}
 	scan := func(r kvclient.KeyRange) kvclient.Iterator { return v.env.Txn.Scan(ctx, r, false) }
 	return kvclient.ScanPrefixes(scan, prefixes, func(prefix, key, val []byte) bool {
-		v.scans[string(prefix)] = append(v.scans[string(prefix)], pair{bytes.Clone(key), bytes.Clone(val)})
+		pairs := v.scans[string(prefix)]
+		if len(pairs) == limit {
+			v.samples[string(prefix)] = pairs
+			delete(v.scans, string(prefix))
+			return false
+		}
+		v.scans[string(prefix)] = append(pairs, pair{bytes.Clone(key), bytes.Clone(val)})
 		return true
+	})
+}
+
+// hasSampledPair reports whether one of the sampled pairs under prefix still exists.
+func (v *readCache) hasSampledPair(prefix []byte) bool {
+	return slices.ContainsFunc(v.samples[string(prefix)], func(p pair) bool {
+		val, written := v.env.Txn.Written(p.key)
+		return !written || val != nil
 	})
 }
 

@@ -93,6 +93,9 @@ func (k *foreignKeys) applyToChildren(ctx context.Context, index int, old, updat
 		if err != nil {
 			return err
 		}
+		if ref.restricts(now != nil) && c.cache.hasSampledPair(prefix) {
+			return ref.refusal()
+		}
 		pairs, err := c.cache.scan(ctx, prefix)
 		if err != nil {
 			return err
@@ -128,21 +131,35 @@ func sameKey(tg *target, ref *reference, was, now []datum.Datum) bool {
 	return true
 }
 
+// action returns the referential action for an update or a deletion of the parent.
+func (r *reference) action(update bool) schema.ReferentialAction {
+	if update {
+		return r.OnUpdate
+	}
+	return r.OnDelete
+}
+
+// restricts reports whether a child prevents an update or a deletion of its parent.
+func (r *reference) restricts(update bool) bool {
+	return r.action(update) != schema.Cascade && r.action(update) != schema.SetNull
+}
+
+// refusal returns the error for a parent whose child in the other table prevents its change.
+func (r *reference) refusal() error {
+	return errorf(mysql.ErrRowIsReferenced2, describeForeignKey(r.other.table, r.ForeignKey))
+}
+
 // applyAction applies the referential action of ref to the child with the entry p. parent is the updated parent row, or nil if it
 // is deleted.
 func (c *cascade) applyAction(ctx context.Context, ref *reference, p pair, parent []datum.Datum) error {
 	tg := ref.other
-	refused := errorf(mysql.ErrRowIsReferenced2, describeForeignKey(tg.table, ref.ForeignKey))
-	action := ref.OnDelete
-	if parent != nil {
-		action = ref.OnUpdate
+	if ref.restricts(parent != nil) {
+		return ref.refusal()
 	}
-	if action != schema.Cascade && action != schema.SetNull {
-		return refused
-	}
+	action := ref.action(parent != nil)
 	next := cascadeStep{table: tg.table.ID, deletes: parent == nil && action == schema.Cascade}
 	if !next.deletes && slices.Contains(c.steps, cascadeStep{table: next.table}) {
-		return refused // as in InnoDB: updating a table twice in one chain might not terminate
+		return ref.refusal() // as in InnoDB: updating a table twice in one chain might not terminate
 	}
 	if len(c.steps) >= maxCascadeDepth {
 		return value.Errorf(codeForeignKeyDepth, "Foreign key cascade delete/update exceeds max depth of %d.", maxCascadeDepth)
@@ -167,7 +184,7 @@ func (c *cascade) applyAction(ctx context.Context, ref *reference, p pair, paren
 			row[col] = tg.fields[col].withoutPadding(parent[ref.from[i]])
 		}
 		if !tg.fields[col].accepts(row[col]) {
-			return refused
+			return ref.refusal()
 		}
 	}
 	if err := tg.recompute(row, touched); err != nil {

@@ -2,6 +2,7 @@ package dml
 
 import (
 	"context"
+	"math"
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -67,6 +68,10 @@ func (k *foreignKeys) prefetchParents(ctx context.Context, ref *reference, was, 
 	return k.c.cache.prefetchScans(ctx, prefixes)
 }
 
+// restrictSample is the number of children that are read of a parent whose change they prevent. One is enough, unless the statement
+// removes it first. The others are read if it removes all of the sample.
+const restrictSample = 16
+
 // prefetchChildren reads the children of updated or deleted rows. It recurses into the children that ON DELETE CASCADE will delete.
 func (k *foreignKeys) prefetchChildren(ctx context.Context, was, now [][]datum.Datum, depth int) error {
 	for _, ref := range k.children {
@@ -85,18 +90,18 @@ func (k *foreignKeys) prefetchChildren(ctx context.Context, was, now [][]datum.D
 			return err
 		}
 		fresh := k.c.cache.uncached(prefixes) // references may form a cycle
-		if err := k.c.cache.prefetchScans(ctx, fresh); err != nil {
+		limit, restricts := math.MaxInt, ref.restricts(now != nil)
+		if restricts {
+			limit = restrictSample
+		}
+		if err := k.c.cache.prefetchUpTo(ctx, fresh, limit); err != nil {
 			return err
 		}
-		action := ref.OnDelete
-		if now != nil {
-			action = ref.OnUpdate
-		}
-		if action != schema.Cascade && action != schema.SetNull || depth == maxCascadeDepth {
+		if restricts || depth == maxCascadeDepth {
 			continue
 		}
 		children, err := k.c.prefetchRows(ctx, ref, fresh)
-		if err == nil && now == nil && action == schema.Cascade {
+		if err == nil && now == nil && ref.OnDelete == schema.Cascade {
 			err = ref.other.keys.prefetchChildren(ctx, children, nil, depth+1)
 		}
 		if err != nil {
