@@ -19,21 +19,18 @@ type joinOutput struct {
 	need   neededColumns
 	apart  bool // batches keep their memory
 	lazy   bool // strings may be column.Picked
-	cols   []*column.Builder
+	types  []*tipb.FieldType
+	cols   []*column.Builder             // made when a column is first copied
 	blanks [column.Bytes + 1]arrow.Array // of each kind, as last asked for; nil: not yet
 }
 
 func newJoinOutput(types []*tipb.FieldType) joinOutput {
-	var o joinOutput
-	for _, ft := range types {
-		o.cols = append(o.cols, column.NewBuilder(ft, 0))
-	}
-	return o
+	return joinOutput{types: types, cols: make([]*column.Builder, len(types))}
 }
 
 // blank is n rows of column i.
 func (o *joinOutput) blank(i, n int) arrow.Array {
-	kind := o.cols[i].Kind
+	kind := column.KindOf(o.types[i])
 	if last := o.blanks[kind]; last != nil && last.Len() == n {
 		return last
 	}
@@ -74,9 +71,12 @@ func (o *joinOutput) gather(out, cols []arrow.Array, rows []int32, lasting bool)
 			out = append(out, o.blank(at, len(rows)))
 			continue
 		}
-		if o.lazy && o.cols[at].Kind == column.Bytes {
+		if o.lazy && column.KindOf(o.types[at]) == column.Bytes {
 			out = append(out, pick.Pick(c))
 			continue
+		}
+		if o.cols[at] == nil {
+			o.cols[at] = column.NewBuilder(o.types[at], 0)
 		}
 		o.cols[at].Reset()
 		o.cols[at].AppendRows(c, rows)

@@ -103,3 +103,35 @@ func TestJSONTableDoesNotRepeatItsDocument(t *testing.T) {
 	}
 	require.Less(t, beside(5000), 10*beside(1000))
 }
+
+// Each join of the chain adds a table's column to one row. The joins before it need not copy that row.
+func TestChainOfJoinsPassesItsRowOn(t *testing.T) {
+	w := newWorld(t)
+	w.ddl("CREATE TABLE t (id INT PRIMARY KEY, next INT, name VARCHAR(9))")
+	w.insert("t", strings.Split(numbered(50, ",", "%[1]d|%[2]d|n%[1]d"), ",")...)
+	w.rows["t"] = 100_000
+	for _, join := range []string{"JOIN", "LEFT JOIN"} {
+		text := func(n, first int) string {
+			return fmt.Sprintf("SELECT %s FROM t t0 %s WHERE t0.id = %d", numbered(n, ", ", "t%[2]d.name"),
+				numbered(n, " ", join+" t t%[2]d ON t%[2]d.id = t%[1]d.next"), first)
+		}
+		work := func(n int) float64 {
+			rows, err := w.query(text(n, 0))
+			require.NoError(t, err)
+			require.Equal(t, []string{numbered(n, "\t", "n%[2]d")}, rows)
+			q, err := w.plan(text(n, 0))
+			require.NoError(t, err)
+			return testing.AllocsPerRun(1, func() {
+				op, err := q.Open(t.Context(), w)
+				require.NoError(t, err)
+				_, err = op.Next(t.Context())
+				require.NoError(t, err)
+				require.NoError(t, op.Close())
+			})
+		}
+		require.Less(t, work(40), 5*work(10), join)
+		rows, err := w.query(text(3, 48))
+		require.NoError(t, err)
+		require.Equal(t, map[string][]string{"LEFT JOIN": {"n49\t\\N\t\\N"}}[join], rows)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"math"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
@@ -245,6 +246,9 @@ type gatherer struct {
 	padding int64                 // bytes that a row has more where it goes, which count for gather's limit alone
 	yields  bool                  // gather ends where memory is short
 	keys    []*executor.Broadcast // that filters have of the rows
+	// single holds the columns of the only outer row, if the inner side has at most one row too. The outer side is then the probe
+	// side, whose columns the join passes on without copying them.
+	single []arrow.Array
 }
 
 func (g *gatherer) Fields() []*tipb.FieldType { return g.fields }
@@ -278,12 +282,6 @@ func (o *onceOp) Close() error {
 	return o.Operator.Close()
 }
 
-// Lasting implements executor.Lasting.
-func (o *onceOp) Lasting() bool {
-	l, ok := o.Operator.(executor.Lasting)
-	return ok && l.Lasting()
-}
-
 // gather reads outer rows up to limits of rows and bytes; all tells whether there are no more.
 func (g *gatherer) gather(ctx context.Context, limit int, bytes int64) (all bool, err error) {
 	for g.rows <= limit && g.size() <= bytes && !(g.yields && g.o.env.Memory.Tight(g.held)) {
@@ -294,10 +292,7 @@ func (g *gatherer) gather(ctx context.Context, limit int, bytes int64) (all bool
 		if err != nil {
 			return false, err
 		}
-		kept := b
-		if l, ok := g.outer.(executor.Lasting); !ok || !l.Lasting() || b.Sel != nil {
-			kept = column.Compact(b)
-		}
+		kept := retain(g.outer, b)
 		if err := g.charge(kept); err != nil {
 			return false, err
 		}
@@ -305,6 +300,33 @@ func (g *gatherer) gather(ctx context.Context, limit int, bytes int64) (all bool
 		g.rows += kept.Rows
 	}
 	return false, nil
+}
+
+// retain returns b, the last batch of op, in a dense form that stays valid.
+func retain(op executor.Operator, b executor.Batch) executor.Batch {
+	if once, ok := op.(*onceOp); ok {
+		op = once.Operator
+	}
+	if l, ok := op.(executor.Lasting); ok && l.Lasting() && b.Sel == nil {
+		return b
+	}
+	l, ok := op.(*lookupJoinOp)
+	if !ok || l.single == nil || b.Sel != nil {
+		return column.Compact(b)
+	}
+	// Columns that l has gathered stay valid. A chain of joins would otherwise copy each of them once for each later join.
+	first := 0
+	if l.p.Outer() == l.p.Right {
+		first = len(b.Cols) - len(l.single)
+	}
+	end := first + len(l.single)
+	if !slices.Equal(b.Cols[first:end], l.single) {
+		return column.Compact(b)
+	}
+	copied := func(cols []arrow.Array) []arrow.Array {
+		return column.Compact(executor.Batch{Cols: cols, Rows: b.Rows}).Cols
+	}
+	return executor.Batch{Cols: slices.Concat(copied(b.Cols[:first]), l.single, copied(b.Cols[end:])), Rows: b.Rows}
 }
 
 func (g *gatherer) size() int64 { return g.held + int64(g.rows)*g.padding }
@@ -342,6 +364,9 @@ func (g *gatherer) open(sub *opener, p *physical.Join, outerSide physical.Node, 
 	e, err := sub.joinOf(p, left, right)
 	if err != nil {
 		return err
+	}
+	if g.single != nil {
+		e.Join.InnerIdx = 1 - e.Join.InnerIdx
 	}
 	sub.stats.noteInner(p)
 	join, err := executor.Build(e, func(e *tipb.Executor) (executor.Operator, error) { return sub.leaves[e]() }, g.o.env)
@@ -419,8 +444,15 @@ func (l *lookupJoinOp) lookedUp(ctx context.Context, sub *opener) (*tipb.Executo
 	if len(ranges) == 0 {
 		return sub.leaf(side.Inner, func() (executor.Operator, error) { return executor.NewValues(side.Inner.Types()), nil }), nil
 	}
+	if l.joinsSingleRows(ranges) {
+		l.single = l.batches[0].Cols
+	}
 	if r, ok := side.Inner.(*physical.Reader); ok {
-		return sub.leaf(r, func() (executor.Operator, error) { return sub.read(r, ranges) }), nil
+		read := sub.read
+		if l.single != nil && side.Path.Index == nil {
+			read = sub.readRecord
+		}
+		return sub.leaf(r, func() (executor.Operator, error) { return read(r, ranges) }), nil
 	}
 	rows, err := sub.lookup(side.Inner.(*physical.Lookup), ranges)
 	if err != nil {
@@ -428,9 +460,26 @@ func (l *lookupJoinOp) lookedUp(ctx context.Context, sub *opener) (*tipb.Executo
 	}
 	few, err := rows.lookAhead(ctx, side.EntriesMax)
 	if err != nil || !few {
+		l.single = nil
 		return nil, errors.Join(err, rows.Close())
 	}
 	return sub.leaf(side.Inner, func() (executor.Operator, error) { return rows, nil }), nil
+}
+
+// readRecord is read for the range of one record, which the session fetches with a point get.
+func (o *opener) readRecord(p *physical.Reader, ranges []kvclient.KeyRange) (executor.Operator, error) {
+	req, err := o.request(p, p.Child, p.Cols, ranges)
+	if err != nil {
+		return nil, err
+	}
+	req.Records = [][]byte{ranges[0].Start}
+	return o.rt.Read(o.ctx, req)
+}
+
+// joinsSingleRows reports whether the join pairs one outer row with the row of a unique key, which ranges select.
+func (l *lookupJoinOp) joinsSingleRows(ranges []kvclient.KeyRange) bool {
+	return l.rows == 1 && len(l.batches) == 1 && l.p.Kind.RightColumns() && l.p.Lookup.Path.NamesRows() &&
+		len(ranges) == 1 && len(ranges[0].End) == len(ranges[0].Start)+1 // see access.PointRanges
 }
 
 // gatheredOp gives gathered batches and then the rest of what they were gathered from.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -231,7 +232,7 @@ func (o *opener) bindAll(list []*scalar.Expr) []*scalar.Expr {
 
 // exprs translates expressions over the columns of an operator's input.
 func (o *opener) exprs(list []*scalar.Expr, input []*scalar.Column) ([]*tipb.Expr, error) {
-	offsets := scalar.OffsetsOf(input)
+	offsets := usedOffsets(list, input)
 	out := make([]*tipb.Expr, len(list))
 	for i, e := range list {
 		var err error
@@ -240,6 +241,22 @@ func (o *opener) exprs(list []*scalar.Expr, input []*scalar.Column) ([]*tipb.Exp
 		}
 	}
 	return out, nil
+}
+
+// usedOffsets returns the positions in input of at least those columns that list refers to. Each join in a chain has a few keys
+// among the columns of all tables before it.
+func usedOffsets(list []*scalar.Expr, input []*scalar.Column) map[*scalar.Column]int {
+	const few = 4
+	if len(list) > few || slices.ContainsFunc(list, func(e *scalar.Expr) bool { return !e.IsCol() }) {
+		return scalar.OffsetsOf(input)
+	}
+	offsets := map[*scalar.Column]int{}
+	for _, e := range list {
+		if at := slices.Index(input, e.Col); at >= 0 {
+			offsets[e.Col] = at
+		}
+	}
+	return offsets
 }
 
 // treeMax bounds the operators in one tree, beside the other sides of their joins. What goes beyond is a tree of its own, a leaf of this

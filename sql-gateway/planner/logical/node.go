@@ -219,16 +219,22 @@ func (n *Union) Columns() []*scalar.Column   { return n.Out }
 func (n *Values) Columns() []*scalar.Column  { return n.Out }
 func (n *Single) Columns() []*scalar.Column  { return n.Child.Columns() }
 
-func (n *Join) Columns() []*scalar.Column {
-	cols := n.Left.Columns()
-	cols = cols[:len(cols):len(cols)]
-	switch {
-	case n.Kind.RightColumns():
-		return append(cols, n.Right.Columns()...)
-	case n.Kind == JoinMark:
-		return append(cols, n.Mark)
+func (n *Join) Columns() []*scalar.Column { return slices.Clip(appendColumns(nil, n)) }
+
+// appendColumns appends the columns of n, without a list for each of its nested joins.
+func appendColumns(dst []*scalar.Column, n Node) []*scalar.Column {
+	j, ok := n.(*Join)
+	if !ok {
+		return append(dst, n.Columns()...)
 	}
-	return cols
+	dst = appendColumns(dst, j.Left)
+	switch {
+	case j.Kind.RightColumns():
+		return appendColumns(dst, j.Right)
+	case j.Kind == JoinMark:
+		return append(dst, j.Mark)
+	}
+	return dst
 }
 
 func (n *Scan) Inputs() []Node    { return nil }

@@ -23,6 +23,7 @@ type groupCond struct {
 type eqClass struct {
 	cols    []*scalar.Column
 	leaf    []int
+	mask    uint64                             // the set of those leaves
 	conds   map[[2]*scalar.Column]*scalar.Expr // equalities as they were written
 	domain  float64                            // distinct values the columns draw from; 0 if unknown
 	known   bool                               // of every column how many it has
@@ -107,7 +108,7 @@ func (g *joinGroup) equate(c *scalar.Expr) bool {
 	}
 	cx, cy := g.classOf(x), g.classOf(y)
 	if cx != cy {
-		cx.cols, cx.leaf = append(cx.cols, cy.cols...), append(cx.leaf, cy.leaf...)
+		cx.cols, cx.leaf, cx.mask = append(cx.cols, cy.cols...), append(cx.leaf, cy.leaf...), cx.mask|cy.mask
 		for k, e := range cy.conds {
 			cx.conds[k] = e
 		}
@@ -133,7 +134,7 @@ func (g *joinGroup) classOf(c *scalar.Column) *eqClass {
 	cl := &eqClass{cols: []*scalar.Column{c}, conds: map[[2]*scalar.Column]*scalar.Expr{}}
 	for i, s := range g.cols {
 		if s[c] {
-			cl.leaf = []int{i}
+			cl.leaf, cl.mask = []int{i}, 1<<i
 		}
 	}
 	g.classes = append(g.classes, cl)
@@ -195,15 +196,6 @@ func (g *joinGroup) domains() {
 	}
 }
 
-// mask is the set of leaves that a class has columns of.
-func (cl *eqClass) mask() uint64 {
-	var m uint64
-	for _, leaf := range cl.leaf {
-		m |= 1 << leaf
-	}
-	return m
-}
-
 // classEqualities equate a leaf's columns of some classes with something outside of the leaf.
 func (g *joinGroup) classEqualities(leaf int, shared uint64) []*scalar.Expr {
 	var eqs []*scalar.Expr
@@ -255,6 +247,9 @@ func (g *joinGroup) conditions(l, r uint64) []*scalar.Expr {
 }
 
 func (g *joinGroup) classCondition(cl *eqClass, l, r uint64) *scalar.Expr {
+	if cl.mask&l == 0 || cl.mask&r == 0 {
+		return nil
+	}
 	for _, w := range cl.written {
 		if l&w.left != 0 && r&w.right != 0 || r&w.left != 0 && l&w.right != 0 {
 			return w.expr

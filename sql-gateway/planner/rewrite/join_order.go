@@ -27,6 +27,7 @@ type joinGroup struct {
 	all      *cost.Estimate // of all leaves together, before the conditions between them
 	conds    []groupCond
 	classes  []*eqClass
+	memberOf []uint64       // by leaf, the set of those of the first 64 classes that have a column of it
 	floating []*scalar.Expr // conditions without columns of the group, or volatile ones: they stay on top
 	related  []correlation  // of leaves whose conditions have to do with each other
 }
@@ -71,6 +72,8 @@ type joinSet struct {
 	left, right *joinSet
 	conds       []*scalar.Expr
 	mask        uint64
+	classes     uint64 // joinGroup.memberOf of all its leaves
+	neighbors   uint64 // the leaves that share a class with one of them
 	rows        float64
 	cost        float64
 }
@@ -80,6 +83,11 @@ func (g *joinGroup) leafSet(i int) *joinSet {
 	if scan, ok := g.leaves[i].(*logical.Scan); ok {
 		s.cost = g.b.ScanCost(scan)
 	}
+	for k, cl := range g.classes {
+		if cl.mask&s.mask != 0 {
+			s.classes, s.neighbors = s.classes|1<<k, s.neighbors|cl.mask
+		}
+	}
 	return s
 }
 
@@ -88,6 +96,7 @@ func (g *joinGroup) solve() logical.Node {
 	sets := make([]*joinSet, len(g.leaves))
 	for i := range g.leaves {
 		sets[i] = g.leafSet(i)
+		g.memberOf = append(g.memberOf, sets[i].classes)
 	}
 	if led := g.applyLeadingHint(sets); led != nil {
 		return g.tree(g.greedy(led))
@@ -122,7 +131,7 @@ func (g *joinGroup) dynamic(leaves []*joinSet) *joinSet {
 }
 
 func (g *joinGroup) improve(best **joinSet, l, r *joinSet, cross bool) {
-	if l == nil || r == nil || !cross && !g.connected(l.mask, r.mask) {
+	if l == nil || r == nil || !cross && !g.connected(l, r) {
 		return
 	}
 	if s := g.cheapest(l, r); *best == nil || s.cost < (*best).cost {
@@ -132,24 +141,22 @@ func (g *joinGroup) improve(best **joinSet, l, r *joinSet, cross bool) {
 
 // greedy joins the pair with the fewest rows until one set is left. Each pair is looked at once.
 func (g *joinGroup) greedy(sets []*joinSet) *joinSet {
-	type pair struct {
-		l, r  *joinSet
-		cross bool
-	}
-	joined := map[pair]*joinSet{}
+	joined := map[[2]*joinSet]*joinSet{}
 	for len(sets) > 1 {
 		var best *joinSet
 		var at [2]int
 		for _, cross := range []bool{false, true} {
-			for i := range sets {
-				for k := range sets[:i] {
-					p := pair{sets[i], sets[k], cross}
-					s, known := joined[p]
-					if !known {
-						g.improve(&s, p.l, p.r, cross)
-						joined[p] = s
+			for i, l := range sets {
+				for k, r := range sets[:i] {
+					if !cross && !g.connected(l, r) {
+						continue
 					}
-					if s != nil && (best == nil || s.cost < best.cost) {
+					s := joined[[2]*joinSet{l, r}]
+					if s == nil {
+						s = g.cheapest(l, r)
+						joined[[2]*joinSet{l, r}] = s
+					}
+					if best == nil || s.cost < best.cost {
 						best, at = s, [2]int{k, i}
 					}
 				}
@@ -164,14 +171,12 @@ func (g *joinGroup) greedy(sets []*joinSet) *joinSet {
 	return sets[0]
 }
 
-func (g *joinGroup) connected(l, r uint64) bool {
-	for _, cl := range g.classes {
-		if has := cl.mask(); has&l != 0 && has&r != 0 {
-			return true
-		}
+func (g *joinGroup) connected(l, r *joinSet) bool {
+	if l.neighbors&r.mask != 0 {
+		return true
 	}
 	for _, c := range g.conds {
-		if c.mask&^(l|r) == 0 && c.mask&l != 0 && c.mask&r != 0 {
+		if c.mask&^(l.mask|r.mask) == 0 && c.mask&l.mask != 0 && c.mask&r.mask != 0 {
 			return true
 		}
 	}
@@ -184,7 +189,7 @@ func (g *joinGroup) cheapest(l, r *joinSet) *joinSet {
 		l, r = r, l
 	}
 	conds := g.conditions(l.mask, r.mask)
-	s := &joinSet{mask: l.mask | r.mask}
+	s := &joinSet{mask: l.mask | r.mask, classes: l.classes | r.classes, neighbors: l.neighbors | r.neighbors}
 	s.rows = math.Max(l.rows*r.rows*g.share(l, r, conds)*g.correlationFactor(l.mask, r.mask), 1)
 	s.cost = l.cost + r.cost + cost.HashJoinCost(l.rows, r.rows, s.rows)
 	if len(conds) == 0 {
@@ -221,8 +226,9 @@ func (g *joinGroup) share(l, r *joinSet, conds []*scalar.Expr) float64 {
 	used := map[*scalar.Expr]bool{}
 	// A composite key says more than the single ones that share its columns.
 	for parts := len(conds); parts > 0; parts-- {
-		for i := range g.leaves {
-			if u := g.uniqueLeaf(i, parts, l.mask, r.mask); u.rows > 0 && g.bothSides(u.classes, conds, used) {
+		for rest := l.mask | r.mask; rest != 0 && len(used) < len(conds); rest &= rest - 1 {
+			i := bits.TrailingZeros64(rest)
+			if u := g.uniqueLeaf(i, parts, l, r); u.rows > 0 && g.bothSides(u.classes, conds, used) {
 				share /= g.referred(i, u, l.mask|r.mask)
 				repeated |= g.repeated(i, u, l.mask|r.mask)
 			}
@@ -265,11 +271,11 @@ func (g *joinGroup) repeated(leaf int, u uniqueKey, within uint64) (classes uint
 	referring := within &^ (1 << leaf)
 	for k, cl := range g.classes[:min(len(g.classes), 64)] {
 		if u.classes&(1<<k) != 0 {
-			referring &= cl.mask()
+			referring &= cl.mask
 		}
 	}
 	for k, cl := range g.classes[:min(len(g.classes), 64)] {
-		if m := cl.mask(); u.classes&(1<<k) == 0 && m&(1<<leaf) != 0 && m&referring != 0 {
+		if m := cl.mask; u.classes&(1<<k) == 0 && m&(1<<leaf) != 0 && m&referring != 0 {
 			classes |= 1 << k
 		}
 	}
@@ -313,19 +319,10 @@ type uniqueKey struct {
 
 // uniqueLeaf tells that parts classes shared by both sides cover a unique key of a leaf; its rows are 0 if they do not. Each row
 // of the other side then meets one row of the leaf at most.
-func (g *joinGroup) uniqueLeaf(i, parts int, l, r uint64) uniqueKey {
-	other := r
-	switch bit := uint64(1) << i; {
-	case r&bit != 0:
-		other = l
-	case l&bit == 0:
+func (g *joinGroup) uniqueLeaf(i, parts int, l, r *joinSet) uniqueKey {
+	shared := g.memberOf[i] & l.classes & r.classes
+	if bits.OnesCount64(shared) < parts {
 		return uniqueKey{}
-	}
-	var shared uint64
-	for k, cl := range g.classes[:min(len(g.classes), 64)] {
-		if m := cl.mask(); m&(1<<i) != 0 && m&other != 0 {
-			shared |= 1 << k
-		}
 	}
 	at := [2]uint64{uint64(i), shared}
 	u, ok := g.unique[at]

@@ -9,7 +9,11 @@ type ColumnSet map[*Column]bool
 
 // SetOf is the set of all columns of some lists.
 func SetOf(cols ...[]*Column) ColumnSet {
-	s := ColumnSet{}
+	n := 0
+	for _, l := range cols {
+		n += len(l)
+	}
+	s := make(ColumnSet, n)
 	for _, l := range cols {
 		s.Add(l)
 	}
