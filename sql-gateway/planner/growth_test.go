@@ -135,3 +135,18 @@ func TestChainOfJoinsPassesItsRowOn(t *testing.T) {
 		require.Equal(t, map[string][]string{"LEFT JOIN": {"n49\t\\N\t\\N"}}[join], rows)
 	}
 }
+
+// A scope with many names finds them through an index, which must report the same ambiguities.
+func TestNamesInWideScopes(t *testing.T) {
+	w := newWorld(t)
+	w.ddl("CREATE TABLE t (" + numbered(40, ", ", "c%[1]d INT") + ")")
+	w.insert("t", numbered(40, "|", "%[1]d"))
+	list := "SELECT " + numbered(40, ", ", "a.C%[1]d")
+	rows, err := w.query(list + ", c7 FROM t a JOIN t b USING (c7)")
+	require.NoError(t, err)
+	require.Equal(t, []string{numbered(40, "\t", "%[1]d") + "\t7"}, rows)
+	_, err = w.plan(list + ", c8 FROM t a JOIN t b USING (c7)")
+	require.ErrorContains(t, err, "ambiguous")
+	_, err = w.plan(list + ", c40 FROM t a")
+	require.ErrorContains(t, err, "Unknown column")
+}

@@ -1,8 +1,6 @@
 package dml
 
 import (
-	"strings"
-
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -75,10 +73,8 @@ func newTarget(env *Env, t *schema.Table) (*target, error) {
 
 // columnByName is the offset of a column, in any case; -1 if there is none.
 func (tg *target) columnByName(name string) int {
-	for i, f := range tg.fields {
-		if strings.EqualFold(f.Name, name) && !f.Hidden {
-			return i
-		}
+	if at := tg.table.ColumnOffset(name); at >= 0 && !tg.fields[at].Hidden {
+		return at
 	}
 	return -1
 }

@@ -33,7 +33,9 @@ type columnUse struct {
 
 // add records that the statement needs a privilege on a column. The planner reports unknown columns.
 func (u *tableUse) add(column string, need account.Privileges) {
-	if use := (columnUse{column, need}); !slices.Contains(u.columns, use) {
+	// Only recent uses are searched, so that the time is linear. A duplicate is merely checked again.
+	const searched = 16
+	if use := (columnUse{column, need}); !slices.Contains(u.columns[max(len(u.columns)-searched, 0):], use) {
 		u.columns = append(u.columns, use)
 	}
 }

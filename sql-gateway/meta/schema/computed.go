@@ -67,6 +67,7 @@ func (t *Table) Listed() []int {
 // share one memo. It is safe for concurrent use by all sessions, because the definition is immutable.
 type memo struct {
 	derived lazyValue
+	offsets lazyValue    // see ColumnOffset
 	layouts [2]lazyValue // for UTC and for other time zones; see Layout
 }
 

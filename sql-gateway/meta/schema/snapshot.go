@@ -251,12 +251,31 @@ func (s *Snapshot) DropEntry(e *Entry) {
 
 // Column finds a column by name.
 func (t *Table) Column(name string) *Column {
-	for _, c := range t.Columns {
-		if strings.EqualFold(c.Name, name) {
-			return c
-		}
+	if at := t.ColumnOffset(name); at >= 0 {
+		return t.Columns[at]
 	}
 	return nil
+}
+
+// maxSearchedColumns is the number of columns up to which ColumnOffset needs no map.
+const maxSearchedColumns = 32
+
+// ColumnOffset returns the offset of the named column, or -1.
+func (t *Table) ColumnOffset(name string) int {
+	matches := func(c *Column) bool { return strings.EqualFold(c.Name, name) }
+	if t.memo != nil && len(t.Columns) > maxSearchedColumns {
+		offsets := t.memo.offsets.get(func() any {
+			offsets := make(map[string]int, len(t.Columns))
+			for i, c := range slices.Backward(t.Columns) {
+				offsets[strings.ToLower(c.Name)] = i
+			}
+			return offsets
+		}).(map[string]int)
+		if at, ok := offsets[strings.ToLower(name)]; ok && at < len(t.Columns) && matches(t.Columns[at]) {
+			return at
+		}
+	}
+	return slices.IndexFunc(t.Columns, matches) // also for the few letters that fold to others than their lower case
 }
 
 // Index finds an index by name.

@@ -44,6 +44,38 @@ type scope struct {
 	sources []*source
 	// before are the names that a LATERAL derived table sees of its own FROM clause: those of the tables before it.
 	before []*name
+	index  nameIndex
+}
+
+// nameIndex groups the names of a scope by their column names, so that a statement that names many columns binds in linear time.
+type nameIndex struct {
+	of       []*name // the names that it was built for
+	byColumn map[string][]*name
+	searches int
+}
+
+// maxLinearSearches is the number of searches in a scope, and of its names, up to which no index is built.
+const maxLinearSearches = 16
+
+// candidates returns a subset of the scope's names, in their order, that includes those with the given column name.
+func (s *scope) candidates(column string) []*name {
+	ix := &s.index
+	if len(s.names) <= maxLinearSearches {
+		return s.names
+	}
+	if len(ix.of) != len(s.names) || &ix.of[0] != &s.names[0] {
+		*ix = nameIndex{of: s.names}
+	}
+	if ix.searches++; ix.searches <= maxLinearSearches {
+		return s.names
+	}
+	if ix.byColumn == nil {
+		ix.byColumn = make(map[string][]*name, len(s.names))
+		for _, n := range s.names {
+			ix.byColumn[n.attr] = append(ix.byColumn[n.attr], n)
+		}
+	}
+	return ix.byColumn[column]
 }
 
 // source is one table of a FROM clause.
@@ -84,7 +116,7 @@ func (n *name) matches(c *ast.ColumnName) bool {
 // find looks for a column in this scope alone; nil if it is not there.
 func (s *scope) find(c *ast.ColumnName, in string) (*name, error) {
 	var hit *name
-	for _, n := range s.names {
+	for _, n := range s.candidates(c.Name.L) {
 		if !n.matches(c) || hit != nil && hit.col == n.col {
 			continue
 		}
