@@ -130,3 +130,23 @@ func TestInvalidRequestsWithWrites(t *testing.T) {
 		require.Contains(t, tb.cop.Handle(t.Context(), req).OtherError, want)
 	}
 }
+
+// A scan of nothing but handles reads no values, and still sees points and the request's writes.
+func TestScanOfHandlesReadsOnlyKeys(t *testing.T) {
+	tb := newTable(t, 6)
+	for _, desc := range []bool{false, true} {
+		plan := scan(desc)
+		plan.Executors[0].TblScan.Columns, plan.OutputOffsets = plan.Executors[0].TblScan.Columns[:1], []uint32{0}
+		req := tb.request(plan)
+		resp, _ := tb.handle(req)
+		require.EqualValues(t, 6*len(key(0)), resp.ExecDetailsV2.ScanDetailV2.ProcessedVersionsSize)
+
+		req.Ranges = []*copb.KeyRange{{Start: key(0), End: key(1)}, {Start: key(2), End: key(9)}}
+		_, rows := tb.handle(withWrites(req, dag.Write{Key: key(3)}, dag.Write{Key: key(7), Value: []byte{0x80, 0, 0, 0, 0, 0}}))
+		want := []string{"0", "2", "4", "5", "7"}
+		if desc {
+			slices.Reverse(want)
+		}
+		require.Equal(t, want, tb.rows(rows, keyType))
+	}
+}

@@ -31,6 +31,8 @@ type rangeReader struct {
 	// the bytes of keys and values.
 	paged             bool
 	keysMax, bytesMax uint64
+	// keyOnly lets scans omit the values. Points are still read with theirs.
+	keyOnly bool
 	// tracked also notes where reading has come to.
 	tracked bool
 	// writes are uncommitted writes, in key order, that replace the snapshot's pairs. Those outside the ranges are ignored.
@@ -183,16 +185,17 @@ func (r *rangeReader) openRange() (key, val []byte, opened bool, err error) {
 
 // openScan turns the scanner to a range. Many requests have thousands of them, each of a few keys.
 func (r *rangeReader) openScan(kr *coprocessor.KeyRange) (err error) {
-	last := r.ranges[len(r.ranges)-1]
+	last, opts := r.ranges[len(r.ranges)-1], r.opts
+	opts.KeyOnly = r.keyOnly
 	switch {
 	case r.scan != nil && len(kr.Start) > 0 && len(kr.End) > 0:
 		return r.scan.NextRange(kr.Start, kr.End)
 	case r.opts.Desc:
-		r.scan, err = mvcc.NewScanner(r.snap, kr.Start, kr.End, r.opts)
+		r.scan, err = mvcc.NewScanner(r.snap, kr.Start, kr.End, opts)
 	default:
 		err = r.closeScan()
 		if err == nil {
-			r.scan, err = mvcc.NewSpanScanner(r.snap, kr.Start, kr.End, last.End, r.opts)
+			r.scan, err = mvcc.NewSpanScanner(r.snap, kr.Start, kr.End, last.End, opts)
 		}
 	}
 	return err

@@ -6,12 +6,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
@@ -72,6 +74,7 @@ func (r *dagRun) leaf(e *tipb.Executor) (executor.Operator, error) {
 	}
 	reader := r.view.newReader(e, ranges)
 	reader.writes = r.writes
+	reader.keyOnly = readsOnlyHandles(e) && r.req.PagingSizeBytes == 0 && r.env.Expr.Enabled(optimization.LateMaterialization)
 	if r.scans == 1 {
 		reader.keysMax, reader.bytesMax = r.req.MaxKeysRead, r.req.PagingSizeBytes
 		reader.paged = r.req.PagingSize > 0 || r.req.MaxKeysRead > 0 || r.req.PagingSizeBytes > 0
@@ -96,6 +99,13 @@ func (r *dagRun) leaf(e *tipb.Executor) (executor.Operator, error) {
 		return nil, err
 	}
 	return fairScan{op, r}, nil
+}
+
+// readsOnlyHandles reports whether e is a table scan of nothing but integer handles, as for COUNT(*). It need not load the rows.
+func readsOnlyHandles(e *tipb.Executor) bool {
+	inRow := func(c *tipb.ColumnInfo) bool { return !c.GetPkHandle() }
+	return e.GetTp() == tipb.ExecType_TypeTableScan && e.TblScan != nil && !executor.IsKeyValueScan(e) &&
+		len(e.TblScan.PrimaryColumnIds) == 0 && !slices.ContainsFunc(e.TblScan.Columns, inRow)
 }
 
 // receiver hands out the rows that came in the receiver.
