@@ -44,6 +44,10 @@ var wideClasses = map[byte]string{'w': wideWord, 'd': `\p{Nd}`, 's': wideSpace, 
 // asciiClasses holds the ASCII members of the class escapes that Go does not support.
 var asciiClasses = map[byte]string{'h': `\t `, 'v': `\n\x0b\f\r`}
 
+// asciiProperties holds classes that have the same ASCII members as some Unicode properties, and compile much faster. Each phrase
+// of a full-text search has these three.
+var asciiProperties = map[string]string{`\p{L}`: "[:alpha:]", `\p{N}`: "[:digit:]", `\p{M}`: "[:^ascii:]"}
+
 // posixClasses maps the name in [:name:] to its members.
 var posixClasses = map[string]string{
 	"alpha": `\p{L}\p{Nl}` + "\u24b6-\u24e9", "lower": `\p{Ll}`, "upper": `\p{Lu}`, "punct": `\p{P}`,
@@ -301,7 +305,11 @@ func (p *icuPattern) part(at, depth int) (members string, n int, err error) {
 		set, n, err := p.set(at, depth+1)
 		return strings.TrimSuffix(strings.TrimPrefix(set, "["), "]"), n, err
 	case rest[0] == '\\':
-		return p.member(at)
+		members, n, err = p.member(at)
+		if class, ok := asciiProperties[members]; ok && !p.wide {
+			members = class
+		}
+		return members, n, err
 	}
 	_, size := utf8.DecodeRuneInString(rest)
 	return rest[:size], size, nil

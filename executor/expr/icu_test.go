@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"regexp"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -48,5 +49,24 @@ func TestRegexpSearchKeepsContext(t *testing.T) {
 		at, err := p.find([]byte(text), 1)
 		require.NoError(t, err)
 		require.Nil(t, at, pattern)
+	}
+}
+
+// The classes that replace Unicode properties for ASCII text have the same ASCII members, with and without case folding.
+func TestASCIIProperties(t *testing.T) {
+	for property := range asciiProperties {
+		for _, set := range []string{"[" + property + "]", "[^" + property + "_]"} {
+			for _, flags := range []string{"", "i"} {
+				p, err := compilePattern(set, flags)
+				require.NoError(t, err)
+				require.NotContains(t, p.plain.fast.String(), `\p`)
+				want := regexp.MustCompile(p.withFlags(set))
+				for r := range rune(0x370) {
+					got, err := p.matches([]byte(string(r)))
+					require.NoError(t, err)
+					require.Equal(t, want.MatchString(string(r)), got, "%s, %q", set, r)
+				}
+			}
+		}
 	}
 }
