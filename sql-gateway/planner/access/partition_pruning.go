@@ -154,11 +154,8 @@ func (p *Path) OrdersPartitions(s *logical.Scan, by []logical.OrderItem) bool {
 	if !def.IsRange() || def.Function != "" || len(offsets) != 1 || !s.Reads(by[0].Expr.Col, offsets[0]) {
 		return false
 	}
-	for _, ix := range p.Table.Indexes {
-		descends := func(c schema.IndexColumn) bool { return c.Desc && c.Offset == offsets[0] }
-		if (ix == p.Index || ix.Clustered) && slices.ContainsFunc(ix.Columns, descends) {
-			return false // the keys of a partition may be in the reverse order of the partitions
-		}
+	if p.Index.StoresDesc(offsets[0]) {
+		return false // the keys of a partition are in the reverse order of the partitions
 	}
 	return slices.IsSortedFunc(def.Partitions, func(a, b *schema.Partition) int { return cmp.Compare(a.ID, b.ID) })
 }
