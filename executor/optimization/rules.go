@@ -85,7 +85,7 @@ const (
 	TopNPushdown
 	TopNBelowJoin
 	OwnWritesPushdown
-	OwnWritesInPieces
+	OwnWritesPaging
 
 	// Exchanges between stores.
 
@@ -165,7 +165,7 @@ var ruleNames = [...]string{
 	TopNPushdown:                "top_n_pushdown",
 	TopNBelowJoin:               "top_n_below_join",
 	OwnWritesPushdown:           "own_writes_pushdown",
-	OwnWritesInPieces:           "own_writes_in_pieces",
+	OwnWritesPaging:             "own_writes_paging",
 	ExchangeStages:              "exchange_stages",
 	ExchangeRuntimeFilter:       "exchange_runtime_filter",
 	ExchangeElimination:         "exchange_elimination",

@@ -59,8 +59,8 @@ func (r reader) Read(ctx context.Context, req *planner.ReadRequest) (executor.Op
 		})
 	}
 	budget := r.writeBudget(req)
-	if budget > 0 && r.readsInPieces(txn.Txn, req) {
-		return r.readPieces(ctx, txn.Txn, req)
+	if budget > 0 && r.needsPaging(txn.Txn, req) {
+		return r.readPages(ctx, txn.Txn, req)
 	}
 	writes, ok := r.writesToSend(txn.Txn, req.Ranges, budget)
 	if !ok {

@@ -18,30 +18,30 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// A scan whose rows pass through its DAG one by one may be abandoned after any of them. Its ranges are therefore read in pieces, in
+// A scan whose rows pass through its DAG one by one may be abandoned after any of them. Its ranges are therefore read in pages, in
 // scan order, each of which has more of the transaction's writes than the one before. The writes that are sent are so in proportion
-// to the rows that are read, whatever was estimated. To the operators above, a piece is like a region.
+// to the rows that are read, whatever was estimated. To the operators above, a page is like a region.
 
 const (
-	// The first piece has up to firstPieceBytes of writes, and each further one pieceGrowth times as much, up to pieceBytesMax. A
-	// write counts as at least pieceBytesPerWrite.
-	firstPieceBytes    = 32 << 10
-	pieceGrowth        = 4
-	pieceBytesMax      = dag.MaxWriteBytes / 2
-	pieceBytesPerWrite = 256
+	// The first page has up to firstPageBytes of writes, and each further one pageGrowth times as much, up to pageBytesMax. A
+	// write counts as at least pageBytesPerWrite.
+	firstPageBytes    = 32 << 10
+	pageGrowth        = 4
+	pageBytesMax      = dag.MaxWriteBytes / 2
+	pageBytesPerWrite = 256
 )
 
-// readsInPieces reports whether the ranges of req have more writes than a first piece, and can be read in several.
-func (r reader) readsInPieces(txn *kvclient.Txn, req *planner.ReadRequest) bool {
-	if txn.Len() == 0 || !r.e.expr.Enabled(optimization.OwnWritesPushdown) || !r.e.expr.Enabled(optimization.OwnWritesInPieces) ||
+// needsPaging reports whether the ranges of req have more writes than a first page, and can be read in several.
+func (r reader) needsPaging(txn *kvclient.Txn, req *planner.ReadRequest) bool {
+	if txn.Len() == 0 || !r.e.expr.Enabled(optimization.OwnWritesPushdown) || !r.e.expr.Enabled(optimization.OwnWritesPaging) ||
 		!passesRows(req.DAG) {
 		return false
 	}
-	_, rest := cutAfterWrites(txn, req.Ranges, r.firstPieceBytes(), scansBackward(req.DAG))
+	_, rest := cutAfterWrites(txn, req.Ranges, r.firstPageBytes(), scansBackward(req.DAG))
 	return len(rest) > 0
 }
 
-func (r reader) firstPieceBytes() int { return expr.Threshold(&r.e.expr, firstPieceBytes, 1) }
+func (r reader) firstPageBytes() int { return expr.Threshold(&r.e.expr, firstPageBytes, 1) }
 
 // passesRows reports whether a DAG returns the rows of its scan as it reads them.
 func passesRows(plan *tipb.DAGRequest) bool {
@@ -67,7 +67,7 @@ func cutAfterWrites(txn *kvclient.Txn, ranges []kvclient.KeyRange, size int, des
 			writes = txn.WritesBackward
 		}
 		for key, val := range writes(ranges[i]) {
-			switch size -= max(len(key)+len(val), pieceBytesPerWrite); {
+			switch size -= max(len(key)+len(val), pageBytesPerWrite); {
 			case size >= 0 || last == nil:
 				last = key
 			case desc:
@@ -92,22 +92,22 @@ func cutRanges(ranges []kvclient.KeyRange, key []byte) (below, from []kvclient.K
 	return below, from
 }
 
-// pieceReader is the operator of a scan that is read in pieces. Like a scan in the gateway, it uses the transaction's buffer while
+// pageReader is the operator of a scan that is read in pages. Like a scan in the gateway, it uses the transaction's buffer while
 // it is read.
-type pieceReader struct {
+type pageReader struct {
 	r        reader
 	ctx      context.Context // of the whole scan
 	txn      *kvclient.Txn
 	req      *planner.ReadRequest
 	template distsql.Request
 	rest     []kvclient.KeyRange
-	size     int               // of the next piece
-	piece    executor.Operator // nil: closed
+	size     int               // of the next page
+	page     executor.Operator // nil: closed
 }
 
-func (r reader) readPieces(ctx context.Context, txn *kvclient.Txn, req *planner.ReadRequest) (executor.Operator, error) {
-	optimization.OwnWritesInPieces.Applied()
-	p := &pieceReader{r: r, ctx: ctx, txn: txn, req: req, rest: req.Ranges, size: r.firstPieceBytes()}
+func (r reader) readPages(ctx context.Context, txn *kvclient.Txn, req *planner.ReadRequest) (executor.Operator, error) {
+	optimization.OwnWritesPaging.Applied()
+	p := &pageReader{r: r, ctx: ctx, txn: txn, req: req, rest: req.Ranges, size: r.firstPageBytes()}
 	p.template = *r.governedRequest(txn, req)
 	if err := p.openNext(); err != nil {
 		return nil, err
@@ -115,24 +115,24 @@ func (r reader) readPieces(ctx context.Context, txn *kvclient.Txn, req *planner.
 	return p, nil
 }
 
-func (p *pieceReader) openNext() (err error) {
+func (p *pageReader) openNext() (err error) {
 	dreq := p.template
 	dreq.Ranges, p.rest = cutAfterWrites(p.txn, p.rest, p.size, scansBackward(p.req.DAG))
-	p.size = min(max(p.size, pieceBytesPerWrite)*pieceGrowth, pieceBytesMax)
+	p.size = min(max(p.size, pageBytesPerWrite)*pageGrowth, pageBytesMax)
 	var ok bool
 	if dreq.Writes, ok = p.r.writesToSend(p.txn, dreq.Ranges, dag.MaxWriteBytes); ok {
-		p.piece, err = p.r.pushDown(p.ctx, &dreq, p.req.Stats)
+		p.page, err = p.r.pushDown(p.ctx, &dreq, p.req.Stats)
 	} else {
-		p.piece, err = p.r.readMerged(p.ctx, p.txn, p.req, dreq.Ranges)
+		p.page, err = p.r.readMerged(p.ctx, p.txn, p.req, dreq.Ranges)
 	}
 	return err
 }
 
-func (p *pieceReader) Fields() []*tipb.FieldType { return p.req.Fields }
+func (p *pageReader) Fields() []*tipb.FieldType { return p.req.Fields }
 
-func (p *pieceReader) Next(ctx context.Context) (executor.Batch, error) {
-	for p.piece != nil {
-		b, err := p.piece.Next(ctx)
+func (p *pageReader) Next(ctx context.Context) (executor.Batch, error) {
+	for p.page != nil {
+		b, err := p.page.Next(ctx)
 		if !errors.Is(err, io.EOF) || len(p.rest) == 0 {
 			return b, err
 		}
@@ -146,10 +146,10 @@ func (p *pieceReader) Next(ctx context.Context) (executor.Batch, error) {
 	return executor.Batch{}, io.EOF
 }
 
-func (p *pieceReader) Close() error {
-	piece := p.piece
-	if p.piece = nil; piece == nil {
+func (p *pageReader) Close() error {
+	page := p.page
+	if p.page = nil; page == nil {
 		return nil
 	}
-	return piece.Close()
+	return page.Close()
 }
