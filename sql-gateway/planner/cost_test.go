@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 )
 
 // A plan costs at least as much as each of its operators, and a selective index read costs less than a full scan.
@@ -31,5 +33,38 @@ func TestCostsAreCumulativeAndFavorIndexes(t *testing.T) {
 			require.Positive(t, part)
 			require.LessOrEqual(t, part, plan[0])
 		}
+	}
+}
+
+// A covering index range is preferred to a scan of all rows, even if the statistics say that it contains all of them.
+func TestCoveringRangeIsPreferredToFullScan(t *testing.T) {
+	w := newWorld(t)
+	w.ddl("CREATE TABLE analyzed (id BIGINT PRIMARY KEY, a INT, b INT, KEY (a))")
+	w.analyzeColumns(1000, frequent(t, 1000, 0))
+	for list, want := range map[string]string{"COUNT(*)": "IndexRangeScan", "SUM(b)": "TableFullScan"} {
+		q, err := w.plan("SELECT " + list + " FROM analyzed WHERE a <= 200")
+		require.NoError(t, err)
+		require.Contains(t, explainText(q), want)
+	}
+}
+
+// frequent returns the statistics of a column whose partial sample had only the given ascending values, each in as many rows.
+func frequent(t *testing.T, rows float64, values ...int64) *statistics.Column {
+	c := &statistics.Column{Distinct: float64(len(values) + 1), Histogram: statistics.Histogram{Min: histogramKey(t, values[0])}}
+	for _, v := range values {
+		c.Buckets = append(c.Buckets,
+			statistics.Bucket{Upper: histogramKey(t, v), Rows: rows / float64(len(values)), Distinct: 1, Single: true})
+	}
+	return c
+}
+
+// analyzeColumns sets the statistics of the table "analyzed", from its second column on.
+func (w *world) analyzeColumns(rows int64, columns ...*statistics.Column) {
+	table, err := w.Table(w.db, "analyzed")
+	require.NoError(w.t, err)
+	w.rows["analyzed"] = float64(rows)
+	w.values[table.ID] = &statistics.Table{Rows: rows, Columns: map[int64]*statistics.Column{}}
+	for i, c := range columns {
+		w.values[table.ID].Columns[table.Columns[i+1].ID] = c
 	}
 }

@@ -115,6 +115,7 @@ func (f *Finder) ChoosePath(s *logical.Scan, pruned bool) *Path {
 		bar = rows * best.Share
 	}
 	bar += best.longFilterCost(s)
+	scansAllRows := !best.IsRestricted() && best.Cost >= rows // and not a columnar replica
 	for _, ix := range s.Table.Indexes {
 		if ix.Clustered || !s.Hints.Allow(ix) {
 			continue
@@ -125,6 +126,9 @@ func (f *Finder) ChoosePath(s *logical.Scan, pruned bool) *Path {
 			continue
 		}
 		p.Cost = cost.IndexCost(rows*p.Share, p.Covering)
+		if p.Covering && scansAllRows {
+			p.Cost = math.Min(p.Cost, rows*cost.MaxCoveringShare)
+		}
 		if total := p.Cost + p.longFilterCost(s); total < bar || s.Hints.Forces(ix) {
 			best, bar = p, total
 		}

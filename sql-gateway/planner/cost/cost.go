@@ -24,6 +24,9 @@ const (
 	RequestCost = 250.0
 	// entryCost is an index entry that has all that is wanted.
 	entryCost = 1.1
+	// MaxCoveringShare bounds the cost of a covering index range, as a fraction of that of scanning all rows. The range never has
+	// more keys than the table, and may have far fewer than stale statistics say.
+	MaxCoveringShare = 0.99
 	// columnCost is a row that comes from a copy by columns, and is filtered there.
 	columnCost = 0.02
 	// costStores is the number of stores that a large table is taken to be on: they work at the same time, and each wants the
