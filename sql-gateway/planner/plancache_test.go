@@ -255,6 +255,37 @@ func TestCachedPlanIsRejectedForOtherSelectivity(t *testing.T) {
 	require.False(t, holds(between(1000, 90_000)))
 }
 
+// A cached plan is not shared between rare and frequent values: not if the sample missed the rare one, not if the statistics are
+// too stale to tell, and not if the rare value is in another column.
+func TestCachedPlanIsRejectedForSkewedValues(t *testing.T) {
+	const common, rare, otherRare = 1, 2, 3
+	w := newWorld(t)
+	w.ddl("CREATE TABLE analyzed (id BIGINT PRIMARY KEY, a INT, b INT, c INT, KEY (a), KEY (b))")
+	w.analyzeColumns(1_000_000, frequent(t, 1_000_000, common), frequent(t, 1_000_000, common))
+	stmt := w.parse("SELECT * FROM analyzed WHERE a = ? AND b = ?")
+	numberMarkers(stmt)
+	with := func(values [2]int64) *Context {
+		ctx := w.context()
+		ctx.Params = []datum.Datum{datum.NewInt64(values[0]), datum.NewInt64(values[1])}
+		ctx.ParamTypes = []*tipb.FieldType{intType(0), intType(0)}
+		return ctx
+	}
+	shares := func(first, second [2]int64) bool {
+		_, r, err := OptimizeReusable(with(first), stmt, nil)
+		require.NoError(t, err)
+		p, err := r.For(with(second))
+		require.NoError(t, err)
+		return p != nil
+	}
+	for _, rows := range []float64{1_000_000, 1_300_000} {
+		w.rows["analyzed"] = rows
+		require.True(t, shares([2]int64{rare, common}, [2]int64{otherRare, common}), rows)
+		require.False(t, shares([2]int64{rare, common}, [2]int64{common, common}), rows)
+		require.False(t, shares([2]int64{common, common}, [2]int64{rare, common}), rows)
+		require.False(t, shares([2]int64{rare, common}, [2]int64{common, rare}), rows)
+	}
+}
+
 // A plan made for many rows that were inserted after ANALYZE is not cached: the next execution may select few of them.
 func TestPlanForManyCountedKeysIsNotCached(t *testing.T) {
 	w := newWorld(t)
@@ -282,6 +313,19 @@ func TestPlanForManyCountedKeysIsNotCached(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, 1, asked, "a range that the statistics cover must not be counted")
 	}
+}
+
+// The first rows with a value that an index dive finds to be rare are not searched in the order of another index.
+func TestDiveCorrectsOrderedScan(t *testing.T) {
+	w := newWorld(t)
+	w.ddl("CREATE TABLE analyzed (id BIGINT PRIMARY KEY, a INT, b INT, c INT, KEY (a), KEY (b))")
+	w.analyzeColumns(1_000_000, frequent(t, 1_000_000, 1))
+	w.rows["analyzed"] = 1_300_000
+	ctx := w.context()
+	ctx.Count = func([]kvclient.KeyRange, int) (int, bool) { return 50, true }
+	p, err := Optimize(ctx, w.parse("SELECT * FROM analyzed WHERE a = 2 ORDER BY b LIMIT 1"))
+	require.NoError(t, err)
+	require.Contains(t, explainText(p.Query), "index:a(a)")
 }
 
 // A full scan that was planned for a tiny table is not reused after the table has grown, even without a new ANALYZE.

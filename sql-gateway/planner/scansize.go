@@ -2,6 +2,7 @@ package planner
 
 import (
 	"math"
+	"slices"
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
@@ -15,9 +16,25 @@ import (
 // values.
 type scanSize struct {
 	scan *logical.Scan
-	rows float64
+	scanEstimate
 	// from and to are the constant bounds of the integer handle. Each is nil if the conditions have no such bound.
 	from, to *scalar.Expr
+}
+
+// scanEstimate describes the selectivity of a scan for some parameter values.
+type scanEstimate struct {
+	rows float64
+	// columns has the estimate of each indexed column by itself. Two scans of as many rows need different indexes if the rare value
+	// is in another column.
+	columns []cost.ColumnEstimate
+}
+
+// differs reports whether two estimates of one scan are too far apart to share a plan.
+func (e scanEstimate) differs(other scanEstimate) bool {
+	return sizesDiffer(e.rows, other.rows) || !slices.EqualFunc(e.columns, other.columns, func(a, b cost.ColumnEstimate) bool {
+		// A large guess is replaced with an index dive during planning, which may find any number of rows.
+		return !sizesDiffer(a.Rows, b.Rows) && (a.Guess == b.Guess || math.Max(a.Rows, b.Rows) <= smallScanRows)
+	})
 }
 
 const (
@@ -41,7 +58,7 @@ func scanSizes(ctx *Context, q *Query) (sizes []scanSize) {
 	visit = func(p physical.Node) {
 		s, ok := p.(*physical.Scan)
 		if ok && !s.Scan.Pseudo && !s.Scan.Table.Virtual && !isAlwaysSmall(s) {
-			size := scanSize{scan: s.Scan, rows: estimateScan(ctx, s.Scan, q.Values())}
+			size := scanSize{scan: s.Scan, scanEstimate: estimateScan(ctx, s.Scan, q.Values())}
 			size.from, size.to = handleBounds(s.Scan)
 			sizes = append(sizes, size)
 		}
@@ -101,7 +118,7 @@ func (s *scanSize) isNarrow(values []datum.Datum) bool {
 }
 
 // estimateScan estimates the rows of a scan for the parameter values of an execution.
-func estimateScan(ctx *Context, s *logical.Scan, values []datum.Datum) float64 {
+func estimateScan(ctx *Context, s *logical.Scan, values []datum.Datum) (e scanEstimate) {
 	bound := *s
 	bound.Conds = make([]*scalar.Expr, len(s.Conds))
 	for i, c := range s.Conds {
@@ -110,7 +127,9 @@ func estimateScan(ctx *Context, s *logical.Scan, values []datum.Datum) float64 {
 	est := cost.NewEstimator(ctx.Schema)
 	est.UseContext(ctx.Expr)
 	est.Brief = true
-	return est.Estimate(&bound).Rows
+	est.OnKeyColumn = func(c cost.ColumnEstimate) { e.columns = append(e.columns, c) }
+	e.rows = est.Estimate(&bound).Rows
+	return e
 }
 
 // estimatesMatch reports whether the scans of q have about the row estimates that the cached plan was made for.
@@ -121,7 +140,7 @@ func (r *Reusable) estimatesMatch(ctx *Context, q *Query) bool {
 		if s.isNarrow(q.Values()) {
 			continue
 		}
-		if sizesDiffer(s.rows, estimateScan(ctx, s.scan, q.Values())) {
+		if s.differs(estimateScan(ctx, s.scan, q.Values())) {
 			return false
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -58,7 +59,7 @@ func (f *Finder) countRows(p *Path, expected float64) (n float64, ok bool) {
 	return n, n > 0
 }
 
-func (f *Finder) isGuess(part Part) bool { return f.IsGuess(part.Col, part.Restriction, minDiveRows) }
+func (f *Finder) isGuess(part Part) bool { return f.IsGuess(part.Col, part.Restriction) }
 
 // countedShare lowers share, the estimated selectivity of a scan, to the lowest one that index dives find on its paths.
 func (f *Finder) countedShare(s *logical.Scan, share float64) float64 {
@@ -83,11 +84,11 @@ func (f *Finder) countedShare(s *logical.Scan, share float64) float64 {
 
 // hasUnknownValues reports whether a predicate of s restricts a column to values that the statistics do not cover.
 func (f *Finder) hasUnknownValues(s *logical.Scan) bool {
-	if f.Changed(s.Table) < minDiveRows {
+	if f.Changed(s.Table) < cost.MinGuessedRows {
 		return false
 	}
 	for _, c := range s.Cols {
-		if r, ok := keyrange.Restrict(c, s.Conds, nil); ok && f.IsGuess(c, r, minDiveRows) {
+		if r, ok := keyrange.Restrict(c, s.Conds, nil); ok && f.IsGuess(c, r) {
 			return true
 		}
 	}

@@ -108,6 +108,9 @@ const orderedScanMargin = 4
 func (f *Finder) estimateLimitedScan(s *logical.Scan, p *Path, rows, count float64) {
 	all, margin := math.Max(rows*p.Share, 1), 1.0
 	if share := f.Selectivity(f.Others(s, p)); share < 1 {
+		if f.count != nil && p.Share > 0 { // a dive into another index may have found fewer rows
+			share = f.countedShare(s, p.Share*share) / p.Share
+		}
 		count /= math.Max(share, 1/all)
 		margin = orderedScanMargin
 	}

@@ -50,6 +50,8 @@ type Estimator struct {
 	groups  map[*scalar.Column]groupValue // columns that aggregate functions give
 	// Brief: no sampled rows are asked, which takes longer than to find some rows by an index.
 	Brief bool
+	// OnKeyColumn, if not nil, is called with each estimate that a histogram gives for an indexed column.
+	OnKeyColumn func(ColumnEstimate)
 	// Outer, if not nil, knows of subqueries what they give.
 	Outer Outer
 	// Restate, if not nil, gives what a condition of a scan says of generated columns.

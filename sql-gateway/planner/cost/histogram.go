@@ -49,8 +49,8 @@ func (v *columnValues) point(pt *scalar.Expr) float64 {
 	rows, ok := v.Equal(key)
 	if !ok || rows == 0 { // ANALYZE did not sample the value, or it was inserted later
 		unseen := float64(v.now.Changed)
-		if !ok {
-			unseen = math.Inf(1)
+		if !ok { // the sample would probably have a value with more rows than one sampled row represents
+			unseen += math.Max(v.seen/statistics.SampleRows, 1)
 		}
 		return math.Min(v.average(), unseen)
 	}

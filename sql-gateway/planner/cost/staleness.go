@@ -7,16 +7,19 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// IsGuess reports whether the statistics are too stale to estimate restriction r on col. That requires at least least changed rows.
+// MinGuessedRows is the number of changed rows from which statistics can be too stale for an estimate.
+const MinGuessedRows = 1000
+
+// IsGuess reports whether the statistics are too stale to estimate restriction r on col. That requires MinGuessedRows changed rows.
 // In addition, either the table was never analyzed, or r admits values that ANALYZE did not see, such as new values of an ascending
 // key.
-func (est *Estimator) IsGuess(col *scalar.Column, r keyrange.Restriction, least float64) bool {
+func (est *Estimator) IsGuess(col *scalar.Column, r keyrange.Restriction) bool {
 	from, ok := est.columns[col]
 	if !ok {
 		return false
 	}
 	now := est.statsOf(from.table)
-	if now == nil || float64(now.Changed) < least {
+	if now == nil || now.Changed < MinGuessedRows {
 		return false
 	}
 	values, ft := est.valuesOf(from.table), from.table.Columns[from.offset].Type

@@ -215,9 +215,30 @@ func (est *Estimator) valueShare(col *scalar.Column, r keyrange.Restriction) (sh
 	}
 	w := &columnValues{Column: v, form: keyrange.Form{Type: c.Type}, seen: float64(values.Rows), now: est.statsOf(from.table)}
 	if r.IsPoint() {
-		return w.points(r.Points), true
+		share = w.points(r.Points)
+	} else if share, ok = w.between(r.Bounds); !ok {
+		return 0, false
 	}
-	return w.between(r.Bounds)
+	if est.OnKeyColumn != nil && decidesIndex(from) {
+		est.OnKeyColumn(ColumnEstimate{Rows: share * float64(w.now.Rows), Guess: est.IsGuess(col, r)})
+	}
+	return share, true
+}
+
+// ColumnEstimate is the number of rows that the predicates on one column select.
+type ColumnEstimate struct {
+	Rows  float64
+	Guess bool // see IsGuess
+}
+
+// decidesIndex reports whether c is a column of an index, in a table that has a secondary one.
+func decidesIndex(c tableColumn) bool {
+	secondary, indexed := false, false
+	for _, ix := range c.table.Indexes {
+		secondary = secondary || !ix.Clustered
+		indexed = indexed || ix.HasWhole(c.offset)
+	}
+	return secondary && indexed
 }
 
 // restrictNDV returns a copy of ndv in which each column has at most as many values as conds list for it.
