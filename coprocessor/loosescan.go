@@ -178,18 +178,7 @@ func (l *looseReader) skipGroup() (found bool, err error) {
 			return false, err
 		}
 	}
-	if err := r.closeScan(); err != nil {
-		return false, err
-	}
-	if atEnd {
-		return found, r.endRange()
-	}
-	if len(r.writes) > 0 {
-		r.merger.reset(writesWithin(r.writes, rest), false)
-	}
-	err = r.openScan(rest)
-	r.open = err == nil
-	return found, err
+	return found, r.narrowTo(rest)
 }
 
 // readLast copies the last pair of a range to l.key and l.val, if there is one.

@@ -201,6 +201,22 @@ func (r *rangeReader) openScan(kr *coprocessor.KeyRange) (err error) {
 	return err
 }
 
+// narrowTo continues the open range with rest, a part of it that has not been read. If that is empty, it ends the range.
+func (r *rangeReader) narrowTo(rest *coprocessor.KeyRange) error {
+	if err := r.closeScan(); err != nil {
+		return err
+	}
+	if len(rest.End) > 0 && bytes.Compare(rest.Start, rest.End) >= 0 {
+		return r.endRange()
+	}
+	if len(r.writes) > 0 {
+		r.merger.reset(writesWithin(r.writes, rest), r.opts.Desc)
+	}
+	err := r.openScan(rest)
+	r.open = err == nil
+	return err
+}
+
 // pageIsFull tells whether to stop before the next pair. At the end of all ranges there is nothing to stop.
 func (r *rangeReader) pageIsFull() bool {
 	if r.keysMax == 0 && r.bytesMax == 0 || !r.open && r.next == len(r.ranges) {

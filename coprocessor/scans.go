@@ -81,7 +81,7 @@ func (r *dagRun) leaf(e *tipb.Executor) (executor.Operator, error) {
 		reader.tracked = r.tracks()
 	}
 	r.readers = append(r.readers, reader)
-	if loose := r.newLooseReader(e, reader); loose != nil {
+	if loose := r.newSeekingReader(e, reader); loose != nil {
 		op, err := newScan(e, loose, r.env.Expr)
 		if err != nil {
 			return nil, err

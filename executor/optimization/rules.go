@@ -81,6 +81,7 @@ const (
 	OrderedInList
 	MinMaxToTopN
 	LooseIndexScan
+	SkipScan
 	LimitPushdown
 	TopNPushdown
 	TopNBelowJoin
@@ -161,6 +162,7 @@ var ruleNames = [...]string{
 	OrderedInList:               "ordered_in_list",
 	MinMaxToTopN:                "min_max_to_top_n",
 	LooseIndexScan:              "loose_index_scan",
+	SkipScan:                    "skip_scan",
 	LimitPushdown:               "limit_pushdown",
 	TopNPushdown:                "top_n_pushdown",
 	TopNBelowJoin:               "top_n_below_join",

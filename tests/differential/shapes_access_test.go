@@ -104,3 +104,16 @@ func (g *generator) firstRowsByKeyPart() relation {
 	r.ordered = true
 	return r
 }
+
+// laterKeyColumns filters by columns of a key without fixing those before them.
+func (g *generator) laterKeyColumns() relation {
+	t, key := g.compositeKey()
+	restricted := func(v value) string {
+		return pick(g, v.sql+" = "+g.keyLiteral(v), v.sql+" = "+g.keyLiteral(v), v.sql+" IS NULL", g.inList(v), g.bound(v))
+	}
+	where := " WHERE " + restricted(key[len(key)-1])
+	if g.oneIn(2) {
+		where += " AND " + restricted(pick(g, key...))
+	}
+	return project(append(scope{t.col("id"), pick(g, t.col("id"), pick(g, t.cols...))}, key...), t.source, where)
+}

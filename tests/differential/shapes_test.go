@@ -34,6 +34,7 @@ var shapes = map[string]func(*generator) relation{
 	"first rows":                 (*generator).firstRows,
 	"key disjunction":            (*generator).keyDisjunction,
 	"key prefix groups":          (*generator).groupsByKeyPrefix,
+	"later key columns":          (*generator).laterKeyColumns,
 	"key part order":             (*generator).firstRowsByKeyPart,
 	"function calls":             (*generator).functionCalls,
 	"schema names":               (*generator).schemaNames,

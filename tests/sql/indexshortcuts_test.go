@@ -75,6 +75,9 @@ func TestIndexShortcuts(t *testing.T) {
 		"SELECT * FROM d WHERE v = 3 ORDER BY at DESC, id DESC LIMIT 5",
 		"SELECT v, MIN(at), MAX(at) FROM d GROUP BY v ORDER BY v",
 		"SELECT v, MIN(at) FROM d GROUP BY v ORDER BY v",
+		"SELECT * FROM e WHERE at IN (27, 39, 3007, 9000) ORDER BY id",
+		"SELECT id FROM e WHERE tenant > 5 AND at BETWEEN 2900 AND 3100 ORDER BY id",
+		"SELECT * FROM k WHERE n < 9 ORDER BY n",
 	}
 	const writes = "BEGIN; DELETE FROM e WHERE id IN (7, 27, 8987, 129); UPDATE e SET at = 9000, score = 100 WHERE id = 3006; " +
 		"DELETE FROM d WHERE id IN (2, 5); UPDATE d SET state = 3, at = -1 WHERE id = 77"

@@ -7,6 +7,7 @@
 //	FirstPath         a path that provides the order for ORDER BY ... LIMIT, and stops early
 //	PartialOrderPath  a path that provides only a part of that order
 //	LoosePath         a path on which a grouping seeks from one key prefix to the next
+//	SkipPath          a path that is restricted by later key columns, for each value of the leading ones
 //	MergedPaths       one index per branch of an OR (index merge)
 //	LookupPath        the inner side of an index join, whose key values come from the outer rows
 //

@@ -37,6 +37,9 @@ func (f *Finder) Others(s *logical.Scan, p *Path) (rest []*scalar.Expr) {
 		uses := func(part Part) bool {
 			return slices.ContainsFunc(same, func(c *scalar.Expr) bool { return part.Part == c || slices.Contains(part.From, c) })
 		}
+		if p.Skip != nil && slices.ContainsFunc(p.Skip.Parts, uses) {
+			continue
+		}
 		if !slices.ContainsFunc(p.Parts, uses) && (p.union == nil || !slices.Contains(same, p.union.cond)) {
 			rest = append(rest, c)
 		}

@@ -108,7 +108,7 @@ func (p *Pruning) Bind(bind func(*scalar.Expr) *scalar.Expr) *Pruning {
 func (p *Path) Bind(bind func(*scalar.Expr) *scalar.Expr) *Path {
 	out := *p
 	out.Parts, out.combined, out.Pruning = bindParts(p.Parts, bind), p.combined.bind(bind), p.Pruning.Bind(bind)
-	out.union = p.union.bind(bind)
+	out.union, out.Skip = p.union.bind(bind), p.Skip.bind(bind)
 	return &out
 }
 

@@ -55,7 +55,8 @@ type Path struct {
 	Limit    float64 // of an index join: the outer rows beyond which reading all is cheaper
 	First    float64 // the entries that are probably read, where only the first rows of an order are wanted; 0: all
 	Loose    bool    // the stores seek from group to group, see LoosePath; First is the number of groups
-	Spanned  float64 // of a loose scan: the entries in its ranges, which anything but a current store reads
+	Spanned  float64 // of a loose or skip scan: the entries in its ranges, which anything but a current store reads
+	Skip     *Skip   // not nil for a skip scan, see SkipPath
 	// Pruning is nil for a table without partitions.
 	Pruning *Pruning
 }

@@ -375,7 +375,7 @@ func (b *mysqlBlock) table(p *physical.Scan, f filter) jsonObject {
 
 // accessType returns MySQL's access_type for a path.
 func accessType(p *access.Path) string {
-	points := len(p.Parts) > 0 && p.Branches() == nil
+	points := len(p.Parts) > 0 && p.Branches() == nil && p.Skip == nil
 	joined := false
 	for _, part := range p.Parts {
 		points = points && (part.Outer != nil || part.IsPoint() && len(part.Points) == 1)
@@ -388,7 +388,7 @@ func accessType(p *access.Path) string {
 		return "const"
 	case points:
 		return "ref"
-	case p.IsRestricted():
+	case p.IsRestricted() || p.Skip != nil:
 		return "range"
 	case p.Index != nil:
 		return "index"
@@ -401,7 +401,7 @@ func keyName(p *access.Path) string {
 	switch {
 	case p.Index != nil:
 		return p.Index.Name
-	case p.IsRestricted() && len(p.Table.HandleColumns()) > 0:
+	case (p.IsRestricted() || p.Skip != nil) && len(p.Table.HandleColumns()) > 0:
 		return "PRIMARY"
 	}
 	return ""

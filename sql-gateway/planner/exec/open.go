@@ -425,6 +425,11 @@ func (o *opener) describe(p physical.Node, child *tipb.Executor) (*tipb.Executor
 		e := o.executor(p, tipb.ExecType_TypeLimit)
 		e.Limit = &tipb.Limit{Child: child, Limit: p.Count}
 		return e, nil
+	case *physical.GroupLimit:
+		e := o.executor(p, tipb.ExecType_TypeLimit)
+		e.Limit = &tipb.Limit{Child: child, Limit: p.Count}
+		e.Limit.PartitionBy, err = o.byItems(p.By(), p.Child.Cols)
+		return e, err
 	}
 	return nil, sqlerr.NotSupported("%T in a pushed plan", p)
 }

@@ -44,6 +44,18 @@ func (o *opener) rangesUpTo(b *physical.Boundary) ([]kvclient.KeyRange, error) {
 	return access.Intersect(ranges, []kvclient.KeyRange{upTo}), nil
 }
 
+// skipRanges returns the parts of all, the ranges of path, that its skip scan reads.
+func (o *opener) skipRanges(prefixes *physical.Reader, path *access.Path, all []kvclient.KeyRange) ([]kvclient.KeyRange, error) {
+	rows, err := o.run(prefixes, path.Skip.MaxPrefixes+1)
+	if err != nil || len(rows) > path.Skip.MaxPrefixes {
+		return all, err
+	}
+	if ranges, ok := path.SkipRanges(rows); ok {
+		return ranges, nil
+	}
+	return all, nil
+}
+
 // readPlan asks for columns cols of a part of the reader's pushed plan, all of it or from the scan up to some operator.
 func (o *opener) readPlan(p *physical.Reader, plan physical.Node, cols []*scalar.Column, ranges []kvclient.KeyRange) (executor.Operator, error) {
 	req, err := o.request(p, plan, cols, ranges)
@@ -68,7 +80,11 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 	path, exact := p.Scan.Path, false
 	if ranges == nil {
 		path = o.bindPath(path)
-		ranges, exact = path.Ranges()
+		if ranges, exact = path.Ranges(); p.Prefixes != nil && len(ranges) > 0 {
+			if ranges, err = o.skipRanges(p.Prefixes, path, ranges); err != nil {
+				return nil, err
+			}
+		}
 	}
 	req := &ReadRequest{
 		Table: path.Table, Index: path.Index, DAG: o.dagRequest(list, placesOf(cols, plan)), Fields: physical.TypesOf(cols), Ranges: ranges,
@@ -129,7 +145,8 @@ func (q *Query) isAlone() bool {
 	p := q.Root
 	for {
 		if r, ok := p.(*physical.Reader); ok {
-			return len(r.Joins()) == 0 && r.Exchanges() == nil && r.Boundary == nil && len(q.Scalars) == 0 && len(q.Shared) == 0
+			return len(r.Joins()) == 0 && r.Exchanges() == nil && r.Boundary == nil && r.Prefixes == nil &&
+				len(q.Scalars) == 0 && len(q.Shared) == 0
 		}
 		inputs := p.Inputs()
 		if len(inputs) != 1 {

@@ -23,6 +23,7 @@
 //	min_max_to_top_n.go         min_max_to_top_n
 //	order.go                    sort_elimination, late_projection, top_n_below_join
 //	partial_order.go            ordered_in_list, partial_sort
+//	skip_scan.go                skip_scan
 //
 // # Table access (read.go)
 //

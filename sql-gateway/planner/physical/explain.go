@@ -54,6 +54,9 @@ func (p *Scan) Explain() Explain {
 	if r := rangeText(p.Path); r != "" {
 		parts = append(parts, r)
 	}
+	if p.Path.Skip != nil {
+		parts = append(parts, skipText(p.Path.Skip))
+	}
 	if p.Order != nil {
 		parts = append(parts, "keep order:true")
 		if p.Order.Desc {

@@ -132,6 +132,8 @@ type (
 		Apart bool
 		// Boundary, if not nil, shortens the ranges when the reader is opened.
 		Boundary *Boundary
+		// Prefixes, if not nil, returns the values of the leading key columns of a skip scan.
+		Prefixes *Reader
 	}
 	// Lookup finds rows through an index: child reads handles, table rows by handle.
 	Lookup struct {

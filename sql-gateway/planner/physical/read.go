@@ -26,7 +26,7 @@ func (pl *Planner) reader(s *logical.Scan) Node {
 	if path := pl.first[s]; path != nil {
 		return pl.readerOn(s, path)
 	}
-	best := pl.ChoosePath(s, true)
+	best := pl.skipScan(s, pl.ChoosePath(s, true))
 	if paths := pl.MergedPaths(s, best); paths != nil && pl.Apply(optimization.IndexMerge) {
 		return pl.mergedReader(s, paths)
 	}
@@ -63,11 +63,11 @@ func (pl *Planner) newReader(s *logical.Scan, path *access.Path, conds []*scalar
 	total, _ := pl.TableRows(s.Table)
 	name := "TableFullScan"
 	switch {
-	case path.Index != nil && path.IsRestricted():
+	case path.Index != nil && (path.IsRestricted() || path.Skip != nil):
 		name = "IndexRangeScan"
 	case path.Index != nil:
 		name = "IndexFullScan"
-	case path.IsRestricted():
+	case path.IsRestricted() || path.Skip != nil:
 		name = "TableRangeScan"
 	}
 	scan := &Scan{Base: pl.newBase(name, s.Cols, path.Entries(total)), Scan: s, Path: path}
@@ -79,7 +79,11 @@ func (pl *Planner) newReader(s *logical.Scan, path *access.Path, conds []*scalar
 	if path.Index != nil {
 		kind = "IndexReader"
 	}
-	return &Reader{Base: pl.newBase(kind, s.Output(), child.Basics().Rows), Child: child, Scan: scan}
+	r := &Reader{Base: pl.newBase(kind, s.Output(), child.Basics().Rows), Child: child, Scan: scan}
+	if path.Skip != nil {
+		r.Prefixes = pl.prefixReader(path)
+	}
+	return r
 }
 
 // lookupReader reads an index for the handles of rows, then the rows. Conditions that the index can decide are decided
