@@ -7,6 +7,7 @@ const (
 	Decorrelation = firstRule + iota
 	SubqueryUnnesting
 	SubqueryCache
+	BatchedKeyAccess
 	JSONTableUnnesting
 	CTEPredicatePushdown
 	CTEColumnPruning
@@ -100,6 +101,7 @@ var ruleNames = [...]string{
 	Decorrelation:               "decorrelation",
 	SubqueryUnnesting:           "subquery_unnesting",
 	SubqueryCache:               "subquery_cache",
+	BatchedKeyAccess:            "batched_key_access",
 	JSONTableUnnesting:          "json_table_unnesting",
 	CTEPredicatePushdown:        "cte_predicate_pushdown",
 	CTEColumnPruning:            "cte_column_pruning",

@@ -111,6 +111,12 @@ func (r reader) Find(ctx context.Context, req *planner.FindRequest) (*distsql.Fo
 	return distsql.LookUp(ctx, r.e.s.srv.client, dreq, req.Entries)
 }
 
+// Seeks implements exec.Seeker. Uncommitted writes may have to be merged in the gateway.
+func (r reader) Seeks(ctx context.Context, t *schema.Table) (bool, error) {
+	txn, err := r.e.transaction(ctx)
+	return err == nil && !writesRecords(txn, t), err
+}
+
 // governedRequest builds a request that is subject to the limits of the statement's resource group.
 func (r reader) governedRequest(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.Request {
 	dreq := r.request(txn, req)

@@ -117,3 +117,29 @@ func (g *generator) laterKeyColumns() relation {
 	}
 	return project(append(scope{t.col("id"), pick(g, t.col("id"), pick(g, t.cols...))}, key...), t.source, where)
 }
+
+// firstRowsOfEachKey selects a row in key order among those whose leading key columns equal columns of an outer row.
+func (g *generator) firstRowsOfEachKey() relation {
+	t, key := g.compositeKey()
+	outer := g.table(pick(g, tables[1:3]...))
+	n := 1 + g.IntN(len(key)-1)
+	var conds, order []string
+	for _, v := range key[:n] {
+		other := outer.col(strings.TrimPrefix(v.sql, t.alias+"."))
+		if similar, ok := g.comparableWith(v, outer.cols); ok && g.oneIn(2) {
+			other = similar
+		}
+		conds = append(conds, v.sql+" = "+other.sql)
+	}
+	if g.oneIn(3) {
+		conds = append(conds, pick(g, g.bound(key[n]), key[n].sql+" IS NOT NULL", g.predicate(key, 0)))
+	}
+	direction := pick(g, "", " DESC")
+	for _, v := range append(slices.Clone(key[n:]), t.col("id")) {
+		order = append(order, v.sql+direction)
+	}
+	v := pick(g, t.col("id"), pick(g, t.cols...), g.expr(t.cols))
+	first := v.withSQL("(SELECT %s FROM %s WHERE %s ORDER BY %s LIMIT %d, 1)",
+		v.sql, t.sql, strings.Join(conds, " AND "), strings.Join(order, ", "), pick(g, 0, 0, 1))
+	return project([]value{outer.col("id"), first}, outer.source, "")
+}

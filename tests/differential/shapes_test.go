@@ -35,6 +35,7 @@ var shapes = map[string]func(*generator) relation{
 	"key disjunction":            (*generator).keyDisjunction,
 	"key prefix groups":          (*generator).groupsByKeyPrefix,
 	"later key columns":          (*generator).laterKeyColumns,
+	"first rows of each key":     (*generator).firstRowsOfEachKey,
 	"key part order":             (*generator).firstRowsByKeyPart,
 	"function calls":             (*generator).functionCalls,
 	"schema names":               (*generator).schemaNames,

@@ -17,6 +17,18 @@ import (
 
 var scannedRows = regexp.MustCompile(`(?m)Scan_\d+\S*\t[\d.]+\t(\d+)\t`)
 
+var scanTasks = regexp.MustCompile(`(?m)Scan_\d+.*tasks:(\d+)`)
+
+// sumOf adds the numbers that the first group of re matches in the lines of a plan.
+func sumOf(t *testing.T, re *regexp.Regexp, plan []string) (sum int) {
+	for _, m := range re.FindAllStringSubmatch(strings.Join(plan, "\n"), -1) {
+		n, err := strconv.Atoi(m[1])
+		require.NoError(t, err)
+		sum += n
+	}
+	return sum
+}
+
 // TestIndexShortcuts checks that queries whose results are small read a small part of a table, and return the same rows as without
 // indexes. They do so over several regions, and after the transaction's own writes.
 func TestIndexShortcuts(t *testing.T) {
@@ -79,6 +91,18 @@ func TestIndexShortcuts(t *testing.T) {
 		"SELECT id FROM e WHERE tenant > 5 AND at BETWEEN 2900 AND 3100 ORDER BY id",
 		"SELECT * FROM k WHERE n < 9 ORDER BY n",
 	}
+	for _, subquery := range []string{
+		"SELECT v FROM e WHERE tenant = t.n ORDER BY at DESC LIMIT 1",
+		"SELECT at + t.n FROM e WHERE tenant = t.n + 1 AND at > 2990 ORDER BY at LIMIT 2, 1",
+		"SELECT n FROM k WHERE name = ELT(t.n, 'A', 'b', 'a ', 'x') ORDER BY n DESC LIMIT 1",
+	} {
+		query := "SELECT n, (" + subquery + ") FROM tenants t ORDER BY n"
+		want := answers(t, conn, "SET scree_disabled_optimizations = 'batched_key_access'", []string{query})
+		got := answers(t, conn, "SET scree_disabled_optimizations = ''", []string{query, "EXPLAIN ANALYZE " + query})
+		require.Equal(t, want[0], got[0], query)
+		require.LessOrEqual(t, sumOf(t, scanTasks, got[1]), 5, query)
+		require.LessOrEqual(t, sumOf(t, scannedRows, got[1]), 100, query)
+	}
 	const writes = "BEGIN; DELETE FROM e WHERE id IN (7, 27, 8987, 129); UPDATE e SET at = 9000, score = 100 WHERE id = 3006; " +
 		"DELETE FROM d WHERE id IN (2, 5); UPDATE d SET state = 3, at = -1 WHERE id = 77"
 	for _, before := range []string{"DO 1", writes} {
@@ -89,12 +113,7 @@ func TestIndexShortcuts(t *testing.T) {
 			name := query[:min(len(query), 100)]
 			got := answers(t, conn, "SET scree_disabled_optimizations = ''", []string{query, "EXPLAIN ANALYZE " + query})
 			require.Equal(t, want[i], got[0], name)
-			read := 0
-			for _, m := range scannedRows.FindAllStringSubmatch(strings.Join(got[1], "\n"), -1) {
-				n, err := strconv.Atoi(m[1])
-				require.NoError(t, err)
-				read += n
-			}
+			read := sumOf(t, scannedRows, got[1])
 			require.Positive(t, read, name)
 			if read > 800 {
 				t.Errorf("%s: %s read %d rows", before, name, read)

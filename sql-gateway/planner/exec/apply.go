@@ -29,6 +29,8 @@ type applyOp struct {
 	refs []int
 	memo map[string]applyResult
 	held int64
+	// fetched holds the rows that were read ahead, by the same keys as memo.
+	fetched map[string]*fetchedRows
 }
 
 // outerValues binds the outer references of the right side.
@@ -74,7 +76,12 @@ func (a *applyOp) Next(ctx context.Context) (executor.Batch, error) {
 			return b, err
 		}
 		out := newRowSink(a.fields)
-		for i := range b.Len() {
+		for i, end := 0, 0; i < b.Len(); i++ {
+			if i == end {
+				if end, err = a.prefetch(ctx, b, i); err != nil {
+					return executor.Batch{}, err
+				}
+			}
 			if err := a.row(out, b, b.Row(i)); err != nil {
 				return executor.Batch{}, err
 			}
@@ -150,10 +157,9 @@ func (a *applyOp) pairs(out *rowSink, b executor.Batch, i int, rows [][]datum.Da
 	return nil
 }
 
-// right runs the right side for a left row.
-func (a *applyOp) right(b executor.Batch, i int) (applyResult, outerValues, error) {
-	binds := make(map[*scalar.Column]*scalar.Expr, len(a.refs))
-	key := ""
+// outerValues returns the values of a left row that the right side refers to, and a key that identifies them.
+func (a *applyOp) outerValues(b executor.Batch, i int) (binds outerValues, key string) {
+	binds = make(outerValues, len(a.refs))
 	cols := a.p.Left.Basics().Cols
 	for _, at := range a.refs {
 		d := datum.FromColumn(b.Cols[at], i, a.left.Fields()[at]).Clone()
@@ -161,10 +167,16 @@ func (a *applyOp) right(b executor.Batch, i int) (applyResult, outerValues, erro
 		binds[cols[at]] = e
 		key += e.Key()
 	}
+	return binds, key
+}
+
+// right runs the right side for a left row.
+func (a *applyOp) right(b executor.Batch, i int) (applyResult, outerValues, error) {
+	binds, key := a.outerValues(b, i)
 	if res, ok := a.memo[key]; ok && a.o.env.Expr.Apply(optimization.SubqueryCache) {
 		return res, binds, nil
 	}
-	res, err := a.run(binds)
+	res, err := a.run(binds, a.fetched[key])
 	if err == nil && a.held+int64(len(res.rows)) < memoMax {
 		a.held += int64(len(res.rows)) + 1
 		a.memo[key] = res
@@ -172,8 +184,8 @@ func (a *applyOp) right(b executor.Batch, i int) (applyResult, outerValues, erro
 	return res, binds, err
 }
 
-// run runs the right side with the given outer values.
-func (a *applyOp) run(binds outerValues) (applyResult, error) {
+// run runs the right side with the given outer values. fetched is nil unless its rows were read ahead.
+func (a *applyOp) run(binds outerValues, fetched *fetchedRows) (applyResult, error) {
 	n, limit := a.p.Node, math.MaxInt
 	switch {
 	case !n.Kind.RightColumns() && len(n.NullAware) == 0: // EXISTS
@@ -181,7 +193,15 @@ func (a *applyOp) run(binds outerValues) (applyResult, error) {
 	case n.Single:
 		limit = 2
 	}
-	rows, err := a.o.with(binds).run(a.p.Right, limit)
+	var rows [][]datum.Datum
+	var err error
+	if fetched != nil && a.p.Right == physical.Node(fetched.of) {
+		rows = fetched.rows[:min(len(fetched.rows), limit)]
+	} else {
+		o := a.o.with(binds)
+		o.fetched = fetched
+		rows, err = o.run(a.p.Right, limit)
+	}
 	if err == nil && n.Single && len(rows) > 1 {
 		err = sqlerr.New(mysql.ErrSubqueryNo1Row)
 	}

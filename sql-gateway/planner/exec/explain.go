@@ -230,6 +230,12 @@ func (x *explainer) children(p physical.Node) []physical.Node {
 	if x, ok := p.(*physical.Exchange); ok {
 		return []physical.Node{x.Reader.Child}
 	}
+	if a, ok := p.(*physical.Apply); ok && a.Batch != nil && x.stats.ran(a.Batch.Rows) {
+		if x.stats.ran(a.Right) {
+			return []physical.Node{a.Left, a.Batch.Rows, a.Right}
+		}
+		return []physical.Node{a.Left, a.Batch.Rows}
+	}
 	j, ok := p.(*physical.Join)
 	if !ok {
 		return p.Inputs()
@@ -265,6 +271,10 @@ func roles(q *Query) map[physical.Node]string {
 			}
 		case *physical.Exchange:
 			visit(p.Reader)
+		case *physical.Apply:
+			if p.Batch != nil {
+				visit(p.Batch.Rows)
+			}
 		case *physical.Recursive:
 			m[p.Seed], m[p.Step] = "(Seed Part)", "(Recursive Part)"
 		case *physical.BatchedJoin:

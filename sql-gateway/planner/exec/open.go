@@ -20,6 +20,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // opener makes the operators of a plan. Operators that tipb can describe become one tipb tree, which executor.Build
@@ -42,6 +43,10 @@ type opener struct {
 	step    *stepBlock                         // the innermost recursive block that the plan is in
 	parts   map[*logical.Part][]executor.Batch // of the batched joins that the plan is in
 	query   *Query
+	// batch is the node of a batched key access that is being read, in batchRanges. fetched are its rows for the current run.
+	batch       physical.Node
+	batchRanges []kvclient.KeyRange
+	fetched     *fetchedRows
 	// received are the build sides of pushed joins, once they are known.
 	received map[*physical.Join]*executor.Broadcast
 	stats    *RunStats
@@ -318,6 +323,9 @@ func (o *opener) tree(p physical.Node) (*tipb.Executor, error) {
 		}
 		return o.describe(p, child)
 	case *physical.Limit:
+		if f := o.fetched; f != nil && f.of == p {
+			return o.leaf(p, f.open), nil
+		}
 		if p.Found == logical.FoundAll {
 			return o.leaf(p, func() (executor.Operator, error) { return o.countAll(p) }), nil
 		}
@@ -551,9 +559,9 @@ func (o *opener) root(p physical.Node) (executor.Operator, error) {
 		if len(p.Joins()) > 0 {
 			return o.broadcastRead(p), nil
 		}
-		return o.read(p, nil)
+		return o.read(p, o.rangesOf(p))
 	case *physical.Lookup:
-		return o.lookup(p, nil)
+		return o.lookup(p, o.rangesOf(p))
 	case *physical.Union:
 		return o.union(p)
 	case *physical.Shared:

@@ -16,6 +16,7 @@
 //
 //	aggregation_below_union.go  aggregation_below_union
 //	batched_join.go             batched_join
+//	batched_key_access.go       batched_key_access
 //	exchange_aggregation.go     exchange_aggregation, exchange_elimination
 //	exchange_join.go            exchange_join, exchange_runtime_filter, range_exchange
 //	having_pushdown.go          having_pushdown

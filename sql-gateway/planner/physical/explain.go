@@ -341,6 +341,9 @@ func (p *Apply) Explain() Explain {
 	if len(p.Node.NullAware) > 0 {
 		info += ", in:[" + scalar.JoinStrings(p.Node.NullAware) + "]"
 	}
+	if p.Batch != nil {
+		info += ", batched key access"
+	}
 	return p.line(info)
 }
 

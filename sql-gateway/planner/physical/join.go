@@ -300,6 +300,7 @@ func (pl *Planner) apply(n *logical.Apply) (Node, error) {
 		cols = append(cols, n.Failure)
 	}
 	a.Base = pl.newBase("Apply", cols, left.Basics().Rows)
+	a.Batch = pl.batchKeyAccess(a)
 	return a, nil
 }
 

@@ -176,6 +176,7 @@ type (
 		Base
 		Node        *logical.Apply
 		Left, Right Node
+		Batch       *KeyBatch // nil: each run reads its own rows
 	}
 )
 

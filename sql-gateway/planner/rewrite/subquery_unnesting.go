@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -215,9 +216,9 @@ func (u *unnesting) withDomain(rows logical.Node, conds []*scalar.Expr) *domainP
 // addCosts adds the cost of finding the rows that match the domain values to both applyCost and joinCost. equal are the correlated
 // equalities among conds.
 func (u *unnesting) addCosts(rows logical.Node, equal, conds []*scalar.Expr) {
-	u.applyCost += u.runs * cost.RunCost
 	table := scanOf(rows, equal[0])
 	if table == nil {
+		u.applyCost += u.runs * cost.RunCost
 		return
 	}
 	scanWith := func(conds []*scalar.Expr) *logical.Scan {
@@ -231,10 +232,16 @@ func (u *unnesting) addCosts(rows logical.Node, equal, conds []*scalar.Expr) {
 	}
 	whole, each := u.ScanCost(table), u.ScanCost(scanWith(conds))
 	var ordered *access.Path
+	run := float64(cost.RunCost)
 	if u.first.table == table {
 		s := scanWith(conds)
 		ordered = u.FirstPath(s, u.first.by, u.first.count, u.ChoosePath(s, false))
+		if ordered != nil && u.first.count <= access.MaxBatchedLimit && u.Enabled(optimization.BatchedKeyAccess) &&
+			ordered.CorrelatedPrefix(s.Conds, u.outer) != nil {
+			run = cost.GroupSeekCost
+		}
 	}
+	u.applyCost += u.runs * run
 	if ordered != nil {
 		u.applyCost += u.runs * ordered.Cost
 	} else if isKeyed := each < whole; !isKeyed || !u.stopsEarly {
