@@ -83,6 +83,7 @@ const (
 	MinMaxToTopN
 	LooseIndexScan
 	SkipScan
+	LateRowLookup
 	LimitPushdown
 	TopNPushdown
 	TopNBelowJoin
@@ -165,6 +166,7 @@ var ruleNames = [...]string{
 	MinMaxToTopN:                "min_max_to_top_n",
 	LooseIndexScan:              "loose_index_scan",
 	SkipScan:                    "skip_scan",
+	LateRowLookup:               "late_row_lookup",
 	LimitPushdown:               "limit_pushdown",
 	TopNPushdown:                "top_n_pushdown",
 	TopNBelowJoin:               "top_n_below_join",

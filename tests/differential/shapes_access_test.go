@@ -143,3 +143,25 @@ func (g *generator) firstRowsOfEachKey() relation {
 		v.sql, t.sql, strings.Join(conds, " AND "), strings.Join(order, ", "), pick(g, 0, 0, 1))
 	return project([]value{outer.col("id"), first}, outer.source, "")
 }
+
+// pageByIndex skips rows in the order of the primary key or of an index that lacks a selected column, also within another limit.
+func (g *generator) pageByIndex() relation {
+	t, key := g.compositeKey()
+	id, direction := t.col("id"), pick(g, "", " DESC")
+	if g.oneIn(3) {
+		key = scope{id}
+	}
+	var order []string
+	for _, v := range append(slices.Clone(key), id) {
+		order = append(order, v.sql+direction)
+	}
+	limit := func() string { return fmt.Sprintf(" LIMIT %d, %d", pick(g, 0, 1, 7, 45, 199), 1+g.IntN(9)) }
+	where := pick(g, "", " WHERE "+g.predicate(key, 0), " WHERE "+g.predicate(t.cols, 0))
+	r := project([]value{id, g.expr(t.cols)}, t.source, where+" ORDER BY "+strings.Join(order, ", ")+limit())
+	if g.oneIn(4) {
+		page := g.derived(r)
+		r = project(page.cols, page, " ORDER BY "+page.cols[0].sql+limit())
+	}
+	r.ordered = true
+	return r
+}

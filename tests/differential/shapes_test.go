@@ -36,6 +36,7 @@ var shapes = map[string]func(*generator) relation{
 	"key prefix groups":          (*generator).groupsByKeyPrefix,
 	"later key columns":          (*generator).laterKeyColumns,
 	"first rows of each key":     (*generator).firstRowsOfEachKey,
+	"page by index":              (*generator).pageByIndex,
 	"key part order":             (*generator).firstRowsByKeyPart,
 	"function calls":             (*generator).functionCalls,
 	"schema names":               (*generator).schemaNames,

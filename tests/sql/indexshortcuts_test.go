@@ -122,6 +122,29 @@ func TestIndexShortcuts(t *testing.T) {
 	}
 }
 
+// TestOffsetSkipsIndexEntries checks that the rows before an offset are not looked up, and that FOUND_ROWS() still counts them.
+func TestOffsetSkipsIndexEntries(t *testing.T) {
+	parallel(t)
+	c := testcluster.Start(t, testcluster.Options{})
+	c.Exec("CREATE TABLE t (id INT PRIMARY KEY, a INT, v INT, KEY (a))")
+	insertMany(c, "t", 1000, func(i int) string { return fmt.Sprintf("(%d, %d, %d)", i, -i, 2*i) })
+	c.Exec("ANALYZE TABLE t")
+	conn, err := c.DB.Conn(t.Context())
+	require.NoError(t, err)
+	defer conn.Close()
+	const page, byKey = "SELECT v FROM t ORDER BY a LIMIT 500, 2", "SELECT a FROM t WHERE v > 19 ORDER BY id LIMIT 900, 2"
+	got := answers(t, conn, "DO 1", []string{
+		page, "SELECT FOUND_ROWS()",
+		"SELECT v FROM t FORCE INDEX (a) WHERE a > -10 ORDER BY a LIMIT 9, 5", "SELECT FOUND_ROWS()",
+		"SELECT v FROM (SELECT v FROM t ORDER BY a LIMIT 5) few LIMIT 4, 3",
+		byKey, "EXPLAIN ANALYZE " + page, "EXPLAIN ANALYZE " + byKey,
+	})
+	require.Equal(t, [][]string{{"998", "996"}, {"502"}, {"0"}, {"10"}, {"1990"}, {"-910", "-911"}}, got[:6])
+	for _, plan := range got[6:] {
+		require.Equal(t, 2, sumOf(t, regexp.MustCompile(`TableRowIDScan_\S+\t[\d.]+\t(\d+)\t`), plan), plan)
+	}
+}
+
 // TestOrderOfNegativeZero checks that -0 and 0 are ties in ORDER BY, although they have different keys.
 func TestOrderOfNegativeZero(t *testing.T) {
 	parallel(t)

@@ -66,6 +66,12 @@ func (p *Path) isPinned(i int) bool {
 // FirstPath returns a path that reads s in the order by, and costs less than best because the scan stops after count rows. A hint
 // can force such a path. It returns nil if there is none.
 func (f *Finder) FirstPath(s *logical.Scan, by []logical.OrderItem, count float64, best *Path) *Path {
+	return f.OffsetPath(s, by, 0, count, best)
+}
+
+// OffsetPath is FirstPath where the first offset of the count rows are skipped. A path in another order would have to sort them,
+// and an index that can evaluate all predicates need not look them up.
+func (f *Finder) OffsetPath(s *logical.Scan, by []logical.OrderItem, offset, count float64, best *Path) *Path {
 	if s.Table.Virtual || s.Table.Inverted || !f.ctx.Enabled(optimization.SortElimination) {
 		return nil
 	}
@@ -74,6 +80,9 @@ func (f *Finder) FirstPath(s *logical.Scan, by []logical.OrderItem, count float6
 	costToBeat := best.Cost
 	if best.Index == nil && rows*best.Share < betRows {
 		costToBeat = rows * best.Share
+	}
+	if offset > 0 {
+		costToBeat += cost.BuildCost * math.Min(offset, f.Estimate(s).Rows)
 	}
 	var found *Path
 	for _, ix := range append([]*schema.Index{nil}, s.Table.Indexes...) {
@@ -88,8 +97,15 @@ func (f *Finder) FirstPath(s *logical.Scan, by []logical.OrderItem, count float6
 		if !may {
 			continue
 		}
-		p.Covering = ix != nil && p.Covers(s)
-		if f.estimateLimitedScan(s, p, rows, count); p.Cost < costToBeat || must {
+		p.Covering, p.Offset, p.Wanted = ix != nil && p.Covers(s), offset, count-offset
+		if offset > 0 && ix != nil && !p.Covering && AllConst(p) && p.hasColumns(s, scalar.ColumnSet{}.With(p.Residual(s.Conds)...)) {
+			p.Covering = true
+			f.estimateLimitedScan(s, p, rows, count)
+			p.Covering, p.Cost = false, p.Cost+cost.IndexCost(math.Min(p.Wanted, p.First), false)
+		} else {
+			f.estimateLimitedScan(s, p, rows, count)
+		}
+		if p.Cost < costToBeat || must {
 			found, costToBeat = p, p.Cost
 		}
 		if must {

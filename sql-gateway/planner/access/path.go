@@ -54,6 +54,8 @@ type Path struct {
 	counted  bool    // Share was counted in the table
 	Limit    float64 // of an index join: the outer rows beyond which reading all is cheaper
 	First    float64 // the entries that are probably read, where only the first rows of an order are wanted; 0: all
+	Offset   float64 // the rows at the start of the order that are skipped, see OffsetPath
+	Wanted   float64 // the rows after those
 	Loose    bool    // the stores seek from group to group, see LoosePath; First is the number of groups
 	Spanned  float64 // of a loose or skip scan: the entries in its ranges, which anything but a current store reads
 	Skip     *Skip   // not nil for a skip scan, see SkipPath

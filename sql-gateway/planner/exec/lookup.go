@@ -68,6 +68,9 @@ func (o *opener) lookup(p *physical.Lookup, ranges []kvclient.KeyRange) (*lookup
 	if err != nil {
 		return nil, err
 	}
+	if p.Limit != nil {
+		l.index = o.limited(p.Limit, l.index)
+	}
 	return l, nil
 }
 

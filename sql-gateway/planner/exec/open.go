@@ -357,13 +357,16 @@ func (o *opener) executor(p physical.Node, tp tipb.ExecType) *tipb.Executor {
 
 // skip drops the rows before a LIMIT's offset.
 func (o *opener) skip(p *physical.Limit, child *tipb.Executor) (*tipb.Executor, error) {
-	return o.over(p, child, func(in executor.Operator) (executor.Operator, error) {
-		op := &skipOp{Operator: in, skip: p.Offset, left: p.Count}
-		if p.Found == logical.FoundSkipped {
-			o.query.found = &op.passed
-		}
-		return op, nil
-	}), nil
+	return o.over(p, child, func(in executor.Operator) (executor.Operator, error) { return o.limited(p, in), nil }), nil
+}
+
+// limited applies the offset and count of p to in.
+func (o *opener) limited(p *physical.Limit, in executor.Operator) executor.Operator {
+	op := &skipOp{Operator: in, skip: p.Offset, left: p.Count}
+	if p.Found == logical.FoundSkipped {
+		o.query.found = &op.passed
+	}
+	return op
 }
 
 // ranked sorts the rows that are wanted up to a rank.

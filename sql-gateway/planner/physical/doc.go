@@ -20,6 +20,7 @@
 //	exchange_aggregation.go     exchange_aggregation, exchange_elimination
 //	exchange_join.go            exchange_join, exchange_runtime_filter, range_exchange
 //	having_pushdown.go          having_pushdown
+//	late_row_lookup.go          late_row_lookup
 //	loose_index_scan.go         loose_index_scan
 //	min_max_to_top_n.go         min_max_to_top_n
 //	order.go                    sort_elimination, late_projection, top_n_below_join

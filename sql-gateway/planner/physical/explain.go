@@ -321,6 +321,9 @@ func (p *Lookup) Explain() Explain {
 	if p.Merged != nil {
 		return p.line("type: union")
 	}
+	if p.Limit != nil {
+		return p.line(fmt.Sprintf("limit embedded(offset:%d, count:%d)", p.Limit.Offset, p.Limit.Count))
+	}
 	return p.line("")
 }
 func (p *Union) Explain() Explain  { return p.line("") }

@@ -144,6 +144,8 @@ type (
 		Merged []*Reader
 		// Order: rows come in this order, which is that of the index.
 		Order []logical.OrderItem
+		// Limit, if not nil, is applied to the entries before their rows are looked up. It has no child.
+		Limit *Limit
 	}
 	Union struct {
 		Base
@@ -442,11 +444,12 @@ func (pl *Planner) limited(n *logical.Limit) (Node, error) {
 		total = math.MaxUint64
 	}
 	if s, ok := n.Child.(*logical.Sort); ok {
+		pl.chooseOffsetPath(s, n.Offset, total)
 		p, err := pl.sorted(s, total, true)
 		if err != nil || n.Offset == 0 {
 			return p, err
 		}
-		return &Limit{pl.newBase("Limit", p.Basics().Cols, float64(n.Count)), p, n.Offset, n.Count, n.Found}, nil
+		return pl.skipEntries(&Limit{pl.newBase("Limit", p.Basics().Cols, float64(n.Count)), p, n.Offset, n.Count, n.Found}, total), nil
 	}
 	child, err := pl.under(true, n.Child)
 	if err != nil {
@@ -454,7 +457,7 @@ func (pl *Planner) limited(n *logical.Limit) (Node, error) {
 	}
 	child = pl.pushLimit(child, total)
 	rows := math.Min(child.Basics().Rows, float64(n.Count))
-	return &Limit{pl.newBase("Limit", child.Basics().Cols, rows), child, n.Offset, n.Count, n.Found}, nil
+	return pl.skipEntries(&Limit{pl.newBase("Limit", child.Basics().Cols, rows), child, n.Offset, n.Count, n.Found}, total), nil
 }
 
 // pushLimit lets every store stop early; projections and selections do not stand in the way of a reader's own limit

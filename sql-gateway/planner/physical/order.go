@@ -13,7 +13,7 @@ import (
 // the sort's order is cheaper because the scan can stop early, it records that path in pl.first.
 func (pl *Planner) chooseOrderedPath(n *logical.Sort, count uint64) {
 	s, by := scanBelow(n.Child, n.By)
-	if s == nil || NeverHolds(s.Conds) {
+	if s == nil || NeverHolds(s.Conds) || pl.first[s] != nil && pl.first[s].Offset > 0 {
 		return
 	}
 	if path := pl.FirstPath(s, by, float64(count), pl.ChoosePath(s, true)); path != nil {

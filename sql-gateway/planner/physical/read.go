@@ -51,6 +51,9 @@ func (pl *Planner) readerOn(s *logical.Scan, path *access.Path) Node {
 	if path.Index != nil && !path.Covering {
 		return pl.lookupReader(s, path, rows)
 	}
+	if path.Index == nil && pl.skipsManyRows(s, path) {
+		return pl.deferredReader(s, path, rows)
+	}
 	if path.Index != nil {
 		is := pl.indexScan(s, path.Index, pl.handleColumns(s))
 		is.Conds = s.Conds
