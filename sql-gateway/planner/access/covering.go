@@ -34,7 +34,7 @@ func (p *Path) Residual(conds []*scalar.Expr) []*scalar.Expr {
 	if !AllConst(p) {
 		return conds
 	}
-	if _, exact := p.Ranges(); !exact {
+	if !p.isExact() {
 		return conds
 	}
 	enforced := map[*scalar.Expr]bool{}

@@ -2,7 +2,7 @@ package access
 
 import (
 	"bytes"
-	"sort"
+	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -62,6 +62,22 @@ func (p *Path) logicalRanges() (list []kvclient.KeyRange, exact bool) {
 	return Intersect(list, branches), exact && branchesExact
 }
 
+// isExact reports whether Ranges are certain to be exact. For a single list of values, it does not build the ranges.
+func (p *Path) isExact() bool {
+	steps := p.Steps()
+	if p.union != nil || len(steps) != 1 || steps[0].Points == nil {
+		_, exact := p.logicalRanges()
+		return exact
+	}
+	for i, part := range steps[0].Parts {
+		form := p.Form(part)
+		if slices.ContainsFunc(steps[0].Points, func(values []*scalar.Expr) bool { return !form.Encodes(values[i]) }) {
+			return false
+		}
+	}
+	return true
+}
+
 // rangesOf are the ranges that steps leave behind a prefix.
 func rangesOf(prefix []byte, steps []Step, form func(Part) keyrange.Form) (list []kvclient.KeyRange, exact bool) {
 	prefixes := [][]byte{prefix}
@@ -104,7 +120,7 @@ func prefixRanges(prefixes [][]byte) []kvclient.KeyRange {
 
 // SortRanges orders ranges and merges those that overlap or touch.
 func SortRanges(list []kvclient.KeyRange) []kvclient.KeyRange {
-	sort.Slice(list, func(i, k int) bool { return bytes.Compare(list[i].Start, list[k].Start) < 0 })
+	slices.SortFunc(list, func(a, b kvclient.KeyRange) int { return bytes.Compare(a.Start, b.Start) })
 	out := list[:0]
 	for _, r := range list {
 		if n := len(out); n > 0 && bytes.Compare(r.Start, out[n-1].End) <= 0 {

@@ -2,6 +2,7 @@ package access
 
 import (
 	"math"
+	"slices"
 
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -60,11 +61,19 @@ func (f *Finder) expectedShare(s *logical.Scan, p *Path) float64 {
 	return math.Min(share, 1)
 }
 
-// maxHistogramRanges is the maximum number of ranges that are looked up in a histogram.
-const maxHistogramRanges = 64
+const (
+	// maxHistogramRanges is the maximum number of ranges that are looked up in a histogram.
+	maxHistogramRanges = 64
+	// maxHistogramPoints is the longest list that is encoded to see whether its values are adjacent, and so form few enough ranges.
+	maxHistogramPoints = 1024
+)
 
 // span sums the histogram's lower and upper bounds on the rows in the path's ranges.
 func (p *Path) span(key *statistics.Key) (sum statistics.Span) {
+	if p.combined != nil && len(p.combined.values) > maxHistogramPoints ||
+		slices.ContainsFunc(p.Parts, func(part Part) bool { return len(part.Points) > maxHistogramPoints }) {
+		return statistics.Span{Most: math.Inf(1)}
+	}
 	ranges, _ := p.logicalRanges()
 	if len(ranges) > maxHistogramRanges {
 		return statistics.Span{Most: math.Inf(1)}

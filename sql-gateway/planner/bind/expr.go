@@ -174,7 +174,8 @@ func (b *builder) literal(v *test_driver.ValueExpr) (*scalar.Expr, error) {
 	case test_driver.KindNull:
 		return scalar.NullConst(), nil
 	case test_driver.KindInt64:
-		return scalar.Const(datum.NewInt64(v.GetInt64()), scalar.WithFlag(ft, column.FlagNotNull|column.FlagBoundedLen, 0)), nil
+		ft.Flag |= column.FlagNotNull | column.FlagBoundedLen
+		return scalar.Const(datum.NewInt64(v.GetInt64()), ft), nil
 	case test_driver.KindUint64:
 		return scalar.Const(datum.NewUint64(v.GetUint64()), scalar.WithFlag(ft, column.FlagNotNull|column.FlagUnsigned, 0)), nil
 	case test_driver.KindFloat32, test_driver.KindFloat64:

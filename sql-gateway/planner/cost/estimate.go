@@ -48,6 +48,7 @@ type Estimator struct {
 	tables  map[int64]*catalog.TableStats // nil for a table of which nothing is known
 	columns map[*scalar.Column]tableColumn
 	groups  map[*scalar.Column]groupValue // columns that aggregate functions give
+	lists   map[listKey]float64           // see pointsShare
 	// Brief: no sampled rows are asked, which takes longer than to find some rows by an index.
 	Brief bool
 	// OnKeyColumn, if not nil, is called with each estimate that a histogram gives for an indexed column.

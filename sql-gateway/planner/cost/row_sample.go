@@ -2,6 +2,7 @@ package cost
 
 import (
 	"math"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
@@ -102,19 +103,18 @@ const (
 // was used.
 func (est *Estimator) sampledShare(s *logical.Scan, all *Estimate, independent float64) (share float64, sampled bool) {
 	conds := make([]*scalar.Expr, 0, len(s.Conds))
-	columns, most := scalar.ColumnSet{}, 1.0
+	columns := scalar.ColumnSet{}
 	for _, c := range s.Conds {
-		if c.IsVolatile() || !c.Touches(scalar.SetOf(s.Cols)) {
-			continue
-		}
-		if len(scalar.SplitOr(nil, c)) > maxSampledBranches {
+		if est.Brief || len(scalar.SplitOr(nil, c)) > maxSampledBranches {
 			return independent, false
 		}
-		conds = append(conds, c)
-		columns.AddColumns(c)
-		most = math.Min(most, all.shareAtMost(c))
+		if !c.IsVolatile() && c.Touches(scalar.SetOf(s.Cols)) {
+			conds = append(conds, c)
+			columns.AddColumns(c)
+		}
 	}
-	if len(columns) < 2 || most*all.Rows < minSampledRows || est.Brief {
+	selectsFew := func(c *scalar.Expr) bool { return all.shareAtMost(c)*all.Rows < minSampledRows }
+	if len(columns) < 2 || all.Rows < minSampledRows || slices.ContainsFunc(conds, selectsFew) {
 		return independent, false
 	}
 	rows := est.rowsOf(s.Table, columns)

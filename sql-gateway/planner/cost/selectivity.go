@@ -162,8 +162,7 @@ func (e *Estimate) Share(c *scalar.Expr) float64 {
 	case c.Kind != scalar.KindFunc:
 		return otherSelect
 	case c.Sig == tipb.ScalarFuncSig_LogicalOr:
-		l, r := e.Share(c.Args[0]), e.Share(c.Args[1])
-		return l + r - l*r
+		return e.anyShare(scalar.SplitOr(nil, c))
 	case c.Sig == tipb.ScalarFuncSig_LogicalAnd:
 		return e.Selectivity(scalar.SplitAnd(nil, c))
 	}
@@ -176,6 +175,19 @@ func (e *Estimate) Share(c *scalar.Expr) float64 {
 		return share
 	}
 	return e.defaultShare(c)
+}
+
+// anyShare estimates the selectivity of a disjunction of independent branches. It extrapolates from longList evenly spaced ones.
+func (e *Estimate) anyShare(branches []*scalar.Expr) (share float64) {
+	n := min(len(branches), longList)
+	for i := range n {
+		one := e.Share(branches[i*len(branches)/n])
+		share += one - share*one
+	}
+	if n == len(branches) {
+		return share
+	}
+	return 1 - math.Pow(1-share, float64(len(branches))/float64(n))
 }
 
 // defaultShare estimates the selectivity of c from its operator, and for equalities from the number of distinct values.

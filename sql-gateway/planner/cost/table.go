@@ -215,7 +215,7 @@ func (est *Estimator) valueShare(col *scalar.Column, r keyrange.Restriction) (sh
 	}
 	w := &columnValues{Column: v, form: keyrange.Form{Type: c.Type}, seen: float64(values.Rows), now: est.statsOf(from.table)}
 	if r.IsPoint() {
-		share = w.points(r.Points)
+		share = est.pointsShare(col, w, r.Points)
 	} else if share, ok = w.between(r.Bounds); !ok {
 		return 0, false
 	}
@@ -223,6 +223,33 @@ func (est *Estimator) valueShare(col *scalar.Column, r keyrange.Restriction) (sh
 		est.OnKeyColumn(ColumnEstimate{Rows: share * float64(w.now.Rows), Guess: est.IsGuess(col, r)})
 	}
 	return share, true
+}
+
+// longList is the number of values or branches from which a list is worth special treatment.
+const longList = 256
+
+// listKey identifies the values of a column in one predicate.
+type listKey struct {
+	col   *scalar.Column
+	first **scalar.Expr
+	n     int
+}
+
+// pointsShare is v.points for col. It looks a long list up only once, although each access path asks for it.
+func (est *Estimator) pointsShare(col *scalar.Column, v *columnValues, list []*scalar.Expr) float64 {
+	if len(list) < longList {
+		return v.points(list)
+	}
+	key := listKey{col, &list[0], len(list)}
+	share, ok := est.lists[key]
+	if !ok {
+		if est.lists == nil {
+			est.lists = map[listKey]float64{}
+		}
+		share = v.points(list)
+		est.lists[key] = share
+	}
+	return share
 }
 
 // ColumnEstimate is the number of rows that the predicates on one column select.
@@ -255,12 +282,14 @@ func restrictNDV(ndv map[*scalar.Column]float64, conds []*scalar.Expr) map[*scal
 }
 
 // listedValues returns, for each column that c restricts to a list of constants, the length of that list. A column of an OR counts
-// only if every branch restricts it.
+// only if every branch restricts it, and the branches are few.
 func listedValues(c *scalar.Expr) map[*scalar.Column]float64 {
 	if and := scalar.SplitAnd(nil, c); len(and) > 1 {
 		return restrictNDV(map[*scalar.Column]float64{}, and)
 	}
-	if or := scalar.SplitOr(nil, c); len(or) > 1 {
+	if or := scalar.SplitOr(nil, c); len(or) > longList {
+		return nil
+	} else if len(or) > 1 {
 		sum := listedValues(or[0])
 		for _, branch := range or[1:] {
 			listed := listedValues(branch)

@@ -74,6 +74,15 @@ func (f Form) AppendPoint(pre []byte, pt *scalar.Expr) ([]byte, Fit) {
 	return f.AppendDatum(pre, pt.Peek())
 }
 
+// Encodes reports whether the result of AppendPoint is not Unknown.
+func (f Form) Encodes(pt *scalar.Expr) bool {
+	if pt != nil && pt.IsConst() && pt.ValueKind() == datum.Int64 && scalar.EvalOf(f.Type) == scalar.EvalInt {
+		return true
+	}
+	_, fit := f.AppendPoint(nil, pt)
+	return fit != Unknown
+}
+
 // AppendDatum appends the key encoding of a value that is not NULL.
 func (f Form) AppendDatum(pre []byte, d datum.Datum) ([]byte, Fit) {
 	d, fit := keyDatum(d, f.Type)

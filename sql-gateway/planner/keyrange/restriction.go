@@ -35,7 +35,7 @@ func Restrict(col *scalar.Column, conds []*scalar.Expr, own scalar.ColumnSet) (r
 			r.Bounds, r.From = append(r.Bounds, c), append(r.From, c)
 			continue
 		}
-		if c.Kind != scalar.KindFunc || len(c.Args) == 0 || !c.Args[0].IsCol() || c.Args[0].Col != col || !c.Args[0].HasOwnCollation() {
+		if !beginsWith(c, col) {
 			continue
 		}
 		if pts := pointsOf(c, own); pts != nil {
@@ -60,6 +60,25 @@ func Restrict(col *scalar.Column, conds []*scalar.Expr, own scalar.ColumnSet) (r
 		}
 	}
 	return r, r.Bounds != nil
+}
+
+// beginsWith reports whether the first argument of c is col, in its own collation.
+func beginsWith(c *scalar.Expr, col *scalar.Column) bool {
+	return c.Kind == scalar.KindFunc && len(c.Args) > 0 && c.Args[0].IsCol() && c.Args[0].Col == col && c.Args[0].HasOwnCollation()
+}
+
+// branchPoints returns the Points and Part of the restriction that the conjuncts of one branch place on col. It allocates nothing
+// for the usual branch of a long list.
+func branchPoints(col *scalar.Column, conds []*scalar.Expr) (points []*scalar.Expr, part *scalar.Expr) {
+	for _, c := range conds {
+		if beginsWith(c, col) {
+			if points = pointsOf(c, nil); points != nil {
+				return points, nil
+			}
+		}
+	}
+	r, _ := Restrict(col, conds, nil)
+	return r.Points, r.Part
 }
 
 // commonBound returns a bound on col that every branch of the disjunction c implies, or nil. For example, (a, b) > (1, 2) expands
@@ -137,22 +156,22 @@ func alternatives(c *scalar.Expr, col *scalar.Column) (points []*scalar.Expr, ex
 		return nil, false
 	}
 	exact = true
-	seen := map[string]bool{}
+	seen := map[scalar.ConstKey]bool{}
 	var conds []*scalar.Expr
 	for _, branch := range scalar.SplitOr(nil, c) {
 		conds = scalar.SplitAnd(conds[:0], branch)
-		r, ok := Restrict(col, conds, nil)
-		if !ok || !r.IsPoint() {
+		own, part := branchPoints(col, conds)
+		if own == nil {
 			return nil, false
 		}
-		exact = exact && len(conds) == 1 && r.Part == nil
-		for _, pt := range r.Points {
-			name := "NULL"
+		exact = exact && len(conds) == 1 && part == nil
+		for _, pt := range own {
+			var name scalar.ConstKey
 			if pt != nil {
 				if !pt.IsConst() {
 					return nil, false
 				}
-				name = pt.Identity()
+				name = pt.ConstKey()
 			}
 			if !seen[name] {
 				seen[name], points = true, append(points, pt)
@@ -171,11 +190,11 @@ func Combinations(c *scalar.Expr, cols []*scalar.Column) (values [][]*scalar.Exp
 		conds = scalar.SplitAnd(conds[:0], branch)
 		row := make([]*scalar.Expr, len(cols))
 		for i, col := range cols {
-			r, ok := Restrict(col, conds, nil)
-			if !ok || r.Part != nil || len(r.Points) != 1 || r.Points[0] == nil || !r.Points[0].IsConst() {
+			points, part := branchPoints(col, conds)
+			if part != nil || len(points) != 1 || points[0] == nil || !points[0].IsConst() {
 				return nil, false
 			}
-			row[i] = r.Points[0]
+			row[i] = points[0]
 			class := scalar.EvalOf(row[i].Type) // whether a fractional number has a key depends on its digits
 			exact = exact && class != scalar.EvalDecimal && class != scalar.EvalReal
 		}

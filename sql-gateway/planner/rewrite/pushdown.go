@@ -414,7 +414,11 @@ func (r *Rewriter) normalize(conds []*scalar.Expr) []*scalar.Expr {
 	var out []*scalar.Expr
 	for _, c := range conds {
 		for _, e := range scalar.SplitAnd(nil, c) {
-			out = append(out, r.factorOr(e)...)
+			if scalar.IsOr(e) && !r.factored[e] {
+				out = append(out, r.factorOr(e)...)
+			} else {
+				out = append(out, e)
+			}
 		}
 	}
 	return out
@@ -429,10 +433,7 @@ func (r *Rewriter) factorOr(e *scalar.Expr) []*scalar.Expr {
 		optimization.DisjunctionFactoring.Applied()
 		return []*scalar.Expr{in}
 	}
-	parts := make([][]*scalar.Expr, len(branches))
-	for i, br := range branches {
-		parts[i] = r.normalize([]*scalar.Expr{br})
-	}
+	parts, flat := r.conjunctsOf(branches)
 	if parts = decided(parts); parts == nil {
 		return nil
 	}
@@ -441,6 +442,14 @@ func (r *Rewriter) factorOr(e *scalar.Expr) []*scalar.Expr {
 		if !r.CanSpeculate(p) && slices.ContainsFunc(parts, func(list []*scalar.Expr) bool { return list[0].Identity() != p.Identity() }) {
 			delete(shared, p.Identity())
 		}
+	}
+	if len(shared) == 0 && flat && len(branches) >= minFactoredBranches {
+		e = scalar.JoinOr(branches)
+		if r.factored == nil {
+			r.factored = map[*scalar.Expr]bool{}
+		}
+		r.factored[e] = true
+		return []*scalar.Expr{e}
 	}
 	if len(shared) == 0 {
 		return []*scalar.Expr{joinBranches(parts)}
@@ -459,6 +468,24 @@ func (r *Rewriter) factorOr(e *scalar.Expr) []*scalar.Expr {
 		}
 	}
 	return append(common, joinBranches(parts))
+}
+
+// minFactoredBranches is the number of branches from which an OR is examined only once, however many operators it passes.
+const minFactoredBranches = 64
+
+// conjunctsOf normalizes each branch of an OR. flat reports that this only splits them, and that no conjunct is a constant.
+func (r *Rewriter) conjunctsOf(branches []*scalar.Expr) (parts [][]*scalar.Expr, flat bool) {
+	parts, flat = make([][]*scalar.Expr, len(branches)), true
+	all := make([]*scalar.Expr, 0, 2*len(branches))
+	for i, br := range branches {
+		from := len(all)
+		all = scalar.SplitAnd(all, br)
+		parts[i] = slices.Clip(all[from:])
+		if slices.ContainsFunc(parts[i], func(c *scalar.Expr) bool { return scalar.IsOr(c) || c.IsConst() }) {
+			parts[i], flat = r.normalize(parts[i]), false
+		}
+	}
+	return parts, flat
 }
 
 // decided leaves out the branches of a disjunction that constants decide to be false, and constants that are true in the others: of the uses of a

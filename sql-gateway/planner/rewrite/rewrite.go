@@ -22,6 +22,8 @@ type Rewriter struct {
 	Records func(t *schema.Table, keys [][]byte, columns []int) ([]column.Batch, error)
 	// Validator checks the result of each rule; nil: plans are not checked.
 	Validator *logical.Validator
+	// factored are the long disjunctions that factorOr has returned and would leave unchanged.
+	factored map[*scalar.Expr]bool
 }
 
 // Rewrite runs all passes over a plan that has to produce cols.

@@ -196,6 +196,21 @@ func (e *Expr) Identity() string {
 	return b.String()
 }
 
+// ConstKey is a comparable value that only equal constants share. It is never the zero value.
+type ConstKey struct {
+	isInt bool
+	n     int64
+	text  string
+}
+
+// ConstKey is Identity for a constant whose type does not matter. It builds no text for an integer.
+func (e *Expr) ConstKey() ConstKey {
+	if e.param == nil && e.val.Kind() == datum.Int64 {
+		return ConstKey{isInt: true, n: e.val.Int64()}
+	}
+	return ConstKey{text: e.Identity()}
+}
+
 func (e *Expr) appendKey(b *strings.Builder, byParameter bool) {
 	switch e.Kind {
 	case KindColumn:
