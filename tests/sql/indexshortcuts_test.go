@@ -122,6 +122,23 @@ func TestIndexShortcuts(t *testing.T) {
 	}
 }
 
+// TestSkipScanWithStaleStatistics checks that a skip scan finds all rows if there are far more key prefixes than estimated.
+func TestSkipScanWithStaleStatistics(t *testing.T) {
+	parallel(t)
+	c := testcluster.Start(t, testcluster.Options{})
+	c.Exec("SET GLOBAL tidb_enable_auto_analyze = OFF", "CREATE TABLE t (a INT, b INT, PRIMARY KEY (a, b))")
+	insertMany(c, "t", 2000, func(i int) string { return fmt.Sprintf("(%d, %d)", i%2, i) })
+	c.Exec("ANALYZE TABLE t")
+	insertMany(c, "t", 300, func(i int) string { return fmt.Sprintf("(%d, 7)", i+2) })
+	conn, err := c.DB.Conn(t.Context())
+	require.NoError(t, err)
+	defer conn.Close()
+	const query = "SELECT COUNT(*) FROM t WHERE b = 7"
+	got := answers(t, conn, "DO 1", []string{query, "EXPLAIN " + query})
+	require.Equal(t, []string{"301"}, got[0])
+	require.Contains(t, strings.Join(got[1], "\n"), "skip scan")
+}
+
 // TestOffsetSkipsIndexEntries checks that the rows before an offset are not looked up, and that FOUND_ROWS() still counts them.
 func TestOffsetSkipsIndexEntries(t *testing.T) {
 	parallel(t)
