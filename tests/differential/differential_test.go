@@ -48,6 +48,7 @@ func TestOptimizationsPreserveResults(t *testing.T) {
 	}
 	require.Greater(t, 2*f.nonEmpty, f.compared, "most generated statements should return rows")
 	for seed := *firstSeed + *seeds; len(unapplied()) > 0 && seed < *firstSeed+*seeds+extraSeeds; seed++ {
+		t.Logf("not applied yet: %v", unapplied())
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { f.run(t, seed) })
 	}
 	require.Empty(t, unapplied(), "these optimizations were never applied: add a shape that triggers them")
