@@ -15,21 +15,9 @@ type Access struct {
 	// Version is the version of the Set from which the privileges were computed.
 	Version int64
 
-	global    Privileges
-	dynamic   map[string]bool
-	databases [][]DatabaseGrant // one list per account or role, most specific pattern first
-	tables    map[tableName]*tableAccess
-	routines  map[routineName]Privileges
-}
-
-// tableName is a qualified table name in lower case.
-type tableName struct{ db, table string }
-
-// tableAccess holds the table-level and column-level privileges on one table. columns is keyed by lower-case name, and anyColumn is
-// the union of its values.
-type tableAccess struct {
-	own, anyColumn Privileges
-	columns        map[string]Privileges
+	global  Privileges
+	dynamic []map[string]bool // of the account and its roles
+	indexes []*grantIndex     // of those among them that have grants below the global level
 }
 
 // Access computes the effective privileges of an account with the given active roles.
@@ -39,7 +27,10 @@ func (s *Set) Access(name Name, active []Name) *Access {
 		return a
 	}
 	for _, from := range s.roleClosure(name, active) {
-		a.add(&from.Grants)
+		a.addGlobal(&from.Grants)
+		if index := s.indexes.Get(from.Name); index != nil {
+			a.indexes = append(a.indexes, index())
+		}
 	}
 	return a
 }
@@ -71,40 +62,20 @@ func (s *Set) roleClosure(name Name, roles []Name) []*Account {
 	return out
 }
 
-func (a *Access) add(g *Grants) {
+func (a *Access) addGlobal(g *Grants) {
 	a.global |= g.Global
-	for name, option := range g.Dynamic {
-		if a.dynamic == nil {
-			a.dynamic = make(map[string]bool)
-		}
-		a.dynamic[name] = a.dynamic[name] || option
+	if len(g.Dynamic) > 0 {
+		a.dynamic = append(a.dynamic, g.Dynamic)
 	}
-	if len(g.Databases) > 0 {
-		list := slices.Clone(g.Databases)
-		slices.SortStableFunc(list, func(x, y DatabaseGrant) int { return specificity(y.Pattern) - specificity(x.Pattern) })
-		a.databases = append(a.databases, list)
-	}
-	for i := range g.Tables {
-		a.addTable(&g.Tables[i])
-	}
-	a.addRoutines(g)
 }
 
-func (a *Access) addTable(g *TableGrant) {
-	if a.tables == nil {
-		a.tables = make(map[tableName]*tableAccess)
+// hasDynamic reports whether the connection has a dynamic privilege, and whether with GRANT OPTION.
+func (a *Access) hasDynamic(name string) (has, option bool) {
+	for _, granted := range a.dynamic {
+		with, ok := granted[name]
+		has, option = has || ok, option || with
 	}
-	key := tableName{strings.ToLower(g.DB), strings.ToLower(g.Table)}
-	t := a.tables[key]
-	if t == nil {
-		t = &tableAccess{columns: make(map[string]Privileges)}
-		a.tables[key] = t
-	}
-	t.own |= g.Privileges
-	for _, c := range g.Columns {
-		t.columns[strings.ToLower(c.Name)] |= c.Privileges
-		t.anyColumn |= c.Privileges
-	}
+	return has, option
 }
 
 // Global returns the global static privileges.
@@ -113,20 +84,15 @@ func (a *Access) Global() Privileges { return a.global }
 // Has reports whether the connection has any of the global privileges in need, or any of the named dynamic privileges. Callers pass
 // SUPER in need where it substitutes for a dynamic privilege.
 func (a *Access) Has(need Privileges, names ...string) bool {
-	return a.global&need != 0 || slices.ContainsFunc(names, func(name string) bool { _, ok := a.dynamic[name]; return ok })
+	return a.global&need != 0 || slices.ContainsFunc(names, func(name string) bool { has, _ := a.hasDynamic(name); return has })
 }
 
 // Database returns the privileges on a database. They include global privileges but not table-level ones. Of each account's or
 // role's matching patterns, only the most specific applies.
 func (a *Access) Database(db string) Privileges {
 	p := a.global
-	for _, list := range a.databases {
-		for i := range list {
-			if matchPattern(list[i].Pattern, db, true) {
-				p |= list[i].Privileges
-				break
-			}
-		}
+	for _, x := range a.indexes {
+		p |= x.database(db)
 	}
 	return p
 }
@@ -134,18 +100,17 @@ func (a *Access) Database(db string) Privileges {
 // Table returns the privileges on a table, including database-level and global ones. columns is the union of the column-level
 // privileges. Names must be in lower case.
 func (a *Access) Table(db, table string) (p, columns Privileges) {
-	p = a.Database(db)
-	if t := a.tables[tableName{db, table}]; t != nil {
-		return p | t.own, t.anyColumn
-	}
-	return p, 0
+	p, columns = a.OnlyTable(db, table)
+	return p | a.Database(db), columns
 }
 
 // Column returns the privileges on a column, including those on its table. Names must be in lower case.
 func (a *Access) Column(db, table, column string) Privileges {
-	p, _ := a.Table(db, table)
-	if t := a.tables[tableName{db, table}]; t != nil {
-		p |= t.columns[column]
+	p := a.Database(db)
+	for _, x := range a.indexes {
+		if t := x.tables[tableName{db, table}]; t != nil {
+			p |= t.own | t.columns[column]
+		}
 	}
 	return p
 }
@@ -153,10 +118,12 @@ func (a *Access) Column(db, table, column string) Privileges {
 // OnlyTable returns the table-level privileges and the union of the column-level privileges, without database-level or global ones.
 // Names must be in lower case.
 func (a *Access) OnlyTable(db, table string) (own, columns Privileges) {
-	if t := a.tables[tableName{db, table}]; t != nil {
-		return t.own, t.anyColumn
+	for _, x := range a.indexes {
+		if t := x.tables[tableName{db, table}]; t != nil {
+			own, columns = own|t.own, columns|t.anyColumn
+		}
 	}
-	return 0, 0
+	return own, columns
 }
 
 // Sees reports whether SHOW DATABASES lists the database.
@@ -167,12 +134,8 @@ func (a *Access) Uses(db string) bool {
 	if a.Database(db)&onDatabase != 0 {
 		return true
 	}
-	for name := range a.tables {
-		if strings.EqualFold(name.db, db) {
-			return true
-		}
-	}
-	return a.usesRoutine(db)
+	db = strings.ToLower(db)
+	return slices.ContainsFunc(a.indexes, func(x *grantIndex) bool { return x.used[db] })
 }
 
 // Everything returns an Access with all privileges, for internal work that is not subject to privilege checks.
@@ -180,6 +143,6 @@ func Everything(name Name, version int64) *Access {
 	root := Root("")
 	root.Name = name
 	a := &Access{Account: root, Version: version}
-	a.add(&root.Grants)
+	a.addGlobal(&root.Grants)
 	return a
 }

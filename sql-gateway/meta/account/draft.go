@@ -2,8 +2,8 @@ package account
 
 import (
 	"fmt"
+	"iter"
 	"reflect"
-	"slices"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/auth"
@@ -105,20 +105,20 @@ func (d *Draft) edit(name Name) *Account {
 	return a
 }
 
-// names returns the sorted names of all accounts, with the changes so far applied.
-func (d *Draft) names() []Name {
+// matching returns the names of the accounts that satisfy match, with the changes so far applied, in no particular order. stored
+// must include all accounts of the draft's Set that satisfy it.
+func (d *Draft) matching(stored iter.Seq[*Account], match func(*Account) bool) []Name {
 	var out []Name
-	for name := range d.set.byName.All() {
-		if _, changed := d.changed[name]; !changed {
-			out = append(out, name)
+	for a := range stored {
+		if _, changed := d.changed[a.Name]; !changed && match(a) {
+			out = append(out, a.Name)
 		}
 	}
 	for name, a := range d.changed {
-		if a != nil {
+		if a != nil && match(a) {
 			out = append(out, name)
 		}
 	}
-	slices.SortFunc(out, compareNames)
 	return out
 }
 

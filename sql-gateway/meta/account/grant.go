@@ -1,6 +1,7 @@
 package account
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -161,7 +162,9 @@ func (d *Draft) addGrant(a *Account, g *Grant) {
 		}
 		t.Privileges |= g.Privileges
 		t.Grantor, t.Changed = d.User.Plain(), d.Now.Unix()
-		t.addColumns(g.Columns)
+		for name, p := range g.Columns {
+			t.addColumn(name, p)
+		}
 	case g.DB != "":
 		db := a.database(g.DB)
 		if db == nil {
@@ -181,15 +184,13 @@ func (d *Draft) addGrant(a *Account, g *Grant) {
 	a.normalize()
 }
 
-func (t *TableGrant) addColumns(columns map[string]Privileges) {
-	for name, p := range columns {
-		i := slices.IndexFunc(t.Columns, func(c ColumnGrant) bool { return strings.EqualFold(c.Name, name) })
-		if i < 0 {
-			i = len(t.Columns)
-			t.Columns = append(t.Columns, ColumnGrant{Name: name})
-		}
-		t.Columns[i].Privileges |= p
+func (t *TableGrant) addColumn(name string, p Privileges) {
+	i := slices.IndexFunc(t.Columns, func(c ColumnGrant) bool { return strings.EqualFold(c.Name, name) })
+	if i < 0 {
+		i = len(t.Columns)
+		t.Columns = append(t.Columns, ColumnGrant{Name: name})
 	}
+	t.Columns[i].Privileges |= p
 }
 
 // Revoke executes REVOKE for privileges.
@@ -279,14 +280,16 @@ func (g *Grants) normalize() {
 	g.Tables = slices.DeleteFunc(g.Tables, func(t TableGrant) bool { return t.Privileges == 0 && len(t.Columns) == 0 })
 	slices.SortFunc(g.Databases, func(a, b DatabaseGrant) int { return strings.Compare(a.Pattern, b.Pattern) })
 	g.normalizeRoutines()
-	slices.SortFunc(g.Tables, func(a, b TableGrant) int { return strings.Compare(a.DB+"\x00"+a.Table, b.DB+"\x00"+b.Table) })
+	slices.SortFunc(g.Tables, func(a, b TableGrant) int {
+		return cmp.Or(strings.Compare(a.DB, b.DB), strings.Compare(a.Table, b.Table))
+	})
 }
 
 // Withholds returns the privileges that the connection lacks to grant or revoke g. It must hold each privilege together with GRANT
 // OPTION. If it lacks a dynamic privilege or that privilege's GRANT OPTION, name is that privilege.
 func (a *Access) Withholds(g *Grant) (missing Privileges, name string) {
 	for _, name := range g.Dynamic {
-		if !a.dynamic[name] {
+		if _, option := a.hasDynamic(name); !option {
 			return GrantOption, name
 		}
 	}
@@ -319,8 +322,8 @@ func (a *Access) pattern(pattern string) Privileges {
 		return a.Database(strings.ReplaceAll(pattern, `\`, ""))
 	}
 	p := a.global
-	for _, list := range a.databases {
-		for _, g := range list {
+	for _, x := range a.indexes {
+		for _, g := range x.databases {
 			if strings.EqualFold(g.Pattern, pattern) {
 				p |= g.Privileges
 			}

@@ -76,10 +76,8 @@ func (d *Draft) OwnRoutine(kind, db, name string) error {
 
 // ForgetRoutine revokes all privileges on a dropped routine from all accounts.
 func (d *Draft) ForgetRoutine(kind, db, name string) error {
-	for _, user := range d.names() {
-		if d.get(user).routine(kind, db, name) == nil {
-			continue
-		}
+	granted := func(a *Account) bool { return a.routine(kind, db, name) != nil }
+	for _, user := range d.matching(d.set.byName.Values(), granted) {
 		a := d.edit(user)
 		a.Routines = slices.DeleteFunc(a.Routines, func(r RoutineGrant) bool { return r.is(kind, db, name) })
 	}
@@ -88,33 +86,20 @@ func (d *Draft) ForgetRoutine(kind, db, name string) error {
 
 // GrantedOn reports whether any account has routine-level privileges on the routine.
 func (s *Set) GrantedOn(kind, db, name string) bool {
-	return slices.ContainsFunc(s.List(), func(a *Account) bool { return a.routine(kind, db, name) != nil })
-}
-
-// routineName identifies a routine. db and name are in lower case.
-type routineName struct{ kind, db, name string }
-
-func (a *Access) addRoutines(g *Grants) {
-	for _, r := range g.Routines {
-		if a.routines == nil {
-			a.routines = make(map[routineName]Privileges)
-		}
-		a.routines[routineName{r.Kind, strings.ToLower(r.DB), strings.ToLower(r.Name)}] |= r.Privileges
-	}
-}
-
-// Routine returns the privileges on a procedure or function, including those on its database.
-func (a *Access) Routine(kind, db, name string) Privileges {
-	db = strings.ToLower(db)
-	return a.Database(db) | a.routines[routineName{kind, db, strings.ToLower(name)}]
-}
-
-// usesRoutine reports whether the connection has a routine-level privilege in the database.
-func (a *Access) usesRoutine(db string) bool {
-	for name := range a.routines {
-		if strings.EqualFold(name.db, db) {
+	for a := range s.byName.Values() {
+		if a.routine(kind, db, name) != nil {
 			return true
 		}
 	}
 	return false
+}
+
+// Routine returns the privileges on a procedure or function, including those on its database.
+func (a *Access) Routine(kind, db, name string) Privileges {
+	key := routineName{kind, strings.ToLower(db), strings.ToLower(name)}
+	p := a.Database(key.db)
+	for _, x := range a.indexes {
+		p |= x.routines[key]
+	}
+	return p
 }

@@ -2,7 +2,9 @@ package account
 
 import (
 	"cmp"
+	"iter"
 	"slices"
+	"sync"
 
 	"github.com/scree-db/scree/internal/hamt"
 )
@@ -14,6 +16,10 @@ type Set struct {
 	byName  hamt.Map[Name, *Account]
 	// byUser maps a user name to its accounts, most specific host first.
 	byUser hamt.Map[string, []*Account]
+	// indexes has an entry for each account with grants below the global level. The index is built at its first use.
+	indexes hamt.Map[Name, func() *grantIndex]
+	// grantees maps a role to the accounts to which it is granted.
+	grantees hamt.Map[Name, hamt.Map[Name, struct{}]]
 }
 
 // NewSet returns a set of the given accounts.
@@ -37,6 +43,12 @@ func (s *Set) With(version int64, changed map[Name]*Account) *Set {
 
 // put replaces the named account, or removes it if a is nil.
 func (s *Set) put(name Name, a *Account) {
+	s.updateGrantees(name, s.byName.Get(name), a)
+	if a != nil && len(a.Databases)+len(a.Tables)+len(a.Routines) > 0 {
+		s.indexes.Set(name, sync.OnceValue(func() *grantIndex { return newGrantIndex(&a.Grants) }))
+	} else {
+		s.indexes.Delete(name)
+	}
 	list := slices.DeleteFunc(slices.Clone(s.byUser.Get(name.User)), func(old *Account) bool { return old.Name == name })
 	if a == nil {
 		s.byName.Delete(name)
@@ -52,6 +64,51 @@ func (s *Set) put(name Name, a *Account) {
 	}
 }
 
+// updateGrantees records the roles that an account has gained or lost. before and after may be nil.
+func (s *Set) updateGrantees(name Name, before, after *Account) {
+	had, has := roleSet(before), roleSet(after)
+	for role := range has {
+		if !had[role] {
+			names := s.grantees.Get(role)
+			names.Set(name, struct{}{})
+			s.grantees.Set(role, names)
+		}
+	}
+	for role := range had {
+		if has[role] {
+			continue
+		}
+		names := s.grantees.Get(role)
+		if names.Delete(name); names.Len() == 0 {
+			s.grantees.Delete(role)
+		} else {
+			s.grantees.Set(role, names)
+		}
+	}
+}
+
+func roleSet(a *Account) map[Name]bool {
+	if a == nil || len(a.Roles) == 0 {
+		return nil
+	}
+	roles := make(map[Name]bool, len(a.Roles))
+	for _, r := range a.Roles {
+		roles[r.Name] = true
+	}
+	return roles
+}
+
+// granteesOf iterates over the accounts to which a role is granted.
+func (s *Set) granteesOf(role Name) iter.Seq[*Account] {
+	return func(yield func(*Account) bool) {
+		for name := range s.grantees.Get(role).All() {
+			if !yield(s.byName.Get(name)) {
+				return
+			}
+		}
+	}
+}
+
 func moreSpecific(a, b *Account) int {
 	return cmp.Or(cmp.Compare(specificity(b.Host), specificity(a.Host)), cmp.Compare(len(b.Host), len(a.Host)),
 		cmp.Compare(a.Host, b.Host))
@@ -60,14 +117,18 @@ func moreSpecific(a, b *Account) int {
 // Get returns the named account, or nil.
 func (s *Set) Get(name Name) *Account { return s.byName.Get(name) }
 
+// All returns all accounts in no particular order.
+func (s *Set) All() []*Account {
+	return slices.AppendSeq(make([]*Account, 0, s.byName.Len()), s.byName.Values())
+}
+
 // List returns all accounts, sorted by name.
-func (s *Set) List() []*Account {
-	out := make([]*Account, 0, s.byName.Len())
-	for a := range s.byName.Values() {
-		out = append(out, a)
-	}
-	slices.SortFunc(out, func(a, b *Account) int { return compareNames(a.Name, b.Name) })
-	return out
+func (s *Set) List() []*Account { return Sort(s.All()) }
+
+// Sort sorts accounts by name in place, and returns them.
+func Sort(accounts []*Account) []*Account {
+	slices.SortFunc(accounts, func(a, b *Account) int { return compareNames(a.Name, b.Name) })
+	return accounts
 }
 
 // Match returns the account that a client logs in to: the one with the most specific host that matches its address, or nil. The

@@ -113,28 +113,41 @@ func (t *TableGrant) show() string {
 
 // merged returns the union of the privileges of an account, the roles in using, and the roles granted to those.
 func (s *Set) merged(name Name, using []Name) Grants {
-	d := s.Edit(&Context{})
-	sum := &Account{Name: name}
+	sum := Grants{Dynamic: make(map[string]bool)}
+	databases, tables, routines := make(map[string]int), make(map[tableName]int), make(map[routineName]int)
 	for _, from := range s.roleClosure(name, using) {
-		d.addGrant(sum, &Grant{Privileges: from.Global})
+		sum.Global |= from.Global
 		for name, option := range from.Dynamic {
 			sum.Dynamic[name] = sum.Dynamic[name] || option
 		}
 		for _, g := range from.Databases {
-			d.addGrant(sum, &Grant{DB: g.Pattern, Privileges: g.Privileges})
+			findOrAppend(&sum.Databases, databases, strings.ToLower(g.Pattern), g).Privileges |= g.Privileges
 		}
-		for _, t := range from.Tables {
-			columns := make(map[string]Privileges, len(t.Columns))
-			for _, c := range t.Columns {
-				columns[c.Name] = c.Privileges
+		for _, g := range from.Tables {
+			key := tableName{strings.ToLower(g.DB), strings.ToLower(g.Table)}
+			t := findOrAppend(&sum.Tables, tables, key, TableGrant{DB: g.DB, Table: g.Table})
+			t.Privileges |= g.Privileges
+			for _, c := range g.Columns {
+				t.addColumn(c.Name, c.Privileges)
 			}
-			d.addGrant(sum, &Grant{DB: t.DB, Table: t.Table, Privileges: t.Privileges, Columns: columns})
 		}
-		for _, r := range from.Routines {
-			d.addGrant(sum, &Grant{Routine: r.Kind, DB: r.DB, Table: r.Name, Privileges: r.Privileges})
+		for _, g := range from.Routines {
+			key := routineName{g.Kind, strings.ToLower(g.DB), strings.ToLower(g.Name)}
+			findOrAppend(&sum.Routines, routines, key, g).Privileges |= g.Privileges
 		}
 	}
-	return sum.Grants
+	sum.normalize()
+	return sum
+}
+
+// findOrAppend returns the element of list at the position of key. It appends first if the key has no position yet.
+func findOrAppend[K comparable, T any](list *[]T, positions map[K]int, key K, first T) *T {
+	i, ok := positions[key]
+	if !ok {
+		i = len(*list)
+		*list, positions[key] = append(*list, first), i
+	}
+	return &(*list)[i]
 }
 
 // ShowCreate returns the CREATE USER statement for the account, without its privileges. The password hash is masked unless secrets

@@ -316,12 +316,10 @@ func (d *Draft) DropUsers(stmt *ast.DropUserStmt) error {
 
 // replaceRole renames a role in all accounts to which it is granted, or revokes it if renamed is nil.
 func (d *Draft) replaceRole(role Name, renamed *Name) {
-	for _, name := range d.names() {
-		has, admin := d.get(name).hasRole(role)
-		if !has {
-			continue
-		}
+	granted := func(a *Account) bool { has, _ := a.hasRole(role); return has }
+	for _, name := range d.matching(d.set.granteesOf(role), granted) {
 		a := d.edit(name)
+		_, admin := a.hasRole(role)
 		isDefault := slices.Contains(a.DefaultRoles, role)
 		a.removeRole(role)
 		if renamed != nil {
