@@ -39,3 +39,26 @@ func TestNamePruning(t *testing.T) {
 		require.Empty(t, lines(t, conn, "show warnings"), cond)
 	}
 }
+
+// The tables about accounts generate rows only for the users that satisfy the predicates.
+func TestNamePruningOfAccounts(t *testing.T) {
+	parallel(t)
+	mustExec(t, openAdmin(t, "pruned1", "pruned2", "prunedrole"), "create user pruned1, pruned2, prunedrole")
+	conn := pastConn(t)
+	do(t, conn, "grant prunedrole to pruned1, pruned2", "set default role all to pruned1, pruned2")
+	for query, generated := range map[string]string{
+		"select user from mysql.user where user = 'pruned2'":                                               "1",
+		"select user from mysql.user where user like 'pruned%' and host = '%'":                             "3",
+		"select to_user from mysql.role_edges where to_user like 'pruned_' and from_user = 'prunedrole'":   "2",
+		"select user from mysql.default_roles where user = 'pruned1' and default_role_user = 'prunedrole'": "1",
+		`select privilege_type from information_schema.user_privileges where grantee = "'pruned1'@'%'"`:    "1",
+	} {
+		plan := lines(t, conn, "explain analyze "+query)
+		require.Equal(t, generated, strings.Split(plan[len(plan)-1], "|")[2], "%s: %s", query, plan)
+		got := lines(t, conn, query)
+		require.NotEmpty(t, got, query)
+		do(t, conn, "set scree_disabled_optimizations = 'name_pruning'")
+		require.Equal(t, lines(t, conn, query), got, query)
+		do(t, conn, "set scree_disabled_optimizations = ''")
+	}
+}

@@ -31,13 +31,40 @@ var systemProducers = map[string]func(*schema.Table, *account.Account) []Row{
 	"global_grants": dynamicRows,
 }
 
-func systemRows(t *schema.Table, src Source) []Row {
+// pruneAccounts returns the accounts that filter does not exclude, sorted by name. It reuses list. Each of columns holds the
+// result of name in all rows of an account.
+func pruneAccounts(
+	list []*account.Account, filter schema.NameFilter, name func(account.Name) string, columns ...string,
+) []*account.Account {
+	if filter == nil || len(list) == 0 {
+		return account.Sort(list)
+	}
+	values, names := make([]string, len(list)), make(map[string][]string)
+	for i, a := range list {
+		values[i] = name(a.Name)
+	}
+	for _, c := range columns {
+		names[c] = values
+	}
+	keep := slices.Repeat([]bool{true}, len(list))
+	filter(names, keep)
+	kept := list[:0]
+	for i, a := range list {
+		if keep[i] {
+			kept = append(kept, a)
+		}
+	}
+	return account.Sort(kept)
+}
+
+func systemRows(t *schema.Table, src Source, filter schema.NameFilter) []Row {
 	produce := systemProducers[t.Name]
 	if produce == nil {
 		return nil
 	}
 	var rows []Row
-	for _, a := range src.AllAccounts().List() {
+	user := func(n account.Name) string { return n.User }
+	for _, a := range pruneAccounts(src.AllAccounts().All(), filter, user, "User", "USER", "TO_USER") {
 		rows = append(rows, produce(t, a)...)
 	}
 	return rows
@@ -243,13 +270,16 @@ func grantRows(p account.Privileges, usage bool, head ...any) []Row {
 	return rows
 }
 
-func privilegeRows(name string, src Source) []Row {
-	access := src.Access()
+func privilegeRows(name string, src Source, filter schema.NameFilter) []Row {
+	var visible []*account.Account
+	if access := src.Access(); access.Database(SystemName)&account.Select != 0 {
+		visible = src.AllAccounts().All()
+	} else if access.Account != nil {
+		visible = append(visible, access.Account)
+	}
 	var rows []Row
-	for _, a := range src.AllAccounts().List() {
-		if a.Name == access.Account.Name || access.Database(SystemName)&account.Select != 0 {
-			rows = append(rows, privilegeTables[name](a)...)
-		}
+	for _, a := range pruneAccounts(visible, filter, account.Name.String, "GRANTEE") {
+		rows = append(rows, privilegeTables[name](a)...)
 	}
 	return rows
 }

@@ -59,7 +59,7 @@ func Rows(ctx context.Context, t *schema.Table, src Source, filter schema.NameFi
 		if ttlProducers[t.Name] != nil {
 			return ttlRows(ctx, t, src)
 		}
-		return systemRows(t, src), nil
+		return systemRows(t, src, filter), nil
 	case PerformanceName:
 		if producer := rowLockProducers[t.Name]; producer != nil {
 			return producer(ctx, src)
@@ -67,7 +67,7 @@ func Rows(ctx context.Context, t *schema.Table, src Source, filter schema.NameFi
 		return performanceProducers[t.Name](src), nil
 	}
 	if privilegeTables[t.Name] != nil {
-		return privilegeRows(t.Name, src), nil
+		return privilegeRows(t.Name, src, filter), nil
 	}
 	if t.Name == "TABLES" {
 		return tables(ctx, &scope{src, filter})
