@@ -42,3 +42,18 @@ func TestIdleTimeoutAndReleaseCloseConnection(t *testing.T) {
 		}, time.Minute, 10*time.Millisecond, last)
 	}
 }
+
+// A connection that has ended no longer counts towards its account's limit.
+func TestClosedConnectionFreesUserLimit(t *testing.T) {
+	parallel(t)
+	db := openAdmin(t, "single")
+	mustExec(t, db, "create user single with max_user_connections 1")
+	id := queryString(t, mustLogin(t, serverOf(t), "single", "", ""), "select connection_id()")
+	_, err := login(t, serverOf(t), "single", "", "", "")
+	requireCode(t, mysql.ErrTooManyUserConnections, err)
+	mustExec(t, db, "kill "+id)
+	require.Eventually(t, func() bool {
+		_, err := login(t, serverOf(t), "single", "", "", "")
+		return err == nil
+	}, time.Minute, 10*time.Millisecond)
+}

@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
@@ -22,8 +23,9 @@ type connRegistry struct {
 	pending pendingConns
 	totals  totals
 
-	mu      sync.Mutex          // guards the fields below
-	clients map[uint64]*Session // admitted sessions, by connection id
+	mu      sync.Mutex             // guards the fields below
+	clients map[uint64]*Session    // admitted sessions, by connection id
+	logins  map[account.Name]int64 // the number of clients by account; never 0
 	live    map[*Session]struct{}
 	quiet   map[uint64]struct{} // connections whose statements are not recorded, see Server.Connect
 	lastID  uint64              // the local part of the latest connection id
@@ -40,6 +42,7 @@ type totals struct {
 func newConnRegistry(log *slog.Logger) *connRegistry {
 	return &connRegistry{
 		log: log, clients: make(map[uint64]*Session), live: make(map[*Session]struct{}), quiet: make(map[uint64]struct{}),
+		logins: make(map[account.Name]int64),
 	}
 }
 
@@ -103,6 +106,7 @@ func (r *connRegistry) admit(ses *Session, globals *sysvar.Globals) error {
 	ses.quiet = ses.quiet || ses.isPeer()
 	ses.admittedAs = ses.account
 	r.clients[ses.id] = ses
+	r.logins[ses.admittedAs]++
 	r.totals.maxConnected.Store(max(r.totals.maxConnected.Load(), uint64(len(r.clients))))
 	return nil
 }
@@ -115,19 +119,11 @@ func (r *connRegistry) checkLimits(ses *Session, globals *sysvar.Globals) error 
 	if limit := globals.Int("max_connections"); limit > 0 && int64(len(r.clients)) >= limit {
 		return errTooManyConnections
 	}
-	limit, own := globals.Int("max_user_connections"), int64(0)
+	limit := globals.Int("max_user_connections")
 	if a := ses.access().Account; a != nil && a.MaxConnections > 0 {
 		limit = a.MaxConnections
 	}
-	if limit == 0 {
-		return nil
-	}
-	for _, other := range r.clients {
-		if other.admittedAs == ses.account {
-			own++
-		}
-	}
-	if own >= limit {
+	if limit > 0 && r.logins[ses.account] >= limit {
 		return errCode(mysql.ErrTooManyUserConnections, ses.user())
 	}
 	return nil
@@ -147,6 +143,9 @@ func (r *connRegistry) unregister(ses *Session) {
 	delete(r.live, ses)
 	if r.clients[ses.id] == ses {
 		delete(r.clients, ses.id)
+		if r.logins[ses.admittedAs]--; r.logins[ses.admittedAs] == 0 {
+			delete(r.logins, ses.admittedAs)
+		}
 		received, sent := ses.conn.Traffic()
 		r.totals.received.Add(received)
 		r.totals.sent.Add(sent)
