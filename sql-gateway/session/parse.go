@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser"
@@ -66,24 +68,35 @@ func (p *sqlParser) isComment(text string) bool {
 	return kind == syntax.Comment || kind == syntax.Mark
 }
 
-// parseNodes returns the syntax trees of text, using the session's character set. The slice is valid until the next parse.
+// parseNodes returns the syntax trees of text, using the session's character set.
 func (s *Session) parseNodes(text string) ([]ast.StmtNode, error) {
 	return s.parser.parse(text, s.vars.Text("character_set_connection"), s.vars.At(sysvar.CollationConnection).Text)
 }
 
 // sqlParser wraps TiDB's parser and adds the MySQL syntax that it lacks. It is not safe for concurrent use.
 type sqlParser struct {
-	*parser.Parser
 	mode     mysql.SQLMode
 	log      *slog.Logger
 	warnings []error // from the last parse
 }
 
-func newParser(log *slog.Logger) *sqlParser { return &sqlParser{Parser: parser.New(), log: log} }
+func newParser(log *slog.Logger) *sqlParser { return &sqlParser{log: log} }
 
-func (p *sqlParser) setMode(mode mysql.SQLMode) {
-	p.mode = mode
-	p.SetSQLMode(mode)
+func (p *sqlParser) setMode(mode mysql.SQLMode) { p.mode = mode }
+
+// parsers holds TiDB's parsers between uses. Each has a stack of 16 KiB and refers to its last text and syntax tree, which idle
+// connections must not retain.
+var parsers = sync.Pool{New: func() any { return parser.New() }}
+
+// parseTiDB runs TiDB's parser on text as it is. A parser that panics is not reused.
+func (p *sqlParser) parseTiDB(text, charset, collation string) (nodes []ast.StmtNode, warnings []error, err error) {
+	pooled := parsers.Get().(*parser.Parser)
+	pooled.SetSQLMode(p.mode)
+	nodes, warnings, err = pooled.Parse(text, charset, collation)
+	nodes = slices.Clone(nodes)
+	pooled.Reset()
+	parsers.Put(pooled)
+	return nodes, warnings, err
 }
 
 // parse returns the syntax trees of text. Syntax errors carry MySQL's error codes.
@@ -213,7 +226,7 @@ type parserError struct{ cause any }
 func (e *parserError) Error() string { return fmt.Sprintf("near a literal: %v", e.cause) }
 
 // parseSafely runs the parser after checking that the text is not nested too deeply. If the parser panics, parseSafely returns an
-// error and replaces the parser.
+// error.
 func (p *sqlParser) parseSafely(text, charset, collation string) (nodes []ast.StmtNode, err error) {
 	if err := checkNesting(text, p.mode); err != nil {
 		return nil, err
@@ -221,8 +234,6 @@ func (p *sqlParser) parseSafely(text, charset, collation string) (nodes []ast.St
 	defer func() {
 		if cause := recover(); cause != nil {
 			p.log.Warn("the parser panicked", "panic", cause)
-			p.Parser = parser.New()
-			p.SetSQLMode(p.mode)
 			nodes, err = nil, &parserError{cause}
 		}
 	}()
@@ -246,7 +257,7 @@ func isBefore(text string, a, b error) bool {
 // parseMySQL parses a text without analytical syntax.
 func (p *sqlParser) parseMySQL(text, charset, collation string) (nodes []ast.StmtNode, err error) {
 	if !dialect.Misread(text, p.mode) {
-		if nodes, p.warnings, err = p.Parse(text, charset, collation); err == nil {
+		if nodes, p.warnings, err = p.parseTiDB(text, charset, collation); err == nil {
 			return nodes, nil
 		}
 	}
@@ -259,7 +270,7 @@ func (p *sqlParser) parseRewritten(text, charset, collation string, failure erro
 	p.warnings = nil
 	other, changed, refused := dialect.Rewrite(text, p.mode)
 	if changed {
-		if nodes, warnings, err := p.Parse(other.SQL, charset, collation); err == nil {
+		if nodes, warnings, err := p.parseTiDB(other.SQL, charset, collation); err == nil {
 			p.warnings = warnings
 			other.Restore(text, nodes)
 			return nodes, nil
@@ -272,7 +283,7 @@ func (p *sqlParser) parseRewritten(text, charset, collation string, failure erro
 		}
 		text = persist
 	}
-	nodes, warnings, err := p.Parse(text, charset, collation)
+	nodes, warnings, err := p.parseTiDB(text, charset, collation)
 	p.warnings = warnings
 	return nodes, err
 }

@@ -81,8 +81,7 @@ func (src source) AllAccounts() *account.Set { return src.e.s.srv.catalog.Accoun
 
 // viewQueries caches the parsed queries of views for privilege checks, by their text.
 type viewQueries struct {
-	parser *sqlParser // separate from the session's parser, which holds the running statement
-	nodes  map[string]ast.StmtNode
+	nodes map[string]ast.StmtNode
 }
 
 // viewQueriesMax is the number of cached queries at which the cache is cleared.
@@ -93,13 +92,13 @@ func (q *viewQueries) parse(s *Session, text string) ast.StmtNode {
 	if node, ok := q.nodes[text]; ok {
 		return node
 	}
-	if q.parser == nil || len(q.nodes) >= viewQueriesMax {
-		*q = viewQueries{newParser(s.srv.log), make(map[string]ast.StmtNode)}
+	if q.nodes == nil || len(q.nodes) >= viewQueriesMax {
+		q.nodes = make(map[string]ast.StmtNode)
 	}
-	node, err := q.parser.ParseOneStmt(text, "", "")
-	if err != nil {
+	nodes, _, err := newParser(s.srv.log).parseTiDB(text, "", "")
+	if err != nil || len(nodes) != 1 {
 		return nil
 	}
-	q.nodes[text] = node
-	return node
+	q.nodes[text] = nodes[0]
+	return nodes[0]
 }

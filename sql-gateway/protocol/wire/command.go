@@ -46,6 +46,7 @@ func (c *Conn) commands(ctx context.Context) error {
 }
 
 func (c *Conn) nextCommand() ([]byte, error) {
+	c.io.release()
 	c.io.resetSequence()
 	c.io.limit = c.session.MaxPacket()
 	c.net.await(c.session.Timeouts())

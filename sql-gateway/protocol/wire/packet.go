@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 )
 
 const (
@@ -13,6 +14,8 @@ const (
 	flushSize     = 64 << 10
 	readChunk     = 64 << 10
 	keepInputSize = 1 << 20
+	// idleBufferMax is the largest buffer that a connection retains between commands.
+	idleBufferMax = 8 << 10
 )
 
 // errSequence and errTooLarge end a connection: what follows on the stream cannot be trusted or will not be read.
@@ -35,6 +38,9 @@ type packets struct {
 	w   io.Writer
 	in  []byte
 	out []byte
+	// borrowed is the element of largeBuffers that out uses for a long response, or nil. small is out's buffer from before.
+	borrowed *[]byte
+	small    []byte
 	// open is where the packet under construction starts: what is before it is sealed.
 	open int
 	seq  uint8
@@ -121,6 +127,10 @@ func (p *packets) end() error {
 	if len(p.out) >= flushSize {
 		return p.flush()
 	}
+	if p.borrowed == nil && len(p.out) > idleBufferMax/2 {
+		p.borrowed, p.small = largeBuffers.Get().(*[]byte), p.out
+		p.out = append((*p.borrowed)[:0], p.out...)
+	}
 	return nil
 }
 
@@ -157,6 +167,25 @@ func (p *packets) flush() error {
 	}
 	p.out, p.open = p.out[:0], 0
 	return err
+}
+
+// largeBuffers holds the output buffers that no connection is using.
+var largeBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// release gives up large buffers, so that the memory of an idle connection does not depend on its earlier commands. All packets
+// must have been flushed.
+func (p *packets) release() {
+	if p.borrowed != nil {
+		*p.borrowed = p.out
+		largeBuffers.Put(p.borrowed)
+		p.out, p.small, p.borrowed = p.small[:0], nil, nil
+	}
+	if cap(p.in) > idleBufferMax {
+		p.in = nil
+	}
+	if cap(p.out) > idleBufferMax {
+		p.out = nil
+	}
 }
 
 // resetSequence starts a new command.
