@@ -114,8 +114,11 @@ func (m *Manager) await(ctx context.Context, r *lockRequest, timeout <-chan time
 	return err
 }
 
-// awaitEvents waits. Whenever the lock changes hands, that is another wait to the detector.
+// awaitEvents waits. Whenever the lock changes hands, that is another wait to the detector. The old wait is withdrawn at once,
+// since its holder may live on. The new one is reported after a delay, during which further holders do not wake the request.
 func (m *Manager) awaitEvents(ctx context.Context, r *lockRequest, timeout <-chan time.Time, waits *[]*deadlock.WaitForEntry) error {
+	var due <-chan time.Time
+	moved := r.wait.moved
 	for {
 		select {
 		case <-r.wait.woken:
@@ -125,9 +128,19 @@ func (m *Manager) awaitEvents(ctx context.Context, r *lockRequest, timeout <-cha
 			if slices.ContainsFunc(*waits, func(w *deadlock.WaitForEntry) bool { return w.WaitForTxn == circle.Pb.LockTs }) {
 				return circle
 			}
-		case <-r.wait.moved:
+		case <-moved:
 			m.detected(*waits)
-			*waits = m.detect(r)
+			if delay := m.waits.reportDelay(r.wait.key); delay > 0 {
+				*waits, moved, due = nil, nil, m.opts.After(delay)
+			} else {
+				*waits = m.detect(r)
+			}
+		case <-due:
+			select {
+			case <-r.wait.moved:
+			default:
+			}
+			*waits, moved, due = m.detect(r), r.wait.moved, nil
 		case <-timeout:
 			if m.waitLimit(r.req.WaitTimeout) != time.Duration(r.req.WaitTimeout)*time.Millisecond {
 				m.sendBack(r.wait)

@@ -3,10 +3,12 @@ package txn
 import (
 	"context"
 	"math"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/pingcap/kvproto/pkg/deadlock"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/stretchr/testify/require"
 
@@ -260,4 +262,55 @@ func TestLockNothing(t *testing.T) {
 	resp, err := w.m.PessimisticLock(context.Background(), &kvrpcpb.PessimisticLockRequest{Context: storagetest.Context(), StartVersion: 10})
 	require.NoError(t, err)
 	require.Empty(t, resp.Errors)
+}
+
+// countingDetector counts the waits that are reported.
+type countingDetector struct {
+	Detector
+	reports atomic.Int64
+}
+
+func (d *countingDetector) Detect(w *deadlock.WaitForEntry, found func([]*deadlock.WaitForEntry)) {
+	d.reports.Add(1)
+	d.Detector.Detect(w, found)
+}
+
+// A hot key that passes through its queue costs one report for each waiter, not one for each waiter and holder.
+func TestHotKeyReportsEachWaitOnce(t *testing.T) {
+	runWaitTest(t, func(w waitTest) {
+		const waiters = 40
+		d := &countingDetector{Detector: w.m.opts.Detector}
+		w.m.opts.Detector = d
+		require.Nil(w, w.lock(10, -1, "a"))
+		var queue []<-chan *kvrpcpb.KeyError
+		for i := range uint64(waiters) {
+			queue = append(queue, w.start(11+i, 60_000, "a"))
+		}
+		for i, next := range queue {
+			w.unlock(10+uint64(i), "a")
+			require.Nil(w, <-next)
+		}
+		require.LessOrEqual(w, d.reports.Load(), int64(waiters))
+	})
+}
+
+// While the report of a new holder is delayed, a former holder may wait for a waiter without a false deadlock. A real one is found
+// after the delay.
+func TestDeadlockIsFoundBehindHotKey(t *testing.T) {
+	runWaitTest(t, func(w waitTest) {
+		require.Nil(w, w.lock(10, -1, "a"))
+		require.Nil(w, w.lock(40, -1, "b"))
+		first, second, third, last := w.start(20, 0, "a"), w.start(21, 0, "a"), w.start(30, 0, "a"), w.start(40, 0, "a")
+		w.unlock(10, "a")
+		require.Nil(w, <-first)
+		w.unlock(20, "a")
+		require.Nil(w, <-second)
+		others := []<-chan *kvrpcpb.KeyError{third, w.start(10, 0, "b"), w.start(20, 0, "b"), w.start(21, 0, "b")}
+		begin := time.Now()
+		require.Equal(w, uint64(21), (<-last).GetDeadlock().GetLockTs())
+		require.Less(w, time.Since(begin), reportDelayMax)
+		for _, other := range others {
+			require.NotNil(w, (<-other).GetLocked())
+		}
+	})
 }

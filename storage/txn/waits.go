@@ -257,6 +257,20 @@ func (l *lockWaits) hold(key []byte, lock *mvcc.Lock, now time.Time) {
 	}
 }
 
+// Each new holder of a hot key would cost two messages to the Detector for every waiter. A delay in proportion to the queue bounds
+// their rate instead. A deadlock stops the lock from changing hands, so it is found at most reportDelayMax later.
+const (
+	reportDelayPerWaiter = 2 * time.Millisecond
+	reportDelayMax       = 250 * time.Millisecond
+)
+
+// reportDelay returns how long a request in the queue of a key waits before it reports a new holder.
+func (l *lockWaits) reportDelay(key []byte) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return min(time.Duration(len(l.byKey[string(key)])-1)*reportDelayPerWaiter, reportDelayMax)
+}
+
 func (w *lockWait) move() {
 	select {
 	case w.moved <- struct{}{}:
