@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -137,4 +138,28 @@ func takeJob(conn *sql.Conn) (id int, err error) {
 		return 0, errors.Join(err, tx.Rollback())
 	}
 	return id, tx.Commit()
+}
+
+// Rows that others change between the read and the locks of a statement are skipped. The statement is not repeated.
+func TestSkipLockedSkipsChangedRows(t *testing.T) {
+	parallel(t)
+	c := sessions(t, 3)
+	do(t, c[0], "create table q (id int primary key, v int)", "insert into q (id) values "+rowsFrom(1, 8, 1),
+		"do get_lock('skip_gate', 0)")
+	do(t, c[1], "begin", "select id from q where id = 2 for update")
+	do(t, c[2], "begin")
+	var taken string
+	done := make(chan error, 1)
+	go func() {
+		done <- c[2].QueryRowContext(t.Context(), "select group_concat(id order by id) from (select id from q "+
+			"where get_lock('skip_started', 0) + get_lock('skip_gate', 600) order by id limit 3 for update skip locked) f").Scan(&taken)
+	}()
+	require.Eventually(t, func() bool { return lines(t, c[0], "select is_free_lock('skip_started')")[0] == "0" },
+		time.Minute, time.Millisecond)
+	do(t, c[0], "update q set v = 1 where id = 3", "delete from q where id = 4", "do release_lock('skip_gate')")
+	require.NoError(t, <-done)
+	require.Equal(t, "1,5,6", taken)
+	require.Equal(t, []string{"3", "7"}, lines(t, c[0], "select id from q order by id for update skip locked"))
+	do(t, c[1], "rollback")
+	do(t, c[2], "rollback", "do release_all_locks()")
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // freeRows collects rows under SKIP LOCKED: it locks them as they come and keeps those that no other transaction holds, until LIMIT
@@ -97,19 +98,30 @@ func (f *freeRows) keys(b rowBatch, from, to int) ([][][]byte, error) {
 	return out, nil
 }
 
-// lock locks the keys of rows and tells which ones others hold.
+// lock locks the keys of rows and returns those that other transactions hold. A row that has changed since the statement read it
+// counts as held, since its writer had it locked while the statement ran. Repeating the statement instead would make the consumers
+// of a queue restart each other.
 func (f *freeRows) lock(ctx context.Context, rows [][][]byte) (map[string]bool, error) {
 	try := f.env.Txn.TryLock
 	if f.env.SharesLocks {
 		try = f.env.Txn.TryLockShared
 	}
-	held, err := try(ctx, slices.Concat(rows...))
-	if err != nil {
-		return nil, err
-	}
-	out := make(map[string]bool, len(held))
-	for _, key := range held {
-		out[string(key)] = true
+	out := make(map[string]bool)
+	for keys := slices.Concat(rows...); len(keys) > 0; {
+		held, err := try(ctx, keys)
+		var changed *kvclient.WriteConflictError
+		if errors.As(err, &changed) && !out[string(changed.Conflict.GetKey())] {
+			held = append(held, changed.Conflict.GetKey())
+		} else if err != nil {
+			return nil, err
+		}
+		for _, key := range held {
+			out[string(key)] = true
+		}
+		if err == nil {
+			break
+		}
+		keys = slices.DeleteFunc(keys, func(key []byte) bool { return out[string(key)] })
 	}
 	return out, nil
 }
