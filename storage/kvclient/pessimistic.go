@@ -12,6 +12,8 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+
+	"github.com/scree-db/scree/codec/tso"
 )
 
 // pessimism is what a pessimistic transaction has beside its buffer. Its locks are marked there.
@@ -308,6 +310,9 @@ func (l *lockCall) blocked(ctx context.Context, bo *Backoff, b batch, locks []*k
 	if oneKey && since > 0 && since < lockTTLMin/2 && l.wait >= 0 && c.opts.Now().Before(l.until) {
 		return nil
 	}
+	if l.wait < 0 && len(locks) == 1 && l.isLivePrimary(locks[0]) {
+		return &lockHeldError{locks[0].Key}
+	}
 	_, alive, err := c.resolver.resolve(ctx, bo, 0, locks, true)
 	switch {
 	case err != nil:
@@ -322,6 +327,14 @@ func (l *lockCall) blocked(ctx context.Context, bo *Backoff, b batch, locks []*k
 		return c.opts.Sleep(ctx, backoffLock.first)
 	}
 	return nil
+}
+
+// isLivePrimary reports whether a lock is the pessimistic primary lock of its transaction and has not expired. A request for the
+// status of that transaction would only find the same lock.
+func (l *lockCall) isLivePrimary(lock *kvrpcpb.LockInfo) bool {
+	now := tso.Physical(l.t.startTS) + l.t.c.opts.Now().Sub(l.t.began).Milliseconds()
+	return lock.LockType == kvrpcpb.Op_PessimisticLock && bytes.Equal(lock.Key, lock.PrimaryLock) &&
+		now < tso.Physical(lock.LockVersion)+int64(lock.LockTtl)
 }
 
 // endLocks is Commit without writes. What was read under the locks is as good as a snapshot only if they were held all the time:

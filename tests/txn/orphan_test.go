@@ -132,3 +132,19 @@ func TestOrphanedLocksAreResolvedInBatches(t *testing.T) {
 		})
 	}
 }
+
+// Skipping the primary lock of a live transaction takes no request for its status. Skipping its other locks does.
+func TestSkippedPrimaryNeedsNoStatus(t *testing.T) {
+	t.Parallel()
+	ctx, c := t.Context(), startCluster(t, 1)
+	counter := &lockCounter{Dialer: c.Dialer()}
+	client := kvclient.New(c.Placement(), counter, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
+	t.Cleanup(func() { require.NoError(t, client.Close()) })
+	require.NoError(t, beginPessimistic(t, client).Lock(ctx, keys("a", "b"), kvclient.NoWait))
+	for requests, key := range []string{"a", "b"} {
+		held, err := beginPessimistic(t, client).TryLock(ctx, keys(key))
+		require.NoError(t, err)
+		require.Equal(t, keys(key), held)
+		require.Equal(t, int64(requests), counter.requests.Load())
+	}
+}
