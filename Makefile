@@ -53,7 +53,7 @@ NOINLINE  = $(addprefix github.com/scree-db/scree/,cmd internal/cli internal/fil
 check dev lint api test test-short: export CHECKFLAGS = $(foreach p,$(NOINLINE),'-gcflags=$(p)/...=-dwarf=false -l')
 
 .DEFAULT_GOAL := help
-.PHONY: help build release package image run dev fmt reference lint api test test-short releases sim sim-txn differential copies scale-pd explore race race-core pebble-invariants mysql check bench bench-long bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications ycsb juicefs kernels duckdb tpcds
+.PHONY: help build release package image run dev fmt reference lint api test test-short releases sim sim-txn differential copies scale-pd explore race race-core pebble-invariants mysql check bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications ycsb juicefs kernels duckdb tpcds
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -187,6 +187,13 @@ bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed 
 	bin/bench -changing -topology production -orders 1000000 -scenarios update-1,delete-10,writer -duration 30s
 	bin/bench -ch -warehouses 10 -time 60s
 	bin/bench -ch -warehouses 10 -time 60s -topology production
+
+shapes: release bin/bench ## single operations at the sizes N and 10N, beside MariaDB; SHAPES=regexp selects some
+	bin/bench -shapes -workloads '$(SHAPES)'
+	bin/bench -shapes -workloads '$(SHAPES)' -topology production
+
+soak: release tools bin/bench ## job queues beside TPC-C for an hour, and another on MariaDB
+	bin/bench -soak
 
 bin/bench:
 	$(GO) build -o $@ ./tests/bench

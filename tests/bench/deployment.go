@@ -49,9 +49,10 @@ const (
 // deployment is a throwaway Scree cluster. As a server it is the process that speaks SQL.
 type deployment struct {
 	*process
-	backend []*process // the placement driver, then the stores; empty in a playground
-	dir     string
-	offset  int
+	backend  []*process // the placement driver, then the stores; empty in a playground
+	gateways []*process // besides the first
+	dir      string
+	offset   int
 }
 
 // newDeployment prepares a cluster in a new directory under parent. storeArgs are passed to the processes that hold data.
@@ -90,6 +91,16 @@ func newDeployment(o *options, t topology, parent string, storeArgs ...string) (
 	return d, nil
 }
 
+// addGateway adds a gateway to a production deployment that has not been started.
+func (d *deployment) addGateway() *process {
+	n := len(d.gateways) + 1
+	g := *d.process
+	g.label, g.mysql = fmt.Sprint("gateway", n+1), d.mysql+n
+	g.args = slices.Concat(g.args, []string{"--data-dir", filepath.Join(d.dir, g.label), "--port-offset", strconv.Itoa(d.offset + n)})
+	d.gateways = append(d.gateways, &g)
+	return &g
+}
+
 func (d *deployment) address(defaultPort int) string {
 	return fmt.Sprintf("127.0.0.1:%d", defaultPort+d.offset)
 }
@@ -102,20 +113,25 @@ func (d *deployment) storeStatusAddresses() (addresses []string) {
 	return addresses
 }
 
-func (d *deployment) processes() []*process { return append(slices.Clone(d.backend), d.process) }
+func (d *deployment) processes() []*process {
+	return append(slices.Concat(d.backend, d.gateways), d.process)
+}
 
 func (d *deployment) start() error {
-	for _, p := range d.backend {
+	for _, p := range d.processes() {
 		if err := p.start(); err != nil {
 			return err
 		}
 	}
-	return d.process.start()
+	return nil
 }
 
-// stop ends the gateway, then all stores at once, then the placement driver.
+// stop ends the gateways, then all stores at once, then the placement driver.
 func (d *deployment) stop() error {
 	err := d.process.stop()
+	for _, g := range d.gateways {
+		err = errors.Join(err, g.stop())
+	}
 	if len(d.backend) == 0 {
 		return err
 	}

@@ -1,7 +1,8 @@
 // Command bench measures Scree and MariaDB side by side on the same rows and machine and prints a table in Markdown:
 // start, idle, bulk load, the 22 queries of TPC-H; with -oltp, sysbench and TPC-C. With -analytics it compares these and other sets of queries with
 // DuckDB, with -mixed it runs TPC-H while TPC-C runs. With -changing it measures queries over rows that are being changed, with -ch
-// the CH-benCHmark, with -scaleout the work of each process of a cluster, with -bulk large transactions. `make bench` runs it;
+// the CH-benCHmark, with -scaleout the work of each process of a cluster, with -bulk large transactions, with -shapes
+// how the cost of statements grows with size and history, with -soak whether it stays the same for an hour. `make bench` runs it;
 // docs/reference/performance.md keeps the figures of a named machine.
 // MariaDB (Debian: mariadb-server) and DuckDB (`make duckdb`) are left out if they are not installed.
 package main
@@ -33,6 +34,9 @@ type options struct {
 	analytics               analyticsOptions
 	changing                changingOptions
 	ch                      bool
+	shapes                  bool
+	shapeScale              float64
+	soak                    soakOptions
 	bulkRows                int
 	topology                topology
 	portOffset, mariadbPort int
@@ -49,9 +53,13 @@ func main() {
 	flag.BoolVar(&o.inserts, "inserts", false, "also load scale 1 by go-tpc's INSERT statements")
 	flag.BoolVar(&o.ch, "ch", false, "run the CH-benCHmark: transactions and queries over the same tables, alone and together")
 	flag.IntVar(&o.bulkRows, "bulk", 0, "run large transactions of this many rows, and the statements after them")
+	flag.BoolVar(&o.shapes, "shapes", false, "measure single operations at the sizes N and 10N")
+	flag.Float64Var(&o.shapeScale, "shape-scale", 1, "multiplies the sizes of -shapes")
+	o.soak.register(flag.CommandLine)
 	o.topology = playground
 	flag.Var(&o.topology, "topology",
-		"for -analytics, -oltp, -bulk, -changing and -ch: playground, or production (placement driver, three stores and gateway)")
+		"for -analytics, -oltp, -bulk, -changing, -ch and -shapes: playground, "+
+			"or production (placement driver, three stores and gateway; two gateways for -shapes)")
 	flag.IntVar(&o.portOffset, "port-offset", 0, "of the cluster of -topology production; 0: a free one")
 	flag.IntVar(&o.mariadbPort, "mariadb-port", 0, "MariaDB's port, or the first of Galera's nine; 0: free ones")
 	o.changing.register(flag.CommandLine)
@@ -62,7 +70,12 @@ func main() {
 	if o.scale, err = tpch.ParseScale(*scale); err != nil {
 		log.Fatal(err)
 	}
-	if err := o.oltp.validate(); err != nil {
+	timeGiven := false
+	flag.Visit(func(f *flag.Flag) { timeGiven = timeGiven || f.Name == "time" })
+	if o.soak.enabled && !timeGiven {
+		o.oltp.length = soakLength
+	}
+	if err := errors.Join(o.oltp.validate(), o.soak.validate()); err != nil {
 		log.Fatal(err)
 	}
 	if err := run(context.Background(), &o); err != nil {
@@ -89,6 +102,10 @@ func run(ctx context.Context, o *options) error {
 		return measureScaleOut(ctx, o, os.Stdout, dir)
 	case o.changing.enabled:
 		return measureChanging(ctx, o, os.Stdout, dir)
+	case o.shapes:
+		return measureShapes(ctx, o, os.Stdout, dir)
+	case o.soak.enabled:
+		return measureSoak(ctx, o, os.Stdout, dir)
 	case o.bulkRows > 0:
 		return measureBulk(ctx, o, os.Stdout, dir)
 	case o.ch:

@@ -32,12 +32,13 @@ type oltpOptions struct {
 func (o *oltpOptions) register(fs *flag.FlagSet) {
 	fs.BoolVar(&o.enabled, "oltp", false, "run sysbench and TPC-C instead of TPC-H")
 	fs.BoolVar(&o.logs, "log-bin", false, "with -oltp, compare Scree that writes a binary log with Scree that does not")
-	fs.DurationVar(&o.length, "time", 4*time.Second, "length of a run of -oltp, -mixed, -ch and the scenario writes of -changing")
-	fs.StringVar(&o.only, "workloads", "", "run only those workloads of -oltp that match this regular expression, "+
+	fs.DurationVar(&o.length, "time", 4*time.Second,
+		"length of a run of -oltp, -mixed, -ch, the scenario writes of -changing, and -soak, whose default is an hour")
+	fs.StringVar(&o.only, "workloads", "", "run only those workloads of -oltp or -shapes that match this regular expression, "+
 		"such as 'write|tpcc'")
 	fs.StringVar(&o.galera, "galera", "/usr/lib/galera/libgalera_smm.so", "Galera's library, for -oltp -topology production")
 	listVar(fs, &o.rows, "rows", []int{20_000, 100_000, 500_000}, "rows in each of sysbench's four tables")
-	listVar(fs, &o.warehouses, "warehouses", []int{1, 2, 10}, "warehouses of TPC-C; of -mixed and -ch the first counts")
+	listVar(fs, &o.warehouses, "warehouses", []int{1, 2, 10}, "warehouses of TPC-C; of -mixed, -ch and -soak the first counts")
 	listVar(fs, &o.connections, "connections", []int{1, 8, 64}, "connections of the runs of -oltp")
 }
 
@@ -144,7 +145,7 @@ func measureReplicatedOLTP(ctx context.Context, o *options, w io.Writer, dir str
 	return cluster.report(w)
 }
 
-// replicated is a deployment whose start waits for all replicas.
+// replicated is a deployment whose start waits for all replicas and further gateways.
 type replicated struct{ *deployment }
 
 func (r replicated) start() error {
@@ -154,6 +155,11 @@ func (r replicated) start() error {
 	}
 	if err == nil {
 		err = r.awaitReplicas(ctx)
+	}
+	for _, g := range r.gateways {
+		if err == nil {
+			err = execute(ctx, g, "DO 1")
+		}
 	}
 	if err != nil {
 		return errors.Join(err, r.kill())

@@ -2,7 +2,10 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // replicatedEngine is the engine of -analytics -topology production. Its CPU time and memory are those of all its processes.
@@ -40,7 +43,11 @@ func sumOver[T ~int64](pids []int, measure func(pid int) (T, error)) (sum T, err
 	return sum, nil
 }
 
+// processCPU reads the CPU clock of a process. Unlike /proc it has nanoseconds, and includes threads that have ended.
 func processCPU(pid int) (time.Duration, error) {
-	_, cpu, err := usage(pid)
-	return cpu, err
+	var t unix.Timespec
+	if err := unix.ClockGettime(int32(^pid<<3|2), &t); err != nil { // the result of clock_getcpuclockid(3) on Linux
+		return 0, fmt.Errorf("CPU time of process %d: %w", pid, err)
+	}
+	return time.Duration(t.Nano()), nil
 }

@@ -105,7 +105,7 @@ func newMariaDB(binary, dir string, port int) *process {
 	if err != nil {
 		return nil
 	}
-	p := &process{label: "MariaDB", mysql: port, binary: binary, args: []string{
+	p := &process{label: "MariaDB", mysql: port, binary: binary, env: []string{"TZ=" + serverZone}, args: []string{
 		"--no-defaults", "--user=" + account.Username, "--datadir=" + dir, "--socket=" + filepath.Join(dir, "s.sock"),
 		"--port=" + strconv.Itoa(port), "--bind-address=127.0.0.1", "--local-infile=1", "--max-connections=1000",
 		"--innodb-buffer-pool-size=4G", "--innodb-flush-log-at-trx-commit=1", "--innodb-log-file-size=1G",

@@ -59,8 +59,13 @@ func prepareTPCC(ctx context.Context, o *options, s server, warehouses int) erro
 	return nil
 }
 
-var tpccResult = regexp.MustCompile(`\[Summary\] NEW_ORDER - .*Count: ([0-9]+), TPM: ([0-9.]+), ` +
-	`.*50th\(ms\): ([0-9.]+), .*95th\(ms\): ([0-9.]+), 99th\(ms\): ([0-9.]+),`)
+const newOrderFigures = ` NEW_ORDER - .*Count: ([0-9]+), TPM: ([0-9.]+), ` +
+	`.*50th\(ms\): ([0-9.]+), .*95th\(ms\): ([0-9.]+), 99th\(ms\): ([0-9.]+),`
+
+var (
+	tpccResult   = regexp.MustCompile(`\[Summary\]` + newOrderFigures)
+	tpccInterval = regexp.MustCompile(`\[Current\]` + newOrderFigures)
+)
 
 // failed marks a failed transaction or check in go-tpc's output. The exit status does not reflect failures.
 var failed = []byte(" failed, err ")
