@@ -12,6 +12,7 @@ import (
 const (
 	maxMergeGrowth    = 128  // the rule saves an operator
 	maxPushdownGrowth = 1024 // the rule may let the stores filter or aggregate rows
+	maxGuardedGrowth  = 4096 // the rule may keep an expression from being evaluated for rows on which it fails
 )
 
 // anyInflates reports whether substituting m inflates one of list by more than limit nodes.
@@ -19,19 +20,22 @@ func anyInflates(list []*scalar.Expr, m map[*scalar.Column]*scalar.Expr, limit i
 	return slices.ContainsFunc(list, func(e *scalar.Expr) bool { return e.Inflates(m, limit) })
 }
 
-// inflates is anyInflates with a limit that tests can lower.
-func (r *Rewriter) inflates(list []*scalar.Expr, m map[*scalar.Column]*scalar.Expr, limit int) bool {
-	return anyInflates(list, m, expr.Threshold(r.Ctx.Expr, limit, 8))
+// inflates is anyInflates for the columns m of operator n, with a limit that tests can lower. An operator that remains computes its
+// columns for all rows, also where a condition above guards them. If they can fail, the limit is therefore maxGuardedGrowth.
+func (r *Rewriter) inflates(list []*scalar.Expr, m map[*scalar.Column]*scalar.Expr, n logical.Node, limit int) bool {
+	return anyInflates(list, m, expr.Threshold(r.Ctx.Expr, limit, 8)) &&
+		(anyInflates(list, m, maxGuardedGrowth) || !anyComputed(n, r.MayFail))
 }
 
-// inflatesPredicate reports whether p must stay above the operator that computes m from child. The last substitution on the way to
-// a scan is always made: it may yield a condition on an indexed expression, and cannot be compounded.
-func (r *Rewriter) inflatesPredicate(p *scalar.Expr, m map[*scalar.Column]*scalar.Expr, child logical.Node) bool {
-	return r.inflates([]*scalar.Expr{p}, m, maxPushdownGrowth) && computesColumns(child)
+// inflatesPredicate reports whether p must stay above n, which computes m. The last substitution on the way to a scan is always
+// made: it may yield a condition on an indexed expression, and cannot be compounded.
+func (r *Rewriter) inflatesPredicate(p *scalar.Expr, m map[*scalar.Column]*scalar.Expr, n logical.Node) bool {
+	isCall := func(e *scalar.Expr) bool { return e.Kind == scalar.KindFunc }
+	return r.inflates([]*scalar.Expr{p}, m, n, maxPushdownGrowth) && anyComputed(n.Inputs()[0], isCall)
 }
 
-// computesColumns reports whether a projection or a group key in n calls a function.
-func computesColumns(n logical.Node) bool {
+// anyComputed reports whether an expression of a projection or a group key in n satisfies test.
+func anyComputed(n logical.Node, test func(*scalar.Expr) bool) bool {
 	var exprs []*scalar.Expr
 	switch n := n.(type) {
 	case *logical.Project:
@@ -39,8 +43,8 @@ func computesColumns(n logical.Node) bool {
 	case *logical.Aggregate:
 		exprs = n.Keys
 	}
-	return slices.ContainsFunc(exprs, func(e *scalar.Expr) bool { return e.Kind == scalar.KindFunc }) ||
-		slices.ContainsFunc(n.Inputs(), computesColumns)
+	return slices.ContainsFunc(exprs, test) ||
+		slices.ContainsFunc(n.Inputs(), func(in logical.Node) bool { return anyComputed(in, test) })
 }
 
 // mergesInto reports whether projection p may be inlined into n, the operator above it.
@@ -51,5 +55,5 @@ func (r *Rewriter) mergesInto(n logical.Node, p *logical.Project, limit int) boo
 			list = append(list, e)
 		}
 	})
-	return !scalar.AnyVolatile(p.Exprs) && (list == nil || !r.inflates(list, p.Mapping(), limit))
+	return !scalar.AnyVolatile(p.Exprs) && (list == nil || !r.inflates(list, p.Mapping(), p, limit))
 }

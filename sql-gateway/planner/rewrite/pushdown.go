@@ -111,7 +111,7 @@ func (r *Rewriter) pushProject(n *logical.Project, preds []*scalar.Expr) (logica
 	}
 	var below, above []*scalar.Expr
 	for _, p := range preds {
-		if p.Touches(unmovable) || p.IsVolatile() || r.inflatesPredicate(p, m, n.Child) {
+		if p.Touches(unmovable) || p.IsVolatile() || r.inflatesPredicate(p, m, n) {
 			above = append(above, p)
 			continue
 		}
@@ -135,7 +135,7 @@ func (r *Rewriter) pushAggregate(n *logical.Aggregate, preds []*scalar.Expr) (lo
 	}
 	// A predicate may filter the input only if all rows of a group agree on it.
 	dropsWholeGroups := func(p *scalar.Expr) bool {
-		return p.RespectsEquality(keys) && !r.inflatesPredicate(p, m, n.Child) && !p.Substitute(m).IsVolatile()
+		return p.RespectsEquality(keys) && !r.inflatesPredicate(p, m, n) && !p.Substitute(m).IsVolatile()
 	}
 	others := scalar.ColumnSet{}
 	for _, f := range n.Aggs {
