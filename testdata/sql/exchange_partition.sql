@@ -67,3 +67,23 @@ ALTER TABLE texts EXCHANGE PARTITION p0 WITH TABLE searched;
 OK, 0 rows affected
 OK, 0 rows affected
 ERROR 1736
+
+# Rows outside the bounds of their partition are sorted like any others.
+sql
+CREATE TABLE ranged (id INT PRIMARY KEY) PARTITION BY RANGE (id) (PARTITION a VALUES LESS THAN (10), PARTITION b VALUES LESS THAN (20));
+CREATE TABLE misplaced (id INT PRIMARY KEY);
+INSERT INTO ranged VALUES (5), (6);
+INSERT INTO misplaced VALUES (1), (2);
+ALTER TABLE ranged EXCHANGE PARTITION b WITH TABLE misplaced WITHOUT VALIDATION;
+SELECT id FROM ranged ORDER BY id LIMIT 3;
+SELECT MIN(id), MAX(id) FROM ranged;
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 2 rows affected
+OK, 0 rows affected
+1
+2
+5
+1	6

@@ -146,12 +146,15 @@ func (p *Pruning) One() bool {
 // OrdersPartitions reports whether the path, which Follows by within each partition, also does so across the partitions that it
 // reads. Of several partitions that holds if by begins with the only column of RANGE partitioning, and their physical IDs ascend.
 // They do unless a partition has been truncated or reorganized after a later one was made.
+//
+// EXCHANGE PARTITION ... WITHOUT VALIDATION can leave rows outside the bounds of their partition. Every exchange increments
+// AutoIncEra, also in release 0.4.0, so only tables in their first era qualify.
 func (p *Path) OrdersPartitions(s *logical.Scan, by []logical.OrderItem) bool {
 	if p.Pruning.One() {
 		return true
 	}
 	def, offsets := p.Table.Partitioning, p.Table.PartitionColumns()
-	if !def.IsRange() || def.Function != "" || len(offsets) != 1 || !s.Reads(by[0].Expr.Col, offsets[0]) {
+	if p.Table.AutoIncEra != 0 || !def.IsRange() || def.Function != "" || len(offsets) != 1 || !s.Reads(by[0].Expr.Col, offsets[0]) {
 		return false
 	}
 	if p.Index.StoresDesc(offsets[0]) {
