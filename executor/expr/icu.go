@@ -44,9 +44,12 @@ var wideClasses = map[byte]string{'w': wideWord, 'd': `\p{Nd}`, 's': wideSpace, 
 // asciiClasses holds the ASCII members of the class escapes that Go does not support.
 var asciiClasses = map[byte]string{'h': `\t `, 'v': `\n\x0b\f\r`}
 
-// asciiProperties holds classes that have the same ASCII members as some Unicode properties, and compile much faster. Each phrase
-// of a full-text search has these three.
-var asciiProperties = map[string]string{`\p{L}`: "[:alpha:]", `\p{N}`: "[:digit:]", `\p{M}`: "[:^ascii:]"}
+// phraseSeparator is the set between the words of a full-text phrase. asciiSeparator has the same ASCII members, and compiles much
+// faster.
+const (
+	phraseSeparator = `[^\p{L}\p{N}\p{M}_]`
+	asciiSeparator  = `[^[:alpha:][:digit:][:^ascii:]_]`
+)
 
 // posixClasses maps the name in [:name:] to its members.
 var posixClasses = map[string]string{
@@ -240,6 +243,9 @@ func (p *icuPattern) set(i, depth int) (text string, n int, err error) {
 	if depth > maxSetDepth {
 		return "", 0, errRegexpFeature("deeply nested sets")
 	}
+	if depth == 0 && !p.wide && strings.HasPrefix(p.text[i:], phraseSeparator) {
+		return asciiSeparator, len(phraseSeparator), nil
+	}
 	at := i + 1
 	not := strings.HasPrefix(p.text[at:], "^")
 	if not {
@@ -305,11 +311,7 @@ func (p *icuPattern) part(at, depth int) (members string, n int, err error) {
 		set, n, err := p.set(at, depth+1)
 		return strings.TrimSuffix(strings.TrimPrefix(set, "["), "]"), n, err
 	case rest[0] == '\\':
-		members, n, err = p.member(at)
-		if class, ok := asciiProperties[members]; ok && !p.wide {
-			members = class
-		}
-		return members, n, err
+		return p.member(at)
 	}
 	_, size := utf8.DecodeRuneInString(rest)
 	return rest[:size], size, nil

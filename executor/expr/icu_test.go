@@ -52,21 +52,28 @@ func TestRegexpSearchKeepsContext(t *testing.T) {
 	}
 }
 
-// The classes that replace Unicode properties for ASCII text have the same ASCII members, with and without case folding.
-func TestASCIIProperties(t *testing.T) {
-	for property := range asciiProperties {
-		for _, set := range []string{"[" + property + "]", "[^" + property + "_]"} {
-			for _, flags := range []string{"", "i"} {
-				p, err := compilePattern(set, flags)
-				require.NoError(t, err)
-				require.NotContains(t, p.plain.fast.String(), `\p`)
-				want := regexp.MustCompile(p.withFlags(set))
-				for r := range rune(0x370) {
-					got, err := p.matches([]byte(string(r)))
-					require.NoError(t, err)
-					require.Equal(t, want.MatchString(string(r)), got, "%s, %q", set, r)
-				}
-			}
+// The set that replaces the separator of phrases for ASCII text has the same ASCII members, with and without case folding.
+func TestASCIISeparator(t *testing.T) {
+	for _, flags := range []string{"", "i"} {
+		p, err := compilePattern(phraseSeparator, flags)
+		require.NoError(t, err)
+		require.NotContains(t, p.plain.fast.String(), `\p`)
+		want := regexp.MustCompile(p.withFlags(phraseSeparator))
+		for r := range rune(0x370) {
+			got, err := p.matches([]byte(string(r)))
+			require.NoError(t, err)
+			require.Equal(t, want.MatchString(string(r)), got, "%q", r)
 		}
 	}
+}
+
+// Other sets keep their Unicode properties.
+func TestPropertiesInSets(t *testing.T) {
+	p, err := compilePattern(`[[^\p{L}]]`, "i")
+	require.NoError(t, err)
+	got, err := p.matches([]byte("k"))
+	require.NoError(t, err)
+	require.False(t, got)
+	_, err = compilePattern(`[+-\p{N}]`, "")
+	require.Error(t, err)
 }
