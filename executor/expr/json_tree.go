@@ -140,7 +140,7 @@ func (t *jsonTree) contains(o *jsonTree) bool {
 
 // containsElements reports whether each of wanted is contained in an element of the array t.
 func (t *jsonTree) containsElements(wanted []*jsonTree) bool {
-	var scalars jsonSet
+	var scalars *jsonSet
 	if len(wanted) > maxLinearSearches {
 		scalars = newJSONSet(t.appendScalars(nil))
 	}
@@ -171,28 +171,46 @@ func (t *jsonTree) appendScalars(dst []*jsonTree) []*jsonTree {
 // maxLinearSearches is the number of searches in an array above which it is sorted first.
 const maxLinearSearches = 16
 
-// jsonSet is a sorted list of binary documents.
-type jsonSet [][]byte
+// jsonSet is a set of binary documents. Those with decimals are searched linearly, because they make compareJSON intransitive: a
+// large double equals one integer, and a decimal that equals another.
+type jsonSet struct{ sorted, decimals [][]byte }
 
-func newJSONSet(values []*jsonTree) jsonSet {
-	set := make(jsonSet, 0, len(values))
+func newJSONSet(values []*jsonTree) *jsonSet {
+	set := &jsonSet{sorted: make([][]byte, 0, len(values))}
 	for _, v := range values {
-		if doc, err := v.encode(); err == nil { // as in equals
-			set = append(set, doc)
+		switch doc, err := v.encode(); {
+		case err != nil: // as in equals
+		case v.hasDecimal():
+			set.decimals = append(set.decimals, doc)
+		default:
+			set.sorted = append(set.sorted, doc)
 		}
 	}
-	slices.SortFunc(set, compareJSON)
+	slices.SortFunc(set.sorted, compareJSON)
 	return set
 }
 
 // has reports whether the set has a value that equals v.
-func (s jsonSet) has(v *jsonTree) bool {
+func (s *jsonSet) has(v *jsonTree) bool {
 	doc, err := v.encode()
 	if err != nil {
 		return false
 	}
-	_, found := slices.BinarySearchFunc(s, doc, compareJSON)
+	equal := func(other []byte) bool { return compareJSON(other, doc) == 0 }
+	if slices.ContainsFunc(s.decimals, equal) {
+		return true
+	}
+	if v.hasDecimal() {
+		return slices.ContainsFunc(s.sorted, equal)
+	}
+	_, found := slices.BinarySearchFunc(s.sorted, doc, compareJSON)
 	return found
+}
+
+// hasDecimal reports whether t is or contains a decimal, which is stored as a double followed by its digits.
+func (t *jsonTree) hasDecimal() bool {
+	const doubleSize = 1 + 8 // with the type byte
+	return len(t.scalar) > doubleSize && t.scalar[0] == value.JSONDouble || slices.ContainsFunc(t.elems, (*jsonTree).hasDecimal)
 }
 
 // mergeMembers returns the object with the members of a and b. The value for a key of b is the result of combine, whose old is nil

@@ -60,3 +60,9 @@ OK, 2 rows affected
 2	1.5000
 OK, 1 rows affected
 {"t": [1.50, 0.1234567890123456789]}
+
+# In long arrays, a large double is found by the decimal that it equals, although it is less than a smaller integer.
+sql
+SELECT JSON_OVERLAPS(JSON_ARRAY(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 1234567890123456790, 1234567890123456800.0), JSON_ARRAY(101, 102, 103, 104, 105, 106, 107, 108, 109, 110, 111, 112, 113, 114, 115, 116, 1.2345678901234568e18));
+----
+1
