@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -75,6 +76,11 @@ func (r reader) recordGetter(ctx context.Context, alone bool) (record.Getter, er
 	txn, err := r.e.transaction(ctx)
 	if err != nil {
 		return nil, err
+	}
+	// A bulk write runs its query while it writes, and the query must not see those rows. The statements of a stored function that
+	// it calls have another mode, and do see them.
+	if r.e.mode == transaction.Bulk && txn.Bulk() {
+		return txn.Txn.Snapshot(), nil
 	}
 	return txn.Txn, nil
 }
