@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/expr"
 )
 
 // groupLimitReader is the loose index scan for a Limit with PartitionBy. Of the keys that share their first columns it returns as
@@ -19,9 +20,10 @@ type groupLimitReader struct {
 	start   int // the length of the keys' table or index prefix
 	columns int // the number of key columns that a group shares
 	limit   uint64
+	steps   uint64 // the number of keys beyond the limit that are read and dropped before a seek
 
-	group    []byte // the prefix of the current group
-	returned uint64 // the keys of the current group so far
+	group []byte // the prefix of the current group
+	seen  uint64 // the keys of the current group so far
 }
 
 // newSeekingReader returns the loose index scan that the executor above scan allows, or nil.
@@ -46,6 +48,7 @@ func (r *dagRun) newGroupLimitReader(scan *tipb.Executor, reader *rangeReader) *
 		return nil
 	}
 	g := &groupLimitReader{r: reader, start: len(tablekey.RecordPrefix(0)), limit: max(above.Limit.Limit, 1)}
+	g.steps = expr.Threshold[uint64](r.env.Expr, looseSteps, 1)
 	if scan.IdxScan != nil {
 		g.start = len(tablekey.IndexPrefix(0, 0))
 	}
@@ -61,22 +64,26 @@ func (r *dagRun) newGroupLimitReader(scan *tipb.Executor, reader *rangeReader) *
 
 // Next implements executor.KVIterator.
 func (g *groupLimitReader) Next() (key, val []byte, ok bool, err error) {
-	if g.returned >= g.limit {
-		g.returned = 0
-		if err := g.skipGroup(); err != nil {
+	for {
+		if key, val, ok, err = g.r.Next(); !ok || err != nil {
 			return nil, nil, false, err
 		}
+		if g.seen == 0 || !bytes.HasPrefix(key, g.group) {
+			g.group, g.seen = append(g.group[:0], g.groupOf(key)...), 0
+		}
+		if len(g.group) > 0 {
+			g.seen++
+		}
+		if g.seen <= g.limit {
+			return key, val, true, nil
+		}
+		if g.seen-g.limit >= g.steps {
+			g.seen = 0
+			if err := g.skipGroup(); err != nil {
+				return nil, nil, false, err
+			}
+		}
 	}
-	if key, val, ok, err = g.r.Next(); !ok || err != nil {
-		return nil, nil, false, err
-	}
-	if g.returned == 0 || !bytes.HasPrefix(key, g.group) {
-		g.group, g.returned = append(g.group[:0], g.groupOf(key)...), 0
-	}
-	if len(g.group) > 0 {
-		g.returned++
-	}
-	return key, val, true, nil
 }
 
 // groupOf returns the prefix that key shares with its group, or nil if it has too few columns.

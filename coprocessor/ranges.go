@@ -203,8 +203,11 @@ func (r *rangeReader) openScan(kr *coprocessor.KeyRange) (err error) {
 
 // narrowTo continues the open range with rest, a part of it that has not been read. If that is empty, it ends the range.
 func (r *rangeReader) narrowTo(rest *coprocessor.KeyRange) error {
-	if err := r.closeScan(); err != nil {
-		return err
+	// A scanner only moves on to higher keys. The merger may have read into rest, past locks that would not be seen again.
+	if r.opts.Desc || r.merger.active() {
+		if err := r.closeScan(); err != nil {
+			return err
+		}
 	}
 	if len(rest.End) > 0 && bytes.Compare(rest.Start, rest.End) >= 0 {
 		return r.endRange()
