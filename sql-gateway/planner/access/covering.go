@@ -3,6 +3,8 @@ package access
 import (
 	"slices"
 
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -48,6 +50,39 @@ func (p *Path) Residual(conds []*scalar.Expr) []*scalar.Expr {
 		}
 	}
 	return out
+}
+
+// SplitResidual divides the residual predicates of an index lookup into those that are evaluated on the index entries, and those
+// that need the rows. A lookup reads the TIMESTAMP columns of the handle in UTC, so predicates cannot use them.
+func (p *Path) SplitResidual(s *logical.Scan) (early, late []*scalar.Expr) {
+	others := scalar.SetOf(s.Cols)
+	for _, c := range p.Index.Columns {
+		if c.Length < 0 {
+			delete(others, s.ColumnAt(c.Offset))
+		}
+	}
+	for _, c := range KeyColumns(s.Table, nil) {
+		if col := s.ColumnAt(c.Offset); col != nil && col.Type.Tp != column.TypeTimestamp {
+			delete(others, col)
+		}
+	}
+	if s.Table.Partitioning != nil {
+		delete(others, s.ColumnAt(schema.PhysicalID))
+	}
+	for _, c := range p.Residual(s.Conds) {
+		if c.Touches(others) || c.IsVolatile() || c.HasInlinedCall() {
+			late = append(late, c)
+		} else {
+			early = append(early, c)
+		}
+	}
+	return early, late
+}
+
+// filtersEntries reports whether an index lookup evaluates all predicates before it reads rows.
+func (p *Path) filtersEntries(s *logical.Scan) bool {
+	_, late := p.SplitResidual(s)
+	return len(late) == 0
 }
 
 // enforced returns the predicates that all keys in the ranges satisfy, provided that the ranges are exact.

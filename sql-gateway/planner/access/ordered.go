@@ -98,7 +98,7 @@ func (f *Finder) OffsetPath(s *logical.Scan, by []logical.OrderItem, offset, cou
 			continue
 		}
 		p.Covering, p.Offset, p.Wanted = ix != nil && p.Covers(s), offset, count-offset
-		if offset > 0 && ix != nil && !p.Covering && AllConst(p) && p.hasColumns(s, scalar.ColumnSet{}.With(p.Residual(s.Conds)...)) {
+		if offset > 0 && ix != nil && !p.Covering && AllConst(p) && p.filtersEntries(s) {
 			p.Covering = true
 			f.estimateLimitedScan(s, p, rows, count)
 			p.Covering, p.Cost = false, p.Cost+cost.IndexCost(math.Min(p.Wanted, p.First), false)

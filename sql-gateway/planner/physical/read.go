@@ -92,30 +92,8 @@ func (pl *Planner) newReader(s *logical.Scan, path *access.Path, conds []*scalar
 // lookupReader reads an index for the handles of rows, then the rows. Conditions that the index can decide are decided
 // before the look-up.
 func (pl *Planner) lookupReader(s *logical.Scan, path *access.Path, rows float64) *Lookup {
-	indexCols := scalar.ColumnSet{}
-	for _, c := range path.Index.Columns {
-		if col := s.ColumnAt(c.Offset); col != nil && c.Length < 0 {
-			indexCols[col] = true
-		}
-	}
 	handle := pl.storedHandle(s)
-	for _, c := range handle {
-		indexCols[c] = true
-	}
-	others := scalar.ColumnSet{}
-	for _, c := range s.Cols {
-		if !indexCols[c] {
-			others[c] = true
-		}
-	}
-	var early, late []*scalar.Expr
-	for _, c := range path.Residual(s.Conds) {
-		if c.Touches(others) || c.IsVolatile() || c.HasInlinedCall() {
-			late = append(late, c)
-		} else {
-			early = append(early, c)
-		}
-	}
+	early, late := path.SplitResidual(s)
 	total, _ := pl.TableRows(s.Table)
 	is := pl.indexScan(s, path.Index, handle)
 	is.Out = handle
