@@ -23,6 +23,9 @@ type Skip struct {
 	// are read.
 	Prefixes    float64
 	MaxPrefixes int
+	// MaxRows bounds the result of the request for those values, which returns each of them once for each partition.
+	MaxRows int
+	seeks   float64 // the cost of that request
 }
 
 const (
@@ -31,14 +34,15 @@ const (
 	minSkipPrefixes = 256
 )
 
-// SkipPath returns the cheapest skip scan of s, or nil if none costs less than best.
-func (f *Finder) SkipPath(s *logical.Scan, best *Path) (found *Path) {
+// SkipPath returns the cheapest skip scan of s, or nil if none costs less than best. Unless count is 0, reading stops after that
+// many rows.
+func (f *Finder) SkipPath(s *logical.Scan, count float64, best *Path) (found *Path) {
 	request := expr.Threshold(f.ctx, cost.RequestCost, 0.01)
 	if s.Table.Virtual || s.Table.Inverted || best.unique || len(s.Conds) == 0 || best.Cost <= request {
 		return nil
 	}
 	conds := slices.DeleteFunc(slices.Clone(s.Conds), scalar.IsOr)
-	all := f.withGeneratedEquivalents(s, conds)
+	all, plain := f.withGeneratedEquivalents(s, conds), best
 	for _, ix := range allowedKeys(s) {
 		skip := f.matchLaterColumns(s, ix, all)
 		if skip == nil {
@@ -48,6 +52,9 @@ func (f *Finder) SkipPath(s *logical.Scan, best *Path) (found *Path) {
 		p.Skip, p.Covering = skip, ix != nil && p.Covers(s)
 		if !f.estimateSkipScan(s, p) {
 			continue
+		}
+		if count > 0 && plain.Cost*count/math.Max(f.Estimate(s).Rows, count) < request+skip.seeks {
+			continue // all prefixes are read before the first row
 		}
 		if p.Cost += request; p.Cost < best.Cost {
 			found, best = p, p
@@ -112,6 +119,8 @@ func (f *Finder) estimateSkipScan(s *logical.Scan, p *Path) bool {
 	most := keyrange.PointsMax / (points * partitions)
 	p.Skip.Prefixes = prefixes
 	p.Skip.MaxPrefixes = int(math.Min(math.Max(prefixes*skipMargin, minSkipPrefixes), most))
+	p.Skip.MaxRows = p.Skip.MaxPrefixes * int(math.Ceil(partitions))
+	p.Skip.seeks = prefixes * partitions * expr.Threshold(f.ctx, cost.GroupSeekCost/2, 0.01)
 	if p.Cost = rows * p.Share; p.Index != nil {
 		p.Cost = cost.IndexCost(rows*p.Share, p.Covering)
 	}
@@ -128,15 +137,19 @@ func (k *Skip) bind(bind func(*scalar.Expr) *scalar.Expr) *Skip {
 	return &out
 }
 
-// SkipRanges returns the ranges of a skip scan, given the values of its leading columns in any order. ok is false if a value has no
-// key encoding.
+// SkipRanges returns the ranges of a skip scan, given the values of its leading columns in any order and with duplicates. ok is
+// false if there are too many, or if a value has no key encoding.
 func (p *Path) SkipRanges(prefixes [][]datum.Datum) (list []kvclient.KeyRange, ok bool) {
-	steps := stepsOf(p.Skip.Parts, nil)
+	steps, seen := stepsOf(p.Skip.Parts, nil), map[string]bool{}
 	for _, values := range prefixes {
 		key, ok := p.PrefixOf(values)
-		if !ok {
+		if ok && seen[string(key)] {
+			continue
+		}
+		if !ok || len(seen) == p.Skip.MaxPrefixes {
 			return nil, false
 		}
+		seen[string(key)] = true
 		ranges, _ := rangesOf(key, steps, p.Form)
 		list = append(list, ranges...)
 	}

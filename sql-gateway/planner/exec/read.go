@@ -46,8 +46,8 @@ func (o *opener) rangesUpTo(b *physical.Boundary) ([]kvclient.KeyRange, error) {
 
 // skipRanges returns the parts of all, the ranges of path, that its skip scan reads.
 func (o *opener) skipRanges(prefixes *physical.Reader, path *access.Path, all []kvclient.KeyRange) ([]kvclient.KeyRange, error) {
-	rows, err := o.run(prefixes, path.Skip.MaxPrefixes+1)
-	if err != nil || len(rows) > path.Skip.MaxPrefixes {
+	rows, err := o.run(prefixes, path.Skip.MaxRows+1)
+	if err != nil || len(rows) > path.Skip.MaxRows {
 		return all, err
 	}
 	if ranges, ok := path.SkipRanges(rows); ok {

@@ -44,7 +44,7 @@ func canPushLookup(p *physical.Lookup) bool {
 //	Lookup(Reader(IndexScan), Reader(TableScan))  =>  Reader(IndexLookUp(IndexScan, TableScan))
 //
 // It sets l.rows to the records that the store found, and l.index to the remaining entries. It leaves l unchanged if the rule does
-// not apply.
+// not apply, except that it opens l.index for a skip scan whose ranges it has read already.
 func (l *lookupOp) pushToStore(ranges []kvclient.KeyRange) error {
 	o, p := l.o, l.p
 	rt, ok := o.rt.(Finder)
@@ -55,6 +55,16 @@ func (l *lookupOp) pushToStore(ranges []kvclient.KeyRange) error {
 	if err != nil {
 		return err
 	}
+	if err = l.findInStore(rt, index); err != nil || l.index != nil || p.Index.Prefixes == nil {
+		return err
+	}
+	l.index, err = o.read(p.Index, append([]kvclient.KeyRange{}, index.Ranges...)) // not nil
+	return err
+}
+
+// findInStore is pushToStore, given the request for the index entries.
+func (l *lookupOp) findInStore(rt Finder, index *ReadRequest) error {
+	o, p := l.o, l.p
 	table, err := o.request(p.Table, p.Table.Child, p.Table.Cols, []kvclient.KeyRange{})
 	if err != nil || len(index.Ranges) == 0 || len(index.Given)+len(table.Given) > 0 {
 		return err

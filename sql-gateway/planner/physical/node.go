@@ -233,11 +233,16 @@ type Planner struct {
 	hints   *logical.Hints
 	// first are ways to read tables that were chosen because only the first rows of an order are wanted.
 	first map[*logical.Scan]*access.Path
+	// limits are the numbers of rows that a LIMIT without an order needs of scans.
+	limits map[*logical.Scan]uint64
 }
 
 // NewPlanner makes one for a statement.
 func NewPlanner(exprs *scalar.Builder, paths *access.Finder, hints *logical.Hints) *Planner {
-	return &Planner{hints: hints, Builder: exprs, Finder: paths, Shared: map[*logical.SharedQuery]*SharedPlan{}, first: map[*logical.Scan]*access.Path{}, broadcasts: BroadcastLimitsOf(exprs.Ctx.Vars)}
+	return &Planner{
+		hints: hints, Builder: exprs, Finder: paths, Shared: map[*logical.SharedQuery]*SharedPlan{},
+		first: map[*logical.Scan]*access.Path{}, limits: map[*logical.Scan]uint64{}, broadcasts: BroadcastLimitsOf(exprs.Ctx.Vars),
+	}
 }
 
 func (pl *Planner) newBase(name string, cols []*scalar.Column, rows float64) Base {
@@ -451,6 +456,7 @@ func (pl *Planner) limited(n *logical.Limit) (Node, error) {
 		}
 		return pl.skipEntries(&Limit{pl.newBase("Limit", p.Basics().Cols, float64(n.Count)), p, n.Offset, n.Count, n.Found}, total), nil
 	}
+	pl.noteLimit(n.Child, total)
 	child, err := pl.under(true, n.Child)
 	if err != nil {
 		return nil, err

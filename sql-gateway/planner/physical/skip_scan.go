@@ -50,10 +50,22 @@ func (pl *Planner) skipScan(s *logical.Scan, best *access.Path) *access.Path {
 	if !pl.Enabled(optimization.SkipScan) || !pl.Enabled(optimization.IndexAccess) {
 		return best
 	}
-	if path := pl.SkipPath(s, best); path != nil {
+	if path := pl.SkipPath(s, float64(pl.limits[s]), best); path != nil {
 		return path
 	}
 	return best
+}
+
+// noteLimit records that only count rows are needed of the scans whose rows become those of n.
+func (pl *Planner) noteLimit(n logical.Node, count uint64) {
+	switch n := n.(type) {
+	case *logical.Scan:
+		pl.limits[n] = count
+	case *logical.Project, *logical.Union:
+		for _, in := range n.Inputs() {
+			pl.noteLimit(in, count)
+		}
+	}
 }
 
 // prefixReader plans the first request of a skip scan. It returns each key prefix at least once, and at most one more than the scan
@@ -71,7 +83,7 @@ func (pl *Planner) prefixReader(path *access.Path) *Reader {
 	r := pl.newReader(s, &loose, nil, skip.Prefixes)
 	r.Cols = s.Cols[:skip.Columns]
 	r.Child = &GroupLimit{Base: pl.newBase("Limit", s.Cols, skip.Prefixes), Child: r.Scan, Keys: r.Cols, Count: 1}
-	r.Child = &Limit{Base: pl.newBase("Limit", s.Cols, skip.Prefixes), Child: r.Child, Count: uint64(skip.MaxPrefixes) + 1}
+	r.Child = &Limit{Base: pl.newBase("Limit", s.Cols, skip.Prefixes), Child: r.Child, Count: uint64(skip.MaxRows) + 1}
 	return r
 }
 
