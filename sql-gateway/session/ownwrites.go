@@ -1,6 +1,7 @@
 package session
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
@@ -19,6 +20,8 @@ const (
 	// writeBytesPerRow bounds the writes that are sent for each row that a scan is expected to read. It keeps a scan that stops
 	// early from sending all writes of a large transaction.
 	writeBytesPerRow = 4 << 10
+	// minWriteBudget is the least budget of a scan that does not prefer the gateway.
+	minWriteBudget = localScanRows * writeBytesPerRow
 )
 
 // writesToSend returns the transaction's buffered writes in ranges, in key order, for the stores to merge into their
@@ -43,15 +46,45 @@ func (r reader) writesToSend(txn *kvclient.Txn, ranges []kvclient.KeyRange, budg
 	return writes, true
 }
 
+// correctedWrites is writesToSend with the corrections of an index, which replace the writes of the same keys.
+func (r reader) correctedWrites(
+	txn *kvclient.Txn, req *planner.ReadRequest, corrections map[string][]byte,
+) (writes []dag.Write, ok bool) {
+	budget := r.writeBudget(req)
+	for key, val := range corrections {
+		budget -= len(key) + len(val)
+	}
+	if budget < 0 || !r.e.expr.Enabled(optimization.OwnWritesPushdown) {
+		return nil, false
+	}
+	if writes, ok = r.writesToSend(txn, req.Ranges, budget); !ok || len(writes)+len(corrections) > dag.MaxWrites {
+		return nil, false
+	}
+	writes = slices.DeleteFunc(writes, func(w dag.Write) bool {
+		_, replaced := corrections[string(w.Key)]
+		return replaced
+	})
+	for key, val := range corrections {
+		writes = append(writes, dag.Write{Key: []byte(key), Value: val})
+	}
+	slices.SortFunc(writes, func(a, b dag.Write) int { return bytes.Compare(a.Key, b.Key) })
+	return writes, true
+}
+
+// limitsGroups reports whether a plan needs only the first rows of each group of keys. Only the stores seek past the others.
+func limitsGroups(plan *tipb.DAGRequest) bool {
+	return len(plan.Executors) > 1 && len(plan.Executors[1].GetLimit().GetPartitionBy()) > 0
+}
+
 // writeBudget returns how many bytes of writes are worth sending with req.
 func (r reader) writeBudget(req *planner.ReadRequest) int {
 	switch {
 	case !r.e.expr.Enabled(optimization.SizeThresholds) || len(req.Ranges) > localScanRanges:
 		return dag.MaxWriteBytes
-	case req.Scanned <= localScanRows && !filtersBelowLimit(req.DAG):
+	case req.Scanned <= localScanRows && !filtersBelowLimit(req.DAG) && !limitsGroups(req.DAG):
 		return 0
 	}
-	return int(min(max(req.Scanned, localScanRows)*writeBytesPerRow, dag.MaxWriteBytes))
+	return int(min(max(req.Scanned*writeBytesPerRow, minWriteBudget), dag.MaxWriteBytes))
 }
 
 // filtersBelowLimit reports whether a plan scans until enough rows have passed a filter, which may take many more than estimated.

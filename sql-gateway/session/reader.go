@@ -54,9 +54,7 @@ func (r reader) Read(ctx context.Context, req *planner.ReadRequest) (executor.Op
 		return nil, err
 	}
 	if len(corrections) > 0 {
-		return r.readLocally(req, func(desc bool) pairIterator {
-			return record.Correct(&rangeIterator{ctx: ctx, txn: txn.Txn, ranges: req.Ranges, desc: desc}, corrections, desc)
-		})
+		return r.readCorrected(ctx, txn.Txn, req, corrections)
 	}
 	budget := r.writeBudget(req)
 	if budget > 0 && r.needsPaging(txn.Txn, req) {
@@ -69,6 +67,22 @@ func (r reader) Read(ctx context.Context, req *planner.ReadRequest) (executor.Op
 	dreq := r.governedRequest(txn.Txn, req)
 	dreq.Writes = writes
 	return r.pushDown(ctx, dreq, req.Stats)
+}
+
+// readCorrected reads an index with corrections. That happens in the gateway, unless the stores would seek past most keys.
+func (r reader) readCorrected(
+	ctx context.Context, txn *kvclient.Txn, req *planner.ReadRequest, corrections map[string][]byte,
+) (executor.Operator, error) {
+	if limitsGroups(req.DAG) {
+		if writes, ok := r.correctedWrites(txn, req, corrections); ok {
+			dreq := r.governedRequest(txn, req)
+			dreq.Writes = writes
+			return r.pushDown(ctx, dreq, req.Stats)
+		}
+	}
+	return r.readLocally(req, func(desc bool) pairIterator {
+		return record.Correct(&rangeIterator{ctx: ctx, txn: txn, ranges: req.Ranges, desc: desc}, corrections, desc)
+	})
 }
 
 // readMerged runs the DAG of req in the gateway, over ranges of the merged view of buffer and snapshot.
@@ -111,10 +125,14 @@ func (r reader) Find(ctx context.Context, req *planner.FindRequest) (*distsql.Fo
 	return distsql.LookUp(ctx, r.e.s.srv.client, dreq, req.Entries)
 }
 
-// Seeks implements exec.Seeker. Uncommitted writes may have to be merged in the gateway.
-func (r reader) Seeks(ctx context.Context, t *schema.Table) (bool, error) {
+// Seeks implements exec.Seeker. The uncommitted writes in ranges must be few enough to be sent along.
+func (r reader) Seeks(ctx context.Context, ranges []kvclient.KeyRange) (bool, error) {
 	txn, err := r.e.transaction(ctx)
-	return err == nil && !writesRecords(txn, t), err
+	if err != nil {
+		return false, err
+	}
+	_, ok := r.writesToSend(txn.Txn, ranges, minWriteBudget)
+	return ok, nil
 }
 
 // governedRequest builds a request that is subject to the limits of the statement's resource group.

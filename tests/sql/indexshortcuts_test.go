@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"database/sql"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -137,6 +138,82 @@ func TestSkipScanWithStaleStatistics(t *testing.T) {
 	got := answers(t, conn, "DO 1", []string{query, "EXPLAIN " + query})
 	require.Equal(t, []string{"301"}, got[0])
 	require.Contains(t, strings.Join(got[1], "\n"), "skip scan")
+}
+
+// storeWork runs a query whose digest is new. It returns its rows, its coprocessor requests, and the keys that those read.
+func storeWork(t *testing.T, conn *sql.Conn, query string) (rows []string, requests, keys int) {
+	rows = answers(t, conn, "DO 1", []string{query})[0]
+	require.NoError(t, conn.QueryRowContext(t.Context(), "SELECT sum_cop_task_num, max_processed_keys "+
+		"FROM information_schema.statements_summary WHERE query_sample_text = ?", query).Scan(&requests, &keys))
+	return rows, requests, keys
+}
+
+// TestSeekingScans bounds the work of skip scans and of batched key access with partitions, a LIMIT, and the transaction's writes.
+func TestSeekingScans(t *testing.T) {
+	parallel(t)
+	c := testcluster.Start(t, testcluster.Options{})
+	c.Exec("SET GLOBAL tidb_enable_auto_analyze = OFF",
+		"CREATE TABLE p (a INT, b INT, id INT, PRIMARY KEY (a, b, id)) PARTITION BY HASH (id) PARTITIONS 16",
+		"CREATE TABLE x (id INT PRIMARY KEY, a INT, b INT, v INT, KEY (a, b))", "CREATE TABLE o (n INT PRIMARY KEY)")
+	insertMany(c, "p", 4800, func(i int) string { return fmt.Sprintf("(%d, %d, %d)", i/16%30, i/480, i) })
+	insertMany(c, "x", 4000, func(i int) string { return fmt.Sprintf("(%d, %d, %d, 0)", i, i%20, i/20) })
+	insertMany(c, "o", 21, func(i int) string { return fmt.Sprintf("(%d)", i) })
+	c.Exec("ANALYZE TABLE p, x, o")
+	conn, err := c.DB.Conn(t.Context())
+	require.NoError(t, err)
+	defer conn.Close()
+
+	t.Run("partitions", func(t *testing.T) {
+		answers(t, conn, "SET scree_disabled_optimizations = 'size_thresholds'", nil)
+		rows, _, keys := storeWork(t, conn, "SELECT COUNT(*) FROM p WHERE b = 7")
+		answers(t, conn, "SET scree_disabled_optimizations = ''", nil)
+		require.Equal(t, []string{"480"}, rows)
+		require.Less(t, keys, 2000)
+	})
+	t.Run("limit", func(t *testing.T) {
+		const query = "EXPLAIN SELECT id FROM x WHERE b = 7 LIMIT "
+		got := answers(t, conn, "DO 1", []string{query + "1", query + "100"})
+		require.NotContains(t, strings.Join(got[0], "\n"), "skip scan")
+		require.Contains(t, strings.Join(got[1], "\n"), "skip scan")
+	})
+	answers(t, conn, "BEGIN PESSIMISTIC; UPDATE x SET b = 200, v = 1 WHERE id = 3", nil)
+	t.Run("lookup after writes", func(t *testing.T) {
+		rows, requests, _ := storeWork(t, conn, "SELECT SUM(v + 1) FROM x WHERE b = 7")
+		require.Equal(t, []string{"20"}, rows)
+		require.LessOrEqual(t, requests, 3)
+	})
+	const newest = "SUM((SELECT v FROM x WHERE a = n ORDER BY b DESC LIMIT 1))"
+	t.Run("batch after writes", func(t *testing.T) {
+		rows, requests, _ := storeWork(t, conn, "SELECT "+newest+" FROM o")
+		require.Equal(t, []string{"1"}, rows)
+		require.LessOrEqual(t, requests, 3)
+	})
+	t.Run("index corrections", func(t *testing.T) {
+		answers(t, conn, "ROLLBACK; BEGIN PESSIMISTIC", []string{"SELECT COUNT(*) FROM o"})
+		c.Exec("UPDATE x SET a = 20 WHERE id = 3985") // only a correction has this prefix
+		answers(t, conn, "UPDATE x SET v = 5 WHERE id = 3985; UPDATE x SET b = 200, v = 1 WHERE id = 3", nil)
+		rows, requests, keys := storeWork(t, conn, "SELECT SUM(a) FROM x WHERE b = 199")
+		require.Equal(t, []string{"205"}, rows)
+		require.Equal(t, 1, requests, "the request for the prefixes runs in the store")
+		require.Less(t, keys, 200)
+		rows, requests, _ = storeWork(t, conn, "SELECT "+newest+" AS corrected FROM o")
+		require.Equal(t, []string{"6"}, rows)
+		require.LessOrEqual(t, requests, 3)
+	})
+}
+
+// TestOffsetWithPredicateOnRows checks that an index is not chosen for a large offset if each entry would have to be looked up.
+func TestOffsetWithPredicateOnRows(t *testing.T) {
+	parallel(t)
+	c := testcluster.Start(t, testcluster.Options{})
+	c.Exec("CREATE TABLE t (id INT, ts TIMESTAMP, score INT, v INT, PRIMARY KEY (id, ts), KEY (score))")
+	insertMany(c, "t", 1000, func(i int) string { return fmt.Sprintf("(%d, '2021-01-01', %d, 0)", i, -i) })
+	c.Exec("ANALYZE TABLE t")
+	conn, err := c.DB.Conn(t.Context())
+	require.NoError(t, err)
+	defer conn.Close()
+	plan := answers(t, conn, "DO 1", []string{"EXPLAIN SELECT v FROM t WHERE ts > '2020-01-01' ORDER BY score LIMIT 500, 10"})[0]
+	require.NotContains(t, strings.Join(plan, "\n"), "IndexLookUp")
 }
 
 // TestOffsetSkipsIndexEntries checks that the rows before an offset are not looked up, and that FOUND_ROWS() still counts them.

@@ -9,7 +9,6 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -17,8 +16,8 @@ import (
 
 // Seeker is a Runtime whose stores can seek from one group of keys to the next.
 type Seeker interface {
-	// Seeks reports whether all reads of t run in the stores. One that runs in the gateway reads all keys in its ranges.
-	Seeks(ctx context.Context, t *schema.Table) (bool, error)
+	// Seeks reports whether a physical.GroupLimit over ranges would run in the stores. In the gateway it reads all their keys.
+	Seeks(ctx context.Context, ranges []kvclient.KeyRange) (bool, error)
 }
 
 // fetchedRows are the rows of one run of physical.KeyBatch.First, which were read ahead.
@@ -35,9 +34,6 @@ func (a *applyOp) prefetch(ctx context.Context, b executor.Batch, from int) (end
 	rt, ok := a.o.rt.(Seeker)
 	if batch == nil || !ok || b.Len()-from < 2 {
 		return b.Len(), nil
-	}
-	if ok, err = rt.Seeks(ctx, batch.Path.Table); !ok || err != nil {
-		return b.Len(), err
 	}
 	end = min(b.Len(), from+max(expr.Threshold(a.o.env.Expr, physical.MaxBatchedRows, 8)/int(batch.First.Count), 2))
 	byRun, byPrefix := map[string]*fetchedRows{}, map[string]*fetchedRows{}
@@ -68,9 +64,13 @@ func (a *applyOp) prefetch(ctx context.Context, b executor.Batch, from int) (end
 	if len(byPrefix) < 2 {
 		return end, nil
 	}
+	ranges = access.SortRanges(ranges)
+	if ok, err = rt.Seeks(ctx, ranges); !ok || err != nil {
+		return end, err
+	}
 	optimization.BatchedKeyAccess.Applied()
 	a.fetched = byRun
-	return end, a.o.fetchFirstRows(batch, access.SortRanges(ranges), byPrefix)
+	return end, a.o.fetchFirstRows(batch, ranges, byPrefix)
 }
 
 // fetchFirstRows reads ranges, and adds their first rows to the lists of their key prefixes.
