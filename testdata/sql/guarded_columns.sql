@@ -11,6 +11,6 @@ SELECT q FROM (SELECT q, CONCAT(x, '') AS y FROM v) d WHERE CONCAT(y, y, y, y, y
 OK, 0 rows affected
 OK, 2 rows affected
 OK, 0 rows affected
-NULL	00
+\N	00
 4	55555555
 4
