@@ -300,8 +300,8 @@ func (r *dagRun) pull(ctx context.Context, out *output) (finished bool, err erro
 	}
 }
 
-// emit adds a batch to out. If the first rows complete the request, the scan has met all locks that matter to them, and those in the
-// rest of the ranges are not read.
+// emit adds a batch to out. If the first rows complete the request, the scan has met all locks that matter to them, and those in
+// the rest of the ranges are not read.
 func (r *dagRun) emit(ctx context.Context, out *output, b executor.Batch, last bool) error {
 	if r.checksLocksLate && !last {
 		if b.Len() == 0 {

@@ -29,7 +29,8 @@ type droppedTable struct {
 
 var errDropped = errors.New("the range was dropped with a damaged table after the snapshot was taken")
 
-// dropped returns the tables whose ranges the snapshot may have lost. An iterator that was opened before the call has lost no others.
+// dropped returns the tables whose ranges the snapshot may have lost. An iterator that was opened before the call has lost no
+// others.
 func (s *Snapshot) dropped() (tables []DamagedTable) {
 	d := &s.e.damage
 	if s.view.number > d.droppedView.Load() {

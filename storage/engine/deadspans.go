@@ -23,7 +23,8 @@ import (
 // whose timestamp is a little behind the last delete can still use all but the newest. One that is far behind pins its boundary.
 type deadSpans struct {
 	views *views
-	// gaps are the ranges in which scans have met many tombstones, disjoint and in order. The slice is immutable, and replaced under mu.
+	// gaps are the ranges in which scans have met many tombstones, disjoint and in order. The slice is immutable, and replaced
+	// under mu.
 	gaps atomic.Pointer[[]span]
 
 	mu       sync.Mutex

@@ -11,9 +11,9 @@ import (
 // lockPageKeys is the number of candidates that a lockIterator fetches at a time. It is a variable for tests.
 var lockPageKeys = 64
 
-// lockIterator iterates storage.CFLock by one seek to each key that presence knows of. Each commit leaves a tombstone in the family,
-// and Pebble would step over those of a table's whole history until they are compacted. Where presence does not know the keys of the
-// view, the embedded iterator steps.
+// lockIterator iterates storage.CFLock by one seek to each key that presence knows of. Each commit leaves a tombstone in the
+// family, and Pebble would step over those of a table's whole history until they are compacted. Where presence does not know the
+// keys of the view, the embedded iterator steps.
 type lockIterator struct {
 	*iterator
 	presence *presence

@@ -55,7 +55,8 @@ func TestLockIteratorEqualsPlain(t *testing.T) {
 				func(it storage.Iterator) bool { return it.SeekGE(at) }, func(it storage.Iterator) bool { return it.SeekLT(at) },
 			}
 			if step > 0 && plain.Valid() {
-				moves = append(moves[rng.IntN(4):][:1], storage.Iterator.Next, storage.Iterator.Next, storage.Iterator.Prev, storage.Iterator.Prev)
+				next, prev := storage.Iterator.Next, storage.Iterator.Prev
+				moves = append(moves[rng.IntN(4):][:1], next, next, prev, prev)
 			}
 			move := moves[rng.IntN(len(moves))]
 			require.Equal(t, move(plain), move(it))
@@ -84,7 +85,8 @@ func TestLockIteratorSkipsTombstones(t *testing.T) {
 	s := e.NewSnapshot()
 	it, err := s.NewIterator(storage.IterOptions{CF: storage.CFLock, Upper: numberedKey(keys)[1:], FixedBounds: true})
 	require.NoError(t, err)
-	require.Equal(t, []bool{true, true, false, true, true, false}, []bool{it.First(), it.Next(), it.Next(), it.Last(), it.Prev(), it.Prev()})
+	require.Equal(t, []bool{true, true, false}, []bool{it.First(), it.Next(), it.Next()})
+	require.Equal(t, []bool{true, true, false}, []bool{it.Last(), it.Prev(), it.Prev()})
 	locks, ok := it.(*lockIterator)
 	require.True(t, ok)
 	require.Less(t, internalSteps(locks.it), 10)

@@ -12,10 +12,10 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// A scan looks for a dead span when it meets deleted keys. Once garbage collection has replaced them by tombstones, it meets none,
-// and Pebble steps over all of them in one move. An iterator therefore reports the gap that such a move has crossed as a dead span,
-// and later scans look up the spans of gaps in advance. They do not so for other spans, which puts may have cut into parts that are not
-// worth a seek. The list of gaps is only a hint, and may outlast the tombstones.
+// A scan looks for a dead span when it meets deleted keys. Once garbage collection has replaced them by tombstones, it meets
+// none, and Pebble steps over all of them in one move. An iterator therefore reports the gap that such a move has crossed as a
+// dead span, and later scans look up the spans of gaps in advance. They do not so for other spans, which puts may have cut into
+// parts that are not worth a seek. The list of gaps is only a hint, and may outlast the tombstones.
 
 // gapStepsMin is the number of Pebble's steps in one move that makes a gap. It is a variable for tests.
 var gapStepsMin = 512

@@ -13,8 +13,8 @@ import (
 const lockLookahead = 32
 
 // lockScan runs beside a scan of CFWrite and stops at the locks that matter to the reader. Nearly always there are none,
-// and the scan learns it from one seek. A lazy one also pauses among ignored locks, so that a short scan does not read all those of a
-// large transaction.
+// and the scan learns it from one seek. A lazy one also pauses among ignored locks, so that a short scan does not read all those
+// of a large transaction.
 type lockScan struct {
 	it   storage.Iterator // nil: locks are not looked at
 	opts *ReadOptions

@@ -201,7 +201,8 @@ func TestDeadSpansBesideWrites(t *testing.T) {
 	scans.Wait()
 }
 
-// A scan reads the locks of another transaction only as far as it gets, and finds one that blocks it among any number of ignored ones.
+// A scan reads the locks of another transaction only as far as it gets, and finds one that blocks it among any number of ignored
+// ones.
 func TestIgnoredLocksAreReadLazily(t *testing.T) {
 	const keys = 10 * lockLookahead
 	for _, blocking := range []int{1, lockLookahead - 1, lockLookahead, lockLookahead + 1, keys / 2, keys - lockLookahead, keys - 2} {

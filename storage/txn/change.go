@@ -194,7 +194,8 @@ func (c *command) commitLock(key []byte, l *mvcc.Lock, commitTS uint64) (err err
 		return nil
 	}
 	w := mvcc.Write{
-		Type: t, StartTS: l.StartTS, ShortValue: l.ShortValue, TxnSource: l.TxnSource, Overlapped: slices.Contains(l.RollbackTS, commitTS),
+		Type: t, StartTS: l.StartTS, ShortValue: l.ShortValue, TxnSource: l.TxnSource,
+		Overlapped: slices.Contains(l.RollbackTS, commitTS),
 	}
 	if t == mvcc.WriteLock {
 		if w.LastChangeTS, w.LastChangeVersions, err = c.lastChange(key, commitTS); err != nil {

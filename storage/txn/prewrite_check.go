@@ -120,8 +120,8 @@ func (p *prewrite) checkVersions(c *command, k *prewriteKey) error {
 	}
 }
 
-// raiseCommitFloor keeps a commit that does not look for conflicts above the key's records. A lock record would hide a change below it;
-// see mvcc.Write.LastChangeTS.
+// raiseCommitFloor keeps a commit that does not look for conflicts above the key's records. A lock record would hide a change
+// below it; see mvcc.Write.LastChangeTS.
 func (p *prewrite) raiseCommitFloor(c *command, k *prewriteKey) error {
 	if !p.choosesTS() || c.unwritten(k.encoded, p.req.StartVersion) {
 		return nil

@@ -80,8 +80,8 @@ type guardedJob struct {
 	Table schema.TableRecord `json:"table"`
 }
 
-// MarshalJSON guards a table with descending indexes. Release 0.4.0 adopts orphaned jobs even if it cannot read the schema, and would
-// continue such an index in ascending order. It must be able to read all other jobs.
+// MarshalJSON guards a table with descending indexes. Release 0.4.0 adopts orphaned jobs even if it cannot read the schema, and
+// would continue such an index in ascending order. It must be able to read all other jobs.
 func (j Job) MarshalJSON() ([]byte, error) {
 	if j.Table == nil || !j.Table.HasDescendingIndex() {
 		return json.Marshal(plainJob(j))
