@@ -103,13 +103,18 @@ func (t *Txn) takeFresh(ctx context.Context, keys [][]byte, l *lockCall) error {
 		l.mode = lockedAlone
 	}
 	for _, k := range keys {
-		t.buf.lock(k, l.mode)
-		t.buf.checked(k)
-		if l.mode == lockedWith {
-			l.p.recordSharedLock(k)
-		}
+		l.markLocked(k)
 	}
 	return nil
+}
+
+// markLocked records a lock that a store has granted.
+func (l *lockCall) markLocked(key []byte) {
+	l.t.buf.lock(key, l.mode)
+	l.t.buf.checked(key)
+	if l.mode == lockedWith {
+		l.p.recordSharedLock(key)
+	}
 }
 
 // TryLock takes the locks of those keys that no other transaction holds, and returns the others. Errors are those of Lock but for
@@ -201,10 +206,16 @@ func (l *lockCall) run(ctx context.Context, keys [][]byte) error {
 		if err := l.batch(ctx, bo, batch{r, first}); err != nil {
 			return err
 		}
-		l.p.stop = t.c.keepAlive(t.startTS, l.p.primary, t.c.opts.Now().Sub(t.began), lockTTLMax, txnLifeMax)
+		l.startHeartbeat()
 		keys, l.partly = keys[len(first):], true
 	}
 	return l.all(ctx, bo, keys)
+}
+
+// startHeartbeat keeps the primary lock alive.
+func (l *lockCall) startHeartbeat() {
+	t := l.t
+	l.p.stop = t.c.keepAlive(t.startTS, l.p.primary, t.c.opts.Now().Sub(t.began), lockTTLMax, txnLifeMax)
 }
 
 // all locks keys of several regions concurrently.
@@ -234,7 +245,7 @@ func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 		case !done:
 			return l.all(ctx, bo, b.keys)
 		}
-		if l.mode == lockedWith && knowsNoSharedLocks(resp.Errors) {
+		if l.mode == lockedWith && refusesMutation(resp.Errors) {
 			l.lockAlone(req)
 			continue
 		}
@@ -252,8 +263,8 @@ func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 	}
 }
 
-// knowsNoSharedLocks recognizes a store of a release before them, as there may be in a cluster that is being upgraded.
-func knowsNoSharedLocks(errs []*kvrpcpb.KeyError) bool {
+// refusesMutation recognizes a store of an earlier release that does not know the kind of a lock request.
+func refusesMutation(errs []*kvrpcpb.KeyError) bool {
 	return len(errs) > 0 && strings.HasPrefix(errs[0].Abort, "pessimistic lock: mutation ") && strings.HasSuffix(errs[0].Abort, " is not supported")
 }
 

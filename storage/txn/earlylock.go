@@ -39,12 +39,8 @@ func (m *Manager) enqueueWithoutLatch(ctx context.Context, r *lockRequest) (queu
 		return false, nil
 	}
 	user, encoded, losses := r.keys[0].user, r.keys[0].encoded, m.waits.losses.Load()
-	snap, err := m.store.Snapshot(ctx, RegionOf(r.req.Context), storage.ReadOptions{Lazy: true})
+	at, err := m.leadershipFor(ctx, r.req.Context, r.keys[0].txnKey)
 	if err != nil {
-		return false, err
-	}
-	at := leadershipOf(snap)
-	if err := join(inRegion(snap, user, encoded), snap.Close()); err != nil {
 		return false, err
 	}
 	holder, _ := m.memory.get(at, encoded)

@@ -308,6 +308,15 @@ func staleCommand(regionID uint64) error {
 	}}
 }
 
+// leadershipFor returns this store's leadership of the region of a request, which must contain k.
+func (m *Manager) leadershipFor(ctx context.Context, pb *kvrpcpb.Context, k txnKey) (leadership, error) {
+	snap, err := m.store.Snapshot(ctx, RegionOf(pb), storage.ReadOptions{Lazy: true})
+	if err != nil {
+		return leadership{}, err
+	}
+	return leadershipOf(snap), join(inRegion(snap, k.user, k.encoded), snap.Close())
+}
+
 // inRegion checks a key against the bounds of a snapshot.
 func inRegion(snap storage.Snapshot, userKey, encoded []byte) error {
 	r := snap.Region()

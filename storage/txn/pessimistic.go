@@ -39,6 +39,9 @@ type lockKey struct {
 
 // PessimisticLock serves KvPessimisticLock.
 func (m *Manager) PessimisticLock(ctx context.Context, req *kvrpcpb.PessimisticLockRequest) (*kvrpcpb.PessimisticLockResponse, error) {
+	if skipsLocked(req) {
+		return m.lockFree(ctx, req)
+	}
 	r := &lockRequest{req: req}
 	err := r.init()
 	if err == nil {

@@ -84,8 +84,8 @@ func (l *lockedRows) find(ctx context.Context) error {
 	return l.lockFound(ctx)
 }
 
-// findNext locks or skips one row of the input. It returns io.EOF after the last.
-func (l *lockedRows) findNext(ctx context.Context) error {
+// findNext locks at most one row of the input. It returns io.EOF after the last.
+func (l *lockedRows) findNext(ctx context.Context) (err error) {
 	for l.next == l.in.Rows {
 		b, err := l.Operator.Next(ctx)
 		if err != nil {
@@ -93,12 +93,13 @@ func (l *lockedRows) findNext(ctx context.Context) error {
 		}
 		l.in, l.next = column.Compact(b), 0
 	}
-	row, at := l.in, l.next
-	l.next++
 	if planner.SkipsLocked(l.lock.Clause) {
-		return l.free.keep(ctx, row, at, at+1)
+		l.next, err = l.free.keep(ctx, l.in, l.next, 1)
+		return err
 	}
-	row.Sel = []int32{int32(at)}
+	row := l.in
+	row.Sel = []int32{int32(l.next)}
+	l.next++
 	if err := l.found.add(column.Compact(row)); err != nil {
 		return err
 	}

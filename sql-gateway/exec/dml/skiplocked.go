@@ -8,7 +8,6 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // freeRows collects rows under SKIP LOCKED: it locks them as they come and keeps those that no other transaction holds, until LIMIT
@@ -21,8 +20,12 @@ type freeRows struct {
 	offset, count uint64
 }
 
-// lockRowsMax is about how many rows are locked at a time.
-const lockRowsMax = 1024
+const (
+	// lockRowsMax is about how many rows are locked at a time.
+	lockRowsMax = 1024
+	// spareRows is the number of further rows that a store may lock in place of held ones.
+	spareRows = 128
+)
 
 // read takes no more rows from op than LIMIT needs.
 func (f *freeRows) read(ctx context.Context, op executor.Operator) error {
@@ -36,11 +39,9 @@ func (f *freeRows) read(ctx context.Context, op executor.Operator) error {
 		}
 		b = column.Compact(b)
 		for from := 0; from < b.Rows && f.count > 0; {
-			to := min(from+f.wanted(), b.Rows)
-			if err := f.keep(ctx, b, from, to); err != nil {
+			if from, err = f.keep(ctx, b, from, f.wanted()); err != nil {
 				return err
 			}
-			from = to
 		}
 	}
 	return nil
@@ -51,31 +52,35 @@ func (f *freeRows) wanted() int {
 	return int(min(f.offset, lockRowsMax) + min(f.count, lockRowsMax))
 }
 
-// keep locks rows [from, to) of a dense batch and keeps those that were free.
-func (f *freeRows) keep(ctx context.Context, b column.Batch, from, to int) error {
-	keys, err := f.keys(rowBatch{Batch: b, types: f.src.types, rows: b.Rows}, from, to)
-	if err != nil {
-		return err
+// keep locks and keeps up to n free rows of a dense batch, starting at from. It returns the row to continue with.
+func (f *freeRows) keep(ctx context.Context, b column.Batch, from, n int) (next int, err error) {
+	to := from + n
+	if len(f.tables) == 1 {
+		to += spareRows
 	}
-	held, err := f.lock(ctx, keys)
+	keys, err := f.keys(rowBatch{Batch: b, types: f.src.types, rows: b.Rows}, from, min(to, b.Rows))
 	if err != nil {
-		return err
+		return 0, err
 	}
-	b.Sel = make([]int32, 0, to-from)
-	for i := from; i < to && f.count > 0; i++ {
+	free, err := f.lock(ctx, keys, n)
+	if err != nil {
+		return 0, err
+	}
+	b.Sel = make([]int32, 0, len(free))
+	for i := 0; i < len(free) && f.count > 0; i++ {
 		switch {
-		case slices.ContainsFunc(keys[i-from], func(key []byte) bool { return held[string(key)] }):
+		case !free[i]:
 		case f.offset > 0:
 			f.offset--
 		default:
 			f.count--
-			b.Sel = append(b.Sel, int32(i))
+			b.Sel = append(b.Sel, int32(from+i))
 		}
 	}
-	if len(b.Sel) == 0 {
-		return nil
+	if len(b.Sel) > 0 {
+		err = f.src.add(column.Compact(b))
 	}
-	return f.src.add(column.Compact(b))
+	return from + len(free), err
 }
 
 // keys are the record keys of each of the rows [from, to).
@@ -98,30 +103,27 @@ func (f *freeRows) keys(b rowBatch, from, to int) ([][][]byte, error) {
 	return out, nil
 }
 
-// lock locks the keys of rows and returns those that other transactions hold. A row that has changed since the statement read it
-// counts as held, since its writer had it locked while the statement ran. Repeating the statement instead would make the consumers
-// of a queue restart each other.
-func (f *freeRows) lock(ctx context.Context, rows [][][]byte) (map[string]bool, error) {
-	try := f.env.Txn.TryLock
+// lock locks rows, given by their keys, until n are locked. It reports which ones are, up to the last row that it has dealt with. A
+// row that has changed since the statement read it counts as held, since its writer had it locked while the statement ran.
+// Repeating the statement instead would make the consumers of a queue restart each other.
+func (f *freeRows) lock(ctx context.Context, rows [][][]byte, n int) (free []bool, err error) {
+	lock := f.env.Txn.LockFree
 	if f.env.SharesLocks {
-		try = f.env.Txn.TryLockShared
+		lock = f.env.Txn.LockFreeShared
 	}
-	out := make(map[string]bool)
-	for keys := slices.Concat(rows...); len(keys) > 0; {
-		held, err := try(ctx, keys)
-		var changed *kvclient.WriteConflictError
-		if errors.As(err, &changed) && !out[string(changed.Conflict.GetKey())] {
-			held = append(held, changed.Conflict.GetKey())
-		} else if err != nil {
-			return nil, err
-		}
-		for _, key := range held {
-			out[string(key)] = true
-		}
-		if err == nil {
-			break
-		}
-		keys = slices.DeleteFunc(keys, func(key []byte) bool { return out[string(key)] })
+	if slices.ContainsFunc(rows, func(keys [][]byte) bool { return len(keys) != 1 }) {
+		rows = rows[:min(n, len(rows))] // stores count keys, not rows
+		n = len(rows) * len(f.tables)
 	}
-	return out, nil
+	locked, err := lock(ctx, slices.Concat(rows...), n)
+	if err != nil {
+		return nil, err
+	}
+	for i := 0; i < len(rows) && n > 0; i++ {
+		if free = append(free, !slices.Contains(locked[:len(rows[i])], false)); free[i] {
+			n--
+		}
+		locked = locked[len(rows[i]):]
+	}
+	return free, nil
 }
