@@ -131,6 +131,7 @@ func (t *weightTable) finish() {
 		}
 		t.page(r)[r&0xff] |= cellStarter
 	}
+	t.contracted = t.findContracted()
 	for c := range rune(len(t.ascii)) {
 		if t.ascii[c] = t.cell(c); t.ascii[c] == cellAbsent {
 			t.ascii[c] = 0 // none

@@ -137,6 +137,8 @@ type weightTable struct {
 	implicit func(r rune, buf *[2]uint16) []uint16
 	// contractions are the sequences by first character, longest first.
 	contractions map[rune][]contraction
+	// contracted has the first weight of each character at which a contraction begins to differ from its single characters.
+	contracted map[uint16]bool
 	// follows has the bytes that begin the second character of a contraction.
 	follows [256]bool
 	ascii   [128]uint32

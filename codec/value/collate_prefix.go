@@ -1,0 +1,80 @@
+package value
+
+import (
+	"bytes"
+	"slices"
+	"unicode/utf8"
+)
+
+// HasPrefixKeys reports whether the sort key of a string begins with the weights of its first characters. It does not in a
+// collation of several levels.
+func HasPrefixKeys(c Collator) bool {
+	_, levels := c.(levelCollator)
+	return !levels
+}
+
+// MayExpand reports whether equal strings may differ in their number of characters, besides trailing spaces, as ß and ss do.
+func MayExpand(c Collator) bool {
+	switch c := c.(type) {
+	case binaryCollator, paddedBinary:
+		return false
+	case *codeCollator:
+		return c.ignoreCase
+	}
+	return c != Collator(generalCI)
+}
+
+// LikeKeys bounds the sort keys of the strings whose first characters match those of s one by one, as LIKE compares them. Each key
+// is at least least, and either begins with prefix or is less. Both are empty if nothing is known.
+func LikeKeys(c Collator, s []byte) (least, prefix []byte) {
+	if !HasPrefixKeys(c) {
+		return nil, nil
+	}
+	if c.KeyIsIdentity() {
+		return s, s
+	}
+	space := bytes.TrimSuffix(c.AppendKey(nil, []byte(" 0")), c.AppendKey(nil, []byte("0")))
+	weighted, _ := c.(*weightCollator)
+	for len(s) > 0 {
+		r, size := utf8.DecodeRune(s)
+		if r == utf8.RuneError || weighted != nil && weighted.table().mayContract(r) {
+			break
+		}
+		key := space
+		if r != ' ' {
+			key = c.AppendKey(nil, s[:size])
+		}
+		if prefix, s = append(prefix, key...), s[size:]; !bytes.Equal(key, space) { // keys may lack trailing spaces
+			least = prefix
+		}
+	}
+	return least, prefix
+}
+
+// mayContract reports whether a contraction may replace the weights of a character that equals r.
+func (t *weightTable) mayContract(r rune) bool { return t.contracted[t.firstWeight(r)] }
+
+// findContracted returns the value of t.contracted.
+func (t *weightTable) findContracted() map[uint16]bool {
+	weights := map[uint16]bool{}
+	var buf [2]uint16
+	for first, list := range t.contractions {
+		for _, c := range list {
+			replaced := first
+			if own := t.of(first, &buf); len(own) <= len(c.weights) && slices.Equal(own, c.weights[:len(own)]) {
+				replaced = c.rest[0]
+			}
+			weights[t.firstWeight(replaced)] = true
+		}
+	}
+	return weights
+}
+
+// firstWeight returns the first weight of a character, or 0 if it is ignorable.
+func (t *weightTable) firstWeight(r rune) uint16 {
+	var buf [2]uint16
+	if w := t.of(r, &buf); len(w) > 0 {
+		return w[0]
+	}
+	return 0
+}
