@@ -3,6 +3,7 @@ package scalar
 import (
 	"bytes"
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -147,6 +148,20 @@ func wholeText(e *Expr) bool {
 // doubleDigits is the number of decimal digits that a DOUBLE always holds.
 const doubleDigits = 15
 
+// exactNumberBeside converts a constant that is compared with an integer column to an exact number, so that the column is not
+// converted and its indexes remain usable. JavaScript drivers bind all numbers as DOUBLEs.
+func (b *Builder) exactNumberBeside(col, e *Expr) *Expr {
+	if !col.IsCol() || EvalOf(col.Type) != EvalInt || !e.IsConst() || e.ValueKind() != datum.Float64 {
+		return b.longNumberBeside(col, e)
+	}
+	if !e.Is(func(d datum.Datum) bool {
+		return d.Float64() == math.Trunc(d.Float64()) && math.Abs(d.Float64()) < 1<<53
+	}) {
+		return e
+	}
+	return b.computed(e, func(_ *Builder, e *Expr) *Expr { return IntConst(int64(e.val.Float64())) })
+}
+
 // longNumberBeside converts text to an exact number if col is an integer column, and text is a constant string that spells a number
 // which a DOUBLE may not hold. Like MySQL, this keeps id = '1234567890123456701' from matching the neighbouring values.
 func (b *Builder) longNumberBeside(col, text *Expr) *Expr {
@@ -189,7 +204,7 @@ func (b *Builder) Compare(op CmpOp, l, r *Expr) (*Expr, error) {
 			return nil, err
 		}
 	}
-	r = b.longNumberBeside(l, r)
+	r = b.exactNumberBeside(l, r)
 	et := compareClass(l, r)
 	if et == EvalDecimal && EvalOf(l.Type) == EvalInt && r.IsConst() && !l.IsConst() {
 		if e, ok := b.compareIntWithDecimal(op, l, r); ok {

@@ -29,7 +29,7 @@ func (b *Builder) InList(e *Expr, list []*Expr) (*Expr, error) {
 	if EvalOf(e.Type) == EvalInt {
 		list = slices.Clone(list)
 		for i, x := range list {
-			list[i] = b.longNumberBeside(e, x)
+			list[i] = b.exactNumberBeside(e, x)
 		}
 	}
 	et, uniform := inClass(e, list)
