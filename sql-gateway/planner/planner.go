@@ -54,13 +54,15 @@ func Optimize(ctx *Context, stmt ast.Node) (*Plan, error) { return optimize(ctx,
 
 // optimize plans a statement, and its fallback if it needs one.
 func optimize(ctx *Context, stmt ast.Node, try Trial) (*Plan, error) {
+	ctx.AssumesLowHandles = true
 	p, err := planStatement(ctx, stmt, try)
-	if err != nil || !p.Optimistic {
+	ctx.AssumesLowHandles = false
+	if err != nil || !p.Optimistic && p.LowHandles == nil {
 		return p, err
 	}
-	rowByRow := *ctx
-	rowByRow.RowByRow = true
-	fallback, err := planStatement(&rowByRow, stmt, try)
+	cautious := *ctx
+	cautious.RowByRow = p.Optimistic
+	fallback, err := planStatement(&cautious, stmt, try)
 	if err != nil {
 		return nil, err
 	}
@@ -139,6 +141,7 @@ func newOptimizer(b *bind.Bound) *optimizer {
 	if hasChoice(b) {
 		paths.CountWith(b.Context.Count)
 	}
+	paths.AssumesLowHandles = b.Context.AssumesLowHandles
 	r := &rewrite.Rewriter{Builder: b.Exprs, Finder: paths, Hints: b.Hints, Records: b.Context.Records}
 	if invariants.Enabled || !r.Enabled(optimization.SizeThresholds) {
 		r.Validator = new(logical.Validator)
@@ -190,7 +193,7 @@ func plan(b *bind.Bound, try Trial) (*Query, error) {
 		return nil, err
 	}
 	q.Shared, q.Root, q.Parameters = o.shared, p, b.Exprs.Params
-	q.Optimistic = o.JoinedFallible
+	q.Optimistic, q.LowHandles = o.JoinedFallible, o.LowHandles
 	q.Values() // before others share the plan
 	return q, nil
 }

@@ -22,7 +22,7 @@ func (p *Path) CorrelatedPrefix(conds []*scalar.Expr, outer scalar.ColumnSet) (p
 	for _, part := range p.Parts {
 		switch {
 		case !part.IsPoint() && !slices.ContainsFunc(part.Bounds, isOuter):
-		case len(part.Points) == 1 && !part.mayHaveTwoKeys():
+		case len(part.Points) == 1 && !p.isLossy() && p.Form(part).HasOneKey(part.Points[0]):
 			prefix, correlated = append(prefix, part.Col), correlated || isOuter(part.Points[0])
 		default:
 			return nil

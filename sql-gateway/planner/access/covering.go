@@ -90,21 +90,11 @@ func (p *Path) enforced() (list []*scalar.Expr) {
 	for _, part := range p.Parts {
 		for _, c := range part.From {
 			list = append(list, c)
-			pinFractionalParameters(c.Args[1:])
+			p.Form(part).PinExactness(c.Args[1:])
 		}
 	}
 	if p.union != nil && p.union.isEnforced() {
 		list = append(list, p.union.cond)
 	}
 	return list
-}
-
-// pinFractionalParameters restricts a cached plan to the current values of the DECIMAL and floating-point parameters in args.
-// Whether a key range enforces a comparison with such a value exactly depends on its digits.
-func pinFractionalParameters(args []*scalar.Expr) {
-	for _, a := range args {
-		if class := scalar.EvalOf(a.Type); a.IsConst() && (class == scalar.EvalDecimal || class == scalar.EvalReal) {
-			a.Value()
-		}
-	}
 }

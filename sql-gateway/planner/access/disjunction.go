@@ -52,7 +52,7 @@ func (f *Finder) narrow(s *logical.Scan, p *Path, conds []*scalar.Expr, own scal
 		}
 		d, deepest := &disjunction{cond: c}, 0
 		for _, branch := range branches {
-			conjuncts, b := scalar.SplitAnd(nil, branch), &Path{Table: p.Table, Index: p.Index}
+			conjuncts, b := scalar.SplitAnd(nil, branch), f.newPath(s, p.Index)
 			if f.matchKey(s, b, slices.Concat(conjuncts, shared), own); len(b.Parts) <= fixed && b.union == nil {
 				deepest = 0
 				break

@@ -69,7 +69,7 @@ func (f *Finder) groupColumns(s *logical.Scan, ix *schema.Index, keys, extremes 
 		if at < 0 || columns[at].Offset < 0 || columns[at].Offset == s.Table.IntHandle {
 			return 0, false
 		}
-		if i < len(keys) || !f.rangeable(c.Type) {
+		if i < len(keys) || !f.isOrdered(c.Type) {
 			at++
 		}
 		n = max(n, at)

@@ -4,7 +4,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
@@ -21,12 +20,8 @@ func (p *Path) Follows(s *logical.Scan, by []logical.OrderItem) bool {
 // Direction is Follows, and also reports whether it is the backward scan that has the order.
 func (p *Path) Direction(s *logical.Scan, by []logical.OrderItem) (backward, ok bool) {
 	keys := KeyColumns(p.Table, p.Index)
-	if p.Index != nil { // index keys end with the handle
-		for _, h := range KeyColumns(p.Table, nil) {
-			if h.Offset != p.Table.IntHandle || h.Offset >= 0 && !scalar.IsUnsigned(p.Table.Columns[h.Offset].Type) {
-				keys = append(keys, h)
-			}
-		}
+	if p.Index != nil && p.Table.HandleColumns() != nil { // index keys end with the handle
+		keys = append(keys, KeyColumns(p.Table, nil)...)
 	}
 	at, decided := 0, false
 	for i, o := range by {
@@ -36,8 +31,7 @@ func (p *Path) Direction(s *logical.Scan, by []logical.OrderItem) (backward, ok 
 		for at < len(keys) && p.isPinned(at) && !s.Reads(o.Expr.Col, keys[at].Offset) {
 			at++ // a column with one value does not affect the order
 		}
-		if at >= len(keys) || keys[at].Length >= 0 || !s.Reads(o.Expr.Col, keys[at].Offset) ||
-			p.IntHandle() && scalar.IsUnsigned(o.Expr.Type) {
+		if at >= len(keys) || keys[at].Length >= 0 || !s.Reads(o.Expr.Col, keys[at].Offset) {
 			return false, false
 		}
 		if i < len(by)-1 && scalar.EvalOf(o.Expr.Type) == scalar.EvalReal && !p.isPinned(at) {
@@ -50,17 +44,12 @@ func (p *Path) Direction(s *logical.Scan, by []logical.OrderItem) (backward, ok 
 		}
 		at++
 	}
-	return backward, len(by) > 0
+	return backward, len(by) > 0 && (at < len(keys) || p.ordersHandles())
 }
 
-// isPinned reports whether a key column has a single key value in all ranges. A floating-point zero has two.
+// isPinned reports whether a key column has a single key value in all ranges.
 func (p *Path) isPinned(i int) bool {
-	if i >= len(p.Parts) || !p.Parts[i].IsPoint() || len(p.Parts[i].Points) != 1 {
-		return false
-	}
-	pt := p.Parts[i].Points[0]
-	return pt == nil || !p.Parts[i].mayHaveTwoKeys() ||
-		pt.IsConst() && pt.Is(func(d datum.Datum) bool { return d.Kind() == datum.Float64 && d.Float64() != 0 })
+	return i < len(p.Parts) && len(p.Parts[i].Points) == 1 && p.Form(p.Parts[i]).HasOneKey(p.Parts[i].Points[0])
 }
 
 // FirstPath returns a path that reads s in the order by, and costs less than best because the scan stops after count rows. A hint
@@ -113,6 +102,23 @@ func (f *Finder) OffsetPath(s *logical.Scan, by []logical.OrderItem, offset, cou
 		}
 	}
 	return found
+}
+
+// LimitPath returns a path for any count rows of s. If best has to filter, the matching rows may come last, as the new jobs of a
+// queue do. An index whose ranges represent all predicates finds them at once, whatever the statistics say.
+func (f *Finder) LimitPath(s *logical.Scan, count float64, best *Path) *Path {
+	if count == 0 || s.Table.Inverted || cost.IndexCost(count, false) >= best.Cost || len(f.Others(s, best)) == 0 {
+		return best
+	}
+	for _, ix := range allowedKeys(s) {
+		if p := f.pathFor(s, ix, s.Conds); ix != nil && len(f.Others(s, p)) == 0 && !p.isLossy() && p.Pruning.One() {
+			rows, _ := f.TableRows(s.Table)
+			p.Covering = p.Covers(s)
+			f.estimateLimitedScan(s, p, rows, count)
+			return p
+		}
+	}
+	return best
 }
 
 // orderedScanMargin is the safety factor on the rows that a filtered, ordered scan reads. The matching rows may come late in the

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"bytes"
 	"math"
 	"slices"
 
@@ -98,7 +99,7 @@ func (f *Finder) byLeadingColumns(s *logical.Scan, p *Path, by []logical.OrderIt
 	matched := 0
 	for _, kc := range KeyColumns(p.Table, p.Index) {
 		col := s.ColumnAt(kc.Offset)
-		if matched == len(by)-1 || col == nil || kc.Length >= 0 || !f.rangeable(col.Type) {
+		if matched == len(by)-1 || col == nil || kc.Length >= 0 || !f.isOrdered(col.Type) {
 			break
 		}
 		if columns = append(columns, col); by[matched].Expr.Col == col && p.Follows(s, by[:matched+1]) {
@@ -145,12 +146,9 @@ func (p *Path) Runs(ranges []kvclient.KeyRange) (runs [][]kvclient.KeyRange, ok 
 			return nil, false
 		}
 	}
-	seen := map[string]bool{}
-	for _, prefix := range prefixes {
-		run := Intersect(ranges, []kvclient.KeyRange{{Start: prefix, End: tablekey.PrefixNext(prefix)}})
-		if len(run) > 0 && !seen[string(prefix)] {
-			runs, seen[string(prefix)] = append(runs, run), true
-		}
+	slices.SortFunc(prefixes, bytes.Compare)
+	for _, prefix := range slices.CompactFunc(prefixes, bytes.Equal) {
+		runs = append(runs, p.splitRun(ranges, prefix)...)
 	}
 	return runs, true
 }

@@ -86,7 +86,7 @@ func (p *Path) placeAll(keys [][]byte) (out [][]byte, ok bool) {
 func (p *Path) locator() func(key []byte) (at int, ok bool) {
 	t := p.Table
 	never := func([]byte) (int, bool) { return 0, false }
-	if t.Partitioning.Function != "" {
+	if t.Partitioning.Function != "" || p.isLossy() {
 		return never
 	}
 	var positions []int

@@ -115,8 +115,8 @@ func (p *Path) Bind(bind func(*scalar.Expr) *scalar.Expr) *Path {
 func bindParts(parts []Part, bind func(*scalar.Expr) *scalar.Expr) []Part {
 	out := make([]Part, len(parts))
 	for i, part := range parts {
-		part.Points, part.Bounds = slices.Clone(part.Points), slices.Clone(part.Bounds)
-		for _, list := range [][]*scalar.Expr{part.Points, part.Bounds} {
+		part.Points, part.Bounds, part.Except = slices.Clone(part.Points), slices.Clone(part.Bounds), slices.Clone(part.Except)
+		for _, list := range [][]*scalar.Expr{part.Points, part.Bounds, part.Except} {
 			for k, e := range list {
 				if e != nil {
 					list[k] = bind(e)

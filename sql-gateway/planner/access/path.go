@@ -27,6 +27,11 @@ type Finder struct {
 	restated  map[*scalar.Expr][]*scalar.Expr // see generatedEquivalents
 	count     Counter
 	counts    map[string]float64 // rows by key ranges, see countRows
+
+	// AssumesLowHandles lets an index provide the order of an unsigned handle among equal values, as it does while all handles are
+	// below 2^63. LowHandles are the tables for which each execution has to verify that.
+	AssumesLowHandles bool
+	LowHandles        []*schema.Table
 }
 
 // NewFinder makes one for a statement; ctx tells in which zone its times are.
@@ -61,6 +66,9 @@ type Path struct {
 	Skip     *Skip   // not nil for a skip scan, see SkipPath
 	// Pruning is nil for a table without partitions.
 	Pruning *Pruning
+	zone    *time.Location // of the statement
+	// lowHandles is Finder.LowHandles if the path may assume them.
+	lowHandles *[]*schema.Table
 }
 
 // Part is one restricted key column.
@@ -68,11 +76,9 @@ type Part struct {
 	Col    *scalar.Column
 	offset int
 	keyrange.Restriction
-	Outer *scalar.Expr // of an index join: the value comes from the other side
+	Outer  *scalar.Expr // of an index join: the value comes from the other side
+	suffix bool         // the column is the handle after the columns of an index, see extendByHandle
 }
-
-// mayHaveTwoKeys reports whether one value of the column can have two keys, see keyrange.Form.LeastEqual.
-func (p Part) mayHaveTwoKeys() bool { return scalar.EvalOf(p.Col.Type) == scalar.EvalReal }
 
 // keyColumn is a column of a record or index key.
 type keyColumn struct {
@@ -147,9 +153,21 @@ func (f *Finder) postingsPath(s *logical.Scan) *Path {
 	return p
 }
 
+func (f *Finder) newPath(s *logical.Scan, ix *schema.Index) *Path {
+	p := &Path{Table: s.Table, Index: ix}
+	if !f.inUTC {
+		p.zone = f.ctx.Location
+	}
+	if f.AssumesLowHandles && ix != nil && s.Table.Partitioning == nil && handleWraps(s.Table) {
+		p.lowHandles = &f.LowHandles
+	}
+	return p
+}
+
 // pathFor matches conditions with the columns of a key, from the first on.
 func (f *Finder) pathFor(s *logical.Scan, ix *schema.Index, conds []*scalar.Expr) *Path {
-	p := &Path{Table: s.Table, Index: ix, Share: 1, Pruning: f.pruning(s, conds)}
+	p := f.newPath(s, ix)
+	p.Share, p.Pruning = 1, f.pruning(s, conds)
 	if !s.Table.Inverted && !f.ctx.Enabled(optimization.IndexAccess) {
 		conds = nil
 	}
@@ -173,15 +191,18 @@ func (f *Finder) pathFor(s *logical.Scan, ix *schema.Index, conds []*scalar.Expr
 func (f *Finder) matchKey(s *logical.Scan, p *Path, conds []*scalar.Expr, own scalar.ColumnSet) {
 	for _, kc := range KeyColumns(s.Table, p.Index) {
 		col := keyColumnOf(s, kc.Offset)
-		if col == nil || kc.Length >= 0 || kc.Offset >= 0 && !f.rangeable(s.Table.Columns[kc.Offset].Type) {
+		if col == nil {
 			break
 		}
-		part, ok := restrict(col, kc.Offset, conds, own)
+		part, ok := p.restrict(col, kc.Offset, conds, own)
 		if !ok || !part.IsPoint() {
 			// An integer that is compared as a decimal. The predicate still filters the rows.
 			if v := outerValue(col, conds, own); v != nil && scalar.EvalOf(v.Type) == scalar.EvalDecimal {
 				part.Restriction, ok = keyrange.Restriction{Points: []*scalar.Expr{v}}, true
 			}
+		}
+		if form := p.Form(part); p.Index != nil && part.Points == nil && form.IsSearchable() && !form.IsLossy() {
+			ok = part.Exclude(col, conds) || ok
 		}
 		if !ok {
 			break
@@ -193,6 +214,15 @@ func (f *Finder) matchKey(s *logical.Scan, p *Path, conds []*scalar.Expr, own sc
 	}
 	p.combine(s)
 	f.narrow(s, p, conds, own)
+	p.extendByHandle(s, conds, own)
+}
+
+// restrict returns the restriction of a key column, if the path's keys support it.
+func (p *Path) restrict(col *scalar.Column, offset int, conds []*scalar.Expr, own scalar.ColumnSet) (Part, bool) {
+	if part, ok := restrict(col, offset, conds, own); ok && p.Form(part).Supports(part.Restriction) {
+		return part, true
+	}
+	return Part{Col: col, offset: offset}, false
 }
 
 func restrict(col *scalar.Column, offset int, conds []*scalar.Expr, own scalar.ColumnSet) (Part, bool) {
@@ -245,18 +275,20 @@ func (f *Finder) LookupPath(s *logical.Scan, conds []*scalar.Expr, outerRows flo
 func (f *Finder) joinPath(s *logical.Scan, ix *schema.Index, conds []*scalar.Expr) *Path {
 	own := scalar.SetOf(s.Cols)
 	conds = f.withGeneratedEquivalents(s, conds)
-	p := &Path{Table: s.Table, Index: ix, Pruning: f.pruning(s, s.Conds)}
+	p := f.newPath(s, ix)
+	p.Pruning = f.pruning(s, s.Conds)
 	fromOuter := false
 	have := map[int]bool{}
 	for _, kc := range KeyColumns(s.Table, ix) {
 		col := keyColumnOf(s, kc.Offset)
-		if col == nil || kc.Length >= 0 || kc.Offset >= 0 && !f.rangeable(s.Table.Columns[kc.Offset].Type) {
+		form := p.Form(Part{offset: kc.Offset})
+		if col == nil || !form.IsSearchable() {
 			break
 		}
 		part := Part{Col: col, offset: kc.Offset, Outer: outerValue(col, conds, own)}
 		if part.Outer == nil {
 			m, ok := restrict(col, kc.Offset, s.Conds, own)
-			if !ok || !m.IsPoint() || len(m.Points) != 1 || m.Points[0] == nil || m.mayHaveTwoKeys() {
+			if !ok || !m.IsPoint() || len(m.Points) != 1 || m.Points[0] == nil || !form.HasOneKey(m.Points[0]) {
 				break
 			}
 			part = m
@@ -355,7 +387,7 @@ func (p *Path) IsRecord() bool {
 		return false
 	}
 	for _, part := range p.Parts {
-		if !part.IsPoint() || len(part.Points) != 1 || part.mayHaveTwoKeys() {
+		if !part.IsPoint() || len(part.Points) != 1 || p.Form(part).MayHaveSeveralKeys() {
 			return false
 		}
 	}

@@ -8,14 +8,14 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// rangeable reports whether conditions on a column of this type can be turned to key ranges. Keys hold TIMESTAMPs in UTC:
-// the order of a zone with daylight saving is another one.
-func (f *Finder) rangeable(ft *tipb.FieldType) bool {
+// isOrdered reports whether keys have the values of a type as queries see them, in the same order.
+func (f *Finder) isOrdered(ft *tipb.FieldType) bool {
 	return keyrange.Ordered(ft) && (ft.Tp != column.TypeTimestamp || f.inUTC)
 }
 
@@ -40,7 +40,13 @@ func (p *Path) PartType(part Part) *tipb.FieldType {
 
 // Form is how a part's column stands in the path's keys.
 func (p *Path) Form(part Part) keyrange.Form {
-	return keyrange.Form{Type: p.PartType(part), Bare: p.IntHandle(), Desc: p.Index.StoresDesc(part.offset)}
+	f := keyrange.Form{Type: p.PartType(part), Bare: p.IntHandle() || part.suffix, Suffix: part.suffix, Zone: p.zone}
+	if p.Index != nil {
+		if i := slices.IndexFunc(p.Index.Columns, func(c schema.IndexColumn) bool { return c.Offset == part.offset }); i >= 0 {
+			f.Desc, f.Prefix = p.Index.Columns[i].StoredDesc, max(p.Index.Columns[i].Length, 0)
+		}
+	}
+	return f
 }
 
 // Ranges returns the key ranges of a path whose parts are constants, in ascending order and disjoint. exact is false where
@@ -87,13 +93,15 @@ func rangesOf(prefix []byte, steps []Step, form func(Part) keyrange.Form) (list 
 		if step.Points == nil {
 			part := step.Parts[0]
 			f := form(part)
+			if len(prefixes) == 0 { // with other parameters, a cached plan may have some
+				_, sharp := f.AppendRanges(nil, prefix, part.Restriction)
+				return nil, exact && sharp
+			}
 			out := make([]kvclient.KeyRange, 0, len(prefixes))
 			for _, pre := range prefixes {
-				r, ok, sharp := f.Between(pre, part.Bounds)
+				var sharp bool
+				out, sharp = f.AppendRanges(out, pre, part.Restriction)
 				exact = exact && sharp
-				if ok {
-					out = append(out, r)
-				}
 			}
 			return SortRanges(out), exact
 		}
@@ -106,6 +114,7 @@ func rangesOf(prefix []byte, steps []Step, form func(Part) keyrange.Form) (list 
 			return prefixRanges(prefixes), false
 		}
 		prefixes = next
+		exact = exact && !slices.ContainsFunc(step.Parts, func(part Part) bool { return form(part).IsLossy() })
 	}
 	return prefixRanges(prefixes), exact
 }
@@ -136,7 +145,7 @@ func SortRanges(list []kvclient.KeyRange) []kvclient.KeyRange {
 
 // BoundKeys are the keys between which a comparison with a part's column holds, in ascending form.
 func (p *Path) BoundKeys(pre []byte, c *scalar.Expr, ft *tipb.FieldType) (lo, hi []byte, exact bool) {
-	return keyrange.Form{Type: ft, Bare: p.IntHandle()}.BoundKeys(pre, c)
+	return keyrange.Form{Type: ft}.BoundKeys(pre, c)
 }
 
 // RecordRanges are the ranges of single records.
@@ -161,5 +170,10 @@ func PointRanges(list []kvclient.KeyRange) []kvclient.KeyRange {
 
 // NamesRows reports whether values for all parts make the whole key of a record, or of an entry of a unique index.
 func (p *Path) NamesRows() bool {
-	return (p.Index == nil || p.Index.Unique) && len(p.Parts) == len(KeyColumns(p.Table, p.Index))
+	return (p.Index == nil || p.Index.Unique) && len(p.Parts) == len(KeyColumns(p.Table, p.Index)) && !p.isLossy()
+}
+
+// isLossy reports whether the key has only a prefix of a restricted column.
+func (p *Path) isLossy() bool {
+	return slices.ContainsFunc(p.Parts, func(part Part) bool { return p.Form(part).IsLossy() })
 }

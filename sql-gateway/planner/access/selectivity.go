@@ -5,7 +5,10 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
+	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 // rangeShare estimates the fraction of the table's rows that lie in the key ranges of p. It uses an index dive if the statistics do
@@ -36,10 +39,10 @@ func (f *Finder) expectedShare(s *logical.Scan, p *Path) float64 {
 	est := f.Base(s)
 	share := p.combinedShare()
 	for _, part := range p.Parts {
-		share *= est.RestrictedShare(part.Col, part.Restriction)
+		share *= f.partShare(est, p, part)
 	}
 	key := f.Key(p.Table, p.Index)
-	if key == nil || len(p.Parts) < 2 {
+	if key == nil || len(p.Parts) < 2 || p.isLossy() || p.Parts[len(p.Parts)-1].suffix {
 		return share
 	}
 	independent, points := 1.0, 0
@@ -59,6 +62,23 @@ func (f *Finder) expectedShare(s *logical.Scan, p *Path) float64 {
 		share = math.Min(math.Max(share, span.Least/all), math.Max(most/all, 1/math.Max(rows, 1)))
 	}
 	return math.Min(share, 1)
+}
+
+// partShare estimates the fraction of the rows whose keys are within one part of p.
+func (f *Finder) partShare(est *cost.Estimate, p *Path, part Part) float64 {
+	share := est.RestrictedShare(part.Col, part.Restriction)
+	if form := p.Form(part); form.IsLossy() {
+		return math.Max(share, f.PrefixShare(part.Col, form.Prefix, part.Restriction))
+	}
+	if part.Except == nil {
+		return share
+	}
+	rows, _ := f.TableRows(p.Table)
+	changed := math.Max(f.Changed(p.Table), 1) / math.Max(rows, 1) // these rows may have other values by now
+	if !slices.ContainsFunc(part.Bounds, func(c *scalar.Expr) bool { return keyrange.NotNull(c) == nil }) {
+		return math.Min(share, math.Max(share-est.RestrictedShare(part.Col, keyrange.Restriction{Points: part.Except}), changed))
+	}
+	return share
 }
 
 const (

@@ -74,15 +74,16 @@ func (f *Finder) matchLaterColumns(s *logical.Scan, ix *schema.Index, conds []*s
 	own, gap := scalar.SetOf(s.Cols), false
 	for i, kc := range columns {
 		ft := s.Table.Columns[kc.Offset].Type
-		if kc.Length >= 0 || !f.rangeable(ft) {
+		if kc.Length >= 0 {
 			break
 		}
 		part, ok := Part{}, false
 		if col := keyColumnOf(s, kc.Offset); col != nil {
-			part, ok = restrict(col, kc.Offset, conds, own)
+			part, ok = f.newPath(s, ix).restrict(col, kc.Offset, conds, own)
 		}
 		if !gap || !ok {
-			if skip != nil || scalar.EvalOf(ft) == scalar.EvalReal { // -0 and 0 are one value with two keys
+			// -0 and 0 are one value with two keys.
+			if skip != nil || !f.isOrdered(ft) || scalar.EvalOf(ft) == scalar.EvalReal {
 				break
 			}
 			gap = gap || !ok || !part.IsPoint()

@@ -1,7 +1,7 @@
 package access
 
 import (
-	"bytes"
+	"math"
 	"slices"
 
 	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
@@ -56,9 +56,13 @@ func (s *Step) extend(prefixes [][]byte, form func(Part) keyrange.Form) (keys []
 		forms[i] = form(part)
 	}
 	keys = make([][]byte, 0, len(prefixes)*len(s.Points))
+	most := math.MaxInt
+	if slices.ContainsFunc(forms, keyrange.Form.IsLossy) { // a long value may have hundreds of keys
+		most = cap(keys) + keyrange.PointsMax
+	}
 	for _, key := range prefixes {
 		for _, values := range s.Points {
-			if keys, ok = appendKeys(keys, key, forms, values); !ok {
+			if keys, ok = appendKeys(keys, key, forms, values, most); !ok {
 				return nil, false
 			}
 		}
@@ -66,21 +70,29 @@ func (s *Step) extend(prefixes [][]byte, form func(Part) keyrange.Form) (keys []
 	return keys, true
 }
 
+// KeysOf returns the key prefixes of the rows that have one value for each part. ok is false if a value has no key encoding.
+func (p *Path) KeysOf(values []*scalar.Expr) (keys [][]byte, ok bool) {
+	step := Step{Parts: p.Parts, Points: [][]*scalar.Expr{values}}
+	return step.extend([][]byte{p.KeyPrefix()}, p.Form)
+}
+
 // appendKeys appends to keys the keys that begin with prefix and continue with values. It appends none if no row can have those
-// values, and two for a floating-point zero. ok is false if a value has no key encoding.
-func appendKeys(keys [][]byte, prefix []byte, forms []keyrange.Form, values []*scalar.Expr) (_ [][]byte, ok bool) {
+// values, and several if one has several keys. ok is false if a value has no key encoding, or there are more than most keys.
+func appendKeys(keys [][]byte, prefix []byte, forms []keyrange.Form, values []*scalar.Expr, most int) (_ [][]byte, ok bool) {
 	for i, v := range values {
-		var fit keyrange.Fit
-		if prefix, fit = forms[i].AppendPoint(prefix, v); fit != keyrange.Fits {
-			return keys, fit == keyrange.Never
+		var room [2][]byte
+		own, ok := forms[i].AppendKeys(room[:0], prefix, v)
+		if len(own) == 0 {
+			return keys, ok
 		}
-		if least := forms[i].LeastEqual(prefix); v != nil && !bytes.Equal(least, prefix) {
-			if keys, ok = appendKeys(keys, least, forms[i+1:], values[i+1:]); !ok {
+		for _, other := range own[1:] {
+			if keys, ok = appendKeys(keys, other, forms[i+1:], values[i+1:], most); !ok {
 				return nil, false
 			}
 		}
+		prefix = own[0]
 	}
-	return append(keys, prefix), true
+	return append(keys, prefix), len(keys) < most
 }
 
 // combine finds the first run of parts that one row comparison restricts, and stores its tuples in p.combined.

@@ -35,6 +35,8 @@ type Context struct {
 	Stored bool
 	// RowByRow keeps subqueries that defer errors other than 1242 from becoming joins.
 	RowByRow bool
+	// AssumesLowHandles allows a plan that needs a fallback if a table has a handle of 2^63 or more; see access.Finder.LowHandles.
+	AssumesLowHandles bool
 	// InlinesOnly makes a call of a stored function an error unless it can be inlined.
 	InlinesOnly bool
 	// Expr evaluates constants while planning; its flags and modes go into the DAGs.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math"
 
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
@@ -16,6 +17,42 @@ type columnValues struct {
 	form keyrange.Form
 	seen float64 // the table's rows at the time of ANALYZE
 	now  *catalog.TableStats
+}
+
+// histogramOf returns the histogram of a table's column, or nil.
+func (est *Estimator) histogramOf(col *scalar.Column) *columnValues {
+	from, ok := est.columns[col]
+	if !ok {
+		return nil
+	}
+	values, c := est.valuesOf(from.table), from.table.Columns[from.offset]
+	v := values.Column(c.ID)
+	if v == nil {
+		return nil
+	}
+	w := &columnValues{Column: v, form: keyrange.Form{Type: c.Type}, seen: float64(values.Rows), now: est.statsOf(from.table)}
+	if est.expr != nil && !col.InUTC {
+		w.form.Zone = est.expr.Location
+	}
+	return w
+}
+
+// PrefixShare returns a lower bound on the fraction of the rows that an index of the first n characters of col cannot tell from
+// the values and patterns of r.
+func (est *Estimator) PrefixShare(col *scalar.Column, n int, r keyrange.Restriction) (share float64) {
+	v := est.histogramOf(col)
+	if v == nil {
+		return 0
+	}
+	if v.form.Prefix = n; !r.IsPoint() {
+		share, _ = v.between(r.Bounds)
+	}
+	for _, pt := range r.Points[:min(len(r.Points), longList)] {
+		if pt != nil && pt.IsConst() && pt.ValueKind() == datum.Bytes && len(pt.Peek().Bytes()) >= n {
+			share = math.Max(share, v.Between(v.form.BeginningWith(nil, pt.Peek().Bytes())).Least/v.seen)
+		}
+	}
+	return share
 }
 
 // minStringBucketShare is the minimum fraction of a partly covered bucket that a range of strings is assumed to contain.

@@ -22,12 +22,10 @@ func (est *Estimator) IsGuess(col *scalar.Column, r keyrange.Restriction) bool {
 	if now == nil || now.Changed < MinGuessedRows {
 		return false
 	}
-	values, ft := est.valuesOf(from.table), from.table.Columns[from.offset].Type
-	v := values.Column(from.table.Columns[from.offset].ID)
-	if v == nil || !keyrange.Ordered(ft) {
-		return values == nil
+	w := est.histogramOf(col)
+	if w == nil || !w.form.Supports(r) {
+		return est.valuesOf(from.table) == nil
 	}
-	w := &columnValues{Column: v, form: keyrange.Form{Type: ft}, seen: float64(values.Rows), now: now}
 	if r.IsPoint() {
 		return slices.ContainsFunc(r.Points, w.isUnseen)
 	}

@@ -203,23 +203,16 @@ func (est *Estimator) valueShare(col *scalar.Column, r keyrange.Restriction) (sh
 	if g, ok := est.groups[col]; ok {
 		return est.groupShare(g, r)
 	}
-	from, ok := est.columns[col]
-	if !ok {
+	w := est.histogramOf(col)
+	if w == nil || !w.form.Supports(r) {
 		return 0, false
 	}
-	values := est.valuesOf(from.table)
-	c := from.table.Columns[from.offset]
-	v := values.Column(c.ID)
-	if v == nil || !keyrange.Ordered(c.Type) {
-		return 0, false
-	}
-	w := &columnValues{Column: v, form: keyrange.Form{Type: c.Type}, seen: float64(values.Rows), now: est.statsOf(from.table)}
 	if r.IsPoint() {
 		share = est.pointsShare(col, w, r.Points)
 	} else if share, ok = w.between(r.Bounds); !ok {
 		return 0, false
 	}
-	if est.OnKeyColumn != nil && decidesIndex(from) {
+	if est.OnKeyColumn != nil && decidesIndex(est.columns[col]) {
 		est.OnKeyColumn(ColumnEstimate{Rows: share * float64(w.now.Rows), Guess: est.IsGuess(col, r)})
 	}
 	return share, true

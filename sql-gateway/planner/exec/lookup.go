@@ -524,16 +524,18 @@ func (l *lookupJoinOp) ranges() ([]kvclient.KeyRange, error) {
 			return nil, err
 		}
 		for i := range b.Rows {
-			key, f := keys.key(i)
-			switch {
-			case f == keyrange.Unknown:
+			own, ok := keys.keys(i)
+			if !ok || len(list) > l.rows+keyrange.PointsMax {
 				whole := *path
 				whole.Parts = nil
 				all, _ := whole.Ranges()
 				return all, nil
-			case f == keyrange.Fits && !seen[string(key)]:
-				seen[string(key)] = true
-				list = append(list, kvclient.KeyRange{Start: key, End: tablekey.PrefixNext(key)})
+			}
+			for _, key := range own {
+				if !seen[string(key)] {
+					seen[string(key)] = true
+					list = append(list, kvclient.KeyRange{Start: key, End: tablekey.PrefixNext(key)})
+				}
 			}
 		}
 	}
@@ -548,6 +550,7 @@ type keyMaker struct {
 	path  *access.Path
 	exprs []expr.Expr // nil for a constant
 	cols  []arrow.Array
+	one   [1][]byte // the usual result of keys
 }
 
 func (l *lookupJoinOp) newKeyMaker(path *access.Path) (*keyMaker, error) {
@@ -579,6 +582,25 @@ func (k *keyMaker) eval(b executor.Batch) error {
 		}
 	}
 	return nil
+}
+
+// keys returns the key prefixes of row i, which are valid until the next call. ok is false if they are not known.
+func (k *keyMaker) keys(i int) (keys [][]byte, ok bool) {
+	switch key, fit := k.key(i); fit {
+	case keyrange.Fits:
+		return append(k.one[:0], key), true
+	case keyrange.Never:
+		return nil, true
+	}
+	values := make([]*scalar.Expr, len(k.exprs))
+	for n, e := range k.exprs {
+		if e == nil {
+			values[n] = k.path.Parts[n].Points[0]
+		} else {
+			values[n] = scalar.Const(datum.FromColumn(k.cols[n], i, e.Type()), e.Type())
+		}
+	}
+	return k.path.KeysOf(values)
 }
 
 // key is the key prefix of row i; NULL matches nothing.

@@ -68,8 +68,15 @@ func (q *Query) Open(ctx context.Context, rt Runtime) (executor.Operator, error)
 		stats = &RunStats{root: root, execs: map[physical.Node][]*tipb.Executor{}, inner: map[physical.Node][]*tipb.Executor{}, readers: map[*physical.Reader]*ReaderStats{}}
 		q.measured = stats
 	}
+	switch high, err := q.hasHighHandles(ctx, rt); {
+	case err != nil:
+		return nil, err
+	case high:
+		q.found = nil
+		return q.Fallback.Open(ctx, rt)
+	}
 	op, err := q.open(ctx, rt, stats)
-	if q.Fallback == nil {
+	if q.Fallback == nil || !q.Optimistic {
 		return op, err
 	}
 	if _, ok := evaluationCode(err); ok { // small reads run at once

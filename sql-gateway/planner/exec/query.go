@@ -46,6 +46,8 @@ type Query struct {
 	// does not; see fallbackOp.
 	Optimistic bool
 	Fallback   *Query
+	// LowHandles are tables that must have no handle of 2^63 or more. Otherwise Fallback runs.
+	LowHandles []*schema.Table
 	// buffer is set by Interleaved.
 	buffer Buffer
 }
@@ -65,7 +67,7 @@ func (q *Query) Plans() []physical.Node {
 // IsOneDAG reports whether the query's result is exactly the rows of one DAG request, concatenated over its regions.
 func (q *Query) IsOneDAG() bool {
 	r, ok := q.Root.(*physical.Reader)
-	return ok && len(q.Plans()) == 1 && len(r.Joins()) == 0 && r.Exchanges() == nil
+	return ok && len(q.Plans()) == 1 && len(r.Joins()) == 0 && r.Exchanges() == nil && !r.ReadsHalves() && q.LowHandles == nil
 }
 
 // For is the query for an execution with other values of the ? markers; ok is false if its plan does not hold for them.
@@ -115,7 +117,7 @@ func (q *Query) Entries() (of *schema.Table, keys [][]byte) {
 func (q *Query) TakesKeyOrder() bool {
 	switch p := q.reads().(type) {
 	case *physical.Reader:
-		return p.Order == nil || !p.Order.Desc
+		return p.Order == nil || !p.Order.Desc && !p.ReadsHalves()
 	case *physical.Lookup:
 		return p.Order == nil && p.Index.Order == nil
 	}

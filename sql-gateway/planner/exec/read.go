@@ -68,6 +68,9 @@ func (o *opener) readPlan(p *physical.Reader, plan physical.Node, cols []*scalar
 	if p.Apart {
 		return o.readApart(p, req)
 	}
+	if p.ReadsHalves() {
+		return o.readHalves(p, req)
+	}
 	return o.rt.Read(o.ctx, req)
 }
 

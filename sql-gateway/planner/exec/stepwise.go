@@ -52,6 +52,10 @@ func (q *Query) Interleaved(buffer Buffer) *Query {
 	}
 	out := *q
 	out.buffer = buffer
+	if q.LowHandles != nil {
+		fallback := *q.Fallback
+		fallback.buffer, out.Fallback = buffer, &fallback
+	}
 	return &out
 }
 

@@ -15,6 +15,7 @@ import (
 	"bytes"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -22,6 +23,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -33,6 +35,25 @@ type Form struct {
 	Bare bool
 	// Desc is set if the key has the values in descending form: greater ones first, and NULL last.
 	Desc bool
+	// Suffix is set, beside Bare, for the integer handle at the end of an index key. Only AppendRanges supports it.
+	Suffix bool
+	// Prefix is the number of characters that a prefix index has of each value, or 0.
+	Prefix int
+	// Zone is the time zone of the values that are compared with a TIMESTAMP. nil means UTC.
+	Zone *time.Location
+}
+
+// IsSearchable reports whether the keys of a value can be computed.
+func (f Form) IsSearchable() bool {
+	return f.Type.Tp != column.TypeSet && f.Type.Tp != column.TypeJSON && (!f.IsLossy() || value.HasPrefixKeys(collatorOf(f.Type)))
+}
+
+// Supports reports whether r can be converted to key ranges.
+func (f Form) Supports(r Restriction) bool {
+	return f.IsSearchable() && !slices.ContainsFunc(r.Bounds, func(c *scalar.Expr) bool {
+		unordered := f.Type.Tp == column.TypeEnum || f.IsLossy() && f.MayHaveSeveralKeys() && c.Sig != tipb.ScalarFuncSig_LikeSig
+		return unordered && NotNull(c) == nil
+	})
 }
 
 // Ordered reports whether the keys of a type have the same equality and order as comparisons of its values with constants.
@@ -50,7 +71,7 @@ type Fit uint8
 const (
 	Fits    Fit = iota // the value has a key
 	Never              // no value of the column equals it
-	Unknown            // the value has no key encoding, but may match
+	Unknown            // the value may match, but has no key encoding or several; see AppendKeys
 )
 
 // AppendPoint appends the key encoding of the point value pt. A nil pt means IS NULL; a NULL constant matches no row.
@@ -65,7 +86,7 @@ func (f Form) AppendPoint(pre []byte, pt *scalar.Expr) ([]byte, Fit) {
 		}
 		return append(pre, datum.FlagNull), Fits
 	}
-	if !pt.IsConst() {
+	if !pt.IsConst() || f.isForeignMember(pt) {
 		return nil, Unknown
 	}
 	if pt.IsNull() {
@@ -74,17 +95,29 @@ func (f Form) AppendPoint(pre []byte, pt *scalar.Expr) ([]byte, Fit) {
 	return f.AppendDatum(pre, pt.Peek())
 }
 
-// Encodes reports whether the result of AppendPoint is not Unknown.
+// Encodes reports whether the keys of pt are known, and are those of no other value.
 func (f Form) Encodes(pt *scalar.Expr) bool {
 	if pt != nil && pt.IsConst() && pt.ValueKind() == datum.Int64 && scalar.EvalOf(f.Type) == scalar.EvalInt {
 		return true
 	}
-	_, fit := f.AppendPoint(nil, pt)
-	return fit != Unknown
+	if f.IsLossy() {
+		return false
+	}
+	var room [2][]byte
+	_, ok := f.AppendKeys(room[:0], nil, pt)
+	return ok
 }
 
 // AppendDatum appends the key encoding of a value that is not NULL.
 func (f Form) AppendDatum(pre []byte, d datum.Datum) ([]byte, Fit) {
+	switch keys, mapped := f.storedKeys(d); {
+	case len(keys) == 1:
+		return f.appendEncoded(pre, keys[0]), Fits
+	case len(keys) > 1:
+		return nil, Unknown
+	case mapped:
+		return nil, Never
+	}
 	d, fit := keyDatum(d, f.Type)
 	if fit != Fits {
 		return nil, fit
@@ -135,7 +168,7 @@ func appendInverted(pre, one []byte) []byte {
 func keyDatum(d datum.Datum, ft *tipb.FieldType) (datum.Datum, Fit) {
 	switch scalar.EvalOf(ft) {
 	case scalar.EvalInt:
-		return keyInt(d, scalar.IsUnsigned(ft))
+		return keyInt(d, hasUnsignedKeys(ft))
 	case scalar.EvalDecimal:
 		if d.Kind() != datum.Decimal {
 			return d, Unknown
@@ -162,11 +195,15 @@ func keyDatum(d datum.Datum, ft *tipb.FieldType) (datum.Datum, Fit) {
 			return d, Unknown
 		}
 	default:
-		if d.Kind() != datum.Bytes {
+		if d.Kind() != datum.Bytes && (d.Kind() != datum.Uint64 || ft.Tp != column.TypeEnum) {
 			return d, Unknown
 		}
 	}
 	return d, Fits
+}
+
+func hasUnsignedKeys(ft *tipb.FieldType) bool {
+	return scalar.IsUnsigned(ft) || ft.Tp == column.TypeBit
 }
 
 func keyInt(d datum.Datum, unsigned bool) (datum.Datum, Fit) {
@@ -227,14 +264,11 @@ func (f Form) Between(pre []byte, bounds []*scalar.Expr) (r kvclient.KeyRange, o
 	return r, r.End == nil || bytes.Compare(r.Start, r.End) < 0, exact
 }
 
-// BoundKeys returns the range [lo, hi) of the keys that satisfy the comparison c. A nil lo or hi is unbounded. Unsigned integer
-// handles are ordered as signed numbers, so their range is always unbounded.
+// BoundKeys returns the range [lo, hi) of the keys that satisfy the comparison c. A nil lo or hi is unbounded. The form must not
+// be that of an unsigned handle; see AppendRanges.
 func (f Form) BoundKeys(pre []byte, c *scalar.Expr) (lo, hi []byte, exact bool) {
 	if f.Desc {
 		return f.descendingBoundKeys(pre, c)
-	}
-	if f.Bare && scalar.IsUnsigned(f.Type) {
-		return nil, nil, false
 	}
 	if NotNull(c) != nil { // Between already excludes NULL
 		return nil, nil, true
@@ -253,15 +287,22 @@ func (f Form) BoundKeys(pre []byte, c *scalar.Expr) (lo, hi []byte, exact bool) 
 	d, op := v.Peek(), info.Op
 	if scalar.EvalOf(f.Type) == scalar.EvalInt {
 		var always, nothing bool
-		if d, always, nothing = clampInt(d, op, scalar.IsUnsigned(f.Type)); always {
+		if d, always, nothing = clampInt(d, op, hasUnsignedKeys(f.Type)); always {
 			return nil, nil, true
 		} else if nothing {
 			return nil, []byte{}, true
 		}
 	}
 	key, fit := f.AppendDatum(pre[:len(pre):len(pre)], d)
-	if fit != Fits {
-		return nil, nil, false
+	if fit != Fits || f.IsLossy() {
+		switch first, last, ok := f.enclosingKeys(d); {
+		case !ok:
+		case op == scalar.CmpLT || op == scalar.CmpLE:
+			hi = tablekey.PrefixNext(slices.Concat(pre, last))
+		default:
+			lo = slices.Concat(pre, first)
+		}
+		return lo, hi, false
 	}
 	switch op {
 	case scalar.CmpLT:
@@ -277,7 +318,8 @@ func (f Form) BoundKeys(pre []byte, c *scalar.Expr) (lo, hi []byte, exact bool) 
 // descendingBoundKeys mirrors the bounds of the ascending form. A datum is at least a bound b exactly if its descending form begins
 // with that of b or is less, because no datum is a proper prefix of a bound.
 func (f Form) descendingBoundKeys(pre []byte, c *scalar.Expr) (lo, hi []byte, exact bool) {
-	from, to, exact := Form{Type: f.Type}.BoundKeys(nil, c)
+	f.Desc = false
+	from, to, exact := f.BoundKeys(nil, c)
 	if to != nil && len(to) == 0 { // no value
 		return nil, to, exact
 	}
@@ -304,18 +346,30 @@ func clampInt(d datum.Datum, op scalar.CmpOp, unsigned bool) (_ datum.Datum, alw
 }
 
 func (f Form) likeKeys(pre []byte, c *scalar.Expr) (lo, hi []byte, exact bool) {
-	prefix := LikePrefix(c)
-	lo, fit := f.AppendDatum(pre[:len(pre):len(pre)], datum.NewString(prefix))
-	if fit != Fits {
-		return nil, nil, false
-	}
-	if next := tablekey.PrefixNext([]byte(prefix)); next != nil {
-		if next[len(next)-1] == ' ' { // keys drop trailing spaces, which would put the end before the start
-			next = append(next, 0)
-		}
-		if hi, fit = f.AppendDatum(pre[:len(pre):len(pre)], datum.NewBytes(next)); fit != Fits {
-			hi = nil
-		}
+	if scalar.EvalOf(f.Type) == scalar.EvalString {
+		lo, hi = f.BeginningWith(pre, []byte(LikePrefix(c)))
 	}
 	return lo, hi, false
+}
+
+// BeginningWith returns an ascending range with the keys of all strings that begin with s. A nil hi is unbounded.
+func (f Form) BeginningWith(pre, s []byte) (lo, hi []byte) {
+	least, prefix := value.LikeKeys(collatorOf(f.Type), f.truncate(s))
+	if next := tablekey.PrefixNext(prefix); next != nil {
+		hi = slices.Concat(pre, textKey(next))
+	}
+	return slices.Concat(pre, textKey(least)), hi
+}
+
+// PinExactness restricts a cached plan to those parameters in args, the operands of a predicate, whose ranges are as exact as now.
+func (f Form) PinExactness(args []*scalar.Expr) {
+	for _, a := range args {
+		switch class := scalar.EvalOf(a.Type); {
+		case !a.IsConst():
+		case class == scalar.EvalDecimal || class == scalar.EvalReal: // it depends on the digits
+			a.Value()
+		case f.convertsZone():
+			a.Is(func(d datum.Datum) bool { _, fit := f.AppendDatum(nil, d); return fit == Fits })
+		}
+	}
 }

@@ -2,6 +2,7 @@ package keyrange
 
 import (
 	"slices"
+	"unicode/utf8"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -18,6 +19,8 @@ type Restriction struct {
 	From   []*scalar.Expr // the predicates that the restriction represents
 	// Part is a predicate that implies the restriction but is stricter. (a, b) IN ((1, 2), (3, 4)) restricts a to 1 and 3.
 	Part *scalar.Expr
+	// Except are constants that Part excludes from the bounds; see Exclude.
+	Except []*scalar.Expr
 }
 
 // PointsMax is the maximum number of ranges in the cross product of several lists. One list may have any length, because its ranges
@@ -60,6 +63,39 @@ func Restrict(col *scalar.Column, conds []*scalar.Expr, own scalar.ColumnSet) (r
 		}
 	}
 	return r, r.Bounds != nil
+}
+
+// Exclude narrows r, which has no points, by the first of conds that excludes constants from col. ok is false if none does.
+func (r *Restriction) Exclude(col *scalar.Column, conds []*scalar.Expr) (ok bool) {
+	for _, c := range conds {
+		if points := excludedBy(c, col); points != nil && r.Part == nil {
+			r.Bounds, r.Except, r.Part = append([]*scalar.Expr{}, r.Bounds...), points, c
+			return true
+		}
+	}
+	return false
+}
+
+// excludedBy returns the constants of col <> x and col NOT IN (...), and zero for a test whether col is true. These also exclude NULL.
+func excludedBy(c *scalar.Expr, col *scalar.Column) []*scalar.Expr {
+	info, compares := scalar.CmpOpOf(c.Sig)
+	switch {
+	case c.IsCol() && c.Col == col, c.Name == "istrue" && beginsWith(c, col):
+		return zeroPoint(col.Type)
+	case compares && info.Op == scalar.CmpNE && beginsWith(c, col) && c.Args[1].IsConst() && sameClass(c.Args[0], c.Args[1]):
+		return c.Args[1:]
+	case c.Sig == tipb.ScalarFuncSig_UnaryNotInt && c.Args[0].Name == "in" && beginsWith(c.Args[0], col):
+		return pointsOf(c.Args[0], nil)
+	}
+	return nil
+}
+
+// zeroPoint returns the value at which an integer column is false, and nil for other types.
+func zeroPoint(ft *tipb.FieldType) []*scalar.Expr {
+	if scalar.EvalOf(ft) != scalar.EvalInt {
+		return nil
+	}
+	return []*scalar.Expr{scalar.IntConst(0)}
 }
 
 // beginsWith reports whether the first argument of c is col, in its own collation.
@@ -203,9 +239,14 @@ func Combinations(c *scalar.Expr, cols []*scalar.Column) (values [][]*scalar.Exp
 	return values, exact
 }
 
-// pointsOf returns the points that c allows for its column, or nil if c is not a usable =, IN or IS NULL.
+// pointsOf returns the points that c allows for its column, or nil if c is not a usable =, <=>, IN, IS NULL, IS FALSE or NOT.
 func pointsOf(c *scalar.Expr, own scalar.ColumnSet) []*scalar.Expr {
-	if info, ok := scalar.CmpOpOf(c.Sig); ok && info.Op == scalar.CmpEQ && !c.Args[1].Touches(own) && sameClass(c.Args[0], c.Args[1]) {
+	info, compares := scalar.CmpOpOf(c.Sig)
+	nullSafe := compares && info.Op == scalar.CmpNullEQ && c.Args[1].IsConst()
+	if nullSafe && c.Args[1].IsNull() {
+		return []*scalar.Expr{nil}
+	}
+	if (nullSafe || compares && info.Op == scalar.CmpEQ) && !c.Args[1].Touches(own) && sameClass(c.Args[0], c.Args[1]) {
 		return c.Args[1:2]
 	}
 	switch {
@@ -216,6 +257,8 @@ func pointsOf(c *scalar.Expr, own scalar.ColumnSet) []*scalar.Expr {
 			}
 		}
 		return c.Args[1:]
+	case c.Name == "isfalse", c.Sig == tipb.ScalarFuncSig_UnaryNotInt:
+		return zeroPoint(c.Args[0].Type)
 	case c.Name == "isnull":
 		return []*scalar.Expr{nil}
 	}
@@ -236,7 +279,7 @@ func sameClass(col, val *scalar.Expr) bool {
 }
 
 // LikePrefix returns the prefix that all matches of the LIKE predicate c begin with. It is empty unless the pattern is constant and
-// the collation compares bytes.
+// the sort keys of the matches have a common prefix too.
 func LikePrefix(c *scalar.Expr) string {
 	if !c.Args[1].IsConst() {
 		return ""
@@ -245,16 +288,23 @@ func LikePrefix(c *scalar.Expr) string {
 }
 
 func prefixOf(c *scalar.Expr, d datum.Datum) string {
-	if d.IsNull() || !IsBytewise(c.Args[0].Type) {
+	if ft := c.Args[0].Type; d.IsNull() || !IsBytewise(ft) && !value.HasPrefixKeys(collatorOf(ft)) {
 		return ""
 	}
 	pattern, escape := string(d.Bytes()), c.Args[2].Value().Int64()
-	for i := 0; i < len(pattern); i++ {
-		if pattern[i] == '%' || pattern[i] == '_' || int64(pattern[i]) == escape {
-			return pattern[:i]
-		}
+	if escape < 0 || escape >= utf8.RuneSelf {
+		return ""
 	}
-	return pattern
+	var prefix []byte
+	for i := 0; i < len(pattern) && pattern[i] != '%' && pattern[i] != '_'; i++ {
+		if int64(pattern[i]) == escape {
+			if i++; i == len(pattern) {
+				break
+			}
+		}
+		prefix = append(prefix, pattern[i])
+	}
+	return string(prefix)
 }
 
 // IsBytewise reports whether strings of a type are ordered by their bytes, except for trailing spaces.

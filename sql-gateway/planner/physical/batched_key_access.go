@@ -41,7 +41,7 @@ func (pl *Planner) batchKeyAccess(a *Apply) *KeyBatch {
 	}
 	_, entries := entriesOf(first.Child)
 	l, isLookup := first.Child.(*Lookup)
-	if entries == nil || isLookup && l.Merged != nil {
+	if entries == nil || entries.ReadsHalves() || isLookup && l.Merged != nil {
 		return nil
 	}
 	conds, ok := filterBelowLimit(entries)

@@ -118,7 +118,7 @@ func intervals(p *access.Path) string {
 			for i, pre := range prefixes {
 				out[i] = lo[:1] + joinText(pre, lo[1:]) + "," + joinText(pre, hi[:len(hi)-1]) + hi[len(hi)-1:]
 			}
-			return strings.Join(shorten(out), ", ")
+			return strings.Join(shorten(out), ", ") + exceptText(step.Parts[0].Except)
 		}
 		var next []string
 		for _, pre := range prefixes {
@@ -139,6 +139,17 @@ func intervals(p *access.Path) string {
 		prefixes[i] = "[" + pre + "," + pre + "]"
 	}
 	return strings.Join(shorten(prefixes), ", ")
+}
+
+func exceptText(points []*scalar.Expr) string {
+	if points == nil {
+		return ""
+	}
+	var list []string
+	for _, pt := range points[:min(len(points), maxShownRanges+1)] {
+		list = append(list, pointText(pt))
+	}
+	return " except (" + strings.Join(shorten(list), ", ") + ")"
 }
 
 func shorten(list []string) []string {

@@ -26,7 +26,7 @@ func (pl *Planner) pushHaving(p Node, conds []*scalar.Expr) {
 		return
 	}
 	r, ok := final.Child.(*Reader)
-	if !ok || r.Scan.Path.Loose {
+	if !ok || r.Scan.Path.Loose || r.Scan.Path.Wraps() {
 		return
 	}
 	part, ok := r.Child.(*Aggregate)

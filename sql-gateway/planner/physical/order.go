@@ -233,6 +233,9 @@ func (p *Reader) Grows() bool {
 	return false
 }
 
+// ReadsHalves reports whether the reader keeps the order of a handle that wraps; see access.Path.Wraps.
+func (p *Reader) ReadsHalves() bool { return p.Order != nil && p.Scan.Path.Wraps() }
+
 // FirstRows returns the reader's pushed plan with a limit of count rows.
 func (p *Reader) FirstRows(count uint64) Node {
 	return &Limit{Base: Base{name: "Limit", Cols: p.Child.Basics().Cols, Rows: float64(count)}, Child: p.Child, Count: count}
@@ -251,6 +254,11 @@ func (pl *Planner) planFirstRows(n, child logical.Node) (Node, error) {
 	case *logical.Stepwise:
 		count = n.Count
 	}
+	if _, locks := n.(*logical.Lock); locks && count > 0 {
+		if s, _ := scanBelow(child, nil); s != nil && !s.Table.Virtual && !s.Table.Inverted && pl.Enabled(optimization.LimitPushdown) {
+			return pl.planAnyRows(child, count)
+		}
+	}
 	s, sorts := child.(*logical.Sort)
 	if count == 0 || !sorts || s.First > 0 {
 		return nil, nil
@@ -259,6 +267,29 @@ func (pl *Planner) planFirstRows(n, child logical.Node) (Node, error) {
 	p, err := pl.under(false, s.Child)
 	if err != nil || !pl.useScanOrder(p, s.By, true) {
 		return nil, err
+	}
+	return p, nil
+}
+
+// planAnyRows is planFirstRows for a scan without a sort. It is read in key order all the same, so that its limit can grow.
+func (pl *Planner) planAnyRows(n logical.Node, count uint64) (Node, error) {
+	pl.noteLimit(n, count)
+	p, err := pl.under(false, n)
+	if err != nil {
+		return nil, err
+	}
+	below := p
+	for project, ok := below.(*Project); ok; project, ok = below.(*Project) {
+		below = project.Child
+	}
+	if l, ok := below.(*Lookup); ok && l.Merged == nil {
+		below = l.Index
+	}
+	if r, ok := below.(*Reader); ok && r.Prefixes == nil {
+		r.Order = &scanOrder{}
+		r.Scan.Order, r.Scan.Path.First = r.Order, float64(count)
+		r.scaleToLimit(float64(count))
+		r.Rows = min(r.Rows, float64(count))
 	}
 	return p, nil
 }

@@ -26,7 +26,7 @@ func (pl *Planner) reader(s *logical.Scan) Node {
 	if path := pl.first[s]; path != nil {
 		return pl.readerOn(s, path)
 	}
-	best := pl.skipScan(s, pl.ChoosePath(s, true))
+	best := pl.skipScan(s, pl.LimitPath(s, float64(pl.limits[s]), pl.ChoosePath(s, true)))
 	if paths := pl.MergedPaths(s, best); paths != nil && pl.Apply(optimization.IndexMerge) {
 		return pl.mergedReader(s, paths)
 	}
