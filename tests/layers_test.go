@@ -39,7 +39,8 @@ var layers = []string{
 	"server/admission server/resolvedts server/status server/consistency",
 	"server/node",
 
-	"@sqlerr @parse/syntax @kvclient @meta/account @meta/statistics @exec/fulltext @protocol/wire @cluster/coordination",
+	"@sqlerr @parse/astutil",
+	"@parse/syntax @kvclient @meta/account @meta/statistics @exec/fulltext @protocol/wire @cluster/coordination",
 	"@exec/admission @parse/syntax/syntaxtest @meta/schema @observe/audit @observe/insight @cluster/instances internal/files/tabular",
 	"@parse/dialect @meta/tablediff @meta/sysvar @meta/placement @meta/autoid @replication/changes internal/files/fileimport",
 	"@meta/catalog @kv/distsql @kv/record @kv/userlock @exec/program @exec/convert @planner/hint @planner/scalar",

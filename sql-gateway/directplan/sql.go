@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -83,7 +84,7 @@ func checkText(text string, kind clause, overKeys bool) error {
 		return fmt.Errorf("%q is not valid: want %s", text, want)
 	}
 	v := &restrictions{overKeys: overKeys}
-	stmt.Accept(v)
+	astutil.Rewrite(stmt, v.enter, func(n ast.Node) ast.Node { v.depth--; return n })
 	return v.err
 }
 
@@ -106,7 +107,10 @@ type restrictions struct {
 	err      error
 }
 
-func (r *restrictions) Enter(n ast.Node) (_ ast.Node, skip bool) {
+func (r *restrictions) enter(n ast.Node) (descend bool) {
+	if r.err != nil {
+		return false
+	}
 	switch n := n.(type) {
 	case *ast.ColumnName:
 		if r.overKeys && n.Name.L == planner.RowIDName {
@@ -120,12 +124,7 @@ func (r *restrictions) Enter(n ast.Node) (_ ast.Node, skip bool) {
 	if r.depth++; r.depth > expr.MaxDepth {
 		r.err = fmt.Errorf("the expression nests more than %d levels", expr.MaxDepth)
 	}
-	return n, r.err != nil
-}
-
-func (r *restrictions) Leave(n ast.Node) (_ ast.Node, ok bool) {
-	r.depth--
-	return n, r.err == nil
+	return r.err == nil
 }
 
 // parseTable splits the name of a table as SQL writes it.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
-	"github.com/pingcap/tidb/pkg/parser/opcode"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -15,6 +14,7 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
@@ -137,7 +137,7 @@ func (e batchDML) batchEnd(stmt *ast.NonTransactionalDMLStmt, key, above string,
 	refs, _ := stmt.DMLStmt.TableRefsJoin()
 	query := *find.node.(*ast.SelectStmt)
 	query.From = &ast.TableRefsClause{TableRefs: refs}
-	query.Where = andExpr(stmt.DMLStmt.WhereExpr(), query.Where)
+	query.Where = astutil.And(stmt.DMLStmt.WhereExpr(), query.Where)
 	find.node = &query
 	rows, _, err := e.s.runInternal(e.ctx, find, from...)
 	if err != nil || len(rows) == 0 {
@@ -156,23 +156,15 @@ func (e batchDML) restrict(dml ast.StmtNode, bounds string) (*internalStatement,
 	switch stmt := dml.(type) { // copy the nodes: the original tree may be executed again
 	case *ast.DeleteStmt:
 		c := *stmt
-		c.Where, dml = andExpr(c.Where, where), &c
+		c.Where, dml = astutil.And(c.Where, where), &c
 	case *ast.UpdateStmt:
 		c := *stmt
-		c.Where, dml = andExpr(c.Where, where), &c
+		c.Where, dml = astutil.And(c.Where, where), &c
 	case *ast.InsertStmt:
 		c := *stmt
 		query := *c.Select.(*ast.SelectStmt) // TableRefsJoin has checked the type
-		query.Where = andExpr(query.Where, where)
+		query.Where = astutil.And(query.Where, where)
 		c.Select, dml = &query, &c
 	}
 	return &internalStatement{e.s, &statement{node: dml, text: e.text}}, nil
-}
-
-// andExpr returns a AND b, or b if a is nil.
-func andExpr(a, b ast.ExprNode) ast.ExprNode {
-	if a == nil {
-		return b
-	}
-	return &ast.BinaryOperationExpr{Op: opcode.LogicAnd, L: &ast.ParenthesesExpr{Expr: a}, R: &ast.ParenthesesExpr{Expr: b}}
 }

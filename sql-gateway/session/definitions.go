@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -127,22 +128,10 @@ func (e *execution) changesOrLocks() bool {
 	if e.effect == writesRows || e.locks || e.s.txn.LocksReads() {
 		return true
 	}
-	var finder lockFinder
-	e.node.Accept(&finder)
-	return finder.found
+	return astutil.Contains(e.node, func(s *ast.SelectStmt) bool {
+		return s.LockInfo != nil && s.LockInfo.LockType != ast.SelectLockNone
+	})
 }
-
-// lockFinder is the AST visitor that finds a locking clause.
-type lockFinder struct{ found bool }
-
-func (f *lockFinder) Enter(n ast.Node) (ast.Node, bool) {
-	if s, ok := n.(*ast.SelectStmt); ok && s.LockInfo != nil && s.LockInfo.LockType != ast.SelectLockNone {
-		f.found = true
-	}
-	return n, f.found
-}
-
-func (f *lockFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 // checkOutdatedPlan converts the outcome of planning with outdated definitions. A statement that needs a new column or index gets
 // error 1412, as in MySQL. So does one that locks rows through a view.

@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
@@ -102,7 +103,7 @@ func (p *prepared) parse() error {
 		return err
 	}
 	p.node = newStatement(nodes[0]).node // a prepared text has exactly one statement
-	numberMarkers(p.node)
+	astutil.NumberMarkers(p.node)
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/internal/files/tabular"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
 // importTarget returns the target columns for the fields of an input record. It also returns a map from each lower-case target name
@@ -63,9 +64,13 @@ func checkImportVariables(stmt *ast.LoadDataStmt, filled []*ast.ColumnNameOrUser
 	if len(filled) == 0 { // empty files
 		return nil
 	}
-	read := variableSet{}
+	read := map[string]bool{}
 	for _, a := range stmt.ColumnAssignments {
-		a.Expr.Accept(read)
+		astutil.Each(a.Expr, func(v *ast.VariableExpr) {
+			if !v.IsSystem {
+				read[strings.ToLower(v.Name)] = true
+			}
+		})
 	}
 	for _, dest := range stmt.ColumnsAndUserVars {
 		if dest.UserVar == nil || !read[strings.ToLower(dest.UserVar.Name)] {
@@ -78,15 +83,3 @@ func checkImportVariables(stmt *ast.LoadDataStmt, filled []*ast.ColumnNameOrUser
 	}
 	return nil
 }
-
-// variableSet is a visitor that collects the lower-case names of user variables.
-type variableSet map[string]bool
-
-func (s variableSet) Enter(n ast.Node) (ast.Node, bool) {
-	if v, ok := n.(*ast.VariableExpr); ok && !v.IsSystem {
-		s[strings.ToLower(v.Name)] = true
-	}
-	return n, false
-}
-
-func (variableSet) Leave(n ast.Node) (ast.Node, bool) { return n, true }

@@ -7,6 +7,7 @@ import (
 	"reflect"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
@@ -23,7 +24,7 @@ func (s *Session) prepareInternal(text string) (*internalStatement, error) {
 	if err != nil || st == nil {
 		return nil, err
 	}
-	numberMarkers(st.node)
+	astutil.NumberMarkers(st.node)
 	st.effect = effects[reflect.TypeOf(st.node)]
 	return &internalStatement{s, st}, nil
 }

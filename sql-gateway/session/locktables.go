@@ -17,6 +17,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
@@ -254,17 +255,17 @@ func (e *execution) writes(def *schema.Table) bool {
 	names := &fromTables{}
 	switch stmt := e.node.(type) {
 	case *ast.InsertStmt:
-		stmt.Table.Accept(names)
+		astutil.Inspect(stmt.Table, names.visit)
 	case *dml.BulkInsert:
-		stmt.Table.Accept(names)
+		astutil.Inspect(stmt.Table, names.visit)
 	case *ast.LoadDataStmt:
-		stmt.Table.Accept(names)
+		astutil.Inspect(stmt.Table, names.visit)
 	case *ast.UpdateStmt:
-		stmt.TableRefs.Accept(names)
+		astutil.Inspect(stmt.TableRefs, names.visit)
 	case *ast.DeleteStmt:
-		if stmt.TableRefs.Accept(names); stmt.IsMultiTable && stmt.Tables != nil && !names.aliases {
+		if astutil.Inspect(stmt.TableRefs, names.visit); stmt.IsMultiTable && stmt.Tables != nil && !names.aliases {
 			names = &fromTables{}
-			stmt.Tables.Accept(names)
+			astutil.Inspect(stmt.Tables, names.visit)
 		}
 	}
 	for _, n := range names.list {
@@ -279,24 +280,20 @@ func (e *execution) writes(def *schema.Table) bool {
 	return false
 }
 
-// fromTables is an ast.Visitor that collects the tables of a FROM clause, excluding those in subqueries.
+// fromTables collects the tables of a FROM clause, excluding those in subqueries.
 type fromTables struct {
 	list    []*ast.TableName
 	aliases bool
 }
 
-// Enter implements ast.Visitor.
-func (v *fromTables) Enter(n ast.Node) (ast.Node, bool) {
+func (v *fromTables) visit(n ast.Node) (descend bool) {
 	switch n := n.(type) {
 	case *ast.TableSource:
 		v.aliases = v.aliases || n.AsName.L != ""
 	case *ast.TableName:
 		v.list = append(v.list, n)
 	case *ast.SelectStmt, *ast.SetOprStmt, *ast.SubqueryExpr:
-		return n, true
+		return false
 	}
-	return n, false
+	return true
 }
-
-// Leave implements ast.Visitor.
-func (v *fromTables) Leave(n ast.Node) (ast.Node, bool) { return n, true }

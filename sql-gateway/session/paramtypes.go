@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -24,13 +26,15 @@ func (p *prepared) ParamTypes(ctx context.Context) []*tipb.FieldType {
 		return types // execution reports the parse error
 	}
 	in := &statementTables{s: p.s}
-	p.node.Accept(in)
-	p.node.Accept(&paramColumns{tables: in, types: types})
+	astutil.Each(p.node, in.visit)
+	params := &paramColumns{tables: in, types: types}
+	astutil.Each(p.node, params.visit)
 	for _, i := range p.limits {
 		types[i] = intParam(0).Type
 	}
 	if slices.Contains(types, nil) {
-		p.node.Accept(&paramColumns{tables: in, types: types, expressions: p.expressionTypes(ctx, types)})
+		params.expressions = p.expressionTypes(ctx, types)
+		astutil.Each(p.node, params.visit)
 	}
 	return types
 }
@@ -63,7 +67,7 @@ func (p *prepared) expressionTypes(ctx context.Context, known []*tipb.FieldType)
 	return types
 }
 
-// statementTables is an ast.Visitor that collects all tables that a statement references.
+// statementTables collects all tables that a statement references.
 type statementTables struct {
 	s    *Session
 	list []namedTable
@@ -74,23 +78,12 @@ type namedTable struct {
 	*schema.Table
 }
 
-// Enter implements ast.Visitor.
-func (v *statementTables) Enter(n ast.Node) (ast.Node, bool) {
-	source, ok := n.(*ast.TableSource)
-	if !ok {
-		return n, false
-	}
+func (v *statementTables) visit(source *ast.TableSource) {
 	named, ok := source.Source.(*ast.TableName)
 	if !ok {
-		return n, false
+		return
 	}
-	db, name := named.Schema.L, source.AsName.L
-	if db == "" {
-		db = v.s.db
-	}
-	if name == "" {
-		name = named.Name.L
-	}
+	db, name := cmp.Or(named.Schema.L, v.s.db), cmp.Or(source.AsName.L, named.Name.L)
 	t, err := v.s.temporaryTable(db, named.Name.O)
 	if t == nil && err == nil {
 		t, err = v.s.txn.Schema().Table(db, named.Name.O)
@@ -98,11 +91,7 @@ func (v *statementTables) Enter(n ast.Node) (ast.Node, bool) {
 	if err == nil {
 		v.list = append(v.list, namedTable{name, t})
 	}
-	return n, false
 }
-
-// Leave implements ast.Visitor.
-func (v *statementTables) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 // typeOf returns the type of a column, or nil if none of the tables has it.
 func (v *statementTables) typeOf(c *ast.ColumnName) *tipb.FieldType {
@@ -119,15 +108,14 @@ func (v *statementTables) typeOf(c *ast.ColumnName) *tipb.FieldType {
 	return nil
 }
 
-// paramColumns is an ast.Visitor that infers the types of parameters from the columns and expressions that they are used with.
+// paramColumns infers the types of parameters from the columns and expressions that they are used with.
 type paramColumns struct {
 	tables      *statementTables
 	expressions map[ast.ExprNode]*tipb.FieldType
 	types       []*tipb.FieldType
 }
 
-// Enter implements ast.Visitor.
-func (v *paramColumns) Enter(n ast.Node) (ast.Node, bool) {
+func (v *paramColumns) visit(n ast.Node) {
 	switch n := n.(type) {
 	case *ast.BinaryOperationExpr:
 		v.inferAmong(n.L, n.R)
@@ -144,11 +132,7 @@ func (v *paramColumns) Enter(n ast.Node) (ast.Node, bool) {
 	case *ast.InsertStmt:
 		v.insert(n)
 	}
-	return n, false
 }
-
-// Leave implements ast.Visitor.
-func (v *paramColumns) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 // inferAmong infers the types of the parameters among an operand and the others that it is combined with.
 func (v *paramColumns) inferAmong(operand ast.ExprNode, others ...ast.ExprNode) {

@@ -1,10 +1,8 @@
 package session
 
 import (
-	"cmp"
 	"context"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -19,6 +17,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/maintenance"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
@@ -71,36 +70,14 @@ func (s *Session) prepare(ctx context.Context, text string) (*prepared, error) {
 		return nil, errCode(mysql.ErrUnsupportedPs)
 	}
 	st := newStatement(nodes[0])
-	p := &prepared{s: s, node: st.node, text: text, into: st.into, markers: numberMarkers(st.node), digest: s.srv.stats.insight.Digest(text, s.parser.mode)}
-	p.db, p.kept.key = s.db, key
+	p := &prepared{s: s, node: st.node, text: text, into: st.into, digest: s.srv.stats.insight.Digest(text, s.parser.mode)}
+	p.db, p.kept.key, p.markers = s.db, key, astutil.NumberMarkers(st.node)
 	if p.markers > math.MaxUint16 {
 		return nil, errCode(mysql.ErrPsManyParam)
 	}
 	p.limits = limitParams(p.node)
 	return p, p.describe(ctx)
 }
-
-// numberMarkers gives the ? markers their numbers, in the order of the text.
-func numberMarkers(stmt ast.StmtNode) int {
-	v := &markers{}
-	stmt.Accept(v)
-	slices.SortFunc(v.list, func(a, b *driver.ParamMarkerExpr) int { return cmp.Compare(a.Offset, b.Offset) })
-	for i, m := range v.list {
-		m.SetOrder(i)
-	}
-	return len(v.list)
-}
-
-type markers struct{ list []*driver.ParamMarkerExpr }
-
-func (v *markers) Enter(n ast.Node) (ast.Node, bool) {
-	if m, ok := n.(*driver.ParamMarkerExpr); ok {
-		v.list = append(v.list, m)
-	}
-	return n, false
-}
-
-func (v *markers) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 // describe finds the columns of the statement's result, with NULLs for the parameters. What cannot be planned so is described at execution;
 // what names unknown tables or columns fails now.
@@ -187,25 +164,11 @@ func intParam(n int64) wire.Param {
 
 // limitParams are the parameters in LIMIT clauses.
 func limitParams(stmt ast.StmtNode) []int {
-	v := &limitMarkers{}
-	stmt.Accept(v)
-	out := make([]int, len(v.list))
-	for i, m := range v.list {
-		out[i] = m.Order
-	}
+	var out []int
+	astutil.Each(stmt, func(limit *ast.Limit) {
+		astutil.Each(limit, func(m *driver.ParamMarkerExpr) { out = append(out, m.Order) })
+	})
 	return out
-}
-
-// limitMarkers finds the markers in LIMIT clauses.
-type limitMarkers struct{ markers }
-
-// Enter implements ast.Visitor.
-func (v *limitMarkers) Enter(n ast.Node) (ast.Node, bool) {
-	if limit, ok := n.(*ast.Limit); ok {
-		limit.Accept(&v.markers)
-		return n, true
-	}
-	return n, false
 }
 
 // with is the statement with values for its markers.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
 // queryWatch runs QUERY WATCH.
@@ -118,7 +119,7 @@ func (q queryWatch) watchKey(o *ast.QueryWatchTextOption) (string, error) {
 
 // planDigestOf plans a statement and returns its plan digest.
 func (q queryWatch) planDigestOf(st *statement) (string, error) {
-	if len(st.params) == 0 && numberMarkers(st.node) > 0 { // markers that replace literals already have values in params
+	if len(st.params) == 0 && astutil.NumberMarkers(st.node) > 0 { // markers that replace literals already have values in params
 		return "", errNotSupported("watching the plan of a statement with parameters")
 	}
 	if err := q.s.checkPrivileges(st); err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/apply"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
@@ -60,7 +61,7 @@ func (r replicaSession) Prepare(text string) (apply.Prepared, error) {
 		return nil, err
 	}
 	p := &prepared{s: s, node: nodes[0], text: text, digest: s.srv.stats.insight.Digest(text, s.parser.mode)}
-	p.markers = numberMarkers(nodes[0])
+	p.markers = astutil.NumberMarkers(nodes[0])
 	p.kept.key = planKey{text, s.parseSettings()}
 	return func(ctx context.Context, params []wire.Param) (uint64, error) {
 		own := internalStatement{s, p.with(nil)}

@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
 // staleRead determines whether a query is a historical read, and at which timestamp. transaction.Snapshot lists the ways to request
@@ -26,7 +27,7 @@ func (e staleRead) open() error {
 		return nil
 	}
 	var refs tableRefs
-	node.Accept(&refs)
+	astutil.Each(node, refs.visit)
 	ts, err := e.readTS(&refs)
 	if err != nil || ts == 0 {
 		return err
@@ -95,15 +96,14 @@ func (e staleRead) asOfTS(refs *tableRefs) (ts uint64, err error) {
 	return ts, nil
 }
 
-// tableRefs is an ast.Visitor that collects a query's AS OF expressions and counts the table references without one.
+// tableRefs collects a query's AS OF expressions and counts the table references without one.
 type tableRefs struct {
 	asOf  []ast.ExprNode
 	plain int
 	ctes  map[string]bool // CTE names, which do not count as tables
 }
 
-// Enter implements ast.Visitor.
-func (v *tableRefs) Enter(n ast.Node) (ast.Node, bool) {
+func (v *tableRefs) visit(n ast.Node) {
 	switch n := n.(type) {
 	case *ast.WithClause:
 		for _, cte := range n.CTEs {
@@ -120,11 +120,7 @@ func (v *tableRefs) Enter(n ast.Node) (ast.Node, bool) {
 			v.plain++
 		}
 	}
-	return n, false
 }
-
-// Leave implements ast.Visitor.
-func (v *tableRefs) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 // maxFsp is the maximum fractional seconds precision of DATETIME. TSO timestamps have millisecond resolution, so finer digits are
 // truncated.

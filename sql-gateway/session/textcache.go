@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
@@ -108,7 +109,7 @@ func (s *Session) prepareForm(form, text string, literals int) *prepared {
 		return uncacheable
 	}
 	st := newStatement(nodes[0])
-	if st.into != nil || numberMarkers(st.node) != literals {
+	if st.into != nil || astutil.NumberMarkers(st.node) != literals {
 		return uncacheable
 	}
 	p := &prepared{s: s, node: st.node, text: form, markers: literals, digest: s.srv.stats.insight.Digest(text, s.parser.mode)}

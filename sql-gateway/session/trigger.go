@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/program"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
 // triggerRunner runs the triggers for the rows that a statement modifies.
@@ -70,7 +71,7 @@ func (t triggerRunner) Writes(table *schema.Table) error {
 
 // uses reports whether the statement references table.
 func (s enclosingStatement) uses(table *schema.Table) bool {
-	return referencesTable(s.node, func(name *ast.TableName) bool {
+	return astutil.Contains(s.node, func(name *ast.TableName) bool {
 		return strings.EqualFold(name.Name.O, table.Name) && strings.EqualFold(cmp.Or(name.Schema.O, s.db), table.DB)
 	})
 }
@@ -78,34 +79,8 @@ func (s enclosingStatement) uses(table *schema.Table) bool {
 // hasTriggers reports whether the statement references a table that has triggers.
 func (e *execution) hasTriggers() bool {
 	now := e.s.srv.catalog.Current()
-	return referencesTable(e.node, func(name *ast.TableName) bool {
+	return astutil.Contains(e.node, func(name *ast.TableName) bool {
 		t, err := now.Table(cmp.Or(name.Schema.O, e.s.db), name.Name.O)
 		return err == nil && len(t.Triggers) > 0
 	})
 }
-
-// referencesTable reports whether node references a table for which match returns true.
-func referencesTable(node ast.Node, match func(*ast.TableName) bool) bool {
-	v := &tableFinder{match: match}
-	if bulk, ok := node.(*dml.BulkInsert); ok {
-		node = bulk.InsertStmt
-	}
-	node.Accept(v)
-	return v.found
-}
-
-type tableFinder struct {
-	match func(*ast.TableName) bool
-	found bool
-}
-
-// Enter implements ast.Visitor.
-func (v *tableFinder) Enter(n ast.Node) (ast.Node, bool) {
-	if name, ok := n.(*ast.TableName); ok {
-		v.found = v.found || v.match(name)
-	}
-	return n, v.found
-}
-
-// Leave implements ast.Visitor.
-func (v *tableFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }

@@ -18,6 +18,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
@@ -177,27 +178,8 @@ func (s *Statement) loggedDB() string {
 
 // checkDBSelected rejects a statement that has an unqualified table name while no database is selected.
 func (s *Statement) checkDBSelected() error {
-	if s.DB != "" {
-		return nil
-	}
-	v := &unqualifiedTableFinder{}
-	s.Node.Accept(v)
-	if v.found {
+	if s.DB == "" && astutil.Contains(s.Node, func(t *ast.TableName) bool { return t.Schema.O == "" }) {
 		return schema.NewError(mysql.ErrNoDB)
 	}
 	return nil
 }
-
-// unqualifiedTableFinder is an AST visitor that detects table names without a database.
-type unqualifiedTableFinder struct{ found bool }
-
-// Enter implements ast.Visitor.
-func (v *unqualifiedTableFinder) Enter(n ast.Node) (ast.Node, bool) {
-	if t, ok := n.(*ast.TableName); ok && t.Schema.O == "" {
-		v.found = true
-	}
-	return n, v.found
-}
-
-// Leave implements ast.Visitor.
-func (v *unqualifiedTableFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }

@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
@@ -148,28 +149,14 @@ func (s *Statement) dropTables(ctx context.Context, stmt *ast.DropTableStmt) (wi
 }
 
 // findTemporary returns a reference to a temporary table in query, or nil if there is none.
-func (s *Statement) findTemporary(query ast.Node) *ast.TableName {
+func (s *Statement) findTemporary(query ast.Node) (found *ast.TableName) {
 	if !s.Temporary.Exist() || query == nil {
 		return nil
 	}
-	v := &temporaryTableFinder{s: s}
-	query.Accept(v)
-	return v.found
+	astutil.Each(query, func(name *ast.TableName) {
+		if found == nil && s.isTemporary(name) {
+			found = name
+		}
+	})
+	return found
 }
-
-// temporaryTableFinder is the AST visitor of findTemporary.
-type temporaryTableFinder struct {
-	s     *Statement
-	found *ast.TableName
-}
-
-// Enter implements ast.Visitor.
-func (v *temporaryTableFinder) Enter(n ast.Node) (ast.Node, bool) {
-	if name, ok := n.(*ast.TableName); ok && v.s.isTemporary(name) {
-		v.found = name
-	}
-	return n, v.found != nil
-}
-
-// Leave implements ast.Visitor.
-func (v *temporaryTableFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
@@ -33,7 +34,7 @@ func (s *Statement) createView(ctx context.Context, stmt *ast.CreateViewStmt) er
 	for i, name := range stmt.Cols {
 		cols[i].Name = name.O
 	}
-	node.Accept(stars)
+	astutil.Each(node, stars.expand)
 	text, err := catalog.SelectText(node, s.DB)
 	if err != nil {
 		return err
@@ -65,16 +66,11 @@ func (s *Statement) viewColumns(query ast.ResultSetNode, star func(*ast.WildCard
 	return cols, nil
 }
 
-// starColumns are the columns that stars stand for. Visiting a query replaces its stars, and gives expressions the names that they have
-// by their text as it was written.
+// starColumns are the columns that stars stand for.
 type starColumns map[*ast.WildCardField][]*ast.ColumnName
 
-// Enter implements ast.Visitor.
-func (s starColumns) Enter(n ast.Node) (ast.Node, bool) {
-	list, ok := n.(*ast.FieldList)
-	if !ok {
-		return n, false
-	}
+// expand replaces the stars of a select list, and names its expressions by their original text.
+func (s starColumns) expand(list *ast.FieldList) {
 	var fields []*ast.SelectField
 	for _, f := range list.Fields {
 		if f.WildCard == nil {
@@ -86,18 +82,11 @@ func (s starColumns) Enter(n ast.Node) (ast.Node, bool) {
 		}
 	}
 	list.Fields = fields
-	return n, false
 }
-
-// Leave implements ast.Visitor.
-func (s starColumns) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 // nameField gives an alias to an expression without one. Columns and texts have the same name however they are written.
 func nameField(f *ast.SelectField) {
-	expr := f.Expr
-	for p, ok := expr.(*ast.ParenthesesExpr); ok; p, ok = expr.(*ast.ParenthesesExpr) {
-		expr = p.Expr
-	}
+	expr := astutil.Unparen(f.Expr)
 	v, constant := expr.(ast.ValueExpr)
 	if _, column := expr.(*ast.ColumnNameExpr); column || constant && v.GetType().EvalType().IsStringKind() {
 		return

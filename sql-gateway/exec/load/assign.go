@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
@@ -81,9 +82,9 @@ func (a *loadAssigner) compile(table *dml.Table, builder *dml.RowBuilder, clause
 		if def, ok := item.Expr.(*ast.DefaultExpr); ok {
 			next.def = def
 		} else {
-			node, _ := item.Expr.Accept(a)
+			node := astutil.Rewrite(item.Expr, nil, a.variableToColumn)
 			var err error
-			if next.value, err = builder.Compile(convert.AssignedExpr(f, node.(ast.ExprNode)), variables); err != nil {
+			if next.value, err = builder.Compile(convert.AssignedExpr(f, node), variables); err != nil {
 				return err
 			}
 			ft := next.value.Type
@@ -95,21 +96,14 @@ func (a *loadAssigner) compile(table *dml.Table, builder *dml.RowBuilder, clause
 	return nil
 }
 
-// Enter implements ast.Visitor.
-func (a *loadAssigner) Enter(n ast.Node) (ast.Node, bool) { return n, false }
-
-// Leave implements ast.Visitor: a variable that a field goes to becomes its column.
-func (a *loadAssigner) Leave(n ast.Node) (ast.Node, bool) {
-	v, ok := n.(*ast.VariableExpr)
-	if !ok || v.IsSystem || v.Value != nil {
-		return n, true
-	}
-	for _, name := range a.names {
-		if name == "@"+strings.ToLower(v.Name) {
-			return &ast.ColumnNameExpr{Name: &ast.ColumnName{Name: ast.NewCIStr(name)}}, true
+// variableToColumn replaces a variable that a field goes to with its column.
+func (a *loadAssigner) variableToColumn(n ast.Node) ast.Node {
+	if v, ok := n.(*ast.VariableExpr); ok {
+		if i := a.copyOf(v); i >= 0 {
+			return &ast.ColumnNameExpr{Name: &ast.ColumnName{Name: ast.NewCIStr(a.names[i])}}
 		}
 	}
-	return n, true
+	return n
 }
 
 // emptyAsNull is the place of the variable that NULLIF compares with an empty text, as files without a word for NULL are loaded column by column; -1
@@ -136,7 +130,7 @@ func (a *loadAssigner) copyOf(e ast.ExprNode) int {
 		if !v.IsSystem && v.Value == nil {
 			return slices.Index(a.names, "@"+strings.ToLower(v.Name))
 		}
-	case *ast.ColumnNameExpr: // the loader of another part has been here, see Leave
+	case *ast.ColumnNameExpr: // the loader of another part has been here, see variableToColumn
 		return slices.Index(a.names, v.Name.Name.L)
 	}
 	return -1

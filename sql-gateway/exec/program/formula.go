@@ -5,6 +5,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
 // CompileRoutine compiles a procedure or function of the schema.
@@ -52,7 +53,7 @@ func (p *parser) typedForm(s *SQL) ast.ExprNode {
 		return nil
 	}
 	do, ok := node.(*ast.DoStmt)
-	if !ok || contains(do, p.preventsFormula) {
+	if !ok || astutil.Contains(do, p.preventsFormula) {
 		return nil
 	}
 	p.bind(&SQL{Pure: true}, do, nil)
@@ -68,9 +69,9 @@ func (p *parser) preventsFormula(n ast.Node) bool {
 	case *ast.FuncCallExpr:
 		switch n.FnName.L {
 		case ast.Round, ast.Truncate, ast.StrToDate:
-			return len(n.Args) == 2 && contains(n.Args[1], func(n ast.Node) bool { return p.variableIn(n) != nil })
+			return len(n.Args) == 2 && astutil.Contains(n.Args[1], func(n ast.Node) bool { return p.variableIn(n) != nil })
 		case ast.UnixTimestamp:
-			return contains(n, func(n ast.Node) bool {
+			return astutil.Contains(n, func(n ast.Node) bool {
 				v := p.variableIn(n)
 				return v != nil && column.EvalOf(v.Type) == column.EvalString
 			})
@@ -86,24 +87,3 @@ func (p *parser) variableIn(n ast.Node) *Variable {
 	}
 	return nil
 }
-
-// contains reports whether root or a node below it matches.
-func contains(root ast.Node, match func(ast.Node) bool) bool {
-	f := &nodeFinder{match: match}
-	root.Accept(f)
-	return f.found
-}
-
-type nodeFinder struct {
-	match func(ast.Node) bool
-	found bool
-}
-
-// Enter implements ast.Visitor.
-func (f *nodeFinder) Enter(n ast.Node) (ast.Node, bool) {
-	f.found = f.found || f.match(n)
-	return n, f.found
-}
-
-// Leave implements ast.Visitor.
-func (f *nodeFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }

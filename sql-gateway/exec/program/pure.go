@@ -17,32 +17,17 @@ var pureFunctions = map[string]bool{
 	"locate": true, "instr": true, "repeat": true, "reverse": true, "lpad": true, "rpad": true,
 }
 
-// purityChecker is an AST visitor that detects whether an expression depends on anything but its variables.
-type purityChecker struct{ impure bool }
-
-// Enter implements ast.Visitor.
-func (v *purityChecker) Enter(n ast.Node) (ast.Node, bool) {
+// isImpure reports whether n makes an expression depend on anything but its variables.
+func isImpure(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.DoStmt, *ast.BinaryOperationExpr, *ast.UnaryOperationExpr, *ast.ParenthesesExpr,
-		*ast.ColumnNameExpr, *ast.ColumnName, *driver.ValueExpr,
+		*ast.ColumnNameExpr, *ast.ColumnName, *driver.ValueExpr, *ast.PatternInExpr,
 		*ast.IsNullExpr, *ast.IsTruthExpr, *ast.BetweenExpr, *ast.PatternLikeOrIlikeExpr, *ast.CaseExpr, *ast.WhenClause:
-	case *ast.PatternInExpr:
-		v.impure = v.impure || n.Sel != nil
+		return false
 	case *ast.FuncCallExpr:
-		v.impure = v.impure || !pureFunctions[n.FnName.L] || n.Schema.L != ""
-	default:
-		v.impure = true
+		return !pureFunctions[n.FnName.L] || n.Schema.L != ""
 	}
-	return n, v.impure
-}
-
-// Leave implements ast.Visitor.
-func (v *purityChecker) Leave(n ast.Node) (ast.Node, bool) { return n, true }
-
-func isPure(n ast.Node) bool {
-	v := &purityChecker{}
-	n.Accept(v)
-	return !v.impure
+	return true
 }
 
 // ArgumentName returns the name of the column that represents the i-th input of a pure expression.

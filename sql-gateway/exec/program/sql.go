@@ -7,8 +7,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tidb/pkg/parser/opcode"
-	driver "github.com/pingcap/tidb/pkg/parser/test_driver" // parameter markers of the parser
 
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -61,7 +61,7 @@ func (p *parser) expression(until ...string) *SQL {
 		p.fail(syntaxError(text))
 		return nil
 	}
-	s := &SQL{Text: text, Pure: isPure(do)}
+	s := &SQL{Text: text, Pure: !astutil.Contains(do, isImpure)}
 	p.bind(s, do, nil)
 	s.Expr = do.Exprs[0]
 	return s
@@ -207,17 +207,17 @@ func (p *parser) withoutVariables(s *SQL, start, end int) (text string, counts [
 func (p *parser) bind(s *SQL, node ast.Node, counts []Place) {
 	b := &binder{p: p, pure: s.Pure, reads: counts}
 	if len(counts) > 0 {
-		b.numberMarkers(node)
+		astutil.NumberMarkers(node)
 	}
-	node.Accept(&p.program.Uses)
-	node.Accept(b)
+	astutil.Each(node, p.program.Uses.visit)
+	astutil.Rewrite(node, b.enter, b.leave)
 	if b.err != nil {
 		p.fail(b.err)
 	}
 	s.Reads, s.Key = b.reads, s.Text+"\x00"+strings.Join(b.names, ",")
 }
 
-// binder is an AST visitor that replaces variable references with parameter markers.
+// binder replaces variable references with parameter markers.
 type binder struct {
 	p     *parser
 	pure  bool
@@ -225,28 +225,6 @@ type binder struct {
 	names []string
 	err   error
 }
-
-// numberMarkers numbers the existing parameter markers of node in source order.
-func (b *binder) numberMarkers(node ast.Node) {
-	found := &markerCollector{}
-	node.Accept(found)
-	slices.SortFunc(found.list, func(a, b *driver.ParamMarkerExpr) int { return a.Offset - b.Offset })
-	for i, m := range found.list {
-		m.SetOrder(i)
-	}
-}
-
-// markerCollector is an AST visitor that collects parameter markers.
-type markerCollector struct{ list []*driver.ParamMarkerExpr }
-
-func (m *markerCollector) Enter(n ast.Node) (ast.Node, bool) {
-	if marker, ok := n.(*driver.ParamMarkerExpr); ok {
-		m.list = append(m.list, marker)
-	}
-	return n, false
-}
-
-func (m *markerCollector) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 // resolve returns the variable or trigger column that c refers to. ok is false if c is an ordinary column.
 func (b *binder) resolve(c *ast.ColumnName) (at Place, ok bool) {
@@ -263,8 +241,7 @@ func (b *binder) resolve(c *ast.ColumnName) (at Place, ok bool) {
 	return Place{}, false
 }
 
-// Enter implements ast.Visitor.
-func (b *binder) Enter(n ast.Node) (ast.Node, bool) {
+func (b *binder) enter(n ast.Node) (descend bool) {
 	switch n := n.(type) {
 	case *ast.SelectField:
 		if c, ok := n.Expr.(*ast.ColumnNameExpr); ok && n.AsName.L == "" {
@@ -273,22 +250,21 @@ func (b *binder) Enter(n ast.Node) (ast.Node, bool) {
 			}
 		}
 	case *ast.ValuesExpr:
-		return n, true // the argument of VALUES() is always a column
+		return false // the argument of VALUES() is always a column
 	}
-	return n, false
+	return true
 }
 
-// Leave implements ast.Visitor.
-func (b *binder) Leave(n ast.Node) (ast.Node, bool) {
+func (b *binder) leave(n ast.Node) ast.Node {
 	c, ok := n.(*ast.ColumnNameExpr)
 	if !ok {
-		return n, b.err == nil
+		return n
 	}
 	at, ok := b.resolve(c.Name)
 	if !ok {
-		return n, b.err == nil
+		return n
 	}
 	read := (&SQL{Pure: b.pure, Reads: b.reads}).nextInput()
 	b.reads, b.names = append(b.reads, at), append(b.names, c.Name.String())
-	return read, true
+	return read
 }

@@ -9,8 +9,7 @@ type Uses struct {
 	Writes bool
 }
 
-// Enter implements ast.Visitor.
-func (u *Uses) Enter(n ast.Node) (ast.Node, bool) {
+func (u *Uses) visit(n ast.Node) {
 	switch n := n.(type) {
 	case *ast.TableName:
 		u.Tables = append(u.Tables, Name{n.Schema.O, n.Name.O})
@@ -23,8 +22,4 @@ func (u *Uses) Enter(n ast.Node) (ast.Node, bool) {
 	case *ast.FuncCallExpr:
 		u.Functions = append(u.Functions, Name{n.Schema.O, n.FnName.O})
 	}
-	return n, false
 }
-
-// Leave implements ast.Visitor.
-func (u *Uses) Leave(n ast.Node) (ast.Node, bool) { return n, true }

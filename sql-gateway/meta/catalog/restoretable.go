@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -219,7 +220,7 @@ func replaceDatabase(text, old, now string) (string, error) {
 		return "", err
 	}
 	names := &qualified{db: old, others: make(map[string]bool)}
-	stmt.Accept(names)
+	astutil.Each(stmt, names.visit)
 	for _, t := range names.tables {
 		t.Schema = ast.NewCIStr(now)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
@@ -94,24 +95,19 @@ func SelectText(node ast.Node, db string) (string, error) {
 	var b strings.Builder
 	r := format.NewRestoreCtx(format.DefaultRestoreFlags|format.RestoreStringEscapeBackslash|format.RestoreStringWithoutCharset, &b)
 	r.DefaultDB = db
-	node.Accept(repeatedWith{})
-	node.Accept(introducers{keep: true})
-	err := node.Restore(r)
-	node.Accept(introducers{})
+	astutil.Each(node, dropRepeatedWith)
+	err := astutil.Rewrite(node, nil, keepIntroducer).Restore(r)
+	astutil.Rewrite(node, nil, func(n ast.Node) ast.Node { return n }) // unwraps the literals
 	return b.String(), err
 }
 
-// introducers wraps the literals that were written with an introducer in introducedLiteral, or without keep unwraps them. The
-// parser prints either no introducers, or one before every string.
-type introducers struct{ keep bool }
-
-func (introducers) Enter(n ast.Node) (ast.Node, bool) { return n, false }
-
-func (i introducers) Leave(n ast.Node) (ast.Node, bool) {
-	if v, ok := n.(*driver.ValueExpr); ok && i.keep && v.Type.GetFlag()&mysql.UnderScoreCharsetFlag != 0 {
-		return introducedLiteral{v}, true
+// keepIntroducer wraps a literal that was written with an introducer. The parser prints either no introducers, or one before every
+// string.
+func keepIntroducer(n ast.Node) ast.Node {
+	if v, ok := n.(*driver.ValueExpr); ok && v.Type.GetFlag()&mysql.UnderScoreCharsetFlag != 0 {
+		return introducedLiteral{v}
 	}
-	return n, true
+	return n
 }
 
 // introducedLiteral prints a literal with its introducer. Visitors see the literal itself.
@@ -127,20 +123,15 @@ func (v introducedLiteral) Restore(r *format.RestoreCtx) error {
 	return v.ValueExpr.Restore(r)
 }
 
-// repeatedWith removes the second reference to the WITH clause of a parenthesized SELECT. The parser attaches the clause to the
+// dropRepeatedWith removes the second reference to the WITH clause of a parenthesized SELECT. The parser attaches the clause to the
 // SELECT and to its parentheses, so it would be printed twice.
-type repeatedWith struct{}
-
-func (repeatedWith) Enter(n ast.Node) (ast.Node, bool) {
-	if list, ok := n.(*ast.SetOprSelectList); ok && len(list.Selects) == 1 {
+func dropRepeatedWith(list *ast.SetOprSelectList) {
+	if len(list.Selects) == 1 {
 		if only, ok := list.Selects[0].(*ast.SelectStmt); ok && only.With == list.With {
 			list.With = nil
 		}
 	}
-	return n, false
 }
-
-func (repeatedWith) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 // CreateViewText prints a view as SHOW CREATE VIEW does for a session whose database is db. Names in this database do not say it, so
 // that a dump makes the same view in a copy of the database.
@@ -170,7 +161,7 @@ func withoutDatabase(text, db string) string {
 		return text
 	}
 	names := &qualified{db: db, others: make(map[string]bool)}
-	stmt.Accept(names)
+	astutil.Each(stmt, names.visit)
 	for _, c := range names.columns {
 		if names.others[c.Table.L] {
 			return text
@@ -200,8 +191,7 @@ type qualified struct {
 	others  map[string]bool
 }
 
-// Enter implements ast.Visitor.
-func (q *qualified) Enter(n ast.Node) (ast.Node, bool) {
+func (q *qualified) visit(n ast.Node) {
 	switch n := n.(type) {
 	case *ast.FuncCallExpr:
 		if strings.EqualFold(n.Schema.O, q.db) {
@@ -222,8 +212,4 @@ func (q *qualified) Enter(n ast.Node) (ast.Node, bool) {
 			q.columns = append(q.columns, n)
 		}
 	}
-	return n, false
 }
-
-// Leave implements ast.Visitor.
-func (q *qualified) Leave(n ast.Node) (ast.Node, bool) { return n, true }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
 // tableUse is a reference to a table or view in a statement, with the privileges that it requires. Names are in lower case.
@@ -60,7 +61,12 @@ type useScope struct {
 	aliased []*ast.ByItem
 }
 
-var _ ast.Visitor = (*useFinder)(nil)
+// walk records the uses in n.
+func (f *useFinder) walk(n ast.Node) {
+	if _, constant := n.(ast.ValueExpr); !constant { // fast path for the values of an INSERT
+		astutil.Rewrite(n, f.enter, f.leave)
+	}
+}
 
 // openQuery enters a query, visits its CTEs and brings their names into scope.
 func (f *useFinder) openQuery(with *ast.WithClause) {
@@ -72,7 +78,7 @@ func (f *useFinder) openQuery(with *ast.WithClause) {
 		if with.IsRecursive {
 			f.ctes = append(f.ctes, cte.Name.L)
 		}
-		cte.Query.Accept(f)
+		f.walk(cte.Query)
 		if !with.IsRecursive { // inside a non-recursive CTE, its name still refers to a table
 			f.ctes = append(f.ctes, cte.Name.L)
 		}
@@ -131,8 +137,7 @@ func (f *useFinder) addTable(name *ast.TableName, need account.Privileges) *tabl
 	return u
 }
 
-// Enter implements ast.Visitor.
-func (f *useFinder) Enter(n ast.Node) (ast.Node, bool) {
+func (f *useFinder) enter(n ast.Node) (descend bool) {
 	switch n := n.(type) {
 	case *ast.SelectStmt:
 		f.openQuery(n.With)
@@ -144,23 +149,22 @@ func (f *useFinder) Enter(n ast.Node) (ast.Node, bool) {
 	case *ast.TableSource:
 		if name, ok := n.Source.(*ast.TableName); ok {
 			f.ensureRecorded(n, name)
-			return n, true
+			return false
 		}
 	case *ast.ByItem:
 		if len(f.scopes) > 0 && slices.Contains(f.scopes[len(f.scopes)-1].aliased, n) {
-			return n, true
+			return false
 		}
 	case *ast.ColumnNameExpr:
 		f.read(n.Name)
-		return n, true
+		return false
 	case *ast.WithClause, *ast.TableName, *ast.ValuesExpr, *ast.TableOptimizerHint:
-		return n, true // already visited, or reads no table
+		return false // already visited, or reads no table
 	}
-	return n, false
+	return true
 }
 
-// Leave implements ast.Visitor.
-func (f *useFinder) Leave(n ast.Node) (ast.Node, bool) {
+func (f *useFinder) leave(n ast.Node) ast.Node {
 	switch n.(type) {
 	case *ast.SelectStmt:
 		f.scopes = f.scopes[:len(f.scopes)-1]
@@ -168,7 +172,7 @@ func (f *useFinder) Leave(n ast.Node) (ast.Node, bool) {
 	case *ast.SetOprStmt, *ast.SetOprSelectList:
 		f.closeQuery()
 	}
-	return n, true
+	return n
 }
 
 // ensureRecorded records a table source as read if it has no tableUse yet, so that no table escapes the check.
@@ -261,7 +265,7 @@ func (f *useFinder) update(n *ast.UpdateStmt) {
 		sc.tables[0].need |= account.Update // also if no assigned column could be resolved
 	}
 	sc.readOthers()
-	n.Accept(f)
+	f.walk(n)
 }
 
 // delete records the tables that a DELETE changes or reads.
@@ -280,7 +284,7 @@ func (f *useFinder) delete(n *ast.DeleteStmt) {
 		}
 	}
 	sc.readOthers()
-	n.Accept(f)
+	f.walk(n)
 }
 
 // readOthers requires SELECT on the tables of an UPDATE or DELETE that it does not change.
@@ -295,7 +299,7 @@ func (sc *useScope) readOthers() {
 // insert records the tables that an INSERT or REPLACE changes or reads.
 func (f *useFinder) insert(n *ast.InsertStmt) {
 	if n.Select != nil { // the target table is not in the query's scope
-		n.Select.Accept(f)
+		f.walk(n.Select)
 	}
 	if source, ok := n.Select.(*ast.SelectStmt); ok && len(n.OnDuplicate) > 0 { // ON DUPLICATE KEY UPDATE may read the query's tables
 		f.openQuery(source.With)
@@ -312,13 +316,13 @@ func (f *useFinder) insert(n *ast.InsertStmt) {
 	u.write(n.Columns, account.Insert)
 	for _, list := range n.Lists {
 		for _, x := range list {
-			x.Accept(f)
+			f.walk(x)
 		}
 	}
 	for _, a := range n.OnDuplicate {
 		u.need |= account.Update
 		u.add(a.Column.Name.L, account.Update)
-		a.Expr.Accept(f)
+		f.walk(a.Expr)
 	}
 }
 
@@ -348,10 +352,10 @@ func (f *useFinder) find(node ast.Node) []*tableUse {
 		}
 		u.write(n.Columns, account.Insert)
 		for _, a := range n.ColumnAssignments {
-			a.Expr.Accept(f)
+			f.walk(a.Expr)
 		}
 	default:
-		n.Accept(f)
+		f.walk(n)
 	}
 	return f.uses
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
 // DefaultFunction is a pseudo-function in which package dialect wraps the operand of DEFAULT. The parser accepts only function
@@ -28,10 +29,8 @@ func unwrapDefault(node ast.ExprNode) (_ ast.ExprNode, enclosed bool) {
 	if fn, ok := node.(*ast.FuncCallExpr); ok && fn.FnName.L == DefaultFunction && len(fn.Args) == 1 {
 		node = fn.Args[0]
 	}
-	for p, ok := node.(*ast.ParenthesesExpr); ok; p, ok = node.(*ast.ParenthesesExpr) {
-		node, enclosed = p.Expr, true
-	}
-	return node, enclosed
+	_, enclosed = node.(*ast.ParenthesesExpr)
+	return astutil.Unparen(node), enclosed
 }
 
 // DefaultLiteral returns the operand of DEFAULT without its parentheses if it is a literal, perhaps with a sign, and otherwise nil.

@@ -14,6 +14,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/types"
 
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
 // ExprText formats an expression as MySQL stores it in a table definition: columns are quoted and unqualified, operators are
@@ -132,10 +133,7 @@ func (p *exprPrinter) binary(n *ast.BinaryOperationExpr) {
 
 // flattenOperands appends to dst the operands of a chain of op, such as a AND b AND c.
 func flattenOperands(dst []ast.ExprNode, node ast.ExprNode, op opcode.Op) []ast.ExprNode {
-	if in, ok := node.(*ast.ParenthesesExpr); ok {
-		return flattenOperands(dst, in.Expr, op)
-	}
-	if n, ok := node.(*ast.BinaryOperationExpr); ok && n.Op == op {
+	if n, ok := astutil.Unparen(node).(*ast.BinaryOperationExpr); ok && n.Op == op {
 		return flattenOperands(flattenOperands(dst, n.L, op), n.R, op)
 	}
 	return append(dst, node)
@@ -326,7 +324,7 @@ const (
 	inIndex
 )
 
-// exprUse is an ast.Visitor that collects the columns and disallowed constructs in an expression of a table definition.
+// exprUse collects the columns and disallowed constructs in an expression of a table definition.
 type exprUse struct {
 	columns []*ast.ColumnName
 	// disallowed is the first construct that the context does not allow: a function name, useSubquery, useVariable or useArray.
@@ -343,12 +341,11 @@ const (
 
 func usesOf(node ast.ExprNode, where exprContext) *exprUse {
 	u := &exprUse{where: where}
-	node.Accept(u)
+	astutil.Each(node, u.visit)
 	return u
 }
 
-// Enter implements ast.Visitor.
-func (u *exprUse) Enter(node ast.Node) (ast.Node, bool) {
+func (u *exprUse) visit(node ast.Node) {
 	found := ""
 	switch n := node.(type) {
 	case *ast.ColumnName:
@@ -376,11 +373,7 @@ func (u *exprUse) Enter(node ast.Node) (ast.Node, bool) {
 		u.disallowed = found
 	}
 	u.inside = true
-	return node, false
 }
-
-// Leave implements ast.Visitor.
-func (u *exprUse) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 // sessionFunctions depend on session or server state, and no table definition may use them. nondeterministicFunctions may return a
 // different value on each call, and only a DEFAULT may use them.

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/pingcap/tidb/pkg/parser"
@@ -11,18 +12,13 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
 // partitionFunction sets the partitioning expression of RANGE, LIST or HASH. For a bare column, Function stays empty.
 func (b *tableBuilder) partitionFunction(node ast.ExprNode) error {
 	p := b.Table.Partitioning
-	for {
-		in, ok := node.(*ast.ParenthesesExpr)
-		if !ok {
-			break
-		}
-		node = in.Expr
-	}
+	node = astutil.Unparen(node)
 	f := partitionExpr{t: b.Table}
 	kind, err := f.kind(node)
 	switch {
@@ -79,9 +75,7 @@ type partitionExpr struct {
 }
 
 func (f *partitionExpr) kind(node ast.ExprNode) (valueKind, error) {
-	switch n := node.(type) {
-	case *ast.ParenthesesExpr:
-		return f.kind(n.Expr)
+	switch n := astutil.Unparen(node).(type) {
 	case *ast.ColumnNameExpr:
 		return f.column(n.Name.Name.O)
 	case *driver.ValueExpr:
@@ -117,11 +111,7 @@ func (f *partitionExpr) column(name string) (valueKind, error) {
 	if c == nil || c.Hidden {
 		return otherValue, NewError(mysql.ErrBadField, name, "partition function")
 	}
-	known := false
-	for _, id := range f.columns {
-		known = known || id == c.ID
-	}
-	if !known {
+	if !slices.Contains(f.columns, c.ID) {
 		f.columns = append(f.columns, c.ID)
 	}
 	switch c.Type.Tp {
@@ -201,11 +191,7 @@ func (f *partitionExpr) call(n *ast.FuncCallExpr) (valueKind, error) {
 		if err != nil {
 			return otherValue, err
 		}
-		fits := false
-		for _, k := range allowed {
-			fits = fits || k == kind
-		}
-		if !fits {
+		if !slices.Contains(allowed, kind) {
 			return otherValue, NewError(mysql.ErrWrongExprInPartitionFunc)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
 // TypeExpr infers the type of an expression in the definition of table t. The catalog receives it as a callback, because neither it
@@ -188,9 +189,7 @@ func (b *tableBuilder) freeCheckName() string {
 // isCondition reports whether an expression is boolean, as CHECK requires. It accepts all function calls, because this package does
 // not know their result types.
 func isCondition(node ast.ExprNode) bool {
-	switch n := node.(type) {
-	case *ast.ParenthesesExpr:
-		return isCondition(n.Expr)
+	switch n := astutil.Unparen(node).(type) {
 	case *ast.BinaryOperationExpr:
 		return !arithmetic[n.Op.String()]
 	case *ast.UnaryOperationExpr:
@@ -233,13 +232,7 @@ func (b *tableBuilder) exprKey(node ast.ExprNode, index string, part int) (*Colu
 	if index == primaryKeyName {
 		return nil, NewError(mysql.ErrFunctionalIndexPrimaryKey)
 	}
-	for {
-		in, ok := node.(*ast.ParenthesesExpr)
-		if !ok {
-			break
-		}
-		node = in.Expr
-	}
+	node = astutil.Unparen(node)
 	if _, ok := node.(*ast.ColumnNameExpr); ok {
 		return nil, NewError(mysql.ErrFunctionalIndexOnField)
 	}

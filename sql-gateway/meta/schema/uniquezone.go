@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
 // checkUniqueZones warns about a new unique index in which duplicates depend on the time zone. Indexes store virtual columns as
@@ -54,7 +55,6 @@ func (t *Table) uniquenessDependsOnZone(ix *Index) (bool, error) {
 type zoneFinder struct {
 	table *Table
 	seen  map[zoneUse]bool
-	root  ast.Node // the node whose operands Enter visits
 	found bool
 	err   error
 }
@@ -98,21 +98,11 @@ func (f *zoneFinder) expr(node ast.Node, whole bool) {
 			f.expr(arg, whole && passed || name == ast.IsNull || name == ast.UnixTimestamp)
 		}
 	default:
-		outer := f.root
-		f.root = node
-		node.Accept(f)
-		f.root = outer
+		astutil.Inspect(node, func(operand ast.Node) bool {
+			if operand != node {
+				f.expr(operand, false)
+			}
+			return operand == node
+		})
 	}
 }
-
-// Enter implements ast.Visitor.
-func (f *zoneFinder) Enter(n ast.Node) (ast.Node, bool) {
-	if n == f.root {
-		return n, false
-	}
-	f.expr(n, false)
-	return n, true
-}
-
-// Leave implements ast.Visitor.
-func (f *zoneFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }

@@ -3,40 +3,32 @@ package schema
 import (
 	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
 // IsUpdatable reports whether each result row of the query maps to one row of each of its tables, so that a view on it is
-// updatable.
-func IsUpdatable(query *ast.SelectStmt) bool {
+// updatable. isAggregate is called for stored functions.
+func IsUpdatable(query *ast.SelectStmt, isAggregate func(*ast.FuncCallExpr) bool) bool {
 	if query.Kind != ast.SelectStmtKindSelect || query.From == nil || query.Distinct || query.GroupBy != nil || query.Having != nil ||
 		query.Limit != nil || query.With != nil || len(query.WindowSpecs) > 0 {
 		return false
 	}
-	v := &aggregateFinder{}
-	query.Fields.Accept(v)
-	return !v.found
-}
-
-// aggregateFinder finds aggregate and window functions outside subqueries.
-type aggregateFinder struct{ found bool }
-
-// Enter implements ast.Visitor.
-func (v *aggregateFinder) Enter(n ast.Node) (ast.Node, bool) {
-	switch n := n.(type) {
-	case *ast.FuncCallExpr: // a view qualifies the names of stored functions
-		if _, ok := AnalyticalAggregate(n.FnName.L); ok && n.Schema.L == "" {
-			v.found = true
+	aggregates := false
+	astutil.Inspect(query.Fields, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.FuncCallExpr: // a view qualifies the names of stored functions
+			_, builtin := AnalyticalAggregate(n.FnName.L)
+			aggregates = aggregates || builtin && n.Schema.L == "" || n.Schema.L != "" && isAggregate(n)
+		case *ast.AggregateFuncExpr, *ast.WindowFuncExpr:
+			aggregates = true
+		case *ast.SubqueryExpr:
+			return false
 		}
-	case *ast.AggregateFuncExpr, *ast.WindowFuncExpr:
-		v.found = true
-	case *ast.SubqueryExpr:
-		return n, true
-	}
-	return n, v.found
+		return !aggregates
+	})
+	return !aggregates
 }
-
-// Leave implements ast.Visitor.
-func (v *aggregateFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 // IsUpdatable reports whether MySQL considers the view updatable: its query must be updatable and have no outer join.
 func (v *View) IsUpdatable() bool {
@@ -45,7 +37,7 @@ func (v *View) IsUpdatable() bool {
 		return false
 	}
 	query, ok := stmt.(*ast.SelectStmt)
-	return ok && IsUpdatable(query) && !hasOuterJoin(query.From.TableRefs)
+	return ok && IsUpdatable(query, func(*ast.FuncCallExpr) bool { return false }) && !hasOuterJoin(query.From.TableRefs)
 }
 
 func hasOuterJoin(node ast.ResultSetNode) bool {

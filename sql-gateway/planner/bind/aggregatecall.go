@@ -113,19 +113,10 @@ func IsNoSuchFunction(err error) bool {
 	return false
 }
 
-// builtinPinner binds the analytical functions of a view to the built-in ones. The text of a view qualifies the names of stored
+// pinBuiltin binds the analytical functions of a view to the built-in ones. The text of a view qualifies the names of stored
 // functions, so one that is created later must not capture an unqualified name.
-type builtinPinner struct{}
-
-// Enter implements ast.Visitor.
-func (builtinPinner) Enter(n ast.Node) (ast.Node, bool) {
-	if call, ok := n.(*ast.FuncCallExpr); ok && call.Schema.L == "" {
-		if _, known := schema.AnalyticalAggregate(call.FnName.L); known || call.FnName.L == dateTrunc {
-			call.FnName = ast.NewCIStr(schema.BuiltinPrefix + strings.TrimPrefix(call.FnName.L, schema.BuiltinPrefix))
-		}
+func pinBuiltin(call *ast.FuncCallExpr) {
+	if _, known := schema.AnalyticalAggregate(call.FnName.L); call.Schema.L == "" && (known || call.FnName.L == dateTrunc) {
+		call.FnName = ast.NewCIStr(schema.BuiltinPrefix + strings.TrimPrefix(call.FnName.L, schema.BuiltinPrefix))
 	}
-	return n, false
 }
-
-// Leave implements ast.Visitor.
-func (builtinPinner) Leave(n ast.Node) (ast.Node, bool) { return n, true }

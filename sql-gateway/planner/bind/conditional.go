@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/opcode"
 
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -48,7 +49,7 @@ func firstOperand(node ast.ExprNode) ast.ExprNode {
 			return nil
 		}
 		for { // clause.chain builds all operands of a AND b AND c at one level
-			left, ok := unparen(n.L).(*ast.BinaryOperationExpr)
+			left, ok := astutil.Unparen(n.L).(*ast.BinaryOperationExpr)
 			if !ok || left.Op != n.Op {
 				return n.L
 			}

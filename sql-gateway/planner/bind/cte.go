@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -81,41 +82,28 @@ func (b *builder) cteRows(s *cteScope, sc *scope) (*rel, error) {
 }
 
 // mentions reports whether a query refers to a table or CTE of that name that it does not define itself.
-func mentions(node ast.Node, table string) bool {
-	v := &tableFinder{name: table}
-	node.Accept(v)
-	return v.found
-}
-
-type tableFinder struct {
-	name  string
-	found bool
-}
-
-func (f *tableFinder) Enter(n ast.Node) (ast.Node, bool) {
-	var with *ast.WithClause
-	switch n := n.(type) {
-	case *ast.TableName:
-		f.found = f.found || n.Schema.L == "" && n.Name.L == f.name
-	case *ast.SelectStmt:
-		with = n.With
-	case *ast.SetOprStmt:
-		with = n.With
-	case *ast.SetOprSelectList:
-		with = n.With
-	}
-	return n, f.found || with != nil && f.shadowedBy(with)
-}
-
-// shadowedBy reports whether a WITH clause redefines the name. It searches the CTEs that still see the outer definition.
-func (f *tableFinder) shadowedBy(w *ast.WithClause) bool {
-	at := slices.IndexFunc(w.CTEs, func(c *ast.CommonTableExpression) bool { return c.Name.L == f.name })
-	for i, c := range w.CTEs[:at+1] {
-		if i < at || !w.IsRecursive {
-			c.Query.Accept(f)
+func mentions(node ast.Node, table string) (found bool) {
+	astutil.Inspect(node, func(n ast.Node) bool {
+		var with *ast.WithClause
+		switch n := n.(type) {
+		case *ast.TableName:
+			found = found || n.Schema.L == "" && n.Name.L == table
+		case *ast.SelectStmt:
+			with = n.With
+		case *ast.SetOprStmt:
+			with = n.With
+		case *ast.SetOprSelectList:
+			with = n.With
 		}
-	}
-	return at >= 0
+		if found || with == nil {
+			return !found
+		}
+		// If the clause redefines the name, only the CTEs up to that one can see the outer definition.
+		at := slices.IndexFunc(with.CTEs, func(c *ast.CommonTableExpression) bool { return c.Name.L == table })
+		for i, c := range with.CTEs[:at+1] {
+			found = found || (i < at || !with.IsRecursive) && mentions(c.Query, table)
+		}
+		return at < 0
+	})
+	return found
 }
-
-func (f *tableFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }

@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -328,7 +329,7 @@ func (d *dmlBuilder) setItems(list []*ast.Assignment) ([]setItem, error) {
 			return nil, err
 		}
 		items[i] = setItem{table: d.first[s], column: off}
-		if def, ok := unparen(a.Expr).(*ast.DefaultExpr); ok && def.Name == nil {
+		if def, ok := astutil.Unparen(a.Expr).(*ast.DefaultExpr); ok && def.Name == nil {
 			continue
 		}
 		e, err := d.buildAfter(c, a.Expr, list[:i], items[:i])

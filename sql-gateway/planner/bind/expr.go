@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -162,7 +163,7 @@ func (c *clause) condition(node ast.ExprNode) ([]*scalar.Expr, error) {
 
 // splitAndAST appends the conjuncts of n.
 func splitAndAST(dst []ast.ExprNode, n ast.ExprNode) []ast.ExprNode {
-	if b, ok := unparen(n).(*ast.BinaryOperationExpr); ok && b.Op == opcode.LogicAnd {
+	if b, ok := astutil.Unparen(n).(*ast.BinaryOperationExpr); ok && b.Op == opcode.LogicAnd {
 		return splitAndAST(splitAndAST(dst, b.L), b.R)
 	}
 	return append(dst, n)
@@ -256,7 +257,7 @@ func (c *clause) chain(n *ast.BinaryOperationExpr) (*scalar.Expr, error) {
 	var nodes []ast.ExprNode
 	for left := n; left != nil; {
 		nodes = append(nodes, left.R)
-		next, ok := unparen(left.L).(*ast.BinaryOperationExpr)
+		next, ok := astutil.Unparen(left.L).(*ast.BinaryOperationExpr)
 		if !ok || next.Op != n.Op {
 			nodes = append(nodes, left.L)
 			next = nil
@@ -274,21 +275,11 @@ func (c *clause) chain(n *ast.BinaryOperationExpr) (*scalar.Expr, error) {
 	return c.b.LogicAll(tipb.ScalarFuncSig_LogicalOr, "or", operands)
 }
 
-func unparen(n ast.ExprNode) ast.ExprNode {
-	for {
-		p, ok := n.(*ast.ParenthesesExpr)
-		if !ok {
-			return n
-		}
-		n = p.Expr
-	}
-}
-
 // byItem is what an item of ORDER BY or GROUP BY says. A number means a column also in parentheses. TRUE and FALSE are constants.
 func byItem(it *ast.ByItem) ast.ExprNode {
-	e := unparen(it.Expr)
+	e := astutil.Unparen(it.Expr)
 	if plus, ok := e.(*ast.UnaryOperationExpr); ok && plus.Op == opcode.Plus {
-		e = unparen(plus.V)
+		e = astutil.Unparen(plus.V)
 	}
 	v, ok := e.(*test_driver.ValueExpr)
 	if ok && v.Kind() == test_driver.KindInt64 && !mysql.HasIsBooleanFlag(v.Type.GetFlag()) {
@@ -310,7 +301,7 @@ func (c *clause) buildAll(nodes []ast.ExprNode) ([]*scalar.Expr, error) {
 }
 
 func (c *clause) unary(n *ast.UnaryOperationExpr) (*scalar.Expr, error) {
-	if sub, ok := unparen(n.V).(*ast.ExistsSubqueryExpr); ok && (n.Op == opcode.Not || n.Op == opcode.Not2) {
+	if sub, ok := astutil.Unparen(n.V).(*ast.ExistsSubqueryExpr); ok && (n.Op == opcode.Not || n.Op == opcode.Not2) {
 		return c.exists(sub, true)
 	}
 	v, err := c.build(n.V)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/agg"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -124,7 +125,7 @@ func (g *grouping) readKeys(c *clause, by *ast.GroupByClause) (sets [][]int, err
 
 // name notes what a key is called.
 func (g *grouping) name(it *ast.ByItem, key *scalar.Expr) {
-	if cn, ok := unparen(it.Expr).(*ast.ColumnNameExpr); ok {
+	if cn, ok := astutil.Unparen(it.Expr).(*ast.ColumnNameExpr); ok {
 		g.named[cn.Name.Name.L] = key
 	}
 }

@@ -3,6 +3,7 @@ package bind
 import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
@@ -26,27 +27,19 @@ func (q *selectBuilder) groupByClause() *ast.GroupByClause {
 }
 
 func (b *builder) isGroupKey(item ast.ExprNode) bool {
-	f := &groupKeyFinder{argumentFinder: argumentFinder{b: b}}
-	item.Accept(f)
-	return len(f.names)+len(f.subqueries) > 0 && len(f.aggregates) == 0 && !f.afterGrouping
-}
-
-// groupKeyFinder also detects the other functions that are evaluated after the grouping.
-type groupKeyFinder struct {
-	argumentFinder
-	afterGrouping bool
-}
-
-// Enter implements ast.Visitor.
-func (f *groupKeyFinder) Enter(n ast.Node) (ast.Node, bool) {
-	switch n := n.(type) {
-	case *ast.WindowFuncExpr:
-		f.afterGrouping = true
-	case *ast.FuncCallExpr:
-		// An error is left to the binding of the select list.
-		if r, _ := f.b.ctx.wasmFunc(n); r != nil && r.Aggregate || n.FnName.L == ast.Grouping || n.FnName.L == ast.AnyValue {
-			f.afterGrouping = true
+	f := &argumentFinder{b: b}
+	afterGrouping := false // the item has another function that is evaluated after the grouping
+	astutil.Inspect(item, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.WindowFuncExpr:
+			afterGrouping = true
+		case *ast.FuncCallExpr:
+			// An error is left to the binding of the select list.
+			if r, _ := b.ctx.wasmFunc(n); r != nil && r.Aggregate || n.FnName.L == ast.Grouping || n.FnName.L == ast.AnyValue {
+				afterGrouping = true
+			}
 		}
-	}
-	return f.argumentFinder.Enter(n)
+		return f.visit(n)
+	})
+	return len(f.names)+len(f.subqueries) > 0 && len(f.aggregates) == 0 && !afterGrouping
 }

@@ -3,6 +3,7 @@ package bind
 import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -46,24 +47,15 @@ func (q *selectBuilder) sourceColumns() ([]*scalar.Expr, error) {
 }
 
 // namedColumns returns the columns that the values of the assignments read, except those inside VALUES().
-func namedColumns(list []*ast.Assignment) []*ast.ColumnName {
-	f := new(columnCollector)
+func namedColumns(list []*ast.Assignment) (names []*ast.ColumnName) {
 	for _, a := range list {
-		a.Expr.Accept(f)
+		astutil.Inspect(a.Expr, func(n ast.Node) bool {
+			if c, ok := n.(*ast.ColumnNameExpr); ok {
+				names = append(names, c.Name)
+			}
+			_, values := n.(*ast.ValuesExpr)
+			return !values
+		})
 	}
-	return f.names
+	return names
 }
-
-type columnCollector struct{ names []*ast.ColumnName }
-
-func (f *columnCollector) Enter(n ast.Node) (ast.Node, bool) {
-	switch n := n.(type) {
-	case *ast.ValuesExpr:
-		return n, true
-	case *ast.ColumnNameExpr:
-		f.names = append(f.names, n.Name)
-	}
-	return n, false
-}
-
-func (f *columnCollector) Leave(n ast.Node) (ast.Node, bool) { return n, true }

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/opcode"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -79,7 +81,7 @@ func (j *joinedView) expand(t *schema.Table) *joinSource {
 		return nil
 	}
 	if query.Where != nil {
-		j.where = andAST(j.where, sources.toBaseTables(query.Where))
+		j.where = astutil.And(j.where, sources.toBaseTables(query.Where))
 	}
 	for i, c := range t.Columns {
 		name := strings.ToLower(c.Name)
@@ -87,9 +89,9 @@ func (j *joinedView) expand(t *schema.Table) *joinSource {
 		out.exprs[name] = sources.toBaseTables(query.Fields.Fields[i].Expr)
 	}
 	if t.View.CheckOption != "" {
-		j.checks = andAST(j.checks, j.where)
+		j.checks = astutil.And(j.checks, j.where)
 	}
-	j.where = andAST(outer, j.where)
+	j.where = astutil.And(outer, j.where)
 	return out
 }
 
@@ -110,11 +112,11 @@ func (j *joinedView) from(node ast.ResultSetNode, db string) (out joinSources, o
 			return nil, false
 		}
 		for _, c := range n.Using {
-			j.where = andAST(j.where, &ast.BinaryOperationExpr{Op: opcode.EQ, L: out.find("", c.Name.L), R: right.find("", c.Name.L)})
+			j.where = astutil.And(j.where, &ast.BinaryOperationExpr{Op: opcode.EQ, L: out.find("", c.Name.L), R: right.find("", c.Name.L)})
 		}
 		out = append(out, right...)
 		if n.On != nil {
-			j.where = andAST(j.where, out.toBaseTables(n.On.Expr))
+			j.where = astutil.And(j.where, out.toBaseTables(n.On.Expr))
 		}
 		return out, true
 	case *ast.TableSource:
@@ -153,27 +155,17 @@ func (s joinSources) find(table, name string) ast.ExprNode {
 
 // toBaseTables rewrites an expression over the sources to one over the base tables.
 func (s joinSources) toBaseTables(e ast.ExprNode) ast.ExprNode {
-	out, _ := e.Accept(replacer(func(n *ast.ColumnName) ast.ExprNode { return s.find(n.Table.L, n.Name.L) }))
-	return out.(ast.ExprNode)
+	return replaceColumns(e, func(n *ast.ColumnName) ast.ExprNode { return s.find(n.Table.L, n.Name.L) })
 }
 
-// replacer is a visitor that replaces column references. A column for which it returns nil stays unchanged.
-type replacer func(*ast.ColumnName) ast.ExprNode
-
-// Enter implements ast.Visitor. It skips subqueries, which have their own scope.
-func (r replacer) Enter(n ast.Node) (ast.Node, bool) {
-	_, query := n.(*ast.SubqueryExpr)
-	return n, query
-}
-
-// Leave implements ast.Visitor.
-func (r replacer) Leave(n ast.Node) (ast.Node, bool) {
-	if c, ok := n.(*ast.ColumnNameExpr); ok {
-		if e := r(c.Name); e != nil {
-			return e, true
+// replaceColumns replaces the column references unless with returns nil. It skips subqueries, which have their own scope.
+func replaceColumns(e ast.ExprNode, with func(*ast.ColumnName) ast.ExprNode) ast.ExprNode {
+	return astutil.Rewrite(e, func(n ast.Node) bool { return !isSubquery(n) }, func(n ast.Node) ast.Node {
+		if c, ok := n.(*ast.ColumnNameExpr); ok {
+			return cmp.Or[ast.ExprNode](with(c.Name), c)
 		}
-	}
-	return n, true
+		return n
+	})
 }
 
 // leafOf returns the alias of the base table that a view column comes from. ok is false for a computed column.
@@ -240,21 +232,19 @@ func (j *joinedView) referencedColumns(stmt *ast.InsertStmt) []*ast.ColumnName {
 // so a CHECK OPTION sees their columns as NULL.
 func (j *joinedView) singleTableTarget(leaf string) *ViewTarget {
 	out := &ViewTarget{View: j.view, Table: j.tables[leaf], exprs: map[string]ast.ExprNode{}}
-	own := replacer(func(n *ast.ColumnName) ast.ExprNode {
+	own := func(n *ast.ColumnName) ast.ExprNode {
 		if n.Table.L != leaf {
 			return ast.NewValueExpr(nil, "", "")
 		}
 		return &ast.ColumnNameExpr{Name: &ast.ColumnName{Name: n.Name}}
-	})
+	}
 	for _, name := range j.columns.names {
 		if of, _ := j.leafOf(name); of == leaf {
-			e, _ := j.columns.exprs[name].Accept(own)
-			out.names, out.exprs[name] = append(out.names, name), e.(ast.ExprNode)
+			out.names, out.exprs[name] = append(out.names, name), replaceColumns(j.columns.exprs[name], own)
 		}
 	}
 	if j.checks != nil {
-		e, _ := j.checks.Accept(own)
-		out.check = e.(ast.ExprNode)
+		out.check = replaceColumns(j.checks, own)
 	}
 	return out
 }

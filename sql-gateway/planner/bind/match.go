@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/exec/fulltext"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -27,7 +28,7 @@ func (c *clause) matchAgainst(n *ast.MatchAgainst) (*scalar.Expr, error) {
 // It applies to MATCH ... AGAINST itself, and to a comparison (> or >=) with a constant that relevance 0 fails. ok is false for any
 // other conjunct.
 func (c *clause) matchConjunct(node ast.ExprNode) (cond *scalar.Expr, ok bool, err error) {
-	node = unparen(node)
+	node = astutil.Unparen(node)
 	if m, isMatch := node.(*ast.MatchAgainst); isMatch {
 		rank, err := c.rank(m)
 		if err != nil {
@@ -43,7 +44,7 @@ func (c *clause) matchConjunct(node ast.ExprNode) (cond *scalar.Expr, ok bool, e
 	if !isCmp || cmp.Op != opcode.GT && cmp.Op != opcode.GE {
 		return nil, false, nil
 	}
-	m, isMatch := unparen(cmp.L).(*ast.MatchAgainst)
+	m, isMatch := astutil.Unparen(cmp.L).(*ast.MatchAgainst)
 	if !isMatch {
 		return nil, false, nil
 	}

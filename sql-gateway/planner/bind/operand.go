@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -41,7 +42,7 @@ func (s rowShape) check(other rowShape) error {
 }
 
 func (c *clause) operand(node ast.ExprNode) (comparand, error) {
-	switch n := unparen(node).(type) {
+	switch n := astutil.Unparen(node).(type) {
 	case *ast.RowExpr:
 		return c.rowOperand(n)
 	case *ast.SubqueryExpr:

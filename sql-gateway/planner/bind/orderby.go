@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -53,7 +54,7 @@ func (q *selectBuilder) orderItems() (order []logical.OrderItem, err error) {
 		if nulls != nil {
 			it = &ast.ByItem{Expr: nulls, Desc: it.Desc}
 		}
-		_, name := unparen(it.Expr).(*ast.ColumnNameExpr)
+		_, name := astutil.Unparen(it.Expr).(*ast.ColumnNameExpr)
 		c.columnsFirst = !name
 		e, err := c.build(byItem(it))
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
@@ -44,10 +45,10 @@ func (c *clause) mayAggregate() bool {
 func (c *clause) aggregateLevel(n *ast.AggregateFuncExpr) (*scope, error) {
 	f := &argumentFinder{b: c.b}
 	for _, a := range n.Args {
-		a.Accept(f)
+		astutil.Inspect(a, f.visit)
 	}
 	if n.Order != nil {
-		n.Order.Accept(f)
+		astutil.Inspect(n.Order, f.visit)
 	}
 	used := map[*scope]bool{}
 	for _, cn := range f.names {
@@ -103,14 +104,14 @@ func (q *selectBuilder) aggregates() (bool, error) {
 	list, having := &argumentFinder{b: q.b}, &argumentFinder{b: q.b}
 	for _, it := range q.list.items {
 		if it.node != nil {
-			it.node.Accept(list)
+			astutil.Inspect(it.node, list.visit)
 		}
 	}
 	for i := range q.s.WindowSpecs {
-		q.s.WindowSpecs[i].Accept(list)
+		astutil.Inspect(&q.s.WindowSpecs[i], list.visit)
 	}
 	if q.s.Having != nil {
-		q.s.Having.Expr.Accept(having)
+		astutil.Inspect(q.s.Having.Expr, having.visit)
 	}
 	for i, n := range slices.Concat(list.aggregates, having.aggregates) {
 		c := q.clause("field list")
@@ -157,17 +158,17 @@ type argumentFinder struct {
 	aggregates []*ast.AggregateFuncExpr
 }
 
-func (f *argumentFinder) Enter(n ast.Node) (ast.Node, bool) {
+func (f *argumentFinder) visit(n ast.Node) (descend bool) {
 	switch n := n.(type) {
 	case *ast.SubqueryExpr:
 		f.subqueries = append(f.subqueries, n)
-		return n, true
+		return false
 	case *ast.AggregateFuncExpr, *ast.FuncCallExpr:
-		return n, f.enterCall(n)
+		return !f.enterCall(n)
 	case *ast.ColumnNameExpr:
 		f.names = append(f.names, n.Name)
 	}
-	return n, false
+	return true
 }
 
 // enterCall reports whether n is an aggregate function, or one that is used as a window function. The operands of the latter belong
@@ -181,12 +182,10 @@ func (f *argumentFinder) enterCall(n ast.Node) bool {
 	switch {
 	case ok && windowed:
 		for _, operand := range call.operands().Args {
-			operand.Accept(f)
+			astutil.Inspect(operand, f.visit)
 		}
 	case ok:
 		f.aggregates = append(f.aggregates, call.operands())
 	}
 	return ok
 }
-
-func (f *argumentFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }

@@ -5,6 +5,8 @@ import (
 	"strconv"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
 // A hint may target another query block with @name. The name is either declared by QB_NAME, or is the number of the block in text
@@ -14,7 +16,7 @@ import (
 func (b *builder) namedHints(s *ast.SelectStmt) []*ast.TableOptimizerHint {
 	if b.blockHints == nil && slices.ContainsFunc(s.TableHints, namesBlock) && b.vars != nil {
 		f := &blockFinder{blocks: map[string]*ast.SelectStmt{}}
-		b.vars.root.Accept(f)
+		astutil.Each(b.vars.root, f.visit)
 		b.blockHints = f.assign(b)
 	}
 	return b.blockHints[s]
@@ -29,11 +31,7 @@ type blockFinder struct {
 	hints  []*ast.TableOptimizerHint
 }
 
-func (f *blockFinder) Enter(n ast.Node) (ast.Node, bool) {
-	s, ok := n.(*ast.SelectStmt)
-	if !ok {
-		return n, false
-	}
+func (f *blockFinder) visit(s *ast.SelectStmt) {
 	f.count++
 	f.blocks["sel_"+strconv.Itoa(f.count)] = s
 	for _, h := range s.TableHints {
@@ -44,10 +42,7 @@ func (f *blockFinder) Enter(n ast.Node) (ast.Node, bool) {
 			f.hints = append(f.hints, h)
 		}
 	}
-	return n, false
 }
-
-func (f *blockFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 // assign groups the hints by the block that they name, and warns about unknown names.
 func (f *blockFinder) assign(b *builder) map[*ast.SelectStmt][]*ast.TableOptimizerHint {

@@ -4,6 +4,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -112,7 +113,7 @@ func (it *selectItem) isColumn() bool {
 	if it.node == nil {
 		return true
 	}
-	_, ok := unparen(it.node).(*ast.ColumnNameExpr)
+	_, ok := astutil.Unparen(it.node).(*ast.ColumnNameExpr)
 	return ok
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/opcode"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -50,7 +51,7 @@ func (g *grouping) keyOf(it *selectItem) *scalar.Column {
 	if i, ok := g.totals[it]; ok {
 		return g.expand.KeyCols[i]
 	}
-	if _, ok := unparen(it.node).(ast.ValueExpr); ok && it.expr != nil {
+	if _, ok := astutil.Unparen(it.node).(ast.ValueExpr); ok && it.expr != nil {
 		return g.byKey[it.expr.Key()]
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -84,19 +85,9 @@ func RowQuery(ctx *Context, node ast.ExprNode, columns []logical.Field, values m
 }
 
 // HasSubquery reports whether an expression has a subquery.
-func HasSubquery(node ast.ExprNode) bool {
-	f := new(subqueryFinder)
-	node.Accept(f)
-	return f.found
+func HasSubquery(node ast.ExprNode) bool { return astutil.Contains(node, isSubquery) }
+
+func isSubquery(n ast.Node) bool {
+	_, ok := n.(*ast.SubqueryExpr)
+	return ok
 }
-
-type subqueryFinder struct{ found bool }
-
-func (f *subqueryFinder) Enter(n ast.Node) (ast.Node, bool) {
-	if _, ok := n.(*ast.SubqueryExpr); ok {
-		f.found = true
-	}
-	return n, f.found
-}
-
-func (f *subqueryFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }

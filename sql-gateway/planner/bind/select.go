@@ -14,6 +14,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -171,7 +172,7 @@ func fieldLabel(f *ast.SelectField) string {
 	if f.AsName.O != "" {
 		return f.AsName.O
 	}
-	inner := unparen(f.Expr)
+	inner := astutil.Unparen(f.Expr)
 	if c, ok := inner.(*ast.ColumnNameExpr); ok {
 		return c.Name.Name.O
 	}
@@ -247,7 +248,7 @@ func (q *selectBuilder) fields() error {
 			if col := q.group.keyOf(it); col != nil {
 				it.expr = scalar.Ref(col)
 			}
-			if cn, ok := unparen(it.node).(*ast.ColumnNameExpr); ok && err == nil {
+			if cn, ok := astutil.Unparen(it.node).(*ast.ColumnNameExpr); ok && err == nil {
 				it.name, err = q.scope.find(cn.Name, "field list")
 			}
 		}

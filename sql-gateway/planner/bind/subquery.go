@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -17,7 +18,7 @@ import (
 
 // subquery builds the query of a subquery expression, which may refer to the clause's names.
 func (c *clause) subquery(node ast.ExprNode) (*rel, error) {
-	sub, ok := unparen(node).(*ast.SubqueryExpr)
+	sub, ok := astutil.Unparen(node).(*ast.SubqueryExpr)
 	if !ok {
 		return nil, sqlerr.NotSupported("%T as a subquery", node)
 	}
@@ -182,7 +183,7 @@ func soleExpression(r *rel) *scalar.Expr {
 func (c *clause) conjunct(node ast.ExprNode) (joined bool, err error) {
 	not := false
 	for {
-		node = unparen(node)
+		node = astutil.Unparen(node)
 		u, ok := node.(*ast.UnaryOperationExpr)
 		if !ok || u.Op != opcode.Not && u.Op != opcode.Not2 {
 			break

@@ -5,6 +5,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
@@ -51,7 +52,7 @@ type variableUses struct{ reads, writes map[string]int }
 
 func usesOf(n ast.Node) *variableUses {
 	u := new(variableUses)
-	n.Accept(u)
+	astutil.Each(n, u.visit)
 	return u
 }
 
@@ -82,7 +83,7 @@ func (u *variableUses) add(name string, assigns bool) {
 	(*counts)[name]++
 }
 
-func (u *variableUses) Enter(n ast.Node) (ast.Node, bool) {
+func (u *variableUses) visit(n ast.Node) {
 	switch n := n.(type) {
 	case *ast.VariableExpr:
 		if !n.IsSystem {
@@ -93,10 +94,7 @@ func (u *variableUses) Enter(n ast.Node) (ast.Node, bool) {
 			u.add(insertIDVar, len(n.Args) > 0)
 		}
 	}
-	return n, false
 }
-
-func (u *variableUses) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 // varType returns the type inferred so far for a variable that the statement assigns.
 func (b *builder) varType(name string) *tipb.FieldType {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
@@ -17,7 +18,7 @@ func parseView(v *schema.View) (ast.StmtNode, error) {
 	if err != nil {
 		return nil, err
 	}
-	stmt.Accept(builtinPinner{})
+	astutil.Each(stmt, pinBuiltin)
 	if v.Collate == "" {
 		return stmt, nil
 	}
@@ -25,25 +26,13 @@ func parseView(v *schema.View) (ast.StmtNode, error) {
 	if err != nil {
 		return nil, err
 	}
-	stmt.Accept(literalCollator{co})
+	// Casts keep the parser's collation, as in a table's definition.
+	astutil.Each(stmt, func(cast *ast.FuncCastExpr) { cast.ExplicitCharSet = false })
+	astutil.Each(stmt, func(v *test_driver.ValueExpr) {
+		if v.Kind() == test_driver.KindString && v.Type.GetFlag()&mysql.UnderScoreCharsetFlag == 0 {
+			v.Type.SetCharset(co.Charset)
+			v.Type.SetCollate(co.Name)
+		}
+	})
 	return stmt, nil
 }
-
-// literalCollator sets the collation of string literals without an introducer. Casts keep the parser's, as in a table's definition.
-type literalCollator struct{ collation *value.Collation }
-
-// Enter implements ast.Visitor.
-func (c literalCollator) Enter(n ast.Node) (ast.Node, bool) {
-	if cast, ok := n.(*ast.FuncCastExpr); ok {
-		cast.ExplicitCharSet = false
-	}
-	v, ok := n.(*test_driver.ValueExpr)
-	if ok && v.Kind() == test_driver.KindString && v.Type.GetFlag()&mysql.UnderScoreCharsetFlag == 0 {
-		v.Type.SetCharset(c.collation.Charset)
-		v.Type.SetCollate(c.collation.Name)
-	}
-	return n, false
-}
-
-// Leave implements ast.Visitor.
-func (literalCollator) Leave(n ast.Node) (ast.Node, bool) { return n, true }

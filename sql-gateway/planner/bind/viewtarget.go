@@ -1,15 +1,15 @@
 package bind
 
 import (
-	"reflect"
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
-	"github.com/pingcap/tidb/pkg/parser/opcode"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -96,74 +96,45 @@ func (t *ViewTarget) wrap(view *schema.Table, query *ast.SelectStmt) *ViewTarget
 	if query.Where != nil {
 		own = t.Restate(query.Where)
 	}
-	out.where = andAST(own, t.where)
+	out.where = astutil.And(own, t.where)
 	switch view.View.CheckOption {
 	case "":
 		out.check = t.check
 	case "LOCAL":
-		out.check = andAST(own, t.check)
+		out.check = astutil.And(own, t.check)
 	default:
 		out.check = out.where
 	}
 	return out
 }
 
-// andAST returns a AND b. Either operand may be nil.
-func andAST(a, b ast.ExprNode) ast.ExprNode {
-	switch {
-	case a == nil:
-		return b
-	case b == nil:
-		return a
-	}
-	return &ast.BinaryOperationExpr{Op: opcode.LogicAnd, L: &ast.ParenthesesExpr{Expr: a}, R: &ast.ParenthesesExpr{Expr: b}}
-}
-
 // Restate rewrites an expression over the view's columns to one over the columns of the base table.
 func (t *ViewTarget) Restate(e ast.ExprNode) ast.ExprNode {
-	out, _ := e.Accept(&viewColumnRewriter{t})
-	return out.(ast.ExprNode)
-}
-
-type viewColumnRewriter struct{ t *ViewTarget }
-
-// Enter implements ast.Visitor. It skips subqueries, which have their own scope, and VALUES(), whose column Leave renames.
-func (r *viewColumnRewriter) Enter(n ast.Node) (ast.Node, bool) {
-	switch n.(type) {
-	case *ast.SubqueryExpr, *ast.ValuesExpr, ast.ValueExpr:
-		return n, true
-	}
-	return shallowCopy(n), false
-}
-
-// shallowCopy copies a node and its lists of children. Accept replaces children in place, and a prepared statement keeps its tree.
-func shallowCopy(n ast.Node) ast.Node {
-	out := reflect.New(reflect.TypeOf(n).Elem())
-	out.Elem().Set(reflect.ValueOf(n).Elem())
-	for i := range out.Elem().NumField() {
-		if f := out.Elem().Field(i); f.Kind() == reflect.Slice && f.CanSet() && f.Len() > 0 {
-			f.Set(reflect.AppendSlice(reflect.Zero(f.Type()), f))
+	return astutil.RewriteCopy(e, func(n ast.Node) bool { // a prepared statement keeps its tree
+		switch n.(type) {
+		case *ast.SubqueryExpr, *ast.ValuesExpr, ast.ValueExpr: // subqueries have their own scope; VALUES() is replaced as a whole
+			return false
 		}
-	}
-	return out.Interface().(ast.Node)
+		return true
+	}, t.restateColumn)
 }
 
-// Leave implements ast.Visitor.
-func (r *viewColumnRewriter) Leave(n ast.Node) (ast.Node, bool) {
+// restateColumn replaces a reference to a column of the view.
+func (t *ViewTarget) restateColumn(n ast.Node) ast.Node {
 	switch n := n.(type) {
 	case *ast.ColumnNameExpr:
-		if e := r.t.exprs[n.Name.Name.L]; e != nil && (n.Name.Table.L == "" || n.Name.Table.L == strings.ToLower(r.t.View.Name)) {
-			return e, true
+		if e := t.exprs[n.Name.Name.L]; e != nil && (n.Name.Table.L == "" || n.Name.Table.L == strings.ToLower(t.View.Name)) {
+			return e
 		}
 	case *ast.ValuesExpr:
 		if n.Column == nil {
-			return n, true
+			return n
 		}
-		if plain := r.t.column(n.Column.Name.Name.L); plain != nil {
-			return &ast.ValuesExpr{Column: &ast.ColumnNameExpr{Name: plain}}, true
+		if plain := t.column(n.Column.Name.Name.L); plain != nil {
+			return &ast.ValuesExpr{Column: &ast.ColumnNameExpr{Name: plain}}
 		}
 	}
-	return n, true
+	return n
 }
 
 // column returns the base table column for a view column, or nil if the view column is computed.
@@ -317,29 +288,8 @@ func ChecksRows(ctx *Context, view *schema.Table) bool {
 	if view.View.CheckOption != "" || err != nil {
 		return true
 	}
-	v := &tableCollector{}
-	stmt.Accept(v)
-	for _, name := range v.names {
-		db := name.Schema.O
-		if db == "" {
-			db = view.DB
-		}
-		if t, err := ctx.Schema.Table(db, name.Name.O); err == nil && ChecksRows(ctx, t) {
-			return true
-		}
-	}
-	return false
+	return astutil.Contains(stmt, func(name *ast.TableName) bool {
+		t, err := ctx.Schema.Table(cmp.Or(name.Schema.O, view.DB), name.Name.O)
+		return err == nil && ChecksRows(ctx, t)
+	})
 }
-
-type tableCollector struct{ names []*ast.TableName }
-
-// Enter implements ast.Visitor.
-func (v *tableCollector) Enter(n ast.Node) (ast.Node, bool) {
-	if name, ok := n.(*ast.TableName); ok {
-		v.names = append(v.names, name)
-	}
-	return n, false
-}
-
-// Leave implements ast.Visitor.
-func (v *tableCollector) Leave(n ast.Node) (ast.Node, bool) { return n, true }

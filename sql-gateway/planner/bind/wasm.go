@@ -81,31 +81,10 @@ func (c *clause) wasmAggregate(n *ast.FuncCallExpr, r *schema.Routine) (*scalar.
 	return scalar.Ref(home.group.enter(f, f.Key(), scalar.Nullable(function.Returns))), nil
 }
 
-// isUpdatable is schema.IsUpdatable, which cannot recognize user-defined aggregates. It fails safe.
+// isUpdatable is schema.IsUpdatable with the user-defined aggregates. It fails safe.
 func (ctx *Context) isUpdatable(query *ast.SelectStmt) bool {
-	if !schema.IsUpdatable(query) {
-		return false
-	}
-	finder := &wasmAggregateFinder{ctx: ctx}
-	query.Fields.Accept(finder)
-	return !finder.found
+	return schema.IsUpdatable(query, func(call *ast.FuncCallExpr) bool {
+		r, err := ctx.wasmFunc(call)
+		return err != nil || r != nil && r.Aggregate
+	})
 }
-
-// wasmAggregateFinder searches the text of a view, in which the names of stored functions are qualified.
-type wasmAggregateFinder struct {
-	ctx   *Context
-	found bool
-}
-
-// Enter implements ast.Visitor.
-func (v *wasmAggregateFinder) Enter(n ast.Node) (ast.Node, bool) {
-	if call, ok := n.(*ast.FuncCallExpr); ok && call.Schema.L != "" {
-		r, err := v.ctx.wasmFunc(call)
-		v.found = v.found || err != nil || r != nil && r.Aggregate
-	}
-	_, isSubquery := n.(*ast.SubqueryExpr)
-	return n, isSubquery || v.found
-}
-
-// Leave implements ast.Visitor.
-func (v *wasmAggregateFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }

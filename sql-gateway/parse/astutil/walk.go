@@ -1,0 +1,77 @@
+// Package astutil traverses syntax trees. It has the only implementations of the parser's ast.Visitor.
+package astutil
+
+import (
+	"reflect"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+)
+
+// Inspect calls visit for root and the nodes below it, parents first. It skips the children of a node if visit returns false.
+func Inspect(root ast.Node, visit func(ast.Node) (descend bool)) { root.Accept(inspector(visit)) }
+
+// Each calls visit for every node of type T, parents first.
+func Each[T ast.Node](root ast.Node, visit func(T)) {
+	Inspect(root, func(n ast.Node) bool {
+		if t, ok := n.(T); ok {
+			visit(t)
+		}
+		return true
+	})
+}
+
+// Contains reports whether a node of type T matches. It stops at the first one.
+func Contains[T ast.Node](root ast.Node, match func(T) bool) (found bool) {
+	Inspect(root, func(n ast.Node) bool {
+		if t, ok := n.(T); ok && !found {
+			found = match(t)
+		}
+		return !found
+	})
+	return found
+}
+
+// Rewrite is like Inspect, and then replaces each node with the result of leave, also if its children were skipped. It changes the
+// tree in place and returns the new root. enter may be nil.
+func Rewrite[T ast.Node](root T, enter func(ast.Node) (descend bool), leave func(ast.Node) ast.Node) T {
+	out, _ := root.Accept(&rewriter{enter: enter, leave: leave})
+	return out.(T)
+}
+
+// RewriteCopy is like Rewrite, but copies the nodes into which it descends, so that root is unchanged.
+func RewriteCopy[T ast.Node](root T, enter func(ast.Node) (descend bool), leave func(ast.Node) ast.Node) T {
+	out, _ := root.Accept(&rewriter{enter: enter, leave: leave, copies: true})
+	return out.(T)
+}
+
+type inspector func(ast.Node) bool
+
+func (f inspector) Enter(n ast.Node) (ast.Node, bool) { return n, !f(n) }
+func (f inspector) Leave(n ast.Node) (ast.Node, bool) { return n, true }
+
+type rewriter struct {
+	enter  func(ast.Node) bool
+	leave  func(ast.Node) ast.Node
+	copies bool
+}
+
+func (r *rewriter) Enter(n ast.Node) (_ ast.Node, skip bool) {
+	if skip = r.enter != nil && !r.enter(n); r.copies && !skip {
+		n = shallowCopy(n)
+	}
+	return n, skip
+}
+
+func (r *rewriter) Leave(n ast.Node) (ast.Node, bool) { return r.leave(n), true }
+
+// shallowCopy copies a node and its lists of children.
+func shallowCopy(n ast.Node) ast.Node {
+	out := reflect.New(reflect.TypeOf(n).Elem())
+	out.Elem().Set(reflect.ValueOf(n).Elem())
+	for i := range out.Elem().NumField() {
+		if f := out.Elem().Field(i); f.Kind() == reflect.Slice && f.CanSet() && f.Len() > 0 {
+			f.Set(reflect.AppendSlice(reflect.Zero(f.Type()), f))
+		}
+	}
+	return out.Interface().(ast.Node)
+}
