@@ -6,14 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -96,7 +95,7 @@ func (f *functions) EnterFunction(full string, bind func(*program.Program, uint6
 	if err != nil {
 		return err
 	}
-	p, err := program.CompileRoutine(r, programOptions(&r.Origin, mode))
+	p, err := interpreter.CompileRoutine(r)
 	if err != nil {
 		return err
 	}
@@ -104,20 +103,4 @@ func (f *functions) EnterFunction(full string, bind func(*program.Program, uint6
 	f.db, f.entered = r.DB, append(f.entered, r)
 	defer func() { f.db, f.entered = outer, f.entered[:len(f.entered)-1] }()
 	return bind(p, planner.ExprMode(mode))
-}
-
-// programOptions returns the options that parse a routine with the settings that it was created with.
-func programOptions(o *schema.Origin, mode mysql.SQLMode) program.Options {
-	charset, _, _ := strings.Cut(o.DBCollate, "_")
-	return program.Options{
-		Mode: mode, Charset: charset, Collate: o.DBCollate,
-		Parse: func(text string) (ast.StmtNode, error) {
-			nodes, err := parse(syntax.Plain(text, mode), mode, o.Charset, o.Collate)
-			if err != nil || len(nodes) != 1 {
-				return nil, err
-			}
-			return nodes[0], nil
-		},
-		IsSystem: func(name string) bool { _, known := sysvar.Lookup(strings.ToLower(name)); return known },
-	}
 }

@@ -7,7 +7,6 @@ import (
 	"math"
 	"strings"
 
-	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
@@ -57,16 +56,12 @@ func (p *plan) checkFields() error {
 }
 
 func quoteKey(text string) string {
-	var out strings.Builder
-	done := 0
-	scanner := syntax.New(text, 0)
-	for t := scanner.Next(); t.Kind != syntax.End; t = scanner.Next() {
+	return syntax.Replace(text, 0, func(t syntax.Token) string {
 		if t.Is("key") {
-			out.WriteString(text[done:t.From] + "`" + t.Text + "`")
-			done = t.To()
+			return "`" + t.Text + "`"
 		}
-	}
-	return out.String() + text[done:]
+		return ""
+	})
 }
 
 // checkText verifies that text is exactly one item of its clause. The LIMIT behind it rejects most other clauses.
@@ -162,46 +157,12 @@ func (p *plan) statement(from string) string {
 
 // parseSelect parses one SELECT statement in the gateway's dialect.
 func parseSelect(text, collation string) (*ast.SelectStmt, error) {
-	nodes, err := parse(text, 0, mysql.UTF8MB4Charset, collation)
+	node, err := (&dialect.Parser{Charset: mysql.UTF8MB4Charset, Collation: collation}).Parse(text)
 	if err != nil {
 		return nil, err
 	}
-	if len(nodes) == 1 {
-		if stmt, ok := nodes[0].(*ast.SelectStmt); ok {
-			return stmt, nil
-		}
+	if stmt, ok := node.(*ast.SelectStmt); ok {
+		return stmt, nil
 	}
 	return nil, errors.New("not one SELECT statement")
-}
-
-// parse parses statements in the gateway's dialect.
-func parse(text string, mode mysql.SQLMode, charset, collation string) ([]ast.StmtNode, error) {
-	parseText := func(text string) ([]ast.StmtNode, error) { return parseMySQL(text, mode, charset, collation) }
-	nodes, err := parseText(text)
-	if err != nil {
-		if rewritten, changed, failure := dialect.ParseAnalytical(text, mode, parseText); changed && failure == nil {
-			return rewritten, nil
-		}
-	}
-	return nodes, err
-}
-
-// parseMySQL parses statements without analytical syntax.
-func parseMySQL(text string, mode mysql.SQLMode, charset, collation string) ([]ast.StmtNode, error) {
-	p := parser.New()
-	if mode != 0 {
-		p.SetSQLMode(mode)
-	}
-	nodes, _, err := p.Parse(text, charset, collation)
-	if err != nil || dialect.Misread(text, mode) {
-		if other, changed, _ := dialect.Rewrite(text, mode); changed { // if it is refused, the parser's verdict stands
-			if nodes, _, err = p.Parse(other.SQL, charset, collation); err == nil {
-				other.Restore(text, nodes)
-			}
-		}
-	}
-	if mode.HasNoBackslashEscapesMode() {
-		dialect.PlainPatterns(nodes)
-	}
-	return nodes, err
 }

@@ -1,7 +1,5 @@
 package planner
 
-// These tests show that the work for a statement grows no faster than its text and its data. They measure allocations.
-
 import (
 	"fmt"
 	"runtime"
@@ -9,9 +7,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
+
+// These tests show that the work for a statement grows no faster than its text and its data. They measure allocations.
 
 // allocated returns the bytes that f allocates.
 func allocated(f func()) float64 {
@@ -79,11 +77,10 @@ func TestJSONTableDoesNotRepeatItsDocument(t *testing.T) {
 	}
 	for _, join := range []string{"JOIN", "LEFT JOIN"} {
 		work := func(n int) float64 {
-			text, _, err := dialect.Rewrite(fmt.Sprintf(
-				"SELECT SUM(j.i), MIN(id) FROM t %s JSON_TABLE(doc, '$[*]' COLUMNS (i INT PATH '$')) j ON TRUE WHERE id = %d", join, n), 0)
-			require.NoError(t, err)
+			text := fmt.Sprintf(
+				"SELECT SUM(j.i), MIN(id) FROM t %s JSON_TABLE(doc, '$[*]' COLUMNS (i INT PATH '$')) j ON TRUE WHERE id = %d", join, n)
 			return allocated(func() {
-				rows, err := w.query(text.SQL)
+				rows, err := w.query(text)
 				require.NoError(t, err)
 				require.Equal(t, []string{fmt.Sprintf("%d\t%d", n*(n+1)/2, n)}, rows)
 			})
@@ -91,11 +88,10 @@ func TestJSONTableDoesNotRepeatItsDocument(t *testing.T) {
 		require.Less(t, work(5000), 10*work(1000), join)
 	}
 	beside := func(n int) float64 {
-		text, _, err := dialect.Rewrite(fmt.Sprintf("SELECT d->>'$[1]', i FROM (SELECT CAST(doc AS JSON) AS d FROM t WHERE id = %d) x, "+
-			"JSON_TABLE(d, '$[*]' COLUMNS (i INT PATH '$')) j WHERE i > d->'$[2]'", n), 0)
-		require.NoError(t, err)
+		text := fmt.Sprintf("SELECT d->>'$[1]', i FROM (SELECT CAST(doc AS JSON) AS d FROM t WHERE id = %d) x, "+
+			"JSON_TABLE(d, '$[*]' COLUMNS (i INT PATH '$')) j WHERE i > d->'$[2]'", n)
 		return allocated(func() {
-			rows, err := w.query(text.SQL)
+			rows, err := w.query(text)
 			require.NoError(t, err)
 			require.Len(t, rows, n-3)
 			require.Equal(t, "2\t4", rows[0])

@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tipb/go-tipb"
 	"github.com/stretchr/testify/require"
@@ -28,6 +27,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -66,7 +66,7 @@ func newWorld(t testing.TB) *world {
 }
 
 func (w *world) parse(sql string) ast.StmtNode {
-	stmt, err := parser.New().ParseOneStmt(sql, "", "")
+	stmt, err := new(dialect.Parser).Parse(sql)
 	require.NoError(w.t, err, sql)
 	return stmt
 }
@@ -350,7 +350,7 @@ func (w *world) Virtual(_ context.Context, t *schema.Table, _ schema.NameFilter)
 func (w *world) Env() *executor.Env { return &executor.Env{Expr: w.expr} }
 
 func (w *world) plan(sql string) (*exec.Query, error) {
-	stmt, err := parser.New().ParseOneStmt(sql, "", "")
+	stmt, err := new(dialect.Parser).Parse(sql)
 	if err != nil {
 		return nil, err
 	}

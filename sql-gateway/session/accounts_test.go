@@ -16,6 +16,7 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/auth"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/net/certificate"
@@ -210,9 +211,9 @@ func TestPasswordsAreRedacted(t *testing.T) {
 		"set password for kept = 'hunter2'", "prepare p from 'alter user kept identified by ''hunter2'''",
 	} {
 		st := &statement{text: text}
-		nodes, err := newParser(slog.New(slog.DiscardHandler)).parse(text, "utf8mb4", "")
+		node, err := new(sqlParser).parse(text, "utf8mb4", "")
 		require.NoError(t, err)
-		st.node = nodes[0]
+		st.node = node
 		hideSecrets(st, 0)
 		require.NotContains(t, st.text, "hunter2")
 		require.NotContains(t, st.text, hash[1:])
@@ -380,12 +381,12 @@ func TestPrivilegeRecheckDoesNotAllocate(t *testing.T) {
 	var name string
 	require.NoError(t, db.QueryRow("select database()").Scan(&name))
 	mustExec(t, db, "grant select on "+name+".* to reader")
-	nodes, err := newParser(slog.New(slog.DiscardHandler)).parse("select a from t where a = ?", "utf8mb4", "")
+	node, err := new(sqlParser).parse("select a from t where a = ?", "utf8mb4", "")
 	require.NoError(t, err)
 	for _, user := range []string{"root", "reader"} {
 		matched := serverOf(t).catalog.Accounts().Match(user, "127.0.0.1").Name
 		s := &Session{srv: serverOf(t), db: name, identity: identity{principal: principal{account: matched}}}
-		st := &statement{node: nodes[0], cache: &planCache{}}
+		st := &statement{node: node, cache: &planCache{}}
 		require.NoError(t, s.checkPrivileges(st))
 		require.Zero(t, testing.AllocsPerRun(100, func() {
 			if s.checkPrivileges(st) != nil {
@@ -469,4 +470,24 @@ func TestInitConnect(t *testing.T) {
 	require.ErrorContains(t, err, "init_connect command failed")
 	_, err = connectAs("root")
 	require.NoError(t, err)
+}
+
+// The tables of a view need privileges also if its query has syntax that TiDB's parser lacks.
+func TestExtendedViewPrivileges(t *testing.T) {
+	parallel(t)
+	db, name := open(t, ""), "db_testextendedviewprivileges"
+	execAll(t, db, "create table secret (a int)", "create view v as select 1 a",
+		"create user extended_user", "grant select on "+name+".v to extended_user")
+	t.Cleanup(func() { mustExec(t, db, "drop user extended_user") })
+	user := mustLogin(t, serverOf(t), "extended_user", "", name)
+	for _, from := range []string{
+		"secret, json_table('[1]', '$[*]' columns (i int path '$')) j", "secret full outer join secret s using (a)",
+	} {
+		mustExec(t, db, "alter sql security invoker view v as select a from "+from)
+		_, err := user.ExecContext(t.Context(), "select * from v")
+		requireCode(t, mysql.ErrViewInvalid, err)
+		mustExec(t, db, "alter sql security definer view v as select a from "+from)
+		_, err = user.ExecContext(t.Context(), "select * from v")
+		require.NoError(t, err)
+	}
 }

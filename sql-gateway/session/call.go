@@ -10,10 +10,11 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
-	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
@@ -21,7 +22,7 @@ import (
 // if the argument is a parameter marker.
 func (e *execution) call(stmt *ast.CallStmt) (*result, error) {
 	name := program.Name{DB: stmt.Procedure.Schema.O, Name: stmt.Procedure.FnName.O}
-	args := make([]program.Value, len(stmt.Procedure.Args))
+	args := make([]interpreter.Value, len(stmt.Procedure.Args))
 	into, sent := make([]string, len(args)), make([]bool, len(args))
 	e.expr.Assigns = true
 	for i, x := range stmt.Procedure.Args {
@@ -29,7 +30,7 @@ func (e *execution) call(stmt *ast.CallStmt) (*result, error) {
 		if err != nil {
 			return nil, err
 		}
-		args[i] = program.Value{Datum: v.val, Type: v.ft, Hex: convert.HexLiteral(x) != nil}
+		args[i] = interpreter.Value{Datum: v.val, Type: v.ft, Hex: convert.HexLiteral(x) != nil}
 		if user, ok := x.(*ast.VariableExpr); ok && !user.IsSystem {
 			into[i] = strings.ToLower(user.Name)
 		}
@@ -57,7 +58,7 @@ func (e *execution) call(stmt *ast.CallStmt) (*result, error) {
 }
 
 // sendParams sends the values of the OUT parameters that a prepared CALL passed as parameter markers.
-func (e *execution) sendParams(stmt *ast.CallStmt, out []*program.Value) error {
+func (e *execution) sendParams(stmt *ast.CallStmt, out []*interpreter.Value) error {
 	var cols []wire.Column
 	b := column.Batch{Rows: 1}
 	for i, v := range out {
@@ -81,16 +82,16 @@ func (e *execution) sendParams(stmt *ast.CallStmt, out []*program.Value) error {
 	return e.w.OutParams(cols, b)
 }
 
-// Call implements program.Host.
-func (h *programHost) Call(ctx context.Context, c *program.Call, args []program.Value) ([]*program.Value, error) {
+// Call implements interpreter.Host.
+func (h *programHost) Call(ctx context.Context, c *program.Call, args []interpreter.Value) ([]*interpreter.Value, error) {
 	return h.s.callProcedure(ctx, c.Name, args, func(i int) bool { return c.Out[i] != nil }, h.w)
 }
 
 // callProcedure runs a stored procedure. assignable reports whether the argument at an index can receive a value. The result has
 // one element per parameter: the value for OUT and INOUT parameters, nil for the others.
 func (s *Session) callProcedure(
-	ctx context.Context, name program.Name, args []program.Value, assignable func(int) bool, w *wire.Writer,
-) ([]*program.Value, error) {
+	ctx context.Context, name program.Name, args []interpreter.Value, assignable func(int) bool, w *wire.Writer,
+) ([]*interpreter.Value, error) {
 	r, p, err := s.findRoutine(schema.ProcedureKind, name)
 	if err != nil {
 		return nil, err
@@ -107,7 +108,7 @@ func (s *Session) callProcedure(
 		return nil, err
 	}
 	defer s.leaveRoutine(r)
-	f := &program.Frame{Params: make([]program.Value, len(args))}
+	f := &interpreter.Frame{Params: make([]interpreter.Value, len(args))}
 	host := s.programHost(ctx, w, nil)
 	host.routine = r.DB + "." + r.Name
 	for i, param := range p.Params {
@@ -119,13 +120,13 @@ func (s *Session) callProcedure(
 		}
 	}
 	err = s.runAs(&r.Origin, r.DB, r.Security == "DEFINER", func() error {
-		_, err := p.Run(ctx, host, f)
+		_, err := interpreter.Run(ctx, p, host, f)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	out := make([]*program.Value, len(args))
+	out := make([]*interpreter.Value, len(args))
 	for i, param := range p.Params {
 		if param.Out {
 			out[i] = &f.Params[i]
@@ -150,7 +151,7 @@ func (s *Session) findRoutine(kind string, name program.Name) (*schema.Routine, 
 	if c, ok := s.programs.compiled[r]; ok {
 		return r, c.Program, nil
 	}
-	p, err := program.CompileRoutine(r, s.programOptions(&r.Origin))
+	p, err := interpreter.CompileRoutine(r)
 	if err == nil {
 		s.programs.add(r, compiledProgram{Program: p})
 	}

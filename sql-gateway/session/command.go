@@ -6,8 +6,9 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 )
 
 // command runs session, server, account and transaction-control statements. They have no result set and are answered with an OK
@@ -25,7 +26,7 @@ func (e command) run() error {
 	case *ast.DoStmt:
 		return evaluator(e).do(stmt)
 	case *program.ConditionStmt:
-		_, err := stmt.Run(e.ctx, e.s.programHost(e.ctx, e.w, nil), new(program.Frame))
+		_, err := interpreter.Run(e.ctx, stmt.Program, e.s.programHost(e.ctx, e.w, nil), new(interpreter.Frame))
 		return err
 	case *ast.PrepareStmt:
 		e.s.stateChanges++

@@ -9,7 +9,6 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/ddl"
-	"github.com/scree-db/scree/sql-gateway/exec/program"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -102,9 +101,6 @@ func (c schemaChange) Eval(x ast.ExprNode) (datum.Datum, *tipb.FieldType, error)
 
 // Timestamp implements ddl.Session.
 func (c schemaChange) Timestamp(x ast.ExprNode) (uint64, error) { return evaluator(c).timestamp(x) }
-
-// ProgramOptions implements ddl.Session.
-func (c schemaChange) ProgramOptions(o *schema.Origin) program.Options { return c.s.programOptions(o) }
 
 // GrantRoutine implements ddl.Session.
 func (c schemaChange) GrantRoutine(ctx context.Context, r *schema.Routine) {

@@ -50,7 +50,7 @@ func (p *prepared) share(by authContext, plan *planner.Reusable) {
 	default:
 		return
 	}
-	if p.s.temporary.Exist() || p.s.passwordExpired || len(p.s.parser.warnings) > 0 {
+	if p.s.temporary.Exist() || p.s.passwordExpired || len(p.s.parser.last.Warnings) > 0 {
 		return
 	}
 	d := &description{
@@ -94,15 +94,12 @@ func (p *prepared) parse() error {
 		p.node, p.kept.exprs = t.node, t.exprs
 		return nil
 	}
-	s, settings := p.s, p.kept.key.parseSettings
-	current := s.parser.mode
-	s.parser.setMode(settings.mode)
-	defer s.parser.setMode(current)
-	nodes, err := s.parser.parse(p.text, charsetOf(settings.collation), settings.collation)
+	settings := p.kept.key.parseSettings
+	node, err := (&sqlParser{mode: settings.mode}).parse(p.text, charsetOf(settings.collation), settings.collation)
 	if err != nil {
 		return err
 	}
-	p.node = newStatement(nodes[0]).node // a prepared text has exactly one statement
+	p.node = newStatement(node).node
 	astutil.NumberMarkers(p.node)
 	return nil
 }

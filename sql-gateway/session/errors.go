@@ -29,7 +29,6 @@ var errTooManyConnections = mysql.NewErr(mysql.ErrConCount)
 // Codes that TiDB's clients know and parser/mysql does not name, or names differently.
 const (
 	codeTxnTooLarge       = 8004
-	codeMultiStatements   = 8130
 	codeAsOf              = 8135
 	codeRegionUnavailable = 9005
 	codeLockTimeout       = 9004

@@ -8,7 +8,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -84,12 +84,12 @@ func (e *eventScheduler) runEvent(ctx context.Context, r *schema.Routine, due ti
 	ses.unrestricted = e.skipGrantTables
 	ses.vars.Set("time_zone", r.Schedule.TimeZone)
 	ses.location = zoneOf(r.Schedule.TimeZone)
-	p, err := program.CompileRoutine(r, ses.programOptions(&r.Origin))
+	p, err := interpreter.CompileRoutine(r)
 	if err != nil {
 		return err
 	}
 	return ses.runAs(&r.Origin, r.DB, true, func() error {
-		_, err := p.Run(ctx, ses.programHost(ctx, nil, nil), &program.Frame{})
+		_, err := interpreter.Run(ctx, p, ses.programHost(ctx, nil, nil), &interpreter.Frame{})
 		if err == nil && ses.txn.Underway() {
 			return sqlError(mysql.ErrUnknown, "The event ended in an open transaction, which was rolled back")
 		}

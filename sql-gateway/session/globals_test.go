@@ -45,6 +45,7 @@ func TestSetGlobal(t *testing.T) {
 	follows("lock_wait_timeout", 78)
 	follows("wait_timeout", 79)
 	a.exec(t, "set global lock_wait_timeout = default")
+	a.exec(t, "reset persist if exists of_the_future")
 	a.exec(t, "reset persist wait_timeout")
 	follows("lock_wait_timeout", 31_536_000)
 	follows("wait_timeout", 28_800)

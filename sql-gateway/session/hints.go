@@ -114,6 +114,6 @@ func (a *hintScope) reportWarnings() {
 func (a *hintScope) restore() {
 	if a.changed {
 		a.s.vars, a.s.location = a.vars, a.location
-		a.s.parser.setMode(a.mode)
+		a.s.parser.mode = a.mode
 	}
 }

@@ -8,8 +8,9 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
-	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -37,7 +38,7 @@ func (f functions) EnterFunction(full string, bind func(*program.Program, uint64
 // programValue evaluates an expression of a stored program. In a formula the parameters have their declared types, as they do when
 // it is inlined. If it does not compile in that form, for example because a built-in function requires a constant, they are
 // constants with the types of their values, as in all other expressions.
-func (e evaluator) programValue(q *program.SQL, args []program.Value) (userVar, error) {
+func (e evaluator) programValue(q *program.SQL, args []interpreter.Value) (userVar, error) {
 	if q.Typed == nil {
 		return e.value(q.Expr)
 	}

@@ -45,13 +45,13 @@ func (e tableMaintenance) Table(db, name string) (*schema.Table, error) {
 
 // Row implements maintenance.Session.
 func (e tableMaintenance) Row(ctx context.Context, query string) (_ []string, err error) {
-	nodes, err := e.s.parseNodes(query)
+	node, err := e.s.parseNode(query)
 	if err != nil {
 		return nil, err
 	}
-	hints := e.s.applyHints(ctx, &statement{node: nodes[0]})
+	hints := e.s.applyHints(ctx, &statement{node: node})
 	defer hints.restore()
-	p, err := e.optimize(e.planContext(), nodes[0])
+	p, err := e.optimize(e.planContext(), node)
 	if err != nil {
 		return nil, err
 	}

@@ -58,18 +58,18 @@ func (s *Session) prepare(ctx context.Context, text string) (*prepared, error) {
 	if d := s.srv.caches.descriptions.get(key); d != nil && d.validFor(ctx, s) {
 		return d.prepared(s, key), nil
 	}
-	nodes, err := s.parseNodes(text)
+	node, err := s.parseNode(text)
+	if isNotOneStatement(err) {
+		return nil, sqlError(mysql.ErrParse, "Can not prepare multiple statements")
+	}
 	if err != nil {
 		return nil, err
 	}
-	if len(nodes) != 1 {
-		return nil, sqlError(mysql.ErrParse, "Can not prepare multiple statements")
-	}
-	switch nodes[0].(type) {
+	switch node.(type) {
 	case *ast.PrepareStmt, *ast.ExecuteStmt, *ast.DeallocateStmt, *ast.LoadDataStmt:
 		return nil, errCode(mysql.ErrUnsupportedPs)
 	}
-	st := newStatement(nodes[0])
+	st := newStatement(node)
 	p := &prepared{s: s, node: st.node, text: text, into: st.into, digest: s.srv.stats.insight.Digest(text, s.parser.mode)}
 	p.db, p.kept.key, p.markers = s.db, key, astutil.NumberMarkers(st.node)
 	if p.markers > math.MaxUint16 {

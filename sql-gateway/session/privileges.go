@@ -66,7 +66,7 @@ type privilegeClient struct{ s *Session }
 func (c privilegeClient) Account() account.Name              { return c.s.account }
 func (c privilegeClient) Host() string                       { return c.s.addr }
 func (c privilegeClient) Accounts() *account.Set             { return c.s.srv.catalog.Accounts() }
-func (c privilegeClient) ViewQuery(text string) ast.StmtNode { return c.s.views.parse(c.s, text) }
+func (c privilegeClient) ViewQuery(text string) ast.StmtNode { return c.s.views.parse(text) }
 
 func (c privilegeClient) HasTemporary(db, name string) bool {
 	t, err := c.s.temporaryTable(db, name)

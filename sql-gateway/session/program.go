@@ -3,18 +3,17 @@ package session
 import (
 	"strings"
 
-	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 )
 
 // programs is a session's state for stored programs: the compiled programs and the active calls.
 type programs struct {
-	parser   *sqlParser // separate from the session's parser, which holds the running statement
 	compiled map[any]compiledProgram
 	// enclosing is the stack of statements whose triggers or functions are running, outermost first.
 	enclosing     []enclosingStatement
@@ -52,34 +51,11 @@ func (s *Session) compiledTrigger(t *schema.Table, tr *schema.Trigger) (*program
 	if c, ok := s.programs.compiled[tr]; ok && c.table == t {
 		return c.Program, nil
 	}
-	p, err := program.CompileTrigger(t, tr, s.programOptions(&tr.Origin))
+	p, err := interpreter.CompileTrigger(t, tr)
 	if err == nil {
 		s.programs.add(tr, compiledProgram{p, t})
 	}
 	return p, err
-}
-
-// programOptions returns the options that parse a program with the settings that were in effect when it was created.
-func (s *Session) programOptions(o *schema.Origin) program.Options {
-	if s.programs.parser == nil {
-		s.programs.parser = newParser(s.srv.log)
-	}
-	parser := s.programs.parser
-	if _, mode, err := sysvar.ParseSQLMode(o.SQLMode); err == nil {
-		parser.setMode(mode)
-	}
-	charset, _, _ := strings.Cut(o.DBCollate, "_")
-	return program.Options{
-		Mode: parser.mode, Charset: charset, Collate: o.DBCollate,
-		Parse: func(text string) (ast.StmtNode, error) {
-			nodes, err := parser.parse(text, o.Charset, o.Collate)
-			if err != nil || len(nodes) != 1 {
-				return nil, err
-			}
-			return nodes[0], nil
-		},
-		IsSystem: func(name string) bool { _, known := sysvar.Lookup(strings.ToLower(name)); return known },
-	}
 }
 
 // runAs calls run with db as the current database, and with the sql_mode and connection collation that a stored program was created

@@ -15,7 +15,8 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
-	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
@@ -34,7 +35,7 @@ type programHost struct {
 	plan                  *planner.Context // of convertExec
 }
 
-var _ program.Host = (*programHost)(nil)
+var _ interpreter.Host = (*programHost)(nil)
 
 func (s *Session) programHost(ctx context.Context, w *wire.Writer, outer *execution) *programHost {
 	s.admission.markIrreversible() // a program may change variables and take user-level locks
@@ -46,7 +47,7 @@ func (s *Session) programHost(ctx context.Context, w *wire.Writer, outer *execut
 }
 
 // bind returns the statement for q, with the values of the variables that it reads as parameters. It prepares q on first use.
-func (h *programHost) bind(q *program.SQL, args []program.Value) *statement {
+func (h *programHost) bind(q *program.SQL, args []interpreter.Value) *statement {
 	p, ok := q.Kept.(*prepared)
 	if !ok {
 		p = &prepared{
@@ -60,7 +61,7 @@ func (h *programHost) bind(q *program.SQL, args []program.Value) *statement {
 	return st
 }
 
-func programParams(args []program.Value) []wire.Param {
+func programParams(args []interpreter.Value) []wire.Param {
 	params := make([]wire.Param, len(args))
 	for i, v := range args {
 		if v.Type == nil {
@@ -71,8 +72,8 @@ func programParams(args []program.Value) []wire.Param {
 	return params
 }
 
-// Run implements program.Host.
-func (h *programHost) Run(ctx context.Context, q *program.SQL, args []program.Value) error {
+// Run implements interpreter.Host.
+func (h *programHost) Run(ctx context.Context, q *program.SQL, args []interpreter.Value) error {
 	st := h.bind(q, args)
 	if h.w == nil {
 		st.rowSink = func(res *result) error { return h.discard(ctx, res) }
@@ -118,8 +119,8 @@ func endsTransaction(st *statement) bool {
 	return st.effect == definesSchema || changesAccounts(st.node)
 }
 
-// Query implements program.Host.
-func (h *programHost) Query(ctx context.Context, q *program.SQL, args []program.Value) (program.Rows, error) {
+// Query implements interpreter.Host.
+func (h *programHost) Query(ctx context.Context, q *program.SQL, args []interpreter.Value) (interpreter.Rows, error) {
 	st := h.bind(q, args)
 	rows := &programRows{}
 	st.rowSink = func(res *result) error {
@@ -172,8 +173,8 @@ func (r *programRows) fill(ctx context.Context, s *Session, res *result) (err er
 	}
 }
 
-// Next implements program.Rows.
-func (r *programRows) Next() ([]program.Value, error) {
+// Next implements interpreter.Rows.
+func (r *programRows) Next() ([]interpreter.Value, error) {
 	for r.next >= r.batch.Len() {
 		b, err := r.buffer.Next()
 		if errors.Is(err, io.EOF) {
@@ -184,20 +185,22 @@ func (r *programRows) Next() ([]program.Value, error) {
 		}
 		r.batch, r.next = b, 0
 	}
-	row := make([]program.Value, len(r.types))
+	row := make([]interpreter.Value, len(r.types))
 	for i, ft := range r.types {
 		v := varFromColumn(r.batch.Cols[i], r.batch.Row(r.next), ft)
-		row[i] = program.Value{Datum: v.val, Type: v.ft, Hex: i < len(r.fields) && r.fields[i].Hex}
+		row[i] = interpreter.Value{Datum: v.val, Type: v.ft, Hex: i < len(r.fields) && r.fields[i].Hex}
 	}
 	r.next++
 	return row, nil
 }
 
-// Close implements program.Rows.
+// Close implements interpreter.Rows.
 func (r *programRows) Close() error { return r.buffer.Close() }
 
-// Evaluate implements program.Host.
-func (h *programHost) Evaluate(ctx context.Context, q *program.SQL, args []program.Value, assigned bool) (program.Value, error) {
+// Evaluate implements interpreter.Host.
+func (h *programHost) Evaluate(
+	ctx context.Context, q *program.SQL, args []interpreter.Value, assigned bool,
+) (interpreter.Value, error) {
 	s, isHex := h.s, assigned && convert.HexLiteral(q.Expr) != nil
 	if q.Pure {
 		s.warnings = nil
@@ -209,51 +212,51 @@ func (h *programHost) Evaluate(ctx context.Context, q *program.SQL, args []progr
 	s.warnings = nil
 	if planner.HasSubquery(q.Expr) {
 		if err := s.checkPrivileges(st); err != nil {
-			return program.Value{}, err
+			return interpreter.Value{}, err
 		}
 	}
 	e := s.newExecution(ctx, st, new(measurement), nil, 1)
 	e.expr.Assigns = assigned
 	v, err := evaluator{e}.programValue(q, args)
 	if err != nil {
-		return program.Value{}, e.undo(err)
+		return interpreter.Value{}, e.undo(err)
 	}
 	e.collectWarnings()
 	if !s.txn.MultiStatement() && s.txn.Current() != nil {
 		err = s.txn.Commit(ctx)
 	}
-	return program.Value{Datum: v.val, Type: v.ft, Hex: isHex}, err
+	return interpreter.Value{Datum: v.val, Type: v.ft, Hex: isHex}, err
 }
 
 func doStmt(x ast.ExprNode) *ast.DoStmt { return &ast.DoStmt{Exprs: []ast.ExprNode{x}} }
 
-// Convert implements program.Host.
-func (h *programHost) Convert(_ context.Context, to *program.Variable, v program.Value) (program.Value, error) {
+// Convert implements interpreter.Host.
+func (h *programHost) Convert(_ context.Context, to *program.Variable, v interpreter.Value) (interpreter.Value, error) {
 	if to.Type == nil || v.Type == to.Type {
 		return v, nil
 	}
 	if v.Hex && !v.IsNull() && column.EvalOf(to.Type) <= column.EvalDecimal {
 		if n, fits := assign.BigEndian(v.Bytes()); fits {
-			v = program.Value{Datum: datum.NewUint64(n)}
+			v = interpreter.Value{Datum: datum.NewUint64(n)}
 		}
 	}
 	if v.Kind() == datum.Int64 && to.Type.Tp == column.TypeLongLong && to.Type.Flag&column.FlagUnsigned == 0 {
-		return program.Value{Datum: v.Datum, Type: to.Type}, nil
+		return interpreter.Value{Datum: v.Datum, Type: to.Type}, nil
 	}
 	converter := convert.New(h.plan.Expr, h.plan.Vars, h.s.parser.mode.HasStrictMode())
 	d, err := convert.Variable(converter, to.Name, to.Type, v.Datum, v.Type)
 	h.convertExec.collectWarnings()
-	return program.Value{Datum: d, Type: to.Type}, err
+	return interpreter.Value{Datum: d, Type: to.Type}, err
 }
 
-// UserVar implements program.Host.
-func (h *programHost) UserVar(name string) program.Value {
+// UserVar implements interpreter.Host.
+func (h *programHost) UserVar(name string) interpreter.Value {
 	v := h.s.userVars[name]
-	return program.Value{Datum: v.val, Type: v.ft}
+	return interpreter.Value{Datum: v.val, Type: v.ft}
 }
 
-// SetUserVar implements program.Host.
-func (h *programHost) SetUserVar(name string, v program.Value) {
+// SetUserVar implements interpreter.Host.
+func (h *programHost) SetUserVar(name string, v interpreter.Value) {
 	if h.outer != nil { // the outer statement may be retried, which must undo the assignment
 		functions{h.outer}.SetUserVar(name, v.Datum, v.Type)
 		return
@@ -261,44 +264,44 @@ func (h *programHost) SetUserVar(name string, v program.Value) {
 	h.s.setUserVar(name, newUserVar(v.Datum, v.Type))
 }
 
-// Diagnose implements program.Host. It returns false for errors that condition handlers must not catch, because they end the whole
-// statement or the connection.
-func (h *programHost) Diagnose(ctx context.Context, err error) (program.Diagnostic, bool) {
-	if raised := (*program.Raised)(nil); errors.As(err, &raised) {
+// Diagnose implements interpreter.Host. It returns false for errors that condition handlers must not catch, because they end the
+// whole statement or the connection.
+func (h *programHost) Diagnose(ctx context.Context, err error) (interpreter.Diagnostic, bool) {
+	if raised := (*interpreter.Raised)(nil); errors.As(err, &raised) {
 		return raised.Diagnostic, true
 	}
 	e := toSQLError(ctx, err)
 	if ctx.Err() != nil || isUndetermined(err) || wire.IsBroken(err) || h.s.txn.Inner() && retryable(err) {
-		return program.Diagnostic{}, false
+		return interpreter.Diagnostic{}, false
 	}
-	return program.Diagnostic{Level: "Error", Code: e.Code, State: e.State, Message: e.Message}, true
+	return interpreter.Diagnostic{Level: "Error", Code: e.Code, State: e.State, Message: e.Message}, true
 }
 
-// Diagnostics implements program.Host.
-func (h *programHost) Diagnostics() []program.Diagnostic {
+// Diagnostics implements interpreter.Host.
+func (h *programHost) Diagnostics() []interpreter.Diagnostic {
 	if len(h.s.warnings) == 0 {
 		return nil
 	}
-	list := make([]program.Diagnostic, len(h.s.warnings))
+	list := make([]interpreter.Diagnostic, len(h.s.warnings))
 	for i, w := range h.s.warnings {
 		if w.state == "" {
 			w.state = sqlError(w.code, "").State
 		}
-		list[i] = program.Diagnostic{Level: w.level, Code: w.code, State: w.state, Message: w.message, Items: w.items}
+		list[i] = interpreter.Diagnostic{Level: w.level, Code: w.code, State: w.state, Message: w.message, Items: w.items}
 	}
 	return list
 }
 
-// SetDiagnostics implements program.Host.
-func (h *programHost) SetDiagnostics(list []program.Diagnostic) {
+// SetDiagnostics implements interpreter.Host.
+func (h *programHost) SetDiagnostics(list []interpreter.Diagnostic) {
 	h.s.warnings = nil
 	for _, d := range list {
 		h.s.warnings = append(h.s.warnings, warning{level: d.Level, code: d.Code, message: d.Message, state: d.State, items: d.Items})
 	}
 }
 
-// RowCount implements program.Host.
+// RowCount implements interpreter.Host.
 func (h *programHost) RowCount() int64 { return h.s.rowCount }
 
-// Zone implements program.Host.
+// Zone implements interpreter.Host.
 func (h *programHost) Zone() *time.Location { return h.s.location }

@@ -9,8 +9,9 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
-	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
@@ -33,7 +34,7 @@ type exprSettings struct {
 }
 
 // evalPure evaluates a pure expression. It recompiles the expression if the settings or the argument types have changed.
-func (h *programHost) evalPure(q *program.SQL, args []program.Value, assigned bool) (program.Value, error) {
+func (h *programHost) evalPure(q *program.SQL, args []interpreter.Value, assigned bool) (interpreter.Value, error) {
 	s := h.s
 	settings := exprSettings{
 		s.parseSettings(), s.location, s.vars.At(sysvar.DivPrecisionIncrement).Int, s.vars.At(sysvar.MaxAllowedPacket).Int,
@@ -47,7 +48,7 @@ func (h *programHost) evalPure(q *program.SQL, args []program.Value, assigned bo
 	if !ok || !k.validFor(settings, args) {
 		var err error
 		if k, err = h.compile(q, settings, args); err != nil {
-			return program.Value{}, err
+			return interpreter.Value{}, err
 		}
 		q.Kept = k
 	}
@@ -55,24 +56,25 @@ func (h *programHost) evalPure(q *program.SQL, args []program.Value, assigned bo
 	for i, v := range args {
 		k.builders[i].Reset()
 		if err := v.AppendTo(k.builders[i]); err != nil {
-			return program.Value{}, err
+			return interpreter.Value{}, err
 		}
 		b.Cols[i] = k.builders[i].Array()
 	}
 	arr, err := k.compiled.Eval(b)
 	if err != nil {
-		return program.Value{}, err
+		return interpreter.Value{}, err
 	}
 	for _, w := range k.warnings.List {
 		s.warnInProgram(w, assigned)
 	}
 	k.warnings = expr.Warnings{Limit: maxWarnings}
-	return program.Value{Datum: withInstant(datum.FromColumn(arr, 0, k.compiled.Type()).Clone(), args), Type: k.compiled.Type()}, nil
+	d := withInstant(datum.FromColumn(arr, 0, k.compiled.Type()).Clone(), args)
+	return interpreter.Value{Datum: d, Type: k.compiled.Type()}, nil
 }
 
 // withInstant restores the instant of d if it is a copy of a TIMESTAMP in args. Expressions see only the wall-clock time. If
 // several arguments have that time, the first one counts.
-func withInstant(d datum.Datum, args []program.Value) datum.Datum {
+func withInstant(d datum.Datum, args []interpreter.Value) datum.Datum {
 	if d.Kind() != datum.Time {
 		return d
 	}
@@ -88,7 +90,7 @@ func withInstant(d datum.Datum, args []program.Value) datum.Datum {
 var nullArgType = &tipb.FieldType{Tp: column.TypeLongLong, Flag: column.FlagBinary, Charset: "binary", Collate: -63}
 
 // validFor reports whether k was compiled for these settings and argument types.
-func (k *pureExpr) validFor(settings exprSettings, args []program.Value) bool {
+func (k *pureExpr) validFor(settings exprSettings, args []interpreter.Value) bool {
 	if k.settings != settings {
 		return false
 	}
@@ -100,7 +102,7 @@ func (k *pureExpr) validFor(settings exprSettings, args []program.Value) bool {
 	return true
 }
 
-func (h *programHost) compile(q *program.SQL, settings exprSettings, args []program.Value) (*pureExpr, error) {
+func (h *programHost) compile(q *program.SQL, settings exprSettings, args []interpreter.Value) (*pureExpr, error) {
 	k := &pureExpr{settings: settings, ctx: h.evalExec.expr, warnings: expr.Warnings{Limit: maxWarnings}}
 	k.ctx.Warnings, k.ctx.Err = &k.warnings, nil
 	fields := make([]planner.Field, len(args))

@@ -56,12 +56,12 @@ func (r replicaSession) SetDatabase(name string) { r.s.setDB(name) }
 // Prepare implements apply.Session.
 func (r replicaSession) Prepare(text string) (apply.Prepared, error) {
 	s := r.s
-	nodes, err := s.parseNodes(text)
+	node, err := s.parseNode(text)
 	if err != nil {
 		return nil, err
 	}
-	p := &prepared{s: s, node: nodes[0], text: text, digest: s.srv.stats.insight.Digest(text, s.parser.mode)}
-	p.markers = astutil.NumberMarkers(nodes[0])
+	p := &prepared{s: s, node: node, text: text, digest: s.srv.stats.insight.Digest(text, s.parser.mode)}
+	p.markers = astutil.NumberMarkers(node)
 	p.kept.key = planKey{text, s.parseSettings()}
 	return func(ctx context.Context, params []wire.Param) (uint64, error) {
 		own := internalStatement{s, p.with(nil)}
@@ -73,22 +73,25 @@ func (r replicaSession) Prepare(text string) (apply.Prepared, error) {
 
 // Parse implements apply.Session.
 func (r replicaSession) Parse(text string) (apply.Statement, error) {
-	nodes, err := r.s.parseNodes(text)
-	if err != nil || len(nodes) != 1 {
+	node, err := r.s.parseNode(text)
+	if isNotOneStatement(err) {
+		return nil, nil
+	}
+	if err != nil {
 		return nil, err
 	}
-	st := newStatement(nodes[0])
+	st := newStatement(node)
 	st.effect = effects[reflect.TypeOf(st.node)]
 	return replicaStatement{&internalStatement{r.s, st}}, nil
 }
 
 // HasRows implements apply.Session.
 func (r replicaSession) HasRows(ctx context.Context, text string) (bool, error) {
-	nodes, err := r.s.parseNodes(text) // not from the text cache, whose statements have parameters in place of literals
+	node, err := r.s.parseNode(text) // not from the text cache, whose statements have parameters in place of literals
 	if err != nil {
 		return false, err
 	}
-	query := internalStatement{r.s, newStatement(nodes[0])}
+	query := internalStatement{r.s, newStatement(node)}
 	query.effect = effects[reflect.TypeOf(query.node)]
 	rows, _, err := query.run(ctx)
 	return len(rows) > 0, err

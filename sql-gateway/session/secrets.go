@@ -95,25 +95,15 @@ func withoutSecret(o *ast.AuthOption) *ast.AuthOption {
 
 // replaceStrings returns text with its comments removed and each string literal replaced by the result of with.
 func replaceStrings(text string, mode mysql.SQLMode, with func(t syntax.Token) string) string {
-	var out strings.Builder
-	end := 0
-	s := syntax.New(text, mode)
-	for {
-		t := s.Scan()
-		other := ""
+	return syntax.Replace(text, mode, func(t syntax.Token) string {
 		switch t.Kind {
-		case syntax.End:
-			return out.String() + text[end:]
 		case syntax.String:
-			other = with(t)
+			return with(t)
 		case syntax.Comment:
-			other = " "
-		default:
-			continue
+			return " "
 		}
-		out.WriteString(text[end:t.From] + other)
-		end = t.To()
-	}
+		return ""
+	})
 }
 
 // mentionsSecret reports whether text contains IDENTIFIED or SET PASSWORD, one of which occurs in every statement that sets a

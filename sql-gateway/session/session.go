@@ -35,7 +35,7 @@ type Session struct {
 	vars     sysvar.Values
 	location *time.Location // parsed time_zone
 	userVars map[string]userVar
-	parser   *sqlParser
+	parser   sqlParser
 	prepared map[string]*prepared // by PREPARE, lower-case name
 	programs programs
 	texts    textCache
@@ -90,7 +90,7 @@ func newSession(srv *Server, c *wire.Conn) *Session { return newSessionIn(srv, s
 
 // newSessionIn is newSession with transactions that are not those of all others.
 func newSessionIn(srv *Server, txns *transaction.Gateway, c *wire.Conn) *Session {
-	s := &Session{clientInfo: clientInfoOf(c), srv: srv, parser: newParser(srv.log), counts: make(map[string]uint64)}
+	s := &Session{clientInfo: clientInfoOf(c), srv: srv, counts: make(map[string]uint64)}
 	s.txn = transaction.NewState(txns, s.id, txnVariables{s})
 	s.txn.Control = s.resourceControl
 	s.temporary = ddl.TemporaryTables{Shared: srv.catalog, Txn: s.txn}
@@ -136,7 +136,7 @@ func (s *Session) pinInternalDefaults() {
 
 func (s *Session) setMode(text string) {
 	if _, mode, err := sysvar.ParseSQLMode(text); err == nil {
-		s.parser.setMode(mode)
+		s.parser.mode = mode
 	}
 }
 

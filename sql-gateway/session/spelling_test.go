@@ -1,7 +1,6 @@
 package session
 
 import (
-	"log/slog"
 	"strings"
 	"testing"
 
@@ -11,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/scree-db/scree/sql-gateway/exec/program"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax/syntaxtest"
 )
 
@@ -37,17 +36,16 @@ var rewrittenStatements = []string{
 
 // canonicalForm parses text and returns its restored SQL, which does not depend on the spelling, and its syntax tree.
 func canonicalForm(t *rapid.T, p *sqlParser, text string) (string, ast.StmtNode) {
-	nodes, err := p.parse(text, "utf8mb4", "utf8mb4_bin")
+	node, err := p.parse(text, "utf8mb4", "utf8mb4_bin")
 	require.NoError(t, err, "%q", text)
-	require.Len(t, nodes, 1, "%q", text)
-	if create, ok := nodes[0].(*program.CreateStmt); ok {
-		return string(create.Kind) + " " + create.Name.Name, nodes[0]
+	if create, ok := node.(*program.CreateStmt); ok {
+		return string(create.Kind) + " " + create.Name.Name, node
 	}
 	var out strings.Builder
-	if err := nodes[0].Restore(format.NewRestoreCtx(format.DefaultRestoreFlags, &out)); err != nil {
+	if err := node.Restore(format.NewRestoreCtx(format.DefaultRestoreFlags, &out)); err != nil {
 		out.WriteString(err.Error())
 	}
-	return out.String(), nodes[0]
+	return out.String(), node
 }
 
 // The spelling of a statement and the SQL mode do not affect its syntax tree, its boundaries in a multi-statement text, or its
@@ -57,14 +55,14 @@ func TestSpellingDoesNotAffectParsing(t *testing.T) {
 	rec, err := insight.New(insight.Options{})
 	require.NoError(t, err)
 	rapid.Check(t, func(t *rapid.T) {
-		plain, p := newParser(slog.New(slog.DiscardHandler)), newParser(slog.New(slog.DiscardHandler))
+		plain, p := new(sqlParser), new(sqlParser)
 		var mode mysql.SQLMode
 		for _, flag := range []mysql.SQLMode{mysql.ModeNoBackslashEscapes, mysql.ModeANSIQuotes} {
 			if rapid.Bool().Draw(t, "flag") {
 				mode |= flag
 			}
 		}
-		p.setMode(mode)
+		p.mode = mode
 		texts := rapid.SliceOfN(rapid.SampledFrom(rewrittenStatements), 1, 3).Draw(t, "texts")
 		script := ""
 		for _, text := range texts {
@@ -87,9 +85,9 @@ func TestSpellingDoesNotAffectParsing(t *testing.T) {
 func TestSpellingDoesNotAffectRedaction(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		p := newParser(slog.New(slog.DiscardHandler))
+		p := new(sqlParser)
 		mode := rapid.SampledFrom([]mysql.SQLMode{0, mysql.ModeNoBackslashEscapes, mysql.ModeANSIQuotes}).Draw(t, "mode")
-		p.setMode(mode)
+		p.mode = mode
 		text := syntaxtest.Variant(t, rapid.SampledFrom([]string{
 			"create user u identified by 'hunter2'", "set password for u = 'hunter2'", "set @a = 'alter user u identified by ''hunter2'''",
 			"set @a = 'x\\\\', @b = 'set password = ''hunter2'''", "prepare s from 'alter user u identified by ''hunter2'''",

@@ -11,8 +11,9 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
-	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
@@ -45,22 +46,22 @@ func (f functions) CallStored(name string, args []datum.Datum, types []*tipb.Fie
 		return datum.Datum{}, nil, err
 	}
 	defer s.leaveRoutine(r)
-	frame := &program.Frame{Params: make([]program.Value, len(args))}
+	frame := &interpreter.Frame{Params: make([]interpreter.Value, len(args))}
 	host := s.programHost(ctx, nil, f.e)
 	for i, param := range p.Params {
-		if frame.Params[i], err = host.Convert(ctx, param.Variable, program.Value{Datum: args[i], Type: types[i]}); err != nil {
+		if frame.Params[i], err = host.Convert(ctx, param.Variable, interpreter.Value{Datum: args[i], Type: types[i]}); err != nil {
 			return datum.Datum{}, nil, err
 		}
 	}
 	leave := triggerRunner(f).enter("function")
 	defer leave()
-	var out program.Value
+	var out interpreter.Value
 	callerMode := s.parser.mode
 	err = s.runAs(&r.Origin, r.DB, r.Security == "DEFINER", func() (err error) {
 		if s.parser.mode != callerMode {
 			host = s.programHost(ctx, nil, f.e)
 		}
-		out, err = p.Run(ctx, host, frame)
+		out, err = interpreter.Run(ctx, p, host, frame)
 		return err
 	})
 	if err != nil && ctx.Err() != nil {

@@ -104,11 +104,11 @@ func (s *Session) prepareForm(form, text string, literals int) *prepared {
 	if !strings.HasPrefix(s.vars.At(sysvar.CharacterSetClient).Text, "utf8") {
 		return uncacheable
 	}
-	nodes, err := s.parseNodes(form)
-	if err != nil || len(nodes) != 1 || len(s.parser.warnings) > 0 {
+	node, err := s.parseNode(form)
+	if err != nil || len(s.parser.last.Warnings) > 0 {
 		return uncacheable
 	}
-	st := newStatement(nodes[0])
+	st := newStatement(node)
 	if st.into != nil || astutil.NumberMarkers(st.node) != literals {
 		return uncacheable
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
-	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
@@ -34,7 +34,7 @@ func (t triggerRunner) Run(ctx context.Context, table *schema.Table, timing, eve
 			return err
 		}
 		err = s.runAs(&tr.Origin, table.DB, true, func() error {
-			_, err := p.Run(ctx, s.programHost(ctx, nil, t.e), &program.Frame{Old: old, New: now})
+			_, err := interpreter.Run(ctx, p, s.programHost(ctx, nil, t.e), &interpreter.Frame{Old: old, New: now})
 			return err
 		})
 		if err != nil {

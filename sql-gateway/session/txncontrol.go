@@ -111,22 +111,7 @@ func (e txnControl) begin(stmt *ast.BeginStmt) error {
 // hasWords reports whether the statement's text contains words as consecutive tokens. It is needed because the parser drops AND NO
 // CHAIN, NO RELEASE, WITH CONSISTENT SNAPSHOT and READ WRITE.
 func (e txnControl) hasWords(words ...string) bool {
-	found := 0
-	s := syntax.New(e.text, e.s.parser.mode)
-	for found < len(words) {
-		t := s.Next()
-		switch {
-		case t.Kind == syntax.End:
-			return false
-		case t.Is(words[found]):
-			found++
-		case t.Is(words[0]):
-			found = 1
-		default:
-			found = 0
-		}
-	}
-	return true
+	return syntax.HasWords(e.text, e.s.parser.mode, words...)
 }
 
 // setNextReadTS runs SET TRANSACTION READ ONLY AS OF TIMESTAMP. An empty string clears the timestamp.

@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
 // This file restricts what SHOW and information_schema reveal to accounts with limited privileges.
@@ -88,17 +89,17 @@ type viewQueries struct {
 const viewQueriesMax = 64
 
 // parse returns the syntax tree of a view's query. It returns nil if the text does not parse; the planner reports that error.
-func (q *viewQueries) parse(s *Session, text string) ast.StmtNode {
+func (q *viewQueries) parse(text string) ast.StmtNode {
 	if node, ok := q.nodes[text]; ok {
 		return node
 	}
 	if q.nodes == nil || len(q.nodes) >= viewQueriesMax {
 		q.nodes = make(map[string]ast.StmtNode)
 	}
-	nodes, _, err := newParser(s.srv.log).parseTiDB(text, "", "")
-	if err != nil || len(nodes) != 1 {
+	node, err := dialect.ParseStored(text)
+	if err != nil {
 		return nil
 	}
-	q.nodes[text] = nodes[0]
-	return nodes[0]
+	q.nodes[text] = node
+	return node
 }

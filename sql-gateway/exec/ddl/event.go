@@ -10,9 +10,11 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	parsertypes "github.com/pingcap/tidb/pkg/parser/types"
 
-	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -34,7 +36,7 @@ func (s *Statement) createEvent(ctx context.Context, h *program.Header) error {
 	if err != nil {
 		return err
 	}
-	if _, err := program.Compile(h, s.ProgramOptions(&origin)); err != nil {
+	if _, err := interpreter.Compile(h, &origin); err != nil {
 		return err
 	}
 	r := &schema.Routine{
@@ -106,7 +108,8 @@ func (s *Statement) evalSchedule(to *schema.Schedule, e *program.EventClauses) (
 
 // parseExpr parses an expression with the session's current settings.
 func (s *Statement) parseExpr(text string) (ast.ExprNode, error) {
-	node, err := s.ProgramOptions(s.parseSettings()).Parse("DO " + text)
+	o := s.parseSettings()
+	node, err := (&dialect.Parser{Mode: s.Mode, Charset: o.Charset, Collation: o.Collate}).Parse("DO " + text)
 	if err != nil {
 		return nil, err
 	}
@@ -166,7 +169,7 @@ func (s *Statement) alterEvent(ctx context.Context, h *program.Header) error {
 	}
 	if h.Body == "" {
 		origin.SQLMode = old.SQLMode // it belongs to the body
-	} else if _, err := program.Compile(h, s.ProgramOptions(&origin)); err != nil {
+	} else if _, err := interpreter.Compile(h, &origin); err != nil {
 		return err
 	}
 	s.warnOfEventZone(db, old.Name, &schedule)

@@ -6,11 +6,12 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
@@ -97,7 +98,7 @@ func (s *Statement) createRoutine(ctx context.Context, h *program.Header) error 
 		return nil
 	}
 	h.Name.DB = db
-	p, err := program.Compile(h, s.ProgramOptions(&origin))
+	p, err := interpreter.Compile(h, &origin)
 	if err != nil {
 		return err
 	}

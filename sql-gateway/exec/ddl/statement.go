@@ -12,7 +12,6 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/wasm"
-	"github.com/scree-db/scree/sql-gateway/exec/program"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -20,6 +19,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
@@ -58,8 +58,6 @@ type Session interface {
 	// Eval evaluates a constant expression. Timestamp evaluates one as a point in time and returns its TSO timestamp.
 	Eval(x ast.ExprNode) (datum.Datum, *tipb.FieldType, error)
 	Timestamp(x ast.ExprNode) (uint64, error)
-	// ProgramOptions returns the options for parsing with the settings that a stored program was created with.
-	ProgramOptions(o *schema.Origin) program.Options
 	// GrantRoutine grants the session's account the privileges on a routine that it has created. RevokeRoutine revokes the
 	// privileges on a dropped routine from all accounts. Both do nothing if automatic_sp_privileges is off.
 	GrantRoutine(ctx context.Context, r *schema.Routine)

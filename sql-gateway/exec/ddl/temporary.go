@@ -8,6 +8,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
@@ -109,7 +110,7 @@ func (s *Statement) createLikeTemporary(ctx context.Context, stmt *ast.CreateTab
 	if err != nil {
 		return wire.OK{}, err
 	}
-	node, err := s.ProgramOptions(&schema.Origin{Charset: mysql.DefaultCharset, Collate: mysql.DefaultCollationName}).Parse(text)
+	node, err := new(dialect.Parser).Parse(text)
 	if err != nil {
 		return wire.OK{}, err
 	}

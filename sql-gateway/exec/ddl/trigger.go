@@ -7,8 +7,9 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 )
 
 // createTrigger executes CREATE TRIGGER.
@@ -38,7 +39,7 @@ func (s *Statement) createTrigger(ctx context.Context, h *program.Header) error 
 	if tr.Origin, err = s.origin(h, db); err != nil {
 		return err
 	}
-	if _, err := program.CompileTrigger(t, tr, s.ProgramOptions(&tr.Origin)); err != nil {
+	if _, err := interpreter.CompileTrigger(t, tr); err != nil {
 		return err
 	}
 	return s.Catalog.CreateTrigger(ctx, db, t.Name, tr, schema.TriggerOrder{Precedes: h.Order == "PRECEDES", Other: h.Other})

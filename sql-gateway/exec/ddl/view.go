@@ -39,7 +39,7 @@ func (s *Statement) createView(ctx context.Context, stmt *ast.CreateViewStmt) er
 	if err != nil {
 		return err
 	}
-	err = s.Catalog.CreateView(ctx, s.DB, stmt, cols, dialect.ShowQuery(text), s.User.Plain(), dialect.CheckOption(s.Text, s.Mode))
+	err = s.Catalog.CreateView(ctx, s.DB, stmt, cols, text, s.User.Plain(), dialect.CheckOption(s.Text, s.Mode))
 	var refused *mysql.SQLError
 	if errors.As(err, &refused) && refused.Code == mysql.ErrTableExists && dialect.IfViewNotExists(s.Text, s.Mode) {
 		s.Warn(schema.NoteOf(err))

@@ -40,7 +40,7 @@ func CutValues(text string, mode mysql.SQLMode) (head string, values ValueList, 
 	if len(text) < bulkMin {
 		return "", values, 0, false
 	}
-	return cutValues(text, mode)
+	return cutValues(syntax.Plain(text, mode), mode)
 }
 
 func cutValues(text string, mode mysql.SQLMode) (head string, values ValueList, width int, ok bool) {

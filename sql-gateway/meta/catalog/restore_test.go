@@ -149,3 +149,13 @@ func TestReplaceDatabaseRedirectsFunctions(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "SELECT `r`.`f`(),`other`.`f`() FROM `r`.`t`", text)
 }
+
+func TestReplaceDatabaseKeepsExtendedSyntax(t *testing.T) {
+	for _, rest := range []string{
+		"FULL OUTER JOIN `x`.`u` USING (`a`)", "JOIN JSON_TABLE(`a`, '$' COLUMNS (i int path '$')) AS `j`",
+	} {
+		text, err := replaceDatabase("SELECT 1 FROM `old`.`t` "+rest, "old", "now")
+		require.NoError(t, err)
+		require.Equal(t, "SELECT 1 FROM `now`.`t` "+rest, text)
+	}
+}

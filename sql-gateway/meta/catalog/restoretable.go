@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -215,7 +215,7 @@ func (c *Catalog) RestoreView(ctx context.Context, old *schema.Table, as schema.
 
 // replaceDatabase replaces the database name old with now in the text of a stored SELECT.
 func replaceDatabase(text, old, now string) (string, error) {
-	stmt, err := parser.New().ParseOneStmt(text, "", "")
+	stmt, err := dialect.ParseStored(text)
 	if err != nil {
 		return "", err
 	}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/format"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -98,7 +97,7 @@ func SelectText(node ast.Node, db string) (string, error) {
 	astutil.Each(node, dropRepeatedWith)
 	err := astutil.Rewrite(node, nil, keepIntroducer).Restore(r)
 	astutil.Rewrite(node, nil, func(n ast.Node) ast.Node { return n }) // unwraps the literals
-	return b.String(), err
+	return dialect.ShowQuery(b.String()), err
 }
 
 // keepIntroducer wraps a literal that was written with an introducer. The parser prints either no introducers, or one before every
@@ -156,7 +155,7 @@ func CreateViewText(v *schema.Table, db string) string {
 
 // withoutDatabase leaves db out of a stored SELECT, or returns it as it is where other names would then hide the tables of db.
 func withoutDatabase(text, db string) string {
-	stmt, err := parser.New().ParseOneStmt(text, "", "")
+	stmt, err := dialect.ParseStored(text)
 	if err != nil {
 		return text
 	}

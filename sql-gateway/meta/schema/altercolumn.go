@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
 // columnNamed returns the column that a clause refers to, or nil. While the clauses are applied, several columns may have one name.
@@ -230,15 +231,6 @@ func (a *Alteration) renameColumn(from, to string) error {
 	return nil
 }
 
-// The parser does not support invisible columns, so package dialect rewrites the syntax. In a column definition, INVISIBLE becomes
-// SECONDARY_ENGINE_ATTRIBUTE with the value InvisibleMark. In ALTER COLUMN ... SET, INVISIBLE and VISIBLE become calls of
-// InvisibleFunction and VisibleFunction.
-const (
-	InvisibleMark     = "scree_invisible"
-	InvisibleFunction = "scree_invisible"
-	VisibleFunction   = "scree_visible"
-)
-
 // alterInPlace implements ALTER COLUMN ... SET DEFAULT, DROP DEFAULT, SET VISIBLE and SET INVISIBLE.
 func (a *Alteration) alterInPlace(def *ast.ColumnDef) error {
 	col := a.columnNamed(def.Name.Name.L)
@@ -250,8 +242,9 @@ func (a *Alteration) alterInPlace(def *ast.ColumnDef) error {
 		return nil
 	}
 	value := def.Options[0].Expr
-	if fn, ok := value.(*ast.FuncCallExpr); ok && (fn.FnName.L == VisibleFunction || fn.FnName.L == InvisibleFunction) {
-		col.Invisible = fn.FnName.L == InvisibleFunction
+	if fn, ok := value.(*ast.FuncCallExpr); ok &&
+		(fn.FnName.L == dialect.VisibleFunction || fn.FnName.L == dialect.InvisibleFunction) {
+		col.Invisible = fn.FnName.L == dialect.InvisibleFunction
 		return nil
 	}
 	if literal := DefaultLiteral(value); literal != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
 const (
@@ -229,7 +230,7 @@ func (b *tableBuilder) rareOption(col *Column, o *ast.ColumnOption) error {
 	case ast.ColumnOptionFulltext:
 		return NotSupported("FULLTEXT as an option of a column")
 	case ast.ColumnOptionSecondaryEngineAttribute:
-		col.Invisible = o.StrValue == InvisibleMark
+		col.Invisible = o.StrValue == dialect.InvisibleMark
 	case ast.ColumnOptionReference:
 		b.Warnings = append(b.Warnings, Warnf(mysql.ErrNotSupportedYet, "REFERENCES behind a column is ignored, as by MySQL 8: use FOREIGN KEY"))
 	}

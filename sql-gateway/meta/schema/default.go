@@ -18,15 +18,12 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
-
-// DefaultFunction is a pseudo-function in which package dialect wraps the operand of DEFAULT. The parser accepts only function
-// calls there, and drops the parentheses that make the operand an expression.
-const DefaultFunction = "scree_default"
 
 // unwrapDefault returns the operand of DEFAULT without DefaultFunction and parentheses, and reports whether it has parentheses.
 func unwrapDefault(node ast.ExprNode) (_ ast.ExprNode, enclosed bool) {
-	if fn, ok := node.(*ast.FuncCallExpr); ok && fn.FnName.L == DefaultFunction && len(fn.Args) == 1 {
+	if fn, ok := node.(*ast.FuncCallExpr); ok && fn.FnName.L == dialect.DefaultFunction && len(fn.Args) == 1 {
 		node = fn.Args[0]
 	}
 	_, enclosed = node.(*ast.ParenthesesExpr)

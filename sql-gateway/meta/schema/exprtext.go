@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/charset"
 	"github.com/pingcap/tidb/pkg/parser/format"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
 // ExprText formats an expression as MySQL stores it in a table definition: columns are quoted and unqualified, operators are
@@ -304,7 +304,7 @@ func literalText(n ast.ExprNode) string {
 
 // ParseExpr parses an expression that ExprText printed.
 func ParseExpr(text string) (ast.ExprNode, error) {
-	stmt, err := parser.New().ParseOneStmt("SELECT "+text, "", "")
+	stmt, err := dialect.ParseStored("SELECT " + text)
 	if err != nil {
 		return nil, fmt.Errorf("parse expression %s in table definition: %w", text, err)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
 type uncheckedKeysKey struct{}
@@ -23,13 +24,9 @@ func WithoutForeignKeyChecks(ctx context.Context) context.Context {
 // ChecksForeignKeys reports whether foreign_key_checks is on for the statement of ctx.
 func ChecksForeignKeys(ctx context.Context) bool { return ctx.Value(uncheckedKeysKey{}) == nil }
 
-// IndexNameMark is the prefix that package dialect gives the name in FOREIGN KEY name (column), which the parser takes for the name
-// of the constraint.
-const IndexNameMark = "scree_index:"
-
 // ForeignKeyNames returns the names that the definition of a foreign key gives the constraint and its index. Both may be empty.
 func ForeignKeyNames(c *ast.Constraint) (constraint, index string) {
-	if name, marked := strings.CutPrefix(c.Name, IndexNameMark); marked {
+	if name, marked := strings.CutPrefix(c.Name, dialect.IndexNameMark); marked {
 		return "", name
 	}
 	return c.Name, c.Name

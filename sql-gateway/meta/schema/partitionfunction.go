@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tidb/pkg/parser/opcode"
@@ -41,12 +40,12 @@ func (b *tableBuilder) partitionFunction(node ast.ExprNode) error {
 // partitionFunctionType type-checks the partitioning function against the current columns, and reports whether its result is
 // unsigned.
 func (t *Table) partitionFunctionType() (unsigned bool, err error) {
-	stmt, err := parser.New().ParseOneStmt("SELECT "+t.Partitioning.Function, "", "")
+	node, err := ParseExpr(t.Partitioning.Function)
 	if err != nil {
 		return false, err
 	}
 	f := partitionExpr{t: t}
-	kind, err := f.kind(stmt.(*ast.SelectStmt).Fields.Fields[0].Expr)
+	kind, err := f.kind(node)
 	if err == nil && kind != integerValue {
 		err = NewError(mysql.ErrPartitionFuncNotAllowed, "PARTITION")
 	}

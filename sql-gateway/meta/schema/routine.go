@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 )
 
 // Values of Routine.Kind, besides EventKind. Error messages use the same words.
@@ -32,7 +33,7 @@ type Routine struct {
 	Returns    *tipb.FieldType `json:"returns,omitempty"`
 	ReturnText string          `json:"return_text,omitempty"`
 	Body       string          `json:"body"`
-	Traits
+	program.Traits
 	Origin
 	Modified int64 `json:"modified"` // unix microseconds
 	// Granted is true if only grants control access to the routine. It is false for routines created by older releases, whose
@@ -50,14 +51,6 @@ type RoutineParam struct {
 	Mode string          `json:"mode"` // IN, OUT or INOUT
 	Name string          `json:"name"`
 	Type *tipb.FieldType `json:"type"`
-}
-
-// Traits are the characteristics of a routine.
-type Traits struct {
-	Deterministic bool   `json:"deterministic,omitempty"`
-	Access        string `json:"access"`   // such as READS SQL DATA
-	Security      string `json:"security"` // DEFINER or INVOKER
-	Comment       string `json:"comment,omitempty"`
 }
 
 // routineKey identifies a routine within its database. name is in lower case.

@@ -1,10 +1,10 @@
 package schema
 
 import (
-	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
 // IsUpdatable reports whether each result row of the query maps to one row of each of its tables, so that a view on it is
@@ -30,14 +30,16 @@ func IsUpdatable(query *ast.SelectStmt, isAggregate func(*ast.FuncCallExpr) bool
 	return !aggregates
 }
 
-// IsUpdatable reports whether MySQL considers the view updatable: its query must be updatable and have no outer join.
+// IsUpdatable reports whether MySQL considers the view updatable: its query must be updatable and have no outer join or
+// JSON_TABLE.
 func (v *View) IsUpdatable() bool {
-	stmt, err := parser.New().ParseOneStmt(v.Select, "", "")
+	stmt, err := dialect.ParseStored(v.Select)
 	if err != nil {
 		return false
 	}
 	query, ok := stmt.(*ast.SelectStmt)
-	return ok && IsUpdatable(query, func(*ast.FuncCallExpr) bool { return false }) && !hasOuterJoin(query.From.TableRefs)
+	return ok && IsUpdatable(query, func(*ast.FuncCallExpr) bool { return false }) && !hasOuterJoin(query.From.TableRefs) &&
+		!astutil.Contains(query.From, func(call *ast.FuncCallExpr) bool { return call.FnName.L == dialect.JSONTable })
 }
 
 func hasOuterJoin(node ast.ResultSetNode) bool {

@@ -84,21 +84,3 @@ func TestScopesIgnoreCommentsAndQuoting(t *testing.T) {
 		require.Equal(t, targets(text, 0), targets(other, mode), "%q", other)
 	})
 }
-
-func TestPersistAsGlobal(t *testing.T) {
-	for text, want := range map[string]string{
-		"SET PERSIST a = 1": "SET GLOBAL a = 1",
-		" set  persist a = ', persist b',persist b = \"x\"": " set  GLOBAL a = ', persist b',GLOBAL b = \"x\"",
-		"SELECT persist a": "SELECT persist a",
-		"set /* x */ persist a = 1, /* , persist */ persist /* y */ b = 2, c = (1, persist)": "set /* x */ GLOBAL a = 1, " +
-			"/* , persist */ GLOBAL /* y */ b = 2, c = (1, persist)",
-		"reset persist wait_timeout":              "SET GLOBAL wait_timeout = DEFAULT",
-		"RESET PERSIST IF EXISTS `wait_timeout`;": "SET GLOBAL wait_timeout = DEFAULT",
-		"reset persist if exists of_the_future":   "DO 0",
-	} {
-		got, changed, err := PersistAsGlobal(text, 0)
-		require.NoError(t, err)
-		require.Equal(t, want, got)
-		require.Equal(t, want != text, changed)
-	}
-}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -36,6 +37,11 @@ type Target interface {
 
 // Set executes SET. All values are computed and checked before the first one takes effect, as in MySQL.
 func (g *Globals) Set(ctx context.Context, stmt *ast.SetStmt, text string, mode mysql.SQLMode, to Target) error {
+	if syntax.HasWords(text, mode, "reset", "persist", "if", "exists") {
+		if _, known := Lookup(strings.ToLower(stmt.Variables[0].Name)); !known {
+			return nil
+		}
+	}
 	s := setExecution{globals: g, to: to}
 	for i, target := range targetsOf(stmt, text, mode) {
 		if err := s.assign(ctx, stmt.Variables[i], target); err != nil {

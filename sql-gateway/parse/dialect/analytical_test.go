@@ -4,8 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pingcap/tidb/pkg/parser"
-	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/format"
 	"github.com/stretchr/testify/require"
 )
@@ -19,17 +17,13 @@ var analyticalQueries = []string{
 	"SELECT * FROM (`t`) JOIN GENERATE_SERIES(`a`, `b`, INTERVAL 2 DAY) AS `s`(`n`)",
 }
 
-// ShowAnalytical reverses what ParseAnalytical and the parser's printer do.
+// ShowAnalytical reverses what Parse and the parser's printer do.
 func TestShowAnalytical(t *testing.T) {
 	for _, text := range analyticalQueries {
-		stmts, changed, err := ParseAnalytical(text, 0, func(text string) ([]ast.StmtNode, error) {
-			stmts, _, err := parser.New().Parse(text, "", "")
-			return stmts, err
-		})
+		stmt, err := new(Parser).Parse(text)
 		require.NoError(t, err, text)
-		require.True(t, changed, text)
 		var printed strings.Builder
-		require.NoError(t, stmts[0].Restore(format.NewRestoreCtx(format.DefaultRestoreFlags, &printed)))
+		require.NoError(t, stmt.Restore(format.NewRestoreCtx(format.DefaultRestoreFlags, &printed)))
 		require.Equal(t, text, ShowAnalytical(printed.String()))
 	}
 }
@@ -42,10 +36,6 @@ func FuzzAnalytical(f *testing.F) {
 	f.Add("from generate_series() qualify f(distinct) within group (order by) filter (where) over x(ignore nulls) over")
 	f.Fuzz(func(t *testing.T, text string) {
 		ShowAnalytical(text)
-		_, _, err := ParseAnalytical(text, 0, func(rewritten string) ([]ast.StmtNode, error) {
-			ShowAnalytical(rewritten)
-			return nil, nil
-		})
-		require.NoError(t, err)
+		ShowAnalytical(rewrite(text, 0, analytical).String())
 	})
 }

@@ -1,16 +1,11 @@
 package dialect
 
-import (
-	"slices"
-	"strings"
+import "strings"
 
-	"github.com/scree-db/scree/sql-gateway/parse/syntax"
-)
-
-// ShowAnalytical reverses the rewrites of ParseAnalytical in a query that the parser has printed. Views store the internal form,
+// ShowAnalytical reverses the rewrites of analytical syntax in a query that the parser has printed. Views store the internal form,
 // which the parser can read, and show this one.
 func ShowAnalytical(text string) string {
-	r := &rewriter{text: text, tokens: syntax.Parts(text, 0)}
+	r := newRewriter(text, 0)
 	for i := len(r.tokens) - 1; i > 0; i-- { // backwards, so that nested occurrences come first
 		if name, _ := r.identifier(i); name == Qualify {
 			r.showQualify(i)
@@ -18,7 +13,7 @@ func ShowAnalytical(text string) string {
 			r.showCall(i)
 		}
 	}
-	return r.render(0, len(text))
+	return r.String()
 }
 
 // showCall restores the syntax that the internal function at token i stands for.
@@ -42,11 +37,11 @@ func (r *rewriter) showCall(i int) {
 		with, i, last = args[0], i-2, last+1
 	case name == SeriesStep && r.at(i+6) == "interval" && last > i+8:
 		with = r.span(i+6, last-1)
-	case name == Series && r.at(i-1) == "select" && r.at(i-2) == "(" && r.at(i-3) == "lateral":
+	case name == Series && r.is(i-3, "lateral ( select"):
 		with, i, last = "GENERATE_SERIES("+strings.Join(args, ", ")+")", i-3, r.closingParen(i-2)
 	}
 	if with != "" && last > 0 {
-		r.replace(r.tokens[i].From, r.tokens[last].To(), with)
+		r.set(i, last+1, with)
 	}
 }
 
@@ -66,7 +61,7 @@ func (r *rewriter) arguments(open, last int) (args []string, ok bool) {
 
 // showQualify restores QUALIFY from the window whose name is at token i. That is the first or the last of its WINDOW clause.
 func (r *rewriter) showQualify(i int) {
-	if !slices.Equal([]string{r.at(i + 1), r.at(i + 2), r.at(i + 3), r.at(i + 5)}, []string{"as", "(", "partition", "("}) {
+	if !r.is(i+1, "as ( partition by (") {
 		return
 	}
 	last := r.closingParen(i + 2)
@@ -80,5 +75,5 @@ func (r *rewriter) showQualify(i int) {
 	if r.at(last+1) == "," {
 		with, last = with+" WINDOW ", last+1
 	}
-	r.replace(r.tokens[i-1].From, r.tokens[last].To(), with)
+	r.set(i-1, last+1, with)
 }

@@ -3,26 +3,24 @@ package dialect
 import (
 	"testing"
 
-	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/stretchr/testify/require"
 )
 
 func TestBinaryLogStatements(t *testing.T) {
-	parse := parseWith(parser.New())
-	events := Statement("SHOW BINLOG EVENTS IN 'binlog.000002' FROM 198 LIMIT 2, 5", 0, parse).(*ast.ShowStmt)
+	events := parseOrNil("SHOW BINLOG EVENTS IN 'binlog.000002' FROM 198 LIMIT 2, 5").(*ast.ShowStmt)
 	require.Equal(t, "binlog.000002", events.DBName)
 	require.Equal(t, 198, events.Flag)
 	require.NotNil(t, events.ShowProfileLimit.Offset)
-	require.Equal(t, ShowLogEvents, Statement("show binlog events", 0, parse).(*ast.ShowStmt).Tp)
-	require.False(t, Statement("PURGE BINARY LOGS TO 'binlog.000002'", 0, parse).(*PurgeLogsStmt).Before)
-	require.True(t, Statement("purge master logs before now() - interval 3 day;", 0, parse).(*PurgeLogsStmt).Before)
+	require.Equal(t, ShowLogEvents, parseOrNil("show binlog events").(*ast.ShowStmt).Tp)
+	require.False(t, parseOrNil("PURGE BINARY LOGS TO 'binlog.000002'").(*PurgeLogsStmt).Before)
+	require.True(t, parseOrNil("purge master logs before now() - interval 3 day;").(*PurgeLogsStmt).Before)
 	for _, text := range []string{
 		"show binlog events in", "show binlog events in x", "show binlog events from x",
 		"show binlog events limit", "show binlog events limit 1 2",
 		"purge binary logs", "purge binary logs to", "purge binary logs to 'a', 'b'", "purge binary logs since 'a'",
 	} {
-		require.Nil(t, Statement(text, 0, parse), text)
+		require.Nil(t, parseOrNil(text), text)
 	}
 }
 
@@ -32,9 +30,9 @@ func TestRowFormat(t *testing.T) {
 		"set a = 1, @@binlog_format := row, b = 2": "set a = 1, @@binlog_format := 'ROW', b = 2",
 		"set @a = row(1, 2)":                       "",
 	} {
-		out, changed, err := Rewrite(from, 0)
+		out, changed, err := rewriteClauses(from, 0)
 		require.NoError(t, err)
 		require.Equal(t, want != "", changed, from)
-		require.Equal(t, want, out.SQL)
+		require.Equal(t, want, out)
 	}
 }

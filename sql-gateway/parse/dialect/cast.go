@@ -1,6 +1,10 @@
 package dialect
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+)
 
 // charsetShorthands maps the keywords that may follow CHAR to the character sets that they stand for.
 var charsetShorthands = map[string]string{"ascii": "latin1", "unicode": "ucs2"}
@@ -9,19 +13,13 @@ var charsetShorthands = map[string]string{"ascii": "latin1", "unicode": "ucs2"}
 //
 //	CAST(a AS NCHAR(3))  =>  CAST(a AS CHAR(3))
 func (r *rewriter) castTarget(i int) {
-	if r.at(i+1) != "(" {
-		return
-	}
 	end := r.closingParen(i + 1)
-	start := end
-	for start > i+2 && !(r.tokens[start-1].Depth == r.tokens[i].Depth+1 && (r.at(start-1) == "as" || r.at(start-1) == ",")) {
-		start--
-	}
-	if start <= i+2 || start == end {
+	start := r.next(i+2, "as|,") + 1
+	if start >= end {
 		return
 	}
 	if spelling := r.castSpelling(start, end); spelling != "" {
-		r.replace(r.tokens[start].From, r.tokens[end-1].To(), spelling)
+		r.set(start, end, spelling)
 	}
 }
 
@@ -62,4 +60,33 @@ func (r *rewriter) castSpelling(start, end int) string {
 		return "CHAR" + length + " CHARACTER SET " + charsetShorthands[words[0]]
 	}
 	return ""
+}
+
+// castTypes maps the standard SQL types that the parser does not accept in CAST to their MySQL equivalents.
+var castTypes = map[string]string{
+	"int": "SIGNED", "integer": "SIGNED INTEGER", "varchar": "CHAR", "numeric": "DECIMAL",
+}
+
+// castType replaces the type name after the AS at token i with its MySQL equivalent, if it is the target type of CAST.
+func (r *rewriter) castType(i int) {
+	end := i + 2
+	if r.at(end) == "(" {
+		end = r.closingParen(end) + 1
+	}
+	if r.at(end) == ")" && r.at(r.openingParen(i)-1) == "cast" {
+		r.set(i+1, i+2, castTypes[r.at(i+1)])
+	}
+}
+
+// atTimeZone rewrites AT TIME ZONE in a CAST to a conversion from the session's time zone.
+//
+//	CAST(v AT TIME ZONE '+00:00' AS DATETIME)  =>  CAST(convert_tz(v, @@session.time_zone, '+00:00') AS DATETIME)
+func (r *rewriter) atTimeZone(i int) {
+	zone, open := i+3, r.openingParen(i)
+	if r.at(zone) == "interval" {
+		zone++
+	}
+	if r.is(open-1, "cast (") && open+1 < i && r.kind(zone) == syntax.String && r.at(zone+1) == "as" {
+		r.set(open+1, zone+1, "convert_tz("+r.span(open+1, i)+", @@session.time_zone, "+r.span(zone, zone+1)+")")
+	}
 }

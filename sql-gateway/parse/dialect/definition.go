@@ -6,19 +6,30 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/internal/sqlquote"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// definesTable reports whether the text is a CREATE TABLE or ALTER TABLE.
-func (r *rewriter) definesTable() bool {
-	return (r.at(0) == "create" || r.at(0) == "alter") && (r.at(1) == "table" || r.at(2) == "table")
-}
+// DefaultFunction is a pseudo-function in which defaultExpr wraps the operand of DEFAULT. The parser accepts only function
+// calls there, and drops the parentheses that make the operand an expression.
+const DefaultFunction = "scree_default"
+
+// IndexNameMark is the prefix that foreignKeyName gives the name in FOREIGN KEY name (column), which the parser takes for the name
+// of the constraint.
+const IndexNameMark = "scree_index:"
+
+// The parser does not support invisible columns, so visibility rewrites the syntax. In a column definition, INVISIBLE becomes
+// SECONDARY_ENGINE_ATTRIBUTE with the value InvisibleMark. In ALTER COLUMN ... SET, INVISIBLE and VISIBLE become calls of
+// InvisibleFunction and VisibleFunction.
+const (
+	InvisibleMark     = "scree_invisible"
+	InvisibleFunction = "scree_invisible"
+	VisibleFunction   = "scree_visible"
+)
 
 // defaultExpr wraps a column's default expression in a function call, the only kind of expression that the parser accepts there. It
 // handles DEFAULT (expr) and MariaDB's unparenthesized DEFAULT f(...).
 //
-//	DEFAULT (a + 1)  =>  DEFAULT (<schema.DefaultFunction>((a + 1)))
+//	DEFAULT (a + 1)  =>  DEFAULT (<DefaultFunction>((a + 1)))
 func (r *rewriter) defaultExpr(i int) {
 	at := i + 1
 	inQuery := slices.ContainsFunc(r.tokens[:i], func(t syntax.Part) bool { return t.Word == "select" }) // the function DEFAULT
@@ -26,24 +37,24 @@ func (r *rewriter) defaultExpr(i int) {
 		return
 	}
 	if end := r.operandEnd(at); end > 0 {
-		r.replace(r.tokens[at].From, r.tokens[end-1].To(), "("+schema.DefaultFunction+"("+r.span(at, end)+"))")
+		r.set(at, end, "("+DefaultFunction+"("+r.span(at, end)+"))")
 	}
 }
 
 // foreignKeyName marks the name that follows FOREIGN KEY as that of the index. The parser ignores it after CONSTRAINT name.
 //
-//	FOREIGN KEY k (a)  =>  FOREIGN KEY `<schema.IndexNameMark>k` (a)
+//	FOREIGN KEY k (a)  =>  FOREIGN KEY `<IndexNameMark>k` (a)
 func (r *rewriter) foreignKeyName(i int) {
-	if name, ok := r.identifier(i + 2); ok && r.at(i+1) == "key" && r.at(i+3) == "(" {
-		r.replace(r.tokens[i+2].From, r.tokens[i+2].To(), " "+sqlquote.Identifier(schema.IndexNameMark+name))
+	if name, ok := r.identifier(i + 2); ok && r.at(i+3) == "(" {
+		r.set(i+2, i+3, " "+sqlquote.Identifier(IndexNameMark+name))
 	}
 }
 
 // enclosedQuery inserts AS before a query in parentheses that follows the name in CREATE TABLE. The parser expects columns there.
 //
 //	CREATE TABLE t (SELECT 1) UNION (SELECT 2)  =>  CREATE TABLE t AS (SELECT 1) UNION (SELECT 2)
-func (r *rewriter) enclosedQuery() {
-	name := slices.IndexFunc(r.tokens, func(t syntax.Part) bool { return t.Word == "table" }) + 1
+func (r *rewriter) enclosedQuery(i int) {
+	name := i + 1
 	if r.at(name) == "if" {
 		name += 3
 	}
@@ -55,8 +66,8 @@ func (r *rewriter) enclosedQuery() {
 	for r.at(first) == "(" {
 		first++
 	}
-	if r.at(0) == "create" && first > open && r.startsQuery(first) {
-		r.replace(r.tokens[open].From, r.tokens[open].From, " AS ")
+	if r.at(0) == "create" && i <= 2 && first > open && r.startsQuery(first) {
+		r.insert(open, " AS ")
 	}
 }
 
@@ -70,7 +81,7 @@ func (r *rewriter) columnType(i int) int {
 	if r.at(at) == "change" {
 		names = 2
 	}
-	for r.tokens[i].Depth == 0 && slices.Contains([]string{"add", "modify", "change", "column", "if", "not", "exists"}, r.at(at)) {
+	for r.tokens[i].Depth == 0 && r.is(at, "add|modify|change|column|if|not|exists") {
 		at++
 	}
 	if at+names >= i {
@@ -82,16 +93,14 @@ func (r *rewriter) columnType(i int) int {
 // charsetShorthand rewrites ASCII and UNICODE after a string type, which stand for latin1 and ucs2.
 func (r *rewriter) charsetShorthand(i int) {
 	at := r.columnType(i)
-	types := []string{"char", "character", "varchar", "tinytext", "text", "mediumtext", "longtext", "enum", "set"}
-	if !slices.Contains(types, r.at(at)) {
+	if !r.is(at, "char|character|varchar|tinytext|text|mediumtext|longtext|enum|set") {
 		return
 	}
 	if r.at(at+1) == "(" {
 		at = r.closingParen(at + 1)
 	}
 	if at+1 == i || at+2 == i && r.at(at+1) == "binary" {
-		set := map[string]string{"ascii": "latin1", "unicode": "ucs2"}[r.at(i)]
-		r.replace(r.tokens[i].From, r.tokens[i].To(), "CHARACTER SET "+set)
+		r.set(i, i+1, "CHARACTER SET "+charsetShorthands[r.at(i)])
 	}
 }
 
@@ -101,8 +110,8 @@ func (r *rewriter) temporalDefault(i int) {
 	if typ == "datetime" {
 		typ = "timestamp"
 	}
-	if keyword == typ && r.kind(i+2) == syntax.String && slices.Contains([]string{"date", "time", "timestamp"}, typ) {
-		r.replace(r.tokens[i+1].From, r.tokens[i+1].To(), " ")
+	if keyword == typ && r.kind(i+2) == syntax.String {
+		r.set(i+1, i+2, " ")
 	}
 }
 
@@ -112,8 +121,7 @@ func (r *rewriter) conditionalUnique(i int) {
 	if r.at(at) == "key" || r.at(at) == "index" {
 		at++
 	}
-	if r.tokens[i].Depth > 0 || r.at(at) != "if" || r.at(at+1) != "not" || r.at(at+2) != "exists" ||
-		slices.ContainsFunc(r.tokens[:len(r.tokens)-1], func(t syntax.Part) bool { return t.Word == ";" }) {
+	if r.tokens[i].Depth > 0 || !r.is(at, "if not exists") {
 		return
 	}
 	earlier := 0
@@ -122,7 +130,7 @@ func (r *rewriter) conditionalUnique(i int) {
 			earlier++
 		}
 	}
-	r.replace(r.tokens[at].From, r.tokens[at+2].To(), " ")
+	r.set(at, at+3, " ")
 	r.fixups = append(r.fixups, func(stmt ast.StmtNode) ast.StmtNode {
 		if alter, ok := stmt.(*ast.AlterTableStmt); ok {
 			kinds := []ast.ConstraintType{ast.ConstraintUniq, ast.ConstraintUniqKey, ast.ConstraintUniqIndex}
@@ -137,7 +145,7 @@ func (r *rewriter) conditionalUnique(i int) {
 	})
 }
 
-// visibility rewrites VISIBLE or INVISIBLE on a column to markers that the parser accepts; see schema.InvisibleMark. The parser
+// visibility rewrites VISIBLE or INVISIBLE on a column to markers that the parser accepts; see InvisibleMark. The parser
 // itself supports these keywords on indexes.
 func (r *rewriter) visibility(i int) {
 	first := r.clauseStart(i)
@@ -147,16 +155,16 @@ func (r *rewriter) visibility(i int) {
 	visible := r.at(i) == "visible"
 	switch {
 	case r.at(first) == "alter" && r.at(first+1) != "index" && r.at(i-1) == "set":
-		function := schema.InvisibleFunction
+		function := InvisibleFunction
 		if visible {
-			function = schema.VisibleFunction
+			function = VisibleFunction
 		}
-		r.replace(r.tokens[i].From, r.tokens[i].To(), "DEFAULT ("+function+"())")
+		r.set(i, i+1, "DEFAULT ("+function+"())")
 	case !r.isColumnOption(i):
 	case visible:
-		r.replace(r.tokens[i].From, r.tokens[i].To(), " ")
+		r.set(i, i+1, " ")
 	default:
-		r.replace(r.tokens[i].From, r.tokens[i].To(), "SECONDARY_ENGINE_ATTRIBUTE '"+schema.InvisibleMark+"'")
+		r.set(i, i+1, "SECONDARY_ENGINE_ATTRIBUTE '"+InvisibleMark+"'")
 	}
 }
 
@@ -167,14 +175,11 @@ func (r *rewriter) isColumnOption(i int) bool {
 		return false
 	}
 	if r.tokens[i].Depth == 0 {
-		return slices.Contains([]string{"add", "modify", "change"}, r.at(first))
+		return r.is(first, "add|modify|change")
 	}
-	open := first - 1
-	for open > 0 && r.tokens[open].Depth > 0 {
-		open--
-	}
+	open := r.openingParen(i)
 	if r.at(0) == "alter" {
-		return slices.Contains([]string{"add", "column", "exists"}, r.at(open-1))
+		return r.is(open-1, "add|column|exists")
 	}
 	return open == slices.IndexFunc(r.tokens, func(t syntax.Part) bool { return t.Word == "(" })
 }
@@ -202,9 +207,5 @@ func (r *rewriter) definesKey(i int) bool {
 	if r.at(i) == "add" {
 		i++
 	}
-	switch r.at(i) {
-	case "index", "key", "unique", "fulltext", "spatial", "primary", "constraint", "foreign", "check":
-		return true
-	}
-	return false
+	return r.is(i, "index|key|unique|fulltext|spatial|primary|constraint|foreign|check")
 }

@@ -15,7 +15,7 @@ const fullJoinMarker = "scree_full_join"
 //	a FULL OUTER JOIN b ON c       =>  a LEFT JOIN b ON scree_full_join() OR c
 //	a FULL OUTER JOIN b USING (c)  =>  a LEFT JOIN b USING (scree_full_join, c)
 func (r *rewriter) fullJoin(i int) {
-	if r.at(i+1) != "outer" || r.at(i+2) != "join" || r.at(i-1) == "natural" {
+	if r.at(i-1) == "natural" {
 		return
 	}
 	k := r.joinCondition(i + 3)
@@ -30,7 +30,7 @@ func (r *rewriter) fullJoin(i int) {
 	default:
 		return
 	}
-	r.replace(r.tokens[i].From, r.tokens[i+2].To(), "LEFT JOIN")
+	r.set(i, i+3, "LEFT JOIN")
 }
 
 // joinCondition returns the index of the ON or USING of the join whose right operand starts at token i, or -1 if there is none. It
@@ -79,7 +79,7 @@ func (r *rewriter) restoreFullJoins() {
 				open--
 			}
 			if open == 0 {
-				r.replace(r.tokens[k-1].From, r.tokens[k].To(), "FULL OUTER JOIN")
+				r.set(k-1, k+1, "FULL OUTER JOIN")
 				break
 			}
 		}

@@ -1,7 +1,6 @@
 package dialect
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -23,40 +22,40 @@ var ErrServerFile = sqlerr.New(mysql.ErrOptionPreventsStatement, "--secure-file-
 
 // into removes INTO @a, @b from a query, and registers a fixup that wraps the parsed query in a SelectInto. The clause may precede
 // FROM or the locking clause, or end the query.
-func (r *rewriter) into(i int) error {
-	if r.tokens[i].Depth > 0 ||
-		!slices.Contains([]string{"select", "with", "values", "table", "(", "explain", "describe", "desc"}, r.at(0)) {
-		return nil
+func (r *rewriter) into(i int) {
+	if r.tokens[i].Depth > 0 || !r.is(0, "select|with|values|table|(|explain|describe|desc") {
+		return
 	}
-	if next := r.at(i + 1); next == "outfile" || next == "dumpfile" {
-		return ErrServerFile
+	if r.is(i+1, "outfile|dumpfile") {
+		r.err = ErrServerFile
+		return
 	}
 	var vars []string
 	end := i
 	for end == i || r.at(end) == "," {
 		end++
 		if name, ok := r.identifier(end); ok {
-			return sqlerr.New(mysql.ErrSpUndeclaredVar, name)
+			r.err = sqlerr.New(mysql.ErrSpUndeclaredVar, name)
+			return
 		}
 		if r.kind(end) != syntax.Variable {
-			return nil
+			return
 		}
 		name, ok := r.tokens[end].UserVariable()
 		if !ok {
-			return nil
+			return
 		}
 		vars = append(vars, strings.ToLower(name))
 		end++
 	}
-	if next := r.at(end); r.kind(end) != syntax.End && next != ";" && next != "from" && next != "for" && next != "lock" {
-		return nil
+	if !r.is(end, "from|for|lock|;|$") {
+		return
 	}
-	r.replace(r.tokens[i].From, r.tokens[end-1].To(), "")
+	r.set(i, end, "")
 	r.fixups = append(r.fixups, func(stmt ast.StmtNode) ast.StmtNode {
 		if _, explain := stmt.(*ast.ExplainStmt); explain {
 			return stmt
 		}
 		return &SelectInto{stmt, vars}
 	})
-	return nil
 }

@@ -21,31 +21,26 @@ func isIntroducer(word, text syntax.Token) bool {
 	return word.Is("n") && word.To() == text.From && text.Text[0] == '\''
 }
 
-// introducers rewrites a literal with an introducer that the parser does not support to a function call. After any introducer, it
+// introducer rewrites a literal with an introducer that the parser does not support to a function call. After any introducer, it
 // also concatenates adjacent strings.
 //
 //	_gbk'a'   =>  scree_introduced('gbk', _binary'a')
 //	N'x' 'y'  =>  N'xy'
-func (r *rewriter) introducers() {
-	for i, t := range r.tokens {
-		if t.Kind != syntax.Word || t.Text[0] != '_' && t.Word != "n" {
-			continue
+func (r *rewriter) introducer(i int) {
+	t := r.tokens[i]
+	set := charset.Find(t.Text[1:])
+	known := set == nil || parserCharsets[set.Name]
+	switch {
+	case i+1 == len(r.tokens):
+	case isIntroducer(t.Token, r.tokens[i+1].Token):
+		text, last := r.concatStrings(i + 1)
+		if !known {
+			r.set(i, last+1, "scree_introduced('"+set.Name+"', _binary"+text+")")
+		} else if last > i+1 {
+			r.set(i+1, last+1, text)
 		}
-		set := charset.Find(t.Text[1:])
-		known := set == nil || parserCharsets[set.Name]
-		switch {
-		case i+1 == len(r.tokens):
-		case isIntroducer(t.Token, r.tokens[i+1].Token):
-			text, last := r.concatStrings(i + 1)
-			if !known {
-				r.replace(t.From, r.tokens[last].To(), "scree_introduced('"+set.Name+"', _binary"+text+")")
-			} else if last > i+1 {
-				r.replace(r.tokens[i+1].From, r.tokens[last].To(), text)
-			}
-		case !known && r.isHexOrBitLiteral(i+1):
-			r.replace(t.From, r.tokens[i+1].To(),
-				"scree_introduced('"+set.Name+"', _binary"+r.text[t.To():r.tokens[i+1].To()]+")")
-		}
+	case !known && r.isHexOrBitLiteral(i+1):
+		r.set(i, i+2, "scree_introduced('"+set.Name+"', _binary"+r.text[t.To():r.tokens[i+1].To()]+")")
 	}
 }
 
@@ -74,11 +69,9 @@ func needsBackQuotes(t syntax.Token) bool {
 	return t.Kind == syntax.Name && t.Text[0] == '"' && strings.IndexByte(t.Text, '\\') >= 0
 }
 
-// requoteIdentifiers converts the identifiers for which needsBackQuotes is true to backquoted form.
-func (r *rewriter) requoteIdentifiers() {
-	for _, t := range r.tokens {
-		if needsBackQuotes(t.Token) {
-			r.replace(t.From, t.To(), syntax.Portable(t.Text, r.mode))
-		}
+// requoteIdentifier converts an identifier for which needsBackQuotes is true to backquoted form.
+func (r *rewriter) requoteIdentifier(i int) {
+	if t := r.tokens[i]; needsBackQuotes(t.Token) {
+		r.set(i, i+1, syntax.Portable(t.Text, r.mode))
 	}
 }

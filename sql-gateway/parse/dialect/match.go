@@ -16,10 +16,10 @@ func (r *rewriter) match(i int) {
 		return
 	}
 	if !enclosed {
-		r.replace(r.tokens[i+1].From, r.tokens[last].To(), "("+r.span(i+1, last+1)+")")
+		r.set(i+1, last+1, "("+r.span(i+1, last+1)+")")
 	}
 	if end := r.closingParen(last + 2); end >= 0 && infixOperators[r.at(end+1)] {
-		r.replace(r.tokens[i].From, r.tokens[end].To(), "("+r.span(i, end+1)+")")
+		r.set(i, end+1, "("+r.span(i, end+1)+")")
 	}
 }
 

@@ -1,26 +1,62 @@
 package dialect
 
-import "github.com/pingcap/tidb/pkg/parser/ast"
+import (
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/opcode"
 
-// PlainPatterns disables the default escape character of every LIKE without an ESCAPE clause, as NO_BACKSLASH_ESCAPES requires.
-func PlainPatterns(stmts []ast.StmtNode) {
-	for _, s := range stmts {
-		s.Accept(likeEscapeDisabler{})
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+)
+
+// likePattern is the internal function that converts a LIKE pattern with a custom escape character to one with backslash escapes.
+const likePattern = "scree_like_pattern"
+
+// likeEscape rewrites an ESCAPE clause whose operand is not a string literal.
+//
+//	a LIKE p ESCAPE e  =>  a LIKE scree_like_pattern(p, e)
+func (r *rewriter) likeEscape(i int) {
+	if r.kind(i+1) == syntax.String {
+		return
+	}
+	like := r.previous(i, "like")
+	end := r.operandEnd(i + 1)
+	if like < 0 || like+1 >= i || end < 0 {
+		return
+	}
+	r.set(like+1, end, likePattern+"("+r.span(like+1, i)+", "+r.span(i+1, end)+")")
+}
+
+// soundsLike rewrites SOUNDS LIKE to a marked LIKE, which soundexComparison converts to a comparison of SOUNDEX values.
+//
+//	a SOUNDS LIKE b  =>  a LIKE scree_sounds_like(b)
+func (r *rewriter) soundsLike(i int) {
+	if end := r.operandEnd(i + 2); end > 0 {
+		r.set(i, end, "LIKE scree_sounds_like("+r.span(i+2, end)+")")
 	}
 }
 
-type likeEscapeDisabler struct{}
-
-func (likeEscapeDisabler) Enter(n ast.Node) (ast.Node, bool) {
+// soundexComparison converts a marked LIKE to a comparison of SOUNDEX values. It returns other nodes unchanged.
+func soundexComparison(n ast.Node) ast.Node {
 	like, ok := n.(*ast.PatternLikeOrIlikeExpr)
-	if !ok || like.EscapeExplicit {
-		return n, false
+	if !ok {
+		return n
 	}
-	if call, ok := like.Pattern.(*ast.FuncCallExpr); ok && call.FnName.L == likePattern {
-		return n, false // the pattern that this function returns uses backslash escapes
+	args, ok := InternalCall(like.Pattern, "scree_sounds_like", 1)
+	if !ok {
+		return n
 	}
-	like.Escape, like.EscapeExplicit = 0, true
-	return n, false
+	soundex := func(e ast.ExprNode) ast.ExprNode {
+		return &ast.FuncCallExpr{FnName: ast.NewCIStr(ast.Soundex), Args: []ast.ExprNode{e}}
+	}
+	op := opcode.EQ
+	if like.Not {
+		op = opcode.NE
+	}
+	return &ast.BinaryOperationExpr{Op: op, L: soundex(like.Expr), R: soundex(args[0])}
 }
 
-func (likeEscapeDisabler) Leave(n ast.Node) (ast.Node, bool) { return n, true }
+// disableLikeEscape disables the default escape character of a LIKE without an ESCAPE clause, as NO_BACKSLASH_ESCAPES requires.
+func disableLikeEscape(like *ast.PatternLikeOrIlikeExpr) {
+	if _, converted := InternalCall(like.Pattern, likePattern, 2); !converted && !like.EscapeExplicit {
+		like.Escape, like.EscapeExplicit = 0, true
+	}
+}

@@ -5,30 +5,21 @@ import (
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// definesPolicy reports whether the text is CREATE [OR REPLACE] or ALTER PLACEMENT POLICY.
-func (r *rewriter) definesPolicy() bool {
-	return (r.at(0) == "create" || r.at(0) == "alter") && (r.at(1) == "placement" || r.at(1) == "or" && r.at(3) == "placement")
-}
-
 // noFollowers rewrites FOLLOWERS=0, which the parser rejects, to a placeholder. A fixup restores the 0.
-func (r *rewriter) noFollowers() {
+func (r *rewriter) noFollowers(i int) {
 	const placeholder = 1<<31 - 1
-	found := false
-	for i := range r.tokens {
-		at := i + 1
-		if r.at(at) == "=" {
-			at++
-		}
-		if r.at(i) == "followers" && at < len(r.tokens) && strings.Trim(r.span(at, at+1), "0") == "" {
-			r.replace(r.tokens[at].From, r.tokens[at].To(), strconv.Itoa(placeholder))
-			found = true
-		}
+	if i++; r.at(i) == "=" {
+		i++
 	}
-	if !found {
+	inPolicy := r.is(0, "create|alter placement") || r.is(0, "create or replace placement")
+	if !inPolicy || r.kind(i) != syntax.Number || strings.Trim(r.tokens[i].Text, "0") != "" {
 		return
 	}
+	r.set(i, i+1, strconv.Itoa(placeholder))
 	r.fixups = append(r.fixups, func(stmt ast.StmtNode) ast.StmtNode {
 		var options []*ast.PlacementOption
 		switch s := stmt.(type) {

@@ -1,7 +1,6 @@
 package dialect
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -46,172 +45,95 @@ type ReplicationOption struct {
 	Values []string
 }
 
-// replicationForms lists the leading keywords of the replication statements.
-var replicationForms = []struct {
-	words string
-	op    ReplicationOp
-}{
-	{"change replication source to", ChangeSource}, {"change master to", ChangeSource}, {"change replication filter", ChangeFilter},
-	{"start replica", StartReplica}, {"start slave", StartReplica}, {"stop replica", StopReplica}, {"stop slave", StopReplica},
-	{"reset replica", ResetReplica}, {"reset slave", ResetReplica},
-}
-
 func init() {
-	for _, f := range replicationForms {
-		words := len(strings.Fields(f.words))
-		statementForms = append(statementForms, statementForm{f.words, false, func(s *source, _ Parser) (ast.StmtNode, error) {
-			return parseReplication(s, f.op, words)
-		}})
-	}
-	for words, tp := range map[string]ast.ShowStmtType{
-		"show replica status": ast.ShowReplicaStatus, "show slave status": ShowSlaveStatus,
-		"show all replicas status": ast.ShowReplicaStatus, "show all slaves status": ShowSlaveStatus,
-	} {
-		n := len(strings.Fields(words))
-		statementForms = append(statementForms, statementForm{words, false, func(s *source, _ Parser) (ast.StmtNode, error) {
-			return parseShowReplicaStatus(s, tp, n)
-		}})
-	}
+	extend(
+		replication("change replication source to", ChangeSource),
+		replication("change master to", ChangeSource),
+		replication("change replication filter", ChangeFilter),
+		replication("start replica|slave", StartReplica),
+		replication("stop replica|slave", StopReplica),
+		replication("reset replica|slave", ResetReplica),
+	)
 }
 
-// parseReplication parses a replication statement. words is the number of its leading keywords.
-func parseReplication(s *source, op ReplicationOp, words int) (ast.StmtNode, error) {
-	stmt := &ReplicationStmt{BinlogStmt: &ast.BinlogStmt{}, Op: op}
-	rest := s.tokens[words:]
-	var ok bool
-	if rest, stmt.Channel, stmt.Named, ok = cutForChannel(rest); !ok {
-		return nil, nil
-	}
-	if op == ResetReplica && len(rest) == 1 && rest[0].Word == "all" {
-		stmt.All, rest = true, nil
-	}
-	if op == StartReplica || op == StopReplica {
-		if at := slices.IndexFunc(rest, func(t syntax.Part) bool { return t.Word == "until" }); at >= 0 && op == StartReplica {
-			if stmt.Until, ok = parseReplicationOptions(rest[at+1:]); !ok {
-				return nil, nil
+func replication(trigger string, op ReplicationOp) extension {
+	return statement(trigger, func(s *source) ast.StmtNode {
+		stmt := &ReplicationStmt{BinlogStmt: &ast.BinlogStmt{}, Op: op}
+		switch op {
+		case ChangeSource, ChangeFilter:
+			stmt.Options = s.replicationOptions()
+		case StartReplica, StopReplica:
+			if stmt.Options = s.threadTypes(); op == StartReplica && s.Accept("until") {
+				stmt.Until = s.replicationOptions()
 			}
-			rest = rest[:at]
+		case ResetReplica:
+			stmt.All = s.Accept("all")
 		}
-		addThreadOptions(stmt, rest)
-		return stmt, nil
-	}
-	if stmt.Options, ok = parseReplicationOptions(rest); !ok {
-		return nil, nil
-	}
-	if (op == ChangeSource || op == ChangeFilter) != (len(stmt.Options) > 0) {
-		return nil, nil
-	}
-	return stmt, nil
+		stmt.Channel, stmt.Named = s.channel()
+		return stmt
+	})
 }
 
-// parseReplicationOptions parses a comma-separated list of options.
-func parseReplicationOptions(rest []syntax.Part) (list []ReplicationOption, ok bool) {
-	for len(rest) > 0 {
-		if len(list) > 0 {
-			if rest[0].Word != "," {
-				return nil, false
-			}
-			rest = rest[1:]
+// threadTypes parses the thread types of START or STOP REPLICA without validating them. The session reports unknown ones.
+func (s *source) threadTypes() (list []ReplicationOption) {
+	for ; !s.is(s.Pos, "until|for|channel|$"); s.Next() {
+		if !s.Is(",") {
+			list = append(list, ReplicationOption{Name: strings.ToLower(s.Peek(0).Text)})
 		}
-		var o ReplicationOption
-		if o, rest = parseReplicationOption(rest); o.Name == "" {
-			return nil, false
-		}
-		list = append(list, o)
 	}
-	return list, true
+	return list
 }
 
-// addThreadOptions adds the thread types of START or STOP REPLICA to stmt.Options without validating them. The session reports
-// unknown ones.
-func addThreadOptions(stmt *ReplicationStmt, rest []syntax.Part) {
-	for _, t := range rest {
-		if t.Word != "," {
-			stmt.Options = append(stmt.Options, ReplicationOption{Name: strings.ToLower(t.Text)})
-		}
+// channel parses an optional FOR CHANNEL 'name' clause.
+func (s *source) channel() (name string, named bool) {
+	if !s.Accept("for", "channel") {
+		return "", false
 	}
+	return strings.ToLower(s.optionValue()), true
 }
 
-// cutForChannel removes a trailing FOR CHANNEL 'name' clause. named reports whether there was one, and ok is false if it is
-// malformed.
-func cutForChannel(tokens []syntax.Part) (rest []syntax.Part, name string, named, ok bool) {
-	n := len(tokens)
-	if n < 2 || tokens[n-2].Word != "channel" {
-		return tokens, "", false, true
+// replicationOptions parses a comma-separated list of name = value.
+func (s *source) replicationOptions() (list []ReplicationOption) {
+	for more := true; more; more = s.Accept(",") {
+		if s.Peek(0).Kind != syntax.Word {
+			s.Unexpected()
+		}
+		name := strings.TrimPrefix(strings.TrimPrefix(strings.ToLower(s.Identifier()), "source_"), "master_")
+		s.Expect("=")
+		list = append(list, ReplicationOption{name, s.optionValues()})
 	}
-	if n < 3 || tokens[n-3].Word != "for" {
-		return nil, "", false, false
-	}
-	name, ok = optionValue(tokens[n-1])
-	return tokens[:n-3], strings.ToLower(name), true, ok
+	return list
 }
 
-// parseReplicationOption parses name = value, where the value may be a parenthesized list of values or pairs. On a syntax error
-// o.Name is empty.
-func parseReplicationOption(tokens []syntax.Part) (o ReplicationOption, rest []syntax.Part) {
-	if len(tokens) < 3 || tokens[1].Word != "=" {
-		return o, nil
-	}
-	name := strings.TrimPrefix(strings.TrimPrefix(tokens[0].Word, "source_"), "master_")
-	if tokens[2].Word != "(" {
-		val, ok := optionValue(tokens[2])
-		if !ok {
-			return o, nil
-		}
-		return ReplicationOption{name, []string{val}}, tokens[3:]
-	}
-	end := slices.IndexFunc(tokens[3:], func(t syntax.Part) bool { return t.Word == ")" && t.Depth == tokens[2].Depth })
-	if end < 0 {
-		return o, nil
+// optionValues parses a value, or a parenthesized list of values or pairs.
+func (s *source) optionValues() []string {
+	if !s.Accept("(") {
+		return []string{s.optionValue()}
 	}
 	list := []string{}
-	separator := ""
-	for i, t := range tokens[3 : 3+end] {
-		switch t.Word {
-		case "(", ")", ",":
-			continue
-		case ".":
-			separator = "."
+	for s.Peek(0).Depth > 0 {
+		if s.Accept("(") || s.Accept(")") || s.Accept(",") {
 			continue
 		}
-		val, ok := optionValue(t)
-		if !ok {
-			return o, nil
+		value := s.optionValue()
+		for s.Accept(".") { // db.table
+			value += "." + s.optionValue()
 		}
-		if separator == "." && i > 0 { // db.table
-			list[len(list)-1] += "." + val
-			separator = ""
-			continue
-		}
-		list = append(list, val)
+		list = append(list, value)
 	}
-	return ReplicationOption{name, list}, tokens[4+end:]
+	s.Expect(")")
+	return list
 }
 
-// optionValue returns the value of a string, number or identifier. Backslash escapes in strings are decoded regardless of the SQL
-// mode.
-func optionValue(t syntax.Part) (string, bool) {
-	switch t.Kind {
-	case syntax.String:
-		return t.Value(mysql.ModeNone), t.Form != syntax.Open
-	case syntax.Number:
-		return t.Text, true
+// optionValue parses a string, number or identifier. Backslash escapes in strings are decoded regardless of the SQL mode.
+func (s *source) optionValue() string {
+	switch t := s.Peek(0); {
+	case t.Kind == syntax.String && t.Form != syntax.Open:
+		s.Next()
+		return t.Value(mysql.ModeNone)
+	case t.Kind == syntax.Number:
+		s.Next()
+		return t.Text
 	}
-	return t.Identifier()
-}
-
-// parseShowReplicaStatus parses SHOW REPLICA STATUS [FOR CHANNEL 'name']. It stores the channel name in ShowStmt.Table.
-func parseShowReplicaStatus(s *source, tp ast.ShowStmtType, words int) (ast.StmtNode, error) {
-	rest, name, named, ok := cutForChannel(s.tokens[words:])
-	if len(rest) == 1 && rest[0].Word == "nonblocking" {
-		rest = nil
-	}
-	if !ok || len(rest) > 0 {
-		return nil, nil
-	}
-	stmt := &ast.ShowStmt{Tp: tp}
-	if named {
-		stmt.Table = &ast.TableName{Name: ast.NewCIStr(name)}
-	}
-	return stmt, nil
+	return s.Identifier()
 }

@@ -1,12 +1,8 @@
 package dialect
 
-import (
-	"slices"
+import "github.com/pingcap/tidb/pkg/parser/ast"
 
-	"github.com/pingcap/tidb/pkg/parser/ast"
-
-	"github.com/scree-db/scree/sql-gateway/parse/syntax"
-)
+func init() { extend(statement("restore database|schema|table", parseRestoreAs)) }
 
 // RestoreStmt is a RESTORE DATABASE or RESTORE TABLE that renames objects: RESTORE TABLE a AS b, c FROM '...'.
 type RestoreStmt struct {
@@ -16,49 +12,19 @@ type RestoreStmt struct {
 }
 
 // parseRestoreAs parses a RESTORE with AS clauses twice: once with the original names, and once with the new names.
-func parseRestoreAs(s *source, parse Parser) (ast.StmtNode, error) {
-	end := slices.IndexFunc(s.tokens, func(t syntax.Part) bool { return t.Word == "from" })
-	if len(s.tokens) < 3 || end < 3 {
-		return nil, nil
-	}
-	head := s.text[:s.tokens[1].To()] + " "
-	old, renamed, from := head, head, 2
-	for i := 2; i <= end; i++ {
-		if word := s.tokens[i].Word; word != "," && i < end {
-			continue
-		}
-		names := s.tokens[from:i]
-		as := slices.IndexFunc(names, func(t syntax.Part) bool { return t.Word == "as" })
-		if len(names) == 0 || as == 0 || as == len(names)-1 {
-			return nil, nil
-		}
-		if as < 0 {
-			as = len(names)
-		}
-		last := names[len(names)-1].To()
-		old += s.text[names[0].From:names[as-1].To()]
-		if as < len(names) {
-			renamed += s.text[names[as+1].From:last]
-		} else {
-			renamed += s.text[names[0].From:last]
-		}
-		if i < end {
-			old, renamed, from = old+", ", renamed+", ", i+1
+func parseRestoreAs(s *source) ast.StmtNode {
+	renamed := *s
+	for start, end := s.Pos, 0; start < len(s.tokens) && s.at(end) != "from"; start = end + 1 {
+		end = s.next(start, ",|from")
+		if as := s.next(start, "as|,|from"); as < end {
+			s.set(as, end, "")
+			renamed.set(start, as+1, "")
 		}
 	}
-	rest := " " + s.text[s.tokens[end].From:]
-	stmt, err := parse.one(old + rest)
-	if err != nil {
-		return nil, err
+	words := "RESTORE " + s.at(1)
+	stmt := &RestoreStmt{parseAs[*ast.BRIEStmt](s, words), parseAs[*ast.BRIEStmt](&renamed, words)}
+	if s.Fail(renamed.Err); s.Err != nil || len(stmt.Tables) != len(stmt.As.Tables) || len(stmt.Schemas) != len(stmt.As.Schemas) {
+		return nil
 	}
-	as, err := parse.one(renamed + rest)
-	if err != nil {
-		return nil, err
-	}
-	restore, ok := stmt.(*ast.BRIEStmt)
-	names, namesOK := as.(*ast.BRIEStmt)
-	if !ok || !namesOK || len(restore.Tables) != len(names.Tables) || len(restore.Schemas) != len(names.Schemas) {
-		return nil, nil
-	}
-	return &RestoreStmt{BRIEStmt: restore, As: names}, nil
+	return stmt
 }

@@ -20,6 +20,14 @@ func TestRewrite(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{`select a like b escape concat('', '!') from t`, `select a like scree_like_pattern(b, concat('', '!')) from t`},
 		{`select 'a' like ('x' || b) escape ? and 1`, `select 'a' like scree_like_pattern(('x' || b), ?) and 1`},
+		{`SET PERSIST a = 1`, `SET GLOBAL a = 1`},
+		{` set  persist a = ', persist b',persist b = "x"`, ` set  GLOBAL a = ', persist b',GLOBAL b = "x"`},
+		{`SELECT persist a`, ``},
+		{
+			`set /* x */ persist a = 1, /* , persist */ persist /* y */ b = 2, c = (1, persist)`,
+			`set /* x */ GLOBAL a = 1, /* , persist */ GLOBAL /* y */ b = 2, c = (1, persist)`,
+		},
+		{`select 1 order by cast(a as nchar) nulls first`, `select 1 order by cast(a as CHAR)`},
 		{`select a like 'b' escape '!'`, ``},
 		{`create table t (a char(3) ascii, ascii text)`, `create table t (a char(3) CHARACTER SET latin1, ascii text)`},
 		{`alter table t change text ascii int`, ``},
@@ -87,23 +95,22 @@ func TestRewrite(t *testing.T) {
 			`select a like scree_like_pattern(json_value(b, '$.c' , CAST(NULL AS char), 'null', NULL, 'null', NULL), lower('|'))`,
 		},
 	} {
-		out, changed, err := Rewrite(c.text, 0)
+		out, changed, err := rewriteClauses(c.text, 0)
 		require.NoError(t, err)
 		require.Equal(t, c.want != "", changed, c.text)
 		if !changed {
 			continue
 		}
-		require.Equal(t, c.want, out.SQL)
-		stmts, _, err := parser.New().Parse(out.SQL, "", "")
-		require.NoError(t, err, out.SQL)
-		out.Restore(c.text, stmts)
-		if query, ok := stmts[0].(*ast.SelectStmt); ok {
+		require.Equal(t, c.want, out)
+		stmt, err := new(Parser).Parse(c.text)
+		require.NoError(t, err, out)
+		if query, ok := stmt.(*ast.SelectStmt); ok {
 			require.Contains(t, c.text, query.Fields.Fields[0].Text(), "column labels must keep their original spelling")
 		}
 	}
 }
 
-// FuzzRewrite checks that Rewrite does not panic on arbitrary text, or on its own output.
+// FuzzRewrite checks that rewrite does not panic on arbitrary text, or on its own output.
 func FuzzRewrite(f *testing.F) {
 	for _, seed := range []string{
 		`a like b escape (`, `json_value(a returning`, `interval (a) day`, `sounds like`, "'`\"", `json_value(a,b null on empty`,
@@ -112,11 +119,11 @@ func FuzzRewrite(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string, noEscapes bool) {
 		for range 4 {
-			out, changed, err := Rewrite(text, escapeMode(noEscapes))
+			out, changed, err := rewriteClauses(text, escapeMode(noEscapes))
 			if err != nil || !changed {
 				return
 			}
-			text = out.SQL
+			text = out
 		}
 	})
 }
@@ -125,14 +132,14 @@ func FuzzRewrite(f *testing.F) {
 func TestJSONTable(t *testing.T) {
 	const text = "SELECT * FROM `t` JOIN JSON_TABLE(`t`.`a`, '$[*]' COLUMNS " +
 		"(a int path '$.\\\"x y\\\"' default '\"it''s\"' on empty, nested path '$' columns (n for ordinality))) AS `j`"
-	out, changed, err := Rewrite(text, 0)
+	out, changed, err := rewriteClauses(text, 0)
 	require.NoError(t, err)
 	require.True(t, changed)
-	stmt, err := parser.New().ParseOneStmt(out.SQL, "", "")
-	require.NoError(t, err, out.SQL)
+	stmt, err := parser.New().ParseOneStmt(out, "", "")
+	require.NoError(t, err, out)
 	require.NotNil(t, stmt)
-	require.Equal(t, text, ShowQuery(out.SQL))
-	_, err = ParseQuery(text)
+	require.Equal(t, text, ShowQuery(out))
+	_, err = ParseStored(text)
 	require.NoError(t, err)
 	columns, err := JSONColumns(`(a int path '$."x y"' default '"it''s"' on empty, nested path '$' columns (n for ordinality))`)
 	require.NoError(t, err)
@@ -163,7 +170,7 @@ func TestJSONColumnsIgnoreSpelling(t *testing.T) {
 	})
 }
 
-// Misread detects the texts that the parser would interpret differently from MySQL, and rewrites can be combined.
+// misread detects the texts that the parser would interpret differently from MySQL, and rewrites can be combined.
 func TestMisread(t *testing.T) {
 	const modes = mysql.ModeANSIQuotes | mysql.ModeNoBackslashEscapes
 	for _, c := range []struct {
@@ -183,16 +190,25 @@ func TestMisread(t *testing.T) {
 		{`select a from lateral (select 1) a, json_table('[]', '$' columns (b int path '$')) b`, 0,
 			`select a from lateral (select 1) a, LATERAL (SELECT scree_json_table('[]', '$', '(b int path ''$'')')) b`, false},
 	} {
-		out, changed, err := Rewrite(c.text, c.mode)
+		out, changed, err := rewriteClauses(c.text, c.mode)
 		require.NoError(t, err)
 		require.Equal(t, c.want != "", changed, c.text)
-		require.Equal(t, c.want, out.SQL)
-		require.Equal(t, c.misread, Misread(c.text, c.mode), c.text)
+		require.Equal(t, c.want, out)
+		require.Equal(t, c.misread, misread(c.text, c.mode), c.text)
 		if changed {
 			p := parser.New()
 			p.SetSQLMode(c.mode)
-			_, _, err = p.Parse(out.SQL, "", "")
-			require.NoError(t, err, out.SQL)
+			_, _, err = p.Parse(out, "", "")
+			require.NoError(t, err, out)
 		}
 	}
+}
+
+// rewriteClauses returns the rewritten text, or "" if nothing was rewritten.
+func rewriteClauses(text string, mode mysql.SQLMode) (out string, changed bool, err error) {
+	r := rewrite(text, mode, clauses)
+	if len(r.edits) == 0 {
+		return "", false, r.err
+	}
+	return r.String(), true, r.err
 }

@@ -4,29 +4,27 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/format"
 	_ "github.com/pingcap/tidb/pkg/parser/test_driver"
 	"github.com/stretchr/testify/require"
 )
 
-func parseWith(p *parser.Parser) Parser {
-	return func(text string) ([]ast.StmtNode, error) {
-		stmts, _, err := p.ParseSQL(text)
-		return stmts, err
-	}
+func parseOrNil(text string) ast.StmtNode {
+	stmt, _ := new(Parser).Parse(text) // nil after an error
+	return stmt
 }
 
 // TestStatement checks each resulting AST by printing it with the parser.
 func TestStatement(t *testing.T) {
-	parse := parseWith(parser.New())
 	for text, want := range map[string]string{
 		"show storage engines": "SHOW ENGINES",
 		"start transaction with consistent snapshot, /* , */ read only;": "START TRANSACTION READ ONLY",
 		"START TRANSACTION READ WRITE, WITH CONSISTENT SNAPSHOT":         "START TRANSACTION",
 		"set local /* x */ transaction read only":                        "SET @@SESSION.`tx_read_only`=_UTF8MB4'1'",
 		"alter user u default role none; -- c":                           "SET DEFAULT ROLE NONE TO `u`@`%`",
+		"reset persist wait_timeout":                                     "SET @@GLOBAL.`wait_timeout`=DEFAULT",
+		"RESET PERSIST IF EXISTS `wait_timeout`;":                        "SET @@GLOBAL.`wait_timeout`=DEFAULT",
 		"rollback work to savepoint s":                                   "ROLLBACK TO s",
 		"DESCRIBE t 'a%'":                                                "SHOW COLUMNS IN `t` LIKE _UTF8MB4'a%'",
 		"/* app */ desc `d`.`t t` \"it's\" ; ":                           "SHOW COLUMNS IN `d`.`t t` LIKE _UTF8MB4'it''s'",
@@ -37,35 +35,37 @@ func TestStatement(t *testing.T) {
 		"Checksum table quick, t extended;":                              "OPTIMIZE TABLE `quick`, `t`",
 		"repair local table `a``;b` quick use_frm":                       "OPTIMIZE TABLE `a``;b`",
 	} {
-		stmt := Statement(text, 0, parse)
+		stmt := parseOrNil(text)
 		require.NotNil(t, stmt, text)
 		require.Equal(t, text, stmt.Text())
 		var got strings.Builder
 		require.NoError(t, stmt.Restore(format.NewRestoreCtx(format.DefaultRestoreFlags, &got)))
 		require.Equal(t, want, got.String(), text)
 	}
-	require.Equal(t, []string{"for", "upgrade"}, Statement("check table t for upgrade", 0, parse).(*TableStmt).Options)
-	require.Equal(t, "checksum", Statement("checksum table t", 0, parse).(*TableStmt).Op)
-	require.Equal(t, ShowEngineStatus, Statement("show engine innodb status;", 0, parse).(*ast.ShowStmt).Tp)
+	require.Equal(t, []string{"for", "upgrade"}, parseOrNil("check table t for upgrade").(*TableStmt).Options)
+	require.Equal(t, "checksum", parseOrNil("checksum table t").(*TableStmt).Op)
+	require.Equal(t, ShowEngineStatus, parseOrNil("show engine innodb status;").(*ast.ShowStmt).Tp)
 	for _, text := range []string{"", ";", "describe", "describe 'a'", "describe t 'a' 'b'", "check table",
 		"check table t quick slow", "check table t; drop table t",
 		"show engine innodb status from t", "show storage engines, engines", "selec 1", "explain format=tree", "'", "/*", "desc t '",
 		"start transaction read only, read write", "start transaction read only,", "start transaction with consistent snapshot read only",
 		"begin work 1"} {
-		require.Nil(t, Statement(text, 0, parse), text)
+		_, err := new(Parser).parseStatement(text)
+		require.Error(t, err, text)
 	}
 }
 
-// FuzzStatement checks that Statement does not panic, and that a returned statement keeps the original text.
+// FuzzStatement checks that Parse does not panic, and that a returned statement keeps the original text.
 func FuzzStatement(f *testing.F) {
 	for _, text := range []string{
 		"describe t 'a'", "check table t quick", "explain format=tree select 1", "repair table `", "/*", "-- x\n#\n'\\",
 	} {
 		f.Add(text)
 	}
-	parse := parseWith(parser.New())
 	f.Fuzz(func(t *testing.T, text string) {
-		if stmt := Statement(text, 0, parse); stmt != nil {
+		if stmt, err := new(Parser).Parse(text); err != nil {
+			require.NotZero(t, errorCode(t, err))
+		} else {
 			require.Equal(t, text, stmt.Text())
 		}
 	})

@@ -1,42 +1,22 @@
 package dialect
 
-import (
-	"slices"
+import "github.com/pingcap/tidb/pkg/parser/ast"
 
-	"github.com/pingcap/tidb/pkg/parser/ast"
-)
-
-// parseSetLocalTransaction parses SET LOCAL TRANSACTION as its synonym SET SESSION TRANSACTION.
-func parseSetLocalTransaction(s *source, parse Parser) (ast.StmtNode, error) {
-	return parse.one(s.text[:s.tokens[1].From] + "SESSION" + s.text[s.tokens[1].To():])
-}
+func init() { extend(statement("start transaction", parseStartTransaction)) }
 
 // parseStartTransaction parses START TRANSACTION with several characteristics; the parser accepts only one at a time. The AST
 // cannot represent WITH CONSISTENT SNAPSHOT or READ WRITE, so the session finds them in the statement's text.
-func parseStartTransaction(s *source, _ Parser) (ast.StmtNode, error) {
-	r := &rewriter{text: s.text, tokens: s.tokens}
-	var seen []string
-	for i := 2; ; i++ {
+func parseStartTransaction(s *source) ast.StmtNode {
+	readOnly, readWrite := false, false
+	for more := true; more; more = s.Accept(",") {
 		switch {
-		case r.at(i) == "with" && r.at(i+1) == "consistent" && r.at(i+2) == "snapshot":
-			seen = append(seen, "snapshot")
-			i += 3
-		case r.at(i) == "read" && (r.at(i+1) == "only" || r.at(i+1) == "write"):
-			seen = append(seen, r.at(i+1))
-			i += 2
+		case !readWrite && s.Accept("read", "only"):
+			readOnly = true
+		case !readOnly && s.Accept("read", "write"):
+			readWrite = true
 		default:
-			return nil, nil
-		}
-		if i == len(s.tokens) {
-			break
-		}
-		if r.at(i) != "," {
-			return nil, nil
+			s.Expect("with", "consistent", "snapshot")
 		}
 	}
-	readOnly := slices.Contains(seen, "only")
-	if readOnly && slices.Contains(seen, "write") {
-		return nil, nil
-	}
-	return &ast.BeginStmt{ReadOnly: readOnly}, nil
+	return &ast.BeginStmt{ReadOnly: readOnly}
 }

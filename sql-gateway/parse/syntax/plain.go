@@ -62,26 +62,16 @@ func Portable(text string, mode mysql.SQLMode) string {
 	if !mode.HasNoBackslashEscapesMode() && !mode.HasANSIQuotesMode() {
 		return text
 	}
-	var out strings.Builder
-	end := 0
-	s := New(text, mode)
-	for {
-		t := s.Next()
-		replacement := ""
+	return Replace(text, mode, func(t Token) string {
 		switch {
-		case t.Kind == End:
-			return out.String() + text[end:]
 		case t.Form == Open:
 		case t.Kind == String && strings.IndexByte(t.Text, '\\') >= 0:
-			replacement = Quote(t.Value(mode), 0)
+			return Quote(t.Value(mode), 0)
 		case t.Kind == Name && t.Text[0] == '"':
-			replacement = sqlquote.Identifier(unquote(t.Text))
+			return sqlquote.Identifier(unquote(t.Text))
 		}
-		if replacement != "" {
-			out.WriteString(text[end:t.From] + replacement)
-			end = t.To()
-		}
-	}
+		return ""
+	})
 }
 
 // Value returns the value of a string token, without quotes and with escapes decoded.

@@ -31,13 +31,6 @@ func Unexpected(text string, at int, mode mysql.SQLMode) string {
 	return unexpected(text, at, token, detail)
 }
 
-// UnexpectedWithin is Unexpected for a fragment of a statement. It omits the column, which would be relative to the fragment.
-func UnexpectedWithin(text string, at int, mode mysql.SQLMode) string {
-	s := New(text[at:], mode)
-	token := s.Next()
-	return unexpected(text, at+token.From, token, "")
-}
-
 func unexpected(text string, at int, token Token, detail string) string {
 	const excerptMax = 80
 	what := "end of the statement"

@@ -33,28 +33,19 @@ func (a aggregateCall) operands() *ast.AggregateFuncExpr {
 	return &n
 }
 
-// internalCall returns the arguments of node if it calls the given internal function of package dialect with n arguments.
-func internalCall(node ast.Node, name string, n int) ([]ast.ExprNode, bool) {
-	call, ok := node.(*ast.FuncCallExpr)
-	if !ok || call.FnName.L != name || call.Schema.L != "" || len(call.Args) != n {
-		return nil, false
-	}
-	return call.Args, true
-}
-
 // aggregateCallOf decodes a call of a built-in aggregate function. ok is false if node is something else. It returns an error if
 // node applies a clause of aggregate functions to another function.
 func (b *builder) aggregateCallOf(node ast.Node) (call aggregateCall, ok bool, err error) {
 	modifier, distinct := "", false
-	if args, ok := internalCall(node, dialect.Filter, 2); ok {
+	if args, ok := dialect.InternalCall(node, dialect.Filter, 2); ok {
 		node, call.filter, modifier = args[0], args[1], "FILTER"
 	}
-	if args, ok := internalCall(node, dialect.WithinGroup, 3); ok {
+	if args, ok := dialect.InternalCall(node, dialect.WithinGroup, 3); ok {
 		descending, _ := args[2].(ast.ValueExpr)
 		call.within = &ast.ByItem{Expr: args[1], Desc: descending != nil && descending.GetValue() == int64(1)}
 		node, modifier = args[0], "WITHIN GROUP"
 	}
-	if args, ok := internalCall(node, dialect.Distinct, 1); ok {
+	if args, ok := dialect.InternalCall(node, dialect.Distinct, 1); ok {
 		node, distinct, modifier = args[0], true, "DISTINCT"
 	}
 	switch n := node.(type) {

@@ -14,7 +14,7 @@ func (q *selectBuilder) groupByClause() *ast.GroupByClause {
 	if by == nil || len(by.Items) != 1 {
 		return by
 	}
-	if _, all := internalCall(by.Items[0].Expr, dialect.GroupByAll, 0); !all {
+	if _, all := dialect.InternalCall(by.Items[0].Expr, dialect.GroupByAll, 0); !all {
 		return by
 	}
 	keys := &ast.GroupByClause{Rollup: by.Rollup}

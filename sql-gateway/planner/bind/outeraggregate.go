@@ -174,7 +174,7 @@ func (f *argumentFinder) visit(n ast.Node) (descend bool) {
 // enterCall reports whether n is an aggregate function, or one that is used as a window function. The operands of the latter belong
 // to the surrounding expression.
 func (f *argumentFinder) enterCall(n ast.Node) bool {
-	over, windowed := internalCall(n, dialect.Over, 1)
+	over, windowed := dialect.InternalCall(n, dialect.Over, 1)
 	if windowed {
 		n = over[0]
 	}

@@ -81,11 +81,11 @@ func seriesArguments(call *ast.FuncCallExpr) (*logical.Series, []ast.ExprNode, e
 	if len(call.Args) < 2 || len(call.Args) > 3 {
 		return nil, nil, sqlerr.New(mysql.ErrWrongParamcountToNativeFct, generateSeries)
 	}
-	step, ok := internalCall(call.Args[len(call.Args)-1], dialect.SeriesStep, 1)
+	step, ok := dialect.InternalCall(call.Args[len(call.Args)-1], dialect.SeriesStep, 1)
 	if !ok {
 		return new(logical.Series), call.Args, nil
 	}
-	if interval, ok := internalCall(step[0], ast.DateAdd, 3); ok && len(call.Args) == 3 {
+	if interval, ok := dialect.InternalCall(step[0], ast.DateAdd, 3); ok && len(call.Args) == 3 {
 		if unit, ok := interval[2].(*ast.TimeUnitExpr); ok {
 			if size, ok := seriesUnits[unit.Unit]; ok {
 				return &logical.Series{Unit: size}, []ast.ExprNode{call.Args[0], call.Args[1], interval[1]}, nil

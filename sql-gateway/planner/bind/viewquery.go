@@ -14,7 +14,7 @@ import (
 // parseView parses the query of a view. Its literals carry the view's collation, and so keep it in a statement that writes through
 // the view.
 func parseView(v *schema.View) (ast.StmtNode, error) {
-	stmt, err := dialect.ParseQuery(v.Select)
+	stmt, err := dialect.ParseStored(v.Select)
 	if err != nil {
 		return nil, err
 	}

@@ -284,7 +284,7 @@ func ChecksRows(ctx *Context, view *schema.Table) bool {
 	if view.View == nil {
 		return false
 	}
-	stmt, err := dialect.ParseQuery(view.View.Select)
+	stmt, err := dialect.ParseStored(view.View.Select)
 	if view.View.CheckOption != "" || err != nil {
 		return true
 	}

@@ -233,7 +233,7 @@ func (b *builder) offsetType(f *logical.WindowFunc) (*tipb.FieldType, error) {
 // windowAggregate builds an aggregate function that is used as a window function.
 func (c *clause) windowAggregate(n *ast.WindowFuncExpr) (*logical.WindowFunc, error) {
 	var node ast.Node = &ast.AggregateFuncExpr{F: n.Name, Args: n.Args, Distinct: n.Distinct}
-	if over, ok := internalCall(n.Args[0], dialect.Over, 1); ok {
+	if over, ok := dialect.InternalCall(n.Args[0], dialect.Over, 1); ok {
 		node = over[0]
 	}
 	call, ok, err := c.b.aggregateCallOf(node)

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser"
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 	_ "github.com/pingcap/tidb/pkg/parser/test_driver" // literals
 	"github.com/stretchr/testify/require"
 )
@@ -33,34 +32,4 @@ func TestStatementHints(t *testing.T) {
 	require.Len(t, s.Warnings, 1)
 
 	require.Equal(t, Statement{}, statementOf(t, "SELECT /*+ HASH_JOIN(t) */ * FROM t"))
-}
-
-// MySQL's hints are renamed to those that the parser knows. Strings, identifiers and ordinary comments that resemble hints are
-// unchanged.
-func TestTranslateRenamesOnlyHints(t *testing.T) {
-	for _, c := range []struct{ from, want string }{
-		{"SELECT 1", "SELECT 1"},
-		{
-			"SELECT /*+ JOIN_ORDER(a, b) index (t i) BNL(x) */ '/*+ BNL(x) */'",
-			"SELECT /*+ LEADING(a, b) USE_INDEX (t i) HASH_JOIN(x) */ '/*+ BNL(x) */'",
-		},
-		{"SELECT 'it''s \\' /*+ BNL(x) */' /*+ BNL(x) */", "SELECT 'it''s \\' /*+ BNL(x) */' /*+ BNL(x) */"},
-		{
-			"SELECT 1 --\t'\n; UPDATE /*+ SET_VAR(a='INDEX(') INDEX (t) */ t",
-			"SELECT 1 --\t'\n; UPDATE /*+ SET_VAR(a='INDEX(') USE_INDEX (t) */ t",
-		},
-		{
-			"SELECT /* /*+ BNL(x) */ `/*+ BNL(x) */`, 1 -- /*+ BNL(x) */\n, 2",
-			"SELECT /* /*+ BNL(x) */ `/*+ BNL(x) */`, 1 -- /*+ BNL(x) */\n, 2",
-		},
-		{
-			"SELECT /*+ NO_INDEX(t i) USE_INDEX(t j) MAX_EXECUTION_TIME(5) */ 1",
-			"SELECT /*+ IGNORE_INDEX(t i) USE_INDEX(t j) MAX_EXECUTION_TIME(5) */ 1",
-		},
-		{"SELECT /*+ BNL(", "SELECT /*+ BNL("},
-	} {
-		require.Equal(t, c.want, Translate(c.from, 0))
-	}
-	const text = `INSERT INTO t VALUES ('\', 'SELECT /*+ INDEX(x) */')`
-	require.Equal(t, text, Translate(text, mysql.ModeNoBackslashEscapes))
 }

@@ -5,6 +5,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -68,7 +69,7 @@ func statementDigest(pick func(text, digest string) string) makeFn {
 			return nil, sqlerr.NotSupported("%s() of a column", name)
 		}
 		sql := ConstText(a[0])
-		if _, err := parser.New().ParseOneStmt(sql, "", ""); err != nil {
+		if _, err := new(dialect.Parser).Parse(sql); err != nil {
 			return nil, &sqlerr.Error{Code: 3676, Message: "Could not parse argument to digest function: \"" + err.Error() + "\"."}
 		}
 		text, digest := parser.NormalizeDigest(sql)

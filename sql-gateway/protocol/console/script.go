@@ -13,7 +13,7 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 

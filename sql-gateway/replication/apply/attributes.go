@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
@@ -101,7 +102,7 @@ func dropOnUpdate(n *ast.AlterTableStmt, t *schema.Table) {
 		}
 		if c.Invisible {
 			def.Options = append(def.Options,
-				&ast.ColumnOption{Tp: ast.ColumnOptionSecondaryEngineAttribute, StrValue: schema.InvisibleMark})
+				&ast.ColumnOption{Tp: ast.ColumnOptionSecondaryEngineAttribute, StrValue: dialect.InvisibleMark})
 		}
 		def.Options = append(def.Options, &ast.ColumnOption{Tp: ast.ColumnOptionComment, Expr: ast.NewValueExpr(c.Comment, "", "")})
 	}

@@ -8,8 +8,9 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
@@ -46,7 +47,7 @@ func isReplicated(node ast.StmtNode, kind Kind, db string, to *databaseNames) bo
 		return f.HasAccounts()
 	}
 	passes, found := false, false
-	node.Accept(tableVisitor(func(name *ast.TableName) {
+	astutil.Each(node, func(name *ast.TableName) {
 		if name.Schema.O != "" {
 			name.Schema = ast.NewCIStr(to.rewrite(name.Schema.O, name.Name.O))
 		}
@@ -54,23 +55,9 @@ func isReplicated(node ast.StmtNode, kind Kind, db string, to *databaseNames) bo
 			passes = passes || f.HasTable(cmp.Or(name.Schema.O, db), name.Name.O)
 		}
 		found = true
-	}))
+	})
 	return passes || !found && f.HasDatabase(db)
 }
-
-// tableVisitor is called for each table name in a syntax tree.
-type tableVisitor func(*ast.TableName)
-
-// Enter implements ast.Visitor.
-func (v tableVisitor) Enter(n ast.Node) (ast.Node, bool) {
-	if name, ok := n.(*ast.TableName); ok {
-		v(name)
-	}
-	return n, false
-}
-
-// Leave implements ast.Visitor.
-func (v tableVisitor) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 // restrictToFilter removes the tables that f excludes from a statement that also names replicated ones. It returns an error if the
 // statement moves rows from an excluded table to a replicated one, because the log does not have them.

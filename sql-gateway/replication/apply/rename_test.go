@@ -8,7 +8,7 @@ import (
 	_ "github.com/pingcap/tidb/pkg/parser/test_driver" // literals of the parser
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 

@@ -13,7 +13,6 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
-	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
@@ -27,6 +26,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -210,7 +210,7 @@ func (w *DB) Commit(ctx context.Context, txn *kvclient.Txn) {
 
 // Parse parses one statement.
 func Parse(t testing.TB, sql string) ast.StmtNode {
-	stmt, err := parser.New().ParseOneStmt(sql, "", "")
+	stmt, err := new(dialect.Parser).Parse(sql)
 	require.NoError(t, err, sql)
 	return stmt
 }

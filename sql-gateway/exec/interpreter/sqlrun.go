@@ -1,0 +1,185 @@
+package interpreter
+
+import (
+	"context"
+	"errors"
+	"strconv"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+// sql executes an embedded SQL statement. For SELECT ... INTO, it assigns the single result row to the targets.
+func (r *interpreter) sql(ctx context.Context, s *program.SQL) (err error) {
+	if s.Into == nil {
+		return r.host.Run(ctx, s, r.values(s))
+	}
+	rows, err := r.host.Query(ctx, s, r.values(s))
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, rows.Close()) }()
+	row, err := rows.Next()
+	switch {
+	case err != nil:
+		return err
+	case row == nil:
+		r.warn(mysql.ErrSpFetchNoData)
+		return nil
+	case len(row) != len(s.Into):
+		return sqlerr.New(mysql.ErrWrongNumberOfColumnsInSelect)
+	}
+	for i, to := range s.Into {
+		if err := r.assign(ctx, to, row[i]); err != nil {
+			return err
+		}
+	}
+	if more, err := rows.Next(); err != nil || more == nil {
+		return err
+	}
+	return sqlerr.New(mysql.ErrTooManyRows)
+}
+
+func (r *interpreter) warn(code uint16) {
+	d := Diagnostic{Level: "Warning", Code: code, State: mysql.MySQLState[code], Message: mysql.MySQLErrName[code].Raw}
+	r.host.SetDiagnostics(append(r.host.Diagnostics(), d))
+}
+
+func (r *interpreter) open(ctx context.Context, c *program.Cursor) (err error) {
+	if r.cursors[c.Slot] != nil {
+		return sqlerr.New(mysql.ErrSpCursorAlreadyOpen)
+	}
+	r.cursors[c.Slot], err = r.host.Query(ctx, c.Query, r.values(c.Query))
+	return err
+}
+
+func (r *interpreter) fetch(ctx context.Context, f *program.Fetch) error {
+	rows := r.cursors[f.Slot]
+	if rows == nil {
+		return sqlerr.New(mysql.ErrSpCursorNotOpen)
+	}
+	row, err := rows.Next()
+	switch {
+	case err != nil:
+		return err
+	case row == nil:
+		return sqlerr.New(mysql.ErrSpFetchNoData)
+	case len(row) != len(f.Into):
+		return sqlerr.New(mysql.ErrSpWrongNoOfFetchArgs)
+	}
+	for i, to := range f.Into {
+		if err := r.assign(ctx, to, row[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *interpreter) call(ctx context.Context, c *program.Call) error {
+	args := make([]Value, len(c.Args))
+	for i, x := range c.Args {
+		var err error
+		if c.Out[i] != nil {
+			args[i] = r.read(*c.Out[i])
+		} else if args[i], err = r.evaluate(ctx, x, true); err != nil {
+			return err
+		}
+	}
+	out, err := r.host.Call(ctx, c, args)
+	if err != nil {
+		return err
+	}
+	for i, to := range c.Out {
+		if to != nil && out[i] != nil {
+			if err := r.assign(ctx, *to, *out[i]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// diagnostics executes GET DIAGNOSTICS. It does not change the diagnostics area.
+func (r *interpreter) diagnostics(ctx context.Context, g *program.Diagnostics) error {
+	list := r.host.Diagnostics()
+	if g.Stacked {
+		if r.handled == nil {
+			return &Raised{Diagnostic{
+				Level: "Error", Code: codeNoStacked, State: "0Z002", Message: "GET STACKED DIAGNOSTICS when handler not active",
+			}}
+		}
+		list = []Diagnostic{*r.handled}
+	}
+	if g.Number == nil {
+		for _, item := range g.Items {
+			n := int64(len(list))
+			if item.Name == "ROW_COUNT" {
+				n = r.host.RowCount()
+			}
+			if err := r.assign(ctx, item.To, Value{Datum: datum.NewInt64(n), Type: intType}); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	v, err := r.evaluate(ctx, g.Number, false)
+	if err != nil {
+		return err
+	}
+	n, err := strconv.Atoi(v.text())
+	if err != nil || n < 1 || n > len(list) {
+		return sqlerr.New(codeInvalidCondition)
+	}
+	for _, item := range g.Items {
+		if err := r.assign(ctx, item.To, list[n-1].item(item.Name)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// MySQL error codes of GET DIAGNOSTICS: an invalid condition number, and STACKED outside a handler.
+const (
+	codeInvalidCondition = 1758
+	codeNoStacked        = 1887
+)
+
+// item returns the named condition information item of d.
+func (d *Diagnostic) item(name string) Value {
+	switch name {
+	case "RETURNED_SQLSTATE":
+		return textValue(d.State)
+	case "MYSQL_ERRNO":
+		return Value{Datum: datum.NewInt64(int64(d.Code)), Type: intType}
+	case "MESSAGE_TEXT":
+		return textValue(d.Message)
+	case "CLASS_ORIGIN", "SUBCLASS_ORIGIN":
+		if d.Items[name] == "" {
+			return textValue("ISO 9075")
+		}
+	}
+	return textValue(d.Items[name])
+}
+
+var intType = newType(column.TypeLongLong, "binary", mysql.BinaryDefaultCollationID)
+
+func textValue(s string) Value {
+	return Value{Datum: datum.NewString(s), Type: newType(column.TypeVarchar, mysql.DefaultCharset, mysql.DefaultCollationID)}
+}
+
+// text formats v as a string.
+func (v Value) text() string {
+	if v.Type == nil {
+		return string(v.AppendText(nil, newType(column.TypeVarchar, mysql.DefaultCharset, mysql.DefaultCollationID)))
+	}
+	return string(v.AppendText(nil, v.Type))
+}
+
+func newType(tp int32, charset string, collation int32) *tipb.FieldType {
+	return &tipb.FieldType{Tp: tp, Charset: charset, Collate: -collation, Flen: -1, Decimal: column.UnspecifiedLength}
+}

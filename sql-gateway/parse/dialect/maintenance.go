@@ -1,0 +1,71 @@
+package dialect
+
+import "github.com/pingcap/tidb/pkg/parser/ast"
+
+func init() {
+	extend(
+		statement("check|checksum|repair table|tables", parseTableMaintenance),
+		statement("repair local|no_write_to_binlog table", parseTableMaintenance),
+		statement("alter table", parseAnalyzeAllPartitions),
+	)
+}
+
+// TableStmt is a table maintenance statement: CHECK, CHECKSUM or REPAIR TABLE, or a partition maintenance statement that Upkeep has
+// converted. It embeds the parser's OPTIMIZE TABLE, which has the same form.
+type TableStmt struct {
+	*ast.OptimizeTableStmt
+	// Op is the operation in lower case, such as "check".
+	Op string
+	// Options are the keywords after the table names, such as QUICK, in lower case.
+	Options []string
+	// OfPartitions is set if the statement applies to partitions of a single table: those in Partitions, or all if that is empty.
+	OfPartitions bool
+	Partitions   []ast.CIStr
+}
+
+// parseTableMaintenance parses CHECK, CHECKSUM or REPAIR TABLE. It parses the table names as those of an OPTIMIZE TABLE.
+func parseTableMaintenance(s *source) ast.StmtNode {
+	const options = "for|upgrade|quick|fast|medium|extended|changed|use_frm"
+	first := len(s.tokens)
+	// A word that comes first, or after a comma or a dot, is a table name even if it is spelled like an option.
+	for first-1 > s.Pos && s.is(first-1, options) && !s.is(first-2, ",|.") {
+		first--
+	}
+	stmt := &TableStmt{Op: s.at(0)}
+	for _, t := range s.tokens[first:] {
+		stmt.Options = append(stmt.Options, t.Word)
+	}
+	if stmt.Options != nil {
+		s.set(first, len(s.tokens), "")
+	}
+	stmt.OptimizeTableStmt = parseAs[*ast.OptimizeTableStmt](s, "OPTIMIZE TABLE")
+	return stmt
+}
+
+// partitionOps maps the partition maintenance clauses of ALTER TABLE, which do not change the schema, to their TableStmt.Op.
+var partitionOps = map[ast.AlterTableType]string{
+	ast.AlterTableCheckPartitions: "check", ast.AlterTableOptimizePartition: "optimize", ast.AlterTableRepairPartition: "repair",
+}
+
+// Upkeep converts ALTER TABLE ... CHECK, OPTIMIZE or REPAIR PARTITION to a TableStmt, because the client expects the result set of
+// a table maintenance statement. It returns other statements unchanged.
+func Upkeep(node ast.StmtNode) ast.StmtNode {
+	alter, ok := node.(*ast.AlterTableStmt)
+	if !ok || len(alter.Specs) != 1 || partitionOps[alter.Specs[0].Tp] == "" {
+		return node
+	}
+	spec := alter.Specs[0]
+	stmt := &TableStmt{OptimizeTableStmt: &ast.OptimizeTableStmt{Tables: []*ast.TableName{alter.Table}}, Op: partitionOps[spec.Tp],
+		OfPartitions: true, Partitions: spec.PartitionNames}
+	stmt.SetText(nil, node.Text())
+	return stmt
+}
+
+// parseAnalyzeAllPartitions parses ALTER TABLE t ANALYZE PARTITION ALL as ANALYZE TABLE t. The parser accepts only a list of
+// partition names there.
+func parseAnalyzeAllPartitions(s *source) ast.StmtNode {
+	if !s.cutSuffix("analyze partition all") {
+		return nil
+	}
+	return parseAs[ast.StmtNode](s, "ANALYZE TABLE")
+}

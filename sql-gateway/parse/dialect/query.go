@@ -1,0 +1,78 @@
+package dialect
+
+// nestedWith turns the parenthesized query of WITH c AS (...) (WITH ...) into a derived table. The parser has one field for both
+// clauses, and would keep only the outer one. Token i is the inner WITH.
+//
+//	WITH c AS (...) (WITH ...)  =>  WITH c AS (...) SELECT * FROM (WITH ...) AS scree_query
+func (r *rewriter) nestedWith(i int) {
+	if !r.is(i-2, ") (") || r.at(r.previous(i-2, "(")-1) != "as" {
+		return
+	}
+	if end := r.closingParen(i-1) + 1; end > 0 && r.is(end, ")|;|$") {
+		r.set(i-1, end, "SELECT * FROM "+r.span(i-1, end)+" AS scree_query")
+	}
+}
+
+// columnList adds LATERAL to a derived table with a column list, because the parser accepts the list only on lateral derived
+// tables. Token i is the parenthesis that opens the query.
+//
+//	FROM (SELECT ...) AS t (a, b)  =>  FROM LATERAL (SELECT ...) AS t (a, b)
+func (r *rewriter) columnList(i int) {
+	if !r.is(i-1, "from|join|,") {
+		return
+	}
+	alias := r.closingParen(i) + 1
+	if r.at(alias) == "as" {
+		alias++
+	}
+	_, named := r.identifier(alias)
+	if columns, _ := r.nameList(alias + 1); named && columns != nil && !r.is(alias, "on|where|using|join|left|right|inner|union") {
+		r.insert(i, "LATERAL ")
+	}
+}
+
+// booleanItem parenthesizes the TRUE or FALSE at token i if it starts an item of ORDER BY, GROUP BY or PARTITION BY. The parser
+// would turn the bare word into the position 1 or 0.
+//
+//	ORDER BY TRUE  =>  ORDER BY (TRUE)
+func (r *rewriter) booleanItem(i int) {
+	if r.is(i-1, "by|,") && r.at(r.previous(i, "by|select")) == "by" {
+		r.set(i, i+1, "("+r.span(i, i+1)+")")
+	}
+}
+
+// oneRow is a table that takes the place of DUAL.
+const oneRow = "(SELECT 1 AS scree_dual) AS scree_dual"
+
+// dual gives a table to the SELECT at token i, if it has none and has a HAVING or WINDOW clause. The parser accepts those only
+// with a table, except for HAVING directly after the select list.
+//
+//	SELECT 1 AS x FROM DUAL HAVING x  =>  SELECT 1 AS x FROM (SELECT 1 AS scree_dual) AS scree_dual HAVING x
+func (r *rewriter) dual(i int) {
+	first := -1 // the first clause after the select list
+	for k := i + 1; k < len(r.tokens) && r.tokens[k].Depth >= r.tokens[i].Depth; k++ {
+		if r.tokens[k].Depth > r.tokens[i].Depth || r.at(k-1) == "." {
+			continue
+		}
+		word := r.at(k)
+		switch word {
+		case "select", ";":
+			return
+		case "from", "where", "group", "having", "window":
+			if first < 0 {
+				first = k
+			}
+		}
+		switch {
+		case word == "from" && r.at(k+1) != "dual", first == k && r.at(k-1) == "*":
+			return
+		case word != "window" && (word != "having" || first == k):
+		case r.at(first) == "from":
+			r.set(first+1, first+2, oneRow)
+			return
+		default:
+			r.insert(first, " FROM "+oneRow+" ")
+			return
+		}
+	}
+}

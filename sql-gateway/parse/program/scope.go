@@ -1,0 +1,171 @@
+package program
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+// scope holds the names that a block declares.
+type scope struct {
+	parent     *scope
+	variables  []*Variable
+	cursors    []*Cursor
+	conditions map[string]Condition // by lower-case name
+	label      string
+	loops      bool
+	// barrier is true for the scope of a handler body. LEAVE and ITERATE cannot refer to labels outside it.
+	barrier bool
+}
+
+// enter pushes a nested scope and returns a function that pops it.
+func (p *parser) enter(inner *scope) (leave func()) {
+	outer := p.scope
+	if outer == nil {
+		return func() {}
+	}
+	if inner.label != "" && outer.hasLabel(inner.label, false) {
+		p.Fail(sqlerr.New(mysql.ErrSpLabelRedefine, inner.label))
+	}
+	inner.parent, p.scope = outer, inner
+	return func() { p.scope = outer }
+}
+
+// hasLabel reports whether label names a visible enclosing block or loop. If loops is true, it must name a loop.
+func (s *scope) hasLabel(label string, loops bool) bool {
+	for ; s != nil && !s.barrier; s = s.parent {
+		if s.label != "" && strings.EqualFold(s.label, label) {
+			return s.loops || !loops
+		}
+	}
+	return false
+}
+
+// variable returns the variable declared in s itself with the given name, or nil.
+func (s *scope) variable(name string) *Variable {
+	if i := slices.IndexFunc(s.variables, func(v *Variable) bool { return strings.EqualFold(v.Name, name) }); i >= 0 {
+		return s.variables[i]
+	}
+	return nil
+}
+
+func (s *scope) cursor(name string) *Cursor {
+	if i := slices.IndexFunc(s.cursors, func(c *Cursor) bool { return strings.EqualFold(c.Name, name) }); i >= 0 {
+		return s.cursors[i]
+	}
+	return nil
+}
+
+// findVariable resolves a variable name, innermost scope first. It returns nil if there is no such variable.
+func (p *parser) findVariable(name string) *Variable {
+	for s := p.scope; s != nil; s = s.parent {
+		if v := s.variable(name); v != nil {
+			return v
+		}
+	}
+	return nil
+}
+
+func (p *parser) findCursor(name string) *Cursor {
+	for s := p.scope; s != nil; s = s.parent {
+		if c := s.cursor(name); c != nil {
+			return c
+		}
+	}
+	p.Fail(sqlerr.New(mysql.ErrSpCursorMismatch, name))
+	return nil
+}
+
+// rowColumn resolves NEW.name or OLD.name in a trigger. ok is false for other qualifiers and outside triggers.
+func (p *parser) rowColumn(row, name string) (at Place, ok bool, err error) {
+	kind := NewRow
+	if strings.EqualFold(row, "OLD") {
+		kind = OldRow
+	} else if !strings.EqualFold(row, "NEW") {
+		return Place{}, false, nil
+	}
+	if p.header.Kind != Trigger {
+		return Place{}, false, nil
+	}
+	if kind == NewRow && p.header.On == "DELETE" || kind == OldRow && p.header.On == "INSERT" {
+		return Place{}, false, sqlerr.New(mysql.ErrTrgNoSuchRowInTrg, strings.ToUpper(row), "on "+p.header.On)
+	}
+	offset := slices.IndexFunc(p.Columns, func(c *Variable) bool { return !c.Hidden && strings.EqualFold(c.Name, name) })
+	if offset < 0 {
+		return Place{}, false, sqlerr.New(mysql.ErrBadField, name, strings.ToUpper(row))
+	}
+	return Place{Kind: kind, Index: offset}, true, nil
+}
+
+// checkAssignable rejects an assignment to OLD, or to NEW in an AFTER trigger.
+func (p *parser) checkAssignable(at Place) error {
+	switch {
+	case at.Kind == OldRow:
+		return sqlerr.New(mysql.ErrTrgCantChangeRow, "OLD", "")
+	case at.Kind == NewRow && p.header.Timing == "AFTER":
+		return sqlerr.New(mysql.ErrTrgCantChangeRow, "NEW", "after ")
+	}
+	return nil
+}
+
+// tryTarget parses an assignment target: a local variable, a column of NEW or OLD, or a user variable. ok is false for anything
+// else.
+func (p *parser) tryTarget() (at Place, ok bool) {
+	if name, found := p.userVariable(); found {
+		return Place{Kind: UserVar, User: name}, true
+	}
+	if _, isName := p.Peek(0).Identifier(); !isName {
+		return Place{}, false
+	}
+	n := p.name()
+	if p.Err != nil {
+		return Place{}, false
+	}
+	if n.DB != "" {
+		if p.header.Kind == Trigger && strings.EqualFold(n.DB, "OLD") {
+			return Place{Kind: OldRow}, true // checkAssignable rejects it
+		}
+		at, ok, err := p.rowColumn(n.DB, n.Name)
+		p.Fail(err)
+		return at, ok
+	}
+	if v := p.findVariable(n.Name); v != nil {
+		return Place{Index: v.Slot}, true
+	}
+	return Place{}, false
+}
+
+// userVariable parses @name, @'name' or @`name`.
+func (p *parser) userVariable() (name string, ok bool) {
+	if name, ok = p.Peek(0).UserVariable(); ok {
+		p.Next()
+	}
+	return strings.ToLower(name), ok
+}
+
+// targets parses the variable list of an INTO clause.
+func (p *parser) targets() (list []Place) {
+	for {
+		start := p.Pos
+		at, ok := p.tryTarget()
+		if p.Err != nil {
+			return nil
+		}
+		if !ok && p.scope != nil {
+			p.Pos = start
+			p.Fail(sqlerr.New(mysql.ErrSpUndeclaredVar, p.Identifier()))
+			return nil
+		}
+		if err := p.checkAssignable(at); p.scope != nil && err != nil {
+			p.Fail(err)
+			return nil
+		}
+		list = append(list, at)
+		if !p.Accept(",") {
+			return list
+		}
+	}
+}
