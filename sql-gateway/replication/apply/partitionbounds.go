@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
@@ -33,7 +34,7 @@ func (a *Applier) checkBounds(node ast.StmtNode, st *replica.Statement) error {
 	for _, def := range definitions {
 		check := boundCheck{zone: zone}
 		for _, x := range boundsOf(def) {
-			x.Accept(&check)
+			astutil.Inspect(x, func(n ast.Node) bool { return check.visit(n, n == x) })
 		}
 		if check.ambiguous != "" {
 			return sqlError(mysql.ErrNotSupportedYet, "The source has computed a bound of partition %s of %s from the time %s, which "+
@@ -83,22 +84,19 @@ func boundsOf(def *ast.PartitionDefinition) []ast.ExprNode {
 // date in plain notation.
 type boundCheck struct {
 	zone      *time.Location
-	depth     int
 	doubtful  bool
 	ambiguous string // a local time that is not exactly one instant
 }
 
-// Enter implements ast.Visitor.
-func (c *boundCheck) Enter(node ast.Node) (_ ast.Node, skipChildren bool) {
-	c.depth++
-	known := false
+func (c *boundCheck) visit(node ast.Node, isRoot bool) (descend bool) {
+	known, skipChildren := false, false
 	switch n := node.(type) {
 	case *ast.MaxValueExpr, *ast.DefaultExpr, *ast.ParenthesesExpr:
 		known = true
 	case ast.ValueExpr:
 		_, isInteger := n.GetValue().(int64)
 		_, isUnsigned := n.GetValue().(uint64)
-		known = c.depth == 1 || isInteger || isUnsigned
+		known = isRoot || isInteger || isUnsigned
 	case *ast.UnaryOperationExpr:
 		known = n.Op == opcode.Minus || n.Op == opcode.Plus
 	case *ast.BinaryOperationExpr:
@@ -108,13 +106,7 @@ func (c *boundCheck) Enter(node ast.Node) (_ ast.Node, skipChildren bool) {
 		skipChildren = known
 	}
 	c.doubtful = c.doubtful || !known
-	return node, skipChildren
-}
-
-// Leave implements ast.Visitor.
-func (c *boundCheck) Leave(node ast.Node) (ast.Node, bool) {
-	c.depth--
-	return node, true
+	return !skipChildren
 }
 
 // isDateFunction reports whether n applies a portable function to a valid date.
