@@ -1,6 +1,6 @@
 // Package hint interprets optimizer hints: the /*+ ... */ comment after SELECT, INSERT, UPDATE, DELETE or REPLACE.
 //
-// [Translate] runs before parsing, and renames MySQL's hints to the TiDB names that the parser accepts. [OfStatement] runs after
+// Before parsing, package dialect renames MySQL's hints to the TiDB names that the parser accepts. [OfStatement] runs after
 // parsing, and extracts the hints that apply to the whole statement: limits, session variables, replica reads and the resource
 // group. Hints about indexes and joins apply to one query block; package bind resolves them into logical.Hints and
 // logical.IndexHints.
