@@ -29,8 +29,8 @@ func damaged(message string, args ...any) error {
 
 // File is an open Parquet file.
 type File struct {
-	// Fields are the top-level columns.
-	Fields []*Node
+	// Fields are the top-level columns, and Leaves the columns that have values.
+	Fields, Leaves []*Node
 	// Metadata is the writer's key-value metadata, and CreatedBy its name.
 	Metadata  map[string]string
 	CreatedBy string
@@ -40,7 +40,6 @@ type File struct {
 	r      io.ReaderAt
 	size   int64
 	groups []rowGroup
-	leaves []*Node
 }
 
 // Node is a column or a group of the schema.
@@ -125,7 +124,7 @@ func (f *File) readNode(elements *[]format.SchemaElement, parent *Node, depth in
 	if len(*elements) == 0 || depth > depthMax {
 		return nil, damaged("the schema is incomplete or too deep")
 	}
-	n := &Node{SchemaElement: &(*elements)[0], First: len(f.leaves)}
+	n := &Node{SchemaElement: &(*elements)[0], First: len(f.Leaves)}
 	*elements = (*elements)[1:]
 	if parent != nil {
 		if n.Definition, n.Repetition = parent.Definition, parent.Repetition; !n.Is(format.Required) {
@@ -146,9 +145,9 @@ func (f *File) readNode(elements *[]format.SchemaElement, parent *Node, depth in
 		if !n.Type.Valid || n.width() < 0 {
 			return nil, damaged("column %q has no valid type", n.Name)
 		}
-		f.leaves = append(f.leaves, n)
+		f.Leaves = append(f.Leaves, n)
 	}
-	n.End = len(f.leaves)
+	n.End = len(f.Leaves)
 	return n, nil
 }
 
@@ -179,16 +178,16 @@ func (f *File) Rows(fn func(columns []*Column) error) error {
 	var codecs decompressor
 	defer codecs.close()
 	for _, group := range f.groups {
-		if len(group.Columns) != len(f.leaves) || group.NumRows < 0 {
+		if len(group.Columns) != len(f.Leaves) || group.NumRows < 0 {
 			return damaged("a row group does not match the schema")
 		}
-		if group.NumRows == 0 || len(f.leaves) == 0 {
+		if group.NumRows == 0 || len(f.Leaves) == 0 {
 			continue
 		}
-		columns, memory := make([]*Column, len(f.leaves)), new(int)
+		columns, memory := make([]*Column, len(f.Leaves)), new(int)
 		for i := range columns {
 			var err error
-			if columns[i], err = f.openColumn(f.leaves[i], &group.Columns[i], &codecs, memory); err != nil {
+			if columns[i], err = f.openColumn(f.Leaves[i], &group.Columns[i], &codecs, memory); err != nil {
 				return err
 			}
 		}

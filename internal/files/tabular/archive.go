@@ -98,7 +98,7 @@ func (f File) member(ctx context.Context, index int, name string) File {
 		var r io.Reader
 		switch {
 		case index >= len(archive.File):
-			err = errors.New("the file has changed while it was read")
+			err = errChanged
 		case archive.File[index].Flags&encrypted != 0:
 			err = errors.New("encrypted zip archives are not supported")
 		default:

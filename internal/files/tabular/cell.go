@@ -45,10 +45,14 @@ func (c cell) isWhiteSpace() bool { return c.form != bare && len(c.text) > 0 && 
 
 // record is a row of cells as the file has it.
 type record struct {
-	cells []cell
-	line  int // where the record begins: the line of a text, or the row of a sheet or Parquet file
+	cells  []cell
+	line   int // where the record begins: the line of a text, or the row of a sheet or Parquet file
+	number int // counts the records from 1
 	// warnings describe what the reader has interpreted or could not preserve in this record.
 	warnings []warning
+	raw      []byte // the text of the record, if the file is text
+	fault    error  // why the record is malformed
+	omitted  string // what the record is, if it stands among the rows and is none
 }
 
 // warning is a message that many records may share. example, if it is not empty, is about this record.
@@ -64,7 +68,7 @@ func (r *record) warnWith(message, example string) {
 
 func (r *record) clone() *record {
 	out := *r
-	out.cells = slices.Clone(r.cells)
+	out.cells, out.raw = slices.Clone(r.cells), bytes.Clone(r.raw)
 	for i := range out.cells {
 		out.cells[i].text = bytes.Clone(out.cells[i].text)
 	}
@@ -95,16 +99,26 @@ func (r *record) filled() (n, first int) {
 	return n, first
 }
 
-// String returns the cells that have text, for a message.
-func (r *record) String() string {
+// source returns the text of the record in its file, or else its cells.
+func (r *record) source() string {
+	if r.raw != nil {
+		return strings.TrimRight(string(r.raw), "\r\n")
+	}
+	return r.joined()
+}
+
+func (r *record) joined() string {
 	var texts []string
 	for i := range r.cells {
 		if text := r.at(i); text != "" {
 			texts = append(texts, text)
 		}
 	}
-	return printable(strings.Join(texts, " | "), 200)
+	return strings.Join(texts, " | ")
 }
+
+// String returns the cells that have text, for a message.
+func (r *record) String() string { return printable(r.joined(), 200) }
 
 // position is the place of a record, for messages.
 type position struct {
@@ -129,7 +143,7 @@ func (t *tally) add(value []byte, at *position) {
 }
 
 // example returns the first value with its position.
-func (t *tally) example() string { return fmt.Sprintf("%s in %s", shorten(t.value), t.at) }
+func (t tally) example() string { return fmt.Sprintf("%s in %s", shorten(t.value), t.at) }
 
 // count returns n with a noun in the singular or plural.
 func count(n int, noun string) string {
@@ -177,18 +191,21 @@ func isMissing(value []byte) bool {
 	if len(value) == 0 || len(value) > longest || len(value) > 4 && value[0] != '#' || isDigit(rune(value[0])) {
 		return false
 	}
-	var room [longest]byte
-	return missingMarks[string(appendLower(room[:0], value))]
+	lower := append(make([]byte, 0, longest), value...)
+	for i, c := range lower {
+		if c >= 'A' && c <= 'Z' {
+			lower[i] |= 0x20
+		}
+	}
+	return missingMarks[string(lower)]
 }
 
-func appendLower(dst, s []byte) []byte {
-	for _, c := range s {
-		if c >= 'A' && c <= 'Z' {
-			c |= 0x20
-		}
-		dst = append(dst, c)
+// entry returns list[i], or "" if the list is shorter.
+func entry(list []string, i int) string {
+	if i < len(list) {
+		return list[i]
 	}
-	return dst
+	return ""
 }
 
 // setOf returns the set of the words in a text.

@@ -3,197 +3,124 @@ package tabular
 import (
 	"bytes"
 	"cmp"
-	"context"
-	"encoding/hex"
-	"fmt"
 	"math"
 	"math/big"
 	"strconv"
-	"strings"
 	"time"
 )
 
 // conversion holds the rules that turn the cells of a column into values.
 type conversion struct {
-	kind     kind
-	calendar calendar
-	// literal is true if the file declares the type, so that numbers need no conversion.
-	literal bool
-	// whole is true if all fractions are zero and are dropped. dateOnly is true if times of day are dropped.
-	whole, dateOnly bool
-	// round is true if numbers are rounded to scale fractional digits.
-	round bool
-	scale int
-	// bits is true for a BIT column, which LOAD DATA reads as bytes and not as digits.
-	bits bool
-	// year is true for a YEAR column, and single for a FLOAT column.
-	year, single bool
-	// offset is true if instants are written with an offset, because the session that loads them may have any time zone.
-	offset bool
-	// local is true if a TIMESTAMP column has times without a zone.
-	local bool
-	// durations is true if Parquet durations are converted to TIME.
-	durations bool
-	// hex is true if cells such as 0x00ff are decoded.
-	hex bool
-	// members is the type of an ENUM or SET column.
-	members string
-	// keepSpaces is true if text without quotes keeps its spaces. emptyIsText is true if such a cell is not NULL when it is empty.
-	keepSpaces, emptyIsText bool
+	options     *Options
+	notation    notation
+	sql         sqlType
+	requested   bool // the user or an existing table has chosen the type
+	literal     bool // the file declares the type, so numbers need no conversion
+	round       bool // some numbers have more fractional digits than the type
+	emptyIsText bool // an empty cell without quotes is not NULL
 }
 
-// eachRow calls fn with the values of each row of a file, in the format of LOAD DATA. The values are valid until fn returns.
-func (t *Table) eachRow(ctx context.Context, p part, read func(n int), fn func(values [][]byte) error) error {
-	given, values := make([]cell, len(t.Columns)), make([][]byte, len(t.Columns))
-	return p.rows(ctx, read, func(r *record) error {
-		clear(given)
-		for i, c := range r.cells[:min(len(r.cells), len(p.columns))] {
-			if column := p.columns[i]; column >= 0 {
-				if given[column] = c; t.Columns[column].durations {
-					given[column] = p.asTime(i, c)
-				}
-			}
-		}
-		for i, c := range given {
-			if t.Columns[i].isIndex(c) {
-				return fmt.Errorf("%s: %s: %s is not a member of column %s", p.file.Name, p.position(r), c.text, t.Columns[i].Name)
-			}
-			if t.Columns[i].kind == nested && c.form == textual && p.unit == "line" { // the strings of a JSON file stay strings
-				c = cell{appendJSONString(nil, c.text), document}
-			}
-			var ok bool
-			if values[i], ok = t.Columns[i].appendValue(values[i][:0], c); !ok {
-				return fmt.Errorf("%s: %s: the file has changed while it was read", p.file.Name, p.position(r))
-			}
-		}
-		return fn(values)
-	})
+// keepsSpaces reports whether text without quotes keeps the spaces around it.
+func (o *Options) keepsSpaces() bool { return o.AllText || o.Target != nil }
+
+// storedText returns the value of a cell in a text column.
+func (o *Options) storedText(v cell) []byte {
+	if v.form == bare && !o.keepsSpaces() {
+		return trim(v.text)
+	}
+	return v.text
 }
 
 // isIndex reports whether a cell of an ENUM or SET column is a number and no member. The server would read it as an index.
 func (c *conversion) isIndex(v cell) bool {
-	if c.members == "" {
-		return false
-	}
-	digits := bytes.TrimPrefix(trim(v.text), []byte("+"))
-	return len(digits) > 0 && len(bytes.Trim(digits, "0123456789")) == 0 && !strings.Contains(c.members, "'"+string(trim(v.text))+"'")
+	digits, rest := cutDigits(bytes.TrimPrefix(trim(v.text), []byte("+")))
+	return len(digits) > 0 && len(rest) == 0 && c.sql.members[string(trim(v.text))] == 0
 }
 
-// appendValue appends a cell as a value of the column's type.
+// appendValue appends a cell as a value of the column's type, in the format of LOAD DATA.
 func (c *conversion) appendValue(dst []byte, v cell) (_ []byte, ok bool) {
-	if v.form == absent {
+	value, k := trim(v.text), c.notation
+	switch {
+	case v.form == absent:
 		return append(dst, null...), true
-	}
-	if c.kind == text {
-		if v.form == bare && !c.keepSpaces {
-			v.text = trim(v.text)
+	case k == text, k == hexadecimal && len(value) == 0:
+		if c.sql.name != "BIT" {
+			v.text = c.options.storedText(v)
 		}
-		if len(v.text) == 0 && (v.form == bare || v.form == spaced) && !c.emptyIsText {
+		if len(v.text) == 0 && v.isEmpty() && !c.emptyIsText {
 			return append(dst, null...), true
 		}
-		if c.hex && len(trim(v.text)) > 0 {
-			decoded, err := hex.AppendDecode(nil, bytes.TrimPrefix(trim(v.text), []byte("0x")))
-			return appendEscaped(dst, decoded), err == nil
-		}
 		return appendEscaped(dst, v.text), true
-	}
-	if c.kind == nested && (v.form == verbatim || string(trim(v.text)) == jsonNull) || v.form == octets || v.form == document {
+	case k == nested && (v.form == verbatim || string(value) == jsonNull), v.form == octets, v.form == document:
 		return appendEscaped(dst, v.text), true
-	}
-	value, begin := trim(v.text), len(dst)
-	if len(value) == 0 || v.form == notFinite || isMissing(value) {
+	case len(value) == 0 || v.form == notFinite || isMissing(value):
 		return append(dst, null...), true
+	case k == nested || k == sqlNumber || k == sqlTime:
+		return appendEscaped(dst, value), true
 	}
-	switch c.kind {
-	case pointNumber, commaNumber:
-		if v.form == floating {
-			if out, done := c.appendFloating(dst, value); done {
-				return c.finishInteger(out, begin, value), true
-			}
-		}
-		if c.literal {
-			return append(dst, value...), true
-		}
-		dst, _, ok = appendNumber(dst, value, decimalOf(c.kind))
-		if at := bytes.IndexByte(dst[begin:], '.'); at >= 0 && c.whole {
-			dst = dst[:begin+at]
-		}
-		if c.round {
-			if exact, valid := new(big.Rat).SetString(string(dst[begin:])); valid {
-				dst = append(dst[:begin], exact.FloatString(c.scale)...)
-			}
-		}
-		return c.finishInteger(dst, begin, value), ok
-	case dayMonth, monthDay:
-		dst, m, ok := c.calendar.appendTemporal(dst, value, c.kind == dayMonth)
-		if ok && c.dateOnly {
-			dst = dst[:begin+len(time.DateOnly)]
-		} else if m.zoned && c.offset {
-			dst = append(dst, "+00:00"...)
-		}
-		return dst, ok
-	case boolean:
-		if dst = append(dst, '0'); value[0]|0x20 == 't' {
-			dst[begin] = '1'
-		}
-		return c.finishInteger(dst, begin, value), isBoolean(value)
+	var s scalar
+	begin := len(dst)
+	if v.form == floating {
+		dst, ok = c.appendFloating(dst, value)
 	}
-	return appendEscaped(dst, value), true
+	if !ok && c.literal && numbers.has(k) {
+		return append(dst[:begin], value...), true
+	} else if !ok {
+		dst, ok = s.read(dst[:begin], cell{value, v.form}, k, c.options)
+	}
+	if !ok {
+		return dst, false
+	}
+	return append(dst[:begin], c.fit(dst[begin:], &s)...), true
+}
+
+// fit adapts a literal, which s describes, to the column's type. It may overwrite the literal.
+func (c *conversion) fit(literal []byte, s *scalar) []byte {
+	if numbers.has(c.notation) && c.round {
+		if exact, valid := new(big.Rat).SetString(string(literal)); valid {
+			literal = append(literal[:0], exact.FloatString(c.sql.scale)...)
+		}
+	} else if numbers.has(c.notation) && c.sql.scale == 0 && s.scale > 0 {
+		literal = literal[:len(literal)-s.scale-1]
+	}
+	switch name := c.sql.name; {
+	case name == "DATE" && s.has(hasDate):
+		return literal[:len(time.DateOnly)]
+	case name == "TIMESTAMP" && s.has(zoned): // the session that loads it may have any time zone
+		return append(literal, "+00:00"...)
+	case name == "YEAR":
+		if n, err := strconv.Atoi(string(literal)); err == nil && n == 0 && !(s.has(zero) && s.has(shortYear)) {
+			return []byte("0000")
+		} else if err == nil && n >= 0 && n <= 99 {
+			return strconv.AppendInt(literal[:0], int64(fullYear(n, cmp.Or(c.options.FirstYear, sqlFirstYear))), 10)
+		}
+	case name == "BIT": // LOAD DATA reads it as bytes and not as digits
+		if n, valid := new(big.Int).SetString(string(literal), 10); valid {
+			return appendEscaped(literal[:0], n.FillBytes(make([]byte, max((n.BitLen()+7)/8, 1))))
+		}
+	}
+	return literal
 }
 
 // appendFloating appends a floating-point cell if the column needs another spelling than the cell's: all digits if the column's
 // scale holds the exact value, and fewer for a FLOAT.
 func (c *conversion) appendFloating(dst, value []byte) (_ []byte, done bool) {
-	if c.scale > scaleMax && !c.single {
+	if c.sql.scale > scaleMax && !c.sql.rounds.has(beyondFloat) {
 		return dst, false
 	}
 	f, err := strconv.ParseFloat(string(value), 64)
 	if err != nil {
 		return dst, false
 	}
-	if c.scale <= scaleMax {
-		shifted := math.Ldexp(f, c.scale) // each binary digit of a fraction takes one decimal digit
+	if c.sql.scale <= scaleMax {
+		shifted := math.Ldexp(f, c.sql.scale) // each binary digit of a fraction takes one decimal digit
 		if shifted != math.Trunc(shifted) {
 			return dst, false
 		}
-		return strconv.AppendFloat(dst, f, 'f', c.scale, 64), true
+		return strconv.AppendFloat(dst, f, 'f', c.sql.scale, 64), true
 	}
 	// The server parses a DOUBLE and narrows it. For a few floats, that takes the shortest spelling out of range or to a neighbor.
 	out := strconv.AppendFloat(dst, f, 'g', -1, 32)
 	parsed, err := strconv.ParseFloat(string(out[len(dst):]), 64)
 	return out, err == nil && math.Abs(parsed) <= math.MaxFloat32 && float64(float32(parsed)) == f
-}
-
-// A YEAR column reads centuryYear as a two-digit year, and every other zero as zeroYear. sqlFirstYear is the first of the years
-// that two digits stand for in SQL.
-const (
-	centuryYear  = "00"
-	zeroYear     = "0000"
-	sqlFirstYear = 1970
-)
-
-// yearCalendar returns the calendar for the two-digit years of a YEAR column.
-func (c *conversion) yearCalendar() calendar {
-	return calendar{firstYear: cmp.Or(c.calendar.firstYear, sqlFirstYear)}
-}
-
-// finishInteger converts the digits in dst[begin:], which were read from value, to the form that a BIT or YEAR column needs.
-func (c *conversion) finishInteger(dst []byte, begin int, value []byte) []byte {
-	if c.year {
-		switch n, err := strconv.Atoi(string(dst[begin:])); {
-		case err != nil || n < 0 || n > 99:
-		case n == 0 && string(value) != centuryYear:
-			return append(dst[:begin], zeroYear...)
-		default:
-			return strconv.AppendInt(dst[:begin], int64(c.yearCalendar().fullYear(n)), 10)
-		}
-	}
-	if !c.bits {
-		return dst
-	}
-	n, _ := new(big.Int).SetString(string(dst[begin:]), 10)
-	if n == nil {
-		return dst
-	}
-	return appendEscaped(dst[:begin], n.FillBytes(make([]byte, max((n.BitLen()+7)/8, 1))))
 }

@@ -2,129 +2,99 @@ package tabular
 
 import (
 	"cmp"
-	"fmt"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 )
 
-// A column has one decimal separator, one date order and one meaning of the empty cell, even if its files come from different
-// programs. This file finds the cells whose reading depends on another file.
+// A column has one notation and one unit, even if its files come from different programs.
 
-// fileEvidence holds what one file shows about a column. The arrays are indexed by the kinds of numbers and dates.
-type fileEvidence struct {
-	part *layout
-	// open is the first cell that has another value as the opposite kind, and proof the first that is invalid as that kind.
-	open, proof [monthDay + 1]tally
-	// blank counts the empty cells without quotes. emptyString is true if the file has an explicit empty string.
-	blank       tally
-	emptyString bool
-}
-
-// current returns the evidence of the file that is being read.
-func (c *column) current() *fileEvidence { return &c.files[len(c.files)-1] }
-
-// addEvidence records a cell of kind k whose value depends on the decimal separator or the date order.
-func (c *column) addEvidence(k kind, value []byte, at *position) {
-	e := c.current()
-	if e.proof[k].n > 0 {
-		return
+// checkFiles reports the files whose cells are read as other files decide. It fails if such a file shows the opposite in another
+// column.
+func (t *Table) checkFiles(out *Column) error {
+	c, k := out.values, out.notation
+	if len(t.parts) == 1 || t.options.selected()&k.family() != 0 {
+		return nil
 	}
-	var room [64]byte
-	var either bool
-	if k <= commaNumber {
-		_, _, either = appendNumber(room[:0], value, decimalOf(k^1))
-	} else {
-		_, _, either = c.calendar.appendTemporal(room[:0], value, k^1 == dayMonth)
-	}
-	if either {
-		e.open[k].add(value, at)
-	} else {
-		e.proof[k].add(value, at)
-	}
-}
-
-// undecided reports whether the file has cells of kind k that could be read otherwise, and none that rules that out.
-func (e *fileEvidence) undecided(k kind) bool { return e.open[k].n > 0 && e.proof[k].n == 0 }
-
-// fileKind identifies a decimal separator or a date order in a file.
-type fileKind struct {
-	part *layout
-	kind kind
-}
-
-// addProofs records the files in which a column proves kind k.
-func (in *inferrer) addProofs(c *column, k kind) {
-	for i := range c.files {
-		if e := &c.files[i]; e.proof[k].n > 0 {
-			in.proofs[fileKind{e.part, k}] = e.proof[k].example() + " of column " + c.name
-		}
-	}
-}
-
-// checkFiles returns a finding if other files decide how the cells of a file are read. It fails if that file shows the opposite in
-// another column.
-func (in *inferrer) checkFiles(out *Column) (findings []string, err error) {
-	c, k, o := out.values, out.kind, in.options
-	if in.files == 1 {
-		return nil, nil
-	}
-	if k == text && o.Target != nil && !o.Target.EmptyIsNull && !out.emptyIsText && c.empty.n > 0 {
-		if at := slices.IndexFunc(c.files, func(e fileEvidence) bool { return e.blank.n > 0 && !e.emptyString }); at >= 0 {
-			first := c.files[at].blank.at
-			return []string{fmt.Sprintf("column %s: empty cells, first in %s of %s, are NULL, because %s has explicit empty strings",
-				out.Name, first, first.file, c.empty.at.file)}, nil
-		}
-	}
-	if k > monthDay || k <= commaNumber && o.Decimal != 0 || k >= dayMonth && o.Order != "" {
-		return nil, nil
-	}
-	convention := "decimal separator"
-	if k >= dayMonth {
-		convention = "order of day and month"
-	}
-	var undecided []*tally
-	for i := range c.files {
-		e := &c.files[i]
-		if !e.undecided(k) {
+	var undecided tally
+	for _, f := range c.files {
+		others := f.possible & k.family() &^ (1 << k)
+		if others == 0 || f.disputed.n == 0 {
 			continue
 		}
-		first, agrees := &e.open[k], in.proofs[fileKind{e.part, k}] != ""
-		if contrary := in.proofs[fileKind{e.part, k ^ 1}]; contrary != "" && !agrees {
-			return nil, fmt.Errorf(
-				"%s: column %s: to agree with the other files, %s, but %s has another %s; import the files separately",
-				first.at.file, out.Name, c.reading(k, first), contrary, convention)
+		if contrary := t.proofIn(f.layout, others); contrary != "" && t.proofIn(f.layout, 1<<k) == "" {
+			return c.errorAt(f.disputed, "to agree with the other files, %s, but %s has another %s; import the files separately",
+				out.reading(f.disputed), contrary, choices[k].about)
 		}
-		if k != pointNumber || e.part.dialect.separator != ',' || strings.Contains(first.value, ",") {
-			undecided = append(undecided, first)
+		if k != pointNumber || f.dialect.separator != ',' || strings.Contains(f.disputed.value, ",") {
+			undecided.add([]byte(f.disputed.value), &f.disputed.at)
 		}
 	}
-	if len(undecided) == 0 {
-		return nil, nil
+	if undecided.n > 0 {
+		t.report("column %s: the %s is ambiguous in %s, such as %s, and taken to be the same in all files, so %s",
+			out.Name, choices[k].about, count(undecided.n, "file"), undecided.at.file, out.reading(undecided))
 	}
-	finding := fmt.Sprintf("column %s: the %s is ambiguous in %s and taken to be the same in all files, so %s",
-		out.Name, convention, undecided[0].at.file, c.reading(k, undecided[0]))
-	if len(undecided) > 1 {
-		finding += "; likewise in " + count(len(undecided)-1, "other file")
+	return nil
+}
+
+// proofIn describes a cell of a file that leaves its column only one of the given notations. It returns "" if there is none.
+func (t *Table) proofIn(l *layout, among notations) string {
+	for _, c := range l.columns {
+		f := c.files[slices.IndexFunc(c.files, func(f columnFile) bool { return f.layout == l })]
+		if only := f.possible & c.inferable; only.isSingle() && only&among&c.possible&t.proven != 0 {
+			return f.proof.example() + " of column " + c.name
+		}
 	}
-	return []string{finding}, nil
+	return ""
+}
+
+// assignUnit sets the unit of a column, and reports if its files or the comment of the existing column disagree about it.
+func (t *Table) assignUnit(out *Column) {
+	unit, mixed := "", false
+	for _, f := range out.values.files {
+		own, duration := entry(f.units, f.index), f.durations[f.index] != 0
+		if own == "" && (!f.grid || f.units == nil) || duration && out.sql.name == "TIME" {
+			continue
+		}
+		if duration {
+			t.report("%s: column %s has durations, which are stored as numbers of %s", f.file.Name, out.Name, own)
+		}
+		if unit != "" && unit != own {
+			t.report("%s: column %s has the unit %q here and %q in another file; values are not converted", f.file.Name, out.Name, own, unit)
+			mixed = true
+		}
+		unit = own
+	}
+	p := &out.values.profiles[out.notation]
+	if out.Unit = cmp.Or(unit, p.most.unit); mixed {
+		out.Unit = p.most.unit
+	}
+	words := strings.NewReplacer("(", " ", ")", " ", "[", " ", "]", " ", ",", " ")
+	for _, e := range t.options.ExistingColumns {
+		if out.Unit == "" || !strings.EqualFold(e.Name, out.Name) {
+			continue
+		}
+		if _, comment := e.parseComment(); comment == "" && unit != "" {
+			t.report("column %s has the unit %q here and none in the table", out.Name, out.Unit)
+		} else if comment != "" &&
+			!strings.Contains(" "+words.Replace(e.Comment)+" ", " "+strings.TrimSpace(words.Replace(out.Unit))+" ") {
+			t.report("column %s has the unit %q here and the comment %q in the table; values are not converted",
+				out.Name, out.Unit, shorten(comment))
+		}
+	}
+	if p.has(zoned) && out.sql.name == "DATETIME" {
+		out.Unit = cmp.Or(out.Unit, "UTC")
+	}
 }
 
 // reportAbsentColumns names the columns that only some of the files have.
-func (s *survey) reportAbsentColumns() {
-	t := s.table
+func (t *Table) reportAbsentColumns() {
 	for _, c := range t.Columns {
-		files := c.values.files
-		if len(files) == len(t.parts) {
-			continue
+		if absent := len(t.parts) - len(c.values.files); absent > 0 {
+			at := slices.IndexFunc(t.parts, func(l *layout) bool { return !slices.Contains(l.columns, c.values) })
+			t.report("column %s is not in %s, such as %s, and is NULL in their rows", c.Name, count(absent, "file"), t.parts[at].file.Name)
 		}
-		at := 0 // both lists are in the order of the files
-		for at < len(files) && files[at].part == t.parts[at].layout {
-			at++
-		}
-		t.Findings = append(t.Findings, fmt.Sprintf("column %s is not in %s, such as %s, and is NULL in their rows",
-			c.Name, count(len(t.parts)-len(files), "file"), t.parts[at].file.Name))
 	}
 }
 

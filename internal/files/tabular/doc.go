@@ -2,20 +2,21 @@
 // JSON; Excel workbooks; and Parquet. Survey reads a file and infers its format and schema. Table.Write reads it again and writes
 // the rows in the format of LOAD DATA.
 //
-// Every cell of a file is in the table, or a finding says what was left out and why. A column has a type only if all of its values
-// convert without loss. If the whole file leaves a value such as 03/04/2026 ambiguous, Survey returns an AmbiguousError that names
-// the option that resolves it.
+// Every cell of a file is in the table, or a finding says what was left out and why. A column has a type only if one notation reads
+// all of its cells and prints them back. If two do so with different values, as for 03/04/2026, Survey returns an AmbiguousError
+// that names the option that resolves it.
 //
 // A file passes through these steps:
 //
 //	file       decompress, and recognize the format by its magic bytes; see also archive.go
 //	encoding   convert the text to UTF-8
-//	dialect    find the separator, quotes and escapes
+//	dialect    find the separator, quotes and escapes; see separator.go and escapes.go
 //	record     split the text into cells; json.go, workbook.go and parquet.go do so for their formats
 //	header     find the titles, names and units above the rows
-//	footer     find the totals and notes below them
-//	column     collect statistics about all cells of each column; see number.go and temporal.go
-//	infer      choose the type of each column
+//	rows       leave out comments, repeated headers and bad rows; footer.go finds totals and notes
+//	column     read each cell in every notation that is still possible, and count the cells by their traits
+//	roundtrip  choose the notation of each column; assign.go also handles types that are given
+//	loss       report how the stored values differ from the cells
 //
 // JSON objects and Parquet have neither header nor footer.
 package tabular

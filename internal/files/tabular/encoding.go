@@ -184,17 +184,12 @@ var singleByteEncodings = []string{
 func (s *byteStats) charset(file string, o *Options) (charset, error) {
 	const tolerance = 20 // one word in so many may be foreign, as names are
 	switch {
-	case s.invalid.n == 0:
+	case s.invalid.n == 0, s.letters > s.invalid.n: // checkText finds the invalid lines
 		return charset{}, nil
-	case s.letters > s.invalid.n:
-		return charset{}, invalidUTF8(position{file, "line", s.invalid.at.line}, o)
 	case s.letters == 0 && s.foreign.n*tolerance <= s.invalid.n:
 		return charset{name: "Windows-1252", decoder: charmap.Windows1252}, nil
 	}
-	first := s.invalid
-	if s.foreign.n > 0 {
-		first = s.foreign
-	}
+	first := cmp.Or(s.foreign, s.invalid)
 	var readings []Reading
 	var words []string
 	for _, name := range singleByteEncodings {
@@ -216,11 +211,6 @@ func (s *byteStats) charset(file string, o *Options) (charset, error) {
 	}
 }
 
-func invalidUTF8(at position, o *Options) error {
-	return fmt.Errorf("%s: %s is not valid UTF-8: correct it, or give the file's encoding with %s",
-		at.file, at, o.spell("encoding", ""))
-}
-
 // checkText deals with bytes that are invalid in the file's encoding. text is the decoded text of r. If the options insist on
 // UTF-8, cells with such bytes are binary strings.
 func (l *layout) checkText(r *record, text []byte) error {
@@ -228,8 +218,9 @@ func (l *layout) checkText(r *record, text []byte) error {
 	case l.charset.decoder != nil && bytes.Contains(text, []byte("\ufffd")):
 		r.warn("U+FFFD stands for bytes that are not valid " + l.charset.name)
 	case l.charset.decoder != nil || utf8.Valid(text):
-	case l.options.Encoding == "":
-		return invalidUTF8(l.position(r), l.options)
+	case l.options.Encoding == "" || l.json:
+		return fmt.Errorf("%s is not valid UTF-8: correct it, or give the file's encoding with %s",
+			l.position(r), l.options.spell("encoding", ""))
 	default:
 		r.warn("cells that are not valid UTF-8 are binary strings")
 		for i, c := range r.cells {
@@ -244,13 +235,18 @@ func (l *layout) checkText(r *record, text []byte) error {
 // String implements fmt.Stringer.
 func (c charset) String() string { return cmp.Or(c.name, "UTF-8") }
 
-// text opens a file and decodes it to UTF-8 without a byte-order mark.
-func (c charset) text(ctx context.Context, f File, read func(n int)) (io.ReadCloser, error) {
-	p, err := f.decompress(ctx, read)
+// withText calls fn with the text of the file in UTF-8, without a byte-order mark.
+func (l *layout) withText(ctx context.Context, read func(n int), fn func(io.Reader) error) error {
+	p, err := l.file.decompress(ctx, read)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return c.decode(p, f.Name)
+	text, err := l.charset.decode(p, l.file.Name)
+	if err != nil {
+		return err
+	}
+	err = fn(text)
+	return cmp.Or(text.Close(), err)
 }
 
 // decode converts an open file to UTF-8 without a byte-order mark.

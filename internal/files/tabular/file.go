@@ -95,7 +95,10 @@ func (f File) decompress(ctx context.Context, read func(n int)) (*decompressed, 
 // windowMax bounds the memory of a decompressor.
 const windowMax = 512 << 20
 
-var errTruncated = errors.New("the compressed file is truncated")
+var (
+	errTruncated = errors.New("the compressed file is truncated")
+	errChanged   = errors.New("the file has changed while it was read")
+)
 
 // truncationReader replaces a decompressor's io.ErrUnexpectedEOF, which io.ReadFull's callers would take for the end of the text.
 type truncationReader struct{ io.Reader }

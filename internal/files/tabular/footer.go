@@ -20,13 +20,13 @@ var notePrefixes = []string{"```", "# ", "* ", "©", "source:", "sources:", "not
 
 // hasTotalLabel reports whether the first text of a record is a word for a sum, and other cells follow.
 func hasTotalLabel(r *record) bool {
-	for i, c := range r.cells {
+	for _, c := range r.cells {
 		if text := trim(c.text); len(text) > 0 {
 			if len(text) > len("gesamtsumme: ")+4 || isDigit(rune(text[0])) {
 				return false
 			}
-			label := strings.TrimRight(r.at(i), ": ")
-			if !slices.ContainsFunc(totals, func(total string) bool { return strings.EqualFold(total, label) }) {
+			label := strings.TrimRight(string(text), ": ")
+			if !slices.ContainsFunc(totals, func(total string) bool { return len(total) == len(label) && strings.EqualFold(total, label) }) {
 				return false
 			}
 			filled, _ := r.filled()
@@ -40,7 +40,7 @@ func hasTotalLabel(r *record) bool {
 func (p *partSurvey) isSum(r *record) bool {
 	_, label := r.filled()
 	for i := label + 1; i < len(r.cells); i++ {
-		if text := trim(r.cells[i].text); len(text) > 0 && (i >= len(p.columns) || !p.column(i).hasSum(text)) {
+		if text := trim(r.cells[i].text); len(text) > 0 && (i >= len(p.columns) || !p.columns[i].hasSum(text)) {
 			return false
 		}
 	}
@@ -49,10 +49,10 @@ func (p *partSurvey) isSum(r *record) bool {
 
 // hasSum reports whether text is the sum of the column's values in the current file, to the precision that it is written with.
 func (c *column) hasSum(text []byte) bool {
-	for _, k := range []kind{pointNumber, commaNumber} {
-		literal, n, ok := appendNumber(nil, text, decimalOf(k))
-		sum := c.numbers[k].sum
-		if ok && c.may(k) && math.Abs(approximate(literal)-sum) <= 0.51*math.Pow10(-n.scale)+1e-12*math.Abs(sum) {
+	for k := range (c.possible & numbers).all {
+		var s scalar
+		literal, ok := s.readNumber(nil, text, choices[k].value[0])
+		if sum := c.file().sums[k]; ok && math.Abs(approximate(literal)-sum) <= 0.51*math.Pow10(-s.scale)+1e-12*math.Abs(sum) {
 			return true
 		}
 	}
@@ -71,7 +71,7 @@ func (p *partSurvey) isNote(r *record, gap bool) bool {
 	if first >= len(p.columns) {
 		return false
 	}
-	typed := p.column(first).possible&p.column(first).inferable != 0 // so that a row would hardly have this text
+	typed := p.columns[first].possible&p.columns[first].inferable != 0 // so that a row would hardly have this text
 	if p.plain && len(r.cells) == len(p.names) && !typed && len(p.footer) == 0 {
 		return false
 	}
@@ -80,4 +80,24 @@ func (p *partSurvey) isNote(r *record, gap bool) bool {
 		return gap || filled == 1
 	}
 	return filled == 1 && shapeOf(text) == wordShape && strings.ContainsAny(text, " :") && (gap || typed && len(r.cells) == 1)
+}
+
+// approximate returns the value of a literal from readNumber with a relative error of about 1e-15. A huge literal is NaN.
+func approximate(literal []byte) float64 {
+	value, divisor, fraction := 0.0, 1.0, false
+	for _, c := range literal {
+		switch c {
+		case '-':
+			divisor = -1
+		case '.':
+			fraction = true
+		case 'e':
+			return math.NaN()
+		default:
+			if value = value*10 + float64(c-'0'); fraction {
+				divisor *= 10
+			}
+		}
+	}
+	return value / divisor
 }

@@ -20,6 +20,9 @@ func FuzzSurvey(f *testing.F) {
 	f.Add("[[\"a\"],[NaN],[{\"b\":1e999}]]")
 	f.Add("a,b\r\"x\"y\",1\r\rTotal,1\n")
 	f.Add("a\tb\nNULL\tx\\\n\xfc\n")
+	f.Add("a  b\n# c\n1  \"x\"\na  b\n")
+	f.Add(`{"a":{"0":1,"1":2},"b":{"0":"x","1":null}}`)
+	f.Add(`{"n":1,"d":{"r":[{"a":1},2]}}`)
 	f.Fuzz(checkSurvey)
 }
 
@@ -43,12 +46,14 @@ func checkSurvey(t *testing.T, text string) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second) // a few bytes can hold billions of rows
 	defer cancel()
 	o := Options{Order: DayFirst, Decimal: '.', Member: "*", Header: Header(len(text) % 3)}
+	o.SkipBadRows = len(text)%2 == 0
 	table, err := Survey(ctx, []File{inMemory(text)}, o)
 	if err != nil {
 		return
 	}
 	var out bytes.Buffer
 	require.NoError(t, table.Write(t.Context(), &out, nil))
+	require.NoError(t, table.WriteRejects(t.Context(), new(bytes.Buffer)))
 	rows, separators := countMarks(out.Bytes())
 	require.EqualValues(t, table.Rows, rows)
 	require.EqualValues(t, table.Rows*int64(max(len(table.Columns)-1, 0)), separators)

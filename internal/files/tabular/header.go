@@ -1,60 +1,119 @@
 package tabular
 
 import (
+	"context"
 	"fmt"
+	"math"
 	"slices"
-	"strconv"
 	"strings"
-	"unicode"
 )
 
-// titlesMax bounds the number of titles and notes above the header.
-const titlesMax = 30
+const (
+	sampledMax = 200 // the number of records from which the header is inferred
+	titlesMax  = 30  // bounds the number of titles and notes above the header
+)
+
+// detectGrid finds the header and the first row of a file that has no names of its own for the cells.
+func (l *layout) detectGrid(ctx context.Context) error {
+	l.grid, l.skip = true, math.MaxInt // until the header is known, every record may be above it
+	records, err := l.sampleRecords(ctx)
+	if err != nil {
+		return err
+	}
+	if t := l.options.Target; t != nil {
+		t.findHeader(l, records)
+	} else {
+		err = l.findHeader(records)
+	}
+	l.width = len(l.names)
+	return err
+}
+
+// sampleRecords returns the first records that are neither skipped nor comments. For a Target, it adds the last skipped one.
+func (l *layout) sampleRecords(ctx context.Context) (records []*record, err error) {
+	var unmarked []*record
+	o, n, size := l.options, 0, 0
+	err = l.scan(ctx, nil, func(r *record) error {
+		if n++; n < o.Skip || n == o.Skip && o.Target == nil {
+			return nil
+		}
+		r = r.clone()
+		r.number, records, size = n, append(records, r), size+len(r.source())+32*len(r.cells)
+		if _, marked := cutCommentMark(r.raw); !marked && r.omitted == "" && !r.isEmpty() {
+			if unmarked = append(unmarked, r); r.fault != nil && !o.SkipBadRows {
+				return l.badRecord(r.fault)
+			}
+		}
+		if len(unmarked) == sampledMax || len(records) == 50*sampledMax || size > recordMax {
+			return errEnough
+		}
+		return nil
+	})
+	if l.detectsRows() && len(unmarked) > 0 {
+		byWidth := slices.SortedFunc(slices.Values(unmarked), func(a, b *record) int { return len(a.cells) - len(b.cells) })
+		l.usualCells = len(byWidth[len(byWidth)/2].cells)
+		for i := range l.usualCells {
+			if sampleColumn(unmarked[1:], i).shape > wordShape {
+				l.typed = append(l.typed, i)
+			}
+		}
+	}
+	return slices.DeleteFunc(records, l.isComment), unlessEnough(err)
+}
+
+var headerReadings = []Reading{{"names of columns", "yes"}, {"a row", "no"}}
 
 // findHeader locates the header and the row of units in the first records, and reports what it leaves out.
 func (l *layout) findHeader(records []*record) error {
 	o := l.options
 	at := slices.IndexFunc(records, func(r *record) bool { return !r.isEmpty() && !isSeparatorLine(r) })
 	if at < 0 {
-		return nil
+		return fmt.Errorf("%s: the file is empty", l.file.Name)
 	}
-	if !o.KeepRows && o.Skip == 0 && o.Dialect != Batch {
-		titles := countTitles(records[at:])
-		for _, r := range records[at : at+titles] {
-			if !r.isEmpty() {
-				l.report("%s is above the table and was left out: %s", l.position(r), r)
+	if l.detectsRows() && o.Skip == 0 {
+		for range countTitles(records[at:]) {
+			if !records[at].isEmpty() {
+				l.report("%s is above the table and was left out: %s", l.position(records[at]), records[at])
 			}
+			at++
 		}
-		at += titles
 	}
-	head, below := records[at], records[at+1:]
-	l.skip, l.plain, l.names = l.skip+at, l.plain && at == 0, make([]string, len(head.cells))
-	named := o.Header == WithHeader || o.Header == AnyHeader && o.Dialect == Batch
-	assumed := false // no cell shows that it is a name
-	if o.Header == AnyHeader && !named {
-		v := vote(head, below)
-		if v.names > 0 && v.values > 0 {
-			return l.ambiguousHeader(head)
+	head := records[at]
+	below := slices.DeleteFunc(records[at+1:], head.repeats)
+	l.skip, l.plain, l.names = head.number-1, l.plain && head.number == o.Skip+1, make([]string, len(head.cells))
+	v := votes{names: 1}
+	if o.Header == AnyHeader && o.Dialect != Batch {
+		v = vote(head, below)
+	}
+	switch where := l.position(head).String(); {
+	case head.fault != nil:
+		return fmt.Errorf("%s: %w", l.file.Name, head.fault)
+	case o.Header == NoHeader:
+		l.format += ", no header"
+	case v.names > 0 && v.values > 0:
+		return o.ambiguous(fmt.Sprintf("%s: %s can be a header or a row: %s", l.file.Name, where, head),
+			fmt.Sprintf("What is %s: %s?", where, head), "header", headerReadings...)
+	case v.values > 0:
+		l.format += ", no header (" + o.spell("header", "yes") + " changes that)"
+	default:
+		if l.format += ", names in " + where; v.names == 0 {
+			l.format += " (" + o.spell("header", "no") + " makes it a row)"
 		}
-		named, assumed = v.values == 0, v.names == 0
+		l.readHeader(head, below)
 	}
-	if !named {
-		if l.format += ", no header"; o.Header == AnyHeader {
-			l.format += " (" + o.spell("header", "yes") + " changes that)"
-		}
-		return nil
-	}
-	if l.format += ", names in " + l.position(head).String(); assumed {
-		l.format += " (" + o.spell("header", "no") + " makes it a row)"
-	}
-	l.skip++
+	return nil
+}
+
+// readHeader takes the names from a record, and the units from the next if it has some.
+func (l *layout) readHeader(head *record, below []*record) {
+	o, header := l.options, []*record{head}
 	for i := range l.names {
 		if l.names[i] = head.at(i); head.cells[i].isWhiteSpace() {
 			l.report("the name of column %d is only white space and was left out", i+1)
 		}
 	}
 	if !o.KeepRows && !o.AllText && len(below) > 1 && isUnits(below[0], below[1:]) && len(below[0].cells) <= len(l.names) {
-		l.skip++
+		header = append(header, below[0])
 		for i := range below[0].cells {
 			l.units = append(l.units, below[0].at(i))
 		}
@@ -64,14 +123,10 @@ func (l *layout) findHeader(records []*record) error {
 		}
 		l.report("%s has units, which %s: %s", l.position(below[0]), effect, below[0])
 	}
-	return nil
-}
-
-func (l *layout) ambiguousHeader(r *record) error {
-	return l.options.ambiguous(
-		fmt.Sprintf("%s: %s can be a header or a row: %s", l.file.Name, l.position(r), r),
-		fmt.Sprintf("What is %s: %s?", l.position(r), r),
-		"header", Reading{"names of columns", "yes"}, Reading{"a row", "no"})
+	// A single column of text may well have its name as a value.
+	if l.skip = header[len(header)-1].number; l.detectsRows() && (len(l.names) > 1 || vote(head, below).isHeader()) {
+		l.header = header
+	}
 }
 
 func isSeparatorLine(r *record) bool {
@@ -82,7 +137,7 @@ func isSeparatorLine(r *record) bool {
 // begins the table, and wider ones after it are an error.
 func countTitles(records []*record) int {
 	width, start := usualWidth(records), 0
-	for start+1 < len(records) && (records[start].isEmpty() || isComment(records[start], records[start+1:], width)) {
+	for start+1 < len(records) && (records[start].isEmpty() || isRemark(records[start], records[start+1:], width)) {
 		start++
 	}
 	if records[start].isEmpty() {
@@ -142,8 +197,8 @@ func usualWidth(records []*record) int {
 	return max(widths[max(1, len(widths)/10)], 1)
 }
 
-// isComment reports whether a record is a Markdown code fence or a comment, and not a header such as "# of items,price".
-func isComment(r *record, below []*record, width int) bool {
+// isRemark reports whether a record is a Markdown code fence or a comment, and not a header such as "# of items,price".
+func isRemark(r *record, below []*record, width int) bool {
 	if strings.HasPrefix(r.at(0), "```") {
 		return true
 	}
@@ -153,163 +208,4 @@ func isComment(r *record, below []*record, width int) bool {
 	filled, _ := r.filled()
 	return filled < width || len(r.cells) != len(below[0].cells) || strings.HasPrefix(below[0].at(0), "# ") ||
 		vote(below[0], below[1:]).isHeader()
-}
-
-// shape is a coarse class of cells, to compare a record with those below it.
-type shape uint8
-
-const (
-	noShape shape = iota // empty or missing
-	wordShape
-	numberShape
-	timeShape
-	truthShape
-	codeShape // digits and punctuation, an e-mail address or a URL
-	shapes
-)
-
-func shapeOf(text string) shape {
-	if text == "" || isMissing([]byte(text)) {
-		return noShape
-	}
-	probe := newColumn("", calendar{})
-	probe.files = make([]fileEvidence, 1)
-	probe.add(cell{[]byte(text), bare}, &position{})
-	switch {
-	case probe.may(pointNumber) || probe.may(commaNumber) || !strings.ContainsFunc(text, func(r rune) bool { return !isDigit(r) }):
-		return numberShape
-	case probe.may(dayMonth) || probe.may(monthDay):
-		return timeShape
-	case probe.may(boolean):
-		return truthShape
-	case strings.ContainsFunc(text, isDigit) && !strings.ContainsFunc(text, unicode.IsLetter), strings.Contains(text, "://"),
-		strings.Index(text, "@") > 0 && strings.Contains(text, ".") && !strings.Contains(text, " "):
-		return codeShape
-	}
-	return wordShape
-}
-
-// columnSample summarizes one column of the sampled records.
-type columnSample struct {
-	shape         shape // of more than half of the values, or noShape
-	digits, years bool  // some value has a digit; some value is a year
-}
-
-func sampleColumn(records []*record, i int) (s columnSample) {
-	const enough = 40
-	var counts [shapes]int
-	values := 0
-	for _, r := range records {
-		text := r.at(i)
-		if shape := shapeOf(text); shape != noShape {
-			counts[shape]++
-			s.digits, s.years = s.digits || strings.ContainsFunc(text, isDigit), s.years || isYear(text)
-			if values++; values == enough {
-				break
-			}
-		}
-	}
-	s.shape = shape(max(slices.IndexFunc(counts[:], func(n int) bool { return n*2 > values }), 0))
-	return s
-}
-
-func isYear(text string) bool {
-	return len(text) == 4 && (text[:2] == "19" || text[:2] == "20") && smallNumber(text) > 0
-}
-
-// votes counts the cells of a record that can only be names, and those that resemble the values below them.
-type votes struct{ names, values int }
-
-func (v votes) isHeader() bool { return v.names > 0 && v.values == 0 }
-
-// nullWords are the marks for a missing value that are unlikely names.
-var nullWords = setOf("n/a #n/a null nan")
-
-// vote compares each cell of a record with the column below it.
-func vote(r *record, below []*record) (v votes) {
-	const longSeries = 5 // such as the days of a month
-	years, newYears := 0, 0
-	for i := range r.cells {
-		text := r.at(i)
-		own := shapeOf(text)
-		if own == noShape {
-			if (r.cells[i].form == absent || nullWords[strings.ToLower(text)]) && sampleColumn(below, i).shape > wordShape {
-				v.values++
-			}
-			continue
-		}
-		switch column := sampleColumn(below, i); {
-		case own == wordShape:
-			if column.shape > wordShape && (column.shape != codeShape || !strings.ContainsFunc(text, isDigit)) {
-				v.names++
-			}
-		case column.shape == wordShape && !column.digits && own != truthShape && own != codeShape,
-			column.shape == numberShape && (own == timeShape || own == codeShape) && strings.ContainsAny(text[1:], "-/:+ "):
-			v.names++
-		case isYear(text):
-			if years++; !column.years && column.shape != noShape {
-				newYears++
-			}
-		case own == codeShape && (column.shape == wordShape || column.shape == noShape):
-		default:
-			v.values++
-		}
-	}
-	switch {
-	case isSeries(r) && (len(below) == 0 || !isSeries(below[0])) && (v.names > 0 || v.values >= longSeries || startsSeries(r)):
-		return votes{names: 1}
-	case v.names > 0:
-	case years > 0 && newYears == years && v.values == 0:
-		v.names = 1
-	default:
-		v.values += years
-	}
-	return v
-}
-
-// isSeries reports whether a record ends with at least two integers that increase by a constant step, and has no other numbers.
-func isSeries(r *record) bool {
-	var numbers []int
-	for i := range r.cells {
-		if n, err := strconv.Atoi(r.at(i)); err == nil {
-			numbers = append(numbers, n)
-		} else if len(numbers) > 0 || shapeOf(r.at(i)) > wordShape {
-			return false
-		}
-	}
-	for i := 1; i < len(numbers); i++ {
-		if step := numbers[i] - numbers[i-1]; step <= 0 || step != numbers[1]-numbers[0] {
-			return false
-		}
-	}
-	return len(numbers) > 2 || len(numbers) == 2 && numbers[1] == numbers[0]+1
-}
-
-// startsSeries reports whether a series is the default header of a data frame with its index: an empty name, then 0, 1 and so on.
-func startsSeries(r *record) bool { return r.at(0) == "" && r.at(1) == "0" && r.at(2) == "1" }
-
-// isKnownUnit reports whether text is a common unit, a currency, or anything in brackets.
-func isKnownUnit(text string) bool {
-	last := len(text) - 1
-	return last >= 0 && (text[0] == '[' && text[last] == ']' || text[0] == '(' && text[last] == ')' ||
-		measures[text] || isCurrency(text))
-}
-
-// isUnits reports whether the record below the header holds units of the numbers and dates below it.
-func isUnits(r *record, below []*record) bool {
-	filled, known := 0, 0
-	for i := range r.cells {
-		text := r.at(i)
-		if text == "" {
-			continue
-		}
-		shape := sampleColumn(below, i).shape
-		if shapeOf(text) > wordShape || len(text) > 24 || shape != numberShape && shape != timeShape {
-			return false
-		}
-		if filled++; isKnownUnit(text) {
-			known++
-		}
-	}
-	return known > 0 && known*2 >= filled
 }

@@ -1,226 +1,168 @@
 package tabular
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"unicode/utf8"
+	"regexp"
+	"strings"
 )
 
-// A JSON file has one object per row. The objects are concatenated, as in JSON Lines, or are the elements of one or more arrays.
-// Their keys are the column names. Rows may be arrays instead, if an option says whether the first one is a header.
+// A JSON file has one object per row, whose keys are the column names. The objects are concatenated, as in JSON Lines, or are the
+// elements of arrays, which may be inside an object. Rows may be arrays instead, if an option says whether the first is a header.
 
 const (
 	jsonSpace = " \t\r\n"
 	jsonNull  = "null"
+	jsonRoot  = "$"
 )
 
-// isJSON reports whether a sample begins like JSON and not like a header such as "[id],[name]".
+var (
+	leadingComments = regexp.MustCompile(`^(\s|(//|#|\x60{3}).*|(?s:/\*.*?\*/))*`)
+	// jsonStart does not match a header such as "[id],[name]".
+	jsonStart = regexp.MustCompile(`^([\[\s]*\{\s*(["}]|/[/*])|\[\s*(["[]|/[/*]))`)
+	// jsonRowArray matches the start of an array that holds rows and is not itself one.
+	jsonRowArray = regexp.MustCompile(`^\[\s*[][{/#]`)
+	jsonLine     = regexp.MustCompile(`(?m)^[{[].*[]}]\r?\n[^\n]`)
+)
+
+// isJSON reports whether a sample, without its leading comments, begins like JSON.
 func isJSON(sample []byte) bool {
-	sample = bytes.TrimLeft(sample, jsonSpace)
-	inside := bytes.TrimLeft(sample, "["+jsonSpace)
-	if rest, ok := bytes.CutPrefix(inside, []byte("{")); ok {
-		rest = bytes.TrimLeft(rest, jsonSpace)
-		return len(rest) > 0 && (rest[0] == '"' || rest[0] == '}')
-	}
-	if len(inside) == len(sample) || len(inside) == 0 {
-		return false
-	}
-	return inside[0] == '"' || json.Valid(firstLine(sample)) || json.Valid(sample) ||
-		bytes.Count(sample[:len(sample)-len(inside)], []byte("[")) > 1
+	return jsonStart.Match(sample) || bytes.HasPrefix(sample, []byte("[")) && (json.Valid(firstLine(sample)) || json.Valid(sample))
 }
 
-func (l *layout) detectJSON(ctx context.Context, sample []byte) error {
-	sample = bytes.TrimLeft(sample, jsonSpace)
-	inside := bytes.TrimLeft(sample[1:], jsonSpace)
-	if sample[0] == '{' || inside[0] == '{' || inside[0] == ']' {
-		objects := &jsonObjects{layout: l, index: make(map[string][]int)}
-		l.format, l.scan, l.keyed = l.charset.String()+", JSON objects", objects.scan, true
-		return nil
-	}
-	if l.options.Header == AnyHeader && l.options.Target == nil {
-		return l.options.ambiguous(l.file.Name+": the rows are not JSON objects but arrays, so the first may be a header or a row",
-			"The rows are JSON arrays. What is the first?", "header", Reading{"names of columns", "yes"}, Reading{"a row", "no"})
-	}
-	l.options, l.format, l.ragged = new(*l.options), l.charset.String()+", JSON arrays", true
-	l.options.KeepRows = true
-	l.scan = func(ctx context.Context, read func(n int), fn func(*record) error) error {
-		return l.scanJSON(ctx, read, inside[0] == '[', func(r *record, value []byte) error {
-			if value[0] != '[' {
-				return fmt.Errorf("%s is not an array", shorten(string(value)))
-			}
-			return eachMember(value, func(_, element []byte) error {
-				if len(r.cells) == columnsMax {
-					return fmt.Errorf("more than %d elements", columnsMax)
-				}
-				c, err := jsonCell(r, element)
-				r.cells = append(r.cells, c)
-				return err
-			})
-		}, fn)
-	}
-	return l.detectGrid(ctx)
-}
-
-// jsonObjects reads objects. It adds new keys to the layout's names.
-type jsonObjects struct {
+// jsonFile reads the rows of a JSON file. It adds new keys to the layout's names.
+type jsonFile struct {
 	*layout
+	path    string // of the array of rows within an object, or empty
+	frame   bool   // the file is a data frame; see eachFrameRow
+	wrapped bool   // the elements of a top-level array are rows
+	byLine  bool   // each line is a row, so a malformed one does not affect the next
 	// index maps a key to its indexes in the names. It has several if an object repeats the key.
 	index map[string][]int
 }
 
-func (j *jsonObjects) scan(ctx context.Context, read func(n int), fn func(*record) error) error {
-	var seen []bool
-	return j.scanJSON(ctx, read, true, func(r *record, value []byte) error {
-		if value[0] != '{' {
-			return fmt.Errorf("%s is not an object", shorten(string(value)))
-		}
-		r.cells, seen = append(r.cells, make([]cell, len(j.names))...), append(seen[:0], make([]bool, len(j.names))...)
-		return eachMember(value, func(key, member []byte) (err error) {
-			at := -1
-			for _, i := range j.index[string(key)] {
-				if at < 0 && !seen[i] {
-					at = i
-				}
-			}
-			if at < 0 {
-				if at = len(j.names); at == columnsMax {
-					return fmt.Errorf("more than %d different keys", columnsMax)
-				}
-				j.index[string(key)], j.names = append(j.index[string(key)], at), append(j.names, string(key))
-				r.cells, seen = append(r.cells, cell{}), append(seen, false)
-			}
-			seen[at] = true
-			if r.cells[at], err = jsonCell(r, member); r.cells[at].form == absent {
-				r.cells[at].text = member
-			}
-			return err
-		})
-	}, fn)
-}
-
-// scanJSON calls fill with each value of the file and then fn with the record. If unwrap is true, the elements of a top-level array
-// count as values.
-func (l *layout) scanJSON(
-	ctx context.Context, read func(n int), unwrap bool, fill func(r *record, value []byte) error, fn func(*record) error,
-) (err error) {
-	text, err := l.charset.text(ctx, l.file, read)
-	if err != nil {
-		return err
+func (l *layout) detectJSON(ctx context.Context, sample []byte) error {
+	o := l.options
+	j := &jsonFile{layout: l, wrapped: sample[0] == '{' || jsonRowArray.Match(sample), index: make(map[string][]int)}
+	l.json, l.scan, l.keyed = true, j.scanRows, true
+	if o.JSONPath != jsonRoot {
+		j.path = o.JSONPath
 	}
-	defer func() { err = errors.Join(err, text.Close()) }()
-	values := jsonReader{r: bufio.NewReaderSize(text, 1<<16), unwrap: unwrap, line: 1}
-	var r record
-	for n := 1; ; n++ {
-		value, line, err := values.next()
-		if errors.Is(err, io.EOF) {
+	if name := strings.ToLower(l.file.Name); sample[0] == '{' && o.JSONPath == "" &&
+		!strings.Contains(name, ".jsonl") && !strings.Contains(name, ".ndjson") {
+		if err := l.withText(ctx, nil, j.findRows); err != nil {
+			return err
+		}
+	}
+	j.byLine = o.SkipBadRows && j.path == "" && !j.frame && !jsonRowArray.Match(sample) && jsonLine.Match(sample)
+	err := j.eachRow(ctx, nil, func(r *record) error {
+		if r.omitted != "" {
 			return nil
 		}
-		r = record{cells: r.cells[:0], line: line}
-		if err == nil && !utf8.Valid(value) {
-			return invalidUTF8(l.position(&r), l.options)
-		}
-		if err == nil {
-			err = l.checkText(&r, value)
-		}
-		if err == nil {
-			err = checkJSON(value)
-		}
-		if err == nil {
-			err = fill(&r, value)
-		}
-		if err != nil {
-			return fmt.Errorf("%s: line %d, object %d: %w", l.file.Name, line, n, err)
-		}
-		if err := fn(&r); err != nil {
-			return err
-		}
+		l.keyed = r.raw[0] != '['
+		return errEnough
+	})
+	if l.format = l.charset.String() + ", JSON objects"; unlessEnough(err) != nil || l.keyed {
+		return unlessEnough(err)
 	}
+	if o.Header == AnyHeader && o.Target == nil {
+		return o.ambiguous(l.file.Name+": the rows are not JSON objects but arrays, so the first may be a header or a row",
+			"The rows are JSON arrays. What is the first?", "header", headerReadings...)
+	}
+	l.options, l.format, l.ragged = new(*o), l.charset.String()+", JSON arrays", true
+	l.options.KeepRows = true
+	return l.detectGrid(ctx)
 }
 
-// jsonReader splits a stream into JSON values without validating them.
-type jsonReader struct {
-	r       *bufio.Reader
-	unwrap  bool
-	inArray bool
-	line    int
-	value   []byte
-}
-
-var errJSONEnd = errors.New("unexpected end of file")
-
-// next returns the next value, which is valid until the next call, and its first line. At the end it returns io.EOF.
-func (j *jsonReader) next() (value []byte, line int, err error) {
-	var nesting jsonNesting
-	for j.value = j.value[:0]; len(j.value) <= recordMax; {
-		c, err := j.r.ReadByte()
-		if errors.Is(err, io.EOF) && (j.inArray || len(j.value) > 0) {
-			err = errJSONEnd
-		}
-		if err != nil {
-			return nil, j.line, err
-		}
-		if c == '\n' {
-			j.line++
-		}
-		if len(j.value) == 0 {
-			switch line = j.line; {
-			case c == ' ' || c == '\t' || c == '\r' || c == '\n' || c == ',':
-				continue
-			case c == '[' && j.unwrap && !j.inArray, c == ']' && j.inArray:
-				j.inArray = !j.inArray
-				continue
-			case c != '{' && c != '[':
-				return nil, line, fmt.Errorf("a row must be an object or an array, but begins with %q", c)
+// eachRow calls fn with a record that has the text of each row or comment, and no cells yet.
+func (j *jsonFile) eachRow(ctx context.Context, read func(n int), fn func(*record) error) error {
+	return j.withText(ctx, read, func(text io.Reader) error {
+		var r record
+		var stopped error
+		in, rows := newJSONReader(text, j.options.Comment), 0
+		emit := func(value []byte, line int, omitted string) {
+			if r = (record{cells: r.cells[:0], line: line, raw: value, omitted: omitted}); in.err == nil {
+				stopped = fn(&r)
+				in.err = stopped
 			}
 		}
-		if j.value = append(j.value, c); nesting.add(c) {
-			return j.value, line, nil
+		in.onComment = func(text []byte) { emit(text, in.line, commentLine) }
+		row := func() {
+			line := in.line
+			if emit(in.value(j.byLine || in.peek() == '/' || in.peek() == '#'), line, ""); in.err == nil {
+				rows++
+			}
 		}
-	}
-	return nil, line, fmt.Errorf("the value is larger than %d MiB", recordMax>>20)
+		for in.peek() != jsonEnd {
+			switch {
+			case j.frame:
+				eachFrameRow(in, func(value []byte) { emit(value, 1, "") })
+			case j.path != "":
+				in.eachElementAt(j.path, row)
+			case in.peek() == '[' && j.wrapped && !j.byLine:
+				in.each(row)
+			default:
+				row()
+			}
+		}
+		if in.err != nil && stopped == nil {
+			return fmt.Errorf("%s: line %d, object %d: %w", j.file.Name, in.line, rows+1, in.err)
+		}
+		return stopped
+	})
 }
 
-// jsonCell converts a valid JSON value to a cell of r.
-func jsonCell(r *record, value []byte) (cell, error) {
-	switch value[0] {
-	case 'n':
-		return cell{}, nil
-	case 't', 'f':
-		return cell{value, truth}, nil
-	case '"':
-		text, err := unquoteJSON(value)
-		if bytes.Contains(text, []byte("\ufffd")) && !bytes.Contains(value, []byte("\ufffd")) &&
-			!bytes.Contains(bytes.ToLower(value), []byte(`\ufffd`)) {
-			r.warn("half of a surrogate pair became U+FFFD")
+// scanRows implements layout.scan.
+func (j *jsonFile) scanRows(ctx context.Context, read func(n int), fn func(*record) error) error {
+	n := 0
+	return j.eachRow(ctx, read, func(r *record) error {
+		if r.omitted == "" {
+			n++
+			if r.fault = j.checkText(r, r.raw); r.fault != nil {
+				return fn(r)
+			}
+			if err := j.fill(r); err != nil {
+				r.fault = fmt.Errorf("line %d, object %d: %w", r.line, n, err)
+			}
 		}
-		return cell{text, textual}, err
-	case '{', '[':
-		finite := withoutNonFinite(value)
-		if !bytes.Equal(finite, value) {
-			r.warn(warnNonFinite)
-		}
-		var out bytes.Buffer
-		err := json.Compact(&out, finite)
-		return documentCell(r, out.Bytes()), err
-	}
-	if nonFiniteLength(value) > 0 {
-		return cell{value, notFinite}, nil
-	}
-	return cell{value, numeric}, nil
+		return fn(r)
+	})
 }
 
-const warnNonFinite = "NaN or an infinity within a nested value became null"
-
-// documentCell returns the cell of r for valid JSON. It is text if a JSON column would change it.
-func documentCell(r *record, value []byte) cell {
-	if fitsJSONColumn(value, 0) {
-		return cell{value, document}
+// fill sets the cells of a record from its text.
+func (j *jsonFile) fill(r *record) error {
+	switch {
+	case r.raw[0] == '/' || r.raw[0] == '#':
+		return fmt.Errorf("comments are not valid JSON; %s leaves out lines by their prefix", j.options.spell("comment", ""))
+	case j.keyed && r.raw[0] != '{':
+		return fmt.Errorf("%s is not a JSON object", shorten(string(r.raw)))
+	case !j.keyed && r.raw[0] != '[':
+		return fmt.Errorf("%s is not a JSON array", shorten(string(r.raw)))
+	case !json.Valid(withoutNonFinite(r.raw)):
+		return fmt.Errorf("invalid JSON: %w", json.Unmarshal(withoutNonFinite(r.raw), new(json.RawMessage)))
+	case j.keyed:
+		r.cells = append(r.cells, make([]cell, len(j.names))...)
 	}
-	r.warn("a nested value has digits, a repeated key or a depth that only a text column keeps")
-	return cell{value, verbatim}
+	return eachMember(r.raw, func(key, member []byte) error {
+		c, err := jsonCell(r, member)
+		if j.keyed && c.form == absent {
+			c.text = member
+		}
+		for _, i := range j.index[string(key)] {
+			if r.cells[i].form == absent && r.cells[i].text == nil {
+				r.cells[i] = c
+				return err
+			}
+		}
+		if len(r.cells) == columnsMax {
+			return fmt.Errorf("more than %d columns", columnsMax)
+		}
+		if r.cells = append(r.cells, c); j.keyed {
+			j.index[string(key)], j.names = append(j.index[string(key)], len(j.names)), append(j.names, string(key))
+		}
+		return err
+	})
 }

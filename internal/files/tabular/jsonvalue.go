@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strconv"
 )
 
@@ -61,15 +62,7 @@ func withoutNonFinite(value []byte) []byte {
 	return out
 }
 
-// checkJSON returns an error unless value is valid JSON, apart from NaN and the infinities.
-func checkJSON(value []byte) error {
-	if value = withoutNonFinite(value); json.Valid(value) {
-		return nil
-	}
-	return json.Unmarshal(value, new(json.RawMessage))
-}
-
-// eachMember calls fn with the members of an object or array that checkJSON accepts. The key is decoded, and nil for an array.
+// eachMember calls fn with the members of a valid object or array. The key is decoded, and nil for an array.
 func eachMember(value []byte, fn func(key, member []byte) error) (err error) {
 	var nesting jsonNesting
 	var key []byte
@@ -106,7 +99,12 @@ var errLossy = errors.New("a JSON column would change the value")
 
 // JSONColumnChanges reports whether value is valid JSON of which a JSON column would lose digits or a repeated key.
 func JSONColumnChanges(value []byte) bool {
-	return json.Valid(value) && !fitsJSONColumn(bytes.Trim(value, jsonSpace), 0)
+	const alwaysExact = 15 // digits of a number
+	if value = bytes.TrimSpace(value); len(value) == 0 {
+		return false
+	}
+	long := isSQLNumber(value) && (len(value) > alwaysExact || slices.Max(value) > '9') // or with an exponent
+	return (long || value[0] == '{' || value[0] == '[') && json.Valid(value) && !fitsJSONColumn(value, 0)
 }
 
 // fitsJSONColumn reports whether a JSON column preserves a valid value at the given depth. It keeps one value per key, and numbers
@@ -129,8 +127,9 @@ func fitsJSONColumn(value []byte, depth int) bool {
 			return nil
 		}) == nil
 	case c == '-' || isDigit(rune(c)):
-		var room [32]byte
-		if literal, n, ok := appendNumber(room[:0], value, '.'); ok && n.fitsDouble(literal) {
+		var s scalar
+		literal, ok := s.readNumber(make([]byte, 0, 32), value, '.')
+		if ok && !s.floatLosses(literal, numeric, beyondFloat).has(beyondDouble) {
 			return true
 		}
 		_, signed := strconv.ParseInt(string(value), 10, 64)
@@ -138,4 +137,44 @@ func fitsJSONColumn(value []byte, depth int) bool {
 		return signed == nil || unsigned == nil
 	}
 	return true
+}
+
+// jsonCell converts a valid JSON value to a cell of r.
+func jsonCell(r *record, value []byte) (cell, error) {
+	switch value[0] {
+	case 'n':
+		return cell{}, nil
+	case 't', 'f':
+		return cell{value, truth}, nil
+	case '"':
+		text, err := unquoteJSON(value)
+		if bytes.Contains(text, []byte("\ufffd")) && !bytes.Contains(value, []byte("\ufffd")) &&
+			!bytes.Contains(bytes.ToLower(value), []byte(`\ufffd`)) {
+			r.warn("half of a surrogate pair became U+FFFD")
+		}
+		return cell{text, textual}, err
+	case '{', '[':
+		finite := withoutNonFinite(value)
+		if !bytes.Equal(finite, value) {
+			r.warn(warnNonFinite)
+		}
+		var out bytes.Buffer
+		err := json.Compact(&out, finite)
+		return documentCell(r, out.Bytes()), err
+	}
+	if nonFiniteLength(value) > 0 {
+		return cell{value, notFinite}, nil
+	}
+	return cell{value, numeric}, nil
+}
+
+const warnNonFinite = "NaN or an infinity within a nested value became null"
+
+// documentCell returns the cell of r for valid JSON. It is text if a JSON column would change it.
+func documentCell(r *record, value []byte) cell {
+	if fitsJSONColumn(value, 0) {
+		return cell{value, document}
+	}
+	r.warn("a nested value has digits, a repeated key or a depth that only a text column keeps")
+	return cell{value, verbatim}
 }

@@ -1,10 +1,12 @@
 package tabular
 
 import (
-	"cmp"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,6 +31,12 @@ type layout struct {
 	// durations has the units of a Parquet file's duration columns, by their indexes.
 	durations map[int]time.Duration
 
+	// columns has the column of each cell of a record, and given caches the results of givenType.
+	columns []*column
+	given   []sqlType
+	omits   bool // the survey has left out records that WriteRejects lists
+
+	json bool
 	// keyed is true for JSON objects. There an absent cell has the text null, unless the object lacks the key.
 	keyed bool
 
@@ -45,13 +53,29 @@ type layout struct {
 	width int
 	// skip is the number of records before the first row. end, if it is not 0, is the number of records before the footer.
 	skip, end int
+	header    []*record // the names and units, if they are left out where they repeat
+	// usualCells is the number of cells of a row, or 0 if comments are not detected. typed lists those that are not text.
+	usualCells int
+	typed      []int
 }
 
 func (l *layout) position(r *record) position { return position{l.file.Name, l.unit, r.line} }
 
-// report adds a finding about the file.
+// report adds a finding about the file, unless it has that already.
 func (l *layout) report(format string, args ...any) {
-	l.findings = append(l.findings, l.file.Name+": "+fmt.Sprintf(format, args...))
+	if finding := l.file.Name + ": " + fmt.Sprintf(format, args...); !slices.Contains(l.findings, finding) {
+		l.findings = append(l.findings, finding)
+	}
+}
+
+// errEnough stops a scan early.
+var errEnough = errors.New("enough records")
+
+func unlessEnough(err error) error {
+	if errors.Is(err, errEnough) {
+		return nil
+	}
+	return err
 }
 
 // detectLayouts returns the layout of a file, or those of the selected members of an archive.
@@ -81,28 +105,34 @@ func (l *layout) detectText(ctx context.Context) (err error) {
 	if l.charset, err = detectCharset(ctx, l.file, l.options); err != nil {
 		return err
 	}
-	r, err := l.charset.text(ctx, l.file, nil)
-	if err != nil {
+	const sampleMax = 256 << 10
+	var sample []byte
+	err = l.withText(ctx, nil, func(text io.Reader) (err error) {
+		sample, err = io.ReadAll(io.LimitReader(text, sampleMax))
 		return err
-	}
-	sample, err := readSample(r)
-	if err = errors.Join(err, r.Close()); err != nil {
+	})
+	if err != nil {
 		return fmt.Errorf("%s: %w", l.file.Name, err)
 	}
-	l.unit = "line"
-	if l.options.Separator == 0 && l.options.Dialect == "" && isJSON(sample) {
-		return l.detectJSON(ctx, sample)
+	if end := bytes.LastIndexAny(sample, "\r\n"); len(sample) == sampleMax && end >= sampleMax/2 {
+		sample = sample[:end+1]
+	}
+	o, start := l.options, sample[len(leadingComments.Find(sample)):]
+	for o.Comment != "" && bytes.HasPrefix(start, []byte(o.Comment)) && len(firstLine(start)) > 0 {
+		start = bytes.TrimLeft(start[len(firstLine(start)):], jsonSpace)
+	}
+	if l.unit = "line"; o.Separator == 0 && o.Dialect == "" && isJSON(start) {
+		return l.detectJSON(ctx, start)
 	}
 	if err := l.detectDialect(ctx, sample); err != nil {
 		return err
 	}
 	l.scan = l.scanDelimited
-	l.describeDialect()
+	l.format = fmt.Sprintf("%s, separated by %s", l.charset, separatorName(l.dialect.separator))
+	if l.charset.name == "Windows-1252" && o.Encoding == "" {
+		l.report("the file is not UTF-8 and looks like Windows-1252; if letters are wrong, use %s", o.spell("encoding", ""))
+	}
 	return l.detectGrid(ctx)
-}
-
-func separatorName(c byte) string {
-	return cmp.Or(map[byte]string{',': "commas", ';': "semicolons", '\t': "tabs", '|': "bars"}[c], fmt.Sprintf("%q", c))
 }
 
 // reportUnusedOptions names the options that were given and do not apply to the file's format.
@@ -115,6 +145,7 @@ func (l *layout) reportUnusedOptions() {
 		{"encoding", o.Encoding != "" && !text}, {"separator", o.Separator != 0 && !delimited},
 		{"dialect", o.Dialect != "" && !delimited}, {"sheet", o.Sheet != "" && (text || !l.grid)},
 		{"header", o.Header != AnyHeader && !l.grid}, {"skip-rows", o.Skip > 0 && !l.grid},
+		{"comment", o.Comment != "" && !text}, {"json-path", o.JSONPath != "" && !l.json},
 	} {
 		if option.unused {
 			l.report("%s has no effect on a file of this format", o.spell(option.name, ""))
@@ -125,94 +156,4 @@ func (l *layout) reportUnusedOptions() {
 		l.report("%s has no effect, because the file begins with the byte-order mark of %s",
 			o.spell("encoding", o.Encoding), l.charset)
 	}
-}
-
-func (l *layout) describeDialect() {
-	d, o := l.dialect, l.options
-	l.format = fmt.Sprintf("%s, separated by %s", l.charset, separatorName(d.separator))
-	if l.charset.name == "Windows-1252" && o.Encoding == "" {
-		l.report("the file is not UTF-8 and looks like Windows-1252; if letters are wrong, use %s", o.spell("encoding", ""))
-	}
-	var rules []string
-	if d.escapes {
-		rules = append(rules, `backslashes are read as escapes, such as \n for a line break`)
-	}
-	if d.escapedQuotes {
-		rules = append(rules, `\" within quotes is read as a quote`, `\\ within quotes as one backslash`)
-	}
-	if d.null != "" && d.escapes {
-		rules = append(rules, "an empty cell is read as an empty string")
-	}
-	if d.null != "" {
-		rules = append(rules, "the cell "+d.null+" is read as NULL")
-	}
-	if len(rules) > 0 && o.Dialect == "" {
-		l.report("%s; %s reads such cells literally", strings.Join(rules, " and "), o.spell("dialect", string(CSV)))
-	}
-}
-
-// sampledMax is the number of records from which the header is inferred.
-const sampledMax = 200
-
-// detectGrid finds the header and the first row of a file that has no names of its own for the cells.
-func (l *layout) detectGrid(ctx context.Context) error {
-	l.grid = true
-	var records []*record
-	skip, size := l.options.Skip, 0
-	if t := l.options.Target; t != nil {
-		skip = max(skip-1, 0) // the last skipped record may be a header
-	}
-	err := l.scan(ctx, nil, func(r *record) error {
-		if l.skip < skip {
-			l.skip++
-			return nil
-		}
-		for _, c := range r.cells {
-			size += len(c.text)
-		}
-		if records = append(records, r.clone()); len(records) == sampledMax || size > recordMax {
-			return errEnough
-		}
-		return nil
-	})
-	if err != nil && !errors.Is(err, errEnough) {
-		return err
-	}
-	if t := l.options.Target; t != nil {
-		t.findHeader(l, records)
-		return nil
-	}
-	if err := l.findHeader(records); err != nil {
-		return err
-	}
-	if len(l.names) == 0 {
-		return fmt.Errorf("%s: the file is empty", l.file.Name)
-	}
-	if len(l.names) == 1 && strings.Contains(l.names[0], `" "`) {
-		l.report("the file has one column; if spaces separate its cells, use %s", l.options.spell("separator", " "))
-	}
-	return nil
-}
-
-// isRow reports whether a record between header and footer is a row. A record without values is one if the file shows that it is
-// meant so: a program writes a row of NULLs as separators alone, while a spreadsheet writes its empty rows so.
-func (l *layout) isRow(r *record) bool {
-	if !l.grid || l.ragged && l.options.KeepRows {
-		return true
-	}
-	if len(r.cells) <= 1 && l.width > 1 { // an empty line
-		return r.at(0) != "" || !r.isEmpty() && r.cells[0].form == absent
-	}
-	return !r.isEmpty() || l.options.KeepRows || l.plain && l.options.Target == nil || l.options.Target != nil && len(r.cells) > 1
-}
-
-// rows calls fn with the rows of a file that has been surveyed.
-func (l *layout) rows(ctx context.Context, read func(n int), fn func(*record) error) error {
-	n := 0
-	return l.scan(ctx, read, func(r *record) error {
-		if n++; n <= l.skip || l.end > 0 && n > l.end || !l.isRow(r) {
-			return nil
-		}
-		return fn(r)
-	})
 }

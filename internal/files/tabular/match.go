@@ -178,14 +178,14 @@ func (t *Table) matchNames(existing []ExistingColumn) error {
 		}
 		if err != nil {
 			return fmt.Errorf("%s: cannot match the name %q: %w; use the names of the table's columns",
-				c.values.part.file.Name, c.values.spellings[0], err)
+				c.values.file().file.Name, c.values.spellings[0], err)
 		}
 		names[i], used[strings.ToLower(name)] = name, true
 	}
 	for i, name := range names {
 		if c := &t.Columns[i]; !strings.EqualFold(c.Name, name) {
 			t.Findings = slices.DeleteFunc(t.Findings, func(finding string) bool { return finding == c.values.nameFinding })
-			t.Findings = append(t.Findings, fmt.Sprintf("the name %q is matched to column %s of the table", c.values.spellings[0], name))
+			t.report("the name %q is matched to column %s of the table", c.values.spellings[0], name)
 			c.Name = name
 		}
 	}
@@ -209,45 +209,26 @@ func (m *nameMatcher) matchSpellings(c *Column) (name string, err error) {
 	return name, nil
 }
 
-// explainUnit reports a unit of the files that the comment of the existing column does not have.
-func (t *Table) explainUnit(c *Column) {
-	existing := t.inferrer.options.ExistingColumns
-	at := slices.IndexFunc(existing, func(e ExistingColumn) bool { return strings.EqualFold(e.Name, c.Name) })
-	if at < 0 || c.Unit == "" {
-		return
-	}
-	words := strings.NewReplacer("(", " ", ")", " ", "[", " ", "]", " ", ",", " ")
-	switch _, comment := existing[at].parseComment(); {
-	case comment == "" && c.values.unit != "":
-		t.Findings = append(t.Findings, fmt.Sprintf("column %s has the unit %q here and none in the table", c.Name, c.Unit))
-	case comment != "" && (c.Unit != "UTC" || c.values.unit != "") &&
-		!strings.Contains(" "+words.Replace(existing[at].Comment)+" ", " "+strings.TrimSpace(words.Replace(c.Unit))+" "):
-		t.Findings = append(t.Findings,
-			fmt.Sprintf("column %s has the unit %q here and the comment %q in the table; values are not converted",
-				c.Name, c.Unit, shorten(comment)))
-	}
-}
-
-// mergeCandidate returns the column of earlier files that a name of this file belongs to, or -1.
-// The same spelling takes precedence.
-func (p *partSurvey) mergeCandidate(name, original string) (int, error) {
-	var free []int
-	for _, at := range p.s.byName[strings.ToLower(name)] {
-		switch c := p.s.columns[at]; {
-		case c.part != p.layout && slices.Contains(c.spellings, original):
-			return at, nil
-		case c.part != p.layout:
+// mergeCandidate returns the column of earlier files that a name of this file belongs to, or nil. The same spelling takes
+// precedence.
+func (p *partSurvey) mergeCandidate(name, original string) (*column, error) {
+	var free []*column
+	for _, c := range p.s.byName[strings.ToLower(name)] {
+		switch f, same := c.file(), slices.Contains(c.spellings, original); {
+		case f.layout != p.layout && same:
+			return c, nil
+		case f.layout != p.layout:
 			if !slices.ContainsFunc(p.names, func(own string) bool { return slices.Contains(c.spellings, own) }) {
-				free = append(free, at)
+				free = append(free, c)
 			}
-		case c.spelling != original && slices.Contains(c.spellings, original): // a JSON key that an earlier object lacked
-			return 0, fmt.Errorf("%s: the names %q and %q can both mean column %s of another file",
-				p.file.Name, c.spelling, original, c.name)
+		case same && f.spelling != original: // a JSON key that an earlier object lacked
+			return nil, fmt.Errorf("%s: the names %q and %q can both mean column %s of another file",
+				p.file.Name, f.spelling, original, c.name)
 		}
 	}
 	if len(free) > 1 {
-		return 0, fmt.Errorf("%s: the name %q can mean %q or %q of another file",
-			p.file.Name, original, p.s.columns[free[0]].spelling, p.s.columns[free[1]].spelling)
+		return nil, fmt.Errorf("%s: the name %q can mean %q or %q of another file",
+			p.file.Name, original, free[0].file().spelling, free[1].file().spelling)
 	}
-	return append(free, -1)[0], nil
+	return cmp.Or(free...), nil
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"unicode"
 )
 
 // nameMax is MySQL's maximum length of a column name, in characters.
@@ -84,9 +83,9 @@ func (s *survey) nameColumns() {
 			c.nameFinding = fmt.Sprintf("the name %s occurs more than once; column %d is named %s", c.name, i+1, name)
 		}
 		if c.nameFinding != "" {
-			s.table.Findings = append(s.table.Findings, c.nameFinding)
+			s.Findings = append(s.Findings, c.nameFinding)
 		}
-		s.table.Columns = append(s.table.Columns, column)
+		s.Columns = append(s.Columns, column)
 	}
 }
 
@@ -105,32 +104,6 @@ func truncate(name string, most int) string {
 		return strings.TrimSpace(string(r[:most]))
 	}
 	return name
-}
-
-var (
-	dateWords = setOf("date dates day datum data fecha tag time timestamp born birth birthday birthdate dob created updated " +
-		"start end due expires expiry since from until when geburtsdatum geboren")
-	durationWords = setOf("length duration runtime pace lap split elapsed score result ratio verse dauer")
-	codeWords     = setOf("version versions ver release revision build firmware section chapter clause code")
-)
-
-// nameHas reports whether a column name contains one of the words. Words end at anything but a letter, and where camel case begins
-// another.
-func nameHas(name string, words map[string]bool) bool {
-	var word []rune
-	previous := ' '
-	for _, r := range name + " " {
-		if !unicode.IsLetter(r) || unicode.IsUpper(r) && unicode.IsLower(previous) {
-			if words[string(word)] {
-				return true
-			}
-			word = word[:0]
-		}
-		if previous = r; unicode.IsLetter(r) {
-			word = append(word, unicode.ToLower(r))
-		}
-	}
-	return false
 }
 
 func isKeyName(name string) bool {

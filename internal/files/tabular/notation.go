@@ -2,113 +2,130 @@ package tabular
 
 import (
 	"bytes"
-	"fmt"
-	"slices"
-	"strings"
+	"encoding/hex"
+	"math/bits"
 )
 
-// A cell becomes a number or a time without a finding only if it has SQL's own notation. The test for that is independent of the
-// parsers, so every notation that they accept, now or later, is reported with an example.
-
-// notation is a set of the ways in which cells differ from SQL's notation. It only selects the examples.
-type notation uint16
+// notation is a way to read the cells of a column.
+type notation uint8
 
 const (
-	notSQL notation = 1 << iota // part of every notation but SQL's
-	decimalComma
-	thousands
-	parentheses
-	trailingMinus
-	dashFraction // 12.- for 12.00
-	monthName
-	dayThenMonth
-	monthThenDay
-	swappable // day and month would be valid in the other order too
-	twelveHours
+	pointNumber notation = iota // 1,234.5
+	commaNumber                 // 1.234,5
+	dayFirst                    // 31/12/26; like the next two, it reads all dates and times that have only one reading
+	monthFirst                  // 12/31/26
+	yearFirst                   // 26/12/31
+	boolean
+	nested // JSON
+
+	// These are never inferred. They serve types that the user or an existing table has chosen.
+	hexadecimal // 0x00ff
+	sqlNumber   // left to the server
+	sqlTime     // left to the server, such as 20261231 and 0000-00-00
+
+	text // reads every cell
 )
 
-// notations holds the notations of a column, and the first cell of each.
-type notations struct {
-	seen     notation
-	examples []tally
+// notations is a set of notations.
+type notations uint16
+
+const (
+	numbers notations = 1<<pointNumber | 1<<commaNumber
+	times   notations = 1<<dayFirst | 1<<monthFirst | 1<<yearFirst
+	scalars           = numbers | times | 1<<boolean
+)
+
+func (s notations) has(k notation) bool { return s&(1<<k) != 0 }
+func (s notations) first() notation     { return notation(bits.TrailingZeros16(uint16(s))) }
+func (s notations) isSingle() bool      { return bits.OnesCount16(uint16(s)) == 1 }
+
+func (s notations) all(yield func(notation) bool) {
+	for s != 0 && yield(s.first()) {
+		s &= s - 1
+	}
 }
 
-func (s *notations) add(n notation, value []byte, at *position) {
-	if n |= notSQL; n&^s.seen != 0 {
-		s.seen, s.examples = s.seen|n, append(s.examples, tally{1, string(value), *at})
-	}
+// inferableFrom has the notations that may be inferred for a cell of each form.
+var inferableFrom = [document + 1]notations{
+	bare: scalars, spaced: scalars, quoted: scalars, textual: times,
+	numeric: numbers, floating: numbers, dated: times, truth: 1 << boolean, document: 1 << nested,
 }
 
-// isSQLNumber reports whether SQL reads a valid number of kind k as that kind does.
-func isSQLNumber(value []byte, k kind) bool {
-	for i, c := range value {
-		switch {
-		case c >= '0' && c <= '9', c|0x20 == 'e', c == '.' && k == pointNumber:
-		case (c == '-' || c == '+') && (i == 0 || value[i-1]|0x20 == 'e'):
-		default:
-			return false
-		}
-	}
-	return true
+// choices describes the notations that compete with the others of a family, and the options that select them.
+var choices = [text + 1]struct {
+	family               notations
+	option, value, about string
+}{
+	pointNumber: {numbers, "decimal", ".", "decimal separator"},
+	commaNumber: {numbers, "decimal", ",", "decimal separator"},
+	dayFirst:    {times, "date-order", string(DayFirst), "order of day and month"},
+	monthFirst:  {times, "date-order", string(MonthFirst), "order of day and month"},
+	yearFirst:   {times, "date-order", string(YearFirst), "order of day and month"},
 }
 
-// isISOTime reports whether a date or time differs from its SQL literal at most by the T and the UTC mark of ISO 8601.
-func isISOTime(value, literal []byte) bool {
-	const date = len("2026-12-31")
-	value = bytes.TrimSuffix(bytes.TrimSuffix(value, []byte("Z")), []byte("+00:00"))
-	if len(value) > date && len(literal) > date && value[date] == 'T' {
-		return bytes.Equal(value[:date], literal[:date]) && bytes.Equal(value[date+1:], literal[date+1:])
+func (k notation) family() notations { return choices[k].family | 1<<k }
+
+// selected returns the notations that the options name.
+func (o *Options) selected() (s notations) {
+	for k := range (numbers | times).all {
+		if choices[k].value == string(o.Decimal) || choices[k].value == string(o.Order) {
+			s |= 1 << k
+		}
 	}
-	return bytes.Equal(value, literal)
+	return s
 }
 
-// reading says how a cell is read as kind k, which is that of a number or a time.
-func (c *column) reading(k kind, example *tally) string {
-	var meaning []byte
-	if k <= commaNumber {
-		meaning, _, _ = appendNumber(nil, []byte(example.value), decimalOf(k))
-	} else {
-		meaning, _, _ = c.calendar.appendTemporal(nil, []byte(example.value), k == dayMonth)
-	}
-	return fmt.Sprintf("%s is read as %s", example.example(), meaning)
+// scalar describes a value that a notation has read.
+type scalar struct {
+	traits
+	digits, scale int // before and after the decimal point, which in a time is that of the seconds
+	// needed is the scale without trailing zeros, and significant is the number of digits without leading and trailing zeros.
+	needed, significant int
+	unit                string // before or after a number, such as € or kg
 }
 
-// explainNotations adds a finding for each column with cells that are not in SQL's notation, unless other findings have its
-// examples. Columns with the same notations share a finding.
-func (t *Table) explainNotations() {
-	type group struct {
-		kind    kind
-		seen    notation
-		finding string
-		others  []string
+// read appends the SQL literal of a trimmed cell and describes it in s. ok is false if notation k cannot read the cell.
+func (s *scalar) read(dst []byte, v cell, k notation, o *Options) (_ []byte, ok bool) {
+	*s = scalar{}
+	switch k {
+	case pointNumber, commaNumber:
+		if v.form != numeric && v.form != floating {
+			return s.readNumber(dst, v.text, choices[k].value[0])
+		}
+		dst, ok = s.readNumber(dst, v.text, '.')
+		s.traits |= quantity
+		return dst, ok && (k == pointNumber || !s.has(dependent) || o.Decimal == ',') // the option is only about text
+	case dayFirst, monthFirst, yearFirst:
+		return s.readTime(dst, v.text, k, o)
+	case boolean:
+		if bytes.EqualFold(v.text, []byte("true")) {
+			return append(dst, '1'), true
+		}
+		return append(dst, '0'), bytes.EqualFold(v.text, []byte("false"))
+	case hexadecimal:
+		digits, prefixed := bytes.CutPrefix(v.text, []byte("0x"))
+		decoded, err := hex.AppendDecode(nil, digits)
+		return appendEscaped(dst, decoded), prefixed && err == nil
+	case sqlNumber:
+		return dst, isSQLNumber(v.text)
+	case sqlTime:
+		return dst, s.readSQLTime(v.text)
 	}
-	var groups []group
-	for i := range t.Columns {
-		out := &t.Columns[i]
-		if out.kind > monthDay {
-			continue
-		}
-		own, prefix := &out.values.notations[out.kind], "column "+out.Name+": "
-		var readings []string
-		for _, example := range own.examples {
-			reading := out.values.reading(out.kind, &example)
-			shows := func(f string) bool { return strings.HasPrefix(f, prefix) && strings.Contains(f, reading) }
-			if !slices.ContainsFunc(t.Findings, shows) {
-				readings = append(readings, reading)
-			}
-		}
-		switch at := slices.IndexFunc(groups, func(g group) bool { return g.kind == out.kind && g.seen == own.seen }); {
-		case len(readings) == 0:
-		case at >= 0 && own.seen != notSQL:
-			groups[at].others = append(groups[at].others, out.Name)
-		default:
-			groups = append(groups, group{out.kind, own.seen, prefix + strings.Join(readings, "; "), nil})
+	return dst, v.form == document
+}
+
+// readers returns those notations of a set that read a trimmed cell.
+func (s notations) readers(v cell, o *Options) notations {
+	for k := range s.all {
+		if _, ok := new(scalar).read(nil, v, k, o); !ok {
+			s &^= 1 << k
 		}
 	}
-	for _, g := range groups {
-		if len(g.others) > 0 {
-			g.finding += "; likewise in " + strings.Join(g.others, ", ")
-		}
-		t.Findings = append(t.Findings, g.finding)
-	}
+	return s
+}
+
+// meaning returns the value of a cell in a notation that reads it, for a message.
+func (o *Options) meaning(text string, k notation) string {
+	literal, _ := new(scalar).read(nil, cell{[]byte(text), bare}, k, o)
+	return string(literal)
 }

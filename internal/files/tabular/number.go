@@ -2,7 +2,7 @@ package tabular
 
 import (
 	"bytes"
-	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -10,35 +10,6 @@ import (
 
 	"golang.org/x/text/currency"
 )
-
-// number describes the format of a parsed number.
-type number struct {
-	digits int // before the decimal point
-	scale  int // after the decimal point
-	// separated is true if the number contains a point or a comma, so that its value depends on the decimal separator.
-	separated bool
-	// needed is the scale without trailing zeros, and significant is the number of digits without leading and trailing zeros.
-	needed, significant int
-	// huge is true if the number is too large or too small for a decimal, and was written with an exponent.
-	huge bool
-	// scientific is true if the number was written with an exponent.
-	scientific bool
-	unit       string // before or after the number, such as € or kg
-
-	notation notation
-
-	// The remaining fields describe notations that codes, lists and addresses have too.
-	padded   bool // 007
-	plus     bool // +12
-	marked   bool // (12) and 12-
-	exponent bool // 1E20, but neither 1.5E20 nor 1E+20
-	pointed  bool // has a decimal separator or a signed exponent
-	group    byte // the separator of thousands, if there is one
-	// amount is true if the grouping is unlike a list of three-digit numbers: the first group is shorter, or another begins with 0.
-	amount bool
-	// address is true for four groups up to 255 between points.
-	address bool
-}
 
 // digitsMax and scaleMax limit the expansion of exponents. Numbers beyond them keep the exponent and become DOUBLE.
 // precisionMax is the highest precision of DECIMAL.
@@ -48,274 +19,197 @@ const (
 	precisionMax = 65
 )
 
-// appendNumber appends the number in a cell as an SQL literal. decimal is the decimal separator, a point or a comma. The other of
-// the two, spaces and apostrophes may separate thousands. ok is false if the cell is not a number.
-func appendNumber(dst, cell []byte, decimal byte) (_ []byte, n number, ok bool) {
-	if len(cell) == 0 || len(cell) > 400 {
-		return dst, n, false
+// readNumber appends a number as an SQL literal. decimal is a point or a comma. The other of the two, spaces and apostrophes may
+// separate thousands.
+func (s *scalar) readNumber(dst, text []byte, decimal byte) (_ []byte, ok bool) {
+	if len(text) == 0 || len(text) > 400 {
+		return dst, false
 	}
-	if last := len(cell) - 1; last > 0 && cell[last] == '-' && isDigit(rune(cell[0])) {
-		switch {
-		case isDigit(rune(cell[last-1])): // as SAP writes it
-			n.notation, cell = trailingMinus, cell[:last]
-		case cell[last-1] == decimal && bytes.IndexByte(cell, decimal) == last-1: // a whole price
-			n.notation, n.separated, n.pointed, cell = dashFraction, true, true, cell[:last-1]
-		default:
-			return dst, n, false
-		}
-	}
-	if !isPlainNumber(cell) {
-		var room [64]byte
-		if cell, n.unit, ok = withoutUnit(room[:0], cell); !ok {
-			return dst, n, false
-		}
-	}
-	negative := n.notation == trailingMinus
-	n.marked = negative
-	switch {
-	case negative:
-	case cell[0] == '(' && cell[len(cell)-1] == ')' && len(cell) > 2: // accounting notation
-		negative, n.marked, cell = true, true, cell[1:len(cell)-1]
-		n.notation |= parentheses
-	case cell[0] == '-' || cell[0] == '+':
-		negative, n.plus, cell = cell[0] == '-', cell[0] == '+', bytes.TrimLeft(cell[1:], " ")
-	}
-	if negative {
+	s.set(notSQL, !isSQLNumber(text))
+	rest := s.cutSign(text, decimal)
+	if s.has(negative) {
 		dst = append(dst, '-')
 	}
-	if dst, ok = n.appendUnsigned(dst, cell, decimal); n.group != 0 {
-		n.notation |= thousands
+	begin, exponent := len(dst), 0
+	dst, rest = s.appendWhole(dst, rest, decimal)
+	var fraction []byte
+	if len(rest) > 0 && rest[0] == decimal {
+		fraction, rest = cutDigits(rest[1:])
+		s.traits |= fractional | dependent
+		s.set(decimalComma, decimal == ',')
+		s.set(quantity, s.has(thousands) || len(fraction) > 1 && fraction[0] == '0' || len(fraction) > 3 && !s.has(notSQL|plusSign))
 	}
-	if n.pointed && decimal == ',' {
-		n.notation |= decimalComma
+	if len(rest) > 1 && rest[0]|0x20 == 'e' {
+		n, err := strconv.Atoi(string(rest[1:]))
+		if err != nil || n > 9999 || n < -9999 {
+			return dst, false
+		}
+		s.set(quantity, s.has(fractional) || !isDigit(rune(rest[1])))
+		s.traits, exponent, rest = s.traits|scientific, n, nil
 	}
-	return dst, n, ok
+	if dst = append(dst, fraction...); len(rest) > 0 || len(dst) == begin {
+		return dst, false
+	}
+	dst = s.placePoint(dst, begin, len(fraction)-exponent)
+	s.set(quantity, s.unit != "" || s.has(negative) && (s.has(dependent) || !s.has(parentheses|trailingMinus)))
+	s.set(zero, s.significant == 0)
+	s.set(shortYear, !s.has(zero) && s.digits <= 2 || string(text) == "00")
+	s.set(zeroYear, s.has(zero) && !s.has(shortYear) && string(text) != "0000")
+	return dst, true
 }
 
-// isPlainNumber reports whether a cell contains only digits, points, commas and a leading minus sign.
-func isPlainNumber(cell []byte) bool {
-	for i, c := range cell {
-		if (c < '0' || c > '9') && c != '.' && c != ',' && (c != '-' || i > 0) {
+// cutSign returns a number without its sign and unit.
+func (s *scalar) cutSign(text []byte, decimal byte) []byte {
+	if last := len(text) - 1; text[last] == '-' && isDigit(rune(text[0])) {
+		s.set(dashFraction|quantity, text[last-1] == decimal)
+		s.set(trailingMinus|negative, text[last-1] != decimal)
+		return bytes.Map(toASCII, text[:last])
+	}
+	if s.has(notSQL) && slices.ContainsFunc(text, func(c byte) bool { return c < ',' || c > '9' }) {
+		text, s.unit = cutUnit(strings.Map(toASCII, string(text)))
+	}
+	switch last := len(text) - 1; {
+	case last < 1:
+	case text[0] == '(' && text[last] == ')':
+		s.traits |= parentheses | negative
+		return text[1:last]
+	case text[0] == '-' || text[0] == '+':
+		s.set(negative, text[0] == '-')
+		s.set(plusSign, text[0] == '+')
+		return bytes.TrimLeft(text[1:], " ")
+	}
+	return text
+}
+
+// appendWhole appends the digits of the integer part, which may be in groups of three, and returns the text after it.
+func (s *scalar) appendWhole(dst, text []byte, decimal byte) (_, rest []byte) {
+	first, rest := cutDigits(text)
+	for len(first) > 1 && first[0] == '0' {
+		s.traits, first = s.traits|leadingZeros, first[1:]
+	}
+	dst = append(dst, first...)
+	if len(rest) == 0 || rest[0] == decimal || len(first) == 0 || len(first) > 3 || text[0] == '0' {
+		return dst, rest
+	}
+	for mark, groups := rest[0], 2; len(rest) > 0 && rest[0] == mark && strings.IndexByte("., '", mark) >= 0; groups++ {
+		group, after := cutDigits(rest[1:])
+		if len(group) != 3 {
+			break
+		}
+		dst, rest, s.traits = append(dst, group...), after, s.traits|thousands|notSQL
+		s.set(dependent, mark == '.' || mark == ',')
+		s.set(unevenGroups, len(first) < 3 || mark != ' ' && group[0] == '0' || string(group) == "000")
+		s.set(fourGroups, mark == '.' && groups == 4)
+		s.set(quantity, mark == '\'' || s.has(unevenGroups) && (mark == ' ' || mark == ',' && groups > 2))
+	}
+	return dst, rest
+}
+
+// placePoint turns the digits in dst[begin:] into the literal that has the last scale of them after the point.
+func (s *scalar) placePoint(dst []byte, begin, scale int) []byte {
+	digits := len(dst) - begin - scale
+	s.significant = len(bytes.Trim(dst[begin:], "0"))
+	if digits > precisionMax || digits > digitsMax && s.has(scientific) || scale > scaleMax {
+		s.traits, s.needed = s.traits|huge, max(scale, 0)
+		return strconv.AppendInt(append(dst, 'e'), int64(-scale), 10)
+	}
+	for ; digits < 1; digits++ { // .5 and 5e-3
+		dst = slices.Insert(dst, begin, '0')
+	}
+	for ; scale < 0; scale++ {
+		dst = append(dst, '0')
+	}
+	whole := dst[begin : begin+digits]
+	s.set(beyondInt, lessNumber([]byte("2147483647"), whole))
+	s.set(beyondBigint, lessNumber([]byte("9223372036854775807"), whole))
+	s.set(beyondUnsigned, lessNumber([]byte("18446744073709551615"), whole))
+	if s.digits, s.scale = digits, scale; scale == 0 {
+		return dst
+	}
+	s.needed = len(bytes.TrimRight(dst[begin+digits:], "0"))
+	return slices.Insert(dst, begin+digits, '.')
+}
+
+// floatLosses returns what FLOAT and DOUBLE lose of a number. The checks are slow, so it skips those for the known traits.
+func (s *scalar) floatLosses(literal []byte, f form, known traits) (lost traits) {
+	const floatDigits, doubleDigits, printedMax = 6, 15, 19 // the digits that always survive, and those that NumPy prints
+	digits := s.significant
+	if s.needed == 0 && !s.has(scientific|huge) {
+		digits = s.digits // the zeros of an integer count: the FLOAT 1234569984 also prints as 1234570000
+	}
+	checkFloat := !known.has(beyondFloat) && (digits > floatDigits || s.has(huge) || f == floating)
+	checkDouble := !known.has(beyondDouble) && (digits > doubleDigits || s.has(huge)) && f != floating
+	if s.has(zero) || !checkFloat && !checkDouble {
+		return 0
+	}
+	double, _ := strconv.ParseFloat(string(literal), 64) // an overflow yields an infinity, which does not print back
+	printsBack := func(v float64, digits int) bool {
+		own, printed := append(make([]byte, 0, 32), literal...), strconv.AppendFloat(make([]byte, 0, 32), v, 'e', digits-1, 64)
+		return bytes.Equal(significantDigits(own), significantDigits(printed))
+	}
+	if checkDouble {
+		lost.set(beyondDouble, s.significant > printedMax || !printsBack(double, 0) && !printsBack(double, s.significant))
+		lost.set(inexactInteger, s.needed == 0 && !s.has(scientific) && !printsBack(double, digits))
+	}
+	single := float64(float32(double))
+	lost.set(beyondFloat, single != double && (f == floating || digits > floatDigits+1 || !printsBack(single, digits)))
+	return lost
+}
+
+// significantDigits overwrites a literal with its digits, and returns them without leading and trailing zeros.
+func significantDigits(literal []byte) []byte {
+	mantissa, _, _ := bytes.Cut(literal, []byte("e"))
+	whole, fraction, _ := bytes.Cut(bytes.TrimPrefix(mantissa, []byte("-")), []byte("."))
+	return bytes.Trim(append(whole, fraction...), "0")
+}
+
+// isSQLNumber reports whether a text has only the characters of SQL's numbers, with signs in their places.
+func isSQLNumber(text []byte) bool {
+	for i, c := range text {
+		if !isDigit(rune(c)) && c != '.' && c|0x20 != 'e' && (c != '-' && c != '+' || i > 0 && text[i-1]|0x20 != 'e') {
 			return false
 		}
 	}
 	return true
 }
 
-// appendUnsigned parses a number without a sign and appends its digits, decimal point and fraction.
-func (n *number) appendUnsigned(dst, cell []byte, decimal byte) (_ []byte, ok bool) {
-	mantissa, exponent := cell, 0
-	if at := bytes.IndexAny(cell, "eE"); at > 0 {
-		var err error
-		if exponent, err = strconv.Atoi(string(cell[at+1:])); err != nil || exponent > 9999 || exponent < -9999 {
-			return dst, false
-		}
-		mantissa, n.pointed = cell[:at], n.pointed || !isDigit(rune(cell[at+1]))
-	}
-	whole, fraction, hasFraction := bytes.Cut(mantissa, []byte{decimal})
-	begin := len(dst)
-	if dst, ok = n.appendWhole(dst, whole, decimal); !ok {
-		return dst, false
-	}
-	for _, c := range fraction {
-		if c < '0' || c > '9' {
-			return dst, false
-		}
-	}
-	n.digits = len(dst) - begin
-	n.separated = n.separated || hasFraction
-	if n.digits+len(fraction) == 0 {
-		return dst, false
-	}
-	dst = append(dst, fraction...)
-	n.pointed = n.pointed || hasFraction
-	n.scientific = len(mantissa) < len(cell)
-	n.exponent = n.scientific && !n.pointed
-	n.significant = len(trimZeros(dst[begin:]))
-	digits := n.digits + exponent
-	if digits > precisionMax || digits > digitsMax && exponent != 0 || len(fraction)-exponent > scaleMax {
-		n.huge, n.needed = true, max(len(fraction)-exponent, 0)
-		return strconv.AppendInt(append(dst, 'e'), int64(exponent-len(fraction)), 10), true
-	}
-	return n.insertPoint(dst, begin, digits), true
-}
+func isDigit(r rune) bool { return r >= '0' && r <= '9' }
 
-// trimZeros removes leading and trailing zeros.
-func trimZeros(digits []byte) []byte { return bytes.Trim(digits, "0") }
-
-// fitsDouble reports whether a DOUBLE preserves all significant digits of a literal from appendNumber.
-func (n *number) fitsDouble(literal []byte) bool {
-	const always, most = 15, 19 // NumPy prints 19 digits
-	if n.significant <= always && !n.huge || n.significant == 0 {
-		return true
-	}
-	f, err := strconv.ParseFloat(string(literal), 64)
-	if err != nil || n.significant > most {
-		return false
-	}
-	digits := func(number []byte) []byte {
-		mantissa, _, _ := bytes.Cut(bytes.TrimPrefix(number, []byte("-")), []byte("e"))
-		return trimZeros(bytes.Replace(mantissa, []byte("."), nil, 1))
-	}
-	want := digits(literal)
-	return bytes.Equal(want, digits(strconv.AppendFloat(nil, f, 'e', -1, 64))) ||
-		bytes.Equal(want, digits(strconv.AppendFloat(nil, f, 'e', n.significant-1, 64)))
-}
-
-// fitsFloat reports whether a FLOAT is certain to preserve a literal from appendNumber, for a cell of form f.
-func (n *number) fitsFloat(literal []byte, f form) bool {
-	const always = 6
-	if f != floating && n.losesInteger(literal, 32) {
-		return false
-	}
-	if f != floating && !n.huge && n.significant <= always {
-		return true
-	}
-	want, err := strconv.ParseFloat(string(literal), 64)
-	if err != nil {
-		return false
-	}
-	if exact := float64(float32(want)) == want; exact || f == floating {
-		return exact && n.fitsDouble(literal)
-	}
-	var room [32]byte
-	got, err := strconv.ParseFloat(string(strconv.AppendFloat(room[:0], float64(float32(want)), 'e', -1, 32)), 64)
-	return err == nil && got == want && !n.huge && n.significant == always+1
-}
-
-// losesInteger reports whether a literal from appendNumber is an integer, written out in full, that no float of the given width
-// equals. The nearest float may well print as that integer: the FLOAT 1234569984 prints as 1234570000.
-func (n *number) losesInteger(literal []byte, bits int) bool {
-	always := 7
-	if bits == 64 {
-		always = 15
-	}
-	if n.scientific || n.huge || n.needed > 0 || n.digits <= always {
-		return false
-	}
-	f, err := strconv.ParseFloat(string(literal), bits)
-	var room [precisionMax]byte
-	return err != nil || !bytes.Equal(strconv.AppendFloat(room[:0], f, 'f', n.scale, 64), literal)
-}
-
-// approximate returns the value of a literal from appendNumber with a relative error of about 1e-15. A huge literal is NaN.
-func approximate(literal []byte) float64 {
-	value, divisor, fraction := 0.0, 1.0, false
-	for _, c := range literal {
-		switch c {
-		case '-':
-			divisor = -1
-		case '.':
-			fraction = true
-		case 'e':
-			return math.NaN()
-		default:
-			if value = value*10 + float64(c-'0'); fraction {
-				divisor *= 10
-			}
-		}
-	}
-	return value / divisor
-}
-
-// appendWhole appends the digits of the integer part, which may be in groups of three.
-func (n *number) appendWhole(dst, whole []byte, decimal byte) (_ []byte, ok bool) {
-	group, size, begin := byte(0), 0, len(dst)
-	for i, c := range whole {
-		switch {
-		case c >= '0' && c <= '9':
-			dst = append(dst, c)
-			size++
-		case c == decimal || c != '.' && c != ',' && c != ' ' && c != '\'':
-			return dst, false
-		case i == 0 || group != 0 && (c != group || size != 3) || group == 0 && (size > 3 || whole[0] == '0'):
-			return dst, false
-		default:
-			n.amount = n.amount || size < 3 || c != ' ' && bytes.HasPrefix(whole[i+1:], []byte("0")) ||
-				bytes.HasPrefix(whole[i+1:], []byte("000"))
-			group, size = c, 0
-			n.separated = n.separated || c == '.' || c == ','
-		}
-	}
-	n.group, n.address = group, group == '.' && isAddress(whole)
-	for n.padded = len(whole) > 1 && whole[0] == '0'; len(dst) > begin+1 && dst[begin] == '0'; {
-		dst = append(dst[:begin], dst[begin+1:]...)
-	}
-	return dst, group == 0 || size == 3
-}
-
-func isAddress(groups []byte) bool {
+// cutDigits splits a text after its leading digits.
+func cutDigits(text []byte) (digits, rest []byte) {
 	n := 0
-	for group := range bytes.SplitSeq(groups, []byte(".")) {
-		if n++; lessNumber([]byte("255"), group) {
-			return false
-		}
+	for n < len(text) && isDigit(rune(text[n])) {
+		n++
 	}
-	return n == 4
+	return text[:n], text[n:]
+}
+
+// cutUnit separates a number from a currency before it, or a currency or unit after it. The number is nil if there is other text.
+func cutUnit(text string) (number []byte, unit string) {
+	first, last := strings.IndexFunc(text, isDigit), strings.LastIndexFunc(text, isDigit)
+	if first < 0 {
+		return nil, ""
+	}
+	before, after := strings.TrimRight(text[:first], "-+(.,"), strings.TrimLeft(text[last+1:], ")")
+	digits := text[len(before) : len(text)-len(after)]
+	if rest, found := strings.CutPrefix(before, "-"); found { // -€5
+		before, digits = rest, "-"+digits
+	}
+	switch unit = strings.TrimSpace(before + after); {
+	case unit == "":
+	case isCurrency(unit) && (before == "" || after == "") && (!unicode.IsUpper(rune(unit[0])) || len(unit) != 3 ||
+		strings.ContainsAny(text, " .,")): // not TOP10, although TOP is a currency
+	case strings.TrimSpace(before) == "" && measures[unit] && (after[0] == ' ' || unit == "%" || unit == "‰"): // not 5g
+	default:
+		return nil, ""
+	}
+	return []byte(digits), unit
 }
 
 // lessNumber reports whether a < b for unsigned integers given as digits.
 func lessNumber(a, b []byte) bool {
 	return len(a) < len(b) || len(a) == len(b) && bytes.Compare(a, b) < 0
 }
-
-// insertPoint inserts the decimal point into dst[begin:] after the given number of digits, and pads with zeros as needed.
-func (n *number) insertPoint(dst []byte, begin, digits int) []byte {
-	have := len(dst) - begin
-	for ; digits < 1; digits++ { // .5 and 5e-3
-		dst = append(dst, 0)
-		copy(dst[begin+1:], dst[begin:])
-		dst[begin] = '0'
-		have++
-	}
-	for ; have < digits; have++ {
-		dst = append(dst, '0')
-	}
-	n.digits, n.scale = digits, have-digits
-	fraction := dst[begin+digits:]
-	n.needed = len(bytes.TrimRight(fraction, "0"))
-	if n.scale > 0 {
-		dst = append(dst, 0)
-		copy(dst[begin+digits+1:], dst[begin+digits:])
-		dst[begin+digits] = '.'
-	}
-	return dst
-}
-
-// withoutUnit appends the number in a cell, normalized to ASCII, and returns the unit before or after it: a currency, a per cent
-// sign, or a unit of measurement after a space.
-func withoutUnit(dst, cell []byte) (core []byte, unit string, ok bool) {
-	text := strings.Map(toASCII, string(cell))
-	first := strings.IndexFunc(text, isDigit)
-	last := strings.LastIndexFunc(text, isDigit)
-	if first < 0 {
-		return nil, "", false
-	}
-	before, after := text[:first], text[last+1:]
-	if cut := strings.TrimRight(before, "-+(.,"); len(cut) < len(before) {
-		before, first = cut, len(cut)
-	}
-	if cut := strings.TrimLeft(after, ")"); len(cut) < len(after) {
-		after, last = cut, last+len(after)-len(cut)
-	}
-	sign := ""
-	if trimmed := strings.TrimSpace(before); strings.HasPrefix(trimmed, "-") { // -€5
-		sign, before = "-", trimmed[1:]
-	}
-	unit = strings.TrimSpace(before) + strings.TrimSpace(after)
-	switch {
-	case unit == "":
-	case strings.TrimSpace(before) != "" && (strings.TrimSpace(after) != "" || !isCurrency(strings.TrimSpace(before))):
-		return nil, "", false
-	case strings.TrimSpace(after) != "" && !isUnit(after):
-		return nil, "", false
-	case len(unit) == 3 && unit[0] <= 'Z' && !strings.ContainsAny(text, " .,"): // TOP10 is a code, although TOP is a currency
-		return nil, "", false
-	}
-	return append(append(dst, sign...), strings.TrimSpace(text[first:last+1])...), unit, true
-}
-
-func isDigit(r rune) bool { return r >= '0' && r <= '9' }
 
 // toASCII maps full-width digits and typographic signs and spaces to ASCII.
 func toASCII(r rune) rune {
@@ -342,15 +236,6 @@ func isCurrency(s string) bool {
 	}
 	_, err := currency.ParseISO(s)
 	return err == nil && s == strings.ToUpper(s)
-}
-
-// isUnit reports whether the text after a number, including its leading space, is a unit.
-func isUnit(after string) bool {
-	s := strings.TrimSpace(after)
-	if s == "%" || s == "‰" || isCurrency(s) {
-		return true
-	}
-	return after[0] == ' ' && measures[s] // "5 kg", but neither "5g" nor "12 Main"
 }
 
 // measures are common units of measurement.

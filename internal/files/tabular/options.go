@@ -2,7 +2,6 @@ package tabular
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -13,8 +12,16 @@ type Options struct {
 	Encoding string
 	// Separator is the cell separator.
 	Separator byte
-	Dialect   Dialect
-	Header    Header
+	// Spaces makes runs of spaces the separator.
+	Spaces bool
+	// Comment begins the lines that are left out. If it is empty, comments are detected.
+	Comment string
+	// SkipBadRows leaves out malformed records, and those with a cell that is not of its given type. See Table.WriteRejects.
+	SkipBadRows bool
+	// JSONPath has the keys, joined by points, that lead to the rows within a JSON object. With $, the object itself is a row.
+	JSONPath string
+	Dialect  Dialect
+	Header   Header
 	// Skip is the number of records before the header, or before the first row if there is none. If it is 0, titles are detected.
 	Skip int
 	// KeepRows makes a row of every record after the header, and adds columns for records that are wider than the header.
@@ -96,9 +103,16 @@ func (o *Options) Set(name, value string) error {
 		o.Sheet = value
 	case "member":
 		o.Member = value
+	case "comment":
+		o.Comment = value
+	case "json-path":
+		o.JSONPath = strings.TrimPrefix(strings.TrimPrefix(value, "$."), ".")
 	case "separator":
+		if o.Spaces = value == "spaces"; o.Spaces {
+			value = " "
+		}
 		separator := strings.ReplaceAll(value, `\t`, "\t")
-		if want, valid = "one ASCII character", len(separator) == 1 && !strings.ContainsAny(separator, "\r\n"); valid {
+		if want, valid = "one ASCII character, or spaces", len(separator) == 1 && !strings.ContainsAny(separator, "\r\n"); valid {
 			o.Separator = separator[0]
 		}
 	case "decimal":
@@ -108,7 +122,7 @@ func (o *Options) Set(name, value string) error {
 	case "dialect":
 		o.Dialect = Dialect(value)
 		want = "csv, tsv, escaped, outfile, copy or batch"
-		valid = slices.Contains([]Dialect{CSV, TSV, Escaped, Outfile, Copy, Batch}, o.Dialect)
+		_, valid = dialects[o.Dialect]
 	case "date-order":
 		o.Order = Order(value)
 		want, valid = "dmy, mdy or ymd", o.Order == DayFirst || o.Order == MonthFirst || o.Order == YearFirst
@@ -144,12 +158,20 @@ func (o *Options) setType(value string) bool {
 	return true
 }
 
+// existingType returns the type of a column in the table that receives the rows, or "".
+func (o *Options) existingType(name string) string {
+	if c := o.Target.find(name); c != nil {
+		return c.Type
+	}
+	return o.Existing[strings.ToLower(name)]
+}
+
 // spell formats an option for a message. The value may be empty.
 func (o *Options) spell(name, value string) string {
 	if o.Spell != nil {
 		return o.Spell(name, value)
 	}
-	if strings.ContainsAny(value, " *?()&;|<>$") && value[0] != '"' {
+	if strings.ContainsAny(value, " *?()&;|<>$#") && value[0] != '"' {
 		value = "'" + value + "'"
 	}
 	return strings.TrimSpace("--" + name + " " + value)

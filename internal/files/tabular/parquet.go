@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/parquet-go/parquet-go/deprecated"
@@ -43,7 +44,7 @@ func (l *layout) detectParquet(ctx context.Context) error {
 			if !isNested(n) {
 				declared = leafOf(n).declared
 			}
-			l.reportLeaves(n)
+			l.reportLeaves(n, file.Leaves[n.First:n.End])
 			l.names, l.declared = append(l.names, n.Name), append(l.declared, declared)
 		}
 		*hints = l.readHints(file)
@@ -52,8 +53,8 @@ func (l *layout) detectParquet(ctx context.Context) error {
 }
 
 // reportLeaves reports the leaves of a column whose Parquet type has no counterpart in SQL.
-func (l *layout) reportLeaves(column *parquet.Node) {
-	for _, n := range leavesOf(column) {
+func (l *layout) reportLeaves(column *parquet.Node, leaves []*parquet.Node) {
+	for _, n := range leaves {
 		name := shorten(column.Name)
 		clock, _ := logicalType(n).(*format.TimeType)
 		decimal, _ := logicalType(n).(*format.DecimalType)
@@ -71,7 +72,6 @@ func (l *layout) reportLeaves(column *parquet.Node) {
 				name, annotationOf(n), n.Type.V)
 		}
 	}
-	l.findings = slices.Compact(l.findings)
 }
 
 // annotationOf names the annotation of a leaf. It returns "" if there is none, or one that does not change the meaning of values.
@@ -96,33 +96,20 @@ func annotationOf(n *parquet.Node) string {
 	return strings.ToUpper(strings.TrimSuffix(strings.TrimPrefix(fmt.Sprintf("%T", logicalType(n)), "*format."), "Type"))
 }
 
-func leavesOf(n *parquet.Node) (leaves []*parquet.Node) {
-	if len(n.Children) == 0 {
-		return []*parquet.Node{n}
-	}
-	for _, child := range n.Children {
-		leaves = append(leaves, leavesOf(child)...)
-	}
-	return leaves
-}
-
 func isNested(n *parquet.Node) bool { return len(n.Children) > 0 || n.Is(format.Repeated) }
 
 func hasVariant(n *parquet.Node) bool {
 	_, is := n.LogicalType.Value.(*format.VariantType)
-	for _, child := range n.Children {
-		is = is || hasVariant(child)
-	}
-	return is
+	return is || slices.ContainsFunc(n.Children, hasVariant)
 }
 
 // scanParquet implements layout.scan for a Parquet file.
 func (l *layout) scanParquet(ctx context.Context, hints *parquetHints, read func(n int), fn func(*record) error) error {
 	return l.file.withParquet(ctx, read, func(file *parquet.File) error {
-		a := newAssembler(file.Fields)
-		for i := range a.leaves {
-			if own, ok := hints.leaves[i]; ok {
-				a.leaves[i] = own
+		a := assembler{fields: file.Fields}
+		for i, n := range file.Leaves {
+			if a.leaves = append(a.leaves, hints.leaves[i]); a.leaves[i].append == nil {
+				a.leaves[i] = leafOf(n)
 			}
 		}
 		var stopped error
@@ -130,7 +117,9 @@ func (l *layout) scanParquet(ctx context.Context, hints *parquetHints, read func
 			if err := a.readRow(columns); err != nil {
 				return err
 			}
-			hints.addIndex(&a.record, len(file.Fields))
+			if r, index := &a.record, hints.index; index != nil {
+				r.cells = append(r.cells, cell{strconv.AppendInt(nil, index.Start+int64(r.line-1)*index.Step, 10), numeric})
+			}
 			if stopped = fn(&a.record); stopped == nil && a.record.line%4096 == 0 { // a few bytes can hold many rows
 				stopped = context.Cause(ctx)
 			}

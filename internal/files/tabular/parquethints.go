@@ -37,18 +37,14 @@ func hasImplicitLegacyCalendar(file *parquet.File) bool {
 	version, numbered := file.Metadata["org.apache.spark.version"]
 	_, hasSchema := file.Metadata["org.apache.spark.sql.parquet.row.metadata"]
 	before3 := hasSchema && !numbered || strings.HasPrefix(version, "1.") || strings.HasPrefix(version, "2.")
-	var affected func(n *parquet.Node) bool
-	affected = func(n *parquet.Node) bool {
-		if len(n.Children) > 0 {
-			return slices.ContainsFunc(n.Children, affected)
-		}
+	affected := func(n *parquet.Node) bool {
 		switch logicalType(n).(type) {
 		case *format.DateType, *format.TimestampType:
 			return before3
 		}
 		return n.Type.V == format.Int96
 	}
-	return (before3 || strings.HasPrefix(version, "3.0.")) && slices.ContainsFunc(file.Fields, affected)
+	return (before3 || strings.HasPrefix(version, "3.0.")) && slices.ContainsFunc(file.Leaves, affected)
 }
 
 // readHints applies the metadata of a file to the layout's columns, and reports what it cannot apply.
@@ -63,9 +59,11 @@ func (l *layout) readHints(file *parquet.File) parquetHints {
 			l.report("%s", m.finding)
 		}
 	}
-	l.findings = slices.Compact(l.findings)
-	if strings.HasPrefix(file.CreatedBy, "DuckDB") {
-		h.addInfinities(file.Fields)
+	for i, n := range file.Leaves { // to other writers, the extremes in nanoseconds are ordinary times
+		t, ok := logicalType(n).(*format.TimestampType)
+		if ok && n.Type.V == format.Int64 && strings.HasPrefix(file.CreatedBy, "DuckDB") {
+			h.leaves[i] = withInfinities(timestampLeaf(t))
+		}
 	}
 	if metadata, ok := file.Metadata[parquet.ArrowKey]; ok {
 		fields, err := parquet.ArrowFields(metadata)
@@ -74,7 +72,7 @@ func (l *layout) readHints(file *parquet.File) parquetHints {
 			fields = nil
 		}
 		for i, f := range fields {
-			l.applyArrowField(&h, i, file.Fields[i], f)
+			l.applyArrowField(&h, i, file, f)
 		}
 	}
 	if metadata, ok := file.Metadata[parquet.PandasKey]; ok && len(file.Fields) > 0 {
@@ -83,16 +81,6 @@ func (l *layout) readHints(file *parquet.File) parquetHints {
 		}
 	}
 	return h
-}
-
-// addInfinities gives infinities to timestamps of every unit. To other writers, the extremes in nanoseconds are ordinary times.
-func (h *parquetHints) addInfinities(nodes []*parquet.Node) {
-	for _, n := range nodes {
-		h.addInfinities(n.Children)
-		if t, ok := logicalType(n).(*format.TimestampType); ok && len(n.Children) == 0 && n.Type.V == format.Int64 {
-			h.leaves[n.First] = withInfinities(timestampLeaf(t))
-		}
-	}
 }
 
 // pandasIndex returns the range index that becomes a column, or nil.
@@ -119,15 +107,9 @@ func (l *layout) pandasIndex(metadata string, rows int64) *parquet.RangeIndex {
 	return nil
 }
 
-// addIndex appends the value of the index to a record of the given number of stored columns.
-func (h *parquetHints) addIndex(r *record, stored int) {
-	if h.index != nil {
-		r.cells = append(r.cells[:stored], cell{strconv.AppendInt(nil, h.index.Start+int64(r.line-1)*h.index.Step, 10), numeric})
-	}
-}
-
 // applyArrowField applies the Arrow type of column i.
-func (l *layout) applyArrowField(h *parquetHints, i int, n *parquet.Node, f parquet.ArrowField) {
+func (l *layout) applyArrowField(h *parquetHints, i int, file *parquet.File, f parquet.ArrowField) {
+	n := file.Fields[i]
 	var parameters struct{ Freq, Closed string }
 	valid := json.Unmarshal([]byte(f.Parameters), &parameters) == nil
 	name, integer := shorten(n.Name), !isNested(n) && n.Type.V == format.Int64
@@ -147,7 +129,7 @@ func (l *layout) applyArrowField(h *parquetHints, i int, n *parquet.Node, f parq
 		l.units[i] = f.DurationUnit
 	}
 	l.reportArrowField(name, f)
-	l.applyArrowTypes(h, i, n, f)
+	l.applyArrowTypes(h, i, file, f)
 }
 
 // plainArrowTypes has the Arrow types whose values a physical type holds without an annotation.
@@ -158,8 +140,9 @@ var plainArrowTypes = map[format.Type]map[string]bool{
 }
 
 // applyArrowTypes decodes or reports the leaves of column i whose type only the Arrow schema has.
-func (l *layout) applyArrowTypes(h *parquetHints, i int, n *parquet.Node, f parquet.ArrowField) {
-	nodes, types := leavesOf(n), arrowLeaves(f)
+func (l *layout) applyArrowTypes(h *parquetHints, i int, file *parquet.File, f parquet.ArrowField) {
+	n := file.Fields[i]
+	nodes, types := file.Leaves[n.First:n.End], arrowLeaves(f)
 	if len(nodes) != len(types) {
 		l.report("column %s has another structure in the Arrow schema, whose types are not applied", shorten(n.Name))
 		return
@@ -239,10 +222,22 @@ func periodLeaf(frequency string) leaf {
 			return time.Unix(n*int64(unit/time.Second), 0).UTC().AppendFormat(dst, datetimeLayout)
 		})
 	case unit > 0:
-		return labels("DATETIME(6)", dated, func(dst []byte, n int64) []byte {
-			perSecond := int64(time.Second / unit)
-			return time.Unix(n/perSecond, n%perSecond*int64(unit)).UTC().AppendFormat(dst, datetimeLayout)
-		})
+		return labels("DATETIME(6)", dated, func(dst []byte, n int64) []byte { return timeOf(n, unit).AppendFormat(dst, datetimeLayout) })
 	}
 	return leaf{}
+}
+
+// durationUnits maps the values of parquet.ArrowField.DurationUnit to their lengths.
+var durationUnits = map[string]time.Duration{
+	"seconds": time.Second, "milliseconds": time.Millisecond, "microseconds": time.Microsecond, "nanoseconds": time.Nanosecond,
+}
+
+// asTime returns cell i of a record in the notation of TIME if it is a duration, and otherwise unchanged.
+func (l *layout) asTime(i int, c cell) cell {
+	if unit := l.durations[i]; unit != 0 {
+		if n, err := strconv.ParseInt(string(c.text), 10, 64); err == nil {
+			return cell{appendDuration(nil, n, unit), dated}
+		}
+	}
+	return c
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/parquet-go/parquet-go/deprecated"
 	"github.com/parquet-go/parquet-go/format"
 
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/internal/files/parquet"
 )
 
@@ -16,31 +17,16 @@ type assembler struct {
 	leaves  []leaf
 	columns []*parquet.Column
 	record  record
-	// buf holds the cells of the record back to back, and ends holds their end offsets.
+	// buf holds the cells of the record back to back.
 	buf, scratch []byte
-	ends         []int
-}
-
-func newAssembler(fields []*parquet.Node) *assembler {
-	a := &assembler{fields: fields, record: record{cells: make([]cell, len(fields))}}
-	var add func(nodes []*parquet.Node)
-	add = func(nodes []*parquet.Node) {
-		for _, n := range nodes {
-			if add(n.Children); len(n.Children) == 0 {
-				a.leaves = append(a.leaves, leafOf(n))
-			}
-		}
-	}
-	add(fields)
-	return a
 }
 
 var errRowSize = fmt.Errorf("rows of more than %d MiB are not supported", recordMax>>20)
 
 func (a *assembler) readRow(columns []*parquet.Column) (err error) {
 	r := &a.record
-	a.columns, a.buf, a.ends, r.line, r.warnings = columns, a.buf[:0], a.ends[:0], r.line+1, nil
-	for i, n := range a.fields {
+	a.columns, a.buf, *r = columns, a.buf[:0], record{cells: r.cells[:0], line: r.line + 1}
+	for _, n := range a.fields {
 		c, begin, f := columns[n.First], len(a.buf), absent
 		switch {
 		case n.Is(format.Optional) && c.Definition < n.Definition:
@@ -62,11 +48,7 @@ func (a *assembler) readRow(columns []*parquet.Column) (err error) {
 		if f == document {
 			f = documentCell(r, a.buf[begin:]).form
 		}
-		r.cells[i].form, a.ends = f, append(a.ends, len(a.buf))
-	}
-	from := 0
-	for i, end := range a.ends {
-		r.cells[i].text, from = a.buf[from:end], end
+		r.cells = append(r.cells, cell{a.buf[begin:], f})
 	}
 	return nil
 }
@@ -138,7 +120,7 @@ func (a *assembler) appendValue(n *parquet.Node) error {
 	}
 	before := byte('{')
 	for _, child := range n.Children {
-		a.buf, before = append(appendJSONString(append(a.buf, before), []byte(validName(child.Name))), ':'), ','
+		a.buf, before = append(value.AppendJSONQuoted(append(a.buf, before), []byte(validName(child.Name))), ':'), ','
 		if err := a.appendField(child); err != nil {
 			return err
 		}
@@ -171,7 +153,7 @@ func (a *assembler) appendLeaf(n *parquet.Node, key bool) error {
 		a.record.warn("binary strings within nested values are in base64")
 		a.buf = append(base64.StdEncoding.AppendEncode(append(a.buf, '"'), a.scratch), '"')
 	case key || f == verbatim || f == dated:
-		a.buf = appendJSONString(a.buf, a.scratch)
+		a.buf = value.AppendJSONQuoted(a.buf, a.scratch)
 	case f == notFinite:
 		a.buf = append(a.buf, "null"...)
 		a.record.warn(warnNonFinite)
@@ -179,20 +161,4 @@ func (a *assembler) appendLeaf(n *parquet.Node, key bool) error {
 		a.buf = append(a.buf, a.scratch...)
 	}
 	return c.Next()
-}
-
-// appendJSONString appends valid UTF-8 as a JSON string.
-func appendJSONString(dst, value []byte) []byte {
-	dst = append(dst, '"')
-	for _, c := range value {
-		switch {
-		case c == '"' || c == '\\':
-			dst = append(dst, '\\', c)
-		case c < ' ':
-			dst = fmt.Appendf(dst, `\u%04x`, c)
-		default:
-			dst = append(dst, c)
-		}
-	}
-	return append(dst, '"')
 }

@@ -99,7 +99,7 @@ func annotatedLeaf(n *parquet.Node) leaf {
 		}
 	case *format.TimeType:
 		if integer {
-			return timeLeaf(t)
+			return leaf{"TIME(6)", func(dst, v []byte) ([]byte, form) { return appendDuration(dst, signed(v), unitOf(t.Unit)), dated }}
 		}
 	case *format.TimestampType:
 		if _, nanos := t.Unit.Value.(*format.NanoSeconds); integer && nanos { // its extremes are valid times; see readHints
@@ -255,25 +255,20 @@ func withInfinities(l leaf) leaf {
 	}}
 }
 
-func timeOf(v int64, unit format.TimeUnit) time.Time {
+func unitOf(unit format.TimeUnit) time.Duration {
 	switch unit.Value.(type) {
 	case *format.MilliSeconds:
-		return time.UnixMilli(v).UTC()
+		return time.Millisecond
 	case *format.MicroSeconds:
-		return time.UnixMicro(v).UTC()
+		return time.Microsecond
 	}
-	return time.Unix(0, v).UTC()
+	return time.Nanosecond
 }
 
-func timeLeaf(t *format.TimeType) leaf {
-	return leaf{"TIME(6)", func(dst, v []byte) ([]byte, form) {
-		n := signed(v)
-		if n < 0 {
-			dst, n = append(dst, '-'), -n
-		}
-		since := timeOf(n, t.Unit)
-		return since.AppendFormat(fmt.Appendf(dst, "%02d", since.Unix()/3600), ":04:05.999999999"), dated
-	}}
+// timeOf returns the time that is n units, of at most a second each, after the start of 1970.
+func timeOf(n int64, unit time.Duration) time.Time {
+	perSecond := int64(time.Second / unit)
+	return time.Unix(n/perSecond, n%perSecond*int64(unit)).UTC()
 }
 
 func timestampLeaf(t *format.TimestampType) leaf {
@@ -281,7 +276,9 @@ func timestampLeaf(t *format.TimestampType) leaf {
 	if t.IsAdjustedToUTC {
 		declared, layout = "TIMESTAMP(6)", datetimeLayout+"Z07:00"
 	}
-	return leaf{declared, func(dst, v []byte) ([]byte, form) { return timeOf(signed(v), t.Unit).AppendFormat(dst, layout), dated }}
+	return leaf{declared, func(dst, v []byte) ([]byte, form) {
+		return timeOf(signed(v), unitOf(t.Unit)).AppendFormat(dst, layout), dated
+	}}
 }
 
 // appendInt96 appends nanoseconds within a Julian day. It computes microseconds and lets them wrap around, as Spark does when it

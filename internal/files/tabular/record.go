@@ -3,10 +3,12 @@ package tabular
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -28,56 +30,57 @@ var errQuote = errors.New("a quote is not closed")
 // character.
 type recordReader struct {
 	dialect
-	r    *bufio.Reader
-	line int    // number of the line read last
-	text []byte // that line
-	// buf holds the cells of the record back to back, and ends holds their end offsets.
-	buf    []byte
-	ends   []int
-	long   []byte // holds a line that is not contiguous in r's buffer
-	record record
+	lines    *bufio.Scanner
+	searched int    // the number of bytes in which splitLine has found no line ending
+	unread   []byte // lines to read again, after a malformed record
+	line     int    // number of the line read last
+	text     []byte // that line
+	buf      []byte // the cells of the record, back to back
+	record   record
 }
 
 func newRecordReader(r io.Reader, d dialect) *recordReader {
-	return &recordReader{dialect: d, r: bufio.NewReaderSize(r, 1<<16)}
+	s := &recordReader{dialect: d, lines: bufio.NewScanner(r)}
+	s.lines.Buffer(make([]byte, 1<<16), recordMax)
+	s.lines.Split(s.splitLine)
+	return s
 }
 
 // scanDelimited implements layout.scan for delimited text.
-func (l *layout) scanDelimited(ctx context.Context, read func(n int), fn func(*record) error) (err error) {
-	text, err := l.charset.text(ctx, l.file, read)
-	if err != nil {
-		return err
+func (l *layout) scanDelimited(ctx context.Context, read func(n int), fn func(*record) error) error {
+	return l.withText(ctx, read, func(text io.Reader) error {
+		for s := newRecordReader(text, l.dialect); ctx.Err() == nil; {
+			r, err := s.next()
+			if errors.Is(err, io.EOF) {
+				return nil
+			} else if err != nil {
+				return fmt.Errorf("%s: %w", l.file.Name, err)
+			}
+			l.checkRecord(s, r)
+			if err := fn(r); err != nil {
+				return err
+			}
+		}
+		return context.Cause(ctx)
+	})
+}
+
+// checkRecord finds the faults of the reader's last record that depend on the options.
+func (l *layout) checkRecord(s *recordReader, r *record) {
+	o := l.options
+	if r.fault != nil && s.separator == '\t' {
+		r.fault = fmt.Errorf("%w; %s reads quotes as ordinary characters", r.fault, o.spell("dialect", string(s.withoutQuotes())))
 	}
-	defer func() { err = errors.Join(err, text.Close()) }()
-	for r := newRecordReader(text, l.dialect); ; {
-		record, err := r.next()
-		possible, likely := false, false
-		if err == nil && r.line > record.line && l.options.Dialect == "" {
-			possible, likely = r.mergesRows()
+	if s.line > r.line && o.Dialect == "" {
+		if possible, likely := s.mergesRows(); likely {
+			s.reject(fmt.Errorf("lines %d to %d are one row only if the quote is meant to span them; otherwise %w; %s reads them as one row",
+				r.line, s.line, errQuote, o.spell("dialect", string(CSV))))
+		} else if possible {
+			r.warn("a quoted cell spans lines that would be complete rows without its quotes")
 		}
-		if possible {
-			record.warn("a quoted cell spans lines that would be complete rows without its quotes")
-		}
-		if likely {
-			err = fmt.Errorf("lines %d to %d are one row only if the quote is meant to span them; otherwise %w",
-				record.line, r.line, errQuote)
-			return fmt.Errorf("%s: %w; %s reads them as one row", l.file.Name, err, l.options.spell("dialect", string(CSV)))
-		}
-		switch {
-		case errors.Is(err, io.EOF):
-			return nil
-		case errors.Is(err, errQuote) && l.dialect.separator == '\t':
-			return fmt.Errorf("%s: %w; %s reads quotes as ordinary characters",
-				l.file.Name, err, l.options.spell("dialect", string(l.dialect.withoutQuotes())))
-		case err != nil:
-			return fmt.Errorf("%s: %w", l.file.Name, err)
-		}
-		if err := l.checkText(record, r.buf); err != nil {
-			return err
-		}
-		if err := fn(record); err != nil {
-			return err
-		}
+	}
+	if r.fault == nil {
+		r.fault = l.checkText(r, s.buf)
 	}
 }
 
@@ -105,86 +108,89 @@ func (s *recordReader) mergesRows() (possible, likely bool) {
 
 // next returns the next record, which is valid until the next call. At the end it returns io.EOF.
 func (s *recordReader) next() (_ *record, err error) {
-	s.buf, s.ends = s.buf[:0], s.ends[:0]
+	r := &s.record
+	*r, s.buf = record{cells: r.cells[:0], raw: r.raw[:0], line: s.line + 1}, s.buf[:0]
 	if s.text, err = s.readLine(); err != nil {
 		return nil, err
 	}
-	if s.byteEscapes && string(s.text[:s.contentEnd(s.text)]) == `\.` {
+	switch content := s.text[:s.contentEnd(s.text)]; {
+	case s.byteEscapes && string(content) == `\.`:
 		return nil, fmt.Errorf(`line %d is the end marker \. of a script: remove it and the lines after it`, s.line)
+	case s.comment != "" && bytes.HasPrefix(content, []byte(s.comment)):
+		r.omitted = commentLine
+		return r, nil
+	case len(content) == 0 && s.null != "NULL":
+		r.cells = append(r.cells, cell{form: bare})
+		return r, nil
 	}
-	s.record = record{cells: s.record.cells[:0], line: s.line}
 	for at := 0; at >= 0; {
-		var f form
-		if at, f, err = s.cell(at); err != nil {
+		begin, f := len(s.buf), bare
+		switch at, f, err = s.cell(at); {
+		case errors.Is(err, errQuote):
+			s.reject(err)
+			return r, nil
+		case err != nil:
 			return nil, err
+		case len(r.cells) == columnsMax:
+			return nil, fmt.Errorf("line %d has more than %d cells", r.line, columnsMax)
 		}
-		if len(s.ends) == columnsMax {
-			return nil, fmt.Errorf("line %d has more than %d cells", s.record.line, columnsMax)
-		}
-		s.ends, s.record.cells = append(s.ends, len(s.buf)), append(s.record.cells, cell{form: f})
+		r.cells = append(r.cells, cell{s.buf[begin:], f})
 	}
-	from := 0
-	for i, end := range s.ends {
-		s.record.cells[i].text, from = s.buf[from:end], end
-	}
-	c := &s.record.cells[0]
-	if len(s.ends) == 1 && len(c.text) == 0 && c.form == quoted && s.contentEnd(s.text) == 0 && s.null != "NULL" {
-		c.form = bare // an empty line
-	}
-	return &s.record, nil
+	return r, nil
 }
 
-// readLine reads a line, including its line ending.
-func (s *recordReader) readLine() ([]byte, error) {
-	s.long = s.long[:0]
-	for {
-		text, err := s.readSlice()
-		if full := errors.Is(err, bufio.ErrBufferFull); full || len(s.long) > 0 {
-			if s.long = append(s.long, text...); len(s.long) > recordMax {
-				return nil, fmt.Errorf("line %d is longer than %d MiB", s.line+1, recordMax>>20)
-			}
-			if text = s.long; full {
-				continue
-			}
-		}
-		if errors.Is(err, io.EOF) && len(text) == 0 {
-			return nil, io.EOF
-		} else if err != nil && !errors.Is(err, io.EOF) {
-			return nil, fmt.Errorf("line %d: %w", s.line+1, err)
-		}
-		s.line++
-		return text, nil
+// reject makes the first line of the current record a malformed record of one cell. Its other lines are read again.
+func (s *recordReader) reject(fault error) {
+	r := &s.record
+	end, line, _ := s.splitLine(r.raw, true)
+	if end < len(r.raw) {
+		s.unread, s.line = slices.Concat(r.raw[end:], s.unread), r.line
 	}
+	r.raw, r.cells, r.fault = line, append(r.cells[:0], cell{line, bare}), fault
 }
 
-// readSlice is bufio.Reader.ReadSlice for the line endings of the dialect.
-func (s *recordReader) readSlice() ([]byte, error) {
-	if !s.crEnds {
-		return s.r.ReadSlice('\n')
-	}
-	text, err := s.r.Peek(max(s.r.Buffered(), 2))
-	if err != nil && (!errors.Is(err, io.EOF) || len(text) == 0) {
-		return nil, err
-	}
-	end := bytes.IndexAny(text, "\r\n") + 1
+// readLine reads a line, including its line ending, and adds it to the text of the record.
+func (s *recordReader) readLine() (line []byte, _ error) {
 	switch {
-	case end == 0:
-		end, err = len(text), bufio.ErrBufferFull
-	case text[end-1] == '\r' && end == len(text) && err == nil: // a line feed may follow
-		end, err = end-1, bufio.ErrBufferFull
-	case text[end-1] == '\r' && end < len(text) && text[end] == '\n':
+	case len(s.unread) > 0:
+		_, line, _ = s.splitLine(s.unread, true)
+		s.unread = s.unread[len(line):]
+	case s.lines.Scan() && s.lines.Err() == nil:
+		line = s.lines.Bytes()
+	case errors.Is(s.lines.Err(), bufio.ErrTooLong):
+		return nil, fmt.Errorf("line %d is longer than %d MiB", s.line+1, recordMax>>20)
+	default:
+		return nil, fmt.Errorf("line %d: %w", s.line+1, cmp.Or(s.lines.Err(), io.EOF))
+	}
+	s.line, s.record.raw = s.line+1, append(s.record.raw, line...)
+	return line, nil
+}
+
+// splitLine is the bufio.SplitFunc for the line endings of the dialect. It does not fail.
+func (s *recordReader) splitLine(data []byte, last bool) (end int, line []byte, _ error) {
+	var at int
+	if s.crEnds {
+		at = bytes.IndexAny(data[s.searched:], "\r\n")
+	} else {
+		at = bytes.IndexByte(data[s.searched:], '\n')
+	}
+	switch end = s.searched + at + 1; {
+	case len(data) == 0, !last && (at < 0 || end == len(data)): // a line feed may follow a carriage return
+		s.searched = max(len(data)-1, 0)
+		return 0, nil, nil
+	case at < 0:
+		end = len(data)
+	case data[end-1] == '\r' && end < len(data) && data[end] == '\n':
 		end++
 	}
-	if _, err := s.r.Discard(end); err != nil {
-		return nil, err
-	}
-	return text[:end], err
+	s.searched = 0
+	return end, data[:end], nil
 }
 
 // contentEnd returns the length of a line without its line ending.
 func (s *recordReader) contentEnd(line []byte) int {
 	end := len(line)
-	for end > 0 && (line[end-1] == '\n' || line[end-1] == '\r' && !s.crIsText) {
+	for end > 0 && (line[end-1] == '\n' || line[end-1] == '\r' && !s.crIsText || line[end-1] == ' ' && s.gap > 0) {
 		end--
 	}
 	return end
@@ -193,8 +199,11 @@ func (s *recordReader) contentEnd(line []byte) int {
 // cell appends the cell that begins at s.text[from] to s.buf. It returns where the next cell begins, or -1. A cell may span lines.
 func (s *recordReader) cell(from int) (next int, _ form, err error) {
 	start := from
-	for start < len(s.text) && s.text[start] == ' ' && s.separator != ' ' {
+	for start < len(s.text) && s.text[start] == ' ' && (s.separator != ' ' || s.gap > 0) {
 		start++
+	}
+	if s.gap > 0 {
+		from = min(start, s.contentEnd(s.text))
 	}
 	if start < len(s.text) && s.text[start] == '"' && !s.noQuotes {
 		return s.quotedCell(from, start)
@@ -203,11 +212,13 @@ func (s *recordReader) cell(from int) (next int, _ form, err error) {
 }
 
 func (s *recordReader) bareCell(from int) (next int, _ form, err error) {
-	end := s.contentEnd(s.text)
-	if at := bytes.IndexByte(s.text[from:end], s.separator); at >= 0 {
+	end, next := s.contentEnd(s.text), -1
+	at := bytes.IndexByte(s.text[from:end], s.separator)
+	if s.gap > 1 {
+		at = bytes.Index(s.text[from:end], []byte("  "))
+	}
+	if at >= 0 {
 		end, next = from+at, from+at+1
-	} else {
-		next = -1
 	}
 	text, f := s.text[from:end], bare
 	switch {
@@ -252,9 +263,13 @@ func (s *recordReader) escapedCell(from int) (next int, err error) {
 // unescape appends the character of the escape at the start of text, which follows a backslash. It returns the escape's length.
 func (s *recordReader) unescape(text []byte) int {
 	c := text[0]
-	if s.byteEscapes {
-		if value, n := byteEscape(text); n > 0 {
-			s.buf = append(s.buf, value)
+	from, base := 0, 8
+	if c == 'x' {
+		from, base = 1, 16
+	}
+	for n := min(len(text), 3); s.byteEscapes && n > from; n-- { // up to three octal or two hexadecimal digits
+		if v, err := strconv.ParseUint(string(text[from:n]), base, 16); err == nil {
+			s.buf = append(s.buf, byte(v))
 			return n
 		}
 	}
@@ -273,20 +288,6 @@ func (s *recordReader) unescape(text []byte) int {
 	}
 	s.buf = append(s.buf, c)
 	return 1
-}
-
-// byteEscape parses up to three octal digits, or x and up to two hexadecimal digits. n is 0 if text begins with neither.
-func byteEscape(text []byte) (value byte, n int) {
-	from, base := 0, 8
-	if text[0] == 'x' {
-		from, base = 1, 16
-	}
-	for n = min(len(text), 3); n > from; n-- {
-		if v, err := strconv.ParseUint(string(text[from:n]), base, 16); err == nil {
-			return byte(v), n
-		}
-	}
-	return 0, 0
 }
 
 // quotedCell reads the cell that begins at s.text[from] and has its opening quote at s.text[quote].

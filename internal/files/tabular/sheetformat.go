@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -59,37 +58,31 @@ func (f numberFormat) explain(r *record, stored string, c cell) {
 	}
 }
 
-func (s *sheetCells) format(style int) (numberFormat, error) {
-	f, known := s.formats[style]
-	if known {
-		return f, nil
+// readFormats finds the format of each cell style. The workbook's own definitions come first, whatever their IDs are: some writers
+// count from 60.
+func (w *workbook) readFormats() error {
+	type format struct {
+		ID   int    `xml:"numFmtId,attr"`
+		Code string `xml:"formatCode,attr"`
 	}
-	f, err := s.w.numberFormat(style)
-	if err == nil {
-		s.formats[style] = f
+	var styles struct {
+		Own   []format `xml:"numFmts>numFmt"`
+		Cells []format `xml:"cellXfs>xf"`
 	}
-	return f, err
-}
-
-// numberFormat returns the format of a cell style. The workbook's own definitions come first, whatever their IDs are: the library's
-// GetStyle ignores those with the ID of a built-in format, and some writers count from 60.
-func (w *workbook) numberFormat(style int) (numberFormat, error) {
-	id := 0
-	if all := w.Styles.CellXfs; all != nil && style >= 0 && style < len(all.Xf) {
-		if named := all.Xf[style].NumFmtID; named != nil {
-			id = *named
-		}
-	} else if style != 0 { // a workbook need not have styles
-		return numberFormat{}, fmt.Errorf("invalid style ID %d", style)
-	}
-	if own := w.Styles.NumFmts; own != nil {
-		for _, f := range slices.Backward(own.NumFmt) {
-			if f.NumFmtID == id && f.FormatCode != "" {
-				return parseNumberFormat(f.FormatCode), nil
-			}
+	err, byID := w.decodePart("xl/styles.xml", &styles), make(map[int]*numberFormat)
+	for _, f := range styles.Own {
+		if f.Code != "" {
+			byID[f.ID] = new(parseNumberFormat(f.Code))
 		}
 	}
-	return builtinFormat(id), nil
+	if len(styles.Cells) == 0 { // a workbook need not have styles
+		styles.Cells = []format{{}}
+	}
+	for _, f := range styles.Cells {
+		byID[f.ID] = cmp.Or(byID[f.ID], new(builtinFormat(f.ID)))
+		w.cells.formats = append(w.cells.formats, byID[f.ID])
+	}
+	return err
 }
 
 // builtinFormat returns a format of ECMA-376, part 1, 18.8.30. Other IDs stand for the general format.
@@ -184,9 +177,7 @@ func (s *sheetCells) number(value string, f numberFormat) cell {
 	switch integer := strings.Trim(value, "0123456789") == ""; {
 	case integer && f.width > 0:
 		return cell{[]byte(strings.Repeat("0", max(f.width-len(value), 0)) + value), verbatim}
-	case integer:
-		return cell{[]byte(value), numeric}
-	case exceedsDouble(value, v):
+	case integer, exceedsDouble(value, v):
 		return cell{[]byte(value), numeric}
 	case v == math.Trunc(v) && math.Abs(v) < 1e15:
 		return cell{strconv.AppendInt(nil, int64(v), 10), numeric}
@@ -241,12 +232,7 @@ func (s *sheetCells) time(days float64, stored string, f numberFormat) cell {
 	const day = secondsPerDay * 1e6 // in microseconds
 	micros, _ := f.microseconds(days, stored)
 	if f.elapsed || f.clock && !f.month && days < durationMax || f.clock && micros > 0 && micros < day && !s.from1904 {
-		sign := ""
-		if micros < 0 {
-			sign, micros = "-", -micros
-		}
-		hours := fmt.Appendf(nil, "%s%02d", sign, micros/3600e6)
-		return cell{time.UnixMicro(micros).UTC().AppendFormat(hours, ":04:05.999999"), dated}
+		return cell{appendDuration(nil, micros, time.Microsecond), dated}
 	}
 	epoch := time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
 	switch { // spreadsheets count a 29 February 1900

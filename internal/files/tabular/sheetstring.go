@@ -2,20 +2,37 @@ package tabular
 
 import (
 	"bufio"
-	"context"
+	"cmp"
 	"encoding/xml"
 	"errors"
 	"fmt"
 	"io"
-	"slices"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf16"
 )
 
-// The library drops escaped surrogates, leaves the escapes of formula results undecoded, and ignores errors in a large string
-// table. Strings with escapes, superscripts or subscripts are therefore decoded here.
+var errStrayText = errors.New("text outside the elements that hold a value")
+
+// xmlText is an element with its text and the children that no other field takes.
+type xmlText struct {
+	Text     string `xml:",chardata"`
+	Children []struct {
+		XMLName xml.Name
+		xmlText
+	} `xml:",any"`
+}
+
+func (x xmlText) hasText() bool {
+	for _, child := range x.Children {
+		if child.hasText() {
+			return true
+		}
+	}
+	return strings.TrimSpace(x.Text) != ""
+}
 
 // richText is a shared or inline string.
 type richText struct {
@@ -27,146 +44,91 @@ type richText struct {
 
 // textRun is a part of a string with one font.
 type textRun struct {
-	Text  []xmlText `xml:"t"`
+	Parts []xmlText `xml:"t"`
 	Align struct {
 		Value string `xml:"val,attr"`
 	} `xml:"rPr>vertAlign"`
-	Stray  string    `xml:",chardata"`
-	Others []xmlText `xml:",any"`
+	xmlText
 }
 
-// sheetString is a decoded string, with the warnings for the rows that have it.
-type sheetString struct {
-	text     string
-	warnings []warning
-}
-
-// decode returns the raw text of all runs, and the decoded string unless it needs neither decoding nor a warning.
-func (t *richText) decode() (raw string, s *sheetString, err error) {
+// join returns the text of all runs, and whether one is a superscript or subscript.
+func (t *richText) join() (raw string, raised bool, err error) {
 	var text []byte
-	shifted := false
 	for _, run := range append([]textRun{t.textRun}, t.Runs...) {
-		if len(run.Text) > 1 {
-			return "", nil, errors.New("more than one text in a run of a string")
+		switch {
+		case len(run.Parts) > 1:
+			return "", false, errors.New("more than one text in a run of a string")
+		case run.hasText() || len(run.Parts) == 1 && xmlText{Children: run.Parts[0].Children}.hasText():
+			return "", false, errStrayText
+		case len(run.Parts) == 1:
+			text = append(text, run.Parts[0].Text...)
 		}
-		if (xmlText{run.Stray, run.Others}).hasText() || slices.ContainsFunc(run.Text, xmlText.hasNestedText) {
-			return "", nil, errStrayText
-		}
-		for _, part := range run.Text {
-			text = append(text, part.Text...)
-		}
-		shifted = shifted || run.Align.Value == "superscript" || run.Align.Value == "subscript"
+		raised = raised || run.Align.Value == "superscript" || run.Align.Value == "subscript"
 	}
-	if raw = string(text); !shifted && !strings.Contains(raw, "_x") {
-		return raw, nil, nil
-	}
-	s = decodeSheetString(raw)
-	if shifted {
-		s.warnings = append(s.warnings, warning{"superscripts and subscripts became ordinary characters", shorten(s.text)})
-	}
-	return raw, s, nil
+	return string(text), raised, nil
 }
 
-const sheetEscapeLength = len("_x000D_")
+// sheetEscape matches an escape of the type ST_Xstring, such as _x000D_, or two that are a surrogate pair.
+var sheetEscape = regexp.MustCompile(`_x[dD][89abAB][[:xdigit:]]{2}__x[dD][c-fC-F][[:xdigit:]]{2}_|_x[[:xdigit:]]{4}_`)
 
-// escapedUnit returns the UTF-16 code unit of the escape at the start of text.
-func escapedUnit(text string) (unit rune, ok bool) {
-	if len(text) < sheetEscapeLength || !strings.HasPrefix(text, "_x") || text[sheetEscapeLength-1] != '_' {
-		return 0, false
+// decodeSheetString decodes the escapes in a string of r.
+func decodeSheetString(r *record, raw string, raised bool) string {
+	if raised {
+		r.warnWith("superscripts and subscripts became ordinary characters", shorten(raw))
 	}
-	n, err := strconv.ParseUint(text[2:sheetEscapeLength-1], 16, 16)
-	return rune(n), err == nil
-}
-
-// decodeSheetString decodes the escapes of the type ST_Xstring, such as _x000D_.
-func decodeSheetString(raw string) *sheetString {
-	var out strings.Builder
-	var unpaired, needless bool
-	for rest := raw; rest != ""; {
-		r, ok := escapedUnit(rest)
-		size := sheetEscapeLength
-		if ok && utf16.IsSurrogate(r) {
-			low, _ := escapedUnit(rest[size:])
-			r, size = utf16.DecodeRune(r, low), 2*size
-			ok = r != unicode.ReplacementChar
-			unpaired = unpaired || !ok
-		} else if ok && r != '_' && !unicode.IsControl(r) {
-			needless = true
+	if !strings.Contains(raw, "_x") {
+		return raw
+	}
+	needless := false
+	text := sheetEscape.ReplaceAllStringFunc(raw, func(escape string) string {
+		units, err := strconv.ParseUint(strings.ReplaceAll(strings.Trim(escape, "_x"), "__x", ""), 16, 32)
+		high, c := rune(units>>16), rune(units&0xffff)
+		if high != 0 {
+			return string(utf16.DecodeRune(high, c))
+		} else if err != nil || utf16.IsSurrogate(c) {
+			r.warnWith("the escape of an unpaired surrogate was kept as text", shorten(raw))
+			return escape
 		}
-		if ok {
-			out.WriteRune(r)
-			rest = rest[size:]
-		} else {
-			out.WriteByte(rest[0])
-			rest = rest[1:]
-		}
-	}
-	s := &sheetString{text: out.String()}
-	if unpaired {
-		s.warnings = append(s.warnings, warning{"the escape of an unpaired surrogate was kept as text", shorten(raw)})
-	}
+		needless = needless || c != '_' && !unicode.IsControl(c)
+		return string(c)
+	})
 	if needless { // some writers do not protect text that looks like an escape
-		s.warnings = append(s.warnings,
-			warning{"text of the form _xHHHH_ was read as an escaped character", shorten(raw) + " is read as " + shorten(s.text)})
+		r.warnWith("text of the form _xHHHH_ was read as an escaped character", shorten(raw)+" is read as "+shorten(text))
 	}
-	return s
+	return text
 }
 
-// sharedStrings describes the string table of a workbook.
+// sharedStrings is the string table of a workbook.
 type sharedStrings struct {
-	count int
-	// decoded holds, by index, the strings that replace those of the library.
-	decoded map[int]*sheetString
+	text    []byte // all strings, back to back
+	offsets []uint32
+	raised  []bool
 }
 
-func (w *workbook) readSharedStrings(ctx context.Context) (_ *sharedStrings, err error) {
-	table := &sharedStrings{decoded: make(map[int]*sheetString)}
-	part, err := w.openPart("xl/sharedStrings.xml")
-	if errors.Is(err, errNoPart) {
-		return table, nil
-	} else if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, part.Close()) }()
-	for d := xml.NewDecoder(bufio.NewReaderSize(&progressReader{ctx: ctx, r: part}, 1<<16)); ; {
+func (t *sharedStrings) read(part io.Reader) error {
+	t.offsets = []uint32{0}
+	for d := xml.NewDecoder(bufio.NewReaderSize(part, 1<<16)); ; {
 		token, err := d.Token()
 		if e, ok := token.(xml.StartElement); ok && e.Name.Local == "si" {
 			var item richText
-			var s *sheetString
-			if err = d.DecodeElement(&item, &e); err == nil {
-				_, s, err = item.decode()
-			}
-			if s != nil {
-				table.decoded[table.count] = s
-			}
-			table.count++
+			err = d.DecodeElement(&item, &e)
+			raw, raised, invalid := item.join()
+			t.text, err = append(t.text, raw...), cmp.Or(err, invalid)
+			t.offsets, t.raised = append(t.offsets, uint32(len(t.text))), append(t.raised, raised)
 		}
 		if errors.Is(err, io.EOF) {
-			return table, nil
+			return nil
 		} else if err != nil {
-			return nil, fmt.Errorf("shared strings: %w", err)
+			return fmt.Errorf("shared strings: %w", err)
 		}
 	}
 }
 
-// text returns the value of a cell, given the library's, and adds its warnings to r.
-func (t *sharedStrings) text(r *record, info *cellInfo, value string) (string, error) {
-	s := info.inline
-	switch {
-	case info.kind == "s" && info.index != "":
-		index, err := strconv.Atoi(strings.TrimSpace(info.index))
-		if err != nil || index < 0 || index >= t.count {
-			return "", fmt.Errorf("invalid shared string index %s", shorten(info.index))
-		}
-		s = t.decoded[index]
-	case s == nil && (info.kind == "str" || info.kind == "inlineStr") && strings.Contains(value, "_x"):
-		s = decodeSheetString(value)
+// get returns the decoded string for a cell of r.
+func (t *sharedStrings) get(r *record, index string) (string, error) {
+	i, err := strconv.Atoi(strings.TrimSpace(index))
+	if err != nil || i < 0 || i >= len(t.raised) {
+		return "", fmt.Errorf("invalid shared string index %s", shorten(index))
 	}
-	if s == nil {
-		return value, nil
-	}
-	for _, w := range s.warnings {
-		r.warnWith(w.message, w.example)
-	}
-	return s.text, nil
+	return decodeSheetString(r, string(t.text[t.offsets[i]:t.offsets[i+1]]), t.raised[i]), nil
 }

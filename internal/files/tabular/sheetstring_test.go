@@ -34,7 +34,7 @@ func TestSheetStrings(t *testing.T) {
 	checkCases(t, map[string]lossCase{
 		"superscript": {sheetOf(t, sharedRow, "<si/>", power), Options{Header: WithHeader}, "a: 102", "superscripts"},
 	})
-	large := "<si><t>" + strings.Repeat("x", partInMemoryMax) + "</t></si>"
+	large := "<si><t>" + strings.Repeat("x", 4<<20) + "</t></si>"
 	for want, book := range map[string]string{
 		"invalid shared string index 1": sheetOf(t, sharedRow, large),
 		"XML syntax error":              sheetOf(t, sharedRow, large, "<si><t></si>"),

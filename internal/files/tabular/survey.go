@@ -2,7 +2,6 @@ package tabular
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,8 +16,13 @@ type Table struct {
 	Findings []string
 	// fileFindings is the number of leading findings that do not depend on the types of the columns.
 	fileFindings int
-	parts        []part
-	inferrer     inferrer
+	parts        []*layout
+	options      *Options
+	proven       notations // see provenNotations
+}
+
+func (t *Table) report(format string, args ...any) {
+	t.Findings = append(t.Findings, fmt.Sprintf(format, args...))
 }
 
 // Column is a column of a Table.
@@ -45,40 +49,35 @@ func (t *Table) Warnings() []string { return t.Findings[len(t.parts):] }
 
 // HasLocalTimes reports whether a TIMESTAMP column receives times without a zone, which the session's time zone must interpret.
 func (t *Table) HasLocalTimes() bool {
-	return slices.ContainsFunc(t.Columns, func(c Column) bool { return c.local })
+	return slices.ContainsFunc(t.Columns, func(c Column) bool { return c.hasLocalTimes() })
+}
+
+func (out *Column) hasLocalTimes() bool {
+	return out.sql.name == "TIMESTAMP" && out.values.profiles[out.notation].with(zoned).n < out.values.values().n
 }
 
 // InvalidNumber returns an error for the first cell that is left to the server to convert to a number and is none, or nil.
 func (t *Table) InvalidNumber() error {
 	for _, c := range t.Columns {
-		if bad := &c.values.notNumber; c.kind == unchecked && parseType(c.Type).kinds&numberKinds != 0 && bad.n > 0 {
-			return fmt.Errorf("%s: column %s: %s is not a valid %s, and the values are not all in one notation",
-				bad.at.file, c.Name, bad.example(), c.Type)
+		if bad := c.values.profiles[sqlNumber].unread; c.notation == sqlNumber && bad.n > 0 {
+			return c.values.errorAt(bad, "%s is not a valid %s, and the values are not all in one notation", bad.example(), c.Type)
 		}
 	}
 	return nil
 }
 
-// part is one file of a table.
-type part struct {
-	*layout
-	// columns maps each cell of a record to a column of the table, or to -1 if the column has neither a name nor a value.
-	columns []int
-}
-
 // survey accumulates the columns of all files.
 type survey struct {
-	options *Options
+	*Table
 	columns []*column
-	byName  map[string][]int // by lower-case name
-	table   *Table
+	byName  map[string][]*column // by lower-case name
 	// partitions lists the partition columns that have been reported.
 	partitions []string
 }
 
 // Survey reads files and infers one table from them. Columns with the same name in different files are merged.
 func Survey(ctx context.Context, files []File, o Options) (*Table, error) {
-	s := &survey{options: &o, byName: make(map[string][]int), table: new(Table)}
+	s := &survey{Table: &Table{options: &o}, byName: make(map[string][]*column)}
 	for _, f := range files {
 		layouts, err := detectLayouts(ctx, f, &o)
 		if err != nil {
@@ -92,92 +91,89 @@ func Survey(ctx context.Context, files []File, o Options) (*Table, error) {
 			s.reportPartitions(l, f)
 		}
 	}
-	for _, p := range s.table.parts {
-		s.table.Findings = append(s.table.Findings, p.file.Name+": "+p.format)
-	}
-	for _, p := range s.table.parts {
-		s.table.Findings = append(s.table.Findings, p.findings...)
+	for _, p := range s.parts {
+		s.Findings = append(s.Findings, p.findings...)
 	}
 	s.dropUnusedColumns()
 	if len(s.columns) == 0 && o.Target == nil {
 		return nil, fmt.Errorf("%s: the file has no columns", files[0].Name)
 	}
 	s.nameColumns()
-	if err := s.table.matchNames(o.ExistingColumns); err != nil {
+	if err := s.matchNames(o.ExistingColumns); err != nil {
 		return nil, err
 	}
 	s.reportAbsentColumns()
-	return s.table, s.inferTypes()
+	return s.Table, s.inferTypes()
 }
 
 // partSurvey is the state of a survey within one file.
 type partSurvey struct {
-	part
-	s       *survey
-	records int // read so far
-	rows    int
+	*layout
+	s    *survey
+	rows int
 	// footer holds the totals and notes since the last row. They become rows if another row follows.
 	footer []*record
 	// lastRow is the number of records up to the last row that has values, and emptyRows the number of rows after it.
 	lastRow, emptyRows int
 	gap                bool // an empty record follows the last row
-	empty, short       tally
-	whiteSpace         tally // cells of white space that are in no row or beyond the last column
-	falseTotal         int   // the line of the last row if it has the label of a total
-	// warnings counts the records with each warning, by message, and messages lists these in order.
-	warnings map[string]*tally
-	messages []string
+	empty              tally
+	falseTotal         int // the line of the last row if it has the label of a total
+	losses             []loss
 }
 
-func (p *partSurvey) column(i int) *column { return p.s.columns[p.columns[i]] }
+// count adds a record to the loss with the given message, in which {value} stands for the first example.
+func (p *partSurvey) count(r *record, message, example string) {
+	at := slices.IndexFunc(p.losses, func(l loss) bool { return l.message == message })
+	if at < 0 {
+		at, p.losses = len(p.losses), append(p.losses, loss{message: message})
+	}
+	p.losses[at].cells.add([]byte(example), new(p.position(r)))
+}
 
 // add reads a whole file and updates the statistics of its columns.
 func (s *survey) add(ctx context.Context, l *layout) error {
-	p := &partSurvey{part: part{layout: l}, s: s, lastRow: l.skip, warnings: make(map[string]*tally)}
-	l.width = len(l.names)
-	for _, c := range s.columns {
-		c.numbers[pointNumber].sum, c.numbers[commaNumber].sum = 0, 0
-	}
+	p := &partSurvey{layout: l, s: s}
 	if err := p.addColumns(); err != nil {
 		return err
 	}
-	if err := l.scan(ctx, s.options.Read, p.addRecord); err != nil {
+	if err := l.scanBody(ctx, s.options.Read, p.addRecord); err != nil {
 		return err
 	}
 	if len(p.footer) > 0 {
 		l.end, p.rows = p.lastRow, p.rows-p.emptyRows
 	}
 	p.describe()
-	s.table.Rows += int64(p.rows)
-	s.table.parts = append(s.table.parts, p.part)
+	s.Rows, s.parts = s.Rows+int64(p.rows), append(s.parts, l)
+	s.report("%s: %s", l.file.Name, l.format)
 	return nil
 }
 
+const whiteSpaceLost = "left out {n} cell{s} with only white space, first in {at}"
+
 func (p *partSurvey) addRecord(r *record) error {
-	if p.records++; p.records <= p.skip {
+	if r.omitted != "" {
+		p.omits = true
+		p.count(r, "left out {n} "+r.omitted+"{s}, first in {at}: {value}", printable(r.source(), 200))
 		return nil
 	}
 	for _, w := range r.warnings {
-		if p.warnings[w.message] == nil {
-			p.warnings[w.message], p.messages = new(tally), append(p.messages, w.message)
-		}
-		p.warnings[w.message].add([]byte(w.example), new(p.position(r)))
+		p.count(r, w.message+", in {n} row{s}, first in {at}: {value}", w.example)
 	}
-	if p.grid && (r.isEmpty() || !p.isRow(r)) {
-		if len(r.cells) > 1 || p.width == 1 || p.isRow(r) {
-			p.empty.add(nil, &position{p.file.Name, p.unit, r.line})
+	if row := p.isRow(r); p.grid && (!row || r.isEmpty()) {
+		if len(r.cells) > 1 || p.width == 1 || row {
+			p.empty.add(nil, new(p.position(r)))
 		} else if slices.ContainsFunc(r.cells, cell.isWhiteSpace) {
-			p.whiteSpace.add(nil, new(p.position(r)))
+			p.count(r, whiteSpaceLost, "")
 		}
-		if p.gap = true; p.isRow(r) && p.options.Target != nil { // text columns receive its cells, and there is no footer
+		if p.gap = true; row && p.options.Target != nil { // text columns receive its cells, and there is no footer
 			return p.addRow(r)
-		} else if p.isRow(r) {
+		} else if row {
 			p.rows, p.emptyRows = p.rows+1, p.emptyRows+1
 		}
 		return nil
 	}
 	total := false
-	if o := p.options; p.grid && o.Target == nil && !o.KeepRows && o.Dialect != Batch && len(p.footer) < footerMax && p.rows > 0 {
+	if p.detectsRows() && len(p.footer) < footerMax && p.rows > 0 {
 		total = hasTotalLabel(r)
 		if total && p.isSum(r) || !total && p.isNote(r, p.gap || len(p.footer) > 0) {
 			p.footer = append(p.footer, r.clone())
@@ -189,7 +185,7 @@ func (p *partSurvey) addRecord(r *record) error {
 			return err
 		}
 	}
-	p.footer, p.gap, p.lastRow, p.emptyRows, p.falseTotal = nil, false, p.records, 0, 0
+	p.footer, p.gap, p.lastRow, p.emptyRows, p.falseTotal = nil, false, r.number, 0, 0
 	if total {
 		p.falseTotal = r.line
 	}
@@ -197,103 +193,76 @@ func (p *partSurvey) addRecord(r *record) error {
 }
 
 func (p *partSurvey) addRow(r *record) error {
-	at := p.position(r)
+	if err := p.checkWidth(r); err != nil {
+		return p.badRecord(err, p.widthRemedies(r)...)
+	}
 	for i := len(p.names); i < len(r.cells); i++ {
-		switch whiteSpace := r.cells[i].isWhiteSpace(); {
-		case r.at(i) == "" && !whiteSpace:
-		case p.options.Target == nil && (p.ragged || p.options.KeepRows):
+		if whiteSpace := r.cells[i].isWhiteSpace(); p.widens() && (whiteSpace || r.at(i) != "") {
 			p.names = append(p.names, make([]string, i+1-len(p.names))...)
-		case whiteSpace:
-			p.whiteSpace.add(nil, &at)
-		default:
-			return p.tooWide(r)
+		} else if whiteSpace {
+			p.count(r, whiteSpaceLost, "")
 		}
 	}
 	if err := p.addColumns(); err != nil {
 		return err
 	}
 	if p.grid && !p.ragged && len(r.cells) < len(p.names) {
-		p.short.add(nil, &at)
+		p.count(r, "fewer cells than columns in {n} row{s}, first in {at}; the missing cells are NULL", "")
 	}
+	at := p.position(r)
 	for i, c := range r.cells[:min(len(r.cells), len(p.columns))] {
 		if !p.keyed || c.form != absent || len(c.text) > 0 {
-			p.column(i).add(c, &at)
-			if times := p.column(i).asTime; times != nil {
-				times.add(p.asTime(i, c), &at)
-			}
+			p.columns[i].add(c, &at)
 		}
 	}
 	p.rows++
 	return nil
 }
 
-func (p *partSurvey) tooWide(r *record) error {
-	o := p.options
-	columns := fmt.Sprintf("are %d columns", len(p.names))
-	if len(p.names) == 1 {
-		columns = "is 1 column"
+// widthRemedies names the options that help with a record that is too wide.
+func (p *partSurvey) widthRemedies(r *record) []string {
+	switch o := p.options; {
+	case o.Target != nil || len(r.cells) < p.width:
+		return nil
+	case p.rows == 0 && p.skip > 0 && p.width > 1 && len(r.cells) == p.width+1:
+		return []string{"if the rows begin with row names, as R writes them, add a name for these to the header, or else use " +
+			o.spell("keep-rows", "")}
+	default:
+		return []string{o.spell("keep-rows", "") + " adds columns for the other cells",
+			o.spell("skip-rows", "") + " skips lines above the header", o.spell("separator", "") + " sets another separator"}
 	}
-	cause := fmt.Sprintf("%s: %s has %d cells, but there %s", p.file.Name, p.position(r), len(r.cells), columns)
-	if o.Target != nil {
-		return errors.New(cause)
-	}
-	if p.rows == 0 && p.skip > 0 && len(p.names) > 1 && len(r.cells) == len(p.names)+1 {
-		return fmt.Errorf("%s; if the rows begin with row names, as R writes them, add a name for these to the header, or else use %s",
-			cause, o.spell("keep-rows", ""))
-	}
-	return fmt.Errorf("%s; %s adds columns for the other cells, %s skips lines above the header, %s sets another separator",
-		cause, o.spell("keep-rows", ""), o.spell("skip-rows", ""), o.spell("separator", ""))
 }
 
 // addColumns assigns a column to each name of the file that has none yet. No two cells of a record share a column.
 func (p *partSurvey) addColumns() error {
-	s := p.s
-	for i := len(p.columns); i < len(p.names); i++ {
-		name, original := normalizeName(p.names[i]), p.names[i]
+	const all = notations(1<<text - 1)
+	for s, i := p.s, len(p.columns); i < len(p.names); i++ {
+		name, original, declared := normalizeName(p.names[i]), p.names[i], entry(p.declared, i)
 		named := name != ""
 		if !named {
 			name = fmt.Sprintf("c%d", i+1)
 			original = name
 		}
-		key := strings.ToLower(name)
-		at, err := p.mergeCandidate(name, original)
-		if err != nil {
+		c, err := p.mergeCandidate(name, original)
+		switch key := strings.ToLower(name); {
+		case err != nil:
 			return err
+		case c == nil && len(s.columns) == columnsMax:
+			return fmt.Errorf("%s has more than %d columns", p.file.Name, columnsMax)
+		case c == nil:
+			c = &column{heading: heading{name: name, declared: declared}, possible: all, inferable: scalars | 1<<nested}
+			c.given, c.key = *p.givenType(i), isKeyName(name)
+			s.columns, s.byName[key] = append(s.columns, c), append(s.byName[key], c)
+		case min(c.declared, declared) == "DOUBLE" && max(c.declared, declared) == "FLOAT":
+			c.declared = "DOUBLE"
+		case c.declared != declared: // the values decide
+			c.declared = ""
 		}
-		declared := ""
-		if i < len(p.declared) {
-			declared = p.declared[i]
-		}
-		if at < 0 {
-			if at = len(s.columns); at == columnsMax {
-				return fmt.Errorf("%s has more than %d columns", p.file.Name, columnsMax)
-			}
-			s.columns = append(s.columns, newColumn(name, calendar{s.options.Order, s.options.FirstYear}))
-			s.byName[key], s.columns[at].declared, s.columns[at].decimal = append(s.byName[key], at), declared, s.options.Decimal
-			s.columns[at].memberCheck = newMemberCheck(name, s.options)
-		}
-		c := s.columns[at]
-		if c.spelling = original; !slices.Contains(c.spellings, original) {
+		if c.named = c.named || named; !slices.Contains(c.spellings, original) {
 			c.spellings = append(c.spellings, original)
 		}
-		c.files = append(c.files, fileEvidence{part: p.layout})
-		p.addDurationFile(c, i)
-		if c.part, c.named = p.layout, c.named || named; c.declared != declared {
-			c.declared = commonType(c.declared, declared)
-		}
-		if i < len(p.units) && (p.grid || p.units[i] != "") {
-			if c.unit != "" && c.unit != p.units[i] {
-				const mixed = "column %s has the unit %q here and %q in another file; values are not converted"
-				if c.asTime != nil && p.durations[i] != 0 {
-					c.unitFindings = append(c.unitFindings, p.file.Name+": "+fmt.Sprintf(mixed, name, p.units[i], c.unit))
-				} else {
-					p.report(mixed, name, p.units[i], c.unit)
-				}
-				c.mixedUnits = true
-			}
-			c.unit = p.units[i]
-		}
-		p.columns = append(p.columns, at)
+		c.files = append(c.files, columnFile{layout: p.layout, index: i, spelling: original, possible: all})
+		p.columns = append(p.columns, c)
 	}
 	return nil
 }
@@ -322,35 +291,21 @@ func (p *partSurvey) describe() {
 	default:
 		p.report("left out %s without values, first in %s; %s keeps them", count(p.empty.n, "row"), p.empty.at, keep)
 	}
-	if p.whiteSpace.n > 0 {
-		p.report("left out %s with only white space, first in %s", count(p.whiteSpace.n, "cell"), p.whiteSpace.at)
-	}
-	if p.short.n > 0 {
-		p.report("fewer cells than columns in %s, first in %s; the missing cells are NULL", count(p.short.n, "row"), p.short.at)
-	}
-	for _, message := range p.messages {
-		w := p.warnings[message]
-		p.report("%s, in %s, first in %s%s", message, count(w.n, "row"), w.at, strings.TrimSuffix(": "+w.value, ": "))
+	for _, l := range p.losses {
+		p.report("%s", strings.TrimSuffix(l.format("{value}", l.cells.value), ": "))
 	}
 }
 
 // dropUnusedColumns removes the columns without a name, a value or an explicit NULL. A separator at the end of each line
 // produces one.
 func (s *survey) dropUnusedColumns() {
-	index := make([]int, len(s.columns))
 	var kept []*column
-	for i, c := range s.columns {
-		if index[i] = -1; c.named || c.values+c.missing.n+c.nulls.n > 0 {
-			index[i], kept = len(kept), append(kept, c)
-		} else if c.longest > 0 || c.empty.n > 0 {
-			s.table.Findings = append(s.table.Findings,
-				fmt.Sprintf("column %s has no name and only white space or empty strings, and was left out", c.name))
+	for _, c := range s.columns {
+		if c.index = -1; c.named || c.cells.has(hasValue|missing|nullCell) {
+			c.index, kept = len(kept), append(kept, c)
+		} else if c.longest > 0 || c.cells.has(emptyString) {
+			s.report("column %s has no name and only white space or empty strings, and was left out", c.name)
 		}
 	}
 	s.columns = kept
-	for _, p := range s.table.parts {
-		for i, at := range p.columns {
-			p.columns[i] = index[at]
-		}
-	}
 }

@@ -29,8 +29,11 @@ type TargetColumn struct {
 	Variable string
 }
 
-// find returns the column with the given name, or nil.
+// find returns the column with the given name, or nil. t may be nil.
 func (t *Target) find(name string) *TargetColumn {
+	if t == nil {
+		return nil
+	}
 	return cmp.Or(findColumn(t.Columns, name), findColumn(t.Others, name))
 }
 
@@ -81,20 +84,18 @@ func (t *Target) findHeader(l *layout, records []*record) {
 	for _, c := range t.Columns {
 		l.names = append(l.names, c.Name)
 	}
-	first := min(o.Skip, 1) // of the records that are not skipped
-	if len(records) > 0 && o.Skip == 0 && isSeparatorLine(records[0]) {
-		first = 1
+	l.skip = o.Skip
+	if len(records) > 0 && isSeparatorLine(records[0]) {
+		l.skip = max(o.Skip, 1)
 	}
-	base := l.skip
-	if l.skip += first; o.Header == WithHeader {
-		l.skip++
-	}
-	for at, r := range records[:min(first+1, len(records))] {
-		if o.Header != NoHeader && t.isHeaderWithVariables(r) {
-			l.skip = base + at + 1
+	var header *record // the last record that is skipped
+	for _, r := range records {
+		switch {
+		case o.Header == NoHeader:
+		case t.isHeaderWithVariables(r):
+			l.skip = r.number
 			return
-		}
-		if o.Header != NoHeader && t.isHeader(r) {
+		case t.isHeader(r):
 			names := make([]string, len(r.cells))
 			for i := range names {
 				names[i] = r.at(i)
@@ -103,15 +104,19 @@ func (t *Target) findHeader(l *layout, records []*record) {
 			if !slices.EqualFunc(l.names, listed, strings.EqualFold) {
 				l.report("the cells go by the names in %s, not by the order of the columns", l.position(r))
 			}
-			l.names = names
-			l.skip = base + at + 1
+			l.names, l.skip = names, r.number
 			return
 		}
+		if r.number <= l.skip || o.Header == WithHeader {
+			header = r
+		}
+		if r.number > l.skip {
+			break
+		}
 	}
-	if o.Header == WithHeader && first < len(records) {
-		t.reportMisplacedNames(l, records[first])
-	} else if o.Skip > 0 && len(records) > 0 {
-		t.reportMisplacedNames(l, records[0])
+	if header != nil {
+		l.skip = header.number
+		t.reportMisplacedNames(l, header)
 	}
 }
 

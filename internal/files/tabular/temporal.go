@@ -3,302 +3,283 @@ package tabular
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"strings"
 	"time"
 )
 
-// temporal describes the format of a parsed date or time.
-type temporal struct {
-	date, clock bool
-	// fraction is the number of digits of fractional seconds, and needed is that number without trailing zeros.
-	fraction, needed int
-	daytime          bool // the time is not midnight
-	zoned, shifted   bool // there is a time zone; it is not UTC
-	// ordered is true if the value depends on the order of day and month.
-	ordered   bool
-	shortYear bool
-	// doubtful is true if versions or codes have the same form, as with 1.2.10 and 20-11-45.
-	doubtful bool
-	// padded is true if day and month have two digits between points and one of them begins with 0, which versions do not.
-	padded   bool
-	notation notation
-}
+const (
+	// defaultFirstYear makes two-digit years mean what they mean in spreadsheets. A YEAR column uses sqlFirstYear.
+	defaultFirstYear = 1930
+	sqlFirstYear     = 1970
+	// fractionMax is the highest number of fractional digits of SQL's times, and hoursMax the last full hour of TIME.
+	fractionMax = 6
+	hoursMax    = 837
+)
 
-// calendar holds the rules for reading numeric dates.
-type calendar struct {
-	order     Order // as given by the user; a numeric date in another order is no date, unless it begins with a four-digit year
-	firstYear int
-}
+// fullYear returns the year that two digits stand for, within a hundred years from the first.
+func fullYear(short, first int) int { return first + (short-first%100+100)%100 }
 
-// defaultFirstYear makes two-digit years mean what they mean in spreadsheets.
-const defaultFirstYear = 1930
-
-func (c calendar) century() int { return cmp.Or(c.firstYear, defaultFirstYear) }
-
-// fullYear returns the year that two digits stand for.
-func (c calendar) fullYear(short int) int { return c.century() + (short-c.century()%100+100)%100 }
-
-// fractionMax is the highest number of fractional digits of SQL's times.
-const fractionMax = 6
-
-// months are the abbreviated English month names.
-var months = []string{"jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"}
-
-// appendTemporal appends the date, time or datetime in a cell in SQL format. A value with a time zone is converted to UTC. dayFirst
-// selects how to read 03/04/2026 if c has no order. ok is false if the cell is not a date or time.
-func (c calendar) appendTemporal(dst, cell []byte, dayFirst bool) (_ []byte, m temporal, ok bool) {
-	if len(cell) < 4 || len(cell) > 48 {
-		return dst, m, false
+// readTime appends a date, a time or both as an SQL literal. A value with a time zone is converted to UTC.
+func (s *scalar) readTime(dst, text []byte, k notation, o *Options) (_ []byte, ok bool) {
+	if out, ok := s.appendISO(dst, text); ok {
+		return out, true
 	}
-	if dst, m, ok = appendISO(dst, cell); ok || !bytes.ContainsAny(cell, "-/.: ") {
-		return dst, m, ok
+	begin, date, clock := len(dst), text, []byte(nil)
+	if colon := bytes.IndexByte(text, ':'); colon >= 0 {
+		at := max(bytes.LastIndexByte(text[:colon], ' '), bytes.LastIndexByte(text[:colon], 'T'))
+		date, clock = bytes.TrimSuffix(text[:max(at, 0)], []byte(",")), text[at+1:]
 	}
-	if dst, m, ok = appendElapsed(dst, cell); ok {
-		return dst, m, true
-	}
-	var d time.Time
-	rest := string(cell)
-	if date, after, found := cutDate(rest); found {
-		if d, m, ok = c.readDate(date, dayFirst); !ok {
-			return dst, m, false
-		}
-		rest = after
-	}
-	if rest == "" {
-		return d.AppendFormat(dst, time.DateOnly), m, m.date
-	}
-	since, ok := m.readClock(rest)
-	if d = d.Add(since); !ok || m.zoned && !m.date || d.Year() < 1 || d.Year() > 9999 {
-		return dst, m, false
-	}
-	layout := time.TimeOnly
-	if m.date {
-		layout = time.DateTime
-	}
-	if m.fraction > 0 {
-		layout += ".000000"[:1+min(m.fraction, fractionMax)]
-	}
-	return d.AppendFormat(dst, layout), m, true
-}
-
-// appendISO is the fast path for the format that most files use: a date, or a datetime with up to six fractional digits and
-// optionally Z. ok is false for other cells, which may still be valid.
-func appendISO(dst, cell []byte) (_ []byte, m temporal, ok bool) {
-	const form = "0000-00-00 00:00:00.000000"
-	cell, m.zoned = bytes.CutSuffix(cell, []byte("Z"))
-	m.date, m.clock = true, len(cell) > len(time.DateOnly)
-	if n := len(cell); (n != len(time.DateOnly) || m.zoned) && (n < len(time.DateTime) || n == len(time.DateTime)+1 || n > len(form)) {
-		return dst, temporal{}, false
-	}
-	for i, c := range cell {
-		if form[i] == '0' && (c < '0' || c > '9') || form[i] != '0' && c != form[i] && (form[i] != ' ' || c != 'T') {
-			return dst, temporal{}, false
+	if len(clock) < len(text) {
+		if dst, ok = s.appendDate(dst, date, k, o); !ok {
+			return dst, false
 		}
 	}
-	two := func(at int) int { return int(cell[at]-'0')*10 + int(cell[at+1]-'0') }
-	year, month, day := two(0)*100+two(2), two(5), two(8)
-	if year == 0 || month < 1 || month > 12 || day < 1 || m.clock && (two(11) > 23 || two(14) > 59 || two(17) > 59) ||
-		day > 28 && time.Date(year, time.Month(month), day, 0, 0, 0, 0, time.UTC).Day() != day {
-		return dst, temporal{}, false
+	if clock != nil {
+		dst, ok = s.appendClock(dst, clock)
 	}
-	dst = append(dst, cell...)
-	if m.clock {
-		dst[len(dst)-len(cell)+len(time.DateOnly)] = ' '
-		fraction := cell[min(len(time.DateTime)+1, len(cell)):]
-		m.fraction, m.needed = len(fraction), len(bytes.TrimRight(fraction, "0"))
-		m.daytime = two(11)+two(14)+two(17)+m.needed > 0
-	}
-	return dst, m, true
+	literal := dst[begin:]
+	s.set(notSQL, !isISOTime(text, literal))
+	s.set(beyondEpoch, s.has(zoned) && (string(literal) < "1970-01-01 00:00:01" || string(literal) >= "2038-01-19 03:14:08"))
+	return dst, ok
 }
 
-// appendElapsed appends a time that is negative or has 24 hours and more, within the range of TIME.
-func appendElapsed(dst, cell []byte) (_ []byte, m temporal, ok bool) {
-	const hoursMax = 837
-	unsigned, negative := bytes.CutPrefix(cell, []byte("-"))
-	hours, rest, _ := bytes.Cut(unsigned, []byte(":"))
-	if len(hours) == 0 || len(hours) > 3 {
-		return dst, m, false
+// appendISO is the fast path for the form that most files use. ok is false for other cells, which may still be valid.
+func (s *scalar) appendISO(dst, text []byte) (_ []byte, ok bool) {
+	const form, date, seconds = "0000-00-00 00:00:00.000000", len(time.DateOnly), len(time.DateTime)
+	text, utc := bytes.CutSuffix(text, []byte("Z"))
+	n := len(text)
+	if (n != date || utc) && (n < seconds || n == seconds+1 || n > len(form)) {
+		return dst, false
 	}
-	if n := smallNumber(string(hours)); n < 0 || n < 24 && !negative || n > hoursMax {
-		return dst, m, false
+	dst = append(dst, text...)
+	if text = dst[len(dst)-n:]; n > date && text[date] == 'T' {
+		text[date] = ' '
 	}
-	if _, m, ok = appendISO(nil, append([]byte("2000-01-01 00:"), rest...)); !ok || m.zoned {
-		return dst, temporal{}, false
+	two := func(at int) int { return int(text[at]-'0')*10 + int(text[at+1]-'0') }
+	year := two(0)*100 + two(2)
+	if !hasForm(text, form[:n]) || !isDate(year, two(5), two(8)) || n > date && (two(11) > 23 || two(14) > 59 || two(17) > 59) ||
+		utc && (year <= 1970 || year >= 2038) {
+		return dst, false
 	}
-	m.date = false
-	return append(dst, cell...), m, true
+	if s.traits = hasDate; n > seconds {
+		s.scale, s.needed = n-seconds-1, len(bytes.TrimRight(text[seconds+1:], "0"))
+	}
+	s.set(hasClock|quantity, n > date)
+	s.set(daytime, n > date && two(11)+two(14)+two(17)+s.needed > 0)
+	s.set(zoned, utc)
+	return dst, true
 }
 
-// isSQLTime reports whether a value has a form that the server reads in only one way: a date, a datetime or a time with all of its
-// fields, or a date or datetime without separators. It need not be valid.
-func isSQLTime(value []byte) bool {
-	var room [32]byte
-	form := room[:0]
-	for _, c := range value[:min(len(value), len(room))] {
-		if c == '.' {
-			break
-		} else if isDigit(rune(c)) {
+// hasForm reports whether a text equals a form in which 0 stands for any digit.
+func hasForm(text []byte, form string) bool {
+	if len(text) != len(form) {
+		return false
+	}
+	for i, c := range text {
+		if isDigit(rune(c)) {
 			c = '0'
 		}
-		form = append(form, c)
-	}
-	switch string(form) {
-	case "0000-00-00", "0000-00-00 00:00:00", "0000-00-00T00:00:00", "00000000", "00000000000000",
-		"00:00:00", "000:00:00", "-00:00:00", "-000:00:00":
-		return true
-	}
-	return false
-}
-
-// cutDate splits s into a date and the time after it.
-func cutDate(s string) (date, rest string, found bool) {
-	colon := strings.IndexByte(s, ':')
-	if colon < 0 {
-		return s, "", true
-	}
-	at := strings.LastIndexAny(s[:colon], " T")
-	if at < 0 {
-		return "", s, false
-	}
-	return strings.TrimRight(s[:at], " ,"), s[at+1:], true
-}
-
-// readDate parses a date with year, month and day in any common order.
-func (c calendar) readDate(s string, dayFirst bool) (d time.Time, m temporal, ok bool) {
-	parts := strings.FieldsFunc(s, func(r rune) bool { return strings.ContainsRune("-/. ,", r) })
-	if len(parts) != 3 || s[0] < '0' {
-		return d, m, false
-	}
-	var n [3]int
-	name := -1
-	for i, p := range parts {
-		if month := monthOf(p); month > 0 && name < 0 {
-			n[i], name = month, i
-		} else if n[i] = smallNumber(p); n[i] < 0 {
-			return d, m, false
+		if c != form[i] {
+			return false
 		}
 	}
-	mark := s[len(parts[0])]
-	compact := strings.TrimSuffix(strings.ReplaceAll(s, " ", ""), ".")
-	if name < 0 && (mark == ' ' || mark == ',' || compact != strings.Join(parts, string(mark))) {
-		return d, m, false // a list of numbers, or mixed separators
+	return true
+}
+
+func isDate(year, month, day int) bool {
+	return year >= 1 && month >= 1 && month <= 12 && day >= 1 &&
+		(day <= 28 || time.Date(year, time.Month(month), day, 0, 0, 0, 0, time.UTC).Day() == day)
+}
+
+// splitDate returns the three fields of a date, and the punctuation after the first two if it is the same.
+func splitDate(text []byte) (fields [3][]byte, mark byte, ok bool) {
+	var marks [3][]byte
+	for i := range fields {
+		end := 0
+		for end < len(text) && text[end] >= '0' {
+			end++
+		}
+		next := end
+		for next < len(text) && (text[next] == ' ' || text[next] >= ',' && text[next] <= '/') {
+			next++
+		}
+		fields[i], marks[i], text = text[:end], bytes.TrimRight(text[end:next], " "), text[next:]
 	}
-	year, month, day := 2, 1, 0 // indexes of the parts
+	if len(marks[0]) == 1 && bytes.Equal(marks[0], marks[1]) && (len(marks[2]) == 0 || string(marks[2]) == ".") {
+		mark = marks[0][0]
+	}
+	return fields, mark, len(text) == 0 && len(fields[0]) > 0 && len(fields[2]) > 0
+}
+
+// appendDate reads the fields in the order of notation k, unless the date's form allows only one order.
+func (s *scalar) appendDate(dst, text []byte, k notation, o *Options) (_ []byte, ok bool) {
+	f, mark, ok := splitDate(text)
+	if !ok {
+		return dst, false
+	}
+	named := f[0][0] > '9' || f[1][0] > '9'
 	switch {
-	case name == 0: // Dec 31, 2026
-		month, day = 0, 1
-	case len(parts[0]) == 4, c.order == YearFirst && len(parts[2]) <= 2: // 2026-12-31, 2026 Dec 31
-		year, day = 0, 2
-	case name == 1, mark == '.' && c.order == "": // 31 Dec 2026, 31.12.2026
-	case c.order == YearFirst:
-		return d, m, false
+	case f[0][0] > '9': // Dec 31, 2026
+		k = monthFirst
+	case len(f[0]) == 4, named && o.Order == YearFirst && len(f[2]) <= 2:
+		k = yearFirst
+	case named, mark == '.' && o.Order == "": // 31 Dec 2026, 31.12.2026
+		k = dayFirst
 	default:
-		if m.ordered = n[0] != n[1]; c.order == MonthFirst || c.order == "" && !dayFirst {
-			month, day = 0, 1
-		}
+		s.traits |= dependent
+	}
+	y, m, d := f[2], f[1], f[0]
+	switch k {
+	case monthFirst:
+		m, d = d, m
+	case yearFirst:
+		y, d = d, y
+	}
+	year, month, day, twoDigits := smallNumber(y), monthOf(m), smallNumber(d), len(m) == 2 && len(d) == 2
+	if len(y) == 2 && year >= 0 {
+		s.traits, year = s.traits|shortYear, fullYear(year, cmp.Or(o.FirstYear, defaultFirstYear))
 	}
 	switch {
-	case name >= 0:
-		m.notation = monthName
-	case day < month:
-		m.notation = dayThenMonth
-	case year > 0:
-		m.notation = monthThenDay
+	case !named && (mark == 0 || mark == ','),
+		!isDate(year, month, day) || year < 1000 && len(f[0]) != 4 || len(d) > 2,
+		k == yearFirst && s.has(shortYear) && !twoDigits && o.Order == "": // this notation prints 26/01/05, not 26/1/05
+		return dst, false
 	}
-	if name < 0 && n[day] <= len(months) && n[day] != n[month] {
-		m.notation |= swappable
-	}
-	if name >= 0 && name != month || name < 0 && len(parts[month]) > 2 || len(parts[day]) > 2 {
-		return d, m, false
-	}
-	if m.date, m.shortYear = true, len(parts[year]) == 2; m.shortYear {
-		n[year] = c.fullYear(n[year])
-	}
-	twoDigits := len(parts[month]) == 2 && len(parts[day]) == 2
-	m.doubtful = name < 0 && (m.shortYear && mark != '/' || mark == '.' && year == 0 && !twoDigits)
-	m.padded = mark == '.' && twoDigits && min(n[month], n[day]) < 10
-	d = time.Date(n[year], time.Month(n[month]), n[day], 0, 0, 0, 0, time.UTC)
-	return d, m, (n[year] >= 1000 || n[year] > 0 && year == 0 && len(parts[0]) == 4) && d.Day() == n[day] && int(d.Month()) == n[month]
+	s.traits |= hasDate
+	s.set(monthName, named)
+	s.set(yearLast, !named && k != yearFirst)
+	s.set(swappable, s.has(yearLast) && day <= 12 && day != month)
+	s.set(shortFields, !named && (s.has(shortYear) && mark != '/' || mark == '.' && k == yearFirst && !twoDigits))
+	s.set(quantity, s.has(shortFields) && twoDigits && min(month, day) < 10)
+	return appendFields(append(dst, '0'+byte(year/1000), '0'+byte(year/100%10)), '-', year%100, month, day), true
 }
 
-// smallNumber parses up to four digits. It returns -1 for anything else.
-func smallNumber(s string) int {
-	if len(s) > 4 {
-		return -1
+// appendFields appends three numbers of two digits with a mark between them.
+func appendFields(dst []byte, mark byte, a, b, c int) []byte {
+	return append(dst, '0'+byte(a/10), '0'+byte(a%10), mark, '0'+byte(b/10), '0'+byte(b%10), mark, '0'+byte(c/10), '0'+byte(c%10))
+}
+
+// appendClock appends a time of day to the date that dst ends with. Without a date, it may be negative or exceed a day.
+func (s *scalar) appendClock(dst, text []byte) (_ []byte, ok bool) {
+	text, minus := bytes.CutPrefix(text, []byte("-"))
+	h, rest, _ := bytes.Cut(text, []byte(":"))
+	m, rest := cutDigits(rest)
+	sec, fraction := []byte("00"), []byte(nil)
+	rest, hasSeconds := bytes.CutPrefix(rest, []byte(":"))
+	if hasSeconds {
+		if sec, rest = cutDigits(rest); len(rest) > 1 && (rest[0] == '.' || rest[0] == ',') {
+			fraction, rest = cutDigits(rest[1:])
+		}
 	}
-	n := 0
-	for i := range len(s) {
-		if s[i] < '0' || s[i] > '9' {
+	hour, minute, second := smallNumber(h), smallNumber(m), smallNumber(sec)
+	if rest = bytes.TrimLeft(rest, " "); len(rest) > 1 && rest[1]|0x20 == 'm' && hour >= 0 && hour <= 12 {
+		if half := strings.IndexByte("ap", rest[0]|0x20); half >= 0 {
+			s.traits, hour, rest = s.traits|twelveHours, hour%12+12*half, bytes.TrimLeft(rest[2:], " ")
+		}
+	}
+	east, ok := zoneOffset(rest)
+	switch {
+	case !ok || len(m) != 2 || len(sec) != 2 || hour < 0 || hour > hoursMax || minute > 59 || second > 59,
+		(minus || hour > 23 || len(h) > 2) && (s.has(hasDate) || !hasSeconds), len(rest) > 0 && !s.has(hasDate):
+		return dst, false
+	case s.has(hasDate):
+		dst = append(dst, ' ')
+	case minus:
+		dst = append(dst, '-')
+	}
+	if hour > 99 {
+		dst = append(dst, '0'+byte(hour/100))
+	}
+	if dst = appendFields(dst, ':', hour%100, minute, second); east != 0 {
+		begin := len(dst) - len(time.DateTime)
+		t, err := time.Parse(time.DateTime, string(dst[begin:]))
+		t = t.Add(-east)
+		dst, ok = t.AppendFormat(dst[:begin], time.DateTime), err == nil && t.Year() >= 1 && t.Year() <= 9999
+	}
+	if s.scale, s.needed = len(fraction), len(bytes.TrimRight(fraction, "0")); s.scale > 0 {
+		dst = append(append(dst, '.'), fraction[:min(s.scale, fractionMax)]...)
+	}
+	s.traits |= hasClock | quantity
+	s.set(daytime, hour+minute+second+s.needed > 0 || east != 0)
+	s.set(noSeconds, !hasSeconds && !s.has(hasDate|twelveHours))
+	s.set(zoned, len(rest) > 0)
+	s.set(shifted, east != 0)
+	s.set(beyondMicros, s.needed > fractionMax)
+	return dst, ok
+}
+
+// zoneOffset parses Z, UTC, GMT, an offset such as +02:00, or nothing.
+func zoneOffset(zone []byte) (east time.Duration, ok bool) {
+	switch string(zone) {
+	case "", "Z", "UTC", "GMT":
+		return 0, true
+	}
+	digits := bytes.Replace(zone[1:], []byte(":"), nil, 1)
+	if len(digits) == 2 {
+		digits = append(digits, "00"...)
+	}
+	n := smallNumber(digits)
+	if east = time.Duration(n/100*60+n%100) * time.Minute; zone[0] == '-' {
+		east = -east
+	}
+	return east, (zone[0] == '+' || zone[0] == '-') && len(digits) == 4 && n >= 0 && n/100 <= 14 && n%100 <= 59
+}
+
+// readSQLTime reports whether a text has a form that the server reads in only one way. The date or time need not be valid.
+func (s *scalar) readSQLTime(text []byte) bool {
+	text, fraction, _ := bytes.Cut(text, []byte("."))
+	fraction, _ = cutDigits(fraction)
+	s.needed = len(bytes.TrimRight(fraction, "0"))
+	is := func(form string) bool { return hasForm(text, form) }
+	s.set(hasDate, is("0000-00-00") || is("0000-00-00 00:00:00") || is("0000-00-00T00:00:00") ||
+		is("00000000") || is("00000000000000"))
+	s.set(hasClock, is("00:00:00") || is("000:00:00") || is("-00:00:00") || is("-000:00:00"))
+	return s.traits != 0
+}
+
+// smallNumber parses one to four digits. It returns -1 for anything else.
+func smallNumber[T string | []byte](text T) int {
+	n := -1
+	for i := range len(text) {
+		if i == 4 || !isDigit(rune(text[i])) {
 			return -1
 		}
-		n = n*10 + int(s[i]-'0')
+		n = max(n, 0)*10 + int(text[i]-'0')
 	}
 	return n
 }
 
-// monthOf parses a full or abbreviated English month name. It returns 0 for anything else.
-func monthOf(s string) int {
-	if len(s) < 3 || s[0] <= '9' {
-		return 0
+// monthOf parses the number of a month, or its full or abbreviated English name. It returns -1 for anything else.
+func monthOf(text []byte) int {
+	if len(text) <= 2 {
+		return smallNumber(text)
 	}
-	lower := strings.ToLower(s)
-	for i, m := range months {
-		if strings.HasPrefix(lower, m) && (lower == m || lower == "sept" || lower == strings.ToLower(time.Month(i+1).String())) {
-			return i + 1
+	for m := time.January; m <= time.December; m++ {
+		is := func(name string) bool { return strings.EqualFold(string(text), name) }
+		if is(m.String()[:3]) || is(m.String()) || m == time.September && is("Sept") {
+			return int(m)
 		}
 	}
-	return 0
+	return -1
 }
 
-// clockLayouts are the accepted time formats. time.Parse also accepts a fraction after the seconds.
-var clockLayouts = []string{"15:04:05", "15:04", "3:04:05 PM", "3:04 PM", "3:04:05PM", "3:04PM"}
-
-// readClock parses a time of day and describes it in m. It returns the time since midnight, in UTC if there is a time zone.
-func (m *temporal) readClock(s string) (since time.Duration, ok bool) {
-	s, east, zoned := cutZone(s)
-	text := strings.ToUpper(s)
-	for _, form := range clockLayouts {
-		t, err := time.Parse(form, text)
-		if err != nil {
-			continue
-		}
-		since = t.Sub(time.Date(0, 1, 1, 0, 0, 0, 0, time.UTC)) - east
-		if at := strings.LastIndexAny(text, ".,"); at >= 0 {
-			digits := strings.TrimRight(text[at+1:], " APM")
-			m.fraction, m.needed = len(digits), len(strings.TrimRight(digits, "0"))
-		}
-		if strings.HasSuffix(form, "PM") {
-			m.notation |= twelveHours
-		}
-		m.clock, m.daytime, m.zoned, m.shifted, m.doubtful = true, since != 0, zoned, east != 0, false
-		return since, true
+// appendDuration appends n units, of at most a second each, in the notation of TIME.
+func appendDuration(dst []byte, n int64, unit time.Duration) []byte {
+	size, perSecond := uint64(n), uint64(time.Second/unit)
+	if n < 0 {
+		dst, size = append(dst, '-'), -size
 	}
-	return 0, false
+	withinHour := time.Unix(int64(size/perSecond%3600), int64(size%perSecond)*int64(unit)).UTC()
+	return withinHour.AppendFormat(fmt.Appendf(dst, "%02d", size/perSecond/3600), ":04:05.999999999")
 }
 
-// cutZone removes Z, UTC, GMT or an offset such as +02:00 from the end of a time.
-func cutZone(s string) (rest string, east time.Duration, zoned bool) {
-	for _, mark := range []string{"Z", " UTC", " GMT"} {
-		if cut, found := strings.CutSuffix(s, mark); found {
-			return cut, 0, true
-		}
+// isISOTime reports whether a date or time differs from its SQL literal at most by the T and the UTC mark of ISO 8601.
+func isISOTime(value, literal []byte) bool {
+	const date = len("2026-12-31")
+	value = bytes.TrimSuffix(bytes.TrimSuffix(value, []byte("Z")), []byte("+00:00"))
+	if len(value) > date && len(literal) > date && value[date] == 'T' {
+		return bytes.Equal(value[:date], literal[:date]) && bytes.Equal(value[date+1:], literal[date+1:])
 	}
-	at := strings.LastIndexAny(s, "+-")
-	if at < 0 {
-		return s, 0, false
-	}
-	offset := strings.Replace(s[at+1:], ":", "", 1)
-	if len(offset) == 2 {
-		offset += "00"
-	}
-	n := smallNumber(offset)
-	h, m := n/100, n%100
-	if len(offset) != 4 || n < 0 || h > 14 || m > 59 {
-		return "", 0, false
-	}
-	east = time.Duration(h)*time.Hour + time.Duration(m)*time.Minute
-	if s[at] == '-' {
-		east = -east
-	}
-	return strings.TrimRight(s[:at], " "), east, true
+	return bytes.Equal(value, literal)
 }

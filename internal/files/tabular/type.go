@@ -1,9 +1,11 @@
 package tabular
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -11,8 +13,12 @@ import (
 // sqlType is a parsed SQL type.
 type sqlType struct {
 	name string // in upper case, without length and attributes
-	// kinds holds the kinds that convert to the type. It is empty for text and for unknown types.
-	kinds kinds
+	// notations holds those that convert to the type. It is empty for text and for unknown types.
+	notations notations
+	// rounds holds the traits of the numbers that a floating-point type rounds.
+	rounds traits
+	// members numbers those of an ENUM or SET, from 1.
+	members map[string]int
 	// scale is the number of fractional digits that the type keeps.
 	scale int
 	// length is the first argument, or 0.
@@ -46,102 +52,98 @@ func parseType(text string) sqlType {
 	}
 	switch t.name {
 	case "TINYINT", "SMALLINT", "MEDIUMINT", "INT", "INTEGER", "BIGINT", "BOOLEAN", "BOOL", "BIT":
-		t.kinds = numberKinds | 1<<boolean
+		t.notations = numbers | 1<<boolean
 	case "YEAR":
-		t.kinds = numberKinds
+		t.notations = numbers
 	case "DECIMAL", "DEC", "NUMERIC":
-		t.kinds, t.scale = numberKinds|1<<boolean, argument(2)
+		t.notations, t.scale = numbers|1<<boolean, argument(2)
 	case "FLOAT", "DOUBLE", "REAL":
-		if t.kinds, t.scale = numberKinds|1<<boolean, math.MaxInt; strings.Contains(text, ",") {
+		if t.notations, t.scale = numbers|1<<boolean, math.MaxInt; strings.Contains(text, ",") {
 			t.scale = argument(2)
 		}
+		const floatBits = 24 // the highest p for which FLOAT(p) is not a DOUBLE
+		t.rounds = beyondDouble | inexactInteger
+		t.rounds.set(beyondFloat, t.name == "FLOAT" && t.length <= floatBits)
+	case "ENUM", "SET":
+		t.members = make(map[string]int)
+		for i, member := range quotedMember.FindAllStringSubmatch(text, -1) {
+			t.members[strings.ReplaceAll(member[1], "''", "'")] = i + 1
+		}
 	case "DATE", "TIME", "DATETIME", "TIMESTAMP":
-		t.kinds, t.scale = temporalKinds, argument(1)
+		t.notations, t.scale = times, argument(1)
 	case "JSON":
-		t.kinds = 1 << nested
+		t.notations = 1 << nested
 	}
 	return t
 }
 
-// commonType returns the type of a column that two files declare differently, or "" if the values decide.
-func commonType(a, b string) string {
-	if min(a, b) == "DOUBLE" && max(a, b) == "FLOAT" {
-		return "DOUBLE"
-	}
-	return ""
-}
+var quotedMember = regexp.MustCompile(`'((?:[^']|'')*)'`)
 
-// sqlType returns the type that holds all values of kind k, in a table with the given number of rows.
-func (c *column) sqlType(k kind, rows int) string {
-	switch k {
-	case pointNumber, commaNumber:
-		if c.values == 0 {
-			return "DOUBLE"
+// hasMembers reports whether a value is a member of an ENUM, or a list of distinct members of a SET in their order.
+func (t *sqlType) hasMembers(value []byte) bool {
+	if t.name == "ENUM" {
+		return t.members[string(value)] > 0
+	}
+	last := 0
+	for member := range bytes.SplitSeq(value, []byte(",")) {
+		if t.members[string(member)] <= last {
+			return false
 		}
-		r := &c.numbers[k]
-		// Data frames write 12 as 12.0 if the column has missing values.
-		return r.sqlType(r.scale == 0 || r.scale == 1 && r.needed == 0 && c.values < rows)
-	case dayMonth, monthDay:
-		return c.temporals[k-dayMonth].sqlType()
-	case boolean:
-		return "BOOLEAN"
-	case nested:
-		return "JSON"
+		last = t.members[string(member)]
 	}
-	if c.binary {
-		return "LONGBLOB"
-	}
-	return textType(c.longest)
+	return true
 }
 
-// floatBits is the highest p for which FLOAT(p) is not a DOUBLE.
-const floatBits = 24
-
-// decimal18 is the highest precision of decimals that fit in 64 bits, which are the fastest.
-const decimal18 = 18
-
-func (r *numberRange) sqlType(whole bool) string {
-	fits := func(most string) bool { return !lessNumber([]byte(most), r.greatest) }
-	switch {
-	case r.huge || !r.inexact && !whole && r.digits+r.scale > digitsMax:
-		return "DOUBLE"
-	case !whole:
-		return fmt.Sprintf("DECIMAL(%d,%d)", max(r.digits+r.scale, decimal18), r.scale)
-	case fits("2147483647"):
-		return "INT"
-	case fits("9223372036854775807"):
-		return "BIGINT"
-	case fits("18446744073709551615") && !r.negative:
-		return "BIGINT UNSIGNED"
-	}
-	return fmt.Sprintf("DECIMAL(%d)", r.digits)
-}
-
-func (r *temporalRange) sqlType() string {
-	name := "TIME"
-	switch {
-	case r.zoned > 0 && !r.outside:
-		name = "TIMESTAMP"
-	case r.date && r.clock:
-		name = "DATETIME"
-	case r.date:
-		return "DATE"
-	}
-	if r.fraction > 0 {
-		name += fmt.Sprintf("(%d)", min(r.fraction, fractionMax))
-	}
-	return name
-}
-
-func textType(longest int) string {
+// sqlType returns the type that holds all values in notation k, in a table with the given number of rows.
+func (c *column) sqlType(k notation, rows int) string {
 	const short, medium, long = 255, 16000, 4<<20 - 1 // in characters of up to four bytes
-	switch {
-	case longest <= short:
+	switch p := &c.profiles[k]; {
+	case numbers.has(k): // data frames write 12 as 12.0 if the column has missing values
+		return p.numberType(p.most.scale == 0 || p.most.scale == 1 && p.most.needed == 0 && c.values().n < rows)
+	case times.has(k):
+		return p.timeType()
+	case k == boolean:
+		return "BOOLEAN"
+	case k == nested:
+		return "JSON"
+	case c.cells.has(binaryString):
+		return "LONGBLOB"
+	case c.longest <= short:
 		return "VARCHAR(255)"
-	case longest <= medium:
+	case c.longest <= medium:
 		return "TEXT"
-	case longest <= long:
+	case c.longest <= long:
 		return "MEDIUMTEXT"
 	}
 	return "LONGTEXT"
+}
+
+func (p *profile) numberType(whole bool) string {
+	const fastest = 18 // the highest precision of decimals that fit in 64 bits
+	switch precision := p.most.digits + p.most.scale; {
+	case precision == 0 || p.has(huge) || !p.has(beyondDouble) && !whole && precision > digitsMax:
+		return "DOUBLE"
+	case !whole:
+		return fmt.Sprintf("DECIMAL(%d,%d)", max(precision, fastest), p.most.scale)
+	case !p.has(beyondInt):
+		return "INT"
+	case !p.has(beyondBigint):
+		return "BIGINT"
+	case !p.has(beyondUnsigned | negative):
+		return "BIGINT UNSIGNED"
+	}
+	return fmt.Sprintf("DECIMAL(%d)", p.most.digits)
+}
+
+func (p *profile) timeType() string {
+	fraction := strings.TrimSuffix(fmt.Sprintf("(%d)", min(p.most.scale, fractionMax)), "(0)")
+	switch {
+	case !p.has(hasClock):
+		return "DATE"
+	case !p.has(hasDate):
+		return "TIME" + fraction
+	case p.has(zoned) && !p.has(beyondEpoch):
+		return "TIMESTAMP" + fraction
+	}
+	return "DATETIME" + fraction
 }

@@ -2,6 +2,7 @@ package tabular
 
 import (
 	"archive/zip"
+	"cmp"
 	"context"
 	"encoding/xml"
 	"errors"
@@ -9,221 +10,218 @@ import (
 	"io"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
-
-	"github.com/xuri/excelize/v2"
 )
 
-// The library holds a workbook's compressed file and all of its parts in memory, except large sheets, which it extracts to
-// temporary files. These limits bound both.
+// Sheets are streamed. The string table and the structure of a workbook are in memory during a scan.
 const (
-	workbookMemoryMax = 256 << 20 // the file, and separately its parts in memory
-	workbookMax       = 4 << 30   // all parts
-	partInMemoryMax   = 4 << 20   // a larger sheet or string table goes to a temporary file
-	structureMax      = 32 << 20  // an XML part that the library decodes as a whole
+	workbookFileMax = 256 << 20 // the file, and separately its parts other than sheets
+	workbookMax     = 4 << 30   // all parts
+	structureMax    = 32 << 20  // a part that is decoded as a whole
 )
 
 // workbook is an open xlsx file.
 type workbook struct {
-	*excelize.File
 	archive *zip.Reader
-	// parts maps the name of each worksheet to its part in the archive.
-	parts map[string]string
+	cells   sheetCells
+	sheets  []sheet
 }
 
-var errNoPart = errors.New("the workbook has no part")
+type sheet struct {
+	Name  string `xml:"name,attr"`
+	ID    string `xml:"id,attr"`
+	State string `xml:"state,attr"`
+	part  string
+}
 
-// withWorkbook opens a workbook and calls fn. It returns a panic of the library as an error.
-func (f File) withWorkbook(ctx context.Context, read func(n int), fn func(*workbook) error) (err error) {
+// relationships lists what a part refers to.
+type relationships struct {
+	Relationship []struct {
+		ID           string `xml:"Id,attr"`
+		Type, Target string `xml:",attr"`
+	}
+}
+
+// withWorkbook opens a workbook and calls fn.
+func (f File) withWorkbook(ctx context.Context, read func(n int), fn func(*workbook) error) error {
 	archive, file, err := f.openZip(ctx, read)
 	if err != nil {
 		return err
 	}
-	defer func() {
-		if cause := recover(); cause != nil {
-			err = fmt.Errorf("%s: cannot read the workbook: %v", f.Name, cause)
-		}
-		err = errors.Join(err, file.Close())
-	}()
 	w := &workbook{archive: archive}
 	if err = w.checkSize(file.size); err == nil {
-		err = w.findSheets()
-	}
-	if err == nil {
-		w.File, err = excelize.OpenReader(io.NewSectionReader(file, 0, file.size),
-			excelize.Options{UnzipSizeLimit: workbookMax, UnzipXMLSizeLimit: partInMemoryMax})
-	}
-	if w.File != nil {
-		defer func() { err = errors.Join(err, w.Close()) }()
+		err = cmp.Or(w.readSheets(), w.readFormats(), w.readPart("xl/sharedStrings.xml", w.cells.shared.read))
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", f.Name, err)
+		return errors.Join(fmt.Errorf("%s: %w", f.Name, err), file.Close())
 	}
-	return fn(w)
+	return errors.Join(fn(w), file.Close())
 }
 
 // checkSize applies the limits to the sizes in the archive's directory. Package zip fails a part that exceeds its size.
 func (w *workbook) checkSize(fileSize int64) error {
-	var all, inMemory uint64
+	var all, others, structure uint64
 	for _, part := range w.archive.File {
-		name, size := strings.ToLower(part.Name), min(part.UncompressedSize64, workbookMax+1)
-		all += size
-		switch {
-		case strings.HasPrefix(name, "xl/worksheets/sheet") && size > partInMemoryMax:
-		case size > structureMax && (name == "xl/styles.xml" || name == "xl/workbook.xml" || name == "[content_types].xml" ||
-			name == "xl/calcchain.xml" || strings.HasSuffix(name, ".rels") || strings.HasPrefix(name, "xl/theme/")):
-			inMemory += workbookMemoryMax + 1
-		default: // the string table counts in any case, because the library keeps an index of it
-			inMemory += size
+		name, size := partName(part), min(part.UncompressedSize64, workbookMax+1)
+		if all += size; !strings.HasPrefix(name, "xl/worksheets/") {
+			others += size
+		}
+		if name == "xl/styles.xml" || name == "xl/workbook.xml" || strings.HasSuffix(name, ".rels") {
+			structure = max(structure, size)
 		}
 	}
-	if fileSize > workbookMemoryMax || inMemory > workbookMemoryMax || all > workbookMax {
+	if fileSize > workbookFileMax || others > workbookFileMax || all > workbookMax || structure > structureMax {
 		return errors.New("the workbook is too large to read: save the sheet as CSV")
 	}
 	return nil
 }
 
-func (w *workbook) openPart(name string) (io.ReadCloser, error) {
-	for _, part := range w.archive.File {
-		if strings.EqualFold(strings.ReplaceAll(part.Name, `\`, "/"), name) {
-			return part.Open()
-		}
+func partName(part *zip.File) string { return strings.ToLower(strings.ReplaceAll(part.Name, `\`, "/")) }
+
+// readPart calls fn with the contents of a part, if the workbook has it.
+func (w *workbook) readPart(name string, fn func(io.Reader) error) error {
+	at := slices.IndexFunc(w.archive.File, func(part *zip.File) bool { return partName(part) == strings.ToLower(name) })
+	if at < 0 {
+		return nil
 	}
-	return nil, fmt.Errorf("%w %s", errNoPart, name)
+	r, err := w.archive.File[at].Open()
+	if err != nil {
+		return err
+	}
+	return errors.Join(fn(r), r.Close())
 }
 
 func (w *workbook) decodePart(name string, into any) error {
-	r, err := w.openPart(name)
-	if err != nil {
-		return err
-	}
-	return errors.Join(xml.NewDecoder(r).Decode(into), r.Close())
+	return w.readPart(name, func(r io.Reader) error { return xml.NewDecoder(r).Decode(into) })
 }
 
-// findSheets locates the worksheets. Charts are sheets too, and are left out.
-func (w *workbook) findSheets() error {
+// readSheets locates the worksheets. Charts are sheets too, and are left out.
+func (w *workbook) readSheets() error {
+	type properties struct {
+		From1904     bool `xml:"date1904,attr"`
+		Uncalculated bool `xml:"fullCalcOnLoad,attr"`
+	}
 	var book struct {
-		Sheets []struct {
-			Name string `xml:"name,attr"`
-			ID   string `xml:"id,attr"`
-		} `xml:"sheets>sheet"`
+		Sheets      []sheet    `xml:"sheets>sheet"`
+		General     properties `xml:"workbookPr"`
+		Calculation properties `xml:"calcPr"`
 	}
-	var related struct {
-		Relationship []struct {
-			ID     string `xml:"Id,attr"`
-			Type   string `xml:",attr"`
-			Target string `xml:",attr"`
-		}
-	}
-	if err := errors.Join(w.decodePart("xl/workbook.xml", &book), w.decodePart("xl/_rels/workbook.xml.rels", &related)); err != nil {
-		return err
-	}
-	targets := make(map[string]string)
+	var related relationships
+	err := cmp.Or(w.decodePart("xl/workbook.xml", &book), w.decodePart("xl/_rels/workbook.xml.rels", &related))
+	w.cells.from1904, w.cells.uncalculated = book.General.From1904, book.Calculation.Uncalculated
+	parts := make(map[string]string)
 	for _, r := range related.Relationship {
 		if target, absolute := strings.CutPrefix(r.Target, "/"); absolute && path.Base(r.Type) == "worksheet" {
-			targets[r.ID] = target
+			parts[r.ID] = target
 		} else if path.Base(r.Type) == "worksheet" {
-			targets[r.ID] = path.Join("xl", target)
+			parts[r.ID] = path.Join("xl", target)
 		}
 	}
-	w.parts = make(map[string]string)
-	for _, sheet := range book.Sheets {
-		if target, ok := targets[sheet.ID]; ok {
-			w.parts[sheet.Name] = target
+	for _, s := range book.Sheets {
+		if s.part = parts[s.ID]; s.part != "" {
+			w.sheets = append(w.sheets, s)
 		}
 	}
-	return nil
+	return err
+}
+
+// scan calls fn with each row of a sheet, and returns its ranges of merged cells.
+func (w *workbook) scan(file string, s sheet, fn func(*record) error) (merged tally, err error) {
+	var stopped error
+	reader, absent := sheetReader{sheetCells: w.cells}, fmt.Errorf("the workbook has no part %s", s.part)
+	err = w.readPart(s.part, func(part io.Reader) error {
+		absent = nil
+		return reader.scan(part, func(r *record) error {
+			stopped = fn(r)
+			return stopped
+		})
+	})
+	if err = cmp.Or(err, absent); err != nil && stopped == nil {
+		err = fmt.Errorf("%s: sheet %s: %w", file, shorten(s.Name), err)
+	}
+	return reader.merged, err
 }
 
 func (l *layout) detectWorkbook(ctx context.Context) error {
-	var sheet string
-	var shared *sharedStrings
-	err := l.file.withWorkbook(ctx, nil, func(w *workbook) (err error) {
-		if sheet, err = l.chooseSheet(w); err != nil {
+	var once sync.Once // the first complete scan is part of the survey
+	return l.file.withWorkbook(ctx, nil, func(open *workbook) error {
+		s, err := l.chooseSheet(open)
+		if err != nil {
 			return err
 		}
-		if shared, err = w.readSharedStrings(ctx); err != nil {
-			return fmt.Errorf("%s: %w", l.file.Name, err)
-		}
-		return l.reportAnnotations(w, sheet)
-	})
-	if err != nil {
-		return err
-	}
-	l.format, l.ragged = "workbook, sheet "+shorten(sheet), true
-	var once sync.Once // the first complete scan is part of the survey
-	end := func(merged tally) {
-		if merged.n > 0 {
-			once.Do(func() {
-				l.report("in %s of merged cells, such as %s, the value is not copied from the first cell to the others",
-					count(merged.n, "range"), shorten(merged.value))
+		l.format, l.ragged = "workbook, sheet "+shorten(s.Name), true
+		l.scan = func(ctx context.Context, read func(n int), fn func(*record) error) error {
+			return l.file.withWorkbook(ctx, read, func(w *workbook) error {
+				merged, err := w.scan(l.file.Name, s, fn)
+				if err == nil {
+					once.Do(func() { err = l.reportAnnotations(w, s, merged) })
+				}
+				return err
 			})
 		}
-	}
-	l.scan = func(ctx context.Context, read func(n int), fn func(*record) error) error {
-		return l.file.withWorkbook(ctx, read, func(w *workbook) error { return w.scan(ctx, l.file.Name, sheet, shared, fn, end) })
-	}
-	return l.detectGrid(ctx)
+		return l.detectGrid(ctx)
+	})
 }
 
-// reportAnnotations reports the comments and link targets of a sheet, which are not imported.
-func (l *layout) reportAnnotations(w *workbook, sheet string) error {
-	dir, file := path.Split(w.parts[sheet])
-	name := dir + "_rels/" + file + ".rels"
-	if !slices.ContainsFunc(w.archive.File, func(part *zip.File) bool { return part.Name == name }) {
-		return nil
-	}
-	var related struct {
-		Relationship []struct {
-			Type string `xml:",attr"`
-		}
-	}
-	if err := w.decodePart(name, &related); err != nil {
+// reportAnnotations reports the merged cells, comments and link targets of a sheet, which are not imported.
+func (l *layout) reportAnnotations(w *workbook, s sheet, merged tally) error {
+	var related relationships
+	if err := w.decodePart(path.Dir(s.part)+"/_rels/"+path.Base(s.part)+".rels", &related); err != nil {
 		return fmt.Errorf("%s: %w", l.file.Name, err)
 	}
-	kinds := make(map[string]bool)
 	for _, r := range related.Relationship {
-		kinds[path.Base(r.Type)] = true
+		switch path.Base(r.Type) {
+		case "comments":
+			l.report("the comments on cells were left out")
+		case "hyperlink":
+			l.report("the targets of links were left out; their cells have the text that is shown")
+		}
 	}
-	if kinds["comments"] {
-		l.report("the comments on cells were left out")
-	}
-	if kinds["hyperlink"] {
-		l.report("the targets of links were left out; their cells have the text that is shown")
+	if merged.n > 0 {
+		l.report("in %s of merged cells, such as %s, the value is not copied from the first cell to the others",
+			count(merged.n, "range"), shorten(merged.value))
 	}
 	return nil
 }
 
 // chooseSheet returns the sheet that the options name, or else the only visible one that has values.
-func (l *layout) chooseSheet(w *workbook) (string, error) {
-	o := l.options
-	sheets := slices.DeleteFunc(w.GetSheetList(), func(name string) bool { return w.parts[name] == "" })
-	if o.Sheet != "" {
-		at := slices.IndexFunc(sheets, func(name string) bool { return strings.EqualFold(name, o.Sheet) })
-		if n, err := strconv.Atoi(o.Sheet); at < 0 && err == nil {
-			at = n - 1
+func (l *layout) chooseSheet(w *workbook) (sheet, error) {
+	name := l.options.Sheet
+	if name == "" {
+		var err error
+		if name, err = l.onlySheet(w); err != nil {
+			return sheet{}, err
 		}
-		if at < 0 || at >= len(sheets) {
-			return "", fmt.Errorf("%s has no sheet %s, but %s", l.file.Name, o.Sheet, printable(strings.Join(sheets, ", "), 400))
-		}
-		return sheets[at], nil
 	}
+	var names []string
+	for _, s := range w.sheets {
+		if names = append(names, s.Name); strings.EqualFold(s.Name, name) {
+			return s, nil
+		}
+	}
+	if n := smallNumber(name); n >= 1 && n <= len(w.sheets) {
+		return w.sheets[n-1], nil
+	}
+	return sheet{}, fmt.Errorf("%s has no sheet %s, but %s", l.file.Name, name, printable(strings.Join(names, ", "), 400))
+}
+
+func (l *layout) onlySheet(w *workbook) (string, error) {
+	o := l.options
 	var visible, hidden []Reading
-	for _, name := range sheets {
-		filled, err := w.hasValues(name)
-		if err != nil {
-			return "", fmt.Errorf("%s: sheet %s: %w", l.file.Name, shorten(name), err)
-		}
-		shown, err := w.GetSheetVisible(name)
-		if err != nil {
-			return "", fmt.Errorf("%s: sheet %s: %w", l.file.Name, shorten(name), err)
-		}
-		if filled && shown {
-			visible = append(visible, Reading{shorten(name), name})
-		} else if filled {
-			hidden = append(hidden, Reading{shorten(name), name})
+	for _, s := range w.sheets {
+		_, err := w.scan(l.file.Name, s, func(r *record) error {
+			if len(r.cells) == 0 && len(r.warnings) == 0 {
+				return nil
+			} else if s.State == "" || s.State == "visible" {
+				visible = append(visible, Reading{shorten(s.Name), s.Name})
+			} else {
+				hidden = append(hidden, Reading{shorten(s.Name), s.Name})
+			}
+			return errEnough
+		})
+		if unlessEnough(err) != nil {
+			return "", err
 		}
 	}
 	all := slices.Concat(visible, hidden)

@@ -3,9 +3,14 @@ package tabular
 import (
 	"bufio"
 	"context"
+	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // null is NULL in the format of LOAD DATA.
@@ -18,27 +23,85 @@ func (t *Table) Write(ctx context.Context, w io.Writer, read func(n int)) error 
 	out := bufio.NewWriterSize(w, 1<<16)
 	var line []byte
 	first := true
-	for _, p := range t.parts {
-		err := t.eachRow(ctx, p, read, func(values [][]byte) error {
-			line = line[:0]
-			for i, v := range values {
-				if i > 0 {
-					line = append(line, '\t')
-				}
-				line = append(line, v...)
+	err := t.eachRow(ctx, read, func(values [][]byte) error {
+		line = line[:0]
+		for _, v := range values {
+			line = append(append(line, v...), '\t')
+		}
+		if first && hasByteOrderMark(line) { // which LOAD DATA would interpret
+			line = slices.Insert(line, 0, '\\')
+		}
+		first = false
+		_, err := out.Write(append(line[:max(len(line)-1, 0)], '\n'))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return out.Flush()
+}
+
+var escapeSequence = regexp.MustCompile(`\\.`)
+
+// Head returns the first rows, at most the given number, as they will be loaded. A nil value is NULL.
+func (t *Table) Head(ctx context.Context, most int) (rows [][]*string, err error) {
+	err = t.eachRow(ctx, nil, func(values [][]byte) error {
+		row := make([]*string, len(values))
+		for i, v := range values {
+			if string(v) != null {
+				row[i] = new(escapeSequence.ReplaceAllStringFunc(string(v), func(e string) string { return string(syntax.Unescaped(e[1])) }))
 			}
-			if first && hasByteOrderMark(line) { // which LOAD DATA would interpret
-				line = slices.Insert(line, 0, '\\')
+		}
+		if rows = append(rows, row); len(rows) == most {
+			return errEnough
+		}
+		return nil
+	})
+	return rows, unlessEnough(err)
+}
+
+// eachRow calls fn with the values of each row, in the format of LOAD DATA. The values are valid until fn returns.
+func (t *Table) eachRow(ctx context.Context, read func(n int), fn func(values [][]byte) error) error {
+	values := make([][]byte, len(t.Columns))
+	for _, l := range t.parts {
+		err := l.scanBody(ctx, read, func(r *record) error {
+			if r.omitted != "" || !l.isRow(r) {
+				return nil
 			}
-			first = false
-			_, err := out.Write(append(line, '\n'))
-			return err
+			if err := t.convertRow(values, l, r); err != nil {
+				return fmt.Errorf("%s: %s: %w", l.file.Name, l.position(r), err)
+			}
+			return fn(values)
 		})
 		if err != nil {
 			return err
 		}
 	}
-	return out.Flush()
+	return nil
+}
+
+func (t *Table) convertRow(values [][]byte, l *layout, r *record) error {
+	for i := range values {
+		values[i] = append(values[i][:0], null...)
+	}
+	for i, v := range r.cells[:min(len(r.cells), len(l.columns))] {
+		at, ok := l.columns[i].index, false
+		if at < 0 {
+			continue
+		}
+		switch c := &t.Columns[at]; {
+		case c.sql.members != nil && c.isIndex(v):
+			return fmt.Errorf("%s is not a member of column %s", v.text, c.Name)
+		case c.notation == nested && v.form == textual && l.json: // the strings of a JSON file stay strings
+			v = cell{value.AppendJSONQuoted(nil, v.text), document}
+		case c.sql.name == "TIME":
+			v = l.asTime(i, v)
+		}
+		if values[at], ok = t.Columns[at].appendValue(values[at][:0], v); !ok {
+			return errChanged
+		}
+	}
+	return nil
 }
 
 func hasByteOrderMark(line []byte) bool {

@@ -1,0 +1,185 @@
+package tabular
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Every scan of a file must select the same rows, so the rules of this file depend only on the layout and on one record.
+
+// Values of record.omitted.
+const (
+	commentLine    = "comment line"
+	repeatedHeader = "repeated header"
+	badRow         = "bad row"
+)
+
+// scanBody calls fn with the records between header and footer, and with all comments. It marks those that are left out.
+func (l *layout) scanBody(ctx context.Context, read func(n int), fn func(*record) error) error {
+	n := 0
+	return l.scan(ctx, read, func(r *record) error {
+		n++
+		switch r.number = n; {
+		case l.isComment(r):
+			r.omitted, r.fault = commentLine, nil
+		case n <= l.skip:
+			return nil
+		case slices.ContainsFunc(l.header, r.repeats):
+			r.omitted = repeatedHeader
+		case l.options.SkipBadRows:
+			if r.fault = cmp.Or(r.fault, l.checkWidth(r), l.checkTypes(r)); r.fault != nil {
+				r.omitted = badRow
+			}
+		case r.fault != nil:
+			return l.badRecord(r.fault)
+		}
+		if l.end > 0 && n > l.end && r.omitted == "" {
+			return nil
+		}
+		return fn(r)
+	})
+}
+
+// detectsRows reports whether titles, comments, repeated headers, totals and notes are recognized and left out.
+func (l *layout) detectsRows() bool {
+	return l.grid && l.options.Target == nil && !l.options.KeepRows && l.options.Dialect != Batch
+}
+
+// cutCommentMark removes the # or // that a line begins with.
+func cutCommentMark(line []byte) (rest []byte, found bool) {
+	line = bytes.TrimLeft(line, " ")
+	if rest, found = bytes.CutPrefix(line, []byte("//")); found {
+		return rest, true
+	}
+	return bytes.TrimLeft(line, "#"), bytes.HasPrefix(line, []byte("#"))
+}
+
+// isComment reports whether a record begins with the prefix of the options, or with a comment mark and is unlike a row.
+func (l *layout) isComment(r *record) bool {
+	rest, marked := cutCommentMark(r.raw)
+	if !marked || l.options.Comment != "" || l.usualCells == 0 || isMissing([]byte(r.at(0))) || strings.Contains(r.source(), "\n") {
+		return r.omitted == commentLine
+	}
+	prose := bytes.HasPrefix(rest, []byte(" "))
+	// Above the header, words in typed columns may be names.
+	misfit := r.number > l.skip && slices.ContainsFunc(l.typed, func(i int) bool { return shapeOf(r.at(i)) == wordShape })
+	if len(r.cells) != l.usualCells {
+		return prose || misfit || len(r.cells) == 1
+	}
+	return prose && misfit
+}
+
+// repeats reports whether r is another record again. Concatenated files may differ in case, quotes and byte-order marks.
+func (r *record) repeats(other *record) bool {
+	return slices.EqualFunc(r.cells, other.cells, func(a, b cell) bool {
+		own, name := trim(a.text), trim(b.text)
+		return bytes.EqualFold(own, name) || len(own) == len(name)+2 && bytes.Equal(bytes.Trim(own, `"`), name)
+	})
+}
+
+// widens reports whether a record with more cells than the header adds columns.
+func (l *layout) widens() bool {
+	return l.options.Target == nil && (l.ragged || l.options.KeepRows)
+}
+
+// checkWidth returns an error if a record has values beyond the last column. Too few cells are one only if bad rows are skipped, or
+// if spaces separate them, which do not show which cell is missing.
+func (l *layout) checkWidth(r *record) error {
+	if len(r.cells) == l.width || !l.grid {
+		return nil
+	}
+	extra := record{cells: r.cells[min(l.width, len(r.cells)):]}
+	short := len(r.cells) < l.width && !l.ragged && (l.options.SkipBadRows || l.dialect.gap > 0) && !r.isEmpty()
+	if filled, _ := extra.filled(); !short && (filled == 0 || l.widens()) {
+		return nil
+	}
+	verb := "are"
+	if l.width == 1 {
+		verb = "is"
+	}
+	return fmt.Errorf("%s has %s, but there %s %s", l.position(r), count(len(r.cells), "cell"), verb, count(l.width, "column"))
+}
+
+// givenType returns the type that the options have for cell i of a record. It is the zero type if they have none.
+func (l *layout) givenType(i int) *sqlType {
+	for len(l.given) <= i {
+		name := cmp.Or(normalizeName(entry(l.names, len(l.given))), fmt.Sprintf("c%d", len(l.given)+1))
+		l.given = append(l.given, parseType(cmp.Or(l.options.existingType(name), l.options.Types[strings.ToLower(name)])))
+	}
+	return &l.given[i]
+}
+
+// checkTypes returns an error if a cell is not the number or time that the given type of its column needs.
+func (l *layout) checkTypes(r *record) error {
+	for i, v := range r.cells {
+		t := l.givenType(i)
+		if v.text = trim(v.text); t.notations&scalars == 0 || t.name == "BIT" || len(v.text) == 0 || isMissing(v.text) {
+			continue
+		}
+		if v.form == notFinite || t.notations.readers(v, l.options) != 0 {
+			continue
+		}
+		if t.notations != times || l.durations[i] == 0 && !isServerTime(string(v.text)) {
+			return fmt.Errorf("%s in cell %d is not a valid %s", shorten(string(v.text)), i+1, t.name)
+		}
+	}
+	return nil
+}
+
+// isServerTime reports whether a text is a valid date that only the notation sqlTime reads.
+func isServerTime(text string) bool {
+	const compact = "20060102150405"
+	_, err := time.Parse(compact[:min(len(text), len(compact))], text)
+	return (err == nil || strings.HasPrefix(text, "0000-00-00")) && new(scalar).readSQLTime([]byte(text))
+}
+
+// badRecord returns the error that ends an import at a malformed record.
+func (l *layout) badRecord(fault error, remedies ...string) error {
+	if l.options.Spell == nil { // only the command has a file for them
+		remedies = append(remedies, "--rejects FILE skips bad rows")
+	}
+	return fmt.Errorf("%s: %w%s", l.file.Name, fault, strings.TrimSuffix("; "+strings.Join(remedies, ", "), "; "))
+}
+
+// RejectsHeader is the first line that WriteRejects writes.
+const RejectsHeader = "file,line,reason,text\n"
+
+// WriteRejects writes the bad rows, comment lines and repeated headers that were left out as CSV, with their positions and reasons.
+func (t *Table) WriteRejects(ctx context.Context, w io.Writer) error {
+	out := csv.NewWriter(w)
+	_, err := io.WriteString(w, RejectsHeader)
+	for _, l := range t.parts {
+		if err != nil || !l.omits {
+			continue
+		}
+		err = l.scanBody(ctx, nil, func(r *record) error {
+			if r.omitted == "" {
+				return nil
+			}
+			return out.Write([]string{l.file.Name, strconv.Itoa(r.line), cmp.Or(r.fault, errors.New(r.omitted)).Error(), r.source()})
+		})
+	}
+	out.Flush()
+	return cmp.Or(err, out.Error())
+}
+
+// isRow reports whether a record between header and footer is a row. A record without values is one if the file shows that it is
+// meant so: a program writes a row of NULLs as separators alone, while a spreadsheet writes its empty rows so.
+func (l *layout) isRow(r *record) bool {
+	if !l.grid || l.ragged && l.options.KeepRows {
+		return true
+	}
+	if len(r.cells) <= 1 && l.width > 1 { // an empty line
+		return r.at(0) != "" || !r.isEmpty() && r.cells[0].form == absent
+	}
+	return !r.isEmpty() || l.options.KeepRows || l.plain && l.options.Target == nil || l.options.Target != nil && len(r.cells) > 1
+}

@@ -1,0 +1,113 @@
+package tabular
+
+import (
+	"encoding/csv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestComments(t *testing.T) {
+	checkCases(t, map[string]lossCase{
+		"between rows":  {text: "a,b\n# one\n1,2\n#two\n3,4\n// end\n", cells: "a|b: 1|2;3|4", warning: "3 comment lines"},
+		"with commas":   {text: "a,b\n1,2\n# x, y\n#x,y,z\n3,4\n", cells: "a|b: 1|2;3|4", warning: "2 comment lines"},
+		"above numbers": {text: "a,b\nx,2\n# second run, warm\ny,4\n", cells: "a|b: x|2;y|4", warning: "1 comment line"},
+		"indented":      {text: "a,b\n1,2\n  # x\n3,4\n", cells: "a|b: 1|2;3|4", warning: "1 comment line"},
+		"with a quote":  {text: "a,b\n# x,\"y\n1,\"z\"\n", cells: "a|b: 1|z", warning: "1 comment line"},
+		"many":          {text: strings.Repeat("# x, y\n", 500) + "a;b\n1;2\n", cells: "a|b: 1|2", warning: "500 comment lines"},
+		"one column":    {text: "a\n1\n# x\n2\n", cells: "a: 1;2", warning: "1 comment line"},
+		"values":        {text: "a,b\n#fff,1\n# of days,2\nred,3\n", cells: "a|b: #fff|1;# of days|2;red|3"},
+		"tags":          {text: "a\n#x\ny\n", cells: "a: #x;y"},
+		"prefix":        {"% x\na,b\n%y,\"z\nv,w\n", with(t, "comment", "%"), "a|b: v|w", "2 comment lines"},
+		"kept":          {"a,b\n# x\ny,2\n", Options{KeepRows: true}, "a|b: # x|NULL;y|2", "fewer cells"},
+		"JSON":          {"// x\n[\n// y\n{\"a\":1}]", with(t, "comment", "//"), "a: 1", "2 comment lines"},
+	})
+}
+
+func TestRepeatedHeaders(t *testing.T) {
+	checkCases(t, map[string]lossCase{
+		"numbers":          {text: "a,b\n1,2\na,b\na,b\n3,4\n", cells: "a|b: 1|2;3|4", warning: "2 repeated headers, first in line 3"},
+		"byte-order marks": {text: strings.Repeat("\ufeff\"a\",b\r\nx,y\r\n", 2), cells: "a|b: x|y;x|y", warning: "1 repeated header"},
+		"units":            {text: strings.Repeat("a,b\nkg,m\n1,2\n3,4\n", 2), cells: "a|b: 1|2;3|4;1|2;3|4", warning: "2 repeated"},
+		"one column":       {text: "a\n1\na\n2\n", cells: "a: 1;2", warning: "1 repeated header"},
+		"one text":         {text: "word\nx\nword\n", cells: "word: x;word"},
+		"no header":        {text: "1,2\n1,2\n", cells: "c1|c2: 1|2;1|2"},
+		"kept":             {"a,b\na,b\n", Options{KeepRows: true}, "a|b: a|b", ""},
+	})
+}
+
+func TestSpaces(t *testing.T) {
+	checkCases(t, map[string]lossCase{
+		"aligned":       {text: "a    b\nxy   z  \n  \nx    w\n", cells: "a|b: xy|z;x|w"},
+		"right aligned": {text: "  a   b\n  1  20\n100 300\n", cells: "a|b: 1|20;100|300"},
+		"single":        {text: "a b\nx 1.5\ny 2\n", cells: "a|b: x|1.5;y|2"},
+		"no header":     {text: "# x y\n1 2.5\n3 4.5\n", cells: "c1|c2: 1|2.5;3|4.5", warning: "1 comment line"},
+		"within cells":  {text: "home town  n\nNew York   1\nOslo, NO   2\n", cells: "home town|n: New York|1;Oslo, NO|2"},
+		"quoted":        {text: "\"a\" \"b\"\n\"x y\" \"z\"\n", cells: "a|b: x y|z"},
+		"names":         {text: "full name\nAda King\nKurt Weil\n", cells: "full name: Ada King;Kurt Weil"},
+		"times":         {text: "seen at\n2026-01-02 10:00:00\n", cells: "seen at: 2026-01-02 10:00:00"},
+		"units":         {text: "net weight\n5 kg\n", cells: "net weight: 5", warning: "unit kg"},
+		"words":         {text: "a b c\nx y z\n", cells: "a b c: x y z", warning: "--separator spaces"},
+		"option":        {"a b\nx y\n", with(t, "separator", "spaces"), "a|b: x|y", ""},
+		"each space":    {"a b c\nx  z\n", with(t, "separator", " "), "a|b|c: x|NULL|z", ""},
+	})
+	_, err := Survey(t.Context(), []File{inMemory("a  b  c\n1  2  3\n4     6\n")}, Options{})
+	require.ErrorContains(t, err, "line 3 has 2 cells")
+}
+
+// A bad row fails an import, or is left out and listed. It does not affect the rows after it.
+func TestRejects(t *testing.T) {
+	for _, c := range []struct{ before, bad, after, reason string }{
+		{"a,b\n1,x\n", "5,y,z", "\n2,y\n", "has 3 cells"},
+		{"a,b\n1,x\n", `5,"y`, "\n2,y\n", "unterminated"},
+		{"a,b\r1,x\r", `5,"y`, "\r2,\"y\"\r", "quote is not closed"},
+		{"\ufeffa,b\n1,x\n", "5,\xff", "\n2,y\n", "not valid UTF-8"},
+		{"\n" + `{"a":1,"b":"x"}` + "\n", `{"a":5,"b":"`, "\n" + `{"a":2,"b":"y"}`, "invalid JSON"},
+		{"[\n" + `{"a":1,"b":"x"},` + "\n", "null", `,{"a":2,"b":"y"}]`, "not a JSON object"},
+	} {
+		text := c.before + c.bad + c.after
+		_, err := Survey(t.Context(), []File{inMemory(text)}, Options{})
+		require.Error(t, err, text)
+		_, rows, table := read(t, text, Options{SkipBadRows: true})
+		require.Equal(t, "1\tx\n2\ty\n", rows, text)
+		require.EqualValues(t, 2, table.Rows)
+		var out strings.Builder
+		require.NoError(t, table.WriteRejects(t.Context(), &out))
+		listed, err := csv.NewReader(strings.NewReader(out.String())).ReadAll()
+		require.NoError(t, err)
+		require.Equal(t, [][]string{{"people.csv", "3", listed[1][2], c.bad}}, listed[1:])
+		require.Contains(t, listed[1][2], c.reason)
+	}
+	typed := with(t, "type", "a=INT", "type", "b=DATE")
+	typed.SkipBadRows = true
+	checkCases(t, map[string]lossCase{
+		"short": {"a,b\n1,2\ncut\n\n3,4\n", Options{SkipBadRows: true}, "a|b: 1|2;3|4", "1 bad row, first in line 3: cut"},
+		"types": {"a,b\n1,2026-02-01\nx,2026-02-02\n3,2026-02-30\n4,\n", typed, "a|b: 1|2026-02-01;4|NULL", "2 bad rows"},
+	})
+}
+
+func TestJSONDocuments(t *testing.T) {
+	const two = `{"x":[{"a":1}],"y":{"z":[{"a":2}]}}`
+	checkCases(t, map[string]lossCase{
+		"by columns":      {text: `{"a":{"0":"x","1":null},"b":{"0":1,"1":2}}`, cells: "a|b: x|1;NULL|2", warning: "data frame"},
+		"labels":          {text: `{"a":{"p":1,"q":2},"b":{"p":3,"q":4}}`, cells: "index|a|b: p|1|3;q|2|4", warning: "data frame"},
+		"by index":        {text: `{"0":{"a":1,"b":2},"1":{"a":3,"b":4}}`, cells: "a|b: 1|2;3|4", warning: "data frame"},
+		"array":           {text: `{"n":2,"d":{"results":[{"a":1},{"a":2}]},"tags":[1]}`, cells: "a: 1;2", warning: "array d.results"},
+		"path":            {two + two, with(t, "json-path", "$.y.z"), "a: 2;2", ""},
+		"arrays":          {`{"data":[[1,2]]}`, with(t, "json-path", "data", "header", "no"), "c1|c2: 1|2", ""},
+		"root":            {`{"a":[{"b":1}]}`, with(t, "json-path", "$"), `a: [{"b":1}]`, ""},
+		"existing column": {`{"a":[{"b":1}]}`, existing("json"), `a: [{"b":1}]`, ""},
+		"two rows":        {text: `{"a":[{"b":1}]} {"a":[]}`, cells: `a: [{"b":1}];[]`},
+		"one row":         {text: `{"a":{"x":1},"b":{"y":2}}`, cells: `a|b: {"x":1}|{"y":2}`},
+	})
+	for text, want := range map[string]string{
+		two: "--json-path x or --json-path y.z", `{"x":[{"a":1}`: "unexpected end",
+		"// x\n[{\"a\":1}]": "JSON", "/* x\ny */\n{\"a\":1}": "JSON", "[\n// x\n{\"a\":1}]": "JSON",
+	} {
+		_, err := Survey(t.Context(), []File{inMemory(text)}, Options{})
+		require.ErrorContains(t, err, want, text)
+	}
+	_, err := Survey(t.Context(), []File{inMemory(two)}, with(t, "json-path", "y"))
+	require.ErrorContains(t, err, "no JSON array at y")
+}

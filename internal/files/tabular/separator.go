@@ -1,0 +1,131 @@
+package tabular
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// separators are the candidate cell separators, most likely first.
+const separators = ",;\t|"
+
+func separatorName(c byte) string {
+	return cmp.Or(map[byte]string{',': "commas", ';': "semicolons", '\t': "tabs", '|': "bars", ' ': "spaces"}[c], fmt.Sprintf("%q", c))
+}
+
+// split is the result of reading a sample with one separator.
+type split struct {
+	dialect
+	records []*record // the first ones
+	// width is the number of cells, above 1, that most records have, and even is the number of these records among all.
+	width, even, all int
+}
+
+// splitSample reads the records of a sample that are neither empty nor malformed.
+func (l *layout) splitSample(sample []byte, separator byte, gap int) split {
+	s, widths := split{dialect: l.dialect}, make(map[int]int)
+	s.separator, s.gap = separator, gap
+	reader := newRecordReader(bytes.NewReader(sample), s.dialect)
+	reader.escapes = bytes.Contains(sample, []byte(`\"`))
+	for n := 1; n <= 10*sampledMax; n++ {
+		r, err := reader.next()
+		if err != nil { // the full read reports it
+			break
+		}
+		width := len(r.cells)
+		if r.fault != nil || r.omitted != "" || width == 1 && r.isEmpty() {
+			continue
+		}
+		if s.all++; s.all <= sampledMax {
+			s.records = append(s.records, r.clone())
+		}
+		if widths[width]++; width > 1 && (widths[width] > s.even || widths[width] == s.even && width > s.width) {
+			s.even, s.width = widths[width], width
+		}
+	}
+	if s.even > 0 && len(s.records[0].cells) == 1 && separator != ',' && (s.even < 2 || s.even*2 < s.all) {
+		s.even = 0 // an ordinary character of a single column
+	}
+	return s
+}
+
+// separatingComma matches a comma that is neither between digits nor before a space.
+var separatingComma = regexp.MustCompile(`(^|\D),[^ ]|,([^ \d]|$)`)
+
+// detectSeparator chooses the separator that gives the most records of one width, and names those that give as many.
+func (l *layout) detectSeparator(sample []byte) {
+	o := l.options
+	for range min(o.Skip, bytes.Count(sample, []byte("\n"))-2) {
+		_, sample, _ = bytes.Cut(sample, []byte("\n"))
+	}
+	var rest []byte
+	for line := range bytes.Lines(sample) {
+		if _, marked := cutCommentMark(line); !marked {
+			rest = append(rest, line...)
+		}
+	}
+	if bytes.Count(rest, []byte("\n")) > 1 {
+		sample = rest
+	}
+	var splits []split
+	for _, separator := range []byte(separators) {
+		splits = append(splits, l.splitSample(sample, separator, 0))
+	}
+	best := splits[0]
+	for _, s := range splits[1:] {
+		if s.even > best.even || s.even == best.even && s.even > 0 &&
+			(s.width > best.width || s.separator == '\t' || best.separator == ',' && !separatingComma.Match(sample)) {
+			best = s
+		}
+	}
+	undivided := !bytes.ContainsAny(firstLine(sample), ",;|")
+	oneColumn := len(o.Existing) == 1 || o.Target != nil && len(o.Target.Columns) == 1
+	if strings.Contains(strings.ToLower(l.file.Name)+".", ".tsv.") && !o.Spaces && (undivided || best.even == 0) {
+		best = splits[strings.IndexByte(separators, '\t')]
+	} else if o.Spaces || undivided && best.even < best.all && o.Dialect == "" && !oneColumn {
+		if s, columns := l.splitAtSpaces(sample); o.Spaces || columns && s.even > best.even {
+			best = s
+		} else if best.even == 0 && s.even > 1 && len(s.records[0].cells) > 2 {
+			l.report("the file has one column; if spaces separate its cells, use %s", o.spell("separator", "spaces"))
+		}
+	}
+	l.dialect = best.dialect
+	for _, s := range splits {
+		if s.separator != best.separator && s.even >= max(best.even, 1) && !o.Spaces {
+			l.report("%s would divide the lines too, into %d cells; %s does that",
+				separatorName(s.separator), s.width, o.spell("separator", strings.ReplaceAll(string(s.separator), "\t", `\t`)))
+		}
+	}
+}
+
+// splitAtSpaces splits a sample at all runs of spaces, or only at those of two and more if its cells contain single ones. columns
+// is true if the cells are not just the words of one column: they are aligned or quoted, or typed and evenly divided.
+func (l *layout) splitAtSpaces(sample []byte) (s split, columns bool) {
+	typed := func(s split) (n int) {
+		for i := range s.width {
+			if sampleColumn(s.records[1:], i).shape > wordShape {
+				n++
+			}
+		}
+		return n
+	}
+	s, wide := l.splitSample(sample, ' ', 1), l.splitSample(sample, ' ', 2)
+	if wide.even > s.even || wide.even == s.even && wide.even > 0 && typed(wide) >= typed(s) {
+		s = wide
+	}
+	switch {
+	case s.even < 2 || len(s.records[0].cells) == 1:
+		return s, false
+	case wide.even*2 > s.all, bytes.Contains(firstLine(sample), []byte(`" "`)):
+		return s, true
+	case s.even*10 < s.all*9, len(s.records[0].cells) != s.width:
+		return s, false
+	}
+	whole, header := shapeOf(s.records[1].source()), vote(s.records[0], s.records[1:]).isHeader()
+	if whole == timeShape || whole == numberShape { // 31 Dec 2026, 5 kg and 1 200 can be one value
+		return s, whole == numberShape && header && typed(s) > 1
+	}
+	return s, header || typed(s) > 1
+}
