@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -24,6 +25,7 @@ type importFlags struct {
 	to                   login
 	database, table      string
 	add, replace, dryRun bool
+	rejects              string
 	types                []string
 	survey               tabular.Options
 	migrate              migrateFlags
@@ -32,14 +34,16 @@ type importFlags struct {
 // readFlags are the flags that tabular.Options.Set parses.
 var readFlags = []struct{ name, value, usage string }{
 	{"encoding", "", "encoding of the file, such as windows-1251 (default: detected)"},
-	{"separator", "", `field separator; "\t" is a tab (default: detected)`},
+	{"separator", "", `field separator; "\t" is a tab, "spaces" any run of spaces (default: detected)`},
 	{"dialect", "", "quotes, backslashes and NULL: csv, tsv, escaped, outfile, copy or batch (default: detected)"},
 	{"header", "auto", "whether the file has a header row: auto, yes or no"},
 	{"skip-rows", "", "number of rows above the header (default: detected)"},
+	{"comment", "", "prefix of the lines to leave out (default: # or //, if the line is unlike a row)"},
 	{"date-order", "", "how to read 03/04/26: dmy, mdy or ymd (default: detected)"},
 	{"first-year", "", "first of the hundred years that two-digit years stand for (default 1930)"},
 	{"decimal", "", "decimal separator: . or , (default: detected)"},
 	{"sheet", "", "name or number of the workbook's sheet (default: the only one)"},
+	{"json-path", "", "array of rows within a JSON object, such as data.results (default: the only one)"},
 	{"member", "", "file within a zip archive; * and ? select several"},
 }
 
@@ -81,6 +85,7 @@ func newImport() *cobra.Command {
 	flags.BoolVar(&f.survey.AllText, "all-text", false, "make every column text, with the cells as the file has them")
 	flags.StringArrayVar(&f.types, "type", nil, "type of one column, such as zip=TEXT; may be repeated")
 	flags.BoolVar(&f.survey.KeepRows, "keep-rows", false, "keep totals, notes and empty rows, and add columns for wider rows")
+	flags.StringVar(&f.rejects, "rejects", "", "skip bad rows, and write them with their line numbers and reasons to this CSV file")
 	for _, flag := range readFlags {
 		flags.String(flag.name, flag.value, flag.usage)
 	}
@@ -90,6 +95,7 @@ func newImport() *cobra.Command {
 // options validates the flags and converts them to import options.
 func (f *importFlags) options(flags *pflag.FlagSet) (o fileimport.Options, err error) {
 	o = fileimport.Options{Database: f.database, Table: f.table, Survey: f.survey}
+	o.Survey.SkipBadRows = f.rejects != ""
 	switch {
 	case f.add && f.replace:
 		return o, errors.New("--append and --replace are mutually exclusive")
@@ -138,6 +144,11 @@ func (f *importFlags) run(cmd *cobra.Command, paths []string) (err error) {
 	if err != nil {
 		return explainLogin(err)
 	}
+	if f.rejects != "" {
+		if err := writeRejects(cmd.Context(), f.rejects, r.Table); err != nil {
+			return fmt.Errorf("--rejects: %w", err)
+		}
+	}
 	out := cmd.OutOrStdout()
 	if f.dryRun {
 		for _, finding := range r.Findings {
@@ -164,6 +175,28 @@ func (f *importFlags) run(cmd *cobra.Command, paths []string) (err error) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "the import is complete, but its first rows cannot be shown:", err)
 	}
 	return nil
+}
+
+// writeRejects writes the lines that an import leaves out. It overwrites only an earlier file of this kind, because the flag takes
+// the first input as its value in `--rejects *.csv`.
+func writeRejects(ctx context.Context, path string, t *tabular.Table) error {
+	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && info.Size() > 0 {
+		old, err := os.Open(path)
+		if err != nil {
+			return err
+		}
+		start, err := io.ReadAll(io.LimitReader(old, int64(len(tabular.RejectsHeader))))
+		if err = errors.Join(err, old.Close()); err != nil {
+			return err
+		} else if string(start) != tabular.RejectsHeader {
+			return fmt.Errorf("%s exists and is not a file of rejected rows", path)
+		}
+	}
+	file, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(t.WriteRejects(ctx, file), file.Close())
 }
 
 // newBar returns a progress bar and a function that advances it by n bytes. total is 0 if the size is unknown.

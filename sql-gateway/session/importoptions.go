@@ -57,7 +57,7 @@ func importOptionsOf(stmt *ast.ImportIntoStmt) (*importOptions, error) {
 var sharedImportOptions = map[string]string{
 	"skip_rows": "skip-rows", "fields_terminated_by": "separator", "character_set": "encoding", "date_order": "date-order",
 	"first_year": "first-year", "decimal_separator": "decimal", "dialect": "dialect", "header": "header", "sheet": "sheet",
-	"zip_member": "member",
+	"zip_member": "member", "json_path": "json-path", "comment_prefix": "comment",
 }
 
 // spellImportOption implements tabular.Options.Spell.

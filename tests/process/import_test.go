@@ -54,6 +54,19 @@ func TestImport(t *testing.T) {
 	stderr, code = load("--replace", "--date-order", "dmy")
 	require.Zero(t, code, stderr)
 	require.Equal(t, "id\tname\tborn\tpay\n4\tDan\t2026-04-03\t0\n", queryShell(t, p, query))
+	write("id,name\n1,Ann\n2,Bob,jr.\n")
+	rejects := filepath.Join(t.TempDir(), "rejects.csv")
+	stderr, code = load("--replace", "--rejects", file)
+	require.NotZero(t, code)
+	require.Contains(t, stderr, "is not a file of rejected rows")
+	for _, mode := range []string{"--dry-run", "--replace"} {
+		stderr, code = load(mode, "--rejects", rejects)
+		require.Zero(t, code, stderr)
+	}
+	require.Equal(t, "name\nAnn\n", queryShell(t, p, "SELECT name FROM firm.staff_2026"))
+	rejected, err := os.ReadFile(rejects)
+	require.NoError(t, err)
+	require.Contains(t, string(rejected), `,3,"line 3 has 3 cells, but there are 2 columns","2,Bob,jr."`)
 	long := strings.Repeat("n", 64)
 	for _, mode := range []string{"--replace", "--replace", "--append"} {
 		write("name\nEve\n")

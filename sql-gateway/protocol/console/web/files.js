@@ -14,7 +14,7 @@ const ways = {
   keep_rows: ["Keep rows", { "no totals and notes": false, all: true }],
   header: ["Header", { [detected]: null, yes: true, no: false }],
   skip_rows: ["Skip rows"],
-  separator: ["Separator", { [detected]: "", commas: ",", semicolons: ";", tabs: "\t", bars: "|" }],
+  separator: ["Separator", { [detected]: "", commas: ",", semicolons: ";", tabs: "\t", bars: "|", spaces: "spaces" }],
   dialect: ["Dialect", { [detected]: "", csv: "csv", tsv: "tsv", escaped: "escaped", outfile: "outfile", copy: "copy", batch: "batch" }],
   order: ["Date order", { [detected]: "", dmy: "dmy", mdy: "mdy", ymd: "ymd" }],
   first_year: ["First year"],
@@ -22,6 +22,8 @@ const ways = {
   encoding: ["Encoding", { [detected]: "", ...Object.fromEntries(["utf-8", "windows-1252", "windows-1250", "iso-8859-2", "windows-1254", "windows-1251", "windows-1253", "windows-1257", "macintosh", "cp850", "gbk", "big5", "shift_jis", "euc-kr"].map((e) => [e, e])) }],
   sheet: ["Sheet"],
   member: ["Member"],
+  comment: ["Comment"],
+  json_path: ["Json path"],
 };
 
 const choice = (name, options, change) => el("select", { "aria-label": name, change }, options.map((o) => el("option", o)));
