@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/meta/tablediff"
 )
 
 // object identifies something in a database.
@@ -109,7 +110,7 @@ func (inv *inventory) addTables(ctx context.Context, q querier, db string, trans
 }
 
 func addColumns(ctx context.Context, q querier, db string, byName map[string]*table) error {
-	_, err := queryRows(ctx, q, "SELECT 1"+fromDecimals("1"))
+	_, err := queryRows(ctx, q, "SELECT 1"+tablediff.FromDecimals("1"))
 	if err != nil && !isCode(err, codeParse) {
 		return err
 	}

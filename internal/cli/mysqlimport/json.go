@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/meta/tablediff"
 )
 
 // A JSON column can hold decimals, dates, times and binary strings. Parsing its text would round the decimals and turn the others
@@ -21,13 +22,6 @@ import (
 //
 // JSON_TABLE finds the decimals. Without it, they are recognized only by digits that no double prints. The other types print like
 // strings, but JSON_SEARCH finds only true strings.
-
-// fromDecimals returns the clauses of a query that has a row for each decimal in a column. scree_n is its position in the list of
-// all members of objects followed by all elements of arrays, where the document itself is the first element.
-func fromDecimals(column string) string {
-	return " FROM JSON_TABLE(JSON_EXTRACT(JSON_ARRAY(" + column + "), '$**.*', '$**[*]'), '$[*]' COLUMNS " +
-		"(scree_n FOR ORDINALITY, scree_v JSON PATH '$')) scree_values WHERE JSON_TYPE(scree_v) = 'DECIMAL'"
-}
 
 // decimalMark is an exponent that no server prints. It marks the numbers that are known to be decimals.
 const decimalMark = "E0"
@@ -59,8 +53,8 @@ func markDecimals(text, positions []byte) ([]byte, error) {
 	return append(out, text[from:]...), nil
 }
 
-// numberEnds lists the values of a document in the order of fromDecimals. It has the offset after a number, and -1 for other
-// values.
+// numberEnds lists the values of a document in the order of tablediff.FromDecimals. It has the offset after a number, and -1 for
+// other values.
 func numberEnds(text []byte) ([]int, error) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
@@ -106,7 +100,7 @@ var stringPatterns = []string{"____-__-__", "%:%:%"}
 func (c column) typeSearches() []string {
 	name, out := sqlquote.Identifier(c.name), []string{"NULL"}
 	if c.listsDecimals {
-		out[0] = "(SELECT JSON_ARRAYAGG(scree_n)" + fromDecimals(name) + ")"
+		out[0] = "(SELECT JSON_ARRAYAGG(scree_n)" + tablediff.FromDecimals(name) + ")"
 	}
 	for _, pattern := range stringPatterns {
 		out = append(out, "JSON_SEARCH("+name+", 'all', '"+pattern+"')")

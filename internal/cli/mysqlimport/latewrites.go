@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // WritesSince describes what has been changed in the databases of the source since a position of its log, such as Cutover.End. It
@@ -43,7 +45,7 @@ func WritesSince(ctx context.Context, source *Source, since string) (writes []st
 			return nil, err
 		}
 		const typeColumn, infoColumn = 2, 5
-		err = scanRows(rows, func(row []sql.RawBytes) error {
+		err = sqlclient.ScanRows(rows, func(row []sql.RawBytes) error {
 			if w := describeWrite(string(row[typeColumn]), string(row[infoColumn]), databases); w != "" && !slices.Contains(writes, w) {
 				writes = append(writes, w)
 			}

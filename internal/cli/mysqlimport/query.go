@@ -112,28 +112,6 @@ func exec(ctx context.Context, q querier, statements ...string) error {
 	return nil
 }
 
-// scanRows calls visit for each row and closes rows. NULL is a nil slice. A row is valid only during the call.
-func scanRows(rows *sql.Rows, visit func(row []sql.RawBytes) error) error {
-	defer rows.Close()
-	names, err := rows.Columns()
-	if err != nil {
-		return err
-	}
-	row, into := make([]sql.RawBytes, len(names)), make([]any, len(names))
-	for i := range row {
-		into[i] = &row[i]
-	}
-	for rows.Next() {
-		if err := rows.Scan(into...); err != nil {
-			return err
-		}
-		if err := visit(row); err != nil {
-			return err
-		}
-	}
-	return rows.Err()
-}
-
 // queryTable returns the column names and rows of a small result. NULL is the empty string.
 func queryTable(ctx context.Context, q querier, query string) (names []string, out [][]string, err error) {
 	rows, err := q.QueryContext(ctx, query)
@@ -143,7 +121,7 @@ func queryTable(ctx context.Context, q querier, query string) (names []string, o
 	if names, err = rows.Columns(); err != nil {
 		return nil, nil, errors.Join(err, rows.Close())
 	}
-	err = scanRows(rows, func(row []sql.RawBytes) error {
+	err = sqlclient.ScanRows(rows, func(row []sql.RawBytes) error {
 		texts := make([]string, len(row))
 		for i, v := range row {
 			texts[i] = string(v)

@@ -13,7 +13,9 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/meta/tablediff"
 )
 
 // copyRows copies the rows of all tables, and compares each table with its copy.
@@ -92,20 +94,20 @@ func (c *tableCopier) run(ctx context.Context) error {
 }
 
 // explain returns a problem for each column that differs for a known reason that loses no data. Any other difference is an error.
-func (c *tableCopier) explain(diff *difference) (problems []string, err error) {
+func (c *tableCopier) explain(diff *tablediff.Difference) (problems []string, err error) {
 	if diff == nil {
 		return nil, nil
 	}
-	for _, col := range diff.columns {
+	for _, col := range diff.Columns {
 		switch {
-		case col.generated:
-			problems = append(problems, fmt.Sprintf("%s: the cluster computes other values for the generated column %s", c.table, col.name))
-		case c.binaryJSON[col.name]:
-			problems = append(problems, fmt.Sprintf("%s: binary strings in the JSON column %s have become base64 text", c.table, col.name))
+		case col.Generated:
+			problems = append(problems, fmt.Sprintf("%s: the cluster computes other values for the generated column %s", c.table, col.Name))
+		case c.binaryJSON[col.Name]:
+			problems = append(problems, fmt.Sprintf("%s: binary strings in the JSON column %s have become base64 text", c.table, col.Name))
 		}
 	}
-	if len(problems) == 0 || len(problems) < len(diff.columns) {
-		return nil, fmt.Errorf("the cluster cannot store the rows exactly: %s%s", diff.text, c.warning)
+	if len(problems) == 0 || len(problems) < len(diff.Columns) {
+		return nil, fmt.Errorf("the cluster cannot store the rows exactly: %s%s", diff.Text, c.warning)
 	}
 	return problems, nil
 }
@@ -162,7 +164,7 @@ func (c *tableCopier) readRows(
 	if err != nil {
 		return err
 	}
-	return scanRows(rows, func(row []sql.RawBytes) error {
+	return sqlclient.ScanRows(rows, func(row []sql.RawBytes) error {
 		var typed map[int]string
 		for n, i := range documents {
 			if row[i] == nil {

@@ -3,6 +3,7 @@ package mysqlimport
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -131,7 +132,7 @@ func Verify(ctx context.Context, o Options) (*Comparison, error) {
 		if diff != nil {
 			mu.Lock()
 			defer mu.Unlock()
-			result.Differences = append(result.Differences, t.String()+" differs: "+diff.text)
+			result.Differences = append(result.Differences, t.String()+" differs: "+diff.Text)
 		}
 		return err
 	})
@@ -213,14 +214,33 @@ func (c *Comparison) compareTables(ctx context.Context, from, to querier, tables
 	return nil
 }
 
-// printed returns the table's definition. row is the result of SHOW CREATE TABLE.
+// printed returns the table's definition. row is the result of SHOW CREATE TABLE, or nil if only the columns are needed.
 func (t *table) printed(row map[string]string) tablediff.Table {
 	out := tablediff.Table{DB: t.db, Name: t.name, Definition: row[definitionColumns["table"]]}
 	for _, c := range t.columns {
 		out.Columns = append(out.Columns, tablediff.Column{
 			Name: c.name, Kind: c.kind, Collation: c.collation, Scale: c.scale,
-			Generated: c.generated, Stored: c.stored, Nullable: c.nullable,
+			Generated: c.generated, Stored: c.stored, Nullable: c.nullable, ListsDecimals: c.listsDecimals,
 		})
 	}
 	return out
+}
+
+// compareRows compares a table of the source with its copy. It returns the source's row count, and nil if the tables are equal.
+func compareRows(ctx context.Context, t *table, from, to *sql.Conn) (int64, *tablediff.Difference, error) {
+	described := t.printed(nil)
+	var source *tablediff.Checksum
+	var sourceErr error
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		if source, sourceErr = tablediff.ReadChecksum(ctx, from, described); sourceErr != nil {
+			sourceErr = fmt.Errorf("source: %w", sourceErr)
+		}
+	})
+	here, err := tablediff.ReadChecksum(ctx, to, described)
+	wg.Wait()
+	if err := errors.Join(sourceErr, err); err != nil {
+		return 0, nil, err
+	}
+	return source.Rows, source.Compare(here, described.Columns), nil
 }

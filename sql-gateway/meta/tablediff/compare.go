@@ -1,7 +1,8 @@
-// Package tablediff compares the definition of a table at a MySQL or MariaDB server with that of its copy.
+// Package tablediff compares a table at a MySQL or MariaDB server with its copy.
 //
 // Servers print the same definition in different ways, so it compares a normal form of SHOW CREATE TABLE (shape.go). Compare
-// reports everything, for scree import --verify. Drift leaves out what may differ by design, for a replication channel.
+// reports everything, for scree import --verify. Drift leaves out what may differ by design, for a replication channel. Both
+// callers compare rows by checksum (checksum.go).
 package tablediff
 
 import (
@@ -9,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // Table is the definition of a table as a server prints it.
@@ -19,14 +22,21 @@ type Table struct {
 	Columns    []Column
 }
 
+// QuotedName returns the qualified name for a statement.
+func (t Table) QuotedName() string {
+	return sqlquote.Identifier(t.DB) + "." + sqlquote.Identifier(t.Name)
+}
+
 // Column has the properties of a column that SHOW CREATE TABLE leaves implicit.
 type Column struct {
 	Name string
 	// Kind is the name of the type, in lower case. Collation is empty unless the values are text.
 	Kind, Collation string
-	// Scale is the number of decimals of a DECIMAL.
+	// Scale is the number of decimals of a DECIMAL or a DOUBLE(M,D).
 	Scale                       string
 	Generated, Stored, Nullable bool
+	// ListsDecimals makes the checksum of a JSON column distinguish decimals from doubles. The server needs JSON_TABLE.
+	ListsDecimals bool
 }
 
 // Compare describes how the definition of a table differs from that of its copy, which has the same columns. skipped names what a

@@ -1,4 +1,4 @@
-package mysqlimport
+package tablediff
 
 import (
 	"bytes"
@@ -10,11 +10,11 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"sync"
 	"unicode/utf8"
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
@@ -22,71 +22,54 @@ import (
 // the bits of floating-point numbers, read text in the bytes of its own character set, and are computed here rather than by the
 // servers.
 
-// checksum is a digest of a table that does not depend on the order of its rows. Hashes are added: with XOR, equal rows would
+// Checksum is a digest of a table that does not depend on the order of its rows. Hashes are added: with XOR, equal rows would
 // cancel.
-type checksum struct {
-	rows int64
+type Checksum struct {
+	Rows int64
 	all  uint64 // the sum of the rows' hashes
 	// columns has the sum of each column's hashes, to name those that differ.
 	columns []uint64
 }
 
-// difference describes how two tables differ.
-type difference struct {
-	text string
-	// columns lists the columns whose values differ. It is empty if the row counts differ.
-	columns []column
+// Difference describes how the rows of two tables differ.
+type Difference struct {
+	Text string
+	// Columns lists the columns whose values differ. It is empty if the row counts differ.
+	Columns []Column
 }
 
-// compareRows compares a table of the source with its copy. It returns the source's row count, and nil if the tables are equal.
-func compareRows(ctx context.Context, t *table, from, to *sql.Conn) (int64, *difference, error) {
-	var source, here *checksum
-	var sourceErr error
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		if source, sourceErr = readChecksum(ctx, from, t); sourceErr != nil {
-			sourceErr = fmt.Errorf("source: %w", sourceErr)
-		}
-	})
-	here, err := readChecksum(ctx, to, t)
-	wg.Wait()
-	if err := errors.Join(sourceErr, err); err != nil {
-		return 0, nil, err
-	}
-	return source.rows, source.compare(here, t.columns), nil
-}
-
-func (s *checksum) compare(here *checksum, columns []column) *difference {
-	if s.rows != here.rows {
-		return &difference{text: fmt.Sprintf("%d rows at the source, %d in the cluster", s.rows, here.rows)}
+// Compare compares the checksum of a table at the source with that of its copy. It returns nil if they are equal.
+func (s *Checksum) Compare(here *Checksum, columns []Column) *Difference {
+	if s.Rows != here.Rows {
+		return &Difference{Text: fmt.Sprintf("%d rows at the source, %d in the cluster", s.Rows, here.Rows)}
 	}
 	if s.all == here.all {
 		return nil
 	}
-	d := &difference{text: "the same values belong to other rows"}
+	d := &Difference{Text: "the same values belong to other rows"}
 	var names []string
 	for i, c := range columns {
 		if s.columns[i] != here.columns[i] {
-			d.columns = append(d.columns, c)
-			names = append(names, fmt.Sprintf("%s (%s)", c.name, strings.TrimSpace(c.kind+" "+c.charset)))
+			d.Columns = append(d.Columns, c)
+			names = append(names, fmt.Sprintf("%s (%s)", c.Name, strings.TrimSpace(c.Kind+" "+c.charset())))
 		}
 	}
 	if len(names) > 0 {
-		d.text = "values differ in column " + strings.Join(names, ", ")
+		d.Text = "values differ in column " + strings.Join(names, ", ")
 	}
 	return d
 }
 
 // checksumExprs returns one or two expressions that together identify a value of the column.
-func (c column) checksumExprs() []string {
-	name := sqlquote.Identifier(c.name)
+func (c Column) checksumExprs() []string {
+	name := sqlquote.Identifier(c.Name)
 	switch {
-	case c.kind == "enum" || c.kind == "set":
+	case c.Kind == "enum" || c.Kind == "set":
 		return []string{name, "CAST(" + name + " AS UNSIGNED)"}
-	case c.kind == "json": // dates, times and binary strings print like strings, but are not found
+	case c.Kind == "json": // dates, times and binary strings print like strings, but are not found
 		types := "COALESCE(JSON_LENGTH(JSON_SEARCH(" + name + ", 'all', '%')), 0)"
-		if c.listsDecimals {
-			types = "CONCAT(" + types + ", ' ', (SELECT COUNT(*)" + fromDecimals(name) + "))"
+		if c.ListsDecimals {
+			types = "CONCAT(" + types + ", ' ', (SELECT COUNT(*)" + FromDecimals(name) + "))"
 		}
 		return []string{name, types}
 	case c.isRecoded():
@@ -95,20 +78,26 @@ func (c column) checksumExprs() []string {
 	return []string{name}
 }
 
-// isRecoded reports whether a server converts the column's text for the connection, which turns unmappable characters into "?".
-func (c column) isRecoded() bool {
-	return c.charset != "" && c.charset != "utf8mb4" && c.charset != "binary" &&
-		(strings.HasSuffix(c.kind, "char") || strings.HasSuffix(c.kind, "text"))
+func (c Column) charset() string {
+	name, _, _ := strings.Cut(c.Collation, "_")
+	return name
 }
 
-func readChecksum(ctx context.Context, c *sql.Conn, t *table) (*checksum, error) {
+// isRecoded reports whether a server converts the column's text for the connection, which turns unmappable characters into "?".
+func (c Column) isRecoded() bool {
+	return c.Collation != "" && c.charset() != "utf8mb4" && c.charset() != "binary" &&
+		(strings.HasSuffix(c.Kind, "char") || strings.HasSuffix(c.Kind, "text"))
+}
+
+// ReadChecksum reads the columns of t in all its rows. The session must have the time zone UTC and an empty sql_mode.
+func ReadChecksum(ctx context.Context, c *sql.Conn, t Table) (*Checksum, error) {
 	var list []string
 	starts := []int{0}
-	for _, col := range t.columns {
+	for _, col := range t.Columns {
 		list = append(list, col.checksumExprs()...)
 		starts = append(starts, len(list))
 	}
-	statement, err := c.PrepareContext(ctx, "SELECT "+strings.Join(list, ", ")+" FROM "+t.quoted())
+	statement, err := c.PrepareContext(ctx, "SELECT "+strings.Join(list, ", ")+" FROM "+t.QuotedName())
 	if err != nil {
 		return nil, err
 	}
@@ -117,38 +106,38 @@ func readChecksum(ctx context.Context, c *sql.Conn, t *table) (*checksum, error)
 	if err != nil {
 		return nil, err
 	}
-	sum := &checksum{columns: make([]uint64, len(t.columns))}
+	sum := &Checksum{columns: make([]uint64, len(t.Columns))}
 	var hashes []byte
-	return sum, scanRows(rows, func(row []sql.RawBytes) error {
+	return sum, sqlclient.ScanRows(rows, func(row []sql.RawBytes) error {
 		hashes = hashes[:0]
-		for i, col := range t.columns {
+		for i, col := range t.Columns {
 			hash, err := col.hash(row[starts[i]:starts[i+1]])
 			if err != nil {
-				return fmt.Errorf("column %s: %w", col.name, err)
+				return fmt.Errorf("column %s: %w", col.Name, err)
 			}
 			sum.columns[i] += hash
 			hashes = binary.LittleEndian.AppendUint64(hashes, hash)
 		}
-		sum.rows, sum.all = sum.rows+1, sum.all+xxh3.Hash(hashes)
+		sum.Rows, sum.all = sum.Rows+1, sum.all+xxh3.Hash(hashes)
 		return nil
 	})
 }
 
 // hash returns the hash of the results of checksumExprs. That of NULL is 0.
-func (c column) hash(fields []sql.RawBytes) (_ uint64, err error) {
+func (c Column) hash(fields []sql.RawBytes) (_ uint64, err error) {
 	v := []byte(fields[0])
 	switch {
 	case v == nil && c.isRecoded() && string(fields[1]) != "1":
 		return 0, errors.New("a value is larger than max_allowed_packet, and cannot be compared")
 	case v == nil:
 		return 0, nil
-	case c.kind == "decimal": // ZEROFILL
+	case c.Kind == "decimal": // ZEROFILL
 		v = bytes.TrimLeft(v, "0")
-	case c.kind == "double" && c.scale != "":
-		if v, err = roundToScale(v, c.scale); err != nil {
+	case c.Kind == "double" && c.Scale != "":
+		if v, err = roundToScale(v, c.Scale); err != nil {
 			return 0, err
 		}
-	case c.kind == "json" && utf8.Valid(v):
+	case c.Kind == "json" && utf8.Valid(v):
 		if v, err = canonicalJSON(v); err != nil {
 			return 0, err
 		}
@@ -201,4 +190,11 @@ func unwrapBase64(v any) any {
 		}
 	}
 	return v
+}
+
+// FromDecimals returns the clauses of a query that has a row for each decimal in a column. scree_n is its position in the list of
+// all members of objects followed by all elements of arrays, where the document itself is the first element.
+func FromDecimals(column string) string {
+	return " FROM JSON_TABLE(JSON_EXTRACT(JSON_ARRAY(" + column + "), '$**.*', '$**[*]'), '$[*]' COLUMNS " +
+		"(scree_n FOR ORDINALITY, scree_v JSON PATH '$')) scree_values WHERE JSON_TYPE(scree_v) = 'DECIMAL'"
 }
