@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -54,6 +55,17 @@ func (m *membership) withPeer(ctx context.Context, g coordination.Gateway, loc *
 		return fmt.Errorf("gateway %s does not respond: %w", g.Addr, err)
 	}
 	return err
+}
+
+// ownClient returns the configuration with which this gateway connects to itself, within the process.
+func (s *Server) ownClient() *driver.Config {
+	cfg := driver.NewConfig()
+	cfg.User, cfg.Passwd = peerUser, s.cluster.peerPassword(s.cluster.addr)
+	cfg.DialFunc = func(context.Context, string, string) (net.Conn, error) {
+		conn, _ := s.Connect(true, nil)
+		return conn, nil
+	}
+	return cfg
 }
 
 // gateways lists those of the cluster, this one too.

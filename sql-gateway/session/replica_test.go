@@ -170,9 +170,6 @@ func TestReplicaRefusesStatements(t *testing.T) {
 	defer s.Close()
 	f := &replica.Filter{IgnoreTable: []string{name + ".ignored"}}
 	execute := func(text string) error { return s.Execute(t.Context(), replicaStatementOf(name, text), f, noRecord) }
-	require.NoError(t, execute("alter table t add u char(36) default (uuid())"))
-	mustExec(t, db, "insert into t (a) values (1)")
-	require.ErrorContains(t, execute("alter table t add r double default (1 + rand())"), "column r of "+name+".t by RAND()")
 	for _, text := range []string{"rename table ignored to u", "alter table ignored rename u"} {
 		require.ErrorContains(t, execute(text), name+".u receives the rows of "+name+".ignored")
 	}

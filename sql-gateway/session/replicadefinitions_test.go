@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/assert"
 
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
@@ -13,7 +12,7 @@ import (
 // A replicated definition that may have another meaning at the source gets a warning, or fails.
 func TestReplicaDoubtsDefinitions(t *testing.T) {
 	parallel(t)
-	const name, latin1, utf8mb4 = "db_testreplicadoubtsdefinitions", 8, 45
+	const name, utf8mb4 = "db_testreplicadoubtsdefinitions", 45
 	db := open(t, "")
 	mustExec(t, db, "create table Users (id int primary key)")
 	mustExec(t, db, "create table c (u int, foreign key (u) references Users (id))")
@@ -25,13 +24,6 @@ func TestReplicaDoubtsDefinitions(t *testing.T) {
 	}{
 		{text: `create table t0 (e enum('é', '👍', 'a\\b') default 'é') charset utf8mb4`},
 		{text: "create table t1 (e enum('?'))", warning: "column e of " + name + `.t1 may be another text at the source: it has "?"`},
-		{text: "create table t2 (e set('é'))", change: func(st *replica.Statement) { st.Connection = latin1 }, warning: "non-ASCII"},
-		{text: `create table t3 (e enum('a\\b'))`, change: func(st *replica.Statement) { st.OwnVariables = true }, warning: "backslash"},
-		{
-			text: `alter table c add d char(3) default 'a\b'`, warning: "backslash",
-			change: func(st *replica.Statement) { st.SQLMode = uint64(mysql.ModeNoBackslashEscapes) },
-		},
-		{text: "create table t4 (e enum(0xe9) charset latin1)", stop: "hexadecimal"},
 		{text: "create table t5 (f float not null) engine = csv", warning: "t5 has the engine CSV"},
 		{text: "create table t6 (u int, foreign key (u) references Users (id) on delete set default)", warning: "SET DEFAULT"},
 		{text: "alter table c add constraint k foreign key if not exists (u) references Users (id)"},

@@ -51,6 +51,7 @@ func newReplication(s *Server) *replication {
 		Session: s.newReplicaSession,
 		Workers: func() int { return int(max(r.globals.Int("replica_parallel_workers"), 1)) },
 		Table:   r.replicaTable,
+		Gateway: s.ownClient,
 		Failure: func(ctx context.Context, err error) (uint16, string) {
 			e := toSQLError(ctx, err)
 			return e.Code, e.Message

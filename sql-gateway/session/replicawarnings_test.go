@@ -13,10 +13,10 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/replica/replicatest"
 )
 
-// A replicated statement that computes values of existing rows gets a warning, or fails if a difference is known.
-func TestReplicaWarnsOfComputedValues(t *testing.T) {
+// A replicated statement that computes values of existing rows leaves the table unverified.
+func TestReplicaVerifiesComputedValues(t *testing.T) {
 	parallel(t)
-	const name, berlin = "db_testreplicawarnsofcomputedvalues", "Europe/Berlin"
+	const name, berlin = "db_testreplicaverifiescomputedvalues", "Europe/Berlin"
 	const stamp = "(a timestamp null, n int) select '2024-07-01' a"
 	const repeated = "(a timestamp null, n int) select '2024-10-27 00:30:00' a"
 	db := open(t, "")
@@ -28,38 +28,31 @@ func TestReplicaWarnsOfComputedValues(t *testing.T) {
 		table, text, zone string
 		mode              mysql.SQLMode
 		mariaDB           bool
-		warning, stop     string
+		unverified        bool
 	}{
 		{table: "(a int, s varchar(3)) select 1 a", text: "alter table @ change a b bigint, modify s varchar(9) default 'é', " +
 			"add n datetime, add i int default -1, add d decimal(5,2) default 1.5, add w char(2) not null default 'ok', add key (s)"},
+		{table: "(a int) select 1 a", text: "alter table @ add r double default (1 + rand())", unverified: true},
 		{table: "(a int)", text: "alter table @ modify a char(9)"},
-		{table: "(a int) select 1 a", text: "alter table @ modify a char(9), add b year default 2020", warning: "columns a, b of"},
-		{table: "(a int) select 1 a", text: "alter table @ add b int default 1.5, add c char(1) default 'é'", warning: "columns b, c of"},
-		{table: "(a int) select 1 a", text: "alter table @ modify a int not null", warning: "column a of"},
+		{table: "(a int) select 1 a", text: "alter table @ modify a char(9), add b year default 2020", unverified: true},
+		{table: "(a int) select 1 a", text: "alter table @ add b int default 1.5, add c char(1) default 'é'", unverified: true},
+		{table: "(a int) select 1 a", text: "alter table @ modify a int not null", unverified: true},
 		{table: "(a int) select 1 a", text: "alter table @ modify a int not null", mode: mysql.ModeStrictAllTables},
 		{table: "(a int, g int as (a) stored) select 1 a", text: "alter table @ add b int"},
-		{table: "(a int, g int as (a) stored) select 1 a", text: "create index i on @ (a) algorithm = copy", warning: "column g of"},
+		{table: "(a int, g int as (a) stored) select 1 a", text: "create index i on @ (a) algorithm = copy", unverified: true},
 		{table: stamp, text: "alter table @ modify n bigint", zone: "+01:00"},
-		{table: stamp, text: "alter table @ modify n bigint", zone: berlin, warning: "column a of"},
-		{table: repeated, text: "alter table @ modify n bigint", zone: berlin, mariaDB: true, warning: "column a of"},
-		{table: repeated, text: "alter table @ modify n bigint", zone: berlin, stop: "occurs twice"},
-		{table: repeated, text: "alter table @ add b timestamp null default (a)", zone: berlin, mariaDB: true, stop: "occurs twice"},
-		{table: stamp, text: "alter table @ add b timestamp null default '2024-10-27 02:30:00'", zone: berlin, stop: "occurs twice"},
+		{table: stamp, text: "alter table @ modify n bigint", zone: berlin, unverified: true},
+		{table: repeated, text: "alter table @ modify n bigint", zone: berlin, mariaDB: true, unverified: true},
+		{table: repeated, text: "alter table @ modify n bigint", zone: berlin, unverified: true},
+		{table: repeated, text: "alter table @ add b timestamp null default (a)", zone: berlin, mariaDB: true, unverified: true},
+		{table: stamp, text: "alter table @ add b timestamp null default '2024-10-27 02:30:00'", zone: berlin, unverified: true},
 	} {
 		table := fmt.Sprint("t", i)
 		mustExec(t, db, "create table "+table+" "+c.table)
 		st := replicaStatementOf(name, strings.ReplaceAll(c.text, "@", table))
 		st.TimeZone, st.SQLMode, st.Source.MariaDB = c.zone, uint64(c.mode), c.mariaDB
-		switch err := s.Execute(t.Context(), st, new(replica.Filter), noRecord); {
-		case c.stop != "":
-			assert.ErrorContains(t, err, c.stop, st.Text)
-		case c.warning == "":
-			require.NoError(t, err, st.Text)
-			assert.Empty(t, st.Warnings, st.Text)
-		default:
-			require.NoError(t, err, st.Text)
-			assert.Regexp(t, c.warning+" "+name+"."+table+" themselves.*scree import --verify", strings.Join(st.Warnings, "\n"), st.Text)
-		}
+		require.NoError(t, s.Execute(t.Context(), st, new(replica.Filter), noRecord), st.Text)
+		assert.Equal(t, c.unverified, st.Unverified, st.Text)
 	}
 }
 
@@ -87,7 +80,7 @@ func TestReplicaStatusHasWarnings(t *testing.T) {
 	awaitReplica(t, db, channel, "Exec_Source_Log_Pos", s.End())
 	mustExec(t, db, "stop replica"+suffix)
 	before := warnings()
-	require.Regexp(t, "1592 Channel '"+channel+"', .* columns d, t, s of "+channel+".altered", before)
+	require.Regexp(t, "1592 Channel '"+channel+"': the rows of rec.altered are not verified", before)
 	require.Equal(t, before, warnings())
 	mustExec(t, db, "reset replica all"+suffix)
 	mustExec(t, db, "change replication source to source_host='127.0.0.1', source_port="+s.Port+suffix)

@@ -83,6 +83,9 @@ func testReplication(t *testing.T, seed uint64, source, replica *server) {
 func requireReplicated(t *testing.T, w *workload, replica *server) {
 	t.Helper()
 	replica.catchUp(t, w.origin)
+	if replica.kind == scree {
+		require.NotContains(t, replica.channelWarnings(t), "not verified")
+	}
 	requireCopy(t, read(t, w.origin, w.database, w.mariaDB), replica, w.database, w.mariaDB)
 }
 

@@ -75,16 +75,14 @@ func testDanglingKey(t *testing.T, peer, cluster *server) {
 	}
 }
 
-// testExchangedTables shows that the channel warns of MariaDB's renames if they leave the same names, and of no others.
+// testExchangedTables shows that the channel stops if MariaDB has exchanged the names of temporary tables only.
 func testExchangedTables(t *testing.T, peer, cluster *server) {
 	start := peer.endOfLog(t)
 	w := newWorkload(t, 0, peer, cluster)
 	w.must("CREATE TABLE t (i INT); CREATE TABLE fresh LIKE t; RENAME TABLE t TO old, fresh TO t; DROP TABLE old")
-	w.must("CREATE TABLE a (i INT); CREATE TABLE b (i INT); CREATE TEMPORARY TABLE a (i INT); CREATE TEMPORARY TABLE b (i INT)")
+	w.must("CREATE TABLE a (i INT); CREATE TABLE b (i INT); INSERT INTO a VALUES (1)")
+	w.must("CREATE TEMPORARY TABLE a (i INT); CREATE TEMPORARY TABLE b (i INT)")
 	w.must("RENAME TABLE a TO x, b TO a, x TO b")
 	cluster.follow(t, peer, start)
-	cluster.catchUp(t, peer)
-	warnings := cluster.channelWarnings(t)
-	require.Contains(t, warnings, "RENAME TABLE has exchanged the tables copies_0.a, copies_0.b.")
-	require.NotContains(t, warnings, "copies_0.t")
+	require.Regexp(t, "Table copies_0.[ab] differs", cluster.awaitEnd(t, peer))
 }

@@ -51,8 +51,13 @@ func testScripts(t *testing.T, peer, cluster *server) {
 	})
 	// The peer replicates these from the cluster.
 	forEachScript(t, "source", peer, func(t *testing.T, script string) { replicateScript(t, script, cluster, peer) })
-	// These stop the cluster's channel, with an error that has the text of their line "-- error: ".
+	// These stop the cluster's channel, with an error that has the text of their line "-- error: ". The line "-- equal: " names
+	// the peers that compute the same values as the cluster, so that the channel goes on.
 	forEachScript(t, "stops", peer, func(t *testing.T, script string) {
+		if strings.Contains(directive(script, "equal"), map[serverKind]string{mySQL: "MySQL", mariaDB: "MariaDB"}[peer.kind]) {
+			replicateScript(t, script, peer, cluster)
+			return
+		}
 		start := peer.endOfLog(t)
 		newWorkload(t, 0, peer, cluster).must(script)
 		cluster.follow(t, peer, start)
@@ -62,6 +67,7 @@ func testScripts(t *testing.T, peer, cluster *server) {
 	t.Run("filters", func(t *testing.T) { testFilters(t, peer, cluster) })
 	t.Run("default engine", func(t *testing.T) { testDefaultEngine(t, peer, cluster) })
 	t.Run("schema drift", func(t *testing.T) { testSchemaDrift(t, peer, cluster) })
+	t.Run("verification", func(t *testing.T) { testVerification(t, peer, cluster) })
 	t.Run("unchecked table", func(t *testing.T) { testUncheckedTable(t, peer, cluster) })
 	t.Run("dangling key", func(t *testing.T) { testDanglingKey(t, peer, cluster) })
 	if peer.kind == mariaDB {

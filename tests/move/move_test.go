@@ -97,8 +97,7 @@ func TestMove(t *testing.T) {
 			"ALTER TABLE scree_move.altered MODIFY a CHAR(3)")
 		cutover, err := mysqlimport.Switch(t.Context(), o)
 		require.NoError(t, err)
-		require.Len(t, cutover.ChannelWarnings, 1)
-		require.Contains(t, cutover.ChannelWarnings[0], "column a of scree_move.altered")
+		require.Empty(t, cutover.ChannelWarnings, "the switch waits until the altered table is verified")
 		if f.mariaDB {
 			require.Contains(t, cutover.Warning, "'root'@")
 		} else {

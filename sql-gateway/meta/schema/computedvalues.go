@@ -85,9 +85,3 @@ func preservesValues(was, c *Column, strict bool) bool {
 	return to.Tp == from.Tp && to.Flen == from.Flen && to.Decimal == from.Decimal && to.Collate == from.Collate &&
 		slices.Equal(from.Elems, to.Elems)
 }
-
-// InRepeatedHour returns the condition that a time occurs twice in the session's time zone, one hour apart.
-func InRepeatedHour(expr string) string {
-	at := "FROM_UNIXTIME(UNIX_TIMESTAMP(" + expr + ")"
-	return "(" + at + ") = " + at + " + 3600) OR " + at + ") = " + at + " - 3600))"
-}

@@ -23,6 +23,6 @@ func TestStoredYearBound(t *testing.T) {
 	short, full := table("1"), table("2001")
 	require.NoError(t, short.compilePartitions().err)
 	require.Equal(t, full.compilePartitions().bounds, short.compilePartitions().bounds)
-	require.Equal(t, "TRUE", short.UnportablePlacement())
-	require.Empty(t, full.UnportablePlacement())
+	require.True(t, short.hasUnportablePlacement())
+	require.False(t, full.hasUnportablePlacement())
 }

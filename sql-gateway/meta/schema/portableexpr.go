@@ -1,7 +1,6 @@
 package schema
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -18,62 +17,40 @@ import (
 // An expression is portable if MySQL, MariaDB and Scree are known to store the same value for it. This is an allowlist of
 // operations by the classes of their operands: what it does not name is not portable.
 
-// Portability is the result of checking an expression that fills a column.
-type Portability struct {
-	// Obstacle names the first part that is not portable, such as "RAND()". It is empty if there is none.
-	Obstacle string
-	// Exceptions are the rows for which an otherwise portable expression is not.
-	Exceptions []Exception
-	// Columns are the columns that the expression reads, also through virtual columns.
-	Columns []*Column
-	// UsesCollation is set if the expression compares text or changes its letter case.
-	UsesCollation bool
+// portability is the result of checking an expression that fills a column.
+type portability struct {
+	// obstacle names the first part that is not portable, such as "RAND()". It is empty if there is none.
+	obstacle string
+	// columns are the columns that the expression reads, also through virtual columns.
+	columns []*Column
+	// usesCollation is set if the expression compares text.
+	usesCollation bool
 
 	convertsDates bool // a value becomes a DATE or DATETIME, for which the sql_mode decides whether zero dates are NULL
 	countsDays    bool // an interval is added to a date, or its day is numbered: servers differ for dates that do not exist
 }
 
-// Exception is a part of an expression that is portable only for some values.
-type Exception struct {
-	// Where is the condition for the other rows, and Part names the part.
-	Where, Part string
-	// IsQuotient is set if the part is a division whose result is stored as it is.
-	IsQuotient bool
-	// IsFraction is set if the part is a division that is portable unless div_precision_increment is below its default.
-	IsFraction bool
-	// isRemote is set for values that applications do not use. The rows are examined, but Doubt leaves it out.
-	isRemote bool
-}
-
-// Doubt names a part that is not portable for all rows, or returns "".
-func (p *Portability) Doubt() string {
-	if i := slices.IndexFunc(p.Exceptions, func(e Exception) bool { return !e.isRemote }); p.Obstacle == "" && i >= 0 {
-		return p.Exceptions[i].Part
-	}
-	return p.Obstacle
-}
-
-// PortabilityOf checks the expression text, whose result is stored in the column c of t.
-func (t *Table) PortabilityOf(c *Column, text string) *Portability {
+// portabilityOf checks the expression text, whose result is stored in the column c of t.
+func (t *Table) portabilityOf(c *Column, text string) *portability {
 	p := &portabilityCheck{table: t}
 	p.fill(c, text)
-	return &p.Portability
+	return &p.portability
 }
 
-// VirtualDoubt names what other servers may compute differently for the virtual column c of t, or returns "". Unlike Doubt, it
-// includes zero and invalid dates, because the rows that will be written cannot be examined.
+// VirtualDoubt names what other servers may compute differently for the virtual column c of t, or returns "". That includes
+// zero and invalid dates.
 func (t *Table) VirtualDoubt(c *Column) string {
-	p := t.PortabilityOf(c, c.Generated.Expr)
-	if p.Doubt() == "" && p.needsValidDates(temporalClasses) {
+	p := t.portabilityOf(c, c.Generated.Expr)
+	if p.obstacle == "" && p.needsValidDates(temporalClasses) {
 		return "a zero or invalid date, or one in the year 0"
 	}
-	return p.Doubt()
+	return p.obstacle
 }
 
 // needsValidDates reports whether the expression reads a column of the given classes, and is portable only for valid dates.
-func (p *Portability) needsValidDates(classes valueClass) bool {
+func (p *portability) needsValidDates(classes valueClass) bool {
 	return (p.convertsDates || p.countsDays) &&
-		slices.ContainsFunc(p.Columns, func(c *Column) bool { return operandOf(c).is(classes) })
+		slices.ContainsFunc(p.columns, func(c *Column) bool { return operandOf(c).is(classes) })
 }
 
 // valueClass is a set of the kinds of values that the allowlist distinguishes. An operand has one, or none if it is unknown.
@@ -90,7 +67,6 @@ const (
 	datetimeClass
 	timestampClass
 	jsonClass
-	unquotedClass // the text of a JSON value
 
 	exactClasses    = integerClass | decimalClass
 	numberClasses   = exactClasses | doubleClass
@@ -106,10 +82,6 @@ type operand struct {
 	literal  bool
 	// plain is set for a constant text in ASCII. collated is set for a text with the collation of a column.
 	plain, collated bool
-	// document is the expression for a JSON value that depends on the row. fromText is set if a text column holds it: MariaDB then
-	// keeps its spelling.
-	document string
-	fromText bool
 }
 
 func (o operand) is(classes valueClass) bool { return o.class&(classes|nullClass) != 0 }
@@ -119,14 +91,13 @@ func allAre(operands []operand, classes valueClass) bool {
 }
 
 type portabilityCheck struct {
-	Portability
+	portability
 	table *Table
-	root  ast.ExprNode
 }
 
 func (p *portabilityCheck) reject(part string) operand {
-	if p.Obstacle == "" {
-		p.Obstacle = part
+	if p.obstacle == "" {
+		p.obstacle = part
 	}
 	return operand{}
 }
@@ -145,18 +116,12 @@ func (p *portabilityCheck) fill(c *Column, text string) {
 		p.reject(text)
 		return
 	}
-	if p.root == nil {
-		p.root = node
-		for inner, ok := node.(*ast.ParenthesesExpr); ok; inner, ok = p.root.(*ast.ParenthesesExpr) {
-			p.root = inner.Expr
-		}
-	}
 	from, to := p.operand(node), operandOf(c)
-	if !p.converts(from, to, c.Type.Decimal) || c.HasScale() || len(c.Type.Elems) > 0 && !from.is(textClass) {
+	if !p.converts(from, to) || c.HasScale() || len(c.Type.Elems) > 0 && !from.is(textClass) {
 		p.reject("the conversion of " + text + " to " + TypeString(c.Type))
 	}
 	if to.class == timestampClass {
-		p.Exceptions = append(p.Exceptions, Exception{Where: InRepeatedHour(text), Part: "a time that occurs twice in the time zone"})
+		p.reject("a time that occurs twice in the time zone")
 	}
 }
 
@@ -175,7 +140,7 @@ func operandOf(c *Column) operand {
 	case ft.Tp == column.TypeTimestamp:
 		return operand{class: timestampClass, fraction: max(ft.Decimal, 0)}
 	case ft.Tp == column.TypeJSON:
-		return operand{class: jsonClass, document: c.Reference()}
+		return operand{class: jsonClass}
 	case c.IsString() && ft.Charset == charset.CharsetBin:
 		return operand{class: bytesClass}
 	case c.IsString():
@@ -184,15 +149,15 @@ func operandOf(c *Column) operand {
 	return operand{}
 }
 
-// converts reports whether a value is converted to a type in the same way everywhere. scale is that of a DECIMAL.
-func (p *portabilityCheck) converts(from, to operand, scale int32) bool {
+// converts reports whether a value is converted to a type in the same way everywhere.
+func (p *portabilityCheck) converts(from, to operand) bool {
 	switch {
 	case from.class == nullClass:
 		return true
 	case to.class == jsonClass:
 		return from.class == jsonClass || from.plain
-	case from.document != "":
-		return p.convertsDocument(from, to, scale)
+	case from.class == jsonClass:
+		p.reject("the conversion of a JSON value")
 	}
 	switch to.class {
 	case integerClass, decimalClass:
@@ -212,41 +177,9 @@ func (p *portabilityCheck) converts(from, to operand, scale int32) bool {
 	return false
 }
 
-// convertsDocument adds the exception for the JSON values that are not scalars in the plain notation of a type.
-func (p *portabilityCheck) convertsDocument(from, to operand, scale int32) bool {
-	matches := func(pattern string) string { return "JSON_UNQUOTE(" + from.document + ") REGEXP '^(" + pattern + ")$'" }
-	const plainNumber = "-?[0-9]{1,9}([.][0-9]{1,6})?"
-	known := ""
-	switch unquoted := from.class == unquotedClass; {
-	case to.class == textClass && (unquoted || !from.fromText):
-		known = "JSON_TYPE(" + from.document + ") IN ('STRING', 'INTEGER', 'UNSIGNED INTEGER', 'BOOLEAN', 'NULL')"
-		if !from.fromText {
-			known += " OR " + matches(plainNumber)
-		}
-	case to.class == integerClass, to.class == decimalClass && scale <= 0:
-		known = matches("-?[0-9]+")
-	case to.class == decimalClass:
-		known = matches(fmt.Sprintf("-?[0-9]+|-?[0-9]{1,%d}[.][0-9]{1,%d}", 15-min(scale, 6), min(scale, 6)))
-	case to.class == doubleClass:
-		known = matches(plainNumber)
-	case to.class == dateClass && unquoted:
-		known = matches("[0-9]{4}-[0-9]{2}-[0-9]{2}")
-	case to.class == datetimeClass && unquoted:
-		known = matches("[0-9]{4}-[0-9]{2}-[0-9]{2}([ T][0-9]{2}:[0-9]{2}:[0-9]{2})?")
-	default:
-		return false
-	}
-	p.Exceptions = append(p.Exceptions, Exception{Where: "NOT (" + known + ")", Part: "the conversion of a JSON value"})
-	return true
-}
-
-// scalars returns the operands of an operation that takes the text of a JSON value as any other text.
-func (p *portabilityCheck) scalars(nodes ...ast.ExprNode) []operand {
-	out := make([]operand, len(nodes))
-	for i, n := range nodes {
-		if out[i] = p.operand(n); out[i].class == unquotedClass && p.convertsDocument(out[i], operand{class: textClass}, 0) {
-			out[i] = operand{class: textClass, collated: true}
-		}
+func (p *portabilityCheck) operands(nodes ...ast.ExprNode) (out []operand) {
+	for _, n := range nodes {
+		out = append(out, p.operand(n))
 	}
 	return out
 }
@@ -273,9 +206,9 @@ func (p *portabilityCheck) operand(node ast.ExprNode) (result operand) {
 	case *ast.BinaryOperationExpr:
 		result = p.binary(n)
 	case *ast.BetweenExpr:
-		result = p.compared(p.scalars(n.Expr, n.Left, n.Right), false)
+		result = p.compared(p.operands(n.Expr, n.Left, n.Right), false)
 	case *ast.PatternInExpr:
-		result = p.compared(p.scalars(append([]ast.ExprNode{n.Expr}, n.List...)...), true)
+		result = p.compared(p.operands(append([]ast.ExprNode{n.Expr}, n.List...)...), true)
 	case *ast.CaseExpr:
 		result = p.caseWhen(n)
 	case *ast.FuncCastExpr:
@@ -296,8 +229,8 @@ func (p *portabilityCheck) column(name string) operand {
 	if c == nil {
 		return p.reject(name)
 	}
-	if !slices.Contains(p.Columns, c) {
-		if p.Columns = append(p.Columns, c); c.Generated != nil && !c.IsStored() {
+	if !slices.Contains(p.columns, c) {
+		if p.columns = append(p.columns, c); c.Generated != nil && !c.IsStored() {
 			p.fill(c, c.Generated.Expr)
 		}
 	}
@@ -356,9 +289,9 @@ func (p *portabilityCheck) compared(operands []operand, equality bool) operand {
 	first := operands[0]
 	texts := equality && first.collated &&
 		!slices.ContainsFunc(operands[1:], func(o operand) bool { return !o.plain })
-	doubles := !slices.ContainsFunc(p.Columns, (*Column).HasScale) &&
+	doubles := !slices.ContainsFunc(p.columns, (*Column).HasScale) &&
 		!slices.ContainsFunc(operands, func(o operand) bool { return !o.is(doubleClass) && (!o.literal || !o.is(exactClasses)) })
-	p.UsesCollation = p.UsesCollation || texts
+	p.usesCollation = p.usesCollation || texts
 	if texts || doubles || allAre(operands, exactClasses) || allAre(operands, dateClass|datetimeClass) {
 		return operand{class: integerClass}
 	}
@@ -366,7 +299,7 @@ func (p *portabilityCheck) compared(operands []operand, equality bool) operand {
 }
 
 func (p *portabilityCheck) binary(n *ast.BinaryOperationExpr) operand {
-	operands := p.scalars(n.L, n.R)
+	operands := p.operands(n.L, n.R)
 	switch n.Op {
 	case opcode.Plus, opcode.Minus, opcode.Mod:
 		return numericResult(operands)
@@ -384,14 +317,7 @@ func (p *portabilityCheck) binary(n *ast.BinaryOperationExpr) operand {
 			return numericResult(operands)
 		}
 		// MySQL rounds a quotient to div_precision_increment more digits, by default four. MariaDB and Scree keep nine.
-		p.Exceptions = append(p.Exceptions, Exception{
-			Where: fmt.Sprintf("(%s * 10000) %% %s <> 0", p.text(n.L), p.text(n.R)),
-			Part:  "a division with its own number of digits", IsQuotient: p.root == ast.ExprNode(n),
-		}, Exception{
-			Where: fmt.Sprintf("(%s) %% (%s) <> 0", p.text(n.L), p.text(n.R)),
-			Part:  "a division whose digits depend on div_precision_increment", IsFraction: true,
-		})
-		return operand{class: decimalClass, scale: operands[0].scale + 4}
+		return p.reject("a division with its own number of digits")
 	case opcode.EQ, opcode.NE, opcode.NullEQ:
 		return p.compared(operands, true)
 	case opcode.LT, opcode.LE, opcode.GT, opcode.GE:
@@ -404,9 +330,9 @@ func (p *portabilityCheck) binary(n *ast.BinaryOperationExpr) operand {
 func (p *portabilityCheck) caseWhen(n *ast.CaseExpr) operand {
 	var results []ast.ExprNode
 	for _, when := range n.WhenClauses {
-		condition := p.scalars(when.Expr)[0]
+		condition := p.operand(when.Expr)
 		if n.Value != nil {
-			condition = p.compared(append(p.scalars(n.Value), condition), true)
+			condition = p.compared(append(p.operands(n.Value), condition), true)
 		}
 		if results = append(results, when.Result); !condition.is(integerClass) {
 			return operand{}
@@ -415,7 +341,7 @@ func (p *portabilityCheck) caseWhen(n *ast.CaseExpr) operand {
 	if n.ElseClause != nil {
 		results = append(results, n.ElseClause)
 	}
-	return chosen(p.scalars(results...))
+	return chosen(p.operands(results...))
 }
 
 func (p *portabilityCheck) cast(n *ast.FuncCastExpr) operand {
@@ -428,11 +354,11 @@ func (p *portabilityCheck) cast(n *ast.FuncCastExpr) operand {
 		to.fraction = scale
 	}
 	from := p.operand(n.Expr)
-	if n.Tp.IsArray() || to.class == textClass && n.Tp.GetCharset() == charset.CharsetBin || !p.converts(from, to, scale) {
+	if n.Tp.IsArray() || to.class == textClass && n.Tp.GetCharset() == charset.CharsetBin || !p.converts(from, to) {
 		return operand{}
 	}
 	if from.class == decimalClass && to.class == integerClass && mysql.HasUnsignedFlag(n.Tp.GetFlag()) { // MariaDB has 0
-		p.Exceptions = append(p.Exceptions, Exception{Where: "(" + p.text(n.Expr) + ") < 0", Part: "CAST() of a decimal to UNSIGNED"})
+		return p.reject("CAST() of a decimal to UNSIGNED")
 	}
 	to.scale = scale
 	return to
@@ -453,7 +379,7 @@ var portableFunctions = func() map[string][]signature {
 		}
 	}
 	add("length char_length crc32", integerClass, textClass|bytesClass)
-	add("lower upper trim ltrim rtrim", textClass, textClass)
+	add("trim ltrim rtrim", textClass, textClass)
 	add("ltrim rtrim", bytesClass, bytesClass)
 	add("hex md5 sha1", textClass, textClass|bytesClass)
 	add("sha2", textClass, textClass|bytesClass, integerClass)
@@ -478,23 +404,19 @@ var portableFunctions = func() map[string][]signature {
 func (p *portabilityCheck) call(n *ast.FuncCallExpr) operand {
 	name := functionName(n)
 	switch name {
-	case ast.JSONExtract, ast.JSONUnquote, "json_value":
-		return p.extraction(name, n.Args)
+	case ast.JSONUnquote, "json_value":
+		return p.reject("the conversion of a JSON value")
 	case ast.DateAdd, ast.DateSub, ast.AddDate, ast.SubDate:
 		unit, ok := n.Args[len(n.Args)-1].(*ast.TimeUnitExpr)
 		days := ok &&
 			slices.Contains([]ast.TimeUnitType{ast.TimeUnitDay, ast.TimeUnitWeek, ast.TimeUnitMonth, ast.TimeUnitYear}, unit.Unit)
 		if from := p.operand(n.Args[0]); days && from.is(dateClass|datetimeClass) && p.operand(n.Args[1]).is(integerClass) {
-			p.Exceptions = append(p.Exceptions, Exception{
-				Where: fmt.Sprintf("YEAR(%[1]s) = 0 AND MONTH(%[1]s) > 0", p.text(n.Args[0])),
-				Part:  "an interval in the year 0", isRemote: true,
-			})
 			p.countsDays = true
 			return from
 		}
 		return operand{}
 	}
-	args := p.scalars(n.Args...)
+	args := p.operands(n.Args...)
 	p.convertsDates = p.convertsDates || name == ast.Date
 	p.countsDays = p.countsDays || name == ast.DayOfWeek || name == ast.Weekday || name == ast.DayOfYear
 	switch {
@@ -502,8 +424,9 @@ func (p *portabilityCheck) call(n *ast.FuncCallExpr) operand {
 		return operand{class: textClass}
 	case name == ast.SubstringIndex && len(args) == 3 && !isSimpleDelimiter(n.Args[1]):
 		return operand{}
-	case (name == ast.Lower || name == ast.Upper) && len(args) == 1 && !p.mapsCase(name, n.Args[0]):
-		return operand{}
+	case name == ast.JSONExtract && len(args) == 2 && args[0].is(jsonClass|textClass) && args[1].literal &&
+		!strings.Contains(p.text(n.Args[1]), "*"):
+		return operand{class: jsonClass}
 	case name == ast.Coalesce, name == ast.Ifnull:
 		return chosen(args)
 	case name == ast.If && len(args) == 3 && args[0].is(integerClass):
@@ -531,17 +454,6 @@ func (p *portabilityCheck) call(n *ast.FuncCallExpr) operand {
 	return operand{}
 }
 
-// mapsCase reports whether LOWER or UPPER of arg is portable for ASCII and the common Latin and Cyrillic letters, and adds the
-// exception for others. Each collation of other servers has its own table of letters, and Scree has one for all.
-func (p *portabilityCheck) mapsCase(name string, arg ast.ExprNode) bool {
-	p.UsesCollation = true
-	p.Exceptions = append(p.Exceptions, Exception{
-		Where: "CONVERT(" + p.text(arg) + " USING utf8mb4) COLLATE utf8mb4_bin REGEXP _utf8mb4'[^ -~[:space:]À-Þà-þЀ-џ]'",
-		Part:  strings.ToUpper(name) + "() of uncommon letters",
-	})
-	return !slices.ContainsFunc(p.Columns, (*Column).hasOwnLetterCase)
-}
-
 // isSimpleDelimiter reports whether n is a literal whose occurrences in a text cannot overlap. Servers count those differently.
 func isSimpleDelimiter(n ast.ExprNode) bool {
 	literal, ok := n.(*driver.ValueExpr)
@@ -560,34 +472,4 @@ func isSimpleDelimiter(n ast.ExprNode) bool {
 // isDigest reports whether a function's result has the collation of the session, not that of its argument.
 func isDigest(name string) bool {
 	return slices.Contains([]string{ast.Hex, ast.MD5, ast.SHA1, ast.SHA2}, name)
-}
-
-// extraction checks the functions that read one value of a JSON document.
-func (p *portabilityCheck) extraction(name string, args []ast.ExprNode) operand {
-	if len(args) == 0 {
-		return operand{}
-	}
-	from := p.operand(args[0])
-	if name == ast.JSONUnquote {
-		if from.class != jsonClass {
-			return operand{}
-		}
-		from.class = unquotedClass
-		return from
-	}
-	path, ok := args[len(args)-1].(*driver.ValueExpr)
-	if len(args) != 2 || !ok || strings.Contains(path.GetString(), "*") || !from.is(jsonClass|textClass) {
-		return operand{}
-	}
-	out := operand{
-		class: jsonClass, fromText: from.fromText || from.class == textClass,
-		document: "JSON_EXTRACT(" + p.text(args[0]) + ", " + p.text(path) + ")",
-	}
-	if name != ast.JSONExtract { // MariaDB's JSON_VALUE has 1 for true
-		out.class = unquotedClass
-		p.Exceptions = append(p.Exceptions, Exception{
-			Where: "JSON_TYPE(" + out.document + ") = 'BOOLEAN'", Part: "JSON_VALUE() of a boolean",
-		})
-	}
-	return out
 }

@@ -28,7 +28,7 @@ func (a *Alteration) computesOwnValues(old *Table) bool {
 			if c.IsStored() || c.HasDefault && !c.DefaultNull && (c.isScaledDouble() || c.defaultsToNegativeZero()) {
 				return true
 			}
-			if c.DefaultGenerated != "" && a.Table.PortabilityOf(c, c.DefaultGenerated).Doubt() != "" {
+			if c.DefaultGenerated != "" && a.Table.portabilityOf(c, c.DefaultGenerated).obstacle != "" {
 				return true
 			}
 		case c.IsStored() && a.retypesInputs(old, c), was.Type.Collate != c.Type.Collate && (was.RepeatsMember() || c.RepeatsMember()):
@@ -98,7 +98,9 @@ func SameColumnType(a, b *Column) bool {
 func (c *Column) IsStored() bool { return c.Generated != nil && c.Generated.Stored }
 
 // isPortable reports whether all servers compute the same value for the generated column c of t, given the same time zone.
-func (t *Table) isPortable(c *Column) bool { return t.PortabilityOf(c, c.Generated.Expr).Doubt() == "" }
+func (t *Table) isPortable(c *Column) bool {
+	return t.portabilityOf(c, c.Generated.Expr).obstacle == ""
+}
 
 // hasScale reports whether a type is FLOAT(M,D) or DOUBLE(M,D).
 func hasScale(ft *tipb.FieldType) bool {
@@ -189,5 +191,5 @@ func (t *Table) PlacesNullElsewhere() bool {
 
 // HasOwnPlacement reports whether the partitions of a table may have other rows on a MySQL replica.
 func (t *Table) HasOwnPlacement() bool {
-	return t.Partitioning.Method == PartitionByKey || t.PlacesNullElsewhere() || t.UnportablePlacement() != ""
+	return t.Partitioning.Method == PartitionByKey || t.PlacesNullElsewhere() || t.hasUnportablePlacement()
 }

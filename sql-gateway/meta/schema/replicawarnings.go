@@ -31,8 +31,8 @@ func (s *Snapshot) ReplicaWarnings(t *Table) (warnings []Warning) {
 			warn("A MySQL replica computes column %s of %s.%s in its own time zone, and may get other values", c.Name, t.DB, t.Name)
 		case !t.isPortable(c):
 			warn("A MySQL replica computes column %s of %s.%s itself, and may get other values from %s",
-				c.Name, t.DB, t.Name, t.PortabilityOf(c, c.Generated.Expr).Doubt())
-		case t.PortabilityOf(c, c.Generated.Expr).needsValidDates(dateClass | datetimeClass):
+				c.Name, t.DB, t.Name, t.portabilityOf(c, c.Generated.Expr).obstacle)
+		case t.portabilityOf(c, c.Generated.Expr).needsValidDates(dateClass | datetimeClass):
 			warn("A MySQL replica computes column %s of %s.%s itself, and may get NULL from a date with zeros or an invalid one",
 				c.Name, t.DB, t.Name)
 		}
@@ -68,7 +68,7 @@ func ComputedWarning(t *Table, columns []*Column) Warning {
 func (t *Table) collationWarnings() (warnings []Warning) {
 	check := func(what string, c *Column) {
 		// An expression that is not portable may compare text in any of its parts.
-		if p := t.PortabilityOf(c, c.Generated.Expr); !p.UsesCollation && p.Obstacle == "" {
+		if p := t.portabilityOf(c, c.Generated.Expr); !p.usesCollation && p.obstacle == "" {
 			return
 		}
 		for _, in := range t.Inputs(c) {

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -134,7 +135,7 @@ func (c Column) hash(fields []sql.RawBytes) (_ uint64, err error) {
 	case c.Kind == "decimal": // ZEROFILL
 		v = bytes.TrimLeft(v, "0")
 	case c.Kind == "double" && c.Scale != "":
-		if v, err = roundToScale(v, c.Scale); err != nil {
+		if v, err = c.roundToScale(v); err != nil {
 			return 0, err
 		}
 	case c.Kind == "json" && utf8.Valid(v):
@@ -150,12 +151,16 @@ func (c Column) hash(fields []sql.RawBytes) (_ uint64, err error) {
 
 // roundToScale returns the D decimals of a DOUBLE(M,D). The bits beyond them depend on how a server has rounded the value: MySQL
 // stores -0.009 as -0.009000000000000008.
-func roundToScale(text []byte, scale string) ([]byte, error) {
+func (c Column) roundToScale(text []byte) ([]byte, error) {
 	v, err := strconv.ParseFloat(string(text), 64)
 	if err != nil {
 		return nil, err
 	}
-	digits, err := strconv.Atoi(scale)
+	digits, err := strconv.Atoi(c.Scale)
+	const roundingError = 1e-14
+	if c.ExcessDigits && math.Abs(math.Remainder(v, math.Pow10(-digits))) > roundingError*max(math.Abs(v), 1) {
+		return text, err
+	}
 	if v == 0 {
 		v = 0 // without a sign
 	}

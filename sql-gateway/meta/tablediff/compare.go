@@ -37,6 +37,8 @@ type Column struct {
 	Generated, Stored, Nullable bool
 	// ListsDecimals makes the checksum of a JSON column distinguish decimals from doubles. The server needs JSON_TABLE.
 	ListsDecimals bool
+	// ExcessDigits makes the checksum of a DOUBLE(M,D) include the decimals beyond D that an ALTER TABLE in place has kept.
+	ExcessDigits bool
 }
 
 // Compare describes how the definition of a table differs from that of its copy, which has the same columns. skipped names what a

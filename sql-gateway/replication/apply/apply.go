@@ -2,8 +2,8 @@
 //
 // Row events become prepared statements that find rows by their keys (rows.go). Schema and account changes run as the source's
 // statements, with the source's session variables (statement.go) and with database names rewritten by the filter (rename.go).
-// Table definitions are adjusted to the meaning that they had at the source (definition.go). An ALTER TABLE with a known way
-// to leave other values there stops the channel (risk.go). Any other that computes values gets a warning (warnings.go).
+// Table definitions are adjusted to the meaning that they had at the source (definition.go). Unless an ALTER TABLE is known
+// to preserve values, the channel is asked to compare the table with the source's (alteration.go).
 package apply
 
 import (

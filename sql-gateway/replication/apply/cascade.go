@@ -86,3 +86,8 @@ func setsShortText(c *replica.Change, at int, col *schema.Column) bool {
 	changed := !c.Before.Has(at) || fmt.Sprintf("%s", c.Before.Values[at]) != text
 	return changed && (utf8.RuneCountInString(text) < int(col.Type.Flen) || isWide(col.Type.Charset))
 }
+
+// isWide reports whether a character set has several bytes for an ASCII character.
+func isWide(set string) bool {
+	return slices.Contains([]string{"ucs2", "utf16", "utf16le", "utf32"}, set)
+}

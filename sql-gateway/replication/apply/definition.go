@@ -33,7 +33,7 @@ func (a *Applier) adjustDefinition(node ast.StmtNode, st *replica.Statement) err
 		}
 		inherited = tableCollation(n.Options, inherited)
 		a.warnOfEngine(n.Table, n.Options, st)
-		a.warnOfLiterals(n.Table, n.Cols, inherited, st)
+		a.warnOfLiterals(n.Table, n.Cols, st)
 		return adjustLiterals(n.Cols, inherited, st)
 	case *ast.DropTableStmt:
 		n.IfExists = n.IfExists || st.Source.MariaDB && len(n.Tables) > 1 // it also logs the tables that it has not found
@@ -51,7 +51,7 @@ func (a *Applier) adjustDefinition(node ast.StmtNode, st *replica.Statement) err
 		a.adjustAlter(n, t, st)
 		for _, spec := range n.Specs {
 			a.warnOfEngine(n.Table, spec.Options, st)
-			a.warnOfLiterals(n.Table, spec.NewColumns, alteredCollation(n, t), st)
+			a.warnOfLiterals(n.Table, spec.NewColumns, st)
 		}
 		return adjustAlterLiterals(n, t, st)
 	}

@@ -165,16 +165,6 @@ func createForeignKeys(n *ast.CreateTableStmt, st *replica.Statement) {
 	n.Constraints = kept
 }
 
-// renameRisks adds the risk of MariaDB's ALTER TABLE ... RENAME that copies the table. It loses the table's foreign keys, and those
-// of other tables keep referring to the old name.
-func (x *alteration) renameRisks() {
-	copies := x.method != inPlace ||
-		slices.ContainsFunc(x.node.Specs, func(s *ast.AlterTableSpec) bool { return s.Algorithm == ast.AlgorithmTypeCopy })
-	if x.st.Source.MariaDB && copies && x.has(ast.AlterTableRenameTable) && len(x.old.ReferencedBy)+len(x.altered.ForeignKeys) > 0 {
-		x.add("", "may have detached the foreign keys from and to %s.%s by renaming and copying it at once", x.old.DB, x.old.Name)
-	}
-}
-
 // checkEngine returns an error if the table has foreign keys on one side only. assumed is the engine that it gets here.
 func checkEngine(table *ast.TableName, assumed string, st *replica.Statement) error {
 	if st.CurrentEngine == "" || lacksForeignKeys(st.CurrentEngine) == lacksForeignKeys(assumed) {

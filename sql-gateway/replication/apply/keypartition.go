@@ -83,38 +83,6 @@ func deleteBySourceHash(t *schema.Table, partitions []ast.CIStr) string {
 		skip, weight, len(bytes), len(t.Partitioning.Partitions), strings.Join(numbers, ", "))
 }
 
-// checkNullPartition rejects a statement that empties or exchanges a HASH partition while rows are in another one at the source.
-func (a *Applier) checkNullPartition(ctx context.Context, n *ast.AlterTableStmt, t *schema.Table) error {
-	if t.Partitioning == nil || !t.PlacesNullElsewhere() || !slices.ContainsFunc(n.Specs, func(s *ast.AlterTableSpec) bool {
-		return s.Tp == ast.AlterTableTruncatePartition && !s.OnAllPartitions || s.Tp == ast.AlterTableExchangePartition
-	}) {
-		return nil
-	}
-	found, err := a.ses.HasRows(ctx, "SELECT 1 FROM "+quotedName(t)+" WHERE ("+t.PartitionExpression()+") IS NULL LIMIT 1")
-	if err == nil && found {
-		err = sqlError(mysql.ErrNotSupportedYet, "The source has emptied or exchanged a HASH partition of %s.%s, and keeps the rows "+
-			"with NULL in another partition than Scree: copy the table again", t.DB, t.Name)
-	}
-	return err
-}
-
-// checkPlacement rejects a statement that removes the rows of partitions while the source may have had others in them.
-func (a *Applier) checkPlacement(ctx context.Context, n *ast.AlterTableStmt, t *schema.Table) error {
-	if t.Partitioning == nil || t.Partitioning.Method == schema.PartitionByKey || t.UnportablePlacement() == "" ||
-		!slices.ContainsFunc(n.Specs, func(s *ast.AlterTableSpec) bool {
-			return s.Tp == ast.AlterTableTruncatePartition && !s.OnAllPartitions || s.Tp == ast.AlterTableExchangePartition ||
-				s.Tp == ast.AlterTableDropPartition
-		}) {
-		return nil
-	}
-	found, err := a.ses.HasRows(ctx, "SELECT 1 FROM "+quotedName(t)+" WHERE "+t.UnportablePlacement()+" LIMIT 1")
-	if err == nil && found {
-		err = sqlError(mysql.ErrNotSupportedYet, "The source has emptied, dropped or exchanged a partition of %s.%s, and may assign "+
-			"rows to other partitions by %s than Scree: "+copyAgain, t.DB, t.Name, t.PartitionExpression())
-	}
-	return err
-}
-
 // truncateKeyPartitions applies node if it empties KEY partitions. done is false for other statements.
 func (a *Applier) truncateKeyPartitions(
 	ctx context.Context, node ast.StmtNode, st *replica.Statement, record replica.Record,
@@ -125,12 +93,6 @@ func (a *Applier) truncateKeyPartitions(
 	}
 	t, err := a.catalog.Current().BaseTable(schema.DatabaseOf(n.Table, st.DB), n.Table.Name.O)
 	if err != nil {
-		return false, err
-	}
-	if err := a.checkNullPartition(ctx, n, t); err != nil {
-		return false, err
-	}
-	if err := a.checkPlacement(ctx, n, t); err != nil {
 		return false, err
 	}
 	text, err := keyPartitionDelete(n, t)

@@ -81,13 +81,11 @@ func adjustLiterals(columns []*ast.ColumnDef, inherited string, st *replica.Stat
 	for _, c := range columns {
 		collation := columnCollation(c, inherited)
 		set, _, _ := strings.Cut(collation, "_")
-		if err := cmp.Or(checkBytes(c, set, st), checkBinaryMembers(c, set, st), checkHexMembers(c, set, st)); err != nil {
+		if err := checkBytes(c, set, st); err != nil {
 			return err
 		}
 		if !st.Source.Scree {
-			if err := adjustDefault(c, set); err != nil {
-				return err
-			}
+			adjustDefault(c)
 		}
 		if c.Tp == nil {
 			continue
@@ -144,19 +142,12 @@ func nameDefaultMembers(c *ast.ColumnDef) {
 // checkBytes rejects a default or member whose bytes the source has stored without converting them, because the client or the
 // column is binary. Here they would be taken for UTF-8. set is the column's character set.
 func checkBytes(c *ast.ColumnDef, set string, st *replica.Statement) error {
-	literals := ""
 	if c.Tp != nil {
 		if tp := c.Tp.GetType(); !types.IsTypeChar(tp) && !types.IsTypeBlob(tp) && tp != mysql.TypeEnum && tp != mysql.TypeSet {
 			return nil
 		}
-		literals = strings.Join(c.Tp.GetElems(), "")
 	}
-	for _, o := range c.Options {
-		if o.Tp == ast.ColumnOptionDefaultValue || c.Tp == nil { // ALTER COLUMN ... SET DEFAULT has no type
-			literals += stringOf(o.Expr)
-		}
-	}
-	if st.Connection == 0 || isASCII(literals) {
+	if st.Connection == 0 || isASCII(literalsOf(c)) {
 		return nil
 	}
 	recoded := func(name string) bool { return name != "binary" && !strings.HasPrefix(name, "utf8") }
@@ -165,4 +156,17 @@ func checkBytes(c *ast.ColumnDef, set string, st *replica.Statement) error {
 			"client has sent as %s: run the statement here with the intended values, and skip it", c.Name.Name.O, set, client)
 	}
 	return nil
+}
+
+// literalsOf concatenates the members and the text default of a column.
+func literalsOf(c *ast.ColumnDef) (literals string) {
+	if c.Tp != nil {
+		literals = strings.Join(c.Tp.GetElems(), "")
+	}
+	for _, o := range c.Options {
+		if o.Tp == ast.ColumnOptionDefaultValue || c.Tp == nil { // ALTER COLUMN ... SET DEFAULT has no type
+			literals += stringOf(o.Expr)
+		}
+	}
+	return literals
 }

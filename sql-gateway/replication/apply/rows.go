@@ -387,6 +387,15 @@ func exactSetCondition(c *schema.Column) string {
 }
 
 // isText reports whether a column has a collation, under which different values may compare equal.
+func isString(c *schema.Column) bool {
+	switch c.Type.Tp {
+	case column.TypeVarchar, column.TypeVarString, column.TypeString,
+		column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob:
+		return true
+	}
+	return false
+}
+
 func isText(c *schema.Column) bool { return isString(c) && c.Type.Charset != "binary" }
 
 // uniqueKey returns the columns of the primary key, or else of a unique key on NOT NULL columns. The key must be complete in row,

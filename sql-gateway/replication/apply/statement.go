@@ -30,6 +30,7 @@ func (a *Applier) Execute(ctx context.Context, st *replica.Statement, f *replica
 	if err != nil || s == nil {
 		return err
 	}
+	st.Unverified = st.Unverified || !st.Source.Scree && selectsRowsByPartition(s.Node())
 	if done, err := a.truncateKeyPartitions(ctx, s.Node(), st, record); err != nil {
 		return a.describeStatementError(ctx, st, text, err)
 	} else if done {
@@ -51,25 +52,6 @@ func (a *Applier) Execute(ctx context.Context, st *replica.Statement, f *replica
 	return a.repeat(ctx, recorded, st, s, text)
 }
 
-// repeat runs a statement of the source under the context recorded, unless it may have another result here.
-func (a *Applier) repeat(ctx, recorded context.Context, st *replica.Statement, s Statement, text string) error {
-	repetition := catalog.Repetition{
-		TruncatesFractions: st.TruncatesFractions, RoundsLikeMySQL: !st.Source.Scree, KeepsGenerated: !st.Source.Scree,
-	}
-	if n := asAlteration(s.Node()); n != nil && !st.Source.Scree {
-		// The first attempt only finds the risks, if there are any. They cannot be examined while it has the table locked.
-		first, found := repetition, newAlteration(n, st)
-		first.Check = found.findRisks
-		if err := a.run(catalog.WithRepetition(recorded, first), st, s, text); len(found.risks) == 0 {
-			return err
-		}
-		if err := a.resolveRisks(ctx, found); err != nil {
-			return a.describeStatementError(ctx, st, text, err)
-		}
-	}
-	return a.run(catalog.WithRepetition(recorded, repetition), st, s, text)
-}
-
 // translate parses a text of st, and returns the statement to run here and its text. It returns nil if there is nothing to run.
 func (a *Applier) translate(ctx context.Context, st *replica.Statement, text string, f *replica.Filter) (Statement, string, error) {
 	s, err := a.ses.Parse(text)
@@ -81,10 +63,7 @@ func (a *Applier) translate(ctx context.Context, st *replica.Statement, text str
 	case kind == ChangesRows:
 		return nil, "", sqlError(mysql.ErrNotSupportedYet, "The source has logged a row change as a statement: "+
 			"set its binlog_format to ROW, and copy the data again. The statement: %s", text)
-	case kind == Other:
-		a.warnOfPartitionRepair(node, st, names)
-		return nil, "", nil
-	case !isReplicated(node, kind, st.DB, names):
+	case kind == Other, !isReplicated(node, kind, st.DB, names):
 		return nil, "", nil
 	}
 	if err = restrictToFilter(node, st.DB, f); err == nil {
@@ -94,8 +73,7 @@ func (a *Applier) translate(ctx context.Context, st *replica.Statement, text str
 		err = errors.Join(a.checkLetterCase(node, st, f), a.checkDroppedDatabase(node, f), a.adjustDefinition(node, st))
 	}
 	if err == nil {
-		err = errors.Join(a.checkParentSpelling(node, st), a.checkBounds(node, st))
-		a.warnOfUnvalidatedExchange(node, st)
+		err = a.checkParentSpelling(node, st)
 	}
 	if err != nil {
 		return nil, "", a.describeStatementError(ctx, st, text, err)

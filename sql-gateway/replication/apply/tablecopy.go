@@ -80,36 +80,34 @@ func (x *alteration) mayCopy(s *ast.AlterTableSpec) bool {
 	return !schema.IsIdle(s)
 }
 
-// copyRisks adds what a copy of the table does to a column that the statement need not name.
-func (x *alteration) copyRisks(was, c *schema.Column) {
-	var r risk
-	switch name := was.Reference(); {
-	case x.method == inPlace:
-		return
-	case was.IsStored() && c.IsStored() && x.old.ReadsTimestamp(was) && x.st.TimeZone != "": // a zone is logged if it was used
-		computed := was.Generated.Expr
-		switch was.Type.Tp {
-		case column.TypeDate:
-			computed = "CAST(" + computed + " AS DATE)"
-		case column.TypeDatetime:
-			computed = fmt.Sprintf("CAST(%s AS DATETIME(%d))", computed, max(was.Type.Decimal, 0))
-		}
-		r = risk{
-			where: "NOT (" + name + " <=> " + computed + ")", repair: name + " = " + was.Generated.Expr,
-			effect: "may have computed " + x.describe(was) + " again, in the time zone " + x.st.TimeZone,
-		}
-	case was.Generated == nil && isDate(was) && isDate(c):
-		r = risk{
-			where: rejectedDates(name, mysql.SQLMode(x.st.SQLMode)), repair: name + " = '0000-00-00'",
-			effect: "may have reset the dates in " + x.describe(was) + " that the statement's sql_mode does not allow",
+// copyUpdates returns the statements that repeat what a copy of the table does to columns that the ALTER TABLE need not name.
+func (x *alteration) copyUpdates() (updates []string) {
+	update := "UPDATE " + quotedName(x.old) + " SET "
+	for _, c := range x.old.Columns {
+		if c.OnUpdateNow {
+			update += c.Reference() + " = " + c.Reference() + ", "
 		}
 	}
-	if x.method != byCopy {
-		r.repair = ""
+	for _, c := range x.altered.Named() {
+		switch was := x.before(c); {
+		case was == nil:
+		case was.IsStored() && c.IsStored() && x.old.ReadsTimestamp(was) && x.st.TimeZone != "": // a zone is logged if it was used
+			computed := was.Generated.Expr
+			switch was.Type.Tp {
+			case column.TypeDate:
+				computed = "CAST(" + computed + " AS DATE)"
+			case column.TypeDatetime:
+				computed = fmt.Sprintf("CAST(%s AS DATETIME(%d))", computed, max(was.Type.Decimal, 0))
+			}
+			updates = append(updates,
+				update+fmt.Sprintf("%s = %s WHERE NOT (%[1]s <=> %[3]s)", was.Reference(), was.Generated.Expr, computed))
+		case was.Generated == nil && isDate(was) && isDate(c):
+			if where := rejectedDates(was.Reference(), mysql.SQLMode(x.st.SQLMode)); where != "" {
+				updates = append(updates, update+was.Reference()+" = '0000-00-00' WHERE "+where)
+			}
+		}
 	}
-	if r.where != "" {
-		x.risks = append(x.risks, r)
-	}
+	return updates
 }
 
 func isDate(c *schema.Column) bool {

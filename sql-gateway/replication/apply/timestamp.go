@@ -9,7 +9,6 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
@@ -92,19 +91,4 @@ func firstTimestamp(t *schema.Table, specs []*ast.AlterTableSpec) *ast.ColumnDef
 		return order[at].def
 	}
 	return nil
-}
-
-// repeatedHourRisks adds the risk of a TIMESTAMP that the source has converted from a local time that occurs twice. MySQL does so
-// with all values when it copies a table. was is nil for a new column.
-func (x *alteration) repeatedHourRisks(was, c *schema.Column) {
-	if c.Type.Tp != column.TypeTimestamp || !x.zoneHasTransitions() {
-		return
-	}
-	const effect = "may have converted a time in %s that occurs twice in the time zone %s"
-	switch {
-	case was == nil && c.HasDefault && !c.DefaultNull && c.DefaultExpr == "" && c.DefaultGenerated == "":
-		x.add(schema.InRepeatedHour(syntax.Quote(c.Default, mysql.SQLMode(x.st.SQLMode))), effect, x.describe(c), x.st.TimeZone)
-	case was != nil && was.Type.Tp == column.TypeTimestamp && !was.IsVirtual() && x.method != inPlace && !x.st.Source.MariaDB:
-		x.add(schema.InRepeatedHour(was.Reference()), effect, x.describe(was), x.st.TimeZone)
-	}
 }

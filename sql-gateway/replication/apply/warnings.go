@@ -4,14 +4,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
-	"github.com/pingcap/tidb/pkg/parser/mysql"
-	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
@@ -33,80 +29,17 @@ func (a *Applier) warnOfEngine(table *ast.TableName, options []*ast.TableOption,
 	}
 }
 
-// zoneHasTransitions reports whether the statement has used a time zone whose UTC offset has changed since 1970.
-func (x *alteration) zoneHasTransitions() bool {
-	if x.st.TimeZone == "" {
-		return false
-	}
-	zone, err := sysvar.ParseZone(x.st.TimeZone)
-	if err != nil {
-		return true
-	}
-	_, end := time.Unix(0, 0).In(zone).ZoneBounds()
-	return !end.IsZero()
+func qualifiedName(name *ast.TableName, st *replica.Statement) string {
+	return schema.DatabaseOf(name, st.DB) + "." + name.Name.O
 }
 
-// computedRisk adds the warning for all columns whose values each side computes itself. It covers the differences that no other
-// risk knows of.
-func (x *alteration) computedRisk() {
-	computed := schema.ComputedColumns(x.old, x.altered, schema.Execution{
-		MayCopy: x.method != inPlace, Strict: mysql.SQLMode(x.st.SQLMode).HasStrictMode(), ZoneHasTransitions: x.zoneHasTransitions(),
-	})
-	computed = slices.DeleteFunc(slices.Clone(x.altered.Named()), func(c *schema.Column) bool {
-		return !slices.Contains(computed, c) && (x.before(c) != nil || !x.convertsDefault(c))
-	})
-	if len(computed) > 0 {
-		x.risks = append(x.risks, risk{where: allRows, onlyWarns: true, effect: fmt.Sprintf(
-			"and this cluster have each computed the values of %s of %s.%s themselves in ALTER TABLE, and may differ",
-			schema.NameColumns(computed), x.old.DB, x.old.Name)})
-	}
-}
-
-// convertsDefault reports whether the statement spells the default of the new column c in another way than its value.
-func (x *alteration) convertsDefault(c *schema.Column) bool {
-	for _, spec := range x.node.Specs {
-		for _, def := range spec.NewColumns {
-			v, negative, _ := defaultLiteral(def)
-			if v == nil || v.Kind() == driver.KindNull || !strings.EqualFold(def.Name.Name.O, c.Name) {
-				continue
-			}
-			text, stored := fmt.Sprint(v.GetValue()), c.Default
-			if negative {
-				text = "-" + text
-			}
-			if !c.IsString() {
-				text, stored = withoutTrailingZeros(text), withoutTrailingZeros(stored)
-			}
-			return text != stored || v.Kind() == driver.KindFloat64 || hasMembers(c) && v.Kind() != driver.KindString
+// warnOfLiterals warns of members and defaults with "?". A source logs it for characters such as emoji in CREATE TABLE ... SELECT,
+// and also prints it for them, so the drift check sees no difference.
+func (a *Applier) warnOfLiterals(table *ast.TableName, columns []*ast.ColumnDef, st *replica.Statement) {
+	for _, c := range columns {
+		if !st.Source.Scree && strings.Contains(literalsOf(c), "?") {
+			a.warn(st, `A member or the default of column %s of %s may be another text at the source: it has "?", `+
+				"which the source also logs for characters such as emoji", c.Name.Name.O, qualifiedName(table, st))
 		}
 	}
-	return false
-}
-
-func withoutTrailingZeros(number string) string {
-	if !strings.Contains(number, ".") {
-		return number
-	}
-	return strings.TrimSuffix(strings.TrimRight(number, "0"), ".")
-}
-
-// asAlteration returns the ALTER TABLE that has the same effect on rows at the source as node, or nil.
-func asAlteration(node ast.StmtNode) *ast.AlterTableStmt {
-	index := func(table *ast.TableName, spec *ast.AlterTableSpec, how *ast.IndexLockAndAlgorithm) *ast.AlterTableStmt {
-		specs := []*ast.AlterTableSpec{spec}
-		if how != nil {
-			specs = append(specs, &ast.AlterTableSpec{Tp: ast.AlterTableAlgorithm, Algorithm: how.AlgorithmTp, LockType: how.LockTp})
-		}
-		return &ast.AlterTableStmt{Table: table, Specs: specs}
-	}
-	switch n := node.(type) {
-	case *ast.AlterTableStmt:
-		return n
-	case *ast.CreateIndexStmt:
-		return index(n.Table, &ast.AlterTableSpec{Tp: ast.AlterTableAddConstraint, Constraint: &ast.Constraint{Tp: ast.ConstraintIndex}},
-			n.LockAlg)
-	case *ast.DropIndexStmt:
-		return index(n.Table, &ast.AlterTableSpec{Tp: ast.AlterTableDropIndex}, n.LockAlg)
-	}
-	return nil
 }

@@ -47,9 +47,8 @@ type assembler struct {
 	// userVariables has the bodies of the USER_VAR events of the open transaction.
 	userVariables [][]byte
 	// caseSensitive is set if the source has lower_case_table_names = 0.
-	caseSensitive  bool
-	defaultEngine  string // see Statement.DefaultEngine
-	shortQuotients bool   // see Statement.ShortQuotients
+	caseSensitive bool
+	defaultEngine string // see Statement.DefaultEngine
 	// inXA is set in an XA transaction, whose ID is xid. excludedXA has the IDs of prepared ones without replicated changes.
 	inXA       bool
 	xid        string

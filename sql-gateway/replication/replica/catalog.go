@@ -32,15 +32,26 @@ type sourceCatalog struct {
 
 // Catalog implements Stream.
 func (s *logStream) Catalog(ctx context.Context) (SourceCatalog, error) {
-	conn, err := connect(ctx, s.ch)
+	c, err := openCatalog(ctx, s.ch)
 	if err != nil {
 		return nil, err
 	}
-	const settings = "SET time_zone = '+00:00', lock_wait_timeout = 2"
-	if _, err := conn.Execute(settings); err != nil {
+	c.caseSensitive = s.server.caseSensitive
+	return c, nil
+}
+
+// catalogSettings keep lock waits short, because the source's clients may queue behind them.
+const catalogSettings = "SET time_zone = '+00:00', lock_wait_timeout = 1"
+
+func openCatalog(ctx context.Context, ch *Channel) (*sourceCatalog, error) {
+	conn, err := connect(ctx, ch)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := conn.Execute(catalogSettings); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
-	return &sourceCatalog{conn, s.server.caseSensitive}, nil
+	return &sourceCatalog{conn: conn}, nil
 }
 
 // query returns the rows of a result by column name.
@@ -95,8 +106,9 @@ func (c *sourceCatalog) Table(db, name string) (*tablediff.Table, error) {
 	for _, row := range columns {
 		col := tablediff.Column{
 			Name: row["Field"], Kind: tablediff.KindOf(row["Type"]), Collation: row["Collation"], Nullable: row["Null"] == "YES",
+			ExcessDigits: true,
 		}
-		if _, rest, ok := strings.Cut(row["Type"], ","); ok && col.Kind == "decimal" {
+		if _, rest, ok := strings.Cut(row["Type"], ","); ok && (col.Kind == "decimal" || col.Kind == "double") {
 			col.Scale, _, _ = strings.Cut(rest, ")")
 		}
 		extra := strings.ToUpper(row["Extra"])

@@ -154,8 +154,8 @@ func (e *Edit) Drop(name string) error {
 	if _, err := e.removeProgress(name); err != nil {
 		return err
 	}
-	return errors.Join(
-		e.txn.Delete(channelKey(name)), e.txn.Delete(stateKey(name)), e.txn.Delete(warningsKey(name)), e.txn.Delete(driftKey(name)))
+	return errors.Join(e.txn.Delete(channelKey(name)), e.txn.Delete(stateKey(name)), e.txn.Delete(warningsKey(name)),
+		e.txn.Delete(driftKey(name)), e.txn.Delete(verifyKey(name)))
 }
 
 // SetPosition discards the progress and state of a channel, so that it resumes at the given position.
@@ -217,7 +217,7 @@ func getJSON(ctx context.Context, txn KV, key []byte, into any) (found bool, err
 	return true, nil
 }
 
-func setJSON(txn *kvclient.Txn, key []byte, from any) error {
+func setJSON(txn KV, key []byte, from any) error {
 	val, err := json.Marshal(from)
 	if err != nil {
 		return err

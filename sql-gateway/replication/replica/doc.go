@@ -13,6 +13,7 @@
 // the channel after all earlier ones are applied.
 //
 // After DDL, the channel compares the definitions of the changed tables with the source's, and stops if they differ (drift.go).
+// It does the same with their rows unless the statement is known to preserve values (verify.go).
 //
 // Each commit also writes the worker's progress record. The record has the low-water mark, before which every transaction is
 // applied, and the transactions beyond it that the worker has applied. Whenever the gateway dies, the records of all workers

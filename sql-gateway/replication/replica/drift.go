@@ -56,38 +56,40 @@ func definedTables(parts []syntax.Part, s scope) []object {
 	return slices.DeleteFunc(slices.Clone(s.objects), func(o object) bool { return o.table == "" })
 }
 
-// startDriftCheck loads the channel's record. If differences have stopped the channel, a skip applies to them and not to a
-// transaction.
-func (r *runner) startDriftCheck(ctx context.Context, stream Stream, p progress) (*driftCheck, error) {
+// startChecks loads the records of the drift check and the verifier. If either has stopped the channel, a skip applies to its
+// differences and not to a transaction.
+func (r *runner) startChecks(ctx context.Context, a *applier, stream Stream, p progress) error {
 	d := &driftCheck{r: r, stream: stream, epoch: p.Epoch, start: p.Low.Seq, suspects: make(map[schema.TableName]suspect)}
-	skip := r.ch.Skip
-	err := r.edit(ctx)(func(e *Edit) error {
+	v := &verifier{r: r, a: a, retries: make(map[schema.TableName]*retry)}
+	var ch *Channel
+	err := r.edit(ctx)(func(e *Edit) (err error) {
 		d.record = driftRecord{}
 		if _, err := getJSON(ctx, e.txn, driftKey(r.ch.Name), &d.record); err != nil {
 			return err
 		}
-		ch, err := e.Get(r.ch.Name)
-		if err != nil {
+		if v.record, err = readVerifyRecord(ctx, e.txn, r.ch.Name); err != nil {
 			return err
 		}
-		if skip = ch.Skip; len(d.record.Stopped) == 0 {
-			return nil
+		if ch, err = e.Get(r.ch.Name); err != nil || len(d.record.Stopped) == 0 && v.record.Stopped == nil {
+			return err
 		}
-		if skip > 0 {
-			skip, ch.Skip = skip-1, skip-1
+		var warnings []string
+		if ch.Skip > 0 {
+			ch.Skip--
 			d.record.accept()
+			warnings = v.record.accept()
 		}
-		d.record.Stopped = nil
-		return errors.Join(e.Put(ch), d.write(e, d.record))
+		d.record.Stopped, v.record.Stopped = nil, nil
+		return errors.Join(e.Put(ch), d.write(e, driftKey(ch.Name), d.record, nil), d.write(e, verifyKey(ch.Name), v.record, warnings))
 	})
 	if err == nil {
-		r.ch.Skip = skip
+		r.ch.Skip, r.drift, r.verifier = ch.Skip, d, v
 	}
-	return d, err
+	return err
 }
 
-// write stores a record, unless the channel has been stopped or taken over.
-func (d *driftCheck) write(e *Edit, record driftRecord) error {
+// write stores a record and warnings, unless the channel has been stopped or taken over.
+func (d *driftCheck) write(e *Edit, key []byte, record any, warnings []string) error {
 	p, err := readProgress(e.ctx, e.txn, d.r.ch.Name)
 	if err != nil {
 		return err
@@ -95,7 +97,13 @@ func (d *driftCheck) write(e *Edit, record driftRecord) error {
 	if p.Epoch != d.epoch {
 		return ErrTakenOver
 	}
-	return setJSON(e.txn, driftKey(d.r.ch.Name), record)
+	return errors.Join(setJSON(e.txn, key, record), addWarnings(e.ctx, e.txn, d.r.ch.Name, "", d.r.m.o.Now(), warnings))
+}
+
+// hasReached reports whether the low-water mark is at or beyond a position that the source has reported.
+func (d *driftCheck) hasReached(low, at Position) bool {
+	order := low.compare(at)
+	return order == 0 || order > 0 && low.Seq > d.start
 }
 
 // store commits the record together with warnings.
@@ -103,16 +111,11 @@ func (d *driftCheck) store(ctx context.Context, warnings []string) error {
 	for _, message := range warnings {
 		d.r.m.o.Logger.Warn("a replicated table may differ from the source's", "channel", d.r.ch.Name, "warning", message)
 	}
-	return d.r.edit(ctx)(func(e *Edit) error {
-		if err := d.write(e, d.record); err != nil {
-			return err
-		}
-		return addWarnings(ctx, e.txn, d.r.ch.Name, "", d.r.m.o.Now(), warnings)
-	})
+	return d.r.edit(ctx)(func(e *Edit) error { return d.write(e, driftKey(d.r.ch.Name), d.record, warnings) })
 }
 
-// note records the tables of a statement, and those that refer to them, as unchecked. renames are those that it is about to apply.
-func (d *driftCheck) note(ctx context.Context, st *Statement, renames []rename) error {
+// note records the tables of a statement, and those that refer to them, as unchecked.
+func (d *driftCheck) note(ctx context.Context, st *Statement) error {
 	if st.Source.Scree { // it logs the resulting definitions, not the statements of its clients
 		return nil
 	}
@@ -137,10 +140,10 @@ func (d *driftCheck) note(ctx context.Context, st *Statement, renames []rename) 
 			}
 		}
 	}
-	if len(d.record.Unchecked) == before && len(renames) == 0 {
+	if len(d.record.Unchecked) == before && len(st.renames) == 0 {
 		return nil
 	}
-	return d.store(ctx, d.noteRenames(renames))
+	return d.store(ctx, nil)
 }
 
 // sourceDatabase returns the source's name of a local database. It prefers likely if several have that local name.
@@ -166,8 +169,7 @@ func (d *driftCheck) run(ctx context.Context, a *applier, low Position) error {
 	var stopped []string
 	d.record.Unchecked = slices.DeleteFunc(d.record.Unchecked, func(name schema.TableName) bool {
 		s, found := d.suspects[name]
-		order := cmp.Or(compareFiles(low.File, s.end.File), cmp.Compare(low.Pos, s.end.Pos))
-		if !found || order < 0 || order > 0 && low.Seq == d.start {
+		if !found || !d.hasReached(low, s.end) {
 			return false
 		}
 		delete(d.suspects, name)

@@ -13,7 +13,7 @@ type driftRecord struct {
 	// Unchecked has the tables, by their names at the source, that DDL may have changed since they were last compared.
 	Unchecked []schema.TableName `json:"unchecked,omitempty"`
 	// Renamed is cleared when none of its names is unchecked.
-	Renamed renameLog `json:"renamed,omitempty"`
+	Renamed []renamedName `json:"renamed,omitempty"`
 	// Stopped has the differences that have stopped the channel, until it is started again.
 	Stopped []string `json:"stopped,omitempty"`
 	// Accepted has the latest differences that the operator has skipped. They do not stop the channel again.

@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"time"
 
+	driver "github.com/go-sql-driver/mysql"
+
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -25,6 +27,8 @@ type Options struct {
 	Workers func() int
 	// Table returns the named table, or nil.
 	Table func(db, name string) *schema.Table
+	// Gateway returns the configuration of a client connection to this gateway that may read all tables.
+	Gateway func() *driver.Config
 	// Failure converts an error to the code and message that clients see.
 	Failure func(ctx context.Context, err error) (code uint16, message string)
 	// Passing reports whether an error is a transient failure of the cluster, unrelated to the transaction being applied.

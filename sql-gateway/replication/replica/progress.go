@@ -23,6 +23,11 @@ type Position struct {
 	Last fingerprint `json:"last,omitzero"`
 }
 
+// compare orders two positions in the log of one server.
+func (p Position) compare(other Position) int {
+	return cmp.Or(compareFiles(p.File, other.File), cmp.Compare(p.Pos, other.Pos))
+}
+
 // progress is a worker's stored record of which transactions are applied.
 type progress struct {
 	// Epoch distinguishes the records of one run of the channel from those of the next.

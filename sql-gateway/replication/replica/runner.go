@@ -32,6 +32,7 @@ type runner struct {
 	skippedParts bool
 	// The remaining fields belong to the current connection to the source.
 	drift     *driftCheck
+	verifier  *verifier
 	fromScree bool
 	hazards   hazards
 	warned    map[string]bool // the messages that warnOnce has stored
@@ -147,7 +148,7 @@ func (r *runner) runOnce(ctx context.Context) (connected bool, err error) {
 	if err := r.storeExpiresRows(ctx, stream.ExpiresRows()); err != nil {
 		return true, err
 	}
-	if r.drift, err = r.startDriftCheck(ctx, stream, p); err != nil {
+	if err := r.startChecks(ctx, a, stream, p); err != nil {
 		return true, err
 	}
 	r.defaulted, r.warned, r.hazards = make(map[object]bool), make(map[string]bool), hazards{}
@@ -220,6 +221,11 @@ func (r *runner) applyStream(ctx context.Context, a *applier, stream Stream, fro
 			if err := r.tick(ctx, a, stream); err != nil {
 				return err
 			}
+		case err := <-r.verifier.scans():
+			r.verifier.current.scanEnded(err)
+			if err := r.tick(ctx, a, stream); err != nil {
+				return err
+			}
 		case n := <-incoming:
 			if n.err != nil {
 				return r.handleStreamError(ctx, a, n.err)
@@ -228,7 +234,7 @@ func (r *runner) applyStream(ctx context.Context, a *applier, stream Stream, fro
 				return r.stopAtUntil(ctx, a)
 			}
 			at := n.t.End
-			err := r.applyOrSkip(ctx, a, n.t)
+			err := r.verifier.around(ctx, n.t, func() error { return r.applyOrSkip(ctx, a, n.t) })
 			if err == nil && !n.t.Part {
 				err = stop.observe(n.t)
 			}
@@ -264,7 +270,8 @@ func (r *runner) applyOrSkip(ctx context.Context, a *applier, t *Transaction) er
 	if t.Statement == nil {
 		return a.add(ctx, t)
 	}
-	if err := r.drift.note(ctx, t.Statement, t.Statement.renames); err != nil {
+	r.drift.noteRenames(t.Statement)
+	if err := r.drift.note(ctx, t.Statement); err != nil {
 		return err
 	}
 	if err := a.add(ctx, t); err != nil {
@@ -273,7 +280,7 @@ func (r *runner) applyOrSkip(ctx context.Context, a *applier, t *Transaction) er
 	if err := r.checkHazards(ctx, a); err != nil {
 		return err
 	}
-	return r.drift.note(ctx, t.Statement, nil) // other tables may refer to the new names
+	return r.drift.note(ctx, t.Statement) // other tables may refer to the new names
 }
 
 // handleStreamError applies the transactions received before a stream error, and then classifies the error.
@@ -316,19 +323,24 @@ func (r *runner) skip(ctx context.Context, a *applier, t *Transaction) error {
 	return err
 }
 
-// tick checks for schema drift, and updates and stores the state. It also stores the position if nothing is in flight. It returns
+// tick compares altered tables, and updates and stores the state. It also stores the position if nothing is in flight. It returns
 // the applier's error, if any.
 func (r *runner) tick(ctx context.Context, a *applier, stream Stream) error {
 	low, last, inFlight := a.position()
 	if err := r.drift.run(ctx, a, low); err != nil { // first, so that whoever waits for a position also sees the result
 		return err
 	}
-	now := r.m.o.Now()
-	r.state.Read, r.state.Applied, r.state.Behind = stream.Read(), low, 0
+	if err := r.verifier.run(ctx); err != nil {
+		return err
+	}
+	now, verifying := r.m.o.Now(), r.verifier.busy()
+	if r.state.Read, r.state.Behind = stream.Read(), 0; !verifying { // likewise
+		r.state.Applied = low
+	}
 	if inFlight > 0 && !last.IsZero() {
 		r.state.Behind = max(now.Sub(last), 0)
 	}
-	if inFlight == 0 && low.Seq > r.saved && now.Sub(r.savedAt) > saveInterval {
+	if !verifying && inFlight == 0 && low.Seq > r.saved && now.Sub(r.savedAt) > saveInterval {
 		if err := a.drain(ctx); err != nil {
 			return err
 		}

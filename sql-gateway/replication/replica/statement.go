@@ -23,7 +23,7 @@ func (a *applier) runStatement(ctx context.Context, j *job) error {
 			p.Accepted = j.ID
 			p.Low.Last.advance(j.End.Last)
 		})
-		warned, warn := 0, func(ctx context.Context, txn KV) error { return storeWarnings(ctx, txn, a.ch.Name, j.Transaction) }
+		warned, warn := 0, func(ctx context.Context, txn KV) error { return storeFindings(ctx, txn, a.ch.Name, j.Transaction) }
 		err := w.session.Execute(ctx, j.Statement, &a.ch.Filter, func(ctx context.Context, txn KV) error {
 			recorded, warned = true, len(j.Statement.Warnings)
 			if err := record(ctx, txn); err != nil {
@@ -38,7 +38,7 @@ func (a *applier) runStatement(ctx context.Context, j *job) error {
 			return err
 		}
 		w.stored = w.written
-		if len(j.Statement.Warnings) > warned { // those about the resulting definition
+		if len(j.Statement.Warnings) > warned || j.Statement.Unverified && !recorded { // no commit has stored them
 			if err := w.session.Apply(ctx, new(Transaction), warn); err != nil {
 				return err
 			}

@@ -69,9 +69,8 @@ type sourceInfo struct {
 	uuid         string
 	maria, scree bool
 	// caseSensitive is set if lower_case_table_names is 0.
-	caseSensitive  bool
-	defaultEngine  string // see Statement.DefaultEngine
-	shortQuotients bool   // see Statement.ShortQuotients
+	caseSensitive bool
+	defaultEngine string // see Statement.DefaultEngine
 }
 
 // DialSource returns the Dial for MySQL and MariaDB servers. Transactions that exceed partBytes in the log are split into parts.
@@ -101,7 +100,7 @@ func DialSource(log *slog.Logger, partBytes int) Dial {
 			syncer: newSyncer(cfg), assembler: *newAssembler(&ch.Filter, ch.IgnoreServers, from, partBytes),
 			ch: ch, log: log.With("channel", ch.Name), server: server, read: from, delivered: from, skipped: make(map[object]bool),
 		}
-		s.caseSensitive, s.defaultEngine, s.shortQuotients = server.caseSensitive, server.defaultEngine, server.shortQuotients
+		s.caseSensitive, s.defaultEngine = server.caseSensitive, server.defaultEngine
 		s.fingerprints.current = fingerprint{Seq: last.Seq, ServerID: server.id, ServerUUID: server.uuid}
 		if found {
 			s.fingerprints.verified = last
@@ -178,11 +177,7 @@ func inspectSource(ctx context.Context, ch *Channel, from Position) (info source
 	if !strings.EqualFold(engine, "InnoDB") {
 		info.defaultEngine = engine
 	}
-	short, err := queryString(conn, "SELECT CONCAT(@@global.div_precision_increment < 4)")
-	if err != nil {
-		return info, from, err
-	}
-	info.id, info.caseSensitive, info.shortQuotients = uint32(number), folding == "0", short == "1"
+	info.id, info.caseSensitive = uint32(number), folding == "0"
 	switch {
 	case !info.maria:
 		info.uuid, err = queryString(conn, "SELECT @@global.server_uuid")
@@ -257,6 +252,11 @@ func (s *logStream) Next(ctx context.Context) (*Transaction, error) {
 			return nil, err
 		}
 		if _, idle := e.Event.(*replication.HeartbeatEvent); idle {
+			if !s.server.scree { // nothing else has the position after the transactions that a dump by GTID has left out
+				s.mu.Lock()
+				s.read.Pos = max(s.read.Pos, e.Header.LogPos)
+				s.mu.Unlock()
+			}
 			if at := s.Read(); at != s.delivered && s.open == nil { // for example, after a rotation to a new file
 				s.delivered = at
 				return s.end(&replication.EventHeader{LogPos: at.Pos}), nil

@@ -11,7 +11,7 @@ import (
 // A temporary table hides the base table of the same name from its session. In row format, sources do not log statements about it;
 // in other formats they set LOG_EVENT_THREAD_SPECIFIC_F. The exception is MariaDB's RENAME TABLE, whose event is the same for both
 // kinds of tables in every format. The channel applies it to the tables that exist here, and the drift check then verifies that
-// each name exists on both sides or on neither. That proves nothing if tables exchange their names, which gets a warning.
+// each name exists on both sides or on neither. That proves nothing if tables exchange their names, so their rows are compared.
 
 // acceptsTemporaryTable reports whether a statement can name a temporary table without the word TEMPORARY. DROP TABLE is not among
 // them, because sources log separate statements for the two kinds of tables.
@@ -51,61 +51,18 @@ func renamedTables(parts []syntax.Part, s scope) (pairs []rename) {
 // renamedName is a table name in an unverified RENAME TABLE.
 type renamedName struct {
 	Name schema.TableName `json:"name"`
-	// Origin is the name that the table had before all unverified renames. It is zero if Name was vacated.
-	Origin schema.TableName `json:"origin,omitzero"`
 }
 
-// renameLog has the names in the renames that the drift check has not verified yet.
-type renameLog []renamedName
-
-func (l renameLog) index(name schema.TableName) int {
-	return slices.IndexFunc(l, func(r renamedName) bool { return r.Name == name })
-}
-
-func (l renameLog) origin(name schema.TableName) schema.TableName {
-	if i := l.index(name); i >= 0 {
-		return l[i].Origin
-	}
-	return schema.TableName{}
-}
-
-// with returns the log after a rename. exists reports whether a name had a table before the statement.
-func (l renameLog) with(r rename, exists func(schema.TableName) bool) renameLog {
-	origin := l.origin(r.from)
-	if origin.Name == "" && exists(r.from) {
-		origin = r.from
-	}
-	l = slices.DeleteFunc(l, func(n renamedName) bool { return n.Name == r.from || n.Name == r.to })
-	return append(l, renamedName{Name: r.from}, renamedName{r.to, origin})
-}
-
-// cycle returns the sorted names of the tables that have exchanged their names, if name is one of them.
-func (l renameLog) cycle(name schema.TableName) (names []string) {
-	for at := l.origin(name); at.Name != "" && len(names) < len(l); at = l.origin(at) {
-		if names = append(names, at.DB+"."+at.Name); at == name && len(names) > 1 {
-			slices.Sort(names)
-			return names
-		} else if at == name {
-			break
+// noteRenames records the names in a statement's renames before it is applied. If one is reused, the rows must be compared too.
+func (d *driftCheck) noteRenames(st *Statement) {
+	for _, r := range st.renames {
+		st.Unverified = st.Unverified || d.isRenamed(r.to)
+		for _, name := range []renamedName{{r.from}, {r.to}} {
+			if !slices.Contains(d.record.Renamed, name) {
+				d.record.Renamed = append(d.record.Renamed, name)
+			}
 		}
 	}
-	return nil
-}
-
-// noteRenames records the renames of a statement before it is applied. It warns of those that the drift check cannot verify.
-func (d *driftCheck) noteRenames(pairs []rename) (warnings []string) {
-	for _, r := range pairs {
-		d.record.Renamed = d.record.Renamed.with(r, func(name schema.TableName) bool { return d.local(name) != nil })
-	}
-	for _, r := range pairs {
-		if names := d.record.Renamed.cycle(r.to); names != nil {
-			warnings = append(warnings, fmt.Sprintf("RENAME TABLE has exchanged the tables %s. The source logs the same for "+
-				"temporary tables of these names, and has then not changed the base tables; compare with scree import --verify",
-				abridge(names, ", ")))
-		}
-	}
-	slices.Sort(warnings)
-	return slices.Compact(warnings)
 }
 
 // renameDifference describes a renamed table that only one side has. It returns "" if both or neither have it.
@@ -123,5 +80,5 @@ func (d *driftCheck) renameDifference(name schema.TableName, atSource, here bool
 
 // isRenamed reports whether a replicated name is part of an unverified rename.
 func (d *driftCheck) isRenamed(name schema.TableName) bool {
-	return d.record.Renamed.index(name) >= 0 && d.r.ch.Filter.includes(object{name.DB, name.Name})
+	return slices.Contains(d.record.Renamed, renamedName{name}) && d.r.ch.Filter.includes(object{name.DB, name.Name})
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -20,23 +19,18 @@ func TestAcceptsTemporaryTable(t *testing.T) {
 	}
 }
 
-// The tables a, b and c exist. Semicolons separate statements.
-func TestRenameCycles(t *testing.T) {
-	for script, want := range map[string][]string{
-		"a to x, b to a, x to b":         {"d.a", "d.b"},
-		"a to x; b to a; x to b":         {"d.a", "d.b"},
-		"a to x, b to a, c to b, x to c": {"d.a", "d.b", "d.c"},
-		"a to old, b to a":               nil,
-		"a to x; x to a":                 nil,
-		"a to x, missing to a":           nil,
+// Renames that reuse a name need a comparison of rows. Semicolons separate statements.
+func TestReusedNamesAreUnverified(t *testing.T) {
+	for script, want := range map[string]bool{
+		"a to x, b to a, x to b": true, "a to x; b to a; x to b": true, "a to old, b to a": true, "a to x; x to y, b to c": false,
 	} {
-		var log renameLog
+		d := &driftCheck{r: &runner{ch: new(Channel)}}
+		var st *Statement
 		for text := range strings.SplitSeq(script, ";") {
 			parts := syntax.Parts("rename table "+text, 0)
-			for _, r := range renamedTables(parts, scopeOf(parts, "d")) {
-				log = log.with(r, func(name schema.TableName) bool { return strings.Contains("abc", name.Name) })
-			}
+			st = &Statement{renames: renamedTables(parts, scopeOf(parts, "d"))}
+			d.noteRenames(st)
 		}
-		assert.Equal(t, want, log.cycle(schema.TableName{DB: "d", Name: "a"}), script)
+		assert.Equal(t, want, st.Unverified, script)
 	}
 }

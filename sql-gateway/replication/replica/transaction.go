@@ -3,9 +3,12 @@ package replica
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/go-mysql-org/go-mysql/replication"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 // Transaction is a transaction of the source. It is empty if the filter has excluded all its changes.
@@ -33,6 +36,13 @@ func (t *Transaction) isEmpty() bool {
 	return t.Statement == nil && len(t.Changes) == 0 && t.Refused == nil
 }
 
+// writes reports whether t changes rows of a local table.
+func (t *Transaction) writes(db, table string) bool {
+	return slices.ContainsFunc(t.Changes, func(c Change) bool {
+		return strings.EqualFold(c.DB, db) && strings.EqualFold(c.Table, table)
+	})
+}
+
 // Statement is a statement that the source has logged as text.
 type Statement struct {
 	// Text is in UTF-8. Drop is a statement to run before it, with which CREATE OR REPLACE begins; it is usually empty.
@@ -40,8 +50,6 @@ type Statement struct {
 	// DB is the local name of the default database.
 	DB     string
 	Source Version
-	// OwnVariables is set if Text has lost MariaDB's SET STATEMENT. The source has parsed it before it set those variables.
-	OwnVariables bool
 	// DropsIfExists is set if Text has lost MariaDB's IF EXISTS after DROP FOREIGN KEY or DROP CONSTRAINT.
 	DropsIfExists bool
 	// CaseSensitive is set if the source has lower_case_table_names = 0, so that t and T are different tables there.
@@ -51,16 +59,24 @@ type Statement struct {
 	// CurrentEngine is the storage engine that the table has at the source now, in lower case. It is set only for a CREATE TABLE or
 	// ALTER TABLE with foreign keys, and only if the channel's user can see the table.
 	CurrentEngine string
-	// ShortQuotients is set if the global div_precision_increment of the source is below its default.
-	ShortQuotients bool
 	Variables
 	// Warnings is set by Session.Execute. It names the values that may differ from the source's after the statement.
 	Warnings []string
+	// Unverified requests a comparison of the rows of the statement's tables. Session.Execute sets it before it writes the record.
+	Unverified bool
 
 	child  object   // the table that the statement gives foreign keys, if any
 	tables []object // the tables whose definitions the statement may change
+	scope  []object // all tables and databases that it changes
 	// renames has the pairs of MariaDB's RENAME TABLE, which may refer to temporary tables.
 	renames []rename
+}
+
+// affects reports whether s, which may be nil, names a table of the source or only its database.
+func (s *Statement) affects(name schema.TableName) bool {
+	return s != nil && slices.ContainsFunc(s.scope, func(o object) bool {
+		return strings.EqualFold(o.db, name.DB) && (o.table == "" || strings.EqualFold(o.table, name.Name))
+	})
 }
 
 // Variables holds the session variables of the source that a statement depends on.
@@ -78,8 +94,6 @@ type Variables struct {
 	ImplicitTimestamps bool
 	// TruncatesFractions is set if fractional seconds that do not fit are cut off instead of rounded.
 	TruncatesFractions bool
-	// StepsAutoIncrement is set unless auto_increment_increment and auto_increment_offset are 1.
-	StepsAutoIncrement bool
 	Time               time.Time
 
 	invoker      string // the quoted account that CURRENT_USER stands for; logged only if the statement depends on it

@@ -66,7 +66,7 @@ func (g *stopCondition) reachedAt(at Position) bool {
 	case g == nil:
 		return false
 	case g.File != "":
-		return cmp.Or(compareFiles(at.File, g.File), cmp.Compare(at.Pos, g.Pos)) >= 0
+		return at.compare(Position{File: g.File, Pos: g.Pos}) >= 0
 	}
 	return g.after != nil && g.applied != nil && g.applied.Contain(g.after)
 }

@@ -99,8 +99,6 @@ func readVariables(b []byte, source Version) Variables {
 			}
 		case sqlModeCode:
 			v.setSQLMode(littleEndian(val), source)
-		case autoIncrementCode:
-			v.StepsAutoIncrement = littleEndian(val[:2]) != 1 || littleEndian(val[2:]) != 1
 		case microsCode, mariaMicrosCode:
 			v.micros = int(littleEndian(val))
 		case explicitDefaultsCode:

@@ -2,7 +2,7 @@ package replica
 
 import (
 	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -30,9 +30,10 @@ type warningList struct {
 
 func warningsKey(name string) []byte { return []byte(statePrefix + name + "\x00warnings") }
 
-// storeWarnings adds the warnings of t's statement to those of a channel. It may be repeated for a statement.
-func storeWarnings(ctx context.Context, txn KV, channel string, t *Transaction) error {
-	return addWarnings(ctx, txn, channel, t.ID, t.Statement.Time, t.Statement.Warnings)
+// storeFindings stores the warnings and the unverified tables of t's statement. It may be repeated for a statement.
+func storeFindings(ctx context.Context, txn KV, channel string, t *Transaction) error {
+	st := t.Statement
+	return errors.Join(addWarnings(ctx, txn, channel, t.ID, st.Time, st.Warnings), storeUnverified(ctx, txn, channel, st))
 }
 
 // addWarnings stores the messages that the channel does not have for the transaction id. id is empty for those about a table.
@@ -50,11 +51,7 @@ func addWarnings(ctx context.Context, txn KV, channel, id string, at time.Time, 
 		}
 	}
 	excess := max(len(list.Latest)-maxWarnings, 0)
-	val, err := json.Marshal(warningList{list.Latest[excess:], list.Discarded + excess})
-	if err != nil {
-		return err
-	}
-	return txn.Set(warningsKey(channel), val)
+	return setJSON(txn, warningsKey(channel), warningList{list.Latest[excess:], list.Discarded + excess})
 }
 
 // Warn stores a warning about an operator's action, after which the cluster may differ from the source. It does nothing for a
@@ -76,7 +73,7 @@ func skipAction(t *Transaction) string {
 	return text
 }
 
-// Warnings returns the messages of a channel's stored warnings, oldest first, and one for the tables that await a drift check.
+// Warnings returns the messages of a channel's stored warnings, oldest first, and of the tables that await a comparison.
 func Warnings(ctx context.Context, c *kvclient.Client, channel string) ([]string, error) {
 	txn, err := c.Begin(ctx)
 	if err != nil {
@@ -91,7 +88,8 @@ func Warnings(ctx context.Context, c *kvclient.Client, channel string) ([]string
 	if _, err := getJSON(ctx, txn, driftKey(channel), &drift); err != nil {
 		return nil, err
 	}
-	return append(list.messages(channel), drift.messages(channel)...), nil
+	unverified, err := readVerifyRecord(ctx, txn, channel)
+	return slices.Concat(list.messages(channel), drift.messages(channel), unverified.messages(channel)), err
 }
 
 func (l *warningList) messages(channel string) (out []string) {

@@ -24,7 +24,7 @@ func TestWarningsAreBounded(t *testing.T) {
 	for i := range maxWarnings + 2 {
 		st := &Statement{Warnings: []string{fmt.Sprint("w", i)}, Variables: Variables{Time: time.Unix(int64(i), 0)}}
 		for range 2 {
-			require.NoError(t, storeWarnings(t.Context(), kv, "c", &Transaction{ID: fmt.Sprint(i), Statement: st}))
+			require.NoError(t, storeFindings(t.Context(), kv, "c", &Transaction{ID: fmt.Sprint(i), Statement: st}))
 		}
 	}
 	var list warningList
