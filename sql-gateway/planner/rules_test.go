@@ -62,7 +62,7 @@ func (w *world) apply(rule, sql string) (string, error) {
 		{"push", func(n logical.Node) (logical.Node, error) { return o.Push(n, nil) }},
 		{"prune", func(n logical.Node) (logical.Node, error) {
 			o.Prune(n, scalar.SetOf(b.Cols))
-			n = o.Confine(o.Spread(o.LetRepeat(o.ComputeOnce(o.HoistProjections(n)))))
+			n = o.ReduceBySemiJoins(o.PushJoinsBelowUnions(o.EliminateDistinct(o.RewriteAggregations(o.HoistProjections(n)))))
 			o.Prune(n, scalar.SetOf(b.Cols))
 			return n, nil
 		}},

@@ -7,13 +7,13 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
-// ComputeOnce applies the aggregation rules to each aggregation of a plan, bottom-up. It tries them in this order:
+// RewriteAggregations applies the aggregation rules to each aggregation of a plan, bottom-up. It tries them in this order:
 //
 //   - aggregation elimination and distinct aggregate split, which replace the aggregation;
 //   - group key encoding and variance decomposition, which change it in place and add a projection above it;
 //   - the rules of reduceAggregationWork.
-func (r *Rewriter) ComputeOnce(n logical.Node) logical.Node {
-	logical.MapInputs(n, r.ComputeOnce)
+func (r *Rewriter) RewriteAggregations(n logical.Node) logical.Node {
+	logical.MapInputs(n, r.RewriteAggregations)
 	a, ok := n.(*logical.Aggregate)
 	if !ok {
 		return n

@@ -13,18 +13,18 @@ import (
 // minDistinctFraction is the fraction of distinct rows from which a DISTINCT removes too few rows to pay for itself.
 const minDistinctFraction = 0.7
 
-// LetRepeat removes redundant DISTINCT operations throughout a plan (rule distinct_elimination). The two SELECT DISTINCT operands
-// of an EXCEPT are an example.
+// EliminateDistinct removes redundant DISTINCT operations throughout a plan (rule distinct_elimination). The two SELECT DISTINCT
+// operands of an EXCEPT are an example.
 //
 // Precondition: an aggregation without functions removes few rows. Its consumer, through projections and unions, is an aggregation
 // with keys that ignores duplicates and cannot distinguish equal values of its columns.
 //
 //	Aggregate[a; MAX(b)](Aggregate[a, b;](t))  =>  Aggregate[a; MAX(b)](Project[a, b](t))
-func (r *Rewriter) LetRepeat(n logical.Node) logical.Node { return r.eliminateDistinct(n, nil) }
+func (r *Rewriter) EliminateDistinct(n logical.Node) logical.Node { return r.eliminateDistinct(n, nil) }
 
-// eliminateDistinct is LetRepeat for the input n of a consumer. distinguished is nil if the consumer is sensitive to duplicates.
-// Otherwise it holds the columns in which the consumer can distinguish equal values, such as 'a' and 'A'. Duplicates in those
-// columns must still be removed.
+// eliminateDistinct is EliminateDistinct for the input n of a consumer. distinguished is nil if the consumer is sensitive to
+// duplicates. Otherwise it holds the columns in which the consumer can distinguish equal values, such as 'a' and 'A'.
+// Duplicates in those columns must still be removed.
 func (r *Rewriter) eliminateDistinct(n logical.Node, distinguished scalar.ColumnSet) logical.Node {
 	var below scalar.ColumnSet
 	switch n := n.(type) {

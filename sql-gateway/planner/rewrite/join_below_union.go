@@ -16,15 +16,15 @@ const (
 	unionSizeRatio = 8
 )
 
-// Spread distributes joins over UNION ALL throughout a plan (rule join_below_union). The stores can then join and aggregate the
-// rows of each operand locally.
+// PushJoinsBelowUnions distributes joins over UNION ALL throughout a plan (rule join_below_union). The stores can then join and
+// aggregate the rows of each operand locally.
 //
 // Precondition: the union is large, and the other input is small and can be copied. The union is the left input of any join but a
 // full outer join, or the right input of an inner join. The join is not a STRAIGHT_JOIN, and its conditions are not volatile.
 //
 //	Join(Union(a, b), d)  =>  Union(Join(a, d), Join(b, d))
-func (r *Rewriter) Spread(n logical.Node) logical.Node {
-	logical.MapInputs(n, r.Spread)
+func (r *Rewriter) PushJoinsBelowUnions(n logical.Node) logical.Node {
+	logical.MapInputs(n, r.PushJoinsBelowUnions)
 	j, ok := n.(*logical.Join)
 	if !ok || j.Straight || j.Kind == logical.JoinFull || !r.Enabled(optimization.JoinBelowUnion) {
 		return n

@@ -41,10 +41,10 @@ func (r *Rewriter) Rewrite(n logical.Node, cols []*scalar.Column) (logical.Node,
 		{"predicate pushdown", func(n logical.Node) logical.Node { n, err = r.Push(n, nil); return n }},
 		{"column pruning", prune}, // the rules for aggregations depend on which keys are needed
 		{"projection merge", r.HoistProjections},
-		{"aggregation rewrites", r.ComputeOnce},
-		{"distinct elimination", r.LetRepeat},
-		{"join below union", r.Spread},
-		{"semi-join reduction", r.Confine},
+		{"aggregation rewrites", r.RewriteAggregations},
+		{"distinct elimination", r.EliminateDistinct},
+		{"join below union", r.PushJoinsBelowUnions},
+		{"semi-join reduction", r.ReduceBySemiJoins},
 		{"column pruning", prune},
 	}
 	contract := r.Validator.Begin(n, cols)

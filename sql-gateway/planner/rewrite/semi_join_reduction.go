@@ -11,8 +11,8 @@ import (
 // that reduces it.
 const reductionThresholdRows = 16 << 10
 
-// Confine applies semi-join reduction (rule semi_join_reduction) throughout a plan. An aggregation on the right side of a join then
-// computes only the groups that can have a match.
+// ReduceBySemiJoins applies semi-join reduction (rule semi_join_reduction) throughout a plan. An aggregation on the right side of
+// a join then computes only the groups that can have a match.
 //
 // Precondition: the join is a left outer, semi, anti or mark join without null-aware conditions. It equates a group key of a large
 // aggregation on the right with a left column. An inner join on the left side equates that column with a column of a small,
@@ -24,8 +24,8 @@ const reductionThresholdRows = 16 << 10
 //	        SemiJoin[visit.day = day.id](Aggregate[visit.day; COUNT(*)](visit), day))
 //
 // Inner joins do not need the rule: join reordering can join the small table with the aggregation first.
-func (r *Rewriter) Confine(n logical.Node) logical.Node {
-	logical.MapInputs(n, r.Confine)
+func (r *Rewriter) ReduceBySemiJoins(n logical.Node) logical.Node {
+	logical.MapInputs(n, r.ReduceBySemiJoins)
 	j, ok := n.(*logical.Join)
 	if !ok || j.Kind == logical.JoinInner || j.Kind == logical.JoinFull || len(j.NullAware) > 0 {
 		return n
