@@ -47,7 +47,7 @@ export CGO_ENABLED ?= 0
 export GOFLAGS += -trimpath -gcflags=all=-dwarf=false $(CHECKFLAGS)
 export GOGC ?= 400
 # Tests spend little time in these packages, and without inlining they compile a quarter faster.
-NOINLINE  = $(addprefix github.com/scree-db/scree/,cmd internal/cli internal/files server sql-gateway/planner tests) go.etcd.io/etcd \
+NOINLINE  = $(addprefix github.com/scree-db/scree/,cmd internal/cli internal/tpch internal/files server sql-gateway/planner tests) go.etcd.io/etcd \
             go.opentelemetry.io google.golang.org/grpc github.com/apache/arrow/go/v17/parquet github.com/apache/arrow/go/v17/arrow/compute \
             $(addprefix github.com/,go-mysql-org minio parquet-go pingcap prometheus reeflective tikv xuri)
 check dev lint api test test-short: export CHECKFLAGS = $(foreach p,$(NOINLINE),'-gcflags=$(p)/...=-dwarf=false -l')

@@ -20,7 +20,7 @@ const module = "github.com/scree-db/scree/"
 // dir; "sql-gateway/" is abbreviated to "@".
 var layers = []string{
 	"internal/invariants internal/spelling internal/yield internal/logfile internal/clock internal/sqlquote internal/sqlclient",
-	"internal/hamt internal/setting internal/files/durable internal/simd",
+	"internal/hamt internal/setting internal/files/durable internal/simd internal/tpch",
 	"codec/* executor/optimization internal/ratelimit internal/recoveryepoch executor/wasm/meter executor/wasm/guest",
 	"executor/wasm executor/wasm/guest/example executor/wasm/wasmtest",
 	"internal/net/certificate internal/net/zaplog internal/files/objectstore internal/files/export internal/files/parquet",
@@ -60,7 +60,7 @@ var layers = []string{
 	"@exec/ddl @replication/apply",
 	"@session",
 
-	"internal/cli/tpch internal/cli/shell internal/cli/mysqlimport internal/cli/ctl",
+	"internal/cli/shell internal/cli/mysqlimport internal/cli/ctl",
 	"internal/cli/bench server/sqlgateway",
 	"server/embedded server/process",
 	"cmd/scree",
@@ -86,7 +86,7 @@ var reservedLibraries = map[string]string{
 	"go.etcd.io/raft/v3":                 "raftstore server/pd",
 	"github.com/pingcap/tidb/pkg/parser": "sql-gateway internal/cli/shell",
 	"go.etcd.io/etcd/server/v3":          "server/pd",
-	"github.com/pingcap/go-tpc":          "internal/cli/tpch",
+	"github.com/pingcap/go-tpc":          "internal/tpch",
 	"github.com/tetratelabs/wazero":      "executor/wasm",
 	"github.com/minio/minio-go/v7":       "internal/files/objectstore",
 }

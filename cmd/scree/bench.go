@@ -12,8 +12,8 @@ import (
 
 	"github.com/scree-db/scree/internal/cli/bench"
 	"github.com/scree-db/scree/internal/cli/ctl"
-	"github.com/scree-db/scree/internal/cli/tpch"
 	"github.com/scree-db/scree/internal/sqlclient"
+	"github.com/scree-db/scree/internal/tpch"
 )
 
 // benchFlags are what all of `scree bench` has in common.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/scree-db/scree/internal/cli/bench"
 	"github.com/scree-db/scree/internal/cli/mysqlimport"
-	"github.com/scree-db/scree/internal/cli/tpch"
 	"github.com/scree-db/scree/internal/sqlclient"
+	"github.com/scree-db/scree/internal/tpch"
 )
 
 // benchReport holds the flags of `scree bench --report`.

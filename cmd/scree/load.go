@@ -12,8 +12,8 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/spf13/cobra"
 
-	"github.com/scree-db/scree/internal/cli/tpch"
 	"github.com/scree-db/scree/internal/sqlclient"
+	"github.com/scree-db/scree/internal/tpch"
 )
 
 // loadSpec is a data set: tpch:SCALE.

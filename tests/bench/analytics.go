@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/scree-db/scree/internal/cli/tpch"
+	"github.com/scree-db/scree/internal/tpch"
 )
 
 // analyticsOptions are the flags of -analytics and -mixed.

@@ -16,7 +16,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/scree-db/scree/internal/cli/tpch"
+	"github.com/scree-db/scree/internal/tpch"
 )
 
 // screeEngine is a Scree cluster that is queried over one connection.

@@ -20,7 +20,7 @@ import (
 
 	_ "github.com/go-sql-driver/mysql"
 
-	"github.com/scree-db/scree/internal/cli/tpch"
+	"github.com/scree-db/scree/internal/tpch"
 )
 
 // options are the flags.

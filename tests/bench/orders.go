@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/scree-db/scree/internal/cli/tpch"
+	"github.com/scree-db/scree/internal/tpch"
 )
 
 // orderQueries are one pass of -changing. The writer's invariant reads the first three fields of the first query.

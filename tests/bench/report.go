@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/scree-db/scree/internal/cli/tpch"
+	"github.com/scree-db/scree/internal/tpch"
 )
 
 // report prints one row a measurement and one column a server.

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/scree-db/scree/internal/cli/tpch"
+	"github.com/scree-db/scree/internal/tpch"
 )
 
 // rowFiles are rows in files, a table each: all servers load the same ones, and what is measured is the

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/scree-db/scree/internal/cli/tpch"
+	"github.com/scree-db/scree/internal/tpch"
 )
 
 // -scaleout shows how the work of analytical queries is divided among the processes of a cluster. A machine with fewer cores than

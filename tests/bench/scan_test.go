@@ -20,7 +20,7 @@ import (
 	cop "github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/dagjson"
-	"github.com/scree-db/scree/internal/cli/tpch"
+	"github.com/scree-db/scree/internal/tpch"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/engine"

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/scree-db/scree/internal/cli/tpch"
+	"github.com/scree-db/scree/internal/tpch"
 )
 
 // shapeDatabase is the current database of a shape. Its other databases and its users have this prefix.

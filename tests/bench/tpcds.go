@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/text/encoding/charmap"
 
-	"github.com/scree-db/scree/internal/cli/tpch"
+	"github.com/scree-db/scree/internal/tpch"
 )
 
 // dsKit is the directory of the TPC-DS kit, which `make tpcds` fetches and builds.

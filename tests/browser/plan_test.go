@@ -12,7 +12,7 @@ import (
 
 // explain shows the measured plan of a TPC-H query.
 func explain(t *testing.T, ctx context.Context, query string) {
-	text, err := os.ReadFile("../../internal/cli/tpch/queries/" + query + ".sql")
+	text, err := os.ReadFile("../../internal/tpch/queries/" + query + ".sql")
 	require.NoError(t, err)
 	navigate(t, ctx, "#sql?"+url.Values{"db": {"tpch"}, "q": {string(text)}}.Encode())
 	until(t, ctx, `document.querySelector("select[aria-label=Database]")?.value === "tpch"`)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/internal/cli/tpch"
+	"github.com/scree-db/scree/internal/tpch"
 	"github.com/scree-db/scree/tests/testcluster"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/scree-db/scree/internal/cli/tpch"
+	"github.com/scree-db/scree/internal/tpch"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/tests/testcluster"
 )

@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/internal/cli/tpch"
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/internal/tpch"
 )
 
 // copyTables is how many random tables TestCopies makes.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
-	"github.com/scree-db/scree/internal/cli/tpch"
+	"github.com/scree-db/scree/internal/tpch"
 )
 
 // TPCH runs queries of TPC-H over the rows of a scale.
