@@ -30,7 +30,7 @@ REFERENCE = ./tests/reference ./sql-gateway/planner/scalar ./sql-gateway/meta/sy
 SUITE     = bin/gotestsum --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile bin/$@.json -- $(SUITEARGS)
 # Many tests wait for leases and elections, so more packages than cores run at a time, the slowest first. make lint runs vet.
 SUITEARGS = -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout 40m
-SLOWEST   = $(if $(filter ./...,$(PKGS)),./tests/process ./sql-gateway/session ./tests/sql ./tests/copies ./raftstore/raftsim ./tests/...)
+SLOWEST   = $(if $(filter ./...,$(PKGS)),./tests/process ./sql-gateway/session ./tests/sql ./tests/copies ./raftstore/raftsim ./cmd/... ./tests/...)
 # Tests that start processes use the binary of `make build`.
 BINARY    = SCREE_BIN=$(CURDIR)/bin/scree
 # The packages that every run of CI tests under the race detector.
@@ -47,7 +47,7 @@ export CGO_ENABLED ?= 0
 export GOFLAGS += -trimpath -gcflags=all=-dwarf=false $(CHECKFLAGS)
 export GOGC ?= 400
 # Tests spend little time in these packages, and without inlining they compile a quarter faster.
-NOINLINE  = $(addprefix github.com/scree-db/scree/,cmd internal/cli internal/tpch internal/files server sql-gateway/planner tests) go.etcd.io/etcd \
+NOINLINE  = $(addprefix github.com/scree-db/scree/,cmd internal/tpch internal/files server sql-gateway/planner tests) go.etcd.io/etcd \
             go.opentelemetry.io google.golang.org/grpc github.com/apache/arrow/go/v17/parquet github.com/apache/arrow/go/v17/arrow/compute \
             $(addprefix github.com/,go-mysql-org minio parquet-go pingcap prometheus reeflective tikv xuri)
 check dev lint api test test-short: export CHECKFLAGS = $(foreach p,$(NOINLINE),'-gcflags=$(p)/...=-dwarf=false -l')
@@ -239,7 +239,7 @@ replication: tools ## TPC-C here and on a MySQL server that replicate each other
 
 mysql: build ## the tests of import and replication that need a MySQL server, one package at a time: make mysql MYSQL=127.0.0.1:3306
 	$(BINARY) SCREE_TEST_MYSQL=$(or $(MYSQL),$(error MYSQL is not set)) $(GO) test -count 1 -p 1 -timeout 1h \
-		./tests/move ./tests/copies ./tests/process
+		./cmd/scree/internal/mysqlimport ./tests/copies ./tests/process
 
 drivers: build ## test suites of MySQL's drivers and ORMs: make drivers DRIVERS=directory, see tests/drivers/run.sh
 	tests/drivers/run.sh $(DRIVERS)

@@ -60,9 +60,9 @@ var layers = []string{
 	"@exec/ddl @replication/apply",
 	"@session",
 
-	"internal/cli/shell internal/cli/mysqlimport internal/cli/ctl",
-	"internal/cli/bench server/sqlgateway",
+	"server/sqlgateway",
 	"server/embedded server/process",
+	"cmd/scree/internal/*",
 	"cmd/scree",
 }
 
@@ -78,13 +78,14 @@ var forbidden = []struct {
 	{from: "sql-gateway", to: "coprocessor"},
 	{from: "sql-gateway", to: "server"},
 	{from: "internal", to: "server"},
+	{from: "cmd/scree/internal", to: "server"},
 }
 
 // reservedLibraries maps a library to the parts of the project that may import it.
 var reservedLibraries = map[string]string{
 	"github.com/cockroachdb/pebble/v2":   "storage/engine",
 	"go.etcd.io/raft/v3":                 "raftstore server/pd",
-	"github.com/pingcap/tidb/pkg/parser": "sql-gateway internal/cli/shell",
+	"github.com/pingcap/tidb/pkg/parser": "sql-gateway cmd/scree/internal/shell",
 	"go.etcd.io/etcd/server/v3":          "server/pd",
 	"github.com/pingcap/go-tpc":          "internal/tpch",
 	"github.com/tetratelabs/wazero":      "executor/wasm",
@@ -134,7 +135,7 @@ func TestReservedLibraries(t *testing.T) {
 // TestSQLIsNotParsedWithRegexp keeps a single scanner that knows where strings and comments end.
 func TestSQLIsNotParsedWithRegexp(t *testing.T) {
 	for pkg, imports := range productionImports(t) {
-		if (within(pkg, "sql-gateway") || within(pkg, "internal/cli") || within(pkg, "internal/files")) &&
+		if (within(pkg, "sql-gateway") || within(pkg, "cmd/scree/internal") || within(pkg, "internal/files")) &&
 			slices.Contains(imports, "regexp") {
 			require.Contains(t, mayUseRegexp, pkg, "SQL is scanned by sql-gateway/parse/syntax")
 		}

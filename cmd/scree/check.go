@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/scree-db/scree/internal/cli/ctl"
+	"github.com/scree-db/scree/cmd/scree/internal/ctl"
 )
 
 // checkProgressEvery is the interval of the progress lines of `scree ctl check`.

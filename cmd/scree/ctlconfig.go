@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/scree-db/scree/internal/cli/ctl"
+	"github.com/scree-db/scree/cmd/scree/internal/ctl"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/process"
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"

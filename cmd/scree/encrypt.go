@@ -9,7 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/spf13/cobra"
 
-	"github.com/scree-db/scree/internal/cli/ctl"
+	"github.com/scree-db/scree/cmd/scree/internal/ctl"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/process"
 	"github.com/scree-db/scree/storage/engine/encryption"

@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/pflag"
 	"golang.org/x/term"
 
-	"github.com/scree-db/scree/internal/cli/shell"
+	"github.com/scree-db/scree/cmd/scree/internal/shell"
 	"github.com/scree-db/scree/internal/files/fileimport"
 	"github.com/scree-db/scree/internal/files/tabular"
 )

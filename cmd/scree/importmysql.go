@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/scree-db/scree/internal/cli/mysqlimport"
+	"github.com/scree-db/scree/cmd/scree/internal/mysqlimport"
 )
 
 // migrateFlags holds the flags of `scree import` that apply to a running MySQL or MariaDB server.

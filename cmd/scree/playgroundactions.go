@@ -11,7 +11,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
-	"github.com/scree-db/scree/internal/cli/shell"
+	"github.com/scree-db/scree/cmd/scree/internal/shell"
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/process"

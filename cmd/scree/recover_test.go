@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/internal/cli/ctl"
+	"github.com/scree-db/scree/cmd/scree/internal/ctl"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 )
 

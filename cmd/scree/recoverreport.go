@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/scree-db/scree/internal/cli/ctl"
+	"github.com/scree-db/scree/cmd/scree/internal/ctl"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/scree-db/scree/internal/cli/shell"
+	"github.com/scree-db/scree/cmd/scree/internal/shell"
 )
 
 // newSQLCommand makes `scree sql`.

@@ -2,16 +2,17 @@ package node_test
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/coprocessor"
-	"github.com/scree-db/scree/internal/cli/ctl"
+	"github.com/scree-db/scree/internal/net/checkrpc"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/server/consistency"
 	"github.com/scree-db/scree/server/node"
@@ -27,7 +28,7 @@ type checked struct {
 	t      *testing.T
 	c      *node.Cluster
 	client *kvclient.Client
-	admin  *ctl.Admin
+	dialer *node.Dialer
 }
 
 func newChecked(t *testing.T, o node.ClusterOptions) *checked {
@@ -37,17 +38,15 @@ func newChecked(t *testing.T, o node.ClusterOptions) *checked {
 	}
 	c, err := node.StartCluster(testContext(t), o)
 	require.NoError(t, err)
-	dialer := node.NewDialer()
-	k := &checked{t: t, c: c, client: newClient(t, c, c.Dialer())}
+	k := &checked{t: t, c: c, client: newClient(t, c, c.Dialer()), dialer: node.NewDialer()}
 	t.Cleanup(func() {
 		require.NoError(t, k.client.Close())
-		require.NoError(t, dialer.Close())
+		require.NoError(t, k.dialer.Close())
 		require.NoError(t, c.Close())
 	})
 	require.NoError(t, c.WaitReady(testContext(t)))
-	k.admin = ctl.New(k.client, c.PD(), dialer)
 	insert(t, k.client, 0, checkedRows)
-	k.await(func() bool { return len(k.replicas()) == o.Stores && k.check().Err() == nil })
+	k.await(func() bool { return len(k.replicas()) == o.Stores && k.check().Result == checkrpc.Consistent })
 	return k
 }
 
@@ -74,16 +73,30 @@ func (k *checked) status(s *node.Store) raftstore.RegionStatus {
 	return r
 }
 
-// check checks the region of the table.
-func (k *checked) check() *ctl.Checks {
-	start, end := ctl.EncodedRange(kvclient.KeyRange{Start: rowKey(0), End: rowKey(checkedRows)})
-	checks, err := k.admin.CheckRegions(context.Background(), start, end, func(int) {})
+// check has the leader check the region of the table. It waits while there is no leader.
+func (k *checked) check() (report *checkrpc.Report) {
+	var err error
+	k.await(func() bool {
+		leader := k.replicas()[0]
+		var service checkrpc.Service
+		if service, err = k.dialer.Consistency(leader.Addr()); err == nil {
+			report, err = service.Check(context.Background(), &checkrpc.CheckRequest{Region: k.status(leader).Region.GetId()})
+		}
+		return status.Code(err) != codes.Unavailable
+	})
 	require.NoError(k.t, err)
-	return checks
+	return report
 }
 
-func cell(checks *ctl.Checks, column string) any {
-	return checks.Table.Rows[0][slices.Index(checks.Table.Columns, column)]
+// findings returns those of a report by store.
+func findings(report *checkrpc.Report) map[uint64]string {
+	found := map[uint64]string{}
+	for _, r := range report.Replicas {
+		if r.Finding != "" {
+			found[r.Store] = r.Finding
+		}
+	}
+	return found
 }
 
 // loseRow deletes a row from one store's engine, once its commit has been applied there.
@@ -120,21 +133,24 @@ func TestCheckRebuildsReplicaThatDiffers(t *testing.T) {
 		k.await(k.hibernates)
 		s := k.replicas()[role]
 		k.loseRow(s, 7)
-		checks := k.check()
-		require.EqualError(t, checks.Err(), "1 of 1 regions are inconsistent")
-		require.Equal(t, fmt.Sprintf("store %d differs from the majority and is being rebuilt", s.ID()), cell(checks, "findings"))
+		report := k.check()
+		require.Equal(t, checkrpc.Inconsistent, report.Result)
+		require.Equal(t, map[uint64]string{s.ID(): "differs from the majority and is being rebuilt"}, findings(report))
 		require.Len(t, selectAll(t, k.client), checkedRows, "the discarded replica serves no reads")
 		k.await(func() bool { return k.hasRow(s, 7) })
-		k.await(func() bool { checks := k.check(); return checks.Err() == nil && cell(checks, "replicas") == 3 })
+		k.await(func() bool {
+			report := k.check()
+			return report.Result == checkrpc.Consistent && len(report.Replicas) == 3
+		})
 	}
 
 	k.await(k.hibernates)
 	stores := k.replicas()
 	k.loseRow(stores[1], 8)
 	k.loseRow(stores[2], 9)
-	checks := k.check()
-	require.Error(t, checks.Err())
-	require.Contains(t, cell(checks, "findings"), "no majority agrees")
+	report := k.check()
+	require.Equal(t, checkrpc.Inconsistent, report.Result)
+	require.True(t, report.Undecided)
 	for _, s := range stores {
 		require.Empty(t, s.Raft().Health().Damaged)
 	}
@@ -149,7 +165,7 @@ func TestBackgroundCheckLetsRegionsHibernate(t *testing.T) {
 	k.await(k.hibernates)
 	leader := k.replicas()[0]
 	index := k.status(leader).LastIndex
-	require.NoError(t, k.check().Err())
+	require.Equal(t, checkrpc.Consistent, k.check().Result)
 	require.Equal(t, index, k.status(leader).LastIndex, "the check of an idle region writes no entry")
 
 	k.loseRow(leader, 7)
@@ -159,12 +175,12 @@ func TestBackgroundCheckLetsRegionsHibernate(t *testing.T) {
 func TestCheckRebuildsColumnarSegmentThatDiffers(t *testing.T) {
 	t.Parallel()
 	k := newChecked(t, node.ClusterOptions{Stores: 1, Coprocessor: coprocessor.Options{ColumnsRowsMin: 100}})
-	covers := func(rows uint64) func() bool {
+	covers := func(rows int64) func() bool {
 		return func() bool {
 			selectAll(t, k.client)
-			checks := k.check()
-			require.NoError(t, checks.Err(), checks.Table.Rows)
-			return cell(checks, "columnar_rows") == rows
+			report := k.check()
+			require.Equal(t, checkrpc.Consistent, report.Result, report)
+			return report.Replicas[0].Columns.Rows == rows
 		}
 	}
 	k.await(covers(checkedRows))
@@ -178,7 +194,7 @@ func TestCheckRebuildsColumnarSegmentThatDiffers(t *testing.T) {
 		}
 	}()
 	k.await(func() bool {
-		require.NoError(t, k.check().Err(), "a false alarm")
+		require.Equal(t, checkrpc.Consistent, k.check().Result, "a false alarm")
 		select {
 		case <-written:
 			return true
@@ -189,8 +205,8 @@ func TestCheckRebuildsColumnarSegmentThatDiffers(t *testing.T) {
 
 	k.await(covers(checkedRows + 100))
 	k.loseRow(k.replicas()[0], 7)
-	checks := k.check()
-	require.Error(t, checks.Err())
-	require.Contains(t, cell(checks, "findings"), "has columnar segments that differ from its rows; 1 are being rebuilt")
+	report := k.check()
+	require.Equal(t, checkrpc.Inconsistent, report.Result)
+	require.Contains(t, report.Replicas[0].Finding, "has columnar segments that differ from its rows; 1 are being rebuilt")
 	k.await(covers(checkedRows + 99))
 }

@@ -1,4 +1,4 @@
-package move
+package mysqlimport_test
 
 import (
 	"database/sql"
@@ -9,7 +9,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/internal/cli/mysqlimport"
+	"github.com/scree-db/scree/cmd/scree/internal/mysqlimport"
 	"github.com/scree-db/scree/tests/mariadbtest"
 	"github.com/scree-db/scree/tests/testcluster"
 )

@@ -1,4 +1,4 @@
-package move
+package mysqlimport_test
 
 import (
 	"strconv"
@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/internal/cli/mysqlimport"
+	"github.com/scree-db/scree/cmd/scree/internal/mysqlimport"
 	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
 	"github.com/scree-db/scree/tests/mariadbtest"
 )

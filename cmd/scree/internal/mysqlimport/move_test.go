@@ -1,8 +1,9 @@
-// Package move tests the online migration of databases from real servers to a cluster.
+// The external tests of this package check the online migration of databases from real servers to a cluster.
 //
 // MariaDB is started if it is installed. A MySQL server is used if SCREE_TEST_MYSQL is set to its address, such as 127.0.0.1:3306;
 // its root user must have no password.
-package move
+
+package mysqlimport_test
 
 import (
 	"context"
@@ -17,7 +18,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/internal/cli/mysqlimport"
+	"github.com/scree-db/scree/cmd/scree/internal/mysqlimport"
 )
 
 const definitions = `

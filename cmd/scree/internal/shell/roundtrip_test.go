@@ -1,4 +1,4 @@
-package fileimport_test
+package shell_test
 
 import (
 	"bytes"
@@ -15,7 +15,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/internal/cli/shell"
+	"github.com/scree-db/scree/cmd/scree/internal/shell"
 	"github.com/scree-db/scree/internal/files/fileimport"
 	"github.com/scree-db/scree/internal/files/tabular"
 	"github.com/scree-db/scree/tests/testcluster"
@@ -152,4 +152,23 @@ func TestExportedTablesRoundTrip(t *testing.T) {
 			}
 		}
 	}
+}
+
+// An unsigned decimal keeps its precision in Parquet, although its length in the protocol has no room for a sign.
+func TestUnsignedDecimalRoundTrip(t *testing.T) {
+	c := testcluster.Start(t, testcluster.Options{})
+	c.Exec("CREATE TABLE test.t (a DECIMAL(5,2) UNSIGNED, b DECIMAL(1,0) UNSIGNED, c DECIMAL(5,2))",
+		"INSERT INTO test.t VALUES (999.99, 9, -999.99)")
+	server := mysql.NewConfig()
+	server.Net, server.Addr, server.User = "tcp", c.Gateway.Addr().String(), "root"
+	var file, rows bytes.Buffer
+	require.NoError(t, shell.Run(t.Context(),
+		shell.Options{Server: server, Format: shell.Parquet, Execute: "SELECT * FROM test.t", Out: &file, Err: &file}))
+	path := filepath.Join(t.TempDir(), "t.parquet")
+	require.NoError(t, os.WriteFile(path, file.Bytes(), 0o600))
+	plan, err := fileimport.Plan(t.Context(), fileimport.Options{Files: []tabular.File{tabular.OnDisk(path)}})
+	require.NoError(t, err)
+	require.Equal(t, "CREATE TABLE `t` (\n  `a` DECIMAL(5,2),\n  `b` DECIMAL(1,0),\n  `c` DECIMAL(5,2)\n)", plan.Statement)
+	require.NoError(t, plan.Write(t.Context(), &rows, nil))
+	require.Equal(t, "999.99\t9\t-999.99\n", rows.String())
 }

@@ -1,4 +1,4 @@
-package fileimport_test
+package shell_test
 
 import (
 	"bytes"
@@ -11,7 +11,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/internal/cli/shell"
+	"github.com/scree-db/scree/cmd/scree/internal/shell"
 	"github.com/scree-db/scree/internal/files/fileimport"
 	"github.com/scree-db/scree/internal/files/tabular"
 	"github.com/scree-db/scree/tests/testcluster"

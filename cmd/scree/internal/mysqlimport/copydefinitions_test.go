@@ -1,4 +1,4 @@
-package move
+package mysqlimport_test
 
 import (
 	"strings"
@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/internal/cli/mysqlimport"
+	"github.com/scree-db/scree/cmd/scree/internal/mysqlimport"
 )
 
 // TestDefinitions checks what equal rows do not show: that later writes and calls have the same effect on both sides.
