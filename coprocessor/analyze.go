@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/storage/columnar/replicas"
 )
 
 const (
@@ -32,6 +34,9 @@ func (e *Endpoint) analyze(ctx context.Context, req *coprocessor.Request) (*copr
 	if in.Tp != tipb.AnalyzeType_TypeFullSampling || in.ColReq == nil {
 		return nil, fmt.Errorf("analyze requests of %s are not supported", in.Tp)
 	}
+	if err := e.prepareAnalysis(ctx, req, in); err != nil {
+		return nil, err
+	}
 	out, err := e.sample(ctx, req, in)
 	if err != nil {
 		return nil, err
@@ -41,6 +46,22 @@ func (e *Endpoint) analyze(ctx context.Context, req *coprocessor.Request) (*copr
 		return nil, fmt.Errorf("encode analyze response: %w", err)
 	}
 	return &coprocessor.Response{Data: data}, nil
+}
+
+// prepareAnalysis has the analyzed columns built, if they can be.
+func (e *Endpoint) prepareAnalysis(ctx context.Context, req *coprocessor.Request, in *tipb.AnalyzeReq) (err error) {
+	spaces, ok := replicas.SpacesOf(req.Ranges)
+	columns, named := replicas.ColumnKeys(analyzedRows(in, req.Ranges).Executors[0])
+	if e.replicas == nil || !ok || !named || req.GetContext().GetStaleRead() {
+		return nil
+	}
+	v, err := e.open(ctx, req, in.GetStartTsFallback())
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, v.snap.Close()) }()
+	read := replicas.Read{Context: req.Context, Snap: v.snap, TS: v.opts.TS, Columns: columns}
+	return e.replicas.PrepareAnalysis(ctx, read, slices.Compact(spaces))
 }
 
 // sample reads the rows of a request's ranges, or, where it has a rate beside the size of its sample, about that part of them. The parts come in two

@@ -14,16 +14,17 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/storage/columnar"
+	"github.com/scree-db/scree/storage/columnar/replicas"
 )
 
-// NewColumnDecoder is the columnar.NewDecoder for the store in Options.Columns. It decodes rows with the same operators as a row
+// NewColumnDecoder is the columnar.NewDecoder for the store in Options.Columnar. It decodes rows with the same operators as a row
 // scan, with TIMESTAMPs in UTC.
 func NewColumnDecoder(key []byte, columns []columnar.ColumnKey) (columnar.Decoder, error) {
-	space, ok := spaceAt(key)
+	space, ok := replicas.SpaceAt(key)
 	if !ok {
 		return nil, fmt.Errorf("key %x is not in a table or an index", key)
 	}
-	scan, kept, at, err := scanOf(space, columns)
+	scan, kept, at, err := replicas.ScanOf(space, columns)
 	if err != nil {
 		return nil, err
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
+	"github.com/scree-db/scree/storage/columnar/replicas"
 	"github.com/scree-db/scree/storage/mvcc"
 	"github.com/scree-db/scree/storage/storagetest"
 	"github.com/scree-db/scree/storage/txn"
@@ -105,12 +106,12 @@ func newSizedColumnTable(t *testing.T, sizes columnar.Options, n, rowsMin int64,
 	store := &observedStore{Store: c.store, columns: c.segments}
 	c.txn = txn.NewManager(store, c.locks, txn.ManagerOptions{})
 	c.rows = c.cop
-	o := coprocessor.Options{
-		Columns: c.segments, ColumnsRowsMin: rowsMin, TS: store.timestamp, ColumnsIdle: 50 * time.Millisecond,
-		Replicas: func(_, _ []byte) []coprocessor.Replica {
-			return []coprocessor.Replica{{Region: storagetest.Region(), IsLeader: true}}
+	o := coprocessor.Options{Columnar: replicas.Options{
+		Store: c.segments, RowsMin: rowsMin, TS: store.timestamp, Idle: 50 * time.Millisecond,
+		Regions: func(_, _ []byte) []replicas.Region {
+			return []replicas.Region{{Region: storagetest.Region(), IsLeader: true}}
 		},
-	}
+	}}
 	for _, f := range tune {
 		f(&o)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"slices"
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
@@ -17,6 +18,7 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/storage/columnar"
+	"github.com/scree-db/scree/storage/columnar/replicas"
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
@@ -29,7 +31,7 @@ type columnScan struct {
 	run                    *dagRun
 	reader                 *rangeReader // of what is not in columns, once planned
 	scan                   *tipb.Executor
-	spaces                 []keySpace // of each range
+	spaces                 []replicas.KeySpace // of each range
 	keys                   []columnar.ColumnKey
 	zones                  *zoneFilter
 	served                 bool // segments serve a part of the ranges
@@ -69,11 +71,11 @@ func (r *dagRun) newColumnScan(e *tipb.Executor, reader *rangeReader) (executor.
 	if r.e.replicas == nil || !r.env.Expr.Enabled(optimization.ColumnarReplica) || !r.readsMany(e, reader) {
 		return nil, nil
 	}
-	spaces, ok := spacesOf(reader.ranges)
+	spaces, ok := replicas.SpacesOf(reader.ranges)
 	if !ok {
 		return nil, nil
 	}
-	keys, ok := columnKeys(e)
+	keys, ok := replicas.ColumnKeys(e)
 	if !ok {
 		return nil, nil
 	}
@@ -135,13 +137,17 @@ func parentOf(root, e *tipb.Executor) *tipb.Executor {
 
 // openPlans divides each range between segments and the row store. It fails if a lock in a segment blocks the scan.
 func (s *columnScan) openPlans(ctx context.Context) error {
-	r, ranges := s.run.e.replicas, s.reader.ranges
-	for i, kr := range ranges {
+	run, store := s.run, s.run.e.opts.Columnar.Store
+	read := replicas.Read{Context: run.req.Context, Snap: run.view.snap, TS: run.view.opts.TS, Columns: s.keys}
+	if run.req.Tp != dag.RequestAnalyze { // which has had prepareAnalysis
+		read.Unlimited, read.Lowered = rowLimit(run.root) == math.MaxUint64, !s.x.Enabled(optimization.SizeThresholds)
+	}
+	for i, kr := range s.reader.ranges {
 		scan := &columnar.Scan{
 			Start: kr.Start, End: kr.End, Columns: s.keys, Options: &s.reader.opts, Writes: s.reader.writes, Served: s.markServed,
 			NoFillCache: s.run.req.Tp == dag.RequestAnalyze, // it reads all columns, also those that no query needs
 		}
-		p, err := r.store.Plan(scan)
+		p, err := store.Plan(scan)
 		if err != nil {
 			return err
 		}
@@ -149,10 +155,10 @@ func (s *columnScan) openPlans(ctx context.Context) error {
 		if !slices.ContainsFunc(p.Spans, func(span columnar.Span) bool { return span.FromRows }) {
 			continue
 		}
-		changed, err := r.prepareScan(ctx, s, s.spaces[i], kr, p)
+		changed, err := run.e.replicas.PrepareScan(ctx, read, s.spaces[i], kr, p)
 		if err == nil && (changed || p.Detached) { // another task may have attached the segments meanwhile
 			var better *columnar.Plan
-			if better, err = r.store.Plan(scan); err == nil {
+			if better, err = store.Plan(scan); err == nil {
 				p.Close()
 				s.plans[i] = better
 			}
@@ -320,7 +326,14 @@ func (s *columnScan) Next(ctx context.Context) (executor.Batch, error) { return 
 
 // Close implements executor.Operator.
 func (s *columnScan) Close() error {
-	s.run.e.replicas.noteScan(s)
+	var scanned []replicas.KeySpace
+	if s.run.req.Tp != dag.RequestAnalyze { // it reads every table
+		scanned = slices.Compact(s.spaces)
+	}
+	s.run.e.replicas.NoteScan(scanned, s.keys, replicas.ScanCounts{
+		RowsFromColumns: uint64(s.counts.rows - s.counts.delta), RowsFromDeltas: uint64(s.counts.delta),
+		RowsSkipped: uint64(s.counts.skipped), RowsFromRows: uint64(s.reader.Stats().ProcessedKeys),
+	})
 	if s.served {
 		s.run.e.opts.Scans.endScan()
 	}

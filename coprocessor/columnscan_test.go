@@ -30,7 +30,7 @@ func TestColumnsOfSeveralPartitions(t *testing.T) {
 			want := c.answer(c.rows, scan(desc), c.ts, ranges...)
 			require.True(t, want == c.answer(c.cop, scan(desc), c.ts, ranges...))
 			before := c.pass(time.Second)
-			require.Len(t, c.cop.ColumnarReplicas(), 3, "descending: %t", desc)
+			require.Len(t, c.cop.Replicas().List(), 3, "descending: %t", desc)
 
 			// The scan attaches the segment of the right partition.
 			c.keepBusy()

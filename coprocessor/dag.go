@@ -196,7 +196,7 @@ func (r *dagRun) newEnv(ctx context.Context) error {
 	}
 	r.env = &executor.Env{
 		Partial: true, Repeats: r.merges(), Memory: r.e.opts.Memory.Query(r.e.memoryMax.Load()), Spill: r.e.opts.Spill,
-		Help: r.help, Withhold: func(delta int32) { r.withheld.Add(delta) },
+		Help: func() func() { return r.slot.help() }, Withhold: func(delta int32) { r.withheld.Add(delta) },
 		Expr: &expr.Context{
 			Flags: r.dag.Flags, SQLMode: r.dag.GetSqlMode(), Location: location,
 			DivPrecisionIncrement: divPrecisionIncrement(r.dag), MaxAllowedPacket: r.dag.GetMaxAllowedPacket(),
@@ -207,17 +207,6 @@ func (r *dagRun) newEnv(ctx context.Context) error {
 	r.env.Expr.Wasm = r.e.wasmEnv(ctx, r.env.Memory)
 	if r.dag.GetCollectExecutionSummaries() {
 		r.env.Stats = executor.NewStats(r.e.opts.Now)
-	}
-	return nil
-}
-
-// help lets an operator use another slot, if no request waits for it.
-func (r *dagRun) help() (done func()) {
-	if r.slot == nil {
-		return nil
-	}
-	if t := r.slot.spare(); t != nil {
-		return t.give
 	}
 	return nil
 }

@@ -7,8 +7,8 @@
 //	bound the message -> decode -> check in-memory locks, raise max_ts -> snapshot -> leaf scan -> executor.Build
 //	-> pull batches, yielding the processor in between -> encode or hand over
 //
-// A large scan may find its rows in a columnar replica (storage/columnar). columnScan reads it, and replicas decides which
-// segments are built and merged.
+// A large scan may find its rows in a columnar replica (storage/columnar). columnScan reads it, and package replicas decides
+// which segments are built and merged.
 //
 // A request answers with exactly one of: data, region_error, locked, other_error. Errors of evaluation (overflow, a bad
 // cast) are data: they stand inside the SelectResponse with their MySQL code.

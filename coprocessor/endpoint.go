@@ -22,7 +22,7 @@ import (
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/storage"
-	"github.com/scree-db/scree/storage/columnar"
+	"github.com/scree-db/scree/storage/columnar/replicas"
 	"github.com/scree-db/scree/storage/mvcc"
 	"github.com/scree-db/scree/storage/raw"
 	"github.com/scree-db/scree/storage/txn"
@@ -40,34 +40,19 @@ type Options struct {
 	Spill *spill.Dir
 	// ResponseMax bounds an encoded response, in bytes; default 512 MiB.
 	ResponseMax int
-	// Columns holds the columnar replicas, which the endpoint maintains until it is closed; nil: there are none. It requires TS and
-	// Replicas, and must have been opened with NewColumnDecoder.
-	Columns *columnar.Store
+	// Columnar configures the columnar replicas, which are maintained until the endpoint is closed. Their store must have been
+	// opened with NewColumnDecoder.
+	Columnar replicas.Options
 	// Raw serves the raw keys of key-value scans; nil: such requests are refused.
 	Raw *raw.Service
 	// Modules holds compiled WebAssembly modules; by default the endpoint has its own.
 	Modules *wasm.Cache
-	// TS allocates a timestamp.
-	TS func(ctx context.Context) (uint64, error)
-	// Replicas lists the store's regions that overlap a range of encoded keys, in key order.
-	Replicas func(start, end []byte) []Replica
-	// Announce sends a request to another store, for the followers of regions that the store with StoreID leads; nil: followers
-	// build no columnar replicas on behalf of this store.
-	Announce func(ctx context.Context, storeID uint64, req *coprocessor.Request) error
-	StoreID  uint64
 	// Scans is informed of columnar scans; by default one that no other work waits for.
 	Scans *ScanPriority
-	// ColumnsRowsMin is how many rows a scan must read in a region to have columns built; default 4096.
-	ColumnsRowsMin int64
-	// ColumnsIdle is the interval at which columnar replicas are checked for background work; default 1 s.
-	ColumnsIdle time.Duration
 	// Now is the clock of execution summaries; default time.Now.
 	Now func() time.Time
 	// Sleep waits for d, or for the end of ctx; default a timer.
 	Sleep func(ctx context.Context, d time.Duration) error
-	// Resume, if set, is called by columnar maintenance that another goroutine has woken, before it continues. A simulation orders
-	// the goroutines there.
-	Resume func(ctx context.Context)
 	// Random gives the random words of RAND(), UUID() and the like, to several requests at a time; default that of math/rand/v2.
 	Random func() uint64
 	Logger *slog.Logger // nil: discard
@@ -79,7 +64,7 @@ type Endpoint struct {
 	locks    *txn.Concurrency
 	opts     Options
 	slots    *slots
-	replicas *replicas // nil where there are no columns
+	replicas *replicas.Manager // nil where there are no columns
 	quiet    unchangedRegions
 	holders  memoryHolders
 	metrics
@@ -109,9 +94,6 @@ func NewEndpoint(store storage.Store, c *txn.Concurrency, o Options) *Endpoint {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	if o.Resume == nil {
-		o.Resume = func(context.Context) {}
-	}
 	if o.Sleep == nil {
 		o.Sleep = clock.Sleep
 	}
@@ -121,21 +103,16 @@ func NewEndpoint(store storage.Store, c *txn.Concurrency, o Options) *Endpoint {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	if o.ColumnsRowsMin <= 0 {
-		o.ColumnsRowsMin = 4 << 10
-	}
-	if o.ColumnsIdle <= 0 {
-		o.ColumnsIdle = time.Second
-	}
 	if o.Scans == nil {
 		o.Scans = NewScanPriority(o.Concurrency, o.Now, o.Sleep)
 	}
 	e := &Endpoint{store: store, locks: c, opts: o, slots: newSlots(o.Concurrency, o.Now, o.Sleep)}
 	e.metrics = newMetrics(e.Running)
 	e.SetMemoryMax(o.MemoryMax)
-	if o.Columns != nil {
-		e.replicas = newReplicas(e, o.Columns)
-	}
+	e.replicas = replicas.Start(o.Columnar, replicas.Host{
+		Rows: store, SafePoint: c.SafePoint, Open: e.openRange, NewSlot: e.newBuildSlot, Busy: e.isBusy,
+		Now: o.Now, Sleep: o.Sleep, Logger: o.Logger,
+	})
 	return e
 }
 
@@ -146,9 +123,7 @@ func (e *Endpoint) NoteRequest(pb *kvrpcpb.Context, now time.Time) {
 
 // Close ends the work in the background. It is called before the store of regions and that of columns are closed.
 func (e *Endpoint) Close() error {
-	if e.replicas != nil {
-		e.replicas.stop()
-	}
+	e.replicas.Close()
 	return nil
 }
 
@@ -212,12 +187,9 @@ func (e *Endpoint) run(ctx context.Context, req *coprocessor.Request, given []*e
 		case dag.RequestChecksum:
 			return e.checksum(ctx, req)
 		case dag.RequestAnalyze:
-			if err := e.replicas.prepareAnalysis(ctx, req); err != nil {
-				return nil, err
-			}
 			return e.analyze(ctx, req)
 		case dag.RequestColumns:
-			return e.replicas.announce(req)
+			return e.announce(req)
 		case dag.RequestChanges:
 			return e.changes(ctx, req)
 		default:

@@ -86,17 +86,19 @@ func (m *metrics) note(tp int64, took time.Duration, resp *coprocessor.Response)
 }
 
 // Describe implements prometheus.Collector.
-func (m *metrics) Describe(ch chan<- *prometheus.Desc) {
-	m.durations.Describe(ch)
-	m.keys.Describe(ch)
-	m.errors.Describe(ch)
-	m.requests.Describe(ch)
+func (e *Endpoint) Describe(ch chan<- *prometheus.Desc) {
+	e.durations.Describe(ch)
+	e.keys.Describe(ch)
+	e.errors.Describe(ch)
+	e.requests.Describe(ch)
+	e.replicas.Describe(ch)
 }
 
 // Collect implements prometheus.Collector.
-func (m *metrics) Collect(ch chan<- prometheus.Metric) {
-	m.durations.Collect(ch)
-	m.keys.Collect(ch)
-	m.errors.Collect(ch)
-	m.requests.Collect(ch)
+func (e *Endpoint) Collect(ch chan<- prometheus.Metric) {
+	e.durations.Collect(ch)
+	e.keys.Collect(ch)
+	e.errors.Collect(ch)
+	e.requests.Collect(ch)
+	e.replicas.Collect(ch)
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
+	"github.com/scree-db/scree/storage/columnar/replicas"
 	"github.com/scree-db/scree/storage/storagetest"
 )
 
@@ -35,15 +36,15 @@ func withTimedTable(t *testing.T, rows, deltaMax int64, test func(*testing.T, *c
 		// A busy loop would keep the clock from advancing. Each build takes a timestamp, so the loop is ended there.
 		var builds atomic.Int64
 		limitBuilds := func(o *coprocessor.Options) {
-			allocate := o.TS
-			o.TS = func(ctx context.Context) (uint64, error) {
+			allocate := o.Columnar.TS
+			o.Columnar.TS = func(ctx context.Context) (uint64, error) {
 				if builds.Add(1) > 2000 {
 					t.Error("maintenance does not come to rest")
 					<-ctx.Done()
 				}
 				return allocate(ctx)
 			}
-			o.ColumnsIdle = time.Second
+			o.Columnar.Idle = time.Second
 		}
 		sizes := columnar.Options{BlockRows: 128, SegmentBlocks: segmentRows / 128, DeltaMax: deltaMax}
 		test(t, newSizedColumnTable(t, sizes, rows, 100, append(tune, limitBuilds)...))
@@ -51,7 +52,7 @@ func withTimedTable(t *testing.T, rows, deltaMax int64, test func(*testing.T, *c
 }
 
 // pass lets time pass, and returns the status afterwards.
-func (c *columnTable) pass(d time.Duration) coprocessor.ColumnsStatus {
+func (c *columnTable) pass(d time.Duration) replicas.Status {
 	time.Sleep(d)
 	synctest.Wait()
 	return c.cop.Columns()
@@ -72,7 +73,7 @@ func (c *columnTable) keepBusy() (stop func()) {
 }
 
 // announce announces the columns of a plan, and waits until they are built.
-func (c *columnTable) announce(plan *tipb.DAGRequest) coprocessor.ColumnsStatus {
+func (c *columnTable) announce(plan *tipb.DAGRequest) replicas.Status {
 	c.Helper()
 	req := c.request(plan)
 	req.Tp = dag.RequestColumns
@@ -90,7 +91,7 @@ func (c *columnTable) requireFromColumns(plan *tipb.DAGRequest) {
 	require.Equal(c, before.Built, after.Built)
 }
 
-func (c *columnTable) deltaRows() int64 { return c.cop.ColumnarReplicas()[0].DeltaRows }
+func (c *columnTable) deltaRows() int64 { return c.cop.Replicas().List()[0].DeltaRows }
 
 // put commits a row value under each key.
 func (c *columnTable) put(enc *row.Encoder, keys ...[]byte) {
@@ -311,7 +312,7 @@ func TestDroppedColumnKeepsOtherColumns(t *testing.T) {
 		enc.AppendInt64(2, -1)
 		c.put(&enc, key(5))
 		require.Equal(t, built, c.pass(time.Minute).Built)
-		require.Equal(t, 2, c.cop.ColumnarReplicas()[0].Columns)
+		require.Equal(t, 2, c.cop.Replicas().List()[0].Columns)
 		leaf.Columns, plan.OutputOffsets = leaf.Columns[:2], plan.OutputOffsets[:2]
 		c.requireFromColumns(plan)
 	})
@@ -326,7 +327,7 @@ func TestLastColumnIsDiscarded(t *testing.T) {
 		count.Executors[0].TblScan.Columns, count.OutputOffsets = nil, nil
 		c.requireFromColumns(count)
 		require.LessOrEqual(t, c.pass(time.Minute).Merged, uint64(2))
-		require.Zero(t, c.cop.ColumnarReplicas()[0].Columns)
+		require.Zero(t, c.cop.Replicas().List()[0].Columns)
 	})
 }
 
@@ -374,8 +375,8 @@ func TestBackoffStartsAgainForLastingFailure(t *testing.T) {
 		require.NoError(t, err)
 		require.EqualValues(t, 1, c.pass(12*time.Second).Built)
 	}, func(o *coprocessor.Options) {
-		allocate := o.TS
-		o.TS = func(ctx context.Context) (uint64, error) {
+		allocate := o.Columnar.TS
+		o.Columnar.TS = func(ctx context.Context) (uint64, error) {
 			if unreachable.Load() {
 				return 0, errors.New("the placement driver does not respond")
 			}
@@ -387,8 +388,8 @@ func TestBackoffStartsAgainForLastingFailure(t *testing.T) {
 // stallFirstBuild makes the first build wait until it is canceled.
 func stallFirstBuild(o *coprocessor.Options) {
 	var stalled atomic.Bool
-	allocate := o.TS
-	o.TS = func(ctx context.Context) (uint64, error) {
+	allocate := o.Columnar.TS
+	o.Columnar.TS = func(ctx context.Context) (uint64, error) {
 		if !stalled.Swap(true) {
 			<-ctx.Done()
 			return 0, ctx.Err()

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/scree-db/scree/internal/ratelimit"
+	"github.com/scree-db/scree/storage/columnar/replicas"
 )
 
 // ScanPriority lets columnar scans go before the work that a large write leaves behind: its secondary commits, flushes and
@@ -60,7 +61,7 @@ func (p *ScanPriority) scannedWithin(d time.Duration) bool {
 
 // AdmitCommit implements txn.ManagerOptions.Defer.
 func (p *ScanPriority) AdmitCommit(ctx context.Context) (done func(), err error) {
-	if !p.scannedWithin(scannedFor) {
+	if !p.scannedWithin(replicas.ScannedFor) {
 		return func() {}, nil
 	}
 	queued, cancel := context.WithTimeout(ctx, commitQueueMax)
@@ -96,7 +97,7 @@ func (p *ScanPriority) pause(ctx context.Context, budget *ratelimit.Bucket) erro
 // AfterLargeWrite implements txn.ManagerOptions.AfterLargeWrite. On a store that serves scans, the writer helps to apply its
 // changes to the deltas before it is acknowledged, so that the next scan does not find a backlog.
 func (e *Endpoint) AfterLargeWrite() {
-	if e.replicas != nil && e.opts.Scans.scannedWithin(scannedFor) {
-		e.replicas.applyNow()
+	if e.replicas != nil && e.opts.Scans.scannedWithin(replicas.ScannedFor) {
+		e.replicas.ApplyChanges()
 	}
 }

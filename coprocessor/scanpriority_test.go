@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/storage/columnar/replicas"
 )
 
 // sleepClock advances only when it sleeps.
@@ -84,7 +86,7 @@ func TestConcurrentCommitsAreLimited(t *testing.T) {
 		c.now = c.now.Add(scanGap)
 		require.Equal(t, 2, admitThree())
 		finishAll()
-		c.now = c.now.Add(scannedFor)
+		c.now = c.now.Add(replicas.ScannedFor)
 		require.Equal(t, 3, admitThree())
 	})
 }

@@ -100,6 +100,16 @@ func (t *slot) spare() *slot {
 	return &slot{s: s, held: true, taken: now, yielded: now, pacer: t.pacer.Another(now)}
 }
 
+// help acquires a spare slot for a second goroutine, and returns the function that releases it; nil if there is none.
+func (t *slot) help() (release func()) {
+	if t != nil {
+		if spare := t.spare(); spare != nil {
+			return spare.give
+		}
+	}
+	return nil
+}
+
 // slot is one request's share: nil for requests that are too small to queue.
 type slot struct {
 	s *slots

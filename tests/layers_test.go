@@ -32,6 +32,7 @@ var layers = []string{
 	"executor/agg storage/engine",
 	"executor executor/dagjson storage/mvcc storage/storagetest raftstore/raftlog",
 	"storage/txn storage/raw storage/columnar raftstore storage/kvclient",
+	"storage/columnar/replicas",
 	"coprocessor raftstore/raftsim server/hotspot internal/files/pairsort",
 	"server/authz server/pd/cluster server/pd/claim",
 	"server/pd/schedule",

@@ -177,7 +177,7 @@ func (c *Checker) VerifyColumns(ctx context.Context, req *checkrpc.ReplicaReques
 	if req.Region == nil {
 		return nil, errNoReplica
 	}
-	check, err := c.d.Columns.VerifyColumns(ctx, req.Region, c.pacer(req.Background))
+	check, err := c.d.Columns.Replicas().Verify(ctx, req.Region, c.pacer(req.Background))
 	if check.Dropped > 0 { // the difference matters more than a later failure
 		err = nil
 	}

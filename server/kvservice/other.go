@@ -95,7 +95,7 @@ func (s *Service) getSystemTable(
 	if req.Sql != dag.TableColumnarReplicas {
 		return nil, status.Errorf(codes.Unimplemented, "system table %.64q is not supported", req.Sql)
 	}
-	data, err := json.Marshal(s.d.Coprocessor.ColumnarReplicas())
+	data, err := json.Marshal(s.d.Coprocessor.Replicas().List())
 	return &kvrpcpb.TiFlashSystemTableResponse{Data: data}, err
 }
 

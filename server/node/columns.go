@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/tikvpb"
 
 	"github.com/scree-db/scree/coprocessor"
+	"github.com/scree-db/scree/storage/columnar/replicas"
 )
 
 // coprocessorOptions connects the coprocessor to the store's columnar segments, its regions and the other stores.
@@ -16,16 +17,16 @@ func (s *Store) coprocessorOptions() coprocessor.Options {
 	if s.opts.NoColumns {
 		return o
 	}
-	o.Columns, o.TS, o.Replicas, o.StoreID = s.columns, s.opts.PD.TS, s.replicas, s.id
+	o.Columnar.Store, o.Columnar.TS, o.Columnar.Regions, o.Columnar.StoreID = s.columns, s.opts.PD.TS, s.replicas, s.id
 	if !s.opts.NoFollowerColumns {
-		o.Announce = s.announceColumns
+		o.Columnar.Announce = s.announceColumns
 	}
 	return o
 }
 
-func (s *Store) replicas(start, end []byte) (list []coprocessor.Replica) {
+func (s *Store) replicas(start, end []byte) (list []replicas.Region) {
 	for _, r := range s.raft.RegionsBetween(start, end) {
-		list = append(list, coprocessor.Replica{Region: r.Region, IsLeader: r.IsLeader})
+		list = append(list, replicas.Region{Region: r.Region, IsLeader: r.IsLeader})
 	}
 	return list
 }

@@ -11,7 +11,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/internal/net/checkrpc"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/server/consistency"
@@ -174,7 +173,9 @@ func TestBackgroundCheckLetsRegionsHibernate(t *testing.T) {
 
 func TestCheckRebuildsColumnarSegmentThatDiffers(t *testing.T) {
 	t.Parallel()
-	k := newChecked(t, node.ClusterOptions{Stores: 1, Coprocessor: coprocessor.Options{ColumnsRowsMin: 100}})
+	o := node.ClusterOptions{Stores: 1}
+	o.Coprocessor.Columnar.RowsMin = 100
+	k := newChecked(t, o)
 	covers := func(rows int64) func() bool {
 		return func() bool {
 			selectAll(t, k.client)

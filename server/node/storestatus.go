@@ -1,25 +1,25 @@
 package node
 
 import (
-	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/server/garbage"
+	"github.com/scree-db/scree/storage/columnar/replicas"
 	"github.com/scree-db/scree/storage/engine"
 )
 
 // StoreStatus is what a store tells of itself.
 type StoreStatus struct {
-	Version   string                    `json:"version"`
-	ClusterID uint64                    `json:"cluster_id"`
-	StoreID   uint64                    `json:"store_id"`
-	Address   string                    `json:"address"`
-	Directory string                    `json:"directory"`
-	Raft      raftstore.StoreStats      `json:"raft"`
-	Regions   []raftstore.RegionStatus  `json:"regions"`
-	Data      *engine.Metrics           `json:"data_engine"`
-	Log       *engine.Metrics           `json:"log_engine"`
-	Columns   coprocessor.ColumnsStatus `json:"columns"`
-	GC        garbage.Status            `json:"gc"`
+	Version   string                   `json:"version"`
+	ClusterID uint64                   `json:"cluster_id"`
+	StoreID   uint64                   `json:"store_id"`
+	Address   string                   `json:"address"`
+	Directory string                   `json:"directory"`
+	Raft      raftstore.StoreStats     `json:"raft"`
+	Regions   []raftstore.RegionStatus `json:"regions"`
+	Data      *engine.Metrics          `json:"data_engine"`
+	Log       *engine.Metrics          `json:"log_engine"`
+	Columns   replicas.Status          `json:"columns"`
+	GC        garbage.Status           `json:"gc"`
 	// Encryption is missing if the files are plain.
 	Encryption *EncryptionStatus `json:"encryption,omitempty"`
 }

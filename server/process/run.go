@@ -31,6 +31,7 @@ import (
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/storage/columnar"
+	"github.com/scree-db/scree/storage/columnar/replicas"
 )
 
 // startTimeout bounds the start of a process: beyond it something is wrong, not slow.
@@ -213,7 +214,7 @@ func (c *Config) cluster(p Roles, build Build, limit int64, log *slog.Logger) no
 		},
 		Coprocessor: coprocessor.Options{
 			Concurrency: c.Coprocessor.Concurrency, MemoryMax: int64(c.Coprocessor.MemoryLimit), Memory: executor.NewMemory(memory.queries),
-			ColumnsRowsMin: int64(c.Columnar.MinRows),
+			Columnar: replicas.Options{RowsMin: int64(c.Columnar.MinRows)},
 		},
 		Columns:   columnar.Options{CacheMax: memory.columns, DiskMax: int64(c.Columnar.Disk)},
 		NoColumns: !c.Columnar.Enabled, NoFollowerColumns: !c.Columnar.Followers,

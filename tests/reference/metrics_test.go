@@ -16,7 +16,7 @@ import (
 var metricRoles = map[string]string{
 	"sql-gateway/observe/insight": "Gateway", "sql-gateway/session": "Gateway", "storage/kvclient": "Gateway",
 	"coprocessor": "Store", "raftstore": "Store", "server/consistency": "Store", "server/kvservice": "Store",
-	"server/node": "Store", "storage/txn": "Store",
+	"server/node": "Store", "storage/txn": "Store", "storage/columnar/replicas": "Store",
 	"server/pd":            "Placement driver",
 	"internal/net/channel": "Gateway and store",
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/scree-db/scree/server/resolvedts"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
+	"github.com/scree-db/scree/storage/columnar/replicas"
 )
 
 // columnSetup is shared by the columnar replicas of all stores.
@@ -33,7 +34,7 @@ type columnTotals struct {
 	largeWrites, deferredCommits                                                  uint64
 }
 
-// columnsRowsMin is coprocessor.Options.ColumnsRowsMin.
+// columnsRowsMin is replicas.Options.RowsMin.
 const columnsRowsMin = 8
 
 // columnNode is the part of a node that serves columnar scans. It is wired as in server/node.
@@ -66,9 +67,8 @@ func syncRoot(fs vfs.FS) error {
 func (n *node) startColumns() *coprocessor.Endpoint {
 	regions, cn := store{n.m.Raft, n.m.Tasks}, n.columns
 	cn.scans = coprocessor.NewScanPriority(2, time.Now, n.sleep)
-	cn.endpoint = coprocessor.NewEndpoint(slowSnapshots{regions}, n.locks, coprocessor.Options{
-		Concurrency: 2, Columns: cn.store, TS: n.timestamp, Replicas: n.replicas, StoreID: n.m.ID, ColumnsRowsMin: columnsRowsMin,
-		ColumnsIdle: 300 * time.Millisecond, Sleep: n.sleep, Scans: cn.scans, Logger: n.strictLogger(),
+	o := replicas.Options{
+		Store: cn.store, TS: n.timestamp, Regions: n.replicas, StoreID: n.m.ID, RowsMin: columnsRowsMin, Idle: 300 * time.Millisecond,
 		Resume: func(ctx context.Context) {
 			n.m.Tasks.Await(raftsim.WithName(ctx, raftsim.Name(ctx)+" resumes"), always)
 		},
@@ -79,6 +79,9 @@ func (n *node) startColumns() *coprocessor.Endpoint {
 				}
 			})
 		},
+	}
+	cn.endpoint = coprocessor.NewEndpoint(slowSnapshots{regions}, n.locks, coprocessor.Options{
+		Concurrency: 2, Columnar: o, Sleep: n.sleep, Scans: cn.scans, Logger: n.strictLogger(),
 	})
 	cn.safe = resolvedts.New(resolvedts.Deps{
 		StoreID: n.m.ID, Regions: regions, Locks: n.locks, TS: n.timestamp,
@@ -153,9 +156,9 @@ func (n *node) timestamp(ctx context.Context) (uint64, error) {
 	return uint64(ts), err
 }
 
-func (n *node) replicas(start, end []byte) (list []coprocessor.Replica) {
+func (n *node) replicas(start, end []byte) (list []replicas.Region) {
 	for _, r := range n.m.Raft.RegionsBetween(start, end) {
-		list = append(list, coprocessor.Replica{Region: r.Region, IsLeader: r.IsLeader})
+		list = append(list, replicas.Region{Region: r.Region, IsLeader: r.IsLeader})
 	}
 	return list
 }

@@ -27,6 +27,7 @@ import (
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/storage/columnar/replicas"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -37,7 +38,7 @@ type Options struct {
 	Raft   raftstore.Config
 	GC     garbage.Options
 	GCTick time.Duration // see session.Config
-	// ColumnsRowsMin is how many rows a scan must read for a store to copy them by columns, see coprocessor.Options.
+	// ColumnsRowsMin is how many rows a scan must read for a store to copy them by columns, see replicas.Options.
 	ColumnsRowsMin int64
 	// Memory is what all statements draw on, in the gateway and in the stores; with it, they use files where there is too little.
 	Memory *executor.Memory
@@ -76,7 +77,7 @@ func Start(t testing.TB, o Options) *Cluster {
 	ctx := context.Background()
 	nodes, err := node.StartCluster(ctx, node.ClusterOptions{Dir: o.Dir, Stores: max(1, o.Stores), Raft: o.Raft, GC: o.GC, TLS: o.TLS,
 		Access: o.Access, Plans: sqlgateway.CompilePlans, Functions: sqlgateway.Functions,
-		Coprocessor: coprocessor.Options{Memory: cmp.Or(o.StoreMemory, o.Memory), ColumnsRowsMin: o.ColumnsRowsMin}})
+		Coprocessor: coprocessor.Options{Memory: cmp.Or(o.StoreMemory, o.Memory), Columnar: replicas.Options{RowsMin: o.ColumnsRowsMin}}})
 	require.NoError(t, err)
 	require.NoError(t, nodes.WaitReady(ctx))
 	c := &Cluster{t: t, tls: o.TLS, Nodes: nodes, Client: kvclient.New(nodes.Placement(), nodes.Dialer(), kvclient.Options{}), served: make(chan error, 1)}
@@ -131,7 +132,7 @@ func (c *Cluster) WaitColumns() {
 }
 
 // Columns sums up what the stores tell of columns.
-func (c *Cluster) Columns() (sum coprocessor.ColumnsStatus) {
+func (c *Cluster) Columns() (sum replicas.Status) {
 	for _, s := range c.Nodes.Stores() {
 		st := s.Status().Columns
 		sum.Pending += st.Pending

@@ -27,7 +27,7 @@ type replicaID struct {
 	Index int64 `json:"index_id"` // 0 for the records
 }
 
-// replicaStatus is a store's coprocessor.ReplicaStatus.
+// replicaStatus is a store's replicas.ReplicaStatus.
 type replicaStatus struct {
 	replicaID
 	Regions        int64 `json:"regions"`

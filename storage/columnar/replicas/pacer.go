@@ -1,12 +1,10 @@
-package coprocessor
+package replicas
 
 import (
 	"context"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
-
-	"github.com/scree-db/scree/executor/priority"
 )
 
 // The shares of a CPU that background work gets while the store is busy. An idle store does not pace it.
@@ -18,10 +16,10 @@ const (
 
 // buildPacer implements columnar.Pacer. A build computes in a slot like a request, and pauses to keep to its share.
 type buildPacer struct {
-	r       *replicas
+	m       *Manager
 	request *kvrpcpb.Context // of the request that waits for the build; nil in the background
 	share   int              // the build gets 1/share of a CPU while the store is busy
-	slot    *slot
+	slot    Slot
 	since   time.Time // start of the work that the next pause is for; zero without a slot
 }
 
@@ -33,42 +31,35 @@ const (
 
 // Yield implements columnar.Pacer.
 func (p *buildPacer) Yield(ctx context.Context) error {
-	e := p.r.e
+	host := &p.m.host
 	if p.slot == nil {
-		p.slot = &slot{s: e.slots, pacer: e.slots.priorities.Pacer(priorityOf(p.request), e.opts.Now()), background: p.request == nil}
+		p.slot = host.NewSlot(p.request)
 	}
-	if now := e.opts.Now(); p.since.IsZero() || p.share <= shareFull || !p.r.isBusy() {
+	if now := host.Now(); p.since.IsZero() || p.share <= shareFull || !p.m.isBusy() {
 		p.since = now
 	} else if worked := now.Sub(p.since); worked >= pauseAfter {
-		p.slot.give()
-		if err := e.opts.Sleep(ctx, min(worked, pausedWorkMax)*time.Duration(p.share-1)); err != nil {
+		p.slot.Release()
+		if err := host.Sleep(ctx, min(worked, pausedWorkMax)*time.Duration(p.share-1)); err != nil {
 			return err
 		}
-		p.since = e.opts.Now()
+		p.since = host.Now()
 	}
-	if err := p.slot.take(ctx); err != nil {
-		return err
-	}
-	if err := p.slot.yield(ctx); err != nil {
-		return err
-	}
-	return ctx.Err()
+	return p.slot.Yield(ctx)
 }
 
 // Spare implements columnar.Pacer.
 func (p *buildPacer) Spare() (release func()) {
-	if p.slot == nil || p.share > shareFull && p.r.isBusy() {
+	if p.slot == nil || p.share > shareFull && p.m.isBusy() {
 		return nil
 	}
-	if t := p.slot.spare(); t != nil {
-		return t.give
-	}
-	return nil
+	return p.slot.Spare()
 }
 
 // release returns the slot until the next Yield.
 func (p *buildPacer) release() {
-	p.slot.give()
+	if p.slot != nil {
+		p.slot.Release()
+	}
 	p.since = time.Time{}
 }
 
@@ -76,8 +67,7 @@ func (p *buildPacer) release() {
 const changesRecent = 3 * applyInterval
 
 // isBusy reports whether the store is serving requests or applying writes.
-func (r *replicas) isBusy() bool {
-	now := r.e.opts.Now()
-	return r.e.Running() > 0 || r.e.slots.priorities.Outranked(priority.Low, now) ||
-		now.UnixNano()-r.lastChange.Load() < int64(changesRecent)
+func (m *Manager) isBusy() bool {
+	now := m.host.Now()
+	return m.host.Busy(now) || now.UnixNano()-m.lastChange.Load() < int64(changesRecent)
 }

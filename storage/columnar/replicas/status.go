@@ -1,4 +1,4 @@
-package coprocessor
+package replicas
 
 import (
 	"bytes"
@@ -7,43 +7,42 @@ import (
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// ColumnsStatus describes the columnar replicas of a store as a whole.
-type ColumnsStatus struct {
+// Status describes the columnar replicas of a store as a whole.
+type Status struct {
 	columnar.Stats
 	// Pending counts the tables and indexes whose segments are being built, or wait for it.
 	Pending int `json:"pending"`
-	scanCounts
+	ScanCounts
+	BuildsFailed uint64 `json:"builds_failed"`
 }
 
-// scanCounts sum up the scans that may use columnar replicas.
-type scanCounts struct {
+// ScanCounts sum up the scans that may use columnar replicas.
+type ScanCounts struct {
 	RowsFromColumns uint64 `json:"rows_from_columns"`
 	RowsFromDeltas  uint64 `json:"rows_from_deltas"`
 	RowsSkipped     uint64 `json:"rows_skipped"` // by zone maps
 	RowsFromRows    uint64 `json:"rows_from_rows"`
-	BuildsFailed    uint64 `json:"builds_failed"`
 }
 
-// Columns returns the status of the columnar replicas.
-func (e *Endpoint) Columns() ColumnsStatus {
-	r := e.replicas
-	if r == nil {
-		return ColumnsStatus{}
+// Status returns the status of the columnar replicas.
+func (m *Manager) Status() Status {
+	if m == nil {
+		return Status{}
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	pending := map[keySpace]bool{}
-	for space, s := range r.spaces {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	pending := map[KeySpace]bool{}
+	for space, s := range m.spaces {
 		if s.checked != s.version {
 			pending[space] = true
 		}
 	}
-	for id, p := range r.parts {
+	for id, p := range m.parts {
 		if p.running != nil && p.running.readTS != mvcc.TSMax {
 			pending[id.space] = true
 		}
 	}
-	return ColumnsStatus{Stats: r.store.Stats(), Pending: len(pending), scanCounts: r.counts}
+	return Status{Stats: m.store.Stats(), Pending: len(pending), ScanCounts: m.counts, BuildsFailed: m.failed}
 }
 
 // ReplicaStatus describes the columnar replica of one table or index on one store.
@@ -63,19 +62,19 @@ type ReplicaStatus struct {
 	DeltaBytes           int64 `json:"delta_bytes"` // their memory
 }
 
-// ColumnarReplicas lists the tables and indexes that have segments on this store, in key order.
-func (e *Endpoint) ColumnarReplicas() []ReplicaStatus {
-	if e.replicas == nil {
+// List lists the tables and indexes that have segments on this store, in key order.
+func (m *Manager) List() []ReplicaStatus {
+	if m == nil {
 		return nil
 	}
 	var list []ReplicaStatus
-	for _, g := range e.replicas.store.Segments(nil, nil) {
-		space, ok := spaceAt(g.Start)
+	for _, g := range m.store.Segments(nil, nil) {
+		space, ok := SpaceAt(g.Start)
 		if !ok {
 			continue
 		}
 		if n := len(list); n == 0 || list[n-1].TableID != space.table || list[n-1].IndexID != space.index {
-			list = append(list, e.replicas.coverage(space))
+			list = append(list, m.coverage(space))
 		}
 		s := &list[len(list)-1]
 		s.Segments++
@@ -87,17 +86,17 @@ func (e *Endpoint) ColumnarReplicas() []ReplicaStatus {
 }
 
 // coverage counts the regions of a key space. A part that was found to have no rows counts as covered.
-func (r *replicas) coverage(space keySpace) ReplicaStatus {
+func (m *Manager) coverage(space KeySpace) ReplicaStatus {
 	s := ReplicaStatus{TableID: space.table, IndexID: space.index}
-	for _, p := range r.partsOf(space) {
-		at, segments := p.start, r.store.Segments(p.start, p.end)
+	for _, p := range m.partsOf(space) {
+		at, segments := p.start, m.store.Segments(p.start, p.end)
 		for _, g := range segments {
 			if g.Attached && bytes.Compare(g.Start, at) <= 0 {
 				at = g.End
 			}
 		}
 		covered := 0
-		if bytes.Compare(at, p.end) >= 0 || len(segments) == 0 && r.isEmpty(p.partID) {
+		if bytes.Compare(at, p.end) >= 0 || len(segments) == 0 && m.isEmpty(p.partID) {
 			covered = 1
 		}
 		s.Regions, s.CoveredRegions = s.Regions+1, s.CoveredRegions+covered
@@ -108,9 +107,9 @@ func (r *replicas) coverage(space keySpace) ReplicaStatus {
 	return s
 }
 
-func (r *replicas) isEmpty(id partID) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	p, s := r.parts[id], r.spaces[id.space]
+func (m *Manager) isEmpty(id partID) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	p, s := m.parts[id], m.spaces[id.space]
 	return p != nil && s != nil && p.tooSmall == sizeCheck{s.version, 1}
 }

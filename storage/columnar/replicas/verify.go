@@ -1,4 +1,4 @@
-package coprocessor
+package replicas
 
 import (
 	"bytes"
@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
 
@@ -16,35 +15,35 @@ import (
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// ColumnCheck is the result of VerifyColumns.
-type ColumnCheck struct {
+// Check is the result of Verify.
+type Check struct {
 	Rows    int64 // that are equal in both forms
 	Dropped int   // segments that differed
 	Skipped int   // segments that were detached, locked or being replaced
 }
 
-// VerifyColumns compares this store's columnar segments in a region with its rows. It reads both as a query at the present time
+// Verify compares this store's columnar segments in a region with its rows. It reads both as a query at the present time
 // would. A segment that differs is dropped and built again. pace is called with the size of the rows that have been read.
-func (e *Endpoint) VerifyColumns(
+func (m *Manager) Verify(
 	ctx context.Context, region *metapb.Region, pace func(context.Context, int) error,
-) (check ColumnCheck, err error) {
-	if e.replicas == nil {
+) (check Check, err error) {
+	if m == nil {
 		return check, nil
 	}
 	start, end := memcmp.Ceil(region.GetStartKey()), []byte(nil)
 	if len(region.GetEndKey()) > 0 {
 		end = memcmp.Ceil(region.EndKey)
 	}
-	for _, g := range e.replicas.store.Segments(start, end) {
+	for _, g := range m.store.Segments(start, end) {
 		if !g.Attached {
 			check.Skipped++
 			continue
 		}
-		v := segmentCheck{e: e, region: region, pace: pace}
+		v := segmentCheck{m: m, region: region, pace: pace}
 		if v.scan = (columnar.Scan{Start: storage.MaxKey(start, g.Start), End: g.End, Columns: g.Columns}); end != nil {
 			v.scan.End = storage.MinKey(end, g.End)
 		}
-		if err := e.guarded(func() error { return v.run(ctx, &check) }); err != nil {
+		if err := m.guarded(func() error { return v.run(ctx, &check) }); err != nil {
 			return check, err
 		}
 	}
@@ -53,7 +52,7 @@ func (e *Endpoint) VerifyColumns(
 
 // segmentCheck verifies the part of one segment that is in a region.
 type segmentCheck struct {
-	e      *Endpoint
+	m      *Manager
 	region *metapb.Region
 	scan   columnar.Scan
 	pace   func(context.Context, int) error
@@ -61,7 +60,7 @@ type segmentCheck struct {
 
 // run adds the segment's result to check. A mismatch counts only if it occurs twice, because an ingestion writes rows with a past
 // timestamp, and may come between the snapshot and the plan.
-func (c *segmentCheck) run(ctx context.Context, check *ColumnCheck) error {
+func (c *segmentCheck) run(ctx context.Context, check *Check) error {
 	var first, second *columnar.MismatchError
 	rows, err := c.compare(ctx)
 	if errors.As(err, &first) {
@@ -72,7 +71,7 @@ func (c *segmentCheck) run(ctx context.Context, check *ColumnCheck) error {
 		check.Rows += rows
 	case errors.As(err, &second) && bytes.Equal(first.Key, second.Key), errors.Is(err, columnar.ErrDamaged):
 		check.Dropped++
-		c.e.opts.Logger.Error("columnar segment differs from the rows and will be built again", "region", c.region.Id, "err", err)
+		c.m.host.Logger.Error("columnar segment differs from the rows and will be built again", "region", c.region.Id, "err", err)
 		c.rebuild()
 	case second != nil, errors.Is(err, columnar.ErrNotComparable), errors.As(err, new(*mvcc.LockedError)):
 		check.Skipped++
@@ -84,38 +83,28 @@ func (c *segmentCheck) run(ctx context.Context, check *ColumnCheck) error {
 
 // compare reads at a new timestamp, and waits briefly for the commits that are in flight below it.
 func (c *segmentCheck) compare(ctx context.Context) (rows int64, err error) {
-	ts, err := c.e.opts.TS(ctx)
+	ts, err := c.m.opts.TS(ctx)
 	if err != nil {
 		return 0, fmt.Errorf("no timestamp: %w", err)
 	}
-	rows, err = c.compareAt(ctx, ts)
-	for attempt := 1; attempt < resolveAttempts && errors.As(err, new(*mvcc.LockedError)); attempt++ {
-		if err = c.e.opts.Sleep(ctx, resolvePause); err == nil {
-			rows, err = c.compareAt(ctx, ts)
+	region := &kvrpcpb.Context{RegionId: c.region.Id, RegionEpoch: c.region.RegionEpoch, ReplicaRead: true, NotFillCache: true}
+	err = c.m.retryLocked(ctx, func() (err error) {
+		var snap storage.Snapshot
+		if snap, c.scan.Options, err = c.m.host.Open(ctx, region, c.scan.Start, c.scan.End, ts); err != nil {
+			return err
 		}
-	}
+		rows, err = c.m.store.Verify(ctx, snap, c.scan, c.pace)
+		return errors.Join(err, snap.Close())
+	})
 	return rows, err
 }
 
-func (c *segmentCheck) compareAt(ctx context.Context, ts uint64) (int64, error) {
-	v, err := c.e.open(ctx, &coprocessor.Request{
-		Context: &kvrpcpb.Context{RegionId: c.region.Id, RegionEpoch: c.region.RegionEpoch, ReplicaRead: true, NotFillCache: true},
-		Ranges:  []*coprocessor.KeyRange{{Start: c.scan.Start, End: c.scan.End}},
-	}, ts)
-	if err != nil {
-		return 0, err
-	}
-	c.scan.Options = &v.opts
-	rows, err := c.e.replicas.store.Verify(ctx, v.snap, c.scan, c.pace)
-	return rows, errors.Join(err, v.snap.Close())
-}
-
 func (c *segmentCheck) rebuild() {
-	r := c.e.replicas
-	r.store.Drop(c.scan.Start, c.scan.End)
-	if space, ok := spaceAt(c.scan.Start); ok {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.addColumns(space, c.scan.Columns, true)
+	m := c.m
+	m.store.Drop(c.scan.Start, c.scan.End)
+	if space, ok := SpaceAt(c.scan.Start); ok {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.addColumns(space, c.scan.Columns, true)
 	}
 }

@@ -1,4 +1,4 @@
-package coprocessor
+package replicas
 
 import (
 	"bytes"
@@ -51,7 +51,7 @@ type segmentActivity struct {
 
 // mergePolicy chooses the merges of one round.
 type mergePolicy struct {
-	r        *replicas
+	m        *Manager
 	now      time.Time
 	urgent   bool // deltas are short of memory
 	optional bool // the budget allows optional merges
@@ -60,16 +60,16 @@ type mergePolicy struct {
 }
 
 // mergeJobs returns a job for each merge that is due.
-func (r *replicas) mergeJobs(spaces map[keySpace]*spaceState) (jobs []job) {
-	now := r.e.opts.Now()
+func (m *Manager) mergeJobs(spaces map[KeySpace]*spaceState) (jobs []job) {
+	now := m.host.Now()
 	p := mergePolicy{
-		r: r, now: now, urgent: r.store.DeltaLoad() > urgentLoad, optional: r.mergeBudget.Consume(now, optionalMerges, 0) == 0,
-		idle: !r.isBusy(), activity: map[string]segmentActivity{},
+		m: m, now: now, urgent: m.store.DeltaLoad() > urgentLoad, optional: m.mergeBudget.Consume(now, optionalMerges, 0) == 0,
+		idle: !m.isBusy(), activity: map[string]segmentActivity{},
 	}
-	segments := r.store.Segments(nil, nil)
+	segments := m.store.Segments(nil, nil)
 	for i := 0; i < len(segments); i++ {
 		g := &segments[i]
-		space, ok := spaceAt(g.Start)
+		space, ok := SpaceAt(g.Start)
 		if !ok || !g.Attached {
 			continue
 		}
@@ -88,14 +88,14 @@ func (r *replicas) mergeJobs(spaces map[keySpace]*spaceState) (jobs []job) {
 			jobs = p.appendMerge(jobs, job{rank: rank, weight: float64(g.DeltaBytes)}, g, end, space, share)
 		}
 	}
-	r.activity = p.activity
+	m.activity = p.activity
 	return jobs
 }
 
 // classify applies the rules to an attached segment.
 func (p *mergePolicy) classify(g *columnar.SegmentInfo, s *spaceState) (rank jobRank, share int, due bool) {
 	changed := max(g.DeltaRows, g.DeltaValues-g.DeltaLocks)
-	part := float64(changed) / float64(max(g.Rows, p.r.store.SegmentRows()/rowsMinDivisor, 1))
+	part := float64(changed) / float64(max(g.Rows, p.m.store.SegmentRows()/rowsMinDivisor, 1))
 	quiet, scanned := changed == 0 || p.isQuiet(g), s.isScanned(p.now)
 	stagger := 1 + float64(crc32.ChecksumIEEE(g.Start))/math.MaxUint32
 	switch {
@@ -111,7 +111,7 @@ func (p *mergePolicy) classify(g *columnar.SegmentInfo, s *spaceState) (rank job
 }
 
 func (p *mergePolicy) isQuiet(g *columnar.SegmentInfo) bool {
-	a, ok := p.r.activity[string(g.Start)]
+	a, ok := p.m.activity[string(g.Start)]
 	if !ok || a.ts != g.TS || a.changes != g.Changes {
 		a = segmentActivity{ts: g.TS, changes: g.Changes, since: p.now}
 	}
@@ -121,46 +121,46 @@ func (p *mergePolicy) isQuiet(g *columnar.SegmentInfo) bool {
 
 // joins reports whether two segments should become one.
 func (p *mergePolicy) joins(a, b *columnar.SegmentInfo) bool {
-	small := a.Rows+b.Rows <= p.r.store.SegmentRows()/2 && a.Bytes+b.Bytes <= joinedBytesMax || a.Rows == 0 || b.Rows == 0
+	small := a.Rows+b.Rows <= p.m.store.SegmentRows()/2 && a.Bytes+b.Bytes <= joinedBytesMax || a.Rows == 0 || b.Rows == 0
 	if !small || !p.optional || !b.Attached || !bytes.Equal(a.End, b.Start) || a.DeltaLocks+b.DeltaLocks > 0 ||
 		len(a.Columns) != len(b.Columns) || len(missing(a.Columns, b.Columns)) > 0 {
 		return false
 	}
-	return len(p.r.e.opts.Replicas(mvcc.EncodeKey(a.Start), mvcc.EncodeKey(b.End))) == 1
+	return len(p.m.opts.Regions(mvcc.EncodeKey(a.Start), mvcc.EncodeKey(b.End))) == 1
 }
 
 // partAt returns the part in which a segment starts. ok is false if the region is not on this store.
-func (p *mergePolicy) partAt(g *columnar.SegmentInfo, space keySpace) (_ partRange, ok bool) {
-	list := p.r.e.opts.Replicas(mvcc.EncodeKey(g.Start), mvcc.EncodeKey(g.End))
+func (p *mergePolicy) partAt(g *columnar.SegmentInfo, space KeySpace) (_ partRange, ok bool) {
+	list := p.m.opts.Regions(mvcc.EncodeKey(g.Start), mvcc.EncodeKey(g.End))
 	if len(list) == 0 {
 		return partRange{}, false
 	}
 	return newPartRange(list[0].Region, space), true
 }
 
-func (p *mergePolicy) appendDetach(jobs []job, g *columnar.SegmentInfo, space keySpace) []job {
+func (p *mergePolicy) appendDetach(jobs []job, g *columnar.SegmentInfo, space KeySpace) []job {
 	part, ok := p.partAt(g, space)
 	if !ok {
 		return jobs
 	}
 	work := func(context.Context) error {
-		if p.r.store.DeltaLoad() > urgentLoad {
-			p.r.store.Detach(g.Start, g.End)
+		if p.m.store.DeltaLoad() > urgentLoad {
+			p.m.store.Detach(g.Start, g.End)
 		}
 		return nil
 	}
-	t := p.r.backgroundTask(part, nil, shareFull)
+	t := p.m.backgroundTask(part, nil, shareFull)
 	return append(jobs, job{task: t, rank: rankDetach, weight: float64(g.DeltaBytes), work: work})
 }
 
 // appendMerge completes the job that merges [g.Start, end). If a split has put a region boundary into the range, the job cuts the
 // segment there and attaches the first piece instead. A later round merges it.
-func (p *mergePolicy) appendMerge(jobs []job, j job, g *columnar.SegmentInfo, end []byte, space keySpace, share int) []job {
+func (p *mergePolicy) appendMerge(jobs []job, j job, g *columnar.SegmentInfo, end []byte, space KeySpace, share int) []job {
 	part, ok := p.partAt(g, space)
 	if !ok {
 		return jobs
 	}
-	t, r := p.r.backgroundTask(part, nil, share), p.r
+	t, m := p.m.backgroundTask(part, nil, share), p.m
 	j.task, j.work = t, func(ctx context.Context) error {
 		start, until := storage.MaxKey(g.Start, part.start), storage.MinKey(end, part.end)
 		if !bytes.Equal(start, g.Start) || !bytes.Equal(until, end) {
@@ -168,18 +168,18 @@ func (p *mergePolicy) appendMerge(jobs []job, j job, g *columnar.SegmentInfo, en
 			return err
 		}
 		switch {
-		case j.rank == rankUrgentMerge && r.store.DeltaLoad() <= urgentLoad:
+		case j.rank == rankUrgentMerge && m.store.DeltaLoad() <= urgentLoad:
 			return nil
 		case j.rank == rankOptionalMerge:
-			r.mergeBudget.Consume(r.e.opts.Now(), optionalMerges, float64(g.Bytes))
+			m.mergeBudget.Consume(m.host.Now(), optionalMerges, float64(g.Bytes))
 		}
-		r.mu.Lock()
-		s := r.spaces[space]
-		scanned := s.isScanned(r.e.opts.Now())
+		m.mu.Lock()
+		s := m.spaces[space]
+		scanned := s.isScanned(m.host.Now())
 		if s != nil { // scans may have added columns since the round began
 			t.columns = append([]columnar.ColumnKey{}, s.columns...) // nil would keep all
 		}
-		r.mu.Unlock()
+		m.mu.Unlock()
 		return t.merge(ctx, g.Start, end, scanned)
 	}
 	return append(jobs, j)

@@ -1,4 +1,4 @@
-package coprocessor
+package replicas
 
 import (
 	"bytes"
@@ -10,7 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -21,9 +20,9 @@ import (
 	"github.com/scree-db/scree/storage/txn"
 )
 
-// part is the state of a part that has a running task, or whose last task did not build it. replicas.mu guards it.
+// part is the state of a part that has a running task, or whose last task did not build it. Manager.mu guards it.
 type part struct {
-	running *replicaTask
+	running *task
 	// After failures, tasks wait until retryAt. transient means that only those in the background do.
 	failures  int
 	retryAt   time.Time
@@ -37,9 +36,9 @@ type sizeCheck struct {
 	rowsMin int64
 }
 
-// replicaTask builds or merges segments of one part.
-type replicaTask struct {
-	r *replicas
+// task builds or merges segments of one part.
+type task struct {
+	m *Manager
 	partRange
 	// columns are those that the segments must have.
 	columns []columnar.ColumnKey
@@ -69,7 +68,7 @@ const (
 
 // run runs work as the part's only task, and records its outcome. A task in the background is skipped if the part has one. Others
 // wait for it, and cancel it if it is preemptible. run returns the error of work, or columnar.ErrBusy if it was skipped.
-func (t *replicaTask) run(ctx context.Context, work func(context.Context) error) (err error) {
+func (t *task) run(ctx context.Context, work func(context.Context) error) (err error) {
 	ctx, t.cancel = context.WithCancelCause(ctx)
 	defer t.cancel(nil)
 	t.done = make(chan struct{})
@@ -77,32 +76,32 @@ func (t *replicaTask) run(ctx context.Context, work func(context.Context) error)
 	if err := t.acquire(ctx); err != nil {
 		return err
 	}
-	evicted := t.r.store.Stats().Evicted
-	err = t.r.e.guarded(func() error {
+	evicted := t.m.store.Stats().Evicted
+	err = t.m.guarded(func() error {
 		defer t.pacer.release()
 		return work(ctx)
 	})
 	if err != nil && ctx.Err() != nil {
 		err = errPreempted
 	}
-	t.finish(err, t.r.store.Stats().Evicted > evicted)
+	t.finish(err, t.m.store.Stats().Evicted > evicted)
 	return err
 }
 
-func (t *replicaTask) acquire(ctx context.Context) error {
-	r, background := t.r, t.readTS == mvcc.TSMax
+func (t *task) acquire(ctx context.Context) error {
+	m, background := t.m, t.readTS == mvcc.TSMax
 	for {
-		r.mu.Lock()
-		p := r.parts[t.partID]
+		m.mu.Lock()
+		p := m.parts[t.partID]
 		if p == nil {
 			p = new(part)
-			r.parts[t.partID] = p
+			m.parts[t.partID] = p
 		}
-		other, delayed := p.running, r.e.opts.Now().Before(p.retryAt) && (background || !p.transient && !t.attachOnly)
+		other, delayed := p.running, m.host.Now().Before(p.retryAt) && (background || !p.transient && !t.attachOnly)
 		if other == nil && !delayed {
 			p.running = t
 		}
-		r.mu.Unlock()
+		m.mu.Unlock()
 		switch {
 		case delayed, other != nil && background:
 			return columnar.ErrBusy
@@ -113,7 +112,7 @@ func (t *replicaTask) acquire(ctx context.Context) error {
 		}
 		select {
 		case <-other.done:
-			r.e.opts.Resume(ctx)
+			m.opts.Resume(ctx)
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -122,19 +121,19 @@ func (t *replicaTask) acquire(ctx context.Context) error {
 
 // finish records the outcome of a task. One that evicted other segments delays the next like a failure, so that tables that do not
 // fit on the disk together do not replace each other at each scan.
-func (t *replicaTask) finish(err error, evicted bool) {
-	r := t.r
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	p, s := r.parts[t.partID], r.spaces[t.space]
+func (t *task) finish(err error, evicted bool) {
+	m := t.m
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	p, s := m.parts[t.partID], m.spaces[t.space]
 	p.running = nil
-	log := r.e.opts.Logger.With("region", t.region, "table", t.space.table, "index", t.space.index)
+	log := m.host.Logger.With("region", t.region, "table", t.space.table, "index", t.space.index)
 	var invalid *columnar.ColumnError
 	wasTransient := p.transient
 	switch {
 	case errors.Is(err, errPreempted), errors.Is(err, errMergeBlocked), err == nil && !evicted:
 		if err == nil || p.failures == 0 {
-			delete(r.parts, t.partID)
+			delete(m.parts, t.partID)
 		}
 		return
 	case errors.Is(err, errTooSmall):
@@ -157,29 +156,29 @@ func (t *replicaTask) finish(err error, evicted bool) {
 	} else if err != nil {
 		log.Info("cannot build columnar segments", "err", err)
 	}
-	p.retryAt = r.e.opts.Now().Add(delay << min(p.failures, backoffSteps))
+	p.retryAt = m.host.Now().Add(delay << min(p.failures, backoffSteps))
 	if p.failures++; err != nil {
-		r.counts.BuildsFailed++
+		m.failed++
 	}
 }
 
 // guarded converts a panic to an error, as a request does.
-func (e *Endpoint) guarded(step func() error) (err error) {
+func (m *Manager) guarded(step func() error) (err error) {
 	defer func() {
-		if r := recover(); r != nil {
-			e.opts.Logger.Error("columnar maintenance panicked", "panic", r, "stack", string(debug.Stack()))
-			err = fmt.Errorf("internal error: %v", r)
+		if p := recover(); p != nil {
+			m.host.Logger.Error("columnar maintenance panicked", "panic", p, "stack", string(debug.Stack()))
+			err = fmt.Errorf("internal error: %v", p)
 		}
 	}()
 	return step()
 }
 
 // nextRange returns the first range in [from, t.end) that lacks what the task provides: a gap between segments, or a segment.
-func (t *replicaTask) nextRange(from []byte) (start, end []byte, ok bool) {
+func (t *task) nextRange(from []byte) (start, end []byte, ok bool) {
 	if bytes.Compare(from, t.end) >= 0 {
 		return nil, nil, false
 	}
-	for _, g := range t.r.store.Segments(from, t.end) {
+	for _, g := range t.m.store.Segments(from, t.end) {
 		if bytes.Compare(from, g.Start) < 0 && !t.attachOnly {
 			return from, g.Start, true
 		}
@@ -197,8 +196,8 @@ var errTooSmall = errors.New("too few rows for a columnar segment")
 
 // load builds segments for the part, one at a time, until it is covered or proceed returns false. A part without any segment must
 // have rowsMin rows.
-func (t *replicaTask) load(ctx context.Context, rowsMin int64, proceed func() bool) error {
-	if len(t.r.store.Segments(t.start, t.end)) > 0 {
+func (t *task) load(ctx context.Context, rowsMin int64, proceed func() bool) error {
+	if len(t.m.store.Segments(t.start, t.end)) > 0 {
 		rowsMin = 0
 	}
 	for from := t.start; ; rowsMin = 0 {
@@ -213,13 +212,13 @@ func (t *replicaTask) load(ctx context.Context, rowsMin int64, proceed func() bo
 	}
 }
 
-func (t *replicaTask) loadSegment(ctx context.Context, start, end []byte, rowsMin int64) (next []byte, err error) {
+func (t *task) loadSegment(ctx context.Context, start, end []byte, rowsMin int64) (next []byte, err error) {
 	b, ts, err := t.begin(ctx, start, end)
 	if err != nil {
 		return nil, err
 	}
 	defer b.Close()
-	snap, err := t.r.e.store.Snapshot(ctx, txn.RegionOf(t.context()), storage.ReadOptions{ReplicaRead: true, ReadTS: ts})
+	snap, err := t.m.host.Rows.Snapshot(ctx, txn.RegionOf(t.context()), storage.ReadOptions{ReplicaRead: true, ReadTS: ts})
 	if err != nil {
 		return nil, err
 	}
@@ -233,7 +232,7 @@ func (t *replicaTask) loadSegment(ctx context.Context, start, end []byte, rowsMi
 }
 
 // merge merges the segments that tile [start, end). If they are being scanned, it retains them for older snapshots.
-func (t *replicaTask) merge(ctx context.Context, start, end []byte, scanned bool) error {
+func (t *task) merge(ctx context.Context, start, end []byte, scanned bool) error {
 	b, _, err := t.begin(ctx, start, end)
 	if err != nil {
 		return err
@@ -255,33 +254,41 @@ const (
 	resolvePause    = 5 * time.Millisecond
 )
 
+// retryLocked calls read, and repeats it for a short time while it meets locks.
+func (m *Manager) retryLocked(ctx context.Context, read func() error) error {
+	err := read()
+	for attempt := 1; attempt < resolveAttempts && errors.As(err, new(*mvcc.LockedError)); attempt++ {
+		if err = m.host.Sleep(ctx, resolvePause); err == nil {
+			err = read()
+		}
+	}
+	return err
+}
+
 // begin opens a read of a range, which prevents new transactions from committing at or below its timestamp, and starts a build.
 // A client may have made up t.readTS, so the timestamp is never above one that the oracle has allocated.
-func (t *replicaTask) begin(ctx context.Context, start, end []byte) (b *columnar.Build, ts uint64, err error) {
-	e := t.r.e
+func (t *task) begin(ctx context.Context, start, end []byte) (b *columnar.Build, ts uint64, err error) {
 	t.pacer.release()
-	if ts, err = e.opts.TS(ctx); err != nil {
+	if ts, err = t.m.opts.TS(ctx); err != nil {
 		return nil, 0, fmt.Errorf("%w: no timestamp: %w", columnar.ErrBusy, err)
 	}
 	ts = min(ts, t.readTS)
-	req := &coprocessor.Request{Context: t.context(), Ranges: []*coprocessor.KeyRange{{Start: start, End: end}}}
-	v, err := e.open(ctx, req, ts)
-	for attempt := 1; attempt < resolveAttempts && errors.As(err, new(*mvcc.LockedError)); attempt++ {
-		if err = e.opts.Sleep(ctx, resolvePause); err == nil {
-			v, err = e.open(ctx, req, ts)
-		}
-	}
+	var snap storage.Snapshot
+	err = t.m.retryLocked(ctx, func() (err error) {
+		snap, _, err = t.m.host.Open(ctx, t.context(), start, end, ts)
+		return err
+	})
 	if err != nil { // also while the store is starting
 		return nil, 0, fmt.Errorf("%w: cannot read the region: %w", columnar.ErrBusy, err)
 	}
-	if err = v.snap.Close(); err == nil {
-		b, err = t.r.store.Begin(start, end, ts)
+	if err = snap.Close(); err == nil {
+		b, err = t.m.store.Begin(start, end, ts)
 	}
 	return b, ts, err
 }
 
 // context addresses this store's replica of the part's region, whatever its role.
-func (t *replicaTask) context() *kvrpcpb.Context {
+func (t *task) context() *kvrpcpb.Context {
 	return &kvrpcpb.Context{RegionId: t.region, RegionEpoch: t.descriptor.GetRegionEpoch(), ReplicaRead: true}
 }
 

@@ -1,8 +1,8 @@
-package coprocessor
+package replicas
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// The metrics of columns are read when somebody asks.
+// The metrics are computed at each scrape.
 var (
 	columnSegments = prometheus.NewDesc("scree_columnar_segments", "Number of columnar segments.", nil, nil)
 	columnPending  = prometheus.NewDesc("scree_columnar_pending", "Number of tables and indexes whose segments are being built.", nil, nil)
@@ -14,20 +14,12 @@ var (
 	columnMerged = prometheus.NewDesc("scree_columnar_merged_bytes_total", "Bytes written by merges of deltas.", nil, nil)
 )
 
-var _ prometheus.Collector = (*Endpoint)(nil)
-
 // Describe implements prometheus.Collector.
-func (e *Endpoint) Describe(ch chan<- *prometheus.Desc) {
-	e.metrics.Describe(ch)
-	for _, d := range []*prometheus.Desc{columnSegments, columnPending, columnBytes, columnCacheUse, columnRows, columnEvents, columnMerged} {
-		ch <- d
-	}
-}
+func (m *Manager) Describe(ch chan<- *prometheus.Desc) { prometheus.DescribeByCollect(m, ch) }
 
 // Collect implements prometheus.Collector.
-func (e *Endpoint) Collect(ch chan<- prometheus.Metric) {
-	e.metrics.Collect(ch)
-	s := e.Columns()
+func (m *Manager) Collect(ch chan<- prometheus.Metric) {
+	s := m.Status()
 	gauge := func(d *prometheus.Desc, v int64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, float64(v), labels...)
 	}

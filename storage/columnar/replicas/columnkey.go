@@ -1,4 +1,4 @@
-package coprocessor
+package replicas
 
 import (
 	"bytes"
@@ -16,29 +16,29 @@ import (
 	"github.com/scree-db/scree/storage/columnar"
 )
 
-// keySpace is what a scan reads: the records of a table, or the entries of one of its indexes.
-type keySpace struct {
+// KeySpace identifies the records of a table, or the entries of one of its indexes.
+type KeySpace struct {
 	table int64
 	index int64 // 0: the records
 }
 
-// spaceAt returns the key space that contains a key; ok is false if there is none.
-func spaceAt(key []byte) (s keySpace, ok bool) {
+// SpaceAt returns the key space that contains a key; ok is false if there is none.
+func SpaceAt(key []byte) (s KeySpace, ok bool) {
 	k, err := tablekey.Decode(key)
 	if err != nil || k.Index && k.IndexID == 0 {
-		return keySpace{}, false
+		return KeySpace{}, false
 	}
-	return keySpace{k.TableID, k.IndexID}, true
+	return KeySpace{k.TableID, k.IndexID}, true
 }
 
-// spacesOf returns the key space of each range; ok is false if a range is not within one. The partitions of a table are different
+// SpacesOf returns the key space of each range; ok is false if a range is not within one. The partitions of a table are different
 // key spaces.
-func spacesOf(ranges []*coprocessor.KeyRange) (spaces []keySpace, ok bool) {
-	var space keySpace
+func SpacesOf(ranges []*coprocessor.KeyRange) (spaces []KeySpace, ok bool) {
+	var space KeySpace
 	var all tablekey.Range
 	for _, kr := range ranges {
 		if bytes.Compare(kr.Start, all.End) >= 0 || bytes.Compare(kr.Start, all.Start) < 0 {
-			if space, ok = spaceAt(kr.Start); !ok {
+			if space, ok = SpaceAt(kr.Start); !ok {
 				return nil, false
 			}
 			all = space.bounds()
@@ -51,12 +51,12 @@ func spacesOf(ranges []*coprocessor.KeyRange) (spaces []keySpace, ok bool) {
 	return spaces, ok
 }
 
-func (s keySpace) compare(other keySpace) int {
+func (s KeySpace) compare(other KeySpace) int {
 	return cmp.Or(cmp.Compare(s.table, other.table), cmp.Compare(s.index, other.index))
 }
 
 // bounds has all keys of the space.
-func (s keySpace) bounds() tablekey.Range {
+func (s KeySpace) bounds() tablekey.Range {
 	if s.index == 0 {
 		return tablekey.RecordRange(s.table)
 	}
@@ -67,9 +67,9 @@ func (s keySpace) bounds() tablekey.Range {
 // time zone, which matters to TIMESTAMPs alone. Segments have these in UTC, see localTimes. A column of records is a scan of its own. One of an index
 // needs those in front of it, of which the entry's key is made: it is the last of its scan.
 
-// columnKeys are the keys of a scan's columns; false where one of them has none.
-func columnKeys(e *tipb.Executor) ([]columnar.ColumnKey, bool) {
-	infos := scannedColumns(e)
+// ColumnKeys returns the keys of a scan's columns; false where one of them has none.
+func ColumnKeys(e *tipb.Executor) ([]columnar.ColumnKey, bool) {
+	infos := ScannedColumns(e)
 	keys := make([]columnar.ColumnKey, len(infos))
 	for i, c := range infos {
 		if c.ColumnId < row.ColumnHandle {
@@ -84,11 +84,12 @@ func columnKeys(e *tipb.Executor) ([]columnar.ColumnKey, bool) {
 	return keys, true
 }
 
-func scannedColumns(e *tipb.Executor) []*tipb.ColumnInfo {
+// ScannedColumns returns the columns of a table or index scan.
+func ScannedColumns(e *tipb.Executor) []*tipb.ColumnInfo {
 	if e.IdxScan != nil {
 		return e.IdxScan.Columns
 	}
-	return e.TblScan.Columns
+	return e.TblScan.GetColumns()
 }
 
 func columnKey(e *tipb.Executor, i int) ([]byte, error) {
@@ -116,19 +117,19 @@ func withoutKeyFlags(columns []*tipb.ColumnInfo) []*tipb.ColumnInfo {
 }
 
 // decodable reports whether one scan can decode all the columns.
-func decodable(s keySpace, keys []columnar.ColumnKey) bool {
-	_, kept, _, err := scanOf(s, keys)
+func decodable(s KeySpace, keys []columnar.ColumnKey) bool {
+	_, kept, _, err := ScanOf(s, keys)
 	return err == nil && len(kept) == len(keys)
 }
 
 // isRowID reports whether a key is that of a table's hidden row ID.
-func isRowID(s keySpace, key columnar.ColumnKey) bool {
-	scan, _, _, err := scanOf(s, []columnar.ColumnKey{key})
+func isRowID(s KeySpace, key columnar.ColumnKey) bool {
+	scan, _, _, err := ScanOf(s, []columnar.ColumnKey{key})
 	return err == nil && scan.TblScan != nil && scan.TblScan.Columns[0].ColumnId == row.ColumnHandle
 }
 
-// scanOf is a scan that gives columns by their keys: kept are those in its result, at the places given.
-func scanOf(s keySpace, keys []columnar.ColumnKey) (scan *tipb.Executor, kept []columnar.ColumnKey, at []int, err error) {
+// ScanOf returns a scan of the columns with the given keys. kept are those in its result, and at their positions there.
+func ScanOf(s KeySpace, keys []columnar.ColumnKey) (scan *tipb.Executor, kept []columnar.ColumnKey, at []int, err error) {
 	if s.index == 0 {
 		return tableScanOf(s, keys)
 	}
@@ -136,7 +137,7 @@ func scanOf(s keySpace, keys []columnar.ColumnKey) (scan *tipb.Executor, kept []
 }
 
 // tableScanOf keeps the columns that agree with the first about the table's primary key.
-func tableScanOf(s keySpace, keys []columnar.ColumnKey) (scan *tipb.Executor, kept []columnar.ColumnKey, at []int, err error) {
+func tableScanOf(s KeySpace, keys []columnar.ColumnKey) (scan *tipb.Executor, kept []columnar.ColumnKey, at []int, err error) {
 	all := &tipb.TableScan{TableId: s.table}
 	for i, key := range keys {
 		var one tipb.TableScan
@@ -155,7 +156,7 @@ func tableScanOf(s keySpace, keys []columnar.ColumnKey) (scan *tipb.Executor, ke
 }
 
 // indexScanOf is the longest of the keys' scans, and keeps the columns whose own scans are the beginning of it.
-func indexScanOf(s keySpace, keys []columnar.ColumnKey) (scan *tipb.Executor, kept []columnar.ColumnKey, at []int, err error) {
+func indexScanOf(s KeySpace, keys []columnar.ColumnKey) (scan *tipb.Executor, kept []columnar.ColumnKey, at []int, err error) {
 	longest := &tipb.IndexScan{}
 	scans := make([]*tipb.IndexScan, len(keys))
 	for i, key := range keys {

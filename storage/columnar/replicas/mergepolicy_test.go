@@ -1,4 +1,4 @@
-package coprocessor
+package replicas
 
 import (
 	"testing"
@@ -54,7 +54,7 @@ func TestMergeRules(t *testing.T) {
 			c.g.Rows = rows
 		}
 		p := mergePolicy{
-			r:   &replicas{store: store, activity: map[string]segmentActivity{"": {since: now.Add(-c.quiet)}}},
+			m:   &Manager{store: store, activity: map[string]segmentActivity{"": {since: now.Add(-c.quiet)}}},
 			now: now, urgent: c.pressure, idle: c.idle, optional: !c.noBudget, activity: map[string]segmentActivity{},
 		}
 		var got *merge

@@ -1,0 +1,62 @@
+package coprocessor
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/pingcap/kvproto/pkg/coprocessor"
+	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+
+	"github.com/scree-db/scree/executor/priority"
+	"github.com/scree-db/scree/storage"
+	"github.com/scree-db/scree/storage/columnar/replicas"
+	"github.com/scree-db/scree/storage/mvcc"
+)
+
+// Replicas returns the manager of the store's columnar replicas, which may be nil.
+func (e *Endpoint) Replicas() *replicas.Manager { return e.replicas }
+
+// Columns returns the status of the columnar replicas.
+func (e *Endpoint) Columns() replicas.Status { return e.replicas.Status() }
+
+// announce serves a dag.RequestColumns.
+func (e *Endpoint) announce(req *coprocessor.Request) (*coprocessor.Response, error) {
+	plan, err := DecodeDAG(req.Data)
+	if err != nil {
+		return nil, err
+	}
+	return new(coprocessor.Response), e.replicas.Announce(plan, req.Ranges)
+}
+
+// openRange implements replicas.Host.Open.
+func (e *Endpoint) openRange(
+	ctx context.Context, region *kvrpcpb.Context, start, end []byte, ts uint64,
+) (storage.Snapshot, *mvcc.ReadOptions, error) {
+	v, err := e.open(ctx, &coprocessor.Request{Context: region, Ranges: []*coprocessor.KeyRange{{Start: start, End: end}}}, ts)
+	if err != nil {
+		return nil, nil, err
+	}
+	return v.snap, &v.opts, nil
+}
+
+func (e *Endpoint) isBusy(now time.Time) bool {
+	return e.Running() > 0 || e.slots.priorities.Outranked(priority.Low, now)
+}
+
+// buildSlot implements replicas.Slot.
+type buildSlot struct{ slot }
+
+func (e *Endpoint) newBuildSlot(request *kvrpcpb.Context) replicas.Slot {
+	return &buildSlot{slot{s: e.slots, pacer: e.slots.priorities.Pacer(priorityOf(request), e.opts.Now()), background: request == nil}}
+}
+
+func (b *buildSlot) Yield(ctx context.Context) error {
+	if err := b.take(ctx); err != nil {
+		return err
+	}
+	return cmp.Or(b.yield(ctx), ctx.Err())
+}
+
+func (b *buildSlot) Spare() (release func()) { return b.help() }
+func (b *buildSlot) Release()                { b.give() }

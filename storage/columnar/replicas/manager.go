@@ -1,0 +1,208 @@
+// Package replicas decides which tables and indexes have columnar replicas on a store, and keeps these up to date.
+//
+// The store learns the columns of a key space (a table's records, or an index) from large scans, from ANALYZE, and from the
+// announcements of gateways and leaders. It then covers all its regions of that key space with segments, whether it leads them or
+// not. A part is the intersection of a key space and a region; one task at a time builds or merges it.
+//
+//	prepare.go      builds that a request waits for
+//	maintain.go     background builds and merges
+//	pacer.go        their share of the CPU
+//	mergepolicy.go  which deltas are merged
+//	announce.go     announcements
+//
+// Most of its tests are in package coprocessor, because they compare the results of requests.
+package replicas
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/pingcap/kvproto/pkg/metapb"
+
+	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/internal/ratelimit"
+	"github.com/scree-db/scree/storage"
+	"github.com/scree-db/scree/storage/columnar"
+	"github.com/scree-db/scree/storage/mvcc"
+)
+
+// Manager maintains the columnar replicas of a store. It is safe for concurrent use. A nil Manager is that of a store without
+// replicas; it supports all methods except those for scans.
+type Manager struct {
+	opts  Options
+	host  Host
+	store *columnar.Store
+	stop  func()
+	// lastChange is when changes were last applied to deltas, in Unix nanoseconds.
+	lastChange atomic.Int64
+
+	// Owned by the maintenance goroutine.
+	activity    map[string]segmentActivity // by the start key of segments that have a delta
+	mergeBudget ratelimit.Bucket
+
+	mu        sync.Mutex
+	spaces    map[KeySpace]*spaceState
+	parts     map[partID]*part
+	woken     bool               // maintenance has been requested since its last round began
+	interrupt context.CancelFunc // ends the maintenance goroutine's sleep
+	counts    ScanCounts
+	failed    uint64 // builds
+}
+
+// spaceState holds a store's knowledge of a key space.
+type spaceState struct {
+	columns []columnar.ColumnKey // immutable
+	// version changes with columns, and with each request to check the key space. checked is the version for which nothing was
+	// left to build.
+	version, checked uint64
+	requested        time.Time // of version
+	// scanned is the time of the last large scan here, and scannedElsewhere that of the last leader's report of one.
+	scanned, scannedElsewhere time.Time
+	followers                 followerState
+}
+
+// ScannedFor is how long after a scan a key space counts as being scanned.
+const ScannedFor = time.Hour
+
+func (s *spaceState) isScanned(now time.Time) bool {
+	return s != nil && (now.Sub(s.scanned) < ScannedFor || now.Sub(s.scannedElsewhere) < ScannedFor)
+}
+
+const (
+	// spacesMax bounds the key spaces that are maintained. Others get segments only from the scans that wait for them.
+	spacesMax = 64 << 10
+	// columnsMax bounds the columns of a key space.
+	columnsMax = 1024
+)
+
+// Start starts the maintenance of the segments in o.Store. It returns nil if there is no such store.
+func Start(o Options, host Host) *Manager {
+	if o.Store == nil {
+		return nil
+	}
+	o.RowsMin, o.Idle = cmp.Or(o.RowsMin, 4<<10), cmp.Or(o.Idle, time.Second)
+	if o.Resume == nil {
+		o.Resume = func(context.Context) {}
+	}
+	m := &Manager{opts: o, host: host, store: o.Store, spaces: map[KeySpace]*spaceState{}, parts: map[partID]*part{}}
+	for _, info := range m.store.Segments(nil, nil) { // an earlier process may have scanned them until it ended
+		if space, ok := SpaceAt(info.Start); ok && !info.Small {
+			m.addColumns(space, info.Columns, true).scannedElsewhere = host.Now()
+		}
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { m.followChanges(ctx) })
+	running.Go(func() { m.maintain(ctx) })
+	if o.Announce != nil {
+		running.Go(func() { m.announceToFollowers(ctx) })
+	}
+	m.stop = func() {
+		cancel()
+		running.Wait()
+	}
+	return m
+}
+
+// Close ends the work in the background.
+func (m *Manager) Close() {
+	if m != nil {
+		m.stop()
+	}
+}
+
+// addColumns records that columns of a key space are in use. If they are new, or if check is set, it has the key space's segments
+// checked in the background. The caller holds m.mu.
+func (m *Manager) addColumns(space KeySpace, columns []columnar.ColumnKey, check bool) *spaceState {
+	s := m.spaces[space]
+	if s == nil {
+		if s, check = new(spaceState), true; len(m.spaces) < spacesMax {
+			m.spaces[space] = s
+		}
+	}
+	if added := missing(columns, s.columns); len(added) > 0 {
+		all := slices.Concat(s.columns, added)
+		if len(all) > columnsMax || !decodable(space, all) {
+			all = missing(columns, nil)
+		}
+		s.columns, check = all, true
+	}
+	if check {
+		m.requestCheck(s)
+	}
+	return s
+}
+
+// requestCheck has a key space's segments checked in the background. The caller holds m.mu.
+func (m *Manager) requestCheck(s *spaceState) {
+	s.version++
+	s.requested = m.host.Now()
+	m.wakeLocked()
+}
+
+// NoteScan counts the rows of a finished scan. A large scan marks the given key spaces as being scanned.
+func (m *Manager) NoteScan(spaces []KeySpace, columns []columnar.ColumnKey, c ScanCounts) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.counts.RowsFromColumns += c.RowsFromColumns
+	m.counts.RowsFromDeltas += c.RowsFromDeltas
+	m.counts.RowsSkipped += c.RowsSkipped
+	m.counts.RowsFromRows += c.RowsFromRows
+	if c.RowsFromColumns+c.RowsFromDeltas+c.RowsSkipped+c.RowsFromRows < uint64(m.opts.RowsMin) {
+		return
+	}
+	for _, space := range spaces {
+		m.addColumns(space, columns, c.RowsFromRows >= uint64(m.opts.RowsMin)).scanned = m.host.Now()
+	}
+}
+
+// partsOf returns the parts of a key space on this store, in key order.
+func (m *Manager) partsOf(space KeySpace) []partRange {
+	all := space.bounds()
+	var parts []partRange
+	for _, replica := range m.opts.Regions(mvcc.EncodeKey(all.Start), mvcc.EncodeKey(all.End)) {
+		if p := newPartRange(replica.Region, space); bytes.Compare(p.start, p.end) < 0 {
+			p.isLeader = replica.IsLeader
+			parts = append(parts, p)
+		}
+	}
+	return parts
+}
+
+// partID identifies a part.
+type partID struct {
+	region uint64
+	space  KeySpace
+}
+
+// partRange is a part with its keys.
+type partRange struct {
+	partID
+	descriptor *metapb.Region
+	isLeader   bool
+	start, end []byte
+}
+
+func newPartRange(region *metapb.Region, space KeySpace) partRange {
+	all := space.bounds()
+	p := partRange{partID: partID{region.GetId(), space}, descriptor: region, start: all.Start, end: all.End}
+	if p.start = storage.MaxKey(p.start, memcmp.Ceil(region.StartKey)); len(region.EndKey) > 0 {
+		p.end = storage.MinKey(p.end, memcmp.Ceil(region.EndKey))
+	}
+	return p
+}
+
+// missing returns the distinct keys that are not in have.
+func missing(keys, have []columnar.ColumnKey) (out []columnar.ColumnKey) {
+	for _, key := range keys {
+		if !slices.Contains(have, key) && !slices.Contains(out, key) {
+			out = append(out, key)
+		}
+	}
+	return out
+}
