@@ -14,42 +14,47 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/storage/columnar/replicas"
 )
 
 // looseReader implements a loose index scan. Of the keys that share their first columns it returns the first few, and the last if
-// that is needed, and seeks past the others. The aggregation above the scan is unchanged, so it does not matter which further keys
-// are returned. The NULLs of the next column are a group of their own, so that the least other value is returned too.
+// that is needed, and seeks past the others. The executor above the scan is unchanged, so it does not matter which further keys
+// are returned, and a store of an earlier release reads all keys for the same result.
 type looseReader struct {
 	r       *rangeReader
-	start   int  // the length of the keys' table or index prefix
-	columns int  // the number of key columns that a group shares
-	min     bool // the least value of the next column is needed
-	max     bool // the greatest one is needed
-	steps   int  // the number of keys of a group that are read before a seek
+	start   int // the length of the keys' table or index prefix
+	columns int // the number of key columns that a group shares
+	// The first keep keys of a group are returned. Then drop keys are read and dropped before a seek.
+	keep, drop uint64
+	// The least or greatest value of the next column is needed. Its NULLs are then a group of their own.
+	min, max bool
 
 	group    []byte // the prefix of the current group
 	desc     bool   // the next column is in descending form, so the current group ends before the NULLs with its prefix
-	returned int    // the keys of the current group so far
+	seen     uint64 // the keys of the current group so far
 	key, val []byte // a copy of the last key returned, and the value of a group's last key
 }
 
-// looseSteps is looseReader.steps. Groups that are no larger need no seek.
+// looseSteps is the number of keys that are read in the hope that the group ends without a seek.
 const looseSteps = 4
 
-// newLooseReader returns nil unless scan is ascending and directly below a StreamAgg that needs only the ends of each group of
-// keys. That holds if the aggregation has only MIN, MAX and FIRST functions, and uses only key columns in their own collations. The
-// gateway chooses StreamAgg where it expects few groups; a store of an earlier release reads all keys for the same result.
+// newLooseReader returns nil unless the executor directly above scan needs only the ends of each group of keys, and uses only key
+// columns in their own collations to form them. That may be a Limit with PartitionBy or, above an ascending scan, a StreamAgg with
+// only MIN, MAX and FIRST functions. The gateway chooses StreamAgg where it expects few groups.
 func (r *dagRun) newLooseReader(scan *tipb.Executor, reader *rangeReader) *looseReader {
-	if r.root == scan || reader.opts.Desc || reader.raw != nil || reader.paged || r.dag.GetCollectRangeCounts() {
+	if r.root == scan || reader.raw != nil || reader.paged || r.dag.GetCollectRangeCounts() || executor.IsKeyValueScan(scan) {
 		return nil
 	}
-	above := parentOf(r.root, scan)
-	if above.GetTp() != tipb.ExecType_TypeStreamAgg || len(above.Aggregation.GetGroupBy()) == 0 || executor.IsKeyValueScan(scan) {
-		return nil
-	}
-	l := &looseReader{r: reader, start: len(tablekey.RecordPrefix(0)), steps: expr.Threshold(r.env.Expr, looseSteps, 1)}
-	if scan.IdxScan != nil {
-		l.start = len(tablekey.IndexPrefix(0, 0))
+	var l looseReader
+	var groupBy, functions []*tipb.Expr
+	switch above, steps := parentOf(r.root, scan), expr.Threshold[uint64](r.env.Expr, looseSteps, 1); {
+	case above.GetTp() == tipb.ExecType_TypeLimit:
+		l.keep, l.drop = max(above.Limit.GetLimit(), 1), steps
+		for _, item := range above.Limit.GetPartitionBy() {
+			groupBy = append(groupBy, item.GetExpr())
+		}
+	case above.GetTp() == tipb.ExecType_TypeStreamAgg && !reader.opts.Desc:
+		l.keep, groupBy, functions = steps, above.Aggregation.GetGroupBy(), above.Aggregation.GetAggFunc()
 	}
 	// use extends the groups to a column, or up to it if only its least or greatest value is needed.
 	use := func(e *tipb.Expr, extreme bool) bool {
@@ -63,27 +68,25 @@ func (r *dagRun) newLooseReader(scan *tipb.Executor, reader *rangeReader) *loose
 		l.columns = max(l.columns, at)
 		return true
 	}
-	for _, e := range above.Aggregation.GroupBy {
-		if !use(e, false) {
-			return nil
-		}
+	if len(groupBy) == 0 || slices.ContainsFunc(groupBy, func(e *tipb.Expr) bool { return !use(e, false) }) {
+		return nil
 	}
-	for _, f := range above.Aggregation.AggFunc {
+	for _, f := range functions {
 		extreme := f.GetTp() == tipb.ExprType_Min || f.GetTp() == tipb.ExprType_Max
 		if !extreme && f.GetTp() != tipb.ExprType_First || len(f.Children) != 1 || !use(f.Children[0], extreme) {
 			return nil
 		}
 		l.min, l.max = l.min || f.Tp == tipb.ExprType_Min, l.max || f.Tp == tipb.ExprType_Max
 	}
-	return l
+	if l.r, l.start = reader, len(tablekey.RecordPrefix(0)); scan.IdxScan != nil {
+		l.start = len(tablekey.IndexPrefix(0, 0))
+	}
+	return new(l) // &l would allocate for every scan
 }
 
 // keyPosition returns the position in the scan's keys of the column that e refers to. info is nil if e is anything else.
 func keyPosition(scan *tipb.Executor, e *tipb.Expr) (at int, info *tipb.ColumnInfo) {
-	columns := scan.GetTblScan().GetColumns()
-	if scan.IdxScan != nil {
-		columns = scan.IdxScan.Columns
-	}
+	columns := replicas.ScannedColumns(scan)
 	offset, _, err := memcmp.DecodeInt64(e.GetVal())
 	if e.GetTp() != tipb.ExprType_ColumnRef || err != nil || offset < 0 || offset >= int64(len(columns)) {
 		return 0, nil
@@ -112,42 +115,48 @@ func (r *dagRun) followsKeyOrder(info *tipb.ColumnInfo) bool {
 
 // Next implements executor.KVIterator.
 func (l *looseReader) Next() (key, val []byte, ok bool, err error) {
-	if l.returned >= l.steps {
-		l.returned = 0
-		if ok, err = l.skipGroup(); ok || err != nil {
-			return l.key, l.val, ok && err == nil, err
+	for {
+		if l.seen >= l.keep && l.seen-l.keep >= l.drop {
+			l.seen = 0
+			if ok, err = l.skipGroup(); ok || err != nil {
+				return l.key, l.val, ok && err == nil, err
+			}
+		}
+		if key, val, ok, err = l.r.Next(); !ok || err != nil {
+			return nil, nil, false, err
+		}
+		if l.seen == 0 || !bytes.HasPrefix(key, l.group) || l.desc && beginsWithNull(key[len(l.group):]) {
+			if l.seen = 0; !l.beginGroup(key) {
+				return key, val, true, nil // the scan reports the error
+			}
+		}
+		if l.seen++; l.seen <= l.keep {
+			l.key = append(l.key[:0], key...)
+			return key, val, true, nil
 		}
 	}
-	if key, val, ok, err = l.r.Next(); !ok || err != nil {
-		return nil, nil, false, err
-	}
-	if l.returned == 0 || !bytes.HasPrefix(key, l.group) || l.desc && beginsWithNull(key[len(l.group):]) {
-		l.group, l.returned = append(l.group[:0], l.groupOf(key)...), 0
-		l.desc = datum.IsDescending(key[len(l.group):]) && !beginsWithNull(key[len(l.group):])
-	}
-	if len(l.group) > 0 {
-		l.key = append(l.key[:0], key...)
-		l.returned++
-	}
-	return key, val, true, nil
 }
 
-// groupOf returns the prefix that key shares with its group, or nil if it has too few columns.
-func (l *looseReader) groupOf(key []byte) []byte {
+// beginGroup makes the group of key the current one. It returns false if key has too few columns.
+func (l *looseReader) beginGroup(key []byte) bool {
 	rest := key[min(l.start, len(key)):]
 	for range l.columns {
 		if len(rest) == 0 {
-			return nil
+			return false
 		}
 		var err error
 		if rest, err = datum.Skip(rest); err != nil {
-			return nil // the scan reports the error
+			return false
 		}
 	}
-	if beginsWithNull(rest) {
-		rest = rest[1:]
+	if l.min || l.max {
+		if beginsWithNull(rest) {
+			rest = rest[1:]
+		}
+		l.desc = datum.IsDescending(rest) && !beginsWithNull(rest)
 	}
-	return key[:len(key)-len(rest)]
+	l.group = append(l.group[:0], key[:len(key)-len(rest)]...)
+	return true
 }
 
 // beginsWithNull reports whether datums begins with NULL.
@@ -161,6 +170,9 @@ func (l *looseReader) skipGroup() (found bool, err error) {
 	if !r.open {
 		return false, nil
 	}
+	if r.opts.Desc {
+		return false, r.narrowTo(&coprocessor.KeyRange{Start: r.ranges[r.next-1].Start, End: slices.Clone(l.group)})
+	}
 	rest := &coprocessor.KeyRange{Start: tablekey.PrefixNext(l.group), End: r.ranges[r.next-1].End}
 	needsLast := l.max
 	if l.desc {
@@ -169,8 +181,7 @@ func (l *looseReader) skipGroup() (found bool, err error) {
 	if len(rest.Start) == 0 {
 		return false, nil
 	}
-	atEnd := len(rest.End) > 0 && bytes.Compare(rest.Start, rest.End) >= 0
-	if atEnd {
+	if len(rest.End) > 0 && bytes.Compare(rest.Start, rest.End) >= 0 {
 		rest.Start = rest.End
 	}
 	if needsLast {

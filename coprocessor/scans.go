@@ -81,18 +81,13 @@ func (r *dagRun) leaf(e *tipb.Executor) (executor.Operator, error) {
 		reader.tracked = r.tracks()
 	}
 	r.readers = append(r.readers, reader)
-	if loose := r.newSeekingReader(e, reader); loose != nil {
-		op, err := newScan(e, loose, r.env.Expr)
-		if err != nil {
-			return nil, err
-		}
-		return fairScan{op, r}, nil
-	}
-	op, err := r.newColumnScan(e, reader)
-	if op != nil {
+	var op executor.Scan
+	var err error
+	if loose := r.newLooseReader(e, reader); loose != nil {
+		op, err = newScan(e, loose, r.env.Expr)
+	} else if op, err = r.newColumnScan(e, reader); op != nil {
 		reader.opts.NoFillCache = true // many rows, which a copy will have next time
-	}
-	if err == nil && op == nil {
+	} else if err == nil {
 		op, err = newScan(e, reader, r.env.Expr)
 	}
 	if err != nil {
