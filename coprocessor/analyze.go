@@ -24,12 +24,9 @@ const (
 // and each group of columns the number of NULLs, the bytes, and a sketch of how many values differ. Statistics of regions
 // add up: samples carry weights to choose among them, and sketches of equal hashes merge.
 func (e *Endpoint) analyze(ctx context.Context, req *coprocessor.Request) (*coprocessor.Response, error) {
-	if err := checkMessage(req.Data, analyzeType); err != nil {
-		return nil, err
-	}
 	in := new(tipb.AnalyzeReq)
-	if err := in.Unmarshal(req.Data); err != nil {
-		return nil, fmt.Errorf("decode analyze request: %w", err)
+	if err := decodeRequest(req.Data, analyzeType, "analyze", in); err != nil {
+		return nil, err
 	}
 	if in.Tp != tipb.AnalyzeType_TypeFullSampling || in.ColReq == nil {
 		return nil, fmt.Errorf("analyze requests of %s are not supported", in.Tp)
@@ -41,11 +38,7 @@ func (e *Endpoint) analyze(ctx context.Context, req *coprocessor.Request) (*copr
 	if err != nil {
 		return nil, err
 	}
-	data, err := (&tipb.AnalyzeColumnsResp{RowCollector: out}).Marshal()
-	if err != nil {
-		return nil, fmt.Errorf("encode analyze response: %w", err)
-	}
-	return &coprocessor.Response{Data: data}, nil
+	return encodeResponse(&tipb.AnalyzeColumnsResp{RowCollector: out})
 }
 
 // prepareAnalysis has the analyzed columns built, if they can be.

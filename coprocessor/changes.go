@@ -29,12 +29,9 @@ const (
 // The response is complete up to its resolved timestamp. A response without one is a full page, and the next request starts after
 // its last key.
 func (e *Endpoint) changes(ctx context.Context, req *coprocessor.Request) (*coprocessor.Response, error) {
-	if err := checkMessage(req.Data, changesType); err != nil {
-		return nil, err
-	}
 	in := new(cdcpb.ChangeDataRequest)
-	if err := in.Unmarshal(req.Data); err != nil {
-		return nil, fmt.Errorf("decode change data request: %w", err)
+	if err := decodeRequest(req.Data, changesType, "change data", in); err != nil {
+		return nil, err
 	}
 	if len(req.Ranges) != 1 {
 		return nil, fmt.Errorf("change data request must have one range, got %d", len(req.Ranges))
@@ -53,11 +50,7 @@ func (e *Endpoint) changes(ctx context.Context, req *coprocessor.Request) (*copr
 	if err := errors.Join(err, v.snap.Close()); err != nil {
 		return nil, err
 	}
-	data, err := out.Marshal()
-	if err != nil {
-		return nil, fmt.Errorf("encode changes: %w", err)
-	}
-	return &coprocessor.Response{Data: data}, nil
+	return encodeResponse(out)
 }
 
 func (e *Endpoint) readChanges(

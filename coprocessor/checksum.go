@@ -21,12 +21,9 @@ const checksumSlice = 4096
 // checksum answers a checksum request: the exclusive or of the CRCs of key‖value over all visible pairs, so that it does
 // not depend on how the data is cut into regions.
 func (e *Endpoint) checksum(ctx context.Context, req *coprocessor.Request) (*coprocessor.Response, error) {
-	if err := checkMessage(req.Data, checksumType); err != nil {
-		return nil, err
-	}
 	in := new(tipb.ChecksumRequest)
-	if err := in.Unmarshal(req.Data); err != nil {
-		return nil, fmt.Errorf("decode checksum request: %w", err)
+	if err := decodeRequest(req.Data, checksumType, "checksum", in); err != nil {
+		return nil, err
 	}
 	if in.Algorithm != tipb.ChecksumAlgorithm_Crc64_Xor {
 		return nil, fmt.Errorf("checksum algorithm %s is not supported", in.Algorithm)
@@ -40,11 +37,7 @@ func (e *Endpoint) checksum(ctx context.Context, req *coprocessor.Request) (*cop
 	if err := errors.Join(err, reader.close(), v.snap.Close()); err != nil {
 		return nil, err
 	}
-	data, err := out.Marshal()
-	if err != nil {
-		return nil, fmt.Errorf("encode checksum response: %w", err)
-	}
-	return &coprocessor.Response{Data: data}, nil
+	return encodeResponse(out)
 }
 
 func (e *Endpoint) sum(ctx context.Context, pb *kvrpcpb.Context, reader *rangeReader, rule *tipb.ChecksumRewriteRule) (*tipb.ChecksumResponse, error) {

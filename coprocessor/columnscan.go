@@ -126,10 +126,8 @@ func (r *dagRun) readsFew(scan *tipb.Executor, reader *rangeReader) bool {
 // parentOf is the executor that reads from e, nil for the root.
 func parentOf(root, e *tipb.Executor) *tipb.Executor {
 	for _, x := range executor.PostOrder(root) {
-		for _, kid := range executor.Children(x) {
-			if kid == e {
-				return x
-			}
+		if slices.Contains(executor.Children(x), e) {
+			return x
 		}
 	}
 	return nil

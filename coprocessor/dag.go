@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"math"
 	"slices"
@@ -270,7 +269,7 @@ func (r *dagRun) pull(ctx context.Context, out *output) (finished bool, err erro
 		}
 		b, err := r.op.Next(ctx)
 		if errors.Is(err, io.EOF) {
-			return !r.main().stopped, errors.Join(out.flush(ctx), r.crew.finish())
+			return len(r.readers) == 0 || !r.main().stopped, errors.Join(out.flush(ctx), r.crew.finish())
 		}
 		if err != nil {
 			return false, err
@@ -363,12 +362,11 @@ func (r *dagRun) respond(out *output, finished bool) (*coprocessor.Response, err
 	for _, c := range r.channels {
 		out.response.IntermediateOutputs[c.at] = &tipb.IntermediateOutput{EncodeType: c.response.EncodeType, Chunks: c.response.Chunks}
 	}
-	data, err := out.response.Marshal()
+	resp, err := encodeResponse(out.response)
 	if err != nil {
-		return nil, fmt.Errorf("encode response: %w", err)
+		return nil, err
 	}
 	stats, bytes := r.readStats()
-	resp := &coprocessor.Response{Data: data}
 	if !finished {
 		resp.Range = r.main().scanned()
 	}

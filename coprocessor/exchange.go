@@ -160,11 +160,8 @@ func (t *exchangeTask) open(receive func(i int) (executor.Operator, error)) (err
 
 // run drains the operators into the sink.
 func (t *exchangeTask) run(ctx context.Context) (*coprocessor.Response, error) {
-	if err := t.slot.take(ctx); err != nil {
-		return nil, err
-	}
 	out := t.newOutput()
-	err := t.drain(ctx, out)
+	_, err := t.pull(ctx, out)
 	evaluation := new(value.Error)
 	if err != nil && !errors.As(err, &evaluation) {
 		return nil, err
@@ -173,29 +170,7 @@ func (t *exchangeTask) run(ctx context.Context) (*coprocessor.Response, error) {
 		out.response.Error = &tipb.Error{Code: int32(evaluation.Code), Msg: evaluation.Message}
 	}
 	t.complete(out.response)
-	data, err := out.response.Marshal()
-	if err != nil {
-		return nil, fmt.Errorf("encode response: %w", err)
-	}
-	return &coprocessor.Response{Data: data}, nil
-}
-
-func (t *exchangeTask) drain(ctx context.Context, out *output) error {
-	for {
-		b, err := t.op.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			return out.flush(ctx)
-		}
-		if err != nil {
-			return err
-		}
-		if err := out.add(ctx, b); err != nil {
-			return err
-		}
-		if err := t.slot.yield(ctx); err != nil {
-			return err
-		}
-	}
+	return encodeResponse(out.response)
 }
 
 // slotReleasingInput releases the task's slot while it waits for rows, because the requests that produce them need slots too.

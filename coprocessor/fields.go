@@ -98,12 +98,9 @@ func divPrecisionIncrement(dag *tipb.DAGRequest) int {
 
 // DecodeDAG reads an encoded request, within the bounds that an endpoint keeps.
 func DecodeDAG(data []byte) (*tipb.DAGRequest, error) {
-	if err := checkMessage(data, dagType); err != nil {
-		return nil, err
-	}
 	dag := new(tipb.DAGRequest)
-	if err := dag.Unmarshal(data); err != nil {
-		return nil, fmt.Errorf("decode DAG request: %w", err)
+	if err := decodeRequest(data, dagType, "DAG", dag); err != nil {
+		return nil, err
 	}
 	return dag, nil
 }

@@ -8,7 +8,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gogo/protobuf/proto"
 	"github.com/pingcap/kvproto/pkg/cdcpb"
+	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor/expr"
@@ -58,6 +60,26 @@ func messageTypeOf(t reflect.Type, known map[reflect.Type]*messageType) *message
 		m.fields[number] = messageTypeOf(inner, known)
 	}
 	return m
+}
+
+// decodeRequest checks and decodes the data of a request. kind names the request in errors.
+func decodeRequest(data []byte, root *messageType, kind string, into proto.Unmarshaler) error {
+	if err := checkMessage(data, root); err != nil {
+		return err
+	}
+	if err := into.Unmarshal(data); err != nil {
+		return fmt.Errorf("decode %s request: %w", kind, err)
+	}
+	return nil
+}
+
+// encodeResponse returns the response that has a message as its data.
+func encodeResponse(m proto.Marshaler) (*coprocessor.Response, error) {
+	data, err := m.Marshal()
+	if err != nil {
+		return nil, fmt.Errorf("encode response: %w", err)
+	}
+	return &coprocessor.Response{Data: data}, nil
 }
 
 // checkMessage bounds the size and the nesting of an encoded message, without recursion. It accepts what is malformed

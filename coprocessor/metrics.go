@@ -86,13 +86,7 @@ func (m *metrics) note(tp int64, took time.Duration, resp *coprocessor.Response)
 }
 
 // Describe implements prometheus.Collector.
-func (e *Endpoint) Describe(ch chan<- *prometheus.Desc) {
-	e.durations.Describe(ch)
-	e.keys.Describe(ch)
-	e.errors.Describe(ch)
-	e.requests.Describe(ch)
-	e.replicas.Describe(ch)
-}
+func (e *Endpoint) Describe(ch chan<- *prometheus.Desc) { prometheus.DescribeByCollect(e, ch) }
 
 // Collect implements prometheus.Collector.
 func (e *Endpoint) Collect(ch chan<- prometheus.Metric) {

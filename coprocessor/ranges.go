@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"sort"
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
@@ -60,10 +61,8 @@ type rangeReader struct {
 func newRangeReader(snap storage.Snapshot, ranges []*coprocessor.KeyRange, keyLen int, o mvcc.ReadOptions) *rangeReader {
 	r := &rangeReader{snap: snap, opts: o, ranges: ranges, keyLen: keyLen, until: len(ranges), counts: make([]int64, len(ranges))}
 	if o.Desc {
-		r.ranges = make([]*coprocessor.KeyRange, len(ranges))
-		for i, kr := range ranges {
-			r.ranges[len(ranges)-1-i] = kr
-		}
+		r.ranges = slices.Clone(ranges)
+		slices.Reverse(r.ranges)
 	}
 	return r
 }

@@ -23,19 +23,13 @@ func (e *Endpoint) handleTasks(ctx context.Context, req *coprocessor.Request) *c
 	answers := make([]*coprocessor.StoreBatchTaskResponse, len(req.Tasks))
 	var running errgroup.Group
 	running.SetLimit(e.opts.Concurrency + 1) // one may wait for its snapshot while others compute
-	running.Go(func() error { resp = e.handleOne(ctx, withoutTasks(req)); return nil })
+	running.Go(func() error { resp = e.handleOne(ctx, req); return nil })
 	for i, task := range req.Tasks {
 		running.Go(func() error { answers[i] = e.handleTask(ctx, req, task); return nil })
 	}
 	_ = running.Wait() // answers carry their errors
 	resp.BatchResponses = answers
 	return resp
-}
-
-func withoutTasks(req *coprocessor.Request) *coprocessor.Request {
-	own := *req
-	own.Tasks = nil
-	return &own
 }
 
 // handleTask runs the request's query for one task.

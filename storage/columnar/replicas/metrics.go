@@ -14,10 +14,7 @@ var (
 	columnMerged = prometheus.NewDesc("scree_columnar_merged_bytes_total", "Bytes written by merges of deltas.", nil, nil)
 )
 
-// Describe implements prometheus.Collector.
-func (m *Manager) Describe(ch chan<- *prometheus.Desc) { prometheus.DescribeByCollect(m, ch) }
-
-// Collect implements prometheus.Collector.
+// Collect sends the metrics of the columnar replicas.
 func (m *Manager) Collect(ch chan<- prometheus.Metric) {
 	s := m.Status()
 	gauge := func(d *prometheus.Desc, v int64, labels ...string) {
