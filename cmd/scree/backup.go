@@ -20,7 +20,6 @@ import (
 )
 
 func newBackup() *cobra.Command {
-	f, location, at := new(clusterFlags), new(locationFlags), ""
 	cmd := &cobra.Command{
 		Use:   "backup LOCATION",
 		Short: "Back up all tables and users of a running cluster",
@@ -30,21 +29,29 @@ func newBackup() *cobra.Command {
 			"  scree backup /backups/before --at '2026-12-22 04:40:00'",
 		Args: cobra.ExactArgs(1),
 	}
+	cmd.AddCommand(newBackupLog(), newBackupVerify())
+	cmd.Flags().String("at", "", "back up as of this time (UTC) or timestamp; must not be before the GC safe point")
+	return withLocation(cmd, backUp)
+}
+
+// withLocation completes a command that copies between a cluster and the location in its argument, as of its flag --at.
+func withLocation(
+	cmd *cobra.Command, do func(context.Context, *pdclient.Client, *kvclient.Client, objectstore.Store, uint64, io.Writer) error,
+) *cobra.Command {
+	f, location := new(clusterFlags), new(locationFlags)
 	f.add(cmd.Flags())
 	location.add(cmd.Flags())
-	cmd.AddCommand(newBackupLog(), newBackupVerify())
-	cmd.Flags().StringVar(&at, "at", "", "back up as of this time (UTC) or timestamp; must not be before the GC safe point")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		ts, err := parseAt(at)
+		ts, err := parseAt(cmd.Flag("at").Value.String())
 		if err != nil {
 			return err
 		}
-		to, err := location.open(args[0])
+		store, err := location.open(args[0])
 		if err != nil {
 			return err
 		}
 		return f.use(cmd.Context(), func(ctx context.Context, c connection) error {
-			return backUp(ctx, c.pd, c.kv, ts, to, cmd.OutOrStdout())
+			return do(ctx, c.pd, c.kv, store, ts, cmd.OutOrStdout())
 		})
 	}
 	return cmd
@@ -67,7 +74,6 @@ func parseAt(text string) (ts uint64, err error) {
 }
 
 func newRestore() *cobra.Command {
-	f, location, at := new(clusterFlags), new(locationFlags), ""
 	cmd := &cobra.Command{
 		Use:   "restore LOCATION",
 		Short: "Restore a backup into a new cluster",
@@ -76,28 +82,13 @@ func newRestore() *cobra.Command {
 		Example: "  scree restore /backups/2026-12-22\n  scree restore /backups/shop --at '2026-12-22 10:15:00'",
 		Args:    cobra.ExactArgs(1),
 	}
-	f.add(cmd.Flags())
-	location.add(cmd.Flags())
-	cmd.Flags().StringVar(&at, "at", "", "time (UTC) or timestamp to restore to; requires a log backup (default: the latest). "+
+	cmd.Flags().String("at", "", "time (UTC) or timestamp to restore to; requires a log backup (default: the latest). "+
 		"Raw keys of TiKV clients come from the last full backup or \"backup log --once\" run before that time")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		ts, err := parseAt(at)
-		if err != nil {
-			return err
-		}
-		from, err := location.open(args[0])
-		if err != nil {
-			return err
-		}
-		return f.use(cmd.Context(), func(ctx context.Context, c connection) error {
-			return restore(ctx, c.pd, c.kv, from, ts, cmd.OutOrStdout())
-		})
-	}
-	return cmd
+	return withLocation(cmd, restore)
 }
 
 func backUp(
-	ctx context.Context, pd *pdclient.Client, client *kvclient.Client, at uint64, to objectstore.Store, out io.Writer,
+	ctx context.Context, pd *pdclient.Client, client *kvclient.Client, to objectstore.Store, at uint64, out io.Writer,
 ) error {
 	etcd, err := pd.Etcd()
 	if err != nil {

@@ -7,13 +7,13 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 )
@@ -82,9 +82,6 @@ func writeLog(ctx context.Context, c connection, o *backup.LogOptions, out io.Wr
 	return err
 }
 
-// tempFiles implements spill.FS in the directory that it names.
-type tempFiles string
-
 // useTempFiles calls f with a temporary spill directory, and removes the directory afterwards.
 func useTempFiles(f func(*spill.Dir) error) (err error) {
 	path, err := os.MkdirTemp("", "scree-")
@@ -92,18 +89,9 @@ func useTempFiles(f func(*spill.Dir) error) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(path)) }()
-	return f(spill.NewDir(tempFiles(path), path, 0))
+	dir, err := node.OpenSpill(path, nil)
+	if err != nil {
+		return err
+	}
+	return f(dir)
 }
-
-// Create implements spill.FS.
-func (t tempFiles) Create(name string) (io.WriteCloser, error) {
-	return os.OpenFile(filepath.Join(string(t), name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-}
-
-// Open implements spill.FS.
-func (t tempFiles) Open(name string) (io.ReadCloser, error) {
-	return os.Open(filepath.Join(string(t), name))
-}
-
-// Remove implements spill.FS.
-func (t tempFiles) Remove(name string) error { return os.Remove(filepath.Join(string(t), name)) }

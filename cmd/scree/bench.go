@@ -93,37 +93,33 @@ func (f *benchFlags) runTPCH(cmd *cobra.Command, db *sql.DB, work bench.TPCH) (*
 	return t, err
 }
 
-// loadFlags are those of a workload that many clients repeat.
-func loadFlags(cmd *cobra.Command, l *bench.Load) {
+// workload returns the command for a workload that many clients repeat.
+func (f *benchFlags) workload(use, short string, work bench.Workload) *cobra.Command {
+	var l bench.Load
+	cmd := &cobra.Command{
+		Use: use, Short: short, Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return f.repeat(cmd, work, l) },
+	}
 	cmd.Flags().IntVarP(&l.Clients, "clients", "c", 8, "number of concurrent connections")
 	cmd.Flags().DurationVarP(&l.Duration, "time", "t", 10*time.Second, "duration of the measurement")
 	cmd.Flags().DurationVar(&l.Warmup, "warmup", 2*time.Second, "duration of the warm-up before it")
 	cmd.Flags().Uint64Var(&l.Seed, "seed", 1, "random seed")
+	return cmd
 }
 
 // point makes `scree bench point`.
 func (f *benchFlags) point() *cobra.Command {
 	var work bench.Point
-	var l bench.Load
-	cmd := &cobra.Command{
-		Use: "point", Short: "Read single rows by primary key with a prepared statement", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return f.repeat(cmd, work, l) },
-	}
+	cmd := f.workload("point", "Read single rows by primary key with a prepared statement", &work)
 	cmd.Flags().Int64Var(&work.Rows, "rows", 100_000, "number of rows in the table")
-	loadFlags(cmd, &l)
 	return cmd
 }
 
 // bank makes `scree bench bank`.
 func (f *benchFlags) bank() *cobra.Command {
 	var work bench.Bank
-	var l bench.Load
-	cmd := &cobra.Command{
-		Use: "bank", Short: "Transfer money between accounts and check that the total stays the same", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return f.repeat(cmd, work, l) },
-	}
+	cmd := f.workload("bank", "Transfer money between accounts and check that the total stays the same", &work)
 	cmd.Flags().Int64Var(&work.Accounts, "accounts", 10_000, "number of accounts")
-	loadFlags(cmd, &l)
 	return cmd
 }
 

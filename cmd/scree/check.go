@@ -3,16 +3,11 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/scree-db/scree/cmd/scree/internal/ctl"
 )
-
-// checkProgressEvery is the interval of the progress lines of `scree ctl check`.
-const checkProgressEvery = 10 * time.Second
 
 // check returns the command `scree ctl check`.
 func (f *ctlFlags) check() *cobra.Command {
@@ -30,7 +25,7 @@ func (f *ctlFlags) check() *cobra.Command {
 			return errors.New("give either KEY or --region")
 		}
 		var checks *ctl.Checks
-		err := f.run(cmd.Context(), cmd.OutOrStdout(), args, func(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error) {
+		err := f.run(cmd, args, func(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error) {
 			keys, err := f.keys(ctx, a, args)
 			start, end := ctl.EncodedRange(keys)
 			if byID {
@@ -39,13 +34,7 @@ func (f *ctlFlags) check() *cobra.Command {
 			if err != nil {
 				return nil, err
 			}
-			shown := time.Now()
-			checks, err = a.CheckRegions(ctx, start, end, func(done int) {
-				if time.Since(shown) >= checkProgressEvery {
-					fmt.Fprintf(cmd.ErrOrStderr(), "%d regions checked\n", done)
-					shown = time.Now()
-				}
-			})
+			checks, err = a.CheckRegions(ctx, start, end)
 			if err != nil {
 				return nil, err
 			}

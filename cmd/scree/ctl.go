@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/scree-db/scree/cmd/scree/internal/ctl"
+	"github.com/scree-db/scree/sql-gateway/cluster/instances"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -46,46 +46,39 @@ func newCtl() *cobra.Command {
 	f.cluster.add(flags)
 	flags.StringVar(&f.format, "format", "table", "output format: table or json")
 	cmd.AddCommand(
-		f.command("stores", "List the stores with their state and the number of regions that they hold and lead", cobra.NoArgs,
-			func(ctx context.Context, a *ctl.Admin, _ []string) (*ctl.Table, error) { return a.Stores(ctx) }),
+		f.list("stores", "List the stores with their state and the number of regions that they hold and lead", (*ctl.Admin).Stores),
 		f.removeStore(),
 		f.recover(),
 		f.check(),
-		f.config(), f.operators(), f.scheduler(), f.evictLeaders(), f.diagnose(), f.ready(),
+		f.list("operators", "List the running changes of regions, with their reasons", (*ctl.Admin).Operators),
+		f.config(), f.scheduler(), f.evictLeaders(), f.diagnose(), f.ready(),
 		f.command("label-store ID LABEL=VALUE...", "Set topology labels of a store; LABEL= removes one",
 			cobra.MinimumNArgs(2), labelStore),
-		f.ranged("regions [KEY]", "List the regions, or those of some keys", func(ctx context.Context, a *ctl.Admin, r kvclient.KeyRange) (*ctl.Table, error) {
-			return a.Regions(ctx, r)
-		}),
-		f.command("hot-regions", "List the regions with the most reads and writes, with numbers per second", cobra.NoArgs,
-			func(ctx context.Context, a *ctl.Admin, _ []string) (*ctl.Table, error) { return a.HotRegions(ctx) }),
+		f.ranged("regions [KEY]", "List the regions, or those of some keys", (*ctl.Admin).Regions),
+		f.list("hot-regions", "List the regions with the most reads and writes, with numbers per second", (*ctl.Admin).HotRegions),
 		f.command("mvcc KEY", "Show the lock, the versions and the rollback records of a key", cobra.ExactArgs(1), f.mvcc),
-		f.timed(f.ranged("scan [KEY]", "List keys and their values", func(ctx context.Context, a *ctl.Admin, r kvclient.KeyRange) (*ctl.Table, error) {
+		f.timed(f.ranged("scan [KEY]", "List keys and their values", func(a *ctl.Admin, ctx context.Context, r kvclient.KeyRange) (*ctl.Table, error) {
 			return a.Scan(ctx, r, f.ts, f.limit)
 		}), "timestamp to read at; 0 is the present"),
-		f.timed(f.ranged("locks [KEY]", "List the locks of transactions", func(ctx context.Context, a *ctl.Admin, r kvclient.KeyRange) (*ctl.Table, error) {
+		f.timed(f.ranged("locks [KEY]", "List the locks of transactions", func(a *ctl.Admin, ctx context.Context, r kvclient.KeyRange) (*ctl.Table, error) {
 			return a.Locks(ctx, r, f.ts, f.limit)
 		}), "only locks of transactions that started at or before this timestamp; 0 is all"),
 		f.command("split KEY", "Split a region at a key", cobra.ExactArgs(1), f.split),
-		f.ranged("compact [KEY]", "Compact the data of every store and drop deleted keys", func(ctx context.Context, a *ctl.Admin, r kvclient.KeyRange) (*ctl.Table, error) {
-			return a.Compact(ctx, r)
-		}),
+		f.ranged("compact [KEY]", "Compact the data of every store and drop deleted keys", (*ctl.Admin).Compact),
 		f.command("flashback TIMESTAMP", "Restore all tables to a timestamp, to finish an interrupted FLASHBACK CLUSTER", cobra.ExactArgs(1), flashback),
-		f.command("members", "List the placement drivers", cobra.NoArgs,
-			func(ctx context.Context, a *ctl.Admin, _ []string) (*ctl.Table, error) { return a.Members(ctx) }),
+		f.list("members", "List the placement drivers", (*ctl.Admin).Members),
 		f.command("remove-member ADDRESS", "Permanently remove a running or stopped placement driver", cobra.ExactArgs(1),
 			func(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error) {
 				return a.RemoveMember(ctx, args[0])
 			}),
-		f.command("gc", "Show the garbage collection safe points and what holds them back", cobra.NoArgs,
-			func(ctx context.Context, a *ctl.Admin, _ []string) (*ctl.Table, error) { return a.GC(ctx) }),
+		f.list("gc", "Show the garbage collection safe points and what holds them back", (*ctl.Admin).GC),
 	)
 	return cmd
 }
 
 func (f *ctlFlags) command(use, short string, args cobra.PositionalArgs, do ctlAction) *cobra.Command {
 	cmd := &cobra.Command{Use: use, Short: short, Args: args, RunE: func(cmd *cobra.Command, args []string) error {
-		return f.run(cmd.Context(), cmd.OutOrStdout(), args, do)
+		return f.run(cmd, args, do)
 	}}
 	if strings.Contains(use, "KEY") {
 		cmd.Long = short + ".\n\n" + keyForms
@@ -93,14 +86,20 @@ func (f *ctlFlags) command(use, short string, args cobra.PositionalArgs, do ctlA
 	return cmd
 }
 
+// list returns a command without arguments.
+func (f *ctlFlags) list(use, short string, do func(*ctl.Admin, context.Context) (*ctl.Table, error)) *cobra.Command {
+	action := func(ctx context.Context, a *ctl.Admin, _ []string) (*ctl.Table, error) { return do(a, ctx) }
+	return f.command(use, short, cobra.NoArgs, action)
+}
+
 // ranged is a command over a range of keys: by its argument, or by bounds.
-func (f *ctlFlags) ranged(use, short string, do func(context.Context, *ctl.Admin, kvclient.KeyRange) (*ctl.Table, error)) *cobra.Command {
+func (f *ctlFlags) ranged(use, short string, do func(*ctl.Admin, context.Context, kvclient.KeyRange) (*ctl.Table, error)) *cobra.Command {
 	cmd := f.command(use, short, cobra.MaximumNArgs(1), func(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error) {
 		r, err := f.keys(ctx, a, args)
 		if err != nil {
 			return nil, err
 		}
-		return do(ctx, a, r)
+		return do(a, ctx, r)
 	})
 	cmd.Flags().StringVar(&f.start, "start", "", "first key of the range, instead of KEY")
 	cmd.Flags().StringVar(&f.end, "end", "", "end of the range (exclusive), instead of KEY")
@@ -152,8 +151,8 @@ func flashback(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, er
 	return a.Flashback(ctx, ts)
 }
 
-// run connects, acts and prints.
-func (f *ctlFlags) run(ctx context.Context, out io.Writer, args []string, do ctlAction) error {
+// run connects, acts and prints. Warnings and progress go to standard error.
+func (f *ctlFlags) run(cmd *cobra.Command, args []string, do ctlAction) error {
 	print, err := tablePrinter(f.format)
 	if err != nil {
 		return err
@@ -161,11 +160,13 @@ func (f *ctlFlags) run(ctx context.Context, out io.Writer, args []string, do ctl
 	if f.limit <= 0 {
 		f.limit = math.MaxInt
 	}
-	return f.cluster.use(ctx, func(ctx context.Context, c connection) error {
-		table, err := do(ctx, ctl.New(c.kv, c.pd, c.dialer), args)
+	return f.cluster.use(cmd.Context(), func(ctx context.Context, c connection) error {
+		a := &ctl.Admin{KV: c.kv, PD: c.pd, Dialer: c.dialer, Instances: instances.New(c.pd, c.secure)}
+		a.Notify = func(line string) { fmt.Fprintln(cmd.ErrOrStderr(), line) }
+		table, err := do(ctx, a, args)
 		if err != nil {
 			return err
 		}
-		return print(table, out)
+		return print(table, cmd.OutOrStdout())
 	})
 }

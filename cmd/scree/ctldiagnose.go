@@ -60,7 +60,7 @@ func (f *diagnoseFlags) run(cmd *cobra.Command) error {
 		Client: instances.New(nil, secure), Name: "scree-diagnose-" + time.Now().UTC().Format("20060102-150405"),
 		CPUProfile: f.cpuProfile, LogBytes: f.logMiB << 20,
 	}
-	d.Instances, d.ListErr = f.findInstances(cmd.Context(), secure)
+	d.Instances, d.ListErr = f.findInstances(cmd.Context())
 	path := cmp.Or(f.output, d.Name+".tar.gz")
 	var missing []string
 	if path == "-" {
@@ -88,11 +88,11 @@ func writeDiagnosis(ctx context.Context, d *ctl.Diagnosis, path string) (missing
 }
 
 // findInstances returns the instances that the placement driver lists and those of the flags. err is why the list is incomplete.
-func (f *diagnoseFlags) findInstances(ctx context.Context, secure *certificate.Mutual) (list []instances.Instance, err error) {
+func (f *diagnoseFlags) findInstances(ctx context.Context) (list []instances.Instance, err error) {
 	err = f.cluster.use(ctx, func(ctx context.Context, c connection) (err error) {
 		ctx, cancel := context.WithTimeout(ctx, 2*pdTimeout)
 		defer cancel()
-		list, err = instances.New(c.pd, secure).List(ctx)
+		list, err = instances.New(c.pd, c.secure).List(ctx)
 		return err
 	})
 	named := map[string][]string{setting.Store: f.stores, setting.Gateway: f.gateways}

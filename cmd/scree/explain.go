@@ -14,25 +14,8 @@ import (
 
 // explain adds a suggested remedy to an error, if one is known.
 func explain(err error) error {
-	if addr, inUse := addressInUse(err); inUse {
-		return fmt.Errorf("%w\n%s is in use, perhaps by another Scree: --port-offset 100 moves all ports", err, addr)
-	}
-	return err
-}
-
-// addressInUse returns the address of an EADDRINUSE error.
-func addressInUse(err error) (string, bool) {
-	var op *net.OpError
-	if !errors.Is(err, syscall.EADDRINUSE) || !errors.As(err, &op) || op.Addr == nil {
-		return "", false
-	}
-	return op.Addr.String(), true
-}
-
-// explainConnection adds a hint on starting a gateway to a connection-refused error.
-func explainConnection(err error) error {
-	if errors.Is(err, syscall.ECONNREFUSED) {
-		return fmt.Errorf("%w; start a cluster with `scree playground`, or specify the gateway with --host and --port", err)
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Addr != nil && errors.Is(err, syscall.EADDRINUSE) {
+		return fmt.Errorf("%w\n%s is in use, perhaps by another Scree: --port-offset 100 moves all ports", err, op.Addr)
 	}
 	return err
 }

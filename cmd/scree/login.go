@@ -12,6 +12,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/spf13/pflag"
@@ -120,5 +121,8 @@ func explainLogin(err error) error {
 	if lacksPassword(err) {
 		return fmt.Errorf("%w; set the environment variable %s to the password", err, passwordVariable)
 	}
-	return explainConnection(err)
+	if errors.Is(err, syscall.ECONNREFUSED) {
+		return fmt.Errorf("%w; start a cluster with `scree playground`, or specify the gateway with --host and --port", err)
+	}
+	return err
 }

@@ -35,13 +35,8 @@ func (f *clusterFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&f.files.Key, "key-path", "", "key of that certificate")
 }
 
-// connect finds the placement driver, and has dialer reach the stores in the same way.
-func (f *clusterFlags) connect(ctx context.Context, dialer *node.Dialer) (*pdclient.Client, error) {
-	secure, err := certificate.OpenMutual(f.files, slog.Default())
-	if err != nil {
-		return nil, err
-	}
-	dialer.UseTLS(secure)
+// connect finds the placement driver.
+func (f *clusterFlags) connect(ctx context.Context, secure *certificate.Mutual) (*pdclient.Client, error) {
 	timeout := pdTimeout
 	if strings.Contains(f.pd, ",") {
 		timeout = pdFailoverTimeout
@@ -64,13 +59,18 @@ type connection struct {
 	pd     *pdclient.Client
 	dialer *node.Dialer
 	kv     *kvclient.Client
+	secure *certificate.Mutual
 }
 
 // use connects, and does something with the cluster.
 func (f *clusterFlags) use(ctx context.Context, do func(context.Context, connection) error) (err error) {
 	c := connection{dialer: node.NewDialer()}
 	defer func() { err = errors.Join(err, c.dialer.Close()) }()
-	if c.pd, err = f.connect(ctx, c.dialer); err != nil {
+	if c.secure, err = certificate.OpenMutual(f.files, slog.Default()); err != nil {
+		return err
+	}
+	c.dialer.UseTLS(c.secure)
+	if c.pd, err = f.connect(ctx, c.secure); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.pd.Close()) }()

@@ -37,13 +37,10 @@ func printer(format string) (printFunc, error) {
 	return nil, fmt.Errorf("unknown format %q: want table, csv or json", format)
 }
 
-// null is what NULL looks like where it has no form of its own.
-const null = "NULL"
-
 // eachRow calls visit with the texts of each row, nil for NULL.
-func eachRow(ctx context.Context, rows executor.Operator, visit func(row []*string) error) error {
+func eachRow(ctx context.Context, rows executor.Operator, visit func(row []sql.RawBytes) error) error {
 	fields := rows.Fields()
-	row := make([]*string, len(fields))
+	row := make([]sql.RawBytes, len(fields))
 	for {
 		b, err := rows.Next(ctx)
 		if errors.Is(err, io.EOF) {
@@ -56,8 +53,7 @@ func eachRow(ctx context.Context, rows executor.Operator, visit func(row []*stri
 			for c, ft := range fields {
 				row[c] = nil
 				if d := datum.FromColumn(b.Cols[c], b.Row(i), ft); !d.IsNull() {
-					text := string(d.AppendText(nil, ft))
-					row[c] = &text
+					row[c] = d.AppendText([]byte{}, ft)
 				}
 			}
 			if err := visit(row); err != nil {
@@ -94,9 +90,9 @@ func printTable(ctx context.Context, w io.Writer, names []string, rows executor.
 		return err
 	}
 	count := 0
-	err := eachRow(ctx, rows, func(row []*string) error {
+	err := eachRow(ctx, rows, func(row []sql.RawBytes) error {
 		count++
-		return line(texts(row))
+		return line(export.Strings(row))
 	})
 	if err := errors.Join(err, tw.Flush()); err != nil {
 		return err
@@ -105,29 +101,18 @@ func printTable(ctx context.Context, w io.Writer, names []string, rows executor.
 	return err
 }
 
-func texts(row []*string) []string {
-	out := make([]string, len(row))
-	for i, v := range row {
-		out[i] = null
-		if v != nil {
-			out[i] = *v
-		}
-	}
-	return out
-}
-
 func printCSV(ctx context.Context, w io.Writer, names []string, rows executor.Operator) error {
 	cw := csv.NewWriter(w)
 	if err := cw.Write(names); err != nil {
 		return err
 	}
 	warned := false
-	err := eachRow(ctx, rows, func(row []*string) error {
-		if !warned && slices.ContainsFunc(row, func(s *string) bool { return s != nil && *s == null }) {
+	err := eachRow(ctx, rows, func(row []sql.RawBytes) error {
+		if !warned && slices.ContainsFunc(row, func(s sql.RawBytes) bool { return string(s) == "NULL" }) {
 			warned = true
 			fmt.Fprintln(os.Stderr, "warning: the text NULL looks like a null value in CSV; use --format json")
 		}
-		return cw.Write(texts(row))
+		return cw.Write(export.Strings(row))
 	})
 	cw.Flush()
 	return errors.Join(err, cw.Error())
@@ -137,22 +122,14 @@ func printCSV(ctx context.Context, w io.Writer, names []string, rows executor.Op
 func printPlanCSV(ctx context.Context, w io.Writer, names []string, rows executor.Operator) error {
 	bw := bufio.NewWriter(w)
 	out := export.NewCSV(bw, export.CSVOptions{})
-	columns, cells := make([]export.Column, len(names)), make([]sql.RawBytes, len(names))
+	columns := make([]export.Column, len(names))
 	for i, name := range names {
 		columns[i] = export.Column{Name: name, Kind: "VARCHAR"}
 	}
 	if err := out.Head(columns); err != nil {
 		return err
 	}
-	err := eachRow(ctx, rows, func(row []*string) error {
-		for i, text := range row {
-			if cells[i] = nil; text != nil {
-				cells[i] = append(sql.RawBytes{}, *text...)
-			}
-		}
-		return out.Row(cells)
-	})
-	return errors.Join(err, out.End(), bw.Flush())
+	return errors.Join(eachRow(ctx, rows, out.Row), out.End(), bw.Flush())
 }
 
 // printJSON writes one array of strings and nulls a line.
@@ -160,12 +137,18 @@ func printJSON(ctx context.Context, w io.Writer, _ []string, rows executor.Opera
 	bw := bufio.NewWriter(w)
 	enc := json.NewEncoder(bw)
 	warned := false
-	err := eachRow(ctx, rows, func(row []*string) error {
-		if !warned && slices.ContainsFunc(row, func(s *string) bool { return s != nil && !utf8.ValidString(*s) }) {
+	err := eachRow(ctx, rows, func(row []sql.RawBytes) error {
+		if !warned && slices.ContainsFunc(row, func(s sql.RawBytes) bool { return !utf8.Valid(s) }) {
 			warned = true
 			fmt.Fprintln(os.Stderr, "warning: bytes that are not UTF-8 are replaced in JSON; use HEX() or --format csv")
 		}
-		return enc.Encode(row)
+		texts := make([]any, len(row))
+		for i, cell := range row {
+			if cell != nil {
+				texts[i] = string(cell)
+			}
+		}
+		return enc.Encode(texts)
 	})
 	return errors.Join(err, bw.Flush())
 }

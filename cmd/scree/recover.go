@@ -3,10 +3,8 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -35,11 +33,11 @@ func (f *ctlFlags) recoverStores() *cobra.Command {
 			ids := make([]uint64, len(args))
 			for i, text := range args {
 				var err error
-				if ids[i], err = strconv.ParseUint(text, 10, 64); err != nil {
-					return nil, fmt.Errorf("invalid store %q: want an id listed by scree ctl stores", text)
+				if ids[i], err = parseStore(text); err != nil {
+					return nil, err
 				}
 			}
-			t, r, err := a.RecoverStores(ctx, ids, func(what string) { fmt.Fprintln(cmd.ErrOrStderr(), "waiting for", what) })
+			t, r, err := a.RecoverStores(ctx, ids)
 			if err == nil {
 				printStoreRecovery(cmd.ErrOrStderr(), r)
 			}

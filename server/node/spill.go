@@ -16,8 +16,8 @@ import (
 // spillFS is a directory for what queries cannot hold in memory.
 type spillFS string
 
-// openSpill makes the directory and removes what a process before has left there.
-func openSpill(path string, keys *encryption.Keyring) (*spill.Dir, error) {
+// OpenSpill makes the directory and removes what a process before has left there.
+func OpenSpill(path string, keys *encryption.Keyring) (*spill.Dir, error) {
 	if err := os.MkdirAll(path, 0o755); err != nil {
 		return nil, fmt.Errorf("directory of temporary files: %w", err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/dag"
+	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor/dagjson"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -50,7 +51,7 @@ func parseKeySource(text []byte) (*keySource, error) {
 	case (prefix == nil) == (start == nil && end == nil):
 		return nil, errorf("from", "want either prefix, or start and end")
 	case prefix != nil:
-		s.start, s.end = prefix.bytes(), prefixEnd(prefix.bytes())
+		s.start, s.end = prefix.bytes(), tablekey.PrefixNext(prefix.bytes())
 	case len(s.end) > 0 && string(s.end) <= string(s.start):
 		return nil, errorf("from.end", "want a key after start")
 	}
@@ -75,16 +76,6 @@ func (k *keyText) bytes() []byte {
 		return nil
 	}
 	return *k
-}
-
-// prefixEnd returns the least key above all keys with the prefix, or nil if there is none.
-func prefixEnd(prefix []byte) []byte {
-	for i, b := range slices.Backward(prefix) {
-		if b != 0xff {
-			return append(slices.Clone(prefix[:i]), b+1)
-		}
-	}
-	return nil
 }
 
 // table describes the pairs to the planner.
@@ -125,7 +116,7 @@ func (s *keySource) storedRange(ctx context.Context, client *kvclient.Client) (d
 	}
 	r := dagjson.Range{Start: slices.Concat(prefix, s.start), End: slices.Concat(prefix, s.end)}
 	if len(s.end) == 0 {
-		r.End = prefixEnd(prefix)
+		r.End = tablekey.PrefixNext(prefix)
 	}
 	return r, nil
 }

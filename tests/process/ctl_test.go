@@ -61,6 +61,7 @@ func TestCtl(t *testing.T) {
 	require.Contains(t, column(regions, "start"), scanned[3]["key"])
 	require.Contains(t, column(regions, "begins_in"), "test.t/3")
 	require.Equal(t, scanned, ctl(t, p, "scan", "table:t"), "across regions")
+	require.Equal(t, []any{"consistent", "consistent"}, column(ctl(t, p, "check", "table:t"), "result"))
 	require.Len(t, ctl(t, p, "compact", "table:t"), 3)
 	require.Equal(t, scanned, ctl(t, p, "scan", "table:t"))
 	require.Equal(t, []any{"gc safe point", "txn safe point"}, column(ctl(t, p, "gc"), "what")[:2])

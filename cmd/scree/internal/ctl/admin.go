@@ -12,47 +12,14 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/debugpb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
-	pdhttp "github.com/tikv/pd/client/http"
-	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/internal/net/checkrpc"
 	"github.com/scree-db/scree/internal/net/pdclient"
+	"github.com/scree-db/scree/sql-gateway/cluster/instances"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/storage/kvclient"
 )
-
-// Placement is what is asked of the placement driver.
-type Placement interface {
-	// StoreInfos lists the stores that have not been removed, by id.
-	StoreInfos(ctx context.Context) ([]pdhttp.StoreInfo, error)
-	// RemoveStore has a store leave the cluster, KeepStore takes that back.
-	RemoveStore(ctx context.Context, id uint64) error
-	KeepStore(ctx context.Context, id uint64) error
-	// LabelStore changes labels of a store; those with an empty value are removed.
-	LabelStore(ctx context.Context, id uint64, labels map[string]string) error
-	// LeaderlessRegions counts the regions with a replica on a store that no store leads.
-	LeaderlessRegions(ctx context.Context, store uint64) (int, error)
-	// ScanRegions lists up to limit regions in key order, from the one with the encoded key start on, as far as end.
-	ScanRegions(ctx context.Context, start, end []byte, limit int) ([]*pdpb.Region, error)
-	// GiveUpStores takes dead stores out and returns the regions that have lost a majority, with what is left of them. RescueStatus tells
-	// whether these are back, and which stores are missing that may have some.
-	GiveUpStores(ctx context.Context, ids []uint64) ([]pdhttp.RegionInfo, error)
-	RescueStatus(ctx context.Context) (pdclient.Rescue, error)
-	// RemovalObstacle returns what the removal of a store waits for, or "".
-	RemovalObstacle(ctx context.Context, store uint64) (string, error)
-	// Etcd connects to the placement driver's etcd. The caller closes the client.
-	Etcd() (*clientv3.Client, error)
-	// HotReads and HotWrites list the busiest regions by the store that leads them.
-	HotReads(ctx context.Context) (pdhttp.StoreHotPeersStat, error)
-	HotWrites(ctx context.Context) (pdhttp.StoreHotPeersStat, error)
-	GCState(ctx context.Context) (*pdpb.GCState, error)
-	// SetGCBarrier keeps what was there at a timestamp.
-	SetGCBarrier(ctx context.Context, id string, ts uint64, ttl time.Duration) error
-	// Members lists the placement drivers, and which of them leads, if any.
-	Members(ctx context.Context) (all []*pdpb.Member, leader *pdpb.Member, err error)
-	RemoveMember(ctx context.Context, addr string) error
-}
 
 // Dialer reaches the stores' debugging interface by their addresses.
 type Dialer interface {
@@ -62,13 +29,13 @@ type Dialer interface {
 
 // Admin works through a client of the cluster.
 type Admin struct {
-	kv   *kvclient.Client
-	pd   Placement
-	dial Dialer
+	KV        *kvclient.Client
+	PD        *pdclient.Client
+	Dialer    Dialer
+	Instances *instances.Client
+	// Notify receives warnings and progress, one line at a time.
+	Notify func(line string)
 }
-
-// New makes an Admin.
-func New(kv *kvclient.Client, pd Placement, dial Dialer) *Admin { return &Admin{kv, pd, dial} }
 
 // Table is an answer.
 type Table struct {
@@ -103,7 +70,7 @@ const regionsPage = 512
 // eachRegion visits the regions of a range of encoded keys.
 func (a *Admin) eachRegion(ctx context.Context, start, end []byte, visit func(*pdpb.Region)) error {
 	for {
-		page, err := a.pd.ScanRegions(ctx, start, end, regionsPage)
+		page, err := a.PD.ScanRegions(ctx, start, end, regionsPage)
 		if err != nil {
 			return err
 		}
@@ -137,7 +104,7 @@ func decodedBound(encoded []byte) []byte {
 
 // GC tells the safe points and what holds them.
 func (a *Admin) GC(ctx context.Context) (*Table, error) {
-	state, err := a.pd.GCState(ctx)
+	state, err := a.PD.GCState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -152,12 +119,10 @@ func (a *Admin) GC(ctx context.Context) (*Table, error) {
 
 // Flashback restores all tables to a timestamp. It is for a flashback that a gateway could not finish, which leaves regions closed.
 func (a *Admin) Flashback(ctx context.Context, ts uint64) (*Table, error) {
-	if err := catalog.FinishFlashback(ctx, catalog.FromClient(a.kv), ts); err != nil {
+	if err := catalog.FinishFlashback(ctx, catalog.FromClient(a.KV), ts); err != nil {
 		return nil, err
 	}
-	t := &Table{Columns: []string{"back_to", "time"}}
-	t.add(ts, FormatTS(ts))
-	return t, nil
+	return &Table{Columns: []string{"back_to", "time"}, Rows: [][]any{{ts, FormatTS(ts)}}}, nil
 }
 
 // Split cuts a region in two at a key.
@@ -165,16 +130,14 @@ func (a *Admin) Split(ctx context.Context, key []byte) (*Table, error) {
 	if len(key) == 0 {
 		return nil, fmt.Errorf("split: %w", errNoKey)
 	}
-	if err := a.kv.Split(ctx, [][]byte{key}); err != nil {
+	if err := a.KV.Split(ctx, [][]byte{key}); err != nil {
 		return nil, err
 	}
 	names, err := a.tableNames(ctx)
 	if err != nil {
 		return nil, err
 	}
-	t := &Table{Columns: []string{"region_begins_at", "of"}}
-	t.add(FormatKey(key), names.place(key))
-	return t, nil
+	return &Table{Columns: []string{"region_begins_at", "of"}, Rows: [][]any{{FormatKey(key), names.place(key)}}}, nil
 }
 
 // families are those of transactional data.
@@ -185,7 +148,7 @@ const dataPrefix = "z"
 
 // Compact has every store that is up rewrite its data of r, one after another, and tells how long each took. Of others it tells the state.
 func (a *Admin) Compact(ctx context.Context, r kvclient.KeyRange) (*Table, error) {
-	stores, err := a.pd.StoreInfos(ctx)
+	stores, err := a.PD.StoreInfos(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -195,7 +158,7 @@ func (a *Admin) Compact(ctx context.Context, r kvclient.KeyRange) (*Table, error
 			t.add(uint64(s.Store.ID), "", "skipped: the store is "+name)
 			continue
 		}
-		store, err := a.dial.Debug(s.Store.Address)
+		store, err := a.Dialer.Debug(s.Store.Address)
 		if err != nil {
 			return t, err
 		}

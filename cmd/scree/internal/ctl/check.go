@@ -23,7 +23,8 @@ const (
 	checkAttempts = 20
 	checkPause    = 250 * time.Millisecond
 	// checkTimeout bounds one attempt.
-	checkTimeout = 15 * time.Minute
+	checkTimeout       = 15 * time.Minute
+	checkProgressEvery = 10 * time.Second
 )
 
 // Checks are the results of consistency checks.
@@ -68,11 +69,11 @@ func EncodedRange(r kvclient.KeyRange) (start, end []byte) {
 }
 
 // CheckRegions compares the replicas of the regions in a range of encoded keys, one region at a time. It covers the whole range
-// even if regions are split or merged meanwhile. progress is called with the number of regions that are done.
-func (a *Admin) CheckRegions(ctx context.Context, start, end []byte, progress func(done int)) (*Checks, error) {
+// even if regions are split or merged meanwhile.
+func (a *Admin) CheckRegions(ctx context.Context, start, end []byte) (*Checks, error) {
 	checks := &Checks{Table: &Table{Columns: []string{"region", "result", "index", "replicas", "bytes", "columnar_rows", "findings"}}}
 	checks.stores = map[uint64]string{}
-	for {
+	for shown := time.Now(); ; {
 		region, report, err := a.checkAt(ctx, start, checks)
 		if region == nil || ctx.Err() != nil {
 			return nil, errors.Join(err, ctx.Err())
@@ -84,7 +85,10 @@ func (a *Admin) CheckRegions(ctx context.Context, start, end []byte, progress fu
 		} else {
 			checks.add(report)
 		}
-		progress(len(checks.Table.Rows))
+		if time.Since(shown) >= checkProgressEvery {
+			a.Notify(fmt.Sprintf("%d regions checked", len(checks.Table.Rows)))
+			shown = time.Now()
+		}
 		if start = region.EndKey; len(start) == 0 || len(end) > 0 && bytes.Compare(start, end) >= 0 {
 			return checks, nil
 		}
@@ -123,7 +127,7 @@ var errRegionChanged = status.Error(codes.Unavailable, "the region has no leader
 // checkAt checks the region that contains an encoded key. If that fails it returns the region too, provided that it is known.
 func (a *Admin) checkAt(ctx context.Context, key []byte, checks *Checks) (*metapb.Region, *checkrpc.Report, error) {
 	for attempt := 1; ; attempt++ {
-		found, err := a.pd.ScanRegions(ctx, key, nil, 1)
+		found, err := a.PD.ScanRegions(ctx, key, nil, 1)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -157,7 +161,7 @@ func containsKey(r *metapb.Region, key []byte) bool {
 func (a *Admin) checkRegion(ctx context.Context, r *pdpb.Region, stores map[uint64]string) (*checkrpc.Report, error) {
 	leader := r.Leader.GetStoreId()
 	if stores[leader] == "" {
-		infos, err := a.pd.StoreInfos(ctx)
+		infos, err := a.PD.StoreInfos(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -168,7 +172,7 @@ func (a *Admin) checkRegion(ctx context.Context, r *pdpb.Region, stores map[uint
 	if stores[leader] == "" {
 		return nil, errRegionChanged
 	}
-	service, err := a.dial.Consistency(stores[leader])
+	service, err := a.Dialer.Consistency(stores[leader])
 	if err != nil {
 		return nil, err
 	}

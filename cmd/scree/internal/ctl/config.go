@@ -5,22 +5,13 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/internal/setting"
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"
 )
 
-// Control shows and changes the configuration and the scheduling of a cluster. Unlike Admin, it needs no access to data.
-type Control struct {
-	PD        *pdclient.Client
-	Instances *instances.Client
-	// Notify receives warnings and progress, one line at a time.
-	Notify func(line string)
-}
-
 // Config lists the values in force of the keys whose names contain part. target is a type, an instance, or empty for all.
-func (c *Control) Config(ctx context.Context, target, part string) (*Table, error) {
-	configs, err := c.Instances.Configs(ctx)
+func (a *Admin) Config(ctx context.Context, target, part string) (*Table, error) {
+	configs, err := a.Instances.Configs(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -28,7 +19,7 @@ func (c *Control) Config(ctx context.Context, target, part string) (*Table, erro
 	for _, config := range configs {
 		if target == "" || target == config.Type || target == config.Addr {
 			found = true
-			c.addConfig(t, config, part)
+			a.addConfig(t, config, part)
 		}
 	}
 	if !found {
@@ -41,9 +32,9 @@ func configTable() *Table {
 	return &Table{Columns: []string{"type", "instance", "name", "value", "source", "dynamic"}}
 }
 
-func (c *Control) addConfig(t *Table, config instances.Config, part string) {
+func (a *Admin) addConfig(t *Table, config instances.Config, part string) {
 	if config.Err != nil {
-		c.Notify("warning: " + config.Err.Error())
+		a.Notify("warning: " + config.Err.Error())
 	}
 	for _, item := range config.Items {
 		if !strings.Contains(item.Name, part) {
@@ -51,34 +42,34 @@ func (c *Control) addConfig(t *Table, config instances.Config, part string) {
 		}
 		t.add(config.Type, config.Addr, item.Name, item.Value, item.Source, item.Dynamic)
 		if item.Problem != "" && config.Err == nil {
-			c.Notify(fmt.Sprintf("warning: %s has not applied the override of %s: %s", config.Instance, item.Name, item.Problem))
+			a.Notify(fmt.Sprintf("warning: %s has not applied the override of %s: %s", config.Instance, item.Name, item.Problem))
 		}
 	}
 }
 
 // SetConfig changes a key for the targets, which are types or instances, and lists the values that are then in force. A nil value
 // restores that of the file.
-func (c *Control) SetConfig(ctx context.Context, targets []string, name string, value *string) (*Table, error) {
+func (a *Admin) SetConfig(ctx context.Context, targets []string, name string, value *string) (*Table, error) {
 	t := configTable()
 	for _, target := range targets {
 		change := setting.Override{Type: strings.ToLower(target), Name: name, Value: value}
 		if strings.Contains(target, ":") {
 			change.Type, change.Instance = "", target
 		}
-		configs, err := c.Instances.SetConfig(ctx, change)
+		configs, err := a.Instances.SetConfig(ctx, change)
 		if err != nil {
 			return nil, err
 		}
 		for _, config := range configs {
-			c.addConfig(t, config, "")
+			a.addConfig(t, config, "")
 		}
 	}
 	return t, nil
 }
 
 // Overrides lists the stored overrides, the oldest first.
-func (c *Control) Overrides(ctx context.Context) (*Table, error) {
-	list, err := c.PD.Overrides(ctx)
+func (a *Admin) Overrides(ctx context.Context) (*Table, error) {
+	list, err := a.PD.Overrides(ctx)
 	t := &Table{Columns: []string{"type", "instance", "name", "value"}}
 	for _, o := range list {
 		if o.Value != nil {

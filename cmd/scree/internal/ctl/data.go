@@ -20,7 +20,7 @@ func (a *Admin) MVCC(ctx context.Context, key []byte) (*Table, error) {
 		return nil, errNoKey
 	}
 	var info *kvrpcpb.MvccInfo
-	err := a.kv.Do(ctx, key, func(st kvclient.Store, at *kvrpcpb.Context) (*errorpb.Error, error) {
+	err := a.KV.Do(ctx, key, func(st kvclient.Store, at *kvrpcpb.Context) (*errorpb.Error, error) {
 		resp, err := st.MvccGetByKey(ctx, &kvrpcpb.MvccGetByKeyRequest{Context: at, Key: key})
 		if err == nil && resp.Error != "" {
 			err = errors.New(resp.Error)
@@ -52,7 +52,7 @@ func (a *Admin) MVCC(ctx context.Context, key []byte) (*Table, error) {
 func (a *Admin) Scan(ctx context.Context, r kvclient.KeyRange, ts uint64, limit int) (*Table, error) {
 	if ts == 0 {
 		var err error
-		if ts, err = a.kv.TS(ctx); err != nil {
+		if ts, err = a.KV.TS(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -61,7 +61,7 @@ func (a *Admin) Scan(ctx context.Context, r kvclient.KeyRange, ts uint64, limit 
 		return nil, err
 	}
 	t := &Table{Columns: []string{"key", "of", "value"}}
-	it := a.kv.Snapshot(ts).Scan(ctx, r, false)
+	it := a.KV.Snapshot(ts).Scan(ctx, r, false)
 	defer it.Close()
 	for len(t.Rows) < limit {
 		key, val, ok, err := it.Next()
@@ -83,7 +83,7 @@ func (a *Admin) Locks(ctx context.Context, r kvclient.KeyRange, ts uint64, limit
 		return nil, err
 	}
 	t := &Table{Columns: []string{"key", "of", "type", "start_ts", "began", "ttl", "primary", "async_commit"}}
-	locks, err := a.kv.Locks(ctx, r, ts, limit)
+	locks, err := a.KV.Locks(ctx, r, ts, limit)
 	for _, l := range locks {
 		ttl := time.Duration(min(l.LockTtl, math.MaxInt64/uint64(time.Millisecond))) * time.Millisecond
 		t.add(FormatKey(l.Key), names.place(l.Key), l.LockType.String(), l.LockVersion, FormatTS(l.LockVersion),

@@ -16,11 +16,11 @@ func (a *Admin) HotRegions(ctx context.Context) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	reads, err := a.pd.HotReads(ctx)
+	reads, err := a.PD.HotReads(ctx)
 	if err != nil {
 		return nil, err
 	}
-	writes, err := a.pd.HotWrites(ctx)
+	writes, err := a.PD.HotWrites(ctx)
 	if err != nil {
 		return nil, err
 	}

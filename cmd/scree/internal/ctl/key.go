@@ -61,7 +61,7 @@ func (a *Admin) tableRange(ctx context.Context, text string) (key []byte, r kvcl
 	if !ok {
 		db, table = "test", name
 	}
-	schema, err := catalog.Read(ctx, catalog.FromClient(a.kv))
+	schema, err := catalog.Read(ctx, catalog.FromClient(a.KV))
 	if err != nil {
 		return nil, r, err
 	}
@@ -125,7 +125,7 @@ type names struct{ schema *schema.Snapshot }
 
 // tableNames reads the schema.
 func (a *Admin) tableNames(ctx context.Context) (names, error) {
-	schema, err := catalog.Read(ctx, catalog.FromClient(a.kv))
+	schema, err := catalog.Read(ctx, catalog.FromClient(a.KV))
 	return names{schema}, err
 }
 

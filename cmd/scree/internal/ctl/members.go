@@ -7,7 +7,7 @@ import (
 
 // Members lists the placement drivers.
 func (a *Admin) Members(ctx context.Context) (*Table, error) {
-	all, leader, err := a.pd.Members(ctx)
+	all, leader, err := a.PD.Members(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -20,12 +20,10 @@ func (a *Admin) Members(ctx context.Context) (*Table, error) {
 
 // RemoveMember removes a placement driver from the cluster. If it was the leader, the others elect a new one immediately.
 func (a *Admin) RemoveMember(ctx context.Context, addr string) (*Table, error) {
-	if err := a.pd.RemoveMember(ctx, addr); err != nil {
+	if err := a.PD.RemoveMember(ctx, addr); err != nil {
 		return nil, err
 	}
-	t := &Table{Columns: []string{"removed"}}
-	t.add(addr)
-	return t, nil
+	return &Table{Columns: []string{"removed"}, Rows: [][]any{{addr}}}, nil
 }
 
 // hostOf returns the host and port of the first URL.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	pdhttp "github.com/tikv/pd/client/http"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/internal/clock"
@@ -53,15 +54,20 @@ type Recovery struct {
 }
 
 // RecoverStores runs an unsafe recovery: it declares the given stores permanently lost and makes the other stores continue without
-// them. It returns when all regions are available again. waiting is called with what it waits for, whenever that
+// them. It returns when all regions are available again. It reports what it waits for, whenever that
 // changes. The table lists the regions that had lost their quorum. A repeated call reports the same
 // recovery again; its table is empty if another placement driver leads by then.
-func (a *Admin) RecoverStores(ctx context.Context, ids []uint64, waiting func(what string)) (*Table, Recovery, error) {
-	regions, err := a.pd.GiveUpStores(ctx, ids)
+func (a *Admin) RecoverStores(ctx context.Context, ids []uint64) (*Table, Recovery, error) {
+	etcd, err := a.PD.Etcd()
 	if err != nil {
 		return nil, Recovery{}, err
 	}
-	status, err := a.awaitRecovery(ctx, waiting)
+	defer etcd.Close()
+	regions, err := a.PD.GiveUpStores(ctx, ids)
+	if err != nil {
+		return nil, Recovery{}, err
+	}
+	status, err := a.awaitRecovery(ctx)
 	if err != nil {
 		return nil, Recovery{}, err
 	}
@@ -69,28 +75,28 @@ func (a *Admin) RecoverStores(ctx context.Context, ids []uint64, waiting func(wh
 	r := Recovery{Regions: max(status.Regions, len(regions)), Lost: max(status.Lost, len(lost))}
 	r.Complete = tso.At(tso.Time(status.Complete))
 	if r.Complete > 0 {
-		r.Unreadable = a.pd.SetGCBarrier(ctx, recoveryBarrier, r.Complete, recoveryBarrierTTL)
+		r.Unreadable = a.PD.SetGCBarrier(ctx, recoveryBarrier, r.Complete, recoveryBarrierTTL)
 	}
 	if r.Unreadable != nil {
-		state, err := a.pd.GCState(ctx)
+		state, err := a.PD.GCState(ctx)
 		if err != nil {
 			return nil, r, fmt.Errorf("regions recovered, but reading the safe point failed; run the command again: %w", err)
 		}
 		r.Collected = state.GetTxnSafePoint() > r.Complete
 	}
-	names, err := a.checkCatalog(ctx, lost)
+	names, err := a.checkCatalog(ctx, etcd, lost)
 	if r.SchemaLost = errors.Is(err, catalog.ErrLost); r.SchemaLost {
-		names.schema, err = schema.NewSnapshot(), catalog.MarkLost(ctx, catalog.FromClient(a.kv))
+		names.schema, err = schema.NewSnapshot(), catalog.MarkLost(ctx, catalog.FromClient(a.KV))
 	}
 	if err != nil {
 		return nil, r, fmt.Errorf("regions recovered, but checking the schema failed; run the command again: %w", err)
 	}
 	if !r.SchemaLost {
-		if r.Unaware, err = a.repairCatalog(ctx); err != nil {
+		if r.Unaware, err = a.repairCatalog(ctx, etcd); err != nil {
 			return nil, r, fmt.Errorf("regions recovered, but advancing the id counters failed; run the command again: %w", err)
 		}
 		if r.Complete > 0 {
-			r.Changes, r.Unchecked = catalog.ChangesSince(ctx, catalog.FromClient(a.kv), r.Complete)
+			r.Changes, r.Unchecked = catalog.ChangesSince(ctx, catalog.FromClient(a.KV), r.Complete)
 		}
 		r.UnmetPolicies = policiesOf(names.schema, status.UnmetGroups)
 	}
@@ -100,13 +106,8 @@ func (a *Admin) RecoverStores(ctx context.Context, ids []uint64, waiting func(wh
 
 // repairCatalog advances the id counters if the catalog may have been rolled back, and waits for the running gateways to load it.
 // It returns the addresses of those that have not done so within a schema lease.
-func (a *Admin) repairCatalog(ctx context.Context) (unaware []string, err error) {
-	etcd, err := a.pd.Etcd()
-	if err != nil {
-		return nil, err
-	}
-	defer etcd.Close()
-	store := catalog.FromClient(a.kv)
+func (a *Admin) repairCatalog(ctx context.Context, etcd *clientv3.Client) (unaware []string, err error) {
+	store := catalog.FromClient(a.KV)
 	err = catalog.RepairRollback(ctx, store, func(ctx context.Context) (recoveryepoch.Epoch, error) {
 		return coordination.RecoveryEpoch(ctx, etcd)
 	})
@@ -138,12 +139,7 @@ func (a *Admin) repairCatalog(ctx context.Context) (unaware []string, err error)
 
 // checkCatalog returns the names of the tables. It fails with catalog.ErrLost if the cluster has had a catalog, and that is gone or
 // was partly in the lost regions.
-func (a *Admin) checkCatalog(ctx context.Context, lost []pdhttp.RegionInfo) (names, error) {
-	etcd, err := a.pd.Etcd()
-	if err != nil {
-		return names{}, err
-	}
-	defer etcd.Close()
+func (a *Admin) checkCatalog(ctx context.Context, etcd *clientv3.Client, lost []pdhttp.RegionInfo) (names, error) {
 	had, err := coordination.HadGateway(ctx, etcd)
 	if err != nil {
 		return names{}, err

@@ -14,11 +14,11 @@ import (
 // recoveryReportPolls is the number of polls after which a recovery that has not ended reports the keys that it waits for.
 const recoveryReportPolls = int(10 * time.Second / recoveryPollInterval)
 
-// awaitRecovery waits until an unsafe recovery is done, and calls waiting with each new reason why it is not.
-func (a *Admin) awaitRecovery(ctx context.Context, waiting func(what string)) (pdclient.Rescue, error) {
+// awaitRecovery waits until an unsafe recovery is done, and reports each new reason why it is not.
+func (a *Admin) awaitRecovery(ctx context.Context) (pdclient.Rescue, error) {
 	reported := ""
 	for polls := 1; ; polls++ {
-		status, err := a.pd.RescueStatus(ctx)
+		status, err := a.PD.RescueStatus(ctx)
 		if err != nil || status.Done {
 			return status, err
 		}
@@ -34,7 +34,7 @@ func (a *Admin) awaitRecovery(ctx context.Context, waiting func(what string)) (p
 			}
 		}
 		if what != reported {
-			waiting(what)
+			a.Notify("waiting for " + what)
 		}
 		reported = what
 		if err := clock.Sleep(ctx, recoveryPollInterval); err != nil {
@@ -55,7 +55,7 @@ func (a *Admin) unrecoveredRanges(ctx context.Context) (string, error) {
 		holes = append(holes, fmt.Sprintf("[%q, %q)", decodedBound(start), decodedBound(end)))
 	}
 	for {
-		page, err := a.pd.ScanRegions(ctx, next, nil, pageSize)
+		page, err := a.PD.ScanRegions(ctx, next, nil, pageSize)
 		if err != nil {
 			return "", err
 		}

@@ -15,8 +15,8 @@ import (
 )
 
 // Operators lists the running operators.
-func (c *Control) Operators(ctx context.Context) (*Table, error) {
-	list, err := c.PD.Operators(ctx)
+func (a *Admin) Operators(ctx context.Context) (*Table, error) {
+	list, err := a.PD.Operators(ctx)
 	t := &Table{Columns: []string{"region", "operator", "running_for", "step", "reason"}}
 	for _, op := range list {
 		t.add(op.Region, op.Desc, max(time.Since(op.Created), 0).Round(time.Second).String(), op.Step, op.Reason)
@@ -25,8 +25,8 @@ func (c *Control) Operators(ctx context.Context) (*Table, error) {
 }
 
 // Schedulers lists the schedulers and checkers with their state.
-func (c *Control) Schedulers(ctx context.Context) (*Table, error) {
-	list, err := c.PD.Schedulers(ctx)
+func (a *Admin) Schedulers(ctx context.Context) (*Table, error) {
+	list, err := a.PD.Schedulers(ctx)
 	t := &Table{Columns: []string{"name", "state", "resumes_at", "stores"}}
 	for _, s := range list {
 		state, until := "running", ""
@@ -39,13 +39,13 @@ func (c *Control) Schedulers(ctx context.Context) (*Table, error) {
 }
 
 // Pause pauses schedulers and checkers for d, or resumes them if d is 0.
-func (c *Control) Pause(ctx context.Context, names []string, d time.Duration) (*Table, error) {
+func (a *Admin) Pause(ctx context.Context, names []string, d time.Duration) (*Table, error) {
 	for _, name := range names {
-		if err := c.PD.PauseScheduler(ctx, name, d); err != nil {
+		if err := a.PD.PauseScheduler(ctx, name, d); err != nil {
 			return nil, err
 		}
 	}
-	return c.Schedulers(ctx)
+	return a.Schedulers(ctx)
 }
 
 const (
@@ -55,18 +55,18 @@ const (
 )
 
 // EvictLeaders moves all leaders off a store and waits until it has none. The eviction stays in effect if waiting fails.
-func (c *Control) EvictLeaders(ctx context.Context, store uint64) (*Table, error) {
-	if err := c.PD.EvictLeaders(ctx, store); err != nil {
+func (a *Admin) EvictLeaders(ctx context.Context, store uint64) (*Table, error) {
+	if err := a.PD.EvictLeaders(ctx, store); err != nil {
 		return nil, err
 	}
-	if err := c.awaitEviction(ctx, store); err != nil {
+	if err := a.awaitEviction(ctx, store); err != nil {
 		return nil, fmt.Errorf("%w; the eviction continues until: scree ctl evict-leaders %d --cancel", err, store)
 	}
-	return c.Schedulers(ctx)
+	return a.Schedulers(ctx)
 }
 
-func (c *Control) awaitEviction(ctx context.Context, store uint64) error {
-	schedulers, err := c.PD.Schedulers(ctx)
+func (a *Admin) awaitEviction(ctx context.Context, store uint64) error {
+	schedulers, err := a.PD.Schedulers(ctx)
 	if err != nil {
 		return err
 	}
@@ -77,13 +77,13 @@ func (c *Control) awaitEviction(ctx context.Context, store uint64) error {
 		return fmt.Errorf("%s is paused", pdclient.EvictLeaderScheduler)
 	}
 	for least, since := int64(math.MaxInt64), time.Now(); ; {
-		leaders, err := c.leadersOn(ctx, store)
+		leaders, err := a.leadersOn(ctx, store)
 		switch {
 		case err == nil && leaders == 0:
 			return nil
 		case err == nil && leaders < least:
 			least, since = leaders, time.Now()
-			c.Notify(fmt.Sprintf("store %d leads %d regions", store, leaders))
+			a.Notify(fmt.Sprintf("store %d leads %d regions", store, leaders))
 		case time.Since(since) < evictionPatience: // this also outlasts an election of the placement drivers
 		case err != nil:
 			return err
@@ -98,12 +98,12 @@ func (c *Control) awaitEviction(ctx context.Context, store uint64) error {
 
 // leadersOn counts the regions that a store leads. A new placement driver leader does not know the leaders at first, so regions on
 // the store without a known leader count too.
-func (c *Control) leadersOn(ctx context.Context, store uint64) (int64, error) {
-	unknown, err := c.PD.LeaderlessRegions(ctx, store)
+func (a *Admin) leadersOn(ctx context.Context, store uint64) (int64, error) {
+	unknown, err := a.PD.LeaderlessRegions(ctx, store)
 	if err != nil {
 		return 0, err
 	}
-	stores, err := c.PD.StoreInfos(ctx)
+	stores, err := a.PD.StoreInfos(ctx)
 	if i := slices.IndexFunc(stores, func(s pdhttp.StoreInfo) bool { return uint64(s.Store.ID) == store }); i >= 0 {
 		return stores[i].Status.LeaderCount + int64(unknown), nil
 	}
@@ -111,9 +111,9 @@ func (c *Control) leadersOn(ctx context.Context, store uint64) (int64, error) {
 }
 
 // AdmitLeaders undoes EvictLeaders.
-func (c *Control) AdmitLeaders(ctx context.Context, store uint64) (*Table, error) {
-	if err := c.PD.AdmitLeaders(ctx, store); err != nil {
+func (a *Admin) AdmitLeaders(ctx context.Context, store uint64) (*Table, error) {
+	if err := a.PD.AdmitLeaders(ctx, store); err != nil {
 		return nil, err
 	}
-	return c.Schedulers(ctx)
+	return a.Schedulers(ctx)
 }

@@ -8,11 +8,13 @@ import (
 	"time"
 
 	pdhttp "github.com/tikv/pd/client/http"
+
+	"github.com/scree-db/scree/internal/clock"
 )
 
 // Stores lists the stores with their state and their region and leader counts.
 func (a *Admin) Stores(ctx context.Context) (*Table, error) {
-	stores, err := a.pd.StoreInfos(ctx)
+	stores, err := a.PD.StoreInfos(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -35,7 +37,7 @@ func labelText(labels []pdhttp.StoreLabel) string {
 
 // LabelStore sets labels of a store. An empty value removes the label.
 func (a *Admin) LabelStore(ctx context.Context, id uint64, labels map[string]string) (*Table, error) {
-	if err := a.pd.LabelStore(ctx, id, labels); err != nil {
+	if err := a.PD.LabelStore(ctx, id, labels); err != nil {
 		return nil, err
 	}
 	return a.Stores(ctx)
@@ -60,7 +62,7 @@ const (
 // RemoveStore decommissions a store and returns when it has left the cluster. progress is called whenever the progress changes. The
 // removal continues if ctx is cancelled.
 func (a *Admin) RemoveStore(ctx context.Context, id uint64, progress func(Removal)) (*Table, error) {
-	if err := a.pd.RemoveStore(ctx, id); err != nil {
+	if err := a.PD.RemoveStore(ctx, id); err != nil {
 		return nil, err
 	}
 	reported := Removal{Regions: -1}
@@ -69,8 +71,8 @@ func (a *Admin) RemoveStore(ctx context.Context, id uint64, progress func(Remova
 		if left.Regions != reported.Regions {
 			idle = 0
 		} else if err == nil && !out && idle%removalStallPolls == removalStallPolls-1 {
-			if left.Stuck, err = a.pd.LeaderlessRegions(ctx, id); err == nil {
-				left.Obstacle, err = a.pd.RemovalObstacle(ctx, id)
+			if left.Stuck, err = a.PD.LeaderlessRegions(ctx, id); err == nil {
+				left.Obstacle, err = a.PD.RemovalObstacle(ctx, id)
 			}
 		} else {
 			left.Stuck, left.Obstacle = reported.Stuck, reported.Obstacle
@@ -79,24 +81,20 @@ func (a *Admin) RemoveStore(ctx context.Context, id uint64, progress func(Remova
 		case err != nil:
 			return nil, err
 		case out:
-			t := &Table{Columns: []string{"removed"}}
-			t.add(id)
-			return t, nil
+			return &Table{Columns: []string{"removed"}, Rows: [][]any{{id}}}, nil
 		case left != reported:
 			progress(left)
 			reported = left
 		}
-		select {
-		case <-ctx.Done():
+		if clock.Sleep(ctx, removalPollInterval) != nil {
 			return nil, ctx.Err()
-		case <-time.After(removalPollInterval):
 		}
 	}
 }
 
 // removalProgress returns what remains on a store that is being removed, and whether the removal has finished.
 func (a *Admin) removalProgress(ctx context.Context, id uint64) (left Removal, out bool, err error) {
-	stores, err := a.pd.StoreInfos(ctx)
+	stores, err := a.PD.StoreInfos(ctx)
 	if err != nil {
 		return left, false, err
 	}
@@ -113,10 +111,8 @@ func (a *Admin) removalProgress(ctx context.Context, id uint64) (left Removal, o
 
 // KeepStore cancels the removal of a store.
 func (a *Admin) KeepStore(ctx context.Context, id uint64) (*Table, error) {
-	if err := a.pd.KeepStore(ctx, id); err != nil {
+	if err := a.PD.KeepStore(ctx, id); err != nil {
 		return nil, err
 	}
-	t := &Table{Columns: []string{"kept"}}
-	t.add(id)
-	return t, nil
+	return &Table{Columns: []string{"kept"}, Rows: [][]any{{id}}}, nil
 }
