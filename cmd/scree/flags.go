@@ -21,6 +21,8 @@ func processFlags(flags *pflag.FlagSet, file *string, dataDir string) {
 	flags.String("host", d.Host, "address to listen on")
 	flags.String("advertise-host", d.AdvertiseHost, "address that other processes connect to (default: the value of --host)")
 	flags.Int("port-offset", d.PortOffset, "number added to every port")
+	flags.String("memory-limit", "", "soft memory limit of the process, such as 4GiB, unless GOMEMLIMIT is set "+
+		"(default: 70 % of the machine or container)")
 	flags.String("log-level", d.Log.Level, "log level: debug, info, warn or error")
 }
 
@@ -90,7 +92,10 @@ func configure(cmd *cobra.Command, file string) (c process.Config, err error) {
 			err = errors.Join(err, set())
 		}
 	}
-	return c, errors.Join(err, c.Check())
+	if err = errors.Join(err, c.Check()); err == nil && flags.Changed("memory-limit") {
+		err = c.SetMemoryLimit(flags.Lookup("memory-limit").Value.String())
+	}
+	return c, err
 }
 
 // tablePrinter returns the function that prints a table in a format.

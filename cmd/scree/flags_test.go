@@ -51,6 +51,19 @@ max-store-down-time = "1h"
 	require.Equal(t, time.Hour, time.Duration(c.PD.MaxStoreDownTime))
 }
 
+func TestMemoryLimitFlag(t *testing.T) {
+	file := writeConfig(t, `memory-limit = "1GiB"`)
+	for flag, want := range map[string]int64{"--stores=1": 1 << 30, "--memory-limit=1.5GiB": 3 << 29, "--memory-limit=0": 0} {
+		c, err := configureWith(t, file, flag)
+		require.NoError(t, err)
+		require.EqualValues(t, want, c.MemoryLimit, flag)
+	}
+	for value, want := range map[string]string{"512": "out of range [256MiB", "much": "is not a size"} {
+		_, err := configureWith(t, file, "--memory-limit", value)
+		require.ErrorContains(t, err, want)
+	}
+}
+
 func TestParseLoad(t *testing.T) {
 	spec, err := parseLoad("tpch:0.01")
 	require.NoError(t, err)

@@ -201,6 +201,9 @@ func checkOverride(change setting.Override) (setting.Override, error) {
 	return change, nil
 }
 
+// SetMemoryLimit sets memory-limit in a valid Config. Like an online change, it refuses a value whose unit was probably forgotten.
+func (c *Config) SetMemoryLimit(text string) error { return c.setChecked("memory-limit", text) }
+
 // setChecked is set for a valid Config, which it requires to remain valid.
 func (c *Config) setChecked(key, text string) error {
 	if err := c.set(key, text); err != nil {
