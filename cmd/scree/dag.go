@@ -46,7 +46,7 @@ func newDAG() *cobra.Command {
 	}
 	f.cluster.add(cmd.Flags())
 	cmd.Flags().StringVarP(&f.file, "file", "f", "", "file with the plan or request; - reads standard input")
-	cmd.Flags().StringVar(&f.format, "format", "table", "output format: table, csv or json")
+	cmd.Flags().StringVar(&f.format, "format", "table", "output format: table, csv, jsonl (objects) or json (arrays of strings)")
 	cmd.Flags().StringArrayVar(&f.ranges, "range", nil, "key range START:END in hexadecimal for a binary request (repeatable)")
 	cmd.Flags().BoolVar(&f.defaultEncoding, "default-encoding", false, "request rows in the encoding TypeDefault instead of TypeChunk")
 	cmd.Flags().BoolVar(&f.check, "check", false, "check the plan or request against the schema instead of running it")

@@ -16,9 +16,13 @@ import (
 	"text/tabwriter"
 	"unicode/utf8"
 
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/files/export"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 // printFunc writes all rows of an operator, whose columns have the given names.
@@ -33,8 +37,10 @@ func printer(format string) (printFunc, error) {
 		return printCSV, nil
 	case "json":
 		return printJSON, nil
+	case "jsonl":
+		return printJSONLines, nil
 	}
-	return nil, fmt.Errorf("unknown format %q: want table, csv or json", format)
+	return nil, fmt.Errorf("unknown format %q: want table, csv, json or jsonl", format)
 }
 
 // eachRow calls visit with the texts of each row, nil for NULL.
@@ -121,15 +127,40 @@ func printCSV(ctx context.Context, w io.Writer, names []string, rows executor.Op
 // printPlanCSV writes CSV as scree sql does: NULL is an empty cell, and the empty string a pair of quotes.
 func printPlanCSV(ctx context.Context, w io.Writer, names []string, rows executor.Operator) error {
 	bw := bufio.NewWriter(w)
-	out := export.NewCSV(bw, export.CSVOptions{})
+	asText := func(*tipb.FieldType) string { return "VARCHAR" }
+	return errors.Join(exportRows(ctx, export.NewCSV(bw, export.CSVOptions{}), names, rows, asText), bw.Flush())
+}
+
+// printJSONLines writes one object a line, as scree sql does: numbers and JSON keep their types, and bytes are base64.
+func printJSONLines(ctx context.Context, w io.Writer, names []string, rows executor.Operator) error {
+	bw := bufio.NewWriter(w)
+	return errors.Join(exportRows(ctx, export.NewJSONLines(bw), names, rows, exportKind), bw.Flush())
+}
+
+func exportRows(
+	ctx context.Context, out export.Writer, names []string, rows executor.Operator, kind func(*tipb.FieldType) string,
+) error {
 	columns := make([]export.Column, len(names))
-	for i, name := range names {
-		columns[i] = export.Column{Name: name, Kind: "VARCHAR"}
+	for i, ft := range rows.Fields() {
+		columns[i] = export.Column{Name: names[i], Kind: kind(ft)}
 	}
 	if err := out.Head(columns); err != nil {
 		return err
 	}
-	return errors.Join(eachRow(ctx, rows, out.Row), out.End(), bw.Flush())
+	return errors.Join(eachRow(ctx, rows, out.Row), out.End())
+}
+
+// exportKind returns the export.Column.Kind of a type. The types of a DAG request have a collation, but no character set.
+func exportKind(ft *tipb.FieldType) string {
+	const binaryCollation = 63
+	named := tipb.FieldType{Tp: ft.Tp}
+	if ft.Tp == column.TypeVarString {
+		named.Tp = column.TypeVarchar
+	}
+	if max(ft.Collate, -ft.Collate) == binaryCollation {
+		named.Charset = "binary"
+	}
+	return strings.ToUpper(schema.TypeName(&named))
 }
 
 // printJSON writes one array of strings and nulls a line.

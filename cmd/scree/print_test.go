@@ -34,6 +34,7 @@ func TestFormats(t *testing.T) {
 		"table": "c0  c1\n1   say \"hi\", then go\n-3  NULL\n(2 rows)\n",
 		"csv":   "c0,c1\n1,\"say \"\"hi\"\", then go\"\n-3,NULL\n",
 		"json":  "[\"1\",\"say \\\"hi\\\", then go\"]\n[\"-3\",null]\n",
+		"jsonl": `{"c0":1,"c1":"say \"hi\", then go"}` + "\n" + `{"c0":-3,"c1":null}` + "\n",
 	} {
 		print, err := printer(format)
 		require.NoError(t, err)

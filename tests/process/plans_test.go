@@ -28,11 +28,20 @@ func runDAG(t *testing.T, p *process, text string, flags ...string) string {
 	return out
 }
 
-// testPlanOutput checks the CSV of plans, and that the DAG requests which --tipb prints for them are valid.
+// testPlanOutput checks the CSV and JSON of plans, and that the DAG requests which --tipb prints for them are valid.
 func testPlanOutput(t *testing.T, p *process) {
 	queryShell(t, p, shopFixture)
 	const grouped = `{"from": "shop.orders", "where": "amount > 12.5", "group_by": ["city"], "select": ["city", "AVG(amount)"]}`
 	require.Equal(t, "ok\n", runDAG(t, p, runDAG(t, p, grouped, "--tipb"), "--check"))
+
+	queryShell(t, p, `CREATE TABLE shop.kinds (u BIGINT UNSIGNED, d DECIMAL(30,2), f FLOAT, y YEAR, b BIT(9), j JSON, e ENUM('7'),
+			s TEXT, raw BLOB, at DATETIME(1));
+		INSERT INTO shop.kinds VALUES (~0, 1.5, 0.1, 2026, 257, '{"a": [1]}', '7', '12', x'ff00', '2026-01-02 03:04:05.6'),
+			(NULL, NULL, NULL, NULL, NULL, NULL, NULL, '', '', NULL)`)
+	want, stderr, code := scree(t, shellArgs(t, p, "--format", "jsonl", "-e", "SELECT *, UNHEX(s), HEX(raw), NULL FROM shop.kinds")...)
+	require.Equal(t, 0, code, stderr)
+	const kinds = `{"from": "shop.kinds", "select": ["*", "UNHEX(s)", "HEX(raw)", "NULL"]}`
+	require.Equal(t, want, runDAG(t, p, kinds, "--format", "jsonl"))
 
 	putOrderKey(t, p)
 	const plan = `{"from": {"prefix": "order/"}, "select": ["COUNT(*) AS n", "SUM(value->'$.amount') AS total"]}`
