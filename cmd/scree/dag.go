@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -23,7 +24,7 @@ import (
 type dagFlags struct {
 	cluster         clusterFlags
 	file, format    string
-	ranges          []string
+	ranges, params  []string
 	defaultEncoding bool
 	check, tipb     bool
 }
@@ -47,6 +48,7 @@ func newDAG() *cobra.Command {
 	f.cluster.add(cmd.Flags())
 	cmd.Flags().StringVarP(&f.file, "file", "f", "", "file with the plan or request; - reads standard input")
 	cmd.Flags().StringVar(&f.format, "format", "table", "output format: table, csv, jsonl (objects) or json (arrays of strings)")
+	cmd.Flags().StringArrayVar(&f.params, "param", nil, "NAME=VALUE for @NAME in a plan; VALUE is JSON, or else text (repeatable)")
 	cmd.Flags().StringArrayVar(&f.ranges, "range", nil, "key range START:END in hexadecimal for a binary request (repeatable)")
 	cmd.Flags().BoolVar(&f.defaultEncoding, "default-encoding", false, "request rows in the encoding TypeDefault instead of TypeChunk")
 	cmd.Flags().BoolVar(&f.check, "check", false, "check the plan or request against the schema instead of running it")
@@ -87,6 +89,9 @@ func runDAG(ctx context.Context, f dagFlags, out, errOut io.Writer) (err error) 
 	if err != nil {
 		return err
 	}
+	if docs != nil && len(f.params) > 0 {
+		return errors.New("--param applies to plans, not to DAG requests")
+	}
 	fields := make([][]*tipb.FieldType, len(docs))
 	for i, doc := range docs {
 		if fields[i], err = coprocessor.Fields(doc.DAG); err != nil {
@@ -109,7 +114,11 @@ func runDAG(ctx context.Context, f dagFlags, out, errOut io.Writer) (err error) 
 }
 
 func (c *dagCommand) runPlan(ctx context.Context, text []byte) error {
-	q, err := directplan.Compile(ctx, c.client, text, directplan.Options{})
+	params, err := parseParams(c.params)
+	if err != nil {
+		return err
+	}
+	q, err := directplan.Compile(ctx, c.client, text, directplan.Options{Params: params})
 	if err != nil {
 		return err
 	}
@@ -193,6 +202,25 @@ func (c *dagCommand) reportProblems(problems []string) error {
 	}
 	_, err := fmt.Fprintln(c.out, "ok")
 	return err
+}
+
+// parseParams parses the values of --param.
+func parseParams(flags []string) (map[string]any, error) {
+	params := map[string]any{}
+	for _, flag := range flags {
+		name, text, ok := strings.Cut(strings.TrimPrefix(flag, "@"), "=")
+		if _, repeated := params[name]; !ok || repeated {
+			return nil, fmt.Errorf("--param %q: want NAME=VALUE, once for each name", flag)
+		}
+		var v any
+		dec := json.NewDecoder(strings.NewReader(text))
+		dec.UseNumber()
+		if !json.Valid([]byte(text)) || dec.Decode(&v) != nil {
+			v = text
+		}
+		params[name] = v
+	}
+	return params, nil
 }
 
 func readDAGFile(name string) ([]byte, error) {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"testing"
@@ -74,5 +75,17 @@ func TestParseLoad(t *testing.T) {
 	for _, bad := range []string{"tpch", "tpch:", "tpch:-1", "tpch:x", "tpcc:1"} {
 		_, err := parseLoad(bad)
 		require.ErrorContains(t, err, bad)
+	}
+}
+
+func TestParseParams(t *testing.T) {
+	params, err := parseParams([]string{"n=1.50", "day=2026-01-05", `zip="123"`, "@eq=a=b", "empty=", `list=["a", null]`})
+	require.NoError(t, err)
+	require.Equal(t, map[string]any{
+		"n": json.Number("1.50"), "day": "2026-01-05", "zip": "123", "eq": "a=b", "empty": "", "list": []any{"a", nil},
+	}, params)
+	for _, bad := range [][]string{{"n"}, {"n=1", "n=2"}} {
+		_, err := parseParams(bad)
+		require.ErrorContains(t, err, "want NAME=VALUE")
 	}
 }

@@ -29,8 +29,11 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Options are the resources and rights of a plan. The zero value has unlimited memory and leaves authorization to the stores.
+// Options are the parameters, resources and rights of a plan. The zero value has unlimited memory and leaves authorization to the
+// stores.
 type Options struct {
+	// Params are values of parameters. They override those in the plan.
+	Params map[string]any
 	// Memory accounts for the operators that merge the regions' results. With Spill they use files when it runs short.
 	Memory *executor.Memory
 	Spill  *spill.Dir
@@ -69,6 +72,9 @@ func Compile(ctx context.Context, client *kvclient.Client, text []byte, o Option
 func (q *Query) compile(ctx context.Context, text []byte) error {
 	p, err := parsePlan(text)
 	if err != nil {
+		return err
+	}
+	if err := p.bindParams(q.opts.Params); err != nil {
 		return err
 	}
 	if err := p.checkFields(); err != nil {

@@ -2,6 +2,7 @@
 // docs/guides/plans.md describes the format. No gateway takes part:
 //
 //	format.go    the document
+//	params.go    the values of its parameters
 //	sql.go       its fields as one SELECT statement
 //	compile.go   the gateway's binder and planner, over the stored schema or a table of key-value pairs (keys.go)
 //	run.go       DAG requests to the stores, and the operators that merge their partial results
@@ -59,6 +60,7 @@ type plan struct {
 	timeZone         string
 	collation        string
 	snapshot         uint64
+	params           map[string]any
 }
 
 // IsPlan reports whether text is a plan rather than a dagjson document, which has the member "dag".
@@ -95,6 +97,7 @@ func parsePlan(text []byte) (*plan, error) {
 		"time_zone": {&p.timeZone, `a string such as "Europe/Berlin" or "+05:30"`},
 		"collation": {&p.collation, `a string such as "utf8mb4_bin"`},
 		"snapshot":  {&p.snapshot, "a timestamp of the placement driver, as a number"},
+		"params":    {&p.params, `an object such as {"city": "Oslo"}`},
 	})
 	if err != nil {
 		return nil, err
@@ -126,6 +129,7 @@ func decodeObject(text []byte, path string, members map[string]member) error {
 		return &Error{Err: err}
 	}
 	dec := json.NewDecoder(bytes.NewReader(whole))
+	dec.UseNumber() // parameters keep all their digits
 	if open, err := dec.Token(); err != nil || open != json.Delim('{') {
 		return errorf("", "want a JSON object")
 	}

@@ -12,9 +12,10 @@ func FuzzPlan(f *testing.F) {
 		"select": ["k", "COUNT(*) AS n"], "order_by": ["n DESC"], "limit": 1}`))
 	f.Add([]byte(`{"from": {"prefix": "hex:00", "raw": true}, "select": ["key", "value->>'$.a'"], "having": "1", "offset": 3}`))
 	f.Add([]byte(`{"from": "a.b", "where": "1 /*!50000 ORDER BY 1 */", "select": ["1;"]}`))
+	f.Add([]byte(`{"from": "a.b", "where": "x IN @l /*! AND @s */", "params": {"l": [1, null], "s": "' */ ORDER BY 1"}}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		p, err := parsePlan(text)
-		if err != nil || p.checkFields() != nil {
+		if err != nil || p.bindParams(nil) != nil || p.checkFields() != nil {
 			return
 		}
 		stmt, err := parseSelect(p.statement("t"), defaultCollation)

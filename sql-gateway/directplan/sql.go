@@ -29,12 +29,19 @@ const (
 // checkFields parses each SQL text on its own, so that none can reach into the text after it, and errors name their field. It
 // quotes the column name key, which is a reserved word.
 func (p *plan) checkFields() error {
-	var first error
-	check := func(field string, text *string, kind clause) {
+	return p.eachText(func(text *string, kind clause) error {
 		if p.keys != nil {
 			*text = quoteKey(*text)
 		}
-		if err := checkText(*text, kind, p.keys != nil); err != nil && first == nil {
+		return checkText(*text, kind, p.keys != nil)
+	})
+}
+
+// eachText visits the plan's SQL texts, and returns the first error with its field.
+func (p *plan) eachText(visit func(text *string, kind clause) error) error {
+	var first error
+	check := func(field string, text *string, kind clause) {
+		if err := visit(text, kind); err != nil && first == nil {
 			first = &Error{field, err}
 		}
 	}
@@ -114,7 +121,7 @@ func (r *restrictions) enter(n ast.Node) (descend bool) {
 	case *ast.SubqueryExpr:
 		r.err = errors.New("subqueries are not supported: a plan reads one table")
 	case *ast.VariableExpr, ast.ParamMarkerExpr:
-		r.err = errors.New("variables and parameters are not supported")
+		r.err = errors.New("system variables and ? are not supported: write a parameter as @name")
 	}
 	if r.depth++; r.depth > expr.MaxDepth {
 		r.err = fmt.Errorf("the expression nests more than %d levels", expr.MaxDepth)

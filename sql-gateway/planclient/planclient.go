@@ -25,7 +25,13 @@ type Query struct {
 // Compile checks a plan against the schema. An error about the plan names the offending field. ctx must live until the records have
 // been read.
 func Compile(ctx context.Context, client *kvclient.Client, plan string) (*Query, error) {
-	q, err := directplan.Compile(ctx, client, []byte(plan), directplan.Options{})
+	return CompileWithParams(ctx, client, plan, nil)
+}
+
+// CompileWithParams is Compile with values for the plan's @name parameters, which override those in its field params. A value is
+// nil, a string, a []byte, a bool, a number of a built-in type or a json.Number. A slice of these is a list for IN.
+func CompileWithParams(ctx context.Context, client *kvclient.Client, plan string, params map[string]any) (*Query, error) {
+	q, err := directplan.Compile(ctx, client, []byte(plan), directplan.Options{Params: params})
 	if err != nil {
 		return nil, err
 	}

@@ -226,6 +226,7 @@ func TestPlans(t *testing.T) {
 	orders := c.load(t)
 	t.Run("one region", func(t *testing.T) { c.requireAgreement(t, orders) })
 	t.Run("snapshot", c.testSnapshot)
+	t.Run("parameters", c.testParams)
 	t.Run("errors", c.testErrors)
 	t.Run("long intermediate strings", func(t *testing.T) { // a full batch of them would exceed the limit of 256 MiB
 		c.requireRows(t, []string{"6000"}, `{"from": "test.orders", "select": ["COUNT(*)"],
