@@ -48,6 +48,7 @@ type Options struct {
 type Query struct {
 	client *kvclient.Client
 	opts   Options
+	parsed *plan
 	ts     uint64
 	schema *schema.Snapshot // nil until readSchema
 	table  *schema.Table
@@ -80,6 +81,11 @@ func (q *Query) compile(ctx context.Context, text []byte) error {
 	if err := p.checkFields(); err != nil {
 		return err
 	}
+	return q.compileParsed(ctx, p)
+}
+
+func (q *Query) compileParsed(ctx context.Context, p *plan) error {
+	q.parsed = p
 	zone, err := sysvar.ParseZone(p.timeZone)
 	if err != nil {
 		return &Error{"time_zone", err}

@@ -54,7 +54,7 @@ func (r *result) Next(ctx context.Context) (b executor.Batch, err error) {
 			return b, err
 		}
 	}
-	return b, err
+	return b, r.q.withInvalidKey(ctx, err)
 }
 
 // checkNotDropped verifies that the table's partitions and the indexes that were read still exist. DDL deletes their keys

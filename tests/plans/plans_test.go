@@ -228,6 +228,7 @@ func TestPlans(t *testing.T) {
 	t.Run("snapshot", c.testSnapshot)
 	t.Run("parameters", c.testParams)
 	t.Run("errors", c.testErrors)
+	t.Run("invalid JSON", c.testInvalidJSON)
 	t.Run("long intermediate strings", func(t *testing.T) { // a full batch of them would exceed the limit of 256 MiB
 		c.requireRows(t, []string{"6000"}, `{"from": "test.orders", "select": ["COUNT(*)"],
 			"where": "ASCII(REPEAT('x', 150000 + id)) = 120"}`)
@@ -294,6 +295,37 @@ func (c *cluster) testErrors(t *testing.T) {
 	}
 	_, err := run(t.Context(), c.client, `{"from": {"prefix": "t"}, "select": ["key"]}`)
 	require.ErrorContains(t, err, "is not UTF-8 text")
+}
+
+// testInvalidJSON checks that the error names a key that the plan fails on, and not an invalid value that it skips.
+func (c *cluster) testInvalidJSON(t *testing.T) {
+	txn, err := c.client.Begin(t.Context())
+	require.NoError(t, err)
+	var pairs []kvclient.Pair
+	for id := range 200 {
+		doc := []byte([]string{`{"a": "text"}`, "plain"}[id%2])
+		if id == 150 {
+			doc = doc[:8]
+		}
+		pairs = append(pairs, kvclient.Pair{Key: orderKey("mixed/", id), Value: doc})
+		require.NoError(t, txn.Set(orderKey("mixed/", id), doc))
+	}
+	require.NoError(t, txn.Commit(t.Context()))
+	require.NoError(t, c.client.Raw(kvclient.RawOptions{}).BatchPut(t.Context(), pairs))
+	for _, from := range []string{`{"prefix": "mixed/"}`, `{"prefix": "mixed/", "raw": true}`} {
+		for fields, want := range map[string]string{
+			`"where": "value->'$.a' = 1"`:                                             `key "mixed/00001"`,
+			`"select": ["value->'$.a'"], "limit": 5`:                                  `key "mixed/00001"`,
+			`"select": ["COUNT(value->'$.a')"], "where": "RIGHT(key, 1) % 2 = 0"`:     `key "mixed/00150"`,
+			`"select": ["CAST(value->>'$.a' AS JSON)"], "where": "RIGHT(key, 1) = 2"`: `position \d+\.$`,
+		} {
+			plan := `{"from": ` + from + ", " + fields + "}"
+			_, err := run(t.Context(), c.client, plan)
+			require.Regexp(t, "Invalid JSON text.*"+want, err, plan)
+			_, err = c.runAtStore(t, c.node, plan)
+			require.Regexp(t, "Invalid JSON text.*"+want, err, plan)
+		}
+	}
 }
 
 func (c *cluster) testAccess(t *testing.T, orders []order) {
