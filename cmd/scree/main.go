@@ -48,7 +48,8 @@ func newRoot() *cobra.Command {
 		SilenceUsage: true, SilenceErrors: true,
 		Version: buildVersion(),
 	}
-	root.AddCommand(newPlayground(), newPD(), newStore(), newGateway(), newLoad(), newImport(), newBench(), newSQLCommand(), newDAG(), newCtl(), newBackup(), newRestore(), newCert(), newEncrypt(), newMan(), newVersion())
+	root.AddCommand(newPlayground(), newPD(), newStore(), newGateway(), newLoad(), newImport(), newBench(), newSQLCommand(), newDAG(),
+		newPlugin(), newCtl(), newBackup(), newRestore(), newCert(), newEncrypt(), newMan(), newVersion())
 	root.SetFlagErrorFunc(explainFlag)
 	return root
 }

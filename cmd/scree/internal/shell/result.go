@@ -38,6 +38,9 @@ func (s *shell) printRows(ctx context.Context, rows *sql.Rows, st statement, sta
 	if err != nil {
 		return false, errors.Join(err, sink.Close())
 	}
+	if !s.format.machineReadable() {
+		p = abbreviateModules(p, columns)
+	}
 	n, err := s.copyRows(rows, columns, p, out)
 	took, complete := time.Since(start), true           // excludes the wait for the pager to close
 	if errors.Is(err, syscall.EPIPE) && sink.paging() { // the user has quit the pager
