@@ -3,23 +3,29 @@ package session
 import (
 	"fmt"
 	"math"
+	"math/big"
+	"slices"
 	"strconv"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/meta/placement"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
 // splitRegionsMax bounds the regions that one SPLIT TABLE makes.
 const splitRegionsMax = 1000
 
-// split is SPLIT TABLE t BETWEEN (low) AND (high) REGIONS n, and SPLIT TABLE t BY (v), (v) ..., for tables whose rows have
-// integers for handles.
+// split is SPLIT TABLE t BETWEEN (low) AND (high) REGIONS n, and SPLIT TABLE t BY (v), (v) .... A value is a row ID, or
+// the first columns of a clustered primary key.
 type split struct{ *execution }
 
 func (e split) run(stmt *ast.SplitRegionStmt) (*result, error) {
@@ -40,16 +46,13 @@ func (e split) run(stmt *ast.SplitRegionStmt) (*result, error) {
 	if def.Partitioning != nil {
 		return nil, errNotSupported("SPLIT of a partitioned table")
 	}
-	if def.CommonHandle {
-		return nil, errNotSupported("SPLIT TABLE without an integer primary key")
-	}
-	handles, err := e.handles(stmt.SplitOpt)
+	handles, err := e.handles(def, stmt.SplitOpt)
 	if err != nil {
 		return nil, err
 	}
 	keys := make([][]byte, len(handles))
 	for i, h := range handles {
-		keys[i] = tablekey.AppendRecordKey(nil, def.ID, tablekey.IntHandle(h))
+		keys[i] = tablekey.AppendRecordKey(nil, def.ID, h)
 	}
 	regions, made, err := e.s.srv.client.SplitRegions(e.ctx, keys)
 	if err != nil {
@@ -76,55 +79,89 @@ func (e split) scatter(regions []uint64, table int64) (arrived int, err error) {
 	return placement.Scatter(e.ctx, e.s.srv.cfg.Placement, regions, strconv.FormatInt(table, 10), wait)
 }
 
-// handles are where to split.
-func (e split) handles(o *ast.SplitOption) ([]int64, error) {
-	if len(o.ValueLists) > 0 {
-		return e.listed(o.ValueLists)
-	}
-	low, err := e.handle(o.Lower)
-	if err != nil {
-		return nil, err
-	}
-	high, err := e.handle(o.Upper)
-	if err != nil {
-		return nil, err
-	}
-	if o.Num < 1 || o.Num > splitRegionsMax {
-		return nil, sqlError(mysql.ErrUnknown, "Split table region num %d is out of range [1, %d]", o.Num, splitRegionsMax)
-	}
-	width := uint64(high) - uint64(low)
-	if high <= low || width/uint64(o.Num) < 1 {
-		return nil, sqlError(mysql.ErrUnknown, "Split table region lower value %d should be less than the upper value %d by at least the region num", low, high)
-	}
-	step := width / uint64(o.Num)
-	var out []int64
-	for i := uint64(1); i < uint64(o.Num); i++ {
-		out = append(out, int64(uint64(low)+i*step))
-	}
-	return out, nil
-}
-
-func (e split) listed(lists [][]ast.ExprNode) ([]int64, error) {
-	if len(lists) > splitRegionsMax {
+// handles returns the encoded handles at which to split.
+func (e split) handles(def *schema.Table, o *ast.SplitOption) (out [][]byte, err error) {
+	if len(o.ValueLists) > splitRegionsMax {
 		return nil, sqlError(mysql.ErrUnknown, "Split table into %d regions at most", splitRegionsMax)
 	}
-	var out []int64
-	for _, list := range lists {
-		h, err := e.handle(list)
+	lists := o.ValueLists
+	if len(lists) == 0 {
+		lists = [][]ast.ExprNode{o.Lower, o.Upper}
+	}
+	out = make([][]byte, len(lists))
+	for i, list := range lists {
+		if len(list) == 0 || len(list) > max(len(def.HandleColumns()), 1) {
+			return nil, errCode(mysql.ErrWrongValueCountOnRow, i+1)
+		}
+		if out[i], err = e.handle(def, list); err != nil {
+			return nil, err
+		}
+	}
+	if len(o.ValueLists) > 0 {
+		return out, nil
+	}
+	return interpolateKeys(out[0], out[1], o.Num)
+}
+
+// interpolateKeys returns the keys that divide [low, high) into n equal parts. It reads keys as big-endian numbers.
+func interpolateKeys(low, high []byte, n int64) (keys [][]byte, err error) {
+	if n < 1 || n > splitRegionsMax {
+		return nil, sqlError(mysql.ErrUnknown, "Split table region num %d is out of range [1, %d]", n, splitRegionsMax)
+	}
+	size := max(len(low), len(high))
+	number := func(key []byte) *big.Int {
+		return new(big.Int).SetBytes(slices.Concat(key, make([]byte, size-len(key))))
+	}
+	at, step := number(low), number(high)
+	if step.Sub(step, at).Quo(step, big.NewInt(n)).Sign() <= 0 {
+		return nil, sqlError(mysql.ErrUnknown,
+			"Split table region lower value should be less than the upper value by at least the region num")
+	}
+	for range n - 1 {
+		keys = append(keys, at.Add(at, step).FillBytes(make([]byte, size)))
+	}
+	return keys, nil
+}
+
+// handle encodes a handle, or the first columns of one.
+func (e split) handle(def *schema.Table, list []ast.ExprNode) (key []byte, err error) {
+	if !def.CommonHandle {
+		h, err := e.intHandle(list[0])
+		return tablekey.IntHandle(h), err
+	}
+	for i, offset := range def.HandleColumns()[:len(list)] {
+		c := def.Columns[offset]
+		d, err := e.storedValue(c, list[i])
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, h)
+		if key, err = datum.AppendKey(key, d, c.Type); err != nil {
+			return nil, err
+		}
 	}
-	return out, nil
+	return key, nil
 }
 
-// handle is the integer that a list of one expression is.
-func (e split) handle(list []ast.ExprNode) (int64, error) {
-	if len(list) != 1 {
-		return 0, sqlError(mysql.ErrWrongValueCountOnRow, "Column count doesn't match value count at row 1")
+// storedValue returns the value that an INSERT of node would store in a column, in strict mode.
+func (e split) storedValue(c *schema.Column, node ast.ExprNode) (datum.Datum, error) {
+	f, err := convert.NewField(c)
+	if err != nil {
+		return datum.Datum{}, err
 	}
-	text, null, err := evaluator(e).valueText(list[0])
+	v, err := evaluator(e).value(convert.AssignedExpr(&f, node))
+	if err != nil {
+		return datum.Datum{}, err
+	}
+	d, err := convert.New(&e.expr, e.planContext().Vars, true).Assign(&f, v.val, v.ft)
+	if err != nil || c.Type.Tp != column.TypeTimestamp {
+		return d, err
+	}
+	utc, err := d.Time().UTC(e.s.location, d.ComesAgain())
+	return datum.NewTime(utc), err
+}
+
+func (e split) intHandle(node ast.ExprNode) (int64, error) {
+	text, null, err := evaluator(e).valueText(node)
 	if err != nil {
 		return 0, err
 	}
