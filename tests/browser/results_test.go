@@ -64,3 +64,34 @@ func TestDownload(t *testing.T) {
 	require.True(t, strings.HasSuffix(saved("result-first-1000-rows.parquet"), "PAR1"))
 	require.NoFileExists(t, filepath.Join(dir, "result.parquet"), "the download that failed")
 }
+
+// TestChartSeries checks that a result that is grouped by two columns has a series for each category.
+func TestChartSeries(t *testing.T) {
+	ctx := open(t, 1280, 900, false)
+	navigate(t, ctx, "#sql")
+	drawn := func(selector string) string {
+		until(t, ctx, `document.querySelector(".result `+selector+`")`)
+		return value[string](t, ctx, `document.querySelector(".result .canvas").ariaLabel`)
+	}
+	chart := func(query string) string {
+		run(t, ctx, query)
+		press(t, ctx, "Chart")
+		return drawn(".line")
+	}
+	require.Equal(t, "F, O, P", chart("SELECT LEFT(o_orderdate, 7) month, o_orderstatus, SUM(o_totalprice) total "+
+		"FROM tpch.orders GROUP BY 1, 2"))
+	picture(t, ctx, "lines")
+	choose(t, ctx, "Series", "none")
+	require.Equal(t, "total", drawn(".line"))
+
+	require.Equal(t, "NULL, a", chart("SELECT 'a' s, 1 x, 5 y UNION SELECT 'a', 3, 6 UNION SELECT NULL, 1, 7 UNION SELECT NULL, 2, 8"))
+	require.Regexp(t, `^M[^ML]+L[^ML]+$`, value[string](t, ctx, `document.querySelector(".result .line.series1").getAttribute("d")`))
+	choose(t, ctx, "Kind of chart", "Bars")
+	drawn("rect")
+	require.Equal(t, []int{5, 0, 6}, value[[]int](t, ctx, `[...document.querySelectorAll(".result .series1 rect")]
+		.map(r => r.height.baseVal.value).map((h, _, all) => Math.round(5 * h / all[0]))`))
+
+	require.Equal(t, "T, U, V, W, X, Y",
+		chart("SELECT r_regionkey, CHAR(65 + n_nationkey USING ascii), n_nationkey FROM tpch.region, tpch.nation"))
+	require.Contains(t, value[[]string](t, ctx, texts(".result p")), "30 of 125 rows are drawn, from the 6 largest of 25 categories.")
+}

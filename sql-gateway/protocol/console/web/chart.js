@@ -5,7 +5,7 @@ const left = 52;
 const bottom = 20;
 
 // chart draws series, [{name, values}], as lines, bars or points. labels name the values, which are evenly spaced unless places has
-// their ascending positions; axis then formats a position.
+// their ascending positions; axis then formats a position. A line breaks at null, and passes over undefined.
 export function chart({ labels, series, places, axis, height = 110, format = count, kind = "lines" }) {
   const bars = kind === "bars";
   const readout = el("div.readout.soft", { "aria-live": "off" }, series.length > 1 && names(series));
@@ -68,8 +68,13 @@ export function chart({ labels, series, places, axis, height = 110, format = cou
   }
 
   function path(s, k) {
-    let pen = "M";
-    const d = s.values.map((v, i) => (v == null ? ((pen = "M"), "") : `${pen}${((pen = "L"), x(i).toFixed(1))} ${y(v).toFixed(1)}`)).join("");
+    const runs = [[]];
+    s.values.forEach((v, i) => {
+      if (v === null) runs.push([]);
+      else if (v !== undefined) runs.at(-1).push(`${x(i).toFixed(1)} ${y(v).toFixed(1)}`);
+    });
+    const mark = "m-1 -1h2v2h-2z"; // a line of one point would be invisible
+    const d = runs.map((run) => (run.length ? `M${run.join("L")}${run.length === 1 ? mark : ""}` : "")).join("");
     return svg("path", { class: `line series${k % 6}`, d });
   }
 
