@@ -83,7 +83,7 @@ func paramSQL(v any) (_ string, err error) {
 	return "(" + strings.Join(items, ",") + ")", nil
 }
 
-// literal returns a scalar in SQL. Numbers are in parentheses, so that ORDER BY does not read them as positions.
+// literal returns a scalar in SQL.
 func literal(v any) (string, error) {
 	switch v := v.(type) {
 	case nil:
@@ -97,7 +97,7 @@ func literal(v any) (string, error) {
 		return strings.ReplaceAll(schema.QuoteText(v), "*/", `*\/`), nil // it must not end an executable comment
 	case bool, json.Number, float32, float64, int, int8, int16, int32, int64, uint, uint8, uint16, uint32, uint64:
 		text, err := json.Marshal(v)
-		return "(" + string(text) + ")", err
+		return string(text), err
 	}
 	return "", errors.New("want a string, a number, a boolean, null, or a list of these")
 }

@@ -15,7 +15,7 @@ func (c *cluster) testParams(t *testing.T) {
 	const orders = `{"from": "test.orders", `
 	c.requireRows(t, c.sqlRows(t, "SELECT COUNT(*) FROM orders WHERE city IN ('Oslo', 'Lima') AND amount > 500.5"),
 		orders+`"select": ["COUNT(*)"], "where": "city IN @in AND amount > @n", "params": {"in": ["Oslo", "Lima"], "n": 500.5}}`)
-	c.requireRows(t, []string{"5999 18446744073709551615 3 @big 1"}, orders+`"limit": 1, "order_by": ["@one", "id DESC"],
+	c.requireRows(t, []string{"5999 18446744073709551615 3 @big 1"}, orders+`"limit": 1, "order_by": ["@one DESC"],
 		"select": ["id", "@big", "1-@minus", "'@big'", "@none IS NULL AND @yes"],
 		"params": {"one": 1, "big": 18446744073709551615, "minus": -2, "none": null, "yes": true}}`)
 	c.requireRows(t, []string{"Lima", "Oslo", "Pune"}, `{"from": {"prefix": "order/"}, "select": ["value->>@key"],

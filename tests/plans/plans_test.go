@@ -317,7 +317,7 @@ func (c *cluster) testInvalidJSON(t *testing.T) {
 			`"where": "value->'$.a' = 1"`:                                             `key "mixed/00001"`,
 			`"select": ["value->'$.a'"], "limit": 5`:                                  `key "mixed/00001"`,
 			`"select": ["COUNT(value->'$.a')"], "where": "RIGHT(key, 1) % 2 = 0"`:     `key "mixed/00150"`,
-			`"select": ["CAST(value->>'$.a' AS JSON)"], "where": "RIGHT(key, 1) = 2"`: `position \d+\.$`,
+			`"select": ["CAST(value->>'$.a' AS JSON)"], "where": "RIGHT(key, 1) = 2"`: `position 0\.[^"]*$`,
 		} {
 			plan := `{"from": ` + from + ", " + fields + "}"
 			_, err := run(t.Context(), c.client, plan)
