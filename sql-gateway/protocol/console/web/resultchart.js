@@ -53,7 +53,8 @@ function drawn(r, kind, { x, by, ys }) {
   const at = kind !== "Bars" && x >= 0 && position(r.columns[x]);
   let rows = r.rows;
   if (at) rows = rows.filter((row) => row[x] != null && Number.isFinite(at(row[x]))).sort((a, b) => at(a[x]) - at(b[x]));
-  else if (kind === "Lines" && x >= 0) rows = rows.toSorted((a, b) => compare(a[x], b[x]));
+  else if (x >= 0 && by >= 0 && isNumeric(r.columns[x])) rows = rows.toSorted((a, b) => a[x] - b[x]);
+  else if (x >= 0 && (kind === "Lines" || (by >= 0 && isTime(r, x)))) rows = rows.toSorted((a, b) => compare(a[x], b[x]));
   if (!rows.length) return el("div.empty", "No row has a value for X.");
   const categories = largestCategories(rows, by, ys);
   const points = pivot(rows, x, by, categories).slice(0, pointsMax[kind]);
