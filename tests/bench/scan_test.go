@@ -23,6 +23,7 @@ import (
 	"github.com/scree-db/scree/internal/tpch"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
+	"github.com/scree-db/scree/storage/columnar/replicas"
 	"github.com/scree-db/scree/storage/engine"
 	"github.com/scree-db/scree/storage/mvcc"
 	"github.com/scree-db/scree/storage/storagetest"
@@ -222,10 +223,12 @@ const columnsTS = 1 << 62
 func (s *scanStore) copyColumns(b *testing.B) {
 	columns, err := columnar.Open(columnar.Options{Dir: b.TempDir(), CacheMax: 2 << 30, NewDecoder: cop.NewColumnDecoder})
 	require.NoError(b, err)
-	s.cop = cop.NewEndpoint(&storagetest.Store{Engine: s.engine}, txn.NewConcurrency(), cop.Options{
-		Columns: columns, TS: func(context.Context) (uint64, error) { return columnsTS, nil },
-		Replicas: func(_, _ []byte) []cop.Replica { return []cop.Replica{{Region: storagetest.Region(), IsLeader: true}} },
-	})
+	s.cop = cop.NewEndpoint(&storagetest.Store{Engine: s.engine}, txn.NewConcurrency(), cop.Options{Columnar: replicas.Options{
+		Store: columns, TS: func(context.Context) (uint64, error) { return columnsTS, nil },
+		Regions: func(_, _ []byte) []replicas.Region {
+			return []replicas.Region{{Region: storagetest.Region(), IsLeader: true}}
+		},
+	}})
 	b.Cleanup(func() { require.NoError(b, errors.Join(s.cop.Close(), columns.Close())) })
 }
 
