@@ -39,8 +39,8 @@ func TestYearPartitionBounds(t *testing.T) {
 func TestReplicaVerifiesPartitionChanges(t *testing.T) {
 	parallel(t)
 	db := open(t, "")
-	mustExec(t, db, "create table t (a int) partition by range (a) (partition p values less than (10))")
-	mustExec(t, db, "create table e (a int)")
+	mustExec(t, db, "create table t (a int primary key) partition by range (a) (partition p values less than (10))")
+	mustExec(t, db, "create table e (a int primary key)")
 	s := serverOf(t).newReplicaSession()
 	defer s.Close()
 	for _, scree := range []bool{false, true} {
