@@ -13,6 +13,9 @@ type jsonTree struct {
 	scalar []byte      // binary form of a scalar
 	keys   [][]byte    // of an object, in byte order; parallel to elems
 	elems  []*jsonTree // of a container
+
+	searches int       // the calls of candidates
+	index    jsonIndex // of an array that was searched often, or nil
 }
 
 // readJSON takes a document apart; it aliases doc.
@@ -128,9 +131,9 @@ func (t *jsonTree) contains(o *jsonTree) bool {
 		}
 		return true
 	case t.isArray() && o.isArray():
-		return t.containsElements(o.elems)
+		return !slices.ContainsFunc(o.elems, func(e *jsonTree) bool { return !t.anyElementContains(e) })
 	case t.isArray():
-		return slices.ContainsFunc(t.elems, func(x *jsonTree) bool { return x.contains(o) })
+		return t.anyElementContains(o)
 	case t.isObject() || o.isObject() || o.isArray():
 		return false
 	default:
@@ -138,79 +141,9 @@ func (t *jsonTree) contains(o *jsonTree) bool {
 	}
 }
 
-// containsElements reports whether each of wanted is contained in an element of the array t.
-func (t *jsonTree) containsElements(wanted []*jsonTree) bool {
-	var scalars *jsonSet
-	if len(wanted) > maxLinearSearches {
-		scalars = newJSONSet(t.appendScalars(nil))
-	}
-	for _, e := range wanted {
-		if scalars != nil && !e.isArray() && !e.isObject() {
-			if !scalars.has(e) {
-				return false
-			}
-		} else if !slices.ContainsFunc(t.elems, func(x *jsonTree) bool { return x.contains(e) }) {
-			return false
-		}
-	}
-	return true
-}
-
-// appendScalars appends the scalars of an array and of the arrays nested in it.
-func (t *jsonTree) appendScalars(dst []*jsonTree) []*jsonTree {
-	for _, e := range t.elems {
-		if e.isArray() {
-			dst = e.appendScalars(dst)
-		} else if !e.isObject() {
-			dst = append(dst, e)
-		}
-	}
-	return dst
-}
-
-// maxLinearSearches is the number of searches in an array above which it is sorted first.
-const maxLinearSearches = 16
-
-// jsonSet is a set of binary documents. Those with decimals are searched linearly, because they make compareJSON intransitive: a
-// large double equals one integer, and a decimal that equals another.
-type jsonSet struct{ sorted, decimals [][]byte }
-
-func newJSONSet(values []*jsonTree) *jsonSet {
-	set := &jsonSet{sorted: make([][]byte, 0, len(values))}
-	for _, v := range values {
-		switch doc, err := v.encode(); {
-		case err != nil: // as in equals
-		case v.hasDecimal():
-			set.decimals = append(set.decimals, doc)
-		default:
-			set.sorted = append(set.sorted, doc)
-		}
-	}
-	slices.SortFunc(set.sorted, compareJSON)
-	return set
-}
-
-// has reports whether the set has a value that equals v.
-func (s *jsonSet) has(v *jsonTree) bool {
-	doc, err := v.encode()
-	if err != nil {
-		return false
-	}
-	equal := func(other []byte) bool { return compareJSON(other, doc) == 0 }
-	if slices.ContainsFunc(s.decimals, equal) {
-		return true
-	}
-	if v.hasDecimal() {
-		return slices.ContainsFunc(s.sorted, equal)
-	}
-	_, found := slices.BinarySearchFunc(s.sorted, doc, compareJSON)
-	return found
-}
-
-// hasDecimal reports whether t is or contains a decimal, which is stored as a double followed by its digits.
-func (t *jsonTree) hasDecimal() bool {
-	const doubleSize = 1 + 8 // with the type byte
-	return len(t.scalar) > doubleSize && t.scalar[0] == value.JSONDouble || slices.ContainsFunc(t.elems, (*jsonTree).hasDecimal)
+// anyElementContains reports whether an element of the array t contains o.
+func (t *jsonTree) anyElementContains(o *jsonTree) bool {
+	return slices.ContainsFunc(t.candidates(o), func(x *jsonTree) bool { return x.contains(o) })
 }
 
 // mergeMembers returns the object with the members of a and b. The value for a key of b is the result of combine, whose old is nil

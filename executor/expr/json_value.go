@@ -20,8 +20,6 @@ func (t *jsonTree) overlaps(o *jsonTree) bool {
 			k := t.member(key)
 			return k >= 0 && t.elems[k].equals(o.elems[o.member(key)])
 		})
-	case t.isArray() && o.isArray() && min(len(t.elems), len(o.elems)) > maxLinearSearches:
-		return slices.ContainsFunc(o.elems, newJSONSet(t.elems).has)
 	case t.isArray() && o.isArray():
 		return slices.ContainsFunc(o.elems, t.hasElement)
 	case t.isArray():
@@ -33,7 +31,7 @@ func (t *jsonTree) overlaps(o *jsonTree) bool {
 }
 
 func (t *jsonTree) hasElement(o *jsonTree) bool {
-	return slices.ContainsFunc(t.elems, o.equals)
+	return slices.ContainsFunc(t.candidates(o), o.equals)
 }
 
 func jsonOverlapsRow(f *frame, i int) error {
