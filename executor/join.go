@@ -33,7 +33,7 @@ import (
 // "x IN (subquery)" is NULL, not false, where nothing is equal but something is unknown. Two ways lead there: a null-aware
 // join, whose one key is NULL on one side; and equality conditions from an IN that evaluate to NULL for a candidate.
 //
-// Where a key has many rows, or there is none, the conditions tell which of them are candidates, see rangeJoin.
+// Where a key has many rows, or there is none, the conditions tell which of them are candidates, see rangeJoin and nullAwareIndex.
 //
 // A build side that does not fit in memory sends both sides to files, see joinSplit.
 type hashJoin struct {
@@ -47,6 +47,7 @@ type hashJoin struct {
 	build *buildSide
 	probe *probeSide
 	cond  *pairConditions
+	index *nullAwareIndex // may be nil
 
 	desc   *tipb.Join
 	env    *Env
@@ -200,6 +201,7 @@ func (j *hashJoin) Fields() []*tipb.FieldType { return j.fields }
 func (j *hashJoin) Close() error {
 	j.team.stop()
 	j.account.close()
+	j.index.close()
 	return errors.Join(closeAll([]Operator{j.left, j.right}), j.split.close())
 }
 
@@ -263,6 +265,7 @@ func (j *hashJoin) prepare(ctx context.Context) error {
 	}
 	// Nothing can come of an empty build side where only matches are put out.
 	j.done = len(j.build.order) == 0 && !j.kind.mark && !j.kind.anti && !j.probeKept()
+	j.index = newNullAwareIndex(j)
 	j.pushRuntimeFilters()
 	return nil
 }
@@ -311,7 +314,7 @@ func (j *hashJoin) nextProbe(ctx context.Context) error {
 	if j.probe.walk = walkAll; j.cond != nil && !j.kind.pairs && !j.buildKept() && j.env.Expr.Enabled(optimization.RangeJoin) {
 		j.probe.walk, j.probe.long, j.probe.state = walkSample, false, j.probedState
 	}
-	return nil
+	return j.index.probe(ctx)
 }
 
 // step makes some output, or none, of the batch at hand: first of its pairs, then of what is known of its rows.

@@ -77,6 +77,15 @@ type joinSides struct {
 	quiet     *expr.Context // discards warnings
 }
 
+func (j *hashJoin) sides() *joinSides {
+	quiet := *j.env.Expr
+	quiet.Warnings = nil
+	return &joinSides{
+		fields: slices.Concat(j.left.Fields(), j.right.Fields()), left: len(j.left.Fields()),
+		buildLeft: j.buildLeft, quiet: &quiet,
+	}
+}
+
 // comparisons returns the comparisons among the conjuncts of conds: the equalities if equal is set, else the inequalities.
 func (s *joinSides) comparisons(conds []*tipb.Expr, equal bool) (list []*sideComparison) {
 	for _, e := range operands(conds, tipb.ScalarFuncSig_LogicalAnd) {

@@ -39,9 +39,10 @@ const joinOutputs = 2
 
 // shouldParallelize reports whether to start a parallelProbe now. The join must have probed many rows, have keys or a range index,
 // and have no volatile expression and no build-side condition. Its probe side must not be a scan that decodes columns on demand.
+// A nullAwareIndex cannot be shared.
 func (j *hashJoin) shouldParallelize() bool {
 	workers := j.env.workersFor(optimization.ParallelJoin)
-	if j.team != nil || workers < 2 || j.probed < parallelThreshold(j.env.Expr) || j.probe.scan != nil {
+	if j.team != nil || workers < 2 || j.probed < parallelThreshold(j.env.Expr) || j.probe.scan != nil || j.index != nil {
 		return false
 	}
 	d := j.desc

@@ -56,6 +56,8 @@ const fewCandidates = 4
 // pairs are candidates or pairs: physical rows of the probe side's batch and rows of the build side.
 type pairs struct{ probe, build []int32 }
 
+func (p *pairs) reset() { p.probe, p.build = p.probe[:0], p.build[:0] }
+
 // readLate has the columns of a scan wait for the keys to be looked up, if that may save something. keys and conds are
 // those of both sides.
 func (p *probeSide) readLate(j *hashJoin, keys, conds [2][]*tipb.Expr) {
@@ -262,7 +264,7 @@ func (p *probeSide) startRest() bool {
 
 // fill makes the next candidates, at most max of them, and reports whether there are more.
 func (p *probeSide) fill(build *buildSide, max int) (more bool) {
-	p.pairs.probe, p.pairs.build = p.pairs.probe[:0], p.pairs.build[:0]
+	p.pairs.reset()
 	if build.starts == nil && !p.unknown {
 		p.fillUnique(build, max)
 		return p.at < len(p.groups)

@@ -53,12 +53,7 @@ func newRangeJoin(j *hashJoin) *rangeJoin {
 	if len(conds) == 0 || slices.ContainsFunc(conds, expr.IsVolatile) || !j.env.Expr.Enabled(optimization.RangeJoin) {
 		return nil
 	}
-	quiet := *j.env.Expr
-	quiet.Warnings = nil
-	sides := &joinSides{
-		fields: slices.Concat(j.left.Fields(), j.right.Fields()), left: len(j.left.Fields()),
-		buildLeft: j.buildLeft, quiet: &quiet,
-	}
+	sides := j.sides()
 	if len(j.desc.LeftJoinKeys) == 0 {
 		for _, c := range conds {
 			if list := sides.disjunctEqualities(c); list != nil {

@@ -44,6 +44,9 @@ const (
 
 	// Aggregations.
 	SingletonBypass
+
+	// Joins.
+	NullAwareIndex
 )
 
 var fastPathNames = [SizeThresholds]string{
@@ -75,6 +78,7 @@ var fastPathNames = [SizeThresholds]string{
 	InListHashing:            "in_list_hashing",
 	PatternSpecialization:    "pattern_specialization",
 	SingletonBypass:          "singleton_bypass",
+	NullAwareIndex:           "null_aware_index",
 }
 
 // Usage records the fast paths that one operator or expression has applied. It serves fast paths that depend on the data and

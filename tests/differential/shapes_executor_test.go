@@ -13,6 +13,7 @@ func init() {
 		"executor column bounds":   (*generator).columnBounds,
 		"executor many groups":     (*generator).manyGroups,
 		"executor range join":      (*generator).rangeJoin,
+		"executor row membership":  (*generator).rowMembership,
 		"executor window frames":   (*generator).windowFrames,
 		"executor scalar kernels":  (*generator).scalarKernels,
 		"executor string matching": (*generator).stringMatching,
@@ -64,6 +65,21 @@ func (g *generator) rangeJoin() relation {
 		fmt.Sprintf("%s = %s OR %s = %s", a.sql, b.sql, c.sql, d.sql))
 	totals := []value{exactValue("COUNT(*)"), exactValue("SUM(%s * 100 + %s)", l.col("id").sql, r.col("id").sql)}
 	return project(totals, join(l.source, pick(g, "JOIN", "LEFT JOIN"), r.source, on), "")
+}
+
+// rowMembership has a row IN whose NULLs count. Either side may be the smaller one.
+func (g *generator) rowMembership() relation {
+	l, r := g.fullScan(), g.table(tables[1])
+	if g.oneIn(2) {
+		l, r = r, l
+	}
+	a, b := g.comparablePair(l, r)
+	c, d := g.comparablePair(l, r)
+	in := exactValue("((%s, %s) NOT IN (SELECT %s, %s FROM %s))", a.sql, c.sql, b.sql, d.sql, r.sql)
+	if g.oneIn(2) {
+		return project([]value{l.col("id")}, l.source, " WHERE "+in.sql)
+	}
+	return project([]value{l.col("id"), in}, l.source, "")
 }
 
 func (g *generator) windowFrames() relation {

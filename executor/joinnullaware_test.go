@@ -1,0 +1,68 @@
+package executor
+
+import (
+	"io"
+	"slices"
+	"testing"
+
+	"github.com/pingcap/tipb/go-tipb"
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+)
+
+var nullAwareJoinTypes = []tipb.JoinType{tipb.JoinType_TypeAntiSemiJoin, tipb.JoinType_TypeLeftOuterSemiJoin}
+
+// The index gives the same rows as a join that tests all pairs. Wrapping an equality in COALESCE keeps it out of the index.
+func TestNullAwareIndexMatchesNestedLoop(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		keys := rapid.SampledFrom([]int{3, 10, 40}).Draw(rt, "values")
+		left, right := randomTable(rapid.Uint64().Draw(rt, "left"), 120, keys), randomTable(rapid.Uint64().Draw(rt, "right"), 110, keys)
+		root := joinOf(rapid.SampledFrom(nullAwareJoinTypes).Draw(rt, "type"), nil, nil)
+		if keys == 3 && rapid.Bool().Draw(rt, "key") {
+			root.Join.LeftJoinKeys, root.Join.RightJoinKeys = exprs(col(1, folded)), exprs(col(1, folded))
+		}
+		if rapid.Bool().Draw(rt, "condition") {
+			root.Join.OtherConditions = exprs(drawComparison(rt, tipb.ScalarFuncSig_NEInt, tipb.ScalarFuncSig_LTInt))
+		}
+		equality := rapid.Custom(func(t *rapid.T) *tipb.Expr { return drawComparison(t, tipb.ScalarFuncSig_EQInt) })
+		equalities := rapid.SliceOfN(equality, 1, 4).Draw(rt, "equalities")
+		run := func(build int64, hidden int) []string {
+			root.Join.InnerIdx, root.Join.OtherEqConditionsFromIn = build, slices.Clone(equalities)
+			for i, e := range equalities[:hidden] {
+				root.Join.OtherEqConditionsFromIn[i] = call(tipb.ScalarFuncSig_CoalesceInt, e)
+			}
+			rows, err := rowsUnder(rt, testEnv(), root, left, right)
+			require.NoError(rt, err)
+			slices.Sort(rows)
+			return rows
+		}
+		want := run(1, len(equalities))
+		for build := range int64(2) {
+			require.Equal(rt, want, run(build, 0))
+			require.Equal(rt, want, run(build, 1))
+		}
+	})
+}
+
+// Each row has few candidates, whether the values are distinct or repeat.
+func TestNullAwareIndexBoundsCandidates(t *testing.T) {
+	const rows = 5000
+	for _, values := range []int{2, 70, 100_000} {
+		for _, tp := range nullAwareJoinTypes {
+			for build := range int64(2) {
+				d := joinOf(tp, nil, nil).Join
+				d.InnerIdx, d.OtherEqConditionsFromIn = build, exprs(
+					call(tipb.ScalarFuncSig_EQInt, col(0, bigint), col(5, bigint)),
+					call(tipb.ScalarFuncSig_EQReal, col(3, double), col(8, double)))
+				side := func(seed uint64) Operator { return NewValues(spillFields, randomTable(seed, rows, values)...) }
+				j, err := newHashJoin(d, []Operator{side(1), side(2)}, testEnv())
+				for err == nil {
+					_, err = j.Next(t.Context())
+				}
+				require.ErrorIs(t, err, io.EOF)
+				require.NoError(t, j.Close())
+				require.Less(t, j.probed, 10*rows, "%d values, %s, build side %d", values, tp, build)
+			}
+		}
+	}
+}
