@@ -27,6 +27,7 @@ type process struct {
 	ctx     *statementContext       // of the most recently started statement
 	replica *binlog.Replica         // the replica that registered on this connection, or nil
 	dump    string                  // the name of the running binary log dump command, or empty
+	running *atomic.Int64           // counts this process while cancel is set; nil unless it is a client's
 }
 
 // statementContext is the context of a statement. If Done was never called, no goroutine needs the cancellation at the end of the
@@ -62,7 +63,8 @@ func (p *process) start(ctx context.Context, text string, mode mysql.SQLMode, m 
 		p.ctx = newStatementContext(ctx)
 	}
 	cancel := p.ctx.cancel
-	p.text, p.mode, p.since, p.m, p.cancel = text, mode, m.begin, m, cancel
+	p.text, p.mode, p.since, p.m = text, mode, m.begin, m
+	p.setCancel(cancel)
 	if limit > 0 {
 		p.ctx.awaited.Store(true) // prevent reuse: the timer may fire after the statement has ended
 		p.timer = time.AfterFunc(limit, func() { cancel(errTimeout) })
@@ -80,7 +82,8 @@ func (p *process) end() {
 	if p.dump != "" || p.ctx.awaited.Load() {
 		p.cancel(nil)
 	}
-	p.text, p.since, p.m, p.cancel, p.timer, p.dump = "", time.Now(), nil, nil, nil, ""
+	p.text, p.since, p.m, p.timer, p.dump = "", time.Now(), nil, nil, ""
+	p.setCancel(nil)
 }
 
 func (p *process) setReplica(r *binlog.Replica) {
@@ -100,7 +103,8 @@ func (p *process) startDump(ctx context.Context, command string) context.Context
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	ctx, cancel := context.WithCancelCause(ctx)
-	p.dump, p.since, p.cancel = command, time.Now(), cancel
+	p.dump, p.since = command, time.Now()
+	p.setCancel(cancel)
 	return ctx
 }
 
@@ -132,11 +136,27 @@ func (p *process) interrupt(cause error) {
 	}
 }
 
-// busy reports whether a statement or dump is running.
-func (p *process) busy() bool {
+// countIn replaces the counter of running processes that includes p. running may be nil.
+func (p *process) countIn(running *atomic.Int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.cancel != nil
+	p.count(-1)
+	p.running = running
+	p.count(1)
+}
+
+// setCancel marks the process as running, or as idle if cancel is nil. The caller holds mu.
+func (p *process) setCancel(cancel context.CancelCauseFunc) {
+	p.count(-1)
+	p.cancel = cancel
+	p.count(1)
+}
+
+// count adds n to the counter if the process is running. The caller holds mu.
+func (p *process) count(n int64) {
+	if p.running != nil && p.cancel != nil {
+		p.running.Add(n)
+	}
 }
 
 func (p *process) setWaiting(state string) {

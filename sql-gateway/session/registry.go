@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
 // connRegistry tracks the connections and sessions of a gateway. It is safe for concurrent use.
@@ -32,11 +33,11 @@ type connRegistry struct {
 	closing bool                // new connections and logins are rejected
 }
 
-// totals are the connection counters since the gateway started. They are updated under connRegistry.mu and read without it.
+// totals are the connection counters of the gateway. They are kept up to date, so that reading them visits no connection.
 type totals struct {
 	connections, maxConnected atomic.Uint64
-	// received and sent count the bytes of closed connections.
-	received, sent atomic.Uint64
+	running                   atomic.Int64 // the clients that are running a statement
+	traffic                   wire.Traffic
 }
 
 func newConnRegistry(log *slog.Logger) *connRegistry {
@@ -106,6 +107,7 @@ func (r *connRegistry) admit(ses *Session, globals *sysvar.Globals) error {
 	ses.quiet = ses.quiet || ses.isPeer()
 	ses.admittedAs = ses.account
 	r.clients[ses.id] = ses
+	ses.process.countIn(&r.totals.running)
 	r.logins[ses.admittedAs]++
 	r.totals.maxConnected.Store(max(r.totals.maxConnected.Load(), uint64(len(r.clients))))
 	return nil
@@ -141,14 +143,12 @@ func (r *connRegistry) unregister(ses *Session) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.live, ses)
+	ses.process.countIn(nil)
 	if r.clients[ses.id] == ses {
 		delete(r.clients, ses.id)
 		if r.logins[ses.admittedAs]--; r.logins[ses.admittedAs] == 0 {
 			delete(r.logins, ses.admittedAs)
 		}
-		received, sent := ses.conn.Traffic()
-		r.totals.received.Add(received)
-		r.totals.sent.Add(sent)
 	}
 }
 
@@ -184,23 +184,9 @@ func (r *connRegistry) oldestTS(from uint64) (oldest uint64) {
 
 // load returns the number of connected clients, and of those that are running a statement.
 func (r *connRegistry) load() (connected, running int) {
-	sessions := r.all()
-	for _, ses := range sessions {
-		if ses.process.busy() {
-			running++
-		}
-	}
-	return len(sessions), running
-}
-
-// traffic returns the bytes received from and sent to all clients since the gateway started.
-func (r *connRegistry) traffic() (received, sent uint64) {
-	received, sent = r.totals.received.Load(), r.totals.sent.Load()
-	for _, ses := range r.all() {
-		in, out := ses.conn.Traffic()
-		received, sent = received+in, sent+out
-	}
-	return received, sent
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.clients), int(r.totals.running.Load())
 }
 
 // kill ends a connection, or only its statement. If owner is not empty, the connection must belong to that user.

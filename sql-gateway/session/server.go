@@ -355,6 +355,7 @@ func (c *relayedConn) RemoteAddr() net.Addr { return c.client }
 func (s *Server) serveConn(nc net.Conn, quiet bool, relay *wire.Relay) uint64 {
 	return s.conns.accept(nc, s.cluster.member.Number(), quiet, func(id uint64) {
 		conn := wire.NewConn(id, nc, wireBackend{s.auth, s}, s.log)
+		conn.CountIn(&s.conns.totals.traffic)
 		if relay != nil {
 			conn.Relay(relay)
 		}

@@ -2,7 +2,7 @@ package session
 
 import (
 	"maps"
-	"runtime"
+	"runtime/metrics"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,25 +28,23 @@ func (src source) Status(global bool) [][2]string {
 	s := src.e.s
 	srv := s.srv
 	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
-	received, sent := srv.conns.traffic()
+	traffic := &srv.conns.totals.traffic
 	counts, questions := srv.stats.insight.Counts(), srv.stats.queries.Load()
 	if !global {
 		counts, questions = s.counts, s.questions
 		if s.conn != nil {
-			received, sent = s.conn.Traffic()
+			traffic = s.conn.Traffic()
 		}
 	}
-	var mem runtime.MemStats
-	runtime.ReadMemStats(&mem)
 	connected, running := srv.conns.load()
 	cipher, version := s.encryption()
 	vars := map[string]string{
-		"Bytes_received":       number(received),
-		"Bytes_sent":           number(sent),
+		"Bytes_received":       number(traffic.Received.Load()),
+		"Bytes_sent":           number(traffic.Sent.Load()),
 		"Compression":          onOff(s.conn.Compression() != ""),
 		"Connections":          number(srv.conns.totals.connections.Load()),
 		"Max_used_connections": number(srv.conns.totals.maxConnected.Load()),
-		"Memory_used":          number(mem.HeapInuse),
+		"Memory_used":          number(heapInUse()),
 		"Queries":              number(srv.stats.queries.Load()),
 		"Questions":            number(questions),
 		"Slow_queries":         number(srv.stats.insight.SlowCount()),
@@ -67,6 +65,13 @@ func (src source) Status(global bool) [][2]string {
 		out = append(out, [2]string{name, vars[name]})
 	}
 	return out
+}
+
+// heapInUse returns runtime.MemStats.HeapInuse without stopping all goroutines.
+func heapInUse() uint64 {
+	samples := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}, {Name: "/memory/classes/heap/unused:bytes"}}
+	metrics.Read(samples)
+	return samples[0].Value.Uint64() + samples[1].Value.Uint64()
 }
 
 func onOff(on bool) string {

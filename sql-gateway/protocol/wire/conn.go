@@ -153,7 +153,10 @@ func (c *Conn) Host() string {
 func (c *Conn) RemoteAddr() string { return c.net.RemoteAddr().String() }
 
 // Traffic is the number of bytes that came from the client, and went to it. Any goroutine may call it.
-func (c *Conn) Traffic() (received, sent uint64) { return c.net.received.Load(), c.net.sent.Load() }
+func (c *Conn) Traffic() *Traffic { return &c.net.traffic }
+
+// CountIn makes the connection add its traffic to total as well. Call it before Serve.
+func (c *Conn) CountIn(total *Traffic) { c.net.total = total }
 
 // DB is the database that the client asked for when it connected.
 func (c *Conn) DB() string { return c.hello.db }

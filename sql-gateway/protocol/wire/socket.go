@@ -57,7 +57,8 @@ type socket struct {
 	early []byte      // what the watch has read; the watch's until it has ended
 	timer *time.Timer // runs watch; see startWatch
 
-	received, sent atomic.Uint64 // bytes
+	traffic Traffic
+	total   *Traffic // of all connections of the server
 
 	mu    sync.Mutex
 	armed bool          // the watch may start
@@ -67,14 +68,20 @@ type socket struct {
 	ended chan struct{} // closed by the watch that runs; nil: none does
 }
 
-func newSocket(nc net.Conn) *socket { return &socket{Conn: nc} }
+// Traffic counts the bytes that were received from clients and sent to them.
+type Traffic struct{ Received, Sent atomic.Uint64 }
+
+func newSocket(nc net.Conn) *socket { return &socket{Conn: nc, total: new(Traffic)} }
 
 // await prepares for the next command.
 func (s *socket) await(t Timeouts) { s.timeouts, s.idle = t, true }
 
 // Read implements io.Reader.
 func (s *socket) Read(p []byte) (n int, err error) {
-	defer func() { s.received.Add(uint64(n)) }()
+	defer func() {
+		s.traffic.Received.Add(uint64(n))
+		s.total.Received.Add(uint64(n))
+	}()
 	if s.stopWatch() {
 		defer s.startWatch()
 	}
@@ -161,7 +168,10 @@ func (s *socket) setReadBy(by time.Time) error {
 
 // Write implements io.Writer. The timeout is for a client that takes nothing, not for one that takes its time.
 func (s *socket) Write(p []byte) (written int, err error) {
-	defer func() { s.sent.Add(uint64(written)) }()
+	defer func() {
+		s.traffic.Sent.Add(uint64(written))
+		s.total.Sent.Add(uint64(written))
+	}()
 	timeout := s.timeouts.Write
 	if timeout == 0 {
 		return s.Conn.Write(p)
