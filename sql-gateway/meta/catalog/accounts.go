@@ -59,6 +59,15 @@ func (a *accountCache) loadAccounts(ctx context.Context) error {
 	return err
 }
 
+// loadIfChanged loads the accounts unless txn sees the version that is cached.
+func (a *accountCache) loadIfChanged(ctx context.Context, txn Txn) error {
+	version, err := getInt(ctx, txn, accountsVersionKey)
+	if old := a.current.Load(); err != nil || old != nil && old.Version == version {
+		return err
+	}
+	return a.loadAccounts(ctx)
+}
+
 // patchAccounts derives the accounts that txn sees from old, which may be nil. It returns errNeedsFullLoad if it cannot.
 func patchAccounts(ctx context.Context, txn Txn, old *account.Set, version int64) (*account.Set, error) {
 	if old == nil {

@@ -105,7 +105,11 @@ func (ch *schemaChanger) tryChange(ctx context.Context, held *exclusive, fn func
 		return err
 	}
 	defer plain.Rollback()
-	txn := recordingTxn{plain, make(keySet)}
+	ahead, err := prefetch(ctx, plain, append(held.keys(), versionKey, recoveryEpochKey, globalIDKey)...)
+	if err != nil {
+		return err
+	}
+	txn := recordingTxn{ahead, make(keySet)}
 	e := &edit{ctx: ctx, txn: txn, next: ch.schemas.Current().Clone(), logged: changes.ChangeOf(ctx)}
 	version, err := getInt(ctx, txn, versionKey)
 	if err != nil {

@@ -191,15 +191,23 @@ func (x *exclusive) release(ctx context.Context) {
 
 // withdrawIn removes the exclusions in the transaction of a change, which saves a commit. guard has checked them.
 func (x *exclusive) withdrawIn(e *edit) error {
-	if x == nil || x.record == (exclusion{}) {
-		return nil
-	}
-	for _, id := range x.request.ids {
-		if err := e.txn.Delete(metaKey(exclusionPrefix, id)); err != nil {
+	for _, key := range x.keys() {
+		if err := e.txn.Delete(key); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// keys returns the keys of the exclusions, if there are any. x may be nil.
+func (x *exclusive) keys() (keys [][]byte) {
+	if x == nil || x.record == (exclusion{}) {
+		return nil
+	}
+	for _, id := range x.request.ids {
+		keys = append(keys, metaKey(exclusionPrefix, id))
+	}
+	return keys
 }
 
 // releaseWithdrawn is release after the transaction of withdrawIn has committed.
@@ -236,18 +244,14 @@ func (x *exclusive) announce(ctx context.Context, waiting bool) error {
 
 func (x *exclusive) tryAnnounce(ctx context.Context, waiting bool) error {
 	lm := x.leases
-	ts, err := lm.store.TS(ctx)
-	if err != nil {
-		return err
-	}
-	x.record = exclusion{Owner: lm.members.id, TS: ts, Waiting: waiting, Conn: x.request.conn}
-	lm.members.own.add(ts)
 	return inTxn(ctx, lm.store, func(txn Txn) error {
-		for _, id := range x.request.ids {
-			key := metaKey(exclusionPrefix, id)
-			if old, err := txn.Get(ctx, key); err != nil || old != nil {
-				return errors.Join(err, errBusy)
-			}
+		x.record = exclusion{Owner: lm.members.id, TS: txn.StartTS(), Waiting: waiting, Conn: x.request.conn}
+		lm.members.own.add(x.record.TS)
+		keys := x.keys()
+		if old, err := batchGet(ctx, txn, keys); err != nil || len(old) > 0 {
+			return errors.Join(err, errBusy)
+		}
+		for _, key := range keys {
 			if err := setJSON(txn, key, x.record); err != nil {
 				return err
 			}
@@ -336,13 +340,22 @@ func (lm *leaseManager) waitForVersion(ctx context.Context, version int64) error
 // are not waited for.
 func (lm *leaseManager) waitForMembers(ctx context.Context, done func(member) bool) error {
 	lost := expiredLeases{lm.log, make(map[string]leaseHistory)}
+	notified := lm.hadPeers.Load()
+	if notified { // they can start while their records are read
+		lm.notify()
+	}
 	for poll := pollMin; ; poll = nextPoll(poll, membersPoll) {
-		all, err := lm.allMembers(ctx, func(id string, m member) bool { return done(m) || lost.isLost(id, m) })
-		if err != nil || all {
+		peers := false
+		all, err := lm.allMembers(ctx, func(id string, m member) bool {
+			peers = true
+			return done(m) || lost.isLost(id, m)
+		})
+		if lm.hadPeers.Store(peers); err != nil || all {
 			return err
 		}
-		if poll == pollMin {
+		if !notified {
 			lm.notify()
+			notified = true
 		}
 		if err := pause(ctx, poll); err != nil {
 			return err
@@ -351,10 +364,6 @@ func (lm *leaseManager) waitForMembers(ctx context.Context, done func(member) bo
 }
 
 func (lm *leaseManager) allMembers(ctx context.Context, done func(id string, m member) bool) (all bool, err error) {
-	now, err := lm.store.TS(ctx)
-	if err != nil {
-		return false, err
-	}
 	txn, err := lm.store.Begin(ctx)
 	if err != nil {
 		return false, err
@@ -366,7 +375,7 @@ func (lm *leaseManager) allMembers(ctx context.Context, done func(id string, m m
 	}
 	all = true
 	for id, m := range members {
-		if id != lm.members.id && m.Expires > now && !done(id, m) {
+		if id != lm.members.id && m.Expires > txn.StartTS() && !done(id, m) {
 			all = false
 		}
 	}

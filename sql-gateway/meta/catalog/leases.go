@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync/atomic"
 	"time"
 )
 
@@ -24,8 +25,9 @@ type leaseManager struct {
 	onRepair func()
 	notify   func() // Options.Notify
 
-	locks   *Locks
-	members *membership // nil if there are no other gateways
+	locks    *Locks
+	members  *membership // nil if there are no other gateways
+	hadPeers atomic.Bool // the last wait for other gateways found some
 
 	// loading receives the result of the schema load that a renewal has started; nil if there is none. A renewal waits for it until
 	// loadWait fires. Only the renewing goroutine uses them.

@@ -498,3 +498,25 @@ func TestWaitForBusyTableSendsNoNotices(t *testing.T) {
 		require.Equal(t, 1, notices)
 	})
 }
+
+// Creating and dropping a table takes few requests on both gateways together.
+func TestRequestsOfSchemaChanges(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		gateways := newGateways(t, 2)
+		f, other := gateways[0], gateways[1]
+		f.notify = func() {
+			require.NoError(t, other.renewLease(t.Context()))
+			if synctest.Wait(); len(other.members.drains) > 0 {
+				require.NoError(t, other.renewLease(t.Context()))
+			}
+		}
+		for range 2 {
+			f.store.requests.Store(0)
+			for _, statement := range []string{"create table u (a int)", "drop table u"} {
+				_, err := f.exec(statement)
+				require.NoError(t, err)
+			}
+		}
+		require.LessOrEqual(t, f.store.requests.Load(), int64(46))
+	})
+}

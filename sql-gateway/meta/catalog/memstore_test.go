@@ -26,6 +26,7 @@ type memStore struct {
 	splitErr error
 	epoch    recoveryepoch.Epoch
 	read     atomic.Int64 // keys that were requested or scanned
+	requests atomic.Int64 // timestamps, reads and commits
 }
 
 type memValue struct {
@@ -36,6 +37,7 @@ type memValue struct {
 func newMemStore() *memStore { return &memStore{data: make(map[string][]memValue)} }
 
 func (s *memStore) next() uint64 {
+	s.requests.Add(1)
 	s.ts++
 	return s.ts
 }
@@ -119,17 +121,36 @@ type memTxn struct {
 
 func (t *memTxn) SetFence(f kvclient.Fence) { t.fence = f }
 
+func (t *memTxn) StartTS() uint64 { return t.start }
+
 func (t *memTxn) Get(_ context.Context, key []byte) ([]byte, error) {
+	t.s.requests.Add(1)
+	return t.get(key), nil
+}
+
+func (t *memTxn) BatchGet(_ context.Context, keys [][]byte) (map[string][]byte, error) {
+	t.s.requests.Add(1)
+	found := make(map[string][]byte)
+	for _, key := range keys {
+		if val := t.get(key); val != nil {
+			found[string(key)] = val
+		}
+	}
+	return found, nil
+}
+
+func (t *memTxn) get(key []byte) []byte {
 	t.s.read.Add(1)
 	if v, ok := t.writes[string(key)]; ok {
-		return v, nil
+		return v
 	}
 	t.s.mu.Lock()
 	defer t.s.mu.Unlock()
-	return t.s.at(string(key), t.start).val, nil
+	return t.s.at(string(key), t.start).val
 }
 
 func (t *memTxn) Scan(_ context.Context, r kvclient.KeyRange, reverse bool) kvclient.Iterator {
+	t.s.requests.Add(1)
 	t.s.mu.Lock()
 	defer t.s.mu.Unlock()
 	it := &memIterator{read: &t.s.read}

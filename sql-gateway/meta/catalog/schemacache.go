@@ -52,11 +52,16 @@ func (sc *schemaCache) load(ctx context.Context) error {
 		return err
 	}
 	defer txn.Rollback()
+	base := sc.Current()
+	if base != nil {
+		if txn, err = prefetch(ctx, txn, versionKey, accountsVersionKey, diffKey(base.Version+1)); err != nil {
+			return err
+		}
+	}
 	version, err := getInt(ctx, txn, versionKey)
 	if err != nil {
 		return err
 	}
-	base := sc.Current()
 	if base != nil && version < base.Version {
 		if version == 0 {
 			return ErrLost
@@ -65,7 +70,7 @@ func (sc *schemaCache) load(ctx context.Context) error {
 	}
 	s, err := readSince(ctx, sc.store, txn, version, base, sc.virtual)
 	if err == nil {
-		err = sc.accounts.loadAccounts(ctx)
+		err = sc.accounts.loadIfChanged(ctx, txn)
 	}
 	if err == nil {
 		sc.current.Store(s)

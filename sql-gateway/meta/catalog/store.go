@@ -23,6 +23,8 @@ type Store interface {
 
 // Txn is a transaction on meta keys.
 type Txn interface {
+	// StartTS is the timestamp of its snapshot, or 0 if it does not read from the cluster.
+	StartTS() uint64
 	Get(ctx context.Context, key []byte) ([]byte, error)
 	Scan(ctx context.Context, r kvclient.KeyRange, reverse bool) kvclient.Iterator
 	Set(key, val []byte) error

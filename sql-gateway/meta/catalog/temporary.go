@@ -296,6 +296,9 @@ func (t *temporaryTxn) Delete(key []byte) error {
 	return nil
 }
 
+// StartTS implements Txn.
+func (t *temporaryTxn) StartTS() uint64 { return 0 }
+
 // SetFence implements Txn. No fence is needed, because no other gateway changes these tables.
 func (t *temporaryTxn) SetFence(kvclient.Fence) {}
 

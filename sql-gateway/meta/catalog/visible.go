@@ -105,6 +105,9 @@ func (r records) Set([]byte, []byte) error { return errReadOnly }
 // Delete implements Txn.
 func (r records) Delete([]byte) error { return errReadOnly }
 
+// StartTS implements Txn.
+func (r records) StartTS() uint64 { return 0 }
+
 // SetFence implements Txn.
 func (r records) SetFence(kvclient.Fence) {}
 
