@@ -24,6 +24,7 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -234,6 +235,7 @@ func (q *Query) Documents() ([]*dagjson.Document, error) {
 type oneTable struct{ table *schema.Table }
 
 func (s oneTable) Table(_, _ string) (*schema.Table, error) { return s.table, nil }
+func (oneTable) LoadHistograms(int64) *statistics.Table     { return nil }
 func (oneTable) Stats(int64) (catalog.TableStats, bool)     { return catalog.TableStats{}, false }
 func (oneTable) Analyzed(*schema.Table) bool                { return false }
 

@@ -104,9 +104,12 @@ func (w *world) Stats(table int64) (catalog.TableStats, bool) {
 	st := catalog.TableStats{TableID: table, Rows: int64(n), Values: w.values[table]}
 	if st.Values != nil {
 		st.Changed = max(st.Rows-st.Values.Rows, 0)
+		st.Values, st.Evicted = st.Values.Summary(), true // every estimate has to load the histograms
 	}
 	return st, ok
 }
+
+func (w *world) LoadHistograms(table int64) *statistics.Table { return w.values[table] }
 
 func (w *world) Analyzed(t *schema.Table) bool { return t.Name == "analyzed" }
 
@@ -422,6 +425,7 @@ func (s *metaStore) Get(_ context.Context, key []byte) ([]byte, error) {
 func (s *metaStore) Set(key, val []byte) error    { s.data[string(key)] = val; return nil }
 func (s *metaStore) Delete(key []byte) error      { delete(s.data, string(key)); return nil }
 func (s *metaStore) SetFence(kvclient.Fence)      {}
+func (s *metaStore) StartTS() uint64              { return 0 }
 func (s *metaStore) Commit(context.Context) error { return nil }
 func (s *metaStore) Rollback()                    {}
 func (s *metaStore) Scan(_ context.Context, r kvclient.KeyRange, _ bool) kvclient.Iterator {

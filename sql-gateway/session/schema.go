@@ -6,8 +6,10 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
@@ -117,6 +119,15 @@ func (t tables) Stats(table int64) (catalog.TableStats, bool) {
 		st.TableID, st.Rows, st.Changed, known = table, st.Rows+added, st.Changed+added, true
 	}
 	return st, known
+}
+
+// LoadHistograms implements planner.Schema. The warning also keeps the plan out of the plan cache.
+func (t tables) LoadHistograms(table int64) *statistics.Table {
+	values, err := t.e.s.srv.catalog.LoadHistograms(t.e.ctx, table)
+	if err != nil {
+		t.e.expr.Warnings.Add(value.Errorf(mysql.ErrUnknown, "%v", err))
+	}
+	return values
 }
 
 // Analyzed implements planner.Schema.

@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -33,6 +34,11 @@ func (src source) Schema() *schema.Snapshot { return src.e.s.visibleSchema(src.e
 // Stats implements infoschema.Source.
 func (src source) Stats(table int64) (catalog.TableStats, bool) {
 	return src.e.s.srv.catalog.Stats(table)
+}
+
+// LoadHistograms implements infoschema.Source.
+func (src source) LoadHistograms(table int64) *statistics.Table {
+	return tables(src).LoadHistograms(table)
 }
 
 // AutoIncs implements infoschema.Source.

@@ -40,6 +40,8 @@ type Options struct {
 	Stopping context.Context
 	// TypeExpr gives the types of expressions in definitions. Without, they are not looked at, and indexes cannot have any.
 	TypeExpr schema.TypeExpr
+	// HistogramBytes bounds the memory for histograms and samples, if it is more than minHistogramBytes.
+	HistogramBytes int64
 	// Now is the wall clock.
 	Now func() time.Time
 	// Registered reports whether a gateway has registered with the placement driver, which the first release does not; nil: none has.

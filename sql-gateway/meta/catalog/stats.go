@@ -28,6 +28,8 @@ type TableStats struct {
 	Analyzed int64 `json:"analyzed,omitempty"` // unix seconds of the last ANALYZE
 	// Values is what the last ANALYZE found out; nil before. It has a record of its own, and is never changed.
 	Values *statistics.Table `json:"-"`
+	// Evicted means that Values is only a statistics.Table.Summary. LoadHistograms reads the rest.
+	Evicted bool `json:"-"`
 }
 
 func (s *TableStats) add(n rowCounts) {
@@ -55,13 +57,15 @@ type statsCache struct {
 	flushing *semaphore.Weighted
 
 	mu      sync.Mutex
-	tables  map[int64]*TableStats
-	counted map[int64]rowCounts // not in the cluster's records yet
+	tables  map[int64]*TableStats // their Values are summaries
+	counted map[int64]rowCounts   // not in the cluster's records yet
 	written map[int64]writes
 	added   map[int64]int64 // rows that tables have gained through this gateway since TakeAdded
 	follows bool            // another gateway has tables analyzed
 	share   float64         // of the last call of Stale
 	readTS  uint64          // at which the cluster's records were last read; 0: never
+
+	histograms *histogramCache // under mu
 }
 
 // writes are when a table was written to since Stale has looked at it.
@@ -75,6 +79,8 @@ func newStatsCache(store Store, opts Options, schemas *schemaCache, cacheOf func
 		counted:  make(map[int64]rowCounts),
 		written:  make(map[int64]writes),
 		added:    make(map[int64]int64),
+
+		histograms: newHistogramCache(max(opts.HistogramBytes, minHistogramBytes)),
 	}
 }
 
@@ -188,7 +194,12 @@ func (s *statsCache) Stats(table int64) (_ TableStats, ok bool) {
 	if t == nil {
 		return TableStats{}, false
 	}
-	return *t, true
+	st := *t
+	if st.Values != nil {
+		complete := s.histograms.get(table)
+		st.Values, st.Evicted = cmp.Or(complete, st.Values), complete == nil
+	}
+	return st, true
 }
 
 // RowCount is the estimated number of rows of t, -1 if unknown.
@@ -203,6 +214,7 @@ func (s *statsCache) dropStats(table int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.tables, table)
+	s.histograms.remove(table)
 	delete(s.counted, table)
 	delete(s.written, table)
 	delete(s.added, table)
@@ -269,7 +281,10 @@ func (s *statsCache) FlushStats(ctx context.Context) error {
 
 // put makes a record of the cluster the one that is known, with what was counted here since on top. Called with the lock held.
 func (s *statsCache) put(st *TableStats) {
-	if old := s.tables[st.TableID]; old != nil && st.Values == nil {
+	if st.Values != nil {
+		s.histograms.put(st.TableID, st.Values)
+		st.Values = st.Values.Summary()
+	} else if old := s.tables[st.TableID]; old != nil {
 		st.Values = old.Values
 	}
 	st.add(s.counted[st.TableID])
@@ -346,6 +361,7 @@ func (s *statsCache) loadStats(ctx context.Context) error {
 	defer s.flushing.Release(1)
 	s.mu.Lock()
 	clear(s.tables)
+	s.histograms = newHistogramCache(s.histograms.limit)
 	s.readTS = 0
 	s.mu.Unlock()
 	return s.readStats(ctx)
@@ -450,6 +466,7 @@ func (s *statsCache) readChanged(ctx context.Context, txn Txn, keys [][]byte) ([
 		if st == nil {
 			id := idOfKey(statsPrefix, keys[i])
 			delete(s.tables, id)
+			s.histograms.remove(id)
 			delete(s.written, id)
 		}
 	}

@@ -121,3 +121,34 @@ func TestStatsTransfersAreSerialized(t *testing.T) {
 		}
 	})
 }
+
+// Only recently used histograms stay in memory. Distinct counts remain, and the rest is read again on demand.
+func TestHistogramsAreEvicted(t *testing.T) {
+	f, ctx := newGateways(t, 1)[0], t.Context()
+	found := &statistics.Table{Rows: 9, Columns: map[int64]*statistics.Column{
+		1: {Distinct: 3, Histogram: statistics.Histogram{Buckets: []statistics.Bucket{{Upper: []byte("abc"), Rows: 9}}}},
+	}}
+	f.histograms.limit = found.Size() * 5 / 2
+	cached := func(id int64) bool {
+		st, _ := f.Stats(id)
+		require.Equal(t, 3.0, st.Values.Column(1).Distinct)
+		require.Equal(t, st.Evicted, st.Values.Column(1).Buckets == nil)
+		return !st.Evicted
+	}
+	for id := range int64(10) {
+		require.NoError(t, f.SetStats(ctx, TableStats{TableID: 100 + id}, found))
+		require.True(t, cached(100))
+	}
+	require.False(t, cached(101))
+	loaded, err := f.LoadHistograms(ctx, 101)
+	require.NoError(t, err)
+	require.Equal(t, found, loaded)
+	require.True(t, cached(101))
+	require.False(t, cached(109))
+
+	require.NoError(t, f.loadStats(ctx))
+	require.Len(t, f.histograms.byTable, 2)
+	f.dropStats(108)
+	f.dropStats(109)
+	require.Zero(t, f.histograms.size)
+}

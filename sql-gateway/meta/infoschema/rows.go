@@ -20,6 +20,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
@@ -27,6 +28,8 @@ import (
 type Source interface {
 	Schema() *schema.Snapshot
 	Stats(table int64) (catalog.TableStats, bool)
+	// LoadHistograms returns the complete values of statistics that are evicted. If that fails, it warns and returns nil.
+	LoadHistograms(table int64) *statistics.Table
 	// AutoIncs tells the next AUTO_INCREMENT value of those tables among ids that have such a column.
 	AutoIncs(ctx context.Context, ids []int64) (next func(*schema.Table) uint64, err error)
 	Activity
@@ -107,7 +110,7 @@ func Rows(ctx context.Context, t *schema.Table, src Source, filter schema.NameFi
 var schemaProducers = map[string]func(*scope) []Row{
 	"SCHEMATA":                schemata,
 	"COLUMNS":                 columns,
-	"STATISTICS":              statistics,
+	"STATISTICS":              statisticsRows,
 	"KEY_COLUMN_USAGE":        keyColumnUsage,
 	"TABLE_CONSTRAINTS":       tableConstraints,
 	"VIEWS":                   views,
@@ -409,7 +412,7 @@ func eachKeyPart(src *scope, f func(t *schema.Table, ix *schema.Index, seq int, 
 	})
 }
 
-func statistics(src *scope) []Row {
+func statisticsRows(src *scope) []Row {
 	var rows []Row
 	eachKeyPart(src, func(t *schema.Table, ix *schema.Index, seq int, c *schema.Column) {
 		name, expression := KeyPartOf(c)

@@ -101,6 +101,9 @@ func eachAnalyzed(src Source, do func(*schema.Table, catalog.TableStats)) {
 // eachSubject calls do for the analyzed columns and then the analyzed indexes of each table.
 func eachSubject(src Source, do func(*subject)) {
 	eachAnalyzed(src, func(t *schema.Table, st catalog.TableStats) {
+		if st.Evicted {
+			st.Values = src.LoadHistograms(t.ID)
+		}
 		for _, c := range t.Columns {
 			if v := st.Values.Column(c.ID); v != nil {
 				do(&subject{

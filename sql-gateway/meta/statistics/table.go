@@ -41,3 +41,38 @@ func (t *Table) Key(id int64) *Key {
 	}
 	return t.Keys[id]
 }
+
+// Summary returns t without its histograms and its sample.
+func (t *Table) Summary() *Table {
+	out := &Table{Rows: t.Rows, Columns: make(map[int64]*Column, len(t.Columns)), Keys: make(map[int64]*Key, len(t.Keys))}
+	for id, c := range t.Columns {
+		out.Columns[id] = &Column{Distinct: c.Distinct, Nulls: c.Nulls, Bytes: c.Bytes}
+	}
+	for id, k := range t.Keys {
+		out.Keys[id] = &Key{Prefixes: k.Prefixes}
+	}
+	return out
+}
+
+// Size estimates the bytes of memory that the histograms and the sample occupy, including the decoded form of the sample.
+func (t *Table) Size() (n int64) {
+	for _, c := range t.Columns {
+		n += c.size()
+	}
+	for _, k := range t.Keys {
+		n += k.size()
+	}
+	if s := t.Sample; s != nil {
+		n += int64(2*len(s.Data) + 8*s.Count*len(s.Columns))
+	}
+	return n
+}
+
+func (h *Histogram) size() int64 {
+	const perHistogram, perBucket = 128, 48
+	n := perHistogram + perBucket*cap(h.Buckets)
+	for _, b := range h.Buckets {
+		n += cap(b.Upper)
+	}
+	return int64(n)
+}

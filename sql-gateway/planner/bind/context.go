@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -73,6 +74,8 @@ type Schema interface {
 	Table(db, name string) (*schema.Table, error)
 	// Stats tells what is known of a table's contents; ok is false if nothing is.
 	Stats(table int64) (_ catalog.TableStats, ok bool)
+	// LoadHistograms returns the complete values of statistics that are evicted. If that fails, it warns and returns nil.
+	LoadHistograms(table int64) *statistics.Table
 	// Analyzed reports whether ANALYZE has seen the table's rows.
 	Analyzed(t *schema.Table) bool
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -66,6 +67,8 @@ type Estimator struct {
 type Statistics interface {
 	// Stats tells what is known of a table's contents; ok is false if nothing is.
 	Stats(table int64) (_ catalog.TableStats, ok bool)
+	// LoadHistograms returns the complete values of statistics that are evicted. If that fails, it warns and returns nil.
+	LoadHistograms(table int64) *statistics.Table
 }
 
 // NewEstimator makes one for a statement.

@@ -33,7 +33,11 @@ func (est *Estimator) statsOf(t *schema.Table) *catalog.TableStats {
 
 // valuesOf returns the results of ANALYZE for t, or nil if it was not analyzed or was empty.
 func (est *Estimator) valuesOf(t *schema.Table) *statistics.Table {
-	if st := est.statsOf(t); st != nil && st.Values != nil && st.Values.Rows > 0 {
+	st := est.statsOf(t)
+	if st != nil && st.Evicted {
+		st.Values, st.Evicted = est.schema.LoadHistograms(t.ID), false
+	}
+	if st != nil && st.Values != nil && st.Values.Rows > 0 {
 		return st.Values
 	}
 	return nil

@@ -26,6 +26,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -162,6 +163,9 @@ func (w *DB) Table(_, name string) (*schema.Table, error) {
 
 // Stats is for planner.Context.
 func (w *DB) Stats(int64) (catalog.TableStats, bool) { return catalog.TableStats{}, false }
+
+// LoadHistograms implements planner.Schema.
+func (w *DB) LoadHistograms(int64) *statistics.Table { return nil }
 
 // Analyzed is for planner.Context.
 func (w *DB) Analyzed(*schema.Table) bool { return false }
