@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -120,6 +121,33 @@ func TestIndexShortcuts(t *testing.T) {
 				t.Errorf("%s: %s read %d rows", before, name, read)
 			}
 		}
+	}
+}
+
+// TestCorrelatedRangeSeeks checks that a correlated range with LIMIT 1 seeks its row and does not read the columnar replica.
+func TestCorrelatedRangeSeeks(t *testing.T) {
+	parallel(t)
+	c := testcluster.Start(t, testcluster.Options{})
+	c.Exec("CREATE TABLE t (id INT PRIMARY KEY, v INT)")
+	insertMany(c, "t", 5000, func(i int) string { return fmt.Sprintf("(%d, NULLIF(%[1]d, 3))", i) })
+	c.Exec("ANALYZE TABLE t")
+	conn, err := c.DB.Conn(t.Context())
+	require.NoError(t, err)
+	defer conn.Close()
+	require.Eventually(t, func() bool {
+		c.WaitColumns()
+		plan := answers(t, conn, "DO 1", []string{"EXPLAIN ANALYZE SELECT SUM(id + v) FROM t"})[0]
+		return strings.Contains(strings.Join(plan, ""), "columns:{rows:5000")
+	}, time.Minute, 10*time.Millisecond)
+	const outerRows, firstBatch = 10, 32
+	for _, query := range []string{
+		"SELECT id, (SELECT v FROM t WHERE id > d.v ORDER BY id LIMIT 1) FROM t d WHERE id < 10 ORDER BY id",
+		"SELECT id, (SELECT v FROM t WHERE id <= d.v * 999 ORDER BY id DESC LIMIT 1) FROM t d WHERE id < 10 ORDER BY id",
+	} {
+		want := answers(t, conn, "SET scree_disabled_optimizations = 'index_access'", []string{query})
+		got := answers(t, conn, "SET scree_disabled_optimizations = ''", []string{query, "EXPLAIN ANALYZE " + query})
+		require.Equal(t, want[0], got[0], query)
+		require.LessOrEqual(t, sumOf(t, scannedRows, got[1]), outerRows*(1+firstBatch), "%s", got[1])
 	}
 }
 

@@ -38,6 +38,13 @@ func (p *Path) CorrelatedPrefix(conds []*scalar.Expr, outer scalar.ColumnSet) (p
 	return prefix
 }
 
+// EnforcesAll reports whether the parts of p enforce all of conds, wherever its ranges are exact.
+func (p *Path) EnforcesAll(conds []*scalar.Expr) bool {
+	return !slices.ContainsFunc(conds, func(c *scalar.Expr) bool {
+		return !slices.ContainsFunc(p.Parts, func(part Part) bool { return slices.Contains(part.From, c) })
+	})
+}
+
 // PointValues returns the values of the columns that CorrelatedPrefix has returned, after they were bound to constants.
 func (p *Path) PointValues(columns int) []datum.Datum {
 	values := make([]datum.Datum, columns)

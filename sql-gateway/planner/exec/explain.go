@@ -31,6 +31,8 @@ type ReaderStats struct {
 	Executors []executor.Summary // in DAG order
 	// joined is how many executors behind the first selection are joins with the keys of filters, which the plan does not show.
 	joined int
+	// unfiltered is set if the current request omits the selection above the scan.
+	unfiltered bool
 	// inStore is how many records the store of an index has looked up by itself.
 	inStore uint64
 	// Detail goes behind "cop_task: {num: …": times, retries, keys.
@@ -41,6 +43,9 @@ type ReaderStats struct {
 
 // Add counts what the executors of one more request did.
 func (r *ReaderStats) Add(executors []executor.Summary) {
+	if r.unfiltered && len(executors) > 0 {
+		executors = slices.Concat([]executor.Summary{executors[0], {Rows: executors[0].Rows}}, executors[1:])
+	}
 	for i, e := range executors {
 		if i == len(r.Executors) {
 			r.Executors = append(r.Executors, executor.Summary{})

@@ -93,6 +93,13 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 		Table: path.Table, Index: path.Index, DAG: o.dagRequest(list, placesOf(cols, plan)), Fields: physical.TypesOf(cols), Ranges: ranges,
 		Stats: o.stats.reader(p), Alone: o.alone, Rows: plan.Basics().Rows, Scanned: scannedRows(p.Scan, plan),
 	}
+	unfiltered := exact && hasEnforcedFilter(plan)
+	if unfiltered { // a store seeks the first rows only if the limit is directly above the scan
+		req.DAG.Executors = slices.Delete(list, 1, 2)
+	}
+	if req.Stats != nil {
+		req.Stats.unfiltered = unfiltered
+	}
 	for _, f := range o.broadcastFilters(plan) {
 		o.addKeyed(req, p.Scan, scalar.Ref(f.Column), f.Key, []*scalar.Column{f.Key.Col})
 		req.Given = append(req.Given, o.keys[f])
@@ -121,6 +128,21 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 		req.KeepOrder, req.Desc = true, p.Order.Desc
 	}
 	return req, nil
+}
+
+// hasEnforcedFilter reports whether plan is Limit(Select(Scan)) with a filter that exact ranges make redundant. The planner keeps
+// such a filter if the ranges depend on outer references or subqueries.
+func hasEnforcedFilter(plan physical.Node) bool {
+	l, ok := plan.(*physical.Limit)
+	if !ok {
+		return false
+	}
+	s, ok := l.Child.(*physical.Select)
+	if !ok || len(s.Filters) > 0 {
+		return false
+	}
+	scan, ok := s.Child.(*physical.Scan)
+	return ok && scan.Path.EnforcesAll(s.Conds)
 }
 
 // scannedRows estimates how many rows scan reads for a pushed plan. A limit above selections and projections stops it early.
