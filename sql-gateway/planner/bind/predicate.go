@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/pingcap/tidb/pkg/parser/test_driver"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -52,7 +54,15 @@ func (c *clause) in(n *ast.PatternInExpr) (*scalar.Expr, error) {
 
 func (c *clause) inRows(left comparand, list []ast.ExprNode) (*scalar.Expr, error) {
 	parts := make([]*scalar.Expr, len(list))
+	known := integerEqualities{}
 	for i, item := range list {
+		if row, ok := item.(*ast.RowExpr); ok && len(left.shape) == len(left.values) && isIntegerRow(row, len(left.values)) {
+			var err error
+			if parts[i], err = c.equalsIntegers(left.values, row, known); err != nil {
+				return nil, err
+			}
+			continue
+		}
 		right, err := c.operandLike(left.shape, item)
 		if err != nil {
 			return nil, err
@@ -62,6 +72,38 @@ func (c *clause) inRows(left comparand, list []ast.ExprNode) (*scalar.Expr, erro
 		}
 	}
 	return scalar.JoinOr(parts), nil
+}
+
+// integerEqualities holds the comparisons of the fields of a row with integers, by position and integer. Long lists of composite
+// keys repeat most of them.
+type integerEqualities map[[2]int64]*scalar.Expr
+
+// isIntegerRow reports whether row consists of the given number of signed integer literals.
+func isIntegerRow(row *ast.RowExpr, fields int) bool {
+	return len(row.Values) == fields && !slices.ContainsFunc(row.Values, func(n ast.ExprNode) bool {
+		v, ok := n.(*test_driver.ValueExpr)
+		return !ok || v.Kind() != test_driver.KindInt64 || mysql.HasIsBooleanFlag(v.Type.GetFlag())
+	})
+}
+
+// equalsIntegers compares values with a row of integer literals. It binds only the comparisons that are not known yet.
+func (c *clause) equalsIntegers(values []*scalar.Expr, row *ast.RowExpr, known integerEqualities) (*scalar.Expr, error) {
+	parts := make([]*scalar.Expr, len(values))
+	for i, literal := range row.Values {
+		key := [2]int64{int64(i), literal.(*test_driver.ValueExpr).GetInt64()}
+		if parts[i] = known[key]; parts[i] != nil {
+			continue
+		}
+		number, err := c.build(literal)
+		if err != nil {
+			return nil, err
+		}
+		if parts[i], err = c.b.Compare(scalar.CmpEQ, values[i], number); err != nil {
+			return nil, err
+		}
+		known[key] = parts[i]
+	}
+	return scalar.JoinAnd(parts), nil
 }
 
 func (c *clause) like(n *ast.PatternLikeOrIlikeExpr) (*scalar.Expr, error) {

@@ -1,6 +1,7 @@
 package rewrite
 
 import (
+	"math/bits"
 	"slices"
 
 	"github.com/scree-db/scree/codec/datum"
@@ -444,7 +445,9 @@ func (r *Rewriter) factorOr(e *scalar.Expr) []*scalar.Expr {
 		}
 	}
 	if len(shared) == 0 && flat && len(branches) >= minFactoredBranches {
-		e = scalar.JoinOr(branches)
+		if orDepth(e) > bits.Len(uint(len(branches))) {
+			e = scalar.JoinOr(branches)
+		}
 		if r.factored == nil {
 			r.factored = map[*scalar.Expr]bool{}
 		}
@@ -468,6 +471,14 @@ func (r *Rewriter) factorOr(e *scalar.Expr) []*scalar.Expr {
 		}
 	}
 	return append(common, joinBranches(parts))
+}
+
+// orDepth returns the number of levels of OR in e.
+func orDepth(e *scalar.Expr) int {
+	if !scalar.IsOr(e) {
+		return 0
+	}
+	return 1 + max(orDepth(e.Args[0]), orDepth(e.Args[1]))
 }
 
 // minFactoredBranches is the number of branches from which an OR is examined only once, however many operators it passes.

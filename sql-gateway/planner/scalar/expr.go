@@ -305,8 +305,11 @@ func joinBy(sig tipb.ScalarFuncSig, name string, list []*Expr) *Expr {
 	}
 	mid := len(list) / 2
 	l, r := joinBy(sig, name, list[:mid]), joinBy(sig, name, list[mid:])
-	return &Expr{Kind: KindFunc, Type: BoolType(), Sig: sig, Name: name, Args: []*Expr{l, r}, Coercion: 5}
+	return &Expr{Kind: KindFunc, Type: joinedType, Sig: sig, Name: name, Args: []*Expr{l, r}, Coercion: 5}
 }
+
+// joinedType is shared by all results of joinBy.
+var joinedType = BoolType()
 
 // JoinAnd and JoinOr fold conditions; nil for none.
 func JoinAnd(list []*Expr) *Expr { return joinBy(tipb.ScalarFuncSig_LogicalAnd, "and", list) }
