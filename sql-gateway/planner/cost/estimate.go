@@ -143,6 +143,8 @@ func (est *Estimator) estimateNode(n logical.Node) *Estimate {
 		return est.estimateShared(n)
 	case *logical.Series:
 		return &Estimate{Rows: n.Rows, Ndv: map[*scalar.Column]float64{n.Out: n.Rows}}
+	case *logical.Precompute:
+		return est.Estimate(n.Child)
 	case *logical.JSONTable:
 		return &Estimate{Rows: JSONTableRows * est.Estimate(n.Child).Rows}
 	case *logical.Recursive:

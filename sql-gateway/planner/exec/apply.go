@@ -1,16 +1,20 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"math"
+	"unsafe"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
@@ -28,9 +32,13 @@ type applyOp struct {
 	// refs are the places among the left columns that the right side refers to.
 	refs []int
 	memo map[string]applyResult
-	held int64
+	held int64 // the bytes of memo
 	// fetched holds the rows that were read ahead, by the same keys as memo.
 	fetched map[string]*fetchedRows
+
+	input            executor.Batch
+	next, fetchedEnd int             // the first row of input that has not run, and that was not read ahead
+	pending          [][]datum.Datum // the right rows that have yet to be paired with the row before next
 }
 
 // outerValues binds the outer references of the right side.
@@ -42,8 +50,17 @@ type applyResult struct {
 	failure datum.Datum // the code of a deferred error, or NULL
 }
 
-// memoMax bounds the remembered results, in rows.
-const memoMax = 1 << 14
+// memoMax bounds the remembered results, in bytes. memoEntry is the overhead of each.
+const memoMax, memoEntry = 8 << 20, 128
+
+// rowsSize estimates the bytes that rows occupy.
+func rowsSize(rows ...[]datum.Datum) (n int64) {
+	const header, perValue = 24, int(unsafe.Sizeof(datum.Datum{}))
+	for _, row := range rows {
+		n += int64(header + len(row)*perValue + payloadSize(row...))
+	}
+	return n
+}
 
 func (o *opener) apply(p *physical.Apply) (executor.Operator, error) {
 	left, err := o.open(p.Left)
@@ -69,27 +86,30 @@ func (o *opener) apply(p *physical.Apply) (executor.Operator, error) {
 func (a *applyOp) Fields() []*tipb.FieldType { return a.fields }
 func (a *applyOp) Close() error              { return a.left.Close() }
 
-func (a *applyOp) Next(ctx context.Context) (executor.Batch, error) {
-	for {
-		b, err := a.left.Next(ctx)
-		if err != nil {
-			return b, err
-		}
-		out := newRowSink(a.fields)
-		for i, end := 0, 0; i < b.Len(); i++ {
-			if i == end {
-				if end, err = a.prefetch(ctx, b, i); err != nil {
-					return executor.Batch{}, err
-				}
-			}
-			if err := a.row(out, b, b.Row(i)); err != nil {
-				return executor.Batch{}, err
-			}
-		}
-		if res := out.batch(); res.Rows > 0 {
-			return res, nil
+func (a *applyOp) Next(ctx context.Context) (_ executor.Batch, err error) {
+	out, size := newRowSink(a.fields), 0
+	for out.len() < expr.Threshold(a.o.env.Expr, column.BatchSize, 4) && size < maxLateralBytes && err == nil {
+		switch {
+		case len(a.pending) > 0:
+			size += a.appendLeft(out) + payloadSize(a.pending[0]...)
+			err = out.appendDatums(len(a.input.Cols), a.pending[0])
+			a.pending = a.pending[1:]
+		case a.next < a.fetchedEnd:
+			a.next++
+			err = cmp.Or(a.row(out, a.input, a.input.Row(a.next-1)), ctx.Err())
+		case a.next < a.input.Len():
+			a.fetchedEnd, err = a.prefetch(ctx, a.input, a.next)
+		case out.len() > 0:
+			return out.batch(), nil
+		default:
+			a.next, a.fetchedEnd = 0, 0
+			a.input, err = a.left.Next(ctx)
 		}
 	}
+	if err != nil {
+		return executor.Batch{}, err
+	}
+	return out.batch(), ctx.Err()
 }
 
 // row appends what one left row gives.
@@ -104,7 +124,7 @@ func (a *applyOp) row(out *rowSink, b executor.Batch, i int) error {
 	return out.appendDatums(len(a.fields)-1, []datum.Datum{res.failure}) // such an apply has one row for each left row
 }
 
-// joinRow appends the join of a left row with the rows of its run.
+// joinRow appends the join of a left row with the rows of its run. Pairs are left pending.
 func (a *applyOp) joinRow(out *rowSink, b executor.Batch, i int, rows [][]datum.Datum, binds outerValues) error {
 	left := func() error { return out.appendColumns(0, b.Cols, i) }
 	switch a.p.Kind() {
@@ -129,7 +149,10 @@ func (a *applyOp) joinRow(out *rowSink, b executor.Batch, i int, rows [][]datum.
 		}
 		return out.appendDatums(len(b.Cols), []datum.Datum{verdict.datum()})
 	}
-	return a.pairs(out, b, i, rows)
+	if a.pending = rows; len(rows) == 0 && a.p.Kind() == logical.JoinLeft {
+		a.pending = [][]datum.Datum{make([]datum.Datum, len(a.p.Right.Basics().Cols))}
+	}
+	return nil
 }
 
 // isUnused reports whether left column k is a string or a document that only the right side reads. It is not repeated in each pair.
@@ -138,23 +161,20 @@ func (a *applyOp) isUnused(k int) bool {
 	return column.KindOf(c.Type) == column.Bytes && a.p.Node.Needed != nil && !a.p.Node.Needed[c]
 }
 
-func (a *applyOp) pairs(out *rowSink, b executor.Batch, i int, rows [][]datum.Datum) error {
-	if len(rows) == 0 && a.p.Kind() == logical.JoinLeft {
-		rows = [][]datum.Datum{make([]datum.Datum, len(a.p.Right.Basics().Cols))}
-	}
-	for _, r := range rows {
-		for k, c := range b.Cols {
-			if a.isUnused(k) {
-				out.cols[k].AppendZero()
-			} else {
-				out.cols[k].AppendFrom(c, i)
-			}
+// appendLeft appends the left columns of a pending pair, and returns the bytes of their strings.
+func (a *applyOp) appendLeft(out *rowSink) (size int) {
+	i := a.input.Row(a.next - 1)
+	for k, c := range a.input.Cols {
+		if a.isUnused(k) {
+			out.cols[k].AppendZero()
+			continue
 		}
-		if err := out.appendDatums(len(b.Cols), r); err != nil {
-			return err
+		out.cols[k].AppendFrom(c, i)
+		if strings, ok := c.(*array.Binary); ok {
+			size += strings.ValueLen(i)
 		}
 	}
-	return nil
+	return size
 }
 
 // outerValues returns the values of a left row that the right side refers to, and a key that identifies them.
@@ -177,8 +197,8 @@ func (a *applyOp) right(b executor.Batch, i int) (applyResult, outerValues, erro
 		return res, binds, nil
 	}
 	res, err := a.run(binds, a.fetched[key])
-	if err == nil && a.held+int64(len(res.rows)) < memoMax {
-		a.held += int64(len(res.rows)) + 1
+	if size := int64(memoEntry+len(key)) + rowsSize(res.rows...); err == nil && a.held+size < memoMax {
+		a.held += size
 		a.memo[key] = res
 	}
 	return res, binds, err
@@ -299,6 +319,23 @@ func (s *rowSink) appendDatums(at int, row []datum.Datum) error {
 		}
 	}
 	return nil
+}
+
+// len returns the number of rows in the first column.
+func (s *rowSink) len() int {
+	if len(s.cols) == 0 {
+		return 0
+	}
+	return s.cols[0].Len()
+}
+
+// padTo appends NULLs until each column has the given number of rows.
+func (s *rowSink) padTo(rows int) {
+	for _, c := range s.cols {
+		for c.Len() < rows {
+			c.AppendNull()
+		}
+	}
 }
 
 func (s *rowSink) batch() executor.Batch {

@@ -250,7 +250,7 @@ func (b *mysqlBlock) tables(p physical.Node, f filter) []jsonObject {
 	case *physical.Select:
 		return b.tables(p.Child, f.with(rows, p.Conds...))
 	case *physical.Project, *physical.Limit, *physical.Lock, *physical.Single,
-		*physical.GrandTotal, *physical.Stepwise, *physical.JSONTable, *physical.Series:
+		*physical.GrandTotal, *physical.Stepwise, *physical.Precompute, *physical.JSONTable, *physical.Series:
 		return b.tables(p.Inputs()[0], f)
 	case *physical.Join:
 		return b.join(p, f)

@@ -20,7 +20,7 @@ import (
 )
 
 // jsonTableOp is the lateral join of each input row with the rows that JSON_TABLE extracts from its document. An input row without
-// such rows is dropped.
+// such rows is dropped, unless the join is outer.
 //
 //	JSONTable[doc](input)
 type jsonTableOp struct {
@@ -39,8 +39,8 @@ type jsonTableOp struct {
 	sent      int           // the number of values in extracted that have been output
 }
 
-// maxJSONTableBytes ends a batch. The input values that a row repeats may be as large as the document.
-const maxJSONTableBytes = 4 << 20
+// maxLateralBytes ends a batch of a lateral join, whose rows may each repeat a large input value.
+const maxLateralBytes = 4 << 20
 
 func (o *opener) jsonTable(p *physical.JSONTable) (executor.Operator, error) {
 	child, err := o.open(p.Child)
@@ -59,7 +59,7 @@ func (t *jsonTableOp) Fields() []*tipb.FieldType { return t.fields }
 
 func (t *jsonTableOp) Next(ctx context.Context) (_ executor.Batch, err error) {
 	out, rows, size := newRowSink(t.fields), 0, 0
-	for rows < expr.Threshold(t.x, column.BatchSize, 4) && size < maxJSONTableBytes && err == nil {
+	for rows < expr.Threshold(t.x, column.BatchSize, 4) && size < maxLateralBytes && err == nil {
 		switch {
 		case t.sent < len(t.extracted):
 			row := t.extracted[t.sent:][:len(t.node.Out)]
@@ -99,17 +99,23 @@ func (t *jsonTableOp) expand() error {
 	i, fields := t.input.Row(t.next), t.Operator.Fields()
 	t.next, t.width, t.extracted, t.sent = t.next+1, 0, t.extracted[:0], 0
 	doc, err := document(datum.FromColumn(t.input.Cols[t.doc], i, fields[t.doc]))
-	if doc == nil || err != nil {
+	if err != nil {
 		return err
 	}
 	for _, at := range t.passed {
 		t.width += payloadSize(datum.FromColumn(t.input.Cols[at], i, fields[at]))
 	}
-	return t.rows(t.node.Rows, doc, make([]datum.Datum, len(t.node.Out)), func(row []datum.Datum) error {
-		t.produced++
-		t.extracted = append(t.extracted, row...)
-		return nil
-	})
+	if doc != nil {
+		err = t.rows(t.node.Rows, doc, make([]datum.Datum, len(t.node.Out)), func(row []datum.Datum) error {
+			t.produced++
+			t.extracted = append(t.extracted, row...)
+			return nil
+		})
+	}
+	if t.node.Outer && len(t.extracted) == 0 {
+		t.extracted = append(t.extracted, make([]datum.Datum, len(t.node.Out))...)
+	}
+	return err
 }
 
 // document returns d as binary JSON, parsing it if it is a string. It returns nil for NULL.

@@ -194,7 +194,7 @@ func (o *opener) scalar(s *physical.ScalarPlan) error {
 	return nil
 }
 
-// run gives the first rows of a plan, at most limit.
+// run gives the first rows of a plan, at most limit. It fails if they do not fit in the memory of the query.
 func (o *opener) run(p physical.Node, limit int) (rows [][]datum.Datum, err error) {
 	op, err := o.open(p)
 	if err != nil {
@@ -206,7 +206,15 @@ func (o *opener) run(p physical.Node, limit int) (rows [][]datum.Datum, err erro
 		}
 	}()
 	fields := op.Fields()
+	var charged, uncharged int64
+	defer func() { o.env.Memory.Shrink(charged) }()
 	for len(rows) < limit {
+		if uncharged > maxLateralBytes {
+			if err := o.env.Memory.Grow(uncharged); err != nil {
+				return nil, err
+			}
+			charged, uncharged = charged+uncharged, 0
+		}
 		b, err := op.Next(o.ctx)
 		if errors.Is(err, io.EOF) {
 			return rows, nil
@@ -216,6 +224,7 @@ func (o *opener) run(p physical.Node, limit int) (rows [][]datum.Datum, err erro
 		}
 		for i := 0; i < b.Len() && len(rows) < limit; i++ {
 			rows = append(rows, rowOf(b, b.Row(i), fields))
+			uncharged += rowsSize(rows[len(rows)-1])
 		}
 	}
 	return rows, nil
@@ -598,6 +607,8 @@ func (o *opener) root(p physical.Node) (executor.Operator, error) {
 		return o.apply(p)
 	case *physical.Series:
 		return o.series(p)
+	case *physical.Precompute:
+		return o.precompute(p)
 	case *physical.JSONTable:
 		return o.jsonTable(p)
 	case *physical.Lock:

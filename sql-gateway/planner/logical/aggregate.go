@@ -44,6 +44,11 @@ type AggFunc struct {
 	Percentile  agg.Percentile
 }
 
+// FirstRow returns the function that passes on the value of c in one row of each group.
+func FirstRow(c *scalar.Column) *AggFunc {
+	return &AggFunc{Tp: tipb.ExprType_First, Name: "firstrow", Args: []*scalar.Expr{scalar.Ref(c)}, Out: c}
+}
+
 // Aggregate groups by keys; without keys it gives exactly one row. KeyCols[i] carries Keys[i].
 type Aggregate struct {
 	Child   Node

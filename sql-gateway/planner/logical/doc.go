@@ -15,6 +15,7 @@
 //	Single               the check that a scalar subquery returns at most one row
 //	Shared               a reference to a materialized CTE or view (SharedQuery)
 //	Recursive, Working   a recursive CTE and its working table
+//	Precompute           an expression that is evaluated before JSON_TABLE repeats its operands
 //	JSONTable, Lock      JSON_TABLE; FOR UPDATE and FOR SHARE
 //	Series               generate_series
 //	Part                 one batch of a table in a batched join

@@ -14,6 +14,9 @@ type JSONTable struct {
 	Doc   *scalar.Column // the column of Child that holds the document
 	Rows  *JSONRows
 	Out   []*scalar.Column // the columns of Rows, including nested ones, in statement order
+	Outer bool             // a row of Child without extracted rows is kept, with NULL in Out
+	// Dropped are the columns of Child that no operator above reads.
+	Dropped scalar.ColumnSet
 }
 
 // JSONRows produces one row for each value at Path. The rows of sibling NESTED PATH clauses are concatenated, not multiplied.
@@ -39,9 +42,9 @@ type JSONFallback struct {
 	Value datum.Datum
 }
 
-// Columns implements Node. They lack Doc, which would be copied for each row that is extracted from it.
+// Columns implements Node. They lack Doc and Dropped, which would be copied for each extracted row.
 func (n *JSONTable) Columns() []*scalar.Column {
-	passed := slices.DeleteFunc(slices.Clone(n.Child.Columns()), func(c *scalar.Column) bool { return c == n.Doc })
+	passed := slices.DeleteFunc(slices.Clone(n.Child.Columns()), func(c *scalar.Column) bool { return c == n.Doc || n.Dropped[c] })
 	return append(passed, n.Out...)
 }
 

@@ -106,6 +106,8 @@ type Project struct {
 	Child Node
 	Exprs []*scalar.Expr
 	Out   []*scalar.Column
+	// Materialized forbids inlining that would repeat its expressions.
+	Materialized bool
 }
 
 // JoinKind is what a join gives: rows of both sides, or left rows by whether they match.
@@ -286,6 +288,8 @@ func Expressions(n Node, f func(*scalar.Expr)) {
 		n.Expressions(f)
 	case *Expand:
 		each(n.Keys)
+	case *Precompute:
+		f(n.Expr)
 	case *Shared:
 		for _, c := range n.Q.Outer {
 			f(scalar.Ref(c))
@@ -442,6 +446,8 @@ func MapInputs(n Node, f func(Node) Node) {
 	case *Expand:
 		n.Child = f(n.Child)
 	case *JSONTable:
+		n.Child = f(n.Child)
+	case *Precompute:
 		n.Child = f(n.Child)
 	case *Series:
 		n.Child = f(n.Child)

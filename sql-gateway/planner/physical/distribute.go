@@ -315,6 +315,8 @@ func plainInputs(p Node) (slots []*Node) {
 		return []*Node{&p.Child}
 	case *Series:
 		return []*Node{&p.Child}
+	case *Precompute:
+		return []*Node{&p.Child}
 	case *JSONTable:
 		return []*Node{&p.Child}
 	case *Lock:

@@ -19,7 +19,13 @@ func (p *JSONTable) Inputs() []Node { return []Node{p.Child} }
 func (p *JSONTable) Children() []Plan { return plans(p.Child) }
 
 // Explain shows the document column.
-func (p *JSONTable) Explain() Explain { return p.line("rows of JSON in " + p.Node.Doc.Name) }
+func (p *JSONTable) Explain() Explain {
+	info := "rows of JSON in " + p.Node.Doc.Name
+	if p.Node.Outer {
+		info = logical.JoinLeft.String() + ", " + info
+	}
+	return p.line(info)
+}
 
 func (pl *Planner) jsonTable(n *logical.JSONTable, child Node) Node {
 	return &JSONTable{pl.newBase("JSONTable", n.Columns(), child.Basics().Rows*cost.JSONTableRows), child, n}

@@ -323,6 +323,8 @@ func (pl *Planner) rootOnly(n logical.Node) (Node, error) {
 		return &Working{pl.newBase("CTETable", n.Out, 1), n.Of}, nil
 	case *logical.Series:
 		return &Series{pl.newBase("Series", n.Columns(), n.Rows), kids[0], n}, nil
+	case *logical.Precompute:
+		return pl.precompute(n, kids[0]), nil
 	case *logical.JSONTable:
 		return pl.jsonTable(n, kids[0]), nil
 	case *logical.Part:

@@ -51,7 +51,7 @@ func StreamingPath(p Node, of *logical.Recursive) map[Node]bool {
 		if p.Of == of {
 			return map[Node]bool{p: true}
 		}
-	case *Select, *Project, *Stepwise, *JSONTable, *Apply:
+	case *Select, *Project, *Stepwise, *Precompute, *JSONTable, *Apply:
 		inputs = p.Inputs()[:1]
 	case *Join:
 		switch p.Kind {

@@ -64,6 +64,12 @@ func (r *Rewriter) Prune(n logical.Node, needed scalar.ColumnSet) {
 		r.Prune(n.Child, needed.With(n.Keys...))
 	case *logical.JSONTable:
 		r.Prune(n.Child, needed.With(scalar.Ref(n.Doc)))
+		n.Dropped = scalar.ColumnSet{}
+		for _, c := range n.Child.Columns() {
+			n.Dropped[c] = !needed[c]
+		}
+	case *logical.Precompute:
+		r.Prune(n.Child, needed.With(n.Expr))
 	case *logical.Series:
 		r.Prune(n.Child, scalar.SetOf(n.Args[:]))
 	case *logical.Union:
@@ -209,7 +215,6 @@ func (r *Rewriter) HoistProjections(n logical.Node) logical.Node {
 		for {
 			p, ok := n.Child.(*logical.Project)
 			if !ok || !r.mergesInto(n, p, maxPushdownGrowth) || !r.Apply(optimization.ProjectionMerge) {
-				r.extractEarly(n)
 				return r.deferGroupKeys(n)
 			}
 			restateAgg(n, p)
@@ -238,7 +243,6 @@ func (r *Rewriter) HoistProjections(n logical.Node) logical.Node {
 			}
 			n.Child = p.Child
 		}
-		r.extractEarly(n)
 	}
 	return n
 }

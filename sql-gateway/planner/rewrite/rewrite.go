@@ -46,6 +46,7 @@ func (r *Rewriter) Rewrite(n logical.Node, cols []*scalar.Column) (logical.Node,
 		{"join below union", r.PushJoinsBelowUnions},
 		{"semi-join reduction", r.ReduceBySemiJoins},
 		{"column pruning", prune},
+		{"invariant hoisting", func(n logical.Node) logical.Node { return r.hoistInvariants(n, cols) }},
 	}
 	contract := r.Validator.Begin(n, cols)
 	for _, pass := range passes {

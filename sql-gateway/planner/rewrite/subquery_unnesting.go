@@ -181,7 +181,7 @@ func (u *unnesting) domainConditions(cols []*scalar.Column, rows *domainPlan) (o
 func (u *unnesting) maxOneRowPerValue(rows *domainPlan, cols []*scalar.Column) *domainPlan {
 	a := &logical.Aggregate{Child: rows.Node, Keys: refsOf(rows.cols), KeyCols: rows.cols}
 	for _, c := range scalar.SortedColumns(scalar.SetOf(cols)) {
-		a.Aggs = append(a.Aggs, &logical.AggFunc{Tp: tipb.ExprType_First, Name: "firstrow", Args: []*scalar.Expr{scalar.Ref(c)}, Out: c})
+		a.Aggs = append(a.Aggs, logical.FirstRow(c))
 	}
 	count := u.addAggregate(a, tipb.ExprType_Count, "count", scalar.WithNotNull(scalar.IntConst(1)), countType())
 	return &domainPlan{&logical.Single{Child: a, Count: count.Col}, rows.cols}

@@ -74,3 +74,11 @@ func (b *Builder) UnlessLonger(list *Expr, limit int64) (*Expr, error) {
 		Coercion: list.Coercion, Yields: list.Yields,
 	}, nil
 }
+
+// Precomputed returns an expression that evaluates e in rows where the column failed is true, and is the column value elsewhere.
+func Precomputed(value, failed *Column, e *Expr) *Expr {
+	return &Expr{
+		Kind: KindFunc, Type: e.Type, Sig: caseSigs[EvalOf(e.Type)], Name: "case", Args: []*Expr{Ref(failed), e, Ref(value)},
+		Coercion: e.Coercion, Yields: e.Yields,
+	}
+}

@@ -1,0 +1,30 @@
+package physical
+
+import (
+	"slices"
+
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+)
+
+// Precompute evaluates an expression speculatively; see logical.Precompute.
+type Precompute struct {
+	Base
+	Child Node
+	Node  *logical.Precompute
+}
+
+// Inputs implements Node.
+func (p *Precompute) Inputs() []Node { return []Node{p.Child} }
+
+// Children implements Plan.
+func (p *Precompute) Children() []Plan { return plans(p.Child) }
+
+// Explain shows the expression and its column.
+func (p *Precompute) Explain() Explain {
+	return p.line(p.Node.Expr.String() + "->" + p.Node.Value.Name)
+}
+
+func (pl *Planner) precompute(n *logical.Precompute, child Node) Node {
+	in := child.Basics()
+	return &Precompute{pl.newBase("Precompute", slices.Concat(in.Cols, n.Added()), in.Rows), child, n}
+}
