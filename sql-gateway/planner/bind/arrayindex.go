@@ -88,14 +88,18 @@ func elementSearch(cond *scalar.Expr) (array, wanted *scalar.Expr, all bool) {
 
 // arrayIndex returns a multi-valued index of src whose first column holds the elements of array, or nil if there is none.
 func (b *builder) arrayIndex(src *source, array *scalar.Expr) (*schema.Index, error) {
-	values, err := b.generated(src.table, src.scan)
+	defs, err := TableExprs(src.table)
+	if err != nil {
+		return nil, err
+	}
+	values, err := b.generated(src.table, src.scan, defs)
 	if err != nil {
 		return nil, err
 	}
 	i := slices.IndexFunc(src.table.Arrays, func(ix *schema.Index) bool {
 		first := ix.Columns[0].Offset
 		return src.table.Columns[first].Elements != nil && src.scan.Hints.Allow(ix) &&
-			values[first].Expr.PlainIdentity() == array.PlainIdentity()
+			values[first].Expr != nil && values[first].Expr.PlainIdentity() == array.PlainIdentity()
 	})
 	if i < 0 {
 		return nil, nil

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -20,11 +21,19 @@ import (
 // Scan.Generated, so that they can be matched with indexes.
 func (b *builder) projectVirtualColumns(src *source) (logical.Node, error) {
 	t, scan := src.table, src.scan
-	values, err := b.generated(t, scan)
+	defs, err := TableExprs(t)
 	if err != nil {
 		return nil, err
 	}
-	p := &logical.Project{Child: scan}
+	values, err := b.generated(t, scan, defs)
+	if err != nil {
+		return nil, err
+	}
+	chained, steps, err := b.chainedColumns(t, scan, defs, values)
+	if err != nil {
+		return nil, err
+	}
+	p := &logical.Project{Child: steps}
 	src.cols, src.stored, src.offsets = nil, nil, nil
 	add := func(offset int, col *scalar.Column, e *scalar.Expr) {
 		p.Exprs, p.Out = append(p.Exprs, e), append(p.Out, col)
@@ -41,8 +50,8 @@ func (b *builder) projectVirtualColumns(src *source) (logical.Node, error) {
 		if col == nil {
 			col = b.NewColumn(c.Type, strings.ToLower(scan.Alias+"."+c.Name))
 		}
-		if c.IsVirtual() && !schema.IsLong(c.Type) ||
-			c.Generated != nil && slices.ContainsFunc(t.Indexes, func(ix *schema.Index) bool { return ix.Has(i) }) {
+		if values[i].Expr != nil &&
+			(c.IsVirtual() && !schema.IsLong(c.Type) || slices.ContainsFunc(t.Indexes, func(ix *schema.Index) bool { return ix.Has(i) })) {
 			values[i].Offset, values[i].Col = i, col
 			scan.Generated = append(scan.Generated, values[i])
 		}
@@ -50,7 +59,7 @@ func (b *builder) projectVirtualColumns(src *source) (logical.Node, error) {
 		case c.Hidden: // no statement can refer to it
 			add(i, col, scalar.Const(datum.Datum{}, scalar.Nullable(c.Type)))
 		case c.IsVirtual():
-			add(i, col, values[i].Expr)
+			add(i, col, cmp.Or(values[i].Expr, chained[i]))
 		default:
 			add(i, col, scalar.Ref(col))
 		}
@@ -66,41 +75,83 @@ func (b *builder) projectVirtualColumns(src *source) (logical.Node, error) {
 	return p, nil
 }
 
-// generated returns the expressions of the generated columns over the columns of a scan, by column offset.
-func (b *builder) generated(t *schema.Table, scan *logical.Scan) ([]logical.GeneratedColumn, error) {
-	defs, err := TableExprs(t)
-	if err != nil {
-		return nil, err
-	}
+// maxVirtualGrowth is the number of nodes by which inlining may inflate a generated column; see scalar.Expr.Inflates.
+const maxVirtualGrowth = 256
+
+// generated returns the expressions of the generated columns over the columns of a scan, by column offset. It omits those that
+// inlining would inflate: a chain of columns that each use the one before twice has exponential size.
+func (b *builder) generated(t *schema.Table, scan *logical.Scan, defs *RowExprs) (_ []logical.GeneratedColumn, err error) {
 	out := make([]logical.GeneratedColumn, len(t.Columns))
-	of := make(map[*scalar.Column]*scalar.Expr, len(t.Columns)) // maps the definition's columns to the scan's
+	of := storedColumns(t, scan, defs)
+	omitted := func(offset int) bool { return of[defs.Cols[offset]] == nil }
+	for i, c := range t.Columns {
+		def := defs.Generated[i]
+		if def == nil || slices.ContainsFunc(def.Reads, omitted) || def.Typed.Inflates(of, maxVirtualGrowth) {
+			continue
+		}
+		if out[i], err = b.generatedColumn(c, def.Typed.Substitute(of)); err != nil {
+			return nil, err
+		}
+		if c.IsVirtual() {
+			of[defs.Cols[i]] = out[i].Expr
+		}
+	}
+	return out, nil
+}
+
+// chainedColumns computes the virtual columns that inlined omits. It returns references to them by column offset, and a plan that
+// has one projection for each virtual column.
+func (b *builder) chainedColumns(
+	t *schema.Table, scan *logical.Scan, defs *RowExprs, inlined []logical.GeneratedColumn,
+) (map[int]*scalar.Expr, logical.Node, error) {
+	end := len(t.Columns)
+	for end > 0 && (!t.Columns[end-1].IsVirtual() || inlined[end-1].Expr != nil) {
+		end--
+	}
+	if end == 0 {
+		return nil, scan, nil
+	}
+	refs, of, plan := map[int]*scalar.Expr{}, storedColumns(t, scan, defs), logical.Node(scan)
+	for i, c := range t.Columns[:end] {
+		if !c.IsVirtual() || c.Hidden {
+			continue
+		}
+		g, err := b.generatedColumn(c, defs.Generated[i].Typed.Substitute(of))
+		if err != nil {
+			return nil, nil, err
+		}
+		col := b.ColumnOf(g.Expr)
+		plan, refs[i] = logical.WithColumn(plan, col, g.Expr), scalar.Ref(col)
+		plan.(*logical.Project).Materialized = true
+		of[defs.Cols[i]] = refs[i]
+	}
+	return refs, plan, nil
+}
+
+// storedColumns maps the stored columns of a table's definition to those of a scan.
+func storedColumns(t *schema.Table, scan *logical.Scan, defs *RowExprs) map[*scalar.Column]*scalar.Expr {
+	of := make(map[*scalar.Column]*scalar.Expr, len(t.Columns))
 	for i, c := range t.Columns {
 		if !c.IsVirtual() {
 			of[defs.Cols[i]] = scalar.Ref(scan.ColumnAt(i))
 		}
 	}
-	for i, c := range t.Columns {
-		if c.Generated == nil {
-			continue
-		}
-		e, g := defs.Generated[i].Typed.Substitute(of), &out[i]
-		if g.Expr, err = b.convertForColumn(e, c.Type); err != nil {
-			return nil, err
-		}
-		if g.Expr != e && scalar.EvalOf(e.Type) == scalar.EvalInt && scalar.EvalOf(c.Type) == scalar.EvalInt {
-			g.Wide = e
-		}
-		if c.IsVirtual() && scalar.NotNull(c.Type) && !scalar.NotNull(e.Type) {
-			g.Nullable = g.Expr
-			if g.Expr, err = b.zeroIfNull(e, g.Expr, c); err != nil {
-				return nil, err
-			}
-		}
-		if c.IsVirtual() {
-			of[defs.Cols[i]] = g.Expr
-		}
+	return of
+}
+
+// generatedColumn converts e, the generating expression of c, to the type of c.
+func (b *builder) generatedColumn(c *schema.Column, e *scalar.Expr) (g logical.GeneratedColumn, err error) {
+	if g.Expr, err = b.convertForColumn(e, c.Type); err != nil {
+		return g, err
 	}
-	return out, nil
+	if g.Expr != e && scalar.EvalOf(e.Type) == scalar.EvalInt && scalar.EvalOf(c.Type) == scalar.EvalInt {
+		g.Wide = e
+	}
+	if c.IsVirtual() && scalar.NotNull(c.Type) && !scalar.NotNull(e.Type) {
+		g.Nullable = g.Expr
+		g.Expr, err = b.zeroIfNull(e, g.Expr, c)
+	}
+	return g, err
 }
 
 // zeroIfNull returns converted, the value e in the type of the NOT NULL column c, with NULL replaced as storing it outside strict

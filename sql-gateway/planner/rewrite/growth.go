@@ -23,6 +23,9 @@ func anyInflates(list []*scalar.Expr, m map[*scalar.Column]*scalar.Expr, limit i
 // inflates is anyInflates for the columns m of operator n, with a limit that tests can lower. An operator that remains computes its
 // columns for all rows, also where a condition above guards them. If they can fail, the limit is therefore maxGuardedGrowth.
 func (r *Rewriter) inflates(list []*scalar.Expr, m map[*scalar.Column]*scalar.Expr, n logical.Node, limit int) bool {
+	if p, ok := n.(*logical.Project); ok && p.Materialized {
+		return anyInflates(list, m, 0)
+	}
 	return anyInflates(list, m, expr.Threshold(r.Ctx.Expr, limit, 8)) &&
 		(anyInflates(list, m, maxGuardedGrowth) || !anyComputed(n, r.MayFail))
 }
