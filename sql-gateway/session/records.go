@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -58,6 +59,24 @@ func (s *storedRows) read(e *execution, keys [][]byte) (b column.Batch, err erro
 		return b, err
 	}
 	return s.decoder.Batch(record.Read(e.ctx, from, keys, false), e.retainsRows())
+}
+
+var _ exec.RecordReader = reader{}
+
+// ReadRecord implements exec.RecordReader.
+func (r reader) ReadRecord(ctx context.Context, of *exec.StoredColumns, key []byte) (b column.Batch, err error) {
+	if err := tables(r).checkSchemaTS(of.Table); err != nil {
+		return b, err
+	}
+	decoder, err := record.NewDecoder(of.Columns, of.Table.PrimaryIDs(), r.e.expr.Location)
+	if err != nil {
+		return b, err
+	}
+	from, err := r.recordGetter(ctx, false)
+	if err != nil {
+		return b, err
+	}
+	return decoder.Batch(record.Read(ctx, from, [][]byte{key}, false), true)
 }
 
 // retainsRows reports whether the result rows may be needed after the statement ends. Rows that are sent to a client are consumed

@@ -317,6 +317,9 @@ func retain(op executor.Operator, b executor.Batch) executor.Batch {
 	if !ok || l.single == nil || b.Sel != nil {
 		return column.Compact(b)
 	}
+	if _, ok := l.join.(*pointJoinOp); ok {
+		return b
+	}
 	// Columns that l has gathered stay valid. A chain of joins would otherwise copy each of them once for each later join.
 	first := 0
 	if l.p.Outer() == l.p.Right {
@@ -419,6 +422,13 @@ func (l *lookupJoinOp) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if l.single != nil && l.o.stats == nil && l.p.Lookup.Path.Index == nil && keyEnforcesJoin(l.p) {
+		op, err := sub.leaves[inner]()
+		if err == nil {
+			l.join = &pointJoinOp{Operator: op, of: l}
+		}
+		return err
+	}
 	return l.open(sub, l.p, l.p.Outer(), inner)
 }
 
@@ -469,8 +479,23 @@ func (l *lookupJoinOp) lookedUp(ctx context.Context, sub *opener) (*tipb.Executo
 	return sub.leaf(side.Inner, func() (executor.Operator, error) { return rows, nil }), nil
 }
 
+// RecordReader is a Runtime that decodes a record without operators.
+type RecordReader interface {
+	// ReadRecord returns a batch that stays valid. It has no rows if the record does not exist.
+	ReadRecord(ctx context.Context, of *StoredColumns, key []byte) (executor.Batch, error)
+}
+
 // readRecord is read for the range of one record, which the session fetches with a point get.
 func (o *opener) readRecord(p *physical.Reader, ranges []kvclient.KeyRange) (executor.Operator, error) {
+	if rt, ok := o.rt.(RecordReader); ok && o.stats == nil && p.IsScan() {
+		if stored := storedColumns(p, p.Cols); stored != nil {
+			b, err := rt.ReadRecord(o.ctx, stored, ranges[0].Start)
+			if err != nil {
+				return nil, err
+			}
+			return executor.NewValues(p.Types(), b), nil
+		}
+	}
 	req, err := o.request(p, p.Child, p.Cols, ranges)
 	if err != nil {
 		return nil, err

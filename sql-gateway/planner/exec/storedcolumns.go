@@ -34,15 +34,20 @@ func (q *Query) Stored() *StoredColumns {
 	if !ok || !r.IsScan() || r.Order != nil || r.Scan.Order != nil || len(q.Scalars)+len(q.Shared) > 0 {
 		return nil
 	}
+	return storedColumns(r, cols[:len(q.Fields)])
+}
+
+// storedColumns describes the columns cols of the scan of r. It returns nil unless all of them are stored in its records.
+func storedColumns(r *physical.Reader, cols []*scalar.Column) *StoredColumns {
 	t := r.Scan.Path.Table
 	if r.Scan.Path.Index != nil || t.Partitioning != nil || t.Virtual {
 		return nil
 	}
 	at := scalar.OffsetsOf(r.Scan.Scan.Cols)
 	out := &StoredColumns{Table: t}
-	for _, c := range cols[:len(q.Fields)] {
+	for _, c := range cols {
 		i, ok := at[c]
-		if !ok || r.Scan.Scan.Offsets[i] < 0 || t.Columns[r.Scan.Scan.Offsets[i]].IsVirtual() {
+		if !ok || c.InUTC || r.Scan.Scan.Offsets[i] < 0 || t.Columns[r.Scan.Scan.Offsets[i]].IsVirtual() {
 			return nil
 		}
 		out.Columns = append(out.Columns, record.Column(t, r.Scan.Scan.Offsets[i]))
