@@ -1,11 +1,13 @@
 package planner
 
 import (
+	"context"
 	"fmt"
 	"runtime"
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -100,6 +102,118 @@ func TestJSONTableDoesNotRepeatItsDocument(t *testing.T) {
 	require.Less(t, beside(5000), 10*beside(1000))
 }
 
+// dialectQuery runs a query that has syntax which the parser lacks.
+func (w *world) dialectQuery(t *testing.T, query string) ([]string, error) {
+	text, _, err := dialect.Rewrite(query, 0)
+	require.NoError(t, err)
+	return w.query(text.SQL)
+}
+
+const jsonItems = " JSON_TABLE(doc, '$[*]' COLUMNS (i INT PATH '$')) j "
+
+// Functions of a document are evaluated once, whichever operator above JSON_TABLE uses them.
+func TestFunctionsBesideJSONTableRunOnce(t *testing.T) {
+	w := newWorld(t)
+	w.ddl("CREATE TABLE t (id INT PRIMARY KEY, doc TEXT)")
+	for _, n := range []int{200, 2000} {
+		w.insert("t", fmt.Sprintf("%d|[%s]", n, numbered(n, ",", "%[2]d")))
+	}
+	const left = "t LEFT JOIN" + jsonItems
+	for _, join := range []string{"t JOIN" + jsonItems, left + "ON TRUE", left + "ON i > 0"} {
+		for _, query := range []string{
+			"SELECT MAX(JSON_LENGTH(doc)) FROM %s WHERE id = %d",
+			"SELECT i FROM %s WHERE id = %d AND i = JSON_VALUE(doc, '$[last]' RETURNING SIGNED)",
+			"SELECT JSON_LENGTH(doc) FROM %s WHERE id = %d ORDER BY i DESC LIMIT 1",
+			"SELECT LEAST(COUNT(*), JSON_LENGTH(doc)) FROM %s WHERE id = %d GROUP BY id",
+			"SELECT COUNT(*) FROM %s WHERE id = %d GROUP BY JSON_VALUE(doc, '$.missing')",
+			"SELECT DISTINCT MAX(JSON_LENGTH(doc)) OVER (ORDER BY i) FROM %s WHERE id = %d",
+			"SELECT MAX(JSON_LENGTH(doc)) FROM %s JOIN (SELECT id AS k FROM t) o ON k = i WHERE id = %d",
+			"SELECT SUM(k) FROM %s, JSON_TABLE(doc->'$[0]', '$' COLUMNS (k INT PATH '$')) o WHERE id = %d",
+		} {
+			work := func(n int) float64 {
+				return allocated(func() {
+					rows, err := w.dialectQuery(t, fmt.Sprintf(query, join, n))
+					require.NoError(t, err)
+					require.Equal(t, []string{fmt.Sprint(n)}, rows)
+				})
+			}
+			assert.Less(t, work(2000), 20*work(200), "%s: %s", join, query)
+		}
+	}
+}
+
+// A function of the document fails only if a row evaluates it.
+func TestFunctionsBesideJSONTableKeepTheirGuards(t *testing.T) {
+	w := newWorld(t)
+	w.ddl("CREATE TABLE t (id INT PRIMARY KEY, doc TEXT, other TEXT)")
+	w.insert("t", "1|[1]|[7, 7]", "2|[]|bad", "3|[3]|bad")
+	rows, err := w.dialectQuery(t, "SELECT id, IF(i = 1, JSON_LENGTH(other), i) FROM t LEFT JOIN"+jsonItems+"ON TRUE")
+	require.NoError(t, err)
+	require.Equal(t, []string{"1\t2", "2\t\\N", "3\t3"}, rows)
+	_, err = w.dialectQuery(t, "SELECT JSON_LENGTH(other) FROM t,"+jsonItems)
+	require.ErrorContains(t, err, "Invalid JSON")
+}
+
+// A lateral join that repeats a document returns it in small batches, and can be cancelled between them.
+func TestLateralJoinBoundsItsBatches(t *testing.T) {
+	w := newWorld(t)
+	w.ddl("CREATE TABLE t (id INT PRIMARY KEY, doc TEXT)")
+	w.insert("t", "1|["+numbered(5000, ",", "%[2]d")+"]")
+	for _, on := range []string{"TRUE", "i > 0"} {
+		text, _, err := dialect.Rewrite("SELECT doc, i FROM t LEFT JOIN"+jsonItems+"ON "+on, 0)
+		require.NoError(t, err)
+		q, err := w.plan(text.SQL)
+		require.NoError(t, err)
+		ctx, cancel := context.WithCancel(t.Context())
+		op, err := q.Open(ctx, w)
+		require.NoError(t, err)
+		b, err := op.Next(ctx)
+		require.NoError(t, err)
+		require.Less(t, b.Rows, 200)
+		cancel()
+		_, err = op.Next(ctx)
+		require.ErrorIs(t, err, context.Canceled)
+		require.NoError(t, op.Close())
+	}
+}
+
+// Each virtual column doubles the expression of the one before, if it is inlined.
+func TestVirtualColumnsDoNotGrowExponentially(t *testing.T) {
+	const shallow, deep = 14, 18
+	w := newWorld(t)
+	for _, n := range []int{shallow, deep} {
+		w.ddl(fmt.Sprintf("CREATE TABLE t%d (c0 BIGINT PRIMARY KEY, %s)", n, numbered(n, ", ", "c%[2]d BIGINT AS (c%[1]d + c%[1]d)")))
+		w.insert(fmt.Sprint("t", n), "1"+strings.Repeat("|0", n))
+	}
+	for _, query := range []string{"SELECT c# FROM t#", "SELECT SUM(c#) FROM t# WHERE c# > 0", "SELECT c0 << # FROM t# WHERE c1 = 2"} {
+		work := func(n int) float64 {
+			return allocated(func() {
+				rows, err := w.query(strings.ReplaceAll(query, "#", fmt.Sprint(n)))
+				require.NoError(t, err)
+				require.Equal(t, []string{fmt.Sprint(1 << n)}, rows, query)
+			})
+		}
+		require.Less(t, work(deep), 2*work(shallow), query)
+	}
+}
+
+// The pairs of a list share the comparisons of their integers.
+func TestPairsInListAllocateLittle(t *testing.T) {
+	w := newWorld(t)
+	w.ddl("CREATE TABLE t (a INT, b INT, PRIMARY KEY (a, b))")
+	w.insert("t", "3|40", "40|3", "50|3")
+	pairs := make([]string, 2000)
+	for i := range pairs {
+		pairs[i] = fmt.Sprintf("(%d, %d)", i%50, i/50)
+	}
+	perPair := testing.AllocsPerRun(1, func() {
+		rows, err := w.query("SELECT * FROM t WHERE (a, b) IN (" + strings.Join(pairs, ", ") + ")")
+		require.NoError(t, err)
+		require.Equal(t, []string{"40\t3"}, rows)
+	}) / float64(len(pairs))
+	require.Less(t, perPair, 25.0)
+}
+
 // Each join of the chain adds a table's column to one row. The joins before it need not copy that row.
 func TestChainOfJoinsPassesItsRowOn(t *testing.T) {
 	w := newWorld(t)
@@ -126,6 +240,7 @@ func TestChainOfJoinsPassesItsRowOn(t *testing.T) {
 			})
 		}
 		require.Less(t, work(40), 5*work(10), join)
+		require.Less(t, work(40)/40, 250.0, "allocations for each join")
 		rows, err := w.query(text(3, 48))
 		require.NoError(t, err)
 		require.Equal(t, map[string][]string{"LEFT JOIN": {"n49\t\\N\t\\N"}}[join], rows)

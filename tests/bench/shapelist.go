@@ -40,6 +40,11 @@ var shapes = []shape{
 		prepare: then(tenantEvents, "SELECT tenant, MAX(at) FROM events GROUP BY tenant ORDER BY tenant")},
 	{name: "mixed_order", size: 50_000, prepare: then(tenantEvents, "SELECT * FROM events ORDER BY score DESC, at LIMIT 20")},
 	{name: "skip_scan", size: 50_000, prepare: then(tenantEvents, "SELECT * FROM events WHERE at = 1230")},
+	{name: "skip_scan_few_prefixes", size: 2000, prepare: then(keyPairs, "SELECT * FROM t WHERE b = 77")},
+	{name: "next_row", size: 2000, prepare: then(keyPairs,
+		"SELECT n, (SELECT v FROM t WHERE id > n ORDER BY id LIMIT 1) FROM thousand WHERE n < 200 ORDER BY n")},
+	{name: "row_not_in", size: 2000, linear: true,
+		prepare: then(keyPairs, "SELECT COUNT(*) FROM t WHERE (b, v) NOT IN (SELECT b + a, v FROM t)")},
 	{name: "rare_value_first_rows", size: 50_000, prepare: then(tenantEvents, strings.Replace(topOfState, "?", "'failed'", 1))},
 	{name: "skewed_cached_plan_rare", size: 50_000, prepare: skewed("done", "failed")},
 	{name: "skewed_cached_plan_common", size: 50_000, prepare: skewed("failed", "done")},
@@ -61,6 +66,11 @@ var shapes = []shape{
 	{name: "blob_other_column", size: 100_000, prepare: then(blobs, "UPDATE t SET v = v + 1 WHERE id = 1", pointRead)},
 	{name: "json_table", size: 1000, linear: true, prepare: then(largeJSON("[%s]", `{"id": #, "n": "x#"}`),
 		"SELECT SUM(e.i) FROM t, JSON_TABLE(j, '$[*]' COLUMNS (i INT PATH '$.id', n VARCHAR(20) PATH '$.n')) e WHERE id = 1")},
+	{name: "json_table_beside", size: 300, linear: true, prepare: besideJSONTable("JOIN", "TRUE")},
+	{name: "json_table_left", size: 300, linear: true, prepare: besideJSONTable("LEFT JOIN", "e.i > 0")},
+	{name: "json_contains", size: 300, linear: true,
+		prepare: then(largeJSON("[%s]", `{"id": #, "n": "x"}`), "SELECT JSON_CONTAINS(j, j) FROM t WHERE id = 1")},
+	{name: "virtual_chain", size: 2, linear: true, prepare: virtualChain},
 	{name: "json_path", size: 1000, linear: true,
 		prepare: then(largeJSON("{%s}", `"k#": #`), "SELECT JSON_EXTRACT(j, '$.k5') FROM t WHERE id = 1")},
 	{name: "fulltext_rare", size: 2000, prepare: then(documents, "SELECT id FROM t WHERE MATCH (b) AGAINST ('rare14x')")},
@@ -189,6 +199,24 @@ func longList(condition, separator string, item func(i int) string) preparation 
 }
 
 func listedPair(i int) string { return fmt.Sprintf("(%d, %d)", i%1000, i/1000*3) }
+
+// keyPairs has an index whose first column has five values, and a few NULLs in v.
+func keyPairs(c *shapeClient, n int) {
+	c.load("t", "(id INT PRIMARY KEY, a INT, b INT, v INT, KEY (a, b))", "i, i % 5, i, IF(i % 100 = 1, NULL, i)", n)
+}
+
+// besideJSONTable uses a document in each row that is extracted from it.
+func besideJSONTable(join, on string) preparation {
+	return then(largeJSON("[%s]", "#"), "SELECT SUM(e.i + JSON_LENGTH(j)), MAX(JSON_VALUE(j, '$[1]')) FROM t "+join+
+		" JSON_TABLE(j, '$[*]' COLUMNS (i INT PATH '$')) e ON "+on+" WHERE id = 1")
+}
+
+// virtualChain has n virtual columns, each of which uses the one before twice.
+func virtualChain(c *shapeClient, n int) operation {
+	columns := listedBy(n, ", ", func(i int) string { return fmt.Sprintf("c%d BIGINT AS (c%d + c%[2]d)", i+1, i) })
+	c.run("CREATE TABLE t (id INT PRIMARY KEY, c0 BIGINT, "+columns+")", "INSERT INTO t (id, c0) VALUES (1, 1)")
+	return c.op(numbered("SELECT c# FROM t WHERE id = 1", n))
+}
 
 func tenantEvents(c *shapeClient, n int) {
 	c.load("events", "(id BIGINT PRIMARY KEY, tenant INT NOT NULL, at BIGINT NOT NULL, score INT NOT NULL, state VARCHAR(10), "+

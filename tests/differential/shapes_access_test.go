@@ -165,3 +165,33 @@ func (g *generator) pageByIndex() relation {
 	r.ordered = true
 	return r
 }
+
+// nextRow finds the first row beyond a value of each outer row.
+func (g *generator) nextRow() relation {
+	t, key := g.compositeKey()
+	outer, id := g.table(tables[1]), t.col("id")
+	v := pick(g, id, key[0])
+	other := outer.col(strings.TrimPrefix(v.sql, t.alias+"."))
+	if similar, ok := g.comparableWith(v, outer.cols); ok && g.oneIn(2) {
+		other = similar
+	}
+	direction, order := pick(g, "", " DESC"), ""
+	if v.sql != id.sql {
+		for _, k := range key {
+			order += k.sql + direction + ", "
+		}
+	}
+	next := id.withSQL("(SELECT %s FROM %s WHERE %s %s %s ORDER BY %s LIMIT 1)",
+		id.sql, t.sql, v.sql, pick(g, "<", "<=", ">", ">="), other.sql, order+id.sql+direction)
+	return project([]value{outer.col("id"), next}, outer.source, "")
+}
+
+// pointJoin joins one row with another by its primary key.
+func (g *generator) pointJoin() relation {
+	l, r := g.table(tables[1]), g.table(tables[0])
+	on := r.col("id").sql + " = " + pick(g, l.cols.ofKind(exact)...).sql
+	on += pick(g, "", " AND "+g.predicate(r.cols, 0), " AND "+g.equality(l.cols, r.cols, "=", "<=>"))
+	s := join(l.source, pick(g, "JOIN", "LEFT JOIN"), r.source, on)
+	list := []value{pick(g, l.cols...), r.col("id"), pick(g, r.cols...)}
+	return project(list, s, fmt.Sprintf(" WHERE %s = %d", l.col("id").sql, g.IntN(20)))
+}

@@ -36,6 +36,8 @@ var shapes = map[string]func(*generator) relation{
 	"key prefix groups":          (*generator).groupsByKeyPrefix,
 	"later key columns":          (*generator).laterKeyColumns,
 	"first rows of each key":     (*generator).firstRowsOfEachKey,
+	"next row":                   (*generator).nextRow,
+	"point join":                 (*generator).pointJoin,
 	"page by index":              (*generator).pageByIndex,
 	"key part order":             (*generator).firstRowsByKeyPart,
 	"function calls":             (*generator).functionCalls,
@@ -383,9 +385,11 @@ func (g *generator) firstRows() relation {
 func (g *generator) jsonTable() relation {
 	t := g.table(tables[1])
 	s := t.source
-	s.sql += ", JSON_TABLE(" + t.alias + ".j, '$[*]' COLUMNS (n INT PATH '$')) items"
-	s.cols = append(s.cols, exactValue("items.n"))
-	return project([]value{t.col("id"), exactValue("items.n")}, s, " WHERE "+g.predicate(s.cols, 1))
+	items := " JSON_TABLE(" + t.alias + ".j, '$[*]' COLUMNS (n INT PATH '$')) items"
+	s.sql += pick(g, ","+items, " LEFT JOIN"+items+" ON TRUE", " LEFT JOIN"+items+" ON items.n > 1")
+	beside := exactValue(pick(g, "JSON_LENGTH(%s.j)", "JSON_VALUE(%s.j, '$[1]' RETURNING SIGNED)", "(%s.j IS NULL)"), t.alias)
+	s.cols = append(s.cols, exactValue("items.n"), beside)
+	return project([]value{t.col("id"), exactValue("items.n"), beside, g.expr(s.cols)}, s, " WHERE "+g.predicate(s.cols, 1))
 }
 
 // schemaNames reads information_schema with predicates on the names of tables.
