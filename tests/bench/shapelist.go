@@ -39,6 +39,12 @@ var shapes = []shape{
 	{name: "max_per_group", size: 50_000,
 		prepare: then(tenantEvents, "SELECT tenant, MAX(at) FROM events GROUP BY tenant ORDER BY tenant")},
 	{name: "mixed_order", size: 50_000, prepare: then(tenantEvents, "SELECT * FROM events ORDER BY score DESC, at LIMIT 20")},
+	{name: "timestamp_range", size: 20_000, prepare: then(typedKeys, "SELECT * FROM t WHERE at < '2020-01-01 00:00:05' ORDER BY id")},
+	{name: "enum_state", size: 20_000, prepare: then(typedKeys, "SELECT * FROM t WHERE state = 'new'")},
+	{name: "prefix_index", size: 20_000, prepare: then(typedKeys, "SELECT * FROM t WHERE url = MD5(7)")},
+	{name: "like_ignoring_case", size: 20_000, prepare: then(typedKeys, "SELECT * FROM t WHERE name LIKE '8F14E4%'")},
+	{name: "unsigned_last_rows", size: 20_000, prepare: then(typedKeys, "SELECT * FROM t ORDER BY id DESC LIMIT 10")},
+	{name: "double_parameter", size: 20_000, prepare: then(typedKeys, "SELECT * FROM t WHERE id = 7e0")},
 	{name: "skip_scan", size: 50_000, prepare: then(tenantEvents, "SELECT * FROM events WHERE at = 1230")},
 	{name: "skip_scan_few_prefixes", size: 2000, prepare: then(keyPairs, "SELECT * FROM t WHERE b = 77")},
 	{name: "next_row", size: 2000, prepare: then(keyPairs,
@@ -223,6 +229,14 @@ func tenantEvents(c *shapeClient, n int) {
 		"name VARCHAR(40), KEY (tenant, at), KEY (score DESC, at), KEY (state))",
 		"i, i % 20, i * 10, i * 31 % 1000, IF(i % 10000 = 77, 'failed', 'done'), MD5(i)", n)
 	c.run("ANALYZE TABLE thousand")
+}
+
+// typedKeys has keys that do not store the values that queries compare, or not in their order.
+func typedKeys(c *shapeClient, n int) {
+	c.run("SET time_zone = '+01:00'")
+	c.load("t", "(id BIGINT UNSIGNED PRIMARY KEY, at TIMESTAMP NULL, state ENUM('new', 'done'), url TEXT, "+
+		"name VARCHAR(40) COLLATE utf8mb4_unicode_ci, KEY (at), KEY (state), KEY (url(16)), KEY (name))",
+		"i, '2020-01-01' + INTERVAL i SECOND, IF(i = 7, 'new', 'done'), MD5(i), MD5(i)", n)
 }
 
 // topOfState returns only values that are the same for all ties.
