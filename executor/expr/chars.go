@@ -21,13 +21,16 @@ type chars struct {
 // newChars gives the characters of a collation; binary makes them bytes whatever the collation.
 func newChars(coll value.Collator, binary bool) *chars {
 	c := &chars{coll: coll, binary: binary, exact: !coll.CaseInsensitive()}
+	byKey := map[string]byte{}
 	for i := range c.class {
-		c.class[i] = byte(i)
-		for j := range i {
-			if !c.exact && c.sameKey([]byte{byte(i)}, []byte{byte(j)}) {
-				c.class[i] = c.class[j]
-				break
-			}
+		if c.class[i] = byte(i); c.exact || i == ' ' { // see sameKey
+			continue
+		}
+		c.keyA = coll.AppendKey(c.keyA[:0], c.class[i:i+1])
+		if first, ok := byKey[string(c.keyA)]; ok {
+			c.class[i] = first
+		} else {
+			byKey[string(c.keyA)] = byte(i)
 		}
 	}
 	return c

@@ -46,3 +46,18 @@ func BenchmarkLikeIgnoresCase(b *testing.B) {
 		})
 	}
 }
+
+// The classes of ASCII characters agree with their sort keys, and are found without comparing all pairs.
+func TestASCIIClassesMatchSortKeys(t *testing.T) {
+	for _, collation := range []int32{-45, -224, -255} {
+		coll, err := value.CollatorByID(collation)
+		require.NoError(t, err)
+		var c *chars
+		require.Less(t, testing.AllocsPerRun(1, func() { c = newChars(coll, false) }), 500.0)
+		for i, a := range c.class {
+			for j, b := range c.class {
+				require.Equal(t, c.sameKey([]byte{byte(i)}, []byte{byte(j)}), a == b, "%d: %q and %q", collation, i, j)
+			}
+		}
+	}
+}
