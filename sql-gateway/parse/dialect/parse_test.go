@@ -28,6 +28,7 @@ func TestErrorPosition(t *testing.T) {
 	for _, marked := range []string{
 		"^selec 1",
 		"select 1 from^",
+		"select count(*) filter(where x>^) from a",
 		`select 'near "', "x" from t ^1 "(total length 3)"`,
 		"select 1 from t ^1" + strings.Repeat(", 1", 2000),
 		"select 1, ^0." + strings.Repeat("1", 100),

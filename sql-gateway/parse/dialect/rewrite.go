@@ -47,15 +47,32 @@ func (t editedText) render(from, to int) string {
 // String returns the whole text with its edits applied.
 func (t editedText) String() string { return t.render(0, len(t.text)) }
 
-// originalOffset maps an offset in the edited text to the original. An offset within a replacement maps to its start.
+// originalOffset maps an offset in the edited text to the original.
 func (t editedText) originalOffset(at int) int {
 	for _, c := range t.edits {
+		if at < c.from {
+			return at
+		}
 		if at < c.from+len(c.with) {
-			return min(at, c.from)
+			return c.from + offsetAfter(t.text[c.from:c.to], c.with[:at-c.from])
 		}
 		at += c.to - c.from - len(c.with)
 	}
 	return at
+}
+
+// offsetAfter maps the end of read, the beginning of a replacement, to the original. A replacement copies its operands, so the
+// place is that of the shortest suffix that occurs only once. It returns 0 if there is none.
+func offsetAfter(original, read string) int {
+	const maxSuffix = 64
+	read = strings.TrimSpace(read)
+	for n := 1; n <= min(len(read), maxSuffix); n++ {
+		if suffix := read[len(read)-n:]; strings.Count(original, suffix) == 1 {
+			_, rest, _ := strings.Cut(original, suffix)
+			return len(original) - len(strings.TrimLeft(rest, " \t\r\n"))
+		}
+	}
+	return 0
 }
 
 // rewriter collects edits to a tokenized text.
