@@ -16,7 +16,7 @@ type Literal struct {
 }
 
 const (
-	liftBytesMax = 4 << 10 // the longest text that is parameterized
+	liftBytesMax = 16 << 10 // the longest text that is parameterized
 	literalsMax  = 256
 )
 
