@@ -159,6 +159,29 @@ func TestReplicaFindsItsJob(t *testing.T) {
 	}
 }
 
+// The job of another channel with the same text does not count as the statement's own.
+func TestReplicaIgnoresOtherJobs(t *testing.T) {
+	parallel(t)
+	const name, text = "db_testreplicaignoresotherjobs", "alter table t add unique only_here (a)"
+	db := open(t, "")
+	mustExec(t, db, "create table t (a int)")
+	mustExec(t, db, "insert into t values (1), (1)")
+	s := serverOf(t).newReplicaSession()
+	defer s.Close()
+	failed, completed := replicaStatementOf(name, text), replicaStatementOf(name, text)
+	require.ErrorContains(t, s.Execute(t.Context(), failed, new(replica.Filter), noRecord), "Duplicate entry")
+	mustExec(t, db, "delete from t limit 1")
+	require.NoError(t, s.Execute(t.Context(), completed, new(replica.Filter), noRecord))
+	for st, want := range map[*replica.Statement]bool{failed: false, completed: true} {
+		done, err := s.Await(t.Context(), st)
+		require.NoError(t, err)
+		assert.Equal(t, want, done)
+	}
+	failed.Job = 1 << 60
+	_, err := s.Await(t.Context(), failed)
+	require.ErrorContains(t, err, "no longer in the history")
+}
+
 // A statement whose effect cannot be repeated fails with the object and the reason.
 func TestReplicaRefusesStatements(t *testing.T) {
 	parallel(t)

@@ -119,6 +119,8 @@ type Repetition struct {
 	TruncatesFractions, RoundsLikeMySQL, KeepsGenerated bool // see Settings
 	// Check, if not nil, sees the table before and after the statement, before anything is changed. Its error ends the statement.
 	Check func(old, altered *schema.Table) error
+	// Started, if not nil, gets the ID of the statement's job before that is committed.
+	Started func(job int64)
 }
 
 type repetitionKey struct{}

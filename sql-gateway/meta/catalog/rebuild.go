@@ -95,6 +95,9 @@ func (jr *jobRunner) startJob(ctx context.Context, held *exclusive, job *Job) (u
 		if job.ID, err = e.newID(); err != nil {
 			return err
 		}
+		if r, _ := ctx.Value(repetitionKey{}).(Repetition); r.Started != nil {
+			r.Started(job.ID)
+		}
 		job.FirstSegment = firstSegment(job.ID)
 		if rewrites {
 			if err = e.assignIDs(job.Table); err != nil {

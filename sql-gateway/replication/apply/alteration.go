@@ -30,6 +30,7 @@ var errUpdatesFirst = errors.New("rows must be updated before the table is alter
 func (a *Applier) repeat(ctx, recorded context.Context, st *replica.Statement, s Statement, text string) error {
 	repetition := catalog.Repetition{
 		TruncatesFractions: st.TruncatesFractions, RoundsLikeMySQL: !st.Source.Scree, KeepsGenerated: !st.Source.Scree,
+		Started: func(job int64) { st.Job = job },
 	}
 	run := func() error { return a.run(catalog.WithRepetition(recorded, repetition), st, s, text) }
 	n := asAlteration(s.Node())

@@ -22,7 +22,7 @@ import (
 // Execute implements replica.Session.
 func (a *Applier) Execute(ctx context.Context, st *replica.Statement, f *replica.Filter, record replica.Record) error {
 	defer a.configureForRows()
-	st.Warnings = nil
+	st.Warnings, st.Job = nil, replica.NoJob
 	if err := a.configureForStatement(st); err != nil {
 		return a.describeStatementError(ctx, st, st.Text, err)
 	}
@@ -164,9 +164,13 @@ func (a *Applier) Await(ctx context.Context, st *replica.Statement) (done bool, 
 		}
 		var last *catalog.Job
 		for _, j := range jobs {
-			if j.Query == st.Text && (last == nil || j.ID > last.ID) {
+			if j.ID == st.Job || st.Job == 0 && j.Query == st.Text && (last == nil || j.ID > last.ID) {
 				last = j
 			}
+		}
+		if last == nil && st.Job > 0 {
+			return false, sqlError(mysql.ErrUnknown, "DDL job %d is no longer in the history, so its outcome is unknown: "+
+				"check the table, run the statement here if it had no effect, and skip it. The statement: %s", st.Job, st.Text)
 		}
 		if last == nil || last.State == catalog.JobSynced {
 			return true, nil

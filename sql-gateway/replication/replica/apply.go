@@ -109,7 +109,7 @@ func startApplier(
 		w := &worker{a: a, session: s, key: progressKey(ch.Name, i), epoch: p.Epoch}
 		own := progress{Epoch: p.Epoch, Low: p.Low}
 		if i == 0 {
-			own, w.done, w.accepted = p, p.Done, p.Accepted
+			own, w.done, w.accepted, w.acceptedJob = p, p.Done, p.Accepted, p.Job
 		}
 		if w.stored, err = json.Marshal(own); err != nil {
 			return nil, p, err

@@ -38,6 +38,8 @@ type progress struct {
 	Done []appliedTxn `json:"done,omitempty"`
 	// Accepted is the ID of a transaction whose DDL statement the cluster has accepted. The DDL job may still be running.
 	Accepted string `json:"accepted,omitempty"`
+	// Job is the Statement.Job of that transaction.
+	Job int64 `json:"job,omitempty"`
 
 	keys [][]byte // keys of the records that were merged into this one
 }
@@ -62,7 +64,7 @@ func readProgress(ctx context.Context, txn *kvclient.Txn, name string) (progress
 			all.Low = p.Low
 		}
 		if p.Accepted != "" {
-			all.Accepted = p.Accepted
+			all.Accepted, all.Job = p.Accepted, p.Job
 		}
 		all.Epoch = max(all.Epoch, p.Epoch)
 		all.Done = append(all.Done, p.Done...)

@@ -11,6 +11,7 @@ func (a *applier) runStatement(ctx context.Context, j *job) error {
 	w := a.workers[0]
 	accepted := w.accepted == j.ID
 	if accepted {
+		j.Statement.Job = w.acceptedJob
 		ended, err := w.session.Await(ctx, j.Statement)
 		if err != nil {
 			return err
@@ -20,7 +21,7 @@ func (a *applier) runStatement(ctx context.Context, j *job) error {
 	if !accepted {
 		w.written = w.stored
 		recorded, record := false, w.record(func(p *progress) {
-			p.Accepted = j.ID
+			p.Accepted, p.Job = j.ID, j.Statement.Job
 			p.Low.Last.advance(j.End.Last)
 		})
 		warned, warn := 0, func(ctx context.Context, txn KV) error { return storeFindings(ctx, txn, a.ch.Name, j.Transaction) }

@@ -64,6 +64,9 @@ type Statement struct {
 	Warnings []string
 	// Unverified requests a comparison of the rows of the statement's tables. Session.Execute sets it before it writes the record.
 	Unverified bool
+	// Job is the ID of the statement's DDL job, or NoJob. Session.Execute sets it before it writes the record, and Session.Await
+	// reads it. It is 0 if a gateway of 0.4.0 has written the record.
+	Job int64
 
 	child  object   // the table that the statement gives foreign keys, if any
 	tables []object // the tables whose definitions the statement may change
@@ -185,3 +188,6 @@ func (r *Row) Missing() string {
 	}
 	return fmt.Sprint(r.missing)
 }
+
+// NoJob is the Job of a statement that has committed without one.
+const NoJob = -1

@@ -19,8 +19,9 @@ type worker struct {
 	// stored is the worker's committed progress record. written is the record that the current transaction writes.
 	stored, written []byte
 	done            []appliedTxn
-	// accepted is progress.Accepted as of the start of the channel.
-	accepted string
+	// accepted and acceptedJob are progress.Accepted and progress.Job as of the start of the channel.
+	accepted    string
+	acceptedJob int64
 }
 
 // run applies transactions until the applier stops.
