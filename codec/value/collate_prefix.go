@@ -7,10 +7,13 @@ import (
 )
 
 // HasPrefixKeys reports whether the sort key of a string begins with the weights of its first characters. It does not in a
-// collation of several levels.
+// collation of several levels, or one that reorders characters.
 func HasPrefixKeys(c Collator) bool {
-	_, levels := c.(levelCollator)
-	return !levels
+	switch c.(type) {
+	case binaryCollator, paddedBinary, *codeCollator, *weightCollator:
+		return true
+	}
+	return false
 }
 
 // MayExpand reports whether equal strings may differ in their number of characters, besides trailing spaces, as ß and ss do.

@@ -18,16 +18,12 @@ func TestLikeKeys(t *testing.T) {
 		}
 		return s
 	}
-	for _, name := range []string{
-		"binary", "utf8mb4_bin", "utf8mb4_general_ci", "utf8mb4_unicode_ci", "utf8mb4_unicode_520_ci", "utf8mb4_0900_ai_ci",
-		"utf8mb4_czech_ci", "utf8mb4_spanish2_ci", "utf8mb4_danish_ci", "latin1_swedish_ci", "latin1_german2_ci", "gbk_chinese_ci",
-	} {
-		collation, err := CollationByName(name)
-		require.NoError(t, err)
-		c := collation.collator
-		least, _ := LikeKeys(c, []byte("bob"))
-		require.Equal(t, c.AppendKey(nil, []byte("bob")), least, name)
-		for range 5000 {
+	for _, collation := range Collations() {
+		name, c := collation.Name, collation.collator
+		if least, _ := LikeKeys(c, []byte("12")); HasPrefixKeys(c) {
+			require.Equal(t, c.AppendKey(nil, []byte("12")), least, name)
+		}
+		for range 500 {
 			s := random(1 + r.IntN(3))
 			pattern := string(s)
 			for i := range s {

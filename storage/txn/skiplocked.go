@@ -92,7 +92,7 @@ func (m *Manager) lockOrSkip(
 	return locked, nil, nil
 }
 
-// isHeld reports whether a lock is of another transaction that counts as alive without a look at its primary. A prewritten lock
+// isHeld reports whether a lock is of another transaction that counts as alive without checking its primary. A prewritten lock
 // does not if its transaction may have committed before the requesting statement began.
 func isHeld(l *kvrpcpb.LockInfo, req *kvrpcpb.PessimisticLockRequest) bool {
 	switch {

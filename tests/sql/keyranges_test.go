@@ -28,7 +28,8 @@ func TestKeyRangesOfAllTypes(t *testing.T) {
 	require.NoError(t, err)
 	defer conn.Close()
 	for _, where := range []string{
-		"ts < '2024-05-02'", "ts = FROM_UNIXTIME(1714521600)", "ts IN (SELECT ts FROM t WHERE id = 9)", "e = 'new'", "e IN ('new', 'failed')",
+		"ts < '2024-05-02'", "ts = FROM_UNIXTIME(1714521600)",
+		"ts IN (SELECT ts FROM t WHERE id = 9)", "e = 'new'", "e IN ('new', 'failed')",
 		"e <> 'done'", "e NOT IN ('done', 'failed')", "b = 1", "b", "f < 5", "d < 5.555", `ci LIKE '\_AB%'`, "p = MD5(5)",
 		"p LIKE 'AB%'", "NOT ok", "ok IS FALSE", "k <=> 5", "k <=> NULL", "k = 5e0", "k IN (5e0, 6e0)", "id > 2990",
 		"id > 2000 ORDER BY id LIMIT 5", "1 ORDER BY id DESC LIMIT 5", "e = 'done' AND id > 2000 ORDER BY id LIMIT 5",
@@ -46,7 +47,8 @@ func TestKeyRangesOfAllTypes(t *testing.T) {
 type keyCase struct{ column, prefix, values, others string }
 
 const (
-	keyTexts = "''|' '|'a'|'A '|'a\t'|'a b'|'a  c'|'ab'|'abc'|'abcd'|'ÀBCe'|'a\u0301bcd'|'aß'|'assx'|'aßx'|'l·l'|'и\u0306'|'й'|'a_'|'😀x'"
+	keyTexts = "''|' '|'a'|'A '|'a\t'|'a b'|'a  c'|'ab'|'abc'|'abcd'|'ÀBCe'|'a\u0301bcd'|'aß'|'assx'|'aßx'|" +
+		"'l·l'|'и\u0306'|'й'|'a_'|'😀x'"
 	// The stored values are in UTC, around the skipped and the repeated hour of Berlin.
 	keyInstants = "0|'1970-01-01 00:00:01'|'2024-03-31 00:59:59'|'2024-03-31 01:00'|'2024-03-31 01:30'|'2024-10-26 23:59:59'|" +
 		"'2024-10-27 00:00'|'2024-10-27 00:30'|'2024-10-27 01:00'|'2024-10-27 01:30'|'2024-10-27 02:00'|'2038-01-19 03:14:07'"
@@ -66,6 +68,7 @@ var keyCases = []keyCase{
 	{"VARCHAR(9) COLLATE utf8mb4_unicode_520_ci", "(3)", keyTexts, "'abce'"},
 	{"TEXT COLLATE utf8mb4_general_ci", "(3)", keyTexts, "'a \t'"},
 	{"VARCHAR(9) COLLATE utf8mb4_bin", "(2)", keyTexts, "'a \t'"},
+	{"VARCHAR(9) COLLATE gbk_bin", "", "'?'|'b'|'中'", "'😀'"},
 	{"BLOB", "(3)", keyTexts, "'a\\0'"},
 }
 
@@ -94,7 +97,8 @@ func TestKeyRangesAgainstScans(t *testing.T) {
 		columns := "(id BIGINT UNSIGNED, x " + k.column + ", y VARCHAR(3)"
 		answers(t, conn, "SET sql_mode = '', time_zone = '+00:00'", []string{
 			"DROP TABLE IF EXISTS keyed, plain", "CREATE TABLE plain " + columns + ")",
-			fmt.Sprintf("CREATE TABLE keyed %s, PRIMARY KEY (id), KEY a (x%s), KEY b (x%[2]s, y), KEY c (y, x%[2]s DESC))", columns, k.prefix),
+			fmt.Sprintf("CREATE TABLE keyed %s, PRIMARY KEY (id), KEY a (x%s), KEY b (x%[2]s, y), KEY c (y, x%[2]s DESC))",
+				columns, k.prefix),
 			"INSERT INTO plain VALUES " + strings.Join(rows, ", "), "INSERT INTO keyed VALUES " + strings.Join(rows, ", "),
 			"ANALYZE TABLE keyed", "SET time_zone = 'Europe/Berlin'",
 		})

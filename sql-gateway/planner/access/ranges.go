@@ -97,6 +97,9 @@ func rangesOf(prefix []byte, steps []Step, form func(Part) keyrange.Form) (list 
 				_, sharp := f.AppendRanges(nil, prefix, part.Restriction)
 				return nil, exact && sharp
 			}
+			if len(prefixes)*len(part.Except) > keyrange.ExceptMax { // the predicate still filters the rows
+				part.Except = nil
+			}
 			out := make([]kvclient.KeyRange, 0, len(prefixes))
 			for _, pre := range prefixes {
 				var sharp bool

@@ -17,8 +17,9 @@ import (
 // hasHighHandles reports whether one of q.LowHandles has a row that the plan would return out of order.
 func (q *Query) hasHighHandles(ctx context.Context, rt Runtime) (bool, error) {
 	for _, t := range q.LowHandles {
+		scan := &tipb.TableScan{TableId: t.ID, Columns: []*tipb.ColumnInfo{t.ColumnInfo(t.IntHandle)}}
 		dag := q.opener(ctx, rt, nil).dagRequest([]*tipb.Executor{
-			{Tp: tipb.ExecType_TypeTableScan, TblScan: &tipb.TableScan{TableId: t.ID, Columns: []*tipb.ColumnInfo{t.ColumnInfo(t.IntHandle)}}},
+			{Tp: tipb.ExecType_TypeTableScan, TblScan: scan},
 			{Tp: tipb.ExecType_TypeLimit, Limit: &tipb.Limit{Limit: 1}},
 		}, []uint32{0})
 		rows, err := rt.Read(ctx, &ReadRequest{

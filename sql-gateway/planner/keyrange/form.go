@@ -89,7 +89,7 @@ func (f Form) AppendPoint(pre []byte, pt *scalar.Expr) ([]byte, Fit) {
 	if !pt.IsConst() || f.isForeignMember(pt) {
 		return nil, Unknown
 	}
-	if pt.IsNull() {
+	if pt.IsNull() || f.lacksCharacter(pt.Peek()) {
 		return nil, Never
 	}
 	return f.AppendDatum(pre, pt.Peek())

@@ -46,7 +46,7 @@ func appendRange(list []kvclient.KeyRange, start, end []byte) []kvclient.KeyRang
 
 // appendUnsignedRanges is AppendRanges for an unsigned handle. Keys store it as a signed number, so that the values from 2^63 on
 // precede the others.
-func (f Form) appendUnsignedRanges(list []kvclient.KeyRange, pre []byte, bounds []*scalar.Expr) (_ []kvclient.KeyRange, exact bool) {
+func (f Form) appendUnsignedRanges(list []kvclient.KeyRange, pre []byte, bounds []*scalar.Expr) ([]kvclient.KeyRange, bool) {
 	r, ok, exact := Form{Type: f.Type}.Between(nil, bounds)
 	if !ok {
 		return list, exact

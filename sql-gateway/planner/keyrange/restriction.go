@@ -27,6 +27,9 @@ type Restriction struct {
 // are no larger than the statement.
 const PointsMax = 32 << 10
 
+// ExceptMax is the maximum number of keys that are cut out of ranges. That pays only for a few frequent values.
+const ExceptMax = 64
+
 // IsPoint reports whether the restriction consists of points rather than bounds.
 func (r Restriction) IsPoint() bool { return r.Bounds == nil }
 
@@ -68,7 +71,7 @@ func Restrict(col *scalar.Column, conds []*scalar.Expr, own scalar.ColumnSet) (r
 // Exclude narrows r, which has no points, by the first of conds that excludes constants from col. ok is false if none does.
 func (r *Restriction) Exclude(col *scalar.Column, conds []*scalar.Expr) (ok bool) {
 	for _, c := range conds {
-		if points := excludedBy(c, col); points != nil && r.Part == nil {
+		if points := excludedBy(c, col); points != nil && len(points) <= ExceptMax && r.Part == nil {
 			r.Bounds, r.Except, r.Part = append([]*scalar.Expr{}, r.Bounds...), points, c
 			return true
 		}
@@ -76,7 +79,7 @@ func (r *Restriction) Exclude(col *scalar.Column, conds []*scalar.Expr) (ok bool
 	return false
 }
 
-// excludedBy returns the constants of col <> x and col NOT IN (...), and zero for a test whether col is true. These also exclude NULL.
+// excludedBy returns the constants of col <> x and col NOT IN (...), and zero for a test whether col is true. All exclude NULL.
 func excludedBy(c *scalar.Expr, col *scalar.Column) []*scalar.Expr {
 	info, compares := scalar.CmpOpOf(c.Sig)
 	switch {

@@ -71,6 +71,17 @@ func (f Form) isForeignMember(pt *scalar.Expr) bool {
 	return scalar.IsEnumSet(pt.Type) && (pt.Type.Tp != f.Type.Tp || !slices.Equal(pt.Type.Elems, f.Type.Elems))
 }
 
+// lacksCharacter reports whether d has a character that the column's character set lacks, and so equals no value in a binary
+// collation. Its sort key would have a question mark there.
+func (f Form) lacksCharacter(d datum.Datum) bool {
+	if d.Kind() != datum.Bytes || scalar.EvalOf(f.Type) != scalar.EvalString {
+		return false
+	}
+	c := collatorOf(f.Type)
+	coded, ok := c.(value.Coded)
+	return ok && !c.CaseInsensitive() && !coded.Charset().Has(d.Bytes())
+}
+
 func (f Form) convertsZone() bool {
 	return f.Zone != nil && f.Zone != time.UTC && f.Type.Tp == column.TypeTimestamp
 }
