@@ -50,7 +50,7 @@ func startComparison(ctx context.Context, ch *Channel, name schema.TableName, lo
 	c := &comparison{name: name, started: now, results: make(chan error, 2), remaining: 2}
 	c.ctx, c.cancel = context.WithCancel(ctx)
 	if err := c.scanSource(ch, lock); err != nil {
-		c.err = fmt.Errorf("cannot read the table at the source as %s (this takes SELECT, REPLICATION CLIENT and two connections): %w",
+		c.err = fmt.Errorf("cannot read the source, where the user %s needs SELECT, REPLICATION CLIENT and two more connections: %w",
 			ch.User, err)
 	}
 	return c
