@@ -54,6 +54,9 @@ type profile struct {
 	unread tally  // the first cell that the notation cannot read
 	// leastScale is the smallest scale above 0, and paddedScale the largest of a value that ends with a zero.
 	leastScale, paddedScale int
+	// scales has the scales of the first different fractions. respelled is true if one has two, as 1.1 and 1.10 do.
+	scales    map[float64]int
+	respelled bool
 	// last and literal are the value that was read last.
 	last    scalar
 	literal []byte
@@ -191,8 +194,22 @@ func (c *column) accept(from *profile, to notations, v cell, at *position) {
 		p := &c.profiles[k]
 		p.add(from.last.traits, v.text, at)
 		if p.widen(&from.last); numbers.has(k) && c.file().grid {
-			c.file().sums[k] += approximate(from.literal)
+			value := approximate(from.literal)
+			c.file().sums[k] += value
+			p.addScale(value, from.last.scale)
 		}
+	}
+}
+
+func (p *profile) addScale(value float64, scale int) {
+	const remembered = 1000
+	if scale == 0 || p.has(quantity) {
+		return
+	} else if p.scales == nil {
+		p.scales = make(map[float64]int)
+	}
+	if earlier, seen := p.scales[value]; seen || len(p.scales) < remembered {
+		p.scales[value], p.respelled = scale, p.respelled || seen && earlier != scale
 	}
 }
 

@@ -38,25 +38,20 @@ func (l *layout) sampleRecords(ctx context.Context) (records []*record, err erro
 			return nil
 		}
 		r = r.clone()
-		r.number, records, size = n, append(records, r), size+len(r.source())+32*len(r.cells)
+		r.number, records, size = n, append(records, r), size+len(r.source())+32*len(r.cells)+256
 		if _, marked := cutCommentMark(r.raw); !marked && r.omitted == "" && !r.isEmpty() {
 			if unmarked = append(unmarked, r); r.fault != nil && !o.SkipBadRows {
 				return l.badRecord(r.fault)
 			}
 		}
-		if len(unmarked) == sampledMax || len(records) == 50*sampledMax || size > recordMax {
+		if len(unmarked) == sampledMax || size > recordMax {
 			return errEnough
 		}
 		return nil
 	})
 	if l.detectsRows() && len(unmarked) > 0 {
 		byWidth := slices.SortedFunc(slices.Values(unmarked), func(a, b *record) int { return len(a.cells) - len(b.cells) })
-		l.usualCells = len(byWidth[len(byWidth)/2].cells)
-		for i := range l.usualCells {
-			if sampleColumn(unmarked[1:], i).shape > wordShape {
-				l.typed = append(l.typed, i)
-			}
-		}
+		l.usualCells, l.typedStart = len(byWidth[len(byWidth)/2].cells), sampleColumn(unmarked[1:], 0).shape > wordShape
 	}
 	return slices.DeleteFunc(records, l.isComment), unlessEnough(err)
 }
@@ -71,8 +66,10 @@ func (l *layout) findHeader(records []*record) error {
 		return fmt.Errorf("%s: the file is empty", l.file.Name)
 	}
 	if l.detectsRows() && o.Skip == 0 {
-		for range countTitles(records[at:]) {
-			if !records[at].isEmpty() {
+		for n := range countTitles(records[at:]) {
+			if n > titlesMax {
+				l.report("further %ss above the table were left out", l.unit)
+			} else if !records[at].isEmpty() {
 				l.report("%s is above the table and was left out: %s", l.position(records[at]), records[at])
 			}
 			at++
@@ -111,6 +108,7 @@ func (l *layout) readHeader(head *record, below []*record) {
 		if l.names[i] = head.at(i); head.cells[i].isWhiteSpace() {
 			l.report("the name of column %d is only white space and was left out", i+1)
 		}
+		l.distinctHeader = l.distinctHeader || shapeOf(l.names[i]) == wordShape && sampleColumn(below, i).shape > wordShape
 	}
 	if !o.KeepRows && !o.AllText && len(below) > 1 && isUnits(below[0], below[1:]) && len(below[0].cells) <= len(l.names) {
 		header = append(header, below[0])
@@ -124,7 +122,7 @@ func (l *layout) readHeader(head *record, below []*record) {
 		l.report("%s has units, which %s: %s", l.position(below[0]), effect, below[0])
 	}
 	// A single column of text may well have its name as a value.
-	if l.skip = header[len(header)-1].number; l.detectsRows() && (len(l.names) > 1 || vote(head, below).isHeader()) {
+	if l.skip = header[len(header)-1].number; l.detectsRows() && (len(l.names) > 1 || l.distinctHeader) {
 		l.header = header
 	}
 }

@@ -124,7 +124,9 @@ func (j *jsonFile) scanRows(ctx context.Context, read func(n int), fn func(*reco
 			if r.fault = j.checkText(r, r.raw); r.fault != nil {
 				return fn(r)
 			}
-			if err := j.fill(r); err != nil {
+			if err := j.fill(r); err != nil && len(r.cells) == columnsMax { // a limit of the table, not a fault of the row
+				return fmt.Errorf("%s: line %d, object %d: %w", j.file.Name, r.line, n, err)
+			} else if err != nil {
 				r.fault = fmt.Errorf("line %d, object %d: %w", r.line, n, err)
 			}
 		}

@@ -17,15 +17,16 @@ func (j *jsonFile) findRows(text io.Reader) error {
 	o, in := j.options, newJSONReader(text, j.options.Comment)
 	var arrays []Reading
 	var labels []string // of the last member
-	members, frame, stored := 0, true, false
+	members, values, frame, numbered, stored := 0, 0, true, true, false
 	visit := func(path string) {
-		if in.skip() && len(arrays) < listed {
+		if values++; in.skip() && len(arrays) < listed {
 			arrays = append(arrays, Reading{shorten(path), path})
 		}
 	}
 	in.eachKey(func(name string) {
 		t := parseType(cmp.Or(o.existingType(name), o.Types[strings.ToLower(name)]))
 		stored = stored || t.name == "JSON" || t.name != "" && in.peek() == '['
+		numbered = numbered && areIntegers([]string{name})
 		if members++; in.peek() != '{' {
 			frame = false
 			visit(name)
@@ -43,14 +44,14 @@ func (j *jsonFile) findRows(text io.Reader) error {
 	whole := o.spell("json-path", jsonRoot) + " reads the object as one row"
 	switch {
 	case in.peek() != jsonEnd || in.err != nil || stored || members == 0:
-	case frame && (areIntegers(labels) || members > 1 && len(arrays) == 0):
+	case frame && (areIntegers(labels) || members > 1 && numbered):
 		j.frame = true
 		j.report("the JSON object is read as a data frame; %s", whole)
-	case len(arrays) == 1:
+	case len(arrays) == 1 && values == 1:
 		j.path = arrays[0].Value
-		j.report("the rows are in the array %s, and the rest of the JSON object was left out; %s", arrays[0].Meaning, whole)
-	case len(arrays) > 1:
-		return o.ambiguous(j.file.Name+": the JSON object has several arrays of objects", "Which array has the rows?", "json-path",
+		j.report("the rows are in the array %s; %s", arrays[0].Meaning, whole)
+	case len(arrays) > 0:
+		return o.ambiguous(j.file.Name+": the JSON object can be one row or hold the rows", "Which array has the rows?", "json-path",
 			append(arrays, Reading{"none: the object is one row", jsonRoot})...)
 	}
 	return nil

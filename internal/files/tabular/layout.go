@@ -53,10 +53,13 @@ type layout struct {
 	width int
 	// skip is the number of records before the first row. end, if it is not 0, is the number of records before the footer.
 	skip, end int
-	header    []*record // the names and units, if they are left out where they repeat
-	// usualCells is the number of cells of a row, or 0 if comments are not detected. typed lists those that are not text.
+	header    []*record // the names and units, if their repetitions are detected
+	// distinctHeader is true if a name does not fit the type of its column, so that a repetition is not a row.
+	distinctHeader bool
+	// usualCells is the number of cells of a row, or 0 if comments are not detected. typedStart is true if the first is not text.
 	usualCells int
-	typed      []int
+	typedStart bool
+	ruler      [][]int // the ranges of the first line's words, if the columns are aligned below them
 }
 
 func (l *layout) position(r *record) position { return position{l.file.Name, l.unit, r.line} }

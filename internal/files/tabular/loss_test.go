@@ -144,6 +144,8 @@ func TestConversionsLoseNothing(t *testing.T) {
 	for _, c := range []struct{ cells, sqlType, values, warning string }{
 		{"1.2.10 3.10.12", "", "", "not printed like a date"},
 		{"20-11-45 12-10-11", "", "", "not printed like a date"},
+		{"9.99 19.9 5 12.50", "DECIMAL(18,2)", "9.99 19.9 5 12.50", "trailing zeros"},
+		{"1 1.1 1.10", "", "", "1.1 and 1.10 differ"},
 		{"3.9 3.10", "", "", "1.1 and 1.10 differ"},
 		{"192.168.100.200 10.100.100.100", "", "", "lose its separators"},
 		{"101,102,103 104", "", "", "lose its separators"},

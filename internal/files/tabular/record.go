@@ -33,6 +33,8 @@ type recordReader struct {
 	lines    *bufio.Scanner
 	searched int    // the number of bytes in which splitLine has found no line ending
 	unread   []byte // lines to read again, after a malformed record
+	failed   int    // the last line of that record; a quote that is open before it would fail there again
+	opened   int    // the last line whose quoted cell may not have ended in it, or 0
 	line     int    // number of the line read last
 	text     []byte // that line
 	buf      []byte // the cells of the record, back to back
@@ -55,6 +57,9 @@ func (l *layout) scanDelimited(ctx context.Context, read func(n int), fn func(*r
 				return nil
 			} else if err != nil {
 				return fmt.Errorf("%s: %w", l.file.Name, err)
+			}
+			if l.options.SkipBadRows && s.opened > 0 && len(r.cells) < l.width && r.fault == nil && strings.HasSuffix(r.at(0), `"`) {
+				return fmt.Errorf("%s: lines %d to %d may be one row: double the quotes within its cell", l.file.Name, s.opened, r.line)
 			}
 			l.checkRecord(s, r)
 			if err := fn(r); err != nil {
@@ -144,7 +149,7 @@ func (s *recordReader) reject(fault error) {
 	r := &s.record
 	end, line, _ := s.splitLine(r.raw, true)
 	if end < len(r.raw) {
-		s.unread, s.line = slices.Concat(r.raw[end:], s.unread), r.line
+		s.unread, s.failed, s.line = slices.Concat(r.raw[end:], s.unread), s.line, r.line
 	}
 	r.raw, r.cells, r.fault = line, append(r.cells[:0], cell{line, bare}), fault
 }
@@ -308,6 +313,9 @@ func (s *recordReader) quotedCell(from, quote int) (next int, _ form, err error)
 				s.buf = append(s.buf, c)
 			case s.cellEnd(i+1) != 0:
 				if stray {
+					if bytes.Count(s.buf[begin:], []byte(`"`))%2 == 1 {
+						s.opened = line
+					}
 					s.record.warnWith("a cell with quotes that are not doubled lost its outer quotes",
 						shorten(string(s.buf[begin:])))
 				}
@@ -321,8 +329,10 @@ func (s *recordReader) quotedCell(from, quote int) (next int, _ form, err error)
 		if stray {
 			s.buf = s.buf[:begin]
 			return s.bareCell(from)
+		} else if s.line < s.failed {
+			return 0, 0, fmt.Errorf("line %d: %w", line, errQuote)
 		}
-		if s.text, err = s.readLine(); errors.Is(err, io.EOF) || len(s.buf) > recordMax {
+		if s.text, err = s.readLine(); errors.Is(err, io.EOF) || len(s.buf) > recordMax || len(s.record.cells) == columnsMax {
 			return 0, 0, fmt.Errorf("line %d: unterminated quoted cell: %w", line, errQuote)
 		} else if err != nil {
 			return 0, 0, err

@@ -38,6 +38,9 @@ func (t *Table) infer(c *column) (k notation, why string, err error) {
 func (t *Table) printLoss(c *column, k notation) string {
 	p, values, selected := &c.profiles[k], c.values().n, t.options.selected().has(k)
 	label, foreign := !p.has(quantity), k != t.decimalOf(c)
+	// Where commas separate cells, one within a cell may separate the items of a list.
+	list := k == commaNumber && foreign && c.file().dialect.separator == ','
+	pairs := (list || k == pointNumber && p.with(fractional).n == values) && max(p.most.digits, p.most.scale) <= 2
 	for _, l := range []loss{
 		{true, c.cells.with(ownSpaces), "{example} has spaces that are part of the value"},
 		{values+c.cells.with(missing).n+c.cells.with(emptyString).n < int(t.Rows), c.cells.with(emptyString),
@@ -51,12 +54,12 @@ func (t *Table) printLoss(c *column, k notation) string {
 		{p.with(scientific|quantity).n == 0 && !p.has(fractional), p.with(scientific), "{example} would lose its exponent"},
 		{label && p.with(parentheses).n == values, p.with(parentheses), "{example} would lose its parentheses"},
 		{p.with(trailingMinus|quantity).n == 0, p.with(trailingMinus), "{example} is not a negative number in any notation"},
-		{label && (k == pointNumber || foreign) && p.paddedScale > max(p.leastScale, 1), p.with(fractional),
+		{label && (p.respelled && (k == pointNumber || foreign) || pairs && p.paddedScale > max(p.leastScale, 1)), p.with(fractional),
 			"only some values have trailing zeros, so 1.1 and 1.10 differ"},
 		{label && p.with(fourGroups).n == p.with(thousands).n, p.with(thousands), "{example} would lose its separators"},
 		{label && !selected && !p.has(unevenGroups|fractional), p.with(thousands), "{example} would lose its separators"},
 		{foreign && p.with(thousands|quantity).n == 0, p.with(thousands | dependent), "{example} would lose its separators"},
-		{foreign && p.with(decimalComma|quantity).n == 0 && p.with(decimalComma).n < values, p.with(decimalComma),
+		{list && p.with(decimalComma|quantity).n == 0 && p.with(decimalComma).n < values, p.with(decimalComma),
 			"{example} has a comma that other values lack"},
 		{label && !selected, p.with(shortFields), "{example} is not printed like a date"},
 	} {

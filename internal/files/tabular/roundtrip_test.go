@@ -103,6 +103,7 @@ func TestRoundTripCases(t *testing.T) {
 		"lists":           {text: lists, cells: "a|b: x|1;y|2,2", warning: "is text"},
 		"lists by option": {lists, with(t, "decimal", ","), "a|b: x|1;y|2.2", "read as 2.2"},
 		"plus and groups": {text: "a,b\nx,+34 612 345 678\n", cells: "a|b: x|+34 612 345 678", warning: "plus sign"},
+		"tabs":            {text: "a\tb\nx\t12,5\ny\t7\n", cells: "a|b: x|12.5;y|7", warning: "read as 12.5"},
 		"semicolons":      {text: "a;b\nx;1\ny;2,2\n", cells: "a|b: x|1;y|2.2", warning: "read as 2.2"},
 		"only year first": {text: "a\n99-01-31\n", cells: "a: 1999-01-31", warning: "two-digit years"},
 		"any name":        {text: "version,score\n1.10,3:45\n", cells: "version|score: 1.10|03:45:00", warning: "hours and minutes"},

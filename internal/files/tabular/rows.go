@@ -33,7 +33,7 @@ func (l *layout) scanBody(ctx context.Context, read func(n int), fn func(*record
 			r.omitted, r.fault = commentLine, nil
 		case n <= l.skip:
 			return nil
-		case slices.ContainsFunc(l.header, r.repeats):
+		case slices.ContainsFunc(l.header, r.repeats) && (l.distinctHeader || bytes.HasPrefix(r.raw, []byte("\ufeff"))):
 			r.omitted = repeatedHeader
 		case l.options.SkipBadRows:
 			if r.fault = cmp.Or(r.fault, l.checkWidth(r), l.checkTypes(r)); r.fault != nil {
@@ -63,19 +63,18 @@ func cutCommentMark(line []byte) (rest []byte, found bool) {
 	return bytes.TrimLeft(line, "#"), bytes.HasPrefix(line, []byte("#"))
 }
 
-// isComment reports whether a record begins with the prefix of the options, or with a comment mark and is unlike a row.
+// isComment reports whether a record begins with the prefix of the options, or with a comment mark and is not divided like a row.
 func (l *layout) isComment(r *record) bool {
 	rest, marked := cutCommentMark(r.raw)
 	if !marked || l.options.Comment != "" || l.usualCells == 0 || isMissing([]byte(r.at(0))) || strings.Contains(r.source(), "\n") {
 		return r.omitted == commentLine
 	}
-	prose := bytes.HasPrefix(rest, []byte(" "))
-	// Above the header, words in typed columns may be names.
-	misfit := r.number > l.skip && slices.ContainsFunc(l.typed, func(i int) bool { return shapeOf(r.at(i)) == wordShape })
-	if len(r.cells) != l.usualCells {
-		return prose || misfit || len(r.cells) == 1
+	d, prose := l.dialect, len(rest) == 0 || rest[0] <= ' '
+	if r.number <= l.skip {
+		return len(r.cells) != l.usualCells && (prose || len(r.cells) == 1)
 	}
-	return prose && misfit
+	divided := d.gap == 0 && bytes.Count(rest, []byte{d.separator}) > bytes.Count(rest, []byte{d.separator, ' '})
+	return len(r.cells) != l.usualCells && !divided && (prose || l.typedStart && shapeOf(r.at(0)) == wordShape)
 }
 
 // repeats reports whether r is another record again. Concatenated files may differ in case, quotes and byte-order marks.
@@ -94,7 +93,9 @@ func (l *layout) widens() bool {
 // checkWidth returns an error if a record has values beyond the last column. Too few cells are one only if bad rows are skipped, or
 // if spaces separate them, which do not show which cell is missing.
 func (l *layout) checkWidth(r *record) error {
-	if len(r.cells) == l.width || !l.grid {
+	if len(r.cells) == l.width && l.ruler != nil && isShifted(r, l.ruler) {
+		return fmt.Errorf("%s has an empty or misaligned cell", l.position(r))
+	} else if len(r.cells) == l.width || !l.grid {
 		return nil
 	}
 	extra := record{cells: r.cells[min(l.width, len(r.cells)):]}

@@ -10,18 +10,20 @@ import (
 
 func TestComments(t *testing.T) {
 	checkCases(t, map[string]lossCase{
-		"between rows":  {text: "a,b\n# one\n1,2\n#two\n3,4\n// end\n", cells: "a|b: 1|2;3|4", warning: "3 comment lines"},
-		"with commas":   {text: "a,b\n1,2\n# x, y\n#x,y,z\n3,4\n", cells: "a|b: 1|2;3|4", warning: "2 comment lines"},
-		"above numbers": {text: "a,b\nx,2\n# second run, warm\ny,4\n", cells: "a|b: x|2;y|4", warning: "1 comment line"},
-		"indented":      {text: "a,b\n1,2\n  # x\n3,4\n", cells: "a|b: 1|2;3|4", warning: "1 comment line"},
-		"with a quote":  {text: "a,b\n# x,\"y\n1,\"z\"\n", cells: "a|b: 1|z", warning: "1 comment line"},
-		"many":          {text: strings.Repeat("# x, y\n", 500) + "a;b\n1;2\n", cells: "a|b: 1|2", warning: "500 comment lines"},
-		"one column":    {text: "a\n1\n# x\n2\n", cells: "a: 1;2", warning: "1 comment line"},
-		"values":        {text: "a,b\n#fff,1\n# of days,2\nred,3\n", cells: "a|b: #fff|1;# of days|2;red|3"},
-		"tags":          {text: "a\n#x\ny\n", cells: "a: #x;y"},
-		"prefix":        {"% x\na,b\n%y,\"z\nv,w\n", with(t, "comment", "%"), "a|b: v|w", "2 comment lines"},
-		"kept":          {"a,b\n# x\ny,2\n", Options{KeepRows: true}, "a|b: # x|NULL;y|2", "fewer cells"},
-		"JSON":          {"// x\n[\n// y\n{\"a\":1}]", with(t, "comment", "//"), "a: 1", "2 comment lines"},
+		"between rows": {text: "a,b\n# one\n1,2\n#two\n3,4\n// end\n", cells: "a|b: 1|2;3|4", warning: "3 comment lines"},
+		"with commas":  {text: "a,b\n1,2\n# x, y, z\n3,4\n", cells: "a|b: 1|2;3|4", warning: "1 comment line"},
+		"like a row":   {text: "a,b\nx,2\n# of users,few\ny,4\n", cells: "a|b: x|2;# of users|few;y|4", warning: "--comment '#'"},
+		"short row":    {text: "a,b\nx,2\n#Alive\ny,4\n", cells: "a|b: x|2;#Alive|NULL;y|4", warning: "fewer cells"},
+		"many titles":  {text: strings.Repeat("# x, y\n", 50) + "a,b\n1,2\n", cells: "a|b: 1|2", warning: "further lines"},
+		"indented":     {text: "a,b\n1,2\n  # x\n3,4\n", cells: "a|b: 1|2;3|4", warning: "1 comment line"},
+		"with a quote": {text: "a,b\n# x, \"y\n1,\"z\"\n", cells: "a|b: 1|z", warning: "1 comment line"},
+		"many":         {text: strings.Repeat("# x, y\n", 12000) + "a;b\n1;2\n", cells: "a|b: 1|2", warning: "12000 comment lines"},
+		"one column":   {text: "a\n1\n# x\n2\n", cells: "a: 1;# x;2", warning: "--comment"},
+		"values":       {text: "a,b\n#fff,1\n# of days,2\nred,3\n", cells: "a|b: #fff|1;# of days|2;red|3", warning: "--comment"},
+		"tags":         {text: "a\n#x\ny\n", cells: "a: #x;y"},
+		"prefix":       {"% x\na,b\n%y,\"z\nv,w\n", with(t, "comment", "%"), "a|b: v|w", "2 comment lines"},
+		"kept":         {"a,b\n# x\ny,2\n", Options{KeepRows: true}, "a|b: # x|NULL;y|2", "fewer cells"},
+		"JSON":         {"// x\n[\n// y\n{\"a\":1}]", with(t, "comment", "//"), "a: 1", "2 comment lines"},
 	})
 }
 
@@ -31,6 +33,8 @@ func TestRepeatedHeaders(t *testing.T) {
 		"byte-order marks": {text: strings.Repeat("\ufeff\"a\",b\r\nx,y\r\n", 2), cells: "a|b: x|y;x|y", warning: "1 repeated header"},
 		"units":            {text: strings.Repeat("a,b\nkg,m\n1,2\n3,4\n", 2), cells: "a|b: 1|2;3|4;1|2;3|4", warning: "2 repeated"},
 		"one column":       {text: "a\n1\na\n2\n", cells: "a: 1;2", warning: "1 repeated header"},
+		"fits text":        {text: "yes,no\nno,no\nyes,no\n", cells: "yes|no: no|no;yes|no", warning: "kept 1 row"},
+		"fits numbers":     {"0,1\n1,1\n0,1\n", with(t, "header", "yes"), "0|1: 1|1;0|1", "kept 1 row"},
 		"one text":         {text: "word\nx\nword\n", cells: "word: x;word"},
 		"no header":        {text: "1,2\n1,2\n", cells: "c1|c2: 1|2;1|2"},
 		"kept":             {"a,b\na,b\n", Options{KeepRows: true}, "a|b: a|b", ""},
@@ -41,8 +45,12 @@ func TestSpaces(t *testing.T) {
 	checkCases(t, map[string]lossCase{
 		"aligned":       {text: "a    b\nxy   z  \n  \nx    w\n", cells: "a|b: xy|z;x|w"},
 		"right aligned": {text: "  a   b\n  1  20\n100 300\n", cells: "a|b: 1|20;100|300"},
-		"single":        {text: "a b\nx 1.5\ny 2\n", cells: "a|b: x|1.5;y|2"},
-		"no header":     {text: "# x y\n1 2.5\n3 4.5\n", cells: "c1|c2: 1|2.5;3|4.5", warning: "1 comment line"},
+		"single":        {text: "a b c\nx 1.5 v\ny 2 w\n", cells: "a|b|c: x|1.5|v;y|2|w"},
+		"no header":     {text: "1 2.5\n3 4.5\n", cells: "c1: 1 2.5;3 4.5", warning: "--separator spaces"},
+		"thousands":     {text: "net sum\n1 234\n12 500\n", cells: "net sum: 1234;12500", warning: "read as 1234"},
+		"codes":         {text: "zip code\n114 55\n211 20\n", cells: "zip code: 114 55;211 20", warning: "--separator spaces"},
+		"streets":       {text: "home address\n12 Main\n7 Low\n", cells: "home address: 12 Main;7 Low"},
+		"phones":        {text: "030 1234567\n089 7654321\n", cells: "c1: 030 1234567;089 7654321"},
 		"within cells":  {text: "home town  n\nNew York   1\nOslo, NO   2\n", cells: "home town|n: New York|1;Oslo, NO|2"},
 		"quoted":        {text: "\"a\" \"b\"\n\"x y\" \"z\"\n", cells: "a|b: x y|z"},
 		"names":         {text: "full name\nAda King\nKurt Weil\n", cells: "full name: Ada King;Kurt Weil"},
@@ -54,6 +62,28 @@ func TestSpaces(t *testing.T) {
 	})
 	_, err := Survey(t.Context(), []File{inMemory("a  b  c\n1  2  3\n4     6\n")}, Options{})
 	require.ErrorContains(t, err, "line 3 has 2 cells")
+}
+
+// A line with two readings is neither dropped nor rearranged.
+func TestDoubtfulLinesFail(t *testing.T) {
+	for text, want := range map[string]string{
+		"id  city  land\n1   Oslo  Norway\n2         South Africa\n": "line 3 has an empty or misaligned cell",
+		"city      n  m\nOslo      1  2\nNew York  3\n":              "line 3 has an empty or misaligned cell",
+		"\"a\" \"b\"\n\"1\" 25 180\n\"2\" 30 170\n":                  "as R writes them",
+		"a,n\n5 Main,1\n#12, High St,2\n6 Low,3\n":                   "line 3 has 3 cells",
+		`{"id":7,"items":[{"s":1}]}`:                                 "--json-path items or --json-path '$'",
+	} {
+		_, err := Survey(t.Context(), []File{inMemory(text)}, Options{})
+		require.ErrorContains(t, err, want, text)
+	}
+	for text, want := range map[string]string{
+		"a,b\n1,x\n2,\"he said \"hi\"\n9,inner\nend\"\n3,z\n": "lines 3 to 5 may be one row",
+		"[{\n\"a\":\"1\n},{\n\"a\":2},{\n\"a\":\"3\n}]":       "string is not closed",
+		"[[" + strings.Repeat("1,", columnsMax) + "1]]":       "more than 16384 columns",
+	} {
+		_, err := Survey(t.Context(), []File{inMemory(text)}, Options{SkipBadRows: true, Header: WithHeader})
+		require.ErrorContains(t, err, want)
+	}
 }
 
 // A bad row fails an import, or is left out and listed. It does not affect the rows after it.
@@ -82,8 +112,10 @@ func TestRejects(t *testing.T) {
 	typed := with(t, "type", "a=INT", "type", "b=DATE")
 	typed.SkipBadRows = true
 	checkCases(t, map[string]lossCase{
-		"short": {"a,b\n1,2\ncut\n\n3,4\n", Options{SkipBadRows: true}, "a|b: 1|2;3|4", "1 bad row, first in line 3: cut"},
-		"types": {"a,b\n1,2026-02-01\nx,2026-02-02\n3,2026-02-30\n4,\n", typed, "a|b: 1|2026-02-01;4|NULL", "2 bad rows"},
+		"short":          {"a,b\n1,2\ncut\n\n3,4\n", Options{SkipBadRows: true}, "a|b: 1|2;3|4", "1 bad row, first in line 3: cut"},
+		"chained quotes": {"a,b\n1,2\n" + strings.Repeat("3\",\"x\n", 20000), Options{SkipBadRows: true}, "a|b: 1|2", "20000 bad rows"},
+		"open strings":   {"[\n{\"a\":\"x},\n{\"a\":\"y\"},\n{\"a\":\"z}\n]", Options{SkipBadRows: true}, "a: y", "2 bad rows"},
+		"types":          {"a,b\n1,2026-02-01\nx,2026-02-02\n3,2026-02-30\n4,\n", typed, "a|b: 1|2026-02-01;4|NULL", "2 bad rows"},
 	})
 }
 
@@ -91,9 +123,10 @@ func TestJSONDocuments(t *testing.T) {
 	const two = `{"x":[{"a":1}],"y":{"z":[{"a":2}]}}`
 	checkCases(t, map[string]lossCase{
 		"by columns":      {text: `{"a":{"0":"x","1":null},"b":{"0":1,"1":2}}`, cells: "a|b: x|1;NULL|2", warning: "data frame"},
-		"labels":          {text: `{"a":{"p":1,"q":2},"b":{"p":3,"q":4}}`, cells: "index|a|b: p|1|3;q|2|4", warning: "data frame"},
+		"labels":          {text: `{"a":{"5":1,"7":2},"b":{"5":3,"7":4}}`, cells: "index|a|b: 5|1|3;7|2|4", warning: "data frame"},
+		"no frame":        {text: `{"a":{"p":1},"b":{"p":3}}`, cells: `a|b: {"p":1}|{"p":3}`},
 		"by index":        {text: `{"0":{"a":1,"b":2},"1":{"a":3,"b":4}}`, cells: "a|b: 1|2;3|4", warning: "data frame"},
-		"array":           {text: `{"n":2,"d":{"results":[{"a":1},{"a":2}]},"tags":[1]}`, cells: "a: 1;2", warning: "array d.results"},
+		"array":           {text: `{"d":{"results":[{"a":1},{"a":2}]}}`, cells: "a: 1;2", warning: "array d.results"},
 		"path":            {two + two, with(t, "json-path", "$.y.z"), "a: 2;2", ""},
 		"arrays":          {`{"data":[[1,2]]}`, with(t, "json-path", "data", "header", "no"), "c1|c2: 1|2", ""},
 		"root":            {`{"a":[{"b":1}]}`, with(t, "json-path", "$"), `a: [{"b":1}]`, ""},

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -86,8 +87,8 @@ func (l *layout) detectSeparator(sample []byte) {
 		best = splits[strings.IndexByte(separators, '\t')]
 	} else if o.Spaces || undivided && best.even < best.all && o.Dialect == "" && !oneColumn {
 		if s, columns := l.splitAtSpaces(sample); o.Spaces || columns && s.even > best.even {
-			best = s
-		} else if best.even == 0 && s.even > 1 && len(s.records[0].cells) > 2 {
+			best, l.ruler = s, s.ruler()
+		} else if best.even == 0 && s.even > 1 && (len(s.records[0].cells) > 2 || s.typedColumns() > 0) {
 			l.report("the file has one column; if spaces separate its cells, use %s", o.spell("separator", "spaces"))
 		}
 	}
@@ -101,31 +102,53 @@ func (l *layout) detectSeparator(sample []byte) {
 }
 
 // splitAtSpaces splits a sample at all runs of spaces, or only at those of two and more if its cells contain single ones. columns
-// is true if the cells are not just the words of one column: they are aligned or quoted, or typed and evenly divided.
+// is true if the cells are not just the words of one column: they are aligned or quoted, or fill a table of three and more names.
 func (l *layout) splitAtSpaces(sample []byte) (s split, columns bool) {
-	typed := func(s split) (n int) {
-		for i := range s.width {
-			if sampleColumn(s.records[1:], i).shape > wordShape {
-				n++
-			}
-		}
-		return n
-	}
 	s, wide := l.splitSample(sample, ' ', 1), l.splitSample(sample, ' ', 2)
-	if wide.even > s.even || wide.even == s.even && wide.even > 0 && typed(wide) >= typed(s) {
+	if bytes.Contains(firstLine(sample), []byte(`" "`)) {
+		return s, s.even > 0
+	}
+	if wide.even > s.even || wide.even == s.even && wide.even > 0 && s.typedColumns() <= wide.typedColumns() {
 		s = wide
 	}
-	switch {
-	case s.even < 2 || len(s.records[0].cells) == 1:
-		return s, false
-	case wide.even*2 > s.all, bytes.Contains(firstLine(sample), []byte(`" "`)):
-		return s, true
-	case s.even*10 < s.all*9, len(s.records[0].cells) != s.width:
-		return s, false
+	return s, s.even > 1 && len(s.records[0].cells) > 1 &&
+		(wide.even*2 > s.all || s.width > 2 && s.even == s.all && s.typedColumns() > 0 && vote(s.records[0], s.records[1:]).isHeader())
+}
+
+// digitGroups matches a code such as 030 123 4567.
+var digitGroups = regexp.MustCompile(`^(0\d|[+(])[\d ()-]+$`)
+
+// typedColumns counts the columns after the first that are not text. Lines that are single values, such as 31 Dec 2026, have none.
+func (s split) typedColumns() (n int) {
+	line := s.records[len(s.records)-1].source()
+	single := shapeOf(line) == timeShape || shapeOf(line) == numberShape || digitGroups.MatchString(line)
+	for i := 1; i < min(s.width, len(s.records[0].cells)) && !single; i++ {
+		if sampleColumn(s.records[1:], i).shape > wordShape {
+			n++
+		}
 	}
-	whole, header := shapeOf(s.records[1].source()), vote(s.records[0], s.records[1:]).isHeader()
-	if whole == timeShape || whole == numberShape { // 31 Dec 2026, 5 kg and 1 200 can be one value
-		return s, whole == numberShape && header && typed(s) > 1
+	return n
+}
+
+var word, twoWords, nonASCII = regexp.MustCompile(`\S+`), regexp.MustCompile(`\S \S`), regexp.MustCompile(`[[:^ascii:]]`)
+
+// ruler returns the ranges of the first line's words, if single spaces separate cells although most lines are aligned with it.
+func (s split) ruler() [][]int {
+	if s.gap != 1 || s.even == 0 || !strings.Contains(s.records[0].source(), "  ") {
+		return nil
 	}
-	return s, header || typed(s) > 1
+	ruler := word.FindAllStringIndex(nonASCII.ReplaceAllString(s.records[0].source(), "x"), -1)
+	aligned := slices.DeleteFunc(slices.Clone(s.records), func(r *record) bool { return isShifted(r, ruler) })
+	if len(aligned)*2 < len(s.records) {
+		return nil
+	}
+	return ruler
+}
+
+// isShifted reports whether a record has nothing in one range of a ruler, and two words that may be one cell.
+func isShifted(r *record, ruler [][]int) bool {
+	line := []rune(r.source())
+	return slices.ContainsFunc(ruler, func(at []int) bool {
+		return strings.TrimSpace(string(line[min(at[0], len(line)):min(at[1], len(line))])) == ""
+	}) && twoWords.Match(r.raw)
 }

@@ -1,6 +1,7 @@
 package tabular
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -209,6 +210,11 @@ func (p *partSurvey) addRow(r *record) error {
 	if p.grid && !p.ragged && len(r.cells) < len(p.names) {
 		p.count(r, "fewer cells than columns in {n} row{s}, first in {at}; the missing cells are NULL", "")
 	}
+	if slices.ContainsFunc(p.header, r.repeats) {
+		p.count(r, "kept {n} row{s} equal to the header, first in {at}", "")
+	} else if p.usualCells > 0 && p.options.Comment == "" && bytes.HasPrefix(r.raw, []byte("# ")) {
+		p.count(r, "kept {n} row{s} beginning with #, first in {at}; "+p.options.spell("comment", "#")+" leaves them out", "")
+	}
 	at := p.position(r)
 	for i, c := range r.cells[:min(len(r.cells), len(p.columns))] {
 		if !p.keyed || c.form != absent || len(c.text) > 0 {
@@ -222,7 +228,7 @@ func (p *partSurvey) addRow(r *record) error {
 // widthRemedies names the options that help with a record that is too wide.
 func (p *partSurvey) widthRemedies(r *record) []string {
 	switch o := p.options; {
-	case o.Target != nil || len(r.cells) < p.width:
+	case o.Target != nil || len(r.cells) <= p.width:
 		return nil
 	case p.rows == 0 && p.skip > 0 && p.width > 1 && len(r.cells) == p.width+1:
 		return []string{"if the rows begin with row names, as R writes them, add a name for these to the header, or else use " +
