@@ -161,8 +161,5 @@ func hideStorageKeys(t syntax.Token, mode mysql.SQLMode) string {
 	if shown == value {
 		return t.Text
 	}
-	if !mode.HasNoBackslashEscapesMode() {
-		shown = strings.ReplaceAll(shown, `\`, `\\`)
-	}
-	return "'" + strings.ReplaceAll(shown, "'", "''") + "'"
+	return syntax.Quote(shown, mode)
 }

@@ -42,7 +42,7 @@ func dependencies(t *schema.Table) (names []schema.TableName) {
 	}
 	parts := syntax.Parts(t.View.Select, 0)
 	for i := 1; i+1 < len(parts); i++ {
-		if parts[i].Word != "." || i+2 < len(parts) && parts[i+2].Word == "(" {
+		if parts[i].Word != "." || parts.Word(i+2) == "(" {
 			continue
 		}
 		db, qualified := parts[i-1].Identifier()

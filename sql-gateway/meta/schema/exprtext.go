@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -38,6 +39,8 @@ func (p *exprPrinter) text(parts ...any) {
 			p.WriteString(part)
 		case ast.ExprNode:
 			p.expr(part)
+		case []ast.ExprNode:
+			p.list(part, ",")
 		}
 	}
 }
@@ -69,9 +72,7 @@ func (p *exprPrinter) expr(node ast.ExprNode) {
 	case *ast.BetweenExpr:
 		p.text("(", n.Expr, not(n.Not), " between ", n.Left, " and ", n.Right, ")")
 	case *ast.PatternInExpr:
-		p.text("(", n.Expr, not(n.Not), " in (")
-		p.list(n.List, ",")
-		p.text("))")
+		p.text("(", n.Expr, not(n.Not), " in (", n.List, "))")
 	case *ast.PatternRegexpExpr:
 		p.text("(", n.Expr, not(n.Not), " regexp ", n.Pattern, ")")
 	case *ast.PatternLikeOrIlikeExpr:
@@ -85,9 +86,7 @@ func (p *exprPrinter) expr(node ast.ExprNode) {
 	case *ast.SetCollationExpr:
 		p.text("(", n.Expr, " collate ", n.Collate, ")")
 	case *ast.RowExpr:
-		p.text("(")
-		p.list(n.Values, ",")
-		p.text(")")
+		p.text("(", n.Values, ")")
 	case *driver.ValueExpr:
 		p.literal(n)
 	default:
@@ -233,10 +232,7 @@ var functionNames = map[string]string{
 }
 
 func functionName(n *ast.FuncCallExpr) string {
-	if name, ok := functionNames[n.FnName.L]; ok {
-		return name
-	}
-	return n.FnName.L
+	return cmp.Or(functionNames[n.FnName.L], n.FnName.L)
 }
 
 func (p *exprPrinter) call(n *ast.FuncCallExpr) {
@@ -245,21 +241,16 @@ func (p *exprPrinter) call(n *ast.FuncCallExpr) {
 	case ast.DateAdd, ast.AddDate, ast.DateSub, ast.SubDate:
 		p.interval(n, name)
 	case ast.Extract:
-		p.text("extract(")
-		p.restore(n.Args[0])
-		p.text(" from ", n.Args[1], ")")
+		p.text("extract(", n.Args[0], " from ", n.Args[1], ")")
 	case ast.TimestampDiff, ast.TimestampAdd:
-		p.text(name, "(")
-		p.restore(n.Args[0])
-		p.text(",", n.Args[1], ",", n.Args[2], ")")
+		p.text(name, "(", n.Args[0], ",", n.Args[1], ",", n.Args[2], ")")
 	case ast.Position:
 		p.text("locate(", n.Args[0], ",", n.Args[1], ")")
 	case ast.Convert:
 		p.text("convert(", n.Args[0], " using ", literalText(n.Args[1]), ")")
 	case ast.CharFunc:
-		p.text("char(")
 		last := len(n.Args) - 1
-		p.list(n.Args[:last], ",")
+		p.text("char(", n.Args[:last])
 		if cs := literalText(n.Args[last]); cs != "" {
 			p.text(" using ", cs)
 		}
@@ -274,9 +265,7 @@ func (p *exprPrinter) call(n *ast.FuncCallExpr) {
 		}
 		fallthrough
 	default:
-		p.text(name, "(")
-		p.list(n.Args, ",")
-		p.text(")")
+		p.text(name, "(", n.Args, ")")
 	}
 }
 

@@ -30,7 +30,7 @@ func (b *tableBuilder) partitionFunction(node ast.ExprNode) error {
 	if _, ok := node.(*ast.ColumnNameExpr); ok {
 		return nil
 	}
-	if kind != integerValue {
+	if kind != integerClass {
 		return NewError(mysql.ErrPartitionFuncNotAllowed, "PARTITION")
 	}
 	p.Function, err = ExprText(node)
@@ -46,24 +46,11 @@ func (t *Table) partitionFunctionType() (unsigned bool, err error) {
 	}
 	f := partitionExpr{t: t}
 	kind, err := f.kind(node)
-	if err == nil && kind != integerValue {
+	if err == nil && kind != integerClass {
 		err = NewError(mysql.ErrPartitionFuncNotAllowed, "PARTITION")
 	}
 	return f.unsigned, err
 }
-
-// valueKind classifies types as finely as the checks of partitioning functions need.
-type valueKind int
-
-const (
-	otherValue valueKind = iota
-	integerValue
-	decimalValue
-	dateValue
-	timeValue
-	datetimeValue
-	timestampValue
-)
 
 // partitionExpr checks that MySQL allows an expression as a partitioning function: its value must depend only on the row, not on
 // settings. It collects the IDs of the referenced columns.
@@ -73,18 +60,12 @@ type partitionExpr struct {
 	unsigned bool // the expression references an unsigned integer column
 }
 
-func (f *partitionExpr) kind(node ast.ExprNode) (valueKind, error) {
+func (f *partitionExpr) kind(node ast.ExprNode) (valueClass, error) {
 	switch n := astutil.Unparen(node).(type) {
 	case *ast.ColumnNameExpr:
 		return f.column(n.Name.Name.O)
 	case *driver.ValueExpr:
-		switch n.Kind() {
-		case driver.KindInt64, driver.KindUint64:
-			return integerValue, nil
-		case driver.KindMysqlDecimal:
-			return decimalValue, nil
-		}
-		return otherValue, nil
+		return literalOperand(n).class, nil
 	case *ast.UnaryOperationExpr:
 		if n.Op == opcode.Minus || n.Op == opcode.Plus {
 			return f.number(n.V)
@@ -95,117 +76,108 @@ func (f *partitionExpr) kind(node ast.ExprNode) (valueKind, error) {
 			return f.number(n.L, n.R)
 		case opcode.IntDiv:
 			_, err := f.number(n.L, n.R)
-			return integerValue, err
+			return integerClass, err
 		}
 	case *ast.FuncCallExpr:
 		return f.call(n)
 	case *ast.VariableExpr:
-		return otherValue, NewError(mysql.ErrWrongExprInPartitionFunc)
+		return 0, NewError(mysql.ErrWrongExprInPartitionFunc)
 	}
-	return otherValue, NewError(mysql.ErrPartitionFunctionIsNotAllowed)
+	return 0, NewError(mysql.ErrPartitionFunctionIsNotAllowed)
 }
 
-func (f *partitionExpr) column(name string) (valueKind, error) {
+func (f *partitionExpr) column(name string) (valueClass, error) {
 	c := f.t.Column(name)
 	if c == nil || c.Hidden {
-		return otherValue, NewError(mysql.ErrBadField, name, "partition function")
+		return 0, NewError(mysql.ErrBadField, name, "partition function")
 	}
 	if !slices.Contains(f.columns, c.ID) {
 		f.columns = append(f.columns, c.ID)
 	}
-	switch c.Type.Tp {
-	case column.TypeDecimal:
-		return decimalValue, nil
-	case column.TypeDate:
-		return dateValue, nil
-	case column.TypeDuration:
-		return timeValue, nil
-	case column.TypeDatetime:
-		return datetimeValue, nil
-	case column.TypeTimestamp:
-		return timestampValue, nil
-	case column.TypeYear, column.TypeBit:
-		return integerValue, nil
-	}
-	if !isIntegerType(c.Type.Tp) {
-		return otherValue, nil
+	switch tp := c.Type.Tp; {
+	case tp == column.TypeDuration:
+		return timeClass, nil
+	case tp == column.TypeYear, tp == column.TypeBit:
+		return integerClass, nil
+	case !isIntegerType(tp):
+		return operandOf(c).class, nil
 	}
 	f.unsigned = f.unsigned || column.IsUnsigned(c.Type)
-	return integerValue, nil
+	return integerClass, nil
 }
 
 // number returns the result kind of an arithmetic operation on operands.
-func (f *partitionExpr) number(operands ...ast.ExprNode) (valueKind, error) {
-	out := integerValue
+func (f *partitionExpr) number(operands ...ast.ExprNode) (valueClass, error) {
+	out := integerClass
 	for _, n := range operands {
 		kind, err := f.kind(n)
 		switch {
 		case err != nil:
-			return otherValue, err
-		case kind != integerValue && kind != decimalValue:
-			return otherValue, NewError(mysql.ErrPartitionFuncNotAllowed, "PARTITION")
-		case kind == decimalValue:
-			out = decimalValue
+			return 0, err
+		case kind != integerClass && kind != decimalClass:
+			return 0, NewError(mysql.ErrPartitionFuncNotAllowed, "PARTITION")
+		case kind == decimalClass:
+			out = decimalClass
 		}
 	}
 	return out, nil
 }
 
 // partitionFunctions maps the allowed date and time functions to their allowed argument kinds.
-var partitionFunctions = map[string][]valueKind{
+var partitionFunctions = map[string]valueClass{
 	"day": onDates, "dayofmonth": onDates, "dayofweek": onDates, "dayofyear": onDates, "month": onDates,
 	"quarter": onDates, "to_days": onDates,
 	"to_seconds": onDates, "weekday": onDates, "year": onDates, "yearweek": onDates, "datediff": onDates,
 	"hour": onTimes, "minute": onTimes, "second": onTimes, "microsecond": onTimes, "time_to_sec": onTimes,
-	"unix_timestamp": {timestampValue},
+	"unix_timestamp": timestampClass,
 }
 
-var (
-	onDates = []valueKind{dateValue, datetimeValue}
-	onTimes = []valueKind{timeValue, datetimeValue}
+const (
+	onDates = dateClass | datetimeClass
+	onTimes = timeClass | datetimeClass
 )
 
-func (f *partitionExpr) call(n *ast.FuncCallExpr) (valueKind, error) {
+func (f *partitionExpr) call(n *ast.FuncCallExpr) (valueClass, error) {
 	args, allowed := n.Args, partitionFunctions[n.FnName.L]
 	switch n.FnName.L {
 	case "abs", "mod":
 		return f.number(args...)
 	case "floor", "ceil", "ceiling":
 		_, err := f.number(args...)
-		return integerValue, err
+		return integerClass, err
 	case "extract":
 		unit, ok := args[0].(*ast.TimeUnitExpr)
 		if !ok {
-			return otherValue, NewError(mysql.ErrPartitionFunctionIsNotAllowed)
+			return 0, NewError(mysql.ErrPartitionFunctionIsNotAllowed)
 		}
 		args, allowed = args[1:], extractFrom(unit.Unit)
 	case "rand", "now", "current_timestamp", "curdate", "sysdate", "uuid_short", "connection_id":
-		return otherValue, NewError(mysql.ErrWrongExprInPartitionFunc)
+		return 0, NewError(mysql.ErrWrongExprInPartitionFunc)
 	}
-	if allowed == nil {
-		return otherValue, NewError(mysql.ErrPartitionFunctionIsNotAllowed)
+	if allowed == 0 {
+		return 0, NewError(mysql.ErrPartitionFunctionIsNotAllowed)
 	}
 	for _, a := range args {
 		kind, err := f.kind(a)
 		if err != nil {
-			return otherValue, err
+			return 0, err
 		}
-		if !slices.Contains(allowed, kind) {
-			return otherValue, NewError(mysql.ErrWrongExprInPartitionFunc)
+		if allowed&kind == 0 {
+			return 0, NewError(mysql.ErrWrongExprInPartitionFunc)
 		}
 	}
-	return integerValue, nil
+	return integerClass, nil
 }
 
 // extractFrom returns the argument kinds that EXTRACT allows for unit.
-func extractFrom(unit ast.TimeUnitType) []valueKind {
+func extractFrom(unit ast.TimeUnitType) valueClass {
 	switch unit {
 	case ast.TimeUnitYear, ast.TimeUnitYearMonth, ast.TimeUnitQuarter, ast.TimeUnitMonth, ast.TimeUnitDay:
 		return onDates
 	case ast.TimeUnitDayHour, ast.TimeUnitDayMinute, ast.TimeUnitDaySecond, ast.TimeUnitDayMicrosecond:
-		return []valueKind{datetimeValue}
+		return datetimeClass
 	case ast.TimeUnitWeek:
-		return nil // it depends on default_week_format
+		return 0 // it depends on default_week_format
 	default:
 		return onTimes
 	}

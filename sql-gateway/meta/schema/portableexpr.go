@@ -3,7 +3,6 @@ package schema
 import (
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/charset"
@@ -12,6 +11,7 @@ import (
 	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // An expression is portable if MySQL, MariaDB and Scree are known to store the same value for it. This is an allowlist of
@@ -67,6 +67,7 @@ const (
 	datetimeClass
 	timestampClass
 	jsonClass
+	timeClass // only in partitioning functions
 
 	exactClasses    = integerClass | decimalClass
 	numberClasses   = exactClasses | doubleClass
@@ -250,7 +251,7 @@ func literalOperand(v *driver.ValueExpr) operand {
 	case driver.KindFloat64:
 		o.class = doubleClass
 	case driver.KindString:
-		o.plain = !strings.ContainsFunc(v.GetString(), func(r rune) bool { return r >= utf8.RuneSelf })
+		o.plain = syntax.IsASCII(v.GetString())
 		if set := v.Type.GetCharset(); set == "" || strings.HasPrefix(set, "utf8") || o.plain && (set == "latin1" || set == "ascii") {
 			o.class = textClass
 		}

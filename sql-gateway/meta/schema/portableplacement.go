@@ -22,7 +22,7 @@ var portablePartitionWords = strings.Fields("year quarter month dayofmonth dayof
 	"second to_days to_seconds time_to_sec datediff unix_timestamp extract from year_month day abs floor ceiling mod div")
 
 // calendarWords are those of portablePartitionWords that servers compute alike only for valid dates from the year 1 on.
-var calendarWords = strings.Fields("dayofweek weekday dayofyear yearweek")
+const calendarWords = "dayofweek|weekday|dayofyear|yearweek"
 
 // plainTime matches a date or time without a zone offset. Its group has the fractional digits without trailing zeros.
 var plainTime = regexp.MustCompile(`^(?:[-0-9]+|(?:[-0-9]+[ T]|-)?[0-9:]+(?:\.([0-9]*?)0*)?)$`)
@@ -53,9 +53,7 @@ func (t *Table) hasUnportablePlacement() bool {
 	plainBounds := !slices.ContainsFunc(p.Partitions, func(part *Partition) bool {
 		return slices.ContainsFunc(slices.Concat(part.Values...), func(v PartitionValue) bool { return !isPrintableASCII(v.Text) })
 	})
-	usesCalendar := slices.ContainsFunc(syntax.Parts(p.Function, 0), func(part syntax.Part) bool {
-		return part.Kind == syntax.Word && slices.Contains(calendarWords, part.Word)
-	})
+	usesCalendar := syntax.Parts(p.Function, 0).Has(calendarWords)
 	for i, offset := range t.PartitionColumns() {
 		switch c := t.Columns[offset]; {
 		case c.Generated != nil && !c.IsStored() && (t.VirtualDoubt(c) != "" || t.ReadsTimestamp(c)), p.hasInexactBound(i, c),

@@ -153,14 +153,7 @@ func convertsAlike(was, c *Column) bool {
 
 // ReadsTimestamp reports whether a column is a TIMESTAMP, or is generated from one.
 func (t *Table) ReadsTimestamp(c *Column) bool {
-	if c.Type.Tp == column.TypeTimestamp || c.Generated == nil {
-		return c.Type.Tp == column.TypeTimestamp
-	}
-	return slices.ContainsFunc(syntax.Parts(c.Generated.Expr, 0), func(p syntax.Part) bool {
-		name, _ := p.Identifier()
-		from := t.Column(name)
-		return p.Kind == syntax.Name && from != nil && from != c && t.ReadsTimestamp(from)
-	})
+	return slices.ContainsFunc(append(t.Inputs(c), c), func(in *Column) bool { return in.Type.Tp == column.TypeTimestamp })
 }
 
 // hasComputedDefault reports whether the column's default is an expression other than a literal.

@@ -112,11 +112,9 @@ func hasForeignEscape(text string) bool {
 
 // storedFromKey returns a stored generated column that reads a column of the foreign key f, or nil.
 func (t *Table) storedFromKey(f *ForeignKey) *Column {
+	inKey := func(c *Column) bool { return slices.Contains(f.Columns, c.ID) }
 	for _, c := range t.Columns {
-		if c.IsStored() && slices.ContainsFunc(syntax.Parts(c.Generated.Expr, 0), func(p syntax.Part) bool {
-			name, _ := p.Identifier()
-			return p.Kind == syntax.Name && t.Column(name) != nil && slices.Contains(f.Columns, t.Column(name).ID)
-		}) {
+		if c.IsStored() && slices.ContainsFunc(t.columnsIn(c.Generated.Expr), inKey) {
 			return c
 		}
 	}

@@ -43,44 +43,8 @@ type foreignKeyShape struct {
 	parentColumns, actions string
 }
 
-// clause is a sequence of tokens of a definition.
-type clause []syntax.Part
-
-// find returns the tokens after the first sequence of words that is outside of the clause's parentheses.
-func (c clause) find(words ...string) (rest clause, found bool) {
-	for i := 0; i+len(words) <= len(c); i++ {
-		if c[i].Depth == c[0].Depth &&
-			slices.EqualFunc(c[i:i+len(words)], words, func(p syntax.Part, w string) bool { return p.Word == w }) {
-			return c[i+len(words):], true
-		}
-	}
-	return nil, false
-}
-
-// enclosed returns the tokens in the first pair of parentheses, and those after it.
-func (c clause) enclosed() (inner, rest clause) {
-	rest, _ = c.find("(")
-	end := slices.IndexFunc(rest, func(p syntax.Part) bool { return p.Depth == c[0].Depth })
-	if end < 0 {
-		return nil, nil
-	}
-	return rest[:end], rest[end+1:]
-}
-
-// split returns the elements of a list.
-func (c clause) split() (list []clause) {
-	for len(c) > 0 {
-		rest, more := c.find(",")
-		if !more {
-			return append(list, c)
-		}
-		list, c = append(list, c[:len(c)-len(rest)-1]), rest
-	}
-	return list
-}
-
-// String prints the tokens in one spelling: in lower case, without introducers, and with plain quotes.
-func (c clause) String() string {
+// normalText prints the tokens in one spelling: in lower case, without introducers, and with plain quotes.
+func normalText(c syntax.Tokens) string {
 	var b strings.Builder
 	for i, p := range c {
 		if strings.HasPrefix(p.Word, "_") && p.Word != "_binary" && i+1 < len(c) && c[i+1].Kind == syntax.String {
@@ -103,8 +67,8 @@ func (c clause) String() string {
 
 func quoteValue(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
-// expression prints an expression with all parentheses and the canonical names of functions, if the cluster can parse it.
-func (c clause) expression() string {
+// normalExpr prints an expression with all parentheses and the canonical names of functions, if the cluster can parse it.
+func normalExpr(c syntax.Tokens) string {
 	var b strings.Builder
 	for i, p := range c {
 		if i > 0 && p.From > c[i-1].To() {
@@ -117,12 +81,12 @@ func (c clause) expression() string {
 			c = syntax.Parts(text, 0)
 		}
 	}
-	return c.String()
+	return normalText(c)
 }
 
 func shapeOf(t Table) (s tableShape) {
-	body, _ := clause(syntax.Parts(t.Definition, 0)).enclosed()
-	for _, item := range body.split() {
+	body, _ := syntax.Parts(t.Definition, 0).Enclosed()
+	for _, item := range body.Split() {
 		if len(item) == 0 {
 			continue
 		}
@@ -130,62 +94,63 @@ func shapeOf(t Table) (s tableShape) {
 		if isColumn && len(s.columns) < len(t.Columns) {
 			s.columns = append(s.columns, t.Columns[len(s.columns)].shape(item))
 		}
-		if rest, isCheck := item.find("check"); isCheck {
-			inner, rest := rest.enclosed()
+		if _, rest, isCheck := item.Cut("check"); isCheck {
+			inner, rest := rest.Enclosed()
 			// MariaDB adds a JSON_VALID check to a JSON column.
-			if text := inner.expression(); !strings.HasPrefix(text, "json_valid(") {
-				s.checks = append(s.checks, strings.TrimSpace("check "+text+" "+rest.String()))
+			if text := normalExpr(inner); !strings.HasPrefix(text, "json_valid(") {
+				s.checks = append(s.checks, strings.TrimSpace("check "+text+" "+normalText(rest)))
 			}
-		} else if _, isForeign := item.find("foreign", "key"); isForeign {
-			s.foreignKeys = append(s.foreignKeys, item.foreignKey(t.DB))
+		} else if item.Find("foreign key") >= 0 {
+			s.foreignKeys = append(s.foreignKeys, foreignKeyOf(item, t.DB))
 		} else if !isColumn {
-			s.indexes = append(s.indexes, item.index())
+			s.indexes = append(s.indexes, indexOf(item))
 		}
 	}
 	return s
 }
 
 // keyParts prints the parts of a key. show prints those that are expressions.
-func (c clause) keyParts(show func(clause) string) string {
+func keyParts(c syntax.Tokens, show func(syntax.Tokens) string) string {
 	var parts []string
-	for _, part := range c.split() {
+	for _, part := range c.Split() {
 		if len(part) > 0 && part[0].Word == "(" {
-			inner, _ := part.enclosed()
+			inner, _ := part.Enclosed()
 			parts = append(parts, show(inner))
 		} else {
-			parts = append(parts, strings.TrimSuffix(part.String(), " desc"))
+			parts = append(parts, strings.TrimSuffix(normalText(part), " desc"))
 		}
 	}
 	return "(" + strings.Join(parts, ",") + ")"
 }
 
-func (c clause) index() indexShape {
-	parts, _ := c.enclosed()
+func indexOf(c syntax.Tokens) indexShape {
+	parts, _ := c.Enclosed()
 	kind := strings.TrimPrefix(c[0].Word+" key ", "key ")
 	return indexShape{
-		text: kind + parts.keyParts(clause.expression), outline: kind + parts.keyParts(func(clause) string { return anExpression }),
-		unique: c[0].Word == "primary" || c[0].Word == "unique",
+		text:    kind + keyParts(parts, normalExpr),
+		outline: kind + keyParts(parts, func(syntax.Tokens) string { return anExpression }),
+		unique:  c[0].Word == "primary" || c[0].Word == "unique",
 	}
 }
 
-// foreignKey returns the normal form of a foreign key of a table in the database db.
-func (c clause) foreignKey(db string) (f foreignKeyShape) {
+// foreignKeyOf returns the normal form of a foreign key of a table in the database db.
+func foreignKeyOf(c syntax.Tokens, db string) (f foreignKeyShape) {
 	if c[0].Word == "constraint" && len(c) > 1 {
 		f.name, _ = c[1].Identifier()
 	}
-	columns, rest := c.enclosed()
-	rest, _ = rest.find("references")
+	columns, rest := c.Enclosed()
+	_, rest, _ = rest.Cut("references")
 	f.parent.Name = db
-	for _, p := range rest[:max(slices.IndexFunc(rest, func(p syntax.Part) bool { return p.Word == "(" }), 0)] {
+	for _, p := range rest[:max(rest.Index("("), 0)] {
 		if name, ok := p.Identifier(); ok {
 			f.parent = schema.TableName{DB: f.parent.Name, Name: name}
 		}
 	}
-	keys, actions := rest.enclosed()
-	f.columns, f.parentColumns = columns.keyParts(clause.String), keys.keyParts(clause.String)
+	keys, actions := rest.Enclosed()
+	f.columns, f.parentColumns = keyParts(columns, normalText), keyParts(keys, normalText)
 	for _, event := range []string{"delete", "update"} {
 		for _, action := range []string{"cascade", "set null", "set default"} {
-			if _, found := actions.find(strings.Fields("on " + event + " " + action)...); found {
+			if actions.Find("on "+event+" "+action) >= 0 {
 				f.actions += " on " + event + " " + action
 			}
 		}
@@ -199,22 +164,19 @@ func (f foreignKeyShape) text(parent string) string {
 }
 
 // shape returns the normal form of the column, whose definition is item.
-func (c Column) shape(item clause) columnShape {
+func (c Column) shape(item syntax.Tokens) columnShape {
 	s := columnShape{declaration: c.comparedType(item), defaultValue: "null"}
-	if rest, generated := item.find("as"); generated {
-		inner, _ := rest.enclosed()
-		s.expression, s.storage = inner.expression(), map[bool]string{true: " stored", false: " virtual"}[c.Stored]
+	if _, rest, generated := item.Cut("as"); generated {
+		inner, _ := rest.Enclosed()
+		s.expression, s.storage = normalExpr(inner), map[bool]string{true: " stored", false: " virtual"}[c.Stored]
 	}
 	for _, attribute := range []string{"auto_increment", "on update", "invisible"} {
-		if _, found := item.find(strings.Fields(attribute)...); found {
+		if item.Find(attribute) >= 0 {
 			s.attributes += " " + attribute
 		}
 	}
-	if rest, _ := item.find("default"); len(rest) > 0 {
-		end := slices.IndexFunc(rest, func(p syntax.Part) bool {
-			return p.Depth == rest[0].Depth && slices.Contains([]string{"on", "comment", "check", "invisible", "auto_increment"}, p.Word)
-		})
-		if end > 0 {
+	if _, rest, _ := item.Cut("default"); len(rest) > 0 {
+		if end := rest.Find("on|comment|check|invisible|auto_increment"); end > 0 {
 			rest = rest[:end]
 		}
 		s.defaultValue = c.comparedDefault(rest)
@@ -234,14 +196,14 @@ func (s columnShape) definition(expression string) string {
 }
 
 // comparedType returns the type of the column without the display width of integers.
-func (c Column) comparedType(item clause) string {
+func (c Column) comparedType(item syntax.Tokens) string {
 	text := c.Kind
 	if len(item) > 2 && item[2].Word == "(" && !strings.HasSuffix(c.Kind, "int") && c.Kind != "year" {
-		parameters, _ := item.enclosed()
-		text += "(" + parameters.String() + ")"
+		parameters, _ := item.Enclosed()
+		text += "(" + normalText(parameters) + ")"
 	}
 	for _, attribute := range []string{"unsigned", "zerofill"} {
-		if _, found := item.find(attribute); found {
+		if item.Find(attribute) >= 0 {
 			text += " " + attribute
 		}
 	}
@@ -255,19 +217,19 @@ func (c Column) comparedType(item clause) string {
 }
 
 // comparedDefault returns the normal form of a default. MySQL quotes numbers, and MariaDB does not.
-func (c Column) comparedDefault(value clause) string {
-	if inner, rest := value.enclosed(); value[0].Word == "(" && len(rest) == 0 && len(inner) > 0 {
+func (c Column) comparedDefault(value syntax.Tokens) string {
+	if inner, rest := value.Enclosed(); value[0].Word == "(" && len(rest) == 0 && len(inner) > 0 {
 		return c.comparedDefault(inner)
 	}
 	if len(value) == 2 && strings.HasPrefix(value[0].Word, "_") {
 		value = value[1:]
 	}
-	text, last := value.String(), value[len(value)-1]
+	text, last := normalText(value), value[len(value)-1]
 	switch digits, isHex := strings.CutPrefix(strings.Replace(text, "x'", "0x", 1), "0x"); {
 	case len(value) == 1 && last.Kind == syntax.String:
 		text = last.Value(0)
 	case last.Kind != syntax.Number || len(value) > 2:
-		return value.expression()
+		return normalExpr(value)
 	case isHex:
 		if bytes, err := hex.DecodeString(strings.TrimSuffix(digits, "'")); err == nil {
 			text = string(bytes)

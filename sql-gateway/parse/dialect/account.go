@@ -22,10 +22,10 @@ func parseAdminGrant(s *source) ast.StmtNode {
 
 // parseAlterDefaultRole parses ALTER USER user DEFAULT ROLE role as SET DEFAULT ROLE role TO user.
 func parseAlterDefaultRole(s *source) ast.StmtNode {
-	if s.Pos = s.next(2, "default"); s.Pos == 2 || !s.Is("default", "role") {
+	if s.Pos = s.NextOf(2, "default"); s.Pos == 2 || !s.Is("default", "role") {
 		return nil
 	}
-	end := s.tokens[len(s.tokens)-1].To()
+	end := s.Tokens[len(s.Tokens)-1].To()
 	s.replace(end, end, " TO "+s.span(2, s.Pos))
 	return parseAs[ast.StmtNode](s, "SET")
 }

@@ -31,7 +31,7 @@ const (
 // substitute replaces the tokens [i, end) with head + tail. It puts a numbered comment between the two, so that each replacement is
 // unique and column labels get their own text back.
 func (r *rewriter) substitute(i, end int, head, tail string) {
-	from, to := r.tokens[i].From, r.tokens[end-1].To()
+	from, to := r.Tokens[i].From, r.Tokens[end-1].To()
 	with := head + "/* " + strconv.Itoa(len(r.labels)) + " */" + tail
 	r.labels = append(r.labels, edit{from, to, with})
 	r.replace(from, to, with)
@@ -55,33 +55,33 @@ const expressionKeywords = "select|distinct|distinctrow|all|from|join|straight_j
 //	f(x) OVER w                         =>  MAX(scree_over(f(x))) OVER w
 //	f(x IGNORE NULLS) OVER w            =>  f(x) IGNORE NULLS OVER w
 func (r *rewriter) call(open int) {
-	name, start := r.at(open-1), open-1
-	if _, ok := r.identifier(start); !ok || isOneOf(name, expressionKeywords) || r.isModifier(start) {
+	name, start := r.Word(open-1), open-1
+	if _, ok := r.At(start).Identifier(); !ok || syntax.IsOneOf(name, expressionKeywords) || r.isModifier(start) {
 		return
 	}
-	end := r.closingParen(open) + 1
-	if end == 0 || r.at(open+1) != "distinct" && !r.is(end, "within|filter|over") {
+	end := r.ClosingParen(open) + 1
+	if end == 0 || r.Word(open+1) != "distinct" && !r.Match(end, "within|filter|over") {
 		return
 	}
-	if r.at(start-1) == "." && start >= 2 {
+	if r.Word(start-1) == "." && start >= 2 {
 		name, start = "", start-2
 	}
-	if r.is(end-3, "ignore|respect nulls ) over") {
+	if r.Match(end-3, "ignore|respect nulls ) over") {
 		r.substitute(end-3, end, ")", r.span(end-3, end-1))
 		return
 	}
-	text, distinct := r.span(start, end), r.at(open+1) == "distinct" && open+2 < end-1
+	text, distinct := r.span(start, end), r.Word(open+1) == "distinct" && open+2 < end-1
 	original := text
-	if distinct && !isOneOf(name, windowCalls) {
+	if distinct && !syntax.IsOneOf(name, windowCalls) {
 		text = Distinct + "(" + r.span(start, open+1) + r.span(open+2, end) + ")"
 	}
 	text, end = r.withinGroup(text, end)
-	if r.is(end, "filter ( where") {
-		if last := r.closingParen(end + 1); last > end+3 {
+	if r.Match(end, "filter ( where") {
+		if last := r.ClosingParen(end + 1); last > end+3 {
 			text, end = Filter+"("+text+", "+r.span(end+3, last)+")", last+1
 		}
 	}
-	if r.at(end) == "over" && (text != original || !isOneOf(name, windowCalls) || name == "count" && distinct) {
+	if r.Word(end) == "over" && (text != original || !syntax.IsOneOf(name, windowCalls) || name == "count" && distinct) {
 		text = "MAX(" + Over + "(" + text + "))"
 	}
 	if text != original {
@@ -92,26 +92,26 @@ func (r *rewriter) call(open int) {
 
 // isModifier reports whether token i is the keyword before the parentheses of FILTER or WITHIN GROUP.
 func (r *rewriter) isModifier(i int) bool {
-	return r.at(i) == "group" || r.at(i) == "filter" && r.at(i+2) == "where"
+	return r.Word(i) == "group" || r.Word(i) == "filter" && r.Word(i+2) == "where"
 }
 
 // withinGroup wraps call if a WITHIN GROUP clause with one sort key starts at token i. It returns the index after the clause.
 func (r *rewriter) withinGroup(call string, i int) (string, int) {
-	if !r.is(i, "within group ( order by") {
+	if !r.Match(i, "within group ( order by") {
 		return call, i
 	}
-	last := r.closingParen(i + 2)
+	last := r.ClosingParen(i + 2)
 	end, descending := last, "0"
-	if r.is(end-2, "nulls first|last") { // percentiles ignore NULL
+	if r.Match(end-2, "nulls first|last") { // percentiles ignore NULL
 		end -= 2
 	}
-	switch r.at(end - 1) {
+	switch r.Word(end - 1) {
 	case "desc":
 		end, descending = end-1, "1"
 	case "asc":
 		end--
 	}
-	if end <= i+5 || r.next(i+5, ",") < end {
+	if end <= i+5 || r.NextOf(i+5, ",") < end {
 		return call, i
 	}
 	return WithinGroup + "(" + call + ", " + r.span(i+5, end) + ", " + descending + ")", last + 1
@@ -138,11 +138,11 @@ func (r *rewriter) qualify(i int) {
 	if !r.isQualifyKeyword(i) {
 		return
 	}
-	clause := r.at(r.previous(i, clauseKeywords))
+	clause := r.Word(r.PreviousOf(i, clauseKeywords))
 	if !slices.Contains([]string{"from", "where", "group", "having", "window"}, clause) {
 		return
 	}
-	head, end := "WINDOW ", r.next(i+1, afterQualify)
+	head, end := "WINDOW ", r.NextOf(i+1, afterQualify)
 	if end == i+1 {
 		return
 	}
@@ -150,7 +150,7 @@ func (r *rewriter) qualify(i int) {
 		head = ", "
 	}
 	tail := Qualify + " AS (PARTITION BY (" + r.span(i+1, end) + "))"
-	if r.at(end) == "window" {
+	if r.Word(end) == "window" {
 		tail, end = tail+",", end+1
 	}
 	r.substitute(i, end, head, tail)
@@ -158,26 +158,26 @@ func (r *rewriter) qualify(i int) {
 
 // isQualifyKeyword distinguishes the keyword at token i from a name: it follows a complete operand, and an expression follows it.
 func (r *rewriter) isQualifyKeyword(i int) bool {
-	before, after := r.at(i-1), r.at(i+1)
+	before, after := r.Word(i-1), r.Word(i+1)
 	switch {
-	case r.kind(i-1) == syntax.Operator && before != ")" && before != "?":
+	case r.At(i-1).Kind == syntax.Operator && before != ")" && before != "?":
 		return false
-	case isOneOf(before, expressionKeywords) && (before != "all" || r.at(i-2) != "by"):
+	case syntax.IsOneOf(before, expressionKeywords) && (before != "all" || r.Word(i-2) != "by"):
 		return false
 	case after == "qualify": // of two, the first is an alias unless the second is an operand
 		return r.isInfix(i + 2)
 	case before == "qualify" && r.isInfix(i+1):
 		return false
 	case after == "left" || after == "right":
-		return r.at(i+2) == "("
+		return r.Word(i+2) == "("
 	}
-	return r.kind(i+1) != syntax.End && !isOneOf(after, afterAlias)
+	return r.At(i+1).Kind != syntax.End && !syntax.IsOneOf(after, afterAlias)
 }
 
 // isInfix reports whether token i can be an operator that follows an operand.
 func (r *rewriter) isInfix(i int) bool {
-	return r.kind(i) == syntax.Operator && r.at(i) != "(" ||
-		r.is(i, "is|in|between|like|and|or")
+	return r.At(i).Kind == syntax.Operator && r.Word(i) != "(" ||
+		r.Match(i, "is|in|between|like|and|or")
 }
 
 const (
@@ -193,17 +193,17 @@ func (r *rewriter) generateSeries(i int) {
 	if !r.startsTable(i) {
 		return
 	}
-	last := r.closingParen(i + 1)
+	last := r.ClosingParen(i + 1)
 	args := r.span(i+1, last+1)
-	step := r.previous(last-1, ",") + 1
-	if step > 0 && r.at(step) == "interval" {
+	step := r.PreviousOf(last-1, ",") + 1
+	if step > 0 && r.Word(step) == "interval" {
 		args = r.span(i+1, step) + " " + SeriesStep + "(DATE_ADD(NULL, " + r.span(step, last) + ")))"
 	}
-	alias, after := "", r.at(last+1)
-	if r.kind(last+1) == syntax.End || isOneOf(after, afterAlias) || isOneOf(after, afterTable) {
+	alias, after := "", r.Word(last+1)
+	if r.At(last+1).Kind == syntax.End || syntax.IsOneOf(after, afterAlias) || syntax.IsOneOf(after, afterTable) {
 		alias = " AS generate_series"
 	}
-	if r.at(i-1) == "lateral" {
+	if r.Word(i-1) == "lateral" {
 		i--
 	}
 	r.substitute(i, last+1, "LATERAL (SELECT ", Series+args+")"+alias)
@@ -211,15 +211,15 @@ func (r *rewriter) generateSeries(i int) {
 
 // startsTable reports whether a table reference starts at token i.
 func (r *rewriter) startsTable(i int) bool {
-	switch r.at(i - 1) {
+	switch r.Word(i - 1) {
 	case "join", "lateral":
 		return true
 	case "(":
 		return r.startsTable(i - 1)
 	case "from", ",":
-		clause := r.previous(i, clauseKeywords)
-		return r.at(clause) == "update" && r.at(clause-1) != "key" ||
-			r.at(clause) == "from" && r.previous(clause, statementKeywords) >= 0 // not the FROM of EXTRACT or TRIM
+		clause := r.PreviousOf(i, clauseKeywords)
+		return r.Word(clause) == "update" && r.Word(clause-1) != "key" ||
+			r.Word(clause) == "from" && r.PreviousOf(clause, statementKeywords) >= 0 // not the FROM of EXTRACT or TRIM
 	}
 	return false
 }

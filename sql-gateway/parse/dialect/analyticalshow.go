@@ -6,10 +6,10 @@ import "strings"
 // which the parser can read, and show this one.
 func ShowAnalytical(text string) string {
 	r := newRewriter(text, 0)
-	for i := len(r.tokens) - 1; i > 0; i-- { // backwards, so that nested occurrences come first
-		if name, _ := r.identifier(i); name == Qualify {
+	for i := len(r.Tokens) - 1; i > 0; i-- { // backwards, so that nested occurrences come first
+		if name, _ := r.At(i).Identifier(); name == Qualify {
 			r.showQualify(i)
-		} else if strings.HasPrefix(r.at(i), "scree_") && r.at(i+1) == "(" && r.at(i-1) != "." {
+		} else if strings.HasPrefix(r.Word(i), "scree_") && r.Word(i+1) == "(" && r.Word(i-1) != "." {
 			r.showCall(i)
 		}
 	}
@@ -18,13 +18,13 @@ func ShowAnalytical(text string) string {
 
 // showCall restores the syntax that the internal function at token i stands for.
 func (r *rewriter) showCall(i int) {
-	last := r.closingParen(i + 1)
+	last := r.ClosingParen(i + 1)
 	args, ok := r.arguments(i+1, last)
 	if !ok {
 		return
 	}
 	with := ""
-	switch name := r.at(i); {
+	switch name := r.Word(i); {
 	case name == GroupByAll && len(args) == 0:
 		with = "ALL"
 	case name == Filter && len(args) == 2:
@@ -33,12 +33,12 @@ func (r *rewriter) showCall(i int) {
 		with = args[0] + " WITHIN GROUP (ORDER BY " + args[1] + map[string]string{"1": " DESC"}[args[2]] + ")"
 	case name == Distinct && len(args) == 1:
 		with = strings.Replace(args[0], "(", "(DISTINCT ", 1)
-	case name == Over && len(args) == 1 && r.at(i-2) == "max" && r.at(last+1) == ")":
+	case name == Over && len(args) == 1 && r.Word(i-2) == "max" && r.Word(last+1) == ")":
 		with, i, last = args[0], i-2, last+1
-	case name == SeriesStep && r.at(i+6) == "interval" && last > i+8:
+	case name == SeriesStep && r.Word(i+6) == "interval" && last > i+8:
 		with = r.span(i+6, last-1)
-	case name == Series && r.is(i-3, "lateral ( select"):
-		with, i, last = "GENERATE_SERIES("+strings.Join(args, ", ")+")", i-3, r.closingParen(i-2)
+	case name == Series && r.Match(i-3, "lateral ( select"):
+		with, i, last = "GENERATE_SERIES("+strings.Join(args, ", ")+")", i-3, r.ClosingParen(i-2)
 	}
 	if with != "" && last > 0 {
 		r.set(i, last+1, with)
@@ -47,32 +47,29 @@ func (r *rewriter) showCall(i int) {
 
 // arguments returns the texts of the arguments between the parentheses open and last. ok is false if one is empty, or last is -1.
 func (r *rewriter) arguments(open, last int) (args []string, ok bool) {
-	for start, k := open+1, open+1; k <= last && last > open+1; k++ {
-		if k < last && (r.at(k) != "," || r.tokens[k].Depth != r.tokens[open].Depth+1) {
-			continue
-		}
-		if k == start {
+	for _, arg := range r.Tokens[open+1 : max(last, open+1)].Split() {
+		if len(arg) == 0 {
 			return nil, false
 		}
-		args, start = append(args, r.span(start, k)), k+1
+		args = append(args, r.render(arg[0].From, arg[len(arg)-1].To()))
 	}
-	return args, last > 0
+	return args, last > 0 && r.Word(last-1) != ","
 }
 
 // showQualify restores QUALIFY from the window whose name is at token i. That is the first or the last of its WINDOW clause.
 func (r *rewriter) showQualify(i int) {
-	if !r.is(i+1, "as ( partition by (") {
+	if !r.Match(i+1, "as ( partition by (") {
 		return
 	}
-	last := r.closingParen(i + 2)
+	last := r.ClosingParen(i + 2)
 	if last < i+8 {
 		return
 	}
 	with := "QUALIFY " + r.span(i+6, last-1)
-	if r.at(i-1) == "," {
+	if r.Word(i-1) == "," {
 		with = " " + with
 	}
-	if r.at(last+1) == "," {
+	if r.Word(last+1) == "," {
 		with, last = with+" WINDOW ", last+1
 	}
 	r.set(i-1, last+1, with)

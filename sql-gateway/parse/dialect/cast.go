@@ -13,8 +13,8 @@ var charsetShorthands = map[string]string{"ascii": "latin1", "unicode": "ucs2"}
 //
 //	CAST(a AS NCHAR(3))  =>  CAST(a AS CHAR(3))
 func (r *rewriter) castTarget(i int) {
-	end := r.closingParen(i + 1)
-	start := r.next(i+2, "as|,") + 1
+	end := r.ClosingParen(i + 1)
+	start := r.NextOf(i+2, "as|,") + 1
 	if start >= end {
 		return
 	}
@@ -26,10 +26,10 @@ func (r *rewriter) castTarget(i int) {
 // castSpelling returns the parser's spelling of the type in tokens [start, end), or "" if they need no change.
 func (r *rewriter) castSpelling(start, end int) string {
 	national, rest := true, start+1
-	switch first := r.at(start); {
-	case first == "double" && r.at(rest) == "precision" && rest+1 == end:
+	switch first := r.Word(start); {
+	case first == "double" && r.Word(rest) == "precision" && rest+1 == end:
 		return "DOUBLE"
-	case first == "national" && (r.at(rest) == "char" || r.at(rest) == "character"):
+	case first == "national" && (r.Word(rest) == "char" || r.Word(rest) == "character"):
 		rest++
 	case first == "char" || first == "character":
 		national = false
@@ -37,12 +37,12 @@ func (r *rewriter) castSpelling(start, end int) string {
 		return ""
 	}
 	length := ""
-	if r.at(rest) == "(" {
-		next := r.closingParen(rest) + 1
+	if r.Word(rest) == "(" {
+		next := r.ClosingParen(rest) + 1
 		length, rest = r.span(rest, next), next
 	}
 	var words []string
-	for _, t := range r.tokens[rest:end] {
+	for _, t := range r.Tokens[rest:end] {
 		words = append(words, t.Word)
 	}
 	switch {
@@ -70,11 +70,11 @@ var castTypes = map[string]string{
 // castType replaces the type name after the AS at token i with its MySQL equivalent, if it is the target type of CAST.
 func (r *rewriter) castType(i int) {
 	end := i + 2
-	if r.at(end) == "(" {
-		end = r.closingParen(end) + 1
+	if r.Word(end) == "(" {
+		end = r.ClosingParen(end) + 1
 	}
-	if r.at(end) == ")" && r.at(r.openingParen(i)-1) == "cast" {
-		r.set(i+1, i+2, castTypes[r.at(i+1)])
+	if r.Word(end) == ")" && r.Word(r.OpeningParen(i)-1) == "cast" {
+		r.set(i+1, i+2, castTypes[r.Word(i+1)])
 	}
 }
 
@@ -82,11 +82,11 @@ func (r *rewriter) castType(i int) {
 //
 //	CAST(v AT TIME ZONE '+00:00' AS DATETIME)  =>  CAST(convert_tz(v, @@session.time_zone, '+00:00') AS DATETIME)
 func (r *rewriter) atTimeZone(i int) {
-	zone, open := i+3, r.openingParen(i)
-	if r.at(zone) == "interval" {
+	zone, open := i+3, r.OpeningParen(i)
+	if r.Word(zone) == "interval" {
 		zone++
 	}
-	if r.is(open-1, "cast (") && open+1 < i && r.kind(zone) == syntax.String && r.at(zone+1) == "as" {
+	if r.Match(open-1, "cast (") && open+1 < i && r.At(zone).Kind == syntax.String && r.Word(zone+1) == "as" {
 		r.set(open+1, zone+1, "convert_tz("+r.span(open+1, i)+", @@session.time_zone, "+r.span(zone, zone+1)+")")
 	}
 }

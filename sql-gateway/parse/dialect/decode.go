@@ -13,7 +13,7 @@ import (
 // keeps its bytes. A string that is invalid in the character set also keeps its bytes and gets a _binary introducer, because it may
 // be meant for a binary column.
 func Decode(text string, from *charset.Charset, mode mysql.SQLMode) string {
-	if from.Native() || isASCII(text) {
+	if from.Native() || syntax.IsASCII(text) {
 		return text
 	}
 	out := make([]byte, 0, len(text)+len(text)/2)
@@ -61,15 +61,6 @@ func maskNonASCII(text string, in *charset.Charset) string {
 		}
 	}
 	return string(out)
-}
-
-func isASCII(s string) bool {
-	for i := range len(s) {
-		if s[i] >= utf8.RuneSelf {
-			return false
-		}
-	}
-	return true
 }
 
 // appendRaw appends a string literal without converting it. It doubles a backslash byte inside a multi-byte character, because the

@@ -32,8 +32,8 @@ const (
 //	DEFAULT (a + 1)  =>  DEFAULT (<DefaultFunction>((a + 1)))
 func (r *rewriter) defaultExpr(i int) {
 	at := i + 1
-	inQuery := slices.ContainsFunc(r.tokens[:i], func(t syntax.Part) bool { return t.Word == "select" }) // the function DEFAULT
-	if r.at(at) != "(" && r.at(at+1) != "(" || inQuery {
+	inQuery := r.Tokens[:i].Has("select") // the function DEFAULT
+	if r.Word(at) != "(" && r.Word(at+1) != "(" || inQuery {
 		return
 	}
 	if end := r.operandEnd(at); end > 0 {
@@ -45,7 +45,7 @@ func (r *rewriter) defaultExpr(i int) {
 //
 //	FOREIGN KEY k (a)  =>  FOREIGN KEY `<IndexNameMark>k` (a)
 func (r *rewriter) foreignKeyName(i int) {
-	if name, ok := r.identifier(i + 2); ok && r.at(i+3) == "(" {
+	if name, ok := r.At(i + 2).Identifier(); ok && r.Word(i+3) == "(" {
 		r.set(i+2, i+3, " "+sqlquote.Identifier(IndexNameMark+name))
 	}
 }
@@ -55,18 +55,18 @@ func (r *rewriter) foreignKeyName(i int) {
 //	CREATE TABLE t (SELECT 1) UNION (SELECT 2)  =>  CREATE TABLE t AS (SELECT 1) UNION (SELECT 2)
 func (r *rewriter) enclosedQuery(i int) {
 	name := i + 1
-	if r.at(name) == "if" {
+	if r.Word(name) == "if" {
 		name += 3
 	}
 	open := name + 1
-	if r.at(open) == "." {
+	if r.Word(open) == "." {
 		open += 2
 	}
 	first := open
-	for r.at(first) == "(" {
+	for r.Word(first) == "(" {
 		first++
 	}
-	if r.at(0) == "create" && i <= 2 && first > open && r.startsQuery(first) {
+	if r.Word(0) == "create" && i <= 2 && first > open && r.startsQuery(first) {
 		r.insert(open, " AS ")
 	}
 }
@@ -78,10 +78,10 @@ func (r *rewriter) columnType(i int) int {
 		return -1
 	}
 	names := 1
-	if r.at(at) == "change" {
+	if r.Word(at) == "change" {
 		names = 2
 	}
-	for r.tokens[i].Depth == 0 && r.is(at, "add|modify|change|column|if|not|exists") {
+	for r.Tokens[i].Depth == 0 && r.Match(at, "add|modify|change|column|if|not|exists") {
 		at++
 	}
 	if at+names >= i {
@@ -93,24 +93,24 @@ func (r *rewriter) columnType(i int) int {
 // charsetShorthand rewrites ASCII and UNICODE after a string type, which stand for latin1 and ucs2.
 func (r *rewriter) charsetShorthand(i int) {
 	at := r.columnType(i)
-	if !r.is(at, "char|character|varchar|tinytext|text|mediumtext|longtext|enum|set") {
+	if !r.Match(at, "char|character|varchar|tinytext|text|mediumtext|longtext|enum|set") {
 		return
 	}
-	if r.at(at+1) == "(" {
-		at = r.closingParen(at + 1)
+	if r.Word(at+1) == "(" {
+		at = r.ClosingParen(at + 1)
 	}
-	if at+1 == i || at+2 == i && r.at(at+1) == "binary" {
-		r.set(i, i+1, "CHARACTER SET "+charsetShorthands[r.at(i)])
+	if at+1 == i || at+2 == i && r.Word(at+1) == "binary" {
+		r.set(i, i+1, "CHARACTER SET "+charsetShorthands[r.Word(i)])
 	}
 }
 
 // temporalDefault removes the keyword from DEFAULT DATE '...', TIME '...' or TIMESTAMP '...' in a column of that type.
 func (r *rewriter) temporalDefault(i int) {
-	keyword, typ := r.at(i+1), r.at(r.columnType(i))
+	keyword, typ := r.Word(i+1), r.Word(r.columnType(i))
 	if typ == "datetime" {
 		typ = "timestamp"
 	}
-	if keyword == typ && r.kind(i+2) == syntax.String {
+	if keyword == typ && r.At(i+2).Kind == syntax.String {
 		r.set(i+1, i+2, " ")
 	}
 }
@@ -118,14 +118,14 @@ func (r *rewriter) temporalDefault(i int) {
 // conditionalUnique handles MariaDB's ADD UNIQUE [KEY] IF NOT EXISTS. The parser has the condition only for other indexes.
 func (r *rewriter) conditionalUnique(i int) {
 	at := i + 1
-	if r.at(at) == "key" || r.at(at) == "index" {
+	if r.Word(at) == "key" || r.Word(at) == "index" {
 		at++
 	}
-	if r.tokens[i].Depth > 0 || !r.is(at, "if not exists") {
+	if r.Tokens[i].Depth > 0 || !r.Match(at, "if not exists") {
 		return
 	}
 	earlier := 0
-	for k, t := range r.tokens[:i] {
+	for k, t := range r.Tokens[:i] {
 		if t.Word == "unique" && t.Depth == 0 && r.definesKey(r.clauseStart(k)) {
 			earlier++
 		}
@@ -152,9 +152,9 @@ func (r *rewriter) visibility(i int) {
 	if first < 0 || first == i {
 		return // the word is a column name
 	}
-	visible := r.at(i) == "visible"
+	visible := r.Word(i) == "visible"
 	switch {
-	case r.at(first) == "alter" && r.at(first+1) != "index" && r.at(i-1) == "set":
+	case r.Word(first) == "alter" && r.Word(first+1) != "index" && r.Word(i-1) == "set":
 		function := InvisibleFunction
 		if visible {
 			function = VisibleFunction
@@ -171,29 +171,29 @@ func (r *rewriter) visibility(i int) {
 // isColumnOption reports whether token i stands among the options of a column definition, and is not a name.
 func (r *rewriter) isColumnOption(i int) bool {
 	first := r.clauseStart(i)
-	if r.columnType(i) < 0 || r.at(i-1) == "after" || r.tokens[i].Depth > 1 {
+	if r.columnType(i) < 0 || r.Word(i-1) == "after" || r.Tokens[i].Depth > 1 {
 		return false
 	}
-	if r.tokens[i].Depth == 0 {
-		return r.is(first, "add|modify|change")
+	if r.Tokens[i].Depth == 0 {
+		return r.Match(first, "add|modify|change")
 	}
-	open := r.openingParen(i)
-	if r.at(0) == "alter" {
-		return r.is(open-1, "add|column|exists")
+	open := r.OpeningParen(i)
+	if r.Word(0) == "alter" {
+		return r.Match(open-1, "add|column|exists")
 	}
-	return open == slices.IndexFunc(r.tokens, func(t syntax.Part) bool { return t.Word == "(" })
+	return open == r.Index("(")
 }
 
 // clauseStart returns the first token of the column definition, key definition or ALTER TABLE clause that contains token i, or -1
 // if it finds none.
 func (r *rewriter) clauseStart(i int) int {
-	depth := r.tokens[i].Depth
+	depth := r.Tokens[i].Depth
 	for k := i - 1; k >= 0; k-- {
-		switch t := r.tokens[k]; {
+		switch t := r.Tokens[k]; {
 		case t.Depth == depth && t.Word == ",", t.Depth < depth && t.Word == "(":
 			return k + 1
 		case t.Depth == depth && t.Word == "table" && depth == 0: // ALTER TABLE name
-			for k += 2; r.at(k) == "."; {
+			for k += 2; r.Word(k) == "."; {
 				k += 2
 			}
 			return k
@@ -204,8 +204,8 @@ func (r *rewriter) clauseStart(i int) int {
 
 // definesKey reports whether the definition at token i is of a key or constraint rather than a column.
 func (r *rewriter) definesKey(i int) bool {
-	if r.at(i) == "add" {
+	if r.Word(i) == "add" {
 		i++
 	}
-	return r.is(i, "index|key|unique|fulltext|spatial|primary|constraint|foreign|check")
+	return r.Match(i, "index|key|unique|fulltext|spatial|primary|constraint|foreign|check")
 }

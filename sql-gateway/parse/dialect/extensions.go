@@ -27,7 +27,7 @@ const (
 // own grammar fails at the token of its cursor.
 type extension struct {
 	level level
-	// trigger is the pattern of the first tokens; see rewriter.is. In a trigger such as "f (", the parenthesis must be closed.
+	// trigger is the pattern of the first tokens; see syntax.Tokens.Match. In a trigger such as "f (", the parenthesis must be closed.
 	trigger string
 	// rewrite edits the syntax at token i, if that is its own.
 	rewrite func(r *rewriter, i int)
@@ -125,7 +125,7 @@ func clause(trigger string, rewrite func(*rewriter, int)) extension {
 // tableClause is a clause of CREATE TABLE and ALTER TABLE.
 func tableClause(trigger string, rewrite func(*rewriter, int)) extension {
 	return clause(trigger, func(r *rewriter, i int) {
-		if r.is(0, "create|alter") && (r.at(1) == "table" || r.at(2) == "table") {
+		if r.Match(0, "create|alter") && (r.Word(1) == "table" || r.Word(2) == "table") {
 			rewrite(r, i)
 		}
 	})

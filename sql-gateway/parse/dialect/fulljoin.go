@@ -15,18 +15,18 @@ const fullJoinMarker = "scree_full_join"
 //	a FULL OUTER JOIN b ON c       =>  a LEFT JOIN b ON scree_full_join() OR c
 //	a FULL OUTER JOIN b USING (c)  =>  a LEFT JOIN b USING (scree_full_join, c)
 func (r *rewriter) fullJoin(i int) {
-	if r.at(i-1) == "natural" {
+	if r.Word(i-1) == "natural" {
 		return
 	}
 	k := r.joinCondition(i + 3)
-	switch r.at(k) {
+	switch r.Word(k) {
 	case "on":
-		r.replace(r.tokens[k].To(), r.tokens[k].To(), " "+fullJoinMarker+"() OR")
+		r.replace(r.Tokens[k].To(), r.Tokens[k].To(), " "+fullJoinMarker+"() OR")
 	case "using":
-		if k+1 == len(r.tokens) {
+		if k+1 == len(r.Tokens) {
 			return
 		}
-		r.replace(r.tokens[k+1].To(), r.tokens[k+1].To(), fullJoinMarker+", ")
+		r.replace(r.Tokens[k+1].To(), r.Tokens[k+1].To(), fullJoinMarker+", ")
 	default:
 		return
 	}
@@ -36,13 +36,13 @@ func (r *rewriter) fullJoin(i int) {
 // joinCondition returns the index of the ON or USING of the join whose right operand starts at token i, or -1 if there is none. It
 // skips the conditions of joins nested in that operand.
 func (r *rewriter) joinCondition(i int) int {
-	for k, open := i, 1; k < len(r.tokens) && r.tokens[k].Depth >= r.tokens[i-1].Depth; k++ {
-		if r.tokens[k].Depth > r.tokens[i-1].Depth {
+	for k, open := i, 1; k < len(r.Tokens) && r.Tokens[k].Depth >= r.Tokens[i-1].Depth; k++ {
+		if r.Tokens[k].Depth > r.Tokens[i-1].Depth {
 			continue
 		}
-		switch r.at(k) {
+		switch r.Word(k) {
 		case "join":
-			if w := r.at(k - 1); w != "cross" && w != "natural" {
+			if w := r.Word(k - 1); w != "cross" && w != "natural" {
 				open++
 			}
 		case "on", "using":
@@ -56,23 +56,23 @@ func (r *rewriter) joinCondition(i int) int {
 
 // restoreFullJoins reverses fullJoin in a text that the parser has printed.
 func (r *rewriter) restoreFullJoins() {
-	for i := len(r.tokens) - 1; i > 0; i-- {
-		if name, _ := r.identifier(i); !strings.EqualFold(name, fullJoinMarker) {
+	for i := len(r.Tokens) - 1; i > 0; i-- {
+		if name, _ := r.At(i).Identifier(); !strings.EqualFold(name, fullJoinMarker) {
 			continue
 		}
 		on, end := i-1, i+4 // ON marker ( ) OR condition
-		if r.at(on) != "on" {
+		if r.Word(on) != "on" {
 			on, end = i-2, i+2 // USING ( marker , column
 		}
-		if end >= len(r.tokens) || on < 0 {
+		if end >= len(r.Tokens) || on < 0 {
 			continue
 		}
-		r.replace(r.tokens[i].From, r.tokens[end].From, "")
+		r.replace(r.Tokens[i].From, r.Tokens[end].From, "")
 		for k, open := on-1, 1; k > 0; k-- {
-			if r.tokens[k].Depth != r.tokens[on].Depth {
+			if r.Tokens[k].Depth != r.Tokens[on].Depth {
 				continue
 			}
-			switch r.at(k) {
+			switch r.Word(k) {
 			case "on", "using":
 				open++
 			case "join":

@@ -17,23 +17,23 @@ var intervalUnits = []string{
 //
 //	INTERVAL (1 + 2) DAY  =>  INTERVAL scree_value(1 + 2) DAY
 func (r *rewriter) interval(i int) {
-	end := r.closingParen(i + 1)
+	end := r.ClosingParen(i + 1)
 	if r.startsQuery(i + 2) {
 		r.set(i+1, end+1, "scree_value("+r.span(i+1, end+1)+")")
 		return
 	}
-	if r.next(i+2, ",") >= end && r.unitFollows(end+1) {
+	if r.NextOf(i+2, ",") >= end && r.unitFollows(end+1) {
 		r.insert(i+1, "scree_value")
 	}
 }
 
 // unitFollows reports whether the expression that continues at token i is followed by an interval unit.
 func (r *rewriter) unitFollows(i int) bool {
-	for k := i; k < len(r.tokens) && r.tokens[k].Depth >= r.tokens[i].Depth; k++ {
-		if r.tokens[k].Depth > r.tokens[i].Depth {
+	for k := i; k < len(r.Tokens) && r.Tokens[k].Depth >= r.Tokens[i].Depth; k++ {
+		if r.Tokens[k].Depth > r.Tokens[i].Depth {
 			continue
 		}
-		word := r.at(k)
+		word := r.Word(k)
 		if word == "," || word == "interval" {
 			return false
 		}

@@ -23,32 +23,32 @@ var ErrServerFile = sqlerr.New(mysql.ErrOptionPreventsStatement, "--secure-file-
 // into removes INTO @a, @b from a query, and registers a fixup that wraps the parsed query in a SelectInto. The clause may precede
 // FROM or the locking clause, or end the query.
 func (r *rewriter) into(i int) {
-	if r.tokens[i].Depth > 0 || !r.is(0, "select|with|values|table|(|explain|describe|desc") {
+	if r.Tokens[i].Depth > 0 || !r.Match(0, "select|with|values|table|(|explain|describe|desc") {
 		return
 	}
-	if r.is(i+1, "outfile|dumpfile") {
+	if r.Match(i+1, "outfile|dumpfile") {
 		r.err = ErrServerFile
 		return
 	}
 	var vars []string
 	end := i
-	for end == i || r.at(end) == "," {
+	for end == i || r.Word(end) == "," {
 		end++
-		if name, ok := r.identifier(end); ok {
+		if name, ok := r.At(end).Identifier(); ok {
 			r.err = sqlerr.New(mysql.ErrSpUndeclaredVar, name)
 			return
 		}
-		if r.kind(end) != syntax.Variable {
+		if r.At(end).Kind != syntax.Variable {
 			return
 		}
-		name, ok := r.tokens[end].UserVariable()
+		name, ok := r.Tokens[end].UserVariable()
 		if !ok {
 			return
 		}
 		vars = append(vars, strings.ToLower(name))
 		end++
 	}
-	if !r.is(end, "from|for|lock|;|$") {
+	if !r.Match(end, "from|for|lock|;|$") {
 		return
 	}
 	r.set(i, end, "")

@@ -27,12 +27,12 @@ func isIntroducer(word, text syntax.Token) bool {
 //	_gbk'a'   =>  scree_introduced('gbk', _binary'a')
 //	N'x' 'y'  =>  N'xy'
 func (r *rewriter) introducer(i int) {
-	t := r.tokens[i]
+	t := r.Tokens[i]
 	set := charset.Find(t.Text[1:])
 	known := set == nil || parserCharsets[set.Name]
 	switch {
-	case i+1 == len(r.tokens):
-	case isIntroducer(t.Token, r.tokens[i+1].Token):
+	case i+1 == len(r.Tokens):
+	case isIntroducer(t.Token, r.Tokens[i+1].Token):
 		text, last := r.concatStrings(i + 1)
 		if !known {
 			r.set(i, last+1, "scree_introduced('"+set.Name+"', _binary"+text+")")
@@ -40,26 +40,26 @@ func (r *rewriter) introducer(i int) {
 			r.set(i+1, last+1, text)
 		}
 	case !known && r.isHexOrBitLiteral(i+1):
-		r.set(i, i+2, "scree_introduced('"+set.Name+"', _binary"+r.text[t.To():r.tokens[i+1].To()]+")")
+		r.set(i, i+2, "scree_introduced('"+set.Name+"', _binary"+r.text[t.To():r.Tokens[i+1].To()]+")")
 	}
 }
 
 // concatStrings concatenates the adjacent strings that start at token i into one literal. last is the index of the last of them.
 func (r *rewriter) concatStrings(i int) (text string, last int) {
-	if r.kind(i+1) != syntax.String {
-		return r.tokens[i].Text, i
+	if r.At(i+1).Kind != syntax.String {
+		return r.Tokens[i].Text, i
 	}
 	var value strings.Builder
-	for last = i; r.kind(last) == syntax.String; last++ {
-		value.WriteString(r.tokens[last].Value(r.mode))
+	for last = i; r.At(last).Kind == syntax.String; last++ {
+		value.WriteString(r.Tokens[last].Value(r.mode))
 	}
 	return syntax.Quote(value.String(), r.mode), last - 1
 }
 
 // isHexOrBitLiteral reports whether token i is a hexadecimal or bit literal, such as x'e9' or 0xe9.
 func (r *rewriter) isHexOrBitLiteral(i int) bool {
-	text := r.tokens[i].Text
-	return r.kind(i) == syntax.Number &&
+	text := r.Tokens[i].Text
+	return r.At(i).Kind == syntax.Number &&
 		(strings.ContainsAny(text[:1], "xXbB") || strings.HasPrefix(text, "0x") || strings.HasPrefix(text, "0b"))
 }
 
@@ -71,7 +71,7 @@ func needsBackQuotes(t syntax.Token) bool {
 
 // requoteIdentifier converts an identifier for which needsBackQuotes is true to backquoted form.
 func (r *rewriter) requoteIdentifier(i int) {
-	if t := r.tokens[i]; needsBackQuotes(t.Token) {
+	if t := r.Tokens[i]; needsBackQuotes(t.Token) {
 		r.set(i, i+1, syntax.Portable(t.Text, r.mode))
 	}
 }

@@ -19,14 +19,15 @@ var errNoFunctionAlias = &sqlerr.Error{Code: 3667, Message: "Every table functio
 //
 //	JSON_TABLE(doc, path COLUMNS (...))  =>  LATERAL (SELECT scree_json_table(doc, path, '(...)'))
 func (r *rewriter) jsonTable(i int) {
-	end, columns := r.closingParen(i+1), r.next(i+2, "columns (")
-	if !r.is(columns, "columns") || columns >= end || columns < i+5 || r.kind(columns-1) != syntax.String || r.at(columns-2) != "," {
+	end, columns := r.ClosingParen(i+1), r.NextOf(i+2, "columns (")
+	if !r.Match(columns, "columns") || columns >= end || columns < i+5 ||
+		r.At(columns-1).Kind != syntax.String || r.Word(columns-2) != "," {
 		return
 	}
-	if r.is(end+1, ")|,|;|$") {
+	if r.Match(end+1, ")|,|;|$") {
 		r.err = errNoFunctionAlias
 	}
-	list := syntax.Portable(r.text[r.tokens[columns+1].From:r.tokens[end-1].To()], r.mode)
+	list := syntax.Portable(r.text[r.Tokens[columns+1].From:r.Tokens[end-1].To()], r.mode)
 	r.set(i, end+1, "LATERAL (SELECT "+JSONTable+"("+r.span(i+2, columns)+", "+syntax.Quote(list, r.mode)+"))")
 }
 
@@ -131,17 +132,17 @@ func (p *columnParser) fieldType() *types.FieldType {
 func ShowQuery(text string) string {
 	r := newRewriter(text, 0)
 	r.restoreFullJoins()
-	for i := len(r.tokens) - 1; i >= 4; i-- {
-		if !r.is(i-3, "lateral ( select "+JSONTable+" (") {
+	for i := len(r.Tokens) - 1; i >= 4; i-- {
+		if !r.Match(i-3, "lateral ( select "+JSONTable+" (") {
 			continue
 		}
-		end := r.closingParen(i + 1)
+		end := r.ClosingParen(i + 1)
 		last := end + 1
-		if r.at(last) == "as" { // the alias of the select field
+		if r.Word(last) == "as" { // the alias of the select field
 			last += 2
 		}
-		if end >= i+5 && r.at(last) == ")" && r.kind(end-1) == syntax.String {
-			r.set(i-3, last+1, "JSON_TABLE("+r.span(i+2, end-2)+" COLUMNS "+r.tokens[end-1].Value(0)+")")
+		if end >= i+5 && r.Word(last) == ")" && r.At(end-1).Kind == syntax.String {
+			r.set(i-3, last+1, "JSON_TABLE("+r.span(i+2, end-2)+" COLUMNS "+r.Tokens[end-1].Value(0)+")")
 		}
 	}
 	return r.String()

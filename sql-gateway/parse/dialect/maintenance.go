@@ -26,17 +26,17 @@ type TableStmt struct {
 // parseTableMaintenance parses CHECK, CHECKSUM or REPAIR TABLE. It parses the table names as those of an OPTIMIZE TABLE.
 func parseTableMaintenance(s *source) ast.StmtNode {
 	const options = "for|upgrade|quick|fast|medium|extended|changed|use_frm"
-	first := len(s.tokens)
+	first := len(s.Tokens)
 	// A word that comes first, or after a comma or a dot, is a table name even if it is spelled like an option.
-	for first-1 > s.Pos && s.is(first-1, options) && !s.is(first-2, ",|.") {
+	for first-1 > s.Pos && s.Match(first-1, options) && !s.Match(first-2, ",|.") {
 		first--
 	}
-	stmt := &TableStmt{Op: s.at(0)}
-	for _, t := range s.tokens[first:] {
+	stmt := &TableStmt{Op: s.Word(0)}
+	for _, t := range s.Tokens[first:] {
 		stmt.Options = append(stmt.Options, t.Word)
 	}
 	if stmt.Options != nil {
-		s.set(first, len(s.tokens), "")
+		s.set(first, len(s.Tokens), "")
 	}
 	stmt.OptimizeTableStmt = parseAs[*ast.OptimizeTableStmt](s, "OPTIMIZE TABLE")
 	return stmt

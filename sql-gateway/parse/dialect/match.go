@@ -5,20 +5,20 @@ package dialect
 //
 //	MATCH (a) AGAINST ('x') > 0  =>  (MATCH (a) AGAINST ('x')) > 0
 func (r *rewriter) match(i int) {
-	enclosed, last := r.at(i+1) == "(", i+1
+	enclosed, last := r.Word(i+1) == "(", i+1
 	if enclosed {
-		last = r.closingParen(i + 1)
+		last = r.ClosingParen(i + 1)
 	}
-	for !enclosed && (r.at(last+1) == "." || r.at(last+1) == ",") {
+	for !enclosed && (r.Word(last+1) == "." || r.Word(last+1) == ",") {
 		last += 2
 	}
-	if last < 0 || r.at(last+1) != "against" || r.at(last+2) != "(" {
+	if last < 0 || r.Word(last+1) != "against" || r.Word(last+2) != "(" {
 		return
 	}
 	if !enclosed {
 		r.set(i+1, last+1, "("+r.span(i+1, last+1)+")")
 	}
-	if end := r.closingParen(last + 2); end >= 0 && infixOperators[r.at(end+1)] {
+	if end := r.ClosingParen(last + 2); end >= 0 && infixOperators[r.Word(end+1)] {
 		r.set(i, end+1, "("+r.span(i, end+1)+")")
 	}
 }

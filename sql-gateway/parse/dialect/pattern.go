@@ -14,10 +14,10 @@ const likePattern = "scree_like_pattern"
 //
 //	a LIKE p ESCAPE e  =>  a LIKE scree_like_pattern(p, e)
 func (r *rewriter) likeEscape(i int) {
-	if r.kind(i+1) == syntax.String {
+	if r.At(i+1).Kind == syntax.String {
 		return
 	}
-	like := r.previous(i, "like")
+	like := r.PreviousOf(i, "like")
 	end := r.operandEnd(i + 1)
 	if like < 0 || like+1 >= i || end < 0 {
 		return

@@ -12,11 +12,11 @@ import (
 // noFollowers rewrites FOLLOWERS=0, which the parser rejects, to a placeholder. A fixup restores the 0.
 func (r *rewriter) noFollowers(i int) {
 	const placeholder = 1<<31 - 1
-	if i++; r.at(i) == "=" {
+	if i++; r.Word(i) == "=" {
 		i++
 	}
-	inPolicy := r.is(0, "create|alter placement") || r.is(0, "create or replace placement")
-	if !inPolicy || r.kind(i) != syntax.Number || strings.Trim(r.tokens[i].Text, "0") != "" {
+	inPolicy := r.Match(0, "create|alter placement") || r.Match(0, "create or replace placement")
+	if !inPolicy || r.At(i).Kind != syntax.Number || strings.Trim(r.Tokens[i].Text, "0") != "" {
 		return
 	}
 	r.set(i, i+1, strconv.Itoa(placeholder))

@@ -5,10 +5,10 @@ package dialect
 //
 //	WITH c AS (...) (WITH ...)  =>  WITH c AS (...) SELECT * FROM (WITH ...) AS scree_query
 func (r *rewriter) nestedWith(i int) {
-	if !r.is(i-2, ") (") || r.at(r.previous(i-2, "(")-1) != "as" {
+	if !r.Match(i-2, ") (") || r.Word(r.PreviousOf(i-2, "(")-1) != "as" {
 		return
 	}
-	if end := r.closingParen(i-1) + 1; end > 0 && r.is(end, ")|;|$") {
+	if end := r.ClosingParen(i-1) + 1; end > 0 && r.Match(end, ")|;|$") {
 		r.set(i-1, end, "SELECT * FROM "+r.span(i-1, end)+" AS scree_query")
 	}
 }
@@ -18,15 +18,15 @@ func (r *rewriter) nestedWith(i int) {
 //
 //	FROM (SELECT ...) AS t (a, b)  =>  FROM LATERAL (SELECT ...) AS t (a, b)
 func (r *rewriter) columnList(i int) {
-	if !r.is(i-1, "from|join|,") {
+	if !r.Match(i-1, "from|join|,") {
 		return
 	}
-	alias := r.closingParen(i) + 1
-	if r.at(alias) == "as" {
+	alias := r.ClosingParen(i) + 1
+	if r.Word(alias) == "as" {
 		alias++
 	}
-	_, named := r.identifier(alias)
-	if columns, _ := r.nameList(alias + 1); named && columns != nil && !r.is(alias, "on|where|using|join|left|right|inner|union") {
+	_, named := r.At(alias).Identifier()
+	if columns, _ := r.nameList(alias + 1); named && columns != nil && !r.Match(alias, "on|where|using|join|left|right|inner|union") {
 		r.insert(i, "LATERAL ")
 	}
 }
@@ -36,7 +36,7 @@ func (r *rewriter) columnList(i int) {
 //
 //	ORDER BY TRUE  =>  ORDER BY (TRUE)
 func (r *rewriter) booleanItem(i int) {
-	if r.is(i-1, "by|,") && r.at(r.previous(i, "by|select")) == "by" {
+	if r.Match(i-1, "by|,") && r.Word(r.PreviousOf(i, "by|select")) == "by" {
 		r.set(i, i+1, "("+r.span(i, i+1)+")")
 	}
 }
@@ -50,11 +50,11 @@ const oneRow = "(SELECT 1 AS scree_dual) AS scree_dual"
 //	SELECT 1 AS x FROM DUAL HAVING x  =>  SELECT 1 AS x FROM (SELECT 1 AS scree_dual) AS scree_dual HAVING x
 func (r *rewriter) dual(i int) {
 	first := -1 // the first clause after the select list
-	for k := i + 1; k < len(r.tokens) && r.tokens[k].Depth >= r.tokens[i].Depth; k++ {
-		if r.tokens[k].Depth > r.tokens[i].Depth || r.at(k-1) == "." {
+	for k := i + 1; k < len(r.Tokens) && r.Tokens[k].Depth >= r.Tokens[i].Depth; k++ {
+		if r.Tokens[k].Depth > r.Tokens[i].Depth || r.Word(k-1) == "." {
 			continue
 		}
-		word := r.at(k)
+		word := r.Word(k)
 		switch word {
 		case "select", ";":
 			return
@@ -64,10 +64,10 @@ func (r *rewriter) dual(i int) {
 			}
 		}
 		switch {
-		case word == "from" && r.at(k+1) != "dual", first == k && r.at(k-1) == "*":
+		case word == "from" && r.Word(k+1) != "dual", first == k && r.Word(k-1) == "*":
 			return
 		case word != "window" && (word != "having" || first == k):
-		case r.at(first) == "from":
+		case r.Word(first) == "from":
 			r.set(first+1, first+2, oneRow)
 			return
 		default:

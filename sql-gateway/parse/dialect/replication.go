@@ -76,7 +76,7 @@ func replication(trigger string, op ReplicationOp) extension {
 
 // threadTypes parses the thread types of START or STOP REPLICA without validating them. The session reports unknown ones.
 func (s *source) threadTypes() (list []ReplicationOption) {
-	for ; !s.is(s.Pos, "until|for|channel|$"); s.Next() {
+	for ; !s.Match(s.Pos, "until|for|channel|$"); s.Next() {
 		if !s.Is(",") {
 			list = append(list, ReplicationOption{Name: strings.ToLower(s.Peek(0).Text)})
 		}

@@ -14,14 +14,14 @@ type RestoreStmt struct {
 // parseRestoreAs parses a RESTORE with AS clauses twice: once with the original names, and once with the new names.
 func parseRestoreAs(s *source) ast.StmtNode {
 	renamed := *s
-	for start, end := s.Pos, 0; start < len(s.tokens) && s.at(end) != "from"; start = end + 1 {
-		end = s.next(start, ",|from")
-		if as := s.next(start, "as|,|from"); as < end {
+	for start, end := s.Pos, 0; start < len(s.Tokens) && s.Word(end) != "from"; start = end + 1 {
+		end = s.NextOf(start, ",|from")
+		if as := s.NextOf(start, "as|,|from"); as < end {
 			s.set(as, end, "")
 			renamed.set(start, as+1, "")
 		}
 	}
-	words := "RESTORE " + s.at(1)
+	words := "RESTORE " + s.Word(1)
 	stmt := &RestoreStmt{parseAs[*ast.BRIEStmt](s, words), parseAs[*ast.BRIEStmt](&renamed, words)}
 	if s.Fail(renamed.Err); s.Err != nil || len(stmt.Tables) != len(stmt.As.Tables) || len(stmt.Schemas) != len(stmt.As.Schemas) {
 		return nil

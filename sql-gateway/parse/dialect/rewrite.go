@@ -78,15 +78,15 @@ func offsetAfter(original, read string) int {
 // rewriter collects edits to a tokenized text.
 type rewriter struct {
 	editedText
-	mode   mysql.SQLMode
-	tokens []syntax.Part
+	mode mysql.SQLMode
+	syntax.Tokens
 	labels []edit                            // edits that column labels may contain although an outer edit has absorbed them
 	fixups []func(ast.StmtNode) ast.StmtNode // applied after parsing, to add what the rewritten text omits
 	err    error                             // for syntax that is recognized and rejected, such as INTO OUTFILE
 }
 
 func newRewriter(text string, mode mysql.SQLMode) *rewriter {
-	return &rewriter{editedText: editedText{text: text}, mode: mode, tokens: syntax.Parts(text, mode)}
+	return &rewriter{editedText: editedText{text: text}, mode: mode, Tokens: syntax.Parts(text, mode)}
 }
 
 // The first word of a trigger may be one of these classes of tokens.
@@ -100,7 +100,7 @@ func rewrite(text string, mode mysql.SQLMode, l level) *rewriter {
 	r := newRewriter(text, mode)
 	type match struct{ token, row int }
 	var found []match
-	for i, t := range r.tokens {
+	for i, t := range r.Tokens {
 		word := t.Word
 		if t.Kind == syntax.Name {
 			word = anyQuotedName
@@ -109,16 +109,16 @@ func rewrite(text string, mode mysql.SQLMode, l level) *rewriter {
 		}
 		for _, row := range byFirstWord[l][word] {
 			trigger := extensions[row].trigger
-			if _, rest, ok := strings.Cut(trigger, " "); ok && !r.is(i+1, rest) {
+			if _, rest, ok := strings.Cut(trigger, " "); ok && !r.Match(i+1, rest) {
 				continue
 			}
-			if !strings.HasSuffix(trigger, " (") || r.closingParen(i+strings.Count(trigger, " ")) >= 0 {
+			if !strings.HasSuffix(trigger, " (") || r.ClosingParen(i+strings.Count(trigger, " ")) >= 0 {
 				found = append(found, match{i, row})
 			}
 		}
 	}
 	slices.SortFunc(found, func(a, b match) int {
-		return cmp.Or(r.tokens[b.token].Depth-r.tokens[a.token].Depth, a.row-b.row, a.token-b.token)
+		return cmp.Or(r.Tokens[b.token].Depth-r.Tokens[a.token].Depth, a.row-b.row, a.token-b.token)
 	})
 	for _, m := range found {
 		extensions[m.row].rewrite(r, m.token)
@@ -131,16 +131,16 @@ func (r *rewriter) span(i, end int) string {
 	if i >= end {
 		return ""
 	}
-	return r.render(r.tokens[i].From, r.tokens[end-1].To())
+	return r.render(r.Tokens[i].From, r.Tokens[end-1].To())
 }
 
 // set replaces the tokens [i, end).
 func (r *rewriter) set(i, end int, with string) {
-	r.replace(r.tokens[i].From, r.tokens[end-1].To(), with)
+	r.replace(r.Tokens[i].From, r.Tokens[end-1].To(), with)
 }
 
 // insert inserts text before token i.
-func (r *rewriter) insert(i int, text string) { r.replace(r.tokens[i].From, r.tokens[i].From, text) }
+func (r *rewriter) insert(i int, text string) { r.replace(r.Tokens[i].From, r.Tokens[i].From, text) }
 
 // restore adjusts the statement parsed from the rewritten text to match the original. It restores the column labels, converts
 // SOUNDS LIKE, and applies the fixups.

@@ -64,22 +64,18 @@ type AlterRoutineStmt struct {
 
 func parseAlterRoutine(s *source) ast.StmtNode {
 	name := &ast.DropProcedureStmt{ProcedureName: s.programName()}
-	stmt := &AlterRoutineStmt{DropProcedureStmt: name, Kind: strings.ToUpper(s.at(1))}
+	stmt := &AlterRoutineStmt{DropProcedureStmt: name, Kind: strings.ToUpper(s.Word(1))}
 	stmt.Traits, s.Pos = s.text[s.Parts[s.Pos-1].To():], len(s.Parts)
 	return stmt
 }
 
 func parseDropRoutine(s *source) ast.StmtNode {
 	drop := &ast.DropProcedureStmt{IfExists: s.Accept("if", "exists"), ProcedureName: s.programName()}
-	return &DropRoutineStmt{drop, strings.ToUpper(s.at(1))}
+	return &DropRoutineStmt{drop, strings.ToUpper(s.Word(1))}
 }
 
 // programName parses the optionally qualified name of a stored program.
 func (s *source) programName() *ast.TableName {
-	name := &ast.TableName{Name: ast.NewCIStr(s.Identifier())}
-	if s.Accept(".") {
-		name.Schema = name.Name
-		name.Name = ast.NewCIStr(s.Identifier())
-	}
-	return name
+	db, name := s.QualifiedName()
+	return &ast.TableName{Schema: ast.NewCIStr(db), Name: ast.NewCIStr(name)}
 }

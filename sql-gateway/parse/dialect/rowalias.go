@@ -5,12 +5,12 @@ import "github.com/pingcap/tidb/pkg/parser/ast"
 // rowAlias removes the row alias from INSERT ... VALUES (...) AS name (columns). ON DUPLICATE KEY UPDATE uses that alias to refer
 // to the new row. A fixup stores it as the alias of the target table, which otherwise has none.
 func (r *rewriter) rowAlias(i int) {
-	if !r.is(0, "insert") && !r.is(0, "explain|describe|desc insert") || r.tokens[i].Depth > 0 {
+	if !r.Match(0, "insert") && !r.Match(0, "explain|describe|desc insert") || r.Tokens[i].Depth > 0 {
 		return
 	}
-	name, ok := r.identifier(i + 1)
+	name, ok := r.At(i + 1).Identifier()
 	columns, end := r.nameList(i + 2)
-	if !ok || !r.is(end, "on|;|$") || r.previous(i, "values|value|set") < 0 || r.previous(i, "select|on") >= 0 {
+	if !ok || !r.Match(end, "on|;|$") || r.PreviousOf(i, "values|value|set") < 0 || r.PreviousOf(i, "select|on") >= 0 {
 		return
 	}
 	r.set(i, end, "")

@@ -26,8 +26,8 @@ func parseResetPersist(s *source) ast.StmtNode {
 // persist rewrites the PERSIST after token i to GLOBAL, because SET GLOBAL persists.
 func (r *rewriter) persist(i int) {
 	switch {
-	case r.at(0) != "set" || r.tokens[i].Depth > 0:
-	case r.at(i+1) == "persist_only":
+	case r.Word(0) != "set" || r.Tokens[i].Depth > 0:
+	case r.Word(i+1) == "persist_only":
 		r.err = sqlerr.NotSupported("SET PERSIST_ONLY: a variable has one value for all gateways, which SET GLOBAL stores")
 	default:
 		r.set(i+1, i+2, "GLOBAL")
@@ -36,7 +36,7 @@ func (r *rewriter) persist(i int) {
 
 // rowFormat quotes the value in SET binlog_format = ROW, which the parser reads as the start of a row constructor.
 func (r *rewriter) rowFormat(i int) {
-	if r.at(0) == "set" {
+	if r.Word(0) == "set" {
 		r.set(i+1, i+2, "'ROW'")
 	}
 }

@@ -86,7 +86,7 @@ func showLogPosition(s *source, stmt *ast.ShowStmt) {
 
 // showLimit parses an optional LIMIT without parameters as part of SHOW PROFILE, the only SHOW for which the parser accepts it.
 func showLimit(s *source, stmt *ast.ShowStmt) {
-	if s.Is("limit") && s.at(s.next(s.Pos, "?")) != "?" {
+	if s.Is("limit") && s.Word(s.NextOf(s.Pos, "?")) != "?" {
 		if profile := parseAs[*ast.ShowStmt](s, "SHOW PROFILE"); profile != nil {
 			stmt.ShowProfileLimit = profile.ShowProfileLimit
 		}
@@ -95,8 +95,8 @@ func showLimit(s *source, stmt *ast.ShowStmt) {
 
 // parseDescribePattern parses DESCRIBE t 'pattern' as SHOW COLUMNS FROM t LIKE 'pattern'.
 func parseDescribePattern(s *source) ast.StmtNode {
-	last := len(s.tokens) - 1
-	if last < 2 || s.kind(last) != syntax.String {
+	last := len(s.Tokens) - 1
+	if last < 2 || s.At(last).Kind != syntax.String {
 		return nil
 	}
 	s.insert(last, " LIKE ")

@@ -9,18 +9,18 @@ import "github.com/pingcap/tidb/pkg/parser/ast"
 //	ORDER BY x NULLS FIRST  =>  ORDER BY x
 func (r *rewriter) nullsOrder(i int) {
 	end, desc := i, ""
-	if r.is(i-1, "asc|desc") {
+	if r.Match(i-1, "asc|desc") {
 		end--
 	}
-	if r.at(end) == "desc" {
+	if r.Word(end) == "desc" {
 		desc = " DESC"
 	}
-	start := r.previous(i, ",|by") + 1
+	start := r.PreviousOf(i, ",|by") + 1
 	if start == 0 || start == end {
 		return
 	}
 	nullKey := ""
-	if (r.at(i+1) == "first") != (desc == "") {
+	if (r.Word(i+1) == "first") != (desc == "") {
 		nullKey = nullOrder + "(" + r.span(start, end) + ")" + desc + ", "
 	}
 	r.set(start, i+2, nullKey+r.span(start, end)+desc)
@@ -49,8 +49,8 @@ const (
 //
 //	GROUPING SETS ((a, b), ())  =>  scree_grouping_sets ((a, b), scree_no_keys())
 func (r *rewriter) groupingSets(i int) {
-	for k, end := i+3, r.closingParen(i+2); k < end; k++ {
-		if r.is(k-1, ",|( ( )") {
+	for k, end := i+3, r.ClosingParen(i+2); k < end; k++ {
+		if r.Match(k-1, ",|( ( )") {
 			r.insert(k, noKeys)
 		}
 	}
@@ -59,7 +59,7 @@ func (r *rewriter) groupingSets(i int) {
 
 // rollup rewrites ROLLUP (...) to a call of the function Rollup, because ROLLUP is a keyword to the parser.
 func (r *rewriter) rollup(i int) {
-	if r.at(i-1) != "with" {
+	if r.Word(i-1) != "with" {
 		r.set(i, i+1, Rollup)
 	}
 }

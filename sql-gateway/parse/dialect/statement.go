@@ -27,8 +27,8 @@ func (p *Parser) parseStatement(text string) (ast.StmtNode, error) {
 		start.Parts = start.Parts[:len(start.Parts)-1]
 	}
 	for _, row := range rows {
-		e, s := extensions[row], &source{start, rewriter{editedText: editedText{text: text}, mode: p.Mode, tokens: start.Parts}, p}
-		if !s.is(0, e.trigger) {
+		e, s := extensions[row], &source{start, rewriter{editedText: editedText{text: text}, mode: p.Mode, Tokens: start.Parts}, p}
+		if !s.Match(0, e.trigger) {
 			continue
 		}
 		s.Pos = min(strings.Count(e.trigger, " ")+1, len(s.Parts))
@@ -63,10 +63,10 @@ func parseAs[T ast.StmtNode](s *source, words string) T {
 
 // cutSuffix removes the last tokens of the statement if they match a pattern, and reports whether it did.
 func (s *source) cutSuffix(pattern string) bool {
-	start := len(s.tokens) - len(strings.Fields(pattern))
-	if start <= s.Pos || !s.is(start, pattern) {
+	start := len(s.Tokens) - len(strings.Fields(pattern))
+	if start <= s.Pos || !s.Match(start, pattern) {
 		return false
 	}
-	s.set(start, len(s.tokens), "")
+	s.set(start, len(s.Tokens), "")
 	return true
 }

@@ -14,7 +14,7 @@ type AlterViewStmt struct{ *ast.CreateViewStmt }
 
 // parseAlterView parses ALTER [ALGORITHM ...] [DEFINER ...] [SQL SECURITY ...] VIEW.
 func parseAlterView(s *source) ast.StmtNode {
-	return &AlterViewStmt{parseAs[*ast.CreateViewStmt](s, "CREATE OR REPLACE "+s.at(1))}
+	return &AlterViewStmt{parseAs[*ast.CreateViewStmt](s, "CREATE OR REPLACE "+s.Word(1))}
 }
 
 // checkOption rewrites WITH CHECK OPTION to the equivalent WITH CASCADED CHECK OPTION.
@@ -34,7 +34,7 @@ func CheckOption(text string, mode mysql.SQLMode) string {
 
 // conditionalView removes the condition from CREATE VIEW IF NOT EXISTS, see IfViewNotExists. It cannot be combined with OR REPLACE.
 func (r *rewriter) conditionalView(i int) {
-	if r.at(0) == "create" && r.at(1) != "or" {
+	if r.Word(0) == "create" && r.Word(1) != "or" {
 		r.set(i+1, i+4, "")
 	}
 }

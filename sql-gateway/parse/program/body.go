@@ -41,12 +41,9 @@ func (p *parser) statement() Statement {
 	}
 	defer func() { p.depth-- }()
 	label := ""
-	if p.Peek(1).Word == ":" {
-		switch p.Peek(2).Word {
-		case "begin", "loop", "while", "repeat":
-			label = p.Identifier()
-			p.Next()
-		}
+	if p.Parts.Match(p.Pos+1, ": begin|loop|while|repeat") {
+		label = p.Identifier()
+		p.Next()
 	}
 	if p.AtEnd() || p.Is(";") {
 		p.Unexpected()
@@ -126,8 +123,7 @@ func (p *parser) loop(label string) Statement {
 	l := &Loop{Label: label}
 	leave := p.enter(&scope{label: label, loops: true})
 	defer leave()
-	kind := p.Peek(0).Word
-	p.Next()
+	kind := p.Next()
 	if kind == "while" {
 		l.While = p.boolExpression("do")
 		p.Expect("do")
@@ -195,8 +191,7 @@ func (p *parser) caseStatement() Statement {
 // jump parses LEAVE or ITERATE.
 func (p *parser) jump() Statement {
 	j := &Jump{Again: p.Is("iterate")}
-	verb := strings.ToUpper(p.Peek(0).Word)
-	p.Next()
+	verb := strings.ToUpper(p.Next())
 	j.Label = p.Identifier()
 	if p.scope != nil && p.Err == nil && !p.scope.hasLabel(j.Label, j.Again) {
 		p.Fail(sqlerr.New(mysql.ErrSpLilabelMismatch, verb, j.Label))

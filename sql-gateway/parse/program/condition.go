@@ -40,8 +40,7 @@ var SignalNames = []string{
 }
 
 func (p *parser) signal() Statement {
-	s := &Signal{Again: p.Is("resignal")}
-	p.Next()
+	s := &Signal{Again: p.Next() == "resignal"}
 	if !p.Is("set") && !p.Is(";") && !p.AtEnd() {
 		c := Condition{}
 		if p.Is("sqlstate") {
@@ -53,10 +52,7 @@ func (p *parser) signal() Statement {
 	} else if !s.Again {
 		p.Unexpected()
 	}
-	if !p.Accept("set") {
-		return s
-	}
-	for {
+	for more := p.Accept("set"); more; more = p.Accept(",") {
 		item := SignalItem{Name: strings.ToUpper(p.Identifier())}
 		if !slices.Contains(SignalNames, item.Name) {
 			p.Unexpected()
@@ -68,10 +64,8 @@ func (p *parser) signal() Statement {
 		p.Expect("=")
 		item.Value = p.expression(",")
 		s.Items = append(s.Items, item)
-		if !p.Accept(",") {
-			return s
-		}
 	}
+	return s
 }
 
 // The information items that GET DIAGNOSTICS can read: those of a statement, and those of a condition in addition to SignalNames.
@@ -92,7 +86,7 @@ func (p *parser) diagnostics() Statement {
 		names = slices.Concat(SignalNames, conditionNames)
 		d.Number = p.conditionNumber()
 	}
-	for p.Err == nil {
+	for more := p.Err == nil; more; more = p.Accept(",") {
 		start := p.Pos
 		to, ok := p.tryTarget()
 		if p.Err == nil && !ok && p.scope != nil {
@@ -105,9 +99,6 @@ func (p *parser) diagnostics() Statement {
 			p.Unexpected()
 		}
 		d.Items = append(d.Items, DiagnosticsItem{to, name})
-		if !p.Accept(",") {
-			break
-		}
 	}
 	return d
 }
@@ -137,8 +128,7 @@ func (p *parser) conditionNumber() *SQL {
 
 // cursorStatement parses OPEN, FETCH or CLOSE.
 func (p *parser) cursorStatement() Statement {
-	verb := p.Peek(0).Word
-	p.Next()
+	verb := p.Next()
 	if verb == "fetch" {
 		if p.Accept("next") {
 			p.Expect("from")
@@ -165,11 +155,8 @@ func (p *parser) cursorStatement() Statement {
 func (p *parser) set() Statement {
 	p.Expect("set")
 	var list Sequence
-	for p.Err == nil {
+	for more := p.Err == nil; more; more = p.Accept(",") {
 		list = append(list, p.assignment())
-		if !p.Accept(",") {
-			break
-		}
 	}
 	if len(list) == 1 {
 		return list[0]
@@ -204,7 +191,7 @@ func (p *parser) assignment() Statement {
 		p.Fail(sqlerr.New(mysql.ErrUnknownSystemVariable, name))
 		return nil
 	}
-	if whole || p.Is("session") && p.Peek(1).Word == "transaction" || p.Is("global") && p.Peek(1).Word == "transaction" {
+	if whole || p.Is("session|global", "transaction") {
 		p.skipTo()
 	} else {
 		p.skipTo(",")

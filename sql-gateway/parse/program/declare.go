@@ -21,7 +21,7 @@ func (p *parser) declare(b *Block) {
 		p.declareCondition(b)
 	case p.Peek(1).Word == "cursor":
 		p.declareCursor(b)
-	case (p.Is("continue") || p.Is("exit") || p.Is("undo")) && p.Peek(1).Word == "handler":
+	case p.Is("continue|exit|undo", "handler"):
 		p.declareHandler(b)
 	default:
 		p.declareVariables(b)
@@ -64,15 +64,11 @@ func (p *parser) allocateSlot(v *Variable) {
 
 // fieldType parses a data type that ends at one of the tokens in until or at the end of the statement.
 func (p *parser) fieldType(name string, until ...string) *tipb.FieldType {
-	start := p.Pos
-	p.skipTo(append(until, ";")...)
-	if start == p.Pos {
-		p.Unexpected()
-	}
+	text := p.textUntil(until...)
 	if p.scope == nil || p.Err != nil {
 		return nil
 	}
-	return p.resolveType(name, p.Between(start, p.Pos))
+	return p.resolveType(name, text)
 }
 
 // resolveType returns the type of a variable, parameter or function result.
@@ -132,7 +128,7 @@ func (p *parser) declareCursor(b *Block) {
 	}
 	c := &Cursor{Name: p.Identifier()}
 	p.Expect("cursor", "for")
-	if !p.Is("select") && !p.Is("with") && !p.Is("(") && !p.Is("values") && !p.Is("table") {
+	if !p.Is("select|with|(|values|table") {
 		p.Unexpected()
 	}
 	p.cursorQueries++
@@ -154,17 +150,10 @@ func (p *parser) declareCursor(b *Block) {
 }
 
 func (p *parser) declareHandler(b *Block) {
-	h := &Handler{Exit: p.Is("exit")}
-	if p.Is("undo") {
-		p.Unexpected()
-	}
-	p.Next()
+	h := &Handler{Exit: p.OneOf("continue", "exit") == "EXIT"}
 	p.Expect("handler", "for")
-	for {
+	for more := true; more; more = p.Accept(",") {
 		h.Conditions = append(h.Conditions, p.handlerCondition())
-		if !p.Accept(",") {
-			break
-		}
 	}
 	if p.scope != nil && p.Err == nil {
 		p.checkHandler(b, h)

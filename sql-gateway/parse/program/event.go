@@ -28,27 +28,19 @@ var eventKeywords = []string{"starts", "ends", "on", "rename", "enable", "disabl
 
 func (p *parser) eventHeader(h *Header) {
 	e := &h.EventClauses
-	time := func() string {
-		start := p.Pos
-		p.skipTo(eventKeywords...)
-		if start == p.Pos {
-			p.Unexpected()
-		}
-		return p.Between(start, p.Pos)
-	}
 	for p.Err == nil {
 		switch {
 		case p.Accept("on", "schedule", "at"):
-			e.At = time()
+			e.At = p.textUntil(eventKeywords...)
 		case p.Accept("on", "schedule", "every"):
 			start := p.Pos
 			p.skipTo(eventUnits...)
 			e.Every = p.Between(start, p.Pos)
 			e.Unit = p.OneOf(eventUnits...)
 		case e.Every != "" && p.Accept("starts"):
-			e.Starts = time()
+			e.Starts = p.textUntil(eventKeywords...)
 		case e.Every != "" && p.Accept("ends"):
-			e.Ends = time()
+			e.Ends = p.textUntil(eventKeywords...)
 		case p.Accept("on", "completion", "preserve"):
 			e.Preserve = "PRESERVE"
 		case p.Accept("on", "completion", "not", "preserve"):

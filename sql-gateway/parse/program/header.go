@@ -73,9 +73,6 @@ func (h *Header) FullName() string {
 // Accept implements ast.Node.
 func (s *CreateStmt) Accept(v ast.Visitor) (ast.Node, bool) { return v.Leave(s) }
 
-// createPrefixTokens are the keywords that can appear between CREATE and the kind of program, apart from the DEFINER clause.
-var createPrefixTokens = map[string]bool{"or": true, "replace": true, "aggregate": true}
-
 // KindOf returns the kind of program that text creates, Event for ALTER EVENT, or "" if text is another statement.
 func KindOf(text string, mode mysql.SQLMode) Kind {
 	kind, _ := kindAt(text, mode)
@@ -100,7 +97,7 @@ func kindAt(text string, mode mysql.SQLMode) (Kind, int) {
 		case previous.Is("="): // a definer may be named event
 		case kind == Event || kind != "" && verb.Is("create"):
 			return kind, end
-		case !createPrefixTokens[word] && !definer:
+		case !syntax.IsOneOf(word, "or|replace|aggregate") && !definer: // only these can precede the kind of program
 			return "", 0
 		}
 		previous = t

@@ -44,9 +44,6 @@ func newParser(text string, o Options) *parser {
 
 // name parses a name with an optional database qualifier.
 func (p *parser) name() Name {
-	n := Name{Name: p.Identifier()}
-	if p.Accept(".") {
-		n = Name{n.Name, p.Identifier()}
-	}
-	return n
+	db, name := p.QualifiedName()
+	return Name{db, name}
 }

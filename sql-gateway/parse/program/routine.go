@@ -49,11 +49,7 @@ func (p *parser) skipType() {
 		switch {
 		case p.Is("("):
 			p.Enclosed()
-		case p.Is("character", "set"):
-			p.Pos += 2
-			p.Next()
-		case p.Is("charset"), p.Is("collate"):
-			p.Next()
+		case p.Accept("character", "set"), p.Accept("charset|collate"):
 			p.Next()
 		case slices.Contains(typeKeywords, p.Peek(0).Word):
 			p.Next()

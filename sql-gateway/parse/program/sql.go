@@ -40,17 +40,21 @@ func (p *parser) skipTo(words ...string) {
 	}
 }
 
-// expression parses an expression that ends at one of the tokens in until.
-func (p *parser) expression(until ...string) *SQL {
+// textUntil is like skipTo, and returns the skipped text, which must not be empty.
+func (p *parser) textUntil(words ...string) string {
 	start := p.Pos
-	p.skipTo(until...)
-	if start == p.Pos {
+	if p.skipTo(words...); start == p.Pos {
 		p.Unexpected()
 	}
+	return p.Between(start, p.Pos)
+}
+
+// expression parses an expression that ends at one of the tokens in until.
+func (p *parser) expression(until ...string) *SQL {
+	text := p.textUntil(until...)
 	if p.scope == nil || p.Err != nil {
 		return nil
 	}
-	text := p.Between(start, p.Pos)
 	node, err := p.Parse("DO " + text)
 	if err != nil {
 		p.Fail(err)

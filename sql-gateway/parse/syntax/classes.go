@@ -1,5 +1,7 @@
 package syntax
 
+import "unicode/utf8"
+
 // class classifies a byte by the token that it can start. digit and letter must stay last: "classes[c] >= digit" tests for an
 // identifier character.
 type class uint8
@@ -37,3 +39,13 @@ var classes = func() (c [256]class) {
 	c['@'], c['#'], c['-'], c['/'], c['*'], c['.'] = at, hash, dash, slash, star, dot
 	return c
 }()
+
+// IsASCII reports whether s has only ASCII characters.
+func IsASCII(s string) bool {
+	for i := range len(s) {
+		if s[i] >= utf8.RuneSelf {
+			return false
+		}
+	}
+	return true
+}

@@ -13,7 +13,7 @@ import (
 // terminates.
 type Cursor struct {
 	Text  string
-	Parts []Part
+	Parts Tokens
 	Pos   int // the index of the current token
 	Err   error
 	// UnexpectedAt is the offset of the offending token, if Unexpected has set Err.
@@ -56,24 +56,37 @@ func (c *Cursor) ExpectEnd() {
 func (c *Cursor) AtEnd() bool { return c.Pos >= len(c.Parts) }
 
 // Peek returns the token n positions after the current one, or the zero value past the end of the input.
-func (c *Cursor) Peek(n int) Part {
-	if c.Pos+n >= len(c.Parts) {
-		return Part{}
-	}
-	return c.Parts[c.Pos+n]
+func (c *Cursor) Peek(n int) Part { return c.Parts.At(c.Pos + n) }
+
+// Rest returns the tokens that have not been consumed.
+func (c *Cursor) Rest() Tokens { return c.Parts[min(c.Pos, len(c.Parts)):] }
+
+// Next consumes a token and returns its Word.
+func (c *Cursor) Next() string {
+	word := c.Peek(0).Word
+	c.Pos = min(c.Pos+1, len(c.Parts))
+	return word
 }
 
-// Next consumes a token.
-func (c *Cursor) Next() {
-	if !c.AtEnd() {
-		c.Pos++
+// Skip consumes tokens as long as they are among alternatives such as "a|b".
+func (c *Cursor) Skip(alternatives string) {
+	for c.Is(alternatives) {
+		c.Next()
 	}
 }
 
-// Is reports whether the next tokens are words.
+// SkipPast consumes tokens up to and including the first of alternatives outside of parentheses. It returns that word, or "".
+func (c *Cursor) SkipPast(alternatives string) string {
+	for !c.AtEnd() && (c.Peek(0).Depth != 0 || !c.Is(alternatives)) {
+		c.Next()
+	}
+	return c.Next()
+}
+
+// Is reports whether the next tokens are words. Each may have alternatives, as in "a|b".
 func (c *Cursor) Is(words ...string) bool {
 	for i, w := range words {
-		if c.Peek(i).Word != w {
+		if !IsOneOf(c.Peek(i).Word, w) {
 			return false
 		}
 	}
@@ -119,6 +132,14 @@ func (c *Cursor) Identifier() string {
 	}
 	c.Next()
 	return name
+}
+
+// QualifiedName consumes an identifier with an optional database qualifier.
+func (c *Cursor) QualifiedName() (db, name string) {
+	if name = c.Identifier(); c.Accept(".") {
+		return name, c.Identifier()
+	}
+	return "", name
 }
 
 // Between returns the source text of the tokens in [start, end).

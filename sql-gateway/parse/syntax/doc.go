@@ -3,5 +3,6 @@
 // semicolons and words are real tokens. All code that inspects a statement before parsing, or without the parser, uses it.
 //
 // A Scanner reads a text in one forward pass and does not allocate. Parts returns all tokens of a text with their parenthesis
-// depth. Plain preprocesses a text for the SQL parser, whose lexer differs from MySQL's in a few cases.
+// depth, to be searched (Tokens) or consumed (Cursor). Plain preprocesses a text for the SQL parser, whose lexer differs
+// from MySQL's in a few cases.
 package syntax

@@ -16,8 +16,8 @@ type Part struct {
 }
 
 // Parts returns the tokens of a statement, without comments.
-func Parts(text string, mode mysql.SQLMode) []Part {
-	var out []Part
+func Parts(text string, mode mysql.SQLMode) Tokens {
+	var out Tokens
 	depth := 0
 	s := New(text, mode)
 	for {

@@ -141,32 +141,16 @@ func (c *client) inherit(t *lossStore) {
 	c.inherited.Store(kinds &^ lostDatabase)
 }
 
-// words are the tokens of a statement in lower case.
-type words []string
-
-func wordsOf(text string) (w words) {
-	for _, p := range syntax.Parts(text, 0) {
-		if p.Kind != syntax.Mark {
-			w = append(w, strings.ToLower(p.Text))
-		}
-	}
-	return w
+// startsOver reports whether the statement begins a transaction, or rolls back a whole one.
+func startsOver(w syntax.Tokens) bool {
+	return w.Match(0, "begin") || w.Match(0, "start transaction") || w.Match(0, "rollback") && !w.Has("to")
 }
 
-func (w words) startWith(first ...string) bool {
-	return len(w) >= len(first) && slices.Equal(w[:len(first)], first)
-}
-
-// startOver reports whether the statement begins a transaction, or rolls back a whole one.
-func (w words) startOver() bool {
-	return w.startWith("begin") || w.startWith("start", "transaction") || w.startWith("rollback") && !slices.Contains(w, "to")
-}
-
-// setAutocommit reports whether the statement assigns the session's autocommit.
-func (w words) setAutocommit() bool {
-	for i := 1; i < len(w)-1 && w.startWith("set"); i++ {
-		if slices.Contains([]string{"set", ",", "session", "local"}, w[i-1]) && (w[i+1] == "=" || w[i+1] == ":=") &&
-			slices.Contains([]string{"autocommit", "@@autocommit", "@@session.autocommit", "@@local.autocommit"}, w[i]) {
+// setsAutocommit reports whether the statement assigns the session's autocommit.
+func setsAutocommit(w syntax.Tokens) bool {
+	for i := 1; i < len(w)-1 && w.Match(0, "set"); i++ {
+		if w.Match(i-1, "set|,|session|local") && w.Match(i+1, "=|:=") &&
+			syntax.IsOneOf(strings.ToLower(w[i].Text), "autocommit|@@autocommit|@@session.autocommit|@@local.autocommit") {
 			return true
 		}
 	}
@@ -186,10 +170,10 @@ func (s *session) executeGuarded(ctx context.Context, execute execution) (_ sql.
 			clientOf(ctx).refused.Store(true)
 		}
 	}()
-	w := wordsOf(callOf(ctx).statement)
+	w := syntax.Parts(callOf(ctx).statement, 0)
 	var refusal error
 	switch {
-	case kinds&lostTxn != 0 && w.startWith("commit"):
+	case kinds&lostTxn != 0 && w.Match(0, "commit"):
 		return nil, errInheritedTxn
 	case kinds&lostTxn != 0:
 		refusal = errInheritedTxn
@@ -203,9 +187,9 @@ func (s *session) executeGuarded(ctx context.Context, execute execution) (_ sql.
 	case refusal != nil && errors.Is(err, errReadOnly):
 		return nil, refusal
 	case err != nil:
-	case w.startOver():
+	case startsOver(w):
 		inherited.And(^lostTxn)
-	case !w.setAutocommit():
+	case !setsAutocommit(w):
 	case kinds&lostTxn != 0 && s.hasStatus(protocol.ServerStatusAutocommit): // which would have committed
 		return nil, errInheritedTxn
 	default:

@@ -243,7 +243,7 @@ func (c *client) executePrepared(
 			if err := conn.PingContext(ctx); err != nil { // detects a lost session while the parameters are still unread
 				return nil, err
 			}
-			m := &batchUpdate{ctx: ctx, conn: conn, p: p, s: s, isCall: isCall(p.text)}
+			m := &batchUpdate{ctx: ctx, conn: conn, p: p, s: s, isCall: syntax.Parts(p.text, 0).Word(0) == "call"}
 			err := m.end(rows(m.add))
 			affected = m.affected
 			return nil, err
@@ -251,11 +251,6 @@ func (c *client) executePrepared(
 		return err
 	})
 	return affected, err
-}
-
-func isCall(text string) bool {
-	parts := syntax.Parts(text, 0)
-	return len(parts) > 0 && parts[0].Word == "call"
 }
 
 // batchUpdate executes an update for successive rows of parameters. It delays each row until the next one arrives, because only a

@@ -40,10 +40,8 @@ func hasBareDefault(name string, st *replica.Statement) bool {
 		if id, _ := parts[i-1].Identifier(); !isType || !strings.EqualFold(id, name) {
 			continue
 		}
-		for j := i + 1; j+1 < len(parts) && parts[j].Depth >= tp.Depth && (parts[j].Depth > tp.Depth || parts[j].Word != ","); j++ {
-			if parts[j].Depth == tp.Depth && parts[j].Word == "default" {
-				return parts[j+1].Word != "(" && parts[j+1].Word != "null"
-			}
+		if j := parts.NextOf(i, "default|,"); parts.Word(j) == "default" {
+			return !parts.Match(j+1, "(|null|$")
 		}
 	}
 	return false

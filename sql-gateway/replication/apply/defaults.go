@@ -2,7 +2,6 @@ package apply
 
 import (
 	"strings"
-	"unicode/utf8"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/opcode"
@@ -45,10 +44,6 @@ func defaultLiteral(c *ast.ColumnDef) (v *driver.ValueExpr, negative bool, optio
 		negative, option = signed && sign.Op == opcode.Minus, o
 	}
 	return v, negative, option
-}
-
-func isASCII(text string) bool {
-	return !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf })
 }
 
 // adjustDefault removes what the source ignores in a literal default: the sign of an exact zero, and the introducer of an empty

@@ -72,7 +72,7 @@ func droppedConstraint(spec *ast.AlterTableSpec) string {
 // Since 12.1, MariaDB generates plain numbers.
 func isUncertainName(name string) bool {
 	isNumber := name != "" && strings.Trim(name, "0123456789") == ""
-	return isNumber || strings.Contains(strings.ToLower(name), "_ibfk_") || !isASCII(name)
+	return isNumber || strings.Contains(strings.ToLower(name), "_ibfk_") || !syntax.IsASCII(name)
 }
 
 // conditionalIndexNames returns the name after each FOREIGN KEY IF NOT EXISTS of a statement, or "" where there is none. The parser

@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
@@ -147,7 +148,7 @@ func checkBytes(c *ast.ColumnDef, set string, st *replica.Statement) error {
 			return nil
 		}
 	}
-	if st.Connection == 0 || isASCII(literalsOf(c)) {
+	if st.Connection == 0 || syntax.IsASCII(literalsOf(c)) {
 		return nil
 	}
 	recoded := func(name string) bool { return name != "binary" && !strings.HasPrefix(name, "utf8") }

@@ -146,9 +146,7 @@ func zoneOffset(name string, at time.Time) (string, error) {
 // createsOrDropsDatabase reports whether s is CREATE DATABASE or DROP DATABASE. A replica must not select the database before it
 // runs such a statement.
 func createsOrDropsDatabase(s *changes.Statement) bool {
-	tokens := syntax.Parts(s.Text, 0)
-	return len(tokens) > 1 && (tokens[0].Word == "create" || tokens[0].Word == "drop") &&
-		(tokens[1].Word == "database" || tokens[1].Word == "schema")
+	return syntax.Parts(s.Text, 0).Match(0, "create|drop database|schema")
 }
 
 // withDefiner returns the text of s. It adds a DEFINER clause if s creates a view or stored program without one, because replicas
@@ -161,21 +159,12 @@ func withDefiner(s *changes.Statement) string {
 	if err != nil {
 		mode = 0
 	}
-	tokens := syntax.Parts(s.Text, mode)
-	if len(tokens) == 0 || tokens[0].Word != "create" {
+	c := syntax.NewCursor(s.Text, mode)
+	creates := c.Accept("create")
+	c.Skip("or|replace|algorithm|=|undefined|merge|temptable")
+	if !creates || !c.Is("view|trigger|procedure|function|event") && !c.Is("sql", "security") {
 		return s.Text
 	}
-	for i, t := range tokens[1:] {
-		switch t.Word {
-		case "or", "replace", "algorithm", "=", "undefined", "merge", "temptable":
-		case "sql", "view", "trigger", "procedure", "function", "event":
-			if t.Word == "sql" && (i+2 >= len(tokens) || tokens[i+2].Word != "security") {
-				return s.Text
-			}
-			return s.Text[:t.From] + "DEFINER=" + sqlquote.Identifier(s.User) + "@" + sqlquote.Identifier(s.Host) + " " + s.Text[t.From:]
-		default:
-			return s.Text
-		}
-	}
-	return s.Text
+	at := c.Peek(0).From
+	return s.Text[:at] + "DEFINER=" + sqlquote.Identifier(s.User) + "@" + sqlquote.Identifier(s.Host) + " " + s.Text[at:]
 }

@@ -21,9 +21,9 @@ type annotation struct {
 func (a *annotation) omission(table string) Omission {
 	if !a.parsed {
 		parts := syntax.Parts(string(a.text), 0)
-		w := &words{rest: parts}
-		verb := w.next()
-		a.replaces = verb == "replace" || verb == "load" && w.seek("replace", "into") == "replace"
+		w := newWords(parts, "")
+		verb := w.Next()
+		a.replaces = verb == "replace" || verb == "load" && w.SkipPast("replace|into") == "replace"
 		a.parsed, a.tables = true, scopeOf(parts, "any").objects // the event does not have the default database
 	}
 	switch {

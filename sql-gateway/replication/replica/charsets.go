@@ -1,8 +1,6 @@
 package replica
 
 import (
-	"slices"
-
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
@@ -12,23 +10,23 @@ import (
 // rejects the first, and drops the second.
 func withImpliedCharsets(text string, mode mysql.SQLMode) string {
 	parts := syntax.Parts(text, mode)
-	if len(parts) < 2 || parts[1].Word != "table" {
+	if parts.Word(1) != "table" {
 		return text
 	}
-	at := func(i int, words ...string) bool { return i < len(parts) && slices.Contains(words, parts[i].Word) }
+	at := parts.Match
 	for i := len(parts) - 1; i > 3; i-- {
 		end := i + 1
-		for at(end, "char", "character", "varchar", "varying") && !at(end+1, "set") {
+		for at(end, "char|character|varchar|varying") && !at(end+1, "set") {
 			end++
 		}
 		sized := at(end, "(") && at(end+2, ")") && parts[end+1].Kind == syntax.Number
 		// Elsewhere these words are names of columns.
-		isType := !at(i-1, "(", ",", ".", "add", "column", "modify", "change", "exists") && !at(i-2, "change")
-		national := at(i, "nchar", "nvarchar") && (sized || parts[i].Depth == 1 && at(i-2, "(", ",")) || at(i, "national") && end > i+1
+		isType := !at(i-1, "(|,|.|add|column|modify|change|exists") && !at(i-2, "change")
+		national := at(i, "nchar|nvarchar") && (sized || parts[i].Depth == 1 && at(i-2, "(|,")) || at(i, "national") && end > i+1
 		switch {
-		case at(i, "char", "character", "varchar") && end == i+1 && sized && at(end+3, "byte"):
+		case at(i, "char|character|varchar") && end == i+1 && sized && at(end+3, "byte"):
 			text = text[:parts[end+3].From] + " CHARACTER SET binary" + text[parts[end+3].To():]
-		case national && isType && !at(i-1, "as", "key", "index", "unique", "constraint"):
+		case national && isType && !at(i-1, "as|key|index|unique|constraint"):
 			if sized {
 				end += 3
 			}

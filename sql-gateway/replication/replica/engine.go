@@ -3,7 +3,6 @@ package replica
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
@@ -13,8 +12,8 @@ import (
 // default_storage_engine of a session, so the source is asked for the table's.
 
 // childTable returns the table of a CREATE TABLE or ALTER TABLE that defines foreign keys. s is the statement's scope.
-func childTable(parts []syntax.Part, s scope) object {
-	if len(parts) < 2 || parts[1].Word != "table" || len(s.objects) == 0 || !slices.ContainsFunc(parts, isWord("references")) {
+func childTable(parts syntax.Tokens, s scope) object {
+	if parts.Word(1) != "table" || len(s.objects) == 0 || !parts.Has("references") {
 		return object{}
 	}
 	return s.objects[0]

@@ -23,7 +23,7 @@ func newIndirection(db, name string, isCall bool) indirection {
 }
 
 // noteExcluded records the tables that an excluded statement writes and the functions that it calls. db is its default database.
-func (a *assembler) noteExcluded(s scope, parts []syntax.Part, db, text string) error {
+func (a *assembler) noteExcluded(s scope, parts syntax.Tokens, db, text string) error {
 	var used []indirection
 	switch {
 	case s.kind == rowScope:
@@ -32,22 +32,19 @@ func (a *assembler) noteExcluded(s scope, parts []syntax.Part, db, text string) 
 				used = append(used, newIndirection(o.db, o.table, false))
 			}
 		}
-	case len(parts) > 4 && parts[0].Word == "create" && slices.ContainsFunc(parts[:5], isWord("table")):
-		parts = parts[max(slices.IndexFunc(parts, isWord("select")), 0):]
-		if parts[0].Word != "select" {
-			return nil
-		}
+	case len(parts) > 4 && parts[0].Word == "create" && parts[:5].Has("table") && parts.Has("select"):
+		parts = parts[parts.Index("select"):]
 	default:
 		return nil
 	}
-	for w := (&words{parts, db}); len(w.rest) > 0; {
-		before := len(w.rest)
+	for w := newWords(parts, db); !w.AtEnd(); {
+		before := w.Pos
 		name := w.name()
-		if len(w.rest) == before {
-			w.next()
+		if w.Pos == before {
+			w.Next()
 		}
-		switch qualified := before-len(w.rest) > 1; {
-		case name.table == "" || !w.at("(") || isSystem(name.db) || s.kind == rowScope && slices.Contains(s.objects, name):
+		switch qualified := w.Pos-before > 1; {
+		case name.table == "" || !w.Is("(") || isSystem(name.db) || s.kind == rowScope && slices.Contains(s.objects, name):
 		case qualified:
 			return errIndirectWrite("function", name, text)
 		default:
@@ -61,10 +58,6 @@ func (a *assembler) noteExcluded(s scope, parts []syntax.Part, db, text string) 
 		a.open.excluded[in] = text
 	}
 	return nil
-}
-
-func isWord(word string) func(syntax.Part) bool {
-	return func(p syntax.Part) bool { return p.Word == word }
 }
 
 func errIndirectWrite(kind string, o object, text string) error {

@@ -26,27 +26,27 @@ func withInvoker(text string, mode mysql.SQLMode, invoker string) (_ string, ok 
 	if scopeOf(parts, "any").kind == serverScope {
 		return replaceCurrentUser(text, parts, invoker)
 	}
-	w := &words{rest: parts}
-	verb := w.next()
-	w.skip("or", "replace", "algorithm", "=", "undefined", "merge", "temptable")
+	w := newWords(parts, "")
+	verb := w.Next()
+	w.Skip("or|replace|algorithm|=|undefined|merge|temptable")
 	switch {
 	case verb != "create" && verb != "alter":
-	case w.at("definer"):
+	case w.Is("definer"):
 		const longest = 5 // DEFINER = CURRENT_USER ( )
-		return replaceCurrentUser(text, w.rest[:min(len(w.rest), longest)], invoker)
-	case w.at("sql", "view", "event"), verb == "create" && w.at("trigger", "procedure", "function"):
+		return replaceCurrentUser(text, w.Rest()[:min(len(w.Rest()), longest)], invoker)
+	case w.Is("sql|view|event"), verb == "create" && w.Is("trigger|procedure|function"):
 		if invoker == "" {
 			return text, verb == "create" // sources add the definer to CREATE, unless they run without accounts
 		}
-		return text[:w.rest[0].From] + "DEFINER=" + invoker + " " + text[w.rest[0].From:], true
+		return text[:w.Peek(0).From] + "DEFINER=" + invoker + " " + text[w.Peek(0).From:], true
 	}
 	return text, true
 }
 
 // replaceCurrentUser replaces CURRENT_USER and CURRENT_ROLE among the tokens parts of text.
-func replaceCurrentUser(text string, parts []syntax.Part, invoker string) (_ string, ok bool) {
+func replaceCurrentUser(text string, parts syntax.Tokens, invoker string) (_ string, ok bool) {
 	for i, p := range slices.Backward(parts) {
-		call := i+2 < len(parts) && parts[i+1].Word == "(" && parts[i+2].Word == ")"
+		call := parts.Match(i+1, "( )")
 		if p.Word != "current_user" && p.Word != "current_role" && (p.Word != "user" || !call) {
 			continue
 		}

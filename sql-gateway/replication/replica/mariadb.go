@@ -12,42 +12,42 @@ import (
 // fromMariaDB translates MariaDB's extensions of DDL statements. For CREATE OR REPLACE, drop is the statement that must run first.
 func fromMariaDB(text string, mode mysql.SQLMode) (translated, drop string) {
 	text = openMariaDBComments(text, mode)
-	w := &words{rest: syntax.Parts(text, mode)}
+	w := &words{Cursor: syntax.NewCursor(text, mode)}
 	out := []byte(text)
-	erase := func(parts []syntax.Part) {
+	erase := func(parts syntax.Tokens) {
 		for _, p := range parts {
 			copy(out[p.From:], strings.Repeat(" ", len(p.Text)))
 		}
 	}
-	for len(w.rest) > 1 && w.at("set") && w.rest[1].Word == "statement" { // the event has the values of its variables
-		prefix := w.rest
-		w.seek("for")
-		erase(prefix[:len(prefix)-len(w.rest)])
+	for w.Is("set", "statement") { // the event has the values of its variables
+		prefix := w.Rest()
+		w.SkipPast("for")
+		erase(prefix[:len(prefix)-len(w.Rest())])
 	}
-	verb := w.next()
-	modifiers := w.rest
-	w.skip("or", "replace", "online", "ignore", "unique", "fulltext", "spatial")
+	verb := w.Next()
+	modifiers := w.Rest()
+	w.Skip("or|replace|online|ignore|unique|fulltext|spatial")
 	switch verb {
 	case "create":
 		if len(modifiers) > 2 && modifiers[0].Word == "or" {
-			if drop = dropForReplace(*w, text); drop != "" {
+			if drop = dropForReplace(*w); drop != "" {
 				erase(modifiers[:2])
 			}
 		}
 	case "alter": // without IGNORE, the statement fails here if the source has discarded rows
-		erase(modifiers[:len(modifiers)-len(w.rest)])
+		erase(modifiers[:len(modifiers)-len(w.Rest())])
 	case "drop", "rename", "truncate":
 	default:
 		return strings.TrimSpace(string(out)), ""
 	}
-	if w.at("table", "tables", "index") || verb == "truncate" {
+	if w.Is("table|tables|index") || verb == "truncate" {
 		erase(waitAndConditions(*w, verb))
 	}
-	for i, p := range slices.Backward(w.rest) {
-		if p.Word == "persistent" && w.at("table") && w.rest[i-1].Word == ")" {
+	for i, p := range slices.Backward(w.Rest()) {
+		if p.Word == "persistent" && w.Is("table") && w.Rest()[i-1].Word == ")" {
 			copy(out[p.From:], "STORED    ")
 		}
-		if p.Word == "nocopy" && i >= 2 && (w.rest[i-1].Word == "algorithm" || w.rest[i-2].Word == "algorithm") {
+		if p.Word == "nocopy" && i >= 2 && (w.Rest()[i-1].Word == "algorithm" || w.Rest()[i-2].Word == "algorithm") {
 			out = slices.Replace(out, p.From, p.To(), []byte("INPLACE")...)
 		}
 	}
@@ -77,36 +77,31 @@ func openMariaDBComments(text string, mode mysql.SQLMode) string {
 
 // dropForReplace returns the DROP statement for the object of CREATE OR REPLACE. It returns "" for the kinds of objects that Scree
 // replaces itself.
-func dropForReplace(w words, text string) string {
-	// source returns the text of the tokens that read consumes.
-	source := func(read func()) string {
-		from := w.rest
-		if read(); len(from) == len(w.rest) {
-			return ""
-		}
-		return text[from[0].From:from[len(from)-len(w.rest)-1].To()]
+func dropForReplace(w words) string {
+	// name consumes a name and returns its text.
+	name := func() string {
+		start := w.Pos
+		w.name()
+		return w.Between(start, w.Pos)
 	}
-	name := func() { w.name() }
-	if w.at("definer") {
-		w.rest = w.rest[max(slices.IndexFunc(w.rest, func(p syntax.Part) bool {
-			return slices.Contains([]string{"trigger", "procedure", "function", "event", "view"}, p.Word)
-		}), 0):]
+	if w.Is("definer") {
+		w.Pos += max(w.Rest().Index("trigger|procedure|function|event|view"), 0)
 	}
-	switch kind := strings.ToUpper(w.next()); kind {
+	switch kind := strings.ToUpper(w.Next()); kind {
 	case "TABLE", "DATABASE", "SCHEMA", "TRIGGER":
-		return "DROP " + kind + " IF EXISTS " + source(name)
+		return "DROP " + kind + " IF EXISTS " + name()
 	case "INDEX":
-		index := source(name)
-		w.seek("on")
-		return "DROP INDEX IF EXISTS " + index + " ON " + source(name)
+		index := name()
+		w.SkipPast("on")
+		return "DROP INDEX IF EXISTS " + index + " ON " + name()
 	case "USER", "ROLE":
 		var accounts []string
-		for more := true; more; more = w.seek(",") != "" {
-			accounts = append(accounts, source(func() {
-				if w.next(); len(w.rest) > 0 && w.rest[0].Kind == syntax.Variable {
-					w.next()
-				}
-			}))
+		for more := true; more; more = w.SkipPast(",") != "" {
+			start := w.Pos
+			if w.Next(); w.Peek(0).Kind == syntax.Variable {
+				w.Next()
+			}
+			accounts = append(accounts, w.Between(start, w.Pos))
 		}
 		return "DROP " + kind + " IF EXISTS " + strings.Join(accounts, ", ")
 	}
@@ -115,28 +110,28 @@ func dropForReplace(w words, text string) string {
 
 // waitAndConditions returns the tokens of WAIT n and NOWAIT, and of IF EXISTS after ALTER TABLE and RENAME TABLE. w is at the word
 // that says the kind of object.
-func waitAndConditions(w words, verb string) (parts []syntax.Part) {
-	index := w.at("index")
-	w.skip("table", "tables", "index")
-	if len(w.rest) > 1 && w.at("if") && (verb == "alter" || verb == "rename") {
-		parts = append(parts, w.rest[:2]...)
+func waitAndConditions(w words, verb string) (parts syntax.Tokens) {
+	index := w.Is("index")
+	w.Skip("table|tables|index")
+	if len(w.Rest()) > 1 && w.Is("if") && (verb == "alter" || verb == "rename") {
+		parts = append(parts, w.Rest()[:2]...)
 	}
-	w.skip("if", "not", "exists")
+	w.Skip("if|not|exists")
 	if index {
-		w.seek("on")
+		w.SkipPast("on")
 	}
 	for {
 		w.name()
-		if w.at("(") && index {
-			w.seek(")")
+		if w.Is("(") && index {
+			w.SkipPast(")")
 		}
 		switch {
-		case w.at("nowait"):
-			parts = append(parts, w.rest[0])
-		case w.at("wait") && len(w.rest) > 1:
-			parts = append(parts, w.rest[:2]...)
+		case w.Is("nowait"):
+			parts = append(parts, w.Peek(0))
+		case w.Is("wait") && len(w.Rest()) > 1:
+			parts = append(parts, w.Rest()[:2]...)
 		}
-		if verb != "drop" && verb != "rename" || w.seek(",") == "" {
+		if verb != "drop" && verb != "rename" || w.SkipPast(",") == "" {
 			return parts
 		}
 	}
@@ -145,7 +140,7 @@ func waitAndConditions(w words, verb string) (parts []syntax.Part) {
 // withoutConstraintConditions removes IF EXISTS from the clauses of ALTER TABLE that drop constraints, and reports whether it has.
 func withoutConstraintConditions(text string, mode mysql.SQLMode) (_ string, found bool) {
 	parts := syntax.Parts(text, mode)
-	if len(parts) < 2 || parts[0].Word != "alter" || parts[1].Word != "table" {
+	if !parts.Match(0, "alter table") {
 		return text, false
 	}
 	for i, p := range slices.Backward(parts) {
@@ -158,40 +153,25 @@ func withoutConstraintConditions(text string, mode mysql.SQLMode) (_ string, fou
 
 // partitionConversion recognizes ALTER TABLE ... CONVERT PARTITION and CONVERT TABLE. It returns the name of the clause, or "", and
 // the table that the clause creates or consumes.
-func partitionConversion(parts []syntax.Part, db string) (clause string, table object) {
-	w := &words{rest: parts, db: db}
-	if w.next() != "alter" || w.next() != "table" {
+func partitionConversion(parts syntax.Tokens, db string) (clause string, table object) {
+	w := newWords(parts, db)
+	if w.Next() != "alter" || w.Next() != "table" {
 		return "", object{}
 	}
-	if w.name(); w.next() != "convert" {
-		return "", object{}
-	}
-	switch w.next() {
-	case "partition":
-		w.seek("table")
+	switch w.name(); {
+	case w.Accept("convert", "partition"):
+		w.SkipPast("table")
 		return "CONVERT PARTITION", w.name()
-	case "table":
+	case w.Accept("convert", "table"):
 		return "CONVERT TABLE", w.name()
 	}
 	return "", object{}
 }
 
 // usesSystemVersioning reports whether a CREATE TABLE or ALTER TABLE has a clause of system-versioned tables.
-func usesSystemVersioning(parts []syntax.Part) bool {
-	w := &words{rest: parts}
-	verb := w.next()
-	if w.skip("or", "replace"); verb != "create" && verb != "alter" || w.next() != "table" {
-		return false
-	}
-	for len(w.rest) > 1 {
-		switch first := w.next(); first + " " + w.rest[0].Word {
-		case "with system", "without system", "add system", "drop system":
-			if len(w.rest) > 1 && w.rest[1].Word == "versioning" {
-				return true
-			}
-		case "for system_time", "by system_time":
-			return true
-		}
-	}
-	return false
+func usesSystemVersioning(parts syntax.Tokens) bool {
+	w := newWords(parts, "")
+	defines := w.Accept("create|alter")
+	w.Skip("or|replace")
+	return defines && w.Is("table") && (parts.Has("with|without|add|drop system versioning") || parts.Has("for|by system_time"))
 }

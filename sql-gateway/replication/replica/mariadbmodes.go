@@ -19,13 +19,12 @@ var oracleFunctions = []string{
 }
 
 // foreignMode returns the name of a bit in modes under which a statement has another meaning than in Scree, or "".
-func foreignMode(parts []syntax.Part, modes uint64) string {
-	w := &words{rest: parts}
-	if verb := w.next(); verb != "create" && verb != "alter" {
+func foreignMode(parts syntax.Tokens, modes uint64) string {
+	w := newWords(parts, "")
+	if !w.Accept("create|alter") {
 		return ""
 	}
-	kind := w.seek("table", "index", "view", "trigger", "procedure", "function", "event", "package",
-		"database", "schema", "user", "role")
+	kind := w.SkipPast("table|index|view|trigger|procedure|function|event|package|database|schema|user|role")
 	isProgram := slices.Contains([]string{"trigger", "procedure", "function", "event", "package"}, kind)
 	if !isProgram && kind != "table" && kind != "view" {
 		return ""
@@ -34,9 +33,9 @@ func foreignMode(parts []syntax.Part, modes uint64) string {
 		return "ORACLE"
 	}
 	for i := 1; i < len(parts); i++ {
-		p, called := parts[i], i+1 < len(parts) && parts[i+1].Word == "("
+		p, called := parts[i], parts.Word(i+1) == "("
 		isType := (p.Word == "date" || p.Word == "blob") && !called // they mean DATETIME and LONGBLOB
-		isComment := parts[i-1].Word == "comment" || i > 1 && parts[i-2].Word == "comment" && parts[i-1].Word == "="
+		isComment := parts[i-1].Word == "comment" || parts.Match(i-2, "comment =")
 		switch {
 		case modes&modeOracle != 0 && (isType || p.Word == "||" || called && slices.Contains(oracleFunctions, p.Word)):
 			return "ORACLE"

@@ -91,10 +91,8 @@ func cutStartTransaction(text string, mode mysql.SQLMode) (_ string, found bool)
 		return text, false
 	}
 	parts := syntax.Parts(text, mode)
-	for i := 2; i < len(parts); i++ {
-		if parts[i].Depth == 0 && parts[i-1].Word == "start" && parts[i].Word == "transaction" {
-			return text[:parts[i-2].To()] + text[parts[i].To():], true
-		}
+	if i := parts.Find("start transaction"); i > 0 {
+		return text[:parts[i-1].To()] + text[parts[i+1].To():], true
 	}
 	return text, false
 }
@@ -249,5 +247,5 @@ func decodeStatement(text string, client uint16, mode mysql.SQLMode, generated b
 	if c, ok := value.CollationByID(int32(client)); ok {
 		return dialect.Decode(text, charset.Find(c.Charset), mode), true
 	}
-	return text, !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf })
+	return text, syntax.IsASCII(text)
 }

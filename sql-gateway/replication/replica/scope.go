@@ -27,53 +27,19 @@ const (
 // object is a table or, without a table name, a database or one of its stored programs. db is the name at the source.
 type object struct{ db, table string }
 
-// words is a cursor over the tokens of a statement.
+// words is a cursor over the tokens of a statement that tolerates unknown syntax.
 type words struct {
-	rest []syntax.Part
-	db   string // the default database
+	syntax.Cursor
+	db string // the default database
 }
 
-// at reports whether the next token is one of the given words or operators.
-func (w *words) at(list ...string) bool {
-	return len(w.rest) > 0 && slices.Contains(list, w.rest[0].Word)
-}
-
-// next consumes a token and returns its word.
-func (w *words) next() string {
-	if len(w.rest) == 0 {
-		return ""
-	}
-	word := w.rest[0].Word
-	w.rest = w.rest[1:]
-	return word
-}
-
-// skip consumes tokens as long as they are in list.
-func (w *words) skip(list ...string) {
-	for w.at(list...) {
-		w.next()
-	}
-}
-
-// seek consumes tokens up to and including the first one in list that is outside of parentheses. It returns that word, or "".
-func (w *words) seek(list ...string) string {
-	for len(w.rest) > 0 {
-		found := w.rest[0].Depth == 0 && w.at(list...)
-		if word := w.next(); found {
-			return word
-		}
-	}
-	return ""
-}
+func newWords(parts syntax.Tokens, db string) *words { return &words{syntax.Cursor{Parts: parts}, db} }
 
 // identifier consumes an identifier. It returns "" if the next token is none.
 func (w *words) identifier() string {
-	if len(w.rest) == 0 {
-		return ""
-	}
-	name, ok := w.rest[0].Identifier()
+	name, ok := w.Peek(0).Identifier()
 	if ok {
-		w.next()
+		w.Next()
 	}
 	return name
 }
@@ -84,19 +50,18 @@ func (w *words) name() object {
 	switch {
 	case first == "":
 		return object{}
-	case !w.at("."):
+	case !w.Accept("."):
 		return object{w.db, first}
 	}
-	w.next()
 	return object{first, w.identifier()}
 }
 
 // namesAfter consumes all tokens, and returns the first name and those that follow one of the given words.
-func (w *words) namesAfter(list ...string) []object {
+func (w *words) namesAfter(list string) []object {
 	names := []object{w.name()}
-	for w.seek(list...) != "" {
-		w.skip("to", "as", "table")
-		if !w.at("column", "index", "key") {
+	for w.SkipPast(list) != "" {
+		w.Skip("to|as|table")
+		if !w.Is("column|index|key") {
 			names = append(names, w.name())
 		}
 	}
@@ -104,29 +69,29 @@ func (w *words) namesAfter(list ...string) []object {
 }
 
 // scopeOf returns the scope of a statement that ran with the default database db.
-func scopeOf(parts []syntax.Part, db string) scope {
-	w := &words{parts, db}
+func scopeOf(parts syntax.Tokens, db string) scope {
+	w := newWords(parts, db)
 	var s scope
-	switch verb := w.next(); verb {
+	switch verb := w.Next(); verb {
 	case "flush", "analyze", "optimize", "repair", "check":
 		s.kind = sessionScope
 	case "grant", "revoke", "install", "uninstall":
 		s.kind = serverScope
 	case "set":
-		if w.at("password", "default") {
+		if w.Is("password|default") {
 			s.kind = serverScope
 		}
 	case "create", "alter", "drop", "rename":
 		s = w.definition(verb)
 	case "truncate":
-		w.skip("table")
+		w.Skip("table")
 		s.objects = []object{w.name()}
 	case "insert", "replace":
-		w.skip("low_priority", "delayed", "high_priority", "ignore", "into")
+		w.Skip("low_priority|delayed|high_priority|ignore|into")
 		s = scope{rowScope, []object{w.name()}}
 	case "load":
-		w.seek("into")
-		w.skip("table")
+		w.SkipPast("into")
+		w.Skip("table")
 		s = scope{rowScope, []object{w.name()}}
 	case "update", "delete":
 		s = scope{rowScope, w.tableReferences()}
@@ -141,18 +106,17 @@ func scopeOf(parts []syntax.Part, db string) scope {
 
 // tableReferences returns the names in the table list of UPDATE or DELETE. It may return more names than the statement changes.
 func (w *words) tableReferences() (names []object) {
-	w.skip("low_priority", "quick", "ignore")
-	for starts := true; len(w.rest) > 0; {
+	w.Skip("low_priority|quick|ignore")
+	for starts := true; !w.AtEnd(); {
 		switch {
-		case w.rest[0].Depth == 0 && w.at("set", "where", "order", "limit", "returning"):
+		case w.Peek(0).Depth == 0 && w.Is("set|where|order|limit|returning"):
 			return names
-		case w.at(",", "(", "from", "using", "join", "straight_join"):
-			w.next()
+		case w.Accept(",|(|from|using|join|straight_join"):
 			starts = true
 		case starts:
 			names, starts = append(names, w.name()), false
 		default:
-			w.next()
+			w.Next()
 		}
 	}
 	return names
@@ -161,47 +125,47 @@ func (w *words) tableReferences() (names []object) {
 // definition returns the scope of CREATE, ALTER, DROP or RENAME, after the verb.
 func (w *words) definition(verb string) scope {
 	for {
-		w.skip("or", "replace", "online", "offline", "ignore", "unique", "fulltext", "spatial", "vector", "aggregate", "undo", "global")
-		if !w.at("algorithm", "definer", "sql") {
+		w.Skip("or|replace|online|offline|ignore|unique|fulltext|spatial|vector|aggregate|undo|global")
+		if !w.Is("algorithm|definer|sql") {
 			break
 		}
-		w.rest = w.rest[min(3, len(w.rest)):] // ALGORITHM = x, DEFINER = x or SQL SECURITY x
-		for len(w.rest) > 0 && (w.rest[0].Kind == syntax.Variable || w.rest[0].Kind == syntax.String || w.at("(", ")", "@")) {
-			w.next() // the definer's host
+		w.Pos += 3 // ALGORITHM = x, DEFINER = x or SQL SECURITY x
+		for w.Peek(0).Kind == syntax.Variable || w.Peek(0).Kind == syntax.String || w.Is("(|)|@") {
+			w.Next() // the definer's host
 		}
 	}
-	kind := w.next()
-	w.skip("if", "not", "exists")
+	kind := w.Next()
+	w.Skip("if|not|exists")
 	switch kind {
 	case "temporary", "instance":
 		return scope{kind: sessionScope}
 	case "user", "role", "server", "tablespace", "logfile", "reference":
 		return scope{kind: serverScope}
 	case "database", "schema":
-		if verb == "alter" && w.at("default", "character", "charset", "collate", "encryption", "read", "comment") {
+		if verb == "alter" && w.Is("default|character|charset|collate|encryption|read|comment") {
 			return scope{objects: []object{{db: w.db}}}
 		}
 		return scope{objects: []object{{db: w.identifier()}}}
 	case "table", "tables", "view", "sequence":
 		switch {
 		case verb == "drop" || verb == "rename":
-			return scope{objects: w.namesAfter(",", "to")}
+			return scope{objects: w.namesAfter(",|to")}
 		case verb == "alter" && kind == "table":
-			return scope{objects: w.namesAfter("rename", "table")} // TABLE as in EXCHANGE PARTITION p WITH TABLE t
+			return scope{objects: w.namesAfter("rename|table")} // TABLE as in EXCHANGE PARTITION p WITH TABLE t
 		}
 		return scope{objects: []object{w.name()}}
 	case "index":
-		w.seek("on")
+		w.SkipPast("on")
 		return scope{objects: []object{w.name()}}
 	case "trigger", "procedure", "function", "event", "package":
 		if kind == "package" {
-			w.skip("body", "if", "not", "exists")
+			w.Skip("body|if|not|exists")
 		}
 		w.db = w.name().db
-		if kind == "trigger" && w.seek("on") != "" {
+		if kind == "trigger" && w.SkipPast("on") != "" {
 			return scope{objects: []object{w.name()}}
 		}
-		if kind == "event" && verb == "alter" && w.seek("rename", "do") == "rename" {
+		if kind == "event" && verb == "alter" && w.SkipPast("rename|do") == "rename" {
 			return scope{} // it may move to another database
 		}
 		return scope{objects: []object{{db: w.db}}}

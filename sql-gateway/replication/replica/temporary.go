@@ -15,20 +15,20 @@ import (
 
 // acceptsTemporaryTable reports whether a statement can name a temporary table without the word TEMPORARY. DROP TABLE is not among
 // them, because sources log separate statements for the two kinds of tables.
-func acceptsTemporaryTable(parts []syntax.Part) bool {
-	w := &words{rest: parts}
-	switch verb := w.next(); verb {
+func acceptsTemporaryTable(parts syntax.Tokens) bool {
+	w := newWords(parts, "")
+	switch verb := w.Next(); verb {
 	case "truncate", "alter", "rename":
 		return true
 	case "create", "drop":
-		w.skip("or", "replace", "online", "offline", "unique", "fulltext", "spatial", "vector")
-		if kind := w.next(); kind != "table" || verb == "drop" {
+		w.Skip("or|replace|online|offline|unique|fulltext|spatial|vector")
+		if kind := w.Next(); kind != "table" || verb == "drop" {
 			return kind == "index"
 		}
-		w.skip("if", "not", "exists")
+		w.Skip("if|not|exists")
 		w.name()
-		w.skip("(")
-		return w.at("like")
+		w.Skip("(")
+		return w.Is("like")
 	}
 	return false
 }
@@ -37,7 +37,7 @@ func acceptsTemporaryTable(parts []syntax.Part) bool {
 type rename struct{ from, to schema.TableName }
 
 // renamedTables returns the pairs of a RENAME TABLE, or nil for another statement. s is its scope.
-func renamedTables(parts []syntax.Part, s scope) (pairs []rename) {
+func renamedTables(parts syntax.Tokens, s scope) (pairs []rename) {
 	if len(parts) == 0 || parts[0].Word != "rename" {
 		return nil
 	}

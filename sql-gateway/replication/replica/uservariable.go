@@ -37,21 +37,18 @@ func withScheduleValues(text string, mode mysql.SQLMode, events [][]byte) (_, un
 }
 
 // scheduleOf returns the tokens between ON SCHEDULE and the body of CREATE EVENT or ALTER EVENT, or nil for other statements.
-func scheduleOf(parts []syntax.Part) []syntax.Part {
-	w := &words{rest: parts}
-	if verb := w.next(); verb != "create" && verb != "alter" {
+func scheduleOf(parts syntax.Tokens) syntax.Tokens {
+	w := newWords(parts, "")
+	if !w.Accept("create|alter") || w.SkipPast("event|table|index|view|trigger|procedure|function|user|role") != "event" {
 		return nil
 	}
-	if w.seek("event", "table", "index", "view", "trigger", "procedure", "function", "user", "role") != "event" {
+	w.Skip("if|not|exists")
+	if w.name(); w.Next() != "on" || w.Next() != "schedule" {
 		return nil
 	}
-	w.skip("if", "not", "exists")
-	if w.name(); w.next() != "on" || w.next() != "schedule" {
-		return nil
-	}
-	from := w.rest
-	w.seek("do")
-	return from[:len(from)-len(w.rest)]
+	from := w.Rest()
+	w.SkipPast("do")
+	return from[:len(from)-len(w.Rest())]
 }
 
 // Value types of a USER_VAR event.

@@ -92,7 +92,7 @@ func (c *accountCopier) create(ctx context.Context, a *sourceAccount) error {
 			return errors.New("the source shows no definition")
 		}
 		text, a.defaultRoles = splitCreateUser(shown[0])
-		locked = findWords(syntax.Parts(text, 0), "account", "lock") >= 0
+		locked = syntax.Parts(text, 0).Find("account lock") >= 0
 	}
 	existing, err := queryRows(ctx, c.to, "SELECT HEX(authentication_string), account_locked FROM mysql.user"+
 		" WHERE user = "+quoteText(a.user)+" AND host = "+quoteText(a.host))
@@ -131,11 +131,11 @@ func (c *accountCopier) hasRole(name account) bool {
 func splitCreateUser(text string) (statement string, defaultRoles []account) {
 	tokens := syntax.Parts(text, 0)
 	for _, value := range []string{"default", "optional"} {
-		if i := findWords(tokens, "password", "require", "current", value); i > 0 {
+		if i := tokens.Find("password require current " + value); i > 0 {
 			text = text[:tokens[i-1].To()] + text[tokens[i+3].To():]
 		}
 	}
-	if i, end := findWords(tokens, "default", "role"), findWords(tokens, "require"); i > 0 && end > i {
+	if i, end := tokens.Find("default role"), tokens.Find("require"); i > 0 && end > i {
 		for _, item := range splitList(tokens[i+2 : end]) {
 			defaultRoles = append(defaultRoles, accountAt(item))
 		}
@@ -178,7 +178,7 @@ func (c *accountCopier) copyGrants(ctx context.Context, a *sourceAccount) error 
 	for _, line := range lines {
 		g, ok := parseGrant(line)
 		switch tokens := syntax.Parts(line, 0); {
-		case findWords(tokens, "set", "default", "role") == 0 && len(tokens) > 3: // MariaDB
+		case tokens.Find("set default role") == 0 && len(tokens) > 3: // MariaDB
 			a.defaultRoles = append(a.defaultRoles, accountAt(tokens[3:]))
 		case !ok:
 			c.result.addProblem("privileges of %s: SHOW GRANTS has a line of an unknown form", a.account)

@@ -96,7 +96,7 @@ func changedObjects(before, after map[object]definition) (changed []string) {
 // withoutCounter removes the AUTO_INCREMENT option, which inserts change, from a table's definition.
 func withoutCounter(text string) string {
 	tokens := syntax.Parts(text, 0)
-	if i := findWords(tokens, "auto_increment", "="); i > 0 && i+2 < len(tokens) {
+	if i := tokens.Find("auto_increment ="); i > 0 && i+2 < len(tokens) {
 		return text[:tokens[i-1].To()] + text[tokens[i+2].To():]
 	}
 	return text
@@ -231,7 +231,7 @@ func (c *copier) createPrograms(ctx context.Context) error {
 // ON COMPLETION [NOT] PRESERVE.
 func disableOnReplica(text string) string {
 	tokens := syntax.Parts(text, 0)
-	i := findWords(tokens, "preserve") + 1
+	i := tokens.Find("preserve") + 1
 	if i == 0 || i == len(tokens) || tokens[i].Word != "enable" {
 		return text
 	}

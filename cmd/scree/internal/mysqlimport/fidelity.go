@@ -28,7 +28,7 @@ func (c *copier) checkDefinitions(ctx context.Context) error {
 			if (col.charset == "" || col.charset == "binary") && hasPaddedMember(col) {
 				c.result.addProblem("%s has a binary member that loses its trailing spaces", what)
 			}
-			if c.Follow && col.kind == "set" && hasEmptyMember(col) {
+			if c.Follow && col.kind == "set" && slices.Contains(stringsIn(col.fullType), "") {
 				c.result.addNote("The SET column %s of %s has an empty member: later values may read with other commas here.",
 					col.name, t)
 			}
@@ -86,12 +86,7 @@ func (c *copier) checkDefinitions(ctx context.Context) error {
 // isPartitionedByKey reports whether a result of SHOW CREATE TABLE has the clause PARTITION BY KEY.
 func isPartitionedByKey(definition string) bool {
 	parts := syntax.Parts(definition, 0)
-	for i := 2; i < len(parts); i++ {
-		if parts[i].Word == "key" && (parts[i-1].Word == "by" || parts[i-1].Word == "linear" && parts[i-2].Word == "by") {
-			return true
-		}
-	}
-	return false
+	return parts.Has("by key") || parts.Has("by linear key")
 }
 
 // noteKeyPartitions names the tables whose rows are in other partitions here, because Scree has its own hash function.
@@ -110,15 +105,17 @@ func (c *copier) noteKeyPartitions(ctx context.Context) error {
 }
 
 func hasPaddedMember(c column) bool {
-	return slices.ContainsFunc(syntax.Parts(c.fullType, 0), func(p syntax.Part) bool {
-		return p.Kind == syntax.String && strings.HasSuffix(p.Value(0), " ")
-	})
+	return slices.ContainsFunc(stringsIn(c.fullType), func(m string) bool { return strings.HasSuffix(m, " ") })
 }
 
-func hasEmptyMember(c column) bool {
-	return slices.ContainsFunc(syntax.Parts(c.fullType, 0), func(p syntax.Part) bool {
-		return p.Kind == syntax.String && p.Value(0) == ""
-	})
+// stringsIn returns the values of the string literals in a text, such as the members of an ENUM.
+func stringsIn(text string) (values []string) {
+	for _, p := range syntax.Parts(text, 0) {
+		if p.Kind == syntax.String {
+			values = append(values, p.Value(0))
+		}
+	}
+	return values
 }
 
 // hasLongCharacters reports whether the column can hold characters that utf8mb3 lacks.
@@ -163,15 +160,14 @@ func (c *copier) checkMembers(ctx context.Context, t *table, col column) (err er
 	if col.kind != "enum" && col.kind != "set" || !col.hasLongCharacters() || !strings.Contains(col.fullType, "?") {
 		return nil
 	}
-	var numbers, printed []string
-	for _, p := range syntax.Parts(col.fullType, 0) {
-		if p.Kind == syntax.String {
-			number := uint64(len(printed) + 1)
-			if col.kind == "set" {
-				number = 1 << len(printed)
-			}
-			numbers, printed = append(numbers, fmt.Sprintf("(%d)", number)), append(printed, p.Value(0))
+	var numbers []string
+	printed := stringsIn(col.fullType)
+	for i := range printed {
+		number := uint64(i + 1)
+		if col.kind == "set" {
+			number = 1 << i
 		}
+		numbers = append(numbers, fmt.Sprintf("(%d)", number))
 	}
 	conn, err := c.from.open(ctx)
 	if err != nil {
@@ -198,9 +194,7 @@ func hasRecodedLiteral(text string, settings []string) bool {
 	return slices.ContainsFunc(settings, func(s string) bool {
 		collation, ok := strings.CutPrefix(s, "SET collation_connection = '")
 		return ok && !strings.HasPrefix(collation, "utf8")
-	}) && slices.ContainsFunc(syntax.Parts(text, 0), func(p syntax.Part) bool {
-		return p.Kind == syntax.String && strings.ContainsFunc(p.Text, func(r rune) bool { return r >= utf8.RuneSelf })
-	})
+	}) && !syntax.IsASCII(strings.Join(stringsIn(text), ""))
 }
 
 // garbledLiteral returns a literal in an expression of MySQL's SHOW CREATE TABLE that has lost characters, or "". MySQL prints "?"

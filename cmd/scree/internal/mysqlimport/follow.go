@@ -53,10 +53,9 @@ func (c *copier) startReplication(ctx context.Context, at position) error {
 	for _, db := range c.result.Databases {
 		replicated = append(replicated, sqlquote.Identifier(db))
 	}
-	for _, name := range obsolete { // its filters and position must not outlive the copy that they belong to
-		if err := exec(ctx, c.to, removeChannel(name)...); err != nil {
-			return err
-		}
+	// Their filters and positions must not outlive the copy that they belong to.
+	if err := removeChannels(ctx, c.to, obsolete); err != nil {
+		return err
 	}
 	channel := " FOR CHANNEL " + quoteText(c.result.Channel)
 	return exec(ctx, c.to, "CHANGE REPLICATION SOURCE TO "+strings.Join(options, ", ")+channel,

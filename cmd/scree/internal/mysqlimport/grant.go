@@ -32,12 +32,12 @@ type grant struct {
 // parseGrant parses a line of SHOW GRANTS. It ignores the account options that MariaDB and MySQL 5.6 append, such as the password.
 func parseGrant(text string) (g grant, ok bool) {
 	tokens := syntax.Parts(text, 0)
-	on, to := findWords(tokens, "on"), max(findWords(tokens, "to"), findWords(tokens, "from"))
+	on, to := tokens.Find("on"), max(tokens.Find("to"), tokens.Find("from"))
 	if to < 2 || to+1 >= len(tokens) || on >= to-1 || tokens[0].Word != "grant" && tokens[0].Word != "revoke" {
 		return g, false
 	}
 	g.revoke, g.to = tokens[0].Word == "revoke", accountAt(tokens[to+1:])
-	g.option = findWords(tokens[to:], "grant", "option") >= 0 || findWords(tokens[to:], "admin", "option") >= 0
+	g.option = tokens[to:].Find("grant option") >= 0 || tokens[to:].Find("admin option") >= 0
 	if on < 0 {
 		for _, item := range splitList(tokens[1:to]) {
 			g.roles = append(g.roles, accountAt(item))
@@ -55,39 +55,17 @@ func parseGrant(text string) (g grant, ok bool) {
 	return g, true
 }
 
-// findWords returns the index of the first occurrence of a sequence of keywords outside parentheses, or -1.
-func findWords(tokens []syntax.Part, words ...string) int {
-	for i := 0; i+len(words) <= len(tokens); i++ {
-		if slices.EqualFunc(tokens[i:i+len(words)], words, func(t syntax.Part, w string) bool { return t.Word == w && t.Depth == 0 }) {
-			return i
-		}
-	}
-	return -1
-}
-
 // splitList splits tokens at the commas outside parentheses. No item is empty.
-func splitList(tokens []syntax.Part) (items [][]syntax.Part) {
-	for len(tokens) > 0 {
-		end := findWords(tokens, ",")
-		if end < 0 {
-			end = len(tokens)
-		}
-		if end > 0 {
-			items = append(items, tokens[:end])
-		}
-		tokens = tokens[min(end+1, len(tokens)):]
-	}
-	return items
+func splitList(tokens syntax.Tokens) []syntax.Tokens {
+	return slices.DeleteFunc(tokens.Split(), func(item syntax.Tokens) bool { return len(item) == 0 })
 }
 
 // accountAt returns the account that tokens begin with. MariaDB's roles have no host; in the cluster it is %.
-func accountAt(tokens []syntax.Part) (a account) {
+func accountAt(tokens syntax.Tokens) (a account) {
 	if a.user, _ = tokens[0].Identifier(); tokens[0].Kind == syntax.String {
 		a.user = tokens[0].Value(0)
 	}
-	if len(tokens) > 1 {
-		a.host, _ = tokens[1].UserVariable()
-	}
+	a.host, _ = tokens.At(1).UserVariable()
 	a.host = cmp.Or(a.host, "%")
 	return a
 }

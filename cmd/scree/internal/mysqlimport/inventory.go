@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -63,13 +64,9 @@ type inventory struct {
 
 // listObjects returns everything in the databases that the connection's user can see. It works on the source and on the cluster.
 func listObjects(ctx context.Context, q querier, databases []string) (*inventory, error) {
-	engines, err := queryStrings(ctx, q, "SELECT engine FROM information_schema.engines WHERE transactions = 'YES'")
+	transactional, err := queryStrings(ctx, q, "SELECT engine FROM information_schema.engines WHERE transactions = 'YES'")
 	if err != nil {
 		return nil, err
-	}
-	transactional := map[string]bool{}
-	for _, name := range engines {
-		transactional[name] = true
 	}
 	inv := new(inventory)
 	for _, db := range databases {
@@ -83,7 +80,7 @@ func listObjects(ctx context.Context, q querier, databases []string) (*inventory
 	return inv, nil
 }
 
-func (inv *inventory) addTables(ctx context.Context, q querier, db string, transactional map[string]bool) error {
+func (inv *inventory) addTables(ctx context.Context, q querier, db string, transactional []string) error {
 	rows, err := queryRows(ctx, q, "SELECT table_name, table_type, engine, COALESCE(data_length, 0) FROM information_schema.tables"+
 		" WHERE table_schema = "+quoteText(db)+" ORDER BY table_name")
 	if err != nil {
@@ -93,7 +90,7 @@ func (inv *inventory) addTables(ctx context.Context, q querier, db string, trans
 	for _, row := range rows {
 		switch name, kind := row[0], strings.ToLower(row[1]); kind {
 		case "base table":
-			t := &table{object: object{"table", db, name}, engine: row[2], transactional: transactional[row[2]]}
+			t := &table{object: object{"table", db, name}, engine: row[2], transactional: slices.Contains(transactional, row[2])}
 			if t.bytes, err = strconv.ParseInt(row[3], 10, 64); err != nil {
 				return err
 			}

@@ -2,6 +2,7 @@ package mysqlimport
 
 import (
 	"bytes"
+	"cmp"
 	"database/sql"
 	"encoding/json"
 	"fmt"
@@ -215,17 +216,11 @@ func jsonExpr(v any) string {
 		}
 		return "JSON_OBJECT(" + strings.Join(args, ",") + ")"
 	case json.Number:
-		if expr := decimalExpr(v.String()); expr != "" {
-			return expr
-		}
-		return "CAST('" + v.String() + "' AS JSON)"
+		return cmp.Or(decimalExpr(v.String()), "CAST('"+v.String()+"' AS JSON)")
 	case trueString:
 		return quoteText(string(v))
 	case string:
-		if expr := temporalExpr(v); expr != "" {
-			return expr
-		}
-		return quoteText(v)
+		return cmp.Or(temporalExpr(v), quoteText(v))
 	case bool:
 		return "CAST('" + strconv.FormatBool(v) + "' AS JSON)"
 	}

@@ -86,7 +86,7 @@ func Verify(ctx context.Context, o Options) (*Comparison, error) {
 		return nil, err
 	}
 	for _, db := range databases {
-		if !slices.ContainsFunc(existing, func(name string) bool { return strings.EqualFold(name, db) }) {
+		if !containsFold(existing, db) {
 			differences = append(differences, "database "+db+" is missing in the cluster")
 		}
 		attributes, err := compareAttributes(ctx, from, to, db)

@@ -85,7 +85,7 @@ type table struct {
 func (n *nameCache) invalidate() { *n = nameCache{} }
 
 // candidatesAfter returns the candidates that can follow the given parts of a statement.
-func (n *nameCache) candidatesAfter(ctx context.Context, s *shell, parts []syntax.Part) ([]candidate, error) {
+func (n *nameCache) candidatesAfter(ctx context.Context, s *shell, parts syntax.Tokens) ([]candidate, error) {
 	if k := len(parts); k > 1 && parts[k-1].Word == "." {
 		qualifier, _ := parts[k-2].Identifier()
 		return n.qualifiedNames(ctx, s, qualifier, parts)
@@ -124,7 +124,7 @@ const (
 )
 
 // expectedName infers from the last keyword which kind of name follows.
-func expectedName(parts []syntax.Part) nameKind {
+func expectedName(parts syntax.Tokens) nameKind {
 	for i := len(parts) - 1; i >= 0; i-- {
 		switch parts[i].Word {
 		case "use", "database", "schema":
@@ -142,7 +142,7 @@ func expectedName(parts []syntax.Part) nameKind {
 }
 
 // qualifiedNames returns the names that can follow "qualifier.": the tables of a database, or the columns of a table or alias.
-func (n *nameCache) qualifiedNames(ctx context.Context, s *shell, qualifier string, parts []syntax.Part) ([]candidate, error) {
+func (n *nameCache) qualifiedNames(ctx context.Context, s *shell, qualifier string, parts syntax.Tokens) ([]candidate, error) {
 	databases, err := n.databaseNames(ctx, s)
 	if err != nil {
 		return nil, err
@@ -213,7 +213,7 @@ func (n *nameCache) tablesOf(ctx context.Context, s *shell, database string) ([]
 
 // columnNames returns the columns of the table or alias that qualifier names. Without a qualifier, it returns the columns of the
 // tables that the statement mentions, or of all tables if it mentions none yet.
-func (n *nameCache) columnNames(ctx context.Context, s *shell, parts []syntax.Part, qualifier string) (out []candidate, err error) {
+func (n *nameCache) columnNames(ctx context.Context, s *shell, parts syntax.Tokens, qualifier string) (out []candidate, err error) {
 	tables, err := n.tablesOf(ctx, s, s.database)
 	if err != nil {
 		return nil, err
@@ -234,18 +234,15 @@ func (n *nameCache) columnNames(ctx context.Context, s *shell, parts []syntax.Pa
 }
 
 // aliasOf reports whether a statement mentions table, and returns its alias.
-func aliasOf(parts []syntax.Part, table string) (alias string, used bool) {
+func aliasOf(parts syntax.Tokens, table string) (alias string, used bool) {
 	for i, p := range parts {
 		if name, ok := p.Identifier(); !ok || !strings.EqualFold(name, table) {
 			continue
 		}
-		rest := parts[i+1:]
-		if len(rest) > 0 && rest[0].Word == "as" {
-			rest = rest[1:]
+		if parts.Word(i+1) == "as" {
+			i++
 		}
-		if len(rest) > 0 {
-			alias, _ = rest[0].Identifier()
-		}
+		alias, _ = parts.At(i + 1).Identifier()
 		return alias, true
 	}
 	return "", false

@@ -1,10 +1,8 @@
 package shell
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -78,36 +76,19 @@ const (
 
 // highlight colours the tokens of a statement.
 func highlight(text string, mode sqlMode) string {
-	var out strings.Builder
-	end := 0
-	scan := syntax.New(text, mode)
-	for {
-		t := scan.Scan()
-		if t.Kind == syntax.End {
-			out.WriteString(text[end:])
-			return out.String()
+	return syntax.Replace(text, mode, func(t syntax.Token) string {
+		switch {
+		case t.Kind == syntax.Word && keywords()[strings.ToUpper(t.Text)]:
+			return keywordColor + t.Text + noColor
+		case t.Kind == syntax.String:
+			return stringColor + t.Text + noColor
+		case t.Kind == syntax.Number:
+			return numberColor + t.Text + noColor
+		case t.Kind == syntax.Comment, t.Kind == syntax.Hint:
+			return commentColor + t.Text + noColor
 		}
-		color := ""
-		switch t.Kind {
-		case syntax.Word:
-			if keywords()[strings.ToUpper(t.Text)] {
-				color = keywordColor
-			}
-		case syntax.String:
-			color = stringColor
-		case syntax.Number:
-			color = numberColor
-		case syntax.Comment, syntax.Hint:
-			color = commentColor
-		}
-		out.WriteString(text[end:t.From])
-		end = t.To()
-		if color == "" {
-			out.WriteString(t.Text)
-		} else {
-			out.WriteString(color + t.Text + noColor)
-		}
-	}
+		return ""
+	})
 }
 
 // history stores statements in a file, one per line. A vertical tab encodes a newline within a statement.
@@ -124,25 +105,16 @@ func openHistory(path string) (*history, error) {
 	if path == "" {
 		return h, nil
 	}
-	f, err := os.Open(path)
+	text, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
 		return h, nil
 	}
 	if err != nil {
 		return h, err
 	}
-	defer f.Close()
-	lines := bufio.NewReader(f)
-	for {
-		line, err := lines.ReadString('\n')
-		if line = strings.TrimSuffix(line, "\n"); line != "" {
+	for line := range strings.SplitSeq(string(text), "\n") {
+		if line != "" {
 			h.statements = append(h.statements, strings.ReplaceAll(line, "\v", "\n"))
-		}
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			return h, err
 		}
 	}
 	if len(h.statements) > 2*historyMax {

@@ -20,6 +20,7 @@ import (
 
 	"github.com/scree-db/scree/internal/files/export"
 	"github.com/scree-db/scree/internal/sqlclient"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // Options say where to connect and what to run.
@@ -166,7 +167,7 @@ func (s *shell) askMode(ctx context.Context) error {
 	if err := s.conn.QueryRowContext(ctx, "SELECT @@sql_mode LIMIT 1").Scan(&names); err != nil {
 		return pretty(err)
 	}
-	s.mode = parseMode(names)
+	s.mode = syntax.ModeOf(names)
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"strings"
 	"unicode"
 
@@ -68,10 +69,7 @@ func (s *splitter) pending() bool { return s.open || s.first.Kind != syntax.End 
 
 // endMark is what ends a statement beside \g and \G.
 func (s *splitter) endMark() string {
-	if s.delimiter == "" {
-		return ";"
-	}
-	return s.delimiter
+	return cmp.Or(s.delimiter, ";")
 }
 
 // next returns the next complete statement, which is read in a mode: the one before may have changed it.
@@ -248,12 +246,4 @@ func (s *splitter) statement(text string) statement {
 		return statement{}
 	}
 	return statement{text: strings.TrimSpace(text), first: strings.ToUpper(s.first.Text), line: s.lineOf(s.first.From)}
-}
-
-// parseMode reads the value of sql_mode. What is not known says nothing about strings.
-func parseMode(names string) (mode sqlMode) {
-	for _, name := range strings.Split(names, ",") {
-		mode |= mysql.Str2SQLMode[name]
-	}
-	return mode
 }

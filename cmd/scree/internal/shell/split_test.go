@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/files/export"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // TestSplit feeds texts in one piece and line by line: the statements must be the same.
@@ -74,7 +75,7 @@ func TestSplitModes(t *testing.T) {
 	require.True(t, ok)
 	require.Equal(t, "SET", st.first)
 	for _, want := range []string{`select '\'`, `select 'it''s \\'`, "select 1"} {
-		st, ok = s.next(parseMode("NO_BACKSLASH_ESCAPES,OF_THE_FUTURE"))
+		st, ok = s.next(syntax.ModeOf("NO_BACKSLASH_ESCAPES,OF_THE_FUTURE"))
 		require.True(t, ok)
 		require.Equal(t, want, st.text)
 	}
