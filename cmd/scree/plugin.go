@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 
-	"github.com/go-sql-driver/mysql"
 	"github.com/spf13/cobra"
 
 	"github.com/scree-db/scree/executor/wasm"
@@ -103,15 +102,13 @@ func readModule(path string) ([]byte, error) {
 // explainInstall adds the remedy to an error of CREATE FUNCTION, if one is known.
 func explainInstall(err error) error {
 	const codeNoDatabase, codeParse, codeRoutineExists = 1046, 1064, 1304
-	if refusal, ok := errors.AsType[*mysql.MySQLError](err); ok {
-		switch refusal.Number {
-		case codeNoDatabase:
-			return fmt.Errorf("%w; name it with --database", err)
-		case codeParse:
-			return fmt.Errorf("%w; want a signature such as 'score(x BIGINT) RETURNS BIGINT'", err)
-		case codeRoutineExists:
-			return fmt.Errorf("%w; --replace replaces it", err)
-		}
+	switch {
+	case sqlclient.IsCode(err, codeNoDatabase):
+		return fmt.Errorf("%w; name it with --database", err)
+	case sqlclient.IsCode(err, codeParse):
+		return fmt.Errorf("%w; want a signature such as 'score(x BIGINT) RETURNS BIGINT'", err)
+	case sqlclient.IsCode(err, codeRoutineExists):
+		return fmt.Errorf("%w; --replace replaces it", err)
 	}
 	return explainLogin(err)
 }

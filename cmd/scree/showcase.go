@@ -39,29 +39,15 @@ func showPlan(ctx context.Context, server *mysql.Config, out io.Writer) (err err
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	rows, err := db.QueryContext(ctx, "EXPLAIN ANALYZE "+showcase)
+	rows, err := sqlclient.Records(ctx, db, "EXPLAIN ANALYZE "+showcase)
 	if err != nil {
 		return err
-	}
-	defer rows.Close()
-	names, err := rows.Columns()
-	if err != nil {
-		return err
-	}
-	cells := make(map[string]*string, len(names))
-	dest := make([]any, len(names))
-	for i, name := range names {
-		cells[name] = new(string)
-		dest[i] = cells[name]
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 3, ' ', 0)
 	fmt.Fprintln(table, "EXPLAIN ANALYZE\trows\ttask")
-	for rows.Next() {
-		if err := rows.Scan(dest...); err != nil {
-			return err
-		}
-		fmt.Fprintf(table, "%s\t%s\t%s\n", *cells["id"], *cells["actRows"], *cells["task"])
+	for _, row := range rows {
+		fmt.Fprintf(table, "%s\t%s\t%s\n", row["id"], row["actRows"], row["task"])
 	}
 	fmt.Fprintln(table)
-	return errors.Join(rows.Err(), table.Flush())
+	return table.Flush()
 }

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io/fs"
 	"strings"
+
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 //go:embed queries/*.sql
@@ -37,27 +39,12 @@ func Queries() []Query {
 
 // Rows runs a query and returns its rows as text, fields separated by tabs, NULL as \N.
 func Rows(ctx context.Context, conn *sql.Conn, text string) ([]string, error) {
-	rows, err := conn.QueryContext(ctx, text)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	cols, err := rows.Columns()
-	if err != nil {
-		return nil, err
-	}
-	fields, into := make([]sql.RawBytes, len(cols)), make([]any, len(cols))
-	for i := range fields {
-		into[i] = &fields[i]
-	}
 	var out []string
-	for rows.Next() {
-		if err := rows.Scan(into...); err != nil {
-			return nil, err
-		}
+	err := sqlclient.Query(ctx, conn, text, func(fields []sql.RawBytes) error {
 		out = append(out, line(fields))
-	}
-	return out, rows.Err()
+		return nil
+	})
+	return out, err
 }
 
 func line(fields []sql.RawBytes) string {

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 	"unicode"
 
@@ -128,7 +127,7 @@ func (e *existing) read(ctx context.Context, o Options, table string) (err error
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
 	rows, err := db.QueryContext(ctx, "SHOW FULL COLUMNS FROM "+sqlquote.Identifier(o.Database)+"."+sqlquote.Identifier(table))
-	if isCode(err, codeNoSuchTable) || isCode(err, codeNoSuchDatabase) {
+	if sqlclient.IsCode(err, codeNoSuchTable, codeNoSuchDatabase) {
 		return nil
 	} else if err != nil {
 		return err
@@ -245,12 +244,7 @@ type loader struct {
 }
 
 func (l *loader) exec(ctx context.Context, statements ...string) error {
-	for _, s := range statements {
-		if _, err := l.conn.ExecContext(ctx, s); err != nil {
-			return err
-		}
-	}
-	return nil
+	return sqlclient.Exec(ctx, l.conn, statements...)
 }
 
 func (l *loader) run(ctx context.Context) error {
@@ -281,7 +275,7 @@ func (l *loader) run(ctx context.Context) error {
 		create += " CHARACTER SET utf8mb4"
 	}
 	err := l.exec(ctx, create)
-	if isCode(err, codeTableExists) {
+	if sqlclient.IsCode(err, codeTableExists) {
 		return fmt.Errorf("%w: %s", ErrExists, l.plan.Name)
 	} else if isUndetermined(err) && l.Mode == Create { // it is not dropped, because the name may be that of an older table
 		return unknownOutcome(err, "no rows were loaded, but an empty table %s may exist; check with SHOW CREATE TABLE %[1]s",
@@ -365,27 +359,12 @@ func (l *loader) drop(ctx context.Context, table string) (err error) {
 	return err
 }
 
-// loads numbers the loads of this process, to give each a unique reader handler name in the MySQL driver.
-var loads atomic.Int64
-
 // loadRows streams the rows through a pipe into LOAD DATA.
 func (l *loader) loadRows(ctx context.Context, table string) error {
-	name := fmt.Sprintf("import-%d", loads.Add(1))
-	rows, w := io.Pipe()
-	mysql.RegisterReaderHandler(name, func() io.Reader { return rows })
-	defer mysql.DeregisterReaderHandler(name)
-	written := make(chan error, 1)
-	go func() {
-		err := l.plan.Write(ctx, w, l.Loaded)
-		w.CloseWithError(err) // a nil error signals EOF
-		written <- err
-	}()
-	result, err := l.conn.ExecContext(ctx,
-		"LOAD DATA LOCAL INFILE 'Reader::"+name+"' INTO TABLE "+sqlquote.Identifier(table)+" CHARACTER SET utf8mb4")
-	rows.CloseWithError(errors.Join(err, io.ErrClosedPipe)) // unblocks the writer if the server rejected the rows
-	if werr := <-written; werr != nil && !errors.Is(werr, io.ErrClosedPipe) {
-		return werr
+	statement := func(reader string) string {
+		return "LOAD DATA LOCAL INFILE 'Reader::" + reader + "' INTO TABLE " + sqlquote.Identifier(table) + " CHARACTER SET utf8mb4"
 	}
+	result, err := sqlclient.LoadData(ctx, l.conn, statement, func(w io.Writer) error { return l.plan.Write(ctx, w, l.Loaded) })
 	if err != nil {
 		return err
 	}
@@ -401,19 +380,14 @@ func (l *loader) loadRows(ctx context.Context, table string) error {
 
 // checkWarnings fails a load in which the server changed a value. The survey has checked every value, so no warning is expected.
 func (l *loader) checkWarnings(ctx context.Context) error {
-	var level, message string
-	var code int
-	err := l.conn.QueryRowContext(ctx, "SHOW WARNINGS").Scan(&level, &code, &message)
-	switch {
-	case errors.Is(err, sql.ErrNoRows):
-		return nil
-	case err != nil:
+	warnings, err := sqlclient.Records(ctx, l.conn, "SHOW WARNINGS")
+	if err != nil || len(warnings) == 0 {
 		return err
 	}
 	if invalid := l.plan.InvalidNumber(); invalid != nil { // the server's first warning may be about a value that it only rounded
 		return fmt.Errorf("the rows do not fit into the table: %w", invalid)
 	}
-	return fmt.Errorf("the rows do not fit into the table: %s (%d)", message, code)
+	return fmt.Errorf("the rows do not fit into the table: %s (%s)", warnings[0]["Message"], warnings[0]["Code"])
 }
 
 // checkCommitted fails unless another session sees all loaded rows in the new table.
@@ -467,7 +441,7 @@ func (l *loader) replaceBy(ctx context.Context, by string) error {
 	old := by + "_old"
 	err := l.exec(ctx, "RENAME TABLE "+sqlquote.Identifier(l.plan.Name)+" TO "+sqlquote.Identifier(old)+", "+
 		sqlquote.Identifier(by)+" TO "+sqlquote.Identifier(l.plan.Name))
-	if isCode(err, codeNoSuchTable) {
+	if sqlclient.IsCode(err, codeNoSuchTable) {
 		err = l.exec(ctx, "RENAME TABLE "+sqlquote.Identifier(by)+" TO "+sqlquote.Identifier(l.plan.Name))
 		if isUndetermined(err) {
 			return unknownOutcome(err, "if table %s exists now, it has all rows", l.qualified(l.plan.Name))
@@ -480,11 +454,6 @@ func (l *loader) replaceBy(ctx context.Context, by string) error {
 		return err
 	}
 	return l.dropAfterSuccess(ctx, "old table", old)
-}
-
-func isCode(err error, code uint16) bool {
-	var e *mysql.MySQLError
-	return errors.As(err, &e) && e.Number == code
 }
 
 // ER_BAD_DB_ERROR, ER_TABLE_EXISTS_ERROR and ER_NO_SUCH_TABLE.

@@ -5,8 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/go-sql-driver/mysql"
-
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
@@ -16,7 +15,7 @@ import (
 // isUndetermined reports whether a statement that returned err may have taken effect. A gateway that does not learn the result of a
 // commit closes the connection, so an error that it sends is definite.
 func isUndetermined(err error) bool {
-	return err != nil && !errors.As(err, new(*mysql.MySQLError))
+	return err != nil && !sqlclient.IsRefusal(err)
 }
 
 // unknownOutcome returns the error of a statement that may have taken effect. The format says how to check that.

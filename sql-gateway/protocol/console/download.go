@@ -2,6 +2,7 @@ package console
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"database/sql"
@@ -152,10 +153,7 @@ func writeDownload(to receiver, q *downloadRequest, source *rowSource) (n int64,
 	outcome := errors.New("panic")
 	defer func() { to.done <- outcome }()
 	defer context.AfterFunc(to.ctx, source.cancel)()
-	format, name := downloadFormats[q.Format], q.Name
-	if name == "" {
-		name = "result"
-	}
+	format, name := downloadFormats[q.Format], cmp.Or(q.Name, "result")
 	to.w.Header().Set("Content-Type", format.contentType)
 	to.w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name + "." + q.Format}))
 	if outcome = http.NewResponseController(to.w).Flush(); outcome == nil {

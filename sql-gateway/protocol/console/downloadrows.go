@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/scree-db/scree/internal/files/export"
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // rowSource is the content of a download.
@@ -90,7 +91,7 @@ func (c *Console) queriedRows(r *http.Request, q *downloadRequest) (*rowSource, 
 		return nil, err
 	}
 	source.each = func(do func([]sql.RawBytes) error) error {
-		err := eachRow(rows, len(source.columns), do)
+		err := sqlclient.EachRow(rows, do)
 		if err == nil {
 			err = rows.Close()
 		}
@@ -100,20 +101,4 @@ func (c *Console) queriedRows(r *http.Request, q *downloadRequest) (*rowSource, 
 		return err
 	}
 	return source, nil
-}
-
-func eachRow(rows *sql.Rows, columns int, do func([]sql.RawBytes) error) error {
-	cells, into := make([]sql.RawBytes, columns), make([]any, columns)
-	for i := range cells {
-		into[i] = &cells[i]
-	}
-	for rows.Next() {
-		if err := rows.Scan(into...); err != nil {
-			return err
-		}
-		if err := do(cells); err != nil {
-			return err
-		}
-	}
-	return rows.Err()
 }

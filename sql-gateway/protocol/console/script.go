@@ -57,11 +57,7 @@ func (c *Console) script(w http.ResponseWriter, r *http.Request) {
 		var s statementResult
 		s, rest = ses.runNext(r.Context(), rest, min(q.Limit, rowsMax))
 		failed = s.Error != nil
-		if err := out.Encode(s); err != nil {
-			c.log.Debug("write console response", "err", err)
-			return
-		}
-		if err := flush.Flush(); err != nil {
+		if err := errors.Join(out.Encode(s), flush.Flush()); err != nil {
 			c.log.Debug("write console response", "err", err)
 			return
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -46,14 +47,15 @@ type accountCopier struct {
 func (c *accountCopier) createAccounts(ctx context.Context) error {
 	const list = "SELECT user, host, HEX(authentication_string), %s FROM mysql.user ORDER BY 4, 1, 2" // users before roles
 	rows, err := queryRows(ctx, c.from, fmt.Sprintf(list, "is_role"))
-	if c.mariaDB = err == nil; isCode(err, codeUnknownColumn) {
+	if c.mariaDB = err == nil; sqlclient.IsCode(err, codeUnknownColumn) {
 		rows, err = queryRows(ctx, c.from, fmt.Sprintf(list, "'N'"))
 	}
 	if err != nil {
 		return c.result.addRefusal("accounts (--no-users skips them)", err)
 	}
 	// MariaDB has neither this variable nor the binary password hashes that need it.
-	if err := exec(ctx, c.from, "SET print_identified_with_as_hex = 1"); err != nil && !isCode(err, codeUnknownVariable) {
+	const hexHashes = "SET print_identified_with_as_hex = 1"
+	if err := sqlclient.Exec(ctx, c.from, hexHashes); err != nil && !sqlclient.IsCode(err, codeUnknownVariable) {
 		return err
 	}
 	var system []string
@@ -100,7 +102,7 @@ func (c *accountCopier) create(ctx context.Context, a *sourceAccount) error {
 	case err != nil:
 		return err
 	case len(existing) == 0:
-		if err := exec(ctx, c.to, text); err != nil {
+		if err := sqlclient.Exec(ctx, c.to, text); err != nil {
 			return err
 		}
 	case existing[0][0] != a.hash || (existing[0][1] == "Y") != locked:
@@ -206,7 +208,7 @@ func (c *accountCopier) copyGrants(ctx context.Context, a *sourceAccount) error 
 	if len(defaults) == 0 {
 		return nil
 	}
-	return exec(ctx, c.to, "SET DEFAULT ROLE "+strings.Join(defaults, ", ")+" TO "+a.String())
+	return sqlclient.Exec(ctx, c.to, "SET DEFAULT ROLE "+strings.Join(defaults, ", ")+" TO "+a.String())
 }
 
 func (c *accountCopier) grantRoles(ctx context.Context, g grant) error {
@@ -217,7 +219,7 @@ func (c *accountCopier) grantRoles(ctx context.Context, g grant) error {
 		}
 		if !c.hasRole(role) {
 			c.result.addProblem("%s: the role was not copied", text)
-		} else if err := c.result.addRefusal(text, exec(ctx, c.to, text)); err != nil {
+		} else if err := c.result.addRefusal(text, sqlclient.Exec(ctx, c.to, text)); err != nil {
 			return err
 		}
 	}
@@ -246,10 +248,10 @@ func (c *accountCopier) grantEach(ctx context.Context, g grant) error {
 		}
 		return text
 	}
-	isUnknown := func(err error) bool { return isCode(err, codeParse, codeSyntax, codeUnknownPrivilege) }
+	isUnknown := func(err error) bool { return sqlclient.IsCode(err, codeParse, codeSyntax, codeUnknownPrivilege) }
 	whole := statement(g.privileges...)
-	err := exec(ctx, c.to, whole)
-	if isCode(err, codeNoSuchTable, codeNoSuchRoutine) && !c.concernsCopy(g) {
+	err := sqlclient.Exec(ctx, c.to, whole)
+	if sqlclient.IsCode(err, codeNoSuchTable, codeNoSuchRoutine) && !c.concernsCopy(g) {
 		c.result.addNote("Skipped, because database %s is not part of the copy: %s", g.db, whole)
 		return nil
 	}
@@ -258,7 +260,7 @@ func (c *accountCopier) grantEach(ctx context.Context, g grant) error {
 	}
 	var unknown []string
 	for _, name := range g.privileges {
-		if err := exec(ctx, c.to, statement(name)); isUnknown(err) {
+		if err := sqlclient.Exec(ctx, c.to, statement(name)); isUnknown(err) {
 			unknown = append(unknown, name)
 		} else if err := c.result.addRefusal(statement(name), err); err != nil {
 			return err

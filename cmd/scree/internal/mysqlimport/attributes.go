@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // attributeQueries select the kind, the name and the attributes of views and stored programs. The database's name follows.
@@ -48,7 +50,7 @@ func normalizeAttribute(name, value string) string {
 func compareAttributes(ctx context.Context, from, to querier, db string) (differences []string, err error) {
 	key := func(row []string) string { return strings.ToLower(row[0] + " " + row[1]) }
 	for _, query := range attributeQueries {
-		names, source, err := queryTable(ctx, from, query+quoteText(db))
+		names, source, err := sqlclient.Table(ctx, from, query+quoteText(db))
 		if err != nil {
 			return nil, fmt.Errorf("source: %w", err)
 		}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // channel is a row of the cluster's SHOW REPLICA STATUS.
@@ -41,16 +43,12 @@ type topology struct {
 
 func readTopology(ctx context.Context, from *server, to querier) (*topology, error) {
 	t := &topology{source: from.identity}
-	columns, rows, err := queryTable(ctx, to, "SHOW REPLICA STATUS")
+	rows, err := sqlclient.Records(ctx, to, "SHOW REPLICA STATUS")
 	if err != nil {
 		return nil, err
 	}
 	for _, row := range rows {
-		c := channel{}
-		for i, column := range columns {
-			c[column] = row[i]
-		}
-		t.channels = append(t.channels, c)
+		t.channels = append(t.channels, row)
 	}
 	if t.atSource, err = queryStrings(ctx, from, "SHOW DATABASES"); err != nil {
 		return nil, fmt.Errorf("source: %w", err)

@@ -64,7 +64,7 @@ func (r *Result) addNote(format string, args ...any) {
 
 // addRefusal records err as a problem if a server has refused a statement. It returns any other error.
 func (r *Result) addRefusal(what string, err error) error {
-	if isRefusal(err) {
+	if sqlclient.IsRefusal(err) {
 		r.addProblem("%s: %v", what, err)
 	} else if err != nil {
 		return fmt.Errorf("%s: %w", what, err)
@@ -170,18 +170,18 @@ func (c *copier) prepareTarget(ctx context.Context) error {
 	if err == nil {
 		obsolete, err = t.obsoleteChannels(c.result.Databases)
 	}
-	if err != nil && (c.Follow || !isCode(err, codeSpecificAccessDenied)) { // --once needs no replication privilege
+	if err != nil && (c.Follow || !sqlclient.IsCode(err, codeSpecificAccessDenied)) { // --once needs no replication privilege
 		return err
 	}
 	if !c.Follow { // otherwise startReplication replaces them
 		for _, name := range obsolete {
-			if err := exec(ctx, c.to, removeChannel(name)...); err != nil {
+			if err := sqlclient.Exec(ctx, c.to, removeChannel(name)...); err != nil {
 				return fmt.Errorf("remove channel %s of an earlier import: %w", quoteText(name), err)
 			}
 			c.result.addNote("The stopped channel %s of an earlier import was removed.", quoteText(name))
 		}
 	}
-	return exec(ctx, c.to, targetSettings...)
+	return sqlclient.Exec(ctx, c.to, targetSettings...)
 }
 
 // copyTables creates the tables and fills them from a snapshot. With c.Follow it returns the snapshot's log position.

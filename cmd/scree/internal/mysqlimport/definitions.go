@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
@@ -51,7 +52,7 @@ func readDefinitions(ctx context.Context, from querier, inv *inventory) (map[obj
 		row, err := queryRow(ctx, from, "SHOW CREATE "+p.kind+" "+p.quoted())
 		d := definition{text: definitionText(row, p.kind, version[0]), settings: []string{"SET sql_mode = " + quoteText(row["sql_mode"])}}
 		switch {
-		case isRefusal(err):
+		case sqlclient.IsRefusal(err):
 			d.unavailable = err.Error()
 		case err != nil:
 			return nil, err
@@ -134,12 +135,12 @@ func (c *copier) createTables(ctx context.Context) error {
 	}
 	var failed []error
 	for _, t := range c.objects.tables {
-		err := exec(ctx, c.to, "USE "+sqlquote.Identifier(t.db), withCollations(c.definitions[t.object].text, defaults))
+		err := sqlclient.Exec(ctx, c.to, "USE "+sqlquote.Identifier(t.db), withCollations(c.definitions[t.object].text, defaults))
 		if err == nil {
 			c.undo = append(c.undo, "DROP TABLE IF EXISTS "+t.quoted())
 			continue
 		}
-		if failed = append(failed, fmt.Errorf("%s: %w", t, err)); !isRefusal(err) {
+		if failed = append(failed, fmt.Errorf("%s: %w", t, err)); !sqlclient.IsRefusal(err) {
 			break
 		}
 	}
@@ -151,9 +152,9 @@ func (c *copier) createDatabase(ctx context.Context, db string) error {
 	if err != nil {
 		return err
 	}
-	if err = exec(ctx, c.to, row["Create Database"]); err == nil {
+	if err = sqlclient.Exec(ctx, c.to, row["Create Database"]); err == nil {
 		c.undo = append(c.undo, "DROP DATABASE IF EXISTS "+sqlquote.Identifier(db))
-	} else if isCode(err, codeDatabaseExists) {
+	} else if sqlclient.IsCode(err, codeDatabaseExists) {
 		return nil
 	}
 	return err
@@ -183,7 +184,7 @@ func (c *copier) setCollation(ctx context.Context, db, name string) error {
 	if err != nil || name == "" || have["name"] == name {
 		return err
 	}
-	return exec(ctx, c.to, "ALTER DATABASE "+sqlquote.Identifier(db)+" COLLATE "+sqlquote.Identifier(name))
+	return sqlclient.Exec(ctx, c.to, "ALTER DATABASE "+sqlquote.Identifier(db)+" COLLATE "+sqlquote.Identifier(name))
 }
 
 // createPrograms creates the views, routines, triggers and events. Views depend on functions and on each other, so it retries the
@@ -208,9 +209,9 @@ func (c *copier) createPrograms(ctx context.Context) error {
 			}
 			err := c.setCollation(ctx, p.db, d.collation)
 			if err == nil {
-				err = exec(ctx, conn, slices.Concat([]string{"USE " + sqlquote.Identifier(p.db)}, d.settings, []string{d.text})...)
+				err = sqlclient.Exec(ctx, conn, slices.Concat([]string{"USE " + sqlquote.Identifier(p.db)}, d.settings, []string{d.text})...)
 			}
-			if p.kind == "view" && isRefusal(err) {
+			if p.kind == "view" && sqlclient.IsRefusal(err) {
 				retry, reasons = append(retry, p), append(reasons, err)
 			} else if err := c.result.addRefusal(p.String(), err); err != nil {
 				return err

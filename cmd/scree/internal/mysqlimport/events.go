@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -217,5 +218,5 @@ func enableEvent(ctx context.Context, to querier, e *sourceEvent) (expired bool,
 	// Without DEFINER, the event would run with the privileges of the user who altered it.
 	at := strings.LastIndexByte(definers[0], '@')
 	definer := account{definers[0][:max(at, 0)], definers[0][at+1:]}
-	return false, exec(ctx, to, "ALTER DEFINER = "+definer.String()+" EVENT "+e.quoted()+" ENABLE")
+	return false, sqlclient.Exec(ctx, to, "ALTER DEFINER = "+definer.String()+" EVENT "+e.quoted()+" ENABLE")
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
@@ -21,16 +22,16 @@ import (
 func (c *copier) checkDefinitions(ctx context.Context) error {
 	for _, t := range c.objects.tables {
 		for _, col := range t.columns {
-			what := fmt.Sprintf("%s: the definition of column %s", t, col.name)
+			what := fmt.Sprintf("%s: the definition of column %s", t, col.Name)
 			if c.Follow && strings.Contains(col.fullType, "mariadb-5.3") {
 				c.result.addProblem("%s has the format of MariaDB 5.3, which cannot be followed; run ALTER TABLE ... FORCE at the source", what)
 			}
 			if (col.charset == "" || col.charset == "binary") && hasPaddedMember(col) {
 				c.result.addProblem("%s has a binary member that loses its trailing spaces", what)
 			}
-			if c.Follow && col.kind == "set" && slices.Contains(stringsIn(col.fullType), "") {
+			if c.Follow && col.Kind == "set" && slices.Contains(stringsIn(col.fullType), "") {
 				c.result.addNote("The SET column %s of %s has an empty member: later values may read with other commas here.",
-					col.name, t)
+					col.Name, t)
 			}
 			if err := c.result.addRefusal(what, c.copyDefault(ctx, t, col)); err != nil {
 				return err
@@ -42,7 +43,7 @@ func (c *copier) checkDefinitions(ctx context.Context) error {
 		if literal := garbledLiteral(c.definitions[t.object].text); literal != "" {
 			c.result.addProblem("%s: the source does not print the literal %s of an expression exactly", t, literal)
 		}
-		if slices.ContainsFunc(t.columns, func(col column) bool { return col.kind == "json" && !col.listsDecimals }) {
+		if slices.ContainsFunc(t.columns, func(col column) bool { return col.Kind == "json" && !col.ListsDecimals }) {
 			c.result.addNote("The source has no JSON_TABLE, so decimals such as 1.5 in the documents of %s have become doubles.", t)
 		}
 	}
@@ -125,11 +126,11 @@ func (c column) hasLongCharacters() bool {
 
 // copyDefault reads a constant default that may have been printed inexactly, and sets it in the cluster.
 func (c *copier) copyDefault(ctx context.Context, t *table, col column) error {
-	name := sqlquote.Identifier(col.name)
+	name := sqlquote.Identifier(col.Name)
 	number, err := strconv.ParseFloat(col.printedDefault, 64)
-	isFloat := col.kind == "float" && col.scale == "" && err == nil && number != 0
-	isText := strings.HasSuffix(col.kind, "char") && col.hasLongCharacters() && strings.Contains(col.printedDefault, "?")
-	if col.generated || !isFloat && !isText {
+	isFloat := col.Kind == "float" && col.Scale == "" && err == nil && number != 0
+	isText := strings.HasSuffix(col.Kind, "char") && col.hasLongCharacters() && strings.Contains(col.printedDefault, "?")
+	if col.Generated || !isFloat && !isText {
 		return nil
 	}
 	expr := "DEFAULT(" + name + ")"
@@ -147,9 +148,9 @@ func (c *copier) copyDefault(ctx context.Context, t *table, col column) error {
 	case err != nil:
 		return err
 	case there[0][0] == "0" && isText:
-		c.result.addProblem(`%s: the default of column %s has "?", which may stand for another character`, t, col.name)
+		c.result.addProblem(`%s: the default of column %s has "?", which may stand for another character`, t, col.Name)
 	case there[0][0] == "1" && there[0][1] != here[0][1]:
-		return exec(ctx, c.to, "ALTER TABLE "+t.quoted()+" ALTER COLUMN "+name+" SET DEFAULT "+quoteText(there[0][1]))
+		return sqlclient.Exec(ctx, c.to, "ALTER TABLE "+t.quoted()+" ALTER COLUMN "+name+" SET DEFAULT "+quoteText(there[0][1]))
 	}
 	return nil
 }
@@ -157,14 +158,14 @@ func (c *copier) copyDefault(ctx context.Context, t *table, col column) error {
 // checkMembers reports the members of an ENUM or SET in which "?" stands for another character. It reads them from a temporary
 // table.
 func (c *copier) checkMembers(ctx context.Context, t *table, col column) (err error) {
-	if col.kind != "enum" && col.kind != "set" || !col.hasLongCharacters() || !strings.Contains(col.fullType, "?") {
+	if col.Kind != "enum" && col.Kind != "set" || !col.hasLongCharacters() || !strings.Contains(col.fullType, "?") {
 		return nil
 	}
 	var numbers []string
 	printed := stringsIn(col.fullType)
 	for i := range printed {
 		number := uint64(i + 1)
-		if col.kind == "set" {
+		if col.Kind == "set" {
 			number = 1 << i
 		}
 		numbers = append(numbers, fmt.Sprintf("(%d)", number))
@@ -175,8 +176,8 @@ func (c *copier) checkMembers(ctx context.Context, t *table, col column) (err er
 	}
 	defer func() { err = errors.Join(err, conn.Close()) }()
 	members := object{db: t.db, name: "scree_members"}.quoted()
-	err = exec(ctx, conn,
-		"CREATE TEMPORARY TABLE "+members+" SELECT "+sqlquote.Identifier(col.name)+" AS m FROM "+t.quoted()+" LIMIT 0",
+	err = sqlclient.Exec(ctx, conn,
+		"CREATE TEMPORARY TABLE "+members+" SELECT "+sqlquote.Identifier(col.Name)+" AS m FROM "+t.quoted()+" LIMIT 0",
 		"INSERT INTO "+members+" (m) VALUES "+strings.Join(numbers, ","))
 	if err != nil {
 		return err
@@ -184,7 +185,7 @@ func (c *copier) checkMembers(ctx context.Context, t *table, col column) (err er
 	actual, err := queryStrings(ctx, conn, "SELECT m FROM "+members)
 	if i := slices.IndexFunc(actual, func(m string) bool { return !slices.Contains(printed, m) }); i >= 0 {
 		c.result.addProblem(`%s: the member %s of column %s has become "?"; correct it with ALTER TABLE`,
-			t, quoteText(actual[i]), col.name)
+			t, quoteText(actual[i]), col.Name)
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
@@ -58,7 +59,7 @@ func (c *copier) startReplication(ctx context.Context, at position) error {
 		return err
 	}
 	channel := " FOR CHANNEL " + quoteText(c.result.Channel)
-	return exec(ctx, c.to, "CHANGE REPLICATION SOURCE TO "+strings.Join(options, ", ")+channel,
+	return sqlclient.Exec(ctx, c.to, "CHANGE REPLICATION SOURCE TO "+strings.Join(options, ", ")+channel,
 		"CHANGE REPLICATION FILTER REPLICATE_DO_DB = ("+strings.Join(replicated, ", ")+")"+channel, "START REPLICA"+channel)
 }
 

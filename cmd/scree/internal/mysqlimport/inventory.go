@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/tablediff"
 )
@@ -34,16 +35,10 @@ type table struct {
 }
 
 type column struct {
-	name               string
-	kind               string // DATA_TYPE, in lower case
-	charset, collation string
-	scale              string // NUMERIC_SCALE; empty for a DOUBLE without one
-	generated, stored  bool
-	nullable           bool
-	fullType           string // COLUMN_TYPE
-	printedDefault     string // COLUMN_DEFAULT
-	// listsDecimals is set for a JSON column if the server has JSON_TABLE, which MySQL 5.7 lacks.
-	listsDecimals bool
+	tablediff.Column // ListsDecimals is set for JSON if the server has JSON_TABLE, which MySQL 5.7 lacks
+	charset          string
+	fullType         string // COLUMN_TYPE
+	printedDefault   string // COLUMN_DEFAULT
 }
 
 // program is a view, routine, trigger or event.
@@ -108,7 +103,7 @@ func (inv *inventory) addTables(ctx context.Context, q querier, db string, trans
 
 func addColumns(ctx context.Context, q querier, db string, byName map[string]*table) error {
 	_, err := queryRows(ctx, q, "SELECT 1"+tablediff.FromDecimals("1"))
-	if err != nil && !isCode(err, codeParse) {
+	if err != nil && !sqlclient.IsCode(err, codeParse) {
 		return err
 	}
 	hasJSONTable := err == nil
@@ -116,11 +111,11 @@ func addColumns(ctx context.Context, q querier, db string, byName map[string]*ta
 		" column_type, column_default, collation_name FROM information_schema.columns WHERE table_schema = "+quoteText(db)+
 		" ORDER BY table_name, ordinal_position")
 	for _, row := range rows {
-		c, extra := column{name: row[1], kind: strings.ToLower(row[2]), charset: row[3], scale: row[5]}, strings.ToUpper(row[4])
-		c.nullable, c.fullType, c.printedDefault, c.listsDecimals = row[6] == "YES", row[7], row[8], hasJSONTable && c.kind == "json"
-		c.collation = row[9]
-		c.stored = strings.Contains(extra, "STORED GENERATED") || extra == "PERSISTENT"
-		c.generated = c.stored || strings.Contains(extra, "VIRTUAL")
+		c, extra := column{charset: row[3], fullType: row[7], printedDefault: row[8]}, strings.ToUpper(row[4])
+		c.Name, c.Kind, c.Scale, c.Collation = row[1], strings.ToLower(row[2]), row[5], row[9]
+		c.Nullable, c.ListsDecimals = row[6] == "YES", hasJSONTable && c.Kind == "json"
+		c.Stored = strings.Contains(extra, "STORED GENERATED") || extra == "PERSISTENT"
+		c.Generated = c.Stored || strings.Contains(extra, "VIRTUAL")
 		if t := byName[row[0]]; t != nil {
 			t.columns = append(t.columns, c)
 		}

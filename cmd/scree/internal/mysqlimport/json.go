@@ -99,8 +99,8 @@ var stringPatterns = []string{"____-__-__", "%:%:%"}
 // typeSearches returns the expressions that reveal the types in a JSON column. The first lists the positions of the decimals. Each
 // of the others lists the paths of the strings that match one of stringPatterns.
 func (c column) typeSearches() []string {
-	name, out := sqlquote.Identifier(c.name), []string{"NULL"}
-	if c.listsDecimals {
+	name, out := sqlquote.Identifier(c.Name), []string{"NULL"}
+	if c.ListsDecimals {
 		out[0] = "(SELECT JSON_ARRAYAGG(scree_n)" + tablediff.FromDecimals(name) + ")"
 	}
 	for _, pattern := range stringPatterns {

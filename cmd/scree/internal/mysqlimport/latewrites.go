@@ -40,12 +40,8 @@ func WritesSince(ctx context.Context, source *Source, since string) (writes []st
 		if name == file {
 			query += " FROM " + offset
 		}
-		rows, err := from.QueryContext(ctx, query)
-		if err != nil {
-			return nil, err
-		}
 		const typeColumn, infoColumn = 2, 5
-		err = sqlclient.ScanRows(rows, func(row []sql.RawBytes) error {
+		err = sqlclient.Query(ctx, from, query, func(row []sql.RawBytes) error {
 			if w := describeWrite(string(row[typeColumn]), string(row[infoColumn]), databases); w != "" && !slices.Contains(writes, w) {
 				writes = append(writes, w)
 			}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 const (
@@ -29,13 +30,13 @@ var errLongStatement = errors.New("a long statement is running")
 // stream of writes can starve them. The global read lock has neither problem, but waits for all running statements.
 func (s *snapshot) blockWrites(ctx context.Context, lock *sql.Conn) error {
 	denied := func(err error) bool {
-		return isCode(err, codeDatabaseAccessDenied, codeAccessDenied, codeSpecificAccessDenied)
+		return sqlclient.IsCode(err, codeDatabaseAccessDenied, codeAccessDenied, codeSpecificAccessDenied)
 	}
 	busy := func(err error) bool {
-		return isCode(err, codeLockWaitTimeout, codeDeadlock) || errors.Is(err, errLongStatement)
+		return sqlclient.IsCode(err, codeLockWaitTimeout, codeDeadlock) || errors.Is(err, errLongStatement)
 	}
 	release := func() error {
-		return errors.Join(exec(ctx, lock, "UNLOCK TABLES"), exec(ctx, s.holder, "UNLOCK TABLES"))
+		return errors.Join(sqlclient.Exec(ctx, lock, "UNLOCK TABLES"), sqlclient.Exec(ctx, s.holder, "UNLOCK TABLES"))
 	}
 	for attempt := 1; ; attempt++ {
 		tablesErr := lockTables(ctx, s.holder, s.held)
@@ -46,7 +47,7 @@ func (s *snapshot) blockWrites(ctx context.Context, lock *sql.Conn) error {
 		if tablesErr == nil {
 			tablesErr = lockTables(ctx, lock, s.transactional)
 		}
-		if !isRefusal(tablesErr) {
+		if !sqlclient.IsRefusal(tablesErr) {
 			return tablesErr
 		}
 		if err := release(); err != nil {
@@ -79,7 +80,7 @@ func lockTables(ctx context.Context, c *sql.Conn, tables []*table) error {
 	for i, t := range tables {
 		names[i] = t.quoted() + " READ"
 	}
-	return exec(ctx, c, "LOCK TABLES "+strings.Join(names, ", "))
+	return sqlclient.Exec(ctx, c, "LOCK TABLES "+strings.Join(names, ", "))
 }
 
 // lockGlobally takes the global read lock unless a long statement is running. A timeout alone is not enough: even after the request
@@ -93,5 +94,5 @@ func lockGlobally(ctx context.Context, c *sql.Conn) error {
 	if len(long) > 0 {
 		return fmt.Errorf("%w in connection %s, for %s s so far", errLongStatement, long[0][0], long[0][1])
 	}
-	return exec(ctx, c, "FLUSH TABLES WITH READ LOCK")
+	return sqlclient.Exec(ctx, c, "FLUSH TABLES WITH READ LOCK")
 }

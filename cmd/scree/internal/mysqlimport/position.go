@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // position is a position in the source's binary log.
@@ -27,7 +29,7 @@ func (p position) compare(other position) int {
 
 func logStatus(ctx context.Context, q querier) (map[string]string, error) {
 	row, err := queryRow(ctx, q, "SHOW BINARY LOG STATUS")
-	if isCode(err, codeParse) {
+	if sqlclient.IsCode(err, codeParse) {
 		row, err = queryRow(ctx, q, "SHOW MASTER STATUS")
 	}
 	if err == nil && row["File"] == "" {
@@ -109,10 +111,10 @@ func isReplica(ctx context.Context, q querier) (bool, error) {
 		query = "SHOW ALL SLAVES STATUS"
 	}
 	channels, err := queryRows(ctx, q, query)
-	if isCode(err, codeParse) {
+	if sqlclient.IsCode(err, codeParse) {
 		channels, err = queryRows(ctx, q, "SHOW REPLICA STATUS")
 	}
-	if isCode(err, codeSpecificAccessDenied) { // the status needs no privilege, but shows only channels that run
+	if sqlclient.IsCode(err, codeSpecificAccessDenied) { // the status needs no privilege, but shows only channels that run
 		channels, err = queryRows(ctx, q,
 			"SHOW GLOBAL STATUS WHERE variable_name IN ('Slave_running', 'Slaves_running') AND value NOT IN ('OFF', '0')")
 	}

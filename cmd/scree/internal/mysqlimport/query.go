@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"slices"
 	"strings"
 	"time"
 
@@ -72,11 +71,11 @@ func (s *server) open(ctx context.Context, statements ...string) (*sql.Conn, err
 		}
 	}
 	for _, setting := range s.optional {
-		if err := exec(ctx, conn, "SET SESSION "+setting); err != nil && !isCode(err, codeUnknownVariable) {
+		if err := sqlclient.Exec(ctx, conn, "SET SESSION "+setting); err != nil && !sqlclient.IsCode(err, codeUnknownVariable) {
 			return nil, errors.Join(err, conn.Close())
 		}
 	}
-	if err := exec(ctx, conn, statements...); err != nil {
+	if err := sqlclient.Exec(ctx, conn, statements...); err != nil {
 		conn.Close()
 		return nil, err
 	}
@@ -98,43 +97,11 @@ func (s *server) undo(ctx context.Context, statements ...string) error {
 }
 
 // querier is a connection or a connection pool.
-type querier interface {
-	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
-	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
-}
-
-func exec(ctx context.Context, q querier, statements ...string) error {
-	for _, s := range statements {
-		if _, err := q.ExecContext(ctx, s); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// queryTable returns the column names and rows of a small result. NULL is the empty string.
-func queryTable(ctx context.Context, q querier, query string) (names []string, out [][]string, err error) {
-	rows, err := q.QueryContext(ctx, query)
-	if err != nil {
-		return nil, nil, err
-	}
-	if names, err = rows.Columns(); err != nil {
-		return nil, nil, errors.Join(err, rows.Close())
-	}
-	err = sqlclient.ScanRows(rows, func(row []sql.RawBytes) error {
-		texts := make([]string, len(row))
-		for i, v := range row {
-			texts[i] = string(v)
-		}
-		out = append(out, texts)
-		return nil
-	})
-	return names, out, err
-}
+type querier = sqlclient.Querier
 
 // queryRows returns the rows of a small result.
 func queryRows(ctx context.Context, q querier, query string) ([][]string, error) {
-	_, rows, err := queryTable(ctx, q, query)
+	_, rows, err := sqlclient.Table(ctx, q, query)
 	return rows, err
 }
 
@@ -149,15 +116,11 @@ func queryStrings(ctx context.Context, q querier, query string) (out []string, e
 
 // queryRow returns the first row of a result, keyed by column name. The map is empty if there are no rows.
 func queryRow(ctx context.Context, q querier, query string) (map[string]string, error) {
-	names, rows, err := queryTable(ctx, q, query)
-	out := map[string]string{}
+	rows, err := sqlclient.Records(ctx, q, query)
 	if err != nil || len(rows) == 0 {
-		return out, err
+		return map[string]string{}, err
 	}
-	for i, name := range names {
-		out[name] = rows[0][i]
-	}
-	return out, nil
+	return rows[0], nil
 }
 
 // MySQL error codes.
@@ -178,17 +141,6 @@ const (
 	codeXAResourceManager    = 1401
 	codeUnknownPrivilege     = 3929
 )
-
-func isCode(err error, codes ...uint16) bool {
-	var e *mysql.MySQLError
-	return errors.As(err, &e) && slices.Contains(codes, e.Number)
-}
-
-// isRefusal reports whether err is a server's answer to a statement, as opposed to a failure of the connection.
-func isRefusal(err error) bool {
-	var e *mysql.MySQLError
-	return errors.As(err, &e)
-}
 
 var textEscaper = strings.NewReplacer(`\`, `\\`, "'", "''", "\n", `\n`, "\x00", `\0`)
 

@@ -4,14 +4,11 @@ import (
 	"bufio"
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 	"sync"
-
-	"github.com/go-sql-driver/mysql"
 
 	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/sqlquote"
@@ -69,14 +66,14 @@ type tableCopier struct {
 }
 
 func (c *tableCopier) run(ctx context.Context) error {
-	base := slices.DeleteFunc(slices.Clone(c.columns), func(col column) bool { return col.generated })
+	base := slices.DeleteFunc(slices.Clone(c.columns), func(col column) bool { return col.Generated })
 	// A stored generated column may depend on the session that wrote the row, such as on its time zone, so its values are copied.
 	columns := slices.DeleteFunc(slices.Clone(c.columns), func(col column) bool {
-		return col.generated && (!col.stored || col.kind == "json")
+		return col.Generated && (!col.Stored || col.Kind == "json")
 	})
 	if len(columns) > len(base) {
 		err := c.load(ctx, columns, func(io.Writer) error { return nil })
-		if isCode(err, codeNotSupported, codeSpecificAccessDenied) { // an older gateway, or a user without the privilege
+		if sqlclient.IsCode(err, codeNotSupported, codeSpecificAccessDenied) { // an older gateway, or a user without the privilege
 			columns = base
 		} else if err != nil {
 			return err
@@ -114,25 +111,17 @@ func (c *tableCopier) explain(diff *tablediff.Difference) (problems []string, er
 
 // load executes LOAD DATA with the input that write produces.
 func (c *tableCopier) load(ctx context.Context, columns []column, write func(io.Writer) error) error {
-	in, out := io.Pipe()
-	name := fmt.Sprintf("copy-%p", in)
-	mysql.RegisterReaderHandler(name, func() io.Reader { return in })
-	defer mysql.DeregisterReaderHandler(name)
-	written := make(chan error, 1)
-	go func() {
+	statement := func(reader string) string { return loadStatement(c.table, columns, reader) }
+	_, err := sqlclient.LoadData(ctx, c.to, statement, func(out io.Writer) error {
 		// The first line is skipped. Without it, a first value that begins like a byte order mark would be read as one.
-		_, err := io.WriteString(out, "rows\n")
-		if err == nil {
-			err = write(out)
+		if _, err := io.WriteString(out, "rows\n"); err != nil {
+			return err
 		}
-		out.CloseWithError(err) // a nil error signals EOF
-		written <- err
-	}()
-	err := exec(ctx, c.to, loadStatement(c.table, columns, name))
-	in.CloseWithError(io.ErrClosedPipe) // unblocks the writer if the cluster rejected the rows
-	if werr := <-written; werr != nil && !errors.Is(werr, io.ErrClosedPipe) {
-		return fmt.Errorf("source: %w", werr)
-	}
+		if err := write(out); err != nil {
+			return fmt.Errorf("source: %w", err)
+		}
+		return nil
+	})
 	if err != nil {
 		return err
 	}
@@ -156,15 +145,12 @@ func (c *tableCopier) readRows(
 	var documents []int
 	for i, col := range columns {
 		list = append(list, col.selectExpr())
-		if col.kind == "json" {
+		if col.Kind == "json" {
 			documents, searches = append(documents, i), append(searches, col.typeSearches()...)
 		}
 	}
-	rows, err := c.from.QueryContext(ctx, "SELECT "+strings.Join(append(list, searches...), ", ")+" FROM "+c.quoted())
-	if err != nil {
-		return err
-	}
-	return sqlclient.ScanRows(rows, func(row []sql.RawBytes) error {
+	query := "SELECT " + strings.Join(append(list, searches...), ", ") + " FROM " + c.quoted()
+	return sqlclient.Query(ctx, c.from, query, func(row []sql.RawBytes) error {
 		var typed map[int]string
 		for n, i := range documents {
 			if row[i] == nil {
@@ -173,10 +159,10 @@ func (c *tableCopier) readRows(
 			each := len(searches) / len(documents)
 			expr, hasBinary, err := typedJSON(row[i], row[len(columns)+n*each:][:each])
 			if err != nil {
-				return fmt.Errorf("column %s: %w", columns[i].name, err)
+				return fmt.Errorf("column %s: %w", columns[i].Name, err)
 			}
 			if hasBinary {
-				c.binaryJSON[columns[i].name] = true
+				c.binaryJSON[columns[i].Name] = true
 			}
 			if expr != "" {
 				if typed == nil {
@@ -220,14 +206,14 @@ func (c *tableCopier) writeRows(ctx context.Context, columns []column, to io.Wri
 func (c *tableCopier) insertTypedRows(ctx context.Context, columns []column) error {
 	names := make([]string, len(columns))
 	for i, col := range columns {
-		names[i] = sqlquote.Identifier(col.name)
+		names[i] = sqlquote.Identifier(col.Name)
 	}
 	var values []byte
 	flush := func() error {
 		if len(values) == 0 {
 			return nil
 		}
-		err := exec(ctx, c.to, "INSERT IGNORE INTO "+c.quoted()+" ("+strings.Join(names, ", ")+") VALUES "+string(values[1:]))
+		err := sqlclient.Exec(ctx, c.to, "INSERT IGNORE INTO "+c.quoted()+" ("+strings.Join(names, ", ")+") VALUES "+string(values[1:]))
 		if err != nil {
 			return err
 		}
@@ -259,20 +245,20 @@ func (c *tableCopier) insertTypedRows(ctx context.Context, columns []column) err
 // selectExpr returns the expression that selects the column without loss. Strings are selected as they are: a function would return
 // NULL for a result that is larger than max_allowed_packet.
 func (c column) selectExpr() string {
-	name := sqlquote.Identifier(c.name)
+	name := sqlquote.Identifier(c.Name)
 	switch {
-	case c.kind == "float": // the text of a FLOAT has only six digits; adding zero would change -0
+	case c.Kind == "float": // the text of a FLOAT has only six digits; adding zero would change -0
 		return name + " * 1e0"
 	case c.copiedAsNumber():
 		return "CAST(" + name + " AS UNSIGNED)"
-	case c.kind == "year": // the driver converts it to a number, and 0 would load as 2000
+	case c.Kind == "year": // the driver converts it to a number, and 0 would load as 2000
 		return "CAST(" + name + " AS CHAR)"
 	}
 	return name
 }
 
 // copiedAsNumber reports whether values are copied as numbers. As text, the error value of an ENUM is the same as an empty member.
-func (c column) copiedAsNumber() bool { return c.kind == "bit" || c.kind == "enum" || c.kind == "set" }
+func (c column) copiedAsNumber() bool { return c.Kind == "bit" || c.Kind == "enum" || c.Kind == "set" }
 
 // literal returns the SQL literal for a value of selectExpr.
 func (c column) literal(v []byte) string {
@@ -281,7 +267,7 @@ func (c column) literal(v []byte) string {
 		return "NULL"
 	case c.copiedAsNumber():
 		return string(v)
-	case strings.HasSuffix(c.kind, "binary") || strings.HasSuffix(c.kind, "blob"):
+	case strings.HasSuffix(c.Kind, "binary") || strings.HasSuffix(c.Kind, "blob"):
 		return fmt.Sprintf("x'%x'", v)
 	}
 	return quoteText(string(v))
@@ -292,12 +278,12 @@ func loadStatement(t *table, columns []column, reader string) string {
 	var into, set []string
 	options := ""
 	for i, c := range columns {
-		name := sqlquote.Identifier(c.name)
+		name := sqlquote.Identifier(c.Name)
 		if c.copiedAsNumber() {
 			set = append(set, fmt.Sprintf("%s = CAST(@v%d AS UNSIGNED)", name, i))
 			name = fmt.Sprintf("@v%d", i)
 		}
-		if into = append(into, name); c.generated {
+		if into = append(into, name); c.Generated {
 			options = " WITH keep_generated"
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // snapshot is a set of connections that all see the source as of one moment.
@@ -61,11 +63,11 @@ func takeSnapshot(ctx context.Context, from *server, tables []*table, n int, whi
 		return nil, err
 	}
 	for _, c := range s.conns {
-		if err := exec(ctx, c, beginSnapshot, "SAVEPOINT begun"); err != nil {
+		if err := sqlclient.Exec(ctx, c, beginSnapshot, "SAVEPOINT begun"); err != nil {
 			return nil, err
 		}
 	}
-	return s, exec(ctx, lock, "UNLOCK TABLES") // fails if the connection, and with it the lock, was lost
+	return s, sqlclient.Exec(ctx, lock, "UNLOCK TABLES") // fails if the connection, and with it the lock, was lost
 }
 
 func (s *snapshot) close() {
@@ -106,14 +108,14 @@ func (s *snapshot) readTables(
 						return err
 					}
 				}
-				return exec(ctx, c, "UNLOCK TABLES")
+				return sqlclient.Exec(ctx, c, "UNLOCK TABLES")
 			}
 			for t := range todo {
 				if err := readOne(t); err != nil {
 					return err
 				}
 				// This releases the table's metadata lock. DDL would wait for it, and all other statements behind the DDL.
-				if err := exec(ctx, c, "ROLLBACK TO SAVEPOINT begun"); err != nil {
+				if err := sqlclient.Exec(ctx, c, "ROLLBACK TO SAVEPOINT begun"); err != nil {
 					return err
 				}
 			}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // switchTimeout bounds how long the source stays read-only while the cluster catches up.
@@ -243,7 +245,7 @@ func readOnlyState(ctx context.Context, from querier) (state readOnly, err error
 // drain makes the source read-only and waits until the cluster has applied all of its log. It returns the log's end.
 func drain(ctx context.Context, from *server, to querier, databases, channels []string, state readOnly) (at position, err error) {
 	// The server waits for running writes, and new ones queue behind it.
-	if err := exec(ctx, from, "SET SESSION lock_wait_timeout = 5", "SET GLOBAL "+state.variable+" = 1"); err != nil {
+	if err := sqlclient.Exec(ctx, from, "SET SESSION lock_wait_timeout = 5", "SET GLOBAL "+state.variable+" = 1"); err != nil {
 		return at, fmt.Errorf("cannot make the source read-only: %w", err)
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, switchTimeout, fmt.Errorf("the cluster did not catch up within %s", switchTimeout))
@@ -280,7 +282,7 @@ func drain(ctx context.Context, from *server, to querier, databases, channels []
 // removeChannels ends the replication.
 func removeChannels(ctx context.Context, to querier, channels []string) error {
 	for _, name := range channels {
-		if err := exec(ctx, to, removeChannel(name)...); err != nil {
+		if err := sqlclient.Exec(ctx, to, removeChannel(name)...); err != nil {
 			return err
 		}
 	}

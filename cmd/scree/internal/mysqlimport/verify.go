@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/sql-gateway/meta/tablediff"
 )
 
@@ -117,7 +118,7 @@ func Verify(ctx context.Context, o Options) (*Comparison, error) {
 		err := catchUp(bounded)
 		for _, c := range conns {
 			if err == nil {
-				err = exec(ctx, c, beginSnapshot)
+				err = sqlclient.Exec(ctx, c, beginSnapshot)
 			}
 		}
 		return err
@@ -158,7 +159,7 @@ func (inv *inventory) outlines() map[string]outline {
 	for _, t := range inv.tables {
 		names := make([]string, len(t.columns))
 		for i, c := range t.columns {
-			names[i] = c.name
+			names[i] = c.Name
 		}
 		out[strings.ToLower(t.String())] = outline{t.object, "columns " + strings.Join(names, ", "), t}
 	}
@@ -218,10 +219,7 @@ func (c *Comparison) compareTables(ctx context.Context, from, to querier, tables
 func (t *table) printed(row map[string]string) tablediff.Table {
 	out := tablediff.Table{DB: t.db, Name: t.name, Definition: row[definitionColumns["table"]]}
 	for _, c := range t.columns {
-		out.Columns = append(out.Columns, tablediff.Column{
-			Name: c.name, Kind: c.kind, Collation: c.collation, Scale: c.scale,
-			Generated: c.generated, Stored: c.stored, Nullable: c.nullable, ListsDecimals: c.listsDecimals,
-		})
+		out.Columns = append(out.Columns, c.Column)
 	}
 	return out
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
@@ -63,17 +64,17 @@ func (s *Source) hiddenObjects(ctx context.Context, q querier, databases []strin
 	}
 	// MariaDB and MySQL 5 show all routines to those who can read this table. MySQL 8 does not have it.
 	_, err = queryRows(ctx, q, "SELECT 1 FROM mysql.proc LIMIT 0")
-	if err != nil && !isRefusal(err) {
+	if err != nil && !sqlclient.IsRefusal(err) {
 		return nil, err
 	}
 	allRoutines := err == nil || list.allow("", "SELECT", "SHOW_ROUTINE")
 	for _, db := range databases {
 		// The server reports that a table does not exist only to a user who could read it.
 		_, err := queryRows(ctx, q, "SELECT 1 FROM "+sqlquote.Identifier(db)+".`scree import probe`")
-		if isRefusal(err) && !isCode(err, codeNoSuchTable) {
+		if sqlclient.IsRefusal(err) && !sqlclient.IsCode(err, codeNoSuchTable) {
 			return nil, fmt.Errorf("database %s: the user needs SELECT on the whole database to see all tables and columns", db)
 		}
-		if err != nil && !isRefusal(err) {
+		if err != nil && !sqlclient.IsRefusal(err) {
 			return nil, err
 		}
 		for _, kind := range []struct {

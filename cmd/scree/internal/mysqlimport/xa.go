@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // preparedXA describes the prepared XA transactions of the source. Their changes are in no snapshot, and XA COMMIT works on a
@@ -14,9 +16,9 @@ import (
 func preparedXA(ctx context.Context, from querier) (text string, found bool, err error) {
 	rows, err := queryRows(ctx, from, "XA RECOVER")
 	switch {
-	case isCode(err, codeParse, codeSyntax, codeNotSupported): // a source without XA, such as Scree
+	case sqlclient.IsCode(err, codeParse, codeSyntax, codeNotSupported): // a source without XA, such as Scree
 		return "", false, nil
-	case isCode(err, codeXAResourceManager, codeSpecificAccessDenied):
+	case sqlclient.IsCode(err, codeXAResourceManager, codeSpecificAccessDenied):
 		return "prepared XA transactions, if any (the source's user needs XA_RECOVER_ADMIN to list them)", false, nil
 	case err != nil:
 		return "", false, fmt.Errorf("XA RECOVER: %w", err)

@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"os/exec"
 	"strings"
 
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
@@ -191,10 +193,7 @@ func (s *shell) edit(ctx context.Context, _ string) (err error) {
 	if err = errors.Join(err, f.Close()); err != nil {
 		return err
 	}
-	editor := os.Getenv("EDITOR")
-	if editor == "" {
-		editor = "vi"
-	}
+	editor := cmp.Or(os.Getenv("EDITOR"), "vi")
 	if err := s.system(ctx, editor+" "+f.Name()); err != nil {
 		return fmt.Errorf("%s: %w", editor, err)
 	}
@@ -220,21 +219,13 @@ func (s *shell) status(ctx context.Context, _ string) error {
 		return pretty(err)
 	}
 	values := map[string]string{}
-	rows, err := s.conn.QueryContext(ctx,
+	_, rows, err := sqlclient.Table(ctx, s.conn,
 		"SHOW STATUS WHERE Variable_name IN ('Ssl_cipher', 'Uptime', 'Threads_connected', 'Questions')")
 	if err != nil {
 		return pretty(err)
 	}
-	defer rows.Close()
-	for rows.Next() {
-		var name, value string
-		if err := rows.Scan(&name, &value); err != nil {
-			return err
-		}
-		values[name] = value
-	}
-	if err := rows.Err(); err != nil {
-		return pretty(err)
+	for _, row := range rows {
+		values[row[0]] = row[1]
 	}
 	line := func(name, value string) { fmt.Fprintf(s.out, "%-20s%s\n", name+":", value) }
 	line("Server", version+", "+comment)
@@ -243,7 +234,7 @@ func (s *shell) status(ctx context.Context, _ string) error {
 	line("Connection id", fmt.Sprint(s.backend.connection))
 	line("User", user)
 	line("Database", s.database)
-	line("Encryption", orNone(values["Ssl_cipher"]))
+	line("Encryption", cmp.Or(values["Ssl_cipher"], "none"))
 	line("Character sets", fmt.Sprintf("client %s, connection %s, server %s", client, connection, server))
 	line("Delimiter", s.sp.endMark())
 	line("Uptime", values["Uptime"]+" s")
@@ -251,11 +242,4 @@ func (s *shell) status(ctx context.Context, _ string) error {
 	line("Statements", values["Questions"])
 	_, err = fmt.Fprintln(s.out)
 	return err
-}
-
-func orNone(value string) string {
-	if value == "" {
-		return "none"
-	}
-	return value
 }

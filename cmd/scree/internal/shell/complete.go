@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/reeflective/readline"
 
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
@@ -157,11 +158,9 @@ func (n *nameCache) qualifiedNames(ctx context.Context, s *shell, qualifier stri
 
 func (n *nameCache) databaseNames(ctx context.Context, s *shell) ([]candidate, error) {
 	if n.databases == nil {
-		err := s.queryNames(ctx, "SHOW DATABASES", nil, func(rows *sql.Rows) error {
-			var name string
-			err := rows.Scan(&name)
-			n.databases = append(n.databases, name)
-			return err
+		err := s.queryNames(ctx, "SHOW DATABASES", nil, func(row []sql.RawBytes) error {
+			n.databases = append(n.databases, string(row[0]))
+			return nil
 		})
 		if err != nil {
 			return nil, err
@@ -191,15 +190,14 @@ func (n *nameCache) tablesOf(ctx context.Context, s *shell, database string) ([]
 	var tables []table
 	const query = "SELECT TABLE_NAME, COLUMN_NAME FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = ? " +
 		"ORDER BY TABLE_NAME, ORDINAL_POSITION"
-	err := s.queryNames(ctx, query, []any{database}, func(rows *sql.Rows) error {
-		var name, column string
-		err := rows.Scan(&name, &column)
+	err := s.queryNames(ctx, query, []any{database}, func(row []sql.RawBytes) error {
+		name, column := string(row[0]), string(row[1])
 		if k := len(tables); k == 0 || tables[k-1].name != name {
 			tables = append(tables, table{name: name})
 		}
 		t := &tables[len(tables)-1]
 		t.columns = append(t.columns, column)
-		return err
+		return nil
 	})
 	if err != nil {
 		return nil, err
@@ -262,16 +260,10 @@ func quoteIfNeeded(name string) string {
 }
 
 // queryNames runs a query on a connection other than the session's.
-func (s *shell) queryNames(ctx context.Context, query string, arguments []any, each func(*sql.Rows) error) error {
+func (s *shell) queryNames(ctx context.Context, query string, arguments []any, each func([]sql.RawBytes) error) error {
 	rows, err := s.db.QueryContext(ctx, query, arguments...)
 	if err != nil {
 		return fmt.Errorf("load names for completion: %w", pretty(err))
 	}
-	defer rows.Close()
-	for rows.Next() {
-		if err := each(rows); err != nil {
-			return err
-		}
-	}
-	return rows.Err()
+	return sqlclient.ScanRows(rows, each)
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/internal/files/export"
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // printRows prints one result set. shown is false if the result has no columns, like the final result of CALL.
@@ -66,29 +67,20 @@ func (s *shell) printRows(ctx context.Context, rows *sql.Rows, st statement, sta
 }
 
 func (s *shell) copyRows(rows *sql.Rows, columns []export.Column, p export.Writer, out *bufio.Writer) (n int64, err error) {
-	cells := make([]sql.RawBytes, len(columns))
-	dest := make([]any, len(columns))
-	for i := range cells {
-		dest[i] = &cells[i]
-	}
 	if err := p.Head(columns); err != nil {
 		return 0, err
 	}
-	for rows.Next() {
+	err = sqlclient.EachRow(rows, func(cells []sql.RawBytes) error {
 		s.stopElapsed()
-		if err := rows.Scan(dest...); err != nil {
-			return n, err
-		}
 		n++
 		if err := p.Row(cells); err != nil {
-			return n, fmt.Errorf("row %d: %w", n, err)
+			return fmt.Errorf("row %d: %w", n, err)
 		}
-		if _, err := out.Write(nil); err != nil { // an earlier write has failed
-			return n, err
-		}
-	}
+		_, err := out.Write(nil) // returns the error of an earlier write
+		return err
+	})
 	s.stopElapsed()
-	if err := rows.Err(); err != nil {
+	if err != nil {
 		return n, err
 	}
 	return n, p.End()

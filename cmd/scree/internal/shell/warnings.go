@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -22,31 +21,25 @@ func (s *shell) printWarnings(ctx context.Context) error {
 	if err := s.conn.QueryRowContext(ctx, "SHOW COUNT(*) WARNINGS").Scan(&count); err != nil || count == 0 {
 		return err
 	}
-	rows, err := s.conn.QueryContext(ctx, fmt.Sprintf("SHOW WARNINGS LIMIT %d", warningsShown))
+	rows, err := sqlclient.Records(ctx, s.conn, fmt.Sprintf("SHOW WARNINGS LIMIT %d", warningsShown))
 	if err != nil {
 		return err
 	}
-	defer rows.Close()
 	var text strings.Builder
-	for rows.Next() {
-		var level, message string
-		var code int
-		if err := rows.Scan(&level, &code, &message); err != nil {
-			return err
-		}
-		fmt.Fprintf(&text, "%s (code %d): %s\n", level, code, message)
+	for _, row := range rows {
+		fmt.Fprintf(&text, "%s (code %s): %s\n", row["Level"], row["Code"], row["Message"])
 	}
 	if count > warningsShown {
 		fmt.Fprintf(&text, "%d more: SHOW WARNINGS\n", count-warningsShown)
 	}
 	if !s.format.machineReadable() {
 		fmt.Fprintln(s.out, text.String())
-		return rows.Err()
+		return nil
 	}
 	for line := range strings.Lines(text.String()) {
 		fmt.Fprintln(s.Err, visible(strings.TrimSuffix(line, "\n")))
 	}
-	return rows.Err()
+	return nil
 }
 
 // warningSummary counts the warnings of a dump and keeps the first ones.
@@ -74,33 +67,25 @@ func (w *warningSummary) collect(ctx context.Context, conn *sql.Conn, next strin
 		w.skipped = cmp.Or(w.skipped, st.line)
 		return nil
 	}
-	rows, err := conn.QueryContext(ctx, "SHOW WARNINGS")
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, rows.Close()) }()
-	for n := 1; rows.Next(); n++ {
-		var level, message string
-		var code int
-		if err := rows.Scan(&level, &code, &message); err != nil {
-			return err
-		}
+	rows, err := sqlclient.Records(ctx, conn, "SHOW WARNINGS")
+	for i, row := range rows {
+		level, code, message := row["Level"], row["Code"], row["Message"]
 		exists := code == codeTableExists || code == codeDatabaseExists
 		if level == "Note" && (st.first == "DROP" || st.first == "CREATE" && exists) {
 			continue
 		}
-		w.count, w.capped = w.count+1, w.capped || n == sqlclient.WarningsMax
+		w.count, w.capped = w.count+1, w.capped || i+1 == sqlclient.WarningsMax
 		if len(w.first) < summaryShown {
-			w.first = append(w.first, fmt.Sprintf("%s (code %d) at line %d: %s", level, code, st.line, message))
+			w.first = append(w.first, fmt.Sprintf("%s (code %s) at line %d: %s", level, code, st.line, message))
 		}
 	}
-	return rows.Err()
+	return err
 }
 
 // ER_DB_CREATE_EXISTS and ER_TABLE_EXISTS_ERROR.
 const (
-	codeDatabaseExists = 1007
-	codeTableExists    = 1050
+	codeDatabaseExists = "1007"
+	codeTableExists    = "1050"
 )
 
 func (w *warningSummary) print(out io.Writer) {
