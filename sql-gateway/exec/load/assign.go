@@ -47,10 +47,8 @@ type loadAssignment struct {
 // variable is the place of a user variable among those that fields go to.
 func (a *loadAssigner) variable(name string) int {
 	name = "@" + strings.ToLower(name)
-	for i, n := range a.names {
-		if n == name {
-			return i
-		}
+	if i := slices.Index(a.names, name); i >= 0 {
+		return i
 	}
 	a.names, a.vars = append(a.names, name), append(a.vars, datum.Datum{})
 	return len(a.names) - 1

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -177,7 +178,10 @@ func (l *loader) columns(table *dml.Table, stmt *ast.LoadDataStmt) (named, assig
 		if err != nil {
 			return nil, nil, err
 		}
-		named, assigned = appendNew(named, i), append(assigned, i)
+		if !slices.Contains(named, i) {
+			named = append(named, i)
+		}
+		assigned = append(assigned, i)
 	}
 	return named, assigned, nil
 }
@@ -189,15 +193,6 @@ func (l *loader) ignoreGenerated(table *dml.Table) {
 			l.into[i] = loadColumn{-1, l.assign.variable("generated column")}
 		}
 	}
-}
-
-func appendNew(list []int, v int) []int {
-	for _, x := range list {
-		if x == v {
-			return list
-		}
-	}
-	return append(list, v)
 }
 
 // run loads the file: the first chunk here, and the rest in parts where that can be done. own and stmt are for the loaders of those.

@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -178,12 +179,8 @@ func (a *Applier) Await(ctx context.Context, st *replica.Statement) (done bool, 
 		if last.State == catalog.JobCancelled {
 			return false, nil
 		}
-		timer := time.NewTimer(ddlPoll)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
-			return false, context.Cause(ctx)
+		if err := clock.Sleep(ctx, ddlPoll); err != nil {
+			return false, err
 		}
 	}
 }
