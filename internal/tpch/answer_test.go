@@ -12,7 +12,7 @@ import (
 // The recorded digests are those of the rows that MariaDB gave.
 func TestAnswersAreThoseOfMariaDB(t *testing.T) {
 	for _, q := range Queries() {
-		text, err := os.ReadFile(filepath.Join("..", "..", "..", "testdata", "tpch", "sf0.01", q.Name+".tsv"))
+		text, err := os.ReadFile(filepath.Join("..", "..", "testdata", "tpch", "sf0.01", q.Name+".tsv"))
 		require.NoError(t, err)
 		rows := strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' })
 		known, err := CheckAnswer(0.01, q.Name, rows)
