@@ -156,7 +156,6 @@ type deltaReader struct {
 	data                     []byte // after the current miniblock
 	miniblocks, perMiniblock int
 	left                     int // values that have not been returned
-	started                  bool
 	value, smallest          int64
 
 	widths      []byte // of the block's remaining miniblocks
@@ -178,7 +177,9 @@ func newDeltaReader(data []byte) (*deltaReader, error) {
 	if n <= 0 || header[1] == 0 || header[0] < header[1] || header[0]%(header[1]*8) != 0 {
 		return nil, damaged("invalid delta header")
 	}
-	return &deltaReader{data: data[n:], miniblocks: header[1], perMiniblock: header[0] / header[1], left: header[2], value: first}, nil
+	d := &deltaReader{data: data[n:], miniblocks: header[1], perMiniblock: header[0] / header[1], left: header[2], value: first}
+	d.inMiniblock = 1 // the first value is read as a difference of no bits
+	return d, nil
 }
 
 func (d *deltaReader) startMiniblock() error {
@@ -201,10 +202,7 @@ func (d *deltaReader) next() (int64, error) {
 	if d.left == 0 {
 		return 0, errShort
 	}
-	if d.left--; !d.started {
-		d.started = true
-		return d.value, nil
-	}
+	d.left--
 	if d.inMiniblock == 0 {
 		if err := d.startMiniblock(); err != nil {
 			return 0, err

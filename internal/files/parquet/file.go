@@ -88,15 +88,19 @@ func Open(r io.ReaderAt, size int64) (*File, error) {
 	if err := f.checkSingleFile(size - int64(len(tail)) - length); err != nil {
 		return nil, err
 	}
-	root, err := f.readNode(&meta.Schema, nil, 0)
-	if err != nil {
-		return nil, err
-	}
 	var annotated annotations
 	if err := decodeThrift(bytes.NewReader(footer), length, &annotated); err != nil {
 		return nil, damaged("metadata: %v", err)
 	}
-	root.markUnknownTypes(annotated.Schema)
+	nodes := make([]Node, len(meta.Schema))
+	for i := range nodes {
+		hasType := i < len(annotated.Schema) && annotated.Schema[i].LogicalType != nil
+		nodes[i] = Node{SchemaElement: &meta.Schema[i], UnknownType: hasType && meta.Schema[i].LogicalType.Value == nil}
+	}
+	root, err := f.readNode(&nodes, nil, 0)
+	if err != nil {
+		return nil, err
+	}
 	f.Fields, f.Metadata, f.CreatedBy = root.Children, make(map[string]string), meta.CreatedBy
 	for _, p := range meta.Properties {
 		f.Metadata[p.Key] = p.Value
@@ -107,24 +111,13 @@ func Open(r io.ReaderAt, size int64) (*File, error) {
 	return f, nil
 }
 
-// markUnknownTypes sets UnknownType in n and its descendants, which begin the flattened schema. It returns the rest of the schema.
-func (n *Node) markUnknownTypes(schema []annotation) []annotation {
-	if len(schema) == 0 {
-		return nil
-	}
-	n.UnknownType, schema = schema[0].LogicalType != nil && n.LogicalType.Value == nil, schema[1:]
-	for _, child := range n.Children {
-		schema = child.markUnknownTypes(schema)
-	}
-	return schema
-}
-
 // readNode removes a node and its descendants from the flattened schema.
-func (f *File) readNode(elements *[]format.SchemaElement, parent *Node, depth int) (*Node, error) {
+func (f *File) readNode(elements *[]Node, parent *Node, depth int) (*Node, error) {
 	if len(*elements) == 0 || depth > depthMax {
 		return nil, damaged("the schema is incomplete or too deep")
 	}
-	n := &Node{SchemaElement: &(*elements)[0], First: len(f.Leaves)}
+	n := &(*elements)[0]
+	n.First = len(f.Leaves)
 	*elements = (*elements)[1:]
 	if parent != nil {
 		if n.Definition, n.Repetition = parent.Definition, parent.Repetition; !n.Is(format.Required) {

@@ -24,11 +24,9 @@ type fileMetadata struct {
 
 // annotations shows which schema elements have a logical type. The library decodes an unknown one like none.
 type annotations struct {
-	Schema []annotation `thrift:"2,required"`
-}
-
-type annotation struct {
-	LogicalType *struct{} `thrift:"10,optional"`
+	Schema []struct {
+		LogicalType *struct{} `thrift:"10,optional"`
+	} `thrift:"2,required"`
 }
 
 type rowGroup struct {
