@@ -22,7 +22,7 @@ func (f File) openZip(ctx context.Context, read func(n int)) (*zip.Reader, *rand
 	}
 	archive, err := zip.NewReader(file, file.size)
 	if err != nil {
-		return nil, nil, errors.Join(fmt.Errorf("%s: %w", f.Name, err), file.Close())
+		return nil, nil, errors.Join(f.wrap(err), file.Close())
 	}
 	return archive, file, nil
 }

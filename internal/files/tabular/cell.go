@@ -107,14 +107,17 @@ func (r *record) source() string {
 	return r.joined()
 }
 
-func (r *record) joined() string {
-	var texts []string
-	for i := range r.cells {
-		if text := r.at(i); text != "" {
-			texts = append(texts, text)
-		}
+// texts returns the trimmed text of each cell.
+func (r *record) texts() []string {
+	texts := make([]string, len(r.cells))
+	for i := range texts {
+		texts[i] = r.at(i)
 	}
-	return strings.Join(texts, " | ")
+	return texts
+}
+
+func (r *record) joined() string {
+	return strings.Join(slices.DeleteFunc(r.texts(), func(text string) bool { return text == "" }), " | ")
 }
 
 // String returns the cells that have text, for a message.

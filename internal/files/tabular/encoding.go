@@ -1,6 +1,7 @@
 package tabular
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"context"
@@ -21,8 +22,8 @@ import (
 type charset struct {
 	name string // empty for UTF-8
 	// decoder is nil for UTF-8.
-	decoder  encoding.Encoding
-	bomBytes int // length of the byte-order mark
+	decoder encoding.Encoding
+	bom     string // the byte-order mark that the file begins with
 }
 
 // dosCodePages are common encodings that have no WHATWG name.
@@ -39,7 +40,7 @@ func namedCharset(name string) (charset, error) {
 	if err != nil {
 		return charset{}, fmt.Errorf("unknown encoding %q: want a name such as utf-8, utf-16le, windows-1252 or gbk", name)
 	}
-	if canonical, err := htmlindex.Name(e); err == nil && canonical == "utf-8" {
+	if e == unicode.UTF8 {
 		return charset{}, nil
 	}
 	return charset{name: name, decoder: e}, nil
@@ -54,19 +55,10 @@ func IsEncoding(name string) bool {
 // detectCharset determines the encoding of a file, and may read all of it. Unicode encodings are recognized by a byte-order mark,
 // which overrides the options, or by their byte patterns. Anything else is Windows-1252 if its words look western European, and
 // ambiguous otherwise.
-func detectCharset(ctx context.Context, f File, o *Options) (charset, error) {
-	r, err := f.decompress(ctx, nil)
-	if err != nil {
-		return charset{}, err
-	}
-	defer r.Close()
-	head, err := r.Peek(4096)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return charset{}, fmt.Errorf("%s: %w", f.Name, err)
-	}
+func (l *layout) detectCharset(ctx context.Context, head []byte) (charset, error) {
 	c, found := charsetOfHead(head)
-	if o.Encoding != "" {
-		if named, err := namedCharset(o.Encoding); err != nil || c.bomBytes == 0 {
+	if o := l.options; o.Encoding != "" {
+		if named, err := namedCharset(o.Encoding); err != nil || c.bom == "" {
 			return named, err
 		}
 	}
@@ -74,10 +66,10 @@ func detectCharset(ctx context.Context, f File, o *Options) (charset, error) {
 		return c, nil
 	}
 	var s byteStats
-	if err := s.read(r); err != nil {
-		return charset{}, fmt.Errorf("%s: %w", f.Name, err)
+	if err := l.withText(ctx, nil, s.read); err != nil {
+		return charset{}, l.file.wrap(err)
 	}
-	return s.charset(f.Name, o)
+	return s.charset(l.file.Name, l.options)
 }
 
 // charsetOfHead detects an encoding from the start of a file: by a byte-order mark, or by the alternating zero bytes of mostly
@@ -85,17 +77,16 @@ func detectCharset(ctx context.Context, f File, o *Options) (charset, error) {
 func charsetOfHead(head []byte) (charset, bool) {
 	little := unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
 	big := unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
-	switch {
-	case bytes.HasPrefix(head, []byte("\xef\xbb\xbf")):
-		return charset{bomBytes: 3}, true
-	case bytes.HasPrefix(head, []byte("\xff\xfe\x00\x00")):
-		return charset{"UTF-32", utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM), 4}, true
-	case bytes.HasPrefix(head, []byte("\x00\x00\xfe\xff")):
-		return charset{"UTF-32", utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM), 4}, true
-	case bytes.HasPrefix(head, []byte("\xff\xfe")):
-		return charset{"UTF-16", little, 2}, true
-	case bytes.HasPrefix(head, []byte("\xfe\xff")):
-		return charset{"UTF-16", big, 2}, true
+	for _, c := range []charset{
+		{bom: "\xef\xbb\xbf"},
+		{"UTF-32", utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM), "\xff\xfe\x00\x00"},
+		{"UTF-32", utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM), "\x00\x00\xfe\xff"},
+		{"UTF-16", little, "\xff\xfe"},
+		{"UTF-16", big, "\xfe\xff"},
+	} {
+		if bytes.HasPrefix(head, []byte(c.bom)) {
+			return c, true
+		}
 	}
 	var zeros [2]int
 	for i, b := range head {
@@ -106,9 +97,9 @@ func charsetOfHead(head []byte) (charset, bool) {
 	half := len(head) / 2
 	switch {
 	case half > 0 && zeros[1] > half*3/4 && zeros[0] == 0:
-		return charset{"UTF-16", little, 0}, true
+		return charset{"UTF-16", little, ""}, true
 	case half > 0 && zeros[0] > half*3/4 && zeros[1] == 0:
-		return charset{"UTF-16", big, 0}, true
+		return charset{"UTF-16", big, ""}, true
 	}
 	return charset{}, false
 }
@@ -235,13 +226,14 @@ func (l *layout) checkText(r *record, text []byte) error {
 // String implements fmt.Stringer.
 func (c charset) String() string { return cmp.Or(c.name, "UTF-8") }
 
-// withText calls fn with the text of the file in UTF-8, without a byte-order mark.
+// withText calls fn with the text of the file in UTF-8, without a byte-order mark. Until the encoding is detected, the bytes are
+// only decompressed.
 func (l *layout) withText(ctx context.Context, read func(n int), fn func(io.Reader) error) error {
 	p, err := l.file.decompress(ctx, read)
 	if err != nil {
 		return err
 	}
-	text, err := l.charset.decode(p, l.file.Name)
+	text, err := l.charset.decode(p, l.file)
 	if err != nil {
 		return err
 	}
@@ -250,15 +242,12 @@ func (l *layout) withText(ctx context.Context, read func(n int), fn func(io.Read
 }
 
 // decode converts an open file to UTF-8 without a byte-order mark.
-func (c charset) decode(p *decompressed, name string) (io.ReadCloser, error) {
-	if _, err := p.Discard(c.bomBytes); err != nil {
-		return nil, errors.Join(fmt.Errorf("%s: %w", name, err), p.Close())
+func (c charset) decode(p *decompressed, f File) (io.ReadCloser, error) {
+	if _, err := p.Discard(len(c.bom)); err != nil {
+		return nil, errors.Join(f.wrap(err), p.Close())
 	}
-	if c.decoder == nil {
-		return p, nil
+	if c.decoder != nil {
+		p.Reader = bufio.NewReader(c.decoder.NewDecoder().Reader(p.Reader))
 	}
-	return struct {
-		io.Reader
-		io.Closer
-	}{c.decoder.NewDecoder().Reader(p), p}, nil
+	return p, nil
 }

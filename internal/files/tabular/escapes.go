@@ -61,7 +61,7 @@ func (l *layout) detectEscapes(ctx context.Context) error {
 		}
 	})
 	if !errors.Is(err, io.EOF) {
-		return fmt.Errorf("%s: %w", l.file.Name, err)
+		return l.file.wrap(err)
 	}
 	e.apply(&l.dialect, l.options.Target != nil, l.plain)
 	l.reportEscapes(&e)

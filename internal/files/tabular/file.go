@@ -40,6 +40,14 @@ func OnDisk(path string) File {
 	}}
 }
 
+// wrap adds the name of the file to an error, unless that is nil.
+func (f File) wrap(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", f.Name, err)
+}
+
 // decompressed is an open file that is decompressed as it is read.
 type decompressed struct {
 	*bufio.Reader
@@ -86,7 +94,7 @@ func (f File) decompress(ctx context.Context, read func(n int)) (*decompressed, 
 		return p, nil
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("%s: %w", f.Name, err), p.Close())
+		return nil, errors.Join(f.wrap(err), p.Close())
 	}
 	p.Reader = bufio.NewReaderSize(truncationReader{z}, 1<<16)
 	return p, nil
@@ -175,21 +183,6 @@ func (f *xzFooterReader) push(b []byte) {
 	copy(f.tail[kept:], b)
 }
 
-// head returns the first bytes of the decompressed file.
-func (f File) head(ctx context.Context) (string, error) {
-	r, err := f.decompress(ctx, nil)
-	if err != nil {
-		return "", err
-	}
-	head, err := r.Peek(512)
-	if errors.Is(err, io.EOF) {
-		err = nil
-	} else if err != nil {
-		err = fmt.Errorf("%s: %w", f.Name, err)
-	}
-	return string(head), errors.Join(err, r.Close())
-}
-
 // otherFormats lists binary formats that are not supported, to reject them by name.
 var otherFormats = []struct {
 	offset      int
@@ -223,7 +216,7 @@ func (f File) openRandom(ctx context.Context, read func(n int), format, magic st
 	}); ok {
 		head := make([]byte, len(magic))
 		if _, err := file.ReadAt(head, 0); err != nil {
-			return nil, errors.Join(fmt.Errorf("%s: %w", f.Name, err), raw.Close())
+			return nil, errors.Join(f.wrap(err), raw.Close())
 		}
 		size, err := file.Seek(0, io.SeekEnd)
 		if err != nil {
@@ -251,14 +244,14 @@ func (f File) Script(ctx context.Context, read func(n int)) (io.ReadCloser, erro
 	}
 	const marks = 4 // bytes needed to detect an encoding
 	if _, err := p.Peek(marks); err != nil && !errors.Is(err, io.EOF) {
-		return nil, errors.Join(fmt.Errorf("%s: %w", f.Name, err), p.Close())
+		return nil, errors.Join(f.wrap(err), p.Close())
 	}
 	head, err := p.Peek(p.Buffered()) // must not block: a program may wait for this statement's result before it writes more
 	if err != nil {
 		return nil, errors.Join(err, p.Close())
 	}
 	c, _ := charsetOfHead(head)
-	return c.decode(p, f.Name)
+	return c.decode(p, f)
 }
 
 // progressReader reports the number of bytes read, and fails once ctx is done.

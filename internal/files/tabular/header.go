@@ -84,7 +84,7 @@ func (l *layout) findHeader(records []*record) error {
 	}
 	switch where := l.position(head).String(); {
 	case head.fault != nil:
-		return fmt.Errorf("%s: %w", l.file.Name, head.fault)
+		return l.file.wrap(head.fault)
 	case o.Header == NoHeader:
 		l.format += ", no header"
 	case v.names > 0 && v.values > 0:
@@ -112,9 +112,7 @@ func (l *layout) readHeader(head *record, below []*record) {
 	}
 	if !o.KeepRows && !o.AllText && len(below) > 1 && isUnits(below[0], below[1:]) && len(below[0].cells) <= len(l.names) {
 		header = append(header, below[0])
-		for i := range below[0].cells {
-			l.units = append(l.units, below[0].at(i))
-		}
+		l.units = below[0].texts()
 		effect := "became comments of the columns"
 		if len(o.Existing) > 0 {
 			effect = "were left out"

@@ -83,39 +83,46 @@ func unlessEnough(err error) error {
 
 // detectLayouts returns the layout of a file, or those of the selected members of an archive.
 func detectLayouts(ctx context.Context, f File, o *Options) ([]*layout, error) {
-	head, err := f.head(ctx)
+	const charsetBytes, formatBytes = 4096, 512 // from which the encoding and the format are detected
+	l := &layout{file: f, options: o, unit: "row"}
+	start, err := l.head(ctx, charsetBytes)
 	if err != nil {
 		return nil, err
 	}
+	head := string(start[:min(len(start), formatBytes)])
 	for _, other := range otherFormats {
 		if strings.HasPrefix(head[min(other.offset, len(head)):], other.magic) {
 			return nil, fmt.Errorf("%s: the format is not supported: the file is %s", f.Name, other.name)
 		}
 	}
-	l := &layout{file: f, options: o, unit: "row"}
 	switch {
 	case strings.HasPrefix(head, zipMagic+"\x03\x04"), strings.HasPrefix(head, zipMagic+"\x05\x06"):
 		return l.detectZip(ctx)
 	case strings.HasPrefix(head, parquet.Magic) && strings.ContainsAny(head, "\x00\x15"):
 		err = l.detectParquet(ctx)
 	default:
-		err = l.detectText(ctx)
+		err = l.detectText(ctx, start)
 	}
 	return []*layout{l}, err
 }
 
-func (l *layout) detectText(ctx context.Context) (err error) {
-	if l.charset, err = detectCharset(ctx, l.file, l.options); err != nil {
+// head returns the first n bytes of the text, or all of a shorter one.
+func (l *layout) head(ctx context.Context, n int64) (head []byte, err error) {
+	err = l.withText(ctx, nil, func(text io.Reader) (err error) {
+		head, err = io.ReadAll(io.LimitReader(text, n))
+		return l.file.wrap(err)
+	})
+	return head, err
+}
+
+func (l *layout) detectText(ctx context.Context, head []byte) (err error) {
+	if l.charset, err = l.detectCharset(ctx, head); err != nil {
 		return err
 	}
 	const sampleMax = 256 << 10
-	var sample []byte
-	err = l.withText(ctx, nil, func(text io.Reader) (err error) {
-		sample, err = io.ReadAll(io.LimitReader(text, sampleMax))
-		return err
-	})
+	sample, err := l.head(ctx, sampleMax)
 	if err != nil {
-		return fmt.Errorf("%s: %w", l.file.Name, err)
+		return err
 	}
 	if end := bytes.LastIndexAny(sample, "\r\n"); len(sample) == sampleMax && end >= sampleMax/2 {
 		sample = sample[:end+1]
@@ -154,7 +161,7 @@ func (l *layout) reportUnusedOptions() {
 			l.report("%s has no effect on a file of this format", o.spell(option.name, ""))
 		}
 	}
-	if named, err := namedCharset(o.Encoding); err == nil && l.charset.bomBytes > 0 &&
+	if named, err := namedCharset(o.Encoding); err == nil && l.charset.bom != "" &&
 		!strings.HasPrefix(strings.ToUpper(named.String()), l.charset.String()) {
 		l.report("%s has no effect, because the file begins with the byte-order mark of %s",
 			o.spell("encoding", o.Encoding), l.charset)

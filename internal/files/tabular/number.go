@@ -216,15 +216,13 @@ func toASCII(r rune) rune {
 	switch {
 	case r < utf8.RuneSelf:
 		return r
-	case r >= '０' && r <= '９':
+	case r >= '０' && r <= '９', r == '．', r == '－':
 		return r - '０' + '0'
-	case r == '．':
-		return '.'
-	case r == '−' || r == '－':
+	case r == '−':
 		return '-'
 	case r == '’':
 		return '\''
-	case unicode.IsSpace(r) || r == '\u202f':
+	case unicode.IsSpace(r):
 		return ' '
 	}
 	return r

@@ -23,18 +23,24 @@ func (f File) withParquet(ctx context.Context, read func(n int), fn func(*parque
 	defer func() { err = errors.Join(err, raw.Close()) }()
 	file, err := parquet.Open(raw, raw.size)
 	if err != nil {
-		return fmt.Errorf("%s: %w", f.Name, err)
+		return f.wrap(err)
 	}
 	return fn(file)
 }
 
+// parquetFile reads the rows of a Parquet file, with what its key-value metadata adds to them.
+type parquetFile struct {
+	*layout
+	// leaves overrides the meaning of leaf columns, by their indexes.
+	leaves map[int]leaf
+	// index, if not nil, is an additional last column.
+	index *parquet.RangeIndex
+}
+
 // detectParquet reads the column names and types from the file's schema.
 func (l *layout) detectParquet(ctx context.Context) error {
-	hints := new(parquetHints)
-	l.format = "Parquet"
-	l.scan = func(ctx context.Context, read func(n int), fn func(*record) error) error {
-		return l.scanParquet(ctx, hints, read, fn)
-	}
+	p := &parquetFile{layout: l, leaves: make(map[int]leaf)}
+	l.format, l.scan = "Parquet", p.scanRows
 	return l.file.withParquet(ctx, nil, func(file *parquet.File) error {
 		for _, n := range file.Fields {
 			if hasVariant(n) {
@@ -47,7 +53,7 @@ func (l *layout) detectParquet(ctx context.Context) error {
 			l.reportLeaves(n, file.Leaves[n.First:n.End])
 			l.names, l.declared = append(l.names, n.Name), append(l.declared, declared)
 		}
-		*hints = l.readHints(file)
+		p.readHints(file)
 		return nil
 	})
 }
@@ -103,12 +109,12 @@ func hasVariant(n *parquet.Node) bool {
 	return is || slices.ContainsFunc(n.Children, hasVariant)
 }
 
-// scanParquet implements layout.scan for a Parquet file.
-func (l *layout) scanParquet(ctx context.Context, hints *parquetHints, read func(n int), fn func(*record) error) error {
-	return l.file.withParquet(ctx, read, func(file *parquet.File) error {
+// scanRows implements layout.scan.
+func (p *parquetFile) scanRows(ctx context.Context, read func(n int), fn func(*record) error) error {
+	return p.file.withParquet(ctx, read, func(file *parquet.File) error {
 		a := assembler{fields: file.Fields}
 		for i, n := range file.Leaves {
-			if a.leaves = append(a.leaves, hints.leaves[i]); a.leaves[i].append == nil {
+			if a.leaves = append(a.leaves, p.leaves[i]); a.leaves[i].append == nil {
 				a.leaves[i] = leafOf(n)
 			}
 		}
@@ -117,7 +123,7 @@ func (l *layout) scanParquet(ctx context.Context, hints *parquetHints, read func
 			if err := a.readRow(columns); err != nil {
 				return err
 			}
-			if r, index := &a.record, hints.index; index != nil {
+			if r, index := &a.record, p.index; index != nil {
 				r.cells = append(r.cells, cell{strconv.AppendInt(nil, index.Start+int64(r.line-1)*index.Step, 10), numeric})
 			}
 			if stopped = fn(&a.record); stopped == nil && a.record.line%4096 == 0 { // a few bytes can hold many rows
@@ -128,7 +134,7 @@ func (l *layout) scanParquet(ctx context.Context, hints *parquetHints, read func
 		if cause := context.Cause(ctx); err != nil && cause != nil {
 			return cause
 		} else if err != nil && stopped == nil {
-			return fmt.Errorf("%s: row %d: %w", l.file.Name, max(a.record.line, 1), err)
+			return fmt.Errorf("%s: row %d: %w", p.file.Name, max(a.record.line, 1), err)
 		}
 		return err
 	})

@@ -13,14 +13,6 @@ import (
 	"github.com/scree-db/scree/internal/files/parquet"
 )
 
-// parquetHints holds what the key-value metadata of a Parquet file adds to its rows.
-type parquetHints struct {
-	// leaves overrides the meaning of leaf columns, by their indexes.
-	leaves map[int]leaf
-	// index, if not nil, is an additional last column.
-	index *parquet.RangeIndex
-}
-
 // omittedMetadata lists the keys of metadata that cannot be applied, with their findings.
 var omittedMetadata = []struct{ key, finding string }{
 	{"org.apache.spark.legacyDateTime", legacyCalendar}, {"org.apache.spark.legacyINT96", legacyCalendar},
@@ -48,48 +40,46 @@ func hasImplicitLegacyCalendar(file *parquet.File) bool {
 }
 
 // readHints applies the metadata of a file to the layout's columns, and reports what it cannot apply.
-func (l *layout) readHints(file *parquet.File) parquetHints {
-	h := parquetHints{leaves: make(map[int]leaf)}
-	l.units, l.durations = make([]string, len(file.Fields)), make(map[int]time.Duration)
+func (p *parquetFile) readHints(file *parquet.File) {
+	p.units, p.durations = make([]string, len(file.Fields)), make(map[int]time.Duration)
 	if hasImplicitLegacyCalendar(file) {
-		l.report("%s", legacyCalendar)
+		p.report("%s", legacyCalendar)
 	}
 	for _, m := range omittedMetadata {
 		if _, ok := file.Metadata[m.key]; ok {
-			l.report("%s", m.finding)
+			p.report("%s", m.finding)
 		}
 	}
 	for i, n := range file.Leaves { // to other writers, the extremes in nanoseconds are ordinary times
 		t, ok := logicalType(n).(*format.TimestampType)
 		if ok && n.Type.V == format.Int64 && strings.HasPrefix(file.CreatedBy, "DuckDB") {
-			h.leaves[i] = withInfinities(timestampLeaf(t))
+			p.leaves[i] = withInfinities(timestampLeaf(t))
 		}
 	}
 	if metadata, ok := file.Metadata[parquet.ArrowKey]; ok {
 		fields, err := parquet.ArrowFields(metadata)
 		if err != nil || len(fields) != len(file.Fields) {
-			l.report("the Arrow schema in the metadata is not valid, so units and extension types are unknown")
+			p.report("the Arrow schema in the metadata is not valid, so units and extension types are unknown")
 			fields = nil
 		}
 		for i, f := range fields {
-			l.applyArrowField(&h, i, file, f)
+			p.applyArrowField(i, file, f)
 		}
 	}
 	if metadata, ok := file.Metadata[parquet.PandasKey]; ok && len(file.Fields) > 0 {
-		if h.index = l.pandasIndex(metadata, file.NumRows); h.index != nil {
-			l.names, l.declared = append(l.names, h.index.Name), append(l.declared, "BIGINT")
+		if p.index = p.pandasIndex(metadata, file.NumRows); p.index != nil {
+			p.names, p.declared = append(p.names, p.index.Name), append(p.declared, "BIGINT")
 		}
 	}
-	return h
 }
 
 // pandasIndex returns the range index that becomes a column, or nil.
-func (l *layout) pandasIndex(metadata string, rows int64) *parquet.RangeIndex {
+func (p *parquetFile) pandasIndex(metadata string, rows int64) *parquet.RangeIndex {
 	index, err := parquet.PandasRangeIndex(metadata)
 	why := ""
 	switch {
 	case err != nil:
-		l.report("the pandas metadata is not valid, so an index may be missing: %s", printable(err.Error(), 100))
+		p.report("the pandas metadata is not valid, so an index may be missing: %s", printable(err.Error(), 100))
 		return nil
 	case index == nil, index.Name == "" && index.Start == 0 && index.Step == 1: // row numbers
 		return nil
@@ -97,39 +87,39 @@ func (l *layout) pandasIndex(metadata string, rows int64) *parquet.RangeIndex {
 		why = "it has no name"
 	case index.Len() != uint64(rows):
 		why = "the file has another number of rows"
-	case slices.Contains(l.names, index.Name):
+	case slices.Contains(p.names, index.Name):
 		why = "a column has its name"
 	default:
 		return index
 	}
-	l.report("the pandas index %s was left out, because %s",
+	p.report("the pandas index %s was left out, because %s",
 		strings.TrimSpace(fmt.Sprintf("%s from %d in steps of %d", shorten(index.Name), index.Start, index.Step)), why)
 	return nil
 }
 
 // applyArrowField applies the Arrow type of column i.
-func (l *layout) applyArrowField(h *parquetHints, i int, file *parquet.File, f parquet.ArrowField) {
+func (p *parquetFile) applyArrowField(i int, file *parquet.File, f parquet.ArrowField) {
 	n := file.Fields[i]
 	var parameters struct{ Freq, Closed string }
 	valid := json.Unmarshal([]byte(f.Parameters), &parameters) == nil
 	name, integer := shorten(n.Name), !isNested(n) && n.Type.V == format.Int64
 	switch period := periodLeaf(parameters.Freq); {
 	case f.Extension == "pandas.period" && valid && integer && period.append != nil:
-		h.leaves[n.First], l.declared[i], l.units[i] = period, period.declared, "period "+shorten(parameters.Freq)
-		l.report("column %s has pandas periods of frequency %s, which are stored as their labels", name, shorten(parameters.Freq))
+		p.leaves[n.First], p.declared[i], p.units[i] = period, period.declared, "period "+shorten(parameters.Freq)
+		p.report("column %s has pandas periods of frequency %s, which are stored as their labels", name, shorten(parameters.Freq))
 		return
 	case f.Extension == "pandas.interval" && valid:
-		l.units[i] = "closed: " + shorten(parameters.Closed)
-		l.report("column %s has pandas intervals (%s), which are stored as their bounds", name, l.units[i])
+		p.units[i] = "closed: " + shorten(parameters.Closed)
+		p.report("column %s has pandas intervals (%s), which are stored as their bounds", name, p.units[i])
 		f.Extension = ""
 	case f.DurationUnit != "" && integer:
-		l.units[i], l.durations[i] = f.DurationUnit, durationUnits[f.DurationUnit]
+		p.units[i], p.durations[i] = f.DurationUnit, durationUnits[f.DurationUnit]
 		f.DurationUnit = "" // reported once the column has a type
 	case f.DurationUnit != "":
-		l.units[i] = f.DurationUnit
+		p.units[i] = f.DurationUnit
 	}
-	l.reportArrowField(name, f)
-	l.applyArrowTypes(h, i, file, f)
+	p.reportArrowField(name, f)
+	p.applyArrowTypes(i, file, f)
 }
 
 // plainArrowTypes has the Arrow types whose values a physical type holds without an annotation.
@@ -140,22 +130,22 @@ var plainArrowTypes = map[format.Type]map[string]bool{
 }
 
 // applyArrowTypes decodes or reports the leaves of column i whose type only the Arrow schema has.
-func (l *layout) applyArrowTypes(h *parquetHints, i int, file *parquet.File, f parquet.ArrowField) {
+func (p *parquetFile) applyArrowTypes(i int, file *parquet.File, f parquet.ArrowField) {
 	n := file.Fields[i]
 	nodes, types := file.Leaves[n.First:n.End], arrowLeaves(f)
 	if len(nodes) != len(types) {
-		l.report("column %s has another structure in the Arrow schema, whose types are not applied", shorten(n.Name))
+		p.report("column %s has another structure in the Arrow schema, whose types are not applied", shorten(n.Name))
 		return
 	}
 	for k, node := range nodes {
 		switch t := types[k]; {
 		case logicalType(node) != nil, node.ConvertedType.Valid, t == "Null", plainArrowTypes[node.Type.V][t]:
 		case (t == "Int128" || t == "UInt128") && node.Type.V == format.FixedLenByteArray && node.TypeLength.V == 16:
-			if h.leaves[node.First] = int128Leaf(t == "Int128"); !isNested(n) {
-				l.declared[i] = h.leaves[node.First].declared
+			if p.leaves[node.First] = int128Leaf(t == "Int128"); !isNested(n) {
+				p.declared[i] = p.leaves[node.First].declared
 			}
 		default:
-			l.report("column %s has the Arrow type %s, which is not supported; its underlying values are stored", shorten(n.Name), t)
+			p.report("column %s has the Arrow type %s, which is not supported; its underlying values are stored", shorten(n.Name), t)
 		}
 	}
 }
@@ -171,19 +161,19 @@ func arrowLeaves(f parquet.ArrowField) (types []string) {
 }
 
 // reportArrowField reports the properties of a field and its descendants that the stored values lack.
-func (l *layout) reportArrowField(path string, f parquet.ArrowField) {
+func (p *parquetFile) reportArrowField(path string, f parquet.ArrowField) {
 	if f.Extension != "" && f.Extension != "arrow.json" && f.Extension != "arrow.uuid" {
-		l.report("column %s has the Arrow extension type %s; its underlying values are stored",
+		p.report("column %s has the Arrow extension type %s; its underlying values are stored",
 			path, printable(strings.TrimSpace(f.Extension+" "+f.Parameters), 200))
 	}
 	if f.DurationUnit != "" {
-		l.report("column %s has durations, which are stored as numbers of %s", path, f.DurationUnit)
+		p.report("column %s has durations, which are stored as numbers of %s", path, f.DurationUnit)
 	}
 	if !slices.Contains([]string{"", "UTC", "Etc/UTC", "+00:00"}, f.TimeZone) {
-		l.report("column %s keeps its instants, but not their time zone %s", path, shorten(f.TimeZone))
+		p.report("column %s keeps its instants, but not their time zone %s", path, shorten(f.TimeZone))
 	}
 	for _, child := range f.Children {
-		l.reportArrowField(printable(path+"."+child.Name, 200), child)
+		p.reportArrowField(printable(path+"."+child.Name, 200), child)
 	}
 }
 

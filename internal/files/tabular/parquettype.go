@@ -27,33 +27,31 @@ type leaf struct {
 	append func(dst, value []byte) ([]byte, form)
 }
 
+// convertedTypes translates the annotations of older writers, other than DECIMAL.
+var convertedTypes = map[deprecated.ConvertedType]format.LogicalTypeValue{
+	deprecated.UTF8:            new(format.StringType),
+	deprecated.Enum:            new(format.StringType),
+	deprecated.Json:            new(format.JsonType),
+	deprecated.Date:            new(format.DateType),
+	deprecated.TimeMillis:      &format.TimeType{Unit: format.TimeUnit{Value: new(format.MilliSeconds)}},
+	deprecated.TimeMicros:      &format.TimeType{Unit: format.TimeUnit{Value: new(format.MicroSeconds)}},
+	deprecated.TimestampMillis: &format.TimestampType{IsAdjustedToUTC: true, Unit: format.TimeUnit{Value: new(format.MilliSeconds)}},
+	deprecated.TimestampMicros: &format.TimestampType{IsAdjustedToUTC: true, Unit: format.TimeUnit{Value: new(format.MicroSeconds)}},
+	deprecated.Uint8:           new(format.IntType),
+	deprecated.Uint16:          new(format.IntType),
+	deprecated.Uint32:          new(format.IntType),
+	deprecated.Uint64:          new(format.IntType),
+}
+
 // logicalType returns the annotation of a column. It translates that of older writers.
 func logicalType(n *parquet.Node) format.LogicalTypeValue {
-	if n.LogicalType.Value != nil || !n.ConvertedType.Valid {
+	switch {
+	case n.LogicalType.Value != nil || !n.ConvertedType.Valid:
 		return n.LogicalType.Value
-	}
-	millis, micros := format.TimeUnit{Value: new(format.MilliSeconds)}, format.TimeUnit{Value: new(format.MicroSeconds)}
-	switch n.ConvertedType.V {
-	case deprecated.UTF8, deprecated.Enum:
-		return new(format.StringType)
-	case deprecated.Json:
-		return new(format.JsonType)
-	case deprecated.Decimal:
+	case n.ConvertedType.V == deprecated.Decimal:
 		return &format.DecimalType{Precision: n.Precision.V, Scale: n.Scale.V}
-	case deprecated.Date:
-		return new(format.DateType)
-	case deprecated.TimeMillis:
-		return &format.TimeType{Unit: millis}
-	case deprecated.TimeMicros:
-		return &format.TimeType{Unit: micros}
-	case deprecated.TimestampMillis:
-		return &format.TimestampType{IsAdjustedToUTC: true, Unit: millis}
-	case deprecated.TimestampMicros:
-		return &format.TimestampType{IsAdjustedToUTC: true, Unit: micros}
-	case deprecated.Uint8, deprecated.Uint16, deprecated.Uint32, deprecated.Uint64:
-		return new(format.IntType)
 	}
-	return nil
+	return convertedTypes[n.ConvertedType.V]
 }
 
 // leafOf interprets a column.
@@ -256,13 +254,10 @@ func withInfinities(l leaf) leaf {
 }
 
 func unitOf(unit format.TimeUnit) time.Duration {
-	switch unit.Value.(type) {
-	case *format.MilliSeconds:
-		return time.Millisecond
-	case *format.MicroSeconds:
-		return time.Microsecond
+	if unit.Value == nil {
+		return time.Nanosecond
 	}
-	return time.Nanosecond
+	return unit.Value.Duration()
 }
 
 // timeOf returns the time that is n units, of at most a second each, after the start of 1970.

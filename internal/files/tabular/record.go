@@ -56,7 +56,7 @@ func (l *layout) scanDelimited(ctx context.Context, read func(n int), fn func(*r
 			if errors.Is(err, io.EOF) {
 				return nil
 			} else if err != nil {
-				return fmt.Errorf("%s: %w", l.file.Name, err)
+				return l.file.wrap(err)
 			}
 			if l.options.SkipBadRows && s.opened > 0 && len(r.cells) < l.width && r.fault == nil && strings.HasSuffix(r.at(0), `"`) {
 				return fmt.Errorf("%s: lines %d to %d may be one row: double the quotes within its cell", l.file.Name, s.opened, r.line)

@@ -78,8 +78,7 @@ var nullWords = setOf("n/a #n/a null nan")
 func vote(r *record, below []*record) (v votes) {
 	const longSeries = 5 // such as the days of a month
 	years, newYears := 0, 0
-	for i := range r.cells {
-		text := r.at(i)
+	for i, text := range r.texts() {
 		own := shapeOf(text)
 		if own == noShape {
 			if (r.cells[i].form == absent || nullWords[strings.ToLower(text)]) && sampleColumn(below, i).shape > wordShape {
@@ -147,8 +146,7 @@ func isKnownUnit(text string) bool {
 // isUnits reports whether the record below the header holds units of the numbers and dates below it.
 func isUnits(r *record, below []*record) bool {
 	filled, known := 0, 0
-	for i := range r.cells {
-		text := r.at(i)
+	for i, text := range r.texts() {
 		if text == "" {
 			continue
 		}

@@ -96,10 +96,7 @@ func (t *Target) findHeader(l *layout, records []*record) {
 			l.skip = r.number
 			return
 		case t.isHeader(r):
-			names := make([]string, len(r.cells))
-			for i := range names {
-				names[i] = r.at(i)
-			}
+			names := r.texts()
 			listed := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return findColumn(t.Columns, name) == nil })
 			if !slices.EqualFunc(l.names, listed, strings.EqualFold) {
 				l.report("the cells go by the names in %s, not by the order of the columns", l.position(r))

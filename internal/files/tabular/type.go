@@ -41,12 +41,7 @@ func parseType(text string) sqlType {
 		return sqlType{}
 	}
 	t := sqlType{name: cmp.Or(typeAliases[words[0]], words[0])}
-	argument := func(i int) int {
-		if i >= len(words) {
-			return 0
-		}
-		return max(smallNumber(words[i]), 0)
-	}
+	argument := func(i int) int { return max(smallNumber(entry(words, i)), 0) }
 	if t.length = argument(1); t.name == "CHAR" && slices.Contains(words, "VARYING") {
 		t.name = "VARCHAR"
 	}

@@ -54,7 +54,7 @@ func (f File) withWorkbook(ctx context.Context, read func(n int), fn func(*workb
 		err = cmp.Or(w.readSheets(), w.readFormats(), w.readPart("xl/sharedStrings.xml", w.cells.shared.read))
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("%s: %w", f.Name, err), file.Close())
+		return errors.Join(f.wrap(err), file.Close())
 	}
 	return errors.Join(fn(w), file.Close())
 }
@@ -168,7 +168,7 @@ func (l *layout) detectWorkbook(ctx context.Context) error {
 func (l *layout) reportAnnotations(w *workbook, s sheet, merged tally) error {
 	var related relationships
 	if err := w.decodePart(path.Dir(s.part)+"/_rels/"+path.Base(s.part)+".rels", &related); err != nil {
-		return fmt.Errorf("%s: %w", l.file.Name, err)
+		return l.file.wrap(err)
 	}
 	for _, r := range related.Relationship {
 		switch path.Base(r.Type) {
