@@ -102,13 +102,6 @@ func TestJSONTableDoesNotRepeatItsDocument(t *testing.T) {
 	require.Less(t, beside(5000), 10*beside(1000))
 }
 
-// dialectQuery runs a query that has syntax which the parser lacks.
-func (w *world) dialectQuery(t *testing.T, query string) ([]string, error) {
-	text, _, err := dialect.Rewrite(query, 0)
-	require.NoError(t, err)
-	return w.query(text.SQL)
-}
-
 const jsonItems = " JSON_TABLE(doc, '$[*]' COLUMNS (i INT PATH '$')) j "
 
 // Functions of a document are evaluated once, whichever operator above JSON_TABLE uses them.
@@ -132,7 +125,7 @@ func TestFunctionsBesideJSONTableRunOnce(t *testing.T) {
 		} {
 			work := func(n int) float64 {
 				return allocated(func() {
-					rows, err := w.dialectQuery(t, fmt.Sprintf(query, join, n))
+					rows, err := w.query(fmt.Sprintf(query, join, n))
 					require.NoError(t, err)
 					require.Equal(t, []string{fmt.Sprint(n)}, rows)
 				})
@@ -147,10 +140,10 @@ func TestFunctionsBesideJSONTableKeepTheirGuards(t *testing.T) {
 	w := newWorld(t)
 	w.ddl("CREATE TABLE t (id INT PRIMARY KEY, doc TEXT, other TEXT)")
 	w.insert("t", "1|[1]|[7, 7]", "2|[]|bad", "3|[3]|bad")
-	rows, err := w.dialectQuery(t, "SELECT id, IF(i = 1, JSON_LENGTH(other), i) FROM t LEFT JOIN"+jsonItems+"ON TRUE")
+	rows, err := w.query("SELECT id, IF(i = 1, JSON_LENGTH(other), i) FROM t LEFT JOIN" + jsonItems + "ON TRUE")
 	require.NoError(t, err)
 	require.Equal(t, []string{"1\t2", "2\t\\N", "3\t3"}, rows)
-	_, err = w.dialectQuery(t, "SELECT JSON_LENGTH(other) FROM t,"+jsonItems)
+	_, err = w.query("SELECT JSON_LENGTH(other) FROM t," + jsonItems)
 	require.ErrorContains(t, err, "Invalid JSON")
 }
 
@@ -160,9 +153,7 @@ func TestLateralJoinBoundsItsBatches(t *testing.T) {
 	w.ddl("CREATE TABLE t (id INT PRIMARY KEY, doc TEXT)")
 	w.insert("t", "1|["+numbered(5000, ",", "%[2]d")+"]")
 	for _, on := range []string{"TRUE", "i > 0"} {
-		text, _, err := dialect.Rewrite("SELECT doc, i FROM t LEFT JOIN"+jsonItems+"ON "+on, 0)
-		require.NoError(t, err)
-		q, err := w.plan(text.SQL)
+		q, err := w.plan("SELECT doc, i FROM t LEFT JOIN" + jsonItems + "ON " + on)
 		require.NoError(t, err)
 		ctx, cancel := context.WithCancel(t.Context())
 		op, err := q.Open(ctx, w)

@@ -68,7 +68,7 @@ var keyCases = []keyCase{
 	{"VARCHAR(9) COLLATE utf8mb4_unicode_520_ci", "(3)", keyTexts, "'abce'"},
 	{"TEXT COLLATE utf8mb4_general_ci", "(3)", keyTexts, "'a \t'"},
 	{"VARCHAR(9) COLLATE utf8mb4_bin", "(2)", keyTexts, "'a \t'"},
-	{"VARCHAR(9) COLLATE gbk_bin", "", "'?'|'b'|'中'", "'😀'"},
+	{"VARCHAR(9) COLLATE gbk_bin", "", "CHAR(63 USING utf8mb4)|'b'|'中'", "'😀'"},
 	{"BLOB", "(3)", keyTexts, "'a\\0'"},
 }
 
