@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"regexp"
@@ -102,6 +103,8 @@ func (j *jsonFile) eachRow(ctx context.Context, read func(n int), fn func(*recor
 				eachFrameRow(in, func(value []byte) { emit(value, 1, "") })
 			case j.path != "":
 				in.eachElementAt(j.path, row)
+			case j.byLine && rows > 0 && strings.ContainsRune("]}", rune(in.peek())):
+				in.fail(errors.New("bad rows cannot be skipped if only some values have a line of their own"))
 			case in.peek() == '[' && j.wrapped && !j.byLine:
 				in.each(row)
 			default:

@@ -58,7 +58,7 @@ func (l *layout) scanDelimited(ctx context.Context, read func(n int), fn func(*r
 			} else if err != nil {
 				return l.file.wrap(err)
 			}
-			if l.options.SkipBadRows && s.opened > 0 && len(r.cells) < l.width && r.fault == nil && strings.HasSuffix(r.at(0), `"`) {
+			if l.options.SkipBadRows && s.opened > 0 && r.fault == nil && slices.ContainsFunc(r.cells, closesQuote) {
 				return fmt.Errorf("%s: lines %d to %d may be one row: double the quotes within its cell", l.file.Name, s.opened, r.line)
 			}
 			l.checkRecord(s, r)
@@ -68,6 +68,11 @@ func (l *layout) scanDelimited(ctx context.Context, read func(n int), fn func(*r
 		}
 		return context.Cause(ctx)
 	})
+}
+
+// closesQuote reports whether a cell ends with a quote that it has not opened.
+func closesQuote(c cell) bool {
+	return c.form != quoted && bytes.HasSuffix(c.text, []byte(`"`)) && bytes.Count(c.text, []byte(`"`))%2 == 1
 }
 
 // checkRecord finds the faults of the reader's last record that depend on the options.
@@ -132,6 +137,7 @@ func (s *recordReader) next() (_ *record, err error) {
 		begin, f := len(s.buf), bare
 		switch at, f, err = s.cell(at); {
 		case errors.Is(err, errQuote):
+			s.opened = r.line
 			s.reject(err)
 			return r, nil
 		case err != nil:

@@ -79,6 +79,9 @@ func TestDoubtfulLinesFail(t *testing.T) {
 	for text, want := range map[string]string{
 		"a,b\n1,x\n2,\"he said \"hi\"\n9,inner\nend\"\n3,z\n": "lines 3 to 5 may be one row",
 		"[{\n\"a\":\"1\n},{\n\"a\":2},{\n\"a\":\"3\n}]":       "string is not closed",
+		"a,b\n1,\"x\nsaid \"hi\", left\nbye, Ann\"\n2,y\n":    "lines 2 to 4 may be one row",
+		"{\"a\":1}\n{\"l\":[\n{\"a\":9}\n]}\n":                "cannot be skipped",
+		"\"a\" \"b\"\n\"1\" 30 70\n\"2\" 40 80\n":             "all rows are bad",
 		"[[" + strings.Repeat("1,", columnsMax) + "1]]":       "more than 16384 columns",
 	} {
 		_, err := Survey(t.Context(), []File{inMemory(text)}, Options{SkipBadRows: true, Header: WithHeader})

@@ -74,6 +74,8 @@ type survey struct {
 	byName  map[string][]*column // by lower-case name
 	// partitions lists the partition columns that have been reported.
 	partitions []string
+	// firstFault is that of the first bad row that was left out.
+	firstFault error
 }
 
 // Survey reads files and infers one table from them. Columns with the same name in different files are merged.
@@ -91,6 +93,9 @@ func Survey(ctx context.Context, files []File, o Options) (*Table, error) {
 			}
 			s.reportPartitions(l, f)
 		}
+	}
+	if s.Rows == 0 && s.firstFault != nil {
+		return nil, fmt.Errorf("all rows are bad: %w", s.firstFault)
 	}
 	for _, p := range s.parts {
 		s.Findings = append(s.Findings, p.findings...)
@@ -153,7 +158,9 @@ const whiteSpaceLost = "left out {n} cell{s} with only white space, first in {at
 
 func (p *partSurvey) addRecord(r *record) error {
 	if r.omitted != "" {
-		p.omits = true
+		if p.omits = true; p.s.firstFault == nil && r.omitted == badRow {
+			p.s.firstFault = p.file.wrap(r.fault)
+		}
 		p.count(r, "left out {n} "+r.omitted+"{s}, first in {at}: {value}", printable(r.source(), 200))
 		return nil
 	}
@@ -228,11 +235,13 @@ func (p *partSurvey) addRow(r *record) error {
 // widthRemedies names the options that help with a record that is too wide.
 func (p *partSurvey) widthRemedies(r *record) []string {
 	switch o := p.options; {
+	case p.dialect.gap > 0 && !o.Spaces && len(r.cells) <= p.width:
+		return []string{"spaces were taken for the separator, and " + o.spell("separator", `\t`) + " keeps the lines whole"}
 	case o.Target != nil || len(r.cells) <= p.width:
 		return nil
 	case p.rows == 0 && p.skip > 0 && p.width > 1 && len(r.cells) == p.width+1:
-		return []string{"if the rows begin with row names, as R writes them, add a name for these to the header, or else use " +
-			o.spell("keep-rows", "")}
+		return []string{"if the rows begin with row names, as R writes them, add a name for these to the header",
+			"if their last column has no name, use " + o.spell("keep-rows", "")}
 	default:
 		return []string{o.spell("keep-rows", "") + " adds columns for the other cells",
 			o.spell("skip-rows", "") + " skips lines above the header", o.spell("separator", "") + " sets another separator"}
