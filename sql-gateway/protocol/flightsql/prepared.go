@@ -208,7 +208,12 @@ func (s *Service) DoPutPreparedStatementQuery(
 // transaction.
 func (s *Service) DoPutPreparedStatementUpdate(
 	ctx context.Context, q flightsql.PreparedStatementUpdate, r flight.MessageReader,
-) (int64, error) {
+) (_ int64, err error) {
+	defer func() {
+		if err != nil && callOf(ctx).occupies == nil {
+			r.Next() // Arrow's Go client reports io.EOF instead of err if the call ends before it has sent its batch
+		}
+	}()
 	c := clientOf(ctx)
 	p, err := c.statement(q.GetPreparedStatementHandle())
 	if err != nil {
