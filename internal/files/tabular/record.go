@@ -134,7 +134,8 @@ func (s *recordReader) next() (_ *record, err error) {
 		return r, nil
 	}
 	for at := 0; at >= 0; {
-		begin, f := len(s.buf), bare
+		var f form
+		begin := len(s.buf)
 		switch at, f, err = s.cell(at); {
 		case errors.Is(err, errQuote):
 			s.opened = r.line
