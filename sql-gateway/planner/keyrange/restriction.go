@@ -245,7 +245,8 @@ func Combinations(c *scalar.Expr, cols []*scalar.Column) (values [][]*scalar.Exp
 // pointsOf returns the points that c allows for its column, or nil if c is not a usable =, <=>, IN, IS NULL, IS FALSE or NOT.
 func pointsOf(c *scalar.Expr, own scalar.ColumnSet) []*scalar.Expr {
 	info, compares := scalar.CmpOpOf(c.Sig)
-	nullSafe := compares && info.Op == scalar.CmpNullEQ && c.Args[1].IsConst()
+	nullSafe := compares && info.Op == scalar.CmpNullEQ && c.Args[1].IsConst() &&
+		!c.Args[1].Is(Form{Type: c.Args[0].Type}.lacksCharacter) // <=> compares sort keys
 	if nullSafe && c.Args[1].IsNull() {
 		return []*scalar.Expr{nil}
 	}
