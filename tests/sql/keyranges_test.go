@@ -43,6 +43,19 @@ func TestKeyRangesOfAllTypes(t *testing.T) {
 	}
 }
 
+// A rare prefix is found through the index also in a table that is large enough for columnar scans.
+func TestKeyRangesOfLikeInLargeTable(t *testing.T) {
+	parallelSlow(t)
+	c := testcluster.Start(t, testcluster.Options{})
+	c.Exec("CREATE TABLE t (id INT PRIMARY KEY, v INT, name CHAR(32), KEY (name))")
+	insertMany(c, "t", 70_000, func(i int) string { return fmt.Sprintf("(%d, 0, '%x')", i, uint32(i)*2654435761) })
+	conn, err := c.DB.Conn(t.Context())
+	require.NoError(t, err)
+	defer conn.Close()
+	plan := answers(t, conn, "ANALYZE TABLE t", []string{"EXPLAIN SELECT * FROM t WHERE name LIKE '8f14%'"})[0]
+	require.Contains(t, strings.Join(plan, "\n"), "IndexRangeScan")
+}
+
 // keyCase is a key column with its values, and further values to compare it with. Lists are separated by |.
 type keyCase struct{ column, prefix, values, others string }
 

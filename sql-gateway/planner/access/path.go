@@ -122,6 +122,8 @@ func (f *Finder) ChoosePath(s *logical.Scan, pruned bool) *Path {
 	bar := best.Cost
 	if rows*best.Share < betRows {
 		bar = rows * best.Share
+	} else if slices.ContainsFunc(s.Conds, func(c *scalar.Expr) bool { return c.Sig == tipb.ScalarFuncSig_LikeSig }) {
+		bar += rows * best.Share * likeCost
 	}
 	bar += best.longFilterCost(s)
 	scansAllRows := !best.IsRestricted() && best.Cost >= rows // and not a columnar replica
@@ -347,7 +349,8 @@ const (
 	// betRows is how many rows a scan reads at least for an index to be left aside in the hope of a copy by columns: without one,
 	// many small queries would read them all.
 	betRows    = 64 << 10
-	lookupHope = 4 // how far an estimate may be beyond the limit of an index join
+	likeCost   = 0.05 // of matching one row of a columnar scan with a pattern
+	lookupHope = 4    // how far an estimate may be beyond the limit of an index join
 )
 
 // ScanCost is what a scan, its conditions in place, costs.
