@@ -17,9 +17,6 @@ import (
 // Replicas returns the manager of the store's columnar replicas, which may be nil.
 func (e *Endpoint) Replicas() *replicas.Manager { return e.replicas }
 
-// Columns returns the status of the columnar replicas.
-func (e *Endpoint) Columns() replicas.Status { return e.replicas.Status() }
-
 // announce serves a dag.RequestColumns.
 func (e *Endpoint) announce(req *coprocessor.Request) (*coprocessor.Response, error) {
 	plan, err := DecodeDAG(req.Data)

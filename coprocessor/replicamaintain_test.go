@@ -55,7 +55,7 @@ func withTimedTable(t *testing.T, rows, deltaMax int64, test func(*testing.T, *c
 func (c *columnTable) pass(d time.Duration) replicas.Status {
 	time.Sleep(d)
 	synctest.Wait()
-	return c.cop.Columns()
+	return c.cop.Replicas().Status()
 }
 
 // keepBusy makes the store look busy until stop is called or the test ends.

@@ -29,7 +29,7 @@ func (s *Store) Status() *StoreStatus {
 	return &StoreStatus{
 		Version: s.opts.Release, ClusterID: s.clusterID, StoreID: s.id, Address: s.Addr(),
 		Directory: s.opts.Dir, Raft: s.raft.Stats(), Regions: s.raft.Regions(),
-		Data: s.data.Metrics(), Log: s.logs.Metrics(), Columns: s.endpoint.Columns(), GC: s.collector.Status(),
+		Data: s.data.Metrics(), Log: s.logs.Metrics(), Columns: s.endpoint.Replicas().Status(), GC: s.collector.Status(),
 		Encryption: s.encryptionStatus(),
 	}
 }
