@@ -112,6 +112,8 @@ type known struct {
 	loads   *cluster.Loads
 	// placement are the rules for ranges of keys.
 	placement placement
+	// minVersion is the least version that a store needs to read the cluster's data.
+	minVersion cluster.Version
 }
 
 // enter locks the cluster, unless there is none yet.
@@ -135,7 +137,7 @@ func NewCore(ctx context.Context, cfg Config, state State, clock Clock, rng *ran
 		func(ctx context.Context) error { return c.loadClusterID(ctx, rng) },
 		func(ctx context.Context) error { return c.loadAllocators(ctx, clock) },
 		c.loadCluster, c.loadStores, c.loadRegions, c.loadGC, c.loadKeyspaces, c.loadPlacement,
-		c.loadSteering, c.loadOverrides,
+		c.loadSteering, c.loadOverrides, c.loadMinVersion,
 		c.loadDirectories, c.loadRecovery, c.loadWitnesses, c.loadStarts, c.expectReports,
 	} {
 		if err := load(ctx); err != nil {

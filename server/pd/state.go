@@ -85,6 +85,8 @@ const (
 	keyIncomplete  = keyRoot + "incomplete" // present while the records of stores may be incomplete, see witnesses.go
 	keyMembers     = keyRoot + "member/"    // + member id: decimal, see memberFile.Stamp
 
+	keyMinVersion = keyRoot + "min_store_version" // text, see minversion.go
+
 	keyPlacementVersion = keyPlacement + "version" // decimal: of the schema that the rules follow from
 	keyPlacementGroups  = keyPlacement + "group/"  // + id: pdhttp.GroupBundle as JSON
 )
