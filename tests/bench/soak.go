@@ -195,7 +195,10 @@ func (r *soakRun) observe(ctx context.Context, o *options, w io.Writer, interval
 		return err
 	}
 	for end := interval; end <= o.oltp.length; end += interval {
-		time.Sleep(time.Until(begin.Add(end)))
+		sizes, err := r.meanSizes(begin.Add(end))
+		if err != nil {
+			return err
+		}
 		after, err := r.cpu()
 		if err != nil {
 			return err
@@ -205,8 +208,7 @@ func (r *soakRun) observe(ctx context.Context, o *options, w io.Writer, interval
 		if err != nil {
 			return err
 		}
-		sizes, err := r.sizeFigures(ctx)
-		if err != nil {
+		if sizes, err = r.perLiveRow(ctx, sizes); err != nil {
 			return err
 		}
 		figures, before, since = append(figures, sizes...), after, now
@@ -246,18 +248,39 @@ func (r *soakRun) loadFigures(length, cpu time.Duration) ([]soakFigure, error) {
 		soakFigure{"CPU per job, ms", 1000 * cpu.Seconds() / jobs, 2, true}), nil
 }
 
-// sizeFigures describes memory and disk now.
-func (r *soakRun) sizeFigures(ctx context.Context) (figures []soakFigure, err error) {
+// meanSizes samples memory and disk until the end of an interval. Both rise and fall with flushes and compactions, so that a single
+// sample says little. The last figure is the disk's, in MiB.
+func (r *soakRun) meanSizes(end time.Time) ([]soakFigure, error) {
+	const samples = 30
+	const share = 1.0 / samples / (1 << 20) // of a sample in bytes, in a mean in MiB
+	var figures []soakFigure
 	for _, role := range r.roles {
-		bytes, err := sumOver(pidsOf(role.processes), func(pid int) (int64, error) {
-			rss, _, err := usage(pid)
-			return rss, err
-		})
+		figures = append(figures, soakFigure{role.name + ", MiB", 0, 0, true})
+	}
+	figures = append(figures, soakFigure{"disk, MiB", 0, 0, false})
+	for left := samples; left > 0; left-- {
+		time.Sleep(time.Until(end) / time.Duration(left))
+		for i, role := range r.roles {
+			bytes, err := sumOver(pidsOf(role.processes), func(pid int) (int64, error) {
+				rss, _, err := usage(pid)
+				return rss, err
+			})
+			if err != nil {
+				return nil, err
+			}
+			figures[i].value += share * float64(bytes)
+		}
+		disk, err := directorySize(r.dir)
 		if err != nil {
 			return nil, err
 		}
-		figures = append(figures, soakFigure{role.name + ", MiB", float64(bytes >> 20), 0, true})
+		figures[len(r.roles)].value += share * float64(disk)
 	}
+	return figures, nil
+}
+
+// perLiveRow counts the rows, and appends them and their share of the disk to the result of meanSizes.
+func (r *soakRun) perLiveRow(ctx context.Context, sizes []soakFigure) ([]soakFigure, error) {
 	var rows, n float64
 	for name := range strings.FieldsSeq(countedTables) {
 		if err := r.db.QueryRowContext(ctx, "SELECT COUNT(*) FROM oltp."+name).Scan(&n); err != nil {
@@ -265,9 +288,8 @@ func (r *soakRun) sizeFigures(ctx context.Context) (figures []soakFigure, err er
 		}
 		rows += n
 	}
-	disk, err := directorySize(r.dir)
-	return append(figures, soakFigure{"live rows", rows, 0, false},
-		soakFigure{"disk bytes per live row", float64(disk) / rows, 0, true}), err
+	disk := sizes[len(sizes)-1].value * (1 << 20)
+	return append(sizes, soakFigure{"live rows", rows, 0, false}, soakFigure{"disk bytes per live row", disk / rows, 0, true}), nil
 }
 
 // directorySize returns the size of the files under dir, which may be removed meanwhile.
