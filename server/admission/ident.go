@@ -27,7 +27,7 @@ type Ident struct {
 }
 
 // storageFormat is the format that this release writes; it opens all earlier ones. docs/internals/storage-format.md lists them.
-const storageFormat = 5
+const storageFormat = 6
 
 // LoadIdent reads the identity of the store in dir. It is zero for a new store.
 func LoadIdent(fs vfs.FS, dir string) (Ident, error) {

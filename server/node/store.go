@@ -117,8 +117,8 @@ type StoreOptions struct {
 // wireVersion is the TiKV version whose protocols the store speaks: clients and placement drivers switch features by it. Since 8.5.1
 // stores merge regions, since 8.5.2 they ingest tables and read long write records, since 8.5.3 replicas take the place of others in one step, and
 // stores exchange the rows of queries, since 8.5.4 they evaluate user-defined functions, since 8.5.5 they decode descending
-// index columns.
-const wireVersion = "8.5.5"
+// index columns, since 8.5.6 they read values that are stored as deltas.
+const wireVersion = "8.5.6"
 
 // logCacheBytes is small, as the log is read from memory, and from disk only by peers far behind.
 const logCacheBytes = 8 << 20
@@ -158,6 +158,7 @@ type Store struct {
 	service     *kvservice.Service
 	importer    *importer.Service
 	upgraded    atomic.Bool // all stores of the cluster know what this release writes
+	deltas      versionGate // of mvcc.Delta
 	collector   *garbage.Collector
 	endpoint    *coprocessor.Endpoint
 	flight      *flight.Service
@@ -204,6 +205,7 @@ func prepareStore(ctx context.Context, o StoreOptions) (*Store, error) {
 		o.FS = hostFS()
 	}
 	s := &Store{opts: o, log: o.Logger, inFlight: newInFlight(), crowded: make(chan struct{}, 1)}
+	s.deltas.version, s.deltas.wanted = deltaVersion, make(chan struct{}, 1)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.scans = coprocessor.NewScanPriority(runtime.GOMAXPROCS(0), time.Now, clock.Sleep)
 	for _, step := range []func(context.Context) error{s.listen, s.identify, s.openEngines, s.openColumns, s.openRaft, s.checkAPI} {
@@ -284,7 +286,7 @@ func (s *Store) openColumns(context.Context) error {
 	o := s.opts.Columns
 	s.columnFiles = s.opts.Keys.FS(s.opts.FS)
 	o.FS, o.Dir, o.Logger = s.columnFiles, filepath.Join(s.opts.Dir, "columns"), s.log
-	o.NewDecoder, o.Flush = coprocessor.NewColumnDecoder, s.data.AsyncFlush
+	o.NewDecoder, o.Flush, o.Get = coprocessor.NewColumnDecoder, s.data.AsyncFlush, s.data.Get
 	o.DiskReserve, o.Discard = columnsReserve*s.diskReserve(), s.opts.NoColumns
 	var err error
 	if s.columns, err = columnar.Open(o); err != nil {
@@ -335,7 +337,7 @@ func (s *Store) openRaft(context.Context) error {
 	s.endpoint = coprocessor.NewEndpoint(raft, s.locks, s.coprocessorOptions())
 	s.opened(s.endpoint.Close)
 	s.manager = txn.NewManager(raft, s.locks, txn.ManagerOptions{
-		Detector: s.deadlocks, LongRecords: s.upgraded.Load, Logger: s.log,
+		Detector: s.deadlocks, LongRecords: s.upgraded.Load, Deltas: s.deltas.isOpen, Logger: s.log,
 		Defer: s.scans.AdmitCommit, AfterLargeWrite: s.endpoint.AfterLargeWrite,
 	})
 	observer.txn = s.manager
@@ -445,6 +447,7 @@ func (s *Store) serve() error {
 	s.opened(func() error { s.stopServing(); return nil })
 	s.spawn(s.heartbeats)
 	s.spawn(s.awaitUpgrade)
+	s.spawn(func() { s.openOnDemand(&s.deltas) })
 	s.spawn(s.watchRaft)
 	s.runOnData(s.keepStamping)
 	s.runOnData(s.maintainDisk)

@@ -115,6 +115,9 @@ func (o *writeObserver) segmentOf(key []byte) *segment {
 func (s *Store) appendToLog(log *changeLog, charged *int64, kind recordKind, m *storage.Modify) {
 	before := log.bytes()
 	log.append(kind, m.Key, m.Value)
+	if err := s.appendPatched(log, kind, m); err != nil {
+		s.log.Warn("cannot read a value for a columnar segment, which will be detached", "err", err)
+	}
 	s.charge(charged, log.bytes()-before)
 }
 

@@ -44,7 +44,7 @@ func (c *catchUp) readVersions() error {
 		if c.versionsMax--; c.versionsMax < 0 {
 			return errOutdated
 		}
-		return c.add(recordWrite, key, it, w.Type == mvcc.WritePut && w.ShortValue == nil, w.StartTS)
+		return c.add(recordWrite, key, it, w.Type == mvcc.WritePut && w.ShortValue == nil, w.StartTS, w.Delta)
 	})
 }
 
@@ -54,7 +54,7 @@ func (c *catchUp) readLocks() error {
 		if err != nil || !changesRow(&l) {
 			return err
 		}
-		return c.add(recordLock, it.Key(), it, l.Type == mvcc.LockPut && l.ShortValue == nil, l.StartTS)
+		return c.add(recordLock, it.Key(), it, l.Type == mvcc.LockPut && l.ShortValue == nil, l.StartTS, l.Delta)
 	})
 }
 
@@ -86,7 +86,7 @@ func eachRecord(
 const catchUpBytes = 1 << 20
 
 // add logs the iterator's record, and its long value if it has one. All versions of a key are applied together.
-func (c *catchUp) add(kind recordKind, key []byte, it storage.Iterator, long bool, startTS uint64) error {
+func (c *catchUp) add(kind recordKind, key []byte, it storage.Iterator, long bool, startTS uint64, delta mvcc.Delta) error {
 	if c.log.bytes() > c.bytesMax || c.log.bytes() > catchUpBytes && !bytes.Equal(key, c.lastKey) {
 		if err := c.flush(); err != nil {
 			return err
@@ -97,15 +97,14 @@ func (c *catchUp) add(kind recordKind, key []byte, it storage.Iterator, long boo
 	if !long {
 		return nil
 	}
-	valueKey := mvcc.VersionKey(key, startTS)
-	value, err := c.snap.Get(storage.CFDefault, valueKey)
+	value, err := longValue(c.snap.Get, key, startTS, delta)
 	if err != nil {
 		return err
 	}
 	if value == nil { // the SSTables of a write become visible before its other changes
 		return fmt.Errorf("%w: %w: key %x", ErrBusy, errMissingValue, key)
 	}
-	c.log.append(recordValue, valueKey, value)
+	c.log.append(recordValue, mvcc.VersionKey(key, startTS), value)
 	return nil
 }
 

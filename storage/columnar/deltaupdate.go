@@ -151,7 +151,7 @@ func (p *logParser) parse(kind recordKind, key, record []byte) (c change, err er
 			p.setValue(&c, key, l.ShortValue)
 		}
 		if changesRow(&l) {
-			l.ShortValue = nil
+			l.ShortValue, l.Delta = nil, nil
 			p.scratch = l.Append(p.scratch[:0])
 			c.kind, c.lock = changeLock, p.d.storeLock(p.scratch)
 		}

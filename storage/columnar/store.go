@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
@@ -38,7 +39,9 @@ type Options struct {
 	BlockRows, SegmentBlocks int
 	// Flush, if set, starts a flush of the row store. It is called when a base has been built from ingested SSTables, because
 	// replaying their raft entries after a crash would drop the segment.
-	Flush  func() error
+	Flush func() error
+	// Get reads the row store, for the bases of values that are stored as an mvcc.Delta. Without it, such a value detaches its segment.
+	Get    func(cf storage.CF, key []byte) ([]byte, error)
 	Logger *slog.Logger // nil: discard
 }
 

@@ -115,7 +115,7 @@ func (s *ChangeScanner) value(encoded []byte, w *Write) ([]byte, error) {
 	if w.ShortValue != nil {
 		return append([]byte{}, w.ShortValue...), nil
 	}
-	v, err := s.values.load(encoded, w.StartTS)
+	v, err := s.values.load(encoded, w.StartTS, w.Delta)
 	if err != nil {
 		return nil, err
 	}

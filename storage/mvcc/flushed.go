@@ -24,7 +24,7 @@ func GetFlushed(snap storage.Snapshot, encoded []byte, startTS uint64) (val []by
 		if l.ShortValue != nil {
 			return bytes.Clone(l.ShortValue), true, nil
 		}
-		val, err = loadValue(snap, encoded, startTS)
+		val, err = loadValue(snap, encoded, startTS, l.Delta)
 		return val, err == nil, err
 	default:
 		return nil, false, nil

@@ -30,7 +30,8 @@ type Lock struct {
 	StartTS uint64
 	TTL     uint64 // milliseconds after the physical part of StartTS
 
-	ShortValue  []byte // nil: no value, or a long one in CFDefault at StartTS
+	ShortValue  []byte // nil: no value, or a long one
+	Delta       Delta  // of a long value; nil: it is whole in CFDefault at StartTS
 	ForUpdateTS uint64
 	TxnSize     uint64
 	MinCommitTS uint64
@@ -71,6 +72,7 @@ func (l *Lock) Append(dst []byte) []byte {
 	if l.ShortValue != nil {
 		dst = appendValue(dst, l.ShortValue)
 	}
+	dst = appendDeltaPart(dst, l.Delta)
 	dst = appendUint64Part(dst, 'f', l.ForUpdateTS)
 	dst = appendUint64Part(dst, 't', l.TxnSize)
 	dst = appendUint64Part(dst, 'c', l.MinCommitTS)
@@ -143,6 +145,8 @@ func (l *Lock) parsePart(p *parts) {
 		l.ShortValue = p.bytes(uint64(p.byte()))
 	case 'V':
 		l.ShortValue = p.bytes(p.varuint())
+	case 'B':
+		l.Delta = p.bytes(p.varuint())
 	case 'f':
 		l.ForUpdateTS = p.uint64()
 	case 't':

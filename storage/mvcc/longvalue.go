@@ -15,10 +15,28 @@ type longValues struct {
 	opts storage.IterOptions // bounds
 	it   storage.Iterator
 	key  []byte
+	buf  []byte // the result of the last delta
 }
 
-// load returns the value written at startTS, valid until the next call.
-func (l *longValues) load(encoded []byte, startTS uint64) ([]byte, error) {
+func longValueTS(startTS uint64, delta Delta) uint64 {
+	if delta != nil {
+		return delta.BaseTS()
+	}
+	return startTS
+}
+
+// load returns the long value of a record, valid until the next call.
+func (l *longValues) load(encoded []byte, startTS uint64, delta Delta) ([]byte, error) {
+	v, err := l.whole(encoded, longValueTS(startTS, delta))
+	if err != nil || delta == nil {
+		return v, err
+	}
+	l.buf, err = delta.Apply(l.buf[:0], v)
+	return l.buf, err
+}
+
+// whole returns the value written at startTS, valid until the next call.
+func (l *longValues) whole(encoded []byte, startTS uint64) ([]byte, error) {
 	if l.it == nil {
 		l.opts.CF = storage.CFDefault
 		it, err := l.snap.NewIterator(l.opts)
@@ -42,8 +60,18 @@ func (l *longValues) close() error {
 	return l.it.Close()
 }
 
+// longValuesOf is for the values of one key. Unlike Snapshot.Get, it does not copy them.
+func longValuesOf(snap storage.Snapshot, encoded []byte) longValues {
+	return longValues{snap: snap, opts: storage.IterOptions{Lower: encoded, Upper: append(VersionKey(encoded, 0), 0), Prefix: true}}
+}
+
 // loadValue reads one long value; the slice is the caller's.
-func loadValue(snap storage.Snapshot, encoded []byte, startTS uint64) ([]byte, error) {
+func loadValue(snap storage.Snapshot, encoded []byte, startTS uint64, delta Delta) ([]byte, error) {
+	if delta != nil {
+		l := longValuesOf(snap, encoded)
+		v, err := l.load(encoded, startTS, delta)
+		return v, errors.Join(err, l.close())
+	}
 	v, err := snap.Get(storage.CFDefault, VersionKey(encoded, startTS))
 	if err == nil && v == nil {
 		err = fmt.Errorf("%w: key %x has no value of transaction %d", ErrCorrupt, encoded, startTS)

@@ -74,7 +74,7 @@ func (p *PointReader) throughLock(key []byte) (val []byte, accessed bool, err er
 	if !accessed || err != nil || l.Type != LockPut {
 		return nil, accessed, err
 	}
-	val, err = p.value(l.ShortValue, l.StartTS)
+	val, err = p.value(l.ShortValue, l.StartTS, l.Delta)
 	return val, true, err
 }
 
@@ -118,14 +118,14 @@ func (p *PointReader) version(w *Write, ts uint64) ([]byte, uint64, error) {
 	if w.Type == WriteDelete || w.collected(p.opts.TS) {
 		return nil, 0, nil
 	}
-	val, err := p.value(w.ShortValue, w.StartTS)
+	val, err := p.value(w.ShortValue, w.StartTS, w.Delta)
 	return val, ts, err
 }
 
 // value returns the caller's copy of a short value or loads the long one.
-func (p *PointReader) value(short []byte, startTS uint64) ([]byte, error) {
+func (p *PointReader) value(short []byte, startTS uint64, delta Delta) ([]byte, error) {
 	if short != nil {
 		return append([]byte{}, short...), nil
 	}
-	return loadValue(p.snap, p.encoded, startTS)
+	return loadValue(p.snap, p.encoded, startTS, delta)
 }

@@ -140,7 +140,21 @@ func (r *Reader) Value(key []byte, w *Write) ([]byte, error) {
 	if w.ShortValue != nil {
 		return append([]byte{}, w.ShortValue...), nil
 	}
-	return loadValue(r.snap, key, w.StartTS)
+	return loadValue(r.snap, key, w.StartTS, w.Delta)
+}
+
+// Delta returns value as a delta that may follow the put w, or nil if value has to be stored whole.
+func (r *Reader) Delta(key []byte, w *Write, value []byte) (d Delta, err error) {
+	ts, ok := w.LongValueTS()
+	if !ok {
+		return nil, nil
+	}
+	l := longValuesOf(r.snap, key)
+	base, err := l.whole(key, ts)
+	if err == nil {
+		d = NewDelta(ts, base, value)
+	}
+	return d, errors.Join(err, l.close())
 }
 
 // Fate is what became of a transaction on one key.
@@ -175,7 +189,7 @@ func (r *Reader) Outcome(key []byte, startTS uint64) (o Outcome, err error) {
 		}
 		if v.CommitTS == startTS {
 			o.Record, o.InTheWay = v, true
-			o.Record.ShortValue = bytes.Clone(v.ShortValue)
+			o.Record.ShortValue, o.Record.Delta = bytes.Clone(v.ShortValue), bytes.Clone(v.Delta)
 			if v.Overlapped {
 				o.Fate = FateRolledBack
 			}

@@ -23,6 +23,8 @@ func drawLock(t *rapid.T) Lock {
 	}
 	if rapid.Bool().Draw(t, "value") {
 		l.ShortValue = drawBytes(t, "short value", 2*ShortValueMax)
+	} else if rapid.Bool().Draw(t, "delta") {
+		l.Delta = drawBytes(t, "delta", 300)
 	}
 	for _, p := range []*uint64{&l.ForUpdateTS, &l.TxnSize, &l.MinCommitTS, &l.LastChangeTS, &l.LastChangeVersions, &l.TxnSource, &l.Generation} {
 		*p = rapid.SampledFrom([]uint64{0, 0, 1, math.MaxUint64}).Draw(t, "part")
@@ -97,6 +99,9 @@ func TestWriteRoundTrip(t *testing.T) {
 		}
 		if rapid.Bool().Draw(t, "value") {
 			w.ShortValue = drawBytes(t, "short value", rapid.SampledFrom([]int{ShortValueMax, ShortValueMax + 1, RecordValueMax}).Draw(t, "most"))
+		}
+		if w.ShortValue == nil && rapid.Bool().Draw(t, "delta") {
+			w.Delta = drawBytes(t, "delta", 300)
 		}
 		if w.HasGCFence {
 			w.GCFence = rapid.Uint64().Draw(t, "fence")

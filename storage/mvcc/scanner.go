@@ -354,7 +354,7 @@ func (s *Scanner) resolve(record []byte) (val []byte, v version, err error) {
 	case s.opts.KeyOnly:
 		return nil, versionPut, nil
 	case w.ShortValue == nil:
-		val, err = s.long.load(s.encoded, w.StartTS)
+		val, err = s.long.load(s.encoded, w.StartTS, w.Delta)
 		return val, versionPut, err
 	default:
 		return w.ShortValue, versionPut, nil

@@ -48,7 +48,7 @@ func (s *Scanner) lockValue(l *Lock) ([]byte, error) {
 	if l.ShortValue != nil || s.opts.KeyOnly {
 		return l.ShortValue, nil
 	}
-	return s.long.load(s.encoded, l.StartTS)
+	return s.long.load(s.encoded, l.StartTS, l.Delta)
 }
 
 // keep copies a value into scratch space; it stays nil only with KeyOnly.

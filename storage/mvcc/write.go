@@ -30,7 +30,8 @@ var protectedValue = []byte("p")
 type Write struct {
 	Type       WriteType
 	StartTS    uint64
-	ShortValue []byte // of a put; nil: the value is in CFDefault at StartTS
+	ShortValue []byte // of a put; nil: the value is long
+	Delta      Delta  // of a long value; nil: it is whole in CFDefault at StartTS
 
 	// Overlapped: another transaction, whose start_ts equals this record's commit_ts, was rolled back on this key. Its
 	// rollback record would have the place of this one.
@@ -64,6 +65,11 @@ func (w *Write) Protected() bool {
 // ChangesData tells puts and deletes from locks and rollbacks.
 func (w *Write) ChangesData() bool { return w.Type == WritePut || w.Type == WriteDelete }
 
+// LongValueTS returns the timestamp of the value in CFDefault that a put has or uses as its base. ok is false if there is none.
+func (w *Write) LongValueTS() (ts uint64, ok bool) {
+	return longValueTS(w.StartTS, w.Delta), w.Type == WritePut && w.ShortValue == nil
+}
+
 // farFromLastChange reports whether a reader should seek to LastChangeTS from this record, which was committed at commitTS.
 func (w *Write) farFromLastChange(commitTS uint64) bool {
 	return w.LastChangeVersions > nearSteps && w.LastChangeTS < commitTS
@@ -79,6 +85,7 @@ func (w *Write) Append(dst []byte) []byte {
 	if w.ShortValue != nil {
 		dst = appendValue(dst, w.ShortValue)
 	}
+	dst = appendDeltaPart(dst, w.Delta)
 	if w.Overlapped {
 		dst = append(dst, 'R')
 	}
@@ -118,6 +125,8 @@ func (w *Write) parsePart(p *parts) (known bool) {
 		w.ShortValue = p.bytes(uint64(p.byte()))
 	case 'V':
 		w.ShortValue = p.bytes(p.varuint())
+	case 'B':
+		w.Delta = p.bytes(p.varuint())
 	case 'R':
 		w.Overlapped = true
 	case 'F':

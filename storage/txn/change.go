@@ -181,7 +181,7 @@ func (c *command) putValue(key []byte, startTS uint64, val []byte) {
 
 // dropValue deletes the long value that a lock stands for.
 func (c *command) dropValue(key []byte, l *mvcc.Lock) {
-	if l.Type == mvcc.LockPut && l.ShortValue == nil {
+	if l.Type == mvcc.LockPut && l.ShortValue == nil && l.Delta == nil {
 		c.delete(storage.CFDefault, c.versionKey(key, l.StartTS))
 	}
 }
@@ -194,7 +194,7 @@ func (c *command) commitLock(key []byte, l *mvcc.Lock, commitTS uint64) (err err
 		return nil
 	}
 	w := mvcc.Write{
-		Type: t, StartTS: l.StartTS, ShortValue: l.ShortValue, TxnSource: l.TxnSource,
+		Type: t, StartTS: l.StartTS, ShortValue: l.ShortValue, Delta: l.Delta, TxnSource: l.TxnSource,
 		Overlapped: slices.Contains(l.RollbackTS, commitTS),
 	}
 	if t == mvcc.WriteLock {

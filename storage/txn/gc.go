@@ -201,6 +201,7 @@ func (c *command) collectKey(key []byte, safePoint uint64) (n int, done bool, er
 			g.flush()
 		default:
 			decided = true
+			g.valueTS, g.hasValue = v.LongValueTS()
 			g.flush()
 		}
 	}
@@ -226,6 +227,9 @@ type garbage struct {
 	run         []uint64 // up to engine.RangeWorth commit timestamps of a row of neighbours
 	length      int
 	first, last uint64 // commit timestamps of the row's ends
+	// valueTS is the long value of the put before, which has been kept or deleted with it. Consecutive puts may share it; see mvcc.Delta.
+	valueTS  uint64
+	hasValue bool
 }
 
 // add takes one version; false means that there have been enough, and everything taken is deleted.
@@ -243,8 +247,9 @@ func (g *garbage) add(v *mvcc.Version) bool {
 	g.last = v.CommitTS
 	g.length++
 	g.n++
-	if v.Type == mvcc.WritePut && v.ShortValue == nil {
-		g.c.delete(storage.CFDefault, g.c.versionKey(g.key, v.StartTS))
+	if ts, long := v.LongValueTS(); long && (!g.hasValue || ts != g.valueTS) {
+		g.valueTS, g.hasValue = ts, true
+		g.c.delete(storage.CFDefault, g.c.versionKey(g.key, ts))
 	}
 	return true
 }

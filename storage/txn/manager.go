@@ -38,6 +38,10 @@ type ManagerOptions struct {
 	ResponseBytesMax int
 	// LongRecords tells whether all stores read write records with up to mvcc.RecordValueMax bytes of a value; nil: they do.
 	LongRecords func() bool
+	// Deltas tells whether all stores read records with an mvcc.Delta; nil: they do. It is asked only when one could be written.
+	Deltas func() bool
+	// DeltaValueMin is the length from which a value is compared with the one that it replaces, 16 KiB by default.
+	DeltaValueMin int
 	// Defer, if set, admits each large write of low priority that ends a transaction, such as a batch of its secondary keys. It may
 	// delay the write in favour of more urgent work. done is called after the write.
 	Defer func(ctx context.Context) (done func(), err error)

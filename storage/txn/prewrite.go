@@ -31,6 +31,7 @@ type prewrite struct {
 	req        *kvrpcpb.PrewriteRequest
 	generation uint64        // of a flush; 0: a prewrite
 	keys       []prewriteKey // ascending
+	deltaMin   int           // the length from which values may be stored as deltas; 0: none is
 
 	locked    []*kvrpcpb.KeyError // by other transactions
 	assertion error               // of the first failed assertion: reported if nothing else is
@@ -63,6 +64,8 @@ type prewriteKey struct {
 	commitFloor uint64     // a commit must lie above it: the newest record above the transaction's start that is no conflict
 
 	lastChangeTS, lastChangeVersions uint64 // for the lock record of a one-phase commit; see mvcc.Write
+
+	delta mvcc.Delta // stored in place of the value, if not nil
 }
 
 // pending tells whether the key is still to be written.
@@ -94,13 +97,13 @@ func (m *Manager) prewrite(ctx context.Context, req *kvrpcpb.PrewriteRequest, ge
 	if len(req.Mutations) >= largeWriteKeys && m.opts.AfterLargeWrite != nil {
 		defer m.opts.AfterLargeWrite()
 	}
-	p, err := newPrewrite(req, generation)
+	p, err := m.newPrewrite(req, generation)
 	if err == nil && p.reads() {
 		m.conc.UpdateMaxTS(req.StartVersion)
 	}
 	if err == nil && m.spansRegions(p) {
 		if err = m.commitMultiRegion(ctx, p); errors.Is(err, storage.ErrApart) {
-			p, err = newPrewrite(req, generation) // for its region alone, which will say what the client is to do
+			p, err = m.newPrewrite(req, generation) // for its region alone, which will say what the client is to do
 		} else {
 			return p.answer(m, err)
 		}
@@ -134,9 +137,10 @@ func (p *prewrite) answer(m *Manager, err error) (*kvrpcpb.PrewriteResponse, err
 // commit below it any more.
 func (p *prewrite) reads() bool { return slices.ContainsFunc(p.keys, prewriteKey.inserts) }
 
-// heir is the transaction, if a command before may have named it the heir of a latch; 0 if none did.
+// heir is the transaction, if a command before may have named it the heir of a latch; 0 if none did. A delta needs the
+// version before it, so its command waits until that is applied.
 func (p *prewrite) heir() uint64 {
-	if len(p.req.ForUpdateTsConstraints) == 0 {
+	if len(p.req.ForUpdateTsConstraints) == 0 || p.deltaMin > 0 {
 		return 0
 	}
 	return p.req.StartVersion
@@ -160,9 +164,9 @@ func (p *prewrite) tellWaiting(m *Manager) {
 	}
 }
 
-func newPrewrite(req *kvrpcpb.PrewriteRequest, generation uint64) (*prewrite, error) {
+func (m *Manager) newPrewrite(req *kvrpcpb.PrewriteRequest, generation uint64) (*prewrite, error) {
 	n := len(req.Mutations)
-	p := &prewrite{req: req, generation: generation}
+	p := &prewrite{req: req, generation: generation, deltaMin: m.deltaMin(req.Mutations)}
 	p.keys, p.userKeys = slices.Grow(p.keyRoom[:0], n)[:n], slices.Grow(p.userRoom[:0], n)[:n]
 	if n := len(req.PessimisticActions); n > 0 && n != len(p.keys) {
 		return p, &mvcc.AbortError{Reason: "prewrite: as many pessimistic actions as mutations are needed"}
@@ -249,6 +253,9 @@ func (p *prewrite) checkAll(c *command, keys []prewriteKey) error {
 		if err == nil && k.Op == kvrpcpb.Op_Lock && p.req.TryOnePc {
 			k.lastChangeTS, k.lastChangeVersions, err = c.lastChange(k.encoded, mvcc.TSMax)
 		}
+		if err == nil && p.deltaMin > 0 {
+			k.delta, err = p.delta(c, k)
+		}
 		if err != nil || p.committedTS > 0 || len(p.locked) >= reportedLocksMax {
 			return err
 		}
@@ -318,7 +325,7 @@ func (p *prewrite) room(keys []prewriteKey, onePC bool) (changes, size int) {
 		each += record + len(p.req.PrimaryLock)
 	}
 	for i := range keys {
-		size += each + len(keys[i].encoded) + len(keys[i].Value)
+		size += each + len(keys[i].encoded) + min(len(keys[i].Value), mvcc.RecordValueMax) + len(keys[i].delta)
 	}
 	return len(keys), size
 }
@@ -382,7 +389,7 @@ func (p *prewrite) lock(c *command, k *prewriteKey, async bool) {
 	l.Shared = k.shares() && (k.own == nil || k.own.Shared)
 	p.replace(c, k)
 	if l.Type == mvcc.LockPut {
-		l.ShortValue = p.value(c, k, mvcc.ShortValueMax)
+		l.ShortValue, l.Delta = p.value(c, k, mvcc.ShortValueMax), k.delta
 	}
 	c.putLock(k.encoded, &l)
 }
@@ -406,7 +413,7 @@ func (p *prewrite) commitKey(c *command, k *prewriteKey, commitTS uint64) {
 	w := mvcc.Write{Type: t, StartTS: p.req.StartVersion, TxnSource: p.req.Context.GetTxnSource()}
 	w.LastChangeTS, w.LastChangeVersions = k.lastChangeTS, k.lastChangeVersions
 	if t == mvcc.WritePut {
-		w.ShortValue = p.value(c, k, c.m.recordValueMax())
+		w.ShortValue, w.Delta = p.value(c, k, c.m.recordValueMax()), k.delta
 	}
 	if k.own != nil {
 		c.deleteLock(k.encoded, k.own)
@@ -414,8 +421,11 @@ func (p *prewrite) commitKey(c *command, k *prewriteKey, commitTS uint64) {
 	c.putWrite(k.encoded, commitTS, &w)
 }
 
-// value returns a value of up to most bytes, not nil, or writes a longer one and returns nil.
+// value returns a value of up to most bytes, not nil, or writes a longer one and returns nil. It does neither for a delta.
 func (p *prewrite) value(c *command, k *prewriteKey, most int) []byte {
+	if k.delta != nil {
+		return nil
+	}
 	if len(k.Value) > most {
 		c.putValue(k.encoded, p.req.StartVersion, k.Value)
 		return nil

@@ -168,10 +168,15 @@ func (c *cluster) deps(m *raftsim.Machine) raftstore.Deps {
 	return d
 }
 
+// deltaValueMin is txn.ManagerOptions.DeltaValueMin.
+const deltaValueMin = 600
+
 func (c *cluster) booted(m *raftsim.Machine) {
 	n := c.nodes[m.ID]
 	tasks := m.Tasks // of this life
-	options := txn.ManagerOptions{Logger: quiet, Resume: func(ctx context.Context) { tasks.Await(ctx, always) }}
+	options := txn.ManagerOptions{
+		Logger: quiet, DeltaValueMin: deltaValueMin, Resume: func(ctx context.Context) { tasks.Await(ctx, always) },
+	}
 	endpoint := coprocessor.NewEndpoint(store{n.m.Raft, n.m.Tasks}, n.locks, coprocessor.Options{})
 	if n.columns != nil {
 		endpoint, options.LongRecords = n.startColumns(), func() bool { return c.columns.longRecords }

@@ -48,7 +48,7 @@ type columnNode struct {
 func (n *node) openColumns() {
 	o := n.c.columns.options
 	o.FS, o.Dir, o.NewDecoder, o.Flush = slowFS{n.m.FS, n.m.Tasks}, "columns", coprocessor.NewColumnDecoder, n.m.Data.AsyncFlush
-	o.Logger = n.strictLogger()
+	o.Logger, o.Get = n.strictLogger(), n.m.Data.Get
 	segments, err := columnar.Open(o)
 	n.c.w.Fail(errors.Join(err, syncRoot(n.m.FS)))
 	n.columns = &columnNode{store: segments}

@@ -83,6 +83,9 @@ func (wl *tableWorkload) newRow(rng *rand.Rand, index bool, id int64) (key, valu
 	if rng.IntN(12) == 0 {
 		cells[2] += strings.Repeat("long", 70)
 	}
+	if id/stride%16 == 5 { // the versions of these rows are stored as deltas
+		cells[2] += strings.Repeat("longer", deltaValueMin/5)
+	}
 	enc.AppendBytes(3, []byte(cells[2]))
 	if wl.c.w.Now() > addedAfter {
 		enc.AppendInt64(4, int64(-wl.values))
