@@ -66,6 +66,8 @@ type planDeps struct {
 	absentFuncs []string
 	// singleUse is set if the plan is valid for one execution only.
 	singleUse bool
+	// countedMany is set if an index dive has found many keys, or did not finish.
+	countedMany bool
 }
 
 type tableDep struct {
@@ -119,14 +121,14 @@ const uncacheableKeyCount = 2000
 
 // recordingCount wraps Context.Count. The count for other parameter values is unknown until that execution. A plan made for few
 // keys inspects the rows before it joins them, so it can be cached. A plan made for many keys may be wrong by any factor, so it is
-// marked single-use, as is one whose count did not finish.
+// not cached, nor is one whose count did not finish. For the exception, see readsFirstRows.
 func recordingCount(count func([]kvclient.KeyRange, int) (int, bool), w *planDeps) func([]kvclient.KeyRange, int) (int, bool) {
 	if count == nil {
 		return nil
 	}
 	return func(ranges []kvclient.KeyRange, most int) (int, bool) {
 		n, ok := count(ranges, most)
-		w.singleUse = w.singleUse || !ok || n >= uncacheableKeyCount
+		w.countedMany = w.countedMany || !ok || n >= uncacheableKeyCount
 		return n, ok
 	}
 }
@@ -206,7 +208,7 @@ func OptimizeReusable(ctx *Context, stmt ast.Node, try Trial) (*Plan, *Reusable,
 	cached := *p
 	cached.setContext(&scalar.Context{}) // the cached plan must not retain the session
 	r.plan = &cached
-	if r.singleUse || warningCount(ctx) != warningsBefore || r.readsVirtualTable() {
+	if r.singleUse || r.countedMany && !readsFirstRows(p.Query) || warningCount(ctx) != warningsBefore || r.readsVirtualTable() {
 		r = nil
 	}
 	own := *p

@@ -315,6 +315,25 @@ func TestPlanForManyCountedKeysIsNotCached(t *testing.T) {
 	}
 }
 
+// The consumer of a long queue is planned once. Another indexed condition could make another plan better, so then it is not.
+func TestPlanForFirstCountedKeysIsCached(t *testing.T) {
+	w := newWorld(t)
+	w.ddl("CREATE TABLE analyzed (id BIGINT PRIMARY KEY, a INT, b INT, c INT, KEY (a), KEY (b))")
+	w.analyzeColumns(1_000_000, frequent(t, 1_000_000, 1))
+	w.rows["analyzed"] = 1_300_000
+	for rest, cached := range map[string]bool{
+		"ORDER BY a LIMIT 1 FOR UPDATE SKIP LOCKED": true, "AND c = 1 ORDER BY a LIMIT 5": true,
+		"AND b = 1 ORDER BY a LIMIT 1": false, "ORDER BY b LIMIT 1": false, "ORDER BY a": false,
+	} {
+		asked, ctx := 0, w.context()
+		ctx.Count = func(_ []kvclient.KeyRange, most int) (int, bool) { asked++; return most, true }
+		p, r, err := OptimizeReusable(ctx, w.parse("SELECT * FROM analyzed WHERE a > 1 "+rest), nil)
+		require.NoError(t, err)
+		require.Positive(t, asked, rest)
+		require.Equal(t, cached, r != nil, "%s\n%s", rest, explainText(p.Query))
+	}
+}
+
 // The first rows with a value that an index dive finds to be rare are not searched in the order of another index.
 func TestDiveCorrectsOrderedScan(t *testing.T) {
 	w := newWorld(t)

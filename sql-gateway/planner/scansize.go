@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
@@ -73,6 +75,43 @@ func scanSizes(ctx *Context, q *Query) (sizes []scanSize) {
 		visit(p)
 	}
 	return sizes
+}
+
+// readsFirstRows reports whether q only reads the first rows in the order of one key, and no condition outside that key could use
+// another one. Such a plan, like that of a queue's consumer, suits ranges of any size.
+func readsFirstRows(q *Query) bool {
+	keys, rows := onlyRead(q.Root)
+	if keys == nil || len(q.Plans()) > 1 || keys.Path.First == 0 {
+		return false
+	}
+	scan, filtered := rows.Scan, scalar.ColumnSet{}.With(rows.Scan.Conds...)
+	for _, part := range keys.Path.Parts {
+		delete(filtered, part.Col)
+	}
+	for _, index := range append([]*schema.Index{nil}, scan.Table.Indexes...) {
+		for _, c := range access.KeyColumns(scan.Table, index) {
+			if filtered[scan.ColumnAt(c.Offset)] {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// onlyRead returns the scans of keys and of rows of a plan that reads one table once, and otherwise nil. They differ in an index lookup.
+func onlyRead(p physical.Node) (keys, rows *physical.Scan) {
+	for {
+		if l, ok := p.(*physical.Lookup); ok && l.Merged == nil {
+			return l.Index.Scan, l.Table.Scan
+		}
+		if s, ok := p.(*physical.Scan); ok {
+			return s, s
+		}
+		if len(p.Inputs()) != 1 {
+			return nil, nil
+		}
+		p = p.Inputs()[0]
+	}
 }
 
 // isAlwaysSmall reports whether a scan returns few rows for any values in its conditions.
