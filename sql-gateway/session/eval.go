@@ -68,10 +68,14 @@ func (e evaluator) query(node ast.ExprNode) (_ userVar, err error) {
 	if err != nil {
 		return userVar{}, err
 	}
-	op, err := p.open(e.execution)
+	res, err := e.runQuery(p)
+	if p.locks() {
+		e.txn.EndStatement() // all rows have been read
+	}
 	if err != nil {
 		return userVar{}, err
 	}
+	op := res.rows
 	defer func() { err = errors.Join(err, op.Close()) }()
 	for {
 		b, err := op.Next(e.ctx)

@@ -154,6 +154,14 @@ x update p set v = 3 where id = 1 => waits
 a commit
 x => ok 1
 
+# a locking subquery in SET
+a begin
+a set @v = (select v from p where id = 1 for update)
+a select @v => rows 1
+x update p set v = 3 where id = 1 => waits
+a commit
+x => ok 1
+
 # missing parents
 a begin
 a insert into c values (1,9) => 1452

@@ -17,15 +17,20 @@ type result struct {
 	ok      wire.OK
 }
 
+// runQuery starts a query. Unless it locks them, its rows are read as they are consumed.
+func (e *execution) runQuery(p *plan) (*result, error) {
+	if p.locks() {
+		return e.lockingRead(p)
+	}
+	rows, err := p.open(e)
+	return &result{columns: p.columns, rows: rows, plan: p}, err
+}
+
 // run executes a planned statement; p is nil where there was nothing to plan.
 func (e *execution) run(p *plan) (*result, error) {
 	switch stmt := e.node.(type) {
 	case *ast.SelectStmt, *ast.SetOprStmt:
-		if p.locks() {
-			return e.lockingRead(p)
-		}
-		rows, err := p.open(e) // they are read while they are sent
-		return &result{columns: p.columns, rows: rows, plan: p}, err
+		return e.runQuery(p)
 	case *ast.ShowStmt:
 		return e.show(stmt)
 	case *ast.ExplainStmt:
