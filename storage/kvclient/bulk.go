@@ -160,7 +160,7 @@ func (b *bulk) commit(ctx context.Context) error {
 	if b.primary == nil {
 		return nil // there was nothing but to check
 	}
-	cm := &committer{c: t.c, startTS: t.startTS, fence: t.fence, primary: b.primary}
+	cm := &committer{c: t.c, startTS: t.startTS, fence: t.fence, primary: b.primary, reads: t.readsToValidate()}
 	commitTS, err := cm.commitPrimary(ctx, t.c.newBackoff(t.c.opts.WriteBudget))
 	if err != nil {
 		commitTS, err = cm.outcome(ctx, err)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 
@@ -25,26 +26,28 @@ import (
 // Changes is a read at timestamp to, so it waits for transactions that may still commit at or below it. There are hardly any if to
 // is a few hundred milliseconds old.
 func (c *Client) Changes(ctx context.Context, ranges []KeyRange, from, to uint64, fn func([]*cdcpb.Event_Row) error) error {
-	return c.changes(ctx, ranges, cdcpb.ChangeDataRequest_TxnKV, from, to, fn)
+	return c.newChangesQuery(to, fn).run(ctx, ranges, cdcpb.ChangeDataRequest_TxnKV, from)
 }
 
 // RowChanges is like Changes for the rows of all SQL tables. It omits index entries.
 func (c *Client) RowChanges(ctx context.Context, from, to uint64, fn func([]*cdcpb.Event_Row) error) error {
-	return c.changes(ctx, []KeyRange{{Start: []byte("t"), End: []byte("u")}}, cdcpb.ChangeDataRequest_TiDB, from, to, fn)
+	return c.newChangesQuery(to, fn).run(ctx, []KeyRange{{Start: []byte("t"), End: []byte("u")}}, cdcpb.ChangeDataRequest_TiDB, from)
 }
 
-func (c *Client) changes(
-	ctx context.Context, ranges []KeyRange, api cdcpb.ChangeDataRequest_KvAPI, from, to uint64, fn func([]*cdcpb.Event_Row) error,
-) error {
-	data, err := (&cdcpb.ChangeDataRequest{CheckpointTs: from, ExtraOp: kvrpcpb.ExtraOp_ReadOldValue, KvApi: api}).Marshal()
+func (c *Client) newChangesQuery(to uint64, fn func([]*cdcpb.Event_Row) error) *changesQuery {
+	snap := c.Snapshot(to)
+	return &changesQuery{c: c, snap: snap, resolve: snap.resolveFully, fn: fn}
+}
+
+func (q *changesQuery) run(ctx context.Context, ranges []KeyRange, api cdcpb.ChangeDataRequest_KvAPI, from uint64) (err error) {
+	q.data, err = (&cdcpb.ChangeDataRequest{CheckpointTs: from, ExtraOp: kvrpcpb.ExtraOp_ReadOldValue, KvApi: api}).Marshal()
 	if err != nil {
 		return err
 	}
-	q := &changesQuery{c: c, snap: c.Snapshot(to), data: data, fn: fn}
-	bo := c.newBackoff(c.opts.ReadBudget)
+	bo := q.c.newBackoff(q.c.opts.ReadBudget)
 	for len(ranges) > 0 {
 		if ranges, err = q.round(ctx, bo, ranges); err != nil {
-			return fmt.Errorf("read changes from %d to %d: %w", from, to, err)
+			return fmt.Errorf("read changes from %d to %d: %w", from, q.snap.ts, err)
 		}
 	}
 	return nil
@@ -55,6 +58,8 @@ type changesQuery struct {
 	c    *Client
 	snap *Snapshot
 	data []byte
+	// resolve deals with a lock in the way, before the range is read again.
+	resolve func(context.Context, *Backoff, *kvrpcpb.LockInfo) error
 
 	mu   sync.Mutex // serializes calls of fn and guards rest
 	fn   func([]*cdcpb.Event_Row) error
@@ -80,8 +85,8 @@ func (q *changesQuery) round(ctx context.Context, bo *Backoff, ranges []KeyRange
 	q.rest = nil
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(q.c.opts.Concurrency)
-	for _, list := range byStore {
-		for len(list) > 0 {
+	for _, store := range slices.Sorted(maps.Keys(byStore)) {
+		for list := byStore[store]; len(list) > 0; {
 			n := min(len(list), changesTasks)
 			part := list[:n]
 			g.Go(func() error { return q.request(ctx, bo.Fork(), part) })
@@ -145,7 +150,7 @@ func (q *changesQuery) handleResponse(
 		return q.c.onRegionError(ctx, bo, t.Region, region)
 	case locked != nil:
 		q.requeue(r)
-		return q.snap.resolveFully(ctx, bo, locked)
+		return q.resolve(ctx, bo, locked)
 	case other != "":
 		return textError(other, "")
 	}

@@ -47,6 +47,8 @@ type committer struct {
 	priority    kvrpcpb.CommandPri
 	control     ResourceControl
 	references  map[string]Reference // they need two phases: their check comes in between
+	reads       []*read              // likewise; see Txn.SetSerializable
+	validations int
 	// floor is what the commit ts has to exceed where stores choose it.
 	floor uint64
 	// blockedMax is how long a prewrite waits for others' locks.
@@ -140,8 +142,8 @@ func (t *Txn) newCommitter() *committer {
 		cm.primary = t.buf.entries[cm.items[0]].key
 	}
 	cm.async = len(cm.items) <= asyncKeysMax && keyBytes <= asyncBytesMax
-	cm.references = t.references
-	if len(cm.references) > 0 || shared { // of those who share a lock, no two may commit at the same time
+	cm.references, cm.reads = t.references, t.readsToValidate()
+	if len(cm.references)+len(cm.reads) > 0 || shared { // of those who share a lock, no two may commit at the same time
 		cm.onePC, cm.async = false, false
 	}
 	return cm
@@ -229,6 +231,9 @@ func (cm *committer) commitPrimary(ctx context.Context, bo *Backoff) (commitTS u
 			return 0, err
 		}
 		if err := cm.checkReferences(ctx, commitTS); err != nil {
+			return 0, err
+		}
+		if err := cm.validateReads(ctx, commitTS); err != nil {
 			return 0, err
 		}
 		var resp *kvrpcpb.CommitResponse

@@ -46,6 +46,7 @@ func (s *Snapshot) selectChunks(ctx context.Context, tp int64, plan *tipb.DAGReq
 		defer running.Wait()
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
+		s.reads.addRanges(s.ts, ranges...)
 		q, tasks, err := s.newSelectQuery(ctx, tp, plan, ranges)
 		if err != nil {
 			yield(Chunk{}, err)

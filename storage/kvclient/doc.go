@@ -11,6 +11,7 @@
 // once with Commit, or not at all. Client.Update is the short way: it runs a function again if another transaction was faster.
 // Client.Begin starts an optimistic transaction, which finds conflicts when it commits; Client.BeginPessimistic one that can
 // Lock keys before, and so waits instead. Client.Snapshot reads without a transaction, also at a timestamp of the past.
+// Transactions have snapshot isolation, unless Txn.SetSerializable is called.
 //
 // Values are not empty. Get returns nil for a key that does not exist.
 //
@@ -29,8 +30,8 @@
 // # Errors
 //
 // Calls try again what a moved region, a new leader or a busy store causes, for the time that Options allow. What is left says what
-// to do: *WriteConflictError, ErrRolledBack and *DeadlockError (run the transaction again), *KeyExistsError, *LockTimeoutError and
-// ErrLockNoWait (another transaction holds a lock), *UndeterminedError (the write may or may not have happened),
+// to do: *WriteConflictError, *SerializationError, ErrRolledBack and *DeadlockError (run the transaction again), *KeyExistsError,
+// *LockTimeoutError and ErrLockNoWait (another transaction holds a lock), *UndeterminedError (the write may or may not have happened),
 // *RegionUnavailableError, *DiskFullError, *GCTooEarlyError (a snapshot that is too old). Match them with errors.As and errors.Is. A
 // context that ends is reported as context.Cause gives it.
 //

@@ -42,7 +42,7 @@ func (t *Txn) LockRead(ctx context.Context, keys [][]byte, wait time.Duration) e
 // timestamp. That is sufficient for a statement that reads only keys that it locks, because LockRead detects newer versions.
 func (t *Txn) ReadKnown() {
 	if p := t.pess; p != nil && t.snap.ts != p.forUpdateTS {
-		t.snap = t.c.Snapshot(p.forUpdateTS)
+		t.snap = t.snapshotAt(p.forUpdateTS)
 	}
 }
 

@@ -94,6 +94,9 @@ func (t *Txn) takeFresh(ctx context.Context, keys [][]byte, l *lockCall) error {
 		return nil
 	}
 	if err := l.run(ctx, keys); err != nil {
+		if exists := new(KeyExistsError); errors.As(err, &exists) { // which the caller has thus read
+			t.first.reads.addKeys(t.snap.ts, exists.Key)
+		}
 		if l.partly {
 			t.release(l.p, slices.DeleteFunc(slices.Clone(keys), func(k []byte) bool { return t.buf.lockOf(k) != notLocked }))
 		}
@@ -112,6 +115,9 @@ func (t *Txn) takeFresh(ctx context.Context, keys [][]byte, l *lockCall) error {
 func (l *lockCall) markLocked(key []byte) {
 	l.t.buf.lock(key, l.mode)
 	l.t.buf.checked(key)
+	if l.t.Serializable() {
+		l.t.first.reads.addLock(key, max(l.p.forUpdateTS, l.p.values[string(key)].ts))
+	}
 	if l.mode == lockedWith {
 		l.p.recordSharedLock(key)
 	}
@@ -286,6 +292,9 @@ func (l *lockCall) request(keys [][]byte) *kvrpcpb.PessimisticLockRequest {
 		IsFirstLock: !t.pess.locks() && !t.guard.locks(), ReturnValues: l.reads, LockOnlyIfExists: l.onlyExisting,
 		Mutations: make([]*kvrpcpb.Mutation, len(keys)),
 	}
+	if t.Serializable() {
+		req.MinCommitTs = 0 // the prewrite would inherit it; see committer.mark
+	}
 	op := kvrpcpb.Op_PessimisticLock
 	if l.mode == lockedWith {
 		op = kvrpcpb.Op_SharedPessimisticLock
@@ -352,10 +361,11 @@ func (l *lockCall) isLivePrimary(lock *kvrpcpb.LockInfo) bool {
 // the primary's is the first to go, for whoever finds the transaction dead.
 func (t *Txn) endLocks(ctx context.Context) error {
 	keys := t.locked()
-	if len(keys) == 0 {
-		return nil
+	err := t.Confirm(ctx)
+	if err == nil {
+		err = t.confirmReads(ctx)
 	}
-	if err := t.Confirm(ctx); err != nil {
+	if err != nil || len(keys) == 0 {
 		t.release(t.pess, keys)
 		return err
 	}

@@ -236,6 +236,9 @@ func (cm *committer) mark(req *kvrpcpb.PrewriteRequest) {
 	if cm.forUpdateTS != 0 {
 		req.MinCommitTs = max(req.MinCommitTs, cm.forUpdateTS+1)
 	}
+	if len(cm.reads) > 0 {
+		req.MinCommitTs = 0 // readers wait for such a lock instead of pushing it
+	}
 	if !cm.async || cm.locks == 1 || !hasKey(req.Mutations, cm.primary) {
 		return
 	}

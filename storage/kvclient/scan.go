@@ -24,7 +24,15 @@ const (
 func (s *Snapshot) Scan(ctx context.Context, r KeyRange, reverse bool) Iterator {
 	it := &scanner{s: s, ctx: ctx, bo: s.c.newBackoff(s.c.opts.ReadBudget)}
 	it.pages = newPages(r, reverse, it.fetch)
-	return it
+	return s.track(it, r, reverse)
+}
+
+// track adds a scan to the reads of the snapshot's transaction, if that is serializable.
+func (s *Snapshot) track(it Iterator, r KeyRange, reverse bool) Iterator {
+	if s.reads == nil {
+		return it
+	}
+	return &trackedScan{Iterator: it, set: s.reads, read: s.reads.addRanges(s.ts, r), reverse: reverse}
 }
 
 // Last returns the last pair of r, and a nil key if there is none. It reads no others.
@@ -32,7 +40,9 @@ func (s *Snapshot) Last(ctx context.Context, r KeyRange) (key, val []byte, err e
 	it := &scanner{s: s, ctx: ctx, bo: s.c.newBackoff(s.c.opts.ReadBudget)}
 	it.pages = newPages(r, true, it.fetch)
 	it.limit = 1
-	key, val, _, err = it.Next()
+	tracked := s.track(it, r, true)
+	defer tracked.Close()
+	key, val, _, err = tracked.Next()
 	return key, val, err
 }
 

@@ -18,6 +18,7 @@ type Snapshot struct {
 	// control says which resource group requests belong to; nil: none.
 	control ResourceControl
 	api     kvrpcpb.APIVersion
+	reads   *readSet // of a serializable transaction; else nil
 
 	mu sync.Mutex
 	// seen are transactions whose locks this snapshot need not wait for any more.
@@ -137,6 +138,7 @@ type getCall struct {
 
 // Get returns nil if the key does not exist.
 func (s *Snapshot) Get(ctx context.Context, key []byte) ([]byte, error) {
+	s.reads.addKeys(s.ts, key)
 	call := &getCall{bo: Backoff{c: s.c.router, left: s.c.opts.ReadBudget}}
 	bo := &call.bo
 	call.req = kvrpcpb.GetRequest{Context: &call.ctx, Key: key, Version: s.ts}
@@ -175,6 +177,7 @@ func (s *Snapshot) BatchGet(ctx context.Context, keys [][]byte) (map[string][]by
 		slices.SortFunc(keys, bytes.Compare)
 	}
 	keys = slices.CompactFunc(slices.Clone(keys), bytes.Equal)
+	s.reads.addKeys(s.ts, keys...)
 	var mu sync.Mutex
 	out := make(map[string][]byte, len(keys))
 	bo := s.c.newBackoff(s.c.opts.ReadBudget)

@@ -14,7 +14,7 @@ import (
 type Txn struct {
 	c       *Client
 	startTS uint64
-	// renewedTS is the timestamp of the last RenewSnapshot, or 0.
+	// renewedTS is the timestamp to which the snapshot has been moved, or 0.
 	renewedTS uint64
 	began     time.Time
 	snap      *Snapshot // what reads see
@@ -41,13 +41,16 @@ func (t *Txn) StartTS() uint64 { return t.startTS }
 func (t *Txn) ReadTS() uint64 { return t.snap.ts }
 
 // ReadNewest makes reads see what has been committed by now, and Lock accept it. Statements that change or lock rows read
-// so in a pessimistic transaction.
+// so in a pessimistic transaction. In a serializable one it validates the reads so far, and also moves the snapshot.
 func (t *Txn) ReadNewest(ctx context.Context) error {
 	ts, err := t.c.TS(ctx)
 	if err != nil {
 		return err
 	}
-	t.snap = t.c.Snapshot(ts).InGroup(t.first.control)
+	if err := t.refreshReads(ctx, ts); err != nil {
+		return err
+	}
+	t.snap = t.snapshotAt(ts)
 	if t.pess != nil {
 		t.pess.forUpdateTS = ts
 	}
@@ -60,8 +63,12 @@ func (t *Txn) ReadSnapshot() {
 		t.pess.forUpdateTS = max(t.pess.forUpdateTS, t.pess.newestTS)
 	}
 	if ts := t.SnapshotTS(); t.snap.ts != ts {
-		t.snap = t.c.Snapshot(ts).InGroup(t.first.control)
+		t.snap = t.snapshotAt(ts)
 	}
+}
+
+func (t *Txn) snapshotAt(ts uint64) *Snapshot {
+	return &Snapshot{c: t.c, ts: ts, control: t.first.control, reads: t.first.reads}
 }
 
 // Single says that the transaction began with the one statement that it runs. Its start ts then exceeds the commit ts of

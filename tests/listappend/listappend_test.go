@@ -129,3 +129,33 @@ func TestSnapshots(t *testing.T) {
 		}
 	})
 }
+
+// TestAnomaliesOfSets gives CheckSerializable one small history of each kind.
+func TestAnomaliesOfSets(t *testing.T) {
+	for _, test := range []struct {
+		name, want string
+		history    []Txn
+	}{
+		{"inserts commute", "", []Txn{txn(0, 9, add("x", 1)), txn(0, 9, add("x", 2)), txn(0, 9, read("x", 2)), txn(0, 9, read("x", 1, 2))}},
+		{"unknown and not seen", "", []Txn{became(Unknown, 0, add("x", 1)), txn(1, 2, read("x"))}},
+		{"own insert", "", []Txn{txn(0, 9, read("x"), add("x", 1), read("x", 1))}},
+		{"own insert missing", "own writes", []Txn{txn(0, 9, add("x", 1), read("x"))}},
+		{"dirty read", "aborted read", []Txn{became(Aborted, 0, add("x", 1)), txn(0, 9, read("x", 1))}},
+		{"double booking", "write skew", []Txn{txn(0, 9, read("x"), add("x", 1)), txn(0, 9, read("x"), add("x", 2))}},
+		{"phantom", "read skew", []Txn{txn(0, 9, add("x", 1)), txn(0, 9, read("x"), read("x", 1))}},
+		{"stale read", "read skew", []Txn{txn(0, 1, add("x", 1)), txn(2, 3, read("x"))}},
+		{"read-only anomaly", "write skew", []Txn{
+			txn(0, 9, read("y"), add("x", 1)), txn(0, 9, add("y", 1)), txn(0, 9, read("x"), read("y", 1))}},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			err := CheckSerializable(test.history)
+			if test.want == "" {
+				require.NoError(t, err)
+				return
+			}
+			var a *Anomaly
+			require.ErrorAs(t, err, &a)
+			require.Equal(t, test.want, a.Kind, a.Detail)
+		})
+	}
+}

@@ -67,7 +67,8 @@ func TestSameSeedSameRun(t *testing.T) {
 	}
 	for name, run := range map[string]func(*raftsim.World) error{
 		"transactions": run, "stores": runStores, "directories": runDirectories, "recovery": runRecovery, "log": runLog,
-		"columns": func(w *raftsim.World) error { return runColumns(t, w) },
+		"serializable": func(w *raftsim.World) error { return runSets(w, true) },
+		"columns":      func(w *raftsim.World) error { return runColumns(t, w) },
 	} {
 		for n := range *same {
 			n += 1_000_001 // seeds that the other tests do not have
@@ -125,8 +126,12 @@ func run(w *raftsim.World) error {
 }
 
 // runChaos has clients write while the cluster suffers, until after calm is called. In the end all has to be there, and placed to be nil.
-func runChaos(c *cluster, calm func(), placed func() error) (err error) {
-	w, wl := c.w, newWorkload(c)
+func runChaos(c *cluster, calm func(), placed func() error) error {
+	return newWorkload(c).runChaos(calm, placed)
+}
+
+func (wl *workload) runChaos(calm func(), placed func() error) (err error) {
+	c, w := wl.c, wl.c.w
 	defer func() {
 		err = errors.Join(err, c.Close())
 		err = errors.Join(err, wl.quit())

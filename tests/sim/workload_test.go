@@ -45,10 +45,13 @@ type workload struct {
 	stop    bool
 	history []listappend.Txn
 	clients []*client
+	// transact runs one transaction of a writer.
+	transact func(cl *client, rng *rand.Rand)
 }
 
 func newWorkload(c *cluster) *workload {
 	wl := &workload{c: c, tasks: c.w.NewTasks("clients")}
+	wl.transact = wl.anyTransaction
 	return wl
 }
 
@@ -108,16 +111,20 @@ func (wl *workload) writer(id int, rng *rand.Rand) {
 			cl = wl.client(fmt.Sprintf("%d.%d", id, life), rng, rng.IntN(livesMax))
 		}
 		wl.tasks.Sleep(context.Background(), time.Duration(rng.Int64N(int64(100*time.Millisecond))))
-		switch rng.IntN(5) {
-		case 0:
-			wl.transfer(cl, rng)
-		case 1:
-			wl.family(cl, rng)
-		case 2:
-			wl.onCall(cl, rng)
-		default:
-			wl.append(cl, rng)
-		}
+		wl.transact(cl, rng)
+	}
+}
+
+func (wl *workload) anyTransaction(cl *client, rng *rand.Rand) {
+	switch rng.IntN(5) {
+	case 0:
+		wl.transfer(cl, rng)
+	case 1:
+		wl.family(cl, rng)
+	case 2:
+		wl.onCall(cl, rng)
+	default:
+		wl.append(cl, rng)
 	}
 }
 
