@@ -59,7 +59,7 @@ func (t tables) readable(def *schema.Table) (*schema.Table, error) {
 		return t.definitionInSnapshot(def)
 	case !underway:
 		e.definitions.advanced = !txn.ReadsCommitted()
-		return def, txn.ReadNewest(e.ctx)
+		return def, state.LockError(e.ctx, txn.ReadNewest(e.ctx))
 	case txn.ReadTS() >= def.SchemaTS:
 		return def, nil
 	default: // a later timestamp would hide conflicts on the rows that have been read

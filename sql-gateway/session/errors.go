@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/cluster/resourcegroup"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -131,7 +132,6 @@ func storageError(err error) *mysql.SQLError {
 		lock     *kvclient.LockTimeoutError
 		exists   *kvclient.KeyExistsError
 		early    *kvclient.GCTooEarlyError
-		deadlock *kvclient.DeadlockError
 		full     *kvclient.DiskFullError
 	)
 	switch {
@@ -147,7 +147,7 @@ func storageError(err error) *mysql.SQLError {
 		return sqlError(codePDTimeout, "PD server timeout: %s", noPD)
 	case errors.As(err, &region):
 		return sqlError(codeRegionUnavailable, "Region is unavailable: %s", region)
-	case errors.As(err, &deadlock):
+	case transaction.Aborts(err):
 		return mysql.NewErr(mysql.ErrLockDeadlock)
 	case errors.Is(err, kvclient.ErrLockNoWait):
 		return mysql.NewErr(mysql.ErrLockAcquireFailAndNoWaitSet)
@@ -195,9 +195,4 @@ func isUndetermined(err error) bool {
 func isConflict(err error) bool {
 	var conflict *kvclient.WriteConflictError
 	return errors.As(err, &conflict)
-}
-
-func isDeadlock(err error) bool {
-	var deadlock *kvclient.DeadlockError
-	return errors.As(err, &deadlock)
 }

@@ -66,6 +66,8 @@ type execution struct {
 	unlisted *schema.Table
 	// fillsNewTable is set if the statement inserts into unlisted; see ddl.Insert.Unpublished.
 	fillsNewTable bool
+	// skipsLocked is set once the statement has opened a query with SKIP LOCKED.
+	skipsLocked bool
 	// txn is the transaction that open has opened, or nil if the statement writes nothing. undoTo is its savepoint at the start of
 	// the statement.
 	txn    *transaction.Transaction

@@ -18,6 +18,7 @@ import (
 // Lock implements planner.Runtime.
 func (r reader) Lock(l *planner.RowLock, rows executor.Operator) (executor.Operator, error) {
 	locks := record.LockOf(l.Clause, r.e.s.vars)
+	r.e.skipsLocked = r.e.skipsLocked || planner.SkipsLocked(l.Clause)
 	env := &dml.Env{Plan: r.e.planContext(), Runtime: r, Txn: r.e.txn.Txn, SharesLocks: locks.Shared}
 	return dml.LockRows(env, l, rows, func(ctx context.Context, keys [][]byte) error {
 		if len(keys) == 0 {
@@ -49,11 +50,17 @@ func (e *execution) guard(env *dml.Env) func(context.Context, [][]byte) (map[str
 // lockRows runs a statement that locks rows, see record.Statement. q, which may be nil, is the query that reads them.
 func (e *execution) lockRows(lock record.Lock, q *planner.Query, try func() (keys [][]byte, err error)) error {
 	e.savedWarnings = e.warnings
-	st := record.Statement{Txn: e.txn.Txn, Pessimistic: e.txn.Pessimistic, Lock: lock, Fresh: e.fresh, UndoTo: e.undoTo, Session: e}
+	st := record.Statement{
+		Txn: e.txn.Txn, Pessimistic: e.txn.Pessimistic, Lock: lock, Fresh: e.fresh, UndoTo: e.undoTo, Inner: e.s.txn.Inner(), Session: e,
+	}
 	if q != nil {
 		st.Query = q
 	}
+	reads := e.txn.ReadSavepoint()
 	err := st.Run(e.ctx, try)
+	if e.skipsLocked { // its result is not serializable by definition, and the consumers of a queue would abort each other
+		st.ForgetReads(reads)
+	}
 	e.s.srv.stats.deadlocks.record(err, e.s.srv.conns)
 	return e.s.txn.LockError(e.ctx, err)
 }

@@ -56,6 +56,9 @@ func (r reader) Read(ctx context.Context, req *planner.ReadRequest) (executor.Op
 	if len(corrections) > 0 {
 		return r.readCorrected(ctx, txn.Txn, req, corrections)
 	}
+	if txn.Serializable() && mayStopEarly(req) {
+		return r.readMerged(ctx, txn.Txn, req, req.Ranges)
+	}
 	budget := r.writeBudget(req)
 	if budget > 0 && r.needsPaging(txn.Txn, req) {
 		return r.readPages(ctx, txn.Txn, req)
@@ -67,6 +70,12 @@ func (r reader) Read(ctx context.Context, req *planner.ReadRequest) (executor.Op
 	dreq := r.governedRequest(txn.Txn, req)
 	dreq.Writes = writes
 	return r.pushDown(ctx, dreq, req.Stats)
+}
+
+// mayStopEarly reports whether req is expected to read only a few rows, such as the first of a long range. A serializable transaction
+// runs it in the gateway, where it learns how far the scan has come. Otherwise all of the range would count as read.
+func mayStopEarly(req *planner.ReadRequest) bool {
+	return req.Scanned <= localScanRows && len(req.Ranges) <= localScanRanges && passesRows(req.DAG) && !limitsGroups(req.DAG)
 }
 
 // readCorrected reads an index with corrections. That happens in the gateway, unless the stores would seek past most keys.
@@ -114,6 +123,9 @@ func (r reader) Find(ctx context.Context, req *planner.FindRequest) (*distsql.Fo
 	if err != nil {
 		return nil, err
 	}
+	if txn.Serializable() { // it has to know which records are read
+		return nil, nil
+	}
 	if writesRecords(txn, req.Table) || slices.ContainsFunc(req.Ranges, txn.HasWrites) {
 		return nil, nil
 	}
@@ -149,6 +161,7 @@ const fewRows = 2000
 
 func (r reader) request(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.Request {
 	r.e.s.srv.splitter.note(req)
+	txn.TrackRead(req.Ranges...)
 	out := &distsql.Request{
 		DAG: req.DAG, Given: req.Given, Fields: req.Fields, Ranges: req.Ranges, TS: txn.ReadTS(), From: r.readFrom(resultSize(req)),
 		KeepOrder: req.KeepOrder, Desc: req.Desc, Few: req.Rows <= fewRows,

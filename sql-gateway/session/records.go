@@ -23,6 +23,7 @@ type storedRows struct {
 	table   *schema.Table
 	columns []row.Column
 	decoder *record.Decoder // created on first use
+	sample  bool            // no result depends on the rows, so a serializable transaction need not validate them
 }
 
 // newStoredRows returns a storedRows for p, or nil if p needs operators.
@@ -57,6 +58,9 @@ func (s *storedRows) read(e *execution, keys [][]byte) (b column.Batch, err erro
 	from, err := reader{e}.recordGetter(e.ctx, len(keys) == 1)
 	if err != nil {
 		return b, err
+	}
+	if txn, ok := from.(*kvclient.Txn); ok && s.sample && txn.Serializable() {
+		from = e.s.srv.client.Snapshot(txn.ReadTS())
 	}
 	return s.decoder.Batch(record.Read(e.ctx, from, keys, false), e.retainsRows())
 }
@@ -106,7 +110,7 @@ func (r reader) recordGetter(ctx context.Context, alone bool) (record.Getter, er
 
 // sampledRecords reads columns of the given records for the planner; see planner.Context.
 func (e *execution) sampledRecords(t *schema.Table, keys [][]byte, columns []int) ([]column.Batch, error) {
-	stored := &storedRows{table: t, columns: make([]row.Column, len(columns))}
+	stored := &storedRows{table: t, columns: make([]row.Column, len(columns)), sample: true}
 	for i, off := range columns {
 		stored.columns[i] = record.Column(t, off)
 	}

@@ -53,5 +53,5 @@ func (e *execution) resetForRetry() {
 func retryable(err error) bool {
 	var locked *kvclient.LockTimeoutError
 	return isConflict(err) || errors.As(err, &locked) || errors.Is(err, kvclient.ErrRolledBack) ||
-		isDeadlock(err) || isSchemaChange(err) || isDefinitionChange(err)
+		transaction.Aborts(err) || isSchemaChange(err) || isDefinitionChange(err)
 }

@@ -35,6 +35,8 @@ type Statement struct {
 	Fresh bool
 	// UndoTo is the savepoint taken before the statement.
 	UndoTo int
+	// Inner is true in a trigger or function. The enclosing statement may be reading meanwhile.
+	Inner bool
 	Session
 }
 
@@ -64,12 +66,14 @@ func (s *Statement) Run(ctx context.Context, try func() (keys [][]byte, err erro
 		if err := s.chooseSnapshot(ctx, attempt); err != nil {
 			return err
 		}
+		reads := s.Txn.ReadSavepoint()
 		err := s.attempt(ctx, try)
 		outdated := errors.As(err, new(*kvclient.WriteConflictError)) || errors.Is(err, ErrOutdatedRead)
 		if !s.Pessimistic || !outdated || attempt == maxAttempts {
 			return err
 		}
 		s.Txn.RollbackTo(s.UndoTo)
+		s.ForgetReads(reads)
 		s.Restart()
 		if err := s.lockContended(ctx, attempt, err); err != nil {
 			return err
@@ -77,13 +81,21 @@ func (s *Statement) Run(ctx context.Context, try func() (keys [][]byte, err erro
 	}
 }
 
+// ForgetReads exempts the statement's reads since a savepoint from the validation of a serializable transaction. Those of an inner
+// statement stay, because they cannot be told from those of the enclosing one.
+func (s *Statement) ForgetReads(savepoint int) {
+	if !s.Inner {
+		s.Txn.ForgetReads(savepoint)
+	}
+}
+
 // chooseSnapshot advances the read timestamp of a pessimistic transaction to the current time, unless that cannot affect the
-// result.
+// result. A serializable transaction that could fail by advancing waits for a conflict that forces it to.
 func (s *Statement) chooseSnapshot(ctx context.Context, attempt int) error {
 	switch {
 	case !s.Pessimistic || attempt == 1 && s.Fresh:
 		return nil
-	case attempt == 1 && s.locksAllItReads():
+	case attempt == 1 && (s.locksAllItReads() || s.Txn.HasUnlockedReads()):
 		s.Txn.ReadKnown() // locking the keys detects newer versions
 		return nil
 	default:

@@ -6,6 +6,8 @@
 //
 // A transaction reads the snapshot at its start timestamp. In a pessimistic transaction, which is the default, statements that
 // change or lock rows instead read the latest committed rows and lock them. Under READ COMMITTED, every statement reads the latest
-// committed rows. A historical transaction is read-only. It reads at an earlier timestamp, with the schema of that time, from any
+// committed rows. Under SERIALIZABLE, the snapshot itself moves forward, as long as all earlier reads still hold.
+//
+// A historical transaction is read-only. It reads at an earlier timestamp, with the schema of that time, from any
 // replica (see historical.go).
 package transaction

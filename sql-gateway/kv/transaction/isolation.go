@@ -11,15 +11,25 @@ func readsCommitted(isolation string) bool {
 	return isolation == "READ-COMMITTED" || isolation == "READ-UNCOMMITTED"
 }
 
-// LocksReads reports whether plain queries in the statement's transaction lock the rows that they read. As in MySQL, these locks
-// implement SERIALIZABLE.
+// serializable reports whether transactions of the given isolation level are serializable.
+func (s *State) serializable(isolation string) bool {
+	return isolation == "SERIALIZABLE" && !s.vars.At(sysvar.TiDBSkipIsolationLevelCheck).On
+}
+
+// nextIsolation returns the isolation level of a transaction that starts now.
+func (s *State) nextIsolation() string {
+	return cmp.Or(s.next.Isolation, s.vars.At(sysvar.TransactionIsolation).Text)
+}
+
+// LocksReads reports whether plain queries in the statement's transaction lock the rows that they read, as MySQL's do under
+// SERIALIZABLE. Writers of these rows then wait. All other conflicts are found by validation; see kvclient.Txn.SetSerializable.
 func (s *State) LocksReads() bool {
-	if !s.MultiStatement() || s.vars.At(sysvar.TiDBSkipIsolationLevelCheck).On {
+	if !s.MultiStatement() {
 		return false
 	}
 	isolation := s.isolation
 	if s.txn == nil {
-		isolation = cmp.Or(s.next.Isolation, s.vars.At(sysvar.TransactionIsolation).Text)
+		isolation = s.nextIsolation()
 	}
-	return isolation == "SERIALIZABLE" && !s.Historical()
+	return s.serializable(isolation) && !s.Historical()
 }

@@ -30,7 +30,7 @@ func (s *State) CanRenewSnapshot() bool { return !s.txn.fixed.Load() && !s.Inner
 func (s *State) RenewSnapshot(ctx context.Context) error {
 	known := s.gateway.Catalog.Current()
 	if err := s.txn.RenewSnapshot(ctx); err != nil {
-		return err
+		return s.LockError(ctx, err)
 	}
 	s.txn.known = known
 	s.startTS.Store(s.txn.StartTS())

@@ -146,7 +146,7 @@ func (s *State) Open(ctx context.Context, single Mode) (*Transaction, error) {
 		return s.txn, nil
 	}
 	if !s.MultiStatement() {
-		return s.start(ctx, single, false)
+		return s.start(ctx, single, s.nextIsolation())
 	}
 	next := s.consumeNext()
 	if next.ReadTS != 0 {
@@ -157,10 +157,10 @@ func (s *State) Open(ctx context.Context, single Mode) (*Transaction, error) {
 		mode = Pessimistic
 	}
 	s.isolation = cmp.Or(next.Isolation, s.vars.At(sysvar.TransactionIsolation).Text)
-	return s.start(ctx, mode, readsCommitted(s.isolation))
+	return s.start(ctx, mode, s.isolation)
 }
 
-func (s *State) start(ctx context.Context, mode Mode, readCommitted bool) (*Transaction, error) {
+func (s *State) start(ctx context.Context, mode Mode, isolation string) (*Transaction, error) {
 	if s.snapshot != nil {
 		return s.OpenAt(ctx, s.snapshot.TS)
 	}
@@ -181,11 +181,14 @@ func (s *State) start(ctx context.Context, mode Mode, readCommitted bool) (*Tran
 	} else {
 		kv.Single()
 	}
+	if s.serializable(isolation) {
+		kv.SetSerializable()
+	}
 	kv.SetResourceControl(s.Control)
 	kv.SetFence(s.gateway.Catalog.Fence(s.tables))
 	s.txn = &Transaction{
-		Txn: kv, Pessimistic: mode == Pessimistic, readCommitted: readCommitted && mode == Pessimistic, since: time.Now(),
-		known: known,
+		Txn: kv, Pessimistic: mode == Pessimistic, since: time.Now(), known: known,
+		readCommitted: s.MultiStatement() && mode == Pessimistic && readsCommitted(isolation),
 	}
 	s.startTS.Store(kv.StartTS())
 	return s.txn, nil
@@ -253,7 +256,7 @@ func (s *State) Commit(ctx context.Context) error {
 		return nil
 	}
 	s.temporaryPrimaries = s.temporaryPrimaries || txn.DependsOn(temporaryKeys)
-	if txn.Len() == 0 {
+	if txn.Len() == 0 && !txn.Serializable() {
 		txn.Txn.Rollback()
 	} else if err := commit(ctx, txn); err != nil {
 		s.recordEnd(txn, insight.Abort)

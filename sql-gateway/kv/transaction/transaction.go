@@ -82,23 +82,25 @@ func (t *Transaction) AddedRows(table int64) int64 {
 	return t.rows[table]
 }
 
-// LockError converts the error of a locking statement to the corresponding MySQL error. After a deadlock, it rolls back a
-// multi-statement transaction so that the other transactions can proceed.
+// LockError converts the error of a locking statement to the corresponding MySQL error. After a deadlock or a serialization
+// failure, it rolls back a multi-statement transaction so that the other transactions can proceed.
 func (s *State) LockError(ctx context.Context, err error) error {
-	var (
-		timeout  *kvclient.LockTimeoutError
-		deadlock *kvclient.DeadlockError
-	)
+	var timeout *kvclient.LockTimeoutError
 	txn := s.txn
 	switch {
 	case err == nil:
 		return nil
 	case errors.As(err, &timeout):
 		return sqlerr.New(mysql.ErrLockWaitTimeout)
-	case errors.As(err, &deadlock) && s.MultiStatement():
+	case Aborts(err) && s.MultiStatement():
 		s.Rollback()
 	}
 	return s.gateway.NameDuplicate(ctx, txn.Txn, err)
+}
+
+// Aborts reports whether err ends a transaction with error 1213, after which it may succeed if it is run again.
+func Aborts(err error) bool {
+	return errors.As(err, new(*kvclient.DeadlockError)) || errors.As(err, new(*kvclient.SerializationError))
 }
 
 // NameDuplicate converts a store's duplicate key error, which has only the encoded key, to an error that names the duplicate value
