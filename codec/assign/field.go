@@ -58,16 +58,18 @@ func (f *Target) MaxInteger() uint64 {
 }
 
 // IsBinary reports whether a string column holds bytes and not text.
-func (f *Target) IsBinary() bool {
-	return f.ft.Charset == "binary" || f.ft.Collate == -63 || f.ft.Collate == 63
+func (f *Target) IsBinary() bool { return isBinary(f.ft) }
+
+func isBinary(ft *tipb.FieldType) bool {
+	return ft.Charset == "binary" || ft.Collate == -63 || ft.Collate == 63
 }
 
-// Prefix returns the first n characters of s, or the first n bytes if the column is binary.
-func (f *Target) Prefix(s []byte, n int) []byte {
+// Prefix returns the first n characters of s, or the first n bytes if its type ft is binary. A prefix index stores this part.
+func Prefix(ft *tipb.FieldType, s []byte, n int) []byte {
 	if len(s) <= n {
 		return s
 	}
-	if f.IsBinary() {
+	if isBinary(ft) {
 		return s[:n]
 	}
 	at := 0

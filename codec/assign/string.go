@@ -105,7 +105,7 @@ func (c *Converter) checkLength(f *Target, s []byte) ([]byte, error) {
 	switch isChars := f.ft.Tp == column.TypeString || f.ft.Tp == column.TypeVarchar || f.ft.Tp == column.TypeVarString; {
 	case f.IsBinary():
 	case isChars:
-		cut = f.Prefix(s, limit)
+		cut = Prefix(f.ft, s, limit)
 	case nonUTF8Charset(f.ft) != nil:
 		cut = encodedPrefix(nonUTF8Charset(f.ft), s, limit)
 	default:

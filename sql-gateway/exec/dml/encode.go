@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/scree-db/scree/codec/assign"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/row"
@@ -59,7 +60,7 @@ func (tg *target) appendKeyPart(b []byte, r []datum.Datum, part schema.IndexColu
 		return nil, err
 	}
 	if part.Length >= 0 && d.Kind() == datum.Bytes {
-		d = datum.NewBytes(f.Prefix(d.Bytes(), part.Length))
+		d = datum.NewBytes(assign.Prefix(f.ft, d.Bytes(), part.Length))
 	}
 	return appendKeyDatum(b, d, f, part.StoredDesc)
 }

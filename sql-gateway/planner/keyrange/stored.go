@@ -3,10 +3,10 @@ package keyrange
 import (
 	"slices"
 	"time"
-	"unicode/utf8"
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/assign"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/memcmp"
@@ -168,18 +168,10 @@ const maxWeightsPerChar = 18
 
 // truncate returns the part of s that the key has.
 func (f Form) truncate(s []byte) []byte {
-	switch {
-	case !f.IsLossy() || len(s) <= f.Prefix:
+	if !f.IsLossy() {
 		return s
-	case scalar.IsBinaryString(f.Type):
-		return s[:f.Prefix]
 	}
-	end := 0
-	for range f.Prefix {
-		_, size := utf8.DecodeRune(s[end:])
-		end += size
-	}
-	return s[:end]
+	return assign.Prefix(f.Type, s, f.Prefix)
 }
 
 // enclosingKeys returns encoded datums such that all lesser keys have values below d, and all greater ones values above it. It is
