@@ -27,6 +27,57 @@ func MayExpand(c Collator) bool {
 	return c != Collator(generalCI)
 }
 
+// maxWeightsPerChar is the longest expansion of the Unicode Collation Algorithm.
+const maxWeightsPerChar = 18
+
+// TruncatedKeys returns, without duplicates, every sort key that the first n characters of a string equal to s can have. c must
+// have prefix keys and may expand. Such a key is a prefix of the key of s, followed by the weights of the start of a contraction
+// if the truncation splits one. With ignorable characters, that prefix may have any length, also 0.
+func TruncatedKeys(c Collator, s []byte, n int) (keys [][]byte) {
+	whole := c.AppendKey(nil, s)
+	if coded, ok := c.(*codeCollator); ok { // each character has one to four bytes, but trailing spaces have none
+		end, space := min(len(whole), n), byte(coded.keys().ascii[' '])
+		for end > 0 && whole[end-1] == space {
+			end--
+		}
+		for ; end <= min(len(whole), 4*n); end++ {
+			keys = append(keys, whole[:end])
+		}
+		return keys
+	}
+	splits := c.(*weightCollator).table().splits()
+	for end := 0; end <= min(len(whole), 2*n*maxWeightsPerChar); end += 2 {
+		keys = append(keys, whole[:end])
+		for _, first := range [][]byte{nil, whole[end:min(end+2, len(whole))]} {
+			for _, split := range splits[string(first)] {
+				if bytes.HasPrefix(whole[end:], split.whole) {
+					keys = append(keys, slices.Concat(whole[:end], split.start))
+				}
+			}
+		}
+	}
+	slices.SortFunc(keys, bytes.Compare)
+	return slices.CompactFunc(keys, bytes.Equal)
+}
+
+// splitContraction holds the sort keys of a contraction and of its first characters.
+type splitContraction struct{ whole, start []byte }
+
+// findSplits returns the value of t.splits.
+func (t *weightTable) findSplits() map[string][]splitContraction {
+	splits := map[string][]splitContraction{}
+	for first, list := range t.contractions {
+		for _, c := range list {
+			whole := t.appendWeights(nil, []byte(string(first)+string(c.rest)))
+			at := string(whole[:min(2, len(whole))])
+			for n := range c.rest {
+				splits[at] = append(splits[at], splitContraction{whole, t.appendWeights(nil, []byte(string(first)+string(c.rest[:n])))})
+			}
+		}
+	}
+	return splits
+}
+
 // LikeKeys bounds the sort keys of the strings whose first characters match those of s one by one, as LIKE compares them. Each key
 // is at least least, and either begins with prefix or is less. Both are empty if nothing is known.
 func LikeKeys(c Collator, s []byte) (least, prefix []byte) {

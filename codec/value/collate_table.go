@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"io"
 	"slices"
+	"sync"
 )
 
 // weightFiles are written by collation/generate.go, which describes their format. The Unicode ones are derived from data
@@ -131,7 +132,7 @@ func (t *weightTable) finish() {
 		}
 		t.page(r)[r&0xff] |= cellStarter
 	}
-	t.contracted = t.findContracted()
+	t.contracted, t.splits = t.findContracted(), sync.OnceValue(t.findSplits)
 	for c := range rune(len(t.ascii)) {
 		if t.ascii[c] = t.cell(c); t.ascii[c] == cellAbsent {
 			t.ascii[c] = 0 // none

@@ -139,6 +139,8 @@ type weightTable struct {
 	contractions map[rune][]contraction
 	// contracted has the first weight of each character at which a contraction begins to differ from its single characters.
 	contracted map[uint16]bool
+	// splits lists the ways to truncate a contraction, by the sort key of its first weight. That is empty for an ignorable one.
+	splits func() map[string][]splitContraction
 	// follows has the bytes that begin the second character of a contraction.
 	follows [256]bool
 	ascii   [128]uint32

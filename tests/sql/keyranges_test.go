@@ -3,6 +3,7 @@ package sql
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -138,4 +139,72 @@ func TestKeyRangesAgainstScans(t *testing.T) {
 			}
 		}
 	}
+}
+
+// TestPrefixIndexFindsEqualStrings compares look-ups through a prefix index with scans, for strings that are equal but spelled
+// differently: with contractions, expansions and ignorable characters on both sides of the prefix's end.
+func TestPrefixIndexFindsEqualStrings(t *testing.T) {
+	parallel(t)
+	c := testcluster.Start(t, testcluster.Options{})
+	conn, err := c.DB.Conn(t.Context())
+	require.NoError(t, err)
+	defer conn.Close()
+	r := rand.New(rand.NewPCG(*keysSeed, 0))
+	unicode := [][]string{
+		{"a", "Á", "a\u0301"}, {"ss", "ß"}, {"й", "и\u0306"}, {"ch", "CH"}, {"å", "aa"}, {"l", "l·"}, {"กเ", "เก"},
+		{"", "\u200b\u200b\u200b\u200b"}, {" ", "\u00a0"},
+	}
+	for collation, spellings := range map[string][][]string{
+		"utf8mb4_0900_ai_ci": unicode, "utf8mb4_unicode_ci": unicode, "utf8mb4_unicode_520_ci": unicode, "utf8mb4_czech_ci": unicode,
+		"utf8mb4_da_0900_ai_ci": unicode, "utf8mb4_general_ci": unicode, "utf8mb4_bin": unicode,
+		"latin1_german2_ci": {{"ae", "ä"}, {"ss", "ß"}, {"a", "A"}, {" ", " "}},
+	} {
+		var values, rows []string
+		for word := range 40 {
+			letters := rand.New(rand.NewPCG(*keysSeed, uint64(word))).Perm(len(spellings))[:1+word%4]
+			for range 4 {
+				text := ""
+				for _, letter := range letters {
+					text += spellings[letter][r.IntN(len(spellings[letter]))]
+				}
+				values, rows = append(values, text), append(rows, fmt.Sprintf("(%d, '%s')", len(rows), text))
+			}
+		}
+		answers(t, conn, "DROP TABLE IF EXISTS t", []string{
+			"CREATE TABLE t (id INT PRIMARY KEY, x VARCHAR(20) COLLATE " + collation + ", KEY a (x(1)), KEY b (x(2)), KEY c (x(4)))",
+			"INSERT INTO t VALUES " + strings.Join(rows, ", "),
+		})
+		queries := []string{"SELECT /*+ INL_JOIN(t) */ o.id, t.id FROM t o JOIN t $ ON t.x = o.x ORDER BY 1, 2"}
+		for range 10 {
+			queries = append(queries, "SELECT id FROM t $ WHERE x = '"+values[r.IntN(len(values))]+"' ORDER BY id")
+		}
+		for _, query := range queries {
+			var variants []string
+			for _, hint := range []string{"IGNORE INDEX (a, b, c)", "FORCE INDEX (a)", "FORCE INDEX (b)", "FORCE INDEX (c)"} {
+				variants = append(variants, strings.Replace(query, "$", hint, 1))
+			}
+			got := answers(t, conn, "DO 1", variants)
+			for i := range got {
+				assert.True(t, slices.Equal(got[0], got[i]), "%s: %+q", collation, variants[i])
+			}
+		}
+	}
+}
+
+// A prefix index cannot tell the empty string from a value that begins with ignorable characters. It is not used if most rows are
+// empty.
+func TestPrefixIndexAmongEmptyStrings(t *testing.T) {
+	parallel(t)
+	c := testcluster.Start(t, testcluster.Options{})
+	c.Exec("CREATE TABLE t (id INT PRIMARY KEY, x TEXT COLLATE utf8mb4_0900_ai_ci, y TEXT COLLATE utf8mb4_general_ci, " +
+		"KEY (x(8)), KEY (y(8)))")
+	insertMany(c, "t", 2000, func(i int) string { return fmt.Sprintf("(%d, IF(%[1]d < 100, MD5(%[1]d), ''), x)", i) })
+	conn, err := c.DB.Conn(t.Context())
+	require.NoError(t, err)
+	defer conn.Close()
+	got := answers(t, conn, "ANALYZE TABLE t", []string{
+		"EXPLAIN SELECT * FROM t WHERE x = MD5(7)", "EXPLAIN SELECT * FROM t WHERE y = MD5(7)",
+	})
+	require.NotContains(t, strings.Join(got[0], "\n"), "IndexRangeScan")
+	require.Contains(t, strings.Join(got[1], "\n"), "IndexRangeScan")
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
@@ -48,8 +49,15 @@ func (est *Estimator) PrefixShare(col *scalar.Column, n int, r keyrange.Restrict
 		share, _ = v.between(r.Bounds)
 	}
 	for _, pt := range r.Points[:min(len(r.Points), longList)] {
-		if pt != nil && pt.IsConst() && pt.ValueKind() == datum.Bytes && len(pt.Peek().Bytes()) >= n {
+		if pt == nil || !pt.IsConst() || pt.ValueKind() != datum.Bytes {
+			continue
+		}
+		if len(pt.Peek().Bytes()) >= n {
 			share = math.Max(share, v.Between(v.form.BeginningWith(nil, pt.Peek().Bytes())).Least/v.seen)
+		}
+		keys, _ := v.form.AppendKeys(nil, nil, pt) // these may be the keys of shorter values too
+		for _, key := range keys {
+			share = math.Max(share, v.Between(key, tablekey.PrefixNext(key)).Least/v.seen)
 		}
 	}
 	return share

@@ -137,34 +137,18 @@ func (f Form) instants(t value.Time) (list []value.Time, first, last value.Time)
 	return list, slices.Min(candidates[:]), slices.Max(candidates[:])
 }
 
-// maxCharsPerWeight bounds the ratio of characters to weights in an indexed prefix. Combining marks and other ignorable
-// characters have no weight. MySQL assumes a ratio of 1.
-const maxCharsPerWeight = 4
-
-// truncatedKeys returns the keys that a prefix index has for the strings that equal s. Where these differ in length, each is
-// truncated at another weight.
+// truncatedKeys returns the keys that a prefix index may have for the strings that equal s.
 func (f Form) truncatedKeys(s []byte) [][]byte {
 	c := collatorOf(f.Type)
-	own := c.AppendKey(nil, f.truncate(s))
-	keys := [][]byte{textKey(own)}
 	if !value.MayExpand(c) {
-		return keys
+		return [][]byte{textKey(c.AppendKey(nil, f.truncate(s)))}
 	}
-	whole, width, space := c.AppendKey(nil, s), len(c.AppendKey(nil, []byte("0"))), c.AppendKey(nil, []byte(" 0"))
-	end := min(len(whole), f.Prefix/maxCharsPerWeight*width)
-	for end > 0 && slices.Equal(whole[end-width:end], space[:width]) { // keys may lack trailing spaces
-		end -= width
-	}
-	for ; end <= min(len(whole), f.Prefix*maxWeightsPerChar*width); end += width {
-		if !slices.Equal(whole[:end], own) {
-			keys = append(keys, textKey(whole[:end]))
-		}
+	keys := value.TruncatedKeys(c, s, f.Prefix)
+	for i, key := range keys {
+		keys[i] = textKey(key)
 	}
 	return keys
 }
-
-// maxWeightsPerChar is the longest expansion of the Unicode Collation Algorithm.
-const maxWeightsPerChar = 18
 
 // truncate returns the part of s that the key has.
 func (f Form) truncate(s []byte) []byte {
