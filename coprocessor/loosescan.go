@@ -2,8 +2,10 @@ package coprocessor
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/tipb/go-tipb"
@@ -12,6 +14,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/storage/columnar/replicas"
@@ -28,6 +31,9 @@ type looseReader struct {
 	keep, drop uint64
 	// The least or greatest value of the next column is needed. Its NULLs are then a group of their own.
 	min, max bool
+	// zone is set if that column is a TIMESTAMP outside UTC. Its extremes are those of the wall-clock time, which keys do not have
+	// in order within a repeated hour. Each end of a group therefore extends to the nearest key outside such an hour.
+	zone *time.Location
 
 	group    []byte // the prefix of the current group
 	desc     bool   // the next column is in descending form, so the current group ends before the NULLs with its prefix
@@ -62,8 +68,10 @@ func (r *dagRun) newLooseReader(scan *tipb.Executor, reader *rangeReader) *loose
 		if info == nil {
 			return false
 		}
-		if !extreme || !r.followsKeyOrder(info) {
+		if !extreme || !followsKeyOrder(info) {
 			at++
+		} else if dependsOnTimeZone(&tipb.FieldType{Tp: info.Tp}, r.env.Expr.Location) {
+			l.zone = r.env.Expr.Location
 		}
 		l.columns = max(l.columns, at)
 		return true
@@ -104,13 +112,27 @@ func keyPosition(scan *tipb.Executor, e *tipb.Expr) (at int, info *tipb.ColumnIn
 	return at, info
 }
 
-// followsKeyOrder reports whether MIN and MAX order the values of a column as its keys do.
-func (r *dagRun) followsKeyOrder(info *tipb.ColumnInfo) bool {
+// followsKeyOrder reports whether MIN and MAX order the values of a column as its keys do, except in a repeated hour.
+func followsKeyOrder(info *tipb.ColumnInfo) bool {
 	switch info.Tp {
 	case column.TypeEnum, column.TypeSet, column.TypeBit, column.TypeJSON:
 		return false
 	}
-	return !dependsOnTimeZone(&tipb.FieldType{Tp: info.Tp}, r.env.Expr.Location)
+	return true
+}
+
+// isAmbiguous reports whether key, which is in the current group, continues with a time in a repeated hour of l.zone.
+func (l *looseReader) isAmbiguous(key []byte) bool {
+	if l.zone == nil || len(key) == len(l.group) {
+		return false
+	}
+	var room [9]byte
+	next, _, err := datum.AppendAscending(room[:0], key[len(l.group):])
+	if err != nil || len(next) != len(room) || next[0] != datum.FlagUint {
+		return false
+	}
+	local, _, err := value.Time(binary.BigEndian.Uint64(next[1:])).Local(l.zone)
+	return err == nil && local.ComesTwice(l.zone)
 }
 
 // Next implements executor.KVIterator.
@@ -130,7 +152,10 @@ func (l *looseReader) Next() (key, val []byte, ok bool, err error) {
 				return key, val, true, nil // the scan reports the error
 			}
 		}
-		if l.seen++; l.seen <= l.keep {
+		if !l.isAmbiguous(key) {
+			l.seen++
+		}
+		if l.seen <= l.keep {
 			l.key = append(l.key[:0], key...)
 			return key, val, true, nil
 		}
@@ -185,15 +210,17 @@ func (l *looseReader) skipGroup() (found bool, err error) {
 		rest.Start = rest.End
 	}
 	if needsLast {
-		if found, err = l.readLast(&coprocessor.KeyRange{Start: append(slices.Clone(l.key), 0), End: rest.Start}); err != nil {
+		if found, err = l.readLast(rest); err != nil {
 			return false, err
 		}
 	}
 	return found, r.narrowTo(rest)
 }
 
-// readLast copies the last pair of a range to l.key and l.val, if there is one.
-func (l *looseReader) readLast(kr *coprocessor.KeyRange) (found bool, err error) {
+// readLast copies the last pair between l.key and rest to l.key and l.val, if there is one. Ambiguous keys at the end become part
+// of rest instead.
+func (l *looseReader) readLast(rest *coprocessor.KeyRange) (found bool, err error) {
+	kr := &coprocessor.KeyRange{Start: append(slices.Clone(l.key), 0), End: rest.Start}
 	if bytes.Compare(kr.Start, kr.End) >= 0 {
 		return false, nil
 	}
@@ -202,6 +229,10 @@ func (l *looseReader) readLast(kr *coprocessor.KeyRange) (found bool, err error)
 	back := newRangeReader(l.r.snap, []*coprocessor.KeyRange{kr}, 0, opts)
 	back.writes = l.r.writes
 	key, val, found, err := back.Next()
+	for found && l.isAmbiguous(key) {
+		rest.Start = slices.Clone(key)
+		key, val, found, err = back.Next()
+	}
 	if found {
 		l.key, l.val = append(l.key[:0], key...), append(l.val[:0], val...)
 		l.r.note(key, val)

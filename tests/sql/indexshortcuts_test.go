@@ -283,3 +283,35 @@ func TestOrderOfNegativeZero(t *testing.T) {
 			"SELECT id FROM t FORCE INDEX (r) ORDER BY r DESC, id DESC LIMIT 4",
 		}))
 }
+
+// TestLooseScanOfTimestamps checks that the extremes of a TIMESTAMP are found by seeks in any zone, and are those of a scan also if
+// a group begins or ends in a repeated hour.
+func TestLooseScanOfTimestamps(t *testing.T) {
+	parallel(t)
+	c := testcluster.Start(t, testcluster.Options{})
+	c.Exec("CREATE TABLE t (id INT PRIMARY KEY, g INT, ts TIMESTAMP NULL, KEY up (g, ts), KEY down (g, ts DESC))")
+	const setBack, step, groups = 1729990800, 420, 40 // Berlin's clocks went from 03:00 to 02:00
+	insertMany(c, "t", groups*300, func(i int) string {
+		g, n := i%groups, i/groups
+		if g%2 == 1 {
+			n = -n
+		}
+		return fmt.Sprintf("(%d, %d, IF(%[1]d < 5, NULL, FROM_UNIXTIME(%[3]d)))", i, g, setBack+(g/2-10+n)*step)
+	})
+	conn, err := c.DB.Conn(t.Context())
+	require.NoError(t, err)
+	defer conn.Close()
+	answers(t, conn, "ANALYZE TABLE t", nil)
+	for _, before := range []string{"SET time_zone = '+05:30'", "SET time_zone = 'Europe/Berlin'", "BEGIN; DELETE FROM t WHERE id < 50"} {
+		answers(t, conn, before, nil)
+		for _, list := range []string{"MIN(ts)", "MAX(ts)", "MIN(ts), MAX(ts)"} {
+			for _, index := range []string{"up", "down"} {
+				query := "SELECT g, " + list + " FROM t USE INDEX (" + index + ") GROUP BY g ORDER BY g"
+				want := answers(t, conn, "SET scree_disabled_optimizations = 'loose_index_scan'", []string{query})
+				got := answers(t, conn, "SET scree_disabled_optimizations = ''", []string{query, "EXPLAIN ANALYZE " + query})
+				require.Equal(t, want[0], got[0], "%s: %s", before, query)
+				require.Less(t, sumOf(t, scannedRows, got[1]), 800, "%s: %s", before, query)
+			}
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
+	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -69,7 +70,7 @@ func (f *Finder) groupColumns(s *logical.Scan, ix *schema.Index, keys, extremes 
 		if at < 0 || columns[at].Offset < 0 || columns[at].Offset == s.Table.IntHandle {
 			return 0, false
 		}
-		if i < len(keys) || !f.isOrdered(c.Type) {
+		if i < len(keys) || !keyrange.Ordered(c.Type) {
 			at++
 		}
 		n = max(n, at)
