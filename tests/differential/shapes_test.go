@@ -378,6 +378,7 @@ func (g *generator) firstRows() relation {
 	direction := pick(g, "", " DESC")
 	order := pick(g, "", t.col(pick(g, "i", "sa", "sb", "d2", "ts", "r")).sql+direction+", ") + id.sql + direction
 	r := project(list, s, pick(g, "", " WHERE "+g.predicate(t.cols, 0))+fmt.Sprintf(" ORDER BY %s LIMIT %d", order, 1+g.IntN(5)))
+	r.sql += pick(g, "", "", " FOR UPDATE SKIP LOCKED")
 	r.ordered = true
 	return r
 }

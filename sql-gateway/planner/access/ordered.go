@@ -121,6 +121,16 @@ func (f *Finder) LimitPath(s *logical.Scan, count float64, best *Path) *Path {
 	return best
 }
 
+// AnyRowsPath is LimitPath, but also estimates best for count rows if it returns that path.
+func (f *Finder) AnyRowsPath(s *logical.Scan, count float64, best *Path) *Path {
+	if p := f.LimitPath(s, count, best); p != best {
+		return p
+	}
+	rows, _ := f.TableRows(s.Table)
+	f.estimateLimitedScan(s, best, rows, count)
+	return best
+}
+
 // orderedScanMargin is the safety factor on the rows that a filtered, ordered scan reads. The matching rows may come late in the
 // order.
 const orderedScanMargin = 4

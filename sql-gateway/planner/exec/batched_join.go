@@ -87,7 +87,9 @@ func (j *batchedJoinOp) beginPart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	j.join, err = sub.sorted(join, j.p.By, j.p.Cols)
+	if j.join = join; len(j.p.By) > 0 {
+		j.join, err = sub.sorted(join, j.p.By, j.p.Cols)
+	}
 	return err
 }
 

@@ -1,8 +1,10 @@
 package physical
 
 import (
+	"cmp"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -18,7 +20,7 @@ type BatchedJoin struct {
 	Outer  Node // reads the table in the order By
 	Joined Node // joins one batch with the other tables
 	Part   *logical.Part
-	By     []logical.OrderItem
+	By     []logical.OrderItem // empty for any order
 }
 
 // Part is the leaf of BatchedJoin.Joined that returns the current batch of outer rows.
@@ -35,7 +37,8 @@ func (p *BatchedJoin) Children() []Plan { return plans(p.Inputs()...) }
 
 // Explain shows the order and the size of the first batch.
 func (p *BatchedJoin) Explain() Explain {
-	return p.line(fmt.Sprintf("%s, %.0f rows of %s at first", orderText(p.By), p.Part.Rows, p.Part.Alias))
+	order := cmp.Or(orderText(p.By), "any order")
+	return p.line(fmt.Sprintf("%s, %.0f rows of %s at first", order, p.Part.Rows, p.Part.Alias))
 }
 
 // Inputs implements Node.
@@ -67,69 +70,86 @@ const (
 //
 // It returns nil if the rule does not apply.
 func (pl *Planner) batchedJoin(n *logical.Sort, count uint64, all Node) (Node, error) {
-	rows := pl.Estimate(n.Child).Rows
-	if _, ok := n.Child.(*logical.Join); !ok || rows <= float64(count) || !pl.Enabled(optimization.BatchedJoin) {
+	s := orderingScan(n.Child, n.By)
+	if s == nil {
 		return nil, nil
 	}
-	s := orderingScan(n.Child, n.By)
-	if s == nil || s.Table.Virtual || NeverHolds(s.Conds) {
+	return pl.joinInBatches(n.Child, s, n.By, float64(count), pl.budgetFor(all), all.Basics().Cols)
+}
+
+// joinInBatches plans the join n as a BatchedJoin that reads s in the order by, or in any order if that is empty. It returns nil
+// unless count rows cost less than budget. cols, unless nil, are the columns of the result.
+func (pl *Planner) joinInBatches(
+	n logical.Node, s *logical.Scan, by []logical.OrderItem, count, budget float64, cols []*scalar.Column,
+) (Node, error) {
+	rows := pl.Estimate(n).Rows
+	if _, ok := n.(*logical.Join); !ok || rows <= count || !pl.Enabled(optimization.BatchedJoin) ||
+		s.Table.Virtual || s.Table.Inverted || NeverHolds(s.Conds) {
 		return nil, nil
 	}
 	// need is the expected number of table rows that produce count joined rows. FirstPath adds a safety margin only for the scan's
 	// own predicates, so the margin for the join is added here.
-	need := math.Max(float64(count)*pl.Estimate(s).Rows/rows, 1)
-	path := pl.FirstPath(s, n.By, need*batchedJoinMargin, pl.ChoosePath(s, true))
-	if path == nil {
+	need := math.Max(count*pl.Estimate(s).Rows/rows, 1)
+	path := pl.ChoosePath(s, true)
+	if len(by) == 0 {
+		path = pl.AnyRowsPath(s, need*batchedJoinMargin, path)
+	} else if path = pl.FirstPath(s, by, need*batchedJoinMargin, path); path == nil {
 		return nil, nil
 	}
 	firstBatch := math.Min(math.Max(need, pl.MinRows(minFirstBatchRows)), maxFirstBatchRows)
 	part := &logical.Part{Alias: s.Alias, Out: s.Output(), Rows: firstBatch}
-	joined, err := pl.under(false, withPart(n.Child, s, part))
+	joined, err := pl.under(false, withPart(n, s, part))
 	if err != nil {
 		return nil, err
 	}
 	// The fixed cost of each batch outweighs the gain on small tables.
-	if path.Cost+math.Ceil(need*batchedJoinMargin/part.Rows)*Cost(joined) >= Cost(all) && pl.Enabled(optimization.SizeThresholds) {
+	if path.Cost+math.Ceil(need*batchedJoinMargin/part.Rows)*Cost(joined) >= budget {
 		return nil, nil
 	}
 	outer := pl.readerOn(s, path)
-	if !pl.useScanOrder(outer, n.By, true) {
+	if len(by) == 0 {
+		keepKeyOrder(outer, path.First)
+	} else if !pl.useScanOrder(outer, by, true) {
 		return nil, nil
 	}
 	optimization.BatchedJoin.Applied()
-	cols := all.Basics().Cols
-	base := pl.newBase("BatchedJoin", cols, math.Min(float64(count), rows))
-	return &BatchedJoin{base, pl.Arrange(outer, part.Out), pl.Arrange(joined, cols), part, n.By}, nil
+	if cols == nil {
+		cols = joined.Basics().Cols
+	}
+	base := pl.newBase("BatchedJoin", cols, count)
+	return &BatchedJoin{base, pl.Arrange(outer, part.Out), pl.Arrange(joined, cols), part, by}, nil
 }
 
 // batchedJoinMargin is the safety factor on the number of outer rows that must be joined before enough have matched.
 const batchedJoinMargin = 4
 
-// orderingScan returns the scan in n that has all columns of the order by. Every row of n must derive from exactly one row of that
-// scan. It returns nil if there is no such scan.
+// orderingScan returns the one of drivingScans(n) that has all columns of the order by, or nil.
 func orderingScan(n logical.Node, by []logical.OrderItem) *logical.Scan {
-	switch n := n.(type) {
-	case *logical.Scan:
-		own := scalar.SetOf(n.Cols)
-		for _, o := range by {
-			if !o.Expr.IsCol() || !own[o.Expr.Col] {
-				return nil
-			}
-		}
-		return n
-	case *logical.Select:
-		if scalar.AnyVolatile(n.Conds) {
-			return nil
-		}
-		return orderingScan(n.Child, by)
-	case *logical.Join:
-		if n.Kind == logical.JoinFull {
-			return nil
-		}
-		if s := orderingScan(n.Left, by); s != nil || n.Kind != logical.JoinInner {
+	for _, s := range drivingScans(n) {
+		own := scalar.SetOf(s.Cols)
+		if !slices.ContainsFunc(by, func(o logical.OrderItem) bool { return !o.Expr.IsCol() || !own[o.Expr.Col] }) {
 			return s
 		}
-		return orderingScan(n.Right, by)
+	}
+	return nil
+}
+
+// drivingScans returns the scans in n for which every row of n derives from exactly one row of the scan.
+func drivingScans(n logical.Node) []*logical.Scan {
+	switch n := n.(type) {
+	case *logical.Scan:
+		return []*logical.Scan{n}
+	case *logical.Select:
+		if !scalar.AnyVolatile(n.Conds) {
+			return drivingScans(n.Child)
+		}
+	case *logical.Join:
+		if n.Kind == logical.JoinInner {
+			return append(drivingScans(n.Left), drivingScans(n.Right)...)
+		}
+		if n.Kind != logical.JoinFull {
+			return drivingScans(n.Left)
+		}
 	}
 	return nil
 }

@@ -254,21 +254,34 @@ func (pl *Planner) planFirstRows(n, child logical.Node) (Node, error) {
 	case *logical.Stepwise:
 		count = n.Count
 	}
-	if _, locks := n.(*logical.Lock); locks && count > 0 {
-		if s, _ := scanBelow(child, nil); s != nil && !s.Table.Virtual && !s.Table.Inverted && pl.Enabled(optimization.LimitPushdown) {
-			return pl.planAnyRows(child, count)
-		}
-	}
-	s, sorts := child.(*logical.Sort)
-	if count == 0 || !sorts || s.First > 0 {
+	if count == 0 {
 		return nil, nil
 	}
-	pl.chooseOrderedPath(s, count)
-	p, err := pl.under(false, s.Child)
-	if err != nil || !pl.useScanOrder(p, s.By, true) {
-		return nil, err
+	_, locks := n.(*logical.Lock)
+	if s, _ := scanBelow(child, nil); locks && s != nil && !s.Table.Virtual && !s.Table.Inverted {
+		if pl.Enabled(optimization.LimitPushdown) {
+			return pl.planAnyRows(child, count)
+		}
+		return nil, nil
 	}
-	return p, nil
+	s, sorts := child.(*logical.Sort)
+	switch {
+	case sorts && s.First == 0:
+		pl.chooseOrderedPath(s, count)
+	case !sorts && locks:
+		s = &logical.Sort{Child: child}
+	default:
+		return nil, nil
+	}
+	p, err := pl.under(false, s.Child)
+	if err != nil || sorts && pl.useScanOrder(p, s.By, true) {
+		return p, err
+	}
+	first, err := pl.firstJoinedRows(s.Child, s.By, count, p)
+	if first == nil && !sorts {
+		return p, err
+	}
+	return first, err
 }
 
 // planAnyRows is planFirstRows for a scan without a sort. It is read in key order all the same, so that its limit can grow.
@@ -278,18 +291,22 @@ func (pl *Planner) planAnyRows(n logical.Node, count uint64) (Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	below := p
-	for project, ok := below.(*Project); ok; project, ok = below.(*Project) {
-		below = project.Child
-	}
-	if l, ok := below.(*Lookup); ok && l.Merged == nil {
-		below = l.Index
-	}
-	if r, ok := below.(*Reader); ok && r.Prefixes == nil {
-		r.Order = &scanOrder{}
-		r.Scan.Order, r.Scan.Path.First = r.Order, float64(count)
-		r.scaleToLimit(float64(count))
-		r.Rows = min(r.Rows, float64(count))
-	}
+	keepKeyOrder(p, float64(count))
 	return p, nil
+}
+
+// keepKeyOrder makes the scan in p a growing read of which about count rows are needed; see Reader.Grows.
+func keepKeyOrder(p Node, count float64) {
+	for project, ok := p.(*Project); ok; project, ok = p.(*Project) {
+		p = project.Child
+	}
+	if l, ok := p.(*Lookup); ok && l.Merged == nil {
+		p = l.Index
+	}
+	if r, ok := p.(*Reader); ok && r.Prefixes == nil {
+		r.Order = &scanOrder{}
+		r.Scan.Order, r.Scan.Path.First = r.Order, count
+		r.scaleToLimit(count)
+		r.Rows = min(r.Rows, count)
+	}
 }

@@ -1,0 +1,86 @@
+package physical
+
+import (
+	"math"
+
+	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+)
+
+// This file plans inputs that are read only as far as their consumer needs them, where no LIMIT says how far that is. count is an
+// estimate. The functions return nil if there is no such plan, or if it would cost more than budget.
+
+// firstRowsPlanner plans n so that it returns its rows in the order by.
+type firstRowsPlanner func(n logical.Node, by []logical.OrderItem, count float64) (Node, error)
+
+// throughRows plans the projections and filters at the top of n, which keep the order of their input. input plans what is below.
+func (pl *Planner) throughRows(n logical.Node, by []logical.OrderItem, count float64, input firstRowsPlanner) (Node, error) {
+	switch n := n.(type) {
+	case *logical.Project:
+		p, err := pl.throughRows(n.Child, below(by, n.Exprs, n.Out), count, input)
+		if p == nil {
+			return nil, err
+		}
+		return pl.newProjection(p, n.Exprs, n.Out), nil
+	case *logical.Select:
+		share := pl.ShareOf(n)
+		p, err := pl.throughRows(n.Child, by, math.Min(count/share, pl.Estimate(n.Child).Rows), input)
+		if p == nil {
+			return nil, err
+		}
+		return pl.newSelection(p, n.Conds, share), nil
+	}
+	return input(n, by, count)
+}
+
+// rowsInOrder plans n, which is the scan s or a join of it, in an order of the columns of s.
+func (pl *Planner) rowsInOrder(n logical.Node, s *logical.Scan, by []logical.OrderItem, count, budget float64) (Node, error) {
+	if n != logical.Node(s) {
+		return pl.joinInBatches(n, s, by, count, budget, nil)
+	}
+	if NeverHolds(s.Conds) {
+		return nil, nil
+	}
+	if path := pl.FirstPath(s, by, count, pl.ChoosePath(s, true)); path != nil {
+		if p := pl.readerOn(s, path); pl.useScanOrder(p, by, true) {
+			return p, nil
+		}
+	}
+	return nil, nil
+}
+
+// firstJoinedRows plans the joins of n in batches of one table (rule batched_join). Without an order, any table may drive them.
+// whole is the plan of all rows.
+func (pl *Planner) firstJoinedRows(n logical.Node, by []logical.OrderItem, count uint64, whole Node) (Node, error) {
+	if logical.IsVolatile(n) {
+		return nil, nil
+	}
+	return pl.throughRows(n, by, float64(count), func(n logical.Node, by []logical.OrderItem, count float64) (best Node, _ error) {
+		for _, s := range drivingScans(n) {
+			if orderingScan(s, by) != nil {
+				p, err := pl.joinInBatches(n, s, by, count, pl.budgetFor(whole), nil)
+				if err != nil {
+					return nil, err
+				}
+				best = cheaper(best, p)
+			}
+		}
+		return best, nil
+	})
+}
+
+// budgetFor returns the cost that an alternative to whole has to stay below.
+func (pl *Planner) budgetFor(whole Node) float64 {
+	if !pl.Enabled(optimization.SizeThresholds) {
+		return math.Inf(1)
+	}
+	return Cost(whole)
+}
+
+// cheaper returns the plan that costs less. Either may be nil.
+func cheaper(a, b Node) Node {
+	if a == nil || b != nil && Cost(b) < Cost(a) {
+		return b
+	}
+	return a
+}

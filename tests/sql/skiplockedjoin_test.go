@@ -1,0 +1,43 @@
+package sql
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/testcluster"
+)
+
+// TestSkipLockedOverJoin checks that SKIP LOCKED with LIMIT joins only the first rows, and goes on past those that are held.
+func TestSkipLockedOverJoin(t *testing.T) {
+	parallel(t)
+	c := testcluster.Start(t, testcluster.Options{})
+	c.Exec("CREATE TABLE jobs (id INT PRIMARY KEY, state INT, due INT, owner INT, KEY (state, due))",
+		"CREATE TABLE owners (id INT PRIMARY KEY, active INT)")
+	insertMany(c, "jobs", 10_000, func(i int) string { return fmt.Sprintf("(%d, 0, %[1]d, %d)", i, i%5000) })
+	insertMany(c, "owners", 5000, func(i int) string { return fmt.Sprintf("(%d, %d)", i, i%2) })
+	c.Exec("ANALYZE TABLE jobs, owners")
+	conn, err := c.DB.Conn(t.Context())
+	require.NoError(t, err)
+	defer conn.Close()
+	holder, err := c.DB.Conn(t.Context())
+	require.NoError(t, err)
+	defer holder.Close()
+	answers(t, holder, "BEGIN PESSIMISTIC", []string{"SELECT id FROM jobs WHERE id < 100 FOR UPDATE"})
+	const joined = "SELECT j.id FROM jobs j JOIN owners o ON o.id = owner WHERE "
+	for query, want := range map[string][]string{
+		joined + "active = 1 ORDER BY j.id LIMIT 2 FOR UPDATE SKIP LOCKED":                                                   {"101", "103"},
+		joined + "active = 1 AND state = 0 ORDER BY due LIMIT 1, 1 FOR UPDATE OF j SKIP LOCKED":                              {"103"},
+		joined + "active = 0 ORDER BY j.id DESC LIMIT 1 FOR SHARE SKIP LOCKED":                                               {"9998"},
+		joined + "state = 0 LIMIT 1 FOR UPDATE OF j SKIP LOCKED":                                                             {"100"},
+		"SELECT j.id + active FROM jobs j LEFT JOIN owners o ON o.id = owner ORDER BY j.id LIMIT 1 FOR UPDATE SKIP LOCKED":   {"100"},
+		"SELECT id FROM jobs WHERE owner IN (SELECT id FROM owners WHERE active) ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED": {"101"},
+	} {
+		got := answers(t, conn, "BEGIN PESSIMISTIC", []string{query, "EXPLAIN ANALYZE " + query, "ROLLBACK"})
+		assert.Equal(t, want, got[0], query)
+		assert.Less(t, sumOf(t, scannedRows, got[1]), 2500, "%s\n%s", query, strings.Join(got[1], "\n"))
+	}
+}
