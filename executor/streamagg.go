@@ -23,15 +23,26 @@ type streamAggregation struct {
 	rest  []arrow.Array
 	rows  int // of rest: evaluated, and not in the table yet
 	done  bool
+	eager bool // groups are put out after each batch that completes one
 	account
 }
 
 func newStreamAggregation(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
-	eval, plan, err := compileGroups(e.Aggregation, inputs[0], env)
+	return streamGroups(e.Aggregation, inputs[0], env, false)
+}
+
+// NewOrderedAggregation aggregates an input that has the rows of each group together. It returns the groups in their order, and
+// reads no batch beyond the one that completes the group that is asked for.
+func NewOrderedAggregation(a *tipb.Aggregation, in Operator, env *Env) (Operator, error) {
+	return streamGroups(a, in, env, true)
+}
+
+func streamGroups(a *tipb.Aggregation, in Operator, env *Env, eager bool) (Operator, error) {
+	eval, plan, err := compileGroups(a, in, env)
 	if err != nil {
 		return nil, err
 	}
-	s := &streamAggregation{in: inputs[0], eval: eval, plan: plan, account: newAccount(env)}
+	s := &streamAggregation{in: in, eval: eval, plan: plan, eager: eager, account: newAccount(env)}
 	s.table, err = plan.newTable()
 	return s, err
 }
@@ -102,10 +113,13 @@ func (s *streamAggregation) fill(ctx context.Context) error {
 // add takes rows in. Of a full table, whose groups end here, those from the first new group on are kept for the next.
 func (s *streamAggregation) add(cols []arrow.Array, rows int) error {
 	t := s.table
-	if t.count < batchRows(s.plan.env.Expr) {
+	if rows == 0 || !s.eager && t.count < batchRows(s.plan.env.Expr) {
 		return t.add(cols, rows)
 	}
 	groups := t.number(cols, rows)
+	if s.eager { // the table ends before the last group of the batch, unless that is its only one
+		t.setGroups(max(int(groups[rows-1]), t.count, 1))
+	}
 	first := 0
 	for first < rows && int(groups[first]) < t.count {
 		first++

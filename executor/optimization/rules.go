@@ -82,6 +82,7 @@ const (
 	OrderedInList
 	MinMaxToTopN
 	LooseIndexScan
+	OrderedAggregation
 	SkipScan
 	LateRowLookup
 	LimitPushdown
@@ -165,6 +166,7 @@ var ruleNames = [...]string{
 	OrderedInList:               "ordered_in_list",
 	MinMaxToTopN:                "min_max_to_top_n",
 	LooseIndexScan:              "loose_index_scan",
+	OrderedAggregation:          "ordered_aggregation",
 	SkipScan:                    "skip_scan",
 	LateRowLookup:               "late_row_lookup",
 	LimitPushdown:               "limit_pushdown",

@@ -195,3 +195,27 @@ func (g *generator) pointJoin() relation {
 	list := []value{pick(g, l.cols...), r.col("id"), pick(g, r.cols...)}
 	return project(list, s, fmt.Sprintf(" WHERE %s = %d", l.col("id").sql, g.IntN(20)))
 }
+
+// firstGroups takes the first groups by columns of a key, of one table or of a join.
+func (g *generator) firstGroups() relation {
+	t, key := g.compositeKey()
+	s, keys, direction := t.source, key[:1+g.IntN(len(key))], pick(g, "", " DESC")
+	if g.oneIn(4) {
+		keys = scope{t.col("id"), pick(g, t.cols...)}
+	}
+	if other := g.table(tables[2]); g.oneIn(3) {
+		s = join(s, pick(g, "JOIN", "LEFT JOIN"), other.source, t.col("p3").sql+" = "+other.col(pick(g, "id", "p3")).sql)
+	}
+	r := g.grouping(s, keys, pick(g, "", "", " WHERE "+g.bound(key[0]), " WHERE "+g.predicate(s.cols, 0)))
+	limit := fmt.Sprintf(" LIMIT %d, %d", pick(g, 0, 0, 2), 1+g.IntN(3))
+	if g.oneIn(4) { // any groups will do
+		r.sql += limit
+		return project([]value{exactValue("COUNT(*)")}, g.derived(r), "")
+	}
+	var order []string
+	for i := range keys {
+		order = append(order, fmt.Sprint(i+1, direction))
+	}
+	r.sql, r.ordered = r.sql+" ORDER BY "+strings.Join(order, ", ")+limit, true
+	return r
+}

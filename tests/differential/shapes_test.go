@@ -34,6 +34,7 @@ var shapes = map[string]func(*generator) relation{
 	"first rows":                 (*generator).firstRows,
 	"key disjunction":            (*generator).keyDisjunction,
 	"key prefix groups":          (*generator).groupsByKeyPrefix,
+	"first groups":               (*generator).firstGroups,
 	"later key columns":          (*generator).laterKeyColumns,
 	"first rows of each key":     (*generator).firstRowsOfEachKey,
 	"next row":                   (*generator).nextRow,

@@ -282,6 +282,8 @@ func roles(q *Query) map[physical.Node]string {
 			}
 		case *physical.Recursive:
 			m[p.Seed], m[p.Step] = "(Seed Part)", "(Recursive Part)"
+		case *physical.FirstGroups:
+			m[p.Whole] = "(Fallback)"
 		case *physical.BatchedJoin:
 			m[p.Outer], m[p.Joined] = "(Build)", "(Probe)"
 		case *physical.Lookup:

@@ -162,7 +162,7 @@ func (b *mysqlBlock) describe(p physical.Node) jsonObject {
 		if len(p.Keys) == 0 {
 			return b.describe(p.Child)
 		}
-		return b.wrap(name, p.Child, jsonMember{"using_temporary_table", true}, jsonMember{"using_filesort", false})
+		return b.wrap(name, p.Child, jsonMember{"using_temporary_table", p.MaxRows == 0}, jsonMember{"using_filesort", false})
 	case *physical.Window:
 		var functions []string
 		for _, f := range p.Node.Funcs {
@@ -194,7 +194,7 @@ func skipRowOperators(p physical.Node) physical.Node {
 	for {
 		switch p.(type) {
 		case *physical.Select, *physical.Project, *physical.Limit, *physical.Lock, *physical.Single,
-			*physical.GrandTotal, *physical.Stepwise:
+			*physical.GrandTotal, *physical.Stepwise, *physical.FirstGroups:
 			p = p.Inputs()[0]
 		default:
 			return p

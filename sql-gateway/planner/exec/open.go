@@ -337,6 +337,9 @@ func (o *opener) tree(p physical.Node) (*tipb.Executor, error) {
 		if err != nil {
 			return nil, err
 		}
+		if a, ok := p.(*physical.Aggregate); ok && a.MaxRows > 0 {
+			return o.orderedAggregation(a, child)
+		}
 		return o.describe(p, child)
 	case *physical.Limit:
 		if f := o.fetched; f != nil && f.of == p {
@@ -601,6 +604,8 @@ func (o *opener) root(p physical.Node) (executor.Operator, error) {
 		return o.working[p.Of].workingTable(p), nil
 	case *physical.BatchedJoin:
 		return o.batchedJoin(p)
+	case *physical.FirstGroups:
+		return o.firstGroups(p)
 	case *physical.Part:
 		return executor.NewValues(p.Types(), o.parts[p.Of]...), nil
 	case *physical.Apply:

@@ -19,6 +19,8 @@ func Cost(p Node) float64 {
 		return rows * cost.LookupCost // the table side of an index lookup
 	case *Reader:
 		return sum + cost.SendCost*rows
+	case *FirstGroups:
+		return Cost(p.Ordered)
 	case *Exchange:
 		return Cost(p.Reader)
 	case *Join:

@@ -321,6 +321,8 @@ func plainInputs(p Node) (slots []*Node) {
 		return []*Node{&p.Child}
 	case *Lock:
 		return []*Node{&p.Child}
+	case *FirstGroups:
+		return []*Node{&p.Whole}
 	case *Apply:
 		return []*Node{&p.Left}
 	case *Recursive:

@@ -24,6 +24,7 @@
 //	loose_index_scan.go         loose_index_scan
 //	min_max_to_top_n.go         min_max_to_top_n
 //	order.go                    sort_elimination, late_projection, top_n_below_join
+//	ordered_aggregation.go      ordered_aggregation
 //	partial_order.go            ordered_in_list, partial_sort
 //	skip_scan.go                skip_scan
 //

@@ -72,6 +72,8 @@ type (
 		Keys  []*scalar.Expr
 		Aggs  []*AggFunc
 		Mode  tipb.AggFunctionMode
+		// MaxRows is not 0 if the input has the rows of each group together. It bounds the rows that are read; see FirstGroups.
+		MaxRows int
 	}
 	Sort struct {
 		Base
@@ -463,7 +465,9 @@ func (pl *Planner) limited(n *logical.Limit) (Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	child = pl.pushLimit(child, total)
+	if child, err = pl.firstGroups(n.Child, nil, total, pl.pushLimit(child, total)); err != nil {
+		return nil, err
+	}
 	rows := math.Min(child.Basics().Rows, float64(n.Count))
 	return pl.skipEntries(&Limit{pl.newBase("Limit", child.Basics().Cols, rows), child, n.Offset, n.Count, n.Found}, total), nil
 }
@@ -546,7 +550,11 @@ func (pl *Planner) sorted(n *logical.Sort, count uint64, topN bool) (Node, error
 			pl.pushTopN(child, n, count, rows)
 		}
 	}
-	return &Sort{Base: pl.newBase(name, child.Basics().Cols, rows), Child: child, By: n.By, TopN: topN, Count: count, Keys: n.Keys}, nil
+	p := &Sort{Base: pl.newBase(name, child.Basics().Cols, rows), Child: child, By: n.By, TopN: topN, Count: count, Keys: n.Keys}
+	if topN && n.Keys == 0 {
+		return pl.firstGroups(n.Child, n.By, count, p)
+	}
+	return p, nil
 }
 
 const maxPushedTopN = 1 << 16

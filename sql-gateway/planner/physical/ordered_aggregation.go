@@ -1,0 +1,126 @@
+package physical
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+)
+
+// FirstGroups returns the rows of Ordered, which computes groups one after another up to a limit. If that needs far more rows than
+// estimated, because the first groups are large or HAVING rejects them, it returns those of Whole instead.
+type FirstGroups struct {
+	Base
+	Ordered, Whole Node
+	groups         *Aggregate // the one in Ordered
+}
+
+// Inputs implements Node.
+func (p *FirstGroups) Inputs() []Node { return []Node{p.Ordered, p.Whole} }
+
+// Children implements Plan.
+func (p *FirstGroups) Children() []Plan { return plans(p.Inputs()...) }
+
+// Explain shows when the second plan runs.
+func (p *FirstGroups) Explain() Explain {
+	return p.line(fmt.Sprintf("fall back after %d rows", p.groups.MaxRows))
+}
+
+// An ordered aggregation is abandoned once it has read minRowsMargin times the estimated rows, and has also spent maxWastedShare of
+// the cost of computing all groups.
+const (
+	minRowsMargin  = 4
+	maxWastedShare = 0.1
+)
+
+// firstGroups plans the first count rows of n in the order by, which may be empty (rule ordered_aggregation). whole is the plan
+// that computes all groups for them.
+//
+// Precondition: n is an aggregation, possibly below filters and projections, and is not volatile. Its keys and by are columns of
+// one table, a key of which keeps the rows of each group together and has the groups in that order. Reading the expected groups
+// costs much less than whole.
+//
+//	TopN[a](Aggregate[a; COUNT(*)](t))  =>  Limit(StreamAggregate[a; COUNT(*)](IndexScan[a; keep order](t)))
+//
+// It returns whole if the rule does not apply.
+func (pl *Planner) firstGroups(n logical.Node, by []logical.OrderItem, count uint64, whole Node) (Node, error) {
+	if count > maxPushedTopN || !isGrouped(n) || !pl.Enabled(optimization.OrderedAggregation) || logical.IsVolatile(n) {
+		return whole, nil
+	}
+	var groups *Aggregate
+	budget := pl.budgetFor(whole)
+	p, err := pl.throughRows(n, by, float64(count), func(n logical.Node, by []logical.OrderItem, count float64) (_ Node, err error) {
+		if groups, err = pl.groupsInOrder(n.(*logical.Aggregate), by, count, budget); groups == nil {
+			return nil, err
+		}
+		return groups, nil
+	})
+	if p == nil || 2*Cost(p)+cost.RequestCost >= budget {
+		return whole, err
+	}
+	optimization.OrderedAggregation.Applied()
+	margin := math.Max(minRowsMargin, maxWastedShare*Cost(whole)/Cost(p))
+	groups.MaxRows = int(math.Min(float64(groups.MaxRows)*margin, math.MaxInt32))
+	have, rows := scalar.SetOf(p.Basics().Cols), math.Min(whole.Basics().Rows, float64(count))
+	cols := slices.DeleteFunc(slices.Clone(whole.Basics().Cols), func(c *scalar.Column) bool { return !have[c] })
+	first := &Limit{Base: pl.newBase("Limit", cols, rows), Child: pl.Arrange(p, cols), Count: count}
+	return &FirstGroups{pl.newBase("FirstGroups", cols, rows), first, pl.Arrange(whole, cols), groups}, nil
+}
+
+// isGrouped reports whether n is an aggregation with keys, possibly below filters and projections.
+func isGrouped(n logical.Node) bool {
+	switch n := n.(type) {
+	case *logical.Project, *logical.Select:
+		return isGrouped(n.Inputs()[0])
+	case *logical.Aggregate:
+		return len(n.Keys) > 0
+	}
+	return false
+}
+
+// groupsInOrder returns the cheapest aggregation that has the groups of n in the order by, and reads only the rows of the groups
+// that are asked for. count of them are expected to be, and MaxRows is the estimate of their rows. It returns nil if there is none.
+func (pl *Planner) groupsInOrder(n *logical.Aggregate, by []logical.OrderItem, count, budget float64) (*Aggregate, error) {
+	exprs, cols := slices.Clone(n.Keys), slices.Clone(n.KeyCols)
+	for _, f := range n.Aggs {
+		if f.Tp == tipb.ExprType_First {
+			exprs, cols = append(exprs, f.Args[0]), append(cols, f.Out)
+		}
+	}
+	items, written := below(by, exprs, cols), slices.Concat(OrderExprs(by), n.Keys)
+	for _, k := range n.Keys {
+		items = append(items, logical.OrderItem{Expr: k})
+	}
+	groups := pl.Estimate(n).Rows
+	need := (count + 1) * pl.Estimate(n.Child).Rows / groups // the last group ends with a row of the next
+	child, err := pl.throughRows(n.Child, items, need, func(n logical.Node, items []logical.OrderItem, need float64) (Node, error) {
+		s, keys := orderingScan(n, items), []*scalar.Column{}
+		for i, o := range items {
+			if s == nil || !o.Expr.HasOwnCollation() || o.Expr.Type.Collate != written[i].Type.Collate {
+				return nil, nil
+			}
+			keys = append(keys, o.Expr.Col)
+		}
+		var best Node
+		for _, order := range pl.GroupOrders(s, items[:len(by)], keys[len(by):]) {
+			p, err := pl.rowsInOrder(n, s, order, need, budget)
+			if err != nil {
+				return nil, err
+			}
+			best = cheaper(best, p)
+		}
+		return best, nil
+	})
+	if child == nil {
+		return nil, err
+	}
+	a := pl.wholeAgg(n, child, math.Min(count, groups)).(*Aggregate)
+	a.name, a.MaxRows = "StreamAgg", int(math.Min(math.Ceil(need), math.MaxInt32))
+	return a, nil
+}
