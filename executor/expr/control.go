@@ -117,6 +117,9 @@ func (n *choiceNode) eval(in *input) (*vec, error) {
 		if err != nil {
 			return nil, err
 		}
+		if _, isColumn := n.branches[k].value.(*columnNode); isColumn && n.out.kind == column.Bytes && len(taken) == in.len() {
+			return n.branches[k].got, nil // the strings need no copy
+		}
 		if err := n.fill(k, taken); err != nil {
 			return nil, err
 		}

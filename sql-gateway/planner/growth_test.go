@@ -135,6 +135,39 @@ func TestFunctionsBesideJSONTableRunOnce(t *testing.T) {
 	}
 }
 
+// A call that uses both a document and a column of its JSON_TABLE does not copy the document for each row.
+func TestCallsWithDocumentAndItemDoNotCopy(t *testing.T) {
+	w := newWorld(t)
+	w.ddl("CREATE TABLE t (id INT PRIMARY KEY, doc TEXT)")
+	w.ddl("CREATE TABLE one (k INT PRIMARY KEY)")
+	w.insert("one", "0")
+	const small, large = 1200, 3600
+	for _, n := range []int{small, large} {
+		w.insert("t", fmt.Sprintf("%d|[%s]", n, numbered(n, ",", "%[2]d")))
+	}
+	const item, left = "JSON_EXTRACT(doc, CONCAT('$[', i - 1, ']'))", "t LEFT JOIN" + jsonItems
+	for _, join := range []string{"t JOIN" + jsonItems, left + "ON TRUE", left + "ON i > 0"} {
+		for _, query := range []string{
+			"SELECT MAX(CAST(" + item + " AS SIGNED)) FROM %s WHERE id = %d",
+			"SELECT COUNT(*) FROM %s WHERE id = %d AND " + item + " = i",
+			"SELECT " + item + " FROM %s WHERE id = %d ORDER BY i DESC LIMIT 1",
+			"SELECT MAX(CAST(" + item + " AS SIGNED)) FROM %s JOIN one ON k = i DIV 9999 WHERE id = %d",
+			"SELECT COUNT(*) FROM %s JOIN one ON k = " + item + " DIV 9999 WHERE id = %d",
+			"SELECT DISTINCT MAX(CAST(" + item + " AS SIGNED)) OVER (ORDER BY i DESC) FROM %s WHERE id = %d",
+			"SELECT COUNT(*) FROM %s WHERE id = %d AND SUBSTRING(CAST(doc AS BINARY), i, 1) <> ''",
+		} {
+			work := func(n int) float64 {
+				return allocated(func() {
+					rows, err := w.query(fmt.Sprintf(query, join, n))
+					require.NoError(t, err)
+					require.Equal(t, []string{fmt.Sprint(n)}, rows)
+				})
+			}
+			assert.Less(t, work(large), 4.5*work(small), "%s: %s", join, query)
+		}
+	}
+}
+
 // A function of the document fails only if a row evaluates it.
 func TestFunctionsBesideJSONTableKeepTheirGuards(t *testing.T) {
 	w := newWorld(t)
@@ -144,6 +177,12 @@ func TestFunctionsBesideJSONTableKeepTheirGuards(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []string{"1\t2", "2\t\\N", "3\t3"}, rows)
 	_, err = w.query("SELECT JSON_LENGTH(other) FROM t," + jsonItems)
+	require.ErrorContains(t, err, "Invalid JSON")
+	const joined = "SELECT JSON_LENGTH(other, CONCAT('$[', i, ']')) FROM t," + jsonItems + "JOIN (SELECT id AS k FROM t) o ON k = i "
+	rows, err = w.query(joined + "* 2")
+	require.NoError(t, err)
+	require.Equal(t, []string{"1"}, rows)
+	_, err = w.query(joined)
 	require.ErrorContains(t, err, "Invalid JSON")
 }
 

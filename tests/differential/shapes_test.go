@@ -389,7 +389,8 @@ func (g *generator) jsonTable() relation {
 	s := t.source
 	items := " JSON_TABLE(" + t.alias + ".j, '$[*]' COLUMNS (n INT PATH '$')) items"
 	s.sql += pick(g, ","+items, " LEFT JOIN"+items+" ON TRUE", " LEFT JOIN"+items+" ON items.n > 1")
-	beside := exactValue(pick(g, "JSON_LENGTH(%s.j)", "JSON_VALUE(%s.j, '$[1]' RETURNING SIGNED)", "(%s.j IS NULL)"), t.alias)
+	beside := exactValue(pick(g, "JSON_LENGTH(%s.j)", "JSON_VALUE(%s.j, '$[1]' RETURNING SIGNED)", "(%s.j IS NULL)",
+		"JSON_LENGTH(%s.j, CONCAT('$[', items.n, ']'))"), t.alias)
 	s.cols = append(s.cols, exactValue("items.n"), beside)
 	return project([]value{t.col("id"), exactValue("items.n"), beside, g.expr(s.cols)}, s, " WHERE "+g.predicate(s.cols, 1))
 }

@@ -169,10 +169,7 @@ func (a *applyOp) appendLeft(out *rowSink) (size int) {
 			out.cols[k].AppendZero()
 			continue
 		}
-		out.cols[k].AppendFrom(c, i)
-		if strings, ok := c.(*array.Binary); ok {
-			size += strings.ValueLen(i)
-		}
+		size += out.repeat(k, c, i, a.o.env.Expr)
 	}
 	return size
 }
@@ -293,7 +290,10 @@ func (o *opener) equalRow(eqs []*scalar.Expr, cols []*scalar.Column, row []datum
 }
 
 // rowSink collects rows into a batch.
-type rowSink struct{ cols []*column.Builder }
+type rowSink struct {
+	cols    []*column.Builder
+	aliases map[int]arrow.Array // columns of a single row that replace their builders; see repeat
+}
 
 func newRowSink(fields []*tipb.FieldType) *rowSink {
 	s := &rowSink{}
@@ -308,6 +308,31 @@ func (s *rowSink) appendColumns(at int, cols []arrow.Array, i int) error {
 		s.cols[at+k].AppendFrom(c, i)
 	}
 	return nil
+}
+
+// minAliasedBytes is the size from which a batch for each row costs less than a copy of a value.
+const minAliasedBytes = 8 << 10
+
+// repeat appends row i of c, an input column of a lateral join, to column k. It returns the bytes to count towards maxLateralBytes.
+// A large value ends the batch. In the first row it is not copied, so the batch is valid only as long as c.
+func (s *rowSink) repeat(k int, c arrow.Array, i int, x *expr.Context) (size int) {
+	strings, ok := c.(*array.Binary)
+	if ok && c.IsValid(i) {
+		size = strings.ValueLen(i)
+	}
+	switch {
+	case size < expr.Threshold(x, minAliasedBytes, 16):
+		s.cols[k].AppendFrom(c, i)
+		return size
+	case s.cols[k].Len() > 0:
+		s.cols[k].AppendFrom(c, i)
+	default:
+		if s.cols[k].AppendZero(); s.aliases == nil {
+			s.aliases = map[int]arrow.Array{}
+		}
+		s.aliases[k] = column.Binary(1, []int32{0, int32(size)}, strings.Value(i), nil, 0)
+	}
+	return maxLateralBytes
 }
 
 func (s *rowSink) appendDatums(at int, row []datum.Datum) error {
@@ -343,6 +368,9 @@ func (s *rowSink) batch() executor.Batch {
 	for i, c := range s.cols {
 		b.Rows = c.Len()
 		b.Cols[i] = c.Detach()
+	}
+	for k, c := range s.aliases {
+		b.Cols[k] = c
 	}
 	return b
 }

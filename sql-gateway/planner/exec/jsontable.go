@@ -34,8 +34,7 @@ type jsonTableOp struct {
 
 	input     executor.Batch
 	next      int           // the first row of input that has not been expanded
-	width     int           // the bytes of the passed strings and documents in the row before next
-	extracted []datum.Datum // the rows of its document, one after another
+	extracted []datum.Datum // the rows of the document before next, one after another
 	sent      int           // the number of values in extracted that have been output
 }
 
@@ -64,9 +63,9 @@ func (t *jsonTableOp) Next(ctx context.Context) (_ executor.Batch, err error) {
 		case t.sent < len(t.extracted):
 			row := t.extracted[t.sent:][:len(t.node.Out)]
 			t.sent += len(row)
-			rows, size = rows+1, size+t.width+payloadSize(row...)
+			rows, size = rows+1, size+payloadSize(row...)
 			for k, at := range t.passed {
-				out.cols[k].AppendFrom(t.input.Cols[at], t.input.Row(t.next-1))
+				size += out.repeat(k, t.input.Cols[at], t.input.Row(t.next-1), t.x)
 			}
 			err = out.appendDatums(len(t.passed), row)
 		case t.next < t.input.Len():
@@ -97,13 +96,10 @@ func payloadSize(row ...datum.Datum) (n int) {
 // expand extracts the rows of the document in the next input row.
 func (t *jsonTableOp) expand() error {
 	i, fields := t.input.Row(t.next), t.Operator.Fields()
-	t.next, t.width, t.extracted, t.sent = t.next+1, 0, t.extracted[:0], 0
+	t.next, t.extracted, t.sent = t.next+1, t.extracted[:0], 0
 	doc, err := document(datum.FromColumn(t.input.Cols[t.doc], i, fields[t.doc]))
 	if err != nil {
 		return err
-	}
-	for _, at := range t.passed {
-		t.width += payloadSize(datum.FromColumn(t.input.Cols[at], i, fields[at]))
 	}
 	if doc != nil {
 		err = t.rows(t.node.Rows, doc, make([]datum.Datum, len(t.node.Out)), func(row []datum.Datum) error {

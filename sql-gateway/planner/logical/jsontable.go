@@ -3,6 +3,7 @@ package logical
 import (
 	"slices"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -50,3 +51,18 @@ func (n *JSONTable) Columns() []*scalar.Column {
 
 // Inputs implements Node.
 func (n *JSONTable) Inputs() []Node { return []Node{n.Child} }
+
+// HasJSONTable reports whether n contains a JSONTable.
+func HasJSONTable(n Node) bool {
+	_, ok := n.(*JSONTable)
+	return ok || slices.ContainsFunc(n.Inputs(), HasJSONTable)
+}
+
+// minLongString is the declared length from which a string is not repeated.
+const minLongString = 1000
+
+// IsLong reports whether c is a document or a string that should not be copied for each row of a JSONTable.
+func IsLong(c *scalar.Column) bool {
+	return column.KindOf(c.Type) == column.Bytes &&
+		(scalar.EvalOf(c.Type) == scalar.EvalJSON || c.Type.Flen < 0 || c.Type.Flen >= minLongString)
+}

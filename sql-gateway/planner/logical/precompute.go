@@ -16,6 +16,8 @@ type Precompute struct {
 	Value  *scalar.Column   // the result; NULL where Failed is 1
 	Failed *scalar.Column   // 1 or NULL
 	Copies []*scalar.Column // Operands where Failed is 1, and NULL elsewhere
+	// Dropped are the operands that no operator above reads.
+	Dropped scalar.ColumnSet
 }
 
 // Added returns the columns that n appends to those of its input.
@@ -25,7 +27,7 @@ func (n *Precompute) Added() []*scalar.Column {
 
 // Columns implements Node.
 func (n *Precompute) Columns() []*scalar.Column {
-	return slices.Concat(VisibleColumns(n.Child), n.Added())
+	return slices.DeleteFunc(slices.Concat(VisibleColumns(n.Child), n.Added()), func(c *scalar.Column) bool { return n.Dropped[c] })
 }
 
 // Inputs implements Node.

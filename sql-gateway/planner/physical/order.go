@@ -118,7 +118,8 @@ func lookupBelow(p Node, by []logical.OrderItem) (*Lookup, []logical.OrderItem) 
 // sortBelowProjection swaps a top-N sort with the projection below it (rule late_projection). The projection is then evaluated only
 // for the rows that remain.
 //
-// Precondition: the projection is not volatile, and each sort key is a constant or a column that the projection passes through.
+// Precondition: the projection is not volatile, and each sort key is a constant or a column that the projection passes through. The
+// sort would not have to copy a document for each of its items.
 //
 //	TopN[a](Project[a, f(b)](t))  =>  Project[a, f(b)](TopN[a](t))
 //
@@ -140,12 +141,19 @@ func sortBelowProjection(n *logical.Sort) (logical.Node, *logical.Project) {
 		}
 	}
 	switch {
-	case scalar.AnyVolatile(p.Exprs):
+	case scalar.AnyVolatile(p.Exprs) || readsRepeatedValue(p):
 		return nil, nil
 	case len(s.By) == 0:
 		return p.Child, p
 	}
 	return s, p
+}
+
+// readsRepeatedValue reports whether p has a call that uses a long value which a JSON_TABLE may have repeated.
+func readsRepeatedValue(p *logical.Project) bool {
+	return slices.ContainsFunc(p.Exprs, func(e *scalar.Expr) bool {
+		return !e.IsCol() && slices.ContainsFunc(scalar.SortedColumns(scalar.SetOf().With(e)), logical.IsLong)
+	}) && logical.HasJSONTable(p.Child)
 }
 
 // pushTopNBelowJoin also applies a top-N to the left side of an outer join (rule top_n_below_join). Every left row occurs in the

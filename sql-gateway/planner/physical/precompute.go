@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 // Precompute evaluates an expression speculatively; see logical.Precompute.
@@ -26,5 +27,6 @@ func (p *Precompute) Explain() Explain {
 
 func (pl *Planner) precompute(n *logical.Precompute, child Node) Node {
 	in := child.Basics()
-	return &Precompute{pl.newBase("Precompute", slices.Concat(in.Cols, n.Added()), in.Rows), child, n}
+	p := &Precompute{pl.newBase("Precompute", slices.Concat(in.Cols, n.Added()), in.Rows), child, n}
+	return pl.Arrange(p, slices.DeleteFunc(slices.Clone(p.Cols), func(c *scalar.Column) bool { return n.Dropped[c] }))
 }

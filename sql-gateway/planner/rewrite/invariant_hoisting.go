@@ -15,25 +15,30 @@ import (
 type invariantHoisting struct {
 	*Rewriter
 	added scalar.ColumnSet // the columns of the new operators
+	place placement
 }
+
+// placement returns the operator below which an expression of n over the columns used is evaluated, that operator's input which
+// has them, and the operators that the result passes on its way to n. It returns nil if the expression stays.
+type placement func(n logical.Node, used scalar.ColumnSet) (consumer, input logical.Node, path []logical.Node)
 
 // hoistInvariants evaluates expressions over the input of a JSON_TABLE once for each input row (rule early_projection). A document
 // is then not repeated in each row that is extracted from it. Errors and warnings stay where they were. cols is the result of n.
+//
+// An expression that also reads extracted columns is evaluated for each extracted row, but before a join or sort would copy the
+// document with it.
 //
 // Precondition: the expression is not volatile, and reads a document or long string. No outer join NULL-extends its columns.
 //
 //	Project[f(t.doc), j.x](JSONTable(t))  =>  Project[IF(failed, f(copy), value), j.x](JSONTable(Precompute[f(t.doc)](t)))
 func (r *Rewriter) hoistInvariants(n logical.Node, cols []*scalar.Column) logical.Node {
-	if hasJSONTable(n) {
-		(&invariantHoisting{r, scalar.ColumnSet{}}).visit(n, false)
+	if logical.HasJSONTable(n) {
+		for _, place := range []placement{belowLateral, belowCopies} {
+			(&invariantHoisting{r, scalar.ColumnSet{}, place}).visit(n, false)
+		}
 		r.Prune(n, scalar.SetOf(cols))
 	}
 	return n
-}
-
-func hasJSONTable(n logical.Node) bool {
-	_, ok := n.(*logical.JSONTable)
-	return ok || slices.ContainsFunc(n.Inputs(), hasJSONTable)
 }
 
 // visit hoists the expressions of n and its inputs. extensible means that n may output additional columns.
@@ -41,26 +46,19 @@ func (h *invariantHoisting) visit(n logical.Node, extensible bool) {
 	switch n.(type) {
 	case *logical.Project, *logical.Aggregate:
 		extensible = true
-	case *logical.Select, *logical.Sort, *logical.Limit, *logical.Window, *logical.Join, *logical.Apply, *logical.JSONTable:
+	case *logical.Select, *logical.Sort, *logical.Limit, *logical.Window, *logical.Join, *logical.Apply, *logical.JSONTable,
+		*logical.Precompute:
 	default:
 		extensible = false
 	}
 	for _, in := range n.Inputs() {
 		h.visit(in, extensible)
 	}
-	if extensible {
+	if _, hoisted := n.(*logical.Precompute); extensible && !hoisted {
 		logical.MapExpressions(n, func(e *scalar.Expr) *scalar.Expr {
 			return e.Rewrite(func(e *scalar.Expr) *scalar.Expr { return h.hoist(e, n) })
 		})
 	}
-}
-
-// minLongString is the declared length from which a string is not repeated.
-const minLongString = 1000
-
-func isLong(c *scalar.Column) bool {
-	return column.KindOf(c.Type) == column.Bytes &&
-		(scalar.EvalOf(c.Type) == scalar.EvalJSON || c.Type.Flen < 0 || c.Type.Flen >= minLongString)
 }
 
 // hoist returns the replacement of e, which is part of an expression of n. It returns e if the rule does not apply.
@@ -71,25 +69,28 @@ func (h *invariantHoisting) hoist(e *scalar.Expr, n logical.Node) *scalar.Expr {
 	}
 	used := scalar.SetOf().With(e)
 	operands := scalar.SortedColumns(used)
-	if !slices.ContainsFunc(operands, isLong) {
+	if !slices.ContainsFunc(operands, logical.IsLong) {
 		return e
 	}
-	for _, in := range n.Inputs() {
-		at, path := lateralInput(in, used)
-		if at == nil || !h.Apply(optimization.EarlyProjection) {
-			continue
-		}
-		p := h.precompute(at, e, operands)
-		for _, above := range path {
-			passColumns(above, p.Added())
-		}
-		copies := map[*scalar.Column]*scalar.Expr{}
-		for i, c := range p.Operands {
-			copies[c] = scalar.Ref(p.Copies[i])
-		}
-		return scalar.Precomputed(p.Value, p.Failed, e.Substitute(copies))
+	consumer, input, path := h.place(n, used)
+	if consumer == nil || !h.Apply(optimization.EarlyProjection) {
+		return e
 	}
-	return e
+	var p *logical.Precompute
+	logical.MapInputs(consumer, func(in logical.Node) logical.Node {
+		if in == input {
+			p = h.precompute(&in, e, operands)
+		}
+		return in
+	})
+	for _, above := range path {
+		passColumns(above, p.Added())
+	}
+	copies := map[*scalar.Column]*scalar.Expr{}
+	for i, c := range p.Operands {
+		copies[c] = scalar.Ref(p.Copies[i])
+	}
+	return scalar.Precomputed(p.Value, p.Failed, e.Substitute(copies))
 }
 
 // precompute returns the operator at *at that computes e. It adds one if there is none.
@@ -113,24 +114,58 @@ func (h *invariantHoisting) precompute(at *logical.Node, e *scalar.Expr, operand
 	return p
 }
 
-// lateralInput returns the input of the lowest JSON_TABLE in n from which the columns used reach the output of n unchanged, and the
-// operators that they pass. It returns nil if there is none.
-func lateralInput(n logical.Node, used scalar.ColumnSet) (at *logical.Node, path []logical.Node) {
-	var passed []logical.Node
-	for ; n != nil && covers(n, used); n = sourceOf(n, used) {
-		passed = append(passed, n)
-		switch n := n.(type) {
-		case *logical.JSONTable:
-			if covers(n.Child, used) {
-				at, path = &n.Child, passed
-			}
-		case *logical.Apply:
-			if n.Kind.RightColumns() && !n.Single && hasJSONTable(n.Right) && covers(n.Left, used) {
-				at, path = &n.Left, passed
-			}
+// belowLateral is the placement at the input of the lowest JSON_TABLE that passes on the columns used.
+func belowLateral(n logical.Node, used scalar.ColumnSet) (consumer, input logical.Node, path []logical.Node) {
+	passed := sourcesOf(n, used)
+	for i := len(passed) - 1; i >= 0; i-- {
+		if in := lateralInput(passed[i]); in != nil && covers(in, used) {
+			return passed[i], in, passed[:i+1]
 		}
 	}
-	return at, path
+	return nil, nil, nil
+}
+
+// belowCopies is the placement for columns that meet at a JSON_TABLE, with a long one from its input. It is the input of the lowest
+// operator above that copies its rows.
+func belowCopies(n logical.Node, used scalar.ColumnSet) (consumer, input logical.Node, path []logical.Node) {
+	passed := append([]logical.Node{n}, sourcesOf(n, used)...)
+	in := lateralInput(passed[len(passed)-1])
+	if in == nil || !slices.ContainsFunc(in.Columns(), func(c *scalar.Column) bool { return used[c] && logical.IsLong(c) }) {
+		return nil, nil, nil
+	}
+	for i := len(passed) - 2; i >= 0; i-- {
+		switch passed[i].(type) {
+		case *logical.Join, *logical.Sort, *logical.Window:
+			return passed[i], passed[i+1], passed[1 : i+1]
+		}
+	}
+	return nil, nil, nil
+}
+
+// lateralInput returns the input whose rows n repeats for those of a JSON_TABLE, or nil.
+func lateralInput(n logical.Node) logical.Node {
+	switch n := n.(type) {
+	case *logical.JSONTable:
+		return n.Child
+	case *logical.Apply:
+		if n.Kind.RightColumns() && !n.Single && logical.HasJSONTable(n.Right) {
+			return n.Left
+		}
+	}
+	return nil
+}
+
+// sourcesOf returns, from the top, the operators below n that output all of the columns used, and pass them on to n unchanged.
+func sourcesOf(n logical.Node, used scalar.ColumnSet) (passed []logical.Node) {
+	for _, in := range n.Inputs() {
+		for ; in != nil && covers(in, used); in = sourceOf(in, used) {
+			passed = append(passed, in)
+		}
+		if passed != nil {
+			break
+		}
+	}
+	return passed
 }
 
 // sourceOf returns the input of n whose values of the columns used n would pass on, or nil.

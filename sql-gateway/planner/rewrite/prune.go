@@ -70,6 +70,10 @@ func (r *Rewriter) Prune(n logical.Node, needed scalar.ColumnSet) {
 		}
 	case *logical.Precompute:
 		r.Prune(n.Child, needed.With(n.Expr))
+		n.Dropped = scalar.ColumnSet{}
+		for _, c := range n.Operands {
+			n.Dropped[c] = !needed[c]
+		}
 	case *logical.Series:
 		r.Prune(n.Child, scalar.SetOf(n.Args[:]))
 	case *logical.Union:
