@@ -13,6 +13,7 @@ var shapes = []shape{
 	{name: "queue_by_id", size: 20_000, prepare: usedQueue("ORDER BY id")},
 	{name: "queue_by_index", size: 20_000, prepare: usedQueue("WHERE queue = 'default' AND due < 99999999 ORDER BY due")},
 	{name: "queue_by_timestamp", size: 20_000, prepare: usedQueue("WHERE queue = 'default' AND at <= NOW() ORDER BY at")},
+	{name: "queue_with_join", size: 20_000, prepare: joinedQueue},
 	{name: "queue_consumers", size: 2, units: concurrentCommits, prepare: queueConsumers},
 	{name: "pending_count", size: 20_000, prepare: then(finishedTasks, "SELECT COUNT(*) FROM tasks WHERE state = 'new'")},
 	{name: "expired_logins", size: 20_000, prepare: expiredLogins},
@@ -38,6 +39,12 @@ var shapes = []shape{
 		"SELECT n, (SELECT name FROM events WHERE score = n ORDER BY at DESC LIMIT 1) FROM thousand ORDER BY n")},
 	{name: "max_per_group", size: 50_000,
 		prepare: then(tenantEvents, "SELECT tenant, MAX(at) FROM events GROUP BY tenant ORDER BY tenant")},
+	{name: "max_timestamp_per_group", size: 50_000, prepare: then(readings,
+		"SELECT sensor, MIN(at), MAX(at) FROM t GROUP BY sensor ORDER BY sensor")},
+	{name: "first_groups", size: 20_000,
+		prepare: then(ownedJobs, "SELECT owner, COUNT(*), SUM(due) FROM jobs GROUP BY owner ORDER BY owner LIMIT 10")},
+	{name: "first_groups_of_join", size: 20_000, prepare: then(ownedJobs,
+		"SELECT o.id, SUM(due) FROM owners o JOIN jobs ON owner = o.id GROUP BY o.id ORDER BY o.id LIMIT 10")},
 	{name: "mixed_order", size: 50_000, prepare: then(tenantEvents, "SELECT * FROM events ORDER BY score DESC, at LIMIT 20")},
 	{name: "timestamp_range", size: 20_000, prepare: then(typedKeys, "SELECT * FROM t WHERE at < '2020-01-01 00:00:05' ORDER BY id")},
 	{name: "enum_state", size: 20_000, prepare: then(typedKeys, "SELECT * FROM t WHERE state = 'new'")},
@@ -74,6 +81,8 @@ var shapes = []shape{
 		"SELECT SUM(e.i) FROM t, JSON_TABLE(j, '$[*]' COLUMNS (i INT PATH '$.id', n VARCHAR(20) PATH '$.n')) e WHERE id = 1")},
 	{name: "json_table_beside", size: 300, linear: true, prepare: besideJSONTable("JOIN", "TRUE")},
 	{name: "json_table_left", size: 300, linear: true, prepare: besideJSONTable("LEFT JOIN", "e.i > 0")},
+	{name: "json_table_computed_path", size: 300, linear: true, prepare: then(largeJSON("[%s]", "#"),
+		"SELECT SUM(JSON_EXTRACT(j, CONCAT('$[', e.i, ']'))) FROM t, JSON_TABLE(j, '$[*]' COLUMNS (i INT PATH '$')) e WHERE id = 1")},
 	{name: "json_contains", size: 300, linear: true,
 		prepare: then(largeJSON("[%s]", `{"id": #, "n": "x"}`), "SELECT JSON_CONTAINS(j, j) FROM t WHERE id = 1")},
 	{name: "virtual_chain", size: 2, linear: true, prepare: virtualChain},
@@ -151,6 +160,19 @@ func usedQueue(choice string) preparation {
 			return job
 		}
 	}
+}
+
+// ownedJobs has n jobs, four for each owner.
+func ownedJobs(c *shapeClient, n int) {
+	c.load("owners", "(id INT PRIMARY KEY, active INT)", "i, i % 10 > 0", n/4)
+	c.load("jobs", "(id BIGINT PRIMARY KEY, owner INT, due BIGINT, KEY (owner), KEY (due))", fmt.Sprintf("i, i %% %d, i", n/4), n)
+}
+
+// joinedQueue locks the first job whose owner is active.
+func joinedQueue(c *shapeClient, n int) operation {
+	ownedJobs(c, n)
+	return c.op("BEGIN", "SELECT jobs.id FROM jobs STRAIGHT_JOIN owners o ON o.id = owner WHERE active ORDER BY due LIMIT 1 "+
+		"FOR UPDATE SKIP LOCKED", "COMMIT")
 }
 
 // queueConsumers has n connections that take jobs at the same time.
@@ -237,6 +259,13 @@ func typedKeys(c *shapeClient, n int) {
 	c.load("t", "(id BIGINT UNSIGNED PRIMARY KEY, at TIMESTAMP NULL, state ENUM('new', 'done'), url TEXT, "+
 		"name VARCHAR(40) COLLATE utf8mb4_unicode_ci, KEY (at), KEY (state), KEY (url(16)), KEY (name))",
 		"i, '2020-01-01' + INTERVAL i SECOND, IF(i = 7, 'new', 'done'), MD5(i), MD5(i)", n)
+}
+
+// readings has the times of 20 sensors, in a session outside UTC.
+func readings(c *shapeClient, n int) {
+	c.run("SET time_zone = '+01:00'")
+	c.load("t", "(id BIGINT PRIMARY KEY, sensor INT NOT NULL, at TIMESTAMP NOT NULL, KEY (sensor, at))",
+		"i, i % 20, '2020-01-01' + INTERVAL i SECOND", n)
 }
 
 // topOfState returns only values that are the same for all ties.
