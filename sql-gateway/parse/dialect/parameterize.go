@@ -36,8 +36,8 @@ type Lifted struct {
 // equivalent to a literal. It keeps the literals of the select list, which determine column names, and those whose meaning depends
 // on a preceding word, as in DATE '2024-01-01'.
 //
-// Lift returns false if it extracts nothing or does not support the statement, for example one with several queries, several rows,
-// comments or variables.
+// Lift returns false if it extracts nothing or does not support the statement, for example one with a UNION, a subquery in WHERE,
+// several rows, comments or variables.
 func (out *Lifted) Lift(text string, mode mysql.SQLMode) bool {
 	out.Form, out.Literals = out.Form[:0], out.Literals[:0]
 	if len(text) > liftBytesMax {
@@ -164,7 +164,9 @@ func (l *lifter) word(text string) bool {
 		return l.insert || l.update || word == "select" || word == "delete"
 	}
 	switch word {
-	case "select", "union", "except", "intersect", "interval", "with", "against":
+	case "select": // a subquery outside WHERE keeps all its literals
+		return l.depth > 0 && !l.inLiftableClause && !l.insert && !l.update
+	case "union", "except", "intersect", "interval", "with", "against":
 		return false
 	case "into":
 		return l.words <= 4 && l.insert

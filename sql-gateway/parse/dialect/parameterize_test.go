@@ -32,6 +32,7 @@ func TestLift(t *testing.T) {
 		{"SELECT a FROM t WHERE a > 1e+30 AND b < 2E-5 AND c = 1", "SELECT a FROM t WHERE a > 1e+30 AND b < 2E-5 AND c = ?|1"},
 		{"INSERT INTO t VALUES (1), (2)", ""},
 		{"SELECT a FROM t WHERE b = (SELECT 1)", ""},
+		{"SELECT (SELECT a FROM u WHERE b = 1) FROM t WHERE c = 2", "SELECT (SELECT a FROM u WHERE b = 1) FROM t WHERE c = ?|2"},
 		{"SELECT a FROM t WHERE b = @v", ""},
 		{"SELECT a FROM t WHERE b = 1 -- one", ""},
 		{"SELECT a FROM t WHERE b = 'a\\'b'", ""},
