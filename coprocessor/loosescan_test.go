@@ -16,7 +16,7 @@ import (
 	"github.com/scree-db/scree/storage/storagetest"
 )
 
-// A Limit with PartitionBy opens no scanner for small groups, nor for the seeks of an ascending scan. It sees the request's writes.
+// A Limit with PartitionBy opens no scanner for small groups, nor for its seeks. It sees the request's writes.
 func TestGroupLimitKeepsItsScanner(t *testing.T) {
 	const groups = 500
 	entry := func(group, handle int64) []byte {
@@ -26,7 +26,7 @@ func TestGroupLimitKeepsItsScanner(t *testing.T) {
 	for _, c := range []struct {
 		size int64
 		desc bool
-	}{{2, true}, {2, false}, {10, false}} {
+	}{{2, true}, {2, false}, {10, false}, {10, true}} {
 		tb := newTable(t, 0)
 		prewrite := &kvrpcpb.PrewriteRequest{Context: storagetest.Context(), PrimaryLock: entry(0, 0), StartVersion: 1}
 		commit := &kvrpcpb.CommitRequest{Context: storagetest.Context(), StartVersion: 1, CommitVersion: 2}
@@ -61,7 +61,9 @@ func TestGroupLimitKeepsItsScanner(t *testing.T) {
 				group, handle = groups-1-i, c.size-1
 			}
 			if group == 7 {
-				handle = map[int64]int64{2: 50, 10: 1}[c.size]
+				if handle = 50; c.size > 2 && !c.desc {
+					handle = 1
+				}
 			}
 			want = append(want, fmt.Sprintf("%d %d", group, handle))
 		}

@@ -46,7 +46,7 @@ type rangeReader struct {
 	// until is the index of the range to stop before, for now; without columns in between, there is none.
 	until int
 	open  bool
-	scan  *mvcc.Scanner     // of the range that is open, or, where keys ascend, of the last one that was
+	scan  *mvcc.Scanner     // of the range that is open, or of the last one that was
 	get   *mvcc.PointReader // made for the first point
 	// reached is where reading has come to, if paged or tracked: all below it is read, or, where keys descend, all from it on.
 	reached []byte
@@ -90,9 +90,7 @@ func (r *rangeReader) Next() (key, val []byte, ok bool, err error) {
 			if ok || err != nil {
 				return key, val, ok, err
 			}
-			if err := r.endRange(); err != nil {
-				return nil, nil, false, err
-			}
+			r.endRange()
 		}
 		key, val, opened, err := r.openRange()
 		if err != nil || val != nil || !opened {
@@ -125,9 +123,7 @@ func (r *rangeReader) NextBatch(b *kvbatch.Pairs, rows int) (more bool, err erro
 		if more {
 			break
 		}
-		if err := r.endRange(); err != nil {
-			return false, err
-		}
+		r.endRange()
 	}
 	return true, nil
 }
@@ -186,30 +182,30 @@ func (r *rangeReader) openRange() (key, val []byte, opened bool, err error) {
 func (r *rangeReader) openScan(kr *coprocessor.KeyRange) (err error) {
 	last, opts := r.ranges[len(r.ranges)-1], r.opts
 	opts.KeyOnly = r.keyOnly
-	switch {
-	case r.scan != nil && len(kr.Start) > 0 && len(kr.End) > 0:
+	if r.scan != nil && len(kr.Start) > 0 && len(kr.End) > 0 {
 		return r.scan.NextRange(kr.Start, kr.End)
-	case r.opts.Desc:
-		r.scan, err = mvcc.NewScanner(r.snap, kr.Start, kr.End, opts)
-	default:
-		err = r.closeScan()
-		if err == nil {
-			r.scan, err = mvcc.NewSpanScanner(r.snap, kr.Start, kr.End, last.End, opts)
-		}
+	}
+	spanEnd := last.End
+	if r.opts.Desc {
+		spanEnd = last.Start
+	}
+	if err = r.closeScan(); err == nil {
+		r.scan, err = mvcc.NewSpanScanner(r.snap, kr.Start, kr.End, spanEnd, opts)
 	}
 	return err
 }
 
 // narrowTo continues the open range with rest, a part of it that has not been read. If that is empty, it ends the range.
 func (r *rangeReader) narrowTo(rest *coprocessor.KeyRange) error {
-	// A scanner only moves on to higher keys. The merger may have read into rest, past locks that would not be seen again.
-	if r.opts.Desc || r.merger.active() {
+	// A scanner only moves on in scan order. The merger may have read into rest, past locks that would not be seen again.
+	if r.merger.active() {
 		if err := r.closeScan(); err != nil {
 			return err
 		}
 	}
 	if len(rest.End) > 0 && bytes.Compare(rest.Start, rest.End) >= 0 {
-		return r.endRange()
+		r.endRange()
+		return nil
 	}
 	if len(r.writes) > 0 {
 		r.merger.reset(writesWithin(r.writes, rest), r.opts.Desc)
@@ -270,13 +266,9 @@ func (r *rangeReader) point(key []byte) (val []byte, err error) {
 }
 
 // endRange leaves a range that has been read.
-func (r *rangeReader) endRange() error {
+func (r *rangeReader) endRange() {
 	r.reachEnd()
 	r.open = false
-	if r.opts.Desc {
-		return r.closeScan()
-	}
-	return nil
 }
 
 // reachEnd notes that the current range has been read to its end.

@@ -19,7 +19,7 @@ type lockScan struct {
 	it   storage.Iterator // nil: locks are not looked at
 	opts *ReadOptions
 	lazy bool
-	end  []byte // locks from here on are not looked at yet; nil: there is no such bound
+	end  []byte // locks beyond it in scan order are not looked at yet; nil: there is no such bound
 
 	// At a lock that matters: pending is true, encoded is its key, and either blocked is the error or lock is to be read
 	// through. encoded and lock alias the iterator. If paused is true as well, the lock is an ignored one.
@@ -94,18 +94,27 @@ func (s *lockScan) settle(valid bool) error {
 }
 
 // isBehind tells whether the iterator stands behind the range.
-func (s *lockScan) isBehind() bool { return s.end != nil && bytes.Compare(s.it.Key(), s.end) >= 0 }
+func (s *lockScan) isBehind() bool { return s.end != nil && s.hasPassed(s.end) }
 
-// nextRange goes on forward to the locks of a range behind the one before. Where none are left, which is nearly always,
-// that costs nothing.
-func (s *lockScan) nextRange(lower, upper []byte) error {
+// hasPassed reports whether the iterator stands beyond a bound, in scan order.
+func (s *lockScan) hasPassed(bound []byte) bool {
+	return (bytes.Compare(s.it.Key(), bound) < 0) == s.opts.Desc
+}
+
+// nextRange goes on to the locks of a range behind the one before; from and to are its bounds in scan order. Where none are left,
+// which is nearly always, that costs nothing.
+func (s *lockScan) nextRange(from, to []byte) error {
 	if s.it == nil {
 		return nil
 	}
-	s.end = upper
+	s.end = to
 	valid := s.it.Valid()
-	if valid && bytes.Compare(s.it.Key(), lower) < 0 {
-		valid = s.it.SeekGE(lower)
+	switch {
+	case !valid || s.hasPassed(from):
+	case s.opts.Desc:
+		valid = s.it.SeekLT(from)
+	default:
+		valid = s.it.SeekGE(from)
 	}
 	return s.settle(valid)
 }

@@ -61,21 +61,30 @@ type ScanStats struct {
 // NewScanner opens a scan of the user keys in [start, end); an empty start or end is the region's. The snapshot must
 // outlive the scanner.
 func NewScanner(snap storage.Snapshot, start, end []byte, o ReadOptions) (*Scanner, error) {
+	if o.Desc {
+		return NewSpanScanner(snap, start, end, start, o)
+	}
 	return NewSpanScanner(snap, start, end, end, o)
 }
 
 // NewSpanScanner opens a scan of [start, end) that may then go on to ranges behind that one, up to spanEnd; see NextRange.
+// For a backward scan, spanEnd is the start of the lowest range.
 func NewSpanScanner(snap storage.Snapshot, start, end, spanEnd []byte, o ReadOptions) (*Scanner, error) {
 	s := &Scanner{opts: o}
 	iter := storage.IterOptions{CF: storage.CFWrite, NoFillCache: o.NoFillCache, Lower: encodeBound(start), Upper: encodeBound(end)}
 	span := iter
-	span.Upper = encodeBound(spanEnd)
+	if o.Desc {
+		span.Lower = encodeBound(spanEnd)
+	} else {
+		span.Upper = encodeBound(spanEnd)
+	}
 	s.long = longValues{snap: snap, opts: span}
 	var err error
 	if s.locks, err = newLockScan(snap, span.Lower, span.Upper, &s.opts); err != nil {
 		return nil, err
 	}
-	s.locks.end, s.locks.lazy = iter.Upper, true
+	_, s.locks.end = s.inScanOrder(iter.Lower, iter.Upper)
+	s.locks.lazy = true
 	if s.it, err = snap.NewIterator(iter); err != nil {
 		return nil, errors.Join(err, s.locks.close())
 	}
@@ -91,14 +100,15 @@ func encodeBound(key []byte) []byte {
 	return EncodeKey(key)
 }
 
-// NextRange turns a forward scan to the user keys in [start, end), neither of them empty, inside the region and behind the
+// NextRange turns a scan to the user keys in [start, end), neither of them empty, inside the region and, in scan order, behind the
 // range before. It costs a fraction of another scanner.
 func (s *Scanner) NextRange(start, end []byte) error {
 	s.lower, s.upper = AppendKey(s.lower[:0], start), AppendKey(s.upper[:0], end)
 	s.it.SetBounds(s.lower, s.upper)
-	s.seekFrom(s.lower)
+	from, to := s.inScanOrder(s.lower, s.upper)
+	s.seekFrom(from)
 	s.started, s.behind = true, false
-	err := errors.Join(s.it.Error(), s.locks.nextRange(s.lower, s.upper))
+	err := errors.Join(s.it.Error(), s.locks.nextRange(from, to))
 	if err != nil {
 		s.failed = err
 	}

@@ -180,18 +180,22 @@ func TestReadsMatchDefinition(t *testing.T) {
 
 // checkRanges compares one scanner that is turned to range after range with the definition.
 func checkRanges(t *rapid.T, snap storage.Snapshot, h *history, o ReadOptions) {
-	o.Desc = false
 	bounds := rapid.SliceOfNDistinct(rapid.StringMatching(`[a-c]{1,2}|[a-c]{8}`), 2, 8, rapid.ID).Draw(t, "bounds")
-	slices.Sort(bounds)
-	s, err := NewSpanScanner(snap, []byte(bounds[0]), []byte(bounds[1]), []byte(bounds[len(bounds)-1]), o)
+	if slices.Sort(bounds); o.Desc {
+		slices.Reverse(bounds)
+	}
+	before := func(i int) (start, end string) { return min(bounds[i-1], bounds[i]), max(bounds[i-1], bounds[i]) }
+	start, end := before(1)
+	s, err := NewSpanScanner(snap, []byte(start), []byte(end), []byte(bounds[len(bounds)-1]), o)
 	require.NoError(t, err)
 	for i := 1; ; {
-		require.Equal(t, h.expect(bounds[i-1], bounds[i], o), drainScanner(t, s, o))
+		require.Equal(t, h.expect(start, end, o), drainScanner(t, s, o))
 		i += rapid.IntRange(1, 2).Draw(t, "step") // ranges side by side, or with a gap between them
 		if i >= len(bounds) {
 			break
 		}
-		require.NoError(t, s.NextRange([]byte(bounds[i-1]), []byte(bounds[i])))
+		start, end = before(i)
+		require.NoError(t, s.NextRange([]byte(start), []byte(end)))
 	}
 	require.NoError(t, s.Close())
 }
