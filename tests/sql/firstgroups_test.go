@@ -34,7 +34,8 @@ func TestFirstGroups(t *testing.T) {
 		assert.Equal(t, want[0], got[0], query)
 		return got[1]
 	}
-	for _, before := range []string{"DO 1", "BEGIN; DELETE FROM e WHERE u = 1; INSERT INTO e VALUES (-1, NULL, 0, 0, 5), (-2, 2, 9, 0, 5)"} {
+	const writes = "BEGIN; DELETE FROM e WHERE u = 1; INSERT INTO e VALUES (-1, NULL, 0, 0, 5), (-2, 2, 9, 0, 5)"
+	for _, before := range []string{"DO 1", writes} {
 		answers(t, conn, before, nil)
 		for _, query := range []string{
 			"SELECT u, COUNT(*) FROM e GROUP BY u ORDER BY u LIMIT 10",

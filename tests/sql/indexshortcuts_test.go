@@ -302,7 +302,9 @@ func TestLooseScanOfTimestamps(t *testing.T) {
 	require.NoError(t, err)
 	defer conn.Close()
 	answers(t, conn, "ANALYZE TABLE t", nil)
-	for _, before := range []string{"SET time_zone = '+05:30'", "SET time_zone = 'Europe/Berlin'", "BEGIN; DELETE FROM t WHERE id < 50"} {
+	for _, before := range []string{
+		"SET time_zone = '+05:30'", "SET time_zone = 'Europe/Berlin'", "BEGIN; DELETE FROM t WHERE id < 50",
+	} {
 		answers(t, conn, before, nil)
 		for _, list := range []string{"MIN(ts)", "MAX(ts)", "MIN(ts), MAX(ts)"} {
 			for _, index := range []string{"up", "down"} {

@@ -28,16 +28,17 @@ func TestSkipLockedOverJoin(t *testing.T) {
 	defer holder.Close()
 	answers(t, holder, "BEGIN PESSIMISTIC", []string{"SELECT id FROM jobs WHERE id < 100 FOR UPDATE"})
 	const joined = "SELECT j.id FROM jobs j JOIN owners o ON o.id = owner WHERE "
-	for query, want := range map[string][]string{
-		joined + "active = 1 ORDER BY j.id LIMIT 2 FOR UPDATE SKIP LOCKED":                                                   {"101", "103"},
-		joined + "active = 1 AND state = 0 ORDER BY due LIMIT 1, 1 FOR UPDATE OF j SKIP LOCKED":                              {"103"},
-		joined + "active = 0 ORDER BY j.id DESC LIMIT 1 FOR SHARE SKIP LOCKED":                                               {"9998"},
-		joined + "state = 0 LIMIT 1 FOR UPDATE OF j SKIP LOCKED":                                                             {"100"},
-		"SELECT j.id + active FROM jobs j LEFT JOIN owners o ON o.id = owner ORDER BY j.id LIMIT 1 FOR UPDATE SKIP LOCKED":   {"100"},
-		"SELECT id FROM jobs WHERE owner IN (SELECT id FROM owners WHERE active) ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED": {"101"},
+	for _, q := range []struct{ query, want string }{
+		{joined + "active = 1 ORDER BY j.id LIMIT 2 FOR UPDATE", "101 103"},
+		{joined + "active = 1 AND state = 0 ORDER BY due LIMIT 1, 1 FOR UPDATE OF j", "103"},
+		{joined + "active = 0 ORDER BY j.id DESC LIMIT 1 FOR SHARE", "9998"},
+		{joined + "state = 0 LIMIT 1 FOR UPDATE OF j", "100"},
+		{"SELECT j.id + active FROM jobs j LEFT JOIN owners o ON o.id = owner ORDER BY j.id LIMIT 1 FOR UPDATE", "100"},
+		{"SELECT id FROM jobs WHERE owner IN (SELECT id FROM owners WHERE active) ORDER BY id LIMIT 1 FOR UPDATE", "101"},
 	} {
+		query := q.query + " SKIP LOCKED"
 		got := answers(t, conn, "BEGIN PESSIMISTIC", []string{query, "EXPLAIN ANALYZE " + query, "ROLLBACK"})
-		assert.Equal(t, want, got[0], query)
+		assert.Equal(t, q.want, strings.Join(got[0], " "), query)
 		assert.Less(t, sumOf(t, scannedRows, got[1]), 2500, "%s\n%s", query, strings.Join(got[1], "\n"))
 	}
 }
