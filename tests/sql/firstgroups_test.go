@@ -51,6 +51,10 @@ func TestFirstGroups(t *testing.T) {
 			plan := compare(query)
 			assert.Less(t, sumOf(t, scannedRows, plan), 1000, "%s\n%s", query, strings.Join(plan, "\n"))
 		}
+		// Eager aggregation would group all of e before the join. It needs more rows unless the thresholds are off.
+		const page = "EXPLAIN ANALYZE SELECT u.id, SUM(v) FROM u JOIN e ON e.u = u.id GROUP BY u.id ORDER BY u.id LIMIT 3"
+		plan := answers(t, conn, "SET scree_disabled_optimizations = 'size_thresholds'", []string{page})[0]
+		assert.Less(t, sumOf(t, scannedRows, plan), 1000, strings.Join(plan, "\n"))
 		// The first group has most rows, and HAVING rejects all groups. The index is not read to its end.
 		for _, query := range []string{
 			"SELECT rare, SUM(v) FROM e GROUP BY rare ORDER BY rare LIMIT 2",

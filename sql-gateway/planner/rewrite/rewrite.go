@@ -24,6 +24,8 @@ type Rewriter struct {
 	Validator *logical.Validator
 	// factored are the long disjunctions that factorOr has returned and would leave unchanged.
 	factored map[*scalar.Expr]bool
+	// paged are the results of pagedAggregation.
+	paged []*logical.Aggregate
 }
 
 // Rewrite runs all passes over a plan that has to produce cols.
