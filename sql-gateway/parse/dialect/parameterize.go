@@ -22,7 +22,8 @@ const (
 
 // Lifted is a parameterized statement and its extracted literals. The next call of Lift reuses its memory.
 type Lifted struct {
-	// Form is the text with each extracted literal replaced by a question mark, and each run of white space by one space.
+	// Form is the text with each extracted literal replaced by a question mark. In the clauses that these come from, each run of
+	// white space is one space.
 	Form     []byte
 	Literals []Literal
 }
@@ -47,8 +48,10 @@ func (out *Lifted) Lift(text string, mode mysql.SQLMode) bool {
 	s := syntax.New(text, mode)
 	for end := 0; ; {
 		t := s.Scan()
-		if t.From > end && len(l.Form) > 0 {
+		if t.From > end && l.inLiftableClause {
 			l.Form = append(l.Form, ' ')
+		} else if len(l.Form) > 0 { // white space may be part of a column's name
+			l.Form = append(l.Form, text[end:t.From]...)
 		}
 		if t.Kind == syntax.End {
 			return len(l.Literals) > 0

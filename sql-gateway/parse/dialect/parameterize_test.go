@@ -33,6 +33,7 @@ func TestLift(t *testing.T) {
 		{"INSERT INTO t VALUES (1), (2)", ""},
 		{"SELECT a FROM t WHERE b = (SELECT 1)", ""},
 		{"SELECT (SELECT a FROM u WHERE b = 1) FROM t WHERE c = 2", "SELECT (SELECT a FROM u WHERE b = 1) FROM t WHERE c = ?|2"},
+		{" SELECT a  +\n1 FROM t WHERE  b = 2", "SELECT a  +\n1 FROM t WHERE b = ?|2"},
 		{"SELECT a FROM t WHERE b = @v", ""},
 		{"SELECT a FROM t WHERE b = 1 -- one", ""},
 		{"SELECT a FROM t WHERE b = 'a\\'b'", ""},
