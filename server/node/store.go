@@ -181,21 +181,6 @@ type Store struct {
 	err     error // of the first Close
 }
 
-// OpenStore opens the store in o.Dir, or makes a new one, and serves it. ctx bounds the start only.
-func OpenStore(ctx context.Context, o StoreOptions) (*Store, error) {
-	s, err := prepareStore(ctx, o)
-	if err != nil {
-		return nil, err
-	}
-	if err := s.join(ctx); err != nil {
-		return nil, errors.Join(err, s.Close())
-	}
-	if err := s.serve(); err != nil {
-		return nil, errors.Join(err, s.Close())
-	}
-	return s, nil
-}
-
 // prepareStore opens everything that needs nobody else, so that several stores can do it at the same time.
 func prepareStore(ctx context.Context, o StoreOptions) (*Store, error) {
 	if o.Logger == nil {
