@@ -120,7 +120,7 @@ func TestMatchOrder(t *testing.T) {
 	require.Nil(t, f.set.Match("unknown", "127.0.0.1"))
 }
 
-// TestPatterns compares matchPattern with a recursive reference implementation.
+// TestPatterns compares MatchPattern with a recursive reference implementation.
 func TestPatterns(t *testing.T) {
 	var slow func(p, s string) bool
 	slow = func(p, s string) bool {
@@ -155,10 +155,10 @@ func TestPatterns(t *testing.T) {
 	texts := words("ab%", 4)
 	for _, p := range words(`ab%_\`, 4) {
 		for _, s := range texts {
-			require.Equal(t, slow(p, s), matchPattern(p, s, false), "%q %q", p, s)
+			require.Equal(t, slow(p, s), MatchPattern(p, s, false), "%q %q", p, s)
 		}
 	}
-	require.True(t, matchPattern("DB\\_%", "db_x", true))
+	require.True(t, MatchPattern("DB\\_%", "db_x", true))
 }
 
 // Errors match MySQL's, and a failed statement changes nothing.
@@ -366,9 +366,9 @@ func FuzzPattern(f *testing.F) {
 	f.Add("a%b_", "aXXbY")
 	f.Add("10.0.0.0/8", "10.1.2.3")
 	f.Fuzz(func(t *testing.T, pattern, s string) {
-		_, _ = matchPattern(pattern, s, true), matchHost(pattern, s)
+		_, _ = MatchPattern(pattern, s, true), matchHost(pattern, s)
 		if !strings.ContainsAny(pattern, `%_\`) {
-			require.Equal(t, pattern == s, matchPattern(pattern, s, false))
+			require.Equal(t, pattern == s, MatchPattern(pattern, s, false))
 		}
 	})
 }

@@ -70,7 +70,7 @@ func (x *grantIndex) addTable(g *TableGrant) {
 func (x *grantIndex) database(db string) Privileges {
 	first := len(x.databases)
 	x.patterns.candidates(db, func(i int) {
-		if i < first && matchPattern(x.databases[i].Pattern, db, true) {
+		if i < first && MatchPattern(x.databases[i].Pattern, db, true) {
 			first = i
 		}
 	})

@@ -23,7 +23,7 @@ func TestDatabaseLookupAgainstList(t *testing.T) {
 		x := newGrantIndex(&g)
 		for _, db := range rapid.SliceOfN(text, 30, 30).Draw(t, "names") {
 			var want Privileges
-			if i := slices.IndexFunc(x.databases, func(d DatabaseGrant) bool { return matchPattern(d.Pattern, prefix+db, true) }); i >= 0 {
+			if i := slices.IndexFunc(x.databases, func(d DatabaseGrant) bool { return MatchPattern(d.Pattern, prefix+db, true) }); i >= 0 {
 				want = x.databases[i].Privileges
 			}
 			require.Equal(t, want, x.database(prefix+db), "%q", db)

@@ -60,11 +60,11 @@ func matchHost(pattern, client string) bool {
 	}
 	addr, err := netip.ParseAddr(client)
 	local := client == localhost || err == nil && addr.Unmap().IsLoopback()
-	if local && matchPattern(pattern, localhost, false) {
+	if local && MatchPattern(pattern, localhost, false) {
 		return true
 	}
 	if err != nil {
-		return matchPattern(pattern, client, false)
+		return MatchPattern(pattern, client, false)
 	}
 	addr = addr.Unmap()
 	if network, ok := parseNetwork(pattern); ok {
@@ -73,7 +73,7 @@ func matchHost(pattern, client string) bool {
 	if p, err := netip.ParseAddr(pattern); err == nil {
 		return p.Unmap() == addr
 	}
-	return matchPattern(pattern, addr.String(), false)
+	return MatchPattern(pattern, addr.String(), false)
 }
 
 // parseNetwork parses ADDRESS/BITS and ADDRESS/MASK.
@@ -99,9 +99,9 @@ func parseNetwork(pattern string) (netip.Prefix, bool) {
 	return p, p.IsValid()
 }
 
-// matchPattern matches s as LIKE does: % matches any sequence, _ matches one character, and \ escapes the next character. If fold
+// MatchPattern matches s as LIKE does: % matches any sequence, _ matches one character, and \ escapes the next character. If fold
 // is true, ASCII case is ignored.
-func matchPattern(pattern, s string, fold bool) bool {
+func MatchPattern(pattern, s string, fold bool) bool {
 	star, back := -1, 0 // position of the last % in pattern, and the end of its match in s
 	p, i := 0, 0
 	for i < len(s) {

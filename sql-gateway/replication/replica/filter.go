@@ -3,6 +3,8 @@ package replica
 import (
 	"slices"
 	"strings"
+
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 )
 
 // Filter selects the tables that are replicated. It works like MySQL's replication filters, except that it always uses the database
@@ -39,7 +41,7 @@ func (f *Filter) HasDatabase(db string) bool {
 	case slices.ContainsFunc(f.DoTable, func(name string) bool { return strings.HasPrefix(name, db+".") }),
 		slices.ContainsFunc(f.WildDoTable, func(pattern string) bool {
 			databases, _, _ := strings.Cut(pattern, ".")
-			return matchLike(db, databases)
+			return account.MatchPattern(databases, db, false)
 		}):
 		return true
 	}
@@ -55,7 +57,7 @@ func (f *Filter) HasAccounts() bool {
 func (f *Filter) ignoresAllTables(db string) bool {
 	return slices.ContainsFunc(f.WildIgnoreTable, func(pattern string) bool {
 		databases, tables, _ := strings.Cut(pattern, ".")
-		return strings.HasSuffix(pattern, "%") && strings.Trim(tables, "%") == "" && matchLike(db, databases)
+		return strings.HasSuffix(pattern, "%") && strings.Trim(tables, "%") == "" && account.MatchPattern(databases, db, false)
 	})
 }
 
@@ -73,7 +75,7 @@ func (f *Filter) HasTable(db, table string) bool {
 		return false
 	}
 	name := strings.ToLower(db + "." + table)
-	matches := func(pattern string) bool { return matchLike(name, pattern) }
+	matches := func(pattern string) bool { return account.MatchPattern(pattern, name, false) }
 	switch {
 	case slices.Contains(f.DoTable, name):
 		return true
@@ -85,32 +87,4 @@ func (f *Filter) HasTable(db, table string) bool {
 		return false
 	}
 	return len(f.DoTable)+len(f.WildDoTable) == 0
-}
-
-// matchLike reports whether text matches a LIKE pattern.
-func matchLike(text, pattern string) bool {
-	for pattern != "" {
-		c := pattern[0]
-		pattern = pattern[1:]
-		switch {
-		case c == '%':
-			for i := 0; i <= len(text); i++ {
-				if matchLike(text[i:], pattern) {
-					return true
-				}
-			}
-			return false
-		case text == "":
-			return false
-		case c == '\\' && pattern != "":
-			c, pattern = pattern[0], pattern[1:]
-			if text[0] != c {
-				return false
-			}
-		case c != '_' && text[0] != c:
-			return false
-		}
-		text = text[1:]
-	}
-	return text == ""
 }

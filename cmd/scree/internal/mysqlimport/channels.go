@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/scree-db/scree/internal/sqlclient"
+	sqlaccount "github.com/scree-db/scree/sql-gateway/meta/account"
 )
 
 // channel is a row of the cluster's SHOW REPLICA STATUS.
@@ -98,7 +99,7 @@ func (t *topology) carries(c channel, db string) bool {
 func hasPatternFor(list, db string) bool {
 	return slices.ContainsFunc(strings.Split(strings.ToLower(list), ","), func(pattern string) bool {
 		databases, _, _ := strings.Cut(pattern, ".")
-		return matchesDatabase([]rune(databases), []rune(strings.ToLower(db)))
+		return sqlaccount.MatchPattern(databases, strings.ToLower(db), false)
 	})
 }
 

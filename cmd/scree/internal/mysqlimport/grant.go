@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	sqlaccount "github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -70,22 +71,7 @@ func accountAt(tokens syntax.Tokens) (a account) {
 	return a
 }
 
-// matchesDatabase reports whether a database name matches the pattern of a grant, which has the wildcards of LIKE.
-func matchesDatabase(pattern, name []rune) bool {
-	switch {
-	case len(pattern) == 0:
-		return len(name) == 0
-	case pattern[0] == '%':
-		return matchesDatabase(pattern[1:], name) || len(name) > 0 && matchesDatabase(pattern, name[1:])
-	case len(name) == 0:
-		return false
-	case pattern[0] == '\\' && len(pattern) > 1:
-		return pattern[1] == name[0] && matchesDatabase(pattern[2:], name[1:])
-	}
-	return (pattern[0] == '_' || pattern[0] == name[0]) && matchesDatabase(pattern[1:], name[1:])
-}
-
 // coversDatabase reports whether the grant is for all of db, by name or pattern.
 func (g grant) coversDatabase(db string) bool {
-	return g.db != "" && !g.inside && matchesDatabase([]rune(g.db), []rune(db))
+	return g.db != "" && !g.inside && sqlaccount.MatchPattern(g.db, db, false)
 }
