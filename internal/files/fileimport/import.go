@@ -189,10 +189,6 @@ func TableName(file string) string {
 // nameMax is MySQL's maximum length of a table name, in characters.
 const nameMax = 64
 
-func quoteText(text string) string {
-	return "'" + strings.NewReplacer(`\`, `\\`, "'", "''", "\n", `\n`, "\x00", `\0`).Replace(text) + "'"
-}
-
 func createTable(name string, t *tabular.Table) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "CREATE TABLE %s (", sqlquote.Identifier(name))
@@ -207,7 +203,7 @@ func createTable(name string, t *tabular.Table) string {
 			b.WriteString(" PRIMARY KEY")
 		}
 		if comment := []rune(strings.TrimSpace(c.FullName + " " + c.Unit)); len(comment) > 0 {
-			b.WriteString(" COMMENT " + quoteText(string(comment[:min(len(comment), tabular.CommentMax)])))
+			b.WriteString(" COMMENT " + sqlquote.Text(string(comment[:min(len(comment), tabular.CommentMax)])))
 		}
 	}
 	b.WriteString("\n)")

@@ -2,13 +2,10 @@ package mysqlimport
 
 import (
 	"cmp"
-	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -36,83 +33,68 @@ func (a *sourceAccount) sourceName() string {
 
 // accountCopier copies accounts and their privileges.
 type accountCopier struct {
-	from, to querier
-	result   *Result
-	mariaDB  bool
+	*copier
+	mariaDB bool
 	// copied has the accounts that the cluster now shares with the source. Only they receive privileges or are granted as roles.
 	copied []*sourceAccount
 }
 
 // createAccounts creates the source's users and roles, with their passwords.
-func (c *accountCopier) createAccounts(ctx context.Context) error {
+func (c *accountCopier) createAccounts() {
 	const list = "SELECT user, host, HEX(authentication_string), %s FROM mysql.user ORDER BY 4, 1, 2" // users before roles
-	rows, err := queryRows(ctx, c.from, fmt.Sprintf(list, "is_role"))
-	if c.mariaDB = err == nil; sqlclient.IsCode(err, codeUnknownColumn) {
-		rows, err = queryRows(ctx, c.from, fmt.Sprintf(list, "'N'"))
-	}
-	if err != nil {
-		return c.result.addRefusal("accounts (--no-users skips them)", err)
-	}
+	var rows [][]string
+	c.attempt("accounts (--no-users skips them)", func() {
+		c.mariaDB = c.try(func() { rows = c.from.rows(fmt.Sprintf(list, "is_role")) }, codeUnknownColumn) == nil
+		if !c.mariaDB {
+			rows = c.from.rows(fmt.Sprintf(list, "'N'"))
+		}
+	})
 	// MariaDB has neither this variable nor the binary password hashes that need it.
-	const hexHashes = "SET print_identified_with_as_hex = 1"
-	if err := sqlclient.Exec(ctx, c.from, hexHashes); err != nil && !sqlclient.IsCode(err, codeUnknownVariable) {
-		return err
-	}
+	c.from.refuses("SET print_identified_with_as_hex = 1", codeUnknownVariable)
 	var system []string
 	for _, row := range rows {
 		a := &sourceAccount{account: account{row[0], cmp.Or(row[1], "%")}, hash: row[2], mariaRole: row[3] == "Y"}
 		switch {
 		case a.mariaRole && a.user == "PUBLIC":
-			err = c.reportPublic(ctx)
+			c.attempt("role PUBLIC", c.reportPublic)
 		case !a.mariaRole && slices.Contains(systemUsers, a.user):
 			system = append(system, a.String())
 		default:
-			err = c.result.addRefusal("account "+a.sourceName(), c.create(ctx, a))
-		}
-		if err != nil {
-			return err
+			c.attempt("account "+a.sourceName(), func() { c.create(a) })
 		}
 	}
 	if len(system) > 0 {
-		c.result.addNote("The cluster keeps its own system accounts instead of %s.", strings.Join(system, ", "))
+		c.addNote("The cluster keeps its own system accounts instead of %s.", strings.Join(system, ", "))
 	}
-	return nil
 }
 
-func (c *accountCopier) create(ctx context.Context, a *sourceAccount) error {
+func (c *accountCopier) create(a *sourceAccount) {
 	if c.find(a.account) != nil {
-		c.result.addProblem("role %s: in the cluster it would have the same name as the user %s", a.sourceName(), a.account)
-		return nil
+		c.addProblem("role %s: in the cluster it would have the same name as the user %s", a.sourceName(), a.account)
+		return
 	}
 	text, locked := "CREATE ROLE "+a.String(), true
 	if !a.mariaRole {
-		shown, err := queryStrings(ctx, c.from, "SHOW CREATE USER "+a.String())
-		if err != nil {
-			return err
+		if text = c.from.value("SHOW CREATE USER " + a.String()); text == "" {
+			c.failf("the source shows no definition")
 		}
-		if len(shown) == 0 {
-			return errors.New("the source shows no definition")
-		}
-		text, a.defaultRoles = splitCreateUser(shown[0])
+		text, a.defaultRoles = splitCreateUser(text)
 		locked = syntax.Parts(text, 0).Find("account lock") >= 0
 	}
-	existing, err := queryRows(ctx, c.to, "SELECT HEX(authentication_string), account_locked FROM mysql.user"+
-		" WHERE user = "+quoteText(a.user)+" AND host = "+quoteText(a.host))
+	existing := c.to.rows("SELECT HEX(authentication_string), account_locked FROM mysql.user" +
+		" WHERE user = " + quoteText(a.user) + " AND host = " + quoteText(a.host))
 	switch {
-	case err != nil:
-		return err
 	case len(existing) == 0:
-		if err := sqlclient.Exec(ctx, c.to, text); err != nil {
-			return err
-		}
+		c.to.exec(text)
 	case existing[0][0] != a.hash || (existing[0][1] == "Y") != locked:
-		c.result.addProblem("account %s: the cluster has an account of this name with another password or lock state", a.sourceName())
-		return nil
+		c.addProblem("account %s: the cluster has an account of this name with another password or lock state", a.sourceName())
+		return
 	default:
-		c.result.addNote("The existing account %s keeps its settings and gains the source's privileges.", a.account)
+		c.addNote("The existing account %s keeps its settings and gains the source's privileges.", a.account)
 	}
-	c.copied = append(c.copied, a)
-	return nil
+	if c.err == nil {
+		c.copied = append(c.copied, a)
+	}
 }
 
 func (c *accountCopier) find(name account) *sourceAccount {
@@ -147,56 +129,46 @@ func splitCreateUser(text string) (statement string, defaultRoles []account) {
 }
 
 // reportPublic reports the privileges that MariaDB grants to all users, as far as they concern the copied databases.
-func (c *accountCopier) reportPublic(ctx context.Context) error {
-	lines, err := queryStrings(ctx, c.from, "SHOW GRANTS FOR PUBLIC")
-	for _, line := range lines {
+func (c *accountCopier) reportPublic() {
+	for _, line := range c.from.list("SHOW GRANTS FOR PUBLIC") {
 		if g, _ := parseGrant(line); g.db == "" || c.concernsCopy(g) {
-			c.result.addProblem("%s: the cluster has no role PUBLIC; see mandatory_roles", line)
+			c.addProblem("%s: the cluster has no role PUBLIC; see mandatory_roles", line)
 		}
 	}
-	return c.result.addRefusal("role PUBLIC", err)
 }
 
 func (c *accountCopier) concernsCopy(g grant) bool {
-	return slices.ContainsFunc(c.result.Databases, func(db string) bool { return g.db == db || g.coversDatabase(db) })
+	return slices.ContainsFunc(c.databases, func(db string) bool { return g.db == db || g.coversDatabase(db) })
 }
 
 // grantPrivileges copies the privileges and roles of the copied accounts. The tables and routines that they refer to must exist.
-func (c *accountCopier) grantPrivileges(ctx context.Context) error {
+func (c *accountCopier) grantPrivileges() {
 	for _, a := range c.copied {
-		if err := c.result.addRefusal("privileges of "+a.String(), c.copyGrants(ctx, a)); err != nil {
-			return err
-		}
+		c.attempt("privileges of "+a.String(), func() { c.copyGrants(a) })
 	}
-	return nil
 }
 
-func (c *accountCopier) copyGrants(ctx context.Context, a *sourceAccount) error {
-	lines, err := queryStrings(ctx, c.from, "SHOW GRANTS FOR "+a.sourceName())
-	if err != nil {
-		return err
-	}
+func (c *accountCopier) copyGrants(a *sourceAccount) {
 	var own []grant
-	for _, line := range lines {
+	for _, line := range c.from.list("SHOW GRANTS FOR " + a.sourceName()) {
 		g, ok := parseGrant(line)
 		switch tokens := syntax.Parts(line, 0); {
 		case tokens.Find("set default role") == 0 && len(tokens) > 3: // MariaDB
 			a.defaultRoles = append(a.defaultRoles, accountAt(tokens[3:]))
 		case !ok:
-			c.result.addProblem("privileges of %s: SHOW GRANTS has a line of an unknown form", a.account)
+			c.addProblem("privileges of %s: SHOW GRANTS has a line of an unknown form", a.account)
 		case strings.EqualFold(g.to.host, a.host) && g.to.user == a.user: // MariaDB also lists the grants of the account's roles
 			own = append(own, g)
 		}
 	}
 	if slices.ContainsFunc(own, func(g grant) bool { return g.revoke }) {
-		c.result.addProblem("global privileges of %s: partial revokes are not supported, and without them it would gain access",
+		c.addProblem("global privileges of %s: partial revokes are not supported, and without them it would gain access",
 			a.account)
 		own = slices.DeleteFunc(own, func(g grant) bool { return g.revoke || g.on == "*.*" })
 	}
 	for _, g := range own {
-		if err := errors.Join(c.grantRoles(ctx, g), c.grantEach(ctx, g)); err != nil {
-			return err
-		}
+		c.grantRoles(g)
+		c.grantEach(g)
 	}
 	var defaults []string
 	for _, role := range a.defaultRoles {
@@ -205,25 +177,23 @@ func (c *accountCopier) copyGrants(ctx context.Context, a *sourceAccount) error 
 			defaults = append(defaults, role.String())
 		}
 	}
-	if len(defaults) == 0 {
-		return nil
+	if len(defaults) > 0 {
+		c.to.exec("SET DEFAULT ROLE " + strings.Join(defaults, ", ") + " TO " + a.String())
 	}
-	return sqlclient.Exec(ctx, c.to, "SET DEFAULT ROLE "+strings.Join(defaults, ", ")+" TO "+a.String())
 }
 
-func (c *accountCopier) grantRoles(ctx context.Context, g grant) error {
+func (c *accountCopier) grantRoles(g grant) {
 	for _, role := range g.roles {
 		text := "GRANT " + role.String() + " TO " + g.to.String()
 		if g.option {
 			text += " WITH ADMIN OPTION"
 		}
-		if !c.hasRole(role) {
-			c.result.addProblem("%s: the role was not copied", text)
-		} else if err := c.result.addRefusal(text, sqlclient.Exec(ctx, c.to, text)); err != nil {
-			return err
+		if c.hasRole(role) {
+			c.attempt(text, func() { c.to.exec(text) })
+		} else {
+			c.addProblem("%s: the role was not copied", text)
 		}
 	}
-	return nil
 }
 
 // renamedPrivileges maps privileges of MariaDB and MySQL 9 to their names in MySQL 8.0, which the cluster uses.
@@ -233,11 +203,9 @@ var renamedPrivileges = map[string]string{
 }
 
 // grantEach grants the privileges of g. If the cluster does not know some of them, it grants the others.
-func (c *accountCopier) grantEach(ctx context.Context, g grant) error {
-	if len(g.privileges) == 0 {
-		return nil
-	}
-	statement := func(privileges ...string) string {
+func (c *accountCopier) grantEach(g grant) {
+	// isUnknown grants privileges, and reports whether the cluster lacks one of them.
+	isUnknown := func(privileges ...string) (unknown bool) {
 		names := make([]string, len(privileges))
 		for i, name := range privileges {
 			names[i] = cmp.Or(renamedPrivileges[name], name)
@@ -246,29 +214,21 @@ func (c *accountCopier) grantEach(ctx context.Context, g grant) error {
 		if g.option {
 			text += " WITH GRANT OPTION"
 		}
-		return text
+		c.attempt(text, func() {
+			run := func() { unknown = c.to.refuses(text, codeParse, codeSyntax, codeUnknownPrivilege) }
+			if c.concernsCopy(g) {
+				run()
+			} else if c.try(run, codeNoSuchTable, codeNoSuchRoutine) != nil {
+				c.addNote("Skipped, because database %s is not part of the copy: %s", g.db, text)
+			}
+		})
+		return unknown
 	}
-	isUnknown := func(err error) bool { return sqlclient.IsCode(err, codeParse, codeSyntax, codeUnknownPrivilege) }
-	whole := statement(g.privileges...)
-	err := sqlclient.Exec(ctx, c.to, whole)
-	if sqlclient.IsCode(err, codeNoSuchTable, codeNoSuchRoutine) && !c.concernsCopy(g) {
-		c.result.addNote("Skipped, because database %s is not part of the copy: %s", g.db, whole)
-		return nil
+	if len(g.privileges) == 0 || !isUnknown(g.privileges...) {
+		return
 	}
-	if !isUnknown(err) {
-		return c.result.addRefusal(whole, err)
-	}
-	var unknown []string
-	for _, name := range g.privileges {
-		if err := sqlclient.Exec(ctx, c.to, statement(name)); isUnknown(err) {
-			unknown = append(unknown, name)
-		} else if err := c.result.addRefusal(statement(name), err); err != nil {
-			return err
-		}
-	}
+	unknown := slices.DeleteFunc(slices.Clone(g.privileges), func(name string) bool { return !isUnknown(name) })
 	if len(unknown) > 0 {
-		c.result.addNote("Not granted to %s on %s, because the cluster has no such privilege: %s.",
-			g.to, g.on, strings.Join(unknown, ", "))
+		c.addNote("Not granted to %s on %s, because the cluster has no such privilege: %s.", g.to, g.on, strings.Join(unknown, ", "))
 	}
-	return nil
 }

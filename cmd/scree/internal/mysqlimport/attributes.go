@@ -1,12 +1,9 @@
 package mysqlimport
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // attributeQueries select the kind, the name and the attributes of views and stored programs. The database's name follows.
@@ -47,19 +44,12 @@ func normalizeAttribute(name, value string) string {
 }
 
 // compareAttributes describes how the views and stored programs of a database differ, among those that exist on both sides.
-func compareAttributes(ctx context.Context, from, to querier, db string) (differences []string, err error) {
+func (m *migration) compareAttributes(db string) (differences []string) {
 	key := func(row []string) string { return strings.ToLower(row[0] + " " + row[1]) }
 	for _, query := range attributeQueries {
-		names, source, err := sqlclient.Table(ctx, from, query+quoteText(db))
-		if err != nil {
-			return nil, fmt.Errorf("source: %w", err)
-		}
-		cluster, err := queryRows(ctx, to, query+quoteText(db))
-		if err != nil {
-			return nil, err
-		}
+		names, source := m.from.table(query + quoteText(db))
 		copies := map[string][]string{}
-		for _, row := range cluster {
+		for _, row := range m.to.rows(query + quoteText(db)) {
 			copies[key(row)] = row
 		}
 		for _, row := range source {
@@ -74,5 +64,5 @@ func compareAttributes(ctx context.Context, from, to querier, db string) (differ
 			}
 		}
 	}
-	return differences, nil
+	return differences
 }

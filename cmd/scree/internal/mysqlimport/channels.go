@@ -1,14 +1,12 @@
 package mysqlimport
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/scree-db/scree/internal/sqlclient"
 	sqlaccount "github.com/scree-db/scree/sql-gateway/meta/account"
 )
 
@@ -17,17 +15,19 @@ type channel map[string]string
 
 func (c channel) name() string { return c["Channel_Name"] }
 
-func (c channel) applied() (position, error) {
-	offset, err := strconv.ParseUint(c["Exec_Source_Log_Pos"], 10, 64)
-	return position{file: c["Relay_Source_Log_File"], offset: offset}, err
+func (m *migration) readChannel(name string) channel {
+	row := m.to.record("SHOW REPLICA STATUS FOR CHANNEL " + quoteText(name))
+	if row == nil {
+		m.failf("the cluster has no channel %s", quoteText(name))
+	}
+	return row
 }
 
-func readChannel(ctx context.Context, to querier, name string) (channel, error) {
-	row, err := queryRow(ctx, to, "SHOW REPLICA STATUS FOR CHANNEL "+quoteText(name))
-	if err == nil && len(row) == 0 {
-		err = fmt.Errorf("the cluster has no channel %s", quoteText(name))
-	}
-	return row, err
+// applied returns the position up to which a channel has applied the log.
+func (m *migration) applied(c channel) position {
+	offset, err := strconv.ParseUint(c["Exec_Source_Log_Pos"], 10, 64)
+	m.fail(err)
+	return position{file: c["Relay_Source_Log_File"], offset: offset}
 }
 
 // removeChannel returns the statements that remove a channel.
@@ -42,20 +42,12 @@ type topology struct {
 	atSource, inCluster []string
 }
 
-func readTopology(ctx context.Context, from *server, to querier) (*topology, error) {
-	t := &topology{source: from.identity}
-	rows, err := sqlclient.Records(ctx, to, "SHOW REPLICA STATUS")
-	if err != nil {
-		return nil, err
-	}
-	for _, row := range rows {
+func (m *migration) readTopology() *topology {
+	t := &topology{source: m.from.identity, atSource: m.from.list("SHOW DATABASES"), inCluster: m.to.list("SHOW DATABASES")}
+	for _, row := range m.to.records("SHOW REPLICA STATUS") {
 		t.channels = append(t.channels, row)
 	}
-	if t.atSource, err = queryStrings(ctx, from, "SHOW DATABASES"); err != nil {
-		return nil, fmt.Errorf("source: %w", err)
-	}
-	t.inCluster, err = queryStrings(ctx, to, "SHOW DATABASES")
-	return t, err
+	return t
 }
 
 func containsFold(names []string, name string) bool {
@@ -195,18 +187,17 @@ func (t *topology) newChannelName(databases, obsolete []string) string {
 	}
 }
 
-// channelsFrom returns the names of the channels that replicate any part of the databases from the given server.
-func channelsFrom(ctx context.Context, from *server, to querier, databases []string) (names []string, err error) {
-	t, err := readTopology(ctx, from, to)
-	if err != nil {
-		return nil, err
-	}
-	for _, c := range t.carrying(databases...) {
-		if err := checkSource(ctx, from, to, c.name()); err == nil {
+// followingChannels returns the names of the channels that replicate any part of the databases from the source.
+func (m *migration) followingChannels() (names []string) {
+	for _, c := range m.readTopology().carrying(m.databases...) {
+		if m.err != nil {
+			break
+		}
+		if m.checkSource(c.name()); errors.Is(m.err, errOtherSource) {
+			m.err = nil
+		} else {
 			names = append(names, c.name())
-		} else if !errors.Is(err, errOtherSource) {
-			return nil, err
 		}
 	}
-	return names, nil
+	return names
 }

@@ -29,16 +29,27 @@ type Options struct {
 	Progress func(done, total int64)
 }
 
-// connect connects to the source and to the cluster.
-func (o *Options) connect(ctx context.Context) (from, to *server, err error) {
-	if to, err = connect(ctx, o.Server, sqlclient.Tool); err != nil {
-		return nil, nil, err
-	}
-	if from, err = o.Source.connect(ctx); err != nil {
-		to.close()
-		return nil, nil, fmt.Errorf("source: %w", err)
-	}
-	return from, to, nil
+// migration is an operation on a source and a cluster.
+type migration struct {
+	operation
+	Options
+	// from and to are for short statements that leave no lock or transaction behind.
+	from, to  *session
+	databases []string
+}
+
+// begin connects to the cluster and to the source, and finds the databases to migrate. The caller disconnects.
+func begin(ctx context.Context, o Options) *migration {
+	m := &migration{operation: operation{ctx: ctx}, Options: o}
+	m.to = m.connect(new(server), o.Server, sqlclient.Tool)
+	m.from = o.Source.connect(&m.operation)
+	m.databases = o.Source.databases(m.from)
+	return m
+}
+
+func (m *migration) disconnect() {
+	m.from.disconnect()
+	m.to.disconnect()
 }
 
 // Result summarizes a copy.
@@ -54,28 +65,9 @@ type Result struct {
 	Channel string
 }
 
-func (r *Result) addProblem(format string, args ...any) {
-	r.Problems = append(r.Problems, fmt.Sprintf(format, args...))
-}
-
-func (r *Result) addNote(format string, args ...any) {
-	r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
-}
-
-// addRefusal records err as a problem if a server has refused a statement. It returns any other error.
-func (r *Result) addRefusal(what string, err error) error {
-	if sqlclient.IsRefusal(err) {
-		r.addProblem("%s: %v", what, err)
-	} else if err != nil {
-		return fmt.Errorf("%s: %w", what, err)
-	}
-	return nil
-}
-
 // copier is the state of one Copy call.
 type copier struct {
-	Options
-	from, to    *server
+	*migration
 	objects     *inventory
 	definitions map[object]definition
 	result      Result
@@ -86,67 +78,67 @@ type copier struct {
 	done  atomic.Int64
 }
 
+// addProblem and addNote do nothing after a failure, because their conditions then rest on empty results.
+func (c *copier) addProblem(format string, args ...any) {
+	if c.err == nil {
+		c.result.Problems = append(c.result.Problems, fmt.Sprintf(format, args...))
+	}
+}
+
+func (c *copier) addNote(format string, args ...any) {
+	if c.err == nil {
+		c.result.Notes = append(c.result.Notes, fmt.Sprintf(format, args...))
+	}
+}
+
+// attempt is like step, but a statement that a server refuses is a problem and no failure.
+func (c *copier) attempt(what string, run func()) {
+	if refusal := c.try(func() { c.step(what, run) }); refusal != nil {
+		c.addProblem("%s: %v", what, refusal)
+	}
+}
+
 // Copy copies databases from the source to the cluster, and compares each table with its copy. It fails if one of the databases
 // already has tables in the cluster. If it cannot copy a table exactly, it fails and drops what it has created. If it fails after
 // the tables are complete, it keeps them and returns the result too.
 func Copy(ctx context.Context, o Options) (*Result, error) {
-	c := &copier{Options: o}
-	var err error
-	if c.from, c.to, err = o.connect(ctx); err != nil {
-		return nil, err
+	c := &copier{migration: begin(ctx, o)}
+	defer c.disconnect()
+	c.plan()
+	c.prepareTarget()
+	at := c.copyTables()
+	if c.err == nil {
+		c.finish(at)
+		return &c.result, c.err
 	}
-	defer c.from.close()
-	defer c.to.close()
-	if err := c.plan(ctx); err != nil {
-		return nil, fmt.Errorf("source: %w", err)
-	}
-	if err := c.prepareTarget(ctx); err != nil {
-		return nil, err
-	}
-	at, err := c.copyTables(ctx)
-	if err != nil {
-		slices.Reverse(c.undo)
-		if undoErr := c.to.undo(ctx, append([]string{"SET foreign_key_checks = 0"}, c.undo...)...); undoErr != nil {
-			err = errors.Join(err, fmt.Errorf("the incomplete copy is still in the cluster: %w", undoErr))
+	if slices.Reverse(c.undo); len(c.undo) > 0 {
+		if err := c.to.undo(append([]string{"SET foreign_key_checks = 0"}, c.undo...)...); err != nil {
+			return nil, errors.Join(c.err, fmt.Errorf("the incomplete copy is still in the cluster: %w", err))
 		}
-		return nil, err
 	}
-	return &c.result, c.finish(ctx, at)
+	return nil, c.err
 }
 
 // plan lists the objects to copy and checks that the source meets the preconditions.
-func (c *copier) plan(ctx context.Context) (err error) {
-	if c.result.Databases, err = c.Source.databases(ctx, c.from); err != nil {
-		return err
-	}
+func (c *copier) plan() {
 	if c.Follow {
-		if err := checkLog(ctx, c.from, c.result.Databases); err != nil {
-			return err
+		c.checkLogged()
+		if format := c.from.value("SELECT @@global.binlog_format"); format != "ROW" {
+			c.failf("the source's binlog_format is %s: SET GLOBAL binlog_format = ROW, then reconnect its clients", format)
 		}
 	}
-	if c.result.Problems, err = c.Source.hiddenObjects(ctx, c.from, c.result.Databases); err != nil {
-		return err
-	}
-	if c.objects, c.definitions, err = c.readSchema(ctx); err != nil {
-		return err
-	}
+	c.result.Databases, c.result.Problems = c.databases, c.hiddenObjects()
+	c.objects, c.definitions = c.readSchema()
 	slices.SortStableFunc(c.objects.tables, func(a, b *table) int { return cmp.Compare(b.bytes, a.bytes) }) // largest first
 	for _, t := range c.objects.tables {
 		c.total += t.bytes
 	}
-	return nil
 }
 
-func (c *copier) readSchema(ctx context.Context) (*inventory, map[object]definition, error) {
-	objects, err := listObjects(ctx, c.from, c.result.Databases)
-	if err == nil {
-		err = objects.checkSupported()
-	}
-	if err != nil {
-		return nil, nil, err
-	}
-	definitions, err := readDefinitions(ctx, c.from, objects)
-	return objects, definitions, err
+func (c *copier) readSchema() (*inventory, map[object]definition) {
+	objects := listObjects(c.from, c.databases)
+	c.fail(objects.checkSupported())
+	return objects, readDefinitions(c.from, objects)
 }
 
 // targetSettings make the cluster accept whatever the source can hold.
@@ -154,96 +146,70 @@ var targetSettings = []string{
 	"SET foreign_key_checks = 0", "SET sql_mode = 'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES'",
 }
 
-func (c *copier) prepareTarget(ctx context.Context) error {
-	for _, db := range c.result.Databases {
-		have, err := queryStrings(ctx, c.to,
-			"SELECT table_name FROM information_schema.tables WHERE table_schema = "+quoteText(db)+" LIMIT 1")
-		if err != nil {
-			return err
-		}
-		if len(have) > 0 {
-			return fmt.Errorf("the cluster has a database %s with tables: drop it, or copy into another cluster", db)
+func (c *copier) prepareTarget() {
+	for _, db := range c.databases {
+		if c.to.value("SELECT table_name FROM information_schema.tables WHERE table_schema = "+quoteText(db)+" LIMIT 1") != "" {
+			c.failf("the cluster has a database %s with tables: drop it, or copy into another cluster", db)
 		}
 	}
-	t, err := readTopology(ctx, c.from, c.to)
 	var obsolete []string
-	if err == nil {
-		obsolete, err = t.obsoleteChannels(c.result.Databases)
-	}
-	if err != nil && (c.Follow || !sqlclient.IsCode(err, codeSpecificAccessDenied)) { // --once needs no replication privilege
-		return err
-	}
-	if !c.Follow { // otherwise startReplication replaces them
+	find := func() { _, obsolete = c.findObsolete() }
+	if c.Follow { // startReplication replaces them
+		find()
+	} else if c.try(find, codeSpecificAccessDenied) == nil { // --once needs no replication privilege
 		for _, name := range obsolete {
-			if err := sqlclient.Exec(ctx, c.to, removeChannel(name)...); err != nil {
-				return fmt.Errorf("remove channel %s of an earlier import: %w", quoteText(name), err)
-			}
-			c.result.addNote("The stopped channel %s of an earlier import was removed.", quoteText(name))
+			c.step("remove channel "+quoteText(name)+" of an earlier import", func() { c.to.exec(removeChannel(name)...) })
+			c.addNote("The stopped channel %s of an earlier import was removed.", quoteText(name))
 		}
 	}
-	return sqlclient.Exec(ctx, c.to, targetSettings...)
+	c.to.exec(targetSettings...)
+}
+
+// findObsolete returns the current topology and its obsoleteChannels.
+func (c *copier) findObsolete() (*topology, []string) {
+	t := c.readTopology()
+	obsolete, err := t.obsoleteChannels(c.databases)
+	c.fail(err)
+	return t, obsolete
 }
 
 // copyTables creates the tables and fills them from a snapshot. With c.Follow it returns the snapshot's log position.
-func (c *copier) copyTables(ctx context.Context) (at position, err error) {
-	if err := c.createTables(ctx); err != nil {
-		return at, err
-	}
-	snap, err := takeSnapshot(ctx, c.from, c.objects.tables, max(c.Connections, 1), func() (err error) {
+func (c *copier) copyTables() (at position) {
+	c.createTables()
+	snap := takeSnapshot(c.from, c.objects.tables, max(c.Connections, 1), func() {
 		if c.Follow {
-			at, err = logEnd(ctx, c.from)
+			at = c.logEnd()
 		}
-		return err
 	})
-	if err != nil {
-		return at, fmt.Errorf("source: %w", err)
-	}
 	defer snap.close()
 	// Snapshots do not cover definitions. Those that are the same before and after it belong to its position.
-	_, after, err := c.readSchema(ctx)
-	if err != nil {
-		return at, fmt.Errorf("source: %w", err)
-	}
+	_, after := c.readSchema()
 	if changed := changedObjects(c.definitions, after); len(changed) > 0 {
-		return at, fmt.Errorf("%s changed at the source while the copy began: run it again", strings.Join(changed, ", "))
+		c.failf("%s changed at the source while the copy began: run it again", strings.Join(changed, ", "))
 	}
 	if len(snap.held) > 0 {
-		c.result.addNote("Writes to %d tables without snapshots, such as %s.%s (%s), waited until their copy was complete.",
+		c.addNote("Writes to %d tables without snapshots, such as %s.%s (%s), waited until their copy was complete.",
 			len(snap.held), snap.held[0].db, snap.held[0].name, snap.held[0].engine)
 	}
-	return at, c.copyRows(ctx, snap)
+	c.copyRows(snap)
+	return at
 }
 
 // finish copies accounts and programs, and starts replication. Triggers come after the rows, so that loading does not fire them.
-func (c *copier) finish(ctx context.Context, at position) error {
+func (c *copier) finish(at position) {
 	// Servers close connections that are idle for as long as a large copy takes.
-	from, to, err := c.connect(ctx)
-	if err != nil {
-		return err
-	}
-	defer from.close()
-	defer to.close()
-	if err := c.from.identity.checkSame(from.identity); err != nil {
-		return err
-	}
-	c.from, c.to = from, to
-	if err := c.checkDefinitions(ctx); err != nil {
-		return err
-	}
-	accounts := accountCopier{from: from, to: to, result: &c.result}
+	c.from.close()
+	c.to.close()
+	c.from, c.to = c.from.open(), c.to.open()
+	c.checkDefinitions()
+	accounts := accountCopier{copier: c}
 	if c.Users {
-		if err := accounts.createAccounts(ctx); err != nil {
-			return err
-		}
+		accounts.createAccounts()
 	}
-	if err := c.createPrograms(ctx); err != nil {
-		return err
+	c.createPrograms()
+	c.copyCollations()
+	accounts.grantPrivileges()
+	if c.Follow {
+		c.startReplication(at)
 	}
-	if err := c.copyCollations(ctx); err != nil {
-		return err
-	}
-	if err := accounts.grantPrivileges(ctx); err != nil || !c.Follow {
-		return err
-	}
-	return c.startReplication(ctx, at)
 }

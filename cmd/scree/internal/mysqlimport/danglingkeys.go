@@ -1,7 +1,6 @@
 package mysqlimport
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,22 +11,17 @@ type keyedTable struct{ name, engine string }
 
 // danglingKeys describes the foreign keys that have no effect on their parent at the source. problems has those that would have one
 // in the cluster, and notes those whose parent is missing.
-func danglingKeys(ctx context.Context, from querier, databases []string) (problems, notes []string, err error) {
-	server, err := queryRow(ctx, from, "SELECT @@global.lower_case_table_names AS folding, VERSION() AS version")
-	if err != nil || strings.Contains(server["version"], "-Scree") {
-		return nil, nil, err
+func (m *migration) danglingKeys() (problems, notes []string) {
+	if m.from.isScree() {
+		return nil, nil
 	}
 	var keys [][]string
-	for _, db := range databases {
-		rows, err := queryRows(ctx, from, "SELECT table_schema, table_name, constraint_name, referenced_table_schema,"+
+	for _, db := range m.databases {
+		keys = append(keys, m.from.rows("SELECT table_schema, table_name, constraint_name, referenced_table_schema,"+
 			" referenced_table_name FROM information_schema.key_column_usage"+
-			" WHERE table_schema = "+quoteText(db)+" AND referenced_table_name IS NOT NULL AND ordinal_position = 1")
-		if err != nil {
-			return nil, nil, err
-		}
-		keys = append(keys, rows...)
+			" WHERE table_schema = "+quoteText(db)+" AND referenced_table_name IS NOT NULL AND ordinal_position = 1")...)
 	}
-	involved := slices.Clone(databases)
+	involved := slices.Clone(m.databases)
 	for _, key := range keys {
 		if !slices.Contains(involved, key[3]) {
 			involved = append(involved, key[3])
@@ -35,25 +29,22 @@ func danglingKeys(ctx context.Context, from querier, databases []string) (proble
 	}
 	tables := map[string][]keyedTable{} // by the name in lower case
 	for _, db := range involved {
-		rows, err := queryRows(ctx, from, "SELECT CONCAT(table_schema, '.', table_name), COALESCE(engine, '')"+
-			" FROM information_schema.tables WHERE table_schema = "+quoteText(db))
-		if err != nil {
-			return nil, nil, err
-		}
-		for _, row := range rows {
+		for _, row := range m.from.rows("SELECT CONCAT(table_schema, '.', table_name), COALESCE(engine, '')" +
+			" FROM information_schema.tables WHERE table_schema = " + quoteText(db)) {
 			tables[strings.ToLower(row[0])] = append(tables[strings.ToLower(row[0])], keyedTable{row[0], row[1]})
 		}
 	}
+	folds := m.from.value("SELECT @@global.lower_case_table_names") != "0"
 	for _, key := range keys {
 		child, parent := object{"table", key[0], key[1]}, key[3]+"."+key[4]
-		if reason := whyInert(key[0]+"."+key[1], parent, tables, server["folding"] != "0"); reason != "" {
+		if reason := whyInert(key[0]+"."+key[1], parent, tables, folds); reason != "" {
 			problems = append(problems, fmt.Sprintf("%s: foreign key %s %s; correct or drop the key at the source", child, key[2], reason))
 		} else if len(tables[strings.ToLower(parent)]) == 0 {
 			notes = append(notes, fmt.Sprintf("Foreign key %s of %s refers to %s, which the source lacks or does not show. "+
 				"It applies to any table of that name in the cluster.", key[2], child, parent))
 		}
 	}
-	return problems, notes, nil
+	return problems, notes
 }
 
 // whyInert returns why a foreign key acts in the cluster but not at the source, or "". folds is set if the source ignores the

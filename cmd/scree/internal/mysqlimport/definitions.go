@@ -1,14 +1,12 @@
 package mysqlimport
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
-	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
@@ -31,43 +29,38 @@ var definitionColumns = map[string]string{
 }
 
 // readDefinitions returns the definitions of all tables and programs.
-func readDefinitions(ctx context.Context, from querier, inv *inventory) (map[object]definition, error) {
-	version, err := queryStrings(ctx, from, "SELECT VERSION()")
-	if err != nil {
-		return nil, err
-	}
+func readDefinitions(from *session, inv *inventory) map[object]definition {
 	out := map[object]definition{}
 	for _, t := range inv.tables {
-		row, err := queryRow(ctx, from, "SHOW CREATE TABLE "+t.quoted())
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", t, err)
-		}
-		out[t.object] = definition{text: definitionText(row, "table", version[0])}
+		out[t.object] = definition{text: definitionText(t.showCreate(from), "table", from.version)}
 	}
 	for _, p := range inv.programs {
 		if definitionColumns[p.kind] == "" {
 			out[p.object] = definition{unavailable: "not supported"}
 			continue
 		}
-		row, err := queryRow(ctx, from, "SHOW CREATE "+p.kind+" "+p.quoted())
-		d := definition{text: definitionText(row, p.kind, version[0]), settings: []string{"SET sql_mode = " + quoteText(row["sql_mode"])}}
-		switch {
-		case sqlclient.IsRefusal(err):
-			d.unavailable = err.Error()
-		case err != nil:
-			return nil, err
-		case d.text == "":
+		var row map[string]string
+		refusal := from.try(func() { row = p.showCreate(from) })
+		d := definition{text: definitionText(row, p.kind, from.version), collation: row["Database Collation"]}
+		if refusal != nil {
+			d.unavailable = refusal.Error()
+		} else if d.text == "" {
 			d.unavailable = "the source's user needs SHOW_ROUTINE (MariaDB: SELECT on mysql.proc) to read its definition"
 		}
-		d.collation = row["Database Collation"]
-		for _, name := range []string{"time_zone", "collation_connection"} {
-			if row[name] != "" {
+		for _, name := range []string{"sql_mode", "time_zone", "collation_connection"} {
+			if row[name] != "" || name == "sql_mode" {
 				d.settings = append(d.settings, "SET "+name+" = "+quoteText(row[name]))
 			}
 		}
 		out[p.object] = d
 	}
-	return out, nil
+	return out
+}
+
+// showCreate returns the result of SHOW CREATE.
+func (o object) showCreate(s *session) (row map[string]string) {
+	s.step(o.String(), func() { row = s.record("SHOW CREATE " + strings.ToUpper(o.kind) + " " + o.quoted()) })
+	return row
 }
 
 // definitionText returns the statement in a result of SHOW CREATE. What is a comment to a source of that version stays one.
@@ -117,115 +110,85 @@ func withCollations(text string, defaults map[string]string) string {
 	return text
 }
 
-// createTables creates the missing databases and all tables. It returns the errors of all rejected tables together.
-func (c *copier) createTables(ctx context.Context) error {
-	for _, db := range c.result.Databases {
-		if err := c.createDatabase(ctx, db); err != nil {
-			return fmt.Errorf("database %s: %w", db, err)
-		}
-	}
-	sets, err := queryRows(ctx, c.from, "SELECT character_set_name, default_collate_name FROM information_schema.character_sets"+
-		" WHERE character_set_name <> 'binary'")
-	if err != nil {
-		return err
+// createTables creates the missing databases and all tables. It fails with the errors of all rejected tables together.
+func (c *copier) createTables() {
+	for _, db := range c.databases {
+		c.step("database "+db, func() {
+			text := c.from.record("SHOW CREATE DATABASE " + sqlquote.Identifier(db))["Create Database"]
+			if !c.to.refuses(text, codeDatabaseExists) && c.err == nil {
+				c.undo = append(c.undo, "DROP DATABASE IF EXISTS "+sqlquote.Identifier(db))
+			}
+		})
 	}
 	defaults := map[string]string{}
-	for _, row := range sets {
+	for _, row := range c.from.rows("SELECT character_set_name, default_collate_name FROM information_schema.character_sets" +
+		" WHERE character_set_name <> 'binary'") {
 		defaults[row[0]] = row[1]
 	}
-	var failed []error
+	var rejected []error
 	for _, t := range c.objects.tables {
-		err := sqlclient.Exec(ctx, c.to, "USE "+sqlquote.Identifier(t.db), withCollations(c.definitions[t.object].text, defaults))
-		if err == nil {
-			c.undo = append(c.undo, "DROP TABLE IF EXISTS "+t.quoted())
-			continue
-		}
-		if failed = append(failed, fmt.Errorf("%s: %w", t, err)); !sqlclient.IsRefusal(err) {
-			break
-		}
+		text := withCollations(c.definitions[t.object].text, defaults)
+		c.step(t.String(), func() {
+			if refusal := c.try(func() { c.to.exec("USE "+sqlquote.Identifier(t.db), text) }); refusal != nil {
+				rejected = append(rejected, fmt.Errorf("%s: %w", t, refusal))
+			} else if c.err == nil {
+				c.undo = append(c.undo, "DROP TABLE IF EXISTS "+t.quoted())
+			}
+		})
 	}
-	return errors.Join(failed...)
-}
-
-func (c *copier) createDatabase(ctx context.Context, db string) error {
-	row, err := queryRow(ctx, c.from, "SHOW CREATE DATABASE "+sqlquote.Identifier(db))
-	if err != nil {
-		return err
-	}
-	if err = sqlclient.Exec(ctx, c.to, row["Create Database"]); err == nil {
-		c.undo = append(c.undo, "DROP DATABASE IF EXISTS "+sqlquote.Identifier(db))
-	} else if sqlclient.IsCode(err, codeDatabaseExists) {
-		return nil
-	}
-	return err
+	c.err = errors.Join(append(rejected, c.err)...)
 }
 
 // copyCollations sets the default collation of each database, also of those that existed. New tables inherit it.
-func (c *copier) copyCollations(ctx context.Context) error {
-	for _, db := range c.result.Databases {
-		want, err := queryRow(ctx, c.from, collationQuery(db))
-		if err != nil {
-			return err
-		}
-		if err := c.result.addRefusal("default collation of database "+db, c.setCollation(ctx, db, want["name"])); err != nil {
-			return err
-		}
+func (c *copier) copyCollations() {
+	for _, db := range c.databases {
+		want := collationOf(c.from, db)
+		c.attempt("default collation of database "+db, func() { c.setCollation(db, want) })
 	}
-	return nil
 }
 
-func collationQuery(db string) string {
-	return "SELECT default_collation_name AS name FROM information_schema.schemata WHERE schema_name = " + quoteText(db)
+func collationOf(s *session, db string) string {
+	return s.value("SELECT default_collation_name FROM information_schema.schemata WHERE schema_name = " + quoteText(db))
 }
 
 // setCollation gives a database of the cluster a default collation, unless name is empty.
-func (c *copier) setCollation(ctx context.Context, db, name string) error {
-	have, err := queryRow(ctx, c.to, collationQuery(db))
-	if err != nil || name == "" || have["name"] == name {
-		return err
+func (c *copier) setCollation(db, name string) {
+	if name != "" && collationOf(c.to, db) != name {
+		c.to.exec("ALTER DATABASE " + sqlquote.Identifier(db) + " COLLATE " + sqlquote.Identifier(name))
 	}
-	return sqlclient.Exec(ctx, c.to, "ALTER DATABASE "+sqlquote.Identifier(db)+" COLLATE "+sqlquote.Identifier(name))
 }
 
 // createPrograms creates the views, routines, triggers and events. Views depend on functions and on each other, so it retries the
 // rejected ones until a round makes no progress. Triggers fire in the order of their creation.
-func (c *copier) createPrograms(ctx context.Context) error {
-	conn, err := c.to.open(ctx)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	for todo := c.objects.programs; len(todo) > 0; {
-		var retry []program
-		var reasons []error
-		for _, p := range todo {
-			d := c.definitions[p.object]
-			if d.unavailable != "" {
-				c.result.addProblem("%s: %s", p, d.unavailable)
-				continue
-			}
-			if p.kind == "event" && c.Follow { // the changes that events make are replicated from the source
-				d.text = disableOnReplica(d.text)
-			}
-			err := c.setCollation(ctx, p.db, d.collation)
-			if err == nil {
-				err = sqlclient.Exec(ctx, conn, slices.Concat([]string{"USE " + sqlquote.Identifier(p.db)}, d.settings, []string{d.text})...)
-			}
-			if p.kind == "view" && sqlclient.IsRefusal(err) {
-				retry, reasons = append(retry, p), append(reasons, err)
-			} else if err := c.result.addRefusal(p.String(), err); err != nil {
-				return err
-			}
+func (c *copier) createPrograms() {
+	to := c.to.open()
+	defer to.close()
+	create := func(p program) {
+		d := c.definitions[p.object]
+		if d.unavailable != "" {
+			c.addProblem("%s: %s", p, d.unavailable)
+			return
 		}
-		if len(retry) == len(todo) {
-			for i, p := range retry {
-				c.result.addProblem("%s: %v", p, reasons[i])
-			}
-			break
+		if p.kind == "event" && c.Follow { // the changes that events make are replicated from the source
+			d.text = disableOnReplica(d.text)
 		}
-		todo = retry
+		c.setCollation(p.db, d.collation)
+		to.exec(slices.Concat([]string{"USE " + sqlquote.Identifier(p.db)}, d.settings, []string{d.text})...)
 	}
-	return nil
+	todo := slices.Clone(c.objects.programs)
+	for before := len(todo) + 1; len(todo) < before; {
+		before = len(todo)
+		todo = slices.DeleteFunc(todo, func(p program) bool {
+			if p.kind == "view" {
+				return c.try(func() { create(p) }) == nil
+			}
+			c.attempt(p.String(), func() { create(p) })
+			return true
+		})
+	}
+	for _, p := range todo {
+		c.attempt(p.String(), func() { create(p) })
+	}
 }
 
 // disableOnReplica rewrites the output of SHOW CREATE EVENT so that an enabled event does not run on a replica. The status follows

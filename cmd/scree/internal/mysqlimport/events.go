@@ -1,15 +1,12 @@
 package mysqlimport
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/scree-db/scree/internal/clock"
-	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -27,33 +24,22 @@ type sourceEvent struct {
 }
 
 // readEvents returns the events of the databases.
-func readEvents(ctx context.Context, from querier, databases []string) (events []sourceEvent, err error) {
-	var names []string
-	for _, db := range databases {
-		names = append(names, quoteText(db))
+func (m *migration) readEvents() (events []sourceEvent) {
+	rows := m.from.rows("SELECT event_schema, event_name, definer, status, time_zone, interval_value, interval_field," +
+		" execute_at, starts, ends, last_executed, last_altered, UTC_TIMESTAMP(6), CONVERT_TZ(UTC_TIMESTAMP(6), '+00:00', time_zone)" +
+		" FROM information_schema.events WHERE event_schema IN (" + quoteTexts(m.databases) + ") ORDER BY 1, 2")
+	if len(rows) == 0 {
+		return nil
 	}
-	rows, err := queryRows(ctx, from, "SELECT event_schema, event_name, definer, status, time_zone, interval_value, interval_field,"+
-		" execute_at, starts, ends, last_executed, last_altered, UTC_TIMESTAMP(6), CONVERT_TZ(UTC_TIMESTAMP(6), '+00:00', time_zone)"+
-		" FROM information_schema.events WHERE event_schema IN ("+strings.Join(names, ", ")+") ORDER BY 1, 2")
-	if err != nil || len(rows) == 0 {
-		return nil, err
-	}
-	threads, err := queryRows(ctx, from, "SELECT user, db FROM information_schema.processlist WHERE command = 'Connect'")
-	if err != nil {
-		return nil, err
-	}
+	threads := m.from.rows("SELECT user, db FROM information_schema.processlist WHERE command = 'Connect'")
 	for _, row := range rows {
 		e := sourceEvent{object: object{"event", row[0], row[1]}}
 		var at, starts, ends, utc time.Time
 		for i, into := range []*time.Time{&at, &starts, &ends, &e.lastExecuted, &e.altered, &utc, &e.readAt} {
-			if text := row[7+i]; text != "" {
-				if *into, err = time.Parse(time.DateTime, text); err != nil {
-					return nil, fmt.Errorf("%s: %w", e.object, err)
-				}
-			}
+			m.step(e.String(), func() { *into = m.parseTime(row[7+i]) })
 		}
 		if e.readAt.IsZero() {
-			return nil, fmt.Errorf("%s has the unknown time zone %s", e.object, row[4])
+			m.failf("%s has the unknown time zone %s", e.object, row[4])
 		}
 		e.offset = e.readAt.Sub(utc)
 		e.altered = e.altered.Add(e.offset) // unlike the others, it is in the session's time zone
@@ -64,7 +50,16 @@ func readEvents(ctx context.Context, from querier, databases []string) (events [
 		e.busy = slices.ContainsFunc(threads, func(t []string) bool { return strings.HasPrefix(row[2], t[0]+"@") || t[1] == e.db })
 		events = append(events, e)
 	}
-	return events, nil
+	return events
+}
+
+// parseTime returns the zero time for NULL.
+func (o *operation) parseTime(text string) time.Time {
+	t, err := time.Parse(time.DateTime, text)
+	if text != "" {
+		o.fail(err)
+	}
+	return t
 }
 
 // unixMicro returns 0 for the zero time.
@@ -132,13 +127,14 @@ func (h *eventHandover) abortWarnings() error {
 }
 
 // finish enables the events that are enabled at the source, and names the runs that neither side is known to have completed.
-func (h *eventHandover) finish(ctx context.Context, from, to querier, databases []string) (warnings []string, err error) {
-	current, err := readEvents(ctx, from, databases)
-	if err != nil {
-		return nil, fmt.Errorf("no event is enabled: source: %w", err)
-	}
-	if err := clock.Sleep(ctx, enableDelay(current)); err != nil {
-		return nil, fmt.Errorf("no event is enabled: %w", err)
+func (h *eventHandover) finish(m *migration) (warnings []string) {
+	var current []sourceEvent
+	m.step("no event is enabled", func() {
+		current = m.readEvents()
+		m.sleep(enableDelay(current))
+	})
+	if m.err != nil {
+		return nil
 	}
 	var failed []error
 	expired := map[object]bool{}
@@ -147,20 +143,16 @@ func (h *eventHandover) finish(ctx context.Context, from, to querier, databases 
 		if !e.isEnabled() {
 			continue
 		}
-		if expired[e.object], err = enableEvent(ctx, to, &e); err != nil {
-			failed = append(failed, fmt.Errorf("%s is not enabled: %w", e.object, err))
-		}
+		m.step(e.String()+" is not enabled", func() { expired[e.object] = m.enableEvent(&e) })
+		failed, m.err = append(failed, m.err), nil // the others are enabled regardless
 		if !slices.ContainsFunc(h.events, func(old sourceEvent) bool { return old.object == e.object && old.schedule == e.schedule }) {
 			e.lastExecuted = time.Time{} // it was created or altered during the switch, so none of its runs is known to be complete
 			events = append(events, e)
 		}
 	}
-	if len(events) == 0 {
-		return nil, nil
-	}
-	end, scheduling, err := schedulerState(ctx, to)
-	if err != nil {
-		return nil, errors.Join(append(failed, err)...)
+	end, scheduling := m.schedulerState()
+	if m.err = errors.Join(append(failed, m.err)...); end.IsZero() {
+		return nil
 	}
 	for _, e := range events {
 		if text := e.uncertainRuns(end, h.wasReadOnly); text != "" {
@@ -175,7 +167,7 @@ func (h *eventHandover) finish(ctx context.Context, from, to querier, databases 
 			warnings = append(warnings, fmt.Sprintf("The cluster does not run %s while its event_scheduler is OFF", e.object))
 		}
 	}
-	return warnings, errors.Join(failed...)
+	return warnings
 }
 
 // schedulerLookback exceeds the age of a due time for which the cluster's scheduler, which ticks every second, still starts a run.
@@ -192,31 +184,24 @@ func enableDelay(events []sourceEvent) (delay time.Duration) {
 }
 
 // schedulerState returns the cluster's time, and whether it runs events.
-func schedulerState(ctx context.Context, to querier) (now time.Time, on bool, err error) {
-	row, err := queryRow(ctx, to, "SELECT UTC_TIMESTAMP(6) AS utc, @@global.event_scheduler AS state")
-	if err != nil {
-		return now, false, err
-	}
-	now, err = time.Parse(time.DateTime, row["utc"])
-	return now, row["state"] == "ON" || row["state"] == "1", err
+func (m *migration) schedulerState() (now time.Time, on bool) {
+	row := m.to.record("SELECT UTC_TIMESTAMP(6) AS utc, @@global.event_scheduler AS state")
+	return m.parseTime(row["utc"]), row["state"] == "ON" || row["state"] == "1"
 }
 
 // enableEvent enables the cluster's copy of an event, unless it has expired: without a further run, it would stay enabled for ever.
-func enableEvent(ctx context.Context, to querier, e *sourceEvent) (expired bool, err error) {
-	definers, err := queryStrings(ctx, to, "SELECT definer FROM information_schema.events WHERE status = 'SLAVESIDE_DISABLED'"+
-		" AND event_schema = "+quoteText(e.db)+" AND event_name = "+quoteText(e.name))
-	if err != nil || len(definers) == 0 {
-		return false, err
-	}
-	now, _, err := schedulerState(ctx, to)
-	if err != nil {
-		return false, err
+func (m *migration) enableEvent(e *sourceEvent) (expired bool) {
+	name := m.to.value("SELECT definer FROM information_schema.events WHERE status = 'SLAVESIDE_DISABLED'" +
+		" AND event_schema = " + quoteText(e.db) + " AND event_name = " + quoteText(e.name))
+	now, _ := m.schedulerState()
+	if name == "" || m.err != nil {
+		return false
 	}
 	if _, again := e.schedule.Next(now.Add(e.offset), time.UTC); !again {
-		return true, nil
+		return true
 	}
 	// Without DEFINER, the event would run with the privileges of the user who altered it.
-	at := strings.LastIndexByte(definers[0], '@')
-	definer := account{definers[0][:max(at, 0)], definers[0][at+1:]}
-	return false, sqlclient.Exec(ctx, to, "ALTER DEFINER = "+definer.String()+" EVENT "+e.quoted()+" ENABLE")
+	at := strings.LastIndexByte(name, '@')
+	m.to.exec("ALTER DEFINER = " + account{name[:max(at, 0)], name[at+1:]}.String() + " EVENT " + e.quoted() + " ENABLE")
+	return false
 }

@@ -1,15 +1,12 @@
 package mysqlimport
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
-	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
@@ -19,90 +16,61 @@ import (
 
 // checkDefinitions corrects the defaults that the source has printed inexactly. It reports the other ways in which the cluster
 // would come to differ from the source.
-func (c *copier) checkDefinitions(ctx context.Context) error {
+func (c *copier) checkDefinitions() {
 	for _, t := range c.objects.tables {
 		for _, col := range t.columns {
 			what := fmt.Sprintf("%s: the definition of column %s", t, col.Name)
 			if c.Follow && strings.Contains(col.fullType, "mariadb-5.3") {
-				c.result.addProblem("%s has the format of MariaDB 5.3, which cannot be followed; run ALTER TABLE ... FORCE at the source", what)
+				c.addProblem("%s has the format of MariaDB 5.3, which cannot be followed; run ALTER TABLE ... FORCE at the source", what)
 			}
 			if (col.charset == "" || col.charset == "binary") && hasPaddedMember(col) {
-				c.result.addProblem("%s has a binary member that loses its trailing spaces", what)
+				c.addProblem("%s has a binary member that loses its trailing spaces", what)
 			}
 			if c.Follow && col.Kind == "set" && slices.Contains(stringsIn(col.fullType), "") {
-				c.result.addNote("The SET column %s of %s has an empty member: later values may read with other commas here.",
+				c.addNote("The SET column %s of %s has an empty member: later values may read with other commas here.",
 					col.Name, t)
 			}
-			if err := c.result.addRefusal(what, c.copyDefault(ctx, t, col)); err != nil {
-				return err
-			}
-			if err := c.result.addRefusal(what+` has "?", and its members cannot be checked`, c.checkMembers(ctx, t, col)); err != nil {
-				return err
-			}
+			c.attempt(what, func() { c.copyDefault(t, col) })
+			c.attempt(what+` has "?", and its members cannot be checked`, func() { c.checkMembers(t, col) })
+		}
+		if !c.from.isScree() && isPartitionedByKey(c.definitions[t.object].text) { // Scree has its own hash function
+			c.addNote("The KEY partitions of %s hold other rows here: a statement that names one, such as TRUNCATE PARTITION, "+
+				"affects other rows than at the source.", t)
 		}
 		if literal := garbledLiteral(c.definitions[t.object].text); literal != "" {
-			c.result.addProblem("%s: the source does not print the literal %s of an expression exactly", t, literal)
+			c.addProblem("%s: the source does not print the literal %s of an expression exactly", t, literal)
 		}
 		if slices.ContainsFunc(t.columns, func(col column) bool { return col.Kind == "json" && !col.ListsDecimals }) {
-			c.result.addNote("The source has no JSON_TABLE, so decimals such as 1.5 in the documents of %s have become doubles.", t)
+			c.addNote("The source has no JSON_TABLE, so decimals such as 1.5 in the documents of %s have become doubles.", t)
 		}
 	}
 	for _, p := range c.objects.programs {
 		if d := c.definitions[p.object]; hasRecodedLiteral(d.text, d.settings) {
-			c.result.addNote("The non-ASCII literals of %s were defined in a character set other than UTF-8, and may have other "+
+			c.addNote("The non-ASCII literals of %s were defined in a character set other than UTF-8, and may have other "+
 				"bytes here: compare its results.", p)
 		}
 		if p.kind == "event" && slices.Contains(c.definitions[p.object].settings, "SET time_zone = 'SYSTEM'") {
-			c.result.addNote("The schedule of %s is in the time zone SYSTEM, which is now that of the gateways.", p)
+			c.addNote("The schedule of %s is in the time zone SYSTEM, which is now that of the gateways.", p)
 		}
 	}
-	dangling, orphans, err := danglingKeys(ctx, c.from, c.result.Databases)
-	if err != nil {
-		return err
+	if dangling, orphans := c.danglingKeys(); c.err == nil {
+		c.result.Problems, c.result.Notes = append(c.result.Problems, dangling...), append(c.result.Notes, orphans...)
 	}
-	c.result.Problems = append(c.result.Problems, dangling...)
-	for _, note := range orphans {
-		c.result.addNote("%s", note)
+	if prepared, _ := c.preparedXA(); prepared != "" {
+		c.addNote("The copy lacks the changes of the source's %s.", prepared)
 	}
-	prepared, _, err := preparedXA(ctx, c.from)
-	if err != nil {
-		return err
+	if c.Follow && c.filtersLog() {
+		c.addNote("%s.", logFilterWarning)
 	}
-	if prepared != "" {
-		c.result.addNote("The copy lacks the changes of the source's %s.", prepared)
+	if c.Follow && !c.from.isScree() {
+		c.checkCascades()
 	}
-	if err := c.noteKeyPartitions(ctx); err != nil || !c.Follow {
-		return err
-	}
-	filtered, err := logFilterWarning(ctx, c.from)
-	if err != nil {
-		return err
-	}
-	if filtered != "" {
-		c.result.addNote("%s.", filtered)
-	}
-	return c.checkCascades(ctx)
 }
 
 // isPartitionedByKey reports whether a result of SHOW CREATE TABLE has the clause PARTITION BY KEY.
 func isPartitionedByKey(definition string) bool {
 	parts := syntax.Parts(definition, 0)
 	return parts.Has("by key") || parts.Has("by linear key")
-}
-
-// noteKeyPartitions names the tables whose rows are in other partitions here, because Scree has its own hash function.
-func (c *copier) noteKeyPartitions(ctx context.Context) error {
-	version, err := queryStrings(ctx, c.from, "SELECT VERSION()")
-	if err != nil || strings.Contains(version[0], "-Scree") {
-		return err
-	}
-	for _, t := range c.objects.tables {
-		if isPartitionedByKey(c.definitions[t.object].text) {
-			c.result.addNote("The KEY partitions of %s hold other rows here: a statement that names one, such as TRUNCATE PARTITION, "+
-				"affects other rows than at the source.", t)
-		}
-	}
-	return nil
 }
 
 func hasPaddedMember(c column) bool {
@@ -125,13 +93,13 @@ func (c column) hasLongCharacters() bool {
 }
 
 // copyDefault reads a constant default that may have been printed inexactly, and sets it in the cluster.
-func (c *copier) copyDefault(ctx context.Context, t *table, col column) error {
+func (c *copier) copyDefault(t *table, col column) {
 	name := sqlquote.Identifier(col.Name)
 	number, err := strconv.ParseFloat(col.printedDefault, 64)
 	isFloat := col.Kind == "float" && col.Scale == "" && err == nil && number != 0
 	isText := strings.HasSuffix(col.Kind, "char") && col.hasLongCharacters() && strings.Contains(col.printedDefault, "?")
 	if col.Generated || !isFloat && !isText {
-		return nil
+		return
 	}
 	expr := "DEFAULT(" + name + ")"
 	if isFloat {
@@ -139,27 +107,20 @@ func (c *copier) copyDefault(ctx context.Context, t *table, col column) error {
 	}
 	// Without a row, the outer join yields the default of a nullable column only.
 	query := "SELECT " + expr + " IS NOT NULL, " + expr + " FROM (SELECT 1) scree_one LEFT JOIN " + t.quoted() + " ON TRUE LIMIT 1"
-	there, err := queryRows(ctx, c.from, query)
-	if err != nil {
-		return err
-	}
-	here, err := queryRows(ctx, c.to, query)
-	switch {
-	case err != nil:
-		return err
+	switch there, here := c.from.rows(query), c.to.rows(query); {
+	case c.err != nil:
 	case there[0][0] == "0" && isText:
-		c.result.addProblem(`%s: the default of column %s has "?", which may stand for another character`, t, col.Name)
+		c.addProblem(`%s: the default of column %s has "?", which may stand for another character`, t, col.Name)
 	case there[0][0] == "1" && there[0][1] != here[0][1]:
-		return sqlclient.Exec(ctx, c.to, "ALTER TABLE "+t.quoted()+" ALTER COLUMN "+name+" SET DEFAULT "+quoteText(there[0][1]))
+		c.to.exec("ALTER TABLE " + t.quoted() + " ALTER COLUMN " + name + " SET DEFAULT " + quoteText(there[0][1]))
 	}
-	return nil
 }
 
 // checkMembers reports the members of an ENUM or SET in which "?" stands for another character. It reads them from a temporary
 // table.
-func (c *copier) checkMembers(ctx context.Context, t *table, col column) (err error) {
+func (c *copier) checkMembers(t *table, col column) {
 	if col.Kind != "enum" && col.Kind != "set" || !col.hasLongCharacters() || !strings.Contains(col.fullType, "?") {
-		return nil
+		return
 	}
 	var numbers []string
 	printed := stringsIn(col.fullType)
@@ -170,24 +131,14 @@ func (c *copier) checkMembers(ctx context.Context, t *table, col column) (err er
 		}
 		numbers = append(numbers, fmt.Sprintf("(%d)", number))
 	}
-	conn, err := c.from.open(ctx)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, conn.Close()) }()
 	members := object{db: t.db, name: "scree_members"}.quoted()
-	err = sqlclient.Exec(ctx, conn,
-		"CREATE TEMPORARY TABLE "+members+" SELECT "+sqlquote.Identifier(col.Name)+" AS m FROM "+t.quoted()+" LIMIT 0",
+	from := c.from.open("CREATE TEMPORARY TABLE "+members+" SELECT "+sqlquote.Identifier(col.Name)+" AS m FROM "+t.quoted()+" LIMIT 0",
 		"INSERT INTO "+members+" (m) VALUES "+strings.Join(numbers, ","))
-	if err != nil {
-		return err
-	}
-	actual, err := queryStrings(ctx, conn, "SELECT m FROM "+members)
+	defer from.close()
+	actual := from.list("SELECT m FROM " + members)
 	if i := slices.IndexFunc(actual, func(m string) bool { return !slices.Contains(printed, m) }); i >= 0 {
-		c.result.addProblem(`%s: the member %s of column %s has become "?"; correct it with ALTER TABLE`,
-			t, quoteText(actual[i]), col.Name)
+		c.addProblem(`%s: the member %s of column %s has become "?"; correct it with ALTER TABLE`, t, quoteText(actual[i]), col.Name)
 	}
-	return err
 }
 
 // hasRecodedLiteral reports whether a definition has a non-ASCII literal, and settings with a connection collation outside UTF-8.
@@ -218,33 +169,22 @@ func garbledLiteral(definition string) string {
 
 // checkCascades reports the foreign keys through which a table outside the copy changes copied rows without the log showing it.
 // MySQL logs such changes since 9.6, but only for writes in row format.
-func (c *copier) checkCascades(ctx context.Context) error {
-	native, err := queryRow(ctx, c.from, "SHOW GLOBAL VARIABLES LIKE 'innodb_native_foreign_keys'")
-	if err != nil {
-		return err
-	}
-	version, err := queryStrings(ctx, c.from, "SELECT VERSION()")
-	if err != nil || strings.Contains(version[0], "-Scree") {
-		return err
-	}
-	for _, db := range c.result.Databases {
-		rows, err := queryRows(ctx, c.from, "SELECT table_name, constraint_name, unique_constraint_schema, referenced_table_name"+
-			" FROM information_schema.referential_constraints WHERE constraint_schema = "+quoteText(db)+
-			" AND (update_rule IN ('CASCADE', 'SET NULL') OR delete_rule IN ('CASCADE', 'SET NULL'))")
-		if err != nil {
-			return err
-		}
-		for _, row := range rows {
+func (c *copier) checkCascades() {
+	const native = "innodb_native_foreign_keys"
+	logged := c.from.globals(native)[native] == "OFF"
+	for _, db := range c.databases {
+		for _, row := range c.from.rows("SELECT table_name, constraint_name, unique_constraint_schema, referenced_table_name" +
+			" FROM information_schema.referential_constraints WHERE constraint_schema = " + quoteText(db) +
+			" AND (update_rule IN ('CASCADE', 'SET NULL') OR delete_rule IN ('CASCADE', 'SET NULL'))") {
 			switch {
-			case slices.Contains(c.result.Databases, row[2]):
-			case native["Value"] == "OFF":
-				c.result.addNote("Foreign key %s of %s cascades from %s.%s, which is not copied. The cluster misses what a "+
+			case slices.Contains(c.databases, row[2]):
+			case logged:
+				c.addNote("Foreign key %s of %s cascades from %s.%s, which is not copied. The cluster misses what a "+
 					"write to it cascades unless binlog_format is ROW.", row[1], object{"table", db, row[0]}, row[2], row[3])
 			default:
-				c.result.addProblem("%s: the source does not log what foreign key %s cascades from %s.%s; copy that database too",
+				c.addProblem("%s: the source does not log what foreign key %s cascades from %s.%s; copy that database too",
 					object{"table", db, row[0]}, row[1], row[2], row[3])
 			}
 		}
 	}
-	return nil
 }

@@ -1,7 +1,6 @@
 package mysqlimport
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -18,24 +17,15 @@ func (i identity) String() string {
 	return "server_id " + i.id + ", server_uuid " + i.uuid
 }
 
-func readIdentity(ctx context.Context, q querier) (i identity, err error) {
-	rows, err := queryRows(ctx, q, "SHOW GLOBAL VARIABLES WHERE variable_name IN ('server_id', 'server_uuid')")
-	for _, row := range rows {
-		if row[0] == "server_id" {
-			i.id = row[1]
-		} else {
-			i.uuid = row[1]
-		}
+// checkIdentity records the identity of the source at its first session, and fails if a later one has reached another server.
+func (s *session) checkIdentity() {
+	values := s.globals("server_id", "server_uuid")
+	switch now := (identity{values["server_id"], values["server_uuid"]}); {
+	case s.version == "":
+		s.identity, s.version = now, s.value("SELECT VERSION()")
+	case now != s.identity:
+		s.failf("the source's address now leads to another server (%s, before: %s): use the address of one server", now, s.identity)
 	}
-	return i, err
-}
-
-// checkSame returns an error unless a new connection to the source has reached the same server.
-func (i identity) checkSame(now identity) error {
-	if now != i {
-		return fmt.Errorf("the source's address now leads to another server (%s, before: %s): use the address of one server", now, i)
-	}
-	return nil
 }
 
 // errOtherSource means that a channel does not read the log of the addressed server.
@@ -50,56 +40,35 @@ func (c channel) otherSource(reason string) error {
 		errOtherSource, quoteText(c.name()), net.JoinHostPort(c["Source_Host"], c["Source_Port"]), c.source(), reason)
 }
 
-// checkSource waits until a channel is connected, and returns errOtherSource unless it reads the log of from.
-func checkSource(ctx context.Context, from *server, to querier, name string) error {
-	if err := awaitPosition(ctx, from, to, name, position{}, nil); err != nil { // compares the identities
-		return err
-	}
-	c, err := readChannel(ctx, to, name)
-	if err != nil {
-		return err
-	}
+// checkSource waits until a channel is connected, and fails with errOtherSource unless it reads the log of the source.
+func (m *migration) checkSource(name string) {
+	m.awaitPosition(name, position{}, nil) // compares the identities
 	// Identities are not unique: clones share them, and MariaDB's server_id is 1 by default. So the logs must agree too.
-	end, err := logEnd(ctx, from)
-	if err != nil {
-		return err
-	}
-	applied, err := c.applied()
-	if err != nil {
-		return err
-	}
-	if c["Auto_Position"] == "1" && end.gtids != "" {
-		subset, err := isGTIDSubset(ctx, from, c["Executed_Gtid_Set"], end.gtids)
-		if err == nil && !subset {
-			err = c.otherSource("lacks transactions that the channel has applied")
-		}
-		return err
-	}
+	c := m.readChannel(name)
+	end, applied := m.logEnd(), m.applied(c)
 	absent := fmt.Sprintf("has no log position %s:%d, which the channel has applied", applied.file, applied.offset)
-	if applied.compare(end) > 0 {
-		return c.otherSource(absent)
-	}
-	if from.identity.uuid != "" {
-		return nil
-	}
-	// BINLOG_GTID_POS is also NULL after an event that exceeds max_allowed_packet, so it proves nothing for larger offsets.
-	offset := strconv.FormatUint(applied.offset, 10)
-	row, err := queryRow(ctx, from, "SELECT "+offset+" <= @@max_allowed_packet"+
-		" AND BINLOG_GTID_POS("+quoteText(applied.file)+", "+offset+") IS NULL AS absent,"+
-		" SUBSTRING_INDEX(CURRENT_USER(), '@', 1) AS name,"+
-		" (SELECT COUNT(*) FROM information_schema.processlist WHERE command = 'Binlog Dump') AS replicas")
 	switch {
-	case err != nil:
-		return fmt.Errorf("source: %w", err)
-	case applied.file != "" && row["absent"] == "1":
-		return c.otherSource(absent)
-	case row["replicas"] == "0" && row["name"] == c["Source_User"]: // the connections of other users may be invisible
-		return c.otherSource("has no connected replica")
+	case c["Auto_Position"] == "1" && end.gtids != "":
+		if !m.isGTIDSubset(c["Executed_Gtid_Set"], end.gtids) {
+			m.fail(c.otherSource("lacks transactions that the channel has applied"))
+		}
+	case applied.compare(end) > 0:
+		m.fail(c.otherSource(absent))
+	case m.from.identity.uuid == "":
+		// BINLOG_GTID_POS is also NULL after an event that exceeds max_allowed_packet, so it proves nothing for larger offsets.
+		offset := strconv.FormatUint(applied.offset, 10)
+		row := m.from.record("SELECT " + offset + " <= @@max_allowed_packet" +
+			" AND BINLOG_GTID_POS(" + quoteText(applied.file) + ", " + offset + ") IS NULL AS absent," +
+			" SUBSTRING_INDEX(CURRENT_USER(), '@', 1) AS name," +
+			" (SELECT COUNT(*) FROM information_schema.processlist WHERE command = 'Binlog Dump') AS replicas")
+		if applied.file != "" && row["absent"] == "1" {
+			m.fail(c.otherSource(absent))
+		} else if row["replicas"] == "0" && row["name"] == c["Source_User"] { // the connections of other users may be invisible
+			m.fail(c.otherSource("has no connected replica"))
+		}
 	}
-	return nil
 }
 
-func isGTIDSubset(ctx context.Context, q querier, part, whole string) (bool, error) {
-	row, err := queryRow(ctx, q, "SELECT GTID_SUBSET("+quoteText(part)+", "+quoteText(whole)+") AS subset")
-	return row["subset"] == "1", err
+func (m *migration) isGTIDSubset(part, whole string) bool {
+	return m.from.value("SELECT GTID_SUBSET("+quoteText(part)+", "+quoteText(whole)+")") == "1"
 }

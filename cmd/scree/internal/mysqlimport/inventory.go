@@ -1,14 +1,12 @@
 package mysqlimport
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/tablediff"
 )
@@ -58,37 +56,25 @@ type inventory struct {
 }
 
 // listObjects returns everything in the databases that the connection's user can see. It works on the source and on the cluster.
-func listObjects(ctx context.Context, q querier, databases []string) (*inventory, error) {
-	transactional, err := queryStrings(ctx, q, "SELECT engine FROM information_schema.engines WHERE transactions = 'YES'")
-	if err != nil {
-		return nil, err
-	}
+func listObjects(s *session, databases []string) *inventory {
+	transactional := s.list("SELECT engine FROM information_schema.engines WHERE transactions = 'YES'")
 	inv := new(inventory)
 	for _, db := range databases {
-		if err := inv.addTables(ctx, q, db, transactional); err != nil {
-			return nil, err
-		}
-		if err := inv.addPrograms(ctx, q, db); err != nil {
-			return nil, err
-		}
+		inv.addTables(s, db, transactional)
+		inv.addPrograms(s, db)
 	}
-	return inv, nil
+	return inv
 }
 
-func (inv *inventory) addTables(ctx context.Context, q querier, db string, transactional []string) error {
-	rows, err := queryRows(ctx, q, "SELECT table_name, table_type, engine, COALESCE(data_length, 0) FROM information_schema.tables"+
-		" WHERE table_schema = "+quoteText(db)+" ORDER BY table_name")
-	if err != nil {
-		return err
-	}
+func (inv *inventory) addTables(s *session, db string, transactional []string) {
+	rows := s.rows("SELECT table_name, table_type, engine, COALESCE(data_length, 0) FROM information_schema.tables" +
+		" WHERE table_schema = " + quoteText(db) + " ORDER BY table_name")
 	byName := map[string]*table{}
 	for _, row := range rows {
 		switch name, kind := row[0], strings.ToLower(row[1]); kind {
 		case "base table":
 			t := &table{object: object{"table", db, name}, engine: row[2], transactional: slices.Contains(transactional, row[2])}
-			if t.bytes, err = strconv.ParseInt(row[3], 10, 64); err != nil {
-				return err
-			}
+			t.bytes, _ = strconv.ParseInt(row[3], 10, 64) // only for the order of tables and for progress
 			inv.tables, byName[name] = append(inv.tables, t), t
 		case "view":
 			inv.programs = append(inv.programs, program{object: object{kind, db, name}})
@@ -98,17 +84,13 @@ func (inv *inventory) addTables(ctx context.Context, q querier, db string, trans
 			inv.unsupported = append(inv.unsupported, object{kind, db, name})
 		}
 	}
-	return addColumns(ctx, q, db, byName)
+	addColumns(s, db, byName)
 }
 
-func addColumns(ctx context.Context, q querier, db string, byName map[string]*table) error {
-	_, err := queryRows(ctx, q, "SELECT 1"+tablediff.FromDecimals("1"))
-	if err != nil && !sqlclient.IsCode(err, codeParse) {
-		return err
-	}
-	hasJSONTable := err == nil
-	rows, err := queryRows(ctx, q, "SELECT table_name, column_name, data_type, character_set_name, extra, numeric_scale, is_nullable,"+
-		" column_type, column_default, collation_name FROM information_schema.columns WHERE table_schema = "+quoteText(db)+
+func addColumns(s *session, db string, byName map[string]*table) {
+	hasJSONTable := !s.refuses("SELECT 1"+tablediff.FromDecimals("1"), codeParse)
+	rows := s.rows("SELECT table_name, column_name, data_type, character_set_name, extra, numeric_scale, is_nullable," +
+		" column_type, column_default, collation_name FROM information_schema.columns WHERE table_schema = " + quoteText(db) +
 		" ORDER BY table_name, ordinal_position")
 	for _, row := range rows {
 		c, extra := column{charset: row[3], fullType: row[7], printedDefault: row[8]}, strings.ToUpper(row[4])
@@ -120,31 +102,25 @@ func addColumns(ctx context.Context, q querier, db string, byName map[string]*ta
 			t.columns = append(t.columns, c)
 		}
 	}
-	return err
 }
 
-func (inv *inventory) addPrograms(ctx context.Context, q querier, db string) error {
+func (inv *inventory) addPrograms(s *session, db string) {
 	for _, query := range []string{
 		"SELECT routine_type, routine_name FROM information_schema.routines WHERE routine_schema = ",
 		"SELECT 'event', event_name FROM information_schema.events WHERE event_schema = ",
 	} {
-		rows, err := queryRows(ctx, q, query+quoteText(db)+" ORDER BY 1, 2")
-		if err != nil {
-			return err
-		}
-		for _, row := range rows {
+		for _, row := range s.rows(query + quoteText(db) + " ORDER BY 1, 2") {
 			inv.programs = append(inv.programs, program{object: object{strings.ToLower(row[0]), db, row[1]}})
 		}
 	}
-	rows, err := queryRows(ctx, q, "SELECT trigger_name, action_timing, event_manipulation, event_object_table"+
-		" FROM information_schema.triggers WHERE trigger_schema = "+quoteText(db)+" ORDER BY 4, 3, 2, action_order")
+	rows := s.rows("SELECT trigger_name, action_timing, event_manipulation, event_object_table" +
+		" FROM information_schema.triggers WHERE trigger_schema = " + quoteText(db) + " ORDER BY 4, 3, 2, action_order")
 	count := map[string]int{}
 	for _, row := range rows {
 		when := row[1] + " " + row[2] + " ON " + row[3]
 		count[when]++
 		inv.programs = append(inv.programs, program{object{"trigger", db, row[0]}, fmt.Sprintf("%d. %s", count[when], when)})
 	}
-	return err
 }
 
 // checkSupported returns an error that names each object whose data the cluster cannot store.

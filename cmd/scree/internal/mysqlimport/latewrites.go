@@ -1,14 +1,13 @@
 package mysqlimport
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // WritesSince describes what has been changed in the databases of the source since a position of its log, such as Cutover.End. It
@@ -18,22 +17,12 @@ func WritesSince(ctx context.Context, source *Source, since string) (writes []st
 	if _, err := strconv.ParseUint(offset, 10, 64); err != nil {
 		return nil, fmt.Errorf("%q is not a position of the form FILE:OFFSET", since)
 	}
-	from, err := source.connect(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("source: %w", err)
-	}
-	defer from.close()
-	databases, err := source.databases(ctx, from)
-	if err != nil {
-		return nil, err
-	}
-	files, err := queryStrings(ctx, from, "SHOW BINARY LOGS")
-	if err != nil {
-		return nil, err
-	}
+	from := source.connect(&operation{ctx: ctx})
+	defer from.disconnect()
+	databases, files := source.databases(from), from.list("SHOW BINARY LOGS")
 	first := slices.Index(files, file)
 	if first < 0 {
-		return nil, fmt.Errorf("the source has no log file %s, so its changes since then are unknown", file)
+		return nil, cmp.Or(from.err, fmt.Errorf("the source has no log file %s, so its changes since then are unknown", file))
 	}
 	for _, name := range files[first:] {
 		query := "SHOW BINLOG EVENTS IN " + quoteText(name)
@@ -41,17 +30,14 @@ func WritesSince(ctx context.Context, source *Source, since string) (writes []st
 			query += " FROM " + offset
 		}
 		const typeColumn, infoColumn = 2, 5
-		err = sqlclient.Query(ctx, from, query, func(row []sql.RawBytes) error {
+		from.each(query, func(row []sql.RawBytes) error {
 			if w := describeWrite(string(row[typeColumn]), string(row[infoColumn]), databases); w != "" && !slices.Contains(writes, w) {
 				writes = append(writes, w)
 			}
 			return nil
 		})
-		if err != nil {
-			return nil, err
-		}
 	}
-	return writes, nil
+	return writes, from.err
 }
 
 // describeWrite describes an event of SHOW BINLOG EVENTS that may change one of the databases. It returns "" for any other.

@@ -1,14 +1,11 @@
 package mysqlimport
 
 import (
-	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
 
-	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/sqlclient"
 )
 
@@ -28,51 +25,49 @@ var errLongStatement = errors.New("a long statement is running")
 //
 // Table locks come first, because they do not wait for queries. They do wait for open write transactions, and on MySQL a steady
 // stream of writes can starve them. The global read lock has neither problem, but waits for all running statements.
-func (s *snapshot) blockWrites(ctx context.Context, lock *sql.Conn) error {
+func (s *snapshot) blockWrites(lock *session) {
 	denied := func(err error) bool {
 		return sqlclient.IsCode(err, codeDatabaseAccessDenied, codeAccessDenied, codeSpecificAccessDenied)
 	}
 	busy := func(err error) bool {
 		return sqlclient.IsCode(err, codeLockWaitTimeout, codeDeadlock) || errors.Is(err, errLongStatement)
 	}
-	release := func() error {
-		return errors.Join(sqlclient.Exec(ctx, lock, "UNLOCK TABLES"), sqlclient.Exec(ctx, s.holder, "UNLOCK TABLES"))
+	release := func() {
+		lock.exec("UNLOCK TABLES")
+		s.holder.exec("UNLOCK TABLES")
 	}
 	for attempt := 1; ; attempt++ {
-		tablesErr := lockTables(ctx, s.holder, s.held)
+		tablesErr := lockTables(s.holder, s.held)
 		if denied(tablesErr) {
-			return fmt.Errorf("%s uses the engine %s, which has no snapshots, so the user needs the LOCK TABLES privilege: %w",
+			s.failf("%s uses the engine %s, which has no snapshots, so the user needs the LOCK TABLES privilege: %w",
 				s.held[0], s.held[0].engine, tablesErr)
 		}
 		if tablesErr == nil {
-			tablesErr = lockTables(ctx, lock, s.transactional)
+			tablesErr = lockTables(lock, s.transactional)
 		}
-		if !sqlclient.IsRefusal(tablesErr) {
-			return tablesErr
+		if tablesErr == nil {
+			return
 		}
-		if err := release(); err != nil {
-			return err
-		}
-		globalErr := lockGlobally(ctx, lock)
+		release()
+		globalErr := lockGlobally(lock)
 		if globalErr == nil {
-			if globalErr = lockTables(ctx, s.holder, s.held); globalErr == nil {
-				return nil
-			}
+			globalErr = lockTables(s.holder, s.held)
 		}
-		both := fmt.Errorf("table locks: %w; global read lock: %w", tablesErr, globalErr)
-		switch {
+		switch both := fmt.Errorf("table locks: %w; global read lock: %w", tablesErr, globalErr); {
+		case globalErr == nil:
+			return
 		case denied(tablesErr) && denied(globalErr):
-			return fmt.Errorf("a consistent snapshot requires the LOCK TABLES or RELOAD privilege: %w", both)
+			s.failf("a consistent snapshot requires the LOCK TABLES or RELOAD privilege: %w", both)
 		case !busy(tablesErr) && !busy(globalErr) || attempt == lockAttempts:
-			return fmt.Errorf("cannot pause writes for a consistent snapshot: %w", both)
+			s.failf("cannot pause writes for a consistent snapshot: %w", both)
 		}
-		if err := errors.Join(release(), clock.Sleep(ctx, lockPause)); err != nil {
-			return err
-		}
+		release()
+		s.sleep(lockPause)
 	}
 }
 
-func lockTables(ctx context.Context, c *sql.Conn, tables []*table) error {
+// lockTables locks tables for reading, or returns the server's refusal.
+func lockTables(s *session, tables []*table) error {
 	if len(tables) == 0 {
 		return nil
 	}
@@ -80,19 +75,16 @@ func lockTables(ctx context.Context, c *sql.Conn, tables []*table) error {
 	for i, t := range tables {
 		names[i] = t.quoted() + " READ"
 	}
-	return sqlclient.Exec(ctx, c, "LOCK TABLES "+strings.Join(names, ", "))
+	return s.try(func() { s.exec("LOCK TABLES " + strings.Join(names, ", ")) })
 }
 
 // lockGlobally takes the global read lock unless a long statement is running. A timeout alone is not enough: even after the request
 // has failed, the tables of that statement stay blocked until it ends.
-func lockGlobally(ctx context.Context, c *sql.Conn) error {
-	long, err := queryRows(ctx, c, "SELECT id, time FROM information_schema.processlist"+
+func lockGlobally(s *session) error {
+	long := s.rows("SELECT id, time FROM information_schema.processlist" +
 		" WHERE info IS NOT NULL AND time >= 1 AND id <> CONNECTION_ID() ORDER BY time DESC LIMIT 1")
-	if err != nil {
-		return err
-	}
 	if len(long) > 0 {
 		return fmt.Errorf("%w in connection %s, for %s s so far", errLongStatement, long[0][0], long[0][1])
 	}
-	return sqlclient.Exec(ctx, c, "FLUSH TABLES WITH READ LOCK")
+	return s.try(func() { s.exec("FLUSH TABLES WITH READ LOCK") })
 }

@@ -2,14 +2,9 @@ package mysqlimport
 
 import (
 	"cmp"
-	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // position is a position in the source's binary log.
@@ -27,96 +22,68 @@ func (p position) compare(other position) int {
 	return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b), cmp.Compare(p.offset, other.offset))
 }
 
-func logStatus(ctx context.Context, q querier) (map[string]string, error) {
-	row, err := queryRow(ctx, q, "SHOW BINARY LOG STATUS")
-	if sqlclient.IsCode(err, codeParse) {
-		row, err = queryRow(ctx, q, "SHOW MASTER STATUS")
+func (m *migration) logStatus() (row map[string]string) {
+	if m.try(func() { row = m.from.record("SHOW BINARY LOG STATUS") }, codeParse) != nil {
+		row = m.from.record("SHOW MASTER STATUS")
 	}
-	if err == nil && row["File"] == "" {
-		err = errors.New("the source has no binary log: start it with --log-bin, or use --once to skip replication")
+	if row["File"] == "" {
+		m.failf("the source has no binary log: start it with --log-bin, or use --once to skip replication")
 	}
-	return row, err
+	return row
 }
 
 // logEnd returns the current end of the source's binary log.
-func logEnd(ctx context.Context, q querier) (position, error) {
-	row, err := logStatus(ctx, q)
-	if err != nil {
-		return position{}, err
-	}
-	p := position{file: row["File"], gtids: strings.Join(strings.Fields(row["Executed_Gtid_Set"]), "")}
-	p.offset, err = strconv.ParseUint(row["Position"], 10, 64)
-	return p, err
+func (m *migration) logEnd() position {
+	row := m.logStatus()
+	offset, err := strconv.ParseUint(row["Position"], 10, 64)
+	m.fail(err)
+	return position{row["File"], offset, strings.Join(strings.Fields(row["Executed_Gtid_Set"]), "")}
 }
 
-// checkLogged returns an error unless the source logs the changes of all the databases.
-func checkLogged(ctx context.Context, q querier, databases []string) error {
-	status, err := logStatus(ctx, q)
-	if err != nil {
-		return err
-	}
+// checkLogged fails unless the source logs the changes of all the databases, including those that it applies as a replica.
+func (m *migration) checkLogged() {
+	status := m.logStatus()
 	only, ignored := status["Binlog_Do_DB"], status["Binlog_Ignore_DB"]
-	for _, db := range databases {
+	for _, db := range m.databases {
 		listed := func(list string) bool { return slices.Contains(strings.Split(list, ","), db) }
 		if only != "" && !listed(only) || only == "" && listed(ignored) {
-			return fmt.Errorf("the source does not log changes of database %s: see its options binlog-do-db and binlog-ignore-db", db)
+			m.failf("the source does not log changes of database %s: see its options binlog-do-db and binlog-ignore-db", db)
 		}
 	}
-	return checkRelayedChanges(ctx, q)
-}
-
-// checkLog returns an error unless the source logs the changed rows of all the databases.
-func checkLog(ctx context.Context, q querier, databases []string) error {
-	if err := checkLogged(ctx, q, databases); err != nil {
-		return err
+	if m.from.globals("log_slave_updates")["log_slave_updates"] == "OFF" && m.sourceIsReplica() {
+		m.failf("the source is a replica, and does not log what it applies: restart it with --log-slave-updates, " +
+			"use its own source, or run RESET REPLICA ALL on it")
 	}
-	row, err := queryRow(ctx, q, "SELECT @@global.binlog_format AS format")
-	if err == nil && row["format"] != "ROW" {
-		err = fmt.Errorf("the source's binlog_format is %s: SET GLOBAL binlog_format = ROW, then reconnect its clients", row["format"])
-	}
-	return err
 }
 
 // logFilterWarning returns a warning if the source filters its log by database.
-func logFilterWarning(ctx context.Context, q querier) (string, error) {
-	status, err := logStatus(ctx, q)
-	if err != nil || status["Binlog_Do_DB"]+status["Binlog_Ignore_DB"] == "" {
-		return "", err
-	}
-	return "The source has binlog-do-db or binlog-ignore-db: it does not log DDL from sessions in an excluded database", nil
+const logFilterWarning = "The source has binlog-do-db or binlog-ignore-db: " +
+	"it does not log DDL from sessions in an excluded database"
+
+// filtersLog reports whether the source filters its log by database.
+func (m *migration) filtersLog() bool {
+	status := m.logStatus()
+	return status["Binlog_Do_DB"]+status["Binlog_Ignore_DB"] != ""
 }
 
-// checkRelayedChanges returns an error if the source is itself a replica, and keeps what it applies out of its log.
-func checkRelayedChanges(ctx context.Context, q querier) error {
-	setting, err := queryRow(ctx, q, "SHOW GLOBAL VARIABLES LIKE 'log_slave_updates'")
-	if err != nil || setting["Value"] != "OFF" {
-		return err
-	}
-	replica, err := isReplica(ctx, q)
-	if err == nil && replica {
-		err = errors.New("the source is a replica, and does not log what it applies: restart it with --log-slave-updates, " +
-			"use its own source, or run RESET REPLICA ALL on it")
-	}
-	return err
-}
-
-// isReplica reports whether a MySQL or MariaDB server has a replication channel.
-func isReplica(ctx context.Context, q querier) (bool, error) {
-	version, err := queryStrings(ctx, q, "SELECT VERSION()")
-	if err != nil || strings.Contains(version[0], "-Scree") {
-		return false, err
+// sourceIsReplica reports whether the source is a MySQL or MariaDB server with a replication channel.
+func (m *migration) sourceIsReplica() bool {
+	if m.from.isScree() {
+		return false
 	}
 	query := "SHOW SLAVE STATUS"
-	if strings.Contains(version[0], "MariaDB") {
+	if strings.Contains(m.from.version, "MariaDB") {
 		query = "SHOW ALL SLAVES STATUS"
 	}
-	channels, err := queryRows(ctx, q, query)
-	if sqlclient.IsCode(err, codeParse) {
-		channels, err = queryRows(ctx, q, "SHOW REPLICA STATUS")
+	var channels [][]string
+	denied := m.try(func() {
+		if m.try(func() { channels = m.from.rows(query) }, codeParse) != nil {
+			channels = m.from.rows("SHOW REPLICA STATUS")
+		}
+	}, codeSpecificAccessDenied)
+	if denied != nil { // the status needs no privilege, but shows only channels that run
+		channels = m.from.rows("SHOW GLOBAL STATUS WHERE variable_name IN ('Slave_running', 'Slaves_running')" +
+			" AND value NOT IN ('OFF', '0')")
 	}
-	if sqlclient.IsCode(err, codeSpecificAccessDenied) { // the status needs no privilege, but shows only channels that run
-		channels, err = queryRows(ctx, q,
-			"SHOW GLOBAL STATUS WHERE variable_name IN ('Slave_running', 'Slaves_running') AND value NOT IN ('OFF', '0')")
-	}
-	return len(channels) > 0, err
+	return len(channels) > 0
 }

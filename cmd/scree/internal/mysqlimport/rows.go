@@ -2,7 +2,6 @@ package mysqlimport
 
 import (
 	"bufio"
-	"context"
 	"database/sql"
 	"fmt"
 	"io"
@@ -16,31 +15,19 @@ import (
 )
 
 // copyRows copies the rows of all tables, and compares each table with its copy.
-func (c *copier) copyRows(ctx context.Context, snap *snapshot) error {
+func (c *copier) copyRows(snap *snapshot) {
 	var mu sync.Mutex // guards c.result
-	return snap.readTables(ctx, func(ctx context.Context, _ int, from *sql.Conn, t *table) error {
-		to, err := c.to.open(ctx, targetSettings...)
-		if err != nil {
-			return err
-		}
-		defer to.Close()
-		tc := &tableCopier{table: t, from: from, to: to, progress: c.reportProgress, binaryJSON: map[string]bool{}}
-		if err := tc.run(ctx); err != nil {
-			return err
-		}
-		rows, diff, err := compareRows(ctx, t, from, to)
-		if err != nil {
-			return err
-		}
-		problems, err := tc.explain(diff)
-		if err != nil {
-			return err
-		}
+	snap.readTables(func(_ int, from *session, t *table) {
+		to := c.to.in(from.operation).open(targetSettings...)
+		defer to.close()
+		tc := &tableCopier{operation: from.operation, table: t, from: from, to: to, progress: c.reportProgress}
+		tc.run()
+		rows, diff := compareRows(t, from, to)
+		problems := tc.explain(diff)
 		mu.Lock()
 		defer mu.Unlock()
 		c.result.Tables, c.result.Rows = c.result.Tables+1, c.result.Rows+rows
 		c.result.Problems = append(c.result.Problems, problems...)
-		return nil
 	})
 }
 
@@ -56,91 +43,80 @@ func (c *copier) reportProgress(n int64) {
 // Warnings do not decide whether the copy is exact. Some are about values that the source holds too, such as the error value of an
 // ENUM, and the source may change a value without any. The caller compares both sides instead.
 type tableCopier struct {
+	*operation
 	*table
-	from, to *sql.Conn
+	from, to *session
 	progress func(bytes int64)
 	// warning describes the first warning of the cluster, as a suffix for the message about a difference.
 	warning string
 	// binaryJSON has the JSON columns in which binary strings were found.
-	binaryJSON map[string]bool
+	binaryJSON []string
 }
 
-func (c *tableCopier) run(ctx context.Context) error {
+func (c *tableCopier) run() {
 	base := slices.DeleteFunc(slices.Clone(c.columns), func(col column) bool { return col.Generated })
 	// A stored generated column may depend on the session that wrote the row, such as on its time zone, so its values are copied.
 	columns := slices.DeleteFunc(slices.Clone(c.columns), func(col column) bool {
 		return col.Generated && (!col.Stored || col.Kind == "json")
 	})
-	if len(columns) > len(base) {
-		err := c.load(ctx, columns, func(io.Writer) error { return nil })
-		if sqlclient.IsCode(err, codeNotSupported, codeSpecificAccessDenied) { // an older gateway, or a user without the privilege
-			columns = base
-		} else if err != nil {
-			return err
-		}
+	probe := func() { c.load(columns, func(io.Writer) error { return nil }) }
+	if len(columns) > len(base) && c.try(probe, codeNotSupported, codeSpecificAccessDenied) != nil {
+		columns = base // an older gateway, or a user without the privilege
 	}
 	typed := false
-	err := c.load(ctx, columns, func(to io.Writer) (err error) {
-		typed, err = c.writeRows(ctx, columns, to)
+	c.load(columns, func(to io.Writer) (err error) {
+		typed, err = c.writeRows(columns, to)
 		return err
 	})
-	if err != nil || !typed {
-		return err
+	if typed {
+		c.insertTypedRows(base)
 	}
-	return c.insertTypedRows(ctx, base)
 }
 
-// explain returns a problem for each column that differs for a known reason that loses no data. Any other difference is an error.
-func (c *tableCopier) explain(diff *tablediff.Difference) (problems []string, err error) {
+// explain returns a problem for each column that differs for a known reason that loses no data. Any other difference is a failure.
+func (c *tableCopier) explain(diff *tablediff.Difference) (problems []string) {
 	if diff == nil {
-		return nil, nil
+		return nil
 	}
 	for _, col := range diff.Columns {
 		switch {
 		case col.Generated:
 			problems = append(problems, fmt.Sprintf("%s: the cluster computes other values for the generated column %s", c.table, col.Name))
-		case c.binaryJSON[col.Name]:
+		case slices.Contains(c.binaryJSON, col.Name):
 			problems = append(problems, fmt.Sprintf("%s: binary strings in the JSON column %s have become base64 text", c.table, col.Name))
 		}
 	}
 	if len(problems) == 0 || len(problems) < len(diff.Columns) {
-		return nil, fmt.Errorf("the cluster cannot store the rows exactly: %s%s", diff.Text, c.warning)
+		c.failf("the cluster cannot store the rows exactly: %s%s", diff.Text, c.warning)
 	}
-	return problems, nil
+	return problems
 }
 
-// load executes LOAD DATA with the input that write produces.
-func (c *tableCopier) load(ctx context.Context, columns []column, write func(io.Writer) error) error {
+// load executes LOAD DATA with the input that write produces. write has its own goroutine.
+func (c *tableCopier) load(columns []column, write func(io.Writer) error) {
 	statement := func(reader string) string { return loadStatement(c.table, columns, reader) }
-	_, err := sqlclient.LoadData(ctx, c.to, statement, func(out io.Writer) error {
-		// The first line is skipped. Without it, a first value that begins like a byte order mark would be read as one.
-		if _, err := io.WriteString(out, "rows\n"); err != nil {
-			return err
-		}
-		if err := write(out); err != nil {
-			return fmt.Errorf("source: %w", err)
-		}
-		return nil
-	})
-	if err != nil {
+	c.to.do(func() error {
+		_, err := sqlclient.LoadData(c.ctx, c.to.conn, statement, func(out io.Writer) error {
+			// The first line is skipped. Without it, a first value that begins like a byte order mark would be read as one.
+			if _, err := io.WriteString(out, "rows\n"); err != nil {
+				return err
+			}
+			return write(out)
+		})
 		return err
-	}
-	return c.noteWarning(ctx)
+	})
+	c.noteWarning()
 }
 
-func (c *tableCopier) noteWarning(ctx context.Context) error {
-	row, err := queryRow(ctx, c.to, "SHOW WARNINGS")
-	if c.warning == "" && row["Message"] != "" {
+func (c *tableCopier) noteWarning() {
+	if row := c.to.record("SHOW WARNINGS"); c.warning == "" && row["Message"] != "" {
 		c.warning = fmt.Sprintf("; first warning: %s (%s)", row["Message"], row["Code"])
 	}
-	return err
 }
 
 // readRows calls visit for each row of the source. typed has an expression for each JSON value that text cannot express, by column.
-// It is nil if the row has none.
-func (c *tableCopier) readRows(
-	ctx context.Context, columns []column, visit func(row []sql.RawBytes, typed map[int]string) error,
-) error {
+// It is nil if the row has none. A failure is not recorded, because it may be the consequence of one in the cluster.
+func (c *tableCopier) readRows(columns []column, visit func(row []sql.RawBytes, typed map[int]string) error) error {
 	var list, searches []string
 	var documents []int
 	for i, col := range columns {
@@ -150,7 +126,8 @@ func (c *tableCopier) readRows(
 		}
 	}
 	query := "SELECT " + strings.Join(append(list, searches...), ", ") + " FROM " + c.quoted()
-	return sqlclient.Query(ctx, c.from, query, func(row []sql.RawBytes) error {
+	from := c.from.in(&operation{ctx: c.ctx})
+	from.each(query, func(row []sql.RawBytes) error {
 		var typed map[int]string
 		for n, i := range documents {
 			if row[i] == nil {
@@ -161,8 +138,8 @@ func (c *tableCopier) readRows(
 			if err != nil {
 				return fmt.Errorf("column %s: %w", columns[i].Name, err)
 			}
-			if hasBinary {
-				c.binaryJSON[columns[i].Name] = true
+			if hasBinary && !slices.Contains(c.binaryJSON, columns[i].Name) {
+				c.binaryJSON = append(c.binaryJSON, columns[i].Name)
 			}
 			if expr != "" {
 				if typed == nil {
@@ -173,17 +150,18 @@ func (c *tableCopier) readRows(
 		}
 		return visit(row[:len(columns)], typed)
 	})
+	return from.err
 }
 
 // batchBytes is the size of an INSERT, and the interval of progress reports.
 const batchBytes = 1 << 20
 
 // writeRows writes rows in the input format of LOAD DATA. It reports whether it has skipped rows with typed JSON values.
-func (c *tableCopier) writeRows(ctx context.Context, columns []column, to io.Writer) (skipped bool, err error) {
+func (c *tableCopier) writeRows(columns []column, to io.Writer) (skipped bool, err error) {
 	w := bufio.NewWriterSize(to, 256<<10)
 	var buf []byte
 	var unreported int64
-	err = c.readRows(ctx, columns, func(row []sql.RawBytes, typed map[int]string) error {
+	err = c.readRows(columns, func(row []sql.RawBytes, typed map[int]string) error {
 		if typed != nil {
 			skipped = true
 			return nil
@@ -203,43 +181,36 @@ func (c *tableCopier) writeRows(ctx context.Context, columns []column, to io.Wri
 }
 
 // insertTypedRows reads the table again, and inserts the rows that writeRows has skipped.
-func (c *tableCopier) insertTypedRows(ctx context.Context, columns []column) error {
+func (c *tableCopier) insertTypedRows(columns []column) {
 	names := make([]string, len(columns))
 	for i, col := range columns {
 		names[i] = sqlquote.Identifier(col.Name)
 	}
 	var values []byte
-	flush := func() error {
-		if len(values) == 0 {
-			return nil
-		}
-		err := sqlclient.Exec(ctx, c.to, "INSERT IGNORE INTO "+c.quoted()+" ("+strings.Join(names, ", ")+") VALUES "+string(values[1:]))
-		if err != nil {
-			return err
-		}
+	flush := func() {
+		c.to.exec("INSERT IGNORE INTO " + c.quoted() + " (" + strings.Join(names, ", ") + ") VALUES " + string(values[1:]))
+		c.noteWarning()
 		c.progress(int64(len(values)))
 		values = values[:0]
-		return c.noteWarning(ctx)
 	}
 	literals := make([]string, len(columns))
-	err := c.readRows(ctx, columns, func(row []sql.RawBytes, typed map[int]string) error {
+	c.fail(c.readRows(columns, func(row []sql.RawBytes, typed map[int]string) error {
 		if typed == nil {
-			return nil
+			return c.err
 		}
 		for i, v := range row {
 			if literals[i] = typed[i]; literals[i] == "" {
 				literals[i] = columns[i].literal(v)
 			}
 		}
-		if values = append(values, ",("+strings.Join(literals, ",")+")"...); len(values) < batchBytes {
-			return nil
+		if values = append(values, ",("+strings.Join(literals, ",")+")"...); len(values) >= batchBytes {
+			flush()
 		}
-		return flush()
-	})
-	if err != nil {
-		return err
+		return c.err
+	}))
+	if len(values) > 0 {
+		flush()
 	}
-	return flush()
 }
 
 // selectExpr returns the expression that selects the column without loss. Strings are selected as they are: a function would return

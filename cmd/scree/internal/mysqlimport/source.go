@@ -1,7 +1,6 @@
 package mysqlimport
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -53,29 +52,21 @@ func ParseURL(text string) (*Source, error) {
 }
 
 // connect connects to the source, and overrides the global variables that would end a query or hide a part of its result.
-func (s *Source) connect(ctx context.Context) (*server, error) {
-	from, err := connect(ctx, s.Server, sqlclient.Portable.With(sqlclient.Settings{"sql_big_selects": "1"}),
+func (s *Source) connect(o *operation) *session {
+	optional := []string{
 		"max_execution_time = 0", "max_statement_time = 0", "sql_auto_is_null = 0",
-		"show_gipk_in_create_table_and_information_schema = ON") // generated primary keys are in the log even if they are hidden
-	if err != nil {
-		return nil, err
+		"show_gipk_in_create_table_and_information_schema = ON", // generated primary keys are in the log even if they are hidden
 	}
-	if from.identity, err = readIdentity(ctx, from); err != nil {
-		from.close()
-		return nil, err
-	}
-	return from, nil
+	settings := sqlclient.Portable.With(sqlclient.Settings{"sql_big_selects": "1"})
+	return o.connect(&server{isSource: true, optional: optional}, s.Server, settings)
 }
 
 // systemDatabases are not migrated by default.
 var systemDatabases = []string{"mysql", "sys", "information_schema", "performance_schema"}
 
 // databases returns the names of the databases to migrate.
-func (s *Source) databases(ctx context.Context, q querier) ([]string, error) {
-	all, err := queryStrings(ctx, q, "SELECT schema_name FROM information_schema.schemata ORDER BY schema_name")
-	if err != nil {
-		return nil, err
-	}
+func (s *Source) databases(from *session) []string {
+	all := from.list("SELECT schema_name FROM information_schema.schemata ORDER BY schema_name")
 	names := s.Databases
 	if len(names) == 0 {
 		names = slices.DeleteFunc(slices.Clone(all), func(name string) bool {
@@ -83,15 +74,15 @@ func (s *Source) databases(ctx context.Context, q querier) ([]string, error) {
 		})
 	}
 	if len(names) == 0 {
-		return nil, errors.New("the source has no database that this user can see")
+		from.failf("the source has no database that this user can see")
 	}
 	for i, name := range names {
 		if !slices.Contains(all, name) {
-			return nil, fmt.Errorf("the source has no database %s", name)
+			from.failf("the source has no database %s", name)
 		}
 		if j := slices.IndexFunc(names[:i], func(other string) bool { return strings.EqualFold(name, other) }); j >= 0 {
-			return nil, fmt.Errorf("databases %s and %s have the same name in the cluster, which ignores letter case", names[j], name)
+			from.failf("databases %s and %s have the same name in the cluster, which ignores letter case", names[j], name)
 		}
 	}
-	return names, nil
+	return names
 }

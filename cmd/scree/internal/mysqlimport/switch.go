@@ -1,14 +1,13 @@
 package mysqlimport
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // switchTimeout bounds how long the source stays read-only while the cluster catches up.
@@ -30,119 +29,68 @@ type Cutover struct {
 // Switch performs the cutover: it makes the source read-only, waits until the cluster has caught up, and stops replication. If it
 // fails or times out before that, it makes the source writable again.
 func Switch(ctx context.Context, o Options) (*Cutover, error) {
-	from, to, err := o.connect(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer from.close()
-	defer to.close()
-	databases, err := o.Source.databases(ctx, from)
-	if err != nil {
-		return nil, err
-	}
-	channels, err := checkFollowed(ctx, from, to, databases) // while the source is still writable
-	if err != nil {
-		return nil, fmt.Errorf("switch aborted; keep writing to the source: %w", err)
-	}
-	if err := checkLogged(ctx, from, databases); err != nil {
-		return nil, err
-	}
-	if dangling, _, err := danglingKeys(ctx, from, databases); err != nil {
-		return nil, fmt.Errorf("source: %w", err)
-	} else if len(dangling) > 0 {
-		return nil, errors.New("switch aborted; keep writing to the source: " + strings.Join(dangling, "; "))
-	}
-	unlisted, err := checkNoPreparedXA(ctx, from)
-	if err != nil {
-		return nil, fmt.Errorf("switch aborted; keep writing to the source: %w", err)
-	}
-	warnings, err := sourceWarnings(ctx, o.Source, from, databases)
-	if err != nil {
-		return nil, fmt.Errorf("source: %w", err)
-	}
-	if unlisted != "" {
-		warnings = append(warnings, unlisted)
-	}
-	state, err := readOnlyState(ctx, from)
-	if err != nil {
-		return nil, fmt.Errorf("source: %w", err)
-	}
-	begin := time.Now()
-	handover := eventHandover{began: begin, wasReadOnly: state.wasOn}
-	if handover.events, err = readEvents(ctx, from, databases); err != nil {
-		return nil, fmt.Errorf("source: %w", err)
-	}
-	at, err := drain(ctx, from, to, databases, channels, state)
-	if err != nil {
-		err = errors.Join(fmt.Errorf("switch aborted; keep writing to the source: %w", err), from.undo(ctx, state.restore...))
-		return nil, errors.Join(err, handover.abortWarnings())
-	}
-	stored, err := channelWarnings(ctx, to, channels) // they are dropped with the channels
-	if err == nil {
-		err = removeChannels(ctx, to, channels)
-	}
-	var runs []string
-	if err == nil {
-		runs, err = handover.finish(ctx, from, to, databases)
-	}
-	if err != nil {
-		for _, text := range runs {
-			err = errors.Join(err, errors.New(text))
+	const aborted = "switch aborted; keep writing to the source"
+	m := begin(ctx, o)
+	defer m.disconnect()
+	var channels, warnings []string
+	m.step(aborted, func() { // while the source is still writable
+		channels = m.checkFollowed()
+		m.checkLogged()
+		if dangling, _ := m.danglingKeys(); len(dangling) > 0 {
+			m.fail(errors.New(strings.Join(dangling, "; ")))
 		}
-		return nil, fmt.Errorf("the cluster has all changes and the source stays read-only, but the switch is incomplete: %w", err)
+		warnings = slices.Concat(m.sourceWarnings(), m.checkNoPreparedXA())
+	})
+	state := m.readOnlyState()
+	handover := eventHandover{began: time.Now(), wasReadOnly: state.wasOn}
+	if handover.events = m.readEvents(); m.err != nil {
+		return nil, m.err
 	}
-	warnings = slices.Concat(stored, warnings, runs)
+	var at position
+	if m.step(aborted, func() { at = m.drain(channels, state) }); m.err != nil {
+		return nil, errors.Join(m.err, m.from.undo(state.restore...), handover.abortWarnings())
+	}
+	stored := m.channelWarnings(channels) // they are dropped with the channels
+	m.removeChannels(channels)
+	runs := handover.finish(m)
+	if m.err != nil {
+		for _, text := range runs {
+			m.err = errors.Join(m.err, errors.New(text))
+		}
+		return nil, fmt.Errorf("the cluster has all changes and the source stays read-only, but the switch is incomplete: %w", m.err)
+	}
 	return &Cutover{
-		Paused: time.Since(begin), Warning: state.warning, ChannelWarnings: warnings, End: fmt.Sprintf("%s:%d", at.file, at.offset),
+		Paused: time.Since(handover.began), Warning: state.warning, ChannelWarnings: slices.Concat(stored, warnings, runs),
+		End: fmt.Sprintf("%s:%d", at.file, at.offset),
 	}, nil
 }
 
 // checkFollowed returns the channels that replicate the databases. It fails unless they replicate all of them and nothing else from
 // this server, and the cluster has all their tables and views. It waits until the channels have caught up.
-func checkFollowed(ctx context.Context, from *server, to querier, databases []string) ([]string, error) {
-	t, err := readTopology(ctx, from, to)
-	if err != nil {
-		return nil, err
-	}
-	channels, err := t.exactChannels(databases)
-	if err != nil {
-		return nil, err
-	}
+func (m *migration) checkFollowed() []string {
+	channels, err := m.readTopology().exactChannels(m.databases)
+	m.fail(err)
 	for _, name := range channels {
-		if err := checkSource(ctx, from, to, name); err != nil {
-			return nil, err
-		}
+		m.checkSource(name)
 	}
-	if _, err := awaitLogEnd(ctx, from, to, channels, nil); err != nil {
-		return nil, err
-	}
-	return channels, checkTablesExist(ctx, from, to, databases)
+	m.awaitLogEnd(channels, nil)
+	m.checkTablesExist()
+	return channels
 }
 
-// checkTablesExist returns an error that names the databases, tables and views of the source that the cluster lacks.
-func checkTablesExist(ctx context.Context, from, to querier, databases []string) error {
-	existing, err := queryStrings(ctx, to, "SHOW DATABASES")
-	if err != nil {
-		return err
-	}
+// checkTablesExist fails with the names of the databases, tables and views of the source that the cluster lacks.
+func (m *migration) checkTablesExist() {
+	existing := m.to.list("SHOW DATABASES")
 	var missing []string
-	for _, db := range databases {
+	for _, db := range m.databases {
 		if !containsFold(existing, db) {
 			missing = append(missing, "database "+db)
 			continue
 		}
 		query := "SELECT IF(table_type = 'VIEW', 'view', 'table'), table_name FROM information_schema.tables" +
 			" WHERE table_schema = " + quoteText(db) + " ORDER BY 2"
-		there, err := queryRows(ctx, from, query)
-		if err != nil {
-			return fmt.Errorf("source: %w", err)
-		}
-		here, err := queryRows(ctx, to, query)
-		if err != nil {
-			return err
-		}
-		copies := map[object]bool{}
-		for _, row := range here {
+		there, copies := m.from.rows(query), map[object]bool{}
+		for _, row := range m.to.rows(query) {
 			copies[object{row[0], db, strings.ToLower(row[1])}] = true
 		}
 		for _, row := range there {
@@ -154,51 +102,35 @@ func checkTablesExist(ctx context.Context, from, to querier, databases []string)
 		}
 	}
 	if len(missing) > 0 {
-		return fmt.Errorf("the cluster lacks %s: import the database again, or create what is missing and run --verify",
+		m.failf("the cluster lacks %s: import the database again, or create what is missing and run --verify",
 			strings.Join(missing, ", "))
 	}
-	return nil
 }
 
 // sourceWarnings describes the changes and objects of the source that a switch cannot account for.
-func sourceWarnings(ctx context.Context, source *Source, from *server, databases []string) (warnings []string, err error) {
-	hidden, err := source.hiddenObjects(ctx, from, databases)
-	if err != nil {
-		return nil, err
-	}
-	for _, what := range hidden {
+func (m *migration) sourceWarnings() (warnings []string) {
+	for _, what := range m.hiddenObjects() {
 		warnings = append(warnings, "The cluster may lack "+what)
 	}
-	filtered, err := logFilterWarning(ctx, from)
-	if err != nil {
-		return nil, err
+	if m.filtersLog() {
+		warnings = append(warnings, logFilterWarning)
 	}
-	if filtered != "" {
-		warnings = append(warnings, filtered)
-	}
-	replica, err := isReplica(ctx, from)
-	if replica {
+	if m.sourceIsReplica() {
 		warnings = append(warnings, "The source is a replica: its own source still accepts writes, "+
 			"and the cluster lacks those that this replica has not applied")
 	}
-	return warnings, err
+	return warnings
 }
 
 // channelWarnings returns the stored warnings of the channels.
-func channelWarnings(ctx context.Context, to querier, channels []string) (messages []string, err error) {
+func (m *migration) channelWarnings(channels []string) (messages []string) {
 	for _, name := range channels {
-		if _, err := readChannel(ctx, to, name); err != nil {
-			return nil, err
-		}
-		rows, err := queryRows(ctx, to, "SHOW WARNINGS")
-		if err != nil {
-			return nil, err
-		}
-		for _, row := range rows {
-			messages = append(messages, row[2])
+		m.readChannel(name)
+		for _, row := range m.to.records("SHOW WARNINGS") {
+			messages = append(messages, row["Message"])
 		}
 	}
-	return messages, nil
+	return messages
 }
 
 // readOnly describes how to make the source read-only.
@@ -212,26 +144,22 @@ type readOnly struct {
 	warning string
 }
 
-func readOnlyState(ctx context.Context, from querier) (state readOnly, err error) {
-	rows, err := queryRows(ctx, from, "SHOW GLOBAL VARIABLES WHERE variable_name IN ('read_only', 'super_read_only')")
-	if err != nil {
-		return state, err
-	}
-	state.variable = "read_only"
-	for _, row := range rows {
-		if row[0] == "super_read_only" { // implies read_only
-			state.variable = row[0]
-		}
-		if row[1] == "OFF" || row[1] == "0" {
-			state.restore = append(state.restore, "SET GLOBAL "+row[0]+" = 0")
-		} else {
-			state.wasOn = true
+func (m *migration) readOnlyState() readOnly {
+	state, names := readOnly{variable: "read_only"}, []string{"read_only", "super_read_only"} // the second implies the first
+	values := m.from.globals(names...)
+	for _, name := range names {
+		switch values[name] {
+		case "":
+		case "OFF", "0":
+			state.variable, state.restore = name, append(state.restore, "SET GLOBAL "+name+" = 0")
+		default:
+			state.variable, state.wasOn = name, true
 		}
 	}
 	if state.variable == "super_read_only" {
-		return state, nil
+		return state
 	}
-	exempt, err := queryStrings(ctx, from, "SELECT DISTINCT grantee FROM information_schema.user_privileges"+
+	exempt := m.from.list("SELECT DISTINCT grantee FROM information_schema.user_privileges" +
 		" WHERE privilege_type IN ('SUPER', 'READ_ONLY ADMIN') ORDER BY 1")
 	such := ""
 	if len(exempt) > 0 {
@@ -239,52 +167,35 @@ func readOnlyState(ctx context.Context, from querier) (state readOnly, err error
 	}
 	state.warning = "the source has no super_read_only, so accounts" + such + " can still write to it if they have READ_ONLY ADMIN, " +
 		"or SUPER before MariaDB 10.11. Their writes do not reach the cluster: stop their applications, or revoke the privilege"
-	return state, err
+	return state
 }
 
 // drain makes the source read-only and waits until the cluster has applied all of its log. It returns the log's end.
-func drain(ctx context.Context, from *server, to querier, databases, channels []string, state readOnly) (at position, err error) {
+func (m *migration) drain(channels []string, state readOnly) (at position) {
 	// The server waits for running writes, and new ones queue behind it.
-	if err := sqlclient.Exec(ctx, from, "SET SESSION lock_wait_timeout = 5", "SET GLOBAL "+state.variable+" = 1"); err != nil {
-		return at, fmt.Errorf("cannot make the source read-only: %w", err)
-	}
-	ctx, cancel := context.WithTimeoutCause(ctx, switchTimeout, fmt.Errorf("the cluster did not catch up within %s", switchTimeout))
-	defer cancel()
-	if _, err := checkNoPreparedXA(ctx, from); err != nil { // one may have been prepared since the first check
-		return at, err
-	}
-	if at, err = awaitLogEnd(ctx, from, to, channels, nil); err != nil {
-		return at, err
-	}
-	// Channels and tables may have changed since the first check, which can take as long as the cluster was behind.
-	t, err := readTopology(ctx, from, to)
-	if err != nil {
-		return at, err
-	}
-	if now, err := t.exactChannels(databases); err != nil {
-		return at, err
-	} else if !slices.Equal(now, channels) {
-		return at, errors.New("the cluster's channels have changed: run --switch again")
-	}
-	if err := checkTablesExist(ctx, from, to, databases); err != nil {
-		return at, err
-	}
-	after, err := logEnd(ctx, from)
-	if err != nil || after == at {
-		return at, err
-	}
-	if state.warning != "" {
-		return at, fmt.Errorf("the source's log has grown while it was read-only: %s", state.warning)
-	}
-	return at, errors.New("the source's log has grown while it was read-only: if it is a replica, stop its replication first")
+	m.step("cannot make the source read-only", func() {
+		m.from.exec("SET SESSION lock_wait_timeout = 5", "SET GLOBAL "+state.variable+" = 1")
+	})
+	m.within(switchTimeout, fmt.Errorf("the cluster did not catch up within %s", switchTimeout), func() {
+		m.checkNoPreparedXA() // one may have been prepared since the first check
+		at = m.awaitLogEnd(channels, nil)
+		// Channels and tables may have changed since the first check, which can take as long as the cluster was behind.
+		now, err := m.readTopology().exactChannels(m.databases)
+		if m.fail(err); !slices.Equal(now, channels) {
+			m.failf("the cluster's channels have changed: run --switch again")
+		}
+		m.checkTablesExist()
+		if m.logEnd() != at {
+			m.failf("the source's log has grown while it was read-only: %s",
+				cmp.Or(state.warning, "if it is a replica, stop its replication first"))
+		}
+	})
+	return at
 }
 
 // removeChannels ends the replication.
-func removeChannels(ctx context.Context, to querier, channels []string) error {
+func (m *migration) removeChannels(channels []string) {
 	for _, name := range channels {
-		if err := sqlclient.Exec(ctx, to, removeChannel(name)...); err != nil {
-			return err
-		}
+		m.to.exec(removeChannel(name)...)
 	}
-	return nil
 }

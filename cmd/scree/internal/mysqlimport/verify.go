@@ -2,7 +2,6 @@ package mysqlimport
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"maps"
@@ -11,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/sql-gateway/meta/tablediff"
 )
 
@@ -36,112 +34,64 @@ const verifyTimeout = 10 * time.Second
 // tables, the attributes of views and stored programs, the order of triggers, and all rows. It blocks writes at the source until
 // the cluster has caught up, and then reads snapshots of both sides.
 func Verify(ctx context.Context, o Options) (*Comparison, error) {
-	from, to, err := o.connect(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer from.close()
-	defer to.close()
-	databases, err := o.Source.databases(ctx, from)
-	if err != nil {
-		return nil, err
-	}
-	channels, err := channelsFrom(ctx, from, to, databases)
-	if err != nil {
-		return nil, err
-	}
-	catchUp := func(ctx context.Context) error {
-		_, err := awaitLogEnd(ctx, from, to, channels, nil)
-		return err
-	}
-	if err := catchUp(ctx); err != nil { // without blocking writes, so that little remains for later
-		return nil, err
-	}
-	result := &Comparison{NotCompared: []string{neverCompared}}
-	if result.Differences, err = o.Source.hiddenObjects(ctx, from, databases); err != nil {
-		return nil, fmt.Errorf("source: %w", err)
-	}
-	prepared, _, err := preparedXA(ctx, from)
-	if err != nil {
-		return nil, fmt.Errorf("source: %w", err)
-	}
-	if prepared != "" {
-		result.NotCompared = append(result.NotCompared, "the changes of the source's "+prepared)
-	}
-	source, err := listObjects(ctx, from, databases)
-	if err != nil {
-		return nil, fmt.Errorf("source: %w", err)
-	}
-	here, err := listObjects(ctx, to, databases)
-	if err != nil {
-		return nil, err
-	}
-	dangling, _, err := danglingKeys(ctx, from, databases)
-	if err != nil {
-		return nil, fmt.Errorf("source: %w", err)
-	}
-	tables, differences := compareObjects(source, here)
-	differences = append(differences, dangling...)
-	existing, err := queryStrings(ctx, to, "SHOW DATABASES")
-	if err != nil {
-		return nil, err
-	}
-	for _, db := range databases {
-		if !containsFold(existing, db) {
-			differences = append(differences, "database "+db+" is missing in the cluster")
-		}
-		attributes, err := compareAttributes(ctx, from, to, db)
-		if err != nil {
-			return nil, err
-		}
-		differences = append(differences, attributes...)
-	}
-	result.Tables, result.Differences = len(tables), append(result.Differences, differences...)
-	if err := result.compareTables(ctx, from, to, tables, here); err != nil {
-		return nil, err
-	}
-
+	m := begin(ctx, o)
+	defer m.disconnect()
+	channels := m.followingChannels()
+	m.awaitLogEnd(channels, nil) // without blocking writes, so that little remains for later
+	result, tables := m.compareSchemas()
 	n := max(o.Connections, 1)
-	var conns []*sql.Conn // one for each reader of the source
-	defer func() { closeAll(conns) }()
-	for range n + 1 {
-		c, err := to.open(ctx, repeatableRead)
-		if err != nil {
-			return nil, err
-		}
-		conns = append(conns, c)
+	copies := make([]*session, n+1) // one for each reader of the source
+	for i := range copies {
+		copies[i] = m.to.open(repeatableRead)
+		defer copies[i].close()
 	}
-	snap, err := takeSnapshot(ctx, from, tables, n, func() error {
-		bounded, cancel := context.WithTimeoutCause(ctx, verifyTimeout,
-			fmt.Errorf("the cluster did not catch up within %s; the source accepts writes again", verifyTimeout))
-		defer cancel()
-		err := catchUp(bounded)
-		for _, c := range conns {
-			if err == nil {
-				err = sqlclient.Exec(ctx, c, beginSnapshot)
-			}
+	snap := takeSnapshot(m.from, tables, n, func() {
+		late := fmt.Errorf("the cluster did not catch up within %s; the source accepts writes again", verifyTimeout)
+		m.within(verifyTimeout, late, func() { m.awaitLogEnd(channels, nil) })
+		for _, to := range copies {
+			to.exec(beginSnapshot)
 		}
-		return err
 	})
-	if err != nil {
-		return nil, err
-	}
 	defer snap.close()
 	var mu sync.Mutex // guards result
-	err = snap.readTables(ctx, func(ctx context.Context, reader int, from *sql.Conn, t *table) error {
-		_, diff, err := compareRows(ctx, t, from, conns[reader])
-		if diff != nil {
+	snap.readTables(func(reader int, from *session, t *table) {
+		if _, diff := compareRows(t, from, copies[reader].in(from.operation)); diff != nil {
 			mu.Lock()
 			defer mu.Unlock()
 			result.Differences = append(result.Differences, t.String()+" differs: "+diff.Text)
 		}
-		return err
 	})
-	if err != nil {
-		return nil, err
+	if m.err != nil {
+		return nil, m.err
 	}
 	slices.Sort(result.Differences)
 	return result, nil
+}
+
+// compareSchemas compares everything but rows, and returns the source's tables whose rows can be compared.
+func (m *migration) compareSchemas() (*Comparison, []*table) {
+	hidden := m.hiddenObjects()
+	source, cluster := listObjects(m.from, m.databases), listObjects(m.to, m.databases)
+	tables, differences := compareObjects(source, cluster)
+	dangling, _ := m.danglingKeys()
+	c := &Comparison{len(tables), slices.Concat(hidden, differences, dangling), []string{neverCompared}}
+	if prepared, _ := m.preparedXA(); prepared != "" {
+		c.NotCompared = append(c.NotCompared, "the changes of the source's "+prepared)
+	}
+	existing := m.to.list("SHOW DATABASES")
+	for _, db := range m.databases {
+		if !containsFold(existing, db) {
+			c.Differences = append(c.Differences, "database "+db+" is missing in the cluster")
+		}
+		c.Differences = append(c.Differences, m.compareAttributes(db)...)
+	}
+	copies := cluster.outlines()
+	for _, t := range tables {
+		copied := copies[strings.ToLower(t.String())].table
+		differences, skipped := tablediff.Compare(t.printed(t.showCreate(m.from)), copied.printed(copied.showCreate(m.to)))
+		c.Differences, c.NotCompared = append(c.Differences, differences...), append(c.NotCompared, skipped...)
+	}
+	return c, tables
 }
 
 // outline holds the properties of an object that Verify compares, apart from rows.
@@ -196,25 +146,6 @@ func compareObjects(source, cluster *inventory) (tables []*table, differences []
 	return tables, differences
 }
 
-// compareTables adds the differences between the definitions of the source's tables and those of their copies.
-func (c *Comparison) compareTables(ctx context.Context, from, to querier, tables []*table, cluster *inventory) error {
-	copies := cluster.outlines()
-	for _, t := range tables {
-		copied := copies[strings.ToLower(t.String())].table
-		there, err := queryRow(ctx, from, "SHOW CREATE TABLE "+t.quoted())
-		if err != nil {
-			return fmt.Errorf("source: %s: %w", t, err)
-		}
-		here, err := queryRow(ctx, to, "SHOW CREATE TABLE "+copied.quoted())
-		if err != nil {
-			return fmt.Errorf("%s: %w", t, err)
-		}
-		differences, skipped := tablediff.Compare(t.printed(there), copied.printed(here))
-		c.Differences, c.NotCompared = append(c.Differences, differences...), append(c.NotCompared, skipped...)
-	}
-	return nil
-}
-
 // printed returns the table's definition. row is the result of SHOW CREATE TABLE, or nil if only the columns are needed.
 func (t *table) printed(row map[string]string) tablediff.Table {
 	out := tablediff.Table{DB: t.db, Name: t.name, Definition: row[definitionColumns["table"]]}
@@ -225,20 +156,26 @@ func (t *table) printed(row map[string]string) tablediff.Table {
 }
 
 // compareRows compares a table of the source with its copy. It returns the source's row count, and nil if the tables are equal.
-func compareRows(ctx context.Context, t *table, from, to *sql.Conn) (int64, *tablediff.Difference, error) {
-	described := t.printed(nil)
-	var source *tablediff.Checksum
-	var sourceErr error
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		if source, sourceErr = tablediff.ReadChecksum(ctx, from, described); sourceErr != nil {
-			sourceErr = fmt.Errorf("source: %w", sourceErr)
-		}
-	})
-	here, err := tablediff.ReadChecksum(ctx, to, described)
-	wg.Wait()
-	if err := errors.Join(sourceErr, err); err != nil {
-		return 0, nil, err
+func compareRows(t *table, from, to *session) (int64, *tablediff.Difference) {
+	if to.err != nil {
+		return 0, nil
 	}
-	return source.Rows, source.Compare(here, described.Columns), nil
+	described := t.printed(nil)
+	read := func(s *session) (sum *tablediff.Checksum) {
+		s.do(func() (err error) {
+			sum, err = tablediff.ReadChecksum(s.ctx, s.conn, described)
+			return err
+		})
+		return sum
+	}
+	from = from.in(&operation{ctx: from.ctx}) // for its own goroutine
+	var source *tablediff.Checksum
+	var wg sync.WaitGroup
+	wg.Go(func() { source = read(from) })
+	here := read(to)
+	wg.Wait()
+	if to.err = errors.Join(from.err, to.err); to.err != nil {
+		return 0, nil
+	}
+	return source.Rows, source.Compare(here, described.Columns)
 }

@@ -1,25 +1,22 @@
 package mysqlimport
 
 import (
-	"context"
 	"fmt"
 	"slices"
 
-	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // grants are the privileges of a session, including those of its active roles.
 type grants []grant
 
-func sessionGrants(ctx context.Context, q querier) (out grants, err error) {
-	lines, err := queryStrings(ctx, q, "SHOW GRANTS")
-	for _, line := range lines {
+func sessionGrants(s *session) (out grants) {
+	for _, line := range s.list("SHOW GRANTS") {
 		if g, ok := parseGrant(line); ok {
 			out = append(out, g)
 		}
 	}
-	return out, err
+	return out
 }
 
 // allow reports whether one of the privileges is certain to apply to all of db. An empty db asks for a global privilege.
@@ -53,29 +50,19 @@ func (list grants) allow(db string, privileges ...string) bool {
 }
 
 // hiddenObjects describes what the source may have without showing it to this user: information_schema omits such objects silently.
-// It returns an error if tables or columns may be hidden.
-func (s *Source) hiddenObjects(ctx context.Context, q querier, databases []string) (hidden []string, err error) {
-	list, err := sessionGrants(ctx, q)
-	if err != nil {
-		return nil, err
-	}
-	if len(s.Databases) == 0 && !list.allow("", "SELECT", "SHOW DATABASES") {
+// It fails if tables or columns may be hidden.
+func (m *migration) hiddenObjects() (hidden []string) {
+	list := sessionGrants(m.from)
+	if len(m.Source.Databases) == 0 && !list.allow("", "SELECT", "SHOW DATABASES") {
 		hidden = append(hidden, "other databases, if any: the source's user needs SHOW DATABASES to see them")
 	}
 	// MariaDB and MySQL 5 show all routines to those who can read this table. MySQL 8 does not have it.
-	_, err = queryRows(ctx, q, "SELECT 1 FROM mysql.proc LIMIT 0")
-	if err != nil && !sqlclient.IsRefusal(err) {
-		return nil, err
-	}
-	allRoutines := err == nil || list.allow("", "SELECT", "SHOW_ROUTINE")
-	for _, db := range databases {
+	allRoutines := !m.from.refuses("SELECT 1 FROM mysql.proc LIMIT 0") || list.allow("", "SELECT", "SHOW_ROUTINE")
+	for _, db := range m.databases {
 		// The server reports that a table does not exist only to a user who could read it.
-		_, err := queryRows(ctx, q, "SELECT 1 FROM "+sqlquote.Identifier(db)+".`scree import probe`")
-		if sqlclient.IsRefusal(err) && !sqlclient.IsCode(err, codeNoSuchTable) {
-			return nil, fmt.Errorf("database %s: the user needs SELECT on the whole database to see all tables and columns", db)
-		}
-		if err != nil && !sqlclient.IsRefusal(err) {
-			return nil, err
+		probe := "SELECT 1 FROM " + sqlquote.Identifier(db) + ".`scree import probe`"
+		if m.try(func() { m.from.refuses(probe, codeNoSuchTable) }) != nil {
+			m.failf("source: database %s: the user needs SELECT on the whole database to see all tables and columns", db)
 		}
 		for _, kind := range []struct {
 			name, needs string
@@ -93,5 +80,5 @@ func (s *Source) hiddenObjects(ctx context.Context, q querier, databases []strin
 			}
 		}
 	}
-	return hidden, nil
+	return hidden
 }

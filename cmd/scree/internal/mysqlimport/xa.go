@@ -1,37 +1,32 @@
 package mysqlimport
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"strconv"
 	"strings"
-
-	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // preparedXA describes the prepared XA transactions of the source. Their changes are in no snapshot, and XA COMMIT works on a
 // read-only server. The source does not tell which databases they change. text is empty if there are none. If the user may not list
 // them, text says so and found is false.
-func preparedXA(ctx context.Context, from querier) (text string, found bool, err error) {
-	rows, err := queryRows(ctx, from, "XA RECOVER")
-	switch {
-	case sqlclient.IsCode(err, codeParse, codeSyntax, codeNotSupported): // a source without XA, such as Scree
-		return "", false, nil
-	case sqlclient.IsCode(err, codeXAResourceManager, codeSpecificAccessDenied):
-		return "prepared XA transactions, if any (the source's user needs XA_RECOVER_ADMIN to list them)", false, nil
-	case err != nil:
-		return "", false, fmt.Errorf("XA RECOVER: %w", err)
-	case len(rows) == 0:
-		return "", false, nil
+func (m *migration) preparedXA() (text string, found bool) {
+	var rows [][]string
+	denied := m.try(func() {
+		// A source without XA, such as Scree, has none.
+		_ = m.try(func() { rows = m.from.rows("XA RECOVER") }, codeParse, codeSyntax, codeNotSupported)
+	}, codeXAResourceManager, codeSpecificAccessDenied)
+	if denied != nil {
+		return "prepared XA transactions, if any (the source's user needs XA_RECOVER_ADMIN to list them)", false
+	} else if len(rows) == 0 {
+		return "", false
 	}
-	ids := make([]string, len(rows))
-	for i, row := range rows {
-		if ids[i], err = formatXID(row); err != nil {
-			return "", false, err
-		}
+	var ids []string
+	for _, row := range rows {
+		id, err := formatXID(row)
+		m.fail(err)
+		ids = append(ids, id)
 	}
-	return "prepared XA transactions (" + strings.Join(ids, "; ") + ")", true, nil
+	return "prepared XA transactions (" + strings.Join(ids, "; ") + ")", true
 }
 
 // formatXID returns the ID in a row of XA RECOVER, as XA COMMIT takes it.
@@ -51,14 +46,12 @@ func formatXID(row []string) (string, error) {
 	return quoteText(data[:n]) + "," + quoteText(data[n:]) + "," + row[formatColumn], nil
 }
 
-// checkNoPreparedXA returns an error if the source has a prepared XA transaction, and a warning if that is unknown.
-func checkNoPreparedXA(ctx context.Context, from querier) (warning string, err error) {
-	text, found, err := preparedXA(ctx, from)
-	switch {
-	case found:
-		return "", errors.New("the source has " + text + ", which can commit while it is read-only: commit them or roll them back")
-	case text != "":
-		return "the source can still commit " + text + ", and the cluster would lack their changes", nil
+// checkNoPreparedXA fails if the source has a prepared XA transaction, and returns a warning if that is unknown.
+func (m *migration) checkNoPreparedXA() (warnings []string) {
+	if text, found := m.preparedXA(); found {
+		m.failf("the source has %s, which can commit while it is read-only: commit them or roll them back", text)
+	} else if text != "" {
+		return []string{"the source can still commit " + text + ", and the cluster would lack their changes"}
 	}
-	return "", err
+	return nil
 }
