@@ -24,73 +24,54 @@ import (
 // JSON_TABLE finds the decimals. Without it, they are recognized only by digits that no double prints. The other types print like
 // strings, but JSON_SEARCH finds only true strings.
 
-// decimalMark is an exponent that no server prints. It marks the numbers that are known to be decimals.
-const decimalMark = "E0"
-
-// markDecimals appends decimalMark to the values of a document that positions, a JSON array of scree_n, lists.
-func markDecimals(text, positions []byte) ([]byte, error) {
-	if len(positions) == 0 {
-		return text, nil
-	}
-	var list []int
-	if err := json.Unmarshal(positions, &list); err != nil {
-		return nil, err
-	}
-	ends, err := numberEnds(text)
-	if err != nil {
-		return nil, err
-	}
-	for i, n := range list {
-		if n < 1 || n > len(ends) || ends[n-1] < 0 {
-			return nil, fmt.Errorf("cannot find the decimal that is value %d of a document", n)
-		}
-		list[i] = ends[n-1]
-	}
-	var out []byte
-	from := 0
-	for _, end := range slices.Sorted(slices.Values(list)) {
-		out, from = append(append(out, text[from:end]...), decimalMark...), end
-	}
-	return append(out, text[from:]...), nil
+// jsonValue is a value of a document.
+type jsonValue struct {
+	token json.Token // a scalar, or the opening bracket
+	// items are the elements of an array, or the members of an object, in the order of the text.
+	items   []*jsonValue
+	members map[string]*jsonValue
+	// isDecimal is set for a number that is known to be a decimal, and isString for a string that is not the text of another type.
+	isDecimal, isString bool
 }
 
-// numberEnds lists the values of a document in the order of tablediff.FromDecimals. It has the offset after a number, and -1 for
-// other values.
-func numberEnds(text []byte) ([]int, error) {
+// readDocument returns the root of a document, and all its values in the order of tablediff.FromDecimals.
+func readDocument(text []byte) (root *jsonValue, values []*jsonValue, err error) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
-	var objects, arrays [][]int // the values of each, in the order of their opening brackets
-	var read func() (int, error)
-	read = func() (int, error) {
-		token, err := d.Token()
-		if _, ok := token.(json.Number); ok {
-			return int(d.InputOffset()), nil
+	next := func() (token json.Token) {
+		if err == nil {
+			token, err = d.Token()
 		}
-		if _, ok := token.(json.Delim); !ok {
-			return -1, err
-		}
-		containers := &arrays
-		if token == json.Delim('{') {
-			containers = &objects
-		}
-		at := len(*containers)
-		for *containers = append(*containers, nil); d.More(); {
-			if containers == &objects {
-				if _, err := d.Token(); err != nil { // the key
-					return -1, err
-				}
-			}
-			end, err := read()
-			if err != nil {
-				return -1, err
-			}
-			(*containers)[at] = append((*containers)[at], end)
-		}
-		_, err = d.Token()
-		return -1, err
+		return token
 	}
-	end, err := read()
-	return slices.Concat(slices.Concat(objects...), []int{end}, slices.Concat(arrays...)), err
+	containers := map[json.Delim][]*jsonValue{} // in the order of their opening brackets
+	var read func() *jsonValue
+	read = func() *jsonValue {
+		v := &jsonValue{token: next()}
+		bracket, ok := v.token.(json.Delim)
+		if !ok {
+			return v
+		}
+		if containers[bracket] = append(containers[bracket], v); bracket == '{' {
+			v.members = map[string]*jsonValue{}
+		}
+		for err == nil && d.More() {
+			if v.members == nil {
+				v.items = append(v.items, read())
+				continue
+			}
+			key, _ := next().(string)
+			v.members[key] = read()
+			v.items = append(v.items, v.members[key])
+		}
+		next()
+		return v
+	}
+	root = read()
+	for _, v := range slices.Concat(containers['{'], []*jsonValue{{items: []*jsonValue{root}}}, containers['[']) {
+		values = append(values, v.items...)
+	}
+	return root, values, err
 }
 
 // stringPatterns are LIKE patterns that together match the text of all dates, times and binary strings.
@@ -112,125 +93,110 @@ func (c column) typeSearches() []string {
 // typedJSON returns an expression for a document, or "" if its text will do. found holds the results of typeSearches. hasBinary
 // reports whether the document has a binary string.
 func typedJSON(text []byte, found []sql.RawBytes) (expr string, hasBinary bool, err error) {
-	if text, err = markDecimals(text, found[0]); err != nil {
+	root, values, err := readDocument(text)
+	var positions []int
+	if err = cmp.Or(err, appendList(&positions, found[0])); err != nil {
 		return "", false, err
 	}
-	d := json.NewDecoder(bytes.NewReader(text))
-	d.UseNumber()
-	var document any
-	if err := d.Decode(&document); err != nil {
-		return "", false, err
+	for _, n := range positions {
+		if n < 1 || n > len(values) || !values[n-1].isNumber() {
+			return "", false, fmt.Errorf("cannot find the decimal that is value %d of a document", n)
+		}
+		values[n-1].isDecimal = true
 	}
+	var paths []string
 	for _, result := range found[1:] {
-		if len(result) == 0 {
-			continue
-		}
-		if result[0] != '[' { // a single path is not wrapped in an array
-			result = slices.Concat([]byte("["), result, []byte("]"))
-		}
-		var paths []string
-		if err := json.Unmarshal(result, &paths); err != nil {
-			return "", false, err
-		}
-		for _, path := range paths {
-			var ok bool
-			if document, ok = markString(document, strings.TrimPrefix(path, "$")); !ok {
-				return "", false, fmt.Errorf("cannot follow the JSON path %s", path)
-			}
+		err = cmp.Or(err, appendList(&paths, result))
+	}
+	for _, path := range paths {
+		if !root.markString(strings.TrimPrefix(path, "$")) {
+			return "", false, fmt.Errorf("cannot follow the JSON path %s", path)
 		}
 	}
-	typed := false
-	visitScalars(document, func(v any) {
-		switch v := v.(type) {
-		case json.Number:
-			typed = typed || decimalExpr(v.String()) != ""
-		case string:
-			typed, hasBinary = typed || temporalExpr(v) != "", hasBinary || strings.HasPrefix(v, "base64:type")
-		}
-	})
-	if typed {
-		expr = "CAST(" + jsonExpr(document) + " AS JSON)"
+	if slices.ContainsFunc(values, func(v *jsonValue) bool { return v.typedExpr() != "" }) {
+		expr = "CAST(" + root.expr() + " AS JSON)"
 	}
-	return expr, hasBinary, nil
+	return expr, slices.ContainsFunc(values, (*jsonValue).isBinary), err
 }
 
-// trueString is a string of a document that is known not to be the text of another type.
-type trueString string
+// appendList appends the elements of a JSON array, or a single value, as JSON_SEARCH returns it. NULL has none.
+func appendList[T any](to *[]T, text []byte) error {
+	if !bytes.HasPrefix(text, []byte("[")) {
+		text = slices.Concat([]byte("["), text, []byte("]"))
+	}
+	var list []T
+	err := json.Unmarshal(text, &list)
+	*to = append(*to, list...)
+	return err
+}
 
-// markString converts the string at path, such as .a."b c"[1], to a trueString. It returns the changed value.
-func markString(v any, path string) (_ any, ok bool) {
-	switch v := v.(type) {
-	case string:
-		return trueString(v), path == ""
-	case trueString:
-		return v, path == ""
-	case []any:
-		index, rest, _ := strings.Cut(strings.TrimPrefix(path, "["), "]")
+func (v *jsonValue) isNumber() bool {
+	_, ok := v.token.(json.Number)
+	return ok
+}
+
+func (v *jsonValue) isBinary() bool {
+	text, _ := v.token.(string)
+	return !v.isString && strings.HasPrefix(text, "base64:type")
+}
+
+// markString sets isString at path, such as .a."b c"[1]. It reports whether there is a string. v may be nil.
+func (v *jsonValue) markString(path string) bool {
+	switch {
+	case v == nil:
+		return false
+	case path == "":
+		_, v.isString = v.token.(string)
+		return v.isString
+	case path[0] == '[':
+		index, rest, _ := strings.Cut(path[1:], "]")
 		i, err := strconv.Atoi(index)
-		if err == nil && i >= 0 && i < len(v) {
-			v[i], ok = markString(v[i], rest)
-		}
-	case map[string]any:
-		path = strings.TrimPrefix(path, ".")
-		end := strings.IndexAny(path+".", ".[")
-		key := path[:end]
-		if strings.HasPrefix(path, `"`) {
-			d := json.NewDecoder(strings.NewReader(path))
-			if d.Decode(&key) != nil {
-				return v, false
-			}
-			end = int(d.InputOffset())
-		}
-		v[key], ok = markString(v[key], path[end:])
+		return err == nil && i >= 0 && i < len(v.items) && v.items[i].markString(rest)
+	case strings.HasPrefix(path, `."`):
+		var key string
+		d := json.NewDecoder(strings.NewReader(path[1:]))
+		return d.Decode(&key) == nil && v.members[key].markString(path[1+d.InputOffset():])
 	}
-	return v, ok
+	end := 1 + strings.IndexAny(path[1:]+".", ".[")
+	return v.members[path[1:end]].markString(path[end:])
 }
 
-func visitScalars(v any, visit func(any)) {
-	switch v := v.(type) {
-	case []any:
-		for _, element := range v {
-			visitScalars(element, visit)
-		}
-	case map[string]any:
-		for _, member := range v {
-			visitScalars(member, visit)
-		}
-	default:
-		visit(v)
+// typedExpr returns the expression for a scalar whose text would be parsed as another type, and "" for other values.
+func (v *jsonValue) typedExpr() string {
+	if text, ok := v.token.(string); ok && !v.isString {
+		return temporalExpr(text)
+	} else if number, ok := v.token.(json.Number); ok {
+		return decimalExpr(number.String(), v.isDecimal)
 	}
+	return ""
 }
 
-// jsonExpr returns an expression for a value, as an argument of JSON_ARRAY.
-func jsonExpr(v any) string {
+// expr returns an expression for the value, as an argument of JSON_ARRAY.
+func (v *jsonValue) expr() string {
 	var args []string
-	switch v := v.(type) {
-	case []any:
-		for _, element := range v {
-			args = append(args, jsonExpr(element))
+	switch token := v.token.(type) {
+	case nil:
+		return "NULL"
+	case string:
+		return cmp.Or(v.typedExpr(), quoteText(token))
+	case json.Number, bool:
+		return cmp.Or(v.typedExpr(), fmt.Sprintf("CAST('%v' AS JSON)", token))
+	}
+	if v.members == nil {
+		for _, element := range v.items {
+			args = append(args, element.expr())
 		}
 		return "JSON_ARRAY(" + strings.Join(args, ",") + ")"
-	case map[string]any:
-		for _, key := range slices.Sorted(maps.Keys(v)) {
-			args = append(args, quoteText(key), jsonExpr(v[key]))
-		}
-		return "JSON_OBJECT(" + strings.Join(args, ",") + ")"
-	case json.Number:
-		return cmp.Or(decimalExpr(v.String()), "CAST('"+v.String()+"' AS JSON)")
-	case trueString:
-		return quoteText(string(v))
-	case string:
-		return cmp.Or(temporalExpr(v), quoteText(v))
-	case bool:
-		return "CAST('" + strconv.FormatBool(v) + "' AS JSON)"
 	}
-	return "NULL"
+	for _, key := range slices.Sorted(maps.Keys(v.members)) {
+		args = append(args, quoteText(key), v.members[key].expr())
+	}
+	return "JSON_OBJECT(" + strings.Join(args, ",") + ")"
 }
 
 // decimalExpr returns an expression for a number that is marked as a decimal or would print differently after parsing, and "" for
 // any other.
-func decimalExpr(number string) string {
-	number, marked := strings.CutSuffix(number, decimalMark)
+func decimalExpr(number string, marked bool) string {
 	if strings.ContainsAny(number, "eE") { // decimals print without an exponent
 		return ""
 	}

@@ -34,14 +34,16 @@ func TestTypedJSON(t *testing.T) {
 }
 
 // The positions are those that MySQL 9.7 reports.
-func TestMarkDecimals(t *testing.T) {
+func TestDecimalsByPosition(t *testing.T) {
 	text := []byte(`{"c": {"k": {"l": 4.5}, "m": 5}, "bb": [1.5, {"x": 2.5, "y": [7]}, 3.0, [8]], "aaa": {"z": 6}}`)
-	got, err := markDecimals(text, []byte("[6, 7, 11]"))
+	got, _, err := typedJSON(text, []sql.RawBytes{sql.RawBytes("[6, 7, 11]")})
 	require.NoError(t, err)
-	require.Equal(t, `{"c": {"k": {"l": 4.5E0}, "m": 5}, "bb": [1.5E0, {"x": 2.5E0, "y": [7]}, 3.0, [8]], "aaa": {"z": 6}}`,
-		string(got))
+	require.Equal(t, "CAST(JSON_OBJECT('aaa',JSON_OBJECT('z',CAST('6' AS JSON)),"+
+		"'bb',JSON_ARRAY(CAST('1.5' AS DECIMAL(2,1)),JSON_OBJECT('x',CAST('2.5' AS DECIMAL(2,1)),'y',JSON_ARRAY(CAST('7' AS JSON))),"+
+		"CAST('3.0' AS JSON),JSON_ARRAY(CAST('8' AS JSON))),"+
+		"'c',JSON_OBJECT('k',JSON_OBJECT('l',CAST('4.5' AS DECIMAL(2,1))),'m',CAST('5' AS JSON))) AS JSON)", got)
 	for _, positions := range []string{"[0]", "[1]", "[17]"} {
-		_, err = markDecimals(text, []byte(positions))
+		_, _, err = typedJSON(text, []sql.RawBytes{sql.RawBytes(positions)})
 		require.ErrorContains(t, err, "cannot find the decimal", positions)
 	}
 }
