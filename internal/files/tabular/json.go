@@ -40,7 +40,7 @@ type jsonFile struct {
 	path    string // of the array of rows within an object, or empty
 	frame   bool   // the file is a data frame; see eachFrameRow
 	wrapped bool   // the elements of a top-level array are rows
-	byLine  bool   // each line is a row, so a malformed one does not affect the next
+	byLine  bool   // no row spans lines, so a malformed line does not affect the next
 	// index maps a key to its indexes in the names. It has several if an object repeats the key.
 	index map[string][]int
 }
@@ -93,8 +93,14 @@ func (j *jsonFile) eachRow(ctx context.Context, read func(n int), fn func(*recor
 		in.onComment = func(text []byte) { emit(text, in.line, commentLine) }
 		row := func() {
 			line := in.line
-			if emit(in.value(j.byLine || in.peek() == '/' || in.peek() == '#'), line, ""); in.err == nil {
-				rows++
+			values := [][]byte{in.value(j.byLine || in.peek() == '/' || in.peek() == '#')}
+			if j.byLine {
+				values = splitJSONLine(values[0])
+			}
+			for _, value := range values {
+				if emit(value, line, ""); in.err == nil {
+					rows++
+				}
 			}
 		}
 		for in.peek() != jsonEnd {

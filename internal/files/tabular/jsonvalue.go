@@ -34,6 +34,23 @@ func (n *jsonNesting) add(c byte) bool {
 	return n.depth <= 0 && !n.inString
 }
 
+// splitJSONLine returns the objects and arrays of a line if it has nothing else, and otherwise the whole line.
+func splitJSONLine(line []byte) (values [][]byte) {
+	var nesting jsonNesting
+	begin := 0
+	for i, c := range line {
+		if nesting.add(c) && (c == '}' || c == ']') {
+			values, begin = append(values, bytes.TrimLeft(line[begin:i+1], jsonSpace+",")), i+1
+		}
+	}
+	invalid := func(value []byte) bool { return !json.Valid(withoutNonFinite(value)) }
+	rest := bytes.Trim(line[begin:], jsonSpace+",")
+	if len(values) == 0 || len(rest) > 0 || len(values) > 1 && slices.ContainsFunc(values, invalid) {
+		return [][]byte{line}
+	}
+	return values
+}
+
 // nonFiniteLength returns the length of the NaN or infinity that text begins with, or 0.
 func nonFiniteLength(text []byte) int {
 	for _, word := range []string{"NaN", "Infinity", "-Infinity"} {

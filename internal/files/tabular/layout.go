@@ -34,7 +34,8 @@ type layout struct {
 	// columns has the column of each cell of a record, and given caches the results of givenType.
 	columns []*column
 	given   []sqlType
-	omits   bool // the survey has left out records that WriteRejects lists
+	styles  []style // of the cells that have a given type, if bad rows are skipped
+	omits   bool    // the survey has left out records that WriteRejects lists
 
 	json bool
 	// keyed is true for JSON objects. There an absent cell has the text null, unless the object lacks the key.

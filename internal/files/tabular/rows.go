@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // Every scan of a file must select the same rows, so the rules of this file depend only on the layout and on one record.
@@ -36,7 +35,9 @@ func (l *layout) scanBody(ctx context.Context, read func(n int), fn func(*record
 		case slices.ContainsFunc(l.header, r.repeats) && (l.distinctHeader || bytes.HasPrefix(r.raw, []byte("\ufeff"))):
 			r.omitted = repeatedHeader
 		case l.options.SkipBadRows:
-			if r.fault = cmp.Or(r.fault, l.checkWidth(r), l.checkTypes(r)); r.fault != nil {
+			if r.fault = cmp.Or(r.fault, l.checkWidth(r), l.checkTypes(r)); errors.As(r.fault, new(*AmbiguousError)) {
+				return r.fault
+			} else if r.fault != nil {
 				r.omitted = badRow
 			}
 		case r.fault != nil:
@@ -117,30 +118,6 @@ func (l *layout) givenType(i int) *sqlType {
 		l.given = append(l.given, parseType(cmp.Or(l.options.existingType(name), l.options.Types[strings.ToLower(name)])))
 	}
 	return &l.given[i]
-}
-
-// checkTypes returns an error if a cell is not the number or time that the given type of its column needs.
-func (l *layout) checkTypes(r *record) error {
-	for i, v := range r.cells {
-		t := l.givenType(i)
-		if v.text = trim(v.text); t.notations&scalars == 0 || t.name == "BIT" || len(v.text) == 0 || isMissing(v.text) {
-			continue
-		}
-		if v.form == notFinite || t.notations.readers(v, l.options) != 0 {
-			continue
-		}
-		if t.notations != times || l.durations[i] == 0 && !isServerTime(string(v.text)) {
-			return fmt.Errorf("%s in cell %d is not a valid %s", shorten(string(v.text)), i+1, t.name)
-		}
-	}
-	return nil
-}
-
-// isServerTime reports whether a text is a valid date that only the notation sqlTime reads.
-func isServerTime(text string) bool {
-	const compact = "20060102150405"
-	_, err := time.Parse(compact[:min(len(text), len(compact))], text)
-	return (err == nil || strings.HasPrefix(text, "0000-00-00")) && new(scalar).readSQLTime([]byte(text))
 }
 
 // badRecord returns the error that ends an import at a malformed record.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -43,22 +44,36 @@ func TestRepeatedHeaders(t *testing.T) {
 
 func TestSpaces(t *testing.T) {
 	checkCases(t, map[string]lossCase{
-		"aligned":       {text: "a    b\nxy   z  \n  \nx    w\n", cells: "a|b: xy|z;x|w"},
+		"aligned":       {text: "a    b\nxy   1  \n  \nx    2\n", cells: "a|b: xy|1;x|2"},
+		"aligned words": {text: "a    b\nxy   z\nx    w\n", cells: "a b: xy   z;x    w", warning: "--separator spaces"},
+		"words, option": {"a    b\nxy   z  \n  \nx    w\n", with(t, "separator", "spaces"), "a|b: xy|z;x|w", ""},
 		"right aligned": {text: "  a   b\n  1  20\n100 300\n", cells: "a|b: 1|20;100|300"},
-		"single":        {text: "a b c\nx 1.5 v\ny 2 w\n", cells: "a|b|c: x|1.5|v;y|2|w"},
-		"no header":     {text: "1 2.5\n3 4.5\n", cells: "c1: 1 2.5;3 4.5", warning: "--separator spaces"},
-		"thousands":     {text: "net sum\n1 234\n12 500\n", cells: "net sum: 1234;12500", warning: "read as 1234"},
-		"codes":         {text: "zip code\n114 55\n211 20\n", cells: "zip code: 114 55;211 20", warning: "--separator spaces"},
-		"streets":       {text: "home address\n12 Main\n7 Low\n", cells: "home address: 12 Main;7 Low"},
-		"phones":        {text: "030 1234567\n089 7654321\n", cells: "c1: 030 1234567;089 7654321"},
-		"within cells":  {text: "home town  n\nNew York   1\nOslo, NO   2\n", cells: "home town|n: New York|1;Oslo, NO|2"},
-		"quoted":        {text: "\"a\" \"b\"\n\"x y\" \"z\"\n", cells: "a|b: x y|z"},
-		"names":         {text: "full name\nAda King\nKurt Weil\n", cells: "full name: Ada King;Kurt Weil"},
-		"times":         {text: "seen at\n2026-01-02 10:00:00\n", cells: "seen at: 2026-01-02 10:00:00"},
-		"units":         {text: "net weight\n5 kg\n", cells: "net weight: 5", warning: "unit kg"},
-		"words":         {text: "a b c\nx y z\n", cells: "a b c: x y z", warning: "--separator spaces"},
-		"option":        {"a b\nx y\n", with(t, "separator", "spaces"), "a|b: x|y", ""},
-		"each space":    {"a b c\nx  z\n", with(t, "separator", " "), "a|b|c: x|NULL|z", ""},
+		"single":        {"a b c\nx 1.5 v\ny 2 w\n", with(t, "separator", "spaces"), "a|b|c: x|1.5|v;y|2|w", ""},
+		"products": {
+			text: "Product model name\niPhone 15 Pro\nPixel 9 XL\n", cells: "Product model name: iPhone 15 Pro;Pixel 9 XL",
+			warning: "--separator spaces",
+		},
+		"syslog": {
+			"Jan  5 10:00:01 a cron: up\nJan  5 10:00:02 a sshd: no key\nJan  6 11:00:00 b cron: up\n", with(t, "header", "no"),
+			"c1: Jan  5 10:00:01 a cron: up;Jan  5 10:00:02 a sshd: no key;Jan  6 11:00:00 b cron: up", "--separator spaces",
+		},
+		"wider header": {
+			text: "Disk  Size Mounted on\nsda     10 /\nsdb     20 /home\n", cells: "Disk Size Mounted on: sda     10 /;sdb     20 /home",
+			warning: "--separator spaces",
+		},
+		"no header":    {text: "1 2.5\n3 4.5\n", cells: "c1: 1 2.5;3 4.5", warning: "--separator spaces"},
+		"thousands":    {text: "net sum\n1 234\n12 500\n", cells: "net sum: 1234;12500", warning: "read as 1234"},
+		"codes":        {text: "zip code\n114 55\n211 20\n", cells: "zip code: 114 55;211 20", warning: "--separator spaces"},
+		"streets":      {text: "home address\n12 Main\n7 Low\n", cells: "home address: 12 Main;7 Low"},
+		"phones":       {text: "030 1234567\n089 7654321\n", cells: "c1: 030 1234567;089 7654321"},
+		"within cells": {text: "home town  n\nNew York   1\nOslo, NO   2\n", cells: "home town|n: New York|1;Oslo, NO|2"},
+		"quoted":       {text: "\"a\" \"b\"\n\"x y\" \"z\"\n", cells: "a|b: x y|z"},
+		"names":        {text: "full name\nAda King\nKurt Weil\n", cells: "full name: Ada King;Kurt Weil"},
+		"times":        {text: "seen at\n2026-01-02 10:00:00\n", cells: "seen at: 2026-01-02 10:00:00"},
+		"units":        {text: "net weight\n5 kg\n", cells: "net weight: 5", warning: "unit kg"},
+		"words":        {text: "a b c\nx y z\n", cells: "a b c: x y z", warning: "--separator spaces"},
+		"option":       {"a b\nx y\n", with(t, "separator", "spaces"), "a|b: x|y", ""},
+		"each space":   {"a b c\nx  z\n", with(t, "separator", " "), "a|b|c: x|NULL|z", ""},
 	})
 	_, err := Survey(t.Context(), []File{inMemory("a  b  c\n1  2  3\n4     6\n")}, Options{})
 	require.ErrorContains(t, err, "line 3 has 2 cells")
@@ -113,12 +128,27 @@ func TestRejects(t *testing.T) {
 		require.Contains(t, listed[1][2], c.reason)
 	}
 	typed := with(t, "type", "a=INT", "type", "b=DATE")
-	typed.SkipBadRows = true
+	decimals, monthFirst := with(t, "type", "a=DOUBLE"), with(t, "type", "b=DATE", "date-order", "mdy")
+	typed.SkipBadRows, decimals.SkipBadRows, monthFirst.SkipBadRows = true, true, true
+	_, err := Survey(t.Context(), []File{inMemory("a,b\n1,12/31/2026\n2,30/12/2026\n")}, typed)
+	assert.ErrorContains(t, err, "--date-order dmy or --date-order mdy decides")
 	checkCases(t, map[string]lossCase{
-		"short":          {"a,b\n1,2\ncut\n\n3,4\n", Options{SkipBadRows: true}, "a|b: 1|2;3|4", "1 bad row, first in line 3: cut"},
-		"chained quotes": {"a,b\n1,2\n" + strings.Repeat("3\",\"x\n", 20000), Options{SkipBadRows: true}, "a|b: 1|2", "20000 bad rows"},
-		"open strings":   {"[\n{\"a\":\"x},\n{\"a\":\"y\"},\n{\"a\":\"z}\n]", Options{SkipBadRows: true}, "a: y", "2 bad rows"},
-		"types":          {"a,b\n1,2026-02-01\nx,2026-02-02\n3,2026-02-30\n4,\n", typed, "a|b: 1|2026-02-01;4|NULL", "2 bad rows"},
+		"short":           {"a,b\n1,2\ncut\n\n3,4\n", Options{SkipBadRows: true}, "a|b: 1|2;3|4", "1 bad row, first in line 3: cut"},
+		"chained quotes":  {"a,b\n1,2\n" + strings.Repeat("3\",\"x\n", 20000), Options{SkipBadRows: true}, "a|b: 1|2", "20000 bad rows"},
+		"open strings":    {"[\n{\"a\":\"x},\n{\"a\":\"y\"},\n{\"a\":\"z}\n]", Options{SkipBadRows: true}, "a: y", "2 bad rows"},
+		"second notation": {"a,b\n\"2,5\",\n1.5,\n7,\n3.25,\n", decimals, "a|b: 1.5|NULL;7|NULL;3.25|NULL", "1 bad row, first in line 2"},
+		"second unit":     {"a,b\n1 kg,\n2 g,\n3 kg,\n", decimals, "a|b: 1|NULL;3|NULL", "1 bad row, first in line 3"},
+		"second order": {
+			"a,b\n1,12/31/2026\n2,30/12/2026\n3,29/12/2026\n4,01/02/2026\n", typed,
+			"a|b: 2|2026-12-30;3|2026-12-29;4|2026-02-01", "1 bad row",
+		},
+		"chosen order": {"a,b\n1,12/31/2026\n2,30/12/2026\n3,29/12/2026\n", monthFirst, "a|b: 1|2026-12-31", "2 bad rows"},
+		"zero date":    {"a,b\n1,2026-12-31\n2,0000-00-00\n", typed, "a|b: 1|2026-12-31;2|0000-00-00", "rules of SQL"},
+		"one line": {
+			"{\"a\":1}{\"a\":2}, {\"a\":3}\n{\"a\":4},\n{\"a\":5} {\"a\":\n{\"a\":6}\n", Options{SkipBadRows: true},
+			"a: 1;2;3;4;6", "1 bad row",
+		},
+		"types": {"a,b\n1,2026-02-01\nx,2026-02-02\n3,2026-02-30\n4,\n", typed, "a|b: 1|2026-02-01;4|NULL", "2 bad rows"},
 	})
 }
 

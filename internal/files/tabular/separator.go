@@ -88,7 +88,7 @@ func (l *layout) detectSeparator(sample []byte) {
 	} else if o.Spaces || undivided && best.even < best.all && o.Dialect == "" && !oneColumn {
 		if s, columns := l.splitAtSpaces(sample); o.Spaces || columns && s.even > best.even {
 			best, l.ruler = s, s.ruler()
-		} else if best.even == 0 && s.even > 1 && (len(s.records[0].cells) > 2 || s.typedColumns() > 0) {
+		} else if best.even == 0 && s.even > 1 && (len(s.records[0].cells) > 2 || s.gap > 1 || s.typedColumns() > 0) {
 			l.report("the file has one column; if spaces separate its cells, use %s", o.spell("separator", "spaces"))
 		}
 	}
@@ -102,7 +102,8 @@ func (l *layout) detectSeparator(sample []byte) {
 }
 
 // splitAtSpaces splits a sample at all runs of spaces, or only at those of two and more if its cells contain single ones. columns
-// is true if the cells are not just the words of one column: they are aligned or quoted, or fill a table of three and more names.
+// is true if the lines cannot be the values of one column. The first must then be a header by its own evidence: its names are
+// quoted, or there is one for each padded column and one stands above numbers or dates.
 func (l *layout) splitAtSpaces(sample []byte) (s split, columns bool) {
 	s, wide := l.splitSample(sample, ' ', 1), l.splitSample(sample, ' ', 2)
 	if bytes.Contains(firstLine(sample), []byte(`" "`)) {
@@ -111,8 +112,7 @@ func (l *layout) splitAtSpaces(sample []byte) (s split, columns bool) {
 	if wide.even > s.even || wide.even == s.even && wide.even > 0 && s.typedColumns() <= wide.typedColumns() {
 		s = wide
 	}
-	return s, s.even > 1 && len(s.records[0].cells) > 1 &&
-		(wide.even*2 > s.all || s.width > 2 && s.even == s.all && s.typedColumns() > 0 && vote(s.records[0], s.records[1:]).isHeader())
+	return s, s.even > 1 && wide.even*2 > s.all && len(s.records[0].cells) == s.width && vote(s.records[0], s.records[1:]).isHeader()
 }
 
 // digitGroups matches a code such as 030 123 4567.

@@ -2,6 +2,7 @@ package tabular
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -139,7 +140,7 @@ func (p *partSurvey) count(r *record, message, example string) {
 // add reads a whole file and updates the statistics of its columns.
 func (s *survey) add(ctx context.Context, l *layout) error {
 	p := &partSurvey{layout: l, s: s}
-	if err := p.addColumns(); err != nil {
+	if err := cmp.Or(p.addColumns(), l.findStyles(ctx)); err != nil {
 		return err
 	}
 	if err := l.scanBody(ctx, s.options.Read, p.addRecord); err != nil {
