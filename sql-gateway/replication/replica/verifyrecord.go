@@ -62,11 +62,18 @@ func (r *verifyRecord) accept() []string {
 	return []string{r.Stopped.Reason + "; sql_replica_skip_counter has accepted the difference"}
 }
 
+// The warning about an unverified table has Unverified between the table's name and a reason. The reason is VerificationPending
+// until a comparison has ended. scree import --switch reads both.
+const (
+	Unverified          = " are not verified after DDL: "
+	VerificationPending = "the comparison with the source is pending"
+)
+
 // messages returns a warning for each table.
 func (r *verifyRecord) messages(channel string) (out []string) {
 	for _, t := range r.Tables {
-		out = append(out, fmt.Sprintf("Channel '%s': the rows of %s.%s are not verified after DDL: %s",
-			channel, t.Name.DB, t.Name.Name, cmp.Or(t.Reason, "the comparison with the source is pending")))
+		out = append(out, fmt.Sprintf("Channel '%s': the rows of %s.%s%s%s",
+			channel, t.Name.DB, t.Name.Name, Unverified, cmp.Or(t.Reason, VerificationPending)))
 	}
 	return out
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
 // switchTimeout bounds how long the source stays read-only while the cluster catches up.
@@ -75,7 +77,22 @@ func (m *migration) checkFollowed() []string {
 	}
 	m.awaitLogEnd(channels, nil)
 	m.checkTablesExist()
+	m.checkVerified(channels)
 	return channels
+}
+
+// checkVerified fails if DDL may have changed the values of a table, and its channel has not compared it with the source's. It
+// waits up to switchTimeout for the first result of a comparison.
+func (m *migration) checkVerified(channels []string) {
+	hasResult := func(warning string) bool { return !strings.HasSuffix(warning, replica.VerificationPending) }
+	for deadline := time.Now().Add(switchTimeout); m.err == nil; m.sleep(pollInterval) {
+		tables := slices.DeleteFunc(m.channelWarnings(channels), func(w string) bool { return !strings.Contains(w, replica.Unverified) })
+		if len(tables) == 0 {
+			return
+		} else if slices.ContainsFunc(tables, hasResult) || time.Now().After(deadline) {
+			m.failf("%s; run --switch again once SHOW REPLICA STATUS no longer warns of that", strings.Join(tables, "; "))
+		}
+	}
 }
 
 // checkTablesExist fails with the names of the databases, tables and views of the source that the cluster lacks.
@@ -185,6 +202,7 @@ func (m *migration) drain(channels []string, state readOnly) (at position) {
 			m.failf("the cluster's channels have changed: run --switch again")
 		}
 		m.checkTablesExist()
+		m.checkVerified(channels)
 		if m.logEnd() != at {
 			m.failf("the source's log has grown while it was read-only: %s",
 				cmp.Or(state.warning, "if it is a replica, stop its replication first"))

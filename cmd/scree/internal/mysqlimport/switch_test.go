@@ -153,3 +153,31 @@ func TestSourceReusesLog(t *testing.T) {
 		require.ErrorContains(t, err, "restored from an older copy")
 	})
 }
+
+// A table whose values DDL may have changed holds up the switch until the channel has compared it.
+func TestSwitchNeedsVerifiedTables(t *testing.T) {
+	forEachSource(t, func(t *testing.T, f *fixture) {
+		o := f.database(t, "scree_unverified", "CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT INTO t VALUES (1, 2)")
+		defer run(t, f.source, "SET GLOBAL read_only = 0")
+		f.createUser(t, "scree_reader", "")
+		run(t, f.source, "GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO scree_reader")
+		o.Follow = true
+		r, err := mysqlimport.Copy(t.Context(), o)
+		require.NoError(t, err)
+		connectAs := func(user string) {
+			run(t, f.cluster, "STOP REPLICA; CHANGE REPLICATION SOURCE TO SOURCE_USER = '"+user+"' FOR CHANNEL '"+r.Channel+"';"+
+				"START REPLICA")
+		}
+		connectAs("scree_reader")
+		run(t, f.source, "ALTER TABLE scree_unverified.t MODIFY v DOUBLE")
+		_, err = mysqlimport.Switch(t.Context(), o)
+		require.ErrorContains(t, err, "the rows of scree_unverified.t are not verified after DDL: cannot read the source")
+		require.Equal(t, "0", query(t, f.source, "SELECT @@read_only + 0"))
+
+		connectAs("root")
+		run(t, f.source, "ALTER TABLE scree_unverified.t MODIFY v DECIMAL(5,1)")
+		cutover, err := mysqlimport.Switch(t.Context(), o)
+		require.NoError(t, err)
+		require.NotContains(t, strings.Join(cutover.ChannelWarnings, "\n"), "not verified")
+	})
+}
