@@ -42,7 +42,7 @@ func (a *Alteration) setDefaultCharset() error {
 // charsetBefore returns the character set from which CONVERT TO converts an existing column: the one that the statement gives it
 // explicitly, or else its old one. It returns "" for a new column.
 func (a *Alteration) charsetBefore(col *Column) string {
-	was := a.old.columnByID(col.ID)
+	was := a.old.ColumnByID(col.ID)
 	if was == nil {
 		return ""
 	}

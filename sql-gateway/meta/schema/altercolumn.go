@@ -18,7 +18,7 @@ import (
 // The one that had it before the statement is meant.
 func (a *Alteration) columnNamed(name string) *Column {
 	if was := a.old.Column(name); was != nil {
-		if col := a.Table.columnByID(was.ID); col != nil && strings.EqualFold(col.Name, name) {
+		if col := a.Table.ColumnByID(was.ID); col != nil && strings.EqualFold(col.Name, name) {
 			return col
 		}
 	}
@@ -83,7 +83,7 @@ func (a *Alteration) addColumnKeys() error {
 // fillOrigDefaults gives existing rows the values of the new columns. Later clauses may have changed their defaults.
 func (a *Alteration) fillOrigDefaults() error {
 	for _, col := range a.Table.Named() {
-		if a.old.columnByID(col.ID) == nil {
+		if a.old.ColumnByID(col.ID) == nil {
 			if err := fillOrigDefault(col); err != nil {
 				return err
 			}
@@ -205,7 +205,7 @@ func (a *Alteration) arrangeColumns() error {
 		if after == nil || after.ID > m.maxID {
 			after = m.earlier
 		}
-		if m.after != "" && (after == nil || after.Hidden || after == m.col && a.old.columnByID(after.ID) == nil) {
+		if m.after != "" && (after == nil || after.Hidden || after == m.col && a.old.ColumnByID(after.ID) == nil) {
 			return NewError(mysql.ErrBadField, m.after, t.Name)
 		}
 		if after != m.col {

@@ -37,7 +37,7 @@ func (a *Alteration) inheritExprs(follow bool) (err error) {
 		}
 	}
 	for _, col := range a.Table.Columns {
-		switch was := a.old.columnByID(col.ID); {
+		switch was := a.old.ColumnByID(col.ID); {
 		case was == nil:
 		case col.Generated != nil && col.Generated == was.Generated:
 			g := *col.Generated
@@ -56,7 +56,7 @@ func (a *Alteration) inheritExprs(follow bool) (err error) {
 // checkInputsKept rejects dropping or renaming a column that an expression of the old table reads.
 func (a *Alteration) checkInputsKept(text string, where exprContext, name string) error {
 	for _, was := range a.old.columnsIn(text) {
-		if col := a.Table.columnByID(was.ID); col == nil || !strings.EqualFold(col.Name, was.Name) {
+		if col := a.Table.ColumnByID(was.ID); col == nil || !strings.EqualFold(col.Name, was.Name) {
 			return a.errMissingColumn(was.Name, where, name)
 		}
 	}
@@ -72,7 +72,7 @@ func withNewNames(text string, old, altered *Table) (string, error) {
 	changed := false
 	for _, ref := range usesOf(node, inCheck).columns {
 		if was := old.Column(ref.Name.L); was != nil {
-			if col := altered.columnByID(was.ID); col != nil && col.Name != was.Name {
+			if col := altered.ColumnByID(was.ID); col != nil && col.Name != was.Name {
 				ref.Name, changed = ast.NewCIStr(col.Name), true
 			}
 		}

@@ -61,7 +61,7 @@ func (a *Alteration) Rewrites(old *Table) (bool, error) {
 // changesInputs reports whether the generated column c, or a column that it reads, has another meaning in expressions than in old.
 func (a *Alteration) changesInputs(old *Table, c *Column) bool {
 	return slices.ContainsFunc(append(a.Table.Inputs(c), c), func(in *Column) bool {
-		was := old.columnByID(in.ID)
+		was := old.ColumnByID(in.ID)
 		return was != nil && ReadsDifferently(was, in)
 	})
 }

@@ -22,7 +22,7 @@ type Execution struct {
 func ComputedColumns(old, altered *Table, e Execution) (computed []*Column) {
 	for _, c := range altered.Named() {
 		var preserved bool
-		switch was := old.columnByID(c.ID); {
+		switch was := old.ColumnByID(c.ID); {
 		case c.Generated != nil && !c.IsStored():
 			preserved = true
 		case was == nil:
@@ -30,7 +30,7 @@ func ComputedColumns(old, altered *Table, e Execution) (computed []*Column) {
 		case c.IsStored():
 			preserved = !e.MayCopy && was.IsStored() && SameExpr(old, was.Generated.Expr, altered, c.Generated.Expr) &&
 				preservesValues(was, c, e.Strict) && !slices.ContainsFunc(altered.Inputs(c), func(in *Column) bool {
-				before := old.columnByID(in.ID)
+				before := old.ColumnByID(in.ID)
 				return before == nil || !KeepsValues(before, in, e.Strict)
 			})
 		case e.MayCopy && (c.Type.Tp == column.TypeTimestamp && e.ZoneHasTransitions || c.HasScale()): // a copy converts these again

@@ -1,6 +1,9 @@
 package schema
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // hasExprCollation reports whether an expression of the table has a recorded collation. A release that ignores it would compute
 // different values and index entries.
@@ -19,11 +22,7 @@ func (b *tableBuilder) recordCollations() error {
 		old = new(Table)
 	}
 	for _, col := range b.Table.Columns {
-		was := new(Column)
-		if i := slices.IndexFunc(old.Columns, func(c *Column) bool { return c.ID == col.ID }); i >= 0 {
-			was = old.Columns[i]
-		}
-		if err := b.recordColumnCollations(col, was); err != nil {
+		if err := b.recordColumnCollations(col, cmp.Or(old.ColumnByID(col.ID), new(Column))); err != nil {
 			return err
 		}
 	}

@@ -137,7 +137,7 @@ func (t *Table) renameRefColumns(old, now *Table) (changed bool) {
 			if was == nil || added && now.Column(name) != nil {
 				continue
 			}
-			if col := now.columnByID(was.ID); col != nil {
+			if col := now.ColumnByID(was.ID); col != nil {
 				renamed.RefColumns[j] = col.Name
 			}
 		}

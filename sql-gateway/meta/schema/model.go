@@ -246,3 +246,19 @@ const TemporaryFirst = 1 << 48
 
 // IsTemporary reports whether a table id is one of a temporary table.
 func IsTemporary(id int64) bool { return id >= TemporaryFirst }
+
+// ColumnByID returns the column with the given ID, or nil.
+func (t *Table) ColumnByID(id int64) *Column {
+	if i := slices.IndexFunc(t.Columns, func(c *Column) bool { return c.ID == id }); i >= 0 {
+		return t.Columns[i]
+	}
+	return nil
+}
+
+// PrimaryKey returns the index that is declared as the primary key, or nil.
+func (t *Table) PrimaryKey() *Index {
+	if i := slices.IndexFunc(t.Indexes, func(ix *Index) bool { return ix.Primary }); i >= 0 {
+		return t.Indexes[i]
+	}
+	return nil
+}

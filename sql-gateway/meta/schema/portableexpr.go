@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -19,6 +20,7 @@ import (
 
 // portability is the result of checking an expression that fills a column.
 type portability struct {
+	table *Table
 	// obstacle names the first part that is not portable, such as "RAND()". It is empty if there is none.
 	obstacle string
 	// columns are the columns that the expression reads, also through virtual columns.
@@ -32,9 +34,9 @@ type portability struct {
 
 // portabilityOf checks the expression text, whose result is stored in the column c of t.
 func (t *Table) portabilityOf(c *Column, text string) *portability {
-	p := &portabilityCheck{table: t}
+	p := &portability{table: t}
 	p.fill(c, text)
-	return &p.portability
+	return p
 }
 
 // VirtualDoubt names what other servers may compute differently for the virtual column c of t, or returns "". That includes
@@ -91,19 +93,12 @@ func allAre(operands []operand, classes valueClass) bool {
 	return !slices.ContainsFunc(operands, func(o operand) bool { return !o.is(classes) })
 }
 
-type portabilityCheck struct {
-	portability
-	table *Table
-}
-
-func (p *portabilityCheck) reject(part string) operand {
-	if p.obstacle == "" {
-		p.obstacle = part
-	}
+func (p *portability) reject(part string) operand {
+	p.obstacle = cmp.Or(p.obstacle, part)
 	return operand{}
 }
 
-func (p *portabilityCheck) text(n ast.ExprNode) string {
+func (p *portability) text(n ast.ExprNode) string {
 	text, err := ExprText(n)
 	if err != nil {
 		p.reject(err.Error())
@@ -111,7 +106,7 @@ func (p *portabilityCheck) text(n ast.ExprNode) string {
 	return text
 }
 
-func (p *portabilityCheck) fill(c *Column, text string) {
+func (p *portability) fill(c *Column, text string) {
 	node, err := ParseExpr(text)
 	if err != nil {
 		p.reject(text)
@@ -151,7 +146,7 @@ func operandOf(c *Column) operand {
 }
 
 // converts reports whether a value is converted to a type in the same way everywhere.
-func (p *portabilityCheck) converts(from, to operand) bool {
+func (p *portability) converts(from, to operand) bool {
 	switch {
 	case from.class == nullClass:
 		return true
@@ -178,14 +173,14 @@ func (p *portabilityCheck) converts(from, to operand) bool {
 	return false
 }
 
-func (p *portabilityCheck) operands(nodes ...ast.ExprNode) (out []operand) {
+func (p *portability) operands(nodes ...ast.ExprNode) (out []operand) {
 	for _, n := range nodes {
 		out = append(out, p.operand(n))
 	}
 	return out
 }
 
-func (p *portabilityCheck) operand(node ast.ExprNode) (result operand) {
+func (p *portability) operand(node ast.ExprNode) (result operand) {
 	switch n := node.(type) {
 	case *ast.ParenthesesExpr:
 		return p.operand(n.Expr)
@@ -225,7 +220,7 @@ func (p *portabilityCheck) operand(node ast.ExprNode) (result operand) {
 	return result
 }
 
-func (p *portabilityCheck) column(name string) operand {
+func (p *portability) column(name string) operand {
 	c := p.table.Column(name)
 	if c == nil {
 		return p.reject(name)
@@ -286,7 +281,7 @@ func chosen(operands []operand) operand {
 // compared returns the result of comparing the first operand with the others. Texts must be tested for equality with literals in
 // ASCII. The collation of two literals depends on the session. Servers have their own rules for comparing a double with a column of
 // exact numbers, and for a FLOAT(M,D).
-func (p *portabilityCheck) compared(operands []operand, equality bool) operand {
+func (p *portability) compared(operands []operand, equality bool) operand {
 	first := operands[0]
 	texts := equality && first.collated &&
 		!slices.ContainsFunc(operands[1:], func(o operand) bool { return !o.plain })
@@ -299,7 +294,7 @@ func (p *portabilityCheck) compared(operands []operand, equality bool) operand {
 	return operand{}
 }
 
-func (p *portabilityCheck) binary(n *ast.BinaryOperationExpr) operand {
+func (p *portability) binary(n *ast.BinaryOperationExpr) operand {
 	operands := p.operands(n.L, n.R)
 	switch n.Op {
 	case opcode.Plus, opcode.Minus, opcode.Mod:
@@ -328,7 +323,7 @@ func (p *portabilityCheck) binary(n *ast.BinaryOperationExpr) operand {
 	return operand{}
 }
 
-func (p *portabilityCheck) caseWhen(n *ast.CaseExpr) operand {
+func (p *portability) caseWhen(n *ast.CaseExpr) operand {
 	var results []ast.ExprNode
 	for _, when := range n.WhenClauses {
 		condition := p.operand(when.Expr)
@@ -345,7 +340,7 @@ func (p *portabilityCheck) caseWhen(n *ast.CaseExpr) operand {
 	return chosen(p.operands(results...))
 }
 
-func (p *portabilityCheck) cast(n *ast.FuncCastExpr) operand {
+func (p *portability) cast(n *ast.FuncCastExpr) operand {
 	to := operand{class: map[byte]valueClass{
 		mysql.TypeLonglong: integerClass, mysql.TypeNewDecimal: decimalClass, mysql.TypeDouble: doubleClass,
 		mysql.TypeVarString: textClass, mysql.TypeDate: dateClass, mysql.TypeDatetime: datetimeClass,
@@ -402,7 +397,7 @@ var portableFunctions = func() map[string][]signature {
 	return out
 }()
 
-func (p *portabilityCheck) call(n *ast.FuncCallExpr) operand {
+func (p *portability) call(n *ast.FuncCallExpr) operand {
 	name := functionName(n)
 	switch name {
 	case ast.JSONUnquote, "json_value":

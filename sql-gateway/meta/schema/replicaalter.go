@@ -32,7 +32,7 @@ func (a *Alteration) ForReplica(s *Snapshot, old *Table, now time.Time, renumber
 	d := &tableDiff{ReplicaAlteration: ReplicaAlteration{Reloads: a.computesOwnValues(old)}, mayCopy: a.replicaMayCopy(old)}
 	if !d.Reloads { // the log has the time zone as an offset, and CURRENT_TIMESTAMP as a constant
 		d.Computed = slices.DeleteFunc(ComputedColumns(old, a.Table, Execution{MayCopy: d.mayCopy, Strict: !a.session.Lenient}),
-			func(c *Column) bool { return old.columnByID(c.ID) == nil && c.DefaultExpr != "" })
+			func(c *Column) bool { return old.ColumnByID(c.ID) == nil && c.DefaultExpr != "" })
 	}
 	d.now = now.In(cmp.Or(a.session.Zone, time.UTC))
 	var err error
@@ -80,20 +80,13 @@ type tableDiff struct {
 	newConstraints        []string
 }
 
-func (t *Table) columnByID(id int64) *Column {
-	if i := slices.IndexFunc(t.Columns, func(c *Column) bool { return c.ID == id }); i >= 0 {
-		return t.Columns[i]
-	}
-	return nil
-}
-
 // explicitColumnText prints a column with its character set and collation, whatever the table's defaults are.
 func explicitColumnText(c *Column) string { return columnText(new(Table), c) }
 
 func (d *tableDiff) columns() {
 	var order []int64 // the replica's columns after the clauses so far
 	for _, c := range d.old.Named() {
-		if d.fresh.columnByID(c.ID) == nil {
+		if d.fresh.ColumnByID(c.ID) == nil {
 			d.main = append(d.main, "DROP COLUMN "+c.Reference())
 		} else {
 			order = append(order, c.ID)
@@ -108,7 +101,7 @@ func (d *tableDiff) columns() {
 			}
 		}
 		order = slices.Insert(slices.DeleteFunc(order, func(id int64) bool { return id == c.ID }), i, c.ID)
-		switch was, text := d.old.columnByID(c.ID), explicitColumnText(c); {
+		switch was, text := d.old.ColumnByID(c.ID), explicitColumnText(c); {
 		case was == nil:
 			d.addColumn(c, position)
 		case position != "" || text != explicitColumnText(was) || d.readsOtherColumns(c):

@@ -40,7 +40,7 @@ func mixesCollations(child, parent *Table, f *ForeignKey) bool {
 func (d *tableDiff) changesKey(offsets []int) bool {
 	return slices.ContainsFunc(offsets, func(offset int) bool {
 		was := d.old.Columns[offset]
-		c := d.fresh.columnByID(was.ID)
+		c := d.fresh.ColumnByID(was.ID)
 		return c == nil || !SameColumnType(was, c) || c.Name != was.Name && d.mayCopy
 	})
 }

@@ -16,7 +16,7 @@ import (
 // computesOwnValues reports whether a replica that repeats the alteration could end up with other values than the source.
 func (a *Alteration) computesOwnValues(old *Table) bool {
 	for _, c := range a.Table.Named() {
-		was := old.columnByID(c.ID)
+		was := old.ColumnByID(c.ID)
 		switch {
 		case c.IsAutoIncrement() && (was == nil || !was.IsAutoIncrement()): // the numbers depend on the order of the rows
 			return true
@@ -41,10 +41,10 @@ func (a *Alteration) computesOwnValues(old *Table) bool {
 	}
 	// A replica that copies the table computes its stored columns again, in UTC. MariaDB also rounds a DOUBLE(M,D) again, and then
 	// does not find the rows that such a value identifies.
-	primary := slices.IndexFunc(a.Table.Indexes, func(ix *Index) bool { return ix.Primary })
+	primary := a.Table.PrimaryKey()
 	return a.replicaMayCopy(old) && slices.ContainsFunc(a.Table.Columns, func(c *Column) bool {
 		return c.IsStored() && (a.Table.ReadsTimestamp(c) || !a.Table.isPortable(c)) ||
-			c.isScaledDouble() && (primary < 0 || a.Table.Indexes[primary].Has(c.Offset))
+			c.isScaledDouble() && (primary == nil || primary.Has(c.Offset))
 	})
 }
 
@@ -52,7 +52,7 @@ func (a *Alteration) computesOwnValues(old *Table) bool {
 // place does not compute c again.
 func (a *Alteration) retypesInputs(old *Table, c *Column) bool {
 	return slices.ContainsFunc(a.Table.Inputs(c), func(in *Column) bool {
-		was := old.columnByID(in.ID)
+		was := old.ColumnByID(in.ID)
 		return was != nil && !KeepsValues(was, in, !a.session.Lenient)
 	})
 }
@@ -67,7 +67,7 @@ func (a *Alteration) replicaMayCopy(old *Table) bool {
 func ChangesColumnsInPlace(old, altered *Table) bool {
 	moves := len(old.Named()) != len(altered.Named())
 	for _, c := range altered.Named() {
-		switch was := old.columnByID(c.ID); {
+		switch was := old.ColumnByID(c.ID); {
 		case was == nil:
 			if moves = true; c.IsStored() || c.IsAutoIncrement() || c.DefaultGenerated != "" {
 				return false
