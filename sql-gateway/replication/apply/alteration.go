@@ -91,16 +91,8 @@ func (x *alteration) preservesValues() bool {
 		return false
 	}
 	return !slices.ContainsFunc(x.altered.Named(), func(c *schema.Column) bool {
-		return x.before(c) == nil && x.convertsDefault(c) || e.MayCopy && len(c.Type.Elems) > 0 && c.RepeatsMember()
+		return x.old.ColumnByID(c.ID) == nil && x.convertsDefault(c) || e.MayCopy && len(c.Type.Elems) > 0 && c.RepeatsMember()
 	})
-}
-
-// before returns what a column of the altered table was before, or nil if it is new.
-func (x *alteration) before(c *schema.Column) *schema.Column {
-	if i := slices.IndexFunc(x.old.Columns, func(was *schema.Column) bool { return was.ID == c.ID }); i >= 0 {
-		return x.old.Columns[i]
-	}
-	return nil
 }
 
 // convertsDefault reports whether the statement spells the default of the new column c in another way than its value.

@@ -18,33 +18,14 @@ import (
 // This file removes the column attributes that a source drops although the statement does not say so.
 
 // dropBlobDefaults removes the literal defaults of TEXT and BLOB columns. MySQL accepts an empty one outside strict mode, and
-// ignores it. It keeps a default in parentheses.
+// ignores it. It keeps a default in parentheses, so this must precede dropParentheses.
 func dropBlobDefaults(columns []*ast.ColumnDef, st *replica.Statement) {
-	if st.Source.MariaDB || st.Source.Scree {
-		return
-	}
 	for _, c := range columns {
-		if c.Tp != nil && types.IsTypeBlob(c.Tp.GetType()) && hasBareDefault(c.Name.Name.O, st) {
-			c.Options = slices.DeleteFunc(c.Options, func(o *ast.ColumnOption) bool { return o.Tp == ast.ColumnOptionDefaultValue })
+		v, _, option := defaultLiteral(c)
+		if !st.Source.MariaDB && !st.Source.Scree && c.Tp != nil && types.IsTypeBlob(c.Tp.GetType()) && v != nil && v.GetValue() != nil {
+			c.Options = slices.DeleteFunc(c.Options, func(o *ast.ColumnOption) bool { return o == option })
 		}
 	}
-}
-
-// hasBareDefault reports whether the statement gives a TEXT or BLOB column a default other than NULL without parentheses. The
-// syntax tree does not show those around a literal.
-func hasBareDefault(name string, st *replica.Statement) bool {
-	parts := syntax.Parts(st.Text, mysql.SQLMode(st.SQLMode))
-	for i := 1; i < len(parts); i++ {
-		tp := parts[i]
-		isType := tp.Word == "long" || strings.HasSuffix(tp.Word, "text") || strings.HasSuffix(tp.Word, "blob")
-		if id, _ := parts[i-1].Identifier(); !isType || !strings.EqualFold(id, name) {
-			continue
-		}
-		if j := parts.NextOf(i, "default|,"); parts.Word(j) == "default" {
-			return !parts.Match(j+1, "(|null|$")
-		}
-	}
-	return false
 }
 
 // dropColumnChecks drops the CHECK constraints in the previous definitions of the columns that MariaDB's MODIFY or CHANGE replaces.

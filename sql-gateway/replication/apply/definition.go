@@ -62,16 +62,16 @@ func (a *Applier) adjustCreate(n *ast.CreateTableStmt, st *replica.Statement) {
 	if st.DefaultEngine != "" && n.ReferTable == nil && engineOf(n.Options, "") == "" {
 		n.Options = append(n.Options, &ast.TableOption{Tp: ast.TableOptionEngine, StrValue: st.DefaultEngine})
 	}
+	dropBlobDefaults(n.Cols, st)
 	dropParentheses(n.Cols, st)
-	convertMariaDBJSON(n.Cols, st)
 	if st.ImplicitTimestamps {
 		if first := slices.IndexFunc(n.Cols, isTimestamp); first >= 0 {
 			addTimestampDefaults(n.Cols, n.Cols[first], st)
 		}
 	}
-	dropNullAttributes(n.Cols, st)
-	dropNullKeyDefaults(n.Cols, n.Constraints, st)
-	dropBlobDefaults(n.Cols, st)
+	if st.Source.MariaDB {
+		adjustMariaDBColumns(n.Cols, n.Constraints)
+	}
 	n.Constraints = append(columnReferences(n.Cols, st), n.Constraints...)
 	for _, c := range n.Constraints {
 		nameForeignKey(c, st)
@@ -83,6 +83,7 @@ func (a *Applier) adjustCreate(n *ast.CreateTableStmt, st *replica.Statement) {
 
 func (a *Applier) adjustAlter(n *ast.AlterTableStmt, t *schema.Table, st *replica.Statement) {
 	for _, spec := range n.Specs {
+		dropBlobDefaults(spec.NewColumns, st)
 		dropParentheses(spec.NewColumns, st)
 		nameForeignKey(spec.Constraint, st)
 		for _, c := range spec.NewConstraints {
@@ -118,14 +119,11 @@ func (a *Applier) adjustAlter(n *ast.AlterTableStmt, t *schema.Table, st *replic
 	}
 	alterForeignKeys(n, t, st)
 	convertDefinedColumns(n, st)
-	convertMariaDBJSON(columns, st)
 	if st.ImplicitTimestamps {
 		addTimestampDefaults(columns, firstTimestamp(t, n.Specs), st)
 	}
-	dropNullAttributes(columns, st)
-	dropNullKeyDefaults(columns, constraints, st)
-	dropBlobDefaults(columns, st)
 	if st.Source.MariaDB {
+		adjustMariaDBColumns(columns, constraints)
 		dropColumnChecks(n, t)
 		dropOnUpdate(n, t)
 	}
@@ -183,20 +181,9 @@ func applyCondition(spec *ast.AlterTableSpec, t *schema.Table) bool {
 	return true
 }
 
-// dropNullAttributes removes NULL where it only repeats the default. MariaDB ignores it in a primary key, and MySQL rejects it.
-func dropNullAttributes(columns []*ast.ColumnDef, st *replica.Statement) {
-	for _, c := range columns {
-		if st.Source.MariaDB && !hasOption(c, ast.ColumnOptionNotNull) {
-			c.Options = slices.DeleteFunc(c.Options, func(o *ast.ColumnOption) bool { return o.Tp == ast.ColumnOptionNull })
-		}
-	}
-}
-
-// dropNullKeyDefaults removes DEFAULT NULL from the columns of a new primary key. MariaDB ignores it, and MySQL rejects it.
-func dropNullKeyDefaults(columns []*ast.ColumnDef, constraints []*ast.Constraint, st *replica.Statement) {
-	if !st.Source.MariaDB {
-		return
-	}
+// adjustMariaDBColumns removes what MariaDB ignores in a primary key, and MySQL rejects: DEFAULT NULL, and NULL, which only repeats
+// the default elsewhere. It also changes JSON to LONGTEXT. In MariaDB it is an alias of that type, and documents keep their spaces.
+func adjustMariaDBColumns(columns []*ast.ColumnDef, constraints []*ast.Constraint) {
 	inKey := make(map[string]bool)
 	for _, c := range constraints {
 		for _, part := range c.Keys {
@@ -206,20 +193,12 @@ func dropNullKeyDefaults(columns []*ast.ColumnDef, constraints []*ast.Constraint
 		}
 	}
 	for _, c := range columns {
-		if inKey[c.Name.Name.L] || hasOption(c, ast.ColumnOptionPrimaryKey) {
-			c.Options = slices.DeleteFunc(c.Options, func(o *ast.ColumnOption) bool {
-				v, ok := o.Expr.(ast.ValueExpr)
-				return ok && o.Tp == ast.ColumnOptionDefaultValue && v.GetValue() == nil
-			})
-		}
-	}
-}
-
-// convertMariaDBJSON changes new JSON columns to LONGTEXT. In MariaDB, JSON is an alias of that type, and documents keep their
-// whitespace.
-func convertMariaDBJSON(columns []*ast.ColumnDef, st *replica.Statement) {
-	for _, c := range columns {
-		if st.Source.MariaDB && c.Tp != nil && c.Tp.GetType() == mysql.TypeJSON {
+		isKey, notNull := inKey[c.Name.Name.L] || hasOption(c, ast.ColumnOptionPrimaryKey), hasOption(c, ast.ColumnOptionNotNull)
+		c.Options = slices.DeleteFunc(c.Options, func(o *ast.ColumnOption) bool {
+			v, ok := o.Expr.(ast.ValueExpr)
+			return o.Tp == ast.ColumnOptionNull && !notNull || isKey && ok && o.Tp == ast.ColumnOptionDefaultValue && v.GetValue() == nil
+		})
+		if c.Tp != nil && c.Tp.GetType() == mysql.TypeJSON {
 			c.Tp = types.NewFieldType(mysql.TypeLongBlob)
 			c.Tp.SetCharset(mysql.UTF8MB4Charset)
 			c.Tp.SetCollate(mysql.UTF8MB4DefaultCollation)

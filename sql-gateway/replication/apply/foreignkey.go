@@ -45,15 +45,11 @@ func (a *Applier) completeReference(c *ast.Constraint, child *ast.TableName, st 
 		return
 	}
 	parent, err := a.catalog.Current().BaseTable(cmp.Or(c.Refer.Table.Schema.O, child.Schema.O, st.DB), c.Refer.Table.Name.O)
-	if err != nil {
+	if err != nil || parent.PrimaryKey() == nil {
 		return // the statement fails for the incomplete key
 	}
-	for _, ix := range parent.Indexes {
-		if ix.Primary {
-			for _, part := range ix.Columns {
-				c.Refer.IndexPartSpecifications = append(c.Refer.IndexPartSpecifications, keyPart(parent.Columns[part.Offset].Name))
-			}
-		}
+	for _, part := range parent.PrimaryKey().Columns {
+		c.Refer.IndexPartSpecifications = append(c.Refer.IndexPartSpecifications, keyPart(parent.Columns[part.Offset].Name))
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
@@ -41,24 +42,12 @@ func (a *Applier) checkLetterCase(node ast.StmtNode, st *replica.Statement, f *r
 		database = n.Name.O
 	case *ast.DropDatabaseStmt:
 		database = n.Name.O
-	case *ast.CreateTableStmt:
-		tables = append(tables, n.Table)
-	case *ast.CreateViewStmt:
-		tables = append(tables, n.ViewName)
-	case *ast.AlterTableStmt:
-		tables = append(tables, n.Table)
-	case *ast.TruncateTableStmt:
-		tables = append(tables, n.Table)
-	case *ast.CreateIndexStmt:
-		tables = append(tables, n.Table)
-	case *ast.DropIndexStmt:
-		tables = append(tables, n.Table)
-	case *ast.RenameTableStmt:
-		for _, pair := range n.TableToTables[:min(len(n.TableToTables), 1)] { // later pairs may use the names that earlier ones give
-			tables = append(tables, pair.OldTable)
-		}
 	case *ast.DropTableStmt:
 		tables = n.Tables
+	case ast.DDLNode: // the first table is the one that changes; later pairs of a RENAME may use the names that earlier ones give
+		astutil.Each(n, func(name *ast.TableName) { tables = append(tables, name) })
+		tables = tables[:min(len(tables), 1)]
+
 	}
 	renamed := func(db string) bool {
 		return slices.ContainsFunc(f.RewriteDB, func(pair [2]string) bool { return pair[1] == db })

@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/codec/assign"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -61,11 +62,8 @@ func (a *Applier) Apply(ctx context.Context, t *replica.Transaction, record repl
 			return err
 		}
 		mode = transaction.Pessimistic
-		timer := time.NewTimer(retryPause << min(attempt, 6))
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
+		if err := clock.Sleep(ctx, retryPause<<min(attempt, 6)); err != nil {
+			return err
 		}
 	}
 }
@@ -386,17 +384,11 @@ func exactSetCondition(c *schema.Column) string {
 	return "CAST(" + sqlquote.Identifier(c.Name) + " AS UNSIGNED) <=> ?"
 }
 
-// isText reports whether a column has a collation, under which different values may compare equal.
-func isString(c *schema.Column) bool {
-	switch c.Type.Tp {
-	case column.TypeVarchar, column.TypeVarString, column.TypeString,
-		column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob:
-		return true
-	}
-	return false
-}
+// isString reports whether a column holds text or bytes, and no members.
+func isString(c *schema.Column) bool { return c.IsString() && len(c.Type.Elems) == 0 }
 
-func isText(c *schema.Column) bool { return isString(c) && c.Type.Charset != "binary" }
+// isText reports whether a column has a collation, under which different values may compare equal.
+func isText(c *schema.Column) bool { return isString(c) && schema.HasCollation(c.Type) }
 
 // uniqueKey returns the columns of the primary key, or else of a unique key on NOT NULL columns. The key must be complete in row,
 // and have no prefix or generated column. It returns nil if there is no such key.
@@ -423,14 +415,7 @@ func (st *rowsStatement) uniqueKey(row *replica.Row) []int {
 	return found
 }
 
-func (st *rowsStatement) position(c *schema.Column) int {
-	for i, l := range st.logged {
-		if l == c {
-			return i
-		}
-	}
-	return -1
-}
+func (st *rowsStatement) position(c *schema.Column) int { return slices.Index(st.logged, c) }
 
 // params appends the parameter values for a change.
 func (st *rowsStatement) params(to []wire.Param, c *replica.Change) ([]wire.Param, error) {

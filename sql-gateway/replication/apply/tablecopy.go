@@ -39,7 +39,7 @@ func (x *alteration) sourceMethod() copyMethod {
 	}
 	switch {
 	case slices.ContainsFunc(x.altered.Named(), x.needsCopy), x.has(ast.AlterTablePartition, ast.AlterTableRemovePartitioning),
-		primaryKey(x.old) != nil && primaryKey(x.altered) == nil:
+		x.old.PrimaryKey() != nil && x.altered.PrimaryKey() == nil:
 		return byCopy
 	case !schema.ChangesColumnsInPlace(x.old, x.altered), slices.ContainsFunc(x.node.Specs, x.mayCopy),
 		len(x.altered.Checks) > len(x.old.Checks), x.old.Engine != "", x.altered.Engine != "":
@@ -48,16 +48,9 @@ func (x *alteration) sourceMethod() copyMethod {
 	return inPlace
 }
 
-func primaryKey(t *schema.Table) *schema.Index {
-	if i := slices.IndexFunc(t.Indexes, func(ix *schema.Index) bool { return ix.Primary }); i >= 0 {
-		return t.Indexes[i]
-	}
-	return nil
-}
-
 // needsCopy reports whether no source can give a table the column c in place.
 func (x *alteration) needsCopy(c *schema.Column) bool {
-	was := x.before(c)
+	was := x.old.ColumnByID(c.ID)
 	if was == nil {
 		return c.IsStored()
 	}
@@ -89,7 +82,7 @@ func (x *alteration) copyUpdates() (updates []string) {
 		}
 	}
 	for _, c := range x.altered.Named() {
-		switch was := x.before(c); {
+		switch was := x.old.ColumnByID(c.ID); {
 		case was == nil:
 		case was.IsStored() && c.IsStored() && x.old.ReadsTimestamp(was) && x.st.TimeZone != "": // a zone is logged if it was used
 			computed := was.Generated.Expr
