@@ -123,11 +123,8 @@ func EditChannels(ctx context.Context, c *kvclient.Client, do func(*Edit) error)
 }
 
 func isConflict(err error) bool {
-	var (
-		conflict *kvclient.WriteConflictError
-		locked   *kvclient.LockTimeoutError
-	)
-	return errors.As(err, &conflict) || errors.As(err, &locked) || errors.Is(err, kvclient.ErrRolledBack)
+	return errors.As(err, new(*kvclient.WriteConflictError)) || errors.As(err, new(*kvclient.LockTimeoutError)) ||
+		errors.Is(err, kvclient.ErrRolledBack)
 }
 
 // Edit is a transaction that changes channels.

@@ -57,10 +57,8 @@ func startComparison(ctx context.Context, ch *Channel, name schema.TableName, lo
 }
 
 func (c *comparison) scanSource(ch *Channel, lock bool) (err error) {
-	catalog, err := openCatalog(c.ctx, ch)
-	if err != nil {
-		return err
-	}
+	catalog := connect(c.ctx, ch)
+	catalog.query(catalogSettings)
 	defer func() {
 		if err != nil {
 			catalog.Close()
@@ -94,14 +92,14 @@ func (c *comparison) scanSource(ch *Channel, lock bool) (err error) {
 
 // readSource reads the source's checksum. DDL would wait for that scan, and all clients of the table behind the DDL. So the scan is
 // abandoned as soon as a probe cannot open the table.
-func (c *comparison) readSource(catalog *sourceCatalog, conn *sql.Conn) error {
+func (c *comparison) readSource(catalog *sourceConn, conn *sql.Conn) error {
 	g, ctx := errgroup.WithContext(c.ctx)
 	scanning, stop := context.WithCancel(ctx)
 	defer stop()
 	g.Go(func() error {
 		for clock.Sleep(scanning, time.Second) == nil {
-			if _, err := catalog.query("SELECT 1 FROM " + c.table.QuotedName() + " LIMIT 0"); err != nil {
-				return fmt.Errorf("the scan was abandoned, because it may block other clients of the source: %w", err)
+			if catalog.query("SELECT 1 FROM " + c.table.QuotedName() + " LIMIT 0"); catalog.err != nil {
+				return fmt.Errorf("the scan was abandoned, because it may block other clients of the source: %w", catalog.err)
 			}
 		}
 		return nil
@@ -119,7 +117,7 @@ const (
 
 // openSnapshot begins a transaction on conn and finds its position. MariaDB reports that. At MySQL it is the end of the log only if
 // the table is locked meanwhile. A table of an engine without snapshots stays locked until catalog is closed.
-func (c *comparison) openSnapshot(catalog *sourceCatalog, conn *sql.Conn, lock bool) (err error) {
+func (c *comparison) openSnapshot(catalog *sourceConn, conn *sql.Conn, lock bool) (err error) {
 	_, options, _ := strings.Cut(c.table.Definition, "\n)")
 	hasSnapshots := strings.Contains(options, " ENGINE=InnoDB")
 	reportsPosition := hasSnapshots && parseVersion(catalog.conn.GetServerVersion()).MariaDB

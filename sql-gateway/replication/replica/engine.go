@@ -25,16 +25,13 @@ func (s *logStream) resolveEngine(ctx context.Context, t *Transaction) error {
 	if st == nil || st.child.table == "" || st.Source.Scree {
 		return nil
 	}
-	conn, err := connect(ctx, s.ch)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	engine, err := queryString(conn, fmt.Sprintf("SELECT COALESCE(MAX(engine), '') FROM information_schema.tables "+
-		"WHERE table_schema = _utf8mb4 X'%x' AND table_name = _utf8mb4 X'%x'", st.child.db, st.child.table))
-	if st.CurrentEngine = strings.ToLower(engine); err == nil && engine == "" {
+	c := connect(ctx, s.ch)
+	defer c.Close()
+	st.CurrentEngine = strings.ToLower(c.value(fmt.Sprintf("(SELECT COALESCE(MAX(engine), '') FROM information_schema.tables "+
+		"WHERE table_schema = _utf8mb4 X'%x' AND table_name = _utf8mb4 X'%x')", st.child.db, st.child.table)))
+	if c.err == nil && st.CurrentEngine == "" {
 		s.log.Warn("the source does not show the storage engine of a table with foreign keys; assuming that it is the default",
 			"db", st.child.db, "table", st.child.table)
 	}
-	return err
+	return c.err
 }

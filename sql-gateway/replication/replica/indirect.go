@@ -89,29 +89,21 @@ func (s *logStream) checkExcludedWrites(ctx context.Context, t *Transaction) (er
 	return nil
 }
 
-const indirectionsQuery = "SELECT 'view', table_schema, table_name FROM information_schema.tables WHERE table_type = 'VIEW' " +
+const indirectionsQuery = "SELECT 'view' AS kind, table_schema AS db, table_name AS name FROM information_schema.tables " +
+	"WHERE table_type = 'VIEW' " +
 	"UNION ALL SELECT 'trigger of', event_object_schema, event_object_table FROM information_schema.triggers " +
 	"UNION ALL SELECT 'function', routine_schema, routine_name FROM information_schema.routines WHERE routine_type = 'FUNCTION'"
 
 // indirectionsOf returns the kinds of all those that the channel's user can see at the source.
 func indirectionsOf(ctx context.Context, ch *Channel) (map[indirection]string, error) {
-	conn, err := connect(ctx, ch)
-	if err != nil {
-		return nil, err
-	}
-	defer conn.Close()
-	res, err := conn.Execute(indirectionsQuery)
-	if err != nil {
-		return nil, err
-	}
-	defer res.Close()
+	c := connect(ctx, ch)
+	defer c.Close()
 	kinds := make(map[indirection]string)
-	for _, row := range res.Values {
-		if len(row) != 3 {
-			return nil, fmt.Errorf("the source has answered a query for 3 columns with %d", len(row))
-		}
-		kind := string(row[0].AsString())
-		kinds[newIndirection(string(row[1].AsString()), string(row[2].AsString()), kind == "function")] = kind
+	for _, row := range c.query(indirectionsQuery) {
+		kinds[newIndirection(row["db"], row["name"], row["kind"] == "function")] = row["kind"]
+	}
+	if c.err != nil {
+		return nil, c.err
 	}
 	return kinds, nil
 }

@@ -20,13 +20,9 @@ func (r *runner) warnOfDefaults(ctx context.Context, t *Transaction) error {
 			r.defaulted[object{c.DB, c.Table}] = true
 			messages = append(messages, fmt.Sprintf("The log omits columns of %s.%s, which get this cluster's defaults; "+
 				"set binlog_row_image = FULL at the source, or compare with scree import --verify", c.DB, c.Table))
-			r.m.o.Logger.Warn("replicated rows omit columns with defaults", "channel", r.ch.Name, "db", c.DB, "table", c.Table)
 		}
 	}
-	if len(messages) == 0 {
-		return nil
-	}
-	return r.edit(ctx)(func(e *Edit) error { return addWarnings(ctx, e.txn, r.ch.Name, "", t.Time, messages) })
+	return r.warnOnce(ctx, messages)
 }
 
 // omitsDefault reports whether row lacks a column of t whose default is not NULL.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"slices"
 
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -77,11 +78,5 @@ func readProgress(ctx context.Context, txn *kvclient.Txn, name string) (progress
 
 // appliedAfter returns the elements of list with a sequence number above seq.
 func appliedAfter(list []appliedTxn, seq uint64) []appliedTxn {
-	var out []appliedTxn
-	for _, a := range list {
-		if a.Seq > seq {
-			out = append(out, a)
-		}
-	}
-	return out
+	return slices.DeleteFunc(slices.Clone(list), func(a appliedTxn) bool { return a.Seq <= seq })
 }

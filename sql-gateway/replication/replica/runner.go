@@ -304,23 +304,30 @@ func (r *runner) skip(ctx context.Context, a *applier, t *Transaction) error {
 	if err := a.add(ctx, t); err != nil {
 		return err
 	}
-	if err := a.drain(ctx); err != nil {
-		return err
-	}
-	err := a.save(ctx, func(do func(*Edit) error) error {
-		return r.edit(ctx)(func(e *Edit) error {
-			ch, err := e.Get(r.ch.Name)
-			if err != nil {
-				return err
-			}
-			ch.Skip = r.ch.Skip - 1
-			return errors.Join(e.Put(ch), e.Warn(r.m.o.Logger, ch, r.m.o.Now(), skipAction(t)), do(e))
-		})
+	err := r.saveWith(ctx, a, func(e *Edit, ch *Channel) error {
+		ch.Skip = r.ch.Skip - 1
+		return e.Warn(r.m.o.Logger, ch, r.m.o.Now(), skipAction(t))
 	})
 	if err == nil {
 		r.ch.Skip--
 	}
 	return err
+}
+
+// saveWith waits for all submitted transactions, and stores the position atomically with a change of the channel.
+func (r *runner) saveWith(ctx context.Context, a *applier, change func(*Edit, *Channel) error) error {
+	if err := a.drain(ctx); err != nil {
+		return err
+	}
+	return a.save(ctx, func(do func(*Edit) error) error {
+		return r.edit(ctx)(func(e *Edit) error {
+			ch, err := e.Get(r.ch.Name)
+			if err != nil {
+				return err
+			}
+			return errors.Join(change(e, ch), e.Put(ch), do(e))
+		})
+	})
 }
 
 // tick compares altered tables, and updates and stores the state. It also stores the position if nothing is in flight. It returns

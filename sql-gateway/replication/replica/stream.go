@@ -1,9 +1,9 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"log/slog"
 	"strconv"
@@ -11,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/go-mysql-org/go-mysql/client"
 	binlog "github.com/go-mysql-org/go-mysql/mysql"
 	"github.com/go-mysql-org/go-mysql/replication"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -144,93 +143,25 @@ func tlsOf(ch *Channel) *tls.Config {
 // inspectSource queries the identity of the source and checks its binlog_format. MariaDB logs are read by GTID, so for MariaDB it
 // also converts a file position in from to a GTID set.
 func inspectSource(ctx context.Context, ch *Channel, from Position) (info sourceInfo, _ Position, err error) {
-	conn, err := connect(ctx, ch)
-	if err != nil {
-		return info, from, err
+	c := connect(ctx, ch)
+	defer c.Close()
+	if c.value("@@global.binlog_format") == "STATEMENT" || c.err != nil {
+		return info, from, cmp.Or(c.err, errStatementFormat("none yet; binlog_format is STATEMENT"))
 	}
-	defer conn.Close()
-	version := parseVersion(conn.GetServerVersion())
+	version := parseVersion(c.conn.GetServerVersion())
 	info.maria, info.scree = version.MariaDB, version.Scree
-	format, err := queryString(conn, "SELECT @@global.binlog_format")
-	if err != nil {
-		return info, from, err
-	}
-	if format == "STATEMENT" {
-		return info, from, errStatementFormat("none yet; binlog_format is STATEMENT")
-	}
-	id, err := queryString(conn, "SELECT @@global.server_id")
-	if err != nil {
-		return info, from, err
-	}
-	number, err := strconv.ParseUint(id, 10, 32)
-	if err != nil {
-		return info, from, fmt.Errorf("server_id of the source: %w", err)
-	}
-	folding, err := queryString(conn, "SELECT CONCAT(@@global.lower_case_table_names)")
-	if err != nil {
-		return info, from, err
-	}
-	engine, err := queryString(conn, "SELECT @@global.default_storage_engine")
-	if err != nil {
-		return info, from, err
-	}
-	if !strings.EqualFold(engine, "InnoDB") {
+	id, err := strconv.ParseUint(c.value("@@global.server_id"), 10, 32)
+	info.id, info.caseSensitive = uint32(id), c.value("CONCAT(@@global.lower_case_table_names)") == "0"
+	if engine := c.value("@@global.default_storage_engine"); !strings.EqualFold(engine, "InnoDB") {
 		info.defaultEngine = engine
 	}
-	info.id, info.caseSensitive = uint32(number), folding == "0"
 	switch {
 	case !info.maria:
-		info.uuid, err = queryString(conn, "SELECT @@global.server_uuid")
+		info.uuid = c.value("@@global.server_uuid")
 	case from.GTIDs == "" && from.File != "" && !ch.AutoPosition:
-		from.GTIDs, err = queryString(conn, fmt.Sprintf("SELECT BINLOG_GTID_POS('%s', %d)", binlog.Escape(from.File), from.Pos))
+		from.GTIDs = c.value(fmt.Sprintf("BINLOG_GTID_POS('%s', %d)", binlog.Escape(from.File), from.Pos))
 	}
-	return info, from, err
-}
-
-const connectTimeout = 10 * time.Second
-
-// sessionSettings override the source's global variables that would end a query or change its result. All sources have those of
-// the first statement.
-var sessionSettings = []string{
-	"SET NAMES utf8mb4, sql_mode = '', sql_quote_show_create = 1, autocommit = 1, sql_big_selects = 1, " +
-		"sql_select_limit = 9223372036854775807",
-	"SET max_execution_time = 0", "SET max_statement_time = 0", "SET show_gipk_in_create_table_and_information_schema = ON",
-}
-
-// connect opens a connection for queries to the source.
-func connect(ctx context.Context, ch *Channel) (*client.Conn, error) {
-	conn, err := client.ConnectWithContext(ctx, ch.Addr(), ch.User, ch.Password, "", connectTimeout, func(c *client.Conn) error {
-		c.SetTLSConfig(tlsOf(ch))
-		c.ReadTimeout = readTimeout(ch)
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	if err := configureSession(conn); err != nil {
-		return nil, errors.Join(err, conn.Close())
-	}
-	return conn, nil
-}
-
-// configureSession applies sessionSettings. The connection that reads the log needs them too, for the queries of its handshake.
-func configureSession(conn *client.Conn) error {
-	for i, statement := range sessionSettings {
-		if _, err := conn.Execute(statement); err != nil && (i == 0 || sourceCode(err) != binlog.ER_UNKNOWN_SYSTEM_VARIABLE) {
-			return err
-		}
-	}
-	return nil
-}
-
-func queryString(conn *client.Conn, query string) (string, error) {
-	res, err := conn.Execute(query)
-	if err != nil {
-		return "", err
-	}
-	defer res.Close()
-	text, err := res.GetString(0, 0)
-	return strings.Clone(text), err // Close releases the memory of text
+	return info, from, cmp.Or(c.err, err)
 }
 
 // Next implements Stream.

@@ -77,18 +77,9 @@ func compareFiles(a, b string) int { return cmp.Compare(fileNumber(a), fileNumbe
 // stopAtUntil waits until all submitted transactions are applied and then stops the channel. On success it returns ErrTakenOver,
 // which ends the runner.
 func (r *runner) stopAtUntil(ctx context.Context, a *applier) error {
-	if err := a.drain(ctx); err != nil {
-		return err
-	}
-	err := a.save(ctx, func(do func(*Edit) error) error {
-		return r.edit(ctx)(func(e *Edit) error {
-			ch, err := e.Get(r.ch.Name)
-			if err != nil {
-				return err
-			}
-			ch.Run = false
-			return errors.Join(e.Put(ch), do(e))
-		})
+	err := r.saveWith(ctx, a, func(_ *Edit, ch *Channel) error {
+		ch.Run = false
+		return nil
 	})
 	if err == nil {
 		r.m.o.Logger.Info("replication reached its UNTIL condition", "channel", r.ch.Name)

@@ -112,10 +112,7 @@ func (r *Row) integer(i int, v int64, size uint64, c *schema.Column) (datum.Datu
 
 // text converts a value that is logged as a string. It converts text to UTF-8, the internal encoding for every character set.
 func (r *Row) text(i int, v []byte, c *schema.Column) (datum.Datum, *tipb.FieldType, error) {
-	switch c.Type.Tp {
-	case column.TypeVarchar, column.TypeVarString, column.TypeString,
-		column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob:
-	default:
+	if !c.IsString() || len(c.Type.Elems) > 0 {
 		return datum.NewBytes(v), textType, nil
 	}
 	name := r.charset(i, c)

@@ -1,12 +1,12 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
-
-	"github.com/go-mysql-org/go-mysql/client"
 
 	"github.com/scree-db/scree/codec/value"
 )
@@ -20,7 +20,7 @@ const week = 7 * 24 * time.Hour
 const (
 	digits = "(SELECT 0 AS d UNION SELECT 1 UNION SELECT 2 UNION SELECT 3 UNION SELECT 4 UNION SELECT 5 UNION SELECT 6 " +
 		"UNION SELECT 7 UNION SELECT 8 UNION SELECT 9)"
-	samplesQuery = "SELECT TIMESTAMPDIFF(SECOND, t, CONVERT_TZ(t, '+00:00', 'SYSTEM')) FROM (" +
+	samplesQuery = "SELECT TIMESTAMPDIFF(SECOND, t, CONVERT_TZ(t, '+00:00', 'SYSTEM')) AS value FROM (" +
 		"SELECT TIMESTAMP('1971-01-01') + INTERVAL (a.d * 1000 + b.d * 100 + c.d * 10 + e.d) WEEK AS t FROM " +
 		digits + " a, " + digits + " b, " + digits + " c, " + digits + " e) weeks WHERE t < '%s' ORDER BY t"
 )
@@ -28,40 +28,17 @@ const (
 // systemZoneOf returns the value of time_zone that corresponds to SYSTEM at the source, judged by its offsets up to a given time.
 // It returns "" if no zone has them.
 func systemZoneOf(ctx context.Context, ch *Channel, until time.Time) (string, error) {
-	conn, err := connect(ctx, ch)
-	if err != nil {
-		return "", err
+	c := connect(ctx, ch)
+	defer c.Close()
+	if c.value("@@global.system_time_zone") == "UTC" {
+		return zoneWithOffsets(make([]int, max(until.Sub(firstSample)/week, 1)), value.SystemZone()), nil
 	}
-	defer conn.Close()
-	offsets, err := sampleOffsets(conn, until)
-	if err != nil {
-		return "", err
+	var offsets []int
+	for _, row := range c.query(fmt.Sprintf(samplesQuery, until.UTC().Format(time.DateOnly))) {
+		offset, err := strconv.Atoi(cmp.Or(row["value"], "0"))
+		offsets, c.err = append(offsets, offset), cmp.Or(c.err, err)
 	}
-	return zoneWithOffsets(offsets, value.SystemZone()), nil
-}
-
-func sampleOffsets(conn *client.Conn, until time.Time) ([]int, error) {
-	name, err := queryString(conn, "SELECT @@global.system_time_zone")
-	if err != nil {
-		return nil, err
-	}
-	if name == "UTC" {
-		return make([]int, max(until.Sub(firstSample)/week, 1)), nil
-	}
-	res, err := conn.Execute(fmt.Sprintf(samplesQuery, until.UTC().Format(time.DateOnly)))
-	if err != nil {
-		return nil, err
-	}
-	defer res.Close()
-	offsets := make([]int, res.RowNumber())
-	for i := range offsets {
-		offset, err := res.GetInt(i, 0)
-		if err != nil {
-			return nil, err
-		}
-		offsets[i] = int(offset)
-	}
-	return offsets, nil
+	return zoneWithOffsets(offsets, value.SystemZone()), c.err
 }
 
 // zoneWithOffsets returns the name of a zone that has the sampled offsets, or "". It prefers the gateway's own zone, local.
