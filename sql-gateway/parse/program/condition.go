@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -45,7 +44,7 @@ func (p *parser) signal() Statement {
 		c := Condition{}
 		if p.Is("sqlstate") {
 			c = p.conditionValue()
-		} else if c = p.namedCondition(); c.State == "" && p.scope != nil && p.Err == nil {
+		} else if c = reference[Condition](p, mysql.ErrSpCondMismatch); c.State == "" && p.scope != nil && p.Err == nil {
 			p.Fail(sqlerr.New(mysql.ErrSignalBadConditionType))
 		}
 		s.Condition = &c
@@ -87,12 +86,7 @@ func (p *parser) diagnostics() Statement {
 		d.Number = p.conditionNumber()
 	}
 	for more := p.Err == nil; more; more = p.Accept(",") {
-		start := p.Pos
-		to, ok := p.tryTarget()
-		if p.Err == nil && !ok && p.scope != nil {
-			p.Pos = start
-			p.Fail(sqlerr.New(mysql.ErrSpUndeclaredVar, p.Identifier()))
-		}
+		to := p.target()
 		p.Expect("=")
 		name := strings.ToUpper(p.Identifier())
 		if p.Err == nil && !slices.Contains(names, name) {
@@ -105,25 +99,9 @@ func (p *parser) diagnostics() Statement {
 
 // conditionNumber parses the condition number of GET DIAGNOSTICS CONDITION, which is a literal or a variable.
 func (p *parser) conditionNumber() *SQL {
-	start := p.Pos
-	if _, ok := p.userVariable(); !ok {
-		p.Next()
-	}
-	end := p.Pos
-	if p.scope == nil || p.Err != nil {
-		return nil
-	}
-	node, err := p.Parse("DO " + p.Between(start, end))
-	do, ok := node.(*ast.DoStmt)
-	if err != nil || !ok {
-		p.Pos = start
-		p.Unexpected()
-		return nil
-	}
-	s := &SQL{Text: p.Between(start, end)}
-	p.bind(s, do, nil)
-	s.Expr = do.Exprs[0]
-	return s
+	text := p.Peek(0).Text
+	p.Next()
+	return p.compileExpression(text, false)
 }
 
 // cursorStatement parses OPEN, FETCH or CLOSE.
@@ -135,11 +113,7 @@ func (p *parser) cursorStatement() Statement {
 		}
 		p.Accept("from")
 	}
-	name := p.Identifier()
-	var c *Cursor
-	if p.scope != nil && p.Err == nil {
-		c = p.findCursor(name)
-	}
+	c := reference[*Cursor](p, mysql.ErrSpCursorMismatch)
 	switch verb {
 	case "open":
 		return &Open{c}

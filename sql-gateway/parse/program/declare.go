@@ -1,8 +1,6 @@
 package program
 
 import (
-	"strings"
-
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tidb/pkg/parser/types"
@@ -45,13 +43,9 @@ func (p *parser) declareVariables(b *Block) {
 		return
 	}
 	for _, name := range names {
-		if p.scope.variable(name) != nil {
-			p.Fail(sqlerr.New(mysql.ErrSpDupVar, name))
-			return
-		}
 		v := &Variable{Name: name, Type: ft, Default: value}
 		p.allocateSlot(v)
-		p.scope.variables = append(p.scope.variables, v)
+		define(p, name, v, mysql.ErrSpDupVar)
 		b.Variables = append(b.Variables, v)
 	}
 }
@@ -107,19 +101,9 @@ func (p *parser) declareCondition(b *Block) {
 	}
 	name := p.Identifier()
 	p.Expect("condition", "for")
-	c := p.conditionValue()
-	if p.scope == nil || p.Err != nil {
-		return
+	if c := p.conditionValue(); p.scope != nil {
+		define(p, name, c, mysql.ErrSpDupCond)
 	}
-	key := strings.ToLower(name)
-	if _, twice := p.scope.conditions[key]; twice {
-		p.Fail(sqlerr.New(mysql.ErrSpDupCond, name))
-		return
-	}
-	if p.scope.conditions == nil {
-		p.scope.conditions = make(map[string]Condition)
-	}
-	p.scope.conditions[key] = c
 }
 
 func (p *parser) declareCursor(b *Block) {
@@ -137,15 +121,12 @@ func (p *parser) declareCursor(b *Block) {
 	if p.scope == nil || p.Err != nil {
 		return
 	}
-	switch {
-	case len(query.Into) > 0:
+	if len(query.Into) > 0 {
 		p.Fail(sqlerr.New(mysql.ErrSpBadCursorSelect))
-	case p.scope.cursor(c.Name) != nil:
-		p.Fail(sqlerr.New(mysql.ErrSpDupCurs, c.Name))
 	}
 	c.Query, c.Slot = query, p.program.Cursors
 	p.program.Cursors++
-	p.scope.cursors = append(p.scope.cursors, c)
+	define(p, c.Name, c, mysql.ErrSpDupCurs)
 	b.Cursors = append(b.Cursors, c)
 }
 
@@ -190,20 +171,5 @@ func (p *parser) handlerCondition() Condition {
 	case p.Is("sqlstate") || p.Peek(0).Kind == syntax.Number:
 		return p.conditionValue()
 	}
-	return p.namedCondition()
-}
-
-// namedCondition parses the name of a declared condition and resolves it, innermost scope first.
-func (p *parser) namedCondition() Condition {
-	name := p.Identifier()
-	if p.scope == nil || p.Err != nil {
-		return Condition{}
-	}
-	for s := p.scope; s != nil; s = s.parent {
-		if c, ok := s.conditions[strings.ToLower(name)]; ok {
-			return c
-		}
-	}
-	p.Fail(sqlerr.New(mysql.ErrSpCondMismatch, name))
-	return Condition{}
+	return reference[Condition](p, mysql.ErrSpCondMismatch)
 }

@@ -39,13 +39,8 @@ func soleReturn(body Statement) *SQL {
 
 // typedForm parses an expression again, with columns in place of parameter markers. It returns nil if the expression is no formula.
 func (p *parser) typedForm(s *SQL) ast.ExprNode {
-	node, err := p.Parse("DO " + s.Text)
-	if err != nil {
-		p.Fail(err)
-		return nil
-	}
-	do, ok := node.(*ast.DoStmt)
-	if !ok || astutil.Contains(do, p.preventsFormula) {
+	do := p.parseExpression(s.Text)
+	if do == nil || astutil.Contains(do, p.preventsFormula) {
 		return nil
 	}
 	p.bind(&SQL{Pure: true}, do, nil)

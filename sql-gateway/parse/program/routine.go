@@ -6,7 +6,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
-	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // Traits are the characteristics of a routine. The catalog stores them as JSON.
@@ -116,16 +115,9 @@ func (p *parser) params(h *Header) {
 		}
 		name := list.Identifier()
 		ft := list.fieldType(name, ",")
-		if list.Err == nil && p.scope.variable(name) != nil {
-			list.Fail(sqlerr.New(mysql.ErrSpDupParam, name))
-		}
-		if list.Err != nil {
-			p.Fail(list.Err)
-			return
-		}
 		param.Variable = &Variable{Name: name, Type: ft}
 		p.allocateSlot(param.Variable)
-		p.scope.variables = append(p.scope.variables, param.Variable)
+		define(list, name, param.Variable, mysql.ErrSpDupParam)
 		p.program.Params = append(p.program.Params, param)
 		if !list.Accept(",") && !list.AtEnd() {
 			list.Unexpected()

@@ -11,12 +11,10 @@ import (
 
 // scope holds the names that a block declares.
 type scope struct {
-	parent     *scope
-	variables  []*Variable
-	cursors    []*Cursor
-	conditions map[string]Condition // by lower-case name
-	label      string
-	loops      bool
+	parent *scope
+	names  map[any]any // from nameOf[T] to T
+	label  string
+	loops  bool
 	// barrier is true for the scope of a handler body. LEAVE and ITERATE cannot refer to labels outside it.
 	barrier bool
 }
@@ -44,40 +42,42 @@ func (s *scope) hasLabel(label string, loops bool) bool {
 	return false
 }
 
-// variable returns the variable declared in s itself with the given name, or nil.
-func (s *scope) variable(name string) *Variable {
-	if i := slices.IndexFunc(s.variables, func(v *Variable) bool { return strings.EqualFold(v.Name, name) }); i >= 0 {
-		return s.variables[i]
+// nameOf is the lower-case name of a T. Variables, cursors and conditions have separate names.
+type nameOf[T any] string
+
+// define declares a name in the current scope. If that has it already, the parser fails with the code duplicate.
+func define[T any](p *parser, name string, meaning T, duplicate uint16) {
+	key := nameOf[T](strings.ToLower(name))
+	if p.scope.names == nil {
+		p.scope.names = make(map[any]any)
+	} else if p.scope.names[key] != nil {
+		p.Fail(sqlerr.New(duplicate, name))
 	}
-	return nil
+	p.scope.names[key] = meaning
 }
 
-func (s *scope) cursor(name string) *Cursor {
-	if i := slices.IndexFunc(s.cursors, func(c *Cursor) bool { return strings.EqualFold(c.Name, name) }); i >= 0 {
-		return s.cursors[i]
+// lookUp resolves a name, innermost scope first. It returns the zero value if there is no such name.
+func lookUp[T any](p *parser, name string) (meaning T) {
+	found := false
+	for s := p.scope; s != nil && !found; s = s.parent {
+		meaning, found = s.names[nameOf[T](strings.ToLower(name))].(T)
 	}
-	return nil
+	return meaning
 }
 
-// findVariable resolves a variable name, innermost scope first. It returns nil if there is no such variable.
-func (p *parser) findVariable(name string) *Variable {
-	for s := p.scope; s != nil; s = s.parent {
-		if v := s.variable(name); v != nil {
-			return v
-		}
+// reference parses a name that must be declared. Otherwise the parser fails with the code undeclared.
+func reference[T comparable](p *parser, undeclared uint16) T {
+	var none T
+	name := p.Identifier()
+	meaning := lookUp[T](p, name)
+	if meaning == none && p.scope != nil {
+		p.Fail(sqlerr.New(undeclared, name))
 	}
-	return nil
+	return meaning
 }
 
-func (p *parser) findCursor(name string) *Cursor {
-	for s := p.scope; s != nil; s = s.parent {
-		if c := s.cursor(name); c != nil {
-			return c
-		}
-	}
-	p.Fail(sqlerr.New(mysql.ErrSpCursorMismatch, name))
-	return nil
-}
+// findVariable returns nil if there is no such variable.
+func (p *parser) findVariable(name string) *Variable { return lookUp[*Variable](p, name) }
 
 // rowColumn resolves NEW.name or OLD.name in a trigger. ok is false for other qualifiers and outside triggers.
 func (p *parser) rowColumn(row, name string) (at Place, ok bool, err error) {
@@ -146,26 +146,24 @@ func (p *parser) userVariable() (name string, ok bool) {
 	return strings.ToLower(name), ok
 }
 
+// target is like tryTarget, but fails for anything else.
+func (p *parser) target() Place {
+	start := p.Pos
+	at, ok := p.tryTarget()
+	if !ok && p.Err == nil && p.scope != nil {
+		p.Pos = start
+		p.Fail(sqlerr.New(mysql.ErrSpUndeclaredVar, p.Identifier()))
+	}
+	return at
+}
+
 // targets parses the variable list of an INTO clause.
 func (p *parser) targets() (list []Place) {
-	for {
-		start := p.Pos
-		at, ok := p.tryTarget()
-		if p.Err != nil {
-			return nil
-		}
-		if !ok && p.scope != nil {
-			p.Pos = start
-			p.Fail(sqlerr.New(mysql.ErrSpUndeclaredVar, p.Identifier()))
-			return nil
-		}
-		if err := p.checkAssignable(at); p.scope != nil && err != nil {
-			p.Fail(err)
-			return nil
-		}
-		list = append(list, at)
-		if !p.Accept(",") {
-			return list
+	for more := true; more; more = p.Accept(",") {
+		at := p.target()
+		if list = append(list, at); p.scope != nil {
+			p.Fail(p.checkAssignable(at))
 		}
 	}
+	return list
 }

@@ -1,6 +1,7 @@
 package program
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -51,24 +52,32 @@ func (p *parser) textUntil(words ...string) string {
 
 // expression parses an expression that ends at one of the tokens in until.
 func (p *parser) expression(until ...string) *SQL {
-	text := p.textUntil(until...)
+	return p.compileExpression(p.textUntil(until...), true)
+}
+
+// compileExpression parses and binds an expression. It returns nil after an error, and if the body is only being skipped.
+func (p *parser) compileExpression(text string, mayBePure bool) *SQL {
+	do := p.parseExpression(text)
+	if do == nil {
+		return nil
+	}
+	s := &SQL{Text: text, Pure: mayBePure && !astutil.Contains(do, isImpure)}
+	p.bind(s, do, nil)
+	s.Expr = do.Exprs[0]
+	return s
+}
+
+// parseExpression returns a DO statement with one expression, or nil like compileExpression.
+func (p *parser) parseExpression(text string) *ast.DoStmt {
 	if p.scope == nil || p.Err != nil {
 		return nil
 	}
 	node, err := p.Parse("DO " + text)
-	if err != nil {
-		p.Fail(err)
-		return nil
+	if do, ok := node.(*ast.DoStmt); ok && len(do.Exprs) == 1 {
+		return do
 	}
-	do, ok := node.(*ast.DoStmt)
-	if !ok || len(do.Exprs) != 1 {
-		p.Fail(syntaxError(text))
-		return nil
-	}
-	s := &SQL{Text: text, Pure: !astutil.Contains(do, isImpure)}
-	p.bind(s, do, nil)
-	s.Expr = do.Exprs[0]
-	return s
+	p.Fail(cmp.Or(err, syntaxError(text)))
+	return nil
 }
 
 // boolExpression parses a condition and wraps it in IS TRUE, so that it evaluates to 0 or 1.
