@@ -10,6 +10,9 @@ import (
 // fullJoinMarker marks a LEFT JOIN that stands for a FULL OUTER JOIN. It is the first disjunct of ON or the first column of USING.
 const fullJoinMarker = "scree_full_join"
 
+// joinWords open and close the joins of a table list.
+const joinWords = "join|on|using"
+
 // fullJoin rewrites a FULL OUTER JOIN to a marked LEFT JOIN.
 //
 //	a FULL OUTER JOIN b ON c       =>  a LEFT JOIN b ON scree_full_join() OR c
@@ -36,19 +39,14 @@ func (r *rewriter) fullJoin(i int) {
 // joinCondition returns the index of the ON or USING of the join whose right operand starts at token i, or -1 if there is none. It
 // skips the conditions of joins nested in that operand.
 func (r *rewriter) joinCondition(i int) int {
-	for k, open := i, 1; k < len(r.Tokens) && r.Tokens[k].Depth >= r.Tokens[i-1].Depth; k++ {
-		if r.Tokens[k].Depth > r.Tokens[i-1].Depth {
-			continue
+	for k, open := r.NextOf(i, joinWords), 1; r.Match(k, joinWords); k = r.NextOf(k+1, joinWords) {
+		if r.Word(k) != "join" {
+			open--
+		} else if !r.Match(k-1, "cross|natural") {
+			open++
 		}
-		switch r.Word(k) {
-		case "join":
-			if w := r.Word(k - 1); w != "cross" && w != "natural" {
-				open++
-			}
-		case "on", "using":
-			if open--; open == 0 {
-				return k
-			}
+		if open == 0 {
+			return k
 		}
 	}
 	return -1
@@ -68,17 +66,10 @@ func (r *rewriter) restoreFullJoins() {
 			continue
 		}
 		r.replace(r.Tokens[i].From, r.Tokens[end].From, "")
-		for k, open := on-1, 1; k > 0; k-- {
-			if r.Tokens[k].Depth != r.Tokens[on].Depth {
-				continue
-			}
-			switch r.Word(k) {
-			case "on", "using":
+		for k, open := r.PreviousOf(on, joinWords), 1; k > 0; k = r.PreviousOf(k, joinWords) {
+			if r.Word(k) != "join" {
 				open++
-			case "join":
-				open--
-			}
-			if open == 0 {
+			} else if open--; open == 0 {
 				r.set(k-1, k+1, "FULL OUTER JOIN")
 				break
 			}

@@ -1,6 +1,10 @@
 package dialect
 
-import "github.com/pingcap/tidb/pkg/parser/ast"
+import (
+	"cmp"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+)
 
 // nullsOrder rewrites NULLS FIRST or NULLS LAST to an additional sort key that tests for NULL. No key is needed for the default
 // order, in which NULL is less than any value.
@@ -31,10 +35,8 @@ const nullOrder = "scree_null_order"
 
 // NullOrder returns x if e is the sort key that was added for x NULLS FIRST or x NULLS LAST, and nil otherwise.
 func NullOrder(e ast.ExprNode) ast.ExprNode {
-	if call, ok := e.(*ast.FuncCallExpr); ok && call.FnName.L == nullOrder && len(call.Args) == 1 {
-		return call.Args[0]
-	}
-	return nil
+	args, _ := InternalCall(e, nullOrder, 1)
+	return cmp.Or(args...)
 }
 
 const (

@@ -48,24 +48,7 @@ func (t Token) To() int { return t.From + len(t.Text) }
 func (t Token) Is(word string) bool { return len(t.Text) == len(word) && t.is(word) }
 
 func (t Token) is(word string) bool {
-	return (t.Kind == Word || t.Kind == Operator) && equalFold(t.Text, word)
-}
-
-// equalFold reports whether text equals lower, ignoring ASCII case. lower must be in lower case.
-func equalFold(text, lower string) bool {
-	if len(text) != len(lower) {
-		return false
-	}
-	for i := range len(text) {
-		c := text[i]
-		if c >= 'A' && c <= 'Z' {
-			c |= 0x20
-		}
-		if c != lower[i] {
-			return false
-		}
-	}
-	return true
+	return (t.Kind == Word || t.Kind == Operator) && strings.EqualFold(t.Text, word)
 }
 
 // Scanner splits a text into tokens.
