@@ -1,6 +1,7 @@
 package fileimport
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"database/sql"
@@ -47,15 +48,24 @@ type Options struct {
 	Warn func(message string)
 }
 
+// connect calls use with a pool that opens a new connection for each statement.
+func (o Options) connect(use func(*sql.DB) error) error {
+	db, err := sqlclient.Tool.Open(o.Server)
+	if err != nil {
+		return err
+	}
+	defer db.Close() // a failure to disconnect must not make a committed import look failed
+	db.SetMaxIdleConns(0)
+	return use(db)
+}
+
 // Result is the plan of an import: the inferred table and its definition.
 type Result struct {
 	*tabular.Table
 	// Name is the name of the table, and Statement is its CREATE TABLE statement.
 	Name, Statement string
-	// generated holds the lower-case names of the existing table's generated columns, which an append leaves out.
-	generated map[string]bool
-	// types are the existing table's column types that the findings of an append are for.
-	types map[string]string
+	// into is the existing table that the findings of an append are for.
+	into existing
 }
 
 // Plan infers the table from the files. It connects to the server only to replace or append. For an append, the columns get the
@@ -73,8 +83,7 @@ func Plan(ctx context.Context, o Options) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := newResult(name, t)
-	r.Findings = append(r.Findings, r.appendTo(table)...)
+	r := newResult(name, t, table)
 	if o.Mode == Replace && o.Server != nil {
 		findings, err := r.ForReplace(ctx, o)
 		if err != nil {
@@ -86,30 +95,16 @@ func Plan(ctx context.Context, o Options) (*Result, error) {
 }
 
 // ForReplace returns findings about the triggers that are dropped with the existing table.
-func (r *Result) ForReplace(ctx context.Context, o Options) (findings []string, err error) {
-	db, err := sqlclient.Tool.Open(o.Server)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, db.Close()) }()
+func (r *Result) ForReplace(ctx context.Context, o Options) ([]string, error) {
 	var triggers sql.NullString
-	err = db.QueryRowContext(ctx, "SELECT GROUP_CONCAT(TRIGGER_NAME SEPARATOR ', ') FROM information_schema.TRIGGERS "+
-		"WHERE LOWER(EVENT_OBJECT_SCHEMA) = LOWER(?) AND LOWER(EVENT_OBJECT_TABLE) = LOWER(?)", o.Database, r.Name).Scan(&triggers)
+	err := o.connect(func(db *sql.DB) error {
+		return db.QueryRowContext(ctx, "SELECT GROUP_CONCAT(TRIGGER_NAME SEPARATOR ', ') FROM information_schema.TRIGGERS "+
+			"WHERE LOWER(EVENT_OBJECT_SCHEMA) = LOWER(?) AND LOWER(EVENT_OBJECT_TABLE) = LOWER(?)", o.Database, r.Name).Scan(&triggers)
+	})
 	if err != nil || !triggers.Valid {
 		return nil, err
 	}
 	return []string{"the triggers of the old table are dropped with it: " + triggers.String}, nil
-}
-
-// appendTo records the target of an append, and returns findings about the generated columns, which it skips.
-func (r *Result) appendTo(table existing) (findings []string) {
-	r.generated, r.types = table.generated, table.types
-	for _, c := range r.Columns {
-		if r.generated[strings.ToLower(c.Name)] {
-			findings = append(findings, "column "+c.Name+" was left out, because the table generates it")
-		}
-	}
-	return findings
 }
 
 // existing describes the columns of a table by their lower-case names. It is empty if there is no such table.
@@ -120,31 +115,22 @@ type existing struct {
 	columns   []tabular.ExistingColumn
 }
 
-func (e *existing) read(ctx context.Context, o Options, table string) (err error) {
-	db, err := sqlclient.Tool.Open(o.Server)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, db.Close()) }()
-	rows, err := db.QueryContext(ctx, "SHOW FULL COLUMNS FROM "+sqlquote.Identifier(o.Database)+"."+sqlquote.Identifier(table))
+func (e *existing) read(ctx context.Context, o Options, table string) error {
+	const nameColumn, typeColumn, defaultColumn, extraColumn, commentColumn = 0, 1, 5, 6, 8
+	e.types, e.generated, e.defaults = make(map[string]string), make(map[string]bool), make(map[string]bool)
+	err := o.connect(func(db *sql.DB) error {
+		return sqlclient.Query(ctx, db, "SHOW FULL COLUMNS FROM "+o.qualified(table), func(row []sql.RawBytes) error {
+			e.columns = append(e.columns, tabular.ExistingColumn{Name: string(row[nameColumn]), Comment: string(row[commentColumn])})
+			name := strings.ToLower(string(row[nameColumn]))
+			e.types[name], e.defaults[name] = string(row[typeColumn]), row[defaultColumn] != nil
+			e.generated[name] = bytes.Contains(row[extraColumn], []byte(" GENERATED")) // but not DEFAULT_GENERATED
+			return nil
+		})
+	})
 	if sqlclient.IsCode(err, codeNoSuchTable, codeNoSuchDatabase) {
 		return nil
-	} else if err != nil {
-		return err
 	}
-	defer func() { err = errors.Join(err, rows.Close()) }()
-	e.types, e.generated, e.defaults = make(map[string]string), make(map[string]bool), make(map[string]bool)
-	for rows.Next() {
-		var name, sqlType, extra, comment string
-		var other, initial any
-		if err := rows.Scan(&name, &sqlType, &other, &other, &other, &initial, &extra, &other, &comment); err != nil {
-			return err
-		}
-		e.columns = append(e.columns, tabular.ExistingColumn{Name: name, Comment: comment})
-		e.types[strings.ToLower(name)], e.defaults[strings.ToLower(name)] = sqlType, initial != nil
-		e.generated[strings.ToLower(name)] = strings.Contains(extra, " GENERATED") // but not DEFAULT_GENERATED
-	}
-	return rows.Err()
+	return err
 }
 
 // ForAppend returns a copy of the plan whose columns have the types of the existing table, and whose findings are for these types.
@@ -157,13 +143,17 @@ func (r *Result) ForAppend(ctx context.Context, o Options) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	r = newResult(r.Name, t)
-	r.Findings = append(r.Findings, r.appendTo(table)...)
-	return r, nil
+	return newResult(r.Name, t, table), nil
 }
 
-func newResult(name string, t *tabular.Table) *Result {
-	return &Result{Table: t, Name: name, Statement: createTable(name, t)}
+// newResult returns the plan for a table. into is the target of an append, whose generated columns are skipped.
+func newResult(name string, t *tabular.Table, into existing) *Result {
+	for _, c := range t.Columns {
+		if into.generated[strings.ToLower(c.Name)] {
+			t.Findings = append(t.Findings, "column "+c.Name+" was left out, because the table generates it")
+		}
+	}
+	return &Result{Table: t, Name: name, Statement: createTable(name, t), into: into}
 }
 
 // As returns a copy of the plan with another table name and with the given column names and types. Its findings are for these.
@@ -172,7 +162,7 @@ func (r *Result) As(name string, columns []tabular.Column) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newResult(name, t), nil
+	return newResult(name, t, existing{}), nil
 }
 
 // TableName derives a table name from a file name: its words in lower case, joined by underscores, without extensions.
@@ -218,25 +208,22 @@ func (r *Result) FirstRows() string {
 // Import executes the plan. If it fails, existing tables are unchanged and the partly loaded table is dropped, unless the error
 // says otherwise.
 func (r *Result) Import(ctx context.Context, o Options) error {
-	db, err := sqlclient.Tool.Open(o.Server)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = db.Close() }() // a failure to disconnect must not make a committed import look failed
-	conn, err := db.Conn(ctx)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = conn.Close() }()
-	l := loader{Options: o, plan: r, conn: conn}
-	return l.run(ctx)
+	return o.connect(func(db *sql.DB) error {
+		conn, err := db.Conn(ctx)
+		if err != nil {
+			return err
+		}
+		defer conn.Close()
+		return (&loader{Options: o, plan: r, conn: conn, others: db}).run(ctx)
+	})
 }
 
 // loader runs one import over one connection.
 type loader struct {
 	Options
-	plan *Result
-	conn *sql.Conn
+	plan   *Result
+	conn   *sql.Conn
+	others *sql.DB // for statements that need another session
 }
 
 func (l *loader) exec(ctx context.Context, statements ...string) error {
@@ -343,16 +330,10 @@ var ErrExists = errors.New("the table exists")
 const cleanupTimeout = 10 * time.Second
 
 // drop drops a table over a new connection, because cancelling a statement closes its connection.
-func (l *loader) drop(ctx context.Context, table string) (err error) {
+func (l *loader) drop(ctx context.Context, table string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
-	db, err := sqlclient.Tool.Open(l.Server)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, db.Close()) }()
-	_, err = db.ExecContext(ctx, "DROP TABLE IF EXISTS "+l.qualified(table))
-	return err
+	return sqlclient.Exec(ctx, l.others, "DROP TABLE IF EXISTS "+l.qualified(table))
 }
 
 // loadRows streams the rows through a pipe into LOAD DATA.
@@ -387,15 +368,10 @@ func (l *loader) checkWarnings(ctx context.Context) error {
 }
 
 // checkCommitted fails unless another session sees all loaded rows in the new table.
-func (l *loader) checkCommitted(ctx context.Context, table string) (err error) {
-	db, err := sqlclient.Tool.Open(l.Server)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, db.Close()) }()
+func (l *loader) checkCommitted(ctx context.Context, table string) error {
 	var found int64
-	query := "SELECT COUNT(*) FROM " + sqlquote.Identifier(l.Database) + "." + sqlquote.Identifier(table)
-	if err := db.QueryRowContext(ctx, query).Scan(&found); err != nil || found >= l.plan.Rows {
+	query := "SELECT COUNT(*) FROM " + l.qualified(table)
+	if err := l.others.QueryRowContext(ctx, query).Scan(&found); err != nil || found >= l.plan.Rows {
 		return err
 	}
 	// An open transaction would block the removal of the table.
@@ -408,14 +384,14 @@ func (l *loader) appendFrom(ctx context.Context, from string) error {
 	if err := now.read(ctx, l.Options, l.plan.Name); err != nil {
 		return err
 	}
-	for name, planned := range l.plan.types {
+	for name, planned := range l.plan.into.types {
 		if current, ok := now.types[name]; ok && current != planned {
 			return fmt.Errorf("column %s was changed from %s to %s during the import; nothing was appended", name, planned, current)
 		}
 	}
 	var columns []string
 	for _, c := range l.plan.Columns {
-		if !l.plan.generated[strings.ToLower(c.Name)] {
+		if !l.plan.into.generated[strings.ToLower(c.Name)] {
 			columns = append(columns, sqlquote.Identifier(c.Name))
 		}
 	}

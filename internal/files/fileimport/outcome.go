@@ -23,8 +23,8 @@ func unknownOutcome(cause error, format string, args ...any) error {
 	return fmt.Errorf("the outcome of the import is unknown (%s): %s", cause.Error(), fmt.Sprintf(format, args...))
 }
 
-func (l *loader) qualified(table string) string {
-	return sqlquote.Identifier(l.Database) + "." + sqlquote.Identifier(table)
+func (o Options) qualified(table string) string {
+	return sqlquote.Identifier(o.Database) + "." + sqlquote.Identifier(table)
 }
 
 // cleanUp drops the table that the rows were loaded into, and returns the error of the import. failure is nil if the import has
