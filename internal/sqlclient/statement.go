@@ -47,6 +47,25 @@ func LoadData(ctx context.Context, q Querier, text func(reader string) string, w
 	return result, err
 }
 
+// AppendField appends a value in the default format of LOAD DATA.
+func AppendField(dst, value []byte) []byte {
+	for _, c := range value {
+		switch c {
+		case '\\', '\t':
+			dst = append(dst, '\\', c)
+		case '\n':
+			dst = append(dst, '\\', 'n')
+		case '\r':
+			dst = append(dst, '\\', 'r')
+		case 0:
+			dst = append(dst, '\\', '0')
+		default:
+			dst = append(dst, c)
+		}
+	}
+	return dst
+}
+
 // IsCode reports whether err is a server's error with one of the codes.
 func IsCode(err error, codes ...uint16) bool {
 	e, ok := errors.AsType[*mysql.MySQLError](err)

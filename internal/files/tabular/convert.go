@@ -7,6 +7,8 @@ import (
 	"math/big"
 	"strconv"
 	"time"
+
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // conversion holds the rules that turn the cells of a column into values.
@@ -50,13 +52,13 @@ func (c *conversion) appendValue(dst []byte, v cell) (_ []byte, ok bool) {
 		if len(v.text) == 0 && v.isEmpty() && !c.emptyIsText {
 			return append(dst, null...), true
 		}
-		return appendEscaped(dst, v.text), true
+		return sqlclient.AppendField(dst, v.text), true
 	case k == nested && (v.form == verbatim || string(value) == jsonNull), v.form == octets, v.form == document:
-		return appendEscaped(dst, v.text), true
+		return sqlclient.AppendField(dst, v.text), true
 	case len(value) == 0 || v.form == notFinite || isMissing(value):
 		return append(dst, null...), true
 	case k == nested || k == sqlNumber || k == sqlTime:
-		return appendEscaped(dst, value), true
+		return sqlclient.AppendField(dst, value), true
 	}
 	var s scalar
 	begin := len(dst)
@@ -96,7 +98,7 @@ func (c *conversion) fit(literal []byte, s *scalar) []byte {
 		}
 	case name == "BIT": // LOAD DATA reads it as bytes and not as digits
 		if n, valid := new(big.Int).SetString(string(literal), 10); valid {
-			return appendEscaped(literal[:0], n.FillBytes(make([]byte, max((n.BitLen()+7)/8, 1))))
+			return sqlclient.AppendField(literal[:0], n.FillBytes(make([]byte, max((n.BitLen()+7)/8, 1))))
 		}
 	}
 	return literal

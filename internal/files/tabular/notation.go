@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/hex"
 	"math/bits"
+
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 // notation is a way to read the cells of a column.
@@ -105,7 +107,7 @@ func (s *scalar) read(dst []byte, v cell, k notation, o *Options) (_ []byte, ok 
 	case hexadecimal:
 		digits, prefixed := bytes.CutPrefix(v.text, []byte("0x"))
 		decoded, err := hex.AppendDecode(nil, digits)
-		return appendEscaped(dst, decoded), prefixed && err == nil
+		return sqlclient.AppendField(dst, decoded), prefixed && err == nil
 	case sqlNumber:
 		return dst, isSQLNumber(v.text)
 	case sqlTime:

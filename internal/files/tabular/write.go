@@ -108,21 +108,3 @@ func hasByteOrderMark(line []byte) bool {
 	start := string(line[:min(len(line), 3)])
 	return start == "\xef\xbb\xbf" || strings.HasPrefix(start, "\xff\xfe") || strings.HasPrefix(start, "\xfe\xff")
 }
-
-func appendEscaped(dst, value []byte) []byte {
-	for _, c := range value {
-		switch c {
-		case '\\', '\t':
-			dst = append(dst, '\\', c)
-		case '\n':
-			dst = append(dst, '\\', 'n')
-		case '\r':
-			dst = append(dst, '\\', 'r')
-		case 0:
-			dst = append(dst, '\\', '0')
-		default:
-			dst = append(dst, c)
-		}
-	}
-	return dst
-}

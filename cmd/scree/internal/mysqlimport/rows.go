@@ -274,18 +274,8 @@ func appendRow(dst []byte, row []sql.RawBytes) []byte {
 		}
 		if v == nil {
 			dst = append(dst, `\N`...)
-			continue
 		}
-		for _, c := range v {
-			switch c {
-			case '\t', '\n', '\\':
-				dst = append(dst, '\\', c)
-			case 0:
-				dst = append(dst, '\\', '0')
-			default:
-				dst = append(dst, c)
-			}
-		}
+		dst = sqlclient.AppendField(dst, v)
 	}
 	return append(dst, '\n')
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/sqlclient"
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // operation is a sequence of statements to the source and the cluster. It keeps its first failure. After that, its sessions send
@@ -240,4 +241,34 @@ func (s *session) globals(names ...string) map[string]string {
 		values[row[0]] = row[1]
 	}
 	return values
+}
+
+// MySQL error codes.
+const (
+	codeDatabaseExists       = 1007
+	codeDatabaseAccessDenied = 1044
+	codeAccessDenied         = 1045
+	codeUnknownColumn        = 1054
+	codeParse                = 1064
+	codeNoSuchTable          = 1146
+	codeSyntax               = 1149
+	codeUnknownVariable      = 1193
+	codeLockWaitTimeout      = 1205
+	codeDeadlock             = 1213
+	codeSpecificAccessDenied = 1227
+	codeNotSupported         = 1235
+	codeNoSuchRoutine        = 1305
+	codeXAResourceManager    = 1401
+	codeUnknownPrivilege     = 3929
+)
+
+func quoteText(text string) string { return sqlquote.Text(text) }
+
+// quoteTexts returns a list of string literals.
+func quoteTexts(texts []string) string {
+	quoted := make([]string, len(texts))
+	for i, text := range texts {
+		quoted[i] = quoteText(text)
+	}
+	return strings.Join(quoted, ", ")
 }
