@@ -61,6 +61,8 @@ type plan struct {
 	collation        string
 	snapshot         uint64
 	params           map[string]any
+	// limitText and offsetText are the fields as they are written. bindParams sets limit and offset.
+	limitText, offsetText json.RawMessage
 }
 
 // IsPlan reports whether text is a plan rather than a dagjson document, which has the member "dag".
@@ -84,7 +86,7 @@ func parsePlan(text []byte) (*plan, error) {
 	}
 	p := &plan{timeZone: "UTC", collation: defaultCollation}
 	var from json.RawMessage
-	const expression, expressions, count = "a SQL expression in a string", "an array of SQL expressions in strings", "a whole number"
+	const expression, expressions = "a SQL expression in a string", "an array of SQL expressions in strings"
 	err := decodeObject(text, "", map[string]member{
 		"from":      {&from, ""},
 		"where":     {&p.where, expression},
@@ -92,8 +94,8 @@ func parsePlan(text []byte) (*plan, error) {
 		"select":    {&p.selects, expressions},
 		"having":    {&p.having, expression},
 		"order_by":  {&p.orderBy, expressions},
-		"limit":     {&p.limit, count},
-		"offset":    {&p.offset, count},
+		"limit":     {&p.limitText, ""},
+		"offset":    {&p.offsetText, ""},
 		"time_zone": {&p.timeZone, `a string such as "Europe/Berlin" or "+05:30"`},
 		"collation": {&p.collation, `a string such as "utf8mb4_bin"`},
 		"snapshot":  {&p.snapshot, "a timestamp of the placement driver, as a number"},

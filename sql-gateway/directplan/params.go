@@ -1,6 +1,7 @@
 package directplan
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,7 +22,8 @@ func (p *plan) bindParams(given map[string]any) error {
 	b := paramBinder{values: map[string]any{}, used: map[string]bool{}}
 	maps.Copy(b.values, p.params)
 	maps.Copy(b.values, given)
-	if err := p.eachText(b.bind); err != nil {
+	err := cmp.Or(p.eachText(b.bind), b.bindCount("limit", p.limitText, &p.limit), b.bindCount("offset", p.offsetText, &p.offset))
+	if err != nil {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.values)) {
@@ -62,6 +64,21 @@ func (b *paramBinder) bind(text *string, _ clause) error {
 		done, b.used[name] = t.To(), true
 	}
 	*text = out.String() + (*text)[done:]
+	return nil
+}
+
+// bindCount decodes a field that is a whole number, or a parameter in a string.
+func (b *paramBinder) bindCount(field string, text json.RawMessage, into any) error {
+	var param string
+	if json.Unmarshal(text, &param) == nil && strings.HasPrefix(param, "@") {
+		if err := b.bind(&param, expression); err != nil {
+			return &Error{field, err}
+		}
+		text = []byte(param)
+	}
+	if text != nil && json.Unmarshal(text, into) != nil {
+		return errorf(field, `want a whole number, or a parameter such as "@n" that is one`)
+	}
 	return nil
 }
 

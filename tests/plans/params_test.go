@@ -20,6 +20,8 @@ func (c *cluster) testParams(t *testing.T) {
 		"params": {"one": 1, "big": 18446744073709551615, "minus": -2, "none": null, "yes": true}}`)
 	c.requireRows(t, []string{"Lima", "Oslo", "Pune"}, `{"from": {"prefix": "order/"}, "select": ["value->>@key"],
 		"group_by": ["value->>@key"], "order_by": ["1"], "params": {"key": "$.city"}}`)
+	c.requireRows(t, c.sqlRows(t, "SELECT id FROM orders ORDER BY id LIMIT 2 OFFSET 3"),
+		orders+`"select": ["id"], "order_by": ["id"], "limit": "@n", "offset": "@from", "params": {"n": 2, "from": 3}}`)
 
 	const plan = orders + `"select": ["HEX(@v)", "HEX(/*! @v */)"], "where": "id IN @ids", "params": {"v": "default"}}`
 	for _, v := range []any{"", "O'Neil", `C:\dir\`, "a */ b -- @v\n\x00\"é", `\%`, []byte{0xff, '\''}} {
@@ -37,6 +39,8 @@ func (c *cluster) testParams(t *testing.T) {
 	for want, fields := range map[string]string{
 		"where: parameter @citty has no value (did you mean city?)": `"where": "@citty", "params": {"city": 1}`,
 		"params.a: no expression uses @a":                           `"params": {"a": 1}`,
+		"limit: want a whole number":                                `"limit": "@n", "params": {"n": -1}`,
+		"offset: parameter @n has no value":                         `"offset": "@n"`,
 		"params: want an object":                                    `"params": [1]`,
 		"@a: want at least one value":                               `"where": "id IN @a", "params": {"a": []}`,
 		"@a: want a string":                                         `"where": "@a", "params": {"a": {}}`,
