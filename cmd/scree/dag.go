@@ -165,7 +165,7 @@ func (c *dagCommand) runDocuments(ctx context.Context, docs []*dagjson.Document,
 			return err
 		}
 		if err := errors.Join(c.print(ctx, c.out, header(len(fields[i])), rows), rows.Close()); err != nil {
-			return err
+			return directplan.WithInvalidKey(ctx, c.client, ts, *doc, fields[i], err)
 		}
 	}
 	return nil

@@ -7,10 +7,15 @@ import (
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/dagjson"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // asInvalidJSON returns err if it is an evaluation error about invalid JSON text, and nil otherwise.
@@ -25,28 +30,61 @@ func asInvalidJSON(err error) *value.Error {
 // withInvalidKey adds the key to an error about invalid JSON in a plan over keys. Expressions do not know the keys of their rows,
 // and may fail in a store or here, so the key is searched afterwards. Plans that succeed pay nothing.
 func (q *Query) withInvalidKey(ctx context.Context, failure error) error {
-	invalid := asInvalidJSON(failure)
-	if invalid == nil || q.keys == nil {
+	if asInvalidJSON(failure) == nil || q.keys == nil {
 		return failure
 	}
-	key, cause, err := q.findInvalidKey(ctx)
-	switch {
+	unlimited := *q.parsed
+	unlimited.limit, unlimited.offset = nil, 0
+	return q.nameInvalidKey(ctx, failure, func(keys keySource) error {
+		return q.runVariant(ctx, unlimited, keys, func(executor.Batch) bool { return true })
+	})
+}
+
+// WithInvalidKey adds the key to a failure of OpenDocument's rows, if that is invalid JSON in key-value pairs outside of keyspaces.
+func WithInvalidKey(
+	ctx context.Context, client *kvclient.Client, ts uint64, doc dagjson.Document, fields []*tipb.FieldType, failure error,
+) error {
+	isValue := func(c *tipb.ColumnInfo) bool { return c.ColumnId == dag.ColumnValue }
+	scansValues := func(e *tipb.Executor) bool { return slices.ContainsFunc(e.GetTblScan().GetColumns(), isValue) }
+	if asInvalidJSON(failure) == nil || doc.Keyspaces || !slices.ContainsFunc(doc.DAG.Executors, scansValues) {
+		return failure
+	}
+	rerun := func(keys keySource) error {
+		doc.Ranges = []dagjson.Range{{Start: keys.start, End: keys.end}}
+		rows, err := OpenDocument(ctx, client, ts, &doc, fields, new(expr.Warnings))
+		if err != nil {
+			return err
+		}
+		return visitBatches(ctx, rows, func(executor.Batch) bool { return true })
+	}
+	q := &Query{client: client, ts: ts, parsed: &plan{timeZone: "UTC", collation: defaultCollation}}
+	for _, keys := range doc.Ranges {
+		q.keys = &keySource{start: keys.Start, end: keys.End, raw: doc.Raw}
+		if named := q.nameInvalidKey(ctx, failure, rerun); !errors.Is(named, failure) {
+			return named
+		}
+	}
+	return failure
+}
+
+// nameInvalidKey returns failure, an error about invalid JSON, with its key if findInvalidKey finds one.
+func (q *Query) nameInvalidKey(ctx context.Context, failure error, rerun func(keySource) error) error {
+	switch key, cause, err := q.findInvalidKey(ctx, rerun); {
 	case err != nil:
+		invalid := asInvalidJSON(failure)
 		return value.Errorf(invalid.Code, "%s The search for its key failed: %v", invalid.Message, err)
-	case key == nil:
-		return failure
+	case key != nil:
+		return value.Errorf(cause.Code, "%s It is the value of key %q.", cause.Message, key)
 	}
-	return value.Errorf(cause.Code, "%s It is the value of key %q.", cause.Message, key)
+	return failure
 }
 
 // findInvalidKey returns the first key whose value is not JSON and fails the plan, with that error. The plan may skip other such
-// values, so it is run again over each batch of them, which is bisected if it fails.
-func (q *Query) findInvalidKey(ctx context.Context) (found []byte, cause *value.Error, err error) {
+// values, so rerun repeats it over each batch of them, which is bisected if it fails.
+func (q *Query) findInvalidKey(ctx context.Context, rerun func(keySource) error) (found []byte, cause *value.Error, err error) {
 	asBytes := *q.keys
 	asBytes.keyIsText, asBytes.valueIsText = false, false
 	candidates := plan{selects: []string{"`key`"}, where: "JSON_VALID(CONVERT(value USING utf8mb4)) IS NOT TRUE"}
-	unlimited := *q.parsed
-	unlimited.limit, unlimited.offset = nil, 0
 	err = q.runVariant(ctx, candidates, asBytes, func(b executor.Batch) (more bool) {
 		key := func(i int) []byte {
 			return slices.Clone(datum.FromColumn(b.Cols[0], b.Row(i), pairType(false)).Bytes())
@@ -55,7 +93,7 @@ func (q *Query) findInvalidKey(ctx context.Context) (found []byte, cause *value.
 		bisect = func(from, to int) bool {
 			keys := *q.keys
 			keys.start, keys.end = key(from), append(key(to-1), 0)
-			again := asInvalidJSON(q.runVariant(ctx, unlimited, keys, func(executor.Batch) bool { return true }))
+			again := asInvalidJSON(rerun(keys))
 			if middle := (from + to) / 2; again != nil && middle > from {
 				return bisect(from, middle) || bisect(middle, to)
 			}
@@ -73,7 +111,7 @@ func (q *Query) findInvalidKey(ctx context.Context) (found []byte, cause *value.
 func (q *Query) runVariant(ctx context.Context, p plan, keys keySource, visit func(executor.Batch) (more bool)) error {
 	p.keys, p.snapshot, p.timeZone, p.collation = &keys, q.ts, q.parsed.timeZone, q.parsed.collation
 	variant := &Query{client: q.client, opts: q.opts, schema: q.schema}
-	return executor.Guarded(func() (err error) {
+	return executor.Guarded(func() error {
 		if err := variant.compileParsed(ctx, &p); err != nil {
 			return err
 		}
@@ -81,15 +119,18 @@ func (q *Query) runVariant(ctx context.Context, p plan, keys keySource, visit fu
 		if err != nil {
 			return err
 		}
-		defer func() { err = errors.Join(err, rows.Close()) }()
-		for {
-			b, err := rows.Next(ctx)
-			if errors.Is(err, io.EOF) {
-				return nil
-			}
-			if err != nil || !visit(b) {
-				return err
-			}
-		}
+		return visitBatches(ctx, rows, visit)
 	})
+}
+
+// visitBatches reads rows until visit returns false, and closes them.
+func visitBatches(ctx context.Context, rows executor.Operator, visit func(executor.Batch) (more bool)) (err error) {
+	defer func() { err = errors.Join(err, rows.Close()) }()
+	for {
+		if b, err := rows.Next(ctx); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil || !visit(b) {
+			return err
+		}
+	}
 }

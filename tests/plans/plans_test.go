@@ -22,8 +22,11 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/coprocessor"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/authz"
+	"github.com/scree-db/scree/sql-gateway/directplan"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/planclient"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -325,6 +328,21 @@ func (c *cluster) testInvalidJSON(t *testing.T) {
 			_, err = c.runAtStore(t, c.node, plan)
 			require.Regexp(t, "Invalid JSON text.*"+want, err, plan)
 		}
+		q, err := directplan.Compile(t.Context(), c.client,
+			[]byte(`{"from": `+from+`, "where": "IF(RIGHT(key, 1) % 2 = 0, value->'$.a' = 1, FALSE)"}`), directplan.Options{})
+		require.NoError(t, err)
+		docs, err := q.Documents()
+		require.NoError(t, err)
+		fields, err := coprocessor.Fields(docs[0].DAG)
+		require.NoError(t, err)
+		ts, err := c.client.TS(t.Context())
+		require.NoError(t, err)
+		rows, err := directplan.OpenDocument(t.Context(), c.client, ts, docs[0], fields, new(expr.Warnings))
+		for err == nil {
+			_, err = rows.Next(t.Context())
+		}
+		require.ErrorContains(t, directplan.WithInvalidKey(t.Context(), c.client, ts, *docs[0], fields, err), `key "mixed/00150"`)
+		require.NoError(t, rows.Close())
 	}
 }
 
