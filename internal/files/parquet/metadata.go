@@ -1,12 +1,15 @@
 package parquet
 
 import (
+	"bytes"
 	"encoding/base64"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+
+	flatbuffers "github.com/google/flatbuffers/go"
 )
 
 // Keys of the metadata in which Arrow and pandas keep what Parquet's schema cannot express.
@@ -81,120 +84,98 @@ var arrowTypes = strings.Fields(`NONE Null Int FloatingPoint Binary Utf8 Bool De
 
 // ArrowFields decodes the value of ArrowKey, a schema message of Arrow's IPC format. The Arrow library is not used, because it
 // allocates and recurses by the lengths in the message, and rejects types that are newer than itself.
-func ArrowFields(metadata string) ([]ArrowField, error) {
+func ArrowFields(metadata string) (fields []ArrowField, err error) {
 	message, err := base64.StdEncoding.DecodeString(metadata)
 	if err != nil {
 		return nil, err
 	}
-	const continuation, messageHeader, schemaFields = 0xffffffff, 2, 1
-	b := &flatBuffer{data: message, budget: 4 * int64(len(message))}
-	root := int64(4) // after the length
-	if b.uint(0, 4) == continuation {
-		root += 4
-	}
-	fields := b.fields(b.reference(b.reference(b.follow(root), messageHeader), schemaFields), 0)
-	if b.invalid {
-		return nil, errors.New("an offset, a length or the nesting is out of bounds")
+	defer func() {
+		if recover() != nil { // package flatbuffers leaves offsets to Go's bounds checks
+			fields, err = nil, errBounds
+		}
+	}()
+	const continuation, lengthSize, messageHeader, schemaFields = "\xff\xff\xff\xff", 4, 2, 1
+	message = slices.Clip(bytes.TrimPrefix(message, []byte(continuation)))[lengthSize:]
+	whole := flatTable{flatbuffers.Table{Bytes: message}, new(4 * len(message))}
+	if fields = whole.follow(0).table(messageHeader).fields(schemaFields, 0); *whole.budget < 0 {
+		return nil, errBounds
 	}
 	return fields, nil
 }
 
-// flatBuffer reads FlatBuffers. The position 0 stands for an absent value. After a read out of bounds, all reads return zeros.
-type flatBuffer struct {
-	data []byte
+// flatTable is a table of FlatBuffers. One at position 0 is absent, and has no fields.
+type flatTable struct {
+	flatbuffers.Table
 	// budget is the number of bytes left to read. It bounds the work for offsets that share their targets.
-	budget  int64
-	invalid bool
+	budget *int
 }
 
-func (b *flatBuffer) bytes(at, n int64) []byte {
-	if b.budget -= n; b.invalid || b.budget < 0 || at < 0 || at+n > int64(len(b.data)) {
-		b.invalid = true
-		return nil
-	}
-	return b.data[at : at+n]
-}
-
-func (b *flatBuffer) uint(at, size int64) int64 {
-	var room [4]byte
-	copy(room[:], b.bytes(at, size))
-	return int64(binary.LittleEndian.Uint32(room[:]))
-}
-
-func (b *flatBuffer) follow(at int64) int64 {
-	if at == 0 {
+// offset returns the place of a field within the table, or 0.
+func (t flatTable) offset(field flatbuffers.VOffsetT) flatbuffers.UOffsetT {
+	if t.Pos == 0 || *t.budget < 0 {
 		return 0
 	}
-	return at + b.uint(at, 4)
+	return flatbuffers.UOffsetT(t.Offset(4 + 2*field))
 }
 
-// slot returns the position of a table's field.
-func (b *flatBuffer) slot(table, field int64) int64 {
-	if table == 0 {
-		return 0
-	}
-	vtable, entry := table-int64(int32(b.uint(table, 4))), 4+2*field
-	if entry >= b.uint(vtable, 2) {
-		return 0
-	}
-	if offset := b.uint(vtable+entry, 2); offset != 0 {
-		return table + offset
-	}
-	return 0
+// follow returns the table that the offset at a position refers to.
+func (t flatTable) follow(at flatbuffers.UOffsetT) flatTable {
+	*t.budget -= 16 // the offset and the least that is read of a table
+	return flatTable{flatbuffers.Table{Bytes: t.Bytes, Pos: t.Indirect(at)}, t.budget}
 }
 
-func (b *flatBuffer) reference(table, field int64) int64 { return b.follow(b.slot(table, field)) }
-
-func (b *flatBuffer) scalar(table, field, size, otherwise int64) int64 {
-	if at := b.slot(table, field); at != 0 {
-		return b.uint(at, size)
+func (t flatTable) table(field flatbuffers.VOffsetT) flatTable {
+	if at := t.offset(field); at != 0 {
+		return t.follow(t.Pos + at)
 	}
-	return otherwise
+	return flatTable{budget: t.budget}
 }
 
-func (b *flatBuffer) text(table, field int64) string {
-	if at := b.reference(table, field); at != 0 {
-		return string(b.bytes(at+4, b.uint(at, 4)))
+func (t flatTable) text(field flatbuffers.VOffsetT) (text string) {
+	if at := t.offset(field); at != 0 {
+		text = t.String(t.Pos + at)
 	}
-	return ""
+	*t.budget -= len(text)
+	return text
 }
 
-func (b *flatBuffer) eachTable(vector int64, fn func(table int64)) {
-	if vector == 0 {
-		return
-	}
-	for i, n := int64(0), b.uint(vector, 4); i < n && !b.invalid; i++ {
-		fn(b.follow(vector + 4 + 4*i))
+// each calls fn with the tables of a field that is a vector.
+func (t flatTable) each(field flatbuffers.VOffsetT, fn func(flatTable)) {
+	for i, at := 0, t.offset(field); at != 0 && i < t.VectorLen(at) && *t.budget >= 0; i++ {
+		fn(t.follow(t.Vector(at) + 4*flatbuffers.UOffsetT(i)))
 	}
 }
 
 // fields reads a vector of the table Field in Arrow's Schema.fbs.
-func (b *flatBuffer) fields(vector int64, depth int) (fields []ArrowField) {
+func (t flatTable) fields(vector flatbuffers.VOffsetT, depth int) (fields []ArrowField) {
 	const name, typeTag, typeTable, children, metadata = 0, 2, 3, 5, 6
 	const integer, timestamp, duration = 2, 10, 18
-	b.invalid = b.invalid || depth > depthMax
-	b.eachTable(vector, func(field int64) {
-		f := ArrowField{Name: b.text(field, name), Children: b.fields(b.reference(field, children), depth+1)}
-		tag := b.scalar(field, typeTag, 1, 0)
-		if f.Type = fmt.Sprintf("number %d", tag); tag < int64(len(arrowTypes)) {
+	if depth > depthMax {
+		*t.budget = -1
+	}
+	t.each(vector, func(field flatTable) {
+		f := ArrowField{Name: field.text(name), Children: field.fields(children, depth+1)}
+		tag := int(field.GetByteSlot(4+2*typeTag, 0))
+		if f.Type = fmt.Sprintf("number %d", tag); tag < len(arrowTypes) {
 			f.Type = arrowTypes[tag]
 		}
-		switch t := b.reference(field, typeTable); tag {
+		const first, second = 4, 6 // the slots of a type's fields
+		switch typ := field.table(typeTable); tag {
 		case integer:
-			if f.Type = fmt.Sprintf("Int%d", b.scalar(t, 0, 4, 0)); b.scalar(t, 1, 1, 0) == 0 {
+			if f.Type = fmt.Sprintf("Int%d", typ.GetUint32Slot(first, 0)); !typ.GetBoolSlot(second, false) {
 				f.Type = "U" + f.Type
 			}
 		case timestamp:
-			f.TimeZone = b.text(t, 1)
+			f.TimeZone = typ.text(1)
 		case duration:
-			f.DurationUnit = [...]string{"seconds", "milliseconds", "microseconds", "nanoseconds"}[b.scalar(t, 0, 2, 1)&3]
+			f.DurationUnit = [...]string{"seconds", "milliseconds", "microseconds", "nanoseconds"}[typ.GetUint16Slot(first, 1)&3]
 		}
-		b.eachTable(b.reference(field, metadata), func(pair int64) {
-			switch b.text(pair, 0) {
+		field.each(metadata, func(pair flatTable) {
+			switch pair.text(0) {
 			case "ARROW:extension:name":
-				f.Extension = b.text(pair, 1)
+				f.Extension = pair.text(1)
 			case "ARROW:extension:metadata":
-				f.Parameters = b.text(pair, 1)
+				f.Parameters = pair.text(1)
 			}
 		})
 		fields = append(fields, f)
