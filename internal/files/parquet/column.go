@@ -2,7 +2,6 @@ package parquet
 
 import (
 	"bufio"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -22,6 +21,7 @@ type Column struct {
 	// Done is true after the last entry.
 	Done bool
 
+	decoder
 	node   *Node
 	r      *bufio.Reader
 	size   int64 // of the file from the column's start
@@ -72,26 +72,22 @@ func (c *Column) next() error {
 		}
 	}
 	c.left, c.leftInPage, c.Value = c.left-1, c.leftInPage-1, nil
-	var err error
-	if c.Repetition, err = nextLevel(c.repetitions, c.node.Repetition); err != nil {
-		return err
+	c.Repetition, c.Definition = c.nextLevel(c.repetitions, c.node.Repetition), c.nextLevel(c.definitions, c.node.Definition)
+	if c.err == nil && c.Definition == c.node.Definition {
+		c.Value = c.values()
 	}
-	if c.Definition, err = nextLevel(c.definitions, c.node.Definition); err != nil || c.Definition < c.node.Definition {
-		return err
-	}
-	c.Value, err = c.values()
-	return err
+	return c.err
 }
 
-func nextLevel(levels integers, highest int) (int, error) {
-	if highest == 0 {
-		return 0, nil
+func (c *Column) nextLevel(levels integers, highest int) int {
+	if highest == 0 || c.err != nil {
+		return 0
 	}
-	level, err := levels()
-	if err == nil && level > uint64(highest) {
-		err = damaged("invalid level %d", level)
+	level := levels()
+	if level > uint64(highest) {
+		c.fail(damaged("invalid level %d", level))
 	}
-	return int(level), err
+	return int(level)
 }
 
 // hold accounts for memory that the column keeps.
@@ -152,13 +148,11 @@ func (c *Column) readDictionary(h *format.PageHeader, data []byte) error {
 		return err
 	}
 	c.dictionary = make([][]byte, n)
-	next := plainValues(data, c.node)
-	for i := range c.dictionary {
-		if c.dictionary[i], err = next(); err != nil {
-			return err
-		}
+	next := c.plainValues(data, c.node)
+	for i := 0; i < n && c.err == nil; i++ {
+		c.dictionary[i] = next()
 	}
-	return nil
+	return c.err
 }
 
 func levelWidth(highest int) int { return bits.Len(uint(highest)) }
@@ -169,38 +163,24 @@ func (c *Column) startPageV1(h *format.PageHeader, data []byte) (err error) {
 	}
 	v1 := &h.DataPageHeader.V
 	c.leftInPage = int64(v1.NumValues)
-	if c.repetitions, data, err = c.cutLevels(data, c.node.Repetition, v1.RepetitionLevelEncoding); err != nil {
-		return err
-	}
-	if c.definitions, data, err = c.cutLevels(data, c.node.Definition, v1.DefinitionLevelEncoding); err != nil {
-		return err
-	}
-	c.values, err = c.decodeValues(data, v1.Encoding)
-	return err
+	c.repetitions = c.cutLevels(&data, c.node.Repetition, v1.RepetitionLevelEncoding)
+	c.definitions = c.cutLevels(&data, c.node.Definition, v1.DefinitionLevelEncoding)
+	c.values = c.decodeValues(data, v1.Encoding)
+	return c.err
 }
 
 // cutLevels removes levels from the beginning of a version 1 page.
-func (c *Column) cutLevels(data []byte, highest int, e format.Encoding) (levels integers, rest []byte, err error) {
-	width := levelWidth(highest)
-	switch size := (c.leftInPage*int64(width) + 7) / 8; {
+func (c *Column) cutLevels(data *[]byte, highest int, e format.Encoding) integers {
+	switch width := levelWidth(highest); {
 	case highest == 0:
-		return nil, data, nil
-	case e == format.BitPacked && size <= int64(len(data)):
-		return bigEndianBits(data[:size], width), data[size:], nil
+	case e == format.BitPacked:
+		return c.bigEndianBits(c.cut(data, int((c.leftInPage*int64(width)+7)/8)), width)
 	case e == format.RLE:
-		run, rest, err := cutPrefixed(data)
-		return hybridIntegers(run, width), rest, err
+		return c.hybridIntegers(c.cutPrefixed(data), width)
+	default:
+		c.fail(damaged("invalid levels"))
 	}
-	return nil, nil, damaged("invalid levels")
-}
-
-// cutPrefixed removes a four-byte length and as many bytes.
-func cutPrefixed(data []byte) (value, rest []byte, err error) {
-	if len(data) < 4 || int64(binary.LittleEndian.Uint32(data)) > int64(len(data)-4) {
-		return nil, nil, errShort
-	}
-	end := 4 + int(binary.LittleEndian.Uint32(data))
-	return data[4:end], data[end:], nil
+	return nil
 }
 
 func (c *Column) startPageV2(h *format.PageHeader, data []byte) (err error) {
@@ -211,13 +191,13 @@ func (c *Column) startPageV2(h *format.PageHeader, data []byte) (err error) {
 		return damaged("invalid levels")
 	}
 	c.leftInPage = int64(v2.NumValues)
-	c.repetitions = hybridIntegers(data[:middle], levelWidth(c.node.Repetition))
-	c.definitions = hybridIntegers(data[middle:end], levelWidth(c.node.Definition))
+	c.repetitions = c.hybridIntegers(data[:middle], levelWidth(c.node.Repetition))
+	c.definitions = c.hybridIntegers(data[middle:end], levelWidth(c.node.Definition))
 	if data = data[end:]; !v2.IsCompressed.Valid || v2.IsCompressed.V {
 		if data, err = c.codecs.decompress(c.codec, data, int(h.UncompressedPageSize)-end); err != nil {
 			return err
 		}
 	}
-	c.values, err = c.decodeValues(data, v2.Encoding)
-	return err
+	c.values = c.decodeValues(data, v2.Encoding)
+	return c.err
 }

@@ -159,10 +159,9 @@ func FuzzValues(f *testing.F) {
 		n := &Node{SchemaElement: new(format.SchemaElement)}
 		n.Type.V, n.TypeLength.V = format.Type(physical%8), 4
 		c := Column{node: n, dictionary: [][]byte{make([]byte, n.width())}}
-		next, err := c.decodeValues(data, format.Encoding(encoding))
-		for i := 0; i < 1000 && err == nil; i++ {
-			var value []byte
-			if value, err = next(); err == nil && n.width() > 0 {
+		next := c.decodeValues(data, format.Encoding(encoding))
+		for i := 0; i < 1000 && c.err == nil; i++ {
+			if value := next(); c.err == nil && n.width() > 0 {
 				require.Len(t, value, n.width())
 			}
 		}
