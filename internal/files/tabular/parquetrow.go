@@ -1,6 +1,7 @@
 package tabular
 
 import (
+	"cmp"
 	"encoding/base64"
 	"fmt"
 
@@ -11,8 +12,10 @@ import (
 	"github.com/scree-db/scree/internal/files/parquet"
 )
 
-// assembler makes records of the leaf columns of a Parquet file. Lists, structs and maps become JSON.
+// assembler makes records of the leaf columns of a Parquet file. Lists, structs and maps become JSON. It keeps its first error,
+// which ends every list.
 type assembler struct {
+	err     error
 	fields  []*parquet.Node
 	leaves  []leaf
 	columns []*parquet.Column
@@ -23,27 +26,33 @@ type assembler struct {
 
 var errRowSize = fmt.Errorf("rows of more than %d MiB are not supported", recordMax>>20)
 
-func (a *assembler) readRow(columns []*parquet.Column) (err error) {
+func (a *assembler) fail(err error) { a.err = cmp.Or(a.err, err) }
+
+// hasRoom reports whether the row can grow by n bytes, and fails otherwise.
+func (a *assembler) hasRoom(n int) bool {
+	if len(a.buf)+n > recordMax {
+		a.fail(errRowSize)
+	}
+	return a.err == nil
+}
+
+func (a *assembler) readRow(columns []*parquet.Column) error {
 	r := &a.record
 	a.columns, a.buf, *r = columns, a.buf[:0], record{cells: r.cells[:0], line: r.line + 1}
 	for _, n := range a.fields {
 		c, begin, f := columns[n.First], len(a.buf), absent
 		switch {
 		case n.Is(format.Optional) && c.Definition < n.Definition:
-			err = a.skip(n)
+			a.skip(n)
 		case isNested(n):
-			f, err = document, a.appendField(n)
-		case len(c.Value) > recordMax:
-			err = errRowSize
-		default:
+			f = document
+			a.appendField(n)
+		case a.hasRoom(len(c.Value)):
 			a.buf, f = a.leaves[n.First].append(a.buf, c.Value)
-			err = c.Next()
+			a.fail(c.Next())
 		}
-		if err == nil && len(a.buf) > recordMax {
-			err = errRowSize
-		}
-		if err != nil {
-			return err
+		if !a.hasRoom(0) {
+			return a.err
 		}
 		if f == document {
 			f = documentCell(r, a.buf[begin:]).form
@@ -54,98 +63,86 @@ func (a *assembler) readRow(columns []*parquet.Column) (err error) {
 }
 
 // skip passes a node that is null or an empty list, for which each of its leaves has one entry.
-func (a *assembler) skip(n *parquet.Node) error {
+func (a *assembler) skip(n *parquet.Node) {
 	for _, c := range a.columns[n.First:n.End] {
 		if c.Definition >= n.Definition {
-			return fmt.Errorf("%w: the columns of %q disagree", parquet.ErrDamaged, n.Name)
-		}
-		if err := c.Next(); err != nil {
-			return err
+			a.fail(fmt.Errorf("%w: the columns of %q disagree", parquet.ErrDamaged, n.Name))
+		} else if a.err == nil {
+			a.fail(c.Next())
 		}
 	}
-	return nil
 }
 
 // appendField appends a node whose parent is present.
-func (a *assembler) appendField(n *parquet.Node) error {
+func (a *assembler) appendField(n *parquet.Node) {
 	switch {
 	case n.Is(format.Repeated):
-		return a.appendRepeated(n, "[]", func() error { return a.appendValue(n) })
+		a.appendRepeated(n, "[]", func() { a.appendValue(n) })
 	case n.Is(format.Optional) && a.columns[n.First].Definition < n.Definition:
 		a.buf = append(a.buf, "null"...)
-		return a.skip(n)
+		a.skip(n)
+	default:
+		a.appendValue(n)
 	}
-	return a.appendValue(n)
 }
 
 // appendRepeated calls item for each repetition of a node, between two brackets.
-func (a *assembler) appendRepeated(n *parquet.Node, brackets string, item func() error) error {
+func (a *assembler) appendRepeated(n *parquet.Node, brackets string, item func()) {
 	c := a.columns[n.First]
 	if c.Definition < n.Definition {
 		a.buf = append(a.buf, brackets...)
-		return a.skip(n)
+		a.skip(n)
+		return
 	}
-	for before := brackets[0]; before != ',' || c.Repetition == n.Repetition; before = ',' {
-		if a.buf = append(a.buf, before); len(a.buf) > recordMax {
-			return errRowSize
-		}
-		if err := item(); err != nil {
-			return err
-		}
+	for before := brackets[0]; a.hasRoom(1) && (before != ',' || c.Repetition == n.Repetition); before = ',' {
+		a.buf = append(a.buf, before)
+		item()
 	}
 	a.buf = append(a.buf, brackets[1])
-	return nil
 }
 
 // appendValue appends one occurrence of a node that is present. It follows the format's rules for lists and maps of older writers.
-func (a *assembler) appendValue(n *parquet.Node) error {
+func (a *assembler) appendValue(n *parquet.Node) {
 	if len(n.Children) == 0 {
-		return a.appendLeaf(n, false)
+		a.appendLeaf(n, false)
+		return
 	}
-	if inner := n.Children[0]; len(n.Children) == 1 && inner.Is(format.Repeated) {
-		_, isList := n.LogicalType.Value.(*format.ListType)
-		_, isMap := n.LogicalType.Value.(*format.MapType)
-		old := n.ConvertedType
-		isList = isList || old.Valid && old.V == deprecated.List
-		isMap = isMap || old.Valid && (old.V == deprecated.Map || old.V == deprecated.MapKeyValue)
-		switch members := inner.Children; {
-		case isMap && len(members) == 2 && !isNested(members[0]):
-			return a.appendRepeated(inner, "{}", func() error { return a.appendEntry(members[0], members[1]) })
-		case (isList || isMap) && len(members) == 1 && !members[0].Is(format.Repeated) &&
-			inner.Name != "array" && inner.Name != n.Name+"_tuple":
-			return a.appendRepeated(inner, "[]", func() error { return a.appendField(members[0]) })
-		case isList || isMap:
-			return a.appendField(inner)
+	_, isList := n.LogicalType.Value.(*format.ListType)
+	_, isMap := n.LogicalType.Value.(*format.MapType)
+	old, inner := n.ConvertedType, n.Children[0]
+	isList = isList || old.Valid && old.V == deprecated.List
+	isMap = isMap || old.Valid && (old.V == deprecated.Map || old.V == deprecated.MapKeyValue)
+	switch members := inner.Children; {
+	case !isList && !isMap || len(n.Children) > 1 || !inner.Is(format.Repeated): // a struct
+		before := byte('{')
+		for _, child := range n.Children {
+			a.buf, before = append(value.AppendJSONQuoted(append(a.buf, before), []byte(validName(child.Name))), ':'), ','
+			a.appendField(child)
 		}
+		a.buf = append(a.buf, '}')
+	case isMap && len(members) == 2 && !isNested(members[0]):
+		a.appendRepeated(inner, "{}", func() {
+			a.appendLeaf(members[0], true)
+			a.buf = append(a.buf, ':')
+			a.appendField(members[1])
+		})
+	case len(members) == 1 && !members[0].Is(format.Repeated) && inner.Name != "array" && inner.Name != n.Name+"_tuple":
+		a.appendRepeated(inner, "[]", func() { a.appendField(members[0]) })
+	default:
+		a.appendField(inner)
 	}
-	before := byte('{')
-	for _, child := range n.Children {
-		a.buf, before = append(value.AppendJSONQuoted(append(a.buf, before), []byte(validName(child.Name))), ':'), ','
-		if err := a.appendField(child); err != nil {
-			return err
-		}
-	}
-	a.buf = append(a.buf, '}')
-	return nil
 }
 
 func validName(name string) string { return string([]rune(name)) }
 
-func (a *assembler) appendEntry(key, value *parquet.Node) error {
-	if err := a.appendLeaf(key, true); err != nil {
-		return err
-	}
-	a.buf = append(a.buf, ':')
-	return a.appendField(value)
-}
-
 // appendLeaf appends the current value of a column, as a string if it is a key. Binary strings are in base64.
-func (a *assembler) appendLeaf(n *parquet.Node, key bool) error {
+func (a *assembler) appendLeaf(n *parquet.Node, key bool) {
 	c := a.columns[n.First]
 	if c.Definition < n.Definition {
-		return fmt.Errorf("%w: column %q lacks a required value", parquet.ErrDamaged, n.Name)
-	} else if len(a.buf)+len(c.Value) > recordMax {
-		return errRowSize
+		a.fail(fmt.Errorf("%w: column %q lacks a required value", parquet.ErrDamaged, n.Name))
+	}
+	if !a.hasRoom(len(c.Value)) {
+		return
 	}
 	var f form
 	switch a.scratch, f = a.leaves[n.First].append(a.scratch[:0], c.Value); {
@@ -160,5 +157,5 @@ func (a *assembler) appendLeaf(n *parquet.Node, key bool) error {
 	default:
 		a.buf = append(a.buf, a.scratch...)
 	}
-	return c.Next()
+	a.fail(c.Next())
 }
