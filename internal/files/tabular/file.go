@@ -51,16 +51,7 @@ func (f File) wrap(err error) error {
 // decompressed is an open file that is decompressed as it is read.
 type decompressed struct {
 	*bufio.Reader
-	close []func() error
-}
-
-// Close implements io.Closer.
-func (p *decompressed) Close() error {
-	var errs []error
-	for _, c := range p.close {
-		errs = append(errs, c())
-	}
-	return errors.Join(errs...)
+	io.Closer
 }
 
 // decompress opens a file and decompresses gzip, zstd, bzip2 and xz. read, if not nil, receives the number of raw bytes of each
@@ -70,7 +61,7 @@ func (f File) decompress(ctx context.Context, read func(n int)) (*decompressed, 
 	if err != nil {
 		return nil, err
 	}
-	p := &decompressed{bufio.NewReaderSize(&progressReader{ctx, raw, read}, 1<<16), []func() error{raw.Close}}
+	p := &decompressed{bufio.NewReaderSize(&progressReader{ctx, raw, read}, 1<<16), raw}
 	const magicBytes = 4
 	head, err := p.Peek(magicBytes)
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -81,11 +72,8 @@ func (f File) decompress(ctx context.Context, read func(n int)) (*decompressed, 
 	case strings.HasPrefix(magic, "\x1f\x8b"):
 		z, err = gzip.NewReader(p.Reader)
 	case magic == "\x28\xb5\x2f\xfd", len(magic) == magicBytes && magic[0]>>4 == 5 && magic[1:] == "\x2a\x4d\x18":
-		// A zstd file may begin with a skippable frame.
-		var d *zstd.Decoder
-		if d, err = zstd.NewReader(p.Reader, zstd.WithDecoderMaxWindow(windowMax)); err == nil {
-			z, p.close = d, append(p.close, func() error { d.Close(); return nil })
-		}
+		// A zstd file may begin with a skippable frame. Without concurrency, the decoder has nothing to close.
+		z, err = zstd.NewReader(p.Reader, zstd.WithDecoderMaxWindow(windowMax), zstd.WithDecoderConcurrency(1))
 	case len(magic) == magicBytes && magic[:3] == "BZh" && isDigit(rune(magic[3])):
 		z, err = bzip2.NewReader(p.Reader), nil
 	case magic == "\xfd7zX":
@@ -152,35 +140,22 @@ func (g *xzGuard) Read(p []byte) (int, error) {
 // xzFooterReader fails at the end of an xz file that does not end with a stream footer and optional padding. The xz library
 // verifies an index and a footer that it finds, but accepts a file that ends before or within a block header.
 type xzFooterReader struct {
-	r     io.Reader
-	tail  [12]byte // the bytes that end with the last nonzero byte
-	zeros int      // the number of zero bytes after tail, up to its length
+	r    io.Reader
+	tail []byte // the last nonzero byte so far, with up to the length of a footer on each side
 }
 
 // Read implements io.Reader.
 func (f *xzFooterReader) Read(p []byte) (int, error) {
+	const size = 12 // a checksum, six bytes of fields and "YZ"
 	n, err := f.r.Read(p)
-	data := bytes.TrimRight(p[:n], "\x00")
-	if len(data) > 0 {
-		var zeros [len(f.tail)]byte
-		f.push(zeros[:f.zeros])
-		f.push(data)
-		f.zeros = 0
+	f.tail = append(f.tail, p[:n]...)
+	end := len(bytes.TrimRight(f.tail, "\x00"))
+	if footer := f.tail[max(end-size, 0):end]; errors.Is(err, io.EOF) &&
+		(len(footer) < size || string(footer[10:]) != "YZ" || crc32.ChecksumIEEE(footer[4:10]) != binary.LittleEndian.Uint32(footer)) {
+		err = errTruncated
 	}
-	f.zeros = min(f.zeros+n-len(data), len(f.tail))
-	if errors.Is(err, io.EOF) {
-		sum, fields, magic := f.tail[:4], f.tail[4:10], f.tail[10:]
-		if string(magic) != "YZ" || crc32.ChecksumIEEE(fields) != binary.LittleEndian.Uint32(sum) {
-			err = errTruncated
-		}
-	}
+	f.tail = append(f.tail[:0], f.tail[max(end-size, 0):min(end+size, len(f.tail))]...)
 	return n, err
-}
-
-func (f *xzFooterReader) push(b []byte) {
-	b = b[max(len(b)-len(f.tail), 0):]
-	kept := copy(f.tail[:], f.tail[len(b):])
-	copy(f.tail[kept:], b)
 }
 
 // otherFormats lists binary formats that are not supported, to reject them by name.
