@@ -3,6 +3,7 @@ package tabular
 import (
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -52,7 +53,8 @@ func (c *column) hasSum(text []byte) bool {
 	for k := range (c.possible & numbers).all {
 		var s scalar
 		literal, ok := s.readNumber(nil, text, choices[k].value[0])
-		if sum := c.file().sums[k]; ok && math.Abs(approximate(literal)-sum) <= 0.51*math.Pow10(-s.scale)+1e-12*math.Abs(sum) {
+		if sum := c.file().sums[k]; ok && !s.has(huge) && !c.profiles[k].has(huge) &&
+			math.Abs(approximate(literal)-sum) <= 0.51*math.Pow10(-s.scale)+1e-12*math.Abs(sum) {
 			return true
 		}
 	}
@@ -82,22 +84,8 @@ func (p *partSurvey) isNote(r *record, gap bool) bool {
 	return filled == 1 && shapeOf(text) == wordShape && strings.ContainsAny(text, " :") && (gap || typed && len(r.cells) == 1)
 }
 
-// approximate returns the value of a literal from readNumber with a relative error of about 1e-15. A huge literal is NaN.
+// approximate returns the value of a literal from readNumber. One that is too large is infinite.
 func approximate(literal []byte) float64 {
-	value, divisor, fraction := 0.0, 1.0, false
-	for _, c := range literal {
-		switch c {
-		case '-':
-			divisor = -1
-		case '.':
-			fraction = true
-		case 'e':
-			return math.NaN()
-		default:
-			if value = value*10 + float64(c-'0'); fraction {
-				divisor *= 10
-			}
-		}
-	}
-	return value / divisor
+	value, _ := strconv.ParseFloat(string(literal), 64)
+	return value
 }

@@ -130,17 +130,12 @@ func fitsJSONColumn(value []byte, depth int) bool {
 	const depthMax = 99
 	switch c := value[0]; {
 	case c == '{' || c == '[':
-		var keys map[string]bool
-		if c == '{' {
-			keys = make(map[string]bool)
-		}
+		keys := make(map[string]bool)
 		return depth < depthMax && eachMember(value, func(key, member []byte) error {
 			if keys[string(key)] || !fitsJSONColumn(member, depth+1) {
 				return errLossy
 			}
-			if keys != nil {
-				keys[string(key)] = true
-			}
+			keys[string(key)] = c == '{'
 			return nil
 		}) == nil
 	case c == '-' || isDigit(rune(c)):

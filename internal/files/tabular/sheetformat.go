@@ -220,10 +220,7 @@ func (f numberFormat) microseconds(days float64, stored string) (micros int64, r
 func lastPlace(number string) float64 {
 	mantissa, exponent, _ := strings.Cut(strings.ToLower(number), "e")
 	_, fraction, _ := strings.Cut(mantissa, ".")
-	power, err := strconv.Atoi(exponent)
-	if err != nil {
-		power = 0
-	}
+	power, _ := strconv.Atoi(exponent) // 0 if there is none
 	return math.Pow10(power - len(fraction))
 }
 

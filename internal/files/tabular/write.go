@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -41,15 +40,13 @@ func (t *Table) Write(ctx context.Context, w io.Writer, read func(n int)) error 
 	return out.Flush()
 }
 
-var escapeSequence = regexp.MustCompile(`\\.`)
-
 // Head returns the first rows, at most the given number, as they will be loaded. A nil value is NULL.
 func (t *Table) Head(ctx context.Context, most int) (rows [][]*string, err error) {
 	err = t.eachRow(ctx, nil, func(values [][]byte) error {
 		row := make([]*string, len(values))
 		for i, v := range values {
 			if string(v) != null {
-				row[i] = new(escapeSequence.ReplaceAllStringFunc(string(v), func(e string) string { return string(syntax.Unescaped(e[1])) }))
+				row[i] = new(string(syntax.AppendValue(nil, v, 0, 0))) // a zero byte is escaped, so it can stand for the quote
 			}
 		}
 		if rows = append(rows, row); len(rows) == most {
