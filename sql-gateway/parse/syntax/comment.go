@@ -1,6 +1,7 @@
 package syntax
 
 import (
+	"regexp"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/tidb"
@@ -74,29 +75,15 @@ func (s *Scanner) openingMark() (executable bool, n int) {
 		}
 		return version <= Version, 3 + digits
 	case 'T':
-		return tidbMark(rest)
+		if m := tidbMark.FindStringSubmatch(rest); m != nil {
+			return m[0] == "/*T!" || tidb.CanParseFeature(strings.Split(m[1], ",")...), len(m[0])
+		}
 	}
 	return false, 0
 }
 
-// tidbMark is openingMark for TiDB's /*T! and /*T![feature] comments.
-func tidbMark(rest string) (executable bool, n int) {
-	const prefix = "/*T!"
-	if !strings.HasPrefix(rest, prefix) {
-		return false, 0
-	}
-	if len(rest) == len(prefix) || rest[len(prefix)] != '[' {
-		return true, len(prefix)
-	}
-	end := len(prefix) + 1
-	for end < len(rest) && (classes[rest[end]] >= digit || rest[end] == ',') {
-		end++
-	}
-	if end == len(rest) || rest[end] != ']' {
-		return true, len(prefix)
-	}
-	return tidb.CanParseFeature(strings.Split(rest[len(prefix)+1:end], ",")...), end + 1
-}
+// tidbMark matches the opening mark of TiDB's /*T! and /*T![feature] comments.
+var tidbMark = regexp.MustCompile(`^/\*T!(?:\[([\w$,[:^ascii:]]*)\])?`)
 
 // skippedComment scans a versioned comment that this server does not execute. It may contain one level of nested comments.
 func (s *Scanner) skippedComment() Token {
