@@ -26,7 +26,7 @@ type Position struct {
 
 // compare orders two positions in the log of one server.
 func (p Position) compare(other Position) int {
-	return cmp.Or(compareFiles(p.File, other.File), cmp.Compare(p.Pos, other.Pos))
+	return cmp.Or(cmp.Compare(fileNumber(p.File), fileNumber(other.File)), cmp.Compare(p.Pos, other.Pos))
 }
 
 // progress is a worker's stored record of which transactions are applied.

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"cmp"
 	"context"
 	"errors"
 
@@ -70,9 +69,6 @@ func (g *stopCondition) reachedAt(at Position) bool {
 	}
 	return g.after != nil && g.applied != nil && g.applied.Contain(g.after)
 }
-
-// compareFiles orders log file names by their numeric suffix, which can grow in length.
-func compareFiles(a, b string) int { return cmp.Compare(fileNumber(a), fileNumber(b)) }
 
 // stopAtUntil waits until all submitted transactions are applied and then stops the channel. On success it returns ErrTakenOver,
 // which ends the runner.
