@@ -1,7 +1,6 @@
 package syntax
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/tidb"
@@ -74,16 +73,17 @@ func (s *Scanner) openingMark() (executable bool, n int) {
 			version, digits = version/10, 5
 		}
 		return version <= Version, 3 + digits
-	case 'T':
-		if m := tidbMark.FindStringSubmatch(rest); m != nil {
-			return m[0] == "/*T!" || tidb.CanParseFeature(strings.Split(m[1], ",")...), len(m[0])
+	case 'T': // TiDB's /*T![feature] and /*T!
+		features, listed := strings.CutPrefix(rest, "/*T![")
+		end := strings.IndexFunc(features, func(r rune) bool { return classes[min(r, 0xff)] < digit && r != ',' })
+		if listed && end >= 0 && features[end] == ']' {
+			return tidb.CanParseFeature(strings.Split(features[:end], ",")...), len("/*T![]") + end
+		} else if s.peek(3) == '!' {
+			return true, len("/*T!")
 		}
 	}
 	return false, 0
 }
-
-// tidbMark matches the opening mark of TiDB's /*T! and /*T![feature] comments.
-var tidbMark = regexp.MustCompile(`^/\*T!(?:\[([\w$,[:^ascii:]]*)\])?`)
 
 // skippedComment scans a versioned comment that this server does not execute. It may contain one level of nested comments.
 func (s *Scanner) skippedComment() Token {
