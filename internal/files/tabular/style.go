@@ -10,7 +10,7 @@ import (
 // A column has one notation. If its type is given and bad rows are skipped, that is the notation that reads most of its cells, and
 // a cell in another one is a bad row.
 
-// style is what all values of a column have in common.
+// style holds the properties that all values of a column share.
 type style struct {
 	notations notations // those that read them
 	unit      string
