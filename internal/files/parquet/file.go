@@ -108,6 +108,9 @@ func Open(r io.ReaderAt, size int64) (*File, error) {
 	for _, group := range f.groups {
 		f.NumRows += group.NumRows
 	}
+	if f.NumRows < meta.NumRows { // some writers leave the total at 0
+		return nil, damaged("its row groups have %d of %d rows", f.NumRows, meta.NumRows)
+	}
 	return f, nil
 }
 

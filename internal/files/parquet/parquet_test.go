@@ -130,6 +130,19 @@ func TestDamage(t *testing.T) {
 	require.ErrorContains(t, err, "checksum")
 }
 
+// No damaged bit of the metadata makes a file lose rows without an error.
+func TestDamagedMetadataLosesNoRows(t *testing.T) {
+	data := write(t, randomRows(3), &writer.Uncompressed, 2)
+	end := len(data) - 8
+	for bit := 8 * (end - int(binary.LittleEndian.Uint32(data[end:]))); bit < 8*end; bit++ {
+		data[bit/8] ^= 1 << (bit % 8)
+		if rows, err := read(data); err == nil {
+			require.Len(t, rows, 3, "bit %d", bit)
+		}
+		data[bit/8] ^= 1 << (bit % 8)
+	}
+}
+
 func TestMetadataIsBounded(t *testing.T) {
 	for _, footer := range []string{"\x29\xfc\xff\xff\xff\xff\x07", "\x29\x1c\x48\xff\xff\xff\xff\x07", strings.Repeat("\xfc", 1000)} {
 		_, err := read(append(binary.LittleEndian.AppendUint32([]byte(Magic+footer), uint32(len(footer))), Magic...))
