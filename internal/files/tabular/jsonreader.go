@@ -149,11 +149,14 @@ func (j *jsonReader) skip() (objects bool) {
 func (j *jsonReader) eachElementAt(path string, fn func()) {
 	absent := fmt.Errorf("there is no JSON array at %s", path)
 	j.eachPath("", func(own string) {
-		if own == path && j.peek() == '[' {
+		switch {
+		case own != path || j.peek() != '[':
+			j.skip()
+		case absent == nil:
+			j.fail(fmt.Errorf("there are several JSON arrays at %s", path))
+		default:
 			absent = nil
 			j.each(fn)
-		} else {
-			j.skip()
 		}
 	})
 	j.fail(absent)

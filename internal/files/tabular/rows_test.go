@@ -176,4 +176,6 @@ func TestJSONDocuments(t *testing.T) {
 	}
 	_, err := Survey(t.Context(), []File{inMemory(two)}, with(t, "json-path", "y"))
 	require.ErrorContains(t, err, "no JSON array at y")
+	_, err = Survey(t.Context(), []File{inMemory(`{"a.b":[{"x":1}],"a":{"b":[{"x":2}]}}`)}, with(t, "json-path", "a.b"))
+	require.ErrorContains(t, err, "several JSON arrays at a.b")
 }
