@@ -63,8 +63,26 @@ func (c *accountCopier) createAccounts() {
 			c.attempt("account "+a.sourceName(), func() { c.create(a) })
 		}
 	}
+	c.reportSecondaryPasswords()
 	if len(system) > 0 {
 		c.addNote("The cluster keeps its own system accounts instead of %s.", strings.Join(system, ", "))
+	}
+}
+
+// reportSecondaryPasswords reports the accounts of MySQL 8 that have used RETAIN CURRENT PASSWORD. SHOW CREATE USER omits that.
+func (c *accountCopier) reportSecondaryPasswords() {
+	if len(c.copied) == 0 {
+		return
+	}
+	var rows [][]string
+	const query = "SELECT user, host FROM mysql.user WHERE user_attributes LIKE '%additional_password%'"
+	if c.try(func() { rows = c.from.rows(query) }, codeUnknownColumn) != nil {
+		return
+	}
+	for _, row := range rows {
+		if a := c.find(account{row[0], row[1]}); a != nil {
+			c.addProblem("account %s: secondary passwords are not supported; only the primary one is valid in the cluster", a.account)
+		}
 	}
 }
 

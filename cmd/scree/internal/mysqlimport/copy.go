@@ -156,6 +156,7 @@ func (c *copier) prepareTarget() {
 	find := func() { _, obsolete = c.findObsolete() }
 	if c.Follow { // startReplication replaces them
 		find()
+		c.checkNoSkip()
 	} else if c.try(find, codeSpecificAccessDenied) == nil { // --once needs no replication privilege
 		for _, name := range obsolete {
 			c.step("remove channel "+quoteText(name)+" of an earlier import", func() { c.to.exec(removeChannel(name)...) })

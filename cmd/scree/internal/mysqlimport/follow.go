@@ -46,6 +46,15 @@ func (c *copier) startReplication(at position) {
 		"CHANGE REPLICATION FILTER REPLICATE_DO_DB = ("+strings.Join(replicated, ", ")+")"+channel, "START REPLICA"+channel)
 }
 
+// checkNoSkip fails if the next channel to start would skip transactions.
+func (c *copier) checkNoSkip() {
+	for name, count := range c.to.globals("sql_replica_skip_counter", "sql_slave_skip_counter") {
+		if count != "0" {
+			c.failf("replication would skip transactions: run SET GLOBAL %s = 0 in the cluster", name)
+		}
+	}
+}
+
 // Lag is the replication lag of the cluster.
 type Lag struct {
 	Behind time.Duration

@@ -36,6 +36,11 @@ func TestSwitchChecksChannels(t *testing.T) {
 			require.ErrorContains(t, err, want)
 			require.Equal(t, "0", query(t, f.source, "SELECT @@read_only + 0"))
 		}
+		run(t, f.cluster, "SET GLOBAL sql_replica_skip_counter = 1")
+		_, err := mysqlimport.Copy(t.Context(), of(a, b))
+		require.ErrorContains(t, err, "would skip transactions")
+		run(t, f.cluster, "SET GLOBAL sql_replica_skip_counter = 0")
+
 		first := follow(a, b)
 		refused("does not follow this source for database "+ab, ab)
 		refused("also replicates "+b, a)
@@ -66,7 +71,7 @@ func TestSwitchChecksChannels(t *testing.T) {
 		run(t, f.cluster, "CREATE VIEW scree_b.v AS SELECT 1 AS one")
 
 		run(t, f.source, "INSERT INTO scree_b.t VALUES (1); INSERT INTO "+ab+".t VALUES (2)")
-		_, err := mysqlimport.Switch(t.Context(), of(b, ab, a))
+		_, err = mysqlimport.Switch(t.Context(), of(b, ab, a))
 		require.NoError(t, err)
 		f.requireSame(t, "SELECT * FROM scree_b.t, "+ab+".t AS u")
 		require.Empty(t, query(t, f.cluster, "SHOW REPLICA STATUS"))
