@@ -53,6 +53,7 @@ type committer struct {
 	floor uint64
 	// blockedMax is how long a prewrite waits for others' locks.
 	blockedMax time.Duration
+	yields     bool // see Txn.Yield
 
 	mu    sync.Mutex
 	onePC bool // all keys may go in one request, which commits
@@ -108,7 +109,7 @@ func (t *Txn) Commit(ctx context.Context) error {
 func (t *Txn) newCommitter() *committer {
 	cm := &committer{
 		c: t.c, startTS: t.startTS, fence: t.fence, diskFull: t.diskFull, priority: t.priority, control: t.first.control, buf: &t.buf, onePC: true, async: true,
-		blockedMax: t.c.opts.WriteBudget,
+		blockedMax: t.c.opts.WriteBudget, yields: t.yields,
 	}
 	cm.age, cm.life, cm.stopBeat = t.c.opts.Now().Sub(t.began), lockTTL(t.buf.bytes), func() {}
 	if t.single {

@@ -76,6 +76,7 @@ func (t *Txn) recordGuards(keys [][]byte, exist map[string]bool) (again [][]byte
 			continue
 		}
 		delete(g.values, string(k))
+		t.first.reads.addKeys(t.snap.ts, k) // no lock keeps it absent
 		primaryMissing = primaryMissing || bytes.Equal(k, g.primary)
 	}
 	if !primaryMissing {

@@ -400,7 +400,9 @@ func (t *Txn) release(p *pessimism, keys [][]byte) {
 	if p == nil || len(keys) == 0 {
 		return
 	}
+	newest := p.forUpdateTS
 	for _, k := range keys {
+		newest = max(newest, p.values[string(k)].ts) // ReadNewest may have failed after a lock with a conflict
 		delete(p.values, string(k))
 		delete(p.shared, string(k))
 	}
@@ -408,7 +410,7 @@ func (t *Txn) release(p *pessimism, keys [][]byte) {
 		p.stopHeartbeat() // the next lock is the first one, and chooses the primary
 	}
 	c, startTS := t.c, t.startTS
-	release := pessimisticRollback(startTS, p.forUpdateTS)
+	release := pessimisticRollback(startTS, newest)
 	err := c.sendKeys(c.ctx, c.newBackoff(releaseMax), keys, release)
 	if err == nil {
 		return

@@ -128,7 +128,11 @@ func (cm *committer) severalRequests() {
 func (cm *committer) prewrite(ctx context.Context, bo *Backoff, b itemBatch) error {
 	req := cm.request(b.items)
 	var resp *kvrpcpb.PrewriteResponse
-	through, err := cm.c.takeLocks(ctx, bo, b.region, req.Mutations[0].Key, cm.blockedMax,
+	blockedMax, yields := cm.blockedMax, cm.yields && len(b.items) < len(cm.items)
+	if yields {
+		blockedMax = min(blockedMax, holdingWaitMax)
+	}
+	through, err := cm.c.takeLocks(ctx, bo, b.region, req.Mutations[0].Key, blockedMax,
 		func(st Store, r *Region) (_ *errorpb.Error, _ []*kvrpcpb.KeyError, err error) {
 			if req.MaxCommitTs, err = cm.maxCommitTS(ctx); err != nil {
 				return nil, nil, err
@@ -146,7 +150,12 @@ func (cm *committer) prewrite(ctx context.Context, bo *Backoff, b itemBatch) err
 			}
 			return resp.GetRegionError(), resp.GetErrors(), err
 		})
-	switch {
+	switch blocked, timedOut := errors.AsType[*LockTimeoutError](err); {
+	case timedOut && yields:
+		return &WriteConflictError{Conflict: &kvrpcpb.WriteConflict{
+			StartTs: cm.startTS, ConflictTs: blocked.Lock.GetLockVersion(), Key: blocked.Lock.GetKey(), Primary: cm.primary,
+			Reason: kvrpcpb.WriteConflict_Optimistic,
+		}}
 	case err != nil:
 		return err
 	case !through || b.whole && cm.apart:

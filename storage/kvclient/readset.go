@@ -13,7 +13,8 @@ type readSet struct {
 	mu    sync.Mutex
 	reads []*read // by seq
 	seq   int     // of the next read
-	// lockedSince has the keys that the transaction has locked, each with the timestamp after which nobody else has changed it.
+	// lockedSince has the keys that the transaction has locked, each with the timestamp after which no other transaction has
+	// changed it.
 	lockedSince map[string]uint64
 }
 

@@ -11,19 +11,20 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 )
 
-// A serializable transaction validates its reads, as in FoundationDB and CockroachDB. It behaves as if it ran at one timestamp: that
-// of its commit if it writes, and otherwise that of its last read.
+// A serializable transaction validates its reads, as in FoundationDB and CockroachDB. It behaves as if it ran at one timestamp:
+// that of its commit if it writes, and otherwise that of its last read.
 //
 //   - It tracks the keys and ranges that it reads. A key that it has locked needs no validation.
 //   - Its read timestamp advances (ReadNewest) only if all reads are unchanged up to the new one, so it never sees a phantom.
-//   - Commit prewrites, takes the commit timestamp, and checks that nobody has changed the reads up to it.
+//   - Commit prewrites, takes the commit timestamp, and checks that no other transaction has changed the reads up to it.
 //
 // Validation is a snapshot read of changes. It meets the locks of all transactions that may still commit at or below its timestamp,
 // and makes later ones commit above it. So it needs no state in the stores, and holds against writers of any kind, through splits
 // and changes of leaders.
 //
 // Readers cannot push the commit timestamp of a transaction that validates, because it would have to start again each time. They
-// wait instead. Of two such transactions that meet each other's locks, the younger one fails (wait-die).
+// wait instead. Of two such transactions that meet each other's locks, the younger one fails (wait-die). The holder of a lock
+// may also be waiting for this transaction in its prewrite, so a validation at Commit fails after holdingWaitMax.
 
 // SerializationError says that another transaction has changed what a serializable one has read. Nothing is written. The
 // transaction must be rolled back, and may succeed if it is run again.
@@ -172,9 +173,10 @@ func (v *validation) scan(ctx context.Context, ranges []KeyRange, from uint64, c
 		return nil
 	})
 	q.snap.seen.ignore = []uint64{v.startTS}
+	deadline := v.c.opts.Now().Add(holdingWaitMax)
 	q.resolve = func(ctx context.Context, bo *Backoff, lock *kvrpcpb.LockInfo) error {
-		if v.committing && lock.MinCommitTs == 0 && lock.LockVersion < v.startTS {
-			if st, err := v.c.resolver.status(ctx, bo, v.to, lock); err != nil || st.alive {
+		if v.committing && (lock.MinCommitTs == 0 && lock.LockVersion < v.startTS || v.c.opts.Now().After(deadline)) {
+			if st, err := v.c.resolver.status(ctx, bo, v.to, lock); err != nil || st.alive && !st.pushed {
 				return cmp.Or(err, error(&SerializationError{Key: lock.Key}))
 			}
 		}

@@ -30,6 +30,7 @@ type Txn struct {
 	diskFull          kvrpcpb.DiskFullOpt
 	priority          kvrpcpb.CommandPri
 	single, impatient bool
+	yields            bool // see Yield
 	early             bool // see AcceptEarlyLocks
 	ended             bool // Commit or Rollback was called; the former may be going on in the background
 }
@@ -82,6 +83,14 @@ func (t *Txn) CommitAfterNow() { t.single = false }
 // Impatient makes Commit wait for other transactions' locks but for a moment, and then fail with *LockTimeoutError: for
 // transactions that can be run again, with Lock. Two that commit may wait for each other, and would not find out.
 func (t *Txn) Impatient() { t.impatient = true }
+
+// Yield makes the Commit of an optimistic transaction fail with *WriteConflictError instead of waiting longer than holdingWaitMax
+// for a lock while it may hold others. That ends any deadlock that it is part of. It would conflict anyway if the lock's holder
+// commits.
+func (t *Txn) Yield() { t.yields = true }
+
+// holdingWaitMax bounds a wait of a commit that holds locks. The deadlock detector does not see these waits.
+const holdingWaitMax = time.Second
 
 // Fence says, when a transaction is about to commit, up to which timestamp it may. An error ends the transaction. ctx is that of Commit: a fence
 // that waits does so no longer.

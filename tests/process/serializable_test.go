@@ -18,8 +18,8 @@ import (
 	"github.com/scree-db/scree/tests/listappend"
 )
 
-// TestSerializableThroughFaults has clients read sets of rows by predicates and insert into them, while regions split and each store
-// is killed in turn. The dependencies of the history have no circle at SERIALIZABLE. At REPEATABLE READ they have write skew.
+// TestSerializableThroughFaults has clients read sets of rows by predicates and insert into them, while regions split and each
+// store is killed in turn. The dependencies of the history have no circle at SERIALIZABLE. At REPEATABLE READ they have write skew.
 func TestSerializableThroughFaults(t *testing.T) {
 	parallel(t, heavy, 15)
 	c := startFaultCluster(t)
@@ -34,6 +34,7 @@ func TestSerializableThroughFaults(t *testing.T) {
 		c.stores[i] = c.restarts[i]()
 	}
 	require.NoError(t, listappend.CheckSerializable(h.txns))
+	checkBlockedCommitYields(t, db)
 
 	mustExec(t, db, create...)
 	h = &setHistory{db: db, level: sql.LevelRepeatableRead}
@@ -44,6 +45,29 @@ func TestSerializableThroughFaults(t *testing.T) {
 	}
 	require.NotNil(t, found)
 	require.Equal(t, "write skew", found.Kind, found.Detail)
+}
+
+// checkBlockedCommitYields has an optimistic commit prewrite one region and meet a lock in another. It must not wait for the
+// holder, which may need the keys that it has prewritten.
+func checkBlockedCommitYields(t *testing.T, db *sql.DB) {
+	mustExec(t, db, "CREATE TABLE pair (id INT PRIMARY KEY, n INT)", "INSERT INTO pair VALUES (1, 0), (2, 0)")
+	mustExec(t, db, "SPLIT TABLE pair BY (2)")
+	holder, err := db.Begin()
+	require.NoError(t, err)
+	_, err = holder.Exec("UPDATE pair SET n = 1 WHERE id = 2")
+	require.NoError(t, err)
+	optimistic, err := db.Conn(t.Context())
+	require.NoError(t, err)
+	defer optimistic.Close()
+	for _, statement := range []string{"BEGIN OPTIMISTIC", "UPDATE pair SET n = 2"} {
+		_, err = optimistic.ExecContext(t.Context(), statement)
+		require.NoError(t, err)
+	}
+	_, err = optimistic.ExecContext(t.Context(), "COMMIT")
+	require.ErrorContains(t, err, "9007")
+	_, err = holder.Exec("UPDATE pair SET n = 1 WHERE id = 1")
+	require.NoError(t, err)
+	require.NoError(t, holder.Commit())
 }
 
 // setReads are ways to read a set: by an index, by a scan, by an aggregate and by a join.
