@@ -6,8 +6,8 @@ import (
 )
 
 // isolationCases are scripts in the notation of rowLockCases. The connections a and b have begun a transaction at the level under
-// test; x is in autocommit mode at the default level. A line with a level in brackets, such as [S], runs only at these levels: C for
-// READ COMMITTED, R for REPEATABLE READ and S for SERIALIZABLE.
+// test; x is in autocommit mode at the default level. A line with a level in brackets, such as [S], runs only at these levels: C
+// for READ COMMITTED, R for REPEATABLE READ and S for SERIALIZABLE.
 //
 // The first cases are the anomalies of Kleppmann's Hermitage. Below SERIALIZABLE their outcomes are MySQL's. Where MySQL makes a
 // writer wait for a gap lock, the reader fails with error 1213 instead.
@@ -125,6 +125,13 @@ b commit
 a commit
 [S] x select count(*) from u => rows 0
 
+# a failed validation releases the lock that caused it
+a select count(*) from t where k = 5 => rows 0
+x insert into t values (5, 50, 5) => ok 1
+x update t set v = 11 where id = 1 => ok 1
+[S] a update t set v = 12 where id = 1 => 1213
+x select v from t where id = 1 for update nowait => rows 11
+
 # a newer row is read if earlier reads still hold
 a select count(*) from t where k = 5 => rows 0
 x update t set v = v + 1 => ok 2
@@ -174,6 +181,53 @@ x insert into t values (5, 50, 5) => ok 1
 a insert into u values (1, 1) => ok 1
 [CR] a commit
 [S] a commit => 1213
+
+# optimistic readers of a row do not conflict
+a begin optimistic
+b begin optimistic
+a select v from t where id = 1 => rows 10
+b select v from t where id = 1 => rows 10
+a insert into u values (1, 1) => ok 1
+b insert into u values (2, 1) => ok 1
+a commit
+b commit
+
+# a missing parent is a read
+x alter table u add foreign key (t) references t (id)
+a insert into u values (1, 5) => 1452
+x insert into t values (5, 50, 5) => ok 1
+a insert into u values (1, 1) => ok 1
+[CR] a commit
+[S] a commit => 1213
+
+# a checksum is a read
+a checksum table u
+x insert into u values (1, 1) => ok 1
+a insert into t values (5, 50, 5) => ok 1
+[CR] a commit
+[S] a commit => 1213
+
+# BEGIN fixes the level
+a set session transaction_isolation = 'READ-UNCOMMITTED'
+a commit and chain
+a select count(*) from t where k = 5 => rows 0
+x insert into t values (5, 50, 5) => ok 1
+a insert into u values (1, 1) => ok 1
+[CR] a commit
+[S] a commit => 1213
+
+# statements without tables do not consume SET TRANSACTION
+a commit
+a set transaction isolation level serializable
+a do 1
+a show warnings
+a prepare p from 'select 1'
+a begin
+a commit and chain
+a select count(*) from t where k = 5 => rows 0
+x insert into t values (5, 50, 5) => ok 1
+a insert into u values (1, 1) => ok 1
+a commit => 1213
 
 # an autocommit statement is repeated
 a commit

@@ -51,7 +51,9 @@ func (e tableMaintenance) Row(ctx context.Context, query string) (_ []string, er
 	}
 	hints := e.s.applyHints(ctx, &statement{node: node})
 	defer hints.restore()
-	p, err := e.optimize(e.planContext(), node)
+	with := e.planContext()
+	with.LocksReads = false // it runs outside of lockRows
+	p, err := e.optimize(with, node)
 	if err != nil {
 		return nil, err
 	}

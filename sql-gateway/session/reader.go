@@ -72,8 +72,8 @@ func (r reader) Read(ctx context.Context, req *planner.ReadRequest) (executor.Op
 	return r.pushDown(ctx, dreq, req.Stats)
 }
 
-// mayStopEarly reports whether req is expected to read only a few rows, such as the first of a long range. A serializable transaction
-// runs it in the gateway, where it learns how far the scan has come. Otherwise all of the range would count as read.
+// mayStopEarly reports whether req is expected to read only a few rows, such as the first of a long range. A serializable
+// transaction runs it in the gateway, where it learns how far the scan has come. Otherwise all of the range would count as read.
 func mayStopEarly(req *planner.ReadRequest) bool {
 	return req.Scanned <= localScanRows && len(req.Ranges) <= localScanRanges && passesRows(req.DAG) && !limitsGroups(req.DAG)
 }

@@ -16,20 +16,20 @@ func (s *State) serializable(isolation string) bool {
 	return isolation == "SERIALIZABLE" && !s.vars.At(sysvar.TiDBSkipIsolationLevelCheck).On
 }
 
-// nextIsolation returns the isolation level of a transaction that starts now.
+// nextIsolation returns the isolation level of a transaction that starts now. BEGIN may have fixed it already.
 func (s *State) nextIsolation() string {
-	return cmp.Or(s.next.Isolation, s.vars.At(sysvar.TransactionIsolation).Text)
+	return cmp.Or(s.isolation, s.next.Isolation, s.vars.At(sysvar.TransactionIsolation).Text)
 }
 
 // LocksReads reports whether plain queries in the statement's transaction lock the rows that they read, as MySQL's do under
-// SERIALIZABLE. Writers of these rows then wait. All other conflicts are found by validation; see kvclient.Txn.SetSerializable.
+// SERIALIZABLE. Writers of these rows then wait. All other conflicts, and all those of an optimistic transaction, are found by
+// validation; see kvclient.Txn.SetSerializable.
 func (s *State) LocksReads() bool {
-	if !s.MultiStatement() {
+	switch {
+	case !s.MultiStatement():
 		return false
+	case s.txn != nil:
+		return s.serializable(s.isolation) && s.txn.Pessimistic
 	}
-	isolation := s.isolation
-	if s.txn == nil {
-		isolation = s.nextIsolation()
-	}
-	return s.serializable(isolation) && !s.Historical()
+	return s.serializable(s.nextIsolation()) && s.nextMode() == Pessimistic && !s.Historical()
 }

@@ -148,16 +148,19 @@ func (s *State) Open(ctx context.Context, single Mode) (*Transaction, error) {
 	if !s.MultiStatement() {
 		return s.start(ctx, single, s.nextIsolation())
 	}
-	next := s.consumeNext()
-	if next.ReadTS != 0 {
+	s.isolation = s.nextIsolation()
+	if next := s.consumeNext(); next.ReadTS != 0 {
 		return s.OpenAt(ctx, next.ReadTS)
 	}
-	mode := s.mode
-	if mode == ModeDefault && s.vars.At(sysvar.TiDBTxnMode).Text == "pessimistic" {
-		mode = Pessimistic
+	return s.start(ctx, s.nextMode(), s.isolation)
+}
+
+// nextMode returns the mode of a multi-statement transaction that starts now.
+func (s *State) nextMode() Mode {
+	if s.mode == ModeDefault && s.vars.At(sysvar.TiDBTxnMode).Text == "pessimistic" {
+		return Pessimistic
 	}
-	s.isolation = cmp.Or(next.Isolation, s.vars.At(sysvar.TransactionIsolation).Text)
-	return s.start(ctx, mode, s.isolation)
+	return s.mode
 }
 
 func (s *State) start(ctx context.Context, mode Mode, isolation string) (*Transaction, error) {
@@ -178,6 +181,9 @@ func (s *State) start(ctx context.Context, mode Mode, isolation string) (*Transa
 	}
 	if s.MultiStatement() {
 		kv.AcceptEarlyLocks()
+		if mode != Pessimistic {
+			kv.Yield()
+		}
 	} else {
 		kv.Single()
 	}
@@ -219,13 +225,14 @@ func (s *State) Begin(ctx context.Context, mode Mode, access string) error {
 		return err
 	}
 	s.resolveAccessMode(access)
-	s.begun, s.mode = true, mode
+	s.begun, s.mode, s.isolation = true, mode, s.nextIsolation()
+	s.next.Isolation = ""
 	return nil
 }
 
 // Chain implements COMMIT AND CHAIN. It begins a transaction with the options of the one that just ended.
 func (s *State) Chain() {
-	s.begun, s.txnOptions, s.next.Isolation = true, s.last, s.last.isolation
+	s.begun, s.txnOptions = true, s.last
 }
 
 // resolveAccessMode decides whether the new transaction is read-only. explicit has precedence over SET TRANSACTION, whose setting
