@@ -119,7 +119,8 @@ func (g storeRegistry) checkStore(store *metapb.Store) error {
 	}
 	if mine.Compare(g.minVersion) < 0 {
 		return refuse(pdpb.ErrorType_INCOMPATIBLE_VERSION,
-			"version %s cannot read the cluster's data, which needs %s: start it with the release of the others", store.Version, g.minVersion)
+			"version %s cannot read the cluster's data, which needs %s: start it with the release of the others",
+			store.Version, g.minVersion)
 	}
 	least := g.clusterVersion()
 	if old := g.stores[store.Id]; old != nil && old.Meta.PhysicallyDestroyed && mine.Compare(least) < 0 {

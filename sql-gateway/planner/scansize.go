@@ -98,7 +98,8 @@ func readsFirstRows(q *Query) bool {
 	return true
 }
 
-// onlyRead returns the scans of keys and of rows of a plan that reads one table once, and otherwise nil. They differ in an index lookup.
+// onlyRead returns the scans of keys and of rows of a plan that reads one table once, and otherwise nil. They differ in an index
+// lookup.
 func onlyRead(p physical.Node) (keys, rows *physical.Scan) {
 	for {
 		if l, ok := p.(*physical.Lookup); ok && l.Merged == nil {

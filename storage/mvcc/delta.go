@@ -19,7 +19,8 @@ import (
 type Delta []byte
 
 const (
-	// deltaShare and deltaBytesMax bound a delta: to an eighth of the value, and to what a write record can hold without slowing scans.
+	// deltaShare and deltaBytesMax bound a delta: to an eighth of the value, and to what a write record can hold without slowing
+	// scans.
 	deltaShare    = 8
 	deltaBytesMax = 32 << 10
 	// deltaGrowthMax is how many times as long as its base a value may be.

@@ -227,7 +227,8 @@ type garbage struct {
 	run         []uint64 // up to engine.RangeWorth commit timestamps of a row of neighbours
 	length      int
 	first, last uint64 // commit timestamps of the row's ends
-	// valueTS is the long value of the put before, which has been kept or deleted with it. Consecutive puts may share it; see mvcc.Delta.
+	// valueTS is the long value of the put before, which has been kept or deleted with it. Consecutive puts may share it; see
+	// mvcc.Delta.
 	valueTS  uint64
 	hasValue bool
 }

@@ -38,7 +38,7 @@ type ManagerOptions struct {
 	ResponseBytesMax int
 	// LongRecords tells whether all stores read write records with up to mvcc.RecordValueMax bytes of a value; nil: they do.
 	LongRecords func() bool
-	// Deltas tells whether all stores read records with an mvcc.Delta; nil: they do. It is asked only when one could be written.
+	// Deltas reports whether all stores read records with an mvcc.Delta; nil means yes. It is called only if one could be written.
 	Deltas func() bool
 	// DeltaValueMin is the length from which a value is compared with the one that it replaces, 16 KiB by default.
 	DeltaValueMin int

@@ -136,7 +136,9 @@ func TestAnomaliesOfSets(t *testing.T) {
 		name, want string
 		history    []Txn
 	}{
-		{"inserts commute", "", []Txn{txn(0, 9, add("x", 1)), txn(0, 9, add("x", 2)), txn(0, 9, read("x", 2)), txn(0, 9, read("x", 1, 2))}},
+		{"inserts commute", "", []Txn{
+			txn(0, 9, add("x", 1)), txn(0, 9, add("x", 2)), txn(0, 9, read("x", 2)), txn(0, 9, read("x", 1, 2)),
+		}},
 		{"unknown and not seen", "", []Txn{became(Unknown, 0, add("x", 1)), txn(1, 2, read("x"))}},
 		{"own insert", "", []Txn{txn(0, 9, read("x"), add("x", 1), read("x", 1))}},
 		{"own insert missing", "own writes", []Txn{txn(0, 9, add("x", 1), read("x"))}},

@@ -50,7 +50,7 @@ func (c *checker) checkSetReads() error {
 			for _, val := range op.Read {
 				v := version{op.Key, val}
 				if w, ok := c.writers[v]; !ok || c.history[w].Status == Aborted {
-					return &Anomaly{"aborted read", fmt.Sprintf("T%d read %d of %s, which nobody has committed", i, val, op.Key)}
+					return &Anomaly{"aborted read", fmt.Sprintf("T%d read %d of %s, which is not committed", i, val, op.Key)}
 				}
 				c.seen[v] = true
 			}
