@@ -137,7 +137,7 @@ func (p *parser) declareHandler(b *Block) {
 		h.Conditions = append(h.Conditions, p.handlerCondition())
 	}
 	if p.scope != nil && p.Err == nil {
-		p.checkHandler(b, h)
+		p.checkHandler(h)
 		leave := p.enter(&scope{barrier: true})
 		defer leave()
 	}
@@ -146,15 +146,10 @@ func (p *parser) declareHandler(b *Block) {
 }
 
 // checkHandler rejects h if one of its conditions already has a handler in the block, or is listed twice.
-func (p *parser) checkHandler(b *Block, h *Handler) {
-	seen := make(map[Condition]bool)
-	for _, other := range append(b.Handlers, h) {
-		for _, c := range other.Conditions {
-			if seen[c] {
-				p.Fail(sqlerr.New(mysql.ErrSpDupHandler))
-				return
-			}
-			seen[c] = true
+func (p *parser) checkHandler(h *Handler) {
+	for _, c := range h.Conditions {
+		if !p.scope.add(c, h) {
+			p.Fail(sqlerr.New(mysql.ErrSpDupHandler))
 		}
 	}
 }

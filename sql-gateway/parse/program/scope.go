@@ -12,7 +12,7 @@ import (
 // scope holds the names that a block declares.
 type scope struct {
 	parent *scope
-	names  map[any]any // from nameOf[T] to T
+	names  map[any]any // from nameOf[T] to T, and from a Condition to its handler
 	label  string
 	loops  bool
 	// barrier is true for the scope of a handler body. LEAVE and ITERATE cannot refer to labels outside it.
@@ -47,13 +47,19 @@ type nameOf[T any] string
 
 // define declares a name in the current scope. If that has it already, the parser fails with the code duplicate.
 func define[T any](p *parser, name string, meaning T, duplicate uint16) {
-	key := nameOf[T](strings.ToLower(name))
-	if p.scope.names == nil {
-		p.scope.names = make(map[any]any)
-	} else if p.scope.names[key] != nil {
+	if !p.scope.add(nameOf[T](strings.ToLower(name)), meaning) {
 		p.Fail(sqlerr.New(duplicate, name))
 	}
-	p.scope.names[key] = meaning
+}
+
+// add sets an entry of names, and reports whether it is new.
+func (s *scope) add(key, meaning any) bool {
+	if s.names == nil {
+		s.names = make(map[any]any)
+	}
+	_, had := s.names[key]
+	s.names[key] = meaning
+	return !had
 }
 
 // lookUp resolves a name, innermost scope first. It returns the zero value if there is no such name.
