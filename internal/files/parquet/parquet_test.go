@@ -137,7 +137,7 @@ func TestDamagedMetadataLosesNoRows(t *testing.T) {
 	for bit := 8 * (end - int(binary.LittleEndian.Uint32(data[end:]))); bit < 8*end; bit++ {
 		data[bit/8] ^= 1 << (bit % 8)
 		if rows, err := read(data); err == nil {
-			require.Len(t, rows, 3, "bit %d", bit)
+			require.Len(t, rows, 3, "bit %d of %x", bit%8, data[bit/8-8:bit/8+8])
 		}
 		data[bit/8] ^= 1 << (bit % 8)
 	}

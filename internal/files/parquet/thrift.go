@@ -13,7 +13,7 @@ import (
 // take no memory and a writer's mistakes in them do no harm.
 type fileMetadata struct {
 	Schema     []format.SchemaElement `thrift:"2,required"`
-	NumRows    int64                  `thrift:"3,optional"`
+	NumRows    int64                  `thrift:"3,required"`
 	RowGroups  []rowGroup             `thrift:"4,required"`
 	Properties []struct {
 		Key   string `thrift:"1,optional"`
