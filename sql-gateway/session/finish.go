@@ -53,7 +53,7 @@ func (e *execution) commitAndReply(res *result) error {
 // over to the next statement.
 func usesNoTransaction(n ast.Node) bool {
 	switch stmt := n.(type) {
-	case *ast.SetStmt, *ast.ShowStmt, *ast.DoStmt, *ast.UseStmt, *ast.PrepareStmt, *ast.DeallocateStmt:
+	case *ast.SetStmt, *ast.ShowStmt, *ast.DoStmt, *ast.UseStmt, *ast.PrepareStmt, *ast.DeallocateStmt, *ast.SavepointStmt:
 		return true
 	case *ast.SelectStmt:
 		return stmt.From == nil

@@ -220,6 +220,7 @@ a insert into u values (1, 1) => ok 1
 a commit
 a set transaction isolation level serializable
 a do 1
+a savepoint p
 a show warnings
 a prepare p from 'select 1'
 a begin
