@@ -10,7 +10,7 @@ import (
 // row without reading anything, and a read is a predicate read of all rows of the set, in any order. Inserts commute, so there are
 // no ww edges. A read has a wr edge from each insert that it shows, and an rw edge to each committed one that it lacks: a phantom.
 //
-// A circle with two rw edges in a row is "write skew", the only kind that snapshot isolation allows. Others are "read skew".
+// A cycle with two rw edges in a row is "write skew", the only kind that snapshot isolation allows. Others are "read skew".
 func CheckSerializable(history []Txn) error {
 	c := &checker{history: history, writers: map[version]int{}, finals: map[version]bool{}, seen: map[version]bool{}}
 	if err := c.findWriters(); err != nil {
@@ -29,8 +29,8 @@ func CheckSerializable(history []Txn) error {
 		}
 	}
 	c.addTime(g)
-	if circle := g.circle(); circle != nil {
-		return c.describeSkew(circle)
+	if cycle := g.circle(); cycle != nil {
+		return c.describeSkew(cycle)
 	}
 	return nil
 }
@@ -84,17 +84,17 @@ func (c *checker) addSetRead(g *graph, reader int, op Op, inserts []int) {
 	}
 }
 
-func (c *checker) describeSkew(circle []step) error {
+func (c *checker) describeSkew(cycle []step) error {
 	name := "read skew"
 	var b strings.Builder
-	for i, s := range circle {
+	for i, s := range cycle {
 		if s.from < len(c.history) {
 			b.WriteString(c.show(s.from))
 		}
 		for _, k := range s.kinds {
 			fmt.Fprintf(&b, "-%s-> ", k)
 		}
-		if slices.Contains(s.kinds, rw) && slices.Contains(circle[(i+1)%len(circle)].kinds, rw) {
+		if slices.Contains(s.kinds, rw) && slices.Contains(cycle[(i+1)%len(cycle)].kinds, rw) {
 			name = "write skew"
 		}
 	}

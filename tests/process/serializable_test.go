@@ -19,7 +19,7 @@ import (
 )
 
 // TestSerializableThroughFaults has clients read sets of rows by predicates and insert into them, while regions split and each
-// store is killed in turn. The dependencies of the history have no circle at SERIALIZABLE. At REPEATABLE READ they have write skew.
+// store is killed in turn. The dependencies of the history have no cycle at SERIALIZABLE. At REPEATABLE READ they have write skew.
 func TestSerializableThroughFaults(t *testing.T) {
 	parallel(t, heavy, 15)
 	c := startFaultCluster(t)

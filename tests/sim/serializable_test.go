@@ -17,7 +17,7 @@ import (
 )
 
 // TestSerializable runs seeds of chaos in which serializable transactions of all kinds scan ranges and insert keys into them. Their
-// dependencies have no circle.
+// dependencies have no cycle.
 func TestSerializable(t *testing.T) {
 	eachOfSeeds(t, max(*seeds/4, 1), func(w *raftsim.World) error { return runSets(w, true) })
 }
