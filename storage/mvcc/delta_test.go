@@ -24,7 +24,7 @@ func contents(n int) map[string][]byte {
 
 // A delta restores its value after any edits.
 func TestDeltaRoundTrip(t *testing.T) {
-	kinds, made := contents(8000), 0
+	kinds, cases, made := contents(8000), 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		base := kinds[rapid.SampledFrom([]string{"random", "constant", "records"}).Draw(t, "kind")]
 		base = base[rapid.IntRange(0, len(base)).Draw(t, "cut"):]
@@ -34,6 +34,7 @@ func TestDeltaRoundTrip(t *testing.T) {
 			to := min(from+rapid.IntRange(0, 200).Draw(t, "removed"), len(value))
 			value = slices.Replace(value, from, to, drawBytes(t, "inserted", 100)...)
 		}
+		cases++
 		d := NewDelta(7, base, value)
 		if d == nil {
 			return
@@ -44,7 +45,7 @@ func TestDeltaRoundTrip(t *testing.T) {
 		require.Equal(t, "kept"+string(value), string(got))
 		require.EqualValues(t, 7, d.BaseTS())
 	})
-	require.Greater(t, made, 30)
+	require.Greater(t, made, cases*30/100)
 }
 
 // Columns before, between and after two blobs change their values and lengths. The delta does not grow with the blobs.
