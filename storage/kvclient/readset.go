@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"slices"
 	"sync"
+
+	"github.com/cockroachdb/crlib/crbytes"
 )
 
 // readSet holds the keys and ranges that a serializable transaction has read. Its methods are safe for concurrent use, and those
@@ -125,7 +127,7 @@ func condense(reads []*read, n int) []*read {
 	shared := make([]int, len(reads)) // with the read before
 	gaps := make([]int, len(reads)-1)
 	for i := range gaps {
-		gaps[i], shared[i+1] = i+1, commonPrefixLen(reads[i].Start, reads[i+1].Start)
+		gaps[i], shared[i+1] = i+1, crbytes.CommonPrefix(reads[i].Start, reads[i+1].Start)
 	}
 	slices.SortStableFunc(gaps, func(a, b int) int { return cmp.Compare(shared[a], shared[b]) })
 	cuts := append(gaps[:n-1], len(reads))
@@ -153,13 +155,6 @@ func laterEnd(a, b []byte) []byte {
 		return a
 	}
 	return b
-}
-
-func commonPrefixLen(a, b []byte) (n int) {
-	for n < len(a) && n < len(b) && a[n] == b[n] {
-		n++
-	}
-	return n
 }
 
 // union returns the keys of reads as ascending and disjoint ranges. It sorts reads.

@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+
+	"github.com/cockroachdb/crlib/crbytes"
 )
 
 // Delta is a long value that is stored as its difference from an older value of the key, its base. An update of a few columns
@@ -59,7 +61,7 @@ func nextMatch(base []byte, from int, value []byte, reach int) (n, offset, lengt
 		for n > 0 && offset > 0 && value[n-1] == base[offset-1] {
 			n, offset = n-1, offset-1
 		}
-		return n, offset, commonPrefix(value[n:], base[offset:])
+		return n, offset, crbytes.CommonPrefix(value[n:], base[offset:])
 	}
 	return len(value), 0, 0
 }
@@ -74,18 +76,6 @@ func indexNear(base, anchor []byte, from, window int) int {
 		return start + i
 	}
 	return -1
-}
-
-func commonPrefix(a, b []byte) (n int) {
-	const chunk = 512
-	end := min(len(a), len(b))
-	for n+chunk <= end && bytes.Equal(a[n:n+chunk], b[n:n+chunk]) {
-		n += chunk
-	}
-	for n < end && a[n] == b[n] {
-		n++
-	}
-	return n
 }
 
 // BaseTS returns the start timestamp under which CFDefault has the base.
