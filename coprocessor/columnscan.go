@@ -35,6 +35,7 @@ type columnScan struct {
 	keys                   []columnar.ColumnKey
 	zones                  *zoneFilter
 	served                 bool // segments serve a part of the ranges
+	prioritized            bool
 	planned                bool
 	plans                  []*columnar.Plan // of each range; nil until open
 	pieces                 []piece          // that are yet to be read
@@ -153,6 +154,9 @@ func (s *columnScan) openPlans(ctx context.Context) error {
 		if !slices.ContainsFunc(p.Spans, func(span columnar.Span) bool { return span.FromRows }) {
 			continue
 		}
+		if read.Unlimited && len(read.Context.GetCommittedLocks()) > 0 {
+			s.prioritize() // it reads through locks, so it does not depend on their commit either
+		}
 		changed, err := run.e.replicas.PrepareScan(ctx, read, s.spaces[i], kr, p)
 		if err == nil && (changed || p.Detached) { // another task may have attached the segments meanwhile
 			var better *columnar.Plan
@@ -169,8 +173,14 @@ func (s *columnScan) openPlans(ctx context.Context) error {
 }
 
 func (s *columnScan) markServed() {
-	if !s.served {
-		s.served = true
+	s.served = true
+	s.prioritize()
+}
+
+// prioritize lets the scan go before background work; see ScanPriority.
+func (s *columnScan) prioritize() {
+	if !s.prioritized {
+		s.prioritized = true
 		s.run.e.opts.Scans.beginScan()
 	}
 }
@@ -332,7 +342,7 @@ func (s *columnScan) Close() error {
 		RowsFromColumns: uint64(s.counts.rows - s.counts.delta), RowsFromDeltas: uint64(s.counts.delta),
 		RowsSkipped: uint64(s.counts.skipped), RowsFromRows: uint64(s.reader.Stats().ProcessedKeys),
 	})
-	if s.served {
+	if s.prioritized {
 		s.run.e.opts.Scans.endScan()
 	}
 	for _, p := range s.plans {

@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/storage/columnar/replicas"
 )
 
-// ScanPriority lets columnar scans go before the work that a large write leaves behind: its secondary commits, flushes and
+// ScanPriority lets large scans go before the work that a large write leaves behind: its secondary commits, flushes and
 // compactions. That work occupies every CPU for seconds, and scans do not depend on it. It is safe for concurrent use.
 type ScanPriority struct {
 	now   func() time.Time

@@ -36,7 +36,7 @@ type Config struct {
 	SplitBytes uint64 // size of the parts that a grown region is split into, 256 MiB
 	MaxBytes   uint64 // size at which a region is split, 384 MiB
 
-	// TableBytesMin is how much a write must append to the data, behind all that is there, for that to become a table: 1 MiB. See Deps.Ingests.
+	// TableBytesMin is the size from which the dense or appended puts of a write become SSTables: 1 MiB. See Deps.Ingests.
 	TableBytesMin int
 
 	EntryBytesMax   int   // of one write, 64 MiB; larger ones fail with RaftEntryTooLarge
@@ -109,10 +109,12 @@ type Deps struct {
 	Guard     ReadGuard     // nil: all questions of reads are answered by consent
 	Writes    WriteObserver // nil: nobody looks
 	Ingests   func() bool   // tells whether all stores of the cluster know ingestions; nil: they do not
-	Clock     Clock         // nil: SystemClock
-	Tasks     Tasks         // nil: goroutines; see Stepper
-	Rand      *rand.Rand    // spreads periodic work; nil: not spread
-	Logger    *slog.Logger  // nil: slog.Default()
+	// IngestsLocks reports whether they can all ingest locks too; nil: they cannot.
+	IngestsLocks func() bool
+	Clock        Clock        // nil: SystemClock
+	Tasks        Tasks        // nil: goroutines; see Stepper
+	Rand         *rand.Rand   // spreads periodic work; nil: not spread
+	Logger       *slog.Logger // nil: slog.Default()
 }
 
 // Receiver is a store as a transport sees it: *Store.
@@ -302,6 +304,9 @@ func (d Deps) withDefaults() Deps {
 	}
 	if d.Writes == nil {
 		d.Writes = noWrites{}
+	}
+	if d.IngestsLocks == nil {
+		d.IngestsLocks = func() bool { return false }
 	}
 	if d.Ingests == nil {
 		d.Ingests = func() bool { return false }

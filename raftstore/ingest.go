@@ -14,7 +14,7 @@ import (
 )
 
 // SSTable ingestion. Sorted data is replicated as SSTables, which each replica adds to its data engine without going through the
-// memtable. This applies to Ingest and to the append-only part of large writes. The SSTables are stored in the raft entry itself,
+// memtable. This applies to Ingest and to large writes (see extractTables). The SSTables are stored in the raft entry itself,
 // so lagging replicas, crashes and leader changes need no special handling.
 //
 //	build SSTables -> propose one entry -> commit -> write and ingest the files (later entries wait) -> respond
@@ -26,10 +26,11 @@ import (
 // ingester builds SSTables from large writes, and flushes the data engine periodically while SSTables are being ingested. It is
 // safe for concurrent use.
 type ingester struct {
-	cfg     *Config
-	log     *slog.Logger
-	data    *engine.Engine
-	ingests func() bool // see Deps.Ingests
+	cfg  *Config
+	log  *slog.Logger
+	data *engine.Engine
+	// ingests and ingestsLocks are those of Deps.
+	ingests, ingestsLocks func() bool
 
 	ingested atomic.Int64 // bytes of ingest entries applied since flushIngested last flushed
 }
@@ -68,7 +69,7 @@ type TableWriter struct {
 	first, last []byte
 }
 
-// Put adds a pair to any column family except storage.CFLock. The caller may reuse the slices.
+// Put adds a pair. The caller may reuse the slices.
 func (w *TableWriter) Put(cf storage.CF, key, value []byte) error {
 	if w.first == nil || bytes.Compare(key, w.first) < 0 {
 		w.first = append(w.first[:0], key...)
@@ -119,85 +120,6 @@ func (wr *writer) Ingest(ctx context.Context, at storage.Region, t *Tables, o st
 	return wr.router.propose(ctx, p, &proposal{
 		payload: payload, kind: kindIngest, version: version, wanted: at.Term, charged: wr.admission, size: charged,
 	})
-}
-
-// extractTables moves the append-only puts of a large write, such as a bulk load of ascending rows, into SSTables, and returns them
-// with the remaining changes. A put qualifies if its key is greater than every existing key in the write's key span. Such SSTables
-// go directly to the bottom level, bypass memtables and compactions, and are not rebuilt by followers. If too few bytes qualify, it
-// returns nil and mods.
-//
-// The SSTables may become visible before the rest of the write. The writing transaction blocks reads at its timestamp until the
-// whole write is applied (txn.Concurrency); other reads see none of it.
-func (ig *ingester) extractTables(mods []storage.Modify, size int) (*Tables, []storage.Modify) {
-	if size < ig.cfg.TableBytesMin || !ig.ingests() {
-		return nil, mods
-	}
-	lastKeys, ok := ig.lastExistingKeys(mods)
-	if !ok {
-		return nil, mods
-	}
-	inTable, bytes := make([]bool, len(mods)), 0
-	for i := range mods {
-		m := &mods[i]
-		if from := lastKeys[m.CF]; from != nil && string(m.Key) > *from {
-			inTable[i] = true
-			bytes += len(m.Key) + len(m.Value)
-		}
-	}
-	if bytes < ig.cfg.TableBytesMin {
-		return nil, mods
-	}
-	w := ig.NewTableWriter()
-	var rest []storage.Modify
-	for i := range mods {
-		if !inTable[i] {
-			rest = append(rest, mods[i])
-		} else if err := w.Put(mods[i].CF, mods[i].Key, mods[i].Value); err != nil {
-			w.Abort()
-			ig.log.Warn("cannot build an SSTable from a write", "err", err)
-			return nil, mods
-		}
-	}
-	t, err := w.Finish()
-	if err != nil {
-		ig.log.Warn("cannot build an SSTable from a write", "err", err)
-		return nil, mods
-	}
-	return t, rest
-}
-
-// lastExistingKeys returns the greatest existing key within the key span of a write, or "" if there is none, for each of CFWrite
-// and CFDefault that the write touches. ok is false if the keys in these families are not ascending, if the write deletes from
-// them, or if it deletes any range.
-func (ig *ingester) lastExistingKeys(mods []storage.Modify) (last map[storage.CF]*string, ok bool) {
-	spans := map[storage.CF]*[2][]byte{storage.CFWrite: {}, storage.CFDefault: {}}
-	for i := range mods {
-		m := &mods[i]
-		span := spans[m.CF]
-		if span == nil && m.Op != storage.OpDeleteRange {
-			continue
-		}
-		if span == nil || m.Op != storage.OpPut || span[1] != nil && bytes.Compare(span[1], m.Key) >= 0 {
-			return nil, false
-		}
-		if span[0] == nil {
-			span[0] = m.Key
-		}
-		span[1] = m.Key
-	}
-	last = map[storage.CF]*string{}
-	for cf, span := range spans {
-		if span[0] == nil {
-			continue
-		}
-		key, err := ig.data.Last(cf, span[0], span[1])
-		if err != nil {
-			return nil, false // a later read reports the error
-		}
-		found := string(key)
-		last[cf] = &found
-	}
-	return last, true
 }
 
 // encodeIngest returns the entry payload for SSTables and the changes that accompany them.
@@ -260,6 +182,15 @@ func (l *applyLoop) applyIngest(a *applier, index uint64, body []byte) error {
 		return err
 	}
 	a.bytes += in.size
+	if l.shown {
+		err := l.store.ingester.eachPut(in.tables, func(m storage.Modify) error {
+			l.store.writes.ObservePut(m.CF, m.Key, m.Value)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
 	l.noteApplied(a, in.tables, in.changes)
 	return l.applyWrite(a, in.changes)
 }

@@ -2,6 +2,7 @@ package raftstore
 
 import (
 	"log/slog"
+	"strings"
 	"testing"
 	"time"
 
@@ -109,11 +110,12 @@ func TestIngestChecksRegion(t *testing.T) {
 	d.close(t)
 }
 
-// The append-only part of a large write is ingested as an SSTable and the rest is applied normally, with the same result.
-func TestLargeAppendIsIngested(t *testing.T) {
-	d := openDisk(t, vfs.NewMem())
+// The dense or appended puts of a large write are ingested as SSTables and the rest is applied normally, with the same result.
+func TestLargeWriteIsIngested(t *testing.T) {
+	d, upgraded := openDisk(t, vfs.NewMem()), true
 	s, err := Open(Config{StoreID: 1, TableBytesMin: 12}, Deps{
 		Data: d.data, Log: d.log, Logger: slog.New(slog.DiscardHandler), Ingests: func() bool { return true },
+		IngestsLocks: func() bool { return upgraded },
 	})
 	require.NoError(t, err)
 	require.NoError(t, s.Bootstrap(testRegion()))
@@ -121,6 +123,13 @@ func TestLargeAppendIsIngested(t *testing.T) {
 	puts := func(value string, keys ...string) (mods []storage.Modify) {
 		for _, k := range keys {
 			mods = append(mods, storage.Modify{Op: storage.OpPut, CF: storage.CFWrite, Key: []byte(k), Value: []byte(value)})
+		}
+		return mods
+	}
+	locks := func(value string, keys ...string) []storage.Modify {
+		mods := puts(value, keys...)
+		for i := range mods {
+			mods[i].CF = storage.CFLock
 		}
 		return mods
 	}
@@ -132,6 +141,9 @@ func TestLargeAppendIsIngested(t *testing.T) {
 		{puts("behind", "c6", "c7"), true},
 		{puts("partly", "c2", "c4", "d1", "d2"), true},
 		{puts("between", "c0", "c8"), false},
+		{puts(strings.Repeat("dense", 100), "c0", "c8"), true},
+		{locks("locked", "g1", "g2"), true},
+		{append(locks("relocked", "i1", "i2"), storage.Modify{Op: storage.OpDelete, CF: storage.CFLock, Key: []byte("g2")}), false},
 		{puts("unsorted", "f2", "f1", "f3"), false},
 		{append(puts("unlocked", "g1", "g2"), storage.Modify{Op: storage.OpDelete, CF: storage.CFLock, Key: []byte("g1")}), true},
 		{append(puts("replaced", "h1", "h2"), storage.Modify{Op: storage.OpDelete, CF: storage.CFWrite, Key: []byte("g1")}), false},
@@ -147,6 +159,10 @@ func TestLargeAppendIsIngested(t *testing.T) {
 			}
 		}
 	}
+	upgraded = false
+	mods := locks("for an old store", "j1", "j2")
+	tables, _ := s.extractTables(mods, writeBytes(mods))
+	require.Nil(t, tables)
 	require.NoError(t, s.Stop())
 	d.close(t)
 }

@@ -28,6 +28,7 @@ type Engine struct {
 	flushed    chan struct{} // of capacity 1, see Flushed
 	views      views
 	presence   presence
+	overlaps   overlapBackoff
 	versions   *versionCache
 	dead       deadSpans
 	damage     damage

@@ -17,7 +17,7 @@ type compactions struct {
 	db       pebble.DBForCompaction
 	running  int
 	released bool
-	held     bool // after a failure
+	holds    int // see hold
 	closed   bool
 	granting bool       // a goroutine calls db
 	idle     *sync.Cond // of mu: granting has ended
@@ -51,18 +51,22 @@ const retryAfter = time.Second
 
 // failed is called with the database locked.
 func (c *compactions) failed() {
+	c.hold()(retryAfter)
+}
+
+// hold keeps compactions from beginning, until some time after release is called.
+func (c *compactions) hold() (release func(after time.Duration)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.held || c.closed {
-		return
+	c.holds++
+	return func(after time.Duration) {
+		time.AfterFunc(after, func() {
+			c.mu.Lock()
+			c.holds--
+			c.mu.Unlock()
+			c.grant()
+		})
 	}
-	c.held = true
-	time.AfterFunc(retryAfter, func() {
-		c.mu.Lock()
-		c.held = false
-		c.mu.Unlock()
-		c.grant()
-	})
 }
 
 // Register implements pebble.CompactionScheduler.
@@ -90,7 +94,7 @@ func (c *compactions) TrySchedule() (bool, pebble.CompactionGrantHandle) {
 }
 
 func (c *compactions) mayStart() bool {
-	return c.released && !c.held && !c.closed && c.running < c.db.GetAllowedWithoutPermission()
+	return c.released && c.holds == 0 && !c.closed && c.running < c.db.GetAllowedWithoutPermission()
 }
 
 // UpdateGetAllowedWithoutPermission implements pebble.CompactionScheduler. It is followed by a TrySchedule, unless Pebble knows

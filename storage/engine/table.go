@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/objstorage"
 	"github.com/cockroachdb/pebble/v2/sstable"
@@ -46,12 +48,8 @@ type familyTable struct {
 // NewTableWriter returns a writer of tables for Engine.IngestTables, on this store or another.
 func (e *Engine) NewTableWriter() *TableWriter { return &TableWriter{e: e} }
 
-// Put adds a pair. The keys of each column family must be in strictly ascending order. The caller may reuse the slices. Put rejects
-// storage.CFLock, because ingestion would bypass the lock-key cache (see presence).
+// Put adds a pair. The keys of each column family must be in strictly ascending order. The caller may reuse the slices.
 func (t *TableWriter) Put(cf storage.CF, key, value []byte) error {
-	if cf == storage.CFLock {
-		return errors.New("write table: locks cannot be ingested")
-	}
 	w := t.family(cf)
 	t.key = familyKey(t.key[:0], cf, key)
 	if err := w.Set(t.key, value); err != nil {
@@ -97,9 +95,12 @@ func (t *TableWriter) Abort() {
 }
 
 // IngestTables adds the contents of tables atomically, bypassing the memtable. They are newer than all earlier commits. They are
-// durable on return even without a write-ahead log, in which case a crash may still lose earlier commits. The exception is an
-// ingestion that overlaps a damaged table: it is committed as an ordinary unsynced batch.
+// durable on return even without a write-ahead log, in which case a crash may still lose earlier commits. The exceptions are
+// committed as an ordinary unsynced batch: an ingestion that overlaps a damaged table, and those that overlapBackoff diverts.
 func (e *Engine) IngestTables(tables []Table) error {
+	if e.overlaps.diverts() {
+		return e.putTables(tables)
+	}
 	var names []string
 	var spans []span
 	for _, t := range tables {
@@ -113,7 +114,17 @@ func (e *Engine) IngestTables(tables []Table) error {
 			return errors.Join(fmt.Errorf("write table to ingest: %w", err), e.removeFiles(names))
 		}
 	}
-	err := e.withInvalidation(spans, func() error { return e.db.Ingest(context.Background(), names) })
+	if e.Pressure().Sublevels < batchedSublevelsMax {
+		defer e.compactions.hold()(ingestionGap)
+	}
+	locks := presenceChanges{missed: slices.ContainsFunc(spans, func(s span) bool { return storage.CF(s.lower[0]) == storage.CFLock })}
+	e.presence.enter(&locks)
+	err := e.withInvalidation(spans, func() error {
+		stats, err := e.db.IngestWithStats(context.Background(), names)
+		e.overlaps.note(stats.MemtableOverlappingFiles > 0)
+		return err
+	})
+	e.presence.settle(&locks)
 	if IsDamaged(err) { // an existing table, which Pebble reads to choose the level of the new ones
 		return errors.Join(e.putTables(tables), e.removeFiles(names))
 	}
@@ -122,6 +133,29 @@ func (e *Engine) IngestTables(tables []Table) error {
 	}
 	return e.views.committed()
 }
+
+// The SSTables of a large transaction arrive one after another, and neighbours overlap the same table of a lower level. Compactions
+// therefore wait until none has come for ingestionGap, unless level 0 has batchedSublevelsMax sublevels.
+const ingestionGap, batchedSublevelsMax = 500 * time.Millisecond, 4
+
+// overlapBackoff keeps ingestions from causing a flush each. One that overlaps the memtable waits until that is flushed. If this
+// happens repeatedly, others are writing among its keys, and the next tables go through the memtable. It is safe for concurrent use.
+type overlapBackoff struct {
+	streak   atomic.Int32 // consecutive ingestions that overlapped
+	diverted atomic.Int32 // how many are still to be diverted, if positive
+}
+
+const overlapStreakMax, overlapDiversions = 3, 16
+
+func (o *overlapBackoff) note(overlapped bool) {
+	if !overlapped {
+		o.streak.Store(0)
+	} else if o.streak.Add(1) >= overlapStreakMax {
+		o.diverted.Store(overlapDiversions)
+	}
+}
+
+func (o *overlapBackoff) diverts() bool { return o.diverted.Load() > 0 && o.diverted.Add(-1) >= 0 }
 
 // putTables writes the contents of tables through the memtable.
 func (e *Engine) putTables(tables []Table) error {

@@ -79,10 +79,34 @@ func TestPutTablesMatchesIngestion(t *testing.T) {
 	require.NoError(t, e.Close())
 }
 
-func TestTableWriterRejectsLocks(t *testing.T) {
-	e := openTables(t, vfs.NewMem())
+func TestIngestedLocksAreNotTakenForAbsent(t *testing.T) {
+	e, key := openTables(t, vfs.NewMem()), []byte("k")
+	require.NoError(t, e.Survey())
+	require.True(t, e.Absent(storage.CFLock, key))
 	w := e.NewTableWriter()
-	require.Error(t, w.Put(storage.CFLock, []byte("k"), nil))
-	w.Abort()
+	require.NoError(t, w.Put(storage.CFLock, key, []byte("lock")))
+	tables, err := w.Finish()
+	require.NoError(t, err)
+	require.NoError(t, e.IngestTables(tables))
+	require.False(t, e.Absent(storage.CFLock, key))
+	require.NoError(t, e.Survey())
+	require.False(t, e.Absent(storage.CFLock, key))
+	require.True(t, e.Absent(storage.CFLock, []byte("other")))
+	require.NoError(t, e.Close())
+}
+
+// Beside a writer of the same keys, most ingestions do not flush its memtable.
+func TestOverlappingIngestionsBackOff(t *testing.T) {
+	e := openTables(t, vfs.NewMem())
+	const rounds = 40
+	for i := range rounds {
+		b := e.NewBatch()
+		b.Put(storage.CFWrite, tableKey(7), []byte("older"))
+		require.NoError(t, b.Commit(false))
+		require.NoError(t, b.Close())
+		require.NoError(t, e.IngestTables(makeTables(t, e, fmt.Sprint(i))))
+		requireTables(t, e, fmt.Sprint(i))
+	}
+	require.Less(t, e.db.Metrics().Flush.Count, int64(rounds/4))
 	require.NoError(t, e.Close())
 }

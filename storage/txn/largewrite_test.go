@@ -119,5 +119,5 @@ func TestEachBatchOfResolvedLocksIsDeferred(t *testing.T) {
 		Context: contextWith(kvrpcpb.CommandPri_Low), StartVersion: 10, CommitVersion: 20,
 	})
 	require.NoError(t, err)
-	require.Equal(t, []string{"admit 1280", "done 256", "admit 256", "done 0"}, h.calls)
+	require.Equal(t, []string{fmt.Sprint("admit ", resolveBatch+largeWriteKeys), "done 256", "admit 256", "done 0"}, h.calls)
 }

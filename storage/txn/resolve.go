@@ -12,8 +12,8 @@ import (
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// resolveBatch is the number of locks resolved by one write.
-const resolveBatch = 1024
+// resolveBatch is the number of locks resolved by one write. Their records are enough for a store to replicate them as an SSTable.
+const resolveBatch = 32 << 10
 
 // ResolveLock serves KvResolveLock: it commits or rolls back the locks of decided transactions, those on the given keys,
 // or all in the region.

@@ -94,7 +94,7 @@ func newCluster(w *raftsim.World, sz size) (*cluster, error) {
 	}
 	c.Cluster = raftsim.NewCluster(w, raftsim.Options{
 		Machines: sz.machines, Raft: raftstore.Config{
-			TableBytesMin:  1 + w.Fork().IntN(300), // many writes of new keys become tables
+			TableBytesMin:  1 + w.Fork().IntN(300), // many writes become tables
 			HibernateAfter: 300 * time.Millisecond, TickInterval: 50 * time.Millisecond, HousekeepInterval: 200 * time.Millisecond, PlacementInterval: time.Second,
 			LogKeepBytes: 8 << 10, LogBytesMax: 16 << 10,
 		},
@@ -162,6 +162,7 @@ func (c *cluster) deps(m *raftsim.Machine) raftstore.Deps {
 		n.openColumns()
 	}
 	d := raftstore.Deps{Placement: n, Observer: n, Guard: txn.NewReplicaGuard(n.locks), Ingests: func() bool { return true }}
+	d.IngestsLocks = d.Ingests
 	if c.gate != nil {
 		d.Gate = c.gate(c, m)
 	}

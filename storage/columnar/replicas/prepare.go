@@ -3,6 +3,7 @@ package replicas
 import (
 	"bytes"
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
@@ -10,12 +11,16 @@ import (
 
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
+	"github.com/scree-db/scree/storage/mvcc"
 )
 
 const (
 	// preparedRows is the minimum size of a part whose columns are built before a scan. Smaller parts are about as fast to read as
 	// rows.
 	preparedRows = 32 << 10
+	// preparedLocksMax is the number of locks from which a scan does not wait for a build. They are those of a large transaction, and
+	// the build would put all of its rows into a delta, twice.
+	preparedLocksMax = 8 << 10
 	// smallPartRows bounds the parts that get blocks of smallBlockRows if a statement has lowered size thresholds. Larger parts get
 	// regular blocks, because all sessions share a segment.
 	smallPartRows  = 1024
@@ -96,7 +101,15 @@ func (m *Manager) PrepareScan(
 		}
 	}
 	if read.Unlimited && bytes.Compare(kr.Start, t.start) <= 0 && bytes.Compare(kr.End, t.end) >= 0 {
-		return t.loadNow(ctx, read.Snap, rowsMin)
+		if _, _, needed := t.nextRange(t.start); !needed {
+			return false, nil
+		}
+		switch locked, err := hasLocks(read.Snap, t.start, t.end, preparedLocksMax); {
+		case err != nil:
+			return false, err
+		case !locked:
+			return t.loadNow(ctx, read.Snap, rowsMin)
+		}
 	}
 	if !plan.Detached {
 		return false, nil
@@ -108,6 +121,18 @@ func (m *Manager) PrepareScan(
 	t.start, t.end = storage.MaxKey(t.start, segments[0].Start), storage.MinKey(t.end, segments[len(segments)-1].End)
 	t.attachOnly = true
 	return t.loadNow(ctx, read.Snap, 0)
+}
+
+// hasLocks reports whether [start, end) has at least n stored locks.
+func hasLocks(snap storage.Snapshot, start, end []byte, n int) (bool, error) {
+	it, err := snap.NewIterator(storage.IterOptions{CF: storage.CFLock, Lower: mvcc.EncodeKey(start), Upper: mvcc.EncodeKey(end)})
+	if err != nil {
+		return false, err
+	}
+	for ok := it.First(); ok && n > 0; ok = it.Next() {
+		n--
+	}
+	return n == 0, errors.Join(it.Error(), it.Close())
 }
 
 func isLarge(g columnar.SegmentInfo) bool { return g.Rows >= smallPartRows }
