@@ -9,13 +9,13 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
-	"golang.org/x/sync/errgroup"
 )
 
 // itemBatch is the part of a transaction that goes to one region in one request.
 type itemBatch struct {
 	region *Region
 	items  []int32
+	bytes  int  // of their keys and values
 	whole  bool // the items are of several regions
 }
 
@@ -36,7 +36,7 @@ func (c *Client) cut(ctx context.Context, bo *Backoff, buf *buffer, items []int3
 			}
 			size += len(e.key) + len(e.val)
 		}
-		out = append(out, itemBatch{region: r, items: items[:n]})
+		out = append(out, itemBatch{region: r, items: items[:n], bytes: size})
 		items = items[n:]
 	}
 	return out, nil
@@ -44,15 +44,7 @@ func (c *Client) cut(ctx context.Context, bo *Backoff, buf *buffer, items []int3
 
 // sendBatches runs do on batches, concurrently if there are several.
 func (c *Client) sendBatches(ctx context.Context, bo *Backoff, batches []itemBatch, do func(context.Context, *Backoff, itemBatch) error) error {
-	if len(batches) == 1 {
-		return do(ctx, bo, batches[0])
-	}
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(c.opts.Concurrency)
-	for _, b := range batches {
-		g.Go(func() error { return do(ctx, bo.Fork(), b) })
-	}
-	return g.Wait()
+	return fanOut(ctx, c.router, bo, batches, do)
 }
 
 // lockCarrier sends the request that is to take the locks of a batch.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
-	"golang.org/x/sync/errgroup"
 )
 
 // router routes requests to regions, and retries with back-off after region errors and connection failures. A Client has one router
@@ -192,13 +191,11 @@ func (c *router) eachRegion(
 	if err != nil {
 		return err
 	}
-	groups = append([]batch{{first, keys[:n]}}, groups...)
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(c.opts.Concurrency)
-	for _, b := range groups {
+	var pieces []batch
+	for _, b := range append([]batch{{first, keys[:n]}}, groups...) {
 		for piece := range slices.Chunk(b.keys, limit) {
-			g.Go(func() error { return do(ctx, bo.Fork(), batch{b.region, piece}) })
+			pieces = append(pieces, batch{b.region, piece})
 		}
 	}
-	return g.Wait()
+	return fanOut(ctx, c, bo, pieces, do)
 }

@@ -75,7 +75,11 @@ func (m Method) start(ctx context.Context, call receiver, req any) (id uint64, e
 		m.conn.cancel(id)
 		return 0, err
 	}
-	m.conn.w.flush(calls)
+	if joinBatch(ctx) {
+		m.conn.w.flushLater()
+	} else {
+		m.conn.w.flush(calls)
+	}
 	return id, nil
 }
 
