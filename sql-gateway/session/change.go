@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/load"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
@@ -110,7 +111,7 @@ func (c change) run() (res *dml.Result, err error) {
 	if !c.txn.Pessimistic {
 		return c.write()
 	}
-	needsLock := dml.NeedsLock(c.s.srv.catalog.ByID)
+	needsLock := c.needsLock()
 	var reads *planner.Query
 	if _, insert := c.node.(*ast.InsertStmt); c.rows != nil && (!insert || c.rows.Locks) {
 		reads = c.rows.Query
@@ -142,6 +143,24 @@ func (c change) write() (*dml.Result, error) {
 		return dml.Delete(c.ctx, c.env, stmt, c.rows)
 	default:
 		return nil, sqlerr.StatementNotSupported(c.text)
+	}
+}
+
+// needsLock returns the test for the written keys that the statement has to lock. New rows with hidden row IDs need no locks,
+// because no other transaction can have those IDs. An INSERT into a table without unique keys therefore makes no request, unless
+// the transaction still needs its primary lock.
+func (c change) needsLock() func(key []byte) bool {
+	byID := c.s.srv.catalog.ByID
+	needsLock := dml.NeedsLock(byID)
+	if !c.env.Txn.HoldsLocks() || !c.InsertsOnly() {
+		return needsLock
+	}
+	return func(key []byte) bool {
+		if k, err := tablekey.Decode(key); err == nil && !k.Index {
+			t := byID(k.TableID)
+			return t == nil || t.IntHandle >= 0 || t.CommonHandle
+		}
+		return needsLock(key)
 	}
 }
 

@@ -442,6 +442,9 @@ func pessimisticRollback(startTS, forUpdateTS uint64) sendKeys {
 	}
 }
 
+// HoldsLocks reports whether the transaction has taken a pessimistic lock and not released it.
+func (t *Txn) HoldsLocks() bool { return t.pess.locks() }
+
 // locks reports whether there are locks.
 func (p *pessimism) locks() bool { return p != nil && p.stop != nil }
 
