@@ -141,7 +141,7 @@ type waiter interface{ waited() bool }
 
 // receive reads from the network. What leave does to the deadline ends no read but for a new command.
 func (s *socket) receive(p []byte, idle bool, now time.Time) (int, error) {
-	if idle && s.free != nil && s.turn.expired(now, s.free()) {
+	if idle && s.free != nil && s.turn.expired(now) {
 		yield.Now()
 	}
 	for {

@@ -6,8 +6,8 @@ import "time"
 //
 // A client on the same machine responds so fast that its next command has arrived by the time the connection reads. The goroutine
 // then never blocks, and the Go scheduler lets it run for 10 ms without noticing the commands of other clients. Yielding after
-// every command would be fair, but costs a third of the throughput, because the CPU caches, including the client's, have to be
-// refilled.
+// every command would be fair, but costs a fifth of the throughput, because the CPU caches, including the client's, have to be
+// refilled. A slice of a few point reads recovers most of that.
 type timeSlice struct {
 	began time.Time
 	last  time.Time // when the connection last started to read a command
@@ -15,24 +15,21 @@ type timeSlice struct {
 
 const (
 	// sliceDuration is the length of a time slice.
-	sliceDuration = 2 * time.Millisecond
-	// sliceDurationInTxn is the length of a time slice for a client in a transaction. It is longer because the client may hold
-	// locks that others wait for.
-	sliceDurationInTxn = 5 * time.Millisecond
+	sliceDuration = 250 * time.Microsecond
+	// blockedDuration is how long a command must take to have probably waited for a disk, a lock or a CPU.
+	blockedDuration = 2 * time.Millisecond
 )
 
-// expired is called before each command and reports whether the connection should yield. free is true if the client is not in a
-// transaction. A command that lasted a whole slice starts a new one: it has waited for a disk, a lock or a CPU, so other
-// connections have had a chance to run.
-func (t *timeSlice) expired(now time.Time, free bool) bool {
+// expired is called before each command and reports whether the connection should yield. A command that has blocked starts a new
+// slice, because other connections have had a chance to run.
+func (t *timeSlice) expired(now time.Time) bool {
 	took := now.Sub(t.last)
 	t.last = now
-	if took >= sliceDuration {
+	if took >= blockedDuration {
 		t.began = now
 		return false
 	}
-	served := now.Sub(t.began)
-	if served < sliceDuration || served < sliceDurationInTxn && !free {
+	if now.Sub(t.began) < sliceDuration {
 		return false
 	}
 	*t = timeSlice{}
