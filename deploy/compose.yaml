@@ -1,6 +1,7 @@
-# A cluster of three stores on one machine: docker compose -f deploy/compose.yaml up
+# A cluster of three nodes on one machine: docker compose -f deploy/compose.yaml up
 # Then: mysql --host 127.0.0.1 -u root, and the console at http://127.0.0.1:12321/
-name: scree
+# Clusters that were created with separate roles continue with compose-roles.yaml.
+name: scree-nodes
 
 x-process: &process
   image: scree
@@ -8,30 +9,22 @@ x-process: &process
   stop_grace_period: 1m
 
 services:
-  pd:
+  node-1:
     <<: *process
-    command: ["pd", "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "pd"]
-    volumes: ["pd:/data"]
-  store-1:
-    <<: *process
-    command: ["store", "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "store-1", "--pd", "pd:2379"]
-    volumes: ["store-1:/data"]
-  store-2:
-    <<: *process
-    command: ["store", "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "store-2", "--pd", "pd:2379"]
-    volumes: ["store-2:/data"]
-  store-3:
-    <<: *process
-    command: ["store", "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "store-3", "--pd", "pd:2379"]
-    volumes: ["store-3:/data"]
-  gateway:
-    <<: *process
-    command: ["gateway", "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "gateway", "--pd", "pd:2379"]
+    command: ["node", "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "node-1", "--join", "node-1:2379,node-2:2379,node-3:2379"]
+    volumes: ["node-1:/data"]
     # For this machine alone: a new cluster has a root without a password.
     ports: ["127.0.0.1:4000:4000", "127.0.0.1:12321:12321"]
+  node-2:
+    <<: *process
+    command: ["node", "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "node-2", "--join", "node-1:2379,node-2:2379,node-3:2379"]
+    volumes: ["node-2:/data"]
+  node-3:
+    <<: *process
+    command: ["node", "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "node-3", "--join", "node-1:2379,node-2:2379,node-3:2379"]
+    volumes: ["node-3:/data"]
 
 volumes:
-  pd:
-  store-1:
-  store-2:
-  store-3:
+  node-1:
+  node-2:
+  node-3:

@@ -1,149 +1,69 @@
-# A cluster for Kubernetes: three placement drivers, three stores, two gateways. docs/operating/containers.md says how stores come and go.
+# A cluster of three nodes for Kubernetes. docs/operating/containers.md says how nodes come and go.
+# Clusters that were created with separate roles continue with kubernetes-roles.yaml. The two files share no object, so applying the
+# wrong one does not redirect clients.
 apiVersion: v1
 kind: Service
-metadata: {name: scree}
+metadata: {name: scree-sql}
 spec:
-  selector: {app: scree, role: gateway}
+  selector: {app: scree, role: node}
   ports:
     - {name: mysql, port: 4000}
     - {name: flight-sql, port: 8815}
     - {name: console, port: 12321}
 ---
-# Names for the placement drivers and stores, also before they are ready: they find each other by them.
+# Names for the nodes, also before they are ready: they find each other by them.
 apiVersion: v1
 kind: Service
-metadata: {name: scree-pd}
+metadata: {name: scree-node}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {app: scree, role: pd}
-  ports: [{name: pd, port: 2379}]
+  selector: {app: scree, role: node}
+  ports: [{name: pd, port: 2379}, {name: store, port: 20160}]
 ---
-apiVersion: v1
-kind: Service
-metadata: {name: scree-store}
-spec:
-  clusterIP: None
-  publishNotReadyAddresses: true
-  selector: {app: scree, role: store}
-  ports: [{name: store, port: 20160}]
----
-# scree-pd-0 finds its own address in --join, and begins the cluster. One StatefulSet has all members, so that they restart one at a time.
+# The three nodes in --join run the placement drivers. Further replicas add a store and a gateway each.
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: scree-pd}
+metadata: {name: scree-node}
 spec:
-  serviceName: scree-pd
+  serviceName: scree-node
   replicas: 3
-  # A member is ready only with a majority, so none may wait for another to become ready.
+  # A node is ready only with a majority, so none may wait for another to become ready.
   podManagementPolicy: Parallel
-  selector: {matchLabels: {app: scree, role: pd}}
+  selector: {matchLabels: {app: scree, role: node}}
   template:
-    metadata: {labels: {app: scree, role: pd}}
+    metadata: {labels: {app: scree, role: node}}
     spec:
       securityContext: {runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
-      affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - {weight: 100, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: scree, role: pd}}}}
-            - {weight: 50, podAffinityTerm: {topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: scree, role: pd}}}}
-      containers:
-        - name: scree
-          image: scree
-          args: ["pd", "--data-dir", "/data/pd", "--host", "0.0.0.0", "--advertise-host", "$(NAME).scree-pd", "--join", "scree-pd-0.scree-pd:2379"]
-          env: [{name: NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
-          resources: {requests: {cpu: "250m", memory: 1Gi}, limits: {memory: 1Gi}}
-          readinessProbe: {httpGet: {path: /pd/api/v2/ready, port: 2379}, periodSeconds: 5, timeoutSeconds: 3}
-          volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]
-      volumes: [{name: tmp, emptyDir: {}}]
-  volumeClaimTemplates:
-    - metadata: {name: data}
-      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 5Gi}}}
----
-apiVersion: apps/v1
-kind: StatefulSet
-metadata: {name: scree-store}
-spec:
-  serviceName: scree-store
-  replicas: 3
-  podManagementPolicy: Parallel
-  selector: {matchLabels: {app: scree, role: store}}
-  template:
-    metadata: {labels: {app: scree, role: store}}
-    spec:
-      securityContext: {runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
-      # A store hands over its leaders before it stops.
+      # Clients get 15 seconds to end their transactions, and then the node hands over its leaders.
       terminationGracePeriodSeconds: 60
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
-            - {weight: 100, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: scree, role: store}}}}
-            - {weight: 50, podAffinityTerm: {topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: scree, role: store}}}}
+            - {weight: 100, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: scree, role: node}}}}
+            - {weight: 50, podAffinityTerm: {topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: scree, role: node}}}}
       containers:
         - name: scree
           image: scree
-          args: ["store", "--data-dir", "/data/store", "--host", "0.0.0.0", "--advertise-host", "$(NAME).scree-store", "--labels", "host=$(NODE)",
-                 "--pd", "scree-pd-0.scree-pd:2379,scree-pd-1.scree-pd:2379,scree-pd-2.scree-pd:2379"]
+          args: ["node", "--data-dir", "/data/node", "--host", "0.0.0.0", "--advertise-host", "$(NAME).scree-node", "--labels", "host=$(NODE)",
+                 "--console-hosts", "scree-sql,scree-sql.$(NAMESPACE),scree-sql.$(NAMESPACE).svc,scree-sql.$(NAMESPACE).svc.cluster.local",
+                 "--join", "scree-node-0.scree-node:2379,scree-node-1.scree-node:2379,scree-node-2.scree-node:2379"]
           env:
             - {name: NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
-          resources: {requests: {cpu: "1", memory: 4Gi}, limits: {memory: 4Gi}}
-          readinessProbe: {httpGet: {path: /ready, port: 20180}, periodSeconds: 5, timeoutSeconds: 3}
+          resources: {requests: {cpu: "2", memory: 6Gi}, limits: {memory: 6Gi}}
+          readinessProbe: {httpGet: {path: /ready, port: 10080}, periodSeconds: 5, timeoutSeconds: 3}
           volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]
       volumes: [{name: tmp, emptyDir: {}}]
   volumeClaimTemplates:
     - metadata: {name: data}
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 100Gi}}}
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: scree-gateway}
-spec:
-  replicas: 2
-  selector: {matchLabels: {app: scree, role: gateway}}
-  template:
-    metadata: {labels: {app: scree, role: gateway}}
-    spec:
-      securityContext: {runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
-      # Clients get 15 seconds to end their transactions.
-      terminationGracePeriodSeconds: 60
-      affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - {weight: 100, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: scree, role: gateway}}}}
-            - {weight: 50, podAffinityTerm: {topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: scree, role: gateway}}}}
-      containers:
-        - name: scree
-          image: scree
-          args: ["gateway", "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "$(IP)",
-                 "--console-hosts", "scree,scree.$(NAMESPACE),scree.$(NAMESPACE).svc,scree.$(NAMESPACE).svc.cluster.local",
-                 "--pd", "scree-pd-0.scree-pd:2379,scree-pd-1.scree-pd:2379,scree-pd-2.scree-pd:2379"]
-          env:
-            - {name: IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
-            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
-          resources: {requests: {cpu: "500m", memory: 2Gi}, limits: {memory: 2Gi}}
-          readinessProbe: {httpGet: {path: /ready, port: 10080}, periodSeconds: 5, timeoutSeconds: 3}
-          volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]
-      volumes: [{name: data, emptyDir: {}}, {name: tmp, emptyDir: {}}]
----
-# A drain evicts one pod of a role at a time, and the next one only when its successor has caught up.
+# A drain evicts one node at a time, and the next one only when its successor has caught up.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata: {name: scree-pd}
+metadata: {name: scree-node}
 spec:
   maxUnavailable: 1
-  selector: {matchLabels: {app: scree, role: pd}}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata: {name: scree-store}
-spec:
-  maxUnavailable: 1
-  selector: {matchLabels: {app: scree, role: store}}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata: {name: scree-gateway}
-spec:
-  maxUnavailable: 1
-  selector: {matchLabels: {app: scree, role: gateway}}
+  selector: {matchLabels: {app: scree, role: node}}

@@ -115,7 +115,9 @@ var arguments = regexp.MustCompile(`(?s)(?:args: |command: |CMD )(\[.*?\])`)
 
 // Containers of the image, of compose and of Kubernetes are started with commands and flags that exist.
 func TestDeployedCommands(t *testing.T) {
-	for file, n := range map[string]int{"Dockerfile": 1, "compose.yaml": 5, "kubernetes.yaml": 3} {
+	for file, n := range map[string]int{
+		"Dockerfile": 1, "compose.yaml": 3, "kubernetes.yaml": 1, "compose-roles.yaml": 5, "kubernetes-roles.yaml": 3,
+	} {
 		text, err := os.ReadFile(filepath.Join("../../deploy", file))
 		require.NoError(t, err)
 		found := arguments.FindAllSubmatch(text, -1)

@@ -48,7 +48,15 @@ type kubernetesObject struct {
 }
 
 func TestKubernetesWorkloads(t *testing.T) {
-	f, err := os.Open("../../deploy/kubernetes.yaml")
+	ofNodes := checkKubernetes(t, "kubernetes.yaml", "scree-sql", map[string]int{"node": 1})
+	for _, object := range checkKubernetes(t, "kubernetes-roles.yaml", "scree", map[string]int{"pd": 1, "store": 1, "gateway": 1}) {
+		require.NotContains(t, ofNodes, object, "applying the wrong file would change a running cluster")
+	}
+}
+
+// checkKubernetes checks a file whose clients connect to service, and returns the kinds and names of its objects.
+func checkKubernetes(t *testing.T, file, service string, wantBudgets map[string]int) (objects []string) {
+	f, err := os.Open("../../deploy/" + file)
 	require.NoError(t, err)
 	defer f.Close()
 	var workloads []kubernetesObject
@@ -60,6 +68,7 @@ func TestKubernetesWorkloads(t *testing.T) {
 			break
 		}
 		require.NoError(t, err)
+		objects = append(objects, o.Kind+"/"+o.Metadata.Name)
 		switch o.Kind {
 		case "Service":
 			publishesAll[o.Metadata.Name] = o.Spec.PublishAll
@@ -69,10 +78,10 @@ func TestKubernetesWorkloads(t *testing.T) {
 			workloads = append(workloads, o)
 		}
 	}
-	require.Equal(t, map[string]int{"pd": 1, "store": 1, "gateway": 1}, budgets)
-	types := map[string]string{"pd": setting.PD, "store": setting.Store, "gateway": setting.Gateway}
-	ports := map[string]int{"pd": 2379, "store": 20180, "gateway": 10080}
-	require.Len(t, workloads, len(ports), "workloads are updated concurrently, so each role must have one")
+	require.Equal(t, wantBudgets, budgets)
+	types := map[string]string{"pd": setting.PD, "store": setting.Store, "gateway": setting.Gateway, "node": setting.Gateway}
+	ports := map[string]int{"pd": 2379, "store": 20180, "gateway": 10080, "node": 10080}
+	require.Len(t, workloads, len(budgets), "workloads are updated concurrently, so each role must have one")
 	for _, w := range workloads {
 		name, pod := w.Metadata.Name, w.Spec.Template.Spec
 		c, role := pod.Containers[0], w.Spec.Selector.Labels["role"]
@@ -85,8 +94,10 @@ func TestKubernetesWorkloads(t *testing.T) {
 		if w.Kind == "StatefulSet" { // members become ready together, so they must start and find each other while not ready
 			require.Equal(t, "Parallel", w.Spec.PodManagement, name)
 			require.True(t, publishesAll[w.Spec.ServiceName], name)
-		} else {
-			require.Contains(t, strings.Split(c.Args[slices.Index(c.Args, "--console-hosts")+1], ","), "scree.$(NAMESPACE).svc")
+		}
+		if types[role] == setting.Gateway {
+			require.Contains(t, strings.Split(c.Args[slices.Index(c.Args, "--console-hosts")+1], ","), service+".$(NAMESPACE).svc")
 		}
 	}
+	return objects
 }

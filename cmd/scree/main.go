@@ -1,5 +1,6 @@
-// Command scree is the whole of Scree: `scree playground` runs a cluster in one process, `scree pd`, `store` and `gateway`
-// one in several; the other commands work with one that runs. Each sub-command has a file of its own here, and holds no logic beyond wiring.
+// Command scree is the whole of Scree: `scree playground` runs a cluster in one process, `scree node`, or `pd`, `store` and
+// `gateway`, one in several; the other commands work with one that runs. Each sub-command has a file of its own here, and holds no
+// logic beyond wiring.
 package main
 
 import (
@@ -48,8 +49,8 @@ func newRoot() *cobra.Command {
 		SilenceUsage: true, SilenceErrors: true,
 		Version: buildVersion(),
 	}
-	root.AddCommand(newPlayground(), newPD(), newStore(), newGateway(), newLoad(), newImport(), newBench(), newSQLCommand(), newDAG(),
-		newPlugin(), newCtl(), newBackup(), newRestore(), newCert(), newEncrypt(), newMan(), newVersion())
+	root.AddCommand(newPlayground(), newNode(), newPD(), newStore(), newGateway(), newLoad(), newImport(), newBench(), newSQLCommand(),
+		newDAG(), newPlugin(), newCtl(), newBackup(), newRestore(), newCert(), newEncrypt(), newMan(), newVersion())
 	root.SetFlagErrorFunc(explainFlag)
 	return root
 }

@@ -9,6 +9,21 @@ import (
 // The roles of a cluster of several processes. Each has a directory of its own, which is its identity: a store that is
 // started again on its directory is the same store, wherever it listens now.
 
+func newNode() *cobra.Command {
+	cmd := newRole(process.Roles{PD: true, Stores: true, Gateway: true, Node: true}, &cobra.Command{
+		Use:   "node",
+		Short: "Run a node of a cluster: gateway, store and placement driver",
+		Long: "Runs a gateway and a store in one process, and a placement driver if the node's own address is in --join. Give\n" +
+			"all nodes the same list, of three or five. A new cluster forms when all of these have started.",
+		Example: "  scree node --host 10.0.0.1 --join 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379",
+	})
+	storeFlags(cmd.Flags())
+	loginFlags(cmd.Flags())
+	collationFlags(cmd.Flags())
+	cmd.Flags().StringSlice("join", nil, "addresses of the cluster's placement drivers, comma-separated")
+	return cmd
+}
+
 func newPD() *cobra.Command {
 	cmd := newRole(process.Roles{PD: true}, &cobra.Command{
 		Use:   "pd",

@@ -17,12 +17,19 @@ func (f Flow) Cost() float64 { return f.Queries + f.Bytes/queryBytes }
 // Cost returns the combined cost of reads and writes.
 func (l Load) Cost() float64 { return l.Read.Cost() + l.Write.Cost() }
 
+// Total returns the sum of reads and writes.
+func (l Load) Total() Flow { return l.Read.Add(l.Write, 1) }
+
+// IsBulk reports whether the cost is mostly that of the bytes, as for scans and loads, and not that of the queries.
+func (f Flow) IsBulk() bool { return f.Bytes > f.Queries*queryBytes }
+
 // Add returns l + n*other.
 func (l Load) Add(other Load, n float64) Load {
-	return Load{l.Read.add(other.Read, n), l.Write.add(other.Write, n)}
+	return Load{l.Read.Add(other.Read, n), l.Write.Add(other.Write, n)}
 }
 
-func (f Flow) add(other Flow, n float64) Flow {
+// Add returns f + n*other.
+func (f Flow) Add(other Flow, n float64) Flow {
 	return Flow{f.Queries + n*other.Queries, f.Keys + n*other.Keys, f.Bytes + n*other.Bytes}
 }
 

@@ -109,27 +109,53 @@ const (
 
 // Report returns the traffic since the last call, which was the given number of seconds ago. It includes only the hottest regions
 // for which leads returns true.
-func (r *Recorder) Report(seconds float64, leads func(region uint64) bool) []*pdpb.PeerStat {
-	type entry struct {
-		id uint64
-		Load
+func (r *Recorder) Report(seconds float64, leads func(region uint64) bool) (out []*pdpb.PeerStat) {
+	for _, e := range r.hottest(ReportMin*seconds, leads) {
+		out = append(out, e.Stat(e.id))
 	}
-	var list []entry
+	return out
+}
+
+type regionLoad struct {
+	id uint64
+	Load
+}
+
+// hottest returns the traffic since the last call of the regions that reach costMin and that keep accepts, hottest first.
+func (r *Recorder) hottest(costMin float64, keep func(region uint64) bool) (list []regionLoad) {
 	r.mu.Lock()
 	for id, region := range r.regions {
 		now := region.load()
 		done := now.Add(region.reported, -1)
 		region.reported = now
-		if done.Cost() >= ReportMin*seconds {
-			list = append(list, entry{id, done})
+		if done.Cost() >= costMin {
+			list = append(list, regionLoad{id, done})
 		}
 	}
 	r.mu.Unlock()
-	list = slices.DeleteFunc(list, func(e entry) bool { return !leads(e.id) })
-	slices.SortFunc(list, func(a, b entry) int { return cmp.Or(cmp.Compare(b.Cost(), a.Cost()), cmp.Compare(a.id, b.id)) })
-	out := make([]*pdpb.PeerStat, min(len(list), reportMax))
-	for i := range out {
-		out[i] = list[i].Stat(list[i].id)
+	list = slices.DeleteFunc(list, func(e regionLoad) bool { return !keep(e.id) })
+	slices.SortFunc(list, func(a, b regionLoad) int { return cmp.Or(cmp.Compare(b.Cost(), a.Cost()), cmp.Compare(a.id, b.id)) })
+	return list[:min(len(list), reportMax)]
+}
+
+// Rates returns the load per second of the regions that had any since the last call of Rates or Splits, which was the given number
+// of seconds ago. Call one of them about once a second: they also drop the counters of idle regions.
+func (r *Recorder) Rates(seconds float64) map[uint64]Load {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.rates(seconds)
+}
+
+func (r *Recorder) rates(seconds float64) map[uint64]Load {
+	out := make(map[uint64]Load)
+	for id, region := range r.regions {
+		now := region.load()
+		if now != region.seen {
+			out[id] = Load{}.Add(now.Add(region.seen, -1), 1/seconds)
+			region.seen, region.idle = now, 0
+		} else if region.idle++; region.idle > idleRounds {
+			delete(r.regions, id)
+		}
 	}
 	return out
 }

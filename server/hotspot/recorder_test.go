@@ -15,8 +15,9 @@ import (
 // clients simulates requests to regions at given rates per second.
 type clients struct {
 	*hotspot.Recorder
-	rng  *rand.Rand
-	rows func(second int) (first, last int) // the key range of the next sampled request
+	rng   *rand.Rand
+	rows  func(second int) (first, last int) // the key range of the next sampled request
+	local map[uint64]hotspot.Load
 }
 
 func newClients(rows func(second int) (first, last int)) *clients {
@@ -41,7 +42,7 @@ func (c *clients) run(seconds int, rates map[uint64]int) []hotspot.Split {
 				}
 			}
 		}
-		if splits := c.Splits(1); len(splits) > 0 {
+		if splits := c.Splits(1, c.local); len(splits) > 0 {
 			return splits
 		}
 	}
@@ -123,8 +124,16 @@ func TestSplitAcrossCommits(t *testing.T) {
 					s.Keep()
 				}
 			}
-			splits = clients.Splits(1)
+			splits = clients.Splits(1, nil)
 		}
 		require.Equal(t, c.splits, len(splits) > 0, "%+v", c)
+	}
+}
+
+func TestRegionOfLocalSessionsIsNotSplit(t *testing.T) {
+	for local, splits := range map[float64]int{1900: 0, 1000: 1} {
+		c := newClients(nil)
+		c.local = map[uint64]hotspot.Load{1: {Read: hotspot.Flow{Queries: local}}}
+		require.Len(t, c.run(30, map[uint64]int{1: 2000}), splits)
 	}
 }

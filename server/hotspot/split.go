@@ -73,24 +73,15 @@ type Split struct {
 }
 
 // Splits evaluates the load since the last call, which was the given number of seconds ago, and returns the regions to split. Call
-// it about once a second.
-func (r *Recorder) Splits(seconds float64) (out []Split) {
+// it about once a second. local has the part of the load that comes from sessions in this process.
+func (r *Recorder) Splits(seconds float64, local map[uint64]Load) (out []Split) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	total, costs := 0.0, make(map[uint64]float64)
+	total, rates, costs := 0.0, r.rates(seconds), make(map[uint64]float64)
 	for id, region := range r.regions {
-		now := region.load()
-		done := Load{}.Add(now, 1/seconds).Add(region.seen, -1/seconds)
-		region.seen = now
-		if done == (Load{}) {
-			if region.idle++; region.idle > idleRounds {
-				delete(r.regions, id)
-			}
-		} else {
-			region.idle = 0
-		}
+		done := rates[id]
 		total += done.Cost()
-		if !r.o.NoSplits && done.Cost() >= r.o.CostMax {
+		if !r.o.NoSplits && done.Cost() >= r.o.CostMax && !isLocal(local[id].Total(), done.Total()) {
 			region.hot++
 			costs[id] = done.Cost()
 		} else if region.hot > 0 {
@@ -113,6 +104,12 @@ func (r *Recorder) Splits(seconds float64) (out []Split) {
 	}
 	slices.SortFunc(out, func(a, b Split) int { return bytes.Compare(a.Key, b.Key) })
 	return out
+}
+
+// isLocal reports whether a region mostly serves small requests of this process. Its parts would all be led here, so a split would
+// only turn one-phase commits into two-phase commits.
+func isLocal(local, all Flow) bool {
+	return local.Queries >= DominantShare*all.Queries && !all.IsBulk()
 }
 
 // findSplitKey returns the key that best balances the requests before and after it, or nil if no key does. The key must also

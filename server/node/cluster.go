@@ -35,6 +35,8 @@ type Cluster struct {
 	client  *pdclient.Client
 	stores  []*Store
 	dialer  *Dialer
+	demand  *demandMeter // nil unless the process is a node
+	whole   bool         // see ClusterOptions.isWhole
 	spill   *spill.Dir
 	memory  *executor.Memory
 	modules wasm.Cache
@@ -54,7 +56,7 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 	if err := o.setDefaults(); err != nil {
 		return nil, err
 	}
-	c := &Cluster{dir: o.Dir, lock: o.Lock, log: o.Logger, zone: o.Labels["zone"], stopRenewal: func() {}}
+	c := &Cluster{dir: o.Dir, lock: o.Lock, log: o.Logger, zone: o.Labels["zone"], whole: o.isWhole(), stopRenewal: func() {}}
 	c.refused = make(chan error, 1)
 	var err error
 	if c.lock == nil {
@@ -94,11 +96,18 @@ func releaseReserves(_ context.Context, o ClusterOptions) error {
 	return nil
 }
 
-func (c *Cluster) startPD(ctx context.Context, o ClusterOptions) (err error) {
-	if len(o.PDAddrs) > 0 {
+func (c *Cluster) startPD(ctx context.Context, o ClusterOptions) error {
+	switch {
+	case o.Node:
+		return c.startNode(ctx, o)
+	case len(o.PDAddrs) > 0:
 		c.pdAddr = strings.Join(o.PDAddrs, ",")
 		return nil
 	}
+	return c.startDriver(ctx, o)
+}
+
+func (c *Cluster) startDriver(ctx context.Context, o ClusterOptions) error {
 	guard, err := authz.New(o.Access, nil, o.Logger)
 	if err != nil {
 		return err
@@ -108,18 +117,18 @@ func (c *Cluster) startPD(ctx context.Context, o ClusterOptions) (err error) {
 		reserve = o.Dir
 	}
 	c.pd, err = startDriver(ctx, pd.Options{
-		Config: o.PD, Etcd: o.Etcd, Dial: o.Dial, Dir: filepath.Join(o.Dir, "pd"),
+		Config: o.PD, Etcd: o.Etcd, Dial: o.Dial, Dir: o.driverDir(),
 		ClientAddr: o.addr(o.Ports.PDClient, 0), PeerAddr: o.addr(o.Ports.PDPeer, 0),
 		AdvertiseAddr: o.advertise(o.Ports.PDClient, 0), AdvertisePeerAddr: o.advertise(o.Ports.PDPeer, 0),
-		Join:          o.JoinPD,
-		SelfContained: !o.NoStores,
+		Join: o.JoinPD, Symmetric: o.Node, Waiting: o.Waiting,
+		SelfContained: c.whole,
 		ServerOptions: append(channel.ServerKeepalive(), grpc.ForceServerCodecV2(channel.Codec())),
 		TLS:           o.TLS,
 		Guard:         guard,
 		PeerNames:     o.Access.AllowedCN,
 		Keys:          o.Keys,
 		Logger:        o.Logger.With("role", "pd"),
-	}, reserve, c.refuse)
+	}, reserve, func(reason error) { c.refuse(explainRemoval(reason, o)) })
 	if err != nil {
 		return err
 	}
@@ -129,9 +138,14 @@ func (c *Cluster) startPD(ctx context.Context, o ClusterOptions) (err error) {
 
 // connect opens the client that all stores share. Timestamps of the own placement driver do not take the way over the network.
 func (c *Cluster) connect(ctx context.Context, o ClusterOptions) error {
-	opts := pdclient.Options{TLS: o.TLS, Dial: o.Dial, Driver: c.pd != nil && o.NoStores, Logger: o.Logger.With("role", "pd-client")}
+	opts := pdclient.Options{TLS: o.TLS, Dial: o.Dial, Logger: o.Logger.With("role", "pd-client")}
 	if c.pd != nil {
 		opts.TS = c.pd.TS
+		if o.NoStores {
+			opts.Driver = pdclient.DriverAlone
+		} else if o.Node {
+			opts.Driver = c.pdAddr
+		}
 	}
 	for {
 		addrs, err := chooseDrivers(ctx, o, strings.Split(c.pdAddr, ","))
@@ -169,7 +183,7 @@ func (c *Cluster) startStores(ctx context.Context, o ClusterOptions) error {
 		opening.Go(func() (err error) {
 			own := c.storeOptions(o, i)
 			own.Columns = columns
-			if own.Embedded = c.pd != nil; !own.Embedded { // a process with a placement driver goes on without the store
+			if own.Embedded = c.whole; !own.Embedded { // a whole cluster goes on without the store
 				own.Refused = c.refuse
 			}
 			if !own.Embedded && o.Stores == 1 { // stores of one process register in turn, and would wait for each other
@@ -208,7 +222,7 @@ func (c *Cluster) storeOptions(o ClusterOptions, i int) StoreOptions {
 		NoColumns: o.NoColumns, NoFollowerColumns: o.NoFollowerColumns,
 		GC: o.GC, API: o.API, Load: o.Load, AdminPages: o.AdminPages, Consistency: o.Consistency,
 		ResolveInterval: o.ResolveInterval, AheadMax: o.AheadMax, TLS: o.TLS, Access: o.Access,
-		Release: o.Release, Logger: o.Logger.With("role", "store"),
+		Release: o.Release, Logger: o.Logger.With("role", "store"), demand: c.demand,
 	}
 }
 
@@ -273,7 +287,7 @@ func (c *Cluster) Close() error {
 	var err error
 	if c.dialer != nil {
 		err = c.dialer.Close()
-		if c.pd == nil && len(c.stores) == 1 { // others go on
+		if !c.whole && len(c.stores) == 1 { // others go on
 			c.stores[0].evacuate()
 		}
 	}
@@ -310,6 +324,9 @@ func (c *Cluster) refuse(reason error) {
 
 // PDAddr is where TiKV clients connect: addresses with commas between them.
 func (c *Cluster) PDAddr() string { return c.pdAddr }
+
+// HasPD reports whether the process runs a placement driver.
+func (c *Cluster) HasPD() bool { return c.pd != nil }
 
 // Zone is the label zone of this process, "" if it has none.
 func (c *Cluster) Zone() string { return c.zone }

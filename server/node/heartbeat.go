@@ -61,6 +61,9 @@ func (s *Store) heartbeat(ctx context.Context, health raftstore.Health) (*pdpb.R
 	if err != nil {
 		return nil, fmt.Errorf("disk space: %w", err)
 	}
+	if ctx, err = s.opts.demand.attach(ctx); err != nil {
+		return nil, err
+	}
 	now, since := time.Now(), s.reported
 	s.reported = now
 	resp, err := s.opts.PD.StoreHeartbeat(ctx, &pdpb.StoreStats{

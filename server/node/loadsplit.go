@@ -22,7 +22,8 @@ func (s *Store) splitHotRegions(ctx context.Context) {
 		case <-ticker.C:
 		}
 		now := time.Now()
-		splits := s.load.Splits(now.Sub(last).Seconds())
+		seconds := now.Sub(last).Seconds()
+		splits := s.load.Splits(seconds, s.opts.demand.rates(seconds))
 		last = now
 		for _, split := range splits {
 			r, ok := s.raft.Region(split.Region)

@@ -32,7 +32,7 @@ import (
 // ClusterOptions describe what of a cluster runs in one process: by default all that it needs, a placement driver and one
 // store.
 type ClusterOptions struct {
-	// Waiting is StoreOptions.Waiting, for a process with one store and no placement driver.
+	// Waiting is told what the start waits for, unless the process is a whole cluster. It may be nil.
 	Waiting func(what string)
 	Dir     string
 	// Lock is that of Dir, which the cluster gives back when it is closed; nil: it locks Dir itself.
@@ -51,6 +51,9 @@ type ClusterOptions struct {
 	PDAddrs []string
 	// JoinPD are members that the placement driver of this process joins; empty: it is the cluster's first, or has joined before.
 	JoinPD []string
+	// Node makes the process one node of a cluster of several. It has one store, and a placement driver if JoinPD has its address or
+	// Dir has one already. JoinPD lists the placement drivers of the cluster, and PDAddrs is not used.
+	Node bool
 	// Host is where everything listens; default 127.0.0.1. AdvertiseHost is what others are told to dial; default Host.
 	Host, AdvertiseHost string
 	Ports               Ports
@@ -128,8 +131,17 @@ func (o *ClusterOptions) setDefaults() error {
 	for _, err := os.Stat(o.storeDir(o.Stores)); err == nil; _, err = os.Stat(o.storeDir(o.Stores)) {
 		o.Stores++
 	}
+	if o.Node && o.Stores > 1 {
+		return fmt.Errorf("a node has one store, but %s has %d", o.Dir, o.Stores)
+	}
 	return nil
 }
+
+// driverDir is the directory of the placement driver.
+func (o *ClusterOptions) driverDir() string { return filepath.Join(o.Dir, "pd") }
+
+// isWhole reports whether the process is a whole cluster, which no other process is expected to outlive.
+func (o *ClusterOptions) isWhole() bool { return !o.Node && !o.NoStores && len(o.PDAddrs) == 0 }
 
 // storeDir is the directory of the i-th store, counted from 0; their names count from 1.
 func (o *ClusterOptions) storeDir(i int) string {

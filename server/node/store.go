@@ -64,7 +64,7 @@ type StoreOptions struct {
 	Dir string
 	// PD is shared with the owner, who closes it after the store.
 	PD *pdclient.Client
-	// Embedded is set if a placement driver runs in the same process.
+	// Embedded is set if the process is a whole cluster, with its placement driver.
 	Embedded bool
 	// Refused, if not nil, is called when the running store stops serving because it was removed or replaced, or has failed. It
 	// must not block.
@@ -112,12 +112,14 @@ type StoreOptions struct {
 	TLS     *certificate.Mutual // nil: plain text
 	Access  authz.Config
 	Logger  *slog.Logger
+
+	demand *demandMeter // nil unless the store is part of a node
 }
 
 // wireVersion is the TiKV version whose protocols the store speaks: clients and placement drivers switch features by it. Since 8.5.1
 // stores merge regions, since 8.5.2 they ingest tables and read long write records, since 8.5.3 replicas take the place of others in one step, and
 // stores exchange the rows of queries, since 8.5.4 they evaluate user-defined functions, since 8.5.5 they decode descending
-// index columns, since 8.5.6 they read values that are stored as deltas.
+// index columns, since 8.5.6 they read values that are stored as deltas, and ingest locks.
 const wireVersion = "8.5.6"
 
 // logCacheBytes is small, as the log is read from memory, and from disk only by peers far behind.
@@ -158,7 +160,7 @@ type Store struct {
 	service     *kvservice.Service
 	importer    *importer.Service
 	upgraded    atomic.Bool // all stores of the cluster know what this release writes
-	deltas      versionGate // of mvcc.Delta
+	format6     versionGate // of mvcc.Delta and ingested locks
 	collector   *garbage.Collector
 	endpoint    *coprocessor.Endpoint
 	flight      *flight.Service
@@ -190,7 +192,7 @@ func prepareStore(ctx context.Context, o StoreOptions) (*Store, error) {
 		o.FS = hostFS()
 	}
 	s := &Store{opts: o, log: o.Logger, inFlight: newInFlight(), crowded: make(chan struct{}, 1)}
-	s.deltas.version, s.deltas.wanted = deltaVersion, make(chan struct{}, 1)
+	s.format6.version, s.format6.wanted = format6Version, make(chan struct{}, 1)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.scans = coprocessor.NewScanPriority(runtime.GOMAXPROCS(0), time.Now, clock.Sleep)
 	for _, step := range []func(context.Context) error{s.listen, s.identify, s.openEngines, s.openColumns, s.openRaft, s.checkAPI} {
@@ -302,9 +304,9 @@ func (s *Store) openRaft(context.Context) error {
 		Gate:      s.member.Witness(),
 		Guard:     txn.NewReplicaGuard(s.locks),
 		Writes:    locks,
-		Ingests:   s.upgraded.Load,
-		Clock:     s.opts.RaftClock,
-		Rand:      rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), Logger: s.log,
+		Ingests:   s.upgraded.Load, IngestsLocks: s.format6.isOpen,
+		Clock: s.opts.RaftClock,
+		Rand:  rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), Logger: s.log,
 	})
 	if err != nil {
 		return fmt.Errorf("open store %d: %w", s.id, err)
@@ -322,7 +324,7 @@ func (s *Store) openRaft(context.Context) error {
 	s.endpoint = coprocessor.NewEndpoint(raft, s.locks, s.coprocessorOptions())
 	s.opened(s.endpoint.Close)
 	s.manager = txn.NewManager(raft, s.locks, txn.ManagerOptions{
-		Detector: s.deadlocks, LongRecords: s.upgraded.Load, Deltas: s.deltas.isOpen, Logger: s.log,
+		Detector: s.deadlocks, LongRecords: s.upgraded.Load, Deltas: s.format6.isOpen, Logger: s.log,
 		Defer: s.scans.AdmitCommit, AfterLargeWrite: s.endpoint.AfterLargeWrite,
 	})
 	observer.txn = s.manager
@@ -432,7 +434,7 @@ func (s *Store) serve() error {
 	s.opened(func() error { s.stopServing(); return nil })
 	s.spawn(s.heartbeats)
 	s.spawn(s.awaitUpgrade)
-	s.spawn(func() { s.openOnDemand(&s.deltas) })
+	s.spawn(func() { s.openOnDemand(&s.format6) })
 	s.spawn(s.watchRaft)
 	s.runOnData(s.keepStamping)
 	s.runOnData(s.maintainDisk)

@@ -29,8 +29,9 @@ func (s *Store) awaitUpgrade() {
 	}
 }
 
-// deltaVersion is the first wire version that knows mvcc.Delta. The garbage collection of older stores would delete the bases.
-const deltaVersion = "8.5.6"
+// format6Version is the first wire version that knows mvcc.Delta and ingested locks. The garbage collection of older stores would
+// delete the bases of deltas, and their cache of lock keys would miss such locks.
+const format6Version = "8.5.6"
 
 // versionGate guards a kind of data that older stores must never get. It opens once the placement driver keeps such stores out of
 // the cluster. That is asked for only when the gate is first needed, so a cluster without such data still admits them.

@@ -110,6 +110,8 @@ type known struct {
 	dirs    directories
 	regions *cluster.Regions
 	loads   *cluster.Loads
+	// affinities are the regions that single nodes use.
+	affinities *cluster.Affinities
 	// placement are the rules for ranges of keys.
 	placement placement
 	// minVersion is the least version that a store needs to read the cluster's data.
@@ -129,7 +131,7 @@ func (k *known) enter() error {
 // NewCore loads what state holds. rng gives a new cluster its id.
 func NewCore(ctx context.Context, cfg Config, state State, clock Clock, rng *rand.Rand) (*Core, error) {
 	k := &known{state: state, now: clock.Now, stores: make(map[uint64]*cluster.Store), regions: cluster.NewRegions(), loads: cluster.NewLoads()}
-	k.log = slog.New(slog.DiscardHandler)
+	k.log, k.affinities = slog.New(slog.DiscardHandler), cluster.NewAffinities()
 	c := &Core{known: k, storeRegistry: storeRegistry{k}, regionCache: newRegionCache(k), cfg: cfg.withDefaults()}
 	c.copies.waiting = map[uint64]waitingCopy{}
 	c.scheduling = newScheduling(k, c.cfg, c.AllocID)

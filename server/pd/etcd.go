@@ -47,7 +47,7 @@ func (s *Server) startEtcd(ctx context.Context, share bool) error {
 	cfg.ListenPeerUrls, cfg.AdvertisePeerUrls = []url.URL{peer}, []url.URL{s.url(o.AdvertisePeerAddr)}
 	cfg.InitialCluster = cfg.InitialClusterFromName(cfg.Name)
 	cfg.InitialClusterToken = rand.Text() // or a second cluster at the same address would have the same cluster and member ids
-	s.restarted = hasData(o.Dir)
+	s.restarted = HasData(o.Dir)
 	cfg.TickMs, cfg.ElectionMs = uint(etcdTick.Milliseconds()), uint(o.Etcd.ElectionTimeout.Milliseconds())
 	cfg.QuotaBackendBytes = o.Etcd.QuotaBytes
 	cfg.AutoCompactionMode, cfg.AutoCompactionRetention = embed.CompactorModeRevision, "1000"
@@ -108,7 +108,7 @@ func (s *Server) joinEtcd(ctx context.Context, cfg *embed.Config) error {
 			return fmt.Errorf("join the placement driver at %s: %w", s.o.Join, err)
 		}
 		err = s.runEtcd(cfg)
-		if err == nil || attempt == joinAttempts || hasData(s.o.Dir) || errors.Is(err, syscall.EADDRINUSE) {
+		if err == nil || attempt == joinAttempts || HasData(s.o.Dir) || errors.Is(err, syscall.EADDRINUSE) {
 			return err
 		}
 		s.o.Logger.Info("cannot join the placement drivers yet; retrying", "err", err)

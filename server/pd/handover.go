@@ -31,15 +31,20 @@ const (
 )
 
 // clientCalls counts the calls that stores, gateways and other clients make to this member.
-type clientCalls struct{ atomic.Uint64 }
+type clientCalls struct {
+	atomic.Uint64
+	self string // this member's address
+}
 
 func (c *clientCalls) serverOption() grpc.ServerOption {
 	return grpc.ChainUnaryInterceptor(c.count)
 }
 
-// count ignores what other placement drivers send: their own clients' calls, and those to etcd.
+// count ignores what other placement drivers send, which are their own clients' calls and those to etcd, and the calls of the node
+// that this member runs in.
 func (c *clientCalls) count(ctx context.Context, req any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
-	fromDriver := len(metadata.ValueFromIncomingContext(ctx, pdclient.DriverHeader)) > 0
+	from := metadata.ValueFromIncomingContext(ctx, pdclient.DriverHeader)
+	fromDriver := len(from) > 0 && (from[0] == pdclient.DriverAlone || from[0] == c.self)
 	if !fromDriver && !strings.HasPrefix(info.FullMethod, "/etcdserverpb.") {
 		c.Add(1)
 	}

@@ -50,15 +50,15 @@ func (s *Server) serveReady(w http.ResponseWriter, r *http.Request) {
 	if !s.isLoaded(w) {
 		return
 	}
-	if err := s.checkReady(r.Context()); err != nil {
+	if err := s.Ready(r.Context()); err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
 	fmt.Fprintln(w, "ready")
 }
 
-// checkReady returns an error unless this member votes, has applied all that etcd has committed, and the cluster has a leader.
-func (s *Server) checkReady(ctx context.Context) error {
+// Ready returns an error unless this member votes, has applied all that etcd has committed, and the cluster has a leader.
+func (s *Server) Ready(ctx context.Context) error {
 	if s.etcd.Server.IsLearner() {
 		return errors.New("this placement driver is still joining")
 	}

@@ -55,6 +55,8 @@ type leadership struct {
 	lost   chan struct{} // capacity 1; see signalLost
 	// yielded is set when the member gives up the leadership for another one's benefit.
 	yielded atomic.Bool
+	// transferred is set when it has named its successor.
+	transferred atomic.Bool
 }
 
 // lease is an etcd lease.

@@ -46,7 +46,7 @@ func loadMemberFile(dir string, log *slog.Logger) (f memberFile, err error) {
 		return f, err
 	case !errors.Is(err, fs.ErrNotExist):
 		return f, err
-	case !hasData(dir):
+	case !HasData(dir):
 		return f, nil
 	}
 	self, all, err := readMembers(dir, log)

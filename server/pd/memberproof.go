@@ -51,7 +51,12 @@ func (s *Server) checkOwnDirectory(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if !hasData(s.o.Dir) {
+	if !HasData(s.o.Dir) {
+		if s.o.Symmetric {
+			if s.o.Join, err = s.awaitFounders(ctx); err != nil {
+				return err
+			}
+		}
 		s.o.Join = slices.DeleteFunc(slices.Clone(s.o.Join), func(addr string) bool { return addr == s.o.AdvertiseAddr })
 		if len(s.o.Join) == 0 {
 			s.o.Join = slices.Concat(f.Join, f.Peers)

@@ -81,8 +81,8 @@ func (s *Server) voters() (n int) {
 	return n
 }
 
-// hasData reports whether dir already holds a member's data.
-func hasData(dir string) bool { return wal.Exist(datadir.ToWALDir(dir)) }
+// HasData reports whether dir already holds a member's data.
+func HasData(dir string) bool { return wal.Exist(datadir.ToWALDir(dir)) }
 
 // join adds this member to the existing cluster as a learner, and returns the member list in etcd's initial-cluster format.
 func (s *Server) join(ctx context.Context) (string, error) {

@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/tests/ports"
 )
@@ -205,5 +206,32 @@ func TestJoinMemberThatIsBehind(t *testing.T) {
 	require.NoError(t, second.Close())
 	for path := range stale.Range {
 		t.Errorf("%s was not requested", path)
+	}
+}
+
+// The leadership goes to the member in the node with most requests, and timestamps keep increasing.
+func TestLeadershipFollowsTheWorkload(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for elections")
+	}
+	t.Parallel()
+	servers := startMembers(t, 3)
+	require.NoError(t, servers[leaderOf(t, servers)].Core().Bootstrap(t.Context(), store(1), region(2, 3, 1)))
+	var greatest atomic.Uint64
+	stop, clients := make(chan struct{}), new(sync.WaitGroup)
+	clients.Go(func() { requestTimestamps(t, servers, &greatest, stop) })
+	for _, step := range []int{1, 2, 2, 1} {
+		from := leaderOf(t, servers)
+		to, core := (from+step)%3, servers[from].Core()
+		for range 3 {
+			core.ReportDemand(1, &hotspot.Demand{Member: servers[to].Addr(), Regions: []hotspot.RegionDemand{{ID: 2, Queries: 1000}}})
+		}
+		require.Eventually(t, func() bool { return servers[from].Core() != core }, time.Minute, time.Millisecond)
+		require.Equal(t, to, leaderOf(t, servers))
+	}
+	close(stop)
+	clients.Wait()
+	for _, s := range servers {
+		require.NoError(t, s.Close())
 	}
 }

@@ -66,8 +66,7 @@ func (s *Server) claimAddress(ctx context.Context, to *pdpb.Member) error {
 	if err != nil {
 		return err
 	}
-	client := &http.Client{Transport: &http.Transport{DialTLSContext: s.o.TLS.DialTLS, DisableKeepAlives: true}}
-	resp, err := client.Do(req)
+	resp, err := s.httpClient().Do(req)
 	if err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ type Recovery struct {
 
 // Recover makes the member whose etcd data is in dir the only member of its cluster. It opens no listening ports.
 func Recover(ctx context.Context, dir string, log *slog.Logger) (r Recovery, err error) {
-	if !hasData(dir) {
+	if !HasData(dir) {
 		return r, fmt.Errorf("%s contains no placement driver data", dir)
 	}
 	if r.Lost, err = lostMembers(ctx, dir, log); err != nil {
@@ -82,7 +82,7 @@ func Recover(ctx context.Context, dir string, log *slog.Logger) (r Recovery, err
 // learns stores and regions from the stores; see catchup.go. Ids continue at the clock's milliseconds, which no cluster has
 // reached by counting, so they are safe before any store has reported.
 func Recreate(ctx context.Context, dir string, clusterID uint64, log *slog.Logger) error {
-	if hasData(dir) {
+	if HasData(dir) {
 		return fmt.Errorf("%s contains placement driver data: use an empty directory", dir)
 	}
 	described, err := (&metapb.Cluster{Id: clusterID}).Marshal()
@@ -200,7 +200,7 @@ func isReachable(ctx context.Context, addr string) bool {
 // startAlone starts etcd as a new single-member cluster.
 func startAlone(ctx context.Context, dir string, log *slog.Logger) (*embed.Etcd, error) {
 	cfg := embed.NewConfig()
-	cfg.Dir, cfg.ForceNewCluster, cfg.InitialClusterToken = dir, hasData(dir), rand.Text()
+	cfg.Dir, cfg.ForceNewCluster, cfg.InitialClusterToken = dir, HasData(dir), rand.Text()
 	cfg.ListenClientUrls, cfg.ListenPeerUrls = nil, nil
 	cfg.TickMs, cfg.ElectionMs = 50, 250
 	logger, mute := zaplog.NewMutable(log)

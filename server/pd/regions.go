@@ -287,8 +287,10 @@ func (c *Core) ReportSplit(regions []*metapb.Region) error {
 		return err
 	}
 	defer c.mu.Unlock()
-	leaderStore := c.leaderStore(regions)
-	for _, meta := range regions {
+	leaderStore, ids := c.leaderStore(regions), make([]uint64, len(regions))
+	defer c.affinities.Split(c.now(), ids)
+	for i, meta := range regions {
+		ids[i] = meta.GetId()
 		r := &cluster.Region{Meta: meta, Leader: cluster.PeerOn(meta, leaderStore)}
 		if old := c.regions.Get(meta.GetId()); old != nil {
 			if cluster.SameEpoch(old.Meta, meta) {

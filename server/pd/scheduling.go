@@ -36,7 +36,7 @@ func (s scheduling) view() *cluster.View {
 	return &cluster.View{
 		Now: s.now(), Stores: s.stores, Regions: s.regions, MaxStoreDownTime: s.cfg.MaxStoreDownTime,
 		LocationLabels: s.cfg.LocationLabels,
-		Places:         s.placement.places, Loads: s.loads,
+		Places:         s.placement.places, Loads: s.loads, Affinities: s.affinities,
 	}
 }
 
@@ -54,6 +54,7 @@ func (s scheduling) forgetRegions(regions []uint64) {
 	for _, id := range regions {
 		s.scheduler.Forget(id)
 		s.loads.Drop(id)
+		s.affinities.Drop(id)
 	}
 }
 

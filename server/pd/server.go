@@ -38,7 +38,11 @@ type Options struct {
 	AdvertiseAddr, AdvertisePeerAddr string
 	// Join are addresses of members that run: this one joins them if Dir is new. None but its own: it is the first.
 	Join []string
-	// SelfContained is set if the process also runs stores. A copy of its directory may then run beside the original.
+	// Symmetric is set if all members of a new cluster have the same Join, which includes themselves; see awaitFounders. Waiting, if
+	// not nil, is then called repeatedly with those that are missing.
+	Symmetric bool
+	Waiting   func(missing string)
+	// SelfContained is set if the process is a whole cluster. A copy of its directory may then run beside the original.
 	SelfContained bool
 	// ServerOptions are gRPC's: the codec above all.
 	ServerOptions []grpc.ServerOption
@@ -106,6 +110,7 @@ func listen(ctx context.Context, o Options) (*Server, error) {
 	err := errors.Join(ports.choose(&o.ClientAddr), ports.choose(&o.PeerAddr))
 	o.setDefaults()
 	s := &Server{o: o, loaded: make(chan struct{}), attachment: newAttachment(), mistaken: make(chan error, 1)}
+	s.calls.self = o.AdvertiseAddr
 	s.router = channel.NewRouter(channel.RouterOptions{TLS: o.TLS, Dial: o.Dial}) // connects directly: nothing to close
 	if err == nil {
 		err = s.checkOwnDirectory(ctx)
@@ -236,6 +241,9 @@ func (s *Server) run(ctx context.Context, lead *leaderTerm) error {
 		}
 		err := s.elections.awaitVacancy(ctx)
 		if err == nil {
+			err = s.elections.awaitSuccessor(ctx)
+		}
+		if err == nil {
 			lead, err = s.begin(ctx)
 		}
 		if err != nil {
@@ -254,11 +262,15 @@ func (s *Server) reign(ctx context.Context, lead *leaderTerm) error {
 	running, stop := context.WithCancel(ctx)
 	var tasks sync.WaitGroup
 	tasks.Go(func() { lead.run(running, s.service.header, s.o.Logger) })
+	tasks.Go(func() { s.followWorkload(running, lead) })
 	lost := lead.leadership.keepAlive(ctx)
 	s.service.lead.Store(nil)
 	stop()
 	tasks.Wait()
 	err := s.end(lead)
+	if lead.leadership.transferred.Load() && err == nil {
+		return nil
+	}
 	if lost != nil || err != nil && s.voters() > 1 { // a majority may have stopped before: whoever leads next can do without
 		s.o.Logger.Warn("this placement driver no longer leads", "err", errors.Join(lost, err))
 		return nil

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/server/pd/claim"
 )
 
@@ -150,12 +151,19 @@ func (s *Service) GetAllStores(_ context.Context, req *pdpb.GetAllStoresRequest)
 }
 
 // StoreHeartbeat implements pdpb.PDServer.
-func (s *Service) StoreHeartbeat(_ context.Context, req *pdpb.StoreHeartbeatRequest) (*pdpb.StoreHeartbeatResponse, error) {
+func (s *Service) StoreHeartbeat(ctx context.Context, req *pdpb.StoreHeartbeatRequest) (*pdpb.StoreHeartbeatResponse, error) {
 	lead, err := s.leading(req.GetHeader())
 	if err != nil {
 		return nil, err
 	}
+	demand, err := hotspot.DemandFromContext(ctx)
+	if err != nil {
+		return nil, err
+	}
 	resp, err := lead.StoreHeartbeat(req.Stats)
+	if err == nil && demand != nil {
+		lead.ReportDemand(req.Stats.StoreId, demand)
+	}
 	if err != nil {
 		resp = &pdpb.StoreHeartbeatResponse{}
 	} else {

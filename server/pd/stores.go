@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
+	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/server/pd/claim"
 	"github.com/scree-db/scree/server/pd/cluster"
 )
@@ -219,6 +220,13 @@ func (g storeRegistry) StoreHeartbeat(stats *pdpb.StoreStats) (*pdpb.StoreHeartb
 	g.stores[stats.StoreId] = s.Report(g.now(), stats, g.regions)
 	g.loads.Report(g.now(), stats, g.regions)
 	return &pdpb.StoreHeartbeatResponse{ClusterVersion: g.clusterVersionText(), State: s.Meta.NodeState}, nil
+}
+
+// ReportDemand takes in the demand of the node that a store runs in.
+func (g storeRegistry) ReportDemand(store uint64, d *hotspot.Demand) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.affinities.Report(g.now(), store, d, g.loads)
 }
 
 // storeConnected notes that a store's process has announced itself on its stream of region heartbeats.

@@ -12,7 +12,6 @@ import (
 
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/internal/net/certificate"
-	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/server/status"
@@ -27,7 +26,7 @@ type gateway struct {
 	*sqlgateway.Gateway
 	build   Build
 	admin   http.Handler // see adminPages
-	pd      *pdclient.Client
+	cluster *node.Cluster
 	console *console.Console
 	pages   []*status.Server   // the status port first, then the console's
 	flight  *flightsql.Service // nil: it is switched off
@@ -77,7 +76,7 @@ func startGateway(
 		}
 		return nil, errors.Join(err, audited.Close())
 	}
-	g := &gateway{Gateway: served, build: build, admin: admin, pd: cluster.PD()}
+	g := &gateway{Gateway: served, build: build, admin: admin, cluster: cluster}
 	if err := g.startDoors(c, cluster.Spill(), secure, log); err != nil {
 		return nil, errors.Join(err, g.Close())
 	}

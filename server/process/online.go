@@ -61,7 +61,7 @@ func newOnline(c Config, level *slog.LevelVar, log *slog.Logger) *online {
 func (o *online) follow(cluster *node.Cluster, roles Roles) (stop func()) {
 	o.mu.Lock()
 	o.cluster = cluster
-	if roles.PD {
+	if cluster.HasPD() {
 		o.instances = append(o.instances, setting.Override{Type: setting.PD, Instance: cluster.PDAddr()})
 	}
 	for _, s := range cluster.Stores() {

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -28,7 +29,7 @@ const (
 func (g *gateway) startPages(c Config, files *spill.Dir, secure *certificate.Mutual, log *slog.Logger) (err error) {
 	g.console, err = console.New(console.Options{
 		Server: g.SQL, Hosts: c.names(), Files: files, Traffic: g.Traffic, Logger: log,
-		Scheduling: &console.Scheduling{PD: g.pd, Administer: g.SQL.Administer},
+		Scheduling: &console.Scheduling{PD: g.cluster.PD(), Administer: g.SQL.Administer},
 	})
 	if err != nil {
 		return err
@@ -44,8 +45,8 @@ func (g *gateway) startPages(c Config, files *spill.Dir, secure *certificate.Mut
 		}
 		s, err := status.Start(status.Options{
 			Addr: c.addr(port), TLS: secure, Guard: guard, Logger: log,
-			Metrics: []prometheus.Collector{g.SQL, g.Client, g.pd.Router()}, Registry: true,
-			Handlers: map[string]http.Handler{"/": g.console}, Stopping: g.SQL.Stopping, Ready: g.Ready, Admin: admin,
+			Metrics: []prometheus.Collector{g.SQL, g.Client, g.cluster.PD().Router()}, Registry: true,
+			Handlers: map[string]http.Handler{"/": g.console}, Stopping: g.SQL.Stopping, Ready: g.ready, Admin: admin,
 			Status: func() any {
 				return map[string]string{"version": g.SQL.Version(), "git_hash": g.build.Revision, "address": g.SQL.Addr().String()}
 			},
@@ -56,6 +57,14 @@ func (g *gateway) startPages(c Config, files *spill.Dir, secure *certificate.Mut
 		g.pages = append(g.pages, s)
 	}
 	return nil
+}
+
+// ready returns nil if the gateway is ready, and in a node all that runs beside it.
+func (g *gateway) ready(ctx context.Context) error {
+	if err := g.Ready(ctx); err != nil {
+		return err
+	}
+	return g.cluster.NodeReady(ctx)
 }
 
 func (g *gateway) closePages() error {

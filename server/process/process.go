@@ -26,7 +26,11 @@ import (
 )
 
 // Roles selects the components of a cluster that a process runs.
-type Roles struct{ PD, Stores, Gateway bool }
+type Roles struct {
+	PD, Stores, Gateway bool
+	// Node is set together with all three for a process that is one of several of its kind; see node.ClusterOptions.Node.
+	Node bool
+}
 
 // Build identifies the binary in logs, status pages and store metadata.
 type Build struct {
@@ -52,8 +56,14 @@ type Options struct {
 
 // CheckRoles validates the addresses that a process needs to run the roles in a cluster of several processes.
 func (c *Config) CheckRoles(r Roles) error {
-	if !r.Gateway && c.AdvertiseHost == "" && c.listensEverywhere() {
+	if (!r.Gateway || r.Node) && c.AdvertiseHost == "" && c.listensEverywhere() {
 		return fmt.Errorf("host %s is not reachable by other processes; set advertise-host", c.Host)
+	}
+	if r.Node && len(c.PD.Join) == 0 {
+		return errors.New("a node needs --join or pd.join: the placement drivers of its cluster, such as HOST1:2379,HOST2:2379,HOST3:2379")
+	}
+	if r.Node && c.Stores != 1 {
+		return fmt.Errorf("stores = %d, but a node has one store", c.Stores)
 	}
 	if !r.PD && len(c.PD.Endpoints) == 0 {
 		return errors.New("pd.endpoints is empty; set it to the placement driver's address")

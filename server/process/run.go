@@ -62,6 +62,9 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 	settings := newOnline(c, level, log)
 	starting, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
+	if o.Roles.Node { // nodes wait for each other, and may be started in any order
+		starting = ctx
+	}
 	options := c.cluster(o.Roles, o.Build, settings.startLimit, log)
 	options.PD.Process, options.AdminPages = settings.pages(setting.PD), settings.pages(setting.Store)
 	options.Lock, options.Keys, options.MasterKey = dir.lock, dir.keys, c.Security.Encryption.MasterKey.load
@@ -128,20 +131,23 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 
 // startCluster starts the process's parts of a cluster, once the placement driver answers.
 func startCluster(ctx context.Context, o node.ClusterOptions) (*node.Cluster, error) {
-	if len(o.PDAddrs) > 0 {
-		stopNotice := startWaitNotice("the placement driver at %s; --pd names another one", strings.Join(o.PDAddrs, ", "))
-		defer stopNotice()
-		o.Waiting = func(what string) {
-			stopNotice()
-			fmt.Fprintln(os.Stderr, "scree: waiting for", what)
-		}
+	var notice *waitNotice
+	switch {
+	case o.Node:
+		notice = startWaitNotice("a majority of the placement drivers at %s", strings.Join(o.JoinPD, ", "))
+	case len(o.PDAddrs) > 0:
+		notice = startWaitNotice("the placement driver at %s; --pd names another one", strings.Join(o.PDAddrs, ", "))
+	default:
+		return node.StartCluster(ctx, o)
 	}
+	defer notice.stop()
+	o.Waiting = notice.change
 	return node.StartCluster(ctx, o)
 }
 
 // waitServing returns when the cluster can serve SQL.
 func waitServing(ctx context.Context, cluster *node.Cluster) error {
-	defer startWaitNotice("a store of the cluster at %s", cluster.PDAddr())()
+	defer startWaitNotice("a store of the cluster at %s", cluster.PDAddr()).stop()
 	if err := cluster.WaitServing(ctx); err != nil {
 		return fmt.Errorf("cluster did not become ready: %w", err)
 	}
@@ -196,7 +202,7 @@ func (c *Config) cluster(p Roles, build Build, limit int64, log *slog.Logger) no
 	memory := c.shares(limit)
 	o := node.ClusterOptions{
 		Dir: c.DataDir, Stores: c.Stores, NoStores: !p.Stores, Host: c.Host, AdvertiseHost: c.AdvertiseHost, Ports: node.DefaultPorts(c.PortOffset),
-		PD: c.PD.driver(c.Raft.RegionMaxSize), JoinPD: c.PD.Join,
+		PD: c.PD.driver(c.Raft.RegionMaxSize), JoinPD: c.PD.Join, Node: p.Node,
 		Etcd: pd.EtcdConfig{
 			ElectionTimeout: time.Duration(c.PD.ElectionTimeout), Lease: time.Duration(c.PD.Lease),
 			QuotaBytes: int64(c.PD.QuotaBackendBytes),

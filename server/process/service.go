@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"sync"
 	"syscall"
 	"time"
 
@@ -68,7 +69,39 @@ func IgnoreProxies() {
 // waitNoticeDelay is how long startup waits for another process before printing a notice.
 const waitNoticeDelay = 2 * time.Second
 
-// startWaitNotice prints to standard error what the process is waiting for, unless stop is called within waitNoticeDelay.
-func startWaitNotice(format string, args ...any) (stop func() bool) {
-	return time.AfterFunc(waitNoticeDelay, func() { fmt.Fprintf(os.Stderr, "scree: waiting for "+format+"\n", args...) }).Stop
+// waitNotice prints to standard error what a starting process is waiting for, if that takes longer than waitNoticeDelay, and again
+// when it changes. It is safe for concurrent use.
+type waitNotice struct {
+	timer *time.Timer
+
+	mu      sync.Mutex
+	what    string
+	printed string
 }
+
+func startWaitNotice(format string, args ...any) *waitNotice {
+	n := &waitNotice{what: fmt.Sprintf(format, args...)}
+	n.timer = time.AfterFunc(waitNoticeDelay, func() {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.print()
+	})
+	return n
+}
+
+func (n *waitNotice) change(what string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.what = what; n.printed != "" {
+		n.print()
+	}
+}
+
+func (n *waitNotice) print() {
+	if n.what != n.printed {
+		fmt.Fprintln(os.Stderr, "scree: waiting for", n.what)
+		n.printed = n.what
+	}
+}
+
+func (n *waitNotice) stop() { n.timer.Stop() }

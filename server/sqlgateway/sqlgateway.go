@@ -41,7 +41,7 @@ func Start(cluster *node.Cluster, c session.Config) (*Gateway, error) {
 		return nil, err
 	}
 	g := &Gateway{etcd: etcd, Traffic: new(insight.Traffic), serving: make(chan error, 1)}
-	dialer := countingDialer{cluster.Dialer(), g.Traffic}
+	dialer := countingDialer{cluster.Dialer(), g.Traffic, cluster.Demand()}
 	g.Client = kvclient.New(cluster.Placement(), dialer, kvclient.Options{
 		Logger: c.Logger, Zone: cluster.Zone(),
 		IngestBytes: int(cluster.Memory().Share(ingestShare, ingestBytesMax)),

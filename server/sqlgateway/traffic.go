@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/kvbatch"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -20,6 +21,7 @@ import (
 type countingDialer struct {
 	kvclient.Dialer
 	traffic *insight.Traffic
+	demand  *hotspot.Recorder // nil unless the gateway is part of a node
 }
 
 // countedStore counts the bytes read from and written to a store, by region and table.
@@ -45,6 +47,9 @@ func (d countingDialer) Dial(ctx context.Context, addr string) (kvclient.Store, 
 	s, ok := st.(store)
 	if !ok {
 		return nil, fmt.Errorf("%T does not implement the store methods that a gateway needs", st)
+	}
+	if d.demand != nil {
+		s = demandStore{s, d.demand}
 	}
 	return countedStore{s, d.traffic}, nil
 }

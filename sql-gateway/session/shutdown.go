@@ -27,7 +27,10 @@ func (s *Server) Close() error {
 	s.cluster.member.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), stopWait)
 	defer cancel()
-	return errors.Join(err, s.catalog.Close(ctx), s.stats.insight.Close(), s.cfg.Audit.Close())
+	if err := s.catalog.Close(ctx); err != nil { // as when all nodes of a cluster stop at once
+		s.cfg.Logger.Warn("cannot save row counts or return unused AUTO_INCREMENT values", "err", err)
+	}
+	return errors.Join(err, s.stats.insight.Close(), s.cfg.Audit.Close())
 }
 
 // drain closes all sessions in three phases. It first disconnects sessions once they are idle outside a transaction, then once they

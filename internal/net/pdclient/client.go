@@ -39,8 +39,8 @@ type Options struct {
 	TLS    *certificate.Mutual // nil: plain text
 	Logger *slog.Logger        // nil: discard
 	Dial   channel.DialFunc    // opens direct connections to placement drivers and stores; nil: TCP
-	// Driver marks the client of a process that runs only a placement driver. See DriverHeader.
-	Driver bool
+	// Driver is the value of DriverHeader, if the process runs a placement driver.
+	Driver string
 }
 
 // Client is safe for concurrent use.
@@ -51,7 +51,7 @@ type Client struct {
 	clusterID uint64
 	ts        func(ctx context.Context) (ts uint64, ok bool, err error) // nil: there is none in this process
 	dial      []grpc.DialOption
-	driver    bool
+	driver    string
 	http      *http.Client
 	log       *slog.Logger
 	latest    atomic.Uint64 // the greatest timestamp returned

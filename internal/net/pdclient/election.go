@@ -15,14 +15,15 @@ import (
 	"github.com/scree-db/scree/internal/clock"
 )
 
-// DriverHeader is the gRPC metadata key that marks the calls of a placement driver's own client. Such calls are no evidence that
-// stores and gateways can reach the member that receives them.
-const DriverHeader = "scree-placement-driver"
+// DriverHeader is the gRPC metadata key that marks the calls of a process with a placement driver. Its value is DriverAlone, or the
+// address of the member in a node. The former's calls, and a node's calls to its own member, are no evidence that stores and
+// gateways can reach the member that receives them.
+const DriverHeader, DriverAlone = "scree-placement-driver", "1"
 
-func markDriver(
+func (c *Client) markDriver(
 	ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption,
 ) error {
-	return invoke(metadata.AppendToOutgoingContext(ctx, DriverHeader, "1"), method, req, reply, cc, opts...)
+	return invoke(metadata.AppendToOutgoingContext(ctx, DriverHeader, c.driver), method, req, reply, cc, opts...)
 }
 
 // electionRetry is the pause between the attempts of a call that waits for a leader.

@@ -47,8 +47,8 @@ func (c *Client) open(ctx context.Context, addrs []string) (*library, error) {
 	// The library appends to the options from several goroutines, so the slice must have no spare capacity.
 	codec := grpc.WithDefaultCallOptions(grpc.ForceCodecV2(channel.Codec()))
 	dial := append(c.router.LivenessOptions(), codec)
-	if c.driver {
-		dial = append(dial, grpc.WithChainUnaryInterceptor(markDriver))
+	if c.driver != "" {
+		dial = append(dial, grpc.WithChainUnaryInterceptor(c.markDriver))
 	}
 	dial = slices.Clip(dial)
 	files := pd.SecurityOption{CAPath: c.tls.Files().CA, CertPath: c.tls.Files().Cert, KeyPath: c.tls.Files().Key}

@@ -104,6 +104,8 @@ type View struct {
 	Places         Places
 	// Loads holds the hot regions. It is nil if loads are unknown.
 	Loads *Loads
+	// Affinities holds the regions that one node uses. It may be nil. Unlike the rest, a scheduler may drop an entry.
+	Affinities *Affinities
 }
 
 // DownTooLong reports whether the store has sent no heartbeat for longer than MaxStoreDownTime.

@@ -97,7 +97,8 @@ func (p planner) hotStores() []*hotStore {
 func (p planner) moveHotRegion(from *hotStore, b *cluster.Busy, stores []*hotStore) {
 	r := p.votersOf(p.Regions.Get(b.Region))
 	t := p.scatters[b.Region]
-	if b.Reports < 2 || r.Leader.StoreId != from.id || t != nil && p.Now.Sub(t.since) < hotCooldown || !p.isHealthy(r) {
+	if b.Reports < 2 || r.Leader.StoreId != from.id || t != nil && p.Now.Sub(t.since) < hotCooldown || !p.isHealthy(r) ||
+		p.affinityOf(r) != 0 {
 		return
 	}
 	var best *hotStore

@@ -59,7 +59,13 @@ func (s *Scheduler) Scatter(v *cluster.View, r *cluster.Region, name string) (ok
 	g.led[t.leader]++
 	t.isOver = t.leader == r.Leader.StoreId && !slices.ContainsFunc(t.stores, func(id uint64) bool { return r.PeerOn(id) == nil })
 	s.scatters[r.Meta.Id] = t
+	v.Affinities.Drop(r.Meta.Id)
 	return true
+}
+
+// isScatterRequested reports whether a client is waiting for a region to be scattered.
+func (s *Scheduler) isScatterRequested(region uint64) bool {
+	return s.isScattering(region) && s.scatters[region].desc == ScatterDesc
 }
 
 // isScattering reports whether a region is still moving to its scatter target.

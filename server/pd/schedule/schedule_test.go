@@ -43,6 +43,7 @@ type model struct {
 	added         int // total number of replicas added
 	places        cluster.Places
 	loads         *cluster.Loads
+	affinities    *cluster.Affinities
 	version       string
 	changed       func(r *cluster.Region) // if not nil, called after each membership change
 }
@@ -96,7 +97,7 @@ func (m *model) fill(n int, size func() uint64) {
 
 func (m *model) view() *cluster.View {
 	v := &cluster.View{Now: m.now, Stores: map[uint64]*cluster.Store{}, Regions: m.regions, MaxStoreDownTime: 30 * time.Minute,
-		LocationLabels: []string{"zone", "host"}, Places: m.places, Loads: m.loads}
+		LocationLabels: []string{"zone", "host"}, Places: m.places, Loads: m.loads, Affinities: m.affinities}
 	for id, s := range m.stores {
 		if !s.dead {
 			s.lastHeartbeat = m.now

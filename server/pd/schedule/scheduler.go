@@ -126,6 +126,7 @@ func (s *Scheduler) Next(v *cluster.View, r *cluster.Region, newID NewID) (*pdpb
 //	the region spans a placement rule boundary     -> split it there
 //	a permanent learner is missing                 -> add it
 //	a replica or the leader is misplaced           -> move it
+//	one node's sessions use the region             -> lead it there
 //	the region has a scatter or hot-region target  -> move it there
 //	the region is small                            -> merge it into an adjacent region
 //	a large table's leaders are unbalanced         -> move one, or split its region
@@ -154,6 +155,12 @@ func (p planner) check(r *cluster.Region) *operator {
 			return op
 		}
 	}
+	node := p.affinityOf(r)
+	if node != 0 && !p.isScatterRequested(r.Meta.Id) {
+		if op := p.followWorkload(r, node); op != nil {
+			return op
+		}
+	}
 	if op, mayBalance := p.scatterRegion(r); !mayBalance {
 		return op
 	}
@@ -163,13 +170,18 @@ func (p planner) check(r *cluster.Region) *operator {
 	if !p.isPrepared() {
 		return nil
 	}
+	return p.balance(r, node != 0)
+}
+
+// balance returns an operator that evens out the stores. pinned is set if the region's leader must stay for its workload.
+func (p planner) balance(r *cluster.Region, pinned bool) *operator {
 	busy, table := p.Loads.Of(r.Meta.Id), p.largeTableOf(r)
-	if table != nil && !p.isPaused(BalanceLeader) {
+	if table != nil && !pinned && !p.isPaused(BalanceLeader) {
 		if op := p.balanceTable(r, table); op != nil {
 			return op
 		}
 	}
-	if busy == nil && table == nil {
+	if busy == nil && table == nil && !pinned {
 		if op := p.unlessPaused(BalanceLeader, p.balanceLeader, r); op != nil {
 			return op
 		}
@@ -179,7 +191,7 @@ func (p planner) check(r *cluster.Region) *operator {
 	}
 	// Load is balanced by leaders, so the leader of a hot region stays. Its followers still count towards the size of their stores.
 	hot := p.isHeavy(busy)
-	if op := p.balanceReplica(r, hot || table != nil); op != nil || hot {
+	if op := p.balanceReplica(r, hot || table != nil || pinned); op != nil || hot {
 		return op
 	}
 	return p.balanceLearner(r)

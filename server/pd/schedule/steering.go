@@ -16,6 +16,7 @@ const (
 	BalanceRegion    = "balance-region-scheduler"
 	EvictLeader      = "evict-leader-scheduler"
 	EvictSlowStore   = "evict-slow-store-scheduler"
+	FollowWorkload   = "follow-workload-scheduler"
 
 	MergeChecker   = "merge-checker"
 	ReplicaChecker = "replica-checker"
@@ -42,7 +43,7 @@ type Pause struct {
 
 // Schedulers returns the names of all schedulers. As in PD, EvictLeader exists only while it has a store.
 func (s Steering) Schedulers() []string {
-	names := []string{BalanceHotRegion, BalanceLeader, BalanceRegion, EvictLeader, EvictSlowStore}
+	names := []string{BalanceHotRegion, BalanceLeader, BalanceRegion, EvictLeader, EvictSlowStore, FollowWorkload}
 	return slices.DeleteFunc(names, func(name string) bool { return name == EvictLeader && len(s.Evicted) == 0 })
 }
 

@@ -145,7 +145,7 @@ func (p planner) isUnsettled(r *cluster.Region) bool {
 }
 
 // mayLeave reports whether the leader of a region may move for the sake of scans. One that is hot with writes or small reads is
-// placed by balanceLoad.
+// placed by balanceLoad or followWorkload.
 func (p planner) mayLeave(r *cluster.Region) bool {
 	if b := p.Loads.Of(r.Meta.Id); b != nil {
 		small := *b
@@ -153,7 +153,7 @@ func (p planner) mayLeave(r *cluster.Region) bool {
 			return false
 		}
 	}
-	return p.isHealthy(r)
+	return p.isHealthy(r) && p.affinityOf(r) == 0
 }
 
 // tableShares returns the shares of the stores that can lead regions, smallest first.

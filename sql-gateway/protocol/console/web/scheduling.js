@@ -3,6 +3,7 @@ import { el, grid, count, duration } from "./dom.js";
 
 const purposes = {
   "balance-hot-region-scheduler": "spreads the load of hot regions",
+  "follow-workload-scheduler": "moves leaders to the node whose sessions use them",
   "balance-leader-scheduler": "spreads leaders",
   "balance-region-scheduler": "spreads replicas",
   "evict-leader-scheduler": "moves leaders off evicted stores",

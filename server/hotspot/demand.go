@@ -1,0 +1,67 @@
+package hotspot
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"google.golang.org/grpc/metadata"
+)
+
+// Demand is a node's report of the regions that its own sessions use, wherever these are led. It travels with the heartbeat of the
+// node's store, as gRPC metadata, which placement drivers of earlier releases ignore.
+type Demand struct {
+	// Member is the address of the node's placement driver, if it has one.
+	Member string `json:"member,omitempty"`
+	// CPU is the fraction of its processors that the node has used.
+	CPU     float64        `json:"cpu"`
+	Regions []RegionDemand `json:"regions,omitempty"`
+}
+
+// RegionDemand is a node's traffic to one region, per second.
+type RegionDemand struct {
+	ID      uint64  `json:"id"`
+	Queries float32 `json:"queries"`
+	Bytes   float32 `json:"bytes"`
+}
+
+const (
+	// DemandMin is the minimum cost per second of a region in a Demand.
+	DemandMin = 5
+	// DominantShare is the fraction of all requests from which they count as one node's.
+	DominantShare = 0.75
+
+	demandKey = "scree-demand"
+)
+
+// Demand returns the traffic of the hottest regions since the last call, which was the given number of seconds ago. A Recorder is
+// used either for this or for Report.
+func (r *Recorder) Demand(seconds float64) (out []RegionDemand) {
+	for _, e := range r.hottest(DemandMin*seconds, func(uint64) bool { return true }) {
+		total := e.Total()
+		out = append(out, RegionDemand{e.id, float32(total.Queries / seconds), float32(total.Bytes / seconds)})
+	}
+	return out
+}
+
+// Attach returns a context whose outgoing gRPC calls carry d.
+func (d *Demand) Attach(ctx context.Context) (context.Context, error) {
+	text, err := json.Marshal(d)
+	if err != nil {
+		return nil, fmt.Errorf("encode the node's demand: %w", err)
+	}
+	return metadata.AppendToOutgoingContext(ctx, demandKey, string(text)), nil
+}
+
+// DemandFromContext returns the Demand of an incoming gRPC call, or nil if it has none.
+func DemandFromContext(ctx context.Context) (*Demand, error) {
+	values := metadata.ValueFromIncomingContext(ctx, demandKey)
+	if len(values) == 0 {
+		return nil, nil
+	}
+	d := new(Demand)
+	if err := json.Unmarshal([]byte(values[0]), d); err != nil {
+		return nil, fmt.Errorf("decode the node's demand: %w", err)
+	}
+	return d, nil
+}

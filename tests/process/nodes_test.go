@@ -1,0 +1,185 @@
+package process
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/tests/ports"
+)
+
+// nodeCluster starts nodes on one port offset.
+type nodeCluster struct {
+	t      *testing.T
+	dir    string
+	offset int
+	flags  []string // of each node
+}
+
+// port returns a port of the i-th node. Nodes are two ports apart, because a placement driver has two.
+func (c *nodeCluster) port(standard, i int) int { return standard + c.offset + 2*i }
+
+func (c *nodeCluster) addr(standard, i int) string {
+	return fmt.Sprint("127.0.0.1:", c.port(standard, i))
+}
+
+func (c *nodeCluster) dirOf(i int) string { return filepath.Join(c.dir, fmt.Sprint("node", i)) }
+
+// launch starts a node without waiting for it.
+func (c *nodeCluster) launch(i int) *process {
+	args := []string{"node", "--data-dir", c.dirOf(i), "--port-offset", strconv.Itoa(c.port(0, i)), "--graceful-wait-before-shutdown=0s"}
+	return startCommand(c.t, append(args, c.flags...)...)
+}
+
+func (c *nodeCluster) await(nodes ...*process) {
+	c.t.Helper()
+	for _, p := range nodes {
+		at, err := p.Ready()
+		require.NoError(c.t, err)
+		p.mysql, p.pd = at.MySQL, at.PD
+	}
+}
+
+func (c *nodeCluster) awaitNotice(p *process, text string) {
+	c.t.Helper()
+	require.Eventually(c.t, func() bool { return strings.Contains(p.Stderr(), text) }, patience, tick, text)
+}
+
+// secure enables mutual TLS, and returns the flags that scree ctl then needs.
+func (c *nodeCluster) secure() (ctlFlags []string) {
+	ca, _, err := certificate.OpenAuthority(c.dir, time.Hour, time.Now())
+	require.NoError(c.t, err)
+	_, _, err = ca.Make(c.dir, "node", []string{"127.0.0.1"}, time.Hour, time.Now())
+	require.NoError(c.t, err)
+	file := filepath.Join(c.dir, "scree.toml")
+	config, _, _ := strings.Cut(securityConfig, "[[")
+	require.NoError(c.t, os.WriteFile(file, fmt.Appendf(nil, config, c.dir), 0o600))
+	c.flags = append(c.flags, "--config", file)
+	return []string{"--ca-path", c.dir + "/ca.pem", "--cert-path", c.dir + "/node.pem", "--key-path", c.dir + "/node-key.pem"}
+}
+
+// TestNodes forms a cluster of three nodes with TLS, restarts them one by one, and kills one. A node that has lost its disk must not
+// found a second cluster while the others are down.
+func TestNodes(t *testing.T) {
+	parallel(t, light, 35)
+	c := &nodeCluster{t: t, dir: t.TempDir(), offset: ports.Offset(t)}
+	c.flags = []string{"--join", strings.Join([]string{c.addr(2379, 2), c.addr(2379, 0), c.addr(2379, 1)}, ",")}
+	tls := c.secure()
+	awaitReady := func(i int) {
+		require.Eventually(t, func() bool {
+			_, _, code := scree(t, slices.Concat([]string{"ctl", "ready", "tidb", c.addr(10080, i)}, tls)...)
+			return code == 0
+		}, patience, commandTick)
+	}
+	nodes := []*process{c.launch(0), c.launch(1), nil}
+	c.awaitNotice(nodes[0], "waiting for "+c.addr(2379, 2))
+	nodes[2] = c.launch(2)
+	c.await(nodes...)
+	require.Len(t, ctl(t, nodes[0], append([]string{"members"}, tls...)...), 3)
+	require.Eventually(t, func() bool {
+		return ctl(t, nodes[0], append([]string{"regions"}, tls...)...)[0]["epoch"] == "1.5" // three voters
+	}, patience, commandTick)
+
+	mustExec(t, nodes[0].open(t), "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY)")
+	rows := 0
+	insertAt := func(i int) {
+		db, n := nodes[i].open(t), 0
+		mustExec(t, db, "INSERT INTO t VALUES ()")
+		require.NoError(t, db.QueryRow("SELECT COUNT(*) FROM t").Scan(&n))
+		rows++
+		require.Equal(t, rows, n)
+	}
+	for i := range nodes {
+		require.Equal(t, 0, nodes[i].stop(t))
+		insertAt((i + 1) % 3)
+		nodes[i] = c.launch(i)
+		c.await(nodes[i])
+		awaitReady(i)
+		insertAt(i)
+	}
+	nodes[0].kill(t)
+	insertAt(1)
+
+	require.NoError(t, os.RemoveAll(c.dirOf(0)))
+	nodes[1].kill(t)
+	nodes[2].kill(t)
+	nodes[0] = c.launch(0)
+	c.awaitNotice(nodes[0], "waiting for "+c.addr(2379, 1))
+	nodes[1], nodes[2] = c.launch(1), c.launch(2)
+	c.await(nodes[1], nodes[2])
+	require.Equal(t, 1, nodes[0].wait(t))
+	require.Contains(t, nodes[0].Stderr(), "scree ctl remove-member "+c.addr(2379, 0))
+	ctl(t, nodes[1], append([]string{"remove-member", c.addr(2379, 0)}, tls...)...)
+	nodes[0] = c.launch(0)
+	c.await(nodes[0])
+	insertAt(0)
+	for _, p := range nodes {
+		require.NoError(t, p.Signal(syscall.SIGTERM))
+	}
+	for _, p := range nodes {
+		require.Equal(t, 0, p.wait(t), "nodes that stop together")
+	}
+}
+
+// A node joins a cluster of separate roles. The leaders of its sessions' regions and of the placement drivers move to it, and it
+// leaves again, while no statement fails.
+func TestNodeBesideSeparateRoles(t *testing.T) {
+	parallel(t, light, 50)
+	c := &nodeCluster{t: t, dir: t.TempDir(), offset: ports.Offset(t)}
+	role := func(name string, offset int, flags ...string) *process {
+		flags = append(flags, "--port-offset", strconv.Itoa(c.offset+offset))
+		return startRole(t, name, filepath.Join(c.dir, fmt.Sprint(name, offset)), flags...)
+	}
+	pd := role("pd", 0)
+	for i := range 3 {
+		role("store", i, "--pd", pd.pd)
+	}
+	const self = 2
+	c.flags = []string{"--join", pd.pd + "," + c.addr(2379, self)}
+	node := c.launch(self)
+	c.await(node)
+	db := node.open(t)
+	mustExec(t, db, "CREATE TABLE t (id INT PRIMARY KEY, v INT)", "INSERT INTO t VALUES (1, 0)")
+	store, updates := storeAt(t, pd, c.port(20160, self)), 0
+	leads := func(m map[string]any) bool { return m["address"] == c.addr(2379, self) && m["leads"] == true }
+	for deadline := time.Now().Add(patience); ; {
+		for pace, end := time.Tick(5*time.Millisecond), time.Now().Add(3*commandTick); (<-pace).Before(end); updates++ {
+			mustExec(t, db, "UPDATE t SET v = v + 1 WHERE id = 1")
+		}
+		leader := fmt.Sprint(ctl(t, pd, "regions", "table:test.t")[0]["leader_store"])
+		if leader == store && slices.ContainsFunc(ctl(t, pd, "members"), leads) {
+			break
+		}
+		require.True(t, time.Now().Before(deadline), "store %s leads the table; members: %v", leader, ctl(t, pd, "members"))
+	}
+	gateway := role("gateway", 0, "--pd", pd.pd).open(t)
+	ctl(t, pd, "remove-member", c.addr(2379, self))
+	require.Equal(t, 1, node.wait(t))
+	require.Contains(t, node.Stderr(), "without its own address in --join")
+	c.flags = []string{"--join", pd.pd}
+	node = c.launch(self)
+	c.await(node)
+	ctl(t, pd, "remove-store", store)
+	require.Equal(t, 0, node.wait(t), "a node whose store was removed exits by itself")
+	var v int
+	require.NoError(t, gateway.QueryRow("SELECT v FROM t").Scan(&v))
+	require.Equal(t, updates, v)
+}
+
+func TestNodeRefusals(t *testing.T) {
+	parallel(t, light, 1)
+	for want, flags := range map[string][]string{"--join": nil, "advertise-host": {"--host", "0.0.0.0", "--join", "127.0.0.1:1"}} {
+		_, stderr, code := scree(t, append([]string{"node", "--data-dir", t.TempDir()}, flags...)...)
+		require.Equal(t, 1, code)
+		require.Contains(t, stderr, want)
+	}
+}
