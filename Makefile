@@ -38,7 +38,7 @@ RACE_CORE = ./raftstore ./storage/txn ./storage/kvclient ./internal/net/mux ./st
 # Releases have Pebble's zstd in Go too. Without inlining, compiling takes 40 % less time.
 RACE      = -race -tags pebblegozstd -gcflags='all=-dwarf=false -l'
 SIM       = $(GO) test -count 1 -timeout 24h -run '$(TESTS)' $(if $(SEED),-v)
-OLTP      = -oltp -workloads 'point_select|read_only|write_only|tpcc' -rows 100000 -warehouses 2 -connections 8,64 -time 6s
+OLTP      = -oltp -workloads 'point_select|read_only|write_only|tpcc' -rows 100000 -warehouses 2 -connections 8,64 -time 20s -rounds 3
 SIMARGS   = -args -first $(FIRST) -seeds $(SEEDS) $(if $(SEED),-seed $(SEED))
 
 export CGO_ENABLED ?= 0
@@ -166,9 +166,11 @@ bench: release tools bin/bench ## the benchmarks of docs/reference/performance.m
 	-$(MAKE) tpcds && bin/bench -analytics -set tpcds -scale 1 -runs 3
 	bin/bench -analytics -set tpch -scale 1 -runs 3 -topology production
 	bin/bench $(OLTP)
+	bin/bench $(OLTP) -topology nodes
+	bin/bench $(OLTP) -topology nodes -spread -connections 8
 	bin/bench $(OLTP) -topology production
 	bin/bench -oltp -log-bin -workloads 'write_only|insert' -rows 20000 -connections 8,8,8 -time 3s
-	bin/bench -bulk 200000 -topology production
+	bin/bench -bulk 200000 -topology nodes
 	$(GO) test -vet=off -count 1 -parallel 1 -v -run 'TestFaults$$|TestRollingRestart$$' ./tests/process
 
 bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed workloads; takes about two hours

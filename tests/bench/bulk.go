@@ -49,7 +49,7 @@ func measureBulk(ctx context.Context, o *options, w io.Writer, dir string) error
 	if peer := newMariaDB(o.mariadbd, filepath.Join(dir, "mariadb"), o.mariadbPortAt(0)); peer != nil {
 		servers = append(servers, peer)
 	}
-	if peer := newGalera(o, dir); peer != nil && o.topology == production {
+	if peer := newGalera(o, dir); peer != nil && o.topology != playground {
 		servers = append(servers, peer)
 	}
 	all := make([][]bulkFigure, len(servers))
@@ -145,7 +145,7 @@ func (step bulkStep) run(ctx context.Context, s server, conn *sql.Conn) (f bulkF
 
 // idleCPU waits until a server's background work has ended, or for a minute, and returns its CPU time.
 func idleCPU(s server) (time.Duration, error) {
-	const window, idleShare = time.Second, 10
+	const window, idleShare = time.Second, 5
 	before, err := s.cpu()
 	for begin := time.Now(); err == nil; {
 		time.Sleep(window)

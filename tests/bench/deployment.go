@@ -27,13 +27,14 @@ type topology string
 const (
 	playground topology = "playground" // one process with one store
 	production topology = "production" // a placement driver, three stores and a gateway
+	nodes      topology = "nodes"      // three processes with all roles
 )
 
 func (t *topology) String() string { return string(*t) }
 
 func (t *topology) Set(text string) error {
-	if *t = topology(text); *t != playground && *t != production {
-		return fmt.Errorf("want %s or %s", playground, production)
+	if *t = topology(text); *t != playground && *t != production && *t != nodes {
+		return fmt.Errorf("want %s, %s or %s", playground, production, nodes)
 	}
 	return nil
 }
@@ -42,6 +43,7 @@ const (
 	productionStores = 3
 	pdPort           = 2379
 	storeStatusPort  = 20180
+	nodeStep         = 2 // between the port offsets of nodes, whose placement drivers have two adjacent ports
 	// serverZone has daylight saving time, so that TIMESTAMP values need a real conversion.
 	serverZone = "Europe/Berlin"
 )
@@ -49,10 +51,11 @@ const (
 // deployment is a throwaway Scree cluster. As a server it is the process that speaks SQL.
 type deployment struct {
 	*process
-	backend  []*process // the placement driver, then the stores; empty in a playground
+	backend  []*process // the placement driver, then the stores; only in the topology production
 	gateways []*process // besides the first
 	dir      string
 	offset   int
+	topology topology
 }
 
 // newDeployment prepares a cluster in a new directory under parent. storeArgs are passed to the processes that hold data.
@@ -74,11 +77,22 @@ func newDeployment(o *options, t topology, parent string, storeArgs ...string) (
 		return &process{label: name, binary: o.scree, env: []string{"TZ=" + serverZone},
 			args: slices.Concat(args, o.analytics.configArgs(), more)}
 	}
-	d := &deployment{dir: dir, offset: offset}
+	d := &deployment{dir: dir, offset: offset, topology: t}
 	const noWait = "--graceful-wait-before-shutdown=0s"
-	if t == playground {
+	switch t {
+	case playground:
 		d.process = member("playground", "Scree", offset, append([]string{noWait}, storeArgs...)...)
-	} else {
+	case nodes:
+		// The clients' node does not found the cluster, so the leaders have to follow them.
+		join := fmt.Sprintf("--join=%s,%s,%s", d.address(pdPort), d.address(pdPort+nodeStep), d.address(pdPort+2*nodeStep))
+		for i, name := range []string{"node1", "node2", "Scree"} {
+			d.process = member("node", name, offset+i*nodeStep, append([]string{noWait, join, "--labels=host=" + name}, storeArgs...)...)
+			d.mysql = mysqlPort + offset + i*nodeStep
+			d.gateways = append(d.gateways, d.process)
+		}
+		d.gateways = d.gateways[:productionStores-1]
+		return d, nil
+	case production:
 		pd := "--pd=" + d.address(pdPort)
 		d.process = member("gateway", "Scree", offset, noWait, pd)
 		d.backend = []*process{member("pd", "pd", offset)}
@@ -107,10 +121,31 @@ func (d *deployment) address(defaultPort int) string {
 
 // storeStatusAddresses returns the addresses at which the stores serve metrics and profiles.
 func (d *deployment) storeStatusAddresses() (addresses []string) {
-	for i := range max(1, len(d.backend)-1) {
-		addresses = append(addresses, d.address(storeStatusPort+i))
+	step := 1
+	if d.topology == nodes {
+		step = nodeStep
+	}
+	for i := range d.stores() {
+		addresses = append(addresses, d.address(storeStatusPort+i*step))
 	}
 	return addresses
+}
+
+func (d *deployment) stores() int {
+	if d.topology == nodes {
+		return productionStores
+	}
+	return max(1, len(d.backend)-1)
+}
+
+// ports returns the MySQL ports of all gateways.
+func (d *deployment) ports() []int { return portsOf(append([]*process{d.process}, d.gateways...)) }
+
+func portsOf(processes []*process) (ports []int) {
+	for _, p := range processes {
+		ports = append(ports, p.port())
+	}
+	return ports
 }
 
 func (d *deployment) processes() []*process {
@@ -126,8 +161,15 @@ func (d *deployment) start() error {
 	return nil
 }
 
-// stop ends the gateways, then all stores at once, then the placement driver.
+// stop ends the gateways, then all stores at once, then the placement driver; or all nodes at once.
 func (d *deployment) stop() error {
+	if d.topology == nodes {
+		var all errgroup.Group
+		for _, p := range d.processes() {
+			all.Go(p.stop)
+		}
+		return all.Wait()
+	}
 	err := d.process.stop()
 	for _, g := range d.gateways {
 		err = errors.Join(err, g.stop())
@@ -243,13 +285,13 @@ func (d *deployment) ctl(ctx context.Context, args ...string) (rows []ctlRow, er
 
 // awaitReplicas waits until every region has a leader, and three replicas or one on each store.
 func (d *deployment) awaitReplicas(ctx context.Context) error {
-	if len(d.backend) == 0 {
+	if d.topology == playground {
 		return nil
 	}
 	return d.await("three replicas of every region", func() (bool, error) {
 		regions, err := d.ctl(ctx, "regions")
 		return !slices.ContainsFunc(regions, func(r ctlRow) bool {
-			return r.Leader == 0 || len(strings.Split(r.Stores, ",")) < min(len(d.backend)-1, productionStores)
+			return r.Leader == 0 || len(strings.Split(r.Stores, ",")) < min(d.stores(), productionStores)
 		}), err
 	})
 }

@@ -130,4 +130,6 @@ func awaitSynced(node *process, size int) error {
 // stop kills the nodes that were started. One that has not joined may never finish an orderly shutdown.
 func (g *galera) stop() error { return killAll(g.nodes) }
 
+func (g *galera) ports() []int { return portsOf(g.nodes) }
+
 func (g *galera) cpu() (time.Duration, error) { return totalCPU(g.nodes) }

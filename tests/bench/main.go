@@ -59,7 +59,7 @@ func main() {
 	o.topology = playground
 	flag.Var(&o.topology, "topology",
 		"for -analytics, -oltp, -bulk, -changing, -ch and -shapes: playground, "+
-			"or production (placement driver, three stores and gateway; two gateways for -shapes)")
+			"or production (placement driver, three stores and gateway; two gateways for -shapes); for -oltp and -bulk also nodes (three)")
 	flag.IntVar(&o.portOffset, "port-offset", 0, "of the cluster of -topology production; 0: a free one")
 	flag.IntVar(&o.mariadbPort, "mariadb-port", 0, "MariaDB's port, or the first of Galera's nine; 0: free ones")
 	o.changing.register(flag.CommandLine)
@@ -77,6 +77,9 @@ func main() {
 	}
 	if err := errors.Join(o.oltp.validate(), o.soak.validate()); err != nil {
 		log.Fatal(err)
+	}
+	if o.topology == nodes && !o.oltp.enabled && o.bulkRows == 0 {
+		log.Fatal("-topology nodes needs -oltp or -bulk")
 	}
 	if err := run(context.Background(), &o); err != nil {
 		log.Fatal(err)
@@ -110,7 +113,7 @@ func run(ctx context.Context, o *options) error {
 		return measureBulk(ctx, o, os.Stdout, dir)
 	case o.ch:
 		return measureCH(ctx, o, os.Stdout, dir)
-	case o.oltp.enabled && o.topology == production:
+	case o.oltp.enabled && o.topology != playground:
 		return measureReplicatedOLTP(ctx, o, os.Stdout, dir)
 	case o.analytics.mixed:
 		return measureMixed(ctx, o, os.Stdout, dir)

@@ -26,6 +26,8 @@ type oltpOptions struct {
 	warehouses  []int
 	only        string // a regular expression for the names of workloads
 	connections []int
+	rounds      int
+	spread      bool   // clients connect to all nodes
 	galera      string // path of the wsrep provider
 }
 
@@ -37,6 +39,8 @@ func (o *oltpOptions) register(fs *flag.FlagSet) {
 	fs.StringVar(&o.only, "workloads", "", "run only those workloads of -oltp or -shapes that match this regular expression, "+
 		"such as 'write|tpcc'")
 	fs.StringVar(&o.galera, "galera", "/usr/lib/galera/libgalera_smm.so", "Galera's library, for -oltp -topology production")
+	fs.IntVar(&o.rounds, "rounds", 1, "alternating runs of each workload of -oltp, whose medians count")
+	fs.BoolVar(&o.spread, "spread", false, "with -oltp -topology nodes, connect to all nodes of Scree and Galera")
 	listVar(fs, &o.rows, "rows", []int{20_000, 100_000, 500_000}, "rows in each of sysbench's four tables")
 	listVar(fs, &o.warehouses, "warehouses", []int{1, 2, 10}, "warehouses of TPC-C; of -mixed, -ch and -soak the first counts")
 	listVar(fs, &o.connections, "connections", []int{1, 8, 64}, "connections of the runs of -oltp")
@@ -45,8 +49,7 @@ func (o *oltpOptions) register(fs *flag.FlagSet) {
 // listVar defines a flag for positive numbers, separated by commas.
 func listVar(fs *flag.FlagSet, list *[]int, name string, standard []int, usage string) {
 	*list = standard
-	text := strings.Trim(strings.ReplaceAll(fmt.Sprint(standard), " ", ","), "[]")
-	fs.Func(name, fmt.Sprintf("%s (default %q)", usage, text), func(text string) error {
+	fs.Func(name, fmt.Sprintf("%s (default %q)", usage, commaList(standard)), func(text string) error {
 		*list = nil
 		for part := range strings.SplitSeq(text, ",") {
 			n, err := strconv.Atoi(part)
@@ -62,6 +65,9 @@ func listVar(fs *flag.FlagSet, list *[]int, name string, standard []int, usage s
 func (o *oltpOptions) validate() error {
 	if o.length < time.Second {
 		return errors.New("-time must be at least 1s")
+	}
+	if o.rounds < 1 {
+		return errors.New("-rounds must be at least 1")
 	}
 	_, err := regexp.Compile(o.only)
 	return err
@@ -84,6 +90,33 @@ type result struct {
 	transactions  float64
 	rate          float64 // per second
 	p50, p95, p99 float64 // transaction latency in ms
+	cpu           float64 // of the server, in ms for each transaction
+}
+
+// medianResult returns the median of each measurement.
+func medianResult(runs []result) result {
+	median := func(of func(result) float64) float64 {
+		slices.SortFunc(runs, func(a, b result) int { return cmp.Compare(of(a), of(b)) })
+		return of(runs[len(runs)/2])
+	}
+	return result{
+		rate: median(func(r result) float64 { return r.rate }), cpu: median(func(r result) float64 { return r.cpu }),
+		p50: median(func(r result) float64 { return r.p50 }), p95: median(func(r result) float64 { return r.p95 }),
+		p99: median(func(r result) float64 { return r.p99 }),
+	}
+}
+
+// clientPorts returns the ports that the clients of a run connect to, separated by commas.
+func (o *oltpOptions) clientPorts(s server) string {
+	ports := []int{s.port()}
+	if cluster, ok := s.(interface{ ports() []int }); ok && o.spread {
+		ports = cluster.ports()
+	}
+	return commaList(ports)
+}
+
+func commaList(numbers []int) string {
+	return strings.Trim(strings.ReplaceAll(fmt.Sprint(numbers), " ", ","), "[]")
 }
 
 func (o *options) suites() []suite {
@@ -107,8 +140,8 @@ func measureOLTP(ctx context.Context, o *options, w io.Writer, servers []server)
 		}
 		defer func() { err = errors.Join(err, s.stop()) }()
 	}
-	fmt.Fprintf(w, "%s a run; p50, p95 and p99 in ms; CPU is the time of all server processes for a transaction in ms\n\n"+
-		"| | size | connections |", o.oltp.length)
+	fmt.Fprintf(w, "medians of %d runs of %s; p50, p95 and p99 in ms; CPU is the time of all server processes for a transaction in ms\n\n"+
+		"| | size | connections |", o.oltp.rounds, o.oltp.length)
 	for _, s := range servers {
 		fmt.Fprintf(w, " %s | p50 | p95 | p99 | CPU |", s.name())
 	}
@@ -126,20 +159,23 @@ func measureOLTP(ctx context.Context, o *options, w io.Writer, servers []server)
 // measureReplicatedOLTP is measureOLTP for a cluster of processes and a Galera cluster.
 func measureReplicatedOLTP(ctx context.Context, o *options, w io.Writer, dir string) error {
 	if o.oltp.logs {
-		return errors.New("-log-bin is not supported with -topology production")
+		return errors.New("-log-bin needs -topology playground")
 	}
-	d, err := newDeployment(o, production, dir)
+	d, err := newDeployment(o, o.topology, dir)
 	if err != nil {
 		return err
 	}
 	cluster := &budgeted{replicated: replicated{d}}
 	servers := []server{cluster}
+	if o.topology == nodes { // their processes have no roles to attribute costs to
+		servers[0] = cluster.replicated
+	}
 	if peer := newGalera(o, dir); peer != nil {
 		servers = append(servers, peer)
 	} else {
 		log.Printf("Galera is left out, as there is no program %q or no library %q", o.mariadbd, o.oltp.galera)
 	}
-	if err := measureOLTP(ctx, o, w, servers); err != nil {
+	if err := measureOLTP(ctx, o, w, servers); err != nil || o.topology == nodes {
 		return err
 	}
 	return cluster.report(w)
@@ -206,30 +242,23 @@ func execute(ctx context.Context, s server, statement string) error {
 // compare runs a workload on each server and prints one line, with the ratios of the first server's throughput and p99 to the last
 // one's.
 func (l *suite) compare(ctx context.Context, o *options, w io.Writer, servers []server, name string, size, connections int) error {
+	runs := make([][]result, len(servers))
+	for range o.oltp.rounds {
+		for i, s := range servers {
+			r, err := l.runOnce(ctx, o, s, name, size, connections)
+			if err != nil {
+				return fmt.Errorf("%s: %w", s.name(), err)
+			}
+			log.Printf("%s: %s with %d connections: %.0f %s, p99 %.2f ms", s.name(), name, connections, r.rate, l.unit, r.p99)
+			runs[i] = append(runs[i], r)
+		}
+	}
 	fmt.Fprintf(w, "| %s, %s | %d | %d |", name, l.unit, size, connections)
 	var results []result
-	for _, s := range servers {
-		before, err := s.cpu()
-		if err != nil {
-			return err
-		}
-		run := func() (result, error) { return l.run(ctx, o, s, size, connections, name) }
-		var r result
-		if cluster, ok := s.(*budgeted); ok {
-			r, err = cluster.record(ctx, fmt.Sprintf("%s | %d | %d", name, size, connections), run)
-		} else {
-			r, err = run()
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", s.name(), err)
-		}
-		after, err := s.cpu()
-		if err != nil {
-			return err
-		}
+	for _, all := range runs {
+		r := medianResult(all)
 		results = append(results, r)
-		fmt.Fprintf(w, " %.0f | %.2f | %.2f | %.2f | %.2f |", r.rate, r.p50, r.p95, r.p99,
-			1000*(after-before).Seconds()/r.transactions)
+		fmt.Fprintf(w, " %.0f | %.2f | %.2f | %.2f | %.2f |", r.rate, r.p50, r.p95, r.p99, r.cpu)
 	}
 	first, last := results[0], results[len(results)-1]
 	fmt.Fprintf(w, " %.2f | %.2f |\n", first.rate/last.rate, first.p99/last.p99)
@@ -237,6 +266,25 @@ func (l *suite) compare(ctx context.Context, o *options, w io.Writer, servers []
 		return nil
 	}
 	return l.check(ctx, o, servers[0], size) // MariaDB takes minutes for TPC-C's checks
+}
+
+func (l *suite) runOnce(ctx context.Context, o *options, s server, name string, size, connections int) (r result, err error) {
+	before, err := s.cpu()
+	if err != nil {
+		return r, err
+	}
+	run := func() (result, error) { return l.run(ctx, o, s, size, connections, name) }
+	if cluster, ok := s.(*budgeted); ok {
+		r, err = cluster.record(ctx, fmt.Sprintf("%s | %d | %d", name, size, connections), run)
+	} else {
+		r, err = run()
+	}
+	if err != nil {
+		return r, err
+	}
+	after, err := s.cpu()
+	r.cpu = 1000 * (after - before).Seconds() / r.transactions
+	return r, err
 }
 
 // command runs a program with a timeout and returns its output.

@@ -33,7 +33,8 @@ var sysbenchResult = regexp.MustCompile(`transactions: +([0-9]+) +\(([0-9.]+) pe
 
 func runSysbench(ctx context.Context, o *options, s server, rows, connections int, script string) (r result, err error) {
 	out, err := command(ctx, o.oltp.length+runMax, "sysbench",
-		sysbenchArgs(s, rows, connections, script, "run", "--histogram=on", fmt.Sprintf("--time=%.0f", o.oltp.length.Seconds()))...)
+		sysbenchArgs(s, rows, connections, script, "run", "--histogram=on", "--mysql-port="+o.oltp.clientPorts(s),
+			fmt.Sprintf("--time=%.0f", o.oltp.length.Seconds()))...)
 	if err != nil {
 		return r, err
 	}

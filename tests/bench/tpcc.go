@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -73,8 +74,9 @@ var failed = []byte(" failed, err ")
 // runTPCC runs TPC-C without think time and returns the measurements of its new-order transactions. Failed transactions, such as
 // deadlock victims, are not retried.
 func runTPCC(ctx context.Context, o *options, s server, warehouses, connections int, _ string) (r result, err error) {
-	out, err := command(ctx, o.oltp.length+runMax, o.goTPC,
-		tpccArgs(s, warehouses, connections, "run", "--ignore-error", "--time", o.oltp.length.String())...)
+	args := tpccArgs(s, warehouses, connections, "run", "--ignore-error", "--time", o.oltp.length.String())
+	args[slices.Index(args, "-P")+1] = o.oltp.clientPorts(s)
+	out, err := command(ctx, o.oltp.length+runMax, o.goTPC, args...)
 	if err != nil {
 		return r, err
 	}
