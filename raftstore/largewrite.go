@@ -27,12 +27,12 @@ type familyPuts struct {
 // tableFamilies are the column families that can be ingested. Long values come first, because observers need them for the records.
 var tableFamilies = [...]storage.CF{storage.CFDefault, storage.CFLock, storage.CFWrite}
 
-// extractTables moves puts of a large write into SSTables, and returns them with the remaining changes. If too few bytes qualify, it
-// returns nil and mods.
+// extractTables moves puts of a large write into SSTables, and returns them with the remaining changes. If too few bytes qualify,
+// it returns nil and mods.
 //
 // The SSTables may become visible before the rest of the write. For a one-phase commit, the transaction blocks reads at its
-// timestamp until the whole write is applied (txn.Concurrency). In two phases, its locks are removed after its records have appeared,
-// and count for no reader before their long values are there, because the transaction cannot commit until then.
+// timestamp until the whole write is applied (txn.Concurrency). In two phases, its locks are removed after its records have
+// appeared, and count for no reader before their long values are there, because the transaction cannot commit until then.
 func (ig *ingester) extractTables(mods []storage.Modify, size int) (*Tables, []storage.Modify) {
 	if size < ig.cfg.TableBytesMin || !ig.ingests() {
 		return nil, mods
@@ -118,7 +118,7 @@ func (ig *ingester) selectPuts(cf storage.CF, f *familyPuts) error {
 	return err
 }
 
-func (ig *ingester) buildTables(mods []storage.Modify, inTable func(*storage.Modify) bool) (_ *Tables, rest []storage.Modify, _ error) {
+func (ig *ingester) buildTables(mods []storage.Modify, inTable func(*storage.Modify) bool) (*Tables, []storage.Modify, error) {
 	w := ig.NewTableWriter()
 	defer w.Abort()
 	for _, cf := range tableFamilies {
@@ -130,6 +130,7 @@ func (ig *ingester) buildTables(mods []storage.Modify, inTable func(*storage.Mod
 			}
 		}
 	}
+	var rest []storage.Modify
 	for i := range mods {
 		if !inTable(&mods[i]) {
 			rest = append(rest, mods[i])

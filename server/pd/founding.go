@@ -17,8 +17,8 @@ import (
 
 // This file lets members that were all started with the same list of addresses agree on the one that founds their cluster.
 //
-// A member without data asks the listed addresses. If a placement driver runs at one, it joins that. Otherwise it answers that it is
-// waiting too. The smallest address founds the cluster once all others are waiting with the same list. Silence is not enough: a
+// A member without data asks the listed addresses. If a placement driver runs at one, it joins that. Otherwise it answers that it
+// is waiting too. The smallest address founds the cluster once all others are waiting with the same list. Silence is not enough: a
 // member that has lost its disk must not found a second cluster while the others are down or cut off.
 
 const (
@@ -27,7 +27,7 @@ const (
 	foundersPoll   = 100 * time.Millisecond
 )
 
-// founder is what is known of one listed address.
+// founder is the answer from one listed address.
 type founder struct {
 	addr    string
 	running bool

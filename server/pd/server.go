@@ -38,8 +38,8 @@ type Options struct {
 	AdvertiseAddr, AdvertisePeerAddr string
 	// Join are addresses of members that run: this one joins them if Dir is new. None but its own: it is the first.
 	Join []string
-	// Symmetric is set if all members of a new cluster have the same Join, which includes themselves; see awaitFounders. Waiting, if
-	// not nil, is then called repeatedly with those that are missing.
+	// Symmetric is set if all members of a new cluster have the same Join, which includes themselves; see awaitFounders. Waiting,
+	// if not nil, is then called repeatedly with those that are missing.
 	Symmetric bool
 	Waiting   func(missing string)
 	// SelfContained is set if the process is a whole cluster. A copy of its directory may then run beside the original.

@@ -47,11 +47,12 @@ func (s *Server) followWorkload(ctx context.Context, term *leaderTerm) {
 func (c *Core) preferredMember() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.regions.Len() > transferRegionsMax || !c.rescue.since.IsZero() || c.scheduler.Steering().IsPaused(schedule.FollowWorkload, c.now()) {
+	steering := c.scheduler.Steering()
+	if c.regions.Len() > transferRegionsMax || !c.rescue.since.IsZero() || steering.IsPaused(schedule.FollowWorkload, c.now()) {
 		return ""
 	}
 	store, member := c.affinities.Dominant(c.now())
-	if s := c.stores[store]; s == nil || !s.Serving() || !s.Accepts() || slices.Contains(c.scheduler.Steering().Evicted, store) {
+	if s := c.stores[store]; s == nil || !s.Serving() || !s.Accepts() || slices.Contains(steering.Evicted, store) {
 		return ""
 	}
 	return member

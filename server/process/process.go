@@ -60,7 +60,7 @@ func (c *Config) CheckRoles(r Roles) error {
 		return fmt.Errorf("host %s is not reachable by other processes; set advertise-host", c.Host)
 	}
 	if r.Node && len(c.PD.Join) == 0 {
-		return errors.New("a node needs --join or pd.join: the placement drivers of its cluster, such as HOST1:2379,HOST2:2379,HOST3:2379")
+		return errors.New("a node needs --join or pd.join: the addresses of its placement drivers, such as A:2379,B:2379,C:2379")
 	}
 	if r.Node && c.Stores != 1 {
 		return fmt.Errorf("stores = %d, but a node has one store", c.Stores)

@@ -139,7 +139,8 @@ func (e *Engine) IngestTables(tables []Table) error {
 const ingestionGap, batchedSublevelsMax = 500 * time.Millisecond, 4
 
 // overlapBackoff keeps ingestions from causing a flush each. One that overlaps the memtable waits until that is flushed. If this
-// happens repeatedly, others are writing among its keys, and the next tables go through the memtable. It is safe for concurrent use.
+// happens repeatedly, others are writing among its keys, and the next tables go through the memtable. It is safe for concurrent
+// use.
 type overlapBackoff struct {
 	streak   atomic.Int32 // consecutive ingestions that overlapped
 	diverted atomic.Int32 // how many are still to be diverted, if positive

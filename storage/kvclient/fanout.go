@@ -8,7 +8,8 @@ import (
 	"github.com/scree-db/scree/internal/net/mux"
 )
 
-// The requests of an operation are batched by store if there are at most batchedRequestsMax of them, with batchedKeysMax keys in all.
+// The requests of an operation are batched by store if there are at most batchedRequestsMax of them, with batchedKeysMax keys in
+// all.
 const batchedRequestsMax, batchedKeysMax = 32, 1024
 
 // regionRequest is the part of an operation that goes to one region in one request.
@@ -19,7 +20,9 @@ type regionRequest interface {
 
 // fanOut runs do on requests concurrently, and cancels the others when one fails. Those of a small operation all start at once, and
 // each store gets its share in one message. They then also share a round of replication and a sync.
-func fanOut[R regionRequest](ctx context.Context, c *router, bo *Backoff, all []R, do func(context.Context, *Backoff, R) error) error {
+func fanOut[R regionRequest](
+	ctx context.Context, c *router, bo *Backoff, all []R, do func(context.Context, *Backoff, R) error,
+) error {
 	if len(all) == 1 {
 		return do(ctx, bo, all[0])
 	}

@@ -140,7 +140,7 @@ func measureOLTP(ctx context.Context, o *options, w io.Writer, servers []server)
 		}
 		defer func() { err = errors.Join(err, s.stop()) }()
 	}
-	fmt.Fprintf(w, "medians of %d runs of %s; p50, p95 and p99 in ms; CPU is the time of all server processes for a transaction in ms\n\n"+
+	fmt.Fprintf(w, "medians of %d runs of %s; p50, p95 and p99 in ms; CPU is that of all server processes per transaction, in ms\n\n"+
 		"| | size | connections |", o.oltp.rounds, o.oltp.length)
 	for _, s := range servers {
 		fmt.Fprintf(w, " %s | p50 | p95 | p99 | CPU |", s.name())

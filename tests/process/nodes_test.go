@@ -36,7 +36,8 @@ func (c *nodeCluster) dirOf(i int) string { return filepath.Join(c.dir, fmt.Spri
 
 // launch starts a node without waiting for it.
 func (c *nodeCluster) launch(i int) *process {
-	args := []string{"node", "--data-dir", c.dirOf(i), "--port-offset", strconv.Itoa(c.port(0, i)), "--graceful-wait-before-shutdown=0s"}
+	args := []string{"node", "--data-dir", c.dirOf(i), "--port-offset", strconv.Itoa(c.port(0, i))}
+	args = append(args, "--graceful-wait-before-shutdown=0s")
 	return startCommand(c.t, append(args, c.flags...)...)
 }
 
@@ -67,8 +68,8 @@ func (c *nodeCluster) secure() (ctlFlags []string) {
 	return []string{"--ca-path", c.dir + "/ca.pem", "--cert-path", c.dir + "/node.pem", "--key-path", c.dir + "/node-key.pem"}
 }
 
-// TestNodes forms a cluster of three nodes with TLS, restarts them one by one, and kills one. A node that has lost its disk must not
-// found a second cluster while the others are down.
+// TestNodes forms a cluster of three nodes with TLS, restarts them one by one, and kills one. A node that has lost its disk must
+// not found a second cluster while the others are down.
 func TestNodes(t *testing.T) {
 	parallel(t, light, 35)
 	c := &nodeCluster{t: t, dir: t.TempDir(), offset: ports.Offset(t)}

@@ -7,8 +7,8 @@ import (
 	"github.com/scree-db/scree/server/hotspot"
 )
 
-// Affinities assigns regions to the nodes whose sessions use them, from the nodes' reports (hotspot.Demand). A node is identified by
-// its store.
+// Affinities assigns regions to the nodes whose sessions use them, from the nodes' reports (hotspot.Demand). A node is identified
+// by its store.
 //
 // A region gets an affinity when one node has sent hotspot.DominantShare of its requests in affinityReports reports in a row. It
 // keeps it down to keepShare, and through pauses of affinityTTL. A region that serves mostly scans or loads has none, since their

@@ -80,8 +80,8 @@ func (w *nodeWorkload) dominant() uint64 {
 	return store
 }
 
-// Leaders move to the node that uses their regions, also if it has no replica. They stay there while its share shrinks and while the
-// workload pauses, and follow when the clients move.
+// Leaders move to the node that uses their regions, also if it has no replica. They stay there while its share shrinks and while
+// the workload pauses, and follow when the clients move.
 func TestLeadersFollowTheWorkload(t *testing.T) {
 	eachSeed(t, func(m *model) {
 		w := newNodeWorkload(m, 4)
@@ -107,11 +107,12 @@ func TestLeadersFollowTheWorkload(t *testing.T) {
 }
 
 func TestLeadersThatDoNotFollowTheWorkload(t *testing.T) {
+	even := map[uint64]float32{1: 0.33, 2: 0.33, 3: 0.33}
 	for name, c := range map[string]struct {
 		change func(w *nodeWorkload)
 		stay   bool
 	}{
-		"all nodes use them":                      {change: func(w *nodeWorkload) { w.shares = map[uint64]float32{1: 0.33, 2: 0.33, 3: 0.33} }},
+		"all nodes use them":                      {change: func(w *nodeWorkload) { w.shares = even }},
 		"other clients use them":                  {change: func(w *nodeWorkload) { w.shares = map[uint64]float32{3: 0.2} }},
 		"they are scanned":                        {change: func(w *nodeWorkload) { w.bytes = mebibyte }},
 		"the node is overloaded":                  {change: func(w *nodeWorkload) { w.cpu, w.bytes = 1, 8<<10 }},

@@ -8,7 +8,7 @@ import (
 )
 
 func TestTimeSliceEndsAtTheFirstCommandBeyondIt(t *testing.T) {
-	for command, want := range map[time.Duration]time.Duration{sliceDuration / 10: sliceDuration, 3 * sliceDuration: 3 * sliceDuration} {
+	for _, command := range []time.Duration{sliceDuration / 10, 3 * sliceDuration} {
 		now := time.Unix(1000, 0)
 		var served timeSlice
 		for range 3 {
@@ -16,7 +16,7 @@ func TestTimeSliceEndsAtTheFirstCommandBeyondIt(t *testing.T) {
 			for !served.expired(now) {
 				now = now.Add(command)
 			}
-			require.Equal(t, want, now.Sub(begin))
+			require.Equal(t, max(command, sliceDuration), now.Sub(begin))
 		}
 	}
 }

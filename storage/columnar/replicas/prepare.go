@@ -18,8 +18,8 @@ const (
 	// preparedRows is the minimum size of a part whose columns are built before a scan. Smaller parts are about as fast to read as
 	// rows.
 	preparedRows = 32 << 10
-	// preparedLocksMax is the number of locks from which a scan does not wait for a build. They are those of a large transaction, and
-	// the build would put all of its rows into a delta, twice.
+	// preparedLocksMax is the number of locks from which a scan does not wait for a build. They are those of a large transaction,
+	// and the build would put all of its rows into a delta, twice.
 	preparedLocksMax = 8 << 10
 	// smallPartRows bounds the parts that get blocks of smallBlockRows if a statement has lowered size thresholds. Larger parts get
 	// regular blocks, because all sessions share a segment.
