@@ -22,7 +22,7 @@ type Request struct {
 	Have   Numbers
 	File   string // empty for the first file
 	Offset uint64
-	// NonBlocking ends the dump at the end of the log instead of waiting for more transactions.
+	// NonBlocking ends the dump after the transactions that committed before it began.
 	NonBlocking bool
 	// Heartbeat is the idle time after which a heartbeat event is sent. Zero disables heartbeats.
 	Heartbeat time.Duration
@@ -68,7 +68,7 @@ type dump struct {
 	at       changes.Position     // end position of the last event sent
 	fileTime uint32               // creation time of the current file, in Unix seconds
 	skip     uint64               // in the first transaction, events that end at or before this offset are skipped
-	known    uint64               // the log is known to have all transactions before this one
+	end      uint64               // sequence number after the transactions that committed before the dump began
 	overflow string               // the name of the overflow file that a MariaDB replica is in, if any
 }
 
@@ -97,6 +97,7 @@ func (d *dump) begin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	d.end = state.Next
 	files, err := d.log.Files(ctx) // read after the state, so that the files include state.End
 	if err != nil {
 		return err
@@ -274,17 +275,24 @@ func appendRotate(dst []byte, at changes.Position) []byte {
 	return append(binary.LittleEndian.AppendUint64(dst, at.Offset), FileName(at.File)...)
 }
 
-// next waits for the next transaction, sending heartbeats in the meantime. It returns nil when a non-blocking dump reaches the end
-// of the log.
+// next returns the next transaction. If it has to wait, it first flushes the sink, and sends heartbeats in the meantime. It returns
+// nil when a non-blocking dump is complete.
 func (d *dump) next(ctx context.Context) (*changes.Transaction, error) {
 	if t := d.ahead; t != nil {
 		d.ahead = nil
 		return t, nil
 	}
+	if d.req.NonBlocking && d.seq >= d.end {
+		return nil, d.sink.Flush()
+	}
+	if d.reader.Ready() {
+		t, err := d.reader.Next(ctx)
+		return t, toDumpError(err)
+	}
+	if err := d.sink.Flush(); err != nil {
+		return nil, err
+	}
 	for {
-		if done, err := d.flushIfCaughtUp(ctx); done || err != nil {
-			return nil, err
-		}
 		t, err := d.await(ctx)
 		if err == nil || ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
 			return t, toDumpError(err)
@@ -303,21 +311,6 @@ func (d *dump) await(ctx context.Context) (*changes.Transaction, error) {
 		ctx = wait
 	}
 	return d.reader.Next(ctx)
-}
-
-// flushIfCaughtUp flushes the sink if the dump has reached the end of the log. done reports that a non-blocking dump is complete.
-func (d *dump) flushIfCaughtUp(ctx context.Context) (done bool, err error) {
-	if d.seq < d.known {
-		return false, nil
-	}
-	state, err := d.log.State(ctx)
-	if err != nil {
-		return false, err
-	}
-	if d.known = state.Next; d.seq < d.known {
-		return false, nil
-	}
-	return d.req.NonBlocking, d.sink.Flush()
 }
 
 func (d *dump) sendTransaction(ctx context.Context, t *changes.Transaction) error {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -157,6 +158,43 @@ func TestIdleDumpSendsHeartbeats(t *testing.T) {
 	require.Contains(t, r.String(), " 15 41@")
 	last := r.events[len(r.events)-1]
 	require.Equal(t, "\x01\x0dbinlog.000002\x02\x03\xfc\xec\x02\x00", string(last[headerSize:len(last)-checksumSize]))
+}
+
+// busyLog is the log of a cluster that never stops committing. State waits for the log's writer, so it always finds a new
+// transaction.
+type busyLog struct {
+	*changestest.Log
+	states, statesMax int
+}
+
+func (l *busyLog) State(ctx context.Context) (changes.State, error) {
+	if l.states++; l.states > l.statesMax {
+		return changes.State{}, errors.New("the dump follows the log without a flush")
+	}
+	if _, err := l.Append(changes.Transaction{CommitTS: 1, Statement: &changes.Statement{Text: "DROP TABLE t"}}); err != nil {
+		return changes.State{}, err
+	}
+	return l.Log.State(ctx)
+}
+
+// While commits continue, a dump delivers what the log has, and a non-blocking one ends.
+func TestDumpFlushesUnderSteadyLoad(t *testing.T) {
+	for _, nonBlocking := range []bool{false, true} {
+		ctx, cancel := context.WithCancel(t.Context())
+		r, delivered := new(recordingSink), ""
+		r.onFlush = func() {
+			delivered = r.String()
+			cancel()
+		}
+		req := &Request{File: "binlog.000002", Offset: 748, Checksum: true, NonBlocking: nonBlocking}
+		err := Serve(ctx, &busyLog{Log: testLog(t), statesMax: 10}, testSource, req, r)
+		if nonBlocking {
+			require.NoError(t, err)
+		} else {
+			require.ErrorIs(t, err, context.Canceled)
+		}
+		require.Contains(t, delivered, " 33@748-825 2@825-")
+	}
 }
 
 // At returns the position after the last transaction that a snapshot sees.

@@ -119,6 +119,8 @@ type Reader interface {
 	// Next returns the next transaction, and blocks at the end of the log. The result is valid until the next call. The reader
 	// remains usable after a context error; all other errors are final. *GoneError means that unread transactions have been purged.
 	Next(ctx context.Context) (*Transaction, error)
+	// Ready reports, without I/O, whether the next transaction is known to be in the log, so that Next does not wait for it.
+	Ready() bool
 	Close()
 }
 

@@ -165,6 +165,13 @@ func (r *logReader) Next(ctx context.Context) (*Transaction, error) {
 	return out, err
 }
 
+// Ready implements Reader.
+func (r *logReader) Ready() bool {
+	r.s.mu.Lock()
+	defer r.s.mu.Unlock()
+	return r.next < r.s.known.Next
+}
+
 // load reads the segment of the next transaction. Except on the first read, that transaction is the first in its segment.
 func (r *logReader) load(ctx context.Context) (*segment, uint64, error) {
 	if r.seg == nil {

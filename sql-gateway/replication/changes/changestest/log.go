@@ -163,6 +163,13 @@ func (r *reader) Next(ctx context.Context) (*changes.Transaction, error) {
 	}
 }
 
+// Ready implements changes.Reader.
+func (r *reader) Ready() bool {
+	r.l.mu.Lock()
+	defer r.l.mu.Unlock()
+	return r.seq < r.l.next()
+}
+
 // Close implements changes.Reader.
 func (*reader) Close() {}
 
