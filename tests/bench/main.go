@@ -106,6 +106,8 @@ func run(ctx context.Context, o *options) error {
 		return measureShapes(ctx, o, os.Stdout, dir)
 	case o.soak.enabled:
 		return measureSoak(ctx, o, os.Stdout, dir)
+	case o.oltp.logs && !o.oltp.enabled:
+		return measureLogLag(ctx, o, os.Stdout, dir)
 	case o.bulkRows > 0:
 		return measureBulk(ctx, o, os.Stdout, dir)
 	case o.ch:

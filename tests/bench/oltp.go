@@ -31,7 +31,7 @@ type oltpOptions struct {
 
 func (o *oltpOptions) register(fs *flag.FlagSet) {
 	fs.BoolVar(&o.enabled, "oltp", false, "run sysbench and TPC-C instead of TPC-H")
-	fs.BoolVar(&o.logs, "log-bin", false, "with -oltp, compare Scree that writes a binary log with Scree that does not")
+	fs.BoolVar(&o.logs, "log-bin", false, "measure the delay of the binary log; with -oltp, compare Scree with and without the log")
 	fs.DurationVar(&o.length, "time", 4*time.Second,
 		"length of a run of -oltp, -mixed, -ch, the scenario writes of -changing, and -soak, whose default is an hour")
 	fs.StringVar(&o.only, "workloads", "", "run only those workloads of -oltp or -shapes that match this regular expression, "+
@@ -126,7 +126,7 @@ func measureOLTP(ctx context.Context, o *options, w io.Writer, servers []server)
 // measureReplicatedOLTP is measureOLTP for a cluster of processes and a Galera cluster.
 func measureReplicatedOLTP(ctx context.Context, o *options, w io.Writer, dir string) error {
 	if o.oltp.logs {
-		return errors.New("-log-bin is not supported with -topology production")
+		return measureLogCost(ctx, o, w, dir)
 	}
 	d, err := newDeployment(o, production, dir)
 	if err != nil {
