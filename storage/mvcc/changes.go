@@ -30,7 +30,13 @@ type ChangeScanner struct {
 	started  bool
 	target   []byte // key to seek to; nil to continue with the next record
 	newest   uint64
+	// streak counts the consecutive changes with the commit timestamp streakTS.
+	streak, streakTS uint64
 }
+
+// denseChanges is the streak from which previous values are read by one sorted iterator. A large transaction usually changes
+// adjacent keys, for which that is cheaper than a point read each.
+const denseChanges = 512
 
 // NewChangeScanner returns a scanner of the user keys in [start, end). An empty end means the end of the region. The snapshot must
 // outlive the scanner.
@@ -99,6 +105,15 @@ func (s *ChangeScanner) change(encoded []byte, ts uint64, w *Write) (c Change, e
 	}
 	if w.Type == WritePut {
 		if c.Value, err = s.value(encoded, w); err != nil {
+			return c, err
+		}
+	}
+	if ts != s.streakTS {
+		s.streak, s.streakTS = 0, ts
+	}
+	if s.streak++; s.streak == denseChanges && !s.older.sorted {
+		err, s.older = s.older.Close(), &Reader{snap: s.older.snap, sorted: true}
+		if err != nil {
 			return c, err
 		}
 	}

@@ -3,6 +3,7 @@ package binlog
 import (
 	"context"
 	"encoding/binary"
+	"slices"
 	"strings"
 
 	"github.com/scree-db/scree/codec/tso"
@@ -26,6 +27,7 @@ type Writer struct {
 	First uint64
 
 	tableMaps map[*schema.Table]*tableMap
+	events    []*rowsEvent // for reuse
 	buf       []byte
 	depends   dependencies
 	buffered  []byte
@@ -129,9 +131,11 @@ func (tx *transaction) writeRows(ctx context.Context) error {
 	if tx.tableMaps == nil || len(tx.tableMaps) > maxTableMaps {
 		tx.tableMaps = make(map[*schema.Table]*tableMap)
 	}
-	events := rowEvents{tableMaps: tx.tableMaps, mariaDB: tx.MariaDB, emit: func(typ byte, body []byte) error {
+	events := rowEvents{tableMaps: tx.tableMaps, mariaDB: tx.MariaDB, free: tx.events}
+	events.emit = func(typ byte, body []byte) error {
 		return tx.writeEvent(typ, 0, func(b []byte) []byte { return append(b, body...) })
-	}}
+	}
+	tx.events = nil
 	for row, err := range tx.Rows(ctx) {
 		if err == nil && tx.buffering {
 			err = tx.depends.add(row)
@@ -146,6 +150,7 @@ func (tx *transaction) writeRows(ctx context.Context) error {
 	if err := events.finish(); err != nil {
 		return err
 	}
+	tx.events = slices.DeleteFunc(events.free, func(e *rowsEvent) bool { return cap(e.body) > 4*rowsEventSize })
 	// Earlier releases have recorded too much space for large transactions. MySQL replicas add up the lengths of events, so the XID
 	// event fills it. Readers ignore the rest of its body.
 	body := binary.LittleEndian.AppendUint64(nil, tx.Seq)

@@ -129,6 +129,7 @@ type Sizer interface {
 	// Header returns the offset of the first transaction in a file.
 	Header() uint64
 	// Size returns the size of a transaction. It must not depend on the transaction's positions, which are not known yet.
+	// It iterates over the rows exactly once, because the log stores them during that iteration.
 	Size(ctx context.Context, t *Transaction) (uint64, error)
 }
 

@@ -1,6 +1,9 @@
 package changes
 
 import (
+	"errors"
+	"fmt"
+	"iter"
 	"time"
 
 	"github.com/scree-db/scree/codec/column"
@@ -66,6 +69,28 @@ func (d *decoder) forTable(t *schema.Table) (*tableDecoder, error) {
 	}
 	d.tables[t] = td
 	return td, nil
+}
+
+// errStopIteration ends the iteration over rows when the caller breaks out of its loop.
+var errStopIteration = errors.New("iteration stopped")
+
+// rows decodes the rows that each yields.
+func (d *decoder) rows(each func(func(*rawRow) error) error) iter.Seq2[*Row, error] {
+	return func(yield func(*Row, error) bool) {
+		out := new(Row)
+		err := each(func(r *rawRow) error {
+			if err := d.decode(r, out); err != nil {
+				return fmt.Errorf("table %s.%s: %w", r.table.DB, r.table.Name, err)
+			}
+			if !yield(out, nil) {
+				return errStopIteration
+			}
+			return nil
+		})
+		if err != nil && !errors.Is(err, errStopIteration) {
+			yield(nil, err)
+		}
+	}
 }
 
 // decode decodes r into out, which is valid until the next call.

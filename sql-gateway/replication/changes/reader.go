@@ -138,6 +138,7 @@ type logReader struct {
 	next  uint64
 	seg   *segment // the segment read last; nil before the first read
 	first uint64   // sequence number of the first transaction in seg
+	at    uint64   // offset of the transaction next, if seg has it
 }
 
 // Next implements Reader.
@@ -154,13 +155,13 @@ func (r *logReader) Next(ctx context.Context) (*Transaction, error) {
 		if err != nil {
 			return nil, err
 		}
-		r.seg, r.first = seg, first
+		r.seg, r.first, r.at = seg, first, seg.start(r.next-first)
 	}
 	n := r.next - r.first
 	t := &storedTxn{log: r.s, dec: r.dec, seg: r.seg, txn: &r.seg.txns[n], seq: r.next}
-	out, err := t.transaction(Position{File: r.seg.File, Offset: r.seg.start(n)})
+	out, err := t.transaction(Position{File: r.seg.File, Offset: r.at})
 	if err == nil {
-		r.next++
+		r.next, r.at = r.next+1, out.End.Offset
 	}
 	return out, err
 }

@@ -96,9 +96,9 @@ func (s *tableSet) appendRow(dst []byte, r *rawRow) []byte {
 	return dst
 }
 
-// encode returns the stored form of the segment.
-func (s *segment) encode() ([]byte, error) {
-	var b []byte
+// encode returns the stored form of the segment. It uses *scratch as a buffer.
+func (s *segment) encode(scratch *[]byte) ([]byte, error) {
+	b := *scratch
 	b = binary.AppendUvarint(b, uint64(s.File))
 	b = binary.AppendUvarint(b, s.Offset)
 	b = binary.AppendUvarint(b, s.more)
@@ -119,7 +119,13 @@ func (s *segment) encode() ([]byte, error) {
 		b = binary.AppendUvarint(b, t.size)
 		b = appendBytes(b, t.contents)
 	}
-	return append([]byte{segmentFormat}, s2.Encode(nil, b)...), nil
+	bound := s2.MaxEncodedLen(len(b))
+	if bound < 0 {
+		return nil, fmt.Errorf("a segment of %d bytes is too large for the binary log", len(b))
+	}
+	val := make([]byte, 1+bound)
+	val[0], *scratch = segmentFormat, reuse(b)
+	return val[:1+len(s2.Encode(val[1:], b))], nil
 }
 
 // byteReader consumes numbers and byte strings from a buffer. It sets bad if the buffer is truncated or malformed.

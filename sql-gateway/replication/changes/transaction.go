@@ -1,11 +1,13 @@
 package changes
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"iter"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // storedTxn is a transaction in a segment, with what is needed to decode its rows.
@@ -32,43 +34,34 @@ func (s *storedTxn) transaction(start Position) (*Transaction, error) {
 		return t, nil
 	}
 	t.Rows = func(ctx context.Context) iter.Seq2[*Row, error] {
-		return func(yield func(*Row, error) bool) {
-			if err := s.eachRow(ctx, yield); err != nil && !errors.Is(err, errStopIteration) {
-				yield(nil, err)
+		return s.dec.rows(func(yield func(*rawRow) error) error {
+			if err := s.eachRow(ctx, yield); err != nil {
+				return fmt.Errorf("transaction %d of the binary log: %w", s.seq, err)
 			}
-		}
+			return nil
+		})
 	}
 	return t, nil
 }
 
-// errStopIteration ends the iteration over rows when the caller breaks out of its loop.
-var errStopIteration = errors.New("iteration stopped")
-
-func (s *storedTxn) eachRow(ctx context.Context, yield func(*Row, error) bool) error {
-	out := new(Row)
-	each := func(r *rawRow) error {
-		if err := s.dec.decode(r, out); err != nil {
-			return fmt.Errorf("transaction %d of the binary log, table %s.%s: %w", s.seq, r.table.DB, r.table.Name, err)
-		}
-		if !yield(out, nil) {
-			return errStopIteration
-		}
-		return nil
+// eachRow yields the rows of all chunks. It reads each chunk while the rows of the previous one are consumed.
+func (s *storedTxn) eachRow(ctx context.Context, yield func(*rawRow) error) error {
+	if s.seg.more == 0 || s.txn != &s.seg.txns[len(s.seg.txns)-1] {
+		return s.seg.eachRow(s.txn.contents, yield)
 	}
-	if err := s.seg.eachRow(s.txn.contents, each); err != nil {
-		return err
-	}
-	if s.txn != &s.seg.txns[len(s.seg.txns)-1] {
-		return nil
-	}
+	seg, contents := s.seg, s.txn.contents
 	for chunk := 1; chunk <= int(s.seg.more); chunk++ {
-		seg, err := s.log.readSegment(ctx, s.seq, chunk)
-		if err != nil {
+		var reading errgroup.Group
+		var next *segment
+		reading.Go(func() (err error) {
+			next, err = s.log.readSegment(ctx, s.seq, chunk)
+			return err
+		})
+		err := seg.eachRow(contents, yield)
+		if err = cmp.Or(err, reading.Wait()); err != nil {
 			return err
 		}
-		if err := seg.eachRow(seg.txns[0].contents, each); err != nil {
-			return err
-		}
+		seg, contents = next, next.txns[0].contents
 	}
-	return nil
+	return seg.eachRow(contents, yield)
 }

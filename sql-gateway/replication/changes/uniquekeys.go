@@ -134,6 +134,7 @@ func (k *keyUpdates) add(r *rawRow) error {
 	if k.waiting == nil {
 		k.waiting, k.waitsFor = make(map[int]*keyUpdate), make(map[uint64][]int)
 	}
+	u.key, u.before, u.after = bytes.Clone(u.key), bytes.Clone(u.before), bytes.Clone(u.after)
 	k.waiting[u.number], k.bytes = u, k.bytes+u.size()
 	k.wait(u)
 	return nil

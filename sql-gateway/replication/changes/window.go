@@ -20,7 +20,8 @@ type window struct {
 	sorter *pairsort.Sorter
 	after  txnOrder // the transactions up to this one are already in the log
 	// held counts, by hash, the unique key values that updates give up and that are not logged yet.
-	held map[uint64]int32
+	held     map[uint64]int32
+	key, val []byte // buffers of put
 }
 
 // The rows of a transaction are sorted by these phases. See "Order" in the package comment.
@@ -97,10 +98,9 @@ func (win *window) add(r *cdcpb.Event_Row) error {
 
 // put adds a row to the sorter.
 func (win *window) put(at txnOrder, phase byte, r *rawRow) error {
-	key := make([]byte, 0, 17+len(r.key))
-	key = binary.BigEndian.AppendUint64(key, at.Commit)
+	key := binary.BigEndian.AppendUint64(win.key[:0], at.Commit)
 	key = binary.BigEndian.AppendUint64(key, at.Start)
-	key = append(append(key, phase), r.key...)
+	win.key = append(append(key, phase), r.key...)
 	head := byte(0)
 	if r.before != nil {
 		head |= 1
@@ -108,9 +108,8 @@ func (win *window) put(at txnOrder, phase byte, r *rawRow) error {
 	if r.after != nil {
 		head |= 2
 	}
-	val := make([]byte, 0, 1+binary.MaxVarintLen64+len(r.before)+len(r.after))
-	val = appendBytes(append(val, head), r.before)
-	return win.sorter.Add(key, append(val, r.after...), false)
+	win.val = append(appendBytes(append(win.val[:0], head), r.before), r.after...)
+	return win.sorter.Add(win.key, win.val, false)
 }
 
 // sortedRows iterates over the rows of a window, one transaction at a time.
@@ -132,18 +131,18 @@ func (win *window) rows() (*sortedRows, error) {
 	return s, s.next()
 }
 
-// next advances to the next row, and copies its key and values.
+// next advances to the next row. Its key and values are valid until the next call.
 func (s *sortedRows) next() error {
 	key, val, ok, err := s.it.Next()
 	if s.ok = ok; err != nil || !ok {
 		return err
 	}
 	s.at = txnOrder{Commit: binary.BigEndian.Uint64(key), Start: binary.BigEndian.Uint64(key[8:])}
-	in := &byteReader{b: bytes.Clone(val)}
+	in := &byteReader{b: val}
 	head := in.byte()
 	before := in.bytes()
 	s.phase = key[16]
-	s.row = rawRow{key: bytes.Clone(key[17:])}
+	s.row = rawRow{key: key[17:]}
 	if head&1 != 0 {
 		s.row.before = before
 	}

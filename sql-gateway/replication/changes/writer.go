@@ -2,7 +2,6 @@ package changes
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -21,7 +20,7 @@ const (
 	// readShare is the largest fraction of time spent reading changes, as long as the interval stays within tickMax. Each read
 	// costs the stores a scan of all their in-memory data, in addition to the changes themselves.
 	readShare = 0.1
-	tickMax   = time.Second
+	tickMax   = 500 * time.Millisecond
 	// lag is how far the end of a window trails the current time. Hardly any transaction of that age still holds locks.
 	lag = 100 * time.Millisecond
 	// idleWrite is the interval between checkpoint writes when there are no changes.
@@ -46,6 +45,8 @@ type writer struct {
 	barrierAt time.Time
 	purgedAt  time.Time
 	readTime  time.Duration // how long the last window took to read
+	// rows and block are the buffers of the current segment's rows and of its encoding. They are reused across windows.
+	rows, block []byte
 }
 
 // interval returns the time from the start of one window's read to the next.
@@ -293,6 +294,7 @@ func (w *writer) append(ctx context.Context, to uint64) (err error) {
 	}
 	defer func() { err = errors.Join(err, win.close()) }()
 	a := &appender{w: w, next: *w.cp}
+	w.rows = reuse(w.rows)
 	if err := a.addWindow(ctx, win); err != nil {
 		return err
 	}
@@ -327,227 +329,5 @@ func (w *writer) commit(ctx context.Context, next checkpoint, put func(*kvclient
 	}
 	w.cp, w.writtenAt = c, time.Now()
 	w.observe(c)
-	return nil
-}
-
-// appender packs transactions into segments, and writes them.
-type appender struct {
-	w    *writer
-	next checkpoint // the checkpoint after the transactions added so far
-	segment
-	set   tableSet
-	bytes int
-	// While undivided is set, a complete segment is not committed at once, but waits in sealed for the next commit.
-	undivided bool
-	sealed    []sealedSegment
-}
-
-// sealedSegment is the stored form of a segment.
-type sealedSegment struct{ key, val []byte }
-
-// segmentBytes is the target size of a segment before compression.
-const segmentBytes = 512 << 10
-
-// addWindow appends the transactions and schema changes of a window in log order.
-func (a *appender) addWindow(ctx context.Context, win *window) (err error) {
-	rows, err := win.rows()
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, rows.it.Close()) }()
-	steps := win.schema.steps
-	for rows.ok || len(steps) > 0 {
-		if len(steps) > 0 && (!rows.ok || !rows.at.before(steps[0].txnOrder)) {
-			if err := a.addStep(ctx, win, &steps[0]); err != nil {
-				return err
-			}
-			steps = steps[1:]
-			continue
-		}
-		if err := a.addRows(ctx, rows.at, rows.transaction); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// addStep appends the statements of a schema change, followed by its rows. They are committed together, because a writer of an
-// earlier release could not continue between them.
-func (a *appender) addStep(ctx context.Context, win *window, s *schemaStep) error {
-	if s.change == nil {
-		return nil
-	}
-	r := s.change.replay(s.schema)
-	if !win.after.before(s.txnOrder) { // logged already, but a writer of an earlier release may have stopped before the rows
-		earlier := SchemaChange{Filled: s.change.Filled}
-		r = earlier.replay(s.schema)
-	}
-	for _, statement := range r.Statements {
-		contents, err := json.Marshal(statement)
-		if err != nil {
-			return err
-		}
-		if err := a.add(ctx, s.txnOrder, segmentTxn{kind: kindStatement, contents: contents}); err != nil {
-			return err
-		}
-	}
-	at := s.txnOrder
-	at.Rows = true
-	if !win.after.before(at) {
-		return nil
-	}
-	a.undivided = true
-	defer func() { a.undivided = false }()
-	return a.addRows(ctx, at, func(yield func(*rawRow) error) error { return win.replayedRows(ctx, s, r, yield) })
-}
-
-// addRows appends the transaction whose rows each yields. If they exceed one segment, the later chunks are written first. Readers
-// do not see those until chunk 0 is committed.
-func (a *appender) addRows(ctx context.Context, at txnOrder, each func(func(*rawRow) error) error) error {
-	var set tableSet
-	var first, contents []byte
-	chunks := 0
-	err := each(func(r *rawRow) error {
-		contents = set.appendRow(contents, r)
-		if len(contents) < segmentBytes {
-			return nil
-		}
-		if chunks == 0 { // a large transaction starts its own segment
-			if err := a.endSegment(ctx); err != nil {
-				return err
-			}
-			first, a.set = contents, set
-		} else if err := a.putChunk(ctx, chunks, set, contents); err != nil {
-			return err
-		}
-		chunks++
-		contents, set = nil, tableSet{}
-		return nil
-	})
-	if err != nil || chunks == 0 && len(contents) == 0 {
-		return err
-	}
-	if chunks == 0 {
-		return a.addSmall(ctx, at, set, contents)
-	}
-	if len(contents) > 0 {
-		if err := a.putChunk(ctx, chunks, set, contents); err != nil {
-			return err
-		}
-		chunks++
-	}
-	a.more = uint64(chunks - 1)
-	if err := a.add(ctx, at, segmentTxn{kind: kindRows, contents: first}); err != nil {
-		return err
-	}
-	return a.flush(ctx)
-}
-
-// addSmall appends a transaction that fits in one segment. If the current segment is not empty, it renumbers the transaction's
-// tables to match.
-func (a *appender) addSmall(ctx context.Context, at txnOrder, set tableSet, contents []byte) error {
-	if a.bytes > 0 && a.bytes+len(contents) > segmentBytes {
-		if err := a.endSegment(ctx); err != nil {
-			return err
-		}
-	}
-	if len(a.txns) == 0 {
-		a.set = set
-		return a.add(ctx, at, segmentTxn{kind: kindRows, contents: contents})
-	}
-	own := segment{tables: set.list}
-	var moved []byte
-	err := own.eachRow(contents, func(r *rawRow) error {
-		moved = a.set.appendRow(moved, r)
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	return a.add(ctx, at, segmentTxn{kind: kindRows, contents: moved})
-}
-
-// putChunk writes a later chunk of the transaction that will be appended next.
-func (a *appender) putChunk(ctx context.Context, chunk int, set tableSet, contents []byte) error {
-	seg := segment{tables: set.list, txns: []segmentTxn{{kind: kindRows, contents: contents}}}
-	val, err := seg.encode()
-	if err != nil {
-		return err
-	}
-	return a.w.commit(ctx, *a.w.cp, func(txn *kvclient.Txn, _ *checkpoint) error {
-		return txn.Set(segmentKey(a.next.Next, chunk), val)
-	})
-}
-
-// add appends a transaction to the current segment, and assigns its sequence number and positions.
-func (a *appender) add(ctx context.Context, at txnOrder, t segmentTxn) error {
-	t.commitTS, t.startTS = at.Commit, at.Start
-	if len(a.txns) == 0 {
-		a.Position = a.next.Position
-	}
-	a.tables = a.set.list
-	a.txns = append(a.txns, t)
-	s := &storedTxn{log: a.w.Store, dec: a.w.dec, seg: &a.segment, txn: &a.txns[len(a.txns)-1], seq: a.next.Next}
-	out, err := s.transaction(a.next.Position)
-	if err != nil {
-		return err
-	}
-	size, err := a.w.Sizer.Size(ctx, out)
-	if err != nil {
-		return fmt.Errorf("size of transaction %d of the binary log: %w", s.seq, err)
-	}
-	s.txn.size = size
-	a.bytes += len(t.contents)
-	a.next.Next++
-	a.next.Offset += size
-	a.next.Last = at
-	return nil
-}
-
-// endSegment completes the current segment, so that the next transaction starts a new one.
-func (a *appender) endSegment(ctx context.Context) error {
-	if a.undivided {
-		return a.seal()
-	}
-	return a.flush(ctx)
-}
-
-// seal moves the current segment to sealed, unless it is empty.
-func (a *appender) seal() error {
-	if len(a.txns) > 0 {
-		val, err := a.encode()
-		if err != nil {
-			return err
-		}
-		a.sealed = append(a.sealed, sealedSegment{segmentKey(a.next.Next-uint64(len(a.txns)), 0), val})
-	}
-	a.segment, a.set, a.bytes = segment{}, tableSet{}, 0
-	return nil
-}
-
-// flush commits the pending segments together with the checkpoint after them. It rotates the file if that is full.
-func (a *appender) flush(ctx context.Context) error {
-	if err := a.seal(); err != nil {
-		return err
-	}
-	full := a.next.Offset >= a.w.Settings().FileBytes && len(a.sealed) > 0
-	err := a.w.commit(ctx, a.next, func(txn *kvclient.Txn, c *checkpoint) error {
-		for _, s := range a.sealed {
-			if err := txn.Set(s.key, s.val); err != nil {
-				return err
-			}
-		}
-		if full {
-			return a.w.rotate(ctx, txn, c)
-		}
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	if full {
-		a.w.purgedAt = time.Time{}
-	}
-	a.next, a.sealed = *a.w.cp, nil
 	return nil
 }
