@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/pingcap/kvproto/pkg/cdcpb"
 	"github.com/pingcap/kvproto/pkg/coprocessor"
@@ -193,14 +194,23 @@ func (s *Snapshot) fillWithoutCommittedLocks(ctx *kvrpcpb.Context, r *Region) {
 	ctx.CommittedLocks = nil
 }
 
+// hugeCommitPoll is the pause between two reads of a range in which another client commits a large transaction.
+const hugeCommitPoll = 250 * time.Millisecond
+
 // resolveFully is like Resolve, for a reader that cannot read through the locks of committed transactions. The locks of large
-// transactions are resolved in the background, so it backs off to wait for that.
+// transactions are resolved in the background, so it waits for that. Each further read steps over the tombstones of all locks that
+// are gone by then, so frequent reads would take the CPU from the commit that they wait for.
 func (s *Snapshot) resolveFully(ctx context.Context, bo *Backoff, lock *kvrpcpb.LockInfo) error {
+	huge := lock.TxnSize >= hugeTxn
+	if commitTS, own := s.c.resolver.ownCommit(lock); own && huge && commitTS <= s.ts {
+		_, err := s.c.resolver.awaitOwnCommit(ctx, lock)
+		return err
+	}
 	if err := s.Resolve(ctx, bo, lock); err != nil {
 		return err
 	}
-	if commitTS, known := s.c.resolver.outcome(lock.LockVersion); known && commitTS != 0 && lock.TxnSize >= hugeTxn {
-		return lockTimeout(bo.wait(ctx, backoffLock, &LockTimeoutError{Lock: lock}))
+	if commitTS, known := s.c.resolver.outcome(lock.LockVersion); known && huge && commitTS != 0 && commitTS <= s.ts {
+		return lockTimeout(bo.sleep(ctx, backoffLock, hugeCommitPoll, &LockTimeoutError{Lock: lock}))
 	}
 	return nil
 }

@@ -54,9 +54,10 @@ func measureLogCost(ctx context.Context, o *options, w io.Writer, dir string) er
 
 // lagTrial has connections to one gateway, and a binary log reader at another.
 type lagTrial struct {
-	db     *sql.DB
-	events *replication.BinlogStreamer
-	nextID int
+	cluster *deployment
+	db      *sql.DB
+	events  *replication.BinlogStreamer
+	nextID  int
 }
 
 // measureLogLag prints how long after their commit small and large transactions reach a reader of the binary log.
@@ -70,7 +71,7 @@ func measureLogLag(ctx context.Context, o *options, w io.Writer, dir string) (er
 		return err
 	}
 	defer func() { err = errors.Join(err, d.stop()) }()
-	t := new(lagTrial)
+	t := &lagTrial{cluster: d}
 	if t.db, err = connect(ctx, d); err != nil {
 		return err
 	}
@@ -185,7 +186,8 @@ func (t *lagTrial) reportLarge(ctx context.Context, w io.Writer, rows int) error
 	if rows > lagRowsMax {
 		return fmt.Errorf("-bulk must be at most %d with -log-bin", lagRowsMax)
 	}
-	fmt.Fprintf(w, "\n| %d rows | statement | from its end to the last event | ratio |\n| --- | ---: | ---: | ---: |\n", rows)
+	fmt.Fprintf(w, "\n| %d rows: seconds (CPU seconds) | statement | from its end to the last event | ratio |\n"+
+		"| --- | ---: | ---: | ---: |\n", rows)
 	for _, step := range []bulkStep{
 		{name: "INSERT ... SELECT", text: fmt.Sprintf("INSERT INTO log.large "+
 			"WITH RECURSIVE s (n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM s WHERE n < 215) "+
@@ -195,19 +197,33 @@ func (t *lagTrial) reportLarge(ctx context.Context, w io.Writer, rows int) error
 		{name: "UPDATE of an indexed column", text: "UPDATE log.large SET a = a + 1"},
 		{name: "DELETE", text: "DELETE FROM log.large WHERE id >= 0"},
 	} {
-		begin := time.Now()
-		if _, err := t.db.ExecContext(ctx, step.text); err != nil {
-			return fmt.Errorf("%s: %w", step.name, err)
-		}
-		ran := time.Since(begin)
-		limited, cancel := context.WithTimeout(ctx, 10*ran+runMax)
-		err := t.receive(limited, 1, func([]any) {})
-		cancel()
+		ran, err := t.measure(func() error { _, err := t.db.ExecContext(ctx, step.text); return err })
 		if err != nil {
 			return fmt.Errorf("%s: %w", step.name, err)
 		}
-		delay := time.Since(begin) - ran
-		fmt.Fprintf(w, "| %s | %s | %s | %.2f |\n", step.name, seconds(ran), seconds(delay), delay.Seconds()/ran.Seconds())
+		limited, cancel := context.WithTimeout(ctx, 10*ran.elapsed+runMax)
+		delay, err := t.measure(func() error { return t.receive(limited, 1, func([]any) {}) })
+		cancel()
+		if err != nil {
+			return fmt.Errorf("events of %s: %w", step.name, err)
+		}
+		fmt.Fprintf(w, "| %s | %.1f (%.1f) | %.1f (%.1f) | %.2f |\n", step.name, ran.elapsed.Seconds(), ran.cpu.Seconds(),
+			delay.elapsed.Seconds(), delay.cpu.Seconds(), delay.elapsed.Seconds()/ran.elapsed.Seconds())
 	}
 	return nil
+}
+
+// measure returns the duration of do, and the CPU time of the cluster meanwhile.
+func (t *lagTrial) measure(do func() error) (bulkFigure, error) {
+	before, err := t.cluster.cpu()
+	if err != nil {
+		return bulkFigure{}, err
+	}
+	begin := time.Now()
+	if err := do(); err != nil {
+		return bulkFigure{}, err
+	}
+	elapsed := time.Since(begin)
+	after, err := t.cluster.cpu()
+	return bulkFigure{elapsed: elapsed, cpu: after - before}, err
 }

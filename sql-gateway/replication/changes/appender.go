@@ -28,16 +28,13 @@ type appender struct {
 // sealedSegment is the stored form of a segment.
 type sealedSegment struct{ key, val []byte }
 
-const (
-	// segmentBytes is the size, before compression, at which a segment ends.
-	segmentBytes = 512 << 10
-	// chunkBytes is that size for the later chunks of a large transaction.
-	chunkBytes = 2 << 20
-)
+// segmentBytes is the size, before compression, at which a segment ends. Stores would replicate writes of a megabyte as SSTables,
+// which costs them flushes and compactions.
+const segmentBytes = 512 << 10
 
 // reuse returns an empty buffer with the memory of b, unless a very large row has inflated that.
 func reuse(b []byte) []byte {
-	if cap(b) > 2*chunkBytes {
+	if cap(b) > 4*segmentBytes {
 		return nil
 	}
 	return b[:0]
@@ -169,7 +166,7 @@ type pendingTxn struct {
 
 func (p *pendingTxn) add(ctx context.Context, r *rawRow) error {
 	if p.first != nil {
-		if p.chunk = p.set.appendRow(p.chunk, r); len(p.chunk) < chunkBytes {
+		if p.chunk = p.set.appendRow(p.chunk, r); len(p.chunk) < segmentBytes {
 			return nil
 		}
 		return p.putChunk(ctx)

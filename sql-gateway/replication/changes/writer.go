@@ -33,6 +33,8 @@ const (
 	purgeEvery = 10 * time.Second
 	// windowMax bounds the duration of one window while the writer catches up.
 	windowMax = 10 * time.Second
+	// slowWindow is the time for one window above which the writer reports it. Reading includes waiting for locks.
+	slowWindow = 2 * time.Second
 )
 
 // writer is the state of the gateway that holds the lease. It is owned by the goroutine of Run.
@@ -310,6 +312,9 @@ func (w *writer) append(ctx context.Context, to uint64) (err error) {
 		return err
 	}
 	w.schema = win.schema.last()
+	if took := time.Since(begin); took > slowWindow {
+		w.Logger.Info("the binary log was delayed", "read", w.readTime, "write", took-w.readTime, "position", w.cp.Position)
+	}
 	return nil
 }
 
