@@ -11,6 +11,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
@@ -22,16 +24,41 @@ import (
 var fixedBinlogVars = map[string]string{
 	"binlog_checksum": "CRC32", "binlog_format": "ROW", "binlog_row_image": "FULL", "binlog_row_metadata": "FULL",
 	"binlog_row_value_options":     "",
-	"binlog_rows_query_log_events": "OFF", "binlog_transaction_compression": "OFF", "gtid_next": "AUTOMATIC", "sql_log_bin": "ON",
+	"binlog_rows_query_log_events": "OFF", "binlog_transaction_compression": "OFF", "gtid_next": "AUTOMATIC",
 }
 
 // checkLogSetting rejects a variable assignment that would change how the binary log is written.
 func (r *replication) checkLogSetting(name, val string) error {
 	only, known := fixedBinlogVars[name]
-	if r.changes != nil && (name == "gtid_purged" || known && !strings.EqualFold(val, only)) {
+	if r.changes != nil && known && !strings.EqualFold(val, only) {
 		return errNotSupported("%s = %s with a binary log", name, val)
 	}
 	return nil
+}
+
+// checkLogBin checks an assignment to sql_log_bin. A transaction is logged whole or not at all, and a gateway of an older release
+// would log it regardless.
+func (s *Session) checkLogBin(ctx context.Context, val string) error {
+	if val == s.vars.At(sysvar.SQLLogBin).Text {
+		return nil
+	}
+	exists, err := changes.Exists(ctx, s.srv.client)
+	switch {
+	case err != nil || !exists:
+		return err
+	case s.txn.Inner():
+		return errCode(mysql.ErrStoredFunctionPreventsSwitchSQLLogBin)
+	case s.txn.Uncommitted():
+		return errCode(mysql.ErrInsideTransactionPreventsSwitchSQLLogBin)
+	case val == "OFF":
+		return s.srv.catalog.CheckGateways(ctx, schema.UnloggedProperty)
+	}
+	return nil
+}
+
+// withLogging applies sql_log_bin to the schema changes under the returned context.
+func (s *Session) withLogging(ctx context.Context) context.Context {
+	return changes.WithLogging(ctx, s.vars.At(sysvar.SQLLogBin).On)
 }
 
 // logVars returns the variables whose values are determined by the binary log.

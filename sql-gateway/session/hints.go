@@ -33,7 +33,7 @@ const (
 
 // notHintable lists the variables that SET_VAR cannot set, because setting them has side effects.
 var notHintable = map[string]bool{
-	"autocommit": true, "last_insert_id": true, "identity": true, "long_query_time": true, "tidb_snapshot": true,
+	"autocommit": true, "last_insert_id": true, "identity": true, "long_query_time": true, "tidb_snapshot": true, "sql_log_bin": true,
 	"transaction_isolation": true, "tx_isolation": true, "transaction_read_only": true, "tx_read_only": true,
 }
 

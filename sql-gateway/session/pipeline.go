@@ -81,6 +81,7 @@ func (s *Session) execute(ctx context.Context, st *statement, w *wire.Writer) er
 
 // runAttempts runs a statement until it succeeds or fails permanently. It calls before at the start of each attempt.
 func (s *Session) runAttempts(ctx context.Context, st *statement, m *measurement, w *wire.Writer, before func()) error {
+	ctx = s.withLogging(ctx)
 	outermost := s.beginAdmission(st, m)
 	if outermost {
 		defer s.endAdmission()

@@ -75,6 +75,10 @@ func (t setTarget) Apply(name, val string) error {
 				return err
 			}
 		}
+	case "sql_log_bin":
+		if err := s.checkLogBin(e.ctx, val); err != nil {
+			return err
+		}
 	case "sql_mode":
 		s.setMode(val)
 	case "long_query_time":

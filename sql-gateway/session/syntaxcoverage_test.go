@@ -241,7 +241,6 @@ var variableExceptions = map[string]string{
 	"gtid_next":                       "the code only restricts setting it",
 	"have_openssl":                    "it shows whether the gateway has a certificate",
 	"have_ssl":                        "it shows whether the gateway has a certificate",
-	"sql_log_bin":                     "the code only restricts setting it",
 	"ssl_cipher":                      "the code refers to a column of mysql.user",
 	"tls_version":                     "it shows whether the gateway has a certificate",
 	"tidb_enable_foreign_key":         "it can only be ON",

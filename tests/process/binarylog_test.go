@@ -3,6 +3,7 @@ package process
 import (
 	"context"
 	"net"
+	"path/filepath"
 	"strconv"
 	"testing"
 	"time"
@@ -58,4 +59,34 @@ func TestBinaryLogWriterFailover(t *testing.T) {
 		require.Equal(t, [][]any{{int32(1), n}, {int32(1), n + 1}}, rows.Rows)
 		n++
 	}
+}
+
+// TestUnloggedChangesAreInLogBackup loads the frame of a MySQL dump, which sets sql_log_bin = 0. Its changes are not in the binary
+// log, also after a restart, but a restore from the log backup has them.
+func TestUnloggedChangesAreInLogBackup(t *testing.T) {
+	parallel(t, light, 3)
+	dir, location, offset := t.TempDir(), filepath.Join(t.TempDir(), "backup"), freeOffset(t)
+	p := start(t, dir, "--port-offset", offset, "--log-bin")
+	db := p.open(t)
+	db.SetMaxOpenConns(1)
+	backUp := func() {
+		_, stderr, code := scree(t, "backup", "log", location, "--pd", p.pd, "--once")
+		require.Zero(t, code, stderr)
+	}
+	mustExec(t, db, "CREATE TABLE logged (id INT)")
+	backUp()
+	before := queryString(t, db, "SELECT @@gtid_executed")
+	mustExec(t, db, "SET @MYSQLDUMP_TEMP_LOG_BIN = @@SESSION.SQL_LOG_BIN", "SET @@SESSION.SQL_LOG_BIN= 0",
+		"SET @@GLOBAL.GTID_PURGED=/*!80000 '+'*/ '3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5'",
+		"CREATE TABLE unlogged (id INT PRIMARY KEY)", "LOCK TABLES unlogged WRITE", "INSERT INTO unlogged VALUES (1), (2)",
+		"UNLOCK TABLES", "INSERT INTO logged VALUES (4)", "SET @@SESSION.SQL_LOG_BIN = @MYSQLDUMP_TEMP_LOG_BIN")
+	backUp()
+	require.Equal(t, 0, p.stop(t))
+
+	db = start(t, dir, "--port-offset", offset, "--log-bin").open(t)
+	require.Equal(t, before, queryString(t, db, "SELECT @@gtid_executed"))
+	mustExec(t, db, "DELETE FROM unlogged")
+	require.NotEqual(t, before, queryString(t, db, "SELECT @@gtid_executed"))
+	db = start(t, filepath.Join(t.TempDir(), "data"), "--port-offset", freeOffset(t), "--restore", location).open(t)
+	require.Equal(t, "7", queryString(t, db, "SELECT SUM(id) FROM (TABLE logged UNION ALL TABLE unlogged) both_tables"))
 }

@@ -134,7 +134,6 @@ func TestStatements(t *testing.T) {
 	require.Equal(t, gtidPrefix+"1-3", ask("SELECT @@gtid_purged"))
 
 	for text, want := range map[string]string{
-		"SET sql_log_bin = 0":                     "doesn't yet support",
 		"SET SESSION binlog_format = STATEMENT":   "doesn't yet support",
 		"SET GLOBAL binlog_row_image = 'MINIMAL'": "doesn't yet support",
 		"PURGE BINARY LOGS TO 'binlog.000001'":    "Target log not found",

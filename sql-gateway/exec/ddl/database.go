@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
@@ -37,6 +38,9 @@ func (s *Statement) dropDatabase(ctx context.Context, stmt *ast.DropDatabaseStmt
 func (s *Statement) flashback(ctx context.Context, stmt *ast.FlashBackToTimestampStmt) ([]schema.Warning, error) {
 	if len(stmt.Tables) > 0 || stmt.DBName.O != "" {
 		return nil, schema.NotSupported("FLASHBACK of single databases and tables")
+	}
+	if !s.Vars.At(sysvar.SQLLogBin).On {
+		return nil, schema.NotSupported("FLASHBACK CLUSTER with sql_log_bin = 0")
 	}
 	ts := stmt.FlashbackTSO
 	if stmt.FlashbackTS != nil {

@@ -29,6 +29,9 @@ func (b *batches) flush(ctx context.Context) error {
 	if err := b.await(ctx); err != nil {
 		return err
 	}
+	if err := b.state.applyLogBin(ctx, b.env.Txn); err != nil {
+		return err
+	}
 	writes := b.env.Txn.Len()
 	if writes > 0 {
 		b.kv, b.done = b.env.Txn, make(chan error, 1)

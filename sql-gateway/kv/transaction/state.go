@@ -17,6 +17,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -257,6 +258,12 @@ func (s *State) Commit(ctx context.Context) error {
 		s.Rollback()
 		return ErrReadOnly
 	}
+	if s.txn != nil {
+		if err := s.applyLogBin(ctx, s.txn.Txn); err != nil {
+			s.Rollback()
+			return err
+		}
+	}
 	txn := s.close()
 	defer s.release()
 	if txn == nil {
@@ -274,6 +281,14 @@ func (s *State) Commit(ctx context.Context) error {
 		s.gateway.Catalog.AddRows(txn.rows)
 	}
 	return nil
+}
+
+// applyLogBin omits a transaction that is about to commit from the binary log if sql_log_bin is off.
+func (s *State) applyLogBin(ctx context.Context, txn *kvclient.Txn) error {
+	if s.vars.At(sysvar.SQLLogBin).On {
+		return nil
+	}
+	return changes.Omit(ctx, s.gateway.Client, txn)
 }
 
 // commitFailed handles the error of a commit and returns it for the client. The caller still holds the metadata locks.

@@ -97,15 +97,21 @@ func (c *Catalog) supportsDescending(ctx context.Context) (bool, error) {
 			return false, err
 		}
 	}
-	txn, err := c.store.Begin(ctx)
-	if err != nil {
-		return false, err
-	}
-	defer txn.Rollback()
-	if err = c.checkCompatibility(ctx, txn, []string{schema.DescendingProperty}); isIncompatibleGateway(err) {
+	err := c.CheckGateways(ctx, schema.DescendingProperty)
+	if isIncompatibleGateway(err) {
 		return false, nil
 	}
 	return err == nil, err
+}
+
+// CheckGateways returns an error if a live gateway does not support a property.
+func (c *Catalog) CheckGateways(ctx context.Context, property string) error {
+	txn, err := c.store.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	defer txn.Rollback()
+	return c.checkCompatibility(ctx, txn, []string{property})
 }
 
 // CheckLogged returns an error if a live gateway other than id does not support the binary log. Such a gateway would change the

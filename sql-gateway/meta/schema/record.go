@@ -54,7 +54,11 @@ var properties = []property{
 	{name: NoFollowersProperty, has: func(*Table) bool { return false }, unguarded: true}, // of policies
 	{name: WasmProperty, has: func(*Table) bool { return false }, unguarded: true},        // of routines
 	{name: DescendingProperty, has: (*Table).HasDescendingIndex},
+	{name: UnloggedProperty, has: func(*Table) bool { return false }, unguarded: true}, // of transactions
 }
+
+// UnloggedProperty is supported by gateways that omit transactions from the binary log.
+const UnloggedProperty = "sql_log_bin = 0"
 
 // registeredPropertyCount is the number of properties supported by gateways that register in the cluster but do not advertise their
 // properties.

@@ -24,6 +24,7 @@ const (
 	ScreeDisabledOptimizations
 	ScreeMemoryWaitTimeout
 	SQLBigSelects
+	SQLLogBin
 	SQLRequirePrimaryKey
 	SQLSafeUpdates
 	SQLSelectLimit
@@ -62,6 +63,7 @@ var frequentNames = [frequentCount]string{
 	ScreeDisabledOptimizations:       "scree_disabled_optimizations",
 	ScreeMemoryWaitTimeout:           "scree_memory_wait_timeout",
 	SQLBigSelects:                    "sql_big_selects",
+	SQLLogBin:                        "sql_log_bin",
 	SQLRequirePrimaryKey:             "sql_require_primary_key",
 	SQLSafeUpdates:                   "sql_safe_updates",
 	SQLSelectLimit:                   "sql_select_limit",

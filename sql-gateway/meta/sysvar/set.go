@@ -123,6 +123,9 @@ func (s *setExecution) system(ctx context.Context, d *Definition, node ast.ExprN
 		case forSession:
 			return s.to.Apply(d.Name, out)
 		default:
+			if d.Name == "gtid_purged" { // dumps set it
+				s.to.Warn(mysql.ErrUnknown, "gtid_purged has no effect: the binary log has only the GTIDs of this cluster")
+			}
 			return s.globals.set(ctx, d, out, to)
 		}
 	})

@@ -78,6 +78,7 @@ var effective = []*Definition{
 	onOff("binlog_transaction_compression", "OFF"),
 	text("gtid_purged", "").only(Global),
 	number("server_id", 1, 0, 1<<32-1).only(Global),
+	onOff("sql_log_bin", "ON").only(Session),
 
 	// Binary log
 	number("binlog_expire_logs_seconds", 30*24*3600, 0, 1<<32-1).only(Global),

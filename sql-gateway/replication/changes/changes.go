@@ -1,5 +1,5 @@
 // Package changes is the ordered log of all committed changes in a cluster. Each transaction appears once, complete, and at the
-// same position on all gateways. The MySQL binary log and point-in-time backups are built on it.
+// same position on all gateways. The MySQL binary log is built on it. Changes under sql_log_bin = 0 are omitted.
 //
 // A Reader reads a Log from a sequence number or a position. It returns one Transaction at a time, and blocks at the end of the
 // log. A transaction holds either rows, each with its table's definition at the time, or a statement that changed the schema.

@@ -1,6 +1,7 @@
 package changes
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -59,18 +60,21 @@ func WithChange(ctx context.Context, c *SchemaChange) context.Context {
 	return context.WithValue(ctx, changeKey{}, c)
 }
 
-// ChangeOf returns the change that WithChange attached to ctx, or nil.
+// ChangeOf returns the change that WithChange attached to ctx. It returns nil if there is none, or if logging is off.
 func ChangeOf(ctx context.Context) *SchemaChange {
+	if !Logging(ctx) {
+		return nil
+	}
 	c, _ := ctx.Value(changeKey{}).(*SchemaChange)
 	return c
 }
 
-// Note records c in the transaction that changes the schema. It does nothing if c is nil or the cluster has no log.
+// Note records c in the transaction that changes the schema. It does nothing if c is nil, logging is off or the cluster has no log.
 func Note(ctx context.Context, txn interface {
 	Get(ctx context.Context, key []byte) ([]byte, error)
 	Set(key, val []byte) error
 }, c *SchemaChange) error {
-	if c == nil {
+	if c == nil || !c.Restart && !Logging(ctx) {
 		return nil
 	}
 	on, err := txn.Get(ctx, checkpointKey)
@@ -91,6 +95,8 @@ var schemaVersionKey = []byte("m_v")
 type timeline struct {
 	first *schema.Snapshot
 	steps []schemaStep
+	// unlogged has the transactions of the window that are omitted from the log.
+	unlogged map[txnOrder]bool
 }
 
 type schemaStep struct {
@@ -115,17 +121,21 @@ func (t *timeline) last() *schema.Snapshot {
 	return t.first
 }
 
-// readTimeline reads the schema changes in (from, to].
+// readTimeline reads the schema changes and the markers of unlogged transactions in (from, to].
 func (w *writer) readTimeline(ctx context.Context, from, to uint64) (*timeline, error) {
-	t := &timeline{first: w.schema}
+	t := &timeline{first: w.schema, unlogged: make(map[txnOrder]bool)}
 	single := func(key []byte) kvclient.KeyRange {
 		return kvclient.KeyRange{Start: key, End: append(slices.Clone(key), 0)}
 	}
 	found := make(map[txnOrder]*schemaStep)
-	ranges := []kvclient.KeyRange{single(schemaVersionKey), single(schemaChangeKey)}
+	ranges := []kvclient.KeyRange{single(schemaVersionKey), single(schemaChangeKey), unloggedMarkers}
 	err := w.Client.Changes(ctx, ranges, from, to, func(rows []*cdcpb.Event_Row) error {
 		for _, r := range rows {
 			at := txnOrder{Commit: r.CommitTs, Start: r.StartTs}
+			if bytes.HasPrefix(r.Key, []byte(unloggedPrefix)) {
+				t.unlogged[at] = true
+				continue
+			}
 			if found[at] == nil {
 				found[at] = &schemaStep{txnOrder: at}
 			}

@@ -58,7 +58,7 @@ func (win *window) close() error { return win.sorter.Close() }
 // add adds a changed row to the window.
 func (win *window) add(r *cdcpb.Event_Row) error {
 	at := txnOrder{Commit: r.CommitTs, Start: r.StartTs}
-	if !win.after.before(at) {
+	if !win.after.before(at) || win.schema.unlogged[at] {
 		return nil
 	}
 	t, err := tableOf(win.schema.at(r.CommitTs), r.Key)
