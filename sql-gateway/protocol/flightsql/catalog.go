@@ -2,6 +2,7 @@ package flightsql
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
 	"github.com/apache/arrow/go/v17/arrow/flight/flightsql/schema_ref"
 	"github.com/apache/arrow/go/v17/arrow/memory"
+	"github.com/go-sql-driver/mysql"
 
 	"github.com/scree-db/scree/internal/sqlquote"
 )
@@ -179,7 +181,7 @@ func (s *Service) DoGetTables(ctx context.Context, q flightsql.GetTables) (*arro
 			b.Field(i).(*array.StringBuilder).Append(value)
 		}
 		if q.GetIncludeSchema() {
-			d, err := c.describe(ctx, "", "SELECT * FROM "+sqlquote.Identifier(row[1])+"."+sqlquote.Identifier(row[2]))
+			d, err := c.describeTable(ctx, row[1], row[2])
 			if err != nil {
 				return nil, nil, err
 			}
@@ -190,6 +192,42 @@ func (s *Service) DoGetTables(ctx context.Context, q flightsql.GetTables) (*arro
 	out <- flight.StreamChunk{Data: b.NewRecord()}
 	close(out)
 	return schema, out, nil
+}
+
+// describeTable describes the columns of a table that the user may read. There are none if the table has been dropped or is an
+// invalid view, because one such table must not fail the listing of all others.
+func (c *client) describeTable(ctx context.Context, db, table string) (description, error) {
+	from := " FROM " + sqlquote.Identifier(db) + "." + sqlquote.Identifier(table)
+	d, err := c.describe(ctx, "", "SELECT *"+from)
+	if !isUnreadable(err) {
+		return d, err
+	}
+	var names []string
+	err = c.queryRows(ctx, func(row []string) error { names = append(names, sqlquote.Identifier(row[0])); return nil },
+		`SELECT column_name FROM information_schema.columns WHERE table_schema = ? AND table_name = ? ORDER BY ordinal_position`,
+		db, table)
+	if err != nil {
+		return description{}, err
+	}
+	var readable description
+	for _, name := range names {
+		switch d, err := c.describe(ctx, "", "SELECT "+name+from); {
+		case err == nil:
+			d.columns = append(readable.columns, d.columns...)
+			readable = d
+		case !isUnreadable(err):
+			return description{}, err
+		}
+	}
+	return readable, nil
+}
+
+// isUnreadable reports whether a query failed because its table or column is missing, invalid or not granted to the user.
+func isUnreadable(err error) bool {
+	const invalidView, noDefiner = 1356, 1449
+	var failed *mysql.MySQLError
+	return errors.As(err, &failed) &&
+		(string(failed.SQLState[:2]) == "42" || failed.Number == invalidView || failed.Number == noDefiner)
 }
 
 // GetFlightInfoTableTypes implements flightsql.Server.

@@ -4,7 +4,9 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/base64"
+	"maps"
 	"net"
+	"slices"
 	"net/http"
 	"strings"
 	"sync"
@@ -139,6 +141,17 @@ func (t *tokenStore) find(id identity) *client {
 		return nil
 	}
 	return c
+}
+
+// ofLogin returns the clients that have the user and password of l.
+func (t *tokenStore) ofLogin(l *login) []*client {
+	t.mu.Lock()
+	all := slices.Collect(maps.Values(t.clients))
+	t.mu.Unlock()
+	return slices.DeleteFunc(all, func(c *client) bool {
+		other := c.currentLogin()
+		return other.user != l.user || other.password != l.password
+	})
 }
 
 // currentLogin returns the client's login. The caller may read it without the lock, because the login is replaced instead of

@@ -45,7 +45,15 @@ func (c *client) flightInfo(r *result, d *flight.FlightDescriptor) (*flight.Flig
 func (s *Service) DoGetStatement(
 	ctx context.Context, t flightsql.StatementQueryTicket,
 ) (*arrow.Schema, <-chan flight.StreamChunk, error) {
-	r, err := clientOf(ctx).popResult(t.GetStatementHandle())
+	c := clientOf(ctx)
+	r, err := c.popResult(t.GetStatementHandle())
+	if err != nil { // ADBC may read a partition on another connection
+		for _, other := range s.tokens.ofLogin(c.currentLogin()) {
+			if r, err = other.popResult(t.GetStatementHandle()); err == nil {
+				break
+			}
+		}
+	}
 	if err != nil {
 		return nil, nil, err
 	}
