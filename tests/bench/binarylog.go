@@ -140,7 +140,8 @@ func (t *lagTrial) commitAt(ctx context.Context, rate, n int) (delays []time.Dur
 		g.Go(func() error {
 			for i := int(taken.Add(1)) - 1; i < n; i = int(taken.Add(1)) - 1 {
 				time.Sleep(time.Duration(i)*time.Second/time.Duration(rate) - time.Since(begin))
-				if _, err := t.db.ExecContext(ctx, fmt.Sprintf("INSERT INTO log.small VALUES (%d, MD5(%[1]d))", first+i)); err != nil {
+				insert := fmt.Sprintf("INSERT INTO log.small VALUES (%d, MD5(%[1]d))", first+i)
+				if _, err := t.db.ExecContext(ctx, insert); err != nil {
 					return err
 				}
 				acknowledged[i] = time.Since(begin)
