@@ -127,7 +127,7 @@ func (t *lagTrial) reportRates(ctx context.Context, w io.Writer, length time.Dur
 	return nil
 }
 
-// commitAt inserts n rows at a rate. It returns the time from each acknowledgement to the row's event, and the rate that it reached.
+// commitAt inserts n rows at a rate. It returns the time from each acknowledgement to the row's event, and the rate reached.
 func (t *lagTrial) commitAt(ctx context.Context, rate, n int) (delays []time.Duration, reached float64, err error) {
 	first, begin := t.nextID, time.Now()
 	t.nextID += n
