@@ -1,5 +1,5 @@
 // Package changes is the ordered log of all committed changes in a cluster. Each transaction appears once, complete, and at the
-// same position on all gateways. The MySQL binary log and point-in-time backups are built on it.
+// same position on all gateways. The MySQL binary log is built on it. Changes under sql_log_bin = 0 are omitted.
 //
 // A Reader reads a Log from a sequence number or a position. It returns one Transaction at a time, and blocks at the end of the
 // log. A transaction holds either rows, each with its table's definition at the time, or a statement that changed the schema.
@@ -119,6 +119,8 @@ type Reader interface {
 	// Next returns the next transaction, and blocks at the end of the log. The result is valid until the next call. The reader
 	// remains usable after a context error; all other errors are final. *GoneError means that unread transactions have been purged.
 	Next(ctx context.Context) (*Transaction, error)
+	// Ready reports, without I/O, whether the next transaction is known to be in the log, so that Next does not wait for it.
+	Ready() bool
 	Close()
 }
 
@@ -127,6 +129,7 @@ type Sizer interface {
 	// Header returns the offset of the first transaction in a file.
 	Header() uint64
 	// Size returns the size of a transaction. It must not depend on the transaction's positions, which are not known yet.
+	// It iterates over the rows exactly once, because the log stores them during that iteration.
 	Size(ctx context.Context, t *Transaction) (uint64, error)
 }
 
