@@ -12,16 +12,25 @@ type File struct {
 	size int64
 }
 
-// Keep copies all of r to a new File.
-func (d *Dir) Keep(r io.Reader) (*File, error) {
+// Create makes an empty File. The caller closes the writer before it opens or removes the file.
+func (d *Dir) Create() (*File, io.WriteCloser, error) {
 	f := &File{dir: d, name: d.nextName()}
 	out, err := d.fs.Create(f.name)
 	if err != nil {
-		return nil, d.failed(err)
+		return nil, nil, d.failed(err)
 	}
-	_, err = io.Copy(&fileWriter{f, out}, r)
-	if cerr := out.Close(); cerr != nil && err == nil {
-		err = d.failed(cerr)
+	return f, &fileWriter{f, out}, nil
+}
+
+// Keep copies all of r to a new File.
+func (d *Dir) Keep(r io.Reader) (*File, error) {
+	f, out, err := d.Create()
+	if err != nil {
+		return nil, err
+	}
+	_, err = io.Copy(out, r)
+	if cerr := out.Close(); err == nil {
+		err = cerr
 	}
 	if err != nil {
 		return nil, errors.Join(err, f.Remove())
@@ -32,7 +41,7 @@ func (d *Dir) Keep(r io.Reader) (*File, error) {
 // fileWriter charges the bytes written to a File against its directory's limit.
 type fileWriter struct {
 	f   *File
-	out io.Writer
+	out io.WriteCloser
 }
 
 // Write implements io.Writer.
@@ -46,6 +55,14 @@ func (w *fileWriter) Write(p []byte) (int, error) {
 		err = w.f.dir.failed(err)
 	}
 	return n, err
+}
+
+// Close implements io.Closer.
+func (w *fileWriter) Close() error {
+	if err := w.out.Close(); err != nil {
+		return w.f.dir.failed(err)
+	}
+	return nil
 }
 
 // Size returns the file's size in bytes.

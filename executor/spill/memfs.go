@@ -59,8 +59,12 @@ func (m *MemFS) Open(name string) (io.ReadCloser, error) {
 	if f == nil {
 		return nil, fmt.Errorf("open %s: %w", name, fs.ErrNotExist)
 	}
-	return io.NopCloser(bytes.NewReader(f.Bytes())), nil
+	return memReader{bytes.NewReader(f.Bytes())}, nil
 }
+
+type memReader struct{ *bytes.Reader }
+
+func (memReader) Close() error { return nil }
 
 // Remove deletes a file.
 func (m *MemFS) Remove(name string) error {

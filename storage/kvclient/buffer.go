@@ -18,7 +18,10 @@ type buffer struct {
 	index    entryIndex // nil: entries are in the order of their keys
 	undo     []int32    // entry numbers; ^n: write n of replaced
 	replaced []replaced
-	bytes    int
+	bytes    int    // of keys and values, including those that are spilled
+	held     int    // the memory of the entries, the undo log, and the maps of the transaction
+	pinned   int    // see Txn.Pin
+	spill    *spill // nil: all entries are here
 	keyOrder
 }
 
@@ -30,6 +33,8 @@ type entry struct {
 	locked lockMode
 	// leftOut is set while the entry is in no run of the keyOrder, because it had no write when it was due.
 	leftOut bool
+	// hides is set if an older table may have a write of the key, which readers must not see even if op is absent.
+	hides bool
 }
 
 // lockMode is how a key is locked. A greater one is good for what a lesser one is.
@@ -54,6 +59,12 @@ const absent kvrpcpb.Op = -1
 // exists reports whether a reader sees a value.
 func (e *entry) exists() bool { return e.op == kvrpcpb.Op_Put || e.op == kvrpcpb.Op_Insert }
 
+// affectsReader reports whether a scan has to visit the entry.
+func (e *entry) affectsReader() bool { return e.op != absent || e.hides }
+
+// matters reports whether the entry differs from none.
+func (e *entry) matters() bool { return e.affectsReader() || e.locked != notLocked }
+
 // mutation is what a store is asked to do with an entry; absent: nothing.
 func (e *entry) mutation() kvrpcpb.Op {
 	switch {
@@ -66,12 +77,39 @@ func (e *entry) mutation() kvrpcpb.Op {
 	}
 }
 
+// get returns the written entry of key, or nil. The caller does not change it.
 func (b *buffer) get(key []byte) *entry {
-	i, ok := b.find(key)
-	if !ok || b.entries[i].op == absent {
+	if i, ok := b.find(key); ok && b.entries[i].op != absent {
+		return &b.entries[i]
+	} else if ok || b.spill == nil {
 		return nil
 	}
-	return &b.entries[i]
+	if r, ok := b.spill.find(key); ok && r.op != absent {
+		return &entry{key: key, val: bytes.Clone(r.val), op: r.op, locked: r.locked}
+	}
+	return nil
+}
+
+// peek returns the entry of key, written or not. Its value may alias a block of a table.
+func (b *buffer) peek(key []byte) entry {
+	if i, ok := b.find(key); ok {
+		return b.entries[i]
+	}
+	if b.spill != nil {
+		if r, ok := b.spill.find(key); ok {
+			return r.entry
+		}
+	}
+	return entry{key: key, op: absent}
+}
+
+// findForUpdate is find, but first loads an entry that is spilled.
+func (b *buffer) findForUpdate(key []byte) (int32, bool) {
+	i, ok := b.find(key)
+	if ok || b.spill == nil {
+		return i, ok
+	}
+	return b.spill.load(key, i)
 }
 
 // find returns the number of key's entry; without one, the number that it would have in order if there is no index yet.
@@ -88,18 +126,31 @@ func (b *buffer) find(key []byte) (int32, bool) {
 }
 
 func (b *buffer) set(key, val []byte, op kvrpcpb.Op) {
-	i, ok := b.find(key)
+	i, ok := b.findForUpdate(key)
 	if !ok {
 		b.add(key, val, op, i)
 		return
 	}
 	e := &b.entries[i]
-	if e.leftOut {
-		b.takeIn(i)
-	}
 	b.undo = append(b.undo, ^int32(len(b.replaced)))
 	b.replaced = append(b.replaced, replaced{i, e.val, e.op})
+	b.change(i, val, op)
+}
+
+// restore is set without an entry in the undo log, for a key that has been written.
+func (b *buffer) restore(key, val []byte, op kvrpcpb.Op) {
+	if i, ok := b.findForUpdate(key); ok {
+		b.change(i, val, op)
+	}
+}
+
+func (b *buffer) change(n int32, val []byte, op kvrpcpb.Op) {
+	e := &b.entries[n]
+	if e.leftOut {
+		b.takeIn(n)
+	}
 	b.bytes += len(val) - len(e.val)
+	b.held += len(e.key) + len(val) + entryBytes/2
 	e.val, e.op = val, op
 }
 
@@ -111,12 +162,26 @@ type smallBuffer struct {
 
 // add makes an entry for a key that has none. at is where its place in key order is, as find says.
 func (b *buffer) add(key, val []byte, op kvrpcpb.Op, at int32) {
+	n := b.place(entry{key: key, val: val, op: op}, at)
+	b.undo = append(b.undo, n)
+	b.bytes += len(key) + len(val)
+}
+
+// append adds an entry behind the others, to a buffer that is only read.
+func (b *buffer) append(e entry) {
+	e.leftOut = false
+	b.place(e, int32(len(b.entries)))
+	b.bytes += len(e.key) + len(e.val)
+}
+
+// place stores a new entry and returns its number. at is as for add.
+func (b *buffer) place(e entry, at int32) int32 {
 	n := int32(len(b.entries))
 	if b.index == nil && at < n {
 		b.index = newEntryIndex(b.entries)
 	}
 	if b.index != nil {
-		b.index = b.index.add(key, n)
+		b.index = b.index.add(e.key, n)
 	}
 	if b.entries == nil {
 		room := new(smallBuffer)
@@ -125,9 +190,18 @@ func (b *buffer) add(key, val []byte, op kvrpcpb.Op, at int32) {
 	if len(b.entries) == cap(b.entries) {
 		b.entries = slices.Grow(b.entries, len(b.entries)) // append would copy a large buffer five times in all
 	}
-	b.entries = append(b.entries, entry{key: key, val: val, op: op})
-	b.undo = append(b.undo, n)
-	b.bytes += len(key) + len(val)
+	b.entries = append(b.entries, e)
+	b.held += len(e.key) + len(e.val) + entryBytes
+	return n
+}
+
+// keys returns the keys of all entries in memory, in ascending order.
+func (b *buffer) keys() [][]byte {
+	keys := make([][]byte, len(b.entries))
+	for i, n := range b.order() {
+		keys[i] = b.entries[n].key
+	}
+	return keys
 }
 
 // rollbackTo undoes all writes since the undo log had length sp.
@@ -145,7 +219,7 @@ func (b *buffer) rollbackTo(sp int) {
 
 // lock marks a key as locked. What its entry was to check has been checked under the lock.
 func (b *buffer) lock(key []byte, mode lockMode) {
-	i, ok := b.find(key)
+	i, ok := b.findForUpdate(key)
 	if !ok {
 		b.add(key, nil, absent, i)
 		i = int32(len(b.entries) - 1)
@@ -155,28 +229,25 @@ func (b *buffer) lock(key []byte, mode lockMode) {
 
 // checked notes that a key is locked and known not to exist: an insert is a put then.
 func (b *buffer) checked(key []byte) {
-	switch e := b.get(key); {
-	case e == nil:
-	case e.op == kvrpcpb.Op_Insert:
+	i, ok := b.findForUpdate(key)
+	if !ok {
+		return
+	}
+	switch e := &b.entries[i]; e.op {
+	case kvrpcpb.Op_Insert:
 		e.op = kvrpcpb.Op_Put
-	case e.op == kvrpcpb.Op_CheckNotExists:
+	case kvrpcpb.Op_CheckNotExists:
 		e.op = kvrpcpb.Op_Del
 	}
 }
 
 // lockOf is how a key is marked.
-func (b *buffer) lockOf(key []byte) lockMode {
-	i, ok := b.find(key)
-	if !ok {
-		return notLocked
-	}
-	return b.entries[i].locked
-}
+func (b *buffer) lockOf(key []byte) lockMode { return b.peek(key).locked }
 
 // mustNotExist reports whether a write wants the store to check that the key was free.
 func (b *buffer) mustNotExist(key []byte) bool {
-	e := b.get(key)
-	return e != nil && (e.op == kvrpcpb.Op_Insert || e.op == kvrpcpb.Op_CheckNotExists)
+	op := b.peek(key).op
+	return op == kvrpcpb.Op_Insert || op == kvrpcpb.Op_CheckNotExists
 }
 
 // writes reports whether there is something to commit.

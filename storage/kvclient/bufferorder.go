@@ -49,7 +49,7 @@ func (b *buffer) updateOrder(all bool) {
 	b.sorted = append(slices.Grow(b.sorted, len(b.due)+len(b.entries)-b.examined), b.due...)
 	b.due = b.due[:0]
 	for ; b.examined < len(b.entries); b.examined++ {
-		if e := &b.entries[b.examined]; !all && e.op == absent {
+		if e := &b.entries[b.examined]; !all && !e.affectsReader() {
 			e.leftOut = true
 			b.left++
 		} else {

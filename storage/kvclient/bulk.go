@@ -50,7 +50,7 @@ func (c *Client) BeginBulk(ctx context.Context) (*Txn, error) {
 // SwitchToBulk makes an optimistic transaction a bulk write, if it has not yet written or locked anything. It reports whether the
 // transaction is a bulk write. No read of the transaction may be in progress.
 func (t *Txn) SwitchToBulk() bool {
-	if t.bulk == nil && t.pess == nil && t.guard == nil && len(t.buf.entries)+len(t.references)+len(t.removals) == 0 {
+	if t.bulk == nil && t.pess == nil && t.guard == nil && !t.Spilled() && len(t.buf.entries)+len(t.references)+len(t.removals) == 0 {
 		t.bulk = &bulk{t: t}
 	}
 	return t.Bulk()
@@ -64,8 +64,8 @@ func (t *Txn) Flushed() bool { return t.bulk != nil && t.bulk.generation > 0 }
 
 // Relieve flushes a bulk write's buffer if it is full; for others it does nothing. See Flush.
 func (t *Txn) Relieve(ctx context.Context) error {
-	const entryBytes = 100 // of a key, beside it and its value
-	if t.bulk == nil || t.buf.bytes+entryBytes*len(t.buf.entries) < t.c.opts.FlushBytes {
+	const keyBytes = 100 // of a key, beside it and its value
+	if t.bulk == nil || t.buf.bytes+keyBytes*len(t.buf.entries) < t.c.opts.FlushBytes {
 		return nil
 	}
 	return t.Flush(ctx)

@@ -17,8 +17,12 @@ import (
 
 // Options tune a Client; the zero value is right for most.
 type Options struct {
-	// TxnBytesMax bounds the keys and values one transaction buffers (default 1 GiB).
+	// TxnBytesMax bounds the keys and values one transaction buffers (default 1 GiB), unless it can spill.
 	TxnBytesMax int
+	// Spill, if not nil, lets transactions of any size move their writes and locks to temporary files.
+	Spill SpillSpace
+	// SpillBytes is the memory from which a transaction spills (default 256 MiB).
+	SpillBytes int
 	// FlushBytes is how much a bulk write has in its buffer when it is sent with some 100 bytes for each key (default 32 MiB).
 	FlushBytes int
 	// IngestBytes bounds the pairs that all ingestions have in flight together (default 1 GiB). Below 64 MiB, SSTables get smaller.
@@ -43,6 +47,7 @@ type TLSFiles = certificate.Files
 
 func (o *Options) fill() {
 	setDefault(&o.TxnBytesMax, 1<<30)
+	setDefault(&o.SpillBytes, 256<<20)
 	setDefault(&o.FlushBytes, 32<<20)
 	setDefault(&o.IngestBytes, 1<<30)
 	setDefault(&o.Concurrency, max(4, 2*runtime.GOMAXPROCS(0)))

@@ -54,6 +54,9 @@ type committer struct {
 	// blockedMax is how long a prewrite waits for others' locks.
 	blockedMax time.Duration
 	yields     bool // see Txn.Yield
+	// spill is set if buf is one chunk of a spilled transaction, which has otherKeys beside items.
+	spill     *spill
+	otherKeys int
 
 	mu    sync.Mutex
 	onePC bool // all keys may go in one request, which commits
@@ -89,6 +92,9 @@ const (
 // Commit writes the buffer. After an error nothing is written, unless it is *UndeterminedError. Pessimistic locks are
 // gone afterwards whatever comes of it, soon if not at once. The transaction is not to be used any more.
 func (t *Txn) Commit(ctx context.Context) error {
+	if s := t.buf.spill; s != nil {
+		return s.commit(ctx)
+	}
 	defer t.releaseGuards()
 	defer t.pess.stopHeartbeat()
 	t.ended = true

@@ -89,7 +89,7 @@ func (t *Txn) DependsOn(r KeyRange) bool {
 			return true
 		}
 	}
-	return false
+	return t.buf.spill.hasKeyOutside(r)
 }
 
 // sharedOps name locks that others share.

@@ -20,7 +20,7 @@ func (t *Txn) Guard(ctx context.Context, keys [][]byte, wait time.Duration) (exi
 	exist = make(map[string]bool, len(keys))
 	var fresh [][]byte
 	for _, k := range sortedSet(keys) {
-		if _, held := t.guard.values[string(k)]; held {
+		if _, held := t.guard.values[string(k)]; held || t.buf.spill.guarded(k) {
 			exist[string(k)] = true
 		} else {
 			fresh = append(fresh, k)
@@ -45,7 +45,7 @@ func (t *Txn) Guard(ctx context.Context, keys [][]byte, wait time.Duration) (exi
 			return nil, err
 		}
 	}
-	return exist, nil
+	return exist, t.spillIfFull()
 }
 
 // beginGuard chooses the primary key of the guard locks: the primary of the transaction's pessimistic locks if it has any, and

@@ -85,6 +85,7 @@ func (l *lockCall) cacheValues(keys [][]byte, resp *kvrpcpb.PessimisticLockRespo
 			v.val = r.Value
 		}
 		p.values[string(keys[0])] = v
+		l.t.buf.held += len(keys[0]) + len(v.val) + mapEntryBytes
 		l.conflict = l.conflict || v.conflict
 	case len(resp.Values) == len(keys) && len(resp.NotFounds) == len(keys):
 		for i, k := range keys {
@@ -93,6 +94,7 @@ func (l *lockCall) cacheValues(keys [][]byte, resp *kvrpcpb.PessimisticLockRespo
 				v.val = resp.Values[i]
 			}
 			p.values[string(k)] = v
+			l.t.buf.held += len(k) + len(v.val) + mapEntryBytes
 		}
 	}
 }

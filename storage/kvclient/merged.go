@@ -13,7 +13,7 @@ import (
 // of all rows that the transaction has inserted, in search of a pair that the reader may never need.
 type merged struct {
 	ctx  context.Context
-	b    *buffer
+	view bufferView
 	own  bufferCursor
 	snap rangeScanner
 
@@ -38,11 +38,16 @@ const mergedPieceFirst, mergedPieceGrowth = 64, 4
 
 // overlay scans r of snap with the buffer's writes applied.
 func (b *buffer) overlay(ctx context.Context, snap rangeScanner, r KeyRange, reverse bool) Iterator {
+	return b.overlayInPieces(ctx, snap, r, reverse, mergedPieceFirst)
+}
+
+// overlayInPieces is overlay with a first piece of size entries.
+func (b *buffer) overlayInPieces(ctx context.Context, snap rangeScanner, r KeyRange, reverse bool, size int) Iterator {
 	own := b.seek(r, reverse)
 	if own.done() {
 		return snap.Scan(ctx, r, reverse)
 	}
-	m := &merged{ctx: ctx, b: b, own: own, snap: snap, size: mergedPieceFirst, rest: r}
+	m := &merged{ctx: ctx, view: b.view(), own: own, snap: snap, size: size, rest: r}
 	m.openPiece()
 	return m
 }
@@ -50,18 +55,22 @@ func (b *buffer) overlay(ctx context.Context, snap rangeScanner, r KeyRange, rev
 func (m *merged) openPiece() {
 	ahead, piece := m.own, m.rest
 	for ; m.left < m.size && !ahead.done(); m.left++ {
-		ahead.advance(m.b.entries)
+		ahead.advance(m.view.entries)
 	}
 	if m.more = !ahead.done(); m.more {
-		if next := m.b.entries[ahead.entry()].key; ahead.reverse {
-			piece.Start = append(slices.Clip(next), 0)
-			m.rest.End = piece.Start
-		} else {
-			piece.End, m.rest.Start = next, next
-		}
+		piece, m.rest = piece.cutBefore(m.view.entries[ahead.entry()].key, ahead.reverse)
 	}
 	m.under, m.loaded = m.snap.Scan(m.ctx, piece, ahead.reverse), false
 	m.size *= mergedPieceGrowth
+}
+
+// cutBefore divides r into the keys that a scan reads before key, and the rest.
+func (r KeyRange) cutBefore(key []byte, reverse bool) (first, rest KeyRange) {
+	if reverse {
+		key = append(slices.Clip(key), 0)
+		return KeyRange{key, r.End}, KeyRange{r.Start, key}
+	}
+	return KeyRange{r.Start, key}, KeyRange{key, r.End}
 }
 
 func (m *merged) Close() {
@@ -86,7 +95,10 @@ func (m *merged) Next() (key, val []byte, ok bool, err error) {
 			m.loaded = false
 			return m.key, m.val, m.have, nil
 		}
-		e := &m.b.entries[m.own.entry()]
+		e, err := m.view.entry(m.own.entry())
+		if err != nil {
+			return nil, nil, false, err
+		}
 		if m.have {
 			c := bytes.Compare(m.key, e.key)
 			if m.own.reverse {
@@ -100,7 +112,7 @@ func (m *merged) Next() (key, val []byte, ok bool, err error) {
 				m.loaded = false // overwritten
 			}
 		}
-		m.own.advance(m.b.entries)
+		m.own.advance(m.view.entries)
 		if m.left--; e.exists() {
 			return e.key, e.val, true, nil
 		}

@@ -58,6 +58,9 @@ func (t *Txn) lockAs(ctx context.Context, mode lockMode, keys [][]byte, wait tim
 	if t.pess == nil { // Commit takes the locks: for a moment, in which there is no use in sharing them
 		for _, k := range keys {
 			t.buf.lock(k, lockedAlone)
+			if err := t.spillIfFull(); err != nil {
+				return err
+			}
 		}
 		return nil
 	}
@@ -70,7 +73,11 @@ func (t *Txn) takeLocks(ctx context.Context, keys [][]byte, l *lockCall) error {
 	if slices.ContainsFunc(keys, held) {
 		fresh = slices.DeleteFunc(slices.Clone(keys), held)
 	}
-	if err := t.checkInserts(ctx, keys, len(fresh)); err != nil || len(fresh) == 0 {
+	if err := t.checkInserts(ctx, keys, len(fresh)); err != nil {
+		return err
+	}
+	t.buf.spill.recallSharedLocks(fresh)
+	if err := t.Err(); err != nil || len(fresh) == 0 {
 		return err
 	}
 	l.until = t.c.opts.Now().Add(l.wait)
@@ -107,8 +114,9 @@ func (t *Txn) takeFresh(ctx context.Context, keys [][]byte, l *lockCall) error {
 	}
 	for _, k := range keys {
 		l.markLocked(k)
+		_ = t.spillIfFull() // the other locks have to be recorded, so that Rollback releases them
 	}
-	return nil
+	return t.Err()
 }
 
 // markLocked records a lock that a store has granted.
@@ -117,9 +125,11 @@ func (l *lockCall) markLocked(key []byte) {
 	l.t.buf.checked(key)
 	if l.t.Serializable() {
 		l.t.first.reads.addLock(key, max(l.p.forUpdateTS, l.p.values[string(key)].ts))
+		l.t.buf.held += len(key) + mapEntryBytes
 	}
 	if l.mode == lockedWith {
 		l.p.recordSharedLock(key)
+		l.t.buf.held += len(key) + mapEntryBytes
 	}
 }
 
@@ -175,6 +185,9 @@ func (t *Txn) checkInserts(ctx context.Context, keys [][]byte, fresh int) error 
 	}
 	for _, k := range held {
 		t.buf.checked(k)
+		if err := t.spillIfFull(); err != nil {
+			return err
+		}
 	}
 	return nil
 }

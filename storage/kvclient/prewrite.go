@@ -128,7 +128,7 @@ func (cm *committer) severalRequests() {
 func (cm *committer) prewrite(ctx context.Context, bo *Backoff, b itemBatch) error {
 	req := cm.request(b.items)
 	var resp *kvrpcpb.PrewriteResponse
-	blockedMax, yields := cm.blockedMax, cm.yields && len(b.items) < len(cm.items)
+	blockedMax, yields := cm.blockedMax, cm.yields && len(b.items) < len(cm.items)+cm.otherKeys
 	if yields {
 		blockedMax = min(blockedMax, holdingWaitMax)
 	}
@@ -168,7 +168,7 @@ func (cm *committer) prewrite(ctx context.Context, bo *Backoff, b itemBatch) err
 // request makes the request of a batch, but for what changes from one try to the next.
 func (cm *committer) request(items []int32) *kvrpcpb.PrewriteRequest {
 	req := &kvrpcpb.PrewriteRequest{
-		PrimaryLock: cm.primary, StartVersion: cm.startTS, LockTtl: uint64((cm.age + cm.life) / time.Millisecond), TxnSize: uint64(len(cm.items)),
+		PrimaryLock: cm.primary, StartVersion: cm.startTS, LockTtl: uint64((cm.age + cm.life) / time.Millisecond), TxnSize: uint64(len(cm.items) + cm.otherKeys),
 		ForUpdateTs: cm.forUpdateTS, Mutations: cm.buf.mutations(items),
 	}
 	if cm.forUpdateTS != 0 {

@@ -33,7 +33,10 @@ func (t *Txn) KeepReference(r Reference) {
 		t.references = make(map[string]Reference)
 	}
 	id := string(r.Parent) + string(r.Child)
-	t.references[id] = r
+	known := len(t.references)
+	if t.references[id] = r; len(t.references) > known {
+		t.buf.held += 2 * (len(id) + mapEntryBytes)
+	}
 	if !r.Removes || t.pess == nil {
 		return
 	}
@@ -47,8 +50,13 @@ func (t *Txn) KeepReference(r Reference) {
 // removes. It returns *WriteConflictError if there are any, and the caller should then retry the statement. Commit makes the same
 // check, but by then it is too late to retry one statement.
 func (t *Txn) ConfirmRemovals(ctx context.Context) error {
-	removals := t.removals
-	if t.removals = nil; len(removals) == 0 {
+	removals, s := t.removals, t.buf.spill
+	var spilled sortedRuns
+	if s != nil {
+		spilled, s.removals = s.removals, nil
+		defer spilled.release()
+	}
+	if t.removals = nil; len(removals)+len(spilled) == 0 {
 		return nil
 	}
 	ts, err := t.c.TS(ctx)
@@ -59,6 +67,9 @@ func (t *Txn) ConfirmRemovals(ctx context.Context) error {
 	defer func() { t.snap = was }()
 	t.snap = t.c.Snapshot(ts)
 	orphan, err := findOrphan(ctx, removals, t)
+	if err == nil && orphan == nil && s != nil {
+		orphan, err = s.findOrphan(ctx, spilled, t)
+	}
 	if err != nil || orphan == nil {
 		return err
 	}
@@ -68,12 +79,15 @@ func (t *Txn) ConfirmRemovals(ctx context.Context) error {
 // checkReferences checks the references against the state that a commit at ts would produce. It reads the transaction's own locks
 // as if they were committed.
 func (cm *committer) checkReferences(ctx context.Context, ts uint64) error {
-	if len(cm.references) == 0 {
+	if len(cm.references) == 0 && cm.spill == nil {
 		return nil
 	}
 	at := cm.c.Snapshot(ts)
 	at.seen.read = []uint64{cm.startTS}
 	orphan, err := findOrphan(ctx, cm.references, at)
+	if err == nil && orphan == nil && cm.spill != nil {
+		orphan, err = cm.spill.findOrphan(ctx, cm.spill.references, at)
+	}
 	if err != nil || orphan == nil {
 		return err
 	}

@@ -55,7 +55,7 @@ func (t *Txn) lockFree(ctx context.Context, mode lockMode, keys [][]byte, n int)
 			return nil, err
 		}
 	}
-	return f.locked, nil
+	return f.locked, t.spillIfFull()
 }
 
 func (f *lockFreeCall) needsPlainLock(i int) bool {

@@ -8,8 +8,8 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 )
 
-// Txn is a transaction: reads see its snapshot and its own writes, which stay in memory until Commit. One goroutine, except
-// that its Snapshot may be read concurrently. A pessimistic transaction (BeginPessimistic) can lock keys before; that of a
+// Txn is a transaction: reads see its snapshot and its own writes, which stay in memory or Options.Spill until Commit. One goroutine,
+// except that its Snapshot may be read concurrently. A pessimistic transaction (BeginPessimistic) can lock keys before; that of a
 // bulk write (BeginBulk) sends what it writes on the way.
 type Txn struct {
 	c       *Client
@@ -118,7 +118,11 @@ func (t *Txn) Snapshot() *Snapshot { return t.snap }
 
 // Get returns nil if the key does not exist.
 func (t *Txn) Get(ctx context.Context, key []byte) ([]byte, error) {
-	if e := t.buf.get(key); e != nil {
+	e := t.buf.get(key)
+	if err := t.Err(); err != nil {
+		return nil, err
+	}
+	if e != nil {
 		if e.exists() {
 			return e.val, nil
 		}
@@ -150,6 +154,9 @@ func (t *Txn) BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, e
 			own[string(k)] = e.val
 		}
 	}
+	if err := t.Err(); err != nil {
+		return nil, err
+	}
 	if t.bulk != nil {
 		var err error
 		if under, err = t.bulk.batchGet(ctx, under, own); err != nil {
@@ -175,6 +182,9 @@ func (t *Txn) Scan(ctx context.Context, r KeyRange, reverse bool) Iterator {
 	if t.bulk != nil {
 		return t.snap.Scan(ctx, r, reverse)
 	}
+	if s := t.buf.spill; s != nil {
+		return s.scan(ctx, t.snap, r, reverse)
+	}
 	return t.buf.overlay(ctx, t.snap, r, reverse)
 }
 
@@ -184,7 +194,7 @@ func (t *Txn) Set(key, val []byte) error {
 		return ErrEmptyValue
 	}
 	op := kvrpcpb.Op_Put
-	if e := t.buf.get(key); e != nil && (e.op == kvrpcpb.Op_Insert || e.op == kvrpcpb.Op_CheckNotExists) {
+	if t.buf.mustNotExist(key) {
 		op = kvrpcpb.Op_Insert // the store still has to see that it was free before
 	}
 	return t.write(key, val, op)
@@ -215,18 +225,21 @@ func (t *Txn) Insert(key, val []byte) error {
 // Delete removes key.
 func (t *Txn) Delete(key []byte) error {
 	op := kvrpcpb.Op_Del
-	if e := t.buf.get(key); e != nil && (e.op == kvrpcpb.Op_Insert || e.op == kvrpcpb.Op_CheckNotExists) {
+	if t.buf.mustNotExist(key) {
 		op = kvrpcpb.Op_CheckNotExists
 	}
 	return t.write(key, nil, op)
 }
 
 func (t *Txn) write(key, val []byte, op kvrpcpb.Op) error {
-	if size := t.buf.bytes + len(key) + len(val); size > t.c.opts.TxnBytesMax {
+	if size := t.buf.bytes + len(key) + len(val); size > t.c.opts.TxnBytesMax && !t.canSpill() {
 		return &TxnTooLargeError{Bytes: size, Max: t.c.opts.TxnBytesMax}
 	}
+	if err := t.Err(); err != nil {
+		return err
+	}
 	t.buf.set(key, val, op)
-	return nil
+	return t.spillIfFull()
 }
 
 // Written returns what the buffer has for key: nil if it is to be deleted. ok is false for a key that the transaction has not written, or that a
@@ -240,12 +253,12 @@ func (t *Txn) Written(key []byte) (val []byte, ok bool) {
 }
 
 // HasWrites reports whether the buffer has a write in r: then a scan has to go through Scan, not through a pushed DAG. Never
-// in a bulk write, whose scans show the snapshot.
+// in a bulk write, whose scans show the snapshot, and always if Err is not nil.
 func (t *Txn) HasWrites(r KeyRange) bool {
 	for range t.Writes(r) {
 		return true
 	}
-	return false
+	return t.Err() != nil
 }
 
 // Writes iterates over the buffered writes in r in key order. A nil value is a deletion. The caller may retain keys and values
@@ -268,10 +281,14 @@ func (t *Txn) CountWrites(r KeyRange) (n int) {
 	for _, run := range c.runs[:c.n] {
 		n += len(run)
 	}
-	return n
+	return n + t.buf.spill.count(r)
 }
 
 func (t *Txn) eachWrite(r KeyRange, reverse bool, yield func(key, val []byte) bool) {
+	if s := t.buf.spill; s != nil {
+		s.eachWrite(r, reverse, yield)
+		return
+	}
 	if len(t.buf.entries) == 0 || t.bulk != nil {
 		return
 	}
@@ -283,22 +300,45 @@ func (t *Txn) eachWrite(r KeyRange, reverse bool, yield func(key, val []byte) bo
 }
 
 // Savepoint marks the present state of the buffer for RollbackTo.
-func (t *Txn) Savepoint() int { return len(t.buf.undo) }
+func (t *Txn) Savepoint() int {
+	if s := t.buf.spill; s != nil {
+		return s.logged + len(t.buf.undo)
+	}
+	return len(t.buf.undo)
+}
 
 // RollbackTo undoes all writes since the savepoint. Not for a bulk write.
-func (t *Txn) RollbackTo(savepoint int) { t.buf.rollbackTo(savepoint) }
+func (t *Txn) RollbackTo(savepoint int) {
+	if s := t.buf.spill; s != nil {
+		s.rollbackTo(savepoint)
+		return
+	}
+	t.buf.rollbackTo(savepoint)
+}
 
 // Len is the number of keys written, some perhaps counted twice in a bulk write; Bytes the size of the buffer's, with values.
 func (t *Txn) Len() int {
 	if t.bulk != nil {
 		return len(t.buf.entries) + t.bulk.keys
 	}
+	if s := t.buf.spill; s != nil {
+		return len(t.buf.entries) + s.keys
+	}
 	return len(t.buf.entries)
 }
 func (t *Txn) Bytes() int { return t.buf.bytes }
 
-// WrittenSince lists the keys that were written since the savepoint, some perhaps twice.
-func (t *Txn) WrittenSince(savepoint int) [][]byte { return t.buf.writtenSince(savepoint) }
+// WrittenSince lists the keys that were written since the savepoint, some perhaps twice. See also EachWrittenSince.
+func (t *Txn) WrittenSince(savepoint int) (keys [][]byte) {
+	if !t.Spilled() {
+		return t.buf.writtenSince(savepoint)
+	}
+	_ = t.EachWrittenSince(savepoint, func(batch [][]byte) error { // Err has the error
+		keys = append(keys, batch...)
+		return nil
+	})
+	return keys
+}
 
 // Rollback drops the buffer and releases the locks. After Commit it does nothing.
 func (t *Txn) Rollback() {
@@ -306,6 +346,11 @@ func (t *Txn) Rollback() {
 		return
 	}
 	t.ended = true
+	if s := t.buf.spill; s != nil {
+		s.rollback()
+		t.buf = buffer{}
+		return
+	}
 	if t.bulk != nil {
 		t.bulk.rollback()
 	}
