@@ -9,6 +9,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/scree-db/scree/server/node"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/session"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -31,6 +32,7 @@ type Gateway struct {
 const (
 	ingestShare, ingestBytesMax = 8, 1 << 30
 	flushShare, flushBytesMax   = 16, 32 << 20
+	spillShare, spillBytesMax   = 8, 1 << 30
 )
 
 // Start starts a gateway for cluster, whose nodes are in this process or reachable from it. It fills in the fields of c that come
@@ -46,6 +48,8 @@ func Start(cluster *node.Cluster, c session.Config) (*Gateway, error) {
 		Logger: c.Logger, Zone: cluster.Zone(),
 		IngestBytes: int(cluster.Memory().Share(ingestShare, ingestBytesMax)),
 		FlushBytes:  int(cluster.Memory().Share(flushShare, flushBytesMax)),
+		SpillBytes:  int(cluster.Memory().Share(spillShare, spillBytesMax)),
+		Spill:       transaction.NewSpillSpace(cluster.Spill(), cluster.Memory()),
 	})
 	c.Client, c.Etcd, c.SafePoints, c.Cluster, c.Placement = g.Client, etcd, cluster.PD(), cluster.PD(), cluster.PD()
 	c.ClusterID, c.Keyspaces = cluster.PD().ClusterID(), cluster.PD().Keyspaces

@@ -40,6 +40,9 @@ func (e *execution) change(p *plan) (wire.OK, error) {
 		}
 	}
 	res, err := c.run()
+	if failed := c.env.Txn.Err(); failed != nil { // the statement may have missed writes, so its own outcome means nothing
+		err = failed
+	}
 	if !e.txn.Pessimistic {
 		e.txn.FixSnapshot() // even a statement that fails or changes nothing has read it
 	}
@@ -115,17 +118,21 @@ func (c change) run() (res *dml.Result, err error) {
 	if _, insert := c.node.(*ast.InsertStmt); c.rows != nil && (!insert || c.rows.Locks) {
 		reads = c.rows.Query
 	}
-	err = c.lockRows(record.ExclusiveLock(c.s.vars), reads, func() (keys [][]byte, err error) {
-		c.env.Found = func(key []byte) { keys = append(keys, key) }
+	err = c.lockRows(record.ExclusiveLock(c.s.vars), reads, func() (keys record.Keys, err error) {
+		txn := c.env.Txn
+		c.env.Found = func(key []byte) { keys.Add(txn, key) }
 		if res, err = c.write(); err != nil {
-			return nil, err
+			return keys, err
 		}
-		for _, key := range c.env.Txn.WrittenSince(c.undoTo) {
-			if needsLock(key) {
-				keys = append(keys, key)
+		err = txn.EachWrittenSince(c.undoTo, func(written [][]byte) error {
+			for _, key := range written {
+				if needsLock(key) {
+					keys.Add(txn, key)
+				}
 			}
-		}
-		return keys, nil
+			return c.ctx.Err()
+		})
+		return keys, err
 	})
 	return res, err
 }

@@ -75,6 +75,12 @@ func toSQLError(ctx context.Context, err error) *mysql.SQLError {
 	if e := interrupted(ctx, err); e != nil {
 		return e
 	}
+	if failed, ok := errors.AsType[*kvclient.SpillError](err); ok { // its cause may have a code that would speak of a query
+		if errors.Is(err, syscall.ENOSPC) {
+			return sqlError(mysql.ErrDiskFull, "Disk full: %s", failed)
+		}
+		return sqlError(codeTxnTooLarge, "Transaction is too large: %s", failed)
+	}
 	var (
 		plan  *planner.Error
 		val   *value.Error

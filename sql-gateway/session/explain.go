@@ -206,9 +206,9 @@ func (e explanation) analyze() (stats *planner.RunStats, err error) {
 	if err := e.beginLocking(); err != nil {
 		return nil, err
 	}
-	return stats, e.lockRows(record.ExclusiveLock(e.s.vars), nil, func() (_ [][]byte, err error) {
+	return stats, e.lockRows(record.ExclusiveLock(e.s.vars), nil, func() (none record.Keys, err error) {
 		stats, err = e.measure()
-		return nil, err
+		return none, err
 	})
 }
 

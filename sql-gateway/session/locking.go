@@ -48,7 +48,7 @@ func (e *execution) guard(env *dml.Env) func(context.Context, [][]byte) (map[str
 }
 
 // lockRows runs a statement that locks rows, see record.Statement. q, which may be nil, is the query that reads them.
-func (e *execution) lockRows(lock record.Lock, q *planner.Query, try func() (keys [][]byte, err error)) error {
+func (e *execution) lockRows(lock record.Lock, q *planner.Query, try func() (record.Keys, error)) error {
 	e.savedWarnings = e.warnings
 	st := record.Statement{
 		Txn: e.txn.Txn, Pessimistic: e.txn.Pessimistic, Lock: lock, Fresh: e.fresh, UndoTo: e.undoTo, Inner: e.s.txn.Inner(), Session: e,
@@ -134,13 +134,13 @@ func (e *execution) lockingRead(p *plan) (*result, error) {
 		locks = record.LockOf(stmt.LockInfo, e.s.vars)
 	}
 	var rows executor.Operator
-	err := e.lockRows(locks, p.Query, func() (_ [][]byte, err error) {
+	err := e.lockRows(locks, p.Query, func() (none record.Keys, err error) {
 		if records := p.recordKeys(); records != nil && e.txn.Pessimistic { // they are locked
 			rows, err = p.stored.open(e, records)
-			return nil, err
+			return none, err
 		}
 		rows, err = dml.ReadRows(e.ctx, env, p.Query)
-		return nil, err
+		return none, err
 	})
 	return &result{columns: p.columns, rows: rows, plan: p}, err
 }

@@ -25,8 +25,8 @@ const (
 )
 
 // writesToSend returns the transaction's buffered writes in ranges, in key order, for the stores to merge into their
-// scans. ok is false if the gateway has to merge them, because they exceed budget bytes or the optimization is disabled. Later
-// changes to the buffer do not affect the result.
+// scans. ok is false if the gateway has to merge them, because they exceed budget bytes, cannot be read, or the optimization is
+// disabled. Later changes to the buffer do not affect the result.
 func (r reader) writesToSend(txn *kvclient.Txn, ranges []kvclient.KeyRange, budget int) (writes []dag.Write, ok bool) {
 	if !r.e.expr.Enabled(optimization.OwnWritesPushdown) {
 		budget = 0
@@ -43,7 +43,7 @@ func (r reader) writesToSend(txn *kvclient.Txn, ranges []kvclient.KeyRange, budg
 	if len(writes) > 0 {
 		optimization.OwnWritesPushdown.Applied()
 	}
-	return writes, true
+	return writes, txn.Err() == nil
 }
 
 // correctedWrites is writesToSend with the corrections of an index, which replace the writes of the same keys.

@@ -25,8 +25,10 @@ type cascade struct {
 	targets   map[int64]*target // by table id
 	rowDelta  map[int64]int64   // row count deltas by table id, excluding the statement's own rows
 	steps     []cascadeStep     // the stack of row changes in progress; the statement's own is first
-	changed   map[string]bool   // the record keys of rows changed by a cascade
 	dryRunEnd lastEntry
+	// changed has the record keys of the rows that a cascade has changed in changedIn. A load goes through several transactions.
+	changed   *kvclient.KeySet
+	changedIn *kvclient.Txn
 }
 
 // cascadeStep is one row change in a chain of cascading changes.
@@ -41,7 +43,7 @@ const maxCascadeDepth = 15
 func newCascade(env *Env) *cascade {
 	return &cascade{
 		env: env, cache: readCache{env: env}, targets: make(map[int64]*target),
-		rowDelta: make(map[int64]int64), changed: make(map[string]bool),
+		rowDelta: make(map[int64]int64),
 	}
 }
 
@@ -172,7 +174,10 @@ func (c *cascade) applyAction(ctx context.Context, ref *reference, p pair, paren
 	if err != nil || old == nil {
 		return err // a nil row is already being deleted
 	}
-	c.changed[string(old.Record.Key)] = true
+	if c.changedIn != c.env.Txn {
+		c.changed, c.changedIn = c.env.Txn.NewKeySet(), c.env.Txn
+	}
+	c.changed.Add(old.Record.Key)
 	if next.deletes {
 		c.rowDelta[next.table]--
 		return tg.remove(ctx, old)

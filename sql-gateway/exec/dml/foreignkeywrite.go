@@ -116,8 +116,11 @@ func (tg *target) errorOrWarn(violation *value.Error, err error) error {
 
 // current returns e, or the row's current version if a cascade has changed it. It returns nil if a cascade has deleted the row.
 func (tg *target) current(ctx context.Context, e *EncodedRow) (*EncodedRow, error) {
-	if tg.keys == nil || !tg.keys.c.changed[string(e.Record.Key)] {
+	if tg.keys == nil || tg.keys.c.changedIn != tg.env.Txn {
 		return e, nil
+	}
+	if changed, err := tg.keys.c.changed.Contains(e.Record.Key); !changed || err != nil {
+		return e, err
 	}
 	return tg.keys.c.currentRow(ctx, tg, e.handle)
 }

@@ -18,10 +18,9 @@ import (
 //
 //	ingestion     many rows for a table that is not visible yet, see Env.Ingest
 //	bulk write    an autocommit statement whose writes would not fit in memory
-//	transaction   all others
+//	transaction   all others; it spills if it is large
 //
-// If one of the first two is possible, the result may be spilled to a file. See interleave.go for stored functions that read the
-// table.
+// The result may be spilled to a file. See interleave.go for stored functions that read the table.
 
 const (
 	// ingestRowsMin is the number of rows from which an SSTable is cheaper than a transaction.
@@ -51,9 +50,8 @@ func (in *inserter) fromPlan(ctx context.Context, stmt *ast.InsertStmt, plan *pl
 			}
 		}
 	}
-	maySpill := in.canIngest() || in.canSwitchToBulk()
 	interleave := in.interleaves(plan)
-	src, err := openPlan(ctx, in.env, plan.Query, maySpill, interleave)
+	src, err := openPlan(ctx, in.env, plan.Query, interleave)
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // matchedRow is a row that an UPDATE or DELETE has matched.
@@ -24,7 +25,7 @@ type tableRows struct {
 	tg    *target
 	first int
 	// seen holds the record keys of the rows so far. It is nil if the plan cannot return a row twice.
-	seen map[string]struct{}
+	seen *kvclient.KeySet
 }
 
 func newTableRows(env *Env, t *planner.DMLTable, res *Result, multiTable bool) (tr tableRows, err error) {
@@ -41,13 +42,14 @@ func newTableRows(env *Env, t *planner.DMLTable, res *Result, multiTable bool) (
 		tg.partitions.selected = t.Partitions
 	}
 	if multiTable || t.View != nil { // a view may join
-		tr.seen = map[string]struct{}{}
+		tr.seen = env.Txn.NewKeySet()
 	}
 	return tr, nil
 }
 
 // done releases pooled resources for reuse by later statements.
 func (tr *tableRows) done() {
+	tr.seen.Clear()
 	if tr.tg != nil {
 		tr.tg.done()
 	}
@@ -70,7 +72,7 @@ func eachChunk(
 		}
 		return do(0, rows, rowBatch{})
 	}
-	src, err := openPlan(ctx, env, plan.Query, false, !ordered && !Joins(stmt) && interleavesChange(env, plan))
+	src, err := openPlan(ctx, env, plan.Query, !ordered && !Joins(stmt) && interleavesChange(env, plan))
 	if err != nil {
 		return err
 	}
@@ -177,8 +179,10 @@ func (tr *tableRows) markSeen(r matchedRow) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	key := string(tr.tg.recordKey(handle))
-	_, again := tr.seen[key]
-	tr.seen[key] = struct{}{}
-	return again, nil
+	key := tr.tg.recordKey(handle)
+	again, err := tr.seen.Contains(key)
+	if !again {
+		tr.seen.Add(key)
+	}
+	return again, err
 }

@@ -44,7 +44,7 @@ func (b *rowBatch) datum(i, col int) datum.Datum {
 }
 
 // openPlan begins to run a query, and runs it to its end unless it is for a bulk write or is interleaved.
-func openPlan(ctx context.Context, env *Env, q *planner.Query, maySpill, interleave bool) (*source, error) {
+func openPlan(ctx context.Context, env *Env, q *planner.Query, interleave bool) (*source, error) {
 	streams := env.Txn.Bulk()
 	if interleave && !streams {
 		if oneByOne := interleaved(env, q); oneByOne != nil {
@@ -58,7 +58,7 @@ func openPlan(ctx context.Context, env *Env, q *planner.Query, maySpill, interle
 	case streams:
 		return &source{types: op.Fields(), op: op}, nil
 	}
-	return drain(ctx, env, op, maySpill)
+	return drain(ctx, env, op, true)
 }
 
 // drain reads op to its end and closes it. The batches are charged to the statement's memory until close. With maySpill, those for

@@ -88,11 +88,20 @@ func (tg *target) stored(f *field, d datum.Datum) (datum.Datum, error) {
 	return datum.NewTime(utc), err
 }
 
+// rowWritten ends the change of a row. Its keys in the transaction keep their blocks alive, with the old rows that are in them.
+func (tg *target) rowWritten(record []byte) error {
+	tg.env.Txn.Pin(tg.mem.allocated)
+	tg.mem.allocated = 0
+	return tg.logChange(record)
+}
+
 // arena hands out memory for keys and values that a transaction keeps: many small ones in one allocation. Blocks grow, so that
 // the statement of one row does not pay for those of thousands.
 type arena struct {
 	block []byte
 	used  int // bytes handed out since reset
+	// allocated is the size of the blocks that the transaction has not been told of.
+	allocated int
 }
 
 const (
@@ -105,6 +114,7 @@ const (
 func (a *arena) take() []byte {
 	if room := cap(a.block) - len(a.block); room < cap(a.block)/16 || room == 0 {
 		a.block = make([]byte, 0, min(max(4*cap(a.block), arenaFirst), arenaMost))
+		a.allocated += cap(a.block)
 	}
 	return a.block[len(a.block):len(a.block)]
 }

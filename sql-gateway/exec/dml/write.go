@@ -90,7 +90,7 @@ func (tg *target) write(ctx context.Context, e *EncodedRow, set func(x Entry, in
 		}
 	}
 	tg.partitions.addDelta(e.Record.Key, 1)
-	return tg.logChange(e.Record.Key)
+	return tg.rowWritten(e.Record.Key)
 }
 
 func (tg *target) insertEntry(x Entry, index int, r []datum.Datum) error {
@@ -122,7 +122,7 @@ func (tg *target) remove(ctx context.Context, e *EncodedRow) error {
 		}
 	}
 	tg.partitions.addDelta(e.Record.Key, -1)
-	return tg.logChange(e.Record.Key)
+	return tg.rowWritten(e.Record.Key)
 }
 
 // replace changes a row: keys that stay are overwritten where the value differs, others deleted and written anew. cause is the foreign key
@@ -140,7 +140,7 @@ func (tg *target) replace(ctx context.Context, old, now *EncodedRow, cause *sche
 	if err := tg.advanceAutoInc(ctx, old.row, now.row); err != nil {
 		return err
 	}
-	if err := tg.logChange(old.Record.Key); err != nil || bytes.Equal(old.Record.Key, now.Record.Key) {
+	if err := tg.rowWritten(old.Record.Key); err != nil || bytes.Equal(old.Record.Key, now.Record.Key) {
 		return err
 	}
 	tg.partitions.addDelta(old.Record.Key, -1)

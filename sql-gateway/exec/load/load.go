@@ -267,7 +267,7 @@ func (l *loader) write(ctx context.Context, rows [][]datum.Datum, keys []dml.Enc
 		}
 		return ctx.Err()
 	}
-	if l.opts.Staging != nil && !l.decided {
+	if l.opts.Staging != nil && l.env.Flush != nil && !l.decided {
 		l.early = append(l.early, l.inserter.Encoded()...)
 	}
 	if l.env.Flush == nil || !end && l.pending < cmp.Or(l.opts.batchRows, flushRows) && l.env.Txn.Bytes() < flushBytes {

@@ -25,7 +25,7 @@ const (
 type conflictError struct {
 	error
 	lock Lock
-	keys [][]byte
+	keys Keys
 }
 
 func (e *conflictError) Unwrap() error { return e.error }
@@ -33,7 +33,7 @@ func (e *conflictError) Unwrap() error { return e.error }
 // noteConflict adds the request to its error, if that is a write conflict.
 func (l Lock) noteConflict(keys [][]byte, err error) error {
 	if err != nil && errors.As(err, new(*kvclient.WriteConflictError)) {
-		return &conflictError{err, l, keys}
+		return &conflictError{err, l, Keys{list: keys}}
 	}
 	return err
 }
@@ -42,18 +42,19 @@ func (l Lock) noteConflict(keys [][]byte, err error) error {
 // attempt's writes have been rolled back.
 func (s *Statement) lockContended(ctx context.Context, attempt int, err error) error {
 	var failed *conflictError
-	if !errors.As(err, &failed) || attempt < contendedAttempts && len(failed.keys) <= contendedBatch {
+	if !errors.As(err, &failed) || attempt < contendedAttempts && failed.keys.set == nil && len(failed.keys.list) <= contendedBatch {
 		return nil
 	}
 	s.SetWaiting(true)
 	defer s.SetWaiting(false)
-	keys := slices.SortedFunc(slices.Values(failed.keys), bytes.Compare)
-	for batch := range slices.Chunk(keys, contendedBatch) {
-		if err := failed.lock.acquireLatest(ctx, s.Txn, batch); err != nil {
-			return err
+	return failed.keys.each(func(keys [][]byte) error {
+		for batch := range slices.Chunk(slices.SortedFunc(slices.Values(keys), bytes.Compare), contendedBatch) {
+			if err := failed.lock.acquireLatest(ctx, s.Txn, batch); err != nil {
+				return err
+			}
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // acquireLatest locks keys at their latest versions. Each conflict leaves its key locked, so there are at most as many as keys.

@@ -48,20 +48,23 @@ func (s *State) DisplacedKeys(
 		o.indexes[indexID{def.ID, index}] = d
 	}
 	from, ids := d.rewind(t.Savepoint()), def.PhysicalIDs()
-	written := slices.DeleteFunc(t.WrittenSince(from), func(key []byte) bool {
-		k, err := tablekey.Decode(key)
-		return err != nil || !k.Index || k.IndexID != index || k.TableID != def.ID && !slices.Contains(ids, k.TableID)
-	})
-	for keys := range slices.Chunk(written, overtakenBatch) {
+	isEntry := func(k tablekey.Key) bool {
+		return k.Index && k.IndexID == index && (k.TableID == def.ID || slices.Contains(ids, k.TableID))
+	}
+	err := t.eachWritten(from, isEntry, func(keys [][]byte) error {
 		before, err := t.Txn.Snapshot().BatchGet(ctx, keys)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		for key, val := range before {
 			if displaced([]byte(key), val) {
 				d.keys[key] = struct{}{}
 			}
 		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
 	if !s.Inner() && from < t.Savepoint() { // an enclosing statement may undo writes and continue
 		d.checked = append(d.checked, t.Savepoint())

@@ -50,6 +50,22 @@ func (t *Transaction) BeginWrites() {
 	}
 }
 
+// eachWritten calls f with batches of the table keys that have been written since a savepoint and that wanted accepts.
+func (t *Transaction) eachWritten(savepoint int, wanted func(tablekey.Key) bool, f func(keys [][]byte) error) error {
+	return t.EachWrittenSince(savepoint, func(written [][]byte) error {
+		written = slices.DeleteFunc(written, func(key []byte) bool {
+			k, err := tablekey.Decode(key)
+			return err != nil || !wanted(k)
+		})
+		for keys := range slices.Chunk(written, overtakenBatch) {
+			if err := f(keys); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
 // useSnapshot discards what is known of another snapshot than ts.
 func (o *overtakenRows) useSnapshot(ts uint64) {
 	if o.ts != ts {
@@ -70,27 +86,26 @@ func (s *State) OvertakenRows(ctx context.Context, def *schema.Table) (map[strin
 		o.tables[def.ID] = table
 	}
 	ids := def.PhysicalIDs()
-	var records [][]byte
-	for _, key := range t.WrittenSince(min(table.checked, t.Savepoint())) {
-		if k, err := tablekey.Decode(key); err == nil && !k.Index && slices.Contains(ids, k.TableID) {
-			records = append(records, key)
-		}
-	}
+	isRecord := func(k tablekey.Key) bool { return !k.Index && slices.Contains(ids, k.TableID) }
 	latest := s.gateway.Client.Snapshot(o.latestRead) // written rows are locked, so it has the versions that were overwritten
-	for keys := range slices.Chunk(records, overtakenBatch) {
+	err := t.eachWritten(min(table.checked, t.Savepoint()), isRecord, func(keys [][]byte) error {
 		before, err := t.Txn.Snapshot().BatchGet(ctx, keys)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		after, err := latest.BatchGet(ctx, keys)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		for _, key := range keys {
 			if val := before[string(key)]; !bytes.Equal(val, after[string(key)]) {
 				table.rows[string(key)] = val
 			}
 		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
 	if !s.Inner() { // an enclosing statement may undo writes and continue
 		table.checked = t.Savepoint()

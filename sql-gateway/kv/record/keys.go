@@ -1,0 +1,38 @@
+package record
+
+import "github.com/scree-db/scree/storage/kvclient"
+
+// Keys collects the keys that a statement has to lock. The zero value is empty.
+type Keys struct {
+	list [][]byte
+	set  *kvclient.KeySet // replaces a long list, and can spill
+}
+
+// listMax is the number of keys up to which Keys has a list.
+const listMax = 1024
+
+// Add adds a key of a statement in txn.
+func (k *Keys) Add(txn *kvclient.Txn, key []byte) {
+	if k.set != nil {
+		k.set.Add(key)
+		return
+	}
+	if k.list = append(k.list, key); len(k.list) > listMax {
+		k.set = txn.NewKeySet()
+		for _, key := range k.list {
+			k.set.Add(key)
+		}
+		k.list = nil
+	}
+}
+
+// each calls f with batches of the keys, unless there are none.
+func (k *Keys) each(f func(keys [][]byte) error) error {
+	switch {
+	case k.set != nil:
+		return k.set.Each(f)
+	case len(k.list) > 0:
+		return f(k.list)
+	}
+	return nil
+}
