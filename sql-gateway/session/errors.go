@@ -77,9 +77,9 @@ func toSQLError(ctx context.Context, err error) *mysql.SQLError {
 	}
 	if failed, ok := errors.AsType[*kvclient.SpillError](err); ok { // its cause may have a code that would speak of a query
 		if errors.Is(err, syscall.ENOSPC) {
-			return sqlError(mysql.ErrDiskFull, "Disk full: %s", failed)
+			return sqlError(mysql.ErrDiskFull, "Disk full, and the transaction must be rolled back: %s", failed.Cause)
 		}
-		return sqlError(codeTxnTooLarge, "Transaction is too large: %s", failed)
+		return sqlError(codeTxnTooLarge, "Transaction is too large for memory, and must be rolled back: %s", failed.Cause)
 	}
 	var (
 		plan  *planner.Error

@@ -32,7 +32,7 @@ type SpillReader interface {
 type SpillError struct{ Cause error }
 
 func (e *SpillError) Error() string {
-	return "the transaction cannot use its temporary files and must be rolled back: " + e.Cause.Error()
+	return "the transaction cannot use its temporary files: " + e.Cause.Error()
 }
 
 func (e *SpillError) Unwrap() error { return e.Cause }
