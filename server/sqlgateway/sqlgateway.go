@@ -32,7 +32,7 @@ type Gateway struct {
 const (
 	ingestShare, ingestBytesMax = 8, 1 << 30
 	flushShare, flushBytesMax   = 16, 32 << 20
-	spillShare, spillBytesMax   = 8, 1 << 30
+	spillShare, spillBytesMax   = 4, 1 << 30
 )
 
 // Start starts a gateway for cluster, whose nodes are in this process or reachable from it. It fills in the fields of c that come

@@ -58,7 +58,8 @@ func createSpillTables(t *testing.T, c *client, database string) {
 	for _, text := range []string{
 		"create database " + database, "use " + database,
 		"create table n (i int primary key)",
-		"insert into n with recursive s(i) as (select 0 union all select i + 1 from s where i < 39) select a.i * 40 + b.i from s a, s b",
+		"insert into n with recursive s(i) as (select 0 union all select i + 1 from s where i < 39) " +
+			"select a.i * 40 + b.i from s a, s b",
 		"create table p (id int primary key, u int, v int, pad varchar(200), unique key (u), key (v))",
 		"create table c (id int primary key, p int, foreign key (p) references p (id) on delete cascade on update cascade)",
 		"create table total (id int primary key, n int)", "insert into total values (1, 0)",

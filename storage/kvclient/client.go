@@ -21,7 +21,8 @@ type Options struct {
 	TxnBytesMax int
 	// Spill, if not nil, lets transactions of any size move their writes and locks to temporary files.
 	Spill SpillSpace
-	// SpillBytes is the memory from which a transaction spills (default 256 MiB).
+	// SpillBytes is the memory from which a transaction spills (default 256 MiB). Smaller ones spill while all transactions
+	// together have twice as much.
 	SpillBytes int
 	// FlushBytes is how much a bulk write has in its buffer when it is sent with some 100 bytes for each key (default 32 MiB).
 	FlushBytes int
@@ -80,6 +81,7 @@ type Client struct {
 	resolver  *resolver
 	turn      atomic.Uint64 // of replicas to be read
 	exchange  exchangeStores
+	buffered  atomic.Int64 // the memory of the large buffers that can spill
 	functions functionSupport
 	plain     *router     // by raw keys of API V1
 	owned     []io.Closer // what Open has made

@@ -92,6 +92,7 @@ const (
 // Commit writes the buffer. After an error nothing is written, unless it is *UndeterminedError. Pessimistic locks are
 // gone afterwards whatever comes of it, soon if not at once. The transaction is not to be used any more.
 func (t *Txn) Commit(ctx context.Context) error {
+	defer t.countMemory(0)
 	if s := t.buf.spill; s != nil {
 		return s.commit(ctx)
 	}

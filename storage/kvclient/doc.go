@@ -32,8 +32,8 @@
 // Calls try again what a moved region, a new leader or a busy store causes, for the time that Options allow. What is left says what
 // to do: *WriteConflictError, *SerializationError, ErrRolledBack and *DeadlockError (run the transaction again), *KeyExistsError,
 // *LockTimeoutError and ErrLockNoWait (another transaction holds a lock), *UndeterminedError (the write may or may not have
-// happened), *RegionUnavailableError, *DiskFullError, *GCTooEarlyError (a snapshot that is too old). Match them with errors.As and
-// errors.Is. A context that ends is reported as context.Cause gives it.
+// happened), *RegionUnavailableError, *DiskFullError, *GCTooEarlyError (a snapshot that is too old), *SpillError (see
+// Options.Spill). Match them with errors.As and errors.Is. A context that ends is reported as context.Cause gives it.
 //
 // # Inside
 //

@@ -168,8 +168,8 @@ func (cm *committer) prewrite(ctx context.Context, bo *Backoff, b itemBatch) err
 // request makes the request of a batch, but for what changes from one try to the next.
 func (cm *committer) request(items []int32) *kvrpcpb.PrewriteRequest {
 	req := &kvrpcpb.PrewriteRequest{
-		PrimaryLock: cm.primary, StartVersion: cm.startTS, LockTtl: uint64((cm.age + cm.life) / time.Millisecond), TxnSize: uint64(len(cm.items) + cm.otherKeys),
-		ForUpdateTs: cm.forUpdateTS, Mutations: cm.buf.mutations(items),
+		PrimaryLock: cm.primary, StartVersion: cm.startTS, LockTtl: uint64((cm.age + cm.life) / time.Millisecond),
+		TxnSize: uint64(len(cm.items) + cm.otherKeys), ForUpdateTs: cm.forUpdateTS, Mutations: cm.buf.mutations(items),
 	}
 	if cm.forUpdateTS != 0 {
 		req.PessimisticActions = make([]kvrpcpb.PrewriteRequest_PessimisticAction, len(items))

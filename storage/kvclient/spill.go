@@ -36,6 +36,9 @@ type spill struct {
 }
 
 const (
+	// A buffer is counted, and may spill, each time it has grown by 1/spillSteps of Options.SpillBytes. It spills early if all
+	// buffers together have spillingBuffers times that option.
+	spillSteps, spillingBuffers = 16, 2
 	// entryBytes is the memory of an entry beside its key and value, with its share of the buffer's index, order and undo log.
 	entryBytes = 128
 	// mapEntryBytes is the same for the maps of a transaction.
@@ -47,8 +50,8 @@ const (
 // Spilled reports whether the transaction has moved anything to temporary files; see Options.Spill.
 func (t *Txn) Spilled() bool { return t.buf.spill != nil }
 
-// Err returns the *SpillError of a transaction whose temporary files have failed, and otherwise nil. A caller has to check it before
-// it relies on Written, Writes, WritesBackward or WrittenSince, which have no error of their own.
+// Err returns the *SpillError of a transaction whose temporary files have failed, and otherwise nil. A caller has to check it
+// before it relies on Written, Writes, WritesBackward or WrittenSince, which have no error of their own.
 func (t *Txn) Err() error { return t.buf.err() }
 
 func (b *buffer) err() error {
@@ -58,8 +61,8 @@ func (b *buffer) err() error {
 	return b.spill.err()
 }
 
-// Pin tells the transaction that its keys and values are parts of n further bytes, which they keep from being collected. That counts
-// towards Options.SpillBytes.
+// Pin tells the transaction that its keys and values are parts of n further bytes, which they keep from being collected. That
+// counts towards Options.SpillBytes.
 func (t *Txn) Pin(n int) { t.buf.pinned += n }
 
 // memory estimates what spilling would free.
@@ -88,11 +91,24 @@ func (s *spill) chunkBytes() int { return min(s.c.opts.SpillBytes/4+1, chunkByte
 
 // spillIfFull empties a full buffer, which invalidates pointers to its entries. It returns Err.
 func (t *Txn) spillIfFull() error {
-	if err := t.Err(); err != nil || t.buf.memory() < t.c.opts.SpillBytes || !t.canSpill() {
+	if err := t.Err(); err != nil || t.buf.memory() < t.counted+t.c.opts.SpillBytes/spillSteps || !t.canSpill() {
 		return err
 	}
+	own, limit := t.buf.memory(), t.c.opts.SpillBytes
+	if all := t.countMemory(own); own < limit && all < spillingBuffers*int64(limit) {
+		return nil
+	}
+	t.countMemory(0)
 	s := t.beginSpill()
 	return s.fail(s.flush())
+}
+
+// countMemory sets the transaction's part of Client.buffered, and returns the sum.
+func (t *Txn) countMemory(n int) (all int64) {
+	if n != t.counted {
+		all, t.counted = t.c.buffered.Add(int64(n-t.counted)), n
+	}
+	return all
 }
 
 func (s *spill) flush() error {
@@ -107,7 +123,8 @@ func (s *spill) flush() error {
 	s.generation++
 	*b = buffer{bytes: b.bytes, spill: s}
 	s.forgetLocks()
-	return errors.Join(s.flushReferences(&s.t.references, &s.references), s.flushReferences(&s.t.removals, &s.removals), s.flushGuards())
+	err := errors.Join(s.flushReferences(&s.t.references, &s.references), s.flushReferences(&s.t.removals, &s.removals))
+	return errors.Join(err, s.flushGuards())
 }
 
 func (s *spill) flushEntries() error {
@@ -167,7 +184,8 @@ func (s *spill) load(key []byte, at int32) (n int32, found bool) {
 	if r.lockedTS != 0 {
 		s.t.first.reads.addLock(key, r.lockedTS)
 	}
-	return s.t.buf.place(entry{key: bytes.Clone(key), val: bytes.Clone(r.val), op: r.op, locked: r.locked, hides: r.affectsReader()}, at), true
+	r.key, r.val, r.hides = bytes.Clone(key), bytes.Clone(r.val), r.affectsReader()
+	return s.t.buf.place(r.entry, at), true
 }
 
 func (s *spill) recallSharedLock(r *record) {
@@ -195,5 +213,6 @@ func (s *spill) recallSharedLocks(keys [][]byte) {
 
 // hasKeyOutside reports whether a table has a key that is not in r. s may be nil.
 func (s *spill) hasKeyOutside(r KeyRange) bool {
-	return s != nil && slices.ContainsFunc(s.entries, func(t *table) bool { return !r.contains(t.blocks[0].key) || !r.contains(t.last) })
+	exceeds := func(t *table) bool { return !r.contains(t.blocks[0].key) || !r.contains(t.last) }
+	return s != nil && slices.ContainsFunc(s.entries, exceeds)
 }

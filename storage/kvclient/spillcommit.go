@@ -68,7 +68,7 @@ func (e *ending) finish() {
 		defer e.removeAll()
 		for _, f := range e.later {
 			if err := f(ctx); err != nil {
-				e.c.opts.Logger.Warn("cannot remove all locks of a spilled transaction; readers will", "start_ts", e.startTS, "err", err)
+				e.c.opts.Logger.Warn("cannot remove all locks; readers will", "start_ts", e.startTS, "err", err)
 			}
 		}
 	})

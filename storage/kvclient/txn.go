@@ -8,9 +8,9 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 )
 
-// Txn is a transaction: reads see its snapshot and its own writes, which stay in memory or Options.Spill until Commit. One goroutine,
-// except that its Snapshot may be read concurrently. A pessimistic transaction (BeginPessimistic) can lock keys before; that of a
-// bulk write (BeginBulk) sends what it writes on the way.
+// Txn is a transaction: reads see its snapshot and its own writes, which stay in memory or Options.Spill until Commit. One
+// goroutine, except that its Snapshot may be read concurrently. A pessimistic transaction (BeginPessimistic) can lock keys
+// before; that of a bulk write (BeginBulk) sends what it writes on the way.
 type Txn struct {
 	c       *Client
 	startTS uint64
@@ -20,6 +20,7 @@ type Txn struct {
 	snap      *Snapshot // what reads see
 	first     Snapshot  // what they see first
 	buf       buffer
+	counted   int        // the part of Client.buffered that is buf
 	pess      *pessimism // nil: optimistic
 	bulk      *bulk      // nil: all writes are in buf
 	guard     *pessimism // has the locks of Guard; nil: there are none
@@ -346,6 +347,7 @@ func (t *Txn) Rollback() {
 		return
 	}
 	t.ended = true
+	t.countMemory(0)
 	if s := t.buf.spill; s != nil {
 		s.rollback()
 		t.buf = buffer{}

@@ -76,7 +76,7 @@ func (r faultyReader) ReadAt(p []byte, offset int64) (int, error) {
 // requireEmpty waits for the background work of the last transaction.
 func (f *faultyFS) requireEmpty(t *testing.T) {
 	t.Helper()
-	require.Eventually(t, func() bool { return f.Len() == 0 && f.memory.Used() == 0 }, time.Minute, time.Millisecond, "files are left")
+	require.Eventually(t, func() bool { return f.Len() == 0 && f.memory.Used() == 0 }, time.Minute, time.Millisecond)
 }
 
 func connectSpilling(t *testing.T, cluster *node.Cluster) (*kvclient.Client, *faultyFS) {
@@ -250,7 +250,8 @@ func TestSpilledTransactionsMatchModel(t *testing.T) {
 	failures := 0
 	for seed := range 60 {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			m := &spillModel{t: t, rand: rand.New(rand.NewPCG(uint64(seed), 0)), prefix: fmt.Sprintf("s%02d/", seed), stored: map[string]string{}}
+			m := &spillModel{t: t, rand: rand.New(rand.NewPCG(uint64(seed), 0)), prefix: fmt.Sprintf("s%02d/", seed)}
+			m.stored = map[string]string{}
 			var pairs []string
 			for range modelKeys / 2 {
 				key := m.key()
@@ -390,6 +391,30 @@ func TestSpillIndexIsCharged(t *testing.T) {
 	require.ErrorAs(t, err, new(*kvclient.SpillError))
 	txn.Rollback()
 	fs.requireEmpty(t)
+}
+
+// Transactions that would each fit in memory spill while there are many, and not after these have ended.
+func TestManyTransactionsSpillEarly(t *testing.T) {
+	t.Parallel()
+	c, _ := connectSpilling(t, startCluster(t, 1))
+	for round := range 3 {
+		var txns []*kvclient.Txn
+		for i := range 8 {
+			txn := begin(t, c)
+			for _, key := range numbered(fmt.Sprint(round, i, "%d"), 18) {
+				require.NoError(t, txn.Set(key, []byte("v")))
+			}
+			txns = append(txns, txn)
+		}
+		require.False(t, txns[0].Spilled())
+		require.True(t, txns[7].Spilled())
+		for _, txn := range txns {
+			if round == 0 {
+				require.NoError(t, txn.Commit(t.Context()))
+			}
+			txn.Rollback()
+		}
+	}
 }
 
 func TestKeySet(t *testing.T) {

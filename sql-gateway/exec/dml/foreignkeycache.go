@@ -2,6 +2,7 @@ package dml
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -28,6 +29,36 @@ type readCache struct {
 	added map[string][][]byte
 	// onDemand lists the prefixes that were scanned without having been prefetched.
 	onDemand []string
+	// pairBytes is the memory of scans, and rowBytes that of the prefetched children. checkedBytes of the former are known to fit.
+	pairBytes, rowBytes, checkedBytes int64
+}
+
+const (
+	// pairOverheadBytes is the memory of a cached pair beside its key and value.
+	pairOverheadBytes = 96
+	// cacheStepBytes is the size up to which a cache is not compared with the statement's memory, and the step after that.
+	cacheStepBytes = 1 << 20
+	// childrenShare is the fraction, 1/8, of the statement's memory up to which children are prefetched.
+	childrenShare = 8
+)
+
+// countPair fails if the statement's memory has no room for the scans with one more pair. They cannot spill.
+func (v *readCache) countPair(key, val []byte) error {
+	if v.pairBytes += int64(len(key) + len(val) + pairOverheadBytes); v.pairBytes < v.checkedBytes+cacheStepBytes {
+		return nil
+	}
+	memory := v.env.Runtime.Env().Memory
+	if err := memory.Grow(v.pairBytes); err != nil {
+		return err
+	}
+	memory.Shrink(v.pairBytes)
+	v.checkedBytes = v.pairBytes
+	return nil
+}
+
+// hasRoomForRows reports whether further children should be prefetched. The others are read one by one.
+func (v *readCache) hasRoomForRows() bool {
+	return v.rowBytes < cacheStepBytes || v.rowBytes < v.env.Runtime.Env().Memory.Share(childrenShare, math.MaxInt64)
 }
 
 type pair struct{ key, val []byte }
@@ -163,7 +194,11 @@ func (v *readCache) prefetchUpTo(ctx context.Context, prefixes [][]byte, limit i
 		v.scans[string(p)] = nil
 	}
 	scan := func(r kvclient.KeyRange) kvclient.Iterator { return v.env.Txn.Scan(ctx, r, false) }
-	return kvclient.ScanPrefixes(scan, prefixes, func(prefix, key, val []byte) bool {
+	var full error
+	err := kvclient.ScanPrefixes(scan, prefixes, func(prefix, key, val []byte) bool {
+		if full = cmp.Or(full, v.countPair(key, val)); full != nil {
+			return false
+		}
 		pairs := v.scans[string(prefix)]
 		if len(pairs) == limit {
 			v.samples[string(prefix)] = pairs
@@ -173,6 +208,7 @@ func (v *readCache) prefetchUpTo(ctx context.Context, prefixes [][]byte, limit i
 		v.scans[string(prefix)] = append(pairs, pair{bytes.Clone(key), bytes.Clone(val)})
 		return true
 	})
+	return cmp.Or(full, err)
 }
 
 // hasSampledPair reports whether one of the sampled pairs under prefix still exists.

@@ -111,7 +111,10 @@ func (k *foreignKeys) prefetchChildren(ctx context.Context, was, now [][]datum.D
 	return nil
 }
 
-// prefetchRows reads the rows of the cached entries under the given prefixes.
+// prefetchBatch is the number of children that are read together.
+const prefetchBatch = 4096
+
+// prefetchRows reads the rows of the cached entries under the given prefixes, as far as there is memory for them.
 func (c *cascade) prefetchRows(ctx context.Context, ref *reference, prefixes [][]byte) (rows [][]datum.Datum, err error) {
 	tg := ref.other
 	var handles, keys [][]byte
@@ -124,11 +127,17 @@ func (c *cascade) prefetchRows(ctx context.Context, ref *reference, prefixes [][
 			handles, keys = append(handles, handle), append(keys, tg.recordKey(handle))
 		}
 	}
-	if err := c.cache.prefetch(ctx, keys); err != nil {
-		return nil, err
-	}
 	for i, key := range keys {
+		if i%prefetchBatch == 0 {
+			if !c.cache.hasRoomForRows() {
+				break
+			}
+			if err := c.cache.prefetch(ctx, keys[i:min(i+prefetchBatch, len(keys))]); err != nil {
+				return nil, err
+			}
+		}
 		record := c.cache.vals[string(key)]
+		c.cache.rowBytes += int64(len(key) + len(record) + pairOverheadBytes)
 		if record == nil {
 			continue
 		}

@@ -58,9 +58,9 @@ var ErrOutdatedRead = sqlerr.New(mysql.ErrTableDefChanged)
 // maxAttempts limits how often a statement runs when it meets write conflicts.
 const maxAttempts = 256
 
-// Run executes the statement. try reads the rows, writes its changes to the transaction's buffer, and returns the keys to lock, also
-// with an error. In a pessimistic transaction, try reads the latest committed rows. If one of them changes before it is locked, Run
-// undoes the attempt and retries; see also contention.go.
+// Run executes the statement. try reads the rows, writes its changes to the transaction's buffer, and returns the keys to lock,
+// also with an error. In a pessimistic transaction, try reads the latest committed rows. If one of them changes before it is
+// locked, Run undoes the attempt and retries; see also contention.go.
 func (s *Statement) Run(ctx context.Context, try func() (Keys, error)) error {
 	for attempt := 1; ; attempt++ {
 		if err := s.chooseSnapshot(ctx, attempt); err != nil {
