@@ -20,13 +20,13 @@ func (r reader) Lock(l *planner.RowLock, rows executor.Operator) (executor.Opera
 	locks := record.LockOf(l.Clause, r.e.s.vars)
 	r.e.skipsLocked = r.e.skipsLocked || planner.SkipsLocked(l.Clause)
 	env := &dml.Env{Plan: r.e.planContext(), Runtime: r, Txn: r.e.txn.Txn, SharesLocks: locks.Shared}
-	return dml.LockRows(env, l, rows, func(ctx context.Context, keys [][]byte) error {
-		if len(keys) == 0 {
+	return dml.LockRows(env, l, rows, func(ctx context.Context, keys record.Keys) error {
+		if keys.Empty() {
 			return nil
 		}
 		r.e.SetWaiting(true)
 		defer r.e.SetWaiting(false)
-		return locks.Acquire(ctx, r.e.txn.Txn, keys)
+		return locks.AcquireAll(ctx, r.e.txn.Txn, keys)
 	})
 }
 

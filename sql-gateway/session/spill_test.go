@@ -205,3 +205,25 @@ func TestSpillToFullDisk(t *testing.T) {
 	require.Equal(t, int64(0), c.ask(t, "select count(*) from p"))
 	c.exec(t, "insert into p values (1, 1, 1, '')")
 }
+
+// Statements lock and change rows that together exceed their memory.
+func TestChangedRowsSpill(t *testing.T) {
+	parallel(t)
+	fs := new(spill.MemFS)
+	c, observer := connect(t, startSpillingGateway(t, fs)), connect(t, serverOf(t))
+	createSpillTables(t, c, "memory")
+	c.exec(t, "insert into p select i, i, 0, '' from n")
+	c.exec(t, "create table wide (id int primary key, pad text)")
+	c.exec(t, "set tidb_mem_quota_query = 8000000")
+	c.exec(t, "begin")
+	c.exec(t, "insert into wide select p.id * 8 + n.i, repeat(md5(p.id), 30) from p, n where n.i < 8 for share")
+	require.Equal(t, int64(0), observer.ask(t, "select count(*) from (select id from memory.p for update skip locked) free"))
+	c.exec(t, "update wide set pad = concat(pad, 'x')")
+	rows, err := outcomeOf(t, c, "select pad from wide for update")
+	require.NoError(t, err)
+	require.Len(t, rows, 8*1600+1)
+	c.exec(t, "delete from wide where id > 0")
+	c.exec(t, "commit")
+	require.Equal(t, int64(961), c.ask(t, "select sum(length(pad)) from wide"))
+	requireNoFiles(t, fs)
+}

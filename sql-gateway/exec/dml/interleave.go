@@ -38,7 +38,7 @@ func interleavesChange(env *Env, plan *planner.Plan) bool {
 // interleaved returns the interleaved form of q, or nil if it has none.
 func interleaved(env *Env, q *planner.Query) *planner.Query {
 	return q.Interleaved(func(ctx context.Context, op executor.Operator) (executor.Operator, error) {
-		src, err := drain(ctx, env, op, true)
+		src, err := drain(ctx, env, op)
 		if err != nil {
 			return nil, err
 		}

@@ -3,7 +3,6 @@ package dml
 import (
 	"context"
 	"errors"
-	"io"
 	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
@@ -12,14 +11,15 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
 // LockRows gives rows once the rows of tables that they come of are locked, as l wants it: take locks their records. Under SKIP LOCKED
 // it gives those that no other transaction holds. Unless l.OneByOne is set, all are there before the first is given; they are
-// charged to the statement's memory.
-func LockRows(env *Env, l *planner.RowLock, rows executor.Operator, take func(ctx context.Context, keys [][]byte) error) (executor.Operator, error) {
+// charged to the statement's memory, and spill unless locked rows are skipped.
+func LockRows(env *Env, l *planner.RowLock, rows executor.Operator, take func(context.Context, record.Keys) error) (executor.Operator, error) {
 	out := &lockedRows{Operator: rows, env: env, lock: l, take: take}
 	for _, t := range l.Tables {
 		reader, err := newKeyReader(env, t)
@@ -36,7 +36,7 @@ type lockedRows struct {
 	executor.Operator
 	env    *Env
 	lock   *planner.RowLock
-	take   func(ctx context.Context, keys [][]byte) error
+	take   func(context.Context, record.Keys) error
 	tables []*keyReader
 	found  *source // nil: nothing has been read
 	free   freeRows
@@ -60,25 +60,21 @@ func (l *lockedRows) Next(ctx context.Context) (executor.Batch, error) {
 			return executor.Batch{}, err
 		}
 	}
-	b, ok := l.found.pop()
-	if !ok {
-		return executor.Batch{}, io.EOF
-	}
-	return b, nil
+	return l.found.next()
 }
 
-func (l *lockedRows) Close() error {
+func (l *lockedRows) Close() (err error) {
 	if l.found != nil {
-		l.found.release()
+		err = l.found.close()
 	}
-	return l.Operator.Close()
+	return errors.Join(err, l.Operator.Close())
 }
 
 func (l *lockedRows) find(ctx context.Context) error {
 	if planner.SkipsLocked(l.lock.Clause) {
 		return l.free.read(ctx, l.Operator)
 	}
-	if err := l.found.fill(ctx, l.Operator, nil); err != nil {
+	if err := l.found.fill(ctx, l.Operator, l.env.Runtime.Env().Spill); err != nil {
 		return err
 	}
 	return l.lockFound(ctx)
@@ -106,40 +102,39 @@ func (l *lockedRows) findNext(ctx context.Context) (err error) {
 	return l.lockFound(ctx)
 }
 
+// lockFound locks the records of all rows that have been found.
 func (l *lockedRows) lockFound(ctx context.Context) error {
-	keys, err := l.keys()
+	var keys record.Keys
+	err := l.found.visit(func(b column.Batch) error {
+		rb := rowBatch{Batch: b, types: l.found.types, rows: b.Rows}
+		for _, t := range l.tables {
+			for i := range b.Rows {
+				key, err := t.key(rb, i)
+				if err != nil {
+					return err
+				}
+				if key != nil {
+					keys.Add(l.env.Txn, key)
+				}
+			}
+		}
+		return ctx.Err()
+	})
 	if err != nil {
+		keys.Clear()
 		return err
 	}
 	return l.take(ctx, keys)
 }
 
-// keys are the record keys of all rows, some perhaps twice.
-func (l *lockedRows) keys() (keys [][]byte, err error) {
-	for _, t := range l.tables {
-		for _, b := range l.found.batches {
-			rb := rowBatch{Batch: b, types: l.found.types, rows: b.Rows}
-			for i := range b.Rows {
-				key, err := t.key(rb, i)
-				if err != nil {
-					return nil, err
-				}
-				if key != nil {
-					keys = append(keys, key)
-				}
-			}
-		}
-	}
-	return keys, nil
-}
-
-// ReadRows runs a query to its end. Its rows are charged to the statement's memory until they are read or the operator is closed.
+// ReadRows runs a query to its end. Its rows spill, or are charged to the statement's memory until they are read or the operator is
+// closed.
 func ReadRows(ctx context.Context, env *Env, q *planner.Query) (executor.Operator, error) {
 	op, err := q.Open(ctx, env.Runtime)
 	if err != nil {
 		return nil, err
 	}
-	src, err := drain(ctx, env, op, false)
+	src, err := drain(ctx, env, op)
 	if err != nil {
 		return nil, err
 	}

@@ -58,18 +58,14 @@ func openPlan(ctx context.Context, env *Env, q *planner.Query, interleave bool) 
 	case streams:
 		return &source{types: op.Fields(), op: op}, nil
 	}
-	return drain(ctx, env, op, true)
+	return drain(ctx, env, op)
 }
 
-// drain reads op to its end and closes it. The batches are charged to the statement's memory until close. With maySpill, those for
-// which there is no memory to spare go to a file.
-func drain(ctx context.Context, env *Env, op executor.Operator, maySpill bool) (src *source, err error) {
+// drain reads op to its end and closes it. The batches are charged to the statement's memory until close. Those for which there is
+// no memory to spare go to a file.
+func drain(ctx context.Context, env *Env, op executor.Operator) (src *source, err error) {
 	src = &source{types: op.Fields(), memory: env.Runtime.Env().Memory}
-	var dir *spill.Dir
-	if maySpill {
-		dir = env.Runtime.Env().Spill
-	}
-	if err = errors.Join(src.fill(ctx, op, dir), op.Close()); err != nil {
+	if err = errors.Join(src.fill(ctx, op, env.Runtime.Env().Spill), op.Close()); err != nil {
 		err = errors.Join(err, src.close())
 		return nil, err
 	}
@@ -185,6 +181,31 @@ func (s *source) next() (b column.Batch, err error) {
 		}
 	}
 	return s.file.Next()
+}
+
+// visit calls f with the batches of a result that was read to its end, and keeps them.
+func (s *source) visit(f func(column.Batch) error) error {
+	for _, b := range s.batches {
+		if err := f(b); err != nil {
+			return err
+		}
+	}
+	if s.spilled == nil {
+		return nil
+	}
+	file, err := s.spilled.Open()
+	if err != nil {
+		return err
+	}
+	for err == nil {
+		var b column.Batch
+		if b, err = file.Next(); errors.Is(err, io.EOF) {
+			return file.Close()
+		} else if err == nil {
+			err = f(b)
+		}
+	}
+	return errors.Join(err, file.Close())
 }
 
 // each hands out the batches, once.

@@ -42,7 +42,11 @@ func (l Lock) noteConflict(keys [][]byte, err error) error {
 // attempt's writes have been rolled back.
 func (s *Statement) lockContended(ctx context.Context, attempt int, err error) error {
 	var failed *conflictError
-	if !errors.As(err, &failed) || attempt < contendedAttempts && failed.keys.set == nil && len(failed.keys.list) <= contendedBatch {
+	if !errors.As(err, &failed) {
+		return nil
+	}
+	defer failed.keys.Clear()
+	if attempt < contendedAttempts && failed.keys.set == nil && len(failed.keys.list) <= contendedBatch {
 		return nil
 	}
 	s.SetWaiting(true)

@@ -26,6 +26,15 @@ func (k *Keys) Add(txn *kvclient.Txn, key []byte) {
 	}
 }
 
+// Empty reports whether there are no keys.
+func (k *Keys) Empty() bool { return k.set == nil && len(k.list) == 0 }
+
+// Clear drops the keys. Without it their files stay until the transaction ends.
+func (k *Keys) Clear() {
+	k.set.Clear()
+	*k = Keys{}
+}
+
 // each calls f with batches of the keys, unless there are none.
 func (k *Keys) each(f func(keys [][]byte) error) error {
 	switch {

@@ -2,6 +2,7 @@ package record
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -46,6 +47,17 @@ func (l Lock) Acquire(ctx context.Context, txn *kvclient.Txn, keys [][]byte) err
 		return l.noteConflict(keys, txn.LockShared(ctx, keys, l.Wait))
 	}
 	return l.noteConflict(keys, txn.Lock(ctx, keys, l.Wait))
+}
+
+// AcquireAll locks keys in batches, and takes them over. After an error the earlier batches stay locked.
+func (l Lock) AcquireAll(ctx context.Context, txn *kvclient.Txn, keys Keys) error {
+	err := keys.each(func(batch [][]byte) error { return l.Acquire(ctx, txn, batch) })
+	if failed, ok := errors.AsType[*conflictError](err); ok {
+		failed.keys = keys // not only those of the batch
+	} else {
+		keys.Clear()
+	}
+	return err
 }
 
 // lockAndRead locks keys and reads them in the same request. The transaction caches their values.

@@ -58,26 +58,24 @@ var ErrOutdatedRead = sqlerr.New(mysql.ErrTableDefChanged)
 // maxAttempts limits how often a statement runs when it meets write conflicts.
 const maxAttempts = 256
 
-// Run executes the statement. try reads the rows, writes its changes to the transaction's buffer, and returns the keys to lock,
-// also with an error. In a pessimistic transaction, try reads the latest committed rows. If one of them changes before it is
-// locked, Run undoes the attempt and retries; see also contention.go.
+// Run executes the statement. try reads the rows, writes its changes to the transaction's buffer, and returns the keys to lock. In
+// a pessimistic transaction, try reads the latest committed rows. If one of them changes before it is locked, Run undoes the
+// attempt and retries; see also contention.go.
 func (s *Statement) Run(ctx context.Context, try func() (Keys, error)) error {
 	for attempt := 1; ; attempt++ {
 		if err := s.chooseSnapshot(ctx, attempt); err != nil {
 			return err
 		}
 		reads := s.Txn.ReadSavepoint()
-		keys, err := s.attempt(ctx, try)
+		err := s.attempt(ctx, try)
 		outdated := errors.As(err, new(*kvclient.WriteConflictError)) || errors.Is(err, ErrOutdatedRead)
 		if !s.Pessimistic || !outdated || attempt == maxAttempts {
-			keys.set.Clear()
 			return err
 		}
 		s.Txn.RollbackTo(s.UndoTo)
 		s.ForgetReads(reads)
 		s.Restart()
-		err = s.lockContended(ctx, attempt, err)
-		if keys.set.Clear(); err != nil {
+		if err := s.lockContended(ctx, attempt, err); err != nil {
 			return err
 		}
 	}
@@ -105,25 +103,24 @@ func (s *Statement) chooseSnapshot(ctx context.Context, attempt int) error {
 	}
 }
 
-func (s *Statement) attempt(ctx context.Context, try func() (Keys, error)) (keys Keys, err error) {
+func (s *Statement) attempt(ctx context.Context, try func() (Keys, error)) error {
 	if err := s.lockRecords(ctx); err != nil {
-		return keys, err
+		return err
 	}
-	if keys, err = try(); err != nil {
-		return keys, err
+	keys, err := try()
+	if err != nil {
+		keys.Clear()
+		return err
 	}
-	err = keys.each(func(batch [][]byte) error {
+	if !keys.Empty() {
 		s.SetWaiting(true)
-		defer s.SetWaiting(false)
-		return s.Lock.Acquire(ctx, s.Txn, batch)
-	})
-	if err == nil {
-		return keys, s.Txn.ConfirmRemovals(ctx)
+		err = s.Lock.AcquireAll(ctx, s.Txn, keys)
+		s.SetWaiting(false)
 	}
-	if failed, ok := errors.AsType[*conflictError](err); ok {
-		failed.keys = keys // not only those of the batch
+	if err != nil {
+		return err
 	}
-	return keys, err
+	return s.Txn.ConfirmRemovals(ctx)
 }
 
 // locksAllItReads reports whether the statement reads only keys that it locks. DML on a table with foreign keys also reads other
