@@ -61,7 +61,7 @@ func (b *buffer) err() error {
 	return b.spill.err()
 }
 
-// Pin tells the transaction that its keys and values are parts of n further bytes, which they keep from being collected. That
+// Pin records that the transaction's keys and values are parts of n further bytes, which they keep from being collected. That
 // counts towards Options.SpillBytes.
 func (t *Txn) Pin(n int) { t.buf.pinned += n }
 

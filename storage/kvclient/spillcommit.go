@@ -25,7 +25,7 @@ type ending struct {
 	releaseTS uint64
 	// lockedPrimary is the primary of the pessimistic locks, or nil if there are none.
 	lockedPrimary []byte
-	// later is what remains to be done in the background before the files are removed.
+	// later has the work to do in the background before the files are removed.
 	later []func(context.Context) error
 }
 
@@ -150,7 +150,7 @@ func (s *spill) commit(ctx context.Context) error {
 	return err
 }
 
-// confirm is what Txn.endLocks checks in a transaction without writes.
+// confirm makes the checks of Txn.endLocks, for a transaction without writes.
 func (e *ending) confirm(ctx context.Context) error {
 	t := e.t
 	if err := t.Confirm(ctx); err != nil {
