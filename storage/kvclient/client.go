@@ -17,8 +17,13 @@ import (
 
 // Options tune a Client; the zero value is right for most.
 type Options struct {
-	// TxnBytesMax bounds the keys and values one transaction buffers (default 1 GiB).
+	// TxnBytesMax bounds the keys and values one transaction buffers (default 1 GiB), unless it can spill.
 	TxnBytesMax int
+	// Spill, if not nil, lets transactions of any size move their writes and locks to temporary files.
+	Spill SpillSpace
+	// SpillBytes is the memory from which a transaction spills (default 256 MiB). Smaller ones spill while all transactions
+	// together have twice as much.
+	SpillBytes int
 	// FlushBytes is how much a bulk write has in its buffer when it is sent with some 100 bytes for each key (default 32 MiB).
 	FlushBytes int
 	// IngestBytes bounds the pairs that all ingestions have in flight together (default 1 GiB). Below 64 MiB, SSTables get smaller.
@@ -43,6 +48,7 @@ type TLSFiles = certificate.Files
 
 func (o *Options) fill() {
 	setDefault(&o.TxnBytesMax, 1<<30)
+	setDefault(&o.SpillBytes, 256<<20)
 	setDefault(&o.FlushBytes, 32<<20)
 	setDefault(&o.IngestBytes, 1<<30)
 	setDefault(&o.Concurrency, max(4, 2*runtime.GOMAXPROCS(0)))
@@ -75,6 +81,7 @@ type Client struct {
 	resolver  *resolver
 	turn      atomic.Uint64 // of replicas to be read
 	exchange  exchangeStores
+	buffered  atomic.Int64 // the memory of the large buffers that can spill
 	functions functionSupport
 	plain     *router     // by raw keys of API V1
 	owned     []io.Closer // what Open has made

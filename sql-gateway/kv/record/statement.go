@@ -61,7 +61,7 @@ const maxAttempts = 256
 // Run executes the statement. try reads the rows, writes its changes to the transaction's buffer, and returns the keys to lock. In
 // a pessimistic transaction, try reads the latest committed rows. If one of them changes before it is locked, Run undoes the
 // attempt and retries; see also contention.go.
-func (s *Statement) Run(ctx context.Context, try func() (keys [][]byte, err error)) error {
+func (s *Statement) Run(ctx context.Context, try func() (Keys, error)) error {
 	for attempt := 1; ; attempt++ {
 		if err := s.chooseSnapshot(ctx, attempt); err != nil {
 			return err
@@ -103,17 +103,18 @@ func (s *Statement) chooseSnapshot(ctx context.Context, attempt int) error {
 	}
 }
 
-func (s *Statement) attempt(ctx context.Context, try func() ([][]byte, error)) error {
+func (s *Statement) attempt(ctx context.Context, try func() (Keys, error)) error {
 	if err := s.lockRecords(ctx); err != nil {
 		return err
 	}
 	keys, err := try()
 	if err != nil {
+		keys.Clear()
 		return err
 	}
-	if len(keys) > 0 {
+	if !keys.Empty() {
 		s.SetWaiting(true)
-		err = s.Lock.Acquire(ctx, s.Txn, keys)
+		err = s.Lock.AcquireAll(ctx, s.Txn, keys)
 		s.SetWaiting(false)
 	}
 	if err != nil {
