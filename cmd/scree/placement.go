@@ -74,6 +74,7 @@ func (f *clusterFlags) use(ctx context.Context, do func(context.Context, connect
 		return err
 	}
 	defer func() { err = errors.Join(err, c.pd.Close()) }()
+	c.dialer.UseRouter(c.pd.Router())
 	c.kv = kvclient.New(c.pd, c.dialer, kvclient.Options{})
 	defer func() { err = errors.Join(err, c.kv.Close()) }()
 	return do(ctx, c)

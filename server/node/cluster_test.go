@@ -266,3 +266,27 @@ func TestWrongCluster(t *testing.T) {
 	})
 	require.ErrorContains(t, err, "cluster id mismatch")
 }
+
+// A store of another cluster may take over a member's address, and has stores and regions with the same IDs.
+func TestStoreRefusesOtherClusters(t *testing.T) {
+	ctx := testContext(t)
+	var clusters [2]*node.Cluster
+	for i := range clusters {
+		c, err := node.StartCluster(ctx, node.ClusterOptions{Dir: t.TempDir()})
+		require.NoError(t, err)
+		defer func() { require.NoError(t, c.Close()) }()
+		require.NoError(t, c.WaitReady(ctx))
+		clusters[i] = c
+	}
+	get := func(from *node.Cluster) error {
+		dialer := node.NewDialer()
+		dialer.UseRouter(from.PD().Router())
+		defer func() { require.NoError(t, dialer.Close()) }()
+		store, err := dialer.Dial(ctx, clusters[0].Stores()[0].Addr())
+		require.NoError(t, err)
+		_, err = store.KvGet(ctx, &kvrpcpb.GetRequest{Context: &kvrpcpb.Context{RegionId: 2}, Key: []byte("k"), Version: 1})
+		return err
+	}
+	require.NoError(t, get(clusters[0]))
+	require.ErrorContains(t, get(clusters[1]), "belongs to cluster")
+}

@@ -412,9 +412,11 @@ func (s *Store) serve() error {
 	s.announce()
 	forwarder := transport.NewForwarder(s.opts.AdvertiseAddr, newPeers(s.opts.PD, s.transport).conn)
 	s.mux = s.newMux()
-	encryption := []grpc.ServerOption{grpc.Creds(s.mux.Credentials(s.opts.TLS.Credentials(), s.guard.RequireMember))}
+	callers := []grpc.ServerOption{
+		grpc.Creds(s.mux.Credentials(s.opts.TLS.Credentials(), s.guard.RequireMember)), channel.RequireCluster(s.clusterID),
+	}
 	untilDone := []grpc.ServerOption{grpc.WaitForHandlers(true)} // the engines close afterwards
-	s.grpc = grpc.NewServer(slices.Concat(channel.ServerOptions(), encryption, untilDone, s.guard.ServerOptions(), forwarder.ServerOptions(), s.inFlight.serverOptions())...)
+	s.grpc = grpc.NewServer(slices.Concat(channel.ServerOptions(), callers, untilDone, s.guard.ServerOptions(), forwarder.ServerOptions(), s.inFlight.serverOptions())...)
 	tikvpb.RegisterTikvServer(s.grpc, s.service)
 	import_sstpb.RegisterImportSSTServer(s.grpc, s.importer)
 	checker := s.newChecker()

@@ -86,7 +86,7 @@ func (s service) Snapshot(stream tikvpb.Tikv_SnapshotServer) error   { return s.
 func listen(t *testing.T, addr string, tr *transport.Transport) (string, *grpc.Server) {
 	ln, err := net.Listen("tcp", addr)
 	require.NoError(t, err)
-	server := grpc.NewServer(channel.ServerOptions()...)
+	server := grpc.NewServer(append(channel.ServerOptions(), channel.RequireCluster(1))...)
 	tikvpb.RegisterTikvServer(server, service{t: tr})
 	go server.Serve(ln)
 	t.Cleanup(server.Stop)
@@ -135,13 +135,19 @@ func TestMessagesArriveInOrder(t *testing.T) {
 // Streams of another cluster's stores, whose ids may be the same, are refused.
 func TestForeignClusterIsRefused(t *testing.T) {
 	receiver, sender := &inbox{}, &inbox{}
-	receiving := transport.New(nil, transport.Options{ClusterID: 1})
+	of := func(cluster uint64) transport.Options {
+		router := channel.NewRouter(channel.RouterOptions{})
+		t.Cleanup(func() { require.NoError(t, router.Close()) })
+		router.SetCluster(cluster)
+		return transport.Options{ClusterID: cluster, Router: router}
+	}
+	receiving := transport.New(nil, of(1))
 	receiving.Bind(receiver)
 	addr, _ := listen(t, ports.Addr(t), receiving)
 	resolve := func(context.Context, uint64) (string, error) { return addr, nil }
-	foreign := transport.New(resolve, transport.Options{ClusterID: 2})
+	foreign := transport.New(resolve, of(2))
 	foreign.Bind(sender)
-	own := transport.New(resolve, transport.Options{ClusterID: 1})
+	own := transport.New(resolve, of(1))
 	own.Bind(&inbox{})
 	done := make(chan error, 1)
 	foreign.SendSnapshot(message(1), &chunks{closed: make(chan struct{})}, func(err error) { done <- err })

@@ -39,9 +39,9 @@ func (p *Pool) Conn(addr string) (*grpc.ClientConn, error) {
 	if p.direct != nil {
 		l.connect = p.direct
 	}
-	options := l.dialOptions()
+	options := append(l.dialOptions(), WithCluster(p.Router.clusterID()))
 	if p.Multiplex {
-		interceptor := mux.NewInterceptor(addr, mux.ClientOptions{TLS: p.TLS, Dial: p.Router.DialDirect})
+		interceptor := mux.NewInterceptor(addr, mux.ClientOptions{TLS: p.TLS, Dial: p.Router.DialDirect, ClusterID: p.Router.clusterID()})
 		p.multiplexed = append(p.multiplexed, interceptor)
 		options = append(interceptor.DialOptions(), options...)
 	}

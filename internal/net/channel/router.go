@@ -66,6 +66,8 @@ type Router struct {
 	cancel context.CancelFunc
 	probes sync.WaitGroup
 
+	cluster uint64 // see SetCluster
+
 	mu              sync.Mutex
 	drivers, stores []string
 	broken          map[string]*brokenLink
@@ -126,7 +128,7 @@ func (r *Router) IsMember(addr string) bool {
 
 // Dial is like the function Dial, but the connection uses a tunnel while the direct link is broken.
 func (r *Router) Dial(addr string, options ...grpc.DialOption) (*grpc.ClientConn, error) {
-	return newClient(addr, r.LivenessOptions(), options)
+	return newClient(addr, append(r.LivenessOptions(), WithCluster(r.clusterID())), options)
 }
 
 // LivenessOptions is like the function LivenessOptions, but connections use a tunnel while the direct link is broken.

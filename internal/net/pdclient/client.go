@@ -89,6 +89,7 @@ func Connect(ctx context.Context, addrs []string, o Options) (*Client, error) {
 	}
 	c.library.Store(lib)
 	c.clusterID = lib.GetClusterID(ctx)
+	links.SetCluster(c.clusterID)
 	c.running, c.end = context.WithCancel(context.Background())
 	c.batcher.request, c.batcher.lifetime = c.requestTimestamps, c.running
 	c.wg.Go(func() { c.followMembers(c.running) })
