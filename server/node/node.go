@@ -28,6 +28,9 @@ func (c *Cluster) startNode(ctx context.Context, o ClusterOptions) error {
 	}
 	o.Logger.Info("this node runs no placement driver, because it is not in the list", "address", self, "join", o.JoinPD)
 	c.pdAddr, c.demand = strings.Join(o.JoinPD, ","), newDemandMeter("")
+	if o.Waiting != nil {
+		o.Waiting(fmt.Sprintf("the placement drivers at %s; this node runs none, because its address %s is not listed", c.pdAddr, self))
+	}
 	return nil
 }
 

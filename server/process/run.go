@@ -64,6 +64,9 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 	defer cancel()
 	if o.Roles.Node { // nodes wait for each other, and may be started in any order
 		starting = ctx
+		if err := c.checkNodePorts(); err != nil {
+			return err
+		}
 	}
 	options := c.cluster(o.Roles, o.Build, settings.startLimit, log)
 	options.PD.Process, options.AdminPages = settings.pages(setting.PD), settings.pages(setting.Store)

@@ -2,6 +2,7 @@ package process
 
 import (
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,6 +24,10 @@ type nodeCluster struct {
 	dir    string
 	offset int
 	flags  []string // of each node
+}
+
+func newNodeCluster(t *testing.T) *nodeCluster {
+	return &nodeCluster{t: t, dir: t.TempDir(), offset: ports.Offset(t)}
 }
 
 // port returns a port of the i-th node. Nodes are two ports apart, because a placement driver has two.
@@ -72,7 +77,7 @@ func (c *nodeCluster) secure() (ctlFlags []string) {
 // not found a second cluster while the others are down.
 func TestNodes(t *testing.T) {
 	parallel(t, light, 35)
-	c := &nodeCluster{t: t, dir: t.TempDir(), offset: ports.Offset(t)}
+	c := newNodeCluster(t)
 	c.flags = []string{"--join", strings.Join([]string{c.addr(2379, 2), c.addr(2379, 0), c.addr(2379, 1)}, ",")}
 	tls := c.secure()
 	awaitReady := func(i int) {
@@ -135,7 +140,7 @@ func TestNodes(t *testing.T) {
 // leaves again, while no statement fails.
 func TestNodeBesideSeparateRoles(t *testing.T) {
 	parallel(t, light, 50)
-	c := &nodeCluster{t: t, dir: t.TempDir(), offset: ports.Offset(t)}
+	c := newNodeCluster(t)
 	role := func(name string, offset int, flags ...string) *process {
 		flags = append(flags, "--port-offset", strconv.Itoa(c.offset+offset))
 		return startRole(t, name, filepath.Join(c.dir, fmt.Sprint(name, offset)), flags...)
@@ -182,5 +187,42 @@ func TestNodeRefusals(t *testing.T) {
 		_, stderr, code := scree(t, append([]string{"node", "--data-dir", t.TempDir()}, flags...)...)
 		require.Equal(t, 1, code)
 		require.Contains(t, stderr, want)
+	}
+}
+
+// A node that cannot start must not become a member.
+func TestNodeChecksPortsBeforeJoining(t *testing.T) {
+	parallel(t, light, 1)
+	c := newNodeCluster(t)
+	taken, err := net.Listen("tcp", c.addr(20180, 0))
+	require.NoError(t, err)
+	defer taken.Close()
+	c.flags = []string{"--join", c.addr(2379, 0)}
+	node := c.launch(0)
+	require.Equal(t, 1, node.wait(t))
+	require.Contains(t, node.Stderr(), "address already in use")
+	require.NoDirExists(t, filepath.Join(c.dirOf(0), "pd"))
+}
+
+// The manual's way to restore a cluster of nodes.
+func TestNodesFromBackup(t *testing.T) {
+	parallel(t, light, 2)
+	c, backup := newNodeCluster(t), t.TempDir()
+	source := start(t, t.TempDir(), "--port-offset", freeOffset(t))
+	mustExec(t, source.open(t), "CREATE TABLE t (v INT)", "INSERT INTO t VALUES (7)")
+	_, stderr, code := scree(t, "backup", backup, "--pd", source.pd)
+	require.Zero(t, code, stderr)
+	require.Zero(t, source.stop(t))
+	restored := startCommand(t, "playground", "--data-dir", c.dirOf(0), "--port-offset", strconv.Itoa(c.offset), "--restore", backup)
+	c.await(restored)
+	require.Zero(t, restored.stop(t))
+
+	c.flags = []string{"--join", strings.Join([]string{c.addr(2379, 0), c.addr(2379, 1), c.addr(2379, 2)}, ",")}
+	nodes := []*process{c.launch(2), c.launch(1), c.launch(0)}
+	c.await(nodes...)
+	for _, node := range nodes {
+		var v int
+		require.NoError(t, node.open(t).QueryRow("SELECT v FROM t").Scan(&v))
+		require.Equal(t, 7, v)
 	}
 }
