@@ -185,3 +185,20 @@ func TestStoreSafeTS(t *testing.T) {
 	require.Equal(t, []uint64{storagetest.RegionID}, agreed)
 	require.EqualValues(t, 150, r.tracker.StoreSafeTS(nil, nil))
 }
+
+// The periodic look reads only some of the locks of a large transaction. A stale read still meets the others.
+func TestLockScanIsBounded(t *testing.T) {
+	r := newRig(t)
+	r.prewrite("a", 90, func(req *kvrpcpb.PrewriteRequest) {
+		for i := range 5000 {
+			req.Mutations = append(req.Mutations, &kvrpcpb.Mutation{Op: kvrpcpb.Op_Put, Key: []byte{'b', byte(i >> 8), byte(i)}})
+		}
+	})
+	r.prewrite("z", 50, func(*kvrpcpb.PrewriteRequest) {})
+	require.EqualValues(t, 89, r.resolved(100))
+	pb := storagetest.Context()
+	pb.StaleRead = true
+	resp, err := r.txn.Get(context.Background(), &kvrpcpb.GetRequest{Context: pb, Key: []byte("z"), Version: 89})
+	require.NoError(t, err)
+	require.NotNil(t, resp.Error.GetLocked())
+}

@@ -346,6 +346,11 @@ func (l *lockCall) blocked(ctx context.Context, bo *Backoff, b batch, locks []*k
 	if l.wait < 0 && len(locks) == 1 && l.isLivePrimary(locks[0]) {
 		return &lockHeldError{locks[0].Key}
 	}
+	if len(b.keys) >= awaitedLocksMin && locks[0].TxnSize >= hugeTxn {
+		if waited, err := c.resolver.awaitOwnCommit(ctx, locks[0]); waited {
+			return err
+		}
+	}
 	_, alive, err := c.resolver.resolve(ctx, bo, 0, locks, true)
 	switch {
 	case err != nil:

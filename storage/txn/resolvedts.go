@@ -36,8 +36,12 @@ func (c *Concurrency) Bound(ts uint64) uint64 {
 	return ts
 }
 
+// lockBoundMax keeps the periodic LockBound from reading all locks of a large transaction for as long as that runs.
+const lockBoundMax = 4096
+
 // LockBound returns the highest timestamp that no transaction with a lock in snap will commit at or below, MaxUint64
-// if there are none. Transactions that began before oldest do not count, nor do locks that change nothing.
+// if there are none. Transactions that began before oldest do not count, nor do locks that change nothing, nor those beyond the
+// first lockBoundMax. Reads still check for locks, so a bound that is too high only makes them meet one.
 func LockBound(ctx context.Context, snap storage.Snapshot, oldest uint64) (bound uint64, err error) {
 	it, err := snap.NewIterator(storage.IterOptions{CF: storage.CFLock, NoFillCache: true, FixedBounds: true})
 	if err != nil {
@@ -45,7 +49,7 @@ func LockBound(ctx context.Context, snap storage.Snapshot, oldest uint64) (bound
 	}
 	defer func() { err = join(err, it.Close()) }()
 	bound = math.MaxUint64
-	for valid, n := it.First(), 0; valid; valid, n = it.Next(), n+1 {
+	for valid, n := it.First(), 0; valid && n < lockBoundMax; valid, n = it.Next(), n+1 {
 		if n%scanCheckEvery == 0 && ctx.Err() != nil {
 			return 0, ctx.Err()
 		}
