@@ -64,6 +64,9 @@ func (g *generator) keyDisjunction() relation {
 		return project([]value{t.col("id"), exactValue("%s", or)}, t.source, "")
 	}
 	where := " WHERE " + or + pick(g, "", "", " AND "+g.inList(a), " AND "+g.bound(a))
+	if g.oneIn(3) { // the other end of a chunk
+		where += fmt.Sprintf(" AND (%s OR %s AND %s)", g.bound(a), equal(a), g.bound(b))
+	}
 	return project(append(scope{t.col("id")}, key...), t.source, where)
 }
 

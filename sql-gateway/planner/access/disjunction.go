@@ -18,9 +18,12 @@ type disjunction struct {
 	cond     *scalar.Expr
 	branches []*Path          // without pruning and estimates
 	conds    [][]*scalar.Expr // the conjuncts of each branch
+	// second is another OR, whose ranges are intersected with those of this one, or nil. It remains a filter.
+	second *disjunction
 }
 
-// narrow sets p.union from the first OR among conds that restricts the key further than p.Parts do (rule range_union).
+// narrow sets p.union from the first OR among conds that restricts the key further than p.Parts do (rule range_union). A second
+// such OR narrows the ranges again: tools bound a chunk of a composite key with one OR for each end.
 //
 // Precondition: each branch, together with the predicates that give the leading key columns their points, restricts a further
 // column. The parts do not already name whole keys.
@@ -62,8 +65,12 @@ func (f *Finder) narrow(s *logical.Scan, p *Path, conds []*scalar.Expr, own scal
 				deepest = points + 1
 			}
 		}
-		if deepest > points {
+		switch {
+		case deepest <= points:
+		case p.union == nil:
 			p.union = d
+		default:
+			p.union.second = d
 			return
 		}
 	}
@@ -76,7 +83,12 @@ func (d *disjunction) ranges() (list []kvclient.KeyRange, exact bool) {
 		own, ownExact := b.logicalRanges()
 		list, exact = append(list, own...), exact && ownExact
 	}
-	return SortRanges(list), exact
+	list = SortRanges(list)
+	if d.second != nil {
+		others, _ := d.second.ranges()
+		list = Intersect(list, others)
+	}
+	return list, exact
 }
 
 // isEnforced reports whether all keys in the ranges satisfy the disjunction, provided that the ranges are exact.
@@ -95,7 +107,7 @@ func (d *disjunction) bind(bind func(*scalar.Expr) *scalar.Expr) *disjunction {
 		return nil
 	}
 	out := *d
-	out.branches = make([]*Path, len(d.branches))
+	out.branches, out.second = make([]*Path, len(d.branches)), d.second.bind(bind)
 	for i, b := range d.branches {
 		out.branches[i] = b.Bind(bind)
 	}
@@ -116,8 +128,15 @@ func (f *Finder) unionShare(s *logical.Scan, d *disjunction) float64 {
 		}
 		sum += share
 	}
-	return sum * float64(len(d.branches)) / float64(n)
+	sum = sum * float64(len(d.branches)) / float64(n)
+	if d.second != nil {
+		return min(sum, f.unionShare(s, d.second))
+	}
+	return sum
 }
+
+// has reports whether c is one of the ORs of d, which may be nil.
+func (d *disjunction) has(c *scalar.Expr) bool { return d != nil && (d.cond == c || d.second.has(c)) }
 
 // minCostlyBranches is the number of branches from which the cost of preparing an OR as a filter is considered.
 const minCostlyBranches = 256
@@ -142,6 +161,23 @@ func (p *Path) Branches() []*Path {
 		return nil
 	}
 	return p.union.branches
+}
+
+// SecondBranches returns the paths of the branches of another OR to whose ranges the path is narrowed as well, or nil.
+func (p *Path) SecondBranches() []*Path {
+	if p.union == nil || p.union.second == nil {
+		return nil
+	}
+	return p.union.second.branches
+}
+
+// UsedColumns returns the largest number of key columns that one of the path's ranges restricts.
+func (p *Path) UsedColumns() int {
+	n := len(p.Parts)
+	for _, b := range slices.Concat(p.Branches(), p.SecondBranches()) {
+		n = max(n, b.UsedColumns())
+	}
+	return n
 }
 
 // IsRestricted reports whether predicates limit the path to key ranges.

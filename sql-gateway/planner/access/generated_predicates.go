@@ -40,7 +40,7 @@ func (f *Finder) Others(s *logical.Scan, p *Path) (rest []*scalar.Expr) {
 		if p.Skip != nil && slices.ContainsFunc(p.Skip.Parts, uses) {
 			continue
 		}
-		if !slices.ContainsFunc(p.Parts, uses) && (p.union == nil || !slices.Contains(same, p.union.cond)) {
+		if !slices.ContainsFunc(p.Parts, uses) && !slices.ContainsFunc(same, p.union.has) {
 			rest = append(rest, c)
 		}
 	}

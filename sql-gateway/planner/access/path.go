@@ -377,7 +377,8 @@ func AllConst(path *Path) bool {
 			}
 		}
 	}
-	return !slices.ContainsFunc(path.Branches(), func(b *Path) bool { return !AllConst(b) })
+	varies := func(b *Path) bool { return !AllConst(b) }
+	return !slices.ContainsFunc(path.Branches(), varies) && !slices.ContainsFunc(path.SecondBranches(), varies)
 }
 
 // IsUnique reports whether the path gives at most one row for each combination of its parts' values.

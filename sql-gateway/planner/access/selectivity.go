@@ -24,6 +24,10 @@ func (f *Finder) rangeShare(s *logical.Scan, p *Path) float64 {
 		share = math.Min(share, f.unionShare(s, likely.union))
 	}
 	rows, _ := f.TableRows(s.Table)
+	if key := f.Key(p.Table, p.Index); key != nil && p.SecondBranches() != nil && AllConst(likely) && !p.isLossy() {
+		// Each OR alone may leave half of the table, although their intersection is small.
+		share = math.Min(share, math.Max(likely.span(key).Most+f.Changed(p.Table), 1)/math.Max(key.Rows(), 1))
+	}
 	if n, ok := f.countRows(likely, rows*share); ok {
 		p.counted = true
 		return n / rows

@@ -81,11 +81,10 @@ func rangeText(p *access.Path) string {
 		return ""
 	}
 	if branches := p.Branches(); branches != nil {
-		var list []string
-		for _, b := range branches[:min(len(branches), maxShownRanges+1)] {
-			list = append(list, strings.TrimSpace(strings.TrimPrefix(rangeText(b), "range:")))
+		if second := p.SecondBranches(); second != nil {
+			return "range:" + unionText(branches) + " within " + unionText(second)
 		}
-		return "range:" + strings.Join(shorten(list), ", ")
+		return "range:" + unionText(branches)
 	}
 	if access.AllConst(p) {
 		return "range:" + intervals(p)
@@ -104,6 +103,15 @@ func rangeText(p *access.Path) string {
 		}
 	}
 	return "range: decided by [" + strings.Join(conds, " ") + "]"
+}
+
+// unionText lists the ranges of the branches of an OR.
+func unionText(branches []*access.Path) string {
+	var list []string
+	for _, b := range branches[:min(len(branches), maxShownRanges+1)] {
+		list = append(list, strings.TrimSpace(strings.TrimPrefix(rangeText(b), "range:")))
+	}
+	return strings.Join(shorten(list), ", ")
 }
 
 const maxShownRanges = 8
