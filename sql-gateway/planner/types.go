@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -57,6 +58,17 @@ func NewRunStats(now func() time.Time) *RunStats { return exec.NewRunStats(now) 
 
 // ExplainInsert is EXPLAIN FORMAT=JSON of an INSERT of values.
 func ExplainInsert(into string) (string, error) { return exec.ExplainInsert(into) }
+
+// TraditionalColumns are the columns of EXPLAIN FORMAT=TRADITIONAL.
+var TraditionalColumns = exec.TraditionalColumns
+
+// ExplainInsertTraditional is EXPLAIN FORMAT=TRADITIONAL of an INSERT or REPLACE of values.
+func ExplainInsertTraditional(change, into string) [][]any {
+	return exec.ExplainInsertTraditional(change, into)
+}
+
+// UsesPrimaryKey reports whether a scan finds or orders rows by their clustered primary key.
+func UsesPrimaryKey(p *physical.Scan) bool { return exec.UsesPrimaryKey(p) }
 
 // FormatTime writes a duration as EXPLAIN ANALYZE does.
 func FormatTime(d time.Duration) string { return exec.FormatTime(d) }

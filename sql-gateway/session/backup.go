@@ -32,6 +32,13 @@ func (e *execution) backUpOrRestore(stmt, as *ast.BRIEStmt) (*result, error) {
 	if err := e.s.txn.Commit(e.ctx); err != nil {
 		return nil, err
 	}
+	if stmt.Kind == ast.BRIEKindRestore {
+		release, err := e.shareInstance()
+		if err != nil {
+			return nil, err
+		}
+		defer release()
+	}
 	names, err := e.backupNames(stmt)
 	if err != nil {
 		return nil, err

@@ -45,6 +45,19 @@ func (e command) run() error {
 		return e.s.setRole(stmt)
 	case *ast.FlushStmt:
 		return e.flush(stmt)
+	case *dialect.FlushListStmt:
+		for _, option := range stmt.List {
+			if err := e.flush(option); err != nil {
+				return err
+			}
+		}
+		return nil
+	case *dialect.InstanceLockStmt:
+		if stmt.Lock {
+			return e.lockInstance()
+		}
+		e.s.unlockInstance()
+		return nil
 	case *dialect.ReplicationStmt:
 		return channelControl(e).run(stmt)
 	case *dialect.PurgeLogsStmt:

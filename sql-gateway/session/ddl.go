@@ -23,6 +23,14 @@ var _ ddl.Session = schemaChange{}
 
 func (c schemaChange) run() (wire.OK, error) {
 	s := c.s
+	if t := c.truncatedSummary(); t != nil {
+		return wire.OK{}, c.resetSummary(t)
+	}
+	release, err := c.shareInstance()
+	if err != nil {
+		return wire.OK{}, err
+	}
+	defer release()
 	stmt := &ddl.Statement{
 		Session: c, Node: c.node, Text: c.text, Catalog: s.srv.catalog, Txn: s.txn, Temporary: &s.temporary, Vars: s.vars, Mode: s.parser.mode,
 		DB: s.db, Now: c.now, Conn: s.id, User: s.account, Log: s.srv.log, Wasm: &c.wasm,

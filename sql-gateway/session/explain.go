@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
@@ -48,12 +50,13 @@ func (e explanation) run(stmt *ast.ExplainStmt) (*result, error) {
 	if show, ok := stmt.Stmt.(*ast.ShowStmt); ok {
 		return e.show(show)
 	}
-	layout := layoutOf(stmt)
+	format := e.explainFormat(stmt)
+	layout := layoutOf(stmt, format)
 	if layout == nil {
 		return nil, errNotSupported("EXPLAIN FORMAT='%s'", stmt.Format)
 	}
 	if insert, ok := stmt.Stmt.(*ast.InsertStmt); ok && insert.Select == nil && !stmt.Analyze {
-		return e.insertValues(insert, stmt.Format)
+		return e.insertValues(insert, format)
 	}
 	var stats *planner.RunStats
 	if stmt.Analyze {
@@ -69,7 +72,7 @@ func (e explanation) run(stmt *ast.ExplainStmt) (*result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if strings.EqualFold(stmt.Format, "dag") && !e.of.IsOneDAG() {
+	if format == "dag" && !e.of.IsOneDAG() {
 		e.s.warn("Note", mysql.ErrUnknown, "The DAG requests are only a fragment of the query: "+
 			"the gateway merges their results and runs the operators that EXPLAIN shows with the task root")
 	}
@@ -82,7 +85,10 @@ func (e explanation) insertValues(stmt *ast.InsertStmt, format string) (*result,
 	if _, err := (tables{e.execution}).Table(name.Schema.O, name.Name.O); err != nil {
 		return nil, err
 	}
-	if strings.EqualFold(format, "json") {
+	if format == "traditional" {
+		return memoryResult(traditionalTable(planner.ExplainInsertTraditional(explainedChange(stmt))))
+	}
+	if format == "json" {
 		text, err := planner.ExplainInsert(name.Name.O)
 		if err != nil {
 			return nil, err
@@ -98,7 +104,7 @@ func (e *execution) describeExplain(c *planner.Context, stmt *ast.ExplainStmt) (
 		fields, err := show.Fields(source{e}, inner)
 		return wireColumns(fields), err
 	}
-	layout := layoutOf(stmt)
+	layout := layoutOf(stmt, e.explainFormat(stmt))
 	node, err := explained(stmt)
 	if err != nil || layout == nil {
 		return nil, err
@@ -121,14 +127,22 @@ func (e *execution) describeExplain(c *planner.Context, stmt *ast.ExplainStmt) (
 // explainLayout shows a plan; stats is nil without ANALYZE.
 type explainLayout func(q *planner.Query, stats *planner.RunStats) (*show.Result, error)
 
-// layoutOf is the format that the statement asks for, nil if there is none of that name.
-func layoutOf(stmt *ast.ExplainStmt) explainLayout {
-	format := strings.ToLower(stmt.Format)
-	if format != "json" {
-		return explainLayouts[format]
+// explainFormat returns the statement's format in lower case. Without a FORMAT clause it is that of explain_format. MySQL's formats
+// other than TREE have no place for measurements, so EXPLAIN ANALYZE keeps the default format under them.
+func (e *execution) explainFormat(stmt *ast.ExplainStmt) string {
+	if dialect.HasExplainFormat(stmt, e.s.parser.mode) {
+		return strings.ToLower(stmt.Format)
 	}
-	change, into := "", ""
-	switch of := stmt.Stmt.(type) {
+	format := strings.TrimSuffix(strings.ToLower(e.s.vars.Text("explain_format")), "_strict")
+	if stmt.Analyze && format != "tree" {
+		return "row"
+	}
+	return format
+}
+
+// explainedChange returns the operation of a DML statement and the target of an INSERT. Both are empty for a query.
+func explainedChange(stmt ast.StmtNode) (change, into string) {
+	switch of := stmt.(type) {
 	case *ast.UpdateStmt:
 		change = "update"
 	case *ast.DeleteStmt:
@@ -139,6 +153,33 @@ func layoutOf(stmt *ast.ExplainStmt) explainLayout {
 		}
 		into = of.Table.TableRefs.Left.(*ast.TableSource).Source.(*ast.TableName).Name.O
 	}
+	return change, into
+}
+
+// traditionalTable returns the result of EXPLAIN FORMAT=TRADITIONAL, with MySQL's column types.
+func traditionalTable(rows [][]any) *show.Result {
+	header := slices.Clone(planner.TraditionalColumns)
+	for _, name := range []string{"id", "rows"} {
+		header[slices.Index(header, name)] = "#" + name
+	}
+	t := show.NewResult(header...)
+	for _, row := range rows {
+		t.Add(row...)
+	}
+	return t
+}
+
+// layoutOf returns the layout of a format, or nil if there is none of that name.
+func layoutOf(stmt *ast.ExplainStmt, format string) explainLayout {
+	change, into := explainedChange(stmt.Stmt)
+	if format == "traditional" && !stmt.Analyze {
+		return func(q *planner.Query, _ *planner.RunStats) (*show.Result, error) {
+			return traditionalTable(q.ExplainTraditional(change, into)), nil
+		}
+	}
+	if format != "json" {
+		return explainLayouts[format]
+	}
 	return func(q *planner.Query, stats *planner.RunStats) (*show.Result, error) {
 		if stats != nil {
 			return nil, errNotSupported("EXPLAIN ANALYZE FORMAT='json': FORMAT='tidb_json' shows what operators did")
@@ -148,7 +189,7 @@ func layoutOf(stmt *ast.ExplainStmt) explainLayout {
 	}
 }
 
-// explainLayouts are the formats of EXPLAIN, but for MySQL's json.
+// explainLayouts are the formats of EXPLAIN, but for MySQL's json. traditional is here for EXPLAIN ANALYZE.
 var explainLayouts = map[string]explainLayout{
 	"": explainRows, "row": explainRows, "brief": explainRows, "traditional": explainRows,
 	"verbose": func(q *planner.Query, stats *planner.RunStats) (*show.Result, error) {

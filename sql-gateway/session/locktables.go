@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
-	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
@@ -203,12 +203,17 @@ func (e command) baseTables(db string, name *ast.TableName) ([]*schema.Table, er
 	c := e.planContext()
 	found := &tableRecorder{Schema: c.Schema}
 	c.Schema = found
-	_, err = e.optimize(c, &ast.SelectStmt{
+	_, err = e.optimize(c, selectAll(name))
+	return found.tables, err
+}
+
+// selectAll returns the statement TABLE name.
+func selectAll(name *ast.TableName) *ast.SelectStmt {
+	return &ast.SelectStmt{
 		SelectStmtOpts: &ast.SelectStmtOpts{}, Kind: ast.SelectStmtKindTable,
 		From:   &ast.TableRefsClause{TableRefs: &ast.Join{Left: &ast.TableSource{Source: name}}},
 		Fields: &ast.FieldList{Fields: []*ast.SelectField{{WildCard: &ast.WildCardField{}}}},
-	})
-	return found.tables, err
+	}
 }
 
 // tableRecorder is a planner.Schema that records the stored, non-temporary tables that the planner looks up.
@@ -237,13 +242,19 @@ func (t tables) checkLocks(def *schema.Table) error {
 	if _, locks := t.e.node.(*ast.LockTablesStmt); locked && !locks {
 		return s.srv.catalog.Current().CheckLocked(def, s.id, writes)
 	}
+	if def.LockedFor(s.id, writes) == nil {
+		return nil
+	}
+	defer t.recordWait(def, time.Now())
 	ctx, cancel := context.WithTimeout(t.e.ctx, s.vars.At(sysvar.LockWaitTimeout).Seconds())
 	defer cancel()
-	s.process.setWaiting(infoschema.MetadataLockState)
-	defer s.process.setWaiting("")
 	t.e.admission.setPaused(true)
 	defer t.e.admission.setPaused(false)
-	return s.srv.catalog.AwaitTableLock(ctx, def.ID, s.id, writes)
+	err := s.srv.catalog.AwaitTableLock(ctx, def.ID, s.id, writes)
+	if codeOf(ctx, err) == mysql.ErrLockDeadlock && s.txn.MultiStatement() {
+		s.txn.Rollback() // so that the RENAME TABLE can proceed
+	}
+	return err
 }
 
 // writes reports whether the statement may modify def, which is one of the tables that it uses. If the statement targets a view,

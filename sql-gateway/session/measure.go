@@ -16,13 +16,14 @@ import (
 // measurement collects the statistics of a running statement for package insight. It belongs to the session's goroutine, except
 // that store requests update tally and other sessions read memory.
 type measurement struct {
-	begin   time.Time
-	compile time.Duration
-	startTS uint64
-	tally   distsql.Tally
-	memory  atomic.Pointer[executor.Memory] // of the latest attempt; read for the process list
-	plan    *planner.Plan
-	cached  bool // the plan came from the plan cache
+	begin    time.Time
+	compile  time.Duration
+	startTS  uint64
+	tally    distsql.Tally
+	memory   atomic.Pointer[executor.Memory] // of the latest attempt; read for the process list
+	plan     *planner.Plan
+	cached   bool // the plan came from the plan cache
+	fullScan bool // the plan reads a table without an index
 	// watchPlan checks a plan against the runaway query watches. It is nil if no watch needs the plan digest.
 	watchPlan func(*planner.Query) error
 	// rows counts the rows returned, and affected the rows changed.
@@ -63,7 +64,7 @@ func (s *Session) record(ctx context.Context, st *statement, m *measurement, err
 		Type: st.label(), Text: st.text, Digest: st.digest, DB: s.db, User: s.user(), Host: s.addr, Connection: s.id, StartTS: m.startTS,
 		Begin: m.begin.Add(-st.parseTime), Took: time.Since(m.begin) + st.parseTime, Parse: st.parseTime, Compile: m.compile,
 		Stores: m.tally.Stores(), MemoryMax: m.memory.Load().Peak(), Rows: m.rows, Affected: m.affected, Warnings: len(s.warnings),
-		Prepared: st.prepared,
+		Prepared: st.prepared, FullScan: m.fullScan,
 	}
 	if out.Digest == nil {
 		out.Digest = s.srv.stats.insight.Digest(st.digestText(), s.parser.mode)

@@ -6,23 +6,23 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	driver "github.com/go-sql-driver/mysql"
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/internal/sqlclient"
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 // Gateways are MySQL clients of each other, as a user of their own: KILL of another gateway's connection is passed on to it, and
-// tables of information_schema about the whole cluster are put together from the rows that each gateway has.
+// system tables about the whole cluster are put together from the rows that each gateway has.
 
 // peerUser is that user; peerkey.go says how it logs in.
 const peerUser = "scree-gateway"
@@ -114,66 +114,87 @@ func (m *membership) killElsewhere(ctx context.Context, number uint32, id uint64
 	return errNoSuchThread(id)
 }
 
-// peerRows reads a table about a gateway at all others. Gateways that cannot be asked are left out, with a warning.
-func (src source) peerRows(ctx context.Context, t *schema.Table) ([]infoschema.Row, error) {
-	gateways, err := src.e.s.srv.cluster.gateways(ctx)
+// askPeers calls do concurrently with a connection to each other gateway. failed has the errors of the calls.
+func (m *membership) askPeers(
+	ctx context.Context, loc *time.Location, do func(context.Context, coordination.Gateway, *sql.Conn) error,
+) (failed []error, err error) {
+	gateways, err := m.gateways(ctx)
 	if err != nil {
 		return nil, err
 	}
-	rows, errs := make([][]infoschema.Row, len(gateways)), make([]error, len(gateways))
+	errs := make([]error, len(gateways))
 	var asked sync.WaitGroup
 	for i, g := range gateways {
-		if g.Number == src.e.s.srv.cluster.member.Number() {
-			continue
-		}
-		asked.Go(func() {
-			errs[i] = src.e.s.srv.cluster.withPeer(ctx, g, src.e.s.location, func(ctx context.Context, conn *sql.Conn) (err error) {
-				rows[i], err = readRows(ctx, conn, t, g.Addr, src.e.s.location)
-				return err
+		if g.Number != m.member.Number() {
+			asked.Go(func() {
+				errs[i] = m.withPeer(ctx, g, loc, func(ctx context.Context, conn *sql.Conn) error { return do(ctx, g, conn) })
 			})
-		})
+		}
 	}
 	asked.Wait()
-	visible := src.visibleRows(t)
-	var out []infoschema.Row
-	for i, err := range errs {
-		if err != nil {
-			src.e.s.warn("Warning", mysql.ErrUnknown, err.Error())
-			continue
-		}
-		out = append(out, slices.DeleteFunc(rows[i], func(row infoschema.Row) bool { return !visible(row) })...)
-	}
-	return out, nil
+	return slices.DeleteFunc(errs, func(err error) bool { return err == nil }), nil
 }
 
-// readRows reads a table, all of whose columns but the first one, the gateway's address, are in a table of the gateway's own.
-func readRows(ctx context.Context, conn *sql.Conn, t *schema.Table, addr string, loc *time.Location) ([]infoschema.Row, error) {
-	names := make([]string, len(t.Columns)-1)
-	for i, c := range t.Columns[1:] {
-		names[i] = c.Name
+// PeerRows implements infoschema.Source.
+func (src source) PeerRows(ctx context.Context, t *schema.Table) ([]infoschema.Row, error) {
+	s := src.e.s
+	var mu sync.Mutex
+	byGateway := make(map[uint32][]infoschema.Row)
+	failed, err := s.srv.cluster.askPeers(ctx, s.location, func(ctx context.Context, g coordination.Gateway, conn *sql.Conn) error {
+		rows, err := readRows(ctx, conn, t, g.Addr, s.location)
+		if err == nil {
+			mu.Lock()
+			defer mu.Unlock()
+			byGateway[g.Number] = rows
+		}
+		return err
+	})
+	for _, err := range failed {
+		src.WarnIncomplete(err)
 	}
-	res, err := conn.QueryContext(ctx, fmt.Sprintf("SELECT `%s` FROM information_schema.`%s`", strings.Join(names, "`, `"), infoschema.LocalName(t)))
+	var out []infoschema.Row
+	for _, number := range slices.Sorted(maps.Keys(byGateway)) {
+		out = append(out, byGateway[number]...)
+	}
+	visible := src.visibleRows(t)
+	return slices.DeleteFunc(out, func(row infoschema.Row) bool { return !visible(row) }), err
+}
+
+// readRows reads another gateway's rows of a table about the cluster. It matches the columns by name, because that gateway may be
+// of another release. Missing columns are NULL, and INSTANCE is the gateway's address.
+func readRows(ctx context.Context, conn *sql.Conn, t *schema.Table, addr string, loc *time.Location) ([]infoschema.Row, error) {
+	local := cmp.Or(infoschema.LocalName(t), t.Name)
+	res, err := conn.QueryContext(ctx, "SELECT * FROM "+sqlquote.Identifier(t.DB)+"."+sqlquote.Identifier(local))
 	if err != nil {
 		return nil, err
 	}
 	defer res.Close()
+	names, err := res.Columns()
+	if err != nil {
+		return nil, err
+	}
+	columns, received, into := make([]*schema.Column, len(names)), make([]any, len(names)), make([]any, len(names))
+	for i, name := range names {
+		columns[i], into[i] = t.Column(name), &received[i]
+	}
 	var out []infoschema.Row
 	for res.Next() {
-		row := make(infoschema.Row, len(t.Columns))
-		into := make([]any, len(names))
-		row[0] = addr
-		for i := range into {
-			into[i] = &row[i+1]
-		}
 		if err := res.Scan(into...); err != nil {
 			return nil, err
 		}
-		for i, v := range row {
-			switch v := v.(type) {
+		row := make(infoschema.Row, len(t.Columns))
+		if local != t.Name {
+			row[0] = addr
+		}
+		for i, v := range received {
+			switch value := v.(type) {
 			case []byte:
-				row[i] = string(v)
+				v = string(value)
 			case time.Time:
-				row[i] = v.In(loc)
+				v = value.In(loc)
+			}
+			if columns[i] != nil {
+				row[columns[i].Offset] = v
 			}
 		}
 		out = append(out, row)

@@ -21,6 +21,7 @@ type plan struct {
 	reusable      *planner.Reusable // the form for the plan cache; nil if the plan is not cacheable
 	stored        *storedRows       // reads records without operators; nil if operators are needed
 	keys          [][]byte          // the record keys of a cached point get
+	usage         *planUsage        // nil if the plan does not run
 }
 
 // open returns the operator that produces the plan's rows.
@@ -74,6 +75,7 @@ func (e *execution) plan() (*plan, error) {
 		return nil, err
 	}
 	if p != nil {
+		p.usage.count(e.m)
 		return p, e.checkAdvancedPlan(p)
 	}
 	if p, err = e.optimize(e.planContext(), node); e.definitions.outdated {
@@ -91,6 +93,10 @@ func (e *execution) plan() (*plan, error) {
 		if err := watch(p.Query); err != nil {
 			return nil, err
 		}
+	}
+	if explain, ok := e.node.(*ast.ExplainStmt); !ok || explain.Analyze {
+		p.usage = usageOf(&e.s.srv.stats.tables, node, p.Plan)
+		p.usage.count(e.m)
 	}
 	cache.add(e, p)
 	return p, nil

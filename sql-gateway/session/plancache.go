@@ -27,6 +27,7 @@ type cachedPlan struct {
 	*planner.Reusable
 	columns []wire.Column
 	stored  *storedRows // nil in the shared cache, and for plans that need operators
+	usage   *planUsage
 }
 
 const (
@@ -77,7 +78,7 @@ func (e *execution) firstValidPlan(list []cachedPlan, node ast.Node) (*plan, int
 		}
 		if p != nil {
 			e.m.setPlan(p)
-			return &plan{Plan: p, columns: cached.columns, reusable: cached.Reusable, stored: cached.stored}, i, nil
+			return &plan{Plan: p, columns: cached.columns, reusable: cached.Reusable, stored: cached.stored, usage: cached.usage}, i, nil
 		}
 	}
 	return nil, 0, nil
@@ -89,7 +90,7 @@ func (c *planCache) add(e *execution, p *plan) {
 		return
 	}
 	if c.misses++; c.misses < missesMax {
-		e.s.srv.caches.plans.add(c.key, cachedPlan{p.reusable, p.columns, nil})
+		e.s.srv.caches.plans.add(c.key, cachedPlan{p.reusable, p.columns, nil, p.usage})
 		c.addToSession(e, p)
 	}
 }
@@ -97,7 +98,7 @@ func (c *planCache) add(e *execution, p *plan) {
 // addToSession stores a plan in the session's cache only.
 func (c *planCache) addToSession(e *execution, p *plan) {
 	if _, query := e.node.(*ast.SelectStmt); !query || p.locks() || !c.point.store(e, p) {
-		c.plans = slices.Insert(c.plans[:min(len(c.plans), plansMax-1)], 0, cachedPlan{p.reusable, p.columns, newStoredRows(p)})
+		c.plans = slices.Insert(c.plans[:min(len(c.plans), plansMax-1)], 0, cachedPlan{p.reusable, p.columns, newStoredRows(p), p.usage})
 	}
 }
 

@@ -17,12 +17,13 @@ type pointPlan struct {
 	columns []wire.Column
 	schema  *schema.Snapshot // the last schema known to contain the plan's table
 	rows    storedRows
+	usage   *planUsage
 	keys    [1][]byte // the record key of the current execution
 }
 
 // store caches p if it is a point get, and reports whether it is. Any previous plan is discarded.
 func (k *pointPlan) store(e *execution, p *plan) bool {
-	*k = pointPlan{point: p.Point(), db: e.s.db}
+	*k = pointPlan{point: p.Point(), db: e.s.db, usage: p.usage}
 	if k.point != nil {
 		k.columns, k.rows = p.columns, storedRows{table: k.point.Table, columns: k.point.Columns()}
 	}
@@ -47,5 +48,5 @@ func (k *pointPlan) bind(e *execution) *plan {
 		}
 	}
 	k.keys[0] = key
-	return &plan{columns: k.columns, stored: &k.rows, keys: k.keys[:]}
+	return &plan{columns: k.columns, stored: &k.rows, keys: k.keys[:], usage: k.usage}
 }

@@ -198,7 +198,7 @@ func (s *Session) processInfo() infoschema.Process {
 		ID: s.id, User: s.user(), DB: p.db, Command: "Sleep", Info: p.text, Since: p.since, StartTS: s.txn.StartTS(),
 	}
 	if s.conn != nil {
-		out.Host = s.conn.RemoteAddr()
+		out.Host, out.Attributes = s.conn.RemoteAddr(), s.conn.Attributes()
 	}
 	if p.m != nil {
 		out.Command, out.State = "Query", "executing"

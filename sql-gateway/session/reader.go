@@ -261,11 +261,6 @@ func (r reader) Virtual(ctx context.Context, t *schema.Table, filter schema.Name
 		return nil, err
 	}
 	rows, err := infoschema.Rows(ctx, t, src, filter)
-	if err == nil && infoschema.LocalName(t) != "" {
-		var others []infoschema.Row
-		others, err = src.peerRows(ctx, t)
-		rows = append(rows, others...)
-	}
 	if err != nil {
 		return nil, err
 	}

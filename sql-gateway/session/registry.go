@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
@@ -24,9 +25,10 @@ type connRegistry struct {
 	pending pendingConns
 	totals  totals
 
-	mu      sync.Mutex             // guards the fields below
-	clients map[uint64]*Session    // admitted sessions, by connection id
-	logins  map[account.Name]int64 // the number of clients by account; never 0
+	mu      sync.Mutex                    // guards the fields below
+	clients map[uint64]*Session           // admitted sessions, by connection id
+	logins  map[account.Name]int64        // the number of clients by account; never 0
+	origins map[origin]*infoschema.Logins // the connections by user and host
 	live    map[*Session]struct{}
 	quiet   map[uint64]struct{} // connections whose statements are not recorded, see Server.Connect
 	lastID  uint64              // the local part of the latest connection id
@@ -43,7 +45,7 @@ type totals struct {
 func newConnRegistry(log *slog.Logger) *connRegistry {
 	return &connRegistry{
 		log: log, clients: make(map[uint64]*Session), live: make(map[*Session]struct{}), quiet: make(map[uint64]struct{}),
-		logins: make(map[account.Name]int64),
+		logins: make(map[account.Name]int64), origins: make(map[origin]*infoschema.Logins),
 	}
 }
 
@@ -109,8 +111,42 @@ func (r *connRegistry) admit(ses *Session, globals *sysvar.Globals) error {
 	r.clients[ses.id] = ses
 	ses.process.countIn(&r.totals.running)
 	r.logins[ses.admittedAs]++
+	r.countLogin(ses)
 	r.totals.maxConnected.Store(max(r.totals.maxConnected.Load(), uint64(len(r.clients))))
 	return nil
+}
+
+// origin is a user and the host from which it connects.
+type origin struct{ user, host string }
+
+// originsMax limits the origins that are counted separately. Further ones share the zero origin.
+const originsMax = 10_000
+
+// countLogin counts a client's connection for its origin. The caller holds mu.
+func (r *connRegistry) countLogin(ses *Session) {
+	if ses.isPeer() {
+		return
+	}
+	from := origin{ses.user(), ses.addr}
+	if r.origins[from] == nil && len(r.origins) >= originsMax {
+		from = origin{}
+	}
+	if r.origins[from] == nil {
+		r.origins[from] = &infoschema.Logins{User: from.user, Host: from.host}
+	}
+	ses.counted = r.origins[from]
+	ses.counted.Current++
+	ses.counted.Total++
+}
+
+// loginCounts returns the numbers of connections by origin.
+func (r *connRegistry) loginCounts() (list []infoschema.Logins) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, l := range r.origins {
+		list = append(list, *l)
+	}
+	return list
 }
 
 // checkLimits rejects a session that would exceed max_connections or max_user_connections. The caller holds mu.
@@ -146,6 +182,9 @@ func (r *connRegistry) unregister(ses *Session) {
 	ses.process.countIn(nil)
 	if r.clients[ses.id] == ses {
 		delete(r.clients, ses.id)
+		if ses.counted != nil {
+			ses.counted.Current--
+		}
 		if r.logins[ses.admittedAs]--; r.logins[ses.admittedAs] == 0 {
 			delete(r.logins, ses.admittedAs)
 		}

@@ -3,6 +3,7 @@ package session
 import (
 	"errors"
 	"strings"
+	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
@@ -96,6 +97,10 @@ func (t tables) historicalTable(schema *schema.Snapshot, db, name string) (*sche
 
 // use takes a shared metadata lock on def, and waits for it up to lock_wait_timeout.
 func (t tables) use(def *schema.Table) error {
+	if t.e.s.txn.TryUse(def) {
+		return nil
+	}
+	defer t.recordWait(def, time.Now())
 	wait := t.e.s.vars.At(sysvar.LockWaitTimeout).Seconds()
 	return planError(t.e.s.txn.Use(t.e.ctx, def, wait))
 }

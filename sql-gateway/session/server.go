@@ -175,6 +175,7 @@ func NewServer(cfg Config) (*Server, error) {
 		return nil, err
 	}
 	s.readModule = s.catalog.Module
+	s.stats.tables.Exists = func(table int64) bool { return s.catalog.Current().EntryByID(table) != nil }
 	s.tableLocks = &tableLockers{catalog: s.catalog, tasks: s.tasks, log: s.log}
 	s.governor = resourcegroup.New(resourcegroup.Options{Now: time.Now, Sleep: clock.Sleep, Logger: s.log})
 	s.txns = &transaction.Gateway{

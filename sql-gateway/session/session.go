@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/ddl"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/observe/audit"
@@ -22,6 +23,8 @@ import (
 type Session struct {
 	// admittedAs is the account that logged in, which stored programs do not change. connRegistry.mu guards it.
 	admittedAs account.Name
+	// counted is the entry of connRegistry.origins that includes this connection, or nil. connRegistry.mu guards it.
+	counted *infoschema.Logins
 
 	clientInfo
 	identity
@@ -50,6 +53,8 @@ type Session struct {
 	groups    resourceGroups
 	txn       *transaction.State
 	temporary ddl.TemporaryTables
+	// instanceUnlock releases the lock of LOCK INSTANCE FOR BACKUP. It is nil if the session does not hold that lock.
+	instanceUnlock func()
 	diagnostics
 	process process
 	// admission belongs to the outermost query or DML statement that is running, or is nil.
@@ -221,6 +226,7 @@ func (s *Session) Reset(ctx context.Context) error {
 	s.txn.Reset()
 	s.dropTemporary()
 	s.srv.locks.ReleaseAll(s.id)
+	s.unlockInstance()
 	s.initIdentity()
 	s.setDefaults()
 	return errors.Join(ctx.Err(), s.srv.tableLocks.unlock(ctx, s.id))
@@ -266,6 +272,7 @@ func (s *Session) Close() {
 	s.txn.Rollback()
 	s.dropTemporary()
 	s.srv.locks.ReleaseAll(s.id)
+	s.unlockInstance()
 	s.srv.tableLocks.unlockClosed(s.id)
 	s.srv.conns.unregister(s)
 }

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/deadlock"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/show"
@@ -65,9 +67,6 @@ func (src source) Processes() []infoschema.Process {
 	}
 	return out
 }
-
-// MetadataLocks implements infoschema.Activity.
-func (src source) MetadataLocks() []catalog.MetadataLock { return src.e.s.srv.catalog.Locks().List() }
 
 // Variables implements infoschema.Source.
 func (src source) Variables(global bool) [][2]string {
@@ -165,3 +164,23 @@ func (src source) NextAutoInc(ctx context.Context, t *schema.Table) (uint64, err
 
 // PlanContext implements show.Source.
 func (src source) PlanContext() *planner.Context { return src.e.planContext() }
+
+// CheckView implements show.Source. It plans the view without locks or reads, and ignores errors other than 1356.
+func (src source) CheckView(view *schema.Table) error {
+	c := src.e.planContext()
+	c.Schema, c.Records, c.Count = unlockedTables{tables(src)}, nil, nil
+	_, err := planner.Optimize(c, selectAll(&ast.TableName{Schema: ast.NewCIStr(view.DB), Name: ast.NewCIStr(view.Name)}))
+	if err != nil && codeOf(src.e.ctx, err) == mysql.ErrViewInvalid {
+		return err
+	}
+	return nil
+}
+
+// unlockedTables resolves the names of permanent tables without metadata locks, for a plan that does not run.
+type unlockedTables struct{ tables }
+
+// Table implements planner.Schema.
+func (t unlockedTables) Table(db, name string) (*schema.Table, error) {
+	def, err := t.e.s.txn.Schema().Table(cmp.Or(db, t.e.s.db), name)
+	return def, planError(err)
+}

@@ -12,6 +12,7 @@ import (
 type statementStats struct {
 	started   time.Time
 	insight   *insight.Recorder // statement summaries, metrics and the slow log
+	tables    insight.TableUsage
 	queries   atomic.Uint64
 	deadlocks deadlockHistory
 	redact    atomic.Bool // tidb_redact_log: logs show ? in place of literals

@@ -56,6 +56,9 @@ func (src source) Status(global bool) [][2]string {
 		"Uptime":               strconv.Itoa(int(time.Since(srv.stats.started).Seconds())),
 	}
 	vars["Compression_algorithm"] = s.conn.Compression()
+	for _, pages := range []string{"total", "free", "dirty"} { // there is no buffer pool, and tools compute with these
+		vars["Innodb_buffer_pool_pages_"+pages] = "0"
+	}
 	for kind, name := range commandNames {
 		vars["Com_"+name] = number(counts[kind])
 	}

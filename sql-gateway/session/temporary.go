@@ -32,7 +32,11 @@ func (s *Session) dropTemporary() {
 // so temporary tables never appear in listings.
 func (e *execution) schema() *schema.Snapshot {
 	now := e.s.txn.Schema()
-	if stmt, ok := e.node.(*ast.ShowStmt); ok && stmt.Table != nil {
+	node := e.node
+	if describe, ok := node.(*ast.ExplainStmt); ok {
+		node = describe.Stmt
+	}
+	if stmt, ok := node.(*ast.ShowStmt); ok && stmt.Table != nil {
 		if t, err := e.s.temporaryTable(stmt.Table.Schema.O, stmt.Table.Name.O); err == nil && t != nil {
 			return now.With(t)
 		}

@@ -43,10 +43,12 @@ func (src source) sees(user string) bool {
 // visibleRows returns a filter for the rows of t that other gateways have sent. Rows about other users require the PROCESS
 // privilege.
 func (src source) visibleRows(t *schema.Table) func(infoschema.Row) bool {
-	at := slices.IndexFunc(t.Columns, func(c *schema.Column) bool { return c.Name == "USER" || c.Name == "SAMPLE_USER" })
+	at := slices.IndexFunc(t.Columns, func(c *schema.Column) bool {
+		return c.Name == "USER" || c.Name == "SAMPLE_USER" || c.Name == "PROCESSLIST_USER"
+	})
 	return func(row infoschema.Row) bool {
 		if at < 0 {
-			return true // checkProcess has already required PROCESS
+			return true // checkProcess has required PROCESS, or package infoschema filters by connection or table
 		}
 		user, _ := row[at].(string)
 		return src.sees(user)
@@ -61,8 +63,11 @@ var needProcess = map[string]bool{
 	"tidb_hot_regions": true, "data_lock_waits": true,
 }
 
-// checkProcess returns an error if t requires the PROCESS privilege and the account lacks it.
+// checkProcess returns an error if t requires PROCESS or another global privilege, and the account lacks it.
 func (src source) checkProcess(t *schema.Table) error {
+	if need := infoschema.Needs(t); need != 0 && !src.Access().Has(need) {
+		return privilege.Lacks(need.Names()[0])
+	}
 	if t.DB != infoschema.Name || !needProcess[strings.ToLower(t.Name)] || src.Access().Has(account.Process) {
 		return nil
 	}

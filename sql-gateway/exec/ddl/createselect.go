@@ -98,7 +98,11 @@ func (s *Statement) columnFor(f planner.Field) (*schema.Column, error) {
 		if err != nil {
 			return nil, err
 		}
-		if from := t.Column(f.OrigName); from != nil && !t.Virtual && t.View == nil {
+		from := t.Column(f.OrigName)
+		if from != nil && !t.Virtual && from.Type.Tp == column.TypeLongLong && f.Type.Tp == column.TypeLongLong {
+			col.Type.Tp = column.TypeLongLong // a display width does not limit a column's values
+		}
+		if from != nil && !t.Virtual && t.View == nil {
 			like := *from
 			like.Name, like.Type = f.Name, col.Type
 			if from.Type.Flag&column.FlagAutoIncr == 0 {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
@@ -54,12 +55,42 @@ func replicaStatus(ctx context.Context, q *request, t *Result) error {
 	return err
 }
 
-func replicaRow(s *replica.Status, now time.Time) []any {
+// currentState returns the state of a channel's current run, and whether that run is alive.
+func currentState(s *replica.Status, now time.Time) (state replica.State, alive bool) {
 	ch, state := s.Channel, s.State
 	if state.Generation != ch.Generation { // START REPLICA clears the errors of the previous run
 		state.IOError, state.SQLError = nil, nil
 	}
-	alive := ch.Run && state.Generation == ch.Generation && now.Sub(state.Updated) < maxStatusAge
+	return state, ch.Run && state.Generation == ch.Generation && now.Sub(state.Updated) < maxStatusAge
+}
+
+// ChannelOf returns the status of a channel for performance_schema.
+func ChannelOf(s *replica.Status, now time.Time) infoschema.Channel {
+	service := func(on bool, f *replica.Failure) infoschema.ChannelService {
+		out := infoschema.ChannelService{State: "OFF"}
+		if on {
+			out.State = "ON"
+		}
+		if f != nil {
+			out.ErrorCode, out.ErrorMessage, out.ErrorTime = int64(f.Code), f.Message, f.Time
+		}
+		return out
+	}
+	ch := s.Channel
+	state, alive := currentState(s, now)
+	out := infoschema.Channel{
+		Name: ch.Name, Host: ch.Host, Port: ch.Port, User: ch.User, AutoPosition: ch.AutoPosition, SourceUUID: state.ServerUUID,
+		Receiver: service(alive && state.Connected, state.IOError), Applier: service(alive && state.Applying, state.SQLError),
+	}
+	if out.Receiver.State == "OFF" && ch.Run && !s.HasFailed() {
+		out.Receiver.State = "CONNECTING"
+	}
+	return out
+}
+
+func replicaRow(s *replica.Status, now time.Time) []any {
+	ch := s.Channel
+	state, alive := currentState(s, now)
 	read := state.Read
 	if read.File == "" {
 		read = s.Applied

@@ -118,13 +118,21 @@ func columns(_ context.Context, q *request, t *Result) error {
 	if err != nil {
 		return err
 	}
+	if tbl.View != nil {
+		if err := q.CheckView(tbl); err != nil {
+			return err
+		}
+	}
 	for _, c := range tbl.Named() {
 		privileges, ok := infoschema.PrivilegesOn(q.Access(), tbl, c)
 		if !ok || q.stmt.Column != nil && !strings.EqualFold(q.stmt.Column.Name.L, c.Name) {
 			continue
 		}
 		typ, null := schema.TypeString(c.Type), infoschema.YesNo(c.Type.Flag&column.FlagNotNull == 0)
-		key, def, extra := infoschema.KeyOf(c), infoschema.DefaultOf(c), infoschema.ExtraOf(c)
+		key, def, extra := infoschema.KeyOf(c), infoschema.DefaultOf(c), any(infoschema.ExtraOf(c))
+		if extra == "" && schema.IsTemporary(tbl.ID) {
+			extra = nil // as in MySQL
+		}
 		if q.stmt.Full {
 			t.Add(c.Name, typ, orNull(schema.CollationName(c.Type)), null, key, def, extra, privileges, c.Comment)
 		} else {
@@ -200,6 +208,9 @@ func createView(_ context.Context, q *request, t *Result) error {
 	v, err := q.table()
 	if err != nil {
 		return err
+	}
+	if v.View == nil && v.Virtual {
+		v = infoschema.AsView(v)
 	}
 	if v.View == nil {
 		return sqlerr.New(mysql.ErrWrongObject, v.DB, v.Name, "VIEW")

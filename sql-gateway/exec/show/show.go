@@ -44,6 +44,8 @@ type Source interface {
 	Configs(ctx context.Context) ([]instances.Config, error)
 	// Module returns the WebAssembly module with a digest.
 	Module(ctx context.Context, digest string) ([]byte, error)
+	// CheckView returns error 1356 if a view refers to a table, column or function that no longer exists.
+	CheckView(view *schema.Table) error
 	// PlanContext returns the context for planning the LIKE and WHERE expressions.
 	PlanContext() *planner.Context
 }

@@ -327,6 +327,17 @@ func (c *Catalog) lockTable(ctx context.Context, db string, stmt *ast.AlterTable
 
 // RenameTables runs RENAME TABLE: the pairs of names in their order, as one change.
 func (c *Catalog) RenameTables(ctx context.Context, db string, pairs []*ast.TableToTable) error {
+	queued, err := c.queueRename(ctx, db, pairs)
+	if err == nil {
+		err = c.renameTables(ctx, db, pairs)
+	}
+	if err != nil && queued {
+		c.leaveQueue(ctx)
+	}
+	return err
+}
+
+func (c *Catalog) renameTables(ctx context.Context, db string, pairs []*ast.TableToTable) error {
 	find := func(s *schema.Snapshot) ([]*schema.Table, error) {
 		tables, err := s.Clone().RenameAll(db, pairs)
 		return s.WithRelated(tables), err
@@ -343,6 +354,6 @@ func (c *Catalog) RenameTables(ctx context.Context, db string, pairs []*ast.Tabl
 				return err
 			}
 		}
-		return nil
+		return e.unlockTables(pendingLocks(ctx))
 	})
 }

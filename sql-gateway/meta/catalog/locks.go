@@ -28,6 +28,8 @@ type Locks struct {
 	shares uint64 // how often a table was shared
 	// epoch is that of the lease which holders begin under.
 	epoch func() int64
+	// outside are the statements that wait for a lock of LOCK TABLES, which is part of the schema.
+	outside map[*MetadataLock]struct{}
 }
 
 type tableLock struct {
@@ -47,7 +49,7 @@ type LockHolder struct {
 }
 
 func newLocks(epoch func() int64) *Locks {
-	return &Locks{tables: make(map[int64]*tableLock), epoch: epoch}
+	return &Locks{tables: make(map[int64]*tableLock), epoch: epoch, outside: make(map[*MetadataLock]struct{})}
 }
 
 // NewHolder makes a holder for the session of a connection.
@@ -119,6 +121,9 @@ func (l *Locks) admit(ctx context.Context, h *LockHolder, id int64) (*tableLock,
 		delete(t.arriving, h)
 		if err != nil {
 			l.forget(id)
+			if id == InstanceID {
+				return nil, blockedBy(err, "LOCK INSTANCE FOR BACKUP was run by", change.conn)
+			}
 			return nil, blockedBy(err, "the table is changed by", change.conn)
 		}
 	}
@@ -345,10 +350,42 @@ func (l *Locks) List() (out []MetadataLock) {
 			out = append(out, MetadataLock{id, h.conn, false, false})
 		}
 	}
+	for request := range l.outside {
+		out = append(out, *request)
+	}
 	slices.SortFunc(out, func(a, b MetadataLock) int {
 		return cmp.Or(cmp.Compare(a.TableID, b.TableID), cmp.Compare(a.Conn, b.Conn))
 	})
 	return out
+}
+
+// listWaiting adds a request to the result of List until done is called.
+func (l *Locks) listWaiting(request MetadataLock) (done func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.outside[&request] = struct{}{}
+	return func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		delete(l.outside, &request)
+	}
+}
+
+// waitsFor reports whether the schema change of connection changer waits for a table that the transaction of conn uses.
+func (l *Locks) waitsFor(changer, conn uint64) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, t := range l.tables {
+		if !slices.ContainsFunc(t.waiting, func(r *lockRequest) bool { return r.conn == changer }) {
+			continue
+		}
+		for h := range t.shared {
+			if h.conn == conn {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // connsNamed bounds the connections that an error names.

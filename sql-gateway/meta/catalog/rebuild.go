@@ -355,6 +355,7 @@ func (e *edit) replaceTable(job *Job, fresh *schema.Table) error {
 			return err
 		}
 	}
+	fresh.Locks = old.Locks // they may have changed while the job ran
 	e.next.PutTable(fresh)
 	e.next.FollowAltered(old, fresh)
 	if n := job.Rename; n != nil {

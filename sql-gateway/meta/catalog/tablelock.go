@@ -5,7 +5,10 @@ import (
 	"context"
 	"slices"
 
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
 // WantedLock is one table in a LOCK TABLES statement.
@@ -59,34 +62,53 @@ func (ch *schemaChanger) UnlockTables(ctx context.Context, over func(schema.Tabl
 	if !slices.ContainsFunc(ch.schemas.Current().TablesWith(schema.HasLocks), held) {
 		return nil
 	}
-	return ch.change(ctx, nil, func(e *edit) error {
-		for _, t := range e.next.TablesWith(schema.HasLocks) {
-			if !held(t) {
-				continue
-			}
-			free := t.Clone()
-			if free.Locks = slices.DeleteFunc(slices.Clone(t.Locks), over); len(free.Locks) == 0 {
-				free.Locks = nil
-			}
-			if err := e.putTable(free); err != nil {
-				return err
-			}
+	return ch.change(changes.WithChange(ctx, nil), nil, func(e *edit) error { return e.unlockTables(over) })
+}
+
+// unlockTables removes the table locks that over selects.
+func (e *edit) unlockTables(over func(schema.TableLock) bool) error {
+	for _, t := range e.next.TablesWith(schema.HasLocks) {
+		if !slices.ContainsFunc(t.Locks, over) {
+			continue
 		}
-		return nil
-	})
+		free := t.Clone()
+		if free.Locks = slices.DeleteFunc(slices.Clone(t.Locks), over); len(free.Locks) == 0 {
+			free.Locks = nil
+		}
+		if err := e.putTable(free); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // AwaitTableLock waits until no table lock of another connection prevents conn from reading a table, or from writing it if writes
-// is set. It releases the locks of gateways whose lease has expired.
+// is set. It releases the locks of gateways whose lease has expired. The error is 1213 if the lock is that of a RENAME TABLE which
+// waits for the transaction of conn.
 func (ch *schemaChanger) AwaitTableLock(ctx context.Context, id int64, conn uint64, writes bool) error {
+	request := MetadataLock{TableID: id, Conn: conn}
+	return ch.awaitUnlocked(ctx, request, func(t *schema.Table) *schema.TableLock { return t.LockedFor(conn, writes) })
+}
+
+// awaitUnlocked waits until blocker returns nil for the table of a request. Meanwhile, the request is listed with the metadata
+// locks.
+func (ch *schemaChanger) awaitUnlocked(
+	ctx context.Context, request MetadataLock, blocker func(*schema.Table) *schema.TableLock,
+) error {
 	for polls := 0; ; polls++ {
-		t := ch.schemas.Current().ByID(id)
+		t := ch.schemas.Current().ByID(request.TableID)
 		if t == nil {
 			return nil
 		}
-		l := t.LockedFor(conn, writes)
+		l := blocker(t)
 		if l == nil {
 			return nil
+		}
+		if polls == 0 {
+			defer ch.leases.locks.listWaiting(request)()
+		}
+		if l.Pending && ch.leases.locks.waitsFor(l.Conn, request.Conn) {
+			return schema.NewError(mysql.ErrLockDeadlock)
 		}
 		if polls%leaseCheckPolls == 0 {
 			gone, err := ch.leases.leaseExpired(ctx, l.Gateway)
@@ -117,12 +139,21 @@ func withTableLocks(ctx context.Context, writes map[int64]bool) context.Context 
 	return context.WithValue(ctx, tableLocksKey{}, writes)
 }
 
+// conflictingLock returns a function that finds a table lock of another connection which conflicts with the change under ctx.
+// Pending locks do not block DDL, so that two RENAME TABLE statements cannot wait for each other.
+func conflictingLock(ctx context.Context) func(*schema.Table) *schema.TableLock {
+	wait, _ := ctx.Value(lockWaitKey{}).(lockWait)
+	if wanted, locks := ctx.Value(tableLocksKey{}).(map[int64]bool); locks {
+		return func(t *schema.Table) *schema.TableLock { return t.LockedFor(wait.conn, wanted[t.ID]) }
+	}
+	return func(t *schema.Table) *schema.TableLock { return t.HeldAgainst(wait.conn, true) }
+}
+
 // awaitTableLocks waits for the table locks of other connections that conflict with a change.
 func (ch *schemaChanger) awaitTableLocks(ctx context.Context, ids []int64) error {
 	wait, _ := ctx.Value(lockWaitKey{}).(lockWait)
-	wanted, locks := ctx.Value(tableLocksKey{}).(map[int64]bool)
 	for _, id := range ids {
-		if err := ch.AwaitTableLock(ctx, id, wait.conn, !locks || wanted[id]); err != nil {
+		if err := ch.awaitUnlocked(ctx, MetadataLock{TableID: id, Conn: wait.conn, Exclusive: true}, conflictingLock(ctx)); err != nil {
 			return err
 		}
 	}
@@ -131,11 +162,9 @@ func (ch *schemaChanger) awaitTableLocks(ctx context.Context, ids []int64) error
 
 // lockedAgain reports whether another connection has acquired a conflicting table lock since awaitTableLocks returned.
 func (ch *schemaChanger) lockedAgain(ctx context.Context, ids []int64) bool {
-	wait, _ := ctx.Value(lockWaitKey{}).(lockWait)
-	wanted, locks := ctx.Value(tableLocksKey{}).(map[int64]bool)
-	s := ch.schemas.Current()
+	s, conflict := ch.schemas.Current(), conflictingLock(ctx)
 	return slices.ContainsFunc(ids, func(id int64) bool {
 		t := s.ByID(id)
-		return t != nil && t.LockedFor(wait.conn, !locks || wanted[id]) != nil
+		return t != nil && conflict(t) != nil
 	})
 }

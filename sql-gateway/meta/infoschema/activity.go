@@ -55,7 +55,8 @@ type Process struct {
 	Since                time.Time // the command began
 	StartTS              uint64    // of the transaction; 0: there is none
 	Digest               *insight.Digest
-	Memory               int64 // bytes that the statement's operators hold
+	Memory               int64             // bytes that the statement's operators hold
+	Attributes           map[string]string // sent by the client when it connected; read-only
 }
 
 // activityProducers make the rows of tables about the gateway. Each has a twin for the whole cluster, whose rows begin with the

@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -18,7 +19,8 @@ const caseless = -45
 
 // Tables makes the definitions, for catalog.Options.Virtual.
 func Tables() []*schema.Table {
-	out := slices.Concat(define(Name, definitions+statusDefinitions), define(SystemName, systemDefinitions), define(PerformanceName, performanceDefinitions), sysViews())
+	out := slices.Concat(
+		define(Name, definitions+absentDefinitions), define(SystemName, systemDefinitions), performanceDefinitions(), sysViews())
 	for i, t := range out {
 		t.ID = -int64(i) - 1 // below all others that the catalog gives out, and never 0
 	}
@@ -32,18 +34,48 @@ func define(db, text string) []*schema.Table {
 		switch {
 		case line == "":
 		case line[0] != '\t':
-			out = append(out, &schema.Table{DB: db, Name: line, IntHandle: -1, Virtual: true, Charset: "utf8mb4", Collate: "utf8mb4_general_ci"})
+			out = append(out, virtualTable(db, line, ""))
 		default:
-			t := out[len(out)-1]
-			for _, def := range strings.Split(strings.Trim(line, "\t,"), ", ") {
-				name, kind, _ := strings.Cut(def, " ")
-				t.Columns = append(t.Columns, &schema.Column{
-					ID: int64(len(t.Columns)) + 1, Offset: len(t.Columns), Name: name, Type: columnType(kind),
-				})
-			}
+			addColumns(out[len(out)-1], line)
 		}
 	}
 	return out
+}
+
+// virtualTable returns a definition with the listed columns.
+func virtualTable(db, name, columns string) *schema.Table {
+	t := &schema.Table{DB: db, Name: name, IntHandle: -1, Virtual: true, Charset: "utf8mb4", Collate: "utf8mb4_general_ci"}
+	addColumns(t, columns)
+	return t
+}
+
+// addColumns appends columns, which are listed as names and types with commas between them.
+func addColumns(t *schema.Table, list string) {
+	for def := range strings.SplitSeq(list, ",") {
+		if name, kind, ok := strings.Cut(strings.TrimSpace(def), " "); ok {
+			n := len(t.Columns)
+			t.Columns = append(t.Columns, &schema.Column{ID: int64(n) + 1, Offset: n, Name: name, Type: columnType(kind)})
+		}
+	}
+}
+
+// AsView returns a system table as a view, for SHOW CREATE VIEW. Clients ask for it because the table's type is SYSTEM VIEW. No
+// query produces the rows, so the view has only the columns, like the placeholders of mysqldump.
+func AsView(t *schema.Table) *schema.Table {
+	view := virtualTable(t.DB, t.Name, "")
+	fields := make([]string, len(t.Columns))
+	for i, c := range t.Columns {
+		fields[i] = "NULL AS " + sqlquote.Identifier(c.Name)
+	}
+	view.Columns, view.View = t.Columns, systemView("SELECT "+strings.Join(fields, ","), "mysql.infoschema")
+	return view
+}
+
+func systemView(query, definer string) *schema.View {
+	return &schema.View{
+		Select: strings.Join(strings.Fields(query), " "), Charset: "utf8mb4", Collate: "utf8mb4_general_ci",
+		Definer: definer + "@localhost", Security: "INVOKER",
+	}
 }
 
 func columnType(kind string) *tipb.FieldType {

@@ -3,6 +3,7 @@
 //
 // The definitions are in tables.go in a short notation; rows come from a Source, which the session implements. Queries
 // on them go through the ordinary planner, so that joins, USING, LIKE and ORDER BY work as on any table. Strings
-// compare without regard to case, as clients expect of names here. Tables about things that this server does not have
-// (triggers, routines ...) exist and are empty.
+// compare without regard to case, as clients expect of names here. Tables about things that Scree does not have are empty.
+//
+// The package also has the databases mysql, performance_schema (see performanceTable) and sys, whose tables are views.
 package infoschema

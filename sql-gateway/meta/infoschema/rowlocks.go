@@ -8,28 +8,44 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 )
 
-// rowLockProducers maps the row lock tables of performance_schema to the functions that produce their rows, in InnoDB's terms.
-var rowLockProducers = map[string]func(context.Context, Source) ([]Row, error){
-	"data_locks":      dataLocks,
-	"data_lock_waits": dataLockPairs,
+// lockTables are the tables of performance_schema about locks. Row locks are described in InnoDB's terms.
+func lockTables() []performanceTable {
+	return []performanceTable{{
+		name: "data_locks", rows: dataLocks,
+		columns: `ENGINE s, ENGINE_LOCK_ID l, ENGINE_TRANSACTION_ID u, THREAD_ID u, OBJECT_SCHEMA s, OBJECT_NAME s, INDEX_NAME s,
+			LOCK_TYPE s, LOCK_MODE s, LOCK_STATUS s, LOCK_DATA l`,
+	}, {
+		name: "data_lock_waits", rows: dataLockPairs,
+		columns: `ENGINE s, REQUESTING_ENGINE_LOCK_ID l, REQUESTING_ENGINE_TRANSACTION_ID u, REQUESTING_THREAD_ID u,
+			BLOCKING_ENGINE_LOCK_ID l, BLOCKING_ENGINE_TRANSACTION_ID u, BLOCKING_THREAD_ID u`,
+	}, {
+		name: "metadata_locks", rows: ownMetadataLocks, gathered: true, owner: "OWNER_THREAD_ID",
+		columns: `OBJECT_TYPE s, OBJECT_SCHEMA s, OBJECT_NAME s, COLUMN_NAME s, OBJECT_INSTANCE_BEGIN u, LOCK_TYPE s, LOCK_DURATION s,
+			LOCK_STATUS s, SOURCE s, OWNER_THREAD_ID u, OWNER_EVENT_ID u`,
+	}}
 }
 
 // lockEngine is the storage engine name that MySQL reports for row locks.
 const lockEngine = "INNODB"
 
 // dataLocks returns one row per lock and one per waiting lock request.
-func dataLocks(ctx context.Context, src Source) ([]Row, error) {
+func dataLocks(ctx context.Context, r *request) error {
+	src := r.Source
 	locks, err := src.Locks(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	waits, err := src.LockWaits(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	threads := threadsOf(src)
+	threads, err := threadsOf(ctx, src)
+	if err != nil {
+		return err
+	}
 	var rows []Row
 	for _, l := range locks {
 		mode := "X,REC_NOT_GAP"
@@ -44,7 +60,8 @@ func dataLocks(ctx context.Context, src Source) ([]Row, error) {
 			rows, last = appendLock(rows, src, threads, w.Txn, w.Key, nil, "WAITING"), id
 		}
 	}
-	return rows, nil
+	r.rows = rows
+	return nil
 }
 
 // appendLock appends a row, unless the table has been dropped or is hidden from the user.
@@ -69,18 +86,27 @@ func appendLock(rows []Row, src Source, threads map[uint64]any, txn uint64, key 
 }
 
 // dataLockPairs returns one row per pair of a waiting request and a transaction that blocks it.
-func dataLockPairs(ctx context.Context, src Source) ([]Row, error) {
+func dataLockPairs(ctx context.Context, r *request) error {
+	src := r.Source
 	waits, err := src.LockWaits(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	threads := threadsOf(src)
+	threads, err := threadsOf(ctx, src)
+	if err != nil {
+		return err
+	}
 	var rows []Row
+	visible := src.Schema()
 	for _, w := range waits {
+		if k, err := tablekey.Decode(w.Key); !src.Access().Has(account.Process) && (err != nil || visible.EntryByID(k.TableID) == nil) {
+			continue // the lock IDs contain the key
+		}
 		rows = append(rows, Row{lockEngine, lockID(w.Txn, w.Key), w.Txn, threads[w.Txn],
 			lockID(w.WaitForTxn, w.Key), w.WaitForTxn, threads[w.WaitForTxn]})
 	}
-	return rows, nil
+	r.rows = rows
+	return nil
 }
 
 // lockID identifies the lock that a transaction holds or requests on a key.
@@ -88,13 +114,12 @@ func lockID(txn uint64, key []byte) string {
 	return strconv.FormatUint(txn, 10) + ":" + hex.EncodeToString(key)
 }
 
-// threadsOf maps the start timestamps of this gateway's transactions to their connection ids.
-func threadsOf(src Source) map[uint64]any {
+// threadsOf maps the start timestamps of the cluster's transactions to their connection ids.
+func threadsOf(ctx context.Context, src Source) (map[uint64]any, error) {
+	transactions, err := rowsOf(ctx, src, "CLUSTER_TIDB_TRX", "ID", "SESSION_ID")
 	threads := make(map[uint64]any)
-	for _, p := range src.Processes() {
-		if p.StartTS != 0 {
-			threads[p.StartTS] = p.ID
-		}
+	for _, t := range transactions {
+		threads[unsigned(t[0])] = t[1]
 	}
-	return threads
+	return threads, err
 }

@@ -33,6 +33,10 @@ type Source interface {
 	// AutoIncs tells the next AUTO_INCREMENT value of those tables among ids that have such a column.
 	AutoIncs(ctx context.Context, ids []int64) (next func(*schema.Table) uint64, err error)
 	Activity
+	Performance
+	// PeerRows returns the rows that the other gateways have for a table about the whole cluster, without those of users whom the
+	// reader may not see. It warns of gateways that do not respond.
+	PeerRows(ctx context.Context, t *schema.Table) ([]Row, error)
 	// LockWaits are the lock requests that wait.
 	LockWaits(ctx context.Context) ([]*deadlock.WaitForEntry, error)
 	// Locks are those on keys of tables.
@@ -64,10 +68,7 @@ func Rows(ctx context.Context, t *schema.Table, src Source, filter schema.NameFi
 		}
 		return systemRows(t, src, filter), nil
 	case PerformanceName:
-		if producer := rowLockProducers[t.Name]; producer != nil {
-			return producer(ctx, src)
-		}
-		return performanceProducers[t.Name](src), nil
+		return performanceRows(ctx, t, &scope{src, filter})
 	}
 	if privilegeTables[t.Name] != nil {
 		return privilegeRows(t.Name, src, filter), nil
@@ -100,10 +101,11 @@ func Rows(ctx context.Context, t *schema.Table, src Source, filter schema.NameFi
 		return nil, nil
 	}
 	rows, err := producer(src)
-	if everywhere {
-		rows = withInstance(src, rows)
+	if err != nil || !everywhere {
+		return rows, err
 	}
-	return rows, err
+	others, err := src.PeerRows(ctx, t)
+	return append(withInstance(src, rows), others...), err
 }
 
 // schemaProducers make the rows of tables about databases and tables.
@@ -134,10 +136,10 @@ var producers = map[string]func(Source) []Row{
 	"COLLATIONS":                            collations,
 	"COLLATION_CHARACTER_SET_APPLICABILITY": applicability,
 	"KEYWORDS":                              keywords,
-	"SESSION_VARIABLES":                     performanceProducers["session_variables"],
-	"GLOBAL_VARIABLES":                      performanceProducers["global_variables"],
-	"SESSION_STATUS":                        performanceProducers["session_status"],
-	"GLOBAL_STATUS":                         performanceProducers["global_status"],
+	"SESSION_VARIABLES":                     func(src Source) []Row { return variables(src.Variables(false)) },
+	"GLOBAL_VARIABLES":                      func(src Source) []Row { return variables(src.Variables(true)) },
+	"SESSION_STATUS":                        func(src Source) []Row { return variables(src.Status(false)) },
+	"GLOBAL_STATUS":                         func(src Source) []Row { return variables(src.Status(true)) },
 }
 
 // Batch puts rows into columns of the given types.

@@ -12,9 +12,9 @@ import (
 var (
 	schemaColumns = []string{
 		"TABLE_SCHEMA", "CONSTRAINT_SCHEMA", "SCHEMA_NAME", "INDEX_SCHEMA", "TRIGGER_SCHEMA", "EVENT_OBJECT_SCHEMA", "ROUTINE_SCHEMA",
-		"SPECIFIC_SCHEMA", "EVENT_SCHEMA",
+		"SPECIFIC_SCHEMA", "EVENT_SCHEMA", "OBJECT_SCHEMA",
 	}
-	tableColumns = []string{"TABLE_NAME", "EVENT_OBJECT_TABLE"}
+	tableColumns = []string{"TABLE_NAME", "EVENT_OBJECT_TABLE", "OBJECT_NAME"}
 )
 
 // InDatabase returns a filter for the rows about one database. It ignores case.

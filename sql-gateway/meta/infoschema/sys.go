@@ -1,10 +1,6 @@
 package infoschema
 
-import (
-	"strings"
-
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
-)
+import "github.com/scree-db/scree/sql-gateway/meta/schema"
 
 // SysName is the name of the database with MySQL's views for administrators. It has the commonly used views that apply to Scree,
 // without the columns for which Scree has no data.
@@ -72,18 +68,24 @@ var sysQueries = map[string]string{
 		FROM ` + indexesWithColumns + ` r JOIN ` + indexesWithColumns + ` d ON d.s = r.s AND d.t = r.t AND d.i <> r.i
 		WHERE r.i <> 'PRIMARY' AND (r.cols = d.cols AND (r.non_unique > d.non_unique OR r.non_unique = d.non_unique AND
 			IF(d.i = 'PRIMARY', '', d.i) < r.i) OR LOCATE(CONCAT(r.cols, ','), d.cols) = 1 AND r.non_unique = 1)`,
-	"statement_analysis": `SELECT DIGEST_TEXT query, SCHEMA_NAME db, EXEC_COUNT exec_count,
-		SUM_ERRORS err_count, SUM_WARNINGS warn_count,
-		SUM_LATENCY total_latency, MAX_LATENCY max_latency, AVG_LATENCY avg_latency, AVG_RESULT_ROWS rows_sent_avg, DIGEST digest,
-		FIRST_SEEN first_seen, LAST_SEEN last_seen FROM information_schema.CLUSTER_STATEMENTS_SUMMARY ORDER BY SUM_LATENCY DESC`,
+	// Latencies are in nanoseconds, as released. x$statement_analysis has MySQL's units.
+	"statement_analysis": `SELECT MIN(DIGEST_TEXT) query, SCHEMA_NAME db, CAST(SUM(EXEC_COUNT) AS SIGNED) exec_count,
+		CAST(SUM(SUM_ERRORS) AS SIGNED) err_count, CAST(SUM(SUM_WARNINGS) AS SIGNED) warn_count,
+		CAST(SUM(SUM_LATENCY) AS SIGNED) total_latency, MAX(MAX_LATENCY) max_latency, SUM(SUM_LATENCY) DIV SUM(EXEC_COUNT) avg_latency,
+		SUM(AVG_RESULT_ROWS * EXEC_COUNT) DIV SUM(EXEC_COUNT) rows_sent_avg, DIGEST digest, MIN(FIRST_SEEN) first_seen,
+		MAX(LAST_SEEN) last_seen FROM information_schema.CLUSTER_STATEMENTS_SUMMARY GROUP BY SCHEMA_NAME, DIGEST
+		ORDER BY total_latency DESC`,
 }
 
 // sysViews returns the views of the sys database.
 func sysViews() []*schema.Table {
 	list := define(SysName, sysDefinitions)
 	for _, t := range list {
-		t.View = &schema.View{Select: strings.Join(strings.Fields(sysQueries[t.Name]), " "), Charset: t.Charset, Collate: t.Collate,
-			Definer: "mysql.sys@localhost", Security: "INVOKER"}
+		t.View = systemView(sysQueries[t.Name], "mysql.sys")
+	}
+	for _, v := range performanceViews() {
+		t := virtualTable(SysName, v.name, v.columns)
+		t.View, list = systemView(v.query, "mysql.sys"), append(list, t)
 	}
 	return list
 }

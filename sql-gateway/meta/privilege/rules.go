@@ -243,6 +243,18 @@ func (c *Checker) checkAdmin(node ast.StmtNode) error {
 			return c.requireGlobal(account.Reload, "RELOAD or FLUSH_STATUS", "FLUSH_STATUS")
 		}
 		return c.requireGlobal(account.Reload, "RELOAD")
+	case *dialect.FlushListStmt:
+		for _, option := range n.List {
+			if err := c.checkAdmin(option); err != nil {
+				return err
+			}
+		}
+		return nil
+	case *dialect.InstanceLockStmt:
+		if !n.Lock {
+			return nil
+		}
+		return c.requireGlobal(account.Super, "SUPER or BACKUP_ADMIN", "BACKUP_ADMIN")
 	case *dialect.PurgeLogsStmt:
 		return c.requireGlobal(account.Super, "SUPER or BINLOG_ADMIN", "BINLOG_ADMIN")
 	case *ast.AnalyzeTableStmt:
@@ -352,7 +364,7 @@ func (c *Checker) showCreate(name *ast.TableName) error {
 	if db == "" {
 		db = c.db
 	}
-	if t, err := c.schema.Table(db, name.Name.L); err == nil && t.View != nil {
+	if t, err := c.schema.Table(db, name.Name.L); err == nil && t.View != nil && !t.Virtual {
 		return c.requireTable(name, account.Select|account.ShowView)
 	}
 	own, _ := c.access.Table(db, name.Name.L)

@@ -14,12 +14,15 @@ type TableLock struct {
 	Gateway string `json:"gateway"`
 	// Write is true for a WRITE lock, which blocks all access by other connections. A READ lock lets them read.
 	Write bool `json:"write,omitempty"`
+	// Pending is true for a RENAME TABLE that waits for the table. It blocks queries, DML and LOCK TABLES of connections that have
+	// not locked the table. Write is also set, so release 0.4.0 treats it as a WRITE lock.
+	Pending bool `json:"pending,omitempty"`
 }
 
 // LockOf returns the lock that conn holds on the table, or nil.
 func (t *Table) LockOf(conn uint64) *TableLock {
 	for i, l := range t.Locks {
-		if l.Conn == conn {
+		if l.Conn == conn && !l.Pending {
 			return &t.Locks[i]
 		}
 	}
@@ -29,8 +32,21 @@ func (t *Table) LockOf(conn uint64) *TableLock {
 // LockedFor returns another connection's lock that blocks conn from reading the table, or from writing it if writes is true. It
 // returns nil if there is none.
 func (t *Table) LockedFor(conn uint64, writes bool) *TableLock {
+	if held := t.HeldAgainst(conn, writes); held != nil || t.LockOf(conn) != nil {
+		return held
+	}
 	for i, l := range t.Locks {
-		if l.Conn != conn && (l.Write || writes) {
+		if l.Conn != conn && l.Pending {
+			return &t.Locks[i]
+		}
+	}
+	return nil
+}
+
+// HeldAgainst is LockedFor without pending locks.
+func (t *Table) HeldAgainst(conn uint64, writes bool) *TableLock {
+	for i, l := range t.Locks {
+		if l.Conn != conn && !l.Pending && (l.Write || writes) {
 			return &t.Locks[i]
 		}
 	}

@@ -117,6 +117,7 @@ var effective = []*Definition{
 	number("cte_max_recursion_depth", 1000, 0, 1<<32-1),
 	number("default_week_format", 0, 0, 7),
 	number("div_precision_increment", 4, 0, 30),
+	oneOf("explain_format", "ROW", "ROW", "TRADITIONAL", "TRADITIONAL_STRICT", "JSON", "TREE"),
 	onOff("automatic_sp_privileges", "ON").only(Global),
 	onOff("event_scheduler", "ON").only(Global),
 	number("max_sp_recursion_depth", 0, 0, 255),

@@ -74,6 +74,9 @@ func (r *Recorder) Summarise(on bool) {
 	r.summary.clear()
 }
 
+// ResetSummary empties the summary.
+func (r *Recorder) ResetSummary() { r.summary.clear() }
+
 // LimitSummary bounds the kinds of statements in the summary, and the bytes that are kept of a text.
 func (r *Recorder) LimitSummary(kinds, text int64) { r.summary.limit(int(kinds), int(text)) }
 

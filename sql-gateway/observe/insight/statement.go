@@ -27,6 +27,8 @@ type Statement struct {
 	// Code is MySQL's of the error that it ended with; 0: it succeeded.
 	Code     uint16
 	Prepared bool
+	// FullScan is set if the plan reads a table without an index.
+	FullScan bool
 	// Plan renders the plan as EXPLAIN does. It is called for slow statements and samples alone; nil: there was no plan.
 	Plan func() string
 }

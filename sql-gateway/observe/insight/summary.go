@@ -15,6 +15,7 @@ type Summary struct {
 	Digest           *Digest
 	Count            uint64
 	Errors, Warnings uint64
+	FullScans        uint64 // executions that read a table without an index
 	Latency          Spread
 	Parse, Compile   Spread
 	Process, Wait    Spread
@@ -25,8 +26,9 @@ type Summary struct {
 	Affected, Rows   Total
 	Prepared         bool
 	First, Last      time.Time
-	Sample           string // the text of the slowest
-	Plan             string // of the slowest, as far as it was slower than planAfter
+	Sample           string    // the text of the slowest
+	Sampled          time.Time // the start of the slowest
+	Plan             string    // of the slowest, as far as it was slower than planAfter
 }
 
 // Spread is a sum of times and their bounds.
@@ -103,7 +105,7 @@ func (s *summary) add(st *Statement) {
 func (k *Summary) add(st *Statement, sampleMax int) {
 	first := k.Count == 0
 	if first || st.Took > k.Latency.Max {
-		k.Sample, k.User = clip(st.Text, sampleMax), strings.Clone(st.User)
+		k.Sample, k.User, k.Sampled = clip(st.Text, sampleMax), strings.Clone(st.User), st.Begin
 		if st.Plan != nil && st.Took >= planAfter && st.Took > 2*k.Latency.Max {
 			k.Plan = st.Plan()
 		}
@@ -111,6 +113,9 @@ func (k *Summary) add(st *Statement, sampleMax int) {
 	k.Count++
 	if st.Code != 0 {
 		k.Errors++
+	}
+	if st.FullScan {
+		k.FullScans++
 	}
 	k.Warnings += uint64(st.Warnings)
 	k.Latency.add(st.Took, first)

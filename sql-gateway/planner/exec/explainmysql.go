@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/scree-db/scree/internal/sqlquote"
-	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -21,13 +20,18 @@ import (
 //
 // change is the operation of a DML statement, such as "update", and into is the target table of an INSERT. Both may be empty.
 func (q *Query) ExplainMySQL(change, into string) (string, error) {
+	return q.mysqlBlock(change, into).text()
+}
+
+// mysqlBlock describes the outermost query block of a statement.
+func (q *Query) mysqlBlock(change, into string) jsonObject {
 	x := &mysqlExplainer{}
 	block := x.block(q.Root)
 	switch {
 	case into != "":
 		block = jsonObject{
 			block[0],
-			{"table", jsonObject{{change, true}, {"table_name", into}, {"access_type", "ALL"}}},
+			{"table", targetTable(change, into)},
 			{"insert_from", block[1:]},
 		}
 	case change != "":
@@ -36,12 +40,17 @@ func (q *Query) ExplainMySQL(change, into string) (string, error) {
 	for _, s := range q.Scalars {
 		block.appendTo("optimized_away_subqueries", x.subquery(s.Plan, false))
 	}
-	return block.text()
+	return block
+}
+
+// targetTable describes the table into which a statement inserts.
+func targetTable(change, into string) jsonObject {
+	return jsonObject{{change, true}, {"table_name", into}, {"access_type", "ALL"}}
 }
 
 // ExplainInsert is ExplainMySQL for INSERT ... VALUES into the table into.
 func ExplainInsert(into string) (string, error) {
-	return jsonObject{{"select_id", 1}, {"table", jsonObject{{"insert", true}, {"table_name", into}, {"access_type", "ALL"}}}}.text()
+	return jsonObject{{"select_id", 1}, {"table", targetTable("insert", into)}}.text()
 }
 
 // text renders o as the outermost query block of a statement.
@@ -337,11 +346,11 @@ func (b *mysqlBlock) table(p *physical.Scan, f filter) jsonObject {
 	if path.Pruning != nil {
 		t.set("partitions", path.Pruning.Names())
 	}
-	t.set("access_type", accessType(path))
+	t.set("access_type", accessType(p))
 	if keys := possibleKeys(p.Scan); len(keys) > 0 {
 		t.set("possible_keys", keys)
 	}
-	if name := keyName(path); name != "" {
+	if name := keyName(p); name != "" {
 		t.set("key", name)
 		var parts, refs []string
 		for _, part := range path.Parts {
@@ -355,6 +364,7 @@ func (b *mysqlBlock) table(p *physical.Scan, f filter) jsonObject {
 		if parts != nil {
 			t.set("used_key_parts", parts)
 		}
+		t.set("key_length", strconv.Itoa(keyLength(path)))
 		if refs != nil && len(refs) == len(parts) {
 			t.set("ref", refs)
 		}
@@ -373,8 +383,9 @@ func (b *mysqlBlock) table(p *physical.Scan, f filter) jsonObject {
 	return t
 }
 
-// accessType returns MySQL's access_type for a path.
-func accessType(p *access.Path) string {
+// accessType returns MySQL's access_type for a scan.
+func accessType(scan *physical.Scan) string {
+	p := scan.Path
 	points := len(p.Parts) > 0 && p.Branches() == nil && p.Skip == nil
 	joined := false
 	for _, part := range p.Parts {
@@ -390,18 +401,19 @@ func accessType(p *access.Path) string {
 		return "ref"
 	case p.IsRestricted() || p.Skip != nil:
 		return "range"
-	case p.Index != nil:
+	case keyName(scan) != "":
 		return "index"
 	}
 	return "ALL"
 }
 
-// keyName returns the name of the index that a path uses, or "" for a full table scan.
-func keyName(p *access.Path) string {
+// keyName returns the name of the index that a scan uses to find or to order rows, or "" for a full table scan.
+func keyName(scan *physical.Scan) string {
+	p := scan.Path
 	switch {
 	case p.Index != nil:
 		return p.Index.Name
-	case (p.IsRestricted() || p.Skip != nil) && len(p.Table.HandleColumns()) > 0:
+	case (p.IsRestricted() || p.Skip != nil || scan.Order != nil) && len(p.Table.HandleColumns()) > 0:
 		return "PRIMARY"
 	}
 	return ""

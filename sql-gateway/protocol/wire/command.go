@@ -155,6 +155,8 @@ func (c *Conn) dispatch(ctx context.Context, command byte, arg []byte) error {
 		return c.statistics()
 	case mysql.ComProcessKill:
 		return c.processKill(ctx, arg)
+	case mysql.ComRefresh:
+		return c.refresh(ctx, arg)
 	case mysql.ComPing:
 		return c.done(nil)
 	case mysql.ComChangeUser:

@@ -1,0 +1,123 @@
+package infoschema
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+)
+
+// variableTables are the tables of system, status and user variables. They describe the reader's gateway or session.
+func variableTables() (tables []performanceTable) {
+	for _, name := range []string{"global_variables", "session_variables", "global_status", "session_status"} {
+		tables = append(tables, performanceTable{
+			name: name, columns: "VARIABLE_NAME s, VARIABLE_VALUE l",
+			rows: func(_ context.Context, r *request) error {
+				r.rows = producers[strings.ToUpper(name)](r.Source)
+				return nil
+			},
+		})
+	}
+	return append(tables, performanceTable{
+		name: "user_variables_by_thread", rows: userVariables, columns: "THREAD_ID u, VARIABLE_NAME s, VARIABLE_VALUE t",
+	})
+}
+
+// userVariables lists only the reader's variables. Those of other sessions may hold passwords.
+func userVariables(_ context.Context, r *request) error {
+	connection, variables := r.UserVariables()
+	for _, name := range slices.Sorted(maps.Keys(variables)) {
+		r.add(cells{"THREAD_ID": connection, "VARIABLE_NAME": name, "VARIABLE_VALUE": variables[name]})
+	}
+	return nil
+}
+
+// sessionTables are the tables of connections. A connection's thread ID is its connection ID.
+func sessionTables() []performanceTable {
+	const connections = "CURRENT_CONNECTIONS i, TOTAL_CONNECTIONS i"
+	return []performanceTable{{
+		name: "threads", rows: threads, gathered: true,
+		columns: `THREAD_ID u, NAME s, TYPE s, PROCESSLIST_ID u, PROCESSLIST_USER s, PROCESSLIST_HOST s, PROCESSLIST_DB s,
+			PROCESSLIST_COMMAND s, PROCESSLIST_TIME i, PROCESSLIST_STATE s, PROCESSLIST_INFO t, PARENT_THREAD_ID u, ROLE s,
+			INSTRUMENTED s, HISTORY s, CONNECTION_TYPE s, THREAD_OS_ID u, RESOURCE_GROUP s, CONTROLLED_MEMORY u`,
+	}, {
+		name: "processlist", rows: processes, gathered: true,
+		columns: "ID u, USER s, HOST s, DB s, COMMAND s, TIME i, STATE s, INFO t, EXECUTION_ENGINE s",
+	}, {
+		name: "events_statements_current", rows: runningStatements, gathered: true, owner: "THREAD_ID",
+		columns: "THREAD_ID u, EVENT_ID u, EVENT_NAME s, TIMER_WAIT u, SQL_TEXT t, DIGEST s, DIGEST_TEXT t, CURRENT_SCHEMA s",
+	}, {
+		name: "session_connect_attrs", rows: connectAttributes, gathered: true, owner: "PROCESSLIST_ID",
+		columns: "PROCESSLIST_ID u, ATTR_NAME s, ATTR_VALUE l, ORDINAL_POSITION i",
+	}, {
+		name: "accounts", rows: logins, gathered: true, keys: 2, columns: "USER s, HOST s, " + connections,
+	}, {
+		name: "users", rows: logins, gathered: true, keys: 1, columns: "USER s, " + connections,
+	}, {
+		name: "hosts", rows: logins, gathered: true, keys: 1, needs: account.Process, columns: "HOST s, " + connections,
+	}}
+}
+
+func threads(_ context.Context, r *request) error {
+	for _, p := range r.Processes() {
+		r.add(cells{
+			"THREAD_ID": p.ID, "NAME": "thread/sql/one_connection", "TYPE": "FOREGROUND", "PROCESSLIST_ID": p.ID,
+			"PROCESSLIST_USER": p.User, "PROCESSLIST_HOST": p.Host, "PROCESSLIST_DB": textOrNull(p.DB), "PROCESSLIST_COMMAND": p.Command,
+			"PROCESSLIST_TIME": int64(time.Since(p.Since) / time.Second), "PROCESSLIST_STATE": textOrNull(p.State),
+			"PROCESSLIST_INFO": textOrNull(p.Info), "INSTRUMENTED": "YES", "HISTORY": "NO", "CONTROLLED_MEMORY": p.Memory,
+		})
+	}
+	return nil
+}
+
+func processes(_ context.Context, r *request) error {
+	for _, p := range r.Processes() {
+		r.add(cells{
+			"ID": p.ID, "USER": p.User, "HOST": p.Host, "DB": textOrNull(p.DB), "COMMAND": p.Command,
+			"TIME": int64(time.Since(p.Since) / time.Second), "STATE": p.State, "INFO": textOrNull(p.Info), "EXECUTION_ENGINE": "PRIMARY",
+		})
+	}
+	return nil
+}
+
+func runningStatements(_ context.Context, r *request) error {
+	for _, p := range r.Processes() {
+		if p.Digest != nil {
+			r.add(cells{
+				"THREAD_ID": p.ID, "EVENT_ID": uint64(1), "EVENT_NAME": statementInstrument, "TIMER_WAIT": picoseconds(time.Since(p.Since)),
+				"SQL_TEXT": p.Info, "DIGEST": p.Digest.Hash, "DIGEST_TEXT": p.Digest.Text, "CURRENT_SCHEMA": textOrNull(p.DB),
+			})
+		}
+	}
+	return nil
+}
+
+// connectAttributes lists the attributes of a connection by name, because their original order is not kept.
+func connectAttributes(_ context.Context, r *request) error {
+	for _, p := range r.Processes() {
+		for i, name := range slices.Sorted(maps.Keys(p.Attributes)) {
+			r.add(cells{
+				"PROCESSLIST_ID": p.ID, "ATTR_NAME": strings.ToValidUTF8(name, "?"),
+				"ATTR_VALUE": strings.ToValidUTF8(p.Attributes[name], "?"), "ORDINAL_POSITION": int64(i),
+			})
+		}
+	}
+	return nil
+}
+
+// Logins counts the connections of a user from a host. Both names are empty for the sum of those that exceed the gateway's limit.
+type Logins struct {
+	User, Host     string
+	Current, Total uint64
+}
+
+func logins(_ context.Context, r *request) error {
+	for _, l := range r.Logins() {
+		r.add(cells{"USER": textOrNull(l.User), "HOST": textOrNull(l.Host), "CURRENT_CONNECTIONS": l.Current,
+			"TOTAL_CONNECTIONS": l.Total})
+	}
+	return nil
+}

@@ -1,0 +1,51 @@
+package dialect
+
+import "github.com/pingcap/tidb/pkg/parser/ast"
+
+func init() { extend(statement("flush", parseFlushList)) }
+
+// FlushListStmt is FLUSH with several options, or with one that the parser lacks. It embeds the first option.
+type FlushListStmt struct {
+	*ast.FlushStmt
+	List []*ast.FlushStmt
+}
+
+// flushOptions maps the first word of an option to the parser's statement with the same effect. As in MySQL, TABLES cannot be part
+// of a list.
+var flushOptions = map[string]ast.FlushStmt{
+	"PRIVILEGES":      {Tp: ast.FlushPrivileges},
+	"USER_RESOURCES":  {Tp: ast.FlushPrivileges}, // resets the hourly quotas
+	"STATUS":          {Tp: ast.FlushStatus},
+	"HOSTS":           {Tp: ast.FlushHosts},
+	"OPTIMIZER_COSTS": {Tp: ast.FlushNone}, // there are no cost tables
+	"LOGS":            {Tp: ast.FlushLogs, LogType: ast.LogTypeDefault},
+	"BINARY":          {Tp: ast.FlushLogs, LogType: ast.LogTypeBinary},
+	"ENGINE":          {Tp: ast.FlushLogs, LogType: ast.LogTypeEngine},
+	"ERROR":           {Tp: ast.FlushLogs, LogType: ast.LogTypeError},
+	"GENERAL":         {Tp: ast.FlushLogs, LogType: ast.LogTypeGeneral},
+	"SLOW":            {Tp: ast.FlushLogs, LogType: ast.LogTypeSlow},
+	"RELAY":           {Tp: ast.FlushLogs, LogType: ast.LogTypeEngine}, // there is no relay log
+}
+
+// parseFlushList parses FLUSH [LOCAL | NO_WRITE_TO_BINLOG] option [, option] ...
+func parseFlushList(s *source) ast.StmtNode {
+	_ = s.Accept("local") || s.Accept("no_write_to_binlog")
+	stmt := &FlushListStmt{}
+	for more := true; more; more = s.Accept(",") {
+		word := s.OneOf("privileges", "user_resources", "status", "hosts", "optimizer_costs", "logs",
+			"binary", "engine", "error", "general", "slow", "relay")
+		option, ok := flushOptions[word]
+		if !ok {
+			return nil
+		}
+		if option.Tp == ast.FlushLogs && word != "LOGS" {
+			s.Expect("logs")
+		}
+		if word == "RELAY" {
+			s.channel()
+		}
+		stmt.List = append(stmt.List, &option)
+	}
+	stmt.FlushStmt = stmt.List[0]
+	return stmt
+}

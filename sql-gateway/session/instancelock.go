@@ -1,0 +1,72 @@
+package session
+
+import (
+	"context"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+)
+
+// lockInstance runs LOCK INSTANCE FOR BACKUP. It does not end the open transaction.
+func (e command) lockInstance() (err error) {
+	s := e.s
+	if s.instanceUnlock == nil {
+		s.instanceUnlock, err = s.srv.catalog.LockInstance(catalog.WithLockWait(e.ctx, s.id, s.vars.At(sysvar.LockWaitTimeout).Seconds()))
+	}
+	return err
+}
+
+// unlockInstance releases the lock of LOCK INSTANCE FOR BACKUP, if the session has it.
+func (s *Session) unlockInstance() {
+	if unlock := s.instanceUnlock; unlock != nil {
+		s.instanceUnlock = nil
+		unlock()
+	}
+}
+
+// shareInstance waits until no other connection holds the lock of LOCK INSTANCE FOR BACKUP, and makes that statement wait until
+// release is called. DDL calls it before it takes any other lock.
+func (e *execution) shareInstance() (release func(), err error) {
+	s := e.s
+	if s.instanceUnlock != nil || s.changesOnlyTemporary(e.node) {
+		return func() {}, nil
+	}
+	locks := s.srv.catalog.Locks()
+	holder := locks.NewHolder(s.id)
+	release = func() { locks.Release(holder) }
+	if locks.TryShare(holder, catalog.InstanceID) {
+		return release, nil
+	}
+	if err := s.txn.Commit(e.ctx); err != nil { // DDL commits anyway, and must not wait with the transaction's locks
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(e.ctx, s.vars.At(sysvar.LockWaitTimeout).Seconds())
+	defer cancel()
+	return release, locks.Share(ctx, holder, catalog.InstanceID)
+}
+
+// changesOnlyTemporary reports whether a DDL statement affects only the session's temporary tables.
+func (s *Session) changesOnlyTemporary(node ast.StmtNode) bool {
+	switch stmt := node.(type) {
+	case *ast.CreateTableStmt:
+		return stmt.TemporaryKeyword == ast.TemporaryLocal
+	case *ast.DropTableStmt:
+		for _, name := range stmt.Tables {
+			if stmt.TemporaryKeyword != ast.TemporaryLocal && (stmt.IsView || !s.isTemporary(name)) {
+				return false
+			}
+		}
+		return true
+	case *ast.AlterTableStmt:
+		return s.isTemporary(stmt.Table)
+	case *ast.TruncateTableStmt:
+		return s.isTemporary(stmt.Table)
+	case *ast.CreateIndexStmt:
+		return s.isTemporary(stmt.Table)
+	case *ast.DropIndexStmt:
+		return s.isTemporary(stmt.Table)
+	}
+	return false
+}

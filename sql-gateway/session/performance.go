@@ -1,0 +1,97 @@
+package session
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
+	"github.com/scree-db/scree/sql-gateway/exec/show"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
+)
+
+// This file provides the session's and the gateway's state to the tables of performance_schema.
+
+// MetadataLocks implements infoschema.Activity.
+func (src source) MetadataLocks() []catalog.MetadataLock {
+	return src.e.s.srv.catalog.Locks().List()
+}
+
+// OwnsConnection implements infoschema.Performance.
+func (src source) OwnsConnection(id uint64) bool {
+	return id == 0 || id>>localIDBits == uint64(src.e.s.srv.cluster.member.Number())
+}
+
+// ForPeer implements infoschema.Performance.
+func (src source) ForPeer() bool { return src.e.s.isPeer() }
+
+// TableUsage implements infoschema.Performance.
+func (src source) TableUsage() *insight.TableUsage { return &src.e.s.srv.stats.tables }
+
+// Logins implements infoschema.Performance.
+func (src source) Logins() []infoschema.Logins {
+	return slices.DeleteFunc(src.e.s.srv.conns.loginCounts(), func(l infoschema.Logins) bool { return !src.sees(l.User) })
+}
+
+// UserVariables implements infoschema.Performance.
+func (src source) UserVariables() (connection uint64, values map[string]any) {
+	values = make(map[string]any)
+	for name, v := range src.e.s.userVars {
+		if values[name] = nil; !v.val.IsNull() {
+			values[name] = string(v.val.AppendText(nil, v.ft))
+		}
+	}
+	return src.e.s.id, values
+}
+
+// Channels implements infoschema.Performance.
+func (src source) Channels(ctx context.Context) ([]infoschema.Channel, error) {
+	list, err := src.Replication(ctx)
+	channels := make([]infoschema.Channel, len(list))
+	for i := range list {
+		channels[i] = show.ChannelOf(&list[i], time.Now())
+	}
+	return channels, err
+}
+
+// truncatedSummary returns the table of a TRUNCATE TABLE if that resets a summary of performance_schema, and nil otherwise.
+func (e *execution) truncatedSummary() *schema.Table {
+	stmt, ok := e.node.(*ast.TruncateTableStmt)
+	if !ok {
+		return nil
+	}
+	t, err := e.s.srv.catalog.Current().Table(cmp.Or(stmt.Table.Schema.O, e.s.db), stmt.Table.Name.O)
+	if err != nil || !infoschema.CanReset(t) {
+		return nil
+	}
+	return t
+}
+
+// resetSummary resets a summary at all gateways.
+func (e *execution) resetSummary(t *schema.Table) error {
+	if err := e.s.txn.Commit(e.ctx); err != nil {
+		return err
+	}
+	infoschema.Reset(t, source{e})
+	if e.s.isPeer() {
+		return nil
+	}
+	truncate := "TRUNCATE TABLE " + sqlquote.Identifier(t.DB) + "." + sqlquote.Identifier(t.Name)
+	failed, err := e.s.srv.cluster.askPeers(e.ctx, time.UTC, func(ctx context.Context, _ coordination.Gateway, conn *sql.Conn) error {
+		_, err := conn.ExecContext(ctx, truncate)
+		return err
+	})
+	return errors.Join(append(failed, err)...)
+}
+
+// ResetStatements implements infoschema.Performance.
+func (src source) ResetStatements() { src.e.s.srv.stats.insight.ResetSummary() }

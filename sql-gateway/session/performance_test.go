@@ -1,0 +1,92 @@
+package session
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/stretchr/testify/require"
+)
+
+// Every table of performance_schema and every view of sys can be read with two gateways, and has the columns that it declares.
+func TestPerformanceTablesAreReadable(t *testing.T) {
+	parallel(t)
+	c := connect(t, secondGateway(t))
+	for _, table := range lines(t, c.Conn, `select concat(table_schema, '.', table_name) from information_schema.tables
+		where table_schema in ('performance_schema', 'sys')`) {
+		rows, err := c.QueryContext(t.Context(), "select * from "+table)
+		require.NoError(t, err, table)
+		names, err := rows.Columns()
+		require.NoError(t, err)
+		require.NoError(t, rows.Close(), table)
+		require.Equal(t, lines(t, c.Conn, `select column_name from information_schema.columns
+			where concat(table_schema, '.', table_name) = ? and table_schema in ('performance_schema', 'sys')
+			order by ordinal_position`, table), names)
+	}
+}
+
+// The summaries add up the statements of all gateways, including those with cached plans, and TRUNCATE resets them everywhere.
+func TestPerformanceSummaries(t *testing.T) {
+	parallel(t)
+	c := clientsIn(t, "summed", serverOf(t), secondGateway(t))
+	do(t, c[0].Conn, "create table t (id int primary key, a int, b int, u int, key a (a), key b (b), unique key u (u))",
+		"insert into t values (1, 1, 1, 1), (2, 2, 2, 2)", "explain select * from t force index (b) where b = 1")
+	for _, conn := range c {
+		for i := range 3 {
+			lines(t, conn.Conn, "select b from t where id = ?", i)
+			lines(t, conn.Conn, fmt.Sprintf("select sum(a + b) + %d from t", i))
+		}
+	}
+	do(t, c[1].Conn, "update t force index (a) set u = 5 where a = 1", "delete from t where id = 2")
+	const usage = `select index_name, count_fetch, count_insert, count_update, count_delete
+		from performance_schema.table_io_waits_summary_by_index_usage where object_schema = 'summed' order by 1`
+	const unused = "select index_name from sys.schema_unused_indexes where object_schema = 'summed'"
+	const digests = `select count_star, sum_rows_sent, sum_no_index_used, avg_timer_wait = sum_timer_wait div 6,
+		min_timer_wait between 1 and avg_timer_wait, query_sample_timer_wait = max_timer_wait, first_seen < last_seen
+		from performance_schema.events_statements_summary_by_digest where schema_name = 'summed' and digest_text like 'select sum%'`
+	for _, conn := range c {
+		require.Equal(t, []string{"|6|1|1|1", "a|1|0|0|0", "b|0|0|0|0", "PRIMARY|7|0|0|0", "u|0|0|0|0"}, lines(t, conn.Conn, usage))
+		require.Equal(t, []string{"b"}, lines(t, conn.Conn, unused))
+		require.Equal(t, []string{"6|6|6|1|1|1|1"}, lines(t, conn.Conn, digests))
+		require.Equal(t, []string{"6"}, lines(t, conn.Conn,
+			"select exec_count from sys.statement_analysis where db = 'summed' and query like 'select sum%'"))
+	}
+	do(t, c[0].Conn, "truncate performance_schema.events_statements_summary_by_digest", "truncate performance_schema.host_cache",
+		"truncate performance_schema.table_io_waits_summary_by_index_usage")
+	require.Empty(t, lines(t, c[0].Conn, digests))
+	require.Equal(t, []string{"a", "b"}, lines(t, c[0].Conn, unused))
+}
+
+// Without PROCESS, a user sees only its own connections at all gateways, and only the tables on which it has privileges.
+func TestPerformancePrivileges(t *testing.T) {
+	parallel(t)
+	there := secondGateway(t)
+	root := clientsIn(t, "observed", there)[0]
+	do(t, root.Conn, "create table open (a int)", "create table hidden (a int)", "create user observer",
+		"grant select on observed.open to observer", "select * from hidden", "set @password = 'secret'", "begin", "select * from open")
+	defer do(t, root.Conn, "rollback", "drop user observer")
+	user, second := mustLogin(t, serverOf(t), "observer", "", "observed"), mustLogin(t, there, "observer", "", "observed")
+	do(t, second, "begin", "select * from open")
+	defer do(t, second, "rollback")
+	do(t, user, "set @mine = 1")
+	for query, want := range map[string][]string{
+		"processlist_user from performance_schema.threads":                                       {"observer", "observer"},
+		"user from performance_schema.processlist":                                               {"observer", "observer"},
+		"count(*) from performance_schema.events_statements_current":                             {"1"},
+		"count(distinct processlist_id) from performance_schema.session_connect_attrs":           {"2"},
+		"* from performance_schema.users":                                                        {"observer|2|2"},
+		"object_name from performance_schema.metadata_locks":                                     {"open"},
+		"object_name, count_fetch from performance_schema.table_io_waits_summary_by_table":       {"open|2"},
+		"variable_name, variable_value from performance_schema.user_variables_by_thread limit 5": {"mine|1"},
+	} {
+		require.Equal(t, want, lines(t, user, "select "+query), query)
+	}
+	for _, statement := range []string{
+		"select * from performance_schema.events_statements_summary_by_digest", "select * from sys.x$statement_analysis",
+		"select * from performance_schema.hosts", "select * from performance_schema.replication_connection_status",
+		"lock instance for backup", "flush status, logs",
+	} {
+		refused(t, user, mysql.ErrSpecificAccessDenied, "Access denied", statement)
+	}
+	refused(t, user, mysql.ErrTableaccessDenied, "DROP", "truncate performance_schema.table_io_waits_summary_by_table")
+}

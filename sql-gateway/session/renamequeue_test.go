@@ -1,0 +1,115 @@
+package session
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/stretchr/testify/require"
+)
+
+// clientsIn returns a connection to each of the gateways, which uses a new database.
+func clientsIn(t *testing.T, name string, gateways ...*Server) (clients []*client) {
+	t.Helper()
+	admin := connect(t, serverOf(t))
+	admin.exec(t, "create database "+name)
+	t.Cleanup(func() { do(t, admin.Conn, "drop database "+name) })
+	for _, g := range gateways {
+		c := connect(t, g)
+		c.exec(t, "use "+name)
+		clients = append(clients, c)
+	}
+	return clients
+}
+
+// awaitPending waits until performance_schema shows a request of waiter for a metadata lock.
+func (c *client) awaitPending(t *testing.T, waiter *client) {
+	t.Helper()
+	const query = "select count(*) from performance_schema.metadata_locks where lock_status = 'PENDING' and owner_thread_id = ?"
+	require.Eventually(t, func() bool { return c.ask(t, query, waiter.id) > 0 }, time.Minute, time.Millisecond)
+}
+
+// In gh-ost's cut-over, the RENAME waits although its new name is taken, and runs before the writes that waited longer.
+func TestRenameOvertakesWaitingWrites(t *testing.T) {
+	parallel(t)
+	here, there := serverOf(t), secondGateway(t)
+	c := clientsIn(t, "cutover", here, there, here, there, here)
+	locker, renamer, writers, observer := c[0], c[1], c[2:4], c[4]
+	do(t, locker.Conn, "create table t (a int)", "create table shadow (a int, b int)", "create table old (a int)",
+		"lock tables t write, old write")
+	var written []<-chan error
+	for _, w := range writers {
+		written = append(written, w.start(t, "insert into t (a) values (1)"))
+		observer.awaitPending(t, w)
+	}
+	renamed := renamer.start(t, "rename table t to old, shadow to t")
+	observer.awaitPending(t, renamer)
+	do(t, locker.Conn, "insert into t values (0)", "drop table old")
+	require.Equal(t, []string{
+		fmt.Sprintf("SHARED_NO_READ_WRITE|GRANTED|%d", locker.id), fmt.Sprintf("EXCLUSIVE|PENDING|%d", renamer.id),
+	}, lines(t, observer.Conn, `select lock_type, lock_status, owner_thread_id from performance_schema.metadata_locks
+		where object_schema = 'cutover' and object_name = 't' and lock_type <> 'SHARED' order by 2`))
+	require.Equal(t, []string{fmt.Sprint(locker.id)}, lines(t, observer.Conn,
+		"select blocking_pid from sys.schema_table_lock_waits where object_name = 't' and waiting_pid = ?", renamer.id))
+
+	// This transaction delays the RENAME beyond the unlock. It cannot use the table either, and has to give way.
+	do(t, observer.Conn, "begin", "select * from shadow")
+	locker.exec(t, "unlock tables")
+	refused(t, observer.Conn, mysql.ErrLockDeadlock, "Deadlock", "insert into t (a) values (2)")
+	require.NoError(t, <-renamed)
+	for _, w := range written {
+		require.NoError(t, <-w)
+	}
+	require.Equal(t, []string{"0"}, lines(t, observer.Conn, "select a from old"))
+	require.Equal(t, []string{"1|", "1|"}, lines(t, observer.Conn, "select * from t"))
+	require.Equal(t, []string{"3|1"}, lines(t, observer.Conn, `select sum(count_write), sum(sum_timer_write) > 0
+		from performance_schema.table_lock_waits_summary_by_table where object_schema = 'cutover'`))
+}
+
+// A RENAME that fails or is killed after it has waited leaves its tables usable.
+func TestFailedRenameLeavesQueue(t *testing.T) {
+	parallel(t)
+	c := clientsIn(t, "aborted", serverOf(t), serverOf(t), serverOf(t))
+	locker, renamer, other := c[0], c[1], c[2]
+	do(t, locker.Conn, "create table t (a int)", "create table old (a int)")
+	for _, code := range []uint16{mysql.ErrTableExists, mysql.ErrQueryInterrupted} {
+		locker.exec(t, "lock tables t write, old write")
+		renamed := renamer.start(t, "rename table t to old")
+		other.awaitPending(t, renamer)
+		if code == mysql.ErrQueryInterrupted {
+			other.exec(t, fmt.Sprintf("kill query '%d'", renamer.id))
+			requireCode(t, code, <-renamed)
+		}
+		if locker.exec(t, "unlock tables"); code == mysql.ErrTableExists {
+			requireCode(t, code, <-renamed)
+		}
+		require.Empty(t, lines(t, other.Conn, "select * from performance_schema.metadata_locks where object_schema = 'aborted'"))
+		other.exec(t, "insert into t values (1)")
+	}
+}
+
+// LOCK INSTANCE blocks the DDL of other connections at all gateways, and nothing else, until it is released.
+func TestLockInstance(t *testing.T) {
+	parallel(t)
+	c := clientsIn(t, "instance", serverOf(t), serverOf(t), secondGateway(t))
+	holder, others := c[0], c[1:]
+	do(t, holder.Conn, "lock instance for backup", "lock instance for backup", "create table t (a int)")
+	var created []<-chan error
+	for i, other := range others {
+		do(t, other.Conn, "insert into t values (1)", "create temporary table own (a int)", "drop table own")
+		created = append(created, other.start(t, fmt.Sprintf("create table u%d (a int)", i)))
+		holder.awaitPending(t, other)
+	}
+	require.Equal(t, []string{"t"}, lines(t, holder.Conn, "show tables"))
+	holder.exec(t, "unlock instance")
+	for _, done := range created {
+		require.NoError(t, <-done)
+	}
+
+	holder.exec(t, "lock instance for backup")
+	dropped := others[1].start(t, "drop table t")
+	holder.awaitPending(t, others[1])
+	require.NoError(t, holder.Close())
+	require.NoError(t, <-dropped)
+}
