@@ -15,6 +15,7 @@ CHECKS   ?= 1000
 FIRST    ?= 1
 TESTS    ?= TestSeeds
 STATEMENTS ?= 700
+ROWS     ?= 50000
 STORES   ?= 1000
 REGIONS  ?= 1000000
 TPCDS_KIT ?= https://github.com/gregrahn/tpcds-kit
@@ -53,7 +54,7 @@ NOINLINE  = $(addprefix github.com/scree-db/scree/,cmd internal/tpch internal/fi
 check dev lint api test test-short: export CHECKFLAGS = $(foreach p,$(NOINLINE),'-gcflags=$(p)/...=-dwarf=false -l')
 
 .DEFAULT_GOAL := help
-.PHONY: help build release package image run dev fmt reference lint api test test-short releases sim sim-txn differential copies scale-pd explore race race-core pebble-invariants mysql check bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications ycsb juicefs kernels duckdb tpcds
+.PHONY: help build release package image run dev fmt reference lint api test test-short releases sim sim-txn differential copies scale-pd explore race race-core pebble-invariants mysql check bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -246,6 +247,10 @@ drivers: build ## test suites of MySQL's drivers and ORMs: make drivers DRIVERS=
 
 applications: build ## installs WordPress, MediaWiki, ... here and on MariaDB, and compares: make applications APPLICATIONS=directory
 	tests/applications/run.sh $(APPLICATIONS)
+
+operator: build ## the tools of a MySQL operator on a cluster of processes: make operator ROWS=1000000 GH_OST=path (Debian 12, root)
+	tests/operator/install.sh
+	$(BINARY) $(GO) test -count 1 -timeout 2h -v ./tests/operator -args -rows $(ROWS) -gh-ost '$(GH_OST)'
 
 ycsb: build ## YCSB workloads A to F, raw and transactional, by go-ycsb's TiKV driver
 	cd tools/ycsb && $(GO) build -o ../../bin/go-ycsb github.com/pingcap/go-ycsb/cmd/go-ycsb

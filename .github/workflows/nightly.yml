@@ -68,7 +68,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [drivers DRIVERS=/tmp/drivers, applications APPLICATIONS=/tmp/applications]
+        target: [drivers DRIVERS=/tmp/drivers, applications APPLICATIONS=/tmp/applications, operator ROWS=1000000]
     runs-on: ubuntu-latest
     timeout-minutes: 180
     container:
