@@ -61,7 +61,7 @@ func TestExplainJSON(t *testing.T) {
 			"(query_block(p:ALL:)) (query_block(c:ALL:))]))",
 		"select 1": "(No tables used)",
 		"select id, rank() over (order by a) from p":         "(windowing(ordering_operation(p:ALL:)))",
-		"select a from p where id = (select max(id) from c)": "(p:const:PRIMARY optimized_away_subqueries[(query_block(c:ALL:))])",
+		"select a from p where id = (select max(id) from c)": "(p:const:PRIMARY optimized_away_subqueries[(query_block(c:index:PRIMARY))])",
 		"update p set a = 1 where id > 2":                    "(p:range:PRIMARY)",
 		"insert into p values (1, 2)":                        "(p:ALL:)",
 		"insert into p select * from c where id > 5":         "(p:ALL: insert_from(c:range:PRIMARY))",

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
@@ -136,8 +137,12 @@ func (e *execution) collectLastWarnings() {
 // finish ends a statement after its last attempt. It records the statement's statistics and returns the error for the client.
 func (s *Session) finish(ctx context.Context, st *statement, m *measurement, err error) error {
 	if err != nil {
+		if s.blocksRename && codeOf(ctx, err) == mysql.ErrLockDeadlock {
+			s.txn.Rollback()
+		}
 		err = s.report(ctx, err)
 	}
+	s.blocksRename = false
 	s.cachedPlan, s.programs.lasting = m.cached, nil
 	s.endGoverned(m)
 	s.record(ctx, st, m, err)

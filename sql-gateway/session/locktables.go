@@ -251,9 +251,7 @@ func (t tables) checkLocks(def *schema.Table) error {
 	t.e.admission.setPaused(true)
 	defer t.e.admission.setPaused(false)
 	err := s.srv.catalog.AwaitTableLock(ctx, def.ID, s.id, writes)
-	if codeOf(ctx, err) == mysql.ErrLockDeadlock && s.txn.MultiStatement() {
-		s.txn.Rollback() // so that the RENAME TABLE can proceed
-	}
+	s.blocksRename = codeOf(ctx, err) == mysql.ErrLockDeadlock
 	return err
 }
 

@@ -53,6 +53,8 @@ type Session struct {
 	groups    resourceGroups
 	txn       *transaction.State
 	temporary ddl.TemporaryTables
+	// blocksRename is set if the running statement has met a deadlock with a RENAME TABLE, which its rollback resolves.
+	blocksRename bool
 	// instanceUnlock releases the lock of LOCK INSTANCE FOR BACKUP. It is nil if the session does not hold that lock.
 	instanceUnlock func()
 	diagnostics

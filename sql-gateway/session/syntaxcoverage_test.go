@@ -26,7 +26,7 @@ var harmlessSyntax = map[string]string{
 		Constraint.IsEmptyIndex ConstraintType.ConstraintNoConstraint
 		CreateViewStmt.SchemaCols DatabaseOptionType.DatabaseOptionNone DeleteStmt.BeforeFrom
 		ExecuteStmt.BinaryArgs ExecuteStmt.FromGeneralStmt ExecuteStmt.IdxInMulti ExecuteStmt.PrepStmt
-		ExecuteStmt.PrepStmtId FieldsClause.OptEnclosed FlushStmtType.FlushNone FuncCallExpr.Tp
+		ExecuteStmt.PrepStmtId FieldsClause.OptEnclosed FuncCallExpr.Tp
 		InsertStmt.Setlist Join.ExplicitParens KillStmt.TiDBExtension
 		OrderByClause.ForUnion
 		PatternLikeOrIlikeExpr.PatChars PatternLikeOrIlikeExpr.PatTypes PatternRegexpExpr.Re
@@ -53,7 +53,7 @@ var harmlessSyntax = map[string]string{
 	`,
 	"there is nothing to flush: tables are not held open, and logs and privileges are always current": `
 		FlushStmt.FlushObjects FlushStmt.IsCluster FlushStmt.Plugins
-		FlushStmtType.FlushClientErrorsSummary FlushStmtType.FlushHosts
+		FlushStmtType.FlushClientErrorsSummary
 	`,
 	"the parser reports CASCADED if the clause is absent: dialect.CheckOption reads the text": `
 		CreateViewStmt.CheckOption

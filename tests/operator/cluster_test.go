@@ -119,7 +119,7 @@ func (c *cluster) try(t *testing.T, dir, line string, more ...string) (output st
 	defer cancel()
 	words := append(c.words(line), more...)
 	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "HOME="+dir)
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "HOME="+t.TempDir())
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }

@@ -26,9 +26,8 @@ PROFILING
 // absentTables are those of performance_schema. Gateways have no data files, do not resolve host names, and do not take part in
 // group replication.
 func absentTables() []performanceTable {
-	files := timerColumns("WAIT",
-		"READ") + ", SUM_NUMBER_OF_BYTES_READ i, " + timerColumns("WRITE") + ", SUM_NUMBER_OF_BYTES_WRITE i, " +
-		timerColumns("MISC")
+	files := timerColumns("WAIT", "READ") + ", SUM_NUMBER_OF_BYTES_READ i, " +
+		timerColumns("WRITE") + ", SUM_NUMBER_OF_BYTES_WRITE i, " + timerColumns("MISC")
 	return []performanceTable{{
 		name: "file_summary_by_event_name", columns: "EVENT_NAME l, " + files,
 	}, {

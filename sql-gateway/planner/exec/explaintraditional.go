@@ -157,10 +157,9 @@ func (b *traditionalBlock) table(t jsonObject) {
 		extra = append(extra, fmt.Sprintf("Using join buffer (%s)", buffer))
 	}
 	row := []any{
-		b.id, kind, t.get("table_name"), joinNames(t.get("partitions"), ","), t.get("access_type"), joinNames(t.get("possible_keys"),
-			","),
-		t.get("key"), t.get("key_length"), joinNames(t.get("ref"), ","), t.get("rows_examined_per_scan"), t.get("filtered"),
-		joinNames(extra, "; "),
+		b.id, kind, t.get("table_name"), joinNames(t.get("partitions"), ","), t.get("access_type"),
+		joinNames(t.get("possible_keys"), ","), t.get("key"), t.get("key_length"), joinNames(t.get("ref"), ","),
+		t.get("rows_examined_per_scan"), t.get("filtered"), joinNames(extra, "; "),
 	}
 	b.rows = append(b.rows, row)
 	if derived, ok := t.get("materialized_from_subquery").(jsonObject); ok {
