@@ -60,11 +60,12 @@ func TestExplainJSON(t *testing.T) {
 		"select id from p union all select id from c": "(union_result(query_specifications[" +
 			"(query_block(p:ALL:)) (query_block(c:ALL:))]))",
 		"select 1": "(No tables used)",
-		"select id, rank() over (order by a) from p":         "(windowing(ordering_operation(p:ALL:)))",
-		"select a from p where id = (select max(id) from c)": "(p:const:PRIMARY optimized_away_subqueries[(query_block(c:index:PRIMARY))])",
-		"update p set a = 1 where id > 2":                    "(p:range:PRIMARY)",
-		"insert into p values (1, 2)":                        "(p:ALL:)",
-		"insert into p select * from c where id > 5":         "(p:ALL: insert_from(c:range:PRIMARY))",
+		"select id, rank() over (order by a) from p": "(windowing(ordering_operation(p:ALL:)))",
+		"select a from p where id = (select max(id) from c)": "(p:const:PRIMARY " +
+			"optimized_away_subqueries[(query_block(c:index:PRIMARY))])",
+		"update p set a = 1 where id > 2":            "(p:range:PRIMARY)",
+		"insert into p values (1, 2)":                "(p:ALL:)",
+		"insert into p select * from c where id > 5": "(p:ALL: insert_from(c:range:PRIMARY))",
 	} {
 		var plan map[string]any
 		require.NoError(t, json.Unmarshal([]byte(lines(t, c, "explain format = json "+query)[0]), &plan), query)

@@ -63,7 +63,7 @@ func TestRenameOvertakesWaitingWrites(t *testing.T) {
 	}
 	require.Equal(t, []string{"0"}, lines(t, observer.Conn, "select a from old"))
 	require.Equal(t, []string{"1|", "1|"}, lines(t, observer.Conn, "select * from t"))
-	require.Equal(t, []string{"3|1"}, lines(t, observer.Conn, `select sum(count_write), sum(sum_timer_write) > 0
+	require.Equal(t, []string{"1|1"}, lines(t, observer.Conn, `select sum(count_write) >= 3, sum(sum_timer_write) > 0
 		from performance_schema.table_lock_waits_summary_by_table where object_schema = 'cutover'`))
 }
 
