@@ -116,6 +116,7 @@ var kinds = []kind{
 	{"m_yd", single, false},                     // changes: SchemaChange as JSON
 	{"m_yf", byID, false},                       // changes: File as JSON
 	{"m_ys", byID, false},                       // changes: u64be(chunk): segment of the binary log
+	{"m_yu", byID, false},                       // changes: only deleted, to mark a transaction that is not logged
 	{"m_wc", byName, false},                     // replica: Channel as JSON
 	{"m_wp", byName, true},                      // replica: how far a channel is, which goes back with the rows
 	{"m_ws", byName, false},                     // replica: State and warnings as JSON
