@@ -170,7 +170,8 @@ bench: release tools bin/bench ## the benchmarks of docs/reference/performance.m
 	bin/bench $(OLTP) -topology nodes
 	bin/bench $(OLTP) -topology nodes -spread -connections 8
 	bin/bench $(OLTP) -topology production
-	bin/bench -oltp -log-bin -workloads 'write_only|insert' -rows 20000 -connections 8,8,8 -time 3s
+	bin/bench -oltp -log-bin -workloads 'write_only|insert' -rows 20000 -connections 8 -time 5s -rounds 3
+	bin/bench -log-bin
 	bin/bench -bulk 200000 -topology nodes
 	$(GO) test -vet=off -count 1 -parallel 1 -v -run 'TestFaults$$|TestRollingRestart$$' ./tests/process
 
