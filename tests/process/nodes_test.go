@@ -161,7 +161,7 @@ func TestNodeBesideSeparateRoles(t *testing.T) {
 		for pace, end := time.Tick(5*time.Millisecond), time.Now().Add(3*commandTick); (<-pace).Before(end); updates++ {
 			mustExec(t, db, "UPDATE t SET v = v + 1 WHERE id = 1")
 		}
-		leader := fmt.Sprint(ctl(t, pd, "regions", "table:test.t")[0]["leader_store"])
+		leader := fmt.Sprint(column(ctl(t, pd, "regions", "table:test.t"), "leader_store")...) // empty until a split is reported
 		if leader == store && slices.ContainsFunc(ctl(t, pd, "members"), leads) {
 			break
 		}
