@@ -17,7 +17,8 @@ type compactions struct {
 	db       pebble.DBForCompaction
 	running  int
 	released bool
-	holds    int // see hold
+	holds    int         // see failed
+	pause    *time.Timer // see postpone; nil if compactions are not postponed
 	closed   bool
 	granting bool       // a goroutine calls db
 	idle     *sync.Cond // of mu: granting has ended
@@ -51,22 +52,34 @@ const retryAfter = time.Second
 
 // failed is called with the database locked.
 func (c *compactions) failed() {
-	c.hold()(retryAfter)
-}
-
-// hold keeps compactions from beginning, until some time after release is called.
-func (c *compactions) hold() (release func(after time.Duration)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.holds++
-	return func(after time.Duration) {
-		time.AfterFunc(after, func() {
-			c.mu.Lock()
-			c.holds--
-			c.mu.Unlock()
-			c.grant()
-		})
+	time.AfterFunc(retryAfter, func() {
+		c.mu.Lock()
+		c.holds--
+		c.mu.Unlock()
+		c.grant()
+	})
+}
+
+// postpone keeps compactions from beginning for d. It replaces the previous call, so 0 ends the wait.
+func (c *compactions) postpone(d time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.pause != nil {
+		c.pause.Stop()
 	}
+	var own *time.Timer
+	own = time.AfterFunc(d, func() {
+		c.mu.Lock()
+		if c.pause == own {
+			c.pause = nil
+		}
+		c.mu.Unlock()
+		c.grant()
+	})
+	c.pause = own
 }
 
 // Register implements pebble.CompactionScheduler.
@@ -94,7 +107,7 @@ func (c *compactions) TrySchedule() (bool, pebble.CompactionGrantHandle) {
 }
 
 func (c *compactions) mayStart() bool {
-	return c.released && c.holds == 0 && !c.closed && c.running < c.db.GetAllowedWithoutPermission()
+	return c.released && c.holds == 0 && c.pause == nil && !c.closed && c.running < c.db.GetAllowedWithoutPermission()
 }
 
 // UpdateGetAllowedWithoutPermission implements pebble.CompactionScheduler. It is followed by a TrySchedule, unless Pebble knows

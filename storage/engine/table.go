@@ -115,7 +115,9 @@ func (e *Engine) IngestTables(tables []Table) error {
 		}
 	}
 	if e.Pressure().Sublevels < batchedSublevelsMax {
-		defer e.compactions.hold()(ingestionGap)
+		e.compactions.postpone(ingestionGap)
+	} else {
+		e.compactions.postpone(0)
 	}
 	locks := presenceChanges{missed: slices.ContainsFunc(spans, func(s span) bool { return storage.CF(s.lower[0]) == storage.CFLock })}
 	e.presence.enter(&locks)
@@ -135,8 +137,9 @@ func (e *Engine) IngestTables(tables []Table) error {
 }
 
 // The SSTables of a large transaction arrive one after another, and neighbours overlap the same table of a lower level. Compactions
-// therefore wait until none has come for ingestionGap, unless level 0 has batchedSublevelsMax sublevels.
-const ingestionGap, batchedSublevelsMax = 500 * time.Millisecond, 4
+// therefore wait until none has come for ingestionGap, unless level 0 has batchedSublevelsMax sublevels. The gap must cover a busy
+// store too: a compaction for each SSTable would slow the transaction down further.
+const ingestionGap, batchedSublevelsMax = 5 * time.Second, 4
 
 // overlapBackoff keeps ingestions from causing a flush each. One that overlaps the memtable waits until that is flushed. If this
 // happens repeatedly, others are writing among its keys, and the next tables go through the memtable. It is safe for concurrent
