@@ -162,11 +162,11 @@ func (r *dagRun) checkLocks() error {
 		return nil
 	}
 	for _, kr := range recordRanges(r.dag) {
-		if err := mvcc.CheckLocks(r.view.snap, kr.Start, kr.End, func([]byte) bool { return true }, r.view.opts); err != nil {
+		if err := mvcc.CheckLocks(r.view.snap, kr.Start, kr.End, nil, r.view.opts); err != nil {
 			return err
 		}
 	}
-	concerns := func(key []byte) bool { return covers(ranges, key) }
+	wanted := func(key []byte) []byte { return ceilingIn(ranges, key) }
 	var served []columnar.Span // their locks were checked when they were planned
 	for _, scan := range r.columns {
 		served = append(served, scan.servedSpans()...)
@@ -175,7 +175,7 @@ func (r *dagRun) checkLocks() error {
 	start, end := ranges[0].Start, ranges[len(ranges)-1].End
 	for _, span := range served {
 		if bytes.Compare(start, span.Start) < 0 {
-			if err := mvcc.CheckLocks(r.view.snap, start, span.Start, concerns, r.view.opts); err != nil {
+			if err := mvcc.CheckLocks(r.view.snap, start, span.Start, wanted, r.view.opts); err != nil {
 				return err
 			}
 		}
@@ -184,7 +184,7 @@ func (r *dagRun) checkLocks() error {
 	if len(served) > 0 && bytes.Equal(start, end) {
 		return nil
 	}
-	return mvcc.CheckLocks(r.view.snap, start, end, concerns, r.view.opts)
+	return mvcc.CheckLocks(r.view.snap, start, end, wanted, r.view.opts)
 }
 
 // newEnv makes what the operators share.

@@ -341,6 +341,15 @@ func covers(ranges []*coprocessor.KeyRange, key []byte) bool {
 	return len(end) == 0 || bytes.Compare(key, end) < 0
 }
 
+// ceilingIn returns the first key of ascending ranges at or after key, or nil.
+func ceilingIn(ranges []*coprocessor.KeyRange, key []byte) []byte {
+	i := sort.Search(len(ranges), func(i int) bool { return len(ranges[i].End) == 0 || bytes.Compare(key, ranges[i].End) < 0 })
+	if i == len(ranges) {
+		return nil
+	}
+	return storage.MaxKey(key, ranges[i].Start)
+}
+
 // isPoint reports whether a range can hold just one key: its end is the next key of any length, or, where all keys have
 // keyLen bytes and so has the start, the next key of that length.
 func isPoint(r *coprocessor.KeyRange, keyLen int) bool {

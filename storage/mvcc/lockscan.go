@@ -145,9 +145,12 @@ func (s *lockScan) close() error {
 }
 
 // CheckLocks returns the *LockedError or *ConflictError of the first lock at a user key of [start, end) that stops o's
-// reader and that concerns says matters, nil if there is none. A reader that cannot take back what it has handed out asks
-// before it starts; an empty start or end is the region's.
-func CheckLocks(snap storage.Snapshot, start, end []byte, concerns func(userKey []byte) bool, o ReadOptions) (err error) {
+// reader, nil if there is none. A reader that cannot take back what it has handed out asks before it starts; an empty start or end
+// is the region's.
+//
+// ceiling, if not nil, returns the first key at or after a key that the reader wants, or nil. The locks before it are not read, so
+// a lookup of scattered keys does not pay for all locks of a large transaction.
+func CheckLocks(snap storage.Snapshot, start, end []byte, ceiling func(userKey []byte) []byte, o ReadOptions) (err error) {
 	var lower, upper []byte
 	if len(start) > 0 {
 		lower = EncodeKey(start)
@@ -157,14 +160,28 @@ func CheckLocks(snap storage.Snapshot, start, end []byte, concerns func(userKey 
 	}
 	o.Desc = false
 	s, err := newLockScan(snap, lower, upper, &o)
-	if err != nil {
+	if err != nil || s.it == nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.close()) }()
-	for err = s.first(); err == nil && s.pending; err = s.next() {
-		if s.blocked != nil && concerns(s.userKey) {
+	for valid := s.it.First(); valid; {
+		if _, err := s.look(); err != nil {
+			return err
+		}
+		wanted := s.userKey
+		if ceiling != nil {
+			wanted = ceiling(s.userKey)
+		}
+		switch {
+		case ceiling != nil && wanted == nil:
+			return nil
+		case !bytes.Equal(wanted, s.userKey):
+			valid = s.it.SeekGE(EncodeKey(wanted))
+		case s.blocked != nil:
 			return s.blocked
+		default:
+			valid = s.it.Next()
 		}
 	}
-	return err
+	return s.it.Error()
 }

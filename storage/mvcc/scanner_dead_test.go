@@ -231,10 +231,42 @@ func TestIgnoredLocksAreReadLazily(t *testing.T) {
 			require.NotContains(t, fmt.Sprint(rows), jobKey(blocking))
 			require.Equal(t, rows, scanBatches(t, snap, "", "", o, 7))
 			var locked *LockedError
-			require.ErrorAs(t, CheckLocks(snap, nil, nil, func([]byte) bool { return true }, ReadOptions{TS: q.ts}), &locked)
+			require.ErrorAs(t, CheckLocks(snap, nil, nil, nil, ReadOptions{TS: q.ts}), &locked)
 			_, err = CheckResolved(snap, nil, nil, ReadOptions{TS: q.ts})
 			require.ErrorAs(t, err, &locked)
 		}
 		require.NoError(t, snap.Close())
+	}
+}
+
+// A check for scattered keys reads their locks, and not those between them.
+func TestCheckLocksSeeks(t *testing.T) {
+	const keys, stride, blocking = 1000, 100, 700
+	q := newQueue(t)
+	var mods []storage.Modify
+	for n := range keys {
+		l := Lock{Type: LockPut, StartTS: 1, Primary: []byte("p")}
+		if n == blocking {
+			l.StartTS = 2
+		}
+		mods = append(mods, storage.Modify{CF: storage.CFLock, Key: EncodeKey([]byte(jobKey(n))), Value: l.Append(nil)})
+	}
+	q.apply(mods)
+	snap := q.snapshot()
+	defer func() { require.NoError(t, snap.Close()) }()
+	for first, blocked := range map[int]bool{0: true, 1: false, stride - 1: false} {
+		read := 0
+		err := CheckLocks(snap, nil, nil, func(key []byte) []byte {
+			read++
+			for n := first; n < keys; n += stride {
+				if jobKey(n) >= string(key) {
+					return []byte(jobKey(n))
+				}
+			}
+			return nil
+		}, ReadOptions{TS: 10, AccessLocks: []uint64{1}})
+		_, locked := errors.AsType[*LockedError](err)
+		require.Equal(t, blocked, locked, "from %d: %v", first, err)
+		require.LessOrEqual(t, read, 2*keys/stride+1)
 	}
 }
