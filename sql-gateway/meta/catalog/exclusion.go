@@ -38,6 +38,8 @@ type exclusive struct {
 	record  exclusion // written for each table; the zero value without other gateways
 	// generation is that of the schema from which the change was derived.
 	generation int64
+	// urgent is set for LOCK TABLES ... WRITE, which newcomers must not overtake.
+	urgent bool
 }
 
 // exclude takes tables from all transactions of the cluster. It waits as long as ctx and WithLockWait allow; then the error
@@ -50,6 +52,7 @@ func (lm *leaseManager) exclude(ctx context.Context, ids ...int64) (*exclusive, 
 		defer cancel()
 	}
 	x := &exclusive{leases: lm, request: lm.locks.request(wait.conn, ids...), generation: generation(lm.schemas.Current().Version)}
+	x.urgent = locksOnlyForWriting(ctx)
 	if err := x.acquire(ctx); err != nil {
 		if ctx.Err() != nil {
 			err = waitError(ctx) // whatever was under way
@@ -68,6 +71,8 @@ func (lm *leaseManager) exclude(ctx context.Context, ids ...int64) (*exclusive, 
 const (
 	closedMin = time.Second
 	closedMax = time.Minute
+	// closedUrgent takes the place of closedMin for an urgent request.
+	closedUrgent = 8 * time.Second
 )
 
 // errStillUsed ends a round of acquire.
@@ -76,15 +81,20 @@ var errStillUsed = errors.New("table is still in use by open transactions")
 // acquire waits in rounds. Each begins with a wait for the transactions that have the tables, during which others may use them, too.
 // Then the tables are closed to newcomers, so that the rest of the transactions comes to an end, for a time that is bounded: a
 // transaction may have been left open since, or one waits for another change in another gateway, which no gateway can see.
+// An urgent request closes the tables at once in its first round.
 func (x *exclusive) acquire(ctx context.Context) error {
-	if err := x.request.awaitOld(ctx); err != nil {
+	closed := closedMin
+	if x.urgent {
+		closed = closedUrgent
+	} else if err := x.request.awaitOld(ctx); err != nil {
 		return err
 	}
-	for closed := closedMin; ; closed = min(2*closed, closedMax) {
+	for ; ; closed = min(2*closed, closedMax) {
 		err := x.take(ctx, closed)
 		if !errors.Is(err, errStillUsed) {
 			return err
 		}
+		x.urgent = false
 		if err := x.awaitOld(ctx); err != nil {
 			return err
 		}
@@ -102,6 +112,9 @@ func (x *exclusive) take(ctx context.Context, closed time.Duration) error {
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, closed, errStillUsed)
 	defer cancel()
+	if x.urgent {
+		x.request.close()
+	}
 	var err error
 	if others {
 		err = x.waitForDrain(ctx)

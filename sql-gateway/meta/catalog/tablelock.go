@@ -3,6 +3,7 @@ package catalog
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -137,6 +138,12 @@ type tableLocksKey struct{}
 // be locked for writing.
 func withTableLocks(ctx context.Context, writes map[int64]bool) context.Context {
 	return context.WithValue(ctx, tableLocksKey{}, writes)
+}
+
+// locksOnlyForWriting reports whether the change under ctx is a LOCK TABLES without READ locks.
+func locksOnlyForWriting(ctx context.Context) bool {
+	writes, locks := ctx.Value(tableLocksKey{}).(map[int64]bool)
+	return locks && !slices.Contains(slices.Collect(maps.Values(writes)), false)
 }
 
 // conflictingLock returns a function that finds a table lock of another connection which conflicts with the change under ctx.
