@@ -137,12 +137,12 @@ func (e *execution) collectLastWarnings() {
 // finish ends a statement after its last attempt. It records the statement's statistics and returns the error for the client.
 func (s *Session) finish(ctx context.Context, st *statement, m *measurement, err error) error {
 	if err != nil {
-		if s.blocksRename && codeOf(ctx, err) == mysql.ErrLockDeadlock {
+		if s.blocksRename != nil && codeOf(ctx, err) == mysql.ErrLockDeadlock {
 			s.txn.Rollback()
 		}
 		err = s.report(ctx, err)
 	}
-	s.blocksRename = false
+	s.blocksRename = nil
 	s.cachedPlan, s.programs.lasting = m.cached, nil
 	s.endGoverned(m)
 	s.record(ctx, st, m, err)

@@ -251,8 +251,34 @@ func (t tables) checkLocks(def *schema.Table) error {
 	t.e.admission.setPaused(true)
 	defer t.e.admission.setPaused(false)
 	err := s.srv.catalog.AwaitTableLock(ctx, def.ID, s.id, writes)
-	s.blocksRename = codeOf(ctx, err) == mysql.ErrLockDeadlock
+	if codeOf(ctx, err) == mysql.ErrLockDeadlock {
+		s.blocksRename = def
+	}
 	return err
+}
+
+// yieldToRename resolves a deadlock with RENAME TABLE for an attempt that failed with err and was the first of its transaction to use
+// a table. It releases the metadata locks and waits for the RENAME. It reports whether the statement should run again, and otherwise
+// returns its error.
+func (e *execution) yieldToRename(err error) (bool, error) {
+	s := e.s
+	def := s.blocksRename
+	if def == nil || codeOf(e.ctx, err) != mysql.ErrLockDeadlock || s.txn.Inner() || !e.leftNoTrace() || !s.txn.ReleaseTables() {
+		return false, err
+	}
+	s.blocksRename = nil
+	e.resetForRetry()
+	err = tables{e}.checkLocks(def)
+	return err == nil, err
+}
+
+// leftNoTrace reports whether a failed attempt has neither committed rows nor exchanged them with the client.
+func (e *execution) leftNoTrace() bool {
+	switch e.node.(type) {
+	case *ast.InsertStmt, *dml.BulkInsert, *ast.UpdateStmt, *ast.DeleteStmt:
+		return e.imports == nil && !e.txn.Flushed()
+	}
+	return !e.definitions.running
 }
 
 // writes reports whether the statement may modify def, which is one of the tables that it uses. If the statement targets a view,

@@ -89,11 +89,18 @@ func (s *Session) runAttempts(ctx context.Context, st *statement, m *measurement
 	for attempt := 1; ; {
 		before()
 		e := s.newExecution(ctx, st, m, w, attempt)
+		first := s.txn.TablesInUse() == 0
+		if first {
+			s.blocksRename = nil // a stored program may have handled an earlier deadlock
+		}
 		err := e.runAttempt()
 		again := e.retry(err)
-		if again {
+		switch {
+		case again:
 			attempt++ // only conflicts count
-		} else if outermost {
+		case first && s.blocksRename != nil:
+			again, err = e.yieldToRename(err)
+		case outermost:
 			again, err = e.retryWithMemory(err)
 		}
 		if !again {

@@ -67,6 +67,59 @@ func TestRenameOvertakesWaitingWrites(t *testing.T) {
 		from performance_schema.table_lock_waits_summary_by_table where object_schema = 'cutover'`))
 }
 
+// A statement that starts while LOCK TABLES still waits holds no lock that the RENAME of a cut-over would have to wait for.
+func TestWriteDuringLockTablesYieldsToRename(t *testing.T) {
+	parallel(t)
+	g := serverOf(t)
+	c := clientsIn(t, "yielding", g, g, g, g, g, g, g)
+	locker, renamer, observer, reader, writers := c[0], c[1], c[2], c[3], c[4:]
+	do(t, locker.Conn, "create table t (a int)", "create table shadow (a int)", "create table old (a int)", "create table other (a int)")
+	do(t, reader.Conn, "begin", "select * from t")
+	locked := locker.start(t, "lock tables t write, old write")
+	observer.awaitPending(t, locker)
+	do(t, writers[1].Conn, "begin")
+	do(t, writers[2].Conn, "begin", "insert into other values (1)")
+	var written []<-chan error
+	for _, w := range writers {
+		written = append(written, w.start(t, "insert into t values (1)"))
+		observer.awaitPending(t, w) // new writers do not overtake LOCK TABLES
+	}
+	reader.exec(t, "commit")
+	require.NoError(t, <-locked)
+	renamed := renamer.start(t, "rename table t to old, shadow to t")
+	observer.awaitPending(t, renamer)
+	do(t, locker.Conn, "drop table old", "unlock tables")
+	require.NoError(t, <-renamed)
+	for i, w := range writers {
+		require.NoError(t, <-written[i])
+		w.exec(t, "commit")
+	}
+	require.Equal(t, []string{"3|0"}, lines(t, observer.Conn, "select count(*), (select count(*) from old) from t"))
+}
+
+// The first statement of a transaction releases the other tables of a RENAME and runs after it.
+func TestFirstStatementYieldsToRename(t *testing.T) {
+	parallel(t)
+	g := serverOf(t)
+	c := clientsIn(t, "restarted", g, g, g)
+	locker, renamer, user := c[0], c[1], c[2]
+	do(t, locker.Conn, "create table t (a int)", "create table shadow (a int)", "insert into t values (1)", "insert into shadow values (2)")
+	for _, begin := range []string{"do 0", "begin"} {
+		for _, statement := range []string{"select * from shadow, t", "update shadow, t set t.a = t.a + 0 * shadow.a"} {
+			locker.exec(t, "lock tables t write")
+			user.exec(t, begin)
+			done := user.start(t, statement)
+			renamer.awaitPending(t, user)
+			renamed := renamer.start(t, "rename table t to old, shadow to t, old to shadow")
+			locker.awaitPending(t, renamer)
+			locker.exec(t, "unlock tables")
+			require.NoError(t, <-done, statement)
+			require.NoError(t, <-renamed)
+			user.exec(t, "commit")
+		}
+	}
+}
+
 // A RENAME that fails or is killed after it has waited leaves its tables usable.
 func TestFailedRenameLeavesQueue(t *testing.T) {
 	parallel(t)

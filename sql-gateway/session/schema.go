@@ -57,11 +57,15 @@ func (t tables) Table(db, name string) (*schema.Table, error) {
 		if err := t.checkLocks(def); err != nil {
 			return nil, planError(err)
 		}
+		inUse := s.txn.TablesInUse()
 		if err := t.use(def); err != nil {
 			return nil, err
 		}
 		if now := s.srv.catalog.Current(); now != in {
 			if again, err := now.Table(db, name); err != nil || again != def {
+				if s.txn.TablesInUse() > inUse { // the change may be LOCK TABLES, whose holder must not wait for this statement
+					s.txn.ReleaseTable(def)
+				}
 				continue
 			}
 		}

@@ -53,8 +53,8 @@ type Session struct {
 	groups    resourceGroups
 	txn       *transaction.State
 	temporary ddl.TemporaryTables
-	// blocksRename is set if the running statement has met a deadlock with a RENAME TABLE, which its rollback resolves.
-	blocksRename bool
+	// blocksRename is the table at which the running statement has met a deadlock with a RENAME TABLE, or nil. A rollback resolves it.
+	blocksRename *schema.Table
 	// instanceUnlock releases the lock of LOCK INSTANCE FOR BACKUP. It is nil if the session does not hold that lock.
 	instanceUnlock func()
 	diagnostics

@@ -367,6 +367,21 @@ func (s *State) TryUse(t *schema.Table) bool {
 	return locked
 }
 
+// TablesInUse returns the number of tables on which the transaction has a metadata lock.
+func (s *State) TablesInUse() int { return s.tables.Len() }
+
+// ReleaseTable releases the metadata lock on t, which the transaction holds but has not relied on.
+func (s *State) ReleaseTable(t *schema.Table) { s.gateway.Catalog.Locks().ReleaseTable(s.tables, t.ID) }
+
+// ReleaseTables releases all metadata locks and reports true, unless the transaction has writes or row locks.
+func (s *State) ReleaseTables() bool {
+	if s.txn != nil && (s.txn.Len() > 0 || s.txn.HoldsLocks()) {
+		return false
+	}
+	s.gateway.Catalog.Locks().Release(s.tables)
+	return true
+}
+
 // followSchema makes the open transaction commit after the schema changes that have happened since it started, because it may use
 // their definitions. An autocommit statement could otherwise commit just above its start timestamp.
 func (s *State) followSchema() {

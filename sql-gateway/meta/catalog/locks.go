@@ -150,14 +150,31 @@ func (l *Locks) Release(h *LockHolder) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for id := range h.held {
-		t := l.tables[id]
-		delete(t.shared, h)
-		t.wake()
-		l.forget(id)
+		l.unshare(h, id)
 	}
 	clear(h.held)
 	h.epoch.Store(0)
 }
+
+// ReleaseTable gives back one table that h holds.
+func (l *Locks) ReleaseTable(h *LockHolder, id int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.unshare(h, id)
+	if delete(h.held, id); len(h.held) == 0 {
+		h.epoch.Store(0)
+	}
+}
+
+func (l *Locks) unshare(h *LockHolder, id int64) {
+	t := l.tables[id]
+	delete(t.shared, h)
+	t.wake()
+	l.forget(id)
+}
+
+// Len returns the number of tables that h holds.
+func (h *LockHolder) Len() int { return len(h.held) }
 
 // lockRequest is a change's request for the exclusive locks of its tables, and the locks themselves once they are granted.
 type lockRequest struct {
