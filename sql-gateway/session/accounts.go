@@ -31,6 +31,11 @@ func (e command) changeAccounts() error {
 	if err := s.txn.Commit(e.ctx); err != nil {
 		return err
 	}
+	release, err := e.shareInstance()
+	if err != nil {
+		return err
+	}
+	defer release()
 	logged := new(changes.SchemaChange)
 	warnings, err := s.srv.catalog.ChangeAccounts(
 		changes.WithChange(e.ctx, logged), s.accountContext(e.now),

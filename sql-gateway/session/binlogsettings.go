@@ -95,6 +95,11 @@ func (src source) logVar(ctx context.Context, name string) (string, error) {
 
 // purgeLogs runs PURGE BINARY LOGS.
 func (e command) purgeLogs(stmt *dialect.PurgeLogsStmt) error {
+	release, err := e.shareInstanceForPurge()
+	if err != nil {
+		return err
+	}
+	defer release()
 	log := e.s.srv.replication.changes
 	if log == nil {
 		return errCode(mysql.ErrNoBinaryLogging)

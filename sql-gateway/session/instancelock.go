@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
@@ -27,7 +28,7 @@ func (s *Session) unlockInstance() {
 }
 
 // shareInstance waits until no other connection holds the lock of LOCK INSTANCE FOR BACKUP, and makes that statement wait until
-// release is called. DDL calls it before it takes any other lock.
+// release is called. DDL, account management and table rebuilds call it before they take any other lock.
 func (e *execution) shareInstance() (release func(), err error) {
 	s := e.s
 	if s.instanceUnlock != nil || s.changesOnlyTemporary(e.node) {
@@ -45,6 +46,28 @@ func (e *execution) shareInstance() (release func(), err error) {
 	ctx, cancel := context.WithTimeout(e.ctx, s.vars.At(sysvar.LockWaitTimeout).Seconds())
 	defer cancel()
 	return release, locks.Share(ctx, holder, catalog.InstanceID)
+}
+
+const (
+	codeCannotPurgeLogs = 4085
+	// purgeWait is how long PURGE BINARY LOGS waits for the instance lock, whose release at another gateway may be on its way.
+	purgeWait = time.Second
+)
+
+// shareInstanceForPurge is shareInstance for PURGE BINARY LOGS, which fails if another connection holds the lock.
+func (e *execution) shareInstanceForPurge() (release func(), err error) {
+	if e.s.instanceUnlock != nil {
+		return func() {}, nil
+	}
+	locks := e.s.srv.catalog.Locks()
+	holder := locks.NewHolder(e.s.id)
+	ctx, cancel := context.WithTimeout(e.ctx, purgeWait)
+	defer cancel()
+	if err = locks.Share(ctx, holder, catalog.InstanceID); err != nil && e.ctx.Err() == nil {
+		err = sqlError(codeCannotPurgeLogs,
+			"Could not purge binary logs since another session is executing LOCK INSTANCE FOR BACKUP. Wait for that session to release the lock.")
+	}
+	return func() { locks.Release(holder) }, err
 }
 
 // changesOnlyTemporary reports whether a DDL statement affects only the session's temporary tables.

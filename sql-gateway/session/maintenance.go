@@ -31,11 +31,27 @@ func (e tableMaintenance) run() (*result, error) {
 			return nil, err
 		}
 	}
+	if rebuildsTables(e.node) {
+		release, err := e.shareInstance()
+		if err != nil {
+			return nil, err
+		}
+		defer release()
+	}
 	res, err := maintenance.Run(e.ctx, e, e.node)
 	if err != nil {
 		return nil, err
 	}
 	return memoryResult(res)
+}
+
+// rebuildsTables reports whether node is OPTIMIZE or REPAIR TABLE, which wait for LOCK INSTANCE FOR BACKUP as in MySQL.
+func rebuildsTables(node ast.StmtNode) bool {
+	if t, ok := node.(*dialect.TableStmt); ok {
+		return t.Op == "optimize" || t.Op == "repair"
+	}
+	_, optimizes := node.(*ast.OptimizeTableStmt)
+	return optimizes
 }
 
 // Table implements maintenance.Session.

@@ -160,7 +160,20 @@ func TestLockInstance(t *testing.T) {
 		require.NoError(t, <-done)
 	}
 
+	for _, statement := range []string{"create user backed_up", "drop user backed_up", "optimize table t", "repair table t"} {
+		holder.exec(t, "lock instance for backup")
+		done := make(chan error, 1)
+		go func() { // start would look for the text in the process list, which hides that of CREATE USER
+			_, err := others[1].ExecContext(t.Context(), statement)
+			done <- err
+		}()
+		holder.awaitPending(t, others[1])
+		holder.exec(t, "unlock instance")
+		require.NoError(t, <-done)
+	}
+
 	holder.exec(t, "lock instance for backup")
+	refused(t, others[1].Conn, codeCannotPurgeLogs, "LOCK INSTANCE", "purge binary logs before '2000-01-01'")
 	dropped := others[1].start(t, "drop table t")
 	holder.awaitPending(t, others[1])
 	require.NoError(t, holder.Close())
