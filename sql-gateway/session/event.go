@@ -17,6 +17,9 @@ import (
 // eventTick is the interval at which the scheduler checks for due events. Event times have a resolution of one second.
 const eventTick = time.Second
 
+// newEventAge is how long after the definition of an event the scheduler makes up for its first run.
+const newEventAge = 10 * time.Second
+
 // eventScheduler runs the events defined by CREATE EVENT. Every gateway has one.
 type eventScheduler struct {
 	catalog         *catalog.Catalog
@@ -53,23 +56,33 @@ func (e *eventScheduler) runDue(ctx context.Context, since, now time.Time) {
 		if r.Schedule.Status != "ENABLED" {
 			continue
 		}
-		due, ok := r.Schedule.Next(since, zoneOf(r.Schedule.TimeZone))
-		if !ok || due.After(now) {
-			continue
-		}
-		claimed, err := e.catalog.ClaimRun(ctx, r, due)
-		if err != nil {
-			e.log.Warn("cannot run event", "db", r.DB, "event", r.Name, "err", err)
-		}
-		if !claimed {
-			continue
-		}
-		e.tasks.Go(func() {
-			if err := executor.Guarded(func() error { return e.runEvent(ctx, r, due) }); err != nil && ctx.Err() == nil {
-				e.log.Warn("event failed", "db", r.DB, "event", r.Name, "err", err)
+		zone := zoneOf(r.Schedule.TimeZone)
+		// A run in the second of the event's definition was due before the scheduler could know of it.
+		if defined := time.UnixMicro(r.Modified).Truncate(time.Second); since.Sub(defined) < newEventAge {
+			if due, ok := r.Schedule.Next(defined.Add(-time.Microsecond), zone); ok && !due.After(since) {
+				e.startRun(ctx, r, due)
 			}
-		})
+		}
+		if due, ok := r.Schedule.Next(since, zone); ok && !due.After(now) {
+			e.startRun(ctx, r, due)
+		}
 	}
+}
+
+// startRun starts the run of an event that is scheduled for due, unless it has been claimed already.
+func (e *eventScheduler) startRun(ctx context.Context, r *schema.Routine, due time.Time) {
+	claimed, err := e.catalog.ClaimRun(ctx, r, due)
+	if err != nil {
+		e.log.Warn("cannot run event", "db", r.DB, "event", r.Name, "err", err)
+	}
+	if !claimed {
+		return
+	}
+	e.tasks.Go(func() {
+		if err := executor.Guarded(func() error { return e.runEvent(ctx, r, due) }); err != nil && ctx.Err() == nil {
+			e.log.Warn("event failed", "db", r.DB, "event", r.Name, "err", err)
+		}
+	})
 }
 
 // runEvent runs an event with its definer's privileges. If this is the last run, it first drops or disables the event.

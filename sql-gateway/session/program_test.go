@@ -143,6 +143,22 @@ func TestEvents(t *testing.T) {
 	require.Contains(t, text, "EVERY '1'' do drop table log; -- 2' HOUR_MINUTE")
 }
 
+// An event that is due in the second of its creation runs, and runs once.
+func TestEventDueAtCreation(t *testing.T) {
+	parallel(t)
+	c := sessions(t, 1)[0]
+	do(t, c, "create table log (what varchar(20))", "create event once on schedule at now() do insert into log values ('once')",
+		"create event daily on schedule every 1 day do insert into log values ('daily')",
+		"create event past on schedule at now() - interval 1 second do insert into log values ('past')")
+	for range 2 {
+		now := time.Now()
+		serverOf(t).jobs.events.runDue(context.Background(), now, now)
+	}
+	const query = "select what from log order by 1"
+	require.Eventually(t, func() bool { return len(lines(t, c, query)) >= 2 }, time.Minute, time.Millisecond)
+	require.Equal(t, []string{"daily", "once"}, lines(t, c, query))
+}
+
 // A prepared CALL accepts parameter markers for OUT parameters. A client without CLIENT_PS_MULTI_RESULTS receives only the result
 // sets.
 func TestOutParameters(t *testing.T) {

@@ -48,7 +48,7 @@ func (s *Statement) createEvent(ctx context.Context, h *program.Header) error {
 	if err := s.evalSchedule(r.Schedule, &h.EventClauses); err != nil {
 		return err
 	}
-	if at := r.Schedule.At; at != 0 && at < s.Now.UnixMicro() && !r.Schedule.Preserve {
+	if at := r.Schedule.At; at != 0 && at < s.Now.Truncate(time.Second).UnixMicro() && !r.Schedule.Preserve {
 		s.Warn(schema.NoteOf(schema.NewError(mysql.ErrEventCannotCreateInThePast)))
 		return nil
 	}
