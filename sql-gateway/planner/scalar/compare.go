@@ -195,6 +195,9 @@ func (b *Builder) Compare(op CmpOp, l, r *Expr) (*Expr, error) {
 	if r.Hex && IsNumeric(l.Type) {
 		r = HexNumber(r)
 	}
+	if names := namesOfNumbers(op, l, r); names != nil {
+		return b.InList(l, names)
+	}
 	if l.Type.Tp == column.TypeYear {
 		r = yearConst(r)
 	}
