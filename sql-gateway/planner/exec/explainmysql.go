@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/scree-db/scree/internal/sqlquote"
-	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -347,7 +346,7 @@ func (b *mysqlBlock) table(p *physical.Scan, f filter) jsonObject {
 		t.set("partitions", path.Pruning.Names())
 	}
 	t.set("access_type", accessType(p))
-	if keys := possibleKeys(p.Scan); len(keys) > 0 {
+	if keys := possibleKeys(p); len(keys) > 0 {
 		t.set("possible_keys", keys)
 	}
 	if name := keyName(p); name != "" {
@@ -419,12 +418,16 @@ func keyName(scan *physical.Scan) string {
 	return ""
 }
 
-// possibleKeys returns the visible indexes whose first column a predicate references.
-func possibleKeys(s *logical.Scan) (names []string) {
-	used := scalar.ColumnSet{}
+// possibleKeys returns the visible indexes whose first column a predicate references, which may be that of a join.
+func possibleKeys(scan *physical.Scan) (names []string) {
+	s, used := scan.Scan, scalar.ColumnSet{}
 	used.AddColumns(s.Conds...)
+	searched := ""
+	if len(scan.Path.Parts) > 0 || scan.Path.IsRestricted() || scan.Path.Skip != nil {
+		searched = keyName(scan)
+	}
 	for _, ix := range s.Table.Indexes {
-		if c := s.ColumnAt(ix.Columns[0].Offset); c != nil && used[c] && !ix.Invisible {
+		if c := s.ColumnAt(ix.Columns[0].Offset); ix.Name == searched || c != nil && used[c] && !ix.Invisible {
 			names = append(names, ix.Name)
 		}
 	}
