@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/storage/kvclient"
@@ -24,4 +25,10 @@ func TestDiskFullError(t *testing.T) {
 		require.Equal(t, "HY000", e.State)
 		require.Contains(t, e.Message, "Disk full")
 	}
+}
+
+// Messages spell the names of variables as MySQL does.
+func TestMessagesNameVariables(t *testing.T) {
+	require.ErrorContains(t, errCode(mysql.ErrInsideTransactionPreventsSwitchSQLLogBin), "@@session.sql_log_bin inside")
+	require.ErrorContains(t, errCode(mysql.ErrMaxPreparedStmtCountReached, 1), "max_prepared_stmt_count")
 }
