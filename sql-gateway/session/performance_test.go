@@ -90,3 +90,12 @@ func TestPerformancePrivileges(t *testing.T) {
 	}
 	refused(t, user, mysql.ErrTableaccessDenied, "DROP", "truncate performance_schema.table_io_waits_summary_by_table")
 }
+
+// An open transaction is ACTIVE in sys.session.
+func TestOpenTransactionIsActive(t *testing.T) {
+	parallel(t)
+	c := sessions(t, 1)[0]
+	do(t, c, "create table t (a int)", "begin", "insert into t values (1)")
+	defer do(t, c, "rollback")
+	require.Equal(t, []string{"ACTIVE"}, lines(t, c, "select trx_state from sys.session where conn_id = connection_id()"))
+}

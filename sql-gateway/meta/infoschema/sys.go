@@ -37,7 +37,8 @@ var sysQueries = map[string]string{
 	"version": `SELECT '2.1.2' sys_version, VERSION() mysql_version`,
 	"processlist": `SELECT p.ID thd_id, p.ID conn_id, CONCAT(p.USER, '@', SUBSTRING_INDEX(p.HOST, ':', 1)) user,
 		p.DB db, p.COMMAND command,
-		p.STATE state, p.TIME time, p.INFO current_statement, p.MEM current_memory, t.STATE trx_state, p.ID pid
+		p.STATE state, p.TIME time, p.INFO current_statement, p.MEM current_memory,
+		IF(t.ID IS NULL, NULL, 'ACTIVE') trx_state, p.ID pid
 		FROM information_schema.CLUSTER_PROCESSLIST p LEFT JOIN information_schema.CLUSTER_TIDB_TRX t ON t.SESSION_ID = p.ID`,
 	"innodb_lock_waits": `SELECT p.TIME wait_age_secs, CONCAT('` + "`', t.TABLE_SCHEMA, '`.`', t.TABLE_NAME, '`" + `') locked_table,
 		IF(w.KEY_INFO LIKE '%\_r\_%', 'PRIMARY', NULL) locked_index, w.TRX_ID waiting_trx_id, r.START_TIME waiting_trx_started,
