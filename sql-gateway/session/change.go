@@ -89,7 +89,7 @@ func newEnv(e *execution) *dml.Env {
 	alone := !e.s.txn.MultiStatement()
 	env := &dml.Env{
 		Plan: e.planContext(), Runtime: reader{e}, Txn: e.txn.Txn, IDs: e.s.srv.catalog, Strict: e.s.parser.mode.HasStrictMode(),
-		CheckNow: !alone && !e.txn.Pessimistic, ForeignKeyChecks: e.s.vars.At(sysvar.ForeignKeyChecks).On,
+		CheckNow: !alone && !e.txn.Pessimistic, ForeignKeyChecks: e.s.vars.At(sysvar.ForeignKeyChecks).On, Usage: tables{e},
 	}
 	if env.Replicates = e.s.replicates; !e.s.replicates {
 		env.Triggers = triggerRunner{e}

@@ -33,6 +33,7 @@ func (e *execution) commitAndReply(res *result) error {
 	e.txn.EndStatement()
 	if !s.txn.MultiStatement() {
 		if err := s.txn.Commit(e.ctx); err != nil {
+			e.m.affected = 0
 			return err
 		}
 		if !usesNoTransaction(e.node) {

@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -27,6 +28,9 @@ func (r reader) readLocally(req *planner.ReadRequest, open func(desc bool) pairI
 			return nil, err
 		}
 	}
+	if uncounted := open; !req.LookedUp {
+		open = func(desc bool) pairIterator { return &examinedPairs{uncounted(desc), &r.e.m.tally} }
+	}
 	env := r.e.env
 	env.Partial = true // the parent operators expect partial aggregates, as from a store
 	leaf := executor.WithGiven(req.Given, func(scan *tipb.Executor) (executor.Operator, error) { return r.localScan(scan, open) })
@@ -35,6 +39,20 @@ func (r reader) readLocally(req *planner.ReadRequest, open func(desc bool) pairI
 		return nil, err
 	}
 	return selectColumns(op, req.DAG.OutputOffsets, req.Fields), nil
+}
+
+// examinedPairs counts the pairs of a scan as examined rows.
+type examinedPairs struct {
+	pairIterator
+	tally *distsql.Tally
+}
+
+// Next implements executor.KVIterator.
+func (p *examinedPairs) Next() (key, val []byte, ok bool, err error) {
+	if key, val, ok, err = p.pairIterator.Next(); ok {
+		p.tally.Examine(1)
+	}
+	return key, val, ok, err
 }
 
 // localScan builds the table scan or index scan at the leaf of a DAG.

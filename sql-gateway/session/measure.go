@@ -63,8 +63,13 @@ func (s *Session) record(ctx context.Context, st *statement, m *measurement, err
 	out := insight.Statement{
 		Type: st.label(), Text: st.text, Digest: st.digest, DB: s.db, User: s.user(), Host: s.addr, Connection: s.id, StartTS: m.startTS,
 		Begin: m.begin.Add(-st.parseTime), Took: time.Since(m.begin) + st.parseTime, Parse: st.parseTime, Compile: m.compile,
-		Stores: m.tally.Stores(), MemoryMax: m.memory.Load().Peak(), Rows: m.rows, Affected: m.affected, Warnings: len(s.warnings),
+		Stores: m.tally.Stores(), MemoryMax: m.memory.Load().Peak(), Rows: m.rows, Affected: m.affected, Examined: m.tally.Examined(),
 		Prepared: st.prepared, FullScan: m.fullScan,
+	}
+	for _, w := range s.warnings {
+		if w.level != "Error" && !st.keepsWarnings() {
+			out.Warnings++
+		}
 	}
 	if out.Digest == nil {
 		out.Digest = s.srv.stats.insight.Digest(st.digestText(), s.parser.mode)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -55,6 +56,46 @@ func TestPerformanceSummaries(t *testing.T) {
 		"truncate performance_schema.table_io_waits_summary_by_index_usage")
 	require.Empty(t, lines(t, c[0].Conn, digests))
 	require.Equal(t, []string{"a", "b"}, lines(t, c[0].Conn, unused))
+}
+
+// Each way of reading a row counts it as examined once, and a failed statement has neither affected rows nor warnings.
+func TestDigestFigures(t *testing.T) {
+	parallel(t)
+	c := clientsIn(t, "figures", serverOf(t))[0]
+	do(t, c.Conn, "create table t (id int primary key, a int, b int, v int, key a (a, b))",
+		"insert into t select i, i div 2, i, 0 from generate_series(0, 999) s (i)")
+	requireCode(t, mysql.ErrDupEntry, <-c.start(t, "insert into t (id) values (1)"))
+	do(t, c.Conn, "select 1 / 0")
+	for range 3 { // also with cached plans
+		do(t, c.Conn, "select v as point from t where id = 1", "select v as batch from t where id in (1, 2, 3, 5000)",
+			"update t set v = v + 1 where id = 7", "select v as lookup from t force index (a) where a = 5",
+			"select v as filtered from t force index (a) where a = 5 and b % 2 = 0",
+			"select sum(v) as wide from t force index (a) where a < 300")
+		lines(t, c.Conn, "select v as prepared from t where id = ?", 1)
+	}
+	for text, want := range map[string]string{
+		"insert%values%": "1|0|0|0", "select ? / ?": "0|1|0|0", "%point%": "0|0|0|3", "%batch%": "0|0|0|9", "update%": "0|0|3|3",
+		"%lookup%": "0|0|0|6", "%filtered%": "0|0|0|6", "%wide%": "0|0|0|1800", "%prepared%": "0|0|0|3",
+	} {
+		assert.Equal(t, []string{want}, lines(t, c.Conn, `select sum_errors, sum_warnings, sum_rows_affected, sum_rows_examined
+			from performance_schema.events_statements_summary_by_digest where schema_name = 'figures' and digest_text like ?`, text), text)
+	}
+}
+
+// An index that a foreign key has searched is not unused.
+func TestForeignKeysUseIndexes(t *testing.T) {
+	parallel(t)
+	c := clientsIn(t, "searched", serverOf(t))[0]
+	do(t, c.Conn, "create table p (id int primary key, k int, unique key k (k))", "insert into p values (1, 1)",
+		"create table c (k int, key child (k), foreign key (k) references p (k) on delete cascade)")
+	const used = `select index_name from performance_schema.table_io_waits_summary_by_index_usage
+		where object_schema = 'searched' and count_fetch > 0 order by 1`
+	const unused = "select index_name from sys.schema_unused_indexes where object_schema = 'searched'"
+	c.exec(t, "insert into c values (1)")
+	require.Equal(t, []string{"k"}, lines(t, c.Conn, used))
+	require.Equal(t, []string{"child"}, lines(t, c.Conn, unused))
+	c.exec(t, "delete from p where id = 1")
+	require.Empty(t, lines(t, c.Conn, unused))
 }
 
 // Without PROCESS, a user sees only its own connections at all gateways, and only the tables on which it has privileges.

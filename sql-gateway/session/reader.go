@@ -171,6 +171,7 @@ func (r reader) request(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.Re
 		Env:         &r.e.env,
 		Warn:        r.warn,
 		Tally:       &r.e.m.tally,
+		LookedUp:    req.LookedUp,
 	}
 	if len(req.Keyed) > 0 { // stores in this process share one hash table
 		out.AlwaysSplit = !r.e.expr.Enabled(optimization.SizeThresholds)

@@ -43,6 +43,7 @@ func (s *storedRows) open(e *execution, keys [][]byte) (executor.Operator, error
 	if err != nil || b.Rows == 0 {
 		return executor.NewValues(nil), err
 	}
+	e.m.tally.Examine(uint64(b.Rows))
 	return executor.NewValues(nil, b), nil
 }
 
@@ -80,7 +81,9 @@ func (r reader) ReadRecord(ctx context.Context, of *exec.StoredColumns, key []by
 	if err != nil {
 		return b, err
 	}
-	return decoder.Batch(record.Read(ctx, from, [][]byte{key}, false), true)
+	b, err = decoder.Batch(record.Read(ctx, from, [][]byte{key}, false), true)
+	r.e.m.tally.Examine(uint64(b.Rows))
+	return b, err
 }
 
 // retainsRows reports whether the result rows may be needed after the statement ends. Rows that are sent to a client are consumed

@@ -69,6 +69,18 @@ func (e *execution) countInsert(rowDelta map[int64]int64) {
 	}
 }
 
+// CountSearch implements dml.Usage.
+func (t tables) CountSearch(def *schema.Table, ix *schema.Index) {
+	key := insight.UsageKey{Table: def.ID, Index: ix.ID}
+	if ix.Clustered {
+		key.Index = insight.PrimaryKey
+	}
+	t.e.s.srv.stats.tables.Of(key).Fetches.Add(1)
+}
+
+// CountExamined implements dml.Usage.
+func (t tables) CountExamined(rows int) { t.e.m.tally.Examine(uint64(rows)) }
+
 // recordWait records that the statement has waited for a metadata lock or table lock on def since begin.
 func (t tables) recordWait(def *schema.Table, begin time.Time) {
 	t.e.s.srv.stats.tables.Of(insight.UsageKey{Table: def.ID, Index: insight.NoIndex}).AddWait(t.e.writes(def), time.Since(begin))

@@ -59,6 +59,8 @@ type Env struct {
 	Guard func(ctx context.Context, keys [][]byte) (exist map[string]bool, err error)
 	// ForeignKeyChecks is foreign_key_checks: writes obey foreign keys.
 	ForeignKeyChecks bool
+	// Usage, when not nil, is told of reads that do not go through Runtime.
+	Usage Usage
 	// Replicates is set for rows from a replication source, whose session may have had another time zone and sql_mode. INSERT ...
 	// VALUES and UPDATE may then assign to stored generated columns, and the table's expressions are not evaluated strictly.
 	Replicates bool
@@ -73,6 +75,14 @@ type Env struct {
 	cascade     *cascade // of the statement; nil: it has not met any foreign key
 	// ignores: the statement says IGNORE, or works as if it did.
 	ignores bool
+}
+
+// Usage records reads for the statistics. It is safe for concurrent use.
+type Usage interface {
+	// CountSearch records that a foreign key searches an index.
+	CountSearch(t *schema.Table, ix *schema.Index)
+	// CountExamined records rows that were read by their keys to be changed.
+	CountExamined(rows int)
 }
 
 // IDs allocates row numbers; the catalog implements it with cached ranges that are persistent before use.

@@ -96,6 +96,7 @@ func (c *cascade) openParent(r *reference) error {
 	r.to = other.table.ParentColumns(r.ForeignKey)
 	if ix := other.table.KeyIndex(r.to); r.to != nil && ix != nil {
 		r.other, r.otherIx, r.unique = other, other.indexFor(r.to), ix.Unique && len(ix.Columns) == len(r.to)
+		c.countSearch(r)
 	}
 	return nil
 }
@@ -113,8 +114,16 @@ func (c *cascade) openChild(r *reference) error {
 	if other != nil {
 		r.other, r.to = other, other.table.ChildColumns(r.ForeignKey)
 		r.otherIx = other.indexFor(r.to)
+		c.countSearch(r)
 	}
 	return nil
+}
+
+// countSearch records that the statement searches the other table of r.
+func (c *cascade) countSearch(r *reference) {
+	if ix := r.other.table.KeyIndex(r.to); ix != nil && c.env.Usage != nil {
+		c.env.Usage.CountSearch(r.other.table, ix)
+	}
 }
 
 // prefix returns the key prefix of the entries in the other table that match row. The foreign key columns of row must not be NULL.

@@ -116,6 +116,9 @@ func (tg *target) readRecords(ctx context.Context, keys [][]byte) (rows []matche
 	for it := record.Read(ctx, tg.env.Txn, keys, false); ; {
 		key, val, ok, err := it.Next()
 		if err != nil || !ok {
+			if tg.env.Usage != nil {
+				tg.env.Usage.CountExamined(len(rows))
+			}
 			return rows, err
 		}
 		handle, err := tablekey.RecordHandle(key)

@@ -69,6 +69,7 @@ func LookUp(ctx context.Context, c *kvclient.Client, req *Request, entries []*ti
 			return err
 		}
 		found.Elsewhere, err = intermediateRows(&sel, entries)
+		req.Tally.Examine(entriesRead(&sel, resp, found.Elsewhere))
 		return err
 	})
 	switch {
@@ -78,6 +79,19 @@ func LookUp(ctx context.Context, c *kvclient.Client, req *Request, entries []*ti
 		return nil, s.Close()
 	}
 	return nil, errors.Join(err, s.Close())
+}
+
+// entriesRead returns the number of index entries that a lookup has read. Without execution summaries, no entry must have been
+// filtered out: then the store has either read the record of each or returned the entry.
+func entriesRead(sel *tipb.SelectResponse, resp *coprocessor.Response, elsewhere []executor.Batch) uint64 {
+	if len(sel.ExecutionSummaries) > 0 {
+		return sel.ExecutionSummaries[0].GetNumProducedRows()
+	}
+	keys := resp.ExecDetailsV2.GetScanDetailV2().GetProcessedVersions()
+	for _, b := range elsewhere {
+		keys += uint64(b.Len())
+	}
+	return keys / 2
 }
 
 // withoutRetry wraps call so that it is not retried. Any outcome other than a complete response becomes errNotFew.

@@ -52,6 +52,8 @@ type Request struct {
 	Stats *Stats
 	// Tally, when not nil, counts what the stores do, also of other requests at the same time.
 	Tally *Tally
+	// LookedUp is set if the request reads the records of index entries, which Tally has counted as examined.
+	LookedUp bool
 	// Memory accounts for batches that wait to be read.
 	Memory *executor.Memory
 	// Admission is awaited once the rows turn out to be many, or Memory to be large; nil: the request never waits.
@@ -397,6 +399,9 @@ func (s *selector) finish(resp *coprocessor.Response) error {
 	}
 	if err := s.to.checkKeysReturned(&sel); err != nil {
 		return err
+	}
+	if !s.req.LookedUp {
+		s.req.Tally.Examine(resp.ExecDetailsV2.GetScanDetailV2().GetProcessedVersions())
 	}
 	return s.account(&sel, resp.ExecDetailsV2)
 }

@@ -81,8 +81,18 @@ func summaryOf(e *tipb.ExecutorExecutionSummary) executor.Summary {
 // Tally sums up what stores do for a statement, whatever the number of its requests. A nil Tally counts nothing. Safe for
 // concurrent use.
 type Tally struct {
-	tasks, processNs, waitNs, totalKeys, processedKeys atomic.Uint64
+	tasks, processNs, waitNs, totalKeys, processedKeys, examined atomic.Uint64
 }
+
+// Examine counts rows that were read from a table or an index. A row that is found through an index counts once.
+func (t *Tally) Examine(rows uint64) {
+	if t != nil {
+		t.examined.Add(rows)
+	}
+}
+
+// Examined returns the sum of the calls of Examine.
+func (t *Tally) Examined() uint64 { return t.examined.Load() }
 
 func (t *Tally) add(d *kvrpcpb.ExecDetailsV2) {
 	if t == nil {

@@ -66,7 +66,7 @@ func digests(_ context.Context, r *request) error {
 		r.add(cells{
 			"SCHEMA_NAME": textOrNull(s.DB), "DIGEST": s.Digest.Hash, "DIGEST_TEXT": s.Digest.Text,
 			"SUM_ERRORS": s.Errors, "SUM_WARNINGS": s.Warnings, "SUM_ROWS_AFFECTED": s.Affected.Sum, "SUM_ROWS_SENT": s.Rows.Sum,
-			"SUM_ROWS_EXAMINED": s.ProcessedKeys.Sum, "SUM_SELECT_SCAN": s.FullScans, "SUM_NO_INDEX_USED": s.FullScans,
+			"SUM_ROWS_EXAMINED": s.Examined.Sum, "SUM_SELECT_SCAN": s.FullScans, "SUM_NO_INDEX_USED": s.FullScans,
 			"MAX_CONTROLLED_MEMORY": s.Memory.Max, "FIRST_SEEN": s.First.In(zone), "LAST_SEEN": s.Last.In(zone),
 			"QUERY_SAMPLE_TEXT": s.Sample, "QUERY_SAMPLE_SEEN": s.Sampled.In(zone), "QUERY_SAMPLE_TIMER_WAIT": picoseconds(s.Latency.Max),
 		}.setTimers("WAIT", s.Count, s.Latency))

@@ -21,9 +21,9 @@ type Statement struct {
 	Stores               Stores
 	// MemoryMax is the most that its operators held at one time, in bytes.
 	MemoryMax int64
-	// Rows were returned, Affected changed.
-	Rows, Affected uint64
-	Warnings       int
+	// Rows were returned, Affected changed, and Examined read from tables or indexes.
+	Rows, Affected, Examined uint64
+	Warnings                 int
 	// Code is MySQL's of the error that it ended with; 0: it succeeded.
 	Code     uint16
 	Prepared bool

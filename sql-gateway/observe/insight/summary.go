@@ -24,6 +24,7 @@ type Summary struct {
 	ProcessedKeys    Total
 	Memory           Total
 	Affected, Rows   Total
+	Examined         Total
 	Prepared         bool
 	First, Last      time.Time
 	Sample           string    // the text of the slowest
@@ -129,6 +130,7 @@ func (k *Summary) add(st *Statement, sampleMax int) {
 	k.Memory.add(uint64(max(st.MemoryMax, 0)))
 	k.Affected.add(st.Affected)
 	k.Rows.add(st.Rows)
+	k.Examined.add(st.Examined)
 	k.Prepared = st.Prepared
 	k.Last = st.Begin
 }

@@ -189,6 +189,8 @@ type ReadRequest struct {
 	Scanned float64
 	// Alone: the plan reads nothing else.
 	Alone bool
+	// LookedUp is set if the ranges are the records that the entries of an index have led to.
+	LookedUp bool
 	// Stats, when not nil, is to be filled for EXPLAIN ANALYZE.
 	Stats *ReaderStats
 }

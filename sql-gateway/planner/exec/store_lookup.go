@@ -96,6 +96,9 @@ func lookUpDAG(index, table *tipb.DAGRequest, handle []int) *tipb.DAGRequest {
 	index.Executors[len(index.Executors)-1].ParentIdx = &at
 	dag := *table
 	dag.Flags |= executor.FlagLookUpInStore
+	if filters := len(index.Executors) > 1; filters { // only the summaries tell how many entries were examined
+		dag.CollectExecutionSummaries = &filters
+	}
 	dag.Executors = slices.Concat(index.Executors, table.Executors[:1],
 		[]*tipb.Executor{{Tp: tipb.ExecType_TypeIndexLookUp, IndexLookup: lookUp}}, table.Executors[1:])
 	dag.IntermediateOutputChannels = []*tipb.IntermediateOutputChannel{{ExecutorIdx: at, OutputOffsets: index.OutputOffsets}}

@@ -105,6 +105,9 @@ func (pl *Planner) lookupReader(s *logical.Scan, path *access.Path, rows float64
 	return &Lookup{Base: pl.newBase("IndexLookUp", s.Output(), rows), Index: index, Table: table, Handle: handle}
 }
 
+// IsLookedUp reports whether r is the table side of a Lookup.
+func (r *Reader) IsLookedUp() bool { return r.Scan.name == "TableRowIDScan" }
+
 // mergedReader looks up the rows that one index or another leads to, each once.
 func (pl *Planner) mergedReader(s *logical.Scan, paths []*access.Path) *Lookup {
 	total, _ := pl.TableRows(s.Table)
