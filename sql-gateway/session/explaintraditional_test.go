@@ -35,7 +35,8 @@ func TestExplainTraditional(t *testing.T) {
 	}
 	require.Contains(t, lines(t, c, "explain select * from t force index (bc) where b > 'a' or b = 'a' and c >= '2020-01-01'")[0],
 		"|bc|bc|48|")
-	require.Contains(t, lines(t, c, "explain select /*+ inl_join(y) */ * from t x join t y on y.id = length(x.b)")[1], "|PRIMARY|PRIMARY|")
+	require.Contains(t, lines(t, c, "explain select /*+ inl_join(y) */ * from t x join t y on y.id = length(x.b)")[1],
+		"|PRIMARY|PRIMARY|")
 }
 
 // A chunk of a composite key, which has an OR for each of its ends, reads only its own rows.

@@ -64,8 +64,7 @@ func (e *execution) shareInstanceForPurge() (release func(), err error) {
 	ctx, cancel := context.WithTimeout(e.ctx, purgeWait)
 	defer cancel()
 	if err = locks.Share(ctx, holder, catalog.InstanceID); err != nil && e.ctx.Err() == nil {
-		err = sqlError(codeCannotPurgeLogs,
-			"Could not purge binary logs since another session is executing LOCK INSTANCE FOR BACKUP. Wait for that session to release the lock.")
+		err = sqlError(codeCannotPurgeLogs, "Could not purge binary logs since another session is executing LOCK INSTANCE FOR BACKUP.")
 	}
 	return func() { locks.Release(holder) }, err
 }

@@ -257,9 +257,9 @@ func (t tables) checkLocks(def *schema.Table) error {
 	return err
 }
 
-// yieldToRename resolves a deadlock with RENAME TABLE for an attempt that failed with err and was the first of its transaction to use
-// a table. It releases the metadata locks and waits for the RENAME. It reports whether the statement should run again, and otherwise
-// returns its error.
+// yieldToRename resolves a deadlock with RENAME TABLE for an attempt that failed with err and was the first of its transaction to
+// use a table. It releases the metadata locks and waits for the RENAME. It reports whether the statement should run again, and
+// otherwise returns its error.
 func (e *execution) yieldToRename(err error) (bool, error) {
 	s := e.s
 	def := s.blocksRename

@@ -73,7 +73,8 @@ func TestWriteDuringLockTablesYieldsToRename(t *testing.T) {
 	g := serverOf(t)
 	c := clientsIn(t, "yielding", g, g, g, g, g, g, g)
 	locker, renamer, observer, reader, writers := c[0], c[1], c[2], c[3], c[4:]
-	do(t, locker.Conn, "create table t (a int)", "create table shadow (a int)", "create table old (a int)", "create table other (a int)")
+	do(t, locker.Conn, "create table t (a int)", "create table shadow (a int)", "create table old (a int)",
+		"create table other (a int)")
 	do(t, reader.Conn, "begin", "select * from t")
 	locked := locker.start(t, "lock tables t write, old write")
 	observer.awaitPending(t, locker)
@@ -103,7 +104,8 @@ func TestFirstStatementYieldsToRename(t *testing.T) {
 	g := serverOf(t)
 	c := clientsIn(t, "restarted", g, g, g)
 	locker, renamer, user := c[0], c[1], c[2]
-	do(t, locker.Conn, "create table t (a int)", "create table shadow (a int)", "insert into t values (1)", "insert into shadow values (2)")
+	do(t, locker.Conn, "create table t (a int)", "create table shadow (a int)", "insert into t values (1)",
+		"insert into shadow values (2)")
 	for _, begin := range []string{"do 0", "begin"} {
 		for _, statement := range []string{"select * from shadow, t", "update shadow, t set t.a = t.a + 0 * shadow.a"} {
 			locker.exec(t, "lock tables t write")

@@ -11,8 +11,8 @@ import (
 // namesListedMax is the largest number of ENUM members that take the place of a comparison with a number.
 const namesListedMax = 1024
 
-// namesOfNumbers returns the names of the values of the ENUM column col whose numbers satisfy a comparison with the integer constant
-// n. An index can be searched for these. It returns nil if there are none, or if names do not identify the values.
+// namesOfNumbers returns the names of the values of the ENUM column col whose numbers satisfy a comparison with the integer
+// constant n. An index can be searched for these. It returns nil if there are none, or if names do not identify the values.
 //
 //	e >= 2  =>  e IN ('b', 'c')   for ENUM('a', 'b', 'c')
 func namesOfNumbers(op CmpOp, col, n *Expr) (names []*Expr) {
