@@ -102,7 +102,7 @@ func TestSchedulingWithPDsClient(t *testing.T) {
 
 	require.NoError(t, client.SetSchedulerDelay(ctx, "all", 60))
 	require.NoError(t, client.SetSchedulerDelay(ctx, schedule.BalanceLeader, 0))
-	require.Len(t, s.Core().Steering().Pauses, 3)
+	require.Len(t, s.Core().Steering().Pauses, 4)
 
 	require.NoError(t, client.SetConfig(ctx, map[string]any{"max-replicas": 5}))
 	replication, err := client.GetReplicateConfig(ctx)

@@ -117,6 +117,7 @@ func TestIngestionInvalidatesOnlyItsSpan(t *testing.T) {
 			b.Put(storage.CFWrite, versionKey(user(i), 1), []byte("old"))
 		}
 	})
+	require.NoError(t, e.Flush()) // tables that keep overlapping the memtable are written to it instead
 	cached := func(i int) bool {
 		s := e.NewSnapshot()
 		it, err := s.NewIterator(storage.IterOptions{CF: storage.CFWrite, Prefix: true})

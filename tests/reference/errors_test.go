@@ -15,6 +15,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	_ "github.com/scree-db/scree/sql-gateway/sqlerr" // corrects messages of the parser
 )
 
 // serverDirs hold the code of the server processes. Clients, which only compare error codes, are in cmd and internal.
