@@ -232,6 +232,7 @@ var variableExceptions = map[string]string{
 	"character_set_results":           "results are UTF-8, which covers all character sets that it can be set to",
 	"character_set_server":            "collation_server is derived from it",
 	"offline_mode":                    "it can only be OFF",
+	"max_prepared_stmt_count":         "an error message names it",
 	"optimizer_switch":                "only use_invisible_indexes is read; the other switches do not affect results",
 	"performance_schema":              "the code refers to the database",
 	"default_storage_engine":          "a replica reads its source's",

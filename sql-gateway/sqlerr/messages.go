@@ -11,7 +11,6 @@ import (
 func init() {
 	for code, name := range map[uint16]string{
 		mysql.ErrTooManyUserConnections:                   "max_user_connections",
-		mysql.ErrStackOverrunNeedMore:                     "thread_stack",
 		mysql.ErrSpRecursionLimit:                         "max_sp_recursion_depth",
 		mysql.ErrMaxPreparedStmtCountReached:              "max_prepared_stmt_count",
 		mysql.ErrInsideTransactionPreventsSwitchSQLLogBin: "sql_log_bin",

@@ -83,7 +83,8 @@ func TestFollowersHaveColumnarReplicas(t *testing.T) {
 	require.Eventually(t, func() bool {
 		sums(t, db)
 		return queryString(t, db, `SELECT COUNT(*) FROM information_schema.columnar_replicas
-			WHERE table_name = 't' AND segment_rows >= 40000`) == "3"
+			WHERE table_name = 't' AND segment_rows >= 40000
+			AND column_count = (SELECT MAX(column_count) FROM information_schema.columnar_replicas WHERE table_name = 't')`) == "3"
 	}, patience, tick, "followers must build the columns without being scanned")
 	settled := func() bool { return columnCounters(t, port).Pending == 0 }
 
