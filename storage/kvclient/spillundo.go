@@ -44,7 +44,9 @@ func (s *spill) flushLog() error {
 func (g logSegment) each(savepoint int, reverse bool, f func(*record) error) error {
 	c := tableCursor{t: g.table, from: max(savepoint, g.from) - g.from, to: g.to - g.from, reverse: reverse}
 	var r record
-	for ok, err := true, error(nil); ; {
+	for {
+		var ok bool
+		var err error
 		if r, ok, err = c.next(); !ok {
 			return g.files.fail(errors.Join(err, g.closeReader())) // a transaction may have thousands of segments
 		}
