@@ -55,7 +55,7 @@ func (tr *tableRows) remove(ctx context.Context, rows []matchedRow, res *Result)
 		err := tr.tg.computeVirtual(r.row)
 		if err == nil {
 			was[i] = r.row
-			doomed[i], err = tr.tg.encode(r.row, r.rowID)
+			doomed[i], err = tr.tg.encodeOld(r.row, r.rowID)
 		}
 		if err != nil {
 			return err

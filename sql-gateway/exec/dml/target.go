@@ -105,7 +105,7 @@ type arena struct {
 }
 
 const (
-	arenaFirst = 1 << 10
+	arenaFirst = 512
 	arenaMost  = 256 << 10
 	arenaSpare = 4 // the part, 1/4, that a block has beyond what was used before
 )

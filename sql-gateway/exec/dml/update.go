@@ -220,7 +220,7 @@ func (u *updater) writeAll(ctx context.Context, changes []change, touched []bool
 	}
 	for i := range changes {
 		c := &changes[i]
-		if c.old, err = u.tg.encode(c.was, c.rowID); err == nil {
+		if c.old, err = u.tg.encodeOld(c.was, c.rowID); err == nil {
 			c.new, err = u.tg.encode(c.now, c.rowID)
 		}
 		if err != nil {

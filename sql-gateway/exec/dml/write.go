@@ -37,15 +37,20 @@ func (e *EncodedRow) entryAt(index int) Entry {
 
 // encode makes all keys and values of a row.
 func (tg *target) encode(r []datum.Datum, rowID int64) (e EncodedRow, err error) {
+	if e, err = tg.encodeOld(r, rowID); err == nil {
+		e.Record.Value, err = tg.record(r)
+	}
+	return e, err
+}
+
+// encodeOld is encode without the record's value, for a row that is about to be replaced or deleted.
+func (tg *target) encodeOld(r []datum.Datum, rowID int64) (e EncodedRow, err error) {
 	e.row = r
 	if e.handle, err = tg.handleOf(r, rowID); err != nil {
 		return e, err
 	}
 	e.Record.Key = tg.recordKey(e.handle)
 	e.Record.Unique = len(tg.handles) > 0 // hidden row ids are new by themselves
-	if e.Record.Value, err = tg.record(r); err != nil {
-		return e, err
-	}
 	if tg.inverted != nil || tg.arrays != nil {
 		if e.Postings, err = tg.appendInverted(r, e.handle); err != nil {
 			return e, err
