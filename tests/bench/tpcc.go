@@ -19,7 +19,10 @@ import (
 
 // tpcc is the TPC-C suite, run by go-tpc.
 var tpcc = suite{size: "warehouses", unit: "new orders/s", prepare: prepareTPCC, run: runTPCC, check: checkTPCC,
-	names: []string{"tpcc"}}
+	names: []string{"tpcc", tpccSerializable}}
+
+// tpccSerializable is the workload that runs TPC-C at the isolation level SERIALIZABLE.
+const tpccSerializable = "serializable"
 
 func tpccArgs(s server, warehouses, threads int, do string, more ...string) []string {
 	return append([]string{"tpcc", do, "-H", "127.0.0.1", "-P", strconv.Itoa(s.port()), "-U", "root", "-D", "oltp",
@@ -73,8 +76,11 @@ var failed = []byte(" failed, err ")
 
 // runTPCC runs TPC-C without think time and returns the measurements of its new-order transactions. Failed transactions, such as
 // deadlock victims, are not retried.
-func runTPCC(ctx context.Context, o *options, s server, warehouses, connections int, _ string) (r result, err error) {
+func runTPCC(ctx context.Context, o *options, s server, warehouses, connections int, name string) (r result, err error) {
 	args := tpccArgs(s, warehouses, connections, "run", "--ignore-error", "--time", o.oltp.length.String())
+	if name == tpccSerializable {
+		args = append(args, "--isolation", strconv.Itoa(int(sql.LevelSerializable)))
+	}
 	args[slices.Index(args, "-P")+1] = o.oltp.clientPorts(s)
 	out, err := command(ctx, o.oltp.length+runMax, o.goTPC, args...)
 	if err != nil {
