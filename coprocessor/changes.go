@@ -24,6 +24,8 @@ const (
 // locks of transactions that may commit at or below its timestamp. It therefore misses no write, whatever has happened to the
 // region since the last request.
 //
+// The changes of the context's committed locks are read from those locks, and have the type PREWRITE and no commit timestamp.
+//
 // With the TiDB API, the request's default, index entries are omitted.
 //
 // The response is complete up to its resolved timestamp. A response without one is a full page, and the next request starts after
@@ -65,11 +67,7 @@ func (e *Endpoint) readChanges(
 	if e.quiet.has(region, current, from) {
 		return &cdcpb.ChangeDataEvent{ResolvedTs: all}, nil
 	}
-	unlocked, err := mvcc.CheckResolved(v.snap, r.Start, r.End, v.opts)
-	if err != nil {
-		return nil, err
-	}
-	scan, err := mvcc.NewChangeScanner(v.snap, r.Start, r.End, from, req.StartTs)
+	scan, err := mvcc.NewChangeScanner(v.snap, r.Start, r.End, from, v.opts)
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +87,7 @@ func (e *Endpoint) readChanges(
 	if !done {
 		return out, nil
 	}
-	if unlocked {
+	if !scan.SawLocks() {
 		current.newest = max(scan.Newest(), from)
 		e.quiet.put(region, current)
 	}
@@ -124,6 +122,9 @@ func (e *Endpoint) pageOfChanges(
 		}
 		if c.Value == nil {
 			row.OpType = cdcpb.Event_Row_DELETE
+		}
+		if c.CommitTS == 0 {
+			row.Type = cdcpb.Event_PREWRITE
 		}
 		rows = append(rows, row)
 		size += len(c.Key) + len(c.Value) + len(c.Old) + changeOverhead

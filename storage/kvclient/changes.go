@@ -36,11 +36,13 @@ func (c *Client) RowChanges(ctx context.Context, from, to uint64, fn func([]*cdc
 }
 
 func (c *Client) newChangesQuery(to uint64, fn func([]*cdcpb.Event_Row) error) *changesQuery {
-	snap := c.Snapshot(to)
-	return &changesQuery{c: c, snap: snap, resolve: snap.resolveFully, fn: fn}
+	q := &changesQuery{c: c, snap: c.Snapshot(to), fn: fn, learned: make(map[uint64]uint64)}
+	q.resolve = q.passLock
+	return q
 }
 
 func (q *changesQuery) run(ctx context.Context, ranges []KeyRange, api cdcpb.ChangeDataRequest_KvAPI, from uint64) (err error) {
+	q.from = from
 	q.data, err = (&cdcpb.ChangeDataRequest{CheckpointTs: from, ExtraOp: kvrpcpb.ExtraOp_ReadOldValue, KvApi: api}).Marshal()
 	if err != nil {
 		return err
@@ -58,13 +60,17 @@ func (q *changesQuery) run(ctx context.Context, ranges []KeyRange, api cdcpb.Cha
 type changesQuery struct {
 	c    *Client
 	snap *Snapshot
+	from uint64
 	data []byte
+	// committed has the commit timestamps, by start timestamp, of the large transactions whose locks this round passes.
+	committed map[uint64]uint64
 	// resolve deals with a lock in the way, before the range is read again.
 	resolve func(context.Context, *Backoff, *kvrpcpb.LockInfo) error
 
-	mu   sync.Mutex // serializes calls of fn and guards rest
-	fn   func([]*cdcpb.Event_Row) error
-	rest []KeyRange
+	mu      sync.Mutex // serializes calls of fn and guards the fields below
+	fn      func([]*cdcpb.Event_Row) error
+	rest    []KeyRange
+	learned map[uint64]uint64 // the next round's committed
 }
 
 // changesTasks is the maximum number of regions in one request to a store.
@@ -83,7 +89,7 @@ func (q *changesQuery) round(ctx context.Context, bo *Backoff, ranges []KeyRange
 			byStore[store] = append(byStore[store], Task{Region: t.Region, Ranges: []KeyRange{r}})
 		}
 	}
-	q.rest = nil
+	q.rest, q.committed = nil, maps.Clone(q.learned)
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(q.c.opts.Concurrency)
 	for _, store := range slices.Sorted(maps.Keys(byStore)) {
@@ -112,7 +118,7 @@ func (q *changesQuery) request(ctx context.Context, bo *Backoff, tasks []Task) e
 	var resp *coprocessor.Response
 	done, err := q.c.sendTo(ctx, bo, tasks[0].Region, func(st Store, r *Region) (*errorpb.Error, error) {
 		req.Context = new(kvrpcpb.Context)
-		q.snap.fillWithoutCommittedLocks(req.Context, r)
+		q.fill(req.Context, r)
 		var err error
 		resp, err = st.Coprocessor(ctx, req)
 		return nil, err // region errors are handled per region, below
@@ -176,6 +182,11 @@ func (q *changesQuery) handleResponse(
 }
 
 func (q *changesQuery) deliver(rows []*cdcpb.Event_Row) error {
+	for _, row := range rows {
+		if row.Type == cdcpb.Event_PREWRITE {
+			row.Type, row.CommitTs = cdcpb.Event_COMMITTED, q.committed[row.StartTs]
+		}
+	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.fn(rows)
@@ -187,32 +198,55 @@ func (q *changesQuery) requeue(r KeyRange) {
 	q.rest = append(q.rest, r)
 }
 
-// fillWithoutCommittedLocks is like fill, but does not let the read pass through locks of committed transactions. Their changes are
-// visible only once the locks are resolved.
-func (s *Snapshot) fillWithoutCommittedLocks(ctx *kvrpcpb.Context, r *Region) {
-	s.fill(ctx, r)
+// fill prepares the context of a request. Stores read through the locks of a transaction that has committed in the window, and
+// ignore those of an earlier one. The snapshot's own list cannot be used, because it lacks the commit timestamps.
+func (q *changesQuery) fill(ctx *kvrpcpb.Context, r *Region) {
+	q.snap.fill(ctx, r)
 	ctx.CommittedLocks = nil
+	for _, startTS := range slices.Sorted(maps.Keys(q.committed)) {
+		if q.committed[startTS] > q.from {
+			ctx.CommittedLocks = append(ctx.CommittedLocks, startTS)
+		} else {
+			ctx.ResolvedLocks = append(slices.Clip(ctx.ResolvedLocks), startTS)
+		}
+	}
+}
+
+// passLock resolves a lock. The locks of a large committed transaction are resolved in the background, so the next round passes
+// them instead.
+func (q *changesQuery) passLock(ctx context.Context, bo *Backoff, lock *kvrpcpb.LockInfo) error {
+	if lock.TxnSize < hugeTxn {
+		return q.snap.Resolve(ctx, bo, lock)
+	}
+	commitTS, own := q.c.resolver.ownCommit(lock)
+	if !own || commitTS > q.snap.ts {
+		if err := q.snap.Resolve(ctx, bo, lock); err != nil {
+			return err
+		}
+		commitTS, _ = q.c.resolver.outcome(lock.LockVersion)
+	}
+	switch {
+	case commitTS == 0 || commitTS > q.snap.ts:
+		return nil
+	case q.committed[lock.LockVersion] != 0:
+		return q.awaitRemoval(ctx, bo, lock)
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.learned[lock.LockVersion] = commitTS
+	return nil
 }
 
 // hugeCommitPoll is the pause between two reads of a range in which another client commits a large transaction.
 const hugeCommitPoll = 250 * time.Millisecond
 
-// resolveFully is like Resolve, for a reader that cannot read through the locks of committed transactions. The locks of large
-// transactions are resolved in the background, so it waits for that. Each further read steps over the tombstones of all locks that
-// are gone by then, so frequent reads would take the CPU from the commit that they wait for.
-func (s *Snapshot) resolveFully(ctx context.Context, bo *Backoff, lock *kvrpcpb.LockInfo) error {
-	huge := lock.TxnSize >= hugeTxn
-	if commitTS, own := s.c.resolver.ownCommit(lock); own && huge && commitTS <= s.ts {
-		_, err := s.c.resolver.awaitOwnCommit(ctx, lock)
+// awaitRemoval waits for the background commit of a large transaction, because stores of 0.4.0 cannot read changes from locks. Each
+// further read steps over the tombstones of all locks that are gone by then, so frequent reads would slow that commit.
+func (q *changesQuery) awaitRemoval(ctx context.Context, bo *Backoff, lock *kvrpcpb.LockInfo) error {
+	if waited, err := q.c.resolver.awaitOwnCommit(ctx, lock); waited {
 		return err
 	}
-	if err := s.Resolve(ctx, bo, lock); err != nil {
-		return err
-	}
-	if commitTS, known := s.c.resolver.outcome(lock.LockVersion); known && huge && commitTS != 0 && commitTS <= s.ts {
-		return lockTimeout(bo.sleep(ctx, backoffLock, hugeCommitPoll, &LockTimeoutError{Lock: lock}))
-	}
-	return nil
+	return lockTimeout(bo.sleep(ctx, backoffLock, hugeCommitPoll, &LockTimeoutError{Lock: lock}))
 }
 
 // sortRanges sorts disjoint ranges in place.

@@ -180,7 +180,7 @@ func (v *validation) scan(ctx context.Context, ranges []KeyRange, from uint64, c
 				return cmp.Or(err, error(&SerializationError{Key: lock.Key}))
 			}
 		}
-		return q.snap.resolveFully(ctx, bo, lock)
+		return q.passLock(ctx, bo, lock)
 	}
 	err := q.run(ctx, ranges, cdcpb.ChangeDataRequest_TxnKV, from)
 	if blocked := new(LockTimeoutError); errors.As(err, &blocked) {

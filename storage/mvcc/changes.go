@@ -1,6 +1,8 @@
 package mvcc
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 
 	"github.com/scree-db/scree/storage"
@@ -9,13 +11,14 @@ import (
 // Change is a committed put or delete of a key.
 type Change struct {
 	Key               []byte // user key
-	StartTS, CommitTS uint64
+	StartTS, CommitTS uint64 // CommitTS is 0 for a change that was read from a lock
 	Value             []byte // nil for a delete
 	Old               []byte // previous value; nil if there was none
 }
 
 // ChangeScanner returns the changes committed to a key range with timestamps in (from, to], in key order and newest first for each
-// key. The caller must ensure that nothing more can commit in the range at or below to.
+// key. It fails with a *LockedError at a lock whose transaction may commit at or below to. It reads through the locks of the
+// transactions in ReadOptions.AccessLocks, so the changes of a large transaction are available before its locks are resolved.
 //
 // The scan skips the SSTables that have no version above from, so its cost is that of the changes plus the memtable.
 type ChangeScanner struct {
@@ -25,12 +28,16 @@ type ChangeScanner struct {
 
 	from, to uint64
 	it       storage.Iterator // CFWrite
+	locks    lockScan         // pending at the next lock to read through
+	opts     ReadOptions
+	upper    []byte // encoded end of the range; nil: that of the region
 	older    *Reader
 	values   longValues
 	started  bool
+	waiting  bool   // it has been advanced, and its record comes after the lock that was returned last
 	target   []byte // key to seek to; nil to continue with the next record
 	newest   uint64
-	// streak counts the consecutive changes with the commit timestamp streakTS.
+	// streak counts the consecutive changes of the transaction with the start timestamp streakTS.
 	streak, streakTS uint64
 }
 
@@ -38,9 +45,9 @@ type ChangeScanner struct {
 // adjacent keys, for which that is cheaper than a point read each.
 const denseChanges = 512
 
-// NewChangeScanner returns a scanner of the user keys in [start, end). An empty end means the end of the region. The snapshot must
-// outlive the scanner.
-func NewChangeScanner(snap storage.Snapshot, start, end []byte, from, to uint64) (*ChangeScanner, error) {
+// NewChangeScanner returns a scanner of the user keys in [start, end), up to the timestamp of read. An empty end means the end of
+// the region. The snapshot must outlive the scanner.
+func NewChangeScanner(snap storage.Snapshot, start, end []byte, from uint64, read ReadOptions) (*ChangeScanner, error) {
 	o := storage.IterOptions{CF: storage.CFWrite, MinTS: from + 1, NoFillCache: true}
 	if len(start) > 0 {
 		o.Lower = EncodeKey(start)
@@ -48,58 +55,118 @@ func NewChangeScanner(snap storage.Snapshot, start, end []byte, from, to uint64)
 	if len(end) > 0 {
 		o.Upper = EncodeKey(end)
 	}
-	it, err := snap.NewIterator(o)
-	if err != nil {
+	read.Desc, read.Known = false, nil // the caller must know the commit timestamp of every lock that is read through
+	s := &ChangeScanner{from: from, to: read.TS, opts: read, upper: o.Upper, older: NewReader(snap), values: longValues{snap: snap}}
+	var err error
+	if s.locks, err = newLockScan(snap, o.Lower, o.Upper, &s.opts); err != nil {
 		return nil, err
 	}
-	return &ChangeScanner{from: from, to: to, it: it, older: NewReader(snap), values: longValues{snap: snap}}, nil
+	if s.it, err = snap.NewIterator(o); err != nil {
+		return nil, errors.Join(err, s.locks.close())
+	}
+	return s, nil
 }
 
 // Next returns the next change. The caller owns its slices. ok is false at the end of the range.
 func (s *ChangeScanner) Next() (c Change, ok bool, err error) {
-	for s.advance() {
-		encoded, ts, err := SplitVersion(s.it.Key())
-		if err != nil {
+	if !s.started && s.locks.it != nil {
+		if err := s.findLock(s.locks.it.First()); err != nil {
 			return c, false, err
 		}
-		s.newest = max(s.newest, ts)
-		if s.Skip != nil {
-			if next, skip := s.Skip(encoded); skip {
-				s.target = next
-				continue
-			}
-		}
-		if ts <= s.from || ts > s.to {
-			continue
-		}
-		w, err := ParseWrite(s.it.Value())
-		if err != nil {
-			return c, false, errors.Join(s.it.Error(), err)
-		}
-		if !w.ChangesData() {
-			continue
-		}
-		c, err = s.change(encoded, ts, &w)
-		return c, err == nil, err
 	}
-	return c, false, s.it.Error()
+	for {
+		valid := s.advance()
+		if s.waiting = s.locks.pending && (!valid || bytes.Compare(s.locks.encoded, s.it.Key()) < 0); s.waiting {
+			c, err = s.lockChange()
+			return c, err == nil, err
+		}
+		if !valid {
+			return c, false, s.it.Error()
+		}
+		if c, ok, err = s.writeChange(); ok || err != nil {
+			return c, ok, err
+		}
+	}
 }
 
 func (s *ChangeScanner) advance() bool {
-	if !s.started {
+	switch at := s.target; {
+	case !s.started:
 		s.started = true
 		return s.it.First()
-	}
-	if s.target != nil {
-		at := s.target
+	case s.waiting:
+		return s.it.Valid()
+	case at != nil:
 		s.target = nil
 		return s.it.SeekGE(at)
 	}
 	return s.it.Next()
 }
 
-func (s *ChangeScanner) change(encoded []byte, ts uint64, w *Write) (c Change, err error) {
-	c.StartTS, c.CommitTS = w.StartTS, ts
+func (s *ChangeScanner) skip(encoded []byte) (next []byte, skip bool) {
+	if s.Skip == nil {
+		return nil, false
+	}
+	return s.Skip(encoded)
+}
+
+// findLock moves from the current lock to the next one to read through. It fails at a lock that blocks the scan.
+func (s *ChangeScanner) findLock(valid bool) (err error) {
+	l := &s.locks
+	for l.pending = false; valid; {
+		if next, skip := s.skip(l.it.Key()); skip {
+			valid = (s.upper == nil || bytes.Compare(next, s.upper) < 0) && l.it.SeekGE(next)
+			continue
+		}
+		if l.pending, err = l.look(); l.pending || err != nil {
+			return cmp.Or(err, l.blocked)
+		}
+		valid = l.it.Next()
+	}
+	return l.it.Error()
+}
+
+// lockChange consumes the pending lock. No version of its key can be newer than the lock's transaction.
+func (s *ChangeScanner) lockChange() (Change, error) {
+	l := &s.locks.lock
+	w := Write{StartTS: l.StartTS, ShortValue: l.ShortValue, Delta: l.Delta}
+	w.Type, _ = l.Type.WriteType()
+	c, err := s.change(s.locks.encoded, &w, s.to)
+	if err != nil {
+		return c, err
+	}
+	return c, s.findLock(s.locks.it.Next())
+}
+
+// writeChange returns the change of the current record, if it has one to report.
+func (s *ChangeScanner) writeChange() (c Change, ok bool, err error) {
+	encoded, ts, err := SplitVersion(s.it.Key())
+	if err != nil {
+		return c, false, err
+	}
+	s.newest = max(s.newest, ts)
+	if next, skip := s.skip(encoded); skip {
+		s.target = next
+		return c, false, nil
+	}
+	if ts <= s.from || ts > s.to {
+		return c, false, nil
+	}
+	w, err := ParseWrite(s.it.Value())
+	if err != nil {
+		return c, false, errors.Join(s.it.Error(), err)
+	}
+	if !w.ChangesData() {
+		return c, false, nil
+	}
+	c, err = s.change(encoded, &w, ts-1)
+	c.CommitTS = ts
+	return c, err == nil, err
+}
+
+// change returns the change that w makes to the value at the timestamp before.
+func (s *ChangeScanner) change(encoded []byte, w *Write, before uint64) (c Change, err error) {
+	c.StartTS = w.StartTS
 	if c.Key, err = DecodeKey(nil, encoded); err != nil {
 		return c, err
 	}
@@ -108,8 +175,8 @@ func (s *ChangeScanner) change(encoded []byte, ts uint64, w *Write) (c Change, e
 			return c, err
 		}
 	}
-	if ts != s.streakTS {
-		s.streak, s.streakTS = 0, ts
+	if w.StartTS != s.streakTS {
+		s.streak, s.streakTS = 0, w.StartTS
 	}
 	if s.streak++; s.streak == denseChanges && !s.older.sorted {
 		err, s.older = s.older.Close(), &Reader{snap: s.older.snap, sorted: true}
@@ -117,11 +184,11 @@ func (s *ChangeScanner) change(encoded []byte, ts uint64, w *Write) (c Change, e
 			return c, err
 		}
 	}
-	before, ok, err := s.older.NewestData(encoded, ts-1)
-	if err != nil || !ok || before.Type == WriteDelete || before.collected(ts-1) {
+	old, ok, err := s.older.NewestData(encoded, before)
+	if err != nil || !ok || old.Type == WriteDelete || old.collected(before) {
 		return c, err
 	}
-	c.Old, err = s.value(encoded, &before.Write)
+	c.Old, err = s.value(encoded, &old.Write)
 	return c, err
 }
 
@@ -141,33 +208,10 @@ func (s *ChangeScanner) value(encoded []byte, w *Write) ([]byte, error) {
 // skipped keys can have newer changes.
 func (s *ChangeScanner) Newest() uint64 { return s.newest }
 
+// SawLocks reports whether the scanner has met a lock of a key that it does not skip, even one that it could ignore.
+func (s *ChangeScanner) SawLocks() bool { return s.locks.seen > 0 }
+
 // Close releases the scanner.
 func (s *ChangeScanner) Close() error {
-	return errors.Join(s.it.Close(), s.older.Close(), s.values.close())
-}
-
-// CheckResolved returns a *LockedError for the first lock in [start, end) whose transaction may commit at or below the timestamp of
-// o, or has committed there and must be resolved first. The bounds are as for CheckLocks. none reports that the range has no locks
-// at all.
-func CheckResolved(snap storage.Snapshot, start, end []byte, o ReadOptions) (none bool, err error) {
-	var lower, upper []byte
-	if len(start) > 0 {
-		lower = EncodeKey(start)
-	}
-	if len(end) > 0 {
-		upper = EncodeKey(end)
-	}
-	o.Desc, o.AccessLocks, o.Known = false, nil, nil
-	s, err := newLockScan(snap, lower, upper, &o)
-	if err != nil {
-		return false, err
-	}
-	defer func() { err = errors.Join(err, s.close()) }()
-	if err := s.first(); err != nil {
-		return false, err
-	}
-	if s.pending {
-		return false, s.blocked
-	}
-	return s.seen == 0, nil
+	return errors.Join(s.it.Close(), s.locks.close(), s.older.Close(), s.values.close())
 }

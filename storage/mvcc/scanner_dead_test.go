@@ -232,8 +232,11 @@ func TestIgnoredLocksAreReadLazily(t *testing.T) {
 			require.Equal(t, rows, scanBatches(t, snap, "", "", o, 7))
 			var locked *LockedError
 			require.ErrorAs(t, CheckLocks(snap, nil, nil, nil, ReadOptions{TS: q.ts}), &locked)
-			_, err = CheckResolved(snap, nil, nil, ReadOptions{TS: q.ts})
+			changes, err := NewChangeScanner(snap, nil, nil, 0, ReadOptions{TS: q.ts})
+			require.NoError(t, err)
+			_, _, err = changes.Next()
 			require.ErrorAs(t, err, &locked)
+			require.NoError(t, changes.Close())
 		}
 		require.NoError(t, snap.Close())
 	}
