@@ -47,7 +47,8 @@ func openBinaryLog(id string, cluster *node.Cluster, client *kvclient.Client, lo
 		Barrier: func(ctx context.Context, ts uint64) error {
 			return cluster.PD().SetGCBarrier(ctx, "binary log", ts, barrierTTL)
 		},
-		Settings: func() changes.Settings { return b.server.LogSettings() },
+		Settings:    func() changes.Settings { return b.server.LogSettings() },
+		BeginExpiry: func() (func(), bool) { return b.server.BeginLogExpiry() },
 	})
 	return b, b.store.Start(ctx)
 }

@@ -3,6 +3,7 @@ package session
 import (
 	"time"
 
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
@@ -14,4 +15,12 @@ func (s *Server) LogSettings() changes.Settings {
 		Expire:    time.Duration(s.globals.Int("binlog_expire_logs_seconds")) * time.Second,
 		BytesMax:  uint64(s.globals.Int("max_binlog_total_size")),
 	}
+}
+
+// BeginLogExpiry reports whether files of the binary log may expire, which LOCK INSTANCE FOR BACKUP at any gateway prevents. If so,
+// that statement waits until end is called.
+func (s *Server) BeginLogExpiry() (end func(), ok bool) {
+	locks := s.catalog.Locks()
+	holder := locks.NewHolder(0)
+	return func() { locks.Release(holder) }, locks.TryShare(holder, catalog.InstanceID)
 }

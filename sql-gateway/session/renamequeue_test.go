@@ -147,7 +147,8 @@ func TestFailedRenameLeavesQueue(t *testing.T) {
 // LOCK INSTANCE blocks the DDL of other connections at all gateways, and nothing else, until it is released.
 func TestLockInstance(t *testing.T) {
 	parallel(t)
-	c := clientsIn(t, "instance", serverOf(t), serverOf(t), secondGateway(t))
+	servers := []*Server{serverOf(t), serverOf(t), secondGateway(t)}
+	c := clientsIn(t, "instance", servers...)
 	holder, others := c[0], c[1:]
 	do(t, holder.Conn, "lock instance for backup", "lock instance for backup", "create table t (a int)")
 	var created []<-chan error
@@ -176,6 +177,10 @@ func TestLockInstance(t *testing.T) {
 
 	holder.exec(t, "lock instance for backup")
 	refused(t, others[1].Conn, codeCannotPurgeLogs, "LOCK INSTANCE", "purge binary logs before '2000-01-01'")
+	for _, s := range servers {
+		_, expires := s.BeginLogExpiry()
+		require.False(t, expires)
+	}
 	dropped := others[1].start(t, "drop table t")
 	holder.awaitPending(t, others[1])
 	require.NoError(t, holder.Close())

@@ -66,13 +66,18 @@ type fixture struct {
 }
 
 func newFixture(t *testing.T, stores int) *fixture {
+	return newFixtureVia(t, stores, func(d kvclient.Dialer) kvclient.Dialer { return d })
+}
+
+// newFixtureVia returns a fixture whose gateway reaches the stores through via.
+func newFixtureVia(t *testing.T, stores int, via func(kvclient.Dialer) kvclient.Dialer) *fixture {
 	ctx := context.Background()
 	cluster, err := node.StartCluster(ctx, node.ClusterOptions{Dir: t.TempDir(), Stores: stores})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, cluster.Close()) })
 	require.NoError(t, cluster.WaitReady(ctx))
 	r := &fixture{T: t, cluster: cluster, set: changes.Settings{FileBytes: 1 << 20}}
-	r.client = kvclient.New(cluster.Placement(), cluster.Dialer(), kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
+	r.client = kvclient.New(cluster.Placement(), via(cluster.Dialer()), kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
 	t.Cleanup(func() { require.NoError(t, r.client.Close()) })
 	r.log = r.open("writer")
 	require.NoError(t, r.log.Start(ctx))
@@ -310,7 +315,22 @@ func TestRotatePurgeAndReadAtPosition(t *testing.T) {
 	// The writer rotates a full file, and purges the files that exceed the size limit.
 	stop()
 	r.set = changes.Settings{FileBytes: 1, BytesMax: 1}
+	var held atomic.Bool
+	asked := make(chan struct{}, 1)
+	r.log.BeginExpiry = func() (func(), bool) {
+		select {
+		case asked <- struct{}{}:
+		default:
+		}
+		return func() {}, !held.Load()
+	}
+	held.Store(true)
 	stop = r.startWriter(r.log)
+	<-asked
+	kept, err := r.log.State(ctx)
+	require.NoError(t, err)
+	require.Equal(t, state.Oldest, kept.Oldest)
+	held.Store(false)
 	r.exec("INSERT INTO t VALUES (1000)")
 	require.Eventually(t, func() bool {
 		state, err := r.log.State(ctx)

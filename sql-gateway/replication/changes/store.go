@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
@@ -30,6 +29,9 @@ type Options struct {
 	Barrier func(ctx context.Context, ts uint64) error
 	// Settings returns the current settings. It is called repeatedly, so they may change.
 	Settings func() Settings
+	// BeginExpiry, if not nil, is called before files are purged under the Settings. They are kept for now unless ok is true; end is
+	// then called after the purge.
+	BeginExpiry func() (end func(), ok bool)
 	// Memory and Spill are used to sort changed rows. If they are nil, the rows must fit in memory.
 	Memory *executor.Memory
 	Spill  *spill.Dir
@@ -161,20 +163,12 @@ func (s *Store) UUID() [16]byte {
 	return s.uuid
 }
 
-// stateWait bounds how long State waits for earlier commits to reach the log.
-const stateWait = 10 * time.Second
-
-// errBehind is the error of State after stateWait.
-var errBehind = errors.New("the binary log is behind: no gateway with --log-bin writes it, or it cannot keep up")
-
-// State implements Log.
+// State implements Log. It waits until all earlier commits have reached the log, or ctx is done.
 func (s *Store) State(ctx context.Context) (State, error) {
 	now, err := s.Client.TS(ctx)
 	if err != nil {
 		return State{}, err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, stateWait, errBehind)
-	defer cancel()
 	c, err := s.await(ctx, func(c *checkpoint) bool { return c.TS >= now })
 	if err != nil {
 		return State{}, err

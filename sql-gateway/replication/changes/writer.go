@@ -275,6 +275,13 @@ func (w *writer) purgeOldFiles(ctx context.Context) error {
 	if before == 0 {
 		return nil
 	}
+	if w.BeginExpiry != nil {
+		end, ok := w.BeginExpiry()
+		if !ok {
+			return nil
+		}
+		defer end()
+	}
 	w.Logger.Info("purging the binary log", "before_file", before)
 	return w.Purge(ctx, before)
 }
