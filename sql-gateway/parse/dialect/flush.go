@@ -1,6 +1,10 @@
 package dialect
 
-import "github.com/pingcap/tidb/pkg/parser/ast"
+import (
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
 
 func init() { extend(statement("flush", parseFlushList)) }
 
@@ -30,6 +34,10 @@ var flushOptions = map[string]ast.FlushStmt{
 // parseFlushList parses FLUSH [LOCAL | NO_WRITE_TO_BINLOG] option [, option] ...
 func parseFlushList(s *source) ast.StmtNode {
 	_ = s.Accept("local") || s.Accept("no_write_to_binlog")
+	if s.Accept("tables") || s.Accept("table") {
+		refuseExport(s)
+		return nil
+	}
 	stmt := &FlushListStmt{}
 	for more := true; more; more = s.Accept(",") {
 		word := s.OneOf("privileges", "user_resources", "status", "hosts", "optimizer_costs", "logs",
@@ -48,4 +56,11 @@ func parseFlushList(s *source) ast.StmtNode {
 	}
 	stmt.FlushStmt = stmt.List[0]
 	return stmt
+}
+
+// refuseExport fails if the rest of FLUSH TABLES ends with FOR EXPORT.
+func refuseExport(s *source) {
+	if rest := s.Rest(); len(rest) > 2 && rest.Match(len(rest)-2, "for export") {
+		s.Fail(sqlerr.NotSupported("FLUSH TABLES ... FOR EXPORT: tables have no files of their own; use BACKUP or mysqldump"))
+	}
 }

@@ -58,6 +58,9 @@ func TestErrorCodes(t *testing.T) {
 		"select 1 into dumpfile 'f'":                mysql.ErrOptionPreventsStatement,
 		"select cast(1 as int), convert(1 using x)": mysql.ErrUnknownCharacterSet,
 		"signal sqlstate '00000'":                   mysql.ErrSpBadSQLstate,
+		"flush local tables t, `a`.b for export":    mysql.ErrNotSupportedYet,
+		"flush table t for export;":                 mysql.ErrNotSupportedYet,
+		"flush tables for export":                   mysql.ErrParse,
 		"reset persist":                             mysql.ErrNotSupportedYet,
 	} {
 		_, err := new(Parser).Parse(text)
