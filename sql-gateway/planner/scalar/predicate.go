@@ -20,6 +20,9 @@ func (b *Builder) InList(e *Expr, list []*Expr) (*Expr, error) {
 	if len(list) == 1 {
 		return b.Compare(CmpEQ, e, list[0])
 	}
+	if names := namesOfList(e, list); names != nil {
+		return b.InList(e, names)
+	}
 	if e.Type.Tp == column.TypeYear {
 		list = slices.Clone(list)
 		for i, x := range list {
