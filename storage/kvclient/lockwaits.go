@@ -2,7 +2,9 @@ package kvclient
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
+	"time"
 
 	"github.com/pingcap/kvproto/pkg/deadlock"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -29,4 +31,32 @@ func (c *Client) LockWaits(ctx context.Context) ([]*deadlock.WaitForEntry, error
 		out = append(out, resp.Entries...)
 	}
 	return out, nil
+}
+
+// LockRequest describes a request for pessimistic locks. Stores return a request's resource group tag with its waits, so the
+// description travels in that tag, as TiDB's statement digest does.
+type LockRequest struct {
+	Since  time.Time // when the request was first sent, by the clock of its client
+	Shared bool
+}
+
+// A tag is a zero byte, with which no protobuf message of another client begins, a byte for Shared, and Since in microseconds.
+const lockTagLen = 10
+
+func (r LockRequest) tag() []byte {
+	tag := make([]byte, lockTagLen)
+	if r.Shared {
+		tag[1] = 1
+	}
+	binary.BigEndian.PutUint64(tag[2:], uint64(r.Since.UnixMicro()))
+	return tag
+}
+
+// LockRequestOf describes the request of an entry of LockWaits. ok is false if another client library or release 0.4.0 sent it.
+func LockRequestOf(w *deadlock.WaitForEntry) (r LockRequest, ok bool) {
+	tag := w.ResourceGroupTag
+	if len(tag) != lockTagLen || tag[0] != 0 {
+		return r, false
+	}
+	return LockRequest{Since: time.UnixMicro(int64(binary.BigEndian.Uint64(tag[2:]))), Shared: tag[1] == 1}, true
 }

@@ -249,11 +249,12 @@ func (l *lockCall) all(ctx context.Context, bo *Backoff, keys [][]byte) error {
 // batch locks the keys of one region.
 func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 	c := l.t.c
-	req := l.request(b.keys)
+	req, tag := l.request(b.keys), LockRequest{Since: c.opts.Now(), Shared: l.mode == lockedWith}.tag()
 	for {
 		var resp *kvrpcpb.PessimisticLockResponse
 		done, err := c.sendTo(ctx, bo, b.region, func(st Store, r *Region) (*errorpb.Error, error) {
 			req.Context, req.WaitTimeout = r.Context(), l.timeout()
+			req.Context.ResourceGroupTag = tag
 			var err error
 			resp, err = st.KvPessimisticLock(ctx, req)
 			return resp.GetRegionError(), err
