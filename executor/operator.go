@@ -12,6 +12,7 @@ package executor
 
 import (
 	"context"
+	"sync/atomic"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -53,6 +54,8 @@ type Env struct {
 	// Withhold, if not nil, is told when an operator begins (1) and ceases (-1) to hold back rows of its last input batch. Meanwhile
 	// the output does not cover all that the scan has read.
 	Withhold func(delta int32)
+	// Sorted, if not nil, counts the rows that sorts have returned. A sort adds its rows when it is closed.
+	Sorted *atomic.Uint64
 }
 
 // UnsupportedError names a part of a plan that no operator runs.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"math"
+	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
@@ -34,6 +35,7 @@ type sorted struct {
 	// workers is how many goroutines may sort, beside those that help gives.
 	workers int
 	help    func() (done func())
+	count   *atomic.Uint64 // see Env.Sorted; nil after Close
 	account
 }
 
@@ -51,7 +53,7 @@ func newSorted(items []*tipb.ByItem, in Operator, env *Env) (*sorted, error) {
 		return nil, err
 	}
 	rows := newCollector(in.Fields(), compiled, columnRefs(exprs, len(in.Fields())))
-	s := &sorted{in: in, x: env.Expr, specs: specs, rows: rows, limit: math.MaxInt, account: newAccount(env)}
+	s := &sorted{in: in, x: env.Expr, specs: specs, rows: rows, limit: math.MaxInt, count: env.Sorted, account: newAccount(env)}
 	if env.Expr.Enabled(optimization.ParallelSort) {
 		s.workers, s.help = env.Workers, env.Help
 	}
@@ -72,6 +74,10 @@ func (s *sorted) Fields() []*tipb.FieldType { return s.in.Fields() }
 
 func (s *sorted) Close() error {
 	s.team.stop()
+	if s.count != nil {
+		s.count.Add(uint64(s.next))
+		s.count = nil
+	}
 	s.account.close()
 	err := s.in.Close()
 	if s.merge != nil {
