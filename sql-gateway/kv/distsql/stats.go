@@ -82,11 +82,24 @@ func summaryOf(e *tipb.ExecutorExecutionSummary) executor.Summary {
 // concurrent use.
 type Tally struct {
 	tasks, processNs, waitNs, totalKeys, processedKeys, examined atomic.Uint64
+	// These are set in a result of ForTable.
+	statement *Tally
+	fetched   *atomic.Uint64
+}
+
+// ForTable returns a Tally that counts in t, and also adds the examined rows to fetched.
+func (t *Tally) ForTable(fetched *atomic.Uint64) *Tally {
+	return &Tally{statement: t, fetched: fetched}
 }
 
 // Examine counts rows that were read from a table or an index. A row that is found through an index counts once.
 func (t *Tally) Examine(rows uint64) {
-	if t != nil {
+	switch {
+	case t == nil:
+	case t.statement != nil:
+		t.fetched.Add(rows)
+		t.statement.Examine(rows)
+	default:
 		t.examined.Add(rows)
 	}
 }
@@ -97,6 +110,9 @@ func (t *Tally) Examined() uint64 { return t.examined.Load() }
 func (t *Tally) add(d *kvrpcpb.ExecDetailsV2) {
 	if t == nil {
 		return
+	}
+	if t.statement != nil {
+		t = t.statement
 	}
 	t.tasks.Add(1)
 	if times := d.GetTimeDetailV2(); times != nil {
