@@ -60,9 +60,6 @@ func (e *execution) change(p *plan) (wire.OK, error) {
 	e.s.txn.Current().AddRows(res.RowDelta)
 	e.s.txn.Current().AddRows(c.env.CascadedRows())
 	e.m.affected = res.Affected
-	if c.rows == nil || len(c.rows.Tables) == 0 {
-		e.countInsert(res.RowDelta)
-	}
 	ok := wire.OK{Affected: res.Affected, LastInsertID: e.insertID(res), Info: res.Info}
 	if e.s.replicates || e.w != nil && e.w.Conn().Has(mysql.ClientFoundRows) { // such clients count the rows that matched, changed or not
 		ok.Affected += res.Matched - res.Changed

@@ -106,7 +106,7 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 		disabled := optimization.ParseKnown(list)
 		e.expr.Flags, e.expr.DisabledRules = e.expr.Flags|disabled.Flags, disabled.Rules
 	}
-	e.env = executor.Env{Expr: &e.expr, Memory: s.memory(), Spill: s.srv.cfg.Spill, Workers: runtime.GOMAXPROCS(0)}
+	e.env = executor.Env{Expr: &e.expr, Memory: s.memory(), Spill: s.srv.cfg.Spill, Workers: runtime.GOMAXPROCS(0), Sorted: &m.sorted}
 	if e.admission != nil {
 		e.env.Memory.Observe(&e.admission.ticket)
 	}

@@ -29,9 +29,10 @@ func (r reader) readLocally(req *planner.ReadRequest, open func(desc bool) pairI
 		}
 	}
 	if uncounted := open; !req.LookedUp {
-		open = func(desc bool) pairIterator { return &examinedPairs{uncounted(desc), &r.e.m.tally} }
+		open = func(desc bool) pairIterator { return &examinedPairs{uncounted(desc), r.e.tallyOf(req.Table)} }
 	}
 	env := r.e.env
+	env.Sorted = nil   // a TopN here stands for that of a store, and is repeated above
 	env.Partial = true // the parent operators expect partial aggregates, as from a store
 	leaf := executor.WithGiven(req.Given, func(scan *tipb.Executor) (executor.Operator, error) { return r.localScan(scan, open) })
 	op, err := executor.BuildOutput(root, req.DAG.OutputOffsets, leaf, &env)

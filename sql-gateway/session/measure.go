@@ -20,6 +20,7 @@ type measurement struct {
 	compile  time.Duration
 	startTS  uint64
 	tally    distsql.Tally
+	sorted   atomic.Uint64                   // see executor.Env.Sorted
 	memory   atomic.Pointer[executor.Memory] // of the latest attempt; read for the process list
 	plan     *planner.Plan
 	cached   bool // the plan came from the plan cache
@@ -64,7 +65,7 @@ func (s *Session) record(ctx context.Context, st *statement, m *measurement, err
 		Type: st.label(), Text: st.text, Digest: st.digest, DB: s.db, User: s.user(), Host: s.addr, Connection: s.id, StartTS: m.startTS,
 		Begin: m.begin.Add(-st.parseTime), Took: time.Since(m.begin) + st.parseTime, Parse: st.parseTime, Compile: m.compile,
 		Stores: m.tally.Stores(), MemoryMax: m.memory.Load().Peak(), Rows: m.rows, Affected: m.affected, Examined: m.tally.Examined(),
-		Prepared: st.prepared, FullScan: m.fullScan,
+		Prepared: st.prepared, FullScan: m.fullScan, Sorted: m.sorted.Load(),
 	}
 	for _, w := range s.warnings {
 		if w.level != "Error" && !st.keepsWarnings() {

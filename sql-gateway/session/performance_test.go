@@ -46,7 +46,7 @@ func TestPerformanceSummaries(t *testing.T) {
 		min_timer_wait between 1 and avg_timer_wait, query_sample_timer_wait = max_timer_wait, first_seen < last_seen
 		from performance_schema.events_statements_summary_by_digest where schema_name = 'summed' and digest_text like 'select sum%'`
 	for _, conn := range c {
-		require.Equal(t, []string{"|6|1|1|1", "a|1|0|0|0", "b|0|0|0|0", "PRIMARY|7|0|0|0", "u|0|0|0|0"}, lines(t, conn.Conn, usage))
+		require.Equal(t, []string{"|6|2|1|1", "a|1|0|0|0", "b|0|0|0|0", "PRIMARY|7|0|0|0", "u|0|0|0|0"}, lines(t, conn.Conn, usage))
 		require.Equal(t, []string{"b"}, lines(t, conn.Conn, unused))
 		require.Equal(t, []string{"6|6|6|1|1|1|1"}, lines(t, conn.Conn, digests))
 		require.Equal(t, []string{"6"}, lines(t, conn.Conn,
@@ -82,6 +82,42 @@ func TestDigestFigures(t *testing.T) {
 	}
 }
 
+// Sorted rows are counted as in MySQL: those that a sort returns.
+func TestRowsSorted(t *testing.T) {
+	parallel(t)
+	c := clientsIn(t, "sorts", serverOf(t))[0]
+	do(t, c.Conn, "create table t (id int primary key, v int)", "insert into t select i, i % 7 from generate_series(1, 100) s (i)")
+	for range 2 {
+		do(t, c.Conn, "select id as whole from t order by v", "select id as top from t order by v limit 3",
+			"select id as keyed from t order by id")
+	}
+	for text, want := range map[string]string{"%whole%": "200", "%top%": "6", "%keyed%": "0"} {
+		assert.Equal(t, []string{want}, lines(t, c.Conn,
+			"select rows_sorted from sys.x$statement_analysis where db = 'sorts' and query like ?", text), text)
+	}
+}
+
+// Rows are counted for the table that has them, whichever statement, trigger or foreign key reads or writes them, at any gateway.
+func TestTableStatistics(t *testing.T) {
+	parallel(t)
+	c := clientsIn(t, "counted", serverOf(t), secondGateway(t))
+	do(t, c[0].Conn, "create table p (id int primary key, v int)", "create table log (id int)",
+		"create table c (id int primary key, p int, foreign key (p) references p (id) on delete cascade)",
+		"create trigger logs after delete on p for each row insert into log values (old.id)",
+		"create table copy select i from generate_series(1, 300) s (i)", "create table r (id int primary key, v int)",
+		"insert into p select i, 0 from generate_series(1, 10) s (i)", "insert into c values (1, 1), (2, 1), (3, 2)",
+		"insert into r select i, i from generate_series(1, 20) s (i)")
+	do(t, c[1].Conn, "update p set v = id % 2", "delete from p where id = 1",
+		"insert into p values (2, 0), (11, 0) on duplicate key update v = 9",
+		"replace into p values (3, 7)", "select * from r where id in (1, 2, 99)", "select sum(v) from r",
+		"select count(*) from r join copy on r.v = copy.i + 0 where r.id < 6")
+	const from = " from sys.schema_table_statistics where table_schema = 'counted' "
+	require.Equal(t, []string{"c|3|0|2", "log|2|0|0", "p|12|6|2", "r|20|0|0"},
+		lines(t, c[0].Conn, "select table_name, rows_inserted, rows_updated, rows_deleted"+from+"and table_name <> 'copy' order by 1"))
+	require.Equal(t, []string{"copy|300", "log|0", "r|27"},
+		lines(t, c[0].Conn, "select table_name, rows_fetched"+from+"and table_name not in ('p', 'c') order by 1"))
+}
+
 // An index that a foreign key has searched is not unused.
 func TestForeignKeysUseIndexes(t *testing.T) {
 	parallel(t)
@@ -104,7 +140,8 @@ func TestPerformancePrivileges(t *testing.T) {
 	there := secondGateway(t)
 	root := clientsIn(t, "observed", there)[0]
 	do(t, root.Conn, "create table open (a int)", "create table hidden (a int)", "create user observer",
-		"grant select on observed.open to observer", "select * from hidden", "set @password = 'secret'", "begin", "select * from open")
+		"grant select on observed.open to observer", "insert into open values (1)",
+		"select * from hidden", "set @password = 'secret'", "begin", "select * from open")
 	defer do(t, root.Conn, "rollback", "drop user observer")
 	user, second := mustLogin(t, serverOf(t), "observer", "", "observed"), mustLogin(t, there, "observer", "", "observed")
 	do(t, second, "begin", "select * from open")

@@ -95,7 +95,7 @@ func (e *execution) plan() (*plan, error) {
 		}
 	}
 	if explain, ok := e.node.(*ast.ExplainStmt); !ok || explain.Analyze {
-		p.usage = usageOf(&e.s.srv.stats.tables, node, p.Plan)
+		p.usage = usageOf(&e.s.srv.stats.tables, p.Plan)
 		p.usage.count(e.m)
 	}
 	cache.add(e, p)

@@ -170,7 +170,7 @@ func (r reader) request(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.Re
 		Admission:   r.e,
 		Env:         &r.e.env,
 		Warn:        r.warn,
-		Tally:       &r.e.m.tally,
+		Tally:       r.e.tallyOf(req.Table),
 		LookedUp:    req.LookedUp,
 	}
 	if len(req.Keyed) > 0 { // stores in this process share one hash table

@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -22,8 +23,9 @@ import (
 type storedRows struct {
 	table   *schema.Table
 	columns []row.Column
-	decoder *record.Decoder // created on first use
-	sample  bool            // no result depends on the rows, so a serializable transaction need not validate them
+	decoder *record.Decoder    // created on first use
+	counts  *insight.RowCounts // set on first use
+	sample  bool               // no result depends on the rows, so a serializable transaction need not validate them
 }
 
 // newStoredRows returns a storedRows for p, or nil if p needs operators.
@@ -43,6 +45,10 @@ func (s *storedRows) open(e *execution, keys [][]byte) (executor.Operator, error
 	if err != nil || b.Rows == 0 {
 		return executor.NewValues(nil), err
 	}
+	if s.counts == nil {
+		s.counts = tables{e}.RowCounts(s.table)
+	}
+	s.counts.Fetched.Add(uint64(b.Rows))
 	e.m.tally.Examine(uint64(b.Rows))
 	return executor.NewValues(nil, b), nil
 }
@@ -82,7 +88,7 @@ func (r reader) ReadRecord(ctx context.Context, of *exec.StoredColumns, key []by
 		return b, err
 	}
 	b, err = decoder.Batch(record.Read(ctx, from, [][]byte{key}, false), true)
-	r.e.m.tally.Examine(uint64(b.Rows))
+	r.e.tallyOf(of.Table).Examine(uint64(b.Rows))
 	return b, err
 }
 

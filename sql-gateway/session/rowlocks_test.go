@@ -368,8 +368,8 @@ func TestDataLocks(t *testing.T) {
 	r.step(r.conn("x"), "delete from p where id = 1", "waits")
 	r.await([]string{
 		"c|PRIMARY|X,REC_NOT_GAP|GRANTED|1", "c|PRIMARY|X,REC_NOT_GAP|GRANTED|2", "d|PRIMARY|X,REC_NOT_GAP|GRANTED|1",
-		"p|PRIMARY||WAITING|1", "p|PRIMARY|S,REC_NOT_GAP|GRANTED|1", "p|PRIMARY|S,REC_NOT_GAP|GRANTED|1",
-		"p|u|S,REC_NOT_GAP|GRANTED|038000000000000014",
+		"p|PRIMARY|S,REC_NOT_GAP|GRANTED|1", "p|PRIMARY|S,REC_NOT_GAP|GRANTED|1", "p|PRIMARY|X,REC_NOT_GAP|WAITING|1",
+		"p|u|S,REC_NOT_GAP|GRANTED|20",
 	}, `select object_name, index_name, lock_mode, lock_status, lock_data from performance_schema.data_locks
 		where object_schema = database() order by 1, 2, 3, 5`)
 	r.await([]string{"S,REC_NOT_GAP|1|1", "S,REC_NOT_GAP|1|1"},

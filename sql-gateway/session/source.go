@@ -121,6 +121,16 @@ func (src source) Locks(ctx context.Context) ([]*kvrpcpb.LockInfo, error) {
 	return src.e.s.srv.client.Locks(ctx, tables, math.MaxUint64, rowLocksMax)
 }
 
+// Committed implements infoschema.Source.
+func (src source) Committed(ctx context.Context, keys [][]byte) (map[string][]byte, error) {
+	client := src.e.s.srv.client
+	ts, err := client.TS(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return client.Snapshot(ts).BatchGet(ctx, keys)
+}
+
 // Gateway implements infoschema.Activity.
 func (src source) Gateway() infoschema.Gateway {
 	s := src.e.s.srv

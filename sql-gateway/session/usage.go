@@ -5,8 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/pingcap/tidb/pkg/parser/ast"
-
+	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -21,7 +20,7 @@ type planUsage struct {
 }
 
 // usageOf returns the usage of the plan of a statement.
-func usageOf(all *insight.TableUsage, node ast.Node, p *planner.Plan) *planUsage {
+func usageOf(all *insight.TableUsage, p *planner.Plan) *planUsage {
 	u := &planUsage{}
 	add := func(n *atomic.Uint64) {
 		if !slices.Contains(u.counters, n) {
@@ -38,16 +37,8 @@ func usageOf(all *insight.TableUsage, node ast.Node, p *planner.Plan) *planUsage
 		default:
 			u.fullScan = true
 		}
-		add(&all.Of(key).Fetches)
+		add(&all.Of(key).Searches)
 	})
-	_, deletes := node.(*ast.DeleteStmt)
-	for _, t := range p.Tables {
-		if table := all.Of(insight.UsageKey{Table: t.Table.ID, Index: insight.NoIndex}); deletes {
-			add(&table.Deletes)
-		} else {
-			add(&table.Updates)
-		}
-	}
 	return u
 }
 
@@ -62,24 +53,30 @@ func (u *planUsage) count(m *measurement) {
 	m.fullScan = u.fullScan
 }
 
-// countInsert records an INSERT, REPLACE or LOAD DATA into the tables that are the keys of rowDelta.
-func (e *execution) countInsert(rowDelta map[int64]int64) {
-	for table := range rowDelta {
-		e.s.srv.stats.tables.Of(insight.UsageKey{Table: table, Index: insight.NoIndex}).Inserts.Add(1)
-	}
-}
-
 // CountSearch implements dml.Usage.
 func (t tables) CountSearch(def *schema.Table, ix *schema.Index) {
 	key := insight.UsageKey{Table: def.ID, Index: ix.ID}
 	if ix.Clustered {
 		key.Index = insight.PrimaryKey
 	}
-	t.e.s.srv.stats.tables.Of(key).Fetches.Add(1)
+	t.e.s.srv.stats.tables.Of(key).Searches.Add(1)
 }
 
 // CountExamined implements dml.Usage.
 func (t tables) CountExamined(rows int) { t.e.m.tally.Examine(uint64(rows)) }
+
+// RowCounts implements dml.Usage.
+func (t tables) RowCounts(def *schema.Table) *insight.RowCounts {
+	return t.e.s.srv.stats.tables.Rows(def.ID)
+}
+
+// tallyOf returns the tally for a read of def, which is nil for a read of exchanged rows.
+func (e *execution) tallyOf(def *schema.Table) *distsql.Tally {
+	if def == nil {
+		return &e.m.tally
+	}
+	return e.m.tally.ForTable(&tables{e}.RowCounts(def).Fetched)
+}
 
 // recordWait records that the statement has waited for a metadata lock or table lock on def since begin.
 func (t tables) recordWait(def *schema.Table, begin time.Time) {

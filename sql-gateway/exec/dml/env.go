@@ -21,6 +21,7 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -77,12 +78,14 @@ type Env struct {
 	ignores bool
 }
 
-// Usage records reads for the statistics. It is safe for concurrent use.
+// Usage records reads and writes for the statistics. It is safe for concurrent use.
 type Usage interface {
 	// CountSearch records that a foreign key searches an index.
 	CountSearch(t *schema.Table, ix *schema.Index)
 	// CountExamined records rows that were read by their keys to be changed.
 	CountExamined(rows int)
+	// RowCounts returns the counters of a table.
+	RowCounts(t *schema.Table) *insight.RowCounts
 }
 
 // IDs allocates row numbers; the catalog implements it with cached ranges that are persistent before use.

@@ -89,5 +89,6 @@ func (in *inserter) writeToSink(rowID int64) error {
 		}
 		in.wrote(r, in.numbered[i])
 	}
+	in.tg.counts.Inserted.Add(uint64(len(in.rows)))
 	return nil
 }

@@ -118,6 +118,7 @@ func (tg *target) readRecords(ctx context.Context, keys [][]byte) (rows []matche
 		if err != nil || !ok {
 			if tg.env.Usage != nil {
 				tg.env.Usage.CountExamined(len(rows))
+				tg.counts.Fetched.Add(uint64(len(rows)))
 			}
 			return rows, err
 		}

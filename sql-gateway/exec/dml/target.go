@@ -4,6 +4,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
 // target is a table compiled for writing, in one statement. A row is the datums of all columns in the table's order, TIMESTAMPs in the
@@ -35,6 +36,7 @@ type target struct {
 	written [][]byte
 	// triggers is nil if there are none to run.
 	triggers *triggers
+	counts   *insight.RowCounts
 }
 
 func newTarget(env *Env, t *schema.Table) (*target, error) {
@@ -43,6 +45,11 @@ func newTarget(env *Env, t *schema.Table) (*target, error) {
 		return nil, err
 	}
 	tg := &target{layout: l, env: env, table: t, indexes: l.indexes, prefix: l.prefix, alone: env.Txn.Len() == 0}
+	if env.Usage != nil {
+		tg.counts = env.Usage.RowCounts(t)
+	} else {
+		tg.counts = new(insight.RowCounts)
+	}
 	for _, ix := range t.Fulltext {
 		inv, err := newFulltextIndex(env, t, ix)
 		if err != nil {

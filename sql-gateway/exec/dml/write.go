@@ -90,6 +90,7 @@ func (tg *target) write(ctx context.Context, e *EncodedRow, set func(x Entry, in
 		}
 	}
 	tg.partitions.addDelta(e.Record.Key, 1)
+	tg.counts.Inserted.Add(1)
 	return tg.rowWritten(e.Record.Key)
 }
 
@@ -122,6 +123,7 @@ func (tg *target) remove(ctx context.Context, e *EncodedRow) error {
 		}
 	}
 	tg.partitions.addDelta(e.Record.Key, -1)
+	tg.counts.Deleted.Add(1)
 	return tg.rowWritten(e.Record.Key)
 }
 
@@ -140,6 +142,7 @@ func (tg *target) replace(ctx context.Context, old, now *EncodedRow, cause *sche
 	if err := tg.advanceAutoInc(ctx, old.row, now.row); err != nil {
 		return err
 	}
+	tg.counts.Updated.Add(1)
 	if err := tg.rowWritten(old.Record.Key); err != nil || bytes.Equal(old.Record.Key, now.Record.Key) {
 		return err
 	}

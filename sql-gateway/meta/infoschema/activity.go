@@ -185,7 +185,9 @@ func dataLockWaits(ctx context.Context, src Source) ([]Row, error) {
 		if d := runs[w.Txn]; d != nil {
 			digest, text = d.Hash, d.Text
 		}
-		rows = append(rows, Row{strings.ToUpper(hex.EncodeToString(w.Key)), formatKey(w.Key), w.Txn, w.WaitForTxn, digest, text})
+		mode, since := describeWait(src, w)
+		key := strings.ToUpper(hex.EncodeToString(w.Key))
+		rows = append(rows, Row{key, formatKey(w.Key), w.Txn, w.WaitForTxn, digest, text, mode, since})
 	}
 	return rows, nil
 }

@@ -30,7 +30,7 @@ func summaryTables() []performanceTable {
 		name: "table_io_waits_summary_by_index_usage", rows: indexUsage, gathered: true, keys: 4, ofTables: true, reset: resetCounts,
 		columns: object + "INDEX_NAME s, " + operations,
 	}, {
-		name: "table_io_waits_summary_by_table", rows: indexUsage, gathered: true, keys: 3, ofTables: true, reset: resetCounts,
+		name: "table_io_waits_summary_by_table", rows: tableUsage, gathered: true, keys: 3, ofTables: true, reset: resetCounts,
 		columns: object + operations,
 	}, {
 		name: "table_lock_waits_summary_by_table", rows: tableWaits, gathered: true, keys: 3, ofTables: true, reset: resetWaits,
@@ -67,6 +67,7 @@ func digests(_ context.Context, r *request) error {
 			"SCHEMA_NAME": textOrNull(s.DB), "DIGEST": s.Digest.Hash, "DIGEST_TEXT": s.Digest.Text,
 			"SUM_ERRORS": s.Errors, "SUM_WARNINGS": s.Warnings, "SUM_ROWS_AFFECTED": s.Affected.Sum, "SUM_ROWS_SENT": s.Rows.Sum,
 			"SUM_ROWS_EXAMINED": s.Examined.Sum, "SUM_SELECT_SCAN": s.FullScans, "SUM_NO_INDEX_USED": s.FullScans,
+			"SUM_SORT_ROWS":         s.Sorted.Sum,
 			"MAX_CONTROLLED_MEMORY": s.Memory.Max, "FIRST_SEEN": s.First.In(zone), "LAST_SEEN": s.Last.In(zone),
 			"QUERY_SAMPLE_TEXT": s.Sample, "QUERY_SAMPLE_SEEN": s.Sampled.In(zone), "QUERY_SAMPLE_TIMER_WAIT": picoseconds(s.Latency.Max),
 		}.setTimers("WAIT", s.Count, s.Latency))
@@ -103,15 +104,23 @@ func (r *request) eachUsage(indexes bool, visit func(cells, *insight.Usage)) {
 	})
 }
 
-// indexUsage counts statements, where MySQL counts rows.
+// indexUsage reports statements as fetches, where MySQL counts rows.
 func indexUsage(_ context.Context, r *request) error {
-	r.eachUsage(true, func(v cells, u *insight.Usage) {
-		fetches, inserts, updates, deletes := u.Fetches.Load(), u.Inserts.Load(), u.Updates.Load(), u.Deletes.Load()
-		v["COUNT_FETCH"], v["COUNT_INSERT"], v["COUNT_UPDATE"], v["COUNT_DELETE"] = fetches, inserts, updates, deletes
-		v["COUNT_READ"], v["COUNT_WRITE"], v["COUNT_STAR"] = fetches, inserts+updates+deletes, fetches+inserts+updates+deletes
-		r.add(v)
-	})
+	r.eachUsage(true, func(v cells, u *insight.Usage) { r.add(v.setOperations(u.Searches.Load(), &u.Rows)) })
 	return nil
+}
+
+func tableUsage(_ context.Context, r *request) error {
+	r.eachUsage(false, func(v cells, u *insight.Usage) { r.add(v.setOperations(u.Rows.Fetched.Load(), &u.Rows)) })
+	return nil
+}
+
+// setOperations sets the counters of a summary of table I/O.
+func (v cells) setOperations(fetches uint64, rows *insight.RowCounts) cells {
+	inserts, updates, deletes := rows.Inserted.Load(), rows.Updated.Load(), rows.Deleted.Load()
+	v["COUNT_FETCH"], v["COUNT_INSERT"], v["COUNT_UPDATE"], v["COUNT_DELETE"] = fetches, inserts, updates, deletes
+	v["COUNT_READ"], v["COUNT_WRITE"], v["COUNT_STAR"] = fetches, inserts+updates+deletes, fetches+inserts+updates+deletes
+	return v
 }
 
 // tableWaits reports the queries and DML that have waited for a metadata lock or a table lock.

@@ -5,10 +5,12 @@ import (
 	"encoding/hex"
 	"strconv"
 
+	"github.com/pingcap/kvproto/pkg/deadlock"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // lockTables are the tables of performance_schema about locks. Row locks are described in InnoDB's terms.
@@ -46,43 +48,48 @@ func dataLocks(ctx context.Context, r *request) error {
 	if err != nil {
 		return err
 	}
-	var rows []Row
-	for _, l := range locks {
-		mode := "X,REC_NOT_GAP"
-		if l.LockType == kvrpcpb.Op_SharedPessimisticLock || l.LockType == kvrpcpb.Op_SharedLock {
-			mode = "S,REC_NOT_GAP"
+	var keys []*lockedKey
+	tables := src.Schema()
+	add := func(txn uint64, key []byte, mode any, status string) {
+		if k := newLockedKey(tables, key); k != nil { // else the table has been dropped, or is hidden from the user
+			keys = append(keys, k)
+			r.rows = append(r.rows,
+				Row{lockEngine, lockID(txn, key), txn, threads[txn], k.table.DB, k.table.Name, k.indexName(), "RECORD", mode, status})
 		}
-		rows = appendLock(rows, src, threads, l.LockVersion, l.Key, mode, "GRANTED")
+	}
+	for _, l := range locks {
+		shared := l.LockType == kvrpcpb.Op_SharedPessimisticLock || l.LockType == kvrpcpb.Op_SharedLock
+		add(l.LockVersion, l.Key, lockMode(shared), "GRANTED")
 	}
 	last := ""
 	for _, w := range waits { // a request has one entry per blocking transaction
 		if id := lockID(w.Txn, w.Key); id != last {
-			rows, last = appendLock(rows, src, threads, w.Txn, w.Key, nil, "WAITING"), id
+			mode, _ := describeWait(src, w)
+			add(w.Txn, w.Key, mode, "WAITING")
+			last = id
 		}
 	}
-	r.rows = rows
-	return nil
+	texts, err := lockData(ctx, src, keys)
+	for i, text := range texts {
+		r.rows[i] = append(r.rows[i], text)
+	}
+	return err
 }
 
-// appendLock appends a row, unless the table has been dropped or is hidden from the user.
-func appendLock(rows []Row, src Source, threads map[uint64]any, txn uint64, key []byte, mode any, status string) []Row {
-	k, err := tablekey.Decode(key)
-	if err != nil {
-		return rows
+func lockMode(shared bool) string {
+	if shared {
+		return "S,REC_NOT_GAP"
 	}
-	t := src.Schema().ByID(k.TableID)
-	if t == nil {
-		return rows
+	return "X,REC_NOT_GAP"
+}
+
+// describeWait returns the mode of a waiting request and the time at which it began. Both are NULL if its client does not say.
+func describeWait(src Source, w *deadlock.WaitForEntry) (mode, since any) {
+	request, ok := kvclient.LockRequestOf(w)
+	if !ok {
+		return nil, nil
 	}
-	index, data := "PRIMARY", hex.EncodeToString(k.Rest)
-	if k.Index {
-		index = t.KeyName(k.IndexID)
-	} else if len(k.Rest) == tablekey.IntHandleLen {
-		if row, err := tablekey.DecodeIntHandle(k.Rest); err == nil {
-			data = strconv.FormatInt(row, 10)
-		}
-	}
-	return append(rows, Row{lockEngine, lockID(txn, key), txn, threads[txn], t.DB, t.Name, index, "RECORD", mode, status, data})
+	return lockMode(request.Shared), request.Since.In(src.Location())
 }
 
 // dataLockPairs returns one row per pair of a waiting request and a transaction that blocks it.

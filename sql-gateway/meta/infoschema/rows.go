@@ -41,6 +41,8 @@ type Source interface {
 	LockWaits(ctx context.Context) ([]*deadlock.WaitForEntry, error)
 	// Locks are those on keys of tables.
 	Locks(ctx context.Context) ([]*kvrpcpb.LockInfo, error)
+	// Committed returns the latest committed values of those keys that exist.
+	Committed(ctx context.Context, keys [][]byte) (map[string][]byte, error)
 	// Cluster is nil where nobody knows of stores and regions: their tables are empty then.
 	Cluster() Cluster
 	// StoreTable reads a system table of one store, as JSON.

@@ -15,7 +15,7 @@ processlist
 innodb_lock_waits
 	wait_age_secs i, locked_table l, locked_index s, waiting_trx_id u, waiting_trx_started m, waiting_pid u, waiting_query t,
 	waiting_lock_id t, blocking_trx_id u, blocking_pid u, blocking_query t, blocking_trx_started m, sql_kill_blocking_query s,
-	sql_kill_blocking_connection s
+	sql_kill_blocking_connection s, wait_started m, waiting_lock_mode s, locked_table_schema s, locked_table_name s
 schema_auto_increment_columns
 	table_schema s, table_name s, column_name s, data_type s, column_type s, is_signed i, is_unsigned i, max_value u,
 	auto_increment u, auto_increment_ratio f
@@ -40,11 +40,13 @@ var sysQueries = map[string]string{
 		p.STATE state, p.TIME time, p.INFO current_statement, p.MEM current_memory,
 		IF(t.ID IS NULL, NULL, 'ACTIVE') trx_state, p.ID pid
 		FROM information_schema.CLUSTER_PROCESSLIST p LEFT JOIN information_schema.CLUSTER_TIDB_TRX t ON t.SESSION_ID = p.ID`,
-	"innodb_lock_waits": `SELECT p.TIME wait_age_secs, CONCAT('` + "`', t.TABLE_SCHEMA, '`.`', t.TABLE_NAME, '`" + `') locked_table,
+	"innodb_lock_waits": `SELECT IFNULL(TIMESTAMPDIFF(SECOND, w.WAIT_STARTED, SYSDATE(6)), p.TIME) wait_age_secs,
+		CONCAT('` + "`', t.TABLE_SCHEMA, '`.`', t.TABLE_NAME, '`" + `') locked_table,
 		IF(w.KEY_INFO LIKE '%\_r\_%', 'PRIMARY', NULL) locked_index, w.TRX_ID waiting_trx_id, r.START_TIME waiting_trx_started,
 		r.SESSION_ID waiting_pid, p.INFO waiting_query, w.KEY_INFO waiting_lock_id, w.CURRENT_HOLDING_TRX_ID blocking_trx_id,
 		b.SESSION_ID blocking_pid, q.INFO blocking_query, b.START_TIME blocking_trx_started,
-		CONCAT('KILL QUERY ', b.SESSION_ID) sql_kill_blocking_query, CONCAT('KILL ', b.SESSION_ID) sql_kill_blocking_connection
+		CONCAT('KILL QUERY ', b.SESSION_ID) sql_kill_blocking_query, CONCAT('KILL ', b.SESSION_ID) sql_kill_blocking_connection,
+		w.WAIT_STARTED wait_started, w.LOCK_MODE waiting_lock_mode, t.TABLE_SCHEMA locked_table_schema, t.TABLE_NAME locked_table_name
 		FROM information_schema.DATA_LOCK_WAITS w
 		LEFT JOIN information_schema.CLUSTER_TIDB_TRX r ON r.ID = w.TRX_ID
 		LEFT JOIN information_schema.CLUSTER_PROCESSLIST p ON p.ID = r.SESSION_ID

@@ -37,6 +37,11 @@ var pairedViews = []sysView{{
 		ROUND(SUM_ROWS_EXAMINED / COUNT_STAR) rows_examined_avg, FIRST_SEEN first_seen, LAST_SEEN last_seen, DIGEST digest` +
 		digestTable + `WHERE SUM_NO_INDEX_USED > 0 ORDER BY no_index_used_pct DESC, SUM_TIMER_WAIT DESC`,
 }, {
+	"schema_table_statistics", "table_schema s, table_name s, rows_fetched u, rows_inserted u, rows_updated u, rows_deleted u",
+	`SELECT OBJECT_SCHEMA table_schema, OBJECT_NAME table_name, COUNT_FETCH rows_fetched, COUNT_INSERT rows_inserted,
+		COUNT_UPDATE rows_updated, COUNT_DELETE rows_deleted FROM performance_schema.table_io_waits_summary_by_table
+		ORDER BY COUNT_STAR DESC`,
+}, {
 	"schema_table_lock_waits",
 	`object_schema s, object_name s, waiting_thread_id u, waiting_pid u, waiting_account t, waiting_lock_type s,
 		waiting_lock_duration s, waiting_query t, waiting_query_secs i, blocking_thread_id u, blocking_pid u, blocking_account t,
@@ -59,14 +64,15 @@ var pairedViews = []sysView{{
 var singleViews = []sysView{{
 	"x$statement_analysis",
 	`query t, db s, full_scan s, exec_count u, err_count u, warn_count u, total_latency u, max_latency u, avg_latency u, rows_sent u,
-		rows_sent_avg f, rows_examined u, rows_examined_avg f, rows_affected u, rows_affected_avg f, max_controlled_memory u, digest s,
-		first_seen m, last_seen m`,
+		rows_sent_avg f, rows_examined u, rows_examined_avg f, rows_affected u, rows_affected_avg f, rows_sorted u,
+		max_controlled_memory u, digest s, first_seen m, last_seen m`,
 	`SELECT DIGEST_TEXT query, SCHEMA_NAME db, IF(SUM_NO_INDEX_USED > 0, '*', '') full_scan, COUNT_STAR exec_count,
 		SUM_ERRORS err_count, SUM_WARNINGS warn_count,
 		SUM_TIMER_WAIT total_latency, MAX_TIMER_WAIT max_latency, AVG_TIMER_WAIT avg_latency,
 		SUM_ROWS_SENT rows_sent, ROUND(SUM_ROWS_SENT / COUNT_STAR) rows_sent_avg, SUM_ROWS_EXAMINED rows_examined,
 		ROUND(SUM_ROWS_EXAMINED / COUNT_STAR) rows_examined_avg, SUM_ROWS_AFFECTED rows_affected,
-		ROUND(SUM_ROWS_AFFECTED / COUNT_STAR) rows_affected_avg, MAX_CONTROLLED_MEMORY max_controlled_memory, DIGEST digest,
+		ROUND(SUM_ROWS_AFFECTED / COUNT_STAR) rows_affected_avg, SUM_SORT_ROWS rows_sorted,
+		MAX_CONTROLLED_MEMORY max_controlled_memory, DIGEST digest,
 		FIRST_SEEN first_seen, LAST_SEEN last_seen` + digestTable + `ORDER BY SUM_TIMER_WAIT DESC`,
 }, {
 	"schema_unused_indexes", "object_schema s, object_name s, index_name s",

@@ -174,5 +174,5 @@ INNODB_TRX
 	trx_last_foreign_key_error s, trx_adaptive_hash_latched i, trx_adaptive_hash_timeout u, trx_is_read_only i, trx_autocommit_non_locking i,
 	trx_schedule_weight u
 DATA_LOCK_WAITS
-	KEY t, KEY_INFO t, TRX_ID u, CURRENT_HOLDING_TRX_ID u, SQL_DIGEST s, SQL_DIGEST_TEXT t
+	KEY t, KEY_INFO t, TRX_ID u, CURRENT_HOLDING_TRX_ID u, SQL_DIGEST s, SQL_DIGEST_TEXT t, LOCK_MODE s, WAIT_STARTED m
 `

@@ -23,6 +23,7 @@ type Statement struct {
 	MemoryMax int64
 	// Rows were returned, Affected changed, and Examined read from tables or indexes.
 	Rows, Affected, Examined uint64
+	Sorted                   uint64 // rows that sorts in the gateway have returned
 	Warnings                 int
 	// Code is MySQL's of the error that it ended with; 0: it succeeded.
 	Code     uint16

@@ -24,7 +24,7 @@ type Summary struct {
 	ProcessedKeys    Total
 	Memory           Total
 	Affected, Rows   Total
-	Examined         Total
+	Examined, Sorted Total
 	Prepared         bool
 	First, Last      time.Time
 	Sample           string    // the text of the slowest
@@ -131,6 +131,7 @@ func (k *Summary) add(st *Statement, sampleMax int) {
 	k.Affected.add(st.Affected)
 	k.Rows.add(st.Rows)
 	k.Examined.add(st.Examined)
+	k.Sorted.add(st.Sorted)
 	k.Prepared = st.Prepared
 	k.Last = st.Begin
 }

@@ -8,7 +8,7 @@ import (
 
 // Index IDs of a UsageKey that are not those of an index.
 const (
-	// NoIndex is for full scans, writes and lock waits.
+	// NoIndex is for full scans, row counts and lock waits.
 	NoIndex = -1
 	// PrimaryKey is for reads by the key of the rows themselves.
 	PrimaryKey = -2
@@ -17,9 +17,13 @@ const (
 // UsageKey identifies an index of a table.
 type UsageKey struct{ Table, Index int64 }
 
-// Usage counts the statements that have used an index or table. It is safe for concurrent use.
+// RowCounts counts the rows of a table that were read and written. As in MySQL, a rollback does not undo the counts.
+type RowCounts struct{ Fetched, Inserted, Updated, Deleted atomic.Uint64 }
+
+// Usage has the counters of an index or table. It is safe for concurrent use.
 type Usage struct {
-	Fetches, Inserts, Updates, Deletes atomic.Uint64
+	Searches atomic.Uint64 // by statements and foreign keys
+	Rows     RowCounts     // only for NoIndex
 
 	mu            sync.Mutex // guards the waits
 	reads, writes Waits
@@ -89,6 +93,11 @@ func (t *TableUsage) Of(key UsageKey) *Usage {
 	return u.(*Usage)
 }
 
+// Rows returns the row counts of a table.
+func (t *TableUsage) Rows(table int64) *RowCounts {
+	return &t.Of(UsageKey{Table: table, Index: NoIndex}).Rows
+}
+
 // Find returns the counters of an index, or nil if it has never been used.
 func (t *TableUsage) Find(key UsageKey) *Usage {
 	u, _ := t.counters.Load(key)
@@ -96,11 +105,11 @@ func (t *TableUsage) Find(key UsageKey) *Usage {
 	return usage
 }
 
-// ResetCounts sets the numbers of statements to zero.
+// ResetCounts sets the numbers of searches and rows to zero.
 func (t *TableUsage) ResetCounts() {
 	t.counters.Range(func(_, value any) bool {
 		u := value.(*Usage)
-		for _, n := range []*atomic.Uint64{&u.Fetches, &u.Inserts, &u.Updates, &u.Deletes} {
+		for _, n := range []*atomic.Uint64{&u.Searches, &u.Rows.Fetched, &u.Rows.Inserted, &u.Rows.Updated, &u.Rows.Deleted} {
 			n.Store(0)
 		}
 		return true

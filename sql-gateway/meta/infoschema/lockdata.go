@@ -1,0 +1,148 @@
+package infoschema
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/row"
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// lockedKey is the key of a record or an index entry that is locked or waited for.
+type lockedKey struct {
+	tablekey.Key
+	raw   []byte
+	table *schema.Table
+	parts []schema.IndexColumn // nil if the key does not consist of column values
+}
+
+// newLockedKey returns nil if the key is not that of a table in the schema.
+func newLockedKey(tables *schema.Snapshot, key []byte) *lockedKey {
+	decoded, err := tablekey.Decode(key)
+	if err != nil {
+		return nil
+	}
+	k := &lockedKey{Key: decoded, raw: key, table: tables.ByID(decoded.TableID)}
+	if k.table == nil {
+		return nil
+	}
+	for _, ix := range k.table.Keys() {
+		if k.Index && ix.ID == k.IndexID && !ix.Clustered && k.table.ArrayOf(ix) < 0 || !k.Index && ix.Clustered {
+			k.parts = ix.Columns
+		}
+	}
+	return k
+}
+
+func (k *lockedKey) indexName() string {
+	if k.Index {
+		return k.table.KeyName(k.IndexID)
+	}
+	return "PRIMARY"
+}
+
+// hasSortKey reports whether a part of the key is a string that cannot be recovered from its sort key.
+func (k *lockedKey) hasSortKey(part schema.IndexColumn) bool {
+	ft := k.table.Columns[part.Offset].Type
+	if !schema.HasCollation(ft) || isEnumOrSet(ft) {
+		return false
+	}
+	collator, err := value.CollatorByID(ft.Collate)
+	return err != nil || collator.CaseInsensitive()
+}
+
+func isEnumOrSet(ft *tipb.FieldType) bool { return ft.Tp == column.TypeEnum || ft.Tp == column.TypeSet }
+
+// lockDataBatch is the number of stored values that lockData holds at a time.
+const lockDataBatch = 256
+
+// lockData returns LOCK_DATA for each key: its values as literals, separated by commas. Strings of case-insensitive collations come
+// from the committed record or index entry. If there is none, their sort keys are shown in hexadecimal.
+func lockData(ctx context.Context, src Source, keys []*lockedKey) (texts []string, err error) {
+	for batch := range slices.Chunk(keys, lockDataBatch) {
+		var wanted [][]byte
+		for _, k := range batch {
+			if slices.ContainsFunc(k.parts, k.hasSortKey) {
+				wanted = append(wanted, k.raw)
+			}
+		}
+		var stored map[string][]byte
+		if len(wanted) > 0 {
+			if stored, err = src.Committed(ctx, wanted); err != nil {
+				return nil, err
+			}
+		}
+		for _, k := range batch {
+			texts = append(texts, k.text(stored[string(k.raw)], src.Location()))
+		}
+	}
+	return texts, nil
+}
+
+// text formats the key, whose stored value may be nil. A key that is not a list of values is shown in hexadecimal.
+func (k *lockedKey) text(stored []byte, zone *time.Location) string {
+	if !k.Index && !k.table.CommonHandle {
+		switch handle, err := tablekey.DecodeIntHandle(k.Rest); {
+		case err != nil:
+		case k.table.IntHandle >= 0 && k.table.Columns[k.table.IntHandle].Type.Flag&column.FlagUnsigned != 0:
+			return strconv.FormatUint(uint64(handle), 10)
+		default:
+			return strconv.FormatInt(handle, 10)
+		}
+	}
+	values, err := k.decode(stored, zone)
+	if err != nil || len(values) == 0 {
+		return fmt.Sprintf("0x%X", k.Rest)
+	}
+	literals := make([]string, len(values))
+	for i, part := range k.parts {
+		sortKey := k.hasSortKey(part) && (stored == nil || k.Index && part.Length > 0) // an entry does not restore a prefix
+		literals[i] = keyLiteral(datum.FromBuilder(values[i], 0), values[i].Type, sortKey)
+	}
+	return strings.Join(literals, ", ")
+}
+
+func (k *lockedKey) decode(stored []byte, zone *time.Location) (values []*column.Builder, err error) {
+	var columns []row.Column
+	for _, part := range k.parts {
+		c := k.table.Columns[part.Offset]
+		columns, values = append(columns, row.Column{ID: c.ID, Type: c.Type}), append(values, column.NewBuilder(c.Type, 1))
+	}
+	if !k.Index && stored != nil {
+		dec, err := row.NewDecoder(columns, k.table.PrimaryIDs(), zone)
+		if err != nil {
+			return nil, err
+		}
+		return values, dec.Decode(k.Rest, stored, values)
+	}
+	dec, err := row.NewIndexDecoder(columns, nil, zone)
+	if err != nil {
+		return nil, err
+	}
+	return values, dec.Decode(append(tablekey.IndexPrefix(k.TableID, k.IndexID), k.Rest...), stored, values) // a handle has that format too
+}
+
+func keyLiteral(d datum.Datum, ft *tipb.FieldType, sortKey bool) string {
+	if d.IsNull() {
+		return "NULL"
+	}
+	text := d.AppendText(nil, ft)
+	switch kind := d.Kind(); {
+	case sortKey, ft.Tp == column.TypeBit, kind == datum.Bytes && !schema.HasCollation(ft) && !isEnumOrSet(ft):
+		return fmt.Sprintf("0x%X", text)
+	case kind == datum.Bytes, kind == datum.Time, kind == datum.Duration, isEnumOrSet(ft):
+		return sqlquote.Text(string(text))
+	}
+	return string(text)
+}
