@@ -302,13 +302,13 @@ func (w *writer) append(ctx context.Context, to uint64) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, win.close()) }()
-	a := &appender{w: w, next: *w.cp}
+	a, first := &appender{w: w, next: *w.cp}, w.cp.Next
 	w.rows = reuse(w.rows)
 	if err := a.addWindow(ctx, win); err != nil {
 		return err
 	}
 	a.next.TS, a.next.Last = to, txnOrder{}
-	if len(a.txns) == 0 && len(win.schema.steps) == 0 && time.Since(w.writtenAt) < idleWrite {
+	if a.next.Next == first && len(win.schema.steps) == 0 && time.Since(w.writtenAt) < idleWrite {
 		idle := *w.cp // advance in memory only; the next write persists it
 		idle.TS = to
 		w.cp = &idle
