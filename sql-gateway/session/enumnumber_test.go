@@ -34,7 +34,9 @@ func TestEnumComparedWithNumber(t *testing.T) {
 				}
 			}
 		}
-		for _, list := range []string{"1, 3", "0, 2, 2", "-1, 4", "-1, 2, 18446744073709551615", "1, null", "9, null", "1, 2.0", "3, id"} {
+		for _, list := range []string{
+			"1, 3", "0, 2, 2", "-1, 4", "-1, 2, 18446744073709551615", "1, null", "9, null", "1, 2.0", "3, id",
+		} {
 			for _, query := range []string{
 				"select id, e@ in (%s) from %s order by id", "select id from %[2]s force index (e) where e@ in (%[1]s) order by id",
 				"select id from %[2]s where e@ not in (%[1]s) order by id",

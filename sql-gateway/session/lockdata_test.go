@@ -23,7 +23,8 @@ func TestLockDataShowsValues(t *testing.T) {
 		{"a timestamp, b date, c time, primary key (a, b, c)", "'2020-07-01 10:00:00', '2020-01-02', '1:00'",
 			"'2020-07-01 10:00:00', '2020-01-02', '01:00:00'"},
 		{"a enum('x', 'y') collate utf8mb4_general_ci, b binary(2), primary key (a, b)", "'y', 0xFF00", "'y', 0xFF00"},
-		{"a varchar(9) charset latin1 collate latin1_bin, b int, primary key (a, b)) partition by hash (b) partitions 2 (", "'é', 3", "'é', 3"},
+		{"a varchar(9) charset latin1 collate latin1_bin, b int, primary key (a, b)) partition by hash (b) partitions 2 (",
+			"'é', 3", "'é', 3"},
 	} {
 		definition, _ := strings.CutSuffix("create table t ("+tc.columns+")", " ()")
 		do(t, c.Conn, definition, "insert into t values ("+tc.row+")", "begin", "select * from t for update")

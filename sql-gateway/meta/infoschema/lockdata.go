@@ -130,7 +130,8 @@ func (k *lockedKey) decode(stored []byte, zone *time.Location) (values []*column
 	if err != nil {
 		return nil, err
 	}
-	return values, dec.Decode(append(tablekey.IndexPrefix(k.TableID, k.IndexID), k.Rest...), stored, values) // a handle has that format too
+	entry := append(tablekey.IndexPrefix(k.TableID, k.IndexID), k.Rest...) // a handle is encoded like an index key
+	return values, dec.Decode(entry, stored, values)
 }
 
 func keyLiteral(d datum.Datum, ft *tipb.FieldType, sortKey bool) string {
