@@ -101,3 +101,19 @@ func TestUpdatesOfUniqueKeysStayUpdates(t *testing.T) {
 		require.Equal(t, c[1], r.logged(text+"COMMIT"), c[0])
 	}
 }
+
+// Without a key that identifies its rows, a MySQL replica would apply a chain of updates in any order.
+func TestUniqueKeysOfTablesWithoutRowKey(t *testing.T) {
+	t.Parallel()
+	r := newFixture(t, 1)
+	defer r.startWriter(r.log)()
+	const shift = "BEGIN; UPDATE t SET u = 3 WHERE u = 2; UPDATE t SET u = 2 WHERE u = 1; COMMIT"
+	for column, want := range map[string]string{
+		"u INT UNIQUE":          "t 1>-; t 2>-; t ->2; t ->3",
+		"u INT NOT NULL UNIQUE": "t 2>3; t 1>2",
+	} {
+		r.logged("CREATE TABLE t (" + column + "); INSERT INTO t VALUES (1), (2)")
+		require.Equal(t, want, r.logged(shift), column)
+		r.logged("DROP TABLE t")
+	}
+}

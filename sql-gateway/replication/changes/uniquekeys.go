@@ -10,6 +10,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/internal/files/pairsort"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -23,6 +24,15 @@ const (
 	// waitingMax bounds the bytes of the updates that wait in memory for others.
 	waitingMax = 32 << 20
 )
+
+// appliesInOrder reports whether a MySQL replica applies the rows of an event in their order. Unless a key identifies the table's
+// rows, it searches for all of them in one scan, and changes them as it finds them.
+func appliesInOrder(t *schema.Table) bool {
+	nullable := func(p schema.IndexColumn) bool { return t.Columns[p.Offset].Type.Flag&column.FlagNotNull == 0 }
+	return t.IntHandle >= 0 || slices.ContainsFunc(t.Indexes, func(ix *schema.Index) bool {
+		return ix.Unique && !ix.Invisible && !slices.ContainsFunc(ix.Columns, nullable)
+	})
+}
 
 // keyChange has the hashes of the unique key values that an update gives up, and of those that it takes.
 type keyChange struct{ gives, takes []uint64 }

@@ -85,7 +85,7 @@ func (win *window) add(r *cdcpb.Event_Row) error {
 		return err
 	case len(keys.takes) == 0: // it precedes all updates that take a key value
 		return win.put(at, phaseUpdate, &row)
-	case len(win.held) < heldMax:
+	case len(win.held) < heldMax && appliesInOrder(t):
 		for _, key := range keys.gives {
 			win.held[key]++
 		}
