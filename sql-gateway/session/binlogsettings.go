@@ -48,7 +48,7 @@ func (s *Session) checkLogBin(ctx context.Context, val string) error {
 		return err
 	case s.txn.Inner():
 		return errCode(mysql.ErrStoredFunctionPreventsSwitchSQLLogBin)
-	case s.txn.Uncommitted():
+	case s.txn.Underway():
 		return errCode(mysql.ErrInsideTransactionPreventsSwitchSQLLogBin)
 	case val == "OFF":
 		return s.srv.catalog.CheckGateways(ctx, schema.UnloggedProperty)

@@ -50,6 +50,7 @@ func TestSQLLogBinRestrictions(t *testing.T) {
 		"BEGIN; SET sql_log_bin = 0": "Error 1694",
 		"SELECT f()":                 "Error 1695",
 		"SET autocommit = 0; INSERT INTO t VALUES (1); SET sql_log_bin = 0": "Error 1694",
+		"SET autocommit = 0; SELECT COUNT(*) FROM t; SET sql_log_bin = 0":   "Error 1694",
 		"SET sql_log_bin = 0; FLASHBACK CLUSTER TO TSO 1":                   "Error 1235",
 	} {
 		_, err := r.db.Exec(text)
