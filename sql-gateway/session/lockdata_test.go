@@ -44,7 +44,7 @@ func TestLockDataShowsValues(t *testing.T) {
 func TestLockWaitHasModeAndStart(t *testing.T) {
 	parallel(t)
 	c := clientsIn(t, "waited", serverOf(t), secondGateway(t))
-	do(t, c[0].Conn, "create table t (id int primary key)", "insert into t values (1)")
+	do(t, c[0].Conn, "create table t (id int primary key) partition by hash (id) partitions 2", "insert into t values (1)")
 	for clause, mode := range map[string]string{"update": "X,REC_NOT_GAP", "share": "S,REC_NOT_GAP"} {
 		do(t, c[0].Conn, "begin", "select * from t for update")
 		do(t, c[1].Conn, "begin", "select * from t")
@@ -57,6 +57,8 @@ func TestLockWaitHasModeAndStart(t *testing.T) {
 			return len(got) > 0
 		}, time.Minute, time.Millisecond)
 		require.Equal(t, []string{mode + "|1|1|t"}, got)
+		require.Equal(t, []string{"p1", "p1"},
+			lines(t, c[0].Conn, "select partition_name from performance_schema.data_locks where object_schema = 'waited'"))
 		do(t, c[0].Conn, "rollback")
 		require.NoError(t, <-done)
 		do(t, c[1].Conn, "rollback")

@@ -45,6 +45,18 @@ func newLockedKey(tables *schema.Snapshot, key []byte) *lockedKey {
 	return k
 }
 
+// partitionName returns nil if the table has no partitions.
+func (k *lockedKey) partitionName() any {
+	if k.table.Partitioning != nil {
+		for _, p := range k.table.Partitioning.Partitions {
+			if p.ID == k.TableID {
+				return p.Name
+			}
+		}
+	}
+	return nil
+}
+
 func (k *lockedKey) indexName() string {
 	if k.Index {
 		return k.table.KeyName(k.IndexID)

@@ -17,8 +17,8 @@ import (
 func lockTables() []performanceTable {
 	return []performanceTable{{
 		name: "data_locks", rows: dataLocks,
-		columns: `ENGINE s, ENGINE_LOCK_ID l, ENGINE_TRANSACTION_ID u, THREAD_ID u, OBJECT_SCHEMA s, OBJECT_NAME s, INDEX_NAME s,
-			LOCK_TYPE s, LOCK_MODE s, LOCK_STATUS s, LOCK_DATA l`,
+		columns: `ENGINE s, ENGINE_LOCK_ID l, ENGINE_TRANSACTION_ID u, THREAD_ID u, OBJECT_SCHEMA s, OBJECT_NAME s,
+			PARTITION_NAME s, INDEX_NAME s, LOCK_TYPE s, LOCK_MODE s, LOCK_STATUS s, LOCK_DATA l`,
 	}, {
 		name: "data_lock_waits", rows: dataLockPairs,
 		columns: `ENGINE s, REQUESTING_ENGINE_LOCK_ID l, REQUESTING_ENGINE_TRANSACTION_ID u, REQUESTING_THREAD_ID u,
@@ -53,8 +53,8 @@ func dataLocks(ctx context.Context, r *request) error {
 	add := func(txn uint64, key []byte, mode any, status string) {
 		if k := newLockedKey(tables, key); k != nil { // else the table has been dropped, or is hidden from the user
 			keys = append(keys, k)
-			r.rows = append(r.rows,
-				Row{lockEngine, lockID(txn, key), txn, threads[txn], k.table.DB, k.table.Name, k.indexName(), "RECORD", mode, status})
+			r.rows = append(r.rows, Row{lockEngine, lockID(txn, key), txn, threads[txn], k.table.DB, k.table.Name, k.partitionName(),
+				k.indexName(), "RECORD", mode, status})
 		}
 	}
 	for _, l := range locks {

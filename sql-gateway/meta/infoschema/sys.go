@@ -52,7 +52,9 @@ var sysQueries = map[string]string{
 		LEFT JOIN information_schema.CLUSTER_PROCESSLIST p ON p.ID = r.SESSION_ID
 		LEFT JOIN information_schema.CLUSTER_TIDB_TRX b ON b.ID = w.CURRENT_HOLDING_TRX_ID
 		LEFT JOIN information_schema.CLUSTER_PROCESSLIST q ON q.ID = b.SESSION_ID
-		LEFT JOIN information_schema.TABLES t ON t.TIDB_TABLE_ID = SUBSTRING_INDEX(SUBSTRING_INDEX(w.KEY_INFO, '_', 2), '_', -1)`,
+		LEFT JOIN (SELECT TABLE_SCHEMA, TABLE_NAME, TIDB_TABLE_ID id FROM information_schema.TABLES UNION ALL
+			SELECT TABLE_SCHEMA, TABLE_NAME, TIDB_PARTITION_ID FROM information_schema.PARTITIONS WHERE PARTITION_NAME IS NOT NULL) t
+		ON t.id = SUBSTRING_INDEX(SUBSTRING_INDEX(w.KEY_INFO, '_', 2), '_', -1)`,
 	"schema_auto_increment_columns": `SELECT *, auto_increment / max_value auto_increment_ratio FROM (
 		SELECT t.TABLE_SCHEMA table_schema, t.TABLE_NAME table_name, c.COLUMN_NAME column_name,
 		c.DATA_TYPE data_type, c.COLUMN_TYPE column_type,
