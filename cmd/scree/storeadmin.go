@@ -74,7 +74,8 @@ func waitRemoved(ctx context.Context, a *ctl.Admin, id uint64, progress io.Write
 	case errors.Is(err, context.Canceled):
 		return nil, fmt.Errorf("removal of store %d continues; to stop it, run: scree ctl remove-store %d --cancel", id, id)
 	case err == nil:
-		fmt.Fprintf(progress, "store %d is out: its process exits, if it runs. Disable its service and delete its directory\n", id)
+		fmt.Fprintf(progress, "store %d is out: its process exits, if it runs. Unless a new store has replaced it there, "+
+			"disable its service and delete its directory\n", id)
 	}
 	return t, err
 }
