@@ -154,13 +154,15 @@ func (w *walk) visit(ctx context.Context, name string, parents []fs.FileInfo) er
 	return context.Cause(ctx)
 }
 
-// Delete implements Store. It also removes directories that become empty.
+// Delete implements Store. It also removes what a crashed Put has left of the object, and directories that become empty.
 func (d *dir) Delete(_ context.Context, name string) error {
 	if err := validName("remove", name); err != nil {
 		return err
 	}
-	if err := os.Remove(d.file(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
+	for _, file := range []string{d.file(name) + partSuffix, d.file(name)} {
+		if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
 	}
 	for parent := filepath.Dir(d.file(name)); len(parent) > len(d.path); parent = filepath.Dir(parent) {
 		if info, err := os.Lstat(parent); err != nil || !info.IsDir() || os.Remove(parent) != nil { // a link, or not empty

@@ -35,7 +35,7 @@ func Encrypted(s Store, key []byte) (Store, error) {
 	if len(key) != KeyBytes {
 		return nil, fmt.Errorf("the key must be %d bytes long, not %d", KeyBytes, len(key))
 	}
-	return &encrypted{s, key}, nil
+	return &encrypted{s, masterKey(key)}, nil
 }
 
 // EncryptedWith is like Encrypted but reads the key from a file. The file holds it in hexadecimal, as written by `scree encrypt
@@ -63,7 +63,46 @@ func IsEncrypted(object []byte) bool { return bytes.HasPrefix(object, []byte(sea
 
 type encrypted struct {
 	Store
-	key []byte
+	keys keySource
+}
+
+// keySource provides the keys of objects.
+type keySource interface {
+	// forWriting returns the key of a new object.
+	forWriting() (*ObjectKey, error)
+	// forReading returns the key of an object that has the given salt.
+	forReading(salt []byte) (*ObjectKey, error)
+}
+
+// ObjectKey is the key of a single encrypted object. It reveals neither the key of the location nor those of other objects.
+type ObjectKey struct{ Salt, Key []byte }
+
+func (k *ObjectKey) forWriting() (*ObjectKey, error)       { return k, nil }
+func (k *ObjectKey) forReading([]byte) (*ObjectKey, error) { return k, nil }
+
+// WithObjectKey returns a Store that reads or writes the one object that key belongs to. The caller must not write with it twice,
+// because that would repeat nonces.
+func WithObjectKey(s Store, key *ObjectKey) (Store, error) {
+	if len(key.Salt) != saltBytes || len(key.Key) != KeyBytes {
+		return nil, errors.New("invalid object key")
+	}
+	return &encrypted{s, key}, nil
+}
+
+// masterKey is the key of a location.
+type masterKey []byte
+
+func (m masterKey) forWriting() (*ObjectKey, error) {
+	salt := make([]byte, saltBytes)
+	if _, err := rand.Read(salt); err != nil {
+		return nil, err
+	}
+	return m.forReading(salt)
+}
+
+func (m masterKey) forReading(salt []byte) (*ObjectKey, error) {
+	key, err := hkdf.Key(sha256.New, m, salt, sealedMagic, KeyBytes)
+	return &ObjectKey{Salt: salt, Key: key}, err
 }
 
 var _ Store = (*encrypted)(nil)
@@ -75,12 +114,8 @@ type blockCipher struct {
 	buf  []byte
 }
 
-func (e *encrypted) newBlockCipher(salt []byte) (*blockCipher, error) {
-	key, err := hkdf.Key(sha256.New, e.key, salt, sealedMagic, KeyBytes)
-	if err != nil {
-		return nil, err
-	}
-	c, err := aes.NewCipher(key)
+func (k *ObjectKey) newBlockCipher() (*blockCipher, error) {
+	c, err := aes.NewCipher(k.Key)
 	if err != nil {
 		return nil, err
 	}
@@ -102,15 +137,15 @@ func (b *blockCipher) nonce(last bool) []byte {
 // Put implements Store.
 func (e *encrypted) Put(ctx context.Context, name string, write func(w io.Writer) error) error {
 	return e.Store.Put(ctx, name, func(out io.Writer) error {
-		salt := make([]byte, saltBytes)
-		if _, err := rand.Read(salt); err != nil {
-			return err
-		}
-		b, err := e.newBlockCipher(salt)
+		key, err := e.keys.forWriting()
 		if err != nil {
 			return err
 		}
-		s := &encryptWriter{blockCipher: b, out: out, head: append([]byte(sealedMagic), salt...)}
+		b, err := key.newBlockCipher()
+		if err != nil {
+			return err
+		}
+		s := &encryptWriter{blockCipher: b, out: out, head: append([]byte(sealedMagic), key.Salt...)}
 		if err := write(s); err != nil {
 			return err
 		}
@@ -153,6 +188,14 @@ func (s *encryptWriter) flush(last bool) error {
 
 // Get implements Store.
 func (e *encrypted) Get(ctx context.Context, name string) (io.ReadCloser, error) {
+	o, err := e.open(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	return o, nil
+}
+
+func (e *encrypted) open(ctx context.Context, name string) (*decryptReader, error) {
 	from, err := e.Store.Get(ctx, name)
 	if err != nil {
 		return nil, err
@@ -162,7 +205,10 @@ func (e *encrypted) Get(ctx context.Context, name string) (io.ReadCloser, error)
 	if _, err := io.ReadFull(o.in, head); err != nil || string(head[:len(sealedMagic)]) != sealedMagic {
 		return nil, errors.Join(o.readError(err), from.Close())
 	}
-	if o.blockCipher, err = e.newBlockCipher(head[len(sealedMagic):]); err != nil {
+	if o.key, err = e.keys.forReading(head[len(sealedMagic):]); err == nil {
+		o.blockCipher, err = o.key.newBlockCipher()
+	}
+	if err != nil {
 		return nil, errors.Join(err, from.Close())
 	}
 	return o, nil
@@ -170,6 +216,7 @@ func (e *encrypted) Get(ctx context.Context, name string) (io.ReadCloser, error)
 
 type decryptReader struct {
 	*blockCipher
+	key  *ObjectKey
 	from io.ReadCloser
 	in   *bufio.Reader
 	name string

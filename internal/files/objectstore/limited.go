@@ -16,7 +16,12 @@ func Limited(s Store, bytesPerSecond int64) Store {
 
 // Paced returns a Store that calls pause before it writes each chunk of an object, and after it reads each chunk.
 func Paced(s Store, pause func(ctx context.Context) error) Store {
-	return &limited{s, pace{chunkBytes, func(ctx context.Context, _ int) error { return pause(ctx) }}}
+	return Metered(s, func(ctx context.Context, _ int) error { return pause(ctx) })
+}
+
+// Metered is like Paced, but passes the size of each chunk to wait.
+func Metered(s Store, wait func(ctx context.Context, n int) error) Store {
+	return &limited{s, pace{chunkBytes, wait}}
 }
 
 // chunkBytes is the most that is read or written between two waits.

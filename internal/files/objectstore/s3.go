@@ -14,7 +14,8 @@ import (
 
 // bucket is a Store under a prefix of an S3 bucket.
 type bucket struct {
-	name, prefix string // the prefix is empty or ends in a slash
+	name, prefix string     // the prefix is empty or ends in a slash
+	parameters   parameters // of the URL
 	service      *service
 	creds        *credentials.Credentials
 	put          minio.PutObjectOptions

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"os"
 	"slices"
@@ -47,7 +48,7 @@ func openS3(location string, values url.Values, policy *Policy) (*bucket, error)
 	if err != nil {
 		return nil, err
 	}
-	b := &bucket{name: name, backoff: defaultBackoff}
+	b := &bucket{name: name, parameters: maps.Clone(p), backoff: defaultBackoff}
 	if prefix = strings.Trim(prefix, "/"); prefix != "" {
 		b.prefix = prefix + "/"
 	}
