@@ -76,6 +76,9 @@ func requireEmpty(ctx context.Context, txn Txn) error {
 // IsVersionKey reports whether key is the schema version key, which OpenSchema writes.
 func IsVersionKey(key []byte) bool { return bytes.Equal(key, versionKey) }
 
+// VersionKey returns the key of the schema version. The caller must not change it.
+func VersionKey() []byte { return versionKey }
+
 // OpenSchema completes a restore that has written all its data at ts. version is the schema version in the backup, or nil if the
 // backup has none. OpenSchema fails if another process has written meta keys during the restore.
 func OpenSchema(ctx context.Context, store Store, ts uint64, version []byte) error {
