@@ -33,7 +33,7 @@ var layers = []string{
 	"executor executor/dagjson storage/mvcc storage/storagetest raftstore/raftlog",
 	"storage/txn storage/raw storage/columnar raftstore storage/kvclient",
 	"storage/columnar/replicas",
-	"coprocessor raftstore/raftsim server/hotspot internal/files/pairsort",
+	"coprocessor raftstore/raftsim server/hotspot internal/files/pairsort internal/backuptask",
 	"server/authz server/pd/cluster server/pd/claim",
 	"server/pd/schedule",
 	"server/kvservice server/flight server/transport server/deadlock server/garbage server/importer server/pd",

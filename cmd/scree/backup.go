@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
+	"runtime/debug"
 	"strconv"
 	"time"
 
@@ -34,11 +36,19 @@ func newBackup() *cobra.Command {
 	return withLocation(cmd, backUp)
 }
 
+// backupJob has the arguments of a backup or a restore.
+type backupJob struct {
+	pd       *pdclient.Client
+	client   *kvclient.Client
+	dispatch backup.Dispatch
+	location objectstore.Store
+	at       uint64
+}
+
 // withLocation completes a command that copies between a cluster and the location in its argument, as of its flag --at.
-func withLocation(
-	cmd *cobra.Command, do func(context.Context, *pdclient.Client, *kvclient.Client, objectstore.Store, uint64, io.Writer) error,
-) *cobra.Command {
-	f, location := new(clusterFlags), new(locationFlags)
+func withLocation(cmd *cobra.Command, do func(context.Context, backupJob, io.Writer) error) *cobra.Command {
+	f, location, where := new(clusterFlags), new(locationFlags), new(dispatchFlag)
+	where.add(cmd.Flags())
 	f.add(cmd.Flags())
 	location.add(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -51,7 +61,7 @@ func withLocation(
 			return err
 		}
 		return f.use(cmd.Context(), func(ctx context.Context, c connection) error {
-			return do(ctx, c.pd, c.kv, store, ts, cmd.OutOrStdout())
+			return do(ctx, backupJob{c.pd, c.kv, where.dispatch(c, cmd.ErrOrStderr()), store, ts}, cmd.OutOrStdout())
 		})
 	}
 	return cmd
@@ -87,10 +97,14 @@ func newRestore() *cobra.Command {
 	return withLocation(cmd, restore)
 }
 
-func backUp(
-	ctx context.Context, pd *pdclient.Client, client *kvclient.Client, to objectstore.Store, at uint64, out io.Writer,
-) error {
-	etcd, err := pd.Etcd()
+// backupGCPercent is GOGC for scree backup. Scans allocate each pair, while few of them are live.
+const backupGCPercent = 400
+
+func backUp(ctx context.Context, j backupJob, out io.Writer) error {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(backupGCPercent)
+	}
+	etcd, err := j.pd.Etcd()
 	if err != nil {
 		return err
 	}
@@ -100,9 +114,10 @@ func backUp(
 		return fmt.Errorf("read the global variables: %w", err)
 	}
 	begin, meter := time.Now(), newProgress("backed up")
-	m, err := backup.Write(ctx, client, backup.Options{
-		To: to, SafePoints: pd, Keyspaces: pd.Keyspaces, Progress: meter.showKeys, Logger: slog.Default(),
-		Manifest: backup.Manifest{TS: at, ClusterID: pd.ClusterID(), Release: buildVersion(), Variables: variables},
+	m, err := backup.Write(ctx, j.client, backup.Options{
+		To: j.location, Dispatch: j.dispatch, SafePoints: j.pd, Keyspaces: j.pd.Keyspaces,
+		Progress: meter.showKeys, Logger: slog.Default(),
+		Manifest: backup.Manifest{TS: j.at, ClusterID: j.pd.ClusterID(), Release: buildVersion(), Variables: variables},
 	})
 	meter.end()
 	if err != nil {
@@ -110,14 +125,12 @@ func backUp(
 	}
 	pairs, bytes := m.Size()
 	_, err = fmt.Fprintf(out, "backed up %d keys (%s) as of %s in %v: %s\n", pairs, formatSize(bytes), m.Time.Format(time.RFC3339),
-		time.Since(begin).Round(time.Millisecond), to)
+		time.Since(begin).Round(time.Millisecond), j.location)
 	return err
 }
 
-func restore(
-	ctx context.Context, pd *pdclient.Client, client *kvclient.Client, from objectstore.Store, at uint64, out io.Writer,
-) error {
-	etcd, err := pd.Etcd()
+func restore(ctx context.Context, j backupJob, out io.Writer) error {
+	etcd, err := j.pd.Etcd()
 	if err != nil {
 		return err
 	}
@@ -125,8 +138,8 @@ func restore(
 	begin, meter := time.Now(), newProgress("restored")
 	var done *backup.Restored
 	err = useTempFiles(func(dir *spill.Dir) error {
-		done, err = backup.Restore(ctx, client, etcd, backup.RestoreOptions{
-			From: from, At: at, Spill: dir, Keyspaces: pd.Keyspaces, Progress: meter.showKeys,
+		done, err = backup.Restore(ctx, j.client, etcd, backup.RestoreOptions{
+			From: j.location, Dispatch: j.dispatch, At: j.at, Spill: dir, Keyspaces: j.pd.Keyspaces, Progress: meter.showKeys,
 		})
 		return err
 	})

@@ -2,10 +2,13 @@ package main
 
 import (
 	"errors"
+	"fmt"
+	"io"
 
 	"github.com/spf13/pflag"
 
 	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 )
 
 // locationFlags holds the flags for accessing a backup location.
@@ -35,4 +38,22 @@ func (f *locationFlags) open(location string) (objectstore.Store, error) {
 		return s, nil
 	}
 	return objectstore.EncryptedWith(s, f.keyFile)
+}
+
+// dispatchFlag says whether the stores take part in a backup or restore.
+type dispatchFlag struct{ clientOnly bool }
+
+func (f *dispatchFlag) add(flags *pflag.FlagSet) {
+	flags.BoolVar(&f.clientOnly, "client-only", false, "process all files in this process instead of in the stores")
+}
+
+// dispatch returns the Dispatch for a connection. Its report goes to out.
+func (f *dispatchFlag) dispatch(c connection, out io.Writer) backup.Dispatch {
+	if f.clientOnly {
+		return backup.Dispatch{}
+	}
+	return backup.Dispatch{Cluster: c.dialer.Backups(c.pd), Report: func(s backup.Summary) {
+		newProgress("").end() // clears the status line
+		fmt.Fprintln(out, s)
+	}}
 }

@@ -32,6 +32,8 @@ func newBackupLog() *cobra.Command {
 	}
 	f.add(cmd.Flags())
 	location.add(cmd.Flags())
+	where := new(dispatchFlag)
+	where.add(cmd.Flags())
 	cmd.Flags().DurationVar(&o.Every, "every", 5*time.Second, "interval between writes of changes")
 	cmd.Flags().DurationVar(&o.Hold, "hold", 24*time.Hour,
 		"how long the cluster retains changes that are not backed up yet, which limits interruptions of the log")
@@ -45,6 +47,7 @@ func newBackupLog() *cobra.Command {
 			return err
 		}
 		return f.use(cmd.Context(), func(ctx context.Context, c connection) error {
+			o.Dispatch = where.dispatch(c, cmd.ErrOrStderr())
 			return writeLog(ctx, c, &o, cmd.OutOrStdout())
 		})
 	}

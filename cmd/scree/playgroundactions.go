@@ -58,7 +58,7 @@ func (a *playgroundActions) restoreBackup(ctx context.Context, cluster *node.Clu
 	defer func() { err = errors.Join(err, client.Close()) }()
 	// The lock of a killed restore is in this process's placement driver, and expires only while that runs.
 	for attempt := 1; ; attempt++ {
-		err := restore(ctx, cluster.PD(), client, from, a.at, out)
+		err := restore(ctx, backupJob{pd: cluster.PD(), client: client, location: from, at: a.at}, out)
 		if !errors.Is(err, coordination.ErrRestoreRuns) || attempt == restoreAttempts {
 			return err
 		}

@@ -47,6 +47,8 @@ func newStore() *cobra.Command {
 			"  scree store --pd 127.0.0.1:2379 --data-dir ./second --port-offset 1",
 	})
 	storeFlags(cmd.Flags())
+	cmd.Flags().String("secure-file-priv", "",
+		"shared directory below which the store reads and writes backups itself (default: none)")
 	return cmd
 }
 

@@ -221,7 +221,7 @@ func (c *Cluster) storeOptions(o ClusterOptions, i int) StoreOptions {
 		CacheBytes: o.CacheBytes / int64(o.Stores), MemTableBytes: o.MemTableBytes / int64(o.Stores), Raft: o.Raft, Coprocessor: o.Coprocessor,
 		NoColumns: o.NoColumns, NoFollowerColumns: o.NoFollowerColumns,
 		GC: o.GC, API: o.API, Load: o.Load, AdminPages: o.AdminPages, Consistency: o.Consistency,
-		ResolveInterval: o.ResolveInterval, AheadMax: o.AheadMax, TLS: o.TLS, Access: o.Access,
+		ResolveInterval: o.ResolveInterval, AheadMax: o.AheadMax, TLS: o.TLS, Access: o.Access, BackupLocations: o.BackupLocations,
 		Release: o.Release, Logger: o.Logger.With("role", "store"), demand: c.demand,
 	}
 }

@@ -8,7 +8,8 @@ import (
 
 // Limits are the settings of a process's stores that can change while they run.
 type Limits struct {
-	// SnapshotRate is how many bytes of snapshots each store may send per second. 0 is unlimited.
+	// SnapshotRate is how many bytes of snapshots each store may send per second, and how many of backup files it may read and
+	// write. 0 is unlimited.
 	SnapshotRate int64
 	// GCShare is garbage.Options.Share.
 	GCShare float64

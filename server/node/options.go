@@ -15,6 +15,7 @@ import (
 
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/executor/wasm"
+	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/raftstore"
@@ -85,6 +86,8 @@ type ClusterOptions struct {
 	GC                garbage.Options
 	AdminPages        http.Handler // that of StoreOptions
 	API               APIOptions
+	// BackupLocations is that of StoreOptions.
+	BackupLocations backuptask.Locations
 	// ResolveInterval is how often stale reads at followers are let closer to the present, see resolvedts.
 	ResolveInterval time.Duration
 	// AheadMax is by how much timestamps of clients may be ahead of the placement driver's; 0: a minute.

@@ -31,6 +31,7 @@ import (
 	"google.golang.org/grpc/reflection"
 
 	"github.com/scree-db/scree/coprocessor"
+	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
@@ -105,6 +106,8 @@ type StoreOptions struct {
 	ResolveInterval time.Duration
 	// AheadMax is by how much timestamps of clients may be ahead of the placement driver's; 0: a minute.
 	AheadMax time.Duration
+	// BackupLocations are those that the store may read and write itself.
+	BackupLocations backuptask.Locations
 	// AdminPages is status.Options.Admin.
 	AdminPages http.Handler
 	// Version is the wire version that the store claims, see wireVersion; Release is our own.
@@ -419,6 +422,7 @@ func (s *Store) serve() error {
 	s.grpc = grpc.NewServer(slices.Concat(channel.ServerOptions(), callers, untilDone, s.guard.ServerOptions(), forwarder.ServerOptions(), s.inFlight.serverOptions())...)
 	tikvpb.RegisterTikvServer(s.grpc, s.service)
 	import_sstpb.RegisterImportSSTServer(s.grpc, s.importer)
+	s.serveBackups()
 	checker := s.newChecker()
 	checkrpc.Register(s.grpc, checker)
 	debugpb.RegisterDebugServer(s.grpc, &debugService{s: s})

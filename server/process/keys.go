@@ -63,14 +63,14 @@ func typesOf(key string) []string {
 		return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(key, p) })
 	}
 	switch {
-	case hasPrefix("pd.endpoints", "query-memory-limit", "server.labels"):
+	case hasPrefix("pd.endpoints", "query-memory-limit", "server.labels", "secure-file-priv", "security.s3-"):
 		return []string{setting.Gateway, setting.Store}
 	case hasPrefix("pd."):
 		return []string{setting.PD}
 	case hasPrefix("stores", "server.", "storage.", "raft.", "coprocessor.", "columnar."):
 		return []string{setting.Store}
-	case hasPrefix("default-collations", "graceful-wait", "log-bin", "socket", "secure-file-priv", "flight-sql", "console-hosts",
-		"log.slow-", "log.audit-", "security.ssl-", "security.skip-grant-table", "security.insecure-listen", "security.s3-"):
+	case hasPrefix("default-collations", "graceful-wait", "log-bin", "socket", "flight-sql", "console-hosts",
+		"log.slow-", "log.audit-", "security.ssl-", "security.skip-grant-table", "security.insecure-listen"):
 		return []string{setting.Gateway}
 	}
 	return instanceTypes

@@ -20,6 +20,7 @@ import (
 
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/logfile"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/zaplog"
@@ -75,6 +76,7 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 		return err
 	}
 	options.Access, options.Plans, options.Functions = c.Security.access(), sqlgateway.CompilePlans, sqlgateway.Functions
+	options.BackupLocations = backuptask.Locations{Dir: c.SecureFilePriv, S3: c.Security.s3Policy()}
 	defer startMaintenance(options.TLS, log)()
 	cluster, err := startCluster(starting, options)
 	if err != nil {

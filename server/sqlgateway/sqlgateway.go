@@ -52,7 +52,7 @@ func Start(cluster *node.Cluster, c session.Config) (*Gateway, error) {
 		Spill:       transaction.NewSpillSpace(cluster.Spill(), cluster.Memory()),
 	})
 	c.Client, c.Etcd, c.SafePoints, c.Cluster, c.Placement = g.Client, etcd, cluster.PD(), cluster.PD(), cluster.PD()
-	c.ClusterID, c.Keyspaces = cluster.PD().ClusterID(), cluster.PD().Keyspaces
+	c.ClusterID, c.Keyspaces, c.Backups = cluster.PD().ClusterID(), cluster.PD().Keyspaces, cluster.Backups()
 	c.DataDir, c.Spill, c.Memory, c.Modules = cluster.Dir(), cluster.Spill(), cluster.Memory(), cluster.Modules()
 	if c.LogBin {
 		if g.changes, err = openBinaryLog(c.GatewayID, cluster, g.Client, c.Logger); err != nil {

@@ -84,7 +84,7 @@ func (e *execution) backUp(to objectstore.Store, at uint64, names []schema.Table
 	}
 	return backup.Write(e.ctx, e.s.srv.client, backup.Options{
 		To: to, SafePoints: e.s.srv.cfg.SafePoints, Keyspaces: e.s.srv.cfg.Keyspaces, Logger: e.s.srv.log,
-		Names: names, Control: e.s.resourceControl,
+		Names: names, Control: e.s.resourceControl, Dispatch: e.backupDispatch(to),
 		Manifest: backup.Manifest{TS: at, ClusterID: e.s.srv.cfg.ClusterID, Release: e.s.srv.cfg.Version, Variables: variables},
 	})
 }
@@ -96,8 +96,16 @@ func (e *execution) restoreTables(from objectstore.Store, at uint64, names, to [
 	}
 	return backup.RestoreTables(e.ctx, e.s.srv.client, backup.TablesOptions{
 		From: from, At: at, Names: renamed, Catalog: e.s.srv.catalog, Spill: e.s.srv.cfg.Spill,
-		Warn: e.s.warnOf,
+		Warn: e.s.warnOf, Dispatch: e.backupDispatch(from),
 	})
+}
+
+// backupDispatch has the stores do the work of a statement, and logs which way its files took.
+func (e *execution) backupDispatch(location objectstore.Store) backup.Dispatch {
+	return backup.Dispatch{Cluster: e.s.srv.cfg.Backups, Report: func(s backup.Summary) {
+		e.s.srv.log.Info("data files of a backup or restore are done", "location", location.String(),
+			"direct", s.Direct, "relayed", s.Relayed, "local", s.Local, "notes", s.Notes)
+	}}
 }
 
 // backupNames returns the tables or databases that stmt lists, or nil if it covers all of them.

@@ -19,6 +19,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/executor/wasm"
+	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/internal/recoveryepoch"
@@ -106,6 +107,8 @@ type Config struct {
 	ConnectionsMax int
 	// Files are those that statements may read on this machine; nil: none.
 	Files ServerFiles
+	// Backups lets the stores do the work of BACKUP and RESTORE; nil: the gateway does it.
+	Backups *backuptask.Cluster
 	// S3 restricts the endpoints of the s3:// URLs in statements.
 	S3 objectstore.Policy
 	// Socket is a listener at a Unix socket, for clients that take localhost for one; nil: there is none. The server closes it.

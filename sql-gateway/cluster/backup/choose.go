@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -12,7 +11,6 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // coverage says how much of the requested databases and tables a partial backup contains.
@@ -127,19 +125,11 @@ func (m *Manifest) coverageOfName(contents *catalog.Backup, name schema.TableNam
 	return coversNames
 }
 
-// readSchema reads the schema of a partial backup, whose keys sort before all others.
+// readSchema reads the schema of a partial backup.
 func (c *Contents) readSchema(ctx context.Context, f *Full) (*catalog.Backup, error) {
-	pairs := &filesIterator{ctx: ctx, from: objectstore.Below(c.location, f.Dir), rest: f.Files}
-	defer pairs.Close()
-	var meta []kvclient.Pair
-	for {
-		key, val, ok, err := pairs.Next()
-		if err != nil {
-			return nil, err
-		}
-		if !ok || key[0] > 'm' {
-			return catalog.ReadBackup(ctx, meta)
-		}
-		meta = append(meta, kvclient.Pair{Key: bytes.Clone(key), Value: bytes.Clone(val)})
+	meta, err := f.readMeta(ctx, c.location)
+	if err != nil {
+		return nil, err
 	}
+	return catalog.ReadBackup(ctx, meta)
 }

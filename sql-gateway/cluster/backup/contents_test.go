@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
@@ -34,14 +35,14 @@ func (p *testLocation) writeFull(dir string, second int, pairs ...string) {
 	to, m := objectstore.Below(p.Store, dir), &Manifest{TS: at(second), ClusterID: 7, Variables: map[string]string{"from": "full"}}
 	name := "000001" + fileSuffix
 	require.NoError(p, to.Put(p.Context(), name, func(out io.Writer) error {
-		w, err := newWriter(out, name)
+		w, err := backuptask.NewWriter(out, name)
 		require.NoError(p, err)
 		for _, kv := range pairs {
 			k, v, _ := bytes.Cut([]byte(kv), []byte("="))
-			require.NoError(p, w.add(k, v))
+			require.NoError(p, w.Add(k, v))
 		}
-		m.Files = []File{w.file}
-		return w.close()
+		m.Files = []File{w.File}
+		return w.Flush()
 	}))
 	require.NoError(p, m.write(p.Context(), to))
 }
@@ -77,19 +78,11 @@ func (p *testLocation) restore(ts uint64) (pairs []string, from string, err erro
 	if err != nil {
 		return nil, "", err
 	}
-	h, err := s.readHistory(p.Context(), nil)
-	if err != nil {
-		return nil, "", err
+	all, variables, err := s.visitAll(p.Context())
+	for _, pair := range all {
+		pairs = append(pairs, fmt.Sprintf("%s=%s", pair.Key, pair.Value))
 	}
-	it := s.pairs(p.Context(), h, nil)
-	for {
-		key, val, ok, err := it.Next()
-		if err != nil || !ok {
-			it.Close()
-			return pairs, s.variablesOf(h)["from"], errors.Join(err, h.close())
-		}
-		pairs = append(pairs, fmt.Sprintf("%s=%s", key, val))
-	}
+	return pairs, variables["from"], err
 }
 
 // A restore applies the newest version of each key to the latest full backup before the target timestamp. The order of the versions

@@ -1,10 +1,10 @@
 // Package backup backs up a cluster to a backup location (a directory or object storage) and restores it into another cluster.
 //
-// A full backup (Write) is a snapshot at one timestamp. It is read through the transactional client while the cluster accepts
-// writes. It contains keys and values in their stored form, including the schema and accounts, and the global variables. Each
+// A full backup (Write) is a snapshot at one timestamp, read while the cluster accepts writes.
+// It contains keys and values in their stored form, including the schema and accounts, and the global variables. Each
 // region produces one file. The manifest, backup.json, is written last; a backup without it is incomplete.
 //
-//	000001.kv.zst   key-value pairs in key order, each as two lengths and the bytes; zstd with a checksum (RFC 8878)
+//	000001.kv.zst   key-value pairs in key order; see package backuptask
 //	backup.json     Manifest
 //
 // A log backup (WriteLog) adds every key version committed after a full backup, which allows point-in-time recovery. It differs
@@ -19,4 +19,6 @@
 // Restore merges the newest full backup before the target time with the log that follows it, and ingests the pairs as SST files.
 // Until it has succeeded, the schema version key holds an error text instead of a number, which prevents gateways from starting.
 // RestoreTables restores selected tables into a running cluster, under new table IDs.
+//
+// Each data file is written or restored by one task. dispatch.go has the stores run them.
 package backup

@@ -1,9 +1,12 @@
 package backup
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"strings"
 
+	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -16,22 +19,39 @@ func BarrierID(location objectstore.Store) string {
 	return (&logWriter{LogOptions: &LogOptions{To: location}}).barrierID()
 }
 
-// Newest calls use with the pairs of the newest restorable state in location, and with its timestamp.
-func Newest(ctx context.Context, location objectstore.Store, use func(pairs kvclient.Iterator, ts uint64)) error {
+// Newest returns the pairs of the newest restorable state in location, and its timestamp.
+func Newest(ctx context.Context, location objectstore.Store) (pairs []kvclient.Pair, ts uint64, err error) {
 	c, err := Inspect(ctx, location)
 	if err != nil {
-		return err
+		return nil, 0, err
 	}
 	s, err := c.Source(0)
 	if err != nil {
-		return err
+		return nil, 0, err
 	}
-	h, err := s.readHistory(ctx, nil)
+	pairs, _, err = s.visitAll(ctx)
+	return pairs, s.At, err
+}
+
+// visitAll returns the pairs and global variables that a restore of s would write. The schema version is the last pair.
+func (s *Source) visitAll(ctx context.Context) (pairs []kvclient.Pair, variables map[string]string, err error) {
+	r, err := s.newReplay(ctx, nil)
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	use(s.pairs(ctx, h, nil), s.At)
-	return h.close()
+	whole := &wholeCluster{replay: r, check: func([]byte) error { return nil }}
+	all, _, err := r.imports(ctx, whole, 1)
+	for _, a := range all {
+		a.job.Location = r.filesLocation()
+		err = errors.Join(err, a.Import.Visit(ctx, a.job, func(_ *backuptask.Rule, key, val []byte) error {
+			pairs = append(pairs, kvclient.Pair{Key: bytes.Clone(key), Value: bytes.Clone(val)})
+			return nil
+		}))
+	}
+	if whole.version.Key != nil {
+		pairs = append(pairs, whole.version)
+	}
+	return pairs, s.variablesOf(r.history), errors.Join(err, r.close())
 }
 
 // IsDataFile reports whether name is a data file of a full backup or of a raw key copy.

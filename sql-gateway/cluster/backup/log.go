@@ -25,6 +25,7 @@ import (
 type LogOptions struct {
 	To         objectstore.Store
 	SafePoints SafePoints
+	Dispatch   Dispatch // for full backups
 	ClusterID  uint64
 	Release    string
 	// Variables returns the values set with SET GLOBAL.
@@ -184,6 +185,7 @@ func (l *logWriter) takeBaseBackup(ctx context.Context) error {
 	dir := tso.Time(ts).UTC().Format("full/2006-01-02T150405.000Z/")
 	_, err = Write(ctx, l.c, Options{
 		To: objectstore.Below(l.To, dir), SafePoints: l.SafePoints, Keyspaces: l.Keyspaces, Progress: l.Progress, Logger: l.Logger,
+		Dispatch: l.Dispatch,
 		Manifest: Manifest{TS: ts, ClusterID: l.ClusterID, Release: l.Release, Variables: l.variables},
 	})
 	if err != nil {

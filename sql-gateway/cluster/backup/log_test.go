@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/internal/files/tabular"
 	"github.com/scree-db/scree/internal/net/zaplog"
@@ -51,7 +52,10 @@ func (f serverFiles) Find(string) ([]tabular.File, error) { return nil, fs.ErrNo
 
 func newFixture(t *testing.T) *fixture {
 	ctx := context.Background()
-	cluster, err := node.StartCluster(ctx, node.ClusterOptions{Dir: t.TempDir(), Stores: 1})
+	dir := t.TempDir()
+	cluster, err := node.StartCluster(ctx, node.ClusterOptions{
+		Dir: t.TempDir(), Stores: 1, BackupLocations: backuptask.Locations{Dir: dir},
+	})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, cluster.Close()) })
 	require.NoError(t, cluster.WaitReady(ctx))
@@ -61,11 +65,10 @@ func newFixture(t *testing.T) *fixture {
 	etcd, err := cluster.PD().Etcd()
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, etcd.Close()) })
-	dir := t.TempDir()
 	server, err := session.NewServer(session.Config{
 		Addr: "127.0.0.1:0", Client: r.client, Version: "test",
 		SafePoints: cluster.PD(), Placement: cluster.PD(), Etcd: etcd,
-		GatewayID: "test", Files: serverFiles(dir), Spill: cluster.Spill(),
+		GatewayID: "test", Files: serverFiles(dir), Spill: cluster.Spill(), Backups: cluster.Backups(),
 	})
 	require.NoError(t, err)
 	served := make(chan error, 1)
@@ -107,8 +110,12 @@ func (r *fixture) flushLog() {
 // restored returns the pairs that a restore would write, and their timestamp.
 func (r *fixture) restored() (pairs map[string]string, ts uint64) {
 	r.Helper()
-	use := func(it kvclient.Iterator, at uint64) { pairs, ts = r.readAll(it), at }
-	require.NoError(r, backup.Newest(context.Background(), r.location, use))
+	all, ts, err := backup.Newest(context.Background(), r.location)
+	require.NoError(r, err)
+	pairs = make(map[string]string)
+	for _, p := range all {
+		pairs[string(p.Key)] = string(p.Value)
+	}
 	return pairs, ts
 }
 

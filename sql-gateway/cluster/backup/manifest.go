@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
@@ -17,9 +18,8 @@ import (
 const Format = 1
 
 const (
-	manifestName = "backup.json"
-	// fileSuffix is the suffix of data files, which hold key-value pairs.
-	fileSuffix = ".kv.zst"
+	manifestName = backuptask.ManifestName
+	fileSuffix   = backuptask.FileSuffix
 )
 
 // Manifest describes a backup.
@@ -48,12 +48,7 @@ type Name struct {
 }
 
 // File describes a data file. The files of a backup are in key order and do not overlap.
-type File struct {
-	Name  string `json:"name"`
-	First []byte `json:"first_key"`
-	Pairs int64  `json:"pairs"`
-	Bytes int64  `json:"bytes"` // total size of keys and values
-}
+type File = backuptask.File
 
 // Size returns the number and total size of the pairs in the backup, including raw keys.
 func (m *Manifest) Size() (pairs, bytes int64) {

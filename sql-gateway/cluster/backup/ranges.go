@@ -13,6 +13,9 @@ import (
 // keyspaceMode is the first byte of transactional keys under API version 2. The three-byte keyspace ID follows it.
 const keyspaceMode = 'x'
 
+// keyspacePrefixLen is the length of the mode and the keyspace ID.
+const keyspacePrefixLen = 4
+
 // txnRanges returns the transactional key ranges of a backup in key order: those of SQL and those of TiKV clients.
 func txnRanges(api kvrpcpb.APIVersion) []kvclient.KeyRange {
 	others := []kvclient.KeyRange{{End: []byte("m")}, {Start: []byte("n"), End: []byte("t")}, {Start: []byte("u")}}

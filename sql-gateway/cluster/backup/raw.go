@@ -13,6 +13,7 @@ import (
 	"github.com/zeebo/xxh3"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -119,15 +120,15 @@ func (b *rawCopier) copyRange(ctx context.Context, name string, f *RawFile) erro
 		}
 	}
 	err := b.to.Put(ctx, name, func(out io.Writer) error {
-		w, err := newWriter(out, name)
+		w, err := backuptask.NewWriter(out, name)
 		if err != nil {
 			return err
 		}
-		f.Sum, err = b.scan(ctx, f, w.add)
-		if f.File = w.file; err == nil && f.Pairs == 0 {
+		f.Sum, err = b.scan(ctx, f, w.Add)
+		if f.File = w.File; err == nil && f.Pairs == 0 {
 			err = errNoPairs
 		}
-		return errors.Join(err, w.close())
+		return errors.Join(err, w.Flush())
 	})
 	if errors.Is(err, errNoPairs) {
 		return nil

@@ -21,18 +21,25 @@ import (
 type kvCluster struct {
 	*testing.T
 	*node.Cluster
-	client *kvclient.Client
-	api    kvrpcpb.APIVersion
+	client   *kvclient.Client
+	api      kvrpcpb.APIVersion
+	dispatch backup.Dispatch
 }
 
 func newKVCluster(t *testing.T, api kvrpcpb.APIVersion, keyspaces ...string) *kvCluster {
-	c, err := node.StartCluster(t.Context(), node.ClusterOptions{
-		Dir: t.TempDir(), API: node.APIOptions{Version: api, SweepEvery: time.Hour}, PD: pd.Config{Keyspaces: keyspaces},
+	return startKVCluster(t, node.ClusterOptions{
+		API: node.APIOptions{Version: api, SweepEvery: time.Hour}, PD: pd.Config{Keyspaces: keyspaces},
 	})
+}
+
+func startKVCluster(t *testing.T, o node.ClusterOptions) *kvCluster {
+	o.Dir = t.TempDir()
+	c, err := node.StartCluster(t.Context(), o)
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
 	require.NoError(t, c.WaitReady(t.Context()))
-	b := &kvCluster{t, c, kvclient.New(c.Placement(), c.Dialer(), kvclient.Options{Logger: slog.New(slog.DiscardHandler)}), api}
+	b := &kvCluster{T: t, Cluster: c, api: o.API.Version, dispatch: backup.Dispatch{Cluster: c.Backups()}}
+	b.client = kvclient.New(c.Placement(), c.Dialer(), kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
 	t.Cleanup(func() { require.NoError(t, b.client.Close()) })
 	return b
 }
@@ -62,12 +69,16 @@ func (b *kvCluster) pairs(it kvclient.Iterator) map[string]string {
 
 func (b *kvCluster) backUp(to objectstore.Store) *backup.Manifest {
 	b.Helper()
-	m, err := backup.Write(b.Context(), b.client, backup.Options{
-		To: to, SafePoints: b.PD(), Keyspaces: b.PD().Keyspaces, Logger: slog.New(slog.DiscardHandler),
-		Manifest: backup.Manifest{ClusterID: 7},
-	})
+	m, err := b.tryBackUp(b.Context(), to)
 	require.NoError(b, err)
 	return m
+}
+
+func (b *kvCluster) tryBackUp(ctx context.Context, to objectstore.Store) (*backup.Manifest, error) {
+	return backup.Write(ctx, b.client, backup.Options{
+		To: to, SafePoints: b.PD(), Keyspaces: b.PD().Keyspaces, Logger: slog.New(slog.DiscardHandler),
+		Manifest: backup.Manifest{ClusterID: 7}, Dispatch: b.dispatch,
+	})
 }
 
 // flushLog runs a log backup until it has all changes, including those of raw keys.
@@ -84,7 +95,9 @@ func (b *kvCluster) restore(from objectstore.Store, at uint64) (*backup.Restored
 	b.Helper()
 	etcd, err := b.PD().Etcd()
 	require.NoError(b, err)
-	done, err := backup.Restore(b.Context(), b.client, etcd, backup.RestoreOptions{From: from, At: at, Keyspaces: b.PD().Keyspaces})
+	done, err := backup.Restore(b.Context(), b.client, etcd, backup.RestoreOptions{
+		From: from, At: at, Keyspaces: b.PD().Keyspaces, Dispatch: b.dispatch,
+	})
 	return done, errors.Join(err, etcd.Close())
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/scree-db/scree/codec/rawvalue"
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -25,13 +26,12 @@ const rawFilesMax = 4
 //
 // Each file has its own goroutine with its own copy of keyspaces. The goroutines modify only the atomic counters.
 type rawRestore struct {
-	c            *kvclient.Client
-	s            *Source
-	api          kvrpcpb.APIVersion
-	keyspaces    *keyspaceChecker
-	progress     func(pairs, bytes int64)
-	txnPairs     *ingestIterator // transactional pairs already written; base for progress reports
-	pairs, bytes atomic.Int64
+	c         *kvclient.Client
+	s         *Source
+	api       kvrpcpb.APIVersion
+	keyspaces *keyspaceChecker
+	totals    *totals // of raw and transactional pairs
+	pairs     atomic.Int64
 }
 
 // newRawRestore returns a rawRestore, or an error if the cluster's API version is incompatible with the backup's.
@@ -40,7 +40,7 @@ func newRawRestore(ctx context.Context, c *kvclient.Client, s *Source, o *Restor
 	if err != nil {
 		return nil, err
 	}
-	r := &rawRestore{c: c, s: s, api: api, keyspaces: new(keyspaceChecker), progress: o.Progress, txnPairs: new(ingestIterator)}
+	r := &rawRestore{c: c, s: s, api: api, keyspaces: new(keyspaceChecker), totals: &totals{report: o.Progress}}
 	if s.raw == nil {
 		return r, nil
 	}
@@ -71,16 +71,16 @@ func (r *rawRestore) write(ctx context.Context) error {
 const rawBatch = 4096
 
 func (r *rawRestore) writeFile(ctx context.Context, f RawFile) error {
-	in, err := openFile(ctx, r.s.location, f.File)
+	in, err := backuptask.Open(ctx, r.s.location, f.File)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = in.close() }() // read-only, so the error is irrelevant
+	defer func() { _ = in.Close() }() // read-only, so the error is irrelevant
 	to := r.c.Raw(kvclient.RawOptions{API: r.api, ColumnFamily: f.Family, AllKeyspaces: true})
 	keyspaces := *r.keyspaces
 	var batch []kvclient.Pair
 	for size := 0; ; {
-		key, val, ok, err := in.next()
+		key, val, ok, err := in.Next()
 		if err != nil {
 			return err
 		}
@@ -93,7 +93,7 @@ func (r *rawRestore) writeFile(ctx context.Context, f RawFile) error {
 			size += len(key) + len(val)
 			pair, live, err := decodeRawPair(key, val, time.Now())
 			if err != nil {
-				return in.damaged(err)
+				return in.Damaged(err)
 			}
 			if live {
 				batch = append(batch, pair)
@@ -133,18 +133,15 @@ func decodeRawPair(key, stored []byte, now time.Time) (p kvclient.Pair, live boo
 const ttlMax = int64(1<<63-1) / int64(time.Second)
 
 func (r *rawRestore) addProgress(pairs, bytes int) {
-	n, size := r.pairs.Add(int64(pairs)), r.bytes.Add(int64(bytes))
-	if r.progress != nil {
-		r.progress(r.txnPairs.n+n, r.txnPairs.bytes+size)
-	}
+	r.pairs.Add(int64(pairs))
+	r.totals.add(int64(pairs), int64(bytes))
 }
 
-// result returns the totals of the transactional pairs in all and of the raw pairs.
-func (r *rawRestore) result(all *ingestIterator) *Restored {
-	n := r.pairs.Load()
+// result returns the totals of the restore.
+func (r *rawRestore) result() *Restored {
 	return &Restored{
-		Time: r.s.Time(), Pairs: all.n + n, Bytes: all.bytes + r.bytes.Load(),
-		RawPairs: n, RawTime: tso.Time(r.s.rawTS).UTC(),
+		Time: r.s.Time(), Pairs: r.totals.pairs.Load(), Bytes: r.totals.bytes.Load(),
+		RawPairs: r.pairs.Load(), RawTime: tso.Time(r.s.rawTS).UTC(),
 	}
 }
 
@@ -201,7 +198,8 @@ func (r *rawRestore) checkClientKey(key []byte) error {
 	case r.s.raw.API != r.api.String():
 		return errAPIMismatch
 	case r.api == kvrpcpb.APIVersion_V2:
-		return r.keyspaces.check(key[1:])
+		keyspaces := *r.keyspaces
+		return keyspaces.check(key[1:])
 	}
 	return nil
 }

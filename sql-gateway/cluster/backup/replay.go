@@ -4,280 +4,251 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
-	"sync"
+	"io"
+	"slices"
 
-	"golang.org/x/sync/errgroup"
-
-	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/files/objectstore"
-	"github.com/scree-db/scree/internal/files/pairsort"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// history iterates over the versions in a log up to timestamp at, in key order and newest first within a key.
-//
-// readHistory fills it from several goroutines. During that phase mu guards sorter, last, variables and tombstones. Afterwards a
-// single goroutine iterates without locking.
-type history struct {
-	at        uint64
-	variables map[string]string // global variables at the end of the newest segment
+// replay divides a Source into imports: one for each data file, with the changes that the log has for the keys from the file's
+// first to the next file's first. One goroutine prepares the imports; afterwards, rule is safe for concurrent use.
+type replay struct {
+	*Source
+	history *history
+	spill   *spill.Dir
+	current version
 
-	mu         sync.Mutex
-	sorter     *pairsort.Sorter
-	last       uint64                  // end of the newest segment
-	tombstones map[catalog.Data]uint64 // per table or index: versions below this timestamp are deleted
+	// The following are set if there is a log.
+	meta []kvclient.Pair  // of the full backup
+	kept *catalog.Visible // by the full backup
 
-	it   *pairsort.Iterator
-	next version // newest version of the next key
-	more bool
+	files []*spill.File // of changes
 }
 
-// version is one value of a key, or its deletion.
-type version struct {
-	key, val []byte
-	deleted  bool
-}
-
-// variablesOf returns the global variables to restore: those of the newest segment, or else those of the full backup.
-func (s *Source) variablesOf(h *history) map[string]string {
-	if h.last == 0 {
-		return s.Variables
-	}
-	return h.variables
-}
-
-// segmentsMax is the number of segments that are read concurrently.
-const segmentsMax = 8
-
-// readHistory reads and sorts the log segments of s. Versions that do not fit in memory spill to dir.
-func (s *Source) readHistory(ctx context.Context, dir *spill.Dir) (*history, error) {
-	h := &history{at: s.At, tombstones: make(map[catalog.Data]uint64), sorter: pairsort.New(nil, dir)}
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(segmentsMax)
-	for _, seg := range s.log {
-		if seg.name != "" {
-			g.Go(func() error { return h.read(ctx, s, seg) })
+// newReplay reads the log of s. Changes that do not fit in memory go to dir. The caller must close the replay.
+func (s *Source) newReplay(ctx context.Context, dir *spill.Dir) (_ *replay, err error) {
+	r := &replay{Source: s, spill: dir}
+	if len(s.log) > 0 {
+		if r.meta, err = s.readMeta(ctx, s.location); err != nil {
+			return nil, err
+		}
+		if r.kept, err = catalog.KeptBy(ctx, r.meta); err != nil {
+			return nil, err
 		}
 	}
-	err := g.Wait()
-	if err == nil {
-		h.it, err = h.sorter.Sorted()
+	r.history, err = s.readHistory(ctx, dir)
+	return r, err
+}
+
+func (r *replay) close() error {
+	err := r.history.close()
+	for _, f := range r.files {
+		err = errors.Join(err, f.Remove())
 	}
-	if err == nil {
-		err = h.advance()
+	return err
+}
+
+// filesLocation returns the directory of the data files.
+func (r *replay) filesLocation() objectstore.Store { return objectstore.Below(r.location, r.Dir) }
+
+// metaKeys are those of the schema, accounts and statistics.
+var metaKeys = kvclient.KeyRange{Start: []byte("m"), End: []byte("n")}
+
+// rangeOf returns the keys that belong to a data file. The first and the last range are unbounded.
+func (m *Manifest) rangeOf(file int) (r kvclient.KeyRange) {
+	if file > 0 {
+		r.Start = m.Files[file].First
 	}
+	if file+1 < len(m.Files) {
+		r.End = m.Files[file+1].First
+	}
+	return r
+}
+
+// overlaps reports whether a, which may be unbounded, has a key in common with b.
+func overlaps(a, b kvclient.KeyRange) bool {
+	return bytes.Compare(a.Start, b.End) < 0 && (a.End == nil || bytes.Compare(b.Start, a.End) < 0)
+}
+
+// readMeta returns the pairs in metaKeys. location is the root of the backup location.
+func (f *Full) readMeta(ctx context.Context, location objectstore.Store) (meta []kvclient.Pair, err error) {
+	for i, file := range f.Files {
+		if !overlaps(f.rangeOf(i), metaKeys) {
+			continue
+		}
+		if meta, err = appendMeta(ctx, meta, objectstore.Below(location, f.Dir), file); err != nil {
+			return nil, err
+		}
+	}
+	return meta, nil
+}
+
+// appendMeta reads the whole file, because only then has its last checksum been verified.
+func appendMeta(ctx context.Context, meta []kvclient.Pair, from objectstore.Store, file File) ([]kvclient.Pair, error) {
+	in, err := backuptask.Open(ctx, from, file)
 	if err != nil {
-		return nil, errors.Join(err, h.close())
+		return nil, err
 	}
-	return h, nil
+	for {
+		key, val, ok, err := in.Next()
+		if err != nil || !ok {
+			return meta, errors.Join(err, in.Close())
+		}
+		if key[0] == metaKeys.Start[0] {
+			meta = append(meta, kvclient.Pair{Key: bytes.Clone(key), Value: bytes.Clone(val)})
+		}
+	}
 }
 
-func (h *history) read(ctx context.Context, s *Source, seg segment) error {
-	var composite, val []byte
-	head, err := s.readSegment(ctx, seg, func(key []byte, ts uint64, value []byte) error {
-		if ts > h.at {
-			return nil
+func findPair(pairs []kvclient.Pair, key []byte) (int, bool) {
+	return slices.BinarySearchFunc(pairs, key, func(p kvclient.Pair, key []byte) int { return bytes.Compare(p.Key, key) })
+}
+
+// eachChange consumes the log up to the key end, where nil means all of it, and calls visit with the newest version of each key.
+// The deletion of a record that catalog.IsPurge requires becomes its last value.
+func (r *replay) eachChange(ctx context.Context, end []byte, visit func(*version) error) error {
+	for v := &r.current; r.history.more && (end == nil || bytes.Compare(r.history.next.key, end) < 0); {
+		before, err := r.history.popNewest(v)
+		if err = errors.Join(err, context.Cause(ctx)); err != nil {
+			return err
 		}
-		if d, all, ok := catalog.DataOf(key); ok && all && value == nil {
-			h.addTombstone(d, ts)
-			return nil
+		if v.deleted && before == nil {
+			if i, ok := findPair(r.meta, v.key); ok {
+				before = r.meta[i].Value
+			}
 		}
-		composite = memcmp.AppendUint64Desc(memcmp.AppendBytes(composite[:0], key), ts)
-		val = append(val[:0], 0)
-		if value != nil {
-			val[0] = 1
+		if v.deleted && before != nil {
+			purge, err := catalog.IsPurge(v.key, before)
+			if err != nil {
+				return err
+			}
+			if purge {
+				v.val, v.deleted = append(v.val[:0], before...), false
+			}
 		}
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		return h.sorter.Add(composite, append(val, value...), false)
-	})
-	if err != nil {
-		return err
-	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if head.To > h.last {
-		h.last, h.variables = head.To, head.Variables
+		if err := visit(v); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
-// readSegment calls visit for each version in seg. It fails if the segment belongs to another cluster.
-func (s *Source) readSegment(
-	ctx context.Context, seg segment, visit func(key []byte, ts uint64, val []byte) error,
-) (segmentHead, error) {
-	in, err := s.location.Get(ctx, seg.name)
+// schema returns the schema at the time to restore. It consumes the changes of all keys before those of tables.
+func (r *replay) schema(ctx context.Context) (_ *catalog.Backup, err error) {
+	old := r.meta
+	if len(r.log) == 0 {
+		if old, err = r.readMeta(ctx, r.location); err != nil {
+			return nil, err
+		}
+	}
+	var meta []kvclient.Pair
+	err = r.eachChange(ctx, metaKeys.End, func(v *version) error {
+		i, replaces := findPair(old, v.key)
+		if meta, old = append(meta, old[:i]...), old[i:]; replaces {
+			old = old[1:]
+		}
+		if !v.deleted && !isClientKey(v.key) {
+			meta = append(meta, kvclient.Pair{Key: bytes.Clone(v.key), Value: bytes.Clone(v.val)})
+		}
+		return nil
+	})
 	if err != nil {
-		return segmentHead{}, err
+		return nil, err
 	}
-	head, err := readSegment(in, seg.span, visit)
-	if err == nil && head.ClusterID != s.ClusterID {
-		err = errors.New("segment belongs to another cluster")
-	}
-	if err = errors.Join(err, in.Close()); err != nil {
-		err = fmt.Errorf("%s: %w", seg.name, err)
-	}
-	return head, err
+	return catalog.ReadBackup(ctx, append(meta, old...))
 }
 
-func (h *history) addTombstone(d catalog.Data, ts uint64) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.tombstones[d] = max(h.tombstones[d], ts)
+// selection says what a restore writes, and where.
+type selection interface {
+	// needsFile reports whether a file with the given keys may have pairs to restore.
+	needsFile(keys kvclient.KeyRange) bool
+	// needsChange reports whether a change of a key may have to be restored.
+	needsChange(key []byte) bool
+	// regionStart returns the key at which the region of a file with the given first key starts, or nil if it needs none.
+	regionStart(first []byte) []byte
+	// rule is backuptask.Job.Rule. It is called concurrently.
+	rule(key, val []byte) (backuptask.Rule, error)
 }
 
-// isLive reports whether the version of key at ts is not covered by a prefix tombstone.
-func (h *history) isLive(key []byte, ts uint64) bool {
-	d, _, ok := catalog.DataOf(key)
-	return !ok || ts >= h.tombstones[d]
-}
-
-func (h *history) advance() error {
-	for {
-		composite, val, ok, err := h.it.Next()
-		if h.more = ok; err != nil || !ok {
-			return err
+// imports consumes the log, and returns the tasks that restore sel at ts, with the regionStart of each.
+func (r *replay) imports(ctx context.Context, sel selection, ts uint64) (all []*assignment, starts [][]byte, err error) {
+	for i := range max(len(r.Files), 1) {
+		keys := r.rangeOf(i)
+		a := &assignment{Task: backuptask.Task{Import: &backuptask.Import{TS: ts}}, job: backuptask.Job{Rule: sel.rule}}
+		if err := r.saveChanges(ctx, a, sel, keys.End); err != nil {
+			return nil, nil, err
 		}
-		key, rest, err := memcmp.DecodeBytes(composite, h.next.key[:0])
-		if err != nil {
-			return err
-		}
-		ts, _, err := memcmp.DecodeUint64Desc(rest)
-		if err != nil {
-			return err
-		}
-		h.next.key = key
-		if h.isLive(key, ts) {
-			h.next.deleted, h.next.val = val[0] == 0, append(h.next.val[:0], val[1:]...)
-			return nil
-		}
-	}
-}
-
-// popNewest copies the newest version of the next key to v and skips its older versions. If v is a deletion, before is the last
-// value before it, or nil if the log has none.
-func (h *history) popNewest(v *version) (before []byte, err error) {
-	v.key, v.val, v.deleted = append(v.key[:0], h.next.key...), append(v.val[:0], h.next.val...), h.next.deleted
-	for {
-		if err := h.advance(); err != nil || !h.more || !bytes.Equal(h.next.key, v.key) {
-			return before, err
-		}
-		if v.deleted && before == nil && !h.next.deleted {
-			before = bytes.Clone(h.next.val)
-		}
-	}
-}
-
-func (h *history) close() (err error) {
-	if h.it != nil {
-		err = h.it.Close()
-	}
-	return errors.Join(err, h.sorter.Close())
-}
-
-// replay merges the pairs of a full backup with the versions in a log. It omits deleted keys, except for the records that
-// catalog.IsPurge requires.
-type replay struct {
-	full kvclient.Iterator
-	log  *history
-
-	key, val []byte // next pair of the full backup
-	more     bool
-	peeked   bool
-	current  version
-}
-
-var _ kvclient.Iterator = (*replay)(nil)
-
-// Next implements kvclient.Iterator.
-func (r *replay) Next() (key, val []byte, ok bool, err error) {
-	for {
-		if !r.peeked {
-			if r.key, r.val, r.more, err = r.full.Next(); err != nil {
-				return nil, nil, false, err
-			}
-			r.peeked = true
-		}
-		if !r.more && !r.log.more {
-			return nil, nil, false, nil
-		}
-		order := 1
-		if r.more {
-			order = -1
-			if r.log.more {
-				order = bytes.Compare(r.key, r.log.next.key)
-			}
-		}
-		if order < 0 {
-			r.peeked = false
-			return r.key, r.val, true, nil
-		}
-		before, err := r.log.popNewest(&r.current)
-		if err != nil {
-			return nil, nil, false, err
-		}
-		if order == 0 {
-			if r.peeked = false; before == nil {
-				before = r.val
-			}
-		}
-		if !r.current.deleted {
-			return r.current.key, r.current.val, true, nil
-		}
-		if before == nil {
+		if !sel.needsFile(keys) {
 			continue
 		}
-		if purge, err := catalog.IsPurge(r.current.key, before); err != nil || purge {
-			return r.current.key, before, err == nil, err
+		var start []byte
+		if i > 0 {
+			start = sel.regionStart(keys.Start)
 		}
+		if i < len(r.Files) {
+			a.Import.File = r.Files[i]
+		}
+		all, starts = append(all, a), append(starts, start)
 	}
+	return all, starts, nil
 }
 
-// Close implements kvclient.Iterator.
-func (r *replay) Close() { r.full.Close() }
-
-// keptPairs iterates over a full backup. It skips tables and indexes that DDL was still backfilling, and those covered by a prefix
-// tombstone. The log contains their data if they were published later.
-type keptPairs struct {
-	kvclient.Iterator
-	ctx  context.Context
-	ts   uint64 // timestamp of the full backup
-	log  *history
-	meta []kvclient.Pair
-	kept *catalog.Visible
-}
-
-// Next implements kvclient.Iterator.
-func (p *keptPairs) Next() (key, val []byte, ok bool, err error) {
-	for {
-		if key, val, ok, err = p.Iterator.Next(); err != nil || !ok {
-			return nil, nil, false, err
+// saveChanges moves the changes up to the key end to a temporary file, from which the task can be repeated.
+func (r *replay) saveChanges(ctx context.Context, a *assignment, sel selection, end []byte) (err error) {
+	var out io.WriteCloser
+	var w *backuptask.Writer
+	var change []byte
+	err = r.eachChange(ctx, end, func(v *version) (err error) {
+		if !sel.needsChange(v.key) {
+			return nil
 		}
-		if key[0] == 'm' {
-			p.meta = append(p.meta, kvclient.Pair{Key: bytes.Clone(key), Value: bytes.Clone(val)})
-		}
-		if key[0] != 't' {
-			return key, val, true, nil
-		}
-		if p.kept == nil {
-			if p.kept, err = catalog.KeptBy(p.ctx, p.meta); err != nil {
-				return nil, nil, false, err
+		if out == nil {
+			if out, a.job.Changes, err = r.createFile(); err != nil {
+				return err
+			}
+			if w, err = backuptask.NewWriter(out, "changes from the log"); err != nil {
+				return err
 			}
 		}
-		if p.kept.Has(key) && p.log.isLive(key, p.ts) {
-			return key, val, true, nil
-		}
+		change = backuptask.AppendChange(change[:0], v.val, v.deleted)
+		return w.Add(v.key, change)
+	})
+	if out == nil {
+		return err
 	}
+	if err == nil {
+		a.Import.Changes, err = w.File, w.Flush()
+	}
+	return errors.Join(err, out.Close())
 }
 
-// pairs returns an iterator over the pairs to restore. skip, if not nil, filters the data files; see filesIterator.skip.
-func (s *Source) pairs(ctx context.Context, log *history, skip func(from, to []byte) bool) kvclient.Iterator {
-	full := &filesIterator{ctx: ctx, from: objectstore.Below(s.location, s.Dir), rest: s.Files, skip: skip}
-	if len(s.log) == 0 {
-		return full
+// createFile returns the writer of a new temporary file, and the function that opens it afterwards.
+func (r *replay) createFile() (io.WriteCloser, func() (io.ReadCloser, error), error) {
+	if r.spill == nil {
+		r.spill = spill.NewDir(new(spill.MemFS), "memory", 0)
 	}
-	return &replay{full: &keptPairs{Iterator: full, ctx: ctx, ts: s.TS, log: log}, log: log}
+	f, out, err := r.spill.Create()
+	if err != nil {
+		return nil, nil, err
+	}
+	r.files = append(r.files, f)
+	return out, f.Open, nil
 }
+
+// dataRule returns the rule for the table or index of key. With a log, it omits the file's pairs if DDL was still backfilling them
+// or a prefix tombstone covers them. The log contains the data if it was published later.
+func (r *replay) dataRule(key []byte) backuptask.Rule {
+	rule := backuptask.Rule{End: successor(key), Obsolete: r.kept != nil && (!r.kept.Has(key) || !r.history.isLive(key, r.TS))}
+	if k, err := tablekey.Decode(key); err == nil {
+		rule.End = tablekey.PrefixNext(key[:len(key)-len(k.Rest)])
+	}
+	return rule
+}
+
+// successor returns the smallest key after key.
+func successor(key []byte) []byte { return append(slices.Clip(key), 0) }

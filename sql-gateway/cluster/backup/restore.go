@@ -10,7 +10,9 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
@@ -20,7 +22,8 @@ import (
 
 // RestoreOptions configures Restore.
 type RestoreOptions struct {
-	From objectstore.Store
+	From     objectstore.Store
+	Dispatch Dispatch
 	// At is the timestamp to restore to. Zero selects the newest state.
 	At uint64
 	// Spill receives the log changes that do not fit in memory.
@@ -88,29 +91,28 @@ func restore(
 	}
 	if raw.api == kvrpcpb.APIVersion_V1TTL { // V1TTL has neither transactions nor gateways
 		err := raw.write(ctx)
-		return raw.result(new(ingestIterator)), err
+		return raw.result(), err
 	}
 	store := catalog.FromClient(c)
 	marker, opened, err := beginRestore(ctx, c, store, etcd, known, s)
 	if err != nil {
 		return nil, err
 	}
-	log, err := s.readHistory(ctx, o.Spill)
+	r, err := s.newReplay(ctx, o.Spill)
 	if err != nil {
 		return nil, err
 	}
-	all := &ingestIterator{progress: o.Progress, check: raw.checkClientKey}
 	if !opened {
-		all.pairs = s.pairs(ctx, log, nil)
-		err = all.write(ctx, c, raw, store, marker.TS)
+		d := &dispatcher{Dispatch: o.Dispatch, c: c, location: r.filesLocation(), progress: raw.totals.add}
+		err = writeAll(ctx, d, r, raw, marker.TS)
 	}
-	if err = errors.Join(err, log.close()); err != nil {
+	if err = errors.Join(err, r.close()); err != nil {
 		return nil, err
 	}
-	if err := coordination.EndRestore(ctx, etcd, s.variablesOf(log)); err != nil {
+	if err := coordination.EndRestore(ctx, etcd, s.variablesOf(r.history)); err != nil {
 		return nil, err
 	}
-	done := raw.result(all)
+	done := raw.result()
 	done.AnnounceErr = announceTables(ctx, c)
 	return done, nil
 }
@@ -124,20 +126,23 @@ func announceTables(ctx context.Context, c *kvclient.Client) error {
 	return err
 }
 
-// write ingests the transactional pairs at ts, restores the raw keys, and then allows gateways to start.
-func (f *ingestIterator) write(ctx context.Context, c *kvclient.Client, raw *rawRestore, store catalog.Store, ts uint64) error {
-	defer f.Close()
-	if err := preSplit(ctx, c, raw.s.Manifest); err != nil {
+// writeAll ingests the transactional pairs at ts, restores the raw keys, and then allows gateways to start.
+func writeAll(ctx context.Context, d *dispatcher, r *replay, raw *rawRestore, ts uint64) error {
+	whole := &wholeCluster{replay: r, check: raw.checkClientKey}
+	all, starts, err := r.imports(ctx, whole, ts)
+	if err != nil {
 		return err
 	}
-	if err := c.Ingest(ctx, ts, f); err != nil {
+	if err := d.importAll(ctx, all, starts); err != nil {
 		return err
 	}
-	raw.txnPairs = f
+	if v := whole.version; v.Key != nil {
+		raw.totals.add(1, int64(len(v.Key)+len(v.Value)))
+	}
 	if err := raw.write(ctx); err != nil {
 		return err
 	}
-	return catalog.OpenSchema(ctx, store, ts, f.version)
+	return catalog.OpenSchema(ctx, catalog.FromClient(d.c), ts, whole.version.Value)
 }
 
 // beginRestore prevents gateways from starting and records the restore in etcd. known is the record of an interrupted restore, or
@@ -169,102 +174,37 @@ func beginRestore(
 	return marker, false, coordination.BeginRestore(ctx, etcd, *marker)
 }
 
-// preSplit creates one region per data file, as at backup time, so that all stores share the writes from the start.
-func preSplit(ctx context.Context, c *kvclient.Client, m *Manifest) error {
-	var keys [][]byte
-	for _, f := range m.Files[min(1, len(m.Files)):] {
-		keys = append(keys, f.First)
+// wholeCluster is the selection of all pairs. It validates the keys of TiKV clients, and withholds the schema version.
+type wholeCluster struct {
+	*replay
+	check func(key []byte) error // validates the keyspace and API version of a TiKV client's key
+	// version is the pair of the schema version, which is written after everything else. Only one task has its key.
+	version kvclient.Pair
+}
+
+func (*wholeCluster) needsFile(kvclient.KeyRange) bool { return true }
+func (*wholeCluster) needsChange([]byte) bool          { return true }
+func (*wholeCluster) regionStart(first []byte) []byte  { return first }
+
+func (w *wholeCluster) rule(key, val []byte) (backuptask.Rule, error) {
+	sameFirstByte := backuptask.Rule{End: []byte{key[0] + 1}}
+	switch {
+	case key[0] == 0xff:
+		return backuptask.Rule{}, w.check(key)
+	case key[0] == keyspaceMode && w.raw != nil && w.raw.API == kvrpcpb.APIVersion_V2.String():
+		if len(key) < keyspacePrefixLen {
+			return backuptask.Rule{End: successor(key)}, w.check(key)
+		}
+		return backuptask.Rule{End: tablekey.PrefixNext(key[:keyspacePrefixLen])}, w.check(key)
+	case isClientKey(key):
+		return sameFirstByte, w.check(key)
+	case catalog.IsVersionKey(key):
+		w.version = kvclient.Pair{Key: bytes.Clone(key), Value: bytes.Clone(val)}
+		return backuptask.Rule{End: successor(key), Skip: true}, nil
+	case bytes.Compare(key, catalog.VersionKey()) < 0:
+		return backuptask.Rule{End: catalog.VersionKey()}, nil
+	case key[0] == 't' && w.kept != nil:
+		return w.dataRule(key), nil
 	}
-	return c.Split(ctx, keys)
+	return sameFirstByte, nil
 }
-
-// filesIterator iterates over the pairs of a full backup, file by file.
-type filesIterator struct {
-	ctx     context.Context
-	from    objectstore.Store
-	rest    []File
-	current *reader
-	// skip reports whether a file that spans the keys from..to can be skipped. to is nil for the last file. If skip is nil, all
-	// files are read.
-	skip func(from, to []byte) bool
-}
-
-var _ kvclient.Iterator = (*filesIterator)(nil)
-
-// Next implements kvclient.Iterator.
-func (f *filesIterator) Next() (key, val []byte, ok bool, err error) {
-	for {
-		if f.current == nil {
-			for f.skip != nil && len(f.rest) > 0 && f.skip(f.rest[0].First, f.secondFileStart()) {
-				f.rest = f.rest[1:]
-			}
-			if len(f.rest) == 0 {
-				return nil, nil, false, nil
-			}
-			if f.current, err = openFile(f.ctx, f.from, f.rest[0]); err != nil {
-				return nil, nil, false, err
-			}
-			f.rest = f.rest[1:]
-		}
-		if key, val, ok, err = f.current.next(); ok || err != nil {
-			return key, val, ok, err
-		}
-		if err := f.current.close(); err != nil {
-			return nil, nil, false, err
-		}
-		f.current = nil
-	}
-}
-
-// secondFileStart returns the first key of the second remaining file, or nil if there is none.
-func (f *filesIterator) secondFileStart() []byte {
-	if len(f.rest) < 2 {
-		return nil
-	}
-	return f.rest[1].First
-}
-
-// Close implements kvclient.Iterator.
-func (f *filesIterator) Close() {
-	if f.current != nil {
-		_ = f.current.close() // read-only, so the error is irrelevant
-		f.current = nil
-	}
-}
-
-// ingestIterator yields the transactional pairs that a restore ingests. It counts them, validates the keys of TiKV clients, and
-// withholds the schema version.
-type ingestIterator struct {
-	pairs    kvclient.Iterator // nil if there is nothing to ingest
-	progress func(pairs, bytes int64)
-	check    func(key []byte) error // validates the keys of TiKV clients
-	n, bytes int64
-	version  []byte // schema version; written after everything else
-}
-
-var _ kvclient.Iterator = (*ingestIterator)(nil)
-
-// Next implements kvclient.Iterator.
-func (f *ingestIterator) Next() (key, val []byte, ok bool, err error) {
-	for {
-		if key, val, ok, err = f.pairs.Next(); err != nil || !ok {
-			return nil, nil, false, err
-		}
-		if isClientKey(key) {
-			if err := f.check(key); err != nil {
-				return nil, nil, false, err
-			}
-		}
-		f.bytes += int64(len(key) + len(val))
-		if f.n++; f.progress != nil && f.n%reportEvery == 0 {
-			f.progress(f.n, f.bytes)
-		}
-		if !catalog.IsVersionKey(key) {
-			return key, val, true, nil
-		}
-		f.version = bytes.Clone(val)
-	}
-}
-
-// Close implements kvclient.Iterator.
-func (f *ingestIterator) Close() { f.pairs.Close() }

@@ -10,6 +10,8 @@ import (
 	"io"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/scree-db/scree/internal/backuptask"
 )
 
 // A log segment contains the versions committed in a span. They are unordered and may include duplicates. The layout is:
@@ -103,7 +105,7 @@ const headMax = 16 << 20
 
 // readSegment calls visit for each version in a segment, which must cover the span want. visit must not retain the slices.
 func readSegment(from io.Reader, want span, visit func(key []byte, ts uint64, val []byte) error) (head segmentHead, err error) {
-	z, err := zstd.NewReader(from, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(windowMax))
+	z, err := zstd.NewReader(from, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(backuptask.WindowMax))
 	if err != nil {
 		return head, err
 	}
@@ -113,7 +115,7 @@ func readSegment(from io.Reader, want span, visit func(key []byte, ts uint64, va
 		return head, err
 	}
 	if head.span != want {
-		return head, fmt.Errorf("%w: segment covers the unexpected timestamps %d to %d", errDamaged, head.From, head.To)
+		return head, fmt.Errorf("%w: segment covers the unexpected timestamps %d to %d", backuptask.ErrDamaged, head.From, head.To)
 	}
 	for n := uint64(0); ; n++ {
 		key, ts, val, err := r.version(head.span)
@@ -135,14 +137,14 @@ func (r *segmentReader) head() (head segmentHead, err error) {
 		return head, err
 	}
 	if size > headMax {
-		return head, fmt.Errorf("%w: segment header is too large: %d bytes", errDamaged, size)
+		return head, fmt.Errorf("%w: segment header is too large: %d bytes", backuptask.ErrDamaged, size)
 	}
 	text, err := r.bytes(size)
 	if err != nil {
 		return head, err
 	}
 	if err := json.Unmarshal(text, &head); err != nil {
-		return head, fmt.Errorf("%w: %w", errDamaged, err)
+		return head, fmt.Errorf("%w: %w", backuptask.ErrDamaged, err)
 	}
 	if head.Format < 1 || head.Format > segmentFormat {
 		return head, fmt.Errorf("segment has format %d; this release reads formats up to %d", head.Format, segmentFormat)
@@ -165,7 +167,7 @@ func (r *segmentReader) version(s span) (key []byte, ts uint64, val []byte, err 
 		return nil, 0, nil, err
 	}
 	if age >= s.To-s.From {
-		return nil, 0, nil, fmt.Errorf("%w: commit timestamp is outside the segment's span", errDamaged)
+		return nil, 0, nil, fmt.Errorf("%w: commit timestamp is outside the segment's span", backuptask.ErrDamaged)
 	}
 	valLen, err := r.uvarint()
 	if err != nil {
@@ -187,10 +189,10 @@ func (r *segmentReader) checkTrailer(n uint64) error {
 		return err
 	}
 	if _, err := r.in.ReadByte(); !errors.Is(err, io.EOF) { // reading to EOF also verifies the checksum
-		return fmt.Errorf("%w: %w", errDamaged, errors.Join(err, errors.New("expected end of segment")))
+		return fmt.Errorf("%w: %w", backuptask.ErrDamaged, errors.Join(err, errors.New("expected end of segment")))
 	}
 	if n != total {
-		return fmt.Errorf("%w: segment has %d of %d changes", errDamaged, n, total)
+		return fmt.Errorf("%w: segment has %d of %d changes", backuptask.ErrDamaged, n, total)
 	}
 	return nil
 }
@@ -198,7 +200,7 @@ func (r *segmentReader) checkTrailer(n uint64) error {
 func (r *segmentReader) uvarint() (uint64, error) {
 	v, err := binary.ReadUvarint(r.in)
 	if err != nil {
-		return 0, fmt.Errorf("%w: %w", errDamaged, noEOF(err))
+		return 0, fmt.Errorf("%w: %w", backuptask.ErrDamaged, noEOF(err))
 	}
 	return v, nil
 }
@@ -206,10 +208,10 @@ func (r *segmentReader) uvarint() (uint64, error) {
 // bytes appends the next n bytes to buf and returns all of buf. The buffer grows with the data read, not with n.
 func (r *segmentReader) bytes(n uint64) ([]byte, error) {
 	if n > 1<<40 {
-		return nil, fmt.Errorf("%w: field is too large: %d bytes", errDamaged, n)
+		return nil, fmt.Errorf("%w: field is too large: %d bytes", backuptask.ErrDamaged, n)
 	}
 	if _, err := io.CopyN(&r.buf, r.in, int64(n)); err != nil {
-		return nil, fmt.Errorf("%w: %w", errDamaged, noEOF(err))
+		return nil, fmt.Errorf("%w: %w", backuptask.ErrDamaged, noEOF(err))
 	}
 	return r.buf.Bytes(), nil
 }

@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -22,8 +22,9 @@ type Renamed struct{ From, To schema.TableName }
 
 // TablesOptions configures RestoreTables.
 type TablesOptions struct {
-	From    objectstore.Store
-	Catalog *catalog.Catalog
+	From     objectstore.Store
+	Catalog  *catalog.Catalog
+	Dispatch Dispatch
 	// Names lists the tables and databases to restore. Nil selects all databases except mysql.
 	Names []Renamed
 	// At and Spill are as in RestoreOptions.
@@ -39,10 +40,11 @@ type RestoredTables struct {
 	BackupTS, ClusterTS uint64
 }
 
-// tablesRestore holds the state of one RestoreTables call.
+// tablesRestore holds the state of one RestoreTables call. It is the selection of the chosen tables.
 type tablesRestore struct {
 	*TablesOptions
 	c       *kvclient.Client
+	replay  *replay
 	backup  *catalog.Backup
 	visible *catalog.Visible
 	chosen  []chosenTable
@@ -51,12 +53,8 @@ type tablesRestore struct {
 	ids     map[int64]int64                       // physical ID in the backup -> new physical ID
 	rows    map[int64]int64                       // row counts by new physical ID
 
-	added additions
-
-	result    RestoredTables
-	currentID int64               // physical ID in the backup of the table being ingested
-	ingestion *kvclient.Ingestion // ingestion for currentID, or nil
-	key       []byte              // buffer for the rewritten key
+	added  additions
+	result RestoredTables
 }
 
 type chosenTable struct {
@@ -78,20 +76,18 @@ func RestoreTables(ctx context.Context, c *kvclient.Client, o TablesOptions) (*R
 	if err != nil {
 		return nil, err
 	}
-	log, err := s.readHistory(ctx, o.Spill)
+	source, err := s.newReplay(ctx, o.Spill)
 	if err != nil {
 		return nil, err
 	}
 	r := &tablesRestore{
-		TablesOptions: &o, c: c, added: additions{catalog: o.Catalog},
+		TablesOptions: &o, c: c, replay: source, added: additions{catalog: o.Catalog},
 		ids: make(map[int64]int64), rows: make(map[int64]int64),
 		names: make(map[schema.TableName]schema.TableName),
 	}
 	r.result.Time, r.result.BackupTS = s.Time(), s.At
-	pairs := s.pairs(ctx, log, r.canSkip)
-	err = r.write(ctx, pairs)
-	pairs.Close()
-	if err = errors.Join(err, log.close()); err == nil {
+	err = r.write(ctx)
+	if err = errors.Join(err, source.close()); err == nil {
 		err = r.publish(ctx)
 	}
 	for _, t := range r.tables {
@@ -103,30 +99,30 @@ func RestoreTables(ctx context.Context, c *kvclient.Client, o TablesOptions) (*R
 	return &r.result, nil
 }
 
-// write reads the schema, whose keys sort first, and then ingests the data of the chosen tables.
-func (r *tablesRestore) write(ctx context.Context, pairs kvclient.Iterator) error {
-	var meta []kvclient.Pair
-	key, val, ok, err := pairs.Next()
-	for ; err == nil && ok && key[0] <= 'm'; key, val, ok, err = pairs.Next() {
-		if !isClientKey(key) {
-			meta = append(meta, kvclient.Pair{Key: bytes.Clone(key), Value: bytes.Clone(val)})
-		}
-	}
-	if err != nil {
-		return err
-	}
-	if r.backup, err = catalog.ReadBackup(ctx, meta); err != nil {
+// write reads the schema, and then ingests the data of the chosen tables.
+func (r *tablesRestore) write(ctx context.Context) (err error) {
+	if r.backup, err = r.replay.schema(ctx); err != nil {
 		return err
 	}
 	if err := r.prepare(ctx); err != nil {
 		return err
 	}
-	for err == nil && ok {
-		if err = r.add(ctx, key, val); err == nil {
-			key, val, ok, err = pairs.Next()
+	all, starts, err := r.replay.imports(ctx, r, r.result.ClusterTS)
+	if err != nil {
+		return err
+	}
+	var sum totals
+	d := &dispatcher{Dispatch: r.Dispatch, c: r.c, location: r.replay.filesLocation(), progress: sum.add}
+	if err := d.importAll(ctx, all, starts); err != nil {
+		return err
+	}
+	r.result.Pairs, r.result.Bytes = sum.pairs.Load(), sum.bytes.Load()
+	for _, a := range all {
+		for id, n := range a.result.Counters {
+			r.rows[id] += n
 		}
 	}
-	return r.finishIngestion(err)
+	return nil
 }
 
 // prepare selects the tables, creates missing databases and reserves new table IDs.
@@ -223,49 +219,46 @@ func (r *tablesRestore) newName(n schema.TableName) schema.TableName {
 	return n
 }
 
-// canSkip reports whether the keys from..to contain no data of the chosen tables.
-func (r *tablesRestore) canSkip(from, to []byte) bool {
-	if r.backup == nil { // the schema is still being read
-		return false
-	}
+func (r *tablesRestore) needsFile(keys kvclient.KeyRange) bool {
 	for id := range r.ids {
-		keys := tablekey.TableRange(id)
-		if bytes.Compare(from, keys.End) < 0 && (to == nil || bytes.Compare(keys.Start, to) < 0) {
-			return false
+		if overlaps(keys, kvclient.KeyRange(tablekey.TableRange(id))) {
+			return true
 		}
 	}
-	return true
+	return false
 }
 
-// add ingests a row or index entry under its new table ID. It ignores the keys of tables that were not chosen.
-func (r *tablesRestore) add(ctx context.Context, key, val []byte) error {
+// needsChange reports whether key is a row or an index entry of a chosen table.
+func (r *tablesRestore) needsChange(key []byte) bool {
 	d, _, ok := catalog.DataOf(key)
-	id, chosen := r.ids[d[0]]
-	if !ok || !chosen || !r.visible.Has(key) {
+	_, chosen := r.ids[d[0]]
+	return ok && chosen && r.visible.Has(key)
+}
+
+func (r *tablesRestore) regionStart(first []byte) []byte {
+	if !r.needsChange(first) {
 		return nil
 	}
-	if r.ingestion == nil || d[0] != r.currentID {
-		if err := r.finishIngestion(nil); err != nil {
-			return err
-		}
-		r.ingestion, r.currentID = r.c.NewIngestion(ctx, r.result.ClusterTS), d[0]
-	}
-	if d[1] == 0 {
-		r.rows[id]++
-	}
-	r.result.Pairs, r.result.Bytes = r.result.Pairs+1, r.result.Bytes+int64(len(key)+len(val))
-	r.key = append(tablekey.AppendTablePrefix(r.key[:0], id), key[tablekey.TablePrefixLen:]...)
-	return r.ingestion.Add(r.key, val)
+	return append(tablekey.AppendTablePrefix(nil, r.ids[tablekey.TableID(first)]), first[tablekey.TablePrefixLen:]...)
 }
 
-// finishIngestion waits for the current ingestion, if any. err is the caller's error so far, which it passes on.
-func (r *tablesRestore) finishIngestion(err error) error {
-	if r.ingestion == nil {
-		return err
+// rule moves rows and index entries to their new table ID, and counts the rows. It skips all other keys.
+func (r *tablesRestore) rule(key, _ []byte) (backuptask.Rule, error) {
+	switch {
+	case key[0] < 't':
+		return backuptask.Rule{End: []byte("t"), Skip: true}, nil
+	case key[0] > 't':
+		return backuptask.Rule{Skip: true}, nil
 	}
-	in := r.ingestion
-	r.ingestion = nil
-	return in.End(err)
+	rule := r.replay.dataRule(key)
+	if rule.Skip = !r.needsChange(key); rule.Skip {
+		return rule, nil
+	}
+	d, _, _ := catalog.DataOf(key)
+	if rule.Prefix = tablekey.AppendTablePrefix(nil, r.ids[d[0]]); d[1] == 0 {
+		rule.Counter = r.ids[d[0]]
+	}
+	return rule, nil
 }
 
 // publish adds the tables to the schema, followed by the routines, views and events. Replicas create them in this order, and

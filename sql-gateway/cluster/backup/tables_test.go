@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 )
 
 // row returns the first column of a query's first row as text.
@@ -249,4 +251,30 @@ func TestBackupThroughLink(t *testing.T) {
 	require.ErrorContains(t, err, "is not empty")
 	r.exec("RESTORE TABLE t AS u FROM 'link'")
 	require.Equal(t, "1", r.row("SELECT COUNT(*) FROM u"))
+}
+
+// Tables in several files are restored under new IDs with the changes in the log, and with their row counts.
+func TestRestoreTablesOfSeveralFiles(t *testing.T) {
+	t.Parallel()
+	r := newFixture(t)
+	r.exec("CREATE TABLE a (id INT PRIMARY KEY, v INT, KEY (v))", "CREATE TABLE other (id INT PRIMARY KEY)",
+		"CREATE TABLE b (id INT PRIMARY KEY, v INT, KEY (v)) PARTITION BY HASH (id) PARTITIONS 3",
+		"INSERT INTO a WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 900) SELECT i, i % 7 FROM n",
+		"INSERT INTO b SELECT * FROM a", "INSERT INTO other VALUES (1)")
+	r.row("SPLIT TABLE a BY (200), (400), (600)")
+	r.flushLog()
+	r.exec("UPDATE a SET v = v + 10 WHERE id % 3 = 0", "DELETE FROM a WHERE id % 100 = 0", "INSERT INTO a VALUES (-1, 1), (1000, 1)",
+		"DELETE FROM b WHERE id < 50", "ALTER TABLE b ADD KEY late (v, id)", "INSERT INTO other VALUES (2)")
+	r.flushLog()
+	contents, err := backup.Inspect(t.Context(), r.location)
+	require.NoError(t, err)
+	require.Greater(t, len(contents.Full[0].Files), 3)
+	r.row("RESTORE TABLE b AS b2, a AS a2 FROM 'location'")
+	for _, table := range []string{"a", "b"} {
+		const rows = "SELECT COUNT(*), SUM(id * v) FROM "
+		require.Equal(t, r.row(rows+table), r.row(rows+table+"2"))
+		require.Equal(t, r.row("SELECT COUNT(*) FROM "+table),
+			r.row("SELECT table_rows FROM information_schema.tables WHERE table_name = '"+table+"2'"))
+		r.exec("ADMIN CHECK TABLE " + table + "2")
+	}
 }

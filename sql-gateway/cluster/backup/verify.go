@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
@@ -28,7 +30,7 @@ func (c *Contents) Verify(ctx context.Context, progress func(pairs, bytes int64)
 		}
 	}
 	var g errgroup.Group
-	g.SetLimit(segmentsMax)
+	g.SetLimit(max(segmentsMax, runtime.GOMAXPROCS(0)))
 	for _, full := range c.Full {
 		from := objectstore.Below(c.location, full.Dir)
 		for _, f := range full.Files {
@@ -107,14 +109,14 @@ func (v *verification) addProgress(pairs, bytes int64) {
 }
 
 func (v *verification) checkFile(ctx context.Context, from objectstore.Store, f File) error {
-	r, err := openFile(ctx, from, f)
+	r, err := backuptask.Open(ctx, from, f)
 	if err != nil {
 		return err
 	}
 	for ok := true; ok && err == nil; {
-		_, _, ok, err = r.next()
+		_, _, ok, err = r.Next()
 	}
-	if err = errors.Join(err, r.close()); err != nil {
+	if err = errors.Join(err, r.Close()); err != nil {
 		return fmt.Errorf("%s: %w", from, err)
 	}
 	v.addProgress(f.Pairs, f.Bytes)

@@ -5,17 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
-	"runtime"
-	"slices"
 	"strconv"
-	"sync/atomic"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
-	"golang.org/x/sync/errgroup"
 
+	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -36,6 +32,7 @@ const barrierTTL = 10 * time.Minute
 type Options struct {
 	To         objectstore.Store // must be empty
 	SafePoints SafePoints
+	Dispatch   Dispatch
 	// Keyspaces returns the IDs of all keyspaces by name. It is nil if there are none.
 	Keyspaces func(ctx context.Context) (map[string]uint32, error)
 	Manifest  Manifest
@@ -77,7 +74,7 @@ func Write(ctx context.Context, c *kvclient.Client, o Options) (_ *Manifest, err
 		return nil, fmt.Errorf("set GC barrier at the backup timestamp: %w", err)
 	}
 	defer release()
-	b := &copier{c: c, o: &o}
+	b := &copier{c: c, o: &o, totals: totals{report: o.Progress}}
 	if b.api, err = c.APIVersion(ctx); err != nil {
 		return nil, err
 	}
@@ -106,12 +103,7 @@ func (b *copier) copySnapshot(ctx context.Context) (err error) {
 			m.Names = append(m.Names, Name{n.DB, n.Name})
 		}
 	}
-	tasks, err := b.c.Tasks(ctx, b.c.NewBackoff(), ranges)
-	if err != nil {
-		return err
-	}
-	b.files = make([]File, len(tasks))
-	if err := b.copy(ctx, tasks); err != nil {
+	if m.Files, err = b.export(ctx, ranges); err != nil {
 		return err
 	}
 	lost, err := catalog.LostSince(ctx, store, m.TS)
@@ -122,7 +114,6 @@ func (b *copier) copySnapshot(ctx context.Context) (err error) {
 		return fmt.Errorf("rows of table %s were removed during the backup or since its time, by a flashback, by a gateway of an "+
 			"older release or because a disk was full: repeat the backup at a later time", lost)
 	}
-	m.Files = slices.DeleteFunc(b.files, func(f File) bool { return f.Pairs == 0 })
 	return nil
 }
 
@@ -133,7 +124,7 @@ func (b *copier) copyRawKeys(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	w := &rawCopier{c: b.c, to: b.o.To, api: b.api, progress: b.addProgress}
+	w := &rawCopier{c: b.c, to: b.o.To, api: b.api, progress: b.totals.add}
 	raw.Files, err = w.copy(ctx)
 	if errors.Is(err, kvclient.ErrNoExport) {
 		b.o.Logger.Warn("the backup does not include the raw keys of TiKV clients", "err", err)
@@ -194,88 +185,44 @@ func (o *Options) holdGCBarrier(ctx context.Context) (release func(), err error)
 	}, nil
 }
 
-// copier copies regions concurrently. Each task writes only its own element of files; the counters are atomic.
+// copier holds the state of one Write call.
 type copier struct {
-	c            *kvclient.Client
-	o            *Options
-	api          kvrpcpb.APIVersion
-	files        []File // indexed by task
-	pairs, bytes atomic.Int64
+	c      *kvclient.Client
+	o      *Options
+	api    kvrpcpb.APIVersion
+	totals totals
 }
-
-func (b *copier) copy(ctx context.Context, tasks []kvclient.Task) error {
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(max(2, runtime.GOMAXPROCS(0)))
-	for i, task := range tasks {
-		g.Go(func() (err error) {
-			b.files[i], err = b.copyTask(ctx, fmt.Sprintf("%06d", i+1)+fileSuffix, task)
-			return err
-		})
-	}
-	return g.Wait()
-}
-
-// reportEvery is the number of pairs between progress reports.
-const reportEvery = 1 << 14
 
 // errNoPairs aborts a Put, so that no empty file is written.
 var errNoPairs = errors.New("no pairs")
 
-// copyTask writes the data file of one region. An empty region gets no file.
-func (b *copier) copyTask(ctx context.Context, name string, task kvclient.Task) (file File, err error) {
-	err = b.o.To.Put(ctx, name, func(out io.Writer) error {
-		w, err := newWriter(out, name)
-		if err != nil {
-			return err
-		}
-		for _, r := range task.Ranges {
-			if err := b.copyRange(ctx, w, r); err != nil {
-				return errors.Join(err, w.close())
-			}
-		}
-		if file = w.file; file.Pairs == 0 {
-			return errors.Join(errNoPairs, w.close())
-		}
-		return w.close()
-	})
-	if errors.Is(err, errNoPairs) {
-		return file, nil
-	}
+// export writes one data file for each region that has pairs in ranges.
+func (b *copier) export(ctx context.Context, ranges []kvclient.KeyRange) ([]File, error) {
+	regions, err := b.c.Tasks(ctx, b.c.NewBackoff(), ranges)
 	if err != nil {
-		return file, fmt.Errorf("back up to %s: %w", name, err)
+		return nil, err
 	}
-	return file, nil
-}
-
-// addProgress adds to the totals and reports them.
-func (b *copier) addProgress(pairs, bytes int64) {
-	pairs, bytes = b.pairs.Add(pairs), b.bytes.Add(bytes)
-	if b.o.Progress != nil {
-		b.o.Progress(pairs, bytes)
+	all := make([]*assignment, len(regions))
+	for i, region := range regions {
+		e := &backuptask.Export{Name: fmt.Sprintf("%06d", i+1) + fileSuffix, TS: b.o.Manifest.TS}
+		if b.o.Control != nil {
+			e.Control = b.o.Control()
+		}
+		for _, r := range region.Ranges {
+			inKeyspaces := b.api == kvrpcpb.APIVersion_V2 && len(r.Start) > 0 && r.Start[0] == keyspaceMode
+			e.Ranges = append(e.Ranges, backuptask.Range{KeyRange: r, InKeyspaces: inKeyspaces})
+		}
+		all[i] = &assignment{Task: backuptask.Task{Export: e}, home: region.Region.Leader.GetStoreId()}
 	}
-}
-
-func (b *copier) copyRange(ctx context.Context, w *writer, r kvclient.KeyRange) error {
-	snap := b.c.Snapshot(b.o.Manifest.TS).InGroup(b.o.Control)
-	if b.api == kvrpcpb.APIVersion_V2 && len(r.Start) > 0 && r.Start[0] == keyspaceMode {
-		snap.InKeyspaces()
+	d := &dispatcher{Dispatch: b.o.Dispatch, c: b.c, location: b.o.To, writes: true, progress: b.totals.add}
+	if err := d.run(ctx, all); err != nil {
+		return nil, err
 	}
-	it := snap.Scan(ctx, r, false)
-	defer it.Close()
-	for reported := w.file; ; {
-		key, val, ok, err := it.Next()
-		if err == nil && ok {
-			err = w.add(key, val)
-		}
-		if err != nil {
-			return err
-		}
-		if !ok || w.file.Pairs-reported.Pairs >= reportEvery {
-			b.addProgress(w.file.Pairs-reported.Pairs, w.file.Bytes-reported.Bytes)
-			reported = w.file
-		}
-		if !ok {
-			return nil
+	files := make([]File, 0, len(all))
+	for _, a := range all {
+		if a.result.File.Pairs > 0 {
+			files = append(files, a.result.File)
 		}
 	}
+	return files, nil
 }
