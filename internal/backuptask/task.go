@@ -22,7 +22,7 @@ type Location interface {
 	Put(ctx context.Context, name string, write func(w io.Writer) error) error
 }
 
-// Job is what a task needs from the job that it belongs to. A task calls the functions from one goroutine.
+// Job connects a task with the job that it belongs to. A task calls the functions from one goroutine.
 type Job struct {
 	Location Location
 	// Changes opens the file that Import.Changes describes.
