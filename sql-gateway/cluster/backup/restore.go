@@ -142,7 +142,21 @@ func writeAll(ctx context.Context, d *dispatcher, r *replay, raw *rawRestore, ts
 	if err := raw.write(ctx); err != nil {
 		return err
 	}
-	return catalog.OpenSchema(ctx, catalog.FromClient(d.c), ts, whole.version.Value)
+	return catalog.OpenSchema(ctx, leaderStore{catalog.FromClient(d.c), d.c}, ts, whole.version.Value)
+}
+
+// leaderStore reads the past at leaders. A follower considers a timestamp complete even if it has not yet applied an ingestion at
+// that timestamp.
+type leaderStore struct {
+	catalog.Store
+	c *kvclient.Client
+}
+
+// BeginAt implements catalog.Store.
+func (s leaderStore) BeginAt(ts uint64) catalog.Txn {
+	txn := s.c.BeginAt(ts)
+	txn.Snapshot().From(kvclient.FromLeader)
+	return txn
 }
 
 // beginRestore prevents gateways from starting and records the restore in etcd. known is the record of an interrupted restore, or
