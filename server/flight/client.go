@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor"
 )
 
@@ -74,7 +75,7 @@ func (c *Client) get(
 		return nil, err
 	}
 	r := &physicalReader{from: stream}
-	partial := new(copb.Response)
+	partial, progress := new(copb.Response), dag.ProgressOf(ctx)
 	for {
 		b, scanned, err := r.next()
 		if errors.Is(err, io.EOF) {
@@ -88,6 +89,11 @@ func (c *Client) get(
 		}
 		if partial.Range, err = keyRange(scanned); err != nil {
 			return nil, err
+		}
+		if partial.Range != nil && progress != nil {
+			if err := progress(partial.Range.Start, partial.Range.End); err != nil {
+				return nil, err
+			}
 		}
 	}
 	if !r.ended {

@@ -41,6 +41,9 @@ type Exchanger interface {
 // ErrNoExchange means that the request cannot run as an exchange, usually because all rows are on one store.
 var ErrNoExchange = errors.New("distsql: there are no stores that could exchange rows")
 
+// ErrInterrupted means that a store or a connection failed during an exchange. Another Exchange may succeed.
+var ErrInterrupted = errors.New("an exchange between stores was interrupted")
+
 // ExchangeOptions describe an MPP query as a whole.
 type ExchangeOptions struct {
 	// Ranges has the key ranges of each scan. Tasks run on the stores that lead their regions.
@@ -53,6 +56,9 @@ type ExchangeOptions struct {
 	HasWrites bool
 	// OneStore runs the exchange even if all rows are on one store.
 	OneStore bool
+	// Repeated says that an earlier Exchange of the query was interrupted. The leaders are then confirmed by a read at TS.
+	Repeated bool
+	TS       uint64
 }
 
 // Exchange is a running MPP query: a tree of stages. A stage is a plan that runs as several tasks, each over one partition of its
@@ -98,6 +104,11 @@ const maxTasksPerStore = 4
 func NewExchange(ctx context.Context, c *kvclient.Client, opts ExchangeOptions) (*Exchange, error) {
 	leaders := map[uint64]bool{}
 	for _, ranges := range opts.Ranges {
+		if opts.Repeated {
+			if err := awaitLeaders(ctx, c, opts.TS, ranges); err != nil {
+				return nil, err
+			}
+		}
 		regions, err := c.Tasks(ctx, c.NewBackoff(), ranges)
 		if err != nil {
 			return nil, err
@@ -126,6 +137,23 @@ func NewExchange(ctx context.Context, c *kvclient.Client, opts ExchangeOptions) 
 	x.out = &stream{batches: make(chan executor.Batch, streamDepth*len(x.layout))}
 	return x, nil
 }
+
+// awaitLeaders reads a key of each region in ranges. That waits for elections, and replaces dead stores in the region cache.
+func awaitLeaders(ctx context.Context, c *kvclient.Client, ts uint64, ranges []kvclient.KeyRange) error {
+	regions, err := c.Tasks(ctx, c.NewBackoff(), ranges)
+	if err != nil {
+		return err
+	}
+	keys := make([][]byte, len(regions))
+	for i, r := range regions {
+		keys[i] = r.Ranges[0].Start
+	}
+	_, err = c.Snapshot(ts).BatchGet(ctx, keys)
+	return err
+}
+
+// Tasks returns the number of tasks of a stage.
+func (x *Exchange) Tasks() int { return len(x.layout) }
 
 // guard runs f, and fails the query if f does.
 func (x *Exchange) guard(f func() error) error {
@@ -216,8 +244,10 @@ func (x *Exchange) runTask(s *selector, t *storeTask, ready chan<- int) error {
 	onReady := func(id int64, version int) { t.task = id; ready <- version }
 	resp, err := t.client.RunStageTask(x.ctx, req, s.req.Given, onReady, t.complete, sink)
 	switch {
-	case err != nil:
+	case errors.Is(err, executor.ErrNoRoom):
 		return fmt.Errorf("task on store %d: %w", t.id, err)
+	case err != nil:
+		return fmt.Errorf("%w: task on store %d: %w", ErrInterrupted, t.id, err)
 	case resp.RegionError != nil:
 		return fmt.Errorf("task on store %d: %s", t.id, resp.RegionError)
 	case resp.OtherError != "":
@@ -264,8 +294,11 @@ func (s *selector) sendRows(
 		return nil, false, kvclient.Permanent(fmt.Errorf("%T does not exchange rows", st))
 	}
 	resp, err = store.RunSender(ctx, req, s.given(req.Ranges), s.to.takeKeys)
-	if err != nil {
+	if errors.Is(err, executor.ErrNoRoom) {
 		return nil, true, err
+	}
+	if err != nil {
+		return nil, true, fmt.Errorf("%w: %w", ErrInterrupted, err)
 	}
 	if resp.RegionError == nil && resp.Locked == nil {
 		s.recordShare(req.Context.GetPeer().GetStoreId(), resp)

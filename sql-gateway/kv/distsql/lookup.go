@@ -48,6 +48,7 @@ func LookUp(ctx context.Context, c *kvclient.Client, req *Request, entries []*ti
 	}
 	out := &stream{here: true}
 	s := &selector{req: req, snap: c.Snapshot(req.TS).From(req.From), ctx: ctx, cancel: func() {}, streams: []*stream{out}}
+	s.holdbacks.Memory = req.Memory
 	if g := req.Governor; g != nil {
 		s.snap.InGroup(g.Control)
 		if err := g.Admit(ctx); err != nil {

@@ -83,8 +83,8 @@ type Governor interface {
 	Resume()
 }
 
-// Select starts the request. Region errors and locks make a task be cut and asked again; what has been delivered is
-// never asked for twice. Close cancels what is under way.
+// Select starts the request. After a region error, a lock or the death of a store, a task is repeated for the keys whose rows have
+// not been delivered; see attempt. Close cancels what is under way.
 func Select(ctx context.Context, c *kvclient.Client, req *Request) (executor.Operator, error) {
 	data, err := req.DAG.Marshal()
 	if err != nil {
@@ -101,6 +101,9 @@ func Select(ctx context.Context, c *kvclient.Client, req *Request) (executor.Ope
 	s := &selector{req: req, data: data, snap: c.Snapshot(req.TS).From(req.From), client: c, workers: min(workers, len(tasks))}
 	if req.Governor != nil {
 		s.snap.InGroup(req.Governor.Control)
+	}
+	if s.holdbacks.Memory = req.Memory; req.Env != nil {
+		s.holdbacks.Dir = req.Env.Spill
 	}
 	s.splitBroadcasts(tasks)
 	if req.Desc {
@@ -180,6 +183,8 @@ type selector struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 	done    sync.WaitGroup
+
+	holdbacks executor.HoldbackPool
 
 	// streams that the reader has still to drain, the current one first.
 	streams []*stream

@@ -25,7 +25,8 @@ type Store interface {
 	//
 	// An error from sink stops the query and is returned. executor.ErrNoRoom means that the store has no room for the broadcast
 	// rows. An interrupted call may return a response together with its error. The range of that response is the one covered by the
-	// batches delivered so far.
+	// batches delivered so far. A store in another process also reports that range to the dag.Progress of ctx, and calls sink from one
+	// goroutine.
 	Query(
 		ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast, sink func(executor.Batch) error,
 	) (*coprocessor.Response, error)
@@ -44,27 +45,35 @@ func (s *selector) call(out *stream) kvclient.Call {
 		if !ok {
 			return nil, false, kvclient.Permanent(fmt.Errorf("%T does not stream rows", st))
 		}
-		deliver := s.enqueue // batches that came over the network need no copy
-		if store.InProcess() {
-			deliver = s.deliver
+		if !store.InProcess() {
+			return (&attempt{s: s, out: out}).run(ctx, store, req)
 		}
+		// A store in this process does not die alone, so its rows are final at once.
 		var gotBatch atomic.Bool
 		var sinkErr atomic.Pointer[error]
 		resp, err = store.Query(ctx, req, s.given(req.Ranges), func(b executor.Batch) error {
 			gotBatch.Store(true)
-			err := deliver(b, out)
+			err := s.deliver(b, out)
 			if err != nil {
 				sinkErr.CompareAndSwap(nil, &err)
 			}
 			return err
 		})
-		delivered = gotBatch.Load()
-		switch first := sinkErr.Load(); {
-		case err != nil && first != nil:
-			err = kvclient.Permanent(*first)
-		case errors.Is(err, executor.ErrNoRoom):
-			err = kvclient.Permanent(err)
+		var first error
+		if p := sinkErr.Load(); p != nil {
+			first = *p
 		}
-		return resp, delivered, err
+		return resp, gotBatch.Load(), permanentIf(first, err)
 	}
+}
+
+// permanentIf returns the error of a call, marked as permanent if it stems from sinkErr or if another try cannot help.
+func permanentIf(sinkErr, err error) error {
+	switch {
+	case err != nil && sinkErr != nil:
+		return kvclient.Permanent(sinkErr)
+	case errors.Is(err, executor.ErrNoRoom):
+		return kvclient.Permanent(err)
+	}
+	return err
 }

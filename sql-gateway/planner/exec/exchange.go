@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,12 +9,14 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 )
@@ -28,6 +31,7 @@ type Exchanger interface {
 type Exchange interface {
 	Start(req *ReadRequest, receivers int, to *distsql.Destination) (*distsql.Stage, error)
 	Scan(ctx context.Context, req *ReadRequest, to *distsql.Destination) error
+	Tasks() int
 	Results() executor.Operator
 	Close() error
 }
@@ -36,92 +40,135 @@ type Exchange interface {
 //
 //	Reader(Join(Exchange(Reader(a)), Exchange(Reader(b))))
 //
-// The exchange can fail because a store dies, a region moves while its rows are sent, or memory runs out. If no rows have been
-// returned yet, the operator then runs the same plan in the gateway. It buffers the first rows of the result to keep that fallback
-// possible.
+// The rows and warnings of an exchange are held back until all its tasks are complete, because each task depends on all stores. If
+// a store dies or a region moves before that, they are discarded, and the exchange is repeated on the stores that then lead the
+// regions. If that does not help, or the stores lack memory or a feature, the operator runs the same plan in the gateway, where
+// each region's request can be repeated alone. Only a result that exceeds its executor.Holdback is returned before it is complete.
 type exchangeOp struct {
-	o     *opener
-	p     *physical.Reader
-	op    executor.Operator // nil until started
-	held  []executor.Batch
-	bytes int64 // the size of held, charged to the query
-	// query runs the stages. It is nil after a fallback.
+	o *opener
+	p *physical.Reader
+
+	started bool
+	held    *executor.Holdback
+	rest    executor.Operator // the rows after those of held; nil if there are none
+	// query runs the stages, and owns rest. It is nil when they are complete, and after a fallback.
 	query *stageDriver
+	// warnings are those of the stores in the current attempt.
+	warnings pendingWarnings
 }
 
-// bufferBytes is the size of the result prefix that is buffered before the first row is returned.
-const bufferBytes = 8 << 20
+// exchangeAttempts is how often an exchange runs in the stores before the gateway takes over.
+const exchangeAttempts = 3
+
+// pendingWarnings collects warnings from concurrent requests.
+type pendingWarnings struct {
+	mu   sync.Mutex
+	list expr.Warnings
+}
+
+func (w *pendingWarnings) add(list []*tipb.Error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.list.Merge(&expr.Warnings{List: list, Count: uint64(len(list))})
+}
+
+// moveTo adds the warnings to those of a statement.
+func (w *pendingWarnings) moveTo(statement *expr.Warnings) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	statement.Merge(&w.list)
+	w.list.List, w.list.Count = nil, 0
+}
 
 func (x *exchangeOp) Fields() []*tipb.FieldType { return x.p.Types() }
 
 func (x *exchangeOp) Close() error {
-	x.release()
-	op, query := x.op, x.query
-	x.op, x.query = nil, nil
+	err := x.stop()
+	if x.held != nil {
+		err = errors.Join(err, x.held.Close())
+	}
+	x.warnings.moveTo(x.o.env.Expr.Warnings)
+	return err
+}
+
+// stop ends the work that produces x.rest.
+func (x *exchangeOp) stop() error {
+	rest, query := x.rest, x.query
+	x.rest, x.query = nil, nil
 	switch {
-	case query != nil: // op belongs to it
+	case query != nil:
 		return query.close()
-	case op != nil:
-		return op.Close()
+	case rest != nil:
+		return rest.Close()
 	}
 	return nil
 }
 
-func (x *exchangeOp) release() {
-	x.o.env.Memory.Shrink(x.bytes)
-	x.held, x.bytes = nil, 0
-}
-
 func (x *exchangeOp) Next(ctx context.Context) (executor.Batch, error) {
-	if x.op == nil {
+	if !x.started {
+		x.started = true
 		if err := x.start(ctx); err != nil {
 			return executor.Batch{}, err
 		}
 	}
-	if len(x.held) > 0 {
-		b := x.held[0]
-		x.held = x.held[1:]
-		return b, nil
+	b, err := executor.Batch{}, io.EOF
+	if x.held != nil {
+		b, err = x.held.Next(ctx)
 	}
-	x.release()
-	return x.op.Next(ctx)
+	if errors.Is(err, io.EOF) && x.rest != nil {
+		b, err = x.rest.Next(ctx)
+	}
+	x.warnings.moveTo(x.o.env.Expr.Warnings)
+	return b, err
 }
 
 func (x *exchangeOp) start(ctx context.Context) (err error) {
-	x.query = new(stageDriver)
-	if x.op, err = x.query.run(ctx, x.o, x.p); err == nil {
-		if err = x.bufferFirstRows(ctx); err == nil {
-			return nil
+	statement := cmp.Or(x.o.env.Expr.Warnings, new(expr.Warnings))
+	before := *statement // the gateway evaluates the build sides of broadcast joins in each attempt
+	x.warnings.list.Limit = statement.Limit
+	for n := range exchangeAttempts {
+		err = x.attempt(ctx, n > 0)
+		if err == nil || ctx.Err() != nil || !canFallBack(err) {
+			return err
 		}
-	}
-	if ctx.Err() != nil || !canFallBack(err) {
-		return err
-	}
-	if err := x.Close(); err != nil {
-		return err
+		if err := x.Close(); err != nil {
+			return err
+		}
+		if *statement = before; !errors.Is(err, distsql.ErrInterrupted) {
+			break
+		}
 	}
 	local := *x.o
 	local.noExchange = true
-	x.op, err = local.openStageLocally(x.p)
+	x.rest, err = local.openStageLocally(x.p)
 	return err
 }
 
-// bufferFirstRows reads the result into x.held, up to bufferBytes.
-func (x *exchangeOp) bufferFirstRows(ctx context.Context) error {
-	for x.bytes < bufferBytes {
-		b, err := x.op.Next(ctx)
+// attempt runs the exchange, and reads as much of its result as x.held has room for.
+func (x *exchangeOp) attempt(ctx context.Context, repeated bool) (err error) {
+	o := *x.o
+	o.warn = x.warnings.add
+	x.query = &stageDriver{repeated: repeated}
+	if x.rest, err = x.query.run(ctx, &o, x.p); err != nil {
+		return err
+	}
+	pool := &executor.HoldbackPool{Memory: o.env.Memory, Dir: o.env.Spill}
+	x.held = pool.NewHoldback(x.p.Types(), int64(x.query.exchange.Tasks())*executor.HoldbackBytes)
+	for {
+		b, err := x.rest.Next(ctx)
 		if errors.Is(err, io.EOF) {
-			return nil
+			return x.stop()
 		}
 		if err != nil {
 			return err
 		}
-		b = column.Compact(b)
-		size := column.Size(b)
-		x.o.env.Memory.Overdraw(size)
-		x.held, x.bytes = append(x.held, b), x.bytes+size
+		if l, ok := x.rest.(executor.Lasting); !ok || !l.Lasting() || b.Sel != nil {
+			b = column.Compact(b)
+		}
+		if !x.held.Add(b) {
+			return nil
+		}
 	}
-	return nil
 }
 
 // canFallBack reports whether the gateway may succeed where the stores failed with err. That excludes evaluation errors other than

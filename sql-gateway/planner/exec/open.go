@@ -55,6 +55,8 @@ type opener struct {
 	deferred *deferredErrors
 	defers   bool // expressions may raise deferred errors
 	alone    bool // there is one reader in the plan
+	// warn is ReadRequest.Warn for the plans below an exchange.
+	warn func([]*tipb.Error)
 	// noExchange runs stages in the gateway, after an exchange above them has failed.
 	noExchange bool
 	asRead     bool // rows leave the plan in the order in which that reader gives them

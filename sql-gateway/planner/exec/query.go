@@ -193,6 +193,8 @@ type ReadRequest struct {
 	LookedUp bool
 	// Stats, when not nil, is to be filled for EXPLAIN ANALYZE.
 	Stats *ReaderStats
+	// Warn, if not nil, receives the stores' warnings instead of the statement. It is safe for concurrent use.
+	Warn func([]*tipb.Error)
 }
 
 // Runtime is what a plan needs to run. The session implements it over distsql, or, for small reads of the transaction's

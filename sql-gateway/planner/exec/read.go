@@ -92,7 +92,7 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 	req := &ReadRequest{
 		Table: path.Table, Index: path.Index, DAG: o.dagRequest(list, placesOf(cols, plan)), Fields: physical.TypesOf(cols), Ranges: ranges,
 		Stats: o.stats.reader(p), Alone: o.alone, Rows: plan.Basics().Rows, Scanned: scannedRows(p.Scan, plan),
-		LookedUp: p.IsLookedUp(),
+		LookedUp: p.IsLookedUp(), Warn: o.warn,
 	}
 	unfiltered := exact && hasEnforcedFilter(plan)
 	if unfiltered { // a store seeks the first rows only if the limit is directly above the scan

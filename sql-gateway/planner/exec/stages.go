@@ -22,6 +22,7 @@ import (
 // in the gateway would, so that the keys of each filter the scans that follow.
 type stageDriver struct {
 	exchange Exchange // nil until it has begun
+	repeated bool     // see distsql.ExchangeOptions
 	// The stores use these until the exchange is closed.
 	sides   []*broadcastOp
 	filters []*executor.Broadcast
@@ -41,6 +42,7 @@ func (d *stageDriver) run(ctx context.Context, o *opener, p *physical.Reader) (e
 		return nil, fmt.Errorf("planner: runtime %T does not support exchanges", o.rt)
 	}
 	opts := distsql.ExchangeOptions{Version: 1, RowsPerTask: expr.Threshold[float64](o.env.Expr, rowsPerTask, 64)}
+	opts.Repeated = d.repeated
 	o.describeStage(p, &opts)
 	exchange, err := rt.Exchange(ctx, opts)
 	if err != nil {
@@ -175,7 +177,7 @@ func (o *opener) stageRequest(r *physical.Reader) (*ReadRequest, error) {
 	if err != nil {
 		return nil, err
 	}
-	req := &ReadRequest{DAG: o.dagRequest(list, placesOf(r.Cols, r.Child)), Fields: r.Types(), Stats: o.stats.reader(r)}
+	req := &ReadRequest{DAG: o.dagRequest(list, placesOf(r.Cols, r.Child)), Fields: r.Types(), Stats: o.stats.reader(r), Warn: o.warn}
 	req.DAG.Flags |= executor.FlagWholePlans
 	for _, j := range slices.Backward(r.Joins()) {
 		req.Given = append(req.Given, o.received[j])

@@ -259,7 +259,7 @@ func (d *distributor) scan(p *Scan, r *Reader) *inStores {
 }
 
 func (d *distributor) readerOf(r *Reader, want demand) alternatives {
-	if r.Order != nil || r.Apart || r.Boundary != nil || r.Prefixes != nil || r.Scan.Path.Loose || len(r.Cols) == 0 {
+	if r.Order != nil || r.Apart || r.Boundary != nil || r.Prefixes != nil || r.Scan.Path.Loose || len(r.Cols) == 0 || hasEffects(r) {
 		return alternatives{gateway: &inGateway{build: func() Node { return r }}}
 	}
 	cols := r.Cols
@@ -272,6 +272,13 @@ func (d *distributor) readerOf(r *Reader, want demand) alternatives {
 		return r
 	}}
 	return a
+}
+
+// hasEffects reports whether p assigns variables or calls stored functions. It must then not run below an exchange, which may be
+// repeated.
+func hasEffects(p Node) bool {
+	_, stepwise := p.(*Stepwise)
+	return stepwise || slices.ContainsFunc(p.Inputs(), hasEffects)
 }
 
 // gatewayOnly keeps p in the gateway, and distributes the inputs that it reads once.
