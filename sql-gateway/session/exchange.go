@@ -41,7 +41,10 @@ func (r reader) Exchange(ctx context.Context, opts distsql.ExchangeOptions) (pla
 	if err != nil {
 		return nil, err
 	}
-	opts.OneStore = r.e.enforcesExchange()
+	if opts.Repeated && r.readFrom(0) == kvclient.FromAnyStale { // such a read must not wait for leaders
+		return nil, distsql.ErrNoExchange
+	}
+	opts.OneStore, opts.TS = r.e.enforcesExchange(), txn.ReadTS()
 	for _, ranges := range opts.Ranges {
 		opts.HasWrites = opts.HasWrites || slices.ContainsFunc(ranges, txn.HasWrites)
 	}

@@ -173,6 +173,9 @@ func (r reader) request(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.Re
 		Tally:       &r.e.m.tally,
 		LookedUp:    req.LookedUp,
 	}
+	if req.Warn != nil {
+		out.Warn = req.Warn
+	}
 	if len(req.Keyed) > 0 { // stores in this process share one hash table
 		out.AlwaysSplit = !r.e.expr.Enabled(optimization.SizeThresholds)
 		if _, remote := r.e.s.srv.client.ExchangeStores(r.e.ctx); remote || out.AlwaysSplit {
