@@ -47,7 +47,11 @@ type aggregation struct {
 	overflows  []*overflow
 	parts      *partitions // of the groups being read; nil: all fit so far
 	pending    []part      // to be merged
-	usage      optimization.Usage
+	mergers    *workerPool // that merge the pending files; nil: this goroutine does
+	isWorker   bool        // this is a job of another aggregation's mergers
+	// tableRows counts the input rows since the last spill, and passRows those that are still to bypass the table.
+	tableRows, passRows int
+	usage               optimization.Usage
 	account
 }
 
@@ -86,6 +90,7 @@ func (a *aggregation) Close() error {
 	a.account.close()
 	a.spread.stop()
 	a.output.stop()
+	a.mergers.stop()
 	errs := []error{a.in.Close(), a.parts.abort(), removeAll(a.pending)}
 	for _, o := range a.overflows {
 		errs = append(errs, o.close())
@@ -107,6 +112,9 @@ func (a *aggregation) Next(ctx context.Context) (Batch, error) {
 		return b, err
 	}
 	for a.next >= a.table.count {
+		if a.mergers != nil {
+			return a.mergers.nextBatch(ctx)
+		}
 		if a.flushed {
 			if err := a.resumeAfterFlush(ctx); err != nil {
 				return Batch{}, err
@@ -116,7 +124,7 @@ func (a *aggregation) Next(ctx context.Context) (Batch, error) {
 		if len(a.pending) == 0 {
 			return Batch{}, io.EOF
 		}
-		if err := a.mergePart(ctx); err != nil {
+		if err := a.mergeNext(ctx); err != nil {
 			return Batch{}, err
 		}
 	}
@@ -168,12 +176,15 @@ func (a *aggregation) consume(ctx context.Context) error {
 
 // isSerial reports whether all input rows go straight to the table.
 func (a *aggregation) isSerial() bool {
-	return a.trial == nil && a.spread == nil && a.singletons == nil && a.frozen == nil
+	return a.trial == nil && a.spread == nil && a.singletons == nil && a.frozen == nil && a.passRows <= 0
 }
 
 // addGrouped adds dense input rows to the partitions' tables, or to the only table. A spill changes from the former to the latter.
 func (a *aggregation) addGrouped(ctx context.Context, cols []arrow.Array, rows int) error {
-	if a.spread != nil {
+	if a.passRows > 0 {
+		return a.passToFiles(cols, rows)
+	}
+	if a.tableRows += rows; a.spread != nil {
 		return a.addPartitioned(ctx, cols, rows)
 	}
 	return a.add(ctx, cols, rows, 0)
@@ -212,6 +223,9 @@ func (a *aggregation) relieve(ctx context.Context, depth int) error {
 	a.cuts.invalidate()
 	switch {
 	case a.state != nil && depth < maxSplits:
+		if !a.ready {
+			a.noteSpill(a.table.count)
+		}
 		return a.split(ctx, depth)
 	case a.state == nil && a.plan.groupBy > 0 && a.frozen == nil && depth < maxSplits:
 		if err := a.freeze(depth); err != nil {
@@ -230,6 +244,7 @@ func (a *aggregation) split(ctx context.Context, depth int) (err error) {
 		if a.parts, err = newPartitions(&a.account, a.plan.stateTypes, a.plan.keys(), depth); err != nil {
 			return err
 		}
+		a.parts.overlaps = a.overlaps(a.plan.env.Expr, a.plan.env.workersFor(optimization.ParallelAggregation))
 	}
 	t := a.table
 	for from := 0; from < t.count; from += column.BatchSize {
@@ -288,6 +303,14 @@ func removeAll(parts []part) error {
 		errs = append(errs, p.run.Remove())
 	}
 	return errors.Join(errs...)
+}
+
+// mergeNext starts workers for the pending files, or merges one of them.
+func (a *aggregation) mergeNext(ctx context.Context) error {
+	if workers := a.mergeWorkers(); workers > 1 {
+		return a.startMergers(ctx, workers)
+	}
+	return a.mergePart(ctx)
 }
 
 // mergePart fills the table with the groups of the last file pending.

@@ -313,11 +313,13 @@ func (a *aggregation) addPartitioned(ctx context.Context, cols []arrow.Array, ro
 		return err
 	}
 	a.spread = nil
+	groups := 0
 	for _, t := range tables {
-		a.table = t
+		a.table, groups = t, groups+t.count
 		if err := a.split(ctx, 0); err != nil {
 			return err
 		}
 	}
+	a.noteSpill(groups)
 	return nil
 }

@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/spill"
 )
 
@@ -57,4 +59,35 @@ func TestPartitionedAggregationReportsWorkerError(t *testing.T) {
 	_, err = drain(t, op)
 	require.ErrorContains(t, err, "out of range")
 	require.NoError(t, op.Close())
+}
+
+// With workers, spilled groups are written in the background and merged file by file in parallel, and rows bypass a table that does
+// not reduce them. The result is that of one table, and a full disk is an error.
+func TestSpilledAggregationInParallel(t *testing.T) {
+	root := aggOf(leaf(0), exprs(col(0, bigint), col(1, folded)),
+		fn(tipb.ExprType_Count, bigint, col(4, bigint)), fn(tipb.ExprType_Avg, decimalType(34, 4), col(4, bigint)))
+	for _, keys := range []int{20, 100, 100_000} {
+		in := randomTable(5, 6000, keys)
+		want, err := rowsUnder(t, testEnv(), root, in)
+		require.NoError(t, err)
+		fs := &spill.MemFS{}
+		before := optimization.ParallelAggregation.Applications()
+		got, err := rowsUnder(t, spillingWithWorkers(fs), root, in)
+		require.NoError(t, err)
+		slices.Sort(want)
+		slices.Sort(got)
+		require.True(t, slices.Equal(want, got), "%d keys", keys)
+		require.Positive(t, fs.Written())
+		require.Greater(t, optimization.ParallelAggregation.Applications(), before)
+
+		_, err = rowsUnder(t, spillingWithWorkers(&spill.MemFS{WriteErr: func(int) error { return io.ErrShortWrite }}), root, in)
+		require.ErrorIs(t, err, io.ErrShortWrite)
+	}
+}
+
+// spillingWithWorkers is an environment in which small inputs spill, and take the parallel paths.
+func spillingWithWorkers(fs *spill.MemFS) *Env {
+	env := spilling(fs, 1<<20)
+	env.Workers, env.Expr.Flags = 3, env.Expr.Flags|optimization.Set{}.With(optimization.SizeThresholds).Flags
+	return env
 }

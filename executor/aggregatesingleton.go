@@ -171,14 +171,20 @@ func (a *aggregation) nextSingletons(ctx context.Context) (Batch, error) {
 // finalizeRows returns the results for a dense batch as if each row were a group. ok is false if that fails for some row. The
 // rows must then be grouped, which reports the error unless it arose only because the row is a part of its group.
 func (p *groupPlan) finalizeRows(b Batch) (out Batch, ok bool) {
+	out, err := p.ungrouped(b, false)
+	return out, err == nil
+}
+
+// ungrouped returns a group for each row of a dense batch: its results, or with state its partial state.
+func (p *groupPlan) ungrouped(b Batch, state bool) (Batch, error) {
 	t, err := p.newStates()
 	if err != nil {
-		return Batch{}, false
+		return Batch{}, err
 	}
 	t.setGroups(b.Rows)
 	if err := t.update(groupPerRow(b.Rows), b.Cols); err != nil {
-		return Batch{}, false
+		return Batch{}, err
 	}
-	cols, err := t.results(0, b.Rows, false)
-	return Batch{Cols: append(cols, b.Cols[p.keysAt:][:p.groupBy]...), Rows: b.Rows}, err == nil
+	cols, err := t.results(0, b.Rows, state)
+	return Batch{Cols: append(cols, b.Cols[p.keysAt:][:p.groupBy]...), Rows: b.Rows}, err
 }

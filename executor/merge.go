@@ -16,11 +16,12 @@ import (
 
 // runLayout is what sorted runs have in common.
 type runLayout struct {
-	dir    *spill.Dir
-	types  []*tipb.FieldType
-	specs  []sortSpec
-	places []int // of the sort keys among the columns
-	limit  int   // rows beyond it are of no use
+	dir      *spill.Dir
+	types    []*tipb.FieldType
+	specs    []sortSpec
+	places   []int // of the sort keys among the columns
+	limit    int   // rows beyond it are of no use
+	overlaps bool  // see account.overlaps
 }
 
 // mergeDown merges neighbours until no more than fanIn runs are left. The result is the caller's to remove, after errors
@@ -82,9 +83,16 @@ type merger struct {
 	from  []int32 // of each picked row, its run's number
 }
 
+// sortedSource returns the dense batches of a sorted run. A batch is valid until the next call.
+type sortedSource interface {
+	Next() (Batch, error)
+	Close() error
+}
+
 // mergeRun is a run with a batch at hand.
 type mergeRun struct {
-	reader *spill.Reader
+	reader sortedSource
+	head   uint64 // the first word of the next row
 	number int32
 	batch  Batch
 	at     int
@@ -95,19 +103,36 @@ type mergeRun struct {
 
 func newMerger(runs []*spill.Run, l runLayout) (*merger, error) {
 	m := &merger{runLayout: l}
-	for _, ft := range l.types {
-		m.stage = append(m.stage, column.NewBuilder(ft, 0))
-	}
-	for i, run := range runs {
+	for _, run := range runs {
 		reader, err := run.Open()
 		if err != nil {
 			return nil, errors.Join(err, m.close())
 		}
-		r := &mergeRun{reader: reader, number: int32(i)}
-		m.all = append(m.all, r)
+		if l.overlaps {
+			m.addSource(newReadAhead(reader))
+		} else {
+			m.addSource(reader)
+		}
+	}
+	if err := m.start(); err != nil {
+		return nil, errors.Join(err, m.close())
+	}
+	return m, nil
+}
+
+func (m *merger) addSource(s sortedSource) {
+	m.all = append(m.all, &mergeRun{reader: s, number: int32(len(m.all))})
+}
+
+// start reads the first batch of each source.
+func (m *merger) start() error {
+	for _, ft := range m.types {
+		m.stage = append(m.stage, column.NewBuilder(ft, 0))
+	}
+	for _, r := range m.all {
 		more, err := m.load(r)
 		if err != nil {
-			return nil, errors.Join(err, m.close())
+			return err
 		}
 		if more {
 			m.heap = append(m.heap, r)
@@ -116,7 +141,7 @@ func newMerger(runs []*spill.Run, l runLayout) (*merger, error) {
 	for i := len(m.heap)/2 - 1; i >= 0; i-- {
 		m.sink(i)
 	}
-	return m, nil
+	return nil
 }
 
 func (m *merger) close() error {
@@ -141,7 +166,14 @@ func (m *merger) load(r *mergeRun) (more bool, err error) {
 	for k := range m.specs {
 		r.words[k], r.exact[k] = m.specs[k].prefixes(r.batch.Cols[m.places[k]])
 	}
+	r.readHead()
 	return true, nil
+}
+
+func (r *mergeRun) readHead() {
+	if len(r.words) > 0 {
+		r.head = r.words[0][r.at]
+	}
 }
 
 // nextBatch gives the next rows, at most n; io.EOF ends.
@@ -158,6 +190,7 @@ func (m *merger) nextBatch(n int) (Batch, error) {
 		if r.at++; r.at == r.batch.Rows {
 			spent = r
 		} else {
+			r.readHead()
 			m.sink(0)
 		}
 	}
@@ -227,6 +260,13 @@ func (m *merger) sink(i int) {
 
 // before reports whether the next row of a comes before that of b.
 func (m *merger) before(a, b *mergeRun) bool {
+	if a.head != b.head {
+		return a.head < b.head
+	}
+	return m.tieBefore(a, b)
+}
+
+func (m *merger) tieBefore(a, b *mergeRun) bool {
 	for k := range m.specs {
 		if c := cmp.Compare(a.words[k][a.at], b.words[k][b.at]); c != 0 {
 			return c < 0

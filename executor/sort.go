@@ -29,6 +29,7 @@ type sorted struct {
 	next  int                 // of order, or of the merged rows
 	ready bool
 	runs  []*spill.Run
+	marks []frameMark // of the runs, for a TopN
 	merge *merger     // of the runs
 	team  *workerPool // that copies the rows in their order; nil: this goroutine does
 	// workers is how many goroutines may sort, beside those that help gives.

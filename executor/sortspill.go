@@ -1,10 +1,11 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"errors"
-
-	"github.com/apache/arrow/go/v17/arrow"
+	"math"
+	"slices"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/spill"
@@ -13,6 +14,7 @@ import (
 const (
 	fanInMax   = 32      // runs merged at a time
 	frameBytes = 1 << 20 // aimed at in batches of a run
+	writersMax = 8       // goroutines that compress the frames of a run
 )
 
 // spill writes the collected rows in their order as a run and forgets them.
@@ -33,18 +35,68 @@ func (s *sorted) spill(ctx context.Context) error {
 	return s.set(0)
 }
 
+// writeRun copies and compresses several frames at a time if the sort has workers.
 func (s *sorted) writeRun(ctx context.Context, order []int32) (*spill.Run, error) {
+	const framesPerWorker = 4
+	workers, frames := 1, 1
+	if s.overlaps(s.x, s.workers) {
+		workers, frames = min(s.workers, writersMax), framesPerWorker
+	}
 	w := s.dir.NewWriter(s.rows.types())
 	cols := arrays(s.rows.out)
-	perFrame := rowsOf(s.memory.Share(16*fanInMax, frameBytes), s.rows.bytes(), s.rows.rows)
-	for from := 0; from < len(order); from += perFrame {
-		rows := order[from:min(from+perFrame, len(order))]
-		b := Batch{Cols: gatherAll(make([]arrow.Array, 0, len(cols)), cols, rows), Rows: len(rows)}
-		if err := errors.Join(w.Write(b), ctx.Err()); err != nil {
+	perFrame := min(rowsOf(s.memory.Share(16*fanInMax, frameBytes), s.rows.bytes(), s.rows.rows), batchRows(s.x))
+	parts := slices.Collect(slices.Chunk(order, perFrame))
+	for round := range slices.Chunk(parts, workers*frames) {
+		encoded := make([]spill.Frame, len(round))
+		err := forEachChunk(len(round), frames, func(from, to int) (err error) {
+			for i := from; i < to && err == nil; i++ {
+				encoded[i], err = s.dir.Encode(batchOfRows(cols, round[i]))
+			}
+			return err
+		})
+		for i := 0; i < len(encoded) && err == nil; i++ {
+			err = w.Append(encoded[i])
+		}
+		if err = errors.Join(err, ctx.Err()); err != nil {
 			return nil, errors.Join(err, w.Abort())
 		}
 	}
+	s.markFrames(parts)
 	return w.Finish()
+}
+
+// frameMark says that so many spilled rows have a sort-key prefix of at most prefix.
+type frameMark struct {
+	prefix uint64
+	rows   int
+}
+
+// markFrames records the last row of each frame of a run, if only the first rows are wanted.
+func (s *sorted) markFrames(frames [][]int32) {
+	if s.limit == math.MaxInt || len(s.specs) == 0 {
+		return
+	}
+	last := make([]int32, len(frames))
+	for i, rows := range frames {
+		last[i] = rows[len(rows)-1]
+	}
+	prefixes, _ := s.specs[0].prefixes(column.Gather(s.rows.values()[0], last))
+	for i, rows := range frames {
+		s.marks = append(s.marks, frameMark{prefixes[i], len(rows)})
+	}
+}
+
+// spilledBound returns a prefix that at least s.limit of the spilled rows do not exceed, or the greatest one.
+func (s *sorted) spilledBound() uint64 {
+	slices.SortFunc(s.marks, func(a, b frameMark) int { return cmp.Compare(a.prefix, b.prefix) })
+	rows := 0
+	for i, m := range s.marks {
+		if rows += m.rows; rows >= s.limit {
+			s.marks = s.marks[:i+1]
+			return m.prefix
+		}
+	}
+	return math.MaxUint64
 }
 
 // rowsOf is how many rows take so many bytes, where total bytes are those of a number of rows: a batch of them.
@@ -55,14 +107,19 @@ func rowsOf(bytes, total int64, rows int) int {
 
 // layout tells the merger what the runs hold.
 func (s *sorted) layout() runLayout {
-	return runLayout{dir: s.dir, types: s.rows.types(), specs: s.specs, places: s.rows.places, limit: s.limit}
+	return runLayout{
+		dir: s.dir, types: s.rows.types(), specs: s.specs, places: s.rows.places, limit: s.limit, overlaps: s.overlaps(s.x, s.workers),
+	}
 }
 
-// fanIn is how many runs have a batch in memory at a time, each twice: packed and not.
+// fanIn is how many runs have a batch in memory at a time, each twice: packed and not, and perhaps the next one.
 func (s *sorted) fanIn() int {
-	frame := int64(1)
+	frame, copies := int64(1), int64(2)
+	if s.overlaps(s.x, s.workers) {
+		copies++
+	}
 	for _, r := range s.runs {
-		frame = max(frame, 2*r.FrameBytes())
+		frame = max(frame, copies*r.FrameBytes())
 	}
 	return int(max(2, s.memory.Share(4, fanInMax*frame)/frame))
 }

@@ -125,8 +125,12 @@ func (t *topN) consume(ctx context.Context) error {
 		if err := t.loadRest(b, sel); err != nil {
 			return err
 		}
+		runs := len(t.runs)
 		if err := t.take(ctx, b, sel); err != nil {
 			return err
+		}
+		if len(t.runs) > runs {
+			t.threshold.lower(t.spilledBound())
 		}
 		if t.rows.rows >= t.pruneAt {
 			if err := t.prune(ctx); err != nil {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -105,6 +106,12 @@ func (q *quantiles[T]) push(level *[]T, item T) {
 
 func (q *quantiles[T]) Update(groups []uint32, args []arrow.Array) error {
 	valid := column.NullBits(args[0])
+	if words, ok := any(q).(*quantiles[uint64]); ok && !q.approximate && valid == nil {
+		if ints, ok := args[0].(*array.Int64); ok {
+			pushInts(words, groups, ints.Int64Values())
+			return nil
+		}
+	}
 	for i, id := range groups {
 		if !column.IsValid(valid, i) {
 			continue
@@ -116,6 +123,18 @@ func (q *quantiles[T]) Update(groups []uint32, args []arrow.Array) error {
 		}
 	}
 	return nil
+}
+
+// pushInts is Update for the exact percentiles of integers and narrow decimals without NULLs.
+func pushInts(q *quantiles[uint64], groups []uint32, values []int64) {
+	for i, id := range groups {
+		items, word := &q.groups[id].items, uint64(values[i])^signBit
+		if len(*items) < cap(*items) {
+			*items = append(*items, word)
+		} else {
+			q.push(items, word)
+		}
+	}
 }
 
 // compact halves each level that exceeds its capacity. An odd item stays, so the weights still add up to the number of values.
@@ -189,7 +208,7 @@ func (q *quantiles[T]) Final(from, to int) (arrow.Array, error) {
 	for id := from; id < to; id++ {
 		var err error
 		if g := &q.groups[id]; g.upper == nil {
-			err = q.appendTo(b, uint64(len(g.items)), func(rank uint64) T { return quickselect(g.items, int(rank)) })
+			err = q.appendTo(b, uint64(len(g.items)), func(rank uint64) T { return selectRank(g.items, int(rank)) })
 		} else {
 			err = q.appendEstimate(b, g)
 		}
@@ -224,6 +243,39 @@ func (q *quantiles[T]) appendEstimate(b *column.Builder, g *quantileGroup[T]) er
 		}
 		return all[i].item
 	})
+}
+
+// selectRank is quickselect, after it has narrowed a long list down as Floyd and Rivest do. Two items of a sample almost certainly
+// enclose the result, and one pass with predictable branches finds the few items between them.
+func selectRank[T cmp.Ordered](items []T, rank int) T {
+	const (
+		samples = 2048
+		margin  = 80 // 3.5 standard deviations of the sample's rank
+	)
+	for len(items) >= 8*samples {
+		sample := make([]T, samples)
+		for i := range sample {
+			sample[i] = items[i*len(items)/samples]
+		}
+		slices.Sort(sample)
+		at := rank * samples / len(items)
+		low, high := sample[max(at-margin, 0)], sample[min(at+margin, samples-1)]
+		below, between := 0, 0
+		for i, v := range items {
+			if v < low {
+				below++
+			}
+			if min(max(v, low), high) == v {
+				items[i], items[between] = items[between], v
+				between++
+			}
+		}
+		if rank < below || rank >= below+between || between > len(items)/2 {
+			break
+		}
+		items, rank = items[:between], rank-below
+	}
+	return quickselect(items, rank)
 }
 
 // quickselect reorders items and returns the one of the given ascending rank. It takes linear time on average, and sorts what is

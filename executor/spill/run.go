@@ -46,9 +46,44 @@ func (w *Writer) Rows() int64 { return w.run.rows }
 
 // Write appends a batch: dense columns of the writer's types. Empty batches leave no trace.
 func (w *Writer) Write(b column.Batch) error {
+	f, err := w.dir.Encode(b)
+	if err != nil {
+		return err
+	}
+	return w.Append(f)
+}
+
+// Frame is a compressed batch.
+type Frame struct {
+	rows int
+	buf  *frameBuffers // nil if there are no rows
+}
+
+// Encode is the part of Writer.Write that takes the CPU time. It is safe for concurrent use.
+func (d *Dir) Encode(b column.Batch) (Frame, error) {
 	if b.Rows == 0 {
+		return Frame{}, nil
+	}
+	buf := d.frameBuffers()
+	buf.body = appendFrame(buf.body[:0], b)
+	if need := headerSize + s2.MaxEncodedLen(len(buf.body)); need < headerSize {
+		return Frame{}, d.failed(fmt.Errorf("a batch of %d bytes", len(buf.body)))
+	} else if cap(buf.out) < need {
+		buf.out = make([]byte, need)
+	}
+	packed := s2.Encode(buf.out[headerSize:cap(buf.out)], buf.body)
+	buf.out = buf.out[:headerSize+len(packed)]
+	binary.LittleEndian.PutUint32(buf.out, uint32(len(packed)))
+	binary.LittleEndian.PutUint64(buf.out[4:], xxh3.Hash(packed))
+	return Frame{b.Rows, buf}, nil
+}
+
+// Append is the rest of Write. The frame cannot be used again.
+func (w *Writer) Append(f Frame) error {
+	if f.rows == 0 {
 		return nil
 	}
+	defer w.dir.buffers.Put(f.buf)
 	if w.file == nil {
 		name := w.dir.nextName()
 		file, err := w.dir.fs.Create(name)
@@ -57,18 +92,7 @@ func (w *Writer) Write(b column.Batch) error {
 		}
 		w.file, w.run.name = file, name
 	}
-	buf := w.dir.frameBuffers()
-	defer w.dir.buffers.Put(buf)
-	buf.body = appendFrame(buf.body[:0], b)
-	if need := headerSize + s2.MaxEncodedLen(len(buf.body)); need < headerSize {
-		return w.dir.failed(fmt.Errorf("a batch of %d bytes", len(buf.body)))
-	} else if cap(buf.out) < need {
-		buf.out = make([]byte, need)
-	}
-	packed := s2.Encode(buf.out[headerSize:cap(buf.out)], buf.body)
-	frame := buf.out[:headerSize+len(packed)]
-	binary.LittleEndian.PutUint32(frame, uint32(len(packed)))
-	binary.LittleEndian.PutUint64(frame[4:], xxh3.Hash(packed))
+	frame, body := f.buf.out, len(f.buf.body)
 	if err := w.dir.grow(int64(len(frame))); err != nil {
 		return err
 	}
@@ -76,8 +100,8 @@ func (w *Writer) Write(b column.Batch) error {
 	if _, err := w.file.Write(frame); err != nil {
 		return w.dir.failed(err)
 	}
-	w.run.rows += int64(b.Rows)
-	w.run.maxFrame, w.run.maxBody = max(w.run.maxFrame, len(packed)), max(w.run.maxBody, len(buf.body))
+	w.run.rows, w.run.bodies = w.run.rows+int64(f.rows), w.run.bodies+int64(body)
+	w.run.maxFrame, w.run.maxBody = max(w.run.maxFrame, len(frame)-headerSize), max(w.run.maxBody, body)
 	return nil
 }
 
@@ -110,11 +134,15 @@ type Run struct {
 	name              string // "": no file
 	kinds             []column.Kind
 	rows, bytes       int64
+	bodies            int64 // bytes before compression
 	maxFrame, maxBody int
 }
 
 // Rows is the number of rows in the run.
 func (r *Run) Rows() int64 { return r.rows }
+
+// RawBytes is the memory that all batches of the run take.
+func (r *Run) RawBytes() int64 { return r.bodies }
 
 // FrameBytes is the most memory that one batch of the run takes.
 func (r *Run) FrameBytes() int64 { return int64(r.maxBody) }
