@@ -17,10 +17,18 @@ const (
 	RequestSelectRaw = 904
 )
 
-// ExchangeVersion is the version of the exchange protocol that this store speaks. In version 1, tasks receive rows by hash from
-// scans and return their result. Version 2 adds tasks that send rows to other tasks, broadcast joins in tasks, partitioning by
-// range, and senders that return keys for runtime filters.
-const ExchangeVersion = 2
+// The versions of the exchange protocol.
+const (
+	// ExchangeJoins has tasks that receive rows by hash from scans, join or group them, and return their result.
+	ExchangeJoins = 1
+	// ExchangeStages adds tasks that send rows to other tasks, broadcast joins in tasks, partitioning by range, and senders that
+	// return keys for runtime filters.
+	ExchangeStages = 2
+	// ExchangeWindows adds windows, sorts, grouping sets and exact percentiles in tasks.
+	ExchangeWindows = 3
+	// ExchangeVersion is the version that this store speaks.
+	ExchangeVersion = ExchangeWindows
+)
 
 // The column IDs of a key-value scan: a tipb.TableScan that yields pairs as they are instead of decoding rows. Its table ID is
 // ignored. Stores that predate these IDs refuse them.

@@ -97,6 +97,10 @@ const (
 	ExchangeRuntimeFilter
 	ExchangeElimination
 	RangeExchange
+	ExchangeWindow
+	ExchangeSort
+	ExchangeRollup
+	ExchangePercentile
 )
 
 var ruleNames = [...]string{
@@ -178,4 +182,8 @@ var ruleNames = [...]string{
 	ExchangeRuntimeFilter:       "exchange_runtime_filter",
 	ExchangeElimination:         "exchange_elimination",
 	RangeExchange:               "range_exchange",
+	ExchangeWindow:              "exchange_window",
+	ExchangeSort:                "exchange_sort",
+	ExchangeRollup:              "exchange_rollup",
+	ExchangePercentile:          "exchange_percentile",
 }

@@ -98,3 +98,35 @@ func TestExchangePlanShapes(t *testing.T) {
 		assert.Regexp(t, c.shape, text, c.why)
 	}
 }
+
+// Without any setting, large windows, sorts and percentiles run in the stores, and the gateway keeps an order that is needed.
+func TestAnalyticalStageShapes(t *testing.T) {
+	w := newStar(t, nil, nil, nil)
+	w.rows["f"], w.rows["e"] = 1e7, 20
+	w.vars["tidb_allow_mpp"], w.vars[sysvar.ExchangeStores] = "ON", "3"
+	const inStores = `\S+ +\S+  cop`
+	for _, c := range []struct {
+		why, query string
+		exchanges  int
+		shape      string
+	}{
+		{"windows with one sort share an exchange by their common keys",
+			"SELECT SUM(x + y) FROM (SELECT RANK() OVER (PARTITION BY a, b ORDER BY id) x, " +
+				"RANK() OVER (PARTITION BY a ORDER BY b) y FROM f) w",
+			1, `(?s)Window` + inStores + `.*Window` + inStores + `.*Sort` + inStores + `.*Hash Cols: \[\S*f\.a\]`},
+		{"ORDER BY relies on the sort of a window", "SELECT RANK() OVER (PARTITION BY a ORDER BY b) FROM f ORDER BY a, b", 1,
+			`(?s)merge of sorted tasks.*Window` + inStores},
+		{"a large limit", "SELECT id FROM f ORDER BY a LIMIT 1000000", 1, `(?s)merge of sorted tasks.*TopN` + inStores},
+		{"a small limit needs no exchange", "SELECT id FROM f ORDER BY a LIMIT 10", 0, ""},
+		{"a percentile without keys has one task", "SELECT MEDIAN(a) FROM f", 1, `(?s)HashAgg` + inStores + `.*PassThrough`},
+		{"stores do not evaluate volatile functions", "SELECT id FROM f ORDER BY a + RAND()", 0, ""},
+		{"an exchange would repeat an assignment",
+			"SELECT MEDIAN(f.b) FROM f JOIN (SELECT x, @n := @n + 1 n FROM e) e ON f.a = e.x AND f.b > e.n", 0, ""},
+	} {
+		q, err := w.plan(c.query)
+		require.NoError(t, err, c.why)
+		text := explainText(q)
+		assert.Equal(t, c.exchanges, strings.Count(text, "ExchangeSender"), "%s\n%s", c.why, text)
+		assert.Regexp(t, c.shape, text, c.why)
+	}
+}

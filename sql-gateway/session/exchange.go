@@ -76,8 +76,8 @@ func (x *exchange) request(req *planner.ReadRequest) *distsql.Request {
 }
 
 // Start implements planner.Exchange.
-func (x *exchange) Start(req *planner.ReadRequest, receivers int, to *distsql.Destination) (*distsql.Stage, error) {
-	return x.Exchange.Start(x.request(req), receivers, to)
+func (x *exchange) Start(req *planner.ReadRequest, opts distsql.StageOptions, to *distsql.Destination) (*distsql.Stage, error) {
+	return x.Exchange.Start(x.request(req), opts, to)
 }
 
 // Scan implements planner.Exchange.

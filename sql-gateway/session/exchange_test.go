@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
@@ -29,8 +30,8 @@ type failingStores struct {
 	bytes     atomic.Int64 // result bytes of all tasks so far
 	broken    atomic.Int64
 
-	version1    atomic.Bool // tasks report the first version of the exchange protocol
-	ignoresKeys atomic.Bool // senders return no keys, as in that version
+	version     atomic.Int64 // if not 0, tasks report this earlier version of the exchange protocol
+	ignoresKeys atomic.Bool  // senders return no keys, as in the first version
 }
 
 func (d *failingStores) Dial(ctx context.Context, addr string) (kvclient.Store, error) {
@@ -73,11 +74,10 @@ func (s failingStore) RunStageTask(
 	ctx context.Context, req *coprocessor.Request, broadcasts []*executor.Broadcast,
 	ready func(int64, int), complete <-chan int, sink func(executor.Batch) error,
 ) (*coprocessor.Response, error) {
-	if s.d.version1.Load() {
+	if version := int(s.d.version.Load()); version > 0 {
 		s.d.broken.Add(1)
-		return s.Store.RunStageTask(ctx, req, broadcasts, func(id int64, _ int) { ready(id, 1) }, complete, func(executor.Batch) error {
-			return nil // the result is wrong if the gateway relies on this task
-		})
+		discard := func(executor.Batch) error { return nil } // the result is wrong if the gateway relies on this task
+		return s.Store.RunStageTask(ctx, req, broadcasts, func(id int64, _ int) { ready(id, version) }, complete, discard)
 	}
 	return s.Store.RunStageTask(ctx, req, broadcasts, ready, complete, func(b executor.Batch) error {
 		if s.d.bytes.Add(column.Size(b)) > s.d.taskBytes.Load() {
@@ -88,8 +88,8 @@ func (s failingStore) RunStageTask(
 	})
 }
 
-// If a store fails during an exchange, the gateway falls back to joining the tables itself. If result rows have already been sent,
-// the statement fails instead. It never returns too few or too many rows. The same holds for stores that lack a feature.
+// If stores keep failing during an exchange, the gateway falls back to joining the tables itself, also after most of the result has
+// arrived. It never returns too few or too many rows. The same holds for stores that lack a feature.
 func TestStoreDiesDuringExchange(t *testing.T) {
 	parallel(t)
 	stores := &failingStores{Dialer: flushesOf(t).Dialer}
@@ -138,7 +138,7 @@ func TestStoreDiesDuringExchange(t *testing.T) {
 	mustExec(t, db, "analyze table l, r")
 	conn.exec(t, "set scree_disabled_optimizations = 'size_thresholds,index_join,broadcast_join,eager_aggregation'")
 	const staged = "select sum(c) from (select count(*) c from l join r on l.id = r.id where r.x = 3 group by l.id % 4) g"
-	for _, fault := range []*atomic.Bool{&stores.sends, &stores.version1, &stores.ignoresKeys} {
+	for _, fault := range []*atomic.Bool{&stores.sends, &stores.ignoresKeys} {
 		fault.Store(true)
 		until(func() bool {
 			require.EqualValues(t, 29, conn.ask(t, staged))
@@ -146,13 +146,26 @@ func TestStoreDiesDuringExchange(t *testing.T) {
 		})
 		fault.Store(false)
 	}
+	const windowed = "select sum(n) from (select row_number() over (partition by x order by id) n from r where x = 3) w"
+	for version, c := range map[int64]struct {
+		query string
+		want  int64
+	}{dag.ExchangeJoins: {staged, 29}, dag.ExchangeStages: {windowed, 29 * 30 / 2}} {
+		stores.version.Store(version)
+		until(func() bool {
+			require.Equal(t, c.want, conn.ask(t, c.query))
+			return true
+		})
+	}
+	stores.version.Store(0)
 	conn.exec(t, "set scree_disabled_optimizations = ''")
 
-	stores.taskBytes.Store(11 << 20) // the result has 12 MiB, of which about 8 MiB are buffered first
+	stores.taskBytes.Store(11 << 20) // the result has 12 MiB
 	until(func() bool {
 		got, err := countRows(conn, rows)
-		require.True(t, err != nil && got < 200 || err == nil && got == 200, "%d rows, %v", got, err)
-		return err != nil
+		require.NoError(t, err)
+		require.Equal(t, 200, got)
+		return true
 	})
 }
 

@@ -7,6 +7,7 @@
 package differential
 
 import (
+	"cmp"
 	"database/sql"
 	"flag"
 	"fmt"
@@ -163,6 +164,7 @@ func (f *fixture) compare(t *testing.T, s statement, subsets *rand.Rand) string 
 		}
 	}
 	if f.oracle != nil {
+		s.query.sql = cmp.Or(s.query.forOracle, s.query.sql)
 		if diff := want.diff(f.oracle.run(t, s)); diff != "" {
 			return fmt.Sprintf("shape %s differs from the MySQL oracle: %s\n%s", s.shape, diff, s)
 		}

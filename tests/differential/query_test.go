@@ -19,6 +19,8 @@ type relation struct {
 	cols    []value
 	rows    int // a rough upper bound
 	ordered bool
+	// forOracle is an equivalent of sql for MySQL, if that lacks a function.
+	forOracle string
 }
 
 // source is a FROM clause.

@@ -24,6 +24,14 @@ var exchangeColumns = []string{"i INT", "u BIGINT UNSIGNED", "d DECIMAL(9,2)", "
 
 // newExchange starts three stores, creates the tables l and r with six regions each, and connects through a remote gateway.
 func newExchange(t *testing.T, o testcluster.Options) (*testcluster.Cluster, *sql.Conn) {
+	c := newExchangeTables(t, o)
+	conn, err := c.Remote().Conn(context.Background())
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, conn.Close()) })
+	return c, conn
+}
+
+func newExchangeTables(t *testing.T, o testcluster.Options) *testcluster.Cluster {
 	o.Stores = 3
 	c := testcluster.Start(t, o)
 	for n, table := range []string{"l", "r"} {
@@ -46,10 +54,7 @@ func newExchange(t *testing.T, o testcluster.Options) (*testcluster.Cluster, *sq
 		c.Exec(fmt.Sprintf("SPLIT TABLE %s BETWEEN (0) AND (%d) REGIONS 6", table, exchangeRows[table]))
 	}
 	c.Exec("CREATE TABLE few (n INT PRIMARY KEY)", "INSERT INTO few VALUES (3), (50), (51)", "ANALYZE TABLE l, r, few")
-	conn, err := c.Remote().Conn(context.Background())
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, conn.Close()) })
-	return c, conn
+	return c
 }
 
 // exchangeRows has the row count of each table. l is large enough for a broadcast join.
@@ -67,6 +72,7 @@ func TestExchangedJoins(t *testing.T) {
 	t.Run("each store has a part", func(t *testing.T) { testExchangeShares(t, conn) })
 	t.Run("keys of all types", func(t *testing.T) { testExchangedKeys(t, conn) })
 	t.Run("groups", func(t *testing.T) { testExchangedGroups(t, conn) })
+	t.Run("windows, sorts, rollups and percentiles", func(t *testing.T) { testAnalyticalStages(t, conn) })
 	t.Run("own writes", func(t *testing.T) { testExchangeOwnWrites(t, conn) })
 	t.Run("stages", func(t *testing.T) { testExchangeStages(t, c, conn) })
 }
@@ -177,6 +183,34 @@ func testExchangedGroups(t *testing.T, conn *sql.Conn) {
 		require.Equal(t, answers(t, conn, atGateway, []string{query}), answers(t, conn, exchanged, []string{query}), query)
 		awaitPlan(t, conn, "EXPLAIN ANALYZE "+query, `HashAgg\S*\t\S+\t[1-9]\d*\tcop\[scree\]\t\t.*stores:\{`)
 	}
+}
+
+// testAnalyticalStages checks that each query has the answer of the gateway, and that the stores have run its operator.
+func testAnalyticalStages(t *testing.T, conn *sql.Conn) {
+	const lowered = ", scree_disabled_optimizations = 'size_thresholds'"
+	for _, c := range []struct{ operator, query string }{
+		{"Window", "SELECT SUM(id * n) FROM (SELECT id, ROW_NUMBER() OVER (PARTITION BY s ORDER BY t DESC, id) n FROM l) x"},
+		{"Window", "SELECT SUM(id * n) FROM (SELECT id, RANK() OVER (ORDER BY s, d) n FROM l) x"},
+		{"Window", "SELECT SUM(id * n) FROM (SELECT id, COUNT(*) OVER (PARTITION BY f, s) n FROM l) x"},
+		{"Window", "SELECT id, SUM(i) OVER (PARTITION BY s ORDER BY id ROWS 2 PRECEDING) FROM r ORDER BY s, id"},
+		{"Window", "SELECT id FROM l QUALIFY ROW_NUMBER() OVER (PARTITION BY d ORDER BY id DESC) <= 2 ORDER BY id"},
+		{"Window", "SELECT u, RANK() OVER (PARTITION BY u % 3 ORDER BY SUM(id), u) FROM l GROUP BY u ORDER BY u"},
+		{"Sort", "SELECT id, s FROM l ORDER BY s DESC, d, id"},
+		{"Sort", "SELECT l.id FROM l JOIN r ON l.id = r.id ORDER BY CONCAT(r.s, l.t), -l.id"},
+		{"TopN", "SELECT id FROM l ORDER BY w, id LIMIT 3000, 50"},
+		{"Expand", "SELECT u, t, COUNT(*), AVG(d), MIN(id) FROM l GROUP BY u, t WITH ROLLUP ORDER BY GROUPING(u), GROUPING(t), u, t"},
+		{"HashAgg", "SELECT MIN(id), MEDIAN(d), PERCENTILE_DISC(0.9) WITHIN GROUP (ORDER BY t), COUNT(*) FROM l GROUP BY s ORDER BY 1"},
+		{"HashAgg", "SELECT MEDIAN(w), COUNT(DISTINCT u) FROM l"},
+	} {
+		require.Equal(t, answers(t, conn, atGateway, []string{c.query}), answers(t, conn, exchanged+lowered, []string{c.query}), c.query)
+		awaitPlan(t, conn, "EXPLAIN ANALYZE "+c.query, c.operator+`\S*\t\S+\t\d+\tcop\[scree\]\t\t.*stores:\{\d`)
+	}
+	empty := []string{
+		"SELECT MEDIAN(w), COUNT(*) FROM l WHERE i + d > 9999", "SELECT u, COUNT(*) FROM l WHERE i + d > 9999 GROUP BY u WITH ROLLUP",
+		"SELECT MEDIAN(k), COUNT(*) FROM (SELECT u, RANK() OVER (ORDER BY d) k FROM l) x JOIN few ON n = u WHERE n % 1000 = 999",
+	}
+	require.Equal(t, answers(t, conn, atGateway, empty), answers(t, conn, exchanged, empty))
+	answers(t, conn, "SET scree_disabled_optimizations = ''", nil)
 }
 
 // testExchangeOwnWrites checks that a join sees the transaction's uncommitted writes.

@@ -8,12 +8,14 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/codec/dag"
+	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -75,7 +77,7 @@ type ExchangeOptions struct {
 // calls Results.
 //
 // Region errors and locks are retried as in Select, provided that no rows of the region have been sent. Any other failure cancels
-// all work and fails the whole query.
+// all work. The caller then discards the results, and may run another Exchange.
 type Exchange struct {
 	client *kvclient.Client
 	opts   ExchangeOptions
@@ -86,9 +88,8 @@ type Exchange struct {
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
 	running sync.WaitGroup
-	top     *selector // of the first stage
-	out     *stream
-	closing sync.Once // starts the goroutine that closes out
+	// results has a reader for all tasks of the first stage, or one for each. All have a single stream.
+	results []*selector
 }
 
 type taskStore struct {
@@ -134,7 +135,6 @@ func NewExchange(ctx context.Context, c *kvclient.Client, opts ExchangeOptions) 
 		x.layout = append(x.layout, slices.Repeat([]taskStore{{id, to}}, perStore)...)
 	}
 	x.ctx, x.cancel = context.WithCancelCause(ctx)
-	x.out = &stream{batches: make(chan executor.Batch, streamDepth*len(x.layout))}
 	return x, nil
 }
 
@@ -186,31 +186,44 @@ func (x *Exchange) newSelector(req *Request, to *Destination) (*selector, error)
 	if err != nil {
 		return nil, fmt.Errorf("encode DAG: %w", err)
 	}
-	return &selector{
-		req: req, data: data, client: x.client, to: to, ctx: x.ctx, cancel: func() { x.cancel(nil) }, taken: make(chan struct{}, 1),
-	}, nil
+	return &selector{req: req, data: data, client: x.client, to: to, ctx: x.ctx}, nil
 }
 
-// Start starts a stage whose plan has the given number of receivers for exchanged rows, and returns when these are ready. The rows
-// of the first stage, for which to is nil, are the results.
-func (x *Exchange) Start(req *Request, receivers int, to *Destination) (*Stage, error) {
+// StageOptions describe the tasks of a stage.
+type StageOptions struct {
+	// Receivers is the number of the plan's receivers for exchanged rows.
+	Receivers int
+	// Single runs one task, which receives all rows.
+	Single bool
+	// Sorted keeps the results of the tasks apart, so that they can be merged. It is for the first stage only.
+	Sorted bool
+}
+
+// Start starts a stage, and returns when its receivers are ready. For the first stage, whose rows are the results, to is nil.
+func (x *Exchange) Start(req *Request, opts StageOptions, to *Destination) (*Stage, error) {
 	s, err := x.newSelector(req, to)
 	if err != nil {
 		return nil, err
 	}
-	if to == nil {
-		x.top, s.streams = s, []*stream{x.out}
+	stage, layout := &Stage{x: x}, x.layout
+	stage.pending.Store(int32(opts.Receivers))
+	if opts.Single { // queries choose different stores
+		layout = layout[tso.Time(req.TS).UnixMilli()%int64(len(layout)):][:1]
 	}
-	stage := &Stage{x: x}
-	stage.pending.Store(int32(receivers))
-	for _, store := range x.layout {
-		stage.tasks = append(stage.tasks, &storeTask{taskStore: store, complete: make(chan int, receivers)})
+	for _, store := range layout {
+		stage.tasks = append(stage.tasks, &storeTask{taskStore: store, complete: make(chan int, opts.Receivers)})
+	}
+	if to == nil {
+		x.addResults(req, stage.tasks, opts.Sorted)
 	}
 	ready := make(chan int, len(stage.tasks))
 	x.feed(to, func() error {
 		var tasks errgroup.Group
 		for _, t := range stage.tasks {
-			tasks.Go(func() error { return x.guard(func() error { return x.runTask(s, t, ready) }) })
+			tasks.Go(func() error {
+				defer t.result.done()
+				return x.guard(func() error { return x.runTask(s, t, ready) })
+			})
 		}
 		return tasks.Wait()
 	})
@@ -227,6 +240,38 @@ func (x *Exchange) Start(req *Request, receivers int, to *Destination) (*Stage, 
 	return stage, nil
 }
 
+// taskResult is the stream into which one or more tasks of the first stage put their rows.
+type taskResult struct {
+	reader  *selector
+	out     *stream
+	writers atomic.Int32
+}
+
+// addResults gives the tasks one stream, or one each.
+func (x *Exchange) addResults(req *Request, tasks []*storeTask, each bool) {
+	size := len(tasks)
+	if each {
+		size = 1
+	}
+	for group := range slices.Chunk(tasks, size) {
+		r := &taskResult{out: &stream{batches: make(chan executor.Batch, streamDepth*size)}}
+		r.reader = &selector{req: req, ctx: x.ctx, cancel: func() {}, taken: make(chan struct{}, 1), streams: []*stream{r.out}}
+		r.writers.Store(int32(size))
+		for _, t := range group {
+			t.result = r
+		}
+		x.results = append(x.results, r.reader)
+	}
+}
+
+// done ends the stream after its last task. A task that has failed has cancelled the exchange by then. r may be nil.
+func (r *taskResult) done() {
+	if r != nil && r.writers.Add(-1) == 0 {
+		r.out.err = context.Cause(r.reader.ctx)
+		close(r.out.batches)
+	}
+}
+
 // runTask runs one task of a stage. It sends the store's version on ready when the task can receive rows.
 func (x *Exchange) runTask(s *selector, t *storeTask, ready chan<- int) error {
 	req := &coprocessor.Request{Tp: dag.RequestSelect, Data: s.data, StartTs: s.req.TS, Context: new(kvrpcpb.Context)}
@@ -237,7 +282,7 @@ func (x *Exchange) runTask(s *selector, t *storeTask, ready chan<- int) error {
 	if g := s.req.Governor; g != nil {
 		req.Context.ResourceControlContext = g.Control()
 	}
-	sink := func(b executor.Batch) error { return s.enqueue(b, x.out) }
+	sink := func(b executor.Batch) error { return t.result.reader.enqueue(b, t.result.out) }
 	if s.to != nil {
 		sink = s.to.takeKeys
 	}
@@ -306,23 +351,21 @@ func (s *selector) sendRows(
 	return resp, false, nil
 }
 
-// Results returns an operator over the output of the first stage, after all inputs have been started. Closing it closes x.
-func (x *Exchange) Results() executor.Operator {
-	x.closing.Do(func() {
-		x.top.spawn(func() {
-			x.running.Wait()
-			x.out.err = context.Cause(x.ctx)
-			close(x.out.batches)
-		})
-	})
-	return x.top
+// Results returns the output of the first stage, after all inputs have been started: one operator, or with StageOptions.Sorted one
+// for each task. The Exchange closes them.
+func (x *Exchange) Results() (list []executor.Operator) {
+	for _, r := range x.results {
+		list = append(list, r)
+	}
+	return list
 }
 
 // Close cancels the work in progress and waits for it.
-func (x *Exchange) Close() error {
-	if x.top == nil {
-		x.cancel(nil)
-		return nil
+func (x *Exchange) Close() (err error) {
+	x.cancel(nil)
+	x.running.Wait()
+	for _, r := range x.results {
+		err = errors.Join(err, r.Close())
 	}
-	return x.Results().Close()
+	return err
 }

@@ -33,6 +33,7 @@ type storeTask struct {
 	taskStore
 	task     int64
 	complete chan int
+	result   *taskResult // nil unless the task is of the first stage
 }
 
 // PartitionByRange has the stage's inputs partitioned by their key at the given index, at the region bounds of a scan whose keys

@@ -27,6 +27,10 @@ const (
 	scanProbeRow = 4
 	groupRow     = 15 // to find the group of a row and update it
 	newGroup     = 30
+	sortRow      = 120
+	sortByte     = 2 // to collect a byte and copy it into its place
+	mergeRow     = 20
+	windowRow    = 40
 	// streamCost is the cost of one stream from a sender to a task, and of the task's share in starting up.
 	streamCost = 200_000
 )
@@ -85,8 +89,17 @@ func (c Cluster) ScanProbe(rows, joined float64) float64 {
 // Aggregation is the work of a hash aggregation, wherever it runs.
 func (c Cluster) Aggregation(rows, groups float64) float64 { return rows*groupRow + groups*newGroup }
 
-// PartialGroups estimates the partial aggregates that the stores produce together, if groups are spread randomly over them.
-func (c Cluster) PartialGroups(rows, groups float64) float64 {
-	all := c.Stores * math.Max(groups, 1)
+// Sort is the work of sorting rows, wherever it runs.
+func (c Cluster) Sort(f Flow) float64 { return f.Rows*sortRow + f.bytes()*sortByte }
+
+// Merge is the work of merging the sorted results of tasks.
+func (c Cluster) Merge(f Flow) float64 { return f.Rows*mergeRow + f.bytes()*copyByte }
+
+// Window is the work of a window without its sort, wherever it runs.
+func (c Cluster) Window(rows float64) float64 { return rows * windowRow }
+
+// PartialGroups estimates the partial aggregates of rows that are divided randomly into so many parts.
+func PartialGroups(rows, groups, parts float64) float64 {
+	all := parts * math.Max(groups, 1)
 	return all * -math.Expm1(-rows/all)
 }

@@ -29,10 +29,10 @@ type Exchanger interface {
 
 // Exchange is a distsql.Exchange in the statement's transaction.
 type Exchange interface {
-	Start(req *ReadRequest, receivers int, to *distsql.Destination) (*distsql.Stage, error)
+	Start(req *ReadRequest, opts distsql.StageOptions, to *distsql.Destination) (*distsql.Stage, error)
 	Scan(ctx context.Context, req *ReadRequest, to *distsql.Destination) error
 	Tasks() int
-	Results() executor.Operator
+	Results() []executor.Operator
 	Close() error
 }
 
@@ -47,6 +47,8 @@ type Exchange interface {
 type exchangeOp struct {
 	o *opener
 	p *physical.Reader
+	// merge, if not nil, is the order in which the tasks return their rows, and in which these are merged.
+	merge *physical.Sort
 
 	started bool
 	held    *executor.Holdback
@@ -148,7 +150,7 @@ func (x *exchangeOp) start(ctx context.Context) (err error) {
 func (x *exchangeOp) attempt(ctx context.Context, repeated bool) (err error) {
 	o := *x.o
 	o.warn = x.warnings.add
-	x.query = &stageDriver{repeated: repeated}
+	x.query = &stageDriver{repeated: repeated, merge: x.merge}
 	if x.rest, err = x.query.run(ctx, &o, x.p); err != nil {
 		return err
 	}
@@ -157,6 +159,11 @@ func (x *exchangeOp) attempt(ctx context.Context, repeated bool) (err error) {
 	for {
 		b, err := x.rest.Next(ctx)
 		if errors.Is(err, io.EOF) {
+			if o.stats != nil {
+				if err := x.query.drain(ctx); err != nil {
+					return err
+				}
+			}
 			return x.stop()
 		}
 		if err != nil {
@@ -176,6 +183,19 @@ func (x *exchangeOp) attempt(ctx context.Context, repeated bool) (err error) {
 func canFallBack(err error) bool {
 	evaluation := new(value.Error)
 	return !errors.As(err, &evaluation) || evaluation.Code == value.CodeMemoryQuota
+}
+
+// mergedStage describes a sort that merges the results of a stage. In the gateway, the stage's plan sorts all rows by itself.
+func (o *opener) mergedStage(p *physical.Sort) *tipb.Executor {
+	stage := p.Child.(*physical.Reader)
+	e := o.leaf(p, func() (executor.Operator, error) {
+		if o.noExchange {
+			return o.openStageLocally(stage)
+		}
+		return &exchangeOp{o: o, p: stage, merge: p}, nil
+	})
+	o.stats.note(stage, e)
+	return e
 }
 
 // openStageLocally runs the pushed plan of p in the gateway, which reads the inputs of the exchanges itself.

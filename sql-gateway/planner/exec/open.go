@@ -323,6 +323,9 @@ func (o *opener) tree(p physical.Node) (*tipb.Executor, error) {
 		}
 		return o.describe(p, child)
 	case *physical.Sort:
+		if p.Merges {
+			return o.mergedStage(p), nil
+		}
 		child, err := o.tree(p.Child)
 		if err != nil {
 			return nil, err

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"math"
 	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
@@ -21,8 +23,9 @@ import (
 // stageDriver starts the stages and scans of an MPP query from the top down. It evaluates build sides in the order in which joins
 // in the gateway would, so that the keys of each filter the scans that follow.
 type stageDriver struct {
-	exchange Exchange // nil until it has begun
-	repeated bool     // see distsql.ExchangeOptions
+	exchange Exchange       // nil until it has begun
+	repeated bool           // see distsql.ExchangeOptions
+	merge    *physical.Sort // see exchangeOp
 	// The stores use these until the exchange is closed.
 	sides   []*broadcastOp
 	filters []*executor.Broadcast
@@ -41,7 +44,7 @@ func (d *stageDriver) run(ctx context.Context, o *opener, p *physical.Reader) (e
 	if !ok {
 		return nil, fmt.Errorf("planner: runtime %T does not support exchanges", o.rt)
 	}
-	opts := distsql.ExchangeOptions{Version: 1, RowsPerTask: expr.Threshold[float64](o.env.Expr, rowsPerTask, 64)}
+	opts := distsql.ExchangeOptions{Version: dag.ExchangeJoins, RowsPerTask: expr.Threshold[float64](o.env.Expr, rowsPerTask, 64)}
 	opts.Repeated = d.repeated
 	o.describeStage(p, &opts)
 	exchange, err := rt.Exchange(ctx, opts)
@@ -57,14 +60,28 @@ func (d *stageDriver) run(ctx context.Context, o *opener, p *physical.Reader) (e
 	case isEmpty:
 		return executor.NewValues(p.Types()), nil
 	}
-	return exchange.Results(), nil
+	if d.merge == nil {
+		return exchange.Results()[0], nil
+	}
+	by, err := o.byItems(d.merge.By, p.Cols)
+	if err != nil {
+		return nil, err
+	}
+	limit := uint64(math.MaxUint64)
+	if d.merge.TopN {
+		limit = d.merge.Count
+	}
+	return executor.NewMerge(by, limit, p.Types(), exchange.Results(), o.env)
 }
 
 // describeStage adds to opts what stage p and its inputs need.
 func (o *opener) describeStage(p *physical.Reader, opts *distsql.ExchangeOptions) {
 	j, _ := p.StageStart().(*physical.Join)
 	if len(p.Joins()) > 0 || j != nil && len(j.Filters) > 0 || p.Exchanges()[0].Range != nil {
-		opts.Version = dag.ExchangeVersion
+		opts.Version = max(opts.Version, dag.ExchangeStages)
+	}
+	if p.IsAnalyticalStage() {
+		opts.Version = dag.ExchangeWindows
 	}
 	for _, x := range p.Exchanges() {
 		opts.Rows = max(opts.Rows, x.Rows)
@@ -72,7 +89,7 @@ func (o *opener) describeStage(p *physical.Reader, opts *distsql.ExchangeOptions
 			ranges, _ := o.bindPath(x.Reader.Scan.Path).Ranges()
 			opts.Ranges = append(opts.Ranges, ranges)
 		} else {
-			opts.Version = dag.ExchangeVersion
+			opts.Version = max(opts.Version, dag.ExchangeStages)
 			o.describeStage(x.Reader, opts)
 		}
 	}
@@ -110,7 +127,8 @@ func (d *stageDriver) startStage(ctx context.Context, o *opener, r *physical.Rea
 	if err != nil {
 		return err
 	}
-	stage, err := d.exchange.Start(req, len(inputs), to)
+	opts := distsql.StageOptions{Receivers: len(inputs), Single: len(inputs[0].Keys) == 0, Sorted: to == nil && d.merge != nil}
+	stage, err := d.exchange.Start(req, opts, to)
 	if err != nil {
 		return err
 	}
@@ -185,16 +203,38 @@ func (o *opener) stageRequest(r *physical.Reader) (*ReadRequest, error) {
 	return req, nil
 }
 
-// exchangeKeys returns the partitioning keys of each input of above, a join or aggregation, and the types in which they are hashed.
+// exchangeKeys returns the partitioning keys of each input of the executor above, and the types in which they are hashed.
 func (o *opener) exchangeKeys(
 	above *tipb.Executor, inputs []*physical.Exchange,
 ) (keys [][]*tipb.Expr, types []*tipb.FieldType, err error) {
-	if above.Join == nil {
-		types, err = executor.KeyTypes(above.Aggregation.GroupBy, inputs[0].Types(), o.env)
-		return [][]*tipb.Expr{above.Aggregation.GroupBy}, types, err
+	if above.Join != nil {
+		types, err = executor.ExchangeTypes(above.Join, inputs[0].Types(), inputs[1].Types(), o.env)
+		return [][]*tipb.Expr{above.Join.LeftJoinKeys, above.Join.RightJoinKeys}, types, err
 	}
-	types, err = executor.ExchangeTypes(above.Join, inputs[0].Types(), inputs[1].Types(), o.env)
-	return [][]*tipb.Expr{above.Join.LeftJoinKeys, above.Join.RightJoinKeys}, types, err
+	by := inputs[0].Keys
+	if len(by) == 0 { // a sender needs a key, even for one task
+		by = []*scalar.Expr{scalar.IntConst(0)}
+	}
+	exprs, err := o.exprs(by, inputs[0].Cols)
+	if err != nil {
+		return nil, nil, err
+	}
+	types, err = executor.KeyTypes(exprs, inputs[0].Types(), o.env)
+	return [][]*tipb.Expr{exprs}, types, err
+}
+
+// drain reads the rows that a merge with a limit has left, because tasks report their statistics after their last row.
+func (d *stageDriver) drain(ctx context.Context) error {
+	for _, op := range d.exchange.Results() {
+		var err error
+		for err == nil {
+			_, err = op.Next(ctx)
+		}
+		if !errors.Is(err, io.EOF) {
+			return err
+		}
+	}
+	return nil
 }
 
 // close ends the query and releases what its requests have used.

@@ -22,12 +22,12 @@ const (
 const (
 	// minExchangeRows is the size of the largest scan from which exchanges are considered, unless tidb_enforce_mpp is set.
 	minExchangeRows = 64 << 10
-	// enforcedBonus is subtracted from the cost of each join and aggregation that tidb_enforce_mpp moves into a stage.
+	// enforcedBonus is subtracted from the cost of each operator that tidb_enforce_mpp moves into a stage.
 	enforcedBonus = 1e13
 )
 
-// Distribute moves joins and aggregations of a finished plan into stages, where that costs less by cost.Cluster. It returns a plan
-// with the same columns.
+// Distribute moves joins, aggregations, windows and sorts of a finished plan into stages, where that costs less by cost.Cluster. It
+// returns a plan with the same columns.
 //
 // It runs after all other choices, so it sees the estimates that runtime filters have lowered, and the plan without exchanges is
 // always one of its alternatives. For each node, bottom-up, it finds the cheapest way to have the rows in the gateway, in the
@@ -35,7 +35,7 @@ const (
 // place.
 func (pl *Planner) Distribute(p Node) Node {
 	enforced := func() bool { return pl.isOn(varEnforceMPP) }
-	if !hasCandidate(p) || largestScan(p) < pl.MinRows(minExchangeRows) && !enforced() || !pl.isOn(varAllowMPP) {
+	if !pl.hasCandidate(p) || largestScan(p) < pl.MinRows(minExchangeRows) && !enforced() || !pl.isOn(varAllowMPP) {
 		return p
 	}
 	stores := ExchangeStores(pl.Ctx.Vars)
@@ -63,19 +63,25 @@ func ExchangeStores(vars scalar.Vars) int {
 	return stores
 }
 
-// hasCandidate reports whether p has a hash join or a grouping.
-func hasCandidate(p Node) bool {
+// hasCandidate reports whether p has an operator with which a stage can start.
+func (pl *Planner) hasCandidate(p Node) bool {
 	switch p := p.(type) {
 	case *Join:
 		if p.Lookup == nil {
 			return true
 		}
 	case *Aggregate:
-		if len(p.Keys) > 0 {
+		if len(p.Keys) > 0 || p.hasExactPercentile() {
 			return true
 		}
+	case *Sort:
+		if pl.sortsMany(p) {
+			return true
+		}
+	case *Window:
+		return true
 	}
-	return slices.ContainsFunc(p.Inputs(), hasCandidate)
+	return slices.ContainsFunc(p.Inputs(), pl.hasCandidate)
 }
 
 func largestScan(p Node) (rows float64) {
@@ -172,6 +178,15 @@ func (a *alternatives) offer(s *inStores) {
 	}
 }
 
+// gatewayRows estimates the rows that an operator of the gateway gets from p, whose alternatives are a. The plan's own estimate for
+// partial aggregates and pushed top-Ns is that of a single region.
+func (a *alternatives) gatewayRows(p Node) float64 {
+	if _, fromStores := p.(*Reader); fromStores && a.scan != nil {
+		return a.scan.rows
+	}
+	return p.Basics().Rows
+}
+
 func (a *alternatives) inStores() []*inStores {
 	return slices.DeleteFunc([]*inStores{a.scan, a.stage}, func(s *inStores) bool { return s == nil })
 }
@@ -237,6 +252,12 @@ func (d *distributor) place(p Node, want demand) (a alternatives) {
 		a = d.aggregate(p, want)
 	case *Join:
 		a = d.join(p, want)
+	case *Window:
+		a = d.window(p, want)
+	case *Expand:
+		a = d.expand(p, want)
+	case *GrandTotal:
+		a = d.grandTotal(p, want)
 	default:
 		return d.gatewayOnly(p, want)
 	}
@@ -310,12 +331,6 @@ func plainInputs(p Node) (slots []*Node) {
 			return []*Node{&p.Right}
 		}
 		return []*Node{&p.Left}
-	case *Window:
-		return []*Node{&p.Child}
-	case *Expand:
-		return []*Node{&p.Child}
-	case *GrandTotal:
-		return []*Node{&p.Child}
 	case *Single:
 		return []*Node{&p.Child}
 	case *Stepwise:
@@ -379,11 +394,17 @@ func (d *distributor) projection(p *Project, want demand) (a alternatives) {
 func (d *distributor) sort(p *Sort, want demand) alternatives {
 	want = want.with(OrderExprs(p.By))
 	want.firstRows = false
-	in := d.place(p.Child, want)
-	attach := func(input Node) Node {
-		p.Child, p.Cols = input, input.Basics().Cols
-		return p
-	}
+	return d.sortOf(p, d.place(p.Child, want), want)
+}
+
+// over gives the sort another input, and returns it.
+func (p *Sort) over(input Node) Node {
+	p.Child, p.Cols = input, input.Basics().Cols
+	return p
+}
+
+// sortOf places a sort whose input has the alternatives in. want includes the columns of its order.
+func (d *distributor) sortOf(p *Sort, in alternatives, want demand) alternatives {
 	var partial func(Node) Node
 	if p.TopN && !p.Ranked && p.Count <= maxPushedTopN && d.pushable(OrderExprs(p.By)) && d.Enabled(optimization.TopNPushdown) {
 		partial = func(input Node) Node {
@@ -392,7 +413,12 @@ func (d *distributor) sort(p *Sort, want demand) alternatives {
 			return &top
 		}
 	}
-	return d.cutOff(p, in, want, attach, partial)
+	a := d.cutOff(p, in, want, p.over, partial)
+	if want.reader == nil && d.sortsMany(p) {
+		a.gateway.cost += cost.GatewayWeight * d.cluster.Sort(want.flow(in.gatewayRows(p.Child), p.Cols))
+		d.offerMerged(&a, p, in, want)
+	}
+	return a
 }
 
 func (d *distributor) limit(p *Limit, want demand) alternatives {

@@ -14,6 +14,8 @@ type distribution struct {
 	// rangesOf is a scan whose regions divide the rows by ranges of each of rangeCols. Results do not depend on it, only costs.
 	rangesOf  *Scan
 	rangeCols scalar.ColumnSet
+	// single says that one task has all rows.
+	single bool
 }
 
 func haveSameRepresentation(a, b *scalar.Expr) bool { return sameRepresentation(a.Type, b.Type) }
@@ -34,7 +36,7 @@ func (d distribution) through(exprs []*scalar.Expr, out []*scalar.Column) distri
 		}
 		return kept
 	}
-	next := distribution{rangesOf: d.rangesOf, rangeCols: passed(d.rangeCols)}
+	next := distribution{rangesOf: d.rangesOf, rangeCols: passed(d.rangeCols), single: d.single}
 	for _, cols := range d.keys {
 		next.keys = append(next.keys, passed(cols))
 	}
@@ -43,7 +45,7 @@ func (d distribution) through(exprs []*scalar.Expr, out []*scalar.Column) distri
 
 // hasCompleteGroups reports whether rows with equal values of keys are in the same task.
 func (d distribution) hasCompleteGroups(keys []*scalar.Expr) bool {
-	return len(d.keys) > 0 && !slices.ContainsFunc(d.keys, func(cols scalar.ColumnSet) bool {
+	return d.single || len(d.keys) > 0 && !slices.ContainsFunc(d.keys, func(cols scalar.ColumnSet) bool {
 		return !slices.ContainsFunc(keys, func(k *scalar.Expr) bool { return isOneOf(k, cols) })
 	})
 }
@@ -61,7 +63,7 @@ func (d distribution) staysUnder(keys []*scalar.Expr, by *RangeKey) bool {
 	if by != nil {
 		return d.rangesOf == by.Scan && isOneOf(keys[by.Key], d.rangeCols)
 	}
-	return d.rangesOf == nil && slices.EqualFunc(keys, d.keys, isOneOf)
+	return d.rangesOf == nil && len(keys) > 0 && slices.EqualFunc(keys, d.keys, isOneOf)
 }
 
 // exchangedBy returns the distribution after an exchange. Each list in sides has expressions whose values equal those of the keys.

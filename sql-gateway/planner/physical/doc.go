@@ -17,8 +17,11 @@
 //	aggregation_below_union.go  aggregation_below_union
 //	batched_join.go             batched_join
 //	batched_key_access.go       batched_key_access
-//	exchange_aggregation.go     exchange_aggregation, exchange_elimination
+//	exchange_aggregation.go     exchange_aggregation, exchange_elimination, exchange_percentile
 //	exchange_join.go            exchange_join, exchange_runtime_filter, range_exchange
+//	exchange_rollup.go          exchange_rollup
+//	exchange_sort.go            exchange_sort
+//	exchange_window.go          exchange_window
 //	having_pushdown.go          having_pushdown
 //	late_row_lookup.go          late_row_lookup
 //	loose_index_scan.go         loose_index_scan
@@ -75,9 +78,9 @@
 //
 // # Exchanges (distribute.go)
 //
-// [Planner.Distribute] is a second pass over the finished plan. It moves joins and aggregations into stages of tasks in the stores,
-// which receive their rows through an [Exchange]. The rows of a stage can be exchanged again, or joined with a broadcast
-// (exchange_stages). Selections, projections, top-Ns and limits follow their input into a stage.
+// [Planner.Distribute] is a second pass over the finished plan. It moves joins, aggregations, windows and sorts into stages of
+// tasks in the stores, which receive their rows through an [Exchange]. The rows of a stage can be exchanged again, or joined with a
+// broadcast (exchange_stages). Selections, projections, top-Ns and limits follow their input into a stage.
 //
 // # Limits (node.go, partition_top_n.go)
 //

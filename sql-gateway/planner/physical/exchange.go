@@ -1,6 +1,8 @@
 package physical
 
 import (
+	"github.com/pingcap/tipb/go-tipb"
+
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
@@ -13,11 +15,13 @@ import (
 //
 //	Reader(Join(Exchange(Reader(a)), Exchange(Reader(Aggregate(Exchange(Reader(b)))))))
 //
-// A stage starts with a join of two exchanges or an aggregation of one. All joins above that are broadcast joins.
+// A stage starts with a join of two exchanges, or with an aggregation, a sort or a window over one. All joins above that are
+// broadcast joins.
 type Exchange struct {
 	Base
 	Reader *Reader
-	Keys   []*scalar.Expr
+	// Keys is empty if the stage has a single task.
+	Keys []*scalar.Expr
 	// Range, if not nil, replaces the hash of all keys. It is the same for both exchanges of a join.
 	Range *RangeKey
 }
@@ -36,24 +40,47 @@ func (p *Exchange) Children() []Plan { return plans(p.Reader.Child) }
 
 // Explain implements Plan.
 func (p *Exchange) Explain() Explain {
+	if len(p.Keys) == 0 {
+		return p.line("ExchangeType: PassThrough")
+	}
 	if r := p.Range; r != nil {
 		return p.line("ExchangeType: RangePartition, Range Col: " + p.Keys[r.Key].String() + ", Regions: " + r.Scan.Scan.Alias)
 	}
 	return p.line("ExchangeType: HashPartition, Hash Cols: [" + scalar.JoinStrings(p.Keys) + "]")
 }
 
-// Exchanges returns the exchanges at the leaves of the reader's pushed plan: two for a join, one for an aggregation, or nil.
+// Exchanges returns the exchanges at the leaves of the reader's pushed plan: two for a join, otherwise one, or nil.
 func (p *Reader) Exchanges() []*Exchange {
 	switch first := p.StageStart().(type) {
+	case nil:
+		return nil
 	case *Join:
 		return []*Exchange{first.Left.(*Exchange), first.Right.(*Exchange)}
-	case *Aggregate:
-		return []*Exchange{first.Child.(*Exchange)}
+	default:
+		return []*Exchange{first.Inputs()[0].(*Exchange)}
 	}
-	return nil
 }
 
-// StageStart returns the join or aggregation that reads the exchanges of the reader's pushed plan, or nil if it has none.
+// IsAnalyticalStage reports whether the tasks of the stage need dag.ExchangeWindows.
+func (p *Reader) IsAnalyticalStage() bool {
+	for op := p.Child; len(op.Inputs()) > 0; op = op.Inputs()[0] {
+		switch op := op.(type) {
+		case *Window, *Expand:
+			return true
+		case *Sort:
+			if !op.TopN {
+				return true
+			}
+		case *Aggregate:
+			if op.Mode == tipb.AggFunctionMode_Partial2Mode || op.hasExactPercentile() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// StageStart returns the operator that reads the exchanges of the reader's pushed plan, or nil if it has none.
 func (p *Reader) StageStart() Node {
 	for above := p.Child; len(above.Inputs()) > 0; above = above.Inputs()[0] {
 		if _, ok := above.Inputs()[0].(*Exchange); ok {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -33,11 +34,11 @@ func (d *distributor) aggregate(p *Aggregate, want demand) (a alternatives) {
 		return p
 	}
 	if in.gateway != nil {
-		rows := p.Child.Basics().Rows
-		if _, fromStores := p.Child.(*Reader); fromStores && in.scan != nil {
-			rows = in.scan.rows // of partial aggregates, the plan has only the number of groups
-		}
-		a.gateway = in.gateway.then(d.cluster.Aggregation(rows, p.Rows), attach)
+		a.gateway = in.gateway.then(d.cluster.Aggregation(in.gatewayRows(p.Child), p.Rows), attach)
+	}
+	if p.hasExactPercentile() {
+		d.offerPercentiles(&a, p, in, needs, attach)
+		return a
 	}
 	distinct, known := d.shape(n)
 	if want.reader == nil && (!known || !d.pushable(exprs)) { // other functions depend on state that the stores do not receive
@@ -66,6 +67,45 @@ func (d *distributor) aggregate(p *Aggregate, want demand) (a alternatives) {
 	return a
 }
 
+func isExactPercentile(f *logical.AggFunc) bool {
+	return f.Tp == agg.TypePercentileCont || f.Tp == agg.TypePercentileDisc
+}
+
+func (p *Aggregate) hasExactPercentile() bool {
+	return slices.ContainsFunc(p.Aggs, func(f *AggFunc) bool { return isExactPercentile(f.AggFunc) })
+}
+
+// offerPercentiles offers an aggregation with exact percentiles in a stage (rule exchange_percentile). These have no partial state
+// that is smaller than their input, so all rows are exchanged. Without keys, they go to a single task.
+//
+//	Aggregate[k; MEDIAN(x)](Reader(t))  =>  Reader(Aggregate[k; MEDIAN(x)](Exchange[k](Reader(t))))
+func (d *distributor) offerPercentiles(a *alternatives, p *Aggregate, in alternatives, needs demand, attach func(Node) Node) {
+	others, exprs := p.logical()
+	others.Aggs = slices.DeleteFunc(others.Aggs, isExactPercentile)
+	if _, known := d.shape(others); !known || !d.pushable(exprs) || !d.Enabled(optimization.ExchangePercentile) {
+		return
+	}
+	for _, s := range in.inStores() {
+		if s = d.colocate(s, needs, p.Child.Basics().Cols, hashableKeys(p.Keys)); s == nil {
+			continue
+		}
+		grouped := s.then(d.cluster.Aggregation(s.rows, p.Rows)-d.bonus, p.Rows, func(input Node) Node {
+			optimization.ExchangePercentile.Applied()
+			return attach(input)
+		})
+		grouped.distribution = s.through(p.Keys, p.Cols[len(p.Aggs):])
+		a.offer(grouped)
+	}
+}
+
+// colocate is shuffle, unless the rows with equal keys are in one task already (rule exchange_elimination).
+func (d *distributor) colocate(s *inStores, want demand, cols []*scalar.Column, keys []*scalar.Expr) *inStores {
+	if s.hasCompleteGroups(keys) && d.Enabled(optimization.ExchangeElimination) {
+		return s
+	}
+	return d.shuffle(s, want, cols, keys)
+}
+
 // logical returns p as a logical node without an input, and all expressions that it evaluates.
 func (p *Aggregate) logical() (n *logical.Aggregate, exprs []*scalar.Expr) {
 	n, exprs = &logical.Aggregate{Keys: p.Keys, KeyCols: p.Cols[len(p.Aggs):]}, slices.Clone(p.Keys)
@@ -81,7 +121,11 @@ func (p *Aggregate) logical() (n *logical.Aggregate, exprs []*scalar.Expr) {
 func (d *distributor) groupLocally(s *inStores, p *Aggregate, attach func(Node) Node) *inStores {
 	groups := math.Min(p.Rows, s.rows)
 	if !s.hasCompleteGroups(p.Keys) && s.rangeKey(p.Keys) == nil {
-		groups = d.cluster.PartialGroups(s.rows, p.Rows)
+		parts := d.cluster.Stores
+		if !s.isStage { // each region has its own
+			parts = math.Max(parts, s.rows/regionRows)
+		}
+		groups = cost.PartialGroups(s.rows, p.Rows, parts)
 	}
 	grouped := s.then(d.cluster.Aggregation(s.rows, groups), groups, attach)
 	grouped.distribution = s.through(p.Keys, p.Cols[len(p.Aggs):])
@@ -97,7 +141,6 @@ type groupInput struct {
 
 // offerShuffled offers an exchange of the rows of s, which have the size f, and then an aggregation with the results of p.
 func (d *distributor) offerShuffled(a *alternatives, s *inStores, f cost.Flow, in groupInput, p *Aggregate) {
-	isJSON := func(k *scalar.Expr) bool { return scalar.EvalOf(k.Type) == scalar.EvalJSON } // see agg.NewExchangeHasher
 	if len(in.keys) == 0 || f.Width == 0 || slices.ContainsFunc(in.keys, isJSON) || !d.Enabled(optimization.ExchangeAggregation) ||
 		s.isStage && !d.Enabled(optimization.ExchangeStages) {
 		return

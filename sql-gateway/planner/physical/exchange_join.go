@@ -89,7 +89,7 @@ func (d *distributor) broadcastJoin(j *Join, s *inStores, probe, build *joinInpu
 	} else {
 		work += d.cluster.ScanProbe(s.rows, j.Rows)
 	}
-	return s.then(work, j.Rows, func(input Node) Node {
+	joined := s.then(work, j.Rows, func(input Node) Node {
 		if s.isStage {
 			optimization.ExchangeStages.Applied()
 		}
@@ -98,6 +98,8 @@ func (d *distributor) broadcastJoin(j *Join, s *inStores, probe, build *joinInpu
 		}
 		return j.over(input, build.gateway.build())
 	})
+	joined.single = false // no task runs if the build side is empty, but an aggregation without keys must return a row
+	return joined
 }
 
 // mayShuffle reports whether j can be a partitioned (shuffle) hash join (rule exchange_join). Each task joins one partition of the
@@ -155,6 +157,34 @@ func (d *distributor) shuffleJoin(j *Join, by *RangeKey, left, right shuffled) *
 		return d.newStage(j.over(l, r), l)
 	}
 	return s
+}
+
+// shuffle returns the rows of s, which have the columns cols, after an exchange by keys. Without keys, they go to a single task. An
+// operator must be put on top. It returns nil if the rows cannot be exchanged.
+func (d *distributor) shuffle(s *inStores, want demand, cols []*scalar.Column, keys []*scalar.Expr) *inStores {
+	if len(cols) == 0 || s.isStage && !d.Enabled(optimization.ExchangeStages) {
+		return nil
+	}
+	var by *RangeKey
+	if d.Enabled(optimization.RangeExchange) {
+		by = s.rangeKey(keys)
+	}
+	want = want.with(keys)
+	next := &inStores{rows: s.rows, isStage: true, distribution: exchangedBy(by, keys)}
+	next.cost, next.single = s.cost+d.cluster.Shuffle(want.flow(s.rows, cols), s.staysUnder(keys, by)), len(keys) == 0
+	next.build = func() *Reader {
+		x := d.exchange(s, want, keys, by)
+		return d.newStage(x, x)
+	}
+	return next
+}
+
+// isJSON reports whether e cannot be a key of an exchange; see agg.NewExchangeHasher.
+func isJSON(e *scalar.Expr) bool { return scalar.EvalOf(e.Type) == scalar.EvalJSON }
+
+// hashableKeys returns those of keys by which rows can be spread over tasks.
+func hashableKeys(keys []*scalar.Expr) []*scalar.Expr {
+	return slices.DeleteFunc(slices.Clone(keys), func(k *scalar.Expr) bool { return k.IsConst() || isJSON(k) })
 }
 
 // exchange builds s, and returns an exchange of its wanted columns.

@@ -276,6 +276,9 @@ func (p *Sort) Explain() Explain {
 	if p.TopN {
 		info += fmt.Sprintf(", offset:0, count:%d", p.Count)
 	}
+	if p.Merges {
+		info += ", merge of sorted tasks"
+	}
 	if p.Ranked {
 		info += fmt.Sprintf(", up to rank:%d", p.Count)
 	}

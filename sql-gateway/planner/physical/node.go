@@ -85,6 +85,10 @@ type (
 		Ranked, Dense bool
 		Count         uint64
 		Keys          int
+		// Merges: the child is a stage whose tasks have sorted their rows.
+		Merges bool
+		// orderUsed: an operator above the windows that this sort is for relies on its order, too.
+		orderUsed bool
 	}
 	Limit struct {
 		Base
@@ -520,6 +524,9 @@ func (pl *Planner) sorted(n *logical.Sort, count uint64, topN bool) (Node, error
 		return nil, err
 	}
 	ordered := isOrdered(child, n.By) && pl.Apply(optimization.SortElimination) || pl.useScanOrder(child, n.By, topN)
+	if ordered {
+		useOrder(child)
+	}
 	if n.Ranked() && !topN {
 		return pl.planRankLimit(n, child, ordered), nil
 	}

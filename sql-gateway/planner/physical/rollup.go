@@ -21,6 +21,9 @@ type Expand struct {
 	Level   *scalar.Column
 	// Steps group the rows of each set for the next, which has some of its keys; nil: all rows come once for each set.
 	Steps []*Aggregate
+	// merging is not nil if the rows are partial aggregates, which these functions merge. groups is then the estimate for all sets.
+	merging []*AggFunc
+	groups  float64
 }
 
 func (p *Expand) Inputs() []Node   { return []Node{p.Child} }
@@ -75,7 +78,7 @@ func (pl *Planner) newExpand(n *logical.Expand, child Node, keys []*scalar.Expr)
 	cols := child.Basics().Cols
 	cols = append(append(cols[:len(cols):len(cols)], n.KeyCols...), n.Level)
 	rows := child.Basics().Rows * float64(len(n.Sets))
-	return &Expand{pl.newBase("Expand", cols, rows), child, keys, n.Sets, n.KeyCols, n.Level, nil}
+	return &Expand{Base: pl.newBase("Expand", cols, rows), Child: child, Keys: keys, Sets: n.Sets, keyCols: n.KeyCols, Level: n.Level}
 }
 
 // rollupAgg groups by all keys first, on the stores if they can, and rolls the few groups up at the root: their partial states are merged
@@ -98,13 +101,33 @@ func (pl *Planner) rollupAgg(n *logical.Aggregate, x *logical.Expand) (Node, err
 		return nil, nil
 	}
 	optimization.RollupPreAggregation.Applied()
+	merging := mergingFuncs(root)
+	if _, merged := root.Child.(*Aggregate); !merged && merging != nil && root.Rows >= pl.MinRows(mergeGroupsMin) {
+		root.Child = pl.mergeStates(merging, root.Child.Basics().Cols[len(merging):], root.Child, root.Rows)
+	}
 	expand := pl.newExpand(x, root.Child, root.Keys)
 	expand.id, root.id = root.id, expand.id // numbered from below
-	if pl.levelsShrink(full, x.Sets) && pl.Apply(optimization.RollupCascade) {
-		expand.Steps = stepsOf(root, x.Sets)
+	expand.merging = merging
+	for _, set := range x.Sets {
+		expand.groups += pl.groupsOfSet(full, set)
 	}
-	root.Child, root.Cols, root.Rows, root.Keys = expand, n.Columns(), pl.Estimate(n).Rows, n.Keys
+	if merging != nil && pl.levelsShrink(full, x.Sets) && pl.Apply(optimization.RollupCascade) {
+		expand.Steps = stepsOf(root, merging, x.Sets)
+	}
+	root.Child, root.Cols, root.Rows, root.Keys = expand, n.Columns(), min(pl.Estimate(n).Rows, expand.groups), n.Keys
 	return root, nil
+}
+
+// mergeGroupsMin is the number of groups from which the partial aggregates of all regions are merged before they are expanded.
+const mergeGroupsMin = 4096
+
+// groupsOfSet estimates the groups of a grouping by some of the keys of full.
+func (pl *Planner) groupsOfSet(full *logical.Aggregate, set []int) float64 {
+	few := &logical.Aggregate{Child: full.Child, Aggs: full.Aggs}
+	for _, k := range set {
+		few.Keys, few.KeyCols = append(few.Keys, full.Keys[k]), append(few.KeyCols, full.KeyCols[k])
+	}
+	return pl.Estimate(few).Rows
 }
 
 // stepShare is the part of the groups that the last keys leave, at most, for steps to be worth while. Where on the way to them groups get fewer, nobody
@@ -127,28 +150,24 @@ func (pl *Planner) levelsShrink(full *logical.Aggregate, sets [][]int) bool {
 	if len(last) == 0 {
 		last = sets[len(sets)-2]
 	}
-	few := &logical.Aggregate{Child: full.Child, Aggs: full.Aggs}
-	for _, k := range last {
-		few.Keys, few.KeyCols = append(few.Keys, full.Keys[k]), append(few.KeyCols, full.KeyCols[k])
-	}
-	return pl.Estimate(few).Rows <= stepShare*pl.Estimate(full).Rows
+	return pl.groupsOfSet(full, last) <= stepShare*pl.Estimate(full).Rows
 }
 
-// stepsOf merge the partial aggregates that root gets into such by the keys of each set but the first, in the same columns. It gives nil where these are
-// not the states and then the keys.
-func stepsOf(root *Aggregate, sets [][]int) []*Aggregate {
+// mergingFuncs returns the functions that merge the partial aggregates that root gets into others in the same columns. It returns
+// nil if these are not the states and then the keys.
+func mergingFuncs(root *Aggregate) []*AggFunc {
 	merging := map[*scalar.Column]*logical.AggFunc{}
 	for _, f := range root.Aggs {
 		if f.Tp == tipb.ExprType_Avg {
-			merging[f.Args[0].Col] = &logical.AggFunc{Tp: tipb.ExprType_Count}
-			merging[f.Args[1].Col] = &logical.AggFunc{Tp: tipb.ExprType_Sum}
+			merging[f.Args[0].Col] = &logical.AggFunc{Tp: tipb.ExprType_Count, Name: "count"}
+			merging[f.Args[1].Col] = &logical.AggFunc{Tp: tipb.ExprType_Sum, Name: "sum"}
 		} else {
-			merging[f.Args[0].Col] = &logical.AggFunc{Tp: f.Tp, Description: f.Description}
+			merging[f.Args[0].Col] = &logical.AggFunc{Tp: f.Tp, Name: f.Name, Description: f.Description}
 		}
 	}
 	cols := root.Child.Basics().Cols
 	states := len(cols) - len(root.Keys)
-	var funcs []*AggFunc
+	funcs := []*AggFunc{}
 	for i, c := range cols {
 		switch f, isState := merging[c]; {
 		case isState && i < states:
@@ -157,6 +176,25 @@ func stepsOf(root *Aggregate, sets [][]int) []*Aggregate {
 			return nil
 		}
 	}
+	return funcs
+}
+
+// mergeStates groups partial aggregates by keys. Its result is partial aggregates in the same columns.
+func (pl *Planner) mergeStates(funcs []*AggFunc, keys []*scalar.Column, input Node, rows float64) *Aggregate {
+	a := &Aggregate{Child: input, Mode: tipb.AggFunctionMode_Partial2Mode, Aggs: funcs}
+	var cols []*scalar.Column
+	for _, f := range funcs {
+		cols = append(cols, f.Out)
+	}
+	for _, c := range keys {
+		a.Keys, cols = append(a.Keys, scalar.Ref(c)), append(cols, c)
+	}
+	a.Base = pl.newBase("HashAgg", cols, rows)
+	return a
+}
+
+// stepsOf merge the partial aggregates that root gets into such by the keys of each set but the first.
+func stepsOf(root *Aggregate, funcs []*AggFunc, sets [][]int) []*Aggregate {
 	steps := make([]*Aggregate, len(sets)-1)
 	for i, set := range sets[1:] {
 		steps[i] = &Aggregate{Child: root.Child, Mode: tipb.AggFunctionMode_Partial2Mode, Aggs: funcs}

@@ -1,0 +1,51 @@
+package physical
+
+import (
+	"slices"
+
+	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+)
+
+// expand finds the alternatives for the grouping sets of an aggregation. The tasks of a stage can expand their own rows (rule
+// exchange_rollup). If these are partial aggregates, each task then merges the groups of each set, so that the coarse sets add few
+// rows to the next exchange:
+//
+//	FinalAggregate(Expand(Reader(stage)))  =>  Reader(FinalAggregate(Exchange(Reader(MergeAggregate(Expand(stage))))))
+func (d *distributor) expand(p *Expand, want demand) (a alternatives) {
+	cols := p.Child.Basics().Cols
+	in := d.place(p.Child, demand{cols: scalar.SetOf(cols), firstRows: want.firstRows})
+	work := 0.0
+	if p.Steps != nil {
+		work = d.cluster.Aggregation(p.Child.Basics().Rows, 0)
+	}
+	a.gateway = in.gateway.then(work, func(input Node) Node {
+		p.Child = d.Arrange(input, cols)
+		return p
+	})
+	if in.stage == nil || !d.pushable(p.Keys) || !d.Enabled(optimization.ExchangeRollup) {
+		return a
+	}
+	keys := append(slices.Clip(p.keyCols), p.Level)
+	s := in.stage.then(-d.bonus, in.stage.rows*float64(len(p.Sets)), func(input Node) Node {
+		optimization.ExchangeRollup.Applied()
+		p.Child, p.Steps, p.Cols = input, nil, slices.Concat(input.Basics().Cols, keys)
+		return p
+	})
+	s.distribution = distribution{}
+	if p.merging != nil {
+		s = s.then(d.cluster.Aggregation(s.rows, p.groups), p.groups, func(input Node) Node {
+			return d.mergeStates(p.merging, keys, input, p.groups)
+		})
+	}
+	a.offer(s)
+	return a
+}
+
+// grandTotal keeps p in the gateway, which alone can tell that there are no rows.
+func (d *distributor) grandTotal(p *GrandTotal, want demand) alternatives {
+	return alternatives{gateway: d.place(p.Child, want).gateway.then(0, func(input Node) Node {
+		p.Child, p.Cols = input, input.Basics().Cols
+		return p
+	})}
+}
