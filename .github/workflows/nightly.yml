@@ -23,6 +23,7 @@ jobs:
           - clients
           - browser
           - releases
+          - kills
           - audit
           - test PKGS=./sql-gateway/planner SCREE_TPCH=1
     runs-on: ubuntu-latest # has Chrome

@@ -108,11 +108,18 @@ func (c *Cluster) DSN(database string) string {
 // connection pool like DB.
 func (c *Cluster) Remote() *sql.DB {
 	c.t.Helper()
+	return c.RemoteThrough(func(d kvclient.Dialer) kvclient.Dialer { return d })
+}
+
+// RemoteThrough is Remote for a gateway that reaches the stores through a wrapper of its dialer, which can inject faults.
+func (c *Cluster) RemoteThrough(wrap func(kvclient.Dialer) kvclient.Dialer) *sql.DB {
+	c.t.Helper()
 	dialer := node.NewDialer()
 	dialer.UseTLS(c.tls)
-	client := kvclient.New(c.Nodes.Placement(), dialer, kvclient.Options{})
+	client := kvclient.New(c.Nodes.Placement(), wrap(dialer), kvclient.Options{})
 	gateway, err := session.NewServer(session.Config{
 		Addr: "127.0.0.1:0", Client: client, Version: "test", SafePoints: c.Nodes.PD(), Placement: c.Nodes.PD(), Cluster: c.Nodes.PD(), Etcd: c.Etcd, GatewayID: "remote",
+		Spill: c.Nodes.Spill(),
 	})
 	require.NoError(c.t, err)
 	served := make(chan error, 1)
