@@ -41,7 +41,10 @@ func (r reader) Exchange(ctx context.Context, opts distsql.ExchangeOptions) (pla
 	if err != nil {
 		return nil, err
 	}
-	opts.OneStore = r.e.enforcesExchange()
+	if opts.Repeated && r.readFrom(0) == kvclient.FromAnyStale { // such a read must not wait for leaders
+		return nil, distsql.ErrNoExchange
+	}
+	opts.OneStore, opts.TS = r.e.enforcesExchange(), txn.ReadTS()
 	for _, ranges := range opts.Ranges {
 		opts.HasWrites = opts.HasWrites || slices.ContainsFunc(ranges, txn.HasWrites)
 	}
@@ -73,8 +76,8 @@ func (x *exchange) request(req *planner.ReadRequest) *distsql.Request {
 }
 
 // Start implements planner.Exchange.
-func (x *exchange) Start(req *planner.ReadRequest, receivers int, to *distsql.Destination) (*distsql.Stage, error) {
-	return x.Exchange.Start(x.request(req), receivers, to)
+func (x *exchange) Start(req *planner.ReadRequest, opts distsql.StageOptions, to *distsql.Destination) (*distsql.Stage, error) {
+	return x.Exchange.Start(x.request(req), opts, to)
 }
 
 // Scan implements planner.Exchange.
