@@ -4,9 +4,12 @@ package process
 
 import (
 	"bytes"
+	"fmt"
+	"iter"
 	"os"
 	"runtime/debug"
 	"strings"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -17,15 +20,24 @@ import (
 // madvise, a process must request them, and the Go runtime does not.
 type hugePages struct{ start, size uintptr }
 
-// hugePagesMax limits the size of the range. It is address space only; pages that the heap does not use take no memory.
-const hugePagesMax = 2 << 30
+const (
+	// hugePagesMax limits the size of the range. It is address space only; pages that the heap does not use take no memory.
+	hugePagesMax = 2 << 30
+	// collapseLimitMin is the memory limit from which a process can afford to have all of its program resident.
+	collapseLimitMin = 1 << 30
+	// collapseAfter keeps the reading of the program out of the start of the process.
+	collapseAfter = 5 * time.Second
+)
 
-// newHugePages reserves heap address space and enables huge pages for it. It returns nil if the kernel is not in madvise mode, if
-// GODEBUG has disablethp=1, or if the address space is not available.
+// newHugePages reserves heap address space, and enables huge pages for it and for the program. It returns nil if the kernel is not
+// in madvise mode, if GODEBUG has disablethp=1, or if the address space is not available.
 func newHugePages(limit int64) *hugePages {
 	mode, err := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled")
 	if err != nil || !bytes.Contains(mode, []byte("[madvise]")) || strings.Contains(os.Getenv("GODEBUG"), "disablethp=1") {
 		return nil
+	}
+	if limit >= collapseLimitMin {
+		time.AfterFunc(collapseAfter, collapseProgram)
 	}
 	size := int(min(limit/4, hugePagesMax))
 	// Probe first, because a failed allocation, for example under an address space limit, is fatal to the runtime. The runtime maps
@@ -48,6 +60,31 @@ func reserveHeap(size int) *hugePages {
 	space.WriteByte(0) // an empty string has no address
 	start := uintptr(unsafe.Pointer(unsafe.StringData(space.String())))
 	return &hugePages{start, uintptr(size)}
+}
+
+// collapseProgram maps the program's code and constants with huge pages. A statement runs through hundreds of functions all over 45
+// MiB of code, and with small pages most of them miss the TLB. The pages are the file's, so processes share them. It needs Linux 6.1
+// and a file system that supports it; failure is harmless.
+func collapseProgram() {
+	program, _ := os.Executable()
+	maps, _ := os.ReadFile("/proc/self/maps")
+	for start, end := range readOnlyMappings(string(maps), program) {
+		_, _, _ = unix.Syscall(unix.SYS_MADVISE, start, end-start, unix.MADV_COLLAPSE)
+	}
+}
+
+// readOnlyMappings yields the address ranges at which a file is mapped without write access. maps has the format of /proc/PID/maps.
+func readOnlyMappings(maps, file string) iter.Seq2[uintptr, uintptr] {
+	return func(yield func(start, end uintptr) bool) {
+		for line := range strings.Lines(maps) {
+			var start, end uintptr
+			var mode string
+			_, err := fmt.Sscanf(line, "%x-%x %s", &start, &end, &mode)
+			if err == nil && strings.HasPrefix(mode, "r-") && strings.HasSuffix(line, " "+file+"\n") && !yield(start, end) {
+				return
+			}
+		}
+	}
 }
 
 // use enables or disables huge pages for the range. An idle heap has holes, which the kernel would fill to form huge pages.
