@@ -19,11 +19,13 @@ type erasure struct {
 // new snapshots do, and may reuse removals afterwards.
 //
 // Removing versions of a single key is garbage collection, which segments only record, see catchUp.readCollected. Removing a range
-// of keys (an empty end is open) drops the segments in it, and no build starts there until erased is called.
+// of keys (an empty end is open) drops the segments in it, and no build starts there until erased is called. In
+// both cases Erasing saves the segment list if the removal would make it wrong.
 func (s *Store) Erasing(removals []storage.Modify) (erased func()) {
 	e := &erasure{removals: removals}
+	listed := false // the list on disk relies on a removed record
 	defer func() {
-		if len(e.ranges) > 0 {
+		if listed || len(e.ranges) > 0 {
 			s.Save()
 		}
 	}()
@@ -33,10 +35,14 @@ func (s *Store) Erasing(removals []storage.Modify) (erased func()) {
 		m := &removals[i]
 		if ts, ok := newestOfKey(m); ok {
 			s.noteCollected(m.Key, ts)
+			listed = listed || s.list.intact.covers(m.Key, ts) || s.list.pending.covers(m.Key, ts)
 			continue
 		}
 		e.ranges = append(e.ranges, m)
 		s.eraseRange(withoutTimestamp(m.Key), erasedEnd(m))
+	}
+	if listed {
+		s.list.changes++
 	}
 	s.erasing[e] = struct{}{}
 	return func() {

@@ -44,6 +44,7 @@ func (b *Build) Merge(ctx context.Context, o MergeOptions) error {
 	if err := b.install(&b.s.stats.Merged, m.outputs...); err != nil {
 		return err
 	}
+	b.s.flushIngested()
 	b.s.mu.Lock()
 	defer b.s.mu.Unlock()
 	b.s.stats.MergedBytes += uint64(b.reserved)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"sort"
 	"strings"
 	"sync"
 
@@ -18,25 +19,53 @@ import (
 // store has their content.
 //
 // The list may lag behind the store. Open drops listed segments whose files are missing, and deletes files that are not listed. If
-// the list is missing, corrupt or of another format, Open deletes all files. Only a list that Close wrote has the final collectedTS
-// of each segment. With any other list, attaching a segment verifies its keys. That cannot detect changed values, so ingestions and
-// erasures of ranges save the list at once.
+// the list is missing, corrupt or of an unknown format, Open deletes all files.
+//
+// A crash costs no more than a restart, because the list on disk is valid at all times. A listed base is the snapshot at its
+// timestamp T, and the row store has all records above T, unless the entry's CollectedTS is above T. These events could break that:
+//
+//	a record above T is removed (garbage collection)     Erasing first saves a list that says so, once for each base
+//	a range is erased (raft snapshot, removed or         Erasing first saves a list without the range
+//	salvaged replica, range deletion)
+//	a version at or below T is ingested                  Applied saves a list without the segment, before the acknowledgement
+//
+// Commits add records above T. Splits and merges of regions change no records. The row store may lose its unflushed changes in a
+// crash, but a segment is attached from a linearizable snapshot, and so only after raft has applied them again.
 const (
 	listName     = "segments" + fileSuffix
 	listTempName = "segments-next" + fileSuffix // temporary name while the list is written
 )
 
-// listState tracks the segment list on disk. Store.mu guards the counters.
+// listState tracks the segment list on disk. Store.mu guards all fields but writing.
 type listState struct {
 	writing sync.Mutex // held while the file is written; acquired before Store.mu
 	changes uint64     // counts changes to the set of live segments
 	written uint64     // value of changes that the file reflects
+	// intact has the intact ranges of the file, and pending those of the list that is being written. Their segments may have been
+	// dropped or replaced since.
+	intact, pending intactRanges
+}
+
+// intactRanges are the ranges of listed segments in which the row store has lost no record above the base. They are ascending and
+// disjoint.
+type intactRanges []intactRange
+
+type intactRange struct {
+	lower, upper []byte
+	ts           uint64 // of the base
+}
+
+// covers reports whether the ranges promise that the record of an encoded key at ts is not removed.
+func (r intactRanges) covers(key []byte, ts uint64) bool {
+	i := sort.Search(len(r), func(i int) bool { return bytes.Compare(key, r[i].upper) < 0 })
+	return i < len(r) && ts > r[i].ts && bytes.Compare(r[i].lower, key) <= 0
 }
 
 // segmentList is the content of the list. It is stored with marshal, which writes the names of its types and fields.
 type segmentList struct {
-	Files    uint64 // number of file names allocated
-	Final    bool   // written by Close
+	Files uint64 // number of file names allocated
+	// Final means that a segment has lost no records unless its CollectedTS says so. Release 0.4.0 sets it only when it is closed.
+	Final    bool
 	Segments []listedSegment
 }
 
@@ -63,15 +92,41 @@ func (s *Store) Save() {
 		s.mu.Unlock()
 		return
 	}
-	list, changes := s.captureList(), s.list.changes
 	s.mu.Unlock()
-	if err := s.writeList(list); err != nil {
-		s.log.Warn("cannot save the list of columnar segments", "err", errors.Join(err, s.removeList()))
-		return
+	if err := s.replaceList(); err != nil {
+		s.log.Error("cannot save or delete the list of columnar segments; delete its directory before the next start", "err", err)
+	}
+}
+
+// replaceList writes the list, or else deletes it. It fails if the previous list may still be on disk.
+func (s *Store) replaceList() error {
+	s.mu.Lock()
+	list, changes := s.captureList(), s.list.changes
+	s.list.pending = s.intactRanges()
+	s.mu.Unlock()
+	err := s.writeList(list)
+	if err != nil {
+		s.log.Warn("cannot save the list of columnar segments", "err", err)
+		if err := s.removeList(); err != nil {
+			return err
+		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.list.written = changes
+	if s.list.intact = nil; err == nil {
+		s.list.intact, s.list.written = s.list.pending, changes
+	}
+	s.list.pending = nil
+	return nil
+}
+
+func (s *Store) intactRanges() (r intactRanges) {
+	for _, g := range s.segments {
+		if g.collectedTS <= g.ts {
+			r = append(r, intactRange{g.lower, g.upper, g.ts})
+		}
+	}
+	return r
 }
 
 // saveFinal closes the store and writes the list for the last time. The listed files are no longer deleted.
@@ -84,7 +139,7 @@ func (s *Store) saveFinal() {
 		return
 	}
 	list := s.captureList()
-	s.closed, list.Final = true, true
+	s.closed = true
 	for _, g := range s.segments {
 		for _, f := range g.files {
 			f.kept = true
@@ -97,7 +152,7 @@ func (s *Store) saveFinal() {
 }
 
 func (s *Store) captureList() segmentList {
-	list := segmentList{Files: s.files}
+	list := segmentList{Files: s.files, Final: true}
 	for _, g := range s.segments {
 		entry := listedSegment{
 			Start: g.start, End: g.end, TS: g.ts, CollectedTS: g.collectedTS, Clipped: g.clipped, SmallRows: g.smallRows,
@@ -174,13 +229,7 @@ func (s *Store) restore() error {
 	if err := r.removeUnused(); err != nil || len(list.Segments) == 0 {
 		return err
 	}
-	// The list must not be final while writes are applied, nor name a file whose name may be used again.
-	if err := s.writeList(s.captureList()); err != nil {
-		s.log.Warn("cannot save the list of columnar segments", "err", err)
-		return s.removeList()
-	}
-	s.list.written = s.list.changes
-	return nil
+	return s.replaceList() // the old one may have segments that were dropped above, for which Erasing would not save it
 }
 
 // readList returns an empty list if the file is missing. If the file is unusable or Options.Discard is set, it also deletes it.

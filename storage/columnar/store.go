@@ -37,8 +37,8 @@ type Options struct {
 	CacheMax, DeltaMax int64
 	// BlockRows and SegmentBlocks are the target sizes of blocks and segments; by default column.BatchSize and 64.
 	BlockRows, SegmentBlocks int
-	// Flush, if set, starts a flush of the row store. It is called when a base has been built from ingested SSTables, because
-	// replaying their raft entries after a crash would drop the segment.
+	// Flush, if set, starts a flush of the row store. It is called when a base has been built or merged from ingested SSTables,
+	// because replaying their raft entries after a crash would drop the segment.
 	Flush func() error
 	// Get reads the row store, for the bases of values that are stored as an mvcc.Delta. Without it, such a value detaches its
 	// segment.
