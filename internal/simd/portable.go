@@ -32,6 +32,9 @@ func sumHalvesVector([]int64) (low uint64, high int64, done int)          { retu
 func addVector(_, _, _ []int64) (overflow bool, done int)                 { return false, 0 }
 func subtractVector(_, _, _ []int64) (overflow bool, done int)            { return false, 0 }
 func multiplyVector(_, _, _ []int64) (done int)                           { return 0 }
+func unpackVector(_, _, _ []byte, _ *Stripe) (done int)                   { return 0 }
+func expandSymbolsVector(_, _ []byte, _ *Symbols) (read, written int)     { return 0, 0 }
+func accumulateVector[T Narrow | uint64]([]T, T, T) (done int)            { return 0 }
 func hashVector(_, _ []uint64) (done int)                                 { return 0 }
 
 func prefetchRows(unsafe.Pointer, int, uintptr, unsafe.Pointer, int)           {}

@@ -190,3 +190,59 @@ func TestArithmetic(t *testing.T) {
 		})
 	}
 }
+
+func TestUnpack(t *testing.T) {
+	forEachLength(t, func(g *generator, n int) {
+		lane := oneOf(g, 8, 16, 32, 64)
+		ones, width := math.MaxUint64/(uint64(1)<<lane-1), g.IntN(lane-1)
+		mask := (uint64(1)<<width - 1) * ones
+		s := &Stripe{
+			Right: g.Uint64N(64), Left: g.Uint64N(64), LowMask: mask & g.Uint64(), HighMask: mask & g.Uint64(), Wide: lane == 64,
+			Factor: oneOf(g, 1, 1+g.Uint64N(1<<(lane-1-width))), Base: g.Uint64N(1<<(lane-1)) * ones,
+		}
+		low, high, got, want := allocate[byte](g, 8*n), allocate[byte](g, 8*n), allocate[byte](g, 8*n), make([]byte, 8*n)
+		for i := range low {
+			low[i], high[i] = byte(g.Uint32()), byte(g.Uint32())
+		}
+		unpackScalar(want, low, high, s)
+		Unpack(got, low, high, s)
+		requireSame(t, want, got)
+	})
+}
+
+func TestExpandSymbols(t *testing.T) {
+	forEachLength(t, func(g *generator, n int) {
+		var table Symbols
+		shortest := g.IntN(9)
+		for code := range table.Values {
+			table.Values[code], table.Lengths[code] = g.Uint64(), uint8(shortest+g.IntN(9-shortest))
+		}
+		codes, got, limit := allocate[byte](g, n), allocate[byte](g, g.IntN(8*n+SymbolRoom+1)), oneOf(g, Escape, Escape+1)
+		for i := range codes {
+			codes[i] = byte(g.IntN(limit))
+		}
+		want := make([]byte, len(got))
+		wantRead, wantWritten := expandSymbolsScalar(want, codes, &table)
+		read, written := expandSymbolsVector(got, codes, &table)
+		if !Accelerated() {
+			read, written = ExpandSymbols(got, codes, &table)
+		}
+		require.Equal(t, wantRead, read)
+		requireSame(t, want[:wantWritten], got[:written])
+	})
+}
+
+func TestAccumulate(t *testing.T) {
+	t.Run("16", testAccumulate[uint16])
+	t.Run("32", testAccumulate[uint32])
+}
+
+func testAccumulate[T Narrow](t *testing.T) {
+	forEachLength(t, func(g *generator, n int) {
+		values, start, step := column[T](g, n, g.edge()), T(g.edge()), T(g.edge())
+		want := slices.Clone(values)
+		accumulateScalar(want, start, step)
+		Accumulate(values, start, step)
+		requireSame(t, want, values)
+	})
+}
