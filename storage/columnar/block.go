@@ -103,7 +103,7 @@ func (b *Block) Selected(col int, sel []int32, buf *Buffer) (arrow.Array, error)
 	return buf.array, nil
 }
 
-func (b *Block) baseColumn(col int, scratch *[]byte, buf *column.Buffer) (a arrow.Array, err error) {
+func (b *Block) baseColumn(col int, scratch *readBuffer, buf *column.Buffer) (a arrow.Array, err error) {
 	v, c := b.v, b.v.columns[col]
 	raw, err := c.load(v.s.cache, b.patch.block, v.fillCache, scratch)
 	if err == nil {

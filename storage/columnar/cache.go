@@ -5,32 +5,34 @@ import (
 	"sync/atomic"
 )
 
-// cache keeps extents in their stored form, within a budget. Decoded, they would be three times as large and hardly faster to read.
-// Each extent has a slot, which a hit reads without a lock.
+// cache keeps extents within a budget, expanded to the packed numbers and dictionary codes on which operators compute. Decoded,
+// they would be three times as large and hardly faster to read. Each extent has a slot, which a hit reads without a lock.
 //
-// Eviction uses the CLOCK algorithm. Repeated scans of a table that is larger than the cache would lose each extent just before they
-// need it. A full cache therefore admits only one of admitEvery extents, so that a part of the table stays.
+// Eviction removes the least recently used of a few entries. Repeated scans of a table that is larger than the cache would lose
+// each extent just before they need it. A full cache therefore admits an extent only in place of one that is used much less often.
+// A part of the table then stays, and the scans read the rest without allocating memory.
 type cache struct {
 	max          int64
 	hits, misses atomic.Uint64
 	deltas       atomic.Int64 // memory of deltas, which counts against max
+	clock        atomic.Int64 // counts the calls of admits
 
 	mu      sync.Mutex
 	others  func() int64 // bytes that others use, to whom the cache gives way; nil: nobody
-	entries []*cached    // the clock's face, in no order
-	hand    int
+	entries []*cached    // in no order
+	hand    int          // where the next sample of entries starts
 	bytes   int64
-	refused int // misses since the last that was let in
 }
 
-const admitEvery = 4
+// sampledEntries is the number of entries among which a victim is chosen.
+const sampledEntries = 8
 
 // slot is an extent's place for its entry. The zero value is empty.
 type slot = atomic.Pointer[cached]
 
 type cached struct {
 	data []byte
-	used atomic.Bool
+	used atomic.Int64 // cache.clock at the last hit
 	slot *slot
 	at   int // in entries
 }
@@ -44,8 +46,8 @@ func (c *cache) get(s *slot) []byte {
 		c.misses.Add(1)
 		return nil
 	}
-	if !e.used.Load() {
-		e.used.Store(true)
+	if now := c.clock.Load(); e.used.Load() != now {
+		e.used.Store(now)
 	}
 	c.hits.Add(1)
 	return e.data
@@ -54,6 +56,7 @@ func (c *cache) get(s *slot) []byte {
 // put stores an admitted extent in its slot, unless the slot is taken or the budget has become too small.
 func (c *cache) put(s *slot, data []byte) {
 	e := &cached{data: data, slot: s}
+	e.used.Store(c.clock.Load())
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	limit := c.limit()
@@ -82,7 +85,7 @@ func (c *cache) limit() int64 {
 // shrink evicts entries until there are no more than so many bytes.
 func (c *cache) shrink(limit int64) {
 	for c.bytes > limit && len(c.entries) > 0 {
-		c.evict()
+		c.remove(c.victim())
 	}
 }
 
@@ -93,30 +96,33 @@ func (c *cache) relieve() {
 	c.shrink(c.limit())
 }
 
-// admits reports whether an extent of the given size should be read for put.
-func (c *cache) admits(size int64) bool {
+// admits reports whether an extent of the given size should be read for put. previous is the clock at its previous read.
+func (c *cache) admits(size, previous int64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	now := c.clock.Add(1)
 	if limit := c.limit(); size > limit || c.bytes+size <= limit {
 		return size <= limit
 	}
-	c.refused = (c.refused + 1) % admitEvery
-	return c.refused == 0
+	// The factor allows for parallel scans, which read their extents in another order each time.
+	victim := c.victim()
+	if now-victim.used.Load() < 2*(now-previous) {
+		return false
+	}
+	c.hand = victim.at
+	return true
 }
 
-// evict takes out one entry; there is one. An entry in use gets a second turn.
-func (c *cache) evict() {
-	for {
-		if c.hand >= len(c.entries) {
-			c.hand = 0
-		}
-		e := c.entries[c.hand]
-		if !e.used.Swap(false) {
-			c.remove(e)
-			return
+// victim returns the least recently used entry of the next sample. The cache is not empty.
+func (c *cache) victim() (oldest *cached) {
+	for range sampledEntries {
+		c.hand %= len(c.entries)
+		if e := c.entries[c.hand]; oldest == nil || e.used.Load() < oldest.used.Load() {
+			oldest = e
 		}
 		c.hand++
 	}
+	return oldest
 }
 
 func (c *cache) remove(e *cached) {

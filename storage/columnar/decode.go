@@ -122,12 +122,20 @@ func (h *header) spells(codes, lengths []byte) bool {
 	if slices.ContainsFunc(lengths, func(n byte) bool { return n > column.SlotBytes }) {
 		return false
 	}
-	data := 0
-	for _, code := range codes {
-		if int(code) >= len(lengths) {
-			return false
+	const missing = 1 << 40 // more than any h.data
+	var sizes [entriesMax]int
+	for code := range sizes {
+		if sizes[code] = missing; code < len(lengths) {
+			sizes[code] = int(lengths[code])
 		}
-		data += int(lengths[code])
+	}
+	data := 0
+	for ; len(codes) >= 8; codes = codes[8:] {
+		data += sizes[codes[0]] + sizes[codes[1]] + sizes[codes[2]] + sizes[codes[3]] +
+			sizes[codes[4]] + sizes[codes[5]] + sizes[codes[6]] + sizes[codes[7]]
+	}
+	for _, code := range codes {
+		data += sizes[code]
 	}
 	return data == h.data
 }

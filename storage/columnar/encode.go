@@ -47,7 +47,7 @@ func (e *encoder) encode(k column.Kind, a arrow.Array) ([]byte, blockPlace) {
 		e.encodeStrings(&h, &z, a, valid)
 	}
 	h.put(e.block)
-	return e.block, blockPlace{length: int32(len(e.block)), zone: z}
+	return e.block, blockPlace{length: int32(len(e.block)), size: int32(len(e.block)), zone: z}
 }
 
 // appendValid appends the bitmap. Bits behind the last row are cleared, so that equal columns make equal blocks.

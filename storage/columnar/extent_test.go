@@ -1,6 +1,7 @@
 package columnar
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -63,4 +64,27 @@ func TestBufferAlternatesBetweenUncachedBlocks(t *testing.T) {
 	for _, n := range []int{1, 0, 1, 1, 2} {
 		f.checkBlock(p.Spans[0].Blocks[n], scan.Columns, rows[5*n:][:5], buffers)
 	}
+}
+
+// Repeated scans of a column that exceeds the cache keep the same part of it, until other scans need the memory.
+func TestCacheIsStableUnderLargeScans(t *testing.T) {
+	const blocks = 200
+	f := newTable(t, 5*blocks, Options{BlockRows: 5, SegmentBlocks: blocks, CacheMax: 10_000, DeltaMax: 1 << 20})
+	f.loadAll("value", "key")
+	entries := func(scans int, column ColumnKey) []*cached {
+		for range scans {
+			f.shape(column)
+		}
+		return slices.Clone(f.s.cache.entries)
+	}
+	first := entries(3, "value")
+	require.True(t, slices.Equal(first, entries(5, "value")), "the cache has replaced entries")
+	hits, size, err := f.readBlocks()
+	require.NoError(t, err)
+	require.Greater(t, size, int64(9000))
+	require.Greater(t, hits, uint64(blocks/2))
+
+	entries(6, "key")
+	require.True(t, f.s.segments[0].columns["key"].isCached())
+	require.False(t, f.s.segments[0].columns["value"].isCached())
 }

@@ -2,6 +2,7 @@ package columnar
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"encoding/gob"
 	"errors"
@@ -24,6 +25,7 @@ type segmentFile struct {
 	footer  int64 // offset
 	bytes   int64
 	columns []*storedColumn
+	format  uint32
 
 	// Guarded by Store.mu.
 	owners int  // live and retired segments; the file counts against Options.DiskMax while it has any
@@ -43,8 +45,10 @@ type storedColumn struct {
 // blockPlace is the location and the zone map of a block.
 type blockPlace struct {
 	offset int64
-	length int32
+	length int32 // in the file
+	size   int32 // when it is expanded
 	extent int32 // index in storedColumn.extents
+	cached int32 // offset in the extent's data
 	zone   zone
 }
 
@@ -92,6 +96,7 @@ type footerColumn struct {
 type footerBlock struct {
 	Offset        int64
 	Length, Nulls int32
+	Size          int32 // 0 in format 4, which has no compression
 	Bounded, Open bool
 	Min, Max      []byte
 }
@@ -103,8 +108,8 @@ func (f *segmentFile) marshalFooter(index *blockIndex) ([]byte, error) {
 		for i := range c.blocks {
 			b := &c.blocks[i]
 			out.Blocks = append(out.Blocks, footerBlock{
-				Offset: b.offset, Length: b.length, Nulls: b.zone.nulls, Bounded: b.zone.bounded, Open: b.zone.open,
-				Min: b.zone.min.encode(), Max: b.zone.max.encode(),
+				Offset: b.offset, Length: b.length, Size: b.size, Nulls: b.zone.nulls,
+				Bounded: b.zone.bounded, Open: b.zone.open, Min: b.zone.min.encode(), Max: b.zone.max.encode(),
 			})
 		}
 		footer.Columns = append(footer.Columns, out)
@@ -118,6 +123,7 @@ func (f *segmentFile) unmarshalFooter(raw []byte) (*blockIndex, error) {
 	if err := unmarshal(raw, &footer); err != nil {
 		return nil, err
 	}
+	f.format = formatOf(raw)
 	index := new(footer.Index) // a copy, so that the rest of the footer can be freed
 	if !index.validate() {
 		return nil, fmt.Errorf("%w: block index", ErrDamaged)
@@ -126,8 +132,9 @@ func (f *segmentFile) unmarshalFooter(raw []byte) (*blockIndex, error) {
 		c := &storedColumn{key: in.Key, kind: in.Kind, file: f}
 		for _, b := range in.Blocks {
 			at := blockPlace{offset: b.Offset, length: b.Length, zone: zone{nulls: b.Nulls, bounded: b.Bounded, open: b.Open}}
+			at.size = cmp.Or(b.Size, b.Length)
 			inFile := b.Offset >= 0 && b.Length >= 0 && b.Offset <= f.footer-int64(b.Length)
-			if !inFile || !at.zone.min.decode(b.Min) || !at.zone.max.decode(b.Max) {
+			if !inFile || at.size < at.length || at.size > expandedBytesMax || !at.zone.min.decode(b.Min) || !at.zone.max.decode(b.Max) {
 				return nil, fmt.Errorf("%w: description of a block", ErrDamaged)
 			}
 			c.blocks = append(c.blocks, at)
@@ -173,9 +180,13 @@ func (b *zoneBound) decode(encoded []byte) bool {
 
 const (
 	// fileFormat changes with the format of the segment list, of footers or of blocks, and whenever equal column keys no longer
-	// imply equal values. Files of another format are deleted and built again.
-	fileFormat     = 4
-	metaHeaderSize = 8
+	// imply equal values. Files of a later format, or of one below oldestFormat, are deleted and built again.
+	fileFormat = 5
+	// oldestFormat is that of release 0.4.0. It lacks compressed blocks.
+	oldestFormat = 4
+	// expandedBytesMax bounds the memory for a block of a damaged file. Padding and lengths add little to blockBytesMax.
+	expandedBytesMax = 2 * blockBytesMax
+	metaHeaderSize   = 8
 )
 
 // marshal returns a CRC-32C of the rest, fileFormat, and v in gob encoding.
@@ -190,12 +201,14 @@ func marshal(v any) ([]byte, error) {
 	return raw, nil
 }
 
+func formatOf(raw []byte) uint32 { return binary.LittleEndian.Uint32(raw[4:]) }
+
 func unmarshal(raw []byte, v any) error {
 	switch {
 	case len(raw) < metaHeaderSize || crc32.Checksum(raw[4:], castagnoli) != binary.LittleEndian.Uint32(raw):
 		return fmt.Errorf("%w: checksum does not match", ErrDamaged)
-	case binary.LittleEndian.Uint32(raw[4:]) != fileFormat:
-		return fmt.Errorf("segments have format %d, not %d", binary.LittleEndian.Uint32(raw[4:]), fileFormat)
+	case formatOf(raw) < oldestFormat || formatOf(raw) > fileFormat:
+		return fmt.Errorf("segments have format %d, not %d to %d", formatOf(raw), oldestFormat, fileFormat)
 	}
 	return gob.NewDecoder(bytes.NewReader(raw[metaHeaderSize:])).Decode(v)
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// A column of a segment is a sequence of blocks, which the footer of their file locates (see file.go). A block is, little-endian:
+// A column of a segment is a sequence of blocks, which the footer of their file locates (see file.go). Most are stored
+// compressed (see compress.go). Otherwise, and in memory, a block is, little-endian:
 //
 //	 0  u32  CRC-32C of all bytes behind
 //	 4  u8   kind of the column, see column.Kind
@@ -83,6 +84,7 @@ func sumBlock(block []byte) {
 }
 
 // verify checks what need not be looked at again whenever the block is read from memory: the checksum, and the codes of a dictionary.
+// expand checks those of a compressed block.
 func verify(block []byte) error {
 	if len(block) < headerBytes {
 		return fmt.Errorf("%w: block of %d bytes", ErrDamaged, len(block))
@@ -112,16 +114,41 @@ func blockKind(block []byte) column.Kind { return column.Kind(block[4]) }
 
 // parseHeader checks that no number of the header exceeds what the block can hold.
 func parseHeader(block []byte) (header, error) {
-	h := header{
+	h := readHeader(block)
+	return h, h.validate()
+}
+
+func readHeader(block []byte) header {
+	return header{
 		kind: column.Kind(block[4]), encoding: encoding(block[5]), width: int(block[6]), shift: int(block[7]),
 		rows: int(binary.LittleEndian.Uint32(block[8:])), nulls: int(binary.LittleEndian.Uint32(block[12:])),
 		base:    binary.LittleEndian.Uint64(block[16:]),
 		entries: int(binary.LittleEndian.Uint32(block[24:])), data: int(binary.LittleEndian.Uint32(block[28:])),
 	}
+}
+
+func (h *header) validate() error {
 	if h.kind > column.Bytes || !h.fits() || h.rows > column.BatchSize || h.nulls > h.rows || h.entries > entriesMax {
-		return header{}, fmt.Errorf("%w: header %+v", ErrDamaged, h)
+		return fmt.Errorf("%w: header %+v", ErrDamaged, *h)
 	}
-	return h, nil
+	return nil
+}
+
+// blockBytes returns the size of the block, without compression.
+func (h *header) blockBytes() int {
+	n := headerBytes
+	if h.nulls > 0 {
+		n += padded(bitmapBytes(h.rows))
+	}
+	switch h.encoding {
+	case encodingPlain:
+		return n + h.rows*valueBytes(h.kind)
+	case encodingPacked:
+		return n + padded(h.rows*h.width)
+	case encodingStrings:
+		return n + padded(h.rows*h.width) + padded(h.data)
+	}
+	return n + padded(h.rows) + padded(h.entries) + h.entries*slotBytes
 }
 
 // fits tells whether the encoding is one for the kind.

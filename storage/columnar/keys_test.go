@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/compress"
 )
 
 func drawKeys(t *rapid.T) [][]byte {
@@ -68,7 +69,11 @@ func cachedSegment(block *encodedBlock, kinds []column.Kind) (*segment, *cache) 
 		if i > 0 {
 			stored.key, stored.kind = ColumnKey(kinds[i-1].String()), kinds[i-1]
 		}
-		c.put(&stored.extents[0].slot, bytes.Clone(raw))
+		data := make([]byte, block.places[i].size, block.places[i].size+compress.Slack)
+		if err := verifyAndExpand(data, raw); err != nil {
+			panic(err)
+		}
+		c.put(&stored.extents[0].slot, data)
 		file.columns = append(file.columns, stored)
 	}
 	g := &segment{keyRange: newKeyRange(tableStart, tableEnd), base: base{blocks: new(blockIndex)}}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/compress"
 	"github.com/scree-db/scree/codec/kvbatch"
 )
 
@@ -68,7 +69,7 @@ type merger struct {
 	remaining   int64 // rows that are not written yet
 	block       blockBuilder
 	buffers     []Buffer
-	copied      [][]byte // scratch memory of copyBlock, keys first
+	copied      []readBuffer // scratch memory of copyBlock, keys first
 	keyBuffer   column.Buffer
 	// cached lists the columns, keys first, that had blocks in the cache. Their new blocks are cached, so that scans stay fast.
 	cached []bool
@@ -168,7 +169,8 @@ func (m *merger) plan() (blocks []*Block, err error) {
 // few blocks as possible.
 func (m *merger) write(blocks []*Block) (err error) {
 	m.block.columns, m.block.encoder.preferDictionary = m.schema.newBuilders(), m.smallRows > 0
-	m.buffers, m.copied = make([]Buffer, len(m.schema.columns)), make([][]byte, 1+len(m.schema.columns))
+	m.block.models = make([]compress.TextModel, 1+len(m.schema.columns))
+	m.buffers, m.copied = make([]Buffer, len(m.schema.columns)), make([]readBuffer, 1+len(m.schema.columns))
 	if err := m.beginOutput(m.start); err != nil {
 		return err
 	}
@@ -196,14 +198,27 @@ func (m *merger) copyBlock(b *Block) error {
 	g, n := b.v.g, b.patch.block
 	out := encodedBlock{rows: b.Rows(), prefix: int(g.blocks.Blocks[n].Prefix), marks: g.blocks.marks(n)}
 	for i, c := range b.v.allColumns() {
-		raw, err := c.load(m.s.cache, n, false, &m.copied[i])
+		raw, err := c.readStored(n, &m.copied[i])
+		if err == nil && c.file.format < fileFormat {
+			raw, err = m.compressCopy(c, raw, i, out.rows)
+		}
 		if err != nil {
 			m.s.fail(g, err)
 			return err
 		}
-		out.columns, out.places = append(out.columns, raw), append(out.places, c.blocks[n])
+		place := c.blocks[n]
+		place.length = int32(len(raw))
+		out.columns, out.places = append(out.columns, raw), append(out.places, place)
 	}
 	return m.add(&out)
+}
+
+// compressCopy compresses a block of an earlier format in place. col is its index in allColumns.
+func (m *merger) compressCopy(c *storedColumn, raw []byte, col, rows int) ([]byte, error) {
+	if _, err := c.decode(raw, blockKind(raw), int32(rows), &m.keyBuffer); err != nil {
+		return nil, err
+	}
+	return raw[:copy(raw, m.block.compressor.compress(raw, &m.block.models[col]))], nil
 }
 
 func (m *merger) rewrite(blocks []*Block, blockRows int) error {

@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"sync"
 
+	"github.com/scree-db/scree/codec/compress"
 	"github.com/scree-db/scree/codec/kvbatch"
 	"github.com/scree-db/scree/storage/mvcc"
 )
@@ -25,6 +26,7 @@ type rowReader struct {
 	check     func(*encodedBlock) error
 	metNewer  bool // the range has versions above the timestamp
 
+	models    []compress.TextModel
 	unwritten []*rowBlock // in order
 	free      []*rowBlock
 	helpers   sync.WaitGroup
@@ -55,6 +57,7 @@ func (r *rowReader) read(ts uint64) (end []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
+	r.models = make([]compress.TextModel, 1+len(r.schema.columns))
 	defer func() {
 		r.helpers.Wait()
 		r.metNewer = rows.Stats().MetNewer
@@ -89,7 +92,7 @@ func (r *rowReader) newBlock() *rowBlock {
 		r.free = r.free[:last]
 		return k
 	}
-	k := &rowBlock{blockBuilder: blockBuilder{columns: r.schema.newBuilders()}}
+	k := &rowBlock{blockBuilder: blockBuilder{columns: r.schema.newBuilders(), models: r.models}}
 	k.encoder.preferDictionary = r.small
 	return k
 }

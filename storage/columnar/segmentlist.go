@@ -30,7 +30,9 @@ import (
 //	a version at or below T is ingested                  Applied saves a list without the segment, before the acknowledgement
 //
 // Commits add records above T. Splits and merges of regions change no records. The row store may lose its unflushed changes in a
-// crash, but a segment is attached from a linearizable snapshot, and so only after raft has applied them again.
+// crash, but a segment is attached from a linearizable snapshot, and so only after raft has applied them again. Two races
+// remain, which Verify detects: the row store flushes an ingestion below T before Applied has saved the list, or an unsafe recovery
+// discards a commit that was in a listed base before it was in this store's raft log.
 const (
 	listName     = "segments" + fileSuffix
 	listTempName = "segments-next" + fileSuffix // temporary name while the list is written

@@ -68,6 +68,9 @@ func TestOpenDropsUnusableSegments(t *testing.T) {
 		"previous format": func(f *fixture, _ *segmentFile) {
 			writeFile(t, f.opts.FS, list, withHeader(3, readFile(t, f.opts.FS, list)[metaHeaderSize:]))
 		},
+		"later format": func(f *fixture, _ *segmentFile) {
+			writeFile(t, f.opts.FS, list, withHeader(fileFormat+1, readFile(t, f.opts.FS, list)[metaHeaderSize:]))
+		},
 		"Discard":        func(f *fixture, _ *segmentFile) { f.opts.Discard = true },
 		"missing file":   func(f *fixture, file *segmentFile) { require.NoError(t, f.opts.FS.Remove(file.name)) },
 		"damaged footer": func(f *fixture, file *segmentFile) { f.damage(file.name, file.bytes-1) },

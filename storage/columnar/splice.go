@@ -24,7 +24,7 @@ type Buffer struct {
 	array   arrow.Array
 	partial bool // only selected rows have their values
 
-	raw     []byte // a block that is not cached
+	raw     readBuffer
 	base    column.Buffer
 	words   []uint64 // values, numbers or codes
 	valid   []byte

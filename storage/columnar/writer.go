@@ -8,6 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/compress"
 	"github.com/scree-db/scree/codec/kvbatch"
 )
 
@@ -28,11 +29,13 @@ var errTooLarge = fmt.Errorf("a block of %d rows exceeds %d bytes", column.Batch
 type blockBuilder struct {
 	keys    kvbatch.Strings
 	columns []*column.Builder
+	models  []compress.TextModel // of each column, keys first; builders of one build share them
 
 	encoded    encodedBlock
 	data       []byte
 	encoder    encoder
 	keyEncoder keyEncoder
+	compressor compressor
 }
 
 // encodedBlock is a block in its stored form.
@@ -51,7 +54,12 @@ func (k *blockBuilder) encode() *encodedBlock {
 	for row := 0; row < out.rows; row += MarkRows {
 		out.marks.Append(k.keys.At(row))
 	}
+	if k.models == nil {
+		k.models = make([]compress.TextModel, 1+len(k.columns))
+	}
 	add := func(raw []byte, place blockPlace) {
+		raw = k.compressor.compress(raw, &k.models[len(out.places)])
+		place.length = int32(len(raw))
 		k.data, out.places = append(k.data, raw...), append(out.places, place)
 	}
 	keys, kind, prefix := k.keyEncoder.convert(&k.keys)
@@ -91,7 +99,7 @@ func (b *Build) newFileWriter(schema *schema, withKeys bool) (*fileWriter, error
 	s := b.s
 	s.mu.Lock()
 	s.files++
-	f := &segmentFile{name: s.path(strconv.FormatUint(s.files, 36) + fileSuffix), refs: 1}
+	f := &segmentFile{name: s.path(strconv.FormatUint(s.files, 36) + fileSuffix), format: fileFormat, refs: 1}
 	s.mu.Unlock()
 	w := &fileWriter{b: b, file: f, index: new(blockIndex), skip: 1}
 	if err := w.checkSpace(); err != nil {

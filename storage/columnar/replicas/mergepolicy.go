@@ -23,9 +23,9 @@ import (
 //	idle     any have changed, none for quietTime, and the store is idle      shareSpare
 //
 // The trickle threshold differs between segments, so that a steady writer does not make all of them due at once. The idle rule also
-// discards rows and columns that are no longer needed, and joins small neighbours. Trickle and idle merges share optionalMerges.
-// Under memory pressure, a busy store detaches the segments that are not being scanned instead of merging them. An idle store does
-// not, because it attaches detached segments.
+// discards rows and columns that are no longer needed, converts old files, and joins small neighbours. Trickle and idle merges
+// share optionalMerges. Under memory pressure, a busy store detaches the segments that are not being scanned instead of merging
+// them. An idle store does not, because it attaches detached segments.
 const (
 	urgentLoad = 0.5
 
@@ -106,7 +106,7 @@ func (p *mergePolicy) classify(g *columnar.SegmentInfo, s *spaceState) (rank job
 	case scanned && part >= trickleShare*stagger:
 		return rankOptionalMerge, shareSpare, p.optional
 	}
-	outdated := changed > 0 || g.Clipped || s != nil && len(missing(g.Columns, s.columns)) > 0
+	outdated := changed > 0 || g.Clipped || g.OldFormat || s != nil && len(missing(g.Columns, s.columns)) > 0
 	return rankOptionalMerge, shareSpare, outdated && quiet && p.idle && p.optional && g.DeltaLocks == 0
 }
 
