@@ -77,7 +77,7 @@ func (h *history) twoPhases(key, val string, commit bool) {
 func (h *history) checkChanges(store storage.Store, from uint64) {
 	snap, err := store.Snapshot(context.Background(), storage.Region{ID: storagetest.RegionID}, storage.ReadOptions{})
 	require.NoError(h.t, err)
-	changes, err := mvcc.NewChangeScanner(snap, nil, nil, from, mvcc.TSMax)
+	changes, err := mvcc.NewChangeScanner(snap, nil, nil, from, mvcc.ReadOptions{TS: mvcc.TSMax})
 	require.NoError(h.t, err)
 	for c, ok, err := changes.Next(); ok || err != nil; c, ok, err = changes.Next() {
 		require.NoError(h.t, err)
