@@ -199,8 +199,8 @@ type Observer interface {
 	OnMerge(source, target *metapb.Region)
 	// OnErase is called before records of storage.CFWrite are removed here, one by one (storage.OpDelete) or by ranges
 	// (storage.OpDeleteRange; an empty end is open): when no snapshot lacks them yet. What it returns, if not nil, is called
-	// once all new snapshots do. A region whose data is replaced, or leaves the store, is a range. Neither may wait; removals
-	// are the caller's again after the second call.
+	// once all new snapshots do. A region whose data is replaced, or leaves the store, is a range. Both hold up the apply
+	// loop, so they may wait for the disk only rarely. removals are the caller's again after the second call.
 	OnErase(removals []storage.Modify) (erased func())
 	// OnApplied is called for each write that is applied here, in the order of the region's log: after snapshots have it, and before
 	// it is acknowledged or any read that must see it is served. It must not wait. w is valid only during the call.
