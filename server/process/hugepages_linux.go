@@ -62,8 +62,8 @@ func reserveHeap(size int) *hugePages {
 	return &hugePages{start, uintptr(size)}
 }
 
-// collapseProgram maps the program's code and constants with huge pages. A statement runs through hundreds of functions all over 45
-// MiB of code, and with small pages most of them miss the TLB. The pages are the file's, so processes share them. It needs Linux 6.1
+// collapseProgram maps the program's code and constants with huge pages. A statement runs through hundreds of functions all over
+// the code, and with small pages most of them miss the TLB. The pages are the file's, so processes share them. It needs Linux 6.1
 // and a file system that supports it; failure is harmless.
 func collapseProgram() {
 	program, _ := os.Executable()

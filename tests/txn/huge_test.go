@@ -12,6 +12,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/cdcpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/storage/kvclient"
@@ -30,11 +31,10 @@ type gatedClient struct {
 	open     func()
 	dead     atomic.Bool  // the requests at the gate are lost
 	resolves atomic.Int64 // requests of any priority
-	backoffs chan struct{}
 }
 
 func newGatedClient(t *testing.T, c cluster) *gatedClient {
-	g := &gatedClient{dialer: c.Dialer(), gate: make(chan struct{}), backoffs: make(chan struct{})}
+	g := &gatedClient{dialer: c.Dialer(), gate: make(chan struct{})}
 	g.open = sync.OnceFunc(func() { close(g.gate) })
 	g.Client = kvclient.New(c.Placement(), g, kvclient.Options{Sleep: g.sleep, Logger: slog.New(slog.DiscardHandler)})
 	t.Cleanup(func() {
@@ -49,7 +49,6 @@ func (g *gatedClient) sleep(ctx context.Context, d time.Duration) error {
 		return errDead
 	}
 	select {
-	case g.backoffs <- struct{}{}:
 	case <-time.After(d):
 	case <-ctx.Done():
 	}
@@ -152,31 +151,24 @@ func TestLocksOfHugeTransactions(t *testing.T) {
 		require.Equal(t, padded("third"), get(t, committer.Client, "huge/2001"))
 	})
 
-	t.Run("the reader of changes waits for them", func(t *testing.T) {
+	t.Run("the reader of changes reads through them", func(t *testing.T) {
 		committer, reader := newGatedClient(t, c), newGatedClient(t, c)
 		from, err := reader.TS(t.Context())
 		require.NoError(t, err)
 		committer.commitHuge(t, "fourth")
 		to, err := reader.TS(t.Context())
 		require.NoError(t, err)
-		changes, done := 0, make(chan error, 1)
-		go func() {
-			done <- reader.Changes(t.Context(), []kvclient.KeyRange{hugeRange}, from, to, func(rows []*cdcpb.Event_Row) error {
-				changes += len(rows)
-				return nil
-			})
-		}()
-		for range 3 {
-			select {
-			case <-reader.backoffs:
-			case err := <-done:
-				require.FailNow(t, "Changes has not waited", "%d changes, error %v", changes, err)
-			case <-time.After(time.Minute):
-				require.FailNow(t, "Changes retries without backing off")
+		changes := 0
+		require.NoError(t, reader.Changes(t.Context(), []kvclient.KeyRange{hugeRange}, from, to, func(rows []*cdcpb.Event_Row) error {
+			for _, row := range rows {
+				assert.Equal(t, padded("fourth"), string(row.Value))
+				assert.NotEmpty(t, row.OldValue)
+				assert.True(t, from < row.CommitTs && row.CommitTs <= to)
 			}
-		}
-		reader.open()
-		require.NoError(t, <-done)
+			changes += len(rows)
+			return nil
+		}))
 		require.Equal(t, hugeKeys, changes)
+		reader.requireReadThroughLocks(t, "fourth")
 	})
 }
