@@ -48,10 +48,9 @@ type online struct {
 	limit     int64 // the memory limit in force
 }
 
-// newOnline sets the memory limit and the time slices of the process, and starts to pace its garbage collection.
+// newOnline sets the memory limit of the process and starts to pace its garbage collection.
 func newOnline(c Config, level *slog.LevelVar, log *slog.Logger) *online {
 	limit := limitMemory(c.MemoryLimit, log)
-	shortenTimeSlices()
 	return &online{
 		file: c, level: level, pacer: paceGC(limit), log: log, startLimit: limit, limit: limit, current: overridden{Config: c},
 	}

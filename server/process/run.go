@@ -61,6 +61,9 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 	}
 	defer func() { err = errors.Join(err, closeLog()) }()
 	settings := newOnline(c, level, log)
+	if o.Roles == (Roles{PD: true, Stores: true, Gateway: true}) { // a playground
+		shortenTimeSlices()
+	}
 	starting, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	if o.Roles.Node { // nodes wait for each other, and may be started in any order
