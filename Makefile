@@ -172,6 +172,7 @@ bench: release tools bin/bench ## the benchmarks of docs/reference/performance.m
 	bin/bench $(OLTP)
 	bin/bench $(OLTP) -topology nodes
 	bin/bench $(OLTP) -topology nodes -spread -connections 8
+	bin/bench $(OLTP) -topology nodes -workloads serializable -connections 8
 	bin/bench $(OLTP) -topology production
 	bin/bench -oltp -log-bin -workloads 'write_only|insert' -rows 20000 -connections 8 -time 5s -rounds 3
 	bin/bench -log-bin

@@ -216,6 +216,9 @@ func (l *suite) measure(ctx context.Context, o *options, w io.Writer, servers []
 		log.Printf("%s: tables with %d %s loaded in %.1f s", s.name(), size, l.size, time.Since(begin).Seconds())
 	}
 	for _, name := range l.names {
+		if err := l.warmUp(ctx, o, servers[0], name, size); err != nil {
+			return fmt.Errorf("warm-up of %s: %w", name, err)
+		}
 		for _, n := range o.oltp.connections {
 			if err := l.compare(ctx, o, w, servers, name, size, n); err != nil {
 				return fmt.Errorf("%s with %d connections: %w", name, n, err)
@@ -228,6 +231,23 @@ func (l *suite) measure(ctx context.Context, o *options, w io.Writer, servers []
 		}
 	}
 	return nil
+}
+
+// followTime is how long a workload must run without a pause until the leaders of regions and placement drivers have followed it.
+const followTime = 40 * time.Second
+
+// warmUp runs a workload on nodes until their leaders have followed it. The alternating runs are too short for that.
+func (l *suite) warmUp(ctx context.Context, o *options, s server, name string, size int) error {
+	if o.topology != nodes || o.oltp.spread {
+		return nil
+	}
+	long, connections := *o, slices.Max(o.oltp.connections)
+	long.oltp.length = followTime
+	r, err := l.run(ctx, &long, s, size, connections, name)
+	if err == nil {
+		log.Printf("%s: first run of %s with %d connections: %.0f %s, p99 %.2f ms", s.name(), name, connections, r.rate, l.unit, r.p99)
+	}
+	return err
 }
 
 func execute(ctx context.Context, s server, statement string) error {
