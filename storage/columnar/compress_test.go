@@ -53,7 +53,7 @@ func TestCompressedBlocksRoundTrip(t *testing.T) {
 		rows, run := rapid.IntRange(1, column.BatchSize).Draw(t, "repeated rows"), rapid.IntRange(1, 20).Draw(t, "run")
 		for k := range column.Bytes + 1 {
 			drawn := drawColumn(t, k)
-			for _, a := range []arrow.Array{drawn, repeated(k, drawn, rows, run)} {
+			for _, a := range []arrow.Array{drawn, repeated(k, drawn, rows, run), repeated(k, drawn, run, run)} {
 				stored, size := storedBlock(k, a)
 				require.True(t, len(stored)%8 == 0 && len(stored) <= size)
 				got, err := expandBlock(stored, size, k, a.Len())
