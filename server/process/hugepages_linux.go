@@ -62,9 +62,9 @@ func reserveHeap(size int) *hugePages {
 	return &hugePages{start, uintptr(size)}
 }
 
-// collapseProgram maps the program's code and constants with huge pages. A statement runs through hundreds of functions all over
-// the code, and with small pages most of them miss the TLB. The pages are the file's, so processes share them. It needs Linux 6.1
-// and a file system that supports it; failure is harmless.
+// collapseProgram maps the program's code and constants with huge pages. A statement's functions are spread over the whole
+// program, and need fewer TLB entries that way. The pages are the file's, so processes share them. It needs Linux 6.1 and a file
+// system that supports it; failure is harmless.
 func collapseProgram() {
 	program, _ := os.Executable()
 	maps, _ := os.ReadFile("/proc/self/maps")

@@ -9,7 +9,7 @@ import (
 )
 
 // threadSlice is the time slice that a playground, which shares its CPUs with its clients, requests from the kernel. The default is
-// 1.4 to 3 ms. Several processes of a cluster on the same CPUs are better off with that, because they batch more.
+// 1.4 to 3 ms. Nodes keep that default: three of them on the same CPUs write less with short slices.
 //
 // A Go thread runs many requests in turn, so while it waits for a CPU they all do, and so does each commit whose sync has ended. A
 // thread with a shorter slice gets the CPU sooner and for less time; its share stays the same. Linux honours this since 6.12.
