@@ -179,7 +179,7 @@ bench: release tools bin/bench ## the benchmarks of docs/reference/performance.m
 	bin/bench -bulk 200000 -topology nodes
 	$(GO) test -vet=off -count 1 -parallel 1 -v -run 'TestFaults$$|TestRollingRestart$$' ./tests/process
 
-bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed workloads; takes about two hours
+bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed workloads; takes about three hours
 	GOGC=100 $(GO) test -run '^$$' -bench . -benchtime 1s ./codec/... ./executor/... ./internal/simd ./storage/... ./raftstore/... ./coprocessor/...
 	GOGC=100 $(GO) test -run '^$$' -bench 'RowLeaf|ColumnLeaf|Overwritten|Cancel' -benchtime 10x ./tests/bench
 	$(GO) run ./tests/bench/kv
@@ -188,10 +188,12 @@ bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed 
 	bin/bench -bulk 1000000
 	bin/bench -bulk 1000000 -topology production
 	-$(MAKE) duckdb
-	bin/bench -analytics -scale 10
+	for topology in playground production; do for set in tpch heavy; do \
+		bin/bench -analytics -set $$set -scale 10 -runs 3 -topology $$topology || exit 1; done; done
 	bin/bench -scaleout 1,3,6 -scale 1 -runs 5
 	bin/bench -mixed -scale 1 -time 30s
 	bin/bench -changing
+	bin/bench -changing -orders 30000000 -scenarios update-1,delete-10
 	bin/bench -changing -topology production -orders 1000000 -scenarios update-1,delete-10,writer -duration 30s
 	bin/bench -ch -warehouses 10 -time 60s
 	bin/bench -ch -warehouses 10 -time 60s -topology production

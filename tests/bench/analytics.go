@@ -33,7 +33,7 @@ type analyticsOptions struct {
 func (o *analyticsOptions) register(fs *flag.FlagSet) {
 	fs.BoolVar(&o.enabled, "analytics", false,
 		"run the queries of -set on Scree and DuckDB in turn, and compare answers, times, CPU and memory")
-	fs.StringVar(&o.set, "set", "tpch", "for -analytics: tpch, reports (other queries over its tables), tpcds, "+
+	fs.StringVar(&o.set, "set", "tpch", "for -analytics: tpch, reports and heavy (other queries over its tables), tpcds, "+
 		"ssb (Star Schema Benchmark), hits (a wide table of web hits), events (dashboards) or h2o (groupings and joins by random keys)")
 	fs.StringVar(&o.queries, "queries", "", "for -analytics: a pattern of the names of queries to run; empty: all")
 	fs.StringVar(&o.tpcds, "tpcds", "bin/tpcds-kit", "for -set tpcds: its generators, from `make tpcds`")
@@ -72,6 +72,7 @@ type sqlEngine interface {
 	start(ctx context.Context) error
 	stop() error
 	pids() []int
+	members() []member
 	// load loads the rows and returns true, or returns false if they are already loaded.
 	load(ctx context.Context, s *querySet, rows func() (rowFiles, error)) (bool, error)
 	// query runs a query and discards its rows. answer returns them in the format of tpch.Rows.
@@ -85,6 +86,7 @@ type engineStats struct {
 	loading                             time.Duration // 0 if the rows were already loaded
 	peakLoading, peakQueries, restarted int64         // bytes
 	queries                             map[string]*timing
+	usages                              []processUsage
 }
 
 // timing holds the measurements of one query.
@@ -170,6 +172,10 @@ func runInterleaved(ctx context.Context, o *options, s *querySet, all []*engineS
 				return err
 			}
 		}
+		var err error
+		if a.usages, err = measureUsage(a.members()); err != nil {
+			return err
+		}
 	}
 	var refused []error
 	s.queries = slices.DeleteFunc(s.queries, func(q tpch.Query) bool {
@@ -185,6 +191,11 @@ func runInterleaved(ctx context.Context, o *options, s *querySet, all []*engineS
 	})
 	if len(refused) > 0 {
 		log.Printf("skipped queries:\n%v", errors.Join(refused...))
+	}
+	for _, a := range all {
+		if err := a.finishUsage(); err != nil {
+			return err
+		}
 	}
 	for _, a := range all {
 		if err := a.runRestarted(ctx, s); err != nil {
@@ -217,11 +228,19 @@ func (a *engineStats) run(ctx context.Context, q tpch.Query) error {
 	return nil
 }
 
-// runRestarted records the peak memory so far, restarts the engine, and runs each query once.
-func (a *engineStats) runRestarted(ctx context.Context, s *querySet) (err error) {
-	if a.peakQueries, err = sumOver(a.pids(), peakMemory); err != nil {
-		return err
+// finishUsage replaces the usages from before the queries by those of the queries.
+func (a *engineStats) finishUsage() error {
+	after, err := measureUsage(a.members())
+	for i := range after {
+		after[i].cpu -= a.usages[i].cpu
+		a.peakQueries += after[i].peak
 	}
+	a.usages = after
+	return err
+}
+
+// runRestarted restarts the engine, and runs each query once.
+func (a *engineStats) runRestarted(ctx context.Context, s *querySet) (err error) {
 	if err := a.stop(); err != nil {
 		return err
 	}
@@ -289,7 +308,7 @@ func reportAnalytics(w io.Writer, o *options, s *querySet, all []*engineStats) e
 		}
 		fmt.Fprintln(&b, " |")
 	}
-	_, err := io.WriteString(w, b.String())
+	_, err := io.WriteString(w, b.String()+"\n"+reportUsage(all))
 	return err
 }
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -12,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 )
 
 const chQueries = 22
@@ -20,6 +23,7 @@ const chQueries = 22
 type chPhase struct {
 	name               string
 	writers, analysts  int             // connections
+	analyst            string          // the user of the queries; empty means root
 	newOrders, latency float64         // a second; p99 in ms
 	queries            map[int]float64 // the mean time in ms of each query that ran
 	completed          int
@@ -28,7 +32,7 @@ type chPhase struct {
 }
 
 // measureCH runs the queries of the CH-benCHmark on the loaded tables, then beside its transactions, then the transactions alone,
-// and the queries again on the changed tables.
+// both with the queries in a low-priority resource group, and the queries again on the changed tables.
 func measureCH(ctx context.Context, o *options, w io.Writer, dir string) (err error) {
 	s, err := deploy(ctx, o, o.topology, dir, "oltp")
 	if err != nil {
@@ -43,7 +47,9 @@ func measureCH(ctx context.Context, o *options, w io.Writer, dir string) (err er
 		return err
 	}
 	phases := []*chPhase{{name: "queries alone", analysts: 1}, {name: "together", writers: mixedConnections, analysts: 1},
-		{name: "transactions alone", writers: mixedConnections}, {name: "queries alone, afterwards", analysts: 1}}
+		{name: "transactions alone", writers: mixedConnections},
+		{name: "together, queries at low priority", writers: mixedConnections, analysts: 1, analyst: "analyst"},
+		{name: "queries alone, afterwards", analysts: 1}}
 	for _, p := range phases {
 		if err := p.run(ctx, o, s, o.oltp.length); err != nil {
 			return fmt.Errorf("%s: %w", p.name, err)
@@ -69,10 +75,16 @@ func prepareCH(ctx context.Context, o *options, s *deployedEngine) error {
 	if _, err := command(ctx, runMax, o.goTPC, chArgs(o, s.server, 1, "prepare")...); err != nil {
 		return err
 	}
-	err := s.query(ctx, "ANALYZE TABLE customer, district, history, item, nation, new_order, order_line, orders, region, stock, "+
-		"supplier, warehouse")
+	for _, text := range []string{
+		"ANALYZE TABLE customer, district, history, item, nation, new_order, order_line, orders, region, stock, supplier, warehouse",
+		"CREATE RESOURCE GROUP report PRIORITY = LOW", "CREATE USER analyst RESOURCE GROUP report", "GRANT ALL ON oltp.* TO analyst",
+	} {
+		if err := s.query(ctx, text); err != nil {
+			return err
+		}
+	}
 	log.Printf("loaded and analyzed in %s", seconds(time.Since(begin)))
-	return err
+	return nil
 }
 
 func (p *chPhase) run(ctx context.Context, o *options, s *deployedEngine, length time.Duration, more ...string) (err error) {
@@ -80,13 +92,26 @@ func (p *chPhase) run(ctx context.Context, o *options, s *deployedEngine, length
 		return err
 	}
 	log.Print(p.name)
-	more = append(more, "--acThreads", strconv.Itoa(p.analysts), "--ignore-error", "--time", length.String())
+	more = append(more, "--ignore-error", "--time", length.String())
 	p.sources, err = s.cluster.observe(ctx, func() error {
-		out, err := command(ctx, length+runMax, o.goTPC, chArgs(o, s.server, p.writers, "run", more...)...)
-		if err != nil {
+		var clients errgroup.Group
+		var outputs [2][]byte
+		start := func(out *[]byte, writers, analysts int, user string) {
+			if writers+analysts == 0 {
+				return
+			}
+			args := append(chArgs(o, s.server, writers, "run", more...), "--acThreads", strconv.Itoa(analysts), "-U", user)
+			clients.Go(func() (err error) {
+				*out, err = command(ctx, length+runMax, o.goTPC, args...)
+				return err
+			})
+		}
+		start(&outputs[0], p.writers, 0, "root")
+		start(&outputs[1], 0, p.analysts, cmp.Or(p.analyst, "root"))
+		if err := clients.Wait(); err != nil {
 			return err
 		}
-		return p.parse(out)
+		return p.parse(slices.Concat(outputs[:]...))
 	})
 	return err
 }
@@ -129,7 +154,7 @@ func (p *chPhase) parse(out []byte) error {
 }
 
 func reportCH(o *options, phases []*chPhase) string {
-	alone, together, transactions, afterwards := phases[0], phases[1], phases[2], phases[3]
+	alone, together, transactions, prioritized, afterwards := phases[0], phases[1], phases[2], phases[3], phases[4]
 	number := func(value float64, digits int) string {
 		if value == 0 {
 			return "-"
@@ -161,8 +186,9 @@ func reportCH(o *options, phases []*chPhase) string {
 	}
 	line(fmt.Sprintf("the %d that ran in all phases", common), total)
 	return fmt.Sprintf("CH-benCHmark, %s, %d warehouses, %d connections for transactions and one for queries, %s a phase\n\n%s\n"+
-		"Together, transactions have %.2f of their throughput alone.\n\n%s\n", o.topology, o.oltp.warehouses[0], mixedConnections,
-		o.oltp.length, summary.String(), together.newOrders/transactions.newOrders, queries.String())
+		"Together, transactions have %.2f of their throughput alone, and %.2f with queries at low priority.\n\n%s\n",
+		o.topology, o.oltp.warehouses[0], mixedConnections, o.oltp.length, summary.String(),
+		together.newOrders/transactions.newOrders, prioritized.newOrders/transactions.newOrders, queries.String())
 }
 
 func chFailures(phases []*chPhase) string {

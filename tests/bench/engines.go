@@ -34,6 +34,18 @@ func newScreeEngine(o *options, database, dir string) (*screeEngine, error) {
 
 func (s *screeEngine) pids() []int { return []int{s.pid()} }
 
+func (s *screeEngine) members() (members []member) {
+	switch server := s.server.(type) {
+	case *process:
+		members = append(members, server.member())
+	case *deployment:
+		for _, p := range server.processes() {
+			members = append(members, p.member())
+		}
+	}
+	return members
+}
+
 func (s *screeEngine) start(ctx context.Context) (err error) {
 	if err := s.server.start(); err != nil {
 		return err
@@ -119,6 +131,10 @@ type duckDB struct {
 
 func (d *duckDB) name() string { return "DuckDB" }
 func (d *duckDB) pids() []int  { return []int{d.cmd.Process.Pid} }
+
+func (d *duckDB) members() []member {
+	return []member{{name: d.name(), data: d.file, pid: d.cmd.Process.Pid}}
+}
 
 func (d *duckDB) start(ctx context.Context) (err error) {
 	d.cmd = exec.Command(d.binary, "-file", d.file)

@@ -25,8 +25,8 @@ var querySetFiles embed.FS
 
 // querySets maps the values of -set to their constructors.
 var querySets = map[string]func(o *options) (*querySet, error){
-	"tpch": newTPCH, "reports": newReports, "tpcds": newTPCDS, "ssb": newSSB, "hits": newHits, "h2o": newH2O,
-	"events": newEvents,
+	"tpch": newTPCH, "reports": overTPCH("reports"), "heavy": overTPCH("heavy"), "tpcds": newTPCDS, "ssb": newSSB, "hits": newHits,
+	"h2o": newH2O, "events": newEvents,
 }
 
 func newTPCH(o *options) (*querySet, error) {
@@ -34,12 +34,14 @@ func newTPCH(o *options) (*querySet, error) {
 		write: func(files rowFiles) error { return files.generate(o.scale) }}, nil
 }
 
-// newReports returns additional queries over the TPC-H tables.
-func newReports(o *options) (s *querySet, err error) {
-	if s, err = newTPCH(o); err == nil {
-		s.queries, err = embeddedQueries("reports")
+// overTPCH returns the constructor of a set of embedded queries over the TPC-H tables.
+func overTPCH(name string) func(o *options) (*querySet, error) {
+	return func(o *options) (s *querySet, err error) {
+		if s, err = newTPCH(o); err == nil {
+			s.queries, err = embeddedQueries(name)
+		}
+		return s, err
 	}
-	return s, err
 }
 
 // newEmbeddedSet returns a query set whose schema and queries are embedded files.
