@@ -35,9 +35,11 @@ const (
 // memory, such as the block cache and memtables. GOGC and GOMEMLIMIT in the environment take precedence. It also starts a goroutine
 // that returns unused memory to the operating system when the process is idle.
 func paceGC(limit int64) *gcPacer {
-	go releaseWhenIdle(newHugePages(limit))
+	collected := make(chan struct{}, 1)
+	go releaseWhenIdle(newHugePages(limit), collected)
 	p := &gcPacer{
-		minGoal: uint64(min(minHeapGoal, limit/4)), limit: limit, runtimeLimit: limit,
+		collected: collected,
+		minGoal:   uint64(min(minHeapGoal, limit/4)), limit: limit, runtimeLimit: limit,
 		heap: []metrics.Sample{
 			{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/objects:bytes"}, {Name: "/memory/classes/heap/unused:bytes"},
 			{Name: "/memory/classes/heap/free:bytes"},
@@ -63,6 +65,7 @@ type gcPacer struct {
 	cacheCut                 int64                       // see onPressure
 	pressure                 atomic.Pointer[func(int64)] // see onPressure; may be nil
 	nextLimit                atomic.Int64                // see setLimit
+	collected                chan<- struct{}             // signals collections to releaseWhenIdle
 }
 
 // setLimit changes the memory limit of the process that the pacer works with, from the next collection on.
@@ -103,6 +106,10 @@ func (p *gcPacer) afterGC(*gcSentinel) {
 		(*f)(cut)
 	}
 	p.cacheCut = cut
+	select {
+	case p.collected <- struct{}{}:
+	default:
+	}
 	runtime.SetFinalizer(&gcSentinel{pacer: p}, p.afterGC)
 }
 
@@ -134,8 +141,9 @@ const (
 )
 
 // releaseWhenIdle returns memory to the operating system whenever the process is idle, and disables huge pages until it is busy
-// again. It never returns.
-func releaseWhenIdle(huge *hugePages) {
+// again. A collection shows that sooner than the next poll, by when the first queries would have filled the caches with small pages.
+// It never returns.
+func releaseWhenIdle(huge *hugePages, collected <-chan struct{}) {
 	heap := []metrics.Sample{
 		{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/objects:bytes"},
 		{Name: "/memory/classes/heap/free:bytes"}, {Name: "/memory/classes/heap/unused:bytes"},
@@ -144,7 +152,17 @@ func releaseWhenIdle(huge *hugePages) {
 		idle       idleDetector
 		releasedAt uint64 // cumulative allocation at the last release; 0 if the process has been busy since
 	)
-	for now := range time.Tick(idleEvery) {
+	for polls := time.Tick(idleEvery); ; {
+		var now time.Time
+		if releasedAt == 0 {
+			now = <-polls
+		} else {
+			select {
+			case now = <-polls:
+			case <-collected:
+				now = time.Now()
+			}
+		}
 		metrics.Read(heap)
 		live := heap[1].Value.Uint64()
 		held := heap[2].Value.Uint64() + heap[3].Value.Uint64() + heap[4].Value.Uint64()

@@ -22,7 +22,7 @@ type hugePages struct{ start, size uintptr }
 
 const (
 	// hugePagesMax limits the size of the range. It is address space only; pages that the heap does not use take no memory.
-	hugePagesMax = 2 << 30
+	hugePagesMax = 4 << 30
 	// collapseLimitMin is the memory limit from which a process can afford to have all of its program resident.
 	collapseLimitMin = 1 << 30
 	// collapseAfter keeps the reading of the program out of the start of the process.
