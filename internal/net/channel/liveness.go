@@ -16,6 +16,8 @@ import (
 	"google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
+
+	"github.com/scree-db/scree/internal/net/mux"
 )
 
 const (
@@ -326,7 +328,7 @@ func abort(conn net.Conn) {
 }
 
 func (p *livePeer) track(conn net.Conn) net.Conn {
-	c := &liveConn{Conn: conn, peer: p}
+	c := &liveConn{Conn: conn, direct: mux.Direct(conn), peer: p}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.conns[c] = true
@@ -351,7 +353,8 @@ func (p *livePeer) hear(c *liveConn) {
 // liveConn is a network connection that reports what arrives.
 type liveConn struct {
 	net.Conn
-	peer *livePeer
+	direct net.Conn // Conn, for reads and writes
+	peer   *livePeer
 
 	heard   atomic.Bool  // a byte has arrived
 	written atomic.Int64 // bytes
@@ -366,7 +369,7 @@ func (c *liveConn) reportSilence() {
 }
 
 func (c *liveConn) Write(b []byte) (int, error) {
-	n, err := c.Conn.Write(b)
+	n, err := c.direct.Write(b)
 	c.written.Add(int64(n))
 	return n, err
 }
@@ -387,7 +390,7 @@ func (c *liveConn) progresses() bool {
 }
 
 func (c *liveConn) Read(b []byte) (int, error) {
-	n, err := c.Conn.Read(b)
+	n, err := c.direct.Read(b)
 	if n > 0 {
 		c.heard.Store(true)
 		c.peer.hear(c)

@@ -15,6 +15,7 @@ import (
 type rawConn struct {
 	conn             syscall.RawConn
 	reading, writing transfer
+	waits            bool // a write waits until the kernel accepts at least one byte
 }
 
 // transfer is the state of the read or the write in progress.
@@ -26,7 +27,7 @@ type transfer struct {
 }
 
 // newRawConn returns nil unless conn is an open TCP connection.
-func newRawConn(conn net.Conn) *rawConn {
+func newRawConn(conn net.Conn, waits bool) *rawConn {
 	tcp, ok := conn.(*net.TCPConn)
 	if !ok {
 		return nil
@@ -35,14 +36,14 @@ func newRawConn(conn net.Conn) *rawConn {
 	if err != nil {
 		return nil
 	}
-	c := &rawConn{conn: sys}
+	c := &rawConn{conn: sys, waits: waits}
 	c.reading.call = func(fd uintptr) bool {
 		c.reading.try(syscall.SYS_READ, fd)
 		return c.reading.errno != syscall.EAGAIN
 	}
 	c.writing.call = func(fd uintptr) bool {
 		c.writing.try(syscall.SYS_WRITE, fd)
-		return true
+		return c.writing.errno != syscall.EAGAIN || !c.waits
 	}
 	return c
 }
@@ -70,8 +71,8 @@ func (c *rawConn) read(p []byte) (int, error) {
 	return t.n, nil
 }
 
-// tryWrite writes as much as the kernel accepts without waiting.
-func (c *rawConn) tryWrite(p []byte) (int, error) {
+// write writes as much as the kernel accepts at once.
+func (c *rawConn) write(p []byte) (int, error) {
 	t := &c.writing
 	t.buf = p
 	err := c.conn.Write(t.call)

@@ -96,6 +96,7 @@ func (d *dispatcher) ServerHandshake(tcp net.Conn) (net.Conn, credentials.AuthIn
 	}
 	replayed := &replayConn{conn, io.MultiReader(bytes.NewReader(first), conn)}
 	if string(first) != start {
+		sock.Conn = Direct(tcp)
 		return replayed, info, nil
 	}
 	r, err := http.ReadRequest(bufio.NewReader(io.LimitReader(replayed, bufferBytes)))
