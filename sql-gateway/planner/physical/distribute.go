@@ -152,6 +152,7 @@ type inGateway struct {
 type inStores struct {
 	cost, rows float64
 	isStage    bool // the plan runs in tasks instead of the requests of a scan
+	inOneStore bool // it is a scan that is too small to be spread over the stores
 	distribution
 	build func() *Reader
 }
@@ -273,7 +274,8 @@ func (d *distributor) scan(p *Scan, r *Reader) *inStores {
 		own.Child, own.Cols, own.Rows = p, p.Cols, p.Rows
 		return &own
 	}}
-	if col, _ := p.LeadingKey(); col != nil && (p.Rows >= d.MinRows(cost.SpreadRows) || d.bonus > 0) {
+	s.inOneStore = p.Rows < d.MinRows(cost.SpreadRows) && d.bonus == 0
+	if col, _ := p.LeadingKey(); col != nil && !s.inOneStore {
 		s.rangesOf, s.rangeCols = p, scalar.ColumnSet{col: true}
 	}
 	return s

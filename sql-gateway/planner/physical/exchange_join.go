@@ -83,7 +83,11 @@ func (d *distributor) mayBroadcast(j *Join, build *joinInput) bool {
 // broadcastJoin joins the probe side in s with a build side that the gateway sends to the stores.
 func (d *distributor) broadcastJoin(j *Join, s *inStores, probe, build *joinInput) *inStores {
 	byRange := !s.isStage && !j.NullAware && s.rangeKey(probe.keys) != nil && d.Enabled(optimization.RangeBroadcast)
-	work := build.gateway.cost + d.cluster.Broadcast(build.want.flow(build.rows, build.cols), byRange)
+	to := d.cluster
+	if s.inOneStore {
+		to.Stores = 1
+	}
+	work := build.gateway.cost + to.Broadcast(build.want.flow(build.rows, build.cols), byRange)
 	if s.isStage {
 		work += d.cluster.Join(s.rows, 0)
 	} else {
