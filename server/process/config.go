@@ -192,8 +192,7 @@ func DefaultConfig() Config {
 			RegionSplitSize: 256 << 20, RegionMaxSize: 384 << 20, SplitQPSThreshold: hotspot.DefaultCostMax,
 			ConsistencyCheckInterval: day, ConsistencyCheckRate: 4 << 20,
 		},
-		Coprocessor: coprocessorConfig{MemoryLimit: 1 << 30},
-		Columnar:    columnarConfig{Enabled: true, MinRows: 4 << 10, Followers: true},
+		Columnar: columnarConfig{Enabled: true, MinRows: 4 << 10, Followers: true},
 	}
 }
 
@@ -267,7 +266,9 @@ func (c *Config) Check() error {
 	within(&errs, "raft.consistency-check-interval", c.Raft.ConsistencyCheckInterval, 0, 365*day)
 	within(&errs, "raft.consistency-check-rate", c.Raft.ConsistencyCheckRate, 64<<10, 1<<40)
 	within(&errs, "coprocessor.concurrency", c.Coprocessor.Concurrency, 0, 1024)
-	within(&errs, "coprocessor.memory-limit", c.Coprocessor.MemoryLimit, 1<<20, 1<<62)
+	if c.Coprocessor.MemoryLimit != 0 {
+		within(&errs, "coprocessor.memory-limit", c.Coprocessor.MemoryLimit, 1<<20, 1<<62)
+	}
 	within(&errs, "columnar.min-rows", c.Columnar.MinRows, 1, math.MaxInt32)
 	within(&errs, "log.slow-threshold", c.Log.SlowThreshold, Duration(time.Millisecond), day)
 	within(&errs, "log.slow-query-file-size", c.Log.SlowQueryFileSize, 64<<10, 1<<40)

@@ -50,6 +50,7 @@ type memoryShares struct {
 	// queries is for the operators of all queries together. columns is for columnar replicas, which give way to the operators: the two never
 	// have more than the larger of both and a little.
 	queries, columns int64
+	request          int64 // the operators of one pushed query
 	blocks           int64 // block caches, which give way, too
 	memTables        int64 // memtables of all databases
 }
@@ -64,6 +65,9 @@ const ownBytes = 160 << 20
 // before it goes to files.
 const manyQueries = 80 << 20
 
+// requestMemoryMin is the least default of coprocessor.memory-limit. It leaves the request the reserve of a small process.
+const requestMemoryMin = 1 << 30
+
 // shares divides limit, as far as the configuration does not.
 func (c *Config) shares(limit int64) memoryShares {
 	percent := int64(25)
@@ -71,8 +75,10 @@ func (c *Config) shares(limit int64) memoryShares {
 		percent = 40
 	}
 	limit = max(limit-ownBytes, limit/2)
+	queries := cmp.Or(int64(c.QueryMemoryLimit), max(limit/100*percent, min(manyQueries, limit/2)))
 	return memoryShares{
-		queries: cmp.Or(int64(c.QueryMemoryLimit), max(limit/100*percent, min(manyQueries, limit/2))),
+		queries: queries,
+		request: cmp.Or(int64(c.Coprocessor.MemoryLimit), max(queries, requestMemoryMin)),
 		columns: cmp.Or(int64(c.Columnar.Cache), limit/2),
 		// The system's page cache has the same blocks compressed: so much memory of a large machine is better left to others.
 		blocks:    cmp.Or(int64(c.Storage.BlockCache), min(limit/8, max(limit/16, 256<<20))),

@@ -15,5 +15,10 @@ func TestMemoryShares(t *testing.T) {
 		require.LessOrEqual(t, max(m.queries, m.columns)+m.columns/8+m.blocks+m.memTables, limit/10*9, "limit of %d", limit)
 	}
 	c.QueryMemoryLimit, c.Columnar.Cache, c.Storage.BlockCache = 1, 2, 3
-	require.Equal(t, memoryShares{queries: 1, columns: 2, blocks: 3, memTables: c.shares(1 << 30).memTables}, c.shares(1<<30))
+	require.Equal(t, memoryShares{queries: 1, request: 1 << 30, columns: 2, blocks: 3, memTables: c.shares(1 << 30).memTables},
+		c.shares(1<<30))
+	c.QueryMemoryLimit = 5 << 30
+	require.EqualValues(t, 5<<30, c.shares(16<<30).request)
+	c.Coprocessor.MemoryLimit = 4
+	require.EqualValues(t, 4, c.shares(16<<30).request)
 }

@@ -143,7 +143,7 @@ func (o *online) apply(list setting.Overrides) {
 	o.cluster.Memory().SetLimit(now.queries)
 	o.cluster.SetLimits(node.Limits{
 		SnapshotRate: int64(c.Server.SnapIOMaxBytesPerSec), GCShare: c.Storage.gcShare(), Load: c.Raft.load(),
-		RequestMemory: int64(c.Coprocessor.MemoryLimit),
+		RequestMemory: now.request,
 		BlockCacheCut: max(start.blocks-now.blocks, 0), ColumnCacheCut: max(start.columns-now.columns, 0),
 	})
 }
@@ -168,7 +168,7 @@ func (o *online) inForce() overridden {
 	c := o.current
 	start, now := o.file.shares(o.startLimit), c.shares(o.limit)
 	c.Config = c.withoutSecrets()
-	c.MemoryLimit, c.QueryMemoryLimit = size(o.limit), size(now.queries)
+	c.MemoryLimit, c.QueryMemoryLimit, c.Coprocessor.MemoryLimit = size(o.limit), size(now.queries), size(now.request)
 	c.Storage.BlockCache, c.Columnar.Cache = size(min(start.blocks, now.blocks)), size(min(start.columns, now.columns))
 	c.Coprocessor.Concurrency = cmp.Or(c.Coprocessor.Concurrency, runtime.GOMAXPROCS(0))
 	c.PD.MaxMergeRegionSize = size(c.PD.driver(c.Raft.RegionMaxSize).MaxMergeRegionSize)

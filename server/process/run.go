@@ -227,7 +227,7 @@ func (c *Config) cluster(p Roles, build Build, limit int64, log *slog.Logger) no
 			Interval: time.Duration(c.Raft.ConsistencyCheckInterval), Rate: int64(c.Raft.ConsistencyCheckRate),
 		},
 		Coprocessor: coprocessor.Options{
-			Concurrency: c.Coprocessor.Concurrency, MemoryMax: int64(c.Coprocessor.MemoryLimit), Memory: executor.NewMemory(memory.queries),
+			Concurrency: c.Coprocessor.Concurrency, MemoryMax: memory.request, Memory: executor.NewMemory(memory.queries),
 			Columnar: replicas.Options{RowsMin: int64(c.Columnar.MinRows)},
 		},
 		Columns:   columnar.Options{CacheMax: memory.columns, DiskMax: int64(c.Columnar.Disk)},

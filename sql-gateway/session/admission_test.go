@@ -150,3 +150,15 @@ func TestRefusedStatementRunsAgain(t *testing.T) {
 	requireCode(t, value.CodeMemoryQuota, tryExec(t, tooLarge.Conn, fmt.Sprintf(hungryQuery, 100_000)))
 	require.Zero(t, a.srv.admission.Stats().Timeouts)
 }
+
+// A statement may use all the memory of a large gateway, until a quota is set.
+func TestDefaultQuotaFollowsQueryMemory(t *testing.T) {
+	for limit, want := range map[int64]int64{1 << 30: 2 << 30, 5 << 30: 5 << 30} {
+		cfg := serverOf(t).cfg
+		cfg.GatewayID, cfg.SlowLog.Path, cfg.Memory = fmt.Sprint(t.Name(), limit), "", executor.NewMemory(limit)
+		var quota int64
+		c := connect(t, startGateway(t, cfg))
+		require.NoError(t, c.Conn.QueryRowContext(t.Context(), "select @@tidb_mem_quota_query").Scan(&quota))
+		require.Equal(t, want, quota)
+	}
+}

@@ -276,6 +276,9 @@ func (s *Server) fixedVars() map[string]string {
 		"slow_query_log": onIf(s.cfg.SlowLog.Path != ""), "tidb_enable_slow_log": onIf(s.cfg.SlowLog.Path != ""),
 		"long_query_time": sysvar.FormatSeconds(s.stats.insight.SlowAfter()), "tidb_slow_log_threshold": strconv.FormatInt(s.stats.insight.SlowAfter().Milliseconds(), 10),
 	}
+	if limit := s.cfg.Memory.Limit(); limit > sysvar.MemQuotaDefault {
+		vars["tidb_mem_quota_query"] = strconv.FormatInt(limit, 10)
+	}
 	if s.cfg.Files != nil {
 		vars["secure_file_priv"] = s.cfg.Files.Dir()
 	}

@@ -11,6 +11,9 @@ import (
 // YearSeconds is the largest value of most limits in seconds.
 const YearSeconds = 31_536_000
 
+// MemQuotaDefault is the default of tidb_mem_quota_query, unless a gateway's queries have more memory.
+const MemQuotaDefault = 2 << 30
+
 // BroadcastRows and BroadcastBytes bound the build side of a join on the stores by default. It also has to fit in half of a query's memory.
 const (
 	BroadcastRows  = 1 << 24
@@ -153,7 +156,7 @@ var effective = []*Definition{
 	onOff("tidb_resource_control_strict_mode", "ON").only(Global),
 	onOff("tidb_wait_split_region_finish", "ON"),
 	number("tidb_wait_split_region_timeout", 300, 1, YearSeconds),
-	number("tidb_mem_quota_query", 2<<30, -1, maxInt63),
+	number("tidb_mem_quota_query", MemQuotaDefault, -1, maxInt63),
 	number("scree_memory_wait_timeout", 600, 0, YearSeconds),
 	onOff("tidb_opt_broadcast_join", "ON"),
 	onOff("tidb_opt_use_invisible_indexes", "OFF").only(Session),
