@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/storage"
+	"github.com/scree-db/scree/storage/engine"
 )
 
 // Large writes, which are applied by family and delete runs of locks as ranges, leave the same data on each replica as their
@@ -15,6 +16,9 @@ import (
 func TestLargeWritesKeepOrder(t *testing.T) {
 	const keys = 4000
 	g, rng := newSteppedGroup(t), rand.New(rand.NewPCG(5, 6))
+	data := g.steppers[1].s.data
+	reader := data.NewSnapshot() // keeps compactions from dropping tombstones
+	defer func() { require.NoError(t, reader.Close()) }()
 	families := []storage.CF{storage.CFLock, storage.CFWrite, storage.CFDefault}
 	model := map[storage.CF]map[string]string{storage.CFLock: {}, storage.CFWrite: {}, storage.CFDefault: {}}
 	var mods []storage.Modify
@@ -61,5 +65,8 @@ func TestLargeWritesKeepOrder(t *testing.T) {
 			}
 		}
 	}
-	require.Equal(t, 2, g.steppers[1].s.data.RangeDeletions())
+	require.NoError(t, data.Flush())
+	_, deletions, err := data.Deletions(storage.CFLock, nil, nil)
+	require.NoError(t, err)
+	require.InDelta(t, 2*engine.RangeWorth+50, deletions, 50, "two ranges, and at most 100 single keys")
 }

@@ -90,9 +90,14 @@ func (b *Batch) Delete(cf storage.CF, key []byte) {
 
 // DeleteRange removes the keys in [start, end); nil bounds are the family's ends.
 func (b *Batch) DeleteRange(cf storage.CF, start, end []byte) {
+	b.deleteRange(cf, start, end)
+	b.sampled.ranges++
+}
+
+// deleteRange is DeleteRange without the count for Engine.RangeDeletions.
+func (b *Batch) deleteRange(cf storage.CF, start, end []byte) {
 	lower, upper := familyBounds(cf, start, end)
 	b.keep(b.b.DeleteRange(lower, upper, nil))
-	b.sampled.ranges++
 	b.noteRange(cf, start, end, lower, upper)
 }
 

@@ -68,7 +68,7 @@ func (e *Engine) Deletions(cf storage.CF, start, end []byte) (entries, deletions
 }
 
 // RangeDeletions is the number of range deletions in memtables. The space of what they delete comes back only after they
-// are flushed.
+// are flushed. Those of Batch.DeleteLocks are not counted.
 func (e *Engine) RangeDeletions() int {
 	e.unflushed.mu.Lock()
 	defer e.unflushed.mu.Unlock()

@@ -11,6 +11,9 @@ import (
 // The commit of a large transaction deletes as many locks as it has keys. Each point tombstone would be inserted, flushed and
 // compacted, and every scan of the lock family would step over it and the lock below it until then. A run of adjacent locks is
 // therefore deleted by one range tombstone, which iterators skip with a seek.
+//
+// These tombstones do not count in Engine.RangeDeletions. Their locks are mostly in the memtable, so an early flush frees no disk
+// space. It would only start a compaction of all tables that the memtable overlaps.
 
 // lockRunMin is the number of adjacent locks from which a range tombstone is used. It is a variable for tests.
 var lockRunMin = 1024
@@ -32,7 +35,7 @@ func (b *Batch) DeleteLocks(keys [][]byte) {
 			b.Delete(storage.CFLock, key)
 		}
 		next = run[1]
-		b.DeleteRange(storage.CFLock, keys[run[0]], successor(keys[next-1]))
+		b.deleteRange(storage.CFLock, keys[run[0]], successor(keys[next-1]))
 	}
 	for _, key := range keys[next:] {
 		b.Delete(storage.CFLock, key)

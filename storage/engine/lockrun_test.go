@@ -27,7 +27,7 @@ func TestDeleteLocks(t *testing.T) {
 	some := func(percent int) [][]byte {
 		return slices.DeleteFunc(slices.Clone(all), func([]byte) bool { return rng.IntN(100) >= percent })
 	}
-	model, ranges := map[string]bool{}, 0
+	model, saved := map[string]bool{}, 0
 	for round := range 300 {
 		b := e.NewBatch()
 		for _, key := range some(70) {
@@ -42,13 +42,15 @@ func TestDeleteLocks(t *testing.T) {
 		if round%7 == 0 {
 			slices.Reverse(keys)
 		}
+		before := b.Count()
 		b.DeleteLocks(keys)
-		ranges += b.sampled.ranges
+		saved += len(keys) - (b.Count() - before)
 		for _, key := range keys {
 			delete(model, string(key))
 		}
 		require.NoError(t, b.Commit(false))
 		require.NoError(t, b.Close())
+		require.Zero(t, e.RangeDeletions(), "runs of locks must not cause a flush")
 		if round%50 == 0 {
 			require.NoError(t, e.Flush())
 		}
@@ -65,5 +67,5 @@ func TestDeleteLocks(t *testing.T) {
 			require.Equal(t, !model[string(key)], e.Absent(storage.CFLock, key))
 		}
 	}
-	require.Greater(t, ranges, 100)
+	require.Greater(t, saved, 100*lockRunMin)
 }
