@@ -142,9 +142,6 @@ func (src source) LogMoment(ctx context.Context) (binlog.Moment, error) {
 	return binlog.At(ctx, log, ts)
 }
 
-// Changes implements show.Source.
-func (src source) Changes() changes.Log { return src.e.s.srv.replication.changes }
-
 // LogWriter implements show.Source.
 func (src source) LogWriter() binlog.Source { return src.e.s.srv.replication.logSource() }
 

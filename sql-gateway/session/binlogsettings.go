@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"math"
 	"slices"
 	"strconv"
@@ -83,7 +84,12 @@ func (r *replication) isLogVar(name string) bool {
 }
 
 // logVar returns the value of gtid_purged or gtid_executed. gtid_executed is consistent with the session's snapshot.
-func (src source) logVar(ctx context.Context, name string) (string, error) {
+func (src source) logVar(ctx context.Context, name string) (_ string, err error) {
+	defer func() {
+		if stalled, ok := errors.AsType[*changes.StalledError](err); ok {
+			stalled.Cause = "" // every user may read these variables
+		}
+	}()
 	log := src.Changes()
 	if name == "gtid_purged" {
 		state, err := log.State(ctx)

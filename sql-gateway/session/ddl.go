@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -66,7 +67,7 @@ func (c schemaChange) Plan(query ast.ResultSetNode, star func(*ast.WildCardField
 	with.Star = star
 	p, err := e.optimize(with, query)
 	if err != nil {
-		return nil, err
+		return nil, cmp.Or(e.variableErr, err)
 	}
 	return p.Plan, nil
 }

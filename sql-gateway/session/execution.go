@@ -33,9 +33,11 @@ type execution struct {
 	s   *Session
 	ctx context.Context
 	// w writes the response to the client. It is nil if the statement is only planned, and for internal work.
-	w       *wire.Writer
-	m       *measurement
-	attempt int // starts at 1
+	w *wire.Writer
+	m *measurement
+	// variableErr is the reason why a system variable could not be read. The planner reports such a variable as unknown.
+	variableErr error
+	attempt     int // starts at 1
 	// admission is Session.admission at the start of the attempt.
 	admission *admissionState
 

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/datum"
@@ -39,11 +38,11 @@ func (f functions) SysVar(name string, global bool) (string, bool) {
 		return f.exchangeStores(), true
 	}
 	if f.e.s.srv.replication.isLogVar(name) {
-		val, err := source(f).logVar(f.e.ctx, name)
-		if err != nil {
-			f.e.s.warn("Error", mysql.ErrUnknown, err.Error())
+		var val string
+		if f.e.variableErr == nil {
+			val, f.e.variableErr = source(f).logVar(f.e.ctx, name)
 		}
-		return val, err == nil
+		return val, f.e.variableErr == nil
 	}
 	return f.e.s.sysVar(name, global)
 }

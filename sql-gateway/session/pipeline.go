@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -127,7 +128,7 @@ func (e *execution) runOrUndo() (res *result, err error) {
 		return err
 	})
 	if err != nil {
-		return nil, e.undo(err)
+		return nil, e.undo(cmp.Or(e.variableErr, err))
 	}
 	return res, nil
 }

@@ -98,6 +98,7 @@ type State struct {
 type Log interface {
 	// UUID identifies the log. It is generated when the log is created, and changes only if the log is reset.
 	UUID() [16]byte
+	// State waits until all earlier commits have reached the log. It fails with *StalledError if the log does not advance.
 	State(ctx context.Context) (State, error)
 	// Files lists the retained files, oldest first. The last one is being written.
 	Files(ctx context.Context) ([]File, error)

@@ -30,6 +30,8 @@ type checkpoint struct {
 	Expires uint64 `json:"expires"` // the timestamp at which the lease expires
 	// Revision is incremented by every write. It identifies a write whose commit outcome was undetermined.
 	Revision uint64 `json:"revision"`
+	// Failure is set while the writer's attempts to continue the log fail.
+	Failure failure `json:"failure,omitzero"`
 }
 
 // txnOrder is the sort key of a transaction in the log: its commit timestamp, then its start timestamp. Rows is set for the rows

@@ -71,6 +71,15 @@ func newFixture(t *testing.T, stores int) *fixture {
 
 // newFixtureVia returns a fixture whose gateway reaches the stores through via.
 func newFixtureVia(t *testing.T, stores int, via func(kvclient.Dialer) kvclient.Dialer) *fixture {
+	return startFixture(t, stores, via, false)
+}
+
+// newServingFixture returns a fixture whose gateway serves the log to its clients.
+func newServingFixture(t *testing.T) *fixture {
+	return startFixture(t, 1, func(d kvclient.Dialer) kvclient.Dialer { return d }, true)
+}
+
+func startFixture(t *testing.T, stores int, via func(kvclient.Dialer) kvclient.Dialer, serves bool) *fixture {
 	ctx := context.Background()
 	cluster, err := node.StartCluster(ctx, node.ClusterOptions{Dir: t.TempDir(), Stores: stores})
 	require.NoError(t, err)
@@ -84,10 +93,14 @@ func newFixtureVia(t *testing.T, stores int, via func(kvclient.Dialer) kvclient.
 	etcd, err := cluster.PD().Etcd()
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, etcd.Close()) })
-	server, err := session.NewServer(session.Config{
+	cfg := session.Config{
 		Addr: "127.0.0.1:0", Client: r.client, Version: "test",
 		SafePoints: cluster.PD(), Etcd: etcd, GatewayID: "test", Spill: cluster.Spill(),
-	})
+	}
+	if serves {
+		cfg.Changes = r.log
+	}
+	server, err := session.NewServer(cfg)
 	require.NoError(t, err)
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(ctx) }()

@@ -2,6 +2,7 @@ package changes
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -163,14 +164,20 @@ func (s *Store) UUID() [16]byte {
 	return s.uuid
 }
 
-// State implements Log. It waits until all earlier commits have reached the log, or ctx is done.
+// State implements Log.
 func (s *Store) State(ctx context.Context) (State, error) {
 	now, err := s.Client.TS(ctx)
 	if err != nil {
 		return State{}, err
 	}
-	c, err := s.await(ctx, func(c *checkpoint) bool { return c.TS >= now })
-	if err != nil {
+	detector, stalled := stallDetector{beginTS: now, begin: time.Now()}, error(nil)
+	c, err := s.await(ctx, func(c *checkpoint) bool {
+		if c.TS < now {
+			stalled = detector.check(c)
+		}
+		return c.TS >= now || stalled != nil
+	})
+	if err := cmp.Or(err, stalled); err != nil {
 		return State{}, err
 	}
 	return c.state(), nil

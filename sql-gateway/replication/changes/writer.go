@@ -100,6 +100,7 @@ func (s *Store) Run(ctx context.Context) {
 			if !failed {
 				s.Logger.Warn("cannot write the binary log; retrying", "err", err)
 			}
+			s.recordFailure(ctx, err)
 			w, wait = nil, time.Second
 		}
 		failed = err != nil && !errors.Is(err, coordination.ErrNotLeader) && !errors.Is(err, errMoved)
@@ -334,6 +335,9 @@ func (w *writer) commit(ctx context.Context, next checkpoint, put func(*kvclient
 		}
 		c := election.Grant(next, txn.StartTS())
 		c.Oldest, c.Revision = now.Oldest, now.Revision
+		if c.Failure = now.Failure; c.TS != now.TS || c.Next != now.Next {
+			c.Failure = failure{}
+		}
 		return c, put(txn, c)
 	})
 	if err != nil {
