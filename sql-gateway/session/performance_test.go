@@ -2,6 +2,7 @@ package session
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -176,4 +177,24 @@ func TestOpenTransactionIsActive(t *testing.T) {
 	do(t, c, "create table t (a int)", "begin", "insert into t values (1)")
 	defer do(t, c, "rollback")
 	require.Equal(t, []string{"ACTIVE"}, lines(t, c, "select trx_state from sys.session where conn_id = connection_id()"))
+}
+
+// INNODB_TRX has the transactions of all gateways, once each. Those of other users require PROCESS.
+func TestInnoDBTransactionsOfAllGateways(t *testing.T) {
+	parallel(t)
+	db, other := openAdmin(t, "trxone", "trxtwo"), secondGateway(t)
+	mustExec(t, db, "create user trxone, trxtwo")
+	begin := func(srv *Server, user string) string {
+		c := mustLogin(t, srv, user, "", "")
+		require.NoError(t, tryExec(t, c, "start transaction with consistent snapshot"))
+		return queryString(t, c, "select connection_id()")
+	}
+	ids := []string{begin(serverOf(t), "trxone"), begin(other, "trxone"), begin(other, "trxtwo")}
+	reader := mustLogin(t, serverOf(t), "trxone", "", "")
+	list := strings.Join(ids, ",")
+	query := "select group_concat(trx_mysql_thread_id order by field(trx_mysql_thread_id, " + list + ")) " +
+		"from information_schema.innodb_trx where trx_started <= now() + interval 1 second and trx_mysql_thread_id in (" + list + ")"
+	require.Equal(t, ids[0]+","+ids[1], queryString(t, reader, query))
+	mustExec(t, db, "grant process on *.* to trxone")
+	require.Equal(t, list, queryString(t, reader, query))
 }

@@ -69,7 +69,6 @@ var activityProducers = map[string]func(Source) ([]Row, error){
 	"TIDB_TRX":           transactions,
 	"MEMORY_USAGE":       memoryUsage,
 	"DEADLOCKS":          deadlocks,
-	"INNODB_TRX":         innodbTransactions,
 }
 
 // clusterPrefix begins the name of such a twin.

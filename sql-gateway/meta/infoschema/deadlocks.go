@@ -7,7 +7,6 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/deadlock"
 
-	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
@@ -32,24 +31,6 @@ func deadlocks(src Source) ([]Row, error) {
 			rows = append(rows, Row{d.ID, d.Time.In(src.Location()), int64(0), w.Txn, digest, text,
 				strings.ToUpper(hex.EncodeToString(w.Key)), formatKey(w.Key), w.WaitForTxn})
 		}
-	}
-	return rows, nil
-}
-
-// innodbTransactions returns this gateway's transactions as rows of INNODB_TRX. Columns that Scree does not track are NULL.
-func innodbTransactions(src Source) ([]Row, error) {
-	var rows []Row
-	for _, p := range src.Processes() {
-		if p.StartTS == 0 {
-			continue
-		}
-		state := "RUNNING"
-		if p.State == LockingState {
-			state = "LOCK WAIT"
-		}
-		row := make(Row, 25)
-		row[0], row[1], row[2], row[6], row[7] = p.StartTS, state, tso.Time(p.StartTS).In(src.Location()), p.ID, textOrNull(p.Info)
-		rows = append(rows, row)
 	}
 	return rows, nil
 }

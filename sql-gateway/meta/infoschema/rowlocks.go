@@ -9,7 +9,9 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -129,4 +131,29 @@ func threadsOf(ctx context.Context, src Source) (map[uint64]any, error) {
 		threads[unsigned(t[0])] = t[1]
 	}
 	return threads, err
+}
+
+// innodbTransactions returns the transactions of all gateways as rows of INNODB_TRX. Columns that Scree does not track are NULL.
+func innodbTransactions(ctx context.Context, t *schema.Table, src Source) ([]Row, error) {
+	var rows []Row
+	for _, p := range src.Processes() {
+		if p.StartTS == 0 {
+			continue
+		}
+		state := "RUNNING"
+		if p.State == LockingState {
+			state = "LOCK WAIT"
+		}
+		row := make(Row, 25)
+		row[0], row[1], row[2], row[6], row[7] = p.StartTS, state, tso.Time(p.StartTS).In(src.Location()), p.ID, textOrNull(p.Info)
+		rows = append(rows, row)
+	}
+	if src.ForPeer() {
+		return rows, nil
+	}
+	others, err := src.PeerRows(ctx, t)
+	if rows = append(rows, others...); err != nil || src.Access().Has(account.Process) {
+		return rows, err
+	}
+	return ownRows(ctx, src, rows, t.Column("trx_mysql_thread_id").Offset)
 }

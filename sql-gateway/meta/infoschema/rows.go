@@ -94,8 +94,11 @@ func Rows(ctx context.Context, t *schema.Table, src Source, filter schema.NameFi
 		}
 		return producer(ctx, src, c)
 	}
-	if t.Name == "DATA_LOCK_WAITS" {
+	switch t.Name {
+	case "DATA_LOCK_WAITS":
 		return dataLockWaits(ctx, src)
+	case "INNODB_TRX":
+		return innodbTransactions(ctx, t, src)
 	}
 	name, everywhere := strings.CutPrefix(t.Name, clusterPrefix)
 	producer := activityProducers[name]
