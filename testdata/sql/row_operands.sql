@@ -27,3 +27,47 @@ ERROR 1241
 ERROR 1241
 ERROR 1241
 ERROR 1242
+
+# In an IN with several rows, a number beside a string, ENUM or SET is compared as text. Other comparisons of rows use numbers.
+sql
+CREATE TABLE fields (id INT PRIMARY KEY, e ENUM('a', 'b', 'c'), d ENUM('3', '2', '1'), s SET('2', '1'), b BIT(8), v VARCHAR(9), KEY (v, id));
+INSERT INTO fields VALUES (1, 'b', '3', '2', 2, '02'), (2, 'a', '1', '1', 50, '2'), (3, NULL, NULL, NULL, NULL, NULL);
+SELECT id, (e, id) IN ((2, 1), (1, 2)), (e, id) NOT IN ((2, 1), (1, 2)), (e, id) IN ((2, 1), ('a', 2)), (e, id) IN ((2.0, 1), (NULL, 2)) FROM fields;
+SELECT id, (d, id) IN ((3, 1), (3, 2)), (d, 1) IN ((id - 1, 1), (9, 1)), ((d, 1), 1) IN (((3, 1), 1), ((9, 1), 1)) FROM fields;
+SELECT id, (s, id) IN ((2, 1), (2, 2)), (b, 1) IN ((2, 1), (9, 9)), ('2', 1) IN ((b, 1), (9, 9)), (2, 1) IN ((e, 1), (9, 9)) FROM fields;
+SELECT id, (e, id) IN ((2, 1)), (e, id) NOT IN ((2, 1)), (e, id) = (2, 1), (e, id) < (2, 1), (s, id) <=> (2, 2), (b, id) >= (2, 2) FROM fields;
+SELECT id FROM fields WHERE (v, id) IN ((2, 1), (2, 2));
+PREPARE p FROM 'SELECT id FROM fields WHERE (d, id) IN ((?, 1), (?, 2))';
+SET @a = 3, @b = 1;
+EXECUTE p USING @a, @a;
+EXECUTE p USING @b, @b;
+----
+OK, 0 rows affected
+OK, 3 rows affected
+1	0	1	0	0
+2	0	1	1	\N
+3	0	1	0	0
+1	1	0	1
+2	0	1	0
+3	0	\N	\N
+1	1	1	0	1
+2	0	0	1	0
+3	0	\N	\N	\N
+1	1	0	1	0	0	0
+2	0	1	0	1	1	1
+3	0	1	0	\N	0	\N
+2
+OK, 0 rows affected
+OK, 0 rows affected
+1
+2
+
+# In a table's definition, IN compares numbers, so that stored values stay valid.
+ours
+CREATE TABLE computed (e ENUM('a', 'b'), listed INT AS ((e, 1) IN ((2, 1), (9, 9))));
+INSERT INTO computed (e) VALUES ('b');
+SELECT listed FROM computed;
+----
+OK, 0 rows affected
+OK, 1 rows affected
+1

@@ -52,13 +52,20 @@ func (c *clause) in(n *ast.PatternInExpr) (*scalar.Expr, error) {
 	return c.b.Not(out)
 }
 
+// inRows builds the IN of a row. As in MySQL, a list of several rows is compared by the types of the left one: a number beside a
+// string, ENUM or SET becomes text. A list of one row is an equality. So are the lists in a table's definition, whose stored
+// results must remain valid.
 func (c *clause) inRows(left comparand, list []ast.ExprNode) (*scalar.Expr, error) {
+	equal := c.equalsField
+	if len(list) == 1 || c.b.inDefinition {
+		equal = func(l, r *scalar.Expr) (*scalar.Expr, error) { return c.b.Compare(scalar.CmpEQ, l, r) }
+	}
 	parts := make([]*scalar.Expr, len(list))
 	known := integerEqualities{}
 	for i, item := range list {
 		if row, ok := item.(*ast.RowExpr); ok && len(left.shape) == len(left.values) && isIntegerRow(row, len(left.values)) {
 			var err error
-			if parts[i], err = c.equalsIntegers(left.values, row, known); err != nil {
+			if parts[i], err = c.equalsIntegers(left.values, row, known, equal); err != nil {
 				return nil, err
 			}
 			continue
@@ -67,11 +74,25 @@ func (c *clause) inRows(left comparand, list []ast.ExprNode) (*scalar.Expr, erro
 		if err != nil {
 			return nil, err
 		}
-		if parts[i], err = c.b.CompareRows(scalar.CmpEQ, left.values, right); err != nil {
+		fields := make([]*scalar.Expr, len(right))
+		for k := range right {
+			if fields[k], err = equal(left.values[k], right[k]); err != nil {
+				return nil, err
+			}
+		}
+		parts[i] = scalar.JoinAnd(fields)
+	}
+	return scalar.JoinOr(parts), nil
+}
+
+// equalsField compares a field of the left row of an IN with one of a listed row.
+func (c *clause) equalsField(left, right *scalar.Expr) (_ *scalar.Expr, err error) {
+	if scalar.EvalOf(left.Type) == scalar.EvalString && scalar.IsNumeric(right.Type) && right.Type.Tp != column.TypeNull {
+		if right, err = c.b.AsText(right); err != nil {
 			return nil, err
 		}
 	}
-	return scalar.JoinOr(parts), nil
+	return c.b.Compare(scalar.CmpEQ, left, right)
 }
 
 // integerEqualities holds the comparisons of the fields of a row with integers, by position and integer. Long lists of composite
@@ -87,7 +108,9 @@ func isIntegerRow(row *ast.RowExpr, fields int) bool {
 }
 
 // equalsIntegers compares values with a row of integer literals. It binds only the comparisons that are not known yet.
-func (c *clause) equalsIntegers(values []*scalar.Expr, row *ast.RowExpr, known integerEqualities) (*scalar.Expr, error) {
+func (c *clause) equalsIntegers(
+	values []*scalar.Expr, row *ast.RowExpr, known integerEqualities, equal func(l, r *scalar.Expr) (*scalar.Expr, error),
+) (*scalar.Expr, error) {
 	parts := make([]*scalar.Expr, len(values))
 	for i, literal := range row.Values {
 		key := [2]int64{int64(i), literal.(*test_driver.ValueExpr).GetInt64()}
@@ -98,7 +121,7 @@ func (c *clause) equalsIntegers(values []*scalar.Expr, row *ast.RowExpr, known i
 		if err != nil {
 			return nil, err
 		}
-		if parts[i], err = c.b.Compare(scalar.CmpEQ, values[i], number); err != nil {
+		if parts[i], err = equal(values[i], number); err != nil {
 			return nil, err
 		}
 		known[key] = parts[i]
