@@ -275,3 +275,22 @@ OK, 1 rows affected
 00012	000012	0001.50	0000000001.5	12	1.50
 OK, 0 rows affected
 00001.50
+
+# A BIGINT keeps its display width in a view and in a copy of its table.
+sql
+CREATE TABLE padded (n BIGINT(7) ZEROFILL);
+INSERT INTO padded VALUES (42), (12345678901234);
+CREATE VIEW padded_view AS SELECT n FROM padded;
+CREATE TABLE padded_copy SELECT n FROM padded_view;
+SELECT CONCAT(n) FROM padded_copy ORDER BY n;
+SELECT CONCAT(column_type) FROM information_schema.columns WHERE table_schema = DATABASE() AND table_name LIKE 'padded%';
+----
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 0 rows affected
+OK, 2 rows affected
+0000042
+12345678901234
+bigint(7) unsigned zerofill
+bigint(7) unsigned zerofill
+bigint(7) unsigned zerofill

@@ -100,7 +100,7 @@ func (s *Statement) columnFor(f planner.Field) (*schema.Column, error) {
 		}
 		from := t.Column(f.OrigName)
 		if from != nil && !t.Virtual && from.Type.Tp == column.TypeLongLong && f.Type.Tp == column.TypeLongLong {
-			col.Type.Tp = column.TypeLongLong // a display width does not limit a column's values
+			col.Type.Tp, col.Type.Flen = column.TypeLongLong, from.Type.Flen // a display width does not limit a column's values
 		}
 		if from != nil && !t.Virtual && t.View == nil {
 			like := *from
