@@ -25,11 +25,14 @@ func (t *Tokenizer) phrase(text string) Query {
 			words = append(words, string(word))
 		}
 	})
+	if len(words) > 0 {
+		q.Words = " " + strings.Join(words, " ") + " "
+	}
 	if len(words) > 1 {
-		q.Text = "(^|" + separator + ")" + strings.Join(words, separator+"+") + "(" + separator + "|$)"
+		q.Text = "(^|" + Separator + ")" + strings.Join(words, Separator+"+") + "(" + Separator + "|$)"
 	}
 	return q
 }
 
-// separator is a regular expression that matches a character for which isWordRune is false.
-const separator = `[^\p{L}\p{N}\p{M}_]`
+// Separator is a regular expression that matches a character for which isWordRune is false.
+const Separator = `[^\p{L}\p{N}\p{M}_]`

@@ -22,8 +22,11 @@ const (
 // Query is an operand of a search: a word, a phrase or a group in parentheses.
 type Query struct {
 	Role  Role
-	Terms []Term  // terms of a word or phrase; words that are not indexed have none
-	Text  string  // for a multi-word phrase, a regular expression that rows must match
+	Terms []Term // terms of a word or phrase; words that are not indexed have none
+	Text  string // for a multi-word phrase, a regular expression that rows must match
+	// Words is the word or phrase as it appears in a text in which a space replaces each run of Separator, and which begins and
+	// ends with one. It is set in boolean mode with the default parser, if there are Terms.
+	Words string
 	Group []Query // operands of a parenthesized group or of the whole search
 }
 
@@ -170,8 +173,10 @@ func (t *Tokenizer) word(word string, prefix bool) Query {
 		return Query{Terms: []Term{{Key: t.key([]byte(word)), Prefix: true}}}
 	case t.ngram:
 		return t.phrase(word)
-	case prefix || t.indexed([]byte(word)):
-		return Query{Terms: []Term{{Key: t.key([]byte(word)), Prefix: prefix}}}
+	case prefix:
+		return Query{Terms: []Term{{Key: t.key([]byte(word)), Prefix: true}}, Words: " " + word}
+	case t.indexed([]byte(word)):
+		return Query{Terms: []Term{{Key: t.key([]byte(word))}}, Words: " " + word + " "}
 	}
 	return Query{}
 }

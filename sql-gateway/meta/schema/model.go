@@ -74,8 +74,8 @@ type Table struct {
 	TTL *TTL `json:"ttl,omitempty"`
 	// Placement names the table's placement policy; empty: it has none.
 	Placement string `json:"placement,omitempty"`
-	// Engine is the engine other than InnoDB that the definition names, in lower case. It has no effect here, but describes the
-	// table at a replication source.
+	// Engine is the engine other than InnoDB that the definition names, in lower case. It describes the table at a
+	// replication source. Here it only decides whether MATCH needs an index.
 	Engine string `json:"engine,omitempty"`
 	// Deferred are indexes that DISABLE KEYS has put off: they have no entries, and nobody knows of them.
 	Deferred []*Index `json:"deferred,omitempty"`

@@ -2,6 +2,7 @@ package bind
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -89,17 +90,17 @@ func (c *clause) rank(n *ast.MatchAgainst) (*scalar.Expr, error) {
 
 // searchID identifies a search within a query block.
 type searchID struct {
-	src   *source
-	index *schema.FulltextIndex
-	text  string
-	mode  ast.FulltextSearchModifier
+	src     *source
+	columns string // their offsets in ascending order
+	text    string
+	mode    ast.FulltextSearchModifier
 }
 
 // search is the state of one MATCH ... AGAINST while it is built.
 type search struct {
 	*clause
 	src     *source
-	index   *schema.FulltextIndex
+	index   *schema.FulltextIndex // nil if the columns are scanned
 	id      searchID
 	columns []*scalar.Expr // the searched columns
 	query   fulltext.Query
@@ -123,7 +124,8 @@ func (c *clause) search(n *ast.MatchAgainst) (*search, error) {
 		s.src, offsets = src, append(offsets, off)
 		s.columns = append(s.columns, scalar.Ref(src.scan.ColumnAt(off)))
 	}
-	if s.index = s.src.table.FulltextOn(offsets); s.index == nil {
+	s.id = searchID{src: s.src, columns: fmt.Sprint(slices.Sorted(slices.Values(offsets))), mode: n.Modifier}
+	if s.index = s.src.table.FulltextOn(offsets); s.index == nil && !s.mayScan() {
 		return nil, sqlerr.New(mysql.ErrFtMatchingKeyNotFound)
 	}
 	s.expands = n.Modifier.WithQueryExpansion()
@@ -167,12 +169,16 @@ func (s *search) parse(n *ast.MatchAgainst) (q fulltext.Query, err error) {
 	if against, err = s.b.As(against, scalar.EvalString); err != nil {
 		return q, err
 	}
-	t, err := fulltext.NewTokenizer(s.index.Collate(s.src.table), s.index.Parser)
+	var parser string
+	if s.index != nil {
+		parser = s.index.Parser
+	}
+	t, err := fulltext.NewTokenizer(s.columns[0].Type.Collate, parser)
 	if err != nil {
 		return q, err
 	}
 	text := string(against.Value().Bytes())
-	s.id = searchID{s.src, s.index, text, n.Modifier}
+	s.id.text = text
 	if !n.Modifier.IsBooleanMode() {
 		return t.Natural(text), nil
 	}

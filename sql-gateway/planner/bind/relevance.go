@@ -19,6 +19,9 @@ func (s *search) build() (*scalar.Expr, error) {
 	if len(s.terms) == 0 {
 		return scalar.Const(datum.Datum{}, scalar.RealType()), nil
 	}
+	if s.index == nil {
+		return s.scanRank()
+	}
 	if s.expands {
 		return s.expand()
 	}
@@ -173,8 +176,12 @@ func (s *search) squaredIDF(rowsWithTerm *scalar.Expr) (*scalar.Expr, error) {
 // operands and no excluded one. If no operand is required, it must have one of the optional ones.
 func (s *search) group(list []fulltext.Query) (rank, found *scalar.Expr, err error) {
 	var required, optional, all []*scalar.Expr
+	operand := s.operand
+	if s.index == nil {
+		operand = s.scannedOperands(list)
+	}
 	for _, q := range list {
-		r, f, err := s.operand(q)
+		r, f, err := operand(q)
 		if err != nil {
 			return nil, nil, err
 		}
