@@ -149,8 +149,8 @@ var rejectedExamples = map[string]string{
 	"MatchAgainst":              "SELECT MATCH (a) AGAINST ('x') FROM t",
 	"PartitionMethod": "CREATE TABLE r (a INT) PARTITION BY SYSTEM_TIME LIMIT 9 " +
 		"(PARTITION p0 HISTORY, PARTITION p1 CURRENT)",
-	"PartitionOptions": "CREATE TABLE r (a INT, b INT) PARTITION BY RANGE (a) " +
-		"SUBPARTITION BY HASH (b) (PARTITION p VALUES LESS THAN (1))",
+	"PartitionOptions": "CREATE TABLE r (a INT) PARTITION BY RANGE (a) " +
+		"INTERVAL (10) FIRST PARTITION LESS THAN (10) LAST PARTITION LESS THAN (30)",
 	"SelectIntoOption": "SELECT * FROM t INTO OUTFILE '/t.csv'",
 	"ShowStmt":         "SHOW BINDINGS",
 	"TableOption":      "CREATE TABLE r (a INT) UNION = (t)",

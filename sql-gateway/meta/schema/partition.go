@@ -39,6 +39,8 @@ type Partitioning struct {
 	// Linear is true for LINEAR HASH and LINEAR KEY, which use the low bits of the hash instead of a remainder.
 	Linear     bool         `json:"linear,omitempty"`
 	Partitions []*Partition `json:"partitions"`
+	// Sub is the SUBPARTITION BY clause, or nil.
+	Sub *Subpartitioning `json:"sub,omitempty"`
 
 	// compiled caches the partitionKeys, and typed caches the planner's result (see Memo). Both are nil in a draft.
 	compiled, typed *memo
@@ -53,6 +55,8 @@ type Partition struct {
 	Placement string `json:"placement,omitempty"`
 	// Values holds the exclusive upper bound of a RANGE partition, or the values of a LIST partition.
 	Values []PartitionValues `json:"values,omitempty"`
+	// Sub lists the subpartitions if the partition's definition does.
+	Sub []Subpartition `json:"sub,omitempty"`
 }
 
 // PartitionValues is a tuple with one value per partitioning column, or the single value of the partitioning function.

@@ -147,9 +147,7 @@ func (a *Alteration) dropPartitions(spec *ast.AlterTableSpec) error {
 
 func (a *Alteration) truncatePartitions(spec *ast.AlterTableSpec) error {
 	p := a.Table.Partitioning
-	indexes, err := p.indexesOf(spec.PartitionNames, func(name string) error {
-		return NewError(mysql.ErrUnknownPartition, name, a.Table.Name)
-	})
+	indexes, err := p.indexesOf(spec.PartitionNames, a.Table.errUnknownPartition)
 	if err != nil {
 		return err
 	}
@@ -256,9 +254,7 @@ func (a *Alteration) rebuildPartitions(spec *ast.AlterTableSpec) error {
 // setPartitionPolicy sets the placement policy of partitions. The parser accepts no other option in this clause.
 func (a *Alteration) setPartitionPolicy(spec *ast.AlterTableSpec) error {
 	p := a.Table.Partitioning
-	indexes, err := p.indexesOf(spec.PartitionNames, func(name string) error {
-		return NewError(mysql.ErrUnknownPartition, name, a.Table.Name)
-	})
+	indexes, err := p.indexesOf(spec.PartitionNames, a.Table.errUnknownPartition)
 	if err != nil {
 		return err
 	}
@@ -295,6 +291,9 @@ func (a *Alteration) checkPartitionColumnChanges(old *Table, followsRenames bool
 	if was == nil || is == nil || a.Moves {
 		return nil
 	}
+	if err := a.checkSubpartitionColumnsKept(old); err != nil {
+		return err
+	}
 	for _, off := range old.PartitionColumns() {
 		col := old.Columns[off]
 		i := slices.IndexFunc(a.Table.Columns, func(c *Column) bool { return c.ID == col.ID })
@@ -321,7 +320,9 @@ func CheckExchange(t, other *Table, partition string) error {
 	case t.Partitioning == nil:
 		return NewError(mysql.ErrPartitionMgmtOnNonpartitioned)
 	case t.Partitioning.Find(partition) < 0:
-		return NewError(mysql.ErrUnknownPartition, partition, t.Name)
+		return t.errUnknownPartition(partition)
+	case t.Partitioning.Sub != nil:
+		return NewError(mysql.ErrPartitionInsteadOfSubpartition)
 	case other.Partitioning != nil:
 		return NewError(mysql.ErrPartitionExchangePartTable, other.Name)
 	case other.InForeignKey():

@@ -30,6 +30,11 @@ func (b *tableBuilder) partitionBy(opts *ast.PartitionOptions) error {
 	if err := b.partitionMethod(&opts.PartitionMethod); err != nil {
 		return err
 	}
+	if opts.Sub != nil {
+		if err := b.subpartitionBy(opts.Sub); err != nil {
+			return err
+		}
+	}
 	if len(opts.Definitions) == 0 {
 		p.Counted = true
 		p.Partitions = countedPartitions(0, int(max(opts.Num, 1)))
@@ -42,8 +47,6 @@ func (b *tableBuilder) partitionBy(opts *ast.PartitionOptions) error {
 
 func checkPartitioningSupported(opts *ast.PartitionOptions) error {
 	switch {
-	case opts.Sub != nil:
-		return NotSupported("subpartitions")
 	case opts.Interval != nil:
 		return NotSupported("INTERVAL partitioning")
 	case opts.Tp == ast.PartitionTypeSystemTime:
@@ -127,9 +130,6 @@ func (t *Table) resolveImplicitKey() error {
 func (b *tableBuilder) definePartitions(defs []*ast.PartitionDefinition) ([]*Partition, error) {
 	out := make([]*Partition, len(defs))
 	for i, def := range defs {
-		if len(def.Sub) > 0 {
-			return nil, NotSupported("subpartitions")
-		}
 		if err := CheckNameOr(def.Name.O, mysql.ErrWrongPartitionName); err != nil {
 			return nil, err
 		}
@@ -148,6 +148,9 @@ func (b *tableBuilder) definePartitions(defs []*ast.PartitionDefinition) ([]*Par
 		}
 		var err error
 		if p.Values, err = b.partitionValues(def); err != nil {
+			return nil, err
+		}
+		if p.Sub, err = b.defineSubpartitions(def.Sub); err != nil {
 			return nil, err
 		}
 		out[i] = p
@@ -262,15 +265,23 @@ func (t *Table) checkPartitioning() error {
 	if err := t.resolveImplicitKey(); err != nil {
 		return err
 	}
+	if err := t.checkPartitionColumns(); err != nil {
+		return err
+	}
+	if err := t.checkPartitions(); err != nil {
+		return err
+	}
+	return t.checkSubpartitions()
+}
+
+// checkPartitionColumns checks the types of the partitioning columns, and that all unique indexes have them.
+func (t *Table) checkPartitionColumns() error {
 	for _, off := range t.PartitionColumns() {
 		if err := t.checkPartitionColumn(t.Columns[off]); err != nil {
 			return err
 		}
 	}
-	if err := t.checkPartitionKeys(); err != nil {
-		return err
-	}
-	return t.checkPartitions()
+	return t.checkPartitionKeys()
 }
 
 // errPartitionedForeignKey returns ER_FOREIGN_KEY_ON_PARTITIONED with MySQL 8's message.

@@ -27,6 +27,7 @@ func (t *Table) partitioningText() string {
 	default:
 		fmt.Fprintf(&b, "\n/*!50100 PARTITION BY %s (%s)", p.MethodText(), t.PartitionExpression())
 	}
+	b.WriteString(t.subpartitioningText())
 	switch {
 	case !p.Counted:
 		for i := range p.Partitions {
@@ -75,6 +76,9 @@ func (t *Table) partitionText(i int) string {
 	}
 	if p.Placement != "" { // comments do not nest
 		text += " */" + policyText(p.Placement) + " /*!50100"
+	}
+	if t.Partitioning.listsSubpartitions() {
+		return text + t.Partitioning.subpartitionsText(p)
 	}
 	return text + " ENGINE = InnoDB"
 }

@@ -55,6 +55,7 @@ var properties = []property{
 	{name: WasmProperty, has: func(*Table) bool { return false }, unguarded: true},        // of routines
 	{name: DescendingProperty, has: (*Table).HasDescendingIndex},
 	{name: UnloggedProperty, has: func(*Table) bool { return false }, unguarded: true}, // of transactions
+	{name: "subpartitions", has: func(t *Table) bool { return t.Partitioning != nil && t.Partitioning.Sub != nil }},
 }
 
 // UnloggedProperty is supported by gateways that omit transactions from the binary log.

@@ -292,7 +292,8 @@ func (d *tableDiff) partitions(c *partitionChanges) string {
 		return d.fresh.partitioningText()
 	}
 	oldTexts, freshTexts := d.old.partitionTexts(), d.fresh.partitionTexts()
-	sameMethod := was.MethodText() == is.MethodText() && d.old.PartitionExpression() == d.fresh.PartitionExpression()
+	sameMethod := was.MethodText() == is.MethodText() && d.old.PartitionExpression() == d.fresh.PartitionExpression() &&
+		d.old.subpartitioningText() == d.fresh.subpartitioningText()
 	if sameMethod && slices.Equal(oldTexts, freshTexts) && len(c.Emptied) == 0 {
 		return ""
 	}

@@ -65,6 +65,9 @@ func SelectPartitions(t *schema.Table, names []ast.CIStr) ([]bool, error) {
 	for _, name := range names {
 		at := t.Partitioning.Find(name.O)
 		if at < 0 {
+			if err := t.Partitioning.RefuseSubpartition(name.O); err != nil {
+				return nil, err
+			}
 			return nil, sqlerr.New(mysql.ErrUnknownPartition, name.O, t.Name)
 		}
 		out[at] = true
