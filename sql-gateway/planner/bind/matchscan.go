@@ -17,7 +17,8 @@ func (s *search) mayScan() bool {
 	engine := s.src.table.Engine
 	return (engine == "myisam" || engine == "aria") && s.id.mode.IsBooleanMode() &&
 		!slices.ContainsFunc(s.columns, func(c *scalar.Expr) bool {
-			return scalar.EvalOf(c.Type) != scalar.EvalString || scalar.IsBinaryString(c.Type) || c.Type.Collate != s.columns[0].Type.Collate
+			return scalar.EvalOf(c.Type) != scalar.EvalString || scalar.IsBinaryString(c.Type) ||
+				c.Type.Collate != s.columns[0].Type.Collate
 		})
 }
 
