@@ -17,8 +17,8 @@ import (
 
 // waitingStatements wait for the log's writer.
 var waitingStatements = []string{
-	"SHOW BINARY LOG STATUS", "SHOW BINLOG EVENTS", "SELECT @@gtid_executed", "SELECT @@global.gtid_purged", "SET @a = @@gtid_executed",
-	"CREATE TABLE copied SELECT @@gtid_executed AS g",
+	"SHOW BINARY LOG STATUS", "SHOW BINLOG EVENTS", "SELECT @@gtid_executed", "SELECT @@global.gtid_purged",
+	"SET @a = @@gtid_executed", "CREATE TABLE copied SELECT @@gtid_executed AS g",
 }
 
 // failingSizer fails while broken is set.
