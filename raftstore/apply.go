@@ -40,7 +40,7 @@ func (l *applyLoop) applyEntries(a *applier, t *applyTask) error {
 		if outcome == nil && h.isCheckpoint() {
 			l.checkpoint = a.p
 		}
-		if l.fencing || l.checkpoint != nil || l.batch.Len() > batchBytesMax && i+1 < len(t.entries) {
+		if l.fencing || l.checkpoint != nil || l.ingesting != nil || l.batch.Len() > batchBytesMax && i+1 < len(t.entries) {
 			if err := l.commit(); err != nil {
 				return err
 			}

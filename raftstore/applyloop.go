@@ -33,9 +33,11 @@ type applyLoop struct {
 	applied []appliedWrite // in the batch
 	// checkpoint is the region whose last entry in the batch is a checkpoint, or nil.
 	checkpoint *peer
-	scratch    []byte
-	shown      bool // the writes of this turn, to the observer
-	fencing    bool // merger.endings is held until the batch is committed
+	// ingesting is the region whose only entry in the batch has SSTables, or nil.
+	ingesting *peer
+	scratch   []byte
+	shown     bool // the writes of this turn, to the observer
+	fencing   bool // merger.endings is held until the batch is committed
 }
 
 // applyTask is work for one region, in the order of its log.
@@ -246,11 +248,9 @@ func (l *applyLoop) commit() error {
 		return nil
 	}
 	for _, p := range l.dirty {
-		if p.gone {
-			continue
+		if !p.gone && p != l.ingesting {
+			l.putApplied(p)
 		}
-		l.scratch = encodeApplied(l.scratch[:0], p.at)
-		l.batch.Put(cfLocal, appliedKey(p.regionID), l.scratch)
 	}
 	begin := l.store.clock.Now()
 	if err := l.store.disk.deleteObserved(l.erased, func() error { return l.batch.Commit(false) }); err != nil {
@@ -265,8 +265,17 @@ func (l *applyLoop) commit() error {
 	clear(l.erased)
 	l.erased = l.erased[:0]
 	l.resetBatch()
+	if err := l.finishIngest(); err != nil {
+		return err
+	}
 	l.publish()
 	return nil
+}
+
+// putApplied adds a region's applied index to the batch.
+func (l *applyLoop) putApplied(p *peer) {
+	l.scratch = encodeApplied(l.scratch[:0], p.at)
+	l.batch.Put(cfLocal, appliedKey(p.regionID), l.scratch)
 }
 
 // allRecords are removals of what regions have in CFWrite.

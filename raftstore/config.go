@@ -203,7 +203,8 @@ type Observer interface {
 	// loop, so they may wait for the disk only rarely. removals are the caller's again after the second call.
 	OnErase(removals []storage.Modify) (erased func())
 	// OnApplied is called for each write that is applied here, in the order of the region's log: after snapshots have it, and before
-	// it is acknowledged or any read that must see it is served. It must not wait. w is valid only during the call.
+	// it is acknowledged or any read that must see it is served. It must not wait, except for the disk after an ingestion,
+	// which is reported again if the store crashes before the call returns. w is valid only during the call.
 	OnApplied(w storage.AppliedWrite)
 	// OnLoss is called when this store does not lead a region any more, or after a split leads less of its keys: left is what
 	// it may lead still, nil for nothing. By then reads and writes of the rest are refused. It must not wait.

@@ -192,7 +192,20 @@ func (l *applyLoop) applyIngest(a *applier, index uint64, body []byte) error {
 		}
 	}
 	l.noteApplied(a, in.tables, in.changes)
+	l.ingesting = a.p
 	return l.applyWrite(a, in.changes)
+}
+
+// finishIngest writes the applied index of an ingest entry, after the observer has seen the entry. A crash before that replays the
+// entry, so the observer cannot miss it.
+func (l *applyLoop) finishIngest() error {
+	if l.ingesting == nil {
+		return nil
+	}
+	l.putApplied(l.ingesting)
+	l.ingesting = nil
+	defer l.batch.Reset()
+	return l.batch.Commit(false)
 }
 
 // startIngest ingests the SSTables of a task's first entry in the background, because that writes and syncs files. The region's

@@ -21,6 +21,8 @@ type logWrite struct {
 	events  int  // that were taken since the last one
 	waiting []delivery
 	held    []applyTask // what may take effect once the batch is durable, see peer.toApply
+	// synced, if not nil, is closed once the batch is durable.
+	synced chan struct{}
 }
 
 // delivery is messages of a peer that wait for a sync.
@@ -119,6 +121,9 @@ func (l *writeLoop) commit() error {
 // onSynced delivers what has waited for a batch that is durable now. Batches come in the order of their start.
 func (l *writeLoop) onSynced(w *logWrite) {
 	l.inFlight = append(l.inFlight[:0], l.inFlight[1:]...)
+	if w.synced != nil {
+		close(w.synced)
+	}
 	release(w.held)
 	l.deliverAll(w.waiting)
 	clear(w.waiting)

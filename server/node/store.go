@@ -277,6 +277,7 @@ func (s *Store) openColumns(context.Context) error {
 	s.columnFiles = s.opts.Keys.FS(s.opts.FS)
 	o.FS, o.Dir, o.Logger = s.columnFiles, filepath.Join(s.opts.Dir, "columns"), s.log
 	o.NewDecoder, o.Flush, o.Get = coprocessor.NewColumnDecoder, s.data.AsyncFlush, s.data.Get
+	o.Sync = func() error { return s.raft.SyncCommitted() } // no base is built before raft is open
 	o.DiskReserve, o.Discard = columnsReserve*s.diskReserve(), s.opts.NoColumns
 	var err error
 	if s.columns, err = columnar.Open(o); err != nil {

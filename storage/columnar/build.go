@@ -113,6 +113,7 @@ func (b *Build) install(event *uint64, segments ...*segment) error {
 		}
 	}
 	*event++
+	s.list.builds++
 	b.doom()
 	s.shed()
 	return nil

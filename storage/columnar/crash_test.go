@@ -178,3 +178,23 @@ func TestMergeFlushesIngestedRows(t *testing.T) {
 	require.NoError(t, f.merge(tableStart, tableEnd, f.clock))
 	require.Equal(t, 1, flushes)
 }
+
+// A new base is listed only after Options.Sync has succeeded. Other changes of the list need no sync.
+func TestBasesAreListedAfterSync(t *testing.T) {
+	f, fs, crash := newSavedTable(t)
+	var events []string
+	var failure error
+	f.s.opts.Sync = func() error { events = append(events, "sync"); return failure }
+	fs.beforeRename = func() { events = append(events, "list") }
+	f.remove(f.deleteForCollection(1, f.clock))
+	require.NoError(t, f.merge(tableStart, intKey(5), f.clock))
+	f.s.Save()
+	require.Equal(t, []string{"list", "sync", "list"}, events)
+
+	failure = errors.New("disk failed")
+	f.put(6, 7, "second")
+	require.NoError(t, f.merge(intKey(5), intKey(10), f.clock))
+	f.s.Save()
+	crash()
+	require.Empty(t, f.s.Segments(nil, nil))
+}

@@ -27,12 +27,12 @@ import (
 //	a record above T is removed (garbage collection)     Erasing first saves a list that says so, once for each base
 //	a range is erased (raft snapshot, removed or         Erasing first saves a list without the range
 //	salvaged replica, range deletion)
-//	a version at or below T is ingested                  Applied saves a list without the segment, before the acknowledgement
+//	a version at or below T is ingested                  Applied saves a list without the segment; raft repeats the
+//	                                                     ingestion after a crash until Applied has returned
+//	an unsafe recovery discards a commit of a base       Options.Sync precedes the list, so raft notices and erases the replica
 //
 // Commits add records above T. Splits and merges of regions change no records. The row store may lose its unflushed changes in a
-// crash, but a segment is attached from a linearizable snapshot, and so only after raft has applied them again. Two races
-// remain, which Verify detects: the row store flushes an ingestion below T before Applied has saved the list, or an unsafe recovery
-// discards a commit that was in a listed base before it was in this store's raft log.
+// crash, but a segment is attached from a linearizable snapshot, and so only after raft has applied them again.
 const (
 	listName     = "segments" + fileSuffix
 	listTempName = "segments-next" + fileSuffix // temporary name while the list is written
@@ -43,6 +43,8 @@ type listState struct {
 	writing sync.Mutex // held while the file is written; acquired before Store.mu
 	changes uint64     // counts changes to the set of live segments
 	written uint64     // value of changes that the file reflects
+	// builds counts the builds that have installed segments. synced is its value before the last Options.Sync; writing guards it.
+	builds, synced uint64
 	// intact has the intact ranges of the file, and pending those of the list that is being written. Their segments may have been
 	// dropped or replaced since.
 	intact, pending intactRanges
@@ -103,10 +105,10 @@ func (s *Store) Save() {
 // replaceList writes the list, or else deletes it. It fails if the previous list may still be on disk.
 func (s *Store) replaceList() error {
 	s.mu.Lock()
-	list, changes := s.captureList(), s.list.changes
+	list, changes, builds := s.captureList(), s.list.changes, s.list.builds
 	s.list.pending = s.intactRanges()
 	s.mu.Unlock()
-	err := s.writeList(list)
+	err := s.syncAndWrite(list, builds)
 	if err != nil {
 		s.log.Warn("cannot save the list of columnar segments", "err", err)
 		if err := s.removeList(); err != nil {
@@ -140,7 +142,7 @@ func (s *Store) saveFinal() {
 		s.mu.Unlock()
 		return
 	}
-	list := s.captureList()
+	list, builds := s.captureList(), s.list.builds
 	s.closed = true
 	for _, g := range s.segments {
 		for _, f := range g.files {
@@ -148,7 +150,7 @@ func (s *Store) saveFinal() {
 		}
 	}
 	s.mu.Unlock()
-	if err := s.writeList(list); err != nil {
+	if err := s.syncAndWrite(list, builds); err != nil {
 		s.log.Warn("cannot save the list of columnar segments", "err", err)
 	}
 }
@@ -170,6 +172,17 @@ func (s *Store) captureList() segmentList {
 		list.Segments = append(list.Segments, entry)
 	}
 	return list
+}
+
+// syncAndWrite writes a list that was captured after the given number of builds.
+func (s *Store) syncAndWrite(list segmentList, builds uint64) error {
+	if s.opts.Sync != nil && builds != s.list.synced {
+		if err := s.opts.Sync(); err != nil {
+			return err
+		}
+	}
+	s.list.synced = builds
+	return s.writeList(list)
 }
 
 // writeList atomically replaces the list file.

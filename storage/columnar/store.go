@@ -40,6 +40,8 @@ type Options struct {
 	// Flush, if set, starts a flush of the row store. It is called when a base has been built or merged from ingested SSTables,
 	// because replaying their raft entries after a crash would drop the segment.
 	Flush func() error
+	// Sync, if set, makes it durable that all writes applied so far are committed. It is called before new bases are listed.
+	Sync func() error
 	// Get reads the row store, for the bases of values that are stored as an mvcc.Delta. Without it, such a value detaches its
 	// segment.
 	Get    func(cf storage.CF, key []byte) ([]byte, error)
