@@ -1,18 +1,9 @@
 package backuptask
 
-import (
-	"encoding/binary"
-	"encoding/json"
-
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/types/known/wrapperspb"
-)
+import "google.golang.org/grpc"
 
 // The service has one method, a stream in both directions. TiKV's protocols have no messages for it, so each is a
-// google.protobuf.BytesValue with the uvarint length of a JSON header, the header, and a payload. Stores of earlier releases answer
-// Unimplemented.
+// channel.Frame. Stores of earlier releases answer Unimplemented.
 //
 // The coordinator sends an order. The store then sends requests, and waits for the reply to each, until it sends opDone. A store
 // therefore stops within one chunk when its coordinator does, and the coordinator's limits hold for all stores together. To cancel
@@ -66,45 +57,4 @@ type Offer struct {
 	Slots int `json:"slots"`
 	// Refusal is why the store cannot access the location itself. It is empty if it can.
 	Refusal string `json:"refusal,omitempty"`
-}
-
-// stream is either end of a call.
-type stream interface {
-	SendMsg(m any) error
-	RecvMsg(m any) error
-}
-
-func send(s stream, header any, payload []byte) error {
-	text, err := json.Marshal(header)
-	if err != nil {
-		return err
-	}
-	frame := binary.AppendUvarint(make([]byte, 0, binary.MaxVarintLen64+len(text)+len(payload)), uint64(len(text)))
-	return s.SendMsg(wrapperspb.Bytes(append(append(frame, text...), payload...)))
-}
-
-// message is a received header and its payload.
-type message[Header any] struct {
-	header  Header
-	payload []byte
-}
-
-func receive[Header any](s stream) (m message[Header], err error) {
-	frame := new(wrapperspb.BytesValue)
-	if err := s.RecvMsg(frame); err != nil {
-		return m, err
-	}
-	return decode[Header](frame.Value)
-}
-
-func decode[Header any](frame []byte) (m message[Header], err error) {
-	size, n := binary.Uvarint(frame)
-	if n <= 0 || size > uint64(len(frame)-n) {
-		return m, status.Error(codes.InvalidArgument, "truncated message")
-	}
-	if json.Unmarshal(frame[n:n+int(size)], &m.header) != nil { // the error may quote credentials
-		return m, status.Error(codes.InvalidArgument, "invalid message header")
-	}
-	m.payload = frame[n+int(size):]
-	return m, nil
 }

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/internal/ratelimit"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -45,20 +46,20 @@ func Register(to grpc.ServiceRegistrar, o ServerOptions) {
 }
 
 func (s *Server) serve(stream grpc.ServerStream) error {
-	first, err := receive[order](stream)
+	first, err := channel.ReceiveFrame[order](stream)
 	if err != nil {
 		return err
 	}
-	o := &first.header
+	o := &first.Header
 	if o.Export == nil && o.Import == nil {
-		return send(stream, request{Op: opDone, Offer: s.offer(stream.Context(), o.Access)}, nil)
+		return channel.SendFrame(stream, request{Op: opDone, Offer: s.offer(stream.Context(), o.Access)}, nil)
 	}
 	if err := o.check(); err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
 	ctx, cancel := context.WithCancel(stream.Context())
 	defer cancel()
-	c := &coordinator{server: s, stream: stream, replies: make(chan message[reply], 1)}
+	c := &coordinator{server: s, stream: stream, replies: make(chan channel.Frame[reply], 1)}
 	go func() { // ends with the stream
 		defer cancel()
 		c.receiveReplies(ctx)
@@ -70,7 +71,7 @@ func (s *Server) serve(stream grpc.ServerStream) error {
 		}
 		return status.Error(codes.Aborted, err.Error()) // the code of a call that the task has made would mislead the coordinator
 	}
-	return send(stream, request{Op: opDone, Result: result}, nil)
+	return channel.SendFrame(stream, request{Op: opDone, Result: result}, nil)
 }
 
 // check confines a direct task to the data files of its backup, and to the kind of access that the caller proves.
@@ -146,8 +147,8 @@ func (s *Server) throttle(ctx context.Context, n int) error {
 // coordinator is a store's end of the stream of a task. Except for receiveReplies, it belongs to the task's goroutine.
 type coordinator struct {
 	server  *Server
-	stream  stream
-	replies chan message[reply]
+	stream  channel.Stream
+	replies chan channel.Frame[reply]
 
 	pairs, bytes int64 // progress
 	traffic      int64 // bytes of a direct task
@@ -157,7 +158,7 @@ type coordinator struct {
 // receiveReplies returns when the coordinator has closed its side or is gone.
 func (c *coordinator) receiveReplies(ctx context.Context) {
 	for {
-		m, err := receive[reply](c.stream)
+		m, err := channel.ReceiveFrame[reply](c.stream)
 		if err != nil {
 			return
 		}
@@ -169,9 +170,9 @@ func (c *coordinator) receiveReplies(ctx context.Context) {
 	}
 }
 
-func (c *coordinator) call(ctx context.Context, r request, payload []byte) (m message[reply], err error) {
+func (c *coordinator) call(ctx context.Context, r request, payload []byte) (m channel.Frame[reply], err error) {
 	r.Pairs, r.Bytes = c.pairs, c.bytes
-	if err := send(c.stream, r, payload); err != nil {
+	if err := channel.SendFrame(c.stream, r, payload); err != nil {
 		return m, err
 	}
 	select {
@@ -189,7 +190,7 @@ func (c *coordinator) job(ctx context.Context) Job {
 		Changes:  func() (io.ReadCloser, error) { return &relayedFile{ctx: ctx, c: c, op: opChanges}, nil },
 		Rule: func(key, val []byte) (Rule, error) {
 			m, err := c.call(ctx, request{Op: opRule, Key: key}, val)
-			return m.header.Rule, err
+			return m.Header.Rule, err
 		},
 		Progress: func(pairs, bytes int64) { c.pairs, c.bytes = pairs, bytes },
 	}
@@ -269,7 +270,7 @@ func (f *relayedFile) Read(p []byte) (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		if f.rest = m.payload; len(f.rest) == 0 {
+		if f.rest = m.Payload; len(f.rest) == 0 {
 			return 0, io.EOF
 		}
 		if err := f.c.server.throttle(f.ctx, len(f.rest)); err != nil {

@@ -131,8 +131,8 @@ func FuzzDecode(f *testing.F) {
 	f.Add([]byte("\x0d{\"import\":{}}"))
 	f.Add([]byte("\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"))
 	f.Fuzz(func(t *testing.T, frame []byte) {
-		if m, err := decode[order](frame); err == nil {
-			require.True(t, bytes.HasSuffix(frame, m.payload))
+		if m, err := channel.DecodeFrame[order](frame); err == nil {
+			require.True(t, bytes.HasSuffix(frame, m.Payload))
 		}
 	})
 }

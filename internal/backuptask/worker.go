@@ -42,7 +42,8 @@ func (w Worker) start(ctx context.Context, o order) (grpc.ClientStream, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := send(stream, o, nil); err != nil && !errors.Is(err, io.EOF) { // after io.EOF, receiving returns the actual error
+	// After io.EOF, receiving returns the actual error.
+	if err := channel.SendFrame(stream, o, nil); err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
 	return stream, nil
@@ -59,11 +60,11 @@ func (w Worker) Probe(ctx context.Context, a *Access) (*Offer, error) {
 	if err != nil {
 		return nil, err
 	}
-	m, err := receive[request](stream)
-	if err == nil && (m.header.Offer == nil || m.header.Offer.Slots < 1) {
+	m, err := channel.ReceiveFrame[request](stream)
+	if err == nil && (m.Header.Offer == nil || m.Header.Offer.Slots < 1) {
 		err = errProtocol
 	}
-	return m.header.Offer, err
+	return m.Header.Offer, err
 }
 
 // RunRelayed runs a task in the store, and reads or writes its file in this process.
@@ -132,7 +133,7 @@ func (w Worker) run(ctx context.Context, c *call) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.stream, c.requests = stream, make(chan message[request])
+	c.stream, c.requests = stream, make(chan channel.Frame[request])
 	go c.receiveRequests()
 	result, err := c.serve(ctx)
 	stop()
@@ -150,15 +151,15 @@ type call struct {
 	limits *objectstore.Shared // of a direct task
 
 	stream        grpc.ClientStream
-	requests      chan message[request] // closed when the stream has ended
-	ended         error                 // why; valid once requests is closed
+	requests      chan channel.Frame[request] // closed when the stream has ended
+	ended         error                       // why; valid once requests is closed
 	file, changes chunks
 }
 
 func (c *call) receiveRequests() {
 	defer close(c.requests)
 	for {
-		m, err := receive[request](c.stream)
+		m, err := channel.ReceiveFrame[request](c.stream)
 		if err != nil {
 			c.ended = err
 			return
@@ -176,33 +177,33 @@ func (c *call) serve(ctx context.Context) (*Result, error) {
 			if !ok {
 				return nil, c.ended
 			}
-			if m.header.Op == opDone && m.header.Result != nil {
-				return m.header.Result, nil
+			if m.Header.Op == opDone && m.Header.Result != nil {
+				return m.Header.Result, nil
 			}
-			c.job.Progress(m.header.Pairs, m.header.Bytes)
+			c.job.Progress(m.Header.Pairs, m.Header.Bytes)
 			r, payload, err := c.answer(ctx, m)
 			if err != nil {
 				return nil, err
 			}
-			if err := send(c.stream, r, payload); err != nil && !errors.Is(err, io.EOF) { // the stream has ended: see c.ended
+			if err := channel.SendFrame(c.stream, r, payload); err != nil && !errors.Is(err, io.EOF) { // after io.EOF, see c.ended
 				return nil, err
 			}
 		}
 	}
 }
 
-func (c *call) answer(ctx context.Context, m message[request]) (r reply, payload []byte, err error) {
-	switch op := m.header.Op; {
+func (c *call) answer(ctx context.Context, m channel.Frame[request]) (r reply, payload []byte, err error) {
+	switch op := m.Header.Op; {
 	case op == opPace && c.limits != nil:
-		err = c.limits.Wait(ctx, m.header.Size)
+		err = c.limits.Wait(ctx, m.Header.Size)
 	case op == opWrite && c.out != nil:
-		_, err = c.out.Write(m.payload)
+		_, err = c.out.Write(m.Payload)
 	case op == opRead && c.Import != nil:
 		payload, err = c.file.next(func() (io.ReadCloser, error) { return c.job.Location.Get(ctx, c.FileName()) })
 	case op == opChanges && c.Import != nil && c.Import.Changes.Pairs != 0:
 		payload, err = c.changes.next(c.job.Changes)
-	case op == opRule && c.Import != nil && len(m.header.Key) > 0:
-		r.Rule, err = c.job.Rule(m.header.Key, m.payload)
+	case op == opRule && c.Import != nil && len(m.Header.Key) > 0:
+		r.Rule, err = c.job.Rule(m.Header.Key, m.Payload)
 	default:
 		err = errProtocol
 	}
