@@ -27,6 +27,17 @@ func (s *Snapshot) Scan(ctx context.Context, r KeyRange, reverse bool) Iterator 
 	return s.track(it, r, reverse)
 }
 
+// samplePageMax bounds the pairs of a sample that one request returns, and so the keys that it skips.
+const samplePageMax = 256
+
+// Sample iterates over about one of every step pairs of r. It ignores locks, so it may return versions that are older than the
+// snapshot's.
+func (s *Snapshot) Sample(ctx context.Context, r KeyRange, step uint32) Iterator {
+	it := &scanner{s: s, ctx: ctx, bo: s.c.newBackoff(s.c.opts.ReadBudget), step: step}
+	it.pages = newPages(r, false, it.fetch)
+	return it
+}
+
 // track adds a scan to the reads of the snapshot's transaction, if that is serializable.
 func (s *Snapshot) track(it Iterator, r KeyRange, reverse bool) Iterator {
 	if s.reads == nil {
@@ -108,6 +119,8 @@ type scanner struct {
 	s   *Snapshot
 	ctx context.Context
 	bo  *Backoff
+	// step is that of Snapshot.Sample, or 0.
+	step uint32
 }
 
 var _ Iterator = (*scanner)(nil)
@@ -115,9 +128,13 @@ var _ Iterator = (*scanner)(nil)
 func (it *scanner) fetch() error {
 	var part KeyRange
 	var resp *kvrpcpb.ScanResponse
+	if it.step > 0 {
+		it.limit = min(it.limit, samplePageMax)
+	}
 	err := it.sendFront(it.ctx, it.bo, it.s.c.regions, it.s, func(st Store, r *Region) (*errorpb.Error, error) {
 		part = it.rest.intersect(r.Range)
 		req := &kvrpcpb.ScanRequest{Context: it.s.context(r), StartKey: part.Start, EndKey: part.End, Version: it.s.ts, Limit: it.limit}
+		req.SampleStep = it.step
 		if it.reverse {
 			req.StartKey, req.EndKey, req.Reverse = part.End, part.Start, true
 		}
