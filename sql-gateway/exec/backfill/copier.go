@@ -26,16 +26,28 @@ import (
 type Copier struct {
 	// Yield is called every yieldRows rows. It may block to give priority to other work.
 	Yield func(ctx context.Context) error
+	// Stores, if not nil, may do the work.
+	Stores *Stores
 
+	env    *dml.Env
 	client *kvclient.Client
 	job    *catalog.Job
 	rows   *rowCopier
 	space  dml.SortSpace
 	check  *verifier
+	spread distribution
 }
 
+// These are constant outside tests.
+var (
+	copyRows = 8192
+	// sortedBytesMax bounds the size of a part's keys, all of which may be spilled to disk.
+	sortedBytesMax = 16 << 30
+	// sampleStep is the number of rows that a sampled one stands for. It is prime, because values often repeat with round periods.
+	sampleStep = 1021
+)
+
 const (
-	copyRows  = 8192
 	copyBytes = 2 << 20
 	yieldRows = 256
 	// numbersIndex is the id of a pseudo-index of the new table. It maps the old name of each row to the number that the job
@@ -50,7 +62,7 @@ func NewCopier(env *dml.Env, client *kvclient.Client, old *schema.Table, job *ca
 	if err != nil {
 		return nil, err
 	}
-	c := &Copier{client: client, job: job, rows: rows, space: space}
+	c := &Copier{env: env, client: client, job: job, rows: rows, space: space}
 	c.check, err = newVerifier(c, env, old)
 	return c, err
 }

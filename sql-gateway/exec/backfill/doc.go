@@ -4,4 +4,7 @@
 // A Copier scans a snapshot of the old table, converts and encodes each row, and commits or ingests the keys together with the
 // job's progress. It then catches up with concurrent writes by replaying the table's change log. Before the job publishes
 // the keys, the Copier compares them with the table by checksum. Package catalog schedules the jobs.
+//
+// Stores in other processes do most of the copy and of the first comparison; distribute.go says when and how. They run a Copier
+// too, without a session (worker.go).
 package backfill

@@ -33,6 +33,8 @@ type rowCopier struct {
 	retyped bool
 	// volatile is set if converting a row again may give other values, and volatileKeys if it may give other keys.
 	volatile, volatileKeys bool
+	// computesDefaults is set if a new column has an expression default, which may read the session's state.
+	computesDefaults bool
 }
 
 // copiedColumn describes the source of a column's values.
@@ -81,6 +83,7 @@ func newRowCopier(env *dml.Env, old *schema.Table, job *catalog.Job) (*rowCopier
 			col.numbered = true
 		case f.DefaultGenerated != "":
 			c.local.IncludeDefault(i)
+			c.computesDefaults = true
 		case f.Generated == nil:
 			if col.value, err = c.initial(i); err != nil {
 				return nil, err
@@ -205,6 +208,12 @@ func (c *rowCopier) encode(r []datum.Datum, was storedRow) ([]dml.Entry, error) 
 	}
 	return append(append(e.Indexes, e.Record), e.Postings...), nil
 }
+
+// kinds returns the number of kinds of keys, which are sorted separately: one for each index, then records, then postings.
+func (c *rowCopier) kinds() int { return len(c.new.Indexes) + 2 }
+
+// kindAt returns the kind of the key at a position among a row's entries.
+func (c *rowCopier) kindAt(position int) int { return min(position, c.kinds()-1) }
 
 // find returns the entry with the given key among a row's entries, or nil. A record or ordinary index entry can only be at position
 // at. Postings follow those, sorted by key.

@@ -28,9 +28,6 @@ import (
 // encoded.
 const sortRows = 1024
 
-// sortedBytesMax bounds the size of a part's keys, all of which may be spilled to disk.
-const sortedBytesMax = 16 << 30
-
 // sortedPart is a range of rows whose keys are sorted and ingested together.
 type sortedPart struct {
 	c       *Copier
@@ -45,12 +42,31 @@ type sortedPart struct {
 
 // copySorted copies the announced part if there is one, and otherwise a new part of up to the given number of batches.
 func (c *Copier) copySorted(ctx context.Context, batches int) (err error) {
-	p := &sortedPart{c: c, number: c.job.Number, end: c.job.Position, counts: map[int64]int64{}}
-	defer func() { err = errors.Join(err, p.close()) }()
-	announced := c.job.Ingest
-	if err := p.read(ctx, announced, batches); err != nil {
+	if done, err := c.copyInStores(ctx, batches); done || err != nil {
 		return err
 	}
+	p := c.newPart()
+	defer func() { err = errors.Join(err, p.close()) }()
+	if err := p.read(ctx, c.job.Ingest, batches); err != nil {
+		return err
+	}
+	return p.write(ctx, func(ts uint64) error {
+		for _, s := range p.sorters {
+			if err := c.ingest(ctx, s, ts); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func (c *Copier) newPart() *sortedPart {
+	return &sortedPart{c: c, number: c.job.Number, end: c.job.Position, counts: map[int64]int64{}}
+}
+
+// write announces a part that has been read, calls ingest with its timestamp, and advances the job.
+func (p *sortedPart) write(ctx context.Context, ingest func(ts uint64) error) error {
+	c, announced := p.c, p.c.job.Ingest
 	if announced == nil {
 		ts, err := c.client.TS(ctx)
 		if err != nil {
@@ -61,10 +77,8 @@ func (c *Copier) copySorted(ctx context.Context, batches int) (err error) {
 			return err
 		}
 	}
-	for _, s := range p.sorters {
-		if err := c.ingest(ctx, s, announced.TS); err != nil {
-			return err
-		}
+	if err := ingest(announced.TS); err != nil {
+		return err
 	}
 	return c.save(ctx, func() {
 		c.job.Rows, c.job.Reading, c.job.Ingest = c.job.Rows+p.rows, 0, nil
@@ -127,13 +141,13 @@ func (p *sortedPart) add(b *copyBatch) error {
 	}
 	for _, entries := range b.entries {
 		for i, x := range entries {
-			if err := p.sort(min(i, len(p.c.rows.new.Indexes)+1), x); err != nil {
+			if err := p.sort(p.c.rows.kindAt(i), x); err != nil {
 				return err
 			}
 		}
 	}
 	for _, x := range b.numbers {
-		if err := p.sort(len(p.c.rows.new.Indexes)+2, x); err != nil {
+		if err := p.sort(p.c.rows.kinds(), x); err != nil {
 			return err
 		}
 	}

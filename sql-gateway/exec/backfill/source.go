@@ -12,17 +12,23 @@ import (
 
 // scanSource iterates over the rows that remain to be copied, one partition after another.
 func (c *Copier) scanSource(ctx context.Context) kvclient.Iterator {
-	var rest []kvclient.KeyRange
-	for _, r := range c.sourceRanges() {
-		if bytes.Compare(r.End, c.job.Position) <= 0 {
-			continue
+	return c.scan(ctx, clip(c.sourceRanges(), c.job.Position, nil), c.job.AsOf)
+}
+
+// clip returns the parts of bounded ranges that lie in [start, end). An empty end is open.
+func clip(ranges []kvclient.KeyRange, start, end []byte) (parts []kvclient.KeyRange) {
+	for _, r := range ranges {
+		if bytes.Compare(r.Start, start) < 0 {
+			r.Start = start
 		}
-		if bytes.Compare(r.Start, c.job.Position) < 0 {
-			r.Start = c.job.Position
+		if len(end) > 0 && bytes.Compare(end, r.End) < 0 {
+			r.End = end
 		}
-		rest = append(rest, r)
+		if bytes.Compare(r.Start, r.End) < 0 {
+			parts = append(parts, r)
+		}
 	}
-	return c.scan(ctx, rest, c.job.AsOf)
+	return parts
 }
 
 // sourceRanges returns the ranges of the records that the job reads, in ascending order.

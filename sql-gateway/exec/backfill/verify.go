@@ -79,8 +79,13 @@ func (c *Copier) Verify(ctx context.Context) error {
 	if len(v.written) == 0 { // the job only checks constraints
 		return nil
 	}
+	if done, err := c.verifyInStores(ctx); done || err != nil {
+		return err
+	}
 	v.want, v.found = digests{}, digests{}
-	return v.compare(ctx, v.readRows, v.readWritten)
+	return v.compare(ctx,
+		func(ctx context.Context, ts uint64) error { return v.readRows(ctx, c.sourceRanges(), ts) },
+		func(ctx context.Context, ts uint64) error { return v.readWritten(ctx, v.written, ts) })
 }
 
 // compareChanges compares again after the job has advanced. It does nothing before Verify.
@@ -182,9 +187,9 @@ func (v *verifier) noteRows(ctx context.Context, op operation) error {
 	return nil
 }
 
-// readRows adds all rows as of ts to want.
-func (v *verifier) readRows(ctx context.Context, ts uint64) error {
-	it := newPrefetcher(ctx, func(ctx context.Context) kvclient.Iterator { return v.c.scan(ctx, v.c.sourceRanges(), ts) })
+// readRows adds the rows in ranges as of ts to want.
+func (v *verifier) readRows(ctx context.Context, ranges []kvclient.KeyRange, ts uint64) error {
+	it := newPrefetcher(ctx, func(ctx context.Context) kvclient.Iterator { return v.c.scan(ctx, ranges, ts) })
 	defer it.Close()
 	for more := true; more; {
 		var err error
@@ -198,9 +203,9 @@ func (v *verifier) readRows(ctx context.Context, ts uint64) error {
 	return nil
 }
 
-// readWritten adds all written keys as of ts to found.
-func (v *verifier) readWritten(ctx context.Context, ts uint64) error {
-	it := v.c.scan(ctx, v.written, ts)
+// readWritten adds the written keys in ranges as of ts to found.
+func (v *verifier) readWritten(ctx context.Context, ranges []kvclient.KeyRange, ts uint64) error {
+	it := v.c.scan(ctx, ranges, ts)
 	defer it.Close()
 	for {
 		key, val, ok, err := it.Next()
