@@ -42,6 +42,7 @@ var methods = byMethod(map[string]map[Need]string{
 		Admin: `SwitchMode GetMode Upload Compact SetDownloadSpeedLimit Download BatchDownload BatchDownloadLatestMVCC RawWrite
 			DuplicateDetect Apply ClearFiles SuspendImportRPC AddForcePartitionRange RemoveForcePartitionRange`,
 	},
+	"scree.Backfill":    {Member: `Run`},
 	"scree.Backup":      {Member: `Run`},
 	"scree.Consistency": {Admin: `Check`, Member: `Digest Discard VerifyColumns`},
 	"deadlock.Deadlock": {Admin: `GetWaitForEntries`, Member: `Detect`},

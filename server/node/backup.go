@@ -3,22 +3,41 @@ package node
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"runtime"
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"google.golang.org/grpc"
 
 	"github.com/scree-db/scree/codec/kvbatch"
+	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// backupIngestBytes bounds the pairs that the restores in one store have in flight.
+// TaskHost has the resources of a store for the tasks that gateways send it.
+type TaskHost struct {
+	Registrar grpc.ServiceRegistrar
+	// Client calls this store directly, and its scans bypass the block cache.
+	Client  *kvclient.Client
+	Cluster *backuptask.Cluster
+	StoreID uint64
+	Release string
+	// Slots is the number of cores that tasks may use.
+	Slots  int
+	Memory *executor.Memory
+	Spill  *spill.Dir
+	Logger *slog.Logger
+}
+
+// backupIngestBytes bounds the pairs that the restores and DDL jobs in one store have in flight.
 const backupIngestBytes = 64 << 20
 
-// serveBackups lets the store run the tasks of backups and restores. It must be called before the gRPC server starts.
-func (s *Store) serveBackups() {
+// serveTasks lets the store run the tasks of backups, restores and DDL jobs. It must be called before the gRPC server starts.
+func (s *Store) serveTasks() {
 	dialer := NewDialer(s)
 	dialer.UseTLS(s.opts.TLS)
 	dialer.UseRouter(s.opts.PD.Router())
@@ -32,9 +51,16 @@ func (s *Store) serveBackups() {
 	if !s.opts.Embedded {
 		slots /= 2 // the rest is for the store's clients
 	}
+	slots = max(slots, 2)
 	backuptask.Register(s.grpc, backuptask.ServerOptions{
-		Client: client, Locations: locations, Slots: max(slots, 2), Rate: s.limits.snapshotRate.Load, Logger: s.log,
+		Client: client, Locations: locations, Slots: slots, Rate: s.limits.snapshotRate.Load, Logger: s.log,
 	})
+	if s.opts.Backfill != nil {
+		s.opts.Backfill(TaskHost{
+			Registrar: s.grpc, Client: client, Cluster: dialer.Backups(s.opts.PD), StoreID: s.id, Release: s.opts.Release, Slots: slots,
+			Memory: s.opts.Coprocessor.Memory, Spill: s.opts.Coprocessor.Spill, Logger: s.log,
+		})
+	}
 }
 
 // backupDialer returns backupStores.

@@ -32,6 +32,7 @@ type Cluster struct {
 	pd      *driver // nil where it is elsewhere
 	pdAddr  string
 	zone    string
+	release string
 	client  *pdclient.Client
 	stores  []*Store
 	dialer  *Dialer
@@ -57,7 +58,7 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 		return nil, err
 	}
 	c := &Cluster{dir: o.Dir, lock: o.Lock, log: o.Logger, zone: o.Labels["zone"], whole: o.isWhole(), stopRenewal: func() {}}
-	c.refused = make(chan error, 1)
+	c.refused, c.release = make(chan error, 1), o.Release
 	var err error
 	if c.lock == nil {
 		if c.lock, err = LockDir(o.Dir); err != nil {
@@ -222,7 +223,7 @@ func (c *Cluster) storeOptions(o ClusterOptions, i int) StoreOptions {
 		NoColumns: o.NoColumns, NoFollowerColumns: o.NoFollowerColumns,
 		GC: o.GC, API: o.API, Load: o.Load, AdminPages: o.AdminPages, Consistency: o.Consistency,
 		ResolveInterval: o.ResolveInterval, AheadMax: o.AheadMax, TLS: o.TLS, Access: o.Access, BackupLocations: o.BackupLocations,
-		Release: o.Release, Logger: o.Logger.With("role", "store"), demand: c.demand,
+		Backfill: o.Backfill, Release: o.Release, Logger: o.Logger.With("role", "store"), demand: c.demand,
 	}
 }
 
@@ -324,6 +325,9 @@ func (c *Cluster) refuse(reason error) {
 
 // PDAddr is where TiKV clients connect: addresses with commas between them.
 func (c *Cluster) PDAddr() string { return c.pdAddr }
+
+// Release returns ClusterOptions.Release.
+func (c *Cluster) Release() string { return c.release }
 
 // HasPD reports whether the process runs a placement driver.
 func (c *Cluster) HasPD() bool { return c.pd != nil }

@@ -86,8 +86,9 @@ type ClusterOptions struct {
 	GC                garbage.Options
 	AdminPages        http.Handler // that of StoreOptions
 	API               APIOptions
-	// BackupLocations is that of StoreOptions.
+	// BackupLocations and Backfill are those of StoreOptions.
 	BackupLocations backuptask.Locations
+	Backfill        func(TaskHost)
 	// ResolveInterval is how often stale reads at followers are let closer to the present, see resolvedts.
 	ResolveInterval time.Duration
 	// AheadMax is by how much timestamps of clients may be ahead of the placement driver's; 0: a minute.

@@ -108,6 +108,8 @@ type StoreOptions struct {
 	AheadMax time.Duration
 	// BackupLocations are those that the store may read and write itself.
 	BackupLocations backuptask.Locations
+	// Backfill registers the service that builds indexes and table copies for gateways; nil: they do that themselves.
+	Backfill func(TaskHost)
 	// AdminPages is status.Options.Admin.
 	AdminPages http.Handler
 	// Version is the wire version that the store claims, see wireVersion; Release is our own.
@@ -423,7 +425,7 @@ func (s *Store) serve() error {
 	s.grpc = grpc.NewServer(slices.Concat(channel.ServerOptions(), callers, untilDone, s.guard.ServerOptions(), forwarder.ServerOptions(), s.inFlight.serverOptions())...)
 	tikvpb.RegisterTikvServer(s.grpc, s.service)
 	import_sstpb.RegisterImportSSTServer(s.grpc, s.importer)
-	s.serveBackups()
+	s.serveTasks()
 	checker := s.newChecker()
 	checkrpc.Register(s.grpc, checker)
 	debugpb.RegisterDebugServer(s.grpc, &debugService{s: s})

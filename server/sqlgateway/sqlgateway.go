@@ -54,6 +54,7 @@ func Start(cluster *node.Cluster, c session.Config) (*Gateway, error) {
 	c.Client, c.Etcd, c.SafePoints, c.Cluster, c.Placement = g.Client, etcd, cluster.PD(), cluster.PD(), cluster.PD()
 	c.ClusterID, c.Keyspaces, c.Backups = cluster.PD().ClusterID(), cluster.PD().Keyspaces, cluster.Backups()
 	c.DataDir, c.Spill, c.Memory, c.Modules = cluster.Dir(), cluster.Spill(), cluster.Memory(), cluster.Modules()
+	c.Backfill = BackfillStores(cluster, c.Logger)
 	if c.LogBin {
 		if g.changes, err = openBinaryLog(c.GatewayID, cluster, g.Client, c.Logger); err != nil {
 			return nil, errors.Join(fmt.Errorf("SQL gateway: %w", err), g.Client.Close(), etcd.Close())

@@ -38,11 +38,14 @@ func (r *ddlRunner) newCopier(ctx context.Context, job *catalog.Job) (catalog.Co
 		c.e.txn = ses.txn.Current()
 		space := dml.SortSpace{Memory: c.e.env.Memory, Spill: c.e.env.Spill}
 		c.Copier, err = backfill.NewCopier(newEnv(c.e), ses.srv.client, ses.srv.catalog.Current().ByID(job.OldID), job, space)
-		c.Yield = ses.groups.running.Load().Yield
 	}
 	if err != nil {
 		c.Close()
 		return nil, err
+	}
+	background := ses.groups.running.Load()
+	if c.Yield = background.Yield; background == nil { // only the gateway knows the statements that a background job yields to
+		c.Stores = ses.srv.cfg.Backfill
 	}
 	return c, nil
 }

@@ -28,6 +28,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"
 	"github.com/scree-db/scree/sql-gateway/cluster/resourcegroup"
 	"github.com/scree-db/scree/sql-gateway/exec/admission"
+	"github.com/scree-db/scree/sql-gateway/exec/backfill"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/kv/userlock"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -109,6 +110,8 @@ type Config struct {
 	Files ServerFiles
 	// Backups lets the stores do the work of BACKUP and RESTORE; nil: the gateway does it.
 	Backups *backuptask.Cluster
+	// Backfill lets the stores build the indexes and table copies of DDL jobs; nil: the gateway does it.
+	Backfill *backfill.Stores
 	// S3 restricts the endpoints of the s3:// URLs in statements.
 	S3 objectstore.Policy
 	// Socket is a listener at a Unix socket, for clients that take localhost for one; nil: there is none. The server closes it.

@@ -50,6 +50,8 @@ type Options struct {
 	TLS *certificate.Mutual
 	// Access has the rights of clients.
 	Access authz.Config
+	// Backfill replaces sqlgateway.ServeBackfill, to observe or disturb it.
+	Backfill func(node.TaskHost)
 }
 
 // The placement driver's client is talkative, and logs to the process's standard error otherwise.
@@ -74,9 +76,12 @@ func Start(t testing.TB, o Options) *Cluster {
 	if o.Dir == "" {
 		o.Dir = t.TempDir()
 	}
+	if o.Backfill == nil {
+		o.Backfill = sqlgateway.ServeBackfill
+	}
 	ctx := context.Background()
 	nodes, err := node.StartCluster(ctx, node.ClusterOptions{Dir: o.Dir, Stores: max(1, o.Stores), Raft: o.Raft, GC: o.GC, TLS: o.TLS,
-		Access: o.Access, Plans: sqlgateway.CompilePlans, Functions: sqlgateway.Functions,
+		Access: o.Access, Plans: sqlgateway.CompilePlans, Functions: sqlgateway.Functions, Backfill: o.Backfill,
 		Coprocessor: coprocessor.Options{Memory: cmp.Or(o.StoreMemory, o.Memory), Columnar: replicas.Options{RowsMin: o.ColumnsRowsMin}}})
 	require.NoError(t, err)
 	require.NoError(t, nodes.WaitReady(ctx))
@@ -119,7 +124,7 @@ func (c *Cluster) RemoteThrough(wrap func(kvclient.Dialer) kvclient.Dialer) *sql
 	client := kvclient.New(c.Nodes.Placement(), wrap(dialer), kvclient.Options{})
 	gateway, err := session.NewServer(session.Config{
 		Addr: "127.0.0.1:0", Client: client, Version: "test", SafePoints: c.Nodes.PD(), Placement: c.Nodes.PD(), Cluster: c.Nodes.PD(), Etcd: c.Etcd, GatewayID: "remote",
-		Spill: c.Nodes.Spill(),
+		Spill: c.Nodes.Spill(), Backfill: sqlgateway.BackfillStores(c.Nodes, nil),
 	})
 	require.NoError(c.t, err)
 	served := make(chan error, 1)

@@ -1,0 +1,25 @@
+package sqlgateway
+
+import (
+	"log/slog"
+
+	"github.com/scree-db/scree/server/node"
+	"github.com/scree-db/scree/sql-gateway/exec/backfill"
+	"github.com/scree-db/scree/sql-gateway/exec/dml"
+)
+
+// ServeBackfill is a node.ClusterOptions.Backfill: with it, stores build indexes and table copies for DDL jobs.
+func ServeBackfill(h node.TaskHost) {
+	backfill.Register(h.Registrar, backfill.ServerOptions{
+		Stores: backfill.Stores{Cluster: h.Cluster, Release: h.Release, Logger: h.Logger},
+		Client: h.Client, StoreID: h.StoreID, Slots: h.Slots, Space: dml.SortSpace{Memory: h.Memory, Spill: h.Spill},
+	})
+}
+
+// BackfillStores returns a session.Config.Backfill for a cluster. log may be nil.
+func BackfillStores(cluster *node.Cluster, log *slog.Logger) *backfill.Stores {
+	if log == nil {
+		log = slog.New(slog.DiscardHandler)
+	}
+	return &backfill.Stores{Cluster: cluster.Backups(), Release: cluster.Release(), Logger: log}
+}
