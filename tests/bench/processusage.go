@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// processUsage is what one process of an engine has used for the queries of -analytics.
+// processUsage holds the resources that one process of an engine has used for the queries of -analytics.
 type processUsage struct {
 	name           string
 	cpu            time.Duration
