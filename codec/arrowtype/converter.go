@@ -76,6 +76,8 @@ func size(r arrow.Record) int64 {
 			total += 4*n + int64(len(a.ValueBytes()))
 		case *array.Binary:
 			total += 4*n + int64(len(a.ValueBytes()))
+		case array.ListLike:
+			total += 4*n + listBytes(a)
 		default:
 			if t, ok := a.DataType().(arrow.FixedWidthDataType); ok {
 				total += n * int64(t.Bytes())

@@ -24,6 +24,7 @@ type convert func(a arrow.Array) (arrow.Array, error)
 //	strings                       utf8, of character set binary and blobs binary
 //	ENUM, SET                     utf8: the names; uint64 where the field type asks for numbers
 //	JSON                          utf8: the text
+//	VECTOR(n), VECTOR             fixed_size_list<float32>[n], list<float32>
 //
 // Dates that no calendar has, such as 0000-00-00, become NULL.
 func typeOf(ft *tipb.FieldType) (arrow.DataType, convert) {
@@ -42,6 +43,8 @@ func typeOf(ft *tipb.FieldType) (arrow.DataType, convert) {
 		}
 	case column.TypeJSON:
 		return arrow.BinaryTypes.String, jsonTexts
+	case column.TypeMySQLVector:
+		return vectorType(ft)
 	}
 	kind := column.KindOf(ft)
 	if kind == column.Bytes && isText(ft) {

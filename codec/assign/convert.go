@@ -78,7 +78,12 @@ func (c *Converter) Convert(f *Target, d datum.Datum, src *tipb.FieldType) (datu
 		}
 		src = nil
 	}
+	if column.IsVector(src) && d.Kind() == datum.Bytes && f.takesVectorText() {
+		d, src = datum.NewBytes(value.AppendVectorText(nil, d.Bytes(), value.VectorExact)), nil
+	}
 	switch f.ft.Tp {
+	case column.TypeMySQLVector:
+		return c.vector(f, d, src)
 	case column.TypeTiny, column.TypeShort, column.TypeInt24, column.TypeLong, column.TypeLongLong:
 		return c.integer(f, d, src)
 	case column.TypeDecimal:
@@ -136,6 +141,8 @@ func ImplicitDefault(f *Target) datum.Datum {
 		return datum.NewDuration(0)
 	case column.TypeJSON:
 		return datum.NewJSON(value.JSONNull())
+	case column.TypeMySQLVector:
+		return datum.NewBytes(zeroVector(f.ft))
 	}
 	switch column.KindOf(f.ft) {
 	case column.Int64:

@@ -14,6 +14,7 @@
 //	DECIMAL, precision ≤ 38             Decimal128  array.Decimal128       value × 10^scale, two's complement
 //	DECIMAL, wider or of unknown width  Decimal256  array.Decimal256       value × 10^scale, two's complement
 //	strings, blobs, BINARY              Bytes       array.Binary           the bytes
+//	VECTOR                              Bytes       array.Binary           little-endian float32
 //	JSON                                Bytes       array.Binary           type byte, then the binary JSON value
 //
 // A receiver that asks for it gets columns as columnar replicas have them, see Encoded; all others see the arrays of the table.
@@ -56,6 +57,9 @@ const (
 	TypeBlob      = 0xfc
 	TypeVarString = 0xfd
 	TypeString    = 0xfe
+
+	// TypeMySQLVector is SQL's VECTOR: a binary string of little-endian float32. See VectorType.
+	TypeMySQLVector = 0xf2
 )
 
 // Flags of tipb.FieldType.Flag that the lower floors look at.
@@ -70,6 +74,7 @@ const (
 	FlagParseToJSON  = 1 << 18
 	FlagIsBoolean    = 1 << 19
 	FlagEnumSetAsInt = 1 << 21
+	FlagMayBeBytes   = 1 << 22 // of a string parameter: many drivers send bytes with the type of text
 	FlagPartialDate  = 1 << 25 // of a cast to a date: see expr's castTimeMode
 	FlagCastToYear   = 1 << 26 // of a cast of a string or decimal to an integer: it is CAST(... AS YEAR)
 	FlagDateOrTime   = 1 << 27 // of a cast of a string to a date or TIME: see expr's castsPart

@@ -192,6 +192,7 @@ var nullTypes = map[etype]*tipb.FieldType{
 	etDuration: {Tp: column.TypeDuration},
 	etJSON:     {Tp: column.TypeJSON},
 	etVector:   {Tp: column.TypeVector},
+	etFloats:   column.VectorType(0),
 }
 
 // coerce fits an argument to the evaluation type that a function wants. Types must agree but for what MySQL does without
@@ -203,6 +204,10 @@ func coerce(n node, want etype) (node, error) {
 		return n, nil
 	case ft.Tp == column.TypeNull || isNullConst(n) && have != want:
 		return newConst(nullTypes[want]), nil
+	case want == etFloats && column.IsVector(ft):
+		return n, nil
+	case want == etFloats && have == etVector:
+		return withoutHeader(n), nil
 	case isEnum(ft) && want == etString:
 		return newNames(n), nil
 	case isEnum(ft) && want == etInt:

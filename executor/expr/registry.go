@@ -11,8 +11,8 @@ import (
 // See the package comment.
 type function struct {
 	// spec has one letter per argument, then ':' and the result's: i integer, r real, d decimal, s string, t time,
-	// u duration, j JSON, v vector, x anything. '*' after a letter repeats it any number of times (also zero); letters after '?'
-	// are optional.
+	// u duration, j JSON, v TiDB's vector, f the elements of either kind of vector, x anything. '*' after a letter repeats it any
+	// number of times (also zero); letters after '?' are optional.
 	spec  string
 	row   rowFn
 	bind  func(f *frame) (kernel, error)
@@ -34,7 +34,7 @@ func families() []functions {
 		stringFunctions(), searchFunctions(), likeFunctions(), regexpFunctions(), reportFunctions(),
 		timeFunctions(), dateAddFunctions(), timeAddFunctions(), timeMakers(), extremeFunctions(),
 		jsonFunctions(), jsonChangers(), jsonReports(), vectorFunctions(), cryptoFunctions(), miscFunctions(), randomFunctions(),
-		sessionFunctions(), extensionFunctions(), assignFunctions(),
+		sessionFunctions(), extensionFunctions(), assignFunctions(), vectorTypeFunctions(),
 	}
 }
 
@@ -61,6 +61,7 @@ const (
 	etDuration etype = 'u'
 	etJSON     etype = 'j'
 	etVector   etype = 'v'
+	etFloats   etype = 'f' // of an argument only
 	etAny      etype = 'x' // of an argument that the function itself looks at
 )
 
@@ -81,7 +82,7 @@ func (t etype) describe() string {
 		return "a time"
 	case etJSON:
 		return "JSON"
-	case etVector:
+	case etVector, etFloats:
 		return "a vector"
 	default:
 		return "an unknown type"

@@ -12,9 +12,6 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// vectorDimensionsMax is the longest vector.
-const vectorDimensionsMax = 16383
-
 func vectorFunctions() functions {
 	copyRow := function{spec: "v:v", row: copyString}
 	text := function{spec: "v:s", row: vectorTextRow}
@@ -30,12 +27,12 @@ func vectorFunctions() functions {
 			f.out.setBool(i, f.a[0].null(i))
 			return nil
 		}},
-		tipb.ScalarFuncSig_VecDimsSig:                 {spec: "v:i", row: func(f *frame, i int) error { return f.setInt(i, len(vectorBody(f.a[0].str(i)))/4) }},
-		tipb.ScalarFuncSig_VecL2NormSig:               {spec: "v:r", row: vectorNormRow},
-		tipb.ScalarFuncSig_VecL1DistanceSig:           {spec: "vv:r", row: distanceRow(l1Distance)},
-		tipb.ScalarFuncSig_VecL2DistanceSig:           {spec: "vv:r", row: distanceRow(l2Distance)},
-		tipb.ScalarFuncSig_VecCosineDistanceSig:       {spec: "vv:r", row: distanceRow(cosineDistance)},
-		tipb.ScalarFuncSig_VecNegativeInnerProductSig: {spec: "vv:r", row: distanceRow(func(a, b []byte) float64 { return -dot(a, b) })},
+		tipb.ScalarFuncSig_VecDimsSig:                 {spec: "f:i", row: func(f *frame, i int) error { return f.setInt(i, len(f.a[0].str(i))/4) }},
+		tipb.ScalarFuncSig_VecL2NormSig:               {spec: "f:r", row: vectorNormRow},
+		tipb.ScalarFuncSig_VecL1DistanceSig:           {spec: "ff:r", row: distanceRow(l1Distance)},
+		tipb.ScalarFuncSig_VecL2DistanceSig:           {spec: "ff:r", row: distanceRow(l2Distance)},
+		tipb.ScalarFuncSig_VecCosineDistanceSig:       {spec: "ff:r", row: distanceRow(cosineDistance)},
+		tipb.ScalarFuncSig_VecNegativeInnerProductSig: {spec: "ff:r", row: distanceRow(func(a, b []byte) float64 { return -dot(a, b) })},
 	}
 }
 
@@ -98,8 +95,8 @@ func parseVectorRow(f *frame, i int) error {
 	if inner := trimSpaces(text[1 : len(text)-1]); len(inner) > 0 {
 		items = bytes.Split(inner, []byte{','})
 	}
-	if len(items) > vectorDimensionsMax {
-		return value.Errorf(value.CodeTruncatedWrong, "vector cannot have more than %d dimensions", vectorDimensionsMax)
+	if len(items) > value.MaxVectorDimensions {
+		return value.Errorf(value.CodeTruncatedWrong, "vector cannot have more than %d dimensions", value.MaxVectorDimensions)
 	}
 	out := binary.LittleEndian.AppendUint32(nil, uint32(len(items)))
 	for _, item := range items {
@@ -113,14 +110,14 @@ func parseVectorRow(f *frame, i int) error {
 }
 
 func vectorNormRow(f *frame, i int) error {
-	body := vectorBody(f.a[0].str(i))
+	body := f.a[0].str(i)
 	return f.real(i, math.Sqrt(dot(body, body)))
 }
 
 // distanceRow needs vectors of equal dimensions; a distance that is no number is NULL.
 func distanceRow(distance func(a, b []byte) float64) rowFn {
 	return func(f *frame, i int) error {
-		a, b := vectorBody(f.a[0].str(i)), vectorBody(f.a[1].str(i))
+		a, b := f.a[0].str(i), f.a[1].str(i)
 		if len(a) != len(b) {
 			return value.Errorf(value.CodeWrongArguments, "vectors have different dimensions: %d and %d", len(a)/4, len(b)/4)
 		}

@@ -18,7 +18,7 @@ import (
 func Literal(f *Field, node ast.ExprNode) (d datum.Datum, ok bool) {
 	switch n := node.(type) {
 	case *driver.ValueExpr:
-		if f.needsRecode(n) {
+		if f.needsRecode(n) || column.IsVector(f.Type) && isBinaryLiteral(n) { // the binder keeps the type, which tells bytes from text
 			return d, false
 		}
 		return literalValue(f, n)
@@ -68,6 +68,10 @@ func literalValue(f *Field, v *driver.ValueExpr) (d datum.Datum, ok bool) {
 		return datum.NewBytes(raw), true
 	}
 	return d, false
+}
+
+func isBinaryLiteral(v *driver.ValueExpr) bool {
+	return v.Kind() == driver.KindBinaryLiteral || v.Type.GetCharset() == "binary"
 }
 
 // HexLiteral returns the hexadecimal or bit literal that node is, apart from parentheses and a SELECT without clauses, or nil.

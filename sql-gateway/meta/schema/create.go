@@ -446,6 +446,9 @@ func keyPart(col *Column, length int) (IndexColumn, int, error) {
 	if ft.Tp == column.TypeJSON {
 		return part, 0, NewError(mysql.ErrJSONUsedAsKey, col.Name)
 	}
+	if column.IsVector(ft) {
+		return part, 0, errVectorKey(col.Name)
+	}
 	blob := ft.Tp >= column.TypeTinyBlob && ft.Tp <= column.TypeBlob
 	text := blob || ft.Tp == column.TypeVarchar || ft.Tp == column.TypeString || ft.Tp == column.TypeVarString
 	switch {

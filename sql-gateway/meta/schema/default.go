@@ -69,7 +69,7 @@ func (b *tableBuilder) setConstantDefault(col *Column, expr ast.ExprNode, lit li
 		return nil
 	}
 	switch col.Type.Tp {
-	case column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob, column.TypeJSON:
+	case column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob, column.TypeJSON, column.TypeMySQLVector:
 		return setDefaultExpr(col, expr)
 	}
 	text := lit.textFor(col.Type)

@@ -40,6 +40,9 @@ func FieldTypeOf(name string, ft *types.FieldType, cs, collate string) (*tipb.Fi
 	if ft.IsArray() {
 		return nil, NotSupported("array columns")
 	}
+	if ft.GetType() == mysql.TypeTiDBVectorFloat32 {
+		return vectorType(name, ft)
+	}
 	if err := setCharset(out, ft, cs, collate); err != nil {
 		return nil, err
 	}
@@ -140,11 +143,8 @@ func setLength(name string, out *tipb.FieldType, ft *types.FieldType) error {
 }
 
 func supported(out *tipb.FieldType) error {
-	switch byte(out.Tp) {
-	case mysql.TypeGeometry:
+	if byte(out.Tp) == mysql.TypeGeometry {
 		return NotSupported("spatial types")
-	case mysql.TypeTiDBVectorFloat32:
-		return NotSupported("VECTOR columns")
 	}
 	return nil
 }
@@ -272,6 +272,9 @@ func setBlob(out *tipb.FieldType, given bool) {
 
 // parserType is a column type in the parser's words, which know how to print themselves.
 func parserType(ft *tipb.FieldType) *types.FieldType {
+	if column.IsVector(ft) {
+		return parserVectorType(ft)
+	}
 	out := types.NewFieldType(byte(ft.Tp))
 	out.SetFlag(uint(ft.Flag))
 	out.SetFlen(int(ft.Flen))
@@ -301,7 +304,9 @@ func TypeString(ft *tipb.FieldType) string {
 }
 
 // TypeName is the bare name of a type: "bigint".
-func TypeName(ft *tipb.FieldType) string { return types.TypeToStr(byte(ft.Tp), ft.Charset) }
+func TypeName(ft *tipb.FieldType) string {
+	return types.TypeToStr(parserType(ft).GetType(), ft.Charset)
+}
 
 // CollationName is the collation of a column, or "" if it has none.
 func CollationName(ft *tipb.FieldType) string {

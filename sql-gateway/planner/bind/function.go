@@ -210,6 +210,9 @@ func (c *clause) funcCast(n *ast.FuncCastExpr) (*scalar.Expr, error) {
 		return nil, err
 	}
 	ft := scalar.FromParserType(n.Tp, c.b.ConnType)
+	if n.Tp.GetType() == mysql.TypeTiDBVectorFloat32 || column.IsVector(e.Type) {
+		return c.vectorCast(e, n.Tp, ft)
+	}
 	if n.FunctionType == ast.CastBinaryOperator {
 		if e, err = c.b.As(e, scalar.EvalString); err != nil {
 			return nil, err

@@ -75,6 +75,8 @@ func compareClass(l, r *Expr) EvalType {
 		return b
 	case r.Type.Tp == column.TypeNull:
 		return a
+	case isVector(l) || isVector(r):
+		return EvalString
 	case a == EvalJSON || b == EvalJSON:
 		return EvalJSON
 	case a == EvalString && b == EvalString:
@@ -307,6 +309,13 @@ func yearConst(e *Expr) *Expr {
 
 // comparePair converts both sides to the class of the comparison.
 func (b *Builder) comparePair(l, r *Expr, et EvalType) (*Expr, *Expr, error) {
+	if isVector(l) || isVector(r) {
+		pair, err := b.asVectors([]*Expr{l, r}, "=")
+		if err != nil {
+			return nil, nil, err
+		}
+		return pair[0], pair[1], nil
+	}
 	var err error
 	switch et {
 	case EvalString:

@@ -15,7 +15,10 @@ var functions map[string]fnDef
 
 func init() {
 	functions = map[string]fnDef{}
-	for _, family := range []map[string]fnDef{stringFunctions(), mathFunctions(), timeFunctions(), controlFunctions(), jsonFunctions(), otherFunctions(), cryptoFunctions(), serverFunctions()} {
+	for _, family := range []map[string]fnDef{
+		stringFunctions(), mathFunctions(), timeFunctions(), controlFunctions(), jsonFunctions(), otherFunctions(), cryptoFunctions(),
+		serverFunctions(), vectorFunctions(),
+	} {
 		maps.Copy(functions, family)
 	}
 	for alias, name := range map[string]string{

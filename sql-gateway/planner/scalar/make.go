@@ -19,6 +19,11 @@ func (b *Builder) Call(sig tipb.ScalarFuncSig, name string, ft *tipb.FieldType, 
 	if !expr.Supported(sig) {
 		return nil, sqlerr.NotSupported("%s (%s)", name, sig)
 	}
+	if sig < expr.SigAssign { // assignments and stored functions convert their arguments themselves
+		if err := checkVectorArguments(name, args); err != nil {
+			return nil, err
+		}
+	}
 	e := &Expr{Kind: KindFunc, Type: ft, Sig: sig, Name: name, Args: b.exactQuotients(sig, args), Coercion: 4}
 	if EvalOf(ft) != EvalString {
 		e.Coercion = 5
@@ -177,6 +182,9 @@ func (b *Builder) CastTo(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 
 // Cast makes the call that converts e to type ft.
 func (b *Builder) Cast(e *Expr, ft *tipb.FieldType) (*Expr, error) {
+	if isVector(e) || column.IsVector(ft) {
+		return b.castVector(e, ft)
+	}
 	if e.padded != nil && EvalOf(ft) == EvalString {
 		e = e.padded
 	}
@@ -238,6 +246,9 @@ func sameShape(a, b *tipb.FieldType) bool {
 	ea := EvalOf(a)
 	if ea != EvalOf(b) || a.Flag&^b.Flag&column.FlagZerofill != 0 {
 		return false
+	}
+	if column.IsVector(a) || column.IsVector(b) {
+		return a.Tp == b.Tp && (b.Flen < 0 || a.Flen == b.Flen)
 	}
 	switch ea {
 	case EvalInt:

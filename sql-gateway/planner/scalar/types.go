@@ -327,6 +327,8 @@ func MergeTypes(a, b *tipb.FieldType) *tipb.FieldType {
 func mergeNonNull(a, b *tipb.FieldType) *tipb.FieldType {
 	ea, eb := EvalOf(a), EvalOf(b)
 	switch {
+	case column.IsVector(a) || column.IsVector(b):
+		return mergeVectors(a, b)
 	case ea == EvalInt && eb == EvalInt:
 		return mergeInts(a, b)
 	case IsNumeric(a) && IsNumeric(b):

@@ -77,7 +77,7 @@ func (c *cursor) param(typ byte, unsigned bool, loc *time.Location) Param {
 func (c *cursor) bytesParam(typ byte) Param {
 	switch typ {
 	case column.TypeVarchar, column.TypeVarString, column.TypeString, column.TypeEnum, column.TypeSet, column.TypeJSON,
-		column.TypeBit, column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob, 0xff:
+		column.TypeBit, column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob, column.TypeMySQLVector, 0xff:
 		return stringParam(c.lenencBytes(), isBlob(typ))
 	default:
 		c.bad = true
@@ -86,7 +86,7 @@ func (c *cursor) bytesParam(typ byte) Param {
 }
 
 func isBlob(typ byte) bool {
-	return typ >= column.TypeTinyBlob && typ <= column.TypeBlob || typ == column.TypeBit
+	return typ >= column.TypeTinyBlob && typ <= column.TypeBlob || typ == column.TypeBit || typ == column.TypeMySQLVector
 }
 
 const maxIntDigits = 20
@@ -119,7 +119,7 @@ func stringParam(b []byte, blob bool) Param {
 	if blob {
 		ft.Charset, ft.Collate, ft.Flag = "binary", -binaryCollation, column.FlagBinary
 	} else {
-		ft.Charset, ft.Collate = "utf8mb4", -defaultCollation
+		ft.Charset, ft.Collate, ft.Flag = "utf8mb4", -defaultCollation, column.FlagMayBeBytes
 	}
 	return Param{datum.NewBytes(b), ft}
 }
