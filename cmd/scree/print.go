@@ -20,6 +20,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/files/export"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -59,7 +60,7 @@ func eachRow(ctx context.Context, rows executor.Operator, visit func(row []sql.R
 			for c, ft := range fields {
 				row[c] = nil
 				if d := datum.FromColumn(b.Cols[c], b.Row(i), ft); !d.IsNull() {
-					row[c] = d.AppendText([]byte{}, ft)
+					row[c] = cellText(d, ft)
 				}
 			}
 			if err := visit(row); err != nil {
@@ -67,6 +68,13 @@ func eachRow(ctx context.Context, rows executor.Operator, visit func(row []sql.R
 			}
 		}
 	}
+}
+
+func cellText(d datum.Datum, ft *tipb.FieldType) []byte {
+	if column.IsVector(ft) {
+		return value.AppendVectorText(nil, d.Bytes(), value.VectorExact)
+	}
+	return d.AppendText([]byte{}, ft)
 }
 
 // header names columns by their places: a plan has no names for them.
@@ -153,6 +161,9 @@ func exportRows(
 // exportKind returns the export.Column.Kind of a type. The types of a DAG request have a collation, but no character set.
 func exportKind(ft *tipb.FieldType) string {
 	const binaryCollation = 63
+	if column.IsVector(ft) { // cellText makes an array of it
+		return "JSON"
+	}
 	named := tipb.FieldType{Tp: ft.Tp}
 	if ft.Tp == column.TypeVarString {
 		named.Tp = column.TypeVarchar

@@ -40,6 +40,9 @@ type charsetCache struct {
 	collation           uint16 // 0 if nothing is cached for results and connection
 }
 
+// VectorsAsText implements wire.Session.
+func (s *Session) VectorsAsText() bool { return s.vars.At(sysvar.ScreeVectorsAsText).On }
+
 // ResultCollation implements wire.Session.
 func (s *Session) ResultCollation() uint16 {
 	results, name := s.vars.At(sysvar.CharacterSetResults).Text, s.vars.At(sysvar.CollationConnection).Text

@@ -225,7 +225,8 @@ func (s *Server) openCatalog() (err error) {
 		CheckPartition: ddl.checkPartitionRows, TypeExpr: planner.ExprType, Stopping: s.tasks.interrupted, Now: time.Now,
 		RootPassword: s.cfg.RootPassword, Registered: s.cluster.isRegistered, Bootstrapped: bootstrapped,
 		Spread: s.spreadsTables, MySQLCollations: s.cfg.MySQLCollations, ScansDescending: s.client.CanScanDescendingKeys,
-		Notify: s.cluster.notifySchemaChange, HistogramBytes: s.cfg.Memory.Limit() / 4,
+		ComputesVectors: s.client.CanScanDescendingKeys, // stores got both in one release
+		Notify:          s.cluster.notifySchemaChange, HistogramBytes: s.cfg.Memory.Limit() / 4,
 		RecoveryEpoch: func(ctx context.Context) (recoveryepoch.Epoch, error) {
 			return coordination.RecoveryEpoch(ctx, s.cfg.Etcd)
 		},

@@ -38,6 +38,7 @@ func (w *workload) newName(prefix string) string {
 
 func (w *workload) newColumn(t columnType, nullable bool) *column {
 	nullable = nullable || t.family == documents && w.mariaDB // MariaDB fills a NOT NULL column with "", which is not JSON
+	nullable = nullable || t.family == vectors                // and so does MySQL
 	c := &column{columnType: t, name: w.newName("c"), nullable: nullable, optional: nullable, options: " NOT NULL"}
 	if nullable {
 		c.options = pick(w.random, " NULL", "")
@@ -67,6 +68,8 @@ func (w *workload) newGenerated(base *column) *column {
 		t, expr, storage = columnType{family: datetimes, sql: "DATETIME(6)"}, base.name, "STORED"
 	case base.family == texts || base.family == binaries:
 		expr = pick(w.random, "LENGTH", "CHAR_LENGTH") + "(RTRIM(" + base.name + "))" // MariaDB rejects a dependency on CHAR's padding
+	case base.family == vectors: // MySQL computes nothing from a vector
+		expr = "1"
 	case base.family == integers:
 		expr = base.name + " % 7"
 	}
@@ -80,7 +83,7 @@ func (w *workload) keyParts(columns []*column) string {
 	var parts []string
 	for _, i := range w.Perm(len(columns))[:min(len(columns), pick(w.random, 1, 1, 2, 3))] {
 		c := columns[i]
-		if c.family == documents {
+		if c.family == documents || c.family == vectors {
 			continue
 		}
 		part := c.name

@@ -23,7 +23,8 @@ const (
 	enums
 	sets
 	documents
-	families // the number of families
+	families // the number of families that MariaDB 10 has too
+	vectors
 )
 
 // conversions lists the other families to which ALTER TABLE converts a column.
@@ -38,7 +39,7 @@ type columnType struct {
 	family family
 	sql    string
 	value  func() string
-	large  bool   // TEXT, BLOB or JSON: it has no literal default, and no index on the whole value
+	large  bool   // TEXT, BLOB, JSON or VECTOR: it has no literal default, and no index on the whole value
 	size   int    // the capacity of a string
 	now    string // the CURRENT_TIMESTAMP of the type's precision, if it can be a default
 }
@@ -64,6 +65,9 @@ func (r *random) collation() collation {
 }
 
 func (r *random) anyType() columnType {
+	if !r.mariaDB && r.oneIn(10) {
+		return r.typeOf(vectors)
+	}
 	return r.typeOf(pick(r, family(r.IntN(int(families))), family(r.IntN(int(families))),
 		pick(r, texts, texts, binaries, timestamps, documents)))
 }
@@ -101,6 +105,9 @@ func (r *random) typeOf(f family) columnType {
 		r.stringType(&t)
 	case enums, sets:
 		r.memberType(&t)
+	case vectors:
+		t.sql, t.large = pick(r, "VECTOR(2)", "VECTOR"), true
+		t.value = func() string { return "TO_VECTOR('[" + r.float(30) + "," + r.float(5) + "]')" }
 	default:
 		t.sql, t.value, t.large = "JSON", r.document, true
 	}

@@ -3,6 +3,7 @@
 set -euo pipefail
 mkdir -p "${1:?the directory for the checkouts}"
 cd "$1"
+mkdir -p langchain # run.sh installs it from npm
 while read -r name repository ref; do
   [ -d "$name" ] || git clone --quiet --depth 1 ${ref:+--branch "$ref"} "https://github.com/$repository" "$name"
 done <<SUITES

@@ -12,12 +12,16 @@ packages() { # CHECKOUT PACKAGE...
   (cd "$1" && npm install --omit=dev --ignore-scripts --no-save --no-package-lock --no-audit --no-fund "${@:2}" && touch node_modules/.complete)
 }
 
+# LangChain has no checkout: its released package is tested. Its peers are the clients of all services that it supports.
+langchain_packages() { packages "$1" --legacy-peer-deps --prefix . @langchain/community@1.1.29 @langchain/core@1 mariadb@3; }
+
 # Tests must not reach other hosts. As root they get a network of their own, with nothing but loopback.
 if [ "$(id -u)" = 0 ] && [ -z "${OWN_NETWORK:-}" ]; then
   [ ! -d "${1:?the directory with the checkouts}/go-sql-driver" ] || (cd "$1/go-sql-driver" && go mod download)
   packages "$1/mysql2" poku@4 tsx@4 assert-diff@3 error-stack-parser@2 portfinder@1
   packages "$1/sequelize" chai@4 chai-as-promised@7 chai-datetime@1 cls-hooked@4 copyfiles@2 delay@5 esbuild@0.14.3 fast-glob@3 fs-jetpack@4 js-combinatorics@0.6 \
     mocha@7 module-alias@2 mysql2@3 node-hook@1 p-map@4 p-props@4 p-settle@4 p-timeout@4 rimraf@3 sinon@12 sinon-chai@3 source-map-support@0.5 typescript@4
+  langchain_packages "$1/langchain"
   exec env OWN_NETWORK=1 unshare --net bash -c 'ip link set lo up && exec "$0" "$@"' "$0" "$@"
 fi
 
@@ -104,8 +108,17 @@ django() {
   [ -n "$ran" ] && echo "$((ran - $(wc -l <"$work/failed"))) passed or skipped, $(wc -l <"$work/failed") failed" >>"$work/out" && cat "$work/failed"
 }
 
+langchain() {
+  langchain_packages . >"$work/out" 2>&1
+  cp "$here/langchain/store.test.mjs" .
+  PORT=$port node --test --test-reporter tap store.test.mjs >"$work/out" 2>&1 || true
+  sed -nE 's/^not ok [0-9]+ - //p' "$work/out"
+  grep -q '^ok' "$work/out" && echo "$(grep -c '^ok' "$work/out") passed, $(grep -c '^not ok' "$work/out") failed" >"$work/summary" &&
+    cat "$work/summary" >>"$work/out"
+}
+
 unexpected=0
-for suite in "${@:-go-sql-driver pymysql sqlalchemy mysql2 sequelize django}"; do
+for suite in "${@:-go-sql-driver pymysql sqlalchemy mysql2 sequelize django langchain}"; do
   for name in $suite; do
     start "$name"
     failed=$(cd "$checkouts/$name" && "$name" | sort -u) || { tail -n 20 "$work/out"; echo "$name did not run"; exit 1; }

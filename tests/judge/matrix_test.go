@@ -54,6 +54,11 @@ var functionsWithoutTemplate = map[string]string{
 		"tidb_parse_tso tidb_parse_tso_logical tidb_encode_sql_digest",
 	"the result describes the implementation": "json_storage_size json_storage_free statement_digest statement_digest_text " +
 		"load_file",
+	"it takes vectors, for which testdata/sql/vectors.sql has MySQL's answers": "string_to_vector to_vector vector_to_string " +
+		"from_vector vector_dim",
+	"it is one of HeatWave, MariaDB or TiDB": "distance vector_distance vec_fromtext vec_totext vec_distance_euclidean " +
+		"vec_distance_cosine vec_from_text vec_as_text vec_dims vec_l1_distance vec_l2_distance vec_l2_norm vec_cosine_distance " +
+		"vec_negative_inner_product",
 }
 
 // spellings are the templates' names of functions that the parser renames.

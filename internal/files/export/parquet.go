@@ -59,12 +59,11 @@ func (p *parquetWriter) Head(columns []Column) (err error) {
 		if p.decimal128 && c.WideDecimal() {
 			c.Precision = Decimal128Digits
 		}
-		values, t := parquetType(c)
-		p.values = append(p.values, values)
-		fields[i], err = schema.NewPrimitiveNodeLogical(name, parquet.Repetitions.Optional, t.logical, t.physical, t.length, -1)
-		if err != nil {
+		var values parquetColumn
+		if values, fields[i], err = parquetField(name, c); err != nil {
 			return err
 		}
+		p.values = append(p.values, values)
 	}
 	root, err := schema.NewGroupNode("schema", parquet.Repetitions.Required, fields, -1)
 	if err != nil {
@@ -73,6 +72,16 @@ func (p *parquetWriter) Head(columns []Column) (err error) {
 	props := parquet.NewWriterProperties(parquet.WithCompression(compress.Codecs.Zstd))
 	p.file = file.NewParquetWriter(deferredErrorWriter{p.out}, root, file.WithWriterProps(props))
 	return nil
+}
+
+func parquetField(name string, c Column) (parquetColumn, schema.Node, error) {
+	if c.Vector() {
+		node, err := vectorNode(name)
+		return new(vectorColumn), node, err
+	}
+	values, t := parquetType(c)
+	node, err := schema.NewPrimitiveNodeLogical(name, parquet.Repetitions.Optional, t.logical, t.physical, t.length, -1)
+	return values, node, err
 }
 
 // deferredErrorWriter hides write errors from the Parquet library, which panics on them. The underlying bufio.Writer keeps the

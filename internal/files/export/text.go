@@ -23,7 +23,7 @@ type tsvWriter struct {
 
 // NewTSV returns a Writer of tab-separated values. raw disables escapes, and noNames omits the header line.
 func NewTSV(out io.Writer, raw, noNames bool) Writer {
-	return &tsvWriter{out: out, raw: raw, noNames: noNames}
+	return withVectorText(&tsvWriter{out: out, raw: raw, noNames: noNames})
 }
 
 // Head implements Writer.
@@ -78,7 +78,9 @@ type CSVOptions struct {
 }
 
 // NewCSV returns a Writer of comma-separated values.
-func NewCSV(out io.Writer, o CSVOptions) Writer { return &csvWriter{CSVOptions: o, out: out} }
+func NewCSV(out io.Writer, o CSVOptions) Writer {
+	return withVectorText(&csvWriter{CSVOptions: o, out: out})
+}
 
 // Head implements Writer.
 func (c *csvWriter) Head(columns []Column) error {
@@ -163,7 +165,7 @@ func bitValue(cell []byte) uint64 {
 type markdownWriter struct{ out io.Writer }
 
 // NewMarkdown returns a Writer of a Markdown table.
-func NewMarkdown(out io.Writer) Writer { return &markdownWriter{out} }
+func NewMarkdown(out io.Writer) Writer { return withVectorText(&markdownWriter{out}) }
 
 var markdownEscapes = strings.NewReplacer(
 	`\`, `\\`, "|", `\|`, "\r\n", "<br>", "\n", "<br>", "<", "&lt;", "*", `\*`, "_", `\_`, "`", "\\`",
@@ -212,10 +214,10 @@ type jsonWriter struct {
 }
 
 // NewJSON returns a Writer of a JSON array of objects.
-func NewJSON(out io.Writer) Writer { return &jsonWriter{out: out, array: true} }
+func NewJSON(out io.Writer) Writer { return withVectorText(&jsonWriter{out: out, array: true}) }
 
 // NewJSONLines returns a Writer of one JSON object per line.
-func NewJSONLines(out io.Writer) Writer { return &jsonWriter{out: out} }
+func NewJSONLines(out io.Writer) Writer { return withVectorText(&jsonWriter{out: out}) }
 
 // Head implements Writer.
 func (o *jsonWriter) Head(columns []Column) error {

@@ -63,7 +63,8 @@ func (t *Table) With(columns []Column) (*Table, error) {
 	}
 	for i, c := range columns {
 		own, name := &changed.Columns[i], parseType(c.Type).name
-		own.Unit, own.Key = c.Unit, c.Key && !strings.HasSuffix(name, "TEXT") && !strings.HasSuffix(name, "BLOB") && name != "JSON"
+		large := strings.HasSuffix(name, "TEXT") || strings.HasSuffix(name, "BLOB") || parseType(c.Type).isDocument()
+		own.Unit, own.Key = c.Unit, c.Key && !large
 		if name == "TIME" && durationUnits[own.Unit] != 0 {
 			own.Unit = ""
 		}
@@ -135,7 +136,7 @@ func (t *Table) notationFor(c *column, to sqlType) (notation, error) {
 		return hexadecimal, nil
 	case to.notations == 0, bit && (c.cells.has(controlByte) || k == text && (c.cells.has(binaryString) || d.isDump())):
 		return text, nil // dumps and Parquet files have BIT values as raw bytes
-	case to.name == "JSON":
+	case to.isDocument():
 		return nested, nil
 	case bit && (k == text || p.has(negative|huge)):
 		return k, c.errorAt(c.values(), "not all values are unsigned integers, which BIT needs")

@@ -35,6 +35,9 @@ func (t sqlType) isBinary() bool {
 	return strings.HasSuffix(t.name, "BINARY") || strings.HasSuffix(t.name, "BLOB")
 }
 
+// isDocument reports whether the type takes JSON. A vector is an array of numbers.
+func (t sqlType) isDocument() bool { return t.name == "JSON" || t.name == "VECTOR" }
+
 func parseType(text string) sqlType {
 	words := strings.FieldsFunc(strings.ToUpper(text), func(r rune) bool { return strings.ContainsRune(" (),", r) })
 	if len(words) == 0 {
@@ -66,7 +69,7 @@ func parseType(text string) sqlType {
 		}
 	case "DATE", "TIME", "DATETIME", "TIMESTAMP":
 		t.notations, t.scale = times, argument(1)
-	case "JSON":
+	case "JSON", "VECTOR":
 		t.notations = 1 << nested
 	}
 	return t

@@ -36,6 +36,8 @@ type Options struct {
 	Spread func(ctx context.Context) bool
 	// ScansDescending reports whether all stores decode index keys with descending columns; nil: they do.
 	ScansDescending func(ctx context.Context) (bool, error)
+	// ComputesVectors reports whether all stores support the VECTOR type; nil: they do.
+	ComputesVectors func(ctx context.Context) (bool, error)
 	// Stopping ends when the gateway stops. ALTER TABLEs under way are left to other gateways then; nil: they are undone.
 	Stopping context.Context
 	// TypeExpr gives the types of expressions in definitions. Without, they are not looked at, and indexes cannot have any.
@@ -91,7 +93,7 @@ func newCatalog(store Store, opts Options) *Catalog {
 		c.notify = func() {}
 	}
 	c.schemaChanger = &schemaChanger{
-		store: store, log: c.log, gateway: opts.ID, registered: opts.Registered,
+		store: store, log: c.log, gateway: opts.ID, registered: opts.Registered, computesVectors: opts.ComputesVectors,
 		schemas: c.schemaCache, accounts: c.accountCache, leases: c.leaseManager,
 	}
 	c.statsCache = newStatsCache(store, opts, c.schemaCache, func(table int64) *statsCache { return c.of(table).statsCache })

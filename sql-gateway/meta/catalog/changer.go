@@ -23,6 +23,8 @@ type schemaChanger struct {
 	gateway    string                                             // Options.ID
 	registered func(ctx context.Context, id string) (bool, error) // Options.Registered
 
+	computesVectors func(ctx context.Context) (bool, error) // Options.ComputesVectors
+
 	schemas  *schemaCache
 	accounts *accountCache
 	leases   *leaseManager
@@ -134,6 +136,9 @@ func (ch *schemaChanger) tryChange(ctx context.Context, held *exclusive, fn func
 		return err
 	}
 	if err := ch.checkCompatibility(ctx, txn, e.needs); err != nil {
+		return err
+	}
+	if err := ch.checkStores(ctx, e.needs); err != nil {
 		return err
 	}
 	if err := changes.Note(ctx, txn, e.logged); err != nil {

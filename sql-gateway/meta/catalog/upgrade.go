@@ -68,6 +68,17 @@ func (ch *schemaChanger) checkCompatibility(ctx context.Context, txn Txn, needs 
 	return nil
 }
 
+// checkStores rejects a change that needs table properties which a store does not support.
+func (ch *schemaChanger) checkStores(ctx context.Context, needs []string) error {
+	if ch.computesVectors == nil || !slices.Contains(needs, schema.VectorProperty) {
+		return nil
+	}
+	if ok, err := ch.computesVectors(ctx); err != nil || ok {
+		return err
+	}
+	return schema.NotSupported("%s while a store runs an older release: upgrade all stores first", schema.VectorProperty)
+}
+
 // supportedProperties returns the table properties that another gateway supports.
 func (ch *schemaChanger) supportedProperties(ctx context.Context, id string, m member) ([]string, error) {
 	if m.Knows != nil || ch.registered == nil {

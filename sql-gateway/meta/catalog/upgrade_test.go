@@ -180,3 +180,27 @@ func TestPropertiesAreAppendOnly(t *testing.T) {
 	names := schema.Properties()
 	require.Len(t, slices.Compact(slices.Sorted(slices.Values(names))), len(names))
 }
+
+// A table cannot get a VECTOR column beside an older store or gateway.
+func TestVectorColumnNeedsAllProcesses(t *testing.T) {
+	f := newGateways(t, 1)[0]
+	keepsLease(t, f)
+	const create = "create table v (e vector(3))"
+	f.computesVectors = func(context.Context) (bool, error) { return false, nil }
+	_, err := f.exec(create)
+	require.ErrorContains(t, err, "VECTOR columns while a store runs an older release")
+	f.computesVectors = nil
+
+	older := member{Expires: math.MaxUint64, Version: math.MaxInt64}
+	older.Knows = slices.DeleteFunc(schema.Properties(), func(name string) bool { return name == schema.VectorProperty })
+	require.NoError(t, f.inTxn(t.Context(), func(txn Txn) error { return setJSON(txn, memberKey("old"), older) }))
+	_, err = f.exec(create)
+	require.ErrorContains(t, err, schema.VectorProperty)
+	require.NoError(t, f.inTxn(t.Context(), func(txn Txn) error { return txn.Delete(memberKey("old")) }))
+
+	_, err = f.exec(create)
+	require.NoError(t, err)
+	table, err := f.Current().Table("test", "v")
+	require.NoError(t, err)
+	require.Contains(t, table.GuardedNeeds(), schema.VectorProperty)
+}

@@ -371,6 +371,9 @@ func textLengths(ft *tipb.FieldType) (chars, octets any) {
 		return int64(math.MaxUint32), int64(math.MaxUint32)
 	}
 	n, width := int64(ft.Flen), int64(1)
+	if column.IsVector(ft) && n < 0 {
+		n = 4 * value.MaxVectorDimensions
+	}
 	blob := ft.Tp >= column.TypeTinyBlob && ft.Tp <= column.TypeBlob
 	if set := charset.Find(ft.Charset); set != nil && !blob {
 		width = int64(set.MaxLen)

@@ -138,6 +138,8 @@ func zeroValue(tp int32, col *Column) (datum.Datum, error) {
 		return datum.NewUint64(0), nil
 	case column.TypeJSON:
 		return ParseText(col.Type, "null")
+	case column.TypeMySQLVector:
+		return datum.NewBytes(make([]byte, 4*max(column.Dimensions(col.Type), 1))), nil
 	}
 	if column.KindOf(col.Type) == column.Bytes {
 		if tp == column.TypeString && col.Type.Charset == charset.CharsetBin {

@@ -146,6 +146,8 @@ func sameEncoding(old, fresh *Column) bool {
 		return false
 	case isIntegerType(o.Tp) && isIntegerType(f.Tp):
 		return intBytes(f.Tp) >= intBytes(o.Tp)
+	case column.IsVector(o) || column.IsVector(f):
+		return o.Tp == f.Tp && (f.Flen < 0 || o.Flen == f.Flen)
 	case isText(o) && isText(f):
 		return sameTextEncoding(o, f)
 	case o.Tp != f.Tp:

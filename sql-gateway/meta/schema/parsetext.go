@@ -29,6 +29,9 @@ func ParseText(ft *tipb.FieldType, text string) (datum.Datum, error) {
 		b, err := value.ParseJSON([]byte(text))
 		return datum.NewJSON(b), err
 	}
+	if column.IsVector(ft) {
+		return parseVector(ft, text)
+	}
 	return parseString(ft, text)
 }
 

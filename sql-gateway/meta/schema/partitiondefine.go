@@ -302,6 +302,8 @@ func (t *Table) checkPartitionColumn(c *Column) error {
 		return err
 	case blob:
 		return NewError(mysql.ErrBlobFieldInPartFunc)
+	case column.IsVector(c.Type):
+		allowed = false
 	case p.Method == PartitionByKey:
 	case p.Method == PartitionByRangeColumns || p.Method == PartitionByListColumns:
 		switch c.Type.Tp {

@@ -22,7 +22,8 @@ func (a *Alteration) computesOwnValues(old *Table) bool {
 			return true
 		case was == nil:
 			implicit := c.Type.Flag&column.FlagNotNull != 0 && !c.HasDefault && c.Generated == nil
-			if c.hasComputedDefault() || implicit && c.Type.Tp == column.TypeJSON { // MariaDB fills it with empty strings
+			filledEmpty := c.Type.Tp == column.TypeJSON || column.IsVector(c.Type) // by MariaDB and MySQL, respectively
+			if c.hasComputedDefault() || implicit && filledEmpty {
 				return true
 			}
 			if c.IsStored() || c.HasDefault && !c.DefaultNull && (c.isScaledDouble() || c.defaultsToNegativeZero()) {
@@ -139,6 +140,8 @@ func convertsAlike(was, c *Column) bool {
 	case exact(from.Tp):
 		return exact(to.Tp)
 	case from.Tp == column.TypeEnum, from.Tp == column.TypeSet:
+		return from.Tp == to.Tp
+	case column.IsVector(from) || column.IsVector(to):
 		return from.Tp == to.Tp
 	case isText(from) && isText(to):
 		shrinks := !isBlob(to) && to.Flen < from.Flen // Scree cuts off spaces where strict mode stops a replica

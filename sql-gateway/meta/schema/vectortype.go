@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 )
 
@@ -43,6 +44,18 @@ func parserVectorType(ft *tipb.FieldType) *types.FieldType {
 		out.SetFlen(n)
 	}
 	return out
+}
+
+// parseVector is ParseText for a VECTOR.
+func parseVector(ft *tipb.FieldType, text string) (datum.Datum, error) {
+	v, err := value.ParseVector(nil, []byte(text))
+	if err != nil {
+		return datum.Datum{}, err
+	}
+	if want := column.Dimensions(ft); want > 0 && len(v) != 4*want {
+		return datum.Datum{}, value.Errorf(value.CodeIncorrectVector, "The vector has %d dimensions, want %d", len(v)/4, want)
+	}
+	return datum.NewBytes(v), nil
 }
 
 // errVectorKey is MySQL's ER_NON_SCALAR_USED_AS_KEY.

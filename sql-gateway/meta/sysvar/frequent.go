@@ -23,6 +23,7 @@ const (
 	NetWriteTimeout
 	ScreeDisabledOptimizations
 	ScreeMemoryWaitTimeout
+	ScreeVectorsAsText
 	SQLBigSelects
 	SQLLogBin
 	SQLRequirePrimaryKey
@@ -62,6 +63,7 @@ var frequentNames = [frequentCount]string{
 	NetWriteTimeout:                  "net_write_timeout",
 	ScreeDisabledOptimizations:       "scree_disabled_optimizations",
 	ScreeMemoryWaitTimeout:           "scree_memory_wait_timeout",
+	ScreeVectorsAsText:               "scree_vectors_as_text",
 	SQLBigSelects:                    "sql_big_selects",
 	SQLLogBin:                        "sql_log_bin",
 	SQLRequirePrimaryKey:             "sql_require_primary_key",

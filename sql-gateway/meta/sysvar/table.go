@@ -143,6 +143,7 @@ var effective = []*Definition{
 	onOff("tidb_enable_noop_functions", "OFF"),
 	onOff("tidb_enable_prepared_plan_cache", "ON"),
 	number("tidb_session_plan_cache_size", 100, 1, 100_000),
+	onOff("scree_vectors_as_text", "OFF"),
 	text("time_zone", "SYSTEM").means(checkZone),
 	decimal("timestamp", "0", 1<<31-1).only(Session),
 

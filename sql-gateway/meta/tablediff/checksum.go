@@ -73,7 +73,7 @@ func (c Column) checksumExprs() []string {
 			types = "CONCAT(" + types + ", ' ', (SELECT COUNT(*)" + FromDecimals(name) + "))"
 		}
 		return []string{name, types}
-	case c.isRecoded():
+	case c.isRecoded(), c.Kind == "vector": // a session may have vectors sent as text
 		return []string{"CAST(" + name + " AS BINARY)", name + " IS NULL"}
 	}
 	return []string{name}

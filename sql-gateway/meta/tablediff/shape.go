@@ -202,6 +202,9 @@ func (c Column) comparedType(item syntax.Tokens) string {
 		parameters, _ := item.Enclosed()
 		text += "(" + normalText(parameters) + ")"
 	}
+	if text == "vector(2048)" { // how MySQL shows a VECTOR without dimensions
+		text = "vector"
+	}
 	for _, attribute := range []string{"unsigned", "zerofill"} {
 		if item.Find(attribute) >= 0 {
 			text += " " + attribute

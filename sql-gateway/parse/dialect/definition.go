@@ -73,6 +73,14 @@ func (r *rewriter) enclosedQuery(i int) {
 
 // columnType returns the first token of the type in the column definition that contains token i, or -1.
 func (r *rewriter) columnType(i int) int {
+	if at := r.typeOfClause(i); at < i {
+		return at
+	}
+	return -1
+}
+
+// typeOfClause returns the token at which the clause that contains token i has its type if it defines a column, or -1.
+func (r *rewriter) typeOfClause(i int) int {
 	at := r.clauseStart(i)
 	if at < 0 || r.definesKey(at) {
 		return -1
@@ -83,9 +91,6 @@ func (r *rewriter) columnType(i int) int {
 	}
 	for r.Tokens[i].Depth == 0 && r.Match(at, "add|modify|change|column|if|not|exists") {
 		at++
-	}
-	if at+names >= i {
-		return -1
 	}
 	return at + names
 }
@@ -170,12 +175,13 @@ func (r *rewriter) visibility(i int) {
 
 // isColumnOption reports whether token i stands among the options of a column definition, and is not a name.
 func (r *rewriter) isColumnOption(i int) bool {
-	first := r.clauseStart(i)
-	if r.columnType(i) < 0 || r.Word(i-1) == "after" || r.Tokens[i].Depth > 1 {
-		return false
-	}
+	return r.columnType(i) >= 0 && r.Word(i-1) != "after" && r.Tokens[i].Depth <= 1 && r.definesColumn(i)
+}
+
+// definesColumn reports whether token i is in a clause or list that defines columns.
+func (r *rewriter) definesColumn(i int) bool {
 	if r.Tokens[i].Depth == 0 {
-		return r.Match(first, "add|modify|change")
+		return r.Match(r.clauseStart(i), "add|modify|change")
 	}
 	open := r.OpeningParen(i)
 	if r.Word(0) == "alter" {

@@ -91,6 +91,7 @@ func init() {
 		tableClause("default date|time|timestamp", (*rewriter).temporalDefault),
 		tableClause("visible|invisible", (*rewriter).visibility),
 		tableClause("ascii|unicode", (*rewriter).charsetShorthand),
+		tableClause("uuid", (*rewriter).uuidType),
 		tableClause("unique", (*rewriter).conditionalUnique),
 		tableClause("foreign key", (*rewriter).foreignKeyName),
 		tableClause("table", (*rewriter).enclosedQuery),

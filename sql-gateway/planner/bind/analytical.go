@@ -44,6 +44,9 @@ func (b *builder) aggregateFunc(n aggregateCall, build argumentBuilder) (*logica
 		return nil, sqlerr.New(mysql.ErrWrongParamcountToNativeFct, n.F)
 	}
 	args, err := build(nodes)
+	if err == nil {
+		err = scalar.CheckVectorArguments(n.F, args)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -27,7 +27,7 @@ func FromJSON(doc []byte, ft *tipb.FieldType, name string, row int) (datum.Datum
 		return datum.Datum{}, nil
 	case ft.Tp == column.TypeJSON:
 		return datum.NewJSON(doc), nil
-	case doc[0] == value.JSONObject || doc[0] == value.JSONArray:
+	case doc[0] == value.JSONObject || doc[0] == value.JSONArray && !column.IsVector(ft):
 		message := fmt.Sprintf("Can't store an array or an object in the scalar JSON_TABLE column '%s'", name)
 		return datum.Datum{}, &sqlerr.Error{Code: errJSONTableScalar, Message: message}
 	}

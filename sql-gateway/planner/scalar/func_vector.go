@@ -159,10 +159,12 @@ var vectorTakers = map[string]bool{
 	"length": true, "octet_length": true, "char_length": true, "character_length": true, "bit_length": true,
 	"hex": true, "to_base64": true, "crc32": true, "md5": true, "sha": true, "sha1": true, "sha2": true,
 	"aes_encrypt": true, "compress": true,
+	"count": true, "approx_count_distinct": true, "max_by": true, "min_by": true, "arg_max": true, "arg_min": true,
+	"json_arrayagg": true, "json_objectagg": true,
 }
 
-// checkVectorArguments refuses vectors as arguments of a function that is not made for them.
-func checkVectorArguments(name string, args []*Expr) error {
+// CheckVectorArguments refuses vectors as arguments of a function that is not made for them.
+func CheckVectorArguments(name string, args []*Expr) error {
 	if slices.ContainsFunc(args, isVector) && !vectorTakers[name] {
 		return sqlerr.New(mysql.ErrWrongArguments, name)
 	}

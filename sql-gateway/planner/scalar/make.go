@@ -20,7 +20,7 @@ func (b *Builder) Call(sig tipb.ScalarFuncSig, name string, ft *tipb.FieldType, 
 		return nil, sqlerr.NotSupported("%s (%s)", name, sig)
 	}
 	if sig < expr.SigAssign { // assignments and stored functions convert their arguments themselves
-		if err := checkVectorArguments(name, args); err != nil {
+		if err := CheckVectorArguments(name, args); err != nil {
 			return nil, err
 		}
 	}

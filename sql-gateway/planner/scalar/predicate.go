@@ -20,6 +20,13 @@ func (b *Builder) InList(e *Expr, list []*Expr) (*Expr, error) {
 	if len(list) == 1 {
 		return b.Compare(CmpEQ, e, list[0])
 	}
+	if isVector(e) || slices.ContainsFunc(list, isVector) {
+		args, err := b.asVectors(append([]*Expr{e}, list...), "in")
+		if err != nil {
+			return nil, err
+		}
+		e, list = args[0], args[1:]
+	}
 	if names := namesOfList(e, list); names != nil {
 		return b.InList(e, names)
 	}

@@ -78,6 +78,7 @@ func TestReferenceScalarFunctions(t *testing.T) {
 	write("Dates and times", timeFunctions())
 	write("Comparison and control flow", controlFunctions())
 	write("JSON", jsonFunctions())
+	write("Vectors", vectorFunctions())
 	write("Encryption and UUIDs", cryptoFunctions())
 	write("Synonyms and other functions", remaining)
 	reference.Check(t, "functions.md", "scalar functions", b.String())

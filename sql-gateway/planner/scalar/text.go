@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
 )
 
@@ -25,6 +26,9 @@ func (e *Expr) String() string {
 	case KindColumn:
 		return e.Col.Name
 	case KindConst:
+		if isVector(e) && !e.IsNull() {
+			return string(value.AppendVectorAbbreviated(nil, e.val.Bytes()))
+		}
 		text := textOf(e.val, e.Type)
 		if e.val.Kind() == datum.Bytes {
 			return `"` + text + `"`

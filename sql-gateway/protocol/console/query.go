@@ -18,6 +18,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/internal/files/export"
 	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
@@ -284,6 +285,9 @@ func (a *answer) read(rows *sql.Rows, limit int) error {
 		for i, v := range raw {
 			if v != nil {
 				text := show(v)
+				if a.Columns[i].Type == "VECTOR" {
+					text = string(value.AppendVectorAbbreviated(nil, v))
+				}
 				row[i], size = &text, size+len(text)
 				a.Inexact = a.Inexact || text != string(v)
 			}

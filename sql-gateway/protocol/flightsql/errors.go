@@ -23,6 +23,7 @@ var statusCodes = map[uint16]codes.Code{
 	1053: codes.Unavailable, 1317: codes.Canceled, 3024: codes.DeadlineExceeded, 1205: codes.DeadlineExceeded,
 	1213: codes.Aborted, 8022: codes.Aborted, 9007: codes.Aborted,
 	1040: codes.ResourceExhausted, 1203: codes.ResourceExhausted, 1226: codes.ResourceExhausted, 8175: codes.ResourceExhausted,
+	6136: codes.InvalidArgument, 6137: codes.InvalidArgument, 6138: codes.InvalidArgument,
 	1235: codes.Unimplemented, 1295: codes.Unimplemented,
 }
 

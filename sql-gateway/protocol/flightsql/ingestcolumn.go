@@ -58,6 +58,7 @@ var conversions = map[string]conversion{
 	"enum":       {allKinds, (*targetColumn).toEnum, 0},
 	"set":        {allKinds, (*targetColumn).toSet, 0},
 	"json":       {numberKinds, (*targetColumn).toJSON, 0},
+	"vector":     {listKind | stringKinds, (*targetColumn).toVector, 0},
 }
 
 // targetColumn is a column of the table that an ingestion fills.

@@ -1,6 +1,7 @@
 package flightsql
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -204,7 +205,7 @@ func columnDefinitions(schema *arrow.Schema) (string, error) {
 		if dictionary, ok := t.(*arrow.DictionaryType); ok {
 			t = dictionary.ValueType
 		}
-		name := columnTypes[t.ID()]
+		name := cmp.Or(columnTypes[t.ID()], vectorColumnType(t))
 		if d, ok := t.(arrow.DecimalType); ok {
 			name = fmt.Sprintf("DECIMAL(%d,%d)", d.GetPrecision()+max(-d.GetScale(), 0), max(d.GetScale(), 0))
 		}

@@ -21,6 +21,7 @@ const (
 	bytesKind
 	dateKind // dates and timestamps
 	timeKind // times of day and durations
+	listKind // of floats
 
 	stringKinds = textKind | bytesKind
 	numberKinds = boolKind | exactKind | floatKind | stringKinds
@@ -40,6 +41,8 @@ func newSourceValue(v any, from arrow.Type) sourceValue {
 		return sourceValue{boolKind, v}
 	case []byte:
 		return sourceValue{bytesKind, v}
+	case floatList:
+		return sourceValue{listKind, v}
 	case float32:
 		return newSourceValue(float64(v), from)
 	case float64:

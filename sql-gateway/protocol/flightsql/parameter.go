@@ -129,6 +129,8 @@ func valueOf(a arrow.Array, row int) (any, error) {
 		return formatDuration((n * unit).Round(time.Microsecond)), nil
 	case *array.Dictionary:
 		return valueOf(a.Dictionary(), a.GetValueIndex(row))
+	case array.ListLike:
+		return floatListOf(a, row)
 	case array.Union:
 		return valueOf(a.Field(a.ChildID(row)), unionRow(a, row))
 	}

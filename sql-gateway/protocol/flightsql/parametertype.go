@@ -32,6 +32,8 @@ func argumentOf(a arrow.Array, row int) (any, error) {
 		if !utf8.Valid(v) { // other bytes are text, as released programs expect in calls such as JSON_EXTRACT
 			return typedArg{v, wire.BinaryParam(v)}, nil
 		}
+	case floatList:
+		return v.String(), nil
 	case string:
 		a, row = leafOf(a, row)
 		if param, ok := typedParam(a, row, v); ok {

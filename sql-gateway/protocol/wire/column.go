@@ -189,7 +189,7 @@ func (c *Column) flags() uint16 {
 		flags |= uint16(mysql.EnumFlag)
 	case column.TypeSet:
 		flags |= uint16(mysql.SetFlag)
-	case column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob:
+	case column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob, column.TypeMySQLVector:
 		flags |= uint16(mysql.BlobFlag)
 	}
 	if !isText(ft) {

@@ -232,7 +232,7 @@ func (c *Conn) fieldList(ctx context.Context, arg []byte) error {
 	text := c.textForm()
 	for i := range cols {
 		c.io.begin()
-		c.io.out = cols[i].append(c.io.out, text)
+		c.io.out = c.describe(&cols[i]).append(c.io.out, text)
 		if def := cols[i].Default; def != nil {
 			c.io.out = appendLenencString(c.io.out, def)
 		} else {

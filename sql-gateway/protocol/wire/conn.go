@@ -59,6 +59,8 @@ type Session interface {
 	MaxPacket() int
 	// ResultCollation is the MySQL id of the collation that text in results is described with; 0: each column's own.
 	ResultCollation() uint16
+	// VectorsAsText reports whether results have the text of vectors instead of their bytes.
+	VectorsAsText() bool
 	// Location is the time zone that a time with an offset is brought to.
 	Location() *time.Location
 	// Buffer makes the buffer for a cursor's rows, of the given types.

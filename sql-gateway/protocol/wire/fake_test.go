@@ -234,6 +234,7 @@ func (s *fakeSession) Status() uint16 {
 }
 func (s *fakeSession) Timeouts() Timeouts       { return s.srv.timeouts }
 func (s *fakeSession) MaxPacket() int           { return 64 << 20 }
+func (s *fakeSession) VectorsAsText() bool      { return false }
 func (s *fakeSession) ResultCollation() uint16  { return s.srv.collation }
 func (s *fakeSession) Location() *time.Location { return time.UTC }
 func (s *fakeSession) Close()                   {}

@@ -85,6 +85,7 @@ const (
 	formBit
 	formBytes
 	formJSON
+	formVectorText
 	formConverted // text of another character set
 )
 
@@ -274,6 +275,8 @@ func (r *rowEncoder) appendText(dst []byte, c *columnEncoder, row int) []byte {
 		dst = value.AppendSetNames(dst, c.ft.Elems, c.u64[row])
 	case formBit:
 		dst = appendBit(dst, c.u64[row], c.width)
+	case formVectorText:
+		dst = c.appendVectorText(dst, row)
 	}
 	return sealText(dst, at)
 }
@@ -285,6 +288,8 @@ func (r *rowEncoder) appendConverted(dst []byte, c *columnEncoder, row int) []by
 		r.text = append(r.text[:0], value.EnumName(c.ft.Elems, c.u64[row])...)
 	case formSet:
 		r.text = value.AppendSetNames(r.text[:0], c.ft.Elems, c.u64[row])
+	case formVectorText:
+		r.text = c.appendVectorText(r.text[:0], row)
 	case formJSON:
 		var err error
 		if r.text, err = value.AppendJSONText(r.text[:0], c.data[c.ends[row]:c.ends[row+1]]); err != nil {

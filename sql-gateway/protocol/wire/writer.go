@@ -107,6 +107,7 @@ func (w *Writer) Columns(cols []Column) error {
 	if set := w.c.textForm().set; !w.c.encoder.suits(cols, w.binary, set) {
 		w.c.encoder = newRowEncoder(cols, w.binary, set)
 	}
+	w.c.encoder.setVectorForm(w.c.session.VectorsAsText())
 	if w.cursorOf != nil {
 		w.cursorOf.cursor = &resultCursor{cols: cols, rows: w.c.session.Buffer(w.c.encoder.types), enc: w.c.encoder}
 		w.c.encoder = rowEncoder{}
@@ -292,7 +293,7 @@ func (c *Conn) sendColumnList(cols []Column) error {
 	text := c.textForm()
 	for i := range cols {
 		c.io.begin()
-		c.io.out = cols[i].append(c.io.out, text)
+		c.io.out = c.describe(&cols[i]).append(c.io.out, text)
 		if err := c.io.end(); err != nil {
 			return stream(err)
 		}

@@ -53,7 +53,7 @@ func newField(offset int, ft *tipb.FieldType) field {
 	case column.TypeEnum, column.TypeSet:
 		f.prefix = enumOrSetSize(ft)
 		f.typ, f.meta = column.TypeString, []byte{byte(ft.Tp), byte(f.prefix)}
-	case column.TypeJSON:
+	case column.TypeJSON, column.TypeMySQLVector:
 		f.meta, f.prefix = []byte{4}, 4
 	case column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob:
 		f.prefix = map[int32]int{column.TypeTinyBlob: 1, column.TypeBlob: 2, column.TypeMedBlob: 3, column.TypeLongBlob: 4}[ft.Tp]
@@ -74,6 +74,9 @@ const (
 // setText sets the type and metadata of a CHAR or VARCHAR column. The metadata includes the maximum length in bytes.
 func (f *field) setText() {
 	size := int(f.ft.Flen)
+	if size < 0 && column.IsVector(f.ft) {
+		size = 4 * value.MaxVectorDimensions
+	}
 	if set := charset.Find(f.ft.Charset); set != nil {
 		size *= set.MaxLen
 	}
@@ -136,7 +139,7 @@ func (f *field) append(dst []byte, d datum.Datum) ([]byte, error) {
 		}
 		return appendJSON(dst, d.Bytes())
 	case column.TypeString, column.TypeVarchar, column.TypeVarString,
-		column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob:
+		column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob, column.TypeMySQLVector:
 		return f.appendText(dst, d.Bytes()), nil
 	default:
 		return nil, fmt.Errorf("column type %d is not supported in the binary log", f.ft.Tp)

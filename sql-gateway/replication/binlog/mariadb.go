@@ -13,7 +13,7 @@ import (
 // MariaDB replicas accept MySQL's events, with these differences:
 //
 //   - They ignore MySQL's GTID events, so none are sent.
-//   - They store JSON as text.
+//   - They store JSON as text, and vectors as VARBINARY.
 //   - Some releases do not know the collations added in MySQL 8.
 //   - They lack MySQL's authentication plugins, so account statements are replaced by no-op statements of the same length.
 //   - They replicate by position. They advance by the lengths of the events received, or to an event's end position if that is
@@ -26,6 +26,9 @@ const noopStatement = "DO 0"
 func (f field) forMariaDB() field {
 	if f.ft.Tp == column.TypeJSON {
 		f.typ, f.textJSON = column.TypeBlob, true
+	}
+	if column.IsVector(f.ft) {
+		f.setText()
 	}
 	return f
 }

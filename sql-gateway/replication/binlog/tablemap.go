@@ -23,6 +23,7 @@ const (
 	metaListCollation      = 10 // 10 and 11 correspond to 2 and 3, for ENUM and SET
 	metaListCollations     = 11
 	metaVisibility         = 12
+	metaVectorDimensions   = 13
 )
 
 // tableMap holds the TABLE_MAP event of a table and the encodings of its columns.
@@ -110,6 +111,7 @@ func (f *tableMap) appendOptional(dst []byte) []byte {
 		}))
 	}
 	dst = appendCollations(dst, f.filterFields(isText), metaDefaultCollation, metaCollations)
+	dst = appendDimensions(dst, f.filterFields(func(c field) bool { return c.typ == column.TypeMySQLVector }))
 	var names []byte
 	for _, c := range f.fields {
 		names = appendString(names, f.table.Columns[c.offset].Name)
@@ -140,7 +142,20 @@ func isNumber(c field) bool {
 }
 
 func isText(c field) bool {
-	return c.typ == column.TypeVarchar || c.typ == column.TypeBlob || c.ft.Tp == column.TypeString
+	return c.typ == column.TypeVarchar || c.typ == column.TypeBlob || c.typ == column.TypeMySQLVector || c.ft.Tp == column.TypeString
+}
+
+// appendDimensions appends the dimensions of the vector columns, if there are any.
+func appendDimensions(dst []byte, vectors []field) []byte {
+	const mysqlDefault = 2048 // a replica has created VECTOR with these
+	if len(vectors) == 0 {
+		return dst
+	}
+	var b []byte
+	for _, c := range vectors {
+		b = appendLength(b, uint64(cmp.Or(column.Dimensions(c.ft), mysqlDefault)))
+	}
+	return appendMeta(dst, metaVectorDimensions, b)
 }
 
 func appendMeta(dst []byte, kind byte, b []byte) []byte {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-mysql-org/go-mysql/replication"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -176,9 +177,22 @@ type columns struct {
 func columnsOf(t *replication.TableMapEvent) *columns {
 	c := &columns{event: t, unsigned: t.UnsignedMap()}
 	if len(t.DefaultCharset)+len(t.ColumnCharset) > 0 {
-		c.collations = t.CollationMap()
+		c.collations = collationsOf(t)
 	}
 	return c
+}
+
+// collationsOf returns the collations of the string columns. MySQL lists vectors among them. The library does not, and would give
+// each later column the collation of another.
+func collationsOf(t *replication.TableMapEvent) map[int]uint64 {
+	asBlobs := *t
+	asBlobs.ColumnType = slices.Clone(t.ColumnType)
+	for i, tp := range asBlobs.ColumnType {
+		if tp == column.TypeMySQLVector {
+			asBlobs.ColumnType[i] = column.TypeBlob
+		}
+	}
+	return asBlobs.CollationMap()
 }
 
 // Missing returns a key that is equal for rows that omit the same columns. It is empty for a full row image.

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/google/uuid"
 	"github.com/pingcap/tipb/go-tipb"
 	"github.com/shopspring/decimal"
 
@@ -112,7 +113,17 @@ func (r *Row) integer(i int, v int64, size uint64, c *schema.Column) (datum.Datu
 
 // text converts a value that is logged as a string. It converts text to UTF-8, the internal encoding for every character set.
 func (r *Row) text(i int, v []byte, c *schema.Column) (datum.Datum, *tipb.FieldType, error) {
-	if !c.IsString() || len(c.Type.Elems) > 0 {
+	switch {
+	case column.IsVector(c.Type):
+		if len(v) == 0 { // MySQL's implicit default, for which the local one stands
+			v = make([]byte, 4*max(column.Dimensions(c.Type), 1))
+		}
+		return datum.NewBytes(v), bytesType, nil
+	case r.isUUID(i, c):
+		var id uuid.UUID
+		copy(id[:], v) // the log omits trailing zero bytes
+		return datum.NewString(id.String()), textType, nil
+	case !c.IsString() || len(c.Type.Elems) > 0:
 		return datum.NewBytes(v), textType, nil
 	}
 	name := r.charset(i, c)
@@ -133,6 +144,13 @@ func (r *Row) text(i int, v []byte, c *schema.Column) (datum.Datum, *tipb.FieldT
 	return datum.NewBytes(out), textType, nil
 }
 
+// isUUID reports whether column i is one of MariaDB's type UUID. That is logged as BINARY(16), and is CHAR(36) here.
+func (r *Row) isUUID(i int, c *schema.Column) bool {
+	const binary16, textLen = column.TypeString<<8 | 16, 36
+	return c.Type.Tp == column.TypeString && c.Type.Flen == textLen && c.Type.Charset == "ascii" && r.columns != nil &&
+		r.columns.event.ColumnType[i] == column.TypeString && r.columns.event.ColumnMeta[i] == binary16
+}
+
 // charset returns the name of the character set in which column i is logged.
 func (r *Row) charset(i int, c *schema.Column) string {
 	if r.columns != nil && r.columns.collations[i] != 0 {
@@ -144,7 +162,7 @@ func (r *Row) charset(i int, c *schema.Column) string {
 // CheckEncoding returns an error if d, the Value of column i, would have other bytes in the local column c than at the source. Some
 // character sets have two codes for one character, and Scree stores characters.
 func (r *Row) CheckEncoding(i int, c *schema.Column, d datum.Datum) error {
-	if d.Kind() != datum.Bytes || c.Type.Charset == "utf8mb4" || !schema.HasCollation(c.Type) {
+	if d.Kind() != datum.Bytes || c.Type.Charset == "utf8mb4" || !schema.HasCollation(c.Type) || r.isUUID(i, c) {
 		return nil
 	}
 	set := charset.Find(c.Type.Charset)

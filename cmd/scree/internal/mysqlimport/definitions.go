@@ -110,6 +110,18 @@ func withCollations(text string, defaults map[string]string) string {
 	return text
 }
 
+// withOpenVectors removes the dimensions that MySQL shows for a VECTOR that was declared without any. MySQL accepts shorter vectors
+// in every column, and the cluster only in one without dimensions.
+func withOpenVectors(text string) string {
+	tokens := syntax.Parts(text, 0)
+	for i := len(tokens) - 4; i >= 0; i-- {
+		if tokens[i].Depth == 1 && tokens.Match(i, "vector (") && tokens[i+2].Text == "2048" {
+			text = text[:tokens[i].To()] + text[tokens[i+3].To():]
+		}
+	}
+	return text
+}
+
 // createTables creates the missing databases and all tables. It fails with the errors of all rejected tables together.
 func (c *copier) createTables() {
 	for _, db := range c.databases {
@@ -128,6 +140,9 @@ func (c *copier) createTables() {
 	var rejected []error
 	for _, t := range c.objects.tables {
 		text := withCollations(c.definitions[t.object].text, defaults)
+		if !strings.Contains(c.from.version, "-Scree") && !strings.Contains(c.from.version, "MariaDB") {
+			text = withOpenVectors(text)
+		}
 		c.step(t.String(), func() {
 			if refusal := c.try(func() { c.to.exec("USE "+sqlquote.Identifier(t.db), text) }); refusal != nil {
 				rejected = append(rejected, fmt.Errorf("%s: %w", t, refusal))

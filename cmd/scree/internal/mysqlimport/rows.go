@@ -222,6 +222,8 @@ func (c column) selectExpr() string {
 		return name + " * 1e0"
 	case c.copiedAsNumber():
 		return "CAST(" + name + " AS UNSIGNED)"
+	case c.Kind == "vector": // LOAD DATA would take printable bytes for text
+		return "HEX(" + name + ")"
 	case c.Kind == "year": // the driver converts it to a number, and 0 would load as 2000
 		return "CAST(" + name + " AS CHAR)"
 	}
@@ -238,6 +240,8 @@ func (c column) literal(v []byte) string {
 		return "NULL"
 	case c.copiedAsNumber():
 		return string(v)
+	case c.Kind == "vector":
+		return "x'" + string(v) + "'"
 	case strings.HasSuffix(c.Kind, "binary") || strings.HasSuffix(c.Kind, "blob"):
 		return fmt.Sprintf("x'%x'", v)
 	}
@@ -250,9 +254,11 @@ func loadStatement(t *table, columns []column, reader string) string {
 	options := ""
 	for i, c := range columns {
 		name := sqlquote.Identifier(c.Name)
-		if c.copiedAsNumber() {
-			set = append(set, fmt.Sprintf("%s = CAST(@v%d AS UNSIGNED)", name, i))
-			name = fmt.Sprintf("@v%d", i)
+		switch variable := fmt.Sprintf("@v%d", i); {
+		case c.copiedAsNumber():
+			set, name = append(set, name+" = CAST("+variable+" AS UNSIGNED)"), variable
+		case c.Kind == "vector":
+			set, name = append(set, name+" = UNHEX("+variable+")"), variable
 		}
 		if into = append(into, name); c.Generated {
 			options = " WITH keep_generated"

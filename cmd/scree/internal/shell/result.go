@@ -40,7 +40,7 @@ func (s *shell) printRows(ctx context.Context, rows *sql.Rows, st statement, sta
 		return false, errors.Join(err, sink.Close())
 	}
 	if !s.format.machineReadable() {
-		p = abbreviateModules(p, columns)
+		p = export.AbbreviateVectors(abbreviateModules(p, columns))
 	}
 	n, err := s.copyRows(rows, columns, p, out)
 	took, complete := time.Since(start), true           // excludes the wait for the pager to close

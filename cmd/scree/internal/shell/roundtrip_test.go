@@ -172,3 +172,30 @@ func TestUnsignedDecimalRoundTrip(t *testing.T) {
 	require.NoError(t, plan.Write(t.Context(), &rows, nil))
 	require.Equal(t, "999.99\t9\t-999.99\n", rows.String())
 }
+
+// Every format holds vectors exactly, and is imported into a VECTOR column. Only tables for people are abbreviated.
+func TestVectorsRoundTrip(t *testing.T) {
+	c := testcluster.Start(t, testcluster.Options{})
+	c.Exec("CREATE TABLE test.t (id INT, e VECTOR)",
+		"INSERT INTO test.t VALUES (1, '[0.123456789,-0,1e-40]'), (2, NULL), (3, '[1,2,3,4,5,6,7,8,9]')")
+	server := mysql.NewConfig()
+	server.Net, server.Addr, server.User = "tcp", c.Gateway.Addr().String(), "root"
+	printed := func(format shell.Format, query string) []byte {
+		var out bytes.Buffer
+		require.NoError(t, shell.Run(t.Context(), shell.Options{Server: server, Format: format, Execute: query, Out: &out, Err: &out}))
+		return out.Bytes()
+	}
+	require.Contains(t, string(printed(shell.Table, "TABLE test.t")), "| [1,2,3,4,...] (9 dimensions) ")
+	require.Equal(t, `{"e":[1,2,3,4,5,6,7,8,9]}`+"\n", string(printed(shell.JSONLines, "SELECT e FROM test.t WHERE id = 3")))
+	want, path := printed(shell.CSV, "SELECT id, HEX(e) FROM test.t ORDER BY id"), filepath.Join(t.TempDir(), "exported")
+	for _, format := range []shell.Format{shell.CSV, shell.TSV, shell.JSON, shell.JSONLines, shell.Parquet} {
+		require.NoError(t, os.WriteFile(path, printed(format, "TABLE test.t"), 0o600))
+		c.Exec("DROP TABLE IF EXISTS test.u", "CREATE TABLE test.u LIKE test.t")
+		o := fileimport.Options{Server: server, Database: "test", Table: "u", Mode: fileimport.Append}
+		o.Files = []tabular.File{tabular.OnDisk(path)}
+		plan, err := fileimport.Plan(t.Context(), o)
+		require.NoError(t, err, format)
+		require.NoError(t, plan.Import(t.Context(), o), format)
+		require.Equal(t, string(want), string(printed(shell.CSV, "SELECT id, HEX(e) FROM test.u ORDER BY id")), format)
+	}
+}
