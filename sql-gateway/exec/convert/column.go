@@ -5,6 +5,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/assign"
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
@@ -41,6 +42,9 @@ func (c *Converter) Convert(f *Field, d datum.Datum, src *tipb.FieldType) (datum
 
 // Assign converts a value that a statement assigns.
 func (c *Converter) Assign(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
+	if column.IsVector(f.Type) {
+		return c.assignVector(f, d, src)
+	}
 	return c.Converter.Assign(&f.Target, d, src)
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
@@ -240,6 +241,9 @@ func digest(ctx context.Context, s Session, t *schema.Table, cols []*schema.Colu
 	parts := make([]string, 0, 2*len(cols))
 	for _, c := range cols {
 		name := c.Reference()
+		if column.IsVector(c.Type) {
+			name = "CAST(" + name + " AS BINARY)"
+		}
 		parts = append(parts, "ISNULL("+name+")", name)
 	}
 	useInvisible := ""

@@ -95,8 +95,8 @@ func SelectText(node ast.Node, db string) (string, error) {
 	r := format.NewRestoreCtx(format.DefaultRestoreFlags|format.RestoreStringEscapeBackslash|format.RestoreStringWithoutCharset, &b)
 	r.DefaultDB = db
 	astutil.Each(node, dropRepeatedWith)
-	err := astutil.Rewrite(node, nil, keepIntroducer).Restore(r)
-	astutil.Rewrite(node, nil, func(n ast.Node) ast.Node { return n }) // unwraps the literals
+	err := astutil.Rewrite(node, nil, func(n ast.Node) ast.Node { return keepDimensions(keepIntroducer(n)) }).Restore(r)
+	astutil.Rewrite(node, nil, func(n ast.Node) ast.Node { return n }) // unwraps the nodes
 	return dialect.ShowQuery(b.String()), err
 }
 
@@ -120,6 +120,25 @@ func (v introducedLiteral) Restore(r *format.RestoreCtx) error {
 		return nil
 	}
 	return v.ValueExpr.Restore(r)
+}
+
+// keepDimensions wraps a cast to VECTOR(n), which the parser prints without n.
+func keepDimensions(n ast.Node) ast.Node {
+	if c, ok := n.(*ast.FuncCastExpr); ok && c.Tp.GetType() == mysql.TypeTiDBVectorFloat32 && c.Tp.GetFlen() >= 0 {
+		return vectorCast{c}
+	}
+	return n
+}
+
+// vectorCast prints a cast with its dimensions. Visitors see the cast itself.
+type vectorCast struct{ *ast.FuncCastExpr }
+
+// Restore implements ast.Node.
+func (c vectorCast) Restore(r *format.RestoreCtx) error {
+	r.WritePlain("CAST(")
+	err := c.Expr.Restore(r)
+	r.WritePlainf(" AS VECTOR(%d))", c.Tp.GetFlen())
+	return err
 }
 
 // dropRepeatedWith removes the second reference to the WITH clause of a parenthesized SELECT. The parser attaches the clause to the

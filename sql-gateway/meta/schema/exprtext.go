@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -212,6 +213,9 @@ func (p *exprPrinter) cast(n *ast.FuncCastExpr) {
 	p.text("cast(", n.Expr, " as ")
 	var tp strings.Builder
 	n.Tp.RestoreAsCastType(format.NewRestoreCtx(format.RestoreKeyWordLowercase, &tp), n.ExplicitCharSet)
+	if types.IsTypeVector(n.Tp.GetType()) && n.Tp.GetFlen() >= 0 { // the parser omits the dimensions
+		tp.WriteString("(" + strconv.Itoa(n.Tp.GetFlen()) + ")")
+	}
 	if n.Tp.IsArray() {
 		p.text(tp.String(), ")")
 		return

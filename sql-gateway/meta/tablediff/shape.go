@@ -202,8 +202,11 @@ func (c Column) comparedType(item syntax.Tokens) string {
 		parameters, _ := item.Enclosed()
 		text += "(" + normalText(parameters) + ")"
 	}
-	if text == "vector(2048)" { // how MySQL shows a VECTOR without dimensions
+	switch text {
+	case "vector(2048)": // how MySQL shows a VECTOR without dimensions
 		text = "vector"
+	case "uuid": // MariaDB's type, as the cluster creates it
+		text = "char(36) ascii_general_ci"
 	}
 	for _, attribute := range []string{"unsigned", "zerofill"} {
 		if item.Find(attribute) >= 0 {

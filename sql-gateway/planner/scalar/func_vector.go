@@ -159,7 +159,7 @@ var vectorTakers = map[string]bool{
 	"length": true, "octet_length": true, "char_length": true, "character_length": true, "bit_length": true,
 	"hex": true, "to_base64": true, "crc32": true, "md5": true, "sha": true, "sha1": true, "sha2": true,
 	"aes_encrypt": true, "compress": true,
-	"count": true, "approx_count_distinct": true, "max_by": true, "min_by": true, "arg_max": true, "arg_min": true,
+	"count": true, "firstrow": true, "approx_count_distinct": true, "max_by": true, "min_by": true, "arg_max": true, "arg_min": true,
 	"json_arrayagg": true, "json_objectagg": true,
 }
 
