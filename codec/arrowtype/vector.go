@@ -62,7 +62,8 @@ func fixedSizeLists(t *arrow.FixedSizeListType) convert {
 
 // listArray returns lists of float32 with the length and the NULLs of a. Lists of a fixed size have no offsets.
 func listArray(t arrow.DataType, a arrow.Array, elements []byte, offsets ...*memory.Buffer) arrow.Array {
-	child := array.NewData(arrow.PrimitiveTypes.Float32, len(elements)/4, []*memory.Buffer{nil, memory.NewBufferBytes(elements)}, nil, 0, 0)
+	values := []*memory.Buffer{nil, memory.NewBufferBytes(elements)}
+	child := array.NewData(arrow.PrimitiveTypes.Float32, len(elements)/4, values, nil, 0, 0)
 	nulls := nullsOf(a)
 	buffers := append([]*memory.Buffer{nulls.buffer()}, offsets...)
 	return array.MakeFromData(array.NewData(t, a.Len(), buffers, []arrow.ArrayData{child}, nulls.count, 0))

@@ -82,6 +82,7 @@ func TestEverySignature(t *testing.T) {
 			byLetter[etInt] = append(byLetter[etInt], k)
 		}
 	}
+	byLetter[etFloats] = byLetter[etVector]
 	for sig, fn := range registry() {
 		for _, ret := range returns {
 			rt := ft(t, ret)

@@ -57,14 +57,19 @@ func TestVectorsOverTheProtocol(t *testing.T) {
 		require.NoError(t, search.QueryRowContext(t.Context(), query).Scan(&id, &v))
 		return id, v
 	}
-	for id, v := range map[int][]byte{0: vectorBytes(-1, 0), 1: vectorBytes(0, 5), 2: printable, 4: vectorBytes(8, 8), 5: vectorBytes(-9, -9)} {
+	stored := map[int][]byte{0: vectorBytes(-1, 0), 1: vectorBytes(0, 5), 2: printable, 4: vectorBytes(8, 8), 5: vectorBytes(-9, -9)}
+	for id, v := range stored {
 		for _, query := range []any{v, string(value.AppendVectorText(nil, v, value.VectorExact))} {
 			gotID, got := find(query)
 			require.Equal(t, id, gotID)
 			require.Equal(t, v, got)
 		}
 	}
-	find("[0.123456, 100]")
+	for _, query := range []string{"[0,5]", "[0.125, 5.0]"} {
+		var id int
+		require.NoError(t, conn.QueryRowContext(t.Context(), "SELECT id FROM t WHERE VEC_L2_DISTANCE(e, ?) < 1", query).Scan(&id))
+		require.Equal(t, 1, id)
+	}
 	var cached bool
 	require.NoError(t, conn.QueryRowContext(t.Context(), "SELECT @@last_plan_from_cache").Scan(&cached))
 	require.True(t, cached, "the plan depends on the length of the text")

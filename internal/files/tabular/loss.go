@@ -123,7 +123,8 @@ func (out *Column) valueLosses() []loss {
 		others = ", as did " + strings.Join(c.marks[1:], " and ")
 	}
 	return []loss{
-		{k == nested && out.sql.name != "VECTOR", c.cells.with(inexactJSON), ": JSON does not keep all digits or repeated keys of {example}"},
+		{k == nested && out.sql.name != "VECTOR", c.cells.with(inexactJSON),
+			": JSON does not keep all digits or repeated keys of {example}"},
 		{out.sql.name == "JSON" && out.requested && c.file().keyed, c.cells.with(nullCell),
 			": null is stored as SQL's NULL, not JSON's, in {n} row{s}, first in {at}"},
 		{k == nested, c.cells.with(nullInJSON), ": {n} value{s} such as {example} became NULL" + keep},

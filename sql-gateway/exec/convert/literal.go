@@ -18,7 +18,7 @@ import (
 func Literal(f *Field, node ast.ExprNode) (d datum.Datum, ok bool) {
 	switch n := node.(type) {
 	case *driver.ValueExpr:
-		if f.needsRecode(n) || column.IsVector(f.Type) && isBinaryLiteral(n) { // the binder keeps the type, which tells bytes from text
+		if f.needsRecode(n) || column.IsVector(f.Type) && isBinaryLiteral(n) { // only the binder keeps its binary type
 			return d, false
 		}
 		return literalValue(f, n)
