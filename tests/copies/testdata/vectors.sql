@@ -1,7 +1,7 @@
 -- only: MySQL
 -- The log lists vectors among the columns that have a character set. The bytes of 0.7 are printable.
 CREATE TABLE keyed (id INT PRIMARY KEY, a VARCHAR(9) CHARACTER SET latin1, e VECTOR(3), b VARCHAR(9) CHARACTER SET cp1251,
-  w VECTOR, c VARCHAR(9), j JSON);
+  w VECTOR, c VARCHAR(9) CHARACTER SET utf8mb4, j JSON);
 INSERT INTO keyed VALUES (1, 'é', TO_VECTOR('[0.7,0.7,0.7]'), 'ж', TO_VECTOR('[1]'), '語', CAST(NOW() AS JSON)),
   (2, NULL, NULL, 'ё', TO_VECTOR('[-0,1e-30]'), 'ß', NULL);
 UPDATE keyed SET e = TO_VECTOR('[1,-2,3]') WHERE id = 2;
