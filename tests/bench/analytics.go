@@ -121,7 +121,8 @@ func measureAnalytics(ctx context.Context, o *options, w io.Writer, dir string) 
 	}
 	all := []*engineStats{{sqlEngine: scree}}
 	if o.analytics.hasDuckDB() {
-		all = append(all, &engineStats{sqlEngine: &duckDB{binary: o.analytics.duckdb, file: filepath.Join(dir, s.name+".db")}})
+		peer := &duckDB{binary: o.analytics.duckdb, file: filepath.Join(dir, s.name+".db"), spellings: s.forDuckDB}
+		all = append(all, &engineStats{sqlEngine: peer})
 	}
 	rows := s.lazyRows(filepath.Join(dir, "rows"))
 	for _, a := range all {

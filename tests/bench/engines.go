@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -122,6 +123,7 @@ func (s *screeEngine) answer(ctx context.Context, text string) ([]string, error)
 // duckDB drives the program in tools/duckdb.
 type duckDB struct {
 	binary, file string
+	spellings    map[string]string // replacements of whole queries
 	cmd          *exec.Cmd
 	in           io.WriteCloser
 	out          *bufio.Reader
@@ -216,7 +218,7 @@ func (d *duckDB) answer(_ context.Context, text string) ([]string, error) {
 
 // send writes a statement to the process as one line and reads the reply. The prefix "rows " requests the result rows.
 func (d *duckDB) send(prefix, text string) ([]string, error) {
-	text = dateSum.ReplaceAllStringFunc(text, func(call string) string {
+	text = dateSum.ReplaceAllStringFunc(cmp.Or(d.spellings[text], text), func(call string) string {
 		m := dateSum.FindStringSubmatch(call)
 		return "(DATE " + m[2] + map[string]string{"ADD": " + ", "SUB": " - "}[m[1]] + m[3] + ")"
 	})

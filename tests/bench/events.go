@@ -7,19 +7,36 @@ import (
 )
 
 // newEvents returns dashboard queries over half a year of a product's events: 3 million at scale 1. Their primary key is a random
-// UUID, so no other column is clustered.
+// UUID, so no other column is clustered. A third as many requests are in the order of time, and have a TIMESTAMP and a JSON
+// document.
 func newEvents(o *options) (*querySet, error) {
 	const eventsPerUser, days = 15, 181
 	rows := max(int(3_000_000*float64(o.scale)), 1000)
 	users, start := rows/eventsPerUser, time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 	return newEmbeddedSet("events", func(files rowFiles) error {
-		r := rand.New(rand.NewPCG(5, 6))
+		r, requests := rand.New(rand.NewPCG(5, 6)), rand.New(rand.NewPCG(7, 8))
 		skewed := func(n int) int { return r.IntN(1 + r.IntN(n)) }
 		oneOf := func(values ...string) string { return values[skewed(len(values))] }
 		signup := func(user int) int { return user * 7919 % days }
 		err := files.writeTable("users", func(w *rowWriter) {
 			for user := range users {
 				w.row(user, start.AddDate(0, 0, signup(user)).Format(time.DateOnly), oneOf("free", "pro", "team"))
+			}
+		})
+		if err != nil {
+			return err
+		}
+		err = files.writeTable("requests", func(w *rowWriter) {
+			for id := range rows / 3 {
+				at := start.Add(days * 24 * time.Hour / time.Duration(rows/3) * time.Duration(id))
+				if at.Month() == time.March && at.Day() == 30 && at.Hour() == 2 { // this hour does not exist in Europe/Berlin
+					at = at.Add(time.Hour)
+				}
+				w.row(id+1, at.Format(time.DateTime), requests.IntN(1+requests.IntN(users)), fmt.Sprint("service-", requests.IntN(12)),
+					[]int{200, 200, 200, 200, 200, 304, 404, 500}[requests.IntN(8)], fmt.Sprintf("%.3f", 40*requests.ExpFloat64()),
+					fmt.Sprintf(`{"browser": "b%d", "cached": %t, "geo": {"city": "c%d"}, "items": %d, "plan": "%s", "trace": "%x"}`,
+						requests.IntN(8), requests.IntN(4) == 0, requests.IntN(1+requests.IntN(500)), requests.IntN(20),
+						[]string{"free", "pro", "team"}[requests.IntN(3)], requests.Uint64()))
 			}
 		})
 		if err != nil {

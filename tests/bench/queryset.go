@@ -16,6 +16,8 @@ type querySet struct {
 	name    string
 	schema  []string // CREATE TABLE statements
 	queries []tpch.Query
+	// forDuckDB maps the texts of the queries that DuckDB does not accept to its own spelling.
+	forDuckDB map[string]string
 	// write generates one file per table, with fields separated by | and NULL as \N.
 	write func(files rowFiles) error
 }
@@ -52,9 +54,20 @@ func newEmbeddedSet(name string, write func(files rowFiles) error) (*querySet, e
 		return nil, err
 	}
 	s.schema = statements(string(schema))
-	s.queries, err = embeddedQueries(name)
-	return s, err
+	if s.queries, err = embeddedQueries(name); err != nil {
+		return nil, err
+	}
+	s.forDuckDB = map[string]string{}
+	for i, q := range s.queries {
+		if text, other, ok := strings.Cut(q.Text, duckDBSeparator); ok {
+			s.queries[i].Text, s.forDuckDB[text] = text, other
+		}
+	}
+	return s, nil
 }
+
+// duckDBSeparator separates a query from its spelling for DuckDB.
+const duckDBSeparator = "\n/* DuckDB */ "
 
 // embeddedQueries reads the queries of an embedded file.
 func embeddedQueries(name string) (queries []tpch.Query, err error) {

@@ -14,6 +14,10 @@ import (
 func compareResults(ctx context.Context, s *querySet, all []*engineStats) error {
 	var differ []string
 	for _, q := range s.queries {
+		if _, inZone := all[0].sqlEngine.(*replicatedEngine); inZone && strings.Contains(q.Text, "UNIX_TIMESTAMP") {
+			log.Printf("%s: not compared, because Scree runs in %s and DuckDB in UTC", q.Name, serverZone)
+			continue
+		}
 		var want []string
 		for i, a := range all {
 			rows, err := a.answer(ctx, q.Text)
@@ -53,6 +57,7 @@ func differentRows(a, b []string) string {
 
 // sameValue compares two fields, tolerating rounding differences in numbers and spacing in JSON.
 func sameValue(a, b string) bool {
+	a, b = strings.TrimSuffix(a, " 00:00:00"), strings.TrimSuffix(b, " 00:00:00") // DuckDB's driver prints midnight as a date
 	if a == b || strings.HasPrefix(a, "{") && strings.ReplaceAll(a, " ", "") == strings.ReplaceAll(b, " ", "") { // a JSON document
 		return true
 	}
