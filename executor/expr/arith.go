@@ -24,7 +24,7 @@ func arithFunctions() functions {
 		tipb.ScalarFuncSig_MultiplyDecimal:  {spec: "dd:d", bind: bindTimesDecimal},
 		tipb.ScalarFuncSig_DivideDecimal:    {spec: "dd:d", bind: bindDivideDecimal},
 		tipb.ScalarFuncSig_ModDecimal:       {spec: "dd:d", row: modDecimal},
-		tipb.ScalarFuncSig_IntDivideInt:     {spec: "ii:i", row: divideInt},
+		tipb.ScalarFuncSig_IntDivideInt:     {spec: "ii:i", bind: bindDivideInts(divideInt, false)},
 		tipb.ScalarFuncSig_IntDivideDecimal: {spec: "dd:i", row: intDivideDecimal},
 	}
 	plus := function{spec: "ii:i", bind: bindInts(plusInt, densePlus)}
@@ -36,15 +36,15 @@ func arithFunctions() functions {
 		out[sig] = minus
 	}
 	for sig := tipb.ScalarFuncSig_ModIntUnsignedUnsigned; sig <= tipb.ScalarFuncSig_ModIntSignedSigned; sig++ {
-		out[sig] = function{spec: "ii:i", row: modInt}
+		out[sig] = function{spec: "ii:i", bind: bindDivideInts(modInt, true)}
 	}
 	for sig := tipb.ScalarFuncSig_IntDivideIntUnsignedUnsigned; sig <= tipb.ScalarFuncSig_IntDivideIntSignedUnsigned; sig++ {
-		out[sig] = function{spec: "ii:i", row: divideInt}
+		out[sig] = function{spec: "ii:i", bind: bindDivideInts(divideInt, false)}
 	}
 	out[tipb.ScalarFuncSig_PlusInt], out[tipb.ScalarFuncSig_MinusInt] = plus, minus
 	times := function{spec: "ii:i", bind: bindInts(timesInt, denseTimes)}
 	out[tipb.ScalarFuncSig_MultiplyInt], out[tipb.ScalarFuncSig_MultiplyIntUnsigned] = times, times
-	out[tipb.ScalarFuncSig_ModInt] = function{spec: "ii:i", row: modInt}
+	out[tipb.ScalarFuncSig_ModInt] = function{spec: "ii:i", bind: bindDivideInts(modInt, true)}
 	return out
 }
 

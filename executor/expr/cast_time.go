@@ -14,7 +14,7 @@ func castFromTimes() functions {
 		tipb.ScalarFuncSig_CastTimeAsReal:     {spec: "t:r", row: castTimeAsReal},
 		tipb.ScalarFuncSig_CastTimeAsString:   {spec: "t:s", row: castTimeAsString},
 		tipb.ScalarFuncSig_CastTimeAsDecimal:  {spec: "t:d", row: castTimeAsDecimal},
-		tipb.ScalarFuncSig_CastTimeAsTime:     {spec: "t:t", bind: bindTimeAsTime},
+		tipb.ScalarFuncSig_CastTimeAsTime:     {spec: "t:t", bind: bindTimeAsTime, cheap: true},
 		tipb.ScalarFuncSig_CastTimeAsDuration: {spec: "t:u", bind: bindTimeAsDuration},
 
 		tipb.ScalarFuncSig_CastDurationAsInt:      {spec: "u:i", row: castDurationAsInt},
@@ -51,7 +51,7 @@ func castTimeAsDecimal(f *frame, i int) error { return f.castDec(i, f.timeDecima
 
 func bindTimeAsTime(f *frame) (kernel, error) {
 	if f.expr.FieldType.Tp == column.TypeDate { // the last half second of a day is of that day
-		return mapTemporal(value.Time.DateOnly), nil
+		return dropClock, nil
 	}
 	digits := fsp(f.expr.FieldType)
 	return mapTemporal(func(t value.Time) value.Time { return t.Round(digits) }), nil

@@ -20,6 +20,8 @@ type compiler struct {
 	scope *scopeNode // that encloses the current node; nil: none
 	sole  int        // the one column that the node compiled last depends on, or noColumn, or manyColumns
 
+	grains map[*tipb.Expr]timeGrain // of the calls that have one
+
 	arguments []node // of the inlined function whose body is being compiled
 }
 
@@ -110,7 +112,9 @@ func (c *compiler) call(e *tipb.Expr, depth int) (node, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.sole = sole
+	if c.sole = sole; sole >= 0 {
+		n = site.withTimeMemo(n)
+	}
 	return site.withDictionary(site.fold(n), sole), nil
 }
 

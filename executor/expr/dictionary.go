@@ -116,16 +116,21 @@ func (e *dictionaryNode) gather(results *vec, c *column.Coded, rows rowset) {
 		if !column.IsValid(valid, i) {
 			entry = c.Entries()
 		}
-		switch {
-		case results.null(entry):
-			out.setNull(i)
-		case out.kind == column.Bytes:
-			out.setStr(i, results.str(entry))
-		case out.kind == column.Float64:
-			out.f64[i] = results.real(entry)
-		default:
-			out.i64[i] = results.int(entry)
-		}
+		out.copyEntry(i, results, entry)
 	}
 	out.finish(rows.n)
+}
+
+// copyEntry sets row i to a row of results, which has the same kind: strings or 64-bit values.
+func (v *vec) copyEntry(i int, results *vec, entry int) {
+	switch {
+	case results.null(entry):
+		v.setNull(i)
+	case v.kind == column.Bytes:
+		v.setStr(i, results.str(entry))
+	case v.kind == column.Float64:
+		v.f64[i] = results.real(entry)
+	default:
+		v.i64[i] = results.int(entry)
+	}
 }

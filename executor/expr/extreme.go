@@ -26,7 +26,7 @@ func extremeFunctions() functions {
 			tipb.ScalarFuncSig_LeastDuration: "u"},
 	} {
 		for sig, letter := range sigs {
-			out[sig] = function{spec: letter + letter + "*:" + letter, bind: func(f *frame) (kernel, error) {
+			out[sig] = function{spec: letter + letter + "*:" + letter, cheap: true, bind: func(f *frame) (kernel, error) {
 				return bindExtreme(f, sign)
 			}}
 		}
@@ -36,6 +36,9 @@ func extremeFunctions() functions {
 
 // bindExtreme picks the greatest (sign 1) or least (-1) argument.
 func bindExtreme(f *frame, sign int) (kernel, error) {
+	if len(f.args) == 2 && evalType(f.args[0]) == etTime {
+		return extremeOfTimes(sign), nil
+	}
 	orders := make(map[[2]int]orderFn)
 	for j := range f.args {
 		for k := range j {
@@ -50,6 +53,21 @@ func bindExtreme(f *frame, sign int) (kernel, error) {
 		}
 	}
 	return eachRow(extremeRow(sign, func(j, k int) orderFn { return orders[[2]int{j, k}] })), nil
+}
+
+// extremeOfTimes is the kernel for two times.
+func extremeOfTimes(sign int) kernel {
+	return func(f *frame, rows rowset) error {
+		a, b, out := f.a[0], f.a[1], f.out.i64
+		for k := range rows.len() {
+			if i := rows.at(k); sign > 0 {
+				out[i] = int64(max(a.time(i), b.time(i)))
+			} else {
+				out[i] = int64(min(a.time(i), b.time(i)))
+			}
+		}
+		return nil
+	}
 }
 
 func extremeRow(sign int, order func(j, k int) orderFn) rowFn {

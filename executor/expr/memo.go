@@ -49,7 +49,7 @@ func (c *callNode) memoized() kernel {
 	arg := slices.IndexFunc(c.nums, varies)
 	switch fn := c.fn; {
 	case !c.ctx.Enabled(optimization.Memoization):
-	case fn.volatile || fn.total || fn.nulls || fn.row == nil && etype(fn.spec[0]) != etTime:
+	case fn.volatile || fn.total || fn.cheap || fn.nulls || fn.row == nil && etype(fn.spec[0]) != etTime:
 	case arg < 0 || slices.ContainsFunc(c.nums[arg+1:], varies):
 	case is64Bit(column.KindOf(c.args[arg])) && (is64Bit(c.kind) || c.kind == column.Bytes):
 		return (&memo{run: c.run, arg: arg, credit: memoMissCost * memoSlots}).eval

@@ -21,6 +21,7 @@ type function struct {
 	nulls    bool // sees rows where arguments are NULL
 	total    bool // neither fails nor warns whatever the bits: may be run on any row
 	volatile bool // not to be folded
+	cheap    bool // its kernel takes less time than a look-up in a memo
 }
 
 // functions is one family's table.

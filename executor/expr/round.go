@@ -10,7 +10,7 @@ import (
 // rounding is the 64-bit fast path of decimal rounding (narrow decimals). It applies to values that fit in an int64, as nearly all
 // do regardless of their declared precision, if the number of digits is constant.
 type rounding struct {
-	unit, inverse uint64    // the power of ten to divide by, and 2^64 / unit
+	unit, inverse uint64    // the number to divide by, and 2^64 / unit
 	add           [2]uint64 // bias added to the magnitude first, for positive and for negative numbers
 	factor        int64     // scales the quotient to the result's scale
 	limit         uint64    // upper bound of the quotient
@@ -26,10 +26,27 @@ const (
 	toCeiling
 )
 
+// newRounding returns a division by unit, which is at least 2.
+func newRounding(unit uint64, mode roundMode) *rounding {
+	r := &rounding{unit: unit, inverse: math.MaxUint64 / unit, factor: 1, limit: math.MaxInt64}
+	switch mode {
+	case toNearest:
+		r.add = [2]uint64{unit / 2, unit / 2}
+	case toFloor:
+		r.add[1] = unit - 1
+	case toCeiling:
+		r.add[0] = unit - 1
+	}
+	return r
+}
+
 // bindRounding binds a function that rounds its first argument to the number of fraction digits in an optional second argument, by
 // default 0. row is the general implementation for any decimal.
 func bindRounding(mode roundMode, row rowFn) func(*frame) (kernel, error) {
 	return func(f *frame) (kernel, error) {
+		if run := bindIntegerQuotient(f, mode); run != nil {
+			return run, nil
+		}
 		digits := 0
 		if len(f.nums) > 1 {
 			c, ok := f.nums[1].(*constNode)
@@ -49,16 +66,8 @@ func roundNarrow(f *frame, mode roundMode, digits int, limit uint64, row rowFn) 
 	if dropped < 1 || dropped > 18 || added < 0 || added > 18 || column.IsUnsigned(f.expr.FieldType) {
 		return eachRow(row)
 	}
-	unit := uint64(pow10(dropped))
-	r := &rounding{unit: unit, inverse: math.MaxUint64 / unit, factor: pow10(added), limit: limit / uint64(pow10(added))}
-	switch mode {
-	case toNearest:
-		r.add = [2]uint64{unit / 2, unit / 2}
-	case toFloor:
-		r.add[1] = unit - 1
-	case toCeiling:
-		r.add[0] = unit - 1
-	}
+	r := newRounding(uint64(pow10(dropped)), mode)
+	r.factor, r.limit = pow10(added), limit/uint64(pow10(added))
 	return func(f *frame, rows rowset) error {
 		for k := range rows.len() {
 			i := rows.at(k)

@@ -23,7 +23,7 @@ func timeFunctions() functions {
 		tipb.ScalarFuncSig_Second:           {spec: "u:i", bind: bindPart(secondOf)},
 		tipb.ScalarFuncSig_MicroSecond:      {spec: "u:i", bind: bindPart(microsecondOf)},
 		tipb.ScalarFuncSig_TimeToSec:        {spec: "u:i", row: timeToSecRow},
-		tipb.ScalarFuncSig_Date:             {spec: "t:t", bind: bindDate},
+		tipb.ScalarFuncSig_Date:             {spec: "t:t", bind: bindDate, cheap: true},
 		tipb.ScalarFuncSig_DayOfWeek:        {spec: "t:i", row: dayRow(func(t value.Time) int { return (t.Weekday()+1)%7 + 1 })},
 		tipb.ScalarFuncSig_WeekDay:          {spec: "t:i", row: dayRow(value.Time.Weekday)},
 		tipb.ScalarFuncSig_DayOfYear:        {spec: "t:i", row: dayRow(value.Time.YearDay)},
@@ -40,7 +40,7 @@ func timeFunctions() functions {
 		tipb.ScalarFuncSig_DayName:         {spec: "t:s", row: dayNameRow},
 		tipb.ScalarFuncSig_LastDay:         {spec: "t:t", row: lastDayRow},
 		tipb.ScalarFuncSig_DateDiff:        {spec: "tt:i", row: dateDiffRow},
-		tipb.ScalarFuncSig_TimestampDiff:   {spec: "stt:i", row: timestampDiffRow},
+		tipb.ScalarFuncSig_TimestampDiff:   {spec: "stt:i", bind: bindTimestampDiff},
 		tipb.ScalarFuncSig_ExtractDatetime: {spec: "st:i", bind: bindExtractTime},
 		tipb.ScalarFuncSig_ExtractDuration: {spec: "su:i", row: extractDurationRow},
 		tipb.ScalarFuncSig_DateFormatSig:   {spec: "ts:s", bind: bindDateFormat},
@@ -76,14 +76,26 @@ func mapTemporal[T value.Time | value.Duration, R int | value.Time | value.Durat
 	}
 }
 
+// dropClock is the kernel that truncates times to their dates.
+func dropClock(f *frame, rows rowset) error {
+	v, out := f.a[0], f.out.i64
+	if rows.sparse() || v.isConst() {
+		return mapTemporal(value.Time.DateOnly)(f, rows)
+	}
+	for i, x := range v.i64[:len(out)] {
+		out[i] = int64(value.Time(x).DateOnly())
+	}
+	return nil
+}
+
 // bindDate binds DATE(). Only a batch with a zero date is evaluated row by row.
 func bindDate(*frame) (kernel, error) {
-	fast, slow := mapTemporal(value.Time.DateOnly), eachRow(dateRow)
+	slow := eachRow(dateRow)
 	return func(f *frame, rows rowset) error {
 		if rows.sparse() || slices.Contains(f.a[0].i64, 0) {
 			return slow(f, rows)
 		}
-		return fast(f, rows)
+		return dropClock(f, rows)
 	}, nil
 }
 
@@ -195,6 +207,31 @@ func (f *frame) unitAt(k, i int) (value.Unit, error) {
 		}
 		return unit, nil
 	})
+}
+
+// bindTimestampDiff has a kernel for the seconds since a constant time, which is how the planner writes UNIX_TIMESTAMP of a
+// TIMESTAMP column.
+func bindTimestampDiff(*frame) (kernel, error) {
+	each, days := eachRow(timestampDiffRow), NewZoneShift(time.UTC, time.UTC)
+	return func(f *frame, rows rowset) error {
+		if !f.shiftPays(rows) || !f.a[0].isConst() || !f.a[1].isConst() {
+			return each(f, rows)
+		}
+		from, ok := f.a[1].time(0).GoTime(time.UTC)
+		if unit, err := f.unitAt(0, 0); err != nil || unit != value.UnitSecond || !ok || from.Nanosecond() != 0 || from.Year() < 1 {
+			return each(f, rows)
+		}
+		start := from.Unix()
+		for k := range rows.len() {
+			i := rows.at(k)
+			if seconds, ok := days.unixSeconds(f.a[2].time(i)); ok && seconds >= start {
+				f.out.i64[i] = seconds - start
+			} else if err := timestampDiffRow(f, i); err != nil {
+				return err
+			}
+		}
+		return nil
+	}, nil
 }
 
 func timestampDiffRow(f *frame, i int) error {

@@ -17,8 +17,8 @@ func timeMakers() functions {
 	return functions{
 		tipb.ScalarFuncSig_MakeTime:          {spec: "iir:u", row: makeTimeRow},
 		tipb.ScalarFuncSig_SecToTime:         {spec: "r:u", row: secToTimeRow},
-		tipb.ScalarFuncSig_UnixTimestampInt:  {spec: "t:i", row: unixIntRow},
-		tipb.ScalarFuncSig_UnixTimestampDec:  {spec: "t:d", row: unixDecRow},
+		tipb.ScalarFuncSig_UnixTimestampInt:  {spec: "t:i", bind: bindUnixTime(unixIntRow), cheap: true},
+		tipb.ScalarFuncSig_UnixTimestampDec:  {spec: "t:d", bind: bindUnixTime(unixDecRow), cheap: true},
 		tipb.ScalarFuncSig_FromUnixTime1Arg:  {spec: "d:t", row: fromUnixRow},
 		tipb.ScalarFuncSig_FromUnixTime2Arg:  {spec: "ds:s", row: fromUnixFormatRow},
 		tipb.ScalarFuncSig_StrToDateDate:     {spec: "ss:t", row: strToTimeRow},
@@ -26,7 +26,7 @@ func timeMakers() functions {
 		tipb.ScalarFuncSig_StrToDateDuration: {spec: "ss:u", row: strToDurRow},
 		tipb.ScalarFuncSig_SysDateWithFsp:    {spec: "i:t", row: nowRow, volatile: true},
 		tipb.ScalarFuncSig_SysDateWithoutFsp: {spec: ":t", row: nowRow, volatile: true},
-		tipb.ScalarFuncSig_ConvertTz:         {spec: "tss:t", bind: bindConvertTZ},
+		tipb.ScalarFuncSig_ConvertTz:         {spec: "tss:t", bind: bindConvertTZ, cheap: true},
 	}
 }
 
@@ -184,7 +184,7 @@ func bindConvertTZ(*frame) (kernel, error) {
 		}
 		return loc
 	}
-	return eachRow(func(f *frame, i int) error {
+	row := func(f *frame, i int) error {
 		from, to := named(f, f.a[1].str(i)), named(f, f.a[2].str(i))
 		t := f.a[0].time(i)
 		if from == nil || to == nil {
@@ -198,7 +198,21 @@ func bindConvertTZ(*frame) (kernel, error) {
 			return f.putTime(i, t, nil)
 		}
 		return f.putTime(i, value.FromGoTime(g.In(to), value.MaxFsp), nil)
-	}), nil
+	}
+	each, shift := eachRow(row), &ZoneShift{}
+	return func(f *frame, rows rowset) error {
+		if !f.shiftPays(rows) || !f.a[1].isConst() || !f.a[2].isConst() {
+			return each(f, rows)
+		}
+		from, to := named(f, f.a[1].str(0)), named(f, f.a[2].str(0))
+		if from == nil || to == nil {
+			return each(f, rows)
+		}
+		if shift.from != from || shift.to != to {
+			shift = NewZoneShift(from, to)
+		}
+		return shiftRows(f, rows, shift, row)
+	}, nil
 }
 
 // zoneNamed finds a zone by its name or its offset, such as +08:00. SYSTEM is the session's. An
