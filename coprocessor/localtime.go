@@ -10,13 +10,13 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/expr"
 )
 
-// localTimes converts a TIMESTAMP column from UTC, in which segments store it, to the session's time zone. It caches the conversion
-// of recent minutes, because adjacent rows often have similar times and the lookup of zone rules dominates the cost.
+// localTimes converts a TIMESTAMP column from UTC, in which segments store it, to the session's time zone.
 type localTimes struct {
 	loc   *time.Location
-	cache [256]struct{ utc, local value.Time }
+	shift *expr.ZoneShift
 	out   []uint64
 }
 
@@ -30,11 +30,8 @@ func newLocalTimes(ft *tipb.FieldType, loc *time.Location) *localTimes {
 	if !dependsOnTimeZone(ft, loc) {
 		return nil
 	}
-	return &localTimes{loc: loc}
+	return &localTimes{loc: loc, shift: expr.NewZoneShift(time.UTC, loc)}
 }
-
-// withinMinute masks the bits of a value.Time below the minute.
-const withinMinute = 1<<30 - 1
 
 // convert returns the column with the rows in sel, or all rows if sel is nil, in the session's time zone. The result is valid until
 // the next call.
@@ -52,24 +49,14 @@ func (l *localTimes) convert(a arrow.Array, sel []int32) (arrow.Array, error) {
 			l.out[row] = 0
 			continue
 		}
-		local, err := l.convertTime(value.Time(values[row]))
-		if err != nil {
-			return nil, err
+		local, ok := l.shift.Convert(value.Time(values[row]))
+		if !ok {
+			var err error
+			if local, err = value.Time(values[row]).In(time.UTC, l.loc); err != nil {
+				return nil, err
+			}
 		}
 		l.out[row] = uint64(local)
 	}
 	return column.Primitive(column.Uint64, a.Len(), arrow.Uint64Traits.CastToBytes(l.out), valid, a.NullN()), nil
-}
-
-func (l *localTimes) convertTime(t value.Time) (value.Time, error) {
-	minute := t &^ withinMinute
-	s := &l.cache[uint64(minute)>>30*0x9e3779b97f4a7c15>>56]
-	if s.utc != minute || minute == 0 {
-		local, err := minute.In(time.UTC, l.loc)
-		if err != nil || local&withinMinute != 0 { // some historical offsets are not whole minutes
-			return t.In(time.UTC, l.loc)
-		}
-		s.utc, s.local = minute, local
-	}
-	return s.local | t&withinMinute, nil
 }
