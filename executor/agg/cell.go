@@ -34,6 +34,24 @@ func orderedWord(a arrow.Array, i int) uint64 {
 	return a.(*array.Uint64).Value(i)
 }
 
+// orderedWords is orderedWord for all rows, in the memory of words.
+func orderedWords(words []uint64, a arrow.Array) []uint64 {
+	words = resize(words, a.Len())
+	switch a := a.(type) {
+	case *array.Int64:
+		for i, v := range a.Int64Values() {
+			words[i] = uint64(v) ^ signBit
+		}
+	case *array.Float64:
+		for i, v := range a.Float64Values() {
+			words[i] = memcmp.FloatBits(v)
+		}
+	default:
+		copy(words, a.(*array.Uint64).Uint64Values())
+	}
+	return words
+}
+
 // appendOrderedWord reverses orderedWord.
 func appendOrderedWord(b *column.Builder, word uint64) {
 	switch b.Kind {

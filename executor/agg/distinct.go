@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // Distinct passes on to its function each combination of arguments once a group. The pairs of group and arguments are
@@ -21,16 +22,19 @@ type Distinct struct {
 	// Workers is how many goroutines look for combinations that have come, where these are many; 0 means one.
 	Workers int
 
-	x        *expr.Context
-	types    []*tipb.FieldType // of the group and of the arguments that count: without a separator
-	newInner func() (Accumulator, error)
-	divides  bool
-	groups   int
-	seen     *Grouper
-	parts    *distinctParts // instead of seen; nil: there are not that many
-	drained  bool           // the function sees what Count gives it, and nothing else
-	ids      []uint32
-	fresh    []int32
+	x           *expr.Context
+	types       []*tipb.FieldType // of the group and of the arguments that count: without a separator
+	newInner    func() (Accumulator, error)
+	divides     bool
+	groups      int
+	seen        *Grouper
+	bitmaps     *distinctBitmaps // instead of seen, at first; nil: they do not suit
+	parts       *distinctParts   // instead of seen; nil: there are not that many
+	drained     bool             // the function sees what Count gives it, and nothing else
+	ids         []uint32
+	fresh       []int32
+	freshGroups []uint32
+	usage       optimization.Usage
 }
 
 func newDistinct(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Context) (*Distinct, error) {
@@ -45,7 +49,11 @@ func newDistinct(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Context) (*Dist
 	}
 	group := &tipb.FieldType{Tp: column.TypeLongLong, Flag: column.FlagUnsigned}
 	d.types = append([]*tipb.FieldType{group}, args[:n]...)
-	return d, d.forget()
+	if err := d.forget(); err != nil || !CountsInBitmaps(f.Tp) || !ctx.Enabled(optimization.DirectIndexing) {
+		return d, err
+	}
+	d.bitmaps, err = newDistinctBitmaps(args, ctx)
+	return d, err
 }
 
 // isDivisible holds for functions that do not mind the order of values.
@@ -95,6 +103,9 @@ func (d *Distinct) Count() error {
 }
 
 func (d *Distinct) empty(use func(pairs []arrow.Array, rows int) error) error {
+	if err := d.bitmaps.each(use); err != nil {
+		return err
+	}
 	for _, seen := range d.sets() {
 		if err := eachKeys(seen, use); err != nil {
 			return err
@@ -127,7 +138,7 @@ func eachKeys(g *Grouper, use func(keys []arrow.Array, rows int) error) error {
 }
 
 func (d *Distinct) forget() (err error) {
-	d.parts = nil
+	d.bitmaps, d.parts = nil, nil
 	d.seen, err = NewGrouperFor(d.types, d.x)
 	return err
 }
@@ -140,7 +151,7 @@ func (d *Distinct) Resize(groups int) {
 
 // Bytes implements Accumulator.
 func (d *Distinct) Bytes() int64 {
-	n := d.Accumulator.Bytes() + d.parts.bytes()
+	n := d.Accumulator.Bytes() + d.bitmaps.bytes() + d.parts.bytes()
 	for _, seen := range d.sets() {
 		n += seen.Bytes()
 	}
@@ -163,14 +174,21 @@ func (d *Distinct) Partial(from, to int) ([]arrow.Array, error) {
 	return d.Accumulator.Partial(from, to)
 }
 
-// Update implements Accumulator.
-func (d *Distinct) Update(groups []uint32, args []arrow.Array) error {
+// groupColumn returns group numbers as the first column of pairs.
+func groupColumn(groups []uint32) arrow.Array {
 	wide := make([]uint64, len(groups))
 	for i, g := range groups {
 		wide[i] = uint64(g)
 	}
-	group := column.Primitive(column.Uint64, len(wide), arrow.Uint64Traits.CastToBytes(wide), nil, 0)
-	pairs := append([]arrow.Array{group}, args[:len(d.types)-1]...)
+	return column.Primitive(column.Uint64, len(wide), arrow.Uint64Traits.CastToBytes(wide), nil, 0)
+}
+
+// Update implements Accumulator.
+func (d *Distinct) Update(groups []uint32, args []arrow.Array) error {
+	if d.bitmaps != nil {
+		return d.updateBitmaps(groups, args)
+	}
+	pairs := append([]arrow.Array{groupColumn(groups)}, args[:len(d.types)-1]...)
 	if d.parts != nil {
 		return d.stage(pairs, len(groups))
 	}
@@ -180,23 +198,30 @@ func (d *Distinct) Update(groups []uint32, args []arrow.Array) error {
 		return nil
 	}
 	d.fresh = d.fresh[:0]
-	fresh := make([]uint32, 0, len(groups))
 	for i, id := range d.ids {
 		if id == known { // numbers are given in the order of rows
 			known++
 			d.fresh = append(d.fresh, int32(i))
-			fresh = append(fresh, groups[i])
 		}
 	}
-	if len(fresh) == 0 {
+	if err := d.updateFresh(groups, args); err != nil {
+		return err
+	}
+	return d.maybePartition()
+}
+
+// updateFresh passes the rows in d.fresh to the function.
+func (d *Distinct) updateFresh(groups []uint32, args []arrow.Array) error {
+	if len(d.fresh) == 0 {
 		return nil
+	}
+	d.freshGroups = resize(d.freshGroups, len(d.fresh))
+	for k, row := range d.fresh {
+		d.freshGroups[k] = groups[row]
 	}
 	args = slices.Clone(args)
 	for k, a := range args {
 		args[k] = column.Gather(a, d.fresh)
 	}
-	if err := d.Accumulator.Update(fresh, args); err != nil {
-		return err
-	}
-	return d.maybePartition()
+	return d.Accumulator.Update(d.freshGroups, args)
 }

@@ -11,14 +11,28 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // Parallel duplicate elimination yields the same counts and sums as a map, also if the set is spilled in between.
 func TestParallelDistinctMatchesMap(t *testing.T) {
+	x := &expr.Context{Flags: optimization.Set{}.With(optimization.DirectIndexing).Flags}
+	checkDistinct(t, x, 6*stageRows, 7, func(d *Distinct) bool { return d.parts != nil })
+}
+
+// So do bitmaps, and the hash table that replaces them if there are many groups.
+func TestDistinctBitmapsMatchMap(t *testing.T) {
+	checkDistinct(t, nil, stageRows, 7, func(d *Distinct) bool { return d.bitmaps != nil })
+	checkDistinct(t, nil, stageRows, 5000, func(d *Distinct) bool { return d.bitmaps == nil })
+}
+
+// checkDistinct compares DISTINCT aggregates with a map. expected tests the state after half of the rows.
+func checkDistinct(t *testing.T, x *expr.Context, rows int, groups int64, expected func(*Distinct) bool) {
 	if testing.Short() {
 		t.Skip("large input")
 	}
-	const rows, groups, values = 6 * stageRows, 7, 20_000
+	const values = 20_000
 	for _, drainAt := range []int{-1, rows / 2, rows} {
 		for _, text := range []bool{false, true} {
 			t.Run(fmt.Sprint("text ", text, ", drained at ", drainAt), func(t *testing.T) {
@@ -26,11 +40,11 @@ func TestParallelDistinctMatchesMap(t *testing.T) {
 				if text {
 					in, f = foldedType, &tipb.Expr{Tp: tipb.ExprType_Count, FieldType: intType, HasDistinct: true}
 				}
-				acc, err := New(f, []*tipb.FieldType{in}, nil)
+				acc, err := New(f, []*tipb.FieldType{in}, x)
 				require.NoError(t, err)
 				d := acc.(*Distinct)
 				d.Workers = 3
-				d.Resize(groups)
+				d.Resize(int(groups))
 				rng, seen, want := rand.New(rand.NewPCG(1, 2)), map[[2]int64]bool{}, make([]int64, groups)
 				var spilled [][]arrow.Array
 				drain := func() {
@@ -67,7 +81,7 @@ func TestParallelDistinctMatchesMap(t *testing.T) {
 					}
 					require.NoError(t, d.Update(numbers, []arrow.Array{b.Array()}))
 					if from == drainAt {
-						require.NotNil(t, d.parts)
+						require.True(t, expected(d))
 						drain()
 					}
 				}
@@ -78,7 +92,7 @@ func TestParallelDistinctMatchesMap(t *testing.T) {
 					}
 					require.NoError(t, d.Count())
 				}
-				out, err := d.Final(0, groups)
+				out, err := d.Final(0, int(groups))
 				require.NoError(t, err)
 				for g, n := range want {
 					got := column.CoefAt(out, g)

@@ -37,18 +37,19 @@ type Grouper struct {
 	keys  []*column.Builder
 	count int
 
-	form  form
-	lanes []lane            // of the columns in formLanes, and in formNames where they share a word
-	named bool              // see NameStrings
-	names []*stringInterner // of the columns in formNames; nil: those of numbers
-	picks *lateKeys         // instead of all this; nil: there are none
-	table table
-	index finder  // instead of the table, after Index; nil: there is none
-	null  int32   // the number of the NULL key of formWord, -1 if there is none yet
-	fresh []int32 // rows of the batch that gave new groups
-	words []uint64
-	parts []uint64 // scratch for packInterned: the first integer of all keys, then the second, and so on
-	bytes byteKeys
+	form   form
+	lanes  []lane            // of the columns in formLanes, and in formNames where they share a word
+	named  bool              // see NameStrings
+	names  []*stringInterner // of the columns in formNames; nil: those of numbers
+	picks  *lateKeys         // instead of all this; nil: there are none
+	narrow *narrowKeys       // likewise
+	table  table
+	index  finder  // instead of the table, after Index; nil: there is none
+	null   int32   // the number of the NULL key of formWord, -1 if there is none yet
+	fresh  []int32 // rows of the batch that gave new groups
+	words  []uint64
+	parts  []uint64 // scratch for packInterned: the first integer of all keys, then the second, and so on
+	bytes  byteKeys
 }
 
 type form uint8
@@ -264,6 +265,9 @@ func (g *Grouper) Bytes() int64 {
 	if g.picks != nil {
 		n += g.picks.size()
 	}
+	if g.narrow != nil {
+		n += g.narrow.inner.Bytes()
+	}
 	for _, names := range g.names {
 		n += names.size()
 	}
@@ -277,6 +281,9 @@ func (g *Grouper) Bytes() int64 {
 func (g *Grouper) Keys(from, to int) []arrow.Array {
 	if g.picks != nil {
 		return g.picks.values(from, to)
+	}
+	if g.narrow != nil {
+		return g.widenedKeys(from, to)
 	}
 	rows := make([]int32, 0, to-from)
 	for i := from; i < to; i++ {
@@ -294,6 +301,11 @@ func (g *Grouper) Keys(from, to int) []arrow.Array {
 func (g *Grouper) Group(cols []arrow.Array, rows int, out []uint32) []uint32 {
 	if c := singleCodedKey(cols); c != nil && g.picks == nil {
 		return g.groupByCodes(c, out)
+	}
+	if g.useNarrowKeys(cols) {
+		out = g.narrow.inner.Group(g.narrow.cols, rows, out)
+		g.count, g.fresh = g.narrow.inner.count, append(g.fresh[:0], g.narrow.inner.fresh...)
+		return out
 	}
 	if g.useLateKeys(cols) {
 		out = g.picks.group(cols, rows, out)

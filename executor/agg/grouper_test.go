@@ -100,6 +100,10 @@ func TestGrouperAgainstMap(t *testing.T) {
 		types := rapid.SliceOfN(rapid.SampledFrom(from), 1, 5).Draw(t, "types")
 		g, err := NewGrouper(types)
 		require.NoError(t, err)
+		forAggregation := rapid.Bool().Draw(t, "for aggregation")
+		if forAggregation {
+			g.NameStrings()
+		}
 		hasher, err := NewHasher(types)
 		require.NoError(t, err)
 		numbers, hashes := map[string]uint32{}, map[string]uint64{}
@@ -127,6 +131,9 @@ func TestGrouperAgainstMap(t *testing.T) {
 		require.Equal(t, len(numbers), g.Len())
 		for i, want := range first {
 			require.Equal(t, want, rowText(g.Keys(i, i+1), types, 0))
+		}
+		if forAggregation {
+			return
 		}
 		var finding errgroup.Group
 		for range 2 { // at the same time

@@ -177,6 +177,7 @@ func (g *Grouper) NameStrings() {
 	if !g.x.Enabled(optimization.PackedKeys) {
 		return
 	}
+	g.narrow = g.newNarrowKeys()
 	g.named = len(g.cols) <= maxPackedColumns &&
 		!slices.ContainsFunc(g.cols, func(c keyColumn) bool { return !c.fitsWord() && !c.isText() })
 	if g.named && g.form == formBytes && len(g.cols) > 1 {
@@ -189,7 +190,7 @@ func (g *Grouper) NameStrings() {
 func (g *Grouper) Numbers(a arrow.Array) bool {
 	switch a.(type) {
 	case *column.Picked, *column.Coded:
-		return g != nil && g.named
+		return g != nil && (g.named || g.narrow != nil)
 	}
 	return false
 }
@@ -200,7 +201,7 @@ const internSwitchGroupsMax = 1 << 16
 // decodeForForm returns the columns in a representation that the current key form accepts. Instead of decoding them, it switches to
 // interned strings if an empty grouper receives a column.Picked, or if all string keys of a small one are dictionary-encoded.
 func (g *Grouper) decodeForForm(cols []arrow.Array) []arrow.Array {
-	if !g.named || g.form == formNames || !slices.ContainsFunc(cols, column.IsEncoded) {
+	if g.form == formNames || !slices.ContainsFunc(cols, column.IsEncoded) {
 		return cols
 	}
 	isPicked := func(a arrow.Array) bool {
@@ -212,7 +213,7 @@ func (g *Grouper) decodeForForm(cols []arrow.Array) []arrow.Array {
 		return ok
 	}
 	allCoded := !slices.ContainsFunc(cols, isPicked) && !slices.ContainsFunc(cols, isPlainString)
-	if g.count == 0 && slices.ContainsFunc(cols, isPicked) || g.count <= internSwitchGroupsMax && allCoded {
+	if g.named && (g.count == 0 && slices.ContainsFunc(cols, isPicked) || g.count <= internSwitchGroupsMax && allCoded) {
 		g.become(formNames)
 		g.reinsert()
 		return cols

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -26,6 +25,7 @@ type quantiles[T cmp.Ordered] struct {
 	approximate bool
 	groups      []quantileGroup[T]
 	bytes       int64
+	batch       []uint64 // scratch for pushWords
 }
 
 // quantileGroup holds level 0 itself, and the higher levels behind a pointer, because most groups have none.
@@ -97,7 +97,11 @@ func (q *quantiles[T]) Bytes() int64      { return q.bytes + int64(32*cap(q.grou
 
 func (q *quantiles[T]) push(level *[]T, item T) {
 	before := cap(*level)
-	*level = append(*level, item)
+	if q.approximate {
+		*level = append(*level, item)
+	} else { // append grows long slices by a quarter, and so copies each item four times
+		*level = append(column.Grow(*level, 1), item)
+	}
 	q.bytes += int64(q.items.heapSize(item))
 	if grown := cap(*level) - before; grown > 0 {
 		q.bytes += int64(grown * q.items.size())
@@ -106,11 +110,9 @@ func (q *quantiles[T]) push(level *[]T, item T) {
 
 func (q *quantiles[T]) Update(groups []uint32, args []arrow.Array) error {
 	valid := column.NullBits(args[0])
-	if words, ok := any(q).(*quantiles[uint64]); ok && !q.approximate && valid == nil {
-		if ints, ok := args[0].(*array.Int64); ok {
-			pushInts(words, groups, ints.Int64Values())
-			return nil
-		}
+	if words, ok := any(q).(*quantiles[uint64]); ok && !q.approximate {
+		pushWords(words, groups, args[0])
+		return nil
 	}
 	for i, id := range groups {
 		if !column.IsValid(valid, i) {
@@ -125,14 +127,17 @@ func (q *quantiles[T]) Update(groups []uint32, args []arrow.Array) error {
 	return nil
 }
 
-// pushInts is Update for the exact percentiles of integers and narrow decimals without NULLs.
-func pushInts(q *quantiles[uint64], groups []uint32, values []int64) {
+// pushWords is Update for the exact percentiles of 64-bit values.
+func pushWords(q *quantiles[uint64], groups []uint32, a arrow.Array) {
+	q.batch = orderedWords(q.batch, a)
+	words, valid := q.batch[:len(groups)], column.NullBits(a)
 	for i, id := range groups {
-		items, word := &q.groups[id].items, uint64(values[i])^signBit
-		if len(*items) < cap(*items) {
-			*items = append(*items, word)
-		} else {
-			q.push(items, word)
+		switch items := &q.groups[id].items; {
+		case !column.IsValid(valid, i):
+		case len(*items) < cap(*items):
+			*items = append(*items, words[i])
+		default:
+			q.push(items, words[i])
 		}
 	}
 }
@@ -208,7 +213,7 @@ func (q *quantiles[T]) Final(from, to int) (arrow.Array, error) {
 	for id := from; id < to; id++ {
 		var err error
 		if g := &q.groups[id]; g.upper == nil {
-			err = q.appendTo(b, uint64(len(g.items)), func(rank uint64) T { return selectRank(g.items, int(rank)) })
+			err = q.appendTo(b, uint64(len(g.items)), (&rankSelector[T]{items: g.items}).at)
 		} else {
 			err = q.appendEstimate(b, g)
 		}
@@ -245,9 +250,23 @@ func (q *quantiles[T]) appendEstimate(b *column.Builder, g *quantileGroup[T]) er
 	})
 }
 
-// selectRank is quickselect, after it has narrowed a long list down as Floyd and Rivest do. Two items of a sample almost certainly
-// enclose the result, and one pass with predictable branches finds the few items between them.
-func selectRank[T cmp.Ordered](items []T, rank int) T {
+// rankSelector finds items by their ascending rank, and reorders them. A rank next to the last one costs little.
+type rankSelector[T cmp.Ordered] struct {
+	items []T
+	near  []T // the items of the ranks from first on
+	first int
+}
+
+func (s *rankSelector[T]) at(rank uint64) T {
+	if int(rank) < s.first || int(rank) >= s.first+len(s.near) {
+		s.near, s.first = narrowDown(s.items, int(rank))
+	}
+	return quickselect(s.near, int(rank)-s.first)
+}
+
+// narrowDown returns the items of some consecutive ranks that include rank, and the first of these, as Floyd and Rivest do. Two
+// items of a sample almost certainly enclose the rank, and one pass with predictable branches finds the few items between them.
+func narrowDown[T cmp.Ordered](items []T, rank int) (near []T, first int) {
 	const (
 		samples = 2048
 		margin  = 80 // 3.5 standard deviations of the sample's rank
@@ -257,9 +276,8 @@ func selectRank[T cmp.Ordered](items []T, rank int) T {
 		for i := range sample {
 			sample[i] = items[i*len(items)/samples]
 		}
-		slices.Sort(sample)
 		at := rank * samples / len(items)
-		low, high := sample[max(at-margin, 0)], sample[min(at+margin, samples-1)]
+		low, high := quickselect(sample, max(at-margin, 0)), quickselect(sample, min(at+margin, samples-1))
 		below, between := 0, 0
 		for i, v := range items {
 			if v < low {
@@ -273,9 +291,9 @@ func selectRank[T cmp.Ordered](items []T, rank int) T {
 		if rank < below || rank >= below+between || between > len(items)/2 {
 			break
 		}
-		items, rank = items[:between], rank-below
+		items, rank, first = items[:between], rank-below, first+below
 	}
-	return quickselect(items, rank)
+	return items, first
 }
 
 // quickselect reorders items and returns the one of the given ascending rank. It takes linear time on average, and sorts what is

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// selectRank agrees with a sort and loses no item, also if items repeat or mislead its sample.
+// rankSelector agrees with a sort and loses no item, also if items repeat or mislead its sample.
 func TestSelectRank(t *testing.T) {
 	const n = 40960
 	random := rand.New(rand.NewPCG(1, 2))
@@ -25,7 +25,10 @@ func TestSelectRank(t *testing.T) {
 		sorted := slices.Sorted(slices.Values(items))
 		for _, rank := range []int{0, 1, n / 3, n / 2, n - 2, n - 1} {
 			own := slices.Clone(items)
-			require.Equal(t, sorted[rank], selectRank(own, rank), "%s, rank %d", name, rank)
+			selector := rankSelector[uint64]{items: own}
+			for _, rank := range []int{rank, min(rank+1, n-1), n - 1 - rank} {
+				require.Equal(t, sorted[rank], selector.at(uint64(rank)), "%s, rank %d", name, rank)
+			}
 			slices.Sort(own)
 			require.True(t, slices.Equal(sorted, own), name)
 		}

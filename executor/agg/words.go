@@ -34,6 +34,11 @@ func (g *Grouper) encodeWords(cols []arrow.Array, rows int, mark bool) (ok bool)
 		} else if !g.cols[c].putWords(g.words[c:], stride, cols[c], mark) {
 			return false
 		}
+		if zeros := g.cols[c].zeros; zeros > 0 && g.named && stride == 1 { // consecutive dates can then be indexed directly
+			for i, w := range g.words {
+				g.words[i] = bits.RotateLeft64(w, -zeros)
+			}
+		}
 		if valid := column.NullBits(cols[c]); valid != nil && stride > 1 {
 			for i := range rows {
 				if !column.IsValid(valid, i) {
