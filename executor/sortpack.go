@@ -117,8 +117,16 @@ func (s *sortSpec) rankStrings(a *array.Binary) (r ranks, ok bool) {
 	}
 	numbers, list := map[string]uint64{}, []string(nil)
 	r.codes = make([]uint64, a.Len())
+	var recent [256]uint16 // numbers by a hash that costs less than that of the map
 	for i := range r.codes {
-		v := a.Value(i)
+		v, slot := a.Value(i), &recent[0]
+		if len(v) > 0 {
+			slot = &recent[byte(len(v))*59+v[0]*17+v[len(v)-1]]
+		}
+		if i > 0 && list[*slot] == string(v) {
+			r.codes[i] = uint64(*slot)
+			continue
+		}
 		n, known := numbers[string(v)]
 		if !known {
 			if n = uint64(len(list)); n == rankedMax {
@@ -127,7 +135,7 @@ func (s *sortSpec) rankStrings(a *array.Binary) (r ranks, ok bool) {
 			list = append(list, string(v))
 			numbers[list[n]] = n
 		}
-		r.codes[i] = n
+		r.codes[i], *slot = n, uint16(n)
 	}
 	order := slices.Clone(list)
 	slices.SortFunc(order, func(x, y string) int { return s.coll.Compare([]byte(x), []byte(y)) })

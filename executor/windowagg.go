@@ -21,7 +21,8 @@ import (
 //   - The other rows of the frames, those at the edges, are the leaves of a tree: each node of a level is the state of
 //     treeFan nodes of the level below. A frame is the fold and O(log rows) nodes.
 //
-// Frames that only grow, those of running totals, need neither, see run.
+// Frames that only grow, those of running totals, need neither, see run. Moving frames of the same functions need no tree, see
+// mergeMoving.
 //
 // Each step is an Update or a Merge for all rows of the span at once. Simpler ways were to aggregate every frame from
 // nothing, which takes the rows times the width, and to subtract what leaves the frame, which only sums can.
@@ -42,6 +43,9 @@ type frameAgg struct {
 	total  runningTotal
 	groups []uint32
 	begins []bool
+
+	moves  bool // the function qualifies for mergeMoving
+	halves [2]frameHalves
 
 	foldMin, leavesMax int64 // the constants of these names, unless the statement overrides them
 	usage              optimization.Usage
@@ -87,6 +91,7 @@ func (w *window) newFrameAgg(f *tipb.Expr, env *Env) (windowFunc, error) {
 	a.foldMin, a.leavesMax = math.MaxInt64, math.MaxInt64 // one tree covers all frames of a span
 	if env.Expr.Enabled(optimization.IncrementalWindow) {
 		a.runs = a.running(leaves)
+		_, a.moves = leaves.(agg.Runner)
 		a.foldMin = expr.Threshold[int64](env.Expr, foldMin, 4)
 		a.leavesMax = expr.Threshold[int64](env.Expr, leavesMax, 2*loweredBatchRows)
 	}
@@ -186,7 +191,13 @@ func (a *frameAgg) aggregate(ctx context.Context, out agg.Accumulator, s *span, 
 		}
 		return a.aggregate(ctx, out, s, mid+1, last)
 	}
-	if err := a.makeTree(ctx, &p); err != nil {
+	if err := a.gatherLeaves(ctx, &p); err != nil {
+		return err
+	}
+	if a.moves && !folds {
+		return a.mergeMoving(out, &p)
+	}
+	if err := a.makeTree(&p); err != nil {
 		return err
 	}
 	if err := a.mergeTree(out, &p); err != nil || !folds {
@@ -292,8 +303,8 @@ func (a *frameAgg) gather(b Batch, i, j int) error {
 	return nil
 }
 
-// makeTree fills the levels: the states of single rows, and then of treeFan of the level below each.
-func (a *frameAgg) makeTree(ctx context.Context, p *framePart) error {
+// gatherLeaves fills args with the rows of the leaves.
+func (a *frameAgg) gatherLeaves(ctx context.Context, p *framePart) error {
 	for _, b := range a.args {
 		b.Reset()
 	}
@@ -301,9 +312,11 @@ func (a *frameAgg) makeTree(ctx context.Context, p *framePart) error {
 	if err := a.rows.each(ctx, p.lo, p.from, take); err != nil {
 		return err
 	}
-	if err := a.rows.each(ctx, p.to, p.hi, take); err != nil {
-		return err
-	}
+	return a.rows.each(ctx, p.to, p.hi, take)
+}
+
+// makeTree fills the levels: the states of single rows, and then of treeFan of the level below each.
+func (a *frameAgg) makeTree(p *framePart) error {
 	a.levels = a.levels[:0]
 	n := int(p.leaves())
 	leaves, err := a.newLeaves()

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
 )
 
 // windowKey is an item of PARTITION BY or ORDER BY over the log's columns.
@@ -77,6 +78,19 @@ func (e *edges) add(b Batch, base int64) {
 
 // mark notes the rows of a whose value is not that of the row before; before is the value before the first one, or nil.
 func (k *windowKey) mark(changed []edge, kind edge, a, before arrow.Array) {
+	if before != nil && k.compareAt(before, 0, a, 0) != 0 {
+		changed[0] |= kind
+	}
+	if texts, ok := a.(*array.Binary); ok && a.NullN() == 0 { // most neighbours are identical, and need no collation
+		offsets, data := texts.ValueOffsets(), texts.ValueBytes()
+		for i, base := 1, offsets[0]; i < a.Len(); i++ {
+			last, text := data[offsets[i-1]-base:offsets[i]-base], data[offsets[i]-base:offsets[i+1]-base]
+			if changed[i] < kind && string(last) != string(text) && k.compareBytes(last, text) != 0 {
+				changed[i] |= kind
+			}
+		}
+		return
+	}
 	words, exact := k.prefixes(a)
 	var compare func(i, j int) int
 	if !exact {
@@ -86,9 +100,6 @@ func (k *windowKey) mark(changed []edge, kind edge, a, before arrow.Array) {
 		if words[i] != words[i-1] || !exact && compare(i-1, i) != 0 {
 			changed[i] |= kind
 		}
-	}
-	if before != nil && k.compareAt(before, 0, a, 0) != 0 {
-		changed[0] |= kind
 	}
 }
 
