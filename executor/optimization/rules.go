@@ -58,6 +58,7 @@ const (
 	PreAggregation
 	DistinctAggregateSplit
 	DistinctAggregateToGrouping
+	DistinctBitmaps
 	SumFactoring
 	VarianceDecomposition
 	AggregationPushdown
@@ -149,6 +150,7 @@ var ruleNames = [...]string{
 	PreAggregation:              "pre_aggregation",
 	DistinctAggregateSplit:      "distinct_aggregate_split",
 	DistinctAggregateToGrouping: "distinct_aggregate_to_grouping",
+	DistinctBitmaps:             "distinct_bitmaps",
 	SumFactoring:                "sum_factoring",
 	VarianceDecomposition:       "variance_decomposition",
 	AggregationPushdown:         "aggregation_pushdown",

@@ -111,16 +111,20 @@ func (est *Estimator) sampleDistinct(e *scalar.Expr) float64 {
 	if err != nil {
 		return 0
 	}
-	results, err := compiled.Eval(s.batch)
-	if err != nil {
-		return 0
+	eval := func(b column.Batch) (texts []string) {
+		results, err := compiled.Eval(b)
+		for i := 0; i < b.Rows && err == nil; i++ {
+			texts = append(texts, string(datum.FromColumn(results, i, e.Type).AppendText(nil, e.Type)))
+		}
+		return texts
 	}
-	seen := map[string]bool{}
-	for i := range s.rows {
-		seen[string(datum.FromColumn(results, i, e.Type).AppendText(nil, e.Type))] = true
+	results, seen := eval(s.batch), map[string]bool{}
+	for _, text := range results {
+		seen[text] = true
 	}
 	if 2*len(seen) <= len(s.rows) { // most values repeat, so the sample has probably seen all of them
 		return float64(len(seen))
 	}
-	return math.Max(s.Distinct*float64(len(seen))/float64(len(s.rows)), 1)
+	steps := math.Max(s.timeSteps(results, eval), float64(len(seen)))
+	return math.Max(math.Min(s.Distinct*float64(len(seen))/float64(len(s.rows)), steps), 1)
 }

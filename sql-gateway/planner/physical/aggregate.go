@@ -75,7 +75,8 @@ func (pl *Planner) groupedAtOnce(n *logical.Aggregate) (Node, error) {
 	if p := pl.aggregateBelowUnion(n, child, rows); p != nil {
 		return p, nil
 	}
-	if distinct, _ := n.Shape(); distinct && n.SameDistinct() && pl.Apply(optimization.DistinctAggregateToGrouping) {
+	if distinct, _ := n.Shape(); distinct && n.SameDistinct() && !pl.suitsBitmaps(n, rows) &&
+		pl.Apply(optimization.DistinctAggregateToGrouping) {
 		part := pl.distinctKeys(n)
 		groups, _ := pl.distinctRows(n, part)
 		return pl.dedupAtRoot(n, part, child, groups, rows), nil
@@ -279,11 +280,18 @@ func (a *Aggregate) over(n *logical.Aggregate) *logical.Aggregate {
 func (pl *Planner) dedupAgg(n *logical.Aggregate, r *Reader, rows float64) Node {
 	part := pl.distinctKeys(n)
 	groups, known := pl.distinctRows(n, part)
+	inBitmaps := pl.suitsBitmaps(n, rows)
 	if len(part.Keys) == 0 || known && groups > dedupShare*r.Rows && !r.Scan.Path.Loose {
+		if inBitmaps {
+			return pl.wholeAgg(n, r, rows)
+		}
 		return pl.dedupAtRoot(n, part, r, groups, rows)
 	}
 	part.Base, part.Mode, part.Child = pl.newBase("HashAgg", part.Cols, groups), tipb.AggFunctionMode_Partial1Mode, r.Child
 	r.Child, r.Cols, r.Rows = part, part.Cols, groups
+	if inBitmaps {
+		return pl.wholeAgg(part.over(n), r, rows)
+	}
 	merged := &Aggregate{}
 	merged.Cols = part.Cols
 	for _, c := range part.Cols {

@@ -571,7 +571,7 @@ func (pl *Planner) pushTopN(p Node, n *logical.Sort, count uint64, rows float64)
 		pl.pushTopNBelowUnion(u, n.By, count)
 	}
 	r, ok := p.(*Reader)
-	if !ok || count > maxPushedTopN || n.Keys > 0 && rows > partShare*r.Rows {
+	if !ok || count > maxPushedTopN || n.Keys > 0 && rows*partitionSpread(r, n) > partShare*r.Rows {
 		return
 	}
 	if _, isAgg := r.Child.(*Aggregate); isAgg || !pl.pushable(OrderExprs(n.By)) ||

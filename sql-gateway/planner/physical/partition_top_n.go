@@ -45,6 +45,15 @@ func (pl *Planner) estimateTopN(n *logical.Sort, count uint64, rows float64) flo
 	return math.Min(rows, pl.Estimate(of).Rows*float64(count))
 }
 
+// partitionSpread estimates over how many regions the rows of one window partition of n are spread. Each region keeps its own first
+// rows.
+func partitionSpread(r *Reader, n *logical.Sort) float64 {
+	if r.Scan == nil || r.Scan.Path.Follows(r.Scan.Scan, []logical.OrderItem{{Expr: n.By[0].Expr}}) {
+		return 1
+	}
+	return math.Ceil(r.Scan.Rows / regionRows)
+}
+
 // planRankLimit plans a sort that may drop the rows beyond rank n.First in each window partition. It returns child if that is
 // already ordered.
 func (pl *Planner) planRankLimit(n *logical.Sort, child Node, ordered bool) Node {
