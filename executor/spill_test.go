@@ -259,7 +259,7 @@ func TestDistinctSplitsAgain(t *testing.T) {
 
 func TestDistinctFullDisk(t *testing.T) {
 	root := aggOf(leaf(0), exprs(col(0, bigint)), distinct(fn(tipb.ExprType_Count, bigint, col(4, bigint))))
-	testFullDisk(t, 500_000, root, randomTable(1, 10_000, 3))
+	testFullDisk(t, 500_000, root, randomTable(1, 40_000, 3))
 }
 
 // One group whose parts cannot wait in files, and that does not fit, ends the query, and says why.
