@@ -44,6 +44,11 @@ func PlanRow(ctx *Context, node ast.ExprNode, columns []Field, values map[string
 	return &RowQuery{Query: q, Given: given}, nil
 }
 
+// BindReturning binds the RETURNING clause of an INSERT or REPLACE. See bind.Returning.
+func BindReturning(ctx *Context, stmt *ast.InsertStmt) ([]Field, []*RowRun, error) {
+	return bind.Returning(ctx, stmt)
+}
+
 // HasSubquery reports whether an expression contains a subquery. Such an expression needs PlanRow; BuildScalar rejects it.
 func HasSubquery(node ast.ExprNode) bool { return bind.HasSubquery(node) }
 

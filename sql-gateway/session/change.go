@@ -138,7 +138,16 @@ func (c change) run() (res *dml.Result, err error) {
 	return res, err
 }
 
-func (c change) write() (*dml.Result, error) {
+func (c change) write() (_ *dml.Result, err error) {
+	if insert := c.insertWithReturning(); insert != nil {
+		if err := c.returning.Close(); err != nil { // the rows of a run that met a lock conflict
+			return nil, err
+		}
+		if c.returning, err = dml.NewReturning(c.env, insert); err != nil {
+			return nil, err
+		}
+		c.env.Returning = c.returning
+	}
 	switch stmt := c.node.(type) {
 	case *ast.InsertStmt:
 		return dml.Insert(c.ctx, c.env, stmt, c.rows)

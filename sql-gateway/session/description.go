@@ -47,6 +47,9 @@ func (p *prepared) share(by authContext, plan *planner.Reusable) {
 			return // the plan is specific to this session
 		}
 	case *ast.InsertStmt, *ast.UpdateStmt, *ast.DeleteStmt:
+		if p.columns != nil {
+			return // the types in a RETURNING clause may depend on the session
+		}
 	default:
 		return
 	}

@@ -76,6 +76,8 @@ type execution struct {
 	undoTo int
 	// lastInsertID is the new value of LAST_INSERT_ID(), or nil if the statement does not change it.
 	lastInsertID *uint64
+	// returning holds the rows of a RETURNING clause until the statement has succeeded. It is nil for other statements.
+	returning *dml.Returning
 	// savedWarnings holds the warnings from before the statement began to lock rows. Restart restores them.
 	savedWarnings expr.Warnings
 	// savedUserVars holds the session's user variables from before the statement's first assignment, or nil.

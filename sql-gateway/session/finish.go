@@ -14,7 +14,7 @@ import (
 )
 
 // deliver passes the rows of a result to their destination: user variables, the statement's row sink or the client. It runs while
-// the transaction that reads the rows is still open.
+// the transaction that reads the rows is still open. The client gets the rows of a RETURNING clause later, from commitAndReply.
 func (e *execution) deliver(res *result) error {
 	switch {
 	case e.into != nil:
@@ -22,11 +22,14 @@ func (e *execution) deliver(res *result) error {
 	case e.statement.rowSink != nil:
 		e.admission.markIrreversible()
 		return e.statement.rowSink(res)
+	case e.returning != nil:
+		return nil
 	}
 	return e.send(res)
 }
 
-// commitAndReply completes a successful attempt. An autocommit statement commits before the client receives its OK packet.
+// commitAndReply completes a successful attempt. An autocommit statement commits before the client receives its OK packet or the
+// rows of its RETURNING clause.
 func (e *execution) commitAndReply(res *result) error {
 	s := e.s
 	e.collectLastWarnings()
@@ -34,7 +37,7 @@ func (e *execution) commitAndReply(res *result) error {
 	if !s.txn.MultiStatement() {
 		if err := s.txn.Commit(e.ctx); err != nil {
 			e.m.affected = 0
-			return err
+			return e.discardReturning(err)
 		}
 		if !usesNoTransaction(e.node) {
 			s.txn.EndNext()
@@ -43,12 +46,23 @@ func (e *execution) commitAndReply(res *result) error {
 	if e.lastInsertID != nil {
 		s.diagnostics.lastInsertID = *e.lastInsertID
 	}
-	if res.rows == nil {
+	switch {
+	case res.rows == nil:
 		s.rowCount = int64(res.ok.Affected)
 		res.ok.Warnings = s.warningCount()
 		e.w.OK(res.ok)
+	case e.returning != nil:
+		return e.send(res)
 	}
 	return nil
+}
+
+// discardReturning releases the rows of a RETURNING clause after the attempt has failed with err, and returns err.
+func (e *execution) discardReturning(err error) error {
+	if closeErr := e.returning.Close(); closeErr != nil {
+		return errors.Join(err, closeErr)
+	}
+	return err
 }
 
 // usesNoTransaction reports whether n does not count as a transaction, so that the characteristics set by SET TRANSACTION carry
@@ -85,7 +99,7 @@ func (e *execution) send(res *result) (err error) {
 	if !errors.Is(err, io.EOF) {
 		return err
 	}
-	if !e.keepsWarnings() { // such statements also preserve FOUND_ROWS()
+	if !e.keepsWarnings() && e.returning == nil { // such statements preserve FOUND_ROWS()
 		e.s.foundRows = res.plan.foundRows(e.w.Sent)
 	}
 	e.s.rowCount = -1
@@ -106,7 +120,7 @@ func (e *execution) undo(err error) error {
 	case e.txn != nil && e.txn == txn.Current():
 		e.txn.RollbackTo(e.undoTo)
 	}
-	return err
+	return e.discardReturning(err)
 }
 
 // collectWarnings moves the evaluation warnings from the gateway and the stores to the session's diagnostics.

@@ -114,6 +114,10 @@ func (e *execution) describe() ([]wire.Column, *planner.Reusable, error) {
 		columns []wire.Column
 		err     error
 	)
+	if insert := e.insertWithReturning(); insert != nil {
+		fields, _, err := planner.BindReturning(c, insert)
+		return wireColumns(fields), nil, err
+	}
 	switch stmt := e.node.(type) {
 	case *ast.SelectStmt, *ast.SetOprStmt:
 		p, err := e.optimize(c, stmt)

@@ -62,7 +62,9 @@ func (e *execution) run(p *plan) (*result, error) {
 	)
 	switch e.effect {
 	case writesRows:
-		ok, err = e.change(p)
+		if ok, err = e.change(p); err == nil && e.returning != nil {
+			return &result{columns: wireColumns(e.returning.Columns), rows: e.returning, ok: ok}, nil
+		}
 	case definesSchema:
 		ok, err = schemaChange{e}.run()
 	default:

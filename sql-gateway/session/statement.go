@@ -66,6 +66,18 @@ func isQuery(node ast.StmtNode) bool {
 	}
 }
 
+// insertWithReturning returns the statement if it is an INSERT or REPLACE with a RETURNING clause, and otherwise nil.
+func (st *statement) insertWithReturning() *ast.InsertStmt {
+	insert, _ := st.node.(*ast.InsertStmt)
+	if bulk, ok := st.node.(*dml.BulkInsert); ok {
+		insert = bulk.InsertStmt
+	}
+	if insert == nil || dialect.Returning(insert) == nil {
+		return nil
+	}
+	return insert
+}
+
 // keepsWarnings reports whether the statement reads the previous statement's warnings, and so must not clear them.
 func (st *statement) keepsWarnings() bool {
 	switch stmt := st.node.(type) {

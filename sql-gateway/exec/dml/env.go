@@ -71,6 +71,8 @@ type Env struct {
 	FunctionReads func(name string, t *schema.Table) bool
 	// Kept has the expressions of earlier executions of the statement; nil: there are none, or it is not prepared.
 	Kept *KeptExprs
+	// Returning, when not nil, receives the rows that INSERT or REPLACE stores, or that ON DUPLICATE KEY UPDATE leaves unchanged.
+	Returning *Returning
 	// SharesLocks: SKIP LOCKED locks rows so that others may lock them, too.
 	SharesLocks bool
 	cascade     *cascade // of the statement; nil: it has not met any foreign key

@@ -151,7 +151,7 @@ func (in *inserter) writePlain(ctx context.Context, rowID int64) error {
 		in.wrote(r, in.numbered[i])
 	}
 	in.count(uint64(len(in.rows)), int64(len(in.rows)))
-	return nil
+	return in.env.Returning.add(in.tg, in.rows...)
 }
 
 // encode makes the keys of row i, unless they are there.
@@ -312,7 +312,15 @@ func (in *inserter) writeRow(ctx context.Context, known *lookup, i int) error {
 	known.write(e)
 	in.count(1+deleted, added)
 	in.wrote(r, in.numbered[i])
-	return in.tg.triggers.run(ctx, schema.After, schema.OnInsert, nil, r)
+	return in.afterRow(ctx, schema.OnInsert, nil, r)
+}
+
+// afterRow runs the AFTER triggers for a row that is now in the table, and passes it to the RETURNING clause.
+func (in *inserter) afterRow(ctx context.Context, event string, was, now []datum.Datum) error {
+	if err := in.tg.triggers.run(ctx, schema.After, event, was, now); err != nil {
+		return err
+	}
+	return in.env.Returning.add(in.tg, now)
 }
 
 // Insert runs INSERT and REPLACE in all their forms. plan gives the rows of INSERT ... SELECT.
@@ -369,6 +377,9 @@ func insert(ctx context.Context, env *Env, stmt *ast.InsertStmt, plan *planner.P
 		err = in.fromText(ctx, *values)
 	default:
 		err = in.fromValues(ctx, stmt.Lists)
+	}
+	if err == nil {
+		err = env.Returning.finish()
 	}
 	if err != nil {
 		return nil, err

@@ -111,7 +111,7 @@ func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, s
 	}
 	if tg.sameRow(was, now) {
 		tg.env.found(old.Record.Key)
-		return tg.triggers.run(ctx, schema.After, schema.OnUpdate, was, now)
+		return u.in.afterRow(ctx, schema.OnUpdate, was, now)
 	}
 	if holds, err := tg.completeRow(now, u.in.maker.conv, touched); !holds || err != nil {
 		return err
@@ -136,7 +136,7 @@ func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, s
 	u.in.count(2, 0)
 	u.in.res.Changed++
 	u.in.wrote(now, false)
-	return tg.triggers.run(ctx, schema.After, schema.OnUpdate, was, now)
+	return u.in.afterRow(ctx, schema.OnUpdate, was, now)
 }
 
 // rowIDOf is the hidden or integer id in a handle.

@@ -8,6 +8,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
 // tableUse is a reference to a table or view in a statement, with the privileges that it requires. Names are in lower case.
@@ -298,6 +299,9 @@ func (sc *useScope) readOthers() {
 
 // insert records the tables that an INSERT or REPLACE changes or reads.
 func (f *useFinder) insert(n *ast.InsertStmt) {
+	if returning := dialect.Returning(n); returning != nil {
+		f.walk(returning)
+	}
 	if n.Select != nil { // the target table is not in the query's scope
 		f.walk(n.Select)
 	}

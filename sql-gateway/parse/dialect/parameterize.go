@@ -171,6 +171,8 @@ func (l *lifter) word(text string) bool {
 		return l.depth > 0 && !l.inLiftableClause && !l.insert && !l.update
 	case "union", "except", "intersect", "interval", "with", "against":
 		return false
+	case "returning": // the literals of that clause determine column names
+		return l.depth > 0 || !l.insert
 	case "into":
 		return l.words <= 4 && l.insert
 	case "where":

@@ -1,0 +1,106 @@
+package bind
+
+import (
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+// Returning binds the RETURNING clause of an INSERT or REPLACE. It returns the columns of the result, and their expressions over a
+// row of the table. These are valid for one execution.
+func Returning(ctx *Context, stmt *ast.InsertStmt) (fields []logical.Field, runs []*scalar.Run, err error) {
+	query := dialect.Returning(stmt)
+	name := query.From.TableRefs.Left.(*ast.TableSource).Source.(*ast.TableName)
+	t, err := returningTable(ctx, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	items, err := returningItems(t, query.Fields, stmt)
+	if err != nil {
+		return nil, nil, err
+	}
+	columns := tableFields(t)[:len(t.Named())]
+	for i := range columns {
+		columns[i].OrigName, columns[i].OrigTable = columns[i].Name, t.Name
+	}
+	b := newBuilder(ctx)
+	b.vars = &userVars{root: query}
+	c, cols := rowClause(b, columns, nil)
+	c.where = "RETURNING"
+	offsets := scalar.OffsetsOf(cols)
+	for _, item := range items {
+		e, err := c.build(item.Expr)
+		if err != nil {
+			return nil, nil, err
+		}
+		if e.CallsStored() || len(b.scalars) > 0 {
+			return nil, nil, sqlerr.NotSupported("a stored function in RETURNING")
+		}
+		var f logical.Field
+		if _, named := astutil.Unparen(item.Expr).(*ast.ColumnNameExpr); named && e.IsCol() {
+			f = columns[offsets[e.Col]]
+		}
+		f.Name, f.Type = fieldLabel(item), e.Type
+		program, err := scalar.NewProgram(e, offsets)
+		if err != nil {
+			return nil, nil, err
+		}
+		run, err := program.Begin(ctx.Expr, scalar.FirstValues(b.Params))
+		if err != nil {
+			return nil, nil, err
+		}
+		fields, runs = append(fields, f), append(runs, run)
+	}
+	return fields, runs, nil
+}
+
+func returningTable(ctx *Context, name *ast.TableName) (*schema.Table, error) {
+	db := name.Schema.O
+	if db == "" {
+		db = ctx.DB
+	}
+	if db == "" {
+		return nil, sqlerr.New(mysql.ErrNoDB)
+	}
+	t, err := ctx.Schema.Table(db, name.Name.O)
+	if err == nil && t.View != nil {
+		return nil, sqlerr.NotSupported("RETURNING from a view")
+	}
+	return t, err
+}
+
+// returningItems expands the wildcards of a RETURNING list. It rejects values that may change between the rows of stmt, because the
+// list is bound once, before the first row is written.
+func returningItems(t *schema.Table, list *ast.FieldList, stmt *ast.InsertStmt) (items []*ast.SelectField, err error) {
+	switch {
+	case astutil.Contains(list, isSubquery):
+		return nil, sqlerr.NotSupported("a subquery in RETURNING")
+	case astutil.Contains(list, func(v *ast.VariableExpr) bool { return !v.IsSystem }):
+		return nil, sqlerr.NotSupported("a user variable in RETURNING")
+	case ReadsAssigned(list, stmt):
+		return nil, sqlerr.NotSupported("LAST_INSERT_ID() in RETURNING of a statement that sets it")
+	}
+	for _, item := range list.Fields {
+		w := item.WildCard
+		if w == nil {
+			items = append(items, item)
+			continue
+		}
+		if w.Table.O != "" && !strings.EqualFold(w.Table.O, t.Name) || w.Schema.O != "" && !strings.EqualFold(w.Schema.O, t.DB) {
+			return nil, sqlerr.New(mysql.ErrBadTable, w.Table.O)
+		}
+		for _, i := range t.Listed() {
+			name := &ast.ColumnName{Name: ast.NewCIStr(t.Columns[i].Name)}
+			items = append(items, &ast.SelectField{Expr: &ast.ColumnNameExpr{Name: name}})
+		}
+	}
+	return items, nil
+}
