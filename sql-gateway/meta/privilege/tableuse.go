@@ -308,12 +308,14 @@ func (f *useFinder) insert(n *ast.InsertStmt) {
 	if source, ok := n.Select.(*ast.SelectStmt); ok && len(n.OnDuplicate) > 0 { // ON DUPLICATE KEY UPDATE may read the query's tables
 		f.openQuery(source.With)
 		f.from(source.From, account.Select)
+		f.closeQuery() // its CTEs hide neither the target nor the tables of the assignments
 	}
 	sc := f.from(n.Table, account.Insert)
 	if len(sc.tables) == 0 {
 		return
 	}
 	u := sc.tables[0]
+	u.alias = u.name // a row alias names the given values, and the table keeps its name
 	if n.IsReplace {
 		u.need |= account.Delete
 	}
