@@ -141,8 +141,8 @@ const (
 )
 
 // releaseWhenIdle returns memory to the operating system whenever the process is idle, and disables huge pages until it is busy
-// again. A collection shows that sooner than the next poll, by when the first queries would have filled the caches with small pages.
-// It never returns.
+// again. A collection shows that sooner than the next poll, by when the first queries would have filled the caches with small
+// pages. It never returns.
 func releaseWhenIdle(huge *hugePages, collected <-chan struct{}) {
 	heap := []metrics.Sample{
 		{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/objects:bytes"},
