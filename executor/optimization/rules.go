@@ -49,6 +49,7 @@ const (
 
 	// Aggregations and windows.
 
+	MaterializedViewRewrite
 	AggregationElimination
 	DistinctElimination
 	GroupKeyElimination
@@ -146,6 +147,7 @@ var ruleNames = [...]string{
 	GroupKeyElimination:         "group_key_elimination",
 	GroupKeyDeferral:            "group_key_deferral",
 	GroupKeyEncoding:            "group_key_encoding",
+	MaterializedViewRewrite:     "materialized_view_rewrite",
 	EagerAggregation:            "eager_aggregation",
 	PreAggregation:              "pre_aggregation",
 	DistinctAggregateSplit:      "distinct_aggregate_split",

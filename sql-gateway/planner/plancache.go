@@ -47,10 +47,14 @@ type planSettings struct {
 	divPrecision  int
 	packet, group uint64
 	assigns       bool
+	views         uint64 // see bind.Views.Generation
 }
 
 func settingsOf(ctx *Context) planSettings {
 	s := planSettings{db: ctx.DB, keepsLocks: ctx.KeepsLocks, locksReads: ctx.LocksReads, stored: ctx.Stored, markers: len(ctx.Params)}
+	if ctx.Views != nil {
+		s.views = ctx.Views.Generation()
+	}
 	if x := ctx.Expr; x != nil {
 		s.flags, s.mode, s.disabledRules, s.location = x.Flags, x.SQLMode, x.DisabledRules, x.Location
 		s.divPrecision, s.packet, s.group, s.assigns = x.DivPrecisionIncrement, x.MaxAllowedPacket, x.GroupConcatMaxLen, x.Assigns

@@ -171,6 +171,14 @@ func hasChoice(b *bind.Bound) bool {
 
 // plan optimizes a bound statement and its subqueries.
 func plan(b *bind.Bound, try Trial) (*Query, error) {
+	if err := useViews(b); err != nil {
+		return nil, err
+	}
+	return planBound(b, try)
+}
+
+// planBound is plan without regard to materialized views.
+func planBound(b *bind.Bound, try Trial) (*Query, error) {
 	o := newOptimizer(b)
 	subqueries := newSubqueryTrials(try, b.Exprs)
 	if subqueries != nil && len(b.Scalars) > 0 {

@@ -54,6 +54,7 @@ var effects = effectsOf(map[effect][]ast.StmtNode{
 		&ast.CreatePlacementPolicyStmt{}, &ast.AlterPlacementPolicyStmt{}, &ast.DropPlacementPolicyStmt{}, &ast.AlterRangeStmt{},
 		&ast.CreateResourceGroupStmt{}, &ast.AlterResourceGroupStmt{}, &ast.DropResourceGroupStmt{}, &ast.CreateMaskingPolicyStmt{},
 		&ast.FlashBackToTimestampStmt{},
+		&dialect.CreateMaterializedViewStmt{}, &dialect.DropMaterializedViewStmt{}, &dialect.RefreshViewStmt{},
 	},
 	administers: {
 		&ast.CreateUserStmt{}, &ast.AlterUserStmt{}, &ast.RenameUserStmt{}, &ast.DropUserStmt{},

@@ -34,7 +34,7 @@ func (c schemaChange) run() (wire.OK, error) {
 	defer release()
 	stmt := &ddl.Statement{
 		Session: c, Node: c.node, Text: c.text, Catalog: s.srv.catalog, Txn: s.txn, Temporary: &s.temporary, Vars: s.vars, Mode: s.parser.mode,
-		DB: s.db, Now: c.now, Conn: s.id, User: s.account, Log: s.srv.log, Wasm: &c.wasm,
+		DB: s.db, Now: c.now, Conn: s.id, User: s.account, Log: s.srv.log, Wasm: &c.wasm, Views: materializer{s},
 	}
 	if err := s.srv.jobs.placement.checkSupported(c.ctx, c.node); err != nil {
 		return wire.OK{}, err

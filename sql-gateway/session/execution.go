@@ -88,6 +88,10 @@ type execution struct {
 	importing *importOptions
 	// rerunnable caches the result of isRerunnable.
 	rerunnable bool
+	// readsViews is set if the statement is a query that will run, so that it may read the stored rows of materialized views.
+	readsViews bool
+	// views is nil until the statement asks for such rows.
+	views *viewReads
 }
 
 func (s *Session) newExecution(ctx context.Context, st *statement, m *measurement, w *wire.Writer, attempt int) *execution {
@@ -158,7 +162,7 @@ func (e *execution) planContext() *planner.Context {
 	c := &planner.Context{
 		Schema: tables{e}, DB: e.s.db, Vars: functions{e}, Expr: &e.expr,
 		KeepsLocks: e.effect == writesRows || e.s.txn.MultiStatement(), LocksReads: e.s.txn.LocksReads(), AsOf: e.s.txn.Historical(),
-		Records: e.sampledRecords, Count: e.countKeys, Shows: e.s.seesColumn,
+		Records: e.sampledRecords, Count: e.countKeys, Shows: e.s.seesColumn, Views: statementViews{e},
 	}
 	if e.s.temporary.Exist() {
 		c.InView = e.inView

@@ -2,6 +2,7 @@ package session
 
 import (
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
+	"github.com/scree-db/scree/sql-gateway/exec/matview"
 	"github.com/scree-db/scree/sql-gateway/meta/placement"
 )
 
@@ -15,6 +16,7 @@ type backgroundJobs struct {
 	resourceGroups resourceGroupJob
 	split          *tableSplitter
 	ttl            ttlJob
+	views          *matview.Maintainer
 }
 
 // newBackgroundJobs creates the jobs from the parts of s that each one needs. The gateway must have joined the cluster.
@@ -36,6 +38,7 @@ func newBackgroundJobs(s *Server) *backgroundJobs {
 		placement:      placementJob{rules: placement.Sync{Driver: s.cfg.Placement}, catalog: s.catalog, log: s.log},
 		resourceGroups: resourceGroupJob{governor: s.governor, catalog: s.catalog, log: s.log},
 		split:          s.splitter,
+		views:          newViewMaintainer(s),
 		ttl: ttlJob{
 			gatewayID: s.cfg.GatewayID, client: s.client, catalog: s.catalog, globals: s.globals, log: s.log,
 			election: s.cluster.member.NewLockElection(), newSession: s.newInternalSession,
@@ -46,4 +49,5 @@ func newBackgroundJobs(s *Server) *backgroundJobs {
 // start starts all jobs.
 func (j *backgroundJobs) start(tasks *taskGroup) {
 	tasks.start(j.analyze.run, j.announce.run, j.gc.run, j.events.run, j.ttl.run, j.placement.run, j.resourceGroups.run, j.split.run)
+	tasks.start(j.views.Run)
 }

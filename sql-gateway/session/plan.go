@@ -78,6 +78,9 @@ func (e *execution) plan() (*plan, error) {
 		p.usage.count(e.m)
 		return p, e.checkAdvancedPlan(p)
 	}
+	if query, ok := node.(ast.StmtNode); ok {
+		e.readsViews = isQuery(query)
+	}
 	if p, err = e.optimize(e.planContext(), node); e.definitions.outdated {
 		cache = nil
 		p, err = checkOutdatedPlan(p, err)

@@ -39,6 +39,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/observe/audit"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/materialize"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -136,6 +137,7 @@ type Server struct {
 	readModule wasm.Source
 	globals    *sysvar.Globals
 	txns       *transaction.Gateway
+	views      *materialize.Registry
 
 	// Connections.
 	listeners listeners
@@ -173,6 +175,7 @@ func NewServer(cfg Config) (*Server, error) {
 		conns:     newConnRegistry(cfg.Logger), cluster: &membership{log: cfg.Logger},
 		splitter: newTableSplitter(cfg.Client, cfg.Logger), admission: admission.NewQueue(cfg.Memory),
 	}
+	s.views = newViewRegistry(cfg.ClusterID)
 	var err error
 	if s.stats, err = newStatementStats(cfg); err != nil {
 		return nil, err
@@ -226,7 +229,7 @@ func (s *Server) openCatalog() (err error) {
 		RootPassword: s.cfg.RootPassword, Registered: s.cluster.isRegistered, Bootstrapped: bootstrapped,
 		Spread: s.spreadsTables, MySQLCollations: s.cfg.MySQLCollations, ScansDescending: s.client.CanScanDescendingKeys,
 		ComputesVectors: s.client.CanScanDescendingKeys, // stores got both in one release
-		Notify:          s.cluster.notifySchemaChange, HistogramBytes: s.cfg.Memory.Limit() / 4,
+		CheckViews:      s.views.CheckAlteration, Notify: s.cluster.notifySchemaChange, HistogramBytes: s.cfg.Memory.Limit() / 4,
 		RecoveryEpoch: func(ctx context.Context) (recoveryepoch.Epoch, error) {
 			return coordination.RecoveryEpoch(ctx, s.cfg.Etcd)
 		},

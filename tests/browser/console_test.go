@@ -209,7 +209,8 @@ func TestPages(t *testing.T) {
 	for name, width := range map[string]int64{"desktop": 1280, "phone": 390} {
 		t.Run(name, func(t *testing.T) {
 			ctx := open(t, width, 800, name == "phone")
-			for _, page := range []string{"overview", "sql", "statements", "slow", "running", "jobs", "regions", "columnar", "scheduling"} {
+			for _, page := range []string{"overview", "sql", "statements", "slow", "running", "jobs", "regions", "columnar", "matviews",
+				"scheduling"} {
 				navigate(t, ctx, "#"+page)
 				until(t, ctx, `document.querySelector("nav [aria-current]")?.hash === "#`+page+`" &&
 					document.querySelector("main h1")`)

@@ -90,7 +90,7 @@ func Start(t testing.TB, o Options) *Cluster {
 	require.NoError(t, err)
 	cfg := session.Config{
 		Addr: "127.0.0.1:0", Client: c.Client, Version: "test", SafePoints: nodes.PD(), Placement: nodes.PD(), Cluster: nodes.PD(), Etcd: c.Etcd, GatewayID: "test", GCTick: o.GCTick,
-		Changes: o.Changes, Modules: nodes.Modules(),
+		Changes: o.Changes, Modules: nodes.Modules(), ClusterID: nodes.PD().ClusterID(),
 	}
 	if o.Memory != nil {
 		cfg.Memory, cfg.Spill = o.Memory, nodes.Spill()
@@ -124,7 +124,7 @@ func (c *Cluster) RemoteThrough(wrap func(kvclient.Dialer) kvclient.Dialer) *sql
 	client := kvclient.New(c.Nodes.Placement(), wrap(dialer), kvclient.Options{})
 	gateway, err := session.NewServer(session.Config{
 		Addr: "127.0.0.1:0", Client: client, Version: "test", SafePoints: c.Nodes.PD(), Placement: c.Nodes.PD(), Cluster: c.Nodes.PD(), Etcd: c.Etcd, GatewayID: "remote",
-		Spill: c.Nodes.Spill(), Backfill: sqlgateway.BackfillStores(c.Nodes, nil),
+		Spill: c.Nodes.Spill(), ClusterID: c.Nodes.PD().ClusterID(), Backfill: sqlgateway.BackfillStores(c.Nodes, nil),
 	})
 	require.NoError(c.t, err)
 	served := make(chan error, 1)

@@ -41,6 +41,7 @@ type Statement struct {
 	User      account.Name
 	Log       *slog.Logger
 	Wasm      *wasm.Env
+	Views     Materializer
 }
 
 // Session provides the operations that a DDL statement needs from its session.
@@ -112,6 +113,12 @@ func (s *Statement) Run(ctx context.Context) (wire.OK, error) {
 		return s.createProgram(ctx, stmt)
 	case *dialect.AlterViewStmt:
 		return s.alterView(ctx, stmt)
+	case *dialect.CreateMaterializedViewStmt:
+		return s.createMaterializedView(ctx, stmt.CreateViewStmt)
+	case *dialect.DropMaterializedViewStmt:
+		return s.dropMaterializedViews(ctx, stmt.DropTableStmt)
+	case *dialect.RefreshViewStmt:
+		return s.refreshView(ctx, stmt)
 	case *ast.CreateViewStmt:
 		if name := s.findTemporary(stmt.Select); name != nil {
 			return wire.OK{}, schema.NewError(mysql.ErrViewSelectTmptable, name.Name.O)

@@ -18,6 +18,13 @@ import (
 // createView plans the view's SELECT, to check it and to learn its columns. Stars in it are replaced by the columns of now: the view
 // does not change with its tables.
 func (s *Statement) createView(ctx context.Context, stmt *ast.CreateViewStmt) error {
+	return s.defineView(stmt, func(columns []*schema.Column, text string) error {
+		return s.Catalog.CreateView(ctx, s.DB, stmt, columns, text, s.User.Plain(), dialect.CheckOption(s.Text, s.Mode))
+	})
+}
+
+// defineView is createView with another way to store the view's columns and query.
+func (s *Statement) defineView(stmt *ast.CreateViewStmt, store func(columns []*schema.Column, text string) error) error {
 	node, ok := stmt.Select.(ast.ResultSetNode)
 	if !ok {
 		return schema.NotSupported("this kind of view")
@@ -39,7 +46,7 @@ func (s *Statement) createView(ctx context.Context, stmt *ast.CreateViewStmt) er
 	if err != nil {
 		return err
 	}
-	err = s.Catalog.CreateView(ctx, s.DB, stmt, cols, text, s.User.Plain(), dialect.CheckOption(s.Text, s.Mode))
+	err = store(cols, text)
 	var refused *mysql.SQLError
 	if errors.As(err, &refused) && refused.Code == mysql.ErrTableExists && dialect.IfViewNotExists(s.Text, s.Mode) {
 		s.Warn(schema.NoteOf(err))
@@ -105,6 +112,9 @@ func (s *Statement) alterView(ctx context.Context, stmt *dialect.AlterViewStmt) 
 	}
 	if old.View == nil {
 		return wire.OK{}, schema.NewError(mysql.ErrWrongObject, old.DB, old.Name, "VIEW")
+	}
+	if old.IsMaterialized() {
+		return wire.OK{}, schema.NotSupported("ALTER VIEW of a materialized view: use CREATE OR REPLACE MATERIALIZED VIEW")
 	}
 	return s.with(stmt.CreateViewStmt).Run(ctx)
 }

@@ -219,6 +219,21 @@ func createView(_ context.Context, q *request, t *Result) error {
 	return nil
 }
 
+var createMaterializedViewColumns = append(slices.Clip(createViewColumns), "sql_mode", "time_zone")
+
+func createMaterializedView(_ context.Context, q *request, t *Result) error {
+	v, err := q.table()
+	if err != nil {
+		return err
+	}
+	if !v.IsMaterialized() {
+		return sqlerr.New(mysql.ErrWrongObject, v.DB, v.Name, "MATERIALIZED VIEW")
+	}
+	text, settings := catalog.CreateMaterializedViewText(v, q.DB()), v.View.Materialized.Settings
+	t.Add(v.Name, text, v.View.Charset, v.View.Collate, settings["sql_mode"], settings["time_zone"])
+	return nil
+}
+
 func createDatabase(_ context.Context, q *request, t *Result) error {
 	db, err := q.database()
 	if err != nil {

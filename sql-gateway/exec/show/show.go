@@ -94,6 +94,8 @@ func init() { // assigned here to avoid an initialization cycle
 		ast.ShowRegions:         {columns: regionColumns, rows: regions},
 		ast.ShowOpenTables:      {columns: []string{"Database", "Table", "#In_use", "#Name_locked"}},
 
+		dialect.ShowCreateMaterializedView: {columns: createMaterializedViewColumns, rows: createMaterializedView},
+
 		ast.ShowTriggers:        {columns: triggerColumns, rows: triggers},
 		ast.ShowEvents:          {columns: eventColumns, rows: events},
 		ast.ShowProcedureStatus: {columns: routineColumns, rows: routineStatus(schema.ProcedureKind)},

@@ -47,6 +47,9 @@ func (c *Catalog) AlterTable(ctx context.Context, db string, stmt *ast.AlterTabl
 	}
 	a.Warnings = append(a.Warnings, repeated...)
 	repetition, _ := ctx.Value(repetitionKey{}).(Repetition)
+	if err := c.checkViews(ctx, a.Table); err != nil {
+		return nil, err
+	}
 	if repetition.Check != nil {
 		if err := repetition.Check(old, a.Table); err != nil {
 			return nil, err

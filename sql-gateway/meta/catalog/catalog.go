@@ -30,6 +30,8 @@ type Options struct {
 	CheckRows func(ctx context.Context, t *schema.Table, keys []*schema.ForeignKey, parents []*schema.Table) error
 	// CheckPartition looks whether all rows of a table belong to a partition of another; the error is 1737.
 	CheckPartition func(ctx context.Context, t *schema.Table, partition int, rows *schema.Table) error
+	// CheckViews, if not nil, fails if a materialized view of s would be invalid with the altered definition of a table.
+	CheckViews func(s *schema.Snapshot, altered *schema.Table) error
 	// Copier gives the rows of a table their new form for ALTER TABLE.
 	Copier func(ctx context.Context, job *Job) (Copier, error)
 	// Spread reports whether there are enough stores for tables to be spread over; nil: there are.

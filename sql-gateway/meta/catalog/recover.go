@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,6 +29,9 @@ type droppedTable struct {
 // retireTable removes a table from the schema and writes its droppedTable record. Temporary tables and views are dropped without a
 // record.
 func (q *deleteQueue) retireTable(e *edit, t *schema.Table) error {
+	if t.IsMaterialized() {
+		return errors.Join(e.dropTable(t), q.scheduleDelete(e.ctx, e.txn, t.ID, deleteRange{Tables: []int64{t.ID}}))
+	}
 	if !q.retainsRows(t) {
 		return e.dropTable(t)
 	}

@@ -24,8 +24,15 @@ func (c *Catalog) CreateView(ctx context.Context, db string, stmt *ast.CreateVie
 	if err != nil {
 		return err
 	}
-	def.CheckOption, def.Collate = check, schema.ConnectionCollation(ctx)
-	if check != "" && !def.IsUpdatable() {
+	def.CheckOption = check
+	return c.createView(ctx, db, stmt, columns, def)
+}
+
+func (c *Catalog) createView(
+	ctx context.Context, db string, stmt *ast.CreateViewStmt, columns []*schema.Column, def *schema.View,
+) error {
+	def.Collate = schema.ConnectionCollation(ctx)
+	if def.CheckOption != "" && !def.IsUpdatable() {
 		return schema.NewError(mysql.ErrViewNonupdCheck, schema.DatabaseOf(stmt.ViewName, db), stmt.ViewName.Name.O)
 	}
 	dbName, name := schema.DatabaseOf(stmt.ViewName, db), stmt.ViewName.Name.O
@@ -52,7 +59,7 @@ func (c *Catalog) CreateView(ctx context.Context, db string, stmt *ast.CreateVie
 		v := &schema.Table{DBID: d.ID, DB: d.Name, Name: name, IntHandle: -1, Columns: columns,
 			Charset: schema.DefaultCharset, Collate: schema.DefaultCollate, Created: c.opts.Now().Unix(), View: def}
 		for _, old := range replaced {
-			if err := e.dropTable(old); err != nil {
+			if err := c.retireTable(e, old); err != nil {
 				return err
 			}
 		}

@@ -37,6 +37,8 @@ type Source interface {
 	// PeerRows returns the rows that the other gateways have for a table about the whole cluster, without those of users whom the
 	// reader may not see. It warns of gateways that do not respond.
 	PeerRows(ctx context.Context, t *schema.Table) ([]Row, error)
+	// MaterializedViews returns the status of each of the given materialized views.
+	MaterializedViews(ctx context.Context, views []*schema.Table) ([]ViewStatus, error)
 	// LockWaits are the lock requests that wait.
 	LockWaits(ctx context.Context) ([]*deadlock.WaitForEntry, error)
 	// Locks are those on keys of tables.
@@ -77,6 +79,9 @@ func Rows(ctx context.Context, t *schema.Table, src Source, filter schema.NameFi
 	}
 	if t.Name == "TABLES" {
 		return tables(ctx, &scope{src, filter})
+	}
+	if t.Name == "MATERIALIZED_VIEWS" {
+		return materializedViews(ctx, &scope{src, filter})
 	}
 	if t.Name == "COLUMNAR_REPLICAS" {
 		return columnarReplicas(ctx, &scope{src, filter})

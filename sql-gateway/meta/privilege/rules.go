@@ -122,6 +122,12 @@ func (c *Checker) checkDDL(node ast.StmtNode) (known bool, err error) {
 		return true, c.createView(n)
 	case *dialect.AlterViewStmt:
 		return true, c.createView(n.CreateViewStmt)
+	case *dialect.CreateMaterializedViewStmt:
+		return true, c.createView(n.CreateViewStmt)
+	case *dialect.DropMaterializedViewStmt:
+		return true, c.requireTables(n.Tables, account.Drop)
+	case *dialect.RefreshViewStmt:
+		return true, c.requireTable(n.Table, account.CreateView)
 	case *program.CreateStmt:
 		return true, c.createProgram(n)
 	case *ast.DropProcedureStmt:
@@ -316,7 +322,7 @@ func (c *Checker) show(n *ast.ShowStmt) error {
 	switch n.Tp {
 	case ast.ShowTables, ast.ShowTableStatus, ast.ShowOpenTables, ast.ShowTriggers, ast.ShowEvents, ast.ShowCreateDatabase:
 		return c.Visible(db)
-	case ast.ShowCreateTable, ast.ShowCreateView:
+	case ast.ShowCreateTable, ast.ShowCreateView, dialect.ShowCreateMaterializedView:
 		return c.showCreate(n.Table)
 	case ast.ShowColumns, ast.ShowIndex:
 		return c.AnyOn(n.Table, db, "SELECT", true)

@@ -94,6 +94,8 @@ type View struct {
 	Security  string `json:"security,omitempty"`
 	// CheckOption is LOCAL or CASCADED, or empty.
 	CheckOption string `json:"check_option,omitempty"`
+	// Materialized is nil for an ordinary view.
+	Materialized *Materialization `json:"materialized,omitempty"`
 }
 
 // AlgorithmName is UNDEFINED, MERGE or TEMPTABLE. Views are planned alike whatever it says.

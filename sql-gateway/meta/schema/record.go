@@ -57,6 +57,7 @@ var properties = []property{
 	{name: UnloggedProperty, has: func(*Table) bool { return false }, unguarded: true}, // of transactions
 	{name: "subpartitions", has: func(t *Table) bool { return t.Partitioning != nil && t.Partitioning.Sub != nil }},
 	{name: VectorProperty, has: (*Table).HasVectorColumn},
+	{name: "materialized views", has: (*Table).IsMaterialized},
 }
 
 // UnloggedProperty is supported by gateways that omit transactions from the binary log.

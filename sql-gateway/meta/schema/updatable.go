@@ -34,7 +34,7 @@ func IsUpdatable(query *ast.SelectStmt, isAggregate func(*ast.FuncCallExpr) bool
 // JSON_TABLE.
 func (v *View) IsUpdatable() bool {
 	stmt, err := dialect.ParseStored(v.Select)
-	if err != nil {
+	if err != nil || v.Materialized != nil {
 		return false
 	}
 	query, ok := stmt.(*ast.SelectStmt)

@@ -36,6 +36,10 @@ func translateHints(sql string, mode mysql.SQLMode) editedText {
 				from := t.From + len(begin) + name.From
 				out.edits = append(out.edits, edit{from, from + len(name.Text), to})
 			}
+			if isViewHint(name.Text) && next.Is("(") {
+				from, to := t.From+len(begin)+name.From, t.From+len(begin)+next.From+1
+				out.edits = append(out.edits, edit{from, to, viewHintStart(name.Text, sql[to:])})
+			}
 			name = next
 		}
 	}

@@ -26,6 +26,8 @@ const (
 	ShowSlaveStatus
 	// ShowLogEvents is SHOW BINLOG EVENTS.
 	ShowLogEvents
+	// ShowCreateMaterializedView is SHOW CREATE MATERIALIZED VIEW.
+	ShowCreateMaterializedView
 )
 
 func init() {

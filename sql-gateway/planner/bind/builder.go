@@ -55,6 +55,7 @@ type builder struct {
 	grouped map[*ast.SelectStmt]bool
 	// sessionZones are the arguments of CONVERT_TZ that stand for @@session.time_zone, as in what AT TIME ZONE is parsed to.
 	sessionZones []*scalar.Expr
+	isolated     []IsolatedView
 }
 
 // rel is a planned query block: its rows and how its columns are called.
@@ -87,6 +88,8 @@ type Bound struct {
 	Defers  bool // some logical.Apply has a Failure column, or the length of a GROUP_CONCAT is checked
 	// Reads are the IDs of the tables that the statement reads itself.
 	Reads []int64
+	// Isolated are the reads of materialized views whose settings differ from the statement's.
+	Isolated []IsolatedView
 }
 
 func (b *builder) bound(r *rel) (*Bound, error) {
@@ -108,7 +111,7 @@ func (b *builder) bound(r *rel) (*Bound, error) {
 	}
 	return &Bound{
 		Context: b.ctx, Exprs: b.Builder, Node: r.node, Cols: r.cols, Fields: r.fields, Scalars: b.scalars, Hints: b.hints,
-		Locks: b.locks, Defers: len(b.failures) > 0 || b.checksConcat, Reads: reads,
+		Locks: b.locks, Defers: len(b.failures) > 0 || b.checksConcat, Reads: reads, Isolated: b.isolated,
 	}, nil
 }
 

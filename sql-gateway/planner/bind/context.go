@@ -53,6 +53,8 @@ type Context struct {
 	Shows func(db, table, column string) bool
 	// Star, if not nil, is told which columns each star in a select list stands for.
 	Star func(*ast.WildCardField, []*ast.ColumnName)
+	// Views, if not nil, knows the materialized views. Otherwise they are read like ordinary views.
+	Views Views
 	// Typed, if not nil, is called with the type of each expression that has been bound.
 	Typed func(ast.ExprNode, *tipb.FieldType)
 }

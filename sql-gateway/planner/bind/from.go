@@ -241,7 +241,12 @@ func (b *builder) view(t *schema.Table, alias string, sc *scope) (logical.Node, 
 	db, leave := b.db, b.ctx.inView()
 	b.db = t.DB
 	restore := b.UseCollation(t.View.Collate)
-	r, err := b.shareView(t, func() (*rel, error) { return b.query(q, nil, nil) })
+	r, err := b.shareView(t, func() (*rel, error) {
+		if t.IsMaterialized() {
+			return b.materializedView(t, q, sc)
+		}
+		return b.query(q, nil, nil)
+	})
 	restore()
 	b.db = db
 	leave()

@@ -54,6 +54,9 @@ var joinHints = map[string]logical.JoinHintKind{
 }
 
 func (h hintResolver) apply(hint *ast.TableOptimizerHint) {
+	if h.b.viewHint(hint) {
+		return
+	}
 	name := hint.HintName.L
 	if kind, ok := joinHints[name]; ok {
 		for _, s := range h.tables(hint) {

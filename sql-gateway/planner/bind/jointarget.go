@@ -70,7 +70,7 @@ func (j *joinedView) expand(t *schema.Table) *joinSource {
 		return nil
 	}
 	query, ok := stmt.(*ast.SelectStmt)
-	if !ok || !j.ctx.isUpdatable(query) {
+	if !ok || t.IsMaterialized() || !j.ctx.isUpdatable(query) {
 		return nil
 	}
 	defer j.ctx.inView()()

@@ -57,7 +57,7 @@ func (d *dmlBuilder) baseTables(s *source) []*source {
 	}
 	var out []*source
 	scans, _ := updatableScans(s.view)
-	for _, scan := range scans {
+	for _, scan := range slices.DeleteFunc(scans, d.b.inMaterializedView) {
 		table := *d.b.scans[scan]
 		table.alias, table.db, table.viewOf = s.alias, s.db, s.viewOf
 		out = append(out, &table)

@@ -45,7 +45,7 @@ func FindViewTarget(ctx *Context, view *schema.Table, kind string) (*ViewTarget,
 		return nil, refused
 	}
 	query, ok := stmt.(*ast.SelectStmt)
-	if !ok || !ctx.isUpdatable(query) || query.From.TableRefs.Right != nil {
+	if !ok || view.IsMaterialized() || !ctx.isUpdatable(query) || query.From.TableRefs.Right != nil {
 		return nil, refused
 	}
 	ts, ok := query.From.TableRefs.Left.(*ast.TableSource)

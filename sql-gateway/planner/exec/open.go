@@ -612,6 +612,9 @@ func (o *opener) root(p physical.Node) (executor.Operator, error) {
 	case *physical.FirstGroups:
 		return o.firstGroups(p)
 	case *physical.Part:
+		if p.Of.Open != nil {
+			return p.Of.Open(o.ctx)
+		}
 		return executor.NewValues(p.Types(), o.parts[p.Of]...), nil
 	case *physical.Apply:
 		return o.apply(p)

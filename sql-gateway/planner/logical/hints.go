@@ -8,6 +8,11 @@ type Hints struct {
 	Leading [][]scalar.ColumnSet
 	// Joins are the join method hints.
 	Joins []JoinHint
+	// Views maps the root of each materialized view's query to the view's ID.
+	Views map[Node]int64
+	// UseViews is set by MV_REWRITE, and ViewNames are its arguments in lower case. NoViews is set by NO_MV_REWRITE.
+	UseViews, NoViews bool
+	ViewNames         []string
 }
 
 // JoinHint requests a join method for one table.

@@ -195,13 +195,13 @@ func TestScript(t *testing.T) {
 func TestViews(t *testing.T) {
 	run(t, "SELECT 'counts'", 0)
 	for _, view := range []string{"cluster", "stores", "memory", "databases", "tables", "statements", "slow", "running", "jobs", "regions", "names",
-		"columnar"} {
+		"columnar", "matviews"} {
 		status, answer := ask(t, open, "/api/"+view, "", nil)
 		require.Equal(t, http.StatusOK, status, answer)
 		var r result
 		require.NoError(t, json.Unmarshal([]byte(answer), &r))
 		require.NotEmpty(t, r.Columns, view)
-		if view != "slow" && view != "running" && view != "jobs" && view != "columnar" {
+		if view != "slow" && view != "running" && view != "jobs" && view != "columnar" && view != "matviews" {
 			require.NotEmpty(t, r.Rows, view)
 		}
 	}

@@ -167,11 +167,15 @@ func (w *writer) readTimeline(ctx context.Context, from, to uint64) (*timeline, 
 	return t, nil
 }
 
-// tableOf returns the table of a record key. It returns nil for a temporary table, and for a table id that is not published in s.
+// tableOf returns the table of a record key. It returns nil for a temporary table, a materialized view, and a table id that is not
+// published in s.
 func tableOf(s *schema.Snapshot, key []byte) (*schema.Table, error) {
 	k, err := tablekey.Decode(key)
 	if err != nil || schema.IsTemporary(k.TableID) {
 		return nil, err
 	}
-	return s.ByID(k.TableID), nil
+	if t := s.ByID(k.TableID); t != nil && t.View == nil {
+		return t, nil
+	}
+	return nil, nil
 }

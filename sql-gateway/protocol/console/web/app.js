@@ -2,7 +2,7 @@
 import { el } from "./dom.js";
 import { overview } from "./overview.js";
 import { editor } from "./editor.js";
-import { statements, slow, running, jobs } from "./lists.js";
+import { statements, slow, running, jobs, matviews } from "./lists.js";
 import { regions } from "./regions.js";
 import { columnar } from "./columnar.js";
 import { scheduling } from "./scheduling.js";
@@ -17,6 +17,7 @@ const parts = {
   jobs: { make: jobs, every: 2 },
   regions: { make: regions, every: 5 },
   columnar: { make: columnar, every: 0 },
+  matviews: { make: matviews, every: 2 },
   scheduling: { make: scheduling, every: 2 },
 };
 

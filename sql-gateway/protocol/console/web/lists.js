@@ -104,6 +104,27 @@ export function jobs() {
     ]));
 }
 
+export function matviews() {
+  const about = "Reads are always exact: they apply the changes since the stored rows. Reads and fallbacks are those of this gateway.";
+  const number = (name, column, format) => ({ name, get: (r) => Number(r[column]), num: true, show: (r) => (r[column] == null ? "" : format(Number(r[column]))) });
+  const seconds = (s) => duration(1000 * s);
+  return list("Materialized views", about, "matviews", (rows) =>
+    grid(rows, [
+      { name: "View", get: (r) => `${r.TABLE_SCHEMA}.${r.TABLE_NAME}` },
+      { name: "State", get: (r) => r.STATE, show: (r) => el(r.LAST_ERROR ? "span.pill.bad" : r.STATE === "ready" ? "span.pill.good" : "span.pill", r.STATE) },
+      number("Lag", "LAG_SECONDS", seconds),
+      number("Rows", "STORED_ROWS", count),
+      number("Size", "STORED_BYTES", bytes),
+      number("Builds", "BUILDS", count),
+      number("Rows read by the build", "BUILD_ROWS_READ", count),
+      number("Changes", "APPLIED_CHANGES", count),
+      number("Maintenance", "MAINTENANCE_SECONDS", seconds),
+      number("Reads", "GATEWAY_READS", count),
+      number("Fallbacks", "GATEWAY_FALLBACKS", count),
+      { name: "", get: (r) => r.LAST_ERROR || "", clip: true },
+    ]));
+}
+
 async function kill(row, refresh) {
   if (!confirm(`End the statement of connection ${row.ID}?`)) return;
   await post("kill", { id: Number(row.ID) });

@@ -1,0 +1,278 @@
+package matview
+
+import (
+	"context"
+	"errors"
+	"io"
+	"maps"
+	"slices"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/kv/record"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/materialize"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// Snapshot computes patches as of one timestamp. It is not safe for concurrent use.
+type Snapshot struct {
+	Client *kvclient.Client
+	TS     uint64
+	// Context returns a context whose queries read at TS, with the settings of a view.
+	Context func(view *schema.Table) *planner.Context
+	Limits  Limits
+
+	changes map[changesKey]*tableChanges
+}
+
+// Limits bound the work and memory of a patch.
+type Limits struct {
+	// Share is the fraction of the rows of a view's largest table that may change. minChanges may in any case.
+	Share float64
+	// Bytes bounds the changes of one table, and the changed groups.
+	Bytes int
+}
+
+// The limits of statements, for which the alternative is one query, and of refreshes, for which it is a build.
+var (
+	ReadLimits    = Limits{Share: 0.01, Bytes: 16 << 20}
+	RefreshLimits = Limits{Share: 0.25, Bytes: 64 << 20}
+)
+
+const (
+	minChanges = 10_000
+	// maxChangedTables bounds the queries for one patch, whose number doubles with each changed table.
+	maxChangedTables = 6
+	// valueBytes is about the memory of a key or measure of a group, apart from the bytes of a text.
+	valueBytes = 64
+)
+
+// Patch is the difference between the stored rows of a view and its groups at a later timestamp.
+type Patch struct {
+	// Writes has the changed rows by their record keys. A nil value deletes a row.
+	Writes map[string][]byte
+	// Versions is the number of row versions that the tables have gained.
+	Versions int
+
+	rows, bytes int64 // by which the stored rows grow
+}
+
+// Patch returns the patch for a view whose state at s.TS serves it. Without extremes, minimums and maximums may be wrong.
+func (s *Snapshot) Patch(ctx context.Context, v *materialize.View, state *State, extremes bool) (*Patch, error) {
+	c, p := s.Context(v.Table), new(Patch)
+	deltas, err := s.deltas(ctx, c, v, state.TS, p)
+	if err != nil || !slices.ContainsFunc(deltas, func(d *materialize.Delta) bool { return d != nil }) {
+		return p, err
+	}
+	codec, err := newGroupCodec(v)
+	if err != nil {
+		return nil, err
+	}
+	changed, err := s.changedGroups(ctx, c, codec, deltas)
+	if err != nil {
+		return nil, err
+	}
+	stored, err := codec.merge(ctx, s.Client.Snapshot(s.TS), changed)
+	if err == nil && extremes {
+		err = recompute(ctx, c, codec, changed)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return p, p.add(codec, changed, stored)
+}
+
+// deltas returns the changes of the view's tables since a timestamp, and counts their versions in p.
+func (s *Snapshot) deltas(
+	ctx context.Context, c *planner.Context, v *materialize.View, from uint64, p *Patch,
+) ([]*materialize.Delta, error) {
+	tables, limit := v.Tables(), minChanges
+	for _, t := range tables {
+		stats, _ := c.Schema.Stats(t.ID)
+		limit = max(limit, int(s.Limits.Share*float64(stats.Rows)))
+	}
+	deltas := make([]*materialize.Delta, len(tables))
+	if from == s.TS {
+		return deltas, nil
+	}
+	for i, t := range tables {
+		changes, err := s.changesOf(ctx, t, from, limit)
+		if err != nil {
+			return nil, err
+		}
+		if slices.Index(tables, t) == i {
+			p.Versions += changes.versions
+		}
+		if deltas[i], err = decodeDelta(t, v.Inputs(i), changes.rows, c.Expr.Location); err != nil {
+			return nil, err
+		}
+	}
+	return deltas, nil
+}
+
+// changedGroups returns the differences of the groups; see materialize.View.ChangedGroups.
+func (s *Snapshot) changedGroups(
+	ctx context.Context, c *planner.Context, codec *groupCodec, deltas []*materialize.Delta,
+) (groups, error) {
+	var changed []int
+	for i, d := range deltas {
+		if d != nil {
+			changed = append(changed, i)
+		}
+	}
+	if len(changed) > maxChangedTables {
+		return nil, errTooManyChanges
+	}
+	out, size := groups{}, 0
+	for set := 1; set < 1<<len(changed); set++ {
+		some := make([]*materialize.Delta, len(deltas))
+		for bit, i := range changed {
+			if set&(1<<bit) != 0 {
+				some[i] = deltas[i]
+			}
+		}
+		query, err := codec.view.ChangedGroups(c, some)
+		if err != nil {
+			return nil, err
+		}
+		err = eachRow(ctx, query, func(partial []datum.Datum) error {
+			before := len(out)
+			err := codec.addPartial(out, partial)
+			if size += (len(out) - before) * sizeOf(partial); size > s.Limits.Bytes {
+				return errTooManyChanges
+			}
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+func sizeOf(partial []datum.Datum) (size int) {
+	for _, d := range partial {
+		size += valueBytes + len(d.Bytes())
+	}
+	return size
+}
+
+// merge adds the stored rows to their groups, and returns them by key.
+func (c *groupCodec) merge(ctx context.Context, from record.Getter, to groups) (map[string][]byte, error) {
+	keys := make([][]byte, 0, len(to))
+	for key := range to {
+		keys = append(keys, []byte(key))
+	}
+	stored, err := from.BatchGet(ctx, keys)
+	if err != nil {
+		return nil, err
+	}
+	for key, val := range stored {
+		if err := c.addStored(to[key], []byte(key), val); err != nil {
+			return nil, err
+		}
+	}
+	return stored, nil
+}
+
+// recompute replaces the groups that may have lost a minimum or maximum by the result of a query.
+func recompute(ctx context.Context, c *planner.Context, codec *groupCodec, all groups) error {
+	lost := maps.Clone(all)
+	maps.DeleteFunc(lost, func(_ string, g *group) bool { return !codec.lostExtreme(g) })
+	if len(lost) == 0 {
+		return nil
+	}
+	var keys [][]datum.Datum
+	for _, g := range lost {
+		keys = append(keys, g.keys)
+	}
+	query, err := codec.view.SomeGroups(c, keys)
+	if err != nil {
+		return err
+	}
+	fresh := groups{}
+	err = eachRow(ctx, query, func(partial []datum.Datum) error {
+		key, err := codec.recordKey(partial[:len(codec.view.Keys)])
+		if err != nil || lost[string(key)] == nil {
+			return err
+		}
+		return codec.addPartial(fresh, partial)
+	})
+	if err != nil {
+		return err
+	}
+	for key, g := range lost {
+		if all[key] = fresh[key]; fresh[key] == nil || fresh[key].rows() != g.rows() {
+			return errInconsistent
+		}
+	}
+	return nil
+}
+
+// add encodes groups whose stored rows are given.
+func (p *Patch) add(codec *groupCodec, changed groups, stored map[string][]byte) error {
+	p.Writes = make(map[string][]byte, len(changed))
+	for key, g := range changed {
+		val, err := codec.encode(g)
+		if err != nil {
+			return err
+		}
+		old := stored[key]
+		if string(val) == string(old) {
+			continue
+		}
+		p.Writes[key] = val
+		if old != nil {
+			p.rows, p.bytes = p.rows-1, p.bytes-int64(len(key)+len(old))
+		}
+		if val != nil {
+			p.rows, p.bytes = p.rows+1, p.bytes+int64(len(key)+len(val))
+		}
+	}
+	return nil
+}
+
+// write puts the patch into a transaction, and counts it in the state.
+func (p *Patch) write(txn *kvclient.Txn, state *State) (err error) {
+	for key, val := range p.Writes {
+		if val == nil {
+			err = txn.Delete([]byte(key))
+		} else {
+			err = txn.Set([]byte(key), val)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	state.Rows, state.Bytes, state.Changes = state.Rows+p.rows, state.Bytes+p.bytes, state.Changes+int64(p.Versions)
+	return nil
+}
+
+// eachRow runs a query. A row is valid during the call of visit.
+func eachRow(ctx context.Context, query *bind.Bound, visit func([]datum.Datum) error) (err error) {
+	op, err := planner.OpenBound(ctx, query)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, op.Close()) }()
+	row := make([]datum.Datum, len(query.Fields))
+	for {
+		b, err := op.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		for i := range b.Len() {
+			for k, f := range query.Fields {
+				row[k] = datum.FromColumn(b.Cols[k], b.Row(i), f.Type)
+			}
+			if err := visit(row); err != nil {
+				return err
+			}
+		}
+	}
+}

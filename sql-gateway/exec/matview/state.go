@@ -1,0 +1,120 @@
+package matview
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// State is the record that describes the stored rows of a view.
+type State struct {
+	Fingerprint string `json:"fingerprint"`
+	// TS is the timestamp as of which the rows are the view's groups. It is 0 during a build, and after a failed one.
+	TS uint64 `json:"ts"`
+	// Written is the start timestamp of the transaction that wrote the record, so no two records are equal. A build renews it.
+	Written  uint64 `json:"written"`
+	Building bool   `json:"building,omitempty"`
+	// Error is the reason why the last build has failed.
+	Error string `json:"error,omitempty"`
+
+	Rows  int64 `json:"rows"`
+	Bytes int64 `json:"bytes"`
+	// RowsRead is the progress of the latest build.
+	RowsRead int64 `json:"rows_read"`
+	Builds   int64 `json:"builds"`
+	// Changes counts the row versions that refreshes have applied, and Spent is the time of all refreshes and builds.
+	Changes int64         `json:"changes"`
+	Spent   time.Duration `json:"spent"`
+
+	stored []byte // the record as it was read; nil if there is none
+}
+
+// stateKey precedes the rows of a view, in the same region as the first of them.
+func stateKey(view int64) []byte { return append(tablekey.IndexPrefix(view, 1), "state"...) }
+
+// ReadStates returns the states of views in a snapshot. That of a view that has never been built is zero.
+func ReadStates(ctx context.Context, at *kvclient.Snapshot, views ...int64) ([]State, error) {
+	keys := make([][]byte, len(views))
+	for i, id := range views {
+		keys[i] = stateKey(id)
+	}
+	found, err := at.BatchGet(ctx, keys)
+	if err != nil {
+		return nil, fmt.Errorf("read the states of materialized views: %w", err)
+	}
+	states := make([]State, len(views))
+	for i, key := range keys {
+		if states[i], err = decodeState(found[string(key)]); err != nil {
+			return nil, fmt.Errorf("state of materialized view %d: %w", views[i], err)
+		}
+	}
+	return states, nil
+}
+
+func decodeState(stored []byte) (s State, err error) {
+	if s.stored = stored; stored != nil {
+		err = json.Unmarshal(stored, &s)
+	}
+	return s, err
+}
+
+// Serves reports whether the stored rows are complete, and those of a definition with the given fingerprint.
+func (s *State) Serves(fingerprint string) bool { return s.TS != 0 && s.Fingerprint == fingerprint }
+
+// hasBuilder reports whether a build is running at the timestamp now.
+func (s *State) hasBuilder(now uint64) bool {
+	return s.Building && tso.Add(s.Written, buildLease) > now
+}
+
+// errSuperseded means that another writer has changed the state of a view.
+var errSuperseded = errors.New("another build or refresh of the materialized view has taken over")
+
+// writer changes the rows and the state of a view for as long as no other writer does. It is safe for concurrent use.
+type writer struct {
+	client *kvclient.Client
+	view   int64
+
+	mu    sync.Mutex
+	state State // as last read or written
+	// force makes the next commit replace whatever state there is.
+	force bool
+}
+
+// commit runs change in a transaction that also writes the changed state. change may run more than once.
+func (w *writer) commit(ctx context.Context, change func(*kvclient.Txn, *State) error) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	var next State
+	err := w.client.Update(ctx, func(txn *kvclient.Txn) error {
+		stored, err := txn.Get(ctx, stateKey(w.view))
+		if err != nil {
+			return err
+		}
+		if !w.force && !bytes.Equal(stored, w.state.stored) {
+			return errSuperseded
+		}
+		if next, err = decodeState(stored); err != nil {
+			return err
+		}
+		if err := change(txn, &next); err != nil {
+			return err
+		}
+		next.Written = txn.StartTS()
+		if next.stored, err = json.Marshal(next); err != nil {
+			return err
+		}
+		return txn.Set(stateKey(w.view), next.stored)
+	})
+	if err == nil {
+		w.state, w.force = next, false
+	}
+	return err
+}

@@ -1,0 +1,124 @@
+package bind
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+// Views describes materialized views to binding and to the plan cache. planner.Views extends it.
+type Views interface {
+	// Generation changes when a materialized view, or one of its tables, does.
+	Generation() uint64
+	// HasSettingsOf reports whether the statement evaluates expressions as the definition of a materialized view does.
+	HasSettingsOf(view *schema.Table) bool
+	// DefinitionContext returns a context with the statement's transaction and the settings of a materialized view.
+	DefinitionContext(view *schema.Table) *Context
+}
+
+// IsolatedView is a materialized view that runs as a query of its own, because a plan has only one time zone and SQL mode. Part
+// stands for its rows in the statement's plan.
+type IsolatedView struct {
+	Part  *logical.Part
+	Query *Bound
+}
+
+// Definition binds the query of a materialized view by itself. ctx must have the view's settings.
+func Definition(ctx *Context, view *schema.Table) (*Bound, error) {
+	stmt, err := parseView(view.View)
+	if err != nil {
+		return nil, err
+	}
+	query, ok := stmt.(ast.ResultSetNode)
+	if !ok {
+		return nil, sqlerr.NotSupported("this kind of view")
+	}
+	defer ctx.inView()()
+	return bindToFixpoint(ctx, stmt, func(b *builder) (*Bound, error) {
+		defer b.UseCollation(view.View.Collate)()
+		r, err := b.definition(view, query)
+		if err != nil {
+			return nil, err
+		}
+		return b.bound(r)
+	})
+}
+
+// definition binds the query of a materialized view, and marks it for the rule that reads the stored rows instead.
+func (b *builder) definition(view *schema.Table, query ast.ResultSetNode) (*rel, error) {
+	defer func(was bool) { b.fullGroupBy = was }(b.fullGroupBy)
+	b.fullGroupBy = false // it was checked under the definition's SQL mode
+	r, err := b.query(query, nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	if b.hints.Views == nil {
+		b.hints.Views = map[logical.Node]int64{}
+	}
+	b.hints.Views[r.node], r.stored = view.ID, true
+	return r, nil
+}
+
+// materializedView binds a reference to a materialized view in the scope sc.
+func (b *builder) materializedView(view *schema.Table, query ast.ResultSetNode, sc *scope) (*rel, error) {
+	views := b.ctx.Views
+	if views == nil || views.HasSettingsOf(view) {
+		return b.definition(view, query)
+	}
+	own, err := Definition(views.DefinitionContext(view), view)
+	if err != nil {
+		return nil, err
+	}
+	part := &logical.Part{Alias: view.Name}
+	for i, c := range own.Cols {
+		out := b.NewColumn(c.Type, strings.ToLower(view.Name+"."+view.Columns[min(i, len(view.Columns)-1)].Name))
+		out.Coercion, out.Explicit = c.Coercion, c.Explicit
+		part.Out = append(part.Out, out)
+	}
+	b.isolated = append(b.isolated, IsolatedView{part, own})
+	r := &rel{node: part, cols: part.Out, fields: slices.Clone(own.Fields), stored: true}
+	if sc.parent == nil && b.recursions == 0 {
+		return r, nil
+	}
+	once := b.share(part, strings.ToLower(view.Name), r) // a subquery may run for each row
+	once.Materialized = true
+	return b.reference(once), nil
+}
+
+// inMaterializedView reports whether a statement sees the rows of a scan through a materialized view, which is not updatable.
+func (b *builder) inMaterializedView(scan *logical.Scan) bool {
+	for root := range b.hints.Views {
+		if scans, _ := updatableScans(root); slices.Contains(scans, scan) {
+			return true
+		}
+	}
+	return false
+}
+
+// viewHint applies MV_REWRITE or NO_MV_REWRITE, which hold for the whole statement. It returns false for other hints.
+func (b *builder) viewHint(hint *ast.TableOptimizerHint) bool {
+	name, views := dialect.ViewHint(hint)
+	switch name {
+	case "":
+		return false
+	case "no_mv_rewrite":
+		if b.hints.NoViews = true; len(views) > 0 {
+			b.warn(inapplicableHint, "NO_MV_REWRITE takes no names: it applies to all materialized views")
+		}
+	default:
+		b.hints.UseViews = true
+		for _, v := range views {
+			b.hints.ViewNames = append(b.hints.ViewNames, v.TableName.L)
+		}
+	}
+	return true
+}
+
+// Warn adds a warning about a hint of the statement.
+func (b *Bound) Warn(message string) { (&builder{ctx: b.Context}).warn(inapplicableHint, message) }

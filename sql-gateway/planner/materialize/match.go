@@ -1,0 +1,350 @@
+package materialize
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/pingcap/tidb/pkg/parser/opcode"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+)
+
+// Query is a part of a bound plan that a view may replace: a block, or an aggregation of one.
+type Query struct {
+	*block
+	root logical.Node
+}
+
+// NewQuery returns n as a Query, or nil if no view can replace it.
+func NewQuery(n logical.Node) *Query {
+	if q, obstacle := newQuery(n); obstacle == "" && !logical.IsVolatile(n) {
+		return q
+	}
+	return nil
+}
+
+func newQuery(n logical.Node) (_ *Query, obstacle string) {
+	q := &Query{root: n}
+	if a, ok := n.(*logical.Aggregate); ok {
+		n = a.Child
+	}
+	q.block, obstacle = flatten(n)
+	return q, obstacle
+}
+
+// Copy returns an aggregating query as a statement of its own, from which the optimizer can estimate its cost. Planning it changes
+// neither the plan of statement nor the conditions under which that is reusable.
+func (q *Query) Copy(statement *bind.Bound) *bind.Bound {
+	plain := func(list []*scalar.Expr) []*scalar.Expr {
+		out := make([]*scalar.Expr, len(list))
+		for i, e := range list {
+			out[i] = q.inline(e).Plain()
+		}
+		return out
+	}
+	a := q.root.(*logical.Aggregate)
+	rows := q.join(func(i int) logical.Node { return copyScan(q.scans[i]) }, plain(q.conds))
+	own := &logical.Aggregate{Child: rows, Keys: plain(a.Keys), KeyCols: slices.Clone(a.KeyCols)}
+	for _, f := range a.Aggs {
+		g := *f
+		g.Args, g.OrderBy = plain(f.Args), nil
+		own.Aggs = append(own.Aggs, &g)
+	}
+	exprs := *statement.Exprs
+	exprs.Params = nil
+	return &bind.Bound{Context: statement.Context, Exprs: &exprs, Node: own, Cols: own.Columns(), Hints: statement.Hints}
+}
+
+// Replacement is a plan over the stored rows of a view that has the columns and rows of a Query.
+type Replacement struct {
+	Node logical.Node
+	// Extremes is set if the plan reads a minimum or maximum.
+	Extremes bool
+}
+
+// Match returns the replacement of q by v, or nil if there is none. b is the builder of q's statement.
+//
+// Precondition: both join the same tables, and q has all conditions of v. Its other conditions and its keys are functions of v's
+// keys, and its aggregates follow from v's measures. Any function of a key qualifies, because the rows of a stored group have
+// identical keys, not just equal ones.
+//
+//	Aggregate[f(k); SUM(x)](Select[c, p(k)](tables))  =>  Aggregate[f(k); SUM(sum)](Select[p(k)](stored rows))
+func (q *Query) Match(v *View, b *scalar.Builder) *Replacement {
+	a, grouped := q.root.(*logical.Aggregate)
+	if grouped != v.Grouped || !q.alignWith(v) || !v.evaluatesLike(b.Ctx.Expr) {
+		return nil
+	}
+	m := newMatcher(q, v, b)
+	rows := logical.NewSelect(m.stored, m.furtherConditions())
+	var p *logical.Project
+	if grouped {
+		p = m.regroup(a, rows)
+	} else {
+		p = &logical.Project{Child: rows, Out: slices.Clone(q.root.Columns())}
+		for _, c := range p.Out {
+			p.Exprs = append(p.Exprs, m.overKeys(q.inline(scalar.Ref(c))))
+		}
+	}
+	for i, c := range p.Out {
+		p.Exprs[i] = m.conform(p.Exprs[i], c.Type)
+	}
+	if m.failed {
+		return nil
+	}
+	return &Replacement{p, m.extremes}
+}
+
+// alignWith orders the scans like those of v. It returns false unless they read the same versions of the same tables.
+func (q *Query) alignWith(v *View) bool {
+	if len(q.scans) != len(v.scans) {
+		return false
+	}
+	for i, want := range v.scans {
+		at := slices.IndexFunc(q.scans[i:], func(s *logical.Scan) bool { return s.Table == want.Table })
+		if at < 0 {
+			return false
+		}
+		s := q.scans[i+at]
+		q.scans = slices.Insert(slices.Delete(q.scans, i+at, i+at+1), i, s)
+	}
+	q.nameColumns()
+	return true
+}
+
+// NeutralModes are the SQL modes that do not affect the values of a stored query.
+const NeutralModes = mysql.ModeOnlyFullGroupBy | mysql.ModeStrictTransTables | mysql.ModeStrictAllTables |
+	mysql.ModeErrorForDivisionByZero | mysql.ModeNoEngineSubstitution | mysql.ModeNoAutoCreateUser | mysql.ModeNoAutoValueOnZero |
+	mysql.ModeANSIQuotes | mysql.ModePipesAsConcat | mysql.ModeIgnoreSpace | mysql.ModeTraditional
+
+// evaluatesLike reports whether the view's expressions have the same values under x. Settings that apply while an expression is
+// bound need no check, because they change its text.
+func (v *View) evaluatesLike(x *expr.Context) bool {
+	own := v.exprs.Ctx.Expr
+	if (own.SQLMode^x.SQLMode)&^uint64(NeutralModes) != 0 || own.DivPrecisionIncrement != x.DivPrecisionIncrement {
+		return false
+	}
+	otherZone := ZoneName(own.Location) != ZoneName(x.Location)
+	var differs func(e *scalar.Expr) bool
+	differs = func(e *scalar.Expr) bool {
+		call := e.Kind == scalar.KindFunc
+		return otherZone && (e.DependsOnZone() || call && mayParseTime(e)) ||
+			own.MaxAllowedPacket != x.MaxAllowedPacket && call && isText(e) || slices.ContainsFunc(e.Args, differs)
+	}
+	return !slices.ContainsFunc(v.expressions(), differs)
+}
+
+func isText(e *scalar.Expr) bool {
+	return scalar.EvalOf(e.Type) == scalar.EvalString || scalar.EvalOf(e.Type) == scalar.EvalJSON
+}
+
+// mayParseTime reports whether a call may read a time from a text that varies. A time with an offset is converted to the session's
+// zone.
+func mayParseTime(call *scalar.Expr) bool {
+	return !call.ComparesStrings() && call.Name != "isnull" && call.Name != "like" &&
+		slices.ContainsFunc(call.Args, func(a *scalar.Expr) bool { return isText(a) && !a.IsConst() })
+}
+
+// ZoneName returns a value of time_zone that means the given zone at every gateway.
+func ZoneName(zone *time.Location) string {
+	if name := zone.String(); name != "" {
+		return name
+	}
+	return time.Unix(0, 0).In(zone).Format("-07:00")
+}
+
+// matcher translates the expressions of a query to the stored rows of a view. After a failure, its results are meaningless.
+type matcher struct {
+	q *Query
+	v *View
+	b *scalar.Builder
+
+	scan *logical.Scan
+	// stored projects the keys and measures. A key that is a column has the query's own column, so that references remain valid.
+	stored   *logical.Project
+	failed   bool
+	extremes bool
+}
+
+func newMatcher(q *Query, v *View, b *scalar.Builder) *matcher {
+	t := v.Storage
+	m := &matcher{q: q, v: v, b: b, scan: &logical.Scan{Table: t, Alias: t.Name, Pseudo: true}}
+	m.stored = &logical.Project{Child: m.scan}
+	own := map[string]*scalar.Column{}
+	for c, name := range q.names {
+		own[name] = c
+	}
+	for i, c := range t.Columns {
+		col := b.NewColumn(c.Type, strings.ToLower(t.Name+"."+c.Name))
+		m.scan.Cols, m.scan.Offsets = append(m.scan.Cols, col), append(m.scan.Offsets, i)
+		e, out := scalar.Ref(col), col
+		if i < len(v.Keys) {
+			k := v.Keys[i]
+			if out = own[v.names[k.Col]]; out == nil || !k.HasOwnCollation() {
+				out = b.ColumnOf(k)
+			}
+		}
+		m.stored.Exprs, m.stored.Out = append(m.stored.Exprs, e), append(m.stored.Out, out)
+	}
+	return m
+}
+
+// furtherConditions returns the conditions that the query has beyond those of the view.
+func (m *matcher) furtherConditions() (further []*scalar.Expr) {
+	found := map[string]bool{}
+	for _, c := range m.v.conds {
+		found[m.v.text(c)] = false
+	}
+	for _, c := range m.q.conds {
+		text := m.q.text(c)
+		if _, own := found[text]; own {
+			found[text] = true
+		} else {
+			further = append(further, m.overKeys(c))
+		}
+	}
+	for _, ok := range found {
+		m.failed = m.failed || !ok
+	}
+	return further
+}
+
+// overKeys translates an inlined expression that must be a function of the view's keys.
+func (m *matcher) overKeys(e *scalar.Expr) *scalar.Expr {
+	out, ok := m.tryOverKeys(e)
+	m.failed = m.failed || !ok
+	return out
+}
+
+func (m *matcher) tryOverKeys(e *scalar.Expr) (_ *scalar.Expr, ok bool) {
+	ok = true
+	out := e.Rewrite(func(x *scalar.Expr) *scalar.Expr {
+		if x.IsConst() || x.IsCol() && (m.q.names[x.Col] == "" || slices.Contains(m.stored.Out, x.Col)) {
+			return x
+		}
+		if at, isKey := m.v.keyAt[m.q.text(x)]; isKey {
+			return scalar.Ref(m.stored.Out[at])
+		}
+		ok = ok && !x.IsCol()
+		return x
+	})
+	return out.WithoutExact(), ok
+}
+
+// regroup returns the result of a from stored rows. They are aggregated unless each is a group of a.
+func (m *matcher) regroup(a *logical.Aggregate, rows logical.Node) *logical.Project {
+	keys := make([]*scalar.Expr, len(a.Keys))
+	for i, k := range a.Keys {
+		keys[i] = m.overKeys(m.q.inline(k))
+	}
+	p := &logical.Project{Child: rows, Out: a.Columns()}
+	var again *logical.Aggregate
+	if !m.separatesRows(keys) || slices.ContainsFunc(a.Aggs, func(f *logical.AggFunc) bool { return f.Distinct }) {
+		again = &logical.Aggregate{Child: rows, Keys: slices.Clone(keys), KeyCols: slices.Clone(a.KeyCols)}
+		p.Child = again
+		for i, c := range a.KeyCols {
+			keys[i] = scalar.Ref(c)
+		}
+	}
+	for _, f := range a.Aggs {
+		p.Exprs = append(p.Exprs, m.function(f, again))
+	}
+	p.Exprs = append(p.Exprs, keys...)
+	return p
+}
+
+// separatesRows reports whether a grouping by keys leaves each stored row by itself.
+func (m *matcher) separatesRows(keys []*scalar.Expr) bool {
+	for i, k := range m.v.Keys {
+		isKey := func(e *scalar.Expr) bool { return e.Col == m.stored.Out[i] && e.HasOwnCollation() }
+		if !scalar.EqualIsIdentical(k.Type) || !slices.ContainsFunc(keys, isKey) {
+			return false
+		}
+	}
+	return len(keys) > 0
+}
+
+// function translates an aggregate function. again aggregates the stored rows, and is nil if they need no aggregation.
+func (m *matcher) function(f *logical.AggFunc, again *logical.Aggregate) *scalar.Expr {
+	combine := func(tp tipb.ExprType, e *scalar.Expr) *scalar.Expr {
+		if again == nil {
+			return e
+		}
+		out := addFunc(m.b, again, tp, e).Col
+		if scalar.EvalOf(e.Type) == scalar.EvalDecimal { // a stored sum has room for the total; a wider one has none for an average
+			out.Type = scalar.WithFlag(e.Type, 0, constraintFlags)
+		}
+		return scalar.Ref(out)
+	}
+	arg := m.q.inline(f.Args[0])
+	measure := func(tp tipb.ExprType, kind MeasureKind) *scalar.Expr {
+		at, ok := m.v.measureAt[m.q.measureKey(kind, arg)]
+		m.failed = m.failed || !ok
+		return combine(tp, scalar.Ref(m.scan.Cols[m.v.Measures[at].Offset]))
+	}
+	switch {
+	case f.Distinct:
+		return m.distinctCount(f, again)
+	case f.Tp == tipb.ExprType_First:
+		return combine(f.Tp, m.overKeys(arg))
+	case f.Tp == tipb.ExprType_Min || f.Tp == tipb.ExprType_Max:
+		if e, ok := m.tryOverKeys(arg); ok {
+			return combine(f.Tp, e)
+		}
+		m.extremes = true
+		return measure(f.Tp, extremeKind(f))
+	case f.Tp == tipb.ExprType_Count:
+		count := m.check(m.b.CastTo(measure(tipb.ExprType_Sum, Count), f.Out.Type))
+		return m.check(m.b.IfNull(count, scalar.IntConst(0)))
+	case f.Tp == tipb.ExprType_Sum:
+		return measure(f.Tp, sumKind(arg))
+	case f.Tp == tipb.ExprType_Avg:
+		return m.mean(measure(tipb.ExprType_Sum, sumKind(arg)), measure(tipb.ExprType_Sum, Count), f.Out.Type)
+	}
+	m.failed = true
+	return scalar.NullConst()
+}
+
+// distinctCount translates COUNT(DISTINCT) of keys, to which the number of rows in a stored group does not matter.
+func (m *matcher) distinctCount(f *logical.AggFunc, again *logical.Aggregate) *scalar.Expr {
+	m.failed = m.failed || f.Tp != tipb.ExprType_Count
+	own := &logical.AggFunc{Tp: f.Tp, Name: f.Name, Distinct: true, Out: m.b.NewColumn(f.Out.Type, "")}
+	for _, arg := range f.Args {
+		own.Args = append(own.Args, m.overKeys(m.q.inline(arg)))
+	}
+	again.Aggs = append(again.Aggs, own)
+	return scalar.Ref(own.Out)
+}
+
+// mean returns an average of type ft, which has the digits that are shown or all that are computed.
+func (m *matcher) mean(sum, count *scalar.Expr, ft *tipb.FieldType) *scalar.Expr {
+	divisor := m.check(m.b.Function("nullif", []*scalar.Expr{count, scalar.IntConst(0)}))
+	e := m.check(m.b.Arithmetic(opcode.Div, sum, divisor))
+	if scalar.EvalOf(ft) == scalar.EvalDecimal && column.Scale(e.Type) != column.Scale(ft) {
+		e = m.b.ExactQuotient(e)
+		m.failed = m.failed || column.Scale(e.Type) != column.Scale(ft)
+	}
+	return e
+}
+
+// conform returns e in the representation of ft.
+func (m *matcher) conform(e *scalar.Expr, ft *tipb.FieldType) *scalar.Expr {
+	if scalar.EvalOf(ft) == scalar.EvalDecimal {
+		return m.check(m.b.CastTo(e, ft))
+	}
+	return scalar.Conform(e, ft)
+}
+
+func (m *matcher) check(e *scalar.Expr, err error) *scalar.Expr {
+	if err != nil {
+		m.failed = true
+		return scalar.NullConst()
+	}
+	return e
+}

@@ -1,0 +1,101 @@
+package session
+
+import (
+	"context"
+
+	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/sql-gateway/exec/matview"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// viewLock is the name of the lock that elects the gateway that maintains materialized views; see ttlLock.
+const viewLock = "MATERIALIZED VIEWS"
+
+func newViewMaintainer(s *Server) *matview.Maintainer {
+	election := s.cluster.member.NewLockElection()
+	return &matview.Maintainer{
+		Client: s.client, Views: s.currentViews, Open: s.openViewSource, Log: s.log,
+		Leads: func(ctx context.Context) (bool, error) { return election.Campaign(ctx, viewLock) },
+	}
+}
+
+// openViewSource opens a transaction in an internal session. It takes no metadata locks, so DDL never waits for maintenance: the
+// tables are those of the schema at its snapshot, whose data is kept until garbage collection.
+func (s *Server) openViewSource(ctx context.Context) (*matview.Source, error) {
+	ses := s.newInternalSession()
+	ses.vars.Set("transaction_isolation", "REPEATABLE-READ")
+	e := ses.internalExecution(ctx)
+	e.mode = transaction.Optimistic
+	txn, err := e.transaction(ctx)
+	var at *schema.Snapshot
+	if err == nil {
+		at, err = s.catalog.At(ctx, txn.ReadTS())
+	}
+	if err != nil {
+		ses.Close()
+		return nil, err
+	}
+	return &matview.Source{
+		Snapshot: &matview.Snapshot{
+			Client: s.client, TS: txn.ReadTS(), Context: statementViews{e}.DefinitionContext, Limits: matview.RefreshLimits,
+		},
+		Views: s.views.Of(at), RowsRead: func() int64 { return int64(e.m.tally.Examined()) }, Close: ses.Close,
+	}, nil
+}
+
+// materializer implements ddl.Materializer.
+type materializer struct{ s *Session }
+
+func (m materializer) Settings() map[string]string {
+	settings := make(map[string]string)
+	for _, name := range schema.DefinitionVariables {
+		settings[name] = m.s.definitionSetting(name)
+	}
+	return settings
+}
+
+func (m materializer) Check(view *schema.Table) error {
+	_, err := m.s.srv.views.Compile(view, m.s.srv.catalog.Current())
+	return err
+}
+
+func (m materializer) Refresh(ctx context.Context, view int64, complete bool) error {
+	return m.s.srv.jobs.views.Refresh(ctx, view, complete)
+}
+
+// MaterializedViews implements infoschema.Source.
+func (src source) MaterializedViews(ctx context.Context, views []*schema.Table) ([]infoschema.ViewStatus, error) {
+	srv := src.e.s.srv
+	now, err := srv.client.TS(ctx)
+	if err != nil {
+		return nil, err
+	}
+	states, err := matview.ReadStates(ctx, srv.client.Snapshot(now), schema.IDsOf(views)...)
+	if err != nil {
+		return nil, err
+	}
+	set, list := srv.currentViews(), make([]infoschema.ViewStatus, len(views))
+	for i, s := range states {
+		status := infoschema.ViewStatus{
+			State: "outdated", Lag: tso.Time(now).Sub(tso.Time(s.TS)), Spent: s.Spent,
+			Rows: s.Rows, Bytes: s.Bytes, Builds: s.Builds, RowsRead: s.RowsRead, Changes: s.Changes,
+		}
+		if e := set.ByID(views[i].ID); e != nil {
+			status.Reads, status.Fallbacks = e.Use.Reads.Load(), e.Use.Fallbacks.Load()
+			switch {
+			case e.Err != nil:
+				status.State, status.Error = "invalid", e.Err.Error()
+			case s.Building:
+				status.State = "building"
+			case s.Error != "":
+				status.State, status.Error = "failed", s.Error
+			case s.Serves(e.View.Fingerprint):
+				status.State = infoschema.ViewReady
+			}
+		}
+		list[i] = status
+	}
+	return list, nil
+}

@@ -1,0 +1,171 @@
+package session
+
+import (
+	"context"
+	"slices"
+	"sort"
+
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/exec/matview"
+	"github.com/scree-db/scree/sql-gateway/kv/record"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/materialize"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// viewReads has the states and patches of the views that a statement reads. It changes only while the statement is planned.
+type viewReads struct {
+	at    *matview.Snapshot // nil until a view is read
+	views map[*materialize.View]*viewRead
+}
+
+type viewRead struct {
+	state    matview.State
+	usable   bool
+	patch    *matview.Patch // nil until the view is advanced
+	extremes bool           // of patch
+}
+
+func (e *execution) viewReads() *viewReads {
+	if e.views == nil {
+		e.views = &viewReads{views: map[*materialize.View]*viewRead{}}
+	}
+	return e.views
+}
+
+// patchOf returns the writes that a scan of t has to merge, if t is the storage of a view. r may be nil.
+func (r *viewReads) patchOf(t *schema.Table) map[string][]byte {
+	if r != nil {
+		for v, read := range r.views {
+			if v.Storage == t && read.patch != nil {
+				return read.patch.Writes
+			}
+		}
+	}
+	return nil
+}
+
+// statementViews gives the planner access to materialized views.
+type statementViews struct{ e *execution }
+
+var _ planner.Views = statementViews{}
+
+// Set implements planner.Views.
+func (v statementViews) Set() *materialize.Set { return v.e.s.srv.currentViews() }
+
+func (s *Server) currentViews() *materialize.Set { return s.views.Of(s.catalog.Current()) }
+
+// Generation implements planner.Views.
+func (v statementViews) Generation() uint64 { return v.Set().Generation }
+
+// Runtime implements planner.Views.
+func (v statementViews) Runtime() planner.Runtime { return reader(v) }
+
+// StoredRows implements planner.Views.
+func (v statementViews) StoredRows(view *materialize.View) (rows float64, ok bool) {
+	if !v.e.readsViews {
+		return 0, false
+	}
+	reads := v.e.viewReads()
+	read := reads.views[view]
+	if read == nil {
+		read = new(viewRead)
+		reads.views[view] = read
+		var err error
+		if read.usable, err = v.readState(view, &read.state); !read.usable {
+			v.fallBack(view, err)
+		}
+	}
+	return float64(read.state.Rows), read.usable
+}
+
+// readState reads the state of a view at the statement's snapshot, and reports whether its rows can serve the statement.
+func (v statementViews) readState(view *materialize.View, state *matview.State) (bool, error) {
+	e := v.e
+	txn, err := e.transaction(e.ctx)
+	if err != nil {
+		return false, err
+	}
+	// A historical read must not depend on leaders, and a serializable transaction validates what it has read of the tables.
+	if txn.Snapshot != nil || txn.Serializable() || txn.Bulk() {
+		return false, nil
+	}
+	for _, t := range view.Tables() {
+		written := func(id int64) bool { return txn.HasWrites(kvclient.KeyRange(tablekey.RecordRange(id))) }
+		if txn.ReadTS() < t.SchemaTS || slices.ContainsFunc(t.PhysicalIDs(), written) {
+			return false, nil
+		}
+	}
+	client := e.s.srv.client
+	if e.views.at == nil {
+		e.views.at = &matview.Snapshot{Client: client, TS: txn.ReadTS(), Context: v.DefinitionContext, Limits: matview.ReadLimits}
+	}
+	states, err := matview.ReadStates(e.ctx, client.Snapshot(txn.ReadTS()), view.Table.ID)
+	if err != nil {
+		return false, err
+	}
+	*state = states[0]
+	return state.Serves(view.Fingerprint), nil
+}
+
+// Advance implements planner.Views.
+func (v statementViews) Advance(view *materialize.View, extremes bool) bool {
+	read := v.e.views.views[view]
+	if read.patch != nil && (read.extremes || !extremes) {
+		return true
+	}
+	patch, err := v.e.views.at.Patch(v.e.ctx, view, &read.state, extremes)
+	if err != nil {
+		read.usable = false
+		v.fallBack(view, err)
+		return false
+	}
+	if e := v.Set().ByID(view.Table.ID); e != nil && read.patch == nil {
+		e.Use.Reads.Add(1)
+	}
+	read.patch, read.extremes = patch, extremes
+	return true
+}
+
+// fallBack records that the statement runs the query of a view. An error that also affects that query will be reported by it.
+func (v statementViews) fallBack(view *materialize.View, err error) {
+	if e := v.Set().ByID(view.Table.ID); e != nil {
+		e.Use.Fallbacks.Add(1)
+	}
+	if err != nil {
+		v.e.s.srv.log.Debug("cannot use the stored rows of a materialized view", "db", view.Table.DB, "view", view.Table.Name, "err", err)
+	}
+}
+
+// readPatched reads the stored rows of a view with their patch, which the stores merge like uncommitted writes.
+func (r reader) readPatched(ctx context.Context, req *planner.ReadRequest, patch map[string][]byte) (executor.Operator, error) {
+	if err := r.e.admitRead(ctx, req); err != nil {
+		return nil, err
+	}
+	txn, err := r.e.transaction(ctx)
+	if err != nil {
+		return nil, err
+	}
+	within := make(map[string][]byte, len(patch))
+	for key, val := range patch {
+		if inRanges(req.Ranges, key) {
+			within[key] = val
+		}
+	}
+	if writes, ok := r.correctedWrites(txn.Txn, req, within); ok {
+		dreq := r.governedRequest(txn.Txn, req)
+		dreq.Writes = writes
+		return r.pushDown(ctx, dreq, req.Stats)
+	}
+	return r.readLocally(req, func(desc bool) pairIterator {
+		return record.Correct(&rangeIterator{ctx: ctx, txn: txn.Txn, ranges: req.Ranges, desc: desc}, within, desc)
+	})
+}
+
+// inRanges reports whether one of some ascending, bounded ranges contains key.
+func inRanges(ranges []kvclient.KeyRange, key string) bool {
+	i := sort.Search(len(ranges), func(i int) bool { return string(ranges[i].End) > key })
+	return i < len(ranges) && string(ranges[i].Start) <= key
+}

@@ -1,0 +1,86 @@
+package session
+
+import (
+	"strconv"
+
+	"github.com/scree-db/scree/codec/dag"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/materialize"
+)
+
+// This file evaluates the query of a materialized view with the settings of its definition.
+
+func newViewRegistry(cluster uint64) *materialize.Registry {
+	return &materialize.Registry{
+		Origin: strconv.FormatUint(cluster, 10),
+		Settings: func(view *schema.Table) *expr.Context {
+			x := &expr.Context{Warnings: new(expr.Warnings)}
+			applyViewSettings(x, view)
+			return x
+		},
+	}
+}
+
+// definitionSetting returns the session's value of one of schema.DefinitionVariables.
+func (s *Session) definitionSetting(name string) string {
+	if name == "time_zone" { // SYSTEM may differ between gateways
+		return materialize.ZoneName(s.location)
+	}
+	val, _ := s.sysVar(name, false)
+	return val
+}
+
+// applyViewSettings makes x evaluate expressions as a query does under the settings of a view. They were checked at its creation.
+func applyViewSettings(x *expr.Context, view *schema.Table) {
+	settings := view.View.Materialized.Settings
+	_, mode, _ := sysvar.ParseSQLMode(settings["sql_mode"])
+	x.Flags = x.Flags&^(dag.FlagInInsert|dag.FlagInUpdateOrDelete|dag.FlagInLoadData) | exprFlags(nil, mode) | dag.FlagMySQLErrors
+	x.SQLMode, x.Location = planner.ExprMode(mode), zoneOf(settings["time_zone"])
+	x.DivPrecisionIncrement, _ = strconv.Atoi(settings["div_precision_increment"])
+	x.MaxAllowedPacket, _ = strconv.ParseUint(settings["max_allowed_packet"], 10, 64)
+}
+
+// HasSettingsOf implements planner.Views.
+func (v statementViews) HasSettingsOf(view *schema.Table) bool {
+	for name, want := range view.View.Materialized.Settings {
+		if name == "sql_mode" {
+			if _, mode, _ := sysvar.ParseSQLMode(want); (planner.ExprMode(mode)^v.e.expr.SQLMode)&^uint64(materialize.NeutralModes) != 0 {
+				return false
+			}
+		} else if v.e.s.definitionSetting(name) != want {
+			return false
+		}
+	}
+	return true
+}
+
+// DefinitionContext implements planner.Views. The warnings of its queries are dropped, because stored rows have none either.
+func (v statementViews) DefinitionContext(view *schema.Table) *planner.Context {
+	e := v.e
+	own := e.s.newExecution(e.ctx, e.statement, new(measurement), nil, e.attempt)
+	own.m, own.env.Memory, own.mode, own.readsViews, own.views = e.m, e.env.Memory, e.mode, e.readsViews, e.viewReads()
+	applyViewSettings(&own.expr, view)
+	own.now = e.now.In(own.expr.Location)
+	c := own.planContext()
+	c.Schema, c.InView = tables{e}, e.inView
+	c.Vars, c.LocksReads = definitionVars{functions{own}, view.View.Materialized.Settings}, false
+	c.Records = nil // they would be decoded in the session's zone
+	return c
+}
+
+// definitionVars are the variables of a session with those of a view in their place.
+type definitionVars struct {
+	functions
+	settings map[string]string
+}
+
+// SysVar implements planner.Vars.
+func (v definitionVars) SysVar(name string, global bool) (string, bool) {
+	if val, ok := v.settings[name]; ok {
+		return val, true
+	}
+	return v.functions.SysVar(name, global)
+}
