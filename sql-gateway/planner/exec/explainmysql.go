@@ -272,8 +272,11 @@ func (b *mysqlBlock) tables(p physical.Node, f filter) []jsonObject {
 		return b.pushed(p.Index.Child, nil, f.with(rows, conditions(p.Table.Child)...))
 	case *physical.BatchedJoin:
 		return append(b.tables(p.Outer, f), b.tables(p.Joined, filter{})...)
-	case *physical.Part: // already listed as the outer side of the enclosing batched join
-		return nil
+	case *physical.Part:
+		if p.Of.Open != nil {
+			return []jsonObject{b.addEstimates(jsonObject{{"table_name", p.Of.Alias}, {"access_type", "ALL"}}, rows, 0, f)}
+		}
+		return nil // already listed as the outer side of the enclosing batched join
 	case *physical.Shared:
 		return []jsonObject{b.derived(p.Q.Name, p.Q.Plan, f)}
 	case *physical.Virtual:
