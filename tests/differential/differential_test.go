@@ -116,6 +116,7 @@ func (f *fixture) run(t *testing.T, seed uint64) {
 	f.execEverywhere(t, g.schema()...)
 	f.execEverywhere(t, storedFunctions...)
 	f.local.mustExec(t, fmt.Sprintf("SPLIT TABLE t1 BETWEEN (0) AND (%d) REGIONS 2", tables[0].rows))
+	f.local.mustExec(t, materializedViews...)
 	f.remote.mustExec(t, "USE differential")
 
 	subsets := rand.New(rand.NewPCG(seed, 2)) // a separate stream, so that a new optimization does not change the statements

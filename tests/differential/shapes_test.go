@@ -43,6 +43,7 @@ var shapes = map[string]func(*generator) relation{
 	"key part order":             (*generator).firstRowsByKeyPart,
 	"function calls":             (*generator).functionCalls,
 	"schema names":               (*generator).schemaNames,
+	"view rollup":                (*generator).viewRollup,
 	"json table":                 (*generator).jsonTable,
 	"aggregation above union":    (*generator).aggregationAboveUnion,
 }

@@ -1,0 +1,28 @@
+package differential
+
+// materializedViews are created in Scree only. Any generated query may read them.
+var materializedViews = []string{
+	"CREATE MATERIALIZED VIEW by_keys AS SELECT i, sg, sb, ts, d2, COUNT(*) n, " +
+		"SUM(u) su, AVG(d3) ad, SUM(r) sr, MIN(b) mb, MAX(sa) ms, MAX(dt) md FROM t1 GROUP BY i, sg, sb, ts, d2",
+	"CREATE MATERIALIZED VIEW by_dimension AS SELECT d.sa, d.da, f.p4, " +
+		"SUM(f.u) su, AVG(f.d3) ad, SUM(f.r) sr, MIN(f.b) mb, MAX(f.sa) ms, MAX(f.dt) md " +
+		"FROM t1 f JOIN t3 d ON f.p3 = d.id GROUP BY 1, 2, 3",
+}
+
+// viewRollup groups and filters by functions of the keys of a materialized view.
+func (g *generator) viewRollup() relation {
+	t := g.table(tables[0])
+	s, keys := t.source, scope{t.col("i"), t.col("sg"), t.col("sb"), t.col("ts"), t.col("d2")}
+	if g.oneIn(2) {
+		d := g.table(tables[2])
+		s, keys = join(d.source, "JOIN", s, d.col("id").sql+" = "+t.col("p3").sql), scope{d.col("sa"), d.col("da"), t.col("p4")}
+	}
+	of := func(function, name string) value {
+		return t.col(name).grouped().withSQL("%s(%s)", function, t.col(name).sql)
+	}
+	measure := func() value {
+		return pick(g, exactValue("COUNT(*)"), of("COUNT", "u"), of("SUM", "u"), of("AVG", "u"), of("SUM", "d3"), of("AVG", "d3"),
+			of("SUM", "r"), of("MIN", "b"), of("MAX", "sa"), of("MAX", "dt"), g.aggregate(keys))
+	}
+	return groupBy(g.exprs(keys, g.IntN(3)), []value{measure(), measure()}, s, pick(g, "", " WHERE "+g.predicate(keys, 1)))
+}
