@@ -177,6 +177,7 @@ bench: release tools bin/bench ## the benchmarks of docs/reference/performance.m
 	bin/bench -oltp -log-bin -workloads 'write_only|insert' -rows 20000 -connections 8 -time 5s -rounds 3
 	bin/bench -log-bin
 	bin/bench -bulk 200000 -topology nodes
+	bin/bench -views 3000000,30000000 -topology production
 	$(GO) test -vet=off -count 1 -parallel 1 -v -run 'TestFaults$$|TestRollingRestart$$' ./tests/process
 
 bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed workloads; takes about three hours

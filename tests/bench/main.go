@@ -37,6 +37,7 @@ type options struct {
 	shapes                  bool
 	shapeScale              float64
 	soak                    soakOptions
+	views                   viewOptions
 	bulkRows                int
 	topology                topology
 	portOffset, mariadbPort int
@@ -63,6 +64,7 @@ func main() {
 	flag.IntVar(&o.portOffset, "port-offset", 0, "of the cluster of -topology production; 0: a free one")
 	flag.IntVar(&o.mariadbPort, "mariadb-port", 0, "MariaDB's port, or the first of Galera's nine; 0: free ones")
 	o.changing.register(flag.CommandLine)
+	o.views.register(flag.CommandLine)
 	o.oltp.register(flag.CommandLine)
 	o.analytics.register(flag.CommandLine)
 	flag.Parse()
@@ -105,6 +107,8 @@ func run(ctx context.Context, o *options) error {
 		return measureScaleOut(ctx, o, os.Stdout, dir)
 	case o.changing.enabled:
 		return measureChanging(ctx, o, os.Stdout, dir)
+	case o.views.sizes != "":
+		return measureViews(ctx, o, os.Stdout, dir)
 	case o.shapes:
 		return measureShapes(ctx, o, os.Stdout, dir)
 	case o.soak.enabled:
