@@ -48,10 +48,9 @@ func (s *Server) openViewSource(ctx context.Context) (*matview.Source, error) {
 // materializer implements ddl.Materializer.
 type materializer struct{ s *Session }
 
-func (m materializer) Settings() map[string]string {
-	settings := make(map[string]string)
+func (m materializer) Settings() (settings []schema.Setting) {
 	for _, name := range schema.DefinitionVariables {
-		settings[name] = m.s.definitionSetting(name)
+		settings = append(settings, schema.Setting{Name: name, Value: m.s.definitionSetting(name)})
 	}
 	return settings
 }

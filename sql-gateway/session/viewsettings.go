@@ -35,22 +35,23 @@ func (s *Session) definitionSetting(name string) string {
 
 // applyViewSettings makes x evaluate expressions as a query does under the settings of a view. They were checked at its creation.
 func applyViewSettings(x *expr.Context, view *schema.Table) {
-	settings := view.View.Materialized.Settings
-	_, mode, _ := sysvar.ParseSQLMode(settings["sql_mode"])
+	settings := view.View.Materialized
+	_, mode, _ := sysvar.ParseSQLMode(settings.Get("sql_mode"))
 	x.Flags = x.Flags&^(dag.FlagInInsert|dag.FlagInUpdateOrDelete|dag.FlagInLoadData) | exprFlags(nil, mode) | dag.FlagMySQLErrors
-	x.SQLMode, x.Location = planner.ExprMode(mode), zoneOf(settings["time_zone"])
-	x.DivPrecisionIncrement, _ = strconv.Atoi(settings["div_precision_increment"])
-	x.MaxAllowedPacket, _ = strconv.ParseUint(settings["max_allowed_packet"], 10, 64)
+	x.SQLMode, x.Location = planner.ExprMode(mode), zoneOf(settings.Get("time_zone"))
+	x.DivPrecisionIncrement, _ = strconv.Atoi(settings.Get("div_precision_increment"))
+	x.MaxAllowedPacket, _ = strconv.ParseUint(settings.Get("max_allowed_packet"), 10, 64)
 }
 
 // HasSettingsOf implements planner.Views.
 func (v statementViews) HasSettingsOf(view *schema.Table) bool {
-	for name, want := range view.View.Materialized.Settings {
-		if name == "sql_mode" {
-			if _, mode, _ := sysvar.ParseSQLMode(want); (planner.ExprMode(mode)^v.e.expr.SQLMode)&^uint64(materialize.NeutralModes) != 0 {
+	for _, want := range view.View.Materialized.Settings {
+		if want.Name == "sql_mode" {
+			_, mode, _ := sysvar.ParseSQLMode(want.Value)
+			if (planner.ExprMode(mode)^v.e.expr.SQLMode)&^uint64(materialize.NeutralModes) != 0 {
 				return false
 			}
-		} else if v.e.s.definitionSetting(name) != want {
+		} else if v.e.s.definitionSetting(want.Name) != want.Value {
 			return false
 		}
 	}
@@ -66,7 +67,7 @@ func (v statementViews) DefinitionContext(view *schema.Table) *planner.Context {
 	own.now = e.now.In(own.expr.Location)
 	c := own.planContext()
 	c.Schema, c.InView = tables{e}, e.inView
-	c.Vars, c.LocksReads = definitionVars{functions{own}, view.View.Materialized.Settings}, false
+	c.Vars, c.LocksReads = definitionVars{functions{own}, view.View.Materialized}, false
 	c.Records = nil // they would be decoded in the session's zone
 	return c
 }
@@ -74,12 +75,12 @@ func (v statementViews) DefinitionContext(view *schema.Table) *planner.Context {
 // definitionVars are the variables of a session with those of a view in their place.
 type definitionVars struct {
 	functions
-	settings map[string]string
+	settings *schema.Materialization
 }
 
 // SysVar implements planner.Vars.
 func (v definitionVars) SysVar(name string, global bool) (string, bool) {
-	if val, ok := v.settings[name]; ok {
+	if val, ok := v.settings.Lookup(name); ok {
 		return val, true
 	}
 	return v.functions.SysVar(name, global)

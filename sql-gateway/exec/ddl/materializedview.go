@@ -17,7 +17,7 @@ import (
 // Materializer checks materialized views and computes their stored rows.
 type Materializer interface {
 	// Settings returns the session's values of schema.DefinitionVariables.
-	Settings() map[string]string
+	Settings() []schema.Setting
 	// Check fails if the query of a view cannot be maintained.
 	Check(view *schema.Table) error
 	// Refresh brings the stored rows of a view up to the present. If complete is set, it computes all of them again.

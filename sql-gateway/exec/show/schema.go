@@ -229,8 +229,8 @@ func createMaterializedView(_ context.Context, q *request, t *Result) error {
 	if !v.IsMaterialized() {
 		return sqlerr.New(mysql.ErrWrongObject, v.DB, v.Name, "MATERIALIZED VIEW")
 	}
-	text, settings := catalog.CreateMaterializedViewText(v, q.DB()), v.View.Materialized.Settings
-	t.Add(v.Name, text, v.View.Charset, v.View.Collate, settings["sql_mode"], settings["time_zone"])
+	text, settings := catalog.CreateMaterializedViewText(v, q.DB()), v.View.Materialized
+	t.Add(v.Name, text, v.View.Charset, v.View.Collate, settings.Get("sql_mode"), settings.Get("time_zone"))
 	return nil
 }
 

@@ -3,7 +3,29 @@ package schema
 // Materialization makes a view a materialized one. Its stored rows are derived data under the view's ID.
 type Materialization struct {
 	// Settings are the values of DefinitionVariables with which the query is evaluated, whoever reads the view.
-	Settings map[string]string `json:"settings"`
+	Settings []Setting `json:"settings"`
+}
+
+// Setting is the value of a system variable.
+type Setting struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
+}
+
+// Lookup returns the value of one of the settings.
+func (m *Materialization) Lookup(name string) (value string, ok bool) {
+	for _, s := range m.Settings {
+		if s.Name == name {
+			return s.Value, true
+		}
+	}
+	return "", false
+}
+
+// Get is Lookup for one of DefinitionVariables.
+func (m *Materialization) Get(name string) string {
+	value, _ := m.Lookup(name)
+	return value
 }
 
 // DefinitionVariables are the system variables on which the result of a deterministic query can depend, apart from

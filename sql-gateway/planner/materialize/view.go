@@ -135,7 +135,7 @@ func bindDefinition(view *schema.Table, s *schema.Snapshot, x *expr.Context) (*b
 	if construct := refusedSyntax(stmt); construct != "" {
 		return nil, unsupported(construct)
 	}
-	vars, culprit := &definitionVars{settings: view.View.Materialized.Settings}, ""
+	vars, culprit := &definitionVars{settings: view.View.Materialized}, ""
 	bound, err := bind.Definition(&bind.Context{
 		Schema: baseTables{s}, DB: view.DB, Vars: vars, Expr: x,
 		Typed: func(n ast.ExprNode, _ *tipb.FieldType) {
@@ -339,14 +339,11 @@ func (baseTables) Analyzed(*schema.Table) bool            { return false }
 
 // definitionVars has the settings of a view, and records any use of other session state.
 type definitionVars struct {
-	settings    map[string]string
+	settings    *schema.Materialization
 	usedSession bool
 }
 
-func (v *definitionVars) SysVar(name string, _ bool) (string, bool) {
-	val, ok := v.settings[name]
-	return val, ok
-}
+func (v *definitionVars) SysVar(name string, _ bool) (string, bool) { return v.settings.Lookup(name) }
 
 func (v *definitionVars) UserVar(string) (datum.Datum, *tipb.FieldType) {
 	v.usedSession = true
