@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 func vectorFunctions() functions {
@@ -31,8 +32,8 @@ func vectorFunctions() functions {
 		tipb.ScalarFuncSig_VecL2NormSig:               {spec: "f:r", row: vectorNormRow},
 		tipb.ScalarFuncSig_VecL1DistanceSig:           {spec: "ff:r", row: distanceRow(l1Distance)},
 		tipb.ScalarFuncSig_VecL2DistanceSig:           {spec: "ff:r", row: distanceRow(l2Distance)},
-		tipb.ScalarFuncSig_VecCosineDistanceSig:       {spec: "ff:r", row: distanceRow(cosineDistance)},
-		tipb.ScalarFuncSig_VecNegativeInnerProductSig: {spec: "ff:r", row: distanceRow(func(a, b []byte) float64 { return -dot(a, b) })},
+		tipb.ScalarFuncSig_VecCosineDistanceSig:       {spec: "ff:r", row: distanceRow(simd.CosineDistance)},
+		tipb.ScalarFuncSig_VecNegativeInnerProductSig: {spec: "ff:r", row: distanceRow(negativeDot)},
 	}
 }
 
@@ -111,7 +112,7 @@ func parseVectorRow(f *frame, i int) error {
 
 func vectorNormRow(f *frame, i int) error {
 	body := f.a[0].str(i)
-	return f.real(i, math.Sqrt(dot(body, body)))
+	return f.real(i, math.Sqrt(simd.Dot(body, body)))
 }
 
 // distanceRow needs vectors of equal dimensions; a distance that is no number is NULL.
@@ -129,13 +130,6 @@ func distanceRow(distance func(a, b []byte) float64) rowFn {
 	}
 }
 
-func dot(a, b []byte) (sum float64) {
-	for k := range len(a) / 4 {
-		sum += element(a, k) * element(b, k)
-	}
-	return sum
-}
-
 func l1Distance(a, b []byte) (sum float64) {
 	for k := range len(a) / 4 {
 		sum += math.Abs(element(a, k) - element(b, k))
@@ -143,15 +137,5 @@ func l1Distance(a, b []byte) (sum float64) {
 	return sum
 }
 
-func l2Distance(a, b []byte) (sum float64) {
-	for k := range len(a) / 4 {
-		d := element(a, k) - element(b, k)
-		sum += d * d
-	}
-	return math.Sqrt(sum)
-}
-
-func cosineDistance(a, b []byte) float64 {
-	similarity := dot(a, b) / math.Sqrt(dot(a, a)*dot(b, b))
-	return 1 - min(max(similarity, -1), 1)
-}
+func negativeDot(a, b []byte) float64 { return -simd.Dot(a, b) }
+func l2Distance(a, b []byte) float64  { return math.Sqrt(simd.SquaredDistance(a, b)) }

@@ -37,5 +37,10 @@ func expandSymbolsVector(_, _ []byte, _ *Symbols) (read, written int)     { retu
 func accumulateVector[T Narrow | uint64]([]T, T, T) (done int)            { return 0 }
 func hashVector(_, _ []uint64) (done int)                                 { return 0 }
 
+func dotVector(_, _ []byte) (sum float64, done int)             { return 0, 0 }
+func squaredDistanceVector(_, _ []byte) (sum float64, done int) { return 0, 0 }
+func cosineVector(_, _ []byte) (ab, aa, bb float64, done int)   { return 0, 0, 0, 0 }
+func nibbleDotsVector([]int32, []byte, []int8) (done int)       { return 0 }
+
 func prefetchRows(unsafe.Pointer, int, uintptr, unsafe.Pointer, int)           {}
 func prefetchWords(unsafe.Pointer, int, uintptr, *uint64, int, uint64, uint64) {}

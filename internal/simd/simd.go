@@ -1,4 +1,5 @@
-// Package simd holds the inner loops of scans: decompression, selection, hashing, prefetching, sums and integer arithmetic.
+// Package simd holds the inner loops of scans: decompression, selection, hashing, prefetching, sums, integer arithmetic and
+// distances.
 //
 // Each kernel has a scalar implementation in Go, which defines its result, and an AVX2 implementation that returns the same bits.
 // AVX2 is used if the CPU has it, unless the process runs with GODEBUG=cpu.avx2=off or was built with the tag purego.
