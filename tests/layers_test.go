@@ -31,6 +31,7 @@ var layers = []string{
 	"storage storage/engine/encryption executor/expr executor/spill executor/priority",
 	"executor/agg storage/engine",
 	"executor executor/dagjson storage/mvcc storage/storagetest raftstore/raftlog",
+	"storage/columnar/vectorindex",
 	"storage/txn storage/raw storage/columnar raftstore storage/kvclient",
 	"storage/columnar/replicas",
 	"coprocessor raftstore/raftsim server/hotspot internal/files/pairsort internal/backuptask",

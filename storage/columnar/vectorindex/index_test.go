@@ -1,0 +1,218 @@
+package vectorindex
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/internal/simd"
+)
+
+// clustered returns vectors from 30 overlapping clusters in 12 dimensions, embedded in more. They are scaled, then shifted.
+func clustered(seed uint64, n, dimensions int, scale, shift float64) (all [][]byte) {
+	const latent, clusters = 12, 30
+	shape, random := rand.New(rand.NewPCG(7, 7)), rand.New(rand.NewPCG(seed, 1))
+	normal := make([]float64, latent*(dimensions+clusters))
+	for i := range normal {
+		normal[i] = shape.NormFloat64()
+	}
+	for range n {
+		v, center := make([]float32, dimensions), normal[latent*(dimensions+random.IntN(clusters)):]
+		for l := range latent {
+			x := center[l] + 0.7*random.NormFloat64()
+			for i := range v {
+				v[i] += float32(scale * x * normal[l*dimensions+i])
+			}
+		}
+		for i := range v {
+			v[i] += float32(shift)
+		}
+		all = append(all, asBytes(v))
+	}
+	return all
+}
+
+func encode(tb testing.TB, m Metric, dimensions int, rows [][]byte) []byte {
+	trainer := NewTrainer(m, dimensions, len(rows), 1<<20)
+	for _, v := range rows {
+		trainer.Add(v)
+	}
+	b, err := trainer.Train(len(rows), func() error { return nil })
+	require.NoError(tb, err)
+	for _, v := range rows {
+		b.Add(v)
+	}
+	return b.AppendTo(nil)
+}
+
+func mustDecode(t *testing.T, data []byte) *Index {
+	x, err := Decode(data)
+	require.NoError(t, err)
+	return x
+}
+
+// distance is that of SQL, with -Inf for NULL.
+func distance(q *Query, v []byte) float64 {
+	d := math.NaN()
+	switch {
+	case len(v) == 0:
+	case q.Metric == Euclidean:
+		d = math.Sqrt(simd.SquaredDistance(v, q.Vector))
+	case q.Metric == Cosine:
+		d = simd.CosineDistance(v, q.Vector)
+	default:
+		d = -simd.Dot(v, q.Vector)
+	}
+	if math.IsNaN(d) {
+		return math.Inf(-1)
+	}
+	return d
+}
+
+// outcome compares a search with an exact one, for the rows that pass a filter.
+type outcome struct{ found, wanted, candidates, read int }
+
+func (o *outcome) search(t *testing.T, x *Index, rows [][]byte, q Query, passes func(row int) bool) {
+	s := NewSearch(q)
+	defer s.Close()
+	require.True(t, s.AddIndex(x))
+	var got, want []float64
+	accept := func(list *[]float64, row int) {
+		if d := distance(&q, rows[row]); passes(row) && d <= q.DistanceMax {
+			*list = append(*list, d)
+		}
+	}
+	seen := map[int32]bool{}
+	for kth, more := math.Inf(1), true; more; {
+		batch := s.Next(nil, q.K, kth)
+		for _, c := range batch {
+			require.False(t, seen[c.Row])
+			seen[c.Row] = true
+			accept(&got, int(c.Row))
+		}
+		if slices.Sort(got); len(got) >= q.K {
+			got, kth = got[:q.K], got[q.K-1]
+		}
+		more = len(batch) > 0
+	}
+	for row := range rows {
+		accept(&want, row)
+	}
+	slices.Sort(want)
+	require.Len(t, got, min(q.K, len(want)))
+	for _, d := range got {
+		if d <= want[len(got)-1] {
+			o.found++
+		}
+	}
+	o.wanted, o.candidates, o.read = o.wanted+len(got), o.candidates+len(seen), o.read+s.read
+}
+
+func query(m Metric, v []byte, effort int) Query {
+	return Query{Metric: m, Vector: v, K: 10, Effort: effort, DistanceMax: math.Inf(1)}
+}
+
+func everyRow(int) bool { return true }
+
+// A search reads a part of the rows and compares few. Filters cost it time but no recall, also if they reject the query's
+// surroundings.
+func TestRecallUnderFilters(t *testing.T) {
+	const n, dimensions, queries = 12_000, 80, 20
+	rows := clustered(1, n, dimensions, 1, 0.5)
+	for m := range Metrics {
+		x := mustDecode(t, encode(t, m, dimensions, rows))
+		for name, passes := range map[string]func(query []byte, row int) bool{
+			"all":      func([]byte, int) bool { return true },
+			"2 %":      func(_ []byte, row int) bool { return row%50 == 0 },
+			"3 rows":   func(_ []byte, row int) bool { return row%4000 == 0 },
+			"opposite": func(query []byte, row int) bool { return simd.Dot(query, rows[row]) < 0 },
+		} {
+			var o outcome
+			for _, v := range clustered(2, queries, dimensions, 1, 0.5) {
+				o.search(t, x, rows, query(m, v, 200), func(row int) bool { return passes(v, row) })
+			}
+			require.GreaterOrEqual(t, o.found, o.wanted*95/100, "metric %d, %s", m, name)
+			if name == "all" {
+				require.Less(t, o.candidates, 40*queries)
+				require.Less(t, o.read, n/4*queries)
+			}
+		}
+	}
+}
+
+// The bounds hold for any magnitudes, dimensions and duplicates: a search that reads all lists is exact. So is one with a bound on
+// the distance that too few rows meet.
+func TestBoundsHold(t *testing.T) {
+	for _, c := range []struct {
+		dimensions   int
+		scale, shift float64
+	}{{1, 1, 0}, {3, 1, 1e5}, {64, 1e-9, 0}, {65, 1e9, 0}, {200, 1, 100}, {8, 1e30, 0}, {8, 1e-30, 0}, {8, 0, 1}} {
+		for m := range Metrics {
+			t.Run(fmt.Sprint(c, m), func(t *testing.T) {
+				rows := clustered(1, 600, c.dimensions, c.scale, c.shift)
+				rows = append(rows, rows[0], rows[0], nil, make([]byte, 4*c.dimensions), clustered(3, 1, c.dimensions, 1e30, 0)[0])
+				x, o := mustDecode(t, encode(t, m, c.dimensions, rows)), outcome{}
+				scale := cmp.Or(map[float64]float64{1e30: 1, 1e-30: 1}[c.scale], c.scale)
+				queries := clustered(2, 5, c.dimensions, scale, c.shift)
+				for _, v := range append(queries, clustered(1, 1, c.dimensions, scale, c.shift)...) {
+					q := query(m, v, 100_000)
+					o.search(t, x, rows, q, everyRow)
+					q.Effort, q.K, q.DistanceMax = 1, len(rows), distance(&q, rows[17])
+					o.search(t, x, rows, q, everyRow)
+				}
+				require.Equal(t, o.wanted, o.found)
+			})
+		}
+	}
+}
+
+// Copying a row gives the same index as adding it again, and many additions or deletions make the index stale.
+func TestRebuild(t *testing.T) {
+	const dimensions = 20
+	rows := append(clustered(1, 1000, dimensions, 1, 0), nil, make([]byte, 4*dimensions))
+	x := mustDecode(t, encode(t, Cosine, dimensions, rows))
+	require.False(t, x.IsStale())
+	copied, added, few := x.Rebuild(len(rows)), x.Rebuild(len(rows)), x.Rebuild(1)
+	for row, v := range slices.Backward(rows) {
+		copied.Copy(row)
+		added.Add(v)
+	}
+	few.Copy(0)
+	a, b := mustDecode(t, copied.AppendTo(nil)), mustDecode(t, added.AppendTo(nil))
+	require.Equal(t, []bool{false, true, true}, []bool{a.IsStale(), b.IsStale(), mustDecode(t, few.AppendTo(nil)).IsStale()})
+	b.added = 0
+	require.Equal(t, a, b)
+}
+
+// FuzzDecode checks that any index that decodes can be searched to its end and rebuilt.
+func FuzzDecode(f *testing.F) {
+	for m := range Metrics {
+		f.Add(encode(f, m, 3, append(clustered(1, 8, 3, 1, 0), nil)))
+		f.Add(encode(f, m, 2, nil))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		x, err := Decode(append(make([]byte, 0, len(data)+16), data...))
+		if err != nil {
+			return
+		}
+		v := clustered(2, 1, x.dimensions, 1, 0)[0]
+		s, returned := NewSearch(query(x.metric, v, 100)), 0
+		defer s.Close()
+		require.True(t, s.AddIndex(x))
+		for batch := s.Next(nil, 3, math.Inf(1)); len(batch) > 0; batch = s.Next(batch, 3, math.Inf(1)) {
+			returned += len(batch)
+		}
+		require.LessOrEqual(t, returned, x.Rows())
+		b := x.Rebuild(x.Rows() + 1)
+		for row := range x.Rows() {
+			b.Copy(row)
+		}
+		b.Add(v)
+		mustDecode(t, b.AppendTo(nil))
+	})
+}
