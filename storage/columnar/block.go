@@ -23,6 +23,7 @@ type view struct {
 	state      deltaState
 	retired    bool
 	fillCache  bool
+	searched   *searchedIndex // set by NewSearch
 }
 
 func (v *view) blocks(patches []*patch) []*Block {
@@ -86,6 +87,9 @@ func (b *Block) Selected(col int, sel []int32, buf *Buffer) (arrow.Array, error)
 		return buf.array, nil
 	}
 	buf.block = nil // buf.array may alias buf.raw
+	if x := b.v.searched; x != nil && x.col == col && sel != nil && len(sel)*sparseStrings < b.Rows() {
+		return b.gatherVectors(col, sel, buf)
+	}
 	if b.IsStored() {
 		return b.baseColumn(col, &buf.raw, &buf.Buffer)
 	}

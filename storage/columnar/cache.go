@@ -15,6 +15,7 @@ type cache struct {
 	max          int64
 	hits, misses atomic.Uint64
 	deltas       atomic.Int64 // memory of deltas, which counts against max
+	borrowed     atomic.Int64 // memory of index builds, which does too
 	clock        atomic.Int64 // counts the calls of admits
 
 	mu      sync.Mutex
@@ -75,7 +76,7 @@ const cacheLeast = 8
 
 // limit is the budget of now.
 func (c *cache) limit() int64 {
-	limit := c.max - c.deltas.Load()
+	limit := c.max - c.deltas.Load() - c.borrowed.Load()
 	if c.others != nil {
 		limit -= c.others()
 	}
@@ -94,6 +95,24 @@ func (c *cache) relieve() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.shrink(c.limit())
+}
+
+// borrow takes memory out of the budget until release is called. ok is false if that would leave less than a quarter.
+func (c *cache) borrow(bytes int64) (release func(), ok bool) {
+	release = func() { c.borrowed.Add(-bytes) }
+	if c.borrowed.Add(bytes) > c.max-c.max/4 {
+		release()
+		return nil, false
+	}
+	c.relieve()
+	return release, true
+}
+
+// hasRoom reports whether an extent fits without evicting another.
+func (c *cache) hasRoom(size int64) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.bytes+size <= c.limit()
 }
 
 // admits reports whether an extent of the given size should be read for put. previous is the clock at its previous read.

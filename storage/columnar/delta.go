@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/storage/columnar/vectorindex"
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
@@ -30,6 +31,8 @@ type delta struct {
 	lastLock span  // shared by the next lock if that is equal
 	changes  uint64
 	err      error // the delta is incomplete
+
+	tails sync.Map // for each VectorIndex that has been searched, the *vectorindex.Tail of values
 }
 
 // run is the part of a delta for a key range that lies within one block of the base. A block has several runs only if it has
@@ -182,6 +185,9 @@ func (d *delta) size() deltaSize {
 		size.locks += int64(r.locks)
 	}
 	size.bytes = (size.versions+size.locks)*entryBytes + int64(cap(d.arena)) + builderBytes(d.values)
+	for _, tail := range d.tails.Range {
+		size.bytes += tail.(*vectorindex.Tail).Bytes()
+	}
 	return size
 }
 
@@ -190,10 +196,11 @@ type deltaState struct {
 	runs   []*run
 	arena  []byte
 	values []arrow.Array // of the requested columns; nil if the delta has no rows
+	tails  *sync.Map     // nil for a private copy
 }
 
 func (d *delta) state(columns []ColumnKey) deltaState {
-	st := deltaState{runs: d.runs, arena: d.arena}
+	st := deltaState{runs: d.runs, arena: d.arena, tails: &d.tails}
 	if d.rows == 0 {
 		return st
 	}

@@ -10,11 +10,13 @@ import (
 	"hash/crc32"
 	"io"
 	"slices"
+	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/storage/columnar/vectorindex"
 )
 
 // segmentFile holds columns of a base: runs of blocks (see format.go), followed by a footer. The first file of a base has the key
@@ -26,11 +28,14 @@ type segmentFile struct {
 	bytes   int64
 	columns []*storedColumn
 	format  uint32
+	whole   []extent // of the file of a vector index, which has no columns and is cached as one extent
 
 	// Guarded by Store.mu.
 	owners int  // live and retired segments; the file counts against Options.DiskMax while it has any
 	refs   int  // owners, plans and builds
 	kept   bool // listed for the next process
+	// indexBytes is the size of the vector indexes of its columns.
+	indexBytes int64
 }
 
 // storedColumn is a column of a base.
@@ -40,6 +45,7 @@ type storedColumn struct {
 	file    *segmentFile
 	blocks  []blockPlace
 	extents []extent
+	indexes [vectorindex.Metrics]atomic.Pointer[storedIndex] // changed under Store.mu
 }
 
 // blockPlace is the location and the zone map of a block.

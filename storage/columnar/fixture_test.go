@@ -25,6 +25,7 @@ import (
 )
 
 // testColumns are derived from a row's key and value. The column "strict" also exists; it rejects values that start with "!".
+// So does "vector".
 var testColumns = []ColumnKey{"key", "value", "number", "tag"}
 
 type testDecoder []ColumnKey
@@ -33,6 +34,10 @@ func newTestDecoder(_ []byte, columns []ColumnKey) (Decoder, error) { return tes
 
 func (d testDecoder) Types() (types []*tipb.FieldType) {
 	for _, c := range d {
+		if c == "vector" {
+			types = append(types, column.VectorType(testDimensions))
+			continue
+		}
 		kind := column.Bytes
 		if c == "number" {
 			kind = column.Int64
@@ -56,6 +61,8 @@ func (d testDecoder) Decode(rows *kvbatch.Pairs, to []*column.Builder) error {
 				to[i].AppendBytes(value)
 			case hash%5 == 0:
 				to[i].AppendNull()
+			case c == "vector":
+				to[i].AppendBytes(testVector(hash))
 			case c == "number":
 				to[i].AppendInt64(int64(hash%300) - 100)
 			default:

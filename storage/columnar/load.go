@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
 )
@@ -77,6 +78,10 @@ func (l *loader) attach(g *segment) error {
 	schema, err := l.s.newSchema(g.start, slices.Concat(g.order, added))
 	if err != nil {
 		return err
+	}
+	rowsMax := 4 * schema.blockRows(column.BatchSize)
+	if len(added) > 0 && slices.ContainsFunc(g.blocks.Blocks, func(b blockInfo) bool { return int(b.Rows) > rowsMax }) {
+		return errOutdated // long vectors need smaller blocks
 	}
 	c, err := l.newCatchUp(g, schema)
 	if err != nil {
@@ -166,7 +171,7 @@ func (l *loader) read(columns []ColumnKey) (end []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	blockRows := cmp.Or(l.opts.SmallBlocks, l.s.opts.BlockRows)
+	blockRows := cmp.Or(l.opts.SmallBlocks, schema.blockRows(l.s.opts.BlockRows))
 	r := rowReader{loader: l, schema: schema, w: w, small: l.opts.SmallBlocks > 0, blockRows: func(block int) int {
 		if block == l.s.opts.SegmentBlocks || w.size >= segmentBytesMax {
 			return 0

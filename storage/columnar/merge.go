@@ -34,13 +34,16 @@ func (b *Build) Merge(ctx context.Context, o MergeOptions) error {
 	if err != nil {
 		return err
 	}
+	m.blocks = blocks
 	if err := m.write(blocks); err != nil {
 		return err
 	}
+	var rows int64
 	for _, g := range m.outputs {
-		if err := m.carryOver(g); err != nil {
+		if err := errors.Join(m.carryOver(g), m.carryIndexes(g, rows)); err != nil {
 			return err
 		}
+		rows += g.blocks.total
 	}
 	if err := b.install(&b.s.stats.Merged, m.outputs...); err != nil {
 		return err
@@ -63,6 +66,7 @@ type merger struct {
 	collectedTS, used uint64
 	smallRows         int
 
+	blocks      []*Block // all rows of the outputs
 	outputs     []*segment
 	w           *fileWriter // of the current output
 	outputStart []byte
@@ -174,7 +178,7 @@ func (m *merger) write(blocks []*Block) (err error) {
 	if err := m.beginOutput(m.start); err != nil {
 		return err
 	}
-	blockRows := cmp.Or(m.smallRows, m.s.opts.BlockRows)
+	blockRows := cmp.Or(m.smallRows, m.schema.blockRows(m.s.opts.BlockRows))
 	isCopied := func(b *Block) bool { return b.IsStored() && b.Rows() >= blockRows/2 }
 	for len(blocks) > 0 && err == nil {
 		n := 1

@@ -157,6 +157,7 @@ func (p *Plan) blocks(v *view, scan *Scan) ([]*Block, error) {
 	if err == nil && private != nil {
 		err = private.apply(overwrites(writes))
 		v.state = private.state(scan.Columns)
+		v.state.tails = nil
 		if errors.Is(err, ErrDamaged) {
 			p.s.fail(v.g, err)
 		}

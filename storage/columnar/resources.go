@@ -26,6 +26,10 @@ func (s *Store) release(f *segmentFile) {
 	if f.refs--; f.refs > 0 {
 		return
 	}
+	for _, x := range f.indexes() {
+		x.file.kept = f.kept
+		s.release(x.file)
+	}
 	remove := func() {
 		s.uncache(f)
 		if err := f.discard(s.opts.FS); err != nil {
@@ -42,6 +46,10 @@ func (s *Store) release(f *segmentFile) {
 func (s *Store) uncache(f *segmentFile) {
 	for _, c := range f.columns {
 		s.cache.drop(c.extents)
+	}
+	s.cache.drop(f.whole)
+	for _, x := range f.indexes() {
+		s.cache.drop(x.file.whole)
 	}
 }
 

@@ -65,6 +65,17 @@ func (s *Store) newSchema(key []byte, columns []ColumnKey) (*schema, error) {
 	return c, nil
 }
 
+// blockRows reduces the size of blocks for long vectors.
+func (c *schema) blockRows(rows int) int {
+	bytes := 1
+	for _, ft := range c.types {
+		if column.IsVector(ft) {
+			bytes += 4 * column.Dimensions(ft)
+		}
+	}
+	return max(min(rows, vectorBlockBytes/bytes), 1)
+}
+
 func (c *schema) newBuilders() []*column.Builder {
 	builders := make([]*column.Builder, len(c.types))
 	for i, ft := range c.types {

@@ -75,7 +75,7 @@ func (b *base) removeColumn(key ColumnKey) {
 
 func (b *base) bytes() (n int64) {
 	for _, f := range b.files {
-		n += f.bytes
+		n += f.bytes + f.indexBytes
 	}
 	return n
 }
@@ -146,6 +146,15 @@ func (x *blockIndex) add(rows, prefix int, marks *kvbatch.Strings) {
 		x.Marks.Append(marks.At(i))
 	}
 	x.total += int64(rows)
+}
+
+// starts returns the number of each block's first row in the base.
+func (x *blockIndex) starts() []int32 {
+	starts := make([]int32, len(x.Blocks))
+	for i := 1; i < len(starts); i++ {
+		starts[i] = starts[i-1] + x.Blocks[i-1].Rows
+	}
+	return starts
 }
 
 func (x *blockIndex) firstKey(block int) []byte { return x.Marks.At(int(x.Blocks[block].Mark)) }

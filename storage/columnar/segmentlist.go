@@ -80,6 +80,7 @@ type listedSegment struct {
 	SmallRows       int
 	Files           []listedFile
 	Removed         []ColumnKey // columns of the files that the segment has given up
+	Indexes         []listedIndex
 }
 
 type listedFile struct {
@@ -160,6 +161,7 @@ func (s *Store) captureList() segmentList {
 	for _, g := range s.segments {
 		entry := listedSegment{
 			Start: g.start, End: g.end, TS: g.ts, CollectedTS: g.collectedTS, Clipped: g.clipped, SmallRows: g.smallRows,
+			Indexes: s.listIndexes(g),
 		}
 		for _, f := range g.files {
 			entry.Files = append(entry.Files, listedFile{Name: s.opts.FS.PathBase(f.name), Footer: f.footer, Bytes: f.bytes})
@@ -240,6 +242,7 @@ func (s *Store) restore() error {
 			g.collectedTS = mvcc.TSMax
 		}
 		s.insert(g)
+		r.openIndexes(g, list.Segments[i].Indexes)
 	}
 	if err := r.removeUnused(); err != nil || len(list.Segments) == 0 {
 		return err

@@ -31,6 +31,8 @@ type Buffer struct {
 	ends    []int32
 	data    []byte // strings, or the slots of a dictionary
 	lengths []byte
+
+	gatherer *Gatherer
 }
 
 // fixed returns n bytes that are aligned for any value.

@@ -157,7 +157,7 @@ func (s *Store) insert(g *segment) {
 	s.pin(&g.base)
 	for _, f := range g.files {
 		if f.owners++; f.owners == 1 {
-			s.disk += f.bytes
+			s.disk += f.bytes + f.indexBytes
 		}
 	}
 }
@@ -183,7 +183,7 @@ func (s *Store) drop(g *segment) {
 	s.charge(&g.charged, -g.charged)
 	for _, f := range g.files {
 		if f.owners--; f.owners == 0 {
-			s.disk -= f.bytes
+			s.disk -= f.bytes + f.indexBytes
 		}
 	}
 	s.unpin(&g.base)
@@ -249,6 +249,7 @@ type SegmentInfo struct {
 	Start, End []byte // user keys; read-only
 	TS         uint64 // of the base; the segment serves snapshots from it on
 	Columns    []ColumnKey
+	Indexes    []IndexInfo
 	Attached   bool
 	// Clipped means that the files have rows outside the range, which a merge would discard.
 	Clipped bool
@@ -275,7 +276,7 @@ func (s *Store) Segments(start, end []byte) []SegmentInfo {
 	for _, g := range s.between(mvcc.EncodeKey(start), upper) {
 		info := SegmentInfo{
 			Start: g.start, End: g.end, TS: g.ts, Columns: g.order, Attached: g.delta != nil, Clipped: g.clipped, Small: g.smallRows > 0,
-			Rows: g.rows(), Bytes: g.bytes(), Changes: g.size.changes,
+			Rows: g.rows(), Bytes: g.bytes(), Changes: g.size.changes, Indexes: g.indexInfos(),
 			DeltaRows: g.size.versions, DeltaLocks: g.size.locks, DeltaValues: g.size.values, DeltaBytes: g.charged,
 		}
 		info.OldFormat = slices.ContainsFunc(g.files, func(f *segmentFile) bool { return f.format < fileFormat })

@@ -15,6 +15,8 @@ import (
 const (
 	// blockBytesMax bounds the memory of a block under construction. Rows that large would gain little from a columnar format.
 	blockBytesMax = 64 << 20
+	// vectorBlockBytes is the size of its vectors at which a block ends, however few rows it has.
+	vectorBlockBytes = 4 << 20
 	// segmentBytesMax is the file size at which a segment ends, however few rows it has.
 	segmentBytesMax = 64 << 20
 	// writeBytes is how much of a column is buffered, so that its blocks are mostly adjacent in the file.
@@ -58,7 +60,9 @@ func (k *blockBuilder) encode() *encodedBlock {
 		k.models = make([]compress.TextModel, 1+len(k.columns))
 	}
 	add := func(raw []byte, place blockPlace) {
-		raw = k.compressor.compress(raw, &k.models[len(out.places)])
+		if i := len(out.places); i == 0 || !column.IsVector(k.columns[i-1].Type) { // vectors hardly shrink, and are read singly
+			raw = k.compressor.compress(raw, &k.models[i])
+		}
 		place.length = int32(len(raw))
 		k.data, out.places = append(k.data, raw...), append(out.places, place)
 	}
@@ -195,7 +199,13 @@ func (w *fileWriter) finish() error {
 	if err := w.write(footer); err != nil {
 		return err
 	}
-	err = errors.Join(f.file.Sync(), f.file.Close())
+	return w.reopen()
+}
+
+// reopen syncs the file and opens it for reading.
+func (w *fileWriter) reopen() error {
+	f := w.file
+	err := errors.Join(f.file.Sync(), f.file.Close())
 	if f.file = nil; err != nil {
 		return fmt.Errorf("write a columnar segment: %w", err)
 	}

@@ -36,16 +36,23 @@ func (m *Manager) Announce(plan *tipb.DAGRequest, ranges []*coprocessor.KeyRange
 	if m == nil {
 		return nil
 	}
+	indexes := VectorIndexes(scan, columns)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if plan.Flags&dag.ColumnsInUse != 0 {
 		s := m.addColumns(space, columns, false)
+		m.addIndexes(s, indexes...)
 		if plan.Flags&dag.ColumnsScanned != 0 {
 			s.scannedElsewhere = m.host.Now()
 		}
 		return nil
 	}
-	s := m.addColumns(space, withoutLargeObjects(scan, columns), true)
+	wanted := columns // searches return texts and filter by documents
+	if len(indexes) == 0 {
+		wanted = withoutLargeObjects(scan, columns)
+	}
+	s := m.addColumns(space, wanted, true)
+	s.indexes = indexes
 	s.columns = slices.DeleteFunc(slices.Clone(s.columns), func(c columnar.ColumnKey) bool {
 		return !slices.Contains(columns, c) && !isRowID(space, c)
 	})
@@ -76,6 +83,7 @@ type followerState struct {
 // sentColumns is the last announcement to a store.
 type sentColumns struct {
 	columns []columnar.ColumnKey
+	indexes []columnar.VectorIndex
 	scanned bool
 	at      time.Time
 }
@@ -104,18 +112,18 @@ func (m *Manager) announceSpace(ctx context.Context, space KeySpace, unreachable
 	followers, rows := m.followersOf(space)
 	m.mu.Lock()
 	s, now := m.spaces[space], m.host.Now()
-	if s == nil || rows == 0 || rows < preparedRows && !s.isScanned(now) {
+	if s == nil || rows == 0 || rows < preparedRows && !s.isScanned(now) && len(s.indexes) == 0 {
 		m.mu.Unlock()
 		return
 	}
-	current := sentColumns{columns: s.columns, scanned: now.Sub(s.scanned) < ScannedFor, at: now}
+	current := sentColumns{columns: s.columns, indexes: s.indexes, scanned: now.Sub(s.scanned) < ScannedFor, at: now}
 	state, sent := s.followers, map[uint64]sentColumns{} // only this goroutine uses the maps
 	s.followers = followerState{sent: sent}
 	m.mu.Unlock()
 	for _, store := range slices.Sorted(maps.Keys(followers)) {
 		last := state.sent[store]
 		if state.schema == nil && slices.Equal(last.columns, current.columns) && last.scanned == current.scanned &&
-			now.Sub(last.at) < announceAgain {
+			slices.Equal(last.indexes, current.indexes) && now.Sub(last.at) < announceAgain {
 			sent[store] = last
 		} else if !unreachable[store] {
 			if err := m.sendColumns(ctx, store, followers[store], state.schema, current); err != nil {
@@ -150,10 +158,11 @@ func (m *Manager) followersOf(space KeySpace) (followers map[uint64]partRange, r
 
 // sendColumns sends a gateway's announcement, if there is one, and the columns in use.
 func (m *Manager) sendColumns(ctx context.Context, store uint64, p partRange, schema *tipb.DAGRequest, c sentColumns) error {
-	scan, _, _, err := ScanOf(p.space, c.columns)
+	scan, kept, _, err := ScanOf(p.space, c.columns)
 	if err != nil {
 		return err
 	}
+	nameIndexes(scan, kept, c.indexes)
 	plans := []*tipb.DAGRequest{{Executors: []*tipb.Executor{scan}, Flags: dag.ColumnsFromLeader | dag.ColumnsInUse}}
 	if c.scanned {
 		plans[0].Flags |= dag.ColumnsScanned

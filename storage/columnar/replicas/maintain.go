@@ -97,6 +97,7 @@ const (
 	rankDetach jobRank = iota
 	rankUrgentMerge
 	rankScannedLoad
+	rankIndex
 	rankMerge
 	rankLoad
 	rankOptionalMerge
@@ -131,15 +132,15 @@ func (m *Manager) backgroundTask(p partRange, columns []columnar.ColumnKey, shar
 	}
 }
 
-// loadJobs returns a job for each part that lacks segments or columns, or has detached segments. Parts that this store leads come
-// first. It also forgets the state that is no longer needed.
+// loadJobs returns a job for each part that lacks segments, columns or indexes, or has detached segments. Parts that this store
+// leads come first. It also forgets the state that is no longer needed.
 func (m *Manager) loadJobs(spaces map[KeySpace]*spaceState, proceed func() bool) (jobs []job) {
 	now, present := m.host.Now(), map[partID]bool{}
 	for _, space := range slices.SortedFunc(maps.Keys(spaces), KeySpace.compare) {
 		s, all := spaces[space], space.bounds()
 		segments := m.store.Segments(all.Start, all.End)
 		rank, share, rowsMin := rankLoad, shareSpare, m.opts.RowsMin
-		if s.isScanned(now) {
+		if s.isScanned(now) || len(s.indexes) > 0 {
 			rank, share = rankScannedLoad, shareScanned
 		}
 		if len(segments) > 0 {
@@ -151,6 +152,9 @@ func (m *Manager) loadJobs(spaces map[KeySpace]*spaceState, proceed func() bool)
 		for _, p := range m.partsOf(space) {
 			t := m.backgroundTask(p, s.columns, share)
 			present[p.partID] = true
+			if len(s.indexes) > 0 || slices.ContainsFunc(segments, hasIndexes) {
+				jobs = append(jobs, m.indexJobs(p, s)...)
+			}
 			if _, _, needed := t.nextRange(p.start); !needed || postponed || m.isPostponed(p.partID, sizeCheck{s.version, rowsMin}) {
 				continue
 			}
@@ -172,6 +176,7 @@ func (m *Manager) loadJobs(spaces map[KeySpace]*spaceState, proceed func() bool)
 }
 
 func isDetached(g columnar.SegmentInfo) bool { return !g.Attached }
+func hasIndexes(g columnar.SegmentInfo) bool { return len(g.Indexes) > 0 }
 
 // isPostponed reports whether a part is too small, or waits after a failure that is not transient.
 func (m *Manager) isPostponed(id partID, check sizeCheck) bool {

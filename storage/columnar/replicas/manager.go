@@ -9,6 +9,7 @@
 //	pacer.go        their share of the CPU
 //	mergepolicy.go  which deltas are merged
 //	announce.go     announcements
+//	vectorindex.go  vector indexes
 //
 // Most of its tests are in package coprocessor, because they compare the results of requests.
 package replicas
@@ -56,7 +57,8 @@ type Manager struct {
 
 // spaceState holds a store's knowledge of a key space.
 type spaceState struct {
-	columns []columnar.ColumnKey // immutable
+	columns []columnar.ColumnKey   // immutable
+	indexes []columnar.VectorIndex // immutable
 	// version changes with columns, and with each request to check the key space. checked is the version for which nothing was
 	// left to build.
 	version, checked uint64
@@ -92,7 +94,11 @@ func Start(o Options, host Host) *Manager {
 	m := &Manager{opts: o, host: host, store: o.Store, spaces: map[KeySpace]*spaceState{}, parts: map[partID]*part{}}
 	for _, info := range m.store.Segments(nil, nil) { // an earlier process may have scanned them until it ended
 		if space, ok := SpaceAt(info.Start); ok && !info.Small {
-			m.addColumns(space, info.Columns, true).scannedElsewhere = host.Now()
+			s := m.addColumns(space, info.Columns, true)
+			s.scannedElsewhere = host.Now()
+			for _, index := range info.Indexes {
+				m.addIndexes(s, index.VectorIndex)
+			}
 		}
 	}
 	ctx, cancel := context.WithCancel(context.Background())

@@ -60,6 +60,8 @@ type ReplicaStatus struct {
 	Bytes                int64 `json:"bytes"`       // on disk
 	DeltaRows            int64 `json:"delta_rows"`  // row versions that are not merged yet, including uncommitted ones
 	DeltaBytes           int64 `json:"delta_bytes"` // their memory
+	// IndexedVectors counts the rows of segments once for each vector index that they have.
+	IndexedVectors int64 `json:"indexed_vectors"`
 }
 
 // List lists the tables and indexes that have segments on this store, in key order.
@@ -78,6 +80,7 @@ func (m *Manager) List() []ReplicaStatus {
 		}
 		s := &list[len(list)-1]
 		s.Segments++
+		s.IndexedVectors += g.Rows * int64(len(g.Indexes))
 		s.Columns = max(s.Columns, len(g.Columns))
 		s.Rows, s.Bytes = s.Rows+g.Rows, s.Bytes+g.Bytes
 		s.DeltaRows, s.DeltaBytes = s.DeltaRows+g.DeltaRows+g.DeltaLocks, s.DeltaBytes+g.DeltaBytes
