@@ -14,6 +14,7 @@ import (
 	"context"
 	"sync/atomic"
 
+	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -56,6 +57,8 @@ type Env struct {
 	Withhold func(delta int32)
 	// Sorted, if not nil, counts the rows that sorts have returned. A sort adds its rows when it is closed.
 	Sorted *atomic.Uint64
+	// SortKeys, if not nil, is shown the first ORDER BY column of each batch that a TopN reads.
+	SortKeys func(keys arrow.Array, b Batch)
 }
 
 // UnsupportedError names a part of a plan that no operator runs.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -25,6 +26,7 @@ type topN struct {
 	scan      Scan // the input, if it decodes columns on demand; else nil
 	pruneAt   int  // number of collected rows that triggers prune
 	threshold topNThreshold
+	showKeys  func(arrow.Array, Batch) // Env.SortKeys
 }
 
 const topNSlack = 1024
@@ -39,6 +41,7 @@ func newTopN(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
 	}
 	s.limit = int(min(e.TopN.GetLimit(), 1<<30))
 	t := &topN{sorted: s, pruneAt: 2*s.limit + expr.Threshold(env.Expr, topNSlack, 4), threshold: newTopNThreshold(s.limit)}
+	t.showKeys = env.SortKeys
 	if scan, ok := env.lazyScan(s.in); ok {
 		t.scan = scan
 		for _, x := range s.rows.exprs {
@@ -112,6 +115,9 @@ func (t *topN) consume(ctx context.Context) error {
 		}
 		if err := t.rows.eval(b); err != nil {
 			return err
+		}
+		if t.showKeys != nil && len(t.specs) > 0 {
+			t.showKeys(t.rows.evals[0], b)
 		}
 		sel := b.Sel
 		if len(t.specs) > 0 && t.x.Enabled(optimization.TopNThreshold) {
