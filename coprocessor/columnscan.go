@@ -41,6 +41,7 @@ type columnScan struct {
 	pieces                 []piece          // that are yet to be read
 	desc                   bool             // blocks and rows come from the last to the first
 	origin, blockEnd       []byte           // where the first range and the block begin and end in reading order; see scanned
+	claimBlocks            func()           // if not nil, may take blocks out of pieces; see vectorScan
 }
 
 var _ executor.Scan = (*columnScan)(nil)
@@ -95,7 +96,7 @@ func (r *dagRun) newColumnScan(e *tipb.Executor, reader *rangeReader) (executor.
 		s.zones = newZoneFilter(above.Selection.GetConditions(), rows.Fields(), r.env.Expr)
 	}
 	r.columns = append(r.columns, s)
-	return s, nil
+	return s.withVectorSearch(), nil
 }
 
 // readsMany tells scans that may read whole blocks, and do so from a copy: to the end, and at a timestamp that says which version that is. One that
@@ -213,6 +214,9 @@ func (s *columnScan) plan() error {
 		}
 	}
 	s.reader.counts = make([]int64, len(s.reader.ranges))
+	if s.claimBlocks != nil {
+		s.claimBlocks()
+	}
 	s.shareBlocks()
 	return nil
 }

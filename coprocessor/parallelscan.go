@@ -199,7 +199,7 @@ func (c *parallelScan) runPlan(t *slot) (err error) {
 		}
 	}()
 	env, x := *r.env, *r.env.Expr
-	env.Help = nil // Help uses the request's own slot, which a worker must not touch
+	env.Help, env.SortKeys = nil, nil // they use the request's own slot and scan, which a worker must not touch
 	x.Warnings = &expr.Warnings{Limit: x.Warnings.Limit}
 	env.Expr = &x
 	if env.Stats != nil {
