@@ -87,6 +87,7 @@ const (
 	OrderedAggregation
 	SkipScan
 	LateRowLookup
+	VectorIndex
 	LimitPushdown
 	TopNPushdown
 	TopNBelowJoin
@@ -177,6 +178,7 @@ var ruleNames = [...]string{
 	OrderedAggregation:          "ordered_aggregation",
 	SkipScan:                    "skip_scan",
 	LateRowLookup:               "late_row_lookup",
+	VectorIndex:                 "vector_index",
 	LimitPushdown:               "limit_pushdown",
 	TopNPushdown:                "top_n_pushdown",
 	TopNBelowJoin:               "top_n_below_join",

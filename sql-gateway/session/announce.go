@@ -27,6 +27,8 @@ const (
 	announceTimeout = 10 * time.Second
 	// announceRetry is the pause after a failed announcement.
 	announceRetry = 30 * time.Second
+	// announceVectorRows is the size from which a table with vectors counts as large.
+	announceVectorRows = 4 << 10
 )
 
 // announcer sends the columns of large tables to the stores, which do not know schemas, so that the columnar replicas exist before
@@ -136,8 +138,10 @@ func (a *announcer) followSchema(now time.Time) {
 // largeTable returns a table and its row count. It returns nil if the table is small or missing, or if id is that of a partition.
 func (a *announcer) largeTable(id int64) (*schema.Table, int64) {
 	st, _ := a.catalog.Stats(id)
-	if t := a.schema.EntryByID(id); t != nil && t.ID == id && st.Rows >= distsql.AnnounceRows {
-		return t.Table(), st.Rows
+	if e := a.schema.EntryByID(id); e != nil && e.ID == id && st.Rows >= announceVectorRows {
+		if t := e.Table(); st.Rows >= distsql.AnnounceRows || t.HasVectorColumn() {
+			return t, st.Rows
+		}
 	}
 	return nil, 0
 }

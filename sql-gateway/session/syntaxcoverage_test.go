@@ -138,7 +138,7 @@ var rejectedExamples = map[string]string{
 	"AlterTableSpec":            "ALTER TABLE t SET TIFLASH REPLICA 1",
 	"AlterTableType":            "ALTER TABLE t CACHE",
 	"AnalyzeTableStmt":          "ANALYZE TABLE t WITH 10 BUCKETS",
-	"ConstraintType":            "CREATE TABLE r (a INT, VECTOR INDEX ((VEC_COSINE_DISTANCE(a))))",
+	"ConstraintType":            "CREATE TABLE r (a INT, COLUMNAR INDEX (a) USING INVERTED)",
 	"CreateTableStmt":           "CREATE TABLE r (a INT PRIMARY KEY) SPLIT PRIMARY KEY BETWEEN (1) AND (9) REGIONS 2",
 	"DatabaseOption":            "CREATE DATABASE r ENCRYPTION 'Y'",
 	"DatabaseOptionType":        "CREATE DATABASE r ENCRYPTION 'Y'",

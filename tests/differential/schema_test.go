@@ -89,6 +89,7 @@ func (g *generator) schema() (list []string) {
 		list = append(list, "CREATE TABLE "+t.name+" ("+defs+t.keys+")"+t.options,
 			"INSERT INTO "+t.name+" VALUES "+strings.Join(rows, ", "))
 	}
+	list = append(list, vectorTable()...)
 	// Most rows of t4 refer to a row of t3 that refers back to them.
 	return append(list, "UPDATE t3 SET p4 = id WHERE id < 4", "UPDATE t4 SET p3 = id WHERE id < 4",
 		"ANALYZE TABLE t1, t2, t3, t4")

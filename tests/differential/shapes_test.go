@@ -44,6 +44,7 @@ var shapes = map[string]func(*generator) relation{
 	"function calls":             (*generator).functionCalls,
 	"schema names":               (*generator).schemaNames,
 	"view rollup":                (*generator).viewRollup,
+	"nearest points":             (*generator).nearestPoints,
 	"json table":                 (*generator).jsonTable,
 	"aggregation above union":    (*generator).aggregationAboveUnion,
 }

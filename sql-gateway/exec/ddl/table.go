@@ -170,6 +170,8 @@ func constraintOf(stmt *ast.CreateIndexStmt) (*ast.Constraint, error) {
 		con.Tp = ast.ConstraintIndex
 	case ast.IndexKeyTypeFulltext:
 		con.Tp = ast.ConstraintFulltext
+	case ast.IndexKeyTypeVector:
+		con.Tp = ast.ConstraintVector
 	case ast.IndexKeyTypeUnique:
 		con.Tp = ast.ConstraintUniq
 	default:

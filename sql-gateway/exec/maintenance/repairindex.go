@@ -81,10 +81,14 @@ func (r *IndexRepair) CleanUp(ctx context.Context, t *schema.Table, index string
 	return r.changed, err
 }
 
-// findIndex returns the ID of the named index. stored is false for a clustered primary key, which has no entries.
+// findIndex returns the ID of the named index. stored is false for a clustered primary key or a vector index, which have no
+// entries.
 func findIndex(t *schema.Table, name string) (id int64, stored bool, err error) {
 	if ix := t.Key(name); ix != nil {
 		return ix.ID, !ix.Clustered, nil
+	}
+	if t.VectorIndexNamed(name) != nil {
+		return 0, false, nil
 	}
 	for _, ix := range t.Fulltext {
 		if strings.EqualFold(ix.Name, name) {

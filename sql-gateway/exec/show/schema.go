@@ -168,6 +168,11 @@ func indexes(_ context.Context, q *request, t *Result) error {
 				"FULLTEXT", "", ix.Comment, "YES", nil, "NO")
 		}
 	}
+	for _, ix := range tbl.Vectors {
+		c := tbl.Columns[ix.Column]
+		t.Add(tbl.Name, int64(1), ix.Name, int64(1), c.Name, nil, int64(0), nil, nil, infoschema.Nullable(c),
+			"VECTOR", "", ix.Comment, infoschema.YesNo(!ix.Invisible), nil, "NO")
+	}
 	return nil
 }
 

@@ -40,6 +40,7 @@ type replicaStatus struct {
 	Bytes          int64 `json:"bytes"`
 	DeltaRows      int64 `json:"delta_rows"`
 	DeltaBytes     int64 `json:"delta_bytes"`
+	IndexedVectors int64 `json:"indexed_vectors"`
 }
 
 // replicaReports holds what the stores have reported.
@@ -169,6 +170,6 @@ func replicaRow(p span, store int64, r replicaStatus) Row {
 	}
 	return Row{
 		p.table.DB, p.table.Name, partition, index, p.physical, indexID, store, coverage, r.Regions, r.Covered, r.Leaders,
-		r.CoveredLeaders, r.Segments, r.Columns, r.Rows, r.Bytes, r.DeltaRows, r.DeltaBytes,
+		r.CoveredLeaders, r.Segments, r.Columns, r.Rows, r.Bytes, r.DeltaRows, r.DeltaBytes, r.IndexedVectors,
 	}
 }

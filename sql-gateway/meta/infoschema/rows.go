@@ -442,6 +442,11 @@ func statisticsRows(src *scope) []Row {
 					int64(0), nil, nil, Nullable(c), "FULLTEXT", "", ix.Comment, "YES", nil})
 			}
 		}
+		for _, ix := range t.Vectors {
+			c := t.Columns[ix.Column]
+			rows = append(rows, Row{catalogName, t.DB, t.Name, int64(1), t.DB, ix.Name, int64(1), c.Name, nil,
+				int64(0), nil, nil, Nullable(c), "VECTOR", "", ix.Comment, YesNo(!ix.Invisible), nil})
+		}
 	})
 	return rows
 }

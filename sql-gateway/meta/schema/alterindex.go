@@ -62,6 +62,8 @@ func (a *Alteration) dropIndex(name string, ifExists bool) error {
 		a.removeIndex(ix)
 	case fulltext != nil:
 		a.removeFulltext(fulltext)
+	case a.Table.VectorIndexNamed(name) != nil:
+		a.Table.Vectors = slices.DeleteFunc(a.Table.Vectors, func(ix *VectorIndex) bool { return strings.EqualFold(ix.Name, name) })
 	case ifExists:
 		a.Warnings = append(a.Warnings, NoteOf(missing))
 	default:
@@ -90,10 +92,13 @@ func (t *Table) indexNames() (names []*string) {
 	for _, ix := range t.Fulltext {
 		names = append(names, &ix.Name)
 	}
+	for _, ix := range t.Vectors {
+		names = append(names, &ix.Name)
+	}
 	return names
 }
 
-// indexNamed is like columnNamed. It returns the field with the index's name, or nil, and the index unless it is a FULLTEXT index.
+// indexNamed is like columnNamed. It returns the field with the index's name, or nil, and the index if it is one of Keys.
 func (a *Alteration) indexNamed(name string) (field *string, key *Index) {
 	for _, n := range a.Table.indexNames() {
 		if strings.EqualFold(*n, name) && (field == nil || a.renamed[field]) {
@@ -139,7 +144,10 @@ func (a *Alteration) renameIndex(from, to string) error {
 // setIndexVisible implements ALTER INDEX ... VISIBLE and INVISIBLE.
 func (a *Alteration) setIndexVisible(name string, visible bool) error {
 	_, ix := a.indexNamed(name)
-	switch {
+	switch vector := a.Table.VectorIndexNamed(name); {
+	case vector != nil:
+		vector.Invisible = !visible
+		return nil
 	case ix == nil:
 		return NewError(mysql.ErrKeyDoesNotExist, name, a.Table.Name)
 	case ix.Primary && !visible:

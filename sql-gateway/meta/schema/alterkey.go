@@ -54,6 +54,7 @@ func (a *Alteration) inheritKeys() error {
 	for _, ix := range slices.Clone(t.Fulltext) {
 		a.inheritFulltext(ix)
 	}
+	a.inheritVectorIndexes()
 	a.dropHidden()
 	return nil
 }

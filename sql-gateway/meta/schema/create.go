@@ -312,6 +312,8 @@ func (b *tableBuilder) addConstraint(c *ast.Constraint) (*Index, error) {
 		return nil, b.addCheck(c)
 	case ast.ConstraintFulltext:
 		return nil, b.addFulltext(c)
+	case ast.ConstraintVector:
+		return nil, b.addVectorIndex(c)
 	default:
 		return nil, NotSupported("this kind of constraint")
 	}
@@ -512,6 +514,9 @@ func (b *tableBuilder) finish() error {
 		}
 	}
 	if err := b.Table.checkFulltext(); err != nil {
+		return err
+	}
+	if err := b.Table.checkVectorIndexes(); err != nil {
 		return err
 	}
 	return b.Table.checkPartitioning()

@@ -132,9 +132,9 @@ func (t *Table) checkFulltext() error {
 	return nil
 }
 
-// hasIndexNamed reports whether any index, including a FULLTEXT index, has the given name.
+// hasIndexNamed reports whether any index, including a FULLTEXT or vector index, has the given name.
 func (t *Table) hasIndexNamed(name string) bool {
-	return t.Key(name) != nil || t.fulltextNamed(name) != nil
+	return t.Key(name) != nil || t.fulltextNamed(name) != nil || t.VectorIndexNamed(name) != nil
 }
 
 func (t *Table) fulltextNamed(name string) *FulltextIndex {

@@ -51,8 +51,9 @@ type Table struct {
 	View         *View         `json:"view,omitempty"`
 	// Arrays are the multi-valued indexes: they have an entry for each element of an array, see ElementsOf.
 	Arrays []*Index `json:"arrays,omitempty"`
-	// Fulltext are the FULLTEXT indexes. Keys has all others.
+	// Fulltext are the FULLTEXT indexes. Keys has all others, except Vectors.
 	Fulltext []*FulltextIndex `json:"fulltext,omitempty"`
+	Vectors  []*VectorIndex   `json:"vectors,omitempty"`
 	// Inverted: this is the one index of a table that Postings or ElementsOf gives.
 	Inverted bool `json:"-"`
 	// Virtual tables (information_schema ...) have no keys; their rows come from the session.

@@ -33,6 +33,9 @@ func CreateTableText(t *Table, nextID uint64) string {
 	for _, ix := range t.Fulltext {
 		b.WriteString(",\n  " + fulltextText(t, ix))
 	}
+	for _, ix := range t.Vectors {
+		b.WriteString(",\n  " + vectorIndexText(t, ix))
+	}
 	for _, f := range t.foreignKeysByName() {
 		b.WriteString(",\n  " + t.Definition(f))
 	}

@@ -48,7 +48,7 @@ func (t *Table) PrimaryIDs() []int64 {
 	return ids
 }
 
-// StoredScans returns a scan of all stored columns for each physical table of t. The scans share their column lists.
+// StoredScans returns a scan of all stored columns and vector indexes for each physical table of t. The scans share their lists.
 func (t *Table) StoredScans() []*tipb.TableScan {
 	var columns []*tipb.ColumnInfo
 	for off, c := range t.Columns {
@@ -56,9 +56,15 @@ func (t *Table) StoredScans() []*tipb.TableScan {
 			columns = append(columns, t.ColumnInfo(off))
 		}
 	}
+	var indexes []*tipb.ColumnarIndexInfo
+	for _, ix := range t.Vectors {
+		indexes = append(indexes, t.VectorIndexInfo(ix, 0))
+	}
 	var scans []*tipb.TableScan
 	for _, id := range t.PhysicalIDs() {
-		scans = append(scans, &tipb.TableScan{TableId: id, Columns: columns, PrimaryColumnIds: t.PrimaryIDs()})
+		scans = append(scans, &tipb.TableScan{
+			TableId: id, Columns: columns, PrimaryColumnIds: t.PrimaryIDs(), UsedColumnarIndexes: indexes,
+		})
 	}
 	return scans
 }

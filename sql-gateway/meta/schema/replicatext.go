@@ -30,10 +30,11 @@ func ReplicaDatabaseOptions(db *Database) string {
 }
 
 // forReplica returns a copy of t for printing. Its TIMESTAMP defaults are in UTC, and its foreign keys spell their parents as s
-// does, because names are case-sensitive on most replicas. It lacks the foreign keys that replicas cannot have.
+// does, because names are case-sensitive on most replicas. It lacks the foreign keys that replicas cannot have, and the vector
+// indexes, which MySQL does not know.
 func (s *Snapshot) forReplica(t *Table) (_ *Table, err error) {
 	out := *t
-	out.Columns, out.ForeignKeys = slices.Clone(t.Columns), nil
+	out.Columns, out.ForeignKeys, out.Vectors = slices.Clone(t.Columns), nil, nil
 	for i, c := range t.Columns {
 		if out.Columns[i], err = c.InZone(time.UTC); err != nil {
 			return nil, err

@@ -311,6 +311,7 @@ func (t *Table) Clone() *Table {
 		index.Columns = slices.Clone(ix.Columns)
 		out.Fulltext[i] = &index
 	}
+	out.Vectors = cloneVectorIndexes(t.Vectors)
 	out.ForeignKeys, out.Partitioning = slices.Clone(t.ForeignKeys), t.Partitioning.Clone()
 	return &out
 }

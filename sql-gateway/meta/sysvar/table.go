@@ -23,6 +23,12 @@ const (
 // ExchangeStores is the name by which a plan asks its session for the number of stores that may exchange rows. Users do not see it.
 const ExchangeStores = "scree_exchange_stores"
 
+// VectorSearchEffort trades time for the recall of a vector index; see vectorindex.Query.Effort.
+const (
+	VectorSearchEffort        = "scree_vector_search_effort"
+	VectorSearchEffortDefault = 200
+)
+
 const (
 	defaultSQLMode = "ONLY_FULL_GROUP_BY,STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION"
 	maxInt63       = 1<<63 - 1
@@ -158,6 +164,7 @@ var effective = []*Definition{
 	onOff("tidb_wait_split_region_finish", "ON"),
 	number("tidb_wait_split_region_timeout", 300, 1, YearSeconds),
 	number("tidb_mem_quota_query", MemQuotaDefault, -1, maxInt63),
+	number(VectorSearchEffort, VectorSearchEffortDefault, 1, 100_000),
 	number("scree_memory_wait_timeout", 600, 0, YearSeconds),
 	onOff("tidb_opt_broadcast_join", "ON"),
 	onOff("tidb_opt_use_invisible_indexes", "OFF").only(Session),

@@ -213,5 +213,5 @@ func (r *rewriter) definesKey(i int) bool {
 	if r.Word(i) == "add" {
 		i++
 	}
-	return r.Match(i, "index|key|unique|fulltext|spatial|primary|constraint|foreign|check")
+	return r.Match(i, "index|key|unique|fulltext|spatial|primary|constraint|foreign|check") || r.Match(i, "vector index|key")
 }

@@ -87,6 +87,7 @@ func init() {
 		clause("set|, persist|persist_only", (*rewriter).persist),
 		clause("followers", (*rewriter).noFollowers),
 		clause("with", (*rewriter).nestedWith),
+		clause("vector", (*rewriter).vectorIndex),
 		tableClause("default", (*rewriter).defaultExpr),
 		tableClause("default date|time|timestamp", (*rewriter).temporalDefault),
 		tableClause("visible|invisible", (*rewriter).visibility),

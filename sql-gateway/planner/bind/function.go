@@ -56,6 +56,8 @@ func (c *clause) funcCall(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 		}
 	case ast.Grouping:
 		return c.grouping(n.Args)
+	case vecDistance:
+		return c.vecDistance(n)
 	case ast.GetFormat:
 		return c.getFormat(n)
 	case dateTrunc, schema.BuiltinPrefix + dateTrunc:

@@ -222,6 +222,9 @@ func noSuchKey(ix ast.CIStr, table string) *sqlerr.Error {
 // findIndex returns the named index, or nil if it does not exist or is invisible to queries.
 func (b *builder) findIndex(t *schema.Table, name string) *schema.Index {
 	ix := t.Key(name)
+	if vector := t.VectorIndexNamed(name); vector != nil {
+		ix = &schema.Index{Name: vector.Name, Invisible: vector.Invisible}
+	}
 	if ix == nil || ix.Invisible && !b.usesInvisible() {
 		return nil
 	}
@@ -249,6 +252,11 @@ func (b *builder) indexClauses(t *schema.Table, alias string, list []*ast.IndexH
 		h.Add(hint)
 	}
 	for _, ix := range t.Keys() {
+		if ix.Invisible && !b.usesInvisible() {
+			h.Not = append(h.Not, ix.Name)
+		}
+	}
+	for _, ix := range t.Vectors {
 		if ix.Invisible && !b.usesInvisible() {
 			h.Not = append(h.Not, ix.Name)
 		}

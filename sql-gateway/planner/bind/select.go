@@ -338,9 +338,12 @@ func withExact(cols []*scalar.Column) []*scalar.Column {
 // ordered projects the select list with what ORDER BY needs, and sorts. cols are the list's columns, and those that the
 // statement around the query names.
 func (q *selectBuilder) ordered(exprs []*scalar.Expr) (node logical.Node, cols []*scalar.Column, err error) {
-	at, sortAt := places(exprs), make([]int, len(q.order))
+	at, sortAt := map[string]int{}, make([]int, len(q.order))
+	for i, e := range slices.Backward(exprs) {
+		at[sortKey(e)] = i + 1
+	}
 	for i, o := range q.order {
-		k := o.Expr.Key()
+		k := sortKey(o.Expr)
 		if at[k] == 0 {
 			exprs = append(exprs, o.Expr)
 			at[k] = len(exprs)

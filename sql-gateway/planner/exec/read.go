@@ -251,6 +251,9 @@ func (o *opener) scan(p *physical.Scan) *tipb.Executor {
 	e := o.executor(p, tipb.ExecType_TypeTableScan)
 	keepOrder := p.Order != nil || o.asRead // who asks for no order is still used to that of the keys
 	e.TblScan = &tipb.TableScan{TableId: t.ID, Columns: cols, Desc: desc, PrimaryColumnIds: t.PrimaryIDs(), KeepOrder: &keepOrder}
+	if v := p.Vector; v != nil {
+		e.TblScan.UsedColumnarIndexes = []*tipb.ColumnarIndexInfo{t.VectorIndexInfo(v.Index, v.Effort)}
+	}
 	return e
 }
 

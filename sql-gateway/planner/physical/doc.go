@@ -30,6 +30,7 @@
 //	ordered_aggregation.go      ordered_aggregation
 //	partial_order.go            ordered_in_list, partial_sort
 //	skip_scan.go                skip_scan
+//	vector_index.go             vector_index
 //
 // # Table access (read.go)
 //

@@ -51,6 +51,10 @@ func (p *Scan) Explain() Explain {
 		e.Access += ", index:" + ix.Name + "(" + strings.Join(names, ", ") + ")"
 	}
 	var parts []string
+	if v := p.Vector; v != nil {
+		e.Access += ", vector index:" + v.Index.Name + "(" + strings.ToLower(p.Path.Table.Columns[v.Index.Column].Name) + ")"
+		parts = append(parts, fmt.Sprintf("approximate, effort:%d", v.Effort))
+	}
 	if r := rangeText(p.Path); r != "" {
 		parts = append(parts, r)
 	}

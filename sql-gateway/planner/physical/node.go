@@ -53,6 +53,8 @@ type (
 		Scan  *logical.Scan
 		Path  *access.Path
 		Order *scanOrder
+		// Vector is nil for an exact scan.
+		Vector *VectorSearch
 	}
 	Select struct {
 		Base
@@ -514,6 +516,7 @@ func (pl *Planner) sorted(n *logical.Sort, count uint64, topN bool) (Node, error
 		}
 		n = pl.pushTopNBelowJoin(n, count)
 		pl.chooseOrderedPath(n, count)
+		pl.chooseVectorPath(n, count)
 		if p := pl.partialOrder(n, count); p != nil {
 			rows := math.Min(p.Basics().Rows, float64(count))
 			return &Sort{Base: pl.newBase("TopN", p.Basics().Cols, rows), Child: p, By: n.By, TopN: true, Count: count}, nil
@@ -578,8 +581,10 @@ func (pl *Planner) pushTopN(p Node, n *logical.Sort, count uint64, rows float64)
 		!pl.Apply(optimization.TopNPushdown) {
 		return
 	}
-	r.Child = &Sort{Base: pl.newBase("TopN", r.Child.Basics().Cols, rows), Child: r.Child, By: n.By, TopN: true, Count: count, Keys: n.Keys}
-	r.Rows = rows
+	base := pl.newBase("TopN", r.Child.Basics().Cols, rows)
+	top := &Sort{Base: base, Child: r.Child, By: n.By, TopN: true, Count: count, Keys: n.Keys}
+	r.Child, r.Rows = top, rows
+	pl.useVectorIndex(r, top)
 }
 
 // OrderExprs are the expressions of an order.

@@ -118,8 +118,8 @@ func lookupBelow(p Node, by []logical.OrderItem) (*Lookup, []logical.OrderItem) 
 // sortBelowProjection swaps a top-N sort with the projection below it (rule late_projection). The projection is then evaluated only
 // for the rows that remain.
 //
-// Precondition: the projection is not volatile, and each sort key is a constant or a column that the projection passes through. The
-// sort would not have to copy a document for each of its items.
+// Precondition: the projection is not volatile, and each sort key is a constant, a column that the projection passes through, or a
+// distance between vectors, which is then computed again. The sort would not have to copy a document for each of its items.
 //
 //	TopN[a](Project[a, f(b)](t))  =>  Project[a, f(b)](TopN[a](t))
 //
@@ -134,7 +134,7 @@ func sortBelowProjection(n *logical.Sort) (logical.Node, *logical.Project) {
 	for _, o := range below(n.By, p.Exprs, p.Out) {
 		switch {
 		case o.Expr.IsConst():
-		case o.Expr.IsCol():
+		case o.Expr.IsCol(), isDistance(o.Expr):
 			s.By = append(s.By, o)
 		default:
 			return nil, nil

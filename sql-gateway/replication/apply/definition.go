@@ -153,7 +153,7 @@ func convertDefinedColumns(n *ast.AlterTableStmt, st *replica.Statement) {
 // evaluates all of them on the table t as it is before the statement.
 func applyCondition(spec *ast.AlterTableSpec, t *schema.Table) bool {
 	hasIndex := func(name string) bool {
-		return t.Key(name) != nil ||
+		return t.Key(name) != nil || t.VectorIndexNamed(name) != nil ||
 			slices.ContainsFunc(t.Fulltext, func(ix *schema.FulltextIndex) bool { return strings.EqualFold(ix.Name, name) })
 	}
 	switch c := spec.Constraint; spec.Tp {

@@ -1,0 +1,97 @@
+package physical
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+)
+
+// VectorSearch permits the stores to skip rows of a scan with a vector index.
+type VectorSearch struct {
+	Index  *schema.VectorIndex
+	Effort int
+}
+
+// distanceNames maps distance functions to schema.VectorIndex.Distance. No index has the Manhattan distance.
+var distanceNames = map[tipb.ScalarFuncSig]string{
+	tipb.ScalarFuncSig_VecL2DistanceSig: "euclidean", tipb.ScalarFuncSig_VecCosineDistanceSig: "cosine",
+	tipb.ScalarFuncSig_VecNegativeInnerProductSig: "dot", tipb.ScalarFuncSig_VecL1DistanceSig: "manhattan",
+}
+
+// isDistance reports whether e is the distance between two vectors.
+func isDistance(e *scalar.Expr) bool { return e.Kind == scalar.KindFunc && distanceNames[e.Sig] != "" }
+
+// vectorIndexFor returns an index of s that finds the first rows of the order by, or nil. input are the columns of the sorted rows.
+func (pl *Planner) vectorIndexFor(s *logical.Scan, by []logical.OrderItem, input []*scalar.Column) *schema.VectorIndex {
+	if len(s.Table.Vectors) == 0 || len(by) == 0 || by[0].Desc || !isDistance(by[0].Expr) || by[0].Expr.IsVolatile() ||
+		!pl.Enabled(optimization.VectorIndex) {
+		return nil
+	}
+	distance := by[0].Expr
+	for _, ix := range s.Table.Vectors {
+		at := slices.IndexFunc(distance.Args, func(e *scalar.Expr) bool { return e.IsCol() && e.Col == s.ColumnAt(ix.Column) })
+		named := &schema.Index{Name: ix.Name}
+		if ordered, _ := s.Hints.Orders(named); at >= 0 && ix.Distance == distanceNames[distance.Sig] &&
+			ordered && s.Hints.Allow(named) && !distance.Args[1-at].Touches(scalar.SetOf(input)) {
+			return ix
+		}
+	}
+	return nil
+}
+
+// vectorLookupsMax is the number of row look-ups that cost about as much as a search of a vector index under a selective filter.
+const vectorLookupsMax = 500
+
+// chooseVectorPath makes a table that a vector index can search be scanned, unless another index leads to few rows.
+func (pl *Planner) chooseVectorPath(n *logical.Sort, count uint64) {
+	if len(n.By) == 0 || !isDistance(n.By[0].Expr) || count > maxPushedTopN {
+		return
+	}
+	for _, s := range drivingScans(n.Child) {
+		if NeverHolds(s.Conds) || pl.vectorIndexFor(s, n.By, n.Child.Columns()) == nil {
+			continue
+		}
+		rows, _ := pl.TableRows(s.Table)
+		if path := pl.ChoosePath(s, true); path.Index != nil && path.Entries(rows) > max(vectorLookupsMax, float64(2*count)) {
+			unindexed := *s
+			unindexed.Hints.Only = []string{""}
+			pl.first[s] = pl.ChoosePath(&unindexed, true)
+		}
+	}
+}
+
+// useVectorIndex lets the stores search a vector index for a top-N that has been pushed into r (rule vector_index). It is the only
+// rule that may change a result: the search can miss one of the nearest rows, and return a farther one instead.
+//
+// Precondition: the first sort key is the ascending distance between a column of the scan and a value that is the same for all
+// rows. The column has an index for that distance. Only selections and broadcast joins lie between the top-N and the scan.
+//
+//	Reader(TopN[distance(e, q)](Select(Scan(t))))  =>  Reader(TopN[distance(e, q)](Select(Scan[vector index](t))))
+func (pl *Planner) useVectorIndex(r *Reader, top *Sort) {
+	ix := pl.vectorIndexFor(r.Scan.Scan, top.By, top.Child.Basics().Cols)
+	if ix == nil || top.Keys > 0 || r.Scan.Path.Index != nil || r.Order != nil {
+		return
+	}
+	for p := top.Child; p != Node(r.Scan); p = p.Inputs()[0] {
+		switch p.(type) {
+		case *Select, *Join:
+		default:
+			return
+		}
+	}
+	optimization.VectorIndex.Applied()
+	r.Scan.Vector = &VectorSearch{Index: ix, Effort: sysvar.VectorSearchEffortDefault}
+	if pl.Ctx.Vars != nil {
+		text, _ := pl.Ctx.Vars.SysVar(sysvar.VectorSearchEffort, false)
+		if effort, err := strconv.Atoi(text); err == nil {
+			r.Scan.Vector.Effort = effort
+		}
+	}
+}

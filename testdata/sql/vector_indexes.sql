@@ -1,0 +1,148 @@
+# Vector indexes, which MySQL lacks: their definition in the syntax of MariaDB and TiDB, and the queries that use them.
+
+ours
+CREATE TABLE t (id INT PRIMARY KEY, vector VECTOR(2), tag INT, e VECTOR(2) NOT NULL, KEY (tag),
+  VECTOR (vector), VECTOR INDEX (e) M=8 DISTANCE=cosine, VECTOR KEY `by dot` (e) COMMENT 'c' `DISTANCE`='DOT');
+SHOW WARNINGS;
+CREATE VECTOR INDEX IF NOT EXISTS e ON t (e) DISTANCE=euclidean;
+CREATE VECTOR INDEX tidb ON t ((VEC_L2_DISTANCE(e))) USING HNSW;
+ALTER TABLE t ADD VECTOR maria (vector) DISTANCE=cosine, ADD COLUMN first INT FIRST, RENAME INDEX tidb TO l2;
+ALTER TABLE t ALTER INDEX maria INVISIBLE;
+SHOW CREATE TABLE t;
+SELECT index_name, column_name, index_type, is_visible FROM information_schema.statistics WHERE table_schema = 'script' ORDER BY 1;
+----
+OK, 0 rows affected
+Note	1235	This version of Scree doesn't yet support 'M and USING in a vector index: it always has inverted lists'
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+t	CREATE TABLE `t` (
+  `first` int(11) DEFAULT NULL,
+  `id` int(11) NOT NULL,
+  `vector` vector(2) DEFAULT NULL,
+  `tag` int(11) DEFAULT NULL,
+  `e` vector(2) NOT NULL,
+  PRIMARY KEY (`id`),
+  KEY `tag` (`tag`),
+  VECTOR KEY `vector` (`vector`) `DISTANCE`=euclidean,
+  VECTOR KEY `e` (`e`) `DISTANCE`=cosine,
+  VECTOR KEY `by dot` (`e`) COMMENT 'c' `DISTANCE`=dot,
+  VECTOR KEY `l2` (`e`) `DISTANCE`=euclidean,
+  VECTOR KEY `maria` (`vector`) /*!80000 INVISIBLE */ `DISTANCE`=cosine
+) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin
+by dot	e	VECTOR	YES
+e	e	VECTOR	YES
+l2	e	VECTOR	YES
+maria	vector	VECTOR	NO
+PRIMARY	id	BTREE	YES
+tag	tag	BTREE	YES
+vector	vector	VECTOR	YES
+
+ours
+CREATE TABLE dumped (`e` vector(2) NOT NULL, VECTOR KEY `e` (`e`) COMMENT 'c' /*!80000 INVISIBLE */ `DISTANCE`=dot);
+CREATE TABLE copy LIKE dumped;
+SHOW CREATE TABLE copy;
+SHOW INDEX FROM copy;
+ALTER TABLE t DROP COLUMN vector, DROP COLUMN first, DROP INDEX `by dot`;
+ALTER TABLE t CHANGE e embedding VECTOR(3) NOT NULL;
+SHOW CREATE TABLE t;
+----
+OK, 0 rows affected
+OK, 0 rows affected
+copy	CREATE TABLE `copy` (
+  `e` vector(2) NOT NULL,
+  VECTOR KEY `e` (`e`) COMMENT 'c' /*!80000 INVISIBLE */ `DISTANCE`=dot
+) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin
+copy	1	e	1	e	\N	0	\N	\N		VECTOR		c	NO	\N	NO
+OK, 0 rows affected
+OK, 0 rows affected
+t	CREATE TABLE `t` (
+  `id` int(11) NOT NULL,
+  `tag` int(11) DEFAULT NULL,
+  `embedding` vector(3) NOT NULL,
+  PRIMARY KEY (`id`),
+  KEY `tag` (`tag`),
+  VECTOR KEY `e` (`embedding`) `DISTANCE`=cosine,
+  VECTOR KEY `l2` (`embedding`) `DISTANCE`=euclidean
+) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin
+
+ours
+CREATE TABLE r (a INT, VECTOR INDEX (a));
+CREATE TABLE r (a VECTOR, VECTOR INDEX (a));
+CREATE TABLE r (a VECTOR(2), b VECTOR(2), VECTOR INDEX (a, b));
+CREATE TABLE r (a VECTOR(2), VECTOR INDEX (b));
+CREATE TABLE r (a VECTOR(2), VECTOR INDEX (a) DISTANCE=manhattan);
+CREATE TABLE r (a VECTOR(2), VECTOR INDEX ((VEC_L1_DISTANCE(a))));
+CREATE TABLE r (a VECTOR(2), b VECTOR(2) AS (a), VECTOR INDEX (b));
+CREATE VECTOR INDEX tag ON t (embedding);
+CREATE INDEX l2 ON t (tag);
+ALTER TABLE t MODIFY embedding BLOB;
+SELECT VEC_DISTANCE('[1]', '[2]');
+----
+ERROR 1210
+ERROR 1210
+ERROR 1210
+ERROR 1072
+ERROR 1210
+ERROR 1210
+ERROR 1210
+ERROR 1061
+ERROR 1061
+ERROR 1210
+ERROR 1210
+
+ours
+INSERT INTO t VALUES (1, 1, '[1,0,0]'), (2, 2, '[0,3,4]'), (3, 2, '[0,0,0]');
+SELECT id, VEC_DISTANCE(embedding, '[2,0,0]') AS d FROM t ORDER BY d LIMIT 2;
+EXPLAIN SELECT id, VEC_DISTANCE(embedding, '[2,0,0]') AS d FROM t ORDER BY d LIMIT 2;
+EXPLAIN SELECT id FROM t FORCE INDEX (l2) ORDER BY VEC_L2_DISTANCE('[2,0,0]', embedding), id LIMIT 1, 2;
+----
+OK, 3 rows affected
+3	\N
+1	0
+Projection_5	2.00	root		t.id, distance(t.embedding, [2,0,0])->Column#4
+└─TopN_4	2.00	root		distance(t.embedding, [2,0,0]), offset:0, count:2
+  └─TableReader_2	2.00	root		data:TopN_3
+    └─TopN_3	2.00	cop[scree]		distance(t.embedding, [2,0,0]), offset:0, count:2
+      └─TableFullScan_1	3.00	cop[scree]	table:t, vector index:e(embedding)	approximate, effort:200, keep order:false, stats:pseudo
+Projection_6	2.00	root		t.id
+└─Limit_5	2.00	root		offset:1, count:2
+  └─TopN_4	3.00	root		vec_l2_distance([2,0,0], t.embedding), t.id, offset:0, count:3
+    └─TableReader_2	3.00	root		data:TopN_3
+      └─TopN_3	3.00	cop[scree]		vec_l2_distance([2,0,0], t.embedding), t.id, offset:0, count:3
+        └─TableFullScan_1	3.00	cop[scree]	table:t, vector index:l2(embedding)	approximate, effort:200, keep order:false, stats:pseudo
+
+# These are exact.
+ours
+EXPLAIN SELECT id FROM t IGNORE INDEX (l2) ORDER BY VEC_L2_DISTANCE(embedding, '[2,0,0]') LIMIT 2;
+EXPLAIN SELECT id FROM t ORDER BY VEC_L2_DISTANCE(embedding, '[2,0,0]') DESC LIMIT 2;
+EXPLAIN SELECT id FROM t ORDER BY VEC_L2_DISTANCE(embedding, embedding) LIMIT 2;
+EXPLAIN SELECT id FROM t ORDER BY VEC_NEGATIVE_INNER_PRODUCT(embedding, '[2,0,0]') LIMIT 2;
+EXPLAIN SELECT 1 FROM dumped ORDER BY VEC_NEGATIVE_INNER_PRODUCT(e, '[2,0]') LIMIT 2;
+----
+Projection_5	2.00	root		t.id
+└─TopN_4	2.00	root		vec_l2_distance(t.embedding, [2,0,0]), offset:0, count:2
+  └─TableReader_2	2.00	root		data:TopN_3
+    └─TopN_3	2.00	cop[scree]		vec_l2_distance(t.embedding, [2,0,0]), offset:0, count:2
+      └─TableFullScan_1	3.00	cop[scree]	table:t	keep order:false, stats:pseudo
+Projection_5	2.00	root		t.id
+└─TopN_4	2.00	root		vec_l2_distance(t.embedding, [2,0,0]):desc, offset:0, count:2
+  └─TableReader_2	2.00	root		data:TopN_3
+    └─TopN_3	2.00	cop[scree]		vec_l2_distance(t.embedding, [2,0,0]):desc, offset:0, count:2
+      └─TableFullScan_1	3.00	cop[scree]	table:t	keep order:false, stats:pseudo
+Projection_5	2.00	root		t.id
+└─TopN_4	2.00	root		vec_l2_distance(t.embedding, t.embedding), offset:0, count:2
+  └─TableReader_2	2.00	root		data:TopN_3
+    └─TopN_3	2.00	cop[scree]		vec_l2_distance(t.embedding, t.embedding), offset:0, count:2
+      └─TableFullScan_1	3.00	cop[scree]	table:t	keep order:false, stats:pseudo
+Projection_5	2.00	root		t.id
+└─TopN_4	2.00	root		vec_negative_inner_product(t.embedding, [2,0,0]), offset:0, count:2
+  └─TableReader_2	2.00	root		data:TopN_3
+    └─TopN_3	2.00	cop[scree]		vec_negative_inner_product(t.embedding, [2,0,0]), offset:0, count:2
+      └─TableFullScan_1	3.00	cop[scree]	table:t	keep order:false, stats:pseudo
+Projection_5	2.00	root		1->Column#3
+└─TopN_4	2.00	root		vec_negative_inner_product(dumped.e, [2,0]), offset:0, count:2
+  └─TableReader_2	2.00	root		data:TopN_3
+    └─TopN_3	2.00	cop[scree]		vec_negative_inner_product(dumped.e, [2,0]), offset:0, count:2
+      └─TableFullScan_1	10000.00	cop[scree]	table:dumped	keep order:false, stats:pseudo
