@@ -193,6 +193,7 @@ bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed 
 		bin/bench -analytics -set $$set -scale 10 -runs 3 -topology $$topology || exit 1; done; done
 	bin/bench -scaleout 1,3,6 -scale 1 -runs 5
 	bin/bench -mixed -scale 1 -time 30s
+	for set in 1000000x128 200000x768; do bin/bench -vector $$set -postgres "$(POSTGRES)" && bin/bench -vector $$set -topology production || exit 1; done
 	bin/bench -changing
 	bin/bench -changing -orders 30000000 -scenarios update-1,delete-10
 	bin/bench -changing -topology production -orders 1000000 -scenarios update-1,delete-10,writer -duration 30s

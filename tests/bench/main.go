@@ -2,9 +2,9 @@
 // start, idle, bulk load, the 22 queries of TPC-H; with -oltp, sysbench and TPC-C. With -analytics it compares these and other sets of queries with
 // DuckDB, with -mixed it runs TPC-H while TPC-C runs. With -changing it measures queries over rows that are being changed, with -ch
 // the CH-benCHmark, with -scaleout the work of each process of a cluster, with -bulk large transactions, with -shapes
-// how the cost of statements grows with size and history, with -soak whether it stays the same for an hour. `make bench` runs it;
-// docs/reference/performance.md keeps the figures of a named machine.
-// MariaDB (Debian: mariadb-server) and DuckDB (`make duckdb`) are left out if they are not installed.
+// how the cost of statements grows with size and history, with -soak whether it stays the same for an hour, with -vector
+// nearest-neighbour search beside pgvector. `make bench` runs it; docs/reference/performance.md keeps the figures of a named
+// machine. MariaDB (Debian: mariadb-server) and DuckDB (`make duckdb`) are left out if they are not installed.
 package main
 
 import (
@@ -38,6 +38,7 @@ type options struct {
 	shapeScale              float64
 	soak                    soakOptions
 	views                   viewOptions
+	vector                  vectorOptions
 	bulkRows                int
 	topology                topology
 	portOffset, mariadbPort int
@@ -57,9 +58,10 @@ func main() {
 	flag.BoolVar(&o.shapes, "shapes", false, "measure single operations at the sizes N and 10N")
 	flag.Float64Var(&o.shapeScale, "shape-scale", 1, "multiplies the sizes of -shapes")
 	o.soak.register(flag.CommandLine)
+	o.vector.register(flag.CommandLine)
 	o.topology = playground
 	flag.Var(&o.topology, "topology",
-		"for -analytics, -oltp, -bulk, -changing, -ch and -shapes: playground, "+
+		"for -analytics, -oltp, -bulk, -changing, -ch, -vector and -shapes: playground, "+
 			"or production (placement driver, three stores and gateway; two gateways for -shapes); for -oltp and -bulk also nodes (three)")
 	flag.IntVar(&o.portOffset, "port-offset", 0, "of the cluster of -topology production; 0: a free one")
 	flag.IntVar(&o.mariadbPort, "mariadb-port", 0, "MariaDB's port, or the first of Galera's nine; 0: free ones")
@@ -109,6 +111,8 @@ func run(ctx context.Context, o *options) error {
 		return measureChanging(ctx, o, os.Stdout, dir)
 	case o.views.sizes != "":
 		return measureViews(ctx, o, os.Stdout, dir)
+	case o.vector.set != "":
+		return measureVectors(ctx, o, os.Stdout, dir)
 	case o.shapes:
 		return measureShapes(ctx, o, os.Stdout, dir)
 	case o.soak.enabled:

@@ -1,0 +1,129 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"time"
+
+	"github.com/go-sql-driver/mysql"
+)
+
+// screeVectors is a deployment with a table that has a vector index.
+type screeVectors struct {
+	*deployedEngine
+	set    *vectorSet
+	search *sql.Stmt
+}
+
+func (s *screeVectors) efforts() []int {
+	return []int{25, 50, 75, 100, 150, 200, 300, 400, 600, 800, 1600}
+}
+
+func (s *screeVectors) metric() string {
+	if s.set.cosine {
+		return "cosine"
+	}
+	return "euclidean"
+}
+
+// load ends when every store has indexed all rows.
+func (s *screeVectors) load(ctx context.Context) (vectorCost, error) {
+	rows, w := io.Pipe()
+	defer rows.Close()
+	go func() { w.CloseWithError(s.writeRows(w)) }()
+	mysql.RegisterReaderHandler("vectors", func() io.Reader { return rows })
+	defer mysql.DeregisterReaderHandler("vectors")
+	cost, err := costOf(s, func() error {
+		_, err := s.conn.ExecContext(ctx, fmt.Sprintf("CREATE TABLE items (id INT PRIMARY KEY, tag INT NOT NULL, e VECTOR(%d) NOT NULL, "+
+			"VECTOR INDEX (e) DISTANCE=%s); LOAD DATA LOCAL INFILE 'Reader::vectors' INTO TABLE items CHARACTER SET binary",
+			s.set.dimensions(), s.metric()))
+		if err != nil {
+			return err
+		}
+		ctx, cancel := context.WithTimeout(ctx, time.Hour)
+		defer cancel()
+		for indexed := 0; err == nil && indexed < s.cluster.stores()*len(s.set.rows); {
+			time.Sleep(time.Second / 2)
+			err = s.conn.QueryRowContext(ctx,
+				"SELECT COALESCE(SUM(indexed_vectors), 0) FROM information_schema.columnar_replicas").Scan(&indexed)
+		}
+		return err
+	})
+	return cost, errors.Join(err, s.cluster.settle(ctx))
+}
+
+// writeRows writes the rows in the default format of LOAD DATA.
+func (s *screeVectors) writeRows(w io.Writer) error {
+	out := bufio.NewWriterSize(w, 1<<16)
+	var line []byte
+	for id, row := range s.set.rows {
+		line = append(strconv.AppendInt(line[:0], int64(id), 10), '\t')
+		line = append(strconv.AppendInt(line, int64(s.set.tags[id]), 10), '\t')
+		for _, b := range row {
+			if b == '\t' || b == '\n' || b == '\\' {
+				line = append(line, '\\')
+			}
+			line = append(line, b)
+		}
+		if _, err := out.Write(append(line, '\n')); err != nil {
+			return err
+		}
+	}
+	return out.Flush()
+}
+
+// searcher searches without the index if effort is 0.
+func (s *screeVectors) searcher(ctx context.Context, where string, effort int) (func(query []byte) ([]int, error), error) {
+	if s.search != nil {
+		if err := s.search.Close(); err != nil {
+			return nil, err
+		}
+	}
+	_, err := s.conn.ExecContext(ctx, fmt.Sprint("SET scree_vector_search_effort = ", max(effort, 1)))
+	if err != nil {
+		return nil, err
+	}
+	if effort == 0 {
+		where = "IGNORE INDEX (e) " + where
+	}
+	s.search, err = s.conn.PrepareContext(ctx,
+		fmt.Sprintf("SELECT id FROM items %s ORDER BY VEC_DISTANCE_%s(e, ?) LIMIT %d", where, s.metric(), neighbours))
+	return func(query []byte) (ids []int, err error) {
+		rows, err := s.search.QueryContext(ctx, query)
+		if err != nil {
+			return nil, err
+		}
+		defer rows.Close()
+		for rows.Next() {
+			var id int
+			if err := rows.Scan(&id); err != nil {
+				return nil, err
+			}
+			ids = append(ids, id)
+		}
+		return ids, rows.Err()
+	}, err
+}
+
+func (s *screeVectors) mover(ctx context.Context) (move func(id int) error, lastID int, err error) {
+	remove, err := s.db.PrepareContext(ctx, "DELETE FROM "+s.database+".items WHERE id = ?")
+	if err != nil {
+		return nil, 0, err
+	}
+	add, err := s.db.PrepareContext(ctx, "INSERT INTO "+s.database+".items VALUES (?, ?, ?)")
+	return func(id int) error {
+		row := s.set.origin(id)
+		_, err := remove.ExecContext(ctx, row)
+		if err == nil {
+			_, err = add.ExecContext(ctx, id, s.set.tags[row], s.set.rows[row])
+		}
+		return err
+	}, len(s.set.rows) - 1, err
+}
+
+func (s *screeVectors) cpu() (time.Duration, error) { return s.cluster.cpu() }
