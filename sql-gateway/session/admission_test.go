@@ -153,6 +153,7 @@ func TestRefusedStatementRunsAgain(t *testing.T) {
 
 // A statement may use all the memory of a large gateway, until a quota is set.
 func TestDefaultQuotaFollowsQueryMemory(t *testing.T) {
+	parallel(t)
 	for limit, want := range map[int64]int64{1 << 30: 2 << 30, 5 << 30: 5 << 30} {
 		cfg := serverOf(t).cfg
 		cfg.GatewayID, cfg.SlowLog.Path, cfg.Memory = fmt.Sprint(t.Name(), limit), "", executor.NewMemory(limit)

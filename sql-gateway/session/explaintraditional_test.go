@@ -57,7 +57,7 @@ func TestDescribe(t *testing.T) {
 	c := sessions(t, 1)[0]
 	do(t, c, "create temporary table own (a date)", "create table t (a bigint(4))", "create view v as select a from t")
 	require.Equal(t, []string{"a|date|YES|||"}, lines(t, c, "describe own"))
-	require.Equal(t, []string{"a|bigint(20)|YES|||"}, lines(t, c, "describe v"))
+	require.Equal(t, []string{"a|bigint(4)|YES|||"}, lines(t, c, "describe v"))
 	do(t, c, "drop table t", "flush local privileges, status, relay logs for channel 'a', user_resources")
 	refused(t, c, mysql.ErrViewInvalid, "references invalid", "describe v")
 	refused(t, c, mysql.ErrParse, "tables", "flush status, tables")

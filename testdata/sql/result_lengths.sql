@@ -278,12 +278,12 @@ OK, 0 rows affected
 
 # A BIGINT keeps its display width in a view and in a copy of its table.
 sql
-CREATE TABLE padded (n BIGINT(7) ZEROFILL);
-INSERT INTO padded VALUES (42), (12345678901234);
-CREATE VIEW padded_view AS SELECT n FROM padded;
-CREATE TABLE padded_copy SELECT n FROM padded_view;
-SELECT CONCAT(n) FROM padded_copy ORDER BY n;
-SELECT CONCAT(column_type) FROM information_schema.columns WHERE table_schema = DATABASE() AND table_name LIKE 'padded%';
+CREATE TABLE widths (n BIGINT(7) ZEROFILL);
+INSERT INTO widths VALUES (42), (12345678901234);
+CREATE VIEW widths_view AS SELECT n FROM widths;
+CREATE TABLE widths_copy SELECT n FROM widths_view;
+SELECT CONCAT(n) FROM widths_copy ORDER BY n;
+SELECT CONCAT(column_type) FROM information_schema.columns WHERE table_schema = DATABASE() AND table_name LIKE 'widths%';
 ----
 OK, 0 rows affected
 OK, 2 rows affected

@@ -2,7 +2,7 @@
 
 ours
 CREATE TABLE t (id INT PRIMARY KEY, vector VECTOR(2), tag INT, e VECTOR(2) NOT NULL, KEY (tag),
-  VECTOR (vector), VECTOR INDEX (e) M=8 DISTANCE=cosine, VECTOR KEY `by dot` (e) COMMENT 'c' `DISTANCE`='DOT');
+  VECTOR (vector), VECTOR INDEX (e) M=8 DISTANCE=cosine, VECTOR KEY `by dot` (e) COMMENT 'c' `DISTANCE`='DOT') COLLATE utf8mb4_bin;
 SHOW WARNINGS;
 CREATE VECTOR INDEX IF NOT EXISTS e ON t (e) DISTANCE=euclidean;
 CREATE VECTOR INDEX tidb ON t ((VEC_L2_DISTANCE(e))) USING HNSW;
@@ -40,7 +40,7 @@ tag	tag	BTREE	YES
 vector	vector	VECTOR	YES
 
 ours
-CREATE TABLE dumped (`e` vector(2) NOT NULL, VECTOR KEY `e` (`e`) COMMENT 'c' /*!80000 INVISIBLE */ `DISTANCE`=dot);
+CREATE TABLE dumped (`e` vector(2) NOT NULL, VECTOR KEY `e` (`e`) COMMENT 'c' /*!80000 INVISIBLE */ `DISTANCE`=dot) COLLATE utf8mb4_bin;
 CREATE TABLE copy LIKE dumped;
 SHOW CREATE TABLE copy;
 SHOW INDEX FROM copy;
