@@ -215,6 +215,10 @@ func (g *generator) firstGroups() relation {
 		r.sql += limit
 		return project([]value{exactValue("COUNT(*)")}, g.derived(r), "")
 	}
+	if len(keys) == 1 && direction == "" { // most other combinations miss a precondition of the rule
+		keys = scope{t.col("u")}
+		r = groupBy(keys, []value{exactValue("COUNT(*)")}, t.source, "")
+	}
 	var order []string
 	for i := range keys {
 		order = append(order, fmt.Sprint(i+1, direction))
