@@ -136,11 +136,11 @@ func fill(ctx context.Context, w *writer, at *Snapshot, v *materialize.View) err
 	pending, size := groups{}, 0
 	flush := func() error {
 		// A group may have parts in several batches. The commit fails if another writer has changed the rows that are read here.
-		now, err := at.Client.TS(ctx)
+		own, err := w.snapshot(ctx)
 		if err != nil {
 			return err
 		}
-		stored, err := codec.merge(ctx, at.Client.Snapshot(now), pending)
+		stored, err := codec.merge(ctx, own, pending)
 		if err != nil {
 			return err
 		}

@@ -118,3 +118,19 @@ func (w *writer) commit(ctx context.Context, change func(*kvclient.Txn, *State) 
 	}
 	return err
 }
+
+// snapshot returns a current snapshot, unless another writer has changed the view. Its rows are therefore those that w expects.
+func (w *writer) snapshot(ctx context.Context) (*kvclient.Snapshot, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	now, err := w.client.TS(ctx)
+	if err != nil {
+		return nil, err
+	}
+	at := w.client.Snapshot(now)
+	states, err := ReadStates(ctx, at, w.view)
+	if err == nil && !bytes.Equal(states[0].stored, w.state.stored) {
+		err = errSuperseded
+	}
+	return at, err
+}
