@@ -145,22 +145,20 @@ func (w *indexWriter) write(metric vectorindex.Metric, builder *vectorindex.Buil
 		return err
 	}
 	out.file.whole = make([]extent, 1)
-	if err := out.write(data); err != nil {
+	stale := index.IsStale()
+	if err := out.write(data); err != nil { // a vfs.File may overwrite data
 		return err
 	}
 	if err := out.reopen(); err != nil {
 		return err
 	}
 	s := w.s
-	if s.cache.admits(int64(len(data)), s.cache.clock.Load()) {
-		s.cache.put(&out.file.whole[0].slot, data)
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
 		return ErrBusy
 	}
-	s.setIndex(w.c, metric, &storedIndex{file: out.file, stale: index.IsStale()})
+	s.setIndex(w.c, metric, &storedIndex{file: out.file, stale: stale})
 	return nil
 }
 
