@@ -57,7 +57,8 @@ func differentRows(a, b []string) string {
 
 // sameValue compares two fields, tolerating rounding differences in numbers and spacing in JSON.
 func sameValue(a, b string) bool {
-	a, b = strings.TrimSuffix(a, " 00:00:00"), strings.TrimSuffix(b, " 00:00:00")                                // DuckDB's driver prints midnight as a date
+	// DuckDB's driver prints midnight as a date.
+	a, b = strings.TrimSuffix(a, " 00:00:00"), strings.TrimSuffix(b, " 00:00:00")
 	if a == b || strings.HasPrefix(a, "{") && strings.ReplaceAll(a, " ", "") == strings.ReplaceAll(b, " ", "") { // a JSON document
 		return true
 	}
