@@ -17,7 +17,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
 
-	"github.com/scree-db/scree/internal/net/mux"
+	"github.com/scree-db/scree/internal/net/direct"
 )
 
 const (
@@ -328,7 +328,7 @@ func abort(conn net.Conn) {
 }
 
 func (p *livePeer) track(conn net.Conn) net.Conn {
-	c := &liveConn{Conn: conn, direct: mux.Direct(conn), peer: p}
+	c := &liveConn{Conn: conn, direct: direct.Wrap(conn), peer: p}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.conns[c] = true

@@ -15,7 +15,6 @@ import (
 type rawConn struct {
 	conn             syscall.RawConn
 	reading, writing transfer
-	waits            bool // a write waits until the kernel accepts at least one byte
 }
 
 // transfer is the state of the read or the write in progress.
@@ -27,7 +26,7 @@ type transfer struct {
 }
 
 // newRawConn returns nil unless conn is an open TCP connection.
-func newRawConn(conn net.Conn, waits bool) *rawConn {
+func newRawConn(conn net.Conn) *rawConn {
 	tcp, ok := conn.(*net.TCPConn)
 	if !ok {
 		return nil
@@ -36,14 +35,14 @@ func newRawConn(conn net.Conn, waits bool) *rawConn {
 	if err != nil {
 		return nil
 	}
-	c := &rawConn{conn: sys, waits: waits}
+	c := &rawConn{conn: sys}
 	c.reading.call = func(fd uintptr) bool {
 		c.reading.try(syscall.SYS_READ, fd)
 		return c.reading.errno != syscall.EAGAIN
 	}
 	c.writing.call = func(fd uintptr) bool {
 		c.writing.try(syscall.SYS_WRITE, fd)
-		return c.writing.errno != syscall.EAGAIN || !c.waits
+		return true
 	}
 	return c
 }
@@ -71,8 +70,8 @@ func (c *rawConn) read(p []byte) (int, error) {
 	return t.n, nil
 }
 
-// write writes as much as the kernel accepts at once.
-func (c *rawConn) write(p []byte) (int, error) {
+// tryWrite writes as much as the kernel accepts without waiting.
+func (c *rawConn) tryWrite(p []byte) (int, error) {
 	t := &c.writing
 	t.buf = p
 	err := c.conn.Write(t.call)

@@ -11,7 +11,7 @@ import (
 // connection only from the system calls of package net.
 type rawConn struct{}
 
-func newRawConn(net.Conn, bool) *rawConn { return nil }
+func newRawConn(net.Conn) *rawConn { return nil }
 
-func (*rawConn) read([]byte) (int, error)  { return 0, errors.ErrUnsupported }
-func (*rawConn) write([]byte) (int, error) { return 0, errors.ErrUnsupported }
+func (*rawConn) read([]byte) (int, error)     { return 0, errors.ErrUnsupported }
+func (*rawConn) tryWrite([]byte) (int, error) { return 0, errors.ErrUnsupported }

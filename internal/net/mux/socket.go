@@ -22,7 +22,7 @@ type socket struct {
 }
 
 // detach makes writes asynchronous. No other goroutine may use the socket yet.
-func (s *socket) detach() { s.detached, s.raw = true, newRawConn(s.Conn, false) }
+func (s *socket) detach() { s.detached, s.raw = true, newRawConn(s.Conn) }
 
 // Read implements net.Conn.
 func (s *socket) Read(p []byte) (int, error) {
@@ -41,7 +41,7 @@ func (s *socket) Write(p []byte) (int, error) {
 	defer s.mu.Unlock()
 	written := 0
 	if s.err == nil && s.drained == nil && s.raw != nil {
-		written, s.err = s.raw.write(p)
+		written, s.err = s.raw.tryWrite(p)
 	}
 	if s.err != nil || written == len(p) {
 		return written, s.err

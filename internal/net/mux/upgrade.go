@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc/credentials"
+
+	"github.com/scree-db/scree/internal/net/direct"
 )
 
 // This file accepts connections on the port of an HTTP server or of a gRPC server.
@@ -96,7 +98,7 @@ func (d *dispatcher) ServerHandshake(tcp net.Conn) (net.Conn, credentials.AuthIn
 	}
 	replayed := &replayConn{conn, io.MultiReader(bytes.NewReader(first), conn)}
 	if string(first) != start {
-		sock.Conn = Direct(tcp)
+		sock.Conn = direct.Wrap(tcp)
 		return replayed, info, nil
 	}
 	r, err := http.ReadRequest(bufio.NewReader(io.LimitReader(replayed, bufferBytes)))

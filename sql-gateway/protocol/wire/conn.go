@@ -16,6 +16,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/internal/net/direct"
 )
 
 // Backend is the server behind connections.
@@ -114,7 +115,7 @@ type Conn struct {
 
 // NewConn makes the server side of a connection. id must be unique among the server's connections.
 func NewConn(id uint64, nc net.Conn, b Backend, log *slog.Logger) *Conn {
-	s := newSocket(direct(nc))
+	s := newSocket(direct.Wrap(nc))
 	return &Conn{
 		id: id, net: s, io: newPackets(s, handshakeLimit), backend: b, log: log,
 		version: b.Version(), stmts: make(map[uint32]*statement),

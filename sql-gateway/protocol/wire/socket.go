@@ -137,7 +137,7 @@ func (s *socket) leave(when int32) {
 }
 
 // waiter is a connection that knows whether its last read had to wait.
-type waiter interface{ waited() bool }
+type waiter interface{ Waited() bool }
 
 // receive reads from the network. What leave does to the deadline ends no read but for a new command.
 func (s *socket) receive(p []byte, idle bool, now time.Time) (int, error) {
@@ -149,7 +149,7 @@ func (s *socket) receive(p []byte, idle bool, now time.Time) (int, error) {
 			return 0, errDismissed
 		}
 		n, err := s.Conn.Read(p)
-		if w, ok := s.Conn.(waiter); ok && w.waited() {
+		if w, ok := s.Conn.(waiter); ok && w.Waited() {
 			s.turn = timeSlice{}
 		}
 		if n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) || !s.woken.Swap(false) {

@@ -1,4 +1,4 @@
-package wire
+package direct
 
 import (
 	"bytes"
@@ -21,7 +21,7 @@ func TestDirect(t *testing.T) {
 	defer client.Close()
 	accepted, err := l.Accept()
 	require.NoError(t, err)
-	server := direct(accepted)
+	server := Wrap(accepted)
 	defer server.Close()
 
 	sent := bytes.Repeat([]byte("0123456789abcdef"), 1<<20)

@@ -1,11 +1,12 @@
 //go:build linux && !race
 
-package wire
+package direct
 
 import (
 	"io"
 	"net"
 	"os"
+	"sync"
 	"syscall"
 	"unsafe"
 )
@@ -13,8 +14,6 @@ import (
 // directConn reads and writes a TCP connection with raw system calls, which bypass the Go scheduler. The calls never block, but a
 // write lasts until the kernel has passed the bytes on, and over loopback that includes delivery to the client. After 20 µs the
 // scheduler would treat an ordinary system call as blocked and wake another thread to take over, which costs more than the call.
-//
-// One Read and one Write may run concurrently, but not two of the same kind.
 type directConn struct {
 	net.Conn
 	reading, writing transfer
@@ -22,6 +21,7 @@ type directConn struct {
 
 // transfer is the state of the read or the write in progress.
 type transfer struct {
+	mu      sync.Mutex                        // held during a Read or Write
 	wait    func(func(fd uintptr) bool) error // waits for readiness until call returns true
 	call    func(fd uintptr) bool
 	buf     []byte // the bytes still to transfer
@@ -30,8 +30,8 @@ type transfer struct {
 	err     error
 }
 
-// direct wraps a TCP connection in a directConn. It returns other connections unchanged.
-func direct(nc net.Conn) net.Conn {
+// Wrap wraps a TCP connection in a directConn. It returns other connections unchanged.
+func Wrap(nc net.Conn) net.Conn {
 	tcp, ok := nc.(*net.TCPConn)
 	if !ok {
 		return nc
@@ -79,6 +79,8 @@ func (c *directConn) Read(p []byte) (int, error) {
 		return 0, nil
 	}
 	t := &c.reading
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	t.buf, t.n, t.err, t.blocked = p, 0, nil, false
 	err := t.wait(t.call)
 	t.buf = nil
@@ -91,8 +93,8 @@ func (c *directConn) Read(p []byte) (int, error) {
 	return t.n, t.err
 }
 
-// waited implements waiter.
-func (c *directConn) waited() bool { return c.reading.blocked }
+// Waited reports whether the last Read had to wait. Only the goroutine that has called it may ask.
+func (c *directConn) Waited() bool { return c.reading.blocked }
 
 // Write implements net.Conn.
 func (c *directConn) Write(p []byte) (int, error) {
@@ -100,6 +102,8 @@ func (c *directConn) Write(p []byte) (int, error) {
 		return 0, nil
 	}
 	t := &c.writing
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	t.buf, t.n, t.err = p, 0, nil
 	err := t.wait(t.call)
 	written := len(p) - len(t.buf)

@@ -1,4 +1,4 @@
-package mux
+package direct
 
 import (
 	"io"
@@ -13,7 +13,7 @@ import (
 )
 
 // A write that exceeds the kernel's buffers waits for the reader, and deadlines and Close end the waiting.
-func TestDirect(t *testing.T) {
+func TestWriteWaits(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer listener.Close()
@@ -21,7 +21,7 @@ func TestDirect(t *testing.T) {
 	require.NoError(t, err)
 	accepted, err := listener.Accept()
 	require.NoError(t, err)
-	from, to := Direct(dialed), Direct(accepted)
+	from, to := Wrap(dialed), Wrap(accepted)
 	defer to.Close()
 
 	sent := make([]byte, 32<<20)
