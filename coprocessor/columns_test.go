@@ -83,6 +83,8 @@ type appliedWrite []storage.Modify
 func (appliedWrite) Region() *metapb.Region { return storagetest.Region() }
 func (appliedWrite) Ingested() bool         { return false }
 
+func (appliedWrite) Bounds() (lower, upper []byte) { return nil, nil }
+
 func (w appliedWrite) Each(visit func(storage.Modify)) error {
 	for _, m := range w {
 		visit(m)

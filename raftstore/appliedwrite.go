@@ -18,6 +18,16 @@ type appliedWrite struct {
 func (w *appliedWrite) Region() *metapb.Region { return w.region }
 func (w *appliedWrite) Ingested() bool         { return len(w.tables) > 0 }
 
+func (w *appliedWrite) Bounds() (lower, upper []byte) {
+	if len(w.tables) > 0 && len(w.body) == 0 {
+		// Each reports the error of an unreadable table.
+		if lower, upper, err := w.ingester.data.TableBounds(w.tables); err == nil {
+			return lower, upper
+		}
+	}
+	return w.region.GetStartKey(), w.region.GetEndKey()
+}
+
 func (w *appliedWrite) Each(visit func(storage.Modify)) error {
 	if err := w.ingester.eachPut(w.tables, func(m storage.Modify) error { visit(m); return nil }); err != nil {
 		return err

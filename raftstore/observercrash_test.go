@@ -47,6 +47,29 @@ func TestIngestionIsReportedAgainAfterCrash(t *testing.T) {
 	require.False(t, isReported(flushAndCrash()))
 }
 
+// The bounds of an ingestion span the keys of all column families, and those of a write are its region's.
+func TestAppliedWriteBounds(t *testing.T) {
+	w := newWitness()
+	m := boot(t, vfs.NewCrashableMem(), raftstore.Config{StoreID: 1}, raftstore.Deps{Observer: w})
+	defer m.stop()
+	require.NoError(t, m.store.Bootstrap(firstRegion()))
+	require.NoError(t, m.store.Start())
+	awaitLeader(t, m.store, 1)
+	var lower, upper []byte
+	w.onApplied = func(write storage.AppliedWrite) { lower, upper = write.Bounds() }
+	writer := m.store.NewTableWriter()
+	require.NoError(t, writer.Put(storage.CFWrite, []byte("d"), []byte("1")))
+	require.NoError(t, writer.Put(storage.CFWrite, []byte("x"), []byte("1")))
+	require.NoError(t, writer.Put(storage.CFDefault, []byte("b"), []byte("1")))
+	tables, err := writer.Finish()
+	require.NoError(t, err)
+	at := storage.Region{ID: 1}
+	require.NoError(t, m.store.Ingest(t.Context(), at, tables, storage.WriteOptions{}))
+	require.Equal(t, []string{"b", "x\x00"}, []string{string(lower), string(upper)})
+	require.NoError(t, m.store.Write(t.Context(), at, []storage.Modify{put("a", "1")}, storage.WriteOptions{}))
+	require.Empty(t, append(lower, upper...))
+}
+
 // After SyncCommitted and a crash, a replica applies its entries again without a leader, so no leader can replace them.
 func TestSyncCommittedSurvivesCrash(t *testing.T) {
 	c := replicated(t, raftstore.Config{})

@@ -87,6 +87,8 @@ type AppliedWrite interface {
 	Region() *metapb.Region
 	// Ingested reports whether the write includes SSTables.
 	Ingested() bool
+	// Bounds returns a range of encoded keys that has all changes; an empty upper bound is open. It is much cheaper than Each.
+	Bounds() (lower, upper []byte)
 	// Each visits the changes in order. Their slices are valid only during the call.
 	Each(visit func(Modify)) error
 }

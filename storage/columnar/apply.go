@@ -13,21 +13,21 @@ import (
 // Applied logs the changes of a write for the segments and builds that it concerns. Call it after the write is visible in the row
 // store and before it is acknowledged, in the order of the region's log.
 func (s *Store) Applied(w storage.AppliedWrite) {
-	region := w.Region()
+	lower, upper := w.Bounds()
 	if w.Ingested() {
 		defer s.Save()
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.ingested = s.ingested || w.Ingested()
-	o := writeObserver{s: s, segments: s.between(region.GetStartKey(), region.GetEndKey()), ingested: w.Ingested()}
+	o := writeObserver{s: s, segments: s.between(lower, upper), ingested: w.Ingested()}
 	for b := range s.builds {
-		if b.overlaps(region.GetStartKey(), region.GetEndKey()) && !b.doomed.Load() {
+		if b.overlaps(lower, upper) && !b.doomed.Load() {
 			o.builds = append(o.builds, b)
 		}
 	}
 	for _, g := range s.retired {
-		if o.ingested && g.overlaps(region.GetStartKey(), region.GetEndKey()) {
+		if o.ingested && g.overlaps(lower, upper) {
 			o.retired = append(o.retired, g)
 		}
 	}
@@ -40,8 +40,8 @@ func (s *Store) Applied(w storage.AppliedWrite) {
 	}
 	observer := o // escapes, which the common case above avoids
 	if err := w.Each(observer.observe); err != nil {
-		s.log.Error("cannot read an applied write; dropped the region's columnar segments", "region", region.GetId(), "err", err)
-		observer.invalid = append(observer.invalid, [2][]byte{region.GetStartKey(), region.GetEndKey()})
+		s.log.Error("cannot read an applied write; dropped its columnar segments", "region", w.Region().GetId(), "err", err)
+		observer.invalid = append(observer.invalid, [2][]byte{lower, upper})
 	}
 	for _, r := range observer.invalid {
 		s.eraseRange(r[0], r[1])

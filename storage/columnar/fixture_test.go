@@ -93,6 +93,8 @@ type testWrite struct {
 func (*testWrite) Region() *metapb.Region { return storagetest.Region() }
 func (w *testWrite) Ingested() bool       { return w.ingested }
 
+func (*testWrite) Bounds() (lower, upper []byte) { return nil, nil }
+
 func (w *testWrite) Each(visit func(storage.Modify)) error {
 	for _, m := range w.mods {
 		visit(m)

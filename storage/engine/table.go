@@ -186,6 +186,24 @@ func (e *Engine) EachPair(t Table, fn func(cf storage.CF, key, value []byte) err
 	})
 }
 
+// TableBounds returns the smallest range that has all keys of the tables, in whichever column family.
+func (e *Engine) TableBounds(tables []Table) (lower, upper []byte, err error) {
+	for _, t := range tables {
+		s, err := e.spanOf(t)
+		if err != nil {
+			return nil, nil, err
+		}
+		if len(s.lower) == 0 {
+			continue
+		}
+		if first := s.lower[1:]; upper == nil || bytes.Compare(first, lower) < 0 {
+			lower = first
+		}
+		upper = storage.MaxKey(upper, append(s.upper[1:], 0))
+	}
+	return lower, upper, nil
+}
+
 // spanOf returns the span from the first to the last key of a table.
 func (e *Engine) spanOf(t Table) (s span, err error) {
 	err = e.readTable(t, func(it sstable.Iterator) error {
