@@ -11,18 +11,45 @@ import (
 // Eviction removes the least recently used of a few entries. Repeated scans of a table that is larger than the cache would lose
 // each extent just before they need it. A full cache therefore admits an extent only in place of one that is used much less often.
 // A part of the table then stays, and the scans read the rest without allocating memory.
+//
+// Compressed text has only a small part of the budget. It is the bulk of most tables, the page cache holds it at a third of the size,
+// and expanding it adds about a tenth to the cost of its operators, where numbers would be several times slower.
 type cache struct {
-	max          int64
+	max, textMax int64
 	hits, misses atomic.Uint64
 	deltas       atomic.Int64 // memory of deltas, which counts against max
 	borrowed     atomic.Int64 // memory of index builds, which does too
 	clock        atomic.Int64 // counts the calls of admits
 
-	mu      sync.Mutex
-	others  func() int64 // bytes that others use, to whom the cache gives way; nil: nobody
-	entries []*cached    // in no order
-	hand    int          // where the next sample of entries starts
+	mu     sync.Mutex
+	others func() int64 // bytes that others use, to whom the cache gives way; nil: nobody
+	pools  [extentClasses]pool
+}
+
+// extentClass says which pool caches an extent.
+type extentClass uint8
+
+const (
+	classGeneral extentClass = iota
+	classText
+	extentClasses
+)
+
+// Text may take 1/textShare of the budget, or textBytesMin if that is more.
+const (
+	textShare    = 32
+	textBytesMin = 256 << 20
+)
+
+// pool holds the entries of one class.
+type pool struct {
+	entries []*cached // in no order
+	hand    int       // where the next sample of entries starts
 	bytes   int64
+}
+
+func newCache(budget int64) *cache {
+	return &cache{max: budget, textMax: max(budget/textShare, textBytesMin)}
 }
 
 // sampledEntries is the number of entries among which a victim is chosen.
@@ -35,7 +62,8 @@ type cached struct {
 	data []byte
 	used atomic.Int64 // cache.clock at the last hit
 	slot *slot
-	at   int // in entries
+	pool *pool
+	at   int // in pool.entries
 }
 
 func (e *cached) size() int64 { return int64(len(e.data)) }
@@ -55,8 +83,9 @@ func (c *cache) get(s *slot) []byte {
 }
 
 // put stores an admitted extent in its slot, unless the slot is taken or the budget has become too small.
-func (c *cache) put(s *slot, data []byte) {
-	e := &cached{data: data, slot: s}
+func (c *cache) put(x *extent, data []byte) {
+	s, p := &x.slot, &c.pools[x.class]
+	e := &cached{data: data, slot: s, pool: p}
 	e.used.Store(c.clock.Load())
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -64,12 +93,23 @@ func (c *cache) put(s *slot, data []byte) {
 	if s.Load() != nil || e.size() > limit {
 		return
 	}
+	for c.isFull(x.class, e.size()) {
+		evict(p.victim())
+	}
 	c.shrink(limit - e.size())
-	e.at = len(c.entries)
-	c.entries = append(c.entries, e)
-	c.bytes += e.size()
+	e.at = len(p.entries)
+	p.entries = append(p.entries, e)
+	p.bytes += e.size()
 	s.Store(e)
 }
+
+// isFull reports whether an extent would have to replace one of its own class, even if the cache has room.
+func (c *cache) isFull(class extentClass, size int64) bool {
+	p := &c.pools[class]
+	return class == classText && len(p.entries) > 0 && p.bytes+size > c.textMax
+}
+
+func (c *cache) bytes() int64 { return c.pools[classGeneral].bytes + c.pools[classText].bytes }
 
 // cacheLeast is the part of its budget that the cache keeps whatever others use.
 const cacheLeast = 8
@@ -85,8 +125,8 @@ func (c *cache) limit() int64 {
 
 // shrink evicts entries until there are no more than so many bytes.
 func (c *cache) shrink(limit int64) {
-	for c.bytes > limit && len(c.entries) > 0 {
-		c.remove(c.victim())
+	for c.bytes() > max(limit, 0) {
+		evict(c.victim())
 	}
 }
 
@@ -109,48 +149,72 @@ func (c *cache) borrow(bytes int64) (release func(), ok bool) {
 }
 
 // hasRoom reports whether an extent fits without evicting another.
-func (c *cache) hasRoom(size int64) bool {
+func (c *cache) hasRoom(class extentClass, size int64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.bytes+size <= c.limit()
+	return c.bytes()+size <= c.limit() && !c.isFull(class, size)
 }
 
 // admits reports whether an extent of the given size should be read for put. previous is the clock at its previous read.
-func (c *cache) admits(size, previous int64) bool {
+func (c *cache) admits(class extentClass, size, previous int64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.clock.Add(1)
-	if limit := c.limit(); size > limit || c.bytes+size <= limit {
-		return size <= limit
+	var victim *cached
+	switch limit := c.limit(); {
+	case size > limit:
+		return false
+	case c.isFull(class, size):
+		victim = c.pools[class].victim()
+	case c.bytes()+size > limit:
+		victim = c.victim()
+	default:
+		return true
 	}
 	// The factor allows for parallel scans, which read their extents in another order each time.
-	victim := c.victim()
 	if now-victim.used.Load() < 2*(now-previous) {
 		return false
 	}
-	c.hand = victim.at
+	victim.pool.hand = victim.at
 	return true
 }
 
-// victim returns the least recently used entry of the next sample. The cache is not empty.
+// victim returns the least recently used entry of the next samples. The cache is not empty.
 func (c *cache) victim() (oldest *cached) {
-	for range sampledEntries {
-		c.hand %= len(c.entries)
-		if e := c.entries[c.hand]; oldest == nil || e.used.Load() < oldest.used.Load() {
-			oldest = e
+	for i := range c.pools {
+		if p := &c.pools[i]; len(p.entries) > 0 {
+			oldest = older(oldest, p.victim())
 		}
-		c.hand++
 	}
 	return oldest
 }
 
-func (c *cache) remove(e *cached) {
+// victim returns the least recently used entry of the next sample. The pool is not empty.
+func (p *pool) victim() (oldest *cached) {
+	for range sampledEntries {
+		p.hand %= len(p.entries)
+		oldest = older(oldest, p.entries[p.hand])
+		p.hand++
+	}
+	return oldest
+}
+
+// older returns the less recently used entry. a may be nil.
+func older(a, b *cached) *cached {
+	if a == nil || b.used.Load() < a.used.Load() {
+		return b
+	}
+	return a
+}
+
+func evict(e *cached) {
 	e.slot.Store(nil)
-	last := c.entries[len(c.entries)-1]
-	c.entries[e.at], last.at = last, e.at
-	c.entries[len(c.entries)-1] = nil
-	c.entries = c.entries[:len(c.entries)-1]
-	c.bytes -= e.size()
+	p := e.pool
+	last := p.entries[len(p.entries)-1]
+	p.entries[e.at], last.at = last, e.at
+	p.entries[len(p.entries)-1] = nil
+	p.entries = p.entries[:len(p.entries)-1]
+	p.bytes -= e.size()
 }
 
 // drop removes extents that nobody will read again.
@@ -159,7 +223,7 @@ func (c *cache) drop(extents []extent) {
 	defer c.mu.Unlock()
 	for i := range extents {
 		if e := extents[i].slot.Load(); e != nil {
-			c.remove(e)
+			evict(e)
 		}
 	}
 }
@@ -167,5 +231,5 @@ func (c *cache) drop(extents []extent) {
 func (c *cache) size() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.bytes
+	return c.bytes()
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/compress"
 )
 
@@ -15,6 +16,7 @@ type extent struct {
 	offset, length int64 // in the file
 	size           int64 // of the expanded blocks
 	first, blocks  int32
+	class          extentClass
 	slot           slot
 	misses         atomic.Int32 // blocks read from the file since the extent was last offered to the cache
 	missed         atomic.Int64 // cache.clock at the first of these reads
@@ -24,6 +26,8 @@ const (
 	// extentBytes is the size at which an extent ends, unless the cache is too small for minExtents of them.
 	extentBytes = writeBytes
 	minExtents  = 64
+	// textRowBytes is the size of a value above which a string column counts as text. Dictionary codes are smaller.
+	textRowBytes = 8
 )
 
 // divide groups the blocks of the file's columns into extents for a cache of the given size.
@@ -41,6 +45,9 @@ func (f *segmentFile) divide(cacheMax int64) {
 			last.length += int64(b.length)
 			last.size += int64(b.size)
 			last.blocks++
+			if c.kind == column.Bytes && b.length < b.size && b.size > textRowBytes*column.BatchSize {
+				last.class = classText
+			}
 		}
 	}
 }
@@ -119,7 +126,7 @@ var extentBuffers = sync.Pool{New: func() any { return new([]byte) }}
 // offer reads, expands and caches an extent, and returns its data. It returns nil if cache.admits refuses it.
 func (c *storedColumn) offer(cache *cache, e *extent, previous int64) ([]byte, error) {
 	defer e.misses.Store(0)
-	if !cache.admits(e.size, previous) {
+	if !cache.admits(e.class, e.size, previous) {
 		return nil, nil
 	}
 	buf := extentBuffers.Get().(*[]byte)
@@ -135,7 +142,7 @@ func (c *storedColumn) offer(cache *cache, e *extent, previous int64) ([]byte, e
 			return nil, c.explain(err, at)
 		}
 	}
-	cache.put(&e.slot, data)
+	cache.put(e, data)
 	return data, nil
 }
 

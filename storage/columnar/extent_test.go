@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/codec/column"
 )
 
 // readBlocks reads the column "value" of all blocks once, and returns the cache's hits and size, and the first error.
@@ -71,11 +73,11 @@ func TestCacheIsStableUnderLargeScans(t *testing.T) {
 	const blocks = 200
 	f := newTable(t, 5*blocks, Options{BlockRows: 5, SegmentBlocks: blocks, CacheMax: 10_000, DeltaMax: 1 << 20})
 	f.loadAll("value", "key")
-	entries := func(scans int, column ColumnKey) []*cached {
+	entries := func(scans int, key ColumnKey) []*cached {
 		for range scans {
-			f.shape(column)
+			f.shape(key)
 		}
-		return slices.Clone(f.s.cache.entries)
+		return slices.Clone(f.s.cache.pools[classGeneral].entries)
 	}
 	first := entries(3, "value")
 	require.True(t, slices.Equal(first, entries(5, "value")), "the cache has replaced entries")
@@ -87,4 +89,45 @@ func TestCacheIsStableUnderLargeScans(t *testing.T) {
 	entries(6, "key")
 	require.True(t, f.s.segments[0].columns["key"].isCached())
 	require.False(t, f.s.segments[0].columns["value"].isCached())
+}
+
+// Text replaces only text once it has its share, although the cache has room.
+func TestCacheLimitsText(t *testing.T) {
+	c := &cache{max: 1000, textMax: 300}
+	extents := make([]extent, 12)
+	offer := func(e *extent) {
+		if c.admits(e.class, 100, c.clock.Load()) {
+			c.put(e, make([]byte, 100))
+		}
+	}
+	for i := range extents {
+		if i >= 4 {
+			extents[i].class = classText
+		}
+		offer(&extents[i])
+	}
+	require.EqualValues(t, 400, c.pools[classGeneral].bytes)
+	require.EqualValues(t, 300, c.pools[classText].bytes)
+	require.NotNil(t, extents[11].slot.Load(), "unused text is replaced")
+	require.True(t, c.hasRoom(classGeneral, 100))
+	require.False(t, c.hasRoom(classText, 100))
+	c.max = 0
+	c.relieve()
+	require.Zero(t, c.size())
+}
+
+func TestOnlyCompressedTextIsLimited(t *testing.T) {
+	for want, columns := range map[extentClass][]*storedColumn{
+		classText: {{kind: column.Bytes, blocks: []blockPlace{{length: 50_000, size: 200_000}}}},
+		classGeneral: {
+			{kind: column.Bytes, blocks: []blockPlace{{length: 200_000, size: 200_000}}}, // vectors
+			{kind: column.Bytes, blocks: []blockPlace{{length: 1000, size: 4200}}},       // dictionary codes
+			{kind: column.Decimal128, blocks: []blockPlace{{length: 10_000, size: 65_600}}},
+		},
+	} {
+		(&segmentFile{columns: columns}).divide(1 << 30)
+		for _, c := range columns {
+			require.Equal(t, want, c.extents[0].class, "%v %v", c.kind, c.blocks)
+		}
+	}
 }

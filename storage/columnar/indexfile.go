@@ -151,7 +151,7 @@ func (s *Store) readIndex(x *storedIndex, reserve func(bytes int64) bool) ([]byt
 	if entry := e.slot.Load(); entry != nil {
 		return entry.data, nil
 	}
-	admitted := s.cache.admits(f.bytes, e.missed.Swap(s.cache.clock.Load()))
+	admitted := s.cache.admits(e.class, f.bytes, e.missed.Swap(s.cache.clock.Load()))
 	if !admitted && !reserve(f.bytes) {
 		return nil, nil
 	}
@@ -163,7 +163,7 @@ func (s *Store) readIndex(x *storedIndex, reserve func(bytes int64) bool) ([]byt
 		return nil, errors.New("checksum does not match")
 	}
 	if admitted {
-		s.cache.put(&e.slot, data)
+		s.cache.put(e, data)
 	}
 	return data, nil
 }

@@ -63,7 +63,7 @@ func TestKeySearch(t *testing.T) {
 
 // cachedSegment returns a detached segment of one block, which exists only in the cache. Its columns are named by their kinds.
 func cachedSegment(block *encodedBlock, kinds []column.Kind) (*segment, *cache) {
-	c, file := &cache{max: math.MaxInt32}, &segmentFile{}
+	c, file := newCache(math.MaxInt32), &segmentFile{}
 	for i, raw := range block.columns {
 		stored := &storedColumn{file: file, blocks: block.places[i : i+1], extents: make([]extent, 1)}
 		if i > 0 {
@@ -73,7 +73,7 @@ func cachedSegment(block *encodedBlock, kinds []column.Kind) (*segment, *cache) 
 		if err := verifyAndExpand(data, raw); err != nil {
 			panic(err)
 		}
-		c.put(&stored.extents[0].slot, data)
+		c.put(&stored.extents[0], data)
 		file.columns = append(file.columns, stored)
 	}
 	g := &segment{keyRange: newKeyRange(tableStart, tableEnd), base: base{blocks: new(blockIndex)}}

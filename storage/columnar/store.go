@@ -95,7 +95,7 @@ func Open(o Options) (*Store, error) {
 	o.DeltaMax = cmp.Or(o.DeltaMax, o.CacheMax/4)
 	o.BlockRows, o.SegmentBlocks = cmp.Or(o.BlockRows, column.BatchSize), cmp.Or(o.SegmentBlocks, segmentBlocksDefault)
 	s := &Store{
-		opts: o, log: o.Logger, cache: &cache{max: o.CacheMax}, changed: make(chan struct{}, 1),
+		opts: o, log: o.Logger, cache: newCache(o.CacheMax), changed: make(chan struct{}, 1),
 		builds: map[*Build]struct{}{}, erasing: map[*erasure]struct{}{},
 	}
 	err := o.FS.MkdirAll(o.Dir, 0o755)
