@@ -152,12 +152,13 @@ func appendPacked[T int32 | int64 | uint64](dst []byte, values []T, base uint64,
 
 // encodeStrings makes a dictionary where that halves the block, or has a few entries, else packs lengths.
 func (e *encoder) encodeStrings(h *header, z *zone, a *array.Binary, valid []byte) {
-	z.boundStrings(a, valid)
 	offsets, data := a.ValueOffsets(), a.ValueBytes()
 	h.data = len(data)
 	if e.encodeDictionary(h, a, len(data)) {
+		z.boundStrings(a, e.firstOfEachCode(valid))
 		return
 	}
+	z.boundStrings(a, valid)
 	h.encoding = encodingStrings
 	var lengths [column.BatchSize]int32
 	low, high := int32(math.MaxInt32), int32(0)
@@ -171,6 +172,19 @@ func (e *encoder) encodeStrings(h *header, z *zone, a *array.Binary, valid []byt
 	e.block = appendPacked(e.block, lengths[:h.rows], h.base, 0, h.width)
 	e.pad()
 	e.appendSection(data)
+}
+
+// firstOfEachCode returns a bitmap of the first valid row of each dictionary entry.
+func (e *encoder) firstOfEachCode(valid []byte) []byte {
+	var seen [math.MaxUint8 + 1]bool
+	first := make([]byte, bitmapBytes(len(e.codes)))
+	for row, code := range e.codes {
+		if !seen[code] && column.IsValid(valid, row) {
+			seen[code] = true
+			bitutil.SetBit(first, row)
+		}
+	}
+	return first
 }
 
 // codesShare is what part of a byte for each row a dictionary may cost beside the rows' codes, even if the strings would take less: the codes need no
