@@ -189,7 +189,7 @@ func (e *Endpoint) run(ctx context.Context, req *coprocessor.Request, given []*e
 		case dag.RequestAnalyze:
 			return e.analyze(ctx, req)
 		case dag.RequestColumns:
-			return e.announce(req)
+			return e.announce(ctx, req)
 		case dag.RequestChanges:
 			return e.changes(ctx, req)
 		default:

@@ -18,12 +18,12 @@ import (
 func (e *Endpoint) Replicas() *replicas.Manager { return e.replicas }
 
 // announce serves a dag.RequestColumns.
-func (e *Endpoint) announce(req *coprocessor.Request) (*coprocessor.Response, error) {
+func (e *Endpoint) announce(ctx context.Context, req *coprocessor.Request) (*coprocessor.Response, error) {
 	plan, err := DecodeDAG(req.Data)
 	if err != nil {
 		return nil, err
 	}
-	return new(coprocessor.Response), e.replicas.Announce(plan, req.Ranges)
+	return new(coprocessor.Response), e.replicas.Announce(ctx, plan, req.Ranges)
 }
 
 // openRange implements replicas.Host.Open.

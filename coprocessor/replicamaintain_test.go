@@ -128,6 +128,21 @@ func TestAnnouncementBuildsColumns(t *testing.T) {
 	})
 }
 
+// A load has the ranges built that it has completed, and nothing else.
+func TestColumnsNowBuildsOnlyItsRange(t *testing.T) {
+	withTimedTable(t, 3000, 0, func(t *testing.T, c *columnTable) {
+		plan := scan(false)
+		plan.Flags = dag.ColumnsNow
+		req := c.request(plan)
+		req.Tp, req.Ranges[0].End = dag.RequestColumns, key(500)
+		require.Empty(t, c.cop.Handle(t.Context(), req).OtherError)
+		require.EqualValues(t, 1, c.cop.Columns().Built)
+		require.Equal(t, 1, c.pass(time.Minute).Segments)
+		c.announce(scan(false))
+		c.requireFromColumns(scan(false))
+	})
+}
+
 // A large write applies the logged changes only on a store that serves scans.
 func TestAfterLargeWriteAppliesChanges(t *testing.T) {
 	withTimedTable(t, 1000, 0, func(t *testing.T, c *columnTable) {

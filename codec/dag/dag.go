@@ -51,13 +51,15 @@ const (
 	EncodingChunk  = "chunk"
 )
 
-// The flags of the plan in a RequestColumns, with which a leader passes announcements on to its followers.
+// The flags of the plan in a RequestColumns. With the first three, a leader passes announcements on to its followers.
 const (
 	ColumnsFromLeader = 1
 	// ColumnsInUse means that the scan has the columns that the leader keeps, rather than all of the table's.
 	ColumnsInUse = 2
 	// ColumnsScanned means that queries have scanned the columns recently.
 	ColumnsScanned = 4
+	// ColumnsNow asks for the segments of the request's ranges alone, and the response waits for them.
+	ColumnsNow = 8
 )
 
 // TableColumnarReplicas names the list of a store's columnar replicas in a kvrpcpb.TiFlashSystemTableRequest. The response is a

@@ -98,10 +98,8 @@ func (a *announcer) step(ctx context.Context, now time.Time) {
 			a.tables[id].active = now
 		}
 	}
-	if disabled := a.globals.Values().At(sysvar.ScreeDisabledOptimizations).Text; disabled != "" {
-		if optimization.ParseKnown(disabled).Has(optimization.ColumnarReplica) {
-			return
-		}
+	if !usesColumns(a.globals) {
+		return
 	}
 	for id, g := range a.tables {
 		if !g.isDue(now) {
@@ -119,6 +117,12 @@ func (a *announcer) step(ctx context.Context, now time.Time) {
 			a.log.Warn("cannot announce a table to the stores; retrying", "db", t.DB, "table", t.Name, "err", err)
 		}
 	}
+}
+
+// usesColumns reports whether columnar replicas are enabled for new sessions.
+func usesColumns(globals *sysvar.Globals) bool {
+	disabled := globals.Values().At(sysvar.ScreeDisabledOptimizations).Text
+	return disabled == "" || !optimization.ParseKnown(disabled).Has(optimization.ColumnarReplica)
 }
 
 // followSchema forgets dropped tables, and makes large tables due that are new or have other columns or partitions.

@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -217,6 +218,34 @@ func TestAnnouncementsMatchQueriesAndFollowDDL(t *testing.T) {
 	require.NotEqual(t, id, f.table("later").ID, "the table is rewritten")
 	f.await("later", 1)
 	require.NoError(t, distsql.Announce(t.Context(), f.gateway.client, f.table("t").StoredScans()), "old stores are no error")
+}
+
+// The columnar replica of a staged load is built while the client is still sending.
+func TestLoadBuildsColumnsOfCompletedRanges(t *testing.T) {
+	parallel(t)
+	const segmentRows = 256 << 10
+	f := startAnnounceFixture(t)
+	f.exec("create table t (id int primary key, note varchar(40))")
+	w, end, failed := startLoad(t, f.conn, "t")
+	built := func() (scans []recordedScan) {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		return slices.DeleteFunc(slices.Clone(f.scans), func(s recordedScan) bool { return s.tp != dag.RequestColumns })
+	}
+	rows := 0
+	for ; len(built()) == 0; rows++ {
+		require.Less(t, rows, 40*segmentRows)
+		_, err := fmt.Fprintf(w, "%d\t%040d\n", rows, rows)
+		require.NoError(t, err)
+	}
+	require.NoError(t, errors.Join(w.Flush(), end.Close(), <-failed))
+	id, first := f.table("t").ID, built()[0]
+	require.Equal(t, id, first.TableId)
+	require.Equal(t, []byte(tablekey.RecordRange(id).Start), first.ranges[0].Start)
+	require.LessOrEqual(t, string(first.ranges[0].End), string(tablekey.AppendRecordKey(nil, id, tablekey.IntHandle(segmentRows))))
+	var count, sum int
+	require.NoError(t, f.conn.QueryRowContext(t.Context(), "select count(*), sum(note) + 0 = sum(id) from t").Scan(&count, &sum))
+	require.Equal(t, []int{rows, 1}, []int{count, sum})
 }
 
 func TestAnnouncementSchedule(t *testing.T) {

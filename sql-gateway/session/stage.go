@@ -5,9 +5,11 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/load"
+	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // stage implements load.Stage. It is the staging area in which LOAD DATA collects the rows for an empty table before it publishes
@@ -20,7 +22,22 @@ type stage struct {
 
 // staging returns the options that let LOAD DATA fill an empty table through a stage.
 func (e *execution) staging() *load.Staging {
-	return &load.Staging{Client: e.s.srv.client, Space: dml.SortSpace{Memory: e.env.Memory, Spill: e.env.Spill}, Begin: e.beginStage}
+	return &load.Staging{
+		Client: e.s.srv.client, Space: dml.SortSpace{Memory: e.env.Memory, Spill: e.env.Spill},
+		Begin: e.beginStage, BuildColumns: e.s.srv.buildColumns,
+	}
+}
+
+// buildColumns implements load.Staging.BuildColumns. A failure costs only time, because the table is announced after the load.
+func (s *Server) buildColumns(ctx context.Context, t *schema.Table, tableID int64, rows kvclient.KeyRange) {
+	if !usesColumns(s.globals) {
+		return
+	}
+	scan := t.StoredScans()[0]
+	scan.TableId = tableID
+	if err := distsql.BuildColumns(ctx, s.client, scan, rows); err != nil && ctx.Err() == nil {
+		s.log.Warn("cannot build a columnar replica during a load", "db", t.DB, "table", t.Name, "err", err)
+	}
 }
 
 // beginStage creates a stage for t. It returns nil if the stores cannot ingest or t is not eligible.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -109,6 +110,14 @@ type Ingestion struct {
 	ctx   context.Context // cancelled when a batch has failed
 	batch *kvbatch.Pairs  // pairs of the next SSTable
 	end   []byte          // end key of the batch's region
+	// sent lists the batches after the last one that Written has reported, in key order.
+	sent    []*sentBatch
+	written []byte
+}
+
+type sentBatch struct {
+	last []byte
+	done atomic.Bool
 }
 
 // ingestBatches pools empty *kvbatch.Pairs that have the capacity of an SSTable. Loading a database takes hundreds of ingestions.
@@ -141,6 +150,14 @@ func (in *Ingestion) Add(key, val []byte) error {
 	return nil
 }
 
+// Written returns the greatest key up to which all pairs have been written, or nil if there is none yet.
+func (in *Ingestion) Written() []byte {
+	for len(in.sent) > 0 && in.sent[0].done.Load() {
+		in.written, in.sent = in.sent[0].last, in.sent[1:]
+	}
+	return in.written
+}
+
 // End writes the remaining pairs and waits for all writes. A caller that has failed passes its error as err, and the remaining
 // pairs are discarded. End returns the error of the first failed write, or else err.
 func (in *Ingestion) End(err error) error {
@@ -156,7 +173,8 @@ func (in *Ingestion) End(err error) error {
 // send ingests the batch in the background. It first waits until the client has room for it.
 func (in *Ingestion) send() {
 	batch := in.batch
-	in.batch = nil
+	sent := &sentBatch{last: bytes.Clone(batch.Keys.At(batch.Len() - 1))}
+	in.batch, in.sent = nil, append(in.sent, sent)
 	select {
 	case in.c.ingestSlots <- struct{}{}:
 	case <-in.ctx.Done():
@@ -168,6 +186,7 @@ func (in *Ingestion) send() {
 		if err := in.c.ingestBatch(in.ctx, in.c.newBackoff(in.c.opts.WriteBudget), in.ts, batch); err != nil {
 			return err
 		}
+		sent.done.Store(true)
 		batch.Keys.Reset()
 		batch.Values.Reset()
 		ingestBatches.Put(batch)

@@ -38,3 +38,16 @@ func TestPairsInRegion(t *testing.T) {
 		require.Equal(t, 1+len(want), to)
 	}
 }
+
+// Batches finish in any order. Progress ends before the first that has not.
+func TestIngestionWritten(t *testing.T) {
+	a, b, c := &sentBatch{last: []byte("a")}, &sentBatch{last: []byte("b")}, &sentBatch{last: []byte("c")}
+	in := Ingestion{sent: []*sentBatch{a, b, c}}
+	c.done.Store(true)
+	require.Nil(t, in.Written())
+	a.done.Store(true)
+	require.Equal(t, "a", string(in.Written()))
+	b.done.Store(true)
+	require.Equal(t, "c", string(in.Written()))
+	require.Equal(t, "c", string(in.Written()))
+}

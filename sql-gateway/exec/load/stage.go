@@ -26,6 +26,8 @@ type Staging struct {
 	Space  dml.SortSpace
 	// Begin creates a stage for t. It returns nil if t cannot be loaded through one.
 	Begin func(ctx context.Context, t *schema.Table) (Stage, error)
+	// BuildColumns has the columnar replica built for a range of t's rows, which are stored under tableID.
+	BuildColumns func(ctx context.Context, t *schema.Table, tableID int64, rows kvclient.KeyRange)
 }
 
 // Stage holds the rows of a table, invisible to queries, until they are published.
@@ -50,6 +52,7 @@ type stagedLoad struct {
 	// records ingests the records for as long as their keys ascend. last is the greatest key that it has received.
 	records *kvclient.Ingestion
 	last    []byte
+	columns *columnPipeline // follows records
 	// unordered sorts all records from the first out-of-order one on. Each value is prefixed with its row number.
 	unordered *pairsort.Sorter
 	val       []byte // reusable buffer
@@ -102,6 +105,9 @@ func (s *stagedLoad) begin(ctx context.Context, t *dml.Table) (err error) {
 		return err
 	}
 	s.records = s.Client.NewIngestion(ctx, s.ts)
+	s.columns = startColumnPipeline(ctx, s.tableID, func(ctx context.Context, rows kvclient.KeyRange) {
+		s.BuildColumns(ctx, t.Schema, s.tableID, rows)
+	})
 	s.indexes = make([]*pairsort.Sorter, len(t.Indexes))
 	for i := range s.indexes {
 		s.indexes[i] = s.newSorter()
@@ -137,9 +143,11 @@ func (s *stagedLoad) stageKey(key []byte) []byte {
 func (s *stagedLoad) addRecord(key, val []byte) error {
 	if s.unordered == nil && bytes.Compare(key, s.last) > 0 {
 		s.last = append(s.last[:0], key...)
+		s.columns.add(key, s.records)
 		return s.records.Add(key, val)
 	}
 	if s.unordered == nil {
+		s.columns.stop() // these records will invalidate the segments
 		s.unordered = s.newSorter()
 	}
 	s.val = append(binary.BigEndian.AppendUint64(s.val[:0], uint64(s.rows)), val...)
@@ -225,6 +233,9 @@ func (s *stagedLoad) close(ctx context.Context, published bool) error {
 
 // release waits for the ingestion in flight, and frees the memory and the files of the sorters.
 func (s *stagedLoad) release() (err error) {
+	if s.columns != nil {
+		s.columns.stop()
+	}
 	if s.records != nil {
 		err = s.records.End(errAbandoned)
 		if errors.Is(err, errAbandoned) {

@@ -22,30 +22,48 @@ const AnnounceRows = 32 << 10
 // Announce sends each scan to the leaders of all regions of its physical table, so that they build the columnar replicas of its
 // columns. It does not wait for the builds. A region that fails does not stop the others.
 func Announce(ctx context.Context, c *kvclient.Client, scans []*tipb.TableScan) error {
+	var workers errgroup.Group
+	workers.SetLimit(c.Concurrency())
+	for _, scan := range scans {
+		if err := sendColumns(ctx, c, scanPlan(scan), kvclient.KeyRange(tablekey.RecordRange(scan.TableId)), &workers); err != nil {
+			return errors.Join(err, workers.Wait())
+		}
+	}
+	return workers.Wait()
+}
+
+// BuildColumns has the columnar replicas of a range of scan's table built, and waits for that.
+func BuildColumns(ctx context.Context, c *kvclient.Client, scan *tipb.TableScan, rows kvclient.KeyRange) error {
+	var workers errgroup.Group
+	workers.SetLimit(1)
+	plan := scanPlan(scan)
+	plan.Flags = dag.ColumnsNow
+	err := sendColumns(ctx, c, plan, rows, &workers)
+	return errors.Join(err, workers.Wait())
+}
+
+// sendColumns starts a dag.RequestColumns for each region of a range.
+func sendColumns(ctx context.Context, c *kvclient.Client, plan *tipb.DAGRequest, rows kvclient.KeyRange, workers *errgroup.Group) error {
+	data, err := plan.Marshal()
+	if err != nil {
+		return fmt.Errorf("encode DAG: %w", err)
+	}
 	ts, err := c.TS(ctx)
 	if err != nil {
 		return err
 	}
-	var workers errgroup.Group
-	workers.SetLimit(c.Concurrency())
-	for _, scan := range scans {
-		data, err := scanPlan(scan).Marshal()
-		if err != nil {
-			return errors.Join(fmt.Errorf("encode DAG: %w", err), workers.Wait())
-		}
-		tasks, err := c.Tasks(ctx, c.NewBackoff(), []kvclient.KeyRange{kvclient.KeyRange(tablekey.RecordRange(scan.TableId))})
-		if err != nil {
-			return errors.Join(err, workers.Wait())
-		}
-		r := &regionRequest{
-			client: c, snap: c.Snapshot(ts), tp: dag.RequestColumns, data: data,
-			call: callIfSupported, handle: func(*coprocessor.Response) error { return nil },
-		}
-		for _, t := range tasks {
-			workers.Go(func() error { return executor.Guarded(func() error { return r.run(ctx, t) }) })
-		}
+	tasks, err := c.Tasks(ctx, c.NewBackoff(), []kvclient.KeyRange{rows})
+	if err != nil {
+		return err
 	}
-	return workers.Wait()
+	r := &regionRequest{
+		client: c, snap: c.Snapshot(ts), tp: dag.RequestColumns, data: data,
+		call: callIfSupported, handle: func(*coprocessor.Response) error { return nil },
+	}
+	for _, t := range tasks {
+		workers.Go(func() error { return executor.Guarded(func() error { return r.run(ctx, t) }) })
+	}
+	return nil
 }
 
 // scanPlan returns a plan that outputs all columns of scan.

@@ -19,8 +19,8 @@ import (
 // Stores do not know the schema. A gateway announces the columns of a large table to the leaders of its regions, and leaders
 // announce the columns that they have to their followers, which may become leaders at any time. Both use dag.RequestColumns.
 
-// Announce serves a dag.RequestColumns. It returns at once; segments are built in the background.
-func (m *Manager) Announce(plan *tipb.DAGRequest, ranges []*coprocessor.KeyRange) error {
+// Announce serves a dag.RequestColumns. Without dag.ColumnsNow it returns at once, and segments are built in the background.
+func (m *Manager) Announce(ctx context.Context, plan *tipb.DAGRequest, ranges []*coprocessor.KeyRange) error {
 	spaces, ok := SpacesOf(ranges)
 	if !ok || len(slices.Compact(spaces)) != 1 || len(plan.Executors) != 1 {
 		return errors.New("an announcement of columns needs one scan, and ranges in one table or index")
@@ -36,7 +36,13 @@ func (m *Manager) Announce(plan *tipb.DAGRequest, ranges []*coprocessor.KeyRange
 	if m == nil {
 		return nil
 	}
-	indexes := VectorIndexes(scan, columns)
+	indexes, wanted := VectorIndexes(scan, columns), columns // searches return texts and filter by documents
+	if len(indexes) == 0 {
+		wanted = withoutLargeObjects(scan, columns)
+	}
+	if plan.Flags&dag.ColumnsNow != 0 {
+		return m.prepareRanges(ctx, space, wanted, ranges)
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if plan.Flags&dag.ColumnsInUse != 0 {
@@ -46,10 +52,6 @@ func (m *Manager) Announce(plan *tipb.DAGRequest, ranges []*coprocessor.KeyRange
 			s.scannedElsewhere = m.host.Now()
 		}
 		return nil
-	}
-	wanted := columns // searches return texts and filter by documents
-	if len(indexes) == 0 {
-		wanted = withoutLargeObjects(scan, columns)
 	}
 	s := m.addColumns(space, wanted, true)
 	s.indexes = indexes

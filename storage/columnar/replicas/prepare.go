@@ -78,6 +78,22 @@ func (m *Manager) PrepareAnalysis(ctx context.Context, read Read, spaces []KeySp
 	return nil
 }
 
+// prepareRanges builds the segments of ranges that a bulk load has completed, at full speed, but without evicting any. It does not
+// register the key space, because background builds of the rest would be discarded by each ingestion. What fails here is built once
+// the table is announced.
+func (m *Manager) prepareRanges(ctx context.Context, space KeySpace, columns []columnar.ColumnKey, ranges []*coprocessor.KeyRange) error {
+	for _, p := range m.partsOf(space) {
+		for _, kr := range ranges {
+			t := m.backgroundTask(p, missing(columns, nil), shareFull)
+			t.start, t.end = storage.MaxKey(t.start, kr.Start), storage.MinKey(t.end, kr.End)
+			if _, _, needed := t.nextRange(t.start); needed {
+				_ = t.run(ctx, func(ctx context.Context) error { return t.load(ctx, 0, nil) }) // run records and logs its error
+			}
+		}
+	}
+	return ctx.Err()
+}
+
 // PrepareScan builds what a scan's plan for one range lacks, and reports whether planning again may help.
 //
 // A scan of a whole part builds the missing columns first: that takes little longer than a row scan, and later queries benefit.
