@@ -23,8 +23,9 @@ type extent struct {
 }
 
 const (
-	// extentBytes is the size at which an extent ends, unless the cache is too small for minExtents of them.
-	extentBytes = writeBytes
+	// extentBytes is the size at which an extent ends, unless the cache is too small for minExtents of them. The allocator
+	// rounds it up by as much as 8 KiB.
+	extentBytes = 512 << 10
 	minExtents  = 64
 	// textRowBytes is the size of a value above which a string column counts as text. Dictionary codes are smaller.
 	textRowBytes = 8
