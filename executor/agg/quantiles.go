@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/spill"
 )
 
 // quantiles is the accumulator of the percentile functions. The exact ones keep all items of a group.
@@ -19,7 +20,8 @@ import (
 // values. A level that exceeds its capacity is sorted, and every other item moves up. Capacities shrink geometrically from the top,
 // so a sketch has at most about 3 * kllCapacity items, plus kllMinCapacity for each level.
 //
-// The partial state lists the levels from 0, each as a uvarint count and the items.
+// The partial state lists the levels from 0, each as a uvarint count and the items. That of an exact function is only written to
+// spill files; it has 64-bit items in the form of spill.PackWords.
 type quantiles[T cmp.Ordered] struct {
 	percentileResult[T]
 	approximate bool
@@ -110,7 +112,7 @@ func (q *quantiles[T]) push(level *[]T, item T) {
 
 func (q *quantiles[T]) Update(groups []uint32, args []arrow.Array) error {
 	valid := column.NullBits(args[0])
-	if words, ok := any(q).(*quantiles[uint64]); ok && !q.approximate {
+	if words := q.exactWords(); words != nil {
 		pushWords(words, groups, args[0])
 		return nil
 	}
@@ -124,6 +126,32 @@ func (q *quantiles[T]) Update(groups []uint32, args []arrow.Array) error {
 			q.compact(g)
 		}
 	}
+	return nil
+}
+
+// exactWords returns q if it computes exact percentiles of 64-bit values, and otherwise nil.
+func (q *quantiles[T]) exactWords() *quantiles[uint64] {
+	if words, ok := any(q).(*quantiles[uint64]); ok && !q.approximate {
+		return words
+	}
+	return nil
+}
+
+// mergeWords adds the state of exact percentiles of 64-bit values to a group.
+func mergeWords(q *quantiles[uint64], id uint32, state []byte) error {
+	if len(state) == 0 {
+		return nil
+	}
+	count, n := binary.Uvarint(state)
+	if n <= 0 || count > uint64(len(state)) {
+		return errDamagedState
+	}
+	before := q.groups[id].items
+	items := column.Grow(before, int(count))[:len(before)+int(count)]
+	if rest, ok := spill.UnpackWords(items[len(before):], 1, state[n:]); !ok || len(rest) > 0 {
+		return errDamagedState
+	}
+	q.groups[id].items, q.bytes = items, q.bytes+int64(8*(cap(items)-cap(before)))
 	return nil
 }
 
@@ -170,6 +198,9 @@ func (q *quantiles[T]) compact(g *quantileGroup[T]) {
 
 func (q *quantiles[T]) Merge(groups []uint32, state []arrow.Array) error {
 	return eachState(groups, state[0], func(id uint32, b []byte) (err error) {
+		if words := q.exactWords(); words != nil {
+			return mergeWords(words, id, b)
+		}
 		g := &q.groups[id]
 		for h := 0; len(b) > 0; h++ {
 			count, n := binary.Uvarint(b)
@@ -197,6 +228,9 @@ func (q *quantiles[T]) Partial(from, to int) ([]arrow.Array, error) {
 		g := &q.groups[id]
 		if len(g.items) == 0 && g.upper == nil {
 			return dst
+		}
+		if words := q.exactWords(); words != nil {
+			return spill.PackWords(binary.AppendUvarint(dst, uint64(len(g.items))), words.groups[id].items, 1)
 		}
 		for h := range g.height() {
 			dst = binary.AppendUvarint(dst, uint64(len(*g.level(h))))

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"math/bits"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/bitutil"
@@ -12,15 +11,32 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// The body of a frame, before compression. All numbers are 8 bytes, little-endian, and all parts are padded to 8 bytes, so
-// that a body in memory is a set of Arrow buffers as it stands:
+// A frame has the length of its compressed body (4 bytes), that body, and the values of the fixed-width columns. These are packed
+// by PackWords, each 8 bytes of a value separately.
+//
+// In the body all numbers are 8 bytes, little-endian, and all parts are padded to 8 bytes, so that a body in memory is a set of
+// Arrow buffers as it stands:
 //
 //	rows
-//	per column: number of NULLs; validity bitmap if there are any; values
+//	per column: number of NULLs; validity bitmap if there are any
 //	            of a Bytes column: rows+1 offsets of 4 bytes; length of the data; data
 
-// appendFrame appends the body of a dense batch.
-func appendFrame(dst []byte, b column.Batch) []byte {
+// appendNumbers appends the fixed-width columns of a dense batch, and returns their size in memory too.
+func appendNumbers(dst []byte, b column.Batch) (_ []byte, size int) {
+	for _, c := range b.Cols {
+		if t, ok := c.DataType().(arrow.FixedWidthDataType); ok {
+			words, stride := arrow.Uint64Traits.CastFromBytes(c.Data().Buffers()[1].Bytes()[:b.Rows*t.Bytes()]), t.Bytes()/8
+			for part := range stride {
+				dst = PackWords(dst, words[part:], stride)
+			}
+			size += 8 * len(words)
+		}
+	}
+	return dst, size
+}
+
+// appendBody appends the body of a dense batch.
+func appendBody(dst []byte, b column.Batch) []byte {
 	dst = appendWord(dst, b.Rows)
 	for _, c := range b.Cols {
 		valid := column.NullBits(c)
@@ -37,9 +53,7 @@ func appendFrame(dst []byte, b column.Batch) []byte {
 			if size > 0 {
 				dst = appendPadded(dst, buffers[2].Bytes()[:size])
 			}
-			continue
 		}
-		dst = appendPadded(dst, buffers[1].Bytes()[:b.Rows*c.DataType().(arrow.FixedWidthDataType).Bytes()])
 	}
 	return dst
 }
@@ -83,26 +97,26 @@ func (f *frame) part(n int) ([]byte, error) {
 	return p, nil
 }
 
-// decodeFrame makes a batch of a body, which it aliases. Whatever the bytes, the batch is sound or there is an error.
-func decodeFrame(body []byte, kinds []column.Kind) (column.Batch, error) {
+// decodeFrame makes a batch of a body, which it aliases, and numbers. Whatever the bytes, the batch is sound or there is an error.
+func decodeFrame(body, numbers []byte, kinds []column.Kind) (column.Batch, error) {
 	f := frame(body)
-	rows, err := f.word(len(body))
+	rows, err := f.word(len(body) + len(numbers))
 	if err != nil {
 		return column.Batch{}, err
 	}
 	b := column.Batch{Cols: make([]arrow.Array, len(kinds)), Rows: rows}
 	for i, k := range kinds {
-		if b.Cols[i], err = f.column(k, rows); err != nil {
+		if b.Cols[i], err = f.column(k, rows, &numbers); err != nil {
 			return column.Batch{}, fmt.Errorf("column %d: %w", i, err)
 		}
 	}
-	if len(f) > 0 {
+	if len(f) > 0 || len(numbers) > 0 {
 		return column.Batch{}, errFrame
 	}
 	return b, nil
 }
 
-func (f *frame) column(k column.Kind, rows int) (arrow.Array, error) {
+func (f *frame) column(k column.Kind, rows int, numbers *[]byte) (arrow.Array, error) {
 	nulls, err := f.word(rows)
 	if err != nil {
 		return nil, err
@@ -119,15 +133,18 @@ func (f *frame) column(k column.Kind, rows int) (arrow.Array, error) {
 	if k == column.Bytes {
 		return f.strings(rows, nulls, valid)
 	}
-	hi, size := bits.Mul64(uint64(rows), uint64(column.ArrowType(k).(arrow.FixedWidthDataType).Bytes()))
-	if hi > 0 || size > uint64(len(*f)) {
+	stride := column.ArrowType(k).(arrow.FixedWidthDataType).Bytes() / 8
+	if rows == 0 || rows*stride > len(*numbers) {
 		return nil, errFrame
 	}
-	values, err := f.part(int(size))
-	if err != nil {
-		return nil, err
+	words := make([]uint64, rows*stride)
+	for part := range stride {
+		var ok bool
+		if *numbers, ok = UnpackWords(words[part:], stride, *numbers); !ok {
+			return nil, errFrame
+		}
 	}
-	return column.Primitive(k, rows, values, valid, nulls), nil
+	return column.Primitive(k, rows, arrow.Uint64Traits.CastToBytes(words), valid, nulls), nil
 }
 
 func (f *frame) strings(rows, nulls int, valid []byte) (arrow.Array, error) {

@@ -56,6 +56,7 @@ func (w *Writer) Write(b column.Batch) error {
 // Frame is a compressed batch.
 type Frame struct {
 	rows int
+	size int           // in memory
 	buf  *frameBuffers // nil if there are no rows
 }
 
@@ -65,17 +66,20 @@ func (d *Dir) Encode(b column.Batch) (Frame, error) {
 		return Frame{}, nil
 	}
 	buf := d.frameBuffers()
-	buf.body = appendFrame(buf.body[:0], b)
-	if need := headerSize + s2.MaxEncodedLen(len(buf.body)); need < headerSize {
+	buf.body = appendBody(buf.body[:0], b)
+	const bodyAt = headerSize + 4
+	if need := bodyAt + s2.MaxEncodedLen(len(buf.body)); need < bodyAt {
 		return Frame{}, d.failed(fmt.Errorf("a batch of %d bytes", len(buf.body)))
 	} else if cap(buf.out) < need {
 		buf.out = make([]byte, need)
 	}
-	packed := s2.Encode(buf.out[headerSize:cap(buf.out)], buf.body)
-	buf.out = buf.out[:headerSize+len(packed)]
-	binary.LittleEndian.PutUint32(buf.out, uint32(len(packed)))
-	binary.LittleEndian.PutUint64(buf.out[4:], xxh3.Hash(packed))
-	return Frame{b.Rows, buf}, nil
+	body := len(s2.Encode(buf.out[bodyAt:cap(buf.out)], buf.body))
+	out, numbers := appendNumbers(buf.out[:bodyAt+body], b)
+	binary.LittleEndian.PutUint32(out[headerSize:], uint32(body))
+	binary.LittleEndian.PutUint32(out, uint32(len(out)-headerSize))
+	binary.LittleEndian.PutUint64(out[4:], xxh3.Hash(out[headerSize:]))
+	buf.out = out
+	return Frame{b.Rows, len(buf.body) + numbers, buf}, nil
 }
 
 // Append is the rest of Write. The frame cannot be used again.
@@ -92,7 +96,7 @@ func (w *Writer) Append(f Frame) error {
 		}
 		w.file, w.run.name = file, name
 	}
-	frame, body := f.buf.out, len(f.buf.body)
+	frame, body := f.buf.out, f.size
 	if err := w.dir.grow(int64(len(frame))); err != nil {
 		return err
 	}
@@ -222,6 +226,11 @@ func (r *Reader) next() (column.Batch, error) {
 
 // unpack bounds what a frame may claim before it allocates.
 func unpack(packed []byte, maxBody int, kinds []column.Kind, maxRows int64) (column.Batch, error) {
+	if len(packed) < 4 || uint64(binary.LittleEndian.Uint32(packed)) > uint64(len(packed)-4) {
+		return column.Batch{}, errFrame
+	}
+	end := 4 + int(binary.LittleEndian.Uint32(packed))
+	packed, numbers := packed[4:end], packed[end:]
 	n, err := s2.DecodedLen(packed)
 	if err != nil {
 		return column.Batch{}, err
@@ -233,7 +242,7 @@ func unpack(packed []byte, maxBody int, kinds []column.Kind, maxRows int64) (col
 	if err != nil {
 		return column.Batch{}, err
 	}
-	b, err := decodeFrame(body, kinds)
+	b, err := decodeFrame(body, numbers, kinds)
 	if err == nil && (b.Rows == 0 || int64(b.Rows) > maxRows) {
 		err = errFrame
 	}

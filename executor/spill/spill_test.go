@@ -160,7 +160,17 @@ func TestWriteFailures(t *testing.T) {
 // No bytes make an unsound batch.
 func FuzzUnpack(f *testing.F) {
 	kinds := []column.Kind{column.Int64, column.Bytes, column.Decimal256}
-	f.Add(s2.Encode(nil, appendFrame(nil, oneColumn(1, 2, 3))))
+	var cols []arrow.Array
+	for _, ft := range []*tipb.FieldType{{Tp: column.TypeLongLong}, {Tp: column.TypeVarString}, {Tp: column.TypeDecimal, Flen: 60}} {
+		b := column.NewBuilder(ft, 1)
+		b.AppendNull()
+		cols = append(cols, b.Array())
+	}
+	frame, err := new(Dir).Encode(column.Batch{Cols: cols, Rows: 1})
+	require.NoError(f, err)
+	_, err = unpack(frame.buf.out[headerSize:], 1<<16, kinds, 1000)
+	require.NoError(f, err)
+	f.Add(frame.buf.out[headerSize:])
 	f.Add(s2.Encode(nil, make([]byte, 64)))
 	f.Fuzz(func(t *testing.T, packed []byte) {
 		b, err := unpack(packed, 1<<16, kinds, 1000)
