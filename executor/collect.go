@@ -161,6 +161,26 @@ func (c *collector) reset() {
 	c.rows = 0
 }
 
+// filled estimates the bytes of the rows, without the spare capacity of the columns.
+func (c *collector) filled() (n int) {
+	for _, b := range c.out {
+		n += 8*c.rows + len(b.Data)
+	}
+	return n
+}
+
+// detach returns the columns and begins new ones. With reserve, these have room for a little more than the old ones held.
+func (c *collector) detach(reserve bool) []*column.Builder {
+	cols := slices.Clone(c.out)
+	c.reset()
+	for i := 0; reserve && i < len(cols); i++ {
+		rows, data := cols[i].Len(), len(cols[i].Data)
+		c.out[i].Reserve(rows + rows/16)
+		c.out[i].Data = make([]byte, 0, min(data+data/8, 2*sortChunkBytes))
+	}
+	return cols
+}
+
 // appendBounded refuses strings beyond what one column can hold.
 func appendBounded(b *column.Builder, a arrow.Array, sel []int32) error {
 	if s, ok := a.(*array.Binary); ok && len(b.Data)+len(s.ValueBytes()) > column.MaxData {

@@ -30,8 +30,9 @@ type partitionThreshold struct {
 	least      []uint64 // the limit smallest prefixes of each partition, ascending
 	rows       []int32  // result of filter; never nil, which would select all rows
 	sampleRows int      // see partitionThresholdSample
-	seen       int
-	kept       int // rows among seen that passed
+	offered    int      // all rows
+	seen       int      // those that were not passed unexamined, see pauses
+	kept       int      // rows among seen that passed
 }
 
 const (
@@ -42,6 +43,10 @@ const (
 	partitionThresholdSample = 1 << 19
 	// partitionThresholdPrefixesMax is the number of stored prefixes at which it is abandoned unless it drops half of the rows.
 	partitionThresholdPrefixesMax = 1 << 21
+	// partitionsCached is the number of partitions beyond which a look-up misses the CPU cache. It then costs nearly as much as
+	// sorting a row, and pays off only in partitions with rowsPerLimitMin times as many rows as the limit.
+	partitionsCached = 16 << 10
+	rowsPerLimitMin  = 4
 )
 
 // newPartitionThreshold returns nil if the precondition does not hold or the partition keys cannot be hashed.
@@ -64,6 +69,9 @@ func newPartitionThreshold(x *expr.Context, keys []*tipb.FieldType, orders int, 
 // filter selects the rows of b that may be within the limit. keys are the partition columns, and values is the first ORDER BY
 // column. It reports false once the threshold drops too few rows to be worthwhile.
 func (p *partitionThreshold) filter(b Batch, keys []arrow.Array, spec *sortSpec, values arrow.Array) ([]int32, bool) {
+	if p.offered += b.Len(); p.pauses() {
+		return b.Sel, true
+	}
 	p.assignPartitions(b, keys)
 	p.prefixes = slices.Grow(p.prefixes[:0], values.Len())[:values.Len()]
 	clear(p.prefixes)
@@ -88,6 +96,11 @@ func (p *partitionThreshold) filter(b Batch, keys []arrow.Array, spec *sortSpec,
 		return p.rows, 2*p.kept < p.seen
 	}
 	return p.rows, p.seen < p.sampleRows || 10*p.kept < 9*p.seen
+}
+
+// pauses reports whether there are many partitions, which are still too small on average. Skipping rows only loosens the threshold.
+func (p *partitionThreshold) pauses() bool {
+	return p.groups != nil && p.groups.Len() > partitionsCached && p.offered < rowsPerLimitMin*len(p.least)
 }
 
 // assignPartitions numbers the partitions of the rows of b, and extends least for new partitions.

@@ -1,8 +1,11 @@
 package executor
 
 import (
+	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/pingcap/tipb/go-tipb"
@@ -52,9 +55,38 @@ func TestRankLimitedSortMatchesFullSort(t *testing.T) {
 				require.Equal(t, answer(sortOf(leaf(0), partition, order), input()), answer(leaf(0), sorted),
 					"%s %v %d", name, tp, limit)
 				if limit == 20 && name == "any" {
-					require.Less(t, sorted.(sortOp).rows.rows, rows/100)
+					require.Less(t, sorted.(sortOp).collected(), rows/100)
 				}
 			}
 		}
+	}
+}
+
+// With many partitions the threshold pauses while they are small, and drops rows once they are large. The result is the same.
+func TestThresholdPausesForSmallPartitions(t *testing.T) {
+	const partitions = 2 * partitionsCached
+	rng, fields := rand.New(rand.NewPCG(7, 8)), types(bigint, bigint)
+	for _, size := range []int{2, 20} {
+		least := slices.Repeat([]int64{math.MaxInt64}, partitions)
+		in := benchBatches(fields, size*partitions, func(i int, out []*column.Builder) {
+			v := rng.Int64()
+			least[i%partitions] = min(least[i%partitions], v)
+			out[0].AppendInt64(int64(i % partitions))
+			out[1].AppendInt64(v)
+		})
+		top := &tipb.TopN{Limit: 1, PartitionBy: []*tipb.ByItem{by(false, col(0, bigint))}}
+		top.OrderBy = []*tipb.ByItem{by(false, col(1, bigint))}
+		op, err := newPartitionTopN(top, NewValues(fields, in...), testEnv())
+		require.NoError(t, err)
+		got, err := drain(t, op)
+		require.NoError(t, err)
+		require.Len(t, got, partitions)
+		for i, row := range got {
+			require.True(t, strings.HasSuffix(row, fmt.Sprint(least[i])), row)
+		}
+		s := op.(*partitionLimit).Operator.(sortOp)
+		require.Less(t, s.bar.seen, s.bar.offered)
+		require.Equal(t, size == 20, 2*s.collected() < size*partitions, s.collected())
+		require.NoError(t, op.Close())
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"math"
+	"runtime"
 	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -22,21 +23,24 @@ type sorted struct {
 	x     *expr.Context
 	usage optimization.Usage
 	specs []sortSpec
-	rows  *collector
-	limit int                 // how many of the first rows are wanted
-	keys  int                 // of specs: those of the partition that bar is about
-	bar   *partitionThreshold // nil: all rows are wanted
-	order []int32             // nil: not sorted yet
-	next  int                 // of order, or of the merged rows
-	ready bool
-	runs  []*spill.Run
-	marks []frameMark // of the runs, for a TopN
-	merge *merger     // of the runs
-	team  *workerPool // that copies the rows in their order; nil: this goroutine does
-	// workers is how many goroutines may sort, beside those that help gives.
-	workers int
-	help    func() (done func())
-	count   *atomic.Uint64 // see Env.Sorted; nil after Close
+	rows  *collector // all rows of a small input, or the last chunk of a large one
+	large rangeSort  // the other chunks
+	// inChunks is false if rows is to hold an input of any size.
+	inChunks bool
+	limit    int                 // how many of the first rows are wanted
+	keys     int                 // of specs: those of the partition that bar is about
+	bar      *partitionThreshold // nil: all rows are wanted
+	order    []int32             // the sorted rows of a small input that have not been copied
+	batches  []Batch             // sorted rows that have not been returned
+	next     int                 // the number of returned rows
+	ready    bool
+	runs     []*spill.Run
+	marks    []frameMark // of the runs, for a TopN
+	merge    *merger     // of the runs
+	// workers is how many goroutines may sort, and workersMax how many with those that help gives.
+	workers, workersMax int
+	help                func() (done func())
+	count               *atomic.Uint64 // see Env.Sorted; nil after Close
 	account
 }
 
@@ -56,7 +60,11 @@ func newSorted(items []*tipb.ByItem, in Operator, env *Env) (*sorted, error) {
 	rows := newCollector(in.Fields(), compiled, columnRefs(exprs, len(in.Fields())))
 	s := &sorted{in: in, x: env.Expr, specs: specs, rows: rows, limit: math.MaxInt, count: env.Sorted, account: newAccount(env)}
 	if env.Expr.Enabled(optimization.ParallelSort) {
-		s.workers, s.help = env.Workers, env.Help
+		s.workers, s.workersMax, s.help = env.Workers, max(env.Workers, 1), env.Help
+		if s.help != nil {
+			s.workersMax = max(s.workersMax, runtime.GOMAXPROCS(0))
+		}
+		s.inChunks, s.large = len(specs) > 0, rangeSort{x: env.Expr, specs: specs, places: rows.places}
 	}
 	return s, nil
 }
@@ -74,7 +82,6 @@ func itemExprs(items []*tipb.ByItem) ([]*tipb.Expr, error) {
 func (s *sorted) Fields() []*tipb.FieldType { return s.in.Fields() }
 
 func (s *sorted) Close() error {
-	s.team.stop()
 	if s.count != nil {
 		s.count.Add(uint64(s.next))
 		s.count = nil
@@ -89,6 +96,9 @@ func (s *sorted) Close() error {
 
 // take keeps the rows of b that sel lists; the collector's eval has seen b.
 func (s *sorted) take(ctx context.Context, b Batch, sel []int32) error {
+	if s.inChunks && (s.rows.rows >= expr.Threshold(s.x, sortChunkRows, 2*loweredBatchRows) || s.rows.filled() >= sortChunkBytes) {
+		s.large.add(s.rows.detach(true))
+	}
 	if s.dir != nil && !s.rows.fits(b) {
 		if err := s.spill(ctx); err != nil {
 			return err
@@ -104,32 +114,82 @@ func (s *sorted) take(ctx context.Context, b Batch, sel []int32) error {
 	return err
 }
 
-// size is the memory to hold the rows and to sort them: words and row numbers take some 48 bytes a row, and the keys of strings as much as those of one column.
+// collected returns the number of rows in memory.
+func (s *sorted) collected() int { return s.large.rows + s.rows.rows }
+
+// size is the memory to hold the rows and to sort them. The keys of strings take as much as those of one column.
 func (s *sorted) size() int64 {
+	held := s.rows.bytes() + s.bar.bytes()
+	if s.large.rows > 0 {
+		return held + s.large.bytes + int64(2*s.collected()) + int64(s.rangesPerRound())*s.large.rangeBytes()
+	}
 	texts := 0
 	for _, at := range s.rows.places {
 		texts = max(texts, len(s.rows.out[at].Data))
 	}
-	return s.rows.bytes() + int64(48*s.rows.rows+texts) + s.bar.bytes()
+	return held + int64(sortRowBytes*s.rows.rows+texts)
 }
 
-// sort makes the order of the collected rows.
-func (s *sorted) sort(ctx context.Context) error {
-	s.order = rowNumbers(s.rows.rows)
-	workers := max(s.workers, 1)
-	if len(s.order) < expr.Threshold(s.x, parallelSortMin, 2*loweredBatchRows) {
-		workers = 1
-	} else if s.help != nil {
-		for done := s.help(); done != nil; done = s.help() {
-			defer done()
-			workers++
+// rangesPerRound returns how many ranges are sorted before their rows are returned: several for each worker, if memory permits.
+func (s *sorted) rangesPerRound() int {
+	const rangesPerWorker = 4
+	most := min(int64(rangesPerWorker*s.workersMax), int64(s.large.rangeCount()))
+	return int(max(min(s.memory.Share(16, math.MaxInt64)/s.large.rangeBytes(), most), 1))
+}
+
+// withWorkers calls f with the number of goroutines that it may use, including those that help provides for that time.
+func (s *sorted) withWorkers(f func(workers int) error) error {
+	workers, most := max(s.workers, 1), s.rangesPerRound()
+	for s.help != nil && workers < most {
+		done := s.help()
+		if done == nil {
+			break
 		}
+		defer done()
+		workers++
 	}
-	if workers == 1 {
-		return sortRows(ctx, s.x, s.order, s.specs, s.rows.values())
+	return f(min(workers, most))
+}
+
+// sort prepares the collected rows for nextSorted.
+func (s *sorted) sort(ctx context.Context) error {
+	if s.large.rows > 0 {
+		_, err := s.split(ctx)
+		return err
 	}
+	s.order = rowNumbers(s.rows.rows)
+	err := sortRows(ctx, s.x, s.order, s.specs, s.rows.values())
+	s.order = s.order[:min(s.limit, len(s.order))]
+	return err
+}
+
+// split is rangeSort.split for all collected rows.
+func (s *sorted) split(ctx context.Context) (bound []arrow.Array, err error) {
 	s.usage.Record(optimization.ParallelSort)
-	return parallelSort(ctx, s.x, s.order, s.specs, s.rows.values(), workers)
+	if s.rows.rows > 0 {
+		s.large.add(s.rows.detach(false))
+	}
+	err = s.withWorkers(func(workers int) error {
+		bound, err = s.large.split(ctx, s.limit, workers)
+		return err
+	})
+	return bound, err
+}
+
+// nextSorted returns copies of the next rows up to the limit, or none at the end. A small input yields at most count batches.
+func (s *sorted) nextSorted(ctx context.Context, count int, shape batchShape) (batches []Batch, err error) {
+	if s.large.rows > 0 {
+		err = s.withWorkers(func(workers int) error {
+			batches, err = s.large.sortNext(ctx, s.rangesPerRound(), workers, shape)
+			return err
+		})
+		return batches, err
+	}
+	for len(s.order) > 0 && len(batches) < count {
+		n := min(shape.rows, len(s.order))
+		batches, s.order = append(batches, batchOfRows(arrays(s.rows.out[:shape.columns]), s.order[:n])), s.order[n:]
+	}
+	return batches, nil
 }
 
 // finish orders what was collected, once there is no more.
@@ -139,7 +199,10 @@ func (s *sorted) finish(ctx context.Context) (err error) {
 		if err := s.sort(ctx); err != nil {
 			return err
 		}
-		return s.set(s.rows.bytes() + int64(4*len(s.order)))
+		if s.large.rows > 0 {
+			return s.set(min(s.size(), s.held)) // not more than take has charged, which would have spilled
+		}
+		return s.set(s.rows.bytes() + int64(4*s.rows.rows))
 	}
 	if err = s.spill(ctx); err != nil {
 		return err
@@ -174,35 +237,18 @@ func (s *sorted) output(ctx context.Context) (Batch, error) {
 		b.Cols = b.Cols[:s.rows.inputs]
 		return b, nil
 	}
-	if s.team == nil && s.workers > 1 && s.next >= parallelThreshold(s.x) {
-		s.team = newWorkerPool(ctx, min(s.workers, copiersMax), 1, s.nextJob)
+	if len(s.batches) == 0 {
+		var err error
+		if s.batches, err = s.nextSorted(ctx, 1, batchShape{batchRows(s.x), s.rows.inputs}); err != nil {
+			return Batch{}, err
+		}
+		if len(s.batches) == 0 {
+			return Batch{}, io.EOF
+		}
 	}
-	if s.team != nil {
-		return s.team.nextBatch(ctx)
-	}
-	rows := s.nextOrdered()
-	if len(rows) == 0 {
-		return Batch{}, io.EOF
-	}
-	return batchOfRows(s.rows.columns(), rows), nil
-}
-
-// copiersMax is how many goroutines copy sorted rows, which lie anywhere in memory: more would wait for the reader.
-const copiersMax = 4
-
-func (s *sorted) nextOrdered() []int32 {
-	rows := s.order[s.next:min(s.next+batchRows(s.x), s.limit, len(s.order))]
-	s.next += len(rows)
-	return rows
-}
-
-// nextJob is to copy the rows of a batch.
-func (s *sorted) nextJob(context.Context) (poolJob, error) {
-	cols, rows := s.rows.columns(), s.nextOrdered()
-	if len(rows) == 0 {
-		return nil, io.EOF
-	}
-	return func(_ context.Context, _ int, put func(Batch) error) error { return put(batchOfRows(cols, rows)) }, nil
+	b := s.batches[0]
+	s.batches[0], s.batches, s.next = Batch{}, s.batches[1:], s.next+b.Rows
+	return b, nil
 }
 
 func batchOfRows(cols []arrow.Array, rows []int32) Batch {
@@ -279,7 +325,7 @@ func (s *sorted) wanted(b Batch) []int32 {
 		return b.Sel
 	}
 	rows, goOn := s.bar.filter(b, s.rows.evals[:s.keys], &s.specs[s.keys], s.rows.evals[s.keys])
-	if len(rows) < b.Len() {
+	if rows != nil && len(rows) < b.Len() {
 		s.usage.Record(optimization.TopNThreshold)
 	}
 	if !goOn {

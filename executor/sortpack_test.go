@@ -8,13 +8,16 @@ import (
 	"testing"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/pingcap/tipb/go-tipb"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
-// Sorting packed keys gives the order of comparing the columns one by one, both serially and in parallel.
+// Sorting packed keys gives the order of comparing the columns one by one, both at once and by ranges.
 func TestPackedSortMatchesComparisonSort(t *testing.T) {
 	for seed := range uint64(40) {
 		rng := rand.New(rand.NewPCG(seed, 1))
@@ -41,9 +44,46 @@ func TestPackedSortMatchesComparisonSort(t *testing.T) {
 		require.NoError(t, sortRows(context.Background(), nil, got, specs, cols))
 		require.Equal(t, want, got, seed)
 		for _, workers := range []int{1, 2, 5} {
-			got = rowNumbers(rows)
-			require.NoError(t, parallelSort(context.Background(), nil, got, specs, cols, workers))
-			require.Equal(t, want, got, "seed %d, %d workers", seed, workers)
+			limit := min(1+rng.IntN(2*rows), rows)
+			require.Equal(t, want[:limit], sortByRanges(t, rng, specs, cols, limit, workers), "seed %d, %d workers", seed, workers)
+		}
+	}
+}
+
+// sortByRanges returns the numbers of the first rows from a rangeSort with many small ranges, which sometimes prunes its chunks.
+func sortByRanges(t *testing.T, rng *rand.Rand, specs []sortSpec, keys []arrow.Array, limit, workers int) (order []int32) {
+	ctx, all := context.Background(), rowNumbers(keys[0].Len())
+	r := rangeSort{x: &expr.Context{Flags: optimization.Set{}.With(optimization.SizeThresholds).Flags}, specs: specs}
+	for k := range specs {
+		r.places = append(r.places, 1+k)
+	}
+	for rows := range slices.Chunk(all, 1+rng.IntN(300)) {
+		cols := []*column.Builder{column.NewBuilder(bigint, 0)}
+		for _, row := range rows {
+			cols[0].AppendInt64(int64(row))
+		}
+		for k, spec := range specs {
+			cols = append(cols, column.NewBuilder(spec.ft, 0))
+			cols[1+k].AppendRows(keys[k], rows)
+		}
+		if r.add(cols); rng.IntN(10) == 0 {
+			_, err := r.split(ctx, limit, workers)
+			require.NoError(t, err)
+		}
+	}
+	_, err := r.split(ctx, limit, workers)
+	require.NoError(t, err)
+	require.Less(t, slices.Max(r.wanted), len(all)/2, "ties must not make ranges uneven")
+	for {
+		batches, err := r.sortNext(ctx, 3, workers, batchShape{rows: 10, columns: 1})
+		require.NoError(t, err)
+		if len(batches) == 0 {
+			return order
+		}
+		for _, b := range batches {
+			for _, row := range b.Cols[0].(*array.Int64).Int64Values() {
+				order = append(order, int32(row))
+			}
 		}
 	}
 }

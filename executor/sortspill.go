@@ -19,50 +19,56 @@ const (
 
 // spill writes the collected rows in their order as a run and forgets them.
 func (s *sorted) spill(ctx context.Context) error {
-	if s.rows.rows == 0 {
+	if s.collected() == 0 {
 		return nil
 	}
+	perFrame := rowsOf(s.memory.Share(16*fanInMax, frameBytes), s.large.bytes+s.rows.bytes(), s.collected())
 	if err := s.sort(ctx); err != nil {
 		return err
 	}
-	run, err := s.writeRun(ctx, s.order[:min(s.limit, len(s.order))])
+	w := s.dir.NewWriter(s.rows.types())
+	if err := s.writeRun(ctx, w, batchShape{min(perFrame, batchRows(s.x)), len(s.rows.out)}); err != nil {
+		return errors.Join(err, w.Abort())
+	}
+	run, err := w.Finish()
 	if err != nil {
 		return err
 	}
 	s.runs = append(s.runs, run)
 	s.rows.reset()
+	s.large.reset()
 	s.order = nil
 	return s.set(0)
 }
 
-// writeRun copies and compresses several frames at a time if the sort has workers.
-func (s *sorted) writeRun(ctx context.Context, order []int32) (*spill.Run, error) {
+// writeRun compresses several frames at a time if the sort has workers.
+func (s *sorted) writeRun(ctx context.Context, w *spill.Writer, shape batchShape) error {
 	const framesPerWorker = 4
 	workers, frames := 1, 1
 	if s.overlaps(s.x, s.workers) {
-		workers, frames = min(s.workers, writersMax), framesPerWorker
+		workers = min(s.workers, writersMax)
+		frames = workers * framesPerWorker
 	}
-	w := s.dir.NewWriter(s.rows.types())
-	cols := arrays(s.rows.out)
-	perFrame := min(rowsOf(s.memory.Share(16*fanInMax, frameBytes), s.rows.bytes(), s.rows.rows), batchRows(s.x))
-	parts := slices.Collect(slices.Chunk(order, perFrame))
-	for round := range slices.Chunk(parts, workers*frames) {
-		encoded := make([]spill.Frame, len(round))
-		err := forEachChunk(len(round), frames, func(from, to int) (err error) {
-			for i := from; i < to && err == nil; i++ {
-				encoded[i], err = s.dir.Encode(batchOfRows(cols, round[i]))
-			}
+	for {
+		batches, err := s.nextSorted(ctx, frames, shape)
+		if err != nil || len(batches) == 0 {
 			return err
-		})
-		for i := 0; i < len(encoded) && err == nil; i++ {
-			err = w.Append(encoded[i])
 		}
-		if err = errors.Join(err, ctx.Err()); err != nil {
-			return nil, errors.Join(err, w.Abort())
+		for round := range slices.Chunk(batches, frames) {
+			encoded := make([]spill.Frame, len(round))
+			err := inParallel(ctx, len(round), workers, func(_, i int) (err error) {
+				encoded[i], err = s.dir.Encode(round[i])
+				return err
+			})
+			for i := 0; i < len(encoded) && err == nil; i++ {
+				s.markFrame(round[i])
+				err = w.Append(encoded[i])
+			}
+			if err != nil {
+				return err
+			}
 		}
 	}
-	s.markFrames(parts)
-	return w.Finish()
 }
 
 // frameMark says that so many spilled rows have a sort-key prefix of at most prefix.
@@ -71,19 +77,13 @@ type frameMark struct {
 	rows   int
 }
 
-// markFrames records the last row of each frame of a run, if only the first rows are wanted.
-func (s *sorted) markFrames(frames [][]int32) {
+// markFrame records the last row of a frame, if only the first rows are wanted.
+func (s *sorted) markFrame(b Batch) {
 	if s.limit == math.MaxInt || len(s.specs) == 0 {
 		return
 	}
-	last := make([]int32, len(frames))
-	for i, rows := range frames {
-		last[i] = rows[len(rows)-1]
-	}
-	prefixes, _ := s.specs[0].prefixes(column.Gather(s.rows.values()[0], last))
-	for i, rows := range frames {
-		s.marks = append(s.marks, frameMark{prefixes[i], len(rows)})
-	}
+	prefixes, _ := s.specs[0].prefixes(column.Gather(b.Cols[s.rows.places[0]], []int32{int32(b.Rows - 1)}))
+	s.marks = append(s.marks, frameMark{prefixes[0], b.Rows})
 }
 
 // spilledBound returns a prefix that at least s.limit of the spilled rows do not exceed, or the greatest one.

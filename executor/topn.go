@@ -138,7 +138,7 @@ func (t *topN) consume(ctx context.Context) error {
 		if len(t.runs) > runs {
 			t.threshold.lower(t.spilledBound())
 		}
-		if t.rows.rows >= t.pruneAt {
+		if t.collected() >= t.pruneAt {
 			if err := t.prune(ctx); err != nil {
 				return err
 			}
@@ -147,12 +147,24 @@ func (t *topN) consume(ctx context.Context) error {
 	return t.finish(ctx)
 }
 
-// prune keeps the first N rows and lowers the threshold to the prefix of the last one.
+// prune keeps the first N rows and lowers the threshold to the prefix of the last one. Of a large input it keeps, unsorted, the
+// ranges that have these rows.
 func (t *topN) prune(ctx context.Context) error {
+	if t.large.rows > 0 {
+		bound, err := t.split(ctx)
+		if err != nil {
+			return err
+		}
+		if bound != nil {
+			t.threshold.setLast(t.specs, bound)
+		}
+		t.pruneAt = max(t.pruneAt, t.collected()+t.limit)
+		return t.account.set(min(t.size(), t.held))
+	}
 	if err := t.sort(ctx); err != nil {
 		return err
 	}
-	t.rows.keep(t.order[:t.limit])
+	t.rows.keep(t.order)
 	t.order = nil
 	if len(t.specs) > 0 {
 		t.threshold.setLast(t.specs, gatherAll(nil, t.rows.values(), []int32{int32(t.limit - 1)}))

@@ -36,7 +36,7 @@ func newTopNThreshold(limit int) topNThreshold {
 
 func (t *topNThreshold) lower(prefix uint64) { t.prefix = min(t.prefix, prefix) }
 
-// setLast records the sort columns of a row that has N-1 rows before it.
+// setLast records the sort columns of a row that has at least N-1 rows before it.
 func (t *topNThreshold) setLast(specs []sortSpec, row []arrow.Array) {
 	prefixes, _ := specs[0].prefixes(row[0])
 	t.last, t.lastPrefix = row, prefixes[0]

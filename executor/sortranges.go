@@ -1,0 +1,269 @@
+package executor
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/expr"
+)
+
+// rangeSort is a sample sort of whole rows (optimization.ParallelSort).
+//
+//	chunks of rows -> sample -> splitters -> each chunk ordered by range -> each range collected from all chunks, and sorted
+//
+// A chunk and a range both fit in the CPU cache, so no step accesses the whole input at random, and no column has to grow. Ranges
+// are sorted when their rows are asked for; those beyond a limit are dropped unsorted. All steps are stable, so the result does not
+// depend on the splitters or on the number of workers.
+//
+// One goroutine calls the methods. They wait for their workers, each of which has a chunk or a range to itself.
+type rangeSort struct {
+	x      *expr.Context
+	specs  []sortSpec
+	places []int // of the sort keys among the columns
+	chunks []*sortChunk
+	rows   int
+	bytes  int64
+
+	// The other fields are set by split.
+	wanted   []int // the number of rows to return from each range
+	next     int   // the first range that has not been returned
+	identity []int32
+	workers  []rangeWorker
+}
+
+// sortChunk holds consecutive rows of the input.
+type sortChunk struct {
+	cols   []*column.Builder
+	arrays []arrow.Array // of cols
+	first  int           // the position of its first row in the input
+	ranges []uint16      // the range of each row, until the rows are ordered by it
+	starts []int32       // of the ranges in that order, and the end of the last
+}
+
+func (c *sortChunk) len() int { return c.cols[0].Len() }
+
+// rangeWorker is the memory that a worker reuses.
+type rangeWorker struct {
+	cols   []*column.Builder
+	order  []int32
+	words  []uint64
+	sorter *sorter
+}
+
+const (
+	// A chunk ends when it has sortChunkRows rows or sortChunkBytes bytes.
+	sortChunkRows  = 64 << 10
+	sortChunkBytes = 4 << 20
+	// A range has about sortRangeRows rows or sortRangeBytes bytes, unless that would make more than sortRangesMax ranges.
+	sortRangeRows  = 32 << 10
+	sortRangeBytes = 2 << 20
+	sortRangesMax  = 1 << 10
+	// sortRowBytes is the memory of the keys and row numbers of a row while it is sorted.
+	sortRowBytes = 48
+)
+
+// add takes over the columns of a chunk that has rows.
+func (r *rangeSort) add(cols []*column.Builder) {
+	c := &sortChunk{cols: cols, arrays: arrays(cols), first: r.rows}
+	r.chunks, r.rows = append(r.chunks, c), r.rows+c.len()
+	for _, b := range cols {
+		r.bytes += b.Bytes()
+	}
+}
+
+// reset forgets all rows.
+func (r *rangeSort) reset() { *r = rangeSort{x: r.x, specs: r.specs, places: r.places} }
+
+// rangeCount returns the number of ranges that split makes.
+func (r *rangeSort) rangeCount() int {
+	n := max(r.rows/expr.Threshold(r.x, sortRangeRows, samplesPerRange), int(r.bytes/sortRangeBytes))
+	return max(min(n, sortRangesMax, r.rows/samplesPerRange), 2)
+}
+
+// rangeBytes estimates the memory that sorting one range takes.
+func (r *rangeSort) rangeBytes() int64 {
+	return (r.bytes+int64(sortRowBytes*r.rows))/int64(r.rangeCount()) + 1
+}
+
+// split orders each chunk by range, and drops the ranges that have none of the first limit rows. If it drops any, it returns the
+// sort keys of a row that is not before any of those that remain.
+func (r *rangeSort) split(ctx context.Context, limit, workers int) (bound []arrow.Array, err error) {
+	by, err := r.chooseSplitters(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r.workers = make([]rangeWorker, workers)
+	err = inParallel(ctx, len(r.chunks), workers, func(worker, i int) error {
+		by.assign(r.chunks[i], r.places, &r.workers[worker])
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	r.wanted, r.next = nil, 0
+	for i := 0; i < by.ranges() && limit > 0; i++ {
+		size := 0
+		for _, c := range r.chunks {
+			size += int(c.starts[i+1] - c.starts[i])
+		}
+		r.wanted, limit = append(r.wanted, min(size, limit)), limit-size
+	}
+	if last := len(r.wanted) - 1; last >= 0 && last < len(by.positions) {
+		bound = gatherAll(nil, by.keys, []int32{int32(last)})
+	}
+	return bound, r.reorder(ctx, workers)
+}
+
+// reorder moves the rows of the wanted ranges into their order within each chunk, and drops the others.
+func (r *rangeSort) reorder(ctx context.Context, workers int) error {
+	err := inParallel(ctx, len(r.chunks), workers, func(worker, i int) error {
+		r.chunks[i].reorder(len(r.wanted), &r.workers[worker])
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	r.chunks = slices.DeleteFunc(r.chunks, func(c *sortChunk) bool { return c.len() == 0 })
+	r.rows, r.bytes, r.workers = 0, 0, nil
+	longest := 0
+	for _, c := range r.chunks {
+		c.first, r.rows, longest = r.rows, r.rows+c.len(), max(longest, c.len())
+		for _, b := range c.cols {
+			r.bytes += b.Bytes()
+		}
+	}
+	r.identity = rowNumbers(longest)
+	return nil
+}
+
+// reorder keeps the rows of the first ranges, in the order of these.
+func (c *sortChunk) reorder(ranges int, w *rangeWorker) {
+	w.order = slices.Grow(w.order[:0], len(c.ranges))[:len(c.ranges)]
+	var next [sortRangesMax]int32
+	copy(next[:], c.starts)
+	for row, at := range c.ranges {
+		place := &next[at%sortRangesMax]
+		w.order[*place] = int32(row)
+		*place++
+	}
+	kept := w.order[:c.starts[ranges]]
+	if len(kept) < len(w.order) { // the worker's columns would be too large
+		w.cols = nil
+	}
+	cols := w.emptyColumns(c.cols)
+	for i, b := range cols {
+		b.AppendRows(c.arrays[i], kept)
+	}
+	c.cols, c.arrays, c.ranges, w.cols = cols, arrays(cols), nil, c.cols
+}
+
+// emptyColumns returns the worker's columns without rows. They have the types of like.
+func (w *rangeWorker) emptyColumns(like []*column.Builder) []*column.Builder {
+	for _, b := range like[len(w.cols):] {
+		w.cols = append(w.cols, column.NewBuilder(b.Type, 0))
+	}
+	for _, b := range w.cols {
+		b.Reset()
+	}
+	return w.cols
+}
+
+// batchShape describes the batches that sorted rows are copied to.
+type batchShape struct{ rows, columns int }
+
+// sortNext sorts the next ranges, at most count, and returns their wanted rows. It returns no batch only after the last range.
+func (r *rangeSort) sortNext(ctx context.Context, count, workers int, shape batchShape) ([]Batch, error) {
+	for r.next < len(r.wanted) && r.wanted[r.next] == 0 {
+		r.next++
+	}
+	sorted := make([][]Batch, min(count, len(r.wanted)-r.next))
+	for len(r.workers) < min(workers, len(sorted)) {
+		r.workers = append(r.workers, rangeWorker{})
+	}
+	err := inParallel(ctx, len(sorted), workers, func(worker, i int) (err error) {
+		sorted[i], err = r.sortRange(ctx, r.next+i, &r.workers[worker], shape)
+		return err
+	})
+	r.next += len(sorted)
+	return slices.Concat(sorted...), err
+}
+
+func (r *rangeSort) sortRange(ctx context.Context, at int, w *rangeWorker, shape batchShape) (sorted []Batch, err error) {
+	for i, b := range w.emptyColumns(r.chunks[0].cols) {
+		for _, c := range r.chunks {
+			if err := c.appendTo(b, i, r.identity[c.starts[at]:c.starts[at+1]]); err != nil {
+				return nil, err
+			}
+		}
+	}
+	cols := arrays(w.cols)
+	w.order = w.order[:0]
+	for row := range int32(w.cols[0].Len()) {
+		w.order = append(w.order, row)
+	}
+	s := newSorter(ctx, r.x, r.specs, pickColumns(cols, r.places))
+	if last := w.sorter; last != nil {
+		s.items, s.byWords.spare, s.keys = last.items, last.byWords.spare, last.keys
+	}
+	w.sorter = s
+	if s.sort(w.order, 0); s.stop.err != nil {
+		return nil, s.stop.err
+	}
+	for rows := range slices.Chunk(w.order[:r.wanted[at]], shape.rows) {
+		sorted = append(sorted, batchOfRows(cols[:shape.columns], rows))
+	}
+	return sorted, nil
+}
+
+// appendTo appends consecutive rows of a column to b.
+func (c *sortChunk) appendTo(b *column.Builder, col int, rows []int32) error {
+	if len(rows) == 0 {
+		return nil
+	}
+	src, from, to := c.cols[col], rows[0], rows[len(rows)-1]+1
+	switch kind := src.Kind; {
+	case c.arrays[col].NullN() > 0:
+		return appendBounded(b, c.arrays[col], rows)
+	case kind == column.Int64 || kind == column.Decimal64:
+		b.I64 = append(column.Grow(b.I64, len(rows)), src.I64[from:to]...)
+	case kind == column.Uint64:
+		b.U64 = append(column.Grow(b.U64, len(rows)), src.U64[from:to]...)
+	case kind == column.Bytes && len(b.Data)+len(src.Data) <= column.MaxData:
+		data, moved := src.Data[src.Ends[from]:src.Ends[to]], int32(len(b.Data))-src.Ends[from]
+		b.Data, b.Ends = append(column.Grow(b.Data, len(data)), data...), column.Grow(b.Ends, len(rows))
+		for _, end := range src.Ends[from+1 : to+1] {
+			b.Ends = append(b.Ends, end+moved)
+		}
+	default:
+		return appendBounded(b, c.arrays[col], rows)
+	}
+	b.Appended(len(rows))
+	return nil
+}
+
+// inParallel calls f for each of n tasks, in up to so many goroutines including the caller's, and waits for all calls. A worker
+// stops at its first error, or when ctx is done.
+func inParallel(ctx context.Context, n, workers int, f func(worker, task int) error) error {
+	var next atomic.Int64
+	errs := make([]error, max(min(workers, n), 1))
+	work := func(worker int) {
+		for task := int(next.Add(1)) - 1; task < n && errs[worker] == nil; task = int(next.Add(1)) - 1 {
+			if errs[worker] = ctx.Err(); errs[worker] == nil {
+				errs[worker] = Guarded(func() error { return f(worker, task) })
+			}
+		}
+	}
+	var done sync.WaitGroup
+	for worker := 1; worker < len(errs); worker++ {
+		done.Go(func() { work(worker) })
+	}
+	work(0)
+	done.Wait()
+	return errors.Join(errs...)
+}
