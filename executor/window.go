@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
@@ -223,6 +224,8 @@ type windowColumns struct {
 	inputs int
 	in     []*tipb.FieldType
 	exprs  exprSet
+	// lasting says that the input's batches stay valid, and need no copy.
+	lasting bool
 }
 
 // add returns the place of an expression's column, and its type.
@@ -246,7 +249,10 @@ func (c *windowColumns) types() []*tipb.FieldType {
 
 // dense makes a batch that lives as long as the log wants.
 func (c *windowColumns) dense(b Batch) (Batch, error) {
-	out := column.Compact(b)
+	out := Batch{Cols: slices.Clone(b.Cols), Rows: b.Rows}
+	if b.Sel != nil || !c.lasting {
+		out = column.Compact(b)
+	}
 	computed := Batch{Cols: make([]arrow.Array, len(c.exprs.list)), Rows: out.Rows}
 	if err := evalAll(c.exprs.list, out, computed.Cols); err != nil {
 		return Batch{}, err

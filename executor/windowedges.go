@@ -19,7 +19,7 @@ type edges struct {
 	partition, order []windowKey
 	last             []arrow.Array // the keys of the last row, those of the partition first; nil: no rows yet
 	// parts and peers have the first rows of partitions and of groups of peers, ascending, from those of the first row that
-	// is not put out.
+	// is not put out. peers is empty without an order.
 	parts, peers []int64
 	peerNo       int64 // the number of peers[0] in its partition
 	changed      []edge
@@ -37,7 +37,10 @@ func (e *edges) bytes() int64 { return int64(8 * (cap(e.parts) + cap(e.peers))) 
 
 // lastStarts are the first rows of the last partition and of the last group of peers.
 func (e *edges) lastStarts() (part, peer int64) {
-	return e.parts[len(e.parts)-1], e.peers[len(e.peers)-1]
+	if part = e.parts[len(e.parts)-1]; len(e.order) == 0 {
+		return part, part
+	}
+	return part, e.peers[len(e.peers)-1]
 }
 
 // add looks at a batch whose first row is base.
@@ -70,7 +73,7 @@ func (e *edges) add(b Batch, base int64) {
 		if c&edgePartition != 0 {
 			e.parts = append(e.parts, base+int64(i))
 		}
-		if c != 0 {
+		if c != 0 && len(e.order) > 0 {
 			e.peers = append(e.peers, base+int64(i))
 		}
 	}
@@ -107,6 +110,10 @@ func (k *windowKey) mark(changed []edge, kind edge, a, before arrow.Array) {
 // end.
 func (e *edges) place(s *span, end int64) {
 	n := s.batch.Rows
+	if len(e.order) == 0 {
+		e.placePartitions(s, end)
+		return
+	}
 	e.places = slices.Grow(e.places[:0], 5*n)[:5*n]
 	places := e.places
 	s.partFrom, s.partTo, s.peerFrom, s.peerTo, s.peerNo = places[:n], places[n:2*n], places[2*n:3*n], places[3*n:4*n], places[4*n:]
@@ -126,6 +133,23 @@ func (e *edges) place(s *span, end int64) {
 		s.peerNo[i] = e.peerNo
 	}
 	e.parts, e.peers = e.parts[part:], e.peers[peer:]
+}
+
+// placePartitions is place where all rows of a partition are peers.
+func (e *edges) placePartitions(s *span, end int64) {
+	n := s.batch.Rows
+	e.places = slices.Grow(e.places[:0], 3*n)[:3*n]
+	from, to, numbers := e.places[:n], e.places[n:2*n], e.places[2*n:]
+	part, start, next := 0, e.parts[0], startAfter(e.parts, 0, end)
+	for i := range from {
+		if s.base+int64(i) >= next {
+			part++
+			start, next = next, startAfter(e.parts, part, end)
+		}
+		from[i], to[i], numbers[i] = start, next, 1
+	}
+	s.partFrom, s.partTo, s.peerFrom, s.peerTo, s.peerNo = from, to, from, to, numbers
+	e.parts = e.parts[part:]
 }
 
 func startAfter(starts []int64, i int, end int64) int64 {

@@ -3,6 +3,7 @@ package executor
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
@@ -42,7 +43,19 @@ func (w *window) compile(d *tipb.Window, env *Env) (err error) {
 		w.fields = append(w.fields, f.FieldType)
 		w.ahead.join(ahead)
 	}
+	if !w.ahead.peers && !slices.ContainsFunc(d.FuncDesc, func(f *tipb.Expr) bool { return dependsOnPeers(f.Tp, d.Frame) }) {
+		w.edges.order = nil
+	}
 	return nil
+}
+
+// dependsOnPeers reports whether a function's result may depend on which rows the order does not distinguish.
+func dependsOnPeers(tp tipb.ExprType, frame *tipb.WindowFrame) bool {
+	switch tp {
+	case tipb.ExprType_RowNumber, tipb.ExprType_Ntile, tipb.ExprType_Lead, tipb.ExprType_Lag:
+		return false
+	}
+	return !hasFrame(tp) || frame == nil || frame.Type != tipb.WindowFrameType_Rows
 }
 
 func (w *window) newKeys(items []*tipb.ByItem) ([]windowKey, error) {

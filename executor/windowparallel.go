@@ -158,7 +158,7 @@ func (t *parallelWindow) nextJob(ctx context.Context) (poolJob, error) {
 
 func (t *parallelWindow) job(batches []Batch) poolJob {
 	in := t.chunk.Fields()
-	retain := func(b Batch) Batch { // the window has already copied the input columns
+	retain := func(b Batch) Batch { // the input columns last
 		b.Cols = append(b.Cols[:len(in)], column.Compact(Batch{Cols: b.Cols[len(in):], Rows: b.Rows}).Cols...)
 		return b
 	}
@@ -167,6 +167,7 @@ func (t *parallelWindow) job(batches []Batch) poolJob {
 		if err != nil {
 			return err
 		}
+		w.eval.lasting = true
 		return errors.Join(emitAll(ctx, w, retain, emit), w.Close())
 	}
 }
