@@ -138,10 +138,14 @@ func (m *merger) start() error {
 			m.heap = append(m.heap, r)
 		}
 	}
+	m.heapify()
+	return nil
+}
+
+func (m *merger) heapify() {
 	for i := len(m.heap)/2 - 1; i >= 0; i-- {
 		m.sink(i)
 	}
-	return nil
 }
 
 func (m *merger) close() error {

@@ -21,6 +21,9 @@ type streamMerge struct {
 	ctx      context.Context
 	rows     int // of an output batch
 	left     uint64
+	anyOrder bool      // see NewUnorderedMerge
+	merging  bool      // rows are compared one by one
+	spent    *mergeRun // its whole batch was returned last; nil: none
 }
 
 // NewMerge returns the first limit rows of inputs, each of which is sorted by items. It reads no further than these rows need, and
@@ -50,11 +53,20 @@ func NewMerge(items []*tipb.ByItem, limit uint64, fields []*tipb.FieldType, inpu
 	return m, nil
 }
 
+// NewUnorderedMerge returns the rows of NewMerge in any order. Only those near the limit are compared one by one and copied.
+func NewUnorderedMerge(by []*tipb.ByItem, limit uint64, fields []*tipb.FieldType, inputs []Operator, env *Env) (Operator, error) {
+	op, err := NewMerge(by, limit, fields, inputs, env)
+	if m, ok := op.(*streamMerge); ok {
+		m.anyOrder = true
+	}
+	return op, err
+}
+
 func (m *streamMerge) Fields() []*tipb.FieldType { return m.fields }
 func (m *streamMerge) Close() error              { return m.close() }
 
-// Lasting implements Lasting: the rows are copies.
-func (m *streamMerge) Lasting() bool { return true }
+// Lasting implements Lasting: merged rows are copies.
+func (m *streamMerge) Lasting() bool { return !m.anyOrder }
 
 func (m *streamMerge) Next(ctx context.Context) (Batch, error) {
 	started := m.ctx != nil
@@ -63,9 +75,50 @@ func (m *streamMerge) Next(ctx context.Context) (Batch, error) {
 			return Batch{}, err
 		}
 	}
+	if m.anyOrder && !m.merging {
+		if b, err := m.nextWhole(); err != nil || b.Rows > 0 {
+			m.left -= uint64(b.Rows)
+			return b, err
+		}
+		m.merging = true
+		m.heapify()
+	}
 	b, err := m.nextBatch(int(min(m.left, uint64(m.rows))))
 	m.left -= uint64(b.Rows)
 	return b, err
+}
+
+// nextWhole returns the current batch that ends first. Only rows of the other current batches can precede its last row, so it is
+// within the limit if all of them together are. Otherwise nextWhole returns no rows.
+func (m *streamMerge) nextWhole() (Batch, error) {
+	if r := m.spent; r != nil && m.left > 0 {
+		m.spent = nil
+		more, err := m.load(r)
+		if err != nil {
+			return Batch{}, err
+		}
+		if !more {
+			m.heap = slices.DeleteFunc(m.heap, func(other *mergeRun) bool { return other == r })
+		}
+	}
+	rows := uint64(0)
+	for _, r := range m.heap {
+		rows += uint64(r.batch.Rows)
+	}
+	if rows == 0 || rows > m.left {
+		return Batch{}, nil
+	}
+	for _, r := range m.heap {
+		r.at = r.batch.Rows - 1
+		if r.readHead(); m.spent == nil || m.before(r, m.spent) {
+			m.spent = r
+		}
+	}
+	for _, r := range m.heap {
+		r.at = 0
+		r.readHead()
+	}
+	return Batch{Cols: m.spent.batch.Cols[:len(m.fields)], Rows: m.spent.batch.Rows}, nil
 }
 
 // mergeInput is a sortedSource that appends the computed keys to the columns of an operator.
