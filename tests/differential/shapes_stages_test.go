@@ -41,6 +41,10 @@ func (g *generator) stagedSort() relation {
 	id := t.col("id")
 	order := fmt.Sprintf(" ORDER BY %s%s, %s, %s", pick(g, t.cols...).sql, pick(g, "", " DESC"),
 		pick(g, pick(g, t.cols...).sql, id.sql+" % 7", "UPPER("+t.col("sg").sql+")"), id.sql)
+	if g.oneIn(3) { // only the set of rows matters
+		s := g.derived(project([]value{id}, t.source, fmt.Sprintf("%s LIMIT %d", order, 30+g.IntN(200))))
+		return project([]value{exactValue("COUNT(*)"), exactValue("SUM(%[1]s * %[1]s)", s.cols[0].sql)}, s, "")
+	}
 	r := project([]value{id, pick(g, t.cols...)}, t.source, order+pick(g, "", " LIMIT 70", " LIMIT 40, 25"))
 	r.ordered = true
 	return r

@@ -71,6 +71,9 @@ func (d *stageDriver) run(ctx context.Context, o *opener, p *physical.Reader) (e
 	if d.merge.TopN {
 		limit = d.merge.Count
 	}
+	if d.merge.AnyOrder {
+		return executor.NewUnorderedMerge(by, limit, p.Types(), exchange.Results(), o.env)
+	}
 	return executor.NewMerge(by, limit, p.Types(), exchange.Results(), o.env)
 }
 

@@ -28,6 +28,7 @@ import (
 func (d *distributor) aggregate(p *Aggregate, want demand) (a alternatives) {
 	n, exprs := p.logical()
 	needs := demand{reader: want.reader}.with(exprs)
+	p.waiveOrder()
 	in := d.place(p.Child, needs)
 	attach := func(input Node) Node {
 		p.Child = input

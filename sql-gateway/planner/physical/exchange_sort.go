@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/pingcap/tipb/go-tipb"
+
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -53,8 +55,33 @@ func (d *distributor) merge(s *inStores, p *Sort, want demand, cols []*scalar.Co
 	return d.gather(s, want, cols).then(d.cluster.Merge(want.flow(s.rows, cols)), func(input Node) Node {
 		m := &Sort{Base: d.newBase("Sort", input.Basics().Cols, s.rows), Child: input, By: p.By, Merges: true}
 		if p.TopN && p.Keys == 0 {
-			m.name, m.TopN, m.Count = p.name, true, p.Count
+			m.name, m.TopN, m.Count, m.AnyOrder = p.name, true, p.Count, p.AnyOrder
 		}
 		return m
 	})
+}
+
+// waiveOrder marks the top-N below p if p does not depend on the order of its input. The gateway then need not merge all rows.
+func (p *Aggregate) waiveOrder() {
+	keepsFirst := func(e *scalar.Expr) bool { return !scalar.EqualIsIdentical(e.Type) } // of equal values
+	dependsOnOrder := func(f *AggFunc) bool {
+		switch f.Tp {
+		case tipb.ExprType_Count:
+			return false
+		case tipb.ExprType_Sum, tipb.ExprType_Avg, tipb.ExprType_Min, tipb.ExprType_Max:
+			return slices.ContainsFunc(f.Args, keepsFirst) || scalar.EvalOf(f.Out.Type) == scalar.EvalReal
+		}
+		return true
+	}
+	// Groups are returned in the order of their first rows.
+	if _, exprs := p.logical(); len(p.Keys) > 0 || slices.ContainsFunc(p.Aggs, dependsOnOrder) || scalar.AnyVolatile(exprs) {
+		return
+	}
+	below := p.Child
+	if project, ok := below.(*Project); ok && !scalar.AnyVolatile(project.Exprs) {
+		below = project.Child
+	}
+	if s, ok := below.(*Sort); ok {
+		s.AnyOrder = true
+	}
 }

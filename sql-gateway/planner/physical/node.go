@@ -89,6 +89,8 @@ type (
 		Keys          int
 		// Merges: the child is a stage whose tasks have sorted their rows.
 		Merges bool
+		// AnyOrder: the operator above needs the right rows, but not their order.
+		AnyOrder bool
 		// orderUsed: an operator above the windows that this sort is for relies on its order, too.
 		orderUsed bool
 	}
