@@ -16,6 +16,8 @@ type stringTable struct {
 	strings *column.Builder // owned by the grouper
 	trimmed bool            // trailing spaces are ignored
 	null    uint32          // the number of the NULL key plus 1, or 0 if there is none
+	empty   uint32          // likewise of the empty string, once it has been found in hashSlots
+	listed  []int32         // see list
 }
 
 func newStringTable(strings *column.Builder, trimmed bool) *stringTable {
@@ -45,28 +47,43 @@ func (t *stringTable) trim(s []byte) []byte {
 	return s
 }
 
-// hashAndPrefetch hashes the strings of a batch and prefetches their slots.
-func (t *stringTable) hashAndPrefetch(a *array.Binary) {
-	hash := t.begin(a.Len())
-	for i := range hash {
-		hash[i] = xxh3.Hash(t.trim(a.Value(i)))
+// list returns the rows of a batch that need a look-up. The others are empty strings, whose number is known. Sparse columns consist
+// mostly of these, at unpredictable rows, so the loop has no branch for them.
+func (t *stringTable) list(a *array.Binary, valid []byte) []int32 {
+	t.listed = resize(t.listed, a.Len())
+	rows, offsets, n := t.listed, a.ValueOffsets(), 0
+	for i := range rows {
+		length := offsets[i+1] - offsets[i]
+		if t.empty == 0 || !column.IsValid(valid, i) {
+			length = 1
+		}
+		rows[n] = int32(i)
+		n += int(uint32(-length) >> 31)
+	}
+	return rows[:n]
+}
+
+// hashAndPrefetch hashes the listed strings of a batch and prefetches their slots.
+func (t *stringTable) hashAndPrefetch(a *array.Binary, rows []int32) {
+	hash := t.begin(len(rows))
+	for k, i := range rows {
+		hash[k] = xxh3.Hash(t.trim(a.Value(int(i))))
 	}
 	t.fetch()
 	prefetchStrings(&t.hashSlots, t.strings.Ends, t.strings.Data)
 }
 
-// probe returns the number of the i-th string of the batch that hashAndPrefetch has processed, or else the free slot where it
+// probe returns the number of s, the k-th string that hashAndPrefetch has processed, or else the free slot where it
 // belongs. The strings of the groups below stored are in t.strings. Those of later groups are still in the batch, at the rows in
 // fresh.
-func (t *stringTable) probe(a *array.Binary, i, stored int, fresh []int32) (id uint32, slot int, found bool) {
-	s := t.trim(a.Value(i))
+func (t *stringTable) probe(a *array.Binary, s []byte, k, stored int, fresh []int32) (id uint32, slot int, found bool) {
 	equal := func(id uint32) bool {
 		if int(id) >= stored {
 			return string(t.trim(a.Value(int(fresh[int(id)-stored])))) == string(s)
 		}
 		return string(t.trim(t.strings.Data[t.strings.Ends[id]:t.strings.Ends[id+1]])) == string(s)
 	}
-	h, first := t.hash[i], t.first[i]
+	h, first := t.hash[k], t.first[k]
 	if first.id != 0 && first.tag == uint32(h>>32) && equal(first.id-1) {
 		return first.id - 1, 0, true
 	}
@@ -78,35 +95,47 @@ func (t *stringTable) insert(keys *batchKeys, next int, out []uint32, fresh []in
 		return t.inline.insert(out, fresh)
 	}
 	t.leaveInline()
-	t.hashAndPrefetch(keys.strings)
-	for i := range keys.rows {
-		if !column.IsValid(keys.valid, i) {
+	rows := t.list(keys.strings, keys.valid)
+	t.hashAndPrefetch(keys.strings, rows)
+	out = resize(out, keys.rows)
+	for i := range out {
+		out[i] = t.empty - 1
+	}
+	for k, i := range rows {
+		if !column.IsValid(keys.valid, int(i)) {
 			if t.null == 0 {
 				t.hashes = append(column.Grow(t.hashes, 1), 0) // NULL has a number but no slot
-				t.null, fresh = uint32(len(t.hashes)), append(fresh, int32(i))
+				t.null, fresh = uint32(len(t.hashes)), append(fresh, i)
 			}
-			out = append(out, t.null-1)
+			out[i] = t.null - 1
 			continue
 		}
-		id, slot, found := t.probe(keys.strings, i, next, fresh)
+		s := t.trim(keys.strings.Value(int(i)))
+		id, slot, found := t.probe(keys.strings, s, k, next, fresh)
 		if !found {
 			id = uint32(len(t.hashes))
-			t.add(t.hash[i], slot)
-			fresh = append(fresh, int32(i))
+			t.add(t.hash[k], slot)
+			fresh = append(fresh, i)
 		}
-		out = append(out, id)
+		if out[i] = id; len(s) == 0 {
+			t.empty = id + 1
+		}
 	}
 	return out, fresh
 }
 
 func (t *stringTable) find(keys *batchKeys, out []int32) []int32 {
 	t.leaveInline()
-	t.hashAndPrefetch(keys.strings)
-	for i := range keys.rows {
-		if id, _, found := t.probe(keys.strings, i, len(t.hashes), nil); found {
-			out = append(out, int32(id))
-		} else {
-			out = append(out, -1)
+	rows := t.list(keys.strings, keys.valid)
+	t.hashAndPrefetch(keys.strings, rows)
+	first := len(out)
+	for range keys.rows {
+		out = append(out, int32(t.empty)-1)
+	}
+	for k, i := range rows {
+		id, _, found := t.probe(keys.strings, t.trim(keys.strings.Value(int(i))), k, len(t.hashes), nil)
+		if out[first+int(i)] = -1; found {
+			out[first+int(i)] = int32(id)
 		}
 	}
 	return out
