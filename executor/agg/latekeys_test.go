@@ -1,6 +1,7 @@
 package agg
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"testing"
 
@@ -69,4 +70,31 @@ func TestLateKeysMatchCopiedKeys(t *testing.T) {
 			require.Equal(t, want.String(), picked.Keys(0, picked.Len())[c].String(), seed)
 		}
 	}
+}
+
+// Source rows that share a value of the nearly unique column are in one group only if their other columns are equal too.
+func TestLateKeysWithRepeatedLeadValues(t *testing.T) {
+	const size = 1000
+	text := &tipb.FieldType{Tp: column.TypeVarchar, Flen: 100, Collate: -46}
+	rng, other, lead := rand.New(rand.NewPCG(1, 2)), column.NewBuilder(text, 0), column.NewBuilder(text, 0)
+	for i := range size {
+		other.AppendBytes([]byte{byte('a' + rng.IntN(2))})
+		lead.AppendBytes(fmt.Append(nil, i%300))
+	}
+	source, types := []arrow.Array{other.Array(), lead.Array()}, []*tipb.FieldType{text, text}
+	plain, err := NewGrouper(types)
+	require.NoError(t, err)
+	picked, err := NewGrouper(types)
+	require.NoError(t, err)
+	picked.NameStrings()
+	for batch := range 10 {
+		picker := &column.Picker{Lasting: true}
+		for range 200 {
+			picker.Rows = append(picker.Rows, int32(rng.IntN(min(100+300*batch, size))-1))
+		}
+		inputs := []arrow.Array{picker.Pick(source[0]), picker.Pick(source[1])}
+		flat := []arrow.Array{column.Plain(inputs[0], nil, nil), column.Plain(inputs[1], nil, nil)}
+		require.Equal(t, plain.Group(flat, 200, nil), picked.Group(inputs, 200, nil), batch)
+	}
+	require.Same(t, source[1], picked.picks.sources[0].lead.values)
 }
