@@ -16,6 +16,9 @@ const (
 	largeAggregationRows = 64 << 10
 	// eagerReduction is the minimum number of input rows per group of the partial aggregation.
 	eagerReduction = 2
+	// wideStringKeys is the number of string keys from which the partial aggregation need not reduce the rows. It keeps the strings
+	// out of the stores' groups, so that they are neither sent nor hashed twice.
+	wideStringKeys = 3
 	// cacheResidentGroups is the number of groups that fit in the CPU cache. A partial aggregation with more groups may have at
 	// most maxPartialGroupRatio times as many as the final aggregation.
 	cacheResidentGroups  = 32 << 10
@@ -30,7 +33,7 @@ const (
 //
 // Precondition: the aggregation has keys, a large input, and only decomposable aggregates. An inner equi-join below it matches each
 // row with at most one row of a table. That table supplies group keys, or conditions that select what is summed (see
-// aggregateSplit). The partial aggregation is estimated to reduce the rows.
+// aggregateSplit). The partial aggregation is estimated to reduce the rows, or the table supplies many string keys.
 //
 //	Aggregate[customer.city; SUM(price)](Join[sale.customer = customer.id](sale, customer))
 //	=>  Aggregate[customer.city; SUM(s)](
@@ -52,7 +55,7 @@ func (r *Rewriter) aggregateEagerly(a *logical.Aggregate) logical.Node {
 		partial := late.buildPartial(r, a)
 		groups := r.Estimate(partial.Aggregate)
 		groups.Rows = r.countGroups(partial.Aggregate, a.Child)
-		if groups.Rows*eagerReduction > rows {
+		if groups.Rows*eagerReduction > rows && (late.prefiltered || late.stringKeys(a) < wideStringKeys) {
 			continue
 		}
 		maxGroups := r.Estimate(a).Rows * maxPartialGroupRatio
@@ -78,7 +81,7 @@ func (r *Rewriter) boundPartialInput(late *postponedJoin, a *logical.Aggregate, 
 		return true
 	}
 	// After the first join the table's keys are available, and they are as cheap to group by as the join key.
-	if late.conditional == 0 && !late.hasStringKeys(a) {
+	if late.conditional == 0 && late.stringKeys(a) == 0 {
 		return false
 	}
 	again := copyOf(late.table)
@@ -89,12 +92,15 @@ func (r *Rewriter) boundPartialInput(late *postponedJoin, a *logical.Aggregate, 
 	return true
 }
 
-// hasStringKeys reports whether a has string keys that reference the table. They are more expensive to group by than numbers.
-func (l *postponedJoin) hasStringKeys(a *logical.Aggregate) bool {
+// stringKeys counts the string keys of a that reference the table. They are more expensive to group by than numbers.
+func (l *postponedJoin) stringKeys(a *logical.Aggregate) (n int) {
 	own := scalar.SetOf(l.table.Columns())
-	return slices.ContainsFunc(a.Keys, func(k *scalar.Expr) bool {
-		return k.Touches(own) && scalar.EvalOf(k.Type) == scalar.EvalString
-	})
+	for _, k := range a.Keys {
+		if k.Touches(own) && scalar.EvalOf(k.Type) == scalar.EvalString {
+			n++
+		}
+	}
+	return n
 }
 
 // countGroups estimates the groups of a in input. It improves on the estimate of a by following keys to their foreign keys.
