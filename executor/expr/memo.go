@@ -9,10 +9,11 @@ import (
 )
 
 // memo implements memoization: it caches the results of a deterministic function by the value of its only non-constant argument. A
-// table of millions of rows typically has a few thousand distinct dates, and fewer quantities. The cache is direct-mapped: each
-// value has one slot, and replaces the previous occupant. The memo disables itself if the hit rate is too low.
+// table of millions of rows typically has a few thousand distinct dates, and fewer quantities. Each value has a pair of slots,
+// and replaces the older occupant. If the hit rate is too low, the memo tries another hash
+// function, and then disables itself.
 //
-// Results that are NULL, are long, or raise a warning are not cached.
+// Results that are NULL, are long, or raise a warning are not cached. Nor are those for decimals of more than 64 bits.
 type memo struct {
 	run    kernel
 	arg    int
@@ -20,6 +21,7 @@ type memo struct {
 	texts  []byte     // cached string results
 	rows   int        // rows seen, to delay the allocation of slots
 	credit int        // +1 for a hit, -memoMissCost for a miss; negative disables the memo
+	factor uint64     // of the hash function
 	one    [1]int32
 }
 
@@ -36,11 +38,15 @@ const (
 	// memoMaxString is the length of the longest cached string, and memoMaxBytes limits their total size.
 	memoMaxString = 64
 	memoMaxBytes  = 256 << 10
+	// A multiplication spreads evenly spaced values without collisions, except for a few spacings. For the first factor, one of
+	// these is the seconds of a day.
+	memoFirstFactor  = 0x9e3779b97f4a7c15
+	memoSecondFactor = 0x94d049bb133111eb
 )
 
 // memoized returns the kernel of the call, wrapped in a memo if the call qualifies. The function must be deterministic, be computed
-// row by row or take a time, and not handle NULL arguments itself. Exactly one argument must be non-constant, and be a 64-bit
-// number or time. The result must be a 64-bit value or a string.
+// row by row or take a time, and not handle NULL arguments itself. Exactly one argument must be non-constant, and be a number
+// or time. The result must be a 64-bit value or a string.
 func (c *callNode) memoized() kernel {
 	is64Bit := func(k column.Kind) bool {
 		return k == column.Int64 || k == column.Uint64 || k == column.Decimal64 || k == column.Float64
@@ -51,13 +57,16 @@ func (c *callNode) memoized() kernel {
 	case !c.ctx.Enabled(optimization.Memoization):
 	case fn.volatile || fn.total || fn.cheap || fn.nulls || fn.row == nil && etype(fn.spec[0]) != etTime:
 	case arg < 0 || slices.ContainsFunc(c.nums[arg+1:], varies):
-	case is64Bit(column.KindOf(c.args[arg])) && (is64Bit(c.kind) || c.kind == column.Bytes):
-		return (&memo{run: c.run, arg: arg, credit: memoMissCost * memoSlots}).eval
+	case column.KindOf(c.args[arg]) != column.Bytes && (is64Bit(c.kind) || c.kind == column.Bytes):
+		return (&memo{run: c.run, arg: arg, factor: memoFirstFactor, credit: memoMissCost * memoSlots}).eval
 	}
 	return c.run
 }
 
-func memoSlotOf(key uint64) uint64 { return (key ^ key>>32) * 0x9e3779b97f4a7c15 >> (64 - memoBits) }
+// memoSlotOf returns the first slot of the pair of a key.
+func memoSlotOf(key, factor uint64) uint64 {
+	return (key ^ key>>32) * factor >> (64 - memoBits) &^ 1
+}
 
 func (m *memo) eval(f *frame, rows rowset) error {
 	n, arg := rows.len(), f.a[m.arg]
@@ -70,7 +79,7 @@ func (m *memo) eval(f *frame, rows rowset) error {
 	if m.slots == nil {
 		optimization.Memoization.Applied()
 		m.slots = make([]memoSlot, memoSlots)
-		m.slots[memoSlotOf(0)].key = 1 // key 0 marks a free slot, except in the slot of 0, which needs another key
+		m.slots[0].key, m.slots[1].key = 1, 1 // key 0 marks a free slot, except in the pair of 0, which needs another key
 	}
 	for k := m.lookup(f, rows, 0); k < n; k = m.lookup(f, rows, k+1) {
 		if err := m.compute(f, rows.at(k), rows.n); err != nil {
@@ -78,7 +87,9 @@ func (m *memo) eval(f *frame, rows rowset) error {
 		}
 	}
 	if m.credit = min(m.credit+n, memoMissCost*memoSlots); m.credit < 0 {
-		m.slots, m.texts = nil, nil
+		if m.slots, m.texts = nil, nil; m.factor == memoFirstFactor {
+			m.factor, m.credit = memoSecondFactor, memoMissCost*memoSlots/2
+		}
 	}
 	return nil
 }
@@ -91,14 +102,29 @@ func (v *vec) bitsAt(i int) uint64 {
 	return uint64(v.i64[i])
 }
 
+// keyAt returns the cache key of row i of a column of numbers. ok is false if it has none.
+func (v *vec) keyAt(i int) (key uint64, ok bool) {
+	if v.kind == column.Decimal128 || v.kind == column.Decimal256 {
+		word, ok := v.word(i)
+		return uint64(word), ok
+	}
+	return v.bitsAt(i), true
+}
+
 // lookup sets the cached results of the rows from the k-th on. It stops at the first miss and returns its position in rows.
 func (m *memo) lookup(f *frame, rows rowset, k int) int {
-	arg, out, slots := f.a[m.arg], f.out, (*[memoSlots]memoSlot)(m.slots)
+	arg, out, slots, factor := f.a[m.arg], f.out, (*[memoSlots]memoSlot)(m.slots), m.factor
+	wide := arg.kind == column.Decimal128 || arg.kind == column.Decimal256
 	for n := rows.len(); k < n; k++ {
-		i := rows.at(k)
-		key := arg.bitsAt(i)
-		switch slot := slots[memoSlotOf(key)]; {
-		case slot.key != key:
+		i, key, ok := rows.at(k), uint64(0), true
+		if wide {
+			key, ok = arg.keyAt(i)
+		} else {
+			key = arg.bitsAt(i)
+		}
+		at := memoSlotOf(key, factor)
+		switch slot := slots[at|uint64(b2i(slots[at].key != key))&1]; {
+		case slot.key != key || !ok:
 			return k
 		case out.kind == column.Bytes:
 			out.setStr(i, m.texts[slot.result>>8:][:byte(slot.result)])
@@ -118,7 +144,11 @@ func (m *memo) compute(f *frame, i, n int) error {
 	if err := m.run(f, rowset{sel: m.one[:], n: n}); err != nil || f.out.null(i) || f.ctx.Warnings.count() > warned {
 		return err
 	}
-	slot := memoSlot{key: f.a[m.arg].bitsAt(i)}
+	key, ok := f.a[m.arg].keyAt(i)
+	if !ok {
+		return nil
+	}
+	slot := memoSlot{key: key}
 	if f.out.kind == column.Bytes {
 		text := f.out.str(i)
 		if len(text) > memoMaxString || len(m.texts) > memoMaxBytes {
@@ -128,6 +158,7 @@ func (m *memo) compute(f *frame, i, n int) error {
 	} else {
 		slot.result = f.out.bitsAt(i)
 	}
-	m.slots[memoSlotOf(slot.key)] = slot
+	at := memoSlotOf(key, m.factor)
+	m.slots[at], m.slots[at+1] = slot, m.slots[at]
 	return nil
 }

@@ -2,6 +2,7 @@ package expr
 
 import (
 	"fmt"
+	"math/big"
 	"math/rand/v2"
 	"testing"
 
@@ -17,6 +18,9 @@ func TestMemoizationPreservesResultsAndWarnings(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	day := func(n int) string { return fmt.Sprintf("%d-%02d-%02d", 2000+n/100%7000, n/10%10, n%10) } // some have month 0
 	number := func(n int) string { return fmt.Sprint(n - 5) }
+	wide := func(n int) string { // some equal others in their lowest 64 bits
+		return new(big.Int).Add(big.NewInt(int64(n/2)), new(big.Int).Lsh(big.NewInt(int64(n%50/49)), 64)).String()
+	}
 	for _, c := range []struct {
 		call *tipb.Expr
 		arg  string
@@ -26,6 +30,8 @@ func TestMemoizationPreservesResultsAndWarnings(t *testing.T) {
 		{call(tipb.ScalarFuncSig_DateFormatSig, ft(t, "varchar"), colRef(0), strConst("%W %M %Y", ft(t, "varchar"))), "date", day},
 		{call(tipb.ScalarFuncSig_WeekWithMode, ft(t, "bigint"), colRef(0), intConst(3)), "date", day},
 		{call(tipb.ScalarFuncSig_Log1Arg, ft(t, "double"), colRef(0)), "double", number},
+		{call(tipb.ScalarFuncSig_FromUnixTime1Arg, ft(t, "datetime"), colRef(0)), "decimal(30,0)", wide},
+		{call(tipb.ScalarFuncSig_FromUnixTime1Arg, ft(t, "datetime"), colRef(0)), "decimal(60,0)", wide},
 		{call(tipb.ScalarFuncSig_IntDivideInt, ft(t, "bigint"), intConst(1000), colRef(0)), "bigint", number},
 		{call(tipb.ScalarFuncSig_Left, ft(t, "varchar"), strConst(fmt.Sprintf("%099d", 1), ft(t, "varchar")), colRef(0)),
 			"bigint", number},
