@@ -42,10 +42,6 @@ func OpenBound(ctx context.Context, b *bind.Bound) (executor.Operator, error) {
 const (
 	// viewOverhead is the cost of reading the state of a view and applying a few changes.
 	viewOverhead = 40 * cost.RequestCost
-	// To find the changes of a table, a store steps over each of its versions that is not flushed yet, at versionCost. There are
-	// rarely more than unflushedVersions.
-	versionCost       = 0.6
-	unflushedVersions = 200_000
 	// columnarSpeedup is the factor by which physical.Cost overstates joins and aggregations over a columnar replica. That does not
 	// matter between plans over the same tables.
 	columnarSpeedup = 25
@@ -171,16 +167,15 @@ func (r *viewRewriter) replaceAggregate(a *logical.Aggregate, named *materialize
 
 // budgetFor returns the cost of reading stored rows at which a view is no better than the plan p.
 func (r *viewRewriter) budgetFor(p physical.Node) float64 {
-	var rows, scanning, versions float64
+	var rows, scanning float64
 	(&Query{Root: p}).EachScan(func(s *physical.Scan) {
-		stats, _ := r.Context.Schema.Stats(s.Path.Table.ID)
-		rows, scanning, versions = rows+s.Rows, scanning+s.Path.Cost, versions+float64(stats.Changed)
+		rows, scanning = rows+s.Rows, scanning+s.Path.Cost
 	})
 	total := physical.Cost(p)
 	if scanning < rows/2 { // only a columnar replica is that cheap
 		total = scanning + (total-scanning)/columnarSpeedup
 	}
-	return total - viewOverhead - versionCost*min(versions, unflushedVersions)
+	return total - viewOverhead
 }
 
 // replace returns a plan for q that reads the smallest of the candidates that match, if that costs less than budget. Otherwise it

@@ -164,7 +164,9 @@ func (b *Batch) apply(commit func() error) error {
 	b.e.presence.enter(&b.locks)
 	b.e.versions.begin(&b.rows)
 	b.e.dead.begin(&b.puts)
+	b.e.logs.begin(&b.puts)
 	err := commit()
+	b.e.logs.end(&b.puts)
 	b.e.dead.end(&b.puts)
 	b.e.versions.end(&b.rows, err == nil)
 	if err != nil {

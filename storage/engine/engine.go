@@ -31,6 +31,7 @@ type Engine struct {
 	overlaps   overlapBackoff
 	versions   *versionCache
 	dead       deadSpans
+	logs       versionLogs
 	damage     damage
 
 	compactions *compactions
@@ -184,6 +185,8 @@ func (e *Engine) withInvalidation(spans []span, change func() error) error {
 	defer e.versions.end(&rows, true)
 	e.dead.begin(&puts)
 	defer e.dead.end(&puts)
+	e.logs.begin(&puts)
+	defer e.logs.end(&puts)
 	return change()
 }
 

@@ -20,14 +20,17 @@ type Change struct {
 // key. It fails with a *LockedError at a lock whose transaction may commit at or below to. It reads through the locks of the
 // transactions in ReadOptions.AccessLocks, so the changes of a large transaction are available before its locks are resolved.
 //
-// The scan skips the SSTables that have no version above from, so its cost is that of the changes plus the memtable.
+// The scan skips the SSTables that have no version above from, but steps over all versions in memtables. If that has cost much, later
+// scans of the range take their keys from a storage.VersionLog, and cost only as much as their changes.
 type ChangeScanner struct {
 	// Skip, if not nil, reports whether to skip the changes of an encoded user key, and returns the key to seek to in that case. It
 	// keeps ownership of next.
 	Skip func(encoded []byte) (next []byte, skip bool)
 
 	from, to uint64
-	it       storage.Iterator // CFWrite
+	it       writeRecords
+	unlogged storage.Iterator // for point reads of the range, if it has no usable log
+	old      int              // versions at or below from that it has returned
 	locks    lockScan         // pending at the next lock to read through
 	opts     ReadOptions
 	upper    []byte // encoded end of the range; nil: that of the region
@@ -48,20 +51,20 @@ const denseChanges = 512
 // NewChangeScanner returns a scanner of the user keys in [start, end), up to the timestamp of read. An empty end means the end of
 // the region. The snapshot must outlive the scanner.
 func NewChangeScanner(snap storage.Snapshot, start, end []byte, from uint64, read ReadOptions) (*ChangeScanner, error) {
-	o := storage.IterOptions{CF: storage.CFWrite, MinTS: from + 1, NoFillCache: true}
+	var lower, upper []byte
 	if len(start) > 0 {
-		o.Lower = EncodeKey(start)
+		lower = EncodeKey(start)
 	}
 	if len(end) > 0 {
-		o.Upper = EncodeKey(end)
+		upper = EncodeKey(end)
 	}
 	read.Desc, read.Known = false, nil // the caller must know the commit timestamp of every lock that is read through
-	s := &ChangeScanner{from: from, to: read.TS, opts: read, upper: o.Upper, older: NewReader(snap), values: longValues{snap: snap}}
+	s := &ChangeScanner{from: from, to: read.TS, opts: read, upper: upper, older: NewReader(snap), values: longValues{snap: snap}}
 	var err error
-	if s.locks, err = newLockScan(snap, o.Lower, o.Upper, &s.opts); err != nil {
+	if s.locks, err = newLockScan(snap, lower, upper, &s.opts); err != nil {
 		return nil, err
 	}
-	if s.it, err = snap.NewIterator(o); err != nil {
+	if err := s.openRecords(snap, lower, upper); err != nil {
 		return nil, errors.Join(err, s.locks.close())
 	}
 	return s, nil
@@ -144,7 +147,9 @@ func (s *ChangeScanner) writeChange() (c Change, ok bool, err error) {
 	if err != nil {
 		return c, false, err
 	}
-	s.newest = max(s.newest, ts)
+	if s.newest = max(s.newest, ts); ts <= s.from {
+		s.old++
+	}
 	if next, skip := s.skip(encoded); skip {
 		s.target = next
 		return c, false, nil
@@ -204,8 +209,8 @@ func (s *ChangeScanner) value(encoded []byte, w *Write) ([]byte, error) {
 	return append([]byte{}, v...), nil
 }
 
-// Newest returns the highest commit timestamp that the scanner has seen, including those above to. After a complete scan, only
-// skipped keys can have newer changes.
+// Newest returns at least the highest commit timestamp that the scanner has seen, including those above to. After a complete scan,
+// only skipped keys can have newer changes.
 func (s *ChangeScanner) Newest() uint64 { return s.newest }
 
 // SawLocks reports whether the scanner has met a lock of a key that it does not skip, even one that it could ignore.
@@ -213,5 +218,5 @@ func (s *ChangeScanner) SawLocks() bool { return s.locks.seen > 0 }
 
 // Close releases the scanner.
 func (s *ChangeScanner) Close() error {
-	return errors.Join(s.it.Close(), s.locks.close(), s.older.Close(), s.values.close())
+	return errors.Join(s.closeRecords(), s.locks.close(), s.older.Close(), s.values.close())
 }
