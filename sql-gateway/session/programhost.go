@@ -214,6 +214,9 @@ func (h *programHost) Evaluate(
 		if err := s.checkPrivileges(st); err != nil {
 			return interpreter.Value{}, err
 		}
+		if err := s.txn.Current().BeginStatement(ctx); err != nil {
+			return interpreter.Value{}, err
+		}
 	}
 	e := s.newExecution(ctx, st, new(measurement), nil, 1)
 	e.expr.Assigns = assigned

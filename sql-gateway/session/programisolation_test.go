@@ -1,0 +1,24 @@
+package session
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// A subquery in an expression of a stored program reads what a query in its place would.
+func TestProgramExpressionsFollowIsolation(t *testing.T) {
+	parallel(t)
+	c := sessions(t, 2)
+	do(t, c[0], "create table q (v int)", "insert into q values (1)",
+		"create function total() returns int reads sql data return (select sum(v) from q)",
+		"create procedure p() begin declare n int default (select sum(v) from q); set @n = n; end")
+	for level, want := range map[string]string{"read committed": "2", "repeatable read": "1"} {
+		do(t, c[0], "update q set v = 1", "set transaction isolation level "+level, "begin")
+		require.Equal(t, []string{"1"}, lines(t, c[0], "select total()"))
+		do(t, c[1], "update q set v = 2")
+		do(t, c[0], "call p()")
+		require.Equal(t, []string{want + "|" + want}, lines(t, c[0], "select total(), @n"), level)
+		do(t, c[0], "commit")
+	}
+}
