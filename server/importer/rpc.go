@@ -55,7 +55,7 @@ func (s *Service) receive(stream import_sstpb.ImportSST_WriteServer) (t *tables,
 		case errors.Is(err, io.EOF) && b == nil:
 			return nil, 0, nil
 		case errors.Is(err, io.EOF):
-			t, err := b.w.Finish()
+			t, err := b.finish()
 			return t, pairs, err
 		case err != nil:
 			return nil, 0, err
@@ -76,7 +76,7 @@ func (s *Service) receive(stream import_sstpb.ImportSST_WriteServer) (t *tables,
 			if p.Op != import_sstpb.Pair_Put {
 				return nil, 0, status.Errorf(codes.Unimplemented, "pair operation %s is not supported", p.Op)
 			}
-			if err := b.Add(p.Key, p.Value); err != nil {
+			if err := b.add(p.Key, p.Value); err != nil {
 				return nil, 0, status.Error(codes.InvalidArgument, err.Error())
 			}
 			pairs++

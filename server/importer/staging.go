@@ -6,10 +6,16 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 
+	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/raftstore"
 )
 
-type tables = raftstore.Tables
+// tables are the SSTables of one request.
+type tables struct {
+	*raftstore.Tables
+	// rows reaches from the first to the last table with rows among the pairs. It is zero if there are none.
+	rows tablekey.Range
+}
 
 // staging holds, by UUID, the SSTables that were written but not yet ingested. Abandoned entries expire after stagedTTL.
 //

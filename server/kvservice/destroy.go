@@ -10,10 +10,23 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 
 	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/txn"
 )
+
+// deleteRange serves KvDeleteRange.
+func (s *Service) deleteRange(ctx context.Context, req *kvrpcpb.DeleteRangeRequest) (resp *kvrpcpb.DeleteRangeResponse, err error) {
+	if req.NotifyOnly {
+		return s.d.Txn.DeleteRange(ctx, req)
+	}
+	err = s.d.History.Around(ctx, tablekey.Range{Start: req.StartKey, End: req.EndKey}, func() (err error) {
+		resp, err = s.d.Txn.DeleteRange(ctx, req)
+		return err
+	})
+	return resp, err
+}
 
 // destroyTries is how often UnsafeDestroyRange lists the regions anew because one has split or moved meanwhile.
 const destroyTries = 5
@@ -48,7 +61,7 @@ func (s *Service) destroyRange(ctx context.Context, req *kvrpcpb.UnsafeDestroyRa
 		}
 		err := s.destroyRaw(ctx, &r, req)
 		if err == nil && overlaps(r.Region, req.StartKey, req.EndKey) {
-			_, err = s.d.Txn.DeleteRange(ctx, &kvrpcpb.DeleteRangeRequest{
+			_, err = s.deleteRange(ctx, &kvrpcpb.DeleteRangeRequest{
 				Context: contextOf(&r), StartKey: req.StartKey, EndKey: req.EndKey,
 			})
 		}

@@ -23,6 +23,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/scree-db/scree/coprocessor"
+	"github.com/scree-db/scree/internal/historytoken"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/server/authz"
 	"github.com/scree-db/scree/server/hotspot"
@@ -67,7 +68,8 @@ type Deps struct {
 	Oracle             Oracle            // nil: timestamps are not checked
 	AheadMax           time.Duration     // of timestamps, before those of the Oracle; 0: a minute
 	Guard              *authz.Guard      // nil: every client may do everything
-	Logger             *slog.Logger      // nil: discard
+	History            historytoken.Revoker
+	Logger             *slog.Logger // nil: discard
 }
 
 // Service is safe for concurrent use. Methods of tikvpb.Tikv that it does not have answer Unimplemented.

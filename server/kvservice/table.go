@@ -49,7 +49,7 @@ var commands = []*command{
 	txnCommand("KvCheckSecondaryLocks", "kv_check_secondary_locks", writes, (*txn.Manager).CheckSecondaryLocks),
 	txnServiceCommand("KvResolveLock", "kv_resolve_lock", writes, (*Service).resolveLock),
 	txnCommand("KvScanLock", "kv_scan_lock", reads, (*txn.Manager).ScanLock),
-	txnCommand("KvDeleteRange", "kv_delete_range", writes, (*txn.Manager).DeleteRange),
+	txnServiceCommand("KvDeleteRange", "kv_delete_range", writes, (*Service).deleteRange),
 	txnCommand("KvPessimisticLock", "kv_pessimistic_lock", writes, (*txn.Manager).PessimisticLock),
 	txnCommand("KVPessimisticRollback", "kv_pessimistic_rollback", writes, (*txn.Manager).PessimisticRollback),
 	txnCommand("KvFlush", "kv_flush", writes, (*txn.Manager).Flush),

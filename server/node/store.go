@@ -33,6 +33,7 @@ import (
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/historytoken"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/internal/net/checkrpc"
@@ -348,12 +349,13 @@ func (s *Store) openRaft(context.Context) error {
 		Interval: s.opts.ResolveInterval, Logger: s.log,
 	})
 	s.load, s.reported = hotspot.New(s.opts.Load), time.Now()
+	history := historytoken.Revoker{Etcd: s.opts.PD.SharedEtcd}
 	s.service = kvservice.New(kvservice.Deps{
 		ClusterID: s.clusterID, StoreID: s.id, API: s.opts.API.Version, Txn: s.manager, Locks: locks, Raw: s.raw,
 		Coprocessor: s.endpoint, Splitter: raft, SafeTimestamps: s.safe, Raft: s.transport, Load: s.load, Oracle: s.opts.PD, AheadMax: s.opts.AheadMax,
-		Guard: s.guard, Logger: s.log,
+		Guard: s.guard, History: history, Logger: s.log,
 	})
-	s.importer = importer.New(raft, time.Now, s.log)
+	s.importer = importer.New(raft, history, time.Now, s.log)
 	s.collector = garbage.New(garbage.Deps{
 		SafePoint: s.opts.PD.GCSafePoint, Refuse: s.locks.RaiseSafePoint, Regions: raft.Regions,
 		Collect: s.manager.GC, Data: s.data, Logger: s.log,

@@ -5,8 +5,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/scree-db/scree/internal/historytoken"
 	"github.com/scree-db/scree/internal/recoveryepoch"
 	"github.com/scree-db/scree/server/pd/cluster"
 )
@@ -32,6 +34,23 @@ func (c *Core) advanceEpoch(ctx context.Context) error {
 	}
 	if err := c.state.Save(ctx, Pair{recoveryepoch.Key, value}); err != nil {
 		return fmt.Errorf("save the recovery epoch: %w", err)
+	}
+	return nil
+}
+
+// revokeHistoryTokens notifies their holders that any table may lose rows.
+func (c *Core) revokeHistoryTokens(ctx context.Context) error {
+	pairs, err := c.state.Load(ctx, historytoken.Prefix)
+	if err != nil {
+		return err
+	}
+	for i := range pairs {
+		pairs[i].Value = nil
+	}
+	for some := range slices.Chunk(pairs, saveMax) {
+		if err := c.state.Save(ctx, some...); err != nil {
+			return fmt.Errorf("revoke the history tokens: %w", err)
+		}
 	}
 	return nil
 }

@@ -52,6 +52,9 @@ func (c *Core) endRecovery(ctx context.Context) error {
 	if r.Done || len(r.Stores) == 0 {
 		return nil
 	}
+	if err := c.revokeHistoryTokens(ctx); err != nil { // a newer replica may have replaced one that had already served
+		return err
+	}
 	r.Done = true
 	return c.saveRecovery(ctx, r)
 }

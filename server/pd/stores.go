@@ -79,6 +79,9 @@ func (c *Core) Admit(ctx context.Context, store *metapb.Store, cl *claim.Claim) 
 	}
 	if cl.AcceptOld {
 		c.acceptOldDirectory(store.Id, cl.Stamp)
+		if err := c.revokeHistoryTokens(ctx); err != nil {
+			return err
+		}
 		return c.advanceEpoch(ctx)
 	}
 	return nil

@@ -74,6 +74,9 @@ func (c *Core) GiveUpStores(ctx context.Context, ids []uint64) ([]pdhttp.RegionI
 	affected := c.regionsWithoutQuorum(before, record.Stores)
 	list := survivors(affected, record.Stores)
 	record.Regions, record.Lost = max(record.Regions, len(list)), max(record.Lost, countLost(list))
+	if err := c.revokeHistoryTokens(ctx); err != nil {
+		return nil, err
+	}
 	if !c.catalogKeepsQuorum(record.Stores) {
 		if err := c.advanceEpoch(ctx); err != nil {
 			return nil, err

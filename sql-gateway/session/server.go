@@ -175,7 +175,7 @@ func NewServer(cfg Config) (*Server, error) {
 		conns:     newConnRegistry(cfg.Logger), cluster: &membership{log: cfg.Logger},
 		splitter: newTableSplitter(cfg.Client, cfg.Logger), admission: admission.NewQueue(cfg.Memory),
 	}
-	s.views = newViewRegistry(cfg.ClusterID)
+	s.views = newViewRegistry()
 	var err error
 	if s.stats, err = newStatementStats(cfg); err != nil {
 		return nil, err

@@ -54,6 +54,7 @@ func TestTTL(t *testing.T) {
 		do(t, c, "create table "+name+" ("+columns+") ttl = at + interval 1 week ttl_job_interval = '2h'"+end,
 			"insert into "+name+" (at) values "+old+","+young+","+old+","+old+","+old+","+young+","+old+","+old+","+old+","+old+", (null)")
 	}
+	do(t, c, "create materialized view dated as select count(at), min(at) from hidden")
 	w := newTTLWorker(t, &now)
 	step := func() {
 		t.Helper()
@@ -69,6 +70,9 @@ func TestTTL(t *testing.T) {
 			`select status, deleted_rows, date_format(ttl_expire, '%Y-%m-%d %H:%i:%s')
 			from mysql.tidb_ttl_job_history where table_schema = database() and table_name = ?`, name))
 	}
+	require.Equal(t, []string{"2|2030-01-30 00:00:00"}, lines(t, c, "select * from dated"))
+	require.Equal(t, []string{"1|1"}, lines(t, c,
+		"select builds, gateway_reads from information_schema.materialized_views where table_schema = database()"))
 	do(t, c, "insert into number (at) values "+old)
 	now = now.Add(time.Hour)
 	step()

@@ -16,7 +16,7 @@ const viewLock = "MATERIALIZED VIEWS"
 func newViewMaintainer(s *Server) *matview.Maintainer {
 	election := s.cluster.member.NewLockElection()
 	return &matview.Maintainer{
-		Client: s.client, Views: s.currentViews, Open: s.openViewSource, Log: s.log,
+		Client: s.client, Etcd: s.cfg.Etcd, Views: s.currentViews, Open: s.openViewSource, Log: s.log,
 		Leads: func(ctx context.Context) (bool, error) { return election.Campaign(ctx, viewLock) },
 	}
 }
@@ -71,7 +71,7 @@ func (src source) MaterializedViews(ctx context.Context, views []*schema.Table) 
 	if err != nil {
 		return nil, err
 	}
-	states, err := matview.ReadStates(ctx, srv.client.Snapshot(now), schema.IDsOf(views)...)
+	states, err := matview.ReadStates(ctx, srv.client.Snapshot(now), srv.cfg.Etcd, schema.IDsOf(views)...)
 	if err != nil {
 		return nil, err
 	}

@@ -102,7 +102,7 @@ func (v statementViews) readState(view *materialize.View, state *matview.State) 
 	if e.views.at == nil {
 		e.views.at = &matview.Snapshot{Client: client, TS: txn.ReadTS(), Context: v.DefinitionContext, Limits: matview.ReadLimits}
 	}
-	states, err := matview.ReadStates(e.ctx, client.Snapshot(txn.ReadTS()), view.Table.ID)
+	states, err := matview.ReadStates(e.ctx, client.Snapshot(txn.ReadTS()), e.s.srv.cfg.Etcd, view.Table.ID)
 	if err != nil {
 		return false, err
 	}

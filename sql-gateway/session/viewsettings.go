@@ -13,9 +13,8 @@ import (
 
 // This file evaluates the query of a materialized view with the settings of its definition.
 
-func newViewRegistry(cluster uint64) *materialize.Registry {
+func newViewRegistry() *materialize.Registry {
 	return &materialize.Registry{
-		Origin: strconv.FormatUint(cluster, 10),
 		Settings: func(view *schema.Table) *expr.Context {
 			x := &expr.Context{Warnings: new(expr.Warnings)}
 			applyViewSettings(x, view)

@@ -81,6 +81,7 @@ func TestStoresLost(t *testing.T) {
 	db := gateway.open(t)
 	mustExec(t, db, "CREATE TABLE t (id INT PRIMARY KEY)", "INSERT INTO t VALUES (1), (2), (3)")
 	mustExec(t, db, "CREATE TABLE numbered (id INT PRIMARY KEY AUTO_INCREMENT)", "INSERT INTO numbered VALUES ()")
+	mustExec(t, db, "CREATE MATERIALIZED VIEW counted AS SELECT COUNT(*) FROM numbered")
 	lost := []string{storeAt(t, pd, port+20160), storeAt(t, pd, port+20161)}
 	awaitSafeTS(t, port+20182, uint64(timestamp(t, gateway)))
 
@@ -103,6 +104,7 @@ func TestStoresLost(t *testing.T) {
 
 	mustExec(t, db, "INSERT INTO t VALUES (4)", "CREATE TABLE u (id INT PRIMARY KEY)")
 	require.Equal(t, int64(4), askInt(t, connect(t, gateway), "SELECT COUNT(*) FROM t"))
+	awaitView(t, connect(t, gateway), "builds > 1") // the table may have lost rows
 	// New columns and indexes get ids far beyond those that the lost stores may have allocated.
 	mustExec(t, db, "ALTER TABLE t ADD COLUMN v INT", "UPDATE t SET v = id", "ALTER TABLE t ADD INDEX (v)", "ADMIN CHECK TABLE t")
 	require.Equal(t, int64(7), askInt(t, connect(t, gateway), "SELECT SUM(v) FROM t WHERE v > 2"))

@@ -16,9 +16,8 @@ import (
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
-// Replicas get an ordinary view, and none of its stored rows. A backup has the definition, and the restored view is built again.
-func TestBinaryLogAndBackup(t *testing.T) {
-	t.Parallel()
+// startSource starts a cluster whose gateway serves a binary log, and returns a session there, its address and its directory.
+func startSource(t *testing.T) (_ *session, addr, dir string) {
 	files, err := sqlgateway.OpenFiles(t.TempDir())
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, files.Close()) })
@@ -30,9 +29,45 @@ func TestBinaryLogAndBackup(t *testing.T) {
 	db, err := sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/test", g.SQL.Addr()))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, db.Close()) })
-	s := connect(t, db)
+	return connect(t, db), g.SQL.Addr().String(), files.Dir()
+}
+
+// A view at a replica follows replicated rows and DDL. A change that breaks it does not stop replication.
+func TestReplicationIntoViews(t *testing.T) {
+	t.Parallel()
+	source, addr, _ := startSource(t)
+	s := connect(t, testcluster.Start(t, testcluster.Options{}).DB)
+	host, port, _ := strings.Cut(addr, ":")
+	s.exec(fmt.Sprintf("CHANGE REPLICATION SOURCE TO source_host = '%s', source_port = %s, source_user = 'root', "+
+		"source_log_file = 'binlog.000001', source_log_pos = 4", host, port), "START REPLICA")
+	source.exec("CREATE TABLE marks (n INT PRIMARY KEY)")
+	marks := 0
+	replicate := func(statements ...string) {
+		marks++
+		source.exec(append(statements, fmt.Sprintf("INSERT INTO marks VALUES (%d)", marks))...)
+		require.Eventually(t, func() bool {
+			_, rows, _ := s.query("SELECT n FROM marks") // the table may not exist yet
+			return len(rows) == marks
+		}, time.Minute, 10*time.Millisecond)
+	}
+	createTotals(source)
+	replicate()
+	s.expect("SELECT * FROM v", "1|2|30", "2|1|5")
+	s.exec("CREATE MATERIALIZED VIEW own AS " + totals)
+	replicate("UPDATE t SET g = 2 WHERE id = 1", "DELETE FROM t WHERE id = 2", "INSERT INTO t (id, g, x) VALUES (4, 4, 4)")
+	s.expectStored("own", "SELECT * FROM own", "2|2|15", "4|1|4")
+	replicate("TRUNCATE t", "INSERT INTO t (id, g, x) VALUES (5, 5, 5)")
+	s.expect("SELECT * FROM own", "5|1|5")
+	replicate("DROP MATERIALIZED VIEW v", "ALTER TABLE t DROP COLUMN x")
+	s.fails("SELECT * FROM own", "1356")
+}
+
+// Replicas get an ordinary view, and none of its stored rows. A backup has the definition, and the restored view is built again.
+func TestBinaryLogAndBackup(t *testing.T) {
+	t.Parallel()
+	s, _, dir := startSource(t)
 	createTotals(s)
-	backup := filepath.Join(files.Dir(), "backup")
+	backup := filepath.Join(dir, "backup")
 	s.exec("UPDATE t SET x = 1", "REFRESH MATERIALIZED VIEW v", "BACKUP DATABASE test TO '"+backup+"'", "DROP MATERIALIZED VIEW v")
 
 	var events string

@@ -32,7 +32,8 @@ func TestBehavior(t *testing.T) {
 	for name, run := range map[string]func(*testing.T, *fixture){
 		"statements": statements, "refusals": refusals, "values": values, "settings": settings, "transactions": transactions,
 		"rewriting": rewriting, "privileges": privileges, "alterations": alterations, "large changes": largeChanges,
-		"cancellation": cancellation, "failed build": failedBuild, "flashback": flashback,
+		"cancellation": cancellation, "failed build": failedBuild, "flashback": flashback, "renames": renames,
+		"range deletion": rangeDeletion, "ingestion": ingestion, "many versions": manyVersions,
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := *shared
@@ -141,6 +142,16 @@ func values(_ *testing.T, f *fixture) {
 	s.exec("DELETE FROM m")
 	check("overall", "0|NULL|NULL|NULL")
 
+	s.exec("INSERT INTO m (id, r) VALUES (1, 0), (2, -0e0), (3, 0)",
+		"CREATE MATERIALIZED VIEW zeros AS SELECT r, COUNT(*) n FROM m GROUP BY r",
+		"CREATE MATERIALIZED VIEW each_zero AS SELECT r FROM m")
+	const signs = "SELECT /*+ MV_REWRITE(zeros) */ CONCAT(r), COUNT(*) FROM m GROUP BY 1"
+	s.expectStored("zeros", signs, "-0|1", "0|2")
+	s.expectStored("zeros", "SELECT n FROM zeros", "3")
+	s.exec("UPDATE m SET r = 1 WHERE id = 1", "UPDATE m SET r = -0e0 WHERE id = 1")
+	s.expectStored("zeros", signs, "-0|2", "0|1")
+	check("each_zero", "-0", "-0", "0")
+
 	// The old row of one table overflows with the new row of the other, although the two have never existed together.
 	s.exec("CREATE TABLE a (id INT PRIMARY KEY, x BIGINT)", "CREATE TABLE b LIKE a",
 		"INSERT INTO a VALUES (1, 1 << 62)", "INSERT INTO b VALUES (1, 1)",
@@ -167,6 +178,11 @@ func settings(_ *testing.T, f *fixture) {
 	s.expectQuery("days", query, "2024-10-26|-1", "2024-10-27|-2")
 	s.exec(berlin)
 	s.expectStored("days", query, "2024-10-27|-3")
+
+	const converted = " CONVERT_TZ(d, 'SYSTEM', '+00:00') k, COUNT(*) FROM c GROUP BY 1"
+	s.exec("CREATE TABLE c (d DATETIME)", "INSERT INTO c VALUES ('2026-01-01')", "CREATE MATERIALIZED VIEW utc AS SELECT"+converted,
+		"SET time_zone = '+09:00'")
+	s.expect("SELECT /*+ MV_REWRITE() */"+converted, s.rows("SELECT /*+ NO_MV_REWRITE() */"+converted)...)
 }
 
 func transactions(_ *testing.T, f *fixture) {
@@ -263,6 +279,43 @@ func alterations(t *testing.T, f *fixture) {
 	s.expect("SELECT * FROM v")
 	s.await("w", "state = 'ready' AND builds = 2")
 	s.expectStored("w", "SELECT * FROM w", "11")
+}
+
+// renames: as in MySQL, a view names its tables. It follows a table that takes the name, as in an online schema change.
+func renames(t *testing.T, f *fixture) {
+	s := f.remote
+	f.local.exec("CREATE TABLE shadow LIKE t", "INSERT INTO shadow (id, g, x) VALUES (1, 7, 70)", "RENAME TABLE t TO old, shadow TO t")
+	s.expect("SELECT * FROM v", "7|1|70")
+	s.await("v", "state = 'ready' AND builds = 2")
+	s.exec("UPDATE old SET x = 0", "UPDATE t SET x = 71")
+	s.expectStored("v", "SELECT * FROM v", "7|1|71")
+	s.expectQuery("v", "SELECT /*+ MV_REWRITE() */ SUM(x) FROM old", "0")
+
+	f.local.exec("ALTER TABLE t RENAME TO away")
+	s.fails("SELECT * FROM v", "1356")
+	s.fails("REFRESH MATERIALIZED VIEW v", "doesn't exist")
+	require.Equal(t, "invalid|1", s.status("v", "state, last_error LIKE '%test.t%'"))
+	s.expectQuery("v", "SELECT /*+ MV_REWRITE() */ SUM(x) FROM away", "71")
+	f.local.exec("RENAME TABLE old TO t")
+	s.expect("SELECT * FROM v", "1|2|0", "2|1|0")
+	s.await("v", "state = 'ready' AND builds = 3")
+}
+
+// manyVersions reads a view often enough for the stores to log the versions of its table, also after a split.
+func manyVersions(t *testing.T, f *fixture) {
+	s := f.remote
+	s.exec("INSERT INTO t (id, g, x) SELECT n, 3, 0 FROM generate_series(100, 499) s (n)")
+	for i := 1; i <= 20; i++ {
+		s.exec("UPDATE t SET x = x + 1 WHERE id >= 100 AND id % 2 = 0")
+		s.expectStored("v", "SELECT total FROM v WHERE g = 3", fmt.Sprint(200*i))
+		if i%3 == 0 {
+			s.exec("REFRESH MATERIALIZED VIEW v")
+		}
+		if i == 10 {
+			s.exec("SPLIT TABLE t BY (300)")
+		}
+	}
+	require.Equal(t, "1", s.status("v", "builds"))
 }
 
 // largeChanges covers a transaction that is too large for a patch, a build in several transactions, and a load through a stage.

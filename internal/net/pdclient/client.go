@@ -59,6 +59,7 @@ type Client struct {
 	origin    atomic.Int64 // the placement driver's clock at opened, in milliseconds, as derived from latest
 	batcher   timestampBatcher
 	etcds     etcdClients
+	shared    sharedEtcd
 	running   context.Context // done when the client is closed
 	end       context.CancelFunc
 	wg        sync.WaitGroup
@@ -98,9 +99,11 @@ func Connect(ctx context.Context, addrs []string, o Options) (*Client, error) {
 }
 
 // Close ends all streams.
-func (c *Client) Close() error {
+func (c *Client) Close() (err error) {
 	c.end()
 	c.wg.Wait()
+	closed := c.shared.close()
+	defer func() { err = errors.Join(closed, err) }()
 	c.library.Load().close()
 	c.mu.Lock()
 	defer c.mu.Unlock()

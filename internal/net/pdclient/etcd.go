@@ -22,6 +22,35 @@ func (c *Client) Etcd() (*clientv3.Client, error) {
 	return etcd, err
 }
 
+// SharedEtcd is Etcd for callers that rarely need it. They get the same client, which is closed with c.
+func (c *Client) SharedEtcd() (_ *clientv3.Client, err error) {
+	c.shared.mu.Lock()
+	defer c.shared.mu.Unlock()
+	if err := c.running.Err(); err != nil {
+		return nil, err
+	}
+	if c.shared.etcd == nil {
+		c.shared.etcd, err = c.Etcd()
+	}
+	return c.shared.etcd, err
+}
+
+// sharedEtcd is the client of SharedEtcd; nil until the first call.
+type sharedEtcd struct {
+	mu   sync.Mutex
+	etcd *clientv3.Client
+}
+
+func (s *sharedEtcd) close() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	etcd := s.etcd
+	if s.etcd = nil; etcd == nil {
+		return nil
+	}
+	return etcd.Close()
+}
+
 // urls are those of the members as far as they are known.
 func (c *Client) urls() []string { return c.lib().GetServiceDiscovery().GetServiceURLs() }
 

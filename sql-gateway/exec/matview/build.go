@@ -10,7 +10,9 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/historytoken"
 	"github.com/scree-db/scree/sql-gateway/planner/materialize"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -46,7 +48,11 @@ func (m *Maintainer) build(ctx context.Context, w *writer) error {
 	if err != nil {
 		return err
 	}
-	failure := m.whileReporting(ctx, w, at, func(ctx context.Context) error {
+	var token string
+	failure := m.whileReporting(ctx, w, at, func(ctx context.Context) (err error) {
+		if token, err = m.acquireToken(ctx, v); err != nil {
+			return err
+		}
 		if err := clearRowsOf(ctx, w); err != nil {
 			return err
 		}
@@ -60,7 +66,7 @@ func (m *Maintainer) build(ctx context.Context, w *writer) error {
 	err = w.commit(last, func(_ *kvclient.Txn, s *State) error {
 		s.Building, s.RowsRead, s.Spent = false, at.RowsRead(), s.Spent+time.Since(began)
 		if failure == nil {
-			s.TS = at.TS
+			s.TS, s.Token = at.TS, token
 		} else if ctx.Err() == nil {
 			s.Error = failure.Error()
 		}
@@ -70,6 +76,22 @@ func (m *Maintainer) build(ctx context.Context, w *writer) error {
 		return failure // if it is not recorded, the lease expires
 	}
 	return err
+}
+
+// acquireToken returns a history token for the stored rows of a view and its tables.
+func (m *Maintainer) acquireToken(ctx context.Context, v *materialize.View) (string, error) {
+	revokes, err := m.Client.CanScanDescendingKeys(ctx) // stores got both in one release
+	if err != nil {
+		return "", err
+	}
+	if !revokes {
+		return "", sqlerr.NotSupported("materialized views while a store of an earlier release runs")
+	}
+	tables := []int64{v.Table.ID}
+	for _, t := range v.Tables() {
+		tables = append(tables, t.PhysicalIDs()...)
+	}
+	return historytoken.Acquire(ctx, m.Etcd, v.Table.ID, tables)
 }
 
 // whileReporting runs work, and meanwhile stores its progress. It cancels work if the view is dropped or another build takes over.

@@ -7,8 +7,8 @@
 //     snapshot therefore has a matching pair, and a change is applied once, however many gateways try.
 //   - A [Patch] holds the groups that differ at a later timestamp S. A reader merges it into its scan, like uncommitted writes. The
 //     [Maintainer] commits it. There is no other way to compute either.
-//   - If the state has another fingerprint than the definition, or a patch cannot be computed for any reason, the reader runs the
-//     view's query, and the maintainer builds the view again.
+//   - If the state has another fingerprint than the definition, its token is revoked (package historytoken), or a patch cannot be
+//     computed for any reason, the reader runs the view's query, and the maintainer builds the view again.
 //
 // A view does not hold back garbage collection, except by the transaction of a running build. If the safe point passes T, reading
 // the changes fails, and the third rule applies.

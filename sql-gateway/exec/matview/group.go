@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
@@ -22,7 +23,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/materialize"
 )
 
-// errInconsistent means that the changes do not fit the stored rows, as after an unsafe recovery has lost rows of either.
+// errInconsistent means that the changes do not fit the stored rows.
 var errInconsistent = errors.New("the stored rows of the materialized view do not match its tables")
 
 // group accumulates the partial groups with the same keys, and then the stored row.
@@ -114,10 +115,15 @@ func orderOf(ft *tipb.FieldType, descending bool) (func(a, b datum.Datum) int, e
 func (c *groupCodec) recordKey(keys []datum.Datum) (_ []byte, err error) {
 	t, b := c.view.Storage, c.buffer[:0]
 	for i, d := range keys {
-		if d.Kind() == datum.Bytes || d.Kind() == datum.JSON { // regardless of the collation
+		switch d.Kind() {
+		case datum.Bytes, datum.JSON: // regardless of the collation
 			b = memcmp.AppendBytes(append(b, datum.FlagBytes), d.Bytes())
-		} else if b, err = datum.AppendKey(b, d, t.Columns[i].Type); err != nil {
-			return nil, err
+		case datum.Float64: // with the sign of a zero
+			b = binary.BigEndian.AppendUint64(append(b, datum.FlagFloat), math.Float64bits(d.Float64()))
+		default:
+			if b, err = datum.AppendKey(b, d, t.Columns[i].Type); err != nil {
+				return nil, err
+			}
 		}
 	}
 	digest := sha256.Sum256(b)

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/clock"
@@ -37,6 +39,7 @@ func (s *Source) view(id int64) (*materialize.View, error) {
 // election only saves work: the comparison of states keeps any number of them correct.
 type Maintainer struct {
 	Client *kvclient.Client
+	Etcd   clientv3.KV
 	// Views returns the views of the current schema.
 	Views func() *materialize.Set
 	Open  func(ctx context.Context) (*Source, error)
@@ -102,7 +105,7 @@ func (m *Maintainer) round(ctx context.Context) (active bool, err error) {
 	for i, e := range at.Views.Entries {
 		ids[i] = e.Table.ID
 	}
-	states, err := ReadStates(ctx, m.Client.Snapshot(at.TS), ids...)
+	states, err := ReadStates(ctx, m.Client.Snapshot(at.TS), m.Etcd, ids...)
 	if err != nil {
 		return false, err
 	}
@@ -224,7 +227,7 @@ func (m *Maintainer) tryRefresh(ctx context.Context, view int64) (*writer, error
 	if err != nil {
 		return nil, err
 	}
-	states, err := ReadStates(ctx, m.Client.Snapshot(at.TS), view)
+	states, err := ReadStates(ctx, m.Client.Snapshot(at.TS), m.Etcd, view)
 	if err != nil {
 		return nil, err
 	}

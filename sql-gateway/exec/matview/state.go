@@ -9,14 +9,20 @@ import (
 	"sync"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/sync/errgroup"
+
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/internal/historytoken"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // State is the record that describes the stored rows of a view.
 type State struct {
 	Fingerprint string `json:"fingerprint"`
+	// Token is the history token that the build has acquired for the tables and the stored rows.
+	Token string `json:"token"`
 	// TS is the timestamp as of which the rows are the view's groups. It is 0 during a build, and after a failed one.
 	TS uint64 `json:"ts"`
 	// Written is the start timestamp of the transaction that wrote the record, so no two records are equal. A build renews it.
@@ -35,13 +41,33 @@ type State struct {
 	Spent   time.Duration `json:"spent"`
 
 	stored []byte // the record as it was read; nil if there is none
+	held   bool   // Token was not revoked when ReadStates returned the record
 }
 
 // stateKey precedes the rows of a view, in the same region as the first of them.
 func stateKey(view int64) []byte { return append(tablekey.IndexPrefix(view, 1), "state"...) }
 
 // ReadStates returns the states of views in a snapshot. That of a view that has never been built is zero.
-func ReadStates(ctx context.Context, at *kvclient.Snapshot, views ...int64) ([]State, error) {
+func ReadStates(ctx context.Context, at *kvclient.Snapshot, etcd clientv3.KV, views ...int64) ([]State, error) {
+	var (
+		reader errgroup.Group
+		tokens []string
+	)
+	reader.Go(func() (err error) {
+		tokens, err = historytoken.Held(ctx, etcd, views...)
+		return err
+	})
+	states, err := readRecords(ctx, at, views...)
+	if err := errors.Join(err, reader.Wait()); err != nil {
+		return nil, err
+	}
+	for i, token := range tokens {
+		states[i].held = token != "" && token == states[i].Token
+	}
+	return states, nil
+}
+
+func readRecords(ctx context.Context, at *kvclient.Snapshot, views ...int64) ([]State, error) {
 	keys := make([][]byte, len(views))
 	for i, id := range views {
 		keys[i] = stateKey(id)
@@ -66,8 +92,11 @@ func decodeState(stored []byte) (s State, err error) {
 	return s, err
 }
 
-// Serves reports whether the stored rows are complete, and those of a definition with the given fingerprint.
-func (s *State) Serves(fingerprint string) bool { return s.TS != 0 && s.Fingerprint == fingerprint }
+// Serves reports whether the stored rows are complete and those of a definition with the given fingerprint, and whether the
+// versions of its tables have all changes since.
+func (s *State) Serves(fingerprint string) bool {
+	return s.TS != 0 && s.held && s.Fingerprint == fingerprint
+}
 
 // hasBuilder reports whether a build is running at the timestamp now.
 func (s *State) hasBuilder(now uint64) bool {
@@ -128,7 +157,7 @@ func (w *writer) snapshot(ctx context.Context) (*kvclient.Snapshot, error) {
 		return nil, err
 	}
 	at := w.client.Snapshot(now)
-	states, err := ReadStates(ctx, at, w.view)
+	states, err := readRecords(ctx, at, w.view)
 	if err == nil && !bytes.Equal(states[0].stored, w.state.stored) {
 		err = errSuperseded
 	}

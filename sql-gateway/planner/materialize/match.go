@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -134,7 +135,7 @@ func (v *View) evaluatesLike(x *expr.Context) bool {
 	var differs func(e *scalar.Expr) bool
 	differs = func(e *scalar.Expr) bool {
 		call := e.Kind == scalar.KindFunc
-		return otherZone && (e.DependsOnZone() || call && mayParseTime(e)) ||
+		return otherZone && (e.DependsOnZone() || call && (mayParseTime(e) || namesSystemZone(e))) ||
 			own.MaxAllowedPacket != x.MaxAllowedPacket && call && isText(e) || slices.ContainsFunc(e.Args, differs)
 	}
 	return !slices.ContainsFunc(v.expressions(), differs)
@@ -149,6 +150,15 @@ func isText(e *scalar.Expr) bool {
 func mayParseTime(call *scalar.Expr) bool {
 	return !call.ComparesStrings() && call.Name != "isnull" && call.Name != "like" &&
 		slices.ContainsFunc(call.Args, func(a *scalar.Expr) bool { return isText(a) && !a.IsConst() })
+}
+
+// namesSystemZone reports whether a call is CONVERT_TZ with the zone SYSTEM, for which it uses the session's.
+func namesSystemZone(call *scalar.Expr) bool {
+	isSystem := func(d datum.Datum) bool {
+		return d.Kind() == datum.Bytes && strings.EqualFold(string(d.Bytes()), "SYSTEM")
+	}
+	return call.Sig == tipb.ScalarFuncSig_ConvertTz &&
+		slices.ContainsFunc(call.Args[1:], func(zone *scalar.Expr) bool { return !zone.IsConst() || zone.Is(isSystem) })
 }
 
 // ZoneName returns a value of time_zone that means the given zone at every gateway.

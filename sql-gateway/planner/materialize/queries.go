@@ -169,6 +169,21 @@ func (v *View) groups(ctx *bind.Context, b *scalar.Builder, rows logical.Node, s
 	return bound
 }
 
+// variantOf returns an expression that differs for values of a key that are equal but not identical, or nil if there are none.
+func variantOf(b *scalar.Builder, key *scalar.Expr) (*scalar.Expr, error) {
+	switch class := scalar.EvalOf(key.Type); {
+	case class == scalar.EvalReal: // 0 and -0
+		angle, err := b.Function("atan2", []*scalar.Expr{key, scalar.IntConst(-1)})
+		if err != nil {
+			return nil, err
+		}
+		return b.Function("sign", []*scalar.Expr{angle})
+	case class == scalar.EvalString && !scalar.EqualIsIdentical(key.Type):
+		return scalar.Conform(key, scalar.BinaryType(column.UnspecifiedLength)), nil
+	}
+	return nil, nil
+}
+
 // aggregate returns the projection of partial groups over their aggregation, without its output columns.
 func (v *View) aggregate(b *scalar.Builder, rows logical.Node, sign *scalar.Expr) *logical.Project {
 	a := &logical.Aggregate{Child: rows}
@@ -187,9 +202,9 @@ func (v *View) aggregate(b *scalar.Builder, rows logical.Node, sign *scalar.Expr
 	p := &logical.Project{Child: a}
 	for _, k := range v.Keys {
 		p.Exprs = append(p.Exprs, key(k))
-		if scalar.EvalOf(k.Type) == scalar.EvalString && !scalar.EqualIsIdentical(k.Type) {
-			key(scalar.Conform(k, scalar.BinaryType(column.UnspecifiedLength))) // each spelling is a group
-		}
+	}
+	for _, e := range v.variants {
+		key(e)
 	}
 	p.Exprs = append(p.Exprs, key(sign))
 	for _, m := range v.Measures {

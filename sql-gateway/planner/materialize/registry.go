@@ -16,8 +16,6 @@ import (
 
 // Registry compiles the materialized views of a gateway's schemas. It is safe for concurrent use.
 type Registry struct {
-	// Origin identifies the cluster. Stored rows that were restored into another one are not used.
-	Origin string
 	// Settings returns a context with the settings of a view.
 	Settings func(view *schema.Table) *expr.Context
 
@@ -97,7 +95,7 @@ func (r *Registry) entry(t *schema.Table, s *schema.Snapshot, old *Entry) *Entry
 
 // Compile returns the normal form of a view over the tables of s. The error names a construct that is not supported.
 func (r *Registry) Compile(view *schema.Table, s *schema.Snapshot) (*View, error) {
-	return compile(view, s, r.Settings(view), r.Origin)
+	return compile(view, s, r.Settings(view))
 }
 
 // CheckAlteration fails if a view of s would be invalid with the altered definition of a table.

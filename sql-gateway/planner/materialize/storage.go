@@ -22,11 +22,11 @@ const DigestBytes = 16
 // maxHandleKeys bounds the keys that precede the digest in a handle.
 const maxHandleKeys = 4
 
-// describeStorage sets Storage and Fingerprint. origin identifies the cluster.
+// describeStorage sets Storage and Fingerprint.
 //
 // The handle of a stored row is the leading keys that are integers or times and never NULL, so that conditions on them become
 // ranges, followed by a digest of all keys, which may be long.
-func (v *View) describeStorage(origin string) {
+func (v *View) describeStorage() {
 	t := &schema.Table{ID: v.Table.ID, DBID: v.Table.DBID, DB: v.Table.DB, Name: v.Table.Name, IntHandle: -1, CommonHandle: true}
 	add := func(name string, ft *tipb.FieldType) int {
 		n := len(t.Columns)
@@ -52,7 +52,7 @@ func (v *View) describeStorage(origin string) {
 	addToHandle(add("digest", scalar.BinaryType(DigestBytes)))
 	t.Indexes = []*schema.Index{primary}
 	v.Storage = t
-	v.Fingerprint = v.fingerprint(origin)
+	v.Fingerprint = v.fingerprint()
 }
 
 func suitsHandle(k *scalar.Expr) bool {
@@ -91,12 +91,12 @@ func storedType(ft *tipb.FieldType) *tipb.FieldType {
 
 // fingerprint hashes the physical identity of the tables and the meaning of the stored columns.
 //
-// Rows of a published table change only by new MVCC versions. Whatever adds or removes rows otherwise (a load through a stage,
-// TRUNCATE, a table copy, partition management, a restore) changes the physical IDs, or creates another cluster.
-func (v *View) fingerprint(origin string) string {
+// A statement that adds or removes rows without MVCC versions (a load through a stage, TRUNCATE, a table copy, partition management,
+// RESTORE) changes the physical IDs. Package historytoken covers such changes from outside SQL.
+func (v *View) fingerprint() string {
 	h := sha256.New()
 	write := func(parts ...any) { h.Write(fmt.Appendln(nil, parts...)) }
-	write(storageFormat, origin, v.Grouped, len(v.conds), len(v.Keys))
+	write(storageFormat, v.Grouped, len(v.conds), len(v.Keys))
 	for i, s := range v.scans {
 		write(s.Table.PhysicalIDs())
 		for _, in := range v.Inputs(i) {

@@ -40,6 +40,7 @@ type View struct {
 	exprs     *scalar.Builder
 	keyAt     map[string]int // by canonical text
 	measureAt map[measureKey]int
+	variants  []*scalar.Expr // further keys of the aggregation; see variantOf
 }
 
 // MeasureKind is the way in which a partial aggregate is kept.
@@ -76,7 +77,7 @@ func unsupported(construct string) error {
 }
 
 // compile returns the normal form of a view over the tables of s. x has the view's settings.
-func compile(view *schema.Table, s *schema.Snapshot, x *expr.Context, origin string) (*View, error) {
+func compile(view *schema.Table, s *schema.Snapshot, x *expr.Context) (*View, error) {
 	bound, err := bindDefinition(view, s, x)
 	if err != nil {
 		return nil, err
@@ -111,7 +112,7 @@ func compile(view *schema.Table, s *schema.Snapshot, x *expr.Context, origin str
 	if err != nil {
 		return nil, err
 	}
-	v.describeStorage(origin)
+	v.describeStorage()
 	if q.Match(v, v.builder(bound.Context)) == nil {
 		return nil, unsupported("AVG of decimals with so many digits")
 	}
@@ -231,6 +232,15 @@ func (v *View) addGrouping(a *logical.Aggregate) error {
 	}
 	if slices.ContainsFunc(v.Keys, func(k *scalar.Expr) bool { return scalar.EvalOf(k.Type) == scalar.EvalJSON }) {
 		return unsupported("groups of JSON values")
+	}
+	for _, k := range v.Keys {
+		variant, err := variantOf(v.exprs, k)
+		if err != nil {
+			return err
+		}
+		if variant != nil {
+			v.variants = append(v.variants, variant)
+		}
 	}
 	return nil
 }

@@ -191,6 +191,29 @@ func TestScript(t *testing.T) {
 	require.Equal(t, 1054, steps[5].Error.Code)
 }
 
+// The list of materialized views has each column that its page names.
+func TestMaterializedViews(t *testing.T) {
+	run(t, "CREATE TABLE summed (x INT)", 0)
+	run(t, "CREATE MATERIALIZED VIEW total AS SELECT SUM(x) FROM summed", 0)
+	defer run(t, "DROP TABLE summed", 0)
+	defer run(t, "DROP MATERIALIZED VIEW total", 0)
+	status, answer := ask(t, open, "/api/matviews", "", nil)
+	require.Equal(t, http.StatusOK, status, answer)
+	var r result
+	require.NoError(t, json.Unmarshal([]byte(answer), &r))
+	require.Len(t, r.Rows, 1)
+	require.Contains(t, r.values()[0], "test|total|ready|")
+
+	script, err := os.ReadFile("web/lists.js")
+	require.NoError(t, err)
+	page := regexp.MustCompile(`(?s)function matviews\(.*?\n}`).Find(script)
+	named := regexp.MustCompile(`[A-Z][A-Z_]{3,}`).FindAll(page, -1)
+	require.Greater(t, len(named), 10)
+	for _, column := range named {
+		require.Contains(t, answer, `"`+string(column)+`"`)
+	}
+}
+
 // Every part of the page gets what it asks for, and what the page asks does not count as work.
 func TestViews(t *testing.T) {
 	run(t, "SELECT 'counts'", 0)
