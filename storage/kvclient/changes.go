@@ -32,7 +32,12 @@ func (c *Client) Changes(ctx context.Context, ranges []KeyRange, from, to uint64
 
 // RowChanges is like Changes for the rows of all SQL tables. It omits index entries.
 func (c *Client) RowChanges(ctx context.Context, from, to uint64, fn func([]*cdcpb.Event_Row) error) error {
-	return c.newChangesQuery(to, fn).run(ctx, []KeyRange{{Start: []byte("t"), End: []byte("u")}}, cdcpb.ChangeDataRequest_TiDB, from)
+	return c.RowChangesIn(ctx, []KeyRange{{Start: []byte("t"), End: []byte("u")}}, from, to, fn)
+}
+
+// RowChangesIn is RowChanges for some ranges of tables.
+func (c *Client) RowChangesIn(ctx context.Context, ranges []KeyRange, from, to uint64, fn func([]*cdcpb.Event_Row) error) error {
+	return c.newChangesQuery(to, fn).run(ctx, ranges, cdcpb.ChangeDataRequest_TiDB, from)
 }
 
 func (c *Client) newChangesQuery(to uint64, fn func([]*cdcpb.Event_Row) error) *changesQuery {

@@ -45,12 +45,8 @@ func (s *Snapshot) changesOf(ctx context.Context, t *schema.Table, from uint64, 
 	if c := s.changes[changesKey{t, from}]; c != nil {
 		return c, nil
 	}
-	var ranges []kvclient.KeyRange
-	for _, id := range slices.Sorted(slices.Values(t.PhysicalIDs())) {
-		ranges = append(ranges, kvclient.KeyRange(tablekey.RecordRange(id)))
-	}
 	c, at, size := new(tableChanges), map[string]int{}, 0
-	err := s.Client.Changes(ctx, ranges, from, s.TS, func(versions []*cdcpb.Event_Row) error {
+	err := s.Client.RowChangesIn(ctx, rowRanges(t), from, s.TS, func(versions []*cdcpb.Event_Row) error {
 		for _, v := range versions {
 			i, seen := at[string(v.Key)]
 			if !seen {
@@ -73,6 +69,20 @@ func (s *Snapshot) changesOf(ctx context.Context, t *schema.Table, from uint64, 
 	}
 	s.changes[changesKey{t, from}] = c
 	return c, nil
+}
+
+// rowRanges returns ranges with the rows of a table and no others. Partitions with consecutive IDs share one, because each range
+// costs a task.
+func rowRanges(t *schema.Table) (ranges []kvclient.KeyRange) {
+	ids := slices.Sorted(slices.Values(t.PhysicalIDs()))
+	for i, id := range ids {
+		if rows := tablekey.RecordRange(id); i > 0 && id == ids[i-1]+1 {
+			ranges[len(ranges)-1].End = rows.End
+		} else {
+			ranges = append(ranges, kvclient.KeyRange(rows))
+		}
+	}
+	return ranges
 }
 
 func (c *rowChange) add(v *cdcpb.Event_Row) {
