@@ -1,9 +1,10 @@
 // Package historytoken is the contract between stores, the placement driver and gateways about changes of rows that reading MVCC
 // versions does not reveal: range deletions, ingestions, which may have any timestamp, and unsafe recoveries.
 //
-// The holder of data that is derived from tables acquires a token before it reads them, and stores it with that data. Whatever makes
-// such a change revokes the tokens of the tables, before and after. While the holder has the same token, the versions since its read
-// are therefore all changes. Tokens are in etcd, so they do not depend on regions, and a cluster that loses its etcd has none.
+// The holder of data that is derived from tables acquires a token before it reads them, and stores it with that data. Whatever
+// makes such a change revokes the tokens of the tables, before and after. While the holder has the same token, the versions since
+// its read are therefore all changes. Tokens are in etcd, so they do not depend on regions, and a cluster that loses its etcd has
+// none.
 package historytoken
 
 import (

@@ -15,8 +15,8 @@ import (
 // versionLogs has the storage.VersionLog of each range for which a reader has asked. Puts elsewhere cost one search, and nothing
 // while there is no log.
 //
-// A put into storage.CFWrite is logged before it becomes visible, and an ingestion drops the logs of its range. Deletions and failed
-// commits leave their keys in the log, so readers look each key up in their view.
+// A put into storage.CFWrite is logged before it becomes visible, and an ingestion drops the logs of its range. Deletions and
+// failed commits leave their keys in the log, so readers look each key up in their view.
 //
 // When the logs are too large, those that have served no reader since the last such time are dropped, and the others lose their
 // older half.

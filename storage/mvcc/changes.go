@@ -20,8 +20,8 @@ type Change struct {
 // key. It fails with a *LockedError at a lock whose transaction may commit at or below to. It reads through the locks of the
 // transactions in ReadOptions.AccessLocks, so the changes of a large transaction are available before its locks are resolved.
 //
-// The scan skips the SSTables that have no version above from, but steps over all versions in memtables. If that has cost much, later
-// scans of the range take their keys from a storage.VersionLog, and cost only as much as their changes.
+// The scan skips the SSTables that have no version above from, but steps over all versions in memtables. If that has cost much,
+// later scans of the range take their keys from a storage.VersionLog, and cost only as much as their changes.
 type ChangeScanner struct {
 	// Skip, if not nil, reports whether to skip the changes of an encoded user key, and returns the key to seek to in that case. It
 	// keeps ownership of next.

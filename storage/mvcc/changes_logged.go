@@ -35,8 +35,8 @@ func (s *ChangeScanner) openRecords(snap storage.Snapshot, lower, upper []byte) 
 			return nil
 		}
 	}
-	s.it, err = snap.NewIterator(storage.IterOptions{CF: storage.CFWrite, Lower: lower, Upper: upper, MinTS: s.from + 1, NoFillCache: true})
-	if err != nil {
+	o := storage.IterOptions{CF: storage.CFWrite, Lower: lower, Upper: upper, MinTS: s.from + 1, NoFillCache: true}
+	if s.it, err = snap.NewIterator(o); err != nil {
 		return errors.Join(err, points.Close())
 	}
 	s.unlogged = points

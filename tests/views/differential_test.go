@@ -65,6 +65,13 @@ func (r *trial) difference(s *session, view int) string {
 			return fmt.Sprintf("%s\nv%d: SELECT%s\nerror %v\ngot  %q %q\nwant %q %q", text, view, query, err, types, got, wantTypes, want)
 		}
 	}
+	// The first column may be a leading key of the stored rows, which makes the condition a range.
+	where := " WHERE c0 " + pick(r.generator, "IS NULL", "IS NOT NULL", "< 1", "<=> NULL", "<> 0", "IN (1, 7)", "= '2024-01-15'")
+	_, want, wantErr := s.query(fmt.Sprintf("SELECT /*+ NO_MV_REWRITE() */ * FROM v%d%s", view, where))
+	_, got, err := s.query(fmt.Sprintf("SELECT * FROM v%d%s", view, where))
+	if wantErr == nil && (err != nil || !slices.Equal(got, want)) {
+		return fmt.Sprintf("v%d%s: SELECT%s\nerror %v\ngot  %q\nwant %q", view, where, query, err, got, want)
+	}
 	return ""
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
 	"github.com/scree-db/scree/storage/kvclient"
 	"github.com/scree-db/scree/tests/testcluster"
@@ -33,7 +34,7 @@ func TestBehavior(t *testing.T) {
 		"statements": statements, "refusals": refusals, "values": values, "settings": settings, "transactions": transactions,
 		"rewriting": rewriting, "privileges": privileges, "alterations": alterations, "large changes": largeChanges,
 		"cancellation": cancellation, "failed build": failedBuild, "flashback": flashback, "renames": renames,
-		"range deletion": rangeDeletion, "ingestion": ingestion, "many versions": manyVersions,
+		"range deletion": rangeDeletion, "ingestion": ingestion, "many versions": manyVersions, "lookups": lookups,
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := *shared
@@ -238,6 +239,27 @@ func rewriting(t *testing.T, f *fixture) {
 	s.exec("SET scree_disabled_optimizations = ''")
 }
 
+// lookups: conditions on leading group columns read ranges of the stored rows.
+func lookups(t *testing.T, f *fixture) {
+	s := f.remote
+	s.exec("CREATE TABLE k (i INT, ci VARCHAR(9) COLLATE utf8mb4_general_ci, pad CHAR(3) COLLATE utf8mb4_bin, d DATETIME)")
+	const fill = "INSERT INTO k VALUES (NULL, NULL, NULL, NULL), (-1, 'a', 'a', '2026-01-01 10:00:00'), " +
+		"(1, 'Ä ', 'A', '2026-01-02'), (2, 'b', '', '2026-01-01')"
+	for key, counts := range map[string]map[string]string{
+		"i":       {"IS NULL": "2", "< 2": "4", "= 1": "2", "IN (2, NULL)": "2"},
+		"ci":      {"IS NULL": "2", "= 'A'": "4", "< 'B'": "4", "> 'a'": "2"},
+		"pad":     {"= 'a '": "2", "<= 'A'": "4"},
+		"DATE(d)": {"= '2026-01-01'": "4", "< '2026-01-02 00:00:01'": "6"},
+	} {
+		s.exec("DELETE FROM k", fill, "CREATE OR REPLACE MATERIALIZED VIEW w AS SELECT "+key+" c, COUNT(*) n FROM k GROUP BY 1", fill)
+		for condition, want := range counts {
+			query := "SELECT SUM(n) FROM w WHERE c " + condition
+			s.expectStored("w", query, want)
+			assert.Contains(t, strings.Join(s.rows("EXPLAIN "+query), "\n"), "TableRangeScan", "%s %s", key, condition)
+		}
+	}
+}
+
 func privileges(t *testing.T, f *fixture) {
 	f.local.exec("CREATE USER reader, analyst", "GRANT SELECT ON v TO reader", "GRANT SELECT ON t TO analyst")
 	defer f.local.exec("DROP USER reader, analyst")
@@ -405,7 +427,8 @@ func TestBackgroundMaintenance(t *testing.T) {
 
 	id := s.number("SELECT tidb_table_id FROM information_schema.tables WHERE table_name = 'v'")
 	stored := func() int {
-		n, err := c.Client.Snapshot(math.MaxUint64).Count(t.Context(), []kvclient.KeyRange{kvclient.TableRange(int64(id))}, 9)
+		all := kvclient.KeyRange(tablekey.TableRange(int64(id))) // with the state, because a build may just have cleared the rows
+		n, err := c.Client.Snapshot(math.MaxUint64).Count(t.Context(), []kvclient.KeyRange{all}, 9)
 		require.NoError(t, err)
 		return n
 	}

@@ -19,13 +19,13 @@ const storageFormat = 1
 // DigestBytes is the length of the hash of a group's keys, which is the last part of its handle.
 const DigestBytes = 16
 
-// maxHandleKeys bounds the keys that precede the digest in a handle.
-const maxHandleKeys = 4
+// maxHandleKeys bounds the keys that precede the digest in a handle, and maxHandleText the characters of each.
+const maxHandleKeys, maxHandleText = 4, 255
 
 // describeStorage sets Storage and Fingerprint.
 //
-// The handle of a stored row is the leading keys that are integers or times and never NULL, so that conditions on them become
-// ranges, followed by a digest of all keys, which may be long.
+// The handle of a stored row is the leading keys that are integers, times or short texts, so that conditions on them become ranges,
+// followed by a digest of all keys, which may be long. Unlike that of a table, it may have NULLs.
 func (v *View) describeStorage() {
 	t := &schema.Table{ID: v.Table.ID, DBID: v.Table.DBID, DB: v.Table.DB, Name: v.Table.Name, IntHandle: -1, CommonHandle: true}
 	add := func(name string, ft *tipb.FieldType) int {
@@ -35,7 +35,6 @@ func (v *View) describeStorage() {
 	}
 	primary := &schema.Index{ID: 1, Name: "PRIMARY", Unique: true, Primary: true, Clustered: true}
 	addToHandle := func(offset int) {
-		t.Columns[offset].Type.Flag |= column.FlagNotNull
 		primary.Columns = append(primary.Columns, schema.IndexColumn{Offset: offset, Length: -1})
 	}
 	for i, k := range v.Keys {
@@ -49,17 +48,21 @@ func (v *View) describeStorage() {
 			add("exact", scalar.BinaryType(column.UnspecifiedLength))
 		}
 	}
-	addToHandle(add("digest", scalar.BinaryType(DigestBytes)))
+	addToHandle(add("digest", scalar.WithFlag(scalar.BinaryType(DigestBytes), column.FlagNotNull, 0)))
 	t.Indexes = []*schema.Index{primary}
 	v.Storage = t
 	v.Fingerprint = v.fingerprint()
 }
 
+// suitsHandle reports whether a key can be part of a handle. Ranges rely on its type, whose bounds an expression may exceed.
 func suitsHandle(k *scalar.Expr) bool {
 	switch k.Type.Tp {
-	case column.TypeTiny, column.TypeShort, column.TypeInt24, column.TypeLong, column.TypeLongLong,
-		column.TypeDate, column.TypeDatetime:
-		return k.IsCol() && scalar.NotNull(k.Type)
+	case column.TypeLongLong, column.TypeDate:
+		return true
+	case column.TypeTiny, column.TypeShort, column.TypeInt24, column.TypeLong, column.TypeDatetime:
+		return k.IsCol()
+	case column.TypeVarchar, column.TypeString:
+		return k.IsCol() && !scalar.IsEnumSet(k.Type) && k.Type.Flen <= maxHandleText
 	}
 	return false
 }
@@ -91,8 +94,8 @@ func storedType(ft *tipb.FieldType) *tipb.FieldType {
 
 // fingerprint hashes the physical identity of the tables and the meaning of the stored columns.
 //
-// A statement that adds or removes rows without MVCC versions (a load through a stage, TRUNCATE, a table copy, partition management,
-// RESTORE) changes the physical IDs. Package historytoken covers such changes from outside SQL.
+// A statement that adds or removes rows without MVCC versions (a load through a stage, TRUNCATE, a table copy, partition
+// management, RESTORE) changes the physical IDs. Package historytoken covers such changes from outside SQL.
 func (v *View) fingerprint() string {
 	h := sha256.New()
 	write := func(parts ...any) { h.Write(fmt.Appendln(nil, parts...)) }
@@ -108,6 +111,7 @@ func (v *View) fingerprint() string {
 	for _, e := range v.expressions() {
 		write(v.text(e))
 	}
+	write(v.Storage.HandleColumns())
 	for _, c := range v.Storage.Columns {
 		write(c.Name, typeText(c.Type), c.Type.Flen, scalar.NotNull(c.Type))
 	}
