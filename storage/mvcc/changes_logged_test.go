@@ -12,10 +12,17 @@ import (
 	"github.com/scree-db/scree/storage/engine"
 )
 
-// changesIn returns the changes of the keys [first, end) in (from, to], and the scanner, which it has closed.
+// changesIn returns the changes of the keys [first, end) in (from, to], and the scanner, which it has closed. It skips some
+// keys for some timestamps.
 func (q *queue) changesIn(snap storage.Snapshot, first, end int, from, to uint64) (list []Change, _ *ChangeScanner) {
 	s, err := NewChangeScanner(snap, []byte(jobKey(first)), []byte(jobKey(end)), from, ReadOptions{TS: to})
 	require.NoError(q, err)
+	if to%3 == 0 {
+		lower, upper := EncodeKey([]byte(jobKey(120))), EncodeKey([]byte(jobKey(180)))
+		s.Skip = func(key []byte) ([]byte, bool) {
+			return upper, string(lower) <= string(key) && string(key) < string(upper)
+		}
+	}
 	for {
 		c, ok, err := s.Next()
 		if !ok {
