@@ -58,7 +58,7 @@ func (t *Trainer) Train(rows int, yield func() error) (*Builder, error) {
 	padded := t.padded()
 	points := slices.Collect(slices.Chunk(t.sample, padded))
 	t.random.Shuffle(len(points), func(i, j int) { points[i], points[j] = points[j], points[i] })
-	average(t.mean, points, t.rotated)
+	t.setMean(points)
 	for _, p := range points {
 		for i, m := range t.mean {
 			p[i] -= m
@@ -81,6 +81,20 @@ func (t *Trainer) Train(rows int, yield func() error) (*Builder, error) {
 			list := t.nearestList(&p, point)
 			members[list] = append(members[list], point)
 		}
+	}
+}
+
+// setMean sets the mean to the median of some of the points in each dimension. A few very long vectors would move an average so
+// far that the codes of all centroids were alike.
+func (t *Trainer) setMean(points [][]float32) {
+	const pointsMax = 255
+	column := make([]float32, min(len(points), pointsMax))
+	for i := 0; i < len(t.mean) && len(column) > 0; i++ {
+		for p := range column {
+			column[p] = points[p][i]
+		}
+		slices.Sort(column)
+		t.mean[i] = column[len(column)/2]
 	}
 }
 
@@ -207,8 +221,14 @@ func (b *Builder) AppendTo(dst []byte) []byte {
 		dst = binary.LittleEndian.AppendUint32(dst, uint32(min(word, math.MaxInt32)))
 	}
 	starts, rows, points := b.sortByList()
+	radii := make([]float32, lists)
+	for list := range radii {
+		for _, p := range points[starts[list]:starts[list+1]] {
+			radii[list] = max(radii[list], b.codes.radius(p))
+		}
+	}
 	for _, section := range [][]byte{
-		asBytes(b.mean), asBytes(b.centroids), b.coarse.nibbles, asBytes(b.coarse.factors),
+		asBytes(b.mean), asBytes(b.centroids), b.coarse.nibbles, asBytes(b.coarse.factors), asBytes(radii),
 		arrow.Uint32Traits.CastToBytes(starts), arrow.Uint32Traits.CastToBytes(rows),
 	} {
 		dst = append(dst, section...)

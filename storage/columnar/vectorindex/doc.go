@@ -9,8 +9,8 @@
 //	                      ▲────────────── Rebuild ───────────────┘
 //
 // A Search reads the lists of several indexes, nearest centroid first. It returns the rows whose lower bound is within the distance
-// of the k-th row that the caller has accepted, which are few more than k. That distance is all that it knows about filters: while
-// it is infinite or keeps falling, the search widens.
+// of the k-th row that the caller has accepted, which are few more than k. That distance is all that it knows about filters: the
+// search widens while the unread lists are likely to have rows within it.
 //
 // A graph such as HNSW would need fewer distances. But it takes far longer to build, must be repaired when rows are deleted, and
 // falls apart under selective filters.

@@ -13,6 +13,7 @@ import (
 //	mean       D floats
 //	centroids  D floats for each list
 //	           their codes: D/2 bytes for each list, then 3 floats for each list
+//	radii      a float for each list: about the greatest distance of a row from its centroid
 //	starts     lists + 3 positions in rows
 //	rows       the rows of each list, those that cannot be quantized, and those that are NULL
 //	           the codes of the quantized rows
@@ -24,7 +25,7 @@ const (
 	dimensionsMax = 1 << 14
 )
 
-// model is the result of training. The centroids are relative to the mean, which is rotated like the rows.
+// model is the result of training. The centroids are relative to the mean, which is rotated like the rows; see Trainer.setMean.
 type model struct {
 	metric     Metric
 	dimensions int
@@ -47,6 +48,7 @@ type Index struct {
 	model
 	// trained rows were quantized when the model was new, and added ones since.
 	trained, added int
+	radii          []float32
 	starts, rows   []uint32
 	codes          codes
 }
@@ -75,7 +77,7 @@ func Decode(data []byte) (*Index, error) {
 	floats := func(n int) []float32 { return arrow.Float32Traits.CastFromBytes(next(n)) }
 	nextCodes := func(n int) codes { return codes{next(n * padded / 8), floats(n * factorsPerPoint)} }
 	x := &Index{model: model{Metric(h[1]), int(h[2]), floats(padded), floats(lists * padded), nextCodes(lists)}}
-	x.trained, x.added = int(h[6]), int(h[7])
+	x.trained, x.added, x.radii = int(h[6]), int(h[7]), floats(lists)
 	x.starts, x.rows = arrow.Uint32Traits.CastFromBytes(next(lists+3)), arrow.Uint32Traits.CastFromBytes(next(rows))
 	x.codes = nextCodes(quantized)
 	if x.starts[0] != 0 || !slices.IsSorted(x.starts) || x.starts[lists] != h[5] || x.starts[lists+2] != h[4] {
@@ -85,7 +87,7 @@ func Decode(data []byte) (*Index, error) {
 }
 
 func encodedBytes(padded, lists, rows, quantized int) int {
-	return 4 * (headerWords + padded*(1+lists) + lists + 3 + rows + (lists+quantized)*(padded/8+factorsPerPoint))
+	return 4 * (headerWords + padded*(1+lists) + 2*lists + 3 + rows + (lists+quantized)*(padded/8+factorsPerPoint))
 }
 
 // Rows returns the number of rows.

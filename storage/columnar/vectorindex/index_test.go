@@ -83,9 +83,12 @@ func (o *outcome) search(t *testing.T, x *Index, rows [][]byte, q Query, passes 
 	require.True(t, s.AddIndex(x))
 	var got, want []float64
 	accept := func(list *[]float64, row int) {
-		if d := distance(&q, rows[row]); passes(row) && d <= q.DistanceMax {
-			*list = append(*list, d)
+		d := distance(&q, rows[row])
+		if !passes(row) || d > q.DistanceMax || len(*list) == q.K && d >= (*list)[q.K-1] {
+			return
 		}
+		at, _ := slices.BinarySearch(*list, d)
+		*list = slices.Insert((*list)[:min(len(*list), q.K-1)], at, d)
 	}
 	seen := map[int32]bool{}
 	for kth, more := math.Inf(1), true; more; {
@@ -95,16 +98,15 @@ func (o *outcome) search(t *testing.T, x *Index, rows [][]byte, q Query, passes 
 			seen[c.Row] = true
 			accept(&got, int(c.Row))
 		}
-		if slices.Sort(got); len(got) >= q.K {
-			got, kth = got[:q.K], got[q.K-1]
+		if len(got) == q.K {
+			kth = got[q.K-1]
 		}
 		more = len(batch) > 0
 	}
 	for row := range rows {
 		accept(&want, row)
 	}
-	slices.Sort(want)
-	require.Len(t, got, min(q.K, len(want)))
+	require.Len(t, got, len(want))
 	for _, d := range got {
 		if d <= want[len(got)-1] {
 			o.found++
@@ -140,6 +142,55 @@ func TestRecallUnderFilters(t *testing.T) {
 			if name == "all" {
 				require.Less(t, o.candidates, 40*queries)
 				require.Less(t, o.read, n/4*queries)
+			}
+		}
+	}
+}
+
+// smallClusters returns vectors of which number i is in cluster i % 1000. A list has several clusters, and these are far apart.
+func smallClusters(seed uint64, n int, scale func(i int, random *rand.Rand) float64) (all [][]byte) {
+	random := rand.New(rand.NewPCG(seed, 1))
+	for i := range n {
+		v, center, factor := make([]float32, 32), rand.New(rand.NewPCG(uint64(i%1000), 5)), scale(i, random)
+		for d := range v {
+			v[d] = float32(factor * (center.NormFloat64() + 0.35*random.NormFloat64()))
+		}
+		all = append(all, asBytes(v))
+	}
+	return all
+}
+
+func unscaled(int, *rand.Rand) float64 { return 1 }
+
+// The recall holds if all rows that pass are far from the query, and lie in few clusters.
+func TestRecallFarFromRows(t *testing.T) {
+	rows := smallClusters(1, 20_000, unscaled)
+	for m := range Metrics {
+		x, o := mustDecode(t, encode(t, m, 32, rows)), [2]outcome{}
+		for cluster, v := range smallClusters(2, 60, unscaled) {
+			o[0].search(t, x, rows, query(m, v, 200), func(row int) bool { return row%1000 != cluster })
+			o[1].search(t, x, rows, query(m, v, 200), func(row int) bool { return row%10 == (cluster+1)%10 })
+		}
+		require.GreaterOrEqual(t, min(o[0].found, o[1].found), o[0].wanted*95/100, "metric %d", m)
+	}
+}
+
+// The recall holds if the norms of the rows differ widely, and a search still reads only a part of them.
+func TestRecallWithUnequalNorms(t *testing.T) {
+	for name, scale := range map[string]func(i int, random *rand.Rand) float64{
+		"log-normal": func(_ int, random *rand.Rand) float64 { return math.Exp(2 * random.NormFloat64()) },
+		"outliers":   func(i int, _ *rand.Rand) float64 { return 1 + 1e7*float64(i%997/996) },
+	} {
+		const queries = 30
+		rows := smallClusters(1, 10_000, scale)
+		for m := range Metrics {
+			x, o := mustDecode(t, encode(t, m, 32, rows)), outcome{}
+			for _, v := range smallClusters(2, queries, unscaled) {
+				o.search(t, x, rows, query(m, v, 200), everyRow)
+			}
+			require.GreaterOrEqual(t, o.found, o.wanted*95/100, "metric %d, %s", m, name)
+			if m == NegativeInnerProduct {
+				require.Less(t, o.read, len(rows)*queries*3/4, name)
 			}
 		}
 	}

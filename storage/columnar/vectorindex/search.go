@@ -13,9 +13,7 @@ type Query struct {
 	Vector []byte
 	// K is the number of rows that the caller wants.
 	K int
-	// Effort is how many more rows a search reads after the last one that has improved the result, in percent of those up to it.
-	// The positions of the true neighbours in the order of reading follow about a power law, so the recall depends little on the
-	// data or on filters.
+	// Effort trades time for recall; see isComplete.
 	Effort int
 	// DistanceMax is the distance beyond which the caller rejects all rows, or +Inf.
 	DistanceMax float64
@@ -33,7 +31,9 @@ const (
 	// rowDeviations and centroidDeviations are the errors that bounds allow for, in standard deviations.
 	rowDeviations      = 3.5
 	centroidDeviations = 1
-	// A search reads at least firstLists for each index, and firstRowsPerK for each wanted row, before Query.Effort applies.
+	// reachDeviations is the inner product with the query that is expected of a list's longest residual, in standard deviations.
+	reachDeviations = 2
+	// The first round reads firstLists for each index, and at least firstRowsPerK for each wanted row.
 	firstLists    = 2
 	firstRowsPerK = 32
 	// growth is the factor by which each round extends the rows that have been read.
@@ -56,13 +56,14 @@ type Search struct {
 	tailBounds []float64
 
 	unranked []unrankedRows
-	// lists are unread. n is the list while the score is a bound, and its complement once it is exact.
+	// lists are unread, and ranked by the score of their centroid less their reach. n is the list while that is a bound, and its
+	// complement once it is exact.
 	lists heap
 	pool  heap // rows that have been read but not returned
 
-	kth        float64 // score of the K-th accepted row
-	read       int     // rows in the lists that have been read
-	improvedAt int     // read when kth last fell
+	kth     float64 // score of the K-th accepted row
+	read    int     // rows in the lists that have been read
+	history []readList
 }
 
 type searchedIndex struct {
@@ -70,7 +71,13 @@ type searchedIndex struct {
 	probe probe
 	// meanScore is added to the probe's scores, and tolerance is subtracted from bounds.
 	meanScore, tolerance float64
+	// perRadius converts the radius of a list to its reach.
+	perRadius float64
 }
+
+// reach returns by how much the best row of a list typically beats its centroid. Inner products grow with the norms of the rows, so
+// a list with one long vector must be read early. Distances do not fall with them, and have no reach.
+func (in *searchedIndex) reach(list int32) float64 { return in.perRadius * float64(in.radii[list]) }
 
 // unrankedRows have no codes.
 type unrankedRows struct {
@@ -99,7 +106,9 @@ func (s *Search) Close() {
 	for i := range s.indexes {
 		s.indexes[i].Index = nil // the probe's memory is reused
 	}
-	*s = Search{indexes: s.indexes[:0], lists: s.lists[:0], pool: s.pool[:0], tail: s.tail, tailBounds: s.tailBounds}
+	*s = Search{
+		indexes: s.indexes[:0], lists: s.lists[:0], pool: s.pool[:0], history: s.history[:0], tail: s.tail, tailBounds: s.tailBounds,
+	}
 	searches.Put(s)
 }
 
@@ -118,7 +127,7 @@ func (s *Search) AddIndex(x *Index) bool {
 	in.set(x.mean, x.metric, s.rotated)
 	origin := in.probe.originScore()
 	for list, bound := range in.probe.lowerBounds(x.coarse, origin, centroidDeviations) {
-		s.lists = append(s.lists, item{in.meanScore + origin + float64(bound), int32(n), int32(list)})
+		s.lists = append(s.lists, item{in.meanScore + origin + float64(bound) - in.reach(int32(list)), int32(n), int32(list)})
 	}
 	if !s.query.SkipNulls {
 		s.unranked = append(s.unranked, unrankedRows{int32(n), x.rowsOf(x.nullList())})
@@ -134,7 +143,7 @@ func (in *searchedIndex) set(mean []float32, m Metric, query []float64) {
 	if p.innerProduct = m == NegativeInnerProduct; !p.innerProduct {
 		center(point, query, mean)
 		p.set(point)
-		in.meanScore, in.tolerance = 0, precision*(p.squared+precision*precision*squaredMean)
+		in.meanScore, in.tolerance, in.perRadius = 0, precision*(p.squared+precision*precision*squaredMean), 0
 		return
 	}
 	for i, e := range query {
@@ -142,6 +151,7 @@ func (in *searchedIndex) set(mean []float32, m Metric, query []float64) {
 	}
 	p.set(point)
 	in.meanScore, in.tolerance = p.score(mean), precision*math.Sqrt(p.squared*squaredMean)
+	in.perRadius = reachDeviations * math.Sqrt(p.squared/float64(len(point)))
 }
 
 // AddRow adds a row that is in no index. v is empty for NULL.
@@ -177,9 +187,7 @@ func (s *Search) scoreOf(distance float64) float64 {
 // Next returns up to n more candidates in the memory of dst, or none at the end. kth is the K-th smallest distance of the rows that
 // the caller has accepted, whether they were candidates or not. It is +Inf while there are fewer, and -Inf for NULL.
 func (s *Search) Next(dst []Candidate, n int, kth float64) []Candidate {
-	if kth = s.scoreOf(kth); kth < s.kth {
-		s.kth, s.improvedAt = kth, s.read
-	}
+	s.kth = min(s.kth, s.scoreOf(kth))
 	if dst = dst[:0]; math.IsInf(kth, -1) {
 		return dst
 	}
@@ -221,20 +229,17 @@ func (s *Search) appendUnranked(dst []Candidate, n int) []Candidate {
 func (s *Search) widen() bool {
 	first := max(firstLists*listRows*len(s.indexes), firstRowsPerK*s.query.K)
 	until := max(first, int(growth*float64(s.read)))
-	if !math.IsInf(s.kth, 1) {
-		until = min(until, max(first, s.improvedAt)*(100+s.query.Effort)/100)
-	}
-	if len(s.lists) == 0 || s.read >= until {
+	if len(s.lists) == 0 || s.read >= first*max(s.query.Effort, 100)/100 && s.isComplete() {
 		return false
 	}
-	for len(s.lists) > 0 && s.read < until {
+	for len(s.lists) > 0 && (s.read < until || len(s.history) < samplesMin) {
 		top := &s.lists[0]
 		in := &s.indexes[top.index]
 		if top.n < 0 {
 			s.readList(in, s.lists.pop())
 			continue
 		}
-		top.score, top.n = in.meanScore+in.probe.score(in.centroid(int(top.n))), ^top.n
+		top.score, top.n = in.meanScore+in.probe.score(in.centroid(int(top.n)))-in.reach(top.n), ^top.n
 		s.lists.down(0)
 	}
 	return true
@@ -246,11 +251,18 @@ func (s *Search) readList(in *searchedIndex, list item) {
 	if limit < s.kth { // each row within DistanceMax may be needed to make up K
 		deviations = math.Inf(1)
 	}
-	base := list.score - precision*math.Abs(list.score) - in.tolerance
-	for i, bound := range in.probe.lowerBounds(in.codes.slice(from, to, in.padded()), list.score, deviations) {
+	reach, least := in.reach(^list.n), float32(math.Inf(1))
+	centroid := list.score + reach
+	base := centroid - precision*math.Abs(centroid) - in.tolerance
+	for i, bound := range in.probe.lowerBounds(in.codes.slice(from, to, in.padded()), centroid, deviations) {
+		if bound < least {
+			least = bound
+		}
 		if score := base + float64(bound); score <= limit {
 			s.pool = append(s.pool, item{score, list.index, int32(in.rows[from+i])})
 		}
 	}
-	s.read += to - from
+	if s.read += to - from; to > from {
+		s.history = append(s.history, readList{rank: list.score, best: base + float64(least), unit: in.unit(^list.n)})
+	}
 }
