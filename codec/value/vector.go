@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"math"
 	"strconv"
+	"unicode/utf8"
 )
 
 // MaxVectorDimensions is the greatest number of elements in a vector. A vector is a sequence of finite little-endian float32.
@@ -120,22 +121,34 @@ func CheckVector(v []byte) *Error {
 
 // ToVector returns the vector that s is, or whose text it is. The result may alias s.
 //
-// Drivers do not keep text and bytes apart, so the contents decide. What is not printable ASCII is bytes, and what is printable
-// and in brackets is text: as bytes, that would end in an element above 1e17. Other printable strings are bytes only if isBytes.
+// Drivers do not keep text and bytes apart, so the contents decide. What is not printable UTF-8 is bytes. The rest is text, which
+// may be malformed. If isBytes, it must also resemble a list, which bytes do only with unusually large or small elements.
 func ToVector(s []byte, isBytes bool) ([]byte, *Error) {
-	if _, inBrackets := vectorItems(s); (inBrackets || !isBytes) && isPrintable(s) {
+	if isPrintable(s) && (!isBytes || resemblesList(s)) {
 		return ParseVector(nil, s)
 	}
 	return s, CheckVector(s)
 }
 
+// isPrintable reports whether s is UTF-8 without control characters other than spaces.
 func isPrintable(s []byte) bool {
 	for _, c := range s {
-		if c > '~' || c < ' ' && c != '\t' && c != '\r' && c != '\n' {
+		if c == 0x7f || c < ' ' && c != '\t' && c != '\r' && c != '\n' {
 			return false
 		}
 	}
-	return true
+	return utf8.Valid(s)
+}
+
+// resemblesList reports whether a text is in brackets, or has a separator and only the characters of lists of numbers. No float32
+// between 0.001 and 1000 in magnitude ends in one of these.
+func resemblesList(text []byte) bool {
+	if _, inBrackets := vectorItems(text); inBrackets {
+		return true
+	}
+	const characters = `0123456789+-.eE,[]{}()"'` + vectorSpaces + "\u00a0\u2212" // also the no-break space and the minus sign
+	text = bytes.TrimPrefix(text, []byte("\ufeff"))
+	return bytes.ContainsAny(text, ", \t") && len(bytes.Trim(text, characters)) == 0
 }
 
 func invalidVector(text []byte, reason string) *Error {
