@@ -110,7 +110,9 @@ const (
 func (c *codes) len() int { return len(c.factors) / factorsPerPoint }
 
 // radius returns about the norm of the residual of a point.
-func (c *codes) radius(point int) float32 { return typicalSlackRatio * c.factors[point*factorsPerPoint+2] }
+func (c *codes) radius(point int) float32 {
+	return typicalSlackRatio * c.factors[point*factorsPerPoint+2]
+}
 
 func (c *codes) slice(from, to, padded int) codes {
 	return codes{c.nibbles[from*padded/2 : to*padded/2], c.factors[from*factorsPerPoint : to*factorsPerPoint]}

@@ -48,14 +48,27 @@ func (s *Search) isComplete() bool {
 	}
 	effort := float64(max(s.query.Effort, 1)) / 100
 	allowed := missedShare * float64(max(hits, 1)) / (effort * effort)
-	for _, list := range s.lists {
-		unit := s.indexes[list.index].unit(max(list.n, ^list.n))
-		excess := list.score + mean*unit - s.kth
-		if excess >= negligible*scale*unit {
-			continue
+	exhausts := func(in *searchedIndex, list int32, rank float64) bool {
+		unit := in.unit(list)
+		if excess := rank + mean*unit - s.kth; excess < negligible*scale*unit {
+			allowed -= 1 / (1 + math.Exp(excess/(scale*unit)))
 		}
-		if allowed -= 1 / (1 + math.Exp(excess/(scale*unit))); allowed < 0 {
+		return allowed < 0
+	}
+	for _, list := range s.lists {
+		if exhausts(&s.indexes[list.index], max(list.n, ^list.n), list.score) {
 			return false
+		}
+	}
+	for n := range s.indexes {
+		in, limit := &s.indexes[n], math.Inf(1)
+		if in.perRadius == 0 {
+			limit = s.kth - mean + negligible*scale
+		}
+		for list, rank := range in.ranks {
+			if rank < limit && exhausts(in, int32(list), rank) {
+				return false
+			}
 		}
 	}
 	return true

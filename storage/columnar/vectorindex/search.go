@@ -2,6 +2,7 @@ package vectorindex
 
 import (
 	"math"
+	"slices"
 	"sync"
 
 	"github.com/scree-db/scree/internal/simd"
@@ -59,7 +60,9 @@ type Search struct {
 	// lists are unread, and ranked by the score of their centroid less their reach. n is the list while that is a bound, and its
 	// complement once it is exact.
 	lists heap
-	pool  heap // rows that have been read but not returned
+	// horizons ascend. The lists whose rank exceeds the first are not in the heap yet; see hasList.
+	horizons []float64
+	pool     heap // rows that have been read but not returned
 
 	kth     float64 // score of the K-th accepted row
 	read    int     // rows in the lists that have been read
@@ -73,6 +76,8 @@ type searchedIndex struct {
 	meanScore, tolerance float64
 	// perRadius converts the radius of a list to its reach.
 	perRadius float64
+	// ranks are bounds for the lists that are not in Search.lists yet, and +Inf for the others.
+	ranks []float64
 }
 
 // reach returns by how much the best row of a list typically beats its centroid. Inner products grow with the norms of the rows, so
@@ -126,9 +131,14 @@ func (s *Search) AddIndex(x *Index) bool {
 	in.Index = x
 	in.set(x.mean, x.metric, s.rotated)
 	origin := in.probe.originScore()
+	ranks, base := slices.Grow(in.ranks[:0], x.lists())[:x.lists()], in.meanScore+origin
 	for list, bound := range in.probe.lowerBounds(x.coarse, origin, centroidDeviations) {
-		s.lists = append(s.lists, item{in.meanScore + origin + float64(bound) - in.reach(int32(list)), int32(n), int32(list)})
+		ranks[list] = base + float64(bound)
 	}
+	for list := 0; in.perRadius > 0 && list < len(ranks); list++ {
+		ranks[list] -= in.reach(int32(list))
+	}
+	in.ranks = ranks
 	if !s.query.SkipNulls {
 		s.unranked = append(s.unranked, unrankedRows{int32(n), x.rowsOf(x.nullList())})
 	}
@@ -194,8 +204,8 @@ func (s *Search) Next(dst []Candidate, n int, kth float64) []Candidate {
 	if dst = s.appendUnranked(dst, n); len(dst) > 0 {
 		return dst
 	}
-	if s.read == 0 {
-		s.lists.init()
+	if s.horizons == nil {
+		s.setHorizons()
 		s.widen()
 		s.pool.init()
 	}
@@ -229,10 +239,10 @@ func (s *Search) appendUnranked(dst []Candidate, n int) []Candidate {
 func (s *Search) widen() bool {
 	first := max(firstLists*listRows*len(s.indexes), firstRowsPerK*s.query.K)
 	until := max(first, int(growth*float64(s.read)))
-	if len(s.lists) == 0 || s.read >= first*max(s.query.Effort, 100)/100 && s.isComplete() {
+	if !s.hasList() || s.read >= first*max(s.query.Effort, 100)/100 && s.isComplete() {
 		return false
 	}
-	for len(s.lists) > 0 && (s.read < until || len(s.history) < samplesMin) {
+	for (s.read < until || len(s.history) < samplesMin) && s.hasList() {
 		top := &s.lists[0]
 		in := &s.indexes[top.index]
 		if top.n < 0 {
