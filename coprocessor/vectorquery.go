@@ -35,16 +35,16 @@ const (
 // approximate result; hnsw_ef_search is the effort. Everything else follows from the plan:
 //
 //	TopN[distance(column, constant), ...](selections and joins(scan))
+//	TopN[d, ...](Projection[..., d: distance(column, constant)](selections and joins(scan)))
 func (s *columnScan) vectorQuery() (q vectorindex.Query, col int, ok bool) {
 	indexes, top := replicas.VectorIndexes(s.scan, s.keys), s.run.root.GetTopN()
 	if len(indexes) != 1 || len(top.GetOrderBy()) == 0 || len(top.PartitionBy) > 0 || top.OrderBy[0].GetDesc() ||
-		top.Limit > nearestMax || s.run.root.Tp != tipb.ExecType_TypeTopN ||
-		s.run.scans != 1 || s.desc || !onlyDropsRows(top.Child, s.scan) {
+		top.Limit > nearestMax || s.run.root.Tp != tipb.ExecType_TypeTopN || s.run.scans != 1 || s.desc {
 		return q, 0, false
 	}
-	distance := top.OrderBy[0].GetExpr()
+	distance, input := firstSortKey(top)
 	metric, ok := distanceMetrics[distance.GetSig()]
-	if !ok || distance.Tp != tipb.ExprType_ScalarFunc || len(distance.Children) != 2 {
+	if !ok || distance.Tp != tipb.ExprType_ScalarFunc || len(distance.Children) != 2 || !onlyDropsRows(input, s.scan) {
 		return q, 0, false
 	}
 	col = slices.Index(s.keys, indexes[0].Column)
@@ -64,6 +64,19 @@ func (s *columnScan) vectorQuery() (q vectorindex.Query, col int, ok bool) {
 		s.narrowQuery(&q, condition, distance, col)
 	}
 	return q, col, true
+}
+
+// firstSortKey returns the first sort key and the executor whose columns it uses. It looks through a projection.
+func firstSortKey(top *tipb.TopN) (key *tipb.Expr, input *tipb.Executor) {
+	key = top.OrderBy[0].GetExpr()
+	if p := top.Child.GetProjection(); p != nil && top.Child.Tp == tipb.ExecType_TypeProjection {
+		for i, e := range p.Exprs {
+			if isColumn(key, i) {
+				return e, p.Child
+			}
+		}
+	}
+	return key, top.Child
 }
 
 // onlyDropsRows reports whether each row of e derives from one row of scan, whose columns it starts with.

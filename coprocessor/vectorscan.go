@@ -7,6 +7,7 @@ import (
 	"io"
 	"math"
 	"slices"
+	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -56,6 +57,11 @@ const (
 	// candidatesPerK are allowed in any case.
 	candidatesPerK = 32
 )
+
+// vectorBuffers hold the vectors of a batch of candidates, which would be most of the memory that a search allocates.
+var vectorBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+const vectorBufferBytesMax = 1 << 20
 
 // withVectorSearch returns s, or a vectorScan if the plan allows one.
 func (s *columnScan) withVectorSearch() executor.Scan {
@@ -164,6 +170,9 @@ func (s *vectorScan) Load(col int, sel []int32) error {
 	}
 	if s.gatherers[col] == nil {
 		s.gatherers[col] = &columnar.Gatherer{Get: s.get, Values: column.NewBuilder(s.fields[col], 0)}
+		if col == s.col {
+			s.gatherers[col].Values.Data = *vectorBuffers.Get().(*[]byte)
+		}
 	}
 	g, rest := s.gatherers[col], sel
 	if g.Values.Reset(); sel == nil {
@@ -213,6 +222,11 @@ func (s *vectorScan) Next(ctx context.Context) (executor.Batch, error) { return 
 func (s *vectorScan) Close() error {
 	if s.search != nil {
 		s.search.Close()
+	}
+	if g := s.gatherers[s.col]; g != nil && cap(g.Values.Data) <= vectorBufferBytesMax {
+		buffer := g.Values.Data[:0]
+		s.gatherers[s.col] = nil
+		vectorBuffers.Put(&buffer)
 	}
 	if s.memory > 0 {
 		s.run.env.Memory.Shrink(s.memory)

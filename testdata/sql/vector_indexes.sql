@@ -101,17 +101,19 @@ EXPLAIN SELECT id FROM t FORCE INDEX (l2) ORDER BY VEC_L2_DISTANCE('[2,0,0]', em
 OK, 3 rows affected
 3	\N
 1	0
-Projection_5	2.00	root		t.id, distance(t.embedding, [2,0,0])->Column#4
-└─TopN_4	2.00	root		distance(t.embedding, [2,0,0]), offset:0, count:2
+Projection_6	2.00	root		t.id, Column#5->Column#4
+└─TopN_4	2.00	root		Column#5, offset:0, count:2
   └─TableReader_2	2.00	root		data:TopN_3
-    └─TopN_3	2.00	cop[scree]		distance(t.embedding, [2,0,0]), offset:0, count:2
-      └─TableFullScan_1	3.00	cop[scree]	table:t, vector index:e(embedding)	approximate, effort:200, keep order:false, stats:pseudo
-Projection_6	2.00	root		t.id
+    └─TopN_3	2.00	cop[scree]		Column#5, offset:0, count:2
+      └─Projection_5	3.00	cop[scree]		t.id, distance(t.embedding, [2,0,0])->Column#5
+        └─TableFullScan_1	3.00	cop[scree]	table:t, vector index:e(embedding)	approximate, effort:200, keep order:false, stats:pseudo
+Projection_7	2.00	root		t.id
 └─Limit_5	2.00	root		offset:1, count:2
-  └─TopN_4	3.00	root		vec_l2_distance([2,0,0], t.embedding), t.id, offset:0, count:3
+  └─TopN_4	3.00	root		Column#5, t.id, offset:0, count:3
     └─TableReader_2	3.00	root		data:TopN_3
-      └─TopN_3	3.00	cop[scree]		vec_l2_distance([2,0,0], t.embedding), t.id, offset:0, count:3
-        └─TableFullScan_1	3.00	cop[scree]	table:t, vector index:l2(embedding)	approximate, effort:200, keep order:false, stats:pseudo
+      └─TopN_3	3.00	cop[scree]		Column#5, t.id, offset:0, count:3
+        └─Projection_6	3.00	cop[scree]		t.id, vec_l2_distance([2,0,0], t.embedding)->Column#5
+          └─TableFullScan_1	3.00	cop[scree]	table:t, vector index:l2(embedding)	approximate, effort:200, keep order:false, stats:pseudo
 
 # These are exact.
 ours
@@ -146,3 +148,46 @@ Projection_5	2.00	root		1->Column#3
   └─TableReader_2	2.00	root		data:TopN_3
     └─TopN_3	2.00	cop[scree]		vec_negative_inner_product(dumped.e, [2,0]), offset:0, count:2
       └─TableFullScan_1	10000.00	cop[scree]	table:dumped	keep order:false, stats:pseudo
+
+# The stores return distances instead of vectors, whatever uses the result.
+ours
+CREATE TABLE kinds (id INT PRIMARY KEY, k ENUM('b', 'a'), n DECIMAL(5, 2), at TIMESTAMP NULL, bits BIT(3), e VECTOR(1), VECTOR INDEX (e))
+  PARTITION BY HASH (id) PARTITIONS 2;
+INSERT INTO kinds VALUES (1, 'a', 1.5, '2024-07-01 12:00:00', 5, '[1]'), (2, 'b', NULL, NULL, 2, '[3]'), (3, 'a', 3, NULL, 0, '[8]');
+SELECT id, k, k + 0, n, at, bits + 0, 1 - VEC_DISTANCE(e, '[2]') FROM kinds ORDER BY VEC_DISTANCE(e, '[2]'), k LIMIT 2;
+SELECT id, VEC_DISTANCE(e, '[0]') FROM kinds ORDER BY VEC_DISTANCE(e, '[7]') LIMIT 1, 1;
+SELECT id, (SELECT b.id FROM kinds b WHERE b.id <> a.id ORDER BY VEC_DISTANCE(b.e, a.e) LIMIT 1) FROM kinds a ORDER BY id;
+SELECT SUM(d) FROM (SELECT VEC_DISTANCE(e, (SELECT e FROM kinds WHERE id = 3)) AS d FROM kinds ORDER BY d LIMIT 2) nearest;
+(SELECT id FROM kinds ORDER BY VEC_DISTANCE(e, '[0]') LIMIT 1) UNION (SELECT id FROM kinds ORDER BY VEC_DISTANCE(e, '[9]') LIMIT 1) ORDER BY id;
+BEGIN;
+SELECT n FROM kinds ORDER BY VEC_DISTANCE(e, '[9]') LIMIT 1 FOR UPDATE;
+UPDATE kinds SET n = 7 ORDER BY VEC_DISTANCE(e, '[4]') LIMIT 1;
+DELETE FROM kinds ORDER BY VEC_DISTANCE(e, '[9]') LIMIT 1;
+SELECT id, n FROM kinds ORDER BY VEC_DISTANCE(e, '[9]') LIMIT 1;
+COMMIT;
+----
+OK, 0 rows affected
+OK, 3 rows affected
+2	b	1	\N	\N	2	0
+1	a	2	1.50	2024-07-01 12:00:00	5	0
+2	3
+1	2
+2	1
+3	2
+5
+1
+3
+OK, 0 rows affected
+3.00
+OK, 1 rows affected
+OK, 1 rows affected
+2	7.00
+OK, 0 rows affected
+
+# Malformed text is not taken for bytes.
+ours
+INSERT INTO kinds (id, e) VALUES (4, 'üps');
+SELECT TO_VECTOR('[1,−2]');
+----
+ERROR 6136
+ERROR 6138

@@ -395,6 +395,7 @@ func (pl *Planner) newSelection(child Node, conds []*scalar.Expr, share float64)
 
 // newProjection is left out where it changes nothing but the order of columns nobody looks at by position.
 func (pl *Planner) newProjection(child Node, exprs []*scalar.Expr, out []*scalar.Column) Node {
+	child, exprs = pl.returnDistances(child, exprs)
 	same := true
 	have := scalar.SetOf(child.Basics().Cols)
 	for i, e := range exprs {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -94,4 +95,72 @@ func (pl *Planner) useVectorIndex(r *Reader, top *Sort) {
 			r.Scan.Vector.Effort = effort
 		}
 	}
+}
+
+// returnDistances makes a search with a vector index sort and return the distances instead of the vectors, which are then neither
+// copied nor sent. exprs are those of a projection above p. It returns their replacements, and does not modify p.
+//
+// Precondition: the search has no joins. Apart from the distance, exprs and the sort keys use neither vectors nor long strings,
+// which a top-N loads for fewer rows than a projection does.
+//
+//	Project[id](TopN[distance(e, q)](Reader(TopN[distance(e, q)](Scan(t)))))
+//	=>  Project[id](TopN[d](Reader(TopN[d](Project[id, d: distance(e, q)](Scan(t))))))
+func (pl *Planner) returnDistances(p Node, exprs []*scalar.Expr) (Node, []*scalar.Expr) {
+	if l, ok := p.(*Limit); ok {
+		limit := *l
+		if limit.Child, exprs = pl.returnDistances(l.Child, exprs); limit.Child == l.Child {
+			return p, exprs
+		}
+		limit.Cols = limit.Child.Basics().Cols
+		return &limit, exprs
+	}
+	top, reader, pushed, ok := vectorSearchOf(p)
+	if !ok {
+		return p, exprs
+	}
+	distance := top.By[0].Expr
+	d, identity := pl.ColumnOf(distance), distance.Identity()
+	replace := func(e *scalar.Expr) *scalar.Expr {
+		if isDistance(e) && e.Identity() == identity {
+			return scalar.Ref(d)
+		}
+		return e
+	}
+	above := slices.Concat(exprs, OrderExprs(top.By))
+	for i, e := range above {
+		above[i] = e.Rewrite(replace)
+	}
+	used, project := scalar.SetOf().With(above...), &Project{Child: pushed.Child}
+	var cols []*scalar.Column
+	for _, c := range pushed.Child.Basics().Cols {
+		if !used[c] {
+			continue
+		}
+		if column.IsVector(c.Type) || logical.IsLong(c) {
+			return p, exprs
+		}
+		cols, project.Exprs = append(cols, c), append(project.Exprs, scalar.Ref(c))
+	}
+	cols, project.Exprs = append(cols, d), append(project.Exprs, distance)
+	project.Base = pl.newBase("Projection", cols, pushed.Child.Basics().Rows)
+	by := slices.Clone(top.By)
+	for i := range by {
+		by[i].Expr = above[len(exprs)+i]
+	}
+	pushed.Child, pushed.Cols, pushed.By = project, cols, by
+	reader.Child, reader.Cols = &pushed, cols
+	top.Child, top.Cols, top.By = &reader, cols, by
+	return &top, above[:len(exprs)]
+}
+
+// vectorSearchOf returns copies of the nodes of TopN(Reader(TopN(scan))), if the scan searches a vector index and has no joins.
+func vectorSearchOf(p Node) (top Sort, reader Reader, pushed Sort, ok bool) {
+	if t, ok := p.(*Sort); ok && t.TopN {
+		if r, ok := t.Child.(*Reader); ok && r.Scan != nil && r.Scan.Vector != nil && len(r.Joins()) == 0 {
+			if s, ok := r.Child.(*Sort); ok && isDistance(s.By[0].Expr) && slices.Equal(s.By, t.By) {
+				return *t, *r, *s, true
+			}
+		}
+	}
+	return top, reader, pushed, false
 }
