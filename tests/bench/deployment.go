@@ -60,14 +60,19 @@ type deployment struct {
 
 // newDeployment prepares a cluster in a new directory under parent. storeArgs are passed to the processes that hold data.
 func newDeployment(o *options, t topology, parent string, storeArgs ...string) (*deployment, error) {
+	dir, err := os.MkdirTemp(parent, string(t)+"-")
+	if err != nil {
+		return nil, err
+	}
+	return deploymentIn(o, t, dir, storeArgs...)
+}
+
+// deploymentIn prepares a cluster whose data is in dir.
+func deploymentIn(o *options, t topology, dir string, storeArgs ...string) (*deployment, error) {
 	offset, err := o.portOffset, error(nil)
 	if offset == 0 {
 		offset, err = ports.ProcessOffset()
 	}
-	if err != nil {
-		return nil, err
-	}
-	dir, err := os.MkdirTemp(parent, string(t)+"-")
 	if err != nil {
 		return nil, err
 	}
@@ -308,14 +313,20 @@ func deploy(ctx context.Context, o *options, t topology, parent, database string
 	if err != nil {
 		return nil, err
 	}
+	return d.deploy(ctx, database)
+}
+
+// deploy starts the cluster and connects to a database in it.
+func (d *deployment) deploy(ctx context.Context, database string) (*deployedEngine, error) {
 	s := &deployedEngine{screeEngine: &screeEngine{server: d, database: database}, cluster: d}
-	if err = s.start(ctx); err == nil {
+	err := s.start(ctx)
+	if err == nil {
 		err = d.awaitReplicas(ctx)
 	}
 	if err != nil {
 		return nil, s.discard(err)
 	}
-	log.Printf("%s: SQL at %s, metrics and profiles at %s", t, d.address(mysqlPort), strings.Join(d.storeStatusAddresses(), ", "))
+	log.Printf("%s: SQL at %s, metrics and profiles at %s", d.topology, d.address(mysqlPort), strings.Join(d.storeStatusAddresses(), ", "))
 	return s, nil
 }
 
