@@ -2,10 +2,13 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -18,9 +21,10 @@ type vectorOptions struct {
 }
 
 func (o *vectorOptions) register(f *flag.FlagSet) {
-	f.StringVar(&o.set, "vector", "", "measure vector search: clustered rows and dimensions such as 1000000x128, or a NumPy file")
-	f.StringVar(&o.postgres, "postgres", "", "for -vector: directory of PostgreSQL's programs, with pgvector; -dir keeps its index")
-	f.DurationVar(&o.writes, "vector-writes", time.Minute, "for -vector: how long to search while rows are inserted and deleted")
+	f.StringVar(&o.set, "vector", "",
+		"measure vector search: clustered rows and dimensions such as 1000000x128, or a NumPy file; -dir keeps the loaded servers")
+	f.StringVar(&o.postgres, "postgres", "", "for -vector: directory of PostgreSQL's programs, with pgvector")
+	f.DurationVar(&o.writes, "vector-writes", time.Minute, "for -vector: how long each server searches beside inserts and deletes")
 }
 
 // vectorEngine is a server that searches a vectorSet.
@@ -28,13 +32,17 @@ type vectorEngine interface {
 	name() string
 	cpu() (time.Duration, error)
 	// load loads and indexes the rows.
-	load(ctx context.Context) (vectorCost, error)
+	load(ctx context.Context) error
+	// warm returns when the server has finished the work that follows a load or a start.
+	warm(ctx context.Context) error
 	// efforts are ascending values of the setting that trades time for recall.
 	efforts() []int
 	// searcher returns a function that finds the IDs of the nearest rows. It is valid until the next call.
 	searcher(ctx context.Context, where string, effort int) (func(query []byte) ([]int, error), error)
-	// mover returns a function that deletes the origin of an unused ID, and inserts it under that ID. It has its own connection.
+	// mover returns a function that deletes the predecessor of an unused ID, and inserts its row under that ID. It has its own
+	// connection.
 	mover(ctx context.Context) (move func(id int) error, lastID int, err error)
+	close() error
 }
 
 // vectorCost is elapsed time and the CPU time of the server.
@@ -55,111 +63,145 @@ func costOf(e vectorEngine, work func() error) (vectorCost, error) {
 
 const (
 	targetRecall = 0.95
-	// passTime is the CPU time after which a pass omits the remaining queries.
-	passTime = 3 * time.Second
+	// vectorRounds is the number of times that the servers take turns. In each turn, a server answers all queries, or as many as
+	// it can in turnTime of CPU time.
+	vectorRounds = 5
+	turnTime     = time.Second
 	// writeInterval is the time between two statements of the writer.
 	writeInterval = time.Second / 500
 )
 
 // measureVectors prints the cost of the load, and that of a query at the least effort that reaches targetRecall.
-func measureVectors(ctx context.Context, o *options, w io.Writer, dir string) error {
+func measureVectors(ctx context.Context, o *options, w io.Writer, dir string) (err error) {
 	set, err := newVectorSet(o.vector.set)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(w, "%s: %d vectors of %d dimensions, recall@%d, one connection\n\n",
-		set.name, len(set.rows), set.dimensions(), neighbours)
-	fmt.Fprintln(w, "| | effort | recall | queries/s | median | CPU |\n| --- | ---: | ---: | ---: | ---: | ---: |")
-	if o.scree != "" {
-		s, err := deploy(ctx, o, o.topology, dir, "vectors")
+	var runs []*vectorRun
+	defer func() {
+		for _, r := range runs {
+			err = errors.Join(err, r.close())
+		}
+	}()
+	add := func(name string, start func(dir string) (vectorEngine, error)) error {
+		dir := filepath.Join(dir, name+"-"+set.name)
+		e, err := start(dir)
 		if err != nil {
 			return err
 		}
-		r := vectorRun{vectorEngine: &screeVectors{deployedEngine: s, set: set}, set: set, w: w}
-		r.exact = o.topology == playground
-		if err = s.discard(r.measure(ctx, o.vector.writes)); err != nil {
-			return err
-		}
+		runs = append(runs, &vectorRun{vectorEngine: e, set: set, filtered: make([]vectorPass, len(tagLimits))})
+		return runs[len(runs)-1].prepare(ctx, dir+".json")
 	}
-	if o.vector.postgres == "" {
-		return nil
+	err = add(string(o.topology), func(dir string) (vectorEngine, error) { return startScreeVectors(ctx, o, dir, set) })
+	if err == nil && o.vector.postgres != "" {
+		err = add("pgvector", func(dir string) (vectorEngine, error) { return startPgvector(o.vector.postgres, dir, set) })
 	}
-	p, err := startPgvector(o.vector.postgres, filepath.Join(dir, "pgvector-"+set.name), set)
+	for filter := 0; err == nil && filter < len(tagLimits); filter++ {
+		err = measureVectorFilter(ctx, runs, filter)
+	}
+	for i := 0; err == nil && i < len(runs) && o.vector.writes > 0; i++ {
+		err = runs[i].measureWrites(ctx, o.vector.writes)
+	}
+	if err == nil && o.topology == playground { // last, because it fills the cache
+		err = runs[0].measureExact(ctx)
+	}
 	if err != nil {
 		return err
 	}
-	r := vectorRun{vectorEngine: p, set: set, w: w}
-	return errors.Join(r.measure(ctx, o.vector.writes), p.close())
+	_, err = io.WriteString(w, reportVectors(o.topology, runs))
+	return err
 }
 
 // vectorRun measures one engine.
 type vectorRun struct {
 	vectorEngine
-	set   *vectorSet
-	w     io.Writer
-	exact bool // also search without the index
+	set *vectorSet
+
+	loading        vectorCost
+	isReused       bool          // an earlier run has loaded the rows
+	cold           time.Duration // of the first query after the load or the start
+	filtered       []vectorPass  // by filter
+	writing, exact vectorPass
+	writeRate      float64
 }
 
 // vectorPass sums up queries.
 type vectorPass struct {
 	vectorCost
+	effort        int
+	first         time.Duration // of the statement's first execution
 	latencies     []time.Duration
 	found, wanted int
 }
 
 func (p *vectorPass) recall() float64 { return float64(p.found) / float64(max(p.wanted, 1)) }
 
-func (r *vectorRun) measure(ctx context.Context, writes time.Duration) error {
-	cost, err := r.load(ctx)
+// prepare loads the rows, unless the file record has the cost of an earlier load, and runs the first query.
+func (r *vectorRun) prepare(ctx context.Context, record string) error {
+	text, err := os.ReadFile(record)
+	if r.isReused = err == nil; r.isReused {
+		err = json.Unmarshal(text, &r.loading)
+	} else if errors.Is(err, fs.ErrNotExist) {
+		if r.loading, err = costOf(r, func() error { return r.load(ctx) }); err == nil {
+			text, err = json.Marshal(r.loading)
+		}
+		if err == nil {
+			err = os.WriteFile(record, text, 0o644)
+		}
+	}
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(r.w, "| %s: load and index | | | | %.1f s | %.1f s |\n", r.name(), cost.Elapsed.Seconds(), cost.CPU.Seconds())
-	effort := 0
-	for filter := range slices.Backward(tagLimits) {
-		if effort, err = r.measureFilter(ctx, filter); err != nil {
-			return err
-		}
-	}
-	if r.exact {
-		err = r.measureExact(ctx)
-	}
-	if writes == 0 || err != nil {
+	search, err := r.searcher(ctx, "", r.efforts()[0])
+	if err != nil {
 		return err
 	}
-	return r.measureWrites(ctx, effort, writes)
-}
-
-// measureFilter finds the effort for a filter, and measures a second pass with it.
-func (r *vectorRun) measureFilter(ctx context.Context, filter int) (effort int, err error) {
-	for _, effort = range r.efforts() {
-		var trial vectorPass
-		if err := r.pass(ctx, &trial, filter, effort); err != nil {
-			return 0, err
-		}
-		if trial.recall() >= targetRecall {
-			break
-		}
-	}
-	var p vectorPass
-	if err := r.pass(ctx, &p, filter, effort); err != nil {
-		return 0, err
-	}
-	r.print(fmt.Sprintf("%g %% of the rows pass", 100*float64(tagLimits[filter])/tags), effort, &p)
-	return effort, nil
-}
-
-func (r *vectorRun) measureExact(ctx context.Context) error {
-	var warm, p vectorPass
-	if err := errors.Join(r.pass(ctx, &warm, 0, 0), r.pass(ctx, &p, 0, 0)); err != nil {
+	begin := time.Now()
+	if _, err := search(r.set.queries[0]); err != nil {
 		return err
 	}
-	r.print("without the index", 0, &p)
+	r.cold = time.Since(begin)
+	return r.warm(ctx)
+}
+
+// measureVectorFilter finds each server's effort for a filter. Then the servers take turns.
+func measureVectorFilter(ctx context.Context, runs []*vectorRun, filter int) error {
+	for _, r := range runs {
+		p := &r.filtered[filter]
+		for _, p.effort = range r.efforts() {
+			trial := vectorPass{effort: p.effort, first: p.first}
+			for more := true; more; more = len(trial.latencies) < vectorQueries && trial.CPU < 3*turnTime {
+				if err := r.turn(ctx, &trial, filter); err != nil {
+					return err
+				}
+			}
+			if p.first = trial.first; trial.recall() >= targetRecall {
+				break
+			}
+		}
+	}
+	for range vectorRounds {
+		for _, r := range runs {
+			if err := r.turn(ctx, &r.filtered[filter], filter); err != nil {
+				return err
+			}
+		}
+	}
 	return nil
 }
 
-// measureWrites runs a pass every few seconds beside a writer. The CPU time of Scree includes that of the writes during the passes.
-func (r *vectorRun) measureWrites(ctx context.Context, effort int, length time.Duration) error {
+// measureExact searches without the index. The first turns fill the cache.
+func (r *vectorRun) measureExact(ctx context.Context) (err error) {
+	for i := 0; i < 4 && err == nil; i++ {
+		r.exact = vectorPass{first: r.exact.first}
+		err = r.turn(ctx, &r.exact, 0)
+	}
+	return err
+}
+
+// measureWrites takes turns at regular intervals beside a writer. The writer does not pause for the other server, because Scree
+// would use the pause to merge the changes. Scree's CPU time includes that of the writes during the turns.
+func (r *vectorRun) measureWrites(ctx context.Context, length time.Duration) error {
 	move, lastID, err := r.mover(ctx)
 	if err != nil {
 		return err
@@ -173,43 +215,38 @@ func (r *vectorRun) measureWrites(ctx context.Context, effort int, length time.D
 		}
 		done <- err
 	}()
-	var p vectorPass
-	const passes = 8
-	for i := 1; i <= passes && err == nil; i++ {
-		time.Sleep(time.Until(begin.Add(length * time.Duration(i) / (passes + 1))))
-		err = r.pass(ctx, &p, 0, effort)
+	const turns = 8
+	r.writing.effort = r.filtered[0].effort
+	for i := 1; i <= turns && err == nil; i++ {
+		time.Sleep(time.Until(begin.Add(length * time.Duration(i) / (turns + 1))))
+		err = r.turn(ctx, &r.writing, 0)
 	}
 	if err = errors.Join(err, <-done); err != nil {
 		return err
 	}
-	r.print(fmt.Sprintf("beside %.0f inserts and deletes a second", float64(2*moved)/length.Seconds()), effort, &p)
-	return nil
+	r.writeRate = float64(2*moved) / length.Seconds()
+	return r.warm(ctx)
 }
 
-// pass adds the results of the queries to p.
-func (r *vectorRun) pass(ctx context.Context, p *vectorPass, filter, effort int) error {
+// turn adds the results of the next queries to p.
+func (r *vectorRun) turn(ctx context.Context, p *vectorPass, filter int) error {
 	where := ""
 	if filter > 0 {
 		where = fmt.Sprint("WHERE tag < ", tagLimits[filter])
 	}
-	search, err := r.searcher(ctx, where, effort)
+	search, err := r.searcher(ctx, where, p.effort)
 	if err != nil {
 		return err
 	}
-	const group = 10 // queries between two readings of the CPU time
-	for first, until := 0, p.CPU+passTime; first < vectorQueries && p.CPU < until; first += group {
-		cost, err := costOf(r, func() error {
-			for q := first; q < first+group; q++ {
-				begin := time.Now()
-				ids, err := search(r.set.queries[q])
-				if err != nil {
-					return err
-				}
-				want := r.set.nearest[filter][q]
-				ids = slices.DeleteFunc(ids, func(id int) bool { return !slices.Contains(want, r.set.origin(id)) })
-				p.latencies, p.found, p.wanted = append(p.latencies, time.Since(begin)), p.found+len(ids), p.wanted+len(want)
+	// Reading the CPU time is not free, so the queries run in growing groups.
+	for n, until := 0, p.CPU+turnTime; n < vectorQueries && p.CPU < until; {
+		group := min(n/2+1, vectorQueries-n)
+		n += group
+		cost, err := costOf(r, func() (err error) {
+			for i := 0; i < group && err == nil; i++ {
+				err = r.query(search, p, filter)
 			}
-			return nil
+			return err
 		})
 		if err != nil {
 			return err
@@ -219,9 +256,14 @@ func (r *vectorRun) pass(ctx context.Context, p *vectorPass, filter, effort int)
 	return nil
 }
 
-func (r *vectorRun) print(label string, effort int, p *vectorPass) {
-	slices.Sort(p.latencies)
-	n := len(p.latencies)
-	fmt.Fprintf(r.w, "| %s: %s | %d | %.3f | %.0f | %.2f ms | %.2f ms |\n", r.name(), label, effort, p.recall(),
-		float64(n)/p.Elapsed.Seconds(), 1000*p.latencies[n/2].Seconds(), 1000*p.CPU.Seconds()/float64(n))
+func (r *vectorRun) query(search func(query []byte) ([]int, error), p *vectorPass, filter int) error {
+	q, begin := len(p.latencies)%vectorQueries, time.Now()
+	ids, err := search(r.set.queries[q])
+	if p.latencies = append(p.latencies, time.Since(begin)); p.first == 0 {
+		p.first = p.latencies[0]
+	}
+	want := r.set.nearest[filter][q]
+	ids = slices.DeleteFunc(ids, func(id int) bool { return !slices.Contains(want, r.set.origin(id)) })
+	p.found, p.wanted = p.found+len(ids), p.wanted+len(want)
+	return err
 }

@@ -155,3 +155,11 @@ func (s *vectorSet) origin(id int) int {
 	}
 	return (id - len(s.rows)) * stride % len(s.rows)
 }
+
+// predecessor returns the ID that the row of a new ID has had so far.
+func (s *vectorSet) predecessor(id int) int {
+	if id < 2*len(s.rows) {
+		return s.origin(id)
+	}
+	return id - len(s.rows)
+}

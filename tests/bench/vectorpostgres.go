@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -18,11 +17,10 @@ import (
 )
 
 // pgvector is PostgreSQL with an HNSW index of default parameters. It uses no parallel workers, so the CPU time of a session is
-// that of its backend. Its data directory and the cost of its load are kept for later runs.
+// that of its backend. Autovacuum is off: its repair of the graph would run beside the queries of both servers.
 type pgvector struct {
 	set            *vectorSet
 	server         *process
-	dir            string
 	reader, writer *postgresConn
 	backend        int // process ID of the reader
 }
@@ -52,8 +50,8 @@ func startPgvector(bin, dir string, set *vectorSet) (*pgvector, error) {
 	port := freePort()
 	args := command("postgres", "-h", "127.0.0.1", "-p", strconv.Itoa(port), "-k", "", "--shared_buffers=1800MB",
 		"--maintenance_work_mem=1500MB", "--max_wal_size=256MB", "--max_parallel_workers=0", "--max_parallel_workers_per_gather=0",
-		"--max_parallel_maintenance_workers=0", "--jit=off")
-	p := &pgvector{set: set, dir: dir, server: &process{label: "pgvector", binary: args[0], args: args[1:]}}
+		"--max_parallel_maintenance_workers=0", "--jit=off", "--autovacuum=off")
+	p := &pgvector{set: set, server: &process{label: "pgvector", binary: args[0], args: args[1:]}}
 	if err := p.server.start(); err != nil {
 		return nil, err
 	}
@@ -90,7 +88,7 @@ func (p *pgvector) close() (err error) {
 func (p *pgvector) name() string                { return p.server.label }
 func (p *pgvector) cpu() (time.Duration, error) { return processCPU(p.backend) }
 func (p *pgvector) efforts() []int {
-	return []int{10, 15, 20, 30, 40, 60, 80, 120, 160, 240, 320, 480, 640, 1000}
+	return []int{10, 15, 20, 25, 30, 35, 40, 50, 60, 70, 80, 100, 120, 160, 200, 240, 320, 480, 640, 1000}
 }
 
 // postgresVector converts a vector to pgvector's binary format.
@@ -107,35 +105,25 @@ func (p *pgvector) fields(id int) [][]byte {
 	return [][]byte{bigEndian(id), bigEndian(p.set.tags[row]), postgresVector(p.set.rows[row])}
 }
 
-func (p *pgvector) load(context.Context) (cost vectorCost, err error) {
-	record := p.dir + ".json"
-	if text, err := os.ReadFile(record); err == nil {
-		if err := json.Unmarshal(text, &cost); err != nil {
-			return cost, err
-		}
-		_, err = p.reader.query("CREATE EXTENSION IF NOT EXISTS pg_prewarm; SELECT pg_prewarm('items') + pg_prewarm('items_e_idx')")
-		return cost, err
-	}
+func (p *pgvector) load(context.Context) error {
 	class := "vector_l2_ops"
 	if p.set.cosine {
 		class = "vector_cosine_ops"
 	}
-	cost, err = costOf(p, func() error {
-		_, err := p.reader.query(fmt.Sprintf("DROP TABLE IF EXISTS items; "+
-			"CREATE TABLE items (id INT PRIMARY KEY, tag INT NOT NULL, e VECTOR(%d) STORAGE PLAIN NOT NULL)", p.set.dimensions()))
-		if err == nil {
-			err = p.reader.copyRows("items", len(p.set.rows), p.fields)
-		}
-		if err == nil {
-			_, err = p.reader.query("CREATE INDEX ON items USING hnsw (e " + class + "); ANALYZE items")
-		}
-		return err
-	})
-	if err != nil {
-		return cost, err
+	_, err := p.reader.query(fmt.Sprintf("DROP TABLE IF EXISTS items; "+
+		"CREATE TABLE items (id INT PRIMARY KEY, tag INT NOT NULL, e VECTOR(%d) STORAGE PLAIN NOT NULL)", p.set.dimensions()))
+	if err == nil {
+		err = p.reader.copyRows("items", len(p.set.rows), p.fields)
 	}
-	text, err := json.Marshal(cost)
-	return cost, errors.Join(err, os.WriteFile(record, text, 0o644))
+	if err == nil {
+		_, err = p.reader.query("CREATE INDEX ON items USING hnsw (e " + class + "); ANALYZE items")
+	}
+	return err
+}
+
+func (p *pgvector) warm(context.Context) error {
+	_, err := p.reader.query("CREATE EXTENSION IF NOT EXISTS pg_prewarm; SELECT pg_prewarm('items') + pg_prewarm('items_e_idx')")
+	return err
 }
 
 func (p *pgvector) searcher(_ context.Context, where string, effort int) (func(query []byte) ([]int, error), error) {
@@ -162,7 +150,7 @@ func (p *pgvector) mover(context.Context) (move func(id int) error, lastID int, 
 	err = errors.Join(p.writer.prepare("remove", "DELETE FROM items WHERE id = $1"),
 		p.writer.prepare("add", "INSERT INTO items VALUES ($1, $2, $3)"))
 	return func(id int) error {
-		_, err := p.writer.execute("remove", bigEndian(p.set.origin(id)))
+		_, err := p.writer.execute("remove", bigEndian(p.set.predecessor(id)))
 		if err == nil {
 			_, err = p.writer.execute("add", p.fields(id)...)
 		}

@@ -20,8 +20,23 @@ type screeVectors struct {
 	search *sql.Stmt
 }
 
+func startScreeVectors(ctx context.Context, o *options, dir string, set *vectorSet) (*screeVectors, error) {
+	d, err := deploymentIn(o, o.topology, dir)
+	if err != nil {
+		return nil, err
+	}
+	s, err := d.deploy(ctx, "vectors")
+	if err != nil {
+		return nil, err
+	}
+	if err := d.awaitStores(ctx); err != nil {
+		return nil, s.discard(err)
+	}
+	return &screeVectors{deployedEngine: s, set: set}, nil
+}
+
 func (s *screeVectors) efforts() []int {
-	return []int{25, 50, 75, 100, 150, 200, 300, 400, 600, 800, 1600}
+	return []int{10, 25, 50, 75, 100, 125, 150, 200, 250, 300, 400, 600, 800, 1600}
 }
 
 func (s *screeVectors) metric() string {
@@ -32,30 +47,31 @@ func (s *screeVectors) metric() string {
 }
 
 // load ends when every store has indexed all rows.
-func (s *screeVectors) load(ctx context.Context) (vectorCost, error) {
+func (s *screeVectors) load(ctx context.Context) error {
 	rows, w := io.Pipe()
 	defer rows.Close()
 	go func() { w.CloseWithError(s.writeRows(w)) }()
 	mysql.RegisterReaderHandler("vectors", func() io.Reader { return rows })
 	defer mysql.DeregisterReaderHandler("vectors")
-	cost, err := costOf(s, func() error {
-		_, err := s.conn.ExecContext(ctx, fmt.Sprintf("CREATE TABLE items (id INT PRIMARY KEY, tag INT NOT NULL, e VECTOR(%d) NOT NULL, "+
-			"VECTOR INDEX (e) DISTANCE=%s); LOAD DATA LOCAL INFILE 'Reader::vectors' INTO TABLE items CHARACTER SET binary",
-			s.set.dimensions(), s.metric()))
-		if err != nil {
-			return err
-		}
-		ctx, cancel := context.WithTimeout(ctx, time.Hour)
-		defer cancel()
-		for indexed := 0; err == nil && indexed < s.cluster.stores()*len(s.set.rows); {
-			time.Sleep(time.Second / 2)
-			err = s.conn.QueryRowContext(ctx,
-				"SELECT COALESCE(SUM(indexed_vectors), 0) FROM information_schema.columnar_replicas").Scan(&indexed)
-		}
+	_, err := s.conn.ExecContext(ctx, fmt.Sprintf("DROP TABLE IF EXISTS items; "+
+		"CREATE TABLE items (id INT PRIMARY KEY, tag INT NOT NULL, e VECTOR(%d) NOT NULL, VECTOR INDEX (e) DISTANCE=%s); "+
+		"LOAD DATA LOCAL INFILE 'Reader::vectors' INTO TABLE items CHARACTER SET binary", s.set.dimensions(), s.metric()))
+	if err != nil {
 		return err
-	})
-	return cost, errors.Join(err, s.cluster.settle(ctx))
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Hour)
+	defer cancel()
+	for indexed := 0; err == nil && indexed < s.cluster.stores()*len(s.set.rows); {
+		time.Sleep(time.Second / 2)
+		err = s.conn.QueryRowContext(ctx,
+			"SELECT COALESCE(SUM(indexed_vectors), 0) FROM information_schema.columnar_replicas").Scan(&indexed)
+	}
+	return err
 }
+
+func (s *screeVectors) warm(ctx context.Context) error { return s.cluster.settle(ctx) }
+
+func (s *screeVectors) close() error { return errors.Join(s.cluster.crashed(), s.stop()) }
 
 // writeRows writes the rows in the default format of LOAD DATA.
 func (s *screeVectors) writeRows(w io.Writer) error {
@@ -116,14 +132,17 @@ func (s *screeVectors) mover(ctx context.Context) (move func(id int) error, last
 		return nil, 0, err
 	}
 	add, err := s.db.PrepareContext(ctx, "INSERT INTO "+s.database+".items VALUES (?, ?, ?)")
+	if err == nil {
+		err = s.conn.QueryRowContext(ctx, "SELECT MAX(id) FROM items").Scan(&lastID)
+	}
 	return func(id int) error {
 		row := s.set.origin(id)
-		_, err := remove.ExecContext(ctx, row)
+		_, err := remove.ExecContext(ctx, s.set.predecessor(id))
 		if err == nil {
 			_, err = add.ExecContext(ctx, id, s.set.tags[row], s.set.rows[row])
 		}
 		return err
-	}, len(s.set.rows) - 1, err
+	}, lastID, err
 }
 
 func (s *screeVectors) cpu() (time.Duration, error) { return s.cluster.cpu() }
