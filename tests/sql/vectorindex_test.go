@@ -24,6 +24,7 @@ import (
 type vectorModel struct {
 	*testing.T
 	*rand.Rand
+	metric        vectorMetric
 	options       testcluster.Options
 	cluster       *testcluster.Cluster
 	conn          *sql.Conn
@@ -38,11 +39,26 @@ type vectorRow struct {
 
 const vectorIDs = 12_000
 
-// vectorSearches are FROM clauses, each with the rows that it has. ? is the query.
-var vectorSearches = []struct {
+// vectorMetric is a distance. A few rows are nearer than near to a query, and most are farther than far.
+type vectorMetric struct {
+	name, function string
+	distance       func(a, b []byte) float64 // NaN for NULL
+	near, far      float64
+}
+
+var vectorMetrics = []vectorMetric{
+	{"euclidean", "VEC_L2_DISTANCE", func(a, b []byte) float64 { return math.Sqrt(simd.SquaredDistance(a, b)) }, 2.2, 3},
+	{"cosine", "VEC_COSINE_DISTANCE", simd.CosineDistance, 0.1, 0.25},
+	{"dot", "VEC_NEGATIVE_INNER_PRODUCT", func(a, b []byte) float64 { return -simd.Dot(a, b) }, -22, -14},
+}
+
+// vectorSearch is a FROM clause, with the rows that it has. ? is the query.
+type vectorSearch struct {
 	from   string
 	passes func(id int, r vectorRow, distance float64) bool
-}{
+}
+
+var vectorSearches = []vectorSearch{
 	{"t WHERE e IS NOT NULL", func(_ int, r vectorRow, _ float64) bool { return r.e != nil }},
 	{"t WHERE tag < 500", func(_ int, r vectorRow, _ float64) bool { return r.tag < 500 }},
 	{"t WHERE tag % 20 = 1", func(_ int, r vectorRow, _ float64) bool { return r.tag%20 == 1 }},
@@ -53,28 +69,41 @@ var vectorSearches = []struct {
 	}},
 	{"t JOIN tags USING (tag) WHERE kind = 1", func(_ int, r vectorRow, _ float64) bool { return r.tag%4 == 1 }},
 	{"t WHERE tag NOT IN (SELECT tag FROM tags WHERE kind = 0)", func(_ int, r vectorRow, _ float64) bool { return r.tag%4 != 0 }},
-	{"t WHERE VEC_L2_DISTANCE(e, ?) < 2.2", func(_ int, r vectorRow, d float64) bool { return r.e != nil && d < 2.2 }},
-	{"t WHERE VEC_L2_DISTANCE(e, ?) > 3", func(_ int, _ vectorRow, d float64) bool { return d > 3 }},
+}
+
+// boundedSearches have a condition on the distance.
+func (v *vectorMetric) boundedSearches() []vectorSearch {
+	where := "t WHERE " + v.function + "(e, ?) "
+	return []vectorSearch{
+		{fmt.Sprint(where, "< ", v.near), func(_ int, _ vectorRow, d float64) bool { return !math.IsInf(d, -1) && d < v.near }},
+		{fmt.Sprint(where, "> ", v.far), func(_ int, _ vectorRow, d float64) bool { return d > v.far }},
+	}
 }
 
 // Searches with a vector index agree with a model through writes, open transactions, splits and restarts. They return as many rows
 // as match, only visible ones, with their exact distances, and nearly all of the nearest.
 func TestVectorIndexMatchesModel(t *testing.T) {
 	parallelSlow(t)
-	m := &vectorModel{T: t, Rand: rand.New(rand.NewPCG(1, 2)), rows: map[int]vectorRow{}}
+	for i, metric := range vectorMetrics {
+		t.Run(metric.name, func(t *testing.T) {
+			m := &vectorModel{T: t, Rand: rand.New(rand.NewPCG(1, uint64(2+i))), metric: metric, rows: map[int]vectorRow{}}
+			m.run(t)
+		})
+	}
+}
+
+func (m *vectorModel) run(t *testing.T) {
 	m.options = testcluster.Options{Dir: t.TempDir(), Stores: 2}
 	m.start()
-	m.exec("CREATE TABLE t (id INT PRIMARY KEY, tag INT, doc JSON, e VECTOR(10), VECTOR INDEX (e))")
+	m.exec("CREATE TABLE t (id INT PRIMARY KEY, tag INT, doc JSON, e VECTOR(10), VECTOR INDEX (e) DISTANCE=" + m.metric.name + ")")
 	m.exec("CREATE TABLE tags (tag INT PRIMARY KEY, kind INT) SELECT n AS tag, n % 4 AS kind FROM generate_series(0, 999) g (n)")
 	m.write(9000)
 	m.exec("ANALYZE TABLE t, tags")
 	m.check() // while the index is missing
-	for range 2 {
-		for _, step := range m.Perm(5) {
-			m.awaitIndex()
-			m.change(step)
-			m.check()
-		}
+	for _, step := range append(m.Perm(5), m.Perm(5)...) {
+		m.awaitIndex()
+		m.change(step)
+		m.check()
 	}
 	require.GreaterOrEqual(t, m.found, m.wanted*97/100)
 	search, err := m.conn.PrepareContext(t.Context(), "SELECT VEC_DISTANCE(e, ?) AS d FROM t ORDER BY d LIMIT 1")
@@ -151,8 +180,10 @@ func (m *vectorModel) write(n int) {
 			continue
 		}
 		r, e := vectorRow{tag: m.IntN(1000)}, "NULL"
-		if m.IntN(2000) > 0 {
-			r.e = m.vector()
+		if kind := m.IntN(2000); kind > 0 {
+			if r.e = m.vector(); kind == 1 {
+				clear(r.e) // its cosine distance is NULL
+			}
 			e = fmt.Sprintf("x'%x'", r.e)
 		}
 		m.rows[id], values = r, append(values, fmt.Sprintf(`(%d, %d, '{"tag": %[2]d}', %s)`, id, r.tag, e))
@@ -165,25 +196,28 @@ var fewRowsRead = regexp.MustCompile(`columns:\{rows:\d{1,3}, .*row_store:\{rows
 
 // awaitIndex waits until a search reads few rows.
 func (m *vectorModel) awaitIndex() {
-	query := fmt.Sprintf("EXPLAIN ANALYZE SELECT id FROM t ORDER BY VEC_L2_DISTANCE(e, x'%x') LIMIT 10", m.vector())
+	query := fmt.Sprintf("EXPLAIN ANALYZE SELECT id FROM t ORDER BY %s(e, x'%x') LIMIT 10", m.metric.function, m.vector())
 	require.Eventually(m, func() bool { return fewRowsRead.MatchString(m.text(query)) }, time.Minute, 20*time.Millisecond)
 }
 
 func (m *vectorModel) check() {
-	for _, s := range vectorSearches {
+	for _, s := range slices.Concat(vectorSearches, m.metric.boundedSearches()) {
 		for _, k := range []int{1, 10, 40} {
 			query := m.vector()
 			want := map[int]float64{}
 			for id, r := range m.rows {
 				d := math.Inf(-1)
 				if r.e != nil {
-					d = math.Sqrt(simd.SquaredDistance(r.e, query))
+					if d = m.metric.distance(r.e, query); math.IsNaN(d) {
+						d = math.Inf(-1)
+					}
 				}
 				if s.passes(id, r, d) {
 					want[id] = d
 				}
 			}
-			text := fmt.Sprintf("SELECT id, VEC_L2_DISTANCE(e, ?) AS d, tag, doc, e FROM %s ORDER BY d LIMIT %d", s.from, k)
+			wide := []string{"", ", doc, e"}[m.IntN(2)] // without these, the stores return distances instead of vectors
+			text := fmt.Sprintf("SELECT id, %s(e, ?) AS d, tag%s FROM %s ORDER BY d LIMIT %d", m.metric.function, wide, s.from, k)
 			m.compare(text, query, k, want)
 		}
 	}
@@ -195,18 +229,24 @@ func (m *vectorModel) compare(text string, query []byte, k int, want map[int]flo
 	rows, err := m.conn.QueryContext(m.Context(), text, slices.Repeat([]any{query}, strings.Count(text, "?"))...)
 	require.NoError(m, err, text)
 	defer rows.Close()
+	columns, err := rows.Columns()
+	require.NoError(m, err)
 	var got []float64
 	for rows.Next() {
 		var id int
 		var d sql.NullFloat64
 		var r vectorRow
 		var doc string
-		require.NoError(m, rows.Scan(&id, &d, &r.tag, &doc, &r.e))
+		fields := []any{&id, &d, &r.tag, &doc, &r.e}
+		require.NoError(m, rows.Scan(fields[:len(columns)]...))
+		if len(columns) == len(fields) {
+			require.Equal(m, []any{m.rows[id].e, fmt.Sprintf(`{"tag": %d}`, r.tag)}, []any{r.e, doc}, text)
+		}
 		if !d.Valid {
 			d.Float64 = math.Inf(-1)
 		}
 		distance, matches := want[id]
-		require.Equal(m, []any{true, distance, m.rows[id], fmt.Sprintf(`{"tag": %d}`, r.tag)}, []any{matches, d.Float64, r, doc}, text)
+		require.Equal(m, []any{true, distance, m.rows[id].tag}, []any{matches, d.Float64, r.tag}, text)
 		delete(want, id)
 		if got = append(got, distance); distance <= nearest[len(nearest)-1] {
 			m.found++
