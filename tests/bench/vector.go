@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
 // vectorOptions are the flags of -vector.
@@ -99,6 +101,10 @@ func measureVectors(ctx context.Context, o *options, w io.Writer, dir string) (e
 	for filter := 0; err == nil && filter < len(tagLimits); filter++ {
 		err = measureVectorFilter(ctx, runs, filter)
 	}
+	if err == nil {
+		runs[0].untuned.effort = sysvar.VectorSearchEffortDefault
+		err = runs[0].turn(ctx, &runs[0].untuned, 0)
+	}
 	for i := 0; err == nil && i < len(runs) && o.vector.writes > 0; i++ {
 		err = runs[i].measureWrites(ctx, o.vector.writes)
 	}
@@ -121,6 +127,7 @@ type vectorRun struct {
 	isReused       bool          // an earlier run has loaded the rows
 	cold           time.Duration // of the first query after the load or the start
 	filtered       []vectorPass  // by filter
+	untuned        vectorPass    // with the default effort
 	writing, exact vectorPass
 	writeRate      float64
 }
@@ -167,17 +174,8 @@ func (r *vectorRun) prepare(ctx context.Context, record string) error {
 // measureVectorFilter finds each server's effort for a filter. Then the servers take turns.
 func measureVectorFilter(ctx context.Context, runs []*vectorRun, filter int) error {
 	for _, r := range runs {
-		p := &r.filtered[filter]
-		for _, p.effort = range r.efforts() {
-			trial := vectorPass{effort: p.effort, first: p.first}
-			for more := true; more; more = len(trial.latencies) < vectorQueries && trial.CPU < 3*turnTime {
-				if err := r.turn(ctx, &trial, filter); err != nil {
-					return err
-				}
-			}
-			if p.first = trial.first; trial.recall() >= targetRecall {
-				break
-			}
+		if err := r.chooseEffort(ctx, filter); err != nil {
+			return err
 		}
 	}
 	for range vectorRounds {
@@ -187,6 +185,27 @@ func measureVectorFilter(ctx context.Context, runs []*vectorRun, filter int) err
 			}
 		}
 	}
+	return nil
+}
+
+// chooseEffort finds the least effort that reaches targetRecall by bisection. If none does, it chooses the greatest.
+func (r *vectorRun) chooseEffort(ctx context.Context, filter int) error {
+	p, efforts := &r.filtered[filter], r.efforts()
+	for len(efforts) > 1 {
+		middle := (len(efforts) - 1) / 2
+		trial := vectorPass{effort: efforts[middle], first: p.first}
+		for len(trial.latencies) < vectorQueries && trial.CPU < 2*turnTime {
+			if err := r.turn(ctx, &trial, filter); err != nil {
+				return err
+			}
+		}
+		if p.first = trial.first; trial.recall() >= targetRecall {
+			efforts = efforts[:middle+1]
+		} else {
+			efforts = efforts[middle+1:]
+		}
+	}
+	p.effort = efforts[0]
 	return nil
 }
 

@@ -45,6 +45,7 @@ func reportVectors(t topology, runs []*vectorRun) string {
 	for _, r := range runs {
 		line(r, fmt.Sprintf("beside %.0f inserts and deletes a second", r.writeRate), &r.writing)
 	}
+	line(runs[0], "default effort", &runs[0].untuned)
 	line(runs[0], "without the index", &runs[0].exact)
 	set := runs[0].set
 	text := fmt.Sprintf("%s, %s: %d vectors of %d dimensions, recall@%d, one connection\n\n%s\n%s",

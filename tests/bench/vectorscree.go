@@ -36,7 +36,7 @@ func startScreeVectors(ctx context.Context, o *options, dir string, set *vectorS
 }
 
 func (s *screeVectors) efforts() []int {
-	return []int{10, 25, 50, 75, 100, 125, 150, 200, 250, 300, 400, 600, 800, 1600}
+	return []int{10, 20, 30, 35, 40, 50, 60, 70, 85, 100, 125, 150, 200, 300, 400, 800}
 }
 
 func (s *screeVectors) metric() string {
