@@ -326,7 +326,8 @@ func (d *deployment) deploy(ctx context.Context, database string) (*deployedEngi
 	if err != nil {
 		return nil, s.discard(err)
 	}
-	log.Printf("%s: SQL at %s, metrics and profiles at %s", d.topology, d.address(mysqlPort), strings.Join(d.storeStatusAddresses(), ", "))
+	log.Printf("%s: SQL at %s, metrics and profiles at %s",
+		d.topology, d.address(mysqlPort), strings.Join(d.storeStatusAddresses(), ", "))
 	return s, nil
 }
 
