@@ -376,12 +376,14 @@ func (d *distributor) selection(p *Select, want demand) (a alternatives) {
 }
 
 func (d *distributor) projection(p *Project, want demand) (a alternatives) {
-	in := d.place(p.Child, demand{firstRows: want.firstRows}.with(p.Exprs))
+	in := d.place(p.Child, demand{firstRows: want.firstRows, reader: want.reader}.with(p.Exprs))
 	attach := func(input Node) Node {
 		p.Child = input
 		return p
 	}
-	a.gateway = in.gateway.then(0, attach)
+	if in.gateway != nil {
+		a.gateway = in.gateway.then(0, attach)
+	}
 	if len(p.Exprs) == 0 || !d.pushable(p.Exprs) {
 		return a
 	}
