@@ -93,7 +93,8 @@ func (g *Gatherer) readAlone(b *Block, col int, row int32) (done bool, err error
 		}
 		return done, err
 	}
-	if g.Get == nil || place.size < wideBlockBytes || v.s.cache.hasRoom(v.columns[col].extents[place.extent].class, int64(place.size)) {
+	class := v.columns[col].extents[place.extent].class
+	if g.Get == nil || place.size < wideBlockBytes || v.s.cache.hasRoom(class, int64(place.size)) {
 		return false, nil
 	}
 	keys, err := v.g.keyBlock(v.s.cache, b.patch.block, true, &g.decoded)

@@ -43,7 +43,7 @@ func BuildColumns(ctx context.Context, c *kvclient.Client, scan *tipb.TableScan,
 }
 
 // sendColumns starts a dag.RequestColumns for each region of a range.
-func sendColumns(ctx context.Context, c *kvclient.Client, plan *tipb.DAGRequest, rows kvclient.KeyRange, workers *errgroup.Group) error {
+func sendColumns(ctx context.Context, c *kvclient.Client, plan *tipb.DAGRequest, kr kvclient.KeyRange, g *errgroup.Group) error {
 	data, err := plan.Marshal()
 	if err != nil {
 		return fmt.Errorf("encode DAG: %w", err)
@@ -52,7 +52,7 @@ func sendColumns(ctx context.Context, c *kvclient.Client, plan *tipb.DAGRequest,
 	if err != nil {
 		return err
 	}
-	tasks, err := c.Tasks(ctx, c.NewBackoff(), []kvclient.KeyRange{rows})
+	tasks, err := c.Tasks(ctx, c.NewBackoff(), []kvclient.KeyRange{kr})
 	if err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func sendColumns(ctx context.Context, c *kvclient.Client, plan *tipb.DAGRequest,
 		call: callIfSupported, handle: func(*coprocessor.Response) error { return nil },
 	}
 	for _, t := range tasks {
-		workers.Go(func() error { return executor.Guarded(func() error { return r.run(ctx, t) }) })
+		g.Go(func() error { return executor.Guarded(func() error { return r.run(ctx, t) }) })
 	}
 	return nil
 }

@@ -81,7 +81,9 @@ func (m *Manager) PrepareAnalysis(ctx context.Context, read Read, spaces []KeySp
 // prepareRanges builds the segments of ranges that a bulk load has completed, at full speed, but without evicting any. It does not
 // register the key space, because background builds of the rest would be discarded by each ingestion. What fails here is built once
 // the table is announced.
-func (m *Manager) prepareRanges(ctx context.Context, space KeySpace, columns []columnar.ColumnKey, ranges []*coprocessor.KeyRange) error {
+func (m *Manager) prepareRanges(
+	ctx context.Context, space KeySpace, columns []columnar.ColumnKey, ranges []*coprocessor.KeyRange,
+) error {
 	for _, p := range m.partsOf(space) {
 		for _, kr := range ranges {
 			t := m.backgroundTask(p, missing(columns, nil), shareFull)
