@@ -16,22 +16,15 @@ const (
 type readList struct {
 	rank float64 // its score in Search.lists
 	best float64 // the least bound of its rows
-	unit float64 // see searchedIndex.unit
-}
-
-// unit returns the scale on which the best row of a list differs from its rank.
-func (in *searchedIndex) unit(list int32) float64 {
-	if in.perRadius == 0 {
-		return 1
-	}
-	return in.reach(list)
+	unit float64 // its radius
 }
 
 // isComplete reports whether the unread lists are unlikely to improve the result.
 //
-// The lists that have been read show how far the best row of a list is from its rank. A logistic distribution of that offset gives
-// each unread list a probability of having a row within kth. Their sum is compared with the number of lists that did have one. The
-// search thus ends soon if kth stands out, and goes on if it does not, as when a filter rejects the query's surroundings.
+// The lists that have been read show how far the best row of a list is from its rank, relative to its radius. A logistic
+// distribution of that offset gives each unread list a probability of having a row within kth. Their sum is compared with the
+// number of lists that did have one. The search thus ends soon if kth stands out, and goes on if it does not, as when a filter
+// rejects the query's surroundings.
 //
 // Ending at a multiple of the rows up to the last improvement would be simpler. It reads about half as many rows again for the
 // same recall, and misses whole clusters, because their rows improve the result all at once.
@@ -48,25 +41,21 @@ func (s *Search) isComplete() bool {
 	}
 	effort := float64(max(s.query.Effort, 1)) / 100
 	allowed := missedShare * float64(max(hits, 1)) / (effort * effort)
-	exhausts := func(in *searchedIndex, list int32, rank float64) bool {
-		unit := in.unit(list)
+	exhausts := func(rank, unit float64) bool {
 		if excess := rank + mean*unit - s.kth; excess < negligible*scale*unit {
 			allowed -= 1 / (1 + math.Exp(excess/(scale*unit)))
 		}
 		return allowed < 0
 	}
 	for _, list := range s.lists {
-		if exhausts(&s.indexes[list.index], max(list.n, ^list.n), list.score) {
+		if exhausts(list.score, float64(s.indexes[list.index].radii[max(list.n, ^list.n)])) {
 			return false
 		}
 	}
 	for n := range s.indexes {
-		in, limit := &s.indexes[n], math.Inf(1)
-		if in.perRadius == 0 {
-			limit = s.kth - mean + negligible*scale
-		}
-		for list, rank := range in.ranks {
-			if rank < limit && exhausts(in, int32(list), rank) {
+		radii, perUnit := s.indexes[n].radii, negligible*scale-mean
+		for list, rank := range s.indexes[n].ranks {
+			if unit := float64(radii[list]); rank < s.kth+perUnit*unit && exhausts(rank, unit) {
 				return false
 			}
 		}

@@ -175,6 +175,27 @@ func TestRecallFarFromRows(t *testing.T) {
 	}
 }
 
+// The recall holds for queries outside the data, whose nearest rows are in the widest lists.
+func TestRecallOutsideRows(t *testing.T) {
+	random := rand.New(rand.NewPCG(3, 3))
+	rectified := func(i int, factor float64) []byte {
+		v, center := make([]float32, 32), rand.New(rand.NewPCG(uint64(i%100), 5))
+		for d := range v {
+			v[d] = float32(factor * max(0, center.NormFloat64()+0.35*random.NormFloat64()))
+		}
+		return asBytes(v)
+	}
+	rows := make([][]byte, 20_000)
+	for i := range rows {
+		rows[i] = rectified(i, 30)
+	}
+	x, o := mustDecode(t, encode(t, Euclidean, 32, rows)), outcome{}
+	for i := range 40 {
+		o.search(t, x, rows, query(Euclidean, rectified(i, -30), 200), everyRow)
+	}
+	require.GreaterOrEqual(t, o.found, o.wanted*95/100)
+}
+
 // The recall holds if the norms of the rows differ widely, and a search still reads only a part of them.
 func TestRecallWithUnequalNorms(t *testing.T) {
 	for name, scale := range map[string]func(i int, random *rand.Rand) float64{
