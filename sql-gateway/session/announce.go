@@ -25,7 +25,7 @@ const (
 	announceQuiet = time.Second
 	// announceTimeout bounds how long a table with unavailable regions delays the others.
 	announceTimeout = 10 * time.Second
-	// announceRetry is the pause after a failed announcement.
+	// announceRetry is the pause after a failed announcement, and between those of tables with vector indexes.
 	announceRetry = 30 * time.Second
 	// announceVectorRows is the size from which a table with vectors counts as large.
 	announceVectorRows = 4 << 10
@@ -40,6 +40,8 @@ type announcer struct {
 	log     *slog.Logger
 	schema  *schema.Snapshot  // as of the previous step
 	tables  map[int64]*growth // the large tables that have grown or changed, by ID
+	// repeatAt is when the tables with vector indexes are announced next.
+	repeatAt time.Time
 }
 
 // growth decides when a large table is announced.
@@ -101,6 +103,7 @@ func (a *announcer) step(ctx context.Context, now time.Time) {
 	if !usesColumns(a.globals) {
 		return
 	}
+	a.announceIndexed(ctx, now)
 	for id, g := range a.tables {
 		if !g.isDue(now) {
 			continue
@@ -115,6 +118,20 @@ func (a *announcer) step(ctx context.Context, now time.Time) {
 		} else if ctx.Err() == nil {
 			g.retryAt = now.Add(announceRetry)
 			a.log.Warn("cannot announce a table to the stores; retrying", "db", t.DB, "table", t.Name, "err", err)
+		}
+	}
+}
+
+// announceIndexed regularly announces all tables with vector indexes. These must be built even if no gateway has seen the table
+// grow, as after a restore or the death of the gateway that loaded it.
+func (a *announcer) announceIndexed(ctx context.Context, now time.Time) {
+	if now.Before(a.repeatAt) {
+		return
+	}
+	a.repeatAt = now.Add(announceRetry)
+	for _, t := range a.schema.TablesWith(schema.HasVectorIndex) {
+		if err := a.announce(ctx, t); err != nil && ctx.Err() == nil {
+			a.log.Warn("cannot announce a vector index to the stores; retrying", "db", t.DB, "table", t.Name, "err", err)
 		}
 	}
 }

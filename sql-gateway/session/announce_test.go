@@ -248,6 +248,20 @@ func TestLoadBuildsColumnsOfCompletedRanges(t *testing.T) {
 	require.Equal(t, []int{rows, 1}, []int{count, sum})
 }
 
+// A gateway announces vector indexes that were created and filled before it started, and repeats that.
+func TestVectorIndexesAreAnnouncedRegularly(t *testing.T) {
+	parallel(t)
+	f := startAnnounceFixture(t)
+	f.exec("create table t (id int primary key, e vector(2), vector index (e))")
+	g, id, now := f.gateway, f.table("t").ID, time.Now()
+	a := announcer{catalog: g.catalog, client: g.client, globals: g.globals, log: g.log, schema: g.catalog.Current()}
+	for n := 1; n <= 2; n, now = n+1, now.Add(announceRetry) {
+		a.announceIndexed(t.Context(), now)
+		require.GreaterOrEqual(t, len(f.find(dag.RequestColumns, id)), n)
+	}
+	require.Len(t, f.last(dag.RequestColumns, "t").UsedColumnarIndexes, 1)
+}
+
 func TestAnnouncementSchedule(t *testing.T) {
 	t.Parallel()
 	var g growth

@@ -35,6 +35,7 @@ const (
 	HasTTL
 	HasPolicy
 	HasMaterialization
+	HasVectorIndex
 	traitCount
 )
 
@@ -44,7 +45,7 @@ func entryOf(t *Table) *Entry {
 		ID: t.ID, DB: t.DB, Name: t.Name, Created: t.Created, Virtual: t.Virtual, IsView: t.View != nil,
 		traits: [traitCount]bool{
 			HasLocks: len(t.Locks) > 0, HasDeferredKeys: len(t.Deferred) > 0, HasTTL: t.TTL != nil,
-			HasPolicy: len(t.PolicyNames()) > 0, HasMaterialization: t.IsMaterialized(),
+			HasPolicy: len(t.PolicyNames()) > 0, HasMaterialization: t.IsMaterialized(), HasVectorIndex: len(t.Vectors) > 0,
 		},
 		partNames: t.partNames(), foreignKeys: t.ForeignKeys, referencedBy: t.ReferencedBy, pinned: t,
 	}
