@@ -118,7 +118,7 @@ func (r *Row) text(i int, v []byte, c *schema.Column) (datum.Datum, *tipb.FieldT
 		if len(v) == 0 { // MySQL's implicit default, for which the local one stands
 			v = make([]byte, 4*max(column.Dimensions(c.Type), 1))
 		}
-		return datum.NewBytes(v), bytesType, nil
+		return datum.NewBytes(v), c.Type, nil // as a string, it might be read as text
 	case r.isUUID(i, c):
 		var id uuid.UUID
 		copy(id[:], v) // the log omits trailing zero bytes
