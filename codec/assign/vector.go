@@ -32,6 +32,9 @@ func (c *Converter) vector(f *Target, d datum.Datum, src *tipb.FieldType) (datum
 		return datum.Datum{}, value.Errorf(value.CodeIncorrectVector, "%s (column '%s' at row %d)", err.Message, f.name, c.Row)
 	}
 	switch have, want := len(v)/4, column.Dimensions(f.ft); {
+	case want == 0 && have > value.DefaultVectorDimensions:
+		return datum.Datum{}, value.Errorf(value.CodeDataTooLong, "Data too long for column '%s' at row %d: more than %d dimensions "+
+			"need the type VECTOR(n)", f.name, c.Row, value.DefaultVectorDimensions)
 	case want == 0 || have == want:
 		return datum.NewBytes(v), nil
 	case have > want:

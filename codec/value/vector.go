@@ -11,6 +11,10 @@ import (
 // MaxVectorDimensions is the greatest number of elements in a vector. A vector is a sequence of finite little-endian float32.
 const MaxVectorDimensions = 16383
 
+// DefaultVectorDimensions is the greatest number of elements in a column of the type VECTOR without dimensions. A MySQL replica
+// would silently truncate longer vectors.
+const DefaultVectorDimensions = 2048
+
 // MySQL's error codes for vectors.
 const (
 	CodeIncorrectVector = 6136 // Value of type '%s' cannot be converted to 'vector' type

@@ -303,3 +303,14 @@ OK, 0 rows affected
 OK, 0 rows affected
 OK, 1 rows affected
 7	1
+
+ours
+CREATE TABLE unsized (e VECTOR, long_one VECTOR(2049));
+INSERT INTO unsized VALUES (CONCAT('[', REPEAT('1,', 2047), '1]'), CONCAT('[', REPEAT('1,', 2048), '1]'));
+UPDATE unsized SET e = long_one;
+ALTER TABLE unsized MODIFY long_one VECTOR;
+----
+OK, 0 rows affected
+OK, 1 rows affected
+ERROR 1406
+ERROR 1406

@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -147,7 +148,7 @@ func sameEncoding(old, fresh *Column) bool {
 	case isIntegerType(o.Tp) && isIntegerType(f.Tp):
 		return intBytes(f.Tp) >= intBytes(o.Tp)
 	case column.IsVector(o) || column.IsVector(f):
-		return o.Tp == f.Tp && (f.Flen < 0 || o.Flen == f.Flen)
+		return o.Tp == f.Tp && (o.Flen == f.Flen || f.Flen < 0 && column.Dimensions(o) <= value.DefaultVectorDimensions)
 	case isText(o) && isText(f):
 		return sameTextEncoding(o, f)
 	case o.Tp != f.Tp:

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -147,13 +148,12 @@ func isText(c field) bool {
 
 // appendDimensions appends the dimensions of the vector columns, if there are any.
 func appendDimensions(dst []byte, vectors []field) []byte {
-	const mysqlDefault = 2048 // a replica has created VECTOR with these
 	if len(vectors) == 0 {
 		return dst
 	}
 	var b []byte
 	for _, c := range vectors {
-		b = appendLength(b, uint64(cmp.Or(column.Dimensions(c.ft), mysqlDefault)))
+		b = appendLength(b, uint64(cmp.Or(column.Dimensions(c.ft), value.DefaultVectorDimensions)))
 	}
 	return appendMeta(dst, metaVectorDimensions, b)
 }
