@@ -273,6 +273,8 @@ func (s *Search) readList(in *searchedIndex, list item) {
 		}
 	}
 	if s.read += to - from; to > from {
-		s.history = append(s.history, readList{rank: list.score, best: base + float64(least), unit: float64(in.radii[^list.n])})
+		s.history = append(s.history, readList{
+			rank: list.score, best: base + float64(least), radius: float64(in.radii[^list.n]), unit: in.unit(^list.n),
+		})
 	}
 }
