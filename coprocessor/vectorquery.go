@@ -29,6 +29,10 @@ const (
 	nearestMin = 10
 	nearestMax = 1 << 16
 	effortMax  = 1 << 20
+	// A search reads the whole index of a region that has at most so many rows and bytes of vectors for each unit of effort. Few
+	// lists are too small a sample to estimate what the others hold, and cost little to read.
+	exhaustiveRows        = 160
+	exhaustiveVectorBytes = 200_000
 )
 
 // vectorQuery returns the search that a plan allows, and the column to search. The scan must name a vector index, which permits an
@@ -60,6 +64,7 @@ func (s *columnScan) vectorQuery() (q vectorindex.Query, col int, ok bool) {
 		Metric: metric, Vector: vector.Value(0), K: max(int(top.Limit), nearestMin), DistanceMax: math.Inf(1),
 		Effort: int(min(s.scan.TblScan.UsedColumnarIndexes[0].GetAnnQueryInfo().GetHnswEfSearch(), effortMax)),
 	}
+	q.ExhaustiveRows = expr.Threshold(s.x, q.Effort*min(exhaustiveRows, exhaustiveVectorBytes/max(len(q.Vector), 1)), 0)
 	for _, condition := range conjuncts(parentOf(s.run.root, s.scan).GetSelection().GetConditions(), zoneDepthMax) {
 		s.narrowQuery(&q, condition, distance, col)
 	}

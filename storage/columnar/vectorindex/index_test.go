@@ -196,6 +196,21 @@ func TestRecallOutsideRows(t *testing.T) {
 	require.GreaterOrEqual(t, o.found, o.wanted*95/100)
 }
 
+// Near duplicates defeat the estimate of a small index, which is therefore read whole.
+func TestExhaustiveSearch(t *testing.T) {
+	random := rand.New(rand.NewPCG(5, 5))
+	rows := slices.Repeat(smallClusters(1, 800, func(int, *rand.Rand) float64 { return math.Exp(random.NormFloat64()) }), 12)
+	for m := range Metrics {
+		x, o := mustDecode(t, encode(t, m, 32, rows)), outcome{}
+		for _, v := range smallClusters(2, 1000, unscaled)[970:] {
+			q := query(m, v, 10)
+			q.ExhaustiveRows = len(rows)
+			o.search(t, x, rows, q, everyRow)
+		}
+		require.Equal(t, o.wanted, o.found, "metric %d", m)
+	}
+}
+
 // The recall holds if the norms of the rows differ widely, and a search still reads only a part of them.
 func TestRecallWithUnequalNorms(t *testing.T) {
 	for name, scale := range map[string]func(i int, random *rand.Rand) float64{

@@ -16,6 +16,8 @@ type Query struct {
 	K int
 	// Effort trades time for recall; see isComplete.
 	Effort int
+	// ExhaustiveRows is the number of indexed rows up to which all lists are read.
+	ExhaustiveRows int
 	// DistanceMax is the distance beyond which the caller rejects all rows, or +Inf.
 	DistanceMax float64
 	// SkipNulls means that the caller rejects NULLs. Otherwise they are the first candidates, as they are in SQL's order.
@@ -65,6 +67,7 @@ type Search struct {
 	pool     heap // rows that have been read but not returned
 
 	kth     float64 // score of the K-th accepted row
+	rows    int     // of the indexes
 	read    int     // rows in the lists that have been read
 	history []readList
 }
@@ -112,7 +115,8 @@ func (s *Search) Close() {
 		s.indexes[i].Index = nil // the probe's memory is reused
 	}
 	*s = Search{
-		indexes: s.indexes[:0], lists: s.lists[:0], pool: s.pool[:0], history: s.history[:0], tail: s.tail, tailBounds: s.tailBounds,
+		indexes: s.indexes[:0], lists: s.lists[:0], pool: s.pool[:0], history: s.history[:0],
+		tail: s.tail, tailBounds: s.tailBounds,
 	}
 	searches.Put(s)
 }
@@ -128,7 +132,7 @@ func (s *Search) AddIndex(x *Index) bool {
 	}
 	s.indexes = s.indexes[:n+1]
 	in := &s.indexes[n]
-	in.Index = x
+	in.Index, s.rows = x, s.rows+x.Rows()
 	in.set(x.mean, x.metric, s.rotated)
 	origin := in.probe.originScore()
 	ranks, base := slices.Grow(in.ranks[:0], x.lists())[:x.lists()], in.meanScore+origin
@@ -239,7 +243,7 @@ func (s *Search) appendUnranked(dst []Candidate, n int) []Candidate {
 func (s *Search) widen() bool {
 	first := max(firstLists*listRows*len(s.indexes), firstRowsPerK*s.query.K)
 	until := max(first, int(growth*float64(s.read)))
-	if !s.hasList() || s.read >= first*max(s.query.Effort, 100)/100 && s.isComplete() {
+	if !s.hasList() || s.rows > s.query.ExhaustiveRows && s.read >= first*max(s.query.Effort, 100)/100 && s.isComplete() {
 		return false
 	}
 	for (s.read < until || len(s.history) < samplesMin) && s.hasList() {
