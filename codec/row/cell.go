@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/apache/arrow/go/v17/arrow/decimal256"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -84,6 +85,10 @@ func (c *cellDecoder) decode(v []byte, b *column.Builder) error {
 		if i, n, ok := value.DecodeDecimalInt64(v, c.scale); ok && n == len(v) {
 			b.I64 = append(b.I64, i)
 			b.Appended(1)
+			return nil
+		}
+	case formDecimal: // most values of a wide type are small
+		if i, n, ok := value.DecodeSmallDecimal(v, c.scale); ok && n == len(v) && b.AppendCoef(decimal256.FromI64(i)) {
 			return nil
 		}
 	}

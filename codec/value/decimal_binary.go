@@ -234,6 +234,15 @@ func readDecimalWide(body []byte, l *decimalLayout) (u uint256, neg, ok bool) {
 	return u, neg, ok
 }
 
+// DecodeSmallDecimal is DecodeDecimalInt64 for a value that has the given scale already. It fails quickly for a large one.
+func DecodeSmallDecimal(b []byte, scale int) (v int64, n int, ok bool) {
+	if n = DecimalBinarySize(b); n == 0 || int(b[1]) != scale {
+		return 0, 0, false
+	}
+	v, ok = layoutOf(b[0], b[1]).smallValue(b[2:n])
+	return v, n, ok
+}
+
 // DecodeDecimalInt64 is DecodeDecimalBinary for values of at most 18 digits, brought to the given scale, without
 // going through 256 bits: the hot path of row decoding. n is the number of bytes read. ok is false if the value does
 // not fit or the bytes are corrupt.
@@ -267,6 +276,36 @@ func (l *decimalLayout) narrowValue(raw uint64) int64 {
 	raw ^= 1 << (l.signShift & 63)
 	sign := -int64(raw >> (l.signShift & 63) & 1) // all ones if negative
 	return (int64(l.cut(raw^uint64(sign))) ^ sign) - sign
+}
+
+// smallValue is the coefficient in a body of any layout. ok is false if it has more than 18 digits, or the bytes are corrupt.
+func (l *decimalLayout) smallValue(body []byte) (_ int64, ok bool) {
+	sign := int64(int8(body[0])>>7) ^ -1 // all ones if negative
+	first := byte(0x80)
+	short := func(digits uint8) (w uint64) {
+		for _, c := range body[:bytesOfDigits[digits]] {
+			w, first = w<<8|uint64(c^first^byte(sign)), 0
+		}
+		body = body[bytesOfDigits[digits]:]
+		return w
+	}
+	u := short(l.leadDigits)
+	if u >= uint64(pow10Int64[l.leadDigits]) {
+		return 0, false
+	}
+	for range l.intWords + l.fracWords {
+		w := uint64(binary.BigEndian.Uint32(body) ^ uint32(first)<<24 ^ uint32(sign))
+		if u >= wordBase || w >= wordBase {
+			return 0, false
+		}
+		u, body, first = u*wordBase+w, body[4:], 0
+	}
+	base := uint64(pow10Int64[l.tailDigits])
+	tail := short(l.tailDigits)
+	if tail >= base || u >= uint64(pow10Int64[18-l.tailDigits]) {
+		return 0, false
+	}
+	return (int64(u*base+tail) ^ sign) - sign, true
 }
 
 // cut adds up the fields of raw, a magnitude without its sign bit.

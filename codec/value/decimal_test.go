@@ -206,6 +206,25 @@ func TestDecimalBinary(t *testing.T) {
 	})
 }
 
+// The reader of small values agrees with the wide one in every layout, and refuses exactly the values of more than 18 digits.
+func TestDecodeSmallDecimal(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		d := dec(t, anyDecimal(22).Draw(t, "d"))
+		scale := int(d.Scale)
+		precision := rapid.IntRange(max(d.Precision(), scale, 1), maxPrecision).Draw(t, "precision")
+		b := AppendDecimalBinary(nil, d, precision, scale)
+		v, n, ok := DecodeSmallDecimal(append(b, 7), scale)
+		want, fits := d.Int64Coef()
+		require.Equal(t, fits && want > -tenTo18 && want < tenTo18, ok)
+		if ok {
+			require.Equal(t, want, v)
+			require.Len(t, b, n)
+		}
+		_, _, ok = DecodeSmallDecimal(b, scale+1)
+		require.False(t, ok, "another scale")
+	})
+}
+
 func TestDecimalBinaryBytes(t *testing.T) {
 	require.Equal(t, []byte{14, 4, 0x81, 0x0d, 0xfb, 0x38, 0xd2, 0x04, 0xd2}, AppendDecimalBinary(nil, dec(t, "1234567890.1234"), 14, 4))
 	require.Equal(t, []byte{14, 4, 0x7e, 0xf2, 0x04, 0xc7, 0x2d, 0xfb, 0x2d}, AppendDecimalBinary(nil, dec(t, "-1234567890.1234"), 14, 4))
@@ -227,6 +246,10 @@ func FuzzDecodeDecimal(f *testing.F) {
 			}
 		}
 		DecodeDecimalInt64(b, scale)
+		if v, _, ok := DecodeSmallDecimal(b, scale); ok {
+			require.NoError(t, err)
+			require.Equal(t, d, DecimalFromScaled(v, scale))
+		}
 	})
 }
 
