@@ -131,12 +131,13 @@ func TestRawRegionIsSplit(t *testing.T) {
 		require.True(t, encodedBound(r.Region.StartKey) && encodedBound(r.Region.EndKey), "%q is in %v", k, r.Region)
 	}
 	for key := range written {
-		r, ok := find([]byte(key))
-		require.True(t, ok)
 		require.Eventually(t, func() bool {
+			r, ok := find([]byte(key)) // the region may split again before its snapshot is taken
+			if !ok {
+				return false
+			}
 			snap, err := m.store.Snapshot(context.Background(), storage.Region{ID: r.Region.Id}, storage.ReadOptions{})
 			if err != nil {
-				r, _ = find([]byte(key))
 				return false
 			}
 			defer snap.Close()
