@@ -125,7 +125,7 @@ type StoreOptions struct {
 // wireVersion is the TiKV version whose protocols the store speaks: clients and placement drivers switch features by it. Since 8.5.1
 // stores merge regions, since 8.5.2 they ingest tables and read long write records, since 8.5.3 replicas take the place of others in one step, and
 // stores exchange the rows of queries, since 8.5.4 they evaluate user-defined functions, since 8.5.5 they decode descending
-// index columns, since 8.5.6 they read values that are stored as deltas, and ingest locks.
+// index columns, since 8.5.6 they read values that are stored as deltas, ingest locks and revoke history tokens.
 const wireVersion = "8.5.6"
 
 // logCacheBytes is small, as the log is read from memory, and from disk only by peers far behind.

@@ -80,7 +80,7 @@ func (m *Maintainer) build(ctx context.Context, w *writer) error {
 
 // acquireToken returns a history token for the stored rows of a view and its tables.
 func (m *Maintainer) acquireToken(ctx context.Context, v *materialize.View) (string, error) {
-	revokes, err := m.Client.CanScanDescendingKeys(ctx) // stores got both in one release
+	revokes, err := m.Client.StoresRevokeHistoryTokens(ctx)
 	if err != nil {
 		return "", err
 	}
