@@ -50,6 +50,7 @@ const (
 	// Aggregations and windows.
 
 	MaterializedViewRewrite
+	MaterializedViewCache
 	AggregationElimination
 	DistinctElimination
 	GroupKeyElimination
@@ -149,6 +150,7 @@ var ruleNames = [...]string{
 	GroupKeyDeferral:            "group_key_deferral",
 	GroupKeyEncoding:            "group_key_encoding",
 	MaterializedViewRewrite:     "materialized_view_rewrite",
+	MaterializedViewCache:       "materialized_view_cache",
 	EagerAggregation:            "eager_aggregation",
 	PreAggregation:              "pre_aggregation",
 	DistinctAggregateSplit:      "distinct_aggregate_split",

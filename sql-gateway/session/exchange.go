@@ -90,7 +90,7 @@ func (x *exchange) Scan(ctx context.Context, req *planner.ReadRequest, to *dists
 		return err
 	}
 	writes, ok := x.r.writesToSend(x.txn.Txn, req.Ranges, dag.MaxWriteBytes)
-	if !ok || len(corrections) > 0 || len(x.r.e.views.patchOf(req.Table)) > 0 {
+	if !ok || len(corrections) > 0 || x.r.e.views.patched(req.Table) != nil {
 		return errOwnWrites
 	}
 	read := x.request(req)

@@ -17,6 +17,7 @@ type backgroundJobs struct {
 	split          *tableSplitter
 	ttl            ttlJob
 	views          *matview.Maintainer
+	viewCache      *matview.Cache
 }
 
 // newBackgroundJobs creates the jobs from the parts of s that each one needs. The gateway must have joined the cluster.
@@ -39,6 +40,7 @@ func newBackgroundJobs(s *Server) *backgroundJobs {
 		resourceGroups: resourceGroupJob{governor: s.governor, catalog: s.catalog, log: s.log},
 		split:          s.splitter,
 		views:          newViewMaintainer(s),
+		viewCache:      matview.NewCache(s.cfg.Etcd, s.openViewSource, s.log),
 		ttl: ttlJob{
 			gatewayID: s.cfg.GatewayID, client: s.client, catalog: s.catalog, globals: s.globals, log: s.log,
 			election: s.cluster.member.NewLockElection(), newSession: s.newInternalSession,
@@ -49,5 +51,5 @@ func newBackgroundJobs(s *Server) *backgroundJobs {
 // start starts all jobs.
 func (j *backgroundJobs) start(tasks *taskGroup) {
 	tasks.start(j.analyze.run, j.announce.run, j.gc.run, j.events.run, j.ttl.run, j.placement.run, j.resourceGroups.run, j.split.run)
-	tasks.start(j.views.Run)
+	tasks.start(j.views.Run, j.viewCache.Run)
 }

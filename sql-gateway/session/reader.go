@@ -35,8 +35,8 @@ func (r reader) Read(ctx context.Context, req *planner.ReadRequest) (executor.Op
 	if err := tables(r).checkSchemaTS(req.Table); err != nil {
 		return nil, err
 	}
-	if patch := r.e.views.patchOf(req.Table); len(patch) > 0 {
-		return r.readPatched(ctx, req, patch)
+	if view := r.e.views.patched(req.Table); view != nil {
+		return r.readPatched(ctx, req, view)
 	}
 	if len(req.Records) > 0 && req.Stats == nil {
 		from, err := r.recordGetter(ctx, req.Alone && len(req.Records) == 1)

@@ -80,6 +80,7 @@ func (src source) MaterializedViews(ctx context.Context, views []*schema.Table) 
 		status := infoschema.ViewStatus{
 			State: "outdated", Lag: tso.Time(now).Sub(tso.Time(s.TS)), Spent: s.Spent,
 			Rows: s.Rows, Bytes: s.Bytes, Builds: s.Builds, RowsRead: s.RowsRead, Changes: s.Changes,
+			Cached: int64(srv.jobs.viewCache.Len(views[i].ID)),
 		}
 		if e := set.ByID(views[i].ID); e != nil {
 			status.Reads, status.Fallbacks = e.Use.Reads.Load(), e.Use.Fallbacks.Load()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/exec/matview"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -22,10 +23,9 @@ type viewReads struct {
 }
 
 type viewRead struct {
-	state    matview.State
-	usable   bool
-	patch    *matview.Patch // nil until the view is advanced
-	extremes bool           // of patch
+	matview.Read
+	rows   int64
+	usable bool
 }
 
 func (e *execution) viewReads() *viewReads {
@@ -35,12 +35,12 @@ func (e *execution) viewReads() *viewReads {
 	return e.views
 }
 
-// patchOf returns the writes that a scan of t has to merge, if t is the storage of a view. r may be nil.
-func (r *viewReads) patchOf(t *schema.Table) map[string][]byte {
+// patched returns the read of the view whose storage is t, unless the stores have its rows as they are. r may be nil.
+func (r *viewReads) patched(t *schema.Table) *matview.Read {
 	if r != nil {
 		for v, read := range r.views {
-			if v.Storage == t && read.patch != nil {
-				return read.patch.Writes
+			if v.Storage == t && read.Patch != nil && (read.Cached != nil || len(read.Patch.Writes) > 0) {
+				return &read.Read
 			}
 		}
 	}
@@ -74,15 +74,15 @@ func (v statementViews) StoredRows(view *materialize.View) (rows float64, ok boo
 		read = new(viewRead)
 		reads.views[view] = read
 		var err error
-		if read.usable, err = v.readState(view, &read.state); !read.usable {
+		if read.usable, err = v.begin(view, read); !read.usable {
 			v.fallBack(view, err)
 		}
 	}
-	return float64(read.state.Rows), read.usable
+	return float64(read.rows), read.usable
 }
 
-// readState reads the state of a view at the statement's snapshot, and reports whether its rows can serve the statement.
-func (v statementViews) readState(view *materialize.View, state *matview.State) (bool, error) {
+// begin starts the read of a view at the statement's snapshot, and reports whether its rows can serve the statement.
+func (v statementViews) begin(view *materialize.View, read *viewRead) (ok bool, err error) {
 	e := v.e
 	txn, err := e.transaction(e.ctx)
 	if err != nil {
@@ -98,34 +98,30 @@ func (v statementViews) readState(view *materialize.View, state *matview.State) 
 			return false, nil
 		}
 	}
-	client := e.s.srv.client
+	srv := e.s.srv
 	if e.views.at == nil {
-		e.views.at = &matview.Snapshot{Client: client, TS: txn.ReadTS(), Context: v.DefinitionContext, Limits: matview.ReadLimits}
+		e.views.at = &matview.Snapshot{Client: srv.client, TS: txn.ReadTS(), Context: v.DefinitionContext, Limits: matview.ReadLimits}
 	}
-	states, err := matview.ReadStates(e.ctx, client.Snapshot(txn.ReadTS()), e.s.srv.cfg.Etcd, view.Table.ID)
-	if err != nil {
-		return false, err
+	read.At, read.View, read.Etcd = e.views.at, view, srv.cfg.Etcd
+	if e.expr.Enabled(optimization.MaterializedViewCache) {
+		read.Cache = srv.jobs.viewCache
 	}
-	*state = states[0]
-	return state.Serves(view.Fingerprint), nil
+	read.rows, ok, err = read.Begin(e.ctx)
+	return ok, err
 }
 
 // Advance implements planner.Views.
 func (v statementViews) Advance(view *materialize.View, extremes bool) bool {
 	read := v.e.views.views[view]
-	if read.patch != nil && (read.extremes || !extremes) {
-		return true
-	}
-	patch, err := v.e.views.at.Patch(v.e.ctx, view, &read.state, extremes)
-	if err != nil {
+	first := read.Patch == nil
+	if ok, err := read.Advance(v.e.ctx, extremes); !ok {
 		read.usable = false
 		v.fallBack(view, err)
 		return false
 	}
-	if e := v.Set().ByID(view.Table.ID); e != nil && read.patch == nil {
+	if e := v.Set().ByID(view.Table.ID); e != nil && first {
 		e.Use.Reads.Add(1)
 	}
-	read.patch, read.extremes = patch, extremes
 	return true
 }
 
@@ -139,8 +135,8 @@ func (v statementViews) fallBack(view *materialize.View, err error) {
 	}
 }
 
-// readPatched reads the stored rows of a view with their patch, which the stores merge like uncommitted writes.
-func (r reader) readPatched(ctx context.Context, req *planner.ReadRequest, patch map[string][]byte) (executor.Operator, error) {
+// readPatched reads the rows of a view with their patch. The stores merge it into stored rows like uncommitted writes.
+func (r reader) readPatched(ctx context.Context, req *planner.ReadRequest, view *matview.Read) (executor.Operator, error) {
 	if err := r.e.admitRead(ctx, req); err != nil {
 		return nil, err
 	}
@@ -148,11 +144,15 @@ func (r reader) readPatched(ctx context.Context, req *planner.ReadRequest, patch
 	if err != nil {
 		return nil, err
 	}
-	within := make(map[string][]byte, len(patch))
-	for key, val := range patch {
+	within := make(map[string][]byte, len(view.Patch.Writes))
+	for key, val := range view.Patch.Writes {
 		if inRanges(req.Ranges, key) {
 			within[key] = val
 		}
+	}
+	if rows := view.Cached; rows != nil {
+		optimization.MaterializedViewCache.Applied()
+		return r.readLocally(req, func(desc bool) pairIterator { return record.Correct(rows.Scan(req.Ranges, desc), within, desc) })
 	}
 	if writes, ok := r.correctedWrites(txn.Txn, req, within); ok {
 		dreq := r.governedRequest(txn.Txn, req)

@@ -55,6 +55,8 @@ const (
 	updateSale  = "UPDATE sales SET amount = amount + 1, quantity = quantity + 1 WHERE id = ?"
 	withView    = "SELECT /*+ MV_REWRITE() */ "
 	withoutView = "SELECT /*+ NO_MV_REWRITE() */ "
+	// uncached reads as a gateway does that has not read the view for a minute.
+	uncached = "SELECT /*+ MV_REWRITE() SET_VAR(scree_disabled_optimizations = 'materialized_view_cache') */ "
 )
 
 // viewRun measures views over a table of one size.
@@ -235,13 +237,13 @@ const dashboardPause = 50 * time.Millisecond
 // measureReads times the dashboards, first with the views and then without. The queries without views come last, because they would
 // delay maintenance and the writers.
 func (r *viewRun) measureReads(ctx context.Context, out *table) error {
-	var times [2][][]time.Duration // by variant and dashboard
-	var rates [2]string
+	var times [3][][]time.Duration // by variant and dashboard
+	var rates [3]string
 	cpu, err := r.cpuPerQuery(ctx)
 	if err != nil {
 		return err
 	}
-	for variant, prefix := range []string{withView, withoutView} {
+	for variant, prefix := range []string{withView, uncached, withoutView} {
 		times[variant] = make([][]time.Duration, len(dashboards))
 		began := time.Now()
 		updates, err := r.whileUpdating(ctx, r.o.changing.rate, func() error {
@@ -260,13 +262,15 @@ func (r *viewRun) measureReads(ctx context.Context, out *table) error {
 		}
 		rates[variant] = fixed(float64(updates)/time.Since(began).Seconds(), 0)
 	}
-	out.head("rows", "query", "without the view", "with it", "99th percentile", "times faster", "updates/s: without / with",
-		"CPU without updates: without / with")
+	out.head("rows", "query", "without the view", "with it", "99th percentile", "times faster", "not cached",
+		"updates/s: without / with", "CPU without updates: without / with")
 	for i, d := range dashboards {
-		with, without := slices.Sorted(slices.Values(times[0][i])), slices.Sorted(slices.Values(times[1][i]))
-		fast, slow := with[len(with)/2].Seconds(), without[len(without)/2].Seconds()
-		log.Print(out.line(fmt.Sprint(r.rows), d.name, fixed(1000*slow, 1), fixed(1000*fast, 1),
-			fixed(1000*with[len(with)*99/100].Seconds(), 1), fixed(slow/fast, 1), rates[1]+" / "+rates[0], cpu[i]))
+		ms := func(variant, percentile int) float64 {
+			sorted := slices.Sorted(slices.Values(times[variant][i]))
+			return 1000 * sorted[len(sorted)*percentile/100].Seconds()
+		}
+		log.Print(out.line(fmt.Sprint(r.rows), d.name, fixed(ms(2, 50), 1), fixed(ms(0, 50), 1), fixed(ms(0, 99), 1),
+			fixed(ms(2, 50)/ms(0, 50), 1), fixed(ms(1, 50), 1), rates[2]+" / "+rates[0], cpu[i]))
 	}
 	return nil
 }

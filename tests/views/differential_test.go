@@ -58,6 +58,7 @@ func (r *trial) difference(s *session, view int) string {
 	require.NoError(r.t, err, query)
 	for _, text := range []string{
 		fmt.Sprintf("SELECT * FROM v%d", view),
+		fmt.Sprintf("SELECT %s * FROM v%d", uncached, view),
 		fmt.Sprintf("SELECT /*+ SET_VAR(time_zone = '-05:00') SET_VAR(div_precision_increment = 1) */ * FROM v%d", view),
 		fmt.Sprintf("SELECT /*+ MV_REWRITE(v%d) */%s", view, query),
 	} {
@@ -136,6 +137,7 @@ func TestDifferential(t *testing.T) {
 				s.expect("SELECT view_definition" + views + " JOIN information_schema.views USING (table_name) " +
 					"WHERE builds > 1 OR gateway_fallbacks > 0")
 				require.Greater(t, s.number("SELECT SUM(gateway_reads)"+views), *steps)
+				s.await("v0", "(SELECT SUM(gateway_cached_rows)"+views+") > 0")
 				require.Greater(t, s.number("SELECT SUM(applied_changes)"+views), *steps)
 			}
 			for range *steps {
@@ -196,6 +198,7 @@ func TestConcurrentWritersAndRefreshes(t *testing.T) {
 	defer others.Wait()
 	for !done.Load() {
 		f.remote.expectStored("v", "SELECT SUM(n), SUM(total) FROM v", "200|20000")
+		f.remote.expectStored("v", "SELECT "+uncached+" SUM(n), SUM(total) FROM v", "200|20000")
 	}
 	f.local.expectStored("v", "SELECT * FROM v",
 		f.local.rows("SELECT /*+ NO_MV_REWRITE() */ branch, COUNT(*), SUM(balance) FROM account GROUP BY branch")...)

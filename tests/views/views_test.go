@@ -35,6 +35,7 @@ func TestBehavior(t *testing.T) {
 		"rewriting": rewriting, "privileges": privileges, "alterations": alterations, "large changes": largeChanges,
 		"cancellation": cancellation, "failed build": failedBuild, "flashback": flashback, "renames": renames,
 		"range deletion": rangeDeletion, "ingestion": ingestion, "many versions": manyVersions, "lookups": lookups,
+		"cached rows": cachedRows, "cache saves scans": cacheSavesScans,
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := *shared

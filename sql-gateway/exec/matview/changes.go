@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/cdcpb"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
@@ -40,11 +41,33 @@ type changesKey struct {
 	from  uint64
 }
 
-// changesOf returns the changes of a table in (from, s.TS]. Views with the same timestamp share the result.
-func (s *Snapshot) changesOf(ctx context.Context, t *schema.Table, from uint64, limit int) (*tableChanges, error) {
-	if c := s.changes[changesKey{t, from}]; c != nil {
-		return c, nil
+// readChanges adds the changes of some tables in (from, s.TS] to s.changes, which views with the same timestamp share.
+func (s *Snapshot) readChanges(ctx context.Context, tables []*schema.Table, from uint64, limit int) error {
+	readers, ctx := errgroup.WithContext(ctx)
+	read := make([]*tableChanges, len(tables))
+	for i, t := range tables {
+		if s.changes[changesKey{t, from}] == nil && slices.Index(tables, t) == i {
+			readers.Go(func() (err error) {
+				read[i], err = s.changesOf(ctx, t, from, limit)
+				return err
+			})
+		}
 	}
+	if err := readers.Wait(); err != nil {
+		return err
+	}
+	if s.changes == nil {
+		s.changes = map[changesKey]*tableChanges{}
+	}
+	for i, c := range read {
+		if c != nil {
+			s.changes[changesKey{tables[i], from}] = c
+		}
+	}
+	return nil
+}
+
+func (s *Snapshot) changesOf(ctx context.Context, t *schema.Table, from uint64, limit int) (*tableChanges, error) {
 	c, at, size := new(tableChanges), map[string]int{}, 0
 	err := s.Client.RowChangesIn(ctx, rowRanges(t), from, s.TS, func(versions []*cdcpb.Event_Row) error {
 		for _, v := range versions {
@@ -61,14 +84,7 @@ func (s *Snapshot) changesOf(ctx context.Context, t *schema.Table, from uint64, 
 		}
 		return nil
 	})
-	if err != nil {
-		return nil, err
-	}
-	if s.changes == nil {
-		s.changes = map[changesKey]*tableChanges{}
-	}
-	s.changes[changesKey{t, from}] = c
-	return c, nil
+	return c, err
 }
 
 // rowRanges returns ranges with the rows of a table and no others. Partitions with consecutive IDs share one, because each range

@@ -6,7 +6,7 @@
 //   - Groups and state change in one transaction, which first compares the state with the one that its writer has read. Any
 //     snapshot therefore has a matching pair, and a change is applied once, however many gateways try.
 //   - A [Patch] holds the groups that differ at a later timestamp S. A reader merges it into its scan, like uncommitted writes. The
-//     [Maintainer] commits it. There is no other way to compute either.
+//     [Maintainer] commits it, and a [Cache] applies it to a copy in memory. There is no other way to compute any of these.
 //   - If the state has another fingerprint than the definition, its token is revoked (package historytoken), or a patch cannot be
 //     computed for any reason, the reader runs the view's query, and the maintainer builds the view again.
 //

@@ -150,7 +150,7 @@ func refresh(ctx context.Context, at *Source, v *materialize.View, w *writer, al
 	began := time.Now()
 	var p *Patch
 	err = executor.Guarded(func() (err error) {
-		p, err = at.Patch(ctx, v, &w.state, true)
+		p, err = at.patchStored(ctx, v, &w.state, true)
 		return err
 	})
 	if err != nil || p.Versions == 0 && !always {

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
@@ -59,10 +58,20 @@ type Patch struct {
 	rows, bytes int64 // by which the stored rows grow
 }
 
-// Patch returns the patch for a view whose state at s.TS serves it. Without extremes, minimums and maximums may be wrong.
-func (s *Snapshot) Patch(ctx context.Context, v *materialize.View, state *State, extremes bool) (*Patch, error) {
+// batchGetter reads the rows of a view by key. It omits those that do not exist.
+type batchGetter interface {
+	BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, error)
+}
+
+// patchStored returns the patch for the stored rows of a view, whose state at s.TS serves it.
+func (s *Snapshot) patchStored(ctx context.Context, v *materialize.View, state *State, extremes bool) (*Patch, error) {
+	return s.patch(ctx, v, s.Client.Snapshot(s.TS), state.TS, extremes)
+}
+
+// patch returns the patch for rows that are the groups as of from. Without extremes, minimums and maximums may be wrong.
+func (s *Snapshot) patch(ctx context.Context, v *materialize.View, rows batchGetter, from uint64, extremes bool) (*Patch, error) {
 	c, p := s.Context(v.Table), new(Patch)
-	deltas, err := s.deltas(ctx, c, v, state.TS, p)
+	deltas, err := s.deltas(ctx, c, v, from, p)
 	if err != nil || !slices.ContainsFunc(deltas, func(d *materialize.Delta) bool { return d != nil }) {
 		return p, err
 	}
@@ -74,7 +83,7 @@ func (s *Snapshot) Patch(ctx context.Context, v *materialize.View, state *State,
 	if err != nil {
 		return nil, err
 	}
-	stored, err := codec.merge(ctx, s.Client.Snapshot(s.TS), changed)
+	stored, err := codec.merge(ctx, rows, changed)
 	if err == nil && extremes {
 		err = recompute(ctx, c, codec, changed)
 	}
@@ -87,21 +96,21 @@ func (s *Snapshot) Patch(ctx context.Context, v *materialize.View, state *State,
 // deltas returns the changes of the view's tables since a timestamp, and counts their versions in p.
 func (s *Snapshot) deltas(
 	ctx context.Context, c *planner.Context, v *materialize.View, from uint64, p *Patch,
-) ([]*materialize.Delta, error) {
+) (deltas []*materialize.Delta, err error) {
 	tables, limit := v.Tables(), minChanges
 	for _, t := range tables {
 		stats, _ := c.Schema.Stats(t.ID)
 		limit = max(limit, int(s.Limits.Share*float64(stats.Rows)))
 	}
-	deltas := make([]*materialize.Delta, len(tables))
+	deltas = make([]*materialize.Delta, len(tables))
 	if from == s.TS {
 		return deltas, nil
 	}
+	if err := s.readChanges(ctx, tables, from, limit); err != nil {
+		return nil, err
+	}
 	for i, t := range tables {
-		changes, err := s.changesOf(ctx, t, from, limit)
-		if err != nil {
-			return nil, err
-		}
+		changes := s.changes[changesKey{t, from}]
 		if slices.Index(tables, t) == i {
 			p.Versions += changes.versions
 		}
@@ -160,7 +169,7 @@ func sizeOf(partial []datum.Datum) (size int) {
 }
 
 // merge adds the stored rows to their groups, and returns them by key.
-func (c *groupCodec) merge(ctx context.Context, from record.Getter, to groups) (map[string][]byte, error) {
+func (c *groupCodec) merge(ctx context.Context, from batchGetter, to groups) (map[string][]byte, error) {
 	keys := make([][]byte, 0, len(to))
 	for key := range to {
 		keys = append(keys, []byte(key))

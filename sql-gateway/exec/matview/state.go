@@ -98,6 +98,14 @@ func (s *State) Serves(fingerprint string) bool {
 	return s.TS != 0 && s.held && s.Fingerprint == fingerprint
 }
 
+// buildID identifies the build from which rows descend.
+type buildID struct {
+	fingerprint, token string
+	number             int64
+}
+
+func (s *State) build() buildID { return buildID{s.Fingerprint, s.Token, s.Builds} }
+
 // hasBuilder reports whether a build is running at the timestamp now.
 func (s *State) hasBuilder(now uint64) bool {
 	return s.Building && tso.Add(s.Written, buildLease) > now

@@ -12,7 +12,7 @@ import (
 const materializedViewDefinition = `
 MATERIALIZED_VIEWS
 	TABLE_SCHEMA s, TABLE_NAME s, STATE s, LAG_SECONDS f, STORED_ROWS i, STORED_BYTES i, BUILDS i, BUILD_ROWS_READ i,
-	APPLIED_CHANGES i, MAINTENANCE_SECONDS f, GATEWAY_READS i, GATEWAY_FALLBACKS i, LAST_ERROR t
+	APPLIED_CHANGES i, MAINTENANCE_SECONDS f, GATEWAY_READS i, GATEWAY_FALLBACKS i, GATEWAY_CACHED_ROWS i, LAST_ERROR t
 `
 
 // ViewStatus describes the stored rows of a materialized view.
@@ -22,7 +22,7 @@ type ViewStatus struct {
 	// Lag is the age of the stored rows of a view that is ready.
 	Lag, Spent time.Duration
 
-	Rows, Bytes, Builds, RowsRead, Changes, Reads, Fallbacks int64
+	Rows, Bytes, Builds, RowsRead, Changes, Reads, Fallbacks, Cached int64
 }
 
 // ViewReady is the state of a materialized view whose stored rows can be read.
@@ -50,7 +50,7 @@ func materializedViews(ctx context.Context, src *scope) (rows []Row, err error) 
 		}
 		rows = append(rows, Row{
 			views[i].DB, views[i].Name, s.State, lag, s.Rows, s.Bytes, s.Builds, s.RowsRead, s.Changes, s.Spent.Seconds(),
-			s.Reads, s.Fallbacks, failure,
+			s.Reads, s.Fallbacks, s.Cached, failure,
 		})
 	}
 	return rows, err
