@@ -127,8 +127,12 @@ func (c *cluster) offer() (from *machine, to *metapb.Peer) {
 // A leader goes on serving until the observer has done what it has to do before a transfer.
 func TestTransferWaitsForObserver(t *testing.T) {
 	c := replicated(t, raftstore.Config{ElectionTicks: 1000})
-	c.write(1, put("before", "1"))
-	c.peersAgree(1, "before", "1") // a peer that has not yet applied that it is a voter holds no election
+	// A peer holds no election until raft has learned that its promotion is applied. That is reported after the first write has
+	// become visible, but before the second is applied.
+	for _, value := range []string{"1", "2"} {
+		c.write(1, put("before", value))
+		c.peersAgree(1, "before", value)
+	}
 	c.watch.hold = make(chan struct{})
 	from, to := c.offer()
 	term := <-c.watch.asked
