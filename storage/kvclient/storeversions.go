@@ -13,8 +13,8 @@ func (c *Client) CanScanDescendingKeys(ctx context.Context) (bool, error) {
 	return c.storesHaveVersion(ctx, descendingVersion)
 }
 
-// StoresRevokeHistoryTokens reports whether all stores run a release that announces range deletions and ingestions to the holders of
-// derived data, such as materialized views.
+// StoresRevokeHistoryTokens reports whether all stores run a release that announces range deletions and ingestions to the holders
+// of derived data, such as materialized views.
 func (c *Client) StoresRevokeHistoryTokens(ctx context.Context) (bool, error) {
 	return c.storesHaveVersion(ctx, historyTokenVersion)
 }

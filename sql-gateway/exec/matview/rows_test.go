@@ -44,7 +44,10 @@ func checkRows(t *rapid.T, rows *Rows, model map[string][]byte, bounds []string)
 	require.NoError(t, err)
 	require.Equal(t, model, found)
 	require.Equal(t, size, rows.size())
-	ranges := []kvclient.KeyRange{{Start: []byte(bounds[0]), End: []byte(bounds[1])}, {Start: []byte(bounds[2]), End: []byte(bounds[3])}}
+	ranges := []kvclient.KeyRange{
+		{Start: []byte(bounds[0]), End: []byte(bounds[1])},
+		{Start: []byte(bounds[2]), End: []byte(bounds[3])},
+	}
 	for _, desc := range []bool{false, true} {
 		var got []string
 		for it := rows.Scan(ranges, desc); ; {
