@@ -131,6 +131,8 @@ func TestRawRegionIsSplit(t *testing.T) {
 		require.True(t, encodedBound(r.Region.StartKey) && encodedBound(r.Region.EndKey), "%q is in %v", k, r.Region)
 	}
 	for key := range written {
+		_, ok := find([]byte(key))
+		require.True(t, ok)
 		require.Eventually(t, func() bool {
 			r, ok := find([]byte(key)) // the region may split again before its snapshot is taken
 			if !ok {
