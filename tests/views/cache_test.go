@@ -14,7 +14,7 @@ import (
 // uncached is a hint by which a statement reads the rows that the stores have.
 const uncached = "/*+ SET_VAR(scree_disabled_optimizations = 'materialized_view_cache') */"
 
-// cachedRows: a gateway follows the views that it reads, and validates its copy with each read.
+// cachedRows: a gateway caches the views that it reads, and validates its copy with each read.
 func cachedRows(t *testing.T, f *fixture) {
 	s, old := f.remote, connect(t, f.remoteDB)
 	old.exec("USE test", "BEGIN")
