@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/tests/sqlgen"
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
@@ -52,7 +53,7 @@ func TestOptimizationsPreserveResults(t *testing.T) {
 		t.Logf("not applied yet: %v", unapplied())
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { f.run(t, seed) })
 	}
-	require.Empty(t, unapplied(), "these optimizations were never applied: add a shape that triggers them")
+	require.Empty(t, unapplied(), "these optimizations were never applied: add a shape to tests/sqlgen that triggers them")
 }
 
 // extraSeeds is how many more seeds may run until every optimization has been applied. A single seed can miss a rare shape.
@@ -102,7 +103,7 @@ func open(t *testing.T, dsn string) *sql.DB {
 	return db
 }
 
-// execEverywhere runs statements in Scree and in the oracle.
+// execEverywhere runs sqlgen.Statements in Scree and in the oracle.
 func (f *fixture) execEverywhere(t *testing.T, list ...string) {
 	f.local.mustExec(t, list...)
 	if f.oracle != nil {
@@ -111,12 +112,13 @@ func (f *fixture) execEverywhere(t *testing.T, list ...string) {
 }
 
 func (f *fixture) run(t *testing.T, seed uint64) {
-	g := &generator{Rand: rand.New(rand.NewPCG(seed, 1))}
+	g := sqlgen.New(seed)
+	tables := g.Tables()
 	f.execEverywhere(t, "DROP DATABASE IF EXISTS differential", "CREATE DATABASE differential COLLATE utf8mb4_bin", "USE differential")
-	f.execEverywhere(t, g.schema()...)
-	f.execEverywhere(t, storedFunctions...)
-	f.local.mustExec(t, fmt.Sprintf("SPLIT TABLE t1 BETWEEN (0) AND (%d) REGIONS 2", tables[0].rows))
-	f.local.mustExec(t, materializedViews...)
+	f.execEverywhere(t, sqlgen.Load(tables)...)
+	f.execEverywhere(t, append(sqlgen.OtherObjects(), sqlgen.Analyze(tables))...)
+	f.local.mustExec(t, fmt.Sprintf("SPLIT TABLE t1 BETWEEN (0) AND (%d) REGIONS 2", len(tables[0].Rows)))
+	f.local.mustExec(t, sqlgen.MaterializedViews...)
 	f.remote.mustExec(t, "USE differential")
 
 	subsets := rand.New(rand.NewPCG(seed, 2)) // a separate stream, so that a new optimization does not change the statements
@@ -126,9 +128,9 @@ func (f *fixture) run(t *testing.T, seed uint64) {
 	}
 	for i := 0; i < count && failed < *maxFailed; i++ {
 		if i%100 == 99 { // make the columnar replicas and the statistics stale
-			f.execEverywhere(t, g.smallUpdate())
+			f.execEverywhere(t, g.SmallUpdate())
 		}
-		if report := f.compare(t, g.statement(i, *onlyShape), subsets); report != "" {
+		if report := f.compare(t, g.Statement(i, *onlyShape), subsets); report != "" {
 			t.Errorf("statement %d: %s", i, report)
 			failed++
 		}
@@ -136,7 +138,7 @@ func (f *fixture) run(t *testing.T, seed uint64) {
 }
 
 // compare runs a statement under several settings and describes the first difference. It returns "" if there is none.
-func (f *fixture) compare(t *testing.T, s statement, subsets *rand.Rand) string {
+func (f *fixture) compare(t *testing.T, s sqlgen.Statement, subsets *rand.Rand) string {
 	subset, other := loweredThresholds, f.local
 	for _, id := range optimization.All() {
 		if subsets.IntN(5) == 0 {
@@ -150,7 +152,7 @@ func (f *fixture) compare(t *testing.T, s statement, subsets *rand.Rand) string 
 	f.compared++
 	want := f.execute(t, f.local, allDisabled, s)
 	if want.err != nil {
-		return fmt.Sprintf("shape %s fails without optimizations: %v\n%s", s.shape, want.err, s)
+		return fmt.Sprintf("shape %s fails without optimizations: %v\n%s", s.Shape, want.err, s)
 	}
 	if len(want.rows) > 0 {
 		f.nonEmpty++
@@ -161,26 +163,26 @@ func (f *fixture) compare(t *testing.T, s statement, subsets *rand.Rand) string 
 	}{{f.local, loweredThresholds}, {f.local, optimization.Set{}}, {other, subset}} {
 		if diff := f.execute(t, c.on, c.disabled, s).diff(want); diff != "" {
 			return fmt.Sprintf("shape %s, corrected by disabling [%s]: %s\nSET scree_disabled_optimizations = '%s'; -- remote: %t\n%s",
-				s.shape, f.suspects(t, c.on, c.disabled, s, want), diff, c.disabled, c.on == f.remote, s)
+				s.Shape, f.suspects(t, c.on, c.disabled, s, want), diff, c.disabled, c.on == f.remote, s)
 		}
 	}
 	if f.oracle != nil {
-		s.query.sql = cmp.Or(s.query.forOracle, s.query.sql)
+		s.Query = cmp.Or(s.OracleQuery, s.Query)
 		if diff := want.diff(f.oracle.run(t, s)); diff != "" {
-			return fmt.Sprintf("shape %s differs from the MySQL oracle: %s\n%s", s.shape, diff, s)
+			return fmt.Sprintf("shape %s differs from the MySQL oracle: %s\n%s", s.Shape, diff, s)
 		}
 	}
 	return ""
 }
 
-func (f *fixture) execute(t *testing.T, on *session, disabled optimization.Set, s statement) result {
+func (f *fixture) execute(t *testing.T, on *session, disabled optimization.Set, s sqlgen.Statement) result {
 	f.executions++
 	on.mustExec(t, "SET scree_disabled_optimizations = '"+disabled.String()+"'")
 	return on.run(t, s)
 }
 
 // suspects lists each optimization without which the statement returns the expected result.
-func (f *fixture) suspects(t *testing.T, on *session, disabled optimization.Set, s statement, want result) string {
+func (f *fixture) suspects(t *testing.T, on *session, disabled optimization.Set, s sqlgen.Statement, want result) string {
 	var names []string
 	for _, id := range optimization.All() {
 		if !disabled.Has(id) && f.execute(t, on, disabled.With(id), s).diff(want) == "" {

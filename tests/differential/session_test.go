@@ -9,21 +9,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/sqlgen"
 )
-
-// statement is a query, optionally preceded by a change that is rolled back afterwards.
-type statement struct {
-	shape  string
-	change string
-	query  relation
-}
-
-func (s statement) String() string {
-	if s.change == "" {
-		return s.query.sql + ";"
-	}
-	return "BEGIN; " + s.change + "; " + s.query.sql + "; ROLLBACK;"
-}
 
 type session struct{ conn *sql.Conn }
 
@@ -49,21 +37,23 @@ type result struct {
 	err  error
 }
 
-func (s *session) run(t *testing.T, st statement) result {
-	if st.change != "" {
+func (s *session) run(t *testing.T, st sqlgen.Statement) result {
+	if st.Change != "" {
 		s.mustExec(t, "BEGIN")
 		defer s.mustExec(t, "ROLLBACK")
-		if _, err := s.conn.ExecContext(t.Context(), st.change); err != nil {
+		if _, err := s.conn.ExecContext(t.Context(), st.Change); err != nil {
 			return result{err: err}
 		}
 	}
-	rows, err := s.conn.QueryContext(t.Context(), st.query.sql)
+	rows, err := s.conn.QueryContext(t.Context(), st.Query)
 	if err != nil {
 		return result{err: err}
 	}
 	defer rows.Close()
+	names, err := rows.Columns()
+	require.NoError(t, err)
 	var out []string
-	fields, into := make([]sql.NullString, len(st.query.cols)), make([]any, len(st.query.cols))
+	fields, into := make([]sql.NullString, len(names)), make([]any, len(names))
 	for i := range fields {
 		into[i] = &fields[i]
 	}
@@ -71,31 +61,14 @@ func (s *session) run(t *testing.T, st statement) result {
 		require.NoError(t, rows.Scan(into...), st)
 		line := make([]string, len(fields))
 		for i, field := range fields {
-			line[i] = normalize(field, st.query.cols[i])
+			line[i] = st.Normalize(i, field)
 		}
 		out = append(out, strings.Join(line, "|"))
 	}
-	if !st.query.ordered {
+	if !st.Ordered {
 		slices.Sort(out)
 	}
 	return result{out, rows.Err()}
-}
-
-// normalize removes what SQL leaves unspecified: which of several equal strings represents a group, and the last digits of a
-// DOUBLE.
-func normalize(field sql.NullString, of value) string {
-	switch {
-	case !field.Valid:
-		return "NULL"
-	case of.representative:
-		return strings.ReplaceAll(strings.ToLower(strings.TrimRight(field.String, " ")), "ä", "a")
-	case of.kind == double:
-		if f, err := strconv.ParseFloat(field.String, 64); err == nil {
-			const offTies = 1 + 1e-11                           // a result such as 3458.296875 must not round by its last bit
-			return strconv.FormatFloat(f*offTies+0, 'g', 9, 64) // adding zero turns -0 into 0
-		}
-	}
-	return field.String
 }
 
 // diff describes the first difference. It returns "" if there is none.

@@ -11,6 +11,8 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/sqlgen/randomschema"
 )
 
 // Larger numbers need a disposable server: MySQL 9.7.4 crashes on procedure 182 of the default seed.
@@ -26,7 +28,7 @@ func TestPrograms(t *testing.T) {
 	servers := []*server{openOurs(t), open(t, "judge", *judgeDSN)}
 	for _, s := range servers {
 		setup(ctx, t, s, []string{"CREATE TABLE t (id INT PRIMARY KEY, a INT, b VARCHAR(10))"})
-		require.NoError(t, s.exec(ctx, queryMode))
+		require.NoError(t, s.exec(ctx, randomschema.Mode))
 	}
 	g := &programGenerator{r: rand.New(rand.NewPCG(*seed, 3))}
 	for n := range *programs {

@@ -12,6 +12,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/sqlgen"
+	"github.com/scree-db/scree/tests/sqlgen/randomschema"
 )
 
 // The sample of queries whose oracle results are recorded.
@@ -90,7 +93,7 @@ func compareRecorded(ctx context.Context, t *testing.T, rewrite func(statements 
 		require.NoError(t, json.Unmarshal(lines.Bytes(), &want))
 		if want.Query == "" {
 			setup(ctx, t, ours, rewrite(want.Tables))
-			require.NoError(t, ours.exec(ctx, queryMode))
+			require.NoError(t, ours.exec(ctx, randomschema.Mode))
 			continue
 		}
 		for _, where := range []string{"ON", "OFF"} {
@@ -111,12 +114,13 @@ func recordQueries(ctx context.Context, t *testing.T) {
 	out := json.NewEncoder(file)
 	out.SetEscapeHTML(false)
 	for n := range recordedSchemas {
-		g := newQueryGenerator(recordedSeed, n)
-		require.NoError(t, out.Encode(recordedQuery{Tables: g.schema.statements()}))
-		setup(ctx, t, judge, g.schema.statements())
-		require.NoError(t, judge.exec(ctx, queryMode, judgeLimit))
+		g := randomschema.New(recordedSeed, n)
+		require.NoError(t, out.Encode(recordedQuery{Tables: sqlgen.Load(g.Tables())}))
+		setup(ctx, t, judge, sqlgen.Load(g.Tables()))
+		require.NoError(t, judge.exec(ctx, randomschema.Mode, judgeLimit))
 		for asked := 0; asked < recordedQueries; {
-			query, ordered := g.statement()
+			s := g.Statement()
+			query, ordered := s.Query, s.Ordered
 			if res := resultOf(ctx, t, judge, query, ordered); res.code != judgeTimeout {
 				require.NoError(t, out.Encode(recordResult(query, ordered, res)))
 				asked++

@@ -6,28 +6,21 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/sqlgen"
+	"github.com/scree-db/scree/tests/sqlgen/randomschema"
 )
 
 var queries = flag.Int("queries", 3000, "how many whole queries TestQueries draws")
 
-// Each schema is asked schemaQueries queries. Its tables have few rows, as queries join three of them, and subqueries run for
-// each row.
-const (
-	schemaTables  = 4
-	schemaRows    = 40
-	schemaQueries = 100
-)
-
-// queryMode is the sql_mode of both servers: how a difference of unsigned numbers is computed depends on the order of evaluation
-// otherwise.
-const queryMode = "SET sql_mode = 'STRICT_TRANS_TABLES'"
+// schemaQueries is the number of queries for each schema.
+const schemaQueries = 100
 
 // TestQueries compares whole queries with the judge: joins, subqueries, groups, windows and set operations, nested at random over
 // random tables. Each runs twice, with its joins on the stores where they can be, and in the gateway.
@@ -39,11 +32,12 @@ func TestQueries(t *testing.T) {
 	ours, judge := openOurs(t), open(t, "judge", *judgeDSN)
 	failed := 0
 	for first := 0; first < *queries; first += schemaQueries {
-		g := newQueryGenerator(*seed, first/schemaQueries)
-		g.setup(ctx, t, ours, judge)
+		g := randomschema.New(*seed, first/schemaQueries)
+		loadTables(ctx, t, g.Tables(), ours, judge)
 		before := failed
 		for range min(schemaQueries, *queries-first) {
-			query, ordered := g.statement()
+			s := g.Statement()
+			query, ordered := s.Query, s.Ordered
 			want := resultOf(ctx, t, judge, query, ordered)
 			if want.code == judgeTimeout {
 				continue
@@ -52,16 +46,12 @@ func TestQueries(t *testing.T) {
 			require.Less(t, failed, unexplainedMax)
 		}
 		if failed > before {
-			t.Logf("the tables of the queries above:\n%s", strings.Join(g.schema.creations(), "\n"))
+			for _, table := range g.Tables() {
+				t.Log(table.Create())
+			}
 		}
 	}
 	t.Logf("%d queries, %d differences", *queries, failed)
-}
-
-// newQueryGenerator makes the n-th schema of a seed, and what asks it.
-func newQueryGenerator(seed uint64, n int) *queryGenerator {
-	r := rand.New(rand.NewPCG(seed, uint64(n)+2))
-	return &queryGenerator{r: r, schema: newSchema(r, schemaTables, schemaRows)}
 }
 
 // judgeTimeout is the judge's error for queries that take it longer than judgeLimit: it joins by nested loops.
@@ -73,11 +63,11 @@ const (
 	plainOptimizer = "optimizer_switch = 'semijoin=off,derived_merge=off'"
 )
 
-// setup makes the tables on both servers.
-func (g *queryGenerator) setup(ctx context.Context, t *testing.T, ours, judge *server) {
+// loadTables creates the tables on both servers.
+func loadTables(ctx context.Context, t *testing.T, tables []sqlgen.Table, ours, judge *server) {
 	for _, s := range []*server{ours, judge} {
-		setup(ctx, t, s, g.schema.statements())
-		require.NoError(t, s.exec(ctx, queryMode, g.schema.analyze()))
+		setup(ctx, t, s, sqlgen.Load(tables))
+		require.NoError(t, s.exec(ctx, randomschema.Mode, sqlgen.Analyze(tables)))
 	}
 	require.NoError(t, judge.exec(ctx, judgeLimit))
 }

@@ -1,4 +1,4 @@
-package differential
+package sqlgen
 
 import (
 	"fmt"
@@ -18,7 +18,7 @@ func vectorTable() []string {
 }
 
 // nearestPoints orders by the distance to a point.
-func (g *generator) nearestPoints() relation {
+func (g *Generator) nearestPoints() relation {
 	x, y, limit := g.IntN(7), g.IntN(11), 1+g.IntN(6)
 	from := source{sql: "points" + pick(g, "", " WHERE id % 3 = 1", " WHERE y > 8", " WHERE x IN (SELECT i FROM t3)"), rows: limit}
 	by := func(distance string) relation {

@@ -1,4 +1,4 @@
-package differential
+package sqlgen
 
 import (
 	"fmt"
@@ -7,7 +7,7 @@ import (
 )
 
 // compositeKey picks a table and the columns of one of its indexes that have several.
-func (g *generator) compositeKey() (table, scope) {
+func (g *Generator) compositeKey() (table, scope) {
 	def, names := tables[0], pick(g, "sg u", "w sa b", "p4 dt i", "u ts", "b r", "r i", "ch d3")
 	if g.oneIn(6) {
 		def, names = tables[1], "p4 d2"
@@ -21,23 +21,23 @@ func (g *generator) compositeKey() (table, scope) {
 }
 
 // keyLiteral returns a constant to compare v with. It is seldom NULL.
-func (g *generator) keyLiteral(v value) string {
+func (g *Generator) keyLiteral(v value) string {
 	if g.oneIn(15) {
 		return "NULL"
 	}
 	return g.literal(v.kind)
 }
 
-func (g *generator) inList(v value) string {
+func (g *Generator) inList(v value) string {
 	return fmt.Sprintf("%s IN (%s, %s, %s)", v.sql, g.keyLiteral(v), g.keyLiteral(v), g.keyLiteral(v))
 }
 
-func (g *generator) bound(v value) string {
+func (g *Generator) bound(v value) string {
 	return v.sql + pick(g, " < ", " <= ", " > ", " >= ") + g.keyLiteral(v)
 }
 
 // keyDisjunction filters by an OR of ranges or tuples of a key, or shows its three-valued result.
-func (g *generator) keyDisjunction() relation {
+func (g *Generator) keyDisjunction() relation {
 	t, key := g.compositeKey()
 	a, b := key[0], key[1]
 	equal := func(v value) string { return v.sql + " = " + g.keyLiteral(v) }
@@ -71,7 +71,7 @@ func (g *generator) keyDisjunction() relation {
 }
 
 // groupsByKeyPrefix computes the extremes or distinct values of a key's columns.
-func (g *generator) groupsByKeyPrefix() relation {
+func (g *Generator) groupsByKeyPrefix() relation {
 	t, key := g.compositeKey()
 	where := pick(g, "", "", " WHERE "+g.inList(key[0]), " WHERE "+g.bound(key[0]), " WHERE "+g.inList(key[0])+" AND "+g.bound(key[1]))
 	n := 1 + g.IntN(len(key)-1)
@@ -87,7 +87,7 @@ func (g *generator) groupsByKeyPrefix() relation {
 }
 
 // firstRowsByKeyPart orders by columns of a key in mixed directions, or by those after an IN list.
-func (g *generator) firstRowsByKeyPart() relation {
+func (g *Generator) firstRowsByKeyPart() relation {
 	t, key := g.compositeKey()
 	id, where, by := t.col("id"), pick(g, "", "", " WHERE "+g.predicate(key, 0)), key
 	direction := func() string { return pick(g, "", " DESC") }
@@ -109,7 +109,7 @@ func (g *generator) firstRowsByKeyPart() relation {
 }
 
 // laterKeyColumns filters by columns of a key without fixing those before them.
-func (g *generator) laterKeyColumns() relation {
+func (g *Generator) laterKeyColumns() relation {
 	t, key := g.compositeKey()
 	restricted := func(v value) string {
 		return pick(g, v.sql+" = "+g.keyLiteral(v), v.sql+" = "+g.keyLiteral(v), v.sql+" IS NULL", g.inList(v), g.bound(v))
@@ -122,7 +122,7 @@ func (g *generator) laterKeyColumns() relation {
 }
 
 // firstRowsOfEachKey selects a row in key order among those whose leading key columns equal columns of an outer row.
-func (g *generator) firstRowsOfEachKey() relation {
+func (g *Generator) firstRowsOfEachKey() relation {
 	t, key := g.compositeKey()
 	outer := g.table(pick(g, tables[1:3]...))
 	n := 1 + g.IntN(len(key)-1)
@@ -148,7 +148,7 @@ func (g *generator) firstRowsOfEachKey() relation {
 }
 
 // pageByIndex skips rows in the order of the primary key or of an index that lacks a selected column, also within another limit.
-func (g *generator) pageByIndex() relation {
+func (g *Generator) pageByIndex() relation {
 	t, key := g.compositeKey()
 	id, direction := t.col("id"), pick(g, "", " DESC")
 	if g.oneIn(3) {
@@ -170,7 +170,7 @@ func (g *generator) pageByIndex() relation {
 }
 
 // nextRow finds the first row beyond a value of each outer row.
-func (g *generator) nextRow() relation {
+func (g *Generator) nextRow() relation {
 	t, key := g.compositeKey()
 	outer, id := g.table(tables[1]), t.col("id")
 	v := pick(g, id, key[0])
@@ -190,7 +190,7 @@ func (g *generator) nextRow() relation {
 }
 
 // pointJoin joins one row with another by its primary key.
-func (g *generator) pointJoin() relation {
+func (g *Generator) pointJoin() relation {
 	l, r := g.table(tables[1]), g.table(tables[0])
 	on := r.col("id").sql + " = " + pick(g, l.cols.ofKind(exact)...).sql
 	on += pick(g, "", " AND "+g.predicate(r.cols, 0), " AND "+g.equality(l.cols, r.cols, "=", "<=>"))
@@ -200,7 +200,7 @@ func (g *generator) pointJoin() relation {
 }
 
 // firstGroups takes the first groups by columns of a key, of one table or of a join.
-func (g *generator) firstGroups() relation {
+func (g *Generator) firstGroups() relation {
 	t, key := g.compositeKey()
 	s, keys, direction := t.source, key[:1+g.IntN(len(key))], pick(g, "", " DESC")
 	if g.oneIn(4) {

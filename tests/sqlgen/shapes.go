@@ -1,4 +1,4 @@
-package differential
+package sqlgen
 
 import (
 	"fmt"
@@ -9,67 +9,67 @@ import (
 
 // shapes are query templates over random columns. Each produces the pattern that certain optimizations match, because free-form
 // queries rarely meet their preconditions.
-var shapes = map[string]func(*generator) relation{
-	"null-safe exists":           (*generator).nullSafeExists,
-	"filtered window":            (*generator).filteredWindow,
-	"complete groups":            (*generator).completeGroups,
-	"nested distinct":            (*generator).nestedDistinct,
-	"dependent keys":             (*generator).dependentKeys,
-	"star aggregation":           (*generator).starAggregation,
-	"guarded aggregate":          (*generator).guardedAggregate,
-	"join with union":            (*generator).joinWithUnion,
-	"outer join with groups":     (*generator).outerJoinWithGroups,
-	"transitive predicate":       (*generator).transitivePredicate,
-	"semi join above join":       (*generator).semiJoinAboveJoin,
-	"anti join":                  (*generator).antiJoin,
-	"correlated scalar":          (*generator).correlatedScalar,
-	"shared cte":                 (*generator).sharedCTE,
-	"special aggregates":         (*generator).specialAggregates,
-	"groups in key order":        (*generator).groupsInKeyOrder,
-	"min and max":                (*generator).minAndMax,
-	"recursive cte":              (*generator).recursiveCTE,
-	"null-safe exists on groups": (*generator).nullSafeExistsOnGroups,
-	"rollup":                     (*generator).rollup,
-	"index access":               (*generator).indexAccess,
-	"first rows":                 (*generator).firstRows,
-	"key disjunction":            (*generator).keyDisjunction,
-	"key prefix groups":          (*generator).groupsByKeyPrefix,
-	"first groups":               (*generator).firstGroups,
-	"later key columns":          (*generator).laterKeyColumns,
-	"first rows of each key":     (*generator).firstRowsOfEachKey,
-	"next row":                   (*generator).nextRow,
-	"point join":                 (*generator).pointJoin,
-	"page by index":              (*generator).pageByIndex,
-	"key part order":             (*generator).firstRowsByKeyPart,
-	"function calls":             (*generator).functionCalls,
-	"schema names":               (*generator).schemaNames,
-	"view rollup":                (*generator).viewRollup,
-	"nearest points":             (*generator).nearestPoints,
-	"json table":                 (*generator).jsonTable,
-	"aggregation above union":    (*generator).aggregationAboveUnion,
+var shapes = map[string]func(*Generator) relation{
+	"null-safe exists":           (*Generator).nullSafeExists,
+	"filtered window":            (*Generator).filteredWindow,
+	"complete groups":            (*Generator).completeGroups,
+	"nested distinct":            (*Generator).nestedDistinct,
+	"dependent keys":             (*Generator).dependentKeys,
+	"star aggregation":           (*Generator).starAggregation,
+	"guarded aggregate":          (*Generator).guardedAggregate,
+	"join with union":            (*Generator).joinWithUnion,
+	"outer join with groups":     (*Generator).outerJoinWithGroups,
+	"transitive predicate":       (*Generator).transitivePredicate,
+	"semi join above join":       (*Generator).semiJoinAboveJoin,
+	"anti join":                  (*Generator).antiJoin,
+	"correlated scalar":          (*Generator).correlatedScalar,
+	"shared cte":                 (*Generator).sharedCTE,
+	"special aggregates":         (*Generator).specialAggregates,
+	"groups in key order":        (*Generator).groupsInKeyOrder,
+	"min and max":                (*Generator).minAndMax,
+	"recursive cte":              (*Generator).recursiveCTE,
+	"null-safe exists on groups": (*Generator).nullSafeExistsOnGroups,
+	"rollup":                     (*Generator).rollup,
+	"index access":               (*Generator).indexAccess,
+	"first rows":                 (*Generator).firstRows,
+	"key disjunction":            (*Generator).keyDisjunction,
+	"key prefix groups":          (*Generator).groupsByKeyPrefix,
+	"first groups":               (*Generator).firstGroups,
+	"later key columns":          (*Generator).laterKeyColumns,
+	"first rows of each key":     (*Generator).firstRowsOfEachKey,
+	"next row":                   (*Generator).nextRow,
+	"point join":                 (*Generator).pointJoin,
+	"page by index":              (*Generator).pageByIndex,
+	"key part order":             (*Generator).firstRowsByKeyPart,
+	"function calls":             (*Generator).functionCalls,
+	"schema names":               (*Generator).schemaNames,
+	"view rollup":                (*Generator).viewRollup,
+	"nearest points":             (*Generator).nearestPoints,
+	"json table":                 (*Generator).jsonTable,
+	"aggregation above union":    (*Generator).aggregationAboveUnion,
 }
 
-// statement generates the i-th statement. Shapes alternate with free-form queries and DML. If only is not empty, it selects the
+// Statement generates the i-th statement. Shapes alternate with free-form queries and DML. If only is not empty, it selects the
 // shapes by name.
-func (g *generator) statement(i int, only string) statement {
+func (g *Generator) Statement(i int, only string) Statement {
 	g.aliases = 0
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(shapes)), func(name string) bool { return !strings.Contains(name, only) })
 	switch {
 	case only == "dml" || only == "" && i%12 == 0:
 		return g.dml()
 	case len(names) == 0 || only == "" && i%3 == 0:
-		return statement{shape: "free-form", query: g.query(1 + g.IntN(2))}
+		return newStatement("free-form", "", g.query(1+g.IntN(2)))
 	}
 	name := names[(i-i/3)%len(names)]
-	s := statement{shape: name, query: shapes[name](g)}
+	s := newStatement(name, "", shapes[name](g))
 	if g.oneIn(12) { // the query has to see the transaction's own writes
-		s.change = g.smallUpdate()
+		s.Change = g.SmallUpdate()
 	}
 	return s
 }
 
 // dml changes a table, using a predicate or value that depends on another table, and then reads the table back.
-func (g *generator) dml() statement {
+func (g *Generator) dml() Statement {
 	def := pick(g, tables[1:3]...)
 	t, other, all := g.table(def), g.table(pick(g, tables[0], tables[3])), g.table(def)
 	c := pick(g, columns...)
@@ -82,11 +82,11 @@ func (g *generator) dml() statement {
 		fmt.Sprintf("DELETE %s FROM %s, %s%s", t.alias, t.sql, other.sql, where),
 		fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s", t.sql, t.col(c.name).sql, first, pick(g, exists, g.predicate(t.cols, 1))),
 		fmt.Sprintf("INSERT INTO %s (id, %s) SELECT %s.id + 1000, %s FROM %s WHERE %s", t.name, c.name, t.alias, first, t.sql, exists))
-	return statement{shape: "dml", change: change, query: project(all.cols, all.source, "")}
+	return newStatement("dml", change, project(all.cols, all.source, ""))
 }
 
 // comparablePair picks two columns that can be compared, usually with different collations, scales or signedness.
-func (g *generator) comparablePair(l, r table) (a, b value) {
+func (g *Generator) comparablePair(l, r table) (a, b value) {
 	if g.oneIn(2) {
 		pair := pick(g, [2]string{"sb", "sg"}, [2]string{"sb", "sa"}, [2]string{"ch", "sg"}, [2]string{"d2", "d3"}, [2]string{"u", "i"})
 		return l.col(pair[0]), r.col(pair[1])
@@ -96,7 +96,7 @@ func (g *generator) comparablePair(l, r table) (a, b value) {
 	return a, b
 }
 
-func (g *generator) nullSafeExists() relation {
+func (g *Generator) nullSafeExists() relation {
 	outer, inner := g.table(pick(g, tables[1:3]...)), g.table(tables[0])
 	a, b := g.comparablePair(outer, inner)
 	s := outer.source
@@ -109,7 +109,7 @@ func (g *generator) nullSafeExists() relation {
 }
 
 // nullSafeExistsOnGroups has the form of INTERSECT and EXCEPT, but compares numbers that differ in scale, signedness or width.
-func (g *generator) nullSafeExistsOnGroups() relation {
+func (g *Generator) nullSafeExistsOnGroups() relation {
 	outer, inner := g.table(tables[1]), g.table(tables[0])
 	pair := pick(g, [2]string{"d2", "d3"}, [2]string{"d3", "d2"}, [2]string{"u", "i"}, [2]string{"i", "b"})
 	s := g.derived(distinct([]value{outer.col(pair[0])}, outer.source, ""))
@@ -117,7 +117,7 @@ func (g *generator) nullSafeExistsOnGroups() relation {
 		pick(g, "EXISTS", "NOT EXISTS"), inner.sql, s.cols[0].sql, inner.col(pair[1]).sql))
 }
 
-func (g *generator) filteredWindow() relation {
+func (g *Generator) filteredWindow() relation {
 	t := g.table(pick(g, tables[:2]...))
 	key := pick(g, t.cols.ofKind(text)...)
 	f := exactValue("%s OVER (PARTITION BY %s%s)",
@@ -129,7 +129,7 @@ func (g *generator) filteredWindow() relation {
 
 // completeGroups counts the groups that lost rows because a HAVING filter was applied below the aggregation. The correct count is
 // zero, whichever groups pass the filter.
-func (g *generator) completeGroups() relation {
+func (g *Generator) completeGroups() relation {
 	a, b := g.table(tables[0]), g.table(tables[0])
 	name := pick(g, "sb", "sg", "sa")
 	count := []value{exactValue("COUNT(*)")}
@@ -139,7 +139,7 @@ func (g *generator) completeGroups() relation {
 	return project(count, join(l, "JOIN", r, l.cols[0].sql+" = "+r.cols[0].sql), " WHERE "+l.cols[1].sql+" <> "+r.cols[1].sql)
 }
 
-func (g *generator) nestedDistinct() relation {
+func (g *Generator) nestedDistinct() relation {
 	t := g.table(pick(g, tables[:2]...))
 	s := g.derived(distinct([]value{t.col("p3"), t.col("i"), pick(g, t.cols...)}, t.source, ""))
 	count := exactValue("COUNT(DISTINCT %s)", s.cols[2].sql)
@@ -149,7 +149,7 @@ func (g *generator) nestedDistinct() relation {
 	return groupBy(s.cols[:2], []value{count}, s, "")
 }
 
-func (g *generator) dependentKeys() relation {
+func (g *Generator) dependentKeys() relation {
 	a, b := g.table(tables[2]), g.table(tables[3])
 	on := a.col("p4").sql + " = " + b.col("id").sql + pick(g, "", " AND "+b.col("p3").sql+" = "+a.col("id").sql)
 	keys := []value{a.col("p4"), b.col("p3"), pick(g, b.cols...), pick(g, a.col("id"), b.col("id"), a.col("i"))}
@@ -158,7 +158,7 @@ func (g *generator) dependentKeys() relation {
 }
 
 // star joins the large table with a dimension table by its primary key.
-func (g *generator) star() (s source, fact, dimension table) {
+func (g *Generator) star() (s source, fact, dimension table) {
 	which := 2 + g.IntN(2)
 	fact, dimension = g.table(tables[0]), g.table(tables[which])
 	s = join(fact.source, "JOIN", dimension.source, fact.col(fmt.Sprint("p", which+1)).sql+" = "+dimension.col("id").sql)
@@ -166,7 +166,7 @@ func (g *generator) star() (s source, fact, dimension table) {
 	return s, fact, dimension
 }
 
-func (g *generator) starAggregation() relation {
+func (g *Generator) starAggregation() relation {
 	s, fact, dimension := g.star()
 	number := pick(g, fact.cols.ofKind(exact)...)
 	sums := []value{
@@ -177,7 +177,7 @@ func (g *generator) starAggregation() relation {
 }
 
 // guardedAggregate sums an unsigned difference that is out of range except for the rows that a guard selects.
-func (g *generator) guardedAggregate() relation {
+func (g *Generator) guardedAggregate() relation {
 	s, fact, dimension := g.star()
 	id, ref := dimension.col("id").sql, fact.col("p"+dimension.name[1:]).sql
 	difference := fmt.Sprintf("(CAST(%s AS UNSIGNED) - 2)", ref)
@@ -194,13 +194,13 @@ func (g *generator) guardedAggregate() relation {
 }
 
 // derivedAs filters a table in a derived table that keeps its alias and column names.
-func (g *generator) derivedAs(t table, where string) source {
+func (g *Generator) derivedAs(t table, where string) source {
 	s := t.source
 	s.sql = "(SELECT * FROM " + t.sql + " WHERE " + where + ") " + t.alias
 	return s
 }
 
-func (g *generator) unionOfLargeTables() source {
+func (g *Generator) unionOfLargeTables() source {
 	l, r := g.table(tables[0]), g.table(pick(g, tables[:2]...))
 	a, b := g.comparablePair(l, r)
 	both, _ := commonType(a, b)
@@ -208,7 +208,7 @@ func (g *generator) unionOfLargeTables() source {
 	return g.derived(relation{sql: sql, cols: []value{both, {}}, rows: l.rows + r.rows})
 }
 
-func (g *generator) joinWithUnion() relation {
+func (g *Generator) joinWithUnion() relation {
 	u, small := g.unionOfLargeTables(), g.table(tables[3])
 	keys := small.cols
 	if u.cols[0].kind == text { // the comparison uses the collation of the union, not that of each branch
@@ -218,12 +218,12 @@ func (g *generator) joinWithUnion() relation {
 	return groupBy([]value{small.col("id")}, []value{exactValue("COUNT(*)")}, s, "")
 }
 
-func (g *generator) aggregationAboveUnion() relation {
+func (g *Generator) aggregationAboveUnion() relation {
 	u := g.unionOfLargeTables()
 	return g.grouping(u, g.exprs(u.cols, 1), pick(g, "", " WHERE "+g.predicate(u.cols, 0)))
 }
 
-func (g *generator) outerJoinWithGroups() relation {
+func (g *Generator) outerJoinWithGroups() relation {
 	l, small, large := g.table(tables[1]), g.table(tables[2]), g.table(tables[0])
 	name := pick(g, "sg", "sa", "sb", "i", "d2")
 	key, _ := g.comparableWith(l.col(name), large.cols.ofKind(l.col(name).kind).filter(func(c value) bool {
@@ -237,7 +237,7 @@ func (g *generator) outerJoinWithGroups() relation {
 	return project([]value{l.col("id"), groups.cols[1]}, s, "")
 }
 
-func (g *generator) transitivePredicate() relation {
+func (g *Generator) transitivePredicate() relation {
 	l, r := g.table(tables[1]), g.table(tables[2])
 	c := pick(g, columns...)
 	if g.oneIn(2) {
@@ -253,7 +253,7 @@ func (g *generator) transitivePredicate() relation {
 	return project([]value{l.col("id"), r.col("id")}, s, " WHERE "+where)
 }
 
-func (g *generator) semiJoinAboveJoin() relation {
+func (g *Generator) semiJoinAboveJoin() relation {
 	s, fact, dimension := g.star()
 	inner := g.table(pick(g, tables[1:]...))
 	a, b := g.comparablePair(dimension, inner)
@@ -264,14 +264,14 @@ func (g *generator) semiJoinAboveJoin() relation {
 	return project([]value{fact.col("id")}, s, where)
 }
 
-func (g *generator) antiJoin() relation {
+func (g *Generator) antiJoin() relation {
 	l, r := g.table(tables[1]), g.table(pick(g, tables[2:]...))
 	a, b := g.comparablePair(l, r)
 	s := join(l.source, "LEFT JOIN", r.source, a.sql+pick(g, " = ", " <=> ")+b.sql)
 	return project([]value{l.col("id"), g.expr(r.cols)}, s, " WHERE "+pick(g, b, r.col("id"), pick(g, r.cols...)).sql+" IS NULL")
 }
 
-func (g *generator) correlatedScalar() relation {
+func (g *Generator) correlatedScalar() relation {
 	outer, inner := g.table(pick(g, tables[1:3]...)), g.table(pick(g, tables[:3]...))
 	a, b := g.comparablePair(outer, inner)
 	where := " WHERE " + a.sql + " = " + b.sql + pick(g, "", " AND "+g.equality(outer.cols, inner.cols, "<", "<>", "="))
@@ -282,7 +282,7 @@ func (g *generator) correlatedScalar() relation {
 	return project([]value{outer.col("id"), pick(g, first, aggregated)}, outer.source, "")
 }
 
-func (g *generator) sharedCTE() relation {
+func (g *Generator) sharedCTE() relation {
 	t := g.table(tables[0])
 	cte := groupBy([]value{pick(g, t.cols...), t.col("p4")}, []value{g.aggregate(t.cols), g.aggregate(t.cols)}, t.source, "")
 	l, r := g.reference("cte", cte), g.reference("cte", cte)
@@ -293,7 +293,7 @@ func (g *generator) sharedCTE() relation {
 }
 
 // recursiveCTE follows the references of t3 to itself, which have cycles, for a bounded number of iterations.
-func (g *generator) recursiveCTE() relation {
+func (g *Generator) recursiveCTE() relation {
 	seed, step := g.table(tables[2]), g.table(tables[2])
 	name := pick(g, columns...).name
 	cte := project([]value{seed.col("p3"), exactValue("0"), seed.col(name)}, seed.source, " WHERE "+g.predicate(seed.cols, 1))
@@ -307,7 +307,7 @@ func (g *generator) recursiveCTE() relation {
 	return q
 }
 
-func (g *generator) specialAggregates() relation {
+func (g *Generator) specialAggregates() relation {
 	t := g.table(tables[0])
 	number, v := pick(g, t.cols.ofKind(exact)...).sql, pick(g, t.cols...)
 	label := value{kind: text, collation: binPad}
@@ -326,14 +326,14 @@ func (g *generator) specialAggregates() relation {
 	return r
 }
 
-func (g *generator) minAndMax() relation {
+func (g *Generator) minAndMax() relation {
 	t := g.table(tables[0])
 	least, greatest := t.col(pick(g, "i", "sg", "ts")), t.col(pick(g, "id", "d2", "sa"))
 	list := []value{least.grouped().withSQL("MIN(%s)", least.sql), greatest.grouped().withSQL("MAX(%s)", greatest.sql)}
 	return groupBy(nil, list[g.IntN(2):], t.source, pick(g, "", "", " WHERE "+g.predicate(t.cols, 0)))
 }
 
-func (g *generator) groupsInKeyOrder() relation {
+func (g *Generator) groupsInKeyOrder() relation {
 	t := g.table(tables[0])
 	s := t.source
 	s.sql += " FORCE INDEX (p3)"
@@ -342,7 +342,7 @@ func (g *generator) groupsInKeyOrder() relation {
 	return r
 }
 
-func (g *generator) rollup() relation {
+func (g *Generator) rollup() relation {
 	t := g.table(pick(g, tables[:2]...))
 	keys := []value{t.col(pick(g, "i", "sg")), t.col(pick(g, "d2", "sa", "ts")), t.col(pick(g, "p4", "sb"))}
 	r := groupBy(keys[:1+g.IntN(3)], []value{exactValue("COUNT(*)"), exactValue("SUM(%s)", t.col("d3").sql)}, t.source, "")
@@ -351,7 +351,7 @@ func (g *generator) rollup() relation {
 	return project(s.cols, s, pick(g, "", " WHERE "+g.predicate(s.cols, 0)))
 }
 
-func (g *generator) indexAccess() relation {
+func (g *Generator) indexAccess() relation {
 	t := g.table(pick(g, tables[:2]...))
 	indexed := scope{t.col("id"), t.col("i"), t.col("sg"), t.col("sa"), t.col("sb"), t.col("d2"), t.col("ts"), t.col("u"), t.col("da"),
 		t.col("r")}
@@ -370,7 +370,7 @@ func (g *generator) indexAccess() relation {
 	return project(append(g.exprs(indexed, 2), pick(g, t.cols...)), t.source, pick(g, hints...)+" WHERE "+where)
 }
 
-func (g *generator) firstRows() relation {
+func (g *Generator) firstRows() relation {
 	t, other := g.table(pick(g, tables[0], tables[0], tables[1])), g.table(tables[2])
 	s, id := t.source, t.col("id")
 	list := []value{id, g.expr(t.cols)}
@@ -386,7 +386,7 @@ func (g *generator) firstRows() relation {
 	return r
 }
 
-func (g *generator) jsonTable() relation {
+func (g *Generator) jsonTable() relation {
 	t := g.table(tables[1])
 	s := t.source
 	items := " JSON_TABLE(" + t.alias + ".j, '$[*]' COLUMNS (n INT PATH '$')) items"
@@ -398,7 +398,7 @@ func (g *generator) jsonTable() relation {
 }
 
 // schemaNames reads information_schema with predicates on the names of tables.
-func (g *generator) schemaNames() relation {
+func (g *Generator) schemaNames() relation {
 	name := func() string { return "'" + pick(g, strings.ToLower, strings.ToUpper)(pick(g, tables...).name) + "'" }
 	cond := func() string {
 		return pick(g,

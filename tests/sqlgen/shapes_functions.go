@@ -1,4 +1,4 @@
-package differential
+package sqlgen
 
 // storedFunctions can be inlined, and raise no error for the values of the tables.
 var storedFunctions = []string{
@@ -11,7 +11,7 @@ var storedFunctions = []string{
 }
 
 // functionCalls calls stored functions in each clause, and behind guards in a CASE, another predicate and a join.
-func (g *generator) functionCalls() relation {
+func (g *Generator) functionCalls() relation {
 	t, other := g.table(tables[0]), g.table(tables[3])
 	number := func() string { return t.col(pick(g, "i", "u", "b", "d2", "d3", "r")).sql }
 	i := t.col("i").sql

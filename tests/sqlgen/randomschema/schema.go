@@ -1,21 +1,23 @@
-package judge
+package randomschema
 
 import (
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/scree-db/scree/tests/sqlgen"
 )
 
 // schema is a set of tables with random columns, keys and rows.
 type schema struct{ tables []schemaTable }
 
 type schemaTable struct {
-	name    string
-	columns []schemaColumn
-	keys    []string
-	rows    []string // VALUES lists
+	name       string
+	columns    []schemaColumn
+	primaryKey string
+	keys       []string
+	rows       [][]string
 }
 
 // schemaColumn is a column with its class: integer, decimal, string or time.
@@ -114,7 +116,7 @@ func newTable(r *rand.Rand, name string, rows int) schemaTable {
 			}
 			values = append(values, v)
 		}
-		t.rows = append(t.rows, "("+strings.Join(values, ", ")+")")
+		t.rows = append(t.rows, values)
 	}
 	return t
 }
@@ -134,10 +136,10 @@ func (t *schemaTable) addKeys(r *rand.Rand) (required string) {
 	r.Shuffle(len(parts), func(i, j int) { parts[i], parts[j] = parts[j], parts[i] })
 	switch r.IntN(4) {
 	case 0:
-		t.keys = []string{"PRIMARY KEY (id)"}
+		t.primaryKey = "id"
 	case 1:
 		required, _, _ = strings.Cut(parts[0], "(")
-		t.keys = []string{"PRIMARY KEY (" + parts[0] + ", id)"}
+		t.primaryKey = parts[0] + ", id"
 	case 2:
 		t.keys = []string{"UNIQUE KEY (id)"}
 	}
@@ -149,35 +151,16 @@ func (t *schemaTable) addKeys(r *rand.Rand) (required string) {
 	return required
 }
 
-// creations returns the CREATE TABLE statements.
-func (s schema) creations() (out []string) {
-	for _, t := range s.tables {
-		lines := []string{"id INT NOT NULL"}
+// Tables returns the tables that the queries read.
+func (g *Generator) Tables() (list []sqlgen.Table) {
+	for _, t := range g.schema.tables {
+		columns := []sqlgen.Column{{Name: "id", Type: "INT NOT NULL"}}
 		for _, c := range t.columns {
-			lines = append(lines, c.name+" "+c.ddl)
+			columns = append(columns, sqlgen.Column{Name: c.name, Type: c.ddl})
 		}
-		lines = slices.Concat(lines, t.keys)
-		out = append(out, fmt.Sprintf("CREATE TABLE %s (%s)", t.name, strings.Join(lines, ", ")))
+		list = append(list, sqlgen.Table{Name: t.name, Columns: columns, PrimaryKey: t.primaryKey, Indexes: t.keys, Rows: t.rows})
 	}
-	return out
-}
-
-// statements returns the statements that create and fill the tables.
-func (s schema) statements() []string {
-	out := s.creations()
-	for _, t := range s.tables {
-		out = append(out, "INSERT INTO "+t.name+" VALUES "+strings.Join(t.rows, ", "))
-	}
-	return out
-}
-
-// analyze returns the statement that collects statistics for all tables.
-func (s schema) analyze() string {
-	names := make([]string, len(s.tables))
-	for i, t := range s.tables {
-		names[i] = t.name
-	}
-	return "ANALYZE TABLE " + strings.Join(names, ", ")
+	return list
 }
 
 // relation returns the table's columns, qualified by alias if that is not empty.

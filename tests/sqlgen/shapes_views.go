@@ -1,7 +1,7 @@
-package differential
+package sqlgen
 
-// materializedViews are created in Scree only. Any generated query may read them.
-var materializedViews = []string{
+// MaterializedViews are created in Scree only. Any generated query may read them.
+var MaterializedViews = []string{
 	"CREATE MATERIALIZED VIEW by_keys AS SELECT i, sg, sb, ts, d2, COUNT(*) n, " +
 		"SUM(u) su, AVG(d3) ad, SUM(r) sr, MIN(b) mb, MAX(sa) ms, MAX(dt) md FROM t1 GROUP BY i, sg, sb, ts, d2",
 	"CREATE MATERIALIZED VIEW by_dimension AS SELECT d.sa, d.da, f.p4, " +
@@ -10,7 +10,7 @@ var materializedViews = []string{
 }
 
 // viewRollup groups and filters by functions of the keys of a materialized view.
-func (g *generator) viewRollup() relation {
+func (g *Generator) viewRollup() relation {
 	t := g.table(tables[0])
 	s, keys := t.source, scope{t.col("i"), t.col("sg"), t.col("sb"), t.col("ts"), t.col("d2")}
 	if g.oneIn(2) {

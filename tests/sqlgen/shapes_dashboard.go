@@ -1,4 +1,4 @@
-package differential
+package sqlgen
 
 import (
 	"fmt"
@@ -8,9 +8,9 @@ import (
 
 // These shapes are the queries of dashboards: groupings by a truncated time, and distinct counts in them.
 func init() {
-	maps.Copy(shapes, map[string]func(*generator) relation{
-		"dashboard time series":     (*generator).timeSeries,
-		"dashboard distinct counts": (*generator).distinctCounts,
+	maps.Copy(shapes, map[string]func(*Generator) relation{
+		"dashboard time series":     (*Generator).timeSeries,
+		"dashboard distinct counts": (*Generator).distinctCounts,
 	})
 }
 
@@ -28,7 +28,7 @@ var timeBuckets = []string{
 }
 
 // timeBucket truncates a time column of t, or times that are spread over the hours after it.
-func (g *generator) timeBucket(t table) value {
+func (g *Generator) timeBucket(t table) value {
 	at := t.col(pick(g, "da", "dt", "ts")).sql
 	if g.oneIn(2) {
 		at = fmt.Sprintf("(%s + INTERVAL %s * %d SECOND)", at, t.col("id").sql, pick(g, 37, 701))
@@ -36,13 +36,13 @@ func (g *generator) timeBucket(t table) value {
 	return value{kind: exact, sql: strings.ReplaceAll(pick(g, timeBuckets...), "@", at)}
 }
 
-func (g *generator) timeSeries() relation {
+func (g *Generator) timeSeries() relation {
 	t := g.fullScan()
 	keys := []value{g.timeBucket(t), pick(g, t.cols...)}
 	return groupBy(keys[:1+g.IntN(2)], []value{exactValue("SUM(%s)", t.col("id").sql), g.aggregate(t.cols)}, t.source, "")
 }
 
-func (g *generator) distinctCounts() relation {
+func (g *Generator) distinctCounts() relation {
 	t := g.fullScan()
 	counts := []value{exactValue("COUNT(DISTINCT %s)", pick(g, t.cols...).sql), exactValue("SUM(DISTINCT %s)", t.col("d3").sql)}
 	return groupBy([]value{pick(g, g.timeBucket(t), pick(g, t.cols...))}, counts[:1+g.IntN(2)], t.source, "")

@@ -1,22 +1,15 @@
-package differential
+package sqlgen
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 )
 
-// generator produces random statements that have deterministic results and raise no errors.
-type generator struct {
-	*rand.Rand
-	aliases int
-}
+func pick[T any](g *Generator, list ...T) T { return list[g.IntN(len(list))] }
 
-func pick[T any](g *generator, list ...T) T { return list[g.IntN(len(list))] }
+func (g *Generator) oneIn(n int) bool { return g.IntN(n) == 0 }
 
-func (g *generator) oneIn(n int) bool { return g.IntN(n) == 0 }
-
-func (g *generator) alias() string {
+func (g *Generator) alias() string {
 	g.aliases++
 	return fmt.Sprint("a", g.aliases)
 }
@@ -77,7 +70,7 @@ func (s scope) ofKind(k kind) scope {
 }
 
 // comparableWith returns a column of s that v can be compared with.
-func (g *generator) comparableWith(v value, s scope) (value, bool) {
+func (g *Generator) comparableWith(v value, s scope) (value, bool) {
 	s = s.filter(func(c value) bool { _, ok := commonType(v, c); return ok })
 	if len(s) == 0 {
 		return value{}, false
@@ -85,7 +78,7 @@ func (g *generator) comparableWith(v value, s scope) (value, bool) {
 	return pick(g, s...), true
 }
 
-func (g *generator) literal(k kind) string {
+func (g *Generator) literal(k kind) string {
 	switch k {
 	case text:
 		return pick(g, textValues...)
@@ -96,7 +89,7 @@ func (g *generator) literal(k kind) string {
 }
 
 // expr returns a column or a function of columns.
-func (g *generator) expr(s scope) value {
+func (g *Generator) expr(s scope) value {
 	v := pick(g, s...)
 	if v.representative || !g.oneIn(3) {
 		return v
@@ -121,21 +114,21 @@ func (g *generator) expr(s scope) value {
 	return v.withSQL("(%s + 0.5)", v.sql)
 }
 
-func (g *generator) operator() string { return pick(g, "=", "=", "<=>", "<>", "<", "<=", ">", ">=") }
+func (g *Generator) operator() string { return pick(g, "=", "=", "<=>", "<>", "<", "<=", ">", ">=") }
 
 // comparison compares a column with a literal.
-func (g *generator) comparison(s scope) string {
+func (g *Generator) comparison(s scope) string {
 	v := pick(g, s...)
 	return v.sql + " " + g.operator() + " " + g.literal(v.kind)
 }
 
 // distinguishing returns a predicate that distinguishes strings that are equal in most collations.
-func (g *generator) distinguishing(v value) string {
+func (g *Generator) distinguishing(v value) string {
 	return fmt.Sprintf(pick(g, "BINARY %s = 'a'", "%s = BINARY 'b'", "CHAR_LENGTH(%s) = 2", "%s LIKE 'a'", "%s LIKE '%% '",
 		"ASCII(%s) = 65", "HEX(%s) IN ('61', '42')", "CONCAT(%s, 'b') = 'ab'"), v.sql)
 }
 
-func (g *generator) predicate(s scope, depth int) string {
+func (g *Generator) predicate(s scope, depth int) string {
 	if depth > 0 && g.oneIn(2) {
 		a, b := g.predicate(s, depth-1), g.predicate(s, depth-1)
 		switch g.IntN(5) {
@@ -167,7 +160,7 @@ func (g *generator) predicate(s scope, depth int) string {
 }
 
 // equality returns a join condition between two scopes, usually on columns of different types.
-func (g *generator) equality(left, right scope, operators ...string) string {
+func (g *Generator) equality(left, right scope, operators ...string) string {
 	for range 10 {
 		l := g.expr(left)
 		if r, ok := g.comparableWith(l, right); ok {
@@ -177,7 +170,7 @@ func (g *generator) equality(left, right scope, operators ...string) string {
 	return "TRUE"
 }
 
-func (g *generator) aggregate(s scope) value {
+func (g *Generator) aggregate(s scope) value {
 	v := g.expr(s)
 	switch n := g.IntN(8); {
 	case n == 0:

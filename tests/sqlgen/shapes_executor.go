@@ -1,4 +1,4 @@
-package differential
+package sqlgen
 
 import (
 	"fmt"
@@ -8,27 +8,27 @@ import (
 
 // These shapes reach the executor's fast paths. They read t1, which has enough rows for several batches and blocks.
 func init() {
-	maps.Copy(shapes, map[string]func(*generator) relation{
-		"executor block skipping":  (*generator).blockSkipping,
-		"executor column bounds":   (*generator).columnBounds,
-		"executor many groups":     (*generator).manyGroups,
-		"executor range join":      (*generator).rangeJoin,
-		"executor row membership":  (*generator).rowMembership,
-		"executor window frames":   (*generator).windowFrames,
-		"executor scalar kernels":  (*generator).scalarKernels,
-		"executor string matching": (*generator).stringMatching,
+	maps.Copy(shapes, map[string]func(*Generator) relation{
+		"executor block skipping":  (*Generator).blockSkipping,
+		"executor column bounds":   (*Generator).columnBounds,
+		"executor many groups":     (*Generator).manyGroups,
+		"executor range join":      (*Generator).rangeJoin,
+		"executor row membership":  (*Generator).rowMembership,
+		"executor window frames":   (*Generator).windowFrames,
+		"executor scalar kernels":  (*Generator).scalarKernels,
+		"executor string matching": (*Generator).stringMatching,
 	})
 }
 
 // fullScan returns t1 with a hint that makes the planner scan the table instead of an index.
-func (g *generator) fullScan() table {
+func (g *Generator) fullScan() table {
 	t := g.table(tables[0])
 	t.sql += " USE INDEX ()"
 	return t
 }
 
 // blockSkipping filters or orders by a column whose blocks have disjoint bounds, in a way that the primary key does not serve.
-func (g *generator) blockSkipping() relation {
+func (g *Generator) blockSkipping() relation {
 	t := g.fullScan()
 	id, other := t.col("id"), pick(g, t.cols...)
 	if g.oneIn(2) {
@@ -40,14 +40,14 @@ func (g *generator) blockSkipping() relation {
 	return r
 }
 
-func (g *generator) columnBounds() relation {
+func (g *Generator) columnBounds() relation {
 	t := g.fullScan()
 	low, high := t.col(pick(g, "u", "b", "w", "da", "dt")), t.col(pick(g, "u", "b", "d2", "da", "ts"))
 	return project([]value{low.withSQL("MIN(%s)", low.sql), high.withSQL("MAX(%s)", high.sql)}, t.source, "")
 }
 
 // manyGroups groups by high-cardinality keys.
-func (g *generator) manyGroups() relation {
+func (g *Generator) manyGroups() relation {
 	t := g.fullScan()
 	id := t.col("id").sql
 	keys := []value{exactValue(pick(g, "%s DIV 2", "%s * 37 %% 191", "%s * 1000003"), id), pick(g, t.cols...)}
@@ -56,7 +56,7 @@ func (g *generator) manyGroups() relation {
 }
 
 // rangeJoin joins by inequalities or by a disjunction of equalities.
-func (g *generator) rangeJoin() relation {
+func (g *Generator) rangeJoin() relation {
 	l, r := g.fullScan(), g.table(tables[1])
 	a, b := g.comparablePair(l, r)
 	c, d := g.comparablePair(l, r)
@@ -68,7 +68,7 @@ func (g *generator) rangeJoin() relation {
 }
 
 // rowMembership has a row IN whose NULLs count. Either side may be the smaller one.
-func (g *generator) rowMembership() relation {
+func (g *Generator) rowMembership() relation {
 	l, r := g.fullScan(), g.table(tables[1])
 	if g.oneIn(2) {
 		l, r = r, l
@@ -82,7 +82,7 @@ func (g *generator) rowMembership() relation {
 	return project([]value{l.col("id"), in}, l.source, "")
 }
 
-func (g *generator) windowFrames() relation {
+func (g *Generator) windowFrames() relation {
 	t := g.fullScan()
 	id := t.col("id")
 	frame := pick(g, "UNBOUNDED PRECEDING AND CURRENT ROW", "30 PRECEDING AND 2 FOLLOWING", "CURRENT ROW AND UNBOUNDED FOLLOWING")
@@ -92,7 +92,7 @@ func (g *generator) windowFrames() relation {
 }
 
 // scalarKernels sums expressions that have specialized kernels. The CASE overflows on the rows that its condition excludes.
-func (g *generator) scalarKernels() relation {
+func (g *Generator) scalarKernels() relation {
 	t := g.fullScan()
 	d2, b := t.col("d2").sql, t.col("b").sql
 	return project([]value{
@@ -103,7 +103,7 @@ func (g *generator) scalarKernels() relation {
 	}, t.source, "")
 }
 
-func (g *generator) stringMatching() relation {
+func (g *Generator) stringMatching() relation {
 	t := g.fullScan()
 	s := t.col(pick(g, "sb", "sg", "sa", "ch")).sql
 	list := strings.Join([]string{g.literal(text), g.literal(text), g.literal(text)}, ", ")

@@ -1,4 +1,4 @@
-package differential
+package sqlgen
 
 import (
 	"fmt"
@@ -36,7 +36,7 @@ type table struct {
 	name, alias string
 }
 
-func (g *generator) table(def tableDef) table {
+func (g *Generator) table(def tableDef) table {
 	a := g.alias()
 	t := table{source{sql: def.name + " " + a, rows: def.rows}, def.name, a}
 	for _, name := range []string{"id", "p3", "p4"} {
@@ -57,7 +57,7 @@ func (t table) col(name string) value {
 }
 
 // tableOfAtMost picks a table with at most the given number of rows, or the smallest table if there is none.
-func (g *generator) tableOfAtMost(rows int) table {
+func (g *Generator) tableOfAtMost(rows int) table {
 	first := slices.IndexFunc(tables, func(t tableDef) bool { return t.rows <= rows })
 	if first < 0 {
 		first = len(tables) - 1
@@ -74,10 +74,10 @@ func project(list []value, from source, rest string) relation {
 	return relation{sql: "SELECT " + strings.Join(items, ", ") + " FROM " + from.sql + rest, cols: list, rows: from.rows}
 }
 
-func (g *generator) derived(r relation) source { return g.reference("("+r.sql+")", r) }
+func (g *Generator) derived(r relation) source { return g.reference("("+r.sql+")", r) }
 
 // reference returns a source that reads r through a derived table or the name of a common table expression.
-func (g *generator) reference(name string, r relation) source {
+func (g *Generator) reference(name string, r relation) source {
 	a := g.alias()
 	s := source{sql: name + " " + a, rows: r.rows}
 	for i, c := range r.cols {
@@ -90,7 +90,7 @@ func join(l source, kind string, r source, on string) source {
 	return source{l.sql + " " + kind + " " + r.sql + " ON " + on, slices.Concat(l.cols, r.cols), max(l.rows*r.rows/4, l.rows, r.rows)}
 }
 
-func (g *generator) exprs(s scope, n int) (list []value) {
+func (g *Generator) exprs(s scope, n int) (list []value) {
 	for range n {
 		list = append(list, g.expr(s))
 	}
@@ -98,7 +98,7 @@ func (g *generator) exprs(s scope, n int) (list []value) {
 }
 
 // leaf returns a table or derived table with a bounded number of rows.
-func (g *generator) leaf(depth, rows int) source {
+func (g *Generator) leaf(depth, rows int) source {
 	for range 3 {
 		if depth == 0 || g.oneIn(3) {
 			break
@@ -114,7 +114,7 @@ func (g *generator) leaf(depth, rows int) source {
 }
 
 // from returns a leaf, or a join of up to three leaves.
-func (g *generator) from(depth int) source {
+func (g *Generator) from(depth int) source {
 	s := g.leaf(depth, maxPairs)
 	for range pick(g, 0, 0, 1, 1, 2) {
 		if s.rows*tables[len(tables)-1].rows > maxPairs {
@@ -130,7 +130,7 @@ func (g *generator) from(depth int) source {
 	return s
 }
 
-func (g *generator) where(s source) string {
+func (g *Generator) where(s source) string {
 	switch g.IntN(5) {
 	case 0, 1:
 		return " WHERE " + g.predicate(s.cols, 2)
@@ -142,7 +142,7 @@ func (g *generator) where(s source) string {
 	return ""
 }
 
-func (g *generator) subqueryPredicate(outer source) string {
+func (g *Generator) subqueryPredicate(outer source) string {
 	inner := g.leaf(g.IntN(2), maxPairs/outer.rows)
 	correlated := " WHERE " + g.equality(outer.cols, inner.cols, "=", "=", "<=>", "<")
 	if g.oneIn(3) {
@@ -163,7 +163,7 @@ func (g *generator) subqueryPredicate(outer source) string {
 }
 
 // query generates a query of any form. Its derived tables nest up to depth levels.
-func (g *generator) query(depth int) relation {
+func (g *Generator) query(depth int) relation {
 	s := g.from(depth)
 	switch g.IntN(9) {
 	case 0, 1:
@@ -212,7 +212,7 @@ func groupBy(keys, aggregates []value, s source, where string) relation {
 	return r
 }
 
-func (g *generator) grouping(s source, keys []value, where string) relation {
+func (g *Generator) grouping(s source, keys []value, where string) relation {
 	var aggregates []value
 	for range 1 + g.IntN(3) {
 		aggregates = append(aggregates, g.aggregate(s.cols))
@@ -226,7 +226,7 @@ func (g *generator) grouping(s source, keys []value, where string) relation {
 }
 
 // window computes a function that does not depend on the order of peers.
-func (g *generator) window(s source) relation {
+func (g *Generator) window(s source) relation {
 	key, order := pick(g, s.cols...), pick(g, s.cols...)
 	over := " OVER (PARTITION BY " + key.sql + pick(g, "", " ORDER BY "+order.sql, " ORDER BY "+order.sql+" DESC") + ")"
 	f := exactValue("%s%s", pick(g, "RANK()", "DENSE_RANK()", "COUNT(*)"), over)
@@ -236,7 +236,7 @@ func (g *generator) window(s source) relation {
 	return project([]value{key, order, f}, s, g.where(s))
 }
 
-func (g *generator) setOperation(l, r source, operator string) relation {
+func (g *Generator) setOperation(l, r source, operator string) relation {
 	var left, right, cols []value
 	for range 1 + g.IntN(3) {
 		a := g.expr(l.cols)
@@ -256,7 +256,7 @@ func (g *generator) setOperation(l, r source, operator string) relation {
 }
 
 // topN orders by all columns, and then by the bytes of strings, so that ties are indistinguishable.
-func (g *generator) topN(list []value, s source) relation {
+func (g *Generator) topN(list []value, s source) relation {
 	var order, ties []string
 	for i, v := range list {
 		order = append(order, fmt.Sprint("c", i, pick(g, "", " DESC")))

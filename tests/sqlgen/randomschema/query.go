@@ -1,4 +1,6 @@
-package judge
+// Package randomschema generates tables with random columns and keys, and queries that nest joins, subqueries, groups, windows and
+// set operations over them. A session must use [Mode].
+package randomschema
 
 import (
 	"fmt"
@@ -6,6 +8,17 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/scree-db/scree/tests/sqlgen"
+)
+
+// Mode sets the sql_mode of the queries. Without it, the difference of unsigned numbers depends on the order of evaluation.
+const Mode = "SET sql_mode = 'STRICT_TRANS_TABLES'"
+
+// The tables have few rows, as queries join three of them, and subqueries run for each row.
+const (
+	schemaTables = 4
+	schemaRows   = 40
 )
 
 const classes = "idst"
@@ -14,11 +27,11 @@ var someWords = []string{"", "a", "b", "ab", "abc", "B", "Z%", "x_y", "ä", "zeb
 
 func sqlText(s string) string { return "'" + s + "'" }
 
-// queryGenerator writes statements whose answers do not depend on the order of rows, nor on what a server may choose.
+// Generator writes statements whose answers do not depend on the order of rows, nor on what a server may choose.
 //
 // It does not generate a <=> b between columns that are also compared by =, NOT IN with a subquery that returns NULLs, expressions
 // over derived tables in outer joins, or several windows in one query.
-type queryGenerator struct {
+type Generator struct {
 	r       *rand.Rand
 	schema  schema
 	aliases int
@@ -26,7 +39,13 @@ type queryGenerator struct {
 	tests   int // conditions that are being written, one inside the other
 }
 
-// relation is what a FROM clause offers: columns by their class.
+// New returns the generator of the n-th schema of a seed.
+func New(seed uint64, n int) *Generator {
+	r := rand.New(rand.NewPCG(seed, uint64(n)+2))
+	return &Generator{r: r, schema: newSchema(r, schemaTables, schemaRows)}
+}
+
+// relation lists the columns of a FROM clause by their class.
 type relation struct{ columns map[byte][]string }
 
 func (rel relation) and(other relation) relation {
@@ -45,19 +64,19 @@ func (rel relation) all() (columns []string) {
 	return columns
 }
 
-func (g *queryGenerator) chance(oneOf int) bool { return g.r.IntN(oneOf) == 0 }
+func (g *Generator) chance(oneOf int) bool { return g.r.IntN(oneOf) == 0 }
 
-func pick[T any](g *queryGenerator, from []T) T { return from[g.r.IntN(len(from))] }
+func pick[T any](g *Generator, from []T) T { return from[g.r.IntN(len(from))] }
 
-func (g *queryGenerator) alias() string {
+func (g *Generator) alias() string {
 	g.aliases++
 	return fmt.Sprintf("x%d", g.aliases)
 }
 
-func (g *queryGenerator) class() byte { return pick(g, []byte(classes)) }
+func (g *Generator) class() byte { return pick(g, []byte(classes)) }
 
 // table is one table, or a derived one, under an alias.
-func (g *queryGenerator) table() (string, relation) {
+func (g *Generator) table() (string, relation) {
 	name := g.alias()
 	if g.depth > 0 && g.chance(5) {
 		return g.derived(name)
@@ -66,7 +85,7 @@ func (g *queryGenerator) table() (string, relation) {
 	return t.name + " " + name, t.relation(name)
 }
 
-func (g *queryGenerator) derived(name string) (string, relation) {
+func (g *Generator) derived(name string) (string, relation) {
 	g.depth--
 	defer func() { g.depth++ }()
 	shape := []byte{'i', g.class(), g.class()}
@@ -79,7 +98,7 @@ func (g *queryGenerator) derived(name string) (string, relation) {
 }
 
 // from joins one to three tables.
-func (g *queryGenerator) from() (string, relation) {
+func (g *Generator) from() (string, relation) {
 	text, rel := g.table()
 	for range g.r.IntN(3) {
 		right, other := g.table()
@@ -103,7 +122,7 @@ func (g *queryGenerator) from() (string, relation) {
 }
 
 // value is an expression of a class over the columns of rel.
-func (g *queryGenerator) value(class byte, rel relation, depth int) string {
+func (g *Generator) value(class byte, rel relation, depth int) string {
 	if depth == 0 || g.chance(3) {
 		if len(rel.columns[class]) > 0 && !g.chance(5) {
 			return pick(g, rel.columns[class])
@@ -129,7 +148,7 @@ func (g *queryGenerator) value(class byte, rel relation, depth int) string {
 	}
 }
 
-func (g *queryGenerator) literal(class byte) string {
+func (g *Generator) literal(class byte) string {
 	switch class {
 	case 'i':
 		return strconv.Itoa(g.r.IntN(12) - 3)
@@ -146,7 +165,7 @@ func (g *queryGenerator) literal(class byte) string {
 }
 
 // predicate is a condition over the columns of rel.
-func (g *queryGenerator) predicate(rel relation, depth int) string {
+func (g *Generator) predicate(rel relation, depth int) string {
 	g.tests++
 	defer func() { g.tests-- }()
 	if depth > 0 {
@@ -185,7 +204,7 @@ func (g *queryGenerator) predicate(rel relation, depth int) string {
 }
 
 // subqueryPredicate compares with another query, which may look at the columns of rel.
-func (g *queryGenerator) subqueryPredicate(rel relation) string {
+func (g *Generator) subqueryPredicate(rel relation) string {
 	g.depth--
 	defer func() { g.depth++ }()
 	class := g.class()
@@ -213,7 +232,7 @@ func (g *queryGenerator) subqueryPredicate(rel relation) string {
 }
 
 // block is a SELECT with columns c0, c1 ... of the classes of shape. top says that nothing stands around it.
-func (g *queryGenerator) block(shape []byte, outer relation, top bool) string {
+func (g *Generator) block(shape []byte, outer relation, top bool) string {
 	from, rel := g.from()
 	all := rel
 	if outer.columns != nil {
@@ -236,12 +255,12 @@ func (g *queryGenerator) block(shape []byte, outer relation, top bool) string {
 	return "SELECT " + g.list(shape, rel) + " FROM " + from + where
 }
 
-func (g *queryGenerator) list(shape []byte, rel relation) string {
+func (g *Generator) list(shape []byte, rel relation) string {
 	return g.named(shape, func(class byte) string { return g.value(class, rel, 2) })
 }
 
 // named is a list of expressions, c0, c1 ...
-func (g *queryGenerator) named(shape []byte, expr func(class byte) string) string {
+func (g *Generator) named(shape []byte, expr func(class byte) string) string {
 	var list []string
 	for i, class := range shape {
 		list = append(list, fmt.Sprintf("%s AS c%d", expr(class), i))
@@ -250,7 +269,7 @@ func (g *queryGenerator) named(shape []byte, expr func(class byte) string) strin
 }
 
 // grouped is an aggregation: each output is a group key or an aggregate. whole allows one without keys.
-func (g *queryGenerator) grouped(shape []byte, rel relation, from string, whole bool) string {
+func (g *Generator) grouped(shape []byte, rel relation, from string, whole bool) string {
 	keys := map[byte]string{}
 	for n := g.r.IntN(3); n > 0 || len(keys) == 0 && !whole; n-- {
 		class := g.class()
@@ -282,7 +301,7 @@ func (g *queryGenerator) grouped(shape []byte, rel relation, from string, whole 
 	return text
 }
 
-func (g *queryGenerator) aggregate(class byte, rel relation) string {
+func (g *Generator) aggregate(class byte, rel relation) string {
 	v := func(c byte) string { return g.value(c, rel, 1) }
 	switch {
 	case class == 'i':
@@ -295,7 +314,7 @@ func (g *queryGenerator) aggregate(class byte, rel relation) string {
 }
 
 // windowed has functions over one window, ordered or in partitions.
-func (g *queryGenerator) windowed(shape []byte, rel relation, from string) string {
+func (g *Generator) windowed(shape []byte, rel relation, from string) string {
 	integers, over := []string{"SUM(", "MAX(", "COUNT("}, " OVER (PARTITION BY "
 	if g.chance(2) {
 		integers, over = append(integers, "RANK(", "DENSE_RANK("), " OVER (ORDER BY "
@@ -318,13 +337,15 @@ func (g *queryGenerator) windowed(shape []byte, rel relation, from string) strin
 	}) + " FROM " + from
 }
 
-// statement is a whole query, and whether its rows come in an order that it asks for.
-func (g *queryGenerator) statement() (text string, ordered bool) {
+// Statement generates a query.
+func (g *Generator) Statement() sqlgen.Statement {
+	var text string
 	g.aliases, g.depth = 0, 2
 	shape := []byte{g.class(), g.class(), g.class()}[:1+g.r.IntN(3)]
 	switch {
 	case g.chance(6):
-		text = g.block(shape, relation{}, false) + pick(g, []string{" UNION ", " UNION ALL ", " INTERSECT ", " EXCEPT "}) + g.block(shape, relation{}, false)
+		text = g.block(shape, relation{}, false) + pick(g, []string{" UNION ", " UNION ALL ", " INTERSECT ", " EXCEPT "}) +
+			g.block(shape, relation{}, false)
 	case g.chance(6):
 		with := g.block(shape, relation{}, false)
 		text = "WITH w AS (" + with + ") SELECT x.* FROM w x JOIN w y ON x.c0 = y.c0"
@@ -332,7 +353,7 @@ func (g *queryGenerator) statement() (text string, ordered bool) {
 		text = g.block(shape, relation{}, true)
 	}
 	if !g.chance(2) {
-		return text, false
+		return sqlgen.Statement{Shape: "random schema", Query: text}
 	}
 	var by []string
 	for i := range shape {
@@ -345,5 +366,5 @@ func (g *queryGenerator) statement() (text string, ordered bool) {
 			text += fmt.Sprintf(" OFFSET %d", g.r.IntN(10))
 		}
 	}
-	return text, true
+	return sqlgen.Statement{Shape: "random schema", Query: text, Ordered: true}
 }

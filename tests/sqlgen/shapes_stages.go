@@ -1,4 +1,4 @@
-package differential
+package sqlgen
 
 import (
 	"fmt"
@@ -7,15 +7,15 @@ import (
 
 // These shapes have the operators that stages run beside joins and groupings. Their keys are of any type and collation.
 func init() {
-	maps.Copy(shapes, map[string]func(*generator) relation{
-		"stage windows":    (*generator).stagedWindows,
-		"stage sort":       (*generator).stagedSort,
-		"stage percentile": (*generator).stagedPercentile,
+	maps.Copy(shapes, map[string]func(*Generator) relation{
+		"stage windows":    (*Generator).stagedWindows,
+		"stage sort":       (*Generator).stagedSort,
+		"stage percentile": (*Generator).stagedPercentile,
 	})
 }
 
 // stagedWindows has windows that may share a sort or partition keys, perhaps below an ORDER BY that shares the sort too.
-func (g *generator) stagedWindows() relation {
+func (g *Generator) stagedWindows() relation {
 	t := g.fullScan()
 	id, a, b := t.col("id"), pick(g, t.cols...).sql, pick(g, t.cols...).sql
 	first := exactValue("%s OVER (PARTITION BY %s, %s ORDER BY %s)",
@@ -36,7 +36,7 @@ func (g *generator) stagedWindows() relation {
 	return project([]value{sum(s.cols[1]), sum(s.cols[2])}, s, "")
 }
 
-func (g *generator) stagedSort() relation {
+func (g *Generator) stagedSort() relation {
 	t := g.fullScan()
 	id := t.col("id")
 	order := fmt.Sprintf(" ORDER BY %s%s, %s, %s", pick(g, t.cols...).sql, pick(g, "", " DESC"),
@@ -51,7 +51,7 @@ func (g *generator) stagedSort() relation {
 }
 
 // stagedPercentile has a discrete median, which MySQL computes from the cumulative distribution.
-func (g *generator) stagedPercentile() relation {
+func (g *Generator) stagedPercentile() relation {
 	t := g.fullScan()
 	key, x := pick(g, pick(g, t.cols...), t.col("sa"), exactValue("%s DIV 1000", t.col("id").sql)), pick(g, t.cols.ofKind(exact)...)
 	where := " WHERE " + x.sql + " IS NOT NULL"

@@ -1,9 +1,6 @@
-package differential
+package sqlgen
 
-import (
-	"fmt"
-	"strings"
-)
+import "fmt"
 
 // kind groups the types whose values the generator compares with each other.
 type kind int
@@ -63,40 +60,48 @@ var columns = []columnDef{
 
 // tableDef is a table with the primary key id, and with p3 and p4, which refer to the ids of t3 and t4.
 type tableDef struct {
-	name, keys, options string
-	rows                int
+	name    string
+	indexes []string
+	options string
+	rows    int
 }
 
 var tables = []tableDef{
-	{"t1", ", KEY (i), KEY (sg, u), KEY (sa), KEY (d2), KEY (ts), KEY (p3), KEY (sb), KEY (r)" +
-		", KEY (w, sa DESC, b), KEY (p4, dt, i), KEY (u, ts), KEY (b, r), KEY (r DESC, i), KEY (ch, d3 DESC)", "", 200},
-	{"t2", ", KEY (u), KEY (da), KEY (p4 DESC, d2)", " PARTITION BY HASH (id) PARTITIONS 3", 50},
-	{"t3", "", "", 12},
-	{"t4", "", "", 5},
+	{"t1", []string{
+		"KEY (i)", "KEY (sg, u)", "KEY (sa)", "KEY (d2)", "KEY (ts)", "KEY (p3)", "KEY (sb)", "KEY (r)",
+		"KEY (w, sa DESC, b)", "KEY (p4, dt, i)", "KEY (u, ts)", "KEY (b, r)", "KEY (r DESC, i)", "KEY (ch, d3 DESC)",
+	}, "", 200},
+	{"t2", []string{"KEY (u)", "KEY (da)", "KEY (p4 DESC, d2)"}, " PARTITION BY HASH (id) PARTITIONS 3", 50},
+	{"t3", nil, "", 12},
+	{"t4", nil, "", 5},
 }
 
-// schema returns the statements that create and fill the tables.
-func (g *generator) schema() (list []string) {
-	defs := "id INT PRIMARY KEY, p3 INT, p4 INT, j JSON"
+// Tables generates the tables t1 to t4, from the largest to the smallest. The statements also need [OtherObjects].
+func (g *Generator) Tables() (list []Table) {
+	defs := []Column{{"id", "INT NOT NULL"}, {"p3", "INT"}, {"p4", "INT"}, {"j", "JSON"}}
 	for _, c := range columns {
-		defs += ", " + c.name + " " + c.sqlType + " NULL"
+		defs = append(defs, Column{c.name, c.sqlType + " NULL"})
 	}
-	for _, t := range tables {
-		rows := make([]string, t.rows)
-		for id := range rows {
-			rows[id] = g.row(id)
+	for _, def := range tables {
+		t := Table{Name: def.name, Columns: defs, PrimaryKey: "id", Indexes: def.indexes, Options: def.options}
+		for id := range def.rows {
+			t.Rows = append(t.Rows, g.row(id))
 		}
-		list = append(list, "CREATE TABLE "+t.name+" ("+defs+t.keys+")"+t.options,
-			"INSERT INTO "+t.name+" VALUES "+strings.Join(rows, ", "))
+		list = append(list, t)
 	}
-	list = append(list, vectorTable()...)
 	// Most rows of t4 refer to a row of t3 that refers back to them.
-	return append(list, "UPDATE t3 SET p4 = id WHERE id < 4", "UPDATE t4 SET p3 = id WHERE id < 4",
-		"ANALYZE TABLE t1, t2, t3, t4")
+	const p3, p4 = 1, 2
+	for id := range 4 {
+		list[2].Rows[id][p4], list[3].Rows[id][p3] = fmt.Sprint(id), fmt.Sprint(id)
+	}
+	return list
 }
+
+// OtherObjects returns the statements that create a table of vectors and stored functions.
+func OtherObjects() []string { return append(vectorTable(), storedFunctions...) }
 
 // row generates a row. Some references are NULL, and some dangle.
-func (g *generator) row(id int) string {
+func (g *Generator) row(id int) []string {
 	values := []string{
 		fmt.Sprint(id), g.orNull(fmt.Sprint(g.IntN(tables[2].rows + 1))), g.orNull(fmt.Sprint(g.IntN(tables[3].rows + 1))),
 		g.orNull(pick(g, "'[]'", "'[1]'", "'[1, 2, 2]'", "'[3, null]'")),
@@ -104,18 +109,18 @@ func (g *generator) row(id int) string {
 	for _, c := range columns {
 		values = append(values, g.orNull(pick(g, c.domain...)))
 	}
-	return "(" + strings.Join(values, ", ") + ")"
+	return values
 }
 
-func (g *generator) orNull(literal string) string {
+func (g *Generator) orNull(literal string) string {
 	if g.oneIn(8) {
 		return "NULL"
 	}
 	return literal
 }
 
-// smallUpdate returns an UPDATE of a few rows of a large table.
-func (g *generator) smallUpdate() string {
+// SmallUpdate returns an UPDATE of a few rows of a large table.
+func (g *Generator) SmallUpdate() string {
 	c := pick(g, columns...)
 	return fmt.Sprintf("UPDATE %s SET %s = %s WHERE id %% 37 = %d",
 		pick(g, "t1", "t2"), c.name, g.orNull(pick(g, c.domain...)), g.IntN(37))
