@@ -1,6 +1,6 @@
 package dialect
 
-// match parenthesizes MATCH (...) AGAINST (...) if an operator follows. The parser treats it as a predicate, which cannot be an
+// match parenthesizes MATCH (...) AGAINST (...) beside an operator. The parser treats it as a predicate, which cannot be an
 // operand. It also adds the parentheses around the columns, which MySQL omits in the text of a view.
 //
 //	MATCH (a) AGAINST ('x') > 0  =>  (MATCH (a) AGAINST ('x')) > 0
@@ -18,14 +18,16 @@ func (r *rewriter) match(i int) {
 	if !enclosed {
 		r.set(i+1, last+1, "("+r.span(i+1, last+1)+")")
 	}
-	if end := r.ClosingParen(last + 2); end >= 0 && infixOperators[r.Word(end+1)] {
+	if end := r.ClosingParen(last + 2); end >= 0 && (operators[r.Word(i-1)] || operators[r.Word(end+1)]) {
 		r.set(i, end+1, "("+r.span(i, end+1)+")")
 	}
 }
 
-// infixOperators are the comparison, bitwise and arithmetic operators that have a left operand.
-var infixOperators = map[string]bool{
+// operators are the words that may precede or follow an operand of an operator that binds more tightly than OR.
+var operators = map[string]bool{
 	"=": true, "<=>": true, "<": true, "<=": true, ">": true, ">=": true, "!=": true, "<>": true,
-	"<<": true, ">>": true, "&": true, "|": true, "^": true,
-	"+": true, "-": true, "*": true, "/": true, "%": true, "div": true, "mod": true, "between": true,
+	"<<": true, ">>": true, "&": true, "|": true, "^": true, "~": true, "!": true, "||": true,
+	"+": true, "-": true, "*": true, "/": true, "%": true, "div": true, "mod": true,
+	"between": true, "and": true, "not": true, "is": true, "in": true, "member": true,
+	"like": true, "regexp": true, "rlike": true, "binary": true, "collate": true,
 }
