@@ -1,6 +1,8 @@
 package session
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -9,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
@@ -63,7 +66,7 @@ func (e staleRead) readTS(refs *tableRefs) (uint64, error) {
 		return 0, errAsOf("as of timestamp can't be set in transaction.")
 	case len(refs.asOf) > 0:
 		return e.asOfTS(refs)
-	case refs.plain == 0 || txn.Current() != nil:
+	case txn.Current() != nil || refs.plain == 0 && !slices.ContainsFunc(refs.calls, e.callsReader):
 		return 0, nil
 	}
 	ts := txn.TakeReadTS()
@@ -72,6 +75,12 @@ func (e staleRead) readTS(refs *tableRefs) (uint64, error) {
 		ts = e.safeTS(now.Add(time.Duration(n)*time.Second), now)
 	}
 	return ts, nil
+}
+
+// callsReader reports whether a call is that of a stored function without side effects. It reads at the query's timestamp.
+func (e staleRead) callsReader(call *ast.FuncCallExpr) bool {
+	r := e.s.srv.catalog.Current().Routine(schema.FunctionKind, cmp.Or(call.Schema.O, e.s.db), call.FnName.O)
+	return r != nil && !functions{e.execution}.FunctionWrites(r.DB+"."+r.Name)
 }
 
 // asOfTS returns the timestamp of the query's AS OF clauses. Every table must have one, and all must agree.
@@ -96,10 +105,11 @@ func (e staleRead) asOfTS(refs *tableRefs) (ts uint64, err error) {
 	return ts, nil
 }
 
-// tableRefs collects a query's AS OF expressions and counts the table references without one.
+// tableRefs collects a query's AS OF expressions and function calls, and counts the table references without AS OF.
 type tableRefs struct {
 	asOf  []ast.ExprNode
 	plain int
+	calls []*ast.FuncCallExpr
 	ctes  map[string]bool // CTE names, which do not count as tables
 }
 
@@ -112,6 +122,8 @@ func (v *tableRefs) visit(n ast.Node) {
 			}
 			v.ctes[cte.Name.L] = true
 		}
+	case *ast.FuncCallExpr:
+		v.calls = append(v.calls, n)
 	case *ast.TableName:
 		switch {
 		case n.AsOf != nil:

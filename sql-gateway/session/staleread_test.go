@@ -264,6 +264,22 @@ func TestSchemaOfThePast(t *testing.T) {
 	require.Equal(t, []string{"1|10|100", "2|20|200"}, lines(t, conn, "select * from t "+at+" order by id"), "truncated since")
 }
 
+// A function that only reads uses the query's historical timestamp, also if the query names no table.
+func TestStaleFunctions(t *testing.T) {
+	parallel(t)
+	conn := pastConn(t)
+	do(t, conn, "create table t (id int primary key)", "insert into t values (1)",
+		"create function total() returns int begin declare n int; select count(*) into n from t; return n; end",
+		"create function added() returns int begin insert into t values (2); return total(); end")
+	then := moment(t)
+	replicasReach(t)
+	do(t, conn, "set tidb_read_staleness = -3600")
+	require.Equal(t, []string{"2"}, lines(t, conn, "select added()"))
+	do(t, conn, "set tidb_read_staleness = 0", "set transaction read only as of timestamp '"+then+"'")
+	require.Equal(t, []string{"1"}, lines(t, conn, "select total()"))
+	require.Equal(t, []string{"2"}, lines(t, conn, "select total()"))
+}
+
 func TestStaleness(t *testing.T) {
 	parallel(t)
 	conn := pastConn(t)
