@@ -65,7 +65,7 @@ func (f *lockFreeCall) needsPlainLock(i int) bool {
 // lockPlain tries a key with an ordinary lock request, if it needs any.
 func (f *lockFreeCall) lockPlain(ctx context.Context, i int) error {
 	err := f.t.lockAs(ctx, f.mode, f.keys[i:i+1], NoWait)
-	if err != nil && !errors.As(err, new(*lockHeldError)) && !errors.As(err, new(*WriteConflictError)) {
+	if _, taken := takenKey(err); err != nil && !taken {
 		return err
 	}
 	f.record(i, err == nil)
