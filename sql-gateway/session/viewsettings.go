@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/materialize"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 // This file evaluates the query of a materialized view with the settings of its definition.
@@ -26,7 +27,7 @@ func newViewRegistry() *materialize.Registry {
 // definitionSetting returns the session's value of one of schema.DefinitionVariables.
 func (s *Session) definitionSetting(name string) string {
 	if name == "time_zone" { // SYSTEM may differ between gateways
-		return materialize.ZoneName(s.location)
+		return scalar.ZoneName(s.location)
 	}
 	val, _ := s.sysVar(name, false)
 	return val

@@ -106,3 +106,26 @@ OK, 0 rows affected
 1	2021-10-31 01:30:00	\N	2021-10-31 02:30:00
 3	2021-10-31 01:30:00	2021-10-31 01:30:00	2021-10-31 02:30:00
 OK, 0 rows affected
+
+# SYSTEM is the server's zone, whatever the session's is.
+
+sql
+SET time_zone = 'SYSTEM';
+SET @local = FROM_UNIXTIME(1782907200);
+SET time_zone = '+09:00';
+SELECT CONVERT_TZ(@local, 'SYSTEM', '+00:00') = '2026-07-01 12:00:00', CONVERT_TZ('2026-07-01 12:00:00', '+00:00', 'system') = CAST(@local AS DATETIME);
+CREATE TABLE zone_names (name VARCHAR(9), bytes VARBINARY(9));
+INSERT INTO zone_names VALUES ('System', 'system'), ('+01:00', '+01:00'), (NULL, NULL);
+SELECT name, CONVERT_TZ('2026-07-01 12:00:00', '+00:00', name) = CAST(@local AS DATETIME) OR name = '+01:00', HOUR(CONVERT_TZ(@local, bytes, name)) = HOUR(@local) FROM zone_names ORDER BY name;
+SET time_zone = '+00:00';
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+1	1
+OK, 0 rows affected
+OK, 3 rows affected
+\N	\N	\N
++01:00	1	1
+System	1	1
+OK, 0 rows affected

@@ -3,14 +3,12 @@ package materialize
 import (
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tidb/pkg/parser/opcode"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -131,11 +129,11 @@ func (v *View) evaluatesLike(x *expr.Context) bool {
 	if (own.SQLMode^x.SQLMode)&^uint64(NeutralModes) != 0 || own.DivPrecisionIncrement != x.DivPrecisionIncrement {
 		return false
 	}
-	otherZone := ZoneName(own.Location) != ZoneName(x.Location)
+	otherZone := scalar.ZoneName(own.Location) != scalar.ZoneName(x.Location)
 	var differs func(e *scalar.Expr) bool
 	differs = func(e *scalar.Expr) bool {
 		call := e.Kind == scalar.KindFunc
-		return otherZone && (e.DependsOnZone() || call && (mayParseTime(e) || namesSystemZone(e))) ||
+		return otherZone && (e.DependsOnZone() || call && mayParseTime(e)) ||
 			own.MaxAllowedPacket != x.MaxAllowedPacket && call && isText(e) || slices.ContainsFunc(e.Args, differs)
 	}
 	return !slices.ContainsFunc(v.expressions(), differs)
@@ -150,23 +148,6 @@ func isText(e *scalar.Expr) bool {
 func mayParseTime(call *scalar.Expr) bool {
 	return !call.ComparesStrings() && call.Name != "isnull" && call.Name != "like" &&
 		slices.ContainsFunc(call.Args, func(a *scalar.Expr) bool { return isText(a) && !a.IsConst() })
-}
-
-// namesSystemZone reports whether a call is CONVERT_TZ with the zone SYSTEM, for which it uses the session's.
-func namesSystemZone(call *scalar.Expr) bool {
-	isSystem := func(d datum.Datum) bool {
-		return d.Kind() == datum.Bytes && strings.EqualFold(string(d.Bytes()), "SYSTEM")
-	}
-	return call.Sig == tipb.ScalarFuncSig_ConvertTz &&
-		slices.ContainsFunc(call.Args[1:], func(zone *scalar.Expr) bool { return !zone.IsConst() || zone.Is(isSystem) })
-}
-
-// ZoneName returns a value of time_zone that means the given zone at every gateway.
-func ZoneName(zone *time.Location) string {
-	if name := zone.String(); name != "" {
-		return name
-	}
-	return time.Unix(0, 0).In(zone).Format("-07:00")
 }
 
 // matcher translates the expressions of a query to the stored rows of a view. After a failure, its results are meaningless.

@@ -33,6 +33,8 @@ type Column struct {
 	Yields bool
 	// InUTC marks a second reading of a table's TIMESTAMP column, as the DATETIME that is stored.
 	InUTC bool
+	// Instant is the UTC column from which a projection computes this TIMESTAMP, or nil.
+	Instant *Column
 }
 
 // InheritCoercion gives c the coercibility of e.

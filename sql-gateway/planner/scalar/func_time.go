@@ -36,10 +36,8 @@ func timeFunctions() map[string]fnDef {
 		"time_to_sec": fixed("u", tipb.ScalarFuncSig_TimeToSec, IntType),
 		"sec_to_time": {"x", secToTime},
 		"period_add":  fixed("ii", tipb.ScalarFuncSig_PeriodAdd, IntType), "period_diff": fixed("ii", tipb.ScalarFuncSig_PeriodDiff, IntType),
-		"convert_tz": {"tss", func(b *Builder, name string, a []*Expr) (*Expr, error) {
-			return b.Call(tipb.ScalarFuncSig_ConvertTz, name, TimeType(column.TypeDatetime, FspOf(a[0].Type)), a...)
-		}},
-		"time": {"x", func(b *Builder, _ string, a []*Expr) (*Expr, error) { return b.As(a[0], EvalDuration) }},
+		"convert_tz": {"tss", convertTZ},
+		"time":       {"x", func(b *Builder, _ string, a []*Expr) (*Expr, error) { return b.As(a[0], EvalDuration) }},
 		"timestamp": {"t?u", func(b *Builder, name string, a []*Expr) (*Expr, error) {
 			ft := TimeType(column.TypeDatetime, FspOf(a[0].Type))
 			if len(a) == 1 {
