@@ -62,7 +62,11 @@ func (r *trial) difference(s *session, view int) string {
 		fmt.Sprintf("SELECT /*+ SET_VAR(time_zone = '-05:00') SET_VAR(div_precision_increment = 1) */ * FROM v%d", view),
 		fmt.Sprintf("SELECT /*+ MV_REWRITE(v%d) */%s", view, query),
 	} {
-		if types, got, err := s.query(text); err != nil || !slices.Equal(got, want) || !slices.Equal(types, wantTypes) {
+		types, got, err := s.query(text)
+		if strings.Contains(text, "'-05:00'") {
+			got = r.inViewsZone(types, got)
+		}
+		if err != nil || !slices.Equal(got, want) || !slices.Equal(types, wantTypes) {
 			return fmt.Sprintf("%s\nv%d: SELECT%s\nerror %v\ngot  %q %q\nwant %q %q", text, view, query, err, types, got, wantTypes, want)
 		}
 	}
@@ -74,6 +78,26 @@ func (r *trial) difference(s *session, view int) string {
 		return fmt.Sprintf("v%d%s: SELECT%s\nerror %v\ngot  %q\nwant %q", view, where, query, err, got, want)
 	}
 	return ""
+}
+
+// inViewsZone converts the TIMESTAMPs of rows that were read in the zone -05:00 to the zone of the views, and sorts the rows again.
+func (r *trial) inViewsZone(types, rows []string) []string {
+	zone, err := time.LoadLocation("Europe/Berlin")
+	require.NoError(r.t, err)
+	for i, row := range rows {
+		fields := strings.Split(row, "|")
+		for k, tp := range types {
+			if !strings.HasPrefix(tp, "TIMESTAMP") || fields[k] == "NULL" {
+				continue
+			}
+			at, err := time.Parse(time.DateTime+"-07", fields[k]+"-05")
+			require.NoError(r.t, err)
+			fields[k] = at.In(zone).Format(time.DateTime) + fields[k][len(time.DateTime):]
+		}
+		rows[i] = strings.Join(fields, "|")
+	}
+	slices.Sort(rows)
+	return rows
 }
 
 // compare checks some views in one transaction, which begins with the given statements.

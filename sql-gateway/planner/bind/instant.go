@@ -49,6 +49,24 @@ func (ctx *Context) zoneShifts() bool {
 	return !start.IsZero() || !end.IsZero()
 }
 
+// localTimestamp adds to n a column like c, which has the instants of from, a wall-clock time in zone, in the statement's zone.
+func (b *builder) localTimestamp(n logical.Node, from *scalar.Column, zone *time.Location, c *scalar.Column) (
+	logical.Node, *scalar.Column, error,
+) {
+	local := b.NewColumn(c.Type, c.Name)
+	local.Instant = utcColumns{Builder: b.Builder}.utcColumn(c)
+	local.Instant.InUTC = true
+	utc, err := b.ConvertZone(scalar.Ref(from), zone, time.UTC, local.Instant.Type)
+	if err != nil {
+		return nil, nil, err
+	}
+	e, err := b.ConvertZone(scalar.Ref(local.Instant), time.UTC, b.ctx.Expr.Location, c.Type)
+	if err != nil {
+		return nil, nil, err
+	}
+	return logical.WithColumn(logical.WithColumn(n, local.Instant, utc), local, e), local, nil
+}
+
 // utcColumns adds the UTC values of TIMESTAMP columns to a plan.
 type utcColumns struct {
 	*scalar.Builder
@@ -79,10 +97,10 @@ func (b utcColumns) expose(n logical.Node, c *scalar.Column) *scalar.Column {
 		utc.InUTC, n.Cols, n.Offsets = true, append(slices.Clip(n.Cols), utc), append(slices.Clip(n.Offsets), n.Offsets[at])
 		return utc
 	case *logical.Project:
-		if !n.Exprs[at].IsCol() {
-			return nil
+		utc := c.Instant // if n converts it
+		if n.Exprs[at].IsCol() {
+			utc = b.expose(n.Child, n.Exprs[at].Col)
 		}
-		utc := b.expose(n.Child, n.Exprs[at].Col)
 		if utc != nil && !slices.Contains(n.Out, utc) {
 			n.Exprs, n.Out = append(slices.Clip(n.Exprs), scalar.Ref(utc)), append(slices.Clip(n.Out), utc)
 		}

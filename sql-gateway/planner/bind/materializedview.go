@@ -3,9 +3,11 @@ package bind
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -75,6 +77,26 @@ func (b *builder) materializedView(view *schema.Table, query ast.ResultSetNode, 
 	if err != nil {
 		return nil, err
 	}
+	r, err := b.isolate(view, own)
+	if err != nil {
+		return nil, err
+	}
+	if sc.parent == nil && b.recursions == 0 {
+		return r, nil
+	}
+	once := b.share(r, strings.ToLower(view.Name), r) // a subquery may run for each row
+	once.Materialized = true
+	return b.reference(once), nil
+}
+
+// isolate returns the rows of the isolated view whose query is own. Its TIMESTAMPs are converted to the statement's zone by way of
+// UTC, so that they remain the same instants.
+func (b *builder) isolate(view *schema.Table, own *Bound) (*rel, error) {
+	shown := make([]int, len(own.Cols))
+	for i := range shown {
+		shown[i] = i
+	}
+	instants := own.AddInstants(shown)
 	part := &logical.Part{Alias: view.Name}
 	for i, c := range own.Cols {
 		out := b.NewColumn(c.Type, strings.ToLower(view.Name+"."+view.Columns[min(i, len(view.Columns)-1)].Name))
@@ -82,13 +104,24 @@ func (b *builder) materializedView(view *schema.Table, query ast.ResultSetNode, 
 		part.Out = append(part.Out, out)
 	}
 	b.isolated = append(b.isolated, IsolatedView{part, own})
-	r := &rel{node: part, cols: part.Out, fields: slices.Clone(own.Fields), stored: true}
-	if sc.parent == nil && b.recursions == 0 {
-		return r, nil
+	r := &rel{node: part, cols: slices.Clone(part.Out[:len(shown)]), fields: slices.Clone(own.Fields), stored: true}
+	for i, c := range r.cols {
+		if c.Type.Tp != column.TypeTimestamp {
+			continue
+		}
+		from, zone := c, own.Context.Expr.Location
+		if at, ok := instants[i]; ok {
+			from, zone = part.Out[at], time.UTC
+		}
+		var err error
+		if r.node, r.cols[i], err = b.localTimestamp(r.node, from, zone, c); err != nil {
+			return nil, err
+		}
 	}
-	once := b.share(part, strings.ToLower(view.Name), r) // a subquery may run for each row
-	once.Materialized = true
-	return b.reference(once), nil
+	if !slices.Equal(r.node.Columns(), r.cols) {
+		r.node = passColumns(r.node, r.cols)
+	}
+	return r, nil
 }
 
 // inMaterializedView reports whether a statement sees the rows of a scan through a materialized view, which is not updatable.
