@@ -19,14 +19,15 @@ import (
 func (r reader) Lock(l *planner.RowLock, rows executor.Operator) (executor.Operator, error) {
 	locks := record.LockOf(l.Clause, r.e.s.vars)
 	r.e.skipsLocked = r.e.skipsLocked || planner.SkipsLocked(l.Clause)
-	env := &dml.Env{Plan: r.e.planContext(), Runtime: r, Txn: r.e.txn.Txn, SharesLocks: locks.Shared}
+	txn := r.e.s.txn.Current().Txn // r.e may be the execution of an isolated view, which opens none
+	env := &dml.Env{Plan: r.e.planContext(), Runtime: r, Txn: txn, SharesLocks: locks.Shared}
 	return dml.LockRows(env, l, rows, func(ctx context.Context, keys record.Keys) error {
 		if keys.Empty() {
 			return nil
 		}
 		r.e.SetWaiting(true)
 		defer r.e.SetWaiting(false)
-		return locks.AcquireAll(ctx, r.e.txn.Txn, keys)
+		return locks.AcquireAll(ctx, txn, keys)
 	})
 }
 

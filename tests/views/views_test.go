@@ -35,7 +35,7 @@ func TestBehavior(t *testing.T) {
 		"rewriting": rewriting, "privileges": privileges, "alterations": alterations, "large changes": largeChanges,
 		"cancellation": cancellation, "failed build": failedBuild, "flashback": flashback, "renames": renames,
 		"range deletion": rangeDeletion, "ingestion": ingestion, "many versions": manyVersions, "lookups": lookups,
-		"cached rows": cachedRows, "cache saves scans": cacheSavesScans,
+		"cached rows": cachedRows, "cache saves scans": cacheSavesScans, "reader's zone": readersZone, "locking reads": lockingReads,
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := *shared
@@ -171,7 +171,7 @@ func settings(_ *testing.T, f *fixture) {
 	s.exec("SET time_zone = '+00:00'",
 		"INSERT INTO e VALUES ('2024-10-26 22:30:00', 1), ('2024-10-27 00:30:00', 1), ('2024-10-27 01:30:00', 1)")
 	s.expectStored("days", "SELECT * FROM days", "2024-10-27|-3")
-	s.expectStored("instants", "SELECT TIME(at) FROM instants", "00:30:00", "02:30:00", "02:30:00")
+	s.expectStored("instants", "SELECT TIME(at) FROM instants", "00:30:00", "01:30:00", "22:30:00")
 	s.expectQuery("days", "SELECT /*+ NO_MV_REWRITE() */ * FROM days", "2024-10-27|-3")
 	s.expectStored("days", "SELECT id, (SELECT MAX(s) FROM days WHERE s < -t.g) FROM t", "1|-3", "2|-3", "3|-3")
 	s.exec("INSERT INTO t (id, x) SELECT 9, s FROM days", "SET sql_mode = 'NO_UNSIGNED_SUBTRACTION'")
@@ -185,6 +185,47 @@ func settings(_ *testing.T, f *fixture) {
 	s.exec("CREATE TABLE c (d DATETIME)", "INSERT INTO c VALUES ('2026-01-01')", "CREATE MATERIALIZED VIEW utc AS SELECT"+converted,
 		"SET time_zone = '+09:00'")
 	s.expect("SELECT /*+ MV_REWRITE() */"+converted, s.rows("SELECT /*+ NO_MV_REWRITE() */"+converted)...)
+}
+
+// readersZone shows that a TIMESTAMP of a view is the same instant in every zone, also in the repeated hour of either zone.
+func readersZone(_ *testing.T, f *fixture) {
+	s := f.local
+	s.exec("SET time_zone = '+00:00', sql_mode = ''", "CREATE TABLE visit (id INT PRIMARY KEY, at TIMESTAMP(3) NULL)",
+		"INSERT INTO visit VALUES (1, '2024-10-27 00:30:00.5'), (2, '2024-10-27 01:30:00.25'), (3, NULL), (4, 0), (5, '2026-03-01 12:00')",
+		"CREATE TABLE copy LIKE visit")
+	zones := []string{"+00:00", "Europe/Berlin", "+09:00"}
+	for _, own := range zones {
+		s.exec("SET time_zone = '"+own+"'", "CREATE MATERIALIZED VIEW seen AS SELECT id, at FROM visit",
+			"CREATE MATERIALIZED VIEW newest AS SELECT MAX(at) at FROM visit")
+		for _, readers := range zones {
+			s.exec("SET time_zone = '" + readers + "'")
+			const instants = "SELECT id, at, UNIX_TIMESTAMP(at) FROM %s ORDER BY at DESC, id"
+			want := s.rows(fmt.Sprintf(instants, "visit"))
+			s.expect(fmt.Sprintf(instants, "seen"), want...)
+			s.expect("SELECT id FROM visit WHERE at = (SELECT at FROM newest)", "5")
+			s.exec("DELETE FROM copy", "INSERT INTO copy SELECT * FROM seen")
+			s.expect(fmt.Sprintf(instants, "copy"), want...)
+		}
+		s.exec("DROP MATERIALIZED VIEW seen", "DROP MATERIALIZED VIEW newest")
+	}
+}
+
+// lockingReads shows that FOR UPDATE of a view locks the table rows behind it.
+func lockingReads(t *testing.T, f *fixture) {
+	s, other := f.local, f.remote
+	s.exec("CREATE MATERIALIZED VIEW plain AS SELECT id, x FROM t")
+	const free = "SELECT id FROM t ORDER BY id FOR UPDATE SKIP LOCKED"
+	all := other.rows(free)
+	require.Equal(t, []string{"1", "2", "3"}, all)
+	s.exec("BEGIN")
+	s.expect("SELECT id FROM plain WHERE id = 1 FOR UPDATE", "1")
+	other.expect(free, "2", "3")
+	s.expect("SELECT total FROM v WHERE g = 2 FOR UPDATE", "5")
+	other.expect(free, "2")
+	s.exec("ROLLBACK", "SET time_zone = '+09:00'", "BEGIN")
+	s.expect("SELECT total FROM v WHERE g = 2 FOR UPDATE", "5") // with other settings, the view is evaluated as a whole
+	other.expect(free)
+	s.exec("ROLLBACK")
 }
 
 func transactions(_ *testing.T, f *fixture) {

@@ -48,7 +48,7 @@ type lockedRows struct {
 func (l *lockedRows) Next(ctx context.Context) (executor.Batch, error) {
 	if l.found == nil {
 		l.found = &source{types: l.Fields(), memory: l.env.Runtime.Env().Memory}
-		l.free = freeRows{env: l.env, tables: l.tables, src: l.found, offset: l.lock.Offset, count: l.lock.Count}
+		l.free = freeRows{env: l.env, tables: l.tables, src: l.found, count: l.lock.Count}
 		if !l.lock.OneByOne {
 			if err := l.find(ctx); err != nil {
 				return executor.Batch{}, err

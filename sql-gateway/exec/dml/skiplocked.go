@@ -16,8 +16,8 @@ type freeRows struct {
 	env    *Env
 	tables []*keyReader
 	src    *source
-	// offset rows are still to be left out, count to be kept.
-	offset, count uint64
+	// count rows are still to be kept.
+	count uint64
 }
 
 const (
@@ -49,16 +49,12 @@ func (f *freeRows) read(ctx context.Context, op executor.Operator) error {
 
 // wanted is the number of rows to lock next: no more than LIMIT has use for.
 func (f *freeRows) wanted() int {
-	return int(min(f.offset, lockRowsMax) + min(f.count, lockRowsMax))
+	return int(min(f.count, lockRowsMax))
 }
 
 // keep locks and keeps up to n free rows of a dense batch, starting at from. It returns the row to continue with.
 func (f *freeRows) keep(ctx context.Context, b column.Batch, from, n int) (next int, err error) {
-	to := from + n
-	if len(f.tables) == 1 {
-		to += spareRows
-	}
-	keys, err := f.keys(rowBatch{Batch: b, types: f.src.types, rows: b.Rows}, from, min(to, b.Rows))
+	keys, err := f.keys(rowBatch{Batch: b, types: f.src.types, rows: b.Rows}, from, min(from+n+spareRows, b.Rows))
 	if err != nil {
 		return 0, err
 	}
@@ -67,12 +63,8 @@ func (f *freeRows) keep(ctx context.Context, b column.Batch, from, n int) (next 
 		return 0, err
 	}
 	b.Sel = make([]int32, 0, len(free))
-	for i := 0; i < len(free) && f.count > 0; i++ {
-		switch {
-		case !free[i]:
-		case f.offset > 0:
-			f.offset--
-		default:
+	for i := range free {
+		if free[i] {
 			f.count--
 			b.Sel = append(b.Sel, int32(from+i))
 		}
@@ -107,23 +99,22 @@ func (f *freeRows) keys(b rowBatch, from, to int) ([][][]byte, error) {
 // row that has changed since the statement read it counts as held, since its writer had it locked while the statement ran.
 // Repeating the statement instead would make the consumers of a queue restart each other.
 func (f *freeRows) lock(ctx context.Context, rows [][][]byte, n int) (free []bool, err error) {
-	lock := f.env.Txn.LockFree
+	txn := f.env.Txn
+	lockKeys, lockRows := txn.LockFree, txn.LockFreeGroups
 	if f.env.SharesLocks {
-		lock = f.env.Txn.LockFreeShared
+		lockKeys, lockRows = txn.LockFreeShared, txn.LockFreeGroupsShared
 	}
 	if slices.ContainsFunc(rows, func(keys [][]byte) bool { return len(keys) != 1 }) {
-		rows = rows[:min(n, len(rows))] // stores count keys, not rows
-		n = len(rows) * len(f.tables)
+		free, err = lockRows(ctx, rows, n)
+	} else {
+		free, err = lockKeys(ctx, slices.Concat(rows...), n)
 	}
-	locked, err := lock(ctx, slices.Concat(rows...), n)
-	if err != nil {
-		return nil, err
-	}
-	for i := 0; i < len(rows) && n > 0; i++ {
-		if free = append(free, !slices.Contains(locked[:len(rows[i])], false)); free[i] {
-			n--
+	for i := range free {
+		if free[i] {
+			if n--; n == 0 {
+				return free[:i+1], err
+			}
 		}
-		locked = locked[len(rows[i]):]
 	}
-	return free, nil
+	return free, err
 }

@@ -41,7 +41,7 @@ type builder struct {
 	failures scalar.ColumnSet
 	// checksConcat is set if a result of GROUP_CONCAT may raise a deferred error.
 	checksConcat bool
-	locks        bool // rows are to be locked
+	locks        []*pendingLock
 	// named are columns that the outermost query puts out behind its own if its FROM clause has them, and source those that it has.
 	named  []*ast.ColumnName
 	source []logical.Field
@@ -96,6 +96,10 @@ func (b *builder) bound(r *rel) (*Bound, error) {
 	if err := b.useInstants(r.node); err != nil {
 		return nil, err
 	}
+	locks, err := b.placeLocks(r)
+	if err != nil {
+		return nil, err
+	}
 	if b.Acts {
 		r.node = b.isolateEffects(r.node)
 		for _, s := range b.scalars {
@@ -111,7 +115,7 @@ func (b *builder) bound(r *rel) (*Bound, error) {
 	}
 	return &Bound{
 		Context: b.ctx, Exprs: b.Builder, Node: r.node, Cols: r.cols, Fields: r.fields, Scalars: b.scalars, Hints: b.hints,
-		Locks: b.locks, Defers: len(b.failures) > 0 || b.checksConcat, Reads: reads, Isolated: b.isolated,
+		Locks: locks, Defers: len(b.failures) > 0 || b.checksConcat, Reads: reads, Isolated: b.isolated,
 	}, nil
 }
 

@@ -205,6 +205,9 @@ func (d *dmlBuilder) change(s *source) (*DMLTable, error) {
 
 func (d *dmlBuilder) finish() (_ *Change, err error) {
 	exposeColumns(d.node, d.out)
+	for _, s := range d.scope.sources { // a view is read like a table
+		d.b.dropImplicitLocks(s.lockedScans())
+	}
 	r := &rel{node: passColumns(d.node, d.out), cols: d.out, fields: make([]logical.Field, len(d.out))}
 	for i, c := range d.out {
 		r.fields[i].Name = c.Name

@@ -160,8 +160,8 @@ func (b *builder) lockBeforeEffects(l *logical.Lock) logical.Node {
 		return l
 	}
 	top := l.Child
-	if l.Count != math.MaxUint64 || l.Offset > 0 {
-		limit, limited = &logical.Limit{Child: top, Offset: l.Offset, Count: l.Count}, true
+	if l.Count != math.MaxUint64 {
+		limit, limited = &logical.Limit{Child: top, Count: l.Count}, true
 		top = limit
 	}
 	below := &logical.Lock{Child: rows, Tables: l.Tables, Clause: l.Clause, Count: math.MaxUint64}

@@ -12,9 +12,6 @@ func countFoundRows(query ast.Node, n logical.Node) {
 	if p, ok := n.(*logical.Project); ok { // drops the columns that only ORDER BY needs
 		n = p.Child
 	}
-	if l, ok := n.(*logical.Lock); ok {
-		n = l.Child
-	}
 	switch l, ok := n.(*logical.Limit); {
 	case !ok || !limited:
 	case first.SelectStmtOpts != nil && first.CalcFoundRows:

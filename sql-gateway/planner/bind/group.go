@@ -33,8 +33,8 @@ type grouping struct {
 	named map[string]*scalar.Expr
 	// totals are the keys of several grouping sets that GROUP BY takes from the select list, by their places among the keys.
 	totals map[*selectItem]int
-	// lock has the locking clause of the block; nil: there is none.
-	lock *logical.Lock
+	// input are the rows of FROM and WHERE. Subqueries in the arguments of functions are joined above it.
+	input logical.Node
 	// expand is the input of several grouping sets, as WITH ROLLUP has them; nil: the rows are grouped once.
 	expand *logical.Expand
 	// err is the first use of a column that is neither aggregated nor determined, where it could not be returned at once.
@@ -65,10 +65,7 @@ func (q *selectBuilder) groupBy() error {
 			return err
 		}
 	}
-	if g.lock, err = q.lockGrouped(); err != nil {
-		return err
-	}
-	g.agg.Child = q.node
+	g.input, g.agg.Child = q.node, q.node
 	if sets != nil {
 		g.agg.Child = g.expanded(q.node, sets)
 	}

@@ -1,12 +1,11 @@
 package bind
 
 import (
-	"math"
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -15,16 +14,36 @@ import (
 // errUnresolvedTableLock is MySQL's code for a locking clause that names a table that is not there.
 const errUnresolvedTableLock = 3568
 
-// The locking clause of a query block locks the rows that its own tables contribute, also through views whose rows are those of tables. It
-// does not reach into its subqueries and derived tables, which may have clauses of their own.
+// The locking clause of a query block locks the rows that its own tables contribute, also through materialized views and through views
+// whose rows are those of tables. It does not reach into its subqueries and derived tables, which may have clauses of their own.
+//
+// A locking read is bound to the same plan as the plain query, so no part of binding needs to know about locks. The clause is
+// recorded beside the plan as a pendingLock. placeLocks inserts the logical.Lock nodes when all names and types are settled.
 
-// lockInfo is the block's locking clause, nil if it has none.
+// pendingLock is a locking clause that is not in the plan yet.
+type pendingLock struct {
+	// above is the node whose rows are locked. Binding may wrap it, but must not replace it; placeLocks checks that.
+	above  logical.Node
+	scans  []*logical.Scan
+	clause *ast.SelectLockInfo
+	// implicit means that the block has no clause of its own; see logical.Lock.
+	implicit bool
+	// limited means that above is the LIMIT of the block, and firstOnly that only the first row is needed.
+	limited, firstOnly bool
+	// filter and order, if set, select that first row.
+	filter []*scalar.Expr
+	order  []logical.OrderItem
+}
+
+// lockInfo returns the block's locking clause, or nil if it has none.
 func (q *selectBuilder) lockInfo() *ast.SelectLockInfo {
-	l := q.s.LockInfo
-	if l == nil && q.b.ctx.LocksReads {
+	switch {
+	case q.s.LockInfo != nil:
+		return q.s.LockInfo
+	case q.b.ctx.LocksReads:
 		return &ast.SelectLockInfo{LockType: ast.SelectLockForShare}
 	}
-	return l
+	return nil
 }
 
 // locks reports whether the block's locking clause matters. Outside of a transaction there is nothing to protect in rows that are only
@@ -38,102 +57,122 @@ func refusesToWait(l *ast.SelectLockInfo) bool {
 	return l.LockType == ast.SelectLockForUpdateNoWait || l.LockType == ast.SelectLockForShareNoWait
 }
 
-// lock locks the rows that a node of the block's own rows is made of.
-func (q *selectBuilder) lock(node logical.Node) (*logical.Lock, error) {
-	tables, err := q.lockedTables()
-	if err != nil {
-		return nil, err
-	}
-	q.b.locks = true
-	l := &logical.Lock{Child: node, Tables: tables, Clause: q.lockInfo(), Count: math.MaxUint64}
-	exposeColumns(node, l.Needed())
-	return l, nil
-}
-
-// lockGrouped locks the rows that go into groups or become one by DISTINCT, if the block has a locking clause.
-func (q *selectBuilder) lockGrouped() (*logical.Lock, error) {
+// lock records the block's locking clause, if it has one. result is its plan, with LIMIT. If each row of the result comes from one
+// row of the FROM clause, only those are locked. Otherwise all rows that the groups, DISTINCT or the windows consume are.
+func (q *selectBuilder) lock(result logical.Node) error {
 	if !q.locks() {
-		return nil, nil
+		return nil
 	}
-	l, err := q.lock(q.node)
+	sources, err := q.lockedSources()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	q.node = l
-	return l, nil
+	var scans []*logical.Scan
+	for _, s := range sources {
+		own := s.lockedScans()
+		if scans = append(scans, own...); own == nil && s.viewOf != nil && s.viewOf.IsMaterialized() {
+			q.b.lockViewInput(s.view, q.lockInfo())
+		}
+	}
+	if len(scans) == 0 {
+		return nil
+	}
+	l := &pendingLock{above: result, scans: scans, clause: q.lockInfo(), implicit: q.s.LockInfo == nil}
+	switch {
+	case q.group != nil:
+		l.above = q.group.input
+		err = q.group.lockExtreme(l)
+	case q.s.Distinct || q.window != nil && len(q.window.nodes) > 0:
+		l.above = q.node
+	default:
+		l.limited = q.s.Limit != nil
+	}
+	q.b.dropImplicitLocks(scans)
+	q.b.locks = append(q.b.locks, l)
+	return err
 }
 
-// lockExtreme leaves the locks of MIN(c) or MAX(c) FOR UPDATE to the row that has it.
-func (g *grouping) lockExtreme() error {
-	if g.lock == nil || len(g.agg.Keys) > 0 || len(g.agg.Aggs) != 1 || g.agg.Child != logical.Node(g.lock) {
+// dropImplicitLocks removes scans from the implicit locks of views, because the enclosing block locks the rows that it needs.
+func (b *builder) dropImplicitLocks(scans []*logical.Scan) {
+	b.locks = slices.DeleteFunc(b.locks, func(l *pendingLock) bool {
+		if l.implicit {
+			l.scans = slices.DeleteFunc(l.scans, func(s *logical.Scan) bool { return slices.Contains(scans, s) })
+		}
+		return len(l.scans) == 0
+	})
+}
+
+// lockViewInput locks the table rows from which a grouped or isolated materialized view n is computed.
+func (b *builder) lockViewInput(n logical.Node, clause *ast.SelectLockInfo) {
+	if scans, _ := updatableScans(n); scans != nil {
+		b.dropImplicitLocks(scans)
+		b.locks = append(b.locks, &pendingLock{above: n, scans: scans, clause: clause, implicit: true})
+		return
+	}
+	if s, ok := n.(*logical.Shared); ok {
+		b.lockViewInput(s.Q.Node, clause)
+	}
+	if i := slices.IndexFunc(b.isolated, func(v IsolatedView) bool { return v.Part == n }); i >= 0 {
+		b.lockViewInput(b.isolated[i].Query.Node, clause)
+	}
+	for _, in := range n.Inputs() {
+		b.lockViewInput(in, clause)
+	}
+}
+
+// lockExtreme limits the lock of MIN(c) or MAX(c) to the row that has that value.
+func (g *grouping) lockExtreme(l *pendingLock) error {
+	if len(g.agg.Keys) > 0 || len(g.agg.Aggs) != 1 || g.agg.Child != g.input {
 		return nil
 	}
 	f := g.agg.Aggs[0]
-	if f.Name != ast.AggFuncMin && f.Name != ast.AggFuncMax || !f.Args[0].IsCol() {
+	if f.Tp != tipb.ExprType_Min && f.Tp != tipb.ExprType_Max || !f.Args[0].IsCol() {
 		return nil
 	}
-	rows := g.lock.Child
-	if !scalar.NotNull(f.Args[0].Type) {
-		null, err := g.b.IsNull(f.Args[0])
-		if err != nil {
-			return err
-		}
-		value, err := g.b.Not(null)
-		if err != nil {
-			return err
-		}
-		rows = logical.NewSelect(rows, []*scalar.Expr{value})
+	arg := f.Args[0]
+	if scalar.IsEnumSet(arg.Type) || scalar.EvalOf(arg.Type) == scalar.EvalJSON { // their sort order is not that of MIN and MAX
+		return nil
 	}
-	g.lock.Child = &logical.Sort{Child: rows, By: []logical.OrderItem{{Expr: f.Args[0], Desc: f.Name == ast.AggFuncMax}}}
-	firstLocked(g.lock)
-	return nil
-}
-
-// firstLocked has a query lock no more rows than it takes to know its first one, where that is all that is asked for.
-func firstLocked(n logical.Node) {
-	switch n := n.(type) {
-	case *logical.Project:
-		firstLocked(n.Child)
-	case *logical.Lock:
-		if n.Count = min(n.Count, 1); !logical.Skips(n.Clause) {
-			n.Child = &logical.Limit{Child: n.Child, Count: 1}
-		}
+	l.firstOnly, l.order = true, []logical.OrderItem{{Expr: arg, Desc: f.Tp == tipb.ExprType_Max}}
+	if scalar.NotNull(arg.Type) {
+		return nil
 	}
-}
-
-// lockLimited locks the rows of the result, no more than LIMIT leaves.
-func (q *selectBuilder) lockLimited(node logical.Node) (logical.Node, error) {
-	if !logical.Skips(q.lockInfo()) || q.s.Limit == nil {
-		node, err := q.b.limit(node, q.s.Limit)
-		if err != nil {
-			return nil, err
-		}
-		return q.lock(node)
-	}
-	l, err := q.lock(node)
+	null, err := g.b.IsNull(arg)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	l.Offset, l.Count, err = q.b.limits(q.s.Limit)
-	return l, err
+	value, err := g.b.Not(null)
+	l.filter = []*scalar.Expr{value}
+	return err
 }
 
-// lockedTables are the tables of the FROM clause that the locking clause means.
-func (q *selectBuilder) lockedTables() (out []logical.LockedTable, err error) {
-	for _, t := range q.lockInfo().Tables {
+// lockFirstOnly makes the subquery n of EXISTS lock only its first row.
+func (b *builder) lockFirstOnly(n logical.Node) {
+	p, projects := n.(*logical.Project)
+	for _, l := range b.locks {
+		if l.above == n {
+			l.firstOnly, projects = true, false
+		}
+	}
+	if projects {
+		b.lockFirstOnly(p.Child)
+	}
+}
+
+// lockedSources returns the tables and views of the FROM clause that the locking clause applies to.
+func (q *selectBuilder) lockedSources() ([]*source, error) {
+	named := q.lockInfo().Tables
+	if len(named) == 0 {
+		return q.scope.sources, nil
+	}
+	for _, t := range named {
 		if !slices.ContainsFunc(q.scope.sources, func(s *source) bool { return s.alias == t.Name.L && s.isLockable() }) {
 			return nil, &sqlerr.Error{Code: errUnresolvedTableLock, Message: "Unresolved table name `" + t.Name.O + "` in locking clause."}
 		}
 	}
-	for _, s := range q.scope.sources {
-		if len(q.lockInfo().Tables) > 0 && !slices.ContainsFunc(q.lockInfo().Tables, func(t *ast.TableName) bool { return s.alias == t.Name.L }) {
-			continue
-		}
-		for _, scan := range s.lockedScans() {
-			out = append(out, logical.LockedTable{Table: scan.Table, Handle: handle(scan)})
-		}
-	}
-	return out, nil
+	return slices.DeleteFunc(slices.Clone(q.scope.sources), func(s *source) bool {
+		return !slices.ContainsFunc(named, func(t *ast.TableName) bool { return s.alias == t.Name.L })
+	}), nil
 }
 
 func (s *source) isLockable() bool { return s.scan != nil && !s.table.Virtual || s.viewOf != nil }
@@ -143,25 +182,9 @@ func (s *source) lockedScans() []*logical.Scan {
 	switch {
 	case s.scan != nil && !s.table.Virtual:
 		return []*logical.Scan{s.scan}
-	case s.view != nil && s.viewOf.View.AlgorithmName() != "TEMPTABLE":
+	case s.view != nil && (s.viewOf.IsMaterialized() || s.viewOf.View.AlgorithmName() != "TEMPTABLE"):
 		scans, _ := updatableScans(s.view)
 		return scans
 	}
 	return nil
-}
-
-// handle are the columns of a scan that identify its rows.
-func handle(s *logical.Scan) []*scalar.Column {
-	offsets := s.Table.HandleColumns()
-	if len(offsets) == 0 {
-		offsets = []int{-1} // the hidden row id
-	}
-	if s.Table.Partitioning != nil {
-		offsets = append(slices.Clone(offsets), schema.PhysicalID)
-	}
-	out := make([]*scalar.Column, len(offsets))
-	for i, off := range offsets {
-		out[i] = s.ColumnAt(off)
-	}
-	return out
 }

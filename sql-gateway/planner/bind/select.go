@@ -286,20 +286,14 @@ func (q *selectBuilder) finish() (*rel, error) {
 	if q.s.Distinct {
 		project = q.distinct
 	}
-	if q.group != nil {
-		if err := q.group.lockExtreme(); err != nil {
-			return nil, err
-		}
-	}
 	node, cols, err := project(exprs)
 	if err != nil {
 		return nil, err
 	}
-	limit := func(n logical.Node) (logical.Node, error) { return q.b.limit(n, q.s.Limit) }
-	if q.locks() && q.group == nil && !q.s.Distinct {
-		limit = q.lockLimited
+	if node, err = q.b.limit(node, q.s.Limit); err != nil {
+		return nil, err
 	}
-	if node, err = limit(node); err != nil {
+	if err := q.lock(node); err != nil {
 		return nil, err
 	}
 	r := &rel{node: node, cols: cols, fields: make([]logical.Field, q.list.shown)}
@@ -397,11 +391,6 @@ func (q *selectBuilder) ofTables(columns scalar.ColumnSet) scalar.ColumnSet {
 // distinct gives each row of the select list once. ORDER BY computes with these rows; where sql_mode allows it, it may look at other
 // columns, of any of the rows that were equal.
 func (q *selectBuilder) distinct(exprs []*scalar.Expr) (node logical.Node, cols []*scalar.Column, err error) {
-	if q.group == nil {
-		if _, err := q.lockGrouped(); err != nil {
-			return nil, nil, err
-		}
-	}
 	below := q.window.place(q.node)
 	others := scalar.SetOf(below.Columns())
 	p := q.b.newProject(below, exprs)

@@ -254,7 +254,7 @@ func (c *clause) existsJoin(n *ast.ExistsSubqueryExpr, not bool) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	firstLocked(r.node)
+	c.b.lockFirstOnly(r.node)
 	if !c.b.isIndependent(r.node) {
 		c.attach(logical.Join{Kind: semiKind(not), Right: r.node})
 		return true, nil
@@ -283,7 +283,7 @@ func (c *clause) exists(n *ast.ExistsSubqueryExpr, not bool) (*scalar.Expr, erro
 	if err != nil {
 		return nil, err
 	}
-	firstLocked(r.node)
+	c.b.lockFirstOnly(r.node)
 	var e *scalar.Expr
 	if c.b.isIndependent(r.node) {
 		e = c.existsConst(r)

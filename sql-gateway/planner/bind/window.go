@@ -358,7 +358,10 @@ func (w *windowing) place(node logical.Node) logical.Node {
 	for _, join := range w.postponed {
 		node = join(node)
 	}
-	return logical.NewSelect(node, w.qualify)
+	if len(w.qualify) == 0 {
+		return node
+	}
+	return &logical.Select{Child: node, Conds: w.qualify}
 }
 
 // postpone keeps a join with a subquery for place, if it uses a window function. n is the node, and j its join.

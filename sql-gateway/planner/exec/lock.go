@@ -15,8 +15,8 @@ type RowLock struct {
 	OneByOne bool
 	Tables   []LockedTable
 	Clause   *ast.SelectLockInfo
-	// Offset and Count are the LIMIT of a SKIP LOCKED read. A joined row counts only if all of its table rows can be locked.
-	Offset, Count uint64
+	// Count is the number of rows after which a SKIP LOCKED read stops. A joined row counts only if all of its table rows can be locked.
+	Count uint64
 }
 
 // LockedTable is a table whose rows are locked.
@@ -28,7 +28,7 @@ type LockedTable struct {
 
 func (o *opener) lock(p *physical.Lock) (executor.Operator, error) {
 	at := scalar.OffsetsOf(p.Child.Basics().Cols)
-	l := &RowLock{Clause: p.Node.Clause, Offset: p.Node.Offset, Count: p.Node.Count}
+	l := &RowLock{Clause: p.Node.Clause, Count: p.Node.Count}
 	step := o.interleavedStep()
 	l.OneByOne = p.Node.Expected > 0 || step != nil && step == firstStep(p)
 	for _, t := range p.Node.Tables {

@@ -7,14 +7,18 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// Lock locks the table rows from which the rows of Child derive, for FOR UPDATE and FOR SHARE. Predicates are not pushed below it,
-// because it must lock all rows that its query block finds.
+// Lock locks the table rows from which the rows of Child derive, for FOR UPDATE and FOR SHARE. It returns the rows and columns of
+// Child, so a rule that does not know it may treat it as a barrier. The binder inserts it after all decisions that depend on the shape
+// of the plan.
 type Lock struct {
 	Child  Node
 	Tables []LockedTable
 	Clause *ast.SelectLockInfo
-	// Offset and Count are the LIMIT of a SKIP LOCKED read. Skipped rows do not count towards them.
-	Offset, Count uint64
+	// Implicit means that the query block has no locking clause of its own, and needs locks only for the rows that the enclosing blocks
+	// use. Predicates are pushed below such a lock only.
+	Implicit bool
+	// Count is the number of rows after which a SKIP LOCKED read stops. Skipped rows do not count.
+	Count uint64
 	// Expected, unless it is 0, estimates how many rows the operators above need. Each row is then locked when they ask for it.
 	Expected uint64
 }

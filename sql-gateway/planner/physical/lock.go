@@ -21,5 +21,5 @@ func (p *Lock) Children() []Plan { return plans(p.Child) }
 func (p *Lock) Explain() Explain { return p.line(p.Node.Clause.LockType.String()) }
 
 func (pl *Planner) lock(n *logical.Lock, child Node) Node {
-	return &Lock{pl.newBase("SelectLock", n.Columns(), child.Basics().Rows), child, n}
+	return &Lock{pl.newBase("SelectLock", child.Basics().Cols, child.Basics().Rows), child, n}
 }

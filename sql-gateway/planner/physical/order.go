@@ -257,7 +257,7 @@ func (pl *Planner) planFirstRows(n, child logical.Node) (Node, error) {
 	switch n := n.(type) {
 	case *logical.Lock:
 		if count = n.Expected; n.Count != math.MaxUint64 {
-			count = n.Offset + n.Count
+			count = n.Count
 		}
 	case *logical.Stepwise:
 		count = n.Count

@@ -45,6 +45,12 @@ func (r *Rewriter) Push(n logical.Node, preds []*scalar.Expr) (logical.Node, err
 		return r.pushUnion(n, preds)
 	case *logical.JSONTable:
 		return r.pushJSON(n, preds)
+	case *logical.Lock:
+		if n.Implicit && !scalar.AnyVolatile(preds) {
+			child, err := r.Push(n.Child, preds)
+			n.Child = child
+			return n, err
+		}
 	}
 	var err error
 	logical.MapInputs(n, func(c logical.Node) logical.Node {

@@ -1,0 +1,131 @@
+package bind
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+)
+
+// placeLocks inserts the pending locks into the plan of r and those of its subqueries and isolated views, and reports whether there are
+// any. The columns of the enclosing nodes stay the same.
+func (b *builder) placeLocks(r *rel) (found bool, err error) {
+	if len(b.locks) == 0 {
+		return false, nil
+	}
+	p := newLockPlacer(b.locks)
+	r.node = p.visit(r.node)
+	for _, s := range b.scalars {
+		s.Node = p.visit(s.Node)
+	}
+	for _, v := range b.isolated {
+		before := p.placed
+		v.Query.Node = p.visit(v.Query.Node)
+		v.Query.Locks = p.placed > before
+	}
+	for _, l := range b.locks { // the scans of a trial binding are not in the plan
+		if p.above[l.above] != nil && p.scans[l.scans[0]] {
+			return false, errors.New("planner: binding has replaced the input of a locking clause")
+		}
+	}
+	return p.placed > 0, nil
+}
+
+// lockPlacer is the traversal of placeLocks.
+type lockPlacer struct {
+	// above has the locks that are still to be placed.
+	above  map[logical.Node][]*pendingLock
+	placed int
+	// scans and shared are those that have been visited.
+	scans  map[*logical.Scan]bool
+	shared map[*logical.SharedQuery]bool
+}
+
+func newLockPlacer(locks []*pendingLock) *lockPlacer {
+	p := &lockPlacer{above: map[logical.Node][]*pendingLock{}, scans: map[*logical.Scan]bool{}, shared: map[*logical.SharedQuery]bool{}}
+	for _, l := range locks {
+		p.above[l.above] = append(p.above[l.above], l)
+	}
+	return p
+}
+
+func (p *lockPlacer) visit(n logical.Node) logical.Node {
+	switch n := n.(type) {
+	case *logical.Scan:
+		p.scans[n] = true
+	case *logical.Shared:
+		if !p.shared[n.Q] {
+			p.shared[n.Q] = true
+			n.Q.Node = p.visit(n.Q.Node)
+		}
+	}
+	locks := p.above[n]
+	if len(locks) == 0 {
+		logical.MapInputs(n, p.visit)
+		return n
+	}
+	delete(p.above, n)
+	p.placed += len(locks)
+	cols := slices.Clone(n.Columns())
+	logical.MapInputs(n, p.visit)
+	for _, l := range locks {
+		n = l.place(n)
+	}
+	if slices.Equal(n.Columns(), cols) {
+		return n
+	}
+	return passColumns(n, cols)
+}
+
+// place returns the plan that locks the rows of n. It may have more columns.
+func (l *pendingLock) place(n logical.Node) logical.Node {
+	lock := &logical.Lock{Child: n, Clause: l.clause, Count: math.MaxUint64, Implicit: l.implicit}
+	for _, s := range l.scans {
+		lock.Tables = append(lock.Tables, logical.LockedTable{Table: s.Table, Handle: handle(s)})
+	}
+	exposeColumns(n, lock.Needed())
+	if l.order != nil {
+		lock.Child = &logical.Sort{Child: logical.NewSelect(n, l.filter), By: l.order}
+	}
+	skips := logical.Skips(l.clause)
+	switch {
+	case skips && l.limited:
+		return skipBelowLimit(lock, n.(*logical.Limit))
+	case skips && l.firstOnly:
+		lock.Count = 1
+	case l.firstOnly:
+		lock.Child = &logical.Limit{Child: lock.Child, Count: 1}
+	}
+	return lock
+}
+
+// skipBelowLimit moves a lock with SKIP LOCKED below its LIMIT, which counts only the rows that could be locked.
+func skipBelowLimit(lock *logical.Lock, limit *logical.Limit) logical.Node {
+	lock.Child, limit.Child = limit.Child, lock
+	if limit.Found == logical.FoundAll || limit.Offset+limit.Count < limit.Count {
+		return limit
+	}
+	if lock.Count = limit.Offset + limit.Count; limit.Offset > 0 {
+		return limit
+	}
+	return lock
+}
+
+// handle are the columns of a scan that identify its rows.
+func handle(s *logical.Scan) []*scalar.Column {
+	offsets := s.Table.HandleColumns()
+	if len(offsets) == 0 {
+		offsets = []int{-1} // the hidden row id
+	}
+	if s.Table.Partitioning != nil {
+		offsets = append(slices.Clone(offsets), schema.PhysicalID)
+	}
+	out := make([]*scalar.Column, len(offsets))
+	for i, off := range offsets {
+		out[i] = s.ColumnAt(off)
+	}
+	return out
+}

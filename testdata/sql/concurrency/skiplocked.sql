@@ -1,0 +1,105 @@
+# Which rows a locking read over several tables, windows or a view holds.
+
+sql a
+CREATE TABLE queue (id INT PRIMARY KEY);
+CREATE TABLE job (id INT PRIMARY KEY, queue INT);
+INSERT INTO queue VALUES (1), (2);
+INSERT INTO job VALUES (1, 1), (2, 1), (3, 2), (4, 2);
+CREATE VIEW due AS SELECT id, queue FROM job;
+BEGIN;
+SELECT * FROM queue WHERE id = 1 FOR UPDATE;
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 4 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+1
+
+sql b
+BEGIN;
+SELECT job.id FROM job STRAIGHT_JOIN queue ON queue = queue.id ORDER BY job.id LIMIT 1 FOR UPDATE SKIP LOCKED;
+----
+OK, 0 rows affected
+3
+
+# A joined row that is skipped leaves no locks. MySQL keeps those of the first table.
+
+sql c ours
+SELECT id FROM job ORDER BY id FOR UPDATE SKIP LOCKED;
+----
+1
+2
+4
+
+sql b
+ROLLBACK;
+----
+OK, 0 rows affected
+
+sql a
+ROLLBACK;
+BEGIN;
+SELECT id FROM job WHERE id = 1 FOR UPDATE;
+----
+OK, 0 rows affected
+OK, 0 rows affected
+1
+
+sql b
+BEGIN;
+SELECT job.id FROM job STRAIGHT_JOIN queue ON queue = queue.id WHERE job.id = 1 FOR UPDATE SKIP LOCKED;
+----
+OK, 0 rows affected
+no rows
+
+sql c
+SELECT id FROM queue ORDER BY id FOR UPDATE SKIP LOCKED;
+----
+1
+2
+
+# Windows see only the rows that are not skipped.
+
+sql b
+SELECT id, COUNT(*) OVER () FROM job ORDER BY id FOR UPDATE SKIP LOCKED;
+ROLLBACK;
+----
+2	3
+3	3
+4	3
+OK, 0 rows affected
+
+# Under SERIALIZABLE, a view or derived table is locked only where the outer query reads it.
+
+sql b
+SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE;
+----
+OK, 0 rows affected
+
+sql b
+BEGIN;
+SELECT * FROM due WHERE id = 2;
+SELECT * FROM (SELECT id FROM job) d WHERE id = 3;
+UPDATE due SET queue = 1 WHERE id = 2;
+----
+OK, 0 rows affected
+2	1
+3
+OK, 0 rows affected
+
+sql c
+SELECT id FROM job ORDER BY id FOR UPDATE SKIP LOCKED;
+----
+4
+
+sql b
+ROLLBACK;
+----
+OK, 0 rows affected
+
+sql a
+ROLLBACK;
+----
+OK, 0 rows affected
