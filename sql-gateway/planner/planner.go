@@ -245,7 +245,9 @@ func (o *optimizer) optimize(query logical.Node, cols []*scalar.Column) (physica
 	if err != nil {
 		return nil, err
 	}
-	return o.physical.Distribute(o.physical.Arrange(p, cols)), nil
+	p = o.physical.Distribute(o.physical.Arrange(p, cols))
+	o.Validator.Check("the choice of operators", func() error { return physical.Validate(p, cols, logical.FreeColumns(n)) })
+	return p, o.Validator.Err()
 }
 
 // placeShared puts shared queries with one reference in its place, and plans the others.

@@ -56,6 +56,13 @@ func (v *Validator) CheckSubtree(rule string, n Node) {
 	}
 }
 
+// Check records the result of another check of the plan after a step, such as that of its physical operators.
+func (v *Validator) Check(step string, check func() error) {
+	if v != nil && v.err == nil {
+		v.record(step, check())
+	}
+}
+
 // Err returns the first violation.
 func (v *Validator) Err() error {
 	if v == nil {
@@ -110,7 +117,7 @@ func validate(n Node, outer scalar.ColumnSet) error {
 	err := checkDefinitions(n)
 	Expressions(n, func(e *scalar.Expr) {
 		if err == nil {
-			err = checkExpr(e, inputs, outer)
+			err = CheckExpr(e, inputs, outer)
 		}
 	})
 	if err != nil {
@@ -119,7 +126,8 @@ func validate(n Node, outer scalar.ColumnSet) error {
 	return nil
 }
 
-func checkExpr(e *scalar.Expr, inputs, outer scalar.ColumnSet) error {
+// CheckExpr checks the column references and collations of an expression over the columns inputs and outer.
+func CheckExpr(e *scalar.Expr, inputs, outer scalar.ColumnSet) error {
 	if e.IsCol() {
 		if !inputs[e.Col] && !outer[e.Col] {
 			return fmt.Errorf("column %s does not resolve", e.Col.Name)
@@ -132,7 +140,7 @@ func checkExpr(e *scalar.Expr, inputs, outer scalar.ColumnSet) error {
 		if e.ComparesStrings() && !arg.IsNull() && !scalar.SameCollate(arg.Type, e.Type) {
 			return fmt.Errorf("collation of an operand of %s differs from the comparison's", e)
 		}
-		if err := checkExpr(arg, inputs, outer); err != nil {
+		if err := CheckExpr(arg, inputs, outer); err != nil {
 			return err
 		}
 	}
@@ -143,18 +151,14 @@ func checkExpr(e *scalar.Expr, inputs, outer scalar.ColumnSet) error {
 func checkDefinitions(n Node) error {
 	switch n := n.(type) {
 	case *Project:
-		return checkAssignment(n.Out, n.Exprs)
+		return CheckAssignment(n.Out, n.Exprs)
 	case *Aggregate:
-		return checkAssignment(n.KeyCols, n.Keys)
+		return CheckAssignment(n.KeyCols, n.Keys)
 	case *Expand:
-		return checkAssignment(n.KeyCols, n.Keys)
+		return CheckAssignment(n.KeyCols, n.Keys)
 	case *Union, *Recursive:
 		for _, in := range n.Inputs() {
-			var refs []*scalar.Expr
-			for _, c := range in.Columns() {
-				refs = append(refs, scalar.Ref(c))
-			}
-			if err := checkAssignment(n.Columns(), refs); err != nil {
+			if err := CheckPositions(n.Columns(), in.Columns()); err != nil {
 				return err
 			}
 		}
@@ -162,7 +166,17 @@ func checkDefinitions(n Node) error {
 	return nil
 }
 
-func checkAssignment(cols []*scalar.Column, exprs []*scalar.Expr) error {
+// CheckPositions checks the types of columns that receive the values of the columns from, by position.
+func CheckPositions(cols, from []*scalar.Column) error {
+	refs := make([]*scalar.Expr, len(from))
+	for i, c := range from {
+		refs[i] = scalar.Ref(c)
+	}
+	return CheckAssignment(cols, refs)
+}
+
+// CheckAssignment checks the types of columns against those of their values.
+func CheckAssignment(cols []*scalar.Column, exprs []*scalar.Expr) error {
 	if len(cols) != len(exprs) {
 		return fmt.Errorf("%d columns receive %d values", len(cols), len(exprs))
 	}
