@@ -1,0 +1,112 @@
+package histories
+
+import (
+	"slices"
+	"strings"
+)
+
+// rule names statements that are not generated, because more than one result is right, or because docs/reference/limitations.md
+// lists a difference from MySQL. A fault of Scree is never a reason for a rule.
+type rule struct{ name, reason string }
+
+// The rules of the schedule.
+var (
+	lockWait = &rule{"lock wait",
+		"MySQL also locks gaps and the rows that a scan rejects, so only one of the servers might wait."}
+	levelWithinTransaction = &rule{"level within a transaction",
+		"The schedule keeps one isolation level for a session and its open transaction."}
+	uncertainSnapshot = &rule{"uncertain snapshot",
+		"MySQL takes the snapshot when a plan first reads a row. If a transaction has also written a table that others have changed " +
+			"since, it may see two rows with one unique key, and the index that it reads decides which it finds."}
+	partlyLockingRead = &rule{"partly locking read",
+		"Whether a view or subquery in a locking read sees the snapshot or the latest rows depends on whether MySQL merges it."}
+)
+
+// The rules of definitions.
+var (
+	cascadedSpelling = &rule{"cascaded spelling",
+		"Documented: after a change of letter case, ON UPDATE CASCADE gives all children the parent's spelling."}
+	zoneOfView = &rule{"zone of a view",
+		"Documented: a materialized view keeps the time zone of its creation, but the reference's plain view uses the reader's."}
+)
+
+// The rules of changes.
+var (
+	sortByVirtualColumn = &rule{"sort by a virtual column",
+		"In UPDATE and DELETE, MySQL may sort by a virtual column that it has not computed, and so changes the wrong rows."}
+	unchangedUpsert = &rule{"count of an unchanged upsert",
+		"MySQL counts 1 for a row that ON DUPLICATE KEY UPDATE leaves unchanged, against its manual, if a trigger has restored the " +
+			"row, or if NULL replaces NULL in a column with a default. Only the count is not compared."}
+)
+
+// statementRules apply to each execution of a change or query, because DDL may have come between two of them.
+var statementRules = []struct {
+	*rule
+	applies func(g *generator, d *draft, u usage) bool
+}{
+	{&rule{"row order", "Without ORDER BY, the plan decides which row first meets a unique key, a cascade or a program."},
+		func(g *generator, d *draft, u usage) bool { return d.anyOrder && g.dependsOnOrder(d, u) }},
+	{&rule{"reads its side effects", "The plan decides whether a join or subquery reads a row before or after the statement changes it."},
+		func(g *generator, d *draft, u usage) bool {
+			return g.usageOf(d.sources).named.overlaps(u.written | g.sideEffects(d.targets|u.written))
+		}},
+}
+
+func (g *generator) dependsOnOrder(d *draft, u usage) bool {
+	effects := g.sideEffects(d.targets)
+	if effects.overlaps(d.targets) || u.called.overlaps(d.targets|effects) || u.written != 0 {
+		return true
+	}
+	restricted := 0
+	for _, t := range g.tablesOf(d.targets | effects) {
+		if slices.ContainsFunc(t.triggers, func(tr trigger) bool { return !tr.commutes }) {
+			return true
+		}
+		if t.set.overlaps(d.targets) && slices.ContainsFunc(d.assigned, t.isUnique) {
+			return true
+		}
+		restricted += len(filter(t.foreignKeys, func(fk foreignKey) bool { return fk.parent.set.overlaps(d.targets | effects) }))
+	}
+	// With several foreign keys, the cascade of one row may remove a child that restricts another row.
+	return d.deletes && restricted > 1 && slices.ContainsFunc(g.tablesOf(effects), func(t *relation) bool {
+		return slices.ContainsFunc(t.foreignKeys, func(fk foreignKey) bool { return strings.Contains("RESTRICT NO ACTION", fk.onDelete) })
+	})
+}
+
+func (g *generator) miscountsUpsert(d *draft) bool {
+	return slices.ContainsFunc(d.assigned, func(c *column) bool { return c.hasDefault && !c.notNull }) ||
+		slices.ContainsFunc(g.tablesOf(d.targets)[0].triggers, func(tr trigger) bool { return strings.HasPrefix(tr.body, "SET NEW.") })
+}
+
+func sortsByVirtualColumn(t source, selection string) bool {
+	_, order, _ := strings.Cut(selection, "ORDER BY")
+	return slices.ContainsFunc(t.columns, func(c *column) bool { return c.expression != "" && !c.stored && mentions(order, c.name) })
+}
+
+// violations are the errors of a row that breaks a constraint. If a statement breaks several, it may report any of them.
+var violations = []uint16{
+	1048, // NULL
+	1062, // duplicate key
+	1264, // out of range
+	1406, // too long
+	1442, // a program writes a table that its caller uses
+	1451, // referenced parent
+	1452, // missing parent
+	1526, // no partition
+	1644, // SIGNAL
+	1761, // duplicate key in a cascade
+	3819, // CHECK
+}
+
+// unexpectedErrors fail a history even if the reference has them too.
+var unexpectedErrors = []uint16{
+	1064, // syntax
+	1105, // internal error
+	1205, // lock wait timeout
+	1213, // deadlock
+	3572, // NOWAIT
+}
+
+func equivalentErrors(a, b uint16) bool {
+	return a == b || slices.Contains(violations, a) && slices.Contains(violations, b)
+}

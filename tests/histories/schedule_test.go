@@ -1,0 +1,106 @@
+package histories
+
+const (
+	readCommitted  = "READ COMMITTED"
+	repeatableRead = "REPEATABLE READ"
+	serializable   = "SERIALIZABLE"
+)
+
+// schedule follows the sessions' transactions, to admit only steps that wait for no lock and have one right result. It tracks locks
+// by table, because the servers lock different rows and gaps. A history therefore needs no goroutines, and a seed repeats it.
+type schedule [auditor + 1]sessionState
+
+type sessionState struct {
+	isolation string // empty for the default, REPEATABLE READ
+	transaction
+}
+
+type transaction struct {
+	open         bool
+	tablesLocked bool // by LOCK TABLES
+	locks        tableSet
+	writes       tableSet
+	started      bool     // it has run a statement, which may have taken the snapshot
+	hasSnapshot  bool     // it has certainly taken the snapshot
+	outdated     tableSet // the tables that others have changed since it started
+}
+
+// locksOf returns the tables in which a step may lock rows.
+func (s *sessionState) locksOf(next step) tableSet {
+	if s.open && s.isolation == serializable {
+		return next.locks | next.reads
+	}
+	return next.locks
+}
+
+// uncertain returns the tables for which a read without locks has no single right result.
+func (s *sessionState) uncertain() tableSet {
+	if s.hasSnapshot {
+		return s.outdated & s.writes
+	}
+	return s.outdated
+}
+
+// forbids returns the rule that a step would break, or nil.
+func (s *schedule) forbids(next step) *rule {
+	own := &s[next.session]
+	exclusive := next.kind == definition || next.transition == locksTables
+	for i, other := range s {
+		if exclusive && other.open || i != next.session && (other.tablesLocked || other.locks.overlaps(own.locksOf(next))) {
+			return lockWait
+		}
+	}
+	switch {
+	case own.open && next.isolation != "":
+		return levelWithinTransaction
+	case next.kind == query && next.reads.overlaps(own.uncertain()) && (next.locks == 0 || next.nested):
+		return uncertainSnapshot
+	case next.kind == query && next.reads.overlaps(own.outdated) && next.locks != 0 && next.nested:
+		return partlyLockingRead
+	}
+	return nil
+}
+
+func (s *schedule) advance(next step) {
+	own := &s[next.session]
+	if next.isolation != "" {
+		own.isolation = next.isolation
+	}
+	switch {
+	case next.transition != unchanged:
+		s.publish(own.writes)
+		snapshot := next.transition == beginsWithSnapshot
+		own.transaction = transaction{
+			open: snapshot || next.transition == begins, tablesLocked: next.transition == locksTables,
+			started: snapshot, hasSnapshot: snapshot,
+		}
+	case !own.open:
+		s.publish(next.writes)
+	case next.reads|next.locks != 0:
+		own.locks |= own.locksOf(next)
+		own.writes |= next.writes
+		own.started = true
+		own.hasSnapshot = own.hasSnapshot || next.feature == tableContents && own.outdated == 0
+	}
+}
+
+// publish records that changes of some tables may have been committed.
+func (s *schedule) publish(tables tableSet) {
+	for i := range s {
+		if other := &s[i]; other.started && (other.isolation == "" || other.isolation == repeatableRead) {
+			other.outdated |= tables
+		}
+	}
+}
+
+// admits reports whether a whole script breaks no rule of the schedule.
+func admits(script []step) bool {
+	var s schedule
+	for _, next := range script {
+		if s.forbids(next) != nil {
+			return false
+		}
+		s.advance(next)
+	}
+	return true
+}

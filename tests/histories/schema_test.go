@@ -1,0 +1,242 @@
+package histories
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// schema is what the generator knows of the database. It changes only when DDL has succeeded.
+type schema struct {
+	tables   []*relation // without the log
+	log      *relation   // a table without a key, which programs write
+	views    []*relation
+	routines []routine
+}
+
+// relation is a table or a view. Every table has the integer columns id, which is part of its key, and n.
+type relation struct {
+	name    string
+	columns []*column
+	key     []*column // identifies a row, if there is one
+
+	set          tableSet // the table itself, or the one below an updatable view
+	clustered    bool     // the key is the primary key
+	partitioning *partitioning
+	indexes      []index
+	foreignKeys  []foreignKey
+	triggers     []trigger
+	checks       []check
+
+	query        string // of a view
+	materialized bool
+	folded       bool // the view groups strings
+}
+
+type column struct {
+	*columnType
+	name       string
+	notNull    bool
+	hasDefault bool
+	expression string // of a generated column
+	stored     bool
+	foreign    bool // it is part of a foreign key
+}
+
+type index struct {
+	name, parts string
+	unique      bool
+}
+
+type check struct{ name, condition string }
+
+type foreignKey struct {
+	name               string
+	columns            []*column
+	parent             *relation
+	onDelete, onUpdate string
+}
+
+type trigger struct {
+	name, body string
+	commutes   bool // the order of the statement's rows does not change its effect
+}
+
+type routine struct {
+	name, body string
+	role       role
+}
+
+func filter[T any](items []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(items), func(item T) bool { return !keep(item) })
+}
+
+// join formats items as a list with commas.
+func join[T any](items []T, format func(T) string) string {
+	texts := make([]string, len(items))
+	for i, item := range items {
+		texts[i] = format(item)
+	}
+	return strings.Join(texts, ", ")
+}
+
+func columnNames(columns []*column) string {
+	return join(columns, func(c *column) string { return c.name })
+}
+
+func (r *relation) ofFamily(families ...string) []*column {
+	return filter(r.columns, func(c *column) bool { return slices.Contains(families, c.family) })
+}
+
+func (r *relation) texts() []*column { return filter(r.columns, (*column).isText) }
+
+func (r *relation) comparable() []*column {
+	return filter(r.columns, func(c *column) bool { return !c.opaque })
+}
+
+func (r *relation) writable() []*column {
+	return filter(r.columns, func(c *column) bool { return c.expression == "" })
+}
+
+// attributes returns the writable columns outside the key.
+func (r *relation) attributes() []*column {
+	return filter(r.writable(), func(c *column) bool { return !slices.Contains(r.key, c) })
+}
+
+var (
+	identifier   = regexp.MustCompile(`\b(?:[a-z]\d+|log|id|k|n)\b`)
+	writtenTable = regexp.MustCompile(`(?:INTO|UPDATE|IGNORE|DELETE FROM) (t\d|log)\b`)
+)
+
+func mentions(text, name string) bool {
+	return slices.Contains(identifier.FindAllString(text, -1), name)
+}
+
+func (s *schema) allTables() []*relation { return append(slices.Clip(s.tables), s.log) }
+
+func (s *schema) tablesOf(set tableSet) []*relation {
+	return filter(s.allTables(), func(t *relation) bool { return set.overlaps(t.set) })
+}
+
+// usage is the tables that a text uses.
+type usage struct {
+	named    tableSet // directly or through views
+	called   tableSet // those that its routines use
+	written  tableSet // those that its routines write
+	usesView bool
+}
+
+func (s *schema) usageOf(text string) (u usage) {
+	for _, name := range identifier.FindAllString(text, -1) {
+		for _, t := range s.allTables() {
+			if t.name == name {
+				u.named |= t.set
+			}
+		}
+		for _, v := range s.views {
+			if v.name == name {
+				u.named, u.usesView = u.named|s.usageOf(v.query).named, true
+			}
+		}
+		for _, r := range s.routines {
+			if r.name == name {
+				used, written := s.effectsOf(r.body)
+				u.called, u.written = u.called|used, u.written|written
+			}
+		}
+	}
+	return u
+}
+
+// effectsOf returns the tables that the body of a program uses, and those that it writes.
+func (s *schema) effectsOf(body string) (used, written tableSet) {
+	u := s.usageOf(body)
+	for _, match := range writtenTable.FindAllStringSubmatch(body, -1) {
+		u.written |= s.usageOf(match[1]).named
+	}
+	return u.named | u.called, u.written
+}
+
+// sideEffects returns the tables that cascades and triggers may change when the given ones are changed.
+func (s *schema) sideEffects(changed tableSet) (effects tableSet) {
+	for {
+		before := effects
+		for _, t := range s.tables {
+			for _, fk := range t.foreignKeys {
+				if fk.parent.set.overlaps(changed | effects) {
+					effects |= t.set
+				}
+			}
+			for _, tr := range t.triggers {
+				if t.set.overlaps(changed | effects) {
+					_, written := s.effectsOf(tr.body)
+					effects |= written
+				}
+			}
+		}
+		if effects == before {
+			return effects
+		}
+	}
+}
+
+// lockedByChanging returns the tables in which the changes of the given ones, with their side effects, may lock rows.
+func (s *schema) lockedByChanging(changed tableSet) tableSet {
+	locked := changed
+	for _, t := range s.tablesOf(changed) {
+		for _, fk := range t.foreignKeys {
+			locked |= fk.parent.set
+		}
+		for _, tr := range t.triggers {
+			used, _ := s.effectsOf(tr.body)
+			locked |= used
+		}
+	}
+	return locked
+}
+
+// hasDependents reports whether a view, a program, a check or a generated column names a column.
+func (s *schema) hasDependents(t *relation, c *column) bool {
+	var texts []string
+	for _, v := range s.views {
+		texts = append(texts, v.query)
+	}
+	for _, r := range s.routines {
+		texts = append(texts, r.body)
+	}
+	for _, other := range s.tables {
+		for _, tr := range other.triggers {
+			texts = append(texts, tr.body)
+		}
+	}
+	for _, other := range t.columns {
+		texts = append(texts, other.expression)
+	}
+	for _, ck := range t.checks {
+		texts = append(texts, ck.condition)
+	}
+	return mentions(strings.Join(texts, " "), c.name)
+}
+
+func (s *schema) hasForeignKeys(t *relation) bool {
+	return len(t.foreignKeys) > 0 || slices.ContainsFunc(s.tables, func(child *relation) bool { return child.references(t.set) })
+}
+
+func (r *relation) references(parents tableSet) bool {
+	return slices.ContainsFunc(r.foreignKeys, func(fk foreignKey) bool { return fk.parent.set.overlaps(parents) })
+}
+
+// isUnique reports whether a change of a column may change a unique key.
+func (r *relation) isUnique(c *column) bool {
+	return slices.Contains(r.key, c) ||
+		slices.ContainsFunc(r.indexes, func(ix index) bool { return ix.unique && mentions(ix.parts, c.name) }) ||
+		slices.ContainsFunc(r.columns, func(derived *column) bool { return mentions(derived.expression, c.name) && r.isUnique(derived) })
+}
+
+func (r *relation) isIndexed(c *column) bool {
+	return slices.ContainsFunc(r.indexes, func(ix index) bool { return mentions(ix.parts, c.name) })
+}
+
+func (r *relation) inIndexExpression(c *column) bool {
+	return slices.ContainsFunc(r.indexes, func(ix index) bool { return ix.parts[0] == '(' && mentions(ix.parts, c.name) })
+}
