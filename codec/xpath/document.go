@@ -32,7 +32,12 @@ type node struct {
 type Document struct {
 	src   string
 	nodes []node
+	// Continue, unless it is nil, is told how many nodes an evaluation may visit next. Once it returns false, the evaluation
+	// ends soon, with a meaningless result.
+	Continue func(steps int) bool
 }
+
+func (d *Document) continues(steps int) bool { return d.Continue == nil || d.Continue(steps) }
 
 // SyntaxError describes a malformed document.
 type SyntaxError struct {

@@ -99,6 +99,9 @@ func isTrue(d *Document, v value) bool {
 
 // compare evaluates a comparison. A comparison with a node set is true if it is true for any node of the set.
 func compare(d *Document, op string, a, b value) bool {
+	if !d.continues(1) {
+		return true // which ends the loops over both sets
+	}
 	if set, ok := a.(nodeSet); ok {
 		return slices.ContainsFunc(set, func(i int) bool { return compare(d, op, d.textOf(i), b) })
 	}
@@ -138,6 +141,9 @@ type step struct {
 func (s *step) selectNodes(c context) nodeSet {
 	var found nodeSet
 	d := c.doc
+	if !d.continues(len(d.nodes)) {
+		return nil
+	}
 	add := func(i int) {
 		if s.test(&d.nodes[i]) {
 			found = append(found, i)

@@ -16,7 +16,15 @@ type chars struct {
 	// class numbers the ASCII characters so that equal ones have equal numbers.
 	class      [utf8.RuneSelf]byte
 	keyA, keyB []byte
+	// meter, unless it is nil, interrupts the searches for patterns of more than shortPattern bytes.
+	meter *workMeter
 }
+
+// shortPattern is the length up to which a search counts as linear in the text.
+const shortPattern = 128
+
+// mayTry reports whether a search may try the pattern p at one more position.
+func (c *chars) mayTry(p []byte) bool { return len(p) <= shortPattern || c.meter.spend(len(p)) }
 
 // newChars gives the characters of a collation; binary makes them bytes whatever the collation.
 func newChars(coll value.Collator, binary bool) *chars {
@@ -101,7 +109,7 @@ func (c *chars) index(s, p []byte) int {
 		if _, ok := c.prefix(s[at:], p); ok {
 			return at
 		}
-		if at >= len(s) {
+		if at >= len(s) || !c.mayTry(p) {
 			return -1
 		}
 		at += c.size(s[at:])

@@ -136,6 +136,7 @@ func bindJSONSearch(f *frame) (kernel, error) {
 		return nil, err
 	}
 	c := newChars(coll, false)
+	c.meter = &workMeter{ctx: f.ctx}
 	return eachRow(func(f *frame, i int) error {
 		for k, a := range f.a {
 			if k != 3 && a.null(i) {
@@ -168,6 +169,9 @@ func bindJSONSearch(f *frame) (kernel, error) {
 			if err := s.under(f, k, i); err != nil {
 				return err
 			}
+		}
+		if err := c.meter.take(); err != nil {
+			return err
 		}
 		return s.put(f, i)
 	}), nil

@@ -35,7 +35,7 @@ func newLike(s *callSite, ignoreCase bool) (node, error) {
 	call, fn := *s, *s.fn
 	fn.build, fn.row = nil, func(f *frame, i int) error {
 		f.out.setBool(i, n.test(f, i) != n.invert)
-		return nil
+		return n.chars.meter.take()
 	}
 	call.fn = &fn
 	c, err := call.node()
@@ -53,6 +53,7 @@ func newLike(s *callSite, ignoreCase bool) (node, error) {
 		return nil, err
 	}
 	n.chars = newChars(coll, abs32(id) == collationBinary)
+	n.chars.meter = &workMeter{ctx: n.ctx}
 	pattern, okP := n.nums[1].(*constNode)
 	escape, okE := n.nums[2].(*constNode)
 	if okP && okE && !pattern.out.null(0) && !escape.out.null(0) {
@@ -121,7 +122,7 @@ func (n *likeNode) negate(ft *tipb.FieldType) bool {
 
 func (n *likeNode) selector() selectFn {
 	col, ok := n.nums[0].(*columnNode)
-	if !ok || !n.constant {
+	if !ok || !n.constant || len(n.last) > shortPattern { // a selector cannot report an interruption
 		return nil
 	}
 	if n.invert {
@@ -241,7 +242,7 @@ func matchParts(s []byte, parts []likePart, c *chars) bool {
 			if n, ok = p.prefix(s, c); ok {
 				break
 			}
-			if len(s) == 0 {
+			if len(s) == 0 || !c.mayTry(p.text) {
 				return false
 			}
 			s = s[c.size(s):]

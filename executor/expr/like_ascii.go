@@ -10,11 +10,11 @@ type asciiLike struct {
 	parts [][]byte
 }
 
-// newASCIILike returns nil if a part contains '_' or a non-ASCII character.
+// newASCIILike returns nil if a part contains '_' or a non-ASCII character, or is so long that a search must be interruptible.
 func newASCIILike(parts []likePart, c *chars) *asciiLike {
 	p := &asciiLike{chars: c}
 	for _, part := range parts {
-		if part.any != nil || !isASCII(part.text) {
+		if part.any != nil || !isASCII(part.text) || len(part.text) > shortPattern {
 			return nil
 		}
 		classes := make([]byte, len(part.text))

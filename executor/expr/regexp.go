@@ -2,6 +2,7 @@ package expr
 
 import (
 	"bytes"
+	"io"
 	"regexp"
 	"regexp/syntax"
 	"strings"
@@ -43,6 +44,8 @@ type pattern struct {
 	atFront     bool              // there is no match but at the beginning of a text
 	full        engine            // the backtracking one, for what depends on more than the text from the search's start on
 	needed      *literalPrefilter // by what plain matches
+	size        int               // the number of instructions of plain
+	meter       *workMeter        // nil: searches cannot be interrupted
 	icuPattern
 }
 
@@ -72,18 +75,22 @@ func compilePattern(text, flags string) (*pattern, error) {
 	if wide, err := p.translateWide(); err == nil && wide == plain && !p.backtrack {
 		p.uniform = true
 	}
-	p.atFront, p.needed = beginsText(p.withFlags(plain)), newLiteralPrefilter(p.withFlags(plain))
+	p.size, p.atFront = describeProgram(p.withFlags(plain))
+	p.needed = newLiteralPrefilter(p.withFlags(plain))
 	return p, nil
 }
 
-// beginsText tells expressions of which each match begins with the text, such as ^a.
-func beginsText(text string) bool {
+// describeProgram returns the number of instructions of a valid expression, and whether each match begins with the text, as of ^a.
+func describeProgram(text string) (size int, atFront bool) {
 	tree, err := syntax.Parse(text, syntax.Perl)
 	if err != nil {
-		return false
+		return 0, false
 	}
 	prog, err := syntax.Compile(tree.Simplify())
-	return err == nil && prog.StartCond()&syntax.EmptyBeginText != 0
+	if err != nil {
+		return 0, false
+	}
+	return len(prog.Inst), prog.StartCond()&syntax.EmptyBeginText != 0
 }
 
 func (p *pattern) withFlags(text string) string {
@@ -166,13 +173,18 @@ func (p *pattern) find(s []byte, from int) ([]int, error) {
 		return nil, nil
 	}
 	if e.fast != nil {
-		at := e.fast.FindSubmatchIndex(s[from:])
+		var at []int
+		if text := p.metered(s[from:]); text != nil {
+			at = e.fast.FindReaderSubmatchIndex(text)
+		} else {
+			at = e.fast.FindSubmatchIndex(s[from:])
+		}
 		for k := range at {
 			if at[k] >= 0 {
 				at[k] += from
 			}
 		}
-		return at, nil
+		return at, p.meter.take()
 	}
 	var runes []rune
 	var offsets []int
@@ -202,9 +214,33 @@ func (p *pattern) find(s []byte, from int) ([]int, error) {
 	return at, nil
 }
 
+// meteredSteps is the product of the sizes of a text and a program above which a search is interruptible, and therefore slower.
+const meteredSteps = 1 << 28
+
+// metered returns a reader of s that ends with the query, or nil if a search in s is short.
+func (p *pattern) metered(s []byte) io.RuneReader {
+	if len(s)*p.size <= meteredSteps {
+		return nil
+	}
+	return meteredText{bytes.NewReader(s), p}
+}
+
+type meteredText struct {
+	text *bytes.Reader
+	p    *pattern
+}
+
+// ReadRune implements io.RuneReader.
+func (t meteredText) ReadRune() (r rune, size int, err error) {
+	if !t.p.meter.spend(t.p.size) {
+		return 0, 0, io.EOF
+	}
+	return t.text.ReadRune()
+}
+
 // matches tells whether s has a match.
 func (p *pattern) matches(s []byte) (bool, error) {
-	if e, err := p.engineFor(s, 0); err != nil || e.fast != nil {
+	if e, err := p.engineFor(s, 0); err != nil || e.fast != nil && p.metered(s) == nil {
 		return err == nil && (e != p.plain || !p.needed.excludes(s)) && e.fast.Match(s), err
 	}
 	at, err := p.find(s, 0)
@@ -250,6 +286,7 @@ func (r *regexpCall) pattern(f *frame, i int) (*pattern, error) {
 	if err != nil {
 		return nil, err
 	}
+	p.meter = &workMeter{ctx: f.ctx}
 	if !f.ctx.Enabled(optimization.PatternSpecialization) {
 		p.needed, p.atFront = nil, false
 	}

@@ -53,6 +53,7 @@ func (l locateForm) bind(f *frame) (kernel, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.meter = &workMeter{ctx: f.ctx}
 	return eachRow(func(f *frame, i int) error {
 		sub, s := f.a[0].str(i), f.a[1].str(i)
 		if l.swapped {
@@ -66,6 +67,9 @@ func (l locateForm) bind(f *frame) (kernel, error) {
 		}
 		start := c.cut(s, from)
 		at := c.index(s[start:], sub)
+		if err := c.meter.take(); err != nil {
+			return err
+		}
 		if at < 0 {
 			return f.setInt(i, 0)
 		}
