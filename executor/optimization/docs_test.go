@@ -1,6 +1,7 @@
 package optimization
 
 import (
+	"bytes"
 	"os"
 	"regexp"
 	"testing"
@@ -11,6 +12,7 @@ import (
 func TestManualListsEveryOptimization(t *testing.T) {
 	page, err := os.ReadFile("../../docs/reference/optimizations.md")
 	require.NoError(t, err)
+	page, _, _ = bytes.Cut(page, []byte("## Storage fast paths")) // those belong to storage/engine
 	var listed, names []string
 	for _, row := range regexp.MustCompile("(?m)^\\| `(\\w+)` \\|").FindAllSubmatch(page, -1) {
 		listed = append(listed, string(row[1]))

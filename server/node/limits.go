@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/scree-db/scree/server/hotspot"
+	"github.com/scree-db/scree/storage/engine"
 )
 
 // Limits are the settings of a process's stores that can change while they run.
@@ -18,6 +19,8 @@ type Limits struct {
 	RequestMemory int64
 	// BlockCacheCut and ColumnCacheCut are how many bytes the caches of all stores together must stay below their initial sizes.
 	BlockCacheCut, ColumnCacheCut int64
+	// DisabledFastPaths is for the engines that hold the data.
+	DisabledFastPaths engine.FastPaths
 }
 
 // storeLimits holds the Limits that a Store applies itself.
@@ -34,5 +37,21 @@ func (c *Cluster) SetLimits(l Limits) {
 		s.load.SetOptions(l.Load)
 		s.endpoint.SetMemoryMax(l.RequestMemory)
 	}
+	c.DisableFastPaths(l.DisabledFastPaths)
 	c.MakeRoom()
+}
+
+// DisableFastPaths changes only Limits.DisabledFastPaths.
+func (c *Cluster) DisableFastPaths(set engine.FastPaths) {
+	for _, s := range c.stores {
+		s.data.DisableFastPaths(set)
+	}
+}
+
+// AppliedFastPaths returns the fast paths that have answered a read in any store of this process.
+func (c *Cluster) AppliedFastPaths() (set engine.FastPaths) {
+	for _, s := range c.stores {
+		set |= s.data.AppliedFastPaths()
+	}
+	return set
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/storage/engine"
 )
 
 // Config is what a configuration file may say. etc/scree.toml has every key with its default and meaning.
@@ -124,6 +125,8 @@ type storageConfig struct {
 	TTLCheckPollInterval Duration `toml:"ttl-check-poll-interval"`
 	// GCCPUPercent is the part of one processor that a store collects old versions with.
 	GCCPUPercent int `toml:"gc-cpu-percent"`
+	// DisabledOptimizations has names of engine.FastPaths.
+	DisabledOptimizations []string `toml:"disabled-optimizations"`
 }
 
 type raftConfig struct {
@@ -250,6 +253,9 @@ func (c *Config) Check() error {
 	within(&errs, "storage.api-version", c.Storage.APIVersion, 1, 2)
 	within(&errs, "storage.ttl-check-poll-interval", c.Storage.TTLCheckPollInterval, Duration(10*time.Millisecond), 365*day)
 	within(&errs, "storage.gc-cpu-percent", c.Storage.GCCPUPercent, 1, 100)
+	if _, err := engine.ParseFastPaths(c.Storage.DisabledOptimizations); err != nil {
+		errs = append(errs, fmt.Errorf("storage.disabled-optimizations: %w", err))
+	}
 	for _, name := range c.PD.Keyspaces {
 		if err := pd.CheckKeyspaceName(name); err != nil {
 			errs = append(errs, fmt.Errorf("pd.keyspaces: %w", err))

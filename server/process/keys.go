@@ -20,7 +20,7 @@ import (
 // dynamicKeys are the keys that can change while a process runs. online.apply and pd.Core put them into effect.
 var dynamicKeys = []string{
 	"log.level", "memory-limit", "query-memory-limit", "coprocessor.memory-limit",
-	"server.snap-io-max-bytes-per-sec", "storage.gc-cpu-percent", "raft.split-qps-threshold",
+	"server.snap-io-max-bytes-per-sec", "storage.gc-cpu-percent", "storage.disabled-optimizations", "raft.split-qps-threshold",
 	"pd.max-replicas", "pd.max-store-down-time", "pd.location-labels",
 	"pd.max-merge-region-size", "pd.split-merge-interval", "pd.merge-schedule-limit",
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/scree-db/scree/internal/setting"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/pd"
+	"github.com/scree-db/scree/storage/engine"
 )
 
 const (
@@ -141,9 +142,13 @@ func (o *online) apply(list setting.Overrides) {
 	}
 	start, now := o.file.shares(o.startLimit), c.shares(o.limit)
 	o.cluster.Memory().SetLimit(now.queries)
+	disabled, err := engine.ParseFastPaths(c.Storage.DisabledOptimizations)
+	if err != nil { // Check has refused such a file, and withOverrides such an override
+		o.log.Error("storage.disabled-optimizations is not applied", "err", err)
+	}
 	o.cluster.SetLimits(node.Limits{
 		SnapshotRate: int64(c.Server.SnapIOMaxBytesPerSec), GCShare: c.Storage.gcShare(), Load: c.Raft.load(),
-		RequestMemory: now.request,
+		RequestMemory: now.request, DisabledFastPaths: disabled,
 		BlockCacheCut: max(start.blocks-now.blocks, 0), ColumnCacheCut: max(start.columns-now.columns, 0),
 	})
 }

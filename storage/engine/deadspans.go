@@ -275,7 +275,7 @@ func (i *iterator) FindDead(key []byte, ts uint64) (lower, upper []byte, found b
 	}
 	i.key = familyKey(i.key[:0], i.cf, key)
 	s, found := i.dead.find(i.key, i.view, ts)
-	if !found {
+	if !i.paths.answered(DeadSpans, found) {
 		return nil, nil, false
 	}
 	return s.lower[1:], s.upper[1:], true

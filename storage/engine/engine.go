@@ -32,6 +32,7 @@ type Engine struct {
 	versions   *versionCache
 	dead       deadSpans
 	logs       versionLogs
+	fastPaths  fastPathSwitches
 	damage     damage
 
 	compactions *compactions

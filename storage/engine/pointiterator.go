@@ -44,21 +44,18 @@ func (i *pointIterator) open() bool {
 
 func (i *pointIterator) SeekGE(key []byte) bool {
 	i.key, i.cached = familyKey(i.key[:0], storage.CFWrite, key), nil
-	prefix := split(i.key)
-	if e := i.s.e.versions.find(i.s.view.number, i.key[:prefix]); e != nil && i.covers(key[:prefix-1]) {
-		if bytes.Compare(e.key, i.key) >= 0 {
+	prefix, paths := split(i.key), &i.s.e.fastPaths
+	if !paths.enabled(VersionCache) || !i.covers(key[:prefix-1]) {
+		return i.open() && i.it.SeekGE(key)
+	}
+	if e := i.s.e.versions.find(i.s.view.number, i.key[:prefix]); e != nil {
+		if paths.answered(VersionCache, bytes.Compare(e.key, i.key) >= 0) {
 			i.cached = e
 			return true
 		}
 		return i.open() && i.it.SeekGE(key) // the seek is for an older version than the cached one
 	}
-	if !i.open() {
-		return false
-	}
-	if !i.covers(key[:prefix-1]) {
-		return i.it.SeekGE(key)
-	}
-	if !i.it.SeekGE(key[:prefix-1]) {
+	if !i.open() || !i.it.SeekGE(key[:prefix-1]) {
 		return false
 	}
 	if newest := i.it.Value(); i.it.err == nil {

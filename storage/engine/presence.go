@@ -256,7 +256,7 @@ func (p *presence) judge() {
 
 // Absent is storage.Snapshot's, of the present.
 func (e *Engine) Absent(cf storage.CF, key []byte) bool {
-	return cf == storage.CFLock && e.presence.absent(key)
+	return cf == storage.CFLock && e.fastPaths.enabled(LockPresence) && e.fastPaths.answered(LockPresence, e.presence.absent(key))
 }
 
 // absent tells that a key is not there.

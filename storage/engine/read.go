@@ -61,8 +61,9 @@ type iterator struct {
 	damaged error          // see get
 	dropped []DamagedTable // see Snapshot.dropped
 
-	dead *deadSpans // nil unless the iterator has all versions of storage.CFWrite in a view
-	view uint64
+	dead  *deadSpans // nil unless they are enabled, and the iterator has all versions of storage.CFWrite in a view
+	view  uint64
+	paths *fastPathSwitches // set with dead
 	// After EndAtTombstones the iterator is watched for gaps.
 	watched  bool
 	from     []byte // of the last call

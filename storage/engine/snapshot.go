@@ -31,10 +31,11 @@ func (s *Snapshot) Get(cf storage.CF, key []byte) ([]byte, error) {
 }
 
 func (s *Snapshot) get(cf storage.CF, key []byte) ([]byte, error) {
-	switch {
-	case cf == storage.CFLock && s.e.presence.absentIn(s.view.number, key):
+	switch paths := &s.e.fastPaths; {
+	case cf == storage.CFLock && paths.enabled(LockPresence) &&
+		paths.answered(LockPresence, s.e.presence.absentIn(s.view.number, key)):
 		return nil, nil
-	case cf == storage.CFDefault:
+	case cf == storage.CFDefault && paths.enabled(VersionCache):
 		return s.longValue(key)
 	}
 	return get(s.view.snap, cf, key, s.Damaged)
@@ -42,10 +43,11 @@ func (s *Snapshot) get(cf storage.CF, key []byte) ([]byte, error) {
 
 // NewIterator iterates the snapshot. Bounds that are nil are the family's ends.
 func (s *Snapshot) NewIterator(o storage.IterOptions) (storage.Iterator, error) {
-	switch {
-	case o.CF == storage.CFLock && s.e.presence.emptyIn(s.view.number):
+	paths := &s.e.fastPaths
+	switch knownLocks := o.CF == storage.CFLock && paths.enabled(LockPresence); {
+	case knownLocks && paths.answered(LockPresence, s.e.presence.emptyIn(s.view.number)):
 		return emptyIterator{}, nil
-	case o.CF == storage.CFLock && o.FixedBounds:
+	case knownLocks && o.FixedBounds:
 		return s.newLockIterator(o)
 	case o.CF == storage.CFWrite && o.Prefix && o.MinTS == 0:
 		return s.newPointIterator(o), nil
@@ -54,8 +56,8 @@ func (s *Snapshot) NewIterator(o storage.IterOptions) (storage.Iterator, error) 
 	if err != nil {
 		return nil, err
 	}
-	if o.CF == storage.CFWrite && o.MinTS == 0 {
-		it.dead = &s.e.dead
+	if o.CF == storage.CFWrite && o.MinTS == 0 && paths.enabled(DeadSpans) {
+		it.dead, it.paths = &s.e.dead, paths
 	}
 	return it, nil
 }

@@ -148,7 +148,7 @@ func (i *iterator) EndAtTombstones(from []byte, desc bool, ts uint64) (lower, up
 	if found || i.fence.upper != nil {
 		i.it.SetBounds(bounds.lower, bounds.upper)
 	}
-	if !found {
+	if !i.paths.answered(DeadSpans, found) {
 		i.fence = span{}
 		return nil, nil
 	}

@@ -254,17 +254,23 @@ var _ storage.VersionLog = (*pointIterator)(nil)
 
 // LoggedVersions implements storage.VersionLog.
 func (i *pointIterator) LoggedVersions(from, to uint64) (keys [][]byte, newest uint64, ok bool) {
+	if !i.s.e.fastPaths.enabled(VersionLog) {
+		return nil, 0, false
+	}
 	var bounds span
 	bounds.lower, bounds.upper = familyBounds(storage.CFWrite, i.opts.Lower, i.opts.Upper)
 	l, ok := i.s.e.logs.find(bounds, i.s.view.number, from)
 	if ok {
 		keys, ok = l.between(bounds, from, to)
 	}
-	return keys, l.newest(), ok
+	return keys, l.newest(), i.s.e.fastPaths.answered(VersionLog, ok)
 }
 
 // LogVersions implements storage.VersionLog.
 func (i *pointIterator) LogVersions(from uint64) error {
+	if !i.s.e.fastPaths.enabled(VersionLog) {
+		return nil
+	}
 	err := i.s.e.startVersionLog(i.opts.Lower, i.opts.Upper, from)
 	return readError(err, i.s.Damaged)
 }

@@ -1,6 +1,7 @@
 // Package differential checks that optimizations do not change results. It generates queries and DML from a seed and runs each with
-// all optimizations disabled, with all enabled, and with a random subset. Size thresholds are lowered, so that tables of a few
-// hundred rows take the code paths of large ones. A failure names the optimizations whose absence corrects the result.
+// all optimizations disabled, with all enabled, and with a random subset. That includes the fast paths of the storage engine.
+// Size thresholds are lowered, so that tables of a few hundred rows take the code paths of large ones. A failure names the
+// optimizations whose absence corrects the result.
 //
 //	make differential SEEDS=20 STATEMENTS=2000                   a long run
 //	make differential SEED=7 JUDGE='root@tcp(127.0.0.1:3306)/'   one seed, with MySQL as an additional oracle
@@ -19,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/storage/engine"
 	"github.com/scree-db/scree/tests/sqlgen"
 	"github.com/scree-db/scree/tests/testcluster"
 )
@@ -33,10 +35,21 @@ var (
 	maxFailed  = flag.Int("failures", 10, "stop a seed after this many differences")
 )
 
+// switches lists the optimizations that are disabled in a session and in the stores.
+type switches struct {
+	session optimization.Set
+	stores  engine.FastPaths
+}
+
 var (
-	allDisabled       = optimization.Set{}.With(optimization.All()...)
-	loweredThresholds = optimization.Set{}.With(optimization.SizeThresholds)
+	allDisabled       = switches{optimization.Set{}.With(optimization.All()...), engine.AllFastPaths}
+	loweredThresholds = switches{session: optimization.Set{}.With(optimization.SizeThresholds)}
 )
+
+// setConfig is the statement that applies the switches of the stores.
+func (s switches) setConfig() string {
+	return "SET CONFIG tikv `storage.disabled-optimizations` = '" + s.stores.String() + "'"
+}
 
 func TestOptimizationsPreserveResults(t *testing.T) {
 	runtime.GOMAXPROCS(max(runtime.GOMAXPROCS(0), 2)) // for the parallel fast paths
@@ -49,21 +62,24 @@ func TestOptimizationsPreserveResults(t *testing.T) {
 		return // the counts are in another process, or incomplete
 	}
 	require.Greater(t, 2*f.nonEmpty, f.compared, "most generated statements should return rows")
-	for seed := *firstSeed + *seeds; len(unapplied()) > 0 && seed < *firstSeed+*seeds+extraSeeds; seed++ {
-		t.Logf("not applied yet: %v", unapplied())
+	for seed := *firstSeed + *seeds; len(f.unapplied()) > 0 && seed < *firstSeed+*seeds+extraSeeds; seed++ {
+		t.Logf("not applied yet: %v", f.unapplied())
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { f.run(t, seed) })
 	}
-	require.Empty(t, unapplied(), "these optimizations were never applied: add a shape to tests/sqlgen that triggers them")
+	require.Empty(t, f.unapplied(), "these optimizations were never applied: add a shape to tests/sqlgen that triggers them")
 }
 
 // extraSeeds is how many more seeds may run until every optimization has been applied. A single seed can miss a rare shape.
 const extraSeeds = 3
 
-func unapplied() (names []string) {
+func (f *fixture) unapplied() (names []string) {
 	for _, id := range optimization.All() {
 		if id.Applications() == 0 {
 			names = append(names, id.String())
 		}
+	}
+	if missing := engine.AllFastPaths &^ f.cluster.Nodes.AppliedFastPaths(); missing != 0 {
+		names = append(names, missing.String())
 	}
 	return names
 }
@@ -72,7 +88,8 @@ func unapplied() (names []string) {
 type fixture struct {
 	// local shares a process with the stores. remote reaches them over gRPC, which lets them exchange rows.
 	local, remote *session
-	oracle        *session // MySQL; nil without -judge
+	oracle        *session             // MySQL; nil without -judge
+	cluster       *testcluster.Cluster // nil with -ours
 
 	compared, executions, nonEmpty int
 }
@@ -84,7 +101,7 @@ func newFixture(t *testing.T) *fixture {
 		f.local, f.remote = newSession(t, db), newSession(t, db)
 	} else {
 		c := testcluster.Start(t, testcluster.Options{Stores: 2})
-		f.local, f.remote = newSession(t, c.DB), newSession(t, c.Remote())
+		f.cluster, f.local, f.remote = c, newSession(t, c.DB), newSession(t, c.Remote())
 	}
 	f.remote.mustExec(t, "SET tidb_enforce_mpp = ON")
 	if *oracleDSN != "" {
@@ -111,6 +128,13 @@ func (f *fixture) execEverywhere(t *testing.T, list ...string) {
 	}
 }
 
+// deletedRows leaves dead spans behind the rows of t3, and moves one row into them.
+var deletedRows = []string{
+	"UPDATE t3 SET id = 11 WHERE id > 11",
+	"INSERT INTO t3 (id) SELECT id + 100 FROM t1", "DELETE FROM t3 WHERE id >= 100", "SELECT * FROM t3", "SELECT * FROM t3",
+	"UPDATE t3 SET id = 200 WHERE id = 11",
+}
+
 func (f *fixture) run(t *testing.T, seed uint64) {
 	g := sqlgen.New(seed)
 	tables := g.Tables()
@@ -129,6 +153,7 @@ func (f *fixture) run(t *testing.T, seed uint64) {
 	for i := 0; i < count && failed < *maxFailed; i++ {
 		if i%100 == 99 { // make the columnar replicas and the statistics stale
 			f.execEverywhere(t, g.SmallUpdate())
+			f.execEverywhere(t, deletedRows...)
 		}
 		if report := f.compare(t, g.Statement(i, *onlyShape), subsets); report != "" {
 			t.Errorf("statement %d: %s", i, report)
@@ -142,9 +167,10 @@ func (f *fixture) compare(t *testing.T, s sqlgen.Statement, subsets *rand.Rand) 
 	subset, other := loweredThresholds, f.local
 	for _, id := range optimization.All() {
 		if subsets.IntN(5) == 0 {
-			subset = subset.With(id)
+			subset.session = subset.session.With(id)
 		}
 	}
+	subset.stores = engine.FastPaths(subsets.Uint32()) & engine.AllFastPaths
 	if subsets.IntN(2) == 0 {
 		other = f.remote
 	}
@@ -159,11 +185,13 @@ func (f *fixture) compare(t *testing.T, s sqlgen.Statement, subsets *rand.Rand) 
 	}
 	for _, c := range []struct {
 		on       *session
-		disabled optimization.Set
-	}{{f.local, loweredThresholds}, {f.local, optimization.Set{}}, {other, subset}} {
+		disabled switches
+	}{{f.local, loweredThresholds}, {f.local, switches{}}, {other, subset}} {
 		if diff := f.execute(t, c.on, c.disabled, s).diff(want); diff != "" {
-			return fmt.Sprintf("shape %s, corrected by disabling [%s]: %s\nSET scree_disabled_optimizations = '%s'; -- remote: %t\n%s",
-				s.Shape, f.suspects(t, c.on, c.disabled, s, want), diff, c.disabled, c.on == f.remote, s)
+			return fmt.Sprintf("shape %s, corrected by disabling [%s]: %s\n%s;\n"+
+				"SET scree_disabled_optimizations = '%s'; -- remote: %t\n%s",
+				s.Shape, f.suspects(t, c.on, c.disabled, s, want), diff, c.disabled.setConfig(), c.disabled.session,
+				c.on == f.remote, s)
 		}
 	}
 	if f.oracle != nil {
@@ -175,18 +203,28 @@ func (f *fixture) compare(t *testing.T, s sqlgen.Statement, subsets *rand.Rand) 
 	return ""
 }
 
-func (f *fixture) execute(t *testing.T, on *session, disabled optimization.Set, s sqlgen.Statement) result {
+func (f *fixture) execute(t *testing.T, on *session, disabled switches, s sqlgen.Statement) result {
 	f.executions++
-	on.mustExec(t, "SET scree_disabled_optimizations = '"+disabled.String()+"'")
+	on.mustExec(t, "SET scree_disabled_optimizations = '"+disabled.session.String()+"'")
+	if f.cluster != nil {
+		f.cluster.Nodes.DisableFastPaths(disabled.stores)
+	} else {
+		on.mustExec(t, disabled.setConfig())
+	}
 	return on.run(t, s)
 }
 
 // suspects lists each optimization without which the statement returns the expected result.
-func (f *fixture) suspects(t *testing.T, on *session, disabled optimization.Set, s sqlgen.Statement, want result) string {
+func (f *fixture) suspects(t *testing.T, on *session, disabled switches, s sqlgen.Statement, want result) string {
 	var names []string
 	for _, id := range optimization.All() {
-		if !disabled.Has(id) && f.execute(t, on, disabled.With(id), s).diff(want) == "" {
+		if !disabled.session.Has(id) && f.execute(t, on, switches{disabled.session.With(id), disabled.stores}, s).diff(want) == "" {
 			names = append(names, id.String())
+		}
+	}
+	for p := engine.FastPaths(1); p <= engine.AllFastPaths; p <<= 1 {
+		if disabled.stores&p == 0 && f.execute(t, on, switches{disabled.session, disabled.stores | p}, s).diff(want) == "" {
+			names = append(names, p.String())
 		}
 	}
 	return strings.Join(names, " ")
