@@ -184,7 +184,9 @@ func (a *frameAgg) aggregate(ctx context.Context, out agg.Accumulator, s *span, 
 	if !folds {
 		p.from, p.to = p.hi, p.hi
 	}
-	if p.leaves() > a.leavesMax && first < last { // the frames jump: halves have more in common
+	// The log forgets the rows of a fold that begins with its partition, so they cannot become leaves again.
+	needsFold := !folds && a.frame.fixedStart() && a.fold.acc != nil && a.fold.from == p.lo
+	if (needsFold || p.leaves() > a.leavesMax) && first < last { // the frames jump: halves have more in common
 		mid := (first + last) / 2
 		if err := a.aggregate(ctx, out, s, first, mid); err != nil {
 			return err

@@ -490,3 +490,20 @@ SELECT id, COUNT(*) OVER (ORDER BY u RANGE BETWEEN 1 PRECEDING AND 1 FOLLOWING) 
 6	1
 7	2
 8	2
+
+# A batch has the end of a large partition, whose rows have been aggregated and forgotten, and the beginning of the next.
+sql
+CREATE TABLE digit (d INT PRIMARY KEY);
+INSERT INTO digit VALUES (0), (1), (2), (3), (4), (5), (6), (7), (8), (9);
+CREATE TABLE large_partitions (id INT PRIMARY KEY, g INT, s VARCHAR(9));
+INSERT INTO large_partitions SELECT n, n DIV 5000, n % 977
+  FROM (SELECT a.d * 1000 + b.d * 100 + c.d * 10 + e.d AS n FROM digit a, digit b, digit c, digit e) numbers;
+SELECT g, m, COUNT(*) FROM (SELECT g, MAX(CONCAT(g, s)) OVER (PARTITION BY g ORDER BY id DIV 10000) AS m FROM large_partitions) w
+  GROUP BY g, m ORDER BY g;
+----
+OK, 0 rows affected
+OK, 10 rows affected
+OK, 0 rows affected
+OK, 10000 rows affected
+0	099	5000
+1	199	5000
