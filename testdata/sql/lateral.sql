@@ -37,3 +37,24 @@ ann	30	60
 bob	5	10
 cid	\N	\N
 ERROR 1054
+
+# A column list does not make a derived table lateral, and may stand wherever a table may.
+sql
+SELECT (SELECT MAX(a) FROM p, (SELECT id) x (a)) FROM (SELECT 77 AS id) o;
+SELECT * FROM p, (SELECT name) x (a);
+SELECT * FROM ((SELECT 1) UNION ALL SELECT 3) x (a) ORDER BY a;
+SELECT name FROM ((SELECT 1) x (a) JOIN p ON a = id);
+SELECT name FROM p STRAIGHT_JOIN (SELECT 2) AS x (a) ON a = id;
+SELECT a, (SELECT 1) AND (id), (SELECT 1) IN (id) FROM p, (SELECT 1) x (a) WHERE id = 2;
+CREATE VIEW renamed AS SELECT (SELECT MAX(a) FROM (SELECT 1) y (b), p, (SELECT id) x (a)) AS m FROM (SELECT 77 AS id) o;
+SELECT m FROM renamed;
+----
+77
+ERROR 1054
+1
+3
+ann
+bob
+1	1	0
+OK, 0 rows affected
+77

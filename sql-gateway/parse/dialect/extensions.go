@@ -77,7 +77,7 @@ func init() {
 		// Clauses.
 		clause("nulls first|last", (*rewriter).nullsOrder),
 		clause("full outer join", (*rewriter).fullJoin),
-		clause("( select|with|values|table", (*rewriter).columnList),
+		clause("( select|with|values|table|(", (*rewriter).columnList),
 		clause("select", (*rewriter).dual),
 		clause("into", (*rewriter).into),
 		clause("as", (*rewriter).rowAlias),

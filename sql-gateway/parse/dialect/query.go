@@ -1,5 +1,15 @@
 package dialect
 
+import (
+	"slices"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser"
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+)
+
 // nestedWith turns the parenthesized query of WITH c AS (...) (WITH ...) into a derived table. The parser has one field for both
 // clauses, and would keep only the outer one. Token i is the inner WITH.
 //
@@ -13,12 +23,19 @@ func (r *rewriter) nestedWith(i int) {
 	}
 }
 
+// notLateral is the first name of a column list whose table is LATERAL only for the parser.
+const notLateral = "scree_not_lateral"
+
 // columnList adds LATERAL to a derived table with a column list, because the parser accepts the list only on lateral derived
-// tables. Token i is the parenthesis that opens the query.
+// tables. A fixup removes it again. Token i is the parenthesis that opens the query.
 //
-//	FROM (SELECT ...) AS t (a, b)  =>  FROM LATERAL (SELECT ...) AS t (a, b)
+//	FROM (SELECT ...) AS t (a, b)  =>  FROM LATERAL (SELECT ...) AS t (scree_not_lateral, a, b)
 func (r *rewriter) columnList(i int) {
-	if !r.Match(i-1, "from|join|,") {
+	query := i
+	for r.Word(query) == "(" {
+		query++
+	}
+	if !r.Match(i-1, "from|join|straight_join|using|,|(") || !r.Match(query, "select|with|values|table") {
 		return
 	}
 	alias := r.ClosingParen(i) + 1
@@ -26,9 +43,26 @@ func (r *rewriter) columnList(i int) {
 		alias++
 	}
 	_, named := r.At(alias).Identifier()
-	if columns, _ := r.nameList(alias + 1); named && columns != nil && !r.Match(alias, "on|where|using|join|left|right|inner|union") {
-		r.insert(i, "LATERAL ")
+	if columns, _ := r.nameList(alias + 1); !named || columns == nil || isReserved(r.Word(alias)) {
+		return
 	}
+	r.insert(i, "LATERAL ")
+	r.insert(alias+2, notLateral+", ")
+	r.fixups = append(r.fixups, func(stmt ast.StmtNode) ast.StmtNode {
+		astutil.Each(stmt, func(t *ast.TableSource) {
+			if len(t.ColumnNames) > 0 && t.ColumnNames[0].L == notLateral {
+				t.Lateral, t.ColumnNames = false, t.ColumnNames[1:]
+			}
+		})
+		return stmt
+	})
+}
+
+// isReserved reports whether a word cannot be a name without quotes.
+func isReserved(word string) bool {
+	return slices.ContainsFunc(parser.Keywords, func(k parser.KeywordsType) bool {
+		return k.Reserved && strings.EqualFold(k.Word, word)
+	})
 }
 
 // booleanItem parenthesizes the TRUE or FALSE at token i if it starts an item of ORDER BY, GROUP BY or PARTITION BY. The parser
