@@ -15,7 +15,7 @@ func (m *Manager) Commit(ctx context.Context, req *kvrpcpb.CommitRequest) (*kvrp
 		return &kvrpcpb.CommitResponse{Error: &kvrpcpb.KeyError{Abort: fmt.Sprintf(
 			"commit_ts %d is not above start_ts %d", req.CommitVersion, req.StartVersion)}}, nil
 	}
-	err := m.writeKeys(ctx, req.Context, req.Keys, func(c *command, keys []txnKey) error {
+	err := m.finishKeys(ctx, req.Context, req.StartVersion, req.Keys, func(c *command, keys []txnKey) error {
 		c.opts.Deferrable = m.mayDefer(c, req)
 		for _, k := range keys {
 			if err := c.commitKey(k, req.StartVersion, req.CommitVersion); err != nil {
@@ -53,11 +53,18 @@ const largeWriteKeys = 256
 // writeKeys is write with the keys sorted and encoded. Without keys it does nothing. It is for what ends transactions, and what
 // keeps them alive until they end: that goes on when the disk is almost full.
 func (m *Manager) writeKeys(ctx context.Context, pb *kvrpcpb.Context, keys [][]byte, build func(c *command, keys []txnKey) error) error {
+	return m.finishKeys(ctx, pb, 0, keys, build)
+}
+
+// finishKeys is writeKeys for a write that removes locks of the transaction startTS, and so has the priority of those who wait for it.
+func (m *Manager) finishKeys(
+	ctx context.Context, pb *kvrpcpb.Context, startTS uint64, keys [][]byte, build func(c *command, keys []txnKey) error,
+) error {
 	if len(keys) == 0 {
 		return nil
 	}
 	if len(keys) >= largeWriteKeys && pb.GetPriority() == kvrpcpb.CommandPri_Low && m.opts.Defer != nil {
-		done, err := m.opts.Defer(ctx)
+		done, err := m.inherited.admit(ctx, startTS, m.opts.Defer)
 		if err != nil {
 			return err
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/stretchr/testify/require"
@@ -120,4 +121,48 @@ func TestEachBatchOfResolvedLocksIsDeferred(t *testing.T) {
 	})
 	require.NoError(t, err)
 	require.Equal(t, []string{fmt.Sprint("admit ", resolveBatch+largeWriteKeys), "done 256", "admit 256", "done 0"}, h.calls)
+}
+
+// A deferred commit proceeds once a writer meets one of the transaction's locks, and later ones are not deferred.
+func TestBlockedWriterEndsDeferral(t *testing.T) {
+	for name, block := range map[string]func(context.Context, *Manager, *kvrpcpb.Mutation) error{
+		"prewrite": func(ctx context.Context, m *Manager, put *kvrpcpb.Mutation) error {
+			_, err := m.Prewrite(ctx, &kvrpcpb.PrewriteRequest{
+				Context: storagetest.Context(), PrimaryLock: put.Key, StartVersion: 30, LockTtl: 3000, Mutations: []*kvrpcpb.Mutation{put},
+			})
+			return err
+		},
+		"lock": func(ctx context.Context, m *Manager, put *kvrpcpb.Mutation) error {
+			_, err := m.PessimisticLock(ctx, &kvrpcpb.PessimisticLockRequest{
+				Context: storagetest.Context(), PrimaryLock: put.Key, StartVersion: 30, ForUpdateTs: 30, LockTtl: 3000, WaitTimeout: 1,
+				Mutations: []*kvrpcpb.Mutation{{Op: kvrpcpb.Op_PessimisticLock, Key: put.Key}},
+			})
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h, deferred, committed := newHookedManager(t), make(chan bool, 2), make(chan error)
+			keys := h.lockKeys(2 * largeWriteKeys)
+			h.opts.Defer = func(ctx context.Context) (func(), error) {
+				deferred <- true
+				<-ctx.Done()
+				return nil, ctx.Err()
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			commit := func(keys [][]byte) error {
+				_, err := h.Commit(ctx, &kvrpcpb.CommitRequest{
+					Context: contextWith(kvrpcpb.CommandPri_Low), StartVersion: 10, CommitVersion: 20, Keys: keys,
+				})
+				return err
+			}
+			go func() { committed <- commit(keys[:largeWriteKeys]) }()
+			<-deferred
+			require.NoError(t, block(ctx, h.Manager, &kvrpcpb.Mutation{Op: kvrpcpb.Op_Put, Key: keys[largeWriteKeys]}))
+			require.NoError(t, <-committed)
+			require.NoError(t, commit(keys[largeWriteKeys:]))
+			require.Empty(t, deferred)
+			require.Zero(t, h.countLocks())
+		})
+	}
 }

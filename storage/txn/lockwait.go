@@ -85,6 +85,7 @@ func (r *lockRequest) enterWait(c *command, k *lockKey, holder *mvcc.Lock) {
 	if r.req.WaitTimeout < 0 {
 		return
 	}
+	c.m.inherited.blocks(holder.Transactions())
 	r.wait = newLockWait(c.at.ID, r.req.StartVersion, k.user, holder, r.req.Context.GetResourceGroupTag())
 	r.wait.first, r.wait.queues, r.wait.upgrade = r.req.IsFirstLock, k.queues, k.upgrades
 	if !k.shared {

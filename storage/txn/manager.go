@@ -43,7 +43,8 @@ type ManagerOptions struct {
 	// DeltaValueMin is the length from which a value is compared with the one that it replaces, 16 KiB by default.
 	DeltaValueMin int
 	// Defer, if set, admits each large write of low priority that ends a transaction, such as a batch of its secondary keys. It may
-	// delay the write in favour of more urgent work. done is called after the write.
+	// delay the write in favour of more urgent work. done is called after the write. ctx is cancelled once another writer waits for
+	// the transaction.
 	Defer func(ctx context.Context) (done func(), err error)
 	// AfterLargeWrite, if set, is called after a large prewrite or flush, before its response is sent.
 	AfterLargeWrite func()
@@ -61,6 +62,7 @@ type Manager struct {
 	memory    *memoryLocks
 	recent    *recentWrites
 	waits     *lockWaits
+	inherited priorityInheritance
 	opts      ManagerOptions
 	metrics   metrics
 }

@@ -46,6 +46,7 @@ func (p *prewrite) lockOf(c *command, k *prewriteKey) (*mvcc.Lock, error) {
 
 // blocked notes a lock in the way: of a transaction that came after the own one had committed, or while it still may.
 func (p *prewrite) blocked(c *command, k *prewriteKey, lock *mvcc.Lock) error {
+	c.m.inherited.blocks(lock.Transactions())
 	err := p.unlessCommitted(c, k, &mvcc.LockedError{Info: lock.Info(k.Key)})
 	if pb, failed := mvcc.KeyError(err); failed {
 		p.locked = append(p.locked, pb)

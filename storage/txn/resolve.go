@@ -91,12 +91,15 @@ func (m *Manager) resolveRegion(ctx context.Context, pb *kvrpcpb.Context, decide
 }
 
 func (m *Manager) resolveFound(ctx context.Context, pb *kvrpcpb.Context, found []*kvrpcpb.LockInfo, decided map[uint64]uint64) error {
+	if len(found) == 0 {
+		return nil
+	}
 	keys := make([][]byte, len(found))
 	for i, l := range found {
 		keys[i] = l.Key
 	}
 	defer m.wake(keys)
-	return m.writeKeys(ctx, pb, keys, func(c *command, keys []txnKey) error {
+	return m.finishKeys(ctx, pb, found[0].LockVersion, keys, func(c *command, keys []txnKey) error {
 		for _, k := range keys {
 			if err := c.resolveKey(k, decided); err != nil {
 				return err
