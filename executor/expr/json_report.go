@@ -170,7 +170,7 @@ func bindJSONSearch(f *frame) (kernel, error) {
 				return err
 			}
 		}
-		if err := c.meter.take(); err != nil {
+		if err := c.meter.takeError(); err != nil {
 			return err
 		}
 		return s.put(f, i)

@@ -35,7 +35,7 @@ func newLike(s *callSite, ignoreCase bool) (node, error) {
 	call, fn := *s, *s.fn
 	fn.build, fn.row = nil, func(f *frame, i int) error {
 		f.out.setBool(i, n.test(f, i) != n.invert)
-		return n.chars.meter.take()
+		return n.chars.meter.takeError()
 	}
 	call.fn = &fn
 	c, err := call.node()

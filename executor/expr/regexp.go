@@ -184,7 +184,7 @@ func (p *pattern) find(s []byte, from int) ([]int, error) {
 				at[k] += from
 			}
 		}
-		return at, p.meter.take()
+		return at, p.meter.takeError()
 	}
 	var runes []rune
 	var offsets []int

@@ -67,7 +67,7 @@ func (l locateForm) bind(f *frame) (kernel, error) {
 		}
 		start := c.cut(s, from)
 		at := c.index(s[start:], sub)
-		if err := c.meter.take(); err != nil {
+		if err := c.meter.takeError(); err != nil {
 			return err
 		}
 		if at < 0 {

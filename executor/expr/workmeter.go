@@ -3,7 +3,7 @@ package expr
 // workMeter makes a single call interruptible if its cost is the product of the sizes of its arguments, as that of a search is.
 // Other calls are interrupted between rows; see pace.
 //
-// An algorithm gives up when spend returns false. Its result is then meaningless, so the caller must return the error of take.
+// An algorithm gives up when spend returns false. Its result is then meaningless, so the caller must return the error of takeError.
 type workMeter struct {
 	ctx   *Context
 	spent int
@@ -24,8 +24,8 @@ func (m *workMeter) spend(steps int) bool {
 	return m.err == nil
 }
 
-// take returns the error for which the call gave up, or nil, and resets the meter for the next call.
-func (m *workMeter) take() (err error) {
+// takeError returns the error for which the call gave up, or nil, and resets the meter for the next call.
+func (m *workMeter) takeError() (err error) {
 	if m != nil {
 		err, m.err = m.err, nil
 	}

@@ -30,7 +30,7 @@ func extractValueRow(f *frame, i int) error {
 		return f.setNull(i)
 	}
 	text := path.Extract(doc)
-	if err := meter.take(); err != nil {
+	if err := meter.takeError(); err != nil {
 		return err
 	}
 	return f.put(i, []byte(text))
@@ -46,7 +46,7 @@ func updateXMLRow(f *frame, i int) error {
 		return f.setNull(i)
 	}
 	text, ok := path.Replace(doc, string(f.a[2].str(i)))
-	if err := meter.take(); err != nil {
+	if err := meter.takeError(); err != nil {
 		return err
 	}
 	if !ok {

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// LockFreeGroups is like LockFree for groups of keys, such as those of a joined row. A group is free if all of its keys are. A group
-// that is skipped leaves no locks behind, which would keep other transactions from the rows that this one does not use.
+// LockFreeGroups is like LockFree for groups of keys, such as those of a joined row. A group is free if all of its keys are. A
+// group that is skipped leaves no locks behind, which would keep other transactions from the rows that this one does not use.
 func (t *Txn) LockFreeGroups(ctx context.Context, groups [][][]byte, n int) (locked []bool, err error) {
 	return t.lockFreeGroups(ctx, lockedAlone, groups, n)
 }
@@ -17,8 +17,8 @@ func (t *Txn) LockFreeGroupsShared(ctx context.Context, groups [][][]byte, n int
 	return t.lockFreeGroups(ctx, lockedWith, groups, n)
 }
 
-// lockFreeGroups locks a window of groups in one call, which takes all of its locks or none. The window is halved after a failure and
-// doubled after a success, so that the number of keys sent stays proportional to the number of groups.
+// lockFreeGroups locks a window of groups in one call, which takes all of its locks or none. The window is halved after a failure
+// and doubled after a success, so that the number of keys sent stays proportional to the number of groups.
 func (t *Txn) lockFreeGroups(ctx context.Context, mode lockMode, groups [][][]byte, n int) ([]bool, error) {
 	locked, taken := make([]bool, len(groups)), map[string]bool{}
 	for first, window := 0, n; first < len(groups) && n > 0; {

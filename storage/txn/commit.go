@@ -56,7 +56,8 @@ func (m *Manager) writeKeys(ctx context.Context, pb *kvrpcpb.Context, keys [][]b
 	return m.finishKeys(ctx, pb, 0, keys, build)
 }
 
-// finishKeys is writeKeys for a write that removes locks of the transaction startTS, and so has the priority of those who wait for it.
+// finishKeys is writeKeys for a write that removes locks of the transaction startTS, and so has the priority of those who wait for
+// it.
 func (m *Manager) finishKeys(
 	ctx context.Context, pb *kvrpcpb.Context, startTS uint64, keys [][]byte, build func(c *command, keys []txnKey) error,
 ) error {

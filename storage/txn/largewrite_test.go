@@ -128,14 +128,15 @@ func TestBlockedWriterEndsDeferral(t *testing.T) {
 	for name, block := range map[string]func(context.Context, *Manager, *kvrpcpb.Mutation) error{
 		"prewrite": func(ctx context.Context, m *Manager, put *kvrpcpb.Mutation) error {
 			_, err := m.Prewrite(ctx, &kvrpcpb.PrewriteRequest{
-				Context: storagetest.Context(), PrimaryLock: put.Key, StartVersion: 30, LockTtl: 3000, Mutations: []*kvrpcpb.Mutation{put},
+				Context: storagetest.Context(), PrimaryLock: put.Key, StartVersion: 30, LockTtl: 3000,
+				Mutations: []*kvrpcpb.Mutation{put},
 			})
 			return err
 		},
 		"lock": func(ctx context.Context, m *Manager, put *kvrpcpb.Mutation) error {
 			_, err := m.PessimisticLock(ctx, &kvrpcpb.PessimisticLockRequest{
-				Context: storagetest.Context(), PrimaryLock: put.Key, StartVersion: 30, ForUpdateTs: 30, LockTtl: 3000, WaitTimeout: 1,
-				Mutations: []*kvrpcpb.Mutation{{Op: kvrpcpb.Op_PessimisticLock, Key: put.Key}},
+				Context: storagetest.Context(), PrimaryLock: put.Key, StartVersion: 30, ForUpdateTs: 30, LockTtl: 3000,
+				WaitTimeout: 1, Mutations: []*kvrpcpb.Mutation{{Op: kvrpcpb.Op_PessimisticLock, Key: put.Key}},
 			})
 			return err
 		},

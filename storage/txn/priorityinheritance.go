@@ -7,7 +7,8 @@ import (
 )
 
 // priorityInheritance is about the writes that end a large transaction. ManagerOptions.Defer delays them in favour
-// of scans, which would also delay every writer that waits for the transaction's locks. Such a transaction is not deferred any more.
+// of scans, which would also delay every writer that waits for the transaction's locks. Such a transaction is not deferred any
+// more.
 //
 // It is safe for concurrent use. Forgetting a transaction costs only time: a waiting request is repeated at least once a second.
 type priorityInheritance struct {

@@ -12,7 +12,8 @@ import (
 )
 
 var endlessSchema = []string{
-	"CREATE TABLE n (id INT PRIMARY KEY, v INT)", "INSERT INTO n SELECT generate_series, generate_series % 100 FROM generate_series(1, 20000)",
+	"CREATE TABLE n (id INT PRIMARY KEY, v INT)",
+	"INSERT INTO n SELECT generate_series, generate_series % 100 FROM generate_series(1, 20000)",
 	"CREATE TABLE sink (a BIGINT)", "CREATE TABLE guarded (id INT)",
 	"CREATE FUNCTION spin() RETURNS INT BEGIN DECLARE i INT DEFAULT 0; DECLARE CONTINUE HANDLER FOR SQLEXCEPTION SET i = 0; " +
 		"LOOP SET i = 1 - i; END LOOP; RETURN 1; END",
@@ -99,7 +100,8 @@ func startEndless(ctx context.Context, t *testing.T, db *sql.DB) (ids []int64, e
 
 // awaitEndless waits until exactly count of endlessStatements have been running for some seconds.
 func awaitEndless(t *testing.T, db *sql.DB, count, seconds int) {
-	const query = "SELECT COUNT(*) FROM information_schema.processlist WHERE command = 'Query' AND time >= ? AND id <> CONNECTION_ID()"
+	const query = "SELECT COUNT(*) FROM information_schema.processlist " +
+		"WHERE command = 'Query' AND time >= ? AND id <> CONNECTION_ID()"
 	require.Eventually(t, func() bool {
 		var n int
 		return db.QueryRow(query, seconds).Scan(&n) == nil && n == count

@@ -35,7 +35,8 @@ func TestBehavior(t *testing.T) {
 		"rewriting": rewriting, "privileges": privileges, "alterations": alterations, "large changes": largeChanges,
 		"cancellation": cancellation, "failed build": failedBuild, "flashback": flashback, "renames": renames,
 		"range deletion": rangeDeletion, "ingestion": ingestion, "many versions": manyVersions, "lookups": lookups,
-		"cached rows": cachedRows, "cache saves scans": cacheSavesScans, "reader's zone": readersZone, "locking reads": lockingReads,
+		"cached rows": cachedRows, "cache saves scans": cacheSavesScans,
+		"reader's zone": readersZone, "locking reads": lockingReads,
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := *shared
@@ -191,7 +192,8 @@ func settings(_ *testing.T, f *fixture) {
 func readersZone(_ *testing.T, f *fixture) {
 	s := f.local
 	s.exec("SET time_zone = '+00:00', sql_mode = ''", "CREATE TABLE visit (id INT PRIMARY KEY, at TIMESTAMP(3) NULL)",
-		"INSERT INTO visit VALUES (1, '2024-10-27 00:30:00.5'), (2, '2024-10-27 01:30:00.25'), (3, NULL), (4, 0), (5, '2026-03-01 12:00')",
+		"INSERT INTO visit VALUES (1, '2024-10-27 00:30:00.5'), (2, '2024-10-27 01:30:00.25'), (3, NULL), (4, 0)",
+		"INSERT INTO visit VALUES (5, '2026-03-01 12:00')",
 		"CREATE TABLE copy LIKE visit")
 	zones := []string{"+00:00", "Europe/Berlin", "+09:00"}
 	for _, own := range zones {

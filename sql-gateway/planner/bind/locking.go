@@ -14,8 +14,9 @@ import (
 // errUnresolvedTableLock is MySQL's code for a locking clause that names a table that is not there.
 const errUnresolvedTableLock = 3568
 
-// The locking clause of a query block locks the rows that its own tables contribute, also through materialized views and through views
-// whose rows are those of tables. It does not reach into its subqueries and derived tables, which may have clauses of their own.
+// The locking clause of a query block locks the rows that its own tables contribute, also through materialized views and through
+// views whose rows are those of tables. It does not reach into its subqueries and derived tables, which may have clauses of their
+// own.
 //
 // A locking read is bound to the same plan as the plain query, so no part of binding needs to know about locks. The clause is
 // recorded beside the plan as a pendingLock. placeLocks inserts the logical.Lock nodes when all names and types are settled.

@@ -10,8 +10,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// placeLocks inserts the pending locks into the plan of r and those of its subqueries and isolated views, and reports whether there are
-// any. The columns of the enclosing nodes stay the same.
+// placeLocks inserts the pending locks into the plan of r and those of its subqueries and isolated views, and reports whether there
+// are any. The columns of the enclosing nodes stay the same.
 func (b *builder) placeLocks(r *rel) (found bool, err error) {
 	if len(b.locks) == 0 {
 		return false, nil
@@ -45,7 +45,9 @@ type lockPlacer struct {
 }
 
 func newLockPlacer(locks []*pendingLock) *lockPlacer {
-	p := &lockPlacer{above: map[logical.Node][]*pendingLock{}, scans: map[*logical.Scan]bool{}, shared: map[*logical.SharedQuery]bool{}}
+	p := &lockPlacer{
+		above: map[logical.Node][]*pendingLock{}, scans: map[*logical.Scan]bool{}, shared: map[*logical.SharedQuery]bool{},
+	}
 	for _, l := range locks {
 		p.above[l.above] = append(p.above[l.above], l)
 	}

@@ -15,7 +15,8 @@ type RowLock struct {
 	OneByOne bool
 	Tables   []LockedTable
 	Clause   *ast.SelectLockInfo
-	// Count is the number of rows after which a SKIP LOCKED read stops. A joined row counts only if all of its table rows can be locked.
+	// Count is the number of rows after which a SKIP LOCKED read stops. A joined row counts only if all of its table rows can be
+	// locked.
 	Count uint64
 }
 

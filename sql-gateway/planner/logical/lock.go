@@ -8,14 +8,14 @@ import (
 )
 
 // Lock locks the table rows from which the rows of Child derive, for FOR UPDATE and FOR SHARE. It returns the rows and columns of
-// Child, so a rule that does not know it may treat it as a barrier. The binder inserts it after all decisions that depend on the shape
-// of the plan.
+// Child, so a rule that does not know it may treat it as a barrier. The binder inserts it after all decisions that depend on the
+// shape of the plan.
 type Lock struct {
 	Child  Node
 	Tables []LockedTable
 	Clause *ast.SelectLockInfo
-	// Implicit means that the query block has no locking clause of its own, and needs locks only for the rows that the enclosing blocks
-	// use. Predicates are pushed below such a lock only.
+	// Implicit means that the query block has no locking clause of its own, and needs locks only for the rows that the enclosing
+	// blocks use. Predicates are pushed below such a lock only.
 	Implicit bool
 	// Count is the number of rows after which a SKIP LOCKED read stops. Skipped rows do not count.
 	Count uint64

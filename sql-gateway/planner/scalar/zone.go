@@ -58,8 +58,9 @@ func ZoneName(zone *time.Location) string {
 	return time.Unix(0, 0).In(zone).Format("-07:00")
 }
 
-// ConvertZone converts the wall-clock time e between two zones, and gives it the type ft. The zero date stays as it is. It is the only
-// conversion of a TIMESTAMP inside a plan: scans deliver the plan's zone, and values from a plan with another zone must pass here.
+// ConvertZone converts the wall-clock time e between two zones, and gives it the type ft. The zero date stays as it is. It is the
+// only conversion of a TIMESTAMP inside a plan: scans deliver the plan's zone, and values from a plan with another zone must pass
+// here.
 func (b *Builder) ConvertZone(e *Expr, from, to *time.Location, ft *tipb.FieldType) (*Expr, error) {
 	zones := [2]*Expr{b.TextConst(ZoneName(from)), b.TextConst(ZoneName(to))}
 	converted, err := b.Call(tipb.ScalarFuncSig_ConvertTz, ast.ConvertTz, Nullable(wallClockType(ft)), e, zones[0], zones[1])
