@@ -51,6 +51,7 @@ var layers = []string{
 	"@meta/catalog @kv/distsql @kv/record @kv/userlock @exec/interpreter @exec/convert @planner/hint @planner/scalar",
 	"@cluster/gcworker @cluster/ttlworker @cluster/resourcegroup @cluster/backup",
 	"@replication/binlog @replication/replica @replication/changes/changestest @meta/infoschema",
+	"@meta/privilege",
 	"@planner/keyrange @planner/logical @replication/replica/replicatest",
 	"@planner/cost",
 	"@planner/access @planner/bind",
@@ -59,7 +60,7 @@ var layers = []string{
 	"@planner",
 	"@exec/dml @exec/dml/dmltest @exec/show @exec/matview @directplan",
 	"@exec/load @exec/backfill @planclient",
-	"@exec/maintenance @meta/privilege @kv/transaction @protocol/console @protocol/flightsql",
+	"@exec/maintenance @kv/transaction @protocol/console @protocol/flightsql",
 	"@exec/ddl @replication/apply",
 	"@session",
 

@@ -117,6 +117,7 @@ func (q *Query) compileParsed(ctx context.Context, p *plan) error {
 		}
 		return planner.Optimize(&planner.Context{
 			Schema: oneTable{q.table}, DB: q.table.DB, Vars: funcs, Expr: q.env.Expr, InlinesOnly: true,
+			Authorizer: planner.Trusted{}, // plans have the rights of key-value clients; see Options.Authorize
 		}, stmt)
 	}
 	if q.plan, err = optimize(p); err != nil {

@@ -79,18 +79,42 @@ func ExprCollation(t *schema.Table, text, collation string) (string, error) {
 	return bind.ExprCollation(t, text, collation)
 }
 
-// ViewTarget is the base table that a statement changes through a view. See bind.FindViewTarget.
-type ViewTarget = bind.ViewTarget
+// Target is the table that an INSERT or LOAD DATA writes, and ViewCheck the CHECK OPTION of a view.
+type (
+	Target    = bind.Target
+	ViewCheck = bind.ViewCheck
+)
 
-// ChecksRows reports whether a view, or a view that it reads, has a CHECK OPTION.
-func ChecksRows(ctx *Context, view *schema.Table) bool { return bind.ChecksRows(ctx, view) }
-
-// FindInsertTarget returns the base table of an INSERT into a view. See bind.FindInsertTarget.
-func FindInsertTarget(ctx *Context, view *schema.Table, stmt *ast.InsertStmt) (*ViewTarget, error) {
-	return bind.FindInsertTarget(ctx, view, stmt)
+// InsertTarget resolves the target of an INSERT or REPLACE. See bind.InsertTarget.
+func InsertTarget(ctx *Context, stmt *ast.InsertStmt) (*Target, *ast.InsertStmt, error) {
+	return bind.InsertTarget(ctx, stmt)
 }
 
-// FindViewTarget returns the base table of an updatable view. See bind.FindViewTarget.
-func FindViewTarget(ctx *Context, view *schema.Table, kind string) (*ViewTarget, error) {
-	return bind.FindViewTarget(ctx, view, kind)
+// LoadTarget resolves the target of LOAD DATA. See bind.LoadTarget.
+func LoadTarget(ctx *Context, stmt *ast.LoadDataStmt) (*Target, *ast.LoadDataStmt, error) {
+	return bind.LoadTarget(ctx, stmt)
+}
+
+// InsertedTable returns the name of the table or view in an INSERT.
+func InsertedTable(stmt *ast.InsertStmt) *ast.TableName { return bind.InsertedTable(stmt) }
+
+// UpdateCheck binds the CHECK OPTION of a view that an UPDATE changes. See bind.UpdateCheck.
+func UpdateCheck(ctx *Context, view *schema.Table) (*ViewCheck, error) {
+	return bind.UpdateCheck(ctx, view)
+}
+
+// ResolveChange resolves and authorizes the names of an INSERT, UPDATE or DELETE without planning it. The values of an INSERT are
+// resolved only when it runs.
+func ResolveChange(ctx *Context, node ast.Node) (err error) {
+	switch stmt := node.(type) {
+	case *ast.InsertStmt:
+		if _, _, err = bind.InsertTarget(ctx, stmt); err == nil && stmt.Select != nil {
+			_, _, err = bind.InsertSource(ctx, stmt)
+		}
+	case *ast.UpdateStmt:
+		_, err = bind.Update(ctx, stmt)
+	case *ast.DeleteStmt:
+		_, err = bind.Delete(ctx, stmt)
+	}
+	return err
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -19,9 +20,9 @@ import (
 
 // Reusable is an entry of the plan cache: a plan together with the conditions under which it is valid for another execution.
 //
-// The dependencies are recorded while the statement is planned. Wrappers around Schema and Vars record the tables and system
-// variables that the planner reads, and scalar.Parameter records which parameter values decided something. An optimizer rule
-// therefore needs no code of its own for the plan cache.
+// The dependencies are recorded while the statement is planned. Wrappers around Schema, Vars and Authorizer record the tables
+// and system variables that the planner reads and the privileges that it requires, and scalar.Parameter records which parameter
+// values decided something. An optimizer rule therefore needs no code of its own for the plan cache.
 //
 // A Reusable is safe for concurrent use. It is immutable after OptimizeReusable returns, except for sizes, which sizesOnce guards.
 // Each execution gets its own copy of the Plan and Query structs.
@@ -66,6 +67,7 @@ func settingsOf(ctx *Context) planSettings {
 type planDeps struct {
 	tables []tableDep
 	vars   []varDep
+	uses   privilege.List
 	// absentFuncs are the names that no stored function of the current database had.
 	absentFuncs []string
 	// singleUse is set if the plan is valid for one execution only.
@@ -86,6 +88,26 @@ type varDep struct {
 	global bool
 	text   string
 	ok     bool
+}
+
+// Uses returns the tables and columns that the statement has resolved.
+func (w *planDeps) Uses() *privilege.List { return &w.uses }
+
+type recordingAuthorizer struct {
+	Authorizer
+	uses *privilege.List
+}
+
+// recordUses makes ctx record what it authorizes.
+func (w *planDeps) recordUses(ctx *Context) {
+	if ctx.Authorizer != nil {
+		ctx.Authorizer = recordingAuthorizer{ctx.Authorizer, &w.uses}
+	}
+}
+
+func (a recordingAuthorizer) Authorize(u privilege.Use) error {
+	a.uses.Add(u)
+	return a.Authorizer.Authorize(u)
 }
 
 type recordingSchema struct {
@@ -204,6 +226,7 @@ func OptimizeReusable(ctx *Context, stmt ast.Node, try Trial) (*Plan, *Reusable,
 	recording.Schema = recordingSchema{ctx.Schema, &r.planDeps}
 	recording.Vars = recordingVars{ctx.Vars, &r.planDeps}
 	recording.Count = recordingCount(ctx.Count, &r.planDeps)
+	r.recordUses(&recording)
 	warningsBefore := warningCount(ctx)
 	p, err := optimize(&recording, stmt, recordingTrial(try, &r.planDeps))
 	if err != nil {
@@ -258,9 +281,13 @@ func (r *Reusable) For(ctx *Context) (*Plan, error) {
 	return &p, nil
 }
 
-// current reports whether the recorded tables and variables are unchanged. It resolves each table through the schema, as planning
-// does, because the statement uses those tables.
+// current reports whether the recorded uses are still allowed, and the recorded tables and variables unchanged. It resolves each
+// table through the schema, as planning does, because the statement uses those tables. If a use is refused, binding the statement
+// again reports it.
 func (w *planDeps) current(ctx *Context) bool {
+	if ctx.Authorizer == nil || ctx.Authorizer.Reauthorize(&w.uses) != nil {
+		return false
+	}
 	for _, v := range w.vars {
 		if text, ok := ctx.Vars.SysVar(v.name, v.global); text != v.text || ok != v.ok {
 			return false

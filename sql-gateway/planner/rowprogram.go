@@ -28,6 +28,7 @@ func BuildRow(ctx *Context, node ast.ExprNode, columns []Field, values map[strin
 	if ctx.Vars != nil {
 		recording.Vars = recordingVars{ctx.Vars, &p.planDeps}
 	}
+	p.recordUses(&recording)
 	warningsBefore := warningCount(ctx)
 	t, err := bind.TypeScalar(&recording, node, columns, values)
 	if err != nil {

@@ -18,6 +18,8 @@ import (
 type (
 	Context      = bind.Context
 	Schema       = bind.Schema
+	Authorizer   = bind.Authorizer
+	Trusted      = bind.Trusted
 	Vars         = scalar.Vars
 	SessionFuncs = scalar.SessionFuncs
 	Error        = sqlerr.Error

@@ -87,7 +87,7 @@ func (w *world) ddl(sql string) {
 }
 
 func (w *world) context() *bind.Context {
-	return &bind.Context{Schema: w, DB: w.db, Vars: w, Expr: w.expr}
+	return &bind.Context{Schema: w, Authorizer: bind.Trusted{}, DB: w.db, Vars: w, Expr: w.expr}
 }
 
 // Table, Stats and Analyzed make world a Schema.

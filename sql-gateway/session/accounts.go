@@ -183,7 +183,7 @@ func (s *Session) accountContext(now time.Time) *account.Context {
 
 // checkVisible returns an error if the session's account has no privilege that lets it see db.
 func (s *Session) checkVisible(db string) error {
-	return s.checker(nil).Visible(db)
+	return s.authorizer().Visible(db)
 }
 
 // kill ends a connection, or only its running statement. Killing another user's connection requires SUPER or CONNECTION_ADMIN.

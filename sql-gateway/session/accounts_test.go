@@ -20,6 +20,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 )
 
 // login opens one connection as user. params holds DSN parameters, including the leading question mark.
@@ -358,12 +360,13 @@ func TestStatementsWithoutPrivileges(t *testing.T) {
 	require.Equal(t, "information_schema,performance_schema",
 		queryString(t, conn, "select group_concat(schema_name) from information_schema.schemata"))
 	name := serverOf(t).catalog.Accounts().Match("nothing", "127.0.0.1").Name
-	s := &Session{srv: serverOf(t), identity: identity{principal: principal{account: name}}}
-	c := s.checker(serverOf(t).catalog.Current())
+	s := &Session{srv: serverOf(t), principal: principal{account: name}}
+	c := s.checker()
 	for _, node := range []ast.StmtNode{
 		&ast.AdminStmt{}, &ast.BRIEStmt{}, &ast.CreateResourceGroupStmt{}, &ast.ShutdownStmt{}, &ast.FlushStmt{},
 	} {
 		requireAccessDenied(t, c.Check(node))
+		requireAccessDenied(t, c.CheckDDL(node, nil))
 	}
 }
 
@@ -385,11 +388,13 @@ func TestPrivilegeRecheckDoesNotAllocate(t *testing.T) {
 	require.NoError(t, err)
 	for _, user := range []string{"root", "reader"} {
 		matched := serverOf(t).catalog.Accounts().Match(user, "127.0.0.1").Name
-		s := &Session{srv: serverOf(t), db: name, identity: identity{principal: principal{account: matched}}}
+		s := &Session{srv: serverOf(t), db: name, principal: principal{account: matched}}
 		st := &statement{node: node, cache: &planCache{}}
+		uses := new(privilege.List)
+		uses.Add(privilege.Use{DB: name, Table: "t", Need: account.Select})
 		require.NoError(t, s.checkPrivileges(st))
 		require.Zero(t, testing.AllocsPerRun(100, func() {
-			if s.checkPrivileges(st) != nil {
+			if s.checkPrivileges(st) != nil || s.authorizeAll(uses) != nil {
 				panic("privilege check failed")
 			}
 		}), user)

@@ -13,6 +13,8 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -106,11 +108,11 @@ func (e batchDML) shardColumn(stmt *ast.NonTransactionalDMLStmt) (name string, f
 	if !ok {
 		return "", nil, errNotSupported(batchStatement + " with a derived table")
 	}
-	def, err := e.s.srv.catalog.Current().Table(cmp.Or(table.Schema.O, e.s.db), table.Name.O)
+	g, err := e.unlockedContext().Table(table, privilege.Use{Need: account.Select})
 	if err != nil {
 		return "", nil, err
 	}
-	alias := cmp.Or(source.AsName.O, table.Name.O)
+	def, alias := g.Table, cmp.Or(source.AsName.O, table.Name.O)
 	var col *schema.Column
 	switch handles := def.HandleColumns(); {
 	case stmt.ShardColumn != nil && !strings.EqualFold(stmt.ShardColumn.Name.O, planner.RowIDName):

@@ -182,6 +182,11 @@ func (c change) needsLock() func(key []byte) bool {
 
 // load reads the file of LOAD DATA from the client, or without LOCAL from this machine.
 func (c change) load(stmt *ast.LoadDataStmt) (*dml.Result, error) {
+	if c.importing == nil { // refuse the statement before its file is opened or sent
+		if _, _, err := planner.LoadTarget(c.env.Plan, stmt); err != nil {
+			return nil, err
+		}
+	}
 	if stmt.FileLocRef != ast.FileLocClient {
 		return c.serverFile(stmt)
 	}

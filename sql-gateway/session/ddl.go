@@ -24,6 +24,15 @@ var _ ddl.Session = schemaChange{}
 
 func (c schemaChange) run() (wire.OK, error) {
 	s := c.s
+	stmt := &ddl.Statement{
+		Session: c, Node: c.node, Text: c.text, Catalog: s.srv.catalog, Txn: s.txn, Temporary: &s.temporary, Vars: s.vars, Mode: s.parser.mode,
+		DB: s.db, Now: c.now, Conn: s.id, User: s.account, Log: s.srv.log, Wasm: &c.wasm, Views: materializer{s},
+		Privileges: s.checker(),
+	}
+	run, err := stmt.Resolve()
+	if err != nil {
+		return wire.OK{}, err
+	}
 	if t := c.truncatedSummary(); t != nil {
 		return wire.OK{}, c.resetSummary(t)
 	}
@@ -32,17 +41,13 @@ func (c schemaChange) run() (wire.OK, error) {
 		return wire.OK{}, err
 	}
 	defer release()
-	stmt := &ddl.Statement{
-		Session: c, Node: c.node, Text: c.text, Catalog: s.srv.catalog, Txn: s.txn, Temporary: &s.temporary, Vars: s.vars, Mode: s.parser.mode,
-		DB: s.db, Now: c.now, Conn: s.id, User: s.account, Log: s.srv.log, Wasm: &c.wasm, Views: materializer{s},
-	}
 	if err := s.srv.jobs.placement.checkSupported(c.ctx, c.node); err != nil {
 		return wire.OK{}, err
 	}
 	if err := c.warnChannelsOfRemoval(); err != nil {
 		return wire.OK{}, err
 	}
-	ok, err := stmt.Run(c.ctx)
+	ok, err := run(c.ctx)
 	if err == nil {
 		c.syncPlacement()
 	}

@@ -8,6 +8,8 @@ import (
 
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -30,6 +32,22 @@ type description struct {
 	plan *planner.Reusable
 	// authorized is the context in which the statement passed the privilege check.
 	authorized authContext
+}
+
+// authContext holds the inputs of a privilege check.
+type authContext struct {
+	access *account.Access
+	schema *schema.Snapshot
+	db     string
+}
+
+func (s *Session) authContext() authContext {
+	return authContext{s.access(), s.srv.catalog.Current(), s.db}
+}
+
+// equivalent reports whether privilege checks have the same outcome in a and b, which may belong to different sessions.
+func (a authContext) equivalent(b authContext) bool {
+	return a.schema == b.schema && a.db == b.db && a.access.Same(b.access)
 }
 
 // syntaxTree is a statement's AST together with the expressions that were compiled from it.
@@ -83,7 +101,7 @@ func (d *description) prepared(s *Session, key planKey) *prepared {
 	p := &prepared{
 		s: s, from: d, text: key.text, into: d.into, markers: d.markers, limits: d.limits, columns: d.columns, digest: d.digest,
 	}
-	p.db, p.kept.key, p.kept.authorized = s.db, key, s.authContext()
+	p.db, p.kept.key = s.db, key
 	return p
 }
 

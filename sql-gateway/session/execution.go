@@ -20,6 +20,7 @@ import (
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -62,6 +63,8 @@ type execution struct {
 	// locks is true if the plan locks rows; see logical.Lock.
 	locks       bool
 	definitions definitionUse
+	// uses are the tables and views that the statement has resolved so far. Each is added before it is looked up.
+	uses []privilege.Use
 	// viewDepth is the number of views that the planner is currently expanding. Views do not see temporary tables.
 	viewDepth int
 	// unlisted is a table that is not in the schema but visible to this statement, which runs as part of DDL. It is usually nil.
@@ -160,15 +163,22 @@ func (e *execution) transaction(ctx context.Context) (*transaction.Transaction, 
 // planContext returns the session state that the planner needs.
 func (e *execution) planContext() *planner.Context {
 	c := &planner.Context{
-		Schema: tables{e}, DB: e.s.db, Vars: functions{e}, Expr: &e.expr,
+		Schema: tables{e}, Authorizer: statementAuthorizer{e}, DB: e.s.db, Vars: functions{e}, Expr: &e.expr,
 		KeepsLocks: e.effect == writesRows || e.s.txn.MultiStatement(), LocksReads: e.s.txn.LocksReads(), AsOf: e.s.txn.Historical(),
 		Records: e.sampledRecords, Count: e.countKeys, Shows: e.s.seesColumn, Views: statementViews{e},
 	}
-	if e.s.temporary.Exist() {
-		c.InView = e.inView
+	if e.s.temporary.Exist() || e.unlisted != nil {
+		c.InView, c.IsPrivate = e.inView, e.isPrivate
 	}
 	c.Params, c.ParamTypes = e.parameters()
 	c.ParamsAreVariables = e.inProgram
+	return c
+}
+
+// unlockedContext is planContext for a statement that does not run: it takes no locks and reads no rows.
+func (e *execution) unlockedContext() *planner.Context {
+	c := e.planContext()
+	c.Schema, c.Records, c.Count = unlockedTables{tables{e}}, nil, nil
 	return c
 }
 

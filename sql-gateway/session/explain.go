@@ -55,8 +55,13 @@ func (e explanation) run(stmt *ast.ExplainStmt) (*result, error) {
 	if layout == nil {
 		return nil, errNotSupported("EXPLAIN FORMAT='%s'", stmt.Format)
 	}
-	if insert, ok := stmt.Stmt.(*ast.InsertStmt); ok && insert.Select == nil && !stmt.Analyze {
-		return e.insertValues(insert, format)
+	if insert, ok := stmt.Stmt.(*ast.InsertStmt); ok && !stmt.Analyze {
+		if _, _, err := planner.InsertTarget(e.planContext(), insert); err != nil {
+			return nil, err
+		}
+		if insert.Select == nil {
+			return e.insertValues(insert, format)
+		}
 	}
 	var stats *planner.RunStats
 	if stmt.Analyze {
@@ -81,15 +86,11 @@ func (e explanation) run(stmt *ast.ExplainStmt) (*result, error) {
 
 // insertValues explains a statement that reads nothing.
 func (e explanation) insertValues(stmt *ast.InsertStmt, format string) (*result, error) {
-	name := stmt.Table.TableRefs.Left.(*ast.TableSource).Source.(*ast.TableName)
-	if _, err := (tables{e.execution}).Table(name.Schema.O, name.Name.O); err != nil {
-		return nil, err
-	}
 	if format == "traditional" {
 		return memoryResult(traditionalTable(planner.ExplainInsertTraditional(explainedChange(stmt))))
 	}
 	if format == "json" {
-		text, err := planner.ExplainInsert(name.Name.O)
+		text, err := planner.ExplainInsert(planner.InsertedTable(stmt).Name.O)
 		if err != nil {
 			return nil, err
 		}
@@ -151,7 +152,7 @@ func explainedChange(stmt ast.StmtNode) (change, into string) {
 		if change = "insert"; of.IsReplace {
 			change = "replace"
 		}
-		into = of.Table.TableRefs.Left.(*ast.TableSource).Source.(*ast.TableName).Name.O
+		into = planner.InsertedTable(of).Name.O
 	}
 	return change, into
 }

@@ -6,16 +6,11 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 )
 
-// identity is the account that a session runs as, with caches that depend on its privileges. It belongs to the session's goroutine.
-type identity struct {
-	principal
-	views viewQueries
-}
-
 // principal is the account whose privileges are checked. While a stored program runs with its definer's privileges, it is the
-// definer.
+// definer. It belongs to the session's goroutine.
 type principal struct {
 	// account is the account that the login matched. Its host may be a pattern.
 	account account.Name
@@ -27,6 +22,8 @@ type principal struct {
 	passwordExpired bool
 	// cachedAccess is the last result of access, or nil.
 	cachedAccess *account.Access
+	// cachedAuthorizer is the authorizer for cachedAccess. It is valid if that is not nil.
+	cachedAuthorizer *privilege.Authorizer
 }
 
 // initIdentity sets the session's principal and active roles from the connection's login.
@@ -59,8 +56,15 @@ func (s *Session) access() *account.Access {
 		} else {
 			s.cachedAccess = set.Access(s.account, set.Granted(s.account, s.srv.auth.mandatoryRoles(), s.roles))
 		}
+		s.cachedAuthorizer = privilege.NewAuthorizer(s.cachedAccess, set, s.addr)
 	}
 	return s.cachedAccess
+}
+
+// authorizer returns the authorizer for the session's current privileges. Only the session's goroutine may call it.
+func (s *Session) authorizer() *privilege.Authorizer {
+	s.access()
+	return s.cachedAuthorizer
 }
 
 // mandatoryRoles returns the roles in mandatory_roles, which are granted to all accounts.

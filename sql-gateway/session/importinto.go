@@ -14,6 +14,9 @@ import (
 	"github.com/scree-db/scree/internal/files/tabular"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/load"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -60,10 +63,14 @@ func (e importInto) run(p *plan) (*result, error) {
 	for _, name := range options.ignored {
 		e.s.warn("Note", mysql.ErrUnknown, "The option "+name+" has no effect: Scree chooses this setting automatically")
 	}
-	if err := e.checkEmpty(e.imports.Table); err != nil {
+	target, err := e.planContext().Table(e.imports.Table, privilege.Use{Need: account.Insert, Writes: true})
+	if err != nil {
 		return nil, err
 	}
-	e.importing = options
+	if err := e.checkEmpty(target.Table); err != nil {
+		return nil, err
+	}
+	e.importing, options.table = options, target.Table
 	if e.imports.Select != nil {
 		ok, err := e.change(p)
 		return &result{ok: ok}, err
@@ -82,12 +89,12 @@ func (e importInto) run(p *plan) (*result, error) {
 }
 
 // checkEmpty returns an error if the table has rows.
-func (e importInto) checkEmpty(name *ast.TableName) error {
+func (e importInto) checkEmpty(t *schema.Table) error {
 	txn, err := e.transaction(e.ctx)
 	if err != nil {
 		return err
 	}
-	found, err := e.hasRows(name, txn.Scan)
+	found, err := e.hasRows(t, txn.Scan)
 	if found {
 		return sqlError(codePrecheck, "PreCheck failed: target table is not empty")
 	}
@@ -98,11 +105,7 @@ func (e importInto) checkEmpty(name *ast.TableName) error {
 type rangeScanner func(ctx context.Context, r kvclient.KeyRange, reverse bool) kvclient.Iterator
 
 // hasRows reports whether scan finds a row in the table.
-func (e importInto) hasRows(name *ast.TableName, scan rangeScanner) (bool, error) {
-	t, err := tables{e.execution}.Table(name.Schema.L, name.Name.L)
-	if err != nil {
-		return false, err
-	}
+func (e importInto) hasRows(t *schema.Table, scan rangeScanner) (bool, error) {
 	for _, id := range t.PhysicalIDs() {
 		r := tablekey.RecordRange(id)
 		rows := scan(e.ctx, kvclient.KeyRange{Start: r.Start, End: r.End}, false)
@@ -122,7 +125,7 @@ func (e importInto) withRemainingRows(failure error) error {
 	if err != nil {
 		return failure
 	}
-	if found, _ := e.hasRows(e.imports.Table, e.s.srv.client.Snapshot(ts).Scan); !found {
+	if found, _ := e.hasRows(e.importing.table, e.s.srv.client.Snapshot(ts).Scan); !found {
 		return failure
 	}
 	extended := *toSQLError(e.ctx, failure)
@@ -167,10 +170,7 @@ var errNoServerFiles = sqlError(mysql.ErrOptionPreventsStatement,
 
 // importFiles detects the format and columns of the files, and loads their rows.
 func (c change) importFiles(stmt *ast.LoadDataStmt, files []tabular.File) (*dml.Result, error) {
-	t, err := tables{c.execution}.Table(stmt.Table.Schema.L, stmt.Table.Name.L)
-	if err != nil {
-		return nil, err
-	}
+	t := c.importing.table
 	target, destinations := importTarget(t, stmt.ColumnsAndUserVars)
 	o := c.importing.readOptions
 	target.EmptyIsNull = o.Target.EmptyIsNull

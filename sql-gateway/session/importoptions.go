@@ -9,11 +9,13 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/internal/files/tabular"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // importOptions holds the WITH options of IMPORT INTO and the job that they belong to.
 type importOptions struct {
+	table       *schema.Table // the target
 	readOptions tabular.Options
 	// ignored lists the given options that only tune TiDB's implementation and have no effect here.
 	ignored []string

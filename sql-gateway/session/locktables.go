@@ -14,7 +14,9 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
@@ -65,6 +67,12 @@ func (l *tableLockers) has(conn uint64) bool {
 // lockTables runs LOCK TABLES. It first commits the open transaction and releases the connection's previous table locks.
 func (e command) lockTables(stmt *ast.LockTablesStmt) error {
 	s := e.s
+	for _, l := range stmt.TableLocks {
+		use := privilege.Use{Need: account.Select, Rule: privilege.WholeTable}
+		if _, err := e.planContext().AuthorizeTable(l.Table, use); err != nil {
+			return err
+		}
+	}
 	if err := e.commitAndUnlock(); err != nil {
 		return err
 	}

@@ -21,6 +21,9 @@ var _ maintenance.Session = tableMaintenance{}
 
 // run executes the statement. As in MySQL, all of them except CHECKSUM TABLE commit the open transaction first.
 func (e tableMaintenance) run() (*result, error) {
+	if err := e.authorizeTables(maintenance.Tables(e.node)); err != nil {
+		return nil, err
+	}
 	if stmt, ok := e.node.(*ast.AnalyzeTableStmt); ok {
 		if err := e.checkAnalyze(stmt); err != nil {
 			return nil, err
@@ -69,6 +72,7 @@ func (e tableMaintenance) Row(ctx context.Context, query string) (_ []string, er
 	defer hints.restore()
 	with := e.planContext()
 	with.LocksReads = false // it runs outside of lockRows
+	with.Authorizer = trustedTables{statementAuthorizer{e.execution}}
 	p, err := e.optimize(with, node)
 	if err != nil {
 		return nil, err

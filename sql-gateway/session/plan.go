@@ -81,6 +81,7 @@ func (e *execution) plan() (*plan, error) {
 	if query, ok := node.(ast.StmtNode); ok {
 		e.readsViews = isQuery(query)
 	}
+	e.uses = nil // those of cached plans that were not valid
 	if p, err = e.optimize(e.planContext(), node); e.definitions.outdated {
 		cache = nil
 		p, err = checkOutdatedPlan(p, err)

@@ -14,11 +14,10 @@ import (
 // planCache holds one session's cached plans for one statement. A statement may need several plans, for example when a parameter is
 // NULL, is a string instead of a number, or selects a much larger range.
 type planCache struct {
-	authorized authContext // the context in which the statement last passed the privilege check
-	point      pointPlan
-	plans      []cachedPlan // most recently used first
-	exprs      *dml.KeptExprs
-	key        planKey // the statement's key in the shared caches
+	point pointPlan
+	plans []cachedPlan // most recently used first
+	exprs *dml.KeptExprs
+	key   planKey // the statement's key in the shared caches
 	// misses counts the cacheable plans that were built since the last hit in plans.
 	misses int
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
@@ -16,6 +17,7 @@ type pointPlan struct {
 	db      string             // the current database at planning time, which resolves unqualified names
 	columns []wire.Column
 	schema  *schema.Snapshot // the last schema known to contain the plan's table
+	uses    *privilege.List
 	rows    storedRows
 	usage   *planUsage
 	keys    [1][]byte // the record key of the current execution
@@ -23,7 +25,10 @@ type pointPlan struct {
 
 // store caches p if it is a point get, and reports whether it is. Any previous plan is discarded.
 func (k *pointPlan) store(e *execution, p *plan) bool {
-	*k = pointPlan{point: p.Point(), db: e.s.db, usage: p.usage}
+	*k = pointPlan{db: e.s.db, uses: p.reusable.Uses(), usage: p.usage}
+	if !k.uses.HasViews() { // bind would not notice that a view has changed
+		k.point = p.Point()
+	}
 	if k.point != nil {
 		k.columns, k.rows = p.columns, storedRows{table: k.point.Table, columns: k.point.Columns()}
 	}
@@ -36,10 +41,11 @@ func (k *pointPlan) bind(e *execution) *plan {
 		return nil
 	}
 	key, ok := k.point.Key(len(e.params), func(i int) (datum.Datum, *tipb.FieldType) { return e.params[i].Value, e.params[i].Type })
-	if !ok {
+	if !ok || e.s.authorizeAll(k.uses) != nil {
 		return nil
 	}
 	t := k.point.Table
+	e.uses = k.uses.Tables()
 	if !(tables{e}).useUnchanged(t, k.schema) {
 		k.schema = e.s.srv.catalog.Current()
 		if now, err := (tables{e}).Table(t.DB, t.Name); err != nil || now != t {

@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -80,20 +81,23 @@ func (s *Session) prepare(ctx context.Context, text string) (*prepared, error) {
 }
 
 // describe finds the columns of the statement's result, with NULLs for the parameters. What cannot be planned so is described at execution;
-// what names unknown tables or columns fails now.
+// what names unknown or forbidden tables or columns fails now.
 func (p *prepared) describe(ctx context.Context) error {
 	st, by := p.with(placeholders(p.markers, p.limits)), p.s.authContext()
-	if err := p.s.checkPrivileges(st); err != nil { // columns are described to whoever may read them
+	if err := p.s.checkPrivileges(st); err != nil {
 		return err
 	}
 	e := p.s.newExecution(ctx, st, new(measurement), nil, 1)
+	if err := e.authorizeChange(); err != nil {
+		return err
+	}
 	columns, reusable, err := e.describe()
 	if !p.s.txn.Underway() {
 		p.s.txn.Rollback()
 	}
 	if err != nil {
-		switch toSQLError(ctx, err).Code {
-		case mysql.ErrNoSuchTable, mysql.ErrBadField, mysql.ErrBadDB, mysql.ErrNoDB:
+		unknown := []uint16{mysql.ErrNoSuchTable, mysql.ErrBadField, mysql.ErrBadDB, mysql.ErrNoDB}
+		if code := codeOf(ctx, err); isRefusal(code) || slices.Contains(unknown, code) {
 			return err
 		}
 		return nil

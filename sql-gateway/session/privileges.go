@@ -1,35 +1,20 @@
 package session
 
 import (
+	"reflect"
+
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
-// authContext holds the inputs of a privilege check. A prepared statement that passed the check need not be checked again while the
-// context is unchanged.
-type authContext struct {
-	access *account.Access
-	schema *schema.Snapshot
-	db     string
-}
-
-// authContext returns the session's current context for privilege checks.
-func (s *Session) authContext() authContext {
-	return authContext{s.access(), s.srv.catalog.Current(), s.db}
-}
-
-// equivalent reports whether privilege checks have the same outcome in a and b, which may belong to different sessions.
-func (a authContext) equivalent(b authContext) bool {
-	return a.schema == b.schema && a.db == b.db && a.access.Same(b.access)
-}
-
-// checkPrivileges returns an error if the session's account lacks a privilege that the statement requires.
+// checkPrivileges returns an error if the session's account may not execute this kind of statement. Its tables and columns are
+// authorized when they are resolved; see statementAuthorizer.
 func (s *Session) checkPrivileges(st *statement) error {
-	access := s.access()
+	s.access() // the running statement reads cachedAccess
 	if s.unrestricted {
 		return nil
 	}
@@ -37,38 +22,101 @@ func (s *Session) checkPrivileges(st *statement) error {
 		return sqlError(mysql.ErrMustChangePassword,
 			"You must reset your password using ALTER USER statement before executing this statement.")
 	}
-	sel, ok := st.node.(*ast.SelectStmt)
-	if ok && sel.LockInfo == nil && sel.SelectIntoOpt == nil && access.Global()&account.Select != 0 {
-		return nil // fast path for the most common case: a plain query with the global SELECT privilege
+	if sel, ok := st.node.(*ast.SelectStmt); ok && sel.SelectIntoOpt == nil {
+		return nil // the most common case
 	}
-	current := s.authContext()
-	cacheable := st.cache != nil && !s.temporary.Exist() // dropping a temporary table may expose a table of the same name
-	if cacheable && st.cache.authorized == current {
+	if _, bulk := st.node.(*dml.BulkInsert); bulk || effects[reflect.TypeOf(st.node)] == definesSchema { // see ddl.Statement.Resolve
 		return nil
 	}
-	if err := s.checker(current.schema).Check(st.node); err != nil {
-		return err
+	return s.checker().Check(st.node)
+}
+
+// checker returns a privilege checker for the session's account.
+func (s *Session) checker() *privilege.Checker {
+	return privilege.NewChecker(s.authorizer(), s.srv.catalog.Current(), s.db)
+}
+
+// statementAuthorizer authorizes the names that a statement resolves as the session's account, and records its tables in
+// execution.uses.
+type statementAuthorizer struct{ e *execution }
+
+var _ planner.Authorizer = statementAuthorizer{}
+
+// Authorize implements planner.Authorizer.
+func (a statementAuthorizer) Authorize(u privilege.Use) error {
+	e := a.e
+	if u.Column == "" {
+		e.uses = append(e.uses, u)
 	}
-	if cacheable {
-		st.cache.authorized = current
+	if e.s.unrestricted {
+		return nil
+	}
+	auth := e.s.authorizer()
+	if _, explains := e.node.(*ast.ExplainStmt); explains {
+		if err := auth.AuthorizeExplain(u); err != nil {
+			return err
+		}
+	}
+	return auth.Authorize(u)
+}
+
+// Reauthorize implements planner.Authorizer.
+func (a statementAuthorizer) Reauthorize(l *privilege.List) error {
+	if tables := l.Tables(); len(tables) > 0 { // a cached expression has none
+		a.e.uses = tables
+	}
+	return a.e.s.authorizeAll(l)
+}
+
+// ActAs implements planner.Authorizer. If the definer does not exist, the session's account keeps acting.
+func (a statementAuthorizer) ActAs(definer string) (restore func()) {
+	s, invoker := a.e.s, a.e.s.principal
+	_ = s.actAs(definer) // Authorize has reported a missing definer, unless the account may do without
+	return func() { s.principal = invoker }
+}
+
+// trustedTables is the authorizer for a query that the server issues to examine a table or view, and whose rows the client does not
+// see. Functions still need their privileges.
+type trustedTables struct{ statementAuthorizer }
+
+// Authorize implements planner.Authorizer.
+func (trustedTables) Authorize(privilege.Use) error { return nil }
+
+// authorizeAll authorizes recorded uses as the session's account.
+func (s *Session) authorizeAll(l *privilege.List) error {
+	if s.unrestricted {
+		return nil
+	}
+	return s.authorizer().AuthorizeAll(l)
+}
+
+// authorizeTables authorizes an action on each of the tables, for a statement that looks them up one by one.
+func (e *execution) authorizeTables(names []*ast.TableName, use privilege.Use) error {
+	c := e.planContext()
+	for _, name := range names {
+		if _, err := c.AuthorizeTable(name, use); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
-// checker returns a privilege checker for the session's account.
-func (s *Session) checker(schema *schema.Snapshot) *privilege.Checker {
-	return privilege.NewChecker(privilegeClient{s}, s.access(), schema, s.db)
+// isPrivate implements planner.Context.IsPrivate.
+func (e *execution) isPrivate(db, name string) bool {
+	own, err := tables{e}.private(db, name)
+	return own != nil || err != nil // the lookup reports the error
 }
 
-// privilegeClient implements privilege.Client.
-type privilegeClient struct{ s *Session }
+// authorizeChange returns the error for a privilege that a DML statement lacks, without running it or taking locks. Other errors
+// are left to its execution.
+func (e *execution) authorizeChange() error {
+	if err := planner.ResolveChange(e.unlockedContext(), e.node); isRefusal(codeOf(e.ctx, err)) {
+		return err
+	}
+	return nil
+}
 
-func (c privilegeClient) Account() account.Name              { return c.s.account }
-func (c privilegeClient) Host() string                       { return c.s.addr }
-func (c privilegeClient) Accounts() *account.Set             { return c.s.srv.catalog.Accounts() }
-func (c privilegeClient) ViewQuery(text string) ast.StmtNode { return c.s.views.parse(text) }
-
-func (c privilegeClient) HasTemporary(db, name string) bool {
-	t, err := c.s.temporaryTable(db, name)
-	return t != nil || err != nil
+// isRefusal reports whether code may come from a missing privilege, which a view disguises.
+func isRefusal(code uint16) bool {
+	return isAccessDenied(code) || code == mysql.ErrViewInvalid || code == mysql.ErrViewNoExplain || code == mysql.ErrNoSuchUser
 }

@@ -1,12 +1,10 @@
 package session
 
 import (
-	"strings"
-
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
-	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
@@ -32,7 +30,8 @@ type enclosingStatement struct {
 
 type compiledProgram struct {
 	*program.Program
-	table *schema.Table // for a trigger, the table definition that it was compiled against
+	table *schema.Table   // for a trigger, the table definition that it was compiled against
+	uses  *privilege.List // for a trigger, what its definer needs
 }
 
 // programsMax is the maximum number of compiled programs that a session caches.
@@ -47,15 +46,17 @@ func (p *programs) add(key any, c compiledProgram) {
 }
 
 // compiledTrigger returns the compiled program of a trigger.
-func (s *Session) compiledTrigger(t *schema.Table, tr *schema.Trigger) (*program.Program, error) {
+func (s *Session) compiledTrigger(t *schema.Table, tr *schema.Trigger) (compiledProgram, error) {
 	if c, ok := s.programs.compiled[tr]; ok && c.table == t {
-		return c.Program, nil
+		return c, nil
 	}
 	p, err := interpreter.CompileTrigger(t, tr)
-	if err == nil {
-		s.programs.add(tr, compiledProgram{p, t})
+	if err != nil {
+		return compiledProgram{}, err
 	}
-	return p, err
+	c := compiledProgram{p, t, privilege.TriggerUses(t, &p.Uses)}
+	s.programs.add(tr, c)
+	return c, nil
 }
 
 // runAs calls run with db as the current database, and with the sql_mode and connection collation that a stored program was created
@@ -88,8 +89,7 @@ func (s *Session) runAs(o *schema.Origin, db string, definer bool, run func() er
 
 // actAs switches the session to the privileges of a definer.
 func (s *Session) actAs(definer string) error {
-	at := strings.LastIndexByte(definer, '@')
-	name := account.NewName(definer[:max(at, 0)], definer[at+1:])
+	name := privilege.DefinerName(definer)
 	if name == s.account {
 		return nil
 	}

@@ -4,14 +4,13 @@ import (
 	"context"
 	"errors"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
@@ -23,20 +22,12 @@ func (s *Session) Location() *time.Location { return s.location }
 
 // Columns implements wire.Session.
 func (s *Session) Columns(ctx context.Context, table, pattern string) ([]wire.Column, error) {
-	if s.db == "" {
-		return nil, errCode(mysql.ErrNoDB)
-	}
-	table = s.nameFromClient(table)
-	if err := s.checker(nil).AnyOn(&ast.TableName{Name: ast.NewCIStr(table)}, strings.ToLower(s.db), "SELECT", true); err != nil {
-		return nil, err
-	}
-	t, err := s.temporaryTable(s.db, table)
-	if t == nil && err == nil {
-		t, err = s.txn.Schema().Table(s.db, table)
-	}
+	name := &ast.TableName{Name: ast.NewCIStr(s.nameFromClient(table))}
+	g, err := s.internalExecution(ctx).unlockedContext().Table(name, privilege.Use{Rule: privilege.Describe})
 	if err != nil {
 		return nil, err
 	}
+	t := g.Table
 	wanted := func(string) bool { return true }
 	if pattern != "" {
 		if wanted, err = s.columnsLike(ctx, t, s.nameFromClient(pattern)); err != nil {

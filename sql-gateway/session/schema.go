@@ -30,10 +30,10 @@ func (t tables) Table(db, name string) (*schema.Table, error) {
 	if db == "" {
 		return nil, &planner.Error{Code: mysql.ErrNoDB, Message: "No database selected"}
 	}
-	if b := t.e.unlisted; b != nil && strings.EqualFold(b.Name, name) && strings.EqualFold(b.DB, db) {
-		return b, nil
-	}
-	if own, err := t.temporary(db, name); own != nil || err != nil {
+	if own, err := t.private(db, name); own != nil || err != nil {
+		if own != nil && own == t.e.unlisted {
+			return own, nil
+		}
 		if err == nil && s.txn.Snapshot() != nil {
 			err = errAsOf("temporary tables do not support historical reads")
 		}
@@ -145,11 +145,26 @@ func (t tables) Analyzed(def *schema.Table) bool {
 	return st.Analyzed > 0
 }
 
-// temporary returns the session's temporary table with the given name, or nil. Names inside views never resolve to temporary
-// tables.
-func (t tables) temporary(db, name string) (*schema.Table, error) {
+// private returns the table with the given name that only this session sees, or nil: a temporary table, or the one that DDL is
+// filling. Names inside views never resolve to those.
+func (t tables) private(db, name string) (*schema.Table, error) {
 	if t.e.viewDepth > 0 {
 		return nil, nil
 	}
+	if b := t.e.unlisted; b != nil && strings.EqualFold(b.Name, name) && strings.EqualFold(b.DB, db) {
+		return b, nil
+	}
 	return t.e.s.temporaryTable(db, name)
+}
+
+// unlockedTables resolves names without metadata locks, for a plan that does not run.
+type unlockedTables struct{ tables }
+
+// Table implements planner.Schema.
+func (t unlockedTables) Table(db, name string) (*schema.Table, error) {
+	def, err := t.private(db, name)
+	if def == nil && err == nil {
+		def, err = t.e.s.txn.Schema().Table(db, name)
+	}
+	return def, planError(err)
 }

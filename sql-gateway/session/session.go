@@ -27,7 +27,7 @@ type Session struct {
 	counted *infoschema.Logins
 
 	clientInfo
-	identity
+	principal
 	srv *Server
 	// quiet: what it executes is not recorded.
 	quiet bool

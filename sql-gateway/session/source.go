@@ -1,7 +1,6 @@
 package session
 
 import (
-	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -31,7 +30,7 @@ var (
 )
 
 // Schema implements infoschema.Source. It has what the session's account may see.
-func (src source) Schema() *schema.Snapshot { return src.e.s.visibleSchema(src.e.schema()) }
+func (src source) Schema() *schema.Snapshot { return src.e.s.visibleSchema(src.e.s.txn.Schema()) }
 
 // Stats implements infoschema.Source.
 func (src source) Stats(table int64) (catalog.TableStats, bool) {
@@ -173,24 +172,16 @@ func (src source) NextAutoInc(ctx context.Context, t *schema.Table) (uint64, err
 }
 
 // PlanContext implements show.Source.
-func (src source) PlanContext() *planner.Context { return src.e.planContext() }
+func (src source) PlanContext() *planner.Context { return src.e.unlockedContext() }
 
 // CheckView implements show.Source. It plans the view without locks or reads, and ignores errors other than 1356.
 func (src source) CheckView(view *schema.Table) error {
-	c := src.e.planContext()
-	c.Schema, c.Records, c.Count = unlockedTables{tables(src)}, nil, nil
+	c := src.e.unlockedContext()
+	c.Authorizer = trustedTables{statementAuthorizer(src)}
+	defer src.e.inView()() // a temporary table may have the name
 	_, err := planner.Optimize(c, selectAll(&ast.TableName{Schema: ast.NewCIStr(view.DB), Name: ast.NewCIStr(view.Name)}))
 	if err != nil && codeOf(src.e.ctx, err) == mysql.ErrViewInvalid {
 		return err
 	}
 	return nil
-}
-
-// unlockedTables resolves the names of permanent tables without metadata locks, for a plan that does not run.
-type unlockedTables struct{ tables }
-
-// Table implements planner.Schema.
-func (t unlockedTables) Table(db, name string) (*schema.Table, error) {
-	def, err := t.e.s.txn.Schema().Table(cmp.Or(db, t.e.s.db), name)
-	return def, planError(err)
 }

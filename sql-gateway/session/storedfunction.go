@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 var (
@@ -34,6 +35,10 @@ func (f functions) StoredFunc(db, name string) (full string, returns *tipb.Field
 // CallStored implements expr.StoredFuncs.
 func (f functions) CallStored(name string, args []datum.Datum, types []*tipb.FieldType) (datum.Datum, *tipb.FieldType, error) {
 	s, ctx := f.e.s, f.e.ctx
+	name, definer := scalar.CalledFunction(name)
+	if definer != "" {
+		defer statementAuthorizer(f).ActAs(definer)()
+	}
 	db, name, _ := strings.Cut(name, ".")
 	r, p, err := s.findRoutine(schema.FunctionKind, program.Name{DB: db, Name: name})
 	if err != nil {

@@ -27,7 +27,7 @@ var harmlessSyntax = map[string]string{
 		CreateViewStmt.SchemaCols DatabaseOptionType.DatabaseOptionNone DeleteStmt.BeforeFrom
 		ExecuteStmt.BinaryArgs ExecuteStmt.FromGeneralStmt ExecuteStmt.IdxInMulti ExecuteStmt.PrepStmt
 		ExecuteStmt.PrepStmtId FieldsClause.OptEnclosed FuncCallExpr.Tp
-		InsertStmt.Setlist Join.ExplicitParens KillStmt.TiDBExtension
+		InsertStmt.Setlist Join.ExplicitParens KillStmt.TiDBExtension LoadDataStmt.Columns
 		OrderByClause.ForUnion
 		PatternLikeOrIlikeExpr.PatChars PatternLikeOrIlikeExpr.PatTypes PatternRegexpExpr.Re
 		PatternRegexpExpr.Sexpr PositionExpr.P ResourceGroupOption.StrValue SelectField.Auxiliary SelectField.AuxiliaryColInAgg

@@ -28,22 +28,6 @@ func (s *Session) dropTemporary() {
 	}
 }
 
-// schema returns the schema that the statement sees. It includes a temporary table only for a SHOW statement that names the table,
-// so temporary tables never appear in listings.
-func (e *execution) schema() *schema.Snapshot {
-	now := e.s.txn.Schema()
-	node := e.node
-	if describe, ok := node.(*ast.ExplainStmt); ok {
-		node = describe.Stmt
-	}
-	if stmt, ok := node.(*ast.ShowStmt); ok && stmt.Table != nil {
-		if t, err := e.s.temporaryTable(stmt.Table.Schema.O, stmt.Table.Name.O); err == nil && t != nil {
-			return now.With(t)
-		}
-	}
-	return now
-}
-
 // writesTemporary reports whether a statement modifies only a single temporary table, which a READ ONLY transaction allows.
 func (s *Session) writesTemporary(node ast.StmtNode) bool {
 	if !s.temporary.Exist() {

@@ -34,7 +34,12 @@ func (t triggerRunner) Run(ctx context.Context, table *schema.Table, timing, eve
 			return err
 		}
 		err = s.runAs(&tr.Origin, table.DB, true, func() error {
-			_, err := interpreter.Run(ctx, p, s.programHost(ctx, nil, t.e), &interpreter.Frame{Old: old, New: now})
+			if err := s.authorizeAll(p.uses); err != nil {
+				return err
+			}
+			host := s.programHost(ctx, nil, t.e)
+			host.table = table
+			_, err := interpreter.Run(ctx, p.Program, host, &interpreter.Frame{Old: old, New: now})
 			return err
 		})
 		if err != nil {

@@ -4,13 +4,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pingcap/tidb/pkg/parser/ast"
-
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
 // This file restricts what SHOW and information_schema reveal to accounts with limited privileges.
@@ -84,27 +81,3 @@ func (src source) Access() *account.Access {
 
 // AllAccounts implements infoschema.Source.
 func (src source) AllAccounts() *account.Set { return src.e.s.srv.catalog.Accounts() }
-
-// viewQueries caches the parsed queries of views for privilege checks, by their text.
-type viewQueries struct {
-	nodes map[string]ast.StmtNode
-}
-
-// viewQueriesMax is the number of cached queries at which the cache is cleared.
-const viewQueriesMax = 64
-
-// parse returns the syntax tree of a view's query. It returns nil if the text does not parse; the planner reports that error.
-func (q *viewQueries) parse(text string) ast.StmtNode {
-	if node, ok := q.nodes[text]; ok {
-		return node
-	}
-	if q.nodes == nil || len(q.nodes) >= viewQueriesMax {
-		q.nodes = make(map[string]ast.StmtNode)
-	}
-	node, err := dialect.ParseStored(text)
-	if err != nil {
-		return nil
-	}
-	q.nodes[text] = node
-	return node
-}

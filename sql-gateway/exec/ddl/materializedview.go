@@ -94,7 +94,7 @@ func (s *Statement) dropMaterializedViews(ctx context.Context, stmt *ast.DropTab
 			return wire.OK{}, err
 		}
 	}
-	return s.with(stmt).Run(ctx)
+	return s.with(stmt).permanentChange(ctx)
 }
 
 func (s *Statement) refreshView(ctx context.Context, stmt *dialect.RefreshViewStmt) (wire.OK, error) {

@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
@@ -39,9 +40,11 @@ type Statement struct {
 	Now       time.Time // in the session's time zone
 	Conn      uint64
 	User      account.Name
-	Log       *slog.Logger
-	Wasm      *wasm.Env
-	Views     Materializer
+	// Privileges checks the statement for User.
+	Privileges *privilege.Checker
+	Log        *slog.Logger
+	Wasm       *wasm.Env
+	Views      Materializer
 }
 
 // Session provides the operations that a DDL statement needs from its session.
@@ -50,7 +53,7 @@ type Session interface {
 	Warn(w schema.Warning)
 	// SetDB changes the current database. An empty name selects none.
 	SetDB(name string)
-	// Table resolves a table that the statement reads.
+	// Table looks up a table that the statement has been authorized to read.
 	Table(db, name string) (*schema.Table, error)
 	// Plan plans a query. If star is not nil, Plan calls it with the columns that each wildcard expands to.
 	Plan(query ast.ResultSetNode, star func(star *ast.WildCardField, columns []*ast.ColumnName)) (*planner.Plan, error)
@@ -76,32 +79,40 @@ type Insert struct {
 	KeepZero bool
 }
 
-// Run executes the statement. A statement on temporary tables only does not affect other sessions. CREATE and DROP TEMPORARY TABLE
-// do not commit the open transaction.
-func (s *Statement) Run(ctx context.Context) (wire.OK, error) {
+// Resolve decides which of the statement's names denote temporary tables, and checks the privileges for all other names. It returns
+// the function that executes the statement with that decision.
+//
+// A statement on temporary tables only does not affect other sessions. CREATE and DROP TEMPORARY TABLE do not commit the open
+// transaction.
+func (s *Statement) Resolve() (run func(context.Context) (wire.OK, error), err error) {
 	if err := s.checkDBSelected(); err != nil {
-		return wire.OK{}, err
+		return nil, err
 	}
-	if err := s.foldPartitionValues(); err != nil {
-		return wire.OK{}, err
+	change, temporary := s.temporaryChange()
+	if change == nil {
+		change = s.permanentChange
 	}
-	ctx = schema.Session{
-		Lenient: !s.Mode.HasStrictMode(), ZeroDates: !s.Mode.HasStrictMode() || !s.Mode.HasNoZeroDateMode(),
-		Collation: s.Vars.Text("collation_connection"), Zone: s.Now.Location(), ExprCollation: s.exprCollation,
-	}.In(ctx)
+	if err := s.Privileges.CheckDDL(s.Node, temporary); err != nil {
+		return nil, err
+	}
+	return func(ctx context.Context) (wire.OK, error) {
+		if err := s.foldPartitionValues(); err != nil {
+			return wire.OK{}, err
+		}
+		ctx = schema.Session{
+			Lenient: !s.Mode.HasStrictMode(), ZeroDates: !s.Mode.HasStrictMode() || !s.Mode.HasNoZeroDateMode(),
+			Collation: s.Vars.Text("collation_connection"), Zone: s.Now.Location(), ExprCollation: s.exprCollation,
+		}.In(ctx)
+		return change(ctx)
+	}, nil
+}
+
+// permanentChange executes a statement that changes no temporary table.
+func (s *Statement) permanentChange(ctx context.Context) (wire.OK, error) {
 	switch stmt := s.Node.(type) {
 	case *ast.CreateTableStmt:
-		switch {
-		case stmt.TemporaryKeyword == ast.TemporaryLocal:
-			return s.createTemporary(ctx, stmt)
-		case stmt.Select != nil:
+		if stmt.Select != nil {
 			return s.createSelect(ctx, stmt)
-		case stmt.ReferTable != nil && s.isTemporary(stmt.ReferTable):
-			return s.createLikeTemporary(ctx, stmt)
-		}
-	case *ast.DropTableStmt:
-		if !stmt.IsView && (stmt.TemporaryKeyword == ast.TemporaryLocal || s.Temporary.Exist()) {
-			return s.dropTables(ctx, stmt)
 		}
 	case *ast.DropProcedureStmt:
 		return s.dropRoutine(ctx, &dialect.DropRoutineStmt{DropProcedureStmt: stmt, Kind: "PROCEDURE"})
@@ -122,10 +133,6 @@ func (s *Statement) Run(ctx context.Context) (wire.OK, error) {
 	case *ast.CreateViewStmt:
 		if name := s.findTemporary(stmt.Select); name != nil {
 			return wire.OK{}, schema.NewError(mysql.ErrViewSelectTmptable, name.Name.O)
-		}
-	default:
-		if change := s.temporaryChange(); change != nil {
-			return change(ctx)
 		}
 	}
 	return s.change(ctx)

@@ -2,6 +2,7 @@ package ddl
 
 import (
 	"context"
+	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -18,20 +19,41 @@ func (s *Statement) isTemporary(name *ast.TableName) bool {
 	return t != nil || err != nil
 }
 
-// temporaryChange returns the function that executes TRUNCATE or ALTER TABLE on a temporary table. It returns nil for other
-// statements and tables.
-func (s *Statement) temporaryChange() func(context.Context) (wire.OK, error) {
-	if !s.Temporary.Exist() {
-		return nil
+// temporaryChange returns the names in the statement that denote existing temporary tables, and the function that executes it. That
+// is nil if the statement concerns no temporary table. As in MySQL, RENAME TABLE and DROP VIEW do not see such tables.
+func (s *Statement) temporaryChange() (change func(context.Context) (wire.OK, error), names []*ast.TableName) {
+	resolve := func(name *ast.TableName) bool {
+		found := name != nil && s.isTemporary(name)
+		if found {
+			names = append(names, name)
+		}
+		return found
 	}
-	if stmt, ok := s.Node.(*ast.TruncateTableStmt); ok && s.isTemporary(stmt.Table) {
-		return func(ctx context.Context) (wire.OK, error) { return s.truncateTemporary(ctx, stmt.Table) }
+	switch stmt := s.Node.(type) {
+	case *ast.CreateTableStmt:
+		switch like := resolve(stmt.ReferTable); {
+		case stmt.TemporaryKeyword == ast.TemporaryLocal:
+			change = func(ctx context.Context) (wire.OK, error) { return s.createTemporary(ctx, stmt) }
+		case like:
+			change = func(ctx context.Context) (wire.OK, error) { return s.createLikeTemporary(ctx, stmt) }
+		}
+	case *ast.DropTableStmt:
+		for _, name := range stmt.Tables {
+			if !stmt.IsView && (stmt.TemporaryKeyword == ast.TemporaryLocal || s.isTemporary(name)) {
+				names = append(names, name)
+				change = func(ctx context.Context) (wire.OK, error) { return s.dropTables(ctx, stmt, names) }
+			}
+		}
+	case *ast.TruncateTableStmt:
+		if resolve(stmt.Table) {
+			change = func(ctx context.Context) (wire.OK, error) { return s.truncateTemporary(ctx, stmt.Table) }
+		}
+	default:
+		if alter, err := asAlterTable(s.Node); err == nil && alter != nil && resolve(alter.Table) {
+			change = func(ctx context.Context) (wire.OK, error) { return s.alterTemporary(ctx, alter) }
+		}
 	}
-	alter, err := asAlterTable(s.Node)
-	if alter == nil || err != nil || !s.isTemporary(alter.Table) {
-		return nil
-	}
-	return func(ctx context.Context) (wire.OK, error) { return s.alterTemporary(ctx, alter) }
+	return change, names
 }
 
 // truncateTemporary truncates a temporary table. It first commits the open transaction, as MySQL does for all DDL on temporary
@@ -119,18 +141,13 @@ func (s *Statement) createLikeTemporary(ctx context.Context, stmt *ast.CreateTab
 	return s.with(create).change(ctx)
 }
 
-// dropTables executes a DROP TABLE that may name temporary tables. DROP TEMPORARY TABLE drops only temporary tables and does not
-// commit the open transaction.
-func (s *Statement) dropTables(ctx context.Context, stmt *ast.DropTableStmt) (wire.OK, error) {
+// dropTables executes a DROP TABLE in which the names in own denote temporary tables. DROP TEMPORARY TABLE does not commit the open
+// transaction.
+func (s *Statement) dropTables(ctx context.Context, stmt *ast.DropTableStmt, own []*ast.TableName) (wire.OK, error) {
 	temporary, permanent := *stmt, *stmt
-	temporary.Tables, permanent.Tables, temporary.TemporaryKeyword = nil, nil, ast.TemporaryNone
-	for _, name := range stmt.Tables {
-		if stmt.TemporaryKeyword == ast.TemporaryLocal || s.isTemporary(name) {
-			temporary.Tables = append(temporary.Tables, name)
-		} else {
-			permanent.Tables = append(permanent.Tables, name)
-		}
-	}
+	temporary.Tables, temporary.TemporaryKeyword = own, ast.TemporaryNone
+	isOwn := func(name *ast.TableName) bool { return slices.Contains(own, name) }
+	permanent.Tables = slices.DeleteFunc(slices.Clone(stmt.Tables), isOwn)
 	if stmt.TemporaryKeyword != ast.TemporaryLocal {
 		if err := s.Txn.Commit(ctx); err != nil {
 			return wire.OK{}, err
@@ -140,9 +157,6 @@ func (s *Statement) dropTables(ctx context.Context, stmt *ast.DropTableStmt) (wi
 		if ok, err := s.with(&permanent).change(ctx); err != nil {
 			return ok, err
 		}
-	}
-	if len(temporary.Tables) == 0 {
-		return wire.OK{}, nil
 	}
 	warnings, err := s.Temporary.catalog().DropTables(ctx, s.DB, &temporary)
 	s.warn(warnings)

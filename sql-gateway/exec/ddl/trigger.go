@@ -14,7 +14,7 @@ import (
 
 // createTrigger executes CREATE TRIGGER.
 func (s *Statement) createTrigger(ctx context.Context, h *program.Header) error {
-	db := cmp.Or(h.Table.DB, h.Name.DB, s.DB)
+	db := cmp.Or(h.TriggerDB(), s.DB)
 	if h.Name.DB != "" && !strings.EqualFold(h.Name.DB, db) {
 		return schema.NewError(mysql.ErrTrgInWrongSchema)
 	}

@@ -116,5 +116,5 @@ func (s *Statement) alterView(ctx context.Context, stmt *dialect.AlterViewStmt) 
 	if old.IsMaterialized() {
 		return wire.OK{}, schema.NotSupported("ALTER VIEW of a materialized view: use CREATE OR REPLACE MATERIALIZED VIEW")
 	}
-	return s.with(stmt.CreateViewStmt).Run(ctx)
+	return s.with(stmt.CreateViewStmt).permanentChange(ctx)
 }

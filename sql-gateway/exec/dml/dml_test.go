@@ -3,6 +3,7 @@ package dml
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -96,7 +97,9 @@ func (w *fixture) run(f func(context.Context, *Env) (*Result, error)) string {
 	env := w.env(ctx)
 	res, err := f(ctx, env)
 	var out strings.Builder
-	if err != nil {
+	if unbound, ok := errors.AsType[*planner.Error](err); ok {
+		fmt.Fprintf(&out, "error: %v (%d)\n", err, unbound.Code)
+	} else if err != nil {
 		fmt.Fprintf(&out, "error: %v\n", err)
 	} else {
 		w.Commit(ctx, env.Txn)

@@ -176,24 +176,13 @@ func (env *Env) withoutComplaint(try func() error, undo func()) {
 	w.List, w.Count = list[:len(list):len(list)], count
 }
 
-// table finds a base table by name.
+// table finds the base table at the other end of a foreign key.
 func (env *Env) table(db, name string) (*schema.Table, error) {
-	t, err := env.find(db, name)
+	t, err := env.Plan.TrustedTable(db, name)
 	if err == nil && (t.View != nil || t.Virtual) {
 		return nil, errorf(mysql.ErrNonUpdatableTable, name, "INSERT")
 	}
 	return t, err
-}
-
-// find finds a table or view by name.
-func (env *Env) find(db, name string) (*schema.Table, error) {
-	if db == "" {
-		db = env.Plan.DB
-	}
-	if db == "" {
-		return nil, errorf(mysql.ErrNoDB)
-	}
-	return env.Plan.Schema.Table(db, name)
 }
 
 // newConverter returns a converter with the settings of the statement.

@@ -42,12 +42,14 @@ func (ev *evaluator) describe() {
 	}
 	for i := range copies * len(ev.tg.fields) {
 		f := ev.tg.fields[i%len(ev.tg.fields)]
-		name := f.Name
+		name, guard := f.Name, ev.tg.bound.Guard
 		if i >= len(ev.tg.fields) {
-			name = "VALUES(" + name + ")" // not to be found by the column's own name
+			name, guard = "VALUES("+name+")", nil // not to be found by the column's own name, and given by the statement
 			ev.values[f.Name] = i
 		}
-		ev.fields = append(ev.fields, planner.Field{Name: name, OrigName: f.Name, Table: ev.tg.table.Name, OrigTable: ev.tg.table.Name, DB: ev.tg.table.DB, Type: f.ft})
+		ev.fields = append(ev.fields, planner.Field{
+			Name: name, OrigName: f.Name, Table: ev.tg.table.Name, OrigTable: ev.tg.table.Name, DB: ev.tg.table.DB, Type: f.ft, Guard: guard,
+		})
 	}
 	ev.alias.bind(ev)
 	ev.fields = append(ev.fields, ev.more...)

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -346,11 +345,7 @@ func insert(ctx context.Context, env *Env, stmt *ast.InsertStmt, plan *planner.P
 	if own != stmt { // a view's, with expressions that were made for this execution
 		stmt, env.Kept = own, nil
 	}
-	columns, err := tg.namedColumns(stmt.Columns)
-	if err != nil {
-		return nil, err
-	}
-	rows := len(stmt.Lists)
+	columns, rows := tg.bound.Columns, len(stmt.Lists)
 	if values != nil {
 		rows = values.rows
 	}
@@ -410,34 +405,17 @@ func handlingOf(stmt *ast.InsertStmt) onDuplicate {
 	return dupError
 }
 
-// insertTarget finds the table that gets the rows. The statement that it returns names that table's columns, and not those of a view.
+// insertTarget compiles the table that gets the rows. The statement that it returns names that table's columns, and not those of a
+// view.
 func insertTarget(env *Env, stmt *ast.InsertStmt) (*target, *ast.InsertStmt, error) {
-	if stmt.Table == nil || stmt.Table.TableRefs == nil {
-		return nil, nil, errorf(mysql.ErrNonUpdatableTable, "", "INSERT")
+	bound, stmt, err := planner.InsertTarget(env.Plan, stmt)
+	if err == nil {
+		err = env.checkWritable(bound.Table)
 	}
-	src, ok := stmt.Table.TableRefs.Left.(*ast.TableSource)
-	if !ok {
-		return nil, nil, errorf(mysql.ErrNonUpdatableTable, "", "INSERT")
-	}
-	name, ok := src.Source.(*ast.TableName)
-	if !ok {
-		return nil, nil, errorf(mysql.ErrNonUpdatableTable, src.AsName.O, "INSERT")
-	}
-	t, err := env.find(name.Schema.O, name.Name.O)
-	switch {
-	case err != nil:
-		return nil, nil, err
-	case t.View != nil && len(stmt.PartitionNames) > 0:
-		return nil, nil, errorf(mysql.ErrPartitionClauseOnNonpartitioned)
-	case t.View != nil:
-		return insertThroughView(env, t, stmt)
-	case t.Virtual:
-		return nil, nil, errorf(mysql.ErrNonUpdatableTable, name.Name.O, "INSERT")
-	}
-	if err := env.checkWritable(t); err != nil {
+	if err != nil {
 		return nil, nil, err
 	}
-	tg, err := newTarget(env, t)
+	tg, err := newBoundTarget(env, bound)
 	if err != nil {
 		return nil, nil, err
 	}

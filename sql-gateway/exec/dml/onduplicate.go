@@ -33,11 +33,8 @@ func newDupUpdater(ctx context.Context, in *inserter, stmt *ast.InsertStmt, sour
 	for _, f := range source {
 		u.eval.add(f)
 	}
-	for _, a := range stmt.OnDuplicate {
-		col := in.tg.columnByName(a.Column.Name.O)
-		if col < 0 {
-			return nil, errorf(mysql.ErrBadField, a.Column.Name.O, "field list")
-		}
+	for i, a := range stmt.OnDuplicate {
+		col := in.tg.bound.Assigned[i]
 		if f := in.tg.fields[col]; f.Generated != nil {
 			if err := in.tg.requireDefault(f, a.Expr); err != nil {
 				return nil, err

@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
 // Table is a table compiled for one statement, for the packages that produce rows themselves. A row holds the values of all columns
@@ -47,7 +48,11 @@ func OpenTable(env *Env, t *schema.Table) (*Table, error) {
 // OpenLoadTable compiles the table that a LOAD DATA statement writes to. If stmt names a view, the returned statement names the
 // columns of the base table.
 func OpenLoadTable(env *Env, stmt *ast.LoadDataStmt) (*Table, *ast.LoadDataStmt, error) {
-	tg, stmt, err := loadTarget(env, stmt)
+	bound, stmt, err := planner.LoadTarget(env.Plan, stmt)
+	if err != nil {
+		return nil, nil, err
+	}
+	tg, err := newBoundTarget(env, bound)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -79,8 +84,8 @@ func newTable(tg *target) *Table {
 	return t
 }
 
-// ColumnByName returns the offset of a column, or -1. Names are not case-sensitive.
-func (t *Table) ColumnByName(name string) int { return t.tg.columnByName(name) }
+// NamedColumns returns the offsets of the columns that the statement of OpenLoadTable names; see planner.Target.
+func (t *Table) NamedColumns() (list, assigned []int) { return t.tg.bound.Columns, t.tg.bound.Assigned }
 
 // Default returns the default of a column. It returns NULL for AUTO_INCREMENT and computed columns.
 func (t *Table) Default(c *convert.Converter, column int) (datum.Datum, error) {

@@ -5,6 +5,7 @@ import (
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
+	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
 // target is a table compiled for writing, in one statement. A row is the datums of all columns in the table's order, TIMESTAMPs in the
@@ -37,6 +38,8 @@ type target struct {
 	// triggers is nil if there are none to run.
 	triggers *triggers
 	counts   *insight.RowCounts
+	// bound has the columns that an INSERT or LOAD DATA names. It is empty for other targets.
+	bound planner.Target
 }
 
 func newTarget(env *Env, t *schema.Table) (*target, error) {
@@ -76,6 +79,18 @@ func newTarget(env *Env, t *schema.Table) (*target, error) {
 	tg.useForeignKeys()
 	tg.useTriggers()
 	return tg, nil
+}
+
+// newBoundTarget compiles the target of an INSERT or LOAD DATA.
+func newBoundTarget(env *Env, bound *planner.Target) (*target, error) {
+	tg, err := newTarget(env, bound.Table)
+	if err != nil {
+		return nil, err
+	}
+	if tg.bound = *bound; bound.View == nil {
+		return tg, nil
+	}
+	return tg, tg.addViewCheck(bound.View.Check(env.Plan))
 }
 
 // columnByName is the offset of a column, in any case; -1 if there is none.

@@ -52,20 +52,6 @@ func newRowMaker(ctx context.Context, tg *target, conv *convert.Converter, colum
 	return m, m.startWithDefaults()
 }
 
-// namedColumns resolves a column list; an empty one means all columns but invisible ones.
-func (tg *target) namedColumns(names []*ast.ColumnName) ([]int, error) {
-	if len(names) == 0 {
-		return tg.table.Listed(), nil
-	}
-	out := make([]int, len(names))
-	for i, n := range names {
-		if out[i] = tg.columnByName(n.Name.O); out[i] < 0 {
-			return nil, errorf(mysql.ErrBadField, n.Name.O, "field list")
-		}
-	}
-	return out, nil
-}
-
 // start is a row of defaults, with NULL in the named columns.
 func (m *rowMaker) start(dst []datum.Datum) []datum.Datum { return append(dst, m.defaults...) }
 

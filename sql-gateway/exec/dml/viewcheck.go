@@ -3,7 +3,6 @@ package dml
 import (
 	"slices"
 
-	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/datum"
@@ -18,52 +17,8 @@ type viewCheck struct {
 	view *schema.Table
 }
 
-// insertThroughView rewrites an INSERT into a view as an INSERT into its base table.
-func insertThroughView(env *Env, view *schema.Table, stmt *ast.InsertStmt) (*target, *ast.InsertStmt, error) {
-	base, err := planner.FindInsertTarget(env.Plan, view, stmt)
-	if err != nil {
-		return nil, nil, err
-	}
-	if stmt, err = base.Insert(stmt); err != nil {
-		return nil, nil, err
-	}
-	tg, err := newTarget(env, base.Table)
-	if err != nil {
-		return nil, nil, err
-	}
-	return tg, stmt, tg.addViewCheck(base)
-}
-
-// loadTarget returns the target of a LOAD DATA statement. If stmt names a view, the returned statement names the columns of the
-// base table.
-func loadTarget(env *Env, stmt *ast.LoadDataStmt) (*target, *ast.LoadDataStmt, error) {
-	t, err := env.find(stmt.Table.Schema.O, stmt.Table.Name.O)
-	switch {
-	case err != nil:
-		return nil, nil, err
-	case t.Virtual:
-		return nil, nil, errorf(mysql.ErrNonUpdatableTable, t.Name, "LOAD")
-	case t.View == nil:
-		tg, err := newTarget(env, t)
-		return tg, stmt, err
-	}
-	base, err := planner.FindViewTarget(env.Plan, t, "LOAD")
-	if err != nil {
-		return nil, nil, err
-	}
-	if stmt, err = base.Load(stmt); err != nil {
-		return nil, nil, err
-	}
-	tg, err := newTarget(env, base.Table)
-	if err != nil {
-		return nil, nil, err
-	}
-	return tg, stmt, tg.addViewCheck(base)
-}
-
-// addViewCheck makes the target enforce a view's CHECK OPTION, if it has one.
-func (tg *target) addViewCheck(base *planner.ViewTarget) error {
-	check, err := base.Check(tg.env.Plan)
+// addViewCheck makes the target enforce a view's CHECK OPTION, if it has one. err is the error of binding it.
+func (tg *target) addViewCheck(check *planner.ViewCheck, err error) error {
 	if check == nil || err != nil {
 		return err
 	}
@@ -79,14 +34,7 @@ func (tg *target) updateThroughView(view *schema.Table) error {
 	if view == nil {
 		return nil
 	}
-	base, err := planner.FindViewTarget(tg.env.Plan, view, "UPDATE")
-	switch {
-	case err == nil:
-		return tg.addViewCheck(base)
-	case planner.ChecksRows(tg.env.Plan, view):
-		return notSupported("UPDATE through a view of several tables WITH CHECK OPTION")
-	}
-	return nil // a join view without CHECK OPTION
+	return tg.addViewCheck(planner.UpdateCheck(tg.env.Plan, view))
 }
 
 // checkViews appends to bad the positions of the rows that violate a view's CHECK OPTION. Without IGNORE, the first violation is an

@@ -109,10 +109,7 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.R
 		env.Relax()
 	}
 	l := &loader{env: env, table: table, slab: make([]datum.Datum, 0, dml.ChunkRows*len(table.Fields))}
-	columns, assigned, err := l.columns(table, stmt)
-	if err != nil {
-		return nil, err
-	}
+	columns, assigned := l.columns(table, stmt)
 	if keep {
 		l.keepStored(columns)
 	}
@@ -148,42 +145,23 @@ func notSupported(what string) error {
 	return value.Errorf(value.CodeNotSupported, "This version of Scree doesn't yet support '%s'", what)
 }
 
-// columns resolves the list of columns and variables, and those that SET names. It returns all columns that get values, and those
-// of SET by themselves.
-func (l *loader) columns(table *dml.Table, stmt *ast.LoadDataStmt) (named, assigned []int, err error) {
-	find := func(name string) (int, error) {
-		if i := table.ColumnByName(name); i >= 0 {
-			return i, nil
-		}
-		return -1, convert.NewError(mysql.ErrBadField, name, "field list")
-	}
-	for _, c := range stmt.ColumnsAndUserVars {
-		if c.ColumnName == nil {
-			l.into = append(l.into, loadColumn{-1, l.assign.variable(c.UserVar.Name)})
-			continue
-		}
-		i, err := find(c.ColumnName.Name.O)
-		if err != nil {
-			return nil, nil, err
-		}
-		l.into, named = append(l.into, loadColumn{column: i}), append(named, i)
-	}
-	if len(l.into) == 0 {
-		for _, i := range table.Schema.Listed() {
+// columns assigns the fields to their columns and variables. It returns all columns that get values, and those of SET by
+// themselves.
+func (l *loader) columns(table *dml.Table, stmt *ast.LoadDataStmt) (named, assigned []int) {
+	list, assigned := table.NamedColumns()
+	for field, i := range list {
+		if i < 0 {
+			l.into = append(l.into, loadColumn{-1, l.assign.variable(stmt.ColumnsAndUserVars[field].UserVar.Name)})
+		} else {
 			l.into, named = append(l.into, loadColumn{column: i}), append(named, i)
 		}
 	}
-	for _, a := range stmt.ColumnAssignments {
-		i, err := find(a.Column.Name.O)
-		if err != nil {
-			return nil, nil, err
-		}
+	for _, i := range assigned {
 		if !slices.Contains(named, i) {
 			named = append(named, i)
 		}
-		assigned = append(assigned, i)
 	}
-	return named, assigned, nil
+	return named, assigned
 }
 
 // ignoreGenerated lets the fields for generated columns pass, as MySQL does: files that SELECT ... INTO OUTFILE has written have them.

@@ -22,6 +22,8 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -45,7 +47,27 @@ type Session interface {
 	Warn(err error)
 }
 
-// Run executes a maintenance statement.
+// Tables returns the tables of a maintenance statement, and the action on each.
+func Tables(stmt ast.StmtNode) ([]*ast.TableName, privilege.Use) {
+	rewrites := privilege.Use{Need: account.Select | account.Insert, Rule: privilege.WholeTable}
+	switch stmt := stmt.(type) {
+	case *ast.AnalyzeTableStmt:
+		return stmt.TableNames, rewrites
+	case *ast.OptimizeTableStmt:
+		return stmt.Tables, rewrites
+	case *dialect.TableStmt:
+		switch stmt.Op {
+		case "check":
+			return stmt.Tables, privilege.Use{Rule: privilege.Describe}
+		case "checksum":
+			return stmt.Tables, privilege.Use{Need: account.Select, Rule: privilege.WholeTable}
+		}
+		return stmt.Tables, rewrites
+	}
+	return nil, rewrites
+}
+
+// Run executes a maintenance statement whose Tables have been authorized.
 func Run(ctx context.Context, s Session, stmt ast.StmtNode) (*show.Result, error) {
 	switch stmt := stmt.(type) {
 	case *ast.AnalyzeTableStmt:

@@ -8,13 +8,16 @@
 package show
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -46,7 +49,7 @@ type Source interface {
 	Module(ctx context.Context, digest string) ([]byte, error)
 	// CheckView returns error 1356 if a view refers to a table, column or function that no longer exists.
 	CheckView(view *schema.Table) error
-	// PlanContext returns the context for planning the LIKE and WHERE expressions.
+	// PlanContext returns the context for resolving the table, and for planning the LIKE and WHERE expressions. It takes no locks.
 	PlanContext() *planner.Context
 }
 
@@ -197,16 +200,27 @@ func (q *request) database() (*schema.Database, error) {
 	return q.Schema().Database(name)
 }
 
-// table returns the table that the statement names.
+// table resolves the table that the statement names.
 func (q *request) table() (*schema.Table, error) {
-	db := q.stmt.Table.Schema.O
-	if db == "" {
-		var err error
-		if db, err = q.dbName(); err != nil {
-			return nil, err
-		}
+	name := &ast.TableName{Schema: ast.NewCIStr(cmp.Or(q.stmt.Table.Schema.O, q.stmt.DBName)), Name: q.stmt.Table.Name}
+	use, creates := privilege.Use{Rule: privilege.Describe}, false
+	switch q.stmt.Tp {
+	case ast.ShowCreateTable, ast.ShowCreateView, dialect.ShowCreateMaterializedView:
+		use.Rule, creates = privilege.ShowCreate, true
+	case ast.ShowRegions: // their bounds are values of keys
+		use = privilege.Use{Need: account.Select, Rule: privilege.WholeTable}
+	case ast.ShowPlacementForTable, ast.ShowPlacementForPartition:
+		use.Rule = privilege.ShowCreate
 	}
-	return q.Schema().Table(db, q.stmt.Table.Name.O)
+	ctx := q.PlanContext()
+	g, err := ctx.Table(name, use)
+	if err != nil {
+		return nil, err
+	}
+	if creates && g.Table.View != nil && !g.Table.Virtual {
+		_, err = ctx.AuthorizeTable(name, privilege.Use{Need: account.Select | account.ShowView, Rule: privilege.WholeTable})
+	}
+	return g.Table, err
 }
 
 // infoschemaRows returns a rows function that copies the leading columns of an information_schema table.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	values "github.com/scree-db/scree/sql-gateway/meta/statistics"
@@ -98,14 +99,18 @@ func eachAnalyzed(src Source, do func(*schema.Table, catalog.TableStats)) {
 	}
 }
 
-// eachSubject calls do for the analyzed columns and then the analyzed indexes of each table.
+// eachSubject calls do for the analyzed columns and then the analyzed indexes of each table. Statistics reveal values, so it omits
+// those with a column that the user may not read.
 func eachSubject(src Source, do func(*subject)) {
 	eachAnalyzed(src, func(t *schema.Table, st catalog.TableStats) {
 		if st.Evicted {
 			st.Values = src.LoadHistograms(t.ID)
 		}
+		readable := func(c *schema.Column) bool {
+			return src.Access().Column(strings.ToLower(t.DB), strings.ToLower(t.Name), strings.ToLower(c.Name))&account.Select != 0
+		}
 		for _, c := range t.Columns {
-			if v := st.Values.Column(c.ID); v != nil {
+			if v := st.Values.Column(c.ID); v != nil && readable(c) {
 				do(&subject{
 					Histogram: &v.Histogram, stats: st, table: t, name: strings.ToLower(c.Name), types: []*tipb.FieldType{c.Type},
 					distinct: v.Distinct, nulls: v.Nulls, bytes: v.Bytes,
@@ -113,7 +118,8 @@ func eachSubject(src Source, do func(*subject)) {
 			}
 		}
 		for _, ix := range t.Indexes {
-			if s := indexSubject(t, st, ix); s != nil {
+			hidden := slices.ContainsFunc(ix.Columns, func(c schema.IndexColumn) bool { return !readable(t.Columns[c.Offset]) })
+			if s := indexSubject(t, st, ix); s != nil && !hidden {
 				do(s)
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 )
@@ -14,7 +15,7 @@ import (
 // This file has the privilege rules for stored programs.
 
 func (c *Checker) createProgram(n *program.CreateStmt) error {
-	if d := n.Definer; d != nil && account.NewName(d.Username, d.Hostname) != c.client.Account() {
+	if d := n.Definer; d != nil && account.NewName(d.Username, d.Hostname) != c.name() {
 		if err := c.requireGlobal(account.Super, "SUPER or SET_USER_ID", account.SetUserID); err != nil {
 			return err
 		}
@@ -30,7 +31,7 @@ func (c *Checker) createProgram(n *program.CreateStmt) error {
 	if n.Kind != program.Trigger {
 		return c.requireDatabase(n.Name.DB, account.CreateRoutine)
 	}
-	return c.requireTable(&ast.TableName{Schema: ast.NewCIStr(n.Table.DB), Name: ast.NewCIStr(n.Table.Name)}, account.Trigger)
+	return c.requireTable(&ast.TableName{Schema: ast.NewCIStr(n.TriggerDB()), Name: ast.NewCIStr(n.Table.Name)}, account.Trigger)
 }
 
 // dropProgram checks dropping or altering a stored program. It requires TRIGGER, EVENT or ALTER ROUTINE, depending on the kind. A
@@ -44,7 +45,21 @@ func (c *Checker) dropProgram(n *dialect.DropRoutineStmt) error {
 		return c.requireDatabase(db, account.Event)
 	}
 	if r := c.schema.Routine(n.Kind, db, n.ProcedureName.Name.L); r != nil && !OnRoutine(c.access, r, account.AlterRoutine) {
-		return mysql.NewErr(mysql.ErrProcaccessDenied, "alter routine", c.access.Account.User, c.access.Account.Host, r.DB+"."+r.Name)
+		return mysql.NewErr(mysql.ErrProcaccessDenied, "alter routine", c.name().User, c.name().Host, r.DB+"."+r.Name)
 	}
 	return nil
+}
+
+// TriggerUses returns what the definer of a trigger on t needs to run it: TRIGGER on the table, SELECT on the columns of NEW and
+// OLD that the body reads, and UPDATE on those that it assigns.
+func TriggerUses(t *schema.Table, body *program.Uses) *List {
+	l := new(List)
+	l.Add(Use{DB: t.DB, Table: t.Name, Need: account.Trigger, Rule: WholeTable})
+	for _, i := range body.ReadColumns {
+		l.Add(Use{DB: t.DB, Table: t.Name, Column: t.Columns[i].Name, Need: account.Select})
+	}
+	for _, i := range body.AssignedColumns {
+		l.Add(Use{DB: t.DB, Table: t.Name, Column: t.Columns[i].Name, Need: account.Update})
+	}
+	return l
 }

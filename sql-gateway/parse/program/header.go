@@ -1,6 +1,7 @@
 package program
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -204,3 +205,6 @@ func (p *parser) triggerHeader(h *Header) {
 		h.Other = p.Identifier()
 	}
 }
+
+// TriggerDB returns the database of a trigger and its table, or "" if it is the current one.
+func (h *Header) TriggerDB() string { return cmp.Or(h.Table.DB, h.Name.DB) }

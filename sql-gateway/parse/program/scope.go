@@ -135,7 +135,9 @@ func (p *parser) tryTarget() (at Place, ok bool) {
 			return Place{Kind: OldRow}, true // checkAssignable rejects it
 		}
 		at, ok, err := p.rowColumn(n.DB, n.Name)
-		p.Fail(err)
+		if p.Fail(err); ok {
+			p.program.Uses.AssignedColumns = append(p.program.Uses.AssignedColumns, at.Index)
+		}
 		return at, ok
 	}
 	if v := p.findVariable(n.Name); v != nil {

@@ -7,6 +7,9 @@ type Uses struct {
 	Tables, Functions, Procedures []Name
 	// Writes means that the program changes a table or assigns a user variable.
 	Writes bool
+	// ReadColumns and AssignedColumns are the offsets of the columns of NEW and OLD that a trigger reads and assigns. The
+	// latter omit the arguments of CALL.
+	ReadColumns, AssignedColumns []int
 }
 
 func (u *Uses) visit(n ast.Node) {

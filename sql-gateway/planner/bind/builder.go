@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tidb/pkg/parser/test_driver"
 
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -20,7 +21,6 @@ type builder struct {
 	inDefinition bool
 
 	ctx     *Context
-	db      string
 	depth   int
 	queries int
 	// scalars are the subqueries that are evaluated before the plan opens, in order of evaluation.
@@ -47,7 +47,11 @@ type builder struct {
 	source []logical.Field
 	vars   *userVars
 	scans  map[*logical.Scan]*source // the tables that are read, for changes through views
-	hints  *logical.Hints
+	// unreadStars are the wildcards whose values nothing reads; see ignoreStar.
+	unreadStars []*ast.WildCardField
+	// viewSources are the views that have been bound.
+	viewSources map[*privilege.View]*source
+	hints       *logical.Hints
 	// blockHints are hints for query blocks that others name; see namedHints.
 	blockHints map[*ast.SelectStmt][]*ast.TableOptimizerHint
 	keeps      map[logical.Node]bool // subqueries that are to stay Applys
@@ -139,7 +143,7 @@ func (b *builder) checkpoint() (rollback func()) {
 func newBuilder(ctx *Context) *builder {
 	b := &builder{
 		Builder: scalar.NewBuilder(&scalar.Context{DB: ctx.DB, Vars: ctx.Vars, Expr: ctx.Expr}),
-		ctx:     ctx, db: ctx.DB, fullGroupBy: true, shared: map[any]*sharedRel{}, hints: &logical.Hints{},
+		ctx:     ctx, fullGroupBy: true, shared: map[any]*sharedRel{}, hints: &logical.Hints{},
 	}
 	if ctx.Vars != nil {
 		if mode, ok := ctx.Vars.SysVar("sql_mode", false); ok {

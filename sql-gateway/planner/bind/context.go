@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -19,9 +20,11 @@ import (
 // Context is what planning a statement needs from its session.
 type Context struct {
 	Schema Schema
-	DB     string // current database
-	Vars   scalar.Vars
-	Params []datum.Datum // values of ? markers
+	// Authorizer decides on each table and column that is resolved. Without one, no name resolves.
+	Authorizer Authorizer
+	DB         string // current database
+	Vars       scalar.Vars
+	Params     []datum.Datum // values of ? markers
 	// ParamTypes are the types of Params.
 	ParamTypes []*tipb.FieldType
 	// ParamsAreVariables: the markers stand for variables of a stored program, or for NEW and OLD of a trigger.
@@ -49,6 +52,8 @@ type Context struct {
 	Count func(ranges []kvclient.KeyRange, most int) (n int, ok bool)
 	// InView, if not nil, has Schema find tables as views do, to which temporary ones are unknown, until the function is called that it returns.
 	InView func() (leave func())
+	// IsPrivate, if not nil, reports whether Schema finds a table by this name that only the session sees.
+	IsPrivate func(db, name string) bool
 	// Shows, if not nil, reports whether the user may know of a table's column.
 	Shows func(db, table, column string) bool
 	// Star, if not nil, is told which columns each star in a select list stands for.
@@ -57,14 +62,16 @@ type Context struct {
 	Views Views
 	// Typed, if not nil, is called with the type of each expression that has been bound.
 	Typed func(ast.ExprNode, *tipb.FieldType)
+
+	view *privilege.View // the view whose query is being bound, or nil
 }
 
 func (c *Context) shows(n *name) bool {
 	return c.Shows == nil || n.origName == "" || c.Shows(n.origDB, n.origTable, n.origName)
 }
 
-// inView has the names of a view's query mean what they do there.
-func (c *Context) inView() (leave func()) {
+// hideTemporary makes Schema find only permanent tables, until leave is called.
+func (c *Context) hideTemporary() (leave func()) {
 	if c.InView == nil {
 		return func() {}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -148,13 +149,13 @@ type dmlBuilder struct {
 	assignedInstants map[*scalar.Column]*scalar.Column
 }
 
-func newDML(b *builder, with *ast.WithClause, refs *ast.TableRefsClause, where ast.ExprNode) (*dmlBuilder, error) {
+func newDML(b *builder, with *ast.WithClause, refs *ast.TableRefsClause, use tableUse, where ast.ExprNode) (*dmlBuilder, error) {
 	d := &dmlBuilder{b: b, plan: &Change{}, first: map[*source]int{}}
 	ctes, err := withClause(with, nil, nil)
 	if err != nil {
 		return nil, err
 	}
-	d.scope = &scope{ctes: ctes}
+	d.scope = &scope{ctes: ctes, use: use}
 	if d.node, err = d.b.from(refs, d.scope); err != nil || where == nil {
 		return d, err
 	}
@@ -218,7 +219,7 @@ func (d *dmlBuilder) finish() (_ *Change, err error) {
 
 // owner finds the source whose column a SET names.
 func (d *dmlBuilder) owner(cn *ast.ColumnName) (*source, int, error) {
-	n, err := d.scope.find(cn, "field list")
+	n, err := d.b.findColumn(d.scope, cn, "field list", account.Update)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -250,7 +251,7 @@ func Update(ctx *Context, stmt *ast.UpdateStmt) (*Change, error) {
 }
 
 func (b *builder) update(stmt *ast.UpdateStmt) (*Change, error) {
-	d, err := newDML(b, stmt.With, stmt.TableRefs, stmt.Where)
+	d, err := newDML(b, stmt.With, stmt.TableRefs, updateUse(stmt), stmt.Where)
 	if err != nil {
 		return nil, err
 	}
@@ -329,6 +330,9 @@ func (d *dmlBuilder) setItems(list []*ast.Assignment) ([]setItem, error) {
 			return nil, err
 		}
 		if _, err := d.change(s); err != nil {
+			return nil, err
+		}
+		if err := d.authorizeAssignment(s, off); err != nil {
 			return nil, err
 		}
 		items[i] = setItem{table: d.first[s], column: off}
@@ -412,7 +416,7 @@ func Delete(ctx *Context, stmt *ast.DeleteStmt) (*Change, error) {
 }
 
 func (b *builder) delete(stmt *ast.DeleteStmt) (*Change, error) {
-	d, err := newDML(b, stmt.With, stmt.TableRefs, stmt.Where)
+	d, err := newDML(b, stmt.With, stmt.TableRefs, deleteUse(stmt), stmt.Where)
 	if err != nil {
 		return nil, err
 	}
@@ -430,6 +434,9 @@ func (b *builder) delete(stmt *ast.DeleteStmt) (*Change, error) {
 	}
 	for _, s := range targets {
 		if s, err = d.deleteTarget(s); err != nil {
+			return nil, err
+		}
+		if err := d.authorizeDelete(s.guard); err != nil {
 			return nil, err
 		}
 		if _, err := d.change(s); err != nil {

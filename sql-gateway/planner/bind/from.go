@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -8,6 +9,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -144,10 +147,15 @@ func (b *builder) namedTable(tn *ast.TableName, alias string, sc *scope) (logica
 			return b.cte(s, tn, alias, sc)
 		}
 	}
-	t, err := b.lookup(tn)
+	use := privilege.Use{Need: account.Select}
+	if sc.use != nil {
+		use = sc.use(cmp.Or(strings.ToLower(alias), tn.Name.L))
+	}
+	guard, err := b.ctx.Table(tn, use)
 	if err != nil {
 		return nil, nil, err
 	}
+	t := guard.Table
 	db := strings.ToLower(t.DB)
 	if alias == "" {
 		alias = tn.Name.O
@@ -158,9 +166,9 @@ func (b *builder) namedTable(tn *ast.TableName, alias string, sc *scope) (logica
 		return nil, nil, sqlerr.New(mysql.ErrPartitionClauseOnNonpartitioned)
 	}
 	if t.View != nil {
-		return b.view(t, alias, sc)
+		return b.view(guard, alias, sc)
 	}
-	src := &source{db: db, alias: strings.ToLower(alias), table: t}
+	src := &source{db: db, alias: strings.ToLower(alias), table: t, guard: guard}
 	scan := b.newScan(t, alias)
 	if scan.Hints, err = b.indexClauses(t, alias, tn.IndexHints); err != nil {
 		return nil, nil, err
@@ -179,7 +187,7 @@ func (b *builder) namedTable(tn *ast.TableName, alias string, sc *scope) (logica
 		n := &name{col: c, db: db, table: src.alias, tableLabel: alias, origTable: t.Name, origDB: t.DB}
 		if off := src.offsets[i]; off >= 0 && !t.Columns[off].Hidden {
 			tc := t.Columns[off]
-			n.attr, n.label, n.origName, n.invisible = strings.ToLower(tc.Name), tc.Name, tc.Name, tc.Invisible
+			n.attr, n.label, n.origName, n.invisible, n.guard = strings.ToLower(tc.Name), tc.Name, tc.Name, tc.Invisible, guard
 		} else {
 			n.hidden = true
 			if off < 0 && off != schema.PhysicalID && t.Column(RowIDName) == nil {
@@ -193,17 +201,6 @@ func (b *builder) namedTable(tn *ast.TableName, alias string, sc *scope) (logica
 	}
 	b.scans[scan] = src
 	return rows, src.names, sc.addSource(src)
-}
-
-func (b *builder) lookup(tn *ast.TableName) (*schema.Table, error) {
-	db := tn.Schema.O
-	if db == "" {
-		db = b.db
-	}
-	if db == "" {
-		return nil, sqlerr.New(mysql.ErrNoDB)
-	}
-	return b.ctx.Schema.Table(db, tn.Name.O)
 }
 
 // newScan reads all columns of a table; pruning drops what nobody wants. A table without a key of its own has a hidden
@@ -229,7 +226,8 @@ func (b *builder) newScan(t *schema.Table, alias string) *logical.Scan {
 }
 
 // view plans the stored SELECT as a derived table; names in it that say no database mean the view's.
-func (b *builder) view(t *schema.Table, alias string, sc *scope) (logical.Node, []*name, error) {
+func (b *builder) view(guard *privilege.Guard, alias string, sc *scope) (logical.Node, []*name, error) {
+	t := guard.Table
 	stmt, err := parseView(t.View)
 	if err != nil {
 		return nil, nil, sqlerr.New(mysql.ErrViewInvalid, t.DB, t.Name)
@@ -238,9 +236,11 @@ func (b *builder) view(t *schema.Table, alias string, sc *scope) (logical.Node, 
 	if !ok {
 		return nil, nil, sqlerr.New(mysql.ErrViewInvalid, t.DB, t.Name)
 	}
-	db, leave := b.db, b.ctx.inView()
-	b.db = t.DB
-	restore := b.UseCollation(t.View.Collate)
+	leave, err := b.ctx.enterView(guard)
+	if err != nil {
+		return nil, nil, err
+	}
+	entered, restore := b.ctx.view, b.UseCollation(t.View.Collate)
 	r, err := b.shareView(t, func() (*rel, error) {
 		if t.IsMaterialized() {
 			return b.materializedView(t, q, sc)
@@ -248,7 +248,6 @@ func (b *builder) view(t *schema.Table, alias string, sc *scope) (logical.Node, 
 		return b.query(q, nil, nil)
 	})
 	restore()
-	b.db = db
 	leave()
 	if err != nil {
 		return nil, nil, invalidViewError(t, err)
@@ -260,11 +259,19 @@ func (b *builder) view(t *schema.Table, alias string, sc *scope) (logical.Node, 
 		r = b.materializeVolatile(r, strings.ToLower(t.Name), sc)
 	}
 	node, names, err := b.derived(r, alias, sc)
-	if err == nil {
-		src := sc.sources[len(sc.sources)-1]
-		src.view, src.viewOf = node, t
+	if err != nil {
+		return nil, nil, err
 	}
-	return node, names, err
+	src := sc.sources[len(sc.sources)-1]
+	src.view, src.viewOf, src.guard = node, t, guard
+	for _, n := range names {
+		n.guard = guard
+	}
+	if b.viewSources == nil {
+		b.viewSources = map[*privilege.View]*source{}
+	}
+	b.viewSources[entered] = src
+	return node, names, nil
 }
 
 func (b *builder) join(j *ast.Join, sc *scope) (logical.Node, []*name, error) {
@@ -290,6 +297,11 @@ func (b *builder) join(j *ast.Join, sc *scope) (logical.Node, []*name, error) {
 		return nil, nil, err
 	}
 	for _, u := range using {
+		for _, side := range u {
+			if err := b.useColumn(side, account.Select, privilege.Named); err != nil {
+				return nil, nil, err
+			}
+		}
 		eq, err := b.Compare(scalar.CmpEQ, scalar.Ref(u[0].col), scalar.Ref(u[1].col))
 		if err != nil {
 			return nil, nil, err

@@ -184,7 +184,7 @@ func (h hintResolver) index(hint *ast.TableOptimizerHint) {
 	if s == nil || s.scan == nil {
 		db := t.DBName.O
 		if db == "" {
-			db = h.b.db
+			db = h.b.ctx.defaultDB()
 		}
 		parts := []string{db + "." + t.TableName.O}
 		for _, ix := range hint.Indexes {

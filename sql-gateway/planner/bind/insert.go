@@ -3,6 +3,7 @@ package bind
 import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -12,6 +13,9 @@ import (
 // are appended to the output, and source describes them in that order. Only a plain or DISTINCT SELECT has such columns: a row of a
 // grouping or of a set operation does not correspond to one table row.
 func InsertSource(ctx *Context, stmt *ast.InsertStmt) (_ *Bound, source []logical.Field, err error) {
+	if _, err := ctx.AuthorizeTable(InsertedTable(stmt), insertUse(stmt)); err != nil { // InsertTarget resolves it
+		return nil, nil, err
+	}
 	rows, err := bindToFixpoint(ctx, stmt.Select, func(b *builder) (*Bound, error) {
 		b.sharing, b.named = true, namedColumns(stmt.OnDuplicate)
 		r, err := b.query(stmt.Select, nil, nil)
@@ -32,7 +36,7 @@ func (q *selectBuilder) sourceColumns() ([]*scalar.Expr, error) {
 	var out []*scalar.Expr
 	seen := map[*name]bool{}
 	for _, cn := range q.b.named {
-		n, err := q.scope.find(cn, "field list")
+		n, err := q.b.findColumn(q.scope, cn, "field list", account.Select)
 		if err != nil {
 			return nil, err
 		}

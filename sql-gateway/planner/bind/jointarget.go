@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tidb/pkg/parser/opcode"
 
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -17,14 +18,14 @@ import (
 // errJoinWithoutColumns is ER_VIEW_NO_INSERT_FIELD_LIST.
 const errJoinWithoutColumns = 1394
 
-// FindInsertTarget returns the base table of an INSERT into a view. An INSERT into a join view must list its columns, and they must
+// findInsertTarget returns the base table of an INSERT into a view. An INSERT into a join view must list its columns, and they must
 // all belong to one base table.
-func FindInsertTarget(ctx *Context, view *schema.Table, stmt *ast.InsertStmt) (*ViewTarget, error) {
-	target, err := FindViewTarget(ctx, view, "INSERT")
+func findInsertTarget(ctx *Context, view *privilege.Guard, stmt *ast.InsertStmt) (*ViewTarget, error) {
+	target, err := findViewTarget(ctx, view, "INSERT")
 	if err == nil {
 		return target, nil
 	}
-	j := &joinedView{ctx: ctx, view: view, tables: map[string]*schema.Table{}}
+	j := &joinedView{ctx: ctx, view: view.Table, tables: map[string]*privilege.Guard{}, views: map[*privilege.View]*joinSource{}}
 	if j.columns = j.expand(view); j.columns == nil || len(j.tables) < 2 {
 		return nil, err
 	}
@@ -36,7 +37,8 @@ type joinedView struct {
 	ctx  *Context
 	view *schema.Table
 	// tables holds the base tables by the aliases that expressions use for them: #0, #1 and so on.
-	tables  map[string]*schema.Table
+	tables  map[string]*privilege.Guard
+	views   map[*privilege.View]*joinSource // the view itself and the nested ones
 	columns *joinSource
 	where   ast.ExprNode // the conjunction of all join and WHERE conditions
 	checks  ast.ExprNode // the part of where that a CHECK OPTION enforces
@@ -50,14 +52,15 @@ type joinSource struct {
 }
 
 // expand returns the columns of a table or view, or nil if it is not updatable.
-func (j *joinedView) expand(t *schema.Table) *joinSource {
+func (j *joinedView) expand(g *privilege.Guard) *joinSource {
+	t := g.Table
 	out := &joinSource{alias: strings.ToLower(t.Name), exprs: map[string]ast.ExprNode{}}
 	if t.View == nil {
 		if t.Virtual {
 			return nil
 		}
 		leaf := ast.NewCIStr(fmt.Sprint("#", len(j.tables)))
-		j.tables[leaf.L] = t
+		j.tables[leaf.L] = g
 		for _, c := range t.Named() {
 			name := strings.ToLower(c.Name)
 			out.names = append(out.names, name)
@@ -69,14 +72,19 @@ func (j *joinedView) expand(t *schema.Table) *joinSource {
 	if err != nil {
 		return nil
 	}
+	leave, err := j.ctx.enterView(g)
+	if err != nil {
+		return nil
+	}
+	defer leave()
+	j.views[j.ctx.view] = out
 	query, ok := stmt.(*ast.SelectStmt)
 	if !ok || t.IsMaterialized() || !j.ctx.isUpdatable(query) {
 		return nil
 	}
-	defer j.ctx.inView()()
 	outer := j.where
 	j.where = nil
-	sources, ok := j.from(query.From.TableRefs, t.DB)
+	sources, ok := j.from(query.From.TableRefs)
 	if !ok {
 		return nil
 	}
@@ -98,16 +106,16 @@ func (j *joinedView) expand(t *schema.Table) *joinSource {
 type joinSources []*joinSource
 
 // from expands the tables of a FROM clause. ok is false for outer joins, derived tables and anything else that is not updatable.
-func (j *joinedView) from(node ast.ResultSetNode, db string) (out joinSources, ok bool) {
+func (j *joinedView) from(node ast.ResultSetNode) (out joinSources, ok bool) {
 	switch n := node.(type) {
 	case *ast.Join:
 		if n.Right != nil && n.Tp != ast.CrossJoin {
 			return nil, false
 		}
-		if out, ok = j.from(n.Left, db); !ok || n.Right == nil {
+		if out, ok = j.from(n.Left); !ok || n.Right == nil {
 			return out, ok
 		}
-		right, ok := j.from(n.Right, db)
+		right, ok := j.from(n.Right)
 		if !ok {
 			return nil, false
 		}
@@ -124,10 +132,7 @@ func (j *joinedView) from(node ast.ResultSetNode, db string) (out joinSources, o
 		if !ok {
 			return nil, false
 		}
-		if name.Schema.O != "" {
-			db = name.Schema.O
-		}
-		t, err := j.ctx.Schema.Table(db, name.Name.O)
+		t, err := j.ctx.Table(name, privilege.Use{}) // the caller authorizes its action along the guards
 		if err != nil {
 			return nil, false
 		}
@@ -231,7 +236,10 @@ func (j *joinedView) referencedColumns(stmt *ast.InsertStmt) []*ast.ColumnName {
 // singleTableTarget returns the view as a ViewTarget over one base table. A new row has no matching rows in the other tables yet,
 // so a CHECK OPTION sees their columns as NULL.
 func (j *joinedView) singleTableTarget(leaf string) *ViewTarget {
-	out := &ViewTarget{View: j.view, Table: j.tables[leaf], exprs: map[string]ast.ExprNode{}}
+	out := &ViewTarget{View: j.view, Table: j.tables[leaf].Table, guard: j.tables[leaf], exprs: map[string]ast.ExprNode{}}
+	for v := out.guard.Use.View; v != nil; v = v.Use.View {
+		out.guard = guardThrough(v.Guard, out.guard, leaf, j.views[v].names, j.views[v].exprs)
+	}
 	own := func(n *ast.ColumnName) ast.ExprNode {
 		if n.Table.L != leaf {
 			return ast.NewValueExpr(nil, "", "")

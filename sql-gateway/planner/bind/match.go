@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/opcode"
 
 	"github.com/scree-db/scree/sql-gateway/exec/fulltext"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -136,7 +137,7 @@ func (c *clause) search(n *ast.MatchAgainst) (*search, error) {
 
 // tableColumn resolves a name to a column of a base table in this FROM clause. src is nil if the name denotes something else.
 func (c *clause) tableColumn(cn *ast.ColumnName) (src *source, offset int, err error) {
-	nm, err := c.scope.find(cn, c.where)
+	nm, err := c.b.findColumn(c.scope, cn, c.where, account.Select)
 	if err != nil {
 		return nil, 0, err
 	}

@@ -41,7 +41,7 @@ func Definition(ctx *Context, view *schema.Table) (*Bound, error) {
 	if !ok {
 		return nil, sqlerr.NotSupported("this kind of view")
 	}
-	defer ctx.inView()()
+	defer ctx.hideTemporary()()
 	return bindToFixpoint(ctx, stmt, func(b *builder) (*Bound, error) {
 		defer b.UseCollation(view.View.Collate)()
 		r, err := b.definition(view, query)
@@ -73,7 +73,9 @@ func (b *builder) materializedView(view *schema.Table, query ast.ResultSetNode, 
 	if views == nil || views.HasSettingsOf(view) {
 		return b.definition(view, query)
 	}
-	own, err := Definition(views.DefinitionContext(view), view)
+	ctx := views.DefinitionContext(view)
+	ctx.Authorizer, ctx.view = b.ctx.Authorizer, b.ctx.view
+	own, err := Definition(ctx, view)
 	if err != nil {
 		return nil, err
 	}

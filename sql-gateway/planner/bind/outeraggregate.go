@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -71,7 +72,7 @@ func (c *clause) aggregateLevel(n *ast.AggregateFuncExpr) (*scope, error) {
 // scopeOf returns the scope in which a name resolves. Aliases, and names that the binding will reject, count as the clause's own.
 func (c *clause) scopeOf(cn *ast.ColumnName) *scope {
 	for s := c.scope; s != nil; s = s.parent {
-		if found, ambiguous := s.find(cn, c.where); found != nil || ambiguous != nil {
+		if found, err := c.b.findColumn(s, cn, c.where, account.Select); found != nil || err != nil {
 			return s
 		}
 		isAlias := func(it *selectItem) bool { return it.alias == cn.Name.L && cn.Table.L == "" && !it.isColumn() }

@@ -4,6 +4,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -24,7 +25,10 @@ func (c *clause) column(cn *ast.ColumnName) (*scalar.Expr, error) {
 	}
 	var unselected *scalar.Expr
 	for s, own := c.scope, true; s != nil; s, own = s.parent, false {
-		n, ambiguous := s.find(cn, c.where)
+		n, ambiguous := c.b.findColumn(s, cn, c.where, account.Select)
+		if ambiguous != nil && errorCode(ambiguous) != mysql.ErrNonUniq {
+			return nil, ambiguous
+		}
 		if n != nil && c.b.probe != nil {
 			c.b.probe[s] = true
 			return scalar.Ref(n.col), nil
@@ -81,7 +85,7 @@ func (c *clause) selected(cn *ast.ColumnName, having bool) (*scalar.Expr, error)
 	if e := c.aliases.column(cn); e != nil {
 		return e, nil
 	}
-	if n, err := c.scope.find(cn, c.where); n != nil && err == nil && c.group != nil {
+	if n, err := c.b.findColumn(c.scope, cn, c.where, account.Select); n != nil && err == nil && c.group != nil {
 		if key := scalar.Ref(n.col); c.group.byKey[key.Key()] != nil {
 			return key, nil
 		}

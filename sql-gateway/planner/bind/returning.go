@@ -6,7 +6,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -18,18 +19,21 @@ import (
 // row of the table. These are valid for one execution.
 func Returning(ctx *Context, stmt *ast.InsertStmt) (fields []logical.Field, runs []*scalar.Run, err error) {
 	query := dialect.Returning(stmt)
-	name := query.From.TableRefs.Left.(*ast.TableSource).Source.(*ast.TableName)
-	t, err := returningTable(ctx, name)
+	guard, err := ctx.Table(InsertedTable(stmt), privilege.Use{Need: account.Select, Writes: true})
 	if err != nil {
 		return nil, nil, err
 	}
-	items, err := returningItems(t, query.Fields, stmt)
+	t := guard.Table
+	if t.View != nil {
+		return nil, nil, sqlerr.NotSupported("RETURNING from a view")
+	}
+	items, err := returningItems(ctx, guard, query.Fields, stmt)
 	if err != nil {
 		return nil, nil, err
 	}
 	columns := tableFields(t)[:len(t.Named())]
 	for i := range columns {
-		columns[i].OrigName, columns[i].OrigTable = columns[i].Name, t.Name
+		columns[i].OrigName, columns[i].OrigTable, columns[i].Guard = columns[i].Name, t.Name, guard
 	}
 	b := newBuilder(ctx)
 	b.vars = &userVars{root: query}
@@ -62,24 +66,12 @@ func Returning(ctx *Context, stmt *ast.InsertStmt) (fields []logical.Field, runs
 	return fields, runs, nil
 }
 
-func returningTable(ctx *Context, name *ast.TableName) (*schema.Table, error) {
-	db := name.Schema.O
-	if db == "" {
-		db = ctx.DB
-	}
-	if db == "" {
-		return nil, sqlerr.New(mysql.ErrNoDB)
-	}
-	t, err := ctx.Schema.Table(db, name.Name.O)
-	if err == nil && t.View != nil {
-		return nil, sqlerr.NotSupported("RETURNING from a view")
-	}
-	return t, err
-}
-
 // returningItems expands the wildcards of a RETURNING list. It rejects values that may change between the rows of stmt, because the
 // list is bound once, before the first row is written.
-func returningItems(t *schema.Table, list *ast.FieldList, stmt *ast.InsertStmt) (items []*ast.SelectField, err error) {
+func returningItems(
+	ctx *Context, g *privilege.Guard, list *ast.FieldList, stmt *ast.InsertStmt,
+) (items []*ast.SelectField, err error) {
+	t := g.Table
 	switch {
 	case astutil.Contains(list, isSubquery):
 		return nil, sqlerr.NotSupported("a subquery in RETURNING")
@@ -98,6 +90,9 @@ func returningItems(t *schema.Table, list *ast.FieldList, stmt *ast.InsertStmt) 
 			return nil, sqlerr.New(mysql.ErrBadTable, w.Table.O)
 		}
 		for _, i := range t.Listed() {
+			if err := ctx.authorizeGuarded(g, t.Columns[i].Name, account.Select, privilege.Wildcard); err != nil {
+				return nil, err
+			}
 			name := &ast.ColumnName{Name: ast.NewCIStr(t.Columns[i].Name)}
 			items = append(items, &ast.SelectField{Expr: &ast.ColumnNameExpr{Name: name}})
 		}

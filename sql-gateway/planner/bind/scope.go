@@ -7,6 +7,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/internal/spelling"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -28,6 +30,10 @@ type name struct {
 	hidden bool
 	// invisible columns are found by their names alone.
 	invisible bool
+	// guard is the table or view whose column the name resolves to, and nil for other columns. authorized are the actions on the
+	// column that have been allowed.
+	guard      *privilege.Guard
+	authorized account.Privileges
 }
 
 // listed reports whether * stands for the column, among others.
@@ -44,7 +50,9 @@ type scope struct {
 	sources []*source
 	// before are the names that a LATERAL derived table sees of its own FROM clause: those of the tables before it.
 	before []*name
-	index  nameIndex
+	// use gives the action on the tables of this FROM clause. nil means SELECT.
+	use   tableUse
+	index nameIndex
 }
 
 // nameIndex groups the names of a scope by their column names, so that a statement that names many columns binds in linear time.
@@ -82,6 +90,7 @@ func (s *scope) candidates(column string) []*name {
 type source struct {
 	db, alias string // lower case
 	table     *schema.Table
+	guard     *privilege.Guard // of a table or view
 	names     []*name
 	scan      *logical.Scan
 	// cols are the columns of a base table in its order, virtual ones included, and the hidden row id; offsets are theirs in the table.
@@ -113,8 +122,8 @@ func (n *name) matches(c *ast.ColumnName) bool {
 	return n.table == c.Table.L && (c.Schema.L == "" || n.db == "" || n.db == c.Schema.L)
 }
 
-// find looks for a column in this scope alone; nil if it is not there.
-func (s *scope) find(c *ast.ColumnName, in string) (*name, error) {
+// lookUp searches this scope alone. It authorizes nothing, so only builder.findColumn may call it.
+func (s *scope) lookUp(c *ast.ColumnName, in string) (*name, error) {
 	var hit *name
 	for _, n := range s.candidates(c.Name.L) {
 		if !n.matches(c) || hit != nil && hit.col == n.col {

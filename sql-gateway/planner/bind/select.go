@@ -13,6 +13,8 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -72,7 +74,7 @@ func (b *builder) selectStmt(s *ast.SelectStmt, parent *scope, ctes *cteScope) (
 	}
 	outermost := b.queries == 1
 	return b.retryGrouped(s, func() (*rel, error) {
-		sc := &scope{parent: parent, ctes: ctes}
+		sc := &scope{parent: parent, ctes: ctes, use: selectUse(s.LockInfo)}
 		node, err := b.from(s.From, sc)
 		if err != nil {
 			return nil, err
@@ -212,9 +214,16 @@ func (q *selectBuilder) star(w *ast.WildCardField) error {
 		}
 	}
 	var shown []*name
+	need := account.Select
+	if slices.Contains(q.b.unreadStars, w) {
+		need = 0
+	}
 	for _, n := range names {
 		if !n.listed() {
 			continue
+		}
+		if err := q.b.useColumn(n, need, privilege.Wildcard); err != nil {
+			return err
 		}
 		shown = append(shown, n)
 		q.list.items = append(q.list.items, &selectItem{name: n, label: n.label, alias: n.attr})
@@ -249,7 +258,7 @@ func (q *selectBuilder) fields() error {
 				it.expr = scalar.Ref(col)
 			}
 			if cn, ok := astutil.Unparen(it.node).(*ast.ColumnNameExpr); ok && err == nil {
-				it.name, err = q.scope.find(cn.Name, "field list")
+				it.name, err = q.b.findColumn(q.scope, cn.Name, "field list", account.Select)
 			}
 		}
 		if err != nil {
@@ -548,19 +557,15 @@ func (c *clause) defaultOf(n *ast.DefaultExpr) (*scalar.Expr, error) {
 		return nil, sqlerr.NotSupported("DEFAULT here")
 	}
 	for s := c.scope; s != nil; s = s.parent {
-		nm, err := s.find(n.Name, c.where)
+		nm, err := c.b.findColumn(s, n.Name, c.where, account.Select)
 		if err != nil {
 			return nil, err
 		}
 		if nm == nil {
 			continue
 		}
-		if len(s.sources) == 0 && nm.origTable != "" { // a column of the row that a statement writes, see rowClause
-			t, err := c.b.ctx.Schema.Table(nm.origDB, nm.origTable)
-			if err != nil {
-				return nil, err
-			}
-			if tc := t.Column(nm.origName); tc != nil {
+		if len(s.sources) == 0 && nm.guard != nil && nm.guard.BaseTable().View == nil { // as for the row of rowClause
+			if tc := nm.guard.BaseTable().Column(nm.origName); tc != nil {
 				return c.columnDefault(tc)
 			}
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -68,7 +69,7 @@ func (d *dmlBuilder) refuseDerivedViewColumns(node ast.ExprNode, earlier []*ast.
 	}
 	read := namedColumns([]*ast.Assignment{{Expr: node}})
 	for _, a := range earlier {
-		assigned, err := d.scope.find(a.Column, "field list")
+		assigned, err := d.b.findColumn(d.scope, a.Column, "field list", account.Update)
 		if err != nil {
 			return err
 		}
@@ -87,7 +88,7 @@ func (d *dmlBuilder) refuseDerivedViewColumns(node ast.ExprNode, earlier []*ast.
 func (d *dmlBuilder) projectNewValues(earlier []*ast.Assignment, items []setItem) ([]newValue, error) {
 	values, current := make([]newValue, len(items)), map[*scalar.Column]*scalar.Expr{}
 	for i, a := range earlier {
-		n, err := d.scope.find(a.Column, "field list")
+		n, err := d.b.findColumn(d.scope, a.Column, "field list", account.Update)
 		if err != nil {
 			return nil, err
 		}

@@ -16,16 +16,23 @@ type sharedRel struct {
 	fields []logical.Field
 }
 
-// shareView builds the query of a view, or refers to the one built before.
+// sharedView identifies the query of a view. Each acting account has its own, so that it is authorized for each.
+type sharedView struct {
+	view    *schema.Table
+	definer string
+}
+
+// shareView builds the query of the view that has been entered, or refers to the one built before.
 func (b *builder) shareView(t *schema.Table, build func() (*rel, error)) (*rel, error) {
-	if q := b.shared[t]; q != nil {
+	key := sharedView{t, b.ctx.definer()}
+	if q := b.shared[key]; q != nil {
 		return b.reference(q), nil
 	}
 	r, volatile, err := b.buildChecked(build)
 	if err != nil || volatile || !b.worthSharing(r.node) { // MySQL evaluates each reference to a view separately
 		return r, err
 	}
-	return b.reference(b.share(t, strings.ToLower(t.Name), r)), nil
+	return b.reference(b.share(key, strings.ToLower(t.Name), r)), nil
 }
 
 // shareCTE builds the query of a common table expression, or refers to the one built before. All references must see the same

@@ -32,7 +32,9 @@ func (c *clause) storedCall(n *ast.FuncCallExpr, unknown error) (*scalar.Expr, e
 	if !ok {
 		return nil, unknown
 	}
+	restore := c.b.ctx.actAsDefiner()
 	full, returns, err := funcs.StoredFunc(n.Schema.O, n.FnName.O)
+	restore()
 	if err != nil {
 		return nil, err
 	}
@@ -44,6 +46,7 @@ func (c *clause) storedCall(n *ast.FuncCallExpr, unknown error) (*scalar.Expr, e
 	if err != nil {
 		return nil, err
 	}
+	defer c.b.ctx.actAsDefiner()()
 	if inliner, ok := funcs.(Inliner); ok && slices.ContainsFunc(args, func(a *scalar.Expr) bool { return a.Hex }) {
 		var params []program.Param
 		readParams := func(p *program.Program, _ uint64) error { params = p.Params; return nil }
@@ -54,7 +57,7 @@ func (c *clause) storedCall(n *ast.FuncCallExpr, unknown error) (*scalar.Expr, e
 	if e, err := c.inlinedCall(full, args); err == nil || c.b.ctx.InlinesOnly {
 		return e, err
 	}
-	return c.b.StoredCall(full, returns, slices.Clone(args))
+	return c.b.StoredCall(full, c.b.ctx.definer(), returns, slices.Clone(args))
 }
 
 // hexToNumbers replaces the hexadecimal and bit literals that are passed to numeric parameters by their values.

@@ -250,6 +250,7 @@ func semiKind(not bool) logical.JoinKind {
 
 // existsJoin joins an EXISTS; an independent one is a condition on all rows at once.
 func (c *clause) existsJoin(n *ast.ExistsSubqueryExpr, not bool) (bool, error) {
+	c.b.ignoreStar(n)
 	r, err := c.subquery(n.Sel)
 	if err != nil {
 		return false, err
@@ -279,6 +280,7 @@ func (c *clause) existsConst(r *rel) *scalar.Expr {
 }
 
 func (c *clause) exists(n *ast.ExistsSubqueryExpr, not bool) (*scalar.Expr, error) {
+	c.b.ignoreStar(n)
 	r, err := c.subquery(n.Sel)
 	if err != nil {
 		return nil, err

@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -25,6 +26,8 @@ const (
 type ViewTarget struct {
 	View  *schema.Table
 	Table *schema.Table
+	// guard leads from View through the nested views to Table.
+	guard *privilege.Guard
 	// exprs maps the lower-case names of the view's columns to expressions over the columns of Table.
 	exprs map[string]ast.ExprNode
 	names []string
@@ -33,9 +36,10 @@ type ViewTarget struct {
 	where, check ast.ExprNode
 }
 
-// FindViewTarget returns the base table of a single-table view. If the view is not updatable, it returns MySQL's error for the
+// findViewTarget returns the base table of a single-table view. If the view is not updatable, it returns MySQL's error for the
 // statement kind, such as "INSERT".
-func FindViewTarget(ctx *Context, view *schema.Table, kind string) (*ViewTarget, error) {
+func findViewTarget(ctx *Context, g *privilege.Guard, kind string) (*ViewTarget, error) {
+	view := g.Table
 	refused := sqlerr.New(mysql.ErrNonUpdatableTable, view.Name, kind)
 	if kind == "INSERT" {
 		refused = notInsertable(view)
@@ -44,6 +48,11 @@ func FindViewTarget(ctx *Context, view *schema.Table, kind string) (*ViewTarget,
 	if err != nil {
 		return nil, refused
 	}
+	leave, err := ctx.enterView(g)
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
 	query, ok := stmt.(*ast.SelectStmt)
 	if !ok || view.IsMaterialized() || !ctx.isUpdatable(query) || query.From.TableRefs.Right != nil {
 		return nil, refused
@@ -56,18 +65,14 @@ func FindViewTarget(ctx *Context, view *schema.Table, kind string) (*ViewTarget,
 	if !ok {
 		return nil, refused
 	}
-	db := name.Schema.O
-	if db == "" {
-		db = view.DB
-	}
-	defer ctx.inView()()
-	base, err := ctx.Schema.Table(db, name.Name.O)
+	inner, err := ctx.Table(name, privilege.Use{}) // the caller authorizes its action along the guards
 	if err != nil {
 		return nil, invalidViewError(view, err)
 	}
-	below := &ViewTarget{View: base, Table: base, exprs: map[string]ast.ExprNode{}}
+	base := inner.Table
+	below := &ViewTarget{View: base, Table: base, guard: inner, exprs: map[string]ast.ExprNode{}}
 	if base.View != nil {
-		if below, err = FindViewTarget(ctx, base, kind); err != nil {
+		if below, err = findViewTarget(ctx, inner, kind); err != nil {
 			return nil, invalidViewError(view, err)
 		}
 	} else if base.Virtual {
@@ -77,7 +82,7 @@ func FindViewTarget(ctx *Context, view *schema.Table, kind string) (*ViewTarget,
 			below.exprs[strings.ToLower(c.Name)] = &ast.ColumnNameExpr{Name: &ast.ColumnName{Name: ast.NewCIStr(c.Name)}}
 		}
 	}
-	return below.wrap(view, query), nil
+	return below.wrap(g, query), nil
 }
 
 func notInsertable(view *schema.Table) error {
@@ -85,13 +90,15 @@ func notInsertable(view *schema.Table) error {
 }
 
 // wrap returns the target for a view that selects from t.
-func (t *ViewTarget) wrap(view *schema.Table, query *ast.SelectStmt) *ViewTarget {
+func (t *ViewTarget) wrap(g *privilege.Guard, query *ast.SelectStmt) *ViewTarget {
+	view := g.Table
 	out := &ViewTarget{View: view, Table: t.Table, exprs: make(map[string]ast.ExprNode, len(view.Columns))}
 	for i, c := range view.Columns {
 		name := strings.ToLower(c.Name)
 		out.names = append(out.names, name)
 		out.exprs[name] = t.Restate(query.Fields.Fields[i].Expr)
 	}
+	out.guard = guardThrough(g, t.guard, "", out.names, out.exprs)
 	var own ast.ExprNode
 	if query.Where != nil {
 		own = t.Restate(query.Where)
@@ -106,6 +113,18 @@ func (t *ViewTarget) wrap(view *schema.Table, query *ast.SelectStmt) *ViewTarget
 		out.check = out.where
 	}
 	return out
+}
+
+// guardThrough returns the guard for writing through a view to base. The view's columns are given by their names, and as
+// expressions in which the base table has the alias leaf.
+func guardThrough(view, base *privilege.Guard, leaf string, names []string, exprs map[string]ast.ExprNode) *privilege.Guard {
+	g := &privilege.Guard{Table: view.Table, Use: view.Use, Base: base, Columns: map[string]string{}}
+	for _, name := range slices.Backward(names) {
+		if plain, ok := exprs[name].(*ast.ColumnNameExpr); ok && plain.Name.Table.L == leaf {
+			g.Columns[plain.Name.Name.L] = name
+		}
+	}
+	return g
 }
 
 // Restate rewrites an expression over the view's columns to one over the columns of the base table.
@@ -145,8 +164,8 @@ func (t *ViewTarget) column(name string) *ast.ColumnName {
 	return nil
 }
 
-// Insert rewrites an INSERT into the view to one into the base table.
-func (t *ViewTarget) Insert(stmt *ast.InsertStmt) (*ast.InsertStmt, error) {
+// insert rewrites an INSERT into the view to one into the base table.
+func (t *ViewTarget) insert(stmt *ast.InsertStmt) (*ast.InsertStmt, error) {
 	out := *stmt
 	names := t.names
 	if len(stmt.Columns) > 0 {
@@ -210,8 +229,8 @@ func (t *ViewTarget) refuseRenamed(e ast.ExprNode, clause string) error {
 	return nil
 }
 
-// Load rewrites a LOAD DATA into the view to one into the base table.
-func (t *ViewTarget) Load(stmt *ast.LoadDataStmt) (*ast.LoadDataStmt, error) {
+// load rewrites a LOAD DATA into the view to one into the base table.
+func (t *ViewTarget) load(stmt *ast.LoadDataStmt) (*ast.LoadDataStmt, error) {
 	out := *stmt
 	fields := stmt.ColumnsAndUserVars
 	if len(fields) == 0 {
@@ -265,10 +284,21 @@ func (t *ViewTarget) Check(ctx *Context) (*ViewCheck, error) {
 	if HasSubquery(t.check) {
 		return nil, sqlerr.NotSupported("changes through a view WITH CHECK OPTION whose condition has a subquery")
 	}
-	return bindToFixpoint(ctx, t.check, func(b *builder) (*ViewCheck, error) {
+	// The condition joins those of all nested views. Its functions are called as their definer only if they have the same one.
+	base, in := t.guard.Base, *ctx
+	for in.view = base.Use.View; base.Base != nil; base = base.Base {
+		if base.Base.Use.View.Definer != in.definer() {
+			in.view = nil
+		}
+	}
+	fields := tableFields(t.Table)
+	for i := range fields {
+		fields[i].Guard = base
+	}
+	return bindToFixpoint(&in, t.check, func(b *builder) (*ViewCheck, error) {
 		r := new(RowExprs)
 		var c *clause
-		c, r.Cols = rowClause(b, tableFields(t.Table), nil)
+		c, r.Cols = rowClause(b, fields, nil)
 		defer b.UseCollation(t.View.View.Collate)()
 		e, err := c.build(t.check)
 		if err != nil {
@@ -279,8 +309,21 @@ func (t *ViewTarget) Check(ctx *Context) (*ViewCheck, error) {
 	})
 }
 
-// ChecksRows reports whether a view, or a view that it reads, has a CHECK OPTION.
-func ChecksRows(ctx *Context, view *schema.Table) bool {
+// UpdateCheck binds the CHECK OPTION of a view that an UPDATE has been bound to change. It returns nil if there is none.
+func UpdateCheck(ctx *Context, view *schema.Table) (*ViewCheck, error) {
+	g := &privilege.Guard{Table: view, Use: privilege.Use{DB: view.DB, Table: view.Name, Writes: true}}
+	base, err := findViewTarget(ctx, g, "UPDATE")
+	switch {
+	case err == nil:
+		return base.Check(ctx)
+	case checksRows(ctx, view):
+		return nil, sqlerr.NotSupported("UPDATE through a view of several tables WITH CHECK OPTION")
+	}
+	return nil, nil // a join view without CHECK OPTION
+}
+
+// checksRows reports whether a view, or a view that it reads, has a CHECK OPTION.
+func checksRows(ctx *Context, view *schema.Table) bool {
 	if view.View == nil {
 		return false
 	}
@@ -289,7 +332,7 @@ func ChecksRows(ctx *Context, view *schema.Table) bool {
 		return true
 	}
 	return astutil.Contains(stmt, func(name *ast.TableName) bool {
-		t, err := ctx.Schema.Table(cmp.Or(name.Schema.O, view.DB), name.Name.O)
-		return err == nil && ChecksRows(ctx, t)
+		t, err := ctx.TrustedTable(cmp.Or(name.Schema.O, view.DB), name.Name.O)
+		return err == nil && checksRows(ctx, t)
 	})
 }

@@ -19,6 +19,7 @@ type WasmFuncs interface {
 
 func (ctx *Context) wasmFunc(n *ast.FuncCallExpr) (*schema.Routine, error) {
 	if funcs, ok := ctx.Vars.(WasmFuncs); ok {
+		defer ctx.actAsDefiner()()
 		return funcs.WasmFunc(n.Schema.O, n.FnName.O)
 	}
 	return nil, nil

@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -511,6 +512,8 @@ type Field struct {
 	Type                                 *tipb.FieldType
 	// Hex: the value is a hexadecimal or bit literal, which a numeric column stores as a number.
 	Hex bool
+	// Guard is set for a column of the row that a statement writes. An expression that names the column must be allowed to read it.
+	Guard *privilege.Guard
 }
 
 // Mapping has what the columns that are computed stand for.

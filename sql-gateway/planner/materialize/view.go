@@ -139,6 +139,7 @@ func bindDefinition(view *schema.Table, s *schema.Snapshot, x *expr.Context) (*b
 	vars, culprit := &definitionVars{settings: view.View.Materialized}, ""
 	bound, err := bind.Definition(&bind.Context{
 		Schema: baseTables{s}, DB: view.DB, Vars: vars, Expr: x,
+		Authorizer: bind.Trusted{}, // a statement that reads the view binds its query again
 		Typed: func(n ast.ExprNode, _ *tipb.FieldType) {
 			if call, ok := n.(*ast.FuncCallExpr); vars.usedSession && culprit == "" {
 				if culprit = "a conversion that depends on the current date"; ok {

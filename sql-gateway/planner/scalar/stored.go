@@ -2,13 +2,32 @@ package scalar
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// StoredCall builds a call of a stored function, which the gateway interprets for each row.
-func (b *Builder) StoredCall(name string, returns *tipb.FieldType, args []*Expr) (*Expr, error) {
+// definerMark separates the name of a function from the definer of the view that calls it, in the first argument of a call.
+const definerMark = "\x00"
+
+// CalledFunction splits the first argument of a call that StoredCall has built.
+func CalledFunction(arg string) (name, definer string) {
+	name, definer, _ = strings.Cut(arg, definerMark)
+	return name, definer
+}
+
+// StoredCall builds a call of a stored function, which the gateway interprets for each row. definer is the account that calls it in
+// a view, or "" if the statement's account does.
+func (b *Builder) StoredCall(name, definer string, returns *tipb.FieldType, args []*Expr) (*Expr, error) {
+	if strings.Contains(name, definerMark) {
+		return nil, sqlerr.NotSupported("calls of functions with a NUL character in their names")
+	}
 	b.Acts, b.Functions = true, append(b.Functions, name)
+	if definer != "" {
+		name += definerMark + definer
+	}
 	args = append([]*Expr{b.TextConst(name)}, args...)
 	e, err := b.volatileCall(tipb.ScalarFuncSig_GetParamString, "stored function", Nullable(returns), args...)
 	if err == nil {
@@ -32,7 +51,8 @@ func (e *Expr) CallsStored() bool {
 func (e *Expr) StoredCalls() (names []string) {
 	e.walk(func(x *Expr) bool {
 		if x.Kind == KindFunc && x.Sig == tipb.ScalarFuncSig_GetParamString {
-			names = append(names, string(x.Args[0].Value().Bytes()))
+			name, _ := CalledFunction(string(x.Args[0].Value().Bytes()))
+			names = append(names, name)
 		}
 		return true
 	})

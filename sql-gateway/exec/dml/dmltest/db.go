@@ -193,7 +193,7 @@ func (w *DB) Begin(ctx context.Context) *kvclient.Txn {
 func (w *DB) Plan() *planner.Context {
 	w.Warnings = &expr.Warnings{}
 	e := &expr.Context{Location: w.Zone, Warnings: w.Warnings, SQLMode: dag.ModeNoZeroDate | dag.ModeNoZeroInDate}
-	return &planner.Context{Schema: w, DB: "test", Vars: w, Expr: e}
+	return &planner.Context{Schema: w, Authorizer: planner.Trusted{}, DB: "test", Vars: w, Expr: e}
 }
 
 // Commit applies a transaction's view to the store.

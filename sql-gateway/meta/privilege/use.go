@@ -1,0 +1,115 @@
+package privilege
+
+import (
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// Use is a name that a statement has resolved to a table or a column, with the action on it and the acting account.
+type Use struct {
+	// DB and Table are empty if the use only enters View, whose definer must exist.
+	DB, Table string
+	// Column is empty for a use of the table itself.
+	Column string
+	Need   account.Privileges
+	Rule   Rule
+	// View is the view whose query has the name. It is nil for a name in the statement itself.
+	View *View
+	// Writes is set if the statement may change the table. A multi-table UPDATE knows that for certain only after its lookups.
+	Writes bool
+	// Private is set for a table that only this session sees, such as a temporary table. It needs no privileges.
+	Private bool
+}
+
+// Names reports whether u is a use of the table t.
+func (u *Use) Names(t *schema.Table) bool {
+	return strings.EqualFold(u.Table, t.Name) && strings.EqualFold(u.DB, t.DB)
+}
+
+// Rule says which grants satisfy a Use.
+type Rule uint8
+
+// The values of Rule.
+const (
+	// Named requires all of Need on the column. For a table, each of them may be granted on any of its columns.
+	Named Rule = iota
+	// Wildcard is Named for a column that the statement does not spell out. The error names only the table.
+	Wildcard
+	// WholeTable requires all of Need, and does not count column-level privileges.
+	WholeTable
+	// Locking is Named, and also requires UPDATE, DELETE or LOCK TABLES.
+	Locking
+	// SelectOrUpdate requires either privilege on any column.
+	SelectOrUpdate
+	// Describe requires any privilege on the table or a column. Among database-level and global ones, only SELECT counts.
+	Describe
+	// ShowCreate requires any privilege on the whole table.
+	ShowCreate
+)
+
+// View is a view whose query is being resolved. It is immutable.
+type View struct {
+	// Guard is the reference to the view. Its Use.View is the enclosing view.
+	*Guard
+	// Definer is the account that acts in the query: that of the innermost view with SQL SECURITY DEFINER. If it is empty, the
+	// statement's account acts.
+	Definer string
+}
+
+// EnterView returns the View for a reference to a view.
+func EnterView(g *Guard) *View {
+	v := &View{Guard: g}
+	if def := g.Table.View; def.SecurityType() == "DEFINER" {
+		v.Definer = def.Definer
+	} else if g.Use.View != nil {
+		v.Definer = g.Use.View.Definer
+	}
+	return v
+}
+
+// Guard is a resolved table or view. It yields the uses of its columns.
+type Guard struct {
+	Table *schema.Table
+	// Use is the use by which the name was authorized.
+	Use Use
+	// Base is set if rows are written through Table, which is then a view. It guards the view or table below. Callers then name the
+	// columns of the base table, and Columns maps those names, in lower case, to the ones that this view has for them.
+	Base    *Guard
+	Columns map[string]string
+}
+
+// BaseTable returns the table at the end of the chain.
+func (g *Guard) BaseTable() *schema.Table {
+	for g.Base != nil {
+		g = g.Base
+	}
+	return g.Table
+}
+
+// List is the uses of a statement, which its cached plan keeps. After the last Add it is safe for concurrent use.
+type List struct {
+	tables, columns []Use
+	// passed is the last set of privileges that allowed all uses. Its version also covers the privileges of definers.
+	passed atomic.Pointer[account.Access]
+}
+
+// Add records a use.
+func (l *List) Add(u Use) {
+	if u.Column == "" {
+		l.tables = append(l.tables, u)
+	} else {
+		l.columns = append(l.columns, u)
+	}
+}
+
+// Tables returns the uses that are not of columns. The caller may append to the result.
+func (l *List) Tables() []Use { return slices.Clip(l.tables) }
+
+// HasViews reports whether the statement uses a view.
+func (l *List) HasViews() bool {
+	return slices.ContainsFunc(l.tables, func(u Use) bool { return u.View != nil })
+}

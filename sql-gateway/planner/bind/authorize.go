@@ -1,0 +1,258 @@
+package bind
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+// Privileges are checked where names are resolved, and nowhere else:
+//
+//	Context.Table       resolves the name of a table or view, and returns its privilege.Guard
+//	builder.findColumn  resolves the name of a column. * and USING, which search no scope, share its second half, useColumn
+//
+// The columns of derived tables and CTEs have no guard, because their queries have been authorized. tests/resolvers_test.go forbids
+// other lookups.
+
+// Authorizer decides on the names that a statement resolves.
+type Authorizer interface {
+	// Authorize returns an error if the use is not allowed. It is called before a table is looked up.
+	Authorize(privilege.Use) error
+	// Reauthorize is Authorize for the uses of a cached plan.
+	Reauthorize(*privilege.List) error
+	// ActAs makes the Vars resolve stored functions with the privileges of a view's definer, until restore is called.
+	ActAs(definer string) (restore func())
+}
+
+// Trusted is the Authorizer for work that is not subject to SQL privileges. It allows everything.
+type Trusted struct{}
+
+// Authorize implements Authorizer.
+func (Trusted) Authorize(privilege.Use) error { return nil }
+
+// Reauthorize implements Authorizer.
+func (Trusted) Reauthorize(*privilege.List) error { return nil }
+
+// ActAs implements Authorizer.
+func (Trusted) ActAs(string) (restore func()) { return func() {} }
+
+var errNoAuthorizer = errors.New("cannot resolve a name without an authorizer")
+
+func (c *Context) authorize(u privilege.Use) error {
+	if c.Authorizer == nil {
+		return errNoAuthorizer
+	}
+	return c.Authorizer.Authorize(u)
+}
+
+// AuthorizeTable is the first half of Table, for a statement that checks all of its tables before it looks up any. It completes use
+// with the table's name and the acting account.
+func (c *Context) AuthorizeTable(name *ast.TableName, use privilege.Use) (privilege.Use, error) {
+	use.DB, use.Table, use.View = cmp.Or(name.Schema.O, c.defaultDB()), name.Name.O, c.view
+	if c.view != nil {
+		use.Writes = c.view.Use.Writes
+	}
+	if use.DB == "" {
+		return use, sqlerr.New(mysql.ErrNoDB)
+	}
+	use.Private = c.view == nil && c.IsPrivate != nil && c.IsPrivate(use.DB, use.Table)
+	return use, c.authorize(use)
+}
+
+// defaultDB returns the database of unqualified names.
+func (c *Context) defaultDB() string {
+	if c.view != nil {
+		return c.view.Table.DB
+	}
+	return c.DB
+}
+
+// Table resolves the name of a table or view. use has the action on it. An account that lacks the privileges takes no lock, and
+// does not learn whether the table exists.
+func (c *Context) Table(name *ast.TableName, use privilege.Use) (*privilege.Guard, error) {
+	use, err := c.AuthorizeTable(name, use)
+	if err != nil {
+		return nil, err
+	}
+	t, err := c.Schema.Table(use.DB, use.Table)
+	if err != nil {
+		return nil, err
+	}
+	return &privilege.Guard{Table: t, Use: use}, nil
+}
+
+// TrustedTable finds a permanent table that the schema refers to, such as the parent of a foreign key. That needs no privilege.
+func (c *Context) TrustedTable(db, name string) (*schema.Table, error) {
+	defer c.hideTemporary()()
+	return c.Schema.Table(db, name)
+}
+
+// enterView makes names resolve as in the query of a view, until leave is called.
+func (c *Context) enterView(g *privilege.Guard) (leave func(), err error) {
+	outer, view := c.view, privilege.EnterView(g)
+	if err := c.authorize(privilege.Use{View: view}); err != nil {
+		return nil, err
+	}
+	c.view = view
+	show := c.hideTemporary()
+	return func() {
+		show()
+		c.view = outer
+	}, nil
+}
+
+// definer returns the definer who acts in the view that is being bound, or "" if the statement's account acts.
+func (c *Context) definer() string {
+	if c.view == nil {
+		return ""
+	}
+	return c.view.Definer
+}
+
+// actAsDefiner makes stored functions resolve with the privileges of the acting account, until restore is called.
+func (c *Context) actAsDefiner() (restore func()) {
+	if c.definer() == "" {
+		return func() {}
+	}
+	return c.Authorizer.ActAs(c.definer())
+}
+
+// authorizeGuarded authorizes an action on a column of a resolved table, or on the table itself if column is empty. It does so for
+// each view that g leads through.
+func (c *Context) authorizeGuarded(g *privilege.Guard, column string, need account.Privileges, rule privilege.Rule) error {
+	for ; g != nil; g = g.Base {
+		use := g.Use
+		use.Column, use.Need, use.Rule = column, need, rule
+		if g.Base != nil && column != "" {
+			if use.Column = g.Columns[strings.ToLower(column)]; use.Column == "" {
+				return sqlerr.New(mysql.ErrBadField, column, "field list")
+			}
+		}
+		if err := c.authorize(use); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// findColumn resolves a column name in the scope s alone. It returns nil if the scope has no such column.
+func (b *builder) findColumn(s *scope, cn *ast.ColumnName, in string, need account.Privileges) (*name, error) {
+	n, err := s.lookUp(cn, in)
+	if n == nil || err != nil {
+		return nil, err
+	}
+	if err := b.useColumn(n, need, privilege.Named); err != nil {
+		return nil, err
+	}
+	return n, nil
+}
+
+// useColumn authorizes an action on a resolved column.
+func (b *builder) useColumn(n *name, need account.Privileges, rule privilege.Rule) error {
+	if need&^n.authorized == 0 {
+		return nil
+	}
+	err := b.ctx.authorizeGuarded(n.guard, n.label, need, rule)
+	if err == nil {
+		n.authorized |= need
+	}
+	return err
+}
+
+// ignoreStar exempts the wildcard of EXISTS (SELECT * ...) from column privileges, as in MySQL, if no clause can refer to its
+// items.
+func (b *builder) ignoreStar(n *ast.ExistsSubqueryExpr) {
+	sub, ok := n.Sel.(*ast.SubqueryExpr)
+	if !ok {
+		return
+	}
+	s, ok := sub.Query.(*ast.SelectStmt)
+	if ok && s.Fields != nil && len(s.Fields.Fields) == 1 && s.Fields.Fields[0].WildCard != nil &&
+		!s.Distinct && s.GroupBy == nil && s.Having == nil && s.OrderBy == nil && s.WindowSpecs == nil {
+		b.unreadStars = append(b.unreadStars, s.Fields.Fields[0].WildCard)
+	}
+}
+
+// tableUse returns the action on a table of a FROM clause, given its alias in lower case.
+type tableUse func(alias string) privilege.Use
+
+// selectUse returns the tableUse of a query block. lock may be nil.
+func selectUse(lock *ast.SelectLockInfo) tableUse {
+	if lock == nil || !slices.Contains(exclusiveLocks, lock.LockType) {
+		return nil
+	}
+	return func(alias string) privilege.Use {
+		use := privilege.Use{Need: account.Select}
+		if len(lock.Tables) == 0 || hasAlias(lock.Tables, alias) {
+			use.Rule = privilege.Locking
+		}
+		return use
+	}
+}
+
+// exclusiveLocks are the clauses that lock rows for writing.
+var exclusiveLocks = []ast.SelectLockType{
+	ast.SelectLockForUpdate, ast.SelectLockForUpdateNoWait, ast.SelectLockForUpdateSkipLocked, ast.SelectLockForUpdateWaitN,
+}
+
+func hasAlias(tables []*ast.TableName, alias string) bool {
+	return slices.ContainsFunc(tables, func(t *ast.TableName) bool { return t.Name.L == alias })
+}
+
+// updateUse returns the tableUse of an UPDATE. Which of several tables it changes is known only when SET has been resolved; see
+// authorizeAssignment.
+func updateUse(stmt *ast.UpdateStmt) tableUse {
+	use := privilege.Use{Rule: privilege.SelectOrUpdate, Writes: true}
+	if refs := stmt.TableRefs.TableRefs; refs.Right == nil {
+		if _, single := refs.Left.(*ast.TableSource); single {
+			use = privilege.Use{Need: account.Update, Writes: true}
+		}
+	}
+	return func(string) privilege.Use { return use }
+}
+
+// deleteUse returns the tableUse of a DELETE. The multi-table form reads all of its tables, as in MySQL; see authorizeDelete.
+func deleteUse(stmt *ast.DeleteStmt) tableUse {
+	return func(alias string) privilege.Use {
+		if !stmt.IsMultiTable || stmt.Tables == nil {
+			return privilege.Use{Need: account.Delete, Writes: true}
+		}
+		return privilege.Use{Need: account.Select, Writes: hasAlias(stmt.Tables.Tables, alias)}
+	}
+}
+
+// authorizeAssignment requires UPDATE on the column at an offset of the base table t, and on its copies in all views above.
+func (d *dmlBuilder) authorizeAssignment(t *source, offset int) error {
+	i := slices.Index(t.offsets, offset)
+	for v := t.guard.Use.View; v != nil && v.Use.View != nil; v = v.Use.View { // findColumn has authorized the outermost
+		view := d.b.viewSources[v]
+		for _, n := range view.names {
+			if baseColumn(view.view, n.col) != t.cols[i] {
+				continue
+			}
+			if err := d.b.useColumn(n, account.Update, privilege.Named); err != nil {
+				return err
+			}
+		}
+	}
+	return d.b.useColumn(t.names[i], account.Update, privilege.Named)
+}
+
+// authorizeDelete requires DELETE on the base table t, and on all views above it. The outermost comes first.
+func (d *dmlBuilder) authorizeDelete(t *privilege.Guard) error {
+	if v := t.Use.View; v != nil {
+		if err := d.authorizeDelete(v.Guard); err != nil {
+			return err
+		}
+	}
+	return d.b.ctx.authorizeGuarded(t, "", account.Delete, privilege.WholeTable)
+}

@@ -1,0 +1,113 @@
+package judge
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/go-sql-driver/mysql"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/testcluster"
+)
+
+// resolutionFile has statements whose names are easy to resolve wrongly, with the oracle's answers. Its lines are:
+//
+//	root: SQL => answer       as root. The answer is an error code or rows, and is omitted if there is neither
+//	user: SQL => answer       as priv_user
+//	grant: privileges; ...    replaces the privileges of priv_user, which connects again
+//
+// A line that begins with "scree" has syntax or an answer that the oracle lacks, and is not sent to it.
+const resolutionFile = "testdata/resolution.txt"
+
+// TestResolution shows that privileges are checked on the tables and columns that a statement really uses.
+func TestResolution(t *testing.T) {
+	text, err := os.ReadFile(resolutionFile)
+	require.NoError(t, err)
+	want := strings.Split(string(text), "\n")
+	if *record {
+		require.NotEmpty(t, *judgeDSN, "-record needs -judge")
+		want = runResolution(t, *judgeDSN, want, false)
+		require.NoError(t, os.WriteFile(resolutionFile, []byte(strings.Join(want, "\n")), 0o644))
+	}
+	dsn := *oursDSN
+	if dsn == "" {
+		dsn = testcluster.Start(t, testcluster.Options{}).DSN("")
+	}
+	for i, got := range runResolution(t, dsn, want, true) {
+		assert.Equal(t, want[i], got, "line %d", i+1)
+	}
+}
+
+// runResolution returns the lines of a script with the answers of a server.
+func runResolution(t *testing.T, dsn string, lines []string, scree bool) (out []string) {
+	mysql.RegisterReaderHandler("row", func() io.Reader { return strings.NewReader("7\n") })
+	cfg, err := mysql.ParseDSN(dsn)
+	require.NoError(t, err)
+	cfg.User, cfg.Passwd, cfg.DBName = "priv_user", "", "priv_r"
+	servers := map[string]*server{"root": open(t, "root", dsn)}
+	for _, line := range lines {
+		statement, _, _ := strings.Cut(line, " => ")
+		who, text, _ := strings.Cut(statement, ": ")
+		who, ours := strings.CutPrefix(who, "scree ")
+		switch {
+		case line == "" || line[0] == '#' || ours && !scree:
+		case who == "grant":
+			require.NoError(t, servers["root"].exec(t.Context(), "REVOKE ALL PRIVILEGES, GRANT OPTION FROM priv_user"))
+			for grant := range strings.SplitSeq(text, "; ") {
+				require.NoError(t, servers["root"].exec(t.Context(), "GRANT "+grant+" TO priv_user"))
+			}
+			servers["user"] = open(t, "user", cfg.FormatDSN())
+		default:
+			line = strings.TrimSuffix(statement+" => "+outcome(t, servers[who].conn, text), " => ")
+		}
+		out = append(out, line)
+	}
+	return out
+}
+
+// outcome runs a statement, and returns its error code or its rows.
+func outcome(t *testing.T, conn *sql.Conn, text string) string {
+	rows, err := textRows(t.Context(), conn, text)
+	if refused, ok := errors.AsType[*mysql.MySQLError](err); ok {
+		return fmt.Sprint("ERROR ", refused.Number)
+	}
+	require.NoError(t, err, text)
+	return strings.Join(rows, "; ")
+}
+
+// textRows runs a statement, and returns its rows with | between the values.
+func textRows(ctx context.Context, conn *sql.Conn, text string) (out []string, _ error) {
+	rows, err := conn.QueryContext(ctx, text)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	columns, err := rows.Columns()
+	if err != nil {
+		return nil, err
+	}
+	values, pointers := make([]sql.NullString, len(columns)), make([]any, len(columns))
+	for i := range values {
+		pointers[i] = &values[i]
+	}
+	for rows.Next() {
+		if err := rows.Scan(pointers...); err != nil {
+			return nil, err
+		}
+		texts := make([]string, len(values))
+		for i, v := range values {
+			if texts[i] = v.String; !v.Valid {
+				texts[i] = "NULL"
+			}
+		}
+		out = append(out, strings.Join(texts, "|"))
+	}
+	return out, errors.Join(rows.Err(), rows.Close())
+}

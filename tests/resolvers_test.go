@@ -1,0 +1,77 @@
+package tests
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// resolvers lists the unauthorized lookups, and the only functions that may call each. A lookup is named by the end of the called
+// expression, or by the type that is constructed.
+var resolvers = map[string][]string{
+	// Tables of the planner's schema. The last two wrap that schema.
+	".Schema.Table": {"planner/bind.Table", "planner/bind.TrustedTable", "planner.Table", "exec/dml.Table"},
+	".TrustedTable": {"planner/bind.checksRows", "exec/dml.table"},
+	// Columns of a scope.
+	".lookUp":     {"planner/bind.findColumn"},
+	".candidates": {"planner/bind.lookUp"},
+	"findAttr":    {"planner/bind.usingPairs"},
+	// Work without privileges.
+	".Trusted": {"planner/materialize.bindDefinition", "directplan.compileParsed", "exec/dml/dmltest.Plan"},
+}
+
+// TestNamesHaveOneResolver fails if the planner or DML can look up a table or a column without authorizing it. See
+// sql-gateway/planner/bind/authorize.go.
+func TestNamesHaveOneResolver(t *testing.T) {
+	found := map[string][]string{}
+	walkSource(t, func(file string, entry fs.DirEntry) {
+		pkg, gateway := strings.CutPrefix(path.Dir(file), "sql-gateway/")
+		if !gateway || entry.IsDir() || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
+			return
+		}
+		resolves := within(pkg, "planner") || within(pkg, "exec/dml") || within(pkg, "exec/load")
+		tree, err := parser.ParseFile(token.NewFileSet(), filepath.Join("..", file), nil, parser.SkipObjectResolution)
+		require.NoError(t, err)
+		for _, decl := range tree.Decls {
+			f, ok := decl.(*ast.FuncDecl)
+			if !ok {
+				continue
+			}
+			for _, used := range calledAndConstructed(f) {
+				for lookup := range resolvers {
+					applies := pkg == "planner/bind" || strings.Contains(lookup, "Trusted") || resolves && lookup == ".Schema.Table"
+					if caller := pkg + "." + f.Name.Name; applies && strings.HasSuffix(used, lookup) && !slices.Contains(found[lookup], caller) {
+						found[lookup] = append(found[lookup], caller)
+					}
+				}
+			}
+		}
+	})
+	for lookup, allowed := range resolvers {
+		require.ElementsMatch(t, allowed, found[lookup], "the callers of %s", lookup)
+	}
+}
+
+// calledAndConstructed returns the text of each function that f calls, and of each type of which it has a literal.
+func calledAndConstructed(f *ast.FuncDecl) (out []string) {
+	for n := range ast.Preorder(f) {
+		switch n := n.(type) {
+		case *ast.CallExpr:
+			out = append(out, types.ExprString(n.Fun))
+		case *ast.CompositeLit:
+			if n.Type != nil {
+				out = append(out, types.ExprString(n.Type))
+			}
+		}
+	}
+	return out
+}
