@@ -19,6 +19,7 @@ import (
 func changesAccounts(node ast.StmtNode) bool {
 	switch node.(type) {
 	case *ast.CreateUserStmt, *ast.AlterUserStmt, *ast.DropUserStmt, *ast.RenameUserStmt, *ast.SetPwdStmt,
+		*dialect.CreateUserStmt,
 		*ast.GrantStmt, *ast.RevokeStmt, *ast.GrantRoleStmt, *dialect.AdminGrantStmt, *ast.RevokeRoleStmt, *ast.SetDefaultRoleStmt:
 		return true
 	}
@@ -63,6 +64,9 @@ func (e command) changeAccounts() error {
 // binlogStatement returns the account statement as it is written to the binary log, or nil if nothing is logged.
 func (e command) binlogStatement(d *account.Draft) (*changes.Statement, error) {
 	node := d.Logged(e.node)
+	if n, ok := node.(*dialect.CreateUserStmt); ok {
+		node = &dialect.CreateUserStmt{CreateUserStmt: d.Logged(n.CreateUserStmt).(*ast.CreateUserStmt), DefaultRoles: n.DefaultRoles}
+	}
 	if node == nil {
 		return nil, nil
 	}
@@ -121,6 +125,8 @@ func editAccounts(d *account.Draft, node ast.StmtNode) error {
 	switch n := node.(type) {
 	case *ast.CreateUserStmt:
 		return d.CreateUsers(n)
+	case *dialect.CreateUserStmt:
+		return d.CreateUsers(n.CreateUserStmt, n.DefaultRoles...)
 	case *ast.AlterUserStmt:
 		return d.AlterUsers(n)
 	case *ast.DropUserStmt:

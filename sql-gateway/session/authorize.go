@@ -57,7 +57,7 @@ var effects = effectsOf(map[effect][]ast.StmtNode{
 		&dialect.CreateMaterializedViewStmt{}, &dialect.DropMaterializedViewStmt{}, &dialect.RefreshViewStmt{},
 	},
 	administers: {
-		&ast.CreateUserStmt{}, &ast.AlterUserStmt{}, &ast.RenameUserStmt{}, &ast.DropUserStmt{},
+		&ast.CreateUserStmt{}, &dialect.CreateUserStmt{}, &ast.AlterUserStmt{}, &ast.RenameUserStmt{}, &ast.DropUserStmt{},
 		&ast.SetPwdStmt{}, &ast.SetDefaultRoleStmt{},
 		&ast.GrantStmt{}, &ast.GrantProxyStmt{}, &ast.GrantRoleStmt{}, &dialect.AdminGrantStmt{},
 		&ast.RevokeStmt{}, &ast.RevokeRoleStmt{},

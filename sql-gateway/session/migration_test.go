@@ -20,6 +20,28 @@ func TestCreateUserAsMySQLShowsIt(t *testing.T) {
 	require.Equal(t, "shown@%", queryString(t, mustLogin(t, serverOf(t), "shown", "x", ""), "SELECT CURRENT_USER()"))
 }
 
+// DEFAULT ROLE is shown as MySQL shows it, and the statement is logged with the clause but without its password.
+func TestCreateUserWithDefaultRoles(t *testing.T) {
+	parallel(t)
+	db := openAdmin(t, "cast_member")
+	execAll(t, db, "CREATE ROLE lead_role, minor_role")
+	t.Cleanup(func() { mustExec(t, db, "DROP ROLE lead_role, minor_role") })
+	const text = "CREATE USER cast_member IDENTIFIED BY 'x' DEFAULT ROLE lead_role, `minor_role`@`%` ACCOUNT UNLOCK"
+	mustExec(t, db, text)
+	shown := queryString(t, mustLogin(t, serverOf(t), "root", "", ""), "SHOW CREATE USER cast_member")
+	require.Contains(t, shown, "' DEFAULT ROLE `lead_role`@`%`,`minor_role`@`%` REQUIRE NONE")
+	execAll(t, db, "DROP USER cast_member", shown)
+	conn := mustLogin(t, serverOf(t), "cast_member", "x", "")
+	require.Equal(t, "`lead_role`@`%`,`minor_role`@`%`", queryString(t, conn, "SELECT CURRENT_ROLE()"))
+
+	node, err := new(sqlParser).parse(text, "utf8mb4", "")
+	require.NoError(t, err)
+	st := newStatement(node)
+	hideSecrets(st, 0)
+	require.Equal(t, "CREATE USER `cast_member`@`%` IDENTIFIED BY '<secret>' DEFAULT ROLE `lead_role`@`%`, `minor_role`@`%` "+
+		"ACCOUNT UNLOCK", st.text)
+}
+
 // Views from MySQL name root@localhost as their definer, where the cluster has root@%.
 func TestViewDefinerMatchesHostPattern(t *testing.T) {
 	parallel(t)

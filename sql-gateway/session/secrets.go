@@ -20,8 +20,9 @@ func hideSecrets(st *statement, mode mysql.SQLMode) {
 	var shown ast.Node
 	switch n := st.node.(type) {
 	case *ast.CreateUserStmt:
-		c := *n
-		c.Specs, c.CommentOrAttributeOption, shown = withoutSecrets(n.Specs), withoutComment(n.CommentOrAttributeOption), &c
+		shown = createUserWithoutSecrets(n)
+	case *dialect.CreateUserStmt:
+		shown = &dialect.CreateUserStmt{CreateUserStmt: createUserWithoutSecrets(n.CreateUserStmt), DefaultRoles: n.DefaultRoles}
 	case *ast.AlterUserStmt:
 		c := *n
 		c.Specs, c.CurrentAuth, shown = withoutSecrets(n.Specs), withoutSecret(n.CurrentAuth), &c
@@ -57,6 +58,12 @@ func hideSecrets(st *statement, mode mysql.SQLMode) {
 		return
 	}
 	st.text = b.String()
+}
+
+func createUserWithoutSecrets(n *ast.CreateUserStmt) *ast.CreateUserStmt {
+	c := *n
+	c.Specs, c.CommentOrAttributeOption = withoutSecrets(n.Specs), withoutComment(n.CommentOrAttributeOption)
+	return &c
 }
 
 func withoutSecrets(specs []*ast.UserSpec) []*ast.UserSpec {

@@ -11,7 +11,7 @@ import (
 const (
 	codeRoleNotGranted = 3530
 	codeMandatoryRole  = 3628
-	codeUserMissing    = 3162 // a note
+	codeUserMissing    = 3162
 	codeUserExists     = 3163 // a note
 	codeUnknownRole    = 3523
 	codeDynamicGlobal  = 3619

@@ -117,6 +117,23 @@ func (d *Draft) SetDefaultRoles(stmt *ast.SetDefaultRoleStmt) error {
 	return nil
 }
 
+// grantDefaultRoles executes the DEFAULT ROLE clause of CREATE USER for a new account.
+func (d *Draft) grantDefaultRoles(name Name, roles []*auth.RoleIdentity) error {
+	if len(roles) == 0 {
+		return nil
+	}
+	for _, r := range roles {
+		if d.get(roleName(r)) == nil {
+			return errorf(codeUserMissing, "Authorization ID %s does not exist.", roleName(r).SQL())
+		}
+	}
+	users := []*auth.UserIdentity{identity(name)}
+	if err := d.GrantRoles(&ast.GrantRoleStmt{Roles: roles, Users: users}, false); err != nil {
+		return err
+	}
+	return d.SetDefaultRoles(&ast.SetDefaultRoleStmt{SetRoleOpt: ast.SetRoleRegular, RoleList: roles, UserList: users})
+}
+
 // resolveRoles returns the sorted, distinct names in list. It fails if one of them is not in granted.
 func resolveRoles(user Name, granted []Name, list []*auth.RoleIdentity) ([]Name, error) {
 	roles := make([]Name, len(list))

@@ -161,6 +161,11 @@ func (a *Account) ShowCreate(secrets bool) string {
 	case a.Hash != "":
 		b.WriteString(" AS '<secret>'")
 	}
+	separator := " DEFAULT ROLE "
+	for _, role := range a.DefaultRoles {
+		b.WriteString(separator + role.SQL())
+		separator = ","
+	}
 	b.WriteString(" REQUIRE " + a.Require.String())
 	with := " WITH"
 	for _, l := range []struct {

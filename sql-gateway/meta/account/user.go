@@ -13,7 +13,8 @@ import (
 )
 
 // CreateUsers executes CREATE USER and CREATE ROLE. It creates either all of the accounts or none.
-func (d *Draft) CreateUsers(stmt *ast.CreateUserStmt) error {
+// It grants defaultRoles to each new account, and makes them its default roles.
+func (d *Draft) CreateUsers(stmt *ast.CreateUserStmt, defaultRoles ...*auth.RoleIdentity) error {
 	operation := "CREATE USER"
 	if stmt.IsCreateRole {
 		operation = "CREATE ROLE"
@@ -52,6 +53,9 @@ func (d *Draft) CreateUsers(stmt *ast.CreateUserStmt) error {
 			return err
 		}
 		d.changed[name] = a
+		if err := d.grantDefaultRoles(name, defaultRoles); err != nil {
+			return err
+		}
 	}
 	if len(failed) > 0 {
 		return errCannot(operation, failed)

@@ -23,6 +23,10 @@ func (c *Checker) checkAccountStmt(node ast.StmtNode) (known bool, err error) {
 		if n.IsCreateRole {
 			return true, c.requireGlobal(account.CreateUser|account.CreateRole, "CREATE USER, CREATE ROLE")
 		}
+	case *dialect.CreateUserStmt:
+		if err := c.grantRoles(n.DefaultRoles); err != nil {
+			return true, err
+		}
 	case *ast.DropUserStmt:
 		if n.IsDropRole {
 			return true, c.requireGlobal(account.CreateUser|account.DropRole, "CREATE USER, DROP ROLE")

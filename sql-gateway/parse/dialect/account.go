@@ -1,10 +1,17 @@
 package dialect
 
-import "github.com/pingcap/tidb/pkg/parser/ast"
+import (
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/auth"
+	"github.com/pingcap/tidb/pkg/parser/format"
+)
 
 func init() {
 	extend(
 		statement("grant", parseAdminGrant),
+		statement("create user", parseCreateUser),
 		statement("alter user", parseAlterDefaultRole),
 	)
 }
@@ -28,4 +35,55 @@ func parseAlterDefaultRole(s *source) ast.StmtNode {
 	end := s.Tokens[len(s.Tokens)-1].To()
 	s.replace(end, end, " TO "+s.span(2, s.Pos))
 	return parseAs[ast.StmtNode](s, "SET")
+}
+
+// CreateUserStmt is CREATE USER with a DEFAULT ROLE clause, which grants the roles to the new accounts and makes them their
+// default.
+type CreateUserStmt struct {
+	*ast.CreateUserStmt
+	DefaultRoles []*auth.RoleIdentity
+}
+
+// parseCreateUser parses CREATE USER users DEFAULT ROLE roles options.
+func parseCreateUser(s *source) ast.StmtNode {
+	at := s.NextOf(3, "default")
+	if !s.Match(at, "default role") || at+2 == len(s.Tokens) {
+		return nil
+	}
+	end := s.NextOf(at+3, "require|with|password|account|failed_login_attempts|password_lock_time|comment|attribute|resource")
+	roles, err := s.parser.parseEdited(editedText{s.text, []edit{
+		{0, s.Tokens[at].From, "SET "}, {s.Tokens[end-1].To(), len(s.text), " TO u"},
+	}}, statements-1)
+	s.Fail(err)
+	set, ok := roles.(*ast.SetDefaultRoleStmt)
+	if !ok || len(set.RoleList) == 0 { // NONE and ALL are not allowed here
+		s.Pos = min(at+2, len(s.Parts))
+		s.Unexpected()
+		return nil
+	}
+	s.set(at, end, "")
+	return &CreateUserStmt{parseAs[*ast.CreateUserStmt](s, "CREATE USER"), set.RoleList}
+}
+
+// Restore implements ast.Node.
+func (n *CreateUserStmt) Restore(ctx *format.RestoreCtx) error {
+	var users, whole strings.Builder
+	head := &ast.CreateUserStmt{IfNotExists: n.IfNotExists, Specs: n.Specs}
+	if err := head.Restore(format.NewRestoreCtx(ctx.Flags, &users)); err != nil {
+		return err
+	}
+	if err := n.CreateUserStmt.Restore(format.NewRestoreCtx(ctx.Flags, &whole)); err != nil {
+		return err
+	}
+	ctx.WritePlain(users.String())
+	separator := " DEFAULT ROLE "
+	for _, role := range n.DefaultRoles {
+		ctx.WritePlain(separator)
+		if err := role.Restore(ctx); err != nil {
+			return err
+		}
+		separator = ", "
+	}
+	ctx.WritePlain(strings.TrimPrefix(whole.String(), users.String()))
+	return nil
 }
