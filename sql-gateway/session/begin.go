@@ -26,6 +26,9 @@ func (e *execution) begin() error {
 	if err := txn.Current().BeginStatement(e.ctx); err != nil {
 		return err
 	}
+	if err := e.renewSnapshot(); err != nil {
+		return err
+	}
 	return (staleRead{e}).open()
 }
 

@@ -4,9 +4,10 @@
 // statements. Otherwise each statement is an autocommit transaction. In both cases the transaction starts with the first read or
 // write that needs a timestamp.
 //
-// A transaction reads the snapshot at its start timestamp. In a pessimistic transaction, which is the default, statements that
-// change or lock rows instead read the latest committed rows and lock them. Under READ COMMITTED, every statement reads the latest
-// committed rows. Under SERIALIZABLE, the snapshot itself moves forward, as long as all earlier reads still hold.
+// An optimistic transaction reads the snapshot at its start timestamp. A pessimistic one, which is the default, takes its snapshot
+// at its first plain query; statements that change or lock rows instead read the latest committed rows and lock them. Under READ
+// COMMITTED, every statement reads the latest committed rows. Under SERIALIZABLE, the snapshot itself moves forward, as long as all
+// earlier reads still hold.
 //
 // A historical transaction is read-only. It reads at an earlier timestamp, with the schema of that time, from any
 // replica (see historical.go).

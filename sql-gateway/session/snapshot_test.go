@@ -1,0 +1,22 @@
+package session
+
+import "testing"
+
+// As in MySQL, REPEATABLE READ takes its snapshot at the first plain query. A transaction that first locks a row, to exclude other
+// writers, therefore sees what they have committed until then.
+func TestSnapshotIsFromFirstQuery(t *testing.T) {
+	parallel(t)
+	for _, first := range []string{
+		"update other set n = 1", "select * from other for update", "insert into t (id) values (3)",
+	} {
+		for _, read := range []string{"select a from t where id = 2", "select max(a) from t"} {
+			d := newDDLTest(t)
+			d.run(d.txn, "begin;"+first)
+			d.run(d.other, "update t set a = 21 where id = 2")
+			d.want("21", read)
+			d.run(d.other, "update t set a = 22 where id = 2")
+			d.want("21", read)
+			d.run(d.txn, "commit")
+		}
+	}
+}
