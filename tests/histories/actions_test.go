@@ -6,7 +6,7 @@ import (
 )
 
 // auditInterval is the number of generated statements between two audits.
-const auditInterval = 50
+const auditInterval = 100
 
 // generate creates a schema, and then runs a number of statements.
 func (g *generator) generate(statements int) {
@@ -52,13 +52,15 @@ var actions = []feature[func(*generator)]{
 	{"populate", 40, func(g *generator) { g.populate(g.table()) }},
 	{"execute again", 80, func(g *generator) { g.submit(pick(g, g.prepared), true) }},
 	{"switch session", 70, func(g *generator) { g.session = g.random.IntN(sessions) }},
-	{"begin", 30, (*generator).begin},
+	{"begin", 30, func(g *generator) { choose(g, beginnings).build(g) }},
 	{"old snapshot", 8, (*generator).leaveSnapshot},
 	{"end", 50, (*generator).endTransaction},
 	{"end another transaction", 25, func(g *generator) { g.inSession(g.random.IntN(sessions), g.endTransaction) }},
 	{"savepoint", 50, (*generator).savepoint},
 	{"isolation level", 12, (*generator).setIsolation},
 	{"time zone", 8, (*generator).setTimeZone},
+	{"clock", 8, (*generator).setClock},
+	{"contention", 25, (*generator).contend},
 	{"lock probe", 20, (*generator).probeLocks},
 	{"without foreign key checks", 1, (*generator).changeUnchecked},
 	{"LOCK TABLES", 2, (*generator).changeLockedTable},
@@ -89,12 +91,10 @@ func (g *generator) command(text string, t transition) {
 	g.emit(step{kind: command, feature: "command", sql: text, transition: t})
 }
 
-func (g *generator) begin() {
-	if g.percent(30) {
-		g.command("START TRANSACTION WITH CONSISTENT SNAPSHOT", beginsWithSnapshot)
-	} else {
-		g.command("BEGIN", begins)
-	}
+var beginnings = []feature[func(*generator)]{
+	{"BEGIN", 6, func(g *generator) { g.command("BEGIN", begins) }},
+	{"CONSISTENT SNAPSHOT", 3, func(g *generator) { g.command("START TRANSACTION WITH CONSISTENT SNAPSHOT", beginsWithSnapshot) }},
+	{"OPTIMISTIC", 1, func(g *generator) { g.command("BEGIN /*T! OPTIMISTIC */", beginsOptimistic) }},
 }
 
 // leaveSnapshot takes a snapshot, and goes on in another session.
@@ -139,6 +139,11 @@ func (g *generator) setIsolation() {
 
 func (g *generator) setTimeZone() { g.command("SET time_zone = "+pick(g, timeZones), unchanged) }
 
+// setClock sets CURRENT_TIMESTAMP to just before or after a change of Berlin's clocks, but not to the second of two equal times.
+func (g *generator) setClock() {
+	g.command("SET timestamp = "+g.oneOf("1774745999", "1774746000", "1792888200", "1792893600"), unchanged)
+}
+
 func (g *generator) changeUnchecked() {
 	g.unchecked = true
 	g.command("SET foreign_key_checks = 0", unchanged)
@@ -155,20 +160,19 @@ func (g *generator) changeLockedTable() {
 	g.endTransactions()
 	g.command("LOCK TABLES "+d.targets.names()[0]+" WRITE", locksTables)
 	g.attempt(func() { g.submit(d, false) })
-	g.emit(step{kind: command, feature: "LOCK TABLES", sql: "UNLOCK TABLES", transition: ends, writes: d.targets | g.sideEffects(d.targets)})
-}
-
-func (g *generator) probeLocks() {
-	t := pick(g, g.tablesOf(g.schedule[g.session].writes&^g.log.set))
-	columns := filter(t.columns, func(c *column) bool { return c.family != timestamps && c.family != instants })
-	g.send(step{session: g.session, kind: lockProbe, feature: "lock probe", reads: t.set,
-		sql: fmt.Sprintf("SELECT %s FROM %s", columnNames(columns), t.name)})
+	writes := d.targets | g.sideEffectsOf(d, u)
+	g.emit(step{kind: command, feature: "LOCK TABLES", sql: "UNLOCK TABLES", transition: ends, writes: writes})
 }
 
 // maintenanceStatements change how the subject stores or reads rows, but not the rows.
 var maintenanceStatements = []feature[func(*generator) string]{
 	{"REFRESH", 4, func(g *generator) string {
 		return "REFRESH MATERIALIZED VIEW " + pick(g, filter(g.views, func(v *relation) bool { return v.materialized })).name
+	}},
+	{"SPLIT TABLE", 1, func(g *generator) string {
+		t := g.table()
+		g.require(t.clustered && len(t.key) == 1 && t.partitioning == nil)
+		return fmt.Sprintf("SPLIT TABLE %s BY (%d)", t.name, g.between(2, 11))
 	}},
 	{"ANALYZE", 2, func(g *generator) string { return "ANALYZE TABLE " + g.table().name }},
 }

@@ -3,6 +3,7 @@ package histories
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 var schemaChanges = []feature[func(*generator)]{
@@ -42,6 +43,7 @@ var alterations = []feature[func(*generator, *relation) (string, func())]{
 		g.require(c.expression == "" && !c.opaque)
 		changed := *c
 		changed.columnType = pick(g, filter(columnTypes, func(to *columnType) bool { return convertible(c.columnType, to) }))
+		changed.automatic = false
 		g.require(!t.inIndexExpression(c))
 		return g.modifyColumn(t, c, &changed)
 	}},
@@ -82,6 +84,14 @@ var alterations = []feature[func(*generator, *relation) (string, func())]{
 		g.require(len(t.foreignKeys) > 0)
 		return "DROP FOREIGN KEY " + t.foreignKeys[0].name, func() { t.foreignKeys = t.foreignKeys[1:] }
 	}},
+	{"change of the primary key", 2, func(g *generator, t *relation) (string, func()) {
+		g.require(!g.hasForeignKeys(t) && len(t.key) == 1)
+		clause := "DROP INDEX by_id, ADD PRIMARY KEY (id)"
+		if t.clustered {
+			clause = "DROP PRIMARY KEY, ADD UNIQUE KEY by_id (id)"
+		}
+		return clause, func() { t.clustered, g.prepared = !t.clustered, nil }
+	}},
 	{"FORCE", 1, func(*generator, *relation) (string, func()) { return "FORCE", nil }},
 	{"PARTITION BY", 2, func(g *generator, t *relation) (string, func()) {
 		g.require(!g.hasForeignKeys(t))
@@ -98,6 +108,7 @@ var alterations = []feature[func(*generator, *relation) (string, func())]{
 	}},
 }
 
+// alterTable sometimes adds a column in the same statement as another alteration.
 func (g *generator) alterTable() {
 	t := g.table()
 	var name, clause string
@@ -107,7 +118,13 @@ func (g *generator) alterTable() {
 		name = f.name
 		clause, record = f.build(g, t)
 	})
-	g.define(name, "ALTER TABLE %s %s", t.name, clause)
+	if !strings.Contains(clause, "PARTITION") && g.percent(25) {
+		added, recordAdded := g.addColumn(t, g.newColumn())
+		g.define(name, "ALTER TABLE %s %s, %s", t.name, added, clause)
+		recordAdded()
+	} else {
+		g.define(name, "ALTER TABLE %s %s", t.name, clause)
+	}
 	if record != nil {
 		record()
 	}

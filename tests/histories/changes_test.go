@@ -33,7 +33,7 @@ var changes = []feature[func(*generator, source) *draft]{
 		y := g.other(t)
 		value := fmt.Sprintf("(SELECT SUM(%s) %% 12 + 1 FROM %s WHERE %s)", g.integer(y), y, g.joinCondition(t, y))
 		return &draft{sql: fmt.Sprintf("UPDATE %s SET n = %s WHERE %s%s", t, value, g.condition(t), orderByKey(t.relation)),
-			targets: t.set, sources: y.name}
+			targets: t.set, sources: y.name, assigned: t.named("n")}
 	}},
 	{"joined UPDATE", 6, (*generator).joinedUpdate},
 
@@ -99,28 +99,34 @@ func (g *generator) insertedColumns(t source) []*column {
 	return filter(t.writable(), func(c *column) bool { return slices.Contains(t.key, c) || g.percent(85) })
 }
 
+func insert(verb string, t source, columns []*column, rows string) *draft {
+	return &draft{sql: fmt.Sprintf("%s INTO %s (%s) %s", verb, t, columnNames(columns), rows),
+		targets: t.set, inserts: true, deletes: verb == "REPLACE"}
+}
+
 func (g *generator) insertValues(verb string, t source, count int) *draft {
 	columns := g.insertedColumns(t)
 	rows := slices.Repeat([]string{"(" + join(columns, g.value) + ")"}, count)
-	return &draft{sql: fmt.Sprintf("%s INTO %s (%s) VALUES %s", verb, t, columnNames(columns), strings.Join(rows, ", ")), targets: t.set}
+	return insert(verb, t, columns, "VALUES "+strings.Join(rows, ", "))
 }
 
 func (g *generator) insertSelect(verb string, t source) *draft {
 	y, columns := source{pick(g, slices.Concat(g.tables, g.views)), "y"}, g.insertedColumns(t)
 	values := join(columns, func(c *column) string { return g.assignedValue(y, c) })
-	return &draft{targets: t.set, sources: y.name, sql: fmt.Sprintf("%s INTO %s (%s) SELECT %s FROM %s WHERE %s%s",
-		verb, t, columnNames(columns), values, y, g.condition(y), g.orderAndLimit(y))}
+	d := insert(verb, t, columns, fmt.Sprintf("SELECT %s FROM %s WHERE %s%s", values, y, g.condition(y), g.orderAndLimit(y)))
+	d.sources = y.name
+	return d
 }
 
-func (g *generator) onDuplicateKey(insert *draft, t source) *draft {
-	insert.upserts, insert.assigned = true, g.assignedColumns(t)
-	insert.sql += " ON DUPLICATE KEY UPDATE " + join(insert.assigned, func(c *column) string {
+func (g *generator) onDuplicateKey(d *draft, t source) *draft {
+	d.assigned = g.assignedColumns(t)
+	d.sql += " ON DUPLICATE KEY UPDATE " + join(d.assigned, func(c *column) string {
 		if !c.opaque && g.percent(40) {
 			return fmt.Sprintf("%s = VALUES(%[1]s)", t.ref(c))
 		}
 		return t.ref(c) + " = " + g.assignedValue(t.writableOnly(), c)
 	})
-	return insert
+	return d
 }
 
 func (g *generator) assignedColumns(t source) []*column {
@@ -133,7 +139,12 @@ func (g *generator) assignedColumns(t source) []*column {
 func (g *generator) update(t source, selection string) *draft {
 	g.avoid(sortByVirtualColumn, sortsByVirtualColumn(t, selection))
 	d := &draft{targets: t.set, assigned: g.assignedColumns(t)}
-	assignments := join(d.assigned, func(c *column) string { return c.name + " = " + g.assignedValue(t.writableOnly(), c) })
+	assignments := join(d.assigned, func(c *column) string {
+		if g.percent(4) && !slices.Contains(t.key, c) {
+			return c.name + " = DEFAULT"
+		}
+		return c.name + " = " + g.assignedValue(t.writableOnly(), c)
+	})
 	d.sql = fmt.Sprintf("UPDATE %s%s SET %s WHERE %s", g.maybe(20, "IGNORE "), t, assignments, selection)
 	return d
 }

@@ -89,7 +89,8 @@ func (c *cluster) newDatabase(settings string, servers ...*sql.DB) (*database, e
 		}
 		d.connections = append(d.connections, &connection{conn: conn, prepared: map[string]*sql.Stmt{}})
 		// No statement of a history should wait for a lock.
-		setup := "USE " + d.name + "; SET time_zone = '+00:00', innodb_lock_wait_timeout = 20, lock_wait_timeout = 60" + settings
+		setup := "USE " + d.name + "; SET time_zone = '+00:00', timestamp = 1782907200, " +
+			"innodb_lock_wait_timeout = 20, lock_wait_timeout = 60" + settings
 		if session == 0 {
 			setup = "CREATE DATABASE " + d.name + " COLLATE utf8mb4_bin; " + setup
 		}

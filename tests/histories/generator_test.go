@@ -165,27 +165,34 @@ type draft struct {
 
 	targets  tableSet  // the tables that a change names as its targets
 	sources  string    // the part of a change that reads other rows than the one that it changes
-	assigned []*column // by UPDATE
+	assigned []*column // by UPDATE or ON DUPLICATE KEY UPDATE
+	inserts  bool
 	deletes  bool
-	upserts  bool
 	anyOrder bool // it changes several rows in an order that the plan decides
 
 	ordered, folded bool // see step
 	locking         bool
 }
 
+// fires reports whether the statement may fire the triggers of an event.
+func (d *draft) fires(event string) bool {
+	return event == "INSERT" && d.inserts || event == "DELETE" && d.deletes || event == "UPDATE" && len(d.assigned) > 0
+}
+
 // submit runs a draft in the current session, unless a rule forbids it.
-func (g *generator) submit(d *draft, prepared bool) {
+func (g *generator) submit(d *draft, prepared bool) { g.emit(g.instantiate(d, prepared)) }
+
+func (g *generator) instantiate(d *draft, prepared bool) step {
 	u := g.usageOf(d.sql)
 	for _, r := range statementRules {
 		g.avoid(r.rule, r.applies(g, d, u))
 	}
 	s := step{kind: d.kind, feature: d.feature, ordered: d.ordered, folded: d.folded, reads: u.named | u.called}
-	if s.uncounted = d.upserts && g.miscountsUpsert(d); s.uncounted {
+	if s.uncounted = d.inserts && d.fires("UPDATE") && g.miscountsUpsert(d); s.uncounted {
 		g.avoided[unchangedUpsert.name]++
 	}
 	s.nested = u.usesView || u.called != 0 || strings.Count(d.sql, "SELECT") > 1
-	s.writes = d.targets | u.written | g.sideEffects(d.targets|u.written)
+	s.writes = d.targets | g.sideEffectsOf(d, u)
 	if d.locking || s.writes != 0 {
 		s.locks = s.reads | g.lockedByChanging(s.writes)
 	}
@@ -193,7 +200,7 @@ func (g *generator) submit(d *draft, prepared bool) {
 	if s.sql, args = g.fill(d.sql); prepared {
 		s.template, s.args = holePattern.ReplaceAllString(d.sql, "?"), args
 	}
-	g.emit(s)
+	return s
 }
 
 // emit runs a generated statement in the current session, and reports whether it has succeeded.

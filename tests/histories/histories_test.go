@@ -1,10 +1,10 @@
 // Package histories runs generated histories: a seeded schema that mixes features, and then the interleaved changes, queries,
 // transactions and DDL of three sessions on two gateways.
 //
-// Every statement also runs on a reference, and must have the same outcome, affected rows and effect on the tables. The reference is
-// the MySQL server of -judge. Without that flag it is a second database of the same cluster, with one gateway, plain views and no
-// optimizations. Some checks need no reference: CHECK TABLE passes, no foreign key has orphans, a failed statement changes nothing,
-// changed rows are locked, and every statement ends. A history stops at its first difference, and is shrunk to a small script.
+// Every statement also runs on a reference, and must have the same outcome, affected rows and effect on the tables. The reference
+// is the MySQL server of -judge. Without that flag it is a second database of the same cluster, with one gateway, plain views and
+// no optimizations. Some checks need no reference: CHECK TABLE passes, no foreign key has orphans, a failed statement changes
+// nothing, changed rows are locked, and every statement ends. A history stops at its first difference, which is then shrunk.
 //
 // Features are rows of the tables in types_test.go, tables_test.go, programs_test.go, views_test.go, alter_test.go,
 // expressions_test.go, changes_test.go and queries_test.go. rules_test.go names the statements that have no single right result.
@@ -111,6 +111,6 @@ func (s *totals) String() string {
 	for _, name := range slices.Sorted(maps.Keys(s.avoided)) {
 		avoided = append(avoided, fmt.Sprintf("%s %d", name, s.avoided[name]))
 	}
-	return fmt.Sprintf("%d generated statements, of which %d failed on both sides; %d silent differences, %d with an error\navoided: %s",
-		s.statements, s.refused, s.silent, s.withAnError, strings.Join(avoided, ", "))
+	return fmt.Sprintf("%d generated statements, of which %d failed on both sides; %d silent differences, %d with an error",
+		s.statements, s.refused, s.silent, s.withAnError) + "\navoided: " + strings.Join(avoided, ", ")
 }

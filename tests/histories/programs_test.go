@@ -33,16 +33,24 @@ var routineBodies = []feature[func(*generator) (role, string)]{
 		return readingFunction, fmt.Sprintf("RETURN (SELECT MAX(n) FROM %s WHERE id = x)", g.table().name)
 	}},
 	{"function that aggregates", 4, func(g *generator) (role, string) {
-		return readingFunction, fmt.Sprintf("RETURN (SELECT (COUNT(*) + IFNULL(SUM(n), 0)) %% 12 + 1 FROM %s)", pick(g, g.allTables()).name)
+		return readingFunction, "RETURN (SELECT (COUNT(*) + IFNULL(SUM(n), 0)) % 12 + 1 FROM " + pick(g, g.allTables()).name + ")"
 	}},
 	{"function that logs", 2, func(*generator) (role, string) {
 		return writingFunction, "BEGIN INSERT INTO log VALUES (0, x, 0); RETURN x; END"
 	}},
 	{"function with a savepoint", 2, func(g *generator) (role, string) {
-		return writingFunction, "BEGIN SAVEPOINT sp; INSERT INTO log VALUES (0, x, 1); " + g.maybe(50, "ROLLBACK TO sp; ") + "RETURN x; END"
+		rollback := g.maybe(50, "ROLLBACK TO sp; ")
+		return writingFunction, "BEGIN SAVEPOINT sp; INSERT INTO log VALUES (0, x, 1); " + rollback + "RETURN x; END"
 	}},
 	{"function that changes a table", 2, func(g *generator) (role, string) {
 		return writingFunction, "BEGIN " + g.nestedChange(g.table(), "x") + "; RETURN x; END"
+	}},
+	{"procedure with a cursor", 2, func(g *generator) (role, string) {
+		t := g.table()
+		return procedure, fmt.Sprintf("BEGIN DECLARE y BIGINT; "+
+			"DECLARE ids CURSOR FOR SELECT id FROM %s WHERE n <= x%s LIMIT 3 FOR UPDATE; "+
+			"DECLARE EXIT HANDLER FOR NOT FOUND BEGIN END; OPEN ids; LOOP FETCH ids INTO y; %s; END LOOP; END",
+			t.name, orderByKey(t), g.nestedChange(g.table(), "y"))
 	}},
 	{"procedure with a handler", 2, func(g *generator) (role, string) {
 		return procedure, fmt.Sprintf("BEGIN DECLARE CONTINUE HANDLER FOR SQLEXCEPTION INSERT INTO log VALUES (0, x, 2); %s; %s; END",
@@ -58,7 +66,8 @@ var nestedChanges = []feature[func(g *generator, t *relation, x string) string]{
 	{"nested UPDATE of a range", 2, func(_ *generator, t *relation, x string) string {
 		return fmt.Sprintf("UPDATE %s SET n = (IFNULL(n, 0) * 2 + id) %% 12 + 1 WHERE id <= %s%s", t.name, x, orderByKey(t))
 	}},
-	{"nested UPDATE of a key", 2, func(_ *generator, t *relation, x string) string {
+	{"nested UPDATE of a key", 2, func(g *generator, t *relation, x string) string {
+		g.avoid(duplicateInCascade, g.cascadesIntoKey(t.set))
 		return fmt.Sprintf("UPDATE IGNORE %s SET id = id %% 12 + 1 WHERE id = %s%s", t.name, x, orderByKey(t))
 	}},
 	{"nested DELETE", 5, func(_ *generator, t *relation, x string) string {
@@ -105,6 +114,7 @@ func (f firing) canAssign() bool { return f.timing == "BEFORE" && f.event != "DE
 var triggerBodies = []feature[func(*generator, firing) trigger]{
 	{"trigger that logs", 4, func(g *generator, f firing) trigger {
 		c := pick(g, filter(f.table.ofFamily(integers), func(c *column) bool { return c.expression == "" || f.timing == "AFTER" }))
+		g.avoid(virtualColumnInTrigger, c.isVirtual())
 		return trigger{commutes: true, body: fmt.Sprintf("INSERT INTO log VALUES (%d, %s.id, %[2]s.%s)", g.serial, f.row, c.name)}
 	}},
 	{"trigger that counts", 2, func(g *generator, f firing) trigger {
@@ -170,7 +180,7 @@ func (g *generator) createTrigger() {
 		body = choose(g, triggerBodies)
 		tr = body.build(g, f)
 	})
-	tr.name = name
+	tr.name, tr.event = name, f.event
 	g.define(body.name, "CREATE TRIGGER %s %s %s ON %s FOR EACH ROW %s", name, f.timing, f.event, f.table.name, tr.body)
 	f.table.triggers = append(f.table.triggers, tr)
 }

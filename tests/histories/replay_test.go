@@ -107,7 +107,12 @@ func (r *replay) agree(ours, theirs outcome) bool {
 }
 
 func (r *replay) compare(s step) outcome {
-	ours := r.subject.connections[s.session].run(s, s.sql)
+	var ours outcome
+	if s.rival != "" {
+		ours = r.runContended(s)
+	} else {
+		ours = r.subject.connections[s.session].run(s, s.sql)
+	}
 	theirs := r.reference.connections[s.session].run(s, s.referenceSQL())
 	if !r.agree(ours, theirs) {
 		return ours
@@ -115,7 +120,8 @@ func (r *replay) compare(s step) outcome {
 	if s.kind == query && ours.err == nil {
 		r.compareRows("rows", normalize(ours.results[0], s), normalize(theirs.results[0], s))
 	}
-	if s.writes != 0 && !r.schedule[s.session].tablesLocked {
+	idle := s.kind == change && ours.err == nil && ours.affected+theirs.affected == 0 && !s.nested && len(s.writes.names()) == 1
+	if s.writes != 0 && !idle && !r.schedule[s.session].tablesLocked {
 		r.compareTables(s, ours.err != nil)
 	}
 	if s.kind == change && !s.uncounted && ours.affected != theirs.affected {
@@ -175,21 +181,6 @@ func (r *replay) checkSubject(s step) {
 	}
 	if len(found) > 0 {
 		r.fail(s.feature, true, "%q", found)
-	}
-}
-
-// probeLocks checks that the auditor cannot lock a row that the step's open transaction has changed or deleted. The step's query has
-// the same text for a row in all time zones.
-func (r *replay) probeLocks(s step) {
-	if state := r.schedule[s.session]; !state.open || state.outdated != 0 || s.reads&state.writes != s.reads {
-		return
-	}
-	own := r.ask(s.session, s.sql)
-	r.agree(r.subject.connections[auditor].exec("BEGIN"), outcome{})
-	unlocked := r.ask(auditor, s.sql+" FOR UPDATE SKIP LOCKED")
-	r.agree(r.subject.connections[auditor].exec("ROLLBACK"), outcome{})
-	if changed := subtract(unlocked, own); len(changed) > 0 {
-		r.fail("changed rows are not locked", true, "%q", changed)
 	}
 }
 

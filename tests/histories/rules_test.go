@@ -18,6 +18,8 @@ var (
 	uncertainSnapshot = &rule{"uncertain snapshot",
 		"MySQL takes the snapshot when a plan first reads a row. If a transaction has also written a table that others have changed " +
 			"since, it may see two rows with one unique key, and the index that it reads decides which it finds."}
+	serializedEarlier = &rule{"serialized earlier",
+		"Documented: a SERIALIZABLE transaction may miss the rows that others have inserted since its first statement."}
 	partlyLockingRead = &rule{"partly locking read",
 		"Whether a view or subquery in a locking read sees the snapshot or the latest rows depends on whether MySQL merges it."}
 )
@@ -26,6 +28,8 @@ var (
 var (
 	cascadedSpelling = &rule{"cascaded spelling",
 		"Documented: after a change of letter case, ON UPDATE CASCADE gives all children the parent's spelling."}
+	virtualColumnInTrigger = &rule{"virtual column in a trigger",
+		"MySQL may compute NEW and OLD of a virtual column from the defaults of its inputs, if the statement does not read those."}
 	zoneOfView = &rule{"zone of a view",
 		"Documented: a materialized view keeps the time zone of its creation, but the reference's plain view uses the reader's."}
 )
@@ -34,6 +38,13 @@ var (
 var (
 	sortByVirtualColumn = &rule{"sort by a virtual column",
 		"In UPDATE and DELETE, MySQL may sort by a virtual column that it has not computed, and so changes the wrong rows."}
+	unlockedRead = &rule{"unlocked read before a wait",
+		"Documented: there are no gap locks, so a statement that waits need not see the rival's changes of rows that it only reads."}
+	waitUnderSerializable = &rule{"wait under SERIALIZABLE",
+		"Documented: a transaction whose reads the rival has changed fails (1213)."}
+	duplicateInCascade = &rule{"duplicate in a cascade",
+		"InnoDB cascades a new key before it checks it. If it is a duplicate in the child too, even IGNORE and handlers cannot " +
+			"suppress the error (1761)."}
 	unchangedUpsert = &rule{"count of an unchanged upsert",
 		"MySQL counts 1 for a row that ON DUPLICATE KEY UPDATE leaves unchanged, against its manual, if a trigger has restored the " +
 			"row, or if NULL replaces NULL in a column with a default. Only the count is not compared."}
@@ -44,22 +55,38 @@ var statementRules = []struct {
 	*rule
 	applies func(g *generator, d *draft, u usage) bool
 }{
+	{&rule{"NULL over NULL",
+		"If a column has a default, MySQL takes NULL for a change from NULL, and applies ON UPDATE CURRENT_TIMESTAMP."},
+		func(g *generator, d *draft, _ usage) bool {
+			return slices.ContainsFunc(d.assigned, (*column).isNullableWithDefault) &&
+				slices.ContainsFunc(g.tablesOf(d.targets), (*relation).hasAutomaticColumn)
+		}},
+	{&rule{"grouped times in a change",
+		"MySQL may store a NULL MIN or MAX of times as a zero date in a temporary table, and then fails."},
+		func(g *generator, d *draft, _ usage) bool {
+			return slices.ContainsFunc(g.views, func(v *relation) bool { return v.groupsTimes && mentions(d.sources, v.name) })
+		}},
+	{duplicateInCascade, func(g *generator, d *draft, _ usage) bool {
+		return strings.Contains(d.sql, "IGNORE") && g.cascadesIntoKey(d.targets) &&
+			slices.ContainsFunc(d.assigned, func(c *column) bool { return c.name == "id" })
+	}},
 	{&rule{"row order", "Without ORDER BY, the plan decides which row first meets a unique key, a cascade or a program."},
 		func(g *generator, d *draft, u usage) bool { return d.anyOrder && g.dependsOnOrder(d, u) }},
-	{&rule{"reads its side effects", "The plan decides whether a join or subquery reads a row before or after the statement changes it."},
+	{&rule{"reads its side effects",
+		"The plan decides whether a join or subquery reads a row before or after the statement changes it."},
 		func(g *generator, d *draft, u usage) bool {
-			return g.usageOf(d.sources).named.overlaps(u.written | g.sideEffects(d.targets|u.written))
+			return g.usageOf(d.sources).named.overlaps(g.sideEffectsOf(d, u))
 		}},
 }
 
 func (g *generator) dependsOnOrder(d *draft, u usage) bool {
-	effects := g.sideEffects(d.targets)
+	effects := g.sideEffectsOf(d, u)
 	if effects.overlaps(d.targets) || u.called.overlaps(d.targets|effects) || u.written != 0 {
 		return true
 	}
 	restricted := 0
 	for _, t := range g.tablesOf(d.targets | effects) {
-		if slices.ContainsFunc(t.triggers, func(tr trigger) bool { return !tr.commutes }) {
+		if slices.ContainsFunc(t.triggers, func(tr trigger) bool { return !tr.commutes && d.fires(tr.event) }) {
 			return true
 		}
 		if t.set.overlaps(d.targets) && slices.ContainsFunc(d.assigned, t.isUnique) {
@@ -69,18 +96,26 @@ func (g *generator) dependsOnOrder(d *draft, u usage) bool {
 	}
 	// With several foreign keys, the cascade of one row may remove a child that restricts another row.
 	return d.deletes && restricted > 1 && slices.ContainsFunc(g.tablesOf(effects), func(t *relation) bool {
-		return slices.ContainsFunc(t.foreignKeys, func(fk foreignKey) bool { return strings.Contains("RESTRICT NO ACTION", fk.onDelete) })
+		return slices.ContainsFunc(t.foreignKeys, func(fk foreignKey) bool { return fk.onDelete == "RESTRICT" })
 	})
 }
 
 func (g *generator) miscountsUpsert(d *draft) bool {
-	return slices.ContainsFunc(d.assigned, func(c *column) bool { return c.hasDefault && !c.notNull }) ||
+	return slices.ContainsFunc(d.assigned, (*column).isNullableWithDefault) ||
 		slices.ContainsFunc(g.tablesOf(d.targets)[0].triggers, func(tr trigger) bool { return strings.HasPrefix(tr.body, "SET NEW.") })
+}
+
+func (g *generator) cascadesIntoKey(parents tableSet) bool {
+	return slices.ContainsFunc(g.tables, func(t *relation) bool {
+		return slices.ContainsFunc(t.foreignKeys, func(fk foreignKey) bool {
+			return fk.parent.set.overlaps(parents) && fk.onUpdate == "CASCADE" && fk.columns[0] == t.key[0]
+		})
+	})
 }
 
 func sortsByVirtualColumn(t source, selection string) bool {
 	_, order, _ := strings.Cut(selection, "ORDER BY")
-	return slices.ContainsFunc(t.columns, func(c *column) bool { return c.expression != "" && !c.stored && mentions(order, c.name) })
+	return slices.ContainsFunc(t.columns, func(c *column) bool { return c.isVirtual() && mentions(order, c.name) })
 }
 
 // violations are the errors of a row that breaks a constraint. If a statement breaks several, it may report any of them.
@@ -88,6 +123,7 @@ var violations = []uint16{
 	1048, // NULL
 	1062, // duplicate key
 	1264, // out of range
+	1369, // CHECK OPTION
 	1406, // too long
 	1442, // a program writes a table that its caller uses
 	1451, // referenced parent

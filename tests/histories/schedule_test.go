@@ -17,16 +17,20 @@ type sessionState struct {
 
 type transaction struct {
 	open         bool
+	optimistic   bool
 	tablesLocked bool // by LOCK TABLES
 	locks        tableSet
 	writes       tableSet
-	started      bool     // it has run a statement, which may have taken the snapshot
+	started      bool     // it has run a statement that may have taken the snapshot
 	hasSnapshot  bool     // it has certainly taken the snapshot
 	outdated     tableSet // the tables that others have changed since it started
 }
 
 // locksOf returns the tables in which a step may lock rows.
 func (s *sessionState) locksOf(next step) tableSet {
+	if next.transition == beginsOptimistic || next.rival != "" {
+		return everyTable // the changes of others would be conflicts, or further rivals
+	}
 	if s.open && s.isolation == serializable {
 		return next.locks | next.reads
 	}
@@ -45,6 +49,9 @@ func (s *sessionState) uncertain() tableSet {
 func (s *schedule) forbids(next step) *rule {
 	own := &s[next.session]
 	exclusive := next.kind == definition || next.transition == locksTables
+	if next.rival != "" && (!own.open || own.optimistic || own.started || own.locks != 0) {
+		return lockWait
+	}
 	for i, other := range s {
 		if exclusive && other.open || i != next.session && (other.tablesLocked || other.locks.overlaps(own.locksOf(next))) {
 			return lockWait
@@ -53,6 +60,8 @@ func (s *schedule) forbids(next step) *rule {
 	switch {
 	case own.open && next.isolation != "":
 		return levelWithinTransaction
+	case own.isolation == serializable && own.locksOf(next).overlaps(own.outdated):
+		return serializedEarlier
 	case next.kind == query && next.reads.overlaps(own.uncertain()) && (next.locks == 0 || next.nested):
 		return uncertainSnapshot
 	case next.kind == query && next.reads.overlaps(own.outdated) && next.locks != 0 && next.nested:
@@ -69,17 +78,20 @@ func (s *schedule) advance(next step) {
 	switch {
 	case next.transition != unchanged:
 		s.publish(own.writes)
-		snapshot := next.transition == beginsWithSnapshot
+		snapshot, optimistic := next.transition == beginsWithSnapshot, next.transition == beginsOptimistic
 		own.transaction = transaction{
-			open: snapshot || next.transition == begins, tablesLocked: next.transition == locksTables,
-			started: snapshot, hasSnapshot: snapshot,
+			open: snapshot || optimistic || next.transition == begins, tablesLocked: next.transition == locksTables,
+			started: snapshot, hasSnapshot: snapshot, optimistic: optimistic, locks: own.locksOf(next),
 		}
 	case !own.open:
 		s.publish(next.writes)
 	case next.reads|next.locks != 0:
 		own.locks |= own.locksOf(next)
 		own.writes |= next.writes
-		own.started = true
+		if next.rival != "" {
+			s.publish(next.writes)
+		}
+		own.started = own.started || next.locks == 0 || next.nested
 		own.hasSnapshot = own.hasSnapshot || next.feature == tableContents && own.outdated == 0
 	}
 }
@@ -87,7 +99,7 @@ func (s *schedule) advance(next step) {
 // publish records that changes of some tables may have been committed.
 func (s *schedule) publish(tables tableSet) {
 	for i := range s {
-		if other := &s[i]; other.started && (other.isolation == "" || other.isolation == repeatableRead) {
+		if other := &s[i]; other.started && other.isolation != readCommitted || other.open && other.isolation == serializable {
 			other.outdated |= tables
 		}
 	}

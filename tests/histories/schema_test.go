@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// schema is what the generator knows of the database. It changes only when DDL has succeeded.
+// schema is the generator's model of the database. It changes only when DDL has succeeded.
 type schema struct {
 	tables   []*relation // without the log
 	log      *relation   // a table without a key, which programs write
@@ -31,6 +31,7 @@ type relation struct {
 	query        string // of a view
 	materialized bool
 	folded       bool // the view groups strings
+	groupsTimes  bool // the view has a MIN or MAX of times
 }
 
 type column struct {
@@ -38,6 +39,7 @@ type column struct {
 	name       string
 	notNull    bool
 	hasDefault bool
+	automatic  bool   // it has ON UPDATE CURRENT_TIMESTAMP
 	expression string // of a generated column
 	stored     bool
 	foreign    bool // it is part of a foreign key
@@ -58,8 +60,8 @@ type foreignKey struct {
 }
 
 type trigger struct {
-	name, body string
-	commutes   bool // the order of the statement's rows does not change its effect
+	name, event, body string
+	commutes          bool // the order of the statement's rows does not change its effect
 }
 
 type routine struct {
@@ -86,6 +88,21 @@ func columnNames(columns []*column) string {
 
 func (r *relation) ofFamily(families ...string) []*column {
 	return filter(r.columns, func(c *column) bool { return slices.Contains(families, c.family) })
+}
+
+func (r *relation) named(name string) []*column {
+	return filter(r.columns, func(c *column) bool { return c.name == name })
+}
+
+func (c *column) isVirtual() bool             { return c.expression != "" && !c.stored }
+func (c *column) isNullableWithDefault() bool { return c.hasDefault && !c.notNull }
+
+func (r *relation) hasAutomaticColumn() bool {
+	return slices.ContainsFunc(r.columns, func(c *column) bool { return c.automatic })
+}
+
+func (r *relation) hasTrigger(event string) bool {
+	return slices.ContainsFunc(r.triggers, func(tr trigger) bool { return tr.event == event })
 }
 
 func (r *relation) texts() []*column { return filter(r.columns, (*column).isText) }
@@ -180,6 +197,26 @@ func (s *schema) sideEffects(changed tableSet) (effects tableSet) {
 	}
 }
 
+// sideEffectsOf returns the tables that a statement may change by other means than its own assignments.
+func (s *schema) sideEffectsOf(d *draft, u usage) tableSet {
+	first := u.written
+	for _, t := range s.tablesOf(d.targets) {
+		for _, tr := range t.triggers {
+			if d.fires(tr.event) {
+				_, written := s.effectsOf(tr.body)
+				first |= written
+			}
+		}
+		cascades := d.deletes || slices.ContainsFunc(d.assigned, func(c *column) bool { return slices.Contains(t.key, c) })
+		for _, child := range s.tables {
+			if cascades && child.references(t.set) {
+				first |= child.set
+			}
+		}
+	}
+	return first | s.sideEffects(first)
+}
+
 // lockedByChanging returns the tables in which the changes of the given ones, with their side effects, may lock rows.
 func (s *schema) lockedByChanging(changed tableSet) tableSet {
 	locked := changed
@@ -229,6 +266,7 @@ func (r *relation) references(parents tableSet) bool {
 // isUnique reports whether a change of a column may change a unique key.
 func (r *relation) isUnique(c *column) bool {
 	return slices.Contains(r.key, c) ||
+		slices.ContainsFunc(r.columns, func(other *column) bool { return other.automatic && !c.automatic && r.isUnique(other) }) ||
 		slices.ContainsFunc(r.indexes, func(ix index) bool { return ix.unique && mentions(ix.parts, c.name) }) ||
 		slices.ContainsFunc(r.columns, func(derived *column) bool { return mentions(derived.expression, c.name) && r.isUnique(derived) })
 }

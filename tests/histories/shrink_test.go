@@ -23,6 +23,7 @@ func shrink(c *cluster, script []step, f *failure, limit time.Duration) ([]step,
 	s.removeAll(func(x step) bool { return x.kind == command })
 	s.simplifyAll(func(x *step) { x.session = 0 })
 	s.simplifyAll(func(x *step) { x.template, x.args = "", nil })
+	s.simplifyAll(func(x *step) { x.rival = "" })
 	for size := len(s.script); ; size = len(s.script) {
 		s.removeRuns(func(x step) bool { return x.kind != definition })
 		s.removeRuns(func(x step) bool { return x.kind == definition && x.feature != createTable })

@@ -31,6 +31,7 @@ const (
 	unchanged transition = iota
 	begins
 	beginsWithSnapshot
+	beginsOptimistic
 	locksTables
 	ends
 )
@@ -44,6 +45,7 @@ type step struct {
 
 	template string // if not empty, this is prepared and executed with args, instead of sql
 	args     []any
+	rival    string // see replay.runContended
 
 	uncounted bool // the affected rows are not compared
 	ordered   bool // the order of the rows is defined
@@ -73,6 +75,9 @@ func format(script []step) string {
 			session = s.session
 			fmt.Fprintf(&b, "-- session %d\n", session)
 		}
+		if s.rival != "" {
+			fmt.Fprintf(&b, "-- Another transaction runs this, and commits if the next statement waits: %s\n", s.rival)
+		}
 		switch {
 		case s.template != "":
 			fmt.Fprintf(&b, "%s; -- prepared as %s\n", s.sql, s.template)
@@ -87,6 +92,8 @@ func format(script []step) string {
 
 // tableSet has a bit for each table. The log is table 0.
 type tableSet uint8
+
+const everyTable = ^tableSet(0)
 
 func (s tableSet) overlaps(other tableSet) bool { return s&other != 0 }
 

@@ -26,6 +26,13 @@ var keyLayouts = []feature[func(*generator, *relation) string]{
 		t.columns, t.key, t.clustered = append(t.columns, k), slices.Insert(t.key, g.between(0, 1), k), true
 		return "PRIMARY KEY (" + columnNames(t.key) + ")"
 	}},
+	{"primary key that references a parent", 3, func(g *generator, t *relation) string {
+		parent := pick(g, filter(g.tables, func(p *relation) bool { return len(p.key) == 1 && p.partitioning == nil }))
+		id, actions := t.key[0], []string{"CASCADE", "CASCADE", "RESTRICT"}
+		id.columnType, id.foreign, t.clustered = parent.key[0].columnType, true, true
+		t.foreignKeys = []foreignKey{{g.newName("l"), t.key, parent, pick(g, actions), pick(g, actions)}}
+		return "PRIMARY KEY (id), " + t.foreignKeys[0].definition()
+	}},
 	{"unique key alone", 3, func(*generator, *relation) string { return "UNIQUE KEY by_id (id)" }},
 }
 
@@ -42,7 +49,7 @@ func (g *generator) createTable() {
 		g.attempt(func() { t.columns = append(t.columns, g.newGeneratedColumn(t, g.newName("g"))) })
 	}
 	options := ""
-	if g.percent(18) {
+	if len(t.foreignKeys) == 0 && g.percent(20) {
 		options = " " + g.partition(t)
 	}
 	for t.partitioning == nil && len(t.foreignKeys) < 2 && g.percent(min(25+30*len(g.tables), 65)) {
@@ -69,7 +76,9 @@ func (g *generator) createTable() {
 
 func (g *generator) newColumn() *column {
 	t := pick(g, columnTypes)
-	return &column{columnType: t, name: g.newName("c"), notNull: !t.opaque && g.percent(25)}
+	c := &column{columnType: t, name: g.newName("c"), notNull: !t.opaque && g.percent(25)}
+	c.automatic = t == timestampType && g.percent(30)
+	return c
 }
 
 func (g *generator) columnDefinition(t *relation, c *column) string {
@@ -81,6 +90,9 @@ func (g *generator) columnDefinition(t *relation, c *column) string {
 		return text + " AS (" + c.expression + ") VIRTUAL"
 	case slices.Contains(t.key, c):
 		return text + " NOT NULL"
+	case c.automatic:
+		c.hasDefault = true
+		return text + map[bool]string{true: " NOT"}[c.notNull] + " NULL DEFAULT CURRENT_TIMESTAMP ON UPDATE CURRENT_TIMESTAMP"
 	case c.notNull:
 		return text + " NOT NULL DEFAULT " + g.hole(c.columnType)
 	case !c.opaque && !c.foreign && g.percent(20):

@@ -27,8 +27,8 @@ const (
 var (
 	smallNumbers = strings.Fields("1 2 3 4 5 6 7 8 9 10 11 12")
 	words        = quoted("a", "A", "á", "ab", "aB", "abc", "b", "B", "ba", "c", "", "7")
-	// Berlin's clocks go forward at 01:00 UTC on 29 March 2026, and back at 01:00 UTC on 25 October. In none of the sessions' zones is
-	// one of these times the second occurrence of a repeated time, for which the manual lists differences from MySQL.
+	// Berlin's clocks go forward at 01:00 UTC on 29 March 2026, and back at 01:00 UTC on 25 October. In none of the sessions' zones
+	// is one of these times the second occurrence of a repeated time, for which the manual lists differences from MySQL.
 	clockTimes = quoted("2026-03-29 00:59:59", "2026-03-29 01:00:00", "2026-03-29 01:59:59", "2026-03-29 03:00:00",
 		"2026-03-29 10:00:00", "2026-10-24 23:30:00", "2026-10-25 00:30:00", "2026-10-25 02:00:00", "2026-10-25 02:30:00",
 		"2026-10-25 03:00:00", "2026-10-25 09:30:00", "2026-07-01 12:00:00")
@@ -55,8 +55,10 @@ var columnTypes = []*columnType{
 	{sql: "DATETIME", family: datetimes, values: clockTimes},
 	{sql: "TIMESTAMP(3)", family: timestamps, values: slices.Concat(clockTimes, quoted("2026-03-29 00:59:59.500"))},
 	// Written in UTC, the first two are both 02:30 in Berlin.
-	{sql: "TIMESTAMP", family: instants, opaque: true, values: quoted("2026-10-25 00:30:00", "2026-10-25 01:30:00", "2026-10-25 04:00:00")},
-	{sql: "JSON", family: documents, opaque: true, values: quoted(`{"k": 1, "s": "a"}`, `{"k": 2, "s": "B"}`, `{"k": 7}`, `{"s": "ab"}`)},
+	{sql: "TIMESTAMP", family: instants, opaque: true,
+		values: quoted("2026-10-25 00:30:00", "2026-10-25 01:30:00", "2026-10-25 04:00:00")},
+	{sql: "JSON", family: documents, opaque: true,
+		values: quoted(`{"k": 1, "s": "a"}`, `{"k": 2, "s": "B"}`, `{"k": 7}`, `{"s": "ab"}`)},
 }
 
 // keyTypes are the types of the second column of a key.

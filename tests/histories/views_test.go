@@ -32,6 +32,7 @@ func (v *viewBuilder) addGroups(g *generator, grouped, measured source) (clause 
 	}
 	v.add("COUNT(*)", bigintType)
 	v.add(g.aggregate(measured))
+	v.groupsTimes = slices.Contains([]string{dates, datetimes, timestamps}, v.columns[len(v.columns)-1].family)
 	v.folded = len(v.texts()) > 0
 	return clause
 }
@@ -79,7 +80,11 @@ func (g *generator) createView() {
 	v := &viewBuilder{relation: &relation{name: g.newName("v"), materialized: kind != "VIEW"}}
 	from := shape.build(g, v, source{g.table(), "x"}, source{g.table(), "y"})
 	v.query, _ = g.fill("SELECT " + strings.Join(v.items, ", ") + " FROM " + from)
-	g.define(shape.name, "CREATE %s %s AS %s", kind, v.name, v.query)
+	option := ""
+	if v.set != 0 {
+		option = g.maybe(30, " WITH CHECK OPTION")
+	}
+	g.define(shape.name, "CREATE %s %s AS %s%s", kind, v.name, v.query, option)
 	g.views = append(g.views, v.relation)
 }
 
