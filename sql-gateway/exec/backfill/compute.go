@@ -30,7 +30,9 @@ func (c *rowCopier) keepStoredValues(ignoresWidening, strict bool) {
 	}
 	c.local.ExcludeGenerated(func(column int, reads []int) bool {
 		changed[column] = changed[column] || slices.ContainsFunc(reads, func(col int) bool { return changed[col] })
-		return !c.new.Fields[column].IsVirtual() && (!changed[column] || !c.rewrites)
+		keeps := !c.new.Fields[column].IsVirtual() && (!changed[column] || !c.rewrites)
+		c.columns[column].unused = c.columns[column].unused || !keeps // the former value need not fit the new type
+		return keeps
 	})
 }
 
