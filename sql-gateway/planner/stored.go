@@ -47,6 +47,12 @@ func (v recordingVars) FunctionWrites(full string) bool {
 	return ok && s.FunctionWrites(full)
 }
 
+// ProgramsAssign implements bind.FunctionWriters.
+func (v recordingVars) ProgramsAssign(variable string) bool {
+	s, ok := v.Vars.(bind.FunctionWriters)
+	return ok && s.ProgramsAssign(variable)
+}
+
 // funcsStillAbsent reports whether none of absentFuncs has been created.
 func (w *planDeps) funcsStillAbsent(vars Vars) bool {
 	s, ok := vars.(StoredFuncs)

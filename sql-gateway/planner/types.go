@@ -26,6 +26,7 @@ type (
 	Field        = logical.Field
 	DMLTable     = bind.DMLTable
 	Assignment   = bind.Assignment
+	Condition    = bind.Condition
 	Counter      = bind.Counter
 
 	Query     = exec.Query

@@ -5,6 +5,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
@@ -66,15 +67,17 @@ func (e *execution) wantsBulk() bool {
 		return false
 	}
 	why := ""
-	switch {
+	switch f := e.footprint(); {
 	case e.s.txn.MultiStatement():
 		why = "a statement inside a transaction"
 	case dml.Joins(e.node):
 		why = "an UPDATE or DELETE with several tables" // it holds the keys of all visited rows in memory
-	case e.checksForeignKeys():
+	case e.s.vars.At(sysvar.ForeignKeyChecks).On && f.writesAny((*schema.Table).InForeignKey):
 		why = "a table with foreign keys" // the checks read rows that the statement itself has written
-	case e.hasTriggers():
+	case f.writesAny(func(t *schema.Table) bool { return len(t.Triggers) > 0 }):
 		why = "a table with triggers"
+	case f.changes:
+		why = "a stored function that changes tables"
 	default:
 		return true
 	}

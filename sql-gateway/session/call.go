@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -36,6 +37,7 @@ func (e *execution) call(stmt *ast.CallStmt) (*result, error) {
 		}
 		_, sent[i] = x.(ast.ParamMarkerExpr)
 	}
+	e.beforeNested = transaction.Mark{}                        // a failure of the procedure does not undo the whole CALL
 	if !e.s.txn.MultiStatement() && e.s.txn.Current() != nil { // evaluating the arguments may have opened a transaction
 		if err := e.s.txn.Commit(e.ctx); err != nil {
 			return nil, err
@@ -155,13 +157,7 @@ func (s *Session) findRoutine(kind string, name program.Name) (*schema.Routine, 
 	if !privilege.OnRoutine(s.access(), r, account.Execute) {
 		return nil, nil, errCode(mysql.ErrProcaccessDenied, "execute", s.account.User, s.account.Host, r.DB+"."+r.Name)
 	}
-	if c, ok := s.programs.compiled[r]; ok {
-		return r, c.Program, nil
-	}
-	p, err := interpreter.CompileRoutine(r)
-	if err == nil {
-		s.programs.add(r, compiledProgram{Program: p})
-	}
+	p, err := s.compiledRoutine(r)
 	return r, p, err
 }
 

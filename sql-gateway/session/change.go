@@ -34,7 +34,7 @@ func (e *execution) change(p *plan) (wire.OK, error) {
 	if p != nil {
 		c.rows = p.Plan
 		if len(p.Functions) > 0 {
-			c.env.FunctionReads = e.s.functionReads
+			c.env.FunctionReads = e.functionReads
 		}
 		if e.fillsNewTable && !p.locks() { // a locking read is repeated after a conflict
 			c.env.Ingest = e.ingest
@@ -87,6 +87,7 @@ func newEnv(e *execution) *dml.Env {
 	env := &dml.Env{
 		Plan: e.planContext(), Runtime: reader{e}, Txn: e.txn.Txn, IDs: e.s.srv.catalog, Strict: e.s.parser.mode.HasStrictMode(),
 		CheckNow: !alone && !e.txn.Pessimistic, ForeignKeyChecks: e.s.vars.At(sysvar.ForeignKeyChecks).On, Usage: tables{e},
+		Related: tables{e},
 	}
 	if env.Replicates = e.s.replicates; !e.s.replicates {
 		env.Triggers = triggerRunner{e}
@@ -109,6 +110,9 @@ func newEnv(e *execution) *dml.Env {
 func (c change) run() (res *dml.Result, err error) {
 	if stmt, ok := c.node.(*ast.LoadDataStmt); ok {
 		c.env.CheckNow = c.env.CheckNow || c.txn.Pessimistic
+		if len(stmt.ColumnAssignments) > 0 && c.functionsUseTables() {
+			c.env.RowByRow, c.env.Flush, c.env.Settle = true, nil, nil
+		}
 		return c.load(stmt)
 	}
 	if !c.txn.Pessimistic {

@@ -77,6 +77,14 @@ type execution struct {
 	// the statement.
 	txn    *transaction.Transaction
 	undoTo int
+	// beforeNested is the transaction's state before the statement first ran a trigger or function. Queries have it, too.
+	beforeNested transaction.Mark
+	// used has the IDs of the tables that the statement names, directly or in views. Nested statements must not write them.
+	used []int64
+	// reach caches the result of footprint.
+	reach *footprint
+	// owner is the statement's own execution if this one only evaluates a view for it, and otherwise nil.
+	owner *execution
 	// lastInsertID is the new value of LAST_INSERT_ID(), or nil if the statement does not change it.
 	lastInsertID *uint64
 	// returning holds the rows of a RETURNING clause until the statement has succeeded. It is nil for other statements.

@@ -114,6 +114,7 @@ func (e *execution) undo(err error) error {
 	e.collectWarnings()
 	e.txn.EndStatement()
 	txn := e.s.txn
+	txn.RollbackToMark(e.beforeNested)
 	switch {
 	case !txn.Underway():
 		txn.Rollback()

@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -18,6 +19,11 @@ import (
 // Lock implements planner.Runtime.
 func (r reader) Lock(l *planner.RowLock, rows executor.Operator) (executor.Operator, error) {
 	locks := record.LockOf(l.Clause, r.e.s.vars)
+	for _, t := range l.Tables {
+		if err := (triggerRunner(r)).Writes(t.Table); err != nil && !locks.Shared {
+			return nil, errors.Join(err, rows.Close())
+		}
+	}
 	r.e.skipsLocked = r.e.skipsLocked || planner.SkipsLocked(l.Clause)
 	txn := r.e.s.txn.Current().Txn // r.e may be the execution of an isolated view, which opens none
 	env := &dml.Env{Plan: r.e.planContext(), Runtime: r, Txn: txn, SharesLocks: locks.Shared}
@@ -98,6 +104,8 @@ func (e *execution) InsertsOnly() bool {
 
 // Restart implements record.Session.
 func (e *execution) Restart() {
+	e.s.txn.RollbackToMark(e.beforeNested)
+	e.beforeNested = transaction.Mark{}
 	list := e.savedWarnings.List
 	e.warnings.List, e.warnings.Count = list[:len(list):len(list)], e.savedWarnings.Count
 	e.undoAssignments()

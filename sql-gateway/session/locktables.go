@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -20,7 +21,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
-	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
 // tableLockers tracks the connections of this gateway that hold table locks. All sessions share it, and it is safe for concurrent
@@ -64,7 +64,8 @@ func (l *tableLockers) has(conn uint64) bool {
 	return ok
 }
 
-// lockTables runs LOCK TABLES. It first commits the open transaction and releases the connection's previous table locks.
+// lockTables runs LOCK TABLES. It first commits the open transaction and releases the connection's previous table locks. It
+// also locks the tables that the views, triggers and routines of the named ones use.
 func (e command) lockTables(stmt *ast.LockTablesStmt) error {
 	s := e.s
 	for _, l := range stmt.TableLocks {
@@ -76,7 +77,7 @@ func (e command) lockTables(stmt *ast.LockTablesStmt) error {
 	if err := e.commitAndUnlock(); err != nil {
 		return err
 	}
-	var wanted []catalog.WantedLock
+	used := s.newFootprint()
 	for _, l := range stmt.TableLocks {
 		db := cmp.Or(l.Table.Schema.O, s.db)
 		if own, err := s.temporaryTable(db, l.Table.Name.O); own != nil || err != nil {
@@ -85,15 +86,18 @@ func (e command) lockTables(stmt *ast.LockTablesStmt) error {
 			}
 			continue // temporary tables are private to the session and need no lock
 		}
-		tables, err := e.baseTables(db, l.Table)
-		if err != nil {
+		if err := e.checkLockable(db, l.Table); err != nil {
 			return err
 		}
-		for _, t := range tables {
-			write := l.Type == ast.TableLockWrite || l.Type == ast.TableLockWriteLocal
-			wanted = append(wanted, catalog.WantedLock{DB: t.DB, Name: t.Name, Write: write})
+		used.addTable(db, l.Table.Name.O, l.Type == ast.TableLockWrite || l.Type == ast.TableLockWriteLocal)
+	}
+	var wanted []catalog.WantedLock
+	for t, access := range used.tables {
+		if t.View == nil && access&(tableRead|tableWritten) != 0 {
+			wanted = append(wanted, catalog.WantedLock{DB: t.DB, Name: t.Name, Write: access&tableWritten != 0})
 		}
 	}
+	slices.SortFunc(wanted, func(a, b catalog.WantedLock) int { return cmp.Or(cmp.Compare(a.DB, b.DB), cmp.Compare(a.Name, b.Name)) })
 	return e.lock(wanted, false)
 }
 
@@ -197,22 +201,13 @@ func (l *tableLockers) unlockClosed(conn uint64) {
 	})
 }
 
-// baseTables returns the stored tables behind a name: the table itself, or the tables that a view reads.
-func (e command) baseTables(db string, name *ast.TableName) ([]*schema.Table, error) {
+// checkLockable returns an error if a table does not exist, or a view is invalid.
+func (e command) checkLockable(db string, name *ast.TableName) error {
 	t, err := e.s.srv.catalog.Current().Table(db, name.Name.O)
-	switch {
-	case err != nil:
-		return nil, err
-	case t.Virtual:
-		return nil, nil
-	case t.View == nil:
-		return []*schema.Table{t}, nil
+	if err == nil && t.View != nil {
+		_, err = e.optimize(e.planContext(), selectAll(name))
 	}
-	c := e.planContext()
-	found := &tableRecorder{Schema: c.Schema}
-	c.Schema = found
-	_, err = e.optimize(c, selectAll(name))
-	return found.tables, err
+	return err
 }
 
 // selectAll returns the statement TABLE name.
@@ -222,20 +217,6 @@ func selectAll(name *ast.TableName) *ast.SelectStmt {
 		From:   &ast.TableRefsClause{TableRefs: &ast.Join{Left: &ast.TableSource{Source: name}}},
 		Fields: &ast.FieldList{Fields: []*ast.SelectField{{WildCard: &ast.WildCardField{}}}},
 	}
-}
-
-// tableRecorder is a planner.Schema that records the stored, non-temporary tables that the planner looks up.
-type tableRecorder struct {
-	planner.Schema
-	tables []*schema.Table
-}
-
-func (u *tableRecorder) Table(db, name string) (*schema.Table, error) {
-	t, err := u.Schema.Table(db, name)
-	if err == nil && t.View == nil && !t.Virtual && !schema.IsTemporary(t.ID) {
-		u.tables = append(u.tables, t)
-	}
-	return t, err
 }
 
 // checkLocks waits until the table locks of other connections allow the statement to use def. A connection that holds table locks
@@ -250,6 +231,12 @@ func (t tables) checkLocks(def *schema.Table) error {
 	if _, locks := t.e.node.(*ast.LockTablesStmt); locked && !locks {
 		return s.srv.catalog.Current().CheckLocked(def, s.id, writes)
 	}
+	return t.awaitLocks(def, writes)
+}
+
+// awaitLocks waits until the table locks of other connections allow the statement to read or write def.
+func (t tables) awaitLocks(def *schema.Table, writes bool) error {
+	s := t.e.s
 	if def.LockedFor(s.id, writes) == nil {
 		return nil
 	}
@@ -295,23 +282,7 @@ func (e *execution) writes(def *schema.Table) bool {
 	if e.effect != writesRows {
 		return false
 	}
-	names := &fromTables{}
-	switch stmt := e.node.(type) {
-	case *ast.InsertStmt:
-		astutil.Inspect(stmt.Table, names.visit)
-	case *dml.BulkInsert:
-		astutil.Inspect(stmt.Table, names.visit)
-	case *ast.LoadDataStmt:
-		astutil.Inspect(stmt.Table, names.visit)
-	case *ast.UpdateStmt:
-		astutil.Inspect(stmt.TableRefs, names.visit)
-	case *ast.DeleteStmt:
-		if astutil.Inspect(stmt.TableRefs, names.visit); stmt.IsMultiTable && stmt.Tables != nil && !names.aliases {
-			names = &fromTables{}
-			astutil.Inspect(stmt.Tables, names.visit)
-		}
-	}
-	for _, n := range names.list {
+	for _, n := range astutil.Targets(e.syntax()) {
 		db := cmp.Or(n.Schema.O, e.s.db)
 		if strings.EqualFold(n.Name.O, def.Name) && strings.EqualFold(db, def.DB) {
 			return true
@@ -321,22 +292,4 @@ func (e *execution) writes(def *schema.Table) bool {
 		}
 	}
 	return false
-}
-
-// fromTables collects the tables of a FROM clause, excluding those in subqueries.
-type fromTables struct {
-	list    []*ast.TableName
-	aliases bool
-}
-
-func (v *fromTables) visit(n ast.Node) (descend bool) {
-	switch n := n.(type) {
-	case *ast.TableSource:
-		v.aliases = v.aliases || n.AsName.L != ""
-	case *ast.TableName:
-		v.list = append(v.list, n)
-	case *ast.SelectStmt, *ast.SetOprStmt, *ast.SubqueryExpr:
-		return false
-	}
-	return true
 }

@@ -14,18 +14,12 @@ import (
 type programs struct {
 	compiled map[any]compiledProgram
 	// enclosing is the stack of statements whose triggers or functions are running, outermost first.
-	enclosing     []enclosingStatement
+	enclosing     []*execution
 	innermostKind string // what the innermost enclosing statement is running: "trigger" or "function"
 	// running counts the active calls of each routine, by routine id.
 	running map[int64]int
 	// lasting are the warnings that the client's statement reports when it ends; see warnInProgram.
 	lasting []warning
-}
-
-// enclosingStatement is a statement whose triggers or functions are running, with its current database.
-type enclosingStatement struct {
-	*execution
-	db string
 }
 
 type compiledProgram struct {
@@ -57,6 +51,18 @@ func (s *Session) compiledTrigger(t *schema.Table, tr *schema.Trigger) (compiled
 	c := compiledProgram{p, t, privilege.TriggerUses(t, &p.Uses)}
 	s.programs.add(tr, c)
 	return c, nil
+}
+
+// compiledRoutine returns the compiled program of a procedure or function.
+func (s *Session) compiledRoutine(r *schema.Routine) (*program.Program, error) {
+	if c, ok := s.programs.compiled[r]; ok {
+		return c.Program, nil
+	}
+	p, err := interpreter.CompileRoutine(r)
+	if err == nil {
+		s.programs.add(r, compiledProgram{Program: p})
+	}
+	return p, err
 }
 
 // runAs calls run with db as the current database, and with the sql_mode and connection collation that a stored program was created

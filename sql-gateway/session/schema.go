@@ -2,6 +2,7 @@ package session
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,6 +24,19 @@ var _ planner.Schema = tables{}
 // Table implements planner.Schema. It takes a shared metadata lock, which blocks DDL on the table or view until the transaction
 // ends.
 func (t tables) Table(db, name string) (*schema.Table, error) {
+	def, err := t.resolve(db, name)
+	if err == nil && !slices.Contains(t.e.used, def.ID) {
+		t.e.used = append(t.e.used, def.ID)
+	}
+	return def, err
+}
+
+// Related implements dml.RelatedTables. LOCK TABLES need not have named the table, and temporary tables do not hide it.
+func (t tables) Related(name schema.TableName, writes bool) (*schema.Table, error) {
+	return t.current(name.DB, name.Name, func(def *schema.Table) error { return t.awaitLocks(def, writes) })
+}
+
+func (t tables) resolve(db, name string) (*schema.Table, error) {
 	s := t.e.s
 	if db == "" {
 		db = s.db
@@ -45,6 +59,12 @@ func (t tables) Table(db, name string) (*schema.Table, error) {
 	if historical := s.txn.Snapshot(); historical != nil {
 		return t.historicalTable(historical.Schema, db, name)
 	}
+	return t.current(db, name, t.checkLocks)
+}
+
+// current resolves a table name in the current schema. checkLocks applies the locks of LOCK TABLES.
+func (t tables) current(db, name string, checkLocks func(*schema.Table) error) (*schema.Table, error) {
+	s := t.e.s
 	for {
 		in := s.srv.catalog.Current()
 		def, err := in.Table(db, name)
@@ -54,7 +74,7 @@ func (t tables) Table(db, name string) (*schema.Table, error) {
 		if def.Virtual {
 			return def, nil
 		}
-		if err := t.checkLocks(def); err != nil {
+		if err := checkLocks(def); err != nil {
 			return nil, planError(err)
 		}
 		inUse := s.txn.TablesInUse()

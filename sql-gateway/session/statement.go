@@ -68,10 +68,7 @@ func isQuery(node ast.StmtNode) bool {
 
 // insertWithReturning returns the statement if it is an INSERT or REPLACE with a RETURNING clause, and otherwise nil.
 func (st *statement) insertWithReturning() *ast.InsertStmt {
-	insert, _ := st.node.(*ast.InsertStmt)
-	if bulk, ok := st.node.(*dml.BulkInsert); ok {
-		insert = bulk.InsertStmt
-	}
+	insert, _ := st.syntax().(*ast.InsertStmt)
 	if insert == nil || dialect.Returning(insert) == nil {
 		return nil
 	}
@@ -104,8 +101,13 @@ func (st *statement) digestText() string {
 
 // label returns TiDB's name for the statement's type.
 func (st *statement) label() string {
+	return ast.GetStmtLabel(st.syntax())
+}
+
+// syntax returns the statement's syntax tree, without the rows of a bulk INSERT.
+func (st *statement) syntax() ast.StmtNode {
 	if bulk, ok := st.node.(*dml.BulkInsert); ok {
-		return ast.GetStmtLabel(bulk.InsertStmt)
+		return bulk.InsertStmt
 	}
-	return ast.GetStmtLabel(st.node)
+	return st.node
 }

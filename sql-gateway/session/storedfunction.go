@@ -1,11 +1,11 @@
 package session
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 	"strings"
 
+	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -58,16 +58,16 @@ func (f functions) CallStored(name string, args []datum.Datum, types []*tipb.Fie
 			return datum.Datum{}, nil, err
 		}
 	}
-	leave := triggerRunner(f).enter("function")
-	defer leave()
 	var out interpreter.Value
 	callerMode := s.parser.mode
-	err = s.runAs(&r.Origin, r.DB, r.Security == "DEFINER", func() (err error) {
-		if s.parser.mode != callerMode {
-			host = s.programHost(ctx, nil, f.e)
-		}
-		out, err = interpreter.Run(ctx, p, host, frame)
-		return err
+	err = f.e.runNested("function", func() error {
+		return s.runAs(&r.Origin, r.DB, r.Security == "DEFINER", func() (err error) {
+			if s.parser.mode != callerMode {
+				host = s.programHost(ctx, nil, f.e)
+			}
+			out, err = interpreter.Run(ctx, p, host, frame)
+			return err
+		})
 	})
 	if err != nil && ctx.Err() != nil {
 		err = errors.Join(ctx.Err(), err)
@@ -75,40 +75,37 @@ func (f functions) CallStored(name string, args []datum.Datum, types []*tipb.Fie
 	return out.Datum, r.Returns, err
 }
 
-// functionReads implements dml.Env.FunctionReads. It assumes that views and tables with triggers read t.
-func (s *Session) functionReads(name string, t *schema.Table) bool {
-	now := s.srv.catalog.Current()
-	return s.functionUses(name, func(db string, uses *program.Uses) bool {
-		return slices.ContainsFunc(uses.Tables, func(n program.Name) bool {
-			other, err := now.Table(cmp.Or(n.DB, db), n.Name)
-			return strings.EqualFold(n.Name, t.Name) || err == nil && (other.View != nil || len(other.Triggers) > 0)
-		})
-	})
+// functionReads implements dml.Env.FunctionReads.
+func (e *execution) functionReads(name string, t *schema.Table) bool {
+	event := anyEvent
+	if insert, ok := e.node.(*ast.InsertStmt); ok && !insert.IsReplace && len(insert.OnDuplicate) == 0 {
+		event = schema.OnInsert
+	}
+	change := e.s.newFootprint()
+	change.addChange(t, event)
+	for used := range e.s.functionFootprint(name).tables {
+		if change.tables[used]&(tableWritten|tableCascaded) != 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // FunctionWrites implements bind.FunctionWriters.
 func (f functions) FunctionWrites(name string) bool {
-	return f.e.s.functionUses(name, func(_ string, uses *program.Uses) bool { return uses.Writes })
+	used := f.e.s.functionFootprint(name)
+	return used.changes || len(used.assigned) > 0
 }
 
-// functionUses reports whether test holds for the function with a qualified name, or for a routine that it calls. It assumes so for
-// routines that it cannot inspect. db is the routine's database.
-func (s *Session) functionUses(full string, test func(db string, uses *program.Uses) bool) bool {
-	now, seen := s.srv.catalog.Current(), map[int64]bool{}
-	var visit func(kind, db string, names []program.Name) bool
-	visit = func(kind, db string, names []program.Name) bool {
-		return slices.ContainsFunc(names, func(name program.Name) bool {
-			name.DB = cmp.Or(name.DB, db)
-			r := now.Routine(kind, name.DB, name.Name)
-			if r == nil || seen[r.ID] {
-				return false
-			}
-			seen[r.ID] = true
-			_, p, err := s.findRoutine(kind, name)
-			return err != nil || test(r.DB, &p.Uses) ||
-				visit(schema.FunctionKind, r.DB, p.Uses.Functions) || visit(schema.ProcedureKind, r.DB, p.Uses.Procedures)
-		})
-	}
+// ProgramsAssign implements bind.FunctionWriters.
+func (f functions) ProgramsAssign(variable string) bool {
+	return slices.Contains(f.e.footprint().assigned, variable)
+}
+
+// functionFootprint returns the footprint of the function with a qualified name.
+func (s *Session) functionFootprint(full string) *footprint {
+	f := s.newFootprint()
 	db, name, _ := strings.Cut(full, ".")
-	return visit(schema.FunctionKind, db, []program.Name{{Name: name}})
+	f.addRoutine(schema.FunctionKind, db, name)
+	return f
 }

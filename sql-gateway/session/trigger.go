@@ -1,18 +1,15 @@
 package session
 
 import (
-	"cmp"
 	"context"
-	"strings"
+	"slices"
 
-	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
 // triggerRunner runs the triggers for the rows that a statement modifies.
@@ -23,8 +20,6 @@ var _ dml.Triggers = triggerRunner{}
 // Run implements dml.Triggers.
 func (t triggerRunner) Run(ctx context.Context, table *schema.Table, timing, event string, old, now []datum.Datum) error {
 	s := t.e.s
-	leave := t.enter("trigger")
-	defer leave()
 	for _, tr := range table.Triggers {
 		if tr.Timing != timing || tr.Event != event {
 			continue
@@ -33,14 +28,19 @@ func (t triggerRunner) Run(ctx context.Context, table *schema.Table, timing, eve
 		if err != nil {
 			return err
 		}
-		err = s.runAs(&tr.Origin, table.DB, true, func() error {
-			if err := s.authorizeAll(p.uses); err != nil {
+		err = t.e.runNested("trigger", func() error {
+			return s.runAs(&tr.Origin, table.DB, true, func() error {
+				if err := s.authorizeAll(p.uses); err != nil {
+					return err
+				}
+				host := s.programHost(ctx, nil, t.e)
+				host.table = table
+				_, err := interpreter.Run(ctx, p.Program, host, &interpreter.Frame{Old: old, New: now})
+				if err == nil {
+					s.warnings = nil // as in MySQL, those of a trigger do not reach the statement
+				}
 				return err
-			}
-			host := s.programHost(ctx, nil, t.e)
-			host.table = table
-			_, err := interpreter.Run(ctx, p.Program, host, &interpreter.Frame{Old: old, New: now})
-			return err
+			})
 		})
 		if err != nil {
 			return err
@@ -49,43 +49,31 @@ func (t triggerRunner) Run(ctx context.Context, table *schema.Table, timing, eve
 	return nil
 }
 
-// enter sets up the session to run triggers or functions inside the statement, until leave is called. leave restores the
-// diagnostics, such as ROW_COUNT() and LAST_INSERT_ID(), but keeps new warnings.
-func (t triggerRunner) enter(kind string) (leave func()) {
-	s := t.e.s
-	t.e.saveUserVars()
-	before, leaveTxn, outer := s.diagnostics, s.txn.Enter(), s.programs.innermostKind
-	s.programs.enclosing, s.programs.innermostKind = append(s.programs.enclosing, enclosingStatement{t.e, s.db}), kind
-	return func() {
+// runNested runs a trigger or function inside the statement; see transaction.State.Enter. It then restores the diagnostics, such as
+// ROW_COUNT() and LAST_INSERT_ID(), but keeps new warnings.
+func (e *execution) runNested(kind string, run func() error) error {
+	if e.owner != nil {
+		return e.owner.runNested(kind, run)
+	}
+	s := e.s
+	e.saveUserVars()
+	before, leave, outer := s.diagnostics, s.txn.Enter(&e.beforeNested), s.programs.innermostKind
+	s.programs.enclosing, s.programs.innermostKind = append(s.programs.enclosing, e), kind
+	defer func() {
 		before.warnings = append(before.warnings, s.warnings...)
 		s.diagnostics = before
 		s.programs.enclosing, s.programs.innermostKind = s.programs.enclosing[:len(s.programs.enclosing)-1], outer
-		leaveTxn()
-	}
+		leave()
+	}()
+	return run()
 }
 
 // Writes implements dml.Triggers. A trigger or function must not modify a table that an enclosing statement uses.
 func (t triggerRunner) Writes(table *schema.Table) error {
 	for _, other := range t.e.s.programs.enclosing {
-		if other.execution != t.e && other.uses(table) {
+		if other != t.e && slices.Contains(other.used, table.ID) {
 			return errCode(mysql.ErrCantUpdateUsedTableInSfOrTrg, table.Name)
 		}
 	}
 	return nil
-}
-
-// uses reports whether the statement references table.
-func (s enclosingStatement) uses(table *schema.Table) bool {
-	return astutil.Contains(s.node, func(name *ast.TableName) bool {
-		return strings.EqualFold(name.Name.O, table.Name) && strings.EqualFold(cmp.Or(name.Schema.O, s.db), table.DB)
-	})
-}
-
-// hasTriggers reports whether the statement references a table that has triggers.
-func (e *execution) hasTriggers() bool {
-	now := e.s.srv.catalog.Current()
-	return astutil.Contains(e.node, func(name *ast.TableName) bool {
-		t, err := now.Table(cmp.Or(name.Schema.O, e.s.db), name.Name.O)
-		return err == nil && len(t.Triggers) > 0
-	})
 }

@@ -27,7 +27,7 @@ func (e txnControl) run() error {
 		return err
 	case *ast.RollbackStmt:
 		if stmt.SavepointName != "" {
-			return txn.Current().RollbackToSavepoint(stmt.SavepointName)
+			return txn.RollbackToSavepoint(stmt.SavepointName)
 		}
 		if err := txn.Confirm(e.ctx); err != nil {
 			e.s.warn("Warning", mysql.ErrUnknown, err.Error())
@@ -40,13 +40,13 @@ func (e txnControl) run() error {
 			return nil
 		}
 		txn.ReadOnly() // resolves the access mode, in case this statement starts the transaction
-		open, err := e.transaction(e.ctx)
+		_, err := e.transaction(e.ctx)
 		if err == nil {
-			open.SetSavepoint(stmt.Name)
+			txn.SetSavepoint(stmt.Name)
 		}
 		return err
 	case *ast.ReleaseSavepointStmt:
-		return txn.Current().ReleaseSavepoint(stmt.Name)
+		return txn.ReleaseSavepoint(stmt.Name)
 	default:
 		return sqlerr.StatementNotSupported(e.text)
 	}

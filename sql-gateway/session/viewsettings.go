@@ -62,6 +62,7 @@ func (v statementViews) HasSettingsOf(view *schema.Table) bool {
 func (v statementViews) DefinitionContext(view *schema.Table) *planner.Context {
 	e := v.e
 	own := e.s.newExecution(e.ctx, e.statement, new(measurement), nil, e.attempt)
+	own.owner = e
 	own.m, own.env.Memory, own.mode, own.readsViews, own.views = e.m, e.env.Memory, e.mode, e.readsViews, e.viewReads()
 	applyViewSettings(&own.expr, view)
 	own.now = e.now.In(own.expr.Location)

@@ -47,6 +47,7 @@ type committer struct {
 	priority    kvrpcpb.CommandPri
 	control     ResourceControl
 	references  map[string]Reference // they need two phases: their check comes in between
+	waived      *KeySet              // see Txn.WaiveReferences
 	reads       []*read              // likewise; see Txn.SetSerializable
 	validations int
 	// floor is what the commit ts has to exceed where stores choose it.
@@ -150,7 +151,7 @@ func (t *Txn) newCommitter() *committer {
 		cm.primary = t.buf.entries[cm.items[0]].key
 	}
 	cm.async = len(cm.items) <= asyncKeysMax && keyBytes <= asyncBytesMax
-	cm.references, cm.reads = t.references, t.readsToValidate()
+	cm.references, cm.waived, cm.reads = t.references, t.waived, t.readsToValidate()
 	if len(cm.references)+len(cm.reads) > 0 || shared { // of those who share a lock, no two may commit at the same time
 		cm.onePC, cm.async = false, false
 	}

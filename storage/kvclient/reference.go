@@ -46,6 +46,31 @@ func (t *Txn) KeepReference(r Reference) {
 	t.removals[id] = r
 }
 
+// HasReferences reports whether Commit may have references to check.
+func (t *Txn) HasReferences() bool {
+	return len(t.references) > 0 || t.buf.spill != nil && len(t.buf.spill.references) > 0
+}
+
+// WaiveReferences exempts from all checks the references whose Parent or Child is prefix, including those that are kept later. It
+// is for a transaction that breaks them on purpose.
+func (t *Txn) WaiveReferences(prefix []byte) {
+	if t.waived == nil {
+		t.waived = t.NewKeySet()
+	}
+	t.waived.Add(prefix)
+}
+
+// isWaived reports whether waived, which may be nil, has one of the prefixes of r.
+func (r Reference) isWaived(waived *KeySet) (bool, error) {
+	if waived == nil {
+		return false, nil
+	}
+	if found, err := waived.Contains(r.Parent); found || err != nil {
+		return found, err
+	}
+	return waived.Contains(r.Child)
+}
+
 // ConfirmRemovals checks for children that other transactions added while this one waited for the locks on the parents that it
 // removes. It returns *WriteConflictError if there are any, and the caller should then retry the statement. Commit makes the same
 // check, but by then it is too late to retry one statement.
@@ -66,7 +91,7 @@ func (t *Txn) ConfirmRemovals(ctx context.Context) error {
 	was := t.snap
 	defer func() { t.snap = was }()
 	t.snap = t.c.Snapshot(ts)
-	orphan, err := findOrphan(ctx, removals, t)
+	orphan, err := findOrphan(ctx, removals, t.waived, t)
 	if err == nil && orphan == nil && s != nil {
 		orphan, err = s.findOrphan(ctx, spilled, t)
 	}
@@ -84,7 +109,7 @@ func (cm *committer) checkReferences(ctx context.Context, ts uint64) error {
 	}
 	at := cm.c.Snapshot(ts)
 	at.seen.read = []uint64{cm.startTS}
-	orphan, err := findOrphan(ctx, cm.references, at)
+	orphan, err := findOrphan(ctx, cm.references, cm.waived, at)
 	if err == nil && orphan == nil && cm.spill != nil {
 		orphan, err = cm.spill.findOrphan(ctx, cm.spill.references, at)
 	}
@@ -103,7 +128,7 @@ type reader interface {
 }
 
 // findOrphan returns a child key that violates one of the references, or nil if there is none.
-func findOrphan(ctx context.Context, references map[string]Reference, at reader) (orphan []byte, err error) {
+func findOrphan(ctx context.Context, references map[string]Reference, waived *KeySet, at reader) (orphan []byte, err error) {
 	var exact, others [][]byte
 	byParent := make(map[string][]Reference, len(references))
 	for _, r := range references {
@@ -129,7 +154,11 @@ func findOrphan(ctx context.Context, references map[string]Reference, at reader)
 	var children [][]byte
 	for _, list := range byParent {
 		for _, r := range list {
-			children = append(children, r.Child)
+			if exempt, err := r.isWaived(waived); err != nil {
+				return nil, err
+			} else if !exempt {
+				children = append(children, r.Child)
+			}
 		}
 	}
 	err = ScanPrefixes(scan, children, func(_, key, _ []byte) bool { orphan = bytes.Clone(key); return false })
@@ -182,6 +211,9 @@ func scanPrefixes(it Iterator, prefixes [][]byte, found func(prefix, key, val []
 	}
 	return prefixes, nil
 }
+
+// PrefixRange returns the range of the keys with the given prefix.
+func PrefixRange(prefix []byte) KeyRange { return KeyRange{Start: prefix, End: prefixEnd(prefix)} }
 
 // prefixEnd returns the first key after all keys with the given prefix, or nil if there is none.
 func prefixEnd(prefix []byte) []byte {

@@ -133,7 +133,7 @@ func (s *spill) commit(ctx context.Context) error {
 	cm := &committer{
 		c: t.c, startTS: t.startTS, fence: t.fence, diskFull: t.diskFull, priority: t.priority, control: t.first.control,
 		primary: primary.key, life: lockTTLMax, blockedMax: t.c.opts.WriteBudget, yields: t.yields, beating: true, stopBeat: func() {},
-		references: t.references, reads: t.readsToValidate(), spill: s,
+		references: t.references, waived: t.waived, reads: t.readsToValidate(), spill: s,
 	}
 	if t.impatient {
 		cm.blockedMax = impatientMax

@@ -29,7 +29,7 @@ func (s *spill) findOrphan(ctx context.Context, runs sortedRuns, at reader) (orp
 			split := binary.BigEndian.Uint32(tail)
 			references[string(id)] = Reference{Parent: id[:split:split], Child: id[split:], Exact: tail[4] == 1}
 		}
-		orphan, err = findOrphan(ctx, references, at)
+		orphan, err = findOrphan(ctx, references, s.t.waived, at)
 		return err
 	})
 	return orphan, err

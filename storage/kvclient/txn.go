@@ -27,6 +27,7 @@ type Txn struct {
 
 	references        map[string]Reference // those that Commit checks
 	removals          map[string]Reference // those that ConfirmRemovals checks
+	waived            *KeySet              // see WaiveReferences; nil: none
 	fence             Fence
 	diskFull          kvrpcpb.DiskFullOpt
 	priority          kvrpcpb.CommandPri

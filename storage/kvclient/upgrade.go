@@ -6,6 +6,8 @@ import (
 	"errors"
 	"maps"
 	"slices"
+
+	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 )
 
 // Lock upgrades. Stores keep pessimistic locks in memory, so a crash loses them. Commit normally detects that another transaction
@@ -32,6 +34,9 @@ func (t *Txn) upgrade(ctx context.Context, keys [][]byte, l *lockCall) (changed 
 	}
 	for _, since := range slices.Sorted(maps.Keys(bySince)) {
 		keys := bySince[since]
+		if err := t.checkReadBefore(ctx, keys, since, l); err != nil {
+			return nil, err
+		}
 		u := &lockCall{t: t, p: l.p, mode: l.mode, wait: l.wait, until: l.until, reads: l.reads, since: since}
 		err := t.takeFresh(ctx, keys, u)
 		if conflict := (*WriteConflictError)(nil); errors.As(err, &conflict) {
@@ -48,6 +53,37 @@ func (t *Txn) upgrade(ctx context.Context, keys [][]byte, l *lockCall) (changed 
 	return changed, nil
 }
 
+// checkReadBefore returns *WriteConflictError if the caller has read one of keys before a change that its shared lock, taken at
+// since, has accepted. That happens when a nested statement takes the shared lock; see SetView.
+func (t *Txn) checkReadBefore(ctx context.Context, keys [][]byte, since uint64, l *lockCall) error {
+	if l.reads || since <= t.ReadTS() || since > l.p.newestTS {
+		return nil
+	}
+	changed, err := t.firstChanged(ctx, keys, t.ReadTS(), since)
+	if err != nil || changed == nil {
+		return err
+	}
+	return &WriteConflictError{Conflict: &kvrpcpb.WriteConflict{StartTs: t.startTS, ConflictCommitTs: since, Key: changed}}
+}
+
+// firstChanged returns the first of keys that has different values at two timestamps, or nil.
+func (t *Txn) firstChanged(ctx context.Context, keys [][]byte, from, to uint64) ([]byte, error) {
+	before, err := t.c.Snapshot(from).BatchGet(ctx, keys)
+	if err != nil {
+		return nil, err
+	}
+	after, err := t.c.Snapshot(to).BatchGet(ctx, keys)
+	if err != nil {
+		return nil, err
+	}
+	for _, k := range keys {
+		if was, is := before[string(k)], after[string(k)]; (was == nil) != (is == nil) || !bytes.Equal(was, is) {
+			return k, nil
+		}
+	}
+	return nil, nil
+}
+
 // confirmShared returns ErrRolledBack if the value of any key, which is now locked exclusively, differs from its value when the
 // shared lock was taken. That means that the shared lock was lost.
 func (t *Txn) confirmShared(ctx context.Context, bySince map[uint64][][]byte) error {
@@ -57,18 +93,9 @@ func (t *Txn) confirmShared(ctx context.Context, bySince map[uint64][][]byte) er
 		if err != nil {
 			return err
 		}
-		before, err := t.c.Snapshot(since).BatchGet(ctx, keys)
-		if err != nil {
+		if changed, err := t.firstChanged(ctx, keys, since, now); err != nil {
 			return err
-		}
-		after, err := t.c.Snapshot(now).BatchGet(ctx, keys)
-		if err != nil {
-			return err
-		}
-		if slices.ContainsFunc(keys, func(k []byte) bool {
-			was, is := before[string(k)], after[string(k)]
-			return (was == nil) != (is == nil) || !bytes.Equal(was, is)
-		}) {
+		} else if changed != nil {
 			return ErrRolledBack
 		}
 	}

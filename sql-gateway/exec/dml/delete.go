@@ -2,10 +2,13 @@ package dml
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -26,6 +29,9 @@ func Delete(ctx context.Context, env *Env, stmt *ast.DeleteStmt, plan *planner.P
 			t.done()
 		}
 	}()
+	if t := tables[0]; len(tables) == 1 && t.tg.cascadeTarget && t.tg.hasIndexFor(stmt.Order) {
+		t.followScan(&plan.Tables[0], stmt.Where, stmt.Limit)
+	}
 	return res, eachChunk(ctx, env, plan, tables, stmt, stmt.Order != nil, func(table int, rows []matchedRow, _ rowBatch) error {
 		return tables[table].remove(ctx, rows, res)
 	})
@@ -45,7 +51,45 @@ func deletedTables(env *Env, list []planner.DMLTable, res *Result, several bool)
 		seen[rows.tg.table.ID] = rows.seen
 		tables = append(tables, &rows)
 	}
-	return tables, nil
+	return childrenFirst(tables), nil
+}
+
+// childrenFirst orders tables so that each precedes those that it references, unless the references form a cycle. Matched children
+// are then deleted and counted by the statement, instead of being refused or removed by a cascade.
+func childrenFirst(tables []*tableRows) []*tableRows {
+	for done := range len(tables) - 1 {
+		rest := tables[done:]
+		next := slices.IndexFunc(rest, func(parent *tableRows) bool {
+			return !slices.ContainsFunc(rest, func(child *tableRows) bool { return child.tg.references(parent.tg) })
+		})
+		for ; next > 0; next-- {
+			rest[next], rest[next-1] = rest[next-1], rest[next]
+		}
+	}
+	return tables
+}
+
+// references reports whether the table has a foreign key to another table, parent, that the statement enforces.
+func (tg *target) references(parent *target) bool {
+	return tg.keys != nil && tg.table != parent.table && slices.ContainsFunc(tg.table.ForeignKeys, func(f *schema.ForeignKey) bool {
+		return strings.EqualFold(f.RefDB, parent.table.DB) && strings.EqualFold(f.RefTable, parent.table.Name)
+	})
+}
+
+// hasIndexFor reports whether an index has the order of an ORDER BY clause, or there is no such clause.
+func (tg *target) hasIndexFor(order *ast.OrderByClause) bool {
+	if order == nil {
+		return true
+	}
+	var columns []int
+	for _, item := range order.Items {
+		name, ok := item.Expr.(*ast.ColumnNameExpr)
+		if !ok {
+			return false
+		}
+		columns = append(columns, tg.columnByName(name.Name.Name.O))
+	}
+	return tg.table.KeyIndex(columns) != nil
 }
 
 // remove deletes rows.
@@ -65,20 +109,22 @@ func (tr *tableRows) remove(ctx context.Context, rows []matchedRow, res *Result)
 		return err
 	}
 	for i := range doomed {
-		e, err := tr.tg.current(ctx, &doomed[i])
+		e, err := tr.tg.latestEncoded(&doomed[i])
+		matches := e != nil
+		if err == nil && matches && e != &doomed[i] {
+			matches, err = tr.stillMatches(doomed[i].row, e.row)
+		}
 		if err != nil {
 			return err
 		}
-		if e == nil {
+		if !matches {
+			tr.skipped++
 			continue
 		}
-		done, err := tr.tg.tryChange(func() error { return tr.tg.removeWithTriggers(ctx, e) })
-		if err != nil {
+		if done, err := tr.tg.removeWithTriggers(ctx, e, res, tr.tg.env.ignores); err != nil {
 			return err
-		}
-		if done {
+		} else if done {
 			res.Affected++
-			res.RowDelta[tr.tg.table.ID]--
 		}
 	}
 	return nil

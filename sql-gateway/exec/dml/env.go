@@ -9,6 +9,10 @@
 // statement goes on, and so are those that it reads not kept: it is one with its transaction, and fails with it.
 //
 // Where foreign keys connect a table with others, each row also has its parents looked for, and its children changed: see foreignKeys.
+//
+// A statement is not the only writer of its transaction: cascades, triggers and stored functions write between its rows. So
+// whatever it has read in advance (matched rows, readCache, lookup) is only the base under the transaction's buffer, which is
+// consulted at each use.
 package dml
 
 import (
@@ -67,7 +71,12 @@ type Env struct {
 	Replicates bool
 	// Triggers runs the triggers of tables that have some; nil: there are none to run.
 	Triggers Triggers
-	// FunctionReads reports whether the stored function with a qualified name may read a table; nil: none does.
+	// Related resolves the other tables of foreign keys. ForeignKeyChecks requires it.
+	Related RelatedTables
+	// RowByRow makes LOAD DATA write each row before it evaluates the expressions of the next.
+	RowByRow bool
+	// FunctionReads reports whether the stored function with a qualified name may read something that a change of t writes, also
+	// through triggers and cascades; nil: none does.
 	FunctionReads func(name string, t *schema.Table) bool
 	// Kept has the expressions of earlier executions of the statement; nil: there are none, or it is not prepared.
 	Kept *KeptExprs
@@ -78,6 +87,12 @@ type Env struct {
 	cascade     *cascade // of the statement; nil: it has not met any foreign key
 	// ignores: the statement says IGNORE, or works as if it did.
 	ignores bool
+}
+
+// RelatedTables resolves the tables that a statement uses only through foreign keys.
+type RelatedTables interface {
+	// Related returns a table and takes its metadata lock. writes means that a cascade may change it.
+	Related(name schema.TableName, writes bool) (*schema.Table, error)
 }
 
 // Usage records reads and writes for the statistics. It is safe for concurrent use.

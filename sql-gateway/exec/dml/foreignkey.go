@@ -2,6 +2,7 @@ package dml
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -50,7 +51,13 @@ type reference struct {
 
 // useForeignKeys makes writes to the table enforce foreign keys, if it is part of any and foreign_key_checks is on.
 func (tg *target) useForeignKeys() {
-	if !tg.env.ForeignKeyChecks || !tg.table.InForeignKey() {
+	if !tg.table.InForeignKey() {
+		return
+	}
+	if !tg.env.ForeignKeyChecks {
+		if tg.env.Txn.HasReferences() {
+			tg.unchecked = newForeignKeys(nil, tg)
+		}
 		return
 	}
 	if tg.env.cascade == nil {
@@ -85,7 +92,7 @@ func (c *cascade) openParent(r *reference) error {
 	if r.opened {
 		return nil
 	}
-	other, err := c.open(r.name)
+	other, err := c.open(r.name, false)
 	if err != nil {
 		return err
 	}
@@ -106,7 +113,7 @@ func (c *cascade) openChild(r *reference) error {
 	if r.opened {
 		return nil
 	}
-	other, err := c.open(r.name)
+	other, err := c.open(r.name, r.ChangesChildren())
 	if err != nil {
 		return err
 	}
@@ -193,11 +200,36 @@ func (k *foreignKeys) findParent(ctx context.Context, ref *reference, r []datum.
 	if err != nil || !found {
 		return false, err
 	}
+	if val, _ := k.c.env.Txn.Written(parent); val != nil && ref.unique {
+		return true, nil // no other transaction can remove it
+	}
 	own, err := k.tg.keyPrefix(ref.index, ref.from, r, ref.from)
 	if err == nil {
 		k.c.env.Txn.KeepReference(kvclient.Reference{Child: own, Parent: parent, Exact: ref.unique})
 	}
 	return err == nil, err
+}
+
+// waive exempts from the check at COMMIT the references that a change without foreign_key_checks may break: those to the row as it
+// was, and those from the row as it is now. Either row may be nil.
+func (k *foreignKeys) waive(was, now []datum.Datum) error {
+	if k == nil {
+		return nil
+	}
+	side := func(refs []*reference, r []datum.Datum) error {
+		for _, ref := range refs {
+			if r == nil || hasNull(r, ref.from) || was != nil && now != nil && sameKey(k.tg, ref, was, now) {
+				continue
+			}
+			prefix, err := k.tg.keyPrefix(ref.index, ref.from, r, ref.from)
+			if err != nil {
+				return err
+			}
+			k.tg.env.Txn.WaiveReferences(prefix)
+		}
+		return nil
+	}
+	return errors.Join(side(k.children, was), side(k.parents, now))
 }
 
 // describeForeignKey formats a foreign key for error messages.

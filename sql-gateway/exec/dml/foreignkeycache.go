@@ -8,13 +8,13 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// readCache serves the reads of foreign key checks, which must see each of the statement's own changes. It holds values and scans
-// that were prefetched in batches for a chunk of rows, and overlays them with the transaction's writes.
+// readCache serves the reads of foreign key checks, which must see every write of the transaction, whichever statement has made it.
+// It holds values and scans that were prefetched in batches for a chunk of rows, and overlays them with the transaction's buffer.
+// That is correct because no write from before the prefetch is rolled back while the chunk lasts.
 type readCache struct {
 	env *Env
 	// vals holds the values of keys at the time they were read.
@@ -25,10 +25,6 @@ type readCache struct {
 	scans map[string][]pair
 	// samples holds the first pairs under prefixes that have more, and that are not in scans for that reason.
 	samples map[string][]pair
-	// added holds the keys written since the last reset, grouped by indexPrefix.
-	added map[string][][]byte
-	// onDemand lists the prefixes that were scanned without having been prefetched.
-	onDemand []string
 	// pairBytes is the memory of scans, and rowBytes that of the prefetched children. checkedBytes of the former are known to fit.
 	pairBytes, rowBytes, checkedBytes int64
 }
@@ -128,50 +124,23 @@ func (v *readCache) guardBatch(ctx context.Context, keys [][]byte) error {
 
 // scan returns the pairs under prefix in key order, including the transaction's writes.
 func (v *readCache) scan(ctx context.Context, prefix []byte) (out []pair, err error) {
-	if _, ok := v.scans[string(prefix)]; !ok {
-		if err := v.prefetchScans(ctx, [][]byte{prefix}); err != nil {
-			return nil, err
-		}
-		v.onDemand = append(v.onDemand, string(prefix))
+	base, ok := v.scans[string(prefix)]
+	if !ok {
+		direct := readCache{env: v.env} // the result is not kept: it may reflect writes that will be rolled back
+		err := direct.prefetchScans(ctx, [][]byte{prefix})
+		return direct.scans[string(prefix)], err
 	}
-	for _, p := range v.scans[string(prefix)] {
-		if val, written := v.env.Txn.Written(p.key); !written {
-			out = append(out, p)
-		} else if val != nil {
-			out = append(out, pair{p.key, val})
+	for key, val := range v.env.Txn.Writes(kvclient.PrefixRange(prefix)) {
+		n, replaces := slices.BinarySearchFunc(base, key, func(p pair, key []byte) int { return bytes.Compare(p.key, key) })
+		out, base = append(out, base[:n]...), base[n:]
+		if replaces {
+			base = base[1:]
 		}
-	}
-	found := len(out)
-	for _, key := range v.added[indexPrefix(prefix)] {
-		if !bytes.HasPrefix(key, prefix) || slices.ContainsFunc(out, func(p pair) bool { return bytes.Equal(p.key, key) }) {
-			continue
-		}
-		if val, _ := v.env.Txn.Written(key); val != nil {
+		if val != nil {
 			out = append(out, pair{key, val})
 		}
 	}
-	if len(out) > found {
-		slices.SortFunc(out, comparePairs)
-	}
-	return out, nil
-}
-
-func comparePairs(a, b pair) int { return bytes.Compare(a.key, b.key) }
-
-// recordWrite records a written key that the cached scans may lack.
-func (v *readCache) recordWrite(key []byte) {
-	if v.added == nil {
-		v.added = make(map[string][][]byte)
-	}
-	v.added[indexPrefix(key)] = append(v.added[indexPrefix(key)], key)
-}
-
-// indexPrefix returns the prefix shared by all entries of the key's index, or by all records of its table.
-func indexPrefix(key []byte) string {
-	if key[tablekey.RecordPrefixLen-1] == 'r' {
-		return string(key[:tablekey.RecordPrefixLen])
-	}
-	return string(key[:tablekey.IndexPrefixLen])
+	return append(out, base...), v.env.Txn.Err()
 }
 
 // uncached returns the prefixes that have not been scanned.

@@ -26,9 +26,6 @@ type cascade struct {
 	rowDelta  map[int64]int64   // row count deltas by table id, excluding the statement's own rows
 	steps     []cascadeStep     // the stack of row changes in progress; the statement's own is first
 	dryRunEnd lastEntry
-	// changed has the record keys of the rows that a cascade has changed in changedIn. A load goes through several transactions.
-	changed   *kvclient.KeySet
-	changedIn *kvclient.Txn
 }
 
 // cascadeStep is one row change in a chain of cascading changes.
@@ -53,14 +50,17 @@ func (c *cascade) add(tg *target) {
 }
 
 // open returns the target for a table, or nil if the table does not exist. The lookup takes the table's metadata lock.
-func (c *cascade) open(name schema.TableName) (*target, error) {
-	t, err := c.env.table(name.DB, name.Name)
+func (c *cascade) open(name schema.TableName, writes bool) (*target, error) {
+	t, err := c.env.Related.Related(name, writes)
 	var missing *planner.Error
 	if errors.As(err, &missing) && (missing.Code == mysql.ErrNoSuchTable || missing.Code == mysql.ErrBadDB) {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, err
+	}
+	if t.View != nil || t.Virtual {
+		return nil, errorf(mysql.ErrNonUpdatableTable, name.Name, "INSERT")
 	}
 	if tg := c.targets[t.ID]; tg != nil {
 		return tg, nil
@@ -174,10 +174,6 @@ func (c *cascade) applyAction(ctx context.Context, ref *reference, p pair, paren
 	if err != nil || old == nil {
 		return err // a nil row is already being deleted
 	}
-	if c.changedIn != c.env.Txn {
-		c.changed, c.changedIn = c.env.Txn.NewKeySet(), c.env.Txn
-	}
-	c.changed.Add(old.Record.Key)
 	if next.deletes {
 		c.rowDelta[next.table]--
 		return tg.remove(ctx, old)

@@ -7,7 +7,6 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -16,9 +15,7 @@ import (
 func CheckForeignKeys(ctx context.Context, env *Env, t *schema.Table, keys []*schema.ForeignKey, parents []*schema.Table) error {
 	checked := *t
 	checked.ForeignKeys, checked.ReferencedBy = keys, nil
-	plan := *env.Plan
-	plan.Schema = lockedTables{plan.Schema, parents}
-	env.Plan, env.ForeignKeyChecks, env.Guard = &plan, true, nil
+	env.Related, env.ForeignKeyChecks, env.Guard = lockedTables{env.Related, parents}, true, nil
 	tg, err := newTarget(env, &checked)
 	if err != nil {
 		return err
@@ -48,21 +45,20 @@ func CheckForeignKeys(ctx context.Context, env *Env, t *schema.Table, keys []*sc
 	}
 }
 
-// lockedTables is a schema that returns the tables locked by the caller directly. Looking them up would wait for the caller's own
-// locks.
+// lockedTables returns the tables locked by the caller directly. Looking them up would wait for the caller's own locks.
 type lockedTables struct {
-	planner.Schema
+	others RelatedTables
 	tables []*schema.Table
 }
 
-// Table implements planner.Schema.
-func (h lockedTables) Table(db, name string) (*schema.Table, error) {
+// Related implements RelatedTables.
+func (h lockedTables) Related(name schema.TableName, writes bool) (*schema.Table, error) {
 	for _, t := range h.tables {
-		if strings.EqualFold(t.DB, db) && strings.EqualFold(t.Name, name) {
+		if strings.EqualFold(t.DB, name.DB) && strings.EqualFold(t.Name, name.Name) {
 			return t, nil
 		}
 	}
-	return h.Schema.Table(db, name)
+	return h.others.Related(name, writes)
 }
 
 func (tg *target) readRecord(key, val []byte) ([]datum.Datum, error) {

@@ -30,7 +30,6 @@ func (k *foreignKeys) checkNew(ctx context.Context, index int, e *EncodedRow, ca
 			return k.duplicate(index, e, cause)
 		}
 	}
-	k.c.cache.recordWrite(x.Key)
 	return nil
 }
 
@@ -114,17 +113,6 @@ func (tg *target) errorOrWarn(violation *value.Error, err error) error {
 	return nil
 }
 
-// current returns e, or the row's current version if a cascade has changed it. It returns nil if a cascade has deleted the row.
-func (tg *target) current(ctx context.Context, e *EncodedRow) (*EncodedRow, error) {
-	if tg.keys == nil || tg.keys.c.changedIn != tg.env.Txn {
-		return e, nil
-	}
-	if changed, err := tg.keys.c.changed.Contains(e.Record.Key); !changed || err != nil {
-		return e, err
-	}
-	return tg.keys.c.currentRow(ctx, tg, e.handle)
-}
-
 // lastEntry identifies the entry after which the dry run of violationBefore stops.
 type lastEntry struct {
 	keys  *foreignKeys
@@ -136,12 +124,8 @@ func (k *foreignKeys) endsAt(index int) bool { return k != nil && k.c.dryRunEnd 
 // savepoint returns a function that rolls back all later writes.
 func (c *cascade) savepoint() (undo func()) {
 	at, rows := c.env.Txn.Savepoint(), maps.Clone(c.rowDelta)
-	c.cache.onDemand = c.cache.onDemand[:0]
 	return func() {
 		c.env.Txn.RollbackTo(at)
 		c.rowDelta = rows
-		for _, prefix := range c.cache.onDemand { // these scans lack the rows that the rollback restores
-			delete(c.cache.scans, prefix)
-		}
 	}
 }

@@ -292,24 +292,21 @@ func (in *inserter) writeRow(ctx context.Context, known *lookup, i int) error {
 			return err
 		}
 		unchanged = in.tg.replacesInPlace() && in.tg.sameRow(was, r)
-		if err := in.tg.removeWithTriggers(ctx, &old); err != nil {
+		if _, err := in.tg.removeWithTriggers(ctx, &old, in.res, false); err != nil {
 			return err
 		}
-		known.forget(&old)
 		deleted++
 	}
 	done, err := in.tg.tryChange(func() error { return in.tg.put(ctx, e) })
 	if err != nil || !done {
 		return err
 	}
-	added := 1 - int64(deleted)
 	if unchanged {
 		deleted = 0
 	}
 	in.copies += min(deleted, 1)
 	in.gone += deleted
-	known.write(e)
-	in.count(1+deleted, added)
+	in.count(1+deleted, 1)
 	in.wrote(r, in.numbered[i])
 	return in.afterRow(ctx, schema.OnInsert, nil, r)
 }

@@ -13,26 +13,29 @@ import (
 )
 
 // A statement normally runs its query to the end before it writes. That cannot be told from MySQL's row-by-row execution, unless
-// a stored function reads the table that is written, or SET or ON DUPLICATE KEY UPDATE reads what the query has assigned. Such a
-// statement is interleaved: it reads its tables first, but writes each row before it evaluates the side effects for the
-// next.
+// a stored function reads what the statement writes, the table has triggers, or SET or ON DUPLICATE KEY UPDATE reads what the
+// query has assigned. Such a statement is interleaved: it reads its tables first, but writes each row before it evaluates the side
+// effects for the next.
 
-// functionsRead reports whether a stored function of the plan may read t.
+// functionsRead reports whether a stored function of the plan may read what a change of t writes.
 func functionsRead(env *Env, plan *planner.Plan, t *schema.Table) bool {
 	return env.FunctionReads != nil &&
 		slices.ContainsFunc(plan.Functions, func(name string) bool { return env.FunctionReads(name, t) })
 }
 
+// interacts reports whether the order of the plan's side effects and the target's writes can matter.
+func (tg *target) interacts(plan *planner.Plan) bool {
+	return tg.triggers != nil || functionsRead(tg.env, plan, tg.table)
+}
+
 // interleaves reports whether INSERT ... SELECT is interleaved. As in MySQL, it is not if the query itself reads the table.
 func (in *inserter) interleaves(plan *planner.Plan) bool {
-	t := in.tg.table
-	return !slices.Contains(plan.Reads, t.ID) && (in.update != nil && in.update.readsAssigned || functionsRead(in.env, plan, t))
+	return !slices.Contains(plan.Reads, in.tg.table.ID) && (in.update != nil && in.update.readsAssigned || in.tg.interacts(plan))
 }
 
 // interleavesChange reports whether an UPDATE or DELETE of one table, without ORDER BY, is interleaved.
-func interleavesChange(env *Env, plan *planner.Plan) bool {
-	t := &plan.Tables[0]
-	return slices.ContainsFunc(t.Assign, planner.Assignment.HasEffect) || functionsRead(env, plan, t.Table)
+func interleavesChange(tg *target, plan *planner.Plan) bool {
+	return slices.ContainsFunc(plan.Tables[0].Assign, planner.Assignment.HasEffect) || tg.interacts(plan)
 }
 
 // interleaved returns the interleaved form of q, or nil if it has none.

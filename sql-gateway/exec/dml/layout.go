@@ -1,6 +1,7 @@
 package dml
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -18,12 +19,15 @@ type layout struct {
 	fields  []*field
 	handles []int // the columns of the handle; empty if rows have a hidden row id
 	indexes []*index
+	order   []int         // clustered, and then the positions in indexes by rank
 	primary *schema.Index // nil if there is no primary key
 	autoInc int           // offset of the AUTO_INCREMENT column, or -1
 	prefix  []byte        // prefix of the record keys
 	// changeLog is the key prefix of the change log if a DDL job is backfilling the table, and otherwise nil. See logChange.
 	changeLog []byte
-	readers   sync.Pool // holds *rowReader, for any time zone
+	// cascadeTarget is set if a referential action can change rows of the table. See target.latest.
+	cascadeTarget bool
+	readers       sync.Pool // holds *rowReader, for any time zone
 }
 
 // field is a column with the properties that conversion and encoding need for every row.
@@ -61,6 +65,7 @@ func newLayout(t *schema.Table, utc bool) (*layout, error) {
 	l := &layout{
 		primary: primaryOf(t), handles: t.HandleColumns(), autoInc: -1,
 		prefix: tablekey.RecordPrefix(t.ID), changeLog: t.ChangeLogPrefix(),
+		cascadeTarget: t.IsCascadeTarget(),
 	}
 	for i, c := range t.Columns {
 		f, err := newField(c, utc)
@@ -84,7 +89,37 @@ func newLayout(t *schema.Table, utc bool) (*layout, error) {
 			l.indexes = append(l.indexes, l.newIndex(t, ix))
 		}
 	}
+	for i := clustered; i < len(l.indexes); i++ {
+		l.order = append(l.order, i)
+	}
+	slices.SortStableFunc(l.order[1:], func(a, b int) int { return l.rank(l.indexes[a]) - l.rank(l.indexes[b]) })
 	return l, nil
+}
+
+// rank gives MySQL's order of indexes, in which rows are checked and written. It decides which of several conflicting rows an
+// upsert updates, and which error a statement reports. Unique indexes come first. Among them, a nullable column moves an index back
+// more than a column prefix does, and that more than a virtual column.
+func (l *layout) rank(ix *index) (rank int) {
+	const virtual, prefix, nullable, notUnique = 1, 2, 4, 8
+	switch {
+	case ix.Primary:
+		return -1
+	case !ix.Unique:
+		return notUnique
+	}
+	for _, part := range ix.Columns {
+		f := l.fields[part.Offset]
+		if !f.NotNull {
+			rank |= nullable
+		}
+		if part.Length > 0 {
+			rank |= prefix
+		}
+		if f.IsVirtual() {
+			rank |= virtual
+		}
+	}
+	return rank
 }
 
 func newField(c *schema.Column, utc bool) (*field, error) {

@@ -12,11 +12,11 @@ import (
 )
 
 // lookup is what a chunk of rows knows of the keys that it may collide with: the state of the transaction, read for the
-// whole chunk at once, with the chunk's own changes on top. A key that is not in state, or with nil, is free.
+// whole chunk at once, with the transaction's later writes on top. A key that is not in state, or with nil, is free.
 type lookup struct {
 	tg    *target
 	state record.Known
-	// fresh: no row of the chunk can collide with any other. State is not kept.
+	// fresh: no row of the chunk can collide with any other.
 	fresh bool
 }
 
@@ -29,7 +29,7 @@ var errUnsettled = errors.New("commits are under way")
 // newLookup reads the distinct keys of rows, and then the records that index entries lead to: those of a few rows all at once, those of many by
 // their kinds, of which one may go where no rows are.
 func newLookup(ctx context.Context, tg *target, rows []EncodedRow) (*lookup, error) {
-	l := &lookup{tg: tg, fresh: true}
+	l := &lookup{tg: tg, fresh: !tg.cascadeTarget}
 	records, entries := l.distinctKeys(rows)
 	if len(rows) < scanWorthIt {
 		return l, l.fetchTogether(ctx, records, entries)
@@ -177,8 +177,8 @@ func (l *lookup) find(e *EncodedRow, not []byte) (*conflict, error) {
 			return &conflict{-1, e.handle, e.Record.Key, val}, nil
 		}
 	}
-	for i, x := range e.Indexes {
-		if hit, err := l.taken(x, i, not); hit != nil || err != nil {
+	for _, i := range l.tg.order[1:] {
+		if hit, err := l.taken(e.Indexes[i], i, not); hit != nil || err != nil {
 			return hit, err
 		}
 	}
@@ -192,8 +192,11 @@ func (l *lookup) find(e *EncodedRow, not []byte) (*conflict, error) {
 
 // taken is the row that has the key of a distinct entry; nil if there is none, or it is the one that does not count.
 func (l *lookup) taken(x Entry, index int, not []byte) (*conflict, error) {
+	if !x.Unique {
+		return nil, nil
+	}
 	val := l.value(x.Key)
-	if !x.Unique || val == nil {
+	if val == nil {
 		return nil, nil
 	}
 	handle, ok := l.tg.handleOfEntry(val)
@@ -212,45 +215,10 @@ func (l *lookup) taken(x Entry, index int, not []byte) (*conflict, error) {
 
 // value is that of a key now; nil: it is free.
 func (l *lookup) value(key []byte) []byte {
-	if l.tg.keys != nil { // other rows may have changed as a consequence
-		if val, written := l.tg.env.Txn.Written(key); written {
-			return val
-		}
+	if val, written := l.tg.env.Txn.Written(key); written {
+		return val
 	}
 	return l.state[string(key)]
-}
-
-// write and forget keep the state in step with what is written.
-func (l *lookup) write(e *EncodedRow) {
-	l.note(e.Record.Key, e.Record.Value)
-	for _, list := range [][]Entry{e.Indexes, e.Postings} {
-		for _, x := range list {
-			if x.Unique {
-				l.note(x.Key, x.Value)
-			}
-		}
-	}
-}
-
-func (l *lookup) forget(e *EncodedRow) {
-	l.note(e.Record.Key, nil)
-	for _, list := range [][]Entry{e.Indexes, e.Postings} {
-		for _, x := range list {
-			if x.Unique {
-				l.note(x.Key, nil)
-			}
-		}
-	}
-}
-
-func (l *lookup) note(key, val []byte) {
-	if l.fresh {
-		return
-	}
-	if l.state == nil {
-		l.state = record.Known{}
-	}
-	l.state[string(key)] = val
 }
 
 // row decodes the row in the way and encodes it again, to have its entries.

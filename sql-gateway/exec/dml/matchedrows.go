@@ -1,11 +1,14 @@
 package dml
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"math"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
@@ -26,6 +29,21 @@ type tableRows struct {
 	first int
 	// seen holds the record keys of the rows so far. It is nil if the plan cannot return a row twice.
 	seen *kvclient.KeySet
+	// conditions and refills are set by followScan.
+	conditions []planner.Condition
+	refills    bool
+	// skipped counts the matched rows that cascades have deleted or excluded. wanted is the number of rows yet to be extracted.
+	skipped, wanted int
+}
+
+// followScan is for a statement that MySQL runs as one scan, so that a cascade can affect the rows ahead. Such a row is changed
+// only if it still satisfies the conditions, and otherwise does not count towards LIMIT: the query runs again for as many further
+// rows. It does not if it has subqueries, whose results the statement may have changed.
+func (tr *tableRows) followScan(t *planner.DMLTable, where ast.ExprNode, limit *ast.Limit) {
+	tr.conditions = t.Conditions
+	if tr.refills = limit != nil && t.View == nil && (where == nil || !planner.HasSubquery(where)); tr.refills {
+		tr.seen = tr.tg.env.Txn.NewKeySet()
+	}
 }
 
 func newTableRows(env *Env, t *planner.DMLTable, res *Result, multiTable bool) (tr tableRows, err error) {
@@ -37,7 +55,7 @@ func newTableRows(env *Env, t *planner.DMLTable, res *Result, multiTable bool) (
 		return tr, err
 	}
 	tg.trackPartitionDeltas(res)
-	tr = tableRows{tg: tg, first: t.First}
+	tr = tableRows{tg: tg, first: t.First, wanted: math.MaxInt}
 	if t.Partitions != nil {
 		tg.partitions.selected = t.Partitions
 	}
@@ -72,13 +90,26 @@ func eachChunk(
 		}
 		return do(0, rows, rowBatch{})
 	}
-	src, err := openPlan(ctx, env, plan.Query, !ordered && !Joins(stmt) && interleavesChange(env, plan))
+	for first := tables[0]; ; first.wanted, first.skipped = first.skipped, 0 {
+		err := eachQueriedChunk(ctx, env, plan, tables, !ordered && !Joins(stmt) && interleavesChange(first.tg, plan), ordered, do)
+		if err != nil || !first.refills || first.skipped == 0 {
+			return err
+		}
+	}
+}
+
+// eachQueriedChunk runs the plan once for eachChunk. All rows of one table come before those of the next.
+func eachQueriedChunk(
+	ctx context.Context, env *Env, plan *planner.Plan, tables []*tableRows, interleave, ordered bool,
+	do func(table int, rows []matchedRow, from rowBatch) error,
+) (err error) {
+	src, err := openPlan(ctx, env, plan.Query, interleave)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, src.close()) }()
-	err = src.each(ctx, func(b rowBatch) error {
-		for i, t := range tables {
+	for i, t := range tables {
+		chunk := func(b rowBatch) error {
 			rows, err := t.extract(ctx, b)
 			if err == nil {
 				err = do(i, rows, b)
@@ -86,15 +117,23 @@ func eachChunk(
 			if err != nil {
 				return err
 			}
+			return cmp.Or(env.Txn.Relieve(ctx), ctx.Err())
 		}
-		return env.Txn.Relieve(ctx)
-	})
-	if err == nil && !ordered {
+		if i == len(tables)-1 {
+			err = src.each(ctx, chunk)
+		} else {
+			err = src.visit(func(b column.Batch) error { return chunk(rowBatch{Batch: b, types: src.types, rows: b.Rows}) })
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if !ordered {
 		for _, t := range plan.Tables {
 			warnOfUnseenWrites(env, plan, src, t.Table)
 		}
 	}
-	return err
+	return nil
 }
 
 // pointKeys returns the record keys of exactly the rows that a plan returns. It returns nil if the keys are unknown or may include
@@ -141,7 +180,7 @@ func (tg *target) readRecords(ctx context.Context, keys [][]byte) (rows []matche
 func (tr *tableRows) extract(ctx context.Context, b rowBatch) ([]matchedRow, error) {
 	rows, width := make([]matchedRow, 0, b.rows), len(tr.tg.fields)
 	values := make([]datum.Datum, b.rows*width)
-	for i := range b.rows {
+	for i := 0; i < b.rows && tr.wanted > 0; i++ {
 		r := matchedRow{row: values[i*width : (i+1)*width : (i+1)*width], batchIdx: i}
 		if tr.isNullExtended(b, i) {
 			continue
@@ -159,6 +198,7 @@ func (tr *tableRows) extract(ctx context.Context, b rowBatch) ([]matchedRow, err
 			return nil, err
 		} else if !again {
 			rows = append(rows, r)
+			tr.wanted--
 		}
 	}
 	return rows, nil

@@ -99,7 +99,8 @@ func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, s
 		return err
 	}
 	u.in.res.Matched++
-	if !tg.sameRow(was, now) {
+	differs := !tg.sameRow(was, now)
+	if differs {
 		tg.touch(now, u.set.touched)
 	}
 	touched, err := tg.triggers.beforeUpdate(ctx, was, now, u.in.maker.conv, u.set.touched)
@@ -107,8 +108,21 @@ func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, s
 		return err
 	}
 	if tg.sameRow(was, now) {
+		if differs { // as in MySQL, a row that a trigger has restored counts once
+			u.in.count(1, 0)
+		}
 		tg.env.found(old.Record.Key)
 		return u.in.afterRow(ctx, schema.OnUpdate, was, now)
+	}
+	if tg.cascadeTarget {
+		c := change{was: was, now: now, rowID: rowIDOf(tg, old.handle)}
+		if exists, err := tg.rebase(&c, u.set.touched); !exists || err != nil {
+			return err
+		}
+		if old, err = tg.encode(c.was, c.rowID); err != nil {
+			return err
+		}
+		now = c.now
 	}
 	if holds, err := tg.completeRow(now, u.in.maker.conv, touched); !holds || err != nil {
 		return err
@@ -117,7 +131,7 @@ func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, s
 	if err != nil {
 		return err
 	}
-	hit, err := findMoved(ctx, known, &old, &e)
+	hit, err := tg.findMoved(ctx, &old, &e)
 	if err != nil {
 		return err
 	}
@@ -128,8 +142,6 @@ func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, s
 	if err != nil || !done {
 		return err
 	}
-	known.forget(&old)
-	known.write(&e)
 	u.in.count(2, 0)
 	u.in.res.Changed++
 	u.in.wrote(now, false)
@@ -145,15 +157,10 @@ func rowIDOf(tg *target, handle []byte) int64 {
 }
 
 // findMoved returns the row that has a key which a changed row wants.
-func findMoved(ctx context.Context, known *lookup, old, now *EncodedRow) (*conflict, error) {
-	more, err := newLookup(ctx, known.tg, []EncodedRow{*now})
+func (tg *target) findMoved(ctx context.Context, old, now *EncodedRow) (*conflict, error) {
+	known, err := newLookup(ctx, tg, []EncodedRow{*now})
 	if err != nil {
 		return nil, err
-	}
-	for k, v := range more.state {
-		if _, ok := known.state[k]; !ok {
-			known.state[k] = v
-		}
 	}
 	return known.find(now, old.Record.Key)
 }

@@ -24,6 +24,7 @@ type target struct {
 	partitions *partitionRouter // nil: all keys have the table's id
 	reader     *rowReader
 	keys       *foreignKeys // nil: there are none to obey
+	unchecked  *foreignKeys // nil, unless they are not obeyed but earlier statements have left references for COMMIT
 	rules      *tableExprs  // nil: rows are written as they are given
 	// alone: the transaction had no writes when the statement began.
 	alone bool

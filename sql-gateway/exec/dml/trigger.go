@@ -176,16 +176,48 @@ func (tr *triggers) beforeUpdate(
 	if err := tr.run(ctx, schema.Before, schema.OnUpdate, was, now); err != nil {
 		return nil, err
 	}
-	return tr.allColumns, tr.tg.fillNulls(now, conv, tr.allColumns)
+	if err := tr.tg.fillNulls(now, conv, tr.allColumns); err != nil {
+		return nil, err
+	}
+	if tr.tg.sameAssignable(was, now) { // the triggers have restored the row, but not its generated columns
+		copy(now, was)
+	}
+	return tr.allColumns, nil
 }
 
-// removeWithTriggers deletes a row and runs its DELETE triggers.
-func (tg *target) removeWithTriggers(ctx context.Context, e *EncodedRow) error {
-	if err := tg.triggers.run(ctx, schema.Before, schema.OnDelete, e.row, nil); err != nil {
-		return err
+// sameAssignable is sameRow for the columns that are not generated.
+func (tg *target) sameAssignable(a, b []datum.Datum) bool {
+	for i, f := range tg.fields {
+		if f.Generated == nil && !sameDatum(f, a[i], b[i]) {
+			return false
+		}
 	}
-	if err := tg.remove(ctx, e); err != nil {
-		return err
+	return true
+}
+
+// removeWithTriggers deletes a row and runs its DELETE triggers. If a foreign key protects the row and ignore is set, done is
+// false, but what the BEFORE triggers have written stays. As in MySQL, a row that their cascades remove counts as deleted.
+func (tg *target) removeWithTriggers(ctx context.Context, e *EncodedRow, res *Result, ignore bool) (done bool, err error) {
+	now := e
+	if tg.triggers.fires(schema.Before, schema.OnDelete) {
+		if err := tg.triggers.run(ctx, schema.Before, schema.OnDelete, e.row, nil); err != nil {
+			return false, err
+		}
+		if now, err = tg.latestEncoded(e); err != nil {
+			return false, err
+		}
 	}
-	return tg.triggers.run(ctx, schema.After, schema.OnDelete, e.row, nil)
+	if now != nil {
+		if ignore {
+			done, err = tg.tryChange(func() error { return tg.remove(ctx, now) })
+		} else {
+			done, err = true, tg.remove(ctx, now)
+		}
+		if !done || err != nil {
+			return false, err
+		}
+		res.RowDelta[tg.table.ID]--
+	}
+	err = tg.triggers.run(ctx, schema.After, schema.OnDelete, e.row, nil)
+	return err == nil, err
 }

@@ -25,6 +25,9 @@ type updater struct {
 	columns  columnReader // of changing
 	instants map[int]int  // see planner.Plan.Instants
 	inUTC    map[int]int  // see planner.DMLTable.InUTC
+	// exposed is set if a cascade may change a matched row before it is written. The UPDATE's own cascades cannot, unless they come
+	// from another of its tables. alone is set if it has no other tables.
+	exposed, alone bool
 }
 
 // Update runs UPDATE on the rows of its plan.
@@ -48,7 +51,12 @@ func Update(ctx context.Context, env *Env, stmt *ast.UpdateStmt, plan *planner.P
 		if err := tables[i].begin(env, &plan.Tables[i], res, stmt.IgnoreErr, Joins(stmt)); err != nil {
 			return nil, err
 		}
-		rows[i], tables[i].instants = &tables[i].tableRows, plan.Instants
+		u := &tables[i]
+		rows[i], u.instants, u.alone = &u.tableRows, plan.Instants, len(tables) == 1
+		u.exposed = u.tg.cascadeTarget && (!u.alone || u.hasTriggers() || len(plan.Functions) > 0)
+	}
+	if u := &tables[0]; u.alone && u.exposed && stmt.Order == nil && !u.assignsHandle() {
+		u.followScan(&plan.Tables[0], stmt.Where, stmt.Limit)
 	}
 	err := eachChunk(ctx, env, plan, rows, stmt, stmt.Order != nil, func(table int, rows []matchedRow, from rowBatch) error {
 		return tables[table].change(ctx, rows, from)
@@ -123,6 +131,14 @@ func (u *updater) begin(env *Env, t *planner.DMLTable, res *Result, ignore, seve
 	return nil
 }
 
+func (u *updater) hasTriggers() bool {
+	return u.tg.triggers.fires(schema.Before, schema.OnUpdate) || u.tg.triggers.fires(schema.After, schema.OnUpdate)
+}
+
+func (u *updater) assignsHandle() bool {
+	return slices.ContainsFunc(u.tg.handles, func(col int) bool { return u.set.touched[col] })
+}
+
 // done lets later statements have what this one does not need any more.
 func (u *updater) done() {
 	u.tableRows.done()
@@ -139,13 +155,22 @@ type change struct {
 // change makes the changes of a chunk of rows.
 func (u *updater) change(ctx context.Context, rows []matchedRow, from rowBatch) error {
 	u.from = from
-	if u.inUTC == nil {
+	rereads := u.exposed && u.alone // with several tables, all assignments read the rows as the join has found them
+	if u.inUTC == nil && !rereads {
 		u.set.precompute(from)
 	}
-	byRow := u.tg.triggers.fires(schema.Before, schema.OnUpdate) || u.tg.triggers.fires(schema.After, schema.OnUpdate) ||
+	byRow := rereads || u.hasTriggers() ||
 		slices.ContainsFunc(u.set.list, func(a assignment) bool { return a.expr.callsStoredFunction() })
 	changes := make([]change, 0, len(rows))
 	for _, r := range rows {
+		if rereads {
+			if matches, err := u.reread(&r); err != nil {
+				return err
+			} else if !matches {
+				u.skipped++
+				continue
+			}
+		}
 		now, err := u.assigned(r)
 		if err != nil {
 			return err
@@ -168,6 +193,19 @@ func (u *updater) change(ctx context.Context, rows []matchedRow, from rowBatch) 
 		changes = append(changes, c)
 	}
 	return u.writeAll(ctx, changes, u.set.touched)
+}
+
+// reread brings a matched row up to date, and reports whether it is still to be changed.
+func (u *updater) reread(r *matchedRow) (bool, error) {
+	was := r.row
+	now, changed, err := u.tg.latestRow(was, r.rowID)
+	if err != nil || now == nil || !changed {
+		return now != nil, err
+	}
+	if r.row, err = u.tg.inSessionZone(now); err != nil {
+		return false, err
+	}
+	return u.stillMatches(was, now)
 }
 
 // assigned gives a row as the statement changes it.
@@ -212,6 +250,11 @@ func (u *updater) input(place int) copiedTime {
 
 // writeAll completes and writes changed rows. touched are the columns that have other values.
 func (u *updater) writeAll(ctx context.Context, changes []change, touched []bool) (err error) {
+	if u.exposed {
+		if changes, err = u.rebaseAll(changes); err != nil {
+			return err
+		}
+	}
 	if changes, err = u.tg.completeChanges(changes, u.set.conv, touched); err != nil {
 		return err
 	}
@@ -228,6 +271,19 @@ func (u *updater) writeAll(ctx context.Context, changes []change, touched []bool
 		}
 	}
 	return u.write(ctx, changes)
+}
+
+// rebaseAll rebases changes, and drops those of rows that have been deleted.
+func (u *updater) rebaseAll(changes []change) ([]change, error) {
+	kept := changes[:0]
+	for _, c := range changes {
+		if exists, err := u.tg.rebase(&c, u.set.touched); err != nil {
+			return nil, err
+		} else if exists {
+			kept = append(kept, c)
+		}
+	}
+	return kept, nil
 }
 
 // found reports a row that stays as it is.
@@ -267,11 +323,6 @@ func (u *updater) write(ctx context.Context, changes []change) error {
 	}
 	for i := range changes {
 		c := &changes[i]
-		if there, err := u.current(ctx, c); err != nil {
-			return err
-		} else if !there {
-			continue
-		}
 		if known != nil {
 			hit, err := known.find(&c.new, c.old.Record.Key)
 			if err != nil {
@@ -288,38 +339,11 @@ func (u *updater) write(ctx context.Context, changes []change) error {
 		if err != nil {
 			return err
 		}
-		if !done {
-			continue
+		if done {
+			u.res.Changed++
 		}
-		if known != nil {
-			known.forget(&c.old)
-			known.write(&c.new)
-		}
-		u.res.Changed++
 	}
 	return nil
-}
-
-// current brings up to date what a change begins with, if that has changed as a consequence of another change. It returns false for a row that
-// is not there any more.
-func (u *updater) current(ctx context.Context, c *change) (there bool, err error) {
-	old, err := u.tg.current(ctx, &c.old)
-	if err != nil || old == nil || old == &c.old {
-		return old != nil, err
-	}
-	c.old, c.was = *old, old.row
-	now := slices.Clone(old.row)
-	for col, named := range u.set.touched {
-		if named {
-			now[col] = c.now[col]
-		}
-	}
-	if err := u.tg.recompute(now, u.set.touched); err != nil {
-		return false, err
-	}
-	c.now = now
-	c.new, err = u.tg.encode(now, c.rowID)
-	return true, err
 }
 
 // lookup reads the keys that rows move to; nil if no distinct key changes.

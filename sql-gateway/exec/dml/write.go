@@ -81,12 +81,15 @@ func (tg *target) put(ctx context.Context, e *EncodedRow) error {
 
 // write writes a new row, each of its entries with set.
 func (tg *target) write(ctx context.Context, e *EncodedRow, set func(x Entry, index int) error) error {
+	if err := tg.unchecked.waive(nil, e.row); err != nil {
+		return err
+	}
 	for _, x := range e.Postings {
 		if err := set(x, posting); err != nil {
 			return err
 		}
 	}
-	for i := clustered; i < len(e.Indexes); i++ {
+	for _, i := range tg.order {
 		if err := tg.keys.checkNew(ctx, i, e, nil); err != nil {
 			return err
 		}
@@ -115,11 +118,14 @@ func (tg *target) insertEntry(x Entry, index int, r []datum.Datum) error {
 
 // remove deletes a row and its entries.
 func (tg *target) remove(ctx context.Context, e *EncodedRow) error {
+	if err := tg.unchecked.waive(e.row, nil); err != nil {
+		return err
+	}
 	if err := tg.deletePostings(e.Postings); err != nil {
 		return err
 	}
 	defer tg.keys.pushStep(true)()
-	for i := clustered; i < len(e.Indexes); i++ {
+	for _, i := range tg.order {
 		if err := tg.env.Txn.Delete(e.entryAt(i).Key); err != nil {
 			return err
 		}
@@ -135,11 +141,14 @@ func (tg *target) remove(ctx context.Context, e *EncodedRow) error {
 // replace changes a row: keys that stay are overwritten where the value differs, others deleted and written anew. cause is the foreign key
 // whose parent has changed, if that is why.
 func (tg *target) replace(ctx context.Context, old, now *EncodedRow, cause *schema.ForeignKey) error {
+	if err := tg.unchecked.waive(old.row, now.row); err != nil {
+		return err
+	}
 	if err := tg.replacePostings(old.Postings, now.Postings); err != nil {
 		return err
 	}
 	defer tg.keys.pushStep(false)()
-	for i := clustered; i < len(now.Indexes); i++ {
+	for _, i := range tg.order {
 		if err := tg.replaceEntry(ctx, i, old, now, cause); err != nil || tg.keys.endsAt(i) {
 			return err
 		}

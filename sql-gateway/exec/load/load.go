@@ -222,7 +222,7 @@ func (l *loader) next() []datum.Datum {
 
 // full reports whether the chunk has to be written before the next row.
 func (l *loader) full() bool {
-	return len(l.rows) == dml.ChunkRows || l.table.HasTriggers && len(l.rows) > 0
+	return len(l.rows) == dml.ChunkRows || (l.table.HasTriggers || l.env.RowByRow) && len(l.rows) > 0
 }
 
 // flush writes the loader's own chunk and empties it.

@@ -1,7 +1,6 @@
 package transaction
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -10,45 +9,45 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
+// savepoint is a named Mark. Only statements of the same nesting level see it; see State.Enter.
 type savepoint struct {
-	name string // lower case
-	at   int
-	rows map[int64]int64 // copy of Transaction.rows at the savepoint
+	Mark
+	name  string // lower case
+	level int
 }
 
-// SetSavepoint implements SAVEPOINT. It replaces an existing savepoint of the same name.
-func (t *Transaction) SetSavepoint(name string) {
-	name = strings.ToLower(name)
-	t.savepoints = slices.DeleteFunc(t.savepoints, func(p savepoint) bool { return p.name == name })
-	t.savepoints = append(t.savepoints, savepoint{name, t.Savepoint(), maps.Clone(t.rows)})
-}
-
-// RollbackToSavepoint implements ROLLBACK TO. It removes the savepoints after the named one. As for ReleaseSavepoint, t may be nil.
-func (t *Transaction) RollbackToSavepoint(name string) error {
-	i, err := t.findSavepoint(name)
-	if err != nil {
-		return err
+// SetSavepoint implements SAVEPOINT in the open transaction. It replaces an existing savepoint of the same name.
+func (s *State) SetSavepoint(name string) {
+	t := s.txn
+	if i, err := s.findSavepoint(name); err == nil {
+		t.savepoints = slices.Delete(t.savepoints, i, i+1)
 	}
-	p := t.savepoints[i]
-	t.RollbackTo(p.at)
-	t.rows = maps.Clone(p.rows)
-	t.savepoints = t.savepoints[:i+1]
-	return nil
+	t.savepoints = append(t.savepoints, savepoint{t.mark(), strings.ToLower(name), s.inner})
 }
 
-// ReleaseSavepoint implements RELEASE SAVEPOINT. It removes the named savepoint and all later ones.
-func (t *Transaction) ReleaseSavepoint(name string) error {
-	i, err := t.findSavepoint(name)
+// RollbackToSavepoint implements ROLLBACK TO. It removes the savepoints after the named one.
+func (s *State) RollbackToSavepoint(name string) error {
+	i, err := s.findSavepoint(name)
 	if err == nil {
-		t.savepoints = t.savepoints[:i]
+		s.txn.savepoints[i].rollBack()
+		s.txn.savepoints = s.txn.savepoints[:i+1]
 	}
 	return err
 }
 
-func (t *Transaction) findSavepoint(name string) (int, error) {
-	if t != nil {
+// ReleaseSavepoint implements RELEASE SAVEPOINT. It removes the named savepoint and all later ones.
+func (s *State) ReleaseSavepoint(name string) error {
+	i, err := s.findSavepoint(name)
+	if err == nil {
+		s.txn.savepoints = s.txn.savepoints[:i]
+	}
+	return err
+}
+
+func (s *State) findSavepoint(name string) (int, error) {
+	if s.txn != nil {
 		lower := strings.ToLower(name)
-		if i := slices.IndexFunc(t.savepoints, func(p savepoint) bool { return p.name == lower }); i >= 0 {
+		if i := slices.IndexFunc(s.txn.savepoints, func(p savepoint) bool { return p.name == lower && p.level == s.inner }); i >= 0 {
 			return i, nil
 		}
 	}

@@ -113,28 +113,6 @@ func (s *State) MultiStatement() bool {
 	return s.begun || s.inner > 0 || !s.vars.At(sysvar.Autocommit).On
 }
 
-// Enter makes the following statements substatements of the running one, as in a trigger or function, until leave is called. Only
-// the outer statement can end the transaction. leave restores the outer statement's read view.
-func (s *State) Enter() (leave func()) {
-	s.inner++
-	txn := s.txn
-	if txn == nil {
-		return func() { s.inner-- }
-	}
-	view := txn.View()
-	txn.EndStatement()
-	return func() {
-		s.inner--
-		if s.txn == txn {
-			txn.noteRead()
-			txn.SetView(view)
-		}
-	}
-}
-
-// Inner reports whether the running statement belongs to a trigger or function.
-func (s *State) Inner() bool { return s.inner > 0 }
-
 // Underway reports whether a multi-statement transaction is in progress.
 func (s *State) Underway() bool { return s.begun || s.txn != nil && s.MultiStatement() }
 

@@ -58,6 +58,16 @@ func (f *ForeignKey) RefersTo(t *Table) bool { return f.Parent().key() == t.Tabl
 // InForeignKey reports whether the table is the child or parent of a foreign key, so that writes must check other rows.
 func (t *Table) InForeignKey() bool { return len(t.ForeignKeys)+len(t.ReferencedBy) > 0 }
 
+// ChangesChildren reports whether a change of a parent can delete or update its children.
+func (f *ForeignKey) ChangesChildren() bool {
+	return f.OnDelete == Cascade || f.OnDelete == SetNull || f.OnUpdate == Cascade || f.OnUpdate == SetNull
+}
+
+// IsCascadeTarget reports whether the change of a parent can change rows of the table.
+func (t *Table) IsCascadeTarget() bool {
+	return slices.ContainsFunc(t.ForeignKeys, (*ForeignKey).ChangesChildren)
+}
+
 // ForeignKey finds a foreign key by name.
 func (t *Table) ForeignKey(name string) *ForeignKey {
 	for _, f := range t.ForeignKeys {

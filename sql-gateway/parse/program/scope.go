@@ -121,6 +121,9 @@ func (p *parser) checkAssignable(at Place) error {
 // else.
 func (p *parser) tryTarget() (at Place, ok bool) {
 	if name, found := p.userVariable(); found {
+		if p.program != nil {
+			p.program.Uses.Assigned = append(p.program.Uses.Assigned, name)
+		}
 		return Place{Kind: UserVar, User: name}, true
 	}
 	if _, isName := p.Peek(0).Identifier(); !isName {

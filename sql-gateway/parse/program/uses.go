@@ -1,27 +1,48 @@
 package program
 
-import "github.com/pingcap/tidb/pkg/parser/ast"
+import (
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+)
 
 // Uses lists the names in a program as they are written. Tables include views and CTEs, and Functions the built-in ones.
 type Uses struct {
 	Tables, Functions, Procedures []Name
-	// Writes means that the program changes a table or assigns a user variable.
-	Writes bool
 	// ReadColumns and AssignedColumns are the offsets of the columns of NEW and OLD that a trigger reads and assigns. The
 	// latter omit the arguments of CALL.
 	ReadColumns, AssignedColumns []int
+	// Targets are the tables and views that the program may change.
+	Targets []Name
+	// Assigned are the user variables that it may assign, in lower case.
+	Assigned []string
+}
+
+// UsesOf returns the names in a statement.
+func UsesOf(stmt ast.Node) *Uses {
+	u := new(Uses)
+	astutil.Each(stmt, u.visit)
+	return u
 }
 
 func (u *Uses) visit(n ast.Node) {
 	switch n := n.(type) {
 	case *ast.TableName:
 		u.Tables = append(u.Tables, Name{n.Schema.O, n.Name.O})
-	case *ast.InsertStmt, *ast.UpdateStmt, *ast.DeleteStmt:
-		u.Writes = true
+	case *ast.InsertStmt, *ast.UpdateStmt, *ast.DeleteStmt, *ast.LoadDataStmt:
+		for _, t := range astutil.Targets(n) {
+			u.Targets = append(u.Targets, Name{t.Schema.O, t.Name.O})
+		}
 	case *ast.VariableExpr:
-		u.Writes = u.Writes || n.Value != nil
+		if n.Value != nil {
+			u.Assigned = append(u.Assigned, strings.ToLower(n.Name))
+		}
 	case *ast.VariableAssignment:
-		u.Writes = u.Writes || !n.IsSystem
+		if !n.IsSystem {
+			u.Assigned = append(u.Assigned, strings.ToLower(n.Name))
+		}
 	case *ast.FuncCallExpr:
 		u.Functions = append(u.Functions, Name{n.Schema.O, n.FnName.O})
 	}

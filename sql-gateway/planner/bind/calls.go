@@ -14,12 +14,20 @@ import (
 type FunctionWriters interface {
 	// FunctionWrites reports whether the function with a qualified name may change a table or a user variable.
 	FunctionWrites(full string) bool
+	// ProgramsAssign reports whether the functions and triggers that the statement runs may assign a user variable.
+	ProgramsAssign(variable string) bool
 }
 
 // callsWriter reports whether e calls a stored function that has side effects.
 func (b *builder) callsWriter(e *scalar.Expr) bool {
 	funcs, ok := b.Ctx.Vars.(FunctionWriters)
 	return ok && slices.ContainsFunc(e.StoredCalls(), funcs.FunctionWrites)
+}
+
+// programsAssign reports whether a user variable may change from one row of the statement to the next through a stored program.
+func (b *builder) programsAssign(variable string) bool {
+	funcs, ok := b.Ctx.Vars.(FunctionWriters)
+	return ok && funcs.ProgramsAssign(variable)
 }
 
 // warnOfEarlyCalls warns if s may exclude rows of a view or derived table after a function has had side effects for them. from is

@@ -35,6 +35,8 @@ type DMLTable struct {
 	// InUTC maps a position in the query's output to the assigned TIMESTAMP column (offset in the table) whose UTC value it has.
 	// Assignments must read it from the row as it is by then.
 	InUTC map[int]int
+	// Conditions are the parts of WHERE that can be evaluated again for a row. They are nil unless cascades can change the table.
+	Conditions []Condition
 }
 
 // Assignment sets column Column (offset in the table).
@@ -121,6 +123,10 @@ func Assign(tables []DMLTable, values []datum.Datum) []DMLTable {
 		for k := range t.Assign {
 			t.Assign[k].params = values
 		}
+		t.Conditions = slices.Clone(t.Conditions)
+		for k := range t.Conditions {
+			t.Conditions[k].test.params = values
+		}
 	}
 	return out
 }
@@ -141,6 +147,7 @@ type dmlBuilder struct {
 	b       *builder
 	scope   *scope
 	node    logical.Node
+	conds   []*scalar.Expr // of WHERE
 	out     []*scalar.Column
 	plan    *Change
 	first   map[*source]int
@@ -163,7 +170,7 @@ func newDML(b *builder, with *ast.WithClause, refs *ast.TableRefsClause, use tab
 	if err != nil {
 		return nil, err
 	}
-	d.node = logical.NewSelect(d.node, conds)
+	d.node, d.conds = logical.NewSelect(d.node, conds), slices.Clone(conds)
 	return d, nil
 }
 
@@ -205,6 +212,7 @@ func (d *dmlBuilder) change(s *source) (*DMLTable, error) {
 }
 
 func (d *dmlBuilder) finish() (_ *Change, err error) {
+	d.keepConditions()
 	exposeColumns(d.node, d.out)
 	for _, s := range d.scope.sources { // a view is read like a table
 		d.b.dropImplicitLocks(s.lockedScans())

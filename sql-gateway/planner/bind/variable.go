@@ -27,6 +27,11 @@ func (c *clause) userVariable(n *ast.VariableExpr) (*scalar.Expr, error) {
 		return c.assign(name, e)
 	case c.b.vars.isAssigned(name):
 		return c.b.ReadVar(name, c.b.varType(name))
+	case c.where == "field list" && c.b.programsAssign(name): // in conditions it stays a constant, which an index can look up
+		if val, _ := c.b.ctx.Vars.UserVar(name); val.IsNull() {
+			return c.b.ReadVar(name, scalar.StringType(-1, c.b.ConnType))
+		}
+		return c.b.ReadVar(name, c.b.varType(name))
 	}
 	e := c.b.FromSession(func(b *scalar.Builder, vars scalar.Vars) *scalar.Expr { return b.ConstOf(vars.UserVar(name)) })
 	return scalar.AsVariable(e), nil

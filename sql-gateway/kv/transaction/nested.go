@@ -1,0 +1,65 @@
+package transaction
+
+import (
+	"maps"
+	"slices"
+)
+
+// Mark is a state of a transaction's writes to which they can be rolled back. The zero value marks nothing.
+type Mark struct {
+	txn  *Transaction
+	at   int
+	rows map[int64]int64 // copy of Transaction.rows
+}
+
+func (t *Transaction) mark() Mark { return Mark{t, t.Savepoint(), maps.Clone(t.rows)} }
+
+func (m Mark) rollBack() {
+	m.txn.RollbackTo(m.at)
+	m.txn.rows = maps.Clone(m.rows)
+}
+
+// RollbackToMark undoes the writes since m, unless the transaction of m has ended.
+func (s *State) RollbackToMark(m Mark) {
+	if m.txn != nil && m.txn == s.txn {
+		m.rollBack()
+	}
+}
+
+// Enter nests the following statements in the running one, as those of a trigger or function, until leave is called. They write in
+// its transaction, which only the outermost statement can end. They have their own read view and their own level of savepoints, so
+// they cannot undo anything that was written before Enter. leave releases their savepoints and restores the read view.
+//
+// first belongs to the running statement. Its first call of Enter sets it to the state before all nested writes.
+func (s *State) Enter(first *Mark) (leave func()) {
+	s.inner++
+	txn := s.txn
+	if txn == nil {
+		return func() {
+			*first = Mark{txn: s.txn} // a nested statement may have opened the transaction
+			s.leave()
+		}
+	}
+	if first.txn != txn {
+		*first = txn.mark()
+	}
+	view := txn.View()
+	txn.EndStatement()
+	return func() {
+		s.leave()
+		if s.txn == txn {
+			txn.noteRead()
+			txn.SetView(view)
+		}
+	}
+}
+
+func (s *State) leave() {
+	if t := s.txn; t != nil {
+		t.savepoints = slices.DeleteFunc(t.savepoints, func(p savepoint) bool { return p.level == s.inner })
+	}
+	s.inner--
+}
+
+// Inner reports whether the running statement belongs to a trigger or function.
+func (s *State) Inner() bool { return s.inner > 0 }
