@@ -349,14 +349,14 @@ func (pl *Planner) rootOnly(n logical.Node) (Node, error) {
 	return nil, sqlerr.NotSupported("%T", n)
 }
 
-// inputColumns returns the columns that n receives from child, whose plan is p. An index look-up does not return the columns that
-// only its filters use. Operators that take their input by position have a projection below them.
+// inputColumns returns the columns that n receives from child, whose plan is p. An index look-up or a pushed join does not return
+// the columns that only its conditions use. Operators that take their input by position have a projection below them.
 func inputColumns(n, child logical.Node, p Node) []*scalar.Column {
 	switch n.(type) {
 	case *logical.Union, *logical.Recursive:
 		return child.Columns()
 	}
-	if _, isReader := p.(*Reader); isReader {
+	if r, ok := p.(*Reader); ok && r.gives(child.Columns()) {
 		return child.Columns()
 	}
 	have := scalar.SetOf(p.Basics().Cols)
