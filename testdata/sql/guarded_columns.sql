@@ -14,3 +14,16 @@ OK, 0 rows affected
 \N	00
 4	55555555
 4
+
+sql
+BEGIN;
+SELECT IF(u > 0, q, NULL) FROM v WHERE u = 0 FOR UPDATE;
+SELECT SUM(IF(u > 0, q, 0)) FROM v FOR UPDATE;
+SELECT SUM(IF(u > 0, q, 0)) FROM (SELECT u, u - 1 AS q FROM t FOR SHARE) d;
+COMMIT;
+----
+OK, 0 rows affected
+\N
+4
+4
+OK, 0 rows affected

@@ -247,6 +247,12 @@ func (r *Rewriter) HoistProjections(n logical.Node) logical.Node {
 			}
 			n.Child = p.Child
 		}
+	case *logical.Lock: // as without the lock, an operator above may guard an expression that can fail
+		p, ok := n.Child.(*logical.Project)
+		if ok && !r.CanSpeculateAll(p.Exprs) && !scalar.AnyVolatile(p.Exprs) && r.Apply(optimization.ProjectionMerge) {
+			n.Child, p.Child = p.Child, n
+			return p
+		}
 	}
 	return n
 }
