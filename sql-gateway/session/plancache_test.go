@@ -24,6 +24,9 @@ var cacheSteps = []any{
 	"|SELECT c, COUNT(*) FROM pc WHERE id BETWEEN ? AND ? GROUP BY c ORDER BY c",
 	[]any{1, 3}, []any{3, 1}, []any{0, 1000}, []any{-5, "2"},
 	"|SELECT id FROM pc WHERE d > ? ORDER BY id", []any{"1.5"}, []any{2}, []any{"1.505"}, []any{1.5}, []any{1e300},
+	// The plans depend on these values, and each arrives at the same place of the connection's buffer.
+	"|SELECT id FROM pc WHERE d = ?", []any{"1.50"}, []any{"2.50"}, []any{"0.00"},
+	"|SELECT id FROM pc WHERE c LIKE ?", []any{"a%"}, []any{"c%"},
 	"|SELECT id FROM pc WHERE c = ? ORDER BY id", []any{"b"}, []any{"B"}, []any{"b "}, []any{1},
 	"|UPDATE pc SET k = k + ?, c = ? WHERE id = ?", []any{1, "z", 1}, []any{100, nil, 2}, []any{2, "y", "1"}, []any{1, "w", 99},
 	"|UPDATE pc SET u = ? WHERE u = ?", []any{10, 1}, []any{3, 10}, []any{11, 10},

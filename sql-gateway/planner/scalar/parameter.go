@@ -78,9 +78,9 @@ func (e *Expr) Is(test func(datum.Datum) bool) bool {
 	return answer
 }
 
-// Marker builds the constant for the ? marker with the given number.
+// Marker builds the constant for the ? marker with the given number. The plan outlives the caller's value, and so has a copy.
 func (b *Builder) Marker(number int, d datum.Datum, ft *tipb.FieldType) *Expr {
-	return b.parameter(b.ConstOf(d, ft), &Parameter{marker: number})
+	return b.parameter(b.ConstOf(d.Clone(), ft), &Parameter{marker: number})
 }
 
 // parameter registers p and returns a copy of the constant e that refers to it.

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math"
 	"strings"
@@ -14,7 +15,8 @@ import (
 )
 
 // decodeParams reads the values of COM_STMT_EXECUTE: a bitmap of NULLs, a flag that says whether types follow, the
-// types, the values. Without types those of the last execution hold. Values alias the packet.
+// types, the values. Without types those of the last execution hold. No value aliases the packet, whose buffer the next
+// command overwrites: a cached plan or a variable may keep a value.
 func (st *statement) decodeParams(in *cursor, loc *time.Location) ([]Param, error) {
 	n := st.sql.NumParams()
 	if n == 0 {
@@ -78,7 +80,7 @@ func (c *cursor) bytesParam(typ byte) Param {
 	switch typ {
 	case column.TypeVarchar, column.TypeVarString, column.TypeString, column.TypeEnum, column.TypeSet, column.TypeJSON,
 		column.TypeBit, column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob, column.TypeMySQLVector, 0xff:
-		return stringParam(c.lenencBytes(), isBlob(typ))
+		return stringParam(bytes.Clone(c.lenencBytes()), isBlob(typ))
 	default:
 		c.bad = true
 		return Param{}
@@ -128,7 +130,7 @@ func stringParam(b []byte, blob bool) Param {
 func decimalParam(b []byte) Param {
 	d, whole, err := value.ParseDecimal(b)
 	if err != nil || !whole {
-		return stringParam(b, false)
+		return stringParam(bytes.Clone(b), false)
 	}
 	return Param{datum.NewDecimal(d), numberType(column.TypeDecimal, decimalDigits(b, d.Scale), d.Scale, column.FlagBinary)}
 }
