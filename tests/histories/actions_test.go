@@ -74,10 +74,11 @@ var actions = []feature[func(*generator)]{
 // submitNew runs a new statement, and sometimes prepares it. The few prepared statements are executed again later.
 func (g *generator) submitNew(d *draft) {
 	const kept = 6
-	prepared := g.percent(8)
+	prepared := g.percent(10)
 	g.submit(d, prepared)
 	if prepared {
 		g.prepared = append(g.prepared[max(0, len(g.prepared)-kept+1):], d)
+		g.submit(d, true) // from the plan cache
 	}
 }
 

@@ -53,7 +53,7 @@ var columnTypes = []*columnType{
 	textType("VARCHAR(8)", "latin1_swedish_ci"),
 	{sql: "ENUM('new','open','done')", family: "enum", values: quoted("new", "open", "done")},
 	{sql: "DATETIME", family: datetimes, values: clockTimes},
-	{sql: "TIMESTAMP(3)", family: timestamps, values: slices.Concat(clockTimes, quoted("2026-03-29 00:59:59.500"))},
+	{sql: "TIMESTAMP(3)", family: timestamps, values: slices.Concat(clockTimes, quoted("2026-03-29 00:59:59.250"))},
 	// Written in UTC, the first two are both 02:30 in Berlin.
 	{sql: "TIMESTAMP", family: instants, opaque: true,
 		values: quoted("2026-10-25 00:30:00", "2026-10-25 01:30:00", "2026-10-25 04:00:00")},
