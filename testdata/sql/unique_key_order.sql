@@ -29,3 +29,14 @@ OK, 0 rows affected
 OK, 1 rows affected
 ERROR 1062
 OK, 2 rows affected
+
+# A descending index does not replace the one that a foreign key has created.
+sql
+CREATE TABLE loan (member INT, FOREIGN KEY (member) REFERENCES member (id));
+ALTER TABLE loan ADD INDEX newest (member DESC);
+SELECT index_name FROM information_schema.statistics WHERE table_schema = DATABASE() AND table_name = 'loan' ORDER BY 1
+----
+OK, 0 rows affected
+OK, 0 rows affected
+member
+newest

@@ -49,7 +49,8 @@ func (a *Alteration) dropImplicit(by *Index) {
 		if ix == by || !ix.Implicit || len(ix.Columns) > len(by.Columns) {
 			continue
 		}
-		if slices.EqualFunc(ix.Columns, by.Columns[:len(ix.Columns)], func(p, q IndexColumn) bool { return q.isWhole(p.Offset) }) {
+		same := func(p, q IndexColumn) bool { return q.isWhole(p.Offset) && q.Desc == p.Desc }
+		if slices.EqualFunc(ix.Columns, by.Columns[:len(ix.Columns)], same) {
 			a.removeIndex(ix)
 		}
 	}
