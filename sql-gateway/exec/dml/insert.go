@@ -34,6 +34,7 @@ type inserter struct {
 	dup      onDuplicate
 	update   *dupUpdater // for dupUpdate
 	alias    *rowAlias   // by which update reads the new row; nil: VALUES() does
+	filter   *tableExpr  // for dupReplace: the condition of a view, once a row has needed it
 	res      *Result
 	rows     [][]datum.Datum // of the chunk
 	source   [][]datum.Datum // for update: what it reads of the rows of a SELECT, for each of rows
@@ -288,6 +289,9 @@ func (in *inserter) writeRow(ctx context.Context, known *lookup, i int) error {
 			return in.update.apply(ctx, known, c, r, source)
 		}
 		was, old, err := known.row(c)
+		if err == nil {
+			err = in.checkReplaceable(was)
+		}
 		if err != nil {
 			return err
 		}

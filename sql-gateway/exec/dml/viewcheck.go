@@ -37,6 +37,38 @@ func (tg *target) updateThroughView(view *schema.Table) error {
 	return tg.addViewCheck(planner.UpdateCheck(tg.env.Plan, view))
 }
 
+// codeReplaceInaccessible is MySQL's ER_REPLACE_INACCESSIBLE_ROWS.
+const codeReplaceInaccessible = 3059
+
+// checkReplaceable returns an error if REPLACE names a view, and r, which it is about to delete, is not a row of that view.
+func (in *inserter) checkReplaceable(r []datum.Datum) error {
+	tg := in.tg
+	if tg.bound.View == nil {
+		return nil
+	}
+	if in.filter == nil {
+		filter, err := tg.bound.View.Filter(tg.env.Plan)
+		if err != nil {
+			return err
+		}
+		if in.filter = (&tableExpr{ctx: tg.env.Plan.Expr}); filter != nil {
+			in.filter.RowExpr = filter.RowExpr
+		}
+	}
+	if in.filter.RowExpr == nil {
+		return nil
+	}
+	r, err := tg.inSessionZone(r)
+	if err != nil {
+		return err
+	}
+	holds, err := (&tableExprs{tg: tg}).eval(in.filter, [][]datum.Datum{r})
+	if err != nil || isTrue(datum.FromColumn(holds, 0, in.filter.compiled.Type())) {
+		return err
+	}
+	return value.Errorf(codeReplaceInaccessible, "REPLACE cannot be executed as it requires deleting rows that are not in the view")
+}
+
 // checkViews appends to bad the positions of the rows that violate a view's CHECK OPTION. Without IGNORE, the first violation is an
 // error.
 func (te *tableExprs) checkViews(rows [][]datum.Datum, bad []int) ([]int, error) {

@@ -31,6 +31,8 @@ type ViewTarget struct {
 	// exprs maps the lower-case names of the view's columns to expressions over the columns of Table.
 	exprs map[string]ast.ExprNode
 	names []string
+	// alias is the name, in lower case, that an enclosing view gives to View; empty if there is none.
+	alias string
 	// where is the condition of the view and of all nested views. check is the part of it that written rows must satisfy. Either
 	// may be nil.
 	where, check ast.ExprNode
@@ -82,6 +84,7 @@ func findViewTarget(ctx *Context, g *privilege.Guard, kind string) (*ViewTarget,
 			below.exprs[strings.ToLower(c.Name)] = &ast.ColumnNameExpr{Name: &ast.ColumnName{Name: ast.NewCIStr(c.Name)}}
 		}
 	}
+	below.alias = ts.AsName.L
 	return below.wrap(g, query), nil
 }
 
@@ -142,7 +145,8 @@ func (t *ViewTarget) Restate(e ast.ExprNode) ast.ExprNode {
 func (t *ViewTarget) restateColumn(n ast.Node) ast.Node {
 	switch n := n.(type) {
 	case *ast.ColumnNameExpr:
-		if e := t.exprs[n.Name.Name.L]; e != nil && (n.Name.Table.L == "" || n.Name.Table.L == strings.ToLower(t.View.Name)) {
+		qualifier := cmp.Or(t.alias, strings.ToLower(t.View.Name))
+		if e := t.exprs[n.Name.Name.L]; e != nil && (n.Name.Table.L == "" || n.Name.Table.L == qualifier) {
 			return e
 		}
 	case *ast.ValuesExpr:
@@ -270,7 +274,7 @@ func (t *ViewTarget) writableColumn(name *ast.ColumnName) (*ast.ColumnName, erro
 	return nil, sqlerr.New(mysql.ErrNonupdateableColumn, name.Name.O)
 }
 
-// ViewCheck is the bound CHECK OPTION of a view.
+// ViewCheck is a bound condition of a view.
 type ViewCheck struct {
 	*RowExpr
 	View *schema.Table
@@ -278,11 +282,20 @@ type ViewCheck struct {
 
 // Check binds the condition that written rows must satisfy. It returns nil if there is none.
 func (t *ViewTarget) Check(ctx *Context) (*ViewCheck, error) {
-	if t.check == nil {
+	return t.bindCondition(ctx, t.check, "changes through a view WITH CHECK OPTION")
+}
+
+// Filter binds the condition that the rows of the view satisfy. It returns nil if there is none.
+func (t *ViewTarget) Filter(ctx *Context) (*ViewCheck, error) {
+	return t.bindCondition(ctx, t.where, "replacing a row through a view")
+}
+
+func (t *ViewTarget) bindCondition(ctx *Context, cond ast.ExprNode, purpose string) (*ViewCheck, error) {
+	if cond == nil {
 		return nil, nil
 	}
-	if HasSubquery(t.check) {
-		return nil, sqlerr.NotSupported("changes through a view WITH CHECK OPTION whose condition has a subquery")
+	if HasSubquery(cond) {
+		return nil, sqlerr.NotSupported("%s whose condition has a subquery", purpose)
 	}
 	// The condition joins those of all nested views. Its functions are called as their definer only if they have the same one.
 	base, in := t.guard.Base, *ctx
@@ -295,12 +308,12 @@ func (t *ViewTarget) Check(ctx *Context) (*ViewCheck, error) {
 	for i := range fields {
 		fields[i].Guard = base
 	}
-	return bindToFixpoint(&in, t.check, func(b *builder) (*ViewCheck, error) {
+	return bindToFixpoint(&in, cond, func(b *builder) (*ViewCheck, error) {
 		r := new(RowExprs)
 		var c *clause
 		c, r.Cols = rowClause(b, fields, nil)
 		defer b.UseCollation(t.View.View.Collate)()
-		e, err := c.build(t.check)
+		e, err := c.build(cond)
 		if err != nil {
 			return nil, err
 		}
