@@ -97,7 +97,9 @@ func (e command) lockTables(stmt *ast.LockTablesStmt) error {
 			wanted = append(wanted, catalog.WantedLock{DB: t.DB, Name: t.Name, Write: access&tableWritten != 0})
 		}
 	}
-	slices.SortFunc(wanted, func(a, b catalog.WantedLock) int { return cmp.Or(cmp.Compare(a.DB, b.DB), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(wanted, func(a, b catalog.WantedLock) int {
+		return cmp.Or(cmp.Compare(a.DB, b.DB), cmp.Compare(a.Name, b.Name))
+	})
 	return e.lock(wanted, false)
 }
 

@@ -214,7 +214,13 @@ func (h *programHost) Evaluate(
 	st := &statement{node: doStmt(q.Expr), text: q.Text, params: programParams(args), inProgram: true}
 	s.warnings = nil
 	if planner.HasSubquery(q.Expr) {
-		if err := s.txn.Current().BeginStatement(ctx); err != nil {
+		txn := s.txn.Current()
+		begin := txn.BeginStatement
+		if s.expressionsReadLatest() {
+			begin = txn.ReadNewest
+			defer txn.EndStatement()
+		}
+		if err := begin(ctx); err != nil {
 			return interpreter.Value{}, err
 		}
 	}
@@ -229,6 +235,13 @@ func (h *programHost) Evaluate(
 		err = s.txn.Commit(ctx)
 	}
 	return interpreter.Value{Datum: v.val, Type: v.ft, Hex: isHex}, err
+}
+
+// expressionsReadLatest reports whether the subqueries in a program's expressions read the latest committed rows. As in MySQL, they
+// do within a change, like that statement's own subqueries. The program's queries still read the snapshot.
+func (s *Session) expressionsReadLatest() bool {
+	txn := s.txn.Current()
+	return s.txn.Inner() && s.programs.enclosing[0].effect == writesRows && txn != nil && txn.Pessimistic && !txn.Serializable()
 }
 
 func doStmt(x ast.ExprNode) *ast.DoStmt { return &ast.DoStmt{Exprs: []ast.ExprNode{x}} }

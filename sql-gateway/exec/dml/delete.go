@@ -76,7 +76,7 @@ func (tg *target) references(parent *target) bool {
 	})
 }
 
-// hasIndexFor reports whether an index has the order of an ORDER BY clause, or there is no such clause.
+// hasIndexFor reports whether an index has the columns of an ORDER BY clause with one direction, or there is no such clause.
 func (tg *target) hasIndexFor(order *ast.OrderByClause) bool {
 	if order == nil {
 		return true
@@ -84,7 +84,7 @@ func (tg *target) hasIndexFor(order *ast.OrderByClause) bool {
 	var columns []int
 	for _, item := range order.Items {
 		name, ok := item.Expr.(*ast.ColumnNameExpr)
-		if !ok {
+		if !ok || item.Desc != order.Items[0].Desc {
 			return false
 		}
 		columns = append(columns, tg.columnByName(name.Name.Name.O))

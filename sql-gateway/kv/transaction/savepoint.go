@@ -47,7 +47,8 @@ func (s *State) ReleaseSavepoint(name string) error {
 func (s *State) findSavepoint(name string) (int, error) {
 	if s.txn != nil {
 		lower := strings.ToLower(name)
-		if i := slices.IndexFunc(s.txn.savepoints, func(p savepoint) bool { return p.name == lower && p.level == s.inner }); i >= 0 {
+		matches := func(p savepoint) bool { return p.name == lower && p.level == s.inner }
+		if i := slices.IndexFunc(s.txn.savepoints, matches); i >= 0 {
 			return i, nil
 		}
 	}

@@ -61,3 +61,30 @@ sql a
 UNLOCK TABLES;
 ----
 OK, 0 rows affected
+
+# Within a change, the subqueries of a function's expressions read the latest rows. Within a query they read the snapshot.
+
+sql a
+CREATE TABLE counter (next INT);
+INSERT INTO counter VALUES (1);
+CREATE FUNCTION next_number() RETURNS INT READS SQL DATA RETURN (SELECT next FROM counter);
+START TRANSACTION WITH CONSISTENT SNAPSHOT;
+----
+OK, 0 rows affected
+OK, 1 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+
+sql b
+UPDATE counter SET next = 2;
+----
+OK, 1 rows affected
+
+sql a
+UPDATE account SET balance = next_number();
+SELECT balance, next_number() FROM account;
+COMMIT;
+----
+OK, 1 rows affected
+2	1
+OK, 0 rows affected
