@@ -51,6 +51,7 @@ var actions = []feature[func(*generator)]{
 	{"query", 250, func(g *generator) { g.submitNew(g.query()) }},
 	{"populate", 40, func(g *generator) { g.populate(g.table()) }},
 	{"execute again", 80, func(g *generator) { g.submit(pick(g, g.prepared), true) }},
+	{"repeat as text", 20, func(g *generator) { g.submit(pick(g, g.prepared), false) }},
 	{"switch session", 70, func(g *generator) { g.session = g.random.IntN(sessions) }},
 	{"begin", 30, func(g *generator) { choose(g, beginnings).build(g) }},
 	{"old snapshot", 8, (*generator).leaveSnapshot},
@@ -59,6 +60,7 @@ var actions = []feature[func(*generator)]{
 	{"savepoint", 50, (*generator).savepoint},
 	{"isolation level", 12, (*generator).setIsolation},
 	{"time zone", 8, (*generator).setTimeZone},
+	{"SQL mode", 5, func(g *generator) { g.command("SET sql_mode = "+g.oneOf("''", "DEFAULT", "DEFAULT"), unchanged) }},
 	{"clock", 8, (*generator).setClock},
 	{"contention", 25, (*generator).contend},
 	{"lock probe", 20, (*generator).probeLocks},
@@ -138,7 +140,10 @@ func (g *generator) setIsolation() {
 	g.emit(step{kind: command, feature: "isolation level", sql: "SET SESSION TRANSACTION ISOLATION LEVEL " + level, isolation: level})
 }
 
-func (g *generator) setTimeZone() { g.command("SET time_zone = "+pick(g, timeZones), unchanged) }
+func (g *generator) setTimeZone() {
+	g.zones[g.session] = pick(g, timeZones)
+	g.command("SET time_zone = "+g.zones[g.session], unchanged)
+}
 
 // setClock sets CURRENT_TIMESTAMP to just before or after a change of Berlin's clocks, but not to the second of two equal times.
 func (g *generator) setClock() {

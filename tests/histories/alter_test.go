@@ -17,6 +17,7 @@ var schemaChanges = []feature[func(*generator)]{
 	}},
 	{"CREATE VIEW", 2, (*generator).createView},
 	{"DROP VIEW", 1, (*generator).dropView},
+	{"replace a table", 3, (*generator).replaceTable},
 	{"TRUNCATE", 1, func(g *generator) { g.define("TRUNCATE", "TRUNCATE TABLE %s", g.table().name) }},
 }
 
@@ -95,6 +96,7 @@ var alterations = []feature[func(*generator, *relation) (string, func())]{
 	{"FORCE", 1, func(*generator, *relation) (string, func()) { return "FORCE", nil }},
 	{"PARTITION BY", 2, func(g *generator, t *relation) (string, func()) {
 		g.require(!g.hasForeignKeys(t))
+		g.avoid(partitionedArrayIndex, slices.ContainsFunc(t.indexes, func(ix index) bool { return strings.Contains(ix.parts, "ARRAY") }))
 		var changed relation
 		return g.partition(&changed), func() { t.partitioning, g.prepared = changed.partitioning, nil }
 	}},
@@ -110,7 +112,7 @@ var alterations = []feature[func(*generator, *relation) (string, func())]{
 
 // alterTable sometimes adds a column in the same statement as another alteration.
 func (g *generator) alterTable() {
-	t := g.table()
+	t := g.tableToCopy()
 	var name, clause string
 	var record func()
 	g.retry(func() {
@@ -128,6 +130,22 @@ func (g *generator) alterTable() {
 	if record != nil {
 		record()
 	}
+	g.compareContents(t)
+}
+
+func (g *generator) tableToCopy() *relation {
+	t := g.table()
+	g.avoid(copiedInstant, len(t.ofFamily(instants)) > 0 && strings.Contains(g.zones[g.session], "Berlin"))
+	return t
+}
+
+// replaceTable replaces a table by a copy, as tools for online schema changes do.
+func (g *generator) replaceTable() {
+	const name = "replace a table"
+	t := g.tableToCopy()
+	g.require(!g.hasForeignKeys(t) && len(t.triggers) == 0)
+	g.define(name, "CREATE TABLE copy LIKE %s; INSERT INTO copy (%s) SELECT %[2]s FROM %[1]s; "+
+		"RENAME TABLE %[1]s TO original, copy TO %[1]s; DROP TABLE original", t.name, columnNames(t.writable()))
 	g.compareContents(t)
 }
 

@@ -6,6 +6,8 @@ import (
 	"strings"
 )
 
+const deleteInKeyOrder = "DELETE in key order"
+
 // changes are the forms of DML on a table or an updatable view.
 var changes = []feature[func(*generator, source) *draft]{
 	{"INSERT", 10, func(g *generator, t source) *draft { return g.insertValues("INSERT", t, g.between(1, 2)) }},
@@ -38,7 +40,9 @@ var changes = []feature[func(*generator, source) *draft]{
 	{"joined UPDATE", 6, (*generator).joinedUpdate},
 
 	{"DELETE by key", 6, func(g *generator, t source) *draft { return g.delete(t, g.keyCondition(t)) }},
-	{"DELETE in key order", 3, func(g *generator, t source) *draft { return g.delete(t, g.keyRange(t)) }},
+	{deleteInKeyOrder, 3, func(g *generator, t source) *draft {
+		return g.delete(t, g.keyRange(t)+g.maybe(30, " ORDER BY id LIMIT 2"))
+	}},
 	{"DELETE in order", 3, func(g *generator, t source) *draft { return g.delete(t, g.condition(t)+g.orderAndLimit(t)) }},
 	{"DELETE", 2, func(g *generator, t source) *draft { return inAnyOrder(g.delete(t, g.condition(t))) }},
 	{"DELETE with a subquery", 2, func(g *generator, t source) *draft { return g.withSubquery(t, g.delete) }},

@@ -48,7 +48,10 @@ var predicates = []feature[func(*generator, source) string]{
 		return s.ref(pick(g, s.columns)) + " IS " + g.maybe(50, "NOT ") + "NULL"
 	}},
 	{"LIKE", 2, func(g *generator, s source) string {
-		return s.ref(pick(g, s.texts())) + " LIKE " + g.oneOf("'a%'", "'%b'", "'A_'", "'b%'")
+		return s.ref(pick(g, s.texts())) + " LIKE " + g.hole(patternType)
+	}},
+	{"MEMBER OF", 4, func(g *generator, s source) string {
+		return fmt.Sprintf("%s MEMBER OF (%s->'$.t')", g.hole(intType), s.ref(pick(g, s.ofFamily(documents))))
 	}},
 	{"two columns", 2, func(g *generator, s source) string {
 		c := pick(g, s.comparable())
@@ -58,7 +61,7 @@ var predicates = []feature[func(*generator, source) string]{
 }
 
 func (g *generator) comparison(c *column) string {
-	if c.family == "enum" {
+	if c.listed {
 		return g.oneOf("=", "<>")
 	}
 	return g.oneOf("=", "=", "<", "<=", ">", ">=", "<>", "<=>")
@@ -120,7 +123,7 @@ var subqueries = []feature[func(g *generator, x, y source) string]{
 	}},
 	{"scalar subquery", 2, func(g *generator, x, y source) string {
 		a, b := g.matchingColumns(x, y)
-		g.require(a.family != "enum")
+		g.require(!a.listed)
 		return fmt.Sprintf("%s %s (SELECT %s(%s) FROM %s)", x.ref(a), g.comparison(a), g.oneOf("MIN", "MAX"), y.ref(b), y)
 	}},
 }
@@ -164,7 +167,7 @@ func (g *generator) aggregate(s source) (string, *columnType) {
 		return "SUM(" + s.ref(c) + ")", bigintType
 	case c.family == decimals && g.percent(70):
 		return "SUM(" + s.ref(c) + ")", decimalType
-	case c.family != "enum" && g.percent(75):
+	case !c.listed && g.percent(75):
 		return g.oneOf("MIN", "MAX") + "(" + s.ref(c) + ")", c.columnType
 	default:
 		return "COUNT(" + s.ref(c) + ")", bigintType

@@ -15,10 +15,12 @@ type generator struct {
 	random   *rand.Rand
 	excluded *regexp.Regexp
 	run      func(step) verdict
+	judged   bool // the reference is MySQL
 	stopped  bool
 
 	schedule  schedule
 	session   int
+	zones     [sessions]string
 	serial    int           // numbers the names of columns, indexes, views and programs
 	holes     []*columnType // see hole
 	prepared  []*draft      // statements to execute again
@@ -29,7 +31,8 @@ type generator struct {
 }
 
 func newGenerator(seed uint64, excluded *regexp.Regexp, run func(step) verdict) *generator {
-	return &generator{random: rand.New(rand.NewPCG(seed, 0)), excluded: excluded, run: run, avoided: map[string]int{}}
+	return &generator{random: rand.New(rand.NewPCG(seed, 0)), excluded: excluded, run: run,
+		judged: *judgeDSN != "", avoided: map[string]int{}}
 }
 
 // feature is a row of a table of alternatives. F is the type of the function that generates it.

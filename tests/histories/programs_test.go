@@ -149,6 +149,7 @@ var triggerBodies = []feature[func(*generator, firing) trigger]{
 func (g *generator) triggerThatChanges(f firing, other *relation, column string) trigger {
 	g.require(!g.writtenByTriggers(other.set).overlaps(f.table.set)) // every such statement would fail
 	body := g.nestedChange(other, f.row+"."+column)
+	g.avoid(cascadeUnderUpdate, g.judged && f.canAssign() && f.event == "UPDATE" && g.sideEffects(other.set).overlaps(f.table.set))
 	if g.percent(40) {
 		body = fmt.Sprintf("IF %s.id %% 2 = %d THEN %s; END IF", f.row, g.between(0, 1), body)
 	}

@@ -30,7 +30,12 @@ var (
 		"Documented: after a change of letter case, ON UPDATE CASCADE gives all children the parent's spelling."}
 	virtualColumnInTrigger = &rule{"virtual column in a trigger",
 		"MySQL may compute NEW and OLD of a virtual column from the defaults of its inputs, if the statement does not read those."}
-	zoneOfView = &rule{"zone of a view",
+	cascadeUnderUpdate = &rule{"cascade under an update",
+		"InnoDB corrupts its indexes if a BEFORE UPDATE trigger or an assigned function cascades to the row that is being updated. " +
+			"These cases run only without MySQL."}
+	copiedInstant         = &rule{"copied instant", "Documented: when MySQL copies a table, it moves the second of two equal times to the first."}
+	partitionedArrayIndex = &rule{"partitioned array index", "Documented: partitioned tables cannot have indexes on JSON arrays."}
+	zoneOfView            = &rule{"zone of a view",
 		"Documented: a materialized view keeps the time zone of its creation, but the reference's plain view uses the reader's."}
 )
 
@@ -70,6 +75,15 @@ var statementRules = []struct {
 		return strings.Contains(d.sql, "IGNORE") && g.cascadesIntoKey(d.targets) &&
 			slices.ContainsFunc(d.assigned, func(c *column) bool { return c.name == "id" })
 	}},
+	{cascadeUnderUpdate, func(g *generator, d *draft, u usage) bool {
+		return g.judged && d.fires("UPDATE") && g.sideEffects(u.written).overlaps(d.targets)
+	}},
+	{&rule{"sorted rows that vanish",
+		"A DELETE of MySQL that has sorted its rows silently stops at the first one that its own cascades have removed."},
+		func(g *generator, d *draft, u usage) bool {
+			sorts := strings.HasPrefix(d.sql, "DELETE") && strings.Contains(d.sql, "ORDER BY") && d.feature != deleteInKeyOrder
+			return g.judged && sorts && g.sideEffectsOf(d, u).overlaps(d.targets)
+		}},
 	{&rule{"row order", "Without ORDER BY, the plan decides which row first meets a unique key, a cascade or a program."},
 		func(g *generator, d *draft, u usage) bool { return d.anyOrder && g.dependsOnOrder(d, u) }},
 	{&rule{"reads its side effects",

@@ -144,6 +144,10 @@ func (g *generator) newGeneratedColumn(t *relation, name string) *column {
 
 func (g *generator) newIndex(t *relation) index {
 	ix := index{name: g.newName("i"), unique: g.percent(35)}
+	if arrays := t.ofFamily(documents); len(arrays) > 0 && g.percent(40) {
+		g.avoid(partitionedArrayIndex, t.partitioning != nil)
+		return index{name: ix.name, parts: "(CAST(" + pick(g, arrays).name + "->'$.t' AS UNSIGNED ARRAY))"}
+	}
 	// No index begins with id, so that a condition on id alone reads the rows in the order of the key.
 	columns := some(g, filter(t.comparable(), func(c *column) bool { return c.name != "id" && !c.foreign }), 2)
 	ix.parts = join(columns, func(c *column) string {

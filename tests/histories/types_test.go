@@ -11,6 +11,7 @@ type columnType struct {
 	sql    string
 	family string // columns of one family are compared with each other, and assigned to each other
 	values []string
+	listed bool // it is an ENUM or SET, whose order in comparisons is not that of its sorts
 	opaque bool // its values are only written as literals and displayed: never compared, sorted, copied or indexed
 }
 
@@ -39,6 +40,7 @@ var (
 	decimalType   = &columnType{sql: "DECIMAL(8,2)", family: decimals, values: strings.Fields("-1.25 0.00 0.50 1.00 2.75 3.00 10.10")}
 	dateType      = &columnType{sql: "DATE", family: dates, values: quoted("2025-12-31", "2026-03-28", "2026-03-29", "2026-10-25")}
 	timestampType = &columnType{sql: "TIMESTAMP", family: timestamps, values: clockTimes}
+	patternType   = &columnType{values: quoted("a%", "%b", "A_", "b%", "ab", "á%")}
 	binaryText    = textType("VARCHAR(8)", "utf8mb4_bin")
 )
 
@@ -51,14 +53,18 @@ var columnTypes = []*columnType{
 	textType("VARCHAR(12)", "utf8mb4_0900_as_cs"),
 	textType("CHAR(4)", "utf8mb4_unicode_ci"),
 	textType("VARCHAR(8)", "latin1_swedish_ci"),
-	{sql: "ENUM('new','open','done')", family: "enum", values: quoted("new", "open", "done")},
+	{sql: "ENUM('new','open','done')", family: "enum", listed: true, values: quoted("new", "open", "done")},
+	{sql: "SET('r','w','x')", family: "set", listed: true, values: quoted("r", "w", "r,x", "r,w,x", "")},
+	{sql: "DOUBLE", family: "double", values: strings.Fields("-1.5 0 0.25 1 2.75 1024")},
+	{sql: "TIME", family: "time", values: quoted("-01:30:00", "00:00:00", "02:30:00", "12:15:00", "100:00:01")},
+	{sql: "VARBINARY(6)", family: "bytes", values: quoted("a", "A", "a ", "ab", "")},
 	{sql: "DATETIME", family: datetimes, values: clockTimes},
 	{sql: "TIMESTAMP(3)", family: timestamps, values: slices.Concat(clockTimes, quoted("2026-03-29 00:59:59.250"))},
 	// Written in UTC, the first two are both 02:30 in Berlin.
 	{sql: "TIMESTAMP", family: instants, opaque: true,
 		values: quoted("2026-10-25 00:30:00", "2026-10-25 01:30:00", "2026-10-25 04:00:00")},
 	{sql: "JSON", family: documents, opaque: true,
-		values: quoted(`{"k": 1, "s": "a"}`, `{"k": 2, "s": "B"}`, `{"k": 7}`, `{"s": "ab"}`)},
+		values: quoted(`{"k": 1, "s": "a", "t": [1, 2]}`, `{"k": 2, "s": "B", "t": [2, 2, 3]}`, `{"k": 7, "t": [7]}`, `{"s": "ab"}`)},
 }
 
 // keyTypes are the types of the second column of a key.
