@@ -446,3 +446,21 @@ OK, 0 rows affected
 OK, 0 rows affected
 OK, 1 rows affected
 1	10	20
+
+# A row that IGNORE skips leaves the children that its cascade had removed, also for the rows after it.
+sql
+CREATE TABLE node (id INT PRIMARY KEY, parent INT, FOREIGN KEY (parent) REFERENCES node (id) ON DELETE CASCADE);
+CREATE TABLE mark (node INT, FOREIGN KEY (node) REFERENCES node (id));
+INSERT INTO node VALUES (1, NULL), (2, 1), (3, 2), (4, NULL), (5, 4);
+INSERT INTO mark VALUES (3);
+DELETE IGNORE FROM node;
+SELECT id FROM node ORDER BY id
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 5 rows affected
+OK, 1 rows affected
+OK, 1 rows affected
+1
+2
+3

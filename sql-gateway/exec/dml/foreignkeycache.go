@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -25,6 +26,10 @@ type readCache struct {
 	scans map[string][]pair
 	// samples holds the first pairs under prefixes that have more, and that are not in scans for that reason.
 	samples map[string][]pair
+	// complete lists the scanned indexes, by indexPrefix, to which the transaction has added no key between the prefetch and the
+	// savepoint examined. Their scans need no range of the buffer, which would have to be sorted for each row.
+	complete [][]byte
+	examined int
 	// pairBytes is the memory of scans, and rowBytes that of the prefetched children. checkedBytes of the former are known to fit.
 	pairBytes, rowBytes, checkedBytes int64
 }
@@ -130,6 +135,19 @@ func (v *readCache) scan(ctx context.Context, prefix []byte) (out []pair, err er
 		err := direct.prefetchScans(ctx, [][]byte{prefix})
 		return direct.scans[string(prefix)], err
 	}
+	if err := v.examineWrites(); err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(v.complete, func(index []byte) bool { return bytes.HasPrefix(prefix, index) }) {
+		for _, p := range base {
+			if val, written := v.env.Txn.Written(p.key); !written {
+				out = append(out, p)
+			} else if val != nil {
+				out = append(out, pair{p.key, val})
+			}
+		}
+		return out, nil
+	}
 	for key, val := range v.env.Txn.Writes(kvclient.PrefixRange(prefix)) {
 		n, replaces := slices.BinarySearchFunc(base, key, func(p pair, key []byte) int { return bytes.Compare(p.key, key) })
 		out, base = append(out, base[:n]...), base[n:]
@@ -141,6 +159,43 @@ func (v *readCache) scan(ctx context.Context, prefix []byte) (out []pair, err er
 		}
 	}
 	return append(out, base...), v.env.Txn.Err()
+}
+
+// examineWrites removes from complete the indexes in which the transaction has set a key.
+func (v *readCache) examineWrites() error {
+	if len(v.complete) == 0 {
+		return nil
+	}
+	txn, since := v.env.Txn, v.examined
+	v.examined = txn.Savepoint()
+	return txn.EachWrittenSince(since, func(keys [][]byte) error {
+		for _, key := range keys {
+			v.complete = slices.DeleteFunc(v.complete, func(index []byte) bool {
+				if !bytes.HasPrefix(key, index) {
+					return false
+				}
+				val, _ := txn.Written(key)
+				return val != nil
+			})
+		}
+		return nil
+	})
+}
+
+// rollbackTo rolls the transaction back to a savepoint within the chunk. That may restore keys that were examined as deleted.
+func (v *readCache) rollbackTo(savepoint int) {
+	v.env.Txn.RollbackTo(savepoint)
+	if savepoint < v.examined {
+		v.complete = nil
+	}
+}
+
+// indexPrefix returns the prefix shared by all entries of the key's index, or by all records of its table.
+func indexPrefix(key []byte) []byte {
+	if key[tablekey.RecordPrefixLen-1] == 'r' {
+		return key[:tablekey.RecordPrefixLen]
+	}
+	return key[:tablekey.IndexPrefixLen]
 }
 
 // uncached returns the prefixes that have not been scanned.
@@ -158,6 +213,9 @@ func (v *readCache) prefetchUpTo(ctx context.Context, prefixes [][]byte, limit i
 	prefixes = v.uncached(prefixes)
 	if v.scans == nil {
 		v.scans, v.samples = make(map[string][]pair, len(prefixes)), map[string][]pair{}
+	}
+	if len(prefixes) > 0 { // all prefetching precedes the chunk's writes
+		v.complete, v.examined = append(v.complete, indexPrefix(prefixes[0])), v.env.Txn.Savepoint()
 	}
 	for _, p := range prefixes {
 		v.scans[string(p)] = nil

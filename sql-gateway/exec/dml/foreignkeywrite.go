@@ -125,7 +125,7 @@ func (k *foreignKeys) endsAt(index int) bool { return k != nil && k.c.dryRunEnd 
 func (c *cascade) savepoint() (undo func()) {
 	at, rows := c.env.Txn.Savepoint(), maps.Clone(c.rowDelta)
 	return func() {
-		c.env.Txn.RollbackTo(at)
+		c.cache.rollbackTo(at)
 		c.rowDelta = rows
 	}
 }

@@ -143,7 +143,7 @@ func (in *inserter) writePlain(ctx context.Context, rowID int64) error {
 			in.encoded = append(in.encoded, e)
 		}
 		if err := in.tg.insert(ctx, &e); foreignKeyViolation(err) != nil {
-			in.env.Txn.RollbackTo(start)
+			in.tg.keys.c.cache.rollbackTo(start)
 			return in.writeChecked(ctx, rowID)
 		} else if err != nil {
 			return err
