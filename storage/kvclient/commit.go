@@ -239,7 +239,9 @@ func (cm *committer) commitPrimary(ctx context.Context, bo *Backoff) (commitTS u
 		if commitTS, err = cm.newCommitTS(ctx); err != nil {
 			return 0, err
 		}
-		if err := cm.checkReferences(ctx, commitTS); err != nil {
+		if err := cm.checkReferences(ctx, bo, commitTS); errors.Is(err, errPushed) {
+			continue
+		} else if err != nil {
 			return 0, err
 		}
 		if err := cm.validateReads(ctx, commitTS); err != nil {

@@ -46,6 +46,8 @@ type txnStatus struct {
 	commitTS uint64 // 0 with !alive: rolled back
 	// pushed: the transaction, if it commits, will commit after the caller's read.
 	pushed bool
+	// minCommitTS is that of the primary lock of a transaction that is alive.
+	minCommitTS uint64
 	// primary is the primary's lock of an expired async-commit transaction.
 	primary *kvrpcpb.LockInfo
 }
@@ -211,7 +213,7 @@ func (r *resolver) checkPrimary(ctx context.Context, bo *Backoff, req *kvrpcpb.C
 		if li.GetUseAsyncCommit() && !req.ForceSyncCommit && tso.Physical(req.LockTs)+int64(resp.LockTtl) < tso.Physical(req.CurrentTs) {
 			return txnStatus{primary: li}, nil
 		}
-		return txnStatus{alive: true, pushed: resp.Action == kvrpcpb.Action_MinCommitTSPushed}, nil
+		return txnStatus{alive: true, pushed: resp.Action == kvrpcpb.Action_MinCommitTSPushed, minCommitTS: li.GetMinCommitTs()}, nil
 	}
 	return txnStatus{commitTS: resp.CommitVersion}, nil
 }

@@ -3,6 +3,7 @@ package kvclient
 import (
 	"bytes"
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -101,9 +102,13 @@ func (t *Txn) ConfirmRemovals(ctx context.Context) error {
 	return &WriteConflictError{Conflict: &kvrpcpb.WriteConflict{StartTs: t.startTS, ConflictCommitTs: ts, Key: orphan}}
 }
 
+// errPushed says that a reader has moved the transaction's min_commit_ts above the commit timestamp that it has chosen.
+var errPushed = errors.New("the commit timestamp is below min_commit_ts")
+
 // checkReferences checks the references against the state that a commit at ts would produce. It reads the transaction's own locks
-// as if they were committed.
-func (cm *committer) checkReferences(ctx context.Context, ts uint64) error {
+// as if they were committed. Stores ignore a primary lock that has been pushed above ts, so an orphan counts only if it has not
+// been.
+func (cm *committer) checkReferences(ctx context.Context, bo *Backoff, ts uint64) error {
 	if len(cm.references) == 0 && cm.spill == nil {
 		return nil
 	}
@@ -115,6 +120,13 @@ func (cm *committer) checkReferences(ctx context.Context, ts uint64) error {
 	}
 	if err != nil || orphan == nil {
 		return err
+	}
+	status, err := cm.c.resolver.checkPrimary(ctx, bo, &kvrpcpb.CheckTxnStatusRequest{PrimaryKey: cm.primary, LockTs: cm.startTS})
+	if err != nil {
+		return err
+	}
+	if status.minCommitTS > ts {
+		return errPushed
 	}
 	return &WriteConflictError{Conflict: &kvrpcpb.WriteConflict{
 		StartTs: cm.startTS, ConflictCommitTs: ts, Key: orphan, Primary: cm.primary,

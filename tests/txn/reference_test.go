@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/storage/kvclient"
@@ -54,6 +57,28 @@ func TestReferenceSkew(t *testing.T) {
 		require.NoError(t, both.Commit(ctx))
 		put(t, c, "parent/p", "1")
 	}
+}
+
+// A reader that pushes the primary lock past the commit timestamp hides that lock from the check of the references. The commit must
+// not take the deleted child for an orphan.
+func TestReferenceCheckAfterPush(t *testing.T) {
+	t.Parallel()
+	ctx, c := context.Background(), start(t, 1)
+	put(t, c, "parent/p", "1")
+	put(t, c, "child/p/1", "1")
+	txn := begin(t, c)
+	require.NoError(t, txn.Delete([]byte("child/p/1")))
+	require.NoError(t, txn.Delete([]byte("parent/p")))
+	txn.KeepReference(reference("p"))
+	var calls atomic.Int32
+	txn.SetFence(func(context.Context) (uint64, error) { // runs before the prewrite, and whenever the commit has a new timestamp
+		if calls.Add(1) <= 3 {
+			assert.Len(t, scan(t, begin(t, c), "child/", "child0", false), 1)
+		}
+		return math.MaxUint64, nil
+	})
+	require.NoError(t, txn.Commit(ctx))
+	require.Empty(t, scan(t, begin(t, c), "child/", "parent0", false))
 }
 
 // TestReferencesHold adds and removes children and parents at random, in optimistic and pessimistic transactions, while regions
