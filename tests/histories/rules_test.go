@@ -84,6 +84,10 @@ var statementRules = []struct {
 			sorts := strings.HasPrefix(d.sql, "DELETE") && strings.Contains(d.sql, "ORDER BY") && d.feature != deleteInKeyOrder
 			return g.judged && sorts && g.sideEffectsOf(d, u).overlaps(d.targets)
 		}},
+	{&rule{"upsert from its own view", "If an upsert selects from the view that it changes, MySQL loses rows without an error."},
+		func(g *generator, d *draft, u usage) bool {
+			return d.inserts && d.fires("UPDATE") && d.sources != "" && u.usesView && strings.Contains(d.sql, "INTO "+d.sources)
+		}},
 	{&rule{"row order", "Without ORDER BY, the plan decides which row first meets a unique key, a cascade or a program."},
 		func(g *generator, d *draft, u usage) bool { return d.anyOrder && g.dependsOnOrder(d, u) }},
 	{&rule{"reads its side effects",
