@@ -301,7 +301,7 @@ CREATE FUNCTION revert() RETURNS INT DETERMINISTIC BEGIN ROLLBACK TO sp; RETURN 
 BEGIN;
 SAVEPOINT sp;
 INSERT INTO step VALUES (1);
-SELECT record(2);
+DO record(2);
 SELECT revert();
 ROLLBACK TO own;
 ROLLBACK TO sp;
@@ -314,7 +314,7 @@ OK, 0 rows affected
 OK, 0 rows affected
 OK, 0 rows affected
 OK, 1 rows affected
-2
+OK, 0 rows affected
 ERROR 1305
 ERROR 1305
 OK, 0 rows affected
