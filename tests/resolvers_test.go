@@ -18,9 +18,9 @@ import (
 // resolvers lists the unauthorized lookups, and the only functions that may call each. A lookup is named by the end of the called
 // expression, or by the type that is constructed.
 var resolvers = map[string][]string{
-	// Tables of the planner's schema. The last two wrap that schema.
-	".Schema.Table": {"planner/bind.Table", "planner/bind.TrustedTable", "planner.Table", "exec/dml.Table"},
-	".TrustedTable": {"planner/bind.checksRows", "exec/dml.table"},
+	// Tables of the planner's schema. The last one wraps that schema.
+	".Schema.Table": {"planner/bind.Table", "planner/bind.trustedTable", "planner.Table"},
+	".trustedTable": {"planner/bind.checksRows"},
 	// Columns of a scope.
 	".lookUp":     {"planner/bind.findColumn"},
 	".candidates": {"planner/bind.lookUp"},
@@ -48,7 +48,7 @@ func TestNamesHaveOneResolver(t *testing.T) {
 			}
 			for _, used := range calledAndConstructed(f) {
 				for lookup := range resolvers {
-					applies := pkg == "planner/bind" || strings.Contains(lookup, "Trusted") || resolves && lookup == ".Schema.Table"
+					applies := pkg == "planner/bind" || lookup == ".Trusted" || resolves && lookup == ".Schema.Table"
 					if caller := pkg + "." + f.Name.Name; applies && strings.HasSuffix(used, lookup) && !slices.Contains(found[lookup], caller) {
 						found[lookup] = append(found[lookup], caller)
 					}

@@ -208,6 +208,7 @@ func TestBulkFallsBack(t *testing.T) {
 	warned("insert into bulk values (1, 1, 'a'), (2, 2, 'b')")
 	p.must("bulk", "commit")
 	warned("update bulk join plain on bulk.id = plain.id set bulk.v = 'c'")
+	warned("insert into bulk values (1, 1, 'a') on duplicate key update k = (select max(id) + 10 from bulk)")
 	warned("delete bulk from bulk join plain on bulk.id = plain.id")
 	n, err := p.exec("bulk", "delete from bulk where id = 1")
 	require.NoError(t, err)

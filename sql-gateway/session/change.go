@@ -30,12 +30,21 @@ func (e *execution) change(p *plan) (wire.OK, error) {
 			return wire.OK{}, err
 		}
 	}
+	if stmt, ok := e.node.(*ast.LoadDataStmt); ok && e.importing == nil { // before its file is opened or sent
+		if _, _, err := planner.LoadTarget(e.planContext(), stmt); err != nil {
+			return wire.OK{}, err
+		}
+	}
+	if err := e.beginRequestedBulk(); err != nil {
+		return wire.OK{}, err
+	}
 	c := change{execution: e, env: newEnv(e)}
 	if p != nil {
 		c.rows = p.Plan
 		if len(p.Functions) > 0 {
 			c.env.FunctionReads = e.functionReads
 		}
+		c.env.MayBulk = func() bool { return !e.txn.Pessimistic && e.bulkObstacle() == "" }
 		if e.fillsNewTable && !p.locks() { // a locking read is repeated after a conflict
 			c.env.Ingest = e.ingest
 		}
@@ -98,7 +107,7 @@ func newEnv(e *execution) *dml.Env {
 		}
 		env.Kept = e.cache.exprs
 	}
-	env.Guard, env.Autocommit = e.guard(env), alone && !e.txn.Pessimistic
+	env.Guard = e.guard(env)
 	if alone && e.mode != transaction.Bulk {
 		e.s.txn.CommitInBatches(env, e.mode)
 	}
@@ -186,11 +195,6 @@ func (c change) needsLock() func(key []byte) bool {
 
 // load reads the file of LOAD DATA from the client, or without LOCAL from this machine.
 func (c change) load(stmt *ast.LoadDataStmt) (*dml.Result, error) {
-	if c.importing == nil { // refuse the statement before its file is opened or sent
-		if _, _, err := planner.LoadTarget(c.env.Plan, stmt); err != nil {
-			return nil, err
-		}
-	}
 	if stmt.FileLocRef != ast.FileLocClient {
 		return c.serverFile(stmt)
 	}

@@ -79,8 +79,6 @@ type execution struct {
 	undoTo int
 	// beforeNested is the transaction's state before the statement first ran a trigger or function. Queries have it, too.
 	beforeNested transaction.Mark
-	// used has the IDs of the tables that the statement names, directly or in views. Nested statements must not write them.
-	used []int64
 	// reach caches the result of footprint.
 	reach *footprint
 	// owner is the statement's own execution if this one only evaluates a view for it, and otherwise nil.

@@ -40,7 +40,7 @@ func (s *Session) newFootprint() *footprint {
 	}
 }
 
-// footprint returns the footprint of the statement.
+// footprint returns the footprint of the statement, for the binder, which needs it before it has resolved all tables.
 func (e *execution) footprint() *footprint {
 	if e.reach == nil {
 		if e.reach = e.s.newFootprint(); e.node != nil {

@@ -11,6 +11,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -97,9 +99,8 @@ func (e *execution) InsertsOnly() bool {
 	if insert == nil {
 		return false
 	}
-	into := insert.Table.TableRefs.Left.(*ast.TableSource).Source.(*ast.TableName)
-	t, err := tables{e}.Table(into.Schema.O, into.Name.O)
-	return err == nil && t.View == nil && !t.InForeignKey()
+	g, err := e.planContext().Table(planner.InsertedTable(insert), privilege.Use{Need: account.Insert, Writes: true})
+	return err == nil && g.Table.View == nil && !g.Table.InForeignKey()
 }
 
 // Restart implements record.Session.

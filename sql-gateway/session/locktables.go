@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,7 +19,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
 // tableLockers tracks the connections of this gateway that hold table locks. All sessions share it, and it is safe for concurrent
@@ -229,7 +227,7 @@ func (t tables) checkLocks(def *schema.Table) error {
 	if len(def.Locks) == 0 && !locked || def.View != nil {
 		return nil
 	}
-	writes := t.e.writes(def)
+	writes := t.e.writes(def.DB, def.Name)
 	if _, locks := t.e.node.(*ast.LockTablesStmt); locked && !locks {
 		return s.srv.catalog.Current().CheckLocked(def, s.id, writes)
 	}
@@ -276,22 +274,4 @@ func (e *execution) leftNoTrace() bool {
 		return e.imports == nil && !e.txn.Flushed()
 	}
 	return !e.definitions.running
-}
-
-// writes reports whether the statement may modify def, which is one of the tables that it uses. If the statement targets a view,
-// every table counts as modified.
-func (e *execution) writes(def *schema.Table) bool {
-	if e.effect != writesRows {
-		return false
-	}
-	for _, n := range astutil.Targets(e.syntax()) {
-		db := cmp.Or(n.Schema.O, e.s.db)
-		if strings.EqualFold(n.Name.O, def.Name) && strings.EqualFold(db, def.DB) {
-			return true
-		}
-		if t, err := e.s.srv.catalog.Current().Table(db, n.Name.O); err == nil && t.View != nil {
-			return true
-		}
-	}
-	return false
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -25,7 +26,7 @@ func (p *prepared) ParamTypes(ctx context.Context) []*tipb.FieldType {
 	if p.markers == 0 || p.parse() != nil {
 		return types // execution reports the parse error
 	}
-	in := &statementTables{s: p.s}
+	in := &statementTables{context: p.s.internalExecution(ctx).unlockedContext()}
 	astutil.Each(p.node, in.visit)
 	params := &paramColumns{tables: in, types: types}
 	astutil.Each(p.node, params.visit)
@@ -69,8 +70,8 @@ func (p *prepared) expressionTypes(ctx context.Context, known []*tipb.FieldType)
 
 // statementTables collects all tables that a statement references.
 type statementTables struct {
-	s    *Session
-	list []namedTable
+	context *planner.Context
+	list    []namedTable
 }
 
 type namedTable struct {
@@ -83,13 +84,8 @@ func (v *statementTables) visit(source *ast.TableSource) {
 	if !ok {
 		return
 	}
-	db, name := cmp.Or(named.Schema.L, v.s.db), cmp.Or(source.AsName.L, named.Name.L)
-	t, err := v.s.temporaryTable(db, named.Name.O)
-	if t == nil && err == nil {
-		t, err = v.s.txn.Schema().Table(db, named.Name.O)
-	}
-	if err == nil {
-		v.list = append(v.list, namedTable{name, t})
+	if g, err := v.context.Table(named, privilege.Use{Rule: privilege.Describe}); err == nil {
+		v.list = append(v.list, namedTable{cmp.Or(source.AsName.L, named.Name.L), g.Table})
 	}
 }
 

@@ -36,7 +36,7 @@ func (s *Session) checkWrite(st *statement) error {
 			return nil
 		}
 	}
-	readOnly := s.txn.ReadOnly()
+	st.readOnly = s.txn.ReadOnly()
 	switch {
 	case st.effect == readsRows:
 		return nil
@@ -48,7 +48,7 @@ func (s *Session) checkWrite(st *statement) error {
 		return errCode(mysql.ErrOptionPreventsStatement, "--read-only")
 	case accounts:
 		return nil
-	case readOnly && !s.writesTemporary(st.node):
+	case st.readOnly && (st.effect != writesRows || !s.temporary.Exist()): // else tables.Table decides
 		return errCode(mysql.ErrCantExecuteInReadOnlyTransaction)
 	case s.vars.At(sysvar.SQLRequirePrimaryKey).On && s.losesPrimaryKey(st.node):
 		return sqlError(codePrimaryKeyRequired, "Unable to create or change a table without a primary key, "+

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -24,19 +25,6 @@ var _ planner.Schema = tables{}
 // Table implements planner.Schema. It takes a shared metadata lock, which blocks DDL on the table or view until the transaction
 // ends.
 func (t tables) Table(db, name string) (*schema.Table, error) {
-	def, err := t.resolve(db, name)
-	if err == nil && !slices.Contains(t.e.used, def.ID) {
-		t.e.used = append(t.e.used, def.ID)
-	}
-	return def, err
-}
-
-// Related implements dml.RelatedTables. LOCK TABLES need not have named the table, and temporary tables do not hide it.
-func (t tables) Related(name schema.TableName, writes bool) (*schema.Table, error) {
-	return t.current(name.DB, name.Name, func(def *schema.Table) error { return t.awaitLocks(def, writes) })
-}
-
-func (t tables) resolve(db, name string) (*schema.Table, error) {
 	s := t.e.s
 	if db == "" {
 		db = s.db
@@ -56,10 +44,23 @@ func (t tables) resolve(db, name string) (*schema.Table, error) {
 		}
 		return t.readable(own)
 	}
+	if t.e.readOnly && t.e.writes(db, name) {
+		return nil, errCode(mysql.ErrCantExecuteInReadOnlyTransaction)
+	}
 	if historical := s.txn.Snapshot(); historical != nil {
 		return t.historicalTable(historical.Schema, db, name)
 	}
 	return t.current(db, name, t.checkLocks)
+}
+
+// Related implements dml.RelatedTables. LOCK TABLES need not have named the table, and temporary tables do not hide it.
+func (t tables) Related(name schema.TableName, writes bool) (*schema.Table, error) {
+	return t.current(name.DB, name.Name, func(def *schema.Table) error { return t.awaitLocks(def, writes) })
+}
+
+// writes reports whether the statement may change a table. The table must have been authorized, but need not have been looked up.
+func (e *execution) writes(db, name string) bool {
+	return e.effect == writesRows && slices.ContainsFunc(e.uses, func(u privilege.Use) bool { return u.Writes && u.Names(db, name) })
 }
 
 // current resolves a table name in the current schema. checkLocks applies the locks of LOCK TABLES.

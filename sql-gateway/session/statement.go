@@ -19,6 +19,8 @@ type statement struct {
 	text string
 	// effect is set by authorize.
 	effect effect
+	// readOnly is set by authorize for DML in a READ ONLY transaction, which may change only temporary tables.
+	readOnly bool
 	// params are the values of the ? markers.
 	params []wire.Param
 	// inProgram is true if params are the variables of a stored program.

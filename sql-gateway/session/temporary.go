@@ -5,7 +5,6 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
-	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -26,33 +25,6 @@ func (s *Session) dropTemporary() {
 	if err := s.temporary.Drop(); err != nil {
 		s.srv.log.Warn("cannot remove the rows of temporary tables; retrying after a restart", "connection", s.id, "err", err)
 	}
-}
-
-// writesTemporary reports whether a statement modifies only a single temporary table, which a READ ONLY transaction allows.
-func (s *Session) writesTemporary(node ast.StmtNode) bool {
-	if !s.temporary.Exist() {
-		return false
-	}
-	var refs *ast.TableRefsClause
-	switch stmt := node.(type) {
-	case *ast.InsertStmt:
-		refs = stmt.Table
-	case *dml.BulkInsert:
-		refs = stmt.Table
-	case *ast.UpdateStmt:
-		refs = stmt.TableRefs
-	case *ast.DeleteStmt:
-		refs = stmt.TableRefs
-	}
-	if refs == nil || refs.TableRefs == nil || refs.TableRefs.Right != nil {
-		return false
-	}
-	src, ok := refs.TableRefs.Left.(*ast.TableSource)
-	if !ok {
-		return false
-	}
-	name, ok := src.Source.(*ast.TableName)
-	return ok && s.isTemporary(name)
 }
 
 // inView hides the session's temporary tables from the planner until leave is called.

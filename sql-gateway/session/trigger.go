@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -70,8 +71,11 @@ func (e *execution) runNested(kind string, run func() error) error {
 
 // Writes implements dml.Triggers. A trigger or function must not modify a table that an enclosing statement uses.
 func (t triggerRunner) Writes(table *schema.Table) error {
+	names := func(u privilege.Use) bool {
+		return u.Names(table.DB, table.Name) && u.Private == schema.IsTemporary(table.ID)
+	}
 	for _, other := range t.e.s.programs.enclosing {
-		if other != t.e && slices.Contains(other.used, table.ID) {
+		if other != t.e && slices.ContainsFunc(other.uses, names) {
 			return errCode(mysql.ErrCantUpdateUsedTableInSfOrTrg, table.Name)
 		}
 	}

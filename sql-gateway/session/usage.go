@@ -80,5 +80,6 @@ func (e *execution) tallyOf(def *schema.Table) *distsql.Tally {
 
 // recordWait records that the statement has waited for a metadata lock or table lock on def since begin.
 func (t tables) recordWait(def *schema.Table, begin time.Time) {
-	t.e.s.srv.stats.tables.Of(insight.UsageKey{Table: def.ID, Index: insight.NoIndex}).AddWait(t.e.writes(def), time.Since(begin))
+	usage := t.e.s.srv.stats.tables.Of(insight.UsageKey{Table: def.ID, Index: insight.NoIndex})
+	usage.AddWait(t.e.writes(def.DB, def.Name), time.Since(begin))
 }

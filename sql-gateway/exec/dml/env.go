@@ -56,9 +56,8 @@ type Env struct {
 	// is not run again. It writes the rows that write passes to add, without the transaction. It returns false, and does not call
 	// write, if the stores cannot ingest.
 	Ingest func(ctx context.Context, t *Table, write func(add func(EncodedRow) error) error) (bool, error)
-	// Autocommit says that Txn has only this statement, and is rolled back if that fails. INSERT ... SELECT may then make it a bulk
-	// write.
-	Autocommit bool
+	// MayBulk, when not nil, reports whether INSERT ... SELECT may make Txn a bulk write.
+	MayBulk func() bool
 	// Guard keeps others from changing keys until the transaction ends, and tells which of them exist: those of parents that rows are about to refer to. It waits for
 	// transactions that change them. nil: nobody does, or COMMIT finds out.
 	Guard func(ctx context.Context, keys [][]byte) (exist map[string]bool, err error)
@@ -189,15 +188,6 @@ func (env *Env) withoutComplaint(try func() error, undo func()) {
 		undo()
 	}
 	w.List, w.Count = list[:len(list):len(list)], count
-}
-
-// table finds the base table at the other end of a foreign key.
-func (env *Env) table(db, name string) (*schema.Table, error) {
-	t, err := env.Plan.TrustedTable(db, name)
-	if err == nil && (t.View != nil || t.Virtual) {
-		return nil, errorf(mysql.ErrNonUpdatableTable, name, "INSERT")
-	}
-	return t, err
 }
 
 // newConverter returns a converter with the settings of the statement.

@@ -65,7 +65,7 @@ func (in *inserter) fromPlan(ctx context.Context, stmt *ast.InsertStmt, plan *pl
 			return err
 		}
 	}
-	if in.canSwitchToBulk() && in.exceedsMemory(src) {
+	if in.exceedsMemory(src) && in.env.MayBulk != nil && in.env.MayBulk() {
 		in.env.Txn.SwitchToBulk()
 	}
 	if err = in.writeSource(ctx, plan, src); err == nil && interleave {
@@ -123,12 +123,6 @@ func (in *inserter) writeSource(ctx context.Context, plan *planner.Plan, src *so
 func (in *inserter) canIngest() bool {
 	tg := in.tg
 	return in.env.Ingest != nil && in.dup == dupError && tg.partitions == nil && tg.inverted == nil && tg.arrays == nil
-}
-
-// canSwitchToBulk reports whether the statement can run as a bulk write. Foreign keys, triggers and ON DUPLICATE KEY UPDATE may
-// scan for rows that it has written, which a bulk write does not show.
-func (in *inserter) canSwitchToBulk() bool {
-	return in.env.Autocommit && in.dup != dupUpdate && in.tg.keys == nil && in.tg.triggers == nil
 }
 
 // exceedsMemory reports whether a transaction with the rows of src would need too much memory.

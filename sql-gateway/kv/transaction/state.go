@@ -147,11 +147,8 @@ func (s *State) start(ctx context.Context, mode Mode, isolation string) (*Transa
 		return s.OpenAt(ctx, s.snapshot.TS)
 	}
 	begin := s.gateway.Client.Begin
-	switch mode {
-	case Pessimistic:
+	if mode == Pessimistic {
 		begin = s.gateway.Client.BeginPessimistic
-	case Bulk:
-		begin = s.gateway.Client.BeginBulk
 	}
 	known := s.gateway.Catalog.Current()
 	kv, err := begin(ctx)

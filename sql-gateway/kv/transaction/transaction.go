@@ -25,7 +25,7 @@ const (
 	Optimistic
 	// Pessimistic transactions lock rows when they change them.
 	Pessimistic
-	// Bulk is for a single statement whose writes need not fit in memory. See kvclient.Client.BeginBulk.
+	// Bulk is for a single statement whose writes need not fit in memory. It begins as Optimistic; see kvclient.Txn.SwitchToBulk.
 	Bulk
 )
 

@@ -25,9 +25,9 @@ type Use struct {
 	Private bool
 }
 
-// Names reports whether u is a use of the table t.
-func (u *Use) Names(t *schema.Table) bool {
-	return strings.EqualFold(u.Table, t.Name) && strings.EqualFold(u.DB, t.DB)
+// Names reports whether u is a use of the given table.
+func (u *Use) Names(db, table string) bool {
+	return strings.EqualFold(u.Table, table) && strings.EqualFold(u.DB, db)
 }
 
 // Rule says which grants satisfy a Use.

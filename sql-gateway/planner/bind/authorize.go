@@ -90,8 +90,8 @@ func (c *Context) Table(name *ast.TableName, use privilege.Use) (*privilege.Guar
 	return &privilege.Guard{Table: t, Use: use}, nil
 }
 
-// TrustedTable finds a permanent table that the schema refers to, such as the parent of a foreign key. That needs no privilege.
-func (c *Context) TrustedTable(db, name string) (*schema.Table, error) {
+// trustedTable finds a permanent table that the schema refers to. That needs no privilege.
+func (c *Context) trustedTable(db, name string) (*schema.Table, error) {
 	defer c.hideTemporary()()
 	return c.Schema.Table(db, name)
 }

@@ -345,7 +345,7 @@ func checksRows(ctx *Context, view *schema.Table) bool {
 		return true
 	}
 	return astutil.Contains(stmt, func(name *ast.TableName) bool {
-		t, err := ctx.TrustedTable(cmp.Or(name.Schema.O, view.DB), name.Name.O)
+		t, err := ctx.trustedTable(cmp.Or(name.Schema.O, view.DB), name.Name.O)
 		return err == nil && checksRows(ctx, t)
 	})
 }
