@@ -5,6 +5,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
 )
@@ -45,8 +46,8 @@ func PlanRow(ctx *Context, node ast.ExprNode, columns []Field, values map[string
 }
 
 // BindReturning binds the RETURNING clause of an INSERT or REPLACE. See bind.Returning.
-func BindReturning(ctx *Context, stmt *ast.InsertStmt) ([]Field, []*RowRun, error) {
-	return bind.Returning(ctx, stmt)
+func BindReturning(ctx *Context, insert *ast.InsertStmt, stmt *dialect.ReturningStmt) ([]Field, []*RowRun, error) {
+	return bind.Returning(ctx, insert, stmt)
 }
 
 // HasSubquery reports whether an expression contains a subquery. Such an expression needs PlanRow; BuildScalar rejects it.

@@ -111,13 +111,13 @@ func (e command) purgeLogs(stmt *dialect.PurgeLogsStmt) error {
 		return errCode(mysql.ErrNoBinaryLogging)
 	}
 	if !stmt.Before {
-		name, _, err := evaluator(e).valueText(stmt.Exprs[0])
+		name, _, err := evaluator(e).valueText(stmt.Bound)
 		if err != nil {
 			return err
 		}
 		return e.purgeTo(log, name)
 	}
-	before, err := evaluator(e).timestamp(stmt.Exprs[0])
+	before, err := evaluator(e).timestamp(stmt.Bound)
 	if err != nil {
 		return err
 	}

@@ -152,11 +152,11 @@ func (c change) run() (res *dml.Result, err error) {
 }
 
 func (c change) write() (_ *dml.Result, err error) {
-	if insert := c.insertWithReturning(); insert != nil {
+	if c.returns != nil {
 		if err := c.returning.Close(); err != nil { // the rows of a run that met a lock conflict
 			return nil, err
 		}
-		if c.returning, err = dml.NewReturning(c.env, insert); err != nil {
+		if c.returning, err = dml.NewReturning(c.env, c.syntax().(*ast.InsertStmt), c.returns); err != nil {
 			return nil, err
 		}
 		c.env.Returning = c.returning

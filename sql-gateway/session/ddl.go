@@ -29,18 +29,20 @@ func (c schemaChange) run() (wire.OK, error) {
 		DB: s.db, Now: c.now, Conn: s.id, User: s.account, Log: s.srv.log, Wasm: &c.wasm, Views: materializer{s},
 		Privileges: s.checker(),
 	}
-	run, err := stmt.Resolve()
+	run, shared, err := stmt.Resolve()
 	if err != nil {
 		return wire.OK{}, err
 	}
 	if t := c.truncatedSummary(); t != nil {
 		return wire.OK{}, c.resetSummary(t)
 	}
-	release, err := c.shareInstance()
-	if err != nil {
-		return wire.OK{}, err
+	if shared {
+		release, err := c.shareInstance()
+		if err != nil {
+			return wire.OK{}, err
+		}
+		defer release()
 	}
-	defer release()
 	if err := s.srv.jobs.placement.checkSupported(c.ctx, c.node); err != nil {
 		return wire.OK{}, err
 	}

@@ -65,9 +65,6 @@ func (p *prepared) share(by authContext, plan *planner.Reusable) {
 			return // the plan is specific to this session
 		}
 	case *ast.InsertStmt, *ast.UpdateStmt, *ast.DeleteStmt:
-		if p.columns != nil {
-			return // the types in a RETURNING clause may depend on the session
-		}
 	default:
 		return
 	}
@@ -120,7 +117,7 @@ func (p *prepared) parse() error {
 	if err != nil {
 		return err
 	}
-	p.node = newStatement(node).node
+	p.node = newStatement(node).tree()
 	astutil.NumberMarkers(p.node)
 	return nil
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/pingcap/tidb/pkg/parser/ast"
-
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
@@ -31,7 +29,7 @@ func (s *Session) unlockInstance() {
 // release is called. DDL, account management and table rebuilds call it before they take any other lock.
 func (e *execution) shareInstance() (release func(), err error) {
 	s := e.s
-	if s.instanceUnlock != nil || s.changesOnlyTemporary(e.node) {
+	if s.instanceUnlock != nil {
 		return func() {}, nil
 	}
 	locks := s.srv.catalog.Locks()
@@ -67,28 +65,4 @@ func (e *execution) shareInstanceForPurge() (release func(), err error) {
 		err = sqlError(codeCannotPurgeLogs, "Could not purge binary logs since another session is executing LOCK INSTANCE FOR BACKUP.")
 	}
 	return func() { locks.Release(holder) }, err
-}
-
-// changesOnlyTemporary reports whether a DDL statement affects only the session's temporary tables.
-func (s *Session) changesOnlyTemporary(node ast.StmtNode) bool {
-	switch stmt := node.(type) {
-	case *ast.CreateTableStmt:
-		return stmt.TemporaryKeyword == ast.TemporaryLocal
-	case *ast.DropTableStmt:
-		for _, name := range stmt.Tables {
-			if stmt.TemporaryKeyword != ast.TemporaryLocal && (stmt.IsView || !s.isTemporary(name)) {
-				return false
-			}
-		}
-		return true
-	case *ast.AlterTableStmt:
-		return s.isTemporary(stmt.Table)
-	case *ast.TruncateTableStmt:
-		return s.isTemporary(stmt.Table)
-	case *ast.CreateIndexStmt:
-		return s.isTemporary(stmt.Table)
-	case *ast.DropIndexStmt:
-		return s.isTemporary(stmt.Table)
-	}
-	return false
 }

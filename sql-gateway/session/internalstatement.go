@@ -24,7 +24,7 @@ func (s *Session) prepareInternal(text string) (*internalStatement, error) {
 	if err != nil || st == nil {
 		return nil, err
 	}
-	astutil.NumberMarkers(st.node)
+	astutil.NumberMarkers(st.tree())
 	st.effect = effects[reflect.TypeOf(st.node)]
 	return &internalStatement{s, st}, nil
 }

@@ -50,7 +50,8 @@ func (p *prepared) expressionTypes(ctx context.Context, known []*tipb.FieldType)
 		}
 	}
 	types := map[ast.ExprNode]*tipb.FieldType{}
-	c := p.s.newExecution(ctx, p.with(params), new(measurement), nil, 1).planContext()
+	st := p.with(params)
+	c := p.s.newExecution(ctx, st, new(measurement), nil, 1).planContext()
 	c.AsOf = c.AsOf || mayContainAsOf(p.text)
 	c.Records, c.Count = nil, nil // the choice of a plan does not matter
 	c.Typed = func(n ast.ExprNode, ft *tipb.FieldType) {
@@ -59,7 +60,7 @@ func (p *prepared) expressionTypes(ctx context.Context, known []*tipb.FieldType)
 		}
 	}
 	_ = executor.Guarded(func() error {
-		_, err := planner.Optimize(c, p.node)
+		_, err := planner.Optimize(c, st.node)
 		return err
 	})
 	if !p.s.txn.Underway() {

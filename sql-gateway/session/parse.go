@@ -71,7 +71,7 @@ func (p *sqlParser) parse(text, charset, collation string) (ast.StmtNode, error)
 
 // parseBulk is the fast path for a multi-row INSERT: it runs the parser on the first row only. It returns nil for any unusual
 // text, which then takes the regular path.
-func parseBulk(p *dialect.Parser, text string) *dml.BulkInsert {
+func parseBulk(p *dialect.Parser, text string) ast.StmtNode {
 	if !strings.HasPrefix(p.Charset, "utf8") { // in other character sets a literal's bytes differ from the text
 		return nil
 	}
@@ -80,12 +80,22 @@ func parseBulk(p *dialect.Parser, text string) *dml.BulkInsert {
 		return nil
 	}
 	node, err := p.Parse(head)
+	returns, _ := node.(*dialect.ReturningStmt)
+	if returns != nil {
+		node = returns.Insert
+	}
 	stmt, ok := node.(*ast.InsertStmt)
 	if err != nil || !ok || stmt.Select != nil || len(stmt.Lists) != 1 || len(stmt.Lists[0]) != width {
 		return nil
 	}
 	stmt.SetText(nil, text)
-	return &dml.BulkInsert{InsertStmt: stmt, Values: values}
+	bulk := &dml.BulkInsert{InsertStmt: stmt, Values: values}
+	if returns == nil {
+		return bulk
+	}
+	returns.Insert = bulk
+	returns.SetText(nil, text)
+	return returns
 }
 
 // isNotOneStatement reports whether err is that of a text with no statement or several.

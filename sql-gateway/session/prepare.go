@@ -71,8 +71,8 @@ func (s *Session) prepare(ctx context.Context, text string) (*prepared, error) {
 		return nil, errCode(mysql.ErrUnsupportedPs)
 	}
 	st := newStatement(node)
-	p := &prepared{s: s, node: st.node, text: text, into: st.into, digest: s.srv.stats.insight.Digest(text, s.parser.mode)}
-	p.db, p.kept.key, p.markers = s.db, key, astutil.NumberMarkers(st.node)
+	p := &prepared{s: s, node: st.tree(), text: text, into: st.into, digest: s.srv.stats.insight.Digest(text, s.parser.mode)}
+	p.db, p.kept.key, p.markers = s.db, key, astutil.NumberMarkers(p.node)
 	if p.markers > math.MaxUint16 {
 		return nil, errCode(mysql.ErrPsManyParam)
 	}
@@ -118,8 +118,8 @@ func (e *execution) describe() ([]wire.Column, *planner.Reusable, error) {
 		columns []wire.Column
 		err     error
 	)
-	if insert := e.insertWithReturning(); insert != nil {
-		fields, _, err := planner.BindReturning(c, insert)
+	if e.returns != nil {
+		fields, _, err := planner.BindReturning(c, e.syntax().(*ast.InsertStmt), e.returns)
 		return wireColumns(fields), nil, err
 	}
 	switch stmt := e.node.(type) {
@@ -181,7 +181,9 @@ func limitParams(stmt ast.StmtNode) []int {
 
 // with is the statement with values for its markers.
 func (p *prepared) with(params []wire.Param) *statement {
-	return &statement{node: p.node, text: p.text, into: p.into, params: params, digest: p.digest, cache: &p.kept, prepared: true}
+	st := &statement{text: p.text, into: p.into, params: params, digest: p.digest, cache: &p.kept, prepared: true}
+	st.setTree(p.node)
+	return st
 }
 
 // forClient is with for an execution by the client, who may have changed the current database since the preparation.

@@ -33,6 +33,8 @@ type statement struct {
 	digest *insight.Digest
 	// into lists the user variables that receive the row of SELECT ... INTO. It is nil for other statements.
 	into []string
+	// returns is the whole statement if it has a RETURNING clause. node is then its INSERT.
+	returns *dialect.ReturningStmt
 	// rowSink, if not nil, receives the rows of a query instead of the client.
 	rowSink func(*result) error
 	// imports is the IMPORT INTO statement that node implements, or nil.
@@ -48,7 +50,8 @@ type statement struct {
 // newStatement wraps a syntax tree. It converts SELECT ... INTO, IMPORT INTO and partition maintenance to the nodes that execute
 // them.
 func newStatement(node ast.StmtNode) *statement {
-	st := &statement{node: dialect.Upkeep(node), text: node.Text()}
+	st := &statement{text: node.Text()}
+	st.setTree(dialect.Upkeep(node))
 	if into, ok := node.(*dialect.SelectInto); ok {
 		st.node, st.into = into.StmtNode, into.Vars
 	}
@@ -68,13 +71,20 @@ func isQuery(node ast.StmtNode) bool {
 	}
 }
 
-// insertWithReturning returns the statement if it is an INSERT or REPLACE with a RETURNING clause, and otherwise nil.
-func (st *statement) insertWithReturning() *ast.InsertStmt {
-	insert, _ := st.syntax().(*ast.InsertStmt)
-	if insert == nil || dialect.Returning(insert) == nil {
-		return nil
+// setTree sets node and returns from a syntax tree.
+func (st *statement) setTree(tree ast.StmtNode) {
+	st.node = tree
+	if st.returns, _ = tree.(*dialect.ReturningStmt); st.returns != nil {
+		st.node = st.returns.Insert
 	}
-	return insert
+}
+
+// tree is the inverse of setTree. It has all parameter markers of the statement.
+func (st *statement) tree() ast.StmtNode {
+	if st.returns != nil {
+		return st.returns
+	}
+	return st.node
 }
 
 // keepsWarnings reports whether the statement reads the previous statement's warnings, and so must not clear them.

@@ -3,8 +3,6 @@ package session
 import (
 	"cmp"
 
-	"github.com/pingcap/tidb/pkg/parser/ast"
-
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -12,12 +10,6 @@ import (
 // the same name.
 func (s *Session) temporaryTable(db, name string) (*schema.Table, error) {
 	return s.temporary.Find(cmp.Or(db, s.db), name)
-}
-
-// isTemporary reports whether name refers to a temporary table.
-func (s *Session) isTemporary(name *ast.TableName) bool {
-	t, err := s.temporaryTable(name.Schema.O, name.Name.O)
-	return t != nil || err != nil
 }
 
 // dropTemporary drops the session's temporary tables.

@@ -109,10 +109,10 @@ func (s *Session) prepareForm(form, text string, literals int) *prepared {
 		return uncacheable
 	}
 	st := newStatement(node)
-	if st.into != nil || astutil.NumberMarkers(st.node) != literals {
+	if st.into != nil || astutil.NumberMarkers(st.tree()) != literals {
 		return uncacheable
 	}
-	p := &prepared{s: s, node: st.node, text: form, markers: literals, digest: s.srv.stats.insight.Digest(text, s.parser.mode)}
+	p := &prepared{s: s, node: st.tree(), text: form, markers: literals, digest: s.srv.stats.insight.Digest(text, s.parser.mode)}
 	p.kept.key = planKey{form, s.parseSettings()}
 	return p
 }

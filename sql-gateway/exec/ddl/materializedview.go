@@ -99,7 +99,7 @@ func (s *Statement) dropMaterializedViews(ctx context.Context, stmt *ast.DropTab
 
 func (s *Statement) refreshView(ctx context.Context, stmt *dialect.RefreshViewStmt) (wire.OK, error) {
 	return s.commitAndRun(ctx, func(ctx context.Context) error {
-		view, err := s.materializedView(stmt.Table)
+		view, err := s.materializedView(stmt.View)
 		if err != nil {
 			return err
 		}

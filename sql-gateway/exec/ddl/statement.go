@@ -80,20 +80,25 @@ type Insert struct {
 }
 
 // Resolve decides which of the statement's names denote temporary tables, and checks the privileges for all other names. It returns
-// the function that executes the statement with that decision.
+// the function that executes the statement with that decision. shared is false if it changes only temporary tables.
 //
-// A statement on temporary tables only does not affect other sessions. CREATE and DROP TEMPORARY TABLE do not commit the open
-// transaction.
-func (s *Statement) Resolve() (run func(context.Context) (wire.OK, error), err error) {
+// CREATE and DROP TEMPORARY TABLE do not commit the open transaction.
+func (s *Statement) Resolve() (run func(context.Context) (wire.OK, error), shared bool, err error) {
 	if err := s.checkDBSelected(); err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	change, temporary := s.temporaryChange()
-	if change == nil {
+	if shared = change == nil; shared {
 		change = s.permanentChange
 	}
+	switch stmt := s.Node.(type) {
+	case *ast.CreateTableStmt:
+		shared = stmt.TemporaryKeyword != ast.TemporaryLocal
+	case *ast.DropTableStmt:
+		shared = len(temporary) < len(stmt.Tables)
+	}
 	if err := s.Privileges.CheckDDL(s.Node, temporary); err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	return func(ctx context.Context) (wire.OK, error) {
 		if err := s.foldPartitionValues(); err != nil {
@@ -104,7 +109,7 @@ func (s *Statement) Resolve() (run func(context.Context) (wire.OK, error), err e
 			Collation: s.Vars.Text("collation_connection"), Zone: s.Now.Location(), ExprCollation: s.exprCollation,
 		}.In(ctx)
 		return change(ctx)
-	}, nil
+	}, shared, nil
 }
 
 // permanentChange executes a statement that changes no temporary table.

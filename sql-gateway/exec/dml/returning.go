@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
@@ -29,8 +30,8 @@ type Returning struct {
 var _ executor.Operator = (*Returning)(nil)
 
 // NewReturning binds the RETURNING clause of stmt for one run. The caller stores the result in env.Returning, and closes it.
-func NewReturning(env *Env, stmt *ast.InsertStmt) (*Returning, error) {
-	fields, exprs, err := planner.BindReturning(env.Plan, stmt)
+func NewReturning(env *Env, insert *ast.InsertStmt, stmt *dialect.ReturningStmt) (*Returning, error) {
+	fields, exprs, err := planner.BindReturning(env.Plan, insert, stmt)
 	if err != nil {
 		return nil, err
 	}

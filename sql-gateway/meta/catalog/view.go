@@ -98,13 +98,10 @@ func viewOf(stmt *ast.CreateViewStmt, columns []*schema.Column, text, user strin
 
 // SelectText prints a query. Tables without a database get db, if it is not empty; names of common table expressions do not.
 func SelectText(node ast.Node, db string) (string, error) {
-	var b strings.Builder
-	r := format.NewRestoreCtx(format.DefaultRestoreFlags|format.RestoreStringEscapeBackslash|format.RestoreStringWithoutCharset, &b)
-	r.DefaultDB = db
+	const flags = format.DefaultRestoreFlags | format.RestoreStringEscapeBackslash | format.RestoreStringWithoutCharset
 	astutil.Each(node, dropRepeatedWith)
-	err := astutil.Rewrite(node, nil, func(n ast.Node) ast.Node { return keepDimensions(keepIntroducer(n)) }).Restore(r)
-	astutil.Rewrite(node, nil, func(n ast.Node) ast.Node { return n }) // unwraps the nodes
-	return dialect.ShowQuery(b.String()), err
+	defer astutil.Rewrite(node, nil, func(n ast.Node) ast.Node { return n }) // unwraps the nodes
+	return dialect.PrintQuery(node, flags, db, func(n ast.Node) ast.Node { return keepDimensions(keepIntroducer(n)) })
 }
 
 // keepIntroducer wraps a literal that was written with an introducer. The parser prints either no introducers, or one before every

@@ -50,7 +50,7 @@ func (c *Checker) CheckDDL(node ast.StmtNode, temporary []*ast.TableName) error 
 	case *dialect.DropMaterializedViewStmt:
 		return c.requireTables(n.Tables, account.Drop)
 	case *dialect.RefreshViewStmt:
-		return c.requireTable(n.Table, account.CreateView)
+		return c.requireTable(n.View, account.CreateView)
 	case *program.CreateStmt:
 		return c.createProgram(n)
 	case *ast.DropProcedureStmt:

@@ -3,6 +3,8 @@ package dialect
 import (
 	"testing"
 
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/format"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
 )
@@ -35,4 +37,21 @@ func TestTranslateRenamesOnlyHints(t *testing.T) {
 	}
 	const text = `INSERT INTO t VALUES ('\', 'SELECT /*+ INDEX(x) */')`
 	require.Equal(t, text, translateHints(text, mysql.ModeNoBackslashEscapes).String())
+}
+
+// The hints about materialized views have their own names in the syntax tree and in printed queries, also if a view of an earlier
+// release has stored their carrier.
+func TestViewHintsKeepTheirNames(t *testing.T) {
+	const want = "SELECT /*+ MV_REWRITE(`a`, `b`) NO_MV_REWRITE()*/ 1"
+	const stored = "SELECT /*+ SHUFFLE_JOIN(`scree_mv_rewrite`, `a`, `b`) SHUFFLE_JOIN(`scree_no_mv_rewrite`)*/ 1"
+	for _, text := range []string{want, stored} {
+		stmt, err := ParseStored(text)
+		require.NoError(t, err)
+		printed, err := PrintQuery(stmt, format.DefaultRestoreFlags, "", func(n ast.Node) ast.Node { return n })
+		require.NoError(t, err)
+		require.Equal(t, want, printed)
+		hints := stmt.(*ast.SelectStmt).TableHints
+		require.Equal(t, []string{HintViewRewrite, HintNoViewRewrite}, []string{hints[0].HintName.L, hints[1].HintName.L})
+		require.Len(t, hints[0].Tables, 2)
+	}
 }

@@ -4,14 +4,16 @@ import "github.com/pingcap/tidb/pkg/parser/ast"
 
 func init() {
 	extend(
-		statement("lock instance for backup", func(*source) ast.StmtNode { return &InstanceLockStmt{&ast.UnlockTablesStmt{}, true} }),
-		statement("unlock instance", func(*source) ast.StmtNode { return &InstanceLockStmt{&ast.UnlockTablesStmt{}, false} }),
+		statement("lock instance for backup", func(*source) ast.StmtNode { return &InstanceLockStmt{Lock: true} }),
+		statement("unlock instance", func(*source) ast.StmtNode { return &InstanceLockStmt{Lock: false} }),
 	)
 }
 
-// InstanceLockStmt is LOCK INSTANCE FOR BACKUP if Lock is set, and UNLOCK INSTANCE otherwise. It embeds a statement without
-// operands.
+// InstanceLockStmt is LOCK INSTANCE FOR BACKUP if Lock is set, and UNLOCK INSTANCE otherwise.
 type InstanceLockStmt struct {
-	*ast.UnlockTablesStmt
+	ddlNode
 	Lock bool
 }
+
+// Accept implements ast.Node.
+func (n *InstanceLockStmt) Accept(v ast.Visitor) (ast.Node, bool) { return accept(n, v, nil) }

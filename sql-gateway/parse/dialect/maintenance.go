@@ -11,9 +11,10 @@ func init() {
 }
 
 // TableStmt is a table maintenance statement: CHECK, CHECKSUM or REPAIR TABLE, or a partition maintenance statement that Upkeep has
-// converted. It embeds the parser's OPTIMIZE TABLE, which has the same form.
+// converted.
 type TableStmt struct {
-	*ast.OptimizeTableStmt
+	ddlNode
+	Tables []*ast.TableName
 	// Op is the operation in lower case, such as "check".
 	Op string
 	// Options are the keywords after the table names, such as QUICK, in lower case.
@@ -21,6 +22,18 @@ type TableStmt struct {
 	// OfPartitions is set if the statement applies to partitions of a single table: those in Partitions, or all if that is empty.
 	OfPartitions bool
 	Partitions   []ast.CIStr
+}
+
+// Accept implements ast.Node.
+func (n *TableStmt) Accept(v ast.Visitor) (ast.Node, bool) {
+	return accept(n, v, func(n *TableStmt) bool {
+		for i := range n.Tables {
+			if !acceptChild(&n.Tables[i], v) {
+				return false
+			}
+		}
+		return true
+	})
 }
 
 // parseTableMaintenance parses CHECK, CHECKSUM or REPAIR TABLE. It parses the table names as those of an OPTIMIZE TABLE.
@@ -38,7 +51,9 @@ func parseTableMaintenance(s *source) ast.StmtNode {
 	if stmt.Options != nil {
 		s.set(first, len(s.Tokens), "")
 	}
-	stmt.OptimizeTableStmt = parseAs[*ast.OptimizeTableStmt](s, "OPTIMIZE TABLE")
+	if parsed := parseAs[*ast.OptimizeTableStmt](s, "OPTIMIZE TABLE"); parsed != nil {
+		stmt.Tables = parsed.Tables
+	}
 	return stmt
 }
 
@@ -55,8 +70,9 @@ func Upkeep(node ast.StmtNode) ast.StmtNode {
 		return node
 	}
 	spec := alter.Specs[0]
-	stmt := &TableStmt{OptimizeTableStmt: &ast.OptimizeTableStmt{Tables: []*ast.TableName{alter.Table}}, Op: partitionOps[spec.Tp],
-		OfPartitions: true, Partitions: spec.PartitionNames}
+	stmt := &TableStmt{
+		Tables: []*ast.TableName{alter.Table}, Op: partitionOps[spec.Tp], OfPartitions: true, Partitions: spec.PartitionNames,
+	}
 	stmt.SetText(nil, node.Text())
 	return stmt
 }

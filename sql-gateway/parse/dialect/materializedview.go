@@ -1,10 +1,6 @@
 package dialect
 
-import (
-	"strings"
-
-	"github.com/pingcap/tidb/pkg/parser/ast"
-)
+import "github.com/pingcap/tidb/pkg/parser/ast"
 
 func init() {
 	extend(
@@ -21,10 +17,16 @@ type CreateMaterializedViewStmt struct{ *ast.CreateViewStmt }
 // DropMaterializedViewStmt is DROP MATERIALIZED VIEW.
 type DropMaterializedViewStmt struct{ *ast.DropTableStmt }
 
-// RefreshViewStmt is REFRESH MATERIALIZED VIEW name [COMPLETE]. It embeds a statement whose only operand is a name.
+// RefreshViewStmt is REFRESH MATERIALIZED VIEW name [COMPLETE].
 type RefreshViewStmt struct {
-	*ast.TruncateTableStmt
+	ddlNode
+	View     *ast.TableName
 	Complete bool
+}
+
+// Accept implements ast.Node.
+func (n *RefreshViewStmt) Accept(v ast.Visitor) (ast.Node, bool) {
+	return accept(n, v, func(n *RefreshViewStmt) bool { return acceptChild(&n.View, v) })
 }
 
 func parseCreateMaterializedView(s *source) ast.StmtNode {
@@ -44,36 +46,5 @@ func parseDropMaterializedView(s *source) ast.StmtNode {
 
 func parseRefreshView(s *source) ast.StmtNode {
 	name := s.programName()
-	return &RefreshViewStmt{&ast.TruncateTableStmt{Table: name}, s.Accept("complete")}
-}
-
-// The parser does not know the hints about materialized views. translateHints turns each into viewHintCarrier, whose first table
-// is the hint's name with viewHintPrefix.
-const (
-	viewHintCarrier = "shuffle_join"
-	viewHintPrefix  = "scree_"
-)
-
-// ViewHint decodes MV_REWRITE(view, ...) and NO_MV_REWRITE(). name is in lower case, and empty for any other hint.
-func ViewHint(h *ast.TableOptimizerHint) (name string, views []ast.HintTable) {
-	if h.HintName.L != viewHintCarrier || len(h.Tables) == 0 {
-		return "", nil
-	}
-	if name, ok := strings.CutPrefix(h.Tables[0].TableName.L, viewHintPrefix); ok && isViewHint(name) {
-		return name, h.Tables[1:]
-	}
-	return "", nil
-}
-
-func isViewHint(name string) bool {
-	return strings.EqualFold(name, "mv_rewrite") || strings.EqualFold(name, "no_mv_rewrite")
-}
-
-// viewHintStart returns the replacement for the name of a view hint and its opening parenthesis. rest is the text after these.
-func viewHintStart(name, rest string) string {
-	start := viewHintCarrier + "(" + viewHintPrefix + name
-	if strings.HasPrefix(strings.TrimSpace(rest), ")") {
-		return start
-	}
-	return start + ","
+	return &RefreshViewStmt{View: name, Complete: s.Accept("complete")}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"strings"
 	"sync"
 
 	"github.com/pingcap/tidb/pkg/parser"
@@ -56,6 +57,9 @@ func (p *Parser) Parse(text string) (stmt ast.StmtNode, err error) {
 		return nil, err
 	}
 	stmt.SetText(nil, text)
+	if strings.Contains(text, "/*+") {
+		eachHint(stmt, decodeViewHint)
+	}
 	if p.Mode.HasNoBackslashEscapesMode() {
 		astutil.Each(stmt, disableLikeEscape)
 	}

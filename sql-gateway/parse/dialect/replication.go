@@ -11,8 +11,8 @@ import (
 
 // ReplicationStmt is a statement that configures or controls an inbound replication channel.
 type ReplicationStmt struct {
-	*ast.BinlogStmt // embedded only to implement ast.StmtNode, which has unexported methods
-	Op              ReplicationOp
+	statementNode
+	Op ReplicationOp
 	// Channel is the name in the FOR CHANNEL clause, and Named reports whether the clause is present. An empty name denotes the
 	// default channel. Without the clause, CHANGE REPLICATION SOURCE applies to the default channel, and the other statements to
 	// all channels.
@@ -25,6 +25,9 @@ type ReplicationStmt struct {
 	// All is set for RESET REPLICA ALL.
 	All bool
 }
+
+// Accept implements ast.Node.
+func (n *ReplicationStmt) Accept(v ast.Visitor) (ast.Node, bool) { return accept(n, v, nil) }
 
 // ReplicationOp is the kind of a ReplicationStmt.
 type ReplicationOp uint8
@@ -58,7 +61,7 @@ func init() {
 
 func replication(trigger string, op ReplicationOp) extension {
 	return statement(trigger, func(s *source) ast.StmtNode {
-		stmt := &ReplicationStmt{BinlogStmt: &ast.BinlogStmt{}, Op: op}
+		stmt := &ReplicationStmt{Op: op}
 		switch op {
 		case ChangeSource, ChangeFilter:
 			stmt.Options = s.replicationOptions()

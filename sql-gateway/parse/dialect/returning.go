@@ -12,15 +12,20 @@ func init() {
 	extend(statement("insert|replace|update|delete|with|batch|explain|describe|desc", parseReturning))
 }
 
-// Returning returns the RETURNING clause of an INSERT or REPLACE as the query SELECT list FROM table, or nil if there is none.
-//
-// The parser's node has no field for the clause. It is stored as the join condition of the target table, which otherwise has none,
-// so that every traversal of the tree visits it.
-func Returning(stmt *ast.InsertStmt) *ast.SelectStmt {
-	if stmt.Table == nil || stmt.Table.TableRefs == nil || stmt.Table.TableRefs.On == nil {
-		return nil
-	}
-	return stmt.Table.TableRefs.On.Expr.(*ast.SubqueryExpr).Query.(*ast.SelectStmt)
+// ReturningStmt is an INSERT or REPLACE with a RETURNING clause.
+type ReturningStmt struct {
+	statementNode
+	// Insert is the statement without the clause. Visitors may change it, but not replace it.
+	Insert ast.StmtNode
+	List   *ast.FieldList
+}
+
+// Accept implements ast.Node.
+func (n *ReturningStmt) Accept(v ast.Visitor) (ast.Node, bool) {
+	return accept(n, v, func(n *ReturningStmt) bool {
+		_, ok := n.Insert.Accept(v)
+		return ok && acceptChild(&n.List, v)
+	})
 }
 
 // returningTriesMax bounds the occurrences of the word RETURNING that are tried, because each try parses the whole text.
@@ -68,8 +73,7 @@ func (s *source) splitAtReturning(i int) (ast.StmtNode, error) {
 	query.Fields.Fields = query.Fields.Fields[1:]
 	switch stmt := stmt.(type) {
 	case *ast.InsertStmt:
-		setReturning(stmt, query)
-		return stmt, nil
+		return newReturning(stmt, query.Fields), nil
 	case *ast.UpdateStmt:
 		return nil, sqlerr.NotSupported("UPDATE ... RETURNING")
 	case *ast.DeleteStmt:
@@ -82,13 +86,10 @@ func (s *source) splitAtReturning(i int) (ast.StmtNode, error) {
 	return nil, errNoExtension
 }
 
-// setReturning stores a select list in stmt; see Returning.
-func setReturning(stmt *ast.InsertStmt, query *ast.SelectStmt) {
+// newReturning joins a statement and a select list that have been parsed from different texts.
+func newReturning(stmt *ast.InsertStmt, list *ast.FieldList) *ReturningStmt {
 	last := 0 // parameters are numbered in the order of their offsets
 	astutil.Each(stmt, func(m *driver.ParamMarkerExpr) { last = max(last, m.Offset) })
-	astutil.Each(query, func(m *driver.ParamMarkerExpr) { m.Offset += last })
-	target := stmt.Table.TableRefs
-	name := *target.Left.(*ast.TableSource).Source.(*ast.TableName)
-	query.From = &ast.TableRefsClause{TableRefs: &ast.Join{Left: &ast.TableSource{Source: &name}}}
-	target.On = &ast.OnCondition{Expr: &ast.SubqueryExpr{Query: query}}
+	astutil.Each(list, func(m *driver.ParamMarkerExpr) { m.Offset += last })
+	return &ReturningStmt{Insert: stmt, List: list}
 }

@@ -8,6 +8,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/format"
 	_ "github.com/pingcap/tidb/pkg/parser/test_driver"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
 func parseOrNil(text string) ast.StmtNode {
@@ -31,9 +33,6 @@ func TestStatement(t *testing.T) {
 		"explain extended select 1":                                      "EXPLAIN FORMAT = 'row' SELECT 1",
 		"explain format=tree select * from tree -- a tree":               "EXPLAIN FORMAT = 'tree' SELECT * FROM `tree`",
 		"EXPLAIN ANALYZE FORMAT = TREE select 1":                         "EXPLAIN ANALYZE FORMAT = 'tree' SELECT 1",
-		"check table t, d.quick":                                         "OPTIMIZE TABLE `t`, `d`.`quick`",
-		"Checksum table quick, t extended;":                              "OPTIMIZE TABLE `quick`, `t`",
-		"repair local table `a``;b` quick use_frm":                       "OPTIMIZE TABLE `a``;b`",
 	} {
 		stmt := parseOrNil(text)
 		require.NotNil(t, stmt, text)
@@ -41,6 +40,14 @@ func TestStatement(t *testing.T) {
 		var got strings.Builder
 		require.NoError(t, stmt.Restore(format.NewRestoreCtx(format.DefaultRestoreFlags, &got)))
 		require.Equal(t, want, got.String(), text)
+	}
+	for text, want := range map[string][]string{
+		"check table t, d.quick": {".t", "d.quick"}, "Checksum table quick, t extended;": {".quick", ".t"},
+		"repair local table `a``;b` quick use_frm": {".a`;b"}, "refresh materialized view d.v complete": {"d.v"},
+	} {
+		var got []string
+		astutil.Each(parseOrNil(text), func(n *ast.TableName) { got = append(got, n.Schema.O+"."+n.Name.O) })
+		require.Equal(t, want, got, text)
 	}
 	require.Equal(t, []string{"for", "upgrade"}, parseOrNil("check table t for upgrade").(*TableStmt).Options)
 	require.Equal(t, "checksum", parseOrNil("checksum table t").(*TableStmt).Op)

@@ -138,19 +138,18 @@ func (b *builder) inMaterializedView(scan *logical.Scan) bool {
 
 // viewHint applies MV_REWRITE or NO_MV_REWRITE, which hold for the whole statement. It returns false for other hints.
 func (b *builder) viewHint(hint *ast.TableOptimizerHint) bool {
-	name, views := dialect.ViewHint(hint)
-	switch name {
-	case "":
-		return false
-	case "no_mv_rewrite":
-		if b.hints.NoViews = true; len(views) > 0 {
+	switch hint.HintName.L {
+	case dialect.HintNoViewRewrite:
+		if b.hints.NoViews = true; len(hint.Tables) > 0 {
 			b.warn(inapplicableHint, "NO_MV_REWRITE takes no names: it applies to all materialized views")
 		}
-	default:
+	case dialect.HintViewRewrite:
 		b.hints.UseViews = true
-		for _, v := range views {
+		for _, v := range hint.Tables {
 			b.hints.ViewNames = append(b.hints.ViewNames, v.TableName.L)
 		}
+	default:
+		return false
 	}
 	return true
 }

@@ -15,11 +15,12 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// Returning binds the RETURNING clause of an INSERT or REPLACE. It returns the columns of the result, and their expressions over a
-// row of the table. These are valid for one execution.
-func Returning(ctx *Context, stmt *ast.InsertStmt) (fields []logical.Field, runs []*scalar.Run, err error) {
-	query := dialect.Returning(stmt)
-	guard, err := ctx.Table(InsertedTable(stmt), privilege.Use{Need: account.Select, Writes: true})
+// Returning binds the RETURNING clause of stmt, whose INSERT or REPLACE is insert. It returns the columns of the result, and their
+// expressions over a row of the table. These are valid for one execution.
+func Returning(
+	ctx *Context, insert *ast.InsertStmt, stmt *dialect.ReturningStmt,
+) (fields []logical.Field, runs []*scalar.Run, err error) {
+	guard, err := ctx.Table(InsertedTable(insert), privilege.Use{Need: account.Select, Writes: true})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -27,7 +28,7 @@ func Returning(ctx *Context, stmt *ast.InsertStmt) (fields []logical.Field, runs
 	if t.View != nil {
 		return nil, nil, sqlerr.NotSupported("RETURNING from a view")
 	}
-	items, err := returningItems(ctx, guard, query.Fields, stmt)
+	items, err := returningItems(ctx, guard, stmt)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -36,7 +37,7 @@ func Returning(ctx *Context, stmt *ast.InsertStmt) (fields []logical.Field, runs
 		columns[i].OrigName, columns[i].OrigTable, columns[i].Guard = columns[i].Name, t.Name, guard
 	}
 	b := newBuilder(ctx)
-	b.vars = &userVars{root: query}
+	b.vars = &userVars{root: stmt.List}
 	c, cols := rowClause(b, columns, nil)
 	c.where = "RETURNING"
 	offsets := scalar.OffsetsOf(cols)
@@ -68,10 +69,8 @@ func Returning(ctx *Context, stmt *ast.InsertStmt) (fields []logical.Field, runs
 
 // returningItems expands the wildcards of a RETURNING list. It rejects values that may change between the rows of stmt, because the
 // list is bound once, before the first row is written.
-func returningItems(
-	ctx *Context, g *privilege.Guard, list *ast.FieldList, stmt *ast.InsertStmt,
-) (items []*ast.SelectField, err error) {
-	t := g.Table
+func returningItems(ctx *Context, g *privilege.Guard, stmt *dialect.ReturningStmt) (items []*ast.SelectField, err error) {
+	t, list := g.Table, stmt.List
 	switch {
 	case astutil.Contains(list, isSubquery):
 		return nil, sqlerr.NotSupported("a subquery in RETURNING")

@@ -1,0 +1,103 @@
+package dialect
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/format"
+
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+)
+
+// The names of the hints about materialized views. The views in MV_REWRITE(view, ...) are the hint's Tables.
+const (
+	HintViewRewrite   = "mv_rewrite"
+	HintNoViewRewrite = "no_mv_rewrite"
+)
+
+// The parser neither reads nor prints these hints. For both, each becomes viewHintCarrier, whose first table is the hint's name
+// with viewHintPrefix. Views of earlier releases are stored in that form.
+const (
+	viewHintCarrier = "shuffle_join"
+	viewHintPrefix  = "scree_"
+)
+
+func isViewHint(name string) bool {
+	return strings.EqualFold(name, HintViewRewrite) || strings.EqualFold(name, HintNoViewRewrite)
+}
+
+// viewHintStart returns the replacement for the name of a view hint and its opening parenthesis. rest is the text after these.
+func viewHintStart(name, rest string) string {
+	start := viewHintCarrier + "(" + viewHintPrefix + name
+	if strings.HasPrefix(strings.TrimSpace(rest), ")") {
+		return start
+	}
+	return start + ","
+}
+
+// eachHint calls do for the hints of all query blocks and DML statements in root.
+func eachHint(root ast.Node, do func(*ast.TableOptimizerHint)) {
+	astutil.Each(root, func(n ast.Node) {
+		var list []*ast.TableOptimizerHint
+		switch n := n.(type) {
+		case *ast.SelectStmt:
+			list = n.TableHints
+		case *ast.InsertStmt:
+			list = n.TableHints
+		case *ast.UpdateStmt:
+			list = n.TableHints
+		case *ast.DeleteStmt:
+			list = n.TableHints
+		}
+		for _, h := range list {
+			do(h)
+		}
+	})
+}
+
+// decodeViewHint turns a carrier into the hint that it stands for.
+func decodeViewHint(h *ast.TableOptimizerHint) {
+	if h.HintName.L != viewHintCarrier || len(h.Tables) == 0 {
+		return
+	}
+	if name, ok := strings.CutPrefix(h.Tables[0].TableName.L, viewHintPrefix); ok && isViewHint(name) {
+		h.HintName, h.Tables = ast.NewCIStr(name), h.Tables[1:]
+	}
+}
+
+func encodeViewHint(h *ast.TableOptimizerHint) {
+	if isViewHint(h.HintName.L) {
+		h.Tables = slices.Concat([]ast.HintTable{{TableName: ast.NewCIStr(viewHintPrefix + h.HintName.L)}}, h.Tables)
+		h.HintName = ast.NewCIStr(viewHintCarrier)
+	}
+}
+
+// PrintQuery prints a query with the syntax of this package that the parser cannot print. db qualifies its tables. wrap may
+// replace nodes by others that print differently, and stays applied.
+func PrintQuery(query ast.Node, flags format.RestoreFlags, db string, wrap func(ast.Node) ast.Node) (string, error) {
+	var b strings.Builder
+	ctx := format.NewRestoreCtx(flags, &b)
+	ctx.DefaultDB = db
+	eachHint(query, encodeViewHint)
+	defer eachHint(query, decodeViewHint)
+	err := astutil.Rewrite(query, nil, wrap).Restore(ctx)
+	return ShowQuery(showViewHints(b.String())), err
+}
+
+// showViewHints replaces the carriers in a printed query.
+func showViewHints(text string) string {
+	var pairs []string
+	for _, name := range []string{HintViewRewrite, HintNoViewRewrite} {
+		carrier, shown := strings.ToUpper(viewHintCarrier)+"(`"+viewHintPrefix+name+"`", strings.ToUpper(name)+"("
+		pairs = append(pairs, carrier+", ", shown, carrier, shown)
+	}
+	out, s := editedText{text: text}, syntax.New(text, 0)
+	for t := s.Next(); t.Kind != syntax.End; t = s.Next() {
+		if t.Kind == syntax.Hint {
+			out.edits = append(out.edits, edit{t.From, t.To(), strings.NewReplacer(pairs...).Replace(t.Text)})
+		}
+	}
+	return out.String()
+}
