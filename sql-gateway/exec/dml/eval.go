@@ -42,13 +42,14 @@ func (ev *evaluator) describe() {
 	}
 	for i := range copies * len(ev.tg.fields) {
 		f := ev.tg.fields[i%len(ev.tg.fields)]
-		name, guard := f.Name, ev.tg.bound.Guard
+		name := f.Name
 		if i >= len(ev.tg.fields) {
-			name, guard = "VALUES("+name+")", nil // not to be found by the column's own name, and given by the statement
+			name = "VALUES(" + name + ")" // not to be found by the column's own name
 			ev.values[f.Name] = i
 		}
 		ev.fields = append(ev.fields, planner.Field{
-			Name: name, OrigName: f.Name, Table: ev.tg.table.Name, OrigTable: ev.tg.table.Name, DB: ev.tg.table.DB, Type: f.ft, Guard: guard,
+			Name: name, OrigName: f.Name, Table: ev.tg.table.Name, OrigTable: ev.tg.table.Name, DB: ev.tg.table.DB, Type: f.ft,
+			Guard: ev.tg.bound.Guard,
 		})
 	}
 	ev.alias.bind(ev)

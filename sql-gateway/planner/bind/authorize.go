@@ -18,7 +18,7 @@ import (
 // Privileges are checked where names are resolved, and nowhere else:
 //
 //	Context.Table       resolves the name of a table or view, and returns its privilege.Guard
-//	builder.findColumn  resolves the name of a column. * and USING, which search no scope, share its second half, useColumn
+//	builder.findColumn  resolves the name of a column. *, USING and VALUES() share its second half, useColumn
 //
 // The columns of derived tables and CTEs have no guard, because their queries have been authorized. tests/resolvers_test.go forbids
 // other lookups.

@@ -8,6 +8,8 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -93,15 +95,16 @@ func (c *clause) collate(n *ast.SetCollationExpr) (*scalar.Expr, error) {
 }
 
 func (c *clause) valuesOf(n *ast.ValuesExpr) (*scalar.Expr, error) {
-	if col, ok := c.values[n.Column.Name.Name.L]; ok {
-		return scalar.Ref(col), nil
-	}
-	for s := c.scope.parent; s != nil; s = s.parent { // a subquery of ON DUPLICATE KEY UPDATE
-		if s.owner != nil && s.owner.values[n.Column.Name.Name.L] != nil {
-			return scalar.Ref(s.owner.values[n.Column.Name.Name.L]), nil
+	found := c.values[n.Column.Name.Name.L]
+	for s := c.scope.parent; s != nil && found == nil; s = s.parent { // a subquery of ON DUPLICATE KEY UPDATE
+		if s.owner != nil {
+			found = s.owner.values[n.Column.Name.Name.L]
 		}
 	}
-	return nil, sqlerr.New(mysql.ErrBadField, columnText(n.Column.Name), c.where)
+	if found == nil {
+		return nil, sqlerr.New(mysql.ErrBadField, columnText(n.Column.Name), c.where)
+	}
+	return scalar.Ref(found.col), c.b.useColumn(found, account.Select, privilege.Named)
 }
 
 func (c *clause) position(n *ast.PositionExpr) (*scalar.Expr, error) {

@@ -31,7 +31,7 @@ type clause struct {
 	// aliases are the select list's names, where this clause sees them.
 	aliases *selectList
 	// values are the columns of VALUES(col); nil forbids it.
-	values map[string]*scalar.Column
+	values map[string]*name
 	// windows is set where window functions are allowed: in the select list and ORDER BY.
 	windows *windowing
 	// aliasLate: columns of FROM come before aliases, and aliases stand for what they were written as (GROUP BY).

@@ -57,9 +57,9 @@ func rowClause(b *builder, columns []logical.Field, values map[string]int) (*cla
 	}
 	c := &clause{b: b, scope: sc, where: "field list"}
 	if values != nil {
-		c.values = map[string]*scalar.Column{}
+		c.values = map[string]*name{}
 		for n, off := range values {
-			c.values[strings.ToLower(n)] = cols[off]
+			c.values[strings.ToLower(n)] = &name{col: cols[off], label: n, guard: columns[off].Guard}
 		}
 	}
 	return c, cols
