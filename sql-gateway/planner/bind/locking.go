@@ -121,7 +121,7 @@ func (b *builder) lockViewInput(n logical.Node, clause *ast.SelectLockInfo) {
 	}
 }
 
-// lockExtreme limits the lock of MIN(c) or MAX(c) to the row that has that value.
+// lockExtreme limits the lock of MIN(c) or MAX(c) to the row that has that value. As in MySQL, c must be indexed.
 func (g *grouping) lockExtreme(l *pendingLock) error {
 	if len(g.agg.Keys) > 0 || len(g.agg.Aggs) != 1 || g.agg.Child != g.input {
 		return nil
@@ -134,7 +134,11 @@ func (g *grouping) lockExtreme(l *pendingLock) error {
 	if scalar.IsEnumSet(arg.Type) || scalar.EvalOf(arg.Type) == scalar.EvalJSON { // their sort order is not that of MIN and MAX
 		return nil
 	}
-	l.firstOnly, l.order = true, []logical.OrderItem{{Expr: arg, Desc: f.Tp == tipb.ExprType_Max}}
+	order := []logical.OrderItem{{Expr: arg, Desc: f.Tp == tipb.ExprType_Max}}
+	if !isIndexed(g.input, order) {
+		return nil
+	}
+	l.firstOnly, l.order = true, order
 	if scalar.NotNull(arg.Type) {
 		return nil
 	}

@@ -94,8 +94,8 @@ func (l *pendingLock) place(n logical.Node) logical.Node {
 	}
 	skips := logical.Skips(l.clause)
 	switch {
-	case skips && l.limited:
-		return skipBelowLimit(lock, n.(*logical.Limit))
+	case l.limited && (skips || n.(*logical.Limit).Found == logical.FoundAll):
+		return lockBelowLimit(lock, n.(*logical.Limit))
 	case skips && l.firstOnly:
 		lock.Count = 1
 	case l.firstOnly:
@@ -104,8 +104,8 @@ func (l *pendingLock) place(n logical.Node) logical.Node {
 	return lock
 }
 
-// skipBelowLimit moves a lock with SKIP LOCKED below its LIMIT, which counts only the rows that could be locked.
-func skipBelowLimit(lock *logical.Lock, limit *logical.Limit) logical.Node {
+// lockBelowLimit moves a lock below its LIMIT. That counts only the rows that SKIP LOCKED returns, or all rows for FOUND_ROWS().
+func lockBelowLimit(lock *logical.Lock, limit *logical.Limit) logical.Node {
 	lock.Child, limit.Child = limit.Child, lock
 	if limit.Found == logical.FoundAll || limit.Offset+limit.Count < limit.Count {
 		return limit

@@ -103,3 +103,36 @@ sql a
 ROLLBACK;
 ----
 OK, 0 rows affected
+
+# MAX of a column without an index, and SQL_CALC_FOUND_ROWS, depend on all rows.
+
+sql a
+BEGIN;
+SELECT MAX(queue) FROM job FOR UPDATE;
+----
+OK, 0 rows affected
+2
+
+sql c
+SELECT id FROM job FOR UPDATE SKIP LOCKED;
+----
+no rows
+
+sql a
+ROLLBACK;
+BEGIN;
+SELECT SQL_CALC_FOUND_ROWS id FROM job ORDER BY id LIMIT 1 FOR UPDATE;
+----
+OK, 0 rows affected
+OK, 0 rows affected
+1
+
+sql c
+SELECT id FROM job FOR UPDATE SKIP LOCKED;
+----
+no rows
+
+sql a
+ROLLBACK;
+----
+OK, 0 rows affected
