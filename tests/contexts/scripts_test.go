@@ -127,6 +127,9 @@ func (s *session) perturbTables(query string) (p perturbation) {
 	if slices.ContainsFunc(s.history, words("WITHOUT VALIDATION").MatchString) { // a row may be in the wrong partition
 		return p
 	}
+	if strings.Contains(query, "AGAINST") && !strings.Contains(query, "BOOLEAN MODE") { // ranks vary with the statistics
+		return p
+	}
 	for _, name := range s.column(`SELECT table_name FROM information_schema.tables WHERE table_schema = DATABASE()
 		AND table_type = 'BASE TABLE' AND table_name REGEXP '^[a-z_0-9]+$' AND table_name NOT IN (
 			SELECT event_object_table FROM information_schema.triggers WHERE trigger_schema = DATABASE()
