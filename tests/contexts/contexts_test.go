@@ -21,7 +21,7 @@ type sqlContext struct {
 	share int
 	// costly contexts commit changes or definitions, and are sampled less often.
 	costly bool
-	// generatedOnly contexts find table references and literals by regular expressions, which cannot parse the scripts.
+	// generatedOnly contexts need a change, or find table references and literals by regular expressions.
 	generatedOnly bool
 }
 
@@ -59,6 +59,8 @@ var contexts = []sqlContext{
 
 	{name: "cursor", stage: consuming, apply: cursor, costly: true},
 	{name: "INSERT SELECT", stage: consuming, apply: insertSelect},
+	{name: "CREATE TABLE SELECT", stage: consuming, apply: createTableSelect, costly: true},
+	{name: "change in a procedure", stage: consuming, apply: changeInProcedure, share: 2, generatedOnly: true},
 
 	{name: "READ UNCOMMITTED", stage: isolating, apply: transaction("PESSIMISTIC", "READ-UNCOMMITTED")},
 	{name: "READ COMMITTED", stage: isolating, apply: transaction("PESSIMISTIC", "READ-COMMITTED")},
@@ -76,7 +78,7 @@ var contexts = []sqlContext{
 
 	{name: "prepared", stage: sending, apply: prepared(1)},
 	{name: "prepared, third execution", stage: sending, apply: prepared(3)},
-	{name: "prepared with parameters", stage: sending, apply: preparedWithParameters, share: 15, generatedOnly: true},
+	{name: "prepared with parameters", stage: sending, apply: preparedWithParameters, share: 5, generatedOnly: true},
 	{name: "Flight SQL", stage: sending, apply: overFlight},
 }
 
@@ -255,6 +257,20 @@ func insertSelect(t *trial) bool {
 	t.store = "INSERT INTO sink.result (" + t.columnList(sinkColumn) + ") " + t.query
 	t.query = "SELECT " + values + " FROM sink.result ORDER BY position"
 	return len(t.want.columns) <= sinkColumns && !t.warned // strict mode turns warnings into errors
+}
+
+// createTableSelect stores the rows in columns of the types that the server derives.
+func createTableSelect(t *trial) bool {
+	t.selectFrom(t.create("TABLE", "SELECT * FROM ("+t.query+"\n) derived "+t.columnNames()))
+	return t.change == "" && !t.warned
+}
+
+func changeInProcedure(t *trial) bool {
+	if t.change == "" {
+		return false
+	}
+	t.change = "CALL " + t.create("PROCEDURE", "() "+t.change)
+	return true
 }
 
 func transaction(mode, level string) func(*trial) bool {

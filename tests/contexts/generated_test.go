@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/tests/sqlgen"
+	"github.com/scree-db/scree/tests/sqlgen/corner"
 	"github.com/scree-db/scree/tests/sqlgen/randomschema"
 )
 
@@ -62,6 +63,17 @@ func randomSchema(seed uint64) workload {
 	}
 	return workload{tables: shrink(seed, g.Tables()), settings: []string{randomschema.Mode}, mayFail: true, next: next}
 }
+
+func cornerValues(seed uint64) workload {
+	g := corner.New(rand.New(rand.NewPCG(seed, 4)))
+	return workload{tables: []sqlgen.Table{g.IndexedTable()}, settings: []string{"SET sql_mode = ''", "SET timestamp = 1600000000"},
+		mayFail: true, next: func(int) sqlgen.Statement { return g.Statement() }}
+}
+
+var generators = []struct {
+	name     string
+	workload func(seed uint64) workload
+}{{"fixed_schema", fixedSchema}, {"random_schema", randomSchema}, {"corner_values", cornerValues}}
 
 // chooseLayouts returns a layout for each aspect. Consecutive seeds take each in turn, and every round has other combinations.
 func chooseLayouts(seed uint64) (chosen []layout) {

@@ -133,7 +133,8 @@ func (t *physicalTable) pickColumn(prefixes ...string) (sqlgen.Column, bool) {
 	return sqlgen.Column{}, false
 }
 
-var integerTypes = []string{"INT", "BIGINT", "TINYINT", "SMALLINT", "MEDIUMINT"}
+// integerTypes are those whose values cannot overflow in the expression of an index or a partition.
+var integerTypes = []string{"INT", "TINYINT", "SMALLINT", "MEDIUMINT"}
 
 // keyParts returns n distinct columns as parts of a key.
 func (t *physicalTable) keyParts(n int) (parts []string) {
@@ -225,7 +226,7 @@ func prefixIndex(t *physicalTable) string {
 
 // expressionIndex indexes one of the expressions that the generators write.
 func expressionIndex(t *physicalTable) string {
-	c, _ := t.pickColumn(append([]string{"DATE", "VARCHAR", "DECIMAL"}, integerTypes...)...)
+	c, _ := t.pickColumn(append([]string{"DATE", "VARCHAR", "DECIMAL(8", "DECIMAL(10"}, integerTypes...)...)
 	switch {
 	case strings.HasPrefix(c.Type, "DATE"):
 		return "KEY %s ((DATE(" + c.Name + ")))"

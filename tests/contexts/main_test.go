@@ -49,11 +49,12 @@ func TestGeneratedStatements(t *testing.T) {
 	}
 	var parts []part
 	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
-		parts = append(parts,
-			part{fmt.Sprint("fixed_schema,seed=", seed), func(t *testing.T, s *server) { c.runGenerated(t, s, seed, fixedSchema(seed)) }},
-			part{fmt.Sprint("random_schema,seed=", seed), func(t *testing.T, s *server) { c.runGenerated(t, s, seed, randomSchema(seed)) }})
+		for _, g := range generators {
+			run := func(t *testing.T, s *server) { c.runGenerated(t, s, seed, g.workload(seed)) }
+			parts = append(parts, part{fmt.Sprint(g.name, ",seed=", seed), run})
+		}
 	}
-	runParts(t, parts, 2*seedsPerServer)
+	runParts(t, parts, len(generators)*seedsPerServer)
 	c.summarize(t)
 }
 

@@ -24,6 +24,9 @@ type column struct {
 	scale    int
 }
 
+// maxScale is the greatest scale that a type can declare. A floating-point type without one reports more.
+const maxScale = 30
+
 func (c column) binary() bool {
 	return strings.HasSuffix(c.typeName, "BINARY") || strings.HasSuffix(c.typeName, "BLOB") || c.typeName == "BIT" ||
 		c.typeName == "VECTOR"
@@ -34,7 +37,9 @@ func (c column) canonical(field string) string {
 	switch {
 	case c.typeName == "DOUBLE" || c.typeName == "FLOAT":
 		bits := map[string]int{"DOUBLE": 64, "FLOAT": 32}[c.typeName]
-		if f, err := strconv.ParseFloat(field, bits); err == nil {
+		if f, err := strconv.ParseFloat(field, bits); err == nil && c.scale <= maxScale {
+			return strconv.FormatFloat(f+0, 'f', c.scale, bits)
+		} else if err == nil {
 			return strconv.FormatFloat(f+0, 'g', -1, bits) // adding zero turns -0 into 0
 		}
 	case c.typeName == "BIT":

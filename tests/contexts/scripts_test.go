@@ -119,8 +119,10 @@ func (s *session) replay(text string) {
 	}
 }
 
-// warned reports whether the last query has raised a warning.
-func (s *session) warned() bool { return s.column("SELECT @@warning_count")[0] != "0" }
+// warned reports whether the last query has raised a warning in strict mode.
+func (s *session) warned() bool {
+	return s.column("SELECT @@warning_count > 0 AND @@sql_mode LIKE '%STRICT%'")[0] == "1"
+}
 
 // perturbTables empties the tables that a query names, except those whose rows cannot be deleted and inserted again unchanged.
 func (s *session) perturbTables(query string) (p perturbation) {

@@ -16,7 +16,7 @@ import (
 type subject struct {
 	sqlgen.Statement
 	want result
-	// warned is set if the query has raised a warning.
+	// warned is set if the query has raised a warning in strict mode.
 	warned bool
 	// generated is set if a generator has written the statement.
 	generated bool

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/scree-db/scree/tests/sqlgen/corner"
 )
 
 // aggregates are aggregate functions of a column, @.
@@ -34,9 +36,9 @@ func TestAggregates(t *testing.T) {
 	ctx := context.Background()
 	c := newComparison(ctx, t, openOracle(t))
 	c.exec(ctx, append(settings[0].statements(), "SET SESSION group_concat_max_len = 100000")...)
-	for _, col := range columns {
+	for _, name := range corner.ColumnNames() {
 		for _, f := range aggregates {
-			f = strings.ReplaceAll(strings.TrimSpace(f), "@", col.name)
+			f = strings.ReplaceAll(strings.TrimSpace(f), "@", name)
 			for _, q := range aggregateQueries {
 				stores := c.ask(ctx, c.ours, fmt.Sprintf(q, f, atStores))
 				gateway := c.ask(ctx, c.ours, fmt.Sprintf(q, f, atGateway))

@@ -11,13 +11,15 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/sqlgen/corner"
 )
 
 // comparison evaluates expressions on Scree and on the oracle, and counts their differences.
 type comparison struct {
 	t            *testing.T
 	ours, oracle *server
-	table        corners
+	table        corner.Table
 	report       io.Writer
 	expressions  int
 	values       int
@@ -30,9 +32,9 @@ const unexplainedMax = 200
 
 // newComparison creates the corner table on Scree and, if it is not nil, on the oracle.
 func newComparison(ctx context.Context, t *testing.T, oracle *server) *comparison {
-	c := &comparison{t: t, ours: openOurs(t), oracle: oracle, table: newCorners(), explained: map[string]int{}}
+	c := &comparison{t: t, ours: openOurs(t), oracle: oracle, table: corner.NewTable(), explained: map[string]int{}}
 	for _, s := range c.servers() {
-		setup(ctx, t, s, c.table.statements())
+		setup(ctx, t, s, c.table.Statements())
 	}
 	if *report != "" {
 		file, err := os.OpenFile(*report, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
@@ -76,7 +78,7 @@ func isSubset(some, all []int) bool {
 
 // constants evaluates an expression with the values of a row in place of its columns.
 func (c *comparison) constants(ctx context.Context, e string, row int) {
-	query := c.table.constantQuery(e, row)
+	query := c.table.ConstantQuery(e, row)
 	c.compare("constants", e, c.ask(ctx, c.ours, query), c.ask(ctx, c.oracle, query), knownDifferences, row)
 }
 
@@ -93,7 +95,7 @@ func (c *comparison) compare(what, e string, ours, oracle answer, known []knownD
 	list := c.differences(e, ours, oracle)
 	for i := range list {
 		for _, r := range row {
-			list[i].constant, list[i].args = true, c.table.literalOf(e, r)
+			list[i].constant, list[i].args = true, c.table.LiteralOf(e, r)
 		}
 	}
 	c.check(what, list, known)
@@ -172,7 +174,7 @@ func (c *comparison) differences(e string, ours, oracle answer) (list []differen
 	require.Len(c.t, ours.rows, len(oracle.rows), e)
 	for _, id := range slices.Sorted(maps.Keys(oracle.rows)) {
 		if x, y := ours.rows[id], oracle.rows[id]; x != y {
-			list = append(list, difference{kind: inValue, expr: e, args: c.table.literalOfID(e, id), ours: x, oracle: y})
+			list = append(list, difference{kind: inValue, expr: e, args: c.table.LiteralOfID(e, id), ours: x, oracle: y})
 		}
 	}
 	if list == nil && !slices.Equal(ours.warnings, oracle.warnings) {

@@ -22,6 +22,7 @@ import (
 	_ "github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/tests/sqlgen/corner"
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
@@ -94,20 +95,20 @@ func TestJudge(t *testing.T) {
 	ctx := context.Background()
 	c := newComparison(ctx, t, openOracle(t))
 	r := rand.New(rand.NewPCG(*seed, 1))
-	g := newGenerator(r)
-	list := slices.DeleteFunc(slices.Clone(templates), func(tm template) bool { return !re(*only).MatchString(tm.text) })
+	g := corner.New(r)
+	list := slices.DeleteFunc(slices.Clone(corner.Templates), func(tm corner.Template) bool { return !re(*only).MatchString(tm.Text) })
 	compare := func(e string) {
 		c.columns(ctx, e)
-		c.constants(ctx, e, r.IntN(cornerRows))
+		c.constants(ctx, e, r.IntN(corner.Rows))
 	}
 	c.exec(ctx, settings[0].statements()...)
-	for _, e := range g.typeMatrix(list) {
+	for _, e := range g.TypeMatrix(list) {
 		compare(e)
 	}
 	for round := range *rounds {
 		c.exec(ctx, settings[round%len(settings)].statements()...)
 		for _, tm := range list {
-			compare(g.expression(tm, round%2))
+			compare(g.Expression(tm, round%2))
 		}
 	}
 	c.logTotals()
@@ -124,7 +125,7 @@ const (
 func TestModes(t *testing.T) {
 	ctx := context.Background()
 	ours := openOurs(t)
-	setup(ctx, t, ours, newCorners().statements())
+	setup(ctx, t, ours, corner.NewTable().Statements())
 	for query, want := range map[string]string{pushed: "cop[scree]", plain: "root"} {
 		rows, err := ours.conn.QueryContext(ctx, "EXPLAIN "+fmt.Sprintf(query, "HEX(c_bi)"))
 		require.NoError(t, err)

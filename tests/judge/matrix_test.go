@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"math/rand/v2"
 	"regexp"
 	"slices"
 	"strings"
@@ -10,42 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+	"github.com/scree-db/scree/tests/sqlgen/corner"
 )
-
-var placeholder = regexp.MustCompile(`\{[A-Za-z]\}`)
-
-// allClasses lists every class of corner columns once.
-const allClasses = "iunrdybsxDthezj"
-
-// typeMatrix returns, for each argument of each template, one expression with a column of every class in that argument. The other
-// arguments are columns of their declared classes. Templates that differ only in the class of the varied argument count once.
-func (g *generator) typeMatrix(list []template) (out []string) {
-	seen := map[string]bool{}
-	for _, tm := range list {
-		places := placeholder.FindAllStringIndex(tm.text, -1)
-		if places == nil {
-			out = append(out, tm.text)
-		}
-		for _, at := range places {
-			before, after := tm.text[:at[0]], tm.text[at[1]:]
-			if shape := before + "{}" + after; !seen[shape] {
-				seen[shape] = true
-				for _, class := range allClasses {
-					out = append(out, g.withColumns(before+"{"+string(class)+"}"+after))
-				}
-			}
-		}
-	}
-	return out
-}
-
-// withColumns replaces each placeholder by a column of its class.
-func (g *generator) withColumns(text string) string {
-	return placeholder.ReplaceAllStringFunc(text, func(p string) string {
-		names := g.byClass[g.classOf(p[1:2])]
-		return names[g.r.IntN(len(names))]
-	})
-}
 
 // functionsWithoutTemplate are the functions of the planner whose results cannot be compared with MySQL's, by reason.
 var functionsWithoutTemplate = map[string]string{
@@ -67,8 +32,8 @@ var spellings = map[string]string{"insert_func": "insert(", "json_memberof": "me
 // TestEveryFunctionHasTemplate fails when a function is added to the planner without a template.
 func TestEveryFunctionHasTemplate(t *testing.T) {
 	var all, excluded []string
-	for _, tm := range templates {
-		all = append(all, strings.ToLower(tm.text))
+	for _, tm := range corner.Templates {
+		all = append(all, strings.ToLower(tm.Text))
 	}
 	for _, names := range functionsWithoutTemplate {
 		excluded = append(excluded, strings.Fields(names)...)
@@ -88,17 +53,5 @@ func TestEveryFunctionHasTemplate(t *testing.T) {
 			missing = append(missing, name)
 		}
 	}
-	require.Empty(t, missing, "add templates to corpus_test.go")
-}
-
-// TestTypeMatrixCoversEveryClass checks that each argument meets each class.
-func TestTypeMatrixCoversEveryClass(t *testing.T) {
-	g := newGenerator(rand.New(rand.NewPCG(1, 1)))
-	matrix := g.typeMatrix(family("s", `LEFT({s}, {n})`))
-	for class, names := range g.byClass {
-		for _, format := range []string{`^LEFT\((%s),`, `, (%s)\)$`} {
-			call := re(strings.Replace(format, "%s", strings.Join(names, "|"), 1))
-			require.True(t, slices.ContainsFunc(matrix, call.MatchString), "class %s in %s", class, format)
-		}
-	}
+	require.Empty(t, missing, "add templates to tests/sqlgen/corner")
 }

@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/sqlgen/corner"
 )
 
 var record = flag.Bool("record", false, "record the samples in testdata from the oracle")
@@ -80,7 +82,7 @@ func TestRecorded(t *testing.T) {
 		var r recorded
 		require.NoError(t, json.Unmarshal(lines.Bytes(), &r))
 		if r.Row != nil {
-			ours := c.ask(ctx, c.ours, c.table.constantQuery(r.Expr, *r.Row))
+			ours := c.ask(ctx, c.ours, c.table.ConstantQuery(r.Expr, *r.Row))
 			c.compare("constants", r.Expr, ours, r.answer(t), knownDifferences, *r.Row)
 			continue
 		}
@@ -89,7 +91,7 @@ func TestRecorded(t *testing.T) {
 		}
 	}
 	require.NoError(t, lines.Err())
-	require.GreaterOrEqual(t, c.expressions, 2*len(templates))
+	require.GreaterOrEqual(t, c.expressions, 2*len(corner.Templates))
 	c.logTotals()
 }
 
@@ -103,10 +105,11 @@ func sample(query string) string {
 const recordedMax = 1000
 
 func recordSample(ctx context.Context, t *testing.T) {
-	oracle, table := openOracle(t), newCorners()
-	setup(ctx, t, oracle, table.statements())
+	oracle, table := openOracle(t), corner.NewTable()
+	setup(ctx, t, oracle, table.Statements())
 	require.NoError(t, oracle.exec(ctx, settings[0].statements()...))
-	g := newGenerator(rand.New(rand.NewPCG(42, 1)))
+	r := rand.New(rand.NewPCG(42, 1))
+	g := corner.New(r)
 	file, err := os.Create(recordedFile)
 	require.NoError(t, err)
 	out := json.NewEncoder(file)
@@ -123,10 +126,10 @@ func recordSample(ctx context.Context, t *testing.T) {
 		r.Row = row
 		require.NoError(t, out.Encode(r))
 	}
-	for _, tm := range templates {
-		e, row := g.expression(tm, 0), g.r.IntN(cornerRows)
+	for _, tm := range corner.Templates {
+		e, row := g.Expression(tm, 0), r.IntN(corner.Rows)
 		write(e, fmt.Sprintf(sample(plain), e), nil)
-		write(e, table.constantQuery(e, row), &row)
+		write(e, table.ConstantQuery(e, row), &row)
 	}
 	require.NoError(t, file.Close())
 }

@@ -1,4 +1,5 @@
-package judge
+// Package corner has a table with the corner values of every type, and generates expressions and statements over it.
+package corner
 
 import (
 	"fmt"
@@ -78,16 +79,24 @@ func quoted(list ...string) []string {
 	return out
 }
 
-// cornerRows is the number of rows of the table.
-const cornerRows = 48
+// ColumnNames lists the columns other than id.
+func ColumnNames() (names []string) {
+	for _, c := range columns {
+		names = append(names, c.name)
+	}
+	return names
+}
 
-// corners is the table's cells, by column and row.
-type corners [][]string
+// Rows is the number of rows of the table.
+const Rows = 48
 
-// newCorners puts the values of each column in a fixed random order, so that those of different columns meet.
-func newCorners() corners {
+// Table has the table's cells, by column and row.
+type Table [][]string
+
+// NewTable puts the values of each column in a fixed random order, so that those of different columns meet.
+func NewTable() Table {
 	r := rand.New(rand.NewPCG(7, 7))
-	cells := make(corners, len(columns))
+	cells := make(Table, len(columns))
 	for i, c := range columns {
 		cells[i] = shuffled(r, c.values)
 	}
@@ -96,25 +105,25 @@ func newCorners() corners {
 
 // shuffled fills a column: each value comes about equally often, NULL in one row of twelve.
 func shuffled(r *rand.Rand, values []string) []string {
-	out := make([]string, cornerRows)
+	out := make([]string, Rows)
 	for i := range out {
 		out[i] = values[i%len(values)]
 	}
 	r.Shuffle(len(out), func(i, j int) { out[i], out[j] = out[j], out[i] })
-	for range cornerRows / 12 {
-		out[r.IntN(cornerRows)] = "NULL"
+	for range Rows / 12 {
+		out[r.IntN(Rows)] = "NULL"
 	}
 	return out
 }
 
-// statements make the table.
-func (c corners) statements() []string {
+// Statements creates and fills the table corner.
+func (c Table) Statements() []string {
 	defs := make([]string, len(columns))
 	for i, col := range columns {
 		defs[i] = col.name + " " + col.definition
 	}
 	out := []string{"CREATE TABLE corner (id INT PRIMARY KEY, " + strings.Join(defs, ", ") + ")"}
-	for row := range cornerRows {
+	for row := range Rows {
 		values := make([]string, len(columns))
 		for i := range columns {
 			values[i] = c[i][row]
@@ -124,8 +133,8 @@ func (c corners) statements() []string {
 	return out
 }
 
-// literalOf puts literals of a row's values in the place of an expression's columns.
-func (c corners) literalOf(e string, row int) string {
+// LiteralOf puts literals of a row's values in the place of an expression's columns.
+func (c Table) LiteralOf(e string, row int) string {
 	return columnName.ReplaceAllStringFunc(e, func(name string) string {
 		for i, col := range columns {
 			if col.name == name {
@@ -136,18 +145,18 @@ func (c corners) literalOf(e string, row int) string {
 	})
 }
 
-// literalOfID is literalOf for the first column of a result. It returns e if that is not the number of a row.
-func (c corners) literalOfID(e, id string) string {
+// LiteralOfID is LiteralOf for the first column of a result. It returns e if that is not the number of a row.
+func (c Table) LiteralOfID(e, id string) string {
 	row, err := strconv.Atoi(id)
-	if err != nil || row < 0 || row >= cornerRows {
+	if err != nil || row < 0 || row >= Rows {
 		return e
 	}
-	return c.literalOf(e, row)
+	return c.LiteralOf(e, row)
 }
 
-// constantQuery evaluates e with the values of a row as constants.
-func (c corners) constantQuery(e string, row int) string {
-	return fmt.Sprintf("SELECT %d, %s", row, c.literalOf(e, row))
+// ConstantQuery evaluates e with the values of a row as constants.
+func (c Table) ConstantQuery(e string, row int) string {
+	return fmt.Sprintf("SELECT %d, %s", row, c.LiteralOf(e, row))
 }
 
 var columnName = regexp.MustCompile(`\bc_[a-z0-9]+`)
