@@ -46,7 +46,7 @@ func newComparison(t *testing.T) *comparison {
 	pattern, err := regexp.Compile(*onlyContexts)
 	require.NoError(t, err)
 	for i := range contexts {
-		if x := &contexts[i]; pattern.MatchString(x.name) {
+		if x := &contexts[i]; pattern.MatchString(x.name) && (*stores > 1 || !x.needsFollowers) {
 			c.selected, c.weighted, c.usage[x] = append(c.selected, x), append(c.weighted, x), &usage{}
 			if !x.costly {
 				c.weighted = append(c.weighted, slices.Repeat([]*sqlContext{x}, cheapWeight-1)...)

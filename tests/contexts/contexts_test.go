@@ -22,7 +22,8 @@ type sqlContext struct {
 	// costly contexts commit changes or definitions, and are sampled less often.
 	costly bool
 	// generatedOnly contexts need a change, or find table references and literals by regular expressions.
-	generatedOnly bool
+	generatedOnly  bool
+	needsFollowers bool
 }
 
 // stage orders the contexts of a pair. Those of the stage rewriting nest in either order, and other stages admit one context.
@@ -73,7 +74,7 @@ var contexts = []sqlContext{
 	{name: "own writes", stage: reading, apply: ownWrites, share: 25, costly: true},
 	{name: "historical read", stage: reading, apply: historicalRead, share: 25, costly: true},
 
-	{name: "follower read", stage: routing, apply: setting("tidb_replica_read", "'follower'")},
+	{name: "follower read", stage: routing, apply: setting("tidb_replica_read", "'follower'"), needsFollowers: true},
 	{name: "plans of large tables", stage: routing, apply: setting("scree_disabled_optimizations", "'size_thresholds'")},
 
 	{name: "prepared", stage: sending, apply: prepared(1)},

@@ -31,6 +31,7 @@ var (
 	statements   = flag.Int("statements", 24, "statements for each seed and generator")
 	samples      = flag.Int("samples", 4, "sampled contexts or pairs for each statement")
 	everything   = flag.Bool("all", false, "run every script, and every context for each statement in addition to the samples")
+	stores       = flag.Int("stores", replicas, "stores of the server; one is faster, but has no followers")
 	onlyContexts = flag.String("contexts", "", "regular expression that selects contexts")
 	timeLimit    = flag.Duration("limit", 2*time.Minute, "time after which a statement counts as endless, and its server is killed")
 )

@@ -21,12 +21,12 @@ import (
 )
 
 const (
-	stores     = 3
+	replicas   = 3
 	flightPort = 8815
 	systemZone = "Australia/Lord_Howe"
 )
 
-// server is a playground whose regions have followers.
+// server is a playground.
 type server struct {
 	process    *launch.Process
 	dir        string
@@ -40,7 +40,7 @@ type server struct {
 func startServer(owner, t *testing.T) *server {
 	offset, dir := ports.Offset(owner), owner.TempDir()
 	cmd := launch.Command(launch.Scree(t), "playground", "--data-dir", dir, "--port-offset", strconv.Itoa(offset),
-		"--stores", strconv.Itoa(stores), "--memory-limit", "2GiB")
+		"--stores", strconv.Itoa(*stores), "--memory-limit", "2GiB")
 	cmd.Env = append(cmd.Env, "TZ="+systemZone)
 	process, err := launch.Start(cmd)
 	require.NoError(t, err)
@@ -55,8 +55,8 @@ func startServer(owner, t *testing.T) *server {
 
 	c := s.connect(t)
 	c.mustExec(createSink()...)
-	c.await("every region has followers", fmt.Sprintf(`SELECT MIN(n) = %d FROM (SELECT COUNT(*) n
-		FROM information_schema.tikv_region_peers WHERE NOT is_learner GROUP BY region_id) regions`, stores))
+	c.await("every region has its replicas", fmt.Sprintf(`SELECT MIN(n) = %d FROM (SELECT COUNT(*) n
+		FROM information_schema.tikv_region_peers WHERE NOT is_learner GROUP BY region_id) regions`, min(*stores, replicas)))
 	return s
 }
 
