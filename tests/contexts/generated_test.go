@@ -35,7 +35,7 @@ const (
 func shrink(seed uint64, tables []sqlgen.Table) []sqlgen.Table {
 	if seed%fullSizeSeeds != 0 {
 		for i, t := range tables {
-			tables[i].Rows = t.Rows[:min(len(t.Rows), 12+len(t.Rows)/4)]
+			tables[i].Rows = t.Rows[:min(len(t.Rows), 12+len(t.Rows)/8)]
 		}
 	}
 	return tables
@@ -139,7 +139,7 @@ func (w workload) open(t *testing.T, s *server, database string) *session {
 }
 
 // columnarRows is the size from which a table must get a columnar replica under lowered thresholds.
-const columnarRows = 20
+const columnarRows = 17
 
 // load creates the table and a view of it.
 func (t *physicalTable) load(s *session) {

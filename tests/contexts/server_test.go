@@ -41,7 +41,7 @@ func startServer(owner, t *testing.T) *server {
 	offset, dir := ports.Offset(owner), owner.TempDir()
 	cmd := launch.Command(launch.Scree(t), "playground", "--data-dir", dir, "--port-offset", strconv.Itoa(offset),
 		"--stores", strconv.Itoa(*stores), "--memory-limit", "2GiB")
-	cmd.Env = append(cmd.Env, "TZ="+systemZone)
+	cmd.Env = append(cmd.Env, "TZ="+systemZone, "GOGC=900") // the default spends a fifth of the CPU time on collections
 	process, err := launch.Start(cmd)
 	require.NoError(t, err)
 	owner.Cleanup(func() { require.NoError(owner, process.Kill()) })
