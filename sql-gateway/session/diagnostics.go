@@ -15,6 +15,18 @@ type diagnostics struct {
 	foundRows    uint64
 	lastInsertID uint64
 	cachedPlan   bool // the last statement's plan came from the plan cache
+	// previous has the values of @@warning_count and @@error_count, which describe the statement before the running one.
+	previous conditionCounts
+}
+
+type conditionCounts struct{ warnings, errors int }
+
+// beginDiagnostics comes before each statement.
+func (d *diagnostics) beginDiagnostics(keepWarnings bool) {
+	d.previous = conditionCounts{len(d.warnings), d.errorCount()}
+	if !keepWarnings {
+		d.warnings = nil
+	}
 }
 
 type warning struct {

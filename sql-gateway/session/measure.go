@@ -35,9 +35,7 @@ type measurement struct {
 
 // start adds a statement to the process list and begins to measure it. As in MySQL, max_execution_time applies only to queries.
 func (s *Session) start(ctx context.Context, st *statement) (context.Context, *measurement) {
-	if !st.keepsWarnings() {
-		s.warnings = nil
-	}
+	s.beginDiagnostics(st.keepsWarnings())
 	s.srv.stats.queries.Add(1)
 	s.questions++
 	m := &measurement{begin: time.Now(), startTS: s.txn.StartTS()}

@@ -162,9 +162,7 @@ func (s *Session) runProgramStatement(ctx context.Context, st *statement, w *wir
 	}
 	h := s.applyHints(ctx, st)
 	defer h.restore()
-	if !st.keepsWarnings() {
-		s.warnings = nil
-	}
+	s.beginDiagnostics(st.keepsWarnings())
 	if err := s.authorize(st); err != nil {
 		return err
 	}

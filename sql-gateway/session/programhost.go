@@ -205,14 +205,13 @@ func (h *programHost) Evaluate(
 	ctx context.Context, q *program.SQL, args []interpreter.Value, assigned bool,
 ) (interpreter.Value, error) {
 	s, isHex := h.s, assigned && convert.HexLiteral(q.Expr) != nil
+	s.warnings, s.previous = nil, conditionCounts{}
 	if q.Pure {
-		s.warnings = nil
 		v, err := h.evalPure(q, args, assigned)
 		v.Hex = isHex
 		return v, err
 	}
 	st := &statement{node: doStmt(q.Expr), text: q.Text, params: programParams(args), inProgram: true}
-	s.warnings = nil
 	if planner.HasSubquery(q.Expr) {
 		txn := s.txn.Current()
 		begin := txn.BeginStatement

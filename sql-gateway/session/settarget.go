@@ -123,9 +123,9 @@ func (s *Session) sysVar(name string, global bool) (string, bool) {
 			return strconv.FormatFloat(float64(time.Now().UnixMicro())/1e6, 'f', 6, 64), true
 		}
 	case "warning_count":
-		return strconv.Itoa(len(s.warnings)), true
+		return strconv.Itoa(s.previous.warnings), true
 	case "error_count":
-		return strconv.Itoa(s.errorCount()), true
+		return strconv.Itoa(s.previous.errors), true
 	case "last_plan_from_cache":
 		if s.cachedPlan {
 			return "1", true

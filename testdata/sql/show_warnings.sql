@@ -31,3 +31,19 @@ no rows
 ERROR 1054
 Error	1054	Unknown column 'missing' in 'field list'
 \N
+
+# The counts are those of the previous statement in any expression.
+sql
+SELECT 'x' + 0, 'y' + 0;
+SET @warned = @@warning_count > 1;
+SET @again = @@warning_count;
+SELECT missing;
+SET @failed = @@error_count + 0;
+SELECT @warned, @again, @failed;
+----
+0	0
+OK, 0 rows affected
+OK, 0 rows affected
+ERROR 1054
+OK, 0 rows affected
+1	0	1
