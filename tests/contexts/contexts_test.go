@@ -260,10 +260,10 @@ func insertSelect(t *trial) bool {
 	return len(t.want.columns) <= sinkColumns && !t.warned // strict mode turns warnings into errors
 }
 
-// createTableSelect stores the rows in columns of the types that the server derives.
+// createTableSelect stores the rows in columns of the types that the server derives. IGNORE admits zero dates in strict mode.
 func createTableSelect(t *trial) bool {
-	t.selectFrom(t.create("TABLE", "SELECT * FROM ("+t.query+"\n) derived "+t.columnNames()))
-	return t.change == "" && !t.warned
+	t.selectFrom(t.create("TABLE", "IGNORE SELECT * FROM ("+t.query+"\n) derived "+t.columnNames()))
+	return t.change == ""
 }
 
 func changeInProcedure(t *trial) bool {

@@ -121,7 +121,7 @@ func (s *session) replay(text string) {
 
 // warned reports whether the last query has raised a warning in strict mode.
 func (s *session) warned() bool {
-	return s.column("SELECT @@warning_count > 0 AND @@sql_mode LIKE '%STRICT%'")[0] == "1"
+	return s.column("SELECT @@warning_count")[0] != "0" && strings.Contains(s.column("SELECT @@sql_mode")[0], "STRICT")
 }
 
 // perturbTables empties the tables that a query names, except those whose rows cannot be deleted and inserted again unchanged.
