@@ -93,14 +93,15 @@ func (e *execution) plainInsert() *ast.InsertStmt {
 	return insert
 }
 
-// InsertsOnly implements record.Session. Changes of tables with foreign keys read others.
+// InsertsOnly implements record.Session. Changes of tables with foreign keys read others, and those of tables with triggers
+// look for duplicates before they lock.
 func (e *execution) InsertsOnly() bool {
 	insert := e.plainInsert()
 	if insert == nil {
 		return false
 	}
 	g, err := e.planContext().Table(planner.InsertedTable(insert), privilege.Use{Need: account.Insert, Writes: true})
-	return err == nil && g.Table.View == nil && !g.Table.InForeignKey()
+	return err == nil && g.Table.View == nil && !g.Table.InForeignKey() && len(g.Table.Triggers) == 0
 }
 
 // Restart implements record.Session.

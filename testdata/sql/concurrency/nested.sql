@@ -88,3 +88,24 @@ COMMIT;
 OK, 1 rows affected
 2	1
 OK, 0 rows affected
+
+# An INSERT into a table with triggers does not take a row of the snapshot for a duplicate.
+
+sql a
+BEGIN;
+SELECT COUNT(*) FROM account;
+----
+OK, 0 rows affected
+1
+
+sql b
+DELETE FROM account;
+----
+OK, 1 rows affected
+
+sql a
+INSERT INTO account VALUES (1, 0);
+COMMIT;
+----
+OK, 1 rows affected
+OK, 0 rows affected
