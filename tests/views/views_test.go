@@ -36,7 +36,7 @@ func TestBehavior(t *testing.T) {
 		"cancellation": cancellation, "failed build": failedBuild, "flashback": flashback, "renames": renames,
 		"range deletion": rangeDeletion, "ingestion": ingestion, "many versions": manyVersions, "lookups": lookups,
 		"cached rows": cachedRows, "cache saves scans": cacheSavesScans,
-		"reader's zone": readersZone, "locking reads": lockingReads,
+		"reader's zone": readersZone, "locking reads": lockingReads, "array index": arrayIndex,
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := *shared
@@ -480,4 +480,16 @@ func TestBackgroundMaintenance(t *testing.T) {
 	require.Positive(t, stored())
 	require.NoError(t, c.Gateway.Catalog().Purge(t.Context(), math.MaxUint64))
 	require.Zero(t, stored())
+}
+
+// A view may search a JSON array, whether an index on the array is older or newer than the view.
+func arrayIndex(_ *testing.T, f *fixture) {
+	const query = " AS SELECT id FROM tagged WHERE 2 MEMBER OF (tags)"
+	f.local.exec("CREATE TABLE tagged (id INT PRIMARY KEY, tags JSON)", "INSERT INTO tagged VALUES (1, '[1, 2]'), (2, '[3]')",
+		"CREATE MATERIALIZED VIEW older"+query, "ALTER TABLE tagged ADD KEY ((CAST(tags AS UNSIGNED ARRAY)))",
+		"CREATE MATERIALIZED VIEW newer"+query, "INSERT INTO tagged VALUES (3, '[2]')")
+	for _, view := range []string{"older", "newer"} {
+		f.local.exec("REFRESH MATERIALIZED VIEW " + view)
+		f.local.expectStored(view, "SELECT id FROM "+view+" ORDER BY id", "1", "3")
+	}
 }

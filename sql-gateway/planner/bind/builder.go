@@ -26,6 +26,8 @@ type builder struct {
 	// scalars are the subqueries that are evaluated before the plan opens, in order of evaluation.
 	scalars     []*logical.ScalarSubquery
 	fullGroupBy bool
+	// materializing is true while the query of a materialized view is bound. That must not depend on the tables' indexes.
+	materializing bool
 	// shared are the queries that may be referred to more than once, by syntax node or view.
 	shared  map[any]*sharedRel
 	sharing bool
