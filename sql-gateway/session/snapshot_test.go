@@ -7,7 +7,7 @@ import "testing"
 func TestSnapshotIsFromFirstQuery(t *testing.T) {
 	parallel(t)
 	for _, first := range []string{
-		"update other set n = 1", "select * from other for update", "insert into t (id) values (3)",
+		"savepoint s", "update other set n = 1", "select * from other for update", "insert into t (id) values (3)",
 	} {
 		for _, read := range []string{"select a from t where id = 2", "select max(a) from t"} {
 			d := newDDLTest(t)
