@@ -93,3 +93,21 @@ OK, 0 rows affected
 1	0
 3	0
 OK, 0 rows affected
+
+# A view keeps a locking clause that follows the ORDER BY and LIMIT of a set operation.
+sql
+CREATE TABLE operand (id INT PRIMARY KEY);
+INSERT INTO operand VALUES (1), (2);
+CREATE VIEW last_two AS SELECT id FROM operand UNION SELECT id + 2 FROM operand ORDER BY 1 DESC LIMIT 2 FOR UPDATE;
+CREATE VIEW nested_last AS (SELECT id FROM operand UNION SELECT id + 2 FROM operand ORDER BY 1 DESC LIMIT 1 FOR SHARE) UNION SELECT 0;
+SELECT id FROM last_two ORDER BY id;
+SELECT id FROM nested_last ORDER BY id;
+----
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+3
+4
+0
+4

@@ -100,6 +100,7 @@ func viewOf(stmt *ast.CreateViewStmt, columns []*schema.Column, text, user strin
 func SelectText(node ast.Node, db string) (string, error) {
 	const flags = format.DefaultRestoreFlags | format.RestoreStringEscapeBackslash | format.RestoreStringWithoutCharset
 	astutil.Each(node, dropRepeatedWith)
+	astutil.Each(node, encloseLockingOperand)
 	defer astutil.Rewrite(node, nil, func(n ast.Node) ast.Node { return n }) // unwraps the nodes
 	return dialect.PrintQuery(node, flags, db, func(n ast.Node) ast.Node { return keepDimensions(keepIntroducer(n)) })
 }
@@ -151,6 +152,16 @@ func dropRepeatedWith(list *ast.SetOprSelectList) {
 	if len(list.Selects) == 1 {
 		if only, ok := list.Selects[0].(*ast.SelectStmt); ok && only.With == list.With {
 			list.With = nil
+		}
+	}
+}
+
+// encloseLockingOperand puts the last operand of a set operation in parentheses if it has a locking clause. The parser prints that
+// clause before the operation's ORDER BY and LIMIT, where it is a syntax error otherwise.
+func encloseLockingOperand(list *ast.SetOprSelectList) {
+	if n := len(list.Selects); n > 1 {
+		if last, ok := list.Selects[n-1].(*ast.SelectStmt); ok && last.LockInfo != nil && last.LockInfo.LockType != ast.SelectLockNone {
+			last.IsInBraces = true
 		}
 	}
 }
