@@ -36,7 +36,7 @@ var (
 	timeLimit    = flag.Duration("limit", 2*time.Minute, "time after which a statement counts as endless, and its server is killed")
 )
 
-// Without -all, one script in scriptSample runs.
+// Without -all, one script in scriptSample runs. The choice depends on its name, so a new script does not change the others.
 const scriptSample = 5
 
 // A server is replaced after seedsPerServer seeds, because the regions and versions of dropped tables slow it down.
@@ -68,8 +68,8 @@ func TestScriptQueries(t *testing.T) {
 	require.NoError(t, err)
 	require.NotEmpty(t, paths)
 	var parts []part
-	for i, path := range paths {
-		if *everything || (uint64(i)+*firstSeed)%scriptSample == 0 {
+	for _, path := range paths {
+		if *everything || (nameHash(path)+*firstSeed)%scriptSample == 0 {
 			parts = append(parts, part{filepath.Base(path), func(t *testing.T, s *server) { c.runScript(t, s, *firstSeed, path) }})
 		}
 	}

@@ -27,6 +27,9 @@ type column struct {
 // maxScale is the greatest scale that a type can declare. A floating-point type without one reports more.
 const maxScale = 30
 
+// textDigits is less than the digits that a DOUBLE keeps when it is converted to text of 22 characters, as in MySQL.
+const textDigits = 13
+
 func (c column) binary() bool {
 	return strings.HasSuffix(c.typeName, "BINARY") || strings.HasSuffix(c.typeName, "BLOB") || c.typeName == "BIT" ||
 		c.typeName == "VECTOR"
@@ -40,7 +43,7 @@ func (c column) canonical(field string) string {
 		if f, err := strconv.ParseFloat(field, bits); err == nil && c.scale <= maxScale {
 			return strconv.FormatFloat(f+0, 'f', c.scale, bits)
 		} else if err == nil {
-			return strconv.FormatFloat(f+0, 'g', -1, bits) // adding zero turns -0 into 0
+			return strconv.FormatFloat(f+0, 'g', textDigits, bits) // adding zero turns -0 into 0
 		}
 	case c.typeName == "BIT":
 		return strings.TrimLeft(field, "\x00")

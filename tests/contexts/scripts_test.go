@@ -75,10 +75,12 @@ func scriptStatements(t *testing.T, path string) (list []string) {
 
 var scriptBlock = regexp.MustCompile(`(?ms)^(?:sql|ours)\n(.*?)^----$`)
 
+func nameHash(path string) uint64 { return uint64(crc32.ChecksumIEEE([]byte(filepath.Base(path)))) }
+
 // runScript runs a script, and compares each query that succeeds outside a transaction with itself in contexts. Whether the plain
 // results are right is the subject of tests/sql.
 func (c *comparison) runScript(t *testing.T, server *server, seed uint64, path string) {
-	r := rand.New(rand.NewPCG(seed, uint64(crc32.ChecksumIEEE([]byte(filepath.Base(path))))))
+	r := rand.New(rand.NewPCG(seed, nameHash(path)))
 	s := server.connect(t)
 	defer saveHistory(t, s)
 	s.mustExec("DROP DATABASE IF EXISTS script", "CREATE DATABASE script COLLATE utf8mb4_bin")

@@ -3,6 +3,7 @@ package corner
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/scree-db/scree/tests/sqlgen"
 )
@@ -50,6 +51,15 @@ func (g *Generator) comparison(c column) string {
 		" IN ("+constant()+", "+constant()+")", " BETWEEN "+constant()+" AND "+constant())
 }
 
+// deterministicExpression avoids RAND, whose values depend on the order of the rows even with a seed.
+func (g *Generator) deterministicExpression() string {
+	for {
+		if e := g.Expression(Templates[g.r.IntN(len(Templates))], g.r.IntN(2)); !strings.Contains(e, "RAND(") {
+			return e
+		}
+	}
+}
+
 // Statement generates a query or a change of IndexedTable. Its result is deterministic while the session's timestamp is fixed, but
 // it may fail, such as by an overflow.
 func (g *Generator) Statement() sqlgen.Statement {
@@ -57,7 +67,7 @@ func (g *Generator) Statement() sqlgen.Statement {
 	if g.r.IntN(4) == 0 {
 		c = g.sortable()
 	}
-	e := g.Expression(Templates[g.r.IntN(len(Templates))], g.r.IntN(2))
+	e := g.deterministicExpression()
 	first := g.r.IntN(Rows)
 	some := fmt.Sprintf(" WHERE id BETWEEN %d AND %d", first, first+5)
 	s := sqlgen.Statement{Shape: "corner values"}
