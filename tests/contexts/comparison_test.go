@@ -37,8 +37,9 @@ const (
 	cheapWeight = 4
 	// maxReports bounds the differences of one context that are shown. All are counted.
 	maxReports = 25
-	// minOffers is the number of trials from which the share of a context is checked.
-	minOffers = 40
+	// The share of a context is checked if it amounts to minRuns trials. Otherwise it must have run once in minOffers trials.
+	minRuns   = 5
+	minOffers = 20
 )
 
 func newComparison(t *testing.T) *comparison {
@@ -166,8 +167,10 @@ func (c *comparison) summarize(t *testing.T) {
 	for _, x := range c.selected {
 		u := c.usage[x]
 		fmt.Fprintf(&table, "%-42s ran %6d of %6d trials in %v\n", x.name, u.ran, u.offered, u.elapsed.Round(time.Millisecond))
-		if u.offered >= minOffers {
-			assert.GreaterOrEqual(t, 100*u.ran/u.offered, cmp.Or(x.share, 50), "percentage of trials in which %q has run", x.name)
+		if share := cmp.Or(x.share, 50); u.offered*share/100 >= minRuns {
+			assert.GreaterOrEqual(t, 100*u.ran/u.offered, share, "percentage of trials in which %q has run", x.name)
+		} else if u.offered >= minOffers {
+			assert.Positive(t, u.ran, "trials in which %q has run", x.name)
 		}
 	}
 	t.Logf("\n%s%d statements in %d comparisons: %d silent differences, %d with an error",

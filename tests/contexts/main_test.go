@@ -7,10 +7,11 @@
 // contexts and pairs of them.
 //
 // A difference is another result, an error that the context's row does not list, or a statement that does not end. Its report has
-// the statements of the trial; with -artifacts, those that create the tables are kept in a file.
+// the statements of the trial; with -artifacts, those that create the tables are kept in a file. The first of these commands runs
+// every script and every context. The second compares as many generated statements as it can.
 //
-//	make contexts SEEDS=100    every script and 100 seeds, with every context for each statement
-//	make contexts SEED=7       one seed
+//	go test ./tests/contexts -v -timeout 0 -args -all -seeds 14 -statements 100
+//	go test ./tests/contexts -v -timeout 0 -run Generated -args -stores 1 -first 1000 -seeds 100 -statements 150 -samples 8
 package contexts
 
 import (

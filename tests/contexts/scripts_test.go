@@ -23,8 +23,8 @@ func words(alternatives string) *regexp.Regexp {
 var (
 	isQuery   = regexp.MustCompile(`(?i)^\(*(SELECT|WITH|VALUES|TABLE)\b`)
 	isSetting = regexp.MustCompile(`(?i)^(SET|USE)\b`)
-	opens     = regexp.MustCompile(`(?i)^(BEGIN|START TRANSACTION|LOCK TABLES?|SET autocommit ?= ?(0|OFF))\b`)
-	closes    = regexp.MustCompile(`(?i)^(COMMIT|ROLLBACK$|UNLOCK TABLES?|SET autocommit ?= ?(1|ON))`)
+	opens     = regexp.MustCompile(`(?i)^(BEGIN|START TRANSACTION|LOCK TABLES?)\b`)
+	closes    = regexp.MustCompile(`(?i)^(COMMIT|ROLLBACK$|UNLOCK TABLES?)`)
 	// sessionBound finds the name of a temporary table, or of a function that may have side effects.
 	sessionBound = regexp.MustCompile(`(?i)^CREATE (?:TEMPORARY TABLE|FUNCTION) (?:IF NOT EXISTS )?(\w+)`)
 )
@@ -95,7 +95,8 @@ func (c *comparison) runScript(t *testing.T, server *server, seed uint64, path s
 		}
 		inTransaction = opens.MatchString(text) || inTransaction && !closes.MatchString(text)
 		if !isQuery.MatchString(text) || inTransaction || excluded(text) ||
-			slices.ContainsFunc(bound, func(name *regexp.Regexp) bool { return name.MatchString(text) }) {
+			slices.ContainsFunc(bound, func(name *regexp.Regexp) bool { return name.MatchString(text) }) ||
+			s.column("SELECT @@autocommit")[0] == "0" {
 			s.replay(text)
 			continue
 		}

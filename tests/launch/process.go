@@ -36,7 +36,8 @@ func Start(cmd *exec.Cmd) (*Process, error) {
 	p := &Process{cmd: cmd, exited: make(chan struct{})}
 	p.stdout.written = make(chan struct{}, 1)
 	cmd.Stdout, cmd.Stderr = tee(&p.stdout, cmd.Stdout), tee(&p.stderr, cmd.Stderr)
-	// The Makefile sets GOGC for the compiler. It would turn off the pacing of Scree's garbage collector. A test may set another value.
+	// The Makefile sets GOGC for the compiler. It would turn off the pacing of Scree's garbage collector. A test may set another
+	// value.
 	cmd.Env = slices.DeleteFunc(cmd.Environ(), func(v string) bool { return v == "GOGC="+os.Getenv("GOGC") })
 	cmd.WaitDelay = time.Second // a child of the process may outlive it and keep the pipes open
 	dieWithParent(cmd)
