@@ -45,6 +45,7 @@ var alterations = []feature[func(*generator, *relation) (string, func())]{
 		changed := *c
 		changed.columnType = pick(g, filter(columnTypes, func(to *columnType) bool { return convertible(c.columnType, to) }))
 		changed.automatic = false
+		g.avoid(prefixOfSeveralLevels, g.judged && t.isIndexed(c) && strings.HasSuffix(changed.family, "_as_cs"))
 		g.require(!t.inIndexExpression(c))
 		return g.modifyColumn(t, c, &changed)
 	}},

@@ -126,11 +126,18 @@ var triggerBodies = []feature[func(*generator, firing) trigger]{
 	{"trigger that assigns", 4, func(g *generator, f firing) trigger {
 		g.require(f.canAssign())
 		c := pick(g, f.table.attributes())
-		return trigger{body: fmt.Sprintf("SET NEW.%s = %s", c.name, g.assignedValue(source{f.table, "NEW"}.writableOnly(), c))}
+		g.avoid(automaticColumnInTrigger, g.judged && c.automatic)
+		value := g.assignedValue(source{f.table, "NEW"}.writableOnly(), c)
+		if g.judged && c.notNull && strings.Contains(value, "NEW.") {
+			g.avoided[nullFromTrigger.name]++
+			value = "IFNULL(" + value + ", " + c.values[0] + ")"
+		}
+		return trigger{body: fmt.Sprintf("SET NEW.%s = %s", c.name, value)}
 	}},
 	{"trigger that restores", 6, func(g *generator, f firing) trigger {
 		g.require(f.canAssign() && f.event == "UPDATE")
 		c := pick(g, filter(f.table.attributes(), func(c *column) bool { return !c.opaque }))
+		g.avoid(automaticColumnInTrigger, g.judged && c.automatic)
 		return trigger{commutes: true, body: fmt.Sprintf("SET NEW.%s = OLD.%[1]s", c.name)}
 	}},
 	{"trigger that changes a parent", 10, func(g *generator, f firing) trigger {
@@ -181,7 +188,7 @@ func (g *generator) createTrigger() {
 		body = choose(g, triggerBodies)
 		tr = body.build(g, f)
 	})
-	tr.name, tr.event = name, f.event
+	tr.name, tr.timing, tr.event = name, f.timing, f.event
 	g.define(body.name, "CREATE TRIGGER %s %s %s ON %s FOR EACH ROW %s", name, f.timing, f.event, f.table.name, tr.body)
 	f.table.triggers = append(f.table.triggers, tr)
 }

@@ -28,14 +28,22 @@ var (
 var (
 	cascadedSpelling = &rule{"cascaded spelling",
 		"Documented: after a change of letter case, ON UPDATE CASCADE gives all children the parent's spelling."}
+	nullFromTrigger = &rule{"NULL from a trigger",
+		"If a trigger sets a NOT NULL column to NULL under IGNORE, MySQL drops that row and all later ones without an error."}
+	automaticColumnInTrigger = &rule{"automatic column in a trigger",
+		"MySQL applies ON UPDATE CURRENT_TIMESTAMP before or after the BEFORE triggers, depending on the plan."}
+	prefixOfSeveralLevels = &rule{"prefix of several levels",
+		"MySQL cuts the bound of a range to the prefix, and so misses rows if letter case only breaks ties: 'aB' <= 'abc'."}
 	virtualColumnInTrigger = &rule{"virtual column in a trigger",
 		"MySQL may compute NEW and OLD of a virtual column from the defaults of its inputs, if the statement does not read those."}
 	cascadeUnderUpdate = &rule{"cascade under an update",
 		"InnoDB corrupts its indexes if a BEFORE UPDATE trigger or an assigned function cascades to the row that is being updated. " +
 			"These cases run only without MySQL."}
-	copiedInstant         = &rule{"copied instant", "Documented: when MySQL copies a table, it moves the second of two equal times to the first."}
-	partitionedArrayIndex = &rule{"partitioned array index", "Documented: partitioned tables cannot have indexes on JSON arrays."}
-	zoneOfView            = &rule{"zone of a view",
+	copiedInstant = &rule{"copied instant",
+		"Documented: when MySQL copies a table, it moves the second of two equal times to the first."}
+	partitionedArrayIndex = &rule{"partitioned array index",
+		"Documented: partitioned tables cannot have indexes on JSON arrays."}
+	zoneOfView = &rule{"zone of a view",
 		"Documented: a materialized view keeps the time zone of its creation, but the reference's plain view uses the reader's."}
 )
 
@@ -76,17 +84,21 @@ var statementRules = []struct {
 			slices.ContainsFunc(d.assigned, func(c *column) bool { return c.name == "id" })
 	}},
 	{cascadeUnderUpdate, func(g *generator, d *draft, u usage) bool {
-		return g.judged && d.fires("UPDATE") && g.sideEffects(u.written).overlaps(d.targets)
+		return g.judged && d.fires("UPDATE") && g.sideEffects(u.written|g.writtenBeforeUpdate(d.targets)).overlaps(d.targets)
 	}},
+	{&rule{"rollback in a function",
+		"After a function's ROLLBACK TO, MySQL keeps the earlier rows of a statement that then fails."},
+		func(g *generator, d *draft, _ usage) bool { return g.judged && d.targets != 0 && g.rollsBack(d) }},
 	{&rule{"sorted rows that vanish",
 		"A DELETE of MySQL that has sorted its rows silently stops at the first one that its own cascades have removed."},
 		func(g *generator, d *draft, u usage) bool {
 			sorts := strings.HasPrefix(d.sql, "DELETE") && strings.Contains(d.sql, "ORDER BY") && d.feature != deleteInKeyOrder
 			return g.judged && sorts && g.sideEffectsOf(d, u).overlaps(d.targets)
 		}},
-	{&rule{"upsert from its own view", "If an upsert selects from the view that it changes, MySQL loses rows without an error."},
-		func(g *generator, d *draft, u usage) bool {
-			return d.inserts && d.fires("UPDATE") && d.sources != "" && u.usesView && strings.Contains(d.sql, "INTO "+d.sources)
+	{&rule{"upsert from its own view", "If an upsert into a view selects from the same table, MySQL loses rows without an error."},
+		func(g *generator, d *draft, _ usage) bool {
+			return d.inserts && d.fires("UPDATE") &&
+				strings.Contains(d.sql, "INTO v") && g.usageOf(d.sources).named.overlaps(d.targets)
 		}},
 	{&rule{"row order", "Without ORDER BY, the plan decides which row first meets a unique key, a cascade or a program."},
 		func(g *generator, d *draft, u usage) bool { return d.anyOrder && g.dependsOnOrder(d, u) }},
@@ -128,6 +140,31 @@ func (g *generator) cascadesIntoKey(parents tableSet) bool {
 		return slices.ContainsFunc(t.foreignKeys, func(fk foreignKey) bool {
 			return fk.parent.set.overlaps(parents) && fk.onUpdate == "CASCADE" && fk.columns[0] == t.key[0]
 		})
+	})
+}
+
+func (g *generator) writtenBeforeUpdate(tables tableSet) (all tableSet) {
+	for _, t := range g.tablesOf(tables) {
+		for _, tr := range t.triggers {
+			if tr.timing == "BEFORE" && tr.event == "UPDATE" {
+				_, written := g.effectsOf(tr.body)
+				all |= written
+			}
+		}
+	}
+	return all
+}
+
+// rollsBack reports whether a statement, or a trigger of its targets, calls a function that has ROLLBACK TO.
+func (g *generator) rollsBack(d *draft) bool {
+	text := d.sql
+	for _, t := range g.tablesOf(d.targets) {
+		for _, tr := range filter(t.triggers, func(tr trigger) bool { return d.fires(tr.event) }) {
+			text += " " + tr.body
+		}
+	}
+	return slices.ContainsFunc(g.routines, func(r routine) bool {
+		return strings.Contains(r.body, "ROLLBACK") && mentions(text, r.name)
 	})
 }
 

@@ -92,7 +92,10 @@ func (g *generator) columnDefinition(t *relation, c *column) string {
 		return text + " NOT NULL"
 	case c.automatic:
 		c.hasDefault = true
-		return text + map[bool]string{true: " NOT"}[c.notNull] + " NULL DEFAULT CURRENT_TIMESTAMP ON UPDATE CURRENT_TIMESTAMP"
+		if c.notNull {
+			text += " NOT"
+		}
+		return text + " NULL DEFAULT CURRENT_TIMESTAMP ON UPDATE CURRENT_TIMESTAMP"
 	case c.notNull:
 		return text + " NOT NULL DEFAULT " + g.hole(c.columnType)
 	case !c.opaque && !c.foreign && g.percent(20):
@@ -153,6 +156,7 @@ func (g *generator) newIndex(t *relation) index {
 	ix.parts = join(columns, func(c *column) string {
 		part := c.name
 		if c.isText() && c.name != "k" && g.percent(25) {
+			g.avoid(prefixOfSeveralLevels, g.judged && strings.HasSuffix(c.family, "_as_cs"))
 			part += "(2)"
 		}
 		return part + g.maybe(15, " DESC")
