@@ -86,14 +86,7 @@ func (e *execution) sendParams(stmt *ast.CallStmt, out []*interpreter.Value) err
 
 // Call implements interpreter.Host.
 func (h *programHost) Call(ctx context.Context, c *program.Call, args []interpreter.Value) ([]*interpreter.Value, error) {
-	out, err := h.s.callProcedure(ctx, c.Name, args, func(i int) bool { return c.Out[i] != nil }, h.w)
-	for i, v := range out {
-		if t := h.table; v != nil && c.Out[i].Kind == program.NewRow && err == nil {
-			use := privilege.Use{DB: t.DB, Table: t.Name, Column: t.Columns[c.Out[i].Index].Name, Need: account.Update}
-			err = h.s.authorizer().Authorize(use)
-		}
-	}
-	return out, err
+	return h.s.callProcedure(ctx, c.Name, args, func(i int) bool { return c.Out[i] != nil }, h.w)
 }
 
 // callProcedure runs a stored procedure. assignable reports whether the argument at an index can receive a value. The result has

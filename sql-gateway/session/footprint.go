@@ -115,7 +115,7 @@ func (f *footprint) addChange(t *schema.Table, event string) {
 			continue
 		}
 		if p, err := f.s.compiledTrigger(t, tr); err == nil {
-			f.addProgram(tr, t.DB, p.Program)
+			f.addProgram(tr, t.DB, p)
 		}
 	}
 	f.addForeignKeys(t, event != schema.OnInsert)

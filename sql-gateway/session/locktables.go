@@ -67,8 +67,7 @@ func (l *tableLockers) has(conn uint64) bool {
 func (e command) lockTables(stmt *ast.LockTablesStmt) error {
 	s := e.s
 	for _, l := range stmt.TableLocks {
-		use := privilege.Use{Need: account.Select, Rule: privilege.WholeTable}
-		if _, err := e.planContext().AuthorizeTable(l.Table, use); err != nil {
+		if _, err := e.planContext().AuthorizeTable(l.Table, privilege.Use{Need: account.Select}); err != nil {
 			return err
 		}
 	}
@@ -204,10 +203,25 @@ func (l *tableLockers) unlockClosed(conn uint64) {
 // checkLockable returns an error if a table does not exist, or a view is invalid.
 func (e command) checkLockable(db string, name *ast.TableName) error {
 	t, err := e.s.srv.catalog.Current().Table(db, name.Name.O)
-	if err == nil && t.View != nil {
-		_, err = e.optimize(e.planContext(), selectAll(name))
+	if err != nil || t.View == nil {
+		return err
 	}
-	return err
+	c, auth, before := e.planContext(), statementAuthorizer{e.execution}, len(e.uses)
+	c.Authorizer = trustedTables{auth}
+	if _, err := e.optimize(c, selectAll(name)); err != nil {
+		return err
+	}
+	// As in MySQL, either the definer or the session's account must be allowed to lock each table of the view.
+	for _, u := range e.uses[before:] {
+		if u.View == nil || u.Table == "" || privilege.IsSystemDB(u.DB) {
+			continue
+		}
+		u.Need = account.Select | account.LockTables
+		if err := auth.Authorize(u); err != nil && auth.Authorize(privilege.Use{DB: u.DB, Table: u.Table, Need: u.Need}) != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // selectAll returns the statement TABLE name.

@@ -45,9 +45,7 @@ var _ planner.Authorizer = statementAuthorizer{}
 // Authorize implements planner.Authorizer.
 func (a statementAuthorizer) Authorize(u privilege.Use) error {
 	e := a.e
-	if u.Column == "" {
-		e.uses = append(e.uses, u)
-	}
+	a.record(u)
 	if e.s.unrestricted {
 		return nil
 	}
@@ -80,7 +78,16 @@ func (a statementAuthorizer) ActAs(definer string) (restore func()) {
 type trustedTables struct{ statementAuthorizer }
 
 // Authorize implements planner.Authorizer.
-func (trustedTables) Authorize(privilege.Use) error { return nil }
+func (t trustedTables) Authorize(u privilege.Use) error {
+	t.record(u)
+	return nil
+}
+
+func (a statementAuthorizer) record(u privilege.Use) {
+	if u.Column == "" {
+		a.e.uses = append(a.e.uses, u)
+	}
+}
 
 // authorizeAll authorizes recorded uses as the session's account.
 func (s *Session) authorizeAll(l *privilege.List) error {

@@ -24,8 +24,7 @@ type programs struct {
 
 type compiledProgram struct {
 	*program.Program
-	table *schema.Table   // for a trigger, the table definition that it was compiled against
-	uses  *privilege.List // for a trigger, what its definer needs
+	table *schema.Table // for a trigger, the table definition that it was compiled against
 }
 
 // programsMax is the maximum number of compiled programs that a session caches.
@@ -40,17 +39,15 @@ func (p *programs) add(key any, c compiledProgram) {
 }
 
 // compiledTrigger returns the compiled program of a trigger.
-func (s *Session) compiledTrigger(t *schema.Table, tr *schema.Trigger) (compiledProgram, error) {
+func (s *Session) compiledTrigger(t *schema.Table, tr *schema.Trigger) (*program.Program, error) {
 	if c, ok := s.programs.compiled[tr]; ok && c.table == t {
-		return c, nil
+		return c.Program, nil
 	}
 	p, err := interpreter.CompileTrigger(t, tr)
-	if err != nil {
-		return compiledProgram{}, err
+	if err == nil {
+		s.programs.add(tr, compiledProgram{p, t})
 	}
-	c := compiledProgram{p, t, privilege.TriggerUses(t, &p.Uses)}
-	s.programs.add(tr, c)
-	return c, nil
+	return p, err
 }
 
 // compiledRoutine returns the compiled program of a procedure or function.

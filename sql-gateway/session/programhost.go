@@ -16,7 +16,6 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
@@ -30,8 +29,6 @@ type programHost struct {
 	routine string // the qualified name of the running procedure
 	// outer is the statement that invoked the trigger or function. It is nil for procedures and events.
 	outer *execution
-	// table is the table of the running trigger, or nil.
-	table *schema.Table
 	// convertExec and evalExec are executions that run no statement. convertExec converts values by the rules of INSERT, and
 	// evalExec evaluates expressions by the rules of a query.
 	convertExec, evalExec *execution

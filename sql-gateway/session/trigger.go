@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
@@ -31,12 +32,10 @@ func (t triggerRunner) Run(ctx context.Context, table *schema.Table, timing, eve
 		}
 		err = t.e.runNested("trigger", func() error {
 			return s.runAs(&tr.Origin, table.DB, true, func() error {
-				if err := s.authorizeAll(p.uses); err != nil {
-					return err
+				frame, err := s.triggerFrame(table, old, now)
+				if err == nil {
+					_, err = interpreter.Run(ctx, p, s.programHost(ctx, nil, t.e), frame)
 				}
-				host := s.programHost(ctx, nil, t.e)
-				host.table = table
-				_, err := interpreter.Run(ctx, p.Program, host, &interpreter.Frame{Old: old, New: now})
 				if err == nil {
 					s.warnings = nil // as in MySQL, those of a trigger do not reach the statement
 				}
@@ -48,6 +47,24 @@ func (t triggerRunner) Run(ctx context.Context, table *schema.Table, timing, eve
 		}
 	}
 	return nil
+}
+
+// triggerFrame returns the frame for a trigger whose definer is acting. That account needs TRIGGER on the table, and SELECT or
+// UPDATE on each column of OLD and NEW that the trigger reads or assigns.
+func (s *Session) triggerFrame(t *schema.Table, old, now []datum.Datum) (*interpreter.Frame, error) {
+	frame := &interpreter.Frame{Old: old, New: now}
+	if s.unrestricted {
+		return frame, nil
+	}
+	definer := s.authorizer()
+	frame.Authorize = func(column int, assigns bool) error {
+		use := privilege.Use{DB: t.DB, Table: t.Name, Column: t.Columns[column].Name, Need: account.Select}
+		if assigns {
+			use.Need = account.Update
+		}
+		return definer.Authorize(use)
+	}
+	return frame, definer.Authorize(privilege.Use{DB: t.DB, Table: t.Name, Need: account.Trigger, Rule: privilege.WholeTable})
 }
 
 // runNested runs a trigger or function inside the statement; see transaction.State.Enter. It then restores the diagnostics, such as

@@ -15,7 +15,8 @@ func TestInsertPrivileges(t *testing.T) {
 	parallel(t)
 	c := testcluster.Start(t, testcluster.Options{})
 	connect(t, c.DB, "CREATE DATABASE script", "CREATE TABLE script.t (id INT PRIMARY KEY, a INT, secret INT)",
-		"CREATE TABLE script.other (id INT PRIMARY KEY)", "CREATE USER writer", "GRANT INSERT (id), UPDATE (a) ON script.t TO writer")
+		"CREATE TABLE script.other (id INT PRIMARY KEY)", "CREATE USER writer",
+		"GRANT INSERT (id), SELECT (id), UPDATE (a) ON script.t TO writer")
 	db, err := sql.Open("mysql", strings.Replace(c.DSN("script"), "root@", "writer@", 1))
 	require.NoError(t, err)
 	t.Cleanup(func() { db.Close() })

@@ -39,6 +39,8 @@ type fixture struct {
 func newFixture(t *testing.T, o testcluster.Options) *fixture {
 	f := &fixture{Cluster: testcluster.Start(t, o), faults: new(faults)}
 	f.remoteDB = f.RemoteThrough(func(d kvclient.Dialer) kvclient.Dialer { f.faults.Dialer = d; return f.faults })
+	f.DB.SetMaxIdleConns(0) // a subtest must not inherit the settings of another's session
+	f.remoteDB.SetMaxIdleConns(0)
 	f.local, f.remote = connect(t, f.DB), connect(t, f.remoteDB)
 	return f
 }

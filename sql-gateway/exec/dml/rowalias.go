@@ -50,6 +50,6 @@ func (a *rowAlias) bind(ev *evaluator) {
 	width := len(ev.tg.fields)
 	for col, name := range a.names {
 		f := &ev.fields[width+col]
-		f.Name, f.Table, f.DB, f.Guard = name, a.table, "", nil // the statement has supplied the value
+		f.Name, f.Table, f.DB = name, a.table, ""
 	}
 }

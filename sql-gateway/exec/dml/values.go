@@ -112,6 +112,9 @@ func (m *rowMaker) setDefault(r []datum.Datum, col int, n *ast.DefaultExpr) erro
 		if of = m.tg.columnByName(n.Name.Name.O); of < 0 {
 			return errorf(mysql.ErrBadField, n.Name.Name.O, "field list")
 		}
+		if err := m.tg.env.Plan.AuthorizeRead(m.tg.bound.Guard, m.tg.fields[of].Name); err != nil {
+			return err
+		}
 		if m.tg.fields[of].isComputed() {
 			return errDefaultOf
 		}

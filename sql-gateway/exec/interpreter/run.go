@@ -22,6 +22,8 @@ type Frame struct {
 	Params []Value
 	// Old and New are a trigger's OLD and NEW rows. The trigger may modify New.
 	Old, New []datum.Datum
+	// Authorize, if not nil, is called before a column of Old or New is read or assigned.
+	Authorize func(column int, assigns bool) error
 }
 
 // interpreter is the state of one execution of a program.
@@ -243,7 +245,11 @@ func (r *interpreter) loop(ctx context.Context, l *program.Loop) (completion, er
 }
 
 func (r *interpreter) evaluate(ctx context.Context, s *program.SQL, assigned bool) (Value, error) {
-	v, err := r.host.Evaluate(ctx, s, r.values(s), assigned)
+	args, err := r.values(s)
+	if err != nil {
+		return Value{}, err
+	}
+	v, err := r.host.Evaluate(ctx, s, args, assigned)
 	return v, cmp.Or(err, r.followZone())
 }
 
@@ -281,12 +287,22 @@ func (r *interpreter) evaluateCondition(ctx context.Context, s *program.SQL) (bo
 }
 
 // values returns the current values of s.Reads.
-func (r *interpreter) values(s *program.SQL) []Value {
+func (r *interpreter) values(s *program.SQL) ([]Value, error) {
 	args := make([]Value, len(s.Reads))
 	for i, at := range s.Reads {
+		if err := r.authorize(at, false); err != nil {
+			return nil, err
+		}
 		args[i] = r.read(at)
 	}
-	return args
+	return args, nil
+}
+
+func (r *interpreter) authorize(at program.Place, assigns bool) error {
+	if r.Authorize == nil || at.Kind != program.NewRow && at.Kind != program.OldRow {
+		return nil
+	}
+	return r.Authorize(at.Index, assigns)
 }
 
 func (r *interpreter) read(at program.Place) Value {
@@ -303,6 +319,9 @@ func (r *interpreter) read(at program.Place) Value {
 }
 
 func (r *interpreter) assign(ctx context.Context, at program.Place, v Value) (err error) {
+	if err := r.authorize(at, true); err != nil {
+		return err
+	}
 	if err := r.followZone(); err != nil { // v may come from a routine that has changed the zone
 		return err
 	}

@@ -16,10 +16,14 @@ import (
 
 // sql executes an embedded SQL statement. For SELECT ... INTO, it assigns the single result row to the targets.
 func (r *interpreter) sql(ctx context.Context, s *program.SQL) (err error) {
-	if s.Into == nil {
-		return r.host.Run(ctx, s, r.values(s))
+	args, err := r.values(s)
+	if err != nil {
+		return err
 	}
-	rows, err := r.host.Query(ctx, s, r.values(s))
+	if s.Into == nil {
+		return r.host.Run(ctx, s, args)
+	}
+	rows, err := r.host.Query(ctx, s, args)
 	if err != nil {
 		return err
 	}
@@ -54,7 +58,10 @@ func (r *interpreter) open(ctx context.Context, c *program.Cursor) (err error) {
 	if r.cursors[c.Slot] != nil {
 		return sqlerr.New(mysql.ErrSpCursorAlreadyOpen)
 	}
-	r.cursors[c.Slot], err = r.host.Query(ctx, c.Query, r.values(c.Query))
+	args, err := r.values(c.Query)
+	if err == nil {
+		r.cursors[c.Slot], err = r.host.Query(ctx, c.Query, args)
+	}
 	return err
 }
 
@@ -85,8 +92,11 @@ func (r *interpreter) call(ctx context.Context, c *program.Call) error {
 	for i, x := range c.Args {
 		var err error
 		if c.Out[i] != nil {
-			args[i] = r.read(*c.Out[i])
-		} else if args[i], err = r.evaluate(ctx, x, true); err != nil {
+			args[i], err = r.read(*c.Out[i]), r.authorize(*c.Out[i], false)
+		} else {
+			args[i], err = r.evaluate(ctx, x, true)
+		}
+		if err != nil {
 			return err
 		}
 	}

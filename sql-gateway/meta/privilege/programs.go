@@ -7,7 +7,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/account"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 )
@@ -48,18 +47,4 @@ func (c *Checker) dropProgram(n *dialect.DropRoutineStmt) error {
 		return mysql.NewErr(mysql.ErrProcaccessDenied, "alter routine", c.name().User, c.name().Host, r.DB+"."+r.Name)
 	}
 	return nil
-}
-
-// TriggerUses returns what the definer of a trigger on t needs to run it: TRIGGER on the table, SELECT on the columns of NEW and
-// OLD that the body reads, and UPDATE on those that it assigns.
-func TriggerUses(t *schema.Table, body *program.Uses) *List {
-	l := new(List)
-	l.Add(Use{DB: t.DB, Table: t.Name, Need: account.Trigger, Rule: WholeTable})
-	for _, i := range body.ReadColumns {
-		l.Add(Use{DB: t.DB, Table: t.Name, Column: t.Columns[i].Name, Need: account.Select})
-	}
-	for _, i := range body.AssignedColumns {
-		l.Add(Use{DB: t.DB, Table: t.Name, Column: t.Columns[i].Name, Need: account.Update})
-	}
-	return l
 }

@@ -236,9 +236,7 @@ func (p *parser) argumentTarget() *Place {
 	if p.scope == nil {
 		return nil
 	}
-	assigned := p.program.Uses.AssignedColumns
 	to, ok := p.tryTarget()
-	p.program.Uses.AssignedColumns = assigned // only the call shows whether the parameter is OUT
 	if !ok || p.checkAssignable(to) != nil || !p.Is(",") && !p.Is(")") {
 		return nil
 	}

@@ -138,9 +138,7 @@ func (p *parser) tryTarget() (at Place, ok bool) {
 			return Place{Kind: OldRow}, true // checkAssignable rejects it
 		}
 		at, ok, err := p.rowColumn(n.DB, n.Name)
-		if p.Fail(err); ok {
-			p.program.Uses.AssignedColumns = append(p.program.Uses.AssignedColumns, at.Index)
-		}
+		p.Fail(err)
 		return at, ok
 	}
 	if v := p.findVariable(n.Name); v != nil {

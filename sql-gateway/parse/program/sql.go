@@ -240,9 +240,7 @@ func (b *binder) resolve(c *ast.ColumnName) (at Place, ok bool) {
 		return Place{}, false
 	}
 	if c.Table.L != "" {
-		if at, ok, b.err = b.p.rowColumn(c.Table.L, c.Name.O); ok {
-			b.p.program.Uses.ReadColumns = append(b.p.program.Uses.ReadColumns, at.Index)
-		}
+		at, ok, b.err = b.p.rowColumn(c.Table.L, c.Name.O)
 		return at, ok
 	}
 	if v := b.p.findVariable(c.Name.L); v != nil {

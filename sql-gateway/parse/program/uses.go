@@ -11,9 +11,6 @@ import (
 // Uses lists the names in a program as they are written. Tables include views and CTEs, and Functions the built-in ones.
 type Uses struct {
 	Tables, Functions, Procedures []Name
-	// ReadColumns and AssignedColumns are the offsets of the columns of NEW and OLD that a trigger reads and assigns. The
-	// latter omit the arguments of CALL.
-	ReadColumns, AssignedColumns []int
 	// Targets are the tables and views that the program may change.
 	Targets []Name
 	// Assigned are the user variables that it may assign, in lower case.

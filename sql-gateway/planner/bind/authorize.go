@@ -144,6 +144,11 @@ func (c *Context) authorizeGuarded(g *privilege.Guard, column string, need accou
 	return nil
 }
 
+// AuthorizeRead authorizes reading a column of a resolved table, for DML that needs no expression to do so. g may be nil.
+func (c *Context) AuthorizeRead(g *privilege.Guard, column string) error {
+	return c.authorizeGuarded(g, column, account.Select, privilege.Named)
+}
+
 // findColumn resolves a column name in the scope s alone. It returns nil if the scope has no such column.
 func (b *builder) findColumn(s *scope, cn *ast.ColumnName, in string, need account.Privileges) (*name, error) {
 	n, err := s.lookUp(cn, in)
@@ -161,7 +166,7 @@ func (b *builder) useColumn(n *name, need account.Privileges, rule privilege.Rul
 	if need&^n.authorized == 0 {
 		return nil
 	}
-	err := b.ctx.authorizeGuarded(n.guard, n.label, need, rule)
+	err := b.ctx.authorizeGuarded(n.guard, cmp.Or(n.guardedAs, n.label), need, rule)
 	if err == nil {
 		n.authorized |= need
 	}

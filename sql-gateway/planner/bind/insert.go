@@ -3,7 +3,6 @@ package bind
 import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
-	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -36,7 +35,7 @@ func (q *selectBuilder) sourceColumns() ([]*scalar.Expr, error) {
 	var out []*scalar.Expr
 	seen := map[*name]bool{}
 	for _, cn := range q.b.named {
-		n, err := q.b.findColumn(q.scope, cn, "field list", account.Select)
+		n, err := q.b.findColumn(q.scope, cn, "field list", 0) // the assignment may mean another column; its Guard decides then
 		if err != nil {
 			return nil, err
 		}
@@ -45,7 +44,7 @@ func (q *selectBuilder) sourceColumns() ([]*scalar.Expr, error) {
 		}
 		seen[n] = true
 		out = append(out, scalar.Ref(n.col))
-		q.b.source = append(q.b.source, logical.Field{Name: n.label, Table: n.tableLabel, DB: n.db, Type: n.col.Type})
+		q.b.source = append(q.b.source, logical.Field{Name: n.label, Table: n.tableLabel, DB: n.db, Type: n.col.Type, Guard: n.guard})
 	}
 	return out, nil
 }

@@ -52,7 +52,7 @@ func rowClause(b *builder, columns []logical.Field, values map[string]int) (*cla
 		cols[i] = b.NewColumn(f.Type, strings.ToLower(f.Name))
 		sc.names = append(sc.names, &name{
 			col: cols[i], db: strings.ToLower(f.DB), table: strings.ToLower(f.Table), attr: strings.ToLower(f.Name), label: f.Name,
-			origDB: f.DB, origTable: f.OrigTable, origName: f.OrigName, guard: f.Guard,
+			origDB: f.DB, origTable: f.OrigTable, origName: f.OrigName, guard: f.Guard, guardedAs: f.OrigName,
 		})
 	}
 	c := &clause{b: b, scope: sc, where: "field list"}

@@ -30,9 +30,10 @@ type name struct {
 	hidden bool
 	// invisible columns are found by their names alone.
 	invisible bool
-	// guard is the table or view whose column the name resolves to, and nil for other columns. authorized are the actions on the
-	// column that have been allowed.
+	// guard is the table or view whose column the name resolves to, and nil for other columns. guardedAs is the column's name there,
+	// if that is not label. authorized are the actions on the column that have been allowed.
 	guard      *privilege.Guard
+	guardedAs  string
 	authorized account.Privileges
 }
 

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -10,6 +11,8 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/agg"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -53,7 +56,25 @@ func (q *selectBuilder) windows() error {
 		}
 	}
 	q.window = w
+	for i := range q.s.WindowSpecs {
+		if err := q.authorizeWindow(&q.s.WindowSpecs[i]); err != nil {
+			return err
+		}
+	}
 	return nil
+}
+
+// authorizeWindow requires SELECT on the columns in a named window, as MySQL does even if no function uses it.
+func (q *selectBuilder) authorizeWindow(s *ast.WindowSpec) (refused error) {
+	astutil.Inspect(s, func(n ast.Node) bool {
+		if c, ok := n.(*ast.ColumnNameExpr); ok {
+			if _, err := q.b.findColumn(q.scope, c.Name, "window order by", account.Select); errorCode(err) != mysql.ErrNonUniq {
+				refused = cmp.Or(refused, err)
+			}
+		}
+		return !isSubquery(n)
+	})
+	return refused
 }
 
 // resolve puts a window together with the one that it is based on, which may be based on another.
