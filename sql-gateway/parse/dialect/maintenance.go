@@ -1,6 +1,9 @@
 package dialect
 
-import "github.com/pingcap/tidb/pkg/parser/ast"
+import (
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/format"
+)
 
 func init() {
 	extend(
@@ -34,6 +37,26 @@ func (n *TableStmt) Accept(v ast.Visitor) (ast.Node, bool) {
 		}
 		return true
 	})
+}
+
+// Restore implements ast.Node, except for statements on partitions.
+func (n *TableStmt) Restore(ctx *format.RestoreCtx) error {
+	if n.OfPartitions {
+		return errNotPrintable
+	}
+	ctx.WriteKeyWord(n.Op + " TABLE ")
+	for i, t := range n.Tables {
+		if i > 0 {
+			ctx.WritePlain(", ")
+		}
+		if err := t.Restore(ctx); err != nil {
+			return err
+		}
+	}
+	for _, option := range n.Options {
+		ctx.WriteKeyWord(" " + option)
+	}
+	return nil
 }
 
 // parseTableMaintenance parses CHECK, CHECKSUM or REPAIR TABLE. It parses the table names as those of an OPTIMIZE TABLE.

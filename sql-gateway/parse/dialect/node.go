@@ -1,6 +1,8 @@
 package dialect
 
 import (
+	"errors"
+
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/format"
 )
@@ -16,17 +18,13 @@ type (
 	ddlBase   = ast.UnlockTablesStmt
 )
 
-// Restore implements ast.Node. It prints the statement as it was written.
-func (n *statementNode) Restore(ctx *format.RestoreCtx) error {
-	ctx.WritePlain(n.Text())
-	return nil
-}
+var errNotPrintable = errors.New("this statement cannot be printed")
 
-// Restore implements ast.Node, as for statementNode.
-func (n *ddlNode) Restore(ctx *format.RestoreCtx) error {
-	ctx.WritePlain(n.Text())
-	return nil
-}
+// Restore implements ast.Node for the statements that do not define it.
+func (*statementNode) Restore(*format.RestoreCtx) error { return errNotPrintable }
+
+// Restore implements ast.Node for the statements that do not define it.
+func (*ddlNode) Restore(*format.RestoreCtx) error { return errNotPrintable }
 
 // accept implements Accept for n. children visits the children of the node that v.Enter has returned, and may be nil.
 func accept[T ast.Node](n T, v ast.Visitor, children func(T) bool) (ast.Node, bool) {
