@@ -20,7 +20,9 @@ type triggerRunner struct{ e *execution }
 var _ dml.Triggers = triggerRunner{}
 
 // Run implements dml.Triggers.
-func (t triggerRunner) Run(ctx context.Context, table *schema.Table, timing, event string, old, now []datum.Datum) error {
+func (t triggerRunner) Run(
+	ctx context.Context, table *schema.Table, timing, event string, old, now []datum.Datum, assigned func(column int),
+) error {
 	s := t.e.s
 	for _, tr := range table.Triggers {
 		if tr.Timing != timing || tr.Event != event {
@@ -34,6 +36,7 @@ func (t triggerRunner) Run(ctx context.Context, table *schema.Table, timing, eve
 			return s.runAs(&tr.Origin, table.DB, true, func() error {
 				frame, err := s.triggerFrame(table, old, now)
 				if err == nil {
+					frame.Assigned = assigned
 					_, err = interpreter.Run(ctx, p, s.programHost(ctx, nil, t.e), frame)
 				}
 				if err == nil {

@@ -94,6 +94,9 @@ func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, s
 	if err != nil {
 		return err
 	}
+	conv := u.in.maker.conv
+	defer func(allowed bool) { conv.AllowNull = allowed }(conv.AllowNull)
+	conv.AllowNull = conv.AllowNull || tg.triggers.fires(schema.Before, schema.OnUpdate) // they may replace a NULL
 	now, err := u.assign(was, r, source)
 	if err != nil {
 		return err
@@ -103,7 +106,7 @@ func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, s
 	if differs {
 		tg.touch(now, u.set.touched)
 	}
-	touched, err := tg.triggers.beforeUpdate(ctx, was, now, u.in.maker.conv, u.set.touched)
+	touched, err := tg.triggers.beforeUpdate(ctx, was, now, conv, u.set.touched)
 	if err != nil {
 		return err
 	}

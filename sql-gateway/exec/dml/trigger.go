@@ -2,6 +2,7 @@ package dml
 
 import (
 	"context"
+	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
@@ -14,8 +15,8 @@ import (
 // Triggers runs the triggers of tables.
 type Triggers interface {
 	// Run runs the triggers with the given timing and event for one row. old is nil for INSERT, and now is nil for DELETE. BEFORE
-	// triggers may modify now.
-	Run(ctx context.Context, t *schema.Table, timing, event string, old, now []datum.Datum) error
+	// triggers may modify now, and call assigned for each column that they set.
+	Run(ctx context.Context, t *schema.Table, timing, event string, old, now []datum.Datum, assigned func(column int)) error
 	// Writes returns an error if the statement may not write t because an enclosing statement uses it.
 	Writes(t *schema.Table) error
 }
@@ -34,6 +35,8 @@ type triggers struct {
 	tg *target
 	// allColumns marks every column as touched, since BEFORE triggers may change any of them.
 	allColumns []bool
+	// given lists the NOT NULL columns of the current row that the statement has left NULL, and that no trigger has assigned since.
+	given []int
 }
 
 // useTriggers enables the table's triggers, if it has any, for a new target. That disables batched commits.
@@ -68,7 +71,11 @@ func (tr *triggers) run(ctx context.Context, timing, event string, old, now []da
 	if err != nil {
 		return err
 	}
-	return tr.tg.env.Triggers.Run(ctx, tr.tg.table, timing, event, old, now)
+	return tr.tg.env.Triggers.Run(ctx, tr.tg.table, timing, event, old, now, tr.assigned)
+}
+
+func (tr *triggers) assigned(column int) {
+	tr.given = slices.DeleteFunc(tr.given, func(c int) bool { return c == column })
 }
 
 // beforeInsert runs the BEFORE INSERT triggers for the chunk. They see 0 for an AUTO_INCREMENT value that is yet to be generated,
@@ -89,13 +96,14 @@ func (in *inserter) beforeInsert(ctx context.Context) (touched []bool, err error
 		if generates {
 			r[in.tg.autoInc] = convert.ImplicitDefault(&in.tg.fields[in.tg.autoInc].Field)
 		}
+		tr.given = in.tg.pendingNulls(r)
 		if err := tr.run(ctx, schema.Before, schema.OnInsert, nil, r); err != nil {
 			return nil, err
 		}
 		if generates && AutoIncrementValue(r[in.tg.autoInc]) == 0 {
 			r[in.tg.autoInc] = datum.Datum{}
 		}
-		if err := in.tg.fillNulls(r, in.maker.conv, in.maker.isNamed); err != nil {
+		if err := in.tg.fillNulls(r, in.maker.conv, in.maker.isNamed, tr.given); err != nil {
 			return nil, err
 		}
 	}
@@ -108,9 +116,20 @@ func (tg *target) deferNullChecks(conv *convert.Converter) *convert.Converter {
 	return conv
 }
 
+// pendingNulls returns the NOT NULL columns that are NULL in a row.
+func (tg *target) pendingNulls(r []datum.Datum) (columns []int) {
+	for i, f := range tg.fields {
+		if f.NotNull && r[i].IsNull() {
+			columns = append(columns, i)
+		}
+	}
+	return columns
+}
+
 // fillNulls handles the NULLs that remain in NOT NULL columns after the BEFORE triggers. Each is an error, or becomes the implicit
-// default with a warning. named marks the columns that the statement supplies values for.
-func (tg *target) fillNulls(r []datum.Datum, conv *convert.Converter, named []bool) error {
+// default with a warning. named marks the columns that the statement supplies values for. given lists those that were NULL
+// before the triggers, which are treated as if there were no triggers.
+func (tg *target) fillNulls(r []datum.Datum, conv *convert.Converter, named []bool, given []int) error {
 	for i, f := range tg.fields {
 		if !r[i].IsNull() || !f.NotNull || f.Generated != nil || f.ft.Flag&column.FlagAutoIncr != 0 {
 			continue
@@ -118,8 +137,8 @@ func (tg *target) fillNulls(r []datum.Datum, conv *convert.Converter, named []bo
 		r[i] = convert.ImplicitDefault(&f.Field)
 		var err error
 		switch {
-		case named[i] && !tg.env.ignores:
-			return errorf(mysql.ErrBadNull, f.Name) // in every sql_mode
+		case named[i] && !tg.env.ignores && !slices.Contains(given, i):
+			return errorf(mysql.ErrBadNull, f.Name) // a trigger's NULL is an error in every sql_mode
 		case named[i]:
 			err = conv.ReportNull(&f.Target)
 		default:
@@ -161,7 +180,7 @@ func (tr *triggers) beforeUpdate(
 ) ([]bool, error) {
 	if !tr.fires(schema.Before, schema.OnUpdate) {
 		if conv.AllowNull { // ON DUPLICATE KEY UPDATE of an INSERT that deferred its NULL checks
-			return touched, tr.tg.fillNulls(now, conv, tr.allColumns)
+			return touched, tr.tg.fillNulls(now, conv, tr.allColumns, tr.tg.pendingNulls(now))
 		}
 		return touched, nil
 	}
@@ -173,10 +192,11 @@ func (tr *triggers) beforeUpdate(
 			return nil, err
 		}
 	}
+	tr.given = tr.tg.pendingNulls(now)
 	if err := tr.run(ctx, schema.Before, schema.OnUpdate, was, now); err != nil {
 		return nil, err
 	}
-	if err := tr.tg.fillNulls(now, conv, tr.allColumns); err != nil {
+	if err := tr.tg.fillNulls(now, conv, tr.allColumns, tr.given); err != nil {
 		return nil, err
 	}
 	if tr.tg.sameAssignable(was, now) { // the triggers have restored the row, but not its generated columns

@@ -24,6 +24,8 @@ type Frame struct {
 	Old, New []datum.Datum
 	// Authorize, if not nil, is called before a column of Old or New is read or assigned.
 	Authorize func(column int, assigns bool) error
+	// Assigned, if not nil, is called after a column of New has been assigned.
+	Assigned func(column int)
 }
 
 // interpreter is the state of one execution of a program.
@@ -331,6 +333,9 @@ func (r *interpreter) assign(ctx context.Context, at program.Place, v Value) (er
 	case program.NewRow:
 		if v, err = r.host.Convert(ctx, r.Columns[at.Index], v); err == nil {
 			r.New[at.Index] = v.Datum
+			if r.Assigned != nil {
+				r.Assigned(at.Index)
+			}
 		}
 	default:
 		if v, err = r.host.Convert(ctx, r.Variables[at.Index], v); err == nil {
