@@ -8,9 +8,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 )
 
-// footprint is what a statement or stored program may use, directly or through views, triggers, routines and foreign keys. It is
-// derived from definitions alone, so it may include more than an execution uses. Objects that are missing or do not compile are
-// left out, because they fail before they use anything.
+// footprint lists the objects that a statement or program may use, directly or through views, triggers, routines and foreign keys.
+// It is derived from definitions alone, so it may include more than an execution uses. Objects that are missing or do not compile
+// are left out, because they fail before they use anything.
 type footprint struct {
 	s      *Session
 	schema *schema.Snapshot
