@@ -54,7 +54,7 @@ NOINLINE  = $(addprefix github.com/scree-db/scree/,cmd internal/tpch internal/fi
 check dev lint api test test-short: export CHECKFLAGS = $(foreach p,$(NOINLINE),'-gcflags=$(p)/...=-dwarf=false -l')
 
 .DEFAULT_GOAL := help
-.PHONY: help build release package image run dev fmt reference lint api test test-short releases kills sim sim-txn differential copies scale-pd explore race race-core pebble-invariants mysql check bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds
+.PHONY: help build release package image run dev fmt reference lint api test test-short releases kills sim sim-txn differential contexts histories copies scale-pd explore race race-core pebble-invariants mysql check bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -133,6 +133,14 @@ sim-txn: ## whole clusters with transactions in a seeded simulation, with the sa
 differential: ## generated statements with and without optimizations: make differential SEEDS=20 STATEMENTS=2000, or SEED=7; JUDGE adds MySQL
 	$(GO) test -count 1 -timeout 24h -v ./tests/differential -args -first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS)) \
 		-statements $(STATEMENTS) -judge '$(JUDGE)'
+
+contexts: build ## scripts and generated statements in every context and layout: make contexts SEEDS=20, or SEED=7
+	$(BINARY) $(GO) test -count 1 -timeout 24h -v ./tests/contexts -args -all -statements 100 \
+		-first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS))
+
+histories: build ## generated schemas and concurrent sessions: make histories SEEDS=20, or SEED=7; JUDGE compares with MySQL
+	$(BINARY) $(GO) test -count 1 -timeout 24h -v ./tests/histories -args -steps 1000 -judge '$(JUDGE)' \
+		-first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS))
 
 copies: build ## random databases through replication, import and backup: make copies SEEDS=20, or SEED=7; MYSQL=127.0.0.1:3306 adds MySQL
 	$(BINARY) SCREE_TEST_MYSQL=$(MYSQL) $(GO) test -count 1 -timeout 24h -v -artifacts -outputdir $(CURDIR)/bin \

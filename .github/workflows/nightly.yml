@@ -17,6 +17,8 @@ jobs:
           - sim SEEDS=500 TESTS=.
           - sim-txn SEEDS=2000
           - differential SEEDS=50
+          - contexts SEEDS=14
+          - histories SEEDS=300
           - copies SEEDS=20
           - explore
           - fuzz FUZZTIME=1m
@@ -46,6 +48,7 @@ jobs:
       matrix:
         target:
           - judge JUDGE='root@tcp(127.0.0.1:3311)/'
+          - histories SEEDS=300 JUDGE='root@tcp(127.0.0.1:3311)/'
           - mysql MYSQL=127.0.0.1:3311
           - replication MYSQL=127.0.0.1:3311
     runs-on: ubuntu-latest
@@ -60,7 +63,8 @@ jobs:
         run: |
           docker run --detach --name mysql --network host --env MYSQL_ALLOW_EMPTY_PASSWORD=1 mysql:9.7 \
             --bind-address=127.0.0.1 --port=3311 --server-id=9 --gtid-mode=ON --enforce-gtid-consistency=ON --local-infile=1 \
-            --character-set-server=utf8mb4 --collation-server=utf8mb4_bin --innodb-flush-log-at-trx-commit=0 --sync-binlog=0
+            --character-set-server=utf8mb4 --collation-server=utf8mb4_bin --innodb-flush-log-at-trx-commit=0 --sync-binlog=0 \
+            --innodb-native-foreign-keys=ON --log-bin-trust-function-creators=1
           timeout 300 sh -c 'until docker exec mysql mysqladmin --host 127.0.0.1 --port 3311 ping; do sleep 1; done'
       - run: make ${{ matrix.target }}
 

@@ -32,7 +32,7 @@ func (tg *target) latest(r []datum.Datum, handle, key []byte) (now []datum.Datum
 	return now, true, nil
 }
 
-// latestRow is latest for a row whose key is not current.
+// latestRow is latest for a row whose key has not been encoded.
 func (tg *target) latestRow(r []datum.Datum, rowID int64) (now []datum.Datum, changed bool, err error) {
 	handle, err := tg.handleOf(r, rowID)
 	if err != nil {
