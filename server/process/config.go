@@ -184,7 +184,10 @@ func DefaultConfig() Config {
 			CertAllowedCN: []string{}, Clients: []authz.Client{}, Encryption: defaultEncryption(), InsecureListen: session.ListenWarn,
 			S3Endpoints: []string{},
 		},
-		Storage: storageConfig{ReserveSpace: 1 << 30, APIVersion: 1, TTLCheckPollInterval: Duration(time.Hour), GCCPUPercent: 25},
+		Storage: storageConfig{
+			ReserveSpace: 1 << 30, APIVersion: 1, TTLCheckPollInterval: Duration(time.Hour), GCCPUPercent: 25,
+			DisabledOptimizations: []string{},
+		},
 		PD: pdConfig{
 			Endpoints: []string{"127.0.0.1:2379"}, Join: []string{}, MaxReplicas: 3, MaxStoreDownTime: Duration(30 * time.Minute), Keyspaces: []string{},
 			MaxMergeRegionSize: 54 << 20, SplitMergeInterval: Duration(time.Hour), MergeScheduleLimit: 8,
