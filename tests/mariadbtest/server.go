@@ -27,16 +27,16 @@ func Start(t *testing.T, options ...string) string {
 	}
 	me, err := user.Current()
 	require.NoError(t, err)
-	dir := t.TempDir()
+	dir := t.TempDir() // a server that starts deletes the temporary tables in its tmpdir, so each needs its own
 	data, socket := filepath.Join(dir, "data"), filepath.Join(dir, "s")
 	out, err := exec.Command("mariadb-install-db", "--no-defaults", "--user="+me.Username, "--datadir="+data,
-		"--auth-root-authentication-method=normal", "--skip-test-db").CombinedOutput()
+		"--tmpdir="+dir, "--auth-root-authentication-method=normal", "--skip-test-db").CombinedOutput()
 	require.NoError(t, err, string(out))
 	addr := ports.Addr(t)
 	_, port, err := net.SplitHostPort(addr)
 	require.NoError(t, err)
 	launch.Run(t, exec.Command("mariadbd", append([]string{"--no-defaults", "--user=" + me.Username, "--datadir=" + data,
-		"--bind-address=127.0.0.1", "--port=" + port,
+		"--bind-address=127.0.0.1", "--port=" + port, "--tmpdir=" + dir,
 		"--socket=" + socket, "--innodb-flush-log-at-trx-commit=0", "--innodb-buffer-pool-size=32M"}, options...)...))
 	return addr
 }
