@@ -227,7 +227,8 @@ func TestOwnWritesPushdown(t *testing.T) {
 	})
 	t.Run("timestamps", func(t *testing.T) {
 		const count = "SELECT COUNT(*) FROM o WHERE s = 'new'"
-		beginWith(t, remote, "UPDATE o SET s = 'new' WHERE id = 10")
+		beginWith(t, remote, "SELECT COUNT(*) FROM few") // the first plain query takes the snapshot
+		require.NoError(t, exec(remote, "UPDATE o SET s = 'new' WHERE id = 10"))
 		c.Exec("UPDATE o SET s = 'new' WHERE id = 12")
 		require.Equal(t, []string{"1"}, rowsWithout(t, remote, "", count))
 		require.Equal(t, []string{"2"}, rowsWithout(t, remote, "", count+" FOR UPDATE"))
