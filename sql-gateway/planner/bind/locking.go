@@ -93,10 +93,10 @@ func (q *selectBuilder) lock(result logical.Node) error {
 	return err
 }
 
-// dropImplicitLocks removes scans from the implicit locks of views, because the enclosing block locks the rows that it needs.
+// dropImplicitLocks removes scans from the implicit shared locks of views, because the enclosing block locks the rows it needs.
 func (b *builder) dropImplicitLocks(scans []*logical.Scan) {
 	b.locks = slices.DeleteFunc(b.locks, func(l *pendingLock) bool {
-		if l.implicit {
+		if l.implicit && l.clause.LockType == ast.SelectLockForShare {
 			l.scans = slices.DeleteFunc(l.scans, func(s *logical.Scan) bool { return slices.Contains(scans, s) })
 		}
 		return len(l.scans) == 0
