@@ -174,7 +174,9 @@ func newGrantSite(t *testing.T, dsn, name string, tables []sqlgen.Table) *grantS
 	s := &grantSite{t: t, dsn: dsn, name: name, root: open(t, "root", dsn)}
 	s.run("DROP DATABASE IF EXISTS "+name, "CREATE DATABASE "+name+" COLLATE utf8mb4_bin", "USE "+name,
 		"SET NAMES utf8mb4 COLLATE utf8mb4_bin", "DROP USER IF EXISTS "+name, "CREATE USER "+name)
-	t.Cleanup(func() { require.NoError(t, s.root.exec(context.Background(), "DROP USER "+name, "DROP DATABASE "+name)) })
+	t.Cleanup(func() {
+		require.NoError(t, s.root.exec(context.Background(), "DROP USER "+name, "DROP DATABASE "+name))
+	})
 	s.run(sqlgen.Load(tables)...)
 	s.run(slices.DeleteFunc(sqlgen.OtherObjects(), func(text string) bool { return !strings.HasPrefix(text, "CREATE FUNCTION") })...)
 	for _, table := range tables {
