@@ -20,6 +20,7 @@ import (
 type tryLockProxy struct {
 	kvclient.Dialer
 	requests int
+	plain    int    // ordinary lock requests
 	refuses  bool   // like a store of 0.4.0
 	onLoss   func() // if set, the next response is lost, and this is called
 }
@@ -46,6 +47,7 @@ func (s tryLockStore) KvPessimisticLock(
 	ctx context.Context, req *kvrpcpb.PessimisticLockRequest,
 ) (*kvrpcpb.PessimisticLockResponse, error) {
 	if req.Mutations[0].Op < storage.OpTryLock {
+		s.p.plain++
 		return s.Store.KvPessimisticLock(ctx, req)
 	}
 	if s.p.requests++; s.p.refuses {
@@ -84,6 +86,30 @@ func TestLockFreeTakesOneRequest(t *testing.T) {
 		require.Equal(t, jobs[2*i:2*i+2], lockFree(t, beginPessimistic(t, client), 2, jobs...))
 		require.Equal(t, i+1, proxy.requests)
 	}
+}
+
+// LockFreeGroups skips many held groups with few requests, and leaves no locks on their other keys.
+func TestLockFreeGroups(t *testing.T) {
+	t.Parallel()
+	ctx := t.Context()
+	client, proxy := connectThroughProxy(t)
+	holder, other := beginPessimistic(t, client), beginPessimistic(t, client)
+	var groups [][][]byte
+	var held, unused []string
+	want := make([]bool, 300)
+	for i := range want {
+		job, owner := fmt.Sprintf("job%03d", i), fmt.Sprintf("owner%03d", i)
+		if groups, want[i] = append(groups, keys(job, owner)), i%100 == 50; !want[i] {
+			held, unused = append(held, owner), append(unused, job)
+		}
+	}
+	require.NoError(t, holder.Lock(ctx, keys(held...), kvclient.NoWait))
+	require.NoError(t, holder.LockShared(ctx, keys("owner150"), kvclient.NoWait))
+	locked, err := beginPessimistic(t, client).LockFreeGroupsShared(ctx, groups, 10)
+	require.NoError(t, err)
+	require.Equal(t, want, locked)
+	require.Less(t, proxy.plain, 15)
+	require.NoError(t, other.Lock(ctx, keys(unused...), kvclient.NoWait))
 }
 
 // LockFree locks exactly the first free keys, in any order over several regions, also at stores that do not know its request.
