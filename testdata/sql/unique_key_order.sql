@@ -40,3 +40,19 @@ OK, 0 rows affected
 OK, 0 rows affected
 member
 newest
+
+# IGNORE skips an upsert that would move its row out of all partitions.
+
+sql
+CREATE TABLE listed (id INT PRIMARY KEY) PARTITION BY LIST (id) (PARTITION p0 VALUES IN (1, 2));
+INSERT INTO listed VALUES (1);
+INSERT INTO listed VALUES (1), (2) ON DUPLICATE KEY UPDATE id = 9;
+INSERT IGNORE INTO listed VALUES (1), (2) ON DUPLICATE KEY UPDATE id = 9;
+SELECT * FROM listed ORDER BY id;
+----
+OK, 0 rows affected
+OK, 1 rows affected
+ERROR 1526
+OK, 1 rows affected
+1
+2

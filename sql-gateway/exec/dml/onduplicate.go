@@ -130,6 +130,9 @@ func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, s
 	if holds, err := tg.completeRow(now, u.in.maker.conv, touched); !holds || err != nil {
 		return err
 	}
+	if skips, err := tg.skipsUnroutable(now); skips || err != nil {
+		return err
+	}
 	e, err := tg.encode(now, rowIDOf(tg, old.handle))
 	if err != nil {
 		return err

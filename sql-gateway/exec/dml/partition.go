@@ -172,6 +172,19 @@ func (p *partitionRouter) noPartition() error {
 	return value.Errorf(mysql.ErrNoPartitionForGivenValue, "Table has no partition for value %s", text)
 }
 
+// skipsUnroutable reports whether IGNORE skips r because it belongs to no selected partition, and adds the warning.
+func (tg *target) skipsUnroutable(r []datum.Datum) (bool, error) {
+	if tg.partitions == nil || !tg.env.ignores {
+		return false, nil
+	}
+	err := tg.partitions.route(r)
+	if e := noPartitionError(err); e != nil {
+		tg.env.Plan.Expr.Warnings.Add(e)
+		return true, nil
+	}
+	return false, err
+}
+
 // dropUnroutable removes the rows of an INSERT IGNORE that belong to no selected partition, with a warning for each.
 func (in *inserter) dropUnroutable() error {
 	if in.tg.partitions == nil || !in.env.ignores {
@@ -179,12 +192,9 @@ func (in *inserter) dropUnroutable() error {
 	}
 	var bad []int
 	for i, r := range in.rows {
-		if err := in.tg.partitions.route(r); err != nil {
-			e := noPartitionError(err)
-			if e == nil {
-				return err
-			}
-			in.env.Plan.Expr.Warnings.Add(e)
+		if skips, err := in.tg.skipsUnroutable(r); err != nil {
+			return err
+		} else if skips {
 			bad = append(bad, i)
 		}
 	}
@@ -204,12 +214,9 @@ func (tg *target) dropUnroutableChanges(changes []change) ([]change, error) {
 	}
 	var bad []int
 	for i := range changes {
-		if err := tg.partitions.route(changes[i].now); err != nil {
-			e := noPartitionError(err)
-			if e == nil {
-				return nil, err
-			}
-			tg.env.Plan.Expr.Warnings.Add(e)
+		if skips, err := tg.skipsUnroutable(changes[i].now); err != nil {
+			return nil, err
+		} else if skips {
 			bad = append(bad, i)
 		}
 	}
