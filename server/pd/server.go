@@ -141,9 +141,28 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 	close(s.loaded)
 	s.done.Go(func() { s.closed = s.run(run, lead) })
 	for _, watch := range []func(context.Context){s.watchQuorum, s.watchClients, s.watchSpace, s.watchMembers} {
-		s.done.Go(func() { watch(run) })
+		s.done.Go(func() { s.runAttached(run, watch) })
 	}
 	return s, nil
+}
+
+// runAttached runs task until ctx is done or etcd begins to stop, and keeps etcd's database open until task has returned. A member
+// that is removed stops its etcd without Close, and a local read of the closed database would panic.
+func (s *Server) runAttached(ctx context.Context, task func(context.Context)) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	returned, stopping := make(chan struct{}), s.etcd.Server.StoppingNotify()
+	defer close(returned)
+	s.etcd.Server.GoAttach(func() {
+		<-stopping
+		cancel()
+		<-returned
+	})
+	select {
+	case <-stopping: // etcd may have refused to attach the function
+	default:
+		task(ctx)
+	}
 }
 
 // abandon ends a member that does not come to serve.
