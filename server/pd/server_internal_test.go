@@ -3,6 +3,7 @@ package pd
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -17,11 +18,17 @@ func TestDatabaseOutlivesTasks(t *testing.T) {
 	s.runAttached(t.Context(), func(ctx context.Context) {
 		go s.etcd.Server.HardStop()
 		<-ctx.Done()
-		for range 20_000 {
-			resp, err := s.client.Get(t.Context(), "key", clientv3.WithSerializable())
-			require.NoError(t, err)
-			require.Len(t, resp.Kvs, 1)
-		}
+		require.Never(t, func() bool {
+			select {
+			case <-s.etcd.Server.StopNotify():
+				return true
+			default:
+				return false
+			}
+		}, time.Second, 10*time.Millisecond, "etcd has closed its database")
+		resp, err := s.client.Get(t.Context(), "key", clientv3.WithSerializable())
+		require.NoError(t, err)
+		require.Len(t, resp.Kvs, 1)
 	})
 	<-s.etcd.Server.StopNotify()
 	s.runAttached(t.Context(), func(context.Context) { t.Error("a task has started after etcd stopped") })
