@@ -145,6 +145,8 @@ func (g *generator) setTimeZone() {
 	g.command("SET time_zone = "+g.zones[g.session], unchanged)
 }
 
+func (g *generator) inBerlin() bool { return strings.Contains(g.zones[g.session], "Berlin") }
+
 // setClock sets CURRENT_TIMESTAMP to just before or after a change of Berlin's clocks, but not to the second of two equal times.
 func (g *generator) setClock() {
 	g.command("SET timestamp = "+g.oneOf("1774745999", "1774746000", "1792888200", "1792893600"), unchanged)

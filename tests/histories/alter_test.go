@@ -136,7 +136,7 @@ func (g *generator) alterTable() {
 
 func (g *generator) tableToCopy() *relation {
 	t := g.table()
-	g.avoid(copiedInstant, len(t.ofFamily(instants)) > 0 && strings.Contains(g.zones[g.session], "Berlin"))
+	g.avoid(copiedInstant, len(t.ofFamily(instants)) > 0 && g.inBerlin())
 	return t
 }
 

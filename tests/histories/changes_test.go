@@ -183,6 +183,9 @@ func (g *generator) joinedUpdate(t source) *draft {
 		d.targets, d.assigned = d.targets|y.set, append(d.assigned, second)
 		assignments += ", " + y.ref(second) + " = " + g.value(second)
 	}
+	g.avoid(joinOnGeneratedColumn, g.judged && slices.ContainsFunc(slices.Concat(x.columns, y.columns), func(c *column) bool {
+		return mentions(on, c.name) && slices.ContainsFunc(d.assigned, func(a *column) bool { return mentions(c.expression, a.name) })
+	}))
 	d.sql = fmt.Sprintf("UPDATE %s %sJOIN %s ON %s SET %s WHERE %s", x, g.maybe(20, "LEFT "), y, on, assignments, g.condition(x))
 	return d
 }

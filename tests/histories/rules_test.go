@@ -45,12 +45,16 @@ var (
 		"Documented: partitioned tables cannot have indexes on JSON arrays."}
 	zoneOfView = &rule{"zone of a view",
 		"Documented: a materialized view keeps the time zone of its creation, but the reference's plain view uses the reader's."}
+	instantThroughView = &rule{"instant through a view",
+		"MySQL passes a view's TIMESTAMP to UNIX_TIMESTAMP as local time, and so returns the first of two equal times."}
 )
 
 // The rules of changes.
 var (
 	sortByVirtualColumn = &rule{"sort by a virtual column",
 		"In UPDATE and DELETE, MySQL may sort by a virtual column that it has not computed, and so changes the wrong rows."}
+	joinOnGeneratedColumn = &rule{"join on a generated column",
+		"If a joined UPDATE changes a generated column of its join condition, MySQL looks for further matches with the new value."}
 	unlockedRead = &rule{"unlocked read before a wait",
 		"Documented: there are no gap locks, so a statement that waits need not see the rival's changes of rows that it only reads."}
 	waitUnderSerializable = &rule{"wait under SERIALIZABLE",
@@ -99,6 +103,10 @@ var statementRules = []struct {
 		func(g *generator, d *draft, _ usage) bool {
 			return d.inserts && d.fires("UPDATE") &&
 				strings.Contains(d.sql, "INTO v") && g.usageOf(d.sources).named.overlaps(d.targets)
+		}},
+	{&rule{"function below a limit", "The plan decides whether a select list is evaluated for the rows that LIMIT discards."},
+		func(_ *generator, d *draft, u usage) bool {
+			return d.inserts && u.written != 0 && strings.Contains(d.sql, " LIMIT ")
 		}},
 	{&rule{"row order", "Without ORDER BY, the plan decides which row first meets a unique key, a cascade or a program."},
 		func(g *generator, d *draft, u usage) bool { return d.anyOrder && g.dependsOnOrder(d, u) }},
@@ -186,6 +194,7 @@ var violations = []uint16{
 	1526, // no partition
 	1644, // SIGNAL
 	1761, // duplicate key in a cascade
+	3059, // REPLACE of a row outside the view
 	3819, // CHECK
 }
 
