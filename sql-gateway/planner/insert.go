@@ -29,7 +29,11 @@ func planInsert(ctx *Context, stmt *ast.InsertStmt, try Trial) (*Plan, error) {
 	}
 	instants, calls := b.AddInstants(positions), b.Calls()
 	q, err := plan(b, try)
-	return &Plan{Query: q, Source: source, Instants: instants, Reads: b.Reads, Functions: b.Exprs.Functions, Calls: calls}, err
+	if err != nil {
+		return nil, err
+	}
+	q.KeepsKeyOrder = true
+	return &Plan{Query: q, Source: source, Instants: instants, Reads: b.Reads, Functions: b.Exprs.Functions, Calls: calls}, nil
 }
 
 // PlanRow plans an expression with subqueries over the given columns. The arguments are those of BuildScalar.

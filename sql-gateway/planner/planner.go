@@ -123,6 +123,7 @@ func planChange(c *bind.Change, err error, try Trial) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	q.KeepsKeyOrder = true
 	return &Plan{
 		Query: q, Tables: bind.Assign(c.Tables, q.Values()), Instants: c.Instants,
 		Reads: c.Rows.Reads, Functions: c.Rows.Exprs.Functions, Calls: calls,

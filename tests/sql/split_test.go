@@ -82,3 +82,27 @@ func rowsByRegion(t *testing.T, c *testcluster.Cluster, name string) (counts []i
 		}))
 	}
 }
+
+// Without ORDER BY, a change visits the rows of a scan in key order, as in MySQL, however many regions they are in.
+func TestChangesVisitRegionsInKeyOrder(t *testing.T) {
+	c := testcluster.Start(t, testcluster.Options{})
+	conn, err := c.DB.Conn(t.Context())
+	require.NoError(t, err)
+	defer conn.Close()
+	query := func(text string) []string {
+		rows, err := tpch.Rows(t.Context(), conn, text)
+		require.NoError(t, err, text)
+		return rows
+	}
+	query("CREATE TABLE t (id INT PRIMARY KEY, v INT)")
+	query("CREATE TABLE copy (n INT AUTO_INCREMENT PRIMARY KEY, id INT)")
+	query("SPLIT TABLE t BETWEEN (0) AND (1000) REGIONS 20")
+	query("INSERT INTO t WITH RECURSIVE r (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM r WHERE i < 1000) SELECT i, 0 FROM r")
+	for range 5 {
+		query("UPDATE t SET id = id - 1") // in any other order, a key is still taken
+	}
+	query("INSERT INTO copy (id) SELECT id FROM t")
+	require.Equal(t, []string{"1000"}, query("SELECT COUNT(*) FROM copy WHERE id = n - 5"))
+	query("DELETE FROM t WHERE v = 0 LIMIT 400")
+	require.Equal(t, []string{"396"}, query("SELECT MIN(id) FROM t"))
+}

@@ -48,6 +48,9 @@ type Query struct {
 	Fallback   *Query
 	// LowHandles are tables that must have no handle of 2^63 or more. Otherwise Fallback runs.
 	LowHandles []*schema.Table
+	// KeepsKeyOrder is set for the query of a change, whose result can depend on the order of its rows: by unique keys, LIMIT,
+	// triggers or AUTO_INCREMENT. If the rows of a scan pass straight through the plan, its regions are read in key order.
+	KeepsKeyOrder bool
 	// buffer is set by Interleaved.
 	buffer Buffer
 }

@@ -125,6 +125,7 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 	if exact {
 		req.Records, _ = path.Records()
 	}
+	req.KeepOrder = o.asRead && o.query.KeepsKeyOrder
 	if p.Order != nil {
 		req.KeepOrder, req.Desc = true, p.Order.Desc
 	}
@@ -188,7 +189,7 @@ func (q *Query) givesAsRead() bool {
 		switch p.(type) {
 		case *physical.Reader:
 			return true
-		case *physical.Project, *physical.Select, *physical.Limit:
+		case *physical.Project, *physical.Select, *physical.Limit, *physical.Lock:
 		default:
 			return false
 		}
