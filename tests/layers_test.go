@@ -61,7 +61,7 @@ var layers = []string{
 	"@exec/dml @exec/dml/dmltest @exec/show @exec/matview @directplan",
 	"@exec/load @exec/backfill @planclient",
 	"@exec/maintenance @kv/transaction @protocol/console @protocol/flightsql",
-	"@exec/ddl @replication/apply",
+	"@exec/ddl @exec/read @replication/apply",
 	"@session",
 
 	"server/sqlgateway",

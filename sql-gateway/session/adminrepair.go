@@ -38,7 +38,7 @@ func (e tableMaintenance) repairIndex(stmt *ast.AdminStmt) (*result, error) {
 		return nil, err
 	}
 	repair := &maintenance.IndexRepair{
-		Env: &dml.Env{Plan: e.planContext(), Runtime: reader{e.execution}}, Begin: txn.BeginSeparate,
+		Env: &dml.Env{Plan: e.planContext(), Runtime: &e.reads}, Begin: txn.BeginSeparate,
 		LockWait: e.s.vars.At(sysvar.InnodbLockWaitTimeout).Seconds(), Warn: e.Warn,
 	}
 	res := maintenance.AdminResult(stmt)
@@ -71,7 +71,7 @@ func (e tableMaintenance) checksumKeys(stmt *ast.AdminStmt) (*result, error) {
 		if err != nil {
 			return nil, err
 		}
-		txn, err := e.transaction(e.ctx)
+		txn, err := e.reads.Transaction(e.ctx)
 		if err != nil {
 			return nil, err
 		}

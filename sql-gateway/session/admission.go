@@ -1,24 +1,17 @@
 package session
 
 import (
-	"context"
 	"sync/atomic"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/exec/admission"
-	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
 // memoryWaitState is the State in the process list of a statement that waits in the admission queue.
 const memoryWaitState = "Waiting for memory"
-
-// largeReadRows is the estimated number of rows above which a read needs admission. Rows that the stores only scan count too,
-// because the size of a pushed aggregation or join is hard to estimate.
-const largeReadRows = 4096
 
 // admissionState belongs to a statement that may have to wait for memory. The statements of its triggers and functions share it, so
 // they never wait for their caller. Its methods accept nil, which stands for a statement that does not queue.
@@ -63,22 +56,6 @@ func (a *admissionState) markIrreversible() {
 	}
 }
 
-// Admit implements distsql.Admission.
-func (e *execution) Admit(ctx context.Context) error {
-	if e.admission == nil {
-		return nil
-	}
-	return e.admission.ticket.Wait(ctx, e.s.process.setWaitingForMemory)
-}
-
-// admitRead waits for admission if req is expected to scan or return many rows.
-func (e *execution) admitRead(ctx context.Context, req *planner.ReadRequest) error {
-	if max(req.Rows, req.Scanned) <= largeReadRows {
-		return nil
-	}
-	return e.Admit(ctx)
-}
-
 // retryWithMemory reports whether the statement should run again after this attempt ended with err, because others held the memory
 // that it needed. If so, it first waits for admission. Otherwise it returns the statement's error.
 func (e *execution) retryWithMemory(err error) (bool, error) {
@@ -94,24 +71,4 @@ func (e *execution) retryWithMemory(err error) (bool, error) {
 		e.resetForRetry()
 	}
 	return again, err
-}
-
-// pausingGovernor counts the delays that a resource group imposes as pauses, so that they do not hold up the queue.
-type pausingGovernor struct {
-	distsql.Governor
-	admission *admissionState
-}
-
-// Admit implements distsql.Governor.
-func (g pausingGovernor) Admit(ctx context.Context) error {
-	g.admission.setPaused(true)
-	defer g.admission.setPaused(false)
-	return g.Governor.Admit(ctx)
-}
-
-// Yield implements distsql.Governor.
-func (g pausingGovernor) Yield(ctx context.Context) error {
-	g.admission.setPaused(true)
-	defer g.admission.setPaused(false)
-	return g.Governor.Yield(ctx)
 }

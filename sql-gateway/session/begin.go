@@ -12,8 +12,8 @@ func (e *execution) begin() error {
 		if err := txn.CheckWrite(); err != nil {
 			return err
 		}
-		if e.mode = transaction.Optimistic; e.attempt > 1 { // autocommit DML that has met a conflict
-			e.mode = transaction.Pessimistic
+		if e.reads.Mode = transaction.Optimistic; e.attempt > 1 { // autocommit DML that has met a conflict
+			e.reads.Mode = transaction.Pessimistic
 		}
 		return e.open()
 	case definesSchema:
@@ -30,7 +30,7 @@ func (e *execution) begin() error {
 
 // open opens the transaction and sets the savepoint to which a failed statement rolls back.
 func (e *execution) open() (err error) {
-	if e.txn, err = e.s.txn.Open(e.ctx, e.mode); err != nil {
+	if e.txn, err = e.s.txn.Open(e.ctx, e.reads.Mode); err != nil {
 		return err
 	}
 	e.m.startTS, e.undoTo = e.txn.StartTS(), e.txn.Savepoint()

@@ -131,7 +131,7 @@ func (src source) LogMoment(ctx context.Context) (binlog.Moment, error) {
 		}
 		return binlog.At(ctx, log, now)
 	}
-	txn, err := e.transaction(ctx) // BEGIN defers opening the transaction to the first read
+	txn, err := e.reads.Transaction(ctx) // BEGIN defers opening the transaction to the first read
 	if err != nil {
 		return binlog.Moment{}, err
 	}

@@ -20,7 +20,7 @@ import (
 // beginRequestedBulk makes a planned statement a bulk write if tidb_dml_type requests it. If the statement is not eligible, it gets
 // a warning and runs normally.
 func (e *execution) beginRequestedBulk() error {
-	if e.mode != transaction.Optimistic || e.s.vars.At(sysvar.TiDBDMLType).Text != "bulk" {
+	if e.reads.Mode != transaction.Optimistic || e.s.vars.At(sysvar.TiDBDMLType).Text != "bulk" {
 		return nil
 	}
 	if insert, ok := e.syntax().(*ast.InsertStmt); ok && insert.Select == nil { // it has no plan
@@ -31,7 +31,7 @@ func (e *execution) beginRequestedBulk() error {
 	if why := e.bulkObstacle(); why != "" {
 		e.s.warn("Warning", mysql.ErrUnknown, "Pipelined DML can not be used for "+why+". Fallback to standard mode")
 	} else if e.txn.SwitchToBulk() {
-		e.mode = transaction.Bulk
+		e.reads.Mode = transaction.Bulk
 	}
 	return nil
 }

@@ -94,7 +94,7 @@ func (e *execution) insertID(res *dml.Result) uint64 {
 func newEnv(e *execution) *dml.Env {
 	alone := !e.s.txn.MultiStatement()
 	env := &dml.Env{
-		Plan: e.planContext(), Runtime: reader{e}, Txn: e.txn.Txn, IDs: e.s.srv.catalog, Strict: e.s.parser.mode.HasStrictMode(),
+		Plan: e.planContext(), Runtime: &e.reads, Txn: e.txn.Txn, IDs: e.s.srv.catalog, Strict: e.s.parser.mode.HasStrictMode(),
 		CheckNow: !alone && !e.txn.Pessimistic, ForeignKeyChecks: e.s.vars.At(sysvar.ForeignKeyChecks).On, Usage: tables{e},
 		Related: tables{e},
 	}
@@ -108,8 +108,8 @@ func newEnv(e *execution) *dml.Env {
 		env.Kept = e.cache.exprs
 	}
 	env.Guard = e.guard(env)
-	if alone && e.mode != transaction.Bulk {
-		e.s.txn.CommitInBatches(env, e.mode)
+	if alone && e.reads.Mode != transaction.Bulk {
+		e.s.txn.CommitInBatches(env, e.reads.Mode)
 	}
 	return env
 }

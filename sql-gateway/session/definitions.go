@@ -123,9 +123,9 @@ func formerDefinition(past *schema.Snapshot, def *schema.Table) *schema.Table {
 	}
 }
 
-// changesOrLocks reports whether the statement changes or locks rows. Unlike e.locks, it is known before planning.
+// changesOrLocks reports whether the statement changes or locks rows. Unlike e.reads.Locks, it is known before planning.
 func (e *execution) changesOrLocks() bool {
-	if e.effect == writesRows || e.locks || e.s.txn.LocksReads() {
+	if e.effect == writesRows || e.reads.Locks || e.s.txn.LocksReads() {
 		return true
 	}
 	return astutil.Contains(e.node, func(s *ast.SelectStmt) bool {
@@ -147,14 +147,6 @@ func checkOutdatedPlan(p *plan, err error) (*plan, error) {
 // checkAdvancedPlan fails a query that would read past its snapshot although its locking clause turned out to lock nothing.
 func (e *execution) checkAdvancedPlan(p *plan) error {
 	if _, explains := e.node.(*ast.ExplainStmt); e.definitions.advanced && e.effect != writesRows && !explains && !p.locks() {
-		return errDefinitionChanged()
-	}
-	return nil
-}
-
-// checkSchemaTS is the last check before a read: it fails if the data at the read timestamp does not match the definition.
-func (t tables) checkSchemaTS(def *schema.Table) error {
-	if txn := t.e.s.txn.Current(); txn != nil && txn.ReadTS() < def.SchemaTS {
 		return errDefinitionChanged()
 	}
 	return nil

@@ -8,7 +8,7 @@
 //
 //	tables        the planner: which tables there are
 //	functions     expressions: variables, the clock, functions about the session
-//	reader        operators: rows
+//	readSession   package read, which gives operators their rows: row locks and virtual tables
 //	source        SHOW and information_schema
 //	schemaChange  ddl: plans, values and rows of statements that change the schema
 //

@@ -5,7 +5,6 @@ import (
 	"math"
 	"math/rand/v2"
 	"runtime"
-	"sync"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -19,6 +18,7 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/exec/read"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -28,7 +28,7 @@ import (
 )
 
 // execution is one attempt to run a statement. It belongs to the session's goroutine; goroutines that read from the stores write
-// only to storeWarnings and to the counters in m.
+// only to reads and to the counters in m.
 type execution struct {
 	*statement
 	s   *Session
@@ -51,17 +51,9 @@ type execution struct {
 	expr     expr.Context
 	wasm     wasm.Env
 	warnings expr.Warnings
-	// storeWarnings holds the warnings that the stores returned. It has a mutex because requests, including abandoned ones, append
-	// to it concurrently.
-	storeWarnings struct {
-		sync.Mutex
-		list []*tipb.Error
-	}
+	// reads is the runtime of the statement's plans. It also has the transaction mode, and whether the plan locks rows.
+	reads read.Reader
 
-	// mode is the transaction mode that is used if the statement runs in autocommit mode.
-	mode transaction.Mode
-	// locks is true if the plan locks rows; see logical.Lock.
-	locks       bool
 	definitions definitionUse
 	// uses are the tables and views that the statement has resolved so far. Each is added before it is looked up.
 	uses []privilege.Use
@@ -99,8 +91,6 @@ type execution struct {
 	rerunnable bool
 	// readsViews is set if the statement is a query that will run, so that it may read the stored rows of materialized views.
 	readsViews bool
-	// views is nil until the statement asks for such rows.
-	views *viewReads
 }
 
 func (s *Session) newExecution(ctx context.Context, st *statement, m *measurement, w *wire.Writer, attempt int) *execution {
@@ -124,7 +114,13 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 		e.expr.Flags, e.expr.DisabledRules = e.expr.Flags|disabled.Flags, disabled.Rules
 	}
 	e.env = executor.Env{Expr: &e.expr, Memory: s.memory(), Spill: s.srv.cfg.Spill, Workers: runtime.GOMAXPROCS(0), Sorted: &m.sorted}
+	_, selects := st.node.(*ast.SelectStmt)
+	e.reads = read.Reader{
+		Gateway: s.srv.reads, Session: readSession{e}, Context: ctx, State: s.txn, Vars: &s.vars, Exec: &e.env, Group: &s.groups.running,
+		Tally: &m.tally, StartTS: &m.startTS, Selects: selects, Writes: st.effect == writesRows,
+	}
 	if e.admission != nil {
+		e.reads.Ticket = &e.admission.ticket
 		e.env.Memory.Observe(&e.admission.ticket)
 	}
 	e.wasm = wasm.Env{Context: ctx, Cache: s.srv.cfg.Modules, Source: s.srv.readModule, Memory: e.env.Memory}
@@ -154,24 +150,12 @@ func (s *Session) clock() time.Time {
 	return time.Now().In(s.location)
 }
 
-// transaction returns the statement's transaction for a read, and opens it if necessary.
-func (e *execution) transaction(ctx context.Context) (*transaction.Transaction, error) {
-	txn, err := e.s.txn.Open(ctx, e.mode)
-	if err == nil {
-		e.m.startTS = txn.StartTS()
-		if !txn.Pessimistic || e.effect != writesRows && !e.locks {
-			txn.FixSnapshot()
-		}
-	}
-	return txn, err
-}
-
 // planContext returns the session state that the planner needs.
 func (e *execution) planContext() *planner.Context {
 	c := &planner.Context{
 		Schema: tables{e}, Authorizer: statementAuthorizer{e}, DB: e.s.db, Vars: functions{e}, Expr: &e.expr,
 		KeepsLocks: e.effect == writesRows || e.s.txn.MultiStatement(), LocksReads: e.s.txn.LocksReads(), AsOf: e.s.txn.Historical(),
-		Records: e.sampledRecords, Count: e.countKeys, Shows: e.s.seesColumn, Views: statementViews{e},
+		Records: e.reads.SampleRecords, Count: e.reads.CountKeys, Shows: e.s.seesColumn, Views: statementViews{e},
 	}
 	if e.s.temporary.Exist() || e.unlisted != nil {
 		c.InView, c.IsPrivate = e.inView, e.isPrivate

@@ -256,7 +256,7 @@ func (e explanation) analyze() (stats *planner.RunStats, err error) {
 
 func (e explanation) measure() (*planner.RunStats, error) {
 	stats := planner.NewRunStats(time.Now)
-	op, err := e.of.Analyze(e.ctx, reader{e.execution}, stats)
+	op, err := e.of.Analyze(e.ctx, &e.reads, stats)
 	if err != nil {
 		return nil, err
 	}

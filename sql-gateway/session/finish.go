@@ -126,16 +126,14 @@ func (e *execution) undo(err error) error {
 
 // collectWarnings moves the evaluation warnings from the gateway and the stores to the session's diagnostics.
 func (e *execution) collectWarnings() {
-	e.storeWarnings.Lock()
-	defer e.storeWarnings.Unlock()
-	for _, w := range slices.Concat(e.storeWarnings.list, e.warnings.List) {
+	for _, w := range slices.Concat(e.reads.TakeWarnings(), e.warnings.List) {
 		if e.inProgram {
 			e.s.warnInProgram(w, e.expr.Assigns)
 		} else {
 			e.s.warn("Warning", uint16(w.Code), w.Msg)
 		}
 	}
-	e.storeWarnings.list, e.warnings.List = nil, nil
+	e.warnings.List = nil
 }
 
 // collectLastWarnings is collectWarnings at the end of a statement.

@@ -2,6 +2,7 @@ package session
 
 import (
 	"maps"
+	"strconv"
 	"strings"
 	"time"
 
@@ -30,12 +31,12 @@ func (f functions) StoresRunAnalytics() bool { return f.e.s.srv.client.CanRunFun
 func (f functions) SysVar(name string, global bool) (string, bool) {
 	name = strings.ToLower(name)
 	if name == "tidb_current_ts" && f.e.s.txn.Underway() {
-		if _, err := f.e.transaction(f.e.ctx); err != nil { // BEGIN defers opening the transaction to the first read
+		if _, err := f.e.reads.Transaction(f.e.ctx); err != nil { // BEGIN defers opening the transaction to the first read
 			return "", false
 		}
 	}
 	if name == sysvar.ExchangeStores {
-		return f.exchangeStores(), true
+		return strconv.Itoa(f.e.reads.ExchangeStores()), true
 	}
 	if f.e.s.srv.replication.isLogVar(name) {
 		var val string

@@ -90,7 +90,7 @@ func (e importInto) run(p *plan) (*result, error) {
 
 // checkEmpty returns an error if the table has rows.
 func (e importInto) checkEmpty(t *schema.Table) error {
-	txn, err := e.transaction(e.ctx)
+	txn, err := e.reads.Transaction(e.ctx)
 	if err != nil {
 		return err
 	}

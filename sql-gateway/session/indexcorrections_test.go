@@ -1,6 +1,10 @@
 package session
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 // Every access path shows the rows that the transaction has written, and the snapshot's version of all others, as in MySQL.
 func TestIndexesAfterWritesToNewerRows(t *testing.T) {
@@ -49,6 +53,22 @@ func TestDisplacedEntryAfterRollback(t *testing.T) {
 	d.run(d.txn, "delete from w where id = 1")
 	d.want("2 3 4", first)
 	d.run(d.txn, "commit; admin check table w")
+}
+
+// A large scan of an index sends its corrections to the stores, including a displaced unique entry.
+func TestCorrectionsArePushedDown(t *testing.T) {
+	parallel(t)
+	const sums = "select count(*), sum(id), sum(u) from w force index (u) where u > 0"
+	d := newDDLTest(t)
+	d.run(d.other, "create table w (id int primary key, u int, unique u (u));"+
+		"insert into w with recursive s (n) as (select 1 union all select n + 1 from s where n < 900) select n, n from s")
+	d.run(d.other, "analyze table w")
+	d.run(d.txn, "begin; select * from other")
+	d.run(d.other, "update w set u = -u where id <= 2")
+	d.run(d.txn, "update w set u = 2 where id = 1")
+	d.want("900|405450|405451", sums)
+	require.Contains(t, query(t, d.txn.Conn, "explain analyze "+sums), "tot_proc_keys")
+	d.run(d.txn, "commit")
 }
 
 func TestPartitionedIndexAfterWritesToNewerRows(t *testing.T) {

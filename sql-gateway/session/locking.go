@@ -18,8 +18,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
-// Lock implements planner.Runtime.
-func (r reader) Lock(l *planner.RowLock, rows executor.Operator) (executor.Operator, error) {
+// Lock implements read.Session.
+func (r readSession) Lock(l *planner.RowLock, rows executor.Operator) (executor.Operator, error) {
 	locks := record.LockOf(l.Clause, r.e.s.vars)
 	for _, t := range l.Tables {
 		if err := (triggerRunner(r)).Writes(t.Table); err != nil && !locks.Shared {
@@ -28,7 +28,7 @@ func (r reader) Lock(l *planner.RowLock, rows executor.Operator) (executor.Opera
 	}
 	r.e.skipsLocked = r.e.skipsLocked || planner.SkipsLocked(l.Clause)
 	txn := r.e.s.txn.Current().Txn // r.e may be the execution of an isolated view, which opens none
-	env := &dml.Env{Plan: r.e.planContext(), Runtime: r, Txn: txn, SharesLocks: locks.Shared}
+	env := &dml.Env{Plan: r.e.planContext(), Runtime: &r.e.reads, Txn: txn, SharesLocks: locks.Shared}
 	return dml.LockRows(env, l, rows, func(ctx context.Context, keys record.Keys) error {
 		if keys.Empty() {
 			return nil
@@ -124,14 +124,14 @@ func (e *execution) beginLocking() error {
 	if e.s.txn.Historical() {
 		return errStaleLock
 	}
-	e.locks = true
+	e.reads.Locks = true
 	if e.txn != nil && (e.txn.Pessimistic || e.s.txn.MultiStatement()) {
 		return nil
 	}
 	if e.txn != nil { // a change that did not expect locks, and has written nothing yet
 		e.s.txn.Rollback()
 	}
-	e.mode = transaction.Pessimistic
+	e.reads.Mode = transaction.Pessimistic
 	return e.open()
 }
 
@@ -147,7 +147,7 @@ func (e *execution) lockingRead(p *plan) (*result, error) {
 	var rows executor.Operator
 	err := e.lockRows(locks, p.Query, func() (none record.Keys, err error) {
 		if records := p.recordKeys(); records != nil && e.txn.Pessimistic { // they are locked
-			rows, err = p.stored.open(e, records)
+			rows, err = e.reads.OpenRecords(p.stored, records, e.retainsRows())
 			return none, err
 		}
 		rows, err = dml.ReadRows(e.ctx, env, p.Query)

@@ -101,11 +101,11 @@ func (e tableMaintenance) Row(ctx context.Context, query string) (_ []string, er
 
 // CheckInverted implements maintenance.Session.
 func (e tableMaintenance) CheckInverted(ctx context.Context, t *schema.Table) ([]string, error) {
-	txn, err := e.transaction(ctx)
+	txn, err := e.reads.Transaction(ctx)
 	if err != nil {
 		return nil, err
 	}
-	env := &dml.Env{Plan: e.planContext(), Runtime: reader{e.execution}, Txn: txn.Txn}
+	env := &dml.Env{Plan: e.planContext(), Runtime: &e.reads, Txn: txn.Txn}
 	counts, err := dml.CheckInverted(ctx, env, t)
 	lines := make([]string, len(counts))
 	for i, c := range counts {
@@ -116,11 +116,11 @@ func (e tableMaintenance) CheckInverted(ctx context.Context, t *schema.Table) ([
 
 // DigestIndex implements maintenance.Session.
 func (e tableMaintenance) DigestIndex(ctx context.Context, t *schema.Table, index int64) (found, want dml.EntryDigest, err error) {
-	txn, err := e.transaction(ctx)
+	txn, err := e.reads.Transaction(ctx)
 	if err != nil {
 		return found, want, err
 	}
-	env := &dml.Env{Plan: e.planContext(), Runtime: reader{e.execution}, Txn: txn.Txn}
+	env := &dml.Env{Plan: e.planContext(), Runtime: &e.reads, Txn: txn.Txn}
 	return dml.DigestIndex(ctx, env, t, index)
 }
 

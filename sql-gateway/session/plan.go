@@ -6,7 +6,9 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/exec/read"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -19,17 +21,17 @@ type plan struct {
 	*planner.Plan // nil for a cached point get
 	columns       []wire.Column
 	reusable      *planner.Reusable // the form for the plan cache; nil if the plan is not cacheable
-	stored        *storedRows       // reads records without operators; nil if operators are needed
+	stored        *read.Records     // reads records without operators; nil if operators are needed
 	keys          [][]byte          // the record keys of a cached point get
-	usage         *planUsage        // nil if the plan does not run
+	usage         *read.PlanUsage   // nil if the plan does not run
 }
 
 // open returns the operator that produces the plan's rows.
 func (p *plan) open(e *execution) (executor.Operator, error) {
 	if keys := p.recordKeys(); keys != nil && !p.locks() {
-		return p.stored.open(e, keys)
+		return e.reads.OpenRecords(p.stored, keys, e.retainsRows())
 	}
-	return p.Open(e.ctx, reader{e})
+	return p.Open(e.ctx, &e.reads)
 }
 
 // recordKeys returns the keys of the records whose stored columns form the plan's result. It returns nil if the plan needs
@@ -43,6 +45,23 @@ func (p *plan) recordKeys() [][]byte {
 	default:
 		return p.Records()
 	}
+}
+
+// storedRecords returns the decoder of the records that form the result of p, or nil if p needs operators.
+func storedRecords(p *plan) *read.Records {
+	if p.Plan == nil || len(p.Tables) > 0 || len(p.Source) > 0 || len(p.Instants) > 0 {
+		return nil
+	}
+	if of := p.Stored(); of != nil {
+		return &read.Records{Table: of.Table, Columns: of.Columns}
+	}
+	return nil
+}
+
+// retainsRows reports whether the result rows may be needed after the statement ends. Rows that are sent to a client are consumed
+// earlier, unless the client uses a cursor.
+func (e *execution) retainsRows() bool {
+	return e.w == nil || e.w.HasCursor() || e.into != nil || e.statement.rowSink != nil
 }
 
 // locks reports whether the plan locks rows other than those that the statement modifies.
@@ -75,7 +94,7 @@ func (e *execution) plan() (*plan, error) {
 		return nil, err
 	}
 	if p != nil {
-		p.usage.count(e.m)
+		e.m.fullScan = p.usage.Count()
 		return p, e.checkAdvancedPlan(p)
 	}
 	if query, ok := node.(ast.StmtNode); ok {
@@ -99,8 +118,8 @@ func (e *execution) plan() (*plan, error) {
 		}
 	}
 	if explain, ok := e.node.(*ast.ExplainStmt); !ok || explain.Analyze {
-		p.usage = usageOf(&e.s.srv.stats.tables, p.Plan)
-		p.usage.count(e.m)
+		p.usage = read.UsageOf(&e.s.srv.stats.tables, p.Plan)
+		e.m.fullScan = p.usage.Count()
 	}
 	cache.add(e, p)
 	return p, nil
@@ -117,6 +136,24 @@ func (e *execution) optimize(c *planner.Context, node ast.Node) (*plan, error) {
 	}
 	nameLikeMySQL(p.Fields, node)
 	return &plan{Plan: p, columns: wireColumns(p.Fields), reusable: reusable}, nil
+}
+
+// trial returns the function with which the planner runs subqueries during planning; see planner.Trial. It returns nil for
+// statements that do not run their plan, or whose transaction begins later.
+func (e *execution) trial() planner.Trial {
+	if e.w == nil {
+		return nil
+	}
+	switch e.node.(type) {
+	case *ast.SelectStmt, *ast.SetOprStmt, *ast.InsertStmt, *ast.UpdateStmt, *ast.DeleteStmt, *ast.ExplainStmt:
+	default:
+		return nil
+	}
+	return func(q *planner.Query, limit int) ([][]datum.Datum, error) {
+		sub := e.s.newExecution(e.ctx, e.statement, new(measurement), nil, e.attempt) // discard its warnings
+		sub.now, sub.reads.Mode, sub.reads.Locks = e.now, e.reads.Mode, e.reads.Locks
+		return q.First(e.ctx, &sub.reads, limit)
+	}
 }
 
 // nodeToPlan returns the part of the statement that must be planned, or nil if there is none.

@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/exec/read"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
@@ -25,8 +26,8 @@ type planCache struct {
 type cachedPlan struct {
 	*planner.Reusable
 	columns []wire.Column
-	stored  *storedRows // nil in the shared cache, and for plans that need operators
-	usage   *planUsage
+	stored  *read.Records // nil in the shared cache, and for plans that need operators
+	usage   *read.PlanUsage
 }
 
 const (
@@ -97,7 +98,7 @@ func (c *planCache) add(e *execution, p *plan) {
 // addToSession stores a plan in the session's cache only.
 func (c *planCache) addToSession(e *execution, p *plan) {
 	if _, query := e.node.(*ast.SelectStmt); !query || p.locks() || !c.point.store(e, p) {
-		c.plans = slices.Insert(c.plans[:min(len(c.plans), plansMax-1)], 0, cachedPlan{p.reusable, p.columns, newStoredRows(p), p.usage})
+		c.plans = slices.Insert(c.plans[:min(len(c.plans), plansMax-1)], 0, cachedPlan{p.reusable, p.columns, storedRecords(p), p.usage})
 	}
 }
 

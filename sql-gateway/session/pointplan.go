@@ -4,6 +4,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/exec/read"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -18,8 +19,8 @@ type pointPlan struct {
 	columns []wire.Column
 	schema  *schema.Snapshot // the last schema known to contain the plan's table
 	uses    *privilege.List
-	rows    storedRows
-	usage   *planUsage
+	rows    read.Records
+	usage   *read.PlanUsage
 	keys    [1][]byte // the record key of the current execution
 }
 
@@ -30,7 +31,7 @@ func (k *pointPlan) store(e *execution, p *plan) bool {
 		k.point = p.Point()
 	}
 	if k.point != nil {
-		k.columns, k.rows = p.columns, storedRows{table: k.point.Table, columns: k.point.Columns()}
+		k.columns, k.rows = p.columns, read.Records{Table: k.point.Table, Columns: k.point.Columns()}
 	}
 	return k.point != nil
 }

@@ -28,7 +28,7 @@ func (e *execution) isRerunnable() bool {
 // warnings and user variables. A bulk write that tidb_dml_type requested is not retried once it has flushed rows, because they
 // might not fit in the memory of the next attempt, which is pessimistic.
 func (e *execution) retry(err error) bool {
-	flushed := e.mode == transaction.Bulk && e.txn != nil && e.txn.Flushed()
+	flushed := e.reads.Mode == transaction.Bulk && e.txn != nil && e.txn.Flushed()
 	if err == nil || e.attempt == attemptsMax || !e.rerunnable || !retryable(err) || flushed {
 		return false
 	}

@@ -29,6 +29,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/cluster/resourcegroup"
 	"github.com/scree-db/scree/sql-gateway/exec/admission"
 	"github.com/scree-db/scree/sql-gateway/exec/backfill"
+	"github.com/scree-db/scree/sql-gateway/exec/read"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/kv/userlock"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -137,6 +138,7 @@ type Server struct {
 	readModule wasm.Source
 	globals    *sysvar.Globals
 	txns       *transaction.Gateway
+	reads      *read.Gateway
 	views      *materialize.Registry
 
 	// Connections.
@@ -187,6 +189,7 @@ func NewServer(cfg Config) (*Server, error) {
 	s.stats.tables.Exists = func(table int64) bool { return s.catalog.Current().EntryByID(table) != nil }
 	s.tableLocks = &tableLockers{catalog: s.catalog, tasks: s.tasks, log: s.log}
 	s.governor = resourcegroup.New(resourcegroup.Options{Now: time.Now, Sleep: clock.Sleep, Logger: s.log})
+	s.reads = &read.Gateway{Client: cfg.Client, Catalog: s.catalog, Usage: &s.stats.tables, NoteScan: s.splitter.note}
 	s.txns = &transaction.Gateway{
 		Client: cfg.Client, Catalog: s.catalog, SafePoints: cfg.SafePoints, Insight: s.stats.insight, ReadOnly: s.readOnly,
 	}

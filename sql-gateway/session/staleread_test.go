@@ -121,7 +121,7 @@ func TestPastReadsFromReplicas(t *testing.T) {
 	now, err := serverOf(t).client.TS(ctx)
 	require.NoError(t, err)
 	replicas := func() kvclient.ReadFrom {
-		return reader{s.newExecution(ctx, &statement{node: &ast.SelectStmt{}}, new(measurement), nil, 1)}.readFrom(4096)
+		return s.newExecution(ctx, &statement{node: &ast.SelectStmt{}}, new(measurement), nil, 1).reads.Replicas(4096)
 	}
 	for text, want := range map[string]kvclient.ReadFrom{
 		"closest-adaptive": kvclient.FromClosest, "prefer-leader": kvclient.PreferLeader, "learner": kvclient.FromLearner, "leader": kvclient.FromLeader,

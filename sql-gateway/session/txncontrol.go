@@ -40,7 +40,7 @@ func (e txnControl) run() error {
 			return nil
 		}
 		txn.ReadOnly() // resolves the access mode, in case this statement starts the transaction
-		_, err := txn.Open(e.ctx, e.mode)
+		_, err := txn.Open(e.ctx, e.reads.Mode)
 		if err == nil {
 			txn.SetSavepoint(stmt.Name)
 		}

@@ -27,8 +27,8 @@ func (s *Server) openViewSource(ctx context.Context) (*matview.Source, error) {
 	ses := s.newInternalSession()
 	ses.vars.Set("transaction_isolation", "REPEATABLE-READ")
 	e := ses.internalExecution(ctx)
-	e.mode = transaction.Optimistic
-	txn, err := e.transaction(ctx)
+	e.reads.Mode = transaction.Optimistic
+	txn, err := e.reads.Transaction(ctx)
 	var at *schema.Snapshot
 	if err == nil {
 		at, err = s.catalog.At(ctx, txn.ReadTS())

@@ -63,13 +63,13 @@ func (v statementViews) DefinitionContext(view *schema.Table) *planner.Context {
 	e := v.e
 	own := e.s.newExecution(e.ctx, e.statement, new(measurement), nil, e.attempt)
 	own.owner = e
-	own.m, own.env.Memory, own.mode, own.readsViews, own.views = e.m, e.env.Memory, e.mode, e.readsViews, e.viewReads()
+	own.m, own.env.Memory, own.readsViews = e.m, e.env.Memory, e.readsViews
+	own.reads.Tally, own.reads.StartTS, own.reads.Mode, own.reads.Views = e.reads.Tally, e.reads.StartTS, e.reads.Mode, e.viewReads()
 	applyViewSettings(&own.expr, view)
 	own.now = e.now.In(own.expr.Location)
 	c := own.planContext()
 	c.Schema, c.InView = tables{e}, e.inView
 	c.Vars, c.LocksReads = definitionVars{functions{own}, view.View.Materialized}, false
-	c.Records = nil // they would be decoded in the session's zone
 	return c
 }
 

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/tablekey"
-	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -95,7 +94,7 @@ func (r *Rows) BatchGet(_ context.Context, keys [][]byte) (map[string][]byte, er
 }
 
 // Scan iterates over the rows in some ascending, bounded ranges.
-func (r *Rows) Scan(ranges []kvclient.KeyRange, desc bool) record.Pairs {
+func (r *Rows) Scan(ranges []kvclient.KeyRange, desc bool) kvclient.Iterator {
 	it := &rowIterator{desc: desc}
 	for _, kr := range ranges {
 		start, _ := search(r.pairs, kr.Start)
@@ -114,7 +113,7 @@ type rowIterator struct {
 	desc bool
 }
 
-// Next implements record.Pairs.
+// Next implements kvclient.Iterator.
 func (it *rowIterator) Next() (key, val []byte, ok bool, err error) {
 	if len(it.runs) == 0 {
 		return nil, nil, false, nil
@@ -130,5 +129,5 @@ func (it *rowIterator) Next() (key, val []byte, ok bool, err error) {
 	return p.key, p.val, true, nil
 }
 
-// Close implements record.Pairs.
+// Close implements kvclient.Iterator.
 func (*rowIterator) Close() {}

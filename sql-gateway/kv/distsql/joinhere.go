@@ -2,11 +2,9 @@ package distsql
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 
-	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor"
@@ -18,9 +16,13 @@ import (
 // the rest of the task's plan runs here.
 func (s *selector) joinHere(t kvclient.Task, out *stream) error {
 	below, above := splitBelowJoins(s.req.DAG.Executors)
-	x, stats := s.taskExpr(), new(Stats)
-	leaf := func(*tipb.Executor) (executor.Operator, error) { return s.selectBelow(t, below, x, stats) }
-	if err := s.runLocally(above, x, out, leaf); err != nil {
+	req, stats := s.localRequest(), new(Stats)
+	x := req.Env.Expr
+	op, err := buildLocally(req, above, func(*tipb.Executor) (executor.Operator, error) { return s.selectBelow(t, below, x, stats) })
+	if err != nil {
+		return err
+	}
+	if err := s.deliverAll(op, x, out); err != nil {
 		return err
 	}
 	if s.req.Stats != nil {
@@ -31,33 +33,13 @@ func (s *selector) joinHere(t kvclient.Task, out *stream) error {
 	return nil
 }
 
-// runLocally runs a task's executors in the gateway and delivers their rows. leaf builds the scan.
-func (s *selector) runLocally(
-	list []*tipb.Executor, x *expr.Context, out *stream, leaf func(*tipb.Executor) (executor.Operator, error),
-) (err error) {
-	root, err := executor.Tree(list)
-	if err != nil {
-		return err
-	}
-	env := &executor.Env{Partial: true, Memory: s.req.Env.Memory, Spill: s.req.Env.Spill, Expr: x}
-	op, err := executor.BuildOutput(root, s.req.DAG.OutputOffsets, executor.WithGiven(s.req.Given, leaf), env)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, op.Close()) }()
-	if err := s.deliverAll(op, out); err != nil {
-		return err
-	}
-	s.warn(x.Warnings.List)
-	return nil
-}
-
-// taskExpr is the expressions' context for the goroutine of a task.
-func (s *selector) taskExpr() *expr.Context {
-	c := *s.req.Env.Expr
+// localRequest returns the request with an Env for the goroutine of a task.
+func (s *selector) localRequest() *Request {
+	req, c := *s.req, *s.req.Env.Expr
 	c.Random, c.Err = nil, s.ctx.Err
 	c.Warnings = &expr.Warnings{Limit: c.Warnings.Limit}
-	return &c
+	req.Env = &executor.Env{Memory: req.Env.Memory, Spill: req.Env.Spill, Expr: &c}
+	return &req
 }
 
 // splitBelowJoins splits a list of executors before its first receiver. In the upper list a scan stands for the lower one.
@@ -102,36 +84,27 @@ func fieldsOf(list []*tipb.Executor, ctx *expr.Context) ([]*tipb.FieldType, erro
 	if err != nil {
 		return nil, err
 	}
-	op, err := executor.Build(root, func(scan *tipb.Executor) (executor.Operator, error) {
-		switch {
-		case scan.TblScan != nil:
-			return executor.NewTableScan(scan.TblScan, nil, ctx)
-		case scan.IdxScan != nil:
-			return executor.NewIndexScan(scan.IdxScan, nil, ctx)
-		}
-		return nil, fmt.Errorf("executor %s below a join", scan.Tp)
-	}, &executor.Env{Partial: true, Expr: ctx})
+	leaf := func(scan *tipb.Executor) (executor.Operator, error) { return newScan(scan, nil, ctx) }
+	op, err := executor.Build(root, leaf, &executor.Env{Partial: true, Expr: ctx})
 	if err != nil {
 		return nil, err
 	}
 	return op.Fields(), op.Close()
 }
 
-// deliverAll puts the output columns of op's batches into a stream.
-func (s *selector) deliverAll(op executor.Operator, out *stream) error {
+// deliverAll puts the batches of op into a stream, reports the warnings of x, and closes op.
+func (s *selector) deliverAll(op executor.Operator, x *expr.Context, out *stream) (err error) {
+	defer func() { err = errors.Join(err, op.Close()) }()
 	for {
 		b, err := op.Next(s.ctx)
 		if errors.Is(err, io.EOF) {
+			s.warn(x.Warnings.List)
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		cols := make([]arrow.Array, len(s.req.DAG.OutputOffsets))
-		for i, at := range s.req.DAG.OutputOffsets {
-			cols[i] = b.Cols[at]
-		}
-		if err := s.deliver(executor.Batch{Cols: cols, Sel: b.Sel, Rows: b.Rows}, out); err != nil {
+		if err := s.deliver(b, out); err != nil {
 			return err
 		}
 	}

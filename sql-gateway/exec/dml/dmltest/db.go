@@ -60,8 +60,13 @@ func (s *Store) KvBatchGet(_ context.Context, r *kvrpcpb.BatchGetRequest) (*kvrp
 // KvScan implements kvclient.Store.
 func (s *Store) KvScan(_ context.Context, r *kvrpcpb.ScanRequest) (*kvrpcpb.ScanResponse, error) {
 	out := &kvrpcpb.ScanResponse{}
-	for _, k := range s.Keys() {
-		if bytes.Compare([]byte(k), r.StartKey) < 0 || len(r.EndKey) > 0 && bytes.Compare([]byte(k), r.EndKey) >= 0 {
+	keys, start, end := s.Keys(), string(r.StartKey), string(r.EndKey)
+	if r.Reverse {
+		slices.Reverse(keys)
+		start, end = end, start
+	}
+	for _, k := range keys {
+		if k < start || end != "" && k >= end {
 			continue
 		}
 		if len(out.Pairs) == int(r.Limit) {

@@ -1,4 +1,4 @@
-package session
+package read
 
 import (
 	"bytes"
@@ -14,7 +14,6 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
-	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -31,28 +30,16 @@ const (
 	pageBytesPerWrite = 256
 )
 
-// needsPaging reports whether the ranges of req have more writes than a first page, and can be read in several.
-func (r reader) needsPaging(txn *kvclient.Txn, req *planner.ReadRequest) bool {
-	if txn.Len() == 0 || !r.e.expr.Enabled(optimization.OwnWritesPushdown) || !r.e.expr.Enabled(optimization.OwnWritesPaging) ||
-		!passesRows(req.DAG) {
+// needsPaging reports whether the ranges have more buffered writes than a first page, and can be read in several.
+func (s *scan) needsPaging() bool {
+	if s.budget <= 0 || s.overlay.txn.Len() == 0 || !s.r.enabled(optimization.OwnWritesPaging) || !passesRows(s.req.DAG) {
 		return false
 	}
-	_, rest := cutAfterWrites(txn, req.Ranges, r.firstPageBytes(), scansBackward(req.DAG))
+	_, rest := cutAfterWrites(s.overlay.txn, s.req.Ranges, s.firstPageBytes(), distsql.ScansBackward(s.req.DAG))
 	return len(rest) > 0
 }
 
-func (r reader) firstPageBytes() int { return expr.Threshold(&r.e.expr, firstPageBytes, 1) }
-
-// passesRows reports whether a DAG returns the rows of its scan as it reads them.
-func passesRows(plan *tipb.DAGRequest) bool {
-	return len(plan.Executors) > 0 && !slices.ContainsFunc(plan.Executors, func(e *tipb.Executor) bool {
-		return e.TblScan == nil && e.IdxScan == nil && e.Selection == nil && e.Projection == nil && e.Limit == nil
-	})
-}
-
-func scansBackward(plan *tipb.DAGRequest) bool {
-	return plan.Executors[0].GetTblScan().GetDesc() || plan.Executors[0].GetIdxScan().GetDesc()
-}
+func (s *scan) firstPageBytes() int { return expr.Threshold(s.r.Exec.Expr, firstPageBytes, 1) }
 
 // cutAfterWrites divides ascending ranges into those that a scan reads first and the rest. The former have size bytes of writes at
 // most, or a single write.
@@ -95,20 +82,17 @@ func cutRanges(ranges []kvclient.KeyRange, key []byte) (below, from []kvclient.K
 // pageReader is the operator of a scan that is read in pages. Like a scan in the gateway, it uses the transaction's buffer while
 // it is read.
 type pageReader struct {
-	r        reader
-	ctx      context.Context // of the whole scan
-	txn      *kvclient.Txn
-	req      *planner.ReadRequest
-	template distsql.Request
-	rest     []kvclient.KeyRange
-	size     int               // of the next page
-	page     executor.Operator // nil: closed
+	scan
+	ctx  context.Context // of the whole scan
+	rest []kvclient.KeyRange
+	size int               // of the next page
+	page executor.Operator // nil: closed
 }
 
-func (r reader) readPages(ctx context.Context, txn *kvclient.Txn, req *planner.ReadRequest) (executor.Operator, error) {
+func readPages(ctx context.Context, s scan) (executor.Operator, error) {
 	optimization.OwnWritesPaging.Applied()
-	p := &pageReader{r: r, ctx: ctx, txn: txn, req: req, rest: req.Ranges, size: r.firstPageBytes()}
-	p.template = *r.governedRequest(txn, req)
+	s.budget = dag.MaxWriteBytes // the size of a page takes its place
+	p := &pageReader{scan: s, ctx: ctx, rest: s.req.Ranges, size: s.firstPageBytes()}
 	if err := p.openNext(); err != nil {
 		return nil, err
 	}
@@ -116,15 +100,10 @@ func (r reader) readPages(ctx context.Context, txn *kvclient.Txn, req *planner.R
 }
 
 func (p *pageReader) openNext() (err error) {
-	dreq := p.template
-	dreq.Ranges, p.rest = cutAfterWrites(p.txn, p.rest, p.size, scansBackward(p.req.DAG))
+	var ranges []kvclient.KeyRange
+	ranges, p.rest = cutAfterWrites(p.overlay.txn, p.rest, p.size, distsql.ScansBackward(p.req.DAG))
 	p.size = min(max(p.size, pageBytesPerWrite)*pageGrowth, pageBytesMax)
-	var ok bool
-	if dreq.Writes, ok = p.r.writesToSend(p.txn, dreq.Ranges, dag.MaxWriteBytes); ok {
-		p.page, err = p.r.pushDown(p.ctx, &dreq, p.req.Stats)
-	} else {
-		p.page, err = p.r.readMerged(p.ctx, p.txn, p.req, dreq.Ranges)
-	}
+	p.page, err = p.open(p.ctx, ranges)
 	return err
 }
 

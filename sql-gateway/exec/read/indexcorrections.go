@@ -1,7 +1,6 @@
-package session
+package read
 
 import (
-	"bytes"
 	"context"
 	"maps"
 	"slices"
@@ -22,21 +21,21 @@ import (
 
 // indexCorrections returns the entries, by key, that make the transaction's view of the index ranges of req agree with its view of
 // the records. A nil value hides an entry.
-func (r reader) indexCorrections(
+func (r *Reader) indexCorrections(
 	ctx context.Context, txn *transaction.Transaction, req *planner.ReadRequest,
 ) (map[string][]byte, error) {
 	if req.Index == nil || req.Index.Clustered || !txn.WritesAhead() {
 		return nil, nil
 	}
-	def := r.e.TableByID(req.Table.ID) // req.Table may stand for a FULLTEXT or multi-valued index
+	def := r.Catalog.ByID(req.Table.ID) // req.Table may stand for a FULLTEXT or multi-valued index
 	if def == nil || !writesRecords(txn, def) {
 		return nil, nil
 	}
-	rows, err := r.e.s.txn.OvertakenRows(ctx, def)
+	rows, err := r.State.OvertakenRows(ctx, def)
 	if err != nil || len(rows) == 0 && !req.Index.Unique {
 		return nil, err
 	}
-	codec, err := dml.NewIndexCodec(&dml.Env{Plan: r.e.planContext(), Runtime: r, Txn: txn.Txn}, def, req.Index.ID)
+	codec, err := dml.NewIndexCodec(&dml.Env{Plan: r.PlanContext(), Runtime: r, Txn: txn.Txn}, def, req.Index.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -47,10 +46,10 @@ func (r reader) indexCorrections(
 	if !req.Index.Unique {
 		return c.entries, nil
 	}
-	own, all := c.firstWrites(expr.Threshold(&r.e.expr, directEntriesMax, 0))
+	own, all := c.firstWrites(expr.Threshold(r.Exec.Expr, directEntriesMax, 0))
 	if !all {
 		displaced := func(key, val []byte) bool { return c.unwrittenRow(key, val) != nil }
-		keys, err := r.e.s.txn.DisplacedKeys(ctx, def, req.Index.ID, displaced)
+		keys, err := r.State.DisplacedKeys(ctx, def, req.Index.ID, displaced)
 		if err != nil {
 			return nil, err
 		}
@@ -81,22 +80,9 @@ type indexCorrector struct {
 
 // set records a correction if its key is in the ranges.
 func (c *indexCorrector) set(key, val []byte) {
-	if c.covers(key) {
+	if inRanges(c.ranges, string(key)) {
 		c.entries[string(key)] = val
 	}
-}
-
-func (c *indexCorrector) covers(key []byte) bool {
-	_, inside := slices.BinarySearchFunc(c.ranges, key, func(r kvclient.KeyRange, key []byte) int {
-		switch {
-		case bytes.Compare(r.Start, key) > 0:
-			return 1
-		case bytes.Compare(r.End, key) <= 0:
-			return -1
-		}
-		return 0
-	})
-	return inside
 }
 
 // replaceEntries hides the entries of rows, which are values in the snapshot by record key, and adds those of the written versions.
@@ -153,7 +139,7 @@ func (c *indexCorrector) firstWrites(limit int) (own map[string][]byte, all bool
 func (c *indexCorrector) writesOf(keys []string) map[string][]byte {
 	own := make(map[string][]byte)
 	for _, key := range keys {
-		if val, written := c.txn.Written([]byte(key)); written && c.covers([]byte(key)) {
+		if val, written := c.txn.Written([]byte(key)); written && inRanges(c.ranges, key) {
 			own[key] = val
 		}
 	}

@@ -1,0 +1,133 @@
+package read
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/cluster/resourcegroup"
+	"github.com/scree-db/scree/sql-gateway/exec/admission"
+	"github.com/scree-db/scree/sql-gateway/kv/distsql"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// Gateway holds the dependencies that the reads of all sessions share.
+type Gateway struct {
+	Client  *kvclient.Client
+	Catalog *catalog.Catalog
+	Usage   *insight.TableUsage
+	// NoteScan is told of each scan that goes to the stores. It must not wait.
+	NoteScan func(*planner.ReadRequest)
+}
+
+// Session provides the parts of a runtime that do not read stored rows.
+type Session interface {
+	// Virtual and Lock are those of planner.Runtime.
+	Virtual(ctx context.Context, t *schema.Table, filter schema.NameFilter) (executor.Operator, error)
+	Lock(l *planner.RowLock, rows executor.Operator) (executor.Operator, error)
+	// PlanContext returns the context in which the expressions of an index are compiled.
+	PlanContext() *planner.Context
+	// SetWaitingForMemory brackets a wait for admission.
+	SetWaitingForMemory(waits bool)
+}
+
+// Reader reads for one attempt to run a statement. It belongs to the goroutine that runs the plan; the goroutines of requests only
+// call Admit and add warnings.
+type Reader struct {
+	*Gateway
+	Session
+	// Context is the statement's, for the planner's reads.
+	Context context.Context
+	State   *transaction.State
+	Vars    *sysvar.Values
+	Exec    *executor.Env
+	// Group holds the limits of the statement's resource group, or nil if there are none.
+	Group *atomic.Pointer[resourcegroup.Statement]
+	// Ticket is nil for a statement that does not queue for memory.
+	Ticket *admission.Ticket
+	// Tally counts the work of the reads, and StartTS receives the start timestamp of their transaction.
+	Tally   *distsql.Tally
+	StartTS *uint64
+	// Views is nil until the statement asks for the stored rows of a materialized view.
+	Views *Views
+
+	// Mode is the mode of the transaction if the statement runs in autocommit mode.
+	Mode transaction.Mode
+	// Selects is set for SELECT, Writes for DML, and Locks once the plan is known to lock rows.
+	Selects, Writes, Locks bool
+
+	mu       sync.Mutex
+	warnings []*tipb.Error // from the stores, also of abandoned requests
+}
+
+var _ interface {
+	planner.Runtime
+	exec.RecordReader
+	exec.Finder
+	exec.Seeker
+	exec.Exchanger
+} = (*Reader)(nil)
+
+// Env implements planner.Runtime.
+func (r *Reader) Env() *executor.Env { return r.Exec }
+
+func (r *Reader) enabled(id optimization.ID) bool { return r.Exec.Expr.Enabled(id) }
+
+// Transaction returns the statement's transaction for a read, and opens it if necessary.
+func (r *Reader) Transaction(ctx context.Context) (*transaction.Transaction, error) {
+	txn, err := r.State.Open(ctx, r.Mode)
+	if err == nil {
+		*r.StartTS = txn.StartTS()
+		if !txn.Pessimistic || !r.Writes && !r.Locks {
+			txn.FixSnapshot()
+		}
+	}
+	return txn, err
+}
+
+// checkSchemaTS is the last check before a read: it fails if the data at the read timestamp does not match the definition.
+func (r *Reader) checkSchemaTS(def *schema.Table) error {
+	if txn := r.State.Current(); txn != nil && txn.ReadTS() < def.SchemaTS {
+		return sqlerr.New(mysql.ErrTableDefChanged)
+	}
+	return nil
+}
+
+// tallyOf returns the tally for a read of def, which is nil for a read of exchanged rows.
+func (r *Reader) tallyOf(def *schema.Table) *distsql.Tally {
+	if def == nil {
+		return r.Tally
+	}
+	return r.Tally.ForTable(&r.Usage.Rows(def.ID).Fetched)
+}
+
+// maxWarnings is the number of warnings from the stores that are kept.
+const maxWarnings = 1024
+
+func (r *Reader) warn(list []*tipb.Error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.warnings = append(r.warnings, list[:min(len(list), maxWarnings-len(r.warnings))]...)
+}
+
+// TakeWarnings removes and returns the warnings that the stores have returned.
+func (r *Reader) TakeWarnings() []*tipb.Error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	list := r.warnings
+	r.warnings = nil
+	return list
+}

@@ -1,0 +1,128 @@
+package read
+
+import (
+	"context"
+	"math"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/row"
+	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/invariants"
+	"github.com/scree-db/scree/sql-gateway/kv/record"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// Records decodes stored columns directly from records, without operators. A cached plan that knows its record keys keeps one. It
+// is not safe for concurrent use.
+type Records struct {
+	Table   *schema.Table
+	Columns []row.Column
+	decoder *record.Decoder    // created on first use
+	counts  *insight.RowCounts // set on first use
+}
+
+// OpenRecords returns an operator over the records with the given keys, which are all that the statement reads. It skips records
+// that do not exist. Unless retain is set, the rows are valid only until of is used again.
+func (r *Reader) OpenRecords(of *Records, keys [][]byte, retain bool) (executor.Operator, error) {
+	b, err := r.readRecords(r.Context, of, keys, len(keys) == 1, retain)
+	if err != nil || b.Rows == 0 {
+		return executor.NewValues(nil), err
+	}
+	return executor.NewValues(nil, b), nil
+}
+
+// ReadRecord implements exec.RecordReader.
+func (r *Reader) ReadRecord(ctx context.Context, of *planner.StoredColumns, key []byte) (column.Batch, error) {
+	return r.readRecords(ctx, &Records{Table: of.Table, Columns: of.Columns}, [][]byte{key}, false, true)
+}
+
+// readRecords reads records and counts them as examined.
+func (r *Reader) readRecords(ctx context.Context, of *Records, keys [][]byte, alone, retain bool) (b column.Batch, err error) {
+	from, err := r.recordGetter(ctx, of.Table, alone)
+	if err != nil {
+		return b, err
+	}
+	if b, err = r.decode(of, record.Read(ctx, from, keys, false), retain); err != nil {
+		return b, err
+	}
+	if of.counts == nil {
+		of.counts = r.Usage.Rows(of.Table.ID)
+	}
+	of.counts.Fetched.Add(uint64(b.Rows))
+	r.Tally.Examine(uint64(b.Rows))
+	return b, nil
+}
+
+func (r *Reader) decode(of *Records, pairs *record.Iterator, retain bool) (b column.Batch, err error) {
+	if zone := r.Exec.Expr.Location; of.decoder == nil || of.decoder.Zone() != zone {
+		if of.decoder, err = record.NewDecoder(of.Columns, of.Table.PrimaryIDs(), zone); err != nil {
+			return b, err
+		}
+	}
+	return of.decoder.Batch(pairs, retain)
+}
+
+// recordGetter returns the source for point gets from t. alone means that the statement reads one record and nothing else. In
+// autocommit mode such a statement reads the latest version without fetching a timestamp, because a single value is always a
+// consistent snapshot.
+func (r *Reader) recordGetter(ctx context.Context, t *schema.Table, alone bool) (record.Getter, error) {
+	if invariants.Enabled && r.Views.advanced(t) != nil {
+		invariants.Failf("a point get would miss the patch of the materialized view %s", t.Name)
+	}
+	if err := r.checkSchemaTS(t); err != nil {
+		return nil, err
+	}
+	if alone && r.State.Current() == nil && !r.State.MultiStatement() {
+		return r.Client.Snapshot(math.MaxUint64).From(r.Replicas(0)), nil
+	}
+	txn, err := r.Transaction(ctx)
+	if err != nil {
+		return nil, err
+	}
+	// A bulk write runs its query while it writes, and the query must not see those rows. The statements of a stored function that
+	// it calls have another mode, and do see them.
+	if r.Mode == transaction.Bulk && txn.Bulk() {
+		return txn.Txn.Snapshot(), nil
+	}
+	return txn.Txn, nil
+}
+
+// SampleRecords reads columns of the given records for the planner; see planner.Context.
+func (r *Reader) SampleRecords(t *schema.Table, keys [][]byte, columns []int) ([]column.Batch, error) {
+	of := &Records{Table: t, Columns: make([]row.Column, len(columns))}
+	for i, off := range columns {
+		of.Columns[i] = record.Column(t, off)
+	}
+	from, err := r.recordGetter(r.Context, t, len(keys) == 1)
+	if err != nil {
+		return nil, err
+	}
+	if txn, ok := from.(*kvclient.Txn); ok && txn.Serializable() { // no result depends on the rows, so it need not validate them
+		from = r.Client.Snapshot(txn.ReadTS())
+	}
+	b, err := r.decode(of, record.Read(r.Context, from, keys, false), false)
+	if err != nil || b.Rows == 0 {
+		return nil, err
+	}
+	return []column.Batch{b}, nil
+}
+
+// CountKeys counts the keys in ranges at the latest version and those that the transaction has written, up to limit, for the
+// planner; see planner.Context. If the read fails it returns false, and leaves it to the execution to report the error.
+func (r *Reader) CountKeys(ranges []kvclient.KeyRange, limit int) (n int, ok bool) {
+	own := 0
+	if txn := r.State.Current(); txn != nil {
+		for _, kr := range ranges {
+			own += txn.CountWrites(kr)
+		}
+	}
+	if own >= limit {
+		return limit, true
+	}
+	n, err := r.Client.Snapshot(math.MaxUint64).Count(r.Context, ranges, limit-own)
+	return own + n, err == nil
+}

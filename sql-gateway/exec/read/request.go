@@ -1,0 +1,124 @@
+package read
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/kv/distsql"
+	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// fewRows is the estimated row count up to which a request is marked as small; see distsql.Request.Few.
+const fewRows = 2000
+
+// request builds the request to the stores for req, and counts its ranges as read by txn.
+func (r *Reader) request(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.Request {
+	r.NoteScan(req)
+	txn.TrackRead(req.Ranges...)
+	out := &distsql.Request{
+		DAG: req.DAG, Given: req.Given, Fields: req.Fields, Ranges: req.Ranges, TS: txn.ReadTS(), From: r.Replicas(resultSize(req)),
+		KeepOrder: req.KeepOrder, Desc: req.Desc, Few: req.Rows <= fewRows,
+		Concurrency: int(r.Vars.At(sysvar.TiDBDistSQLScanConcurrency).Int),
+		Memory:      r.Exec.Memory,
+		Admission:   r,
+		Env:         r.Exec,
+		Warn:        r.warn,
+		Tally:       r.tallyOf(req.Table),
+		LookedUp:    req.LookedUp,
+	}
+	if g := r.Group.Load(); g != nil {
+		out.Governor = pausingGovernor{g, r.Ticket}
+	}
+	if req.Warn != nil {
+		out.Warn = req.Warn
+	}
+	if len(req.Keyed) > 0 { // stores in this process share one hash table
+		out.AlwaysSplit = !r.enabled(optimization.SizeThresholds)
+		if _, remote := r.Client.ExchangeStores(r.Context); remote || out.AlwaysSplit {
+			out.Keyed, out.KeyPrefix = req.Keyed, req.KeyPrefix
+		}
+	}
+	return out
+}
+
+// resultSize estimates the size in bytes of the stores' response.
+func resultSize(req *planner.ReadRequest) float64 {
+	var width uint64
+	for _, ft := range req.Fields {
+		width += infoschema.AverageWidth(ft)
+	}
+	return req.Rows * float64(width)
+}
+
+// Replicas chooses the replicas for a read of size bytes, according to tidb_replica_read. Statements that modify or lock rows
+// always read from leaders.
+func (r *Reader) Replicas(size float64) kvclient.ReadFrom {
+	if r.State.Historical() {
+		return kvclient.FromAnyStale
+	}
+	if !r.Selects || r.Locks {
+		return kvclient.FromLeader
+	}
+	switch r.Vars.At(sysvar.TiDBReplicaRead).Text {
+	case "follower":
+		return kvclient.FromFollower
+	case "leader-and-follower":
+		return kvclient.FromAny
+	case "closest-replicas":
+		return kvclient.FromClosest
+	case "closest-adaptive":
+		if size >= float64(r.Vars.At(sysvar.TiDBAdaptiveClosestReadThreshold).Int) {
+			return kvclient.FromClosest
+		}
+		return kvclient.FromLeader
+	case "prefer-leader":
+		return kvclient.PreferLeader
+	case "learner":
+		return kvclient.FromLearner
+	default:
+		return kvclient.FromLeader
+	}
+}
+
+// pushDown sends a request to the stores. Its statistics are added to stats, unless that is nil.
+func (r *Reader) pushDown(ctx context.Context, dreq *distsql.Request, stats *planner.ReaderStats) (executor.Operator, error) {
+	if stats == nil {
+		return distsql.Select(ctx, r.Client, dreq)
+	}
+	dreq.Stats = new(distsql.Stats)
+	op, err := distsql.Select(ctx, r.Client, dreq)
+	if err != nil {
+		return nil, err
+	}
+	return &measuredOperator{op, dreq.Stats, stats}, nil
+}
+
+// measuredOperator wraps the operator of a store request. On Close it adds the request's statistics to those of EXPLAIN ANALYZE.
+type measuredOperator struct {
+	executor.Operator
+	from *distsql.Stats
+	to   *planner.ReaderStats
+}
+
+func (m *measuredOperator) Close() error {
+	err := m.Operator.Close()
+	addStats(m.to, m.from)
+	return err
+}
+
+// addStats adds the execution statistics of one request to a reader's statistics.
+func addStats(to *planner.ReaderStats, from *distsql.Stats) {
+	to.Tasks += from.Tasks
+	to.Add(from.Executors)
+	if n := from.Tasks; n > 0 {
+		to.Detail = fmt.Sprintf("max: %s, min: %s, avg: %s, tot_proc_keys: %d, tot_keys: %d", planner.FormatTime(from.TaskMax),
+			planner.FormatTime(from.TaskMin), planner.FormatTime(from.TaskTotal/time.Duration(n)), from.ProcessedKeys, from.TotalKeys)
+	}
+	to.Shares.Merge(from.Shares)
+}
