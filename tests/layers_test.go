@@ -20,7 +20,7 @@ const module = "github.com/scree-db/scree/"
 // dir; "sql-gateway/" is abbreviated to "@".
 var layers = []string{
 	"internal/invariants internal/spelling internal/yield internal/logfile internal/clock internal/sqlquote internal/sqlclient",
-	"internal/hamt internal/setting internal/files/durable internal/simd internal/tpch",
+	"internal/hamt internal/taskgroup internal/setting internal/files/durable internal/simd internal/tpch",
 	"codec/* executor/optimization internal/ratelimit internal/recoveryepoch executor/wasm/meter executor/wasm/guest",
 	"executor/wasm executor/wasm/guest/example executor/wasm/wasmtest",
 	"internal/net/direct internal/historytoken",
@@ -47,9 +47,10 @@ var layers = []string{
 	"@parse/program",
 	"@parse/dialect @kvclient @meta/account @meta/statistics @exec/fulltext @protocol/wire @cluster/coordination",
 	"@exec/admission @parse/syntax/syntaxtest @meta/schema @observe/audit @observe/insight @cluster/instances internal/files/tabular",
+	"@parse/effect @parse/redact @exec/serverfiles",
 	"@meta/tablediff @meta/sysvar @meta/placement @meta/autoid @replication/changes internal/files/fileimport",
 	"@meta/catalog @kv/distsql @kv/record @kv/userlock @exec/interpreter @exec/convert @planner/hint @planner/scalar",
-	"@cluster/gcworker @cluster/ttlworker @cluster/resourcegroup @cluster/backup",
+	"@cluster/gcworker @cluster/ttlworker @cluster/resourcegroup @cluster/backup @kv/tablelock @exec/accounts",
 	"@replication/binlog @replication/replica @replication/changes/changestest @meta/infoschema",
 	"@meta/privilege",
 	"@planner/keyrange @planner/logical @replication/replica/replicatest",
@@ -59,9 +60,10 @@ var layers = []string{
 	"@planner/exec",
 	"@planner",
 	"@exec/dml @exec/dml/dmltest @exec/show @exec/matview @directplan",
-	"@exec/load @exec/backfill @planclient",
+	"@exec/load @exec/backfill @planclient @exec/explain @exec/safeguard @exec/batchdml @planner/paramtype",
 	"@exec/maintenance @kv/transaction @protocol/console @protocol/flightsql",
-	"@exec/ddl @exec/read @replication/apply",
+	"@sqlerr/clienterr",
+	"@exec/ddl @exec/importinto @exec/read @replication/apply",
 	"@session",
 
 	"server/sqlgateway",

@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/server/status"
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"
+	"github.com/scree-db/scree/sql-gateway/exec/serverfiles"
 	"github.com/scree-db/scree/sql-gateway/protocol/console"
 	"github.com/scree-db/scree/sql-gateway/protocol/flightsql"
 	"github.com/scree-db/scree/sql-gateway/session"
@@ -84,7 +85,7 @@ func startGateway(
 }
 
 // openFiles opens what statements may read on this machine.
-func (c *Config) openFiles() (session.ServerFiles, error) {
+func (c *Config) openFiles() (serverfiles.Directory, error) {
 	if c.SecureFilePriv == "" {
 		return nil, nil
 	}

@@ -33,10 +33,10 @@ func OpenFiles(dir string) (*Files, error) {
 // Close closes the directory.
 func (f *Files) Close() error { return f.root.Close() }
 
-// Dir implements session.ServerFiles.
+// Dir implements serverfiles.Directory.
 func (f *Files) Dir() string { return f.dir }
 
-// Find implements session.ServerFiles. Relative paths are resolved against the directory.
+// Find implements serverfiles.Directory. Relative paths are resolved against the directory.
 func (f *Files) Find(path string) ([]tabular.File, error) {
 	inside := filepath.Clean(path)
 	if filepath.IsAbs(path) {

@@ -22,6 +22,7 @@ import (
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
+	"github.com/scree-db/scree/sql-gateway/parse/redact"
 )
 
 // login opens one connection as user. params holds DSN parameters, including the leading question mark.
@@ -216,10 +217,10 @@ func TestPasswordsAreRedacted(t *testing.T) {
 		node, err := new(sqlParser).parse(text, "utf8mb4", "")
 		require.NoError(t, err)
 		st.node = node
-		hideSecrets(st, 0)
+		st.text = redact.Statement(st.node, st.text, 0)
 		require.NotContains(t, st.text, "hunter2")
 		require.NotContains(t, st.text, hash[1:])
-		require.Contains(t, st.text, secret)
+		require.Contains(t, st.text, "<secret>")
 		mustExec(t, db, "set long_query_time = 0")
 		mustExec(t, db, text)
 	}

@@ -9,9 +9,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// codeInconsistent is TiDB's error code for a failed ADMIN CHECK TABLE.
-const codeInconsistent = 8223
-
 // runAdmin runs the supported ADMIN statements: those that show or cancel DDL jobs, and those that check or repair tables.
 func (e *execution) runAdmin(stmt *ast.AdminStmt) (*result, error) {
 	c := e.s.srv.catalog
@@ -48,7 +45,7 @@ func (e *execution) runAdmin(stmt *ast.AdminStmt) (*result, error) {
 func (e *execution) adminCheck(stmt *ast.AdminStmt) (*result, error) {
 	problem, err := maintenance.Inconsistency(e.ctx, tableMaintenance{e}, stmt.Tables)
 	if err == nil && problem != "" {
-		err = sqlError(codeInconsistent, "data inconsistency: %s", problem)
+		err = sqlError(sqlerr.CodeInconsistent, "data inconsistency: %s", problem)
 	}
 	return &result{ok: wire.OK{}}, err
 }

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -81,7 +82,7 @@ func TestAdminRepairsIndexes(t *testing.T) {
 			d.want("0", "admin cleanup index r I")
 
 			d.write(entries[3:], true)
-			d.fails(codeInconsistent, "admin check table r")
+			d.fails(sqlerr.CodeInconsistent, "admin check table r")
 			d.want(fmt.Sprintf("%d|%d", len(entries)-3, repairRows), "admin recover index r i")
 			require.Equal(t, entries, d.stored(true))
 
@@ -126,12 +127,12 @@ func TestCheckTableFindsStaleEntries(t *testing.T) {
 			d.run(d.txn, "update r set a = 2, s = 'y'")
 			d.write(d.stored(true), true)
 			d.write(stale, false)
-			d.fails(codeInconsistent, "admin check table r")
+			d.fails(sqlerr.CodeInconsistent, "admin check table r")
 			d.want("1", "admin cleanup index r i")
 			d.want("1|1", "admin recover index r i")
 			d.run(d.txn, "admin check table r; delete from r")
 			d.write(stale, false)
-			d.fails(codeInconsistent, "admin check table r")
+			d.fails(sqlerr.CodeInconsistent, "admin check table r")
 			d.want("1", "admin cleanup index r i")
 			d.run(d.txn, "admin check table r")
 		})

@@ -128,7 +128,7 @@ func TestIngestionSurvivesGatewayShutdown(t *testing.T) {
 		}
 		flushesOf(t).afterIngest.Store(nil)
 		close(arrived)
-		<-other.tasks.ctx.Done()
+		<-other.tasks.Context().Done()
 		return errors.New("response lost")
 	}
 	flushesOf(t).afterIngest.Store(&lost)

@@ -1,7 +1,5 @@
 package session
 
-// These tests show that a DDL job publishes only what matches the table, and that CHECK TABLE agrees with it.
-
 import (
 	"bytes"
 	"fmt"
@@ -16,6 +14,7 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -143,7 +142,7 @@ func TestAlterRejectsStrayEntry(t *testing.T) {
 
 // requireRejected checks that a job has failed its verification, and has left the table of newIdleTable as it was.
 func requireRejected(t *testing.T, c *client, err error, want string) {
-	requireCode(t, codeInconsistent, err)
+	requireCode(t, sqlerr.CodeInconsistent, err)
 	require.ErrorContains(t, err, want)
 	require.Equal(t, catalog.JobCancelled, latestJob(t, databaseOf(t)).State)
 	require.Equal(t, int64(1), c.ask(t, "select count(*) from information_schema.columns "+

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -51,7 +52,7 @@ func TestCheckInvertedIndexes(t *testing.T) {
 		"error: Index 'f' does not match the table's rows: 3 entries, not 4", "error: Corrupt",
 	}, checkMessages(t, db, "check table t"))
 	_, err = db.Exec("admin check table t")
-	requireCode(t, codeInconsistent, err)
+	requireCode(t, sqlerr.CodeInconsistent, err)
 }
 
 // arrayRows generates random statements for rows that hold a JSON array of numbers from 1 to 8.

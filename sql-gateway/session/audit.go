@@ -5,10 +5,11 @@ import (
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/observe/audit"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // auditLogin records the outcome of a login in the audit log. It omits successful logins of other gateways and of quiet
@@ -27,21 +28,13 @@ func (au *authenticator) auditLogin(ctx context.Context, l *wire.Login, err erro
 	au.audit.Write(e)
 }
 
-// codeOf returns the MySQL error code of err, or 0 if err is nil.
-func codeOf(ctx context.Context, err error) uint16 {
-	if err == nil {
-		return 0
-	}
-	return toSQLError(ctx, err).Code
-}
-
 // audit records a statement that ended with err in the audit log, if its kind is audited or it was denied.
 func (s *Session) audit(ctx context.Context, st *statement, err error) {
 	if s.srv.cfg.Audit == nil || s.conn == nil || s.isPeer() {
 		return
 	}
 	kind, code := auditKind(st), codeOf(ctx, err)
-	if kind == "" && isAccessDenied(code) {
+	if kind == "" && clienterr.IsAccessDenied(code) {
 		kind = audit.Refused
 	}
 	if kind != "" {
@@ -78,33 +71,21 @@ func auditKind(st *statement) audit.Kind {
 		return ""
 	}
 	switch {
-	case changesAccounts(st.node):
+	case effect.ChangesAccounts(st.node):
 		return audit.Account
 	case st.effect == definesSchema:
 		return audit.Schema
-	case st.effect == administers:
+	case st.effect == effect.Administers:
 		return audit.Admin
 	}
 	return ""
 }
 
 // auditText returns the statement's text with ? in place of literals. KILL and account statements keep their literals, which
-// identify the target; hideSecrets has already removed any passwords.
+// identify the target; passwords have been redacted already.
 func (s *Session) auditText(st *statement) string {
-	if _, kill := st.node.(*ast.KillStmt); kill || changesAccounts(st.node) {
+	if _, kill := st.node.(*ast.KillStmt); kill || effect.ChangesAccounts(st.node) {
 		return st.text
 	}
 	return s.srv.stats.insight.Digest(st.digestText(), s.parser.mode).Text
-}
-
-// isAccessDenied reports whether code means that the user lacks a privilege, must change the password, or has exceeded an account
-// limit.
-func isAccessDenied(code uint16) bool {
-	switch code {
-	case mysql.ErrDBaccessDenied, mysql.ErrAccessDenied, mysql.ErrTableaccessDenied, mysql.ErrColumnaccessDenied,
-		mysql.ErrSpecificAccessDenied,
-		mysql.ErrKillDenied, mysql.ErrMustChangePassword, mysql.ErrProcaccessDenied, mysql.ErrUserLimitReached:
-		return true
-	}
-	return false
 }

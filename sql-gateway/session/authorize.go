@@ -1,94 +1,20 @@
 package session
 
 import (
-	"reflect"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/pingcap/tidb/pkg/parser/ast"
-
-	"github.com/scree-db/scree/sql-gateway/exec/dml"
-	"github.com/scree-db/scree/sql-gateway/parse/dialect"
-	"github.com/scree-db/scree/sql-gateway/parse/program"
+	"github.com/scree-db/scree/sql-gateway/exec/safeguard"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
-
-// effect classifies a statement by what it does. The class affects authorization and the transaction in which the statement runs.
-type effect uint8
-
-const (
-	// controlsSession statements manage the session's transaction, variables and prepared statements.
-	controlsSession effect = iota + 1
-	// readsRows statements read rows, or information about the schema and the server.
-	readsRows
-	// writesRows statements are DML: they insert, update or delete rows.
-	writesRows
-	// definesSchema statements are DDL. They commit the open transaction first.
-	definesSchema
-	// administers statements manage users, the server or the cluster.
-	administers
-)
-
-// effects classifies every statement type that the parser can produce, including unsupported ones.
-var effects = effectsOf(map[effect][]ast.StmtNode{
-	controlsSession: {
-		&ast.BeginStmt{}, &ast.CommitStmt{}, &ast.RollbackStmt{}, &ast.SavepointStmt{}, &ast.ReleaseSavepointStmt{},
-		&ast.SetStmt{}, &ast.SetRoleStmt{}, &ast.SetResourceGroupStmt{}, &ast.SetSessionStatesStmt{}, &ast.UseStmt{},
-		&ast.PrepareStmt{}, &ast.ExecuteStmt{}, &ast.DeallocateStmt{}, &ast.LockTablesStmt{}, &ast.UnlockTablesStmt{},
-		&program.ConditionStmt{},
-		&ast.CallStmt{}, // the procedure's statements are authorized individually
-	},
-	readsRows: {
-		&ast.SelectStmt{}, &ast.SetOprStmt{}, &ast.DoStmt{}, &ast.ExplainStmt{},
-		&ast.ExplainForStmt{}, &ast.TraceStmt{}, &ast.ShowStmt{}, &ast.HelpStmt{},
-	},
-	writesRows: {
-		&ast.InsertStmt{}, &dml.BulkInsert{}, &ast.UpdateStmt{}, &ast.DeleteStmt{}, &ast.LoadDataStmt{}, &ast.ImportIntoStmt{},
-		&ast.NonTransactionalDMLStmt{},
-	},
-	definesSchema: {
-		&ast.CreateDatabaseStmt{}, &ast.AlterDatabaseStmt{}, &ast.DropDatabaseStmt{}, &ast.FlashBackDatabaseStmt{},
-		&ast.CreateTableStmt{}, &ast.AlterTableStmt{}, &ast.RenameTableStmt{}, &ast.TruncateTableStmt{}, &ast.DropTableStmt{},
-		&ast.RecoverTableStmt{}, &ast.FlashBackTableStmt{}, &ast.RepairTableStmt{}, &ast.CleanupTableLockStmt{},
-		&ast.CreateIndexStmt{}, &ast.DropIndexStmt{}, &ast.CreateViewStmt{}, &dialect.AlterViewStmt{},
-		&ast.CreateSequenceStmt{}, &ast.AlterSequenceStmt{}, &ast.DropSequenceStmt{}, &ast.ProcedureInfo{}, &ast.DropProcedureStmt{},
-		&dialect.DropRoutineStmt{}, &dialect.AlterRoutineStmt{}, &program.CreateStmt{},
-		&ast.CreatePlacementPolicyStmt{}, &ast.AlterPlacementPolicyStmt{}, &ast.DropPlacementPolicyStmt{}, &ast.AlterRangeStmt{},
-		&ast.CreateResourceGroupStmt{}, &ast.AlterResourceGroupStmt{}, &ast.DropResourceGroupStmt{}, &ast.CreateMaskingPolicyStmt{},
-		&ast.FlashBackToTimestampStmt{},
-		&dialect.CreateMaterializedViewStmt{}, &dialect.DropMaterializedViewStmt{}, &dialect.RefreshViewStmt{},
-	},
-	administers: {
-		&ast.CreateUserStmt{}, &dialect.CreateUserStmt{}, &ast.AlterUserStmt{}, &ast.RenameUserStmt{}, &ast.DropUserStmt{},
-		&ast.SetPwdStmt{}, &ast.SetDefaultRoleStmt{},
-		&ast.GrantStmt{}, &ast.GrantProxyStmt{}, &ast.GrantRoleStmt{}, &dialect.AdminGrantStmt{},
-		&ast.RevokeStmt{}, &ast.RevokeRoleStmt{},
-		&ast.KillStmt{}, &ast.FlushStmt{}, &dialect.FlushListStmt{}, &dialect.InstanceLockStmt{}, &dialect.PurgeLogsStmt{},
-		&ast.AdminStmt{},
-		&ast.SetConfigStmt{}, &ast.AlterInstanceStmt{}, &ast.ShutdownStmt{}, &ast.RestartStmt{},
-		&ast.AnalyzeTableStmt{}, &ast.OptimizeTableStmt{}, &dialect.TableStmt{},
-		&ast.CreateStatisticsStmt{}, &ast.DropStatisticsStmt{}, &ast.DropStatsStmt{}, &ast.LoadStatsStmt{},
-		&ast.LockStatsStmt{}, &ast.UnlockStatsStmt{}, &ast.RefreshStatsStmt{},
-		&ast.SplitRegionStmt{}, &ast.CompactTableStmt{}, &ast.DistributeTableStmt{}, &ast.CancelDistributionJobStmt{},
-		&ast.CreateBindingStmt{}, &ast.DropBindingStmt{}, &ast.SetBindingStmt{}, &ast.RecommendIndexStmt{}, &ast.PlanReplayerStmt{},
-		&ast.CalibrateResourceStmt{}, &ast.AddQueryWatchStmt{}, &ast.DropQueryWatchStmt{},
-		&ast.BRIEStmt{}, &dialect.RestoreStmt{}, &ast.ImportIntoActionStmt{}, &ast.TrafficStmt{},
-		&ast.BinlogStmt{}, &dialect.ReplicationStmt{},
-	},
-})
-
-func effectsOf(lists map[effect][]ast.StmtNode) map[reflect.Type]effect {
-	byType := make(map[reflect.Type]effect)
-	for e, list := range lists {
-		for _, node := range list {
-			byType[reflect.TypeOf(node)] = e
-		}
-	}
-	return byType
-}
 
 // authorize sets st.effect and returns an error if the session's user may not execute the statement. Every client statement passes
 // through it, including each execution of a prepared statement, so checks of privileges, auditing and limits belong here.
 func (s *Session) authorize(st *statement) error {
-	st.effect = effects[reflect.TypeOf(st.node)]
+	st.effect = effect.Of(st.syntax())
 	if st.effect == 0 {
 		return sqlerr.StatementNotSupported(st.text)
 	}
@@ -100,3 +26,44 @@ func (s *Session) authorize(st *statement) error {
 	}
 	return s.checkWrite(st)
 }
+
+const (
+	readsRows     = effect.ReadsRows
+	writesRows    = effect.WritesRows
+	definesSchema = effect.DefinesSchema
+)
+
+// checkWrite rejects a writing statement if the server or the transaction is read-only, or if the statement violates
+// sql_require_primary_key.
+func (s *Session) checkWrite(st *statement) error {
+	accounts := effect.ChangesAccounts(st.node)
+	switch st.effect {
+	case readsRows, writesRows, definesSchema:
+	default:
+		if !accounts {
+			return nil
+		}
+	}
+	st.readOnly = s.txn.ReadOnly()
+	switch {
+	case st.effect == readsRows:
+		return nil
+	case s.conn.ForbidsWrites():
+		return errCode(mysql.ErrCantExecuteInReadOnlyTransaction)
+	case s.srv.readOnly() && !s.isPeer():
+		return transaction.ErrReadOnly
+	case s.srv.globals.On("read_only") && !s.access().Has(account.Super, account.ConnectionAdmin):
+		return errCode(mysql.ErrOptionPreventsStatement, "--read-only")
+	case accounts:
+		return nil
+	case st.readOnly && (st.effect != writesRows || !s.temporary.Exist()): // else tables.Table decides
+		return errCode(mysql.ErrCantExecuteInReadOnlyTransaction)
+	case s.vars.At(sysvar.SQLRequirePrimaryKey).On:
+		return safeguard.RequirePrimaryKey(st.node, s.srv.catalog.Current(), s.db)
+	}
+	return nil
+}
+
+// readOnly reports whether super_read_only forbids writes for all clients. By contrast, read_only exempts accounts with SUPER or
+// CONNECTION_ADMIN.
+func (s *Server) readOnly() bool { return s.globals.On("super_read_only") }

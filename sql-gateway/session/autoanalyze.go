@@ -70,7 +70,7 @@ func (a *autoAnalyzer) analyzeQuietly(ctx context.Context, t *schema.Table) erro
 		defer cancel()
 	}
 	start := time.Now()
-	if err := ses.internalExecution(ctx).analyzeTable(t); err != nil {
+	if err := (tableMaintenance{ses.internalExecution(ctx)}).Analyze(ctx, t); err != nil {
 		return errors.Join(context.Cause(ctx), err)
 	}
 	st, _ := a.catalog.Stats(t.ID)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/scree-db/scree/codec/kvbatch"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -235,7 +236,7 @@ func TestBulkConflict(t *testing.T) {
 	}()
 	require.Eventually(t, func() bool { return flushesOf(t).n.Load() > before }, time.Minute, time.Millisecond, "it gets its snapshot")
 	p.must("plain", "commit")
-	requireCode(t, codeWriteConflict, <-failed)
+	requireCode(t, sqlerr.CodeWriteConflict, <-failed)
 	var n int
 	require.NoError(t, p.conn["plain"].QueryRowContext(context.Background(), "select count(*) from bulk where v like '%ours'").Scan(&n))
 	require.Zero(t, n)

@@ -1,14 +1,20 @@
 package session
 
 import (
+	"errors"
+	"io"
 	"strconv"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/exec/batchdml"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/load"
+	"github.com/scree-db/scree/sql-gateway/exec/serverfiles"
+	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -205,9 +211,64 @@ func (c change) load(stmt *ast.LoadDataStmt) (*dml.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	res, err := load.Run(c.ctx, c.env, stmt, file, load.Options{Staging: c.staging()})
+	res, err := c.loadFile(stmt, file)
 	if cerr := file.Close(); cerr != nil {
 		return nil, cerr // the stream is broken: nothing else matters
 	}
 	return res, err
+}
+
+// serverFile runs LOAD DATA without LOCAL, or IMPORT INTO from files. The gateway reads the files itself.
+func (c change) serverFile(stmt *ast.LoadDataStmt) (res *dml.Result, err error) {
+	files, done, err := c.s.srv.files.Find(c.ctx, stmt.Path)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, done()) }()
+	if c.importing != nil {
+		return c.importing.Load(c.ctx, stmt, files, c.loadFile, c.s.groups.running.Load().Yield)
+	}
+	if len(files) != 1 {
+		return nil, serverfiles.NotFound(stmt.Path)
+	}
+	in, err := files[0].Open()
+	if err != nil {
+		return nil, err
+	}
+	res, err = c.loadFile(stmt, in)
+	return res, errors.Join(err, in.Close())
+}
+
+func (c change) loadFile(stmt *ast.LoadDataStmt, file io.Reader) (*dml.Result, error) {
+	return load.Run(c.ctx, c.env, stmt, file, load.Options{Staging: c.staging()})
+}
+
+// runBatches runs non-transactional DML.
+func (e *execution) runBatches(stmt *ast.NonTransactionalDMLStmt) (*result, error) {
+	s := e.s
+	if err := batchdml.Check(stmt, s.txn.MultiStatement(), len(e.params) > 0); err != nil {
+		return nil, err
+	}
+	s.txn.Rollback() // the transaction that begin opened for the BATCH statement
+	e.txn = nil
+	jobs, affected, err := batchdml.Runner{
+		Plan: e.unlockedContext(),
+		Parse: func(text string) (ast.StmtNode, error) {
+			st, err := s.prepareInternal(text)
+			if err != nil {
+				return nil, err
+			}
+			return st.node, nil
+		},
+		Execute: func(node ast.StmtNode, params ...wire.Param) ([][]datum.Datum, uint64, error) {
+			return s.runInternal(e.ctx, &internalStatement{s, &statement{node: node, text: e.text}}, params...)
+		},
+	}.Run(stmt)
+	if err != nil {
+		return nil, err
+	}
+	e.m.affected = affected
+	t := show.NewResult("number of jobs", "job status")
+	t.Add(strconv.Itoa(jobs), "all succeeded")
+	return memoryResult(t)
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 	"github.com/scree-db/scree/sql-gateway/replication/replica/replicatest"
 )
@@ -72,12 +71,4 @@ func TestChannelWarnsOfLocalActions(t *testing.T) {
 			require.Contains(t, fresh(), c[1], c[0])
 		}
 	}
-}
-
-func TestReplicatedObjects(t *testing.T) {
-	t.Parallel()
-	f := &replica.Filter{DoDB: []string{"a"}}
-	require.Empty(t, replicatedObjects(f, []schema.TableName{{DB: "b"}, {DB: "b", Name: "t"}}))
-	require.Equal(t, "A.t and 1 more", replicatedObjects(f, []schema.TableName{{DB: "b"}, {DB: "A", Name: "t"}, {DB: "a"}}))
-	require.Equal(t, "all databases", replicatedObjects(f, []schema.TableName{{}}))
 }

@@ -7,7 +7,9 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 )
 
@@ -39,7 +41,7 @@ func (e command) run() error {
 		e.s.stateChanges++
 		return e.s.setResourceGroup(stmt.Name.O)
 	case *ast.DropQueryWatchStmt:
-		return queryWatch(e).remove(stmt)
+		return e.queryWatch().Remove(e.ctx, stmt)
 	case *ast.SetRoleStmt:
 		e.s.stateChanges++
 		return e.s.setRole(stmt)
@@ -54,12 +56,12 @@ func (e command) run() error {
 		return nil
 	case *dialect.InstanceLockStmt:
 		if stmt.Lock {
-			return e.lockInstance()
+			return e.s.instanceLock.Lock(e.ctx, e.s.vars.At(sysvar.LockWaitTimeout).Seconds()) // the transaction stays open
 		}
-		e.s.unlockInstance()
+		e.s.instanceLock.Unlock()
 		return nil
 	case *dialect.ReplicationStmt:
-		return channelControl(e).run(stmt)
+		return e.s.srv.replication.channels.Control(e.ctx, stmt, e.now, e.s.warnOf)
 	case *dialect.PurgeLogsStmt:
 		return e.purgeLogs(stmt)
 	case *ast.LockTablesStmt:
@@ -67,14 +69,14 @@ func (e command) run() error {
 	case *ast.UnlockTablesStmt:
 		return e.unlockTables()
 	case *ast.BeginStmt:
-		if !e.s.srv.tableLocks.hasGlobalReadLock(e.s.id) {
-			if err := e.s.srv.tableLocks.unlock(e.ctx, e.s.id); err != nil {
+		if !e.s.srv.tableLocks.HasGlobalReadLock(e.s.id) {
+			if err := e.s.srv.tableLocks.Unlock(e.ctx, e.s.id); err != nil {
 				return err
 			}
 		}
 		return txnControl(e).run()
 	default:
-		if changesAccounts(e.node) {
+		if effect.ChangesAccounts(e.node) {
 			return e.changeAccounts()
 		}
 		return txnControl(e).run()

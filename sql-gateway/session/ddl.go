@@ -111,8 +111,7 @@ func (e *execution) insertSelected() (ok wire.OK, err error) {
 
 // Eval implements ddl.Session.
 func (c schemaChange) Eval(x ast.ExprNode) (datum.Datum, *tipb.FieldType, error) {
-	v, err := evaluator(c).value(x)
-	return v.val, v.ft, err
+	return evaluator(c).Eval(x)
 }
 
 // Timestamp implements ddl.Session.

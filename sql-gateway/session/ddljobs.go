@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // copier converts rows to a table's new definition for a DDL job, in an internal session. The session's transaction protects the
@@ -71,7 +72,7 @@ func (c *copier) Verify(ctx context.Context) error { return asInconsistency(c.Co
 // asInconsistency gives a failed verification the code of a failed ADMIN CHECK TABLE.
 func asInconsistency(err error) error {
 	if mismatch := new(backfill.MismatchError); errors.As(err, &mismatch) {
-		return sqlError(codeInconsistent, "data inconsistency: %s", mismatch.Error()+". The table is unchanged: run the statement again")
+		return sqlError(sqlerr.CodeInconsistent, "data inconsistency: %s. The table is unchanged: run the statement again", mismatch)
 	}
 	return err
 }

@@ -38,11 +38,6 @@ func (u definitionUse) underway() bool { return u.running && u.resolved }
 
 func errDefinitionChanged() error { return sqlerr.New(mysql.ErrTableDefChanged) }
 
-func isDefinitionChange(err error) bool {
-	var known *sqlerr.Error
-	return errors.As(err, &known) && known.Code == mysql.ErrTableDefChanged
-}
-
 // readable returns the definition with which the statement can read a table whose current definition is def.
 func (t tables) readable(def *schema.Table) (*schema.Table, error) {
 	e, state := t.e, t.e.s.txn

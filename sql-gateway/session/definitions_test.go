@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
 )
 
@@ -101,7 +102,7 @@ func TestIndexNewerThanSnapshot(t *testing.T) {
 	d := newDDLTest(t)
 	d.run(d.txn, "set optimizer_switch = 'use_invisible_indexes=on'; begin; select * from other")
 	d.run(d.other, "update t set a = 21 where id = 2; alter table t add unique ia (a); alter table t add c int default 5")
-	d.fails(codeTableDefChanged, "select id from t force index (ia) where a = 20")
+	d.fails(mysql.ErrTableDefChanged, "select id from t force index (ia) where a = 20")
 	d.want("2|5", "select id, c from t where a = 20")
 	d.fails(1062, "insert into t (id, a) values (3, 21)")
 	d.run(d.txn, "insert into t (id, a) values (3, 30)")
@@ -116,7 +117,7 @@ func TestInvertedIndexNewerThanSnapshot(t *testing.T) {
 		d := newDDLTest(t)
 		d.run(d.txn, "begin; select * from other")
 		d.run(d.other, change+"; create fulltext index ib on t (b); alter table t add index ij ((cast(j as signed array)))")
-		d.fails(codeTableDefChanged, "select id from t where match (b) against ('two')")
+		d.fails(mysql.ErrTableDefChanged, "select id from t where match (b) against ('two')")
 		d.want("2", "select id from t where 2 member of (j)")
 		d.run(d.txn, "commit")
 	}
@@ -128,9 +129,9 @@ func TestTableCopiedAfterSnapshot(t *testing.T) {
 	d := newDDLTest(t)
 	d.run(d.txn, "begin; select * from other")
 	d.run(d.other, "alter table t modify a varchar(10), add c int")
-	d.fails(codeTableDefChanged, "select c from t")
+	d.fails(mysql.ErrTableDefChanged, "select c from t")
 	d.run(d.txn, "update t set c = 1")
-	d.fails(codeTableDefChanged, "select a from t")
+	d.fails(mysql.ErrTableDefChanged, "select a from t")
 	d.run(d.txn, "commit")
 	d.want("2", "select sum(c) from t")
 }
@@ -153,7 +154,7 @@ func TestDDLOnTableOfForeignKey(t *testing.T) {
 		d.run(d.txn, fmt.Sprintf("begin %s; select * from other", mode))
 		d.run(d.other, "alter table child modify n varchar(10)")
 		if mode == "optimistic" {
-			d.fails(codeTableDefChanged, "delete from t where id = 1")
+			d.fails(mysql.ErrTableDefChanged, "delete from t where id = 1")
 			d.run(d.txn, "rollback; begin optimistic")
 		}
 		d.fails(1451, "delete from t where id = 1")
@@ -178,7 +179,7 @@ func TestOptimisticTransactionKeepsSnapshot(t *testing.T) {
 				"update t set a = 9 where id = 1", "delete from t where id = 2", "replace into t (id, a) values (2, 21)",
 				"select a from t where id = 1 for update", "insert into other select id + 1, a from t",
 			} {
-				d.fails(codeTableDefChanged, text)
+				d.fails(mysql.ErrTableDefChanged, text)
 			}
 			d.want("1|10 2|20", "select id, a from t order by id")
 			d.run(d.txn, "insert into t (id, a) values (3, 30); commit; admin check table t")
@@ -218,10 +219,10 @@ func TestTableNewerThanSnapshot(t *testing.T) {
 			d.run(d.other, test.before)
 			d.run(d.txn, fmt.Sprintf("begin %s; select * from other", mode))
 			d.run(d.other, test.after)
-			d.fails(codeTableDefChanged, "select count(*) from t")
-			d.fails(codeTableDefChanged, "select a from t where id = 1")
+			d.fails(mysql.ErrTableDefChanged, "select count(*) from t")
+			d.fails(mysql.ErrTableDefChanged, "select a from t where id = 1")
 			if mode == "optimistic" {
-				d.fails(codeTableDefChanged, "update t set a = a + 1")
+				d.fails(mysql.ErrTableDefChanged, "update t set a = a + 1")
 				d.run(d.txn, "rollback")
 			}
 			d.run(d.txn, "update t set a = a + 1; commit")

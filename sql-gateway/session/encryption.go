@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/replication/binlog"
 )
 
 // encryption returns the values of the status variables Ssl_cipher and Ssl_version. Both are empty if the connection does not use
@@ -30,5 +31,5 @@ func (s *Server) checkGlobal(name, val string) error {
 		return sqlError(codeNoSecureTransport,
 			"No secure transports (SSL or Shared Memory) are configured, unable to set --require_secure_transport=ON.")
 	}
-	return s.replication.checkLogSetting(name, val)
+	return binlog.CheckSetting(s.cfg.Changes, name, val)
 }

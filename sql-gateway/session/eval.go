@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -109,4 +110,10 @@ func (e evaluator) timestamp(node ast.ExprNode) (uint64, error) {
 		return 0, errAsOf("the time is out of range")
 	}
 	return tso.At(t), nil
+}
+
+// Eval is value for other packages.
+func (e evaluator) Eval(node ast.ExprNode) (datum.Datum, *tipb.FieldType, error) {
+	v, err := e.value(node)
+	return v.val, v.ft, err
 }

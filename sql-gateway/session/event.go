@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/taskgroup"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -25,7 +26,7 @@ type eventScheduler struct {
 	catalog         *catalog.Catalog
 	globals         *sysvar.Globals
 	log             *slog.Logger
-	tasks           *taskGroup
+	tasks           *taskgroup.Group
 	newSession      func() *Session
 	skipGrantTables bool
 }

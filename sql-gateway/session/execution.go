@@ -18,6 +18,7 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/exec/importinto"
 	"github.com/scree-db/scree/sql-gateway/exec/read"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
@@ -85,8 +86,8 @@ type execution struct {
 	savedUserVars map[string]userVar
 	// fresh is true if the transaction began with this statement, so that its snapshot is recent enough.
 	fresh bool
-	// importing holds the options of IMPORT INTO. It is nil for other statements.
-	importing *importOptions
+	// importing is nil unless the statement is IMPORT INTO.
+	importing *importinto.Import
 	// rerunnable caches the result of isRerunnable.
 	rerunnable bool
 	// readsViews is set if the statement is a query that will run, so that it may read the stored rows of materialized views.

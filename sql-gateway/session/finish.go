@@ -6,11 +6,12 @@ import (
 	"io"
 	"slices"
 
-	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // deliver passes the rows of a result to their destination: user variables, the statement's row sink or the client. It runs while
@@ -39,7 +40,7 @@ func (e *execution) commitAndReply(res *result) error {
 			e.m.affected = 0
 			return e.discardReturning(err)
 		}
-		if !usesNoTransaction(e.node) {
+		if !effect.UsesNoTransaction(e.node) {
 			s.txn.EndNext()
 		}
 	}
@@ -63,18 +64,6 @@ func (e *execution) discardReturning(err error) error {
 		return errors.Join(err, closeErr)
 	}
 	return err
-}
-
-// usesNoTransaction reports whether n does not count as a transaction, so that the characteristics set by SET TRANSACTION carry
-// over to the next statement.
-func usesNoTransaction(n ast.Node) bool {
-	switch stmt := n.(type) {
-	case *ast.SetStmt, *ast.ShowStmt, *ast.DoStmt, *ast.UseStmt, *ast.PrepareStmt, *ast.DeallocateStmt, *ast.SavepointStmt:
-		return true
-	case *ast.SelectStmt:
-		return stmt.From == nil
-	}
-	return false
 }
 
 // send writes a result set to the client. It reads the first batch before it sends the column definitions, so that most errors
@@ -169,11 +158,11 @@ func (s *Session) report(ctx context.Context, err error) error {
 	s.rowCount = -1
 	e := toSQLError(ctx, err)
 	s.warn("Error", e.Code, e.Message)
-	s.srv.log.Log(ctx, failureLevel(e), "statement failed", "connection", s.id, "code", e.Code, "err", s.srv.stats.loggable(err))
+	s.srv.log.Log(ctx, clienterr.LogLevel(e), "statement failed", "connection", s.id, "code", e.Code, "err", s.srv.stats.loggable(err))
 	if bug := new(executor.PanicError); errors.As(err, &bug) {
 		s.srv.log.Error("panic in a statement", "connection", s.id, "stack", string(bug.Stack))
 	}
-	if isUndetermined(err) {
+	if clienterr.IsUndetermined(err) {
 		return errors.Join(wire.ErrNoAnswer, err)
 	}
 	// Keep the cause in the chain: package wire uses it to detect a broken connection.

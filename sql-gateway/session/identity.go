@@ -5,6 +5,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/sql-gateway/exec/accounts"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 )
@@ -40,7 +41,7 @@ func (s *Session) initIdentity() {
 		opt = ast.SetRoleAll
 	}
 	// ActiveRoles fails only for explicitly named roles.
-	s.roles, _ = set.ActiveRoles(s.account, s.srv.auth.mandatoryRoles(), &ast.SetRoleStmt{SetRoleOpt: opt})
+	s.roles, _ = set.ActiveRoles(s.account, accounts.MandatoryRoles(s.srv.globals), &ast.SetRoleStmt{SetRoleOpt: opt})
 	if found := set.Get(s.account); found != nil {
 		s.passwordExpired = found.PasswordExpired(time.Now(), s.srv.globals.Int("default_password_lifetime"))
 	}
@@ -54,7 +55,7 @@ func (s *Session) access() *account.Access {
 		if s.unrestricted {
 			s.cachedAccess = account.Everything(s.account, set.Version)
 		} else {
-			s.cachedAccess = set.Access(s.account, set.Granted(s.account, s.srv.auth.mandatoryRoles(), s.roles))
+			s.cachedAccess = set.Access(s.account, set.Granted(s.account, accounts.MandatoryRoles(s.srv.globals), s.roles))
 		}
 		s.cachedAuthorizer = privilege.NewAuthorizer(s.cachedAccess, set, s.addr)
 	}
@@ -65,12 +66,6 @@ func (s *Session) access() *account.Access {
 func (s *Session) authorizer() *privilege.Authorizer {
 	s.access()
 	return s.cachedAuthorizer
-}
-
-// mandatoryRoles returns the roles in mandatory_roles, which are granted to all accounts.
-func (au *authenticator) mandatoryRoles() []account.Name {
-	text, _ := au.globals.Get("mandatory_roles")
-	return account.ParseRoles(text)
 }
 
 // currentRole implements CURRENT_ROLE().
@@ -90,7 +85,7 @@ func (s *Session) currentRole() string {
 
 // setRole runs SET ROLE.
 func (s *Session) setRole(stmt *ast.SetRoleStmt) error {
-	roles, err := s.srv.catalog.Accounts().ActiveRoles(s.account, s.srv.auth.mandatoryRoles(), stmt)
+	roles, err := s.srv.catalog.Accounts().ActiveRoles(s.account, accounts.MandatoryRoles(s.srv.globals), stmt)
 	if err == nil {
 		s.roles, s.cachedAccess = roles, nil
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/scree-db/scree/internal/files/tabular"
 )
 
-// testFiles implements ServerFiles with a map from path to contents. Find accepts a space-separated list of paths.
+// testFiles implements serverfiles.Directory with a map from path to contents. Find accepts a space-separated list of paths.
 type testFiles map[string]string
 
 func (f testFiles) Find(path string) (files []tabular.File, err error) {
@@ -73,8 +73,8 @@ func TestImportInto(t *testing.T) {
 	require.Equal(t, want, lines(t, c, "select id, name, ifnull(born, 'NULL') from p order by id"))
 	require.Equal(t, job, lines(t, c, "show import job "+job[0][:strings.Index(job[0], "|")]))
 	require.Contains(t, lines(t, c, "show import jobs"), job[0])
-	refused(t, c, codePrecheck, "not empty", "import into p from 'plain'")
-	refused(t, c, codePrecheck, "not empty", "import into p from select * from p")
+	refused(t, c, 8173, "not empty", "import into p from 'plain'")
+	refused(t, c, 8173, "not empty", "import into p from select * from p")
 	do(t, c, "import into q from select * from p where id > 1")
 	require.Equal(t, want[1:], lines(t, c, "select id, name, ifnull(born, 'NULL') from q order by id"))
 

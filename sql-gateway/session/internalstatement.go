@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"io"
-	"reflect"
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
@@ -25,7 +25,7 @@ func (s *Session) prepareInternal(text string) (*internalStatement, error) {
 		return nil, err
 	}
 	astutil.NumberMarkers(st.tree())
-	st.effect = effects[reflect.TypeOf(st.node)]
+	st.effect = effect.Of(st.syntax())
 	return &internalStatement{s, st}, nil
 }
 

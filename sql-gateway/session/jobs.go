@@ -1,6 +1,7 @@
 package session
 
 import (
+	"github.com/scree-db/scree/internal/taskgroup"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
 	"github.com/scree-db/scree/sql-gateway/exec/matview"
 	"github.com/scree-db/scree/sql-gateway/meta/placement"
@@ -37,7 +38,7 @@ func newBackgroundJobs(s *Server) *backgroundJobs {
 			OldestTS: s.conns.oldestTS, Purge: s.catalog.Purge, Logger: s.log, Tick: s.cfg.GCTick,
 		}},
 		placement:      placementJob{rules: placement.Sync{Driver: s.cfg.Placement}, catalog: s.catalog, log: s.log},
-		resourceGroups: resourceGroupJob{governor: s.governor, catalog: s.catalog, log: s.log},
+		resourceGroups: resourceGroupJob{governor: s.governor, watches: s.watches, catalog: s.catalog, log: s.log},
 		split:          s.splitter,
 		views:          newViewMaintainer(s),
 		viewCache:      matview.NewCache(s.cfg.Etcd, s.openViewSource, s.log),
@@ -49,7 +50,7 @@ func newBackgroundJobs(s *Server) *backgroundJobs {
 }
 
 // start starts all jobs.
-func (j *backgroundJobs) start(tasks *taskGroup) {
-	tasks.start(j.analyze.run, j.announce.run, j.gc.run, j.events.run, j.ttl.run, j.placement.run, j.resourceGroups.run, j.split.run)
-	tasks.start(j.views.Run, j.viewCache.Run)
+func (j *backgroundJobs) start(tasks *taskgroup.Group) {
+	tasks.Start(j.analyze.run, j.announce.run, j.gc.run, j.events.run, j.ttl.run, j.placement.run, j.resourceGroups.run, j.split.run)
+	tasks.Start(j.views.Run, j.viewCache.Run)
 }

@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"net"
 	"time"
+
+	"github.com/scree-db/scree/internal/taskgroup"
 )
 
 // listeners are the sockets on which a gateway accepts clients.
@@ -18,7 +20,7 @@ type listeners struct {
 const acceptPause = 10 * time.Millisecond
 
 // serve passes new connections to handle, and returns when the main listener is closed.
-func (l *listeners) serve(tasks *taskGroup, handle func(net.Conn)) {
+func (l *listeners) serve(tasks *taskgroup.Group, handle func(net.Conn)) {
 	if l.socket != nil {
 		local := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} // Unix socket clients have no address
 		tasks.Go(func() { l.accept(l.socket, func(nc net.Conn) { handle(&relayedConn{nc, local}) }) })

@@ -3,11 +3,7 @@ package session
 import (
 	"cmp"
 	"context"
-	"errors"
-	"log/slog"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -20,47 +16,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
-
-// tableLockers tracks the connections of this gateway that hold table locks. All sessions share it, and it is safe for concurrent
-// use. n is the number of entries in conns; it lets statements skip the lookup when no connection holds locks.
-type tableLockers struct {
-	catalog *catalog.Catalog
-	tasks   *taskGroup
-	log     *slog.Logger
-
-	n     atomic.Int64
-	conns sync.Map // connection id to bool, which is true for FLUSH TABLES WITH READ LOCK
-}
-
-func (l *tableLockers) add(conn uint64, global bool) {
-	if _, again := l.conns.Swap(conn, global); !again {
-		l.n.Add(1)
-	}
-}
-
-// hasGlobalReadLock reports whether a connection holds the locks of FLUSH TABLES WITH READ LOCK. BEGIN does not release these
-// locks, and UNLOCK TABLES releases them without a commit.
-func (l *tableLockers) hasGlobalReadLock(conn uint64) bool {
-	if l.n.Load() == 0 {
-		return false
-	}
-	global, _ := l.conns.Load(conn)
-	return global == true
-}
-
-func (l *tableLockers) remove(conn uint64) {
-	if _, was := l.conns.LoadAndDelete(conn); was {
-		l.n.Add(-1)
-	}
-}
-
-func (l *tableLockers) has(conn uint64) bool {
-	if l.n.Load() == 0 {
-		return false
-	}
-	_, ok := l.conns.Load(conn)
-	return ok
-}
 
 // lockTables runs LOCK TABLES. It first commits the open transaction and releases the connection's previous table locks. It
 // also locks the tables that the views, triggers and routines of the named ones use.
@@ -127,77 +82,24 @@ func (e command) commitAndUnlock() error {
 	if err := e.s.txn.Commit(e.ctx); err != nil {
 		return err
 	}
-	return e.s.srv.tableLocks.unlock(e.ctx, e.s.id)
+	return e.s.srv.tableLocks.Unlock(e.ctx, e.s.id)
 }
 
 func (e command) lock(wanted []catalog.WantedLock, global bool) error {
 	s := e.s
 	s.txn.Rollback() // release the metadata locks taken while resolving the tables
-	s.srv.tableLocks.add(s.id, global)
-	ctx := catalog.WithLockWait(e.ctx, s.id, s.vars.At(sysvar.LockWaitTimeout).Seconds())
-	if err := s.srv.catalog.LockTables(ctx, s.id, wanted); err != nil {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(e.ctx), unlockTimeout)
-		defer cancel()
-		return errors.Join(err, s.srv.tableLocks.unlock(ctx, s.id)) // the tables may be locked despite the error
-	}
-	return nil
+	return s.srv.tableLocks.Lock(e.ctx, s.id, wanted, global, s.vars.At(sysvar.LockWaitTimeout).Seconds())
 }
 
 // unlockTables runs UNLOCK TABLES. If the connection holds locks from LOCK TABLES, it also commits the open transaction.
 func (e command) unlockTables() error {
-	if !e.s.srv.tableLocks.has(e.s.id) {
+	if !e.s.srv.tableLocks.Has(e.s.id) {
 		return nil
 	}
-	if e.s.srv.tableLocks.hasGlobalReadLock(e.s.id) {
-		return e.s.srv.tableLocks.unlock(e.ctx, e.s.id)
+	if e.s.srv.tableLocks.HasGlobalReadLock(e.s.id) {
+		return e.s.srv.tableLocks.Unlock(e.ctx, e.s.id)
 	}
 	return e.commitAndUnlock()
-}
-
-// unlock releases the table locks of a connection.
-func (l *tableLockers) unlock(ctx context.Context, conn uint64) error {
-	if !l.has(conn) {
-		return nil
-	}
-	err := l.catalog.UnlockTables(ctx, func(lock schema.TableLock) bool { return lock.Conn == conn })
-	if err == nil {
-		l.remove(conn)
-	}
-	return err
-}
-
-const (
-	// unlockTimeout limits an attempt to release table locks after a failure or a disconnect.
-	unlockTimeout = 5 * time.Second
-	unlockRetry   = time.Second
-)
-
-// unlockClosed releases the table locks of a closed connection. Nothing else would release them, so after a failure it retries in
-// the background until the server stops.
-func (l *tableLockers) unlockClosed(conn uint64) {
-	if !l.has(conn) {
-		return
-	}
-	unlock := func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, unlockTimeout)
-		defer cancel()
-		return l.unlock(ctx, conn)
-	}
-	err := unlock(context.Background())
-	if err == nil {
-		return
-	}
-	l.log.Warn("cannot release the table locks of a connection; retrying", "connection", conn, "err", err)
-	l.tasks.Go(func() {
-		for err != nil {
-			select {
-			case <-l.tasks.ctx.Done():
-				return
-			case <-time.After(unlockRetry):
-				err = unlock(l.tasks.ctx)
-			}
-		}
-	})
 }
 
 // checkLockable returns an error if a table does not exist, or a view is invalid.
@@ -237,7 +139,7 @@ func selectAll(name *ast.TableName) *ast.SelectStmt {
 // itself does not wait, and may use only the tables that it has locked.
 func (t tables) checkLocks(def *schema.Table) error {
 	s := t.e.s
-	locked := s.srv.tableLocks.has(s.id)
+	locked := s.srv.tableLocks.Has(s.id)
 	if len(def.Locks) == 0 && !locked || def.View != nil {
 		return nil
 	}
@@ -288,4 +190,17 @@ func (e *execution) leftNoTrace() bool {
 		return e.imports == nil && !e.txn.Flushed()
 	}
 	return !e.definitions.running
+}
+
+// shareInstance waits until no other connection holds the lock of LOCK INSTANCE FOR BACKUP, and makes that statement wait until
+// release is called. DDL, account management and table rebuilds call it before they take any other lock.
+func (e *execution) shareInstance() (release func(), err error) {
+	s := e.s
+	if release, ok := s.instanceLock.TryShare(); ok {
+		return release, nil
+	}
+	if err := s.txn.Commit(e.ctx); err != nil { // DDL commits anyway, and must not wait with the transaction's locks
+		return nil, err
+	}
+	return s.instanceLock.Share(e.ctx, s.vars.At(sysvar.LockWaitTimeout).Seconds())
 }

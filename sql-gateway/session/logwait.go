@@ -6,6 +6,8 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // Changes implements show.Source. Although max_execution_time otherwise applies only to queries, it bounds the wait of any
@@ -27,10 +29,10 @@ type timedLog struct {
 
 // State implements changes.Log.
 func (l timedLog) State(ctx context.Context) (changes.State, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, l.limit, errTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, l.limit, sqlerr.ErrTimeout)
 	defer cancel()
 	state, err := l.Log.State(ctx)
-	if e := interrupted(ctx, err); e != nil {
+	if e := clienterr.Interrupted(ctx, err); e != nil {
 		return state, e
 	}
 	return state, err

@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/maintenance"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
@@ -125,10 +126,45 @@ func (e tableMaintenance) DigestIndex(ctx context.Context, t *schema.Table, inde
 }
 
 // Analyze implements maintenance.Session.
-func (e tableMaintenance) Analyze(_ context.Context, t *schema.Table) error { return e.analyzeTable(t) }
+func (e tableMaintenance) Analyze(ctx context.Context, t *schema.Table) error {
+	s := e.s
+	err := maintenance.Analyzer{
+		Client: s.srv.client, Catalog: s.srv.catalog, Plan: e.planContext(), Control: s.resourceControl,
+		Concurrency: int(s.vars.At(sysvar.TiDBDistSQLScanConcurrency).Int),
+	}.Analyze(ctx, t)
+	if err != nil {
+		return err
+	}
+	return s.txn.Commit(ctx)
+}
 
 // Warn implements maintenance.Session.
 func (e tableMaintenance) Warn(err error) {
 	known := toSQLError(e.ctx, err)
 	e.s.warn("Error", known.Code, known.Message)
+}
+
+// split runs SPLIT TABLE.
+func (e *execution) split(stmt *ast.SplitRegionStmt) (*result, error) {
+	res, err := maintenance.Split{
+		Client: e.s.srv.client, Placement: e.s.srv.cfg.Placement, Schema: e.s.txn.Schema(), Plan: e.planContext(), Vars: e.s.vars,
+		Eval: evaluator{e}.Eval,
+	}.Run(e.ctx, stmt)
+	if err != nil {
+		return nil, err
+	}
+	return memoryResult(res)
+}
+
+// checkAnalyze rejects the unsupported forms of ANALYZE TABLE.
+func (e *execution) checkAnalyze(stmt *ast.AnalyzeTableStmt) error {
+	if stmt.HistogramOperation != ast.HistogramOperationNop {
+		return errNotSupported("this form of ANALYZE TABLE")
+	}
+	if len(stmt.AnalyzeOpts) > 0 || len(stmt.IndexNames) > 0 || stmt.IndexFlag || stmt.Incremental ||
+		stmt.ColumnChoice == ast.ColumnList || stmt.ColumnChoice == ast.PredicateColumns {
+		e.s.warn("Warning", schema.CodeNoEffect,
+			"ANALYZE TABLE looks at all columns and indexes in one way: its options have no effect in Scree")
+	}
+	return e.s.txn.CheckSnapshot()
 }

@@ -9,6 +9,8 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/sql-gateway/parse/redact"
 )
 
 func TestCreateUserAsMySQLShowsIt(t *testing.T) {
@@ -37,7 +39,7 @@ func TestCreateUserWithDefaultRoles(t *testing.T) {
 	node, err := new(sqlParser).parse(text, "utf8mb4", "")
 	require.NoError(t, err)
 	st := newStatement(node)
-	hideSecrets(st, 0)
+	st.text = redact.Statement(st.node, st.text, 0)
 	require.Equal(t, "CREATE USER `cast_member`@`%` IDENTIFIED BY '<secret>' DEFAULT ROLE `lead_role`@`%`, `minor_role`@`%` "+
 		"ACCOUNT UNLOCK", st.text)
 }

@@ -9,7 +9,9 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
+	"github.com/scree-db/scree/sql-gateway/parse/redact"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
@@ -64,7 +66,7 @@ func (s *Session) execute(ctx context.Context, st *statement, w *wire.Writer) er
 		defer s.setDB(s.db)
 		s.setDB(*st.db)
 	}
-	hideSecrets(st, s.parser.mode)
+	st.text = redact.Statement(st.node, st.text, s.parser.mode)
 	h := s.applyHints(ctx, st) // before start, because a hint may set max_execution_time
 	defer h.restore()
 	ctx, m := s.start(ctx, st)
@@ -166,7 +168,7 @@ func (s *Session) runProgramStatement(ctx context.Context, st *statement, w *wir
 	if err := s.authorize(st); err != nil {
 		return err
 	}
-	if s.txn.Inner() && endsTransaction(st) {
+	if s.txn.Inner() && effect.EndsTransaction(st.node) {
 		return errCode(mysql.ErrCommitNotAllowedInSfOrTrg)
 	}
 	return s.runAttempts(ctx, st, &measurement{begin: time.Now()}, w, h.reportWarnings)

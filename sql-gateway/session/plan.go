@@ -8,7 +8,9 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/exec/explain"
 	"github.com/scree-db/scree/sql-gateway/exec/read"
+	"github.com/scree-db/scree/sql-gateway/exec/safeguard"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -131,7 +133,7 @@ func (e *execution) optimize(c *planner.Context, node ast.Node) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := e.checkPlan(node, p); err != nil {
+	if err := safeguard.CheckPlan(e.s.vars, node, p); err != nil {
 		return nil, err
 	}
 	nameLikeMySQL(p.Fields, node)
@@ -174,7 +176,7 @@ func (e *execution) nodeToPlan() (ast.Node, error) {
 	case *ast.UpdateStmt, *ast.DeleteStmt:
 		return stmt, nil
 	case *ast.ExplainStmt:
-		return explained(stmt)
+		return explain.Target(stmt)
 	default:
 		return nil, nil
 	}

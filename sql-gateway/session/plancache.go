@@ -7,6 +7,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/read"
+	"github.com/scree-db/scree/sql-gateway/exec/safeguard"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
@@ -71,7 +72,7 @@ func (e *execution) firstValidPlan(list []cachedPlan, node ast.Node) (*plan, int
 	for i, cached := range list {
 		p, err := cached.For(ctx)
 		if err == nil && p != nil {
-			err = e.checkPlan(node, p)
+			err = safeguard.CheckPlan(e.s.vars, node, p)
 		}
 		if err != nil {
 			return nil, 0, err

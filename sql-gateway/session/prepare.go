@@ -22,6 +22,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // prepared is a prepared statement, of the protocol or of PREPARE.
@@ -97,7 +98,7 @@ func (p *prepared) describe(ctx context.Context) error {
 	}
 	if err != nil {
 		unknown := []uint16{mysql.ErrNoSuchTable, mysql.ErrBadField, mysql.ErrBadDB, mysql.ErrNoDB}
-		if code := codeOf(ctx, err); isRefusal(code) || slices.Contains(unknown, code) {
+		if code := codeOf(ctx, err); clienterr.IsRefusal(code) || slices.Contains(unknown, code) {
 			return err
 		}
 		return nil

@@ -1,14 +1,14 @@
 package session
 
 import (
-	"reflect"
-
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // checkPrivileges returns an error if the session's account may not execute this kind of statement. Its tables and columns are
@@ -25,7 +25,7 @@ func (s *Session) checkPrivileges(st *statement) error {
 	if sel, ok := st.node.(*ast.SelectStmt); ok && sel.SelectIntoOpt == nil {
 		return nil // the most common case
 	}
-	if _, bulk := st.node.(*dml.BulkInsert); bulk || effects[reflect.TypeOf(st.node)] == definesSchema { // see ddl.Statement.Resolve
+	if _, bulk := st.node.(*dml.BulkInsert); bulk || effect.Of(st.syntax()) == definesSchema { // see ddl.Statement.Resolve
 		return nil
 	}
 	return s.checker().Check(st.node)
@@ -117,13 +117,8 @@ func (e *execution) isPrivate(db, name string) bool {
 // authorizeChange returns the error for a privilege that a DML statement lacks, without running it or taking locks. Other errors
 // are left to its execution.
 func (e *execution) authorizeChange() error {
-	if err := planner.ResolveChange(e.unlockedContext(), e.node); isRefusal(codeOf(e.ctx, err)) {
+	if err := planner.ResolveChange(e.unlockedContext(), e.node); clienterr.IsRefusal(codeOf(e.ctx, err)) {
 		return err
 	}
 	return nil
-}
-
-// isRefusal reports whether code may come from a missing privilege, which a view disguises.
-func isRefusal(code uint16) bool {
-	return isAccessDenied(code) || code == mysql.ErrViewInvalid || code == mysql.ErrViewNoExplain || code == mysql.ErrNoSuchUser
 }

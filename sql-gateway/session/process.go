@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // process is the part of a session that other connections can inspect and interrupt. It is safe for concurrent use: mu guards all
@@ -67,7 +68,7 @@ func (p *process) start(ctx context.Context, text string, mode mysql.SQLMode, m 
 	p.setCancel(cancel)
 	if limit > 0 {
 		p.ctx.awaited.Store(true) // prevent reuse: the timer may fire after the statement has ended
-		p.timer = time.AfterFunc(limit, func() { cancel(errTimeout) })
+		p.timer = time.AfterFunc(limit, func() { cancel(sqlerr.ErrTimeout) })
 	}
 	return p.ctx
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // programHost runs the statements of stored programs in the session.
@@ -101,22 +102,6 @@ func (h *programHost) discard(ctx context.Context, res *result) error {
 	}
 	rows := &programRows{}
 	return errors.Join(rows.fill(ctx, h.s, res), rows.buffer.Close())
-}
-
-// endsTransaction reports whether a statement commits or rolls back, explicitly or implicitly. Such statements are forbidden inside
-// triggers and functions.
-func endsTransaction(st *statement) bool {
-	switch n := st.node.(type) {
-	case *ast.BeginStmt, *ast.CommitStmt:
-		return true
-	case *ast.RollbackStmt:
-		return n.SavepointName == ""
-	case *ast.CreateTableStmt:
-		return n.TemporaryKeyword == ast.TemporaryNone
-	case *ast.DropTableStmt:
-		return n.TemporaryKeyword == ast.TemporaryNone
-	}
-	return st.effect == definesSchema || changesAccounts(st.node)
 }
 
 // Query implements interpreter.Host.
@@ -283,7 +268,7 @@ func (h *programHost) Diagnose(ctx context.Context, err error) (interpreter.Diag
 		return raised.Diagnostic, true
 	}
 	e := toSQLError(ctx, err)
-	if ctx.Err() != nil || isUndetermined(err) || wire.IsBroken(err) || h.s.txn.Inner() && retryable(err) {
+	if ctx.Err() != nil || clienterr.IsUndetermined(err) || wire.IsBroken(err) || h.s.txn.Inner() && clienterr.IsRetryable(err) {
 		return interpreter.Diagnostic{}, false
 	}
 	return interpreter.Diagnostic{Level: "Error", Code: e.Code, State: e.State, Message: e.Message}, true

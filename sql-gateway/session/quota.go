@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 )
 
 // quotas enforces MAX_CONNECTIONS_PER_HOUR, MAX_QUERIES_PER_HOUR and MAX_UPDATES_PER_HOUR. Each gateway counts separately. It is
@@ -69,7 +70,7 @@ func (s *Session) countStatement(st *statement) error {
 		return nil
 	}
 	updates := int64(0)
-	if st.effect == writesRows || st.effect == definesSchema || changesAccounts(st.node) {
+	if st.effect == writesRows || st.effect == definesSchema || effect.ChangesAccounts(st.node) {
 		updates = 1
 	}
 	return s.srv.auth.quotas.use(a, time.Now(), 0, 1, updates)

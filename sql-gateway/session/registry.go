@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // connRegistry tracks the connections and sessions of a gateway. It is safe for concurrent use.
@@ -237,7 +238,7 @@ func (r *connRegistry) kill(id uint64, queryOnly bool, owner string) error {
 	if err := checkKillOwner(id, ses.user(), owner); err != nil {
 		return err
 	}
-	ses.process.interrupt(errKilled)
+	ses.process.interrupt(sqlerr.ErrKilled)
 	if queryOnly {
 		return nil
 	}

@@ -176,7 +176,7 @@ func TestLockInstance(t *testing.T) {
 	}
 
 	holder.exec(t, "lock instance for backup")
-	refused(t, others[1].Conn, codeCannotPurgeLogs, "LOCK INSTANCE", "purge binary logs before '2000-01-01'")
+	refused(t, others[1].Conn, 4085, "LOCK INSTANCE", "purge binary logs before '2000-01-01'")
 	for _, s := range servers {
 		_, expires := s.BeginLogExpiry()
 		require.False(t, expires)

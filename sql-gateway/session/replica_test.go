@@ -18,6 +18,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 	"github.com/scree-db/scree/sql-gateway/replication/replica/replicatest"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // replicaStatus returns one column of SHOW REPLICA STATUS for a channel.
@@ -232,7 +233,7 @@ func TestSkipCounterNeedsOneChannel(t *testing.T) {
 	mustExec(t, db, "set global sql_replica_skip_counter = 1")
 	defer mustExec(t, db, "set global sql_replica_skip_counter = 0")
 	_, err := db.Exec("start replica")
-	requireCode(t, codeAmbiguousSkip, err)
+	requireCode(t, 3086, err)
 }
 
 // A channel stops at the position given by START REPLICA UNTIL, and later resumes from there.
@@ -278,7 +279,7 @@ func TestReplicaStops(t *testing.T) {
 	end := s.End()
 	awaitReplica(t, db, "stops", "Exec_Source_Log_Pos", end)
 	_, err := db.Exec("change replication source to source_port=1 for channel 'stops'")
-	requireCode(t, codeChannelMustStop, err)
+	requireCode(t, 3081, err)
 
 	mustExec(t, db, "stop replica for channel 'stops'")
 	mustExec(t, db, fmt.Sprintf(source, s.Transaction("Pflaumen")))
@@ -297,7 +298,7 @@ func TestReplicaStops(t *testing.T) {
 	mustExec(t, db, "stop replica for channel 'stops'")
 	mustExec(t, db, "reset replica all for channel 'stops'")
 	_, err = db.Exec("start replica for channel 'stops'")
-	requireCode(t, codeNoChannel, err)
+	requireCode(t, 3074, err)
 }
 
 // transferStream is a replication source whose transactions each transfer one unit between two of a few accounts and insert a
@@ -390,7 +391,7 @@ func TestReplicaTakenOver(t *testing.T) {
 			},
 			Table:   serverOf(t).replication.replicaTable,
 			Failure: func(_ context.Context, err error) (uint16, string) { return 1, err.Error() },
-			Passing: isTransient, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
+			Passing: clienterr.IsTransient, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
 		})
 		ended.Go(func() { m.Run(ctx) })
 		m.Wake()

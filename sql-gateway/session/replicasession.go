@@ -2,7 +2,6 @@ package session
 
 import (
 	"context"
-	"reflect"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -10,9 +9,12 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
+	"github.com/scree-db/scree/sql-gateway/parse/redact"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/apply"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // replicaSession adapts a Session for package apply.
@@ -81,7 +83,7 @@ func (r replicaSession) Parse(text string) (apply.Statement, error) {
 		return nil, err
 	}
 	st := newStatement(node)
-	st.effect = effects[reflect.TypeOf(st.node)]
+	st.effect = effect.Of(st.syntax())
 	return replicaStatement{&internalStatement{r.s, st}}, nil
 }
 
@@ -92,7 +94,7 @@ func (r replicaSession) HasRows(ctx context.Context, text string) (bool, error) 
 		return false, err
 	}
 	query := internalStatement{r.s, newStatement(node)}
-	query.effect = effects[reflect.TypeOf(query.node)]
+	query.effect = effect.Of(query.syntax())
 	rows, _, err := query.run(ctx)
 	return len(rows) > 0, err
 }
@@ -103,7 +105,7 @@ func (replicaSession) SQLError(ctx context.Context, err error) *mysql.SQLError {
 }
 
 // Retryable implements apply.Session.
-func (replicaSession) Retryable(err error) bool { return retryable(err) }
+func (replicaSession) Retryable(err error) bool { return clienterr.IsRetryable(err) }
 
 // Close implements apply.Session.
 func (r replicaSession) Close() { r.s.Close() }
@@ -119,7 +121,7 @@ func (r replicaStatement) Kind() apply.Kind {
 	switch {
 	case r.own.effect == writesRows:
 		return apply.ChangesRows
-	case changesAccounts(r.own.node):
+	case effect.ChangesAccounts(r.own.node):
 		return apply.ChangesAccounts
 	case r.own.effect == definesSchema:
 		return apply.ChangesSchema
@@ -136,6 +138,5 @@ func (r replicaStatement) Run(ctx context.Context, text string) error {
 
 // Redacted implements apply.Statement.
 func (r replicaStatement) Redacted() string {
-	hideSecrets(r.own.statement, r.own.s.parser.mode)
-	return r.own.text
+	return redact.Statement(r.own.node, r.own.text, r.own.s.parser.mode)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
@@ -24,7 +25,7 @@ import (
 type resourceGroups struct {
 	name    string                                  // set by SET RESOURCE GROUP; empty for the account's group
 	running atomic.Pointer[resourcegroup.Statement] // the running statement; nil if it has no limits
-	watcher *runawayWatcher                         // of the running statement; nil for a background task
+	watcher *resourcegroup.Watcher                  // of the running statement; nil for a background task
 }
 
 // resourceGroup implements CURRENT_RESOURCE_GROUP().
@@ -103,18 +104,20 @@ func (s *Session) govern(ctx context.Context, st *statement, m *measurement, hin
 	if !limited {
 		return nil
 	}
-	mode, w := s.parser.mode, s.newWatcher(st, now, group)
+	mode := s.parser.mode
+	digest := func() *insight.Digest { return s.srv.stats.insight.Digest(st.digestText(), mode) }
+	w := s.srv.watches.NewWatcher(now, group, st.text, func() string { return digest().Hash })
 	running, err := s.srv.governor.Begin(ctx, group, resourcegroup.Host{
 		Stores: m.tally.Stores, Interrupt: s.process.interrupt, Find: now.ResourceGroup,
 		Log: func() []any {
-			return []any{"connection", s.id, "user", s.user(), "digest", s.srv.stats.insight.Digest(st.digestText(), mode).Text}
+			return []any{"connection", s.id, "user", s.user(), "digest", digest().Text}
 		},
-		Watch: w.byText(), Quarantine: w.quarantine,
+		Watch: w.ByText(), Quarantine: w.Quarantine,
 	})
 	s.groups.running.Store(running)
 	s.groups.watcher = w
-	if err == nil && w.needsPlan {
-		m.watchPlan = func(q *planner.Query) error { return running.Meet(w.byPlan(q)) }
+	if _, explains := st.node.(*ast.ExplainStmt); err == nil && !explains && w.NeedsPlan() {
+		m.watchPlan = func(q *planner.Query) error { return running.Meet(w.ByPlan(s.planDigest(q))) }
 	}
 	return err
 }
@@ -133,7 +136,7 @@ func (s *Session) endBackground() { s.groups.running.Swap(nil).End(0) }
 func (s *Session) endGoverned(m *measurement) {
 	if running := s.groups.running.Swap(nil); running != nil {
 		running.End(m.affected)
-		s.groups.watcher.wait()
+		s.groups.watcher.Wait()
 	}
 }
 
@@ -143,6 +146,7 @@ const shareInterval = 5 * time.Second
 // resourceGroupJob keeps the governor informed of how many gateways share the resource groups, and removes expired runaway watches.
 type resourceGroupJob struct {
 	governor *resourcegroup.Governor
+	watches  *resourcegroup.Watches
 	catalog  *catalog.Catalog
 	log      *slog.Logger
 }
@@ -159,23 +163,11 @@ func (j *resourceGroupJob) run(ctx context.Context) {
 				j.log.Warn("cannot count the gateways that share resource groups", "err", err)
 			}
 		}
-		j.removeEndedWatches(ctx)
+		j.watches.RemoveEnded(ctx)
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
 		}
-	}
-}
-
-// removeEndedWatches deletes expired runaway watches from the catalog.
-func (j *resourceGroupJob) removeEndedWatches(ctx context.Context) {
-	now := time.Now()
-	ended := func(w *schema.RunawayWatch) bool { return w.Ended(now) }
-	if !slices.ContainsFunc(j.catalog.Current().RunawayWatches(), ended) {
-		return
-	}
-	if _, err := j.catalog.RemoveRunawayWatches(ctx, ended); err != nil && ctx.Err() == nil {
-		j.log.Warn("cannot remove expired runaway watches", "err", err)
 	}
 }

@@ -1,13 +1,12 @@
 package session
 
 import (
-	"errors"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
-	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // Autocommit DML is retried after a conflict, with exponential backoff.
@@ -29,7 +28,7 @@ func (e *execution) isRerunnable() bool {
 // might not fit in the memory of the next attempt, which is pessimistic.
 func (e *execution) retry(err error) bool {
 	flushed := e.reads.Mode == transaction.Bulk && e.txn != nil && e.txn.Flushed()
-	if err == nil || e.attempt == attemptsMax || !e.rerunnable || !retryable(err) || flushed {
+	if err == nil || e.attempt == attemptsMax || !e.rerunnable || !clienterr.IsRetryable(err) || flushed {
 		return false
 	}
 	timer := time.NewTimer(retryPause << min(e.attempt, 6))
@@ -47,11 +46,4 @@ func (e *execution) retry(err error) bool {
 func (e *execution) resetForRetry() {
 	e.s.warnings = nil
 	e.undoAssignments()
-}
-
-// retryable reports whether running the whole transaction again may succeed.
-func retryable(err error) bool {
-	var locked *kvclient.LockTimeoutError
-	return isConflict(err) || errors.As(err, &locked) || errors.Is(err, kvclient.ErrRolledBack) ||
-		transaction.Aborts(err) || isSchemaChange(err) || isDefinitionChange(err)
 }

@@ -40,18 +40,18 @@ func (e *execution) run(p *plan) (*result, error) {
 	case *ast.AdminStmt:
 		return e.runAdmin(stmt)
 	case *ast.AddQueryWatchStmt:
-		return queryWatch{e}.add(stmt)
+		return e.addWatch(stmt)
 	case *ast.BRIEStmt:
 		return e.backUpOrRestore(stmt, stmt)
 	case *dialect.RestoreStmt:
 		return e.backUpOrRestore(stmt.BRIEStmt, stmt.As)
 	case *ast.SplitRegionStmt:
-		return split{e}.run(stmt)
+		return e.split(stmt)
 	case *ast.NonTransactionalDMLStmt:
-		return batchDML{e}.run(stmt)
+		return e.runBatches(stmt)
 	}
 	if e.imports != nil {
-		return importInto{e}.run(p)
+		return e.importInto(p)
 	}
 	if stmt, ok := e.node.(*ast.CallStmt); ok {
 		return e.call(stmt)

@@ -100,7 +100,7 @@ func (t tables) useUnchanged(def *schema.Table, in *schema.Snapshot) bool {
 	s := t.e.s
 	t.e.definitions.resolved = true
 	return s.srv.catalog.Current() == in && !s.temporary.Exist() && t.e.unlisted == nil &&
-		len(def.Locks) == 0 && !s.srv.tableLocks.has(s.id) && s.txn.TryUse(def) &&
+		len(def.Locks) == 0 && !s.srv.tableLocks.Has(s.id) && s.txn.TryUse(def) &&
 		s.srv.catalog.Current() == in && t.inSnapshot(def)
 }
 

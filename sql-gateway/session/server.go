@@ -23,13 +23,18 @@ import (
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/internal/recoveryepoch"
+	"github.com/scree-db/scree/internal/taskgroup"
+	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"
 	"github.com/scree-db/scree/sql-gateway/cluster/resourcegroup"
 	"github.com/scree-db/scree/sql-gateway/exec/admission"
 	"github.com/scree-db/scree/sql-gateway/exec/backfill"
+	"github.com/scree-db/scree/sql-gateway/exec/importinto"
 	"github.com/scree-db/scree/sql-gateway/exec/read"
+	"github.com/scree-db/scree/sql-gateway/exec/serverfiles"
+	"github.com/scree-db/scree/sql-gateway/kv/tablelock"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/kv/userlock"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -42,7 +47,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/materialize"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/replication/binlog"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -109,7 +116,7 @@ type Config struct {
 	// ConnectionsMax bounds the connections at one time; 0 is no bound.
 	ConnectionsMax int
 	// Files are those that statements may read on this machine; nil: none.
-	Files ServerFiles
+	Files serverfiles.Directory
 	// Backups lets the stores do the work of BACKUP and RESTORE; nil: the gateway does it.
 	Backups *backuptask.Cluster
 	// Backfill lets the stores build the indexes and table copies of DDL jobs; nil: the gateway does it.
@@ -151,16 +158,23 @@ type Server struct {
 	stats      *statementStats
 	governor   *resourcegroup.Governor
 	admission  *admission.Queue
-	tableLocks *tableLockers
+	tableLocks *tablelock.Holders
 	locks      userlock.Locks
-	imports    importJobs
+	imports    importinto.Jobs
+	files      serverfiles.Access
+	backups    *backup.Gateway
+	watches    *resourcegroup.Watches
 
 	// The cluster, and work in the background.
 	cluster     *membership
 	replication *replication
 	jobs        *backgroundJobs
 	splitter    *tableSplitter
-	tasks       *taskGroup
+	tasks       *taskgroup.Group
+	// interrupted is cancelled before the context of tasks, when shutdown interrupts the remaining statements. Another gateway then
+	// takes over a running ALTER TABLE.
+	interrupted context.Context
+	interrupt   context.CancelFunc
 }
 
 // NewServer opens the catalog and the listener. In a new cluster it creates the databases mysql and test.
@@ -172,12 +186,13 @@ func NewServer(cfg Config) (*Server, error) {
 		cfg.Modules = new(wasm.Cache)
 	}
 	s := &Server{
-		cfg: cfg, log: cfg.Logger, client: cfg.Client, tasks: newTaskGroup(),
+		cfg: cfg, log: cfg.Logger, client: cfg.Client, tasks: taskgroup.New(),
 		listeners: listeners{main: cfg.Listener, socket: cfg.Socket, log: cfg.Logger},
 		conns:     newConnRegistry(cfg.Logger), cluster: &membership{log: cfg.Logger},
 		splitter: newTableSplitter(cfg.Client, cfg.Logger), admission: admission.NewQueue(cfg.Memory),
 	}
 	s.views = newViewRegistry()
+	s.interrupted, s.interrupt = context.WithCancel(s.tasks.Context())
 	var err error
 	if s.stats, err = newStatementStats(cfg); err != nil {
 		return nil, err
@@ -187,7 +202,7 @@ func NewServer(cfg Config) (*Server, error) {
 	}
 	s.readModule = s.catalog.Module
 	s.stats.tables.Exists = func(table int64) bool { return s.catalog.Current().EntryByID(table) != nil }
-	s.tableLocks = &tableLockers{catalog: s.catalog, tasks: s.tasks, log: s.log}
+	s.tableLocks = tablelock.NewHolders(s.catalog, s.tasks, s.log)
 	s.governor = resourcegroup.New(resourcegroup.Options{Now: time.Now, Sleep: clock.Sleep, Logger: s.log})
 	s.reads = &read.Gateway{Client: cfg.Client, Catalog: s.catalog, Usage: &s.stats.tables, NoteScan: s.splitter.note}
 	s.txns = &transaction.Gateway{
@@ -211,9 +226,15 @@ func NewServer(cfg Config) (*Server, error) {
 	}
 	s.cluster.member.FollowSchemaChanges(s.catalog.Wake)
 	s.auth = &authenticator{
-		ctx: s.tasks.ctx, tls: cfg.TLS, skipGrantTables: cfg.SkipGrantTables, audit: cfg.Audit,
+		ctx: s.tasks.Context(), tls: cfg.TLS, skipGrantTables: cfg.SkipGrantTables, audit: cfg.Audit,
 		catalog: s.catalog, globals: s.globals, cluster: s.cluster, conns: s.conns,
 	}
+	s.files = serverfiles.Access{Local: cfg.Files, S3: cfg.S3, Spill: cfg.Spill}
+	s.backups = &backup.Gateway{
+		Client: cfg.Client, Catalog: s.catalog, Etcd: cfg.Etcd, SafePoints: cfg.SafePoints, Keyspaces: cfg.Keyspaces,
+		ClusterID: cfg.ClusterID, Release: cfg.Version, Stores: cfg.Backups, Files: s.files, Log: s.log,
+	}
+	s.watches = &resourcegroup.Watches{Catalog: s.catalog, Tasks: s.tasks, Source: s.cluster.addr, Log: s.log}
 	s.replication = newReplication(s)
 	s.jobs = newBackgroundJobs(s)
 	return s, nil
@@ -221,14 +242,14 @@ func NewServer(cfg Config) (*Server, error) {
 
 // openCatalog opens the catalog, and releases the table locks that an earlier process of this gateway has left.
 func (s *Server) openCatalog() (err error) {
-	bootstrapped, err := hadGateway(s.tasks.ctx, s.cfg.Etcd)
+	bootstrapped, err := hadGateway(s.tasks.Context(), s.cfg.Etcd)
 	if err != nil {
 		return err
 	}
 	ddl := &ddlRunner{newSession: s.newInternalSession}
-	s.catalog, err = catalog.Open(s.tasks.ctx, catalog.FromClient(s.client), catalog.Options{
+	s.catalog, err = catalog.Open(s.tasks.Context(), catalog.FromClient(s.client), catalog.Options{
 		ID: s.cfg.GatewayID, Logger: s.log, Virtual: infoschema.Tables(), Copier: ddl.newCopier, CheckRows: ddl.checkForeignKeys,
-		CheckPartition: ddl.checkPartitionRows, TypeExpr: planner.ExprType, Stopping: s.tasks.interrupted, Now: time.Now,
+		CheckPartition: ddl.checkPartitionRows, TypeExpr: planner.ExprType, Stopping: s.interrupted, Now: time.Now,
 		RootPassword: s.cfg.RootPassword, Registered: s.cluster.isRegistered, Bootstrapped: bootstrapped,
 		Spread: s.spreadsTables, MySQLCollations: s.cfg.MySQLCollations, ScansDescending: s.client.CanScanDescendingKeys,
 		ComputesVectors: s.client.CanScanDescendingKeys, // stores got both in one release
@@ -240,12 +261,12 @@ func (s *Server) openCatalog() (err error) {
 	if err != nil {
 		return err
 	}
-	return s.catalog.UnlockTables(s.tasks.ctx, func(l schema.TableLock) bool { return l.Gateway == s.cfg.GatewayID })
+	return s.catalog.UnlockTables(s.tasks.Context(), func(l schema.TableLock) bool { return l.Gateway == s.cfg.GatewayID })
 }
 
 // joinCluster registers this gateway with the placement driver.
 func (s *Server) joinCluster() error {
-	return s.cluster.join(s.tasks.ctx, coordination.Options{
+	return s.cluster.join(s.tasks.Context(), coordination.Options{
 		Etcd: s.cfg.Etcd, Logger: s.log,
 		Gateway: coordination.Gateway{
 			ID: s.cfg.GatewayID, Addr: cmp.Or(s.cfg.AdvertiseAddr, s.Addr().String()),
@@ -301,7 +322,7 @@ func (s *Server) fixedVars() map[string]string {
 		vars["have_ssl"], vars["have_openssl"], vars["tls_version"] = "YES", "YES", "TLSv1.2,TLSv1.3"
 	}
 	if s.cfg.Changes != nil {
-		maps.Copy(vars, logVars(s.cfg.Changes))
+		maps.Copy(vars, binlog.Variables(s.cfg.Changes))
 	}
 	if addr, ok := s.listeners.main.Addr().(*net.TCPAddr); ok {
 		vars["port"] = strconv.Itoa(addr.Port)
@@ -336,7 +357,7 @@ func (s *Server) Catalog() *catalog.Catalog { return s.catalog }
 
 // Serve accepts connections until ctx ends or Close is called; it then returns nil.
 func (s *Server) Serve(ctx context.Context) error {
-	s.tasks.start(s.catalog.Run, s.replication.channels.Run)
+	s.tasks.Start(s.catalog.Run, s.replication.channels.Run)
 	s.jobs.start(s.tasks)
 	defer context.AfterFunc(ctx, func() { _ = s.listeners.close() })() // Close reports its error
 	s.listeners.serve(s.tasks, func(nc net.Conn) { s.serveConn(nc, false, nil) })
@@ -377,7 +398,7 @@ func (s *Server) serveConn(nc net.Conn, quiet bool, relay *wire.Relay) uint64 {
 			conn.Relay(relay)
 		}
 		s.tasks.Go(func() {
-			if err := conn.Serve(s.tasks.ctx); err != nil {
+			if err := conn.Serve(s.tasks.Context()); err != nil {
 				s.log.Info("connection ended", "id", conn.ID(), "client", nc.RemoteAddr(), "err", err)
 			}
 			s.conns.disconnected(id)
@@ -388,14 +409,14 @@ func (s *Server) serveConn(nc net.Conn, quiet bool, relay *wire.Relay) uint64 {
 // Kill ends the statement that a connection runs; one that is gone is left in peace.
 func (s *Server) Kill(id uint64) {
 	if ses := s.conns.find(id); ses != nil {
-		ses.process.interrupt(errKilled)
+		ses.process.interrupt(sqlerr.ErrKilled)
 	}
 }
 
 // kill ends a connection of any gateway, or only its statement. owner is whose it has to be, empty for anybody's.
 func (s *Server) kill(id uint64, queryOnly bool, owner string) error {
 	if number := id >> localIDBits; number != uint64(s.cluster.member.Number()) && number > 0 && number <= coordination.NumberMax {
-		return s.cluster.killElsewhere(s.tasks.ctx, uint32(number), id, queryOnly, owner)
+		return s.cluster.killElsewhere(s.tasks.Context(), uint32(number), id, queryOnly, owner)
 	}
 	return s.conns.kill(id, queryOnly, owner)
 }

@@ -17,6 +17,8 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // open connects with a database of the test's own.
@@ -172,7 +174,7 @@ func TestConcurrentIncrements(t *testing.T) {
 				switch {
 				case err == nil:
 					done[w]++
-				case errors.As(err, &e) && e.Number == codeWriteConflict: // gave up
+				case errors.As(err, &e) && e.Number == sqlerr.CodeWriteConflict: // gave up
 				default:
 					t.Errorf("update: %v", err)
 				}
@@ -203,7 +205,7 @@ func TestConflictAtCommit(t *testing.T) {
 	mustExec(t, a, "update t set n = 1 where id = 1")
 	mustExec(t, b, "update t set n = 2")
 	require.NoError(t, a.Commit())
-	requireCode(t, codeWriteConflict, b.Commit())
+	requireCode(t, sqlerr.CodeWriteConflict, b.Commit())
 	var sum int
 	require.NoError(t, db.QueryRow("select sum(n) from t").Scan(&sum))
 	require.Equal(t, 1, sum)

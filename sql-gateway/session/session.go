@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/exec/ddl"
+	"github.com/scree-db/scree/sql-gateway/kv/tablelock"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
@@ -17,6 +18,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/observe/audit"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // Session is the state of one connection. All of it but process belongs to the connection's goroutine.
@@ -55,8 +57,7 @@ type Session struct {
 	temporary ddl.TemporaryTables
 	// blocksRename is the table at which the running statement has met a deadlock with a RENAME TABLE, or nil. A rollback resolves it.
 	blocksRename *schema.Table
-	// instanceUnlock releases the lock of LOCK INSTANCE FOR BACKUP. It is nil if the session does not hold that lock.
-	instanceUnlock func()
+	instanceLock tablelock.Instance
 	diagnostics
 	process process
 	// admission belongs to the outermost query or DML statement that is running, or is nil.
@@ -101,6 +102,7 @@ func newSessionIn(srv *Server, txns *transaction.Gateway, c *wire.Conn) *Session
 	s.txn = transaction.NewState(txns, s.id, txnVariables{s})
 	s.txn.Control = s.resourceControl
 	s.temporary = ddl.TemporaryTables{Shared: srv.catalog, Txn: s.txn}
+	s.instanceLock = tablelock.Instance{Catalog: srv.catalog, Conn: s.id}
 	s.process.since = time.Now()
 	s.initIdentity()
 	s.setDefaults()
@@ -183,7 +185,7 @@ func (s *Session) refuse(ctx context.Context, err error) error {
 // Use implements wire.Session.
 func (s *Session) Use(ctx context.Context, db string) error {
 	err := s.use(s.nameFromClient(db))
-	if isAccessDenied(codeOf(ctx, err)) {
+	if clienterr.IsAccessDenied(codeOf(ctx, err)) {
 		s.auditCommand(ctx, audit.Refused, "use", err)
 	}
 	return err
@@ -228,10 +230,10 @@ func (s *Session) Reset(ctx context.Context) error {
 	s.txn.Reset()
 	s.dropTemporary()
 	s.srv.locks.ReleaseAll(s.id)
-	s.unlockInstance()
+	s.instanceLock.Unlock()
 	s.initIdentity()
 	s.setDefaults()
-	return errors.Join(ctx.Err(), s.srv.tableLocks.unlock(ctx, s.id))
+	return errors.Join(ctx.Err(), s.srv.tableLocks.Unlock(ctx, s.id))
 }
 
 // Status implements wire.Session.
@@ -274,7 +276,7 @@ func (s *Session) Close() {
 	s.txn.Rollback()
 	s.dropTemporary()
 	s.srv.locks.ReleaseAll(s.id)
-	s.unlockInstance()
-	s.srv.tableLocks.unlockClosed(s.id)
+	s.instanceLock.Unlock()
+	s.srv.tableLocks.UnlockClosed(s.id)
 	s.srv.conns.unregister(s)
 }

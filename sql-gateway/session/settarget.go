@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/replication/binlog"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -23,8 +24,7 @@ var _ sysvar.Target = setTarget{}
 
 // Eval implements sysvar.Target.
 func (t setTarget) Eval(node ast.ExprNode) (datum.Datum, *tipb.FieldType, error) {
-	v, err := evaluator{t.e}.value(node)
-	return v.val, v.ft, err
+	return evaluator{t.e}.Eval(node)
 }
 
 // SetUser implements sysvar.Target.
@@ -56,7 +56,7 @@ func (t setTarget) SetNextTime(node ast.ExprNode) error { return txnControl{t.e}
 // Apply implements sysvar.Target.
 func (t setTarget) Apply(name, val string) error {
 	e, s := t.e, t.e.s
-	if err := s.srv.replication.checkLogSetting(name, val); err != nil {
+	if err := binlog.CheckSetting(s.srv.cfg.Changes, name, val); err != nil {
 		return err
 	}
 	if err := s.checkTextVariable(name, val); err != nil {
@@ -181,5 +181,5 @@ func callPD(ctx context.Context, do func(context.Context) error) error {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	}
-	return sqlError(codePDTimeout, "PD server timeout: %s", err)
+	return sqlError(sqlerr.CodePDTimeout, "PD server timeout: %s", err)
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"net"
 	"time"
+
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // stopWait is how long Close waits in each phase after the graceful wait, such as for statements that are still running.
@@ -22,8 +24,8 @@ func (s *Server) Close() error {
 	if errors.Is(err, net.ErrClosed) {
 		err = nil
 	}
-	s.conns.drain(s.cfg.GracefulWait, s.tasks.interrupt)
-	s.tasks.stop()
+	s.conns.drain(s.cfg.GracefulWait, s.interrupt)
+	s.tasks.Stop(sqlerr.ErrShutdown)
 	s.cluster.member.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), stopWait)
 	defer cancel()
@@ -40,9 +42,9 @@ func (r *connRegistry) drain(gracefulWait time.Duration, beforeInterrupt func())
 		end  func(*Session)
 		wait time.Duration
 	}{
-		{func(ses *Session) { ses.conn.Leave(); ses.process.endDump(errShutdown) }, gracefulWait},
+		{func(ses *Session) { ses.conn.Leave(); ses.process.endDump(sqlerr.ErrShutdown) }, gracefulWait},
 		{func(ses *Session) { ses.conn.Dismiss() }, stopWait},
-		{func(ses *Session) { beforeInterrupt(); ses.process.interrupt(errShutdown) }, stopWait},
+		{func(ses *Session) { beforeInterrupt(); ses.process.interrupt(sqlerr.ErrShutdown) }, stopWait},
 	} {
 		all := r.all()
 		for _, ses := range all {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
+	"github.com/scree-db/scree/sql-gateway/parse/redact"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax/syntaxtest"
 )
 
@@ -103,7 +104,7 @@ func TestSpellingDoesNotAffectRedaction(t *testing.T) {
 		}).Draw(t, "text"), mode)
 		_, node := canonicalForm(t, p, text)
 		st := &statement{node: node, text: text}
-		hideSecrets(st, mode)
+		st.text = redact.Statement(st.node, st.text, mode)
 		require.NotContains(t, st.text, "hunter2", "%q", text)
 	})
 }

@@ -165,3 +165,6 @@ func errAsOf(cause string) error {
 
 // errStaleLock rejects a locking read at a historical timestamp. TiDB has no specific code for it either.
 var errStaleLock = sqlError(mysql.ErrUnknown, "select lock hasn't been supported in stale read yet")
+
+// codeAsOf is TiDB's error code for an invalid historical read.
+const codeAsOf = 8135

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -153,8 +154,8 @@ func TestReadAsOfRefuses(t *testing.T) {
 	refused(t, conn, codeAsOf, mixed, "select * from t where id in (select id from u "+at+")")
 	refused(t, conn, codeAsOf, "cannot be NULL", "select * from t as of timestamp null")
 	refused(t, conn, mysql.ErrTruncatedWrongValue, "Incorrect datetime value", "select * from t as of timestamp 'soon'")
-	refused(t, conn, codeGCTooEarly, "cannot set read timestamp to a future time", "select * from t as of timestamp '2037-01-18 03:14:07'")
-	refused(t, conn, codeGCTooEarly, "cannot set read timestamp to a future time", "select * from t as of timestamp now() + interval 1 hour")
+	refused(t, conn, sqlerr.CodeGCTooEarly, "cannot set read timestamp to a future time", "select * from t as of timestamp '2037-01-18 03:14:07'")
+	refused(t, conn, sqlerr.CodeGCTooEarly, "cannot set read timestamp to a future time", "select * from t as of timestamp now() + interval 1 hour")
 	refused(t, conn, mysql.ErrUnknown, "select lock hasn't been supported in stale read yet", "select * from t "+at+" for update")
 	refused(t, conn, mysql.ErrNotSupportedYet, "AS OF TIMESTAMP", "insert into u select * from t "+at)
 	refused(t, conn, mysql.ErrNotSupportedYet, "AS OF TIMESTAMP", "create view v as select * from t "+at)
@@ -201,8 +202,8 @@ func TestTransactionAsOf(t *testing.T) {
 	refused(t, conn, mysql.ErrUnknown, "is forbidden after set transaction read only as of", "start transaction read only as of timestamp '"+then+"'")
 	refused(t, conn, mysql.ErrUnknown, forbidden, "insert into t values (3)")
 	do(t, conn, "set transaction read only as of timestamp ''", "insert into t values (3)")
-	refused(t, conn, codeGCTooEarly, "future", "set transaction read only as of timestamp now() + interval 1 hour")
-	refused(t, conn, codeGCTooEarly, "future", "start transaction read only as of timestamp now() + interval 1 hour")
+	refused(t, conn, sqlerr.CodeGCTooEarly, "future", "set transaction read only as of timestamp now() + interval 1 hour")
+	refused(t, conn, sqlerr.CodeGCTooEarly, "future", "start transaction read only as of timestamp now() + interval 1 hour")
 	require.Equal(t, []string{"1", "2", "3"}, lines(t, conn, all))
 
 	do(t, conn, "alter table t add column late int")
@@ -238,7 +239,7 @@ func TestSnapshotVariable(t *testing.T) {
 		refused(t, conn, mysql.ErrUnknown, "read-only staleness transactions", "insert into t values (3)")
 		do(t, conn, "commit")
 	}
-	refused(t, conn, codeGCTooEarly, "future", "set tidb_snapshot = '2037-01-18 03:14:07'")
+	refused(t, conn, sqlerr.CodeGCTooEarly, "future", "set tidb_snapshot = '2037-01-18 03:14:07'")
 	require.Equal(t, []string{"1"}, lines(t, conn, all))
 	do(t, conn, "set tidb_snapshot = ''", "insert into t values (3)")
 	require.Equal(t, []string{"1", "2", "3"}, lines(t, conn, all))

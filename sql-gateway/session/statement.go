@@ -7,8 +7,10 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/exec/importinto"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
@@ -18,7 +20,7 @@ type statement struct {
 	node ast.StmtNode
 	text string
 	// effect is set by authorize.
-	effect effect
+	effect effect.Effect
 	// readOnly is set by authorize for DML in a READ ONLY transaction, which may change only temporary tables.
 	readOnly bool
 	// params are the values of the ? markers.
@@ -56,7 +58,7 @@ func newStatement(node ast.StmtNode) *statement {
 		st.node, st.into = into.StmtNode, into.Vars
 	}
 	if stmt, ok := node.(*ast.ImportIntoStmt); ok {
-		st.node, st.imports = importStatement(stmt), stmt
+		st.node, st.imports = importinto.Statement(stmt), stmt
 	}
 	return st
 }

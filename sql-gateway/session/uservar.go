@@ -59,3 +59,11 @@ func varFromColumn(arr arrow.Array, row int, ft *tipb.FieldType) userVar {
 func textOf(d datum.Datum) string { return string(d.Bytes()) }
 
 func parseID(text string) (uint64, error) { return strconv.ParseUint(text, 10, 64) }
+
+// text formats the value. It returns false for NULL.
+func (v userVar) text() (string, bool) {
+	if v.val.IsNull() {
+		return "", false
+	}
+	return string(v.val.AppendText(nil, v.ft)), true
+}

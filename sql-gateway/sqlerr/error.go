@@ -2,6 +2,7 @@
 package sqlerr
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -52,3 +53,27 @@ func TooDeep() error {
 
 // MaxDepth bounds the nesting of expressions and queries (views and CTEs included).
 const MaxDepth = 2000
+
+// Errorf makes the error of a code with a text of its own, in the form in which it is sent to a client.
+func Errorf(code uint16, format string, args ...any) *mysql.SQLError {
+	return mysql.NewErrf(code, format, nil, args...)
+}
+
+// Codes that TiDB's clients know and parser/mysql does not name, or names differently.
+const (
+	CodeTxnTooLarge       = 8004
+	CodeSchemaOutOfDate   = 8028
+	CodeInconsistent      = 8223 // ADMIN CHECK TABLE has failed
+	CodePDTimeout         = 9001
+	CodeLockTimeout       = 9004
+	CodeRegionUnavailable = 9005
+	CodeGCTooEarly        = 9006
+	CodeWriteConflict     = 9007
+)
+
+// Causes with which a statement's context ends.
+var (
+	ErrKilled   = errors.New("killed")
+	ErrTimeout  = errors.New("maximum statement execution time exceeded")
+	ErrShutdown = errors.New("the server is shutting down")
+)

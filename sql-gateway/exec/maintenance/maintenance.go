@@ -1,5 +1,5 @@
 // Package maintenance executes the table maintenance statements: ANALYZE, CHECK, CHECKSUM, OPTIMIZE and REPAIR TABLE. It also
-// repairs indexes for ADMIN RECOVER INDEX and ADMIN CLEANUP INDEX (IndexRepair).
+// repairs indexes for ADMIN RECOVER INDEX and ADMIN CLEANUP INDEX (IndexRepair), and runs SPLIT TABLE (Split).
 //
 // The table statements read tables with internal SQL queries, which the stores evaluate like client queries. An unsupported
 // operation is reported as a note in the result, as MySQL's storage engines do.

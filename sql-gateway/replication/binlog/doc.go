@@ -15,7 +15,10 @@
 //	mariadb.go       differences for MariaDB replicas
 //	file.go          file names and file headers
 //	gtid.go          GTID sets
+//	client.go        the request that a dump command and its user variables make
 //	dump.go          binlog dumps
+//	settings.go      system variables
+//	purge.go         PURGE BINARY LOGS
 //	snapshot.go      the log position of a snapshot
 //	describe.go      SHOW BINLOG EVENTS
 package binlog

@@ -35,6 +35,10 @@ type Options struct {
 	Passing func(ctx context.Context, err error) bool
 	Now     func() time.Time
 	Logger  *slog.Logger
+	// Variable returns a global integer variable, and ResetVariables restores the defaults of global variables. START REPLICA
+	// consumes sql_replica_skip_counter with them.
+	Variable       func(name string) int64
+	ResetVariables func(ctx context.Context, names ...string) error
 }
 
 // Manager runs the replication channels that this gateway leads. The goroutine that calls Run owns running and cluster. Other

@@ -1,4 +1,6 @@
-package session
+// Package safeguard implements the system variables that forbid otherwise authorized statements: sql_require_primary_key,
+// sql_safe_updates and max_join_size.
+package safeguard
 
 import (
 	"math"
@@ -7,8 +9,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/kv/transaction"
-	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -16,62 +16,27 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// This file implements the system variables that forbid otherwise authorized statements: read-only modes, sql_require_primary_key,
-// sql_safe_updates and max_join_size.
+const codePrimaryKeyRequired = 3750 // MySQL's code
 
-const (
-	codePrimaryKeyRequired = 3750 // MySQL's code
-)
-
-// checkWrite rejects a writing statement if the server or the transaction is read-only, or if the statement violates
-// sql_require_primary_key.
-func (s *Session) checkWrite(st *statement) error {
-	accounts := changesAccounts(st.node)
-	switch st.effect {
-	case readsRows, writesRows, definesSchema:
-	default:
-		if !accounts {
-			return nil
-		}
-	}
-	st.readOnly = s.txn.ReadOnly()
-	switch {
-	case st.effect == readsRows:
+// RequirePrimaryKey rejects DDL that violates sql_require_primary_key. db is the current database.
+func RequirePrimaryKey(node ast.StmtNode, in *schema.Snapshot, db string) error {
+	if !losesPrimaryKey(node, in, db) {
 		return nil
-	case s.conn.ForbidsWrites():
-		return errCode(mysql.ErrCantExecuteInReadOnlyTransaction)
-	case s.srv.readOnly() && !s.isPeer():
-		return transaction.ErrReadOnly
-	case s.srv.globals.On("read_only") && !s.access().Has(account.Super, account.ConnectionAdmin):
-		return errCode(mysql.ErrOptionPreventsStatement, "--read-only")
-	case accounts:
-		return nil
-	case st.readOnly && (st.effect != writesRows || !s.temporary.Exist()): // else tables.Table decides
-		return errCode(mysql.ErrCantExecuteInReadOnlyTransaction)
-	case s.vars.At(sysvar.SQLRequirePrimaryKey).On && s.losesPrimaryKey(st.node):
-		return sqlError(codePrimaryKeyRequired, "Unable to create or change a table without a primary key, "+
-			"when the system variable 'sql_require_primary_key' is set. "+
-			"Add a primary key to the table or unset this variable to avoid this message")
 	}
-	return nil
+	return sqlerr.Errorf(codePrimaryKeyRequired, "Unable to create or change a table without a primary key, "+
+		"when the system variable 'sql_require_primary_key' is set. "+
+		"Add a primary key to the table or unset this variable to avoid this message")
 }
 
-// readOnly reports whether super_read_only forbids writes for all clients. By contrast, read_only exempts accounts with SUPER or
-// CONNECTION_ADMIN.
-func (s *Server) readOnly() bool { return s.globals.On("super_read_only") }
-
 // losesPrimaryKey reports whether DDL creates a table without a primary key, or drops a primary key without adding another.
-func (s *Session) losesPrimaryKey(node ast.StmtNode) bool {
+func losesPrimaryKey(node ast.StmtNode, in *schema.Snapshot, db string) bool {
 	switch stmt := node.(type) {
 	case *ast.CreateTableStmt:
 		if stmt.ReferTable != nil { // CREATE TABLE ... LIKE
-			db := stmt.ReferTable.Schema.O
-			if db == "" {
-				db = s.db
-			}
-			t, err := s.srv.catalog.Current().Table(db, stmt.ReferTable.Name.O)
+			t, err := in.Table(schema.DatabaseOf(stmt.ReferTable, db), stmt.ReferTable.Name.O)
 			return err == nil && t.Index(mysql.PrimaryKeyName) == nil
 		}
 		for _, c := range stmt.Cols {
@@ -104,11 +69,10 @@ func addsPrimaryKey(list []*ast.Constraint) bool {
 	return false
 }
 
-// checkPlan rejects a plan that violates sql_safe_updates or max_join_size.
-func (e *execution) checkPlan(node ast.Node, p *planner.Plan) error {
-	vars := e.s.vars
+// CheckPlan rejects a plan that violates sql_safe_updates or max_join_size.
+func CheckPlan(vars sysvar.Values, node ast.Node, p *planner.Plan) error {
 	if !vars.At(sysvar.SQLBigSelects).On && examinedRows(p.Root) > float64(vars.Int("max_join_size")) {
-		return sqlError(mysql.ErrTooBigSelect, "The SELECT would examine more than MAX_JOIN_SIZE rows; "+
+		return sqlerr.Errorf(mysql.ErrTooBigSelect, "The SELECT would examine more than MAX_JOIN_SIZE rows; "+
 			"check your WHERE and use SET SQL_BIG_SELECTS=1 or SET MAX_JOIN_SIZE=# if the SELECT is okay")
 	}
 	if len(p.Tables) == 0 || !vars.At(sysvar.SQLSafeUpdates).On || hasLimit(node) {
@@ -116,7 +80,7 @@ func (e *execution) checkPlan(node ast.Node, p *planner.Plan) error {
 	}
 	for _, t := range p.Tables {
 		if !usesKey(p.Root, t.Table) {
-			return errCode(mysql.ErrUpdateWithoutKeyInSafeMode)
+			return mysql.NewErr(mysql.ErrUpdateWithoutKeyInSafeMode)
 		}
 	}
 	return nil

@@ -1,4 +1,7 @@
-package session
+// Package batchdml runs non-transactional DML (BATCH ON column LIMIT n). It divides the rows into ranges of about n rows by the
+// shard column, and runs the statement on each range in its own transaction. If a batch fails, the earlier batches stay
+// committed.
+package batchdml
 
 import (
 	"cmp"
@@ -12,13 +15,13 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/internal/sqlquote"
-	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 const (
@@ -27,35 +30,44 @@ const (
 	batchStatement   = "BATCH ... LIMIT"
 )
 
-// batchDML runs non-transactional DML (BATCH ON column LIMIT n). It divides the rows into ranges of about n rows by the shard
-// column, and runs the statement on each range in its own transaction. If a batch fails, the earlier batches stay committed.
-type batchDML struct{ *execution }
+// Runner runs one statement in a session that has no open transaction.
+type Runner struct {
+	// Plan resolves the statement's table. It must take no locks.
+	Plan *planner.Context
+	// Parse parses a statement and numbers its parameter markers.
+	Parse func(text string) (ast.StmtNode, error)
+	// Execute authorizes a statement and runs it in its own transaction. It returns the rows of a query, or the number of rows that
+	// DML affected.
+	Execute func(node ast.StmtNode, params ...wire.Param) (rows [][]datum.Datum, affected uint64, err error)
+}
 
-func (e batchDML) run(stmt *ast.NonTransactionalDMLStmt) (*result, error) {
-	s := e.s
+// Check returns an error if a statement cannot run. inTransaction reports whether the session is outside autocommit mode.
+func Check(stmt *ast.NonTransactionalDMLStmt, inTransaction, hasParams bool) error {
 	switch {
-	case s.txn.MultiStatement():
-		return nil, sqlError(codeBatchContext, "non-transactional DML can only run in auto-commit mode")
+	case inTransaction:
+		return sqlerr.Errorf(codeBatchContext, "non-transactional DML can only run in auto-commit mode")
 	case stmt.DryRun != ast.NoDryRun:
-		return nil, errNotSupported(batchStatement + " DRY RUN")
+		return sqlerr.NotSupported(batchStatement + " DRY RUN")
 	case stmt.Limit == 0:
-		return nil, sqlError(codeBatchContext, "Non-transactional DML, batch size should be positive")
-	case len(e.params) > 0:
-		return nil, errNotSupported(batchStatement + " with parameters")
+		return sqlerr.Errorf(codeBatchContext, "Non-transactional DML, batch size should be positive")
+	case hasParams:
+		return sqlerr.NotSupported(batchStatement + " with parameters")
 	}
-	s.txn.Rollback() // the transaction that begin opened for the BATCH statement
-	e.txn = nil
-	key, ft, err := e.shardColumn(stmt)
+	return nil
+}
+
+// Run runs a statement that has passed Check. It returns the numbers of batches and of affected rows.
+func (r Runner) Run(stmt *ast.NonTransactionalDMLStmt) (jobs int, affected uint64, err error) {
+	key, ft, err := r.shardColumn(stmt)
 	if err != nil {
-		return nil, err
+		return 0, 0, err
 	}
-	jobs, affected := 0, uint64(0)
 	job := func(bounds string, params ...wire.Param) error {
-		change, err := e.restrict(stmt.DMLStmt, bounds)
+		change, err := r.restrict(stmt.DMLStmt, bounds)
 		if err != nil {
 			return err
 		}
-		_, n, err := e.s.runInternal(e.ctx, change, params...)
+		_, n, err := r.Execute(change, params...)
 		if err != nil {
 			return fmt.Errorf("job %d failed after earlier jobs affected %d rows: %w", jobs+1, affected, err)
 		}
@@ -64,51 +76,43 @@ func (e batchDML) run(stmt *ast.NonTransactionalDMLStmt) (*result, error) {
 	}
 	if ft.Flag&column.FlagNotNull == 0 {
 		if err := job(key + " IS NULL"); err != nil {
-			return nil, err
+			return 0, 0, err
 		}
 	}
 	above, from := key+" IS NOT NULL", []wire.Param(nil)
 	for {
-		end, err := e.batchEnd(stmt, key, above, from)
+		end, err := r.batchEnd(stmt, key, above, from)
 		if err != nil {
-			return nil, err
+			return 0, 0, err
 		}
 		if end == nil {
 			err = job(above, from...)
-		} else {
-			to := wire.Param{Value: *end, Type: ft}
-			err = job(above+" AND "+key+" <= ?", append(from[:len(from):len(from)], to)...)
-			above, from = key+" > ?", []wire.Param{to}
+			return jobs, affected, err
 		}
-		if err != nil {
-			return nil, err
+		to := wire.Param{Value: *end, Type: ft}
+		if err := job(above+" AND "+key+" <= ?", append(from[:len(from):len(from)], to)...); err != nil {
+			return 0, 0, err
 		}
-		if end == nil {
-			break
-		}
+		above, from = key+" > ?", []wire.Param{to}
 	}
-	e.m.affected = affected
-	t := show.NewResult("number of jobs", "job status")
-	t.Add(fmt.Sprint(jobs), "all succeeded")
-	return memoryResult(t)
 }
 
 // shardColumn returns the qualified name and the type of the column that divides the rows into batches. It is the column that the
 // statement names, or else the first column of the record key.
-func (e batchDML) shardColumn(stmt *ast.NonTransactionalDMLStmt) (name string, ft *tipb.FieldType, err error) {
+func (r Runner) shardColumn(stmt *ast.NonTransactionalDMLStmt) (name string, ft *tipb.FieldType, err error) {
 	refs, ok := stmt.DMLStmt.TableRefsJoin()
 	if !ok || refs.Right != nil {
-		return "", nil, errNotSupported(batchStatement + " with several tables")
+		return "", nil, sqlerr.NotSupported(batchStatement + " with several tables")
 	}
 	source, ok := refs.Left.(*ast.TableSource)
 	if !ok {
-		return "", nil, errNotSupported(batchStatement + " with several tables")
+		return "", nil, sqlerr.NotSupported(batchStatement + " with several tables")
 	}
 	table, ok := source.Source.(*ast.TableName)
 	if !ok {
-		return "", nil, errNotSupported(batchStatement + " with a derived table")
+		return "", nil, sqlerr.NotSupported(batchStatement + " with a derived table")
 	}
-	g, err := e.unlockedContext().Table(table, privilege.Use{Need: account.Select})
+	g, err := r.Plan.Table(table, privilege.Use{Need: account.Select})
 	if err != nil {
 		return "", nil, err
 	}
@@ -117,7 +121,7 @@ func (e batchDML) shardColumn(stmt *ast.NonTransactionalDMLStmt) (name string, f
 	switch handles := def.HandleColumns(); {
 	case stmt.ShardColumn != nil && !strings.EqualFold(stmt.ShardColumn.Name.O, planner.RowIDName):
 		if col = def.Column(stmt.ShardColumn.Name.L); col == nil {
-			return "", nil, errCode(mysql.ErrBadField, stmt.ShardColumn.Name.O, "batch clause")
+			return "", nil, mysql.NewErr(mysql.ErrBadField, stmt.ShardColumn.Name.O, "batch clause")
 		}
 	case len(handles) > 0:
 		col = def.Columns[handles[0]]
@@ -130,18 +134,17 @@ func (e batchDML) shardColumn(stmt *ast.NonTransactionalDMLStmt) (name string, f
 
 // batchEnd returns the inclusive upper bound of the next batch, whose lower bound is the condition above with the parameters from.
 // It returns nil if the remaining rows do not fill a batch.
-func (e batchDML) batchEnd(stmt *ast.NonTransactionalDMLStmt, key, above string, from []wire.Param) (*datum.Datum, error) {
+func (r Runner) batchEnd(stmt *ast.NonTransactionalDMLStmt, key, above string, from []wire.Param) (*datum.Datum, error) {
 	text := fmt.Sprintf("SELECT %s FROM DUAL WHERE %s ORDER BY %s LIMIT %d, 1", key, above, key, stmt.Limit-1)
-	find, err := e.s.prepareInternal(text)
+	find, err := r.Parse(text)
 	if err != nil {
 		return nil, err
 	}
 	refs, _ := stmt.DMLStmt.TableRefsJoin()
-	query := *find.node.(*ast.SelectStmt)
+	query := *find.(*ast.SelectStmt)
 	query.From = &ast.TableRefsClause{TableRefs: refs}
 	query.Where = astutil.And(stmt.DMLStmt.WhereExpr(), query.Where)
-	find.node = &query
-	rows, _, err := e.s.runInternal(e.ctx, find, from...)
+	rows, _, err := r.Execute(&query, from...)
 	if err != nil || len(rows) == 0 {
 		return nil, err
 	}
@@ -149,12 +152,12 @@ func (e batchDML) batchEnd(stmt *ast.NonTransactionalDMLStmt, key, above string,
 }
 
 // restrict returns a copy of dml with the condition bounds added to its WHERE clause.
-func (e batchDML) restrict(dml ast.StmtNode, bounds string) (*internalStatement, error) {
-	cond, err := e.s.prepareInternal("SELECT 1 FROM DUAL WHERE " + bounds)
+func (r Runner) restrict(dml ast.StmtNode, bounds string) (ast.StmtNode, error) {
+	cond, err := r.Parse("SELECT 1 FROM DUAL WHERE " + bounds)
 	if err != nil {
 		return nil, err
 	}
-	where := cond.node.(*ast.SelectStmt).Where
+	where := cond.(*ast.SelectStmt).Where
 	switch stmt := dml.(type) { // copy the nodes: the original tree may be executed again
 	case *ast.DeleteStmt:
 		c := *stmt
@@ -168,5 +171,5 @@ func (e batchDML) restrict(dml ast.StmtNode, bounds string) (*internalStatement,
 		query.Where = astutil.And(query.Where, where)
 		c.Select, dml = &query, &c
 	}
-	return &internalStatement{e.s, &statement{node: dml, text: e.text}}, nil
+	return dml, nil
 }

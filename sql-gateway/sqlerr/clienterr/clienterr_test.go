@@ -1,4 +1,4 @@
-package session
+package clienterr
 
 import (
 	"context"
@@ -15,12 +15,11 @@ import (
 
 // A full disk has MySQL's error, be it a store's or the one that a query puts rows on.
 func TestDiskFullError(t *testing.T) {
-	parallel(t)
 	for _, err := range []error{
 		fmt.Errorf("commit: %w", &kvclient.DiskFullError{Stores: []uint64{4}}),
 		fmt.Errorf("spill: %w", &fs.PathError{Op: "write", Path: "spill/1", Err: syscall.ENOSPC}),
 	} {
-		e := toSQLError(context.Background(), err)
+		e := Of(context.Background(), err)
 		require.EqualValues(t, 1021, e.Code)
 		require.Equal(t, "HY000", e.State)
 		require.Contains(t, e.Message, "Disk full")
@@ -29,6 +28,6 @@ func TestDiskFullError(t *testing.T) {
 
 // Messages spell the names of variables as MySQL does.
 func TestMessagesNameVariables(t *testing.T) {
-	require.ErrorContains(t, errCode(mysql.ErrInsideTransactionPreventsSwitchSQLLogBin), "@@session.sql_log_bin inside")
-	require.ErrorContains(t, errCode(mysql.ErrMaxPreparedStmtCountReached, 1), "max_prepared_stmt_count")
+	require.ErrorContains(t, mysql.NewErr(mysql.ErrInsideTransactionPreventsSwitchSQLLogBin), "@@session.sql_log_bin inside")
+	require.ErrorContains(t, mysql.NewErr(mysql.ErrMaxPreparedStmtCountReached, 1), "max_prepared_stmt_count")
 }

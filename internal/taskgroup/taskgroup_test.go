@@ -1,4 +1,4 @@
-package session
+package taskgroup
 
 import (
 	"context"
@@ -7,8 +7,8 @@ import (
 
 // Close may come before Serve has started the background jobs. Nothing would wait for them then.
 func TestNoTaskStartsAfterStop(t *testing.T) {
-	tasks := newTaskGroup()
-	tasks.stop()
-	tasks.start(func(context.Context) { t.Error("a task has started") })
+	tasks := New()
+	tasks.Stop(nil)
+	tasks.Start(func(context.Context) { t.Error("a task has started") })
 	tasks.Wait()
 }

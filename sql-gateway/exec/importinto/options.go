@@ -1,4 +1,4 @@
-package session
+package importinto
 
 import (
 	"cmp"
@@ -7,20 +7,13 @@ import (
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/internal/files/tabular"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
-
-// importOptions holds the WITH options of IMPORT INTO and the job that they belong to.
-type importOptions struct {
-	table       *schema.Table // the target
-	readOptions tabular.Options
-	// ignored lists the given options that only tune TiDB's implementation and have no effect here.
-	ignored []string
-	job     *importJob
-}
 
 // importCharsets maps MySQL character sets to WHATWG encoding names.
 var importCharsets = map[string]string{
@@ -32,10 +25,12 @@ var ignoredImportOptions = []string{
 	"thread", "disk_quota", "split_file", "disable_tikv_import_mode", "disable_precheck", "checksum_table",
 }
 
-func importOptionsOf(stmt *ast.ImportIntoStmt) (*importOptions, error) {
-	o := &importOptions{readOptions: tabular.Options{Target: new(tabular.Target), Spell: spellImportOption}}
+// New checks the format and the WITH options of a statement. warn receives the warnings of the import.
+func New(stmt *ast.ImportIntoStmt, warn func(schema.Warning)) (*Import, error) {
+	var ignored []string
+	i := &Import{warn: warn, readOptions: tabular.Options{Target: new(tabular.Target), Spell: spellImportOption}}
 	if f := stmt.Format; f != nil && !slices.Contains([]string{"csv", "json", "parquet", "xlsx"}, strings.ToLower(*f)) {
-		return nil, errNotSupported("IMPORT INTO ... FORMAT '%s'", *f)
+		return nil, sqlerr.NotSupported("IMPORT INTO ... FORMAT '%s'", *f)
 	}
 	for _, option := range stmt.Options {
 		name, value := strings.ToLower(option.Name), ""
@@ -45,14 +40,18 @@ func importOptionsOf(stmt *ast.ImportIntoStmt) (*importOptions, error) {
 			}
 		}
 		if slices.Contains(ignoredImportOptions, name) {
-			o.ignored = append(o.ignored, name)
+			ignored = append(ignored, name)
 			continue
 		}
-		if stmt.Select != nil || !o.set(name, value) {
-			return nil, errNotSupported("IMPORT INTO ... WITH %s", strings.TrimSpace(name+" "+value))
+		if stmt.Select != nil || !i.set(name, value) {
+			return nil, sqlerr.NotSupported("IMPORT INTO ... WITH %s", strings.TrimSpace(name+" "+value))
 		}
 	}
-	return o, nil
+	for _, name := range ignored {
+		message := "The option " + name + " has no effect: Scree chooses this setting automatically"
+		warn(schema.Warning{Note: true, Code: mysql.ErrUnknown, Message: message})
+	}
+	return i, nil
 }
 
 // sharedImportOptions maps the options that `scree import` has too to their names in package tabular.
@@ -76,7 +75,7 @@ func spellImportOption(name, value string) string {
 }
 
 // set applies a file format option. It returns false if the option or its value is not supported.
-func (o *importOptions) set(name, value string) bool {
+func (i *Import) set(name, value string) bool {
 	switch name {
 	case "character_set":
 		value = cmp.Or(importCharsets[strings.ToLower(value)], value)
@@ -86,10 +85,10 @@ func (o *importOptions) set(name, value string) bool {
 	case "fields_enclosed_by":
 		return value == `"`
 	case "fields_escaped_by":
-		o.readOptions.Dialect = map[string]tabular.Dialect{`\`: tabular.Escaped, "": tabular.CSV}[value]
-		return o.readOptions.Dialect != ""
+		i.readOptions.Dialect = map[string]tabular.Dialect{`\`: tabular.Escaped, "": tabular.CSV}[value]
+		return i.readOptions.Dialect != ""
 	case "fields_defined_null_by":
-		o.readOptions.Target.EmptyIsNull = value == ""
+		i.readOptions.Target.EmptyIsNull = value == ""
 		return value == `\N` || value == ""
 	case "lines_terminated_by":
 		return value == "\n" || value == "\r\n" || value == "\r" // the reader detects the line ending from the file
@@ -99,5 +98,5 @@ func (o *importOptions) set(name, value string) bool {
 		value = strings.ToLower(value)
 	}
 	shared, known := sharedImportOptions[name]
-	return known && o.readOptions.Set(shared, value) == nil
+	return known && i.readOptions.Set(shared, value) == nil
 }

@@ -1,4 +1,5 @@
-package session
+// Package redact removes passwords and other credentials from the text of statements.
+package redact
 
 import (
 	"strings"
@@ -15,10 +16,10 @@ import (
 // secret replaces passwords and password hashes wherever others can read a statement: in the process list, logs and statistics.
 const secret = "<secret>"
 
-// hideSecrets redacts passwords and other credentials in st.text. It does not modify the syntax tree that is executed.
-func hideSecrets(st *statement, mode mysql.SQLMode) {
+// Statement returns the text of a statement without credentials. It does not modify node, which is the text's syntax tree.
+func Statement(node ast.StmtNode, text string, mode mysql.SQLMode) string {
 	var shown ast.Node
-	switch n := st.node.(type) {
+	switch n := node.(type) {
 	case *ast.CreateUserStmt:
 		shown = createUserWithoutSecrets(n)
 	case *dialect.CreateUserStmt:
@@ -34,30 +35,28 @@ func hideSecrets(st *statement, mode mysql.SQLMode) {
 		c := *n
 		c.Password, shown = secret, &c
 	case *ast.SetStmt: // a user variable may hold the text of a statement with a password
-		if mentionsSecret(st.text, mode) {
-			st.text = replaceStrings(st.text, mode, func(syntax.Token) string { return "'" + secret + "'" })
+		if mentionsSecret(text, mode) {
+			return replaceStrings(text, mode, func(syntax.Token) string { return "'" + secret + "'" })
 		}
-		return
+		return text
 	case *dialect.ReplicationStmt:
-		st.text = withoutPassword(st.text, mode)
-		return
+		return withoutPassword(text, mode)
 	case *ast.PrepareStmt:
 		if mentionsSecret(n.SQLText, mode) {
-			st.text = "PREPARE " + n.Name + " FROM '" + secret + "'"
+			return "PREPARE " + n.Name + " FROM '" + secret + "'"
 		}
-		return
+		return text
 	default:
 		if takesStorageURL(n) {
-			st.text = replaceStrings(st.text, mode, func(t syntax.Token) string { return hideStorageKeys(t, mode) })
+			return replaceStrings(text, mode, func(t syntax.Token) string { return hideStorageKeys(t, mode) })
 		}
-		return
+		return text
 	}
 	var b strings.Builder
 	if err := shown.Restore(format.NewRestoreCtx(format.DefaultRestoreFlags, &b)); err != nil {
-		st.text = "'" + secret + "'"
-		return
+		return "'" + secret + "'"
 	}
-	st.text = b.String()
+	return b.String()
 }
 
 func createUserWithoutSecrets(n *ast.CreateUserStmt) *ast.CreateUserStmt {

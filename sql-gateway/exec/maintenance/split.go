@@ -1,6 +1,7 @@
-package session
+package maintenance
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"math/big"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
@@ -19,34 +21,44 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/placement"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // splitRegionsMax bounds the regions that one SPLIT TABLE makes.
 const splitRegionsMax = 1000
 
-// split is SPLIT TABLE t BETWEEN (low) AND (high) REGIONS n, and SPLIT TABLE t BY (v), (v) .... A value is a row ID, or
-// the first columns of a clustered primary key.
-type split struct{ *execution }
+// Split runs SPLIT TABLE t BETWEEN (low) AND (high) REGIONS n, and SPLIT TABLE t BY (v), (v) .... A value is a row ID, or the
+// first columns of a clustered primary key.
+type Split struct {
+	Client *kvclient.Client
+	// Placement scatters the new regions. If it is nil, they stay where they are.
+	Placement placement.Driver
+	// Schema, Plan and Vars are those of the statement's session.
+	Schema *schema.Snapshot
+	Plan   *planner.Context
+	Vars   sysvar.Values
+	// Eval evaluates an expression that references no columns.
+	Eval func(ast.ExprNode) (datum.Datum, *tipb.FieldType, error)
+}
 
-func (e split) run(stmt *ast.SplitRegionStmt) (*result, error) {
+// Run splits the table, and reports how many regions were made and scattered.
+func (s Split) Run(ctx context.Context, stmt *ast.SplitRegionStmt) (*show.Result, error) {
 	if stmt.IndexName.L != "" || len(stmt.PartitionNames) > 0 || stmt.SplitSyntaxOpt != nil && stmt.SplitSyntaxOpt.HasPartition {
-		return nil, errNotSupported("SPLIT of an index or a partition")
+		return nil, sqlerr.NotSupported("SPLIT of an index or a partition")
 	}
-	db := stmt.Table.Schema.O
-	if db == "" {
-		db = e.s.db
-	}
-	def, err := e.s.txn.Schema().Table(db, stmt.Table.Name.O)
+	def, err := s.Schema.Table(schema.DatabaseOf(stmt.Table, s.Plan.DB), stmt.Table.Name.O)
 	if err != nil {
 		return nil, err
 	}
 	if def.Virtual || def.View != nil {
-		return nil, errCode(mysql.ErrWrongObject, def.DB, def.Name, "BASE TABLE")
+		return nil, mysql.NewErr(mysql.ErrWrongObject, def.DB, def.Name, "BASE TABLE")
 	}
 	if def.Partitioning != nil {
-		return nil, errNotSupported("SPLIT of a partitioned table")
+		return nil, sqlerr.NotSupported("SPLIT of a partitioned table")
 	}
-	handles, err := e.handles(def, stmt.SplitOpt)
+	handles, err := s.handles(def, stmt.SplitOpt)
 	if err != nil {
 		return nil, err
 	}
@@ -54,35 +66,35 @@ func (e split) run(stmt *ast.SplitRegionStmt) (*result, error) {
 	for i, h := range handles {
 		keys[i] = tablekey.AppendRecordKey(nil, def.ID, h)
 	}
-	regions, made, err := e.s.srv.client.SplitRegions(e.ctx, keys)
+	regions, made, err := s.Client.SplitRegions(ctx, keys)
 	if err != nil {
 		return nil, err
 	}
-	arrived, err := e.scatter(regions, def.ID)
+	arrived, err := s.scatter(ctx, regions, def.ID)
 	if err != nil {
 		return nil, err
 	}
 	t := show.NewResult("#TOTAL_SPLIT_REGION", "~SCATTER_FINISH_RATIO")
 	t.Add(int64(made), math.Trunc(100*float64(arrived)/float64(max(len(regions), 1)))/100)
-	return memoryResult(t)
+	return t, nil
 }
 
 // scatter spreads the regions of a table over the stores, and waits as the variables say.
-func (e split) scatter(regions []uint64, table int64) (arrived int, err error) {
-	if e.s.srv.cfg.Placement == nil {
+func (s Split) scatter(ctx context.Context, regions []uint64, table int64) (arrived int, err error) {
+	if s.Placement == nil {
 		return 0, nil
 	}
 	var wait time.Duration
-	if e.s.vars.On("tidb_wait_split_region_finish") {
-		wait = e.s.vars.Seconds("tidb_wait_split_region_timeout")
+	if s.Vars.On("tidb_wait_split_region_finish") {
+		wait = s.Vars.Seconds("tidb_wait_split_region_timeout")
 	}
-	return placement.Scatter(e.ctx, e.s.srv.cfg.Placement, regions, strconv.FormatInt(table, 10), wait)
+	return placement.Scatter(ctx, s.Placement, regions, strconv.FormatInt(table, 10), wait)
 }
 
 // handles returns the encoded handles at which to split.
-func (e split) handles(def *schema.Table, o *ast.SplitOption) (out [][]byte, err error) {
+func (s Split) handles(def *schema.Table, o *ast.SplitOption) (out [][]byte, err error) {
 	if len(o.ValueLists) > splitRegionsMax {
-		return nil, sqlError(mysql.ErrUnknown, "Split table into %d regions at most", splitRegionsMax)
+		return nil, sqlerr.Errorf(mysql.ErrUnknown, "Split table into %d regions at most", splitRegionsMax)
 	}
 	lists := o.ValueLists
 	if len(lists) == 0 {
@@ -91,9 +103,9 @@ func (e split) handles(def *schema.Table, o *ast.SplitOption) (out [][]byte, err
 	out = make([][]byte, len(lists))
 	for i, list := range lists {
 		if len(list) == 0 || len(list) > max(len(def.HandleColumns()), 1) {
-			return nil, errCode(mysql.ErrWrongValueCountOnRow, i+1)
+			return nil, mysql.NewErr(mysql.ErrWrongValueCountOnRow, i+1)
 		}
-		if out[i], err = e.handle(def, list); err != nil {
+		if out[i], err = s.handle(def, list); err != nil {
 			return nil, err
 		}
 	}
@@ -106,7 +118,7 @@ func (e split) handles(def *schema.Table, o *ast.SplitOption) (out [][]byte, err
 // interpolateKeys returns the keys that divide [low, high) into n equal parts. It reads keys as big-endian numbers.
 func interpolateKeys(low, high []byte, n int64) (keys [][]byte, err error) {
 	if n < 1 || n > splitRegionsMax {
-		return nil, sqlError(mysql.ErrUnknown, "Split table region num %d is out of range [1, %d]", n, splitRegionsMax)
+		return nil, sqlerr.Errorf(mysql.ErrUnknown, "Split table region num %d is out of range [1, %d]", n, splitRegionsMax)
 	}
 	size := max(len(low), len(high))
 	number := func(key []byte) *big.Int {
@@ -114,7 +126,7 @@ func interpolateKeys(low, high []byte, n int64) (keys [][]byte, err error) {
 	}
 	at, step := number(low), number(high)
 	if step.Sub(step, at).Quo(step, big.NewInt(n)).Sign() <= 0 {
-		return nil, sqlError(mysql.ErrUnknown,
+		return nil, sqlerr.Errorf(mysql.ErrUnknown,
 			"Split table region lower value should be less than the upper value by at least the region num")
 	}
 	for range n - 1 {
@@ -124,14 +136,14 @@ func interpolateKeys(low, high []byte, n int64) (keys [][]byte, err error) {
 }
 
 // handle encodes a handle, or the first columns of one.
-func (e split) handle(def *schema.Table, list []ast.ExprNode) (key []byte, err error) {
+func (s Split) handle(def *schema.Table, list []ast.ExprNode) (key []byte, err error) {
 	if !def.CommonHandle {
-		h, err := e.intHandle(list[0])
+		h, err := s.intHandle(list[0])
 		return tablekey.IntHandle(h), err
 	}
 	for i, offset := range def.HandleColumns()[:len(list)] {
 		c := def.Columns[offset]
-		d, err := e.storedValue(c, list[i])
+		d, err := s.storedValue(c, list[i])
 		if err != nil {
 			return nil, err
 		}
@@ -143,33 +155,37 @@ func (e split) handle(def *schema.Table, list []ast.ExprNode) (key []byte, err e
 }
 
 // storedValue returns the value that an INSERT of node would store in a column, in strict mode.
-func (e split) storedValue(c *schema.Column, node ast.ExprNode) (datum.Datum, error) {
+func (s Split) storedValue(c *schema.Column, node ast.ExprNode) (datum.Datum, error) {
 	f, err := convert.NewField(c)
 	if err != nil {
 		return datum.Datum{}, err
 	}
-	v, err := evaluator(e).value(convert.AssignedExpr(&f, node))
+	val, ft, err := s.Eval(convert.AssignedExpr(&f, node))
 	if err != nil {
 		return datum.Datum{}, err
 	}
-	d, err := convert.New(&e.expr, e.planContext().Vars, true).Assign(&f, v.val, v.ft)
+	d, err := convert.New(s.Plan.Expr, s.Plan.Vars, true).Assign(&f, val, ft)
 	if err != nil || c.Type.Tp != column.TypeTimestamp {
 		return d, err
 	}
-	utc, err := d.Time().UTC(e.s.location, d.ComesAgain())
+	utc, err := d.Time().UTC(s.Plan.Expr.Location, d.ComesAgain())
 	return datum.NewTime(utc), err
 }
 
-func (e split) intHandle(node ast.ExprNode) (int64, error) {
-	text, null, err := evaluator(e).valueText(node)
+func (s Split) intHandle(node ast.ExprNode) (int64, error) {
+	val, ft, err := s.Eval(node)
 	if err != nil {
 		return 0, err
+	}
+	text := ""
+	if !val.IsNull() {
+		text = string(val.AppendText(nil, ft))
 	}
 	if u, uerr := strconv.ParseUint(text, 10, 64); uerr == nil && u > math.MaxInt64 {
 		return int64(u), nil // of an unsigned key
 	}
 	h, err := strconv.ParseInt(text, 10, 64)
-	if err != nil || null {
+	if err != nil {
 		return 0, sysvar.WrongValue("SPLIT TABLE", fmt.Sprintf("%q", text))
 	}
 	return h, nil

@@ -1,4 +1,4 @@
-package session
+package importinto
 
 import (
 	"fmt"
@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/internal/files/tabular"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // importTarget returns the target columns for the fields of an input record. It also returns a map from each lower-case target name
@@ -77,7 +78,7 @@ func checkImportVariables(stmt *ast.LoadDataStmt, filled []*ast.ColumnNameOrUser
 			continue
 		}
 		if at := slices.Index(filled, dest); at < 0 || slices.Contains(filled[at+1:], dest) {
-			return sqlError(mysql.ErrUnknown, "The variable @%s needs exactly one column of the files. "+
+			return sqlerr.Errorf(mysql.ErrUnknown, "The variable @%s needs exactly one column of the files. "+
 				"In Parquet and JSON, that is the column of the same name", dest.UserVar.Name)
 		}
 	}

@@ -1,4 +1,4 @@
-package session
+package effect
 
 import (
 	"go/ast"

@@ -1,0 +1,63 @@
+package maintenance
+
+import (
+	"context"
+	"slices"
+
+	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/kv/distsql"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/statistics"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// Analyzer recomputes the statistics of tables.
+type Analyzer struct {
+	Client  *kvclient.Client
+	Catalog *catalog.Catalog
+	// Plan is the context in which the expressions of a table are compiled.
+	Plan *planner.Context
+	// Control and Concurrency are as in distsql.AnalyzeRequest.
+	Control     func() *kvrpcpb.ResourceControlContext
+	Concurrency int
+}
+
+// Analyze has the stores scan a table, and saves the resulting statistics.
+func (a Analyzer) Analyze(ctx context.Context, t *schema.Table) error {
+	before, err := a.Catalog.BeginAnalyze(ctx, t)
+	if err != nil {
+		return err
+	}
+	ts, err := a.Client.TS(ctx)
+	if err != nil {
+		return err
+	}
+	subject, err := dml.AnalyzeSubject(a.Plan, t)
+	if err != nil {
+		return err
+	}
+	if known, ok := a.Catalog.Stats(t.ID); ok {
+		subject.Rows = known.Rows
+	}
+	found := statistics.NewCollector(subject)
+	err = distsql.Analyze(ctx, a.Client, &distsql.AnalyzeRequest{
+		Columns: subject.Request, Ranges: recordRanges(t), TS: ts, Control: a.Control, Concurrency: a.Concurrency,
+	}, found.Add)
+	if err != nil {
+		return err
+	}
+	return a.Catalog.SetStats(ctx, before, found.Table())
+}
+
+// recordRanges are the ranges of a table's rows, in ascending order.
+func recordRanges(t *schema.Table) (ranges []kvclient.KeyRange) {
+	for _, id := range slices.Sorted(slices.Values(t.PhysicalIDs())) {
+		ranges = append(ranges, kvclient.KeyRange(tablekey.RecordRange(id)))
+	}
+	return ranges
+}
