@@ -10,7 +10,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
@@ -23,7 +22,7 @@ func (e *execution) beginRequestedBulk() error {
 	if e.reads.Mode != transaction.Optimistic || e.s.vars.At(sysvar.TiDBDMLType).Text != "bulk" {
 		return nil
 	}
-	if insert, ok := e.syntax().(*ast.InsertStmt); ok && insert.Select == nil { // it has no plan
+	if insert, ok := e.syntax().(*ast.InsertStmt); ok { // its plan, if it has one, is only that of the query
 		if _, _, err := planner.InsertTarget(e.planContext(), insert); err != nil {
 			return err
 		}
@@ -39,24 +38,18 @@ func (e *execution) beginRequestedBulk() error {
 // bulkObstacle describes what keeps a statement whose targets have been resolved from being a bulk write, or returns "". A bulk
 // write does not show its rows to the scans of foreign keys, triggers and subqueries.
 func (e *execution) bulkObstacle() string {
-	f := e.s.newFootprint()
-	for _, u := range e.uses {
-		if !u.Private {
-			f.addTable(u.DB, u.Table, u.Writes)
-		}
-	}
-	f.addUses(e.s.db, &program.Uses{Functions: program.UsesOf(e.syntax()).Functions}, false)
+	f := e.footprint()
 	insert, _ := e.syntax().(*ast.InsertStmt)
 	switch {
 	case e.s.txn.MultiStatement():
 		return "a statement inside a transaction"
 	case dml.Joins(e.node):
 		return "an UPDATE or DELETE with several tables" // it holds the keys of all visited rows in memory
-	case e.s.vars.At(sysvar.ForeignKeyChecks).On && f.writesAny((*schema.Table).InForeignKey):
+	case e.s.vars.At(sysvar.ForeignKeyChecks).On && f.WritesAny((*schema.Table).InForeignKey):
 		return "a table with foreign keys"
-	case f.writesAny(func(t *schema.Table) bool { return len(t.Triggers) > 0 }):
+	case f.WritesAny(func(t *schema.Table) bool { return len(t.Triggers) > 0 }):
 		return "a table with triggers"
-	case f.changes:
+	case f.Changes:
 		return "a stored function that changes tables"
 	case insert != nil && slices.ContainsFunc(insert.OnDuplicate, func(a *ast.Assignment) bool { return planner.HasSubquery(a.Expr) }):
 		return "ON DUPLICATE KEY UPDATE with a subquery"

@@ -150,7 +150,7 @@ func (s *Session) findRoutine(kind string, name program.Name) (*schema.Routine, 
 	if !privilege.OnRoutine(s.access(), r, account.Execute) {
 		return nil, nil, errCode(mysql.ErrProcaccessDenied, "execute", s.account.User, s.account.Host, r.DB+"."+r.Name)
 	}
-	p, err := s.compiledRoutine(r)
+	p, err := s.programs.compiled.Routine(r)
 	return r, p, err
 }
 

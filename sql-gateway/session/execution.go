@@ -19,6 +19,7 @@ import (
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/importinto"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/exec/read"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
@@ -58,6 +59,8 @@ type execution struct {
 	definitions definitionUse
 	// uses are the tables and views that the statement has resolved so far. Each is added before it is looked up.
 	uses []privilege.Use
+	// calls are the stored functions that the statement has resolved so far.
+	calls []*schema.Routine
 	// viewDepth is the number of views that the planner is currently expanding. Views do not see temporary tables.
 	viewDepth int
 	// unlisted is a table that is not in the schema but visible to this statement, which runs as part of DDL. It is usually nil.
@@ -73,7 +76,7 @@ type execution struct {
 	// beforeNested is the transaction's state before the statement first ran a trigger or function. Queries have it, too.
 	beforeNested transaction.Mark
 	// reach caches the result of footprint.
-	reach *footprint
+	reach *interpreter.Footprint
 	// owner is the statement's own execution if this one only evaluates a view for it, and otherwise nil.
 	owner *execution
 	// lastInsertID is the new value of LAST_INSERT_ID(), or nil if the statement does not change it.

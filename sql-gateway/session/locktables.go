@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
@@ -31,22 +32,23 @@ func (e command) lockTables(stmt *ast.LockTablesStmt) error {
 	}
 	used := s.newFootprint()
 	for _, l := range stmt.TableLocks {
-		db := cmp.Or(l.Table.Schema.O, s.db)
-		if own, err := s.temporaryTable(db, l.Table.Name.O); own != nil || err != nil {
-			if err != nil {
-				return err
-			}
-			continue // temporary tables are private to the session and need no lock
-		}
-		if err := e.checkLockable(db, l.Table); err != nil {
+		uses, err := e.resolveLocked(l.Table)
+		if err != nil {
 			return err
 		}
-		used.addTable(db, l.Table.Name.O, l.Type == ast.TableLockWrite || l.Type == ast.TableLockWriteLocal)
+		for _, u := range uses {
+			if !u.Private { // temporary tables need no lock
+				used.AddTable(u.DB, u.Table, l.Type == ast.TableLockWrite || l.Type == ast.TableLockWriteLocal)
+			}
+		}
+	}
+	for _, r := range e.calls {
+		used.AddRoutine(r)
 	}
 	var wanted []catalog.WantedLock
-	for t, access := range used.tables {
-		if t.View == nil && access&(tableRead|tableWritten) != 0 {
-			wanted = append(wanted, catalog.WantedLock{DB: t.DB, Name: t.Name, Write: access&tableWritten != 0})
+	for t, access := range used.Tables {
+		if t.View == nil && access&(interpreter.Read|interpreter.Written) != 0 {
+			wanted = append(wanted, catalog.WantedLock{DB: t.DB, Name: t.Name, Write: access&interpreter.Written != 0})
 		}
 	}
 	slices.SortFunc(wanted, func(a, b catalog.WantedLock) int {
@@ -102,28 +104,31 @@ func (e command) unlockTables() error {
 	return e.commitAndUnlock()
 }
 
-// checkLockable returns an error if a table does not exist, or a view is invalid.
-func (e command) checkLockable(db string, name *ast.TableName) error {
-	t, err := e.s.srv.catalog.Current().Table(db, name.Name.O)
-	if err != nil || t.View == nil {
-		return err
+// resolveLocked returns the uses of an authorized table, or of a view and the tables in it. It fails if the table does not exist,
+// or the view is invalid.
+func (e command) resolveLocked(name *ast.TableName) ([]privilege.Use, error) {
+	before := len(e.uses)
+	g, err := e.unlockedContext().Table(name, privilege.Use{Need: account.Select})
+	if err != nil || g.Table.View == nil {
+		return e.uses[before:], err
 	}
-	c, auth, before := e.planContext(), statementAuthorizer{e.execution}, len(e.uses)
+	c, auth := e.planContext(), statementAuthorizer{e.execution}
 	c.Authorizer = trustedTables{auth}
 	if _, err := e.optimize(c, selectAll(name)); err != nil {
-		return err
+		return nil, err
 	}
+	uses := e.uses[before:]
 	// As in MySQL, either the definer or the session's account must be allowed to lock each table of the view.
-	for _, u := range e.uses[before:] {
+	for _, u := range uses {
 		if u.View == nil || u.Table == "" || privilege.IsSystemDB(u.DB) {
 			continue
 		}
 		u.Need = account.Select | account.LockTables
 		if err := auth.Authorize(u); err != nil && auth.Authorize(privilege.Use{DB: u.DB, Table: u.Table, Need: u.Need}) != nil {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	return uses, nil
 }
 
 // selectAll returns the statement TABLE name.

@@ -7,12 +7,11 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/sql-gateway/parse/program"
 )
 
 // programs is a session's state for stored programs: the compiled programs and the active calls.
 type programs struct {
-	compiled map[any]compiledProgram
+	compiled interpreter.Cache
 	// enclosing is the stack of statements whose triggers or functions are running, outermost first.
 	enclosing     []*execution
 	innermostKind string // what the innermost enclosing statement is running: "trigger" or "function"
@@ -20,46 +19,6 @@ type programs struct {
 	running map[int64]int
 	// lasting are the warnings that the client's statement reports when it ends; see warnInProgram.
 	lasting []warning
-}
-
-type compiledProgram struct {
-	*program.Program
-	table *schema.Table // for a trigger, the table definition that it was compiled against
-}
-
-// programsMax is the maximum number of compiled programs that a session caches.
-const programsMax = 256
-
-// add caches a compiled program under its definition. It clears the cache if that is full.
-func (p *programs) add(key any, c compiledProgram) {
-	if p.compiled == nil || len(p.compiled) >= programsMax {
-		p.compiled = make(map[any]compiledProgram)
-	}
-	p.compiled[key] = c
-}
-
-// compiledTrigger returns the compiled program of a trigger.
-func (s *Session) compiledTrigger(t *schema.Table, tr *schema.Trigger) (*program.Program, error) {
-	if c, ok := s.programs.compiled[tr]; ok && c.table == t {
-		return c.Program, nil
-	}
-	p, err := interpreter.CompileTrigger(t, tr)
-	if err == nil {
-		s.programs.add(tr, compiledProgram{p, t})
-	}
-	return p, err
-}
-
-// compiledRoutine returns the compiled program of a procedure or function.
-func (s *Session) compiledRoutine(r *schema.Routine) (*program.Program, error) {
-	if c, ok := s.programs.compiled[r]; ok {
-		return c.Program, nil
-	}
-	p, err := interpreter.CompileRoutine(r)
-	if err == nil {
-		s.programs.add(r, compiledProgram{Program: p})
-	}
-	return p, err
 }
 
 // runAs calls run with db as the current database, and with the sql_mode and connection collation that a stored program was created

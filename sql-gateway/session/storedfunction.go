@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -28,6 +27,9 @@ func (f functions) StoredFunc(db, name string) (full string, returns *tipb.Field
 	r, _, err := f.e.s.findRoutine(schema.FunctionKind, program.Name{DB: db, Name: name})
 	if err != nil {
 		return "", nil, err
+	}
+	for e := f.e; e != nil && !slices.Contains(e.calls, r); e = e.owner {
+		e.calls = append(e.calls, r)
 	}
 	return r.DB + "." + r.Name, r.Returns, nil
 }
@@ -73,39 +75,4 @@ func (f functions) CallStored(name string, args []datum.Datum, types []*tipb.Fie
 		err = errors.Join(ctx.Err(), err)
 	}
 	return out.Datum, r.Returns, err
-}
-
-// functionReads implements dml.Env.FunctionReads.
-func (e *execution) functionReads(name string, t *schema.Table) bool {
-	event := anyEvent
-	if insert, ok := e.node.(*ast.InsertStmt); ok && !insert.IsReplace && len(insert.OnDuplicate) == 0 {
-		event = schema.OnInsert
-	}
-	change := e.s.newFootprint()
-	change.addChange(t, event)
-	for used := range e.s.functionFootprint(name).tables {
-		if change.tables[used]&(tableWritten|tableCascaded) != 0 {
-			return true
-		}
-	}
-	return false
-}
-
-// FunctionWrites implements bind.FunctionWriters.
-func (f functions) FunctionWrites(name string) bool {
-	used := f.e.s.functionFootprint(name)
-	return used.changes || len(used.assigned) > 0
-}
-
-// ProgramsAssign implements bind.FunctionWriters.
-func (f functions) ProgramsAssign(variable string) bool {
-	return slices.Contains(f.e.footprint().assigned, variable)
-}
-
-// functionFootprint returns the footprint of the function with a qualified name.
-func (s *Session) functionFootprint(full string) *footprint {
-	f := s.newFootprint()
-	db, name, _ := strings.Cut(full, ".")
-	f.addRoutine(schema.FunctionKind, db, name)
-	return f
 }

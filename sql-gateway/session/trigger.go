@@ -28,7 +28,7 @@ func (t triggerRunner) Run(
 		if tr.Timing != timing || tr.Event != event {
 			continue
 		}
-		p, err := s.compiledTrigger(table, tr)
+		p, err := s.programs.compiled.Trigger(table, tr)
 		if err != nil {
 			return err
 		}

@@ -419,6 +419,39 @@ OK, 1 rows affected
 OK, 0 rows affected
 0
 
+# LOCK TABLES locks what the query of a view resolves: the tables of its functions, but not a table with the name of its CTE.
+sql
+CREATE VIEW own_draft AS WITH draft AS (SELECT next_number() > 0 AS n) SELECT n FROM draft;
+LOCK TABLES own_draft READ;
+SELECT * FROM own_draft;
+SELECT * FROM draft;
+UNLOCK TABLES
+----
+OK, 0 rows affected
+OK, 0 rows affected
+1
+ERROR 1100
+OK, 0 rows affected
+
+# A variable shows the assignments of the triggers below a written view, and of the functions in a view that is bound after it.
+sql
+CREATE VIEW invoices AS SELECT * FROM invoice;
+SET @n = 0;
+INSERT INTO invoices SELECT id + 20, @n FROM draft;
+SELECT * FROM invoice WHERE id > 20 ORDER BY id;
+CREATE FUNCTION reset_n() RETURNS INT DETERMINISTIC BEGIN SET @n = 7; RETURN 1; END;
+CREATE VIEW resets AS SELECT reset_n() AS done;
+SELECT n FROM (SELECT id, @n AS n FROM draft) AS d JOIN resets ON id = done + 1
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 2 rows affected
+22	0
+23	1
+OK, 0 rows affected
+OK, 0 rows affected
+7
+
 # A temporary table does not hide the other table of a foreign key.
 sql
 CREATE TEMPORARY TABLE country (id INT PRIMARY KEY);

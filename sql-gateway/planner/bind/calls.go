@@ -14,7 +14,8 @@ import (
 type FunctionWriters interface {
 	// FunctionWrites reports whether the function with a qualified name may change a table or a user variable.
 	FunctionWrites(full string) bool
-	// ProgramsAssign reports whether the functions and triggers that the statement runs may assign a user variable.
+	// ProgramsAssign reports whether the functions and triggers that the statement runs may assign a user variable. The
+	// answer may turn to true as more of the statement is bound.
 	ProgramsAssign(variable string) bool
 }
 
@@ -27,7 +28,11 @@ func (b *builder) callsWriter(e *scalar.Expr) bool {
 // programsAssign reports whether a user variable may change from one row of the statement to the next through a stored program.
 func (b *builder) programsAssign(variable string) bool {
 	funcs, ok := b.Ctx.Vars.(FunctionWriters)
-	return ok && funcs.ProgramsAssign(variable)
+	if ok && !funcs.ProgramsAssign(variable) {
+		b.vars.unassigned = append(b.vars.unassigned, variable)
+		return false
+	}
+	return ok
 }
 
 // warnOfEarlyCalls warns if s may exclude rows of a view or derived table after a function has had side effects for them. from is

@@ -1,6 +1,8 @@
 package bind
 
 import (
+	"slices"
+
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -17,19 +19,22 @@ type userVars struct {
 	assigned *variableUses
 	types    map[string]*tipb.FieldType
 	widened  bool // a type was widened after expressions had been built with it
+	// unassigned are the variables that became constants because no stored program was known to assign them.
+	unassigned []string
 }
 
-// bindToFixpoint binds a statement, and repeats that until no assignment widens the type of a user variable.
+// bindToFixpoint binds a statement, and repeats that until no assignment widens the type of a user variable, and no stored
+// program turns out to assign one that has become a constant.
 func bindToFixpoint[T any](ctx *Context, root ast.Node, bind func(b *builder) (T, error)) (T, error) {
 	vars := &userVars{root: root}
 	for {
 		b := newBuilder(ctx)
 		b.vars = vars
 		out, err := bind(b)
-		if !vars.widened {
+		if !vars.widened && !slices.ContainsFunc(vars.unassigned, b.programsAssign) {
 			return out, err
 		}
-		vars.widened = false
+		vars.widened, vars.unassigned = false, nil
 	}
 }
 
