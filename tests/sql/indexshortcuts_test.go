@@ -222,7 +222,7 @@ func TestSeekingScans(t *testing.T) {
 		answers(t, conn, "UPDATE x SET v = 5 WHERE id = 3985; UPDATE x SET b = 200, v = 1 WHERE id = 3", nil)
 		rows, requests, keys := storeWork(t, conn, "SELECT SUM(a) FROM x WHERE b = 199")
 		require.Equal(t, []string{"205"}, rows)
-		require.Equal(t, 1, requests, "the request for the prefixes runs in the store")
+		require.Equal(t, 2, requests, "the prefixes and their ranges are both read in the store")
 		require.Less(t, keys, 200)
 		rows, requests, _ = storeWork(t, conn, "SELECT "+newest+" AS corrected FROM o")
 		require.Equal(t, []string{"6"}, rows)
