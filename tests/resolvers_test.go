@@ -26,7 +26,7 @@ var resolvers = map[string][]string{
 	".candidates": {"planner/bind.lookUp"},
 	"findAttr":    {"planner/bind.usingPairs"},
 	// Work without privileges.
-	".Trusted": {"planner/materialize.bindDefinition", "directplan.compileParsed", "exec/dml/dmltest.Plan"},
+	".Trusted": {"planner/materialize.bindDefinition", "exec/dml/dmltest.Plan"},
 }
 
 // TestNamesHaveOneResolver fails if the planner or DML can look up a table or a column without authorizing it. See

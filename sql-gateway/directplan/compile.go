@@ -22,7 +22,9 @@ import (
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -115,10 +117,10 @@ func (q *Query) compileParsed(ctx context.Context, p *plan) error {
 		if err != nil {
 			return nil, err
 		}
-		return planner.Optimize(&planner.Context{
-			Schema: oneTable{q.table}, DB: q.table.DB, Vars: funcs, Expr: q.env.Expr, InlinesOnly: true,
-			Authorizer: planner.Trusted{}, // plans have the rights of key-value clients; see Options.Authorize
-		}, stmt)
+		names := &planner.Context{
+			Schema: source{q}, Authorizer: keyRights{q}, DB: q.table.DB, Vars: funcs, Expr: q.env.Expr, InlinesOnly: true,
+		}
+		return planner.Optimize(names, stmt)
 	}
 	if q.plan, err = optimize(p); err != nil {
 		field := p.blame(err, func(p *plan) error { _, err := optimize(p); return err })
@@ -134,29 +136,24 @@ func (q *Query) findSource(ctx context.Context, p *plan) (err error) {
 		q.stored, err = q.keys.storedRange(ctx, q.client)
 		return err
 	}
-	db, name, err := parseTable(p.table)
+	name, err := parseTable(p.table)
 	if err != nil {
 		return err
 	}
-	tables, err := q.readSchema(ctx)
+	if _, err := q.readSchema(ctx); err != nil {
+		return err
+	}
+	g, err := (&planner.Context{Schema: source{q}, Authorizer: keyRights{q}}).Table(name, privilege.Use{Need: account.Select})
+	if missing, ok := errors.AsType[*mysql.SQLError](err); ok {
+		return &Error{"from", &planner.Error{Code: missing.Code, Message: missing.Message}}
+	}
 	if err != nil {
 		return err
 	}
-	if q.table, err = tables.Table(db, name); err != nil {
-		if missing := new(mysql.SQLError); errors.As(err, &missing) {
-			err = &planner.Error{Code: missing.Code, Message: missing.Message}
-		}
-		return &Error{"from", err}
-	}
-	if q.table.View != nil {
+	if q.table = g.Table; q.table.View != nil {
 		return errorf("from", "%s is a view: plans over views are not supported", p.table)
 	}
-	whole := new(dagjson.Document)
-	for _, id := range q.table.PhysicalIDs() {
-		r := tablekey.RecordRange(id)
-		whole.Ranges = append(whole.Ranges, dagjson.Range{Start: r.Start, End: r.End})
-	}
-	return q.authorize(whole)
+	return nil
 }
 
 // readSchema returns the schema at the plan's snapshot.
@@ -232,13 +229,41 @@ func (q *Query) Documents() ([]*dagjson.Document, error) {
 	return docs, nil
 }
 
-// oneTable is the schema of a plan, which names no other table. It has no statistics.
-type oneTable struct{ table *schema.Table }
+// source is the schema of a plan: its key-value pairs, or else the tables at its snapshot. It has no statistics.
+type source struct{ q *Query }
 
-func (s oneTable) Table(_, _ string) (*schema.Table, error) { return s.table, nil }
-func (oneTable) LoadHistograms(int64) *statistics.Table     { return nil }
-func (oneTable) Stats(int64) (catalog.TableStats, bool)     { return catalog.TableStats{}, false }
-func (oneTable) Analyzed(*schema.Table) bool                { return false }
+func (s source) Table(db, name string) (*schema.Table, error) {
+	if s.q.keys != nil {
+		return s.q.table, nil
+	}
+	return s.q.schema.Table(db, name)
+}
+
+func (source) LoadHistograms(int64) *statistics.Table { return nil }
+func (source) Stats(int64) (catalog.TableStats, bool) { return catalog.TableStats{}, false }
+func (source) Analyzed(*schema.Table) bool            { return false }
+
+// keyRights is the planner.Authorizer of a plan. No SQL account is involved: the client is a key-value client, and has rights to
+// ranges of keys. A table requires all of its rows. Any other name requires all tables, so that a restricted client does not learn
+// which names exist. Key-value pairs are authorized for each request.
+type keyRights struct{ q *Query }
+
+func (k keyRights) Authorize(u privilege.Use) error {
+	if u.Column != "" || k.q.keys != nil {
+		return nil
+	}
+	whole := &dagjson.Document{Ranges: []dagjson.Range{{Start: []byte("t"), End: []byte("u")}}}
+	if t, err := k.q.schema.Table(u.DB, u.Table); err == nil && t.View == nil {
+		whole.Ranges = nil
+		for _, id := range t.PhysicalIDs() {
+			whole.Ranges = append(whole.Ranges, dagjson.Range(tablekey.RecordRange(id)))
+		}
+	}
+	return k.q.authorize(whole)
+}
+
+func (keyRights) Reauthorize(*privilege.List) error { return errors.New("plans are not cached") }
+func (keyRights) ActAs(string) (restore func())     { return func() {} } // a plan reads no views
 
 // defaults stands in for a session. System variables have their built-in defaults, except for the connection collation.
 type defaults struct {

@@ -130,16 +130,16 @@ func (r *restrictions) enter(n ast.Node) (descend bool) {
 }
 
 // parseTable splits the name of a table as SQL writes it.
-func parseTable(text string) (db, table string, err error) {
+func parseTable(text string) (*ast.TableName, error) {
 	stmt, err := parseSelect("SELECT "+text+".* LIMIT 1", defaultCollation)
 	if err != nil || !hasOneItem(stmt, selectItem) || stmt.Limit == nil {
-		return "", "", errorf("from", `%q is not valid: want "database.table"`, text)
+		return nil, errorf("from", `%q is not valid: want "database.table"`, text)
 	}
 	name := stmt.Fields.Fields[0].WildCard
 	if name == nil || name.Schema.O == "" {
-		return "", "", errorf("from", `%q has no database: want "database.table"`, text)
+		return nil, errorf("from", `%q has no database: want "database.table"`, text)
 	}
-	return name.Schema.O, name.Table.O, nil
+	return &ast.TableName{Schema: name.Schema, Name: name.Table}, nil
 }
 
 // statement returns the plan as a SELECT from the given table reference. Line breaks end the fields' comments.

@@ -218,7 +218,7 @@ func TestCachedPlanIsInvalidatedByDependencies(t *testing.T) {
 	require.False(t, holds(func(*Context) {}))
 	w.vars["version_comment"] = "Scree"
 	require.True(t, holds(func(*Context) {}))
-	_, err = w.cat.DropTables(context.Background(), w.db, w.parse("DROP TABLE t").(*ast.DropTableStmt))
+	_, err = w.cat.DropTables(context.Background(), w.parse("DROP TABLE test.t").(*ast.DropTableStmt))
 	require.NoError(t, err)
 	require.False(t, holds(func(*Context) {}))
 }

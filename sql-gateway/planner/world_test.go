@@ -2,6 +2,7 @@ package planner
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -77,9 +78,11 @@ func (w *world) ddl(sql string) {
 	case *ast.CreateDatabaseStmt:
 		_, err = w.cat.CreateDatabase(context.Background(), s)
 	case *ast.CreateTableStmt:
-		_, err = w.cat.CreateTable(context.Background(), w.db, s)
-	case *ast.CreateViewStmt:
-		err = w.cat.CreateView(context.Background(), w.db, s, nil, s.Select.Text(), "root@%", "")
+		s.Table.Schema = cmp.Or(s.Table.Schema, ast.NewCIStr(w.db))
+		_, err = w.cat.CreateTable(context.Background(), s)
+	case *dialect.CreateViewStmt:
+		s.ViewName.Schema = cmp.Or(s.ViewName.Schema, ast.NewCIStr(w.db))
+		err = w.cat.CreateView(context.Background(), s.CreateViewStmt, nil, &schema.View{Select: s.Select.Text(), Definer: "root@%"})
 	default:
 		w.t.Fatalf("%T", s)
 	}

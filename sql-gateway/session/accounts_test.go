@@ -367,7 +367,6 @@ func TestStatementsWithoutPrivileges(t *testing.T) {
 		&ast.AdminStmt{}, &ast.BRIEStmt{}, &ast.CreateResourceGroupStmt{}, &ast.ShutdownStmt{}, &ast.FlushStmt{},
 	} {
 		requireAccessDenied(t, c.Check(node))
-		requireAccessDenied(t, c.CheckDDL(node, nil))
 	}
 }
 

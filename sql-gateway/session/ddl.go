@@ -27,7 +27,7 @@ func (c schemaChange) run() (wire.OK, error) {
 	stmt := &ddl.Statement{
 		Session: c, Node: c.node, Text: c.text, Catalog: s.srv.catalog, Txn: s.txn, Temporary: &s.temporary, Vars: s.vars, Mode: s.parser.mode,
 		DB: s.db, Now: c.now, Conn: s.id, User: s.account, Log: s.srv.log, Wasm: &c.wasm, Views: materializer{s},
-		Privileges: s.checker(),
+		Privileges: s.checker(), Names: c.planContext(),
 	}
 	run, shared, err := stmt.Resolve()
 	if err != nil {
@@ -61,11 +61,6 @@ func (c schemaChange) Warn(w schema.Warning) { c.s.warnOf(w) }
 
 // SetDB implements ddl.Session.
 func (c schemaChange) SetDB(name string) { c.s.setDB(name) }
-
-// Table implements ddl.Session.
-func (c schemaChange) Table(db, name string) (*schema.Table, error) {
-	return tables{c.execution}.Table(db, name)
-}
 
 // Plan implements ddl.Session. What planning warns of is left to those who run the query.
 func (c schemaChange) Plan(query ast.ResultSetNode, star func(*ast.WildCardField, []*ast.ColumnName)) (*planner.Plan, error) {

@@ -33,7 +33,7 @@ func (s *Session) checkPrivileges(st *statement) error {
 
 // checker returns a privilege checker for the session's account.
 func (s *Session) checker() *privilege.Checker {
-	return privilege.NewChecker(s.authorizer(), s.srv.catalog.Current(), s.db)
+	return privilege.NewChecker(s.authorizer(), s.db)
 }
 
 // statementAuthorizer authorizes the names that a statement resolves as the session's account, and records its tables in

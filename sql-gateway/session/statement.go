@@ -115,6 +115,9 @@ func (st *statement) digestText() string {
 
 // label returns TiDB's name for the statement's type.
 func (st *statement) label() string {
+	if view, ok := st.node.(*dialect.CreateViewStmt); ok {
+		return ast.GetStmtLabel(view.CreateViewStmt)
+	}
 	return ast.GetStmtLabel(st.syntax())
 }
 

@@ -55,7 +55,7 @@ var harmlessSyntax = map[string]string{
 		FlushStmt.FlushObjects FlushStmt.IsCluster FlushStmt.Plugins
 		FlushStmtType.FlushClientErrorsSummary
 	`,
-	"the parser reports CASCADED if the clause is absent: dialect.CheckOption reads the text": `
+	"the parser reports CASCADED if the clause is absent: package dialect reads the text": `
 		CreateViewStmt.CheckOption
 	`,
 	"it is an option of MySQL's storage engines": `

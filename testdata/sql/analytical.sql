@@ -195,3 +195,32 @@ OK, 2 rows affected
 OK, 1 rows affected
 1
 20
+
+# NULLS LAST applies to a position in every ORDER BY, and its key has each parameter once.
+ours
+SELECT v FROM t WHERE id < 3 UNION SELECT 20 ORDER BY 1 NULLS LAST;
+SELECT GROUP_CONCAT(id ORDER BY v NULLS LAST), GROUP_CONCAT(id ORDER BY v DESC NULLS FIRST) FROM t;
+PREPARE ordered FROM 'SELECT id FROM t ORDER BY v + ? NULLS LAST LIMIT 1';
+SET @one = 1;
+EXECUTE ordered USING @one;
+----
+10
+20
+\N
+1,3,4,2	2,4,3,1
+OK, 0 rows affected
+OK, 0 rows affected
+1
+
+# A view shows the syntax that it was defined with.
+ours
+CREATE VIEW shown AS SELECT g, COUNT(*) n FROM t WHERE e LIKE 'a' ESCAPE LOWER('X') OR e = _gbk'z' OR day + INTERVAL (1) DAY IS NULL
+  GROUP BY GROUPING SETS ((g), ()) ORDER BY g NULLS LAST;
+SELECT * FROM shown;
+SELECT view_definition LIKE '%scree%' FROM information_schema.views WHERE table_schema = DATABASE() AND table_name = 'shown';
+----
+OK, 0 rows affected
+1	2
+2	2
+\N	4
+0

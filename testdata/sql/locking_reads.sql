@@ -111,3 +111,26 @@ OK, 0 rows affected
 4
 0
 4
+
+# A locking clause may follow parentheses, and LOCK TABLES may give aliases.
+sql
+CREATE TABLE held (id INT PRIMARY KEY);
+INSERT INTO held VALUES (1), (2);
+(SELECT id FROM held WHERE id = 1) FOR UPDATE;
+(SELECT id FROM held) ORDER BY id DESC LIMIT 1 FOR SHARE NOWAIT;
+SELECT 0 UNION (SELECT id FROM held WHERE id = 2) LOCK IN SHARE MODE;
+LOCK TABLES held AS x READ, held y WRITE;
+UPDATE held AS y SET id = 3 WHERE id = 2;
+SELECT MAX(id) FROM held AS x;
+UNLOCK TABLES;
+----
+OK, 0 rows affected
+OK, 2 rows affected
+1
+2
+0
+2
+OK, 0 rows affected
+OK, 1 rows affected
+3
+OK, 0 rows affected

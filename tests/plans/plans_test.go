@@ -361,8 +361,10 @@ func (c *cluster) testAccess(t *testing.T, orders []order) {
 			_, err := runAsApp(`{"from": ` + from + `}`)
 			require.ErrorContains(t, err, "permission denied", from)
 		}
-		_, err := runAsApp(`{"from": "test.orders", "where": "amont > 1"}`)
-		require.ErrorContains(t, err, "permission denied")
+		for _, table := range []string{"test.orders", "test.missing", "missing.orders"} { // the client does not learn which exist
+			_, err := runAsApp(`{"from": "` + table + `", "where": "amont > 1"}`)
+			require.ErrorContains(t, err, "permission denied", table)
+		}
 	}
 }
 

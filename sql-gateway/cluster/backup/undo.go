@@ -67,7 +67,7 @@ func (a *additions) remove(ctx context.Context, x *addition) error {
 			return nil //nolint:nilerr // the object is already gone
 		}
 		name := &ast.TableName{Schema: ast.NewCIStr(x.DB), Name: ast.NewCIStr(x.Name)}
-		_, err := a.catalog.DropTables(ctx, x.DB, &ast.DropTableStmt{IsView: x.kind == "VIEW", Tables: []*ast.TableName{name}})
+		_, err := a.catalog.DropTables(ctx, &ast.DropTableStmt{IsView: x.kind == "VIEW", Tables: []*ast.TableName{name}})
 		return err
 	}
 	return a.catalog.DropRoutine(ctx, x.kind, x.DB, x.Name)

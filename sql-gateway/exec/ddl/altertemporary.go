@@ -17,7 +17,7 @@ func (s *Statement) alterTemporary(ctx context.Context, stmt *ast.AlterTableStmt
 	if err := s.Txn.Commit(ctx); err != nil {
 		return wire.OK{}, err
 	}
-	a, err := s.Temporary.catalog().AlterTemporary(ctx, s.DB, stmt)
+	a, err := s.Temporary.catalog().AlterTemporary(ctx, stmt)
 	if err != nil {
 		return wire.OK{}, err
 	}

@@ -11,8 +11,8 @@ import (
 
 // addDefaultCollations adds an explicit collation to each character set that the statement names without one. Otherwise the catalog
 // would choose the binary collation even if the cluster or default_collation_for_utf8mb4 specifies a different default.
-func (s *Statement) addDefaultCollations() {
-	switch stmt := s.Node.(type) {
+func (s *Statement) addDefaultCollations(node ast.StmtNode) {
+	switch stmt := node.(type) {
 	case *ast.CreateDatabaseStmt:
 		stmt.Options = s.withCollation(stmt.Options)
 	case *ast.AlterDatabaseStmt:

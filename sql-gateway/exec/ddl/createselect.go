@@ -26,15 +26,15 @@ func (s *Statement) createSelect(ctx context.Context, stmt *ast.CreateTableStmt)
 	if err := s.Txn.Commit(ctx); err != nil {
 		return wire.OK{}, err
 	}
-	c, db := s.Catalog, s.dbOf(stmt.Table)
-	if _, err := c.Current().Table(db, stmt.Table.Name.O); err == nil {
+	c := s.Catalog
+	if c.Current().Entry(stmt.Table.Schema.O, stmt.Table.Name.O) != nil {
 		return wire.OK{}, s.tableExists(stmt)
 	}
 	columns, err := s.queryColumns(stmt.Select)
 	if err != nil {
 		return wire.OK{}, err
 	}
-	t, warnings, err := c.PrepareTable(ctx, db, stmt, schema.Model{Selected: columns})
+	t, warnings, err := c.PrepareTable(ctx, stmt, schema.Model{Selected: columns})
 	if err != nil {
 		return wire.OK{}, err
 	}
@@ -75,45 +75,43 @@ func (s *Statement) queryColumns(query ast.ResultSetNode) ([]*schema.Column, err
 		return nil, err
 	}
 	out := make([]*schema.Column, len(p.Fields))
-	seen := make(map[string]bool, len(out))
 	for i, f := range p.Fields {
-		name := strings.ToLower(f.Name)
+		out[i] = columnFor(f)
+	}
+	return out, checkDistinct(out)
+}
+
+// checkDistinct rejects two columns with the same name.
+func checkDistinct(columns []*schema.Column) error {
+	seen := make(map[string]bool, len(columns))
+	for _, c := range columns {
+		name := strings.ToLower(c.Name)
 		if seen[name] {
-			return nil, schema.NewError(mysql.ErrDupFieldName, f.Name)
+			return schema.NewError(mysql.ErrDupFieldName, c.Name)
 		}
 		seen[name] = true
-		if out[i], err = s.columnFor(f); err != nil {
-			return nil, err
-		}
 	}
-	return out, nil
+	return nil
 }
 
 // columnFor returns the definition of the column that stores query field f. If f refers directly to a table column, the definition
-// is a copy of that column without its key flags. AUTO_INCREMENT columns and columns of views and virtual tables are not copied.
-func (s *Statement) columnFor(f planner.Field) (*schema.Column, error) {
+// is a copy of that column without its key flags. AUTO_INCREMENT columns and columns of virtual tables are not copied.
+func columnFor(f planner.Field) *schema.Column {
 	col := &schema.Column{Name: f.Name, Type: storedType(f.Type)}
-	if f.OrigTable != "" && f.OrigName != "" {
-		t, err := s.Table(f.DB, f.OrigTable)
-		if err != nil {
-			return nil, err
+	if f.Origin != nil && !f.Origin.Virtual && f.OrigName != "" {
+		like := *f.Origin.Column(f.OrigName)
+		if like.Type.Tp == column.TypeLongLong && f.Type.Tp == column.TypeLongLong {
+			col.Type.Tp, col.Type.Flen = column.TypeLongLong, like.Type.Flen // a display width does not limit a column's values
 		}
-		from := t.Column(f.OrigName)
-		if from != nil && !t.Virtual && from.Type.Tp == column.TypeLongLong && f.Type.Tp == column.TypeLongLong {
-			col.Type.Tp, col.Type.Flen = column.TypeLongLong, from.Type.Flen // a display width does not limit a column's values
-		}
-		if from != nil && !t.Virtual && t.View == nil {
-			like := *from
+		if !like.IsAutoIncrement() {
 			like.Name, like.Type = f.Name, col.Type
-			if from.Type.Flag&column.FlagAutoIncr == 0 {
-				return &like, nil
-			}
+			return &like
 		}
 	}
 	if col.Type.Flag&column.FlagNotNull != 0 {
 		col.Default, col.HasDefault = zeroText(col.Type)
 	}
-	return col, nil
+	return col
 }
 
 // zeroText returns the default value that MySQL gives to a column created from a NOT NULL expression.

@@ -9,7 +9,6 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
 // withCharset returns stmt with collation_server as its collation if it specifies neither a character set nor a collation.
@@ -25,12 +24,13 @@ func (s *Statement) withCharset(stmt *ast.CreateDatabaseStmt) *ast.CreateDatabas
 	return &c
 }
 
-func (s *Statement) dropDatabase(ctx context.Context, stmt *ast.DropDatabaseStmt) (wire.OK, []schema.Warning, error) {
+func (s *Statement) dropDatabase(ctx context.Context, stmt *ast.DropDatabaseStmt) ([]schema.Warning, error) {
 	n, warnings, err := s.Catalog.DropDatabase(ctx, stmt)
 	if err == nil && strings.EqualFold(s.DB, stmt.Name.O) {
 		s.SetDB("")
 	}
-	return wire.OK{Affected: uint64(n)}, warnings, err
+	s.affected = uint64(n)
+	return warnings, err
 }
 
 // flashback executes FLASHBACK CLUSTER TO. It opens a transaction at the target timestamp, which protects the versions that it

@@ -19,11 +19,7 @@ import (
 )
 
 // createEvent executes CREATE EVENT.
-func (s *Statement) createEvent(ctx context.Context, h *program.Header) error {
-	db := cmp.Or(h.Name.DB, s.DB)
-	if db == "" {
-		return schema.NewError(mysql.ErrNoDB)
-	}
+func (s *Statement) createEvent(ctx context.Context, db string, h *program.Header) error {
 	c := s.Catalog
 	if c.Current().Routine(schema.EventKind, db, h.Name.Name) != nil && !h.OrReplace {
 		if !h.IfNotExists {
@@ -59,7 +55,7 @@ func (s *Statement) createEvent(ctx context.Context, h *program.Header) error {
 // warnOfEventZone warns if the UTC offset of an event's time zone changes, because the binary log has only one offset.
 func (s *Statement) warnOfEventZone(db, name string, schedule *schema.Schedule) {
 	start := time.UnixMicro(cmp.Or(schedule.At, schedule.Starts)).In(sysvar.ZoneOrUTC(schedule.TimeZone))
-	if _, end := start.ZoneBounds(); s.Vars.Text("log_bin") == "ON" && !end.IsZero() && end.Before(start.AddDate(1, 0, 0)) {
+	if _, end := start.ZoneBounds(); s.logs() && !end.IsZero() && end.Before(start.AddDate(1, 0, 0)) {
 		s.Warn(schema.Warnf(mysql.ErrBinlogUnsafeStatement, "Replicas get the offset %s in place of the time zone %s of event %s.%s",
 			start.Format("-07:00"), schedule.TimeZone, db, name))
 	}
@@ -141,8 +137,7 @@ func (s *Statement) eventTime(text, clause string) (int64, error) {
 }
 
 // alterEvent executes ALTER EVENT.
-func (s *Statement) alterEvent(ctx context.Context, h *program.Header) error {
-	db := cmp.Or(h.Name.DB, s.DB)
+func (s *Statement) alterEvent(ctx context.Context, db string, h *program.Header) error {
 	old := s.Catalog.Current().Routine(schema.EventKind, db, h.Name.Name)
 	if old == nil {
 		return schema.NewError(mysql.ErrEventDoesNotExist, h.Name.Name)

@@ -10,7 +10,8 @@ import (
 )
 
 // foldPartitionValues replaces the expressions in partition definitions, such as TO_DAYS('2026-01-01'), with their constant values.
-func (s *Statement) foldPartitionValues() error {
+// temporary says that the table is one.
+func (s *Statement) foldPartitionValues(temporary bool) error {
 	switch stmt := s.Node.(type) {
 	case *ast.CreateTableStmt:
 		if stmt.Partition == nil {
@@ -26,7 +27,7 @@ func (s *Statement) foldPartitionValues() error {
 				return err
 			}
 			if spec.Partition != nil {
-				if s.isTemporary(stmt.Table) {
+				if temporary {
 					return schema.NewError(mysql.ErrPartitionNoTemporary)
 				}
 				if err := s.foldDefinitions(spec.Partition.Definitions); err != nil {

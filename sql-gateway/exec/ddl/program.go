@@ -1,13 +1,14 @@
 package ddl
 
 import (
-	"cmp"
 	"context"
 
+	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -15,80 +16,98 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// createProgram executes CREATE for a stored program, and ALTER EVENT.
-func (s *Statement) createProgram(ctx context.Context, stmt *program.CreateStmt) (wire.OK, error) {
-	return s.commitAndRun(ctx, func(ctx context.Context) error {
-		switch {
-		case stmt.Kind == program.Trigger:
-			return s.createTrigger(ctx, stmt.Header)
-		case stmt.Alters:
-			return s.alterEvent(ctx, stmt.Header)
-		case stmt.Kind == program.Event:
-			return s.createEvent(ctx, stmt.Header)
+// resolveCreateProgram resolves CREATE for a stored program, and ALTER EVENT.
+func (r *resolver) resolveCreateProgram(h *program.Header) action {
+	r.check(r.Privileges.RequireDefiner(h.Definer))
+	if h.Wasm && !r.Privileges.Access().Has(account.Super) {
+		r.check(privilege.Lacks("SUPER"))
+	}
+	if h.Kind == program.Trigger {
+		table := &ast.TableName{Schema: ast.NewCIStr(h.TriggerDB()), Name: ast.NewCIStr(h.Table.Name)}
+		r.permanent(table, account.Trigger)
+		return r.commitAndRun(func(ctx context.Context) error { return r.createTrigger(ctx, table.Schema.O, h) })
+	}
+	create, need := r.createRoutine, account.CreateRoutine
+	if h.Kind == program.Event {
+		if create, need = r.createEvent, account.Event; h.Alters {
+			create = r.alterEvent
 		}
-		return s.createRoutine(ctx, stmt.Header)
+	}
+	db := r.database(h.Name.DB, need)
+	return r.commitAndRun(func(ctx context.Context) error { return create(ctx, db, h) })
+}
+
+// routine resolves the routine or event that a statement alters or drops. It returns nil if there is none.
+func (r *resolver) routine(kind string, name *ast.TableName) (db string, found *schema.Routine) {
+	if kind == schema.EventKind {
+		db = r.database(name.Schema.O, account.Event)
+		return db, r.Catalog.Current().Routine(kind, db, name.Name.O)
+	}
+	db = r.database(name.Schema.O, 0)
+	found = r.Catalog.Current().Routine(kind, db, name.Name.O)
+	if found != nil && !privilege.OnRoutine(r.Privileges.Access(), found, account.AlterRoutine) {
+		r.check(schema.NewError(mysql.ErrProcaccessDenied, "alter routine", r.User.User, r.User.Host, found.DB+"."+found.Name))
+	}
+	return db, found
+}
+
+// resolveAlterRoutine resolves ALTER PROCEDURE or ALTER FUNCTION.
+func (r *resolver) resolveAlterRoutine(stmt *dialect.AlterRoutineStmt) action {
+	db, old := r.routine(stmt.Kind, stmt.Name)
+	if old == nil {
+		r.check(schema.NewError(mysql.ErrSpDoesNotExist, stmt.Kind, db+"."+stmt.Name.Name.O))
+		return nil
+	}
+	traits, err := program.ReadAlter(stmt.Traits, old.Traits, program.Options{Mode: r.Mode})
+	r.check(err)
+	return r.commitAndRun(func(ctx context.Context) error {
+		return r.Catalog.AlterRoutine(ctx, old, func(p *schema.Routine) { p.Traits, p.Modified = traits, r.Now.UnixMicro() })
 	})
 }
 
-// alterRoutine executes ALTER PROCEDURE or ALTER FUNCTION.
-func (s *Statement) alterRoutine(ctx context.Context, stmt *dialect.AlterRoutineStmt) (wire.OK, error) {
-	db, name := s.dbOf(stmt.ProcedureName), stmt.ProcedureName.Name.O
-	r := s.Catalog.Current().Routine(stmt.Kind, db, name)
-	if r == nil {
-		return wire.OK{}, schema.NewError(mysql.ErrSpDoesNotExist, stmt.Kind, db+"."+name)
-	}
-	traits, err := program.ReadAlter(stmt.Traits, r.Traits, program.Options{Mode: s.Mode})
-	if err != nil {
-		return wire.OK{}, err
-	}
-	return s.commitAndRun(ctx, func(ctx context.Context) error {
-		return s.Catalog.AlterRoutine(ctx, r, func(r *schema.Routine) { r.Traits, r.Modified = traits, s.Now.UnixMicro() })
-	})
-}
-
-// dropRoutine executes DROP for a stored program. A missing program is an error, or a note with IF EXISTS.
-func (s *Statement) dropRoutine(ctx context.Context, stmt *dialect.DropRoutineStmt) (wire.OK, error) {
-	name := stmt.ProcedureName.Name.O
-	if stmt.Kind == "TRIGGER" {
-		db := s.dbOf(stmt.ProcedureName)
-		if db == "" {
-			return wire.OK{}, schema.NewError(mysql.ErrNoDB)
+// resolveDropProgram resolves DROP for a stored program. A missing program is an error, or a note with IF EXISTS.
+func (r *resolver) resolveDropProgram(stmt *dialect.DropRoutineStmt) action {
+	name, missing := stmt.Name.Name.O, schema.NewError(mysql.ErrTrgDoesNotExist)
+	if stmt.Kind == string(program.Trigger) {
+		db := r.database(stmt.Name.Schema.O, 0)
+		authorize := func(t *schema.Table) error {
+			r.permanent(&ast.TableName{Schema: ast.NewCIStr(t.DB), Name: ast.NewCIStr(t.Name)}, account.Trigger)
+			return r.err
 		}
-		if _, tr := s.Catalog.Current().Trigger(db, name); tr != nil {
-			return s.commitAndRun(ctx, func(ctx context.Context) error { return s.Catalog.DropTrigger(ctx, db, name) })
+		if t, _ := r.Catalog.Current().Trigger(db, name); t != nil && authorize(t) == nil {
+			return r.commitAndRun(func(ctx context.Context) error { return r.Catalog.DropTrigger(ctx, db, name, authorize) })
 		}
-	}
-	if r := s.Catalog.Current().Routine(stmt.Kind, s.dbOf(stmt.ProcedureName), name); r != nil {
-		return s.commitAndRun(ctx, func(ctx context.Context) error {
-			if err := s.Catalog.DropRoutine(ctx, r.Kind, r.DB, r.Name); err != nil {
-				return err
-			}
-			s.RevokeRoutine(ctx, r)
-			return nil
-		})
-	}
-	missing := schema.NewError(mysql.ErrSpDoesNotExist, stmt.Kind, s.dbOf(stmt.ProcedureName)+"."+name)
-	switch {
-	case stmt.Kind == "TRIGGER":
-		missing = schema.NewError(mysql.ErrTrgDoesNotExist)
-	case stmt.Kind == "EVENT" && stmt.IfExists:
-		missing = schema.NewError(mysql.ErrSpDoesNotExist, "Event", name)
-	case stmt.Kind == "EVENT":
-		missing = schema.NewError(mysql.ErrEventDoesNotExist, name)
+	} else {
+		switch db, found := r.routine(stmt.Kind, stmt.Name); {
+		case found != nil:
+			return r.commitAndRun(func(ctx context.Context) error { return r.dropRoutine(ctx, found) })
+		case stmt.Kind != schema.EventKind:
+			missing = schema.NewError(mysql.ErrSpDoesNotExist, stmt.Kind, db+"."+name)
+		case stmt.IfExists:
+			missing = schema.NewError(mysql.ErrSpDoesNotExist, "Event", name)
+		default:
+			missing = schema.NewError(mysql.ErrEventDoesNotExist, name)
+		}
 	}
 	if !stmt.IfExists {
-		return wire.OK{}, missing
+		r.check(missing)
 	}
-	s.Warn(schema.NoteOf(missing))
-	return wire.OK{}, nil
+	return func(context.Context) (wire.OK, error) {
+		r.Warn(schema.NoteOf(missing))
+		return wire.OK{}, nil
+	}
+}
+
+func (s *Statement) dropRoutine(ctx context.Context, r *schema.Routine) error {
+	err := s.Catalog.DropRoutine(ctx, r.Kind, r.DB, r.Name)
+	if err == nil {
+		s.RevokeRoutine(ctx, r)
+	}
+	return err
 }
 
 // createRoutine executes CREATE PROCEDURE or CREATE FUNCTION.
-func (s *Statement) createRoutine(ctx context.Context, h *program.Header) error {
-	db := cmp.Or(h.Name.DB, s.DB)
-	if db == "" {
-		return schema.NewError(mysql.ErrNoDB)
-	}
+func (s *Statement) createRoutine(ctx context.Context, db string, h *program.Header) error {
 	origin, err := s.origin(h, db)
 	if err != nil {
 		return err

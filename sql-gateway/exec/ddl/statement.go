@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -18,9 +19,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/sql-gateway/parse/astutil"
-	"github.com/scree-db/scree/sql-gateway/parse/dialect"
-	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
@@ -40,11 +38,14 @@ type Statement struct {
 	Now       time.Time // in the session's time zone
 	Conn      uint64
 	User      account.Name
-	// Privileges checks the statement for User.
+	// Names resolves and authorizes the names of tables for User. Privileges checks everything else.
+	Names      *planner.Context
 	Privileges *privilege.Checker
 	Log        *slog.Logger
 	Wasm       *wasm.Env
 	Views      Materializer
+
+	affected uint64 // the number of rows that the client is told
 }
 
 // Session provides the operations that a DDL statement needs from its session.
@@ -53,8 +54,6 @@ type Session interface {
 	Warn(w schema.Warning)
 	// SetDB changes the current database. An empty name selects none.
 	SetDB(name string)
-	// Table looks up a table that the statement has been authorized to read.
-	Table(db, name string) (*schema.Table, error)
 	// Plan plans a query. If star is not nil, Plan calls it with the columns that each wildcard expands to.
 	Plan(query ast.ResultSetNode, star func(star *ast.WildCardField, columns []*ast.ColumnName)) (*planner.Plan, error)
 	// Insert runs an INSERT ... SELECT as part of the statement.
@@ -79,93 +78,34 @@ type Insert struct {
 	KeepZero bool
 }
 
-// Resolve decides which of the statement's names denote temporary tables, and checks the privileges for all other names. It returns
-// the function that executes the statement with that decision. shared is false if it changes only temporary tables.
-//
-// CREATE and DROP TEMPORARY TABLE do not commit the open transaction.
-func (s *Statement) Resolve() (run func(context.Context) (wire.OK, error), shared bool, err error) {
-	if err := s.checkDBSelected(); err != nil {
-		return nil, false, err
-	}
-	change, temporary := s.temporaryChange()
-	if shared = change == nil; shared {
-		change = s.permanentChange
-	}
-	switch stmt := s.Node.(type) {
-	case *ast.CreateTableStmt:
-		shared = stmt.TemporaryKeyword != ast.TemporaryLocal
-	case *ast.DropTableStmt:
-		shared = len(temporary) < len(stmt.Tables)
-	}
-	if err := s.Privileges.CheckDDL(s.Node, temporary); err != nil {
-		return nil, false, err
-	}
-	return func(ctx context.Context) (wire.OK, error) {
-		if err := s.foldPartitionValues(); err != nil {
-			return wire.OK{}, err
-		}
-		ctx = schema.Session{
-			Lenient: !s.Mode.HasStrictMode(), ZeroDates: !s.Mode.HasStrictMode() || !s.Mode.HasNoZeroDateMode(),
-			Collation: s.Vars.Text("collation_connection"), Zone: s.Now.Location(), ExprCollation: s.exprCollation,
-		}.In(ctx)
-		return change(ctx)
-	}, shared, nil
-}
-
-// permanentChange executes a statement that changes no temporary table.
-func (s *Statement) permanentChange(ctx context.Context) (wire.OK, error) {
-	switch stmt := s.Node.(type) {
-	case *ast.CreateTableStmt:
-		if stmt.Select != nil {
-			return s.createSelect(ctx, stmt)
-		}
-	case *ast.DropProcedureStmt:
-		return s.dropRoutine(ctx, &dialect.DropRoutineStmt{DropProcedureStmt: stmt, Kind: "PROCEDURE"})
-	case *dialect.DropRoutineStmt:
-		return s.dropRoutine(ctx, stmt)
-	case *dialect.AlterRoutineStmt:
-		return s.alterRoutine(ctx, stmt)
-	case *program.CreateStmt:
-		return s.createProgram(ctx, stmt)
-	case *dialect.AlterViewStmt:
-		return s.alterView(ctx, stmt)
-	case *dialect.CreateMaterializedViewStmt:
-		return s.createMaterializedView(ctx, stmt.CreateViewStmt)
-	case *dialect.DropMaterializedViewStmt:
-		return s.dropMaterializedViews(ctx, stmt.DropTableStmt)
-	case *dialect.RefreshViewStmt:
-		return s.refreshView(ctx, stmt)
-	case *ast.CreateViewStmt:
-		if name := s.findTemporary(stmt.Select); name != nil {
-			return wire.OK{}, schema.NewError(mysql.ErrViewSelectTmptable, name.Name.O)
-		}
-	}
-	return s.change(ctx)
-}
-
-// with returns a copy of s that executes node instead of the client's statement.
-func (s *Statement) with(node ast.StmtNode) *Statement {
-	out := *s
-	out.Node = node
-	return &out
-}
-
-// dbOf returns the database of name, which defaults to the current one.
-func (s *Statement) dbOf(name *ast.TableName) string { return cmp.Or(name.Schema.O, s.DB) }
-
 func (s *Statement) warn(warnings []schema.Warning) {
 	for _, w := range warnings {
 		s.Warn(w)
 	}
 }
 
-// commitAndRun commits the open transaction and then runs a schema change.
-func (s *Statement) commitAndRun(ctx context.Context, change func(context.Context) error) (wire.OK, error) {
-	if err := s.Txn.Commit(ctx); err != nil {
-		return wire.OK{}, err
+// change returns the action that commits the open transaction and then changes the shared schema.
+func (s *Statement) change(do func(context.Context) ([]schema.Warning, error)) action {
+	return func(ctx context.Context) (wire.OK, error) {
+		if err := s.Txn.Commit(ctx); err != nil {
+			return wire.OK{}, err
+		}
+		warnings, err := do(s.changeContext(ctx))
+		if !s.logs() {
+			warnings = slices.DeleteFunc(warnings, func(w schema.Warning) bool { return w.Code == mysql.ErrBinlogUnsafeStatement })
+		}
+		s.warn(warnings)
+		return wire.OK{Affected: s.affected}, err
 	}
-	return wire.OK{}, change(s.changeContext(ctx))
 }
+
+// commitAndRun is change for a function that adds its warnings itself.
+func (s *Statement) commitAndRun(do func(context.Context) error) action {
+	return s.change(func(ctx context.Context) ([]schema.Warning, error) { return nil, do(ctx) })
+}
+
+// logs reports whether the cluster has a binary log, and so may have replicas.
+func (s *Statement) logs() bool { return s.Vars.Text("log_bin") == "ON" }
 
 // changeContext returns the context for a schema change. It limits the catalog's wait for metadata locks to lock_wait_timeout, and
 // carries the statement to record in the change log.
@@ -176,6 +116,9 @@ func (s *Statement) changeContext(ctx context.Context) context.Context {
 		Collation: s.Vars.Text("collation_connection"), ServerCollation: s.Vars.Text("collation_server"),
 		UTF8MB4Collation: s.Vars.Text("default_collation_for_utf8mb4"), NoForeignKeyWork: !s.Vars.At(sysvar.ForeignKeyChecks).On,
 	}})
+	if !s.Vars.At(sysvar.ForeignKeyChecks).On {
+		ctx = schema.WithoutForeignKeyChecks(ctx)
+	}
 	return catalog.WithLockWait(ctx, s.Conn, s.Vars.At(sysvar.LockWaitTimeout).Seconds())
 }
 
@@ -191,12 +134,4 @@ func (s *Statement) loggedDB() string {
 		return cmp.Or(n.Name.O, s.DB)
 	}
 	return s.DB
-}
-
-// checkDBSelected rejects a statement that has an unqualified table name while no database is selected.
-func (s *Statement) checkDBSelected() error {
-	if s.DB == "" && astutil.Contains(s.Node, func(t *ast.TableName) bool { return t.Schema.O == "" }) {
-		return schema.NewError(mysql.ErrNoDB)
-	}
-	return nil
 }

@@ -1,183 +1,160 @@
 package ddl
 
 import (
+	"cmp"
 	"context"
-	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
-	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// change commits the open transaction and then applies the statement to the catalog.
-func (s *Statement) change(ctx context.Context) (wire.OK, error) {
-	if err := s.Txn.Commit(ctx); err != nil {
-		return wire.OK{}, err
+func (r *resolver) resolveCreateTable(stmt *ast.CreateTableStmt) action {
+	need := account.Create
+	if stmt.Select != nil {
+		need |= account.Insert
 	}
-	ctx = s.changeContext(ctx)
-	if !s.Vars.At(sysvar.ForeignKeyChecks).On {
-		ctx = schema.WithoutForeignKeyChecks(ctx)
+	if stmt.TemporaryKeyword != ast.TemporaryNone {
+		r.database(stmt.Table.Schema.O, account.CreateTemporary)
+		need = 0
 	}
-	s.addDefaultCollations()
-	ok, warnings, err := s.changeSchema(ctx)
-	logs := s.Vars.Text("log_bin") == "ON"
-	if !logs { // the cluster has no replicas
-		warnings = slices.DeleteFunc(warnings, func(w schema.Warning) bool { return w.Code == mysql.ErrBinlogUnsafeStatement })
+	r.permanent(stmt.Table, need)
+	likeTemporary := stmt.ReferTable != nil && r.table(stmt.ReferTable, account.Select)
+	r.references(stmt.Table, stmt.Constraints...)
+	switch r.private = stmt.TemporaryKeyword == ast.TemporaryLocal; {
+	case r.private:
+		return func(ctx context.Context) (wire.OK, error) { return r.createTemporary(ctx, stmt) }
+	case stmt.Select != nil:
+		return func(ctx context.Context) (wire.OK, error) { return r.createSelect(ctx, stmt) }
+	case likeTemporary:
+		return r.define(stmt.Table, func(ctx context.Context) ([]schema.Warning, error) { return r.createLikeTemporary(ctx, stmt) })
 	}
-	s.warn(warnings)
-	if err == nil && logs {
-		s.warnOfReplicas()
-	}
-	return ok, err
+	return r.define(stmt.Table, func(ctx context.Context) ([]schema.Warning, error) { return r.Catalog.CreateTable(ctx, stmt) })
 }
 
-// warnOfReplicas warns of what replicas cannot follow in the table that the statement has defined.
-func (s *Statement) warnOfReplicas() {
-	var name *ast.TableName
-	switch stmt := s.Node.(type) {
-	case *ast.CreateTableStmt:
-		name = stmt.Table
-	case *ast.CreateIndexStmt:
-		name = stmt.Table
-	case *ast.AlterTableStmt:
-		name = stmt.Table
-		for _, spec := range stmt.Specs {
-			if spec.Tp == ast.AlterTableRenameTable {
-				name = spec.NewTable
+// references requires REFERENCES on the parent of each foreign key, because a foreign key reveals which rows the parent has. A
+// parent without a database is in that of the child.
+func (r *resolver) references(child *ast.TableName, list ...*ast.Constraint) {
+	for _, con := range list {
+		if con != nil && con.Refer != nil && con.Refer.Table != nil {
+			con.Refer.Table.Schema = cmp.Or(con.Refer.Table.Schema, child.Schema)
+			r.permanent(con.Refer.Table, account.References)
+		}
+	}
+}
+
+// define is change for a statement that defines the table name. It warns of what replicas cannot follow in that table.
+func (s *Statement) define(name *ast.TableName, do func(context.Context) ([]schema.Warning, error)) action {
+	return s.change(func(ctx context.Context) ([]schema.Warning, error) {
+		warnings, err := do(ctx)
+		if err == nil && s.logs() {
+			current := s.Catalog.Current()
+			if t, err := current.BaseTable(name.Schema.O, name.Name.O); err == nil { // else another session has dropped it
+				warnings = append(warnings, current.ReplicaWarnings(t)...)
 			}
 		}
-	default:
-		return
+		return warnings, err
+	})
+}
+
+func (r *resolver) resolveAlterTable(stmt *ast.AlterTableStmt, need account.Privileges) action {
+	r.private = r.table(stmt.Table, 0)
+	result := stmt.Table
+	for _, spec := range stmt.Specs {
+		switch spec.Tp {
+		case ast.AlterTableRenameTable:
+			r.table(stmt.Table, account.Alter|account.Drop)
+			r.permanent(spec.NewTable, account.Create|account.Insert)
+			result = spec.NewTable
+		case ast.AlterTableDropPartition, ast.AlterTableTruncatePartition:
+			r.table(stmt.Table, account.Drop)
+		case ast.AlterTableExchangePartition:
+			const both = account.Alter | account.Insert | account.Create | account.Drop
+			r.table(stmt.Table, both)
+			r.permanent(spec.NewTable, both)
+		}
+		r.references(stmt.Table, spec.Constraint)
+		r.references(stmt.Table, spec.NewConstraints...)
 	}
-	current := s.Catalog.Current()
-	if t, err := current.BaseTable(s.dbOf(name), name.Name.O); err == nil { // else another session has dropped it
-		s.warn(current.ReplicaWarnings(t))
+	if r.table(stmt.Table, need) {
+		return func(ctx context.Context) (wire.OK, error) { return r.alterTemporary(ctx, stmt) }
+	}
+	return r.define(result, func(ctx context.Context) ([]schema.Warning, error) {
+		return r.Catalog.AlterTable(ctx, stmt, r.jobSettings())
+	})
+}
+
+// indexTypes maps the kinds of CREATE INDEX to those of ALTER TABLE.
+var indexTypes = map[ast.IndexKeyType]ast.ConstraintType{
+	ast.IndexKeyTypeNone: ast.ConstraintIndex, ast.IndexKeyTypeUnique: ast.ConstraintUniq,
+	ast.IndexKeyTypeFulltext: ast.ConstraintFulltext, ast.IndexKeyTypeVector: ast.ConstraintVector,
+}
+
+func (r *resolver) resolveCreateIndex(stmt *ast.CreateIndexStmt) action {
+	tp, supported := indexTypes[stmt.KeyType]
+	do := r.resolveIndex(stmt.Table, &ast.AlterTableSpec{Tp: ast.AlterTableAddConstraint, Constraint: &ast.Constraint{
+		Tp: tp, Name: stmt.IndexName, Keys: stmt.IndexPartSpecifications, Option: stmt.IndexOption, IfNotExists: stmt.IfNotExists,
+	}})
+	if !supported {
+		r.check(schema.NotSupported("this kind of index"))
+	}
+	return do
+}
+
+// resolveIndex resolves CREATE INDEX or DROP INDEX as an ALTER TABLE with one clause.
+func (r *resolver) resolveIndex(table *ast.TableName, spec *ast.AlterTableSpec) action {
+	alter := &ast.AlterTableStmt{Table: table, Specs: []*ast.AlterTableSpec{spec}}
+	alter.SetText(nil, r.Node.Text()) // for the DDL job
+	return r.resolveAlterTable(alter, account.Index)
+}
+
+// resolveDropTables resolves DROP TABLE and DROP VIEW. As in MySQL, the latter does not see temporary tables.
+func (r *resolver) resolveDropTables(stmt *ast.DropTableStmt) action {
+	permanent, temporary := *stmt, *stmt
+	permanent.Tables, temporary.Tables, temporary.TemporaryKeyword = nil, nil, ast.TemporaryNone
+	onlyTemporary := stmt.TemporaryKeyword == ast.TemporaryLocal
+	for _, name := range stmt.Tables {
+		list := &permanent.Tables
+		switch {
+		case stmt.IsView:
+			r.permanent(name, account.Drop)
+		case onlyTemporary:
+			r.table(name, 0)
+			list = &temporary.Tables
+		case r.table(name, account.Drop):
+			list = &temporary.Tables
+		}
+		*list = append(*list, name)
+	}
+	r.private = permanent.Tables == nil
+	dropPermanent := r.change(func(ctx context.Context) ([]schema.Warning, error) { return r.Catalog.DropTables(ctx, &permanent) })
+	return func(ctx context.Context) (ok wire.OK, err error) {
+		if !onlyTemporary { // DROP TEMPORARY TABLE does not commit the open transaction
+			ok, err = dropPermanent(ctx)
+		}
+		if err != nil || temporary.Tables == nil {
+			return ok, err
+		}
+		warnings, err := r.Temporary.catalog().DropTables(ctx, &temporary)
+		r.warn(warnings)
+		return ok, err
 	}
 }
 
-func (s *Statement) changeSchema(ctx context.Context) (ok wire.OK, warnings []schema.Warning, err error) {
-	switch stmt := s.Node.(type) {
-	case *ast.CreateDatabaseStmt:
-		warnings, err = s.Catalog.CreateDatabase(ctx, s.withCharset(stmt))
-		return wire.OK{Affected: 1}, warnings, err
-	case *ast.AlterDatabaseStmt:
-		name := stmt.Name.O
-		if name == "" {
-			name = s.DB
-		}
-		return wire.OK{Affected: 1}, nil, s.Catalog.AlterDatabase(ctx, name, stmt)
-	case *ast.DropDatabaseStmt:
-		return s.dropDatabase(ctx, stmt)
-	case *ast.CreatePlacementPolicyStmt, *ast.AlterPlacementPolicyStmt, *ast.DropPlacementPolicyStmt:
-		warnings, err = s.changePolicy(ctx)
-		return wire.OK{}, warnings, err
-	case *ast.CreateResourceGroupStmt:
-		warnings, err = s.Catalog.CreateResourceGroup(ctx, stmt)
-		return wire.OK{}, warnings, err
-	case *ast.AlterResourceGroupStmt:
-		warnings, err = s.Catalog.AlterResourceGroup(ctx, stmt)
-		return wire.OK{}, warnings, err
-	case *ast.DropResourceGroupStmt:
-		warnings, err = s.Catalog.DropResourceGroup(ctx, stmt)
-		return wire.OK{}, warnings, err
-	case *ast.FlashBackToTimestampStmt:
-		warnings, err = s.flashback(ctx, stmt)
-		return wire.OK{}, warnings, err
-	default:
-		warnings, err = s.changeTable(ctx)
-		return wire.OK{}, warnings, err
-	}
-}
-
-// changeTable runs DDL on tables and views.
-func (s *Statement) changeTable(ctx context.Context) ([]schema.Warning, error) {
-	c, db := s.Catalog, s.DB
-	switch stmt := s.Node.(type) {
-	case *ast.CreateTableStmt:
-		return c.CreateTable(ctx, db, stmt)
-	case *ast.DropTableStmt:
-		return c.DropTables(ctx, db, stmt)
-	case *ast.TruncateTableStmt:
-		return c.Truncate(ctx, db, stmt.Table)
-	case *ast.RecoverTableStmt:
-		if stmt.Table == nil || stmt.JobNum != 0 {
-			return nil, schema.NotSupported("RECOVER TABLE BY JOB")
-		}
-		return c.Recover(ctx, db, stmt.Table, "")
-	case *ast.FlashBackTableStmt:
-		return c.Recover(ctx, db, stmt.Table, stmt.NewName)
-	case *ast.RenameTableStmt:
-		return nil, c.RenameTables(ctx, db, stmt.TableToTables)
-	case *ast.CreateViewStmt:
-		return nil, s.createView(ctx, stmt)
-	}
-	alter, err := asAlterTable(s.Node)
-	if alter == nil && err == nil {
-		err = sqlerr.StatementNotSupported(s.Text)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return c.AlterTable(ctx, db, alter, s.jobSettings())
+// resolveRecover resolves RECOVER TABLE and FLASHBACK TABLE, which require SUPER.
+func (r *resolver) resolveRecover(name *ast.TableName, newName string) action {
+	r.check(r.Privileges.Check(r.Node))
+	r.permanent(name, 0)
+	return r.change(func(ctx context.Context) ([]schema.Warning, error) { return r.Catalog.Recover(ctx, name, newName) })
 }
 
 // jobSettings returns the session settings with which an ALTER TABLE job converts values.
 func (s *Statement) jobSettings() catalog.Settings {
 	return catalog.Settings{SQLMode: s.Vars.Text("sql_mode"), TimeZone: s.Vars.Text("time_zone"), Now: s.Now.UnixMicro()}
-}
-
-// asAlterTable returns ALTER TABLE, CREATE INDEX or DROP INDEX as an ALTER TABLE statement. It returns nil for other statements.
-func asAlterTable(node ast.StmtNode) (*ast.AlterTableStmt, error) {
-	var (
-		table *ast.TableName
-		spec  *ast.AlterTableSpec
-	)
-	switch stmt := node.(type) {
-	case *ast.AlterTableStmt:
-		return stmt, nil
-	case *ast.CreateIndexStmt:
-		con, err := constraintOf(stmt)
-		if err != nil {
-			return nil, err
-		}
-		table, spec = stmt.Table, &ast.AlterTableSpec{Tp: ast.AlterTableAddConstraint, Constraint: con}
-	case *ast.DropIndexStmt:
-		if stmt.IsHypo {
-			return nil, schema.NotSupported("hypothetical indexes")
-		}
-		table, spec = stmt.Table, &ast.AlterTableSpec{Tp: ast.AlterTableDropIndex, Name: stmt.IndexName, IfExists: stmt.IfExists}
-	default:
-		return nil, nil
-	}
-	alter := &ast.AlterTableStmt{Table: table, Specs: []*ast.AlterTableSpec{spec}}
-	alter.SetText(nil, node.Text()) // for the DDL job
-	return alter, nil
-}
-
-// constraintOf returns the definition of the index that CREATE INDEX adds.
-func constraintOf(stmt *ast.CreateIndexStmt) (*ast.Constraint, error) {
-	con := &ast.Constraint{
-		Name: stmt.IndexName, Keys: stmt.IndexPartSpecifications, Option: stmt.IndexOption, IfNotExists: stmt.IfNotExists,
-	}
-	switch stmt.KeyType {
-	case ast.IndexKeyTypeNone:
-		con.Tp = ast.ConstraintIndex
-	case ast.IndexKeyTypeFulltext:
-		con.Tp = ast.ConstraintFulltext
-	case ast.IndexKeyTypeVector:
-		con.Tp = ast.ConstraintVector
-	case ast.IndexKeyTypeUnique:
-		con.Tp = ast.ConstraintUniq
-	default:
-		return nil, schema.NotSupported("this kind of index")
-	}
-	return con, nil
 }
 
 // exprCollation returns the collation to record for an expression of a table. As in MySQL, its literals have the default

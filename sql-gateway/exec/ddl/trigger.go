@@ -1,7 +1,6 @@
 package ddl
 
 import (
-	"cmp"
 	"context"
 	"strings"
 
@@ -13,8 +12,7 @@ import (
 )
 
 // createTrigger executes CREATE TRIGGER.
-func (s *Statement) createTrigger(ctx context.Context, h *program.Header) error {
-	db := cmp.Or(h.TriggerDB(), s.DB)
+func (s *Statement) createTrigger(ctx context.Context, db string, h *program.Header) error {
 	if h.Name.DB != "" && !strings.EqualFold(h.Name.DB, db) {
 		return schema.NewError(mysql.ErrTrgInWrongSchema)
 	}

@@ -1,6 +1,7 @@
 package ddl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -8,69 +9,98 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
-	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// createView plans the view's SELECT, to check it and to learn its columns. Stars in it are replaced by the columns of now: the view
-// does not change with its tables.
-func (s *Statement) createView(ctx context.Context, stmt *ast.CreateViewStmt) error {
-	return s.defineView(stmt, func(columns []*schema.Column, text string) error {
-		return s.Catalog.CreateView(ctx, s.DB, stmt, columns, text, s.User.Plain(), dialect.CheckOption(s.Text, s.Mode))
-	})
-}
-
-// defineView is createView with another way to store the view's columns and query.
-func (s *Statement) defineView(stmt *ast.CreateViewStmt, store func(columns []*schema.Column, text string) error) error {
-	node, ok := stmt.Select.(ast.ResultSetNode)
-	if !ok {
-		return schema.NotSupported("this kind of view")
+// createView executes CREATE [MATERIALIZED] VIEW and ALTER VIEW.
+func (s *Statement) createView(ctx context.Context, stmt *dialect.CreateViewStmt) error {
+	db, name := stmt.ViewName.Schema.O, stmt.ViewName.Name.O
+	old, missing := s.Catalog.Current().Table(db, name)
+	switch {
+	case stmt.Alters && missing != nil:
+		return missing
+	case stmt.Alters && old.View == nil:
+		return schema.NewError(mysql.ErrWrongObject, old.DB, old.Name, "VIEW")
+	case stmt.Alters && old.IsMaterialized():
+		return schema.NotSupported("ALTER VIEW of a materialized view: use CREATE OR REPLACE MATERIALIZED VIEW")
+	case stmt.Materialized && stmt.Algorithm != ast.AlgorithmUndefined:
+		return schema.NotSupported("ALGORITHM of a materialized view")
 	}
-	stars := make(starColumns)
-	cols, err := s.viewColumns(node, func(star *ast.WildCardField, columns []*ast.ColumnName) { stars[star] = columns })
-	s.Txn.Rollback() // planning has locked the tables against DDL
+	columns, def, err := s.defineView(stmt)
 	if err != nil {
 		return err
 	}
-	if len(stmt.Cols) > 0 && len(stmt.Cols) != len(cols) {
-		return schema.NewError(mysql.ErrViewWrongList)
+	def.Collate = schema.ConnectionCollation(ctx)
+	if def.CheckOption != "" && !def.IsUpdatable() {
+		return schema.NewError(mysql.ErrViewNonupdCheck, db, name)
 	}
-	for i, name := range stmt.Cols {
-		cols[i].Name = name.O
+	if stmt.Materialized {
+		if err := s.Views.Check(&schema.Table{DB: db, Name: name, View: def}); err != nil {
+			return err
+		}
 	}
-	astutil.Each(node, stars.expand)
-	text, err := catalog.SelectText(node, s.DB)
-	if err != nil {
-		return err
-	}
-	err = store(cols, text)
-	var refused *mysql.SQLError
-	if errors.As(err, &refused) && refused.Code == mysql.ErrTableExists && dialect.IfViewNotExists(s.Text, s.Mode) {
+	err = s.Catalog.CreateView(ctx, stmt.CreateViewStmt, columns, def)
+	if refused, ok := errors.AsType[*mysql.SQLError](err); ok && refused.Code == mysql.ErrTableExists && stmt.IfNotExists {
 		s.Warn(schema.NoteOf(err))
 		return nil
 	}
-	return err
+	if err != nil || !stmt.Materialized {
+		return err
+	}
+	return s.buildView(ctx, stmt.ViewName, missing == nil)
 }
 
-// viewColumns are the columns of a view over a query: described as those of a table that is made from it.
-func (s *Statement) viewColumns(query ast.ResultSetNode, star func(*ast.WildCardField, []*ast.ColumnName)) ([]*schema.Column, error) {
-	p, err := s.Plan(query, star)
+// defineView plans the query of a view, to check it and to learn its columns. These are described as those of a table that is made
+// from the query. The definition names all of them, because a name that is the text of an expression may change when that is printed.
+// Stars are replaced by the present columns: the view does not change with its tables.
+func (s *Statement) defineView(stmt *dialect.CreateViewStmt) (columns []*schema.Column, def *schema.View, err error) {
+	query, ok := stmt.Select.(ast.ResultSetNode)
+	if !ok {
+		return nil, nil, schema.NotSupported("this kind of view")
+	}
+	stars := make(starColumns)
+	p, err := s.Plan(query, func(star *ast.WildCardField, columns []*ast.ColumnName) { stars[star] = columns })
+	s.Txn.Rollback() // planning has locked the tables against DDL
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	cols := make([]*schema.Column, len(p.Fields))
+	if len(stmt.Cols) > 0 && len(stmt.Cols) != len(p.Fields) {
+		return nil, nil, schema.NewError(mysql.ErrViewWrongList)
+	}
+	def = s.viewOptions(stmt)
 	for i, f := range p.Fields {
-		like, err := s.columnFor(f)
-		if err != nil {
-			return nil, err
+		if len(stmt.Cols) > 0 {
+			f.Name = stmt.Cols[i].O
 		}
-		cols[i] = &schema.Column{ID: int64(i) + 1, Name: f.Name, Offset: i, Type: like.Type, Comment: like.Comment, OnUpdateNow: like.OnUpdateNow,
-			HasDefault: like.HasDefault, DefaultNull: like.DefaultNull, Default: like.Default, DefaultExpr: like.DefaultExpr}
+		like := columnFor(f)
+		def.Columns, columns = append(def.Columns, f.Name), append(columns, &schema.Column{
+			ID: int64(i) + 1, Name: f.Name, Offset: i, Type: like.Type, Comment: like.Comment, OnUpdateNow: like.OnUpdateNow,
+			HasDefault: like.HasDefault, DefaultNull: like.DefaultNull, Default: like.Default, DefaultExpr: like.DefaultExpr,
+		})
 	}
-	return cols, nil
+	astutil.Each(query, stars.expand)
+	def.Select, err = dialect.PrintQuery(query, s.DB)
+	return columns, def, cmp.Or(err, checkDistinct(columns))
+}
+
+// viewOptions returns the definition of a view without its query.
+func (s *Statement) viewOptions(stmt *dialect.CreateViewStmt) *schema.View {
+	def := &schema.View{Charset: schema.DefaultCharset, Definer: s.User.Plain(), CheckOption: stmt.CheckOption}
+	if d := stmt.Definer; d != nil && !d.CurrentUser {
+		def.Definer = d.Username + "@" + d.Hostname
+	}
+	if stmt.Algorithm != ast.AlgorithmUndefined {
+		def.Algorithm = stmt.Algorithm.String()
+	}
+	if stmt.Security == ast.SecurityInvoker {
+		def.Security = stmt.Security.String()
+	}
+	if stmt.Materialized { // for replicas and dumps, it is an ordinary view that cannot be updated
+		def.Algorithm, def.Materialized = "TEMPTABLE", &schema.Materialization{Settings: s.Views.Settings()}
+	}
+	return def
 }
 
 // starColumns are the columns that stars stand for.
@@ -101,20 +131,4 @@ func nameField(f *ast.SelectField) {
 	if f.AsName.O == "" {
 		f.AsName = ast.NewCIStr(strings.TrimSpace(f.Text()))
 	}
-}
-
-// alterView is ALTER VIEW: it replaces a view that has to be there.
-func (s *Statement) alterView(ctx context.Context, stmt *dialect.AlterViewStmt) (wire.OK, error) {
-	name := stmt.ViewName
-	old, err := s.Catalog.Current().Table(s.dbOf(name), name.Name.O)
-	if err != nil {
-		return wire.OK{}, err
-	}
-	if old.View == nil {
-		return wire.OK{}, schema.NewError(mysql.ErrWrongObject, old.DB, old.Name, "VIEW")
-	}
-	if old.IsMaterialized() {
-		return wire.OK{}, schema.NotSupported("ALTER VIEW of a materialized view: use CREATE OR REPLACE MATERIALIZED VIEW")
-	}
-	return s.with(stmt.CreateViewStmt).permanentChange(ctx)
 }

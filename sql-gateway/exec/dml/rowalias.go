@@ -5,6 +5,8 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
 // rowAlias is the alias in INSERT ... VALUES ... AS name (columns). ON DUPLICATE KEY UPDATE reads the new row through it.
@@ -13,25 +15,24 @@ type rowAlias struct {
 	names map[int]string // column aliases by column offset
 }
 
-// rowAliasOf returns the statement's row alias, or nil. The syntax tree stores it as the table's alias. columns are the columns
-// that the statement supplies values for.
+// rowAliasOf returns the statement's row alias, or nil. columns are those that the statement supplies values for.
 func rowAliasOf(tg *target, stmt *ast.InsertStmt, columns []int) (*rowAlias, error) {
-	src, ok := stmt.Table.TableRefs.Left.(*ast.TableSource)
-	if !ok || src.AsName.L == "" {
+	src := dialect.RowAliasOf(stmt)
+	if src == nil {
 		return nil, nil
 	}
-	if strings.EqualFold(src.AsName.O, tg.table.Name) {
-		return nil, errorf(mysql.ErrNonuniqTable, src.AsName.O)
+	if strings.EqualFold(src.Name.O, tg.table.Name) {
+		return nil, errorf(mysql.ErrNonuniqTable, src.Name.O)
 	}
-	if len(src.ColumnNames) > 0 && len(src.ColumnNames) != len(columns) {
+	if len(src.Columns) > 0 && len(src.Columns) != len(columns) {
 		return nil, errorf(mysql.ErrViewWrongList)
 	}
-	a := &rowAlias{table: src.AsName.O, names: make(map[int]string, len(columns))}
+	a := &rowAlias{table: src.Name.O, names: make(map[int]string, len(columns))}
 	seen := make(map[string]bool, len(columns))
 	for i, col := range columns {
 		name := tg.fields[col].Name
-		if len(src.ColumnNames) > 0 {
-			name = src.ColumnNames[i].O
+		if len(src.Columns) > 0 {
+			name = src.Columns[i].O
 		}
 		if seen[strings.ToLower(name)] {
 			return nil, errorf(mysql.ErrDupFieldName, name)

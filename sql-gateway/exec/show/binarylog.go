@@ -7,6 +7,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -69,7 +70,8 @@ func logEvents(ctx context.Context, q *request, t *Result) error {
 		return nil
 	}
 	offset, count := limitNumbers(q.stmt.ShowProfileLimit)
-	err := binlog.Describe(ctx, log, q.LogWriter(), q.stmt.DBName, uint64(q.stmt.Flag), func(d binlog.Description) bool {
+	from := q.stmt.Where.(*dialect.ShowRange)
+	err := binlog.Describe(ctx, log, q.LogWriter(), from.File, from.Position, func(d binlog.Description) bool {
 		if offset > 0 {
 			offset--
 			return true

@@ -34,15 +34,20 @@ var createTriggerColumns = []string{
 	"Trigger", "sql_mode", "SQL Original Statement", "character_set_client", "collation_connection", "Database Collation", "@Created",
 }
 
-func createTrigger(_ context.Context, q *request, t *Result) error {
-	db := q.stmt.Table.Schema.O
-	if db == "" {
-		var err error
-		if db, err = q.dbName(); err != nil {
-			return err
-		}
+// program returns the database and the name of the stored program that the statement names.
+func (q *request) program() (db, name string, err error) {
+	if db = q.stmt.Procedure.Schema.O; db == "" {
+		db, err = q.dbName()
 	}
-	table, tr := q.Schema().Trigger(db, q.stmt.Table.Name.O)
+	return db, q.stmt.Procedure.Name.O, err
+}
+
+func createTrigger(_ context.Context, q *request, t *Result) error {
+	db, name, err := q.program()
+	if err != nil {
+		return err
+	}
+	table, tr := q.Schema().Trigger(db, name)
 	if tr == nil {
 		return sqlerr.New(mysql.ErrTrgDoesNotExist)
 	}
@@ -76,16 +81,9 @@ var (
 // createRoutine implements SHOW CREATE PROCEDURE and SHOW CREATE FUNCTION.
 func createRoutine(kind string) func(context.Context, *request, *Result) error {
 	return func(ctx context.Context, q *request, t *Result) error {
-		asked := q.stmt.Table
-		if q.stmt.Procedure != nil {
-			asked = q.stmt.Procedure
-		}
-		name, db := asked.Name.O, asked.Schema.O
-		if db == "" {
-			var err error
-			if db, err = q.dbName(); err != nil {
-				return err
-			}
+		db, name, err := q.program()
+		if err != nil {
+			return err
 		}
 		rows, err := q.infoschema(ctx, "ROUTINES", infoschema.InDatabase(db))
 		if err != nil {
@@ -131,16 +129,13 @@ var createEventColumns = []string{
 }
 
 func createEvent(_ context.Context, q *request, t *Result) error {
-	db := q.stmt.Table.Schema.O
-	if db == "" {
-		var err error
-		if db, err = q.dbName(); err != nil {
-			return err
-		}
+	db, name, err := q.program()
+	if err != nil {
+		return err
 	}
-	r := q.Schema().Routine(schema.EventKind, db, q.stmt.Table.Name.O)
+	r := q.Schema().Routine(schema.EventKind, db, name)
 	if r == nil {
-		return sqlerr.New(mysql.ErrEventDoesNotExist, q.stmt.Table.Name.O)
+		return sqlerr.New(mysql.ErrEventDoesNotExist, name)
 	}
 	zone, err := sysvar.ParseZone(r.Schedule.TimeZone)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
@@ -47,7 +48,7 @@ const maxStatusAge = 10 * time.Second
 func replicaStatus(ctx context.Context, q *request, t *Result) error {
 	list, err := q.Replication(ctx)
 	for _, s := range list {
-		if q.stmt.Table == nil || q.stmt.Table.Name.L == s.Channel.Name {
+		if only, ok := q.stmt.Where.(*dialect.ShowRange); !ok || !only.Named || only.Channel == s.Channel.Name {
 			t.Add(replicaRow(&s, time.Now())...)
 			err = cmp.Or(err, q.WarnOfChannel(ctx, s.Channel.Name))
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
@@ -66,7 +67,7 @@ func (t *Result) filter(ctx *planner.Context, stmt *ast.ShowStmt) {
 		like.Expr = &ast.ColumnNameExpr{Name: &ast.ColumnName{Name: ast.NewCIStr(t.Fields[t.like].Name)}}
 		t.conds = append(t.conds, &like)
 	}
-	if stmt.Where != nil {
+	if _, applied := stmt.Where.(*dialect.ShowRange); stmt.Where != nil && !applied {
 		t.conds = append(t.conds, stmt.Where)
 	}
 }

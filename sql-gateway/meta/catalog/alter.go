@@ -13,20 +13,20 @@ import (
 
 // AlterTable runs ALTER TABLE, and CREATE INDEX and DROP INDEX put in its form. All clauses are one change. If rows have to be read for it
 // a Job does that (rebuild.go); else the table is held exclusively for a moment.
-func (c *Catalog) AlterTable(ctx context.Context, db string, stmt *ast.AlterTableStmt, settings Settings) ([]schema.Warning, error) {
+func (c *Catalog) AlterTable(ctx context.Context, stmt *ast.AlterTableStmt, settings Settings) ([]schema.Warning, error) {
 	if len(stmt.Specs) == 1 && stmt.Specs[0].Tp == ast.AlterTableExchangePartition {
-		return c.exchangePartition(ctx, db, stmt.Table, stmt.Specs[0])
+		return c.exchangePartition(ctx, stmt.Table, stmt.Specs[0])
 	}
 	if !slices.ContainsFunc(stmt.Specs, func(s *ast.AlterTableSpec) bool { return !schema.IsIdle(s) }) { // dumps have it around the rows of each table
-		t, err := c.Current().BaseTable(schema.DatabaseOf(stmt.Table, db), stmt.Table.Name.O)
+		t, err := c.Current().BaseTable(stmt.Table.Schema.O, stmt.Table.Name.O)
 		if err != nil {
 			return nil, err
 		}
 		if !enablesKeys(t, stmt) {
-			return nil, c.disableKeys(ctx, db, t, stmt)
+			return nil, c.disableKeys(ctx, t, stmt)
 		}
 	}
-	old, held, err := c.lockTable(ctx, db, stmt)
+	old, held, err := c.lockTable(ctx, stmt)
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +55,7 @@ func (c *Catalog) AlterTable(ctx context.Context, db string, stmt *ast.AlterTabl
 			return nil, err
 		}
 	}
-	if ctx, err = c.withAlteration(ctx, db, stmt, old, a, settings.Now); err != nil {
+	if ctx, err = c.withAlteration(ctx, stmt, old, a, settings.Now); err != nil {
 		return nil, err
 	}
 	renumbered := rebasesAutoInc(old, a.Table, stmt.Specs)
@@ -80,7 +80,7 @@ func (c *Catalog) AlterTable(ctx context.Context, db string, stmt *ast.AlterTabl
 		}
 	}
 	if rewrites || reads {
-		job := jobOf(ctx, a, old, db, rewrites)
+		job := jobOf(ctx, a, old, rewrites)
 		job.Scope = held.request.ids
 		settings.TruncatesFractions, settings.RoundsLikeMySQL = repetition.TruncatesFractions, repetition.RoundsLikeMySQL
 		settings.KeepsGenerated = repetition.KeepsGenerated
@@ -101,7 +101,7 @@ func (c *Catalog) AlterTable(ctx context.Context, db string, stmt *ast.AlterTabl
 			return nil, err
 		}
 	}
-	if err := c.publish(ctx, held, db, old, a); err != nil {
+	if err := c.publish(ctx, held, old, a); err != nil {
 		return nil, err
 	}
 	c.subtractPartitionRows(old.ID, a.Emptied)
@@ -125,7 +125,7 @@ var errNotInstant = &mysql.SQLError{Code: 1846, State: "0A000",
 	Message: "ALGORITHM=INSTANT is not supported. Reason: Need to read the rows of the table. Try ALGORITHM=INPLACE."}
 
 // jobOf is what is to be done with the rows.
-func jobOf(ctx context.Context, a *schema.Alteration, old *schema.Table, db string, rewrites bool) *Job {
+func jobOf(ctx context.Context, a *schema.Alteration, old *schema.Table, rewrites bool) *Job {
 	job := &Job{OldID: old.ID, Table: a.Table, Physical: old.PhysicalIDs(), Reorganized: a.Reorganized}
 	if wait, ok := ctx.Value(lockWaitKey{}).(lockWait); ok {
 		job.Conn = wait.conn
@@ -147,14 +147,14 @@ func jobOf(ctx context.Context, a *schema.Alteration, old *schema.Table, db stri
 			job.CheckKeys = append(job.CheckKeys, f.Name)
 		}
 	}
-	if a.Renames(old, db) {
-		job.Rename = &Name{schema.DatabaseOf(a.Rename, db), a.Rename.Name.O}
+	if a.Renames(old) {
+		job.Rename = &Name{a.Rename.Schema.O, a.Rename.Name.O}
 	}
 	return job
 }
 
 // publish changes a table whose rows and entries stay as they are.
-func (c *Catalog) publish(ctx context.Context, held *exclusive, db string, old *schema.Table, a *schema.Alteration) error {
+func (c *Catalog) publish(ctx context.Context, held *exclusive, old *schema.Table, a *schema.Alteration) error {
 	return c.change(ctx, held, func(e *edit) error {
 		if e.next.ByID(old.ID) == nil {
 			return schema.NoSuchTable(old.DB, old.Name)
@@ -172,8 +172,8 @@ func (c *Catalog) publish(ctx context.Context, held *exclusive, db string, old *
 		}
 		e.next.PutTable(a.Table)
 		e.next.FollowAltered(old, a.Table)
-		if a.Renames(old, db) {
-			if _, err := e.next.Rename(old.DB, old.Name, schema.DatabaseOf(a.Rename, db), a.Rename.Name.O); err != nil {
+		if a.Renames(old) {
+			if _, err := e.next.Rename(old.DB, old.Name, a.Rename.Schema.O, a.Rename.Name.O); err != nil {
 				return err
 			}
 		}

@@ -22,8 +22,8 @@ type TemporaryAlteration struct {
 
 // AlterTemporary replaces a temporary table with an empty one that has the new definition. The caller copies the rows and then
 // calls Finish.
-func (c *Catalog) AlterTemporary(ctx context.Context, db string, stmt *ast.AlterTableStmt) (*TemporaryAlteration, error) {
-	old, err := c.Current().BaseTable(schema.DatabaseOf(stmt.Table, db), stmt.Table.Name.O)
+func (c *Catalog) AlterTemporary(ctx context.Context, stmt *ast.AlterTableStmt) (*TemporaryAlteration, error) {
+	old, err := c.Current().BaseTable(stmt.Table.Schema.O, stmt.Table.Name.O)
 	if err != nil {
 		return nil, err
 	}

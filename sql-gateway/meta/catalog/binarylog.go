@@ -121,14 +121,14 @@ func (r *replay) reload(t *schema.Table, name schema.TableName) {
 	r.Filled = append(r.Filled, name)
 }
 
-// renameTables renames tables of s, which it does not change. db is the client's current database.
-func (r *replay) renameTables(s *schema.Snapshot, db string, pairs []*ast.TableToTable) error {
+// renameTables renames tables of s, which it does not change.
+func (r *replay) renameTables(s *schema.Snapshot, pairs []*ast.TableToTable) error {
 	s = s.Clone()
 	var list []string
 	first := ""
 	for _, p := range pairs {
-		toDB, to := schema.DatabaseOf(p.NewTable, db), p.NewTable.Name.O
-		old, err := s.Rename(schema.DatabaseOf(p.OldTable, db), p.OldTable.Name.O, toDB, to)
+		toDB, to := p.NewTable.Schema.O, p.NewTable.Name.O
+		old, err := s.Rename(p.OldTable.Schema.O, p.OldTable.Name.O, toDB, to)
 		if err != nil {
 			return err
 		}
@@ -139,10 +139,10 @@ func (r *replay) renameTables(s *schema.Snapshot, db string, pairs []*ast.TableT
 	return nil
 }
 
-// withAlteration returns the context under which an ALTER TABLE is logged. db is the client's current database. It adds a warning
+// withAlteration returns the context under which an ALTER TABLE is logged. It adds a warning
 // to a if replicas compute values of existing rows themselves.
 func (c *Catalog) withAlteration(
-	ctx context.Context, db string, stmt *ast.AlterTableStmt, old *schema.Table, a *schema.Alteration, now int64,
+	ctx context.Context, stmt *ast.AlterTableStmt, old *schema.Table, a *schema.Alteration, now int64,
 ) (context.Context, error) {
 	r, logged := newReplay(changes.ChangeOf(ctx))
 	if logged == nil || !slices.ContainsFunc(stmt.Specs, func(s *ast.AlterTableSpec) bool {
@@ -163,8 +163,8 @@ func (c *Catalog) withAlteration(
 		}
 	}
 	name := old.TableName()
-	if a.Renames(old, db) {
-		to, err := s.RealDatabase(schema.DatabaseOf(a.Rename, db))
+	if a.Renames(old) {
+		to, err := s.RealDatabase(a.Rename.Schema.O)
 		if err != nil {
 			return nil, err
 		}

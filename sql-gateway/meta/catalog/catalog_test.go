@@ -20,6 +20,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/autoid"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -79,12 +80,24 @@ func (f *fixture) inTxn(ctx context.Context, do func(Txn) error) error {
 	return inTxn(ctx, f.store, do)
 }
 
+// qualify puts the tables of a statement in database test, as exec/ddl does. The parent of a foreign key follows its child.
+func qualify(stmt ast.Node) {
+	astutil.Inspect(stmt, func(n ast.Node) bool {
+		if name, ok := n.(*ast.TableName); ok && name.Schema.O == "" {
+			name.Schema = ast.NewCIStr("test")
+		}
+		_, parent := n.(*ast.ReferenceDef)
+		return !parent
+	})
+}
+
 // exec runs one DDL statement in database test.
 func (f *fixture) exec(sql string) (warnings []schema.Warning, err error) {
 	stmt, err := parser.New().ParseOneStmt(sql, "", "")
 	if err != nil {
 		return nil, err
 	}
+	qualify(stmt)
 	ctx := context.Background()
 	if f.unchecked {
 		ctx = schema.WithoutForeignKeyChecks(ctx)
@@ -96,15 +109,15 @@ func (f *fixture) exec(sql string) (warnings []schema.Warning, err error) {
 		_, warnings, err = f.DropDatabase(ctx, stmt)
 		return warnings, err
 	case *ast.CreateTableStmt:
-		return f.CreateTable(ctx, "test", stmt)
+		return f.CreateTable(ctx, stmt)
 	case *ast.DropTableStmt:
-		return f.DropTables(ctx, "test", stmt)
+		return f.DropTables(ctx, stmt)
 	case *ast.TruncateTableStmt:
-		return f.Truncate(ctx, "test", stmt.Table)
+		return f.Truncate(ctx, stmt.Table)
 	case *ast.RenameTableStmt:
-		return nil, f.RenameTables(ctx, "test", stmt.TableToTables)
+		return nil, f.RenameTables(ctx, stmt.TableToTables)
 	case *ast.AlterTableStmt:
-		return f.AlterTable(ctx, "test", stmt, Settings{})
+		return f.AlterTable(ctx, stmt, Settings{})
 	default:
 		return nil, fmt.Errorf("no DDL: %T", stmt)
 	}

@@ -14,9 +14,9 @@ import (
 
 // PrepareTable builds a table and reserves its ids without adding it to the schema. It returns error 1050 if the name is in use.
 func (c *Catalog) PrepareTable(
-	ctx context.Context, db string, stmt *ast.CreateTableStmt, model schema.Model,
+	ctx context.Context, stmt *ast.CreateTableStmt, model schema.Model,
 ) (*schema.Table, []schema.Warning, error) {
-	d, err := c.Current().RealDatabase(schema.DatabaseOf(stmt.Table, db))
+	d, err := c.Current().RealDatabase(stmt.Table.Schema.O)
 	if err != nil {
 		return nil, nil, err
 	}

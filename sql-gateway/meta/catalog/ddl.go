@@ -166,9 +166,9 @@ func (c *Catalog) discardRows(ctx context.Context, t *schema.Table, ids []int64)
 	return warnings
 }
 
-// CreateTable runs CREATE TABLE; db is the current database.
-func (c *Catalog) CreateTable(ctx context.Context, db string, stmt *ast.CreateTableStmt) ([]schema.Warning, error) {
-	dbName := schema.DatabaseOf(stmt.Table, db)
+// CreateTable runs CREATE TABLE.
+func (c *Catalog) CreateTable(ctx context.Context, stmt *ast.CreateTableStmt) ([]schema.Warning, error) {
+	dbName := stmt.Table.Schema.O
 	exists := schema.NewError(mysql.ErrTableExists, stmt.Table.Name.O)
 	var table *schema.Table
 	var warnings []schema.Warning
@@ -182,7 +182,7 @@ func (c *Catalog) CreateTable(ctx context.Context, db string, stmt *ast.CreateTa
 			return exists
 		}
 		if stmt.ReferTable != nil {
-			table, err = schema.LikeTable(e.next, d, db, stmt)
+			table, err = schema.LikeTable(e.next, d, stmt)
 		} else {
 			table, warnings, err = c.buildTable(ctx, d, stmt, schema.Model{})
 		}
@@ -237,13 +237,13 @@ func (c *Catalog) split(ctx context.Context, t *schema.Table) []schema.Warning {
 }
 
 // DropTables runs DROP TABLE and DROP VIEW: for all of the names or, if one is not there, for none.
-func (c *Catalog) DropTables(ctx context.Context, db string, stmt *ast.DropTableStmt) ([]schema.Warning, error) {
+func (c *Catalog) DropTables(ctx context.Context, stmt *ast.DropTableStmt) ([]schema.Warning, error) {
 	if stmt.TemporaryKeyword != ast.TemporaryNone {
 		return nil, schema.NotSupported("temporary tables")
 	}
 	var notes []schema.Warning
 	find := func(s *schema.Snapshot) (tables []*schema.Table, err error) {
-		if tables, notes, err = s.ToDrop(db, stmt); err == nil {
+		if tables, notes, err = s.ToDrop(stmt); err == nil {
 			err = schema.CheckUnreferenced(ctx, tables)
 		}
 		return tables, err
@@ -269,10 +269,10 @@ func (c *Catalog) DropTables(ctx context.Context, db string, stmt *ast.DropTable
 }
 
 // Truncate gives a table a new id. The old one is dropped.
-func (c *Catalog) Truncate(ctx context.Context, db string, name *ast.TableName) ([]schema.Warning, error) {
+func (c *Catalog) Truncate(ctx context.Context, name *ast.TableName) ([]schema.Warning, error) {
 	var old, fresh *schema.Table
 	find := func(s *schema.Snapshot) ([]*schema.Table, error) {
-		t, err := s.BaseTable(schema.DatabaseOf(name, db), name.Name.O)
+		t, err := s.BaseTable(name.Schema.O, name.Name.O)
 		if err == nil {
 			err = schema.CheckTruncate(ctx, t)
 		}
@@ -299,8 +299,8 @@ func (c *Catalog) Truncate(ctx context.Context, db string, name *ast.TableName) 
 
 // lockTable finds the table of ALTER TABLE and takes it exclusively, with others that the statement may change; what it returns is the table
 // as of then.
-func (c *Catalog) lockTable(ctx context.Context, db string, stmt *ast.AlterTableStmt) (*schema.Table, *exclusive, error) {
-	dbName := schema.DatabaseOf(stmt.Table, db)
+func (c *Catalog) lockTable(ctx context.Context, stmt *ast.AlterTableStmt) (*schema.Table, *exclusive, error) {
+	dbName := stmt.Table.Schema.O
 	scope := func() (*schema.Table, []*schema.Table, error) {
 		s := c.Current()
 		t, err := s.BaseTable(dbName, stmt.Table.Name.O)
@@ -326,10 +326,10 @@ func (c *Catalog) lockTable(ctx context.Context, db string, stmt *ast.AlterTable
 }
 
 // RenameTables runs RENAME TABLE: the pairs of names in their order, as one change.
-func (c *Catalog) RenameTables(ctx context.Context, db string, pairs []*ast.TableToTable) error {
-	queued, err := c.queueRename(ctx, db, pairs)
+func (c *Catalog) RenameTables(ctx context.Context, pairs []*ast.TableToTable) error {
+	queued, err := c.queueRename(ctx, pairs)
 	if err == nil {
-		err = c.renameTables(ctx, db, pairs)
+		err = c.renameTables(ctx, pairs)
 	}
 	if err != nil && queued {
 		c.leaveQueue(ctx)
@@ -337,16 +337,16 @@ func (c *Catalog) RenameTables(ctx context.Context, db string, pairs []*ast.Tabl
 	return err
 }
 
-func (c *Catalog) renameTables(ctx context.Context, db string, pairs []*ast.TableToTable) error {
+func (c *Catalog) renameTables(ctx context.Context, pairs []*ast.TableToTable) error {
 	find := func(s *schema.Snapshot) ([]*schema.Table, error) {
-		tables, err := s.Clone().RenameAll(db, pairs)
+		tables, err := s.Clone().RenameAll(pairs)
 		return s.WithRelated(tables), err
 	}
 	return c.changeExclusive(ctx, find, func(e *edit, tables []*schema.Table) error {
-		if err := e.replay().renameTables(e.next, db, pairs); err != nil {
+		if err := e.replay().renameTables(e.next, pairs); err != nil {
 			return err
 		}
-		if _, err := e.next.RenameAll(db, pairs); err != nil {
+		if _, err := e.next.RenameAll(pairs); err != nil {
 			return err
 		}
 		for _, t := range tables {

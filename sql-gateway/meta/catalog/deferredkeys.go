@@ -24,7 +24,7 @@ func enablesKeys(t *schema.Table, stmt *ast.AlterTableStmt) bool {
 // disableKeys defers the indexes of t if stmt is a DISABLE KEYS. It does so only for an empty table that the connection has locked
 // with LOCK TABLES ... WRITE. No other connection can miss the indexes then, and they are rebuilt after the lock is released, even
 // if the connection has died. Other tables keep their indexes.
-func (c *Catalog) disableKeys(ctx context.Context, db string, t *schema.Table, stmt *ast.AlterTableStmt) error {
+func (c *Catalog) disableKeys(ctx context.Context, t *schema.Table, stmt *ast.AlterTableStmt) error {
 	by, _ := ctx.Value(lockWaitKey{}).(lockWait)
 	defers := func(t *schema.Table) bool {
 		lock := t.LockOf(by.conn)
@@ -33,7 +33,7 @@ func (c *Catalog) disableKeys(ctx context.Context, db string, t *schema.Table, s
 	if !hasSpec(stmt, ast.AlterTableDisableKeys) || !defers(t) {
 		return nil
 	}
-	t, held, err := c.lockTable(ctx, db, stmt)
+	t, held, err := c.lockTable(ctx, stmt)
 	if err != nil {
 		return err
 	}
@@ -71,6 +71,6 @@ func (c *Catalog) enableKeys(ctx context.Context, t *schema.Table) error {
 		Specs: []*ast.AlterTableSpec{{Tp: ast.AlterTableEnableKeys}},
 	}
 	stmt.SetText(nil, "ALTER TABLE "+sqlquote.Identifier(t.DB)+"."+sqlquote.Identifier(t.Name)+" ENABLE KEYS")
-	_, err := c.AlterTable(ctx, t.DB, stmt, Settings{TimeZone: "UTC", Now: c.opts.Now().UnixMicro()})
+	_, err := c.AlterTable(ctx, stmt, Settings{TimeZone: "UTC", Now: c.opts.Now().UnixMicro()})
 	return err
 }

@@ -4,23 +4,8 @@ import (
 	"context"
 	"strings"
 
-	"github.com/pingcap/tidb/pkg/parser/ast"
-
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
-
-// CreateMaterializedView is CreateView for a materialized view. It stores no rows. For replicas and dumps, the view is an ordinary
-// one that cannot be updated.
-func (c *Catalog) CreateMaterializedView(
-	ctx context.Context, db string, stmt *ast.CreateViewStmt, columns []*schema.Column, text, user string, m *schema.Materialization,
-) error {
-	def, err := viewOf(stmt, columns, text, user)
-	if err != nil {
-		return err
-	}
-	def.Algorithm, def.Materialized = "TEMPTABLE", m
-	return c.createView(ctx, db, stmt, columns, def)
-}
 
 // CreateMaterializedViewText is CreateViewText for SHOW CREATE MATERIALIZED VIEW.
 func CreateMaterializedViewText(v *schema.Table, db string) string {

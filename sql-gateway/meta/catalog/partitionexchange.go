@@ -13,15 +13,13 @@ import (
 
 // exchangePartition runs ALTER TABLE ... EXCHANGE PARTITION. It swaps the physical ids of the partition and the table, so no rows
 // move.
-func (c *Catalog) exchangePartition(
-	ctx context.Context, db string, name *ast.TableName, spec *ast.AlterTableSpec,
-) ([]schema.Warning, error) {
+func (c *Catalog) exchangePartition(ctx context.Context, name *ast.TableName, spec *ast.AlterTableSpec) ([]schema.Warning, error) {
 	find := func(s *schema.Snapshot) ([]*schema.Table, error) {
-		t, err := s.BaseTable(schema.DatabaseOf(name, db), name.Name.O)
+		t, err := s.BaseTable(name.Schema.O, name.Name.O)
 		if err != nil {
 			return nil, err
 		}
-		other, err := s.BaseTable(schema.DatabaseOf(spec.NewTable, db), spec.NewTable.Name.O)
+		other, err := s.BaseTable(spec.NewTable.Schema.O, spec.NewTable.Name.O)
 		if err != nil {
 			return nil, err
 		}

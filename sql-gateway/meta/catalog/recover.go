@@ -70,10 +70,8 @@ func readDropped(ctx context.Context, txn Txn, id int64) (*droppedTable, error) 
 
 // Recover runs RECOVER TABLE and FLASHBACK TABLE. It restores the table that was most recently dropped or truncated under name, and
 // renames it if newName is not empty.
-func (c *Catalog) Recover(
-	ctx context.Context, db string, name *ast.TableName, newName string,
-) (warnings []schema.Warning, err error) {
-	dbName := schema.DatabaseOf(name, db)
+func (c *Catalog) Recover(ctx context.Context, name *ast.TableName, newName string) (warnings []schema.Warning, err error) {
+	dbName := name.Schema.O
 	last, err := c.lastDropped(ctx, dbName, name.Name.O)
 	if err != nil {
 		return nil, err

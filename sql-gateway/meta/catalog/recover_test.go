@@ -15,7 +15,7 @@ import (
 func TestRecoverDroppedTableUntilPurge(t *testing.T) {
 	ctx, f := context.Background(), newFixture(t)
 	recover := func(name, newName string) error {
-		_, err := f.Recover(ctx, "test", &ast.TableName{Name: ast.NewCIStr(name)}, newName)
+		_, err := f.Recover(ctx, &ast.TableName{Schema: ast.NewCIStr("test"), Name: ast.NewCIStr(name)}, newName)
 		return err
 	}
 	f.run(t, "create table a (id int auto_increment primary key, x int unique)",
@@ -75,7 +75,7 @@ func TestRecoverTruncatedTableRenamesConstraints(t *testing.T) {
 	require.NoError(t, f.CreateTrigger(ctx, "test", "a",
 		&schema.Trigger{Name: "tr", Timing: schema.Before, Event: schema.OnInsert}, schema.TriggerOrder{}))
 	f.run(t, "truncate table a")
-	warnings, err := f.Recover(ctx, "test", &ast.TableName{Name: ast.NewCIStr("a")}, "old")
+	warnings, err := f.Recover(ctx, &ast.TableName{Schema: ast.NewCIStr("test"), Name: ast.NewCIStr("a")}, "old")
 	require.NoError(t, err)
 	require.Len(t, warnings, 1)
 	require.Contains(t, warnings[0].Message, "'tr'")
@@ -99,7 +99,7 @@ func TestRecoverTruncatedTableRenamesConstraints(t *testing.T) {
 func TestRecoverDisablesTTL(t *testing.T) {
 	ctx, f := context.Background(), newFixture(t)
 	f.run(t, "create table a (id int primary key, seen datetime) ttl = seen + interval 1 day", "drop table a")
-	warnings, err := f.Recover(ctx, "test", &ast.TableName{Name: ast.NewCIStr("a")}, "")
+	warnings, err := f.Recover(ctx, &ast.TableName{Schema: ast.NewCIStr("test"), Name: ast.NewCIStr("a")}, "")
 	require.NoError(t, err)
 	require.Len(t, warnings, 1)
 	a, err := f.Current().Table("test", "a")

@@ -20,10 +20,10 @@ import (
 // lock, because other transactions may already use its table and must be able to end.
 
 // namedTables returns the existing tables that have one of the old or new names of a RENAME TABLE.
-func namedTables(s *schema.Snapshot, db string, pairs []*ast.TableToTable) (tables []*schema.Table) {
+func namedTables(s *schema.Snapshot, pairs []*ast.TableToTable) (tables []*schema.Table) {
 	for _, p := range pairs {
 		for _, name := range []*ast.TableName{p.OldTable, p.NewTable} {
-			t, err := s.Table(schema.DatabaseOf(name, db), name.Name.O)
+			t, err := s.Table(name.Schema.O, name.Name.O)
 			if err == nil && !slices.ContainsFunc(tables, func(other *schema.Table) bool { return other.ID == t.ID }) {
 				tables = append(tables, t)
 			}
@@ -34,7 +34,7 @@ func namedTables(s *schema.Snapshot, db string, pairs []*ast.TableToTable) (tabl
 
 // queueRename adds the pending locks of a RENAME TABLE, and waits for the table locks of other connections. If queued is true, the
 // caller must call leaveQueue, also after an error.
-func (c *Catalog) queueRename(ctx context.Context, db string, pairs []*ast.TableToTable) (queued bool, err error) {
+func (c *Catalog) queueRename(ctx context.Context, pairs []*ast.TableToTable) (queued bool, err error) {
 	wait, bounded := ctx.Value(lockWaitKey{}).(lockWait)
 	if bounded {
 		var cancel context.CancelFunc
@@ -42,9 +42,9 @@ func (c *Catalog) queueRename(ctx context.Context, db string, pairs []*ast.Table
 		defer cancel()
 	}
 	writeLocked := func(t *schema.Table) bool { return t.HeldAgainst(wait.conn, false) != nil }
-	if queued = slices.ContainsFunc(namedTables(c.Current(), db, pairs), writeLocked); queued {
+	if queued = slices.ContainsFunc(namedTables(c.Current(), pairs), writeLocked); queued {
 		err = c.change(changes.WithChange(ctx, nil), nil, func(e *edit) error {
-			for _, t := range namedTables(e.next, db, pairs) {
+			for _, t := range namedTables(e.next, pairs) {
 				if !writeLocked(t) {
 					continue
 				}
@@ -63,7 +63,7 @@ func (c *Catalog) queueRename(ctx context.Context, db string, pairs []*ast.Table
 	if err != nil {
 		return queued, err
 	}
-	return queued, c.awaitTableLocks(ctx, schema.IDsOf(namedTables(c.Current(), db, pairs)))
+	return queued, c.awaitTableLocks(ctx, schema.IDsOf(namedTables(c.Current(), pairs)))
 }
 
 // pendingLocks selects the pending locks of the statement that runs under ctx.

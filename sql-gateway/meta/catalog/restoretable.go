@@ -230,7 +230,7 @@ func replaceDatabase(text, old, now string) (string, error) {
 	for _, call := range names.calls {
 		call.Schema = ast.NewCIStr(now)
 	}
-	return SelectText(stmt, "")
+	return dialect.PrintQuery(stmt, "")
 }
 
 // RestoreRoutine adds a procedure, function or event from a backup to a database.

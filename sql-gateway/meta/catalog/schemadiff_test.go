@@ -156,7 +156,8 @@ func (f *fixture) execChange(ctx context.Context, text string) (err error) {
 	case *ast.AlterDatabaseStmt:
 		err = f.AlterDatabase(ctx, stmt.Name.O, stmt)
 	case *ast.RecoverTableStmt:
-		_, err = f.Recover(ctx, "test", stmt.Table, "")
+		qualify(stmt)
+		_, err = f.Recover(ctx, stmt.Table, "")
 	case *ast.CreateResourceGroupStmt:
 		_, err = f.CreateResourceGroup(ctx, stmt)
 	case *ast.DropResourceGroupStmt:

@@ -38,14 +38,15 @@ func (c *Catalog) CreateTrigger(ctx context.Context, db, table string, tr *schem
 	})
 }
 
-// DropTrigger removes a trigger. It returns error 1360 if the trigger does not exist.
-func (c *Catalog) DropTrigger(ctx context.Context, db, name string) error {
+// DropTrigger removes a trigger. It returns error 1360 if the trigger does not exist. authorize decides on its table, which the
+// statement does not name, and which may change until it is locked.
+func (c *Catalog) DropTrigger(ctx context.Context, db, name string, authorize func(*schema.Table) error) error {
 	find := func(s *schema.Snapshot) ([]*schema.Table, error) {
 		t, _ := s.Trigger(db, name)
 		if t == nil {
 			return nil, schema.NewError(mysql.ErrTrgDoesNotExist)
 		}
-		return []*schema.Table{t}, nil
+		return []*schema.Table{t}, authorize(t)
 	}
 	return c.changeExclusive(ctx, find, func(e *edit, tables []*schema.Table) error {
 		t := tables[0].Clone()

@@ -537,7 +537,7 @@ func views(src *scope) []Row {
 	var rows []Row
 	src.eachTable(false, func(t *schema.Table) {
 		if v := t.View; v != nil {
-			query := dialect.ShowAnalytical(v.Select)
+			query := dialect.ShowQuery(v.Select)
 			if p, _ := src.Access().Table(strings.ToLower(t.DB), strings.ToLower(t.Name)); p&account.ShowView == 0 {
 				query = ""
 			}

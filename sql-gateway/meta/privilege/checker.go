@@ -3,34 +3,30 @@
 // Whoever resolves the name of a table or a column describes it as a Use, and has an Authorizer decide on it before the lookup; see
 // bind.Context.Table. A cached plan keeps the List of its uses.
 //
-// A Checker has the rules for whole statements: ddl.go covers schema changes, programs.go stored programs, users.go accounts and
-// variables, and rules.go the others.
+// A Checker has the rules for whole statements: users.go covers accounts and variables, and rules.go the others. Those of schema
+// changes are in exec/ddl, where their names are resolved.
 package privilege
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/auth"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/account"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 // Checker checks a statement against the privileges of an account.
 type Checker struct {
 	*Authorizer
-	schema *schema.Snapshot
-	db     string // the current database, in lower case
-	// temporary are the names in the statement that DDL has resolved to temporary tables.
-	temporary []*ast.TableName
+	db string // the current database, in lower case
 }
 
 // NewChecker returns a checker. db is the session's current database, or "" if there is none.
-func NewChecker(a *Authorizer, schema *schema.Snapshot, db string) *Checker {
-	return &Checker{Authorizer: a, schema: schema, db: strings.ToLower(db)}
+func NewChecker(a *Authorizer, db string) *Checker {
+	return &Checker{Authorizer: a, db: strings.ToLower(db)}
 }
 
 func (c *Checker) denied() error {
@@ -55,20 +51,11 @@ func (c *Checker) requireTable(name *ast.TableName, need account.Privileges) err
 	if db == "" {
 		return mysql.NewErr(mysql.ErrNoDB)
 	}
-	return c.Authorize(Use{DB: db, Table: name.Name.O, Need: need, Rule: WholeTable, Private: slices.Contains(c.temporary, name)})
+	return c.Authorize(Use{DB: db, Table: name.Name.O, Need: need, Rule: WholeTable})
 }
 
-func (c *Checker) requireTables(names []*ast.TableName, need account.Privileges) error {
-	for _, name := range names {
-		if err := c.requireTable(name, need); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// requireDatabase checks for privileges on a database; "" means the current one.
-func (c *Checker) requireDatabase(db string, need account.Privileges) error {
+// RequireDatabase checks for privileges on a database; "" means the current one.
+func (c *Checker) RequireDatabase(db string, need account.Privileges) error {
 	switch db = cmp.Or(db, c.db); {
 	case db == "":
 		return mysql.NewErr(mysql.ErrNoDB)
@@ -76,4 +63,12 @@ func (c *Checker) requireDatabase(db string, need account.Privileges) error {
 		return c.dbDenied(db)
 	}
 	return nil
+}
+
+// RequireDefiner checks the DEFINER clause of a view or stored program. definer is nil if there is none.
+func (c *Checker) RequireDefiner(definer *auth.UserIdentity) error {
+	if !c.isOther(definer) {
+		return nil
+	}
+	return c.requireGlobal(account.Super, "SUPER or SET_USER_ID", account.SetUserID)
 }

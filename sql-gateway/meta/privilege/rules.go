@@ -10,7 +10,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
-// This file has the privilege rules for statements other than DDL. A statement without a rule requires SUPER.
+// This file has the privilege rules for statements other than those of exec/ddl. A statement without a rule requires SUPER.
 
 // Check returns an error if the account may not execute the statement. It does not check the tables and columns that the statement
 // resolves when it is planned or run.
@@ -44,7 +44,7 @@ func (c *Checker) Check(node ast.StmtNode) error {
 		return c.set(n)
 	case *ast.LockTablesStmt:
 		for _, l := range n.TableLocks {
-			if err := c.requireDatabase(l.Table.Schema.L, account.LockTables); err != nil {
+			if err := c.RequireDatabase(l.Table.Schema.L, account.LockTables); err != nil {
 				return err
 			}
 		}
@@ -136,12 +136,12 @@ func (c *Checker) show(n *ast.ShowStmt) error {
 	case dialect.ShowEngineStatus:
 		return c.requireGlobal(account.Process, "PROCESS")
 	case ast.ShowGrants:
-		if c.isOther(n.User) && c.requireDatabase("mysql", account.Select) != nil {
+		if c.isOther(n.User) && c.RequireDatabase("mysql", account.Select) != nil {
 			return c.tableDenied("SELECT", "user")
 		}
 	case ast.ShowCreateUser:
 		if c.isOther(n.User) {
-			return c.requireDatabase("mysql", account.Select)
+			return c.RequireDatabase("mysql", account.Select)
 		}
 	}
 	return nil

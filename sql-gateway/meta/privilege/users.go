@@ -38,7 +38,7 @@ func (c *Checker) checkAccountStmt(node ast.StmtNode) (known bool, err error) {
 	case *ast.RenameUserStmt:
 	case *ast.SetPwdStmt:
 		if c.isOther(n.User) {
-			return true, c.requireDatabase("mysql", account.Update)
+			return true, c.RequireDatabase("mysql", account.Update)
 		}
 		return true, nil
 	case *ast.SetDefaultRoleStmt:

@@ -121,9 +121,9 @@ func (a *Alteration) isDue(s *ast.AlterTableSpec, p phase) bool {
 	}
 }
 
-// Renames reports whether the statement changes the table's name or database. db is the session's current database.
-func (a *Alteration) Renames(old *Table, db string) bool {
-	return a.Rename != nil && (a.Rename.Name.O != old.Name || !strings.EqualFold(DatabaseOf(a.Rename, db), old.DB))
+// Renames reports whether the statement changes the table's name or database.
+func (a *Alteration) Renames(old *Table) bool {
+	return a.Rename != nil && (a.Rename.Name.O != old.Name || !strings.EqualFold(a.Rename.Schema.O, old.DB))
 }
 
 // apply applies one clause to the draft.

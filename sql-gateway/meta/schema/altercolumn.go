@@ -243,12 +243,11 @@ func (a *Alteration) alterInPlace(def *ast.ColumnDef) error {
 		col.dropDefault()
 		return nil
 	}
-	value := def.Options[0].Expr
-	if fn, ok := value.(*ast.FuncCallExpr); ok &&
-		(fn.FnName.L == dialect.VisibleFunction || fn.FnName.L == dialect.InvisibleFunction) {
-		col.Invisible = fn.FnName.L == dialect.InvisibleFunction
+	if tp := def.Options[0].Tp; tp == dialect.ColumnOptionVisible || tp == dialect.ColumnOptionInvisible {
+		col.Invisible = tp == dialect.ColumnOptionInvisible
 		return nil
 	}
+	value := def.Options[0].Expr
 	if literal := DefaultLiteral(value); literal != nil {
 		value = literal // as in MySQL, parentheses do not make it an expression here
 	}

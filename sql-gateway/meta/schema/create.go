@@ -229,8 +229,8 @@ func (b *tableBuilder) rareOption(col *Column, o *ast.ColumnOption) error {
 	switch o.Tp {
 	case ast.ColumnOptionFulltext:
 		return NotSupported("FULLTEXT as an option of a column")
-	case ast.ColumnOptionSecondaryEngineAttribute:
-		col.Invisible = o.StrValue == dialect.InvisibleMark
+	case dialect.ColumnOptionInvisible:
+		col.Invisible = true
 	case ast.ColumnOptionReference:
 		b.Warnings = append(b.Warnings, Warnf(mysql.ErrNotSupportedYet, "REFERENCES behind a column is ignored, as by MySQL 8: use FOREIGN KEY"))
 	}

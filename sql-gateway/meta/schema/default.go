@@ -18,21 +18,11 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
-	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
-
-// unwrapDefault returns the operand of DEFAULT without DefaultFunction and parentheses, and reports whether it has parentheses.
-func unwrapDefault(node ast.ExprNode) (_ ast.ExprNode, enclosed bool) {
-	if fn, ok := node.(*ast.FuncCallExpr); ok && fn.FnName.L == dialect.DefaultFunction && len(fn.Args) == 1 {
-		node = fn.Args[0]
-	}
-	_, enclosed = node.(*ast.ParenthesesExpr)
-	return astutil.Unparen(node), enclosed
-}
 
 // DefaultLiteral returns the operand of DEFAULT without its parentheses if it is a literal, perhaps with a sign, and otherwise nil.
 func DefaultLiteral(node ast.ExprNode) ast.ExprNode {
-	node, _ = unwrapDefault(node)
+	node = astutil.Unparen(node)
 	if _, err := literalOf(node); err != nil {
 		return nil
 	}
@@ -44,7 +34,8 @@ func DefaultLiteral(node ast.ExprNode) ast.ExprNode {
 func (b *tableBuilder) setDefault(col *Column, expr ast.ExprNode) error {
 	col.dropDefault()
 	col.HasDefault = true
-	expr, enclosed := unwrapDefault(expr)
+	_, enclosed := expr.(*ast.ParenthesesExpr)
+	expr = astutil.Unparen(expr)
 	if fn, ok := expr.(*ast.FuncCallExpr); ok {
 		return setDefaultCall(col, fn, enclosed)
 	}

@@ -40,6 +40,8 @@ func (p *exprPrinter) text(parts ...any) {
 			p.WriteString(part)
 		case ast.ExprNode:
 			p.expr(part)
+		case *ast.ExprNode:
+			p.expr(*part)
 		case []ast.ExprNode:
 			p.list(part, ",")
 		}
@@ -90,6 +92,8 @@ func (p *exprPrinter) expr(node ast.ExprNode) {
 		p.text("(", n.Values, ")")
 	case *driver.ValueExpr:
 		p.literal(n)
+	case dialect.Composite:
+		p.text(n.Syntax()...)
 	default:
 		p.restore(n)
 	}

@@ -24,18 +24,10 @@ func WithoutForeignKeyChecks(ctx context.Context) context.Context {
 // ChecksForeignKeys reports whether foreign_key_checks is on for the statement of ctx.
 func ChecksForeignKeys(ctx context.Context) bool { return ctx.Value(uncheckedKeysKey{}) == nil }
 
-// ForeignKeyNames returns the names that the definition of a foreign key gives the constraint and its index. Both may be empty.
-func ForeignKeyNames(c *ast.Constraint) (constraint, index string) {
-	if name, marked := strings.CutPrefix(c.Name, dialect.IndexNameMark); marked {
-		return "", name
-	}
-	return c.Name, c.Name
-}
-
 // addForeignKey adds a foreign key and validates the child side. If no index supports the key, it creates one and returns it.
 // Snapshot.CheckForeignKey validates the parent side.
 func (b *tableBuilder) addForeignKey(c *ast.Constraint) (*Index, error) {
-	given, name := ForeignKeyNames(c)
+	given, name := c.Name, dialect.IndexName(c)
 	f := &ForeignKey{Name: given, RefDB: DatabaseOf(c.Refer.Table, b.Table.DB), RefTable: c.Refer.Table.Name.O}
 	if c.Refer.Match == ast.MatchFull || c.Refer.Match == ast.MatchPartial {
 		b.Warnings = append(b.Warnings, Warnf(mysql.ErrNotSupportedYet,

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,11 +23,11 @@ func (s *Snapshot) RealDatabase(name string) (*Database, error) {
 }
 
 // ToDrop resolves the names in DROP TABLE or DROP VIEW. With IF EXISTS, it returns a note for each missing table.
-func (s *Snapshot) ToDrop(db string, stmt *ast.DropTableStmt) (tables []*Table, notes []Warning, err error) {
+func (s *Snapshot) ToDrop(stmt *ast.DropTableStmt) (tables []*Table, notes []Warning, err error) {
 	var missing []string
 	var wrong error
 	for _, name := range stmt.Tables {
-		schema := DatabaseOf(name, db)
+		schema := name.Schema.O
 		t, err := s.Table(schema, name.Name.O)
 		switch {
 		case err == nil && t.Virtual:
@@ -62,11 +63,10 @@ func (s *Snapshot) BaseTable(db, name string) (*Table, error) {
 }
 
 // RenameAll applies the renames of a RENAME TABLE to the draft s, and returns the previous definitions of the renamed tables.
-func (s *Snapshot) RenameAll(db string, pairs []*ast.TableToTable) ([]*Table, error) {
+func (s *Snapshot) RenameAll(pairs []*ast.TableToTable) ([]*Table, error) {
 	var tables []*Table
 	for _, p := range pairs {
-		from, to := DatabaseOf(p.OldTable, db), DatabaseOf(p.NewTable, db)
-		t, err := s.Rename(from, p.OldTable.Name.O, to, p.NewTable.Name.O)
+		t, err := s.Rename(p.OldTable.Schema.O, p.OldTable.Name.O, p.NewTable.Schema.O, p.NewTable.Name.O)
 		if err != nil {
 			return nil, err
 		}
@@ -151,16 +151,11 @@ func (s *Snapshot) ComeBack(t *Table, name string) (warnings []Warning) {
 }
 
 // DatabaseOf returns the database of a table name, or current if the name is unqualified.
-func DatabaseOf(name *ast.TableName, current string) string {
-	if name.Schema.O != "" {
-		return name.Schema.O
-	}
-	return current
-}
+func DatabaseOf(name *ast.TableName, current string) string { return cmp.Or(name.Schema.O, current) }
 
 // LikeTable builds the table for CREATE TABLE ... LIKE. The caller assigns its ID.
-func LikeTable(s *Snapshot, d *Database, current string, stmt *ast.CreateTableStmt) (*Table, error) {
-	old, err := s.Table(DatabaseOf(stmt.ReferTable, current), stmt.ReferTable.Name.O)
+func LikeTable(s *Snapshot, d *Database, stmt *ast.CreateTableStmt) (*Table, error) {
+	old, err := s.Table(stmt.ReferTable.Schema.O, stmt.ReferTable.Name.O)
 	if err != nil {
 		return nil, err
 	}
@@ -182,5 +177,5 @@ func copyOf(like *Table, d *Database, stmt *ast.CreateTableStmt) (*Table, error)
 	s.PutTable(like)
 	named := *stmt
 	named.ReferTable = &ast.TableName{Schema: ast.NewCIStr(like.DB), Name: ast.NewCIStr(like.Name)}
-	return LikeTable(s, d, like.DB, &named)
+	return LikeTable(s, d, &named)
 }

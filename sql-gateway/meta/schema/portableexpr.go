@@ -12,6 +12,7 @@ import (
 	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -209,6 +210,8 @@ func (p *portability) operand(node ast.ExprNode) (result operand) {
 		result = p.caseWhen(n)
 	case *ast.FuncCastExpr:
 		result = p.cast(n)
+	case *dialect.JSONValue:
+		return p.reject("the conversion of a JSON value")
 	case *ast.FuncCallExpr:
 		if result = p.call(n); result.class == 0 {
 			return p.reject(strings.ToUpper(n.FnName.L) + "()")

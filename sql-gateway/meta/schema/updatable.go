@@ -20,7 +20,7 @@ func IsUpdatable(query *ast.SelectStmt, isAggregate func(*ast.FuncCallExpr) bool
 		case *ast.FuncCallExpr: // a view qualifies the names of stored functions
 			_, builtin := AnalyticalAggregate(n.FnName.L)
 			aggregates = aggregates || builtin && n.Schema.L == "" || n.Schema.L != "" && isAggregate(n)
-		case *ast.AggregateFuncExpr, *ast.WindowFuncExpr:
+		case *ast.AggregateFuncExpr, *ast.WindowFuncExpr, *dialect.AggregateCall:
 			aggregates = true
 		case *ast.SubqueryExpr:
 			return false
@@ -39,7 +39,7 @@ func (v *View) IsUpdatable() bool {
 	}
 	query, ok := stmt.(*ast.SelectStmt)
 	return ok && IsUpdatable(query, func(*ast.FuncCallExpr) bool { return false }) && !hasOuterJoin(query.From.TableRefs) &&
-		!astutil.Contains(query.From, func(call *ast.FuncCallExpr) bool { return call.FnName.L == dialect.JSONTable })
+		!astutil.Contains(query.From, func(*dialect.JSONTable) bool { return true })
 }
 
 func hasOuterJoin(node ast.ResultSetNode) bool {

@@ -8,26 +8,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// The internal names that stand for analytical syntax. Views store them, so they must not change.
-const (
-	// Filter(call, condition) is call FILTER (WHERE condition).
-	Filter = "scree_filter"
-	// WithinGroup(call, x, descending) is call WITHIN GROUP (ORDER BY x [DESC]).
-	WithinGroup = "scree_within_group"
-	// Distinct(f(x)) is f(DISTINCT x).
-	Distinct = "scree_distinct"
-	// Over is the argument of a window function that the parser lacks: MAX(Over(call)) OVER w is call OVER w.
-	Over = "scree_over"
-	// Qualify is the name of a window whose only PARTITION BY item is the condition of QUALIFY.
-	Qualify = "scree_qualify"
-	// GroupByAll() is the item of GROUP BY ALL.
-	GroupByAll = "scree_all"
-	// Series is generate_series, as the only field of a lateral derived table. A step of INTERVAL n unit is the argument
-	// SeriesStep(DATE_ADD(NULL, INTERVAL n unit)).
-	Series     = "scree_generate_series"
-	SeriesStep = "scree_step"
-)
-
 // substitute replaces the tokens [i, end) with head + tail. It puts a numbered comment between the two, so that each replacement is
 // unique and column labels get their own text back.
 func (r *rewriter) substitute(i, end int, head, tail string) {
@@ -73,16 +53,16 @@ func (r *rewriter) call(open int) {
 	text, distinct := r.span(start, end), r.Word(open+1) == "distinct" && open+2 < end-1
 	original := text
 	if distinct && !syntax.IsOneOf(name, windowCalls) {
-		text = Distinct + "(" + r.span(start, open+1) + r.span(open+2, end) + ")"
+		text = distinctCall + "(" + r.span(start, open+1) + r.span(open+2, end) + ")"
 	}
 	text, end = r.withinGroup(text, end)
 	if r.Match(end, "filter ( where") {
 		if last := r.ClosingParen(end + 1); last > end+3 {
-			text, end = Filter+"("+text+", "+r.span(end+3, last)+")", last+1
+			text, end = filterCall+"("+text+", "+r.span(end+3, last)+")", last+1
 		}
 	}
 	if r.Word(end) == "over" && (text != original || !syntax.IsOneOf(name, windowCalls) || name == "count" && distinct) {
-		text = "MAX(" + Over + "(" + text + "))"
+		text = "MAX(" + overCall + "(" + text + "))"
 	}
 	if text != original {
 		head, tail, _ := strings.Cut(text, "(")
@@ -114,11 +94,11 @@ func (r *rewriter) withinGroup(call string, i int) (string, int) {
 	if end <= i+5 || r.NextOf(i+5, ",") < end {
 		return call, i
 	}
-	return WithinGroup + "(" + call + ", " + r.span(i+5, end) + ", " + descending + ")", last + 1
+	return withinGroupCall + "(" + call + ", " + r.span(i+5, end) + ", " + descending + ")", last + 1
 }
 
 // groupByAll rewrites GROUP BY ALL to GROUP BY scree_all().
-func (r *rewriter) groupByAll(i int) { r.substitute(i+2, i+3, GroupByAll+"(", ")") }
+func (r *rewriter) groupByAll(i int) { r.substitute(i+2, i+3, groupByAllCall+"(", ")") }
 
 const (
 	// clauseKeywords start the clauses of a statement.
@@ -149,7 +129,7 @@ func (r *rewriter) qualify(i int) {
 	if clause == "window" {
 		head = ", "
 	}
-	tail := Qualify + " AS (PARTITION BY (" + r.span(i+1, end) + "))"
+	tail := qualifyWindow + " AS (PARTITION BY (" + r.span(i+1, end) + "))"
 	if r.Word(end) == "window" {
 		tail, end = tail+",", end+1
 	}
@@ -189,6 +169,7 @@ const (
 // generateSeries rewrites the table function generate_series to a lateral derived table, and gives it its default alias.
 //
 //	FROM generate_series(1, 9)  =>  FROM LATERAL (SELECT scree_generate_series(1, 9)) AS generate_series
+//	INTERVAL n unit             =>  scree_step(DATE_ADD(NULL, INTERVAL n unit))
 func (r *rewriter) generateSeries(i int) {
 	if !r.startsTable(i) {
 		return
@@ -197,7 +178,7 @@ func (r *rewriter) generateSeries(i int) {
 	args := r.span(i+1, last+1)
 	step := r.PreviousOf(last-1, ",") + 1
 	if step > 0 && r.Word(step) == "interval" {
-		args = r.span(i+1, step) + " " + SeriesStep + "(DATE_ADD(NULL, " + r.span(step, last) + ")))"
+		args = r.span(i+1, step) + " " + seriesStepCall + "(DATE_ADD(NULL, " + r.span(step, last) + ")))"
 	}
 	alias, after := "", r.Word(last+1)
 	if r.At(last+1).Kind == syntax.End || syntax.IsOneOf(after, afterAlias) || syntax.IsOneOf(after, afterTable) {
@@ -206,7 +187,7 @@ func (r *rewriter) generateSeries(i int) {
 	if r.Word(i-1) == "lateral" {
 		i--
 	}
-	r.substitute(i, last+1, "LATERAL (SELECT ", Series+args+")"+alias)
+	r.substitute(i, last+1, "LATERAL (SELECT ", seriesCall+args+")"+alias)
 }
 
 // startsTable reports whether a table reference starts at token i.

@@ -9,8 +9,7 @@ import (
 
 func TestBinaryLogStatements(t *testing.T) {
 	events := parseOrNil("SHOW BINLOG EVENTS IN 'binlog.000002' FROM 198 LIMIT 2, 5").(*ast.ShowStmt)
-	require.Equal(t, "binlog.000002", events.DBName)
-	require.Equal(t, 198, events.Flag)
+	require.Equal(t, &ShowRange{File: "binlog.000002", Position: 198}, events.Where)
 	require.NotNil(t, events.ShowProfileLimit.Offset)
 	require.Equal(t, ShowLogEvents, parseOrNil("show binlog events").(*ast.ShowStmt).Tp)
 	require.False(t, parseOrNil("PURGE BINARY LOGS TO 'binlog.000002'").(*PurgeLogsStmt).Before)

@@ -9,27 +9,33 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// DefaultFunction is a pseudo-function in which defaultExpr wraps the operand of DEFAULT. The parser accepts only function
-// calls there, and drops the parentheses that make the operand an expression.
-const DefaultFunction = "scree_default"
-
-// IndexNameMark is the prefix that foreignKeyName gives the name in FOREIGN KEY name (column), which the parser takes for the name
-// of the constraint.
-const IndexNameMark = "scree_index:"
-
-// The parser does not support invisible columns, so visibility rewrites the syntax. In a column definition, INVISIBLE becomes
-// SECONDARY_ENGINE_ATTRIBUTE with the value InvisibleMark. In ALTER COLUMN ... SET, INVISIBLE and VISIBLE become calls of
-// InvisibleFunction and VisibleFunction.
+// The types of an ast.ColumnOption for INVISIBLE in the definition of a column, and for ALTER COLUMN ... SET [IN]VISIBLE.
 const (
-	InvisibleMark     = "scree_invisible"
-	InvisibleFunction = "scree_invisible"
-	VisibleFunction   = "scree_visible"
+	ColumnOptionInvisible ast.ColumnOptionType = 1000 + iota
+	ColumnOptionVisible
 )
 
+// indexName is the name in FOREIGN KEY name (column). It is the Expr of its ast.Constraint.
+type indexName struct {
+	expressionNode
+	name string
+}
+
+// Accept implements ast.Node.
+func (n *indexName) Accept(v ast.Visitor) (ast.Node, bool) { return accept(n, v, nil) }
+
+// IndexName returns the name that the definition of a foreign key gives its index, or "". c.Name is that of the constraint.
+func IndexName(c *ast.Constraint) string {
+	if n, ok := c.Expr.(*indexName); ok && c.Name == "" {
+		return n.name
+	}
+	return c.Name
+}
+
 // defaultExpr wraps a column's default expression in a function call, the only kind of expression that the parser accepts there. It
-// handles DEFAULT (expr) and MariaDB's unparenthesized DEFAULT f(...).
+// handles DEFAULT (expr), whose parentheses the parser would drop, and MariaDB's unparenthesized DEFAULT f(...).
 //
-//	DEFAULT (a + 1)  =>  DEFAULT (<DefaultFunction>((a + 1)))
+//	DEFAULT (a + 1)  =>  DEFAULT (scree_default((a + 1)))
 func (r *rewriter) defaultExpr(i int) {
 	at := i + 1
 	inQuery := r.Tokens[:i].Has("select") // the function DEFAULT
@@ -37,16 +43,17 @@ func (r *rewriter) defaultExpr(i int) {
 		return
 	}
 	if end := r.operandEnd(at); end > 0 {
-		r.set(at, end, "("+DefaultFunction+"("+r.span(at, end)+"))")
+		r.set(at, end, "("+defaultCall+"("+r.span(at, end)+"))")
 	}
 }
 
-// foreignKeyName marks the name that follows FOREIGN KEY as that of the index. The parser ignores it after CONSTRAINT name.
+// foreignKeyName marks the name that follows FOREIGN KEY as that of the index. The parser takes it for that of the constraint, and
+// ignores it after CONSTRAINT name.
 //
-//	FOREIGN KEY k (a)  =>  FOREIGN KEY `<IndexNameMark>k` (a)
+//	FOREIGN KEY k (a)  =>  FOREIGN KEY `scree_index:k` (a)
 func (r *rewriter) foreignKeyName(i int) {
 	if name, ok := r.At(i + 2).Identifier(); ok && r.Word(i+3) == "(" {
-		r.set(i+2, i+3, " "+sqlquote.Identifier(IndexNameMark+name))
+		r.set(i+2, i+3, " "+sqlquote.Identifier(indexNameMark+name))
 	}
 }
 
@@ -150,8 +157,10 @@ func (r *rewriter) conditionalUnique(i int) {
 	})
 }
 
-// visibility rewrites VISIBLE or INVISIBLE on a column to markers that the parser accepts; see InvisibleMark. The parser
-// itself supports these keywords on indexes.
+// visibility rewrites VISIBLE or INVISIBLE on a column. The parser itself supports these keywords on indexes.
+//
+//	a INT INVISIBLE        =>  a INT SECONDARY_ENGINE_ATTRIBUTE 'scree_invisible'
+//	ALTER a SET INVISIBLE  =>  ALTER a SET DEFAULT (scree_invisible())
 func (r *rewriter) visibility(i int) {
 	first := r.clauseStart(i)
 	if first < 0 || first == i {
@@ -160,16 +169,27 @@ func (r *rewriter) visibility(i int) {
 	visible := r.Word(i) == "visible"
 	switch {
 	case r.Word(first) == "alter" && r.Word(first+1) != "index" && r.Word(i-1) == "set":
-		function := InvisibleFunction
+		function := invisibleMark
 		if visible {
-			function = VisibleFunction
+			function = visibleMark
 		}
 		r.set(i, i+1, "DEFAULT ("+function+"())")
 	case !r.isColumnOption(i):
 	case visible:
 		r.set(i, i+1, " ")
 	default:
-		r.set(i, i+1, "SECONDARY_ENGINE_ATTRIBUTE '"+InvisibleMark+"'")
+		r.set(i, i+1, "SECONDARY_ENGINE_ATTRIBUTE '"+invisibleMark+"'")
+	}
+}
+
+// decodeVisibility reverses visibility.
+func decodeVisibility(o *ast.ColumnOption) {
+	if _, ok := internalCall(o.Expr, visibleMark, 0); ok {
+		*o = ast.ColumnOption{Tp: ColumnOptionVisible}
+	}
+	_, sets := internalCall(o.Expr, invisibleMark, 0)
+	if sets || o.Tp == ast.ColumnOptionSecondaryEngineAttribute && o.StrValue == invisibleMark {
+		*o = ast.ColumnOption{Tp: ColumnOptionInvisible}
 	}
 }
 

@@ -79,6 +79,8 @@ func init() {
 		clause("full outer join", (*rewriter).fullJoin),
 		clause("( select|with|values|table|(", (*rewriter).columnList),
 		clause("select", (*rewriter).dual),
+		clause("for update|share", (*rewriter).enclosedLock),
+		clause("lock in share mode", (*rewriter).enclosedLock),
 		clause("into", (*rewriter).into),
 		clause("as", (*rewriter).rowAlias),
 		clause("with check option", (*rewriter).checkOption),

@@ -8,11 +8,14 @@ import (
 
 func init() { extend(statement("flush", parseFlushList)) }
 
-// FlushListStmt is FLUSH with several options, or with one that the parser lacks. It embeds the first option.
+// FlushListStmt is FLUSH with several options, or with one that the parser lacks.
 type FlushListStmt struct {
-	*ast.FlushStmt
+	statementNode
 	List []*ast.FlushStmt
 }
+
+// Accept implements ast.Node.
+func (n *FlushListStmt) Accept(v ast.Visitor) (ast.Node, bool) { return accept(n, v, nil) }
 
 // flushOptions maps the first word of an option to the parser's statement with the same effect. As in MySQL, TABLES cannot be part
 // of a list.
@@ -54,7 +57,6 @@ func parseFlushList(s *source) ast.StmtNode {
 		}
 		stmt.List = append(stmt.List, &option)
 	}
-	stmt.FlushStmt = stmt.List[0]
 	return stmt
 }
 

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
-	"github.com/pingcap/tidb/pkg/parser/format"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
 )
@@ -47,7 +46,7 @@ func TestViewHintsKeepTheirNames(t *testing.T) {
 	for _, text := range []string{want, stored} {
 		stmt, err := ParseStored(text)
 		require.NoError(t, err)
-		printed, err := PrintQuery(stmt, format.DefaultRestoreFlags, "", func(n ast.Node) ast.Node { return n })
+		printed, err := PrintQuery(stmt, "")
 		require.NoError(t, err)
 		require.Equal(t, want, printed)
 		hints := stmt.(*ast.SelectStmt).TableHints

@@ -12,10 +12,10 @@ const intervalUnits = "microsecond|second|minute|hour|day|week|month|quarter|yea
 func (r *rewriter) interval(i int) {
 	end := r.ClosingParen(i + 1)
 	if r.startsQuery(i + 2) {
-		r.set(i+1, end+1, "scree_value("+r.span(i+1, end+1)+")")
+		r.set(i+1, end+1, intervalCall+"("+r.span(i+1, end+1)+")")
 		return
 	}
 	if r.NextOf(i+2, ",") >= end && r.Match(r.NextOf(end+1, ",|interval|"+intervalUnits), intervalUnits) {
-		r.insert(i+1, "scree_value")
+		r.insert(i+1, intervalCall)
 	}
 }

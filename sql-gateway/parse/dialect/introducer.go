@@ -35,12 +35,12 @@ func (r *rewriter) introducer(i int) {
 	case isIntroducer(t.Token, r.Tokens[i+1].Token):
 		text, last := r.concatStrings(i + 1)
 		if !known {
-			r.set(i, last+1, "scree_introduced('"+set.Name+"', _binary"+text+")")
+			r.set(i, last+1, introducedCall+"('"+set.Name+"', _binary"+text+")")
 		} else if last > i+1 {
 			r.set(i+1, last+1, text)
 		}
 	case !known && r.isHexOrBitLiteral(i+1):
-		r.set(i, i+2, "scree_introduced('"+set.Name+"', _binary"+r.text[t.To():r.Tokens[i+1].To()]+")")
+		r.set(i, i+2, introducedCall+"('"+set.Name+"', _binary"+r.text[t.To():r.Tokens[i+1].To()]+")")
 	}
 }
 

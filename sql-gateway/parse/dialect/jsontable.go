@@ -8,10 +8,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// JSONTable is the internal function that replaces JSON_TABLE, inside a LATERAL derived table. Its arguments are the document, the
-// path, and the text of the COLUMNS clause, which JSONColumns parses.
-const JSONTable = "scree_json_table"
-
 // errNoFunctionAlias is MySQL's ER_TF_MUST_HAVE_ALIAS.
 var errNoFunctionAlias = &sqlerr.Error{Code: 3667, Message: "Every table function must have an alias"}
 
@@ -28,7 +24,7 @@ func (r *rewriter) jsonTable(i int) {
 		r.err = errNoFunctionAlias
 	}
 	list := syntax.Portable(r.text[r.Tokens[columns+1].From:r.Tokens[end-1].To()], r.mode)
-	r.set(i, end+1, "LATERAL (SELECT "+JSONTable+"("+r.span(i+2, columns)+", "+syntax.Quote(list, r.mode)+"))")
+	r.set(i, end+1, "LATERAL (SELECT "+jsonTableCall+"("+r.span(i+2, columns)+", "+syntax.Quote(list, r.mode)+"))")
 }
 
 // JSONColumn is a column of JSON_TABLE, or a NESTED PATH with columns of its own.
@@ -125,25 +121,4 @@ func (p *columnParser) fieldType() *types.FieldType {
 		p.Unexpected()
 	}
 	return ft
-}
-
-// ShowQuery converts a query that the parser has printed back to the user's syntax: it reverses the rewrites of JSON_TABLE and FULL
-// OUTER JOIN.
-func ShowQuery(text string) string {
-	r := newRewriter(text, 0)
-	r.restoreFullJoins()
-	for i := len(r.Tokens) - 1; i >= 4; i-- {
-		if !r.Match(i-3, "lateral ( select "+JSONTable+" (") {
-			continue
-		}
-		end := r.ClosingParen(i + 1)
-		last := end + 1
-		if r.Word(last) == "as" { // the alias of the select field
-			last += 2
-		}
-		if end >= i+5 && r.Word(last) == ")" && r.At(end-1).Kind == syntax.String {
-			r.set(i-3, last+1, "JSON_TABLE("+r.span(i+2, end-2)+" COLUMNS "+r.Tokens[end-1].Value(0)+")")
-		}
-	}
-	return r.String()
 }

@@ -4,7 +4,7 @@ package dialect
 // value of ON EMPTY and of ON ERROR.
 //
 //	JSON_VALUE(a, '$' RETURNING JSON DEFAULT '1' ON EMPTY)
-//	  =>  JSON_VALUE(a, '$', CAST(NULL AS JSON), 'default', '1', 'null', NULL)
+//	  =>  json_value(a, '$', CAST(NULL AS JSON), 'default', '1', 'null', NULL)
 func (r *rewriter) jsonValue(i int) {
 	end := r.ClosingParen(i + 1)
 	clauses := r.nextJSONValueClause(i+2, end)
@@ -31,6 +31,7 @@ func (r *rewriter) jsonValue(i int) {
 		out += ", '" + action + "', " + value
 	}
 	if at == end {
+		r.set(i, i+1, "json_value") // see mayHaveInternalForm
 		r.replace(r.Tokens[clauses].From, r.Tokens[end].From, out)
 	}
 }

@@ -7,12 +7,11 @@ func init() {
 		statement("create materialized|or|definer|sql", parseCreateMaterializedView),
 		statement("drop materialized view", parseDropMaterializedView),
 		statement("refresh materialized view", parseRefreshView),
-		show("create materialized view", ShowCreateMaterializedView, showProgram),
+		show("create materialized view", ShowCreateMaterializedView, func(s *source, stmt *ast.ShowStmt) {
+			stmt.Table = s.programName()
+		}),
 	)
 }
-
-// CreateMaterializedViewStmt is CREATE [OR REPLACE] [DEFINER ...] [SQL SECURITY ...] MATERIALIZED VIEW.
-type CreateMaterializedViewStmt struct{ *ast.CreateViewStmt }
 
 // DropMaterializedViewStmt is DROP MATERIALIZED VIEW.
 type DropMaterializedViewStmt struct{ *ast.DropTableStmt }
@@ -34,7 +33,11 @@ func parseCreateMaterializedView(s *source) ast.StmtNode {
 		if s.Match(i, "materialized view") {
 			s.set(i, i+1, " ")
 			s.Pos = 1
-			return &CreateMaterializedViewStmt{parseAs[*ast.CreateViewStmt](s, "CREATE")}
+			if stmt := parseAs[*CreateViewStmt](s, "CREATE"); stmt != nil {
+				stmt.Materialized = true
+				return stmt
+			}
+			break
 		}
 	}
 	return nil

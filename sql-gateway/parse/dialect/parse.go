@@ -143,7 +143,7 @@ func preferredError(first, second error) error {
 // connections must not retain.
 var parsers = sync.Pool{New: func() any { return parser.New() }}
 
-// parseNative runs TiDB's parser on text as it is.
+// parseNative runs TiDB's parser on text as it is, and decodes the internal forms in it.
 func (p *Parser) parseNative(text string) (_ ast.StmtNode, err error) {
 	tidb := parsers.Get().(*parser.Parser)
 	defer func() {
@@ -167,7 +167,7 @@ func (p *Parser) parseNative(text string) (_ ast.StmtNode, err error) {
 		return nil, ErrMultipleStatements
 	}
 	p.Warnings = warnings
-	return stmts[0], nil
+	return decodeStatement(stmts[0], text, p.Mode), nil
 }
 
 // errorAtLastToken returns a syntax error at the token where the parser has stopped. The parser does not export that offset, and

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pingcap/tidb/pkg/parser/format"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
 
@@ -68,17 +67,19 @@ func TestErrorCodes(t *testing.T) {
 	}
 }
 
-// Definitions that earlier releases have stored parse to the trees from which they were printed.
+// Definitions that earlier releases have stored keep their meaning.
 func TestStoredDefinitionsAreUnchanged(t *testing.T) {
-	for _, text := range []string{
-		"SELECT DATE_ADD(`d`, INTERVAL (`a`+1) DAY),DATE_ADD(`d`, INTERVAL SCREE_VALUE(`a`+1) DAY)",
-		"SELECT SCREE_FILTER(SUM(`a`), `b`) FROM `t` GROUP BY SCREE_ALL() ORDER BY SCREE_NULL_ORDER(`a`),`a`",
-		"SELECT 1 FROM `a` FULL OUTER JOIN `b` USING (`c`)",
+	for stored, want := range map[string]string{
+		"SELECT DATE_ADD(`d`, INTERVAL (`a`+1) DAY),DATE_ADD(`d`, INTERVAL SCREE_VALUE(`a`+1) DAY)": "" +
+			"SELECT DATE_ADD(`d`, INTERVAL (`a`+1) DAY),DATE_ADD(`d`, INTERVAL (`a`+1) DAY)",
+		"SELECT SCREE_FILTER(SUM(`a`), `b`) FROM `t` GROUP BY SCREE_ALL() ORDER BY SCREE_NULL_ORDER(`a`),`a`": "" +
+			"SELECT SUM(`a`) FILTER (WHERE `b`) FROM `t` GROUP BY ALL ORDER BY `a` NULLS LAST,`a`",
+		"SELECT 1 FROM `a` FULL OUTER JOIN `b` USING (`c`)": "SELECT 1 FROM `a` FULL OUTER JOIN `b` USING (`c`)",
 	} {
-		stmt, err := ParseStored(text)
+		stmt, err := ParseStored(stored)
 		require.NoError(t, err)
-		var printed strings.Builder
-		require.NoError(t, stmt.Restore(format.NewRestoreCtx(format.DefaultRestoreFlags, &printed)))
-		require.Equal(t, text, ShowQuery(printed.String()))
+		printed, err := PrintQuery(stmt, "")
+		require.NoError(t, err)
+		require.Equal(t, want, printed)
 	}
 }

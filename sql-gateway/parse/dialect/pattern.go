@@ -7,9 +7,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// likePattern is the internal function that converts a LIKE pattern with a custom escape character to one with backslash escapes.
-const likePattern = "scree_like_pattern"
-
 // likeEscape rewrites an ESCAPE clause whose operand is not a string literal.
 //
 //	a LIKE p ESCAPE e  =>  a LIKE scree_like_pattern(p, e)
@@ -22,7 +19,7 @@ func (r *rewriter) likeEscape(i int) {
 	if like < 0 || like+1 >= i || end < 0 {
 		return
 	}
-	r.set(like+1, end, likePattern+"("+r.span(like+1, i)+", "+r.span(i+1, end)+")")
+	r.set(like+1, end, likePatternCall+"("+r.span(like+1, i)+", "+r.span(i+1, end)+")")
 }
 
 // soundsLike rewrites SOUNDS LIKE to a marked LIKE, which soundexComparison converts to a comparison of SOUNDEX values.
@@ -30,19 +27,15 @@ func (r *rewriter) likeEscape(i int) {
 //	a SOUNDS LIKE b  =>  a LIKE scree_sounds_like(b)
 func (r *rewriter) soundsLike(i int) {
 	if end := r.operandEnd(i + 2); end > 0 {
-		r.set(i, end, "LIKE scree_sounds_like("+r.span(i+2, end)+")")
+		r.set(i, end, "LIKE "+soundsLikeCall+"("+r.span(i+2, end)+")")
 	}
 }
 
 // soundexComparison converts a marked LIKE to a comparison of SOUNDEX values. It returns other nodes unchanged.
-func soundexComparison(n ast.Node) ast.Node {
-	like, ok := n.(*ast.PatternLikeOrIlikeExpr)
+func soundexComparison(like *ast.PatternLikeOrIlikeExpr) ast.Node {
+	args, ok := internalCall(like.Pattern, soundsLikeCall, 1)
 	if !ok {
-		return n
-	}
-	args, ok := InternalCall(like.Pattern, "scree_sounds_like", 1)
-	if !ok {
-		return n
+		return like
 	}
 	soundex := func(e ast.ExprNode) ast.ExprNode {
 		return &ast.FuncCallExpr{FnName: ast.NewCIStr(ast.Soundex), Args: []ast.ExprNode{e}}
@@ -56,7 +49,7 @@ func soundexComparison(n ast.Node) ast.Node {
 
 // disableLikeEscape disables the default escape character of a LIKE without an ESCAPE clause, as NO_BACKSLASH_ESCAPES requires.
 func disableLikeEscape(like *ast.PatternLikeOrIlikeExpr) {
-	if _, converted := InternalCall(like.Pattern, likePattern, 2); !converted && !like.EscapeExplicit {
+	if _, escaped := like.Pattern.(*EscapedPattern); !escaped && !like.EscapeExplicit {
 		like.Escape, like.EscapeExplicit = 0, true
 	}
 }

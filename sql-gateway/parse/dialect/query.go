@@ -110,3 +110,27 @@ func (r *rewriter) dual(i int) {
 		}
 	}
 }
+
+// enclosedLock moves a locking clause that follows a query in parentheses to the last query block in them, to which it applies.
+//
+//	(SELECT ...) LIMIT 1 FOR UPDATE  =>  (SELECT ... FOR UPDATE) LIMIT 1
+func (r *rewriter) enclosedLock(i int) {
+	const words = "select|order|limit|union|except|intersect"
+	at := i // the token after the query
+	for at > 0 {
+		end, k := at, r.PreviousOf(at-1, words)
+		for ; r.Match(k, "order|limit"); k = r.PreviousOf(k, words) {
+			end = k
+		}
+		if r.Word(k) == "select" {
+			break
+		}
+		if at = end - 1; r.Word(at) != ")" {
+			return
+		}
+	}
+	if end := r.NextOf(i, "union|except|intersect|into|on|with|;"); at < i {
+		r.insert(at, " "+r.span(i, end))
+		r.set(i, end, "")
+	}
+}

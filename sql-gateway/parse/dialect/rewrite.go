@@ -142,8 +142,8 @@ func (r *rewriter) set(i, end int, with string) {
 // insert inserts text before token i.
 func (r *rewriter) insert(i int, text string) { r.replace(r.Tokens[i].From, r.Tokens[i].From, text) }
 
-// restore adjusts the statement parsed from the rewritten text to match the original. It restores the column labels, converts
-// SOUNDS LIKE, and applies the fixups.
+// restore adjusts the statement parsed from the rewritten text to match the original. It restores the column labels, and
+// applies the fixups.
 func (r *rewriter) restore(stmt ast.StmtNode) ast.StmtNode {
 	var pairs []string
 	for _, c := range slices.Concat(r.edits, r.labels) {
@@ -155,23 +155,9 @@ func (r *rewriter) restore(stmt ast.StmtNode) ast.StmtNode {
 		}
 	}
 	labels := strings.NewReplacer(pairs...)
-	astutil.Rewrite[ast.Node](stmt, nil, func(n ast.Node) ast.Node {
-		if f, ok := n.(*ast.SelectField); ok {
-			f.SetText(nil, labels.Replace(f.Text()))
-		}
-		return soundexComparison(n)
-	})
+	astutil.Each(stmt, func(f *ast.SelectField) { f.SetText(nil, labels.Replace(f.Text())) })
 	for _, fixup := range r.fixups {
 		stmt = fixup(stmt)
 	}
 	return stmt
-}
-
-// InternalCall returns the arguments of node if it calls the given internal function with n arguments.
-func InternalCall(node ast.Node, name string, n int) ([]ast.ExprNode, bool) {
-	call, ok := node.(*ast.FuncCallExpr)
-	if !ok || call.FnName.L != name || call.Schema.L != "" || len(call.Args) != n {
-		return nil, false
-	}
-	return call.Args, true
 }

@@ -29,6 +29,11 @@ func TestRewrite(t *testing.T) {
 		},
 		{`select 1 order by cast(a as nchar) nulls first`, `select 1 order by cast(a as CHAR)`},
 		{`select a like 'b' escape '!'`, ``},
+		{`(select a from t) for update`, `(select a from t for update) `},
+		{`((select (a) from (t))) order by (a) for share nowait;`, `((select (a) from (t) for share nowait)) order by (a) ;`},
+		{`select 1 union (select a from t) lock in share mode`, `select 1 union (select a from t lock in share mode) `},
+		{`(select 1) union select a from (t) for update`, ``},
+		{`select a from t where a in (select 1) for update`, ``},
 		{`create table t (a char(3) ascii, ascii text)`, `create table t (a char(3) CHARACTER SET latin1, ascii text)`},
 		{`alter table t change text ascii int`, ``},
 		{`alter table t add d date default date'2020-01-02'`, `alter table t add d date default  '2020-01-02'`},
@@ -69,11 +74,11 @@ func TestRewrite(t *testing.T) {
 		{`select * from a full join b on a.c = b.c`, ``},
 		{
 			`select a from t order by f(a, 1) nulls last, b desc nulls last, 1`,
-			`select a from t order by scree_null_order(f(a, 1)), f(a, 1), b DESC, 1`,
+			`select a from t order by scree_null_order(f(a, 1)), b DESC, 1`,
 		},
 		{
 			`select a from t order by 1 desc nulls first limit 1`,
-			`select a from t order by scree_null_order(1) DESC, 1 DESC limit 1`,
+			`select a from t order by scree_null_order(1) DESC limit 1`,
 		},
 		{
 			`select cast(a as int), cast(b as varchar(3)), c as integers from t`,

@@ -41,9 +41,14 @@ func parseCondition(s *source) ast.StmtNode {
 
 // DropRoutineStmt is DROP of a stored program of any kind: PROCEDURE, FUNCTION, TRIGGER or EVENT.
 type DropRoutineStmt struct {
-	*ast.DropProcedureStmt
-	Kind string
+	statementNode
+	Kind     string
+	Name     *ast.TableName
+	IfExists bool
 }
+
+// Accept implements ast.Node.
+func (n *DropRoutineStmt) Accept(v ast.Visitor) (ast.Node, bool) { return accept(n, v, nil) }
 
 // parseCallOfKeyword parses a CALL of a procedure whose name is a keyword to the parser, such as run, by quoting the name.
 func parseCallOfKeyword(s *source) ast.StmtNode {
@@ -56,22 +61,24 @@ func parseCallOfKeyword(s *source) ast.StmtNode {
 
 // AlterRoutineStmt is ALTER PROCEDURE or ALTER FUNCTION.
 type AlterRoutineStmt struct {
-	*ast.DropProcedureStmt // holds the routine's name
-	Kind                   string
+	statementNode
+	Kind string
+	Name *ast.TableName
 	// Traits is the unparsed text after the name: the routine's characteristics.
 	Traits string
 }
 
+// Accept implements ast.Node.
+func (n *AlterRoutineStmt) Accept(v ast.Visitor) (ast.Node, bool) { return accept(n, v, nil) }
+
 func parseAlterRoutine(s *source) ast.StmtNode {
-	name := &ast.DropProcedureStmt{ProcedureName: s.programName()}
-	stmt := &AlterRoutineStmt{DropProcedureStmt: name, Kind: strings.ToUpper(s.Word(1))}
+	stmt := &AlterRoutineStmt{Kind: strings.ToUpper(s.Word(1)), Name: s.programName()}
 	stmt.Traits, s.Pos = s.text[s.Parts[s.Pos-1].To():], len(s.Parts)
 	return stmt
 }
 
 func parseDropRoutine(s *source) ast.StmtNode {
-	drop := &ast.DropProcedureStmt{IfExists: s.Accept("if", "exists"), ProcedureName: s.programName()}
-	return &DropRoutineStmt{drop, strings.ToUpper(s.Word(1))}
+	return &DropRoutineStmt{Kind: strings.ToUpper(s.Word(1)), IfExists: s.Accept("if", "exists"), Name: s.programName()}
 }
 
 // programName parses the optionally qualified name of a stored program.

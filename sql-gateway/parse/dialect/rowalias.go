@@ -1,9 +1,33 @@
 package dialect
 
-import "github.com/pingcap/tidb/pkg/parser/ast"
+import (
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/format"
 
-// rowAlias removes the row alias from INSERT ... VALUES (...) AS name (columns). ON DUPLICATE KEY UPDATE uses that alias to refer
-// to the new row. A fixup stores it as the alias of the target table, which otherwise has none.
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+)
+
+// RowAlias is the alias in INSERT ... VALUES (...) AS name (columns), by which ON DUPLICATE KEY UPDATE refers to the new row. It is
+// the second table of the statement.
+type RowAlias struct {
+	tableNode
+	Name    ast.CIStr
+	Columns []ast.CIStr
+}
+
+// Accept implements ast.Node.
+func (n *RowAlias) Accept(v ast.Visitor) (ast.Node, bool) { return accept(n, v, nil) }
+
+// Restore implements ast.Node.
+func (*RowAlias) Restore(*format.RestoreCtx) error { return errNotPrintable }
+
+// RowAliasOf returns the row alias of an INSERT, or nil.
+func RowAliasOf(stmt *ast.InsertStmt) *RowAlias {
+	alias, _ := stmt.Table.TableRefs.Right.(*RowAlias)
+	return alias
+}
+
+// rowAlias removes a row alias from the text. A fixup adds its node.
 func (r *rewriter) rowAlias(i int) {
 	if !r.Match(0, "insert") && !r.Match(0, "explain|describe|desc insert") || r.Tokens[i].Depth > 0 {
 		return
@@ -15,15 +39,9 @@ func (r *rewriter) rowAlias(i int) {
 	}
 	r.set(i, end, "")
 	r.fixups = append(r.fixups, func(stmt ast.StmtNode) ast.StmtNode {
-		insert, _ := stmt.(*ast.InsertStmt)
-		if explain, ok := stmt.(*ast.ExplainStmt); ok {
-			insert, _ = explain.Stmt.(*ast.InsertStmt)
-		}
-		if insert != nil && insert.Table != nil && insert.Table.TableRefs != nil {
-			if table, ok := insert.Table.TableRefs.Left.(*ast.TableSource); ok {
-				table.AsName, table.ColumnNames = ast.NewCIStr(name), columns
-			}
-		}
+		astutil.Each(stmt, func(insert *ast.InsertStmt) {
+			insert.Table.TableRefs.Right = &RowAlias{Name: ast.NewCIStr(name), Columns: columns}
+		})
 		return stmt
 	})
 }

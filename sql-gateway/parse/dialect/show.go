@@ -16,7 +16,7 @@ const (
 	ShowBinaryLogs
 	// ShowReplicas is SHOW REPLICAS and SHOW SLAVE HOSTS.
 	ShowReplicas
-	// ShowCreateTrigger is SHOW CREATE TRIGGER. Table is the trigger's name.
+	// ShowCreateTrigger is SHOW CREATE TRIGGER. Procedure is the name of this and any other stored program.
 	ShowCreateTrigger
 	// ShowCreateFunction is SHOW CREATE FUNCTION.
 	ShowCreateFunction
@@ -61,24 +61,39 @@ func show(words string, tp ast.ShowStmtType, arguments func(*source, *ast.ShowSt
 	})
 }
 
-func showProgram(s *source, stmt *ast.ShowStmt) { stmt.Table = s.programName() }
+func showProgram(s *source, stmt *ast.ShowStmt) { stmt.Procedure = s.programName() }
 
-// showChannel parses [NONBLOCKING] [FOR CHANNEL 'name']. It stores the name in Table.
-func showChannel(s *source, stmt *ast.ShowStmt) {
-	s.Accept("nonblocking")
-	if name, named := s.channel(); named {
-		stmt.Table = &ast.TableName{Name: ast.NewCIStr(name)}
-	}
+// ShowRange is the clauses that select the rows of SHOW REPLICA STATUS and SHOW BINLOG EVENTS. It is the Where of these statements.
+type ShowRange struct {
+	expressionNode
+	// Channel is the name in FOR CHANNEL, and Named reports whether the clause is present.
+	Channel string
+	Named   bool
+	// File and Position are those of IN and FROM, or zero.
+	File     string
+	Position uint64
 }
 
-// showLogPosition parses [IN 'file'] [FROM position] [LIMIT ...]. It stores the file in DBName and the position in Flag.
+// Accept implements ast.Node.
+func (n *ShowRange) Accept(v ast.Visitor) (ast.Node, bool) { return accept(n, v, nil) }
+
+// showChannel parses [NONBLOCKING] [FOR CHANNEL 'name'].
+func showChannel(s *source, stmt *ast.ShowStmt) {
+	s.Accept("nonblocking")
+	name, named := s.channel()
+	stmt.Where = &ShowRange{Channel: name, Named: named}
+}
+
+// showLogPosition parses [IN 'file'] [FROM position] [LIMIT ...].
 func showLogPosition(s *source, stmt *ast.ShowStmt) {
+	events := new(ShowRange)
+	stmt.Where = events
 	if s.Accept("in") {
-		stmt.DBName = s.StringValue()
+		events.File = s.StringValue()
 	}
 	if s.Accept("from") {
 		var err error
-		if stmt.Flag, err = strconv.Atoi(s.Peek(0).Text); err != nil {
+		if events.Position, err = strconv.ParseUint(s.Peek(0).Text, 10, 63); err != nil {
 			s.Unexpected()
 		}
 		s.Next()

@@ -9,20 +9,29 @@ import (
 
 func init() { extend(statement("alter view|algorithm|definer|sql", parseAlterView)) }
 
-// AlterViewStmt is ALTER VIEW. It is equivalent to CREATE OR REPLACE VIEW, except that the view must exist.
-type AlterViewStmt struct{ *ast.CreateViewStmt }
+// CreateViewStmt is CREATE [MATERIALIZED] VIEW or ALTER VIEW.
+type CreateViewStmt struct {
+	*ast.CreateViewStmt
+	// Alters is set for ALTER VIEW, which is CREATE OR REPLACE VIEW for a view that must exist.
+	Alters, Materialized, IfNotExists bool
+	// CheckOption is "LOCAL", "CASCADED" or "".
+	CheckOption string
+}
 
 // parseAlterView parses ALTER [ALGORITHM ...] [DEFINER ...] [SQL SECURITY ...] VIEW.
 func parseAlterView(s *source) ast.StmtNode {
-	return &AlterViewStmt{parseAs[*ast.CreateViewStmt](s, "CREATE OR REPLACE "+s.Word(1))}
+	stmt := parseAs[*CreateViewStmt](s, "CREATE OR REPLACE "+s.Word(1))
+	if stmt != nil {
+		stmt.Alters = true
+	}
+	return stmt
 }
 
 // checkOption rewrites WITH CHECK OPTION to the equivalent WITH CASCADED CHECK OPTION.
 func (r *rewriter) checkOption(i int) { r.insert(i+1, "CASCADED ") }
 
-// CheckOption returns the check option at the end of a CREATE VIEW text: "LOCAL", "CASCADED", or "" if there is none. The AST
-// cannot be used for this, because the parser reports a missing option as CASCADED.
-func CheckOption(text string, mode mysql.SQLMode) string {
+// checkOptionOf finds the check option in the text of CREATE VIEW, because the parser reports a missing one as CASCADED.
+func checkOptionOf(text string, mode mysql.SQLMode) string {
 	switch {
 	case syntax.HasWords(text, mode, "local", "check", "option"):
 		return "LOCAL"
@@ -32,14 +41,15 @@ func CheckOption(text string, mode mysql.SQLMode) string {
 	return ""
 }
 
-// conditionalView removes the condition from CREATE VIEW IF NOT EXISTS, see IfViewNotExists. It cannot be combined with OR REPLACE.
+// conditionalView removes the condition from CREATE VIEW IF NOT EXISTS. It cannot be combined with OR REPLACE.
 func (r *rewriter) conditionalView(i int) {
 	if r.Word(0) == "create" && r.Word(1) != "or" {
 		r.set(i+1, i+4, "")
+		r.fixups = append(r.fixups, func(stmt ast.StmtNode) ast.StmtNode {
+			if view, ok := stmt.(*CreateViewStmt); ok {
+				view.IfNotExists = true
+			}
+			return stmt
+		})
 	}
-}
-
-// IfViewNotExists reports whether a CREATE VIEW text has IF NOT EXISTS, for which the AST has no field.
-func IfViewNotExists(text string, mode mysql.SQLMode) bool {
-	return syntax.HasWords(text, mode, "view", "if", "not", "exists")
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
-	"github.com/pingcap/tidb/pkg/parser/format"
 
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
@@ -72,18 +71,6 @@ func encodeViewHint(h *ast.TableOptimizerHint) {
 		h.Tables = slices.Concat([]ast.HintTable{{TableName: ast.NewCIStr(viewHintPrefix + h.HintName.L)}}, h.Tables)
 		h.HintName = ast.NewCIStr(viewHintCarrier)
 	}
-}
-
-// PrintQuery prints a query with the syntax of this package that the parser cannot print. db qualifies its tables. wrap may
-// replace nodes by others that print differently, and stays applied.
-func PrintQuery(query ast.Node, flags format.RestoreFlags, db string, wrap func(ast.Node) ast.Node) (string, error) {
-	var b strings.Builder
-	ctx := format.NewRestoreCtx(flags, &b)
-	ctx.DefaultDB = db
-	eachHint(query, encodeViewHint)
-	defer eachHint(query, decodeViewHint)
-	err := astutil.Rewrite(query, nil, wrap).Restore(ctx)
-	return ShowQuery(showViewHints(b.String())), err
 }
 
 // showViewHints replaces the carriers in a printed query.

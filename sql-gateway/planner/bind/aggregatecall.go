@@ -1,7 +1,6 @@
 package bind
 
 import (
-	"errors"
 	"slices"
 	"strings"
 
@@ -16,8 +15,9 @@ import (
 // aggregateCall is a call of a built-in aggregate function, with the clauses that the parser lacks.
 type aggregateCall struct {
 	*ast.AggregateFuncExpr
-	filter ast.ExprNode // the condition of FILTER, or nil
-	within *ast.ByItem  // the sort key of WITHIN GROUP, or nil
+	filter     ast.ExprNode // the condition of FILTER, or nil
+	within     ast.ExprNode // the sort key of WITHIN GROUP, or nil
+	descending bool
 }
 
 // operands returns the call as a node whose arguments are all expressions that it evaluates for each row.
@@ -25,7 +25,7 @@ func (a aggregateCall) operands() *ast.AggregateFuncExpr {
 	n := *a.AggregateFuncExpr
 	n.Args = slices.Clone(n.Args)
 	if a.within != nil {
-		n.Args = append(n.Args, a.within.Expr)
+		n.Args = append(n.Args, a.within)
 	}
 	if a.filter != nil {
 		n.Args = append(n.Args, a.filter)
@@ -37,16 +37,18 @@ func (a aggregateCall) operands() *ast.AggregateFuncExpr {
 // node applies a clause of aggregate functions to another function.
 func (b *builder) aggregateCallOf(node ast.Node) (call aggregateCall, ok bool, err error) {
 	modifier, distinct := "", false
-	if args, ok := dialect.InternalCall(node, dialect.Filter, 2); ok {
-		node, call.filter, modifier = args[0], args[1], "FILTER"
-	}
-	if args, ok := dialect.InternalCall(node, dialect.WithinGroup, 3); ok {
-		descending, _ := args[2].(ast.ValueExpr)
-		call.within = &ast.ByItem{Expr: args[1], Desc: descending != nil && descending.GetValue() == int64(1)}
-		node, modifier = args[0], "WITHIN GROUP"
-	}
-	if args, ok := dialect.InternalCall(node, dialect.Distinct, 1); ok {
-		node, distinct, modifier = args[0], true, "DISTINCT"
+	if n, ok := node.(*dialect.AggregateCall); ok {
+		node, distinct, call.filter, call.within, call.descending = n.Call, n.Distinct, n.Filter, n.Within, n.Descending
+		switch {
+		case n.Distinct:
+			modifier = "DISTINCT"
+		case n.Within != nil:
+			modifier = "WITHIN GROUP"
+		case n.Filter != nil:
+			modifier = "FILTER"
+		default:
+			modifier = "OVER"
+		}
 	}
 	switch n := node.(type) {
 	case *ast.AggregateFuncExpr:
@@ -91,17 +93,7 @@ func (b *builder) callsBuiltin(n *ast.FuncCallExpr, certain bool) bool {
 
 // IsNoSuchFunction reports whether an error of StoredFuncs.StoredFunc means that the function does not exist.
 func IsNoSuchFunction(err error) bool {
-	var (
-		own     *sqlerr.Error
-		session *mysql.SQLError
-	)
-	switch {
-	case errors.As(err, &own):
-		return own.Code == mysql.ErrSpDoesNotExist || own.Code == mysql.ErrNoDB
-	case errors.As(err, &session):
-		return session.Code == mysql.ErrSpDoesNotExist || session.Code == mysql.ErrNoDB
-	}
-	return false
+	return errorCode(err) == mysql.ErrSpDoesNotExist || errorCode(err) == mysql.ErrNoDB
 }
 
 // pinBuiltin binds the analytical functions of a view to the built-in ones. The text of a view qualifies the names of stored

@@ -33,12 +33,12 @@ func (b *builder) aggregateFunc(n aggregateCall, build argumentBuilder) (*logica
 			return nil, sqlerr.NotSupported("aggregate function %s", n.F)
 		}
 	}
-	nodes, descending := n.Args, false
+	nodes := n.Args
 	if n.within != nil {
 		if !strings.HasPrefix(n.F, "percentile_") {
 			return nil, sqlerr.NotSupported("WITHIN GROUP with the function %s", n.F)
 		}
-		nodes, descending = append([]ast.ExprNode{n.within.Expr}, nodes...), n.within.Desc
+		nodes = append([]ast.ExprNode{n.within}, nodes...)
 	}
 	if analytical && (n.F == median && len(nodes) != 1 || n.F != median && len(nodes) != 2) {
 		return nil, sqlerr.New(mysql.ErrWrongParamcountToNativeFct, n.F)
@@ -53,7 +53,7 @@ func (b *builder) aggregateFunc(n aggregateCall, build argumentBuilder) (*logica
 	f := &logical.AggFunc{Tp: tp, Name: n.F, Args: args, Distinct: n.Distinct}
 	switch {
 	case agg.IsPercentile(tp):
-		err = b.percentileParameters(f, descending)
+		err = b.percentileParameters(f, n.descending)
 	case n.F == regrCount:
 		err = b.countPairs(f)
 	}

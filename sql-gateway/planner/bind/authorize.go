@@ -68,6 +68,12 @@ func (c *Context) AuthorizeTable(name *ast.TableName, use privilege.Use) (privil
 	return use, c.authorize(use)
 }
 
+// AuthorizePermanent is AuthorizeTable for a name that never denotes a temporary table.
+func (c *Context) AuthorizePermanent(name *ast.TableName, use privilege.Use) (privilege.Use, error) {
+	defer c.hideTemporary()()
+	return c.AuthorizeTable(name, use)
+}
+
 // defaultDB returns the database of unqualified names.
 func (c *Context) defaultDB() string {
 	if c.view != nil {

@@ -33,7 +33,7 @@ type builder struct {
 	sharing bool
 	// recursions counts the recursive query blocks around the current position.
 	recursions int
-	// laterals counts the LATERAL derived tables and JSON_TABLEs so far.
+	// laterals counts the LATERAL derived tables and table functions so far.
 	laterals int
 	// probe, if not nil, collects the scopes in which names resolve during a trial binding; see aggregateLevel.
 	probe map[*scope]bool

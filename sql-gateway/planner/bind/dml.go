@@ -181,16 +181,11 @@ func (d *dmlBuilder) clause(where string) *clause {
 func (d *dmlBuilder) order(by *ast.OrderByClause, limit *ast.Limit) error {
 	if by != nil {
 		c := d.clause("order clause")
-		s := &logical.Sort{}
-		for _, it := range by.Items {
-			e, err := c.build(it.Expr)
-			if err != nil {
-				return err
-			}
-			s.By = append(s.By, logical.OrderItem{Expr: e, Desc: it.Desc})
+		keys, err := c.sortKeys(by.Items, func(it *ast.ByItem) (*scalar.Expr, error) { return c.build(it.Expr) })
+		if err != nil {
+			return err
 		}
-		s.Child = d.node
-		d.node = s
+		d.node = &logical.Sort{Child: d.node, By: keys}
 	}
 	var err error
 	d.node, err = d.b.limit(d.node, limit)

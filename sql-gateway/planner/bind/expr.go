@@ -1,7 +1,9 @@
 package bind
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -13,6 +15,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -74,10 +77,18 @@ func (c *clause) buildNode(node ast.ExprNode) (*scalar.Expr, error) {
 		return c.callOrAggregate(n)
 	case *ast.FuncCastExpr:
 		return c.funcCast(n)
-	case *ast.AggregateFuncExpr:
+	case *ast.AggregateFuncExpr, *dialect.AggregateCall:
 		return c.callOrAggregate(n)
 	case *ast.WindowFuncExpr:
-		return c.windowFunc(n)
+		return c.windowFunc(n.Name, &n.Spec, func(c *clause) (*logical.WindowFunc, error) { return c.windowCall(n) })
+	case *dialect.JSONValue:
+		return c.jsonValue(n)
+	case *dialect.EscapedPattern:
+		args, err := c.buildAll([]ast.ExprNode{n.Pattern, n.Escape})
+		if err != nil {
+			return nil, err
+		}
+		return c.b.LikePattern(args)
 	case *ast.BetweenExpr:
 		return c.between(n)
 	case *ast.PatternInExpr:
@@ -107,6 +118,12 @@ func (c *clause) leaf(node ast.ExprNode) (*scalar.Expr, error) {
 	switch n := node.(type) {
 	case *test_driver.ValueExpr:
 		return c.b.literal(n)
+	case *dialect.Introduced:
+		return c.b.Introduced(n.Bytes, n.Charset)
+	case *dialect.Grouping:
+		return nil, sqlerr.NotSupported("%s other than as an item of GROUP BY", cmp.Or(strings.ToUpper(string(n.Kind)), "()"))
+	case *dialect.NullsGreatest:
+		return nil, sqlerr.NotSupported("NULLS FIRST and NULLS LAST other than in ORDER BY")
 	case *test_driver.ParamMarkerExpr:
 		return c.b.param(n)
 	case *ast.VariableExpr:

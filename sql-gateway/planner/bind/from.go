@@ -55,18 +55,16 @@ func (b *builder) tableSource(ts *ast.TableSource, sc *scope) (logical.Node, []*
 		return b.namedTable(s, ts.AsName.O, sc)
 	case *ast.Join:
 		return b.tableRef(s, sc)
+	case *dialect.JSONTable:
+		return b.jsonTable(s, ts.AsName.O, sc)
+	case *dialect.Series:
+		return b.series(s, ts, sc)
 	case *ast.SelectStmt, *ast.SetOprStmt:
 		if ts.Lateral {
 			b.laterals++
 		}
-		if call := jsonTableCall(ts); call != nil {
-			return b.jsonTable(call, ts.AsName.O, sc)
-		}
 		if ts.AsName.L == "" {
 			return nil, nil, sqlerr.New(mysql.ErrDerivedMustHaveAlias)
-		}
-		if call := seriesCall(ts); call != nil {
-			return b.series(call, ts, sc)
 		}
 		parent := sc.parent
 		if ts.Lateral {
@@ -121,7 +119,7 @@ func (b *builder) derived(r *rel, alias string, sc *scope) (logical.Node, []*nam
 		seen[attr] = true
 		src.names = append(src.names, &name{
 			col: r.cols[i], table: src.alias, attr: attr, label: f.Name, tableLabel: alias,
-			origTable: f.OrigTable, origName: f.OrigName, origDB: f.DB,
+			origTable: f.OrigTable, origName: f.OrigName, origDB: f.DB, origin: f.Origin,
 		})
 	}
 	return r.node, src.names, sc.addSource(src)
@@ -155,6 +153,9 @@ func (b *builder) namedTable(tn *ast.TableName, alias string, sc *scope) (logica
 	if err != nil {
 		return nil, nil, err
 	}
+	if guard.Use.Private && b.ctx.Star != nil { // a view is being defined
+		return nil, nil, sqlerr.New(mysql.ErrViewSelectTmptable, tn.Name.O)
+	}
 	t := guard.Table
 	db := strings.ToLower(t.DB)
 	if alias == "" {
@@ -184,7 +185,7 @@ func (b *builder) namedTable(tn *ast.TableName, alias string, sc *scope) (logica
 		}
 	}
 	for i, c := range src.cols {
-		n := &name{col: c, db: db, table: src.alias, tableLabel: alias, origTable: t.Name, origDB: t.DB}
+		n := &name{col: c, db: db, table: src.alias, tableLabel: alias, origTable: t.Name, origDB: t.DB, origin: t}
 		if off := src.offsets[i]; off >= 0 && !t.Columns[off].Hidden {
 			tc := t.Columns[off]
 			n.attr, n.label, n.origName, n.invisible, n.guard = strings.ToLower(tc.Name), tc.Name, tc.Name, tc.Invisible, guard
@@ -275,9 +276,8 @@ func (b *builder) view(guard *privilege.Guard, alias string, sc *scope) (logical
 }
 
 func (b *builder) join(j *ast.Join, sc *scope) (logical.Node, []*name, error) {
-	j, full := dialect.FullJoin(j)
-	laterals := b.laterals
-	sides, err := b.joinOperands(j, full, sc)
+	full, laterals := j.Tp == dialect.FullJoin, b.laterals
+	sides, err := b.joinOperands(j, sc)
 	if err != nil {
 		return nil, nil, err
 	}

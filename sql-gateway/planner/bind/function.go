@@ -11,15 +11,20 @@ import (
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // callOrAggregate builds a function call, which may be that of an aggregate function even if the parser does not know it.
 func (c *clause) callOrAggregate(n ast.ExprNode) (*scalar.Expr, error) {
+	modified, _ := n.(*dialect.AggregateCall)
 	switch call, ok, err := c.b.aggregateCallOf(n); {
 	case err != nil:
 		return nil, err
+	case modified != nil && modified.Over != nil:
+		return c.windowFunc(call.F, modified.Over, func(c *clause) (*logical.WindowFunc, error) { return c.windowAggregate(call) })
 	case ok:
 		return c.aggregate(call)
 	}
@@ -90,7 +95,7 @@ func (c *clause) funcCall(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 	}
 	e, err := c.b.Function(name, args)
 	switch {
-	case isUnknownFunction(err):
+	case errorCode(err) == mysql.ErrSpDoesNotExist: // no built-in function has the name
 		return c.storedCall(n, err)
 	case err != nil:
 		return nil, err
@@ -106,6 +111,20 @@ func (c *clause) funcCall(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 		}
 	}
 	return e, nil
+}
+
+// jsonValue builds JSON_VALUE with clauses.
+func (c *clause) jsonValue(n *dialect.JSONValue) (*scalar.Expr, error) {
+	var returning ast.ExprNode = ast.NewValueExpr(nil, "", "")
+	if n.Returning != nil {
+		returning = n.Returning
+	}
+	a, err := c.buildAll([]ast.ExprNode{n.Doc, n.Path, returning, n.Defaults[0], n.Defaults[1]})
+	if err != nil {
+		return nil, err
+	}
+	onEmpty, onError := c.b.TextConst(n.Actions[0]), c.b.TextConst(n.Actions[1])
+	return c.b.Function("json_value", []*scalar.Expr{a[0], a[1], a[2], onEmpty, a[3], onError, a[4]})
 }
 
 // char is CHAR(n, ... [USING charset]); the parser puts the character set last, NULL where there is none.

@@ -270,12 +270,9 @@ func (c *clause) ownAggregate(n aggregateCall) (*scalar.Expr, error) {
 		return nil, err
 	}
 	if n.Order != nil {
-		for _, it := range n.Order.Items {
-			e, err := inner.argumentOr(it, f.Args[:len(f.Args)-1])
-			if err != nil {
-				return nil, err
-			}
-			f.OrderBy = append(f.OrderBy, logical.OrderItem{Expr: e, Desc: it.Desc})
+		key := func(it *ast.ByItem) (*scalar.Expr, error) { return inner.argumentOr(it, f.Args[:len(f.Args)-1]) }
+		if f.OrderBy, err = inner.sortKeys(n.Order.Items, key); err != nil {
+			return nil, err
 		}
 	}
 	if err := c.b.applyFilter(f, n.filter, inner.buildAll); err != nil {

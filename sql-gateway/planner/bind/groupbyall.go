@@ -14,7 +14,7 @@ func (q *selectBuilder) groupByClause() *ast.GroupByClause {
 	if by == nil || len(by.Items) != 1 {
 		return by
 	}
-	if _, all := dialect.InternalCall(by.Items[0].Expr, dialect.GroupByAll, 0); !all {
+	if g := dialect.GroupingOf(by.Items[0].Expr); g == nil || g.Kind != dialect.GroupByAll {
 		return by
 	}
 	keys := &ast.GroupByClause{Rollup: by.Rollup}
@@ -33,6 +33,8 @@ func (b *builder) isGroupKey(item ast.ExprNode) bool {
 		switch n := n.(type) {
 		case *ast.WindowFuncExpr:
 			afterGrouping = true
+		case *dialect.AggregateCall:
+			afterGrouping = afterGrouping || n.Over != nil
 		case *ast.FuncCallExpr:
 			// An error is left to the binding of the select list.
 			if r, _ := b.ctx.wasmFunc(n); r != nil && r.Aggregate || n.FnName.L == ast.Grouping || n.FnName.L == ast.AnyValue {

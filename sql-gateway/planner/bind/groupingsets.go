@@ -21,19 +21,13 @@ type groupingSets struct {
 }
 
 // isGroupingSets reports whether an item is ROLLUP, CUBE or GROUPING SETS.
-func isGroupingSets(it *ast.ByItem) bool {
-	call, ok := it.Expr.(*ast.FuncCallExpr)
-	return ok && (call.FnName.L == dialect.Rollup || call.FnName.L == "cube" || call.FnName.L == dialect.GroupingSets)
-}
+func isGroupingSets(it *ast.ByItem) bool { return dialect.GroupingOf(it.Expr) != nil }
 
 // plainRollup returns the keys of GROUP BY ROLLUP (a, b), which equals GROUP BY a, b WITH ROLLUP. It returns nil for any other
 // clause.
 func plainRollup(by *ast.GroupByClause) []*ast.ByItem {
-	if len(by.Items) != 1 || by.Rollup || !isGroupingSets(by.Items[0]) {
-		return nil
-	}
-	call := by.Items[0].Expr.(*ast.FuncCallExpr)
-	if call.FnName.L != dialect.Rollup {
+	call := dialect.GroupingOf(by.Items[0].Expr)
+	if len(by.Items) != 1 || by.Rollup || call == nil || call.Kind != dialect.Rollup {
 		return nil
 	}
 	var items []*ast.ByItem
@@ -77,12 +71,12 @@ func union(a, b []int) []int {
 
 // element returns the grouping sets of a GROUP BY item or of an argument of GROUPING SETS.
 func (s groupingSets) element(e ast.ExprNode) ([][]int, error) {
-	call, ok := e.(*ast.FuncCallExpr)
-	if !ok || !isGroupingSets(&ast.ByItem{Expr: e}) {
+	call := dialect.GroupingOf(e)
+	if call == nil || call.Kind == dialect.EmptySet || call.Kind == dialect.GroupByAll {
 		set, err := s.keys(e)
 		return [][]int{set}, err
 	}
-	if call.FnName.L == dialect.GroupingSets {
+	if call.Kind == dialect.GroupingSets {
 		var sets [][]int
 		for _, arg := range call.Args {
 			more, err := s.element(arg)
@@ -100,7 +94,7 @@ func (s groupingSets) element(e ast.ExprNode) ([][]int, error) {
 			return nil, err
 		}
 	}
-	if call.FnName.L == dialect.Rollup {
+	if call.Kind == dialect.Rollup {
 		return rollupSets(parts), nil
 	}
 	return cubeSets(parts)
@@ -136,7 +130,7 @@ func (s groupingSets) keys(e ast.ExprNode) ([]int, error) {
 	list := []ast.ExprNode{e}
 	if row, ok := e.(*ast.RowExpr); ok {
 		list = row.Values
-	} else if dialect.IsNoKeys(e) {
+	} else if g := dialect.GroupingOf(e); g != nil && g.Kind == dialect.EmptySet {
 		list = nil
 	}
 	var set []int

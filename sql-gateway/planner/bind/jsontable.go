@@ -12,44 +12,22 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// jsonTableCall returns the call by which the parser represents JSON_TABLE as a lateral derived table, or nil if ts is another
-// table source.
-func jsonTableCall(ts *ast.TableSource) *ast.FuncCallExpr {
-	s, ok := ts.Source.(*ast.SelectStmt)
-	if !ok || !ts.Lateral || s.From != nil || s.Fields == nil || len(s.Fields.Fields) != 1 {
-		return nil
-	}
-	call, ok := s.Fields.Fields[0].Expr.(*ast.FuncCallExpr)
-	if !ok || call.FnName.L != dialect.JSONTable || len(call.Args) != 3 {
-		return nil
-	}
-	return call
-}
-
-// jsonTable builds JSON_TABLE. Its document may come from tables to its left.
-func (b *builder) jsonTable(call *ast.FuncCallExpr, alias string, sc *scope) (logical.Node, []*name, error) {
+// jsonTable builds JSON_TABLE.
+func (b *builder) jsonTable(call *dialect.JSONTable, alias string, sc *scope) (logical.Node, []*name, error) {
 	if alias == "" {
 		return nil, nil, sqlerr.New(mysql.ErrDerivedMustHaveAlias)
 	}
-	path, ok1 := call.Args[1].(ast.ValueExpr)
-	clauseText, ok2 := call.Args[2].(ast.ValueExpr)
-	if !ok1 || !ok2 {
-		return nil, nil, sqlerr.NotSupported("JSON_TABLE with a computed path")
-	}
-	columns, err := dialect.JSONColumns(clauseText.GetString())
+	columns, err := dialect.JSONColumns(call.Columns)
 	if err != nil {
 		return nil, nil, err
 	}
-	var plan logical.Node = &logical.Values{Rows: [][]*scalar.Expr{{}}}
-	left := &scope{names: sc.before, parent: sc.parent, ctes: sc.ctes}
-	c := &clause{b: b, scope: &scope{parent: left, ctes: sc.ctes}, where: "a table function argument", plan: &plan}
-	doc, err := c.build(call.Args[0])
+	project, err := b.tableFunctionArguments([]ast.ExprNode{call.Doc}, sc)
 	if err != nil {
 		return nil, nil, err
 	}
-	project := &logical.Project{Child: plan, Exprs: []*scalar.Expr{doc}, Out: []*scalar.Column{b.NewColumn(doc.Type, "")}}
+	project.Out = []*scalar.Column{b.NewColumn(project.Exprs[0].Type, "")}
 	t := &jsonTableBuilder{b: b, node: &logical.JSONTable{Child: project, Doc: project.Out[0]}}
-	if t.node.Rows, err = t.rows(path.GetString(), columns); err != nil {
+	if t.node.Rows, err = t.rows(call.Path, columns); err != nil {
 		return nil, nil, err
 	}
 	return b.derived(&rel{node: t.node, cols: t.node.Out, fields: t.fields}, alias, sc)

@@ -5,7 +5,9 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -16,10 +18,10 @@ type operand struct {
 }
 
 // joinOperands builds the left and the right operand of a join. Lateral tables in the right operand can refer to the left one. In a
-// RIGHT JOIN the roles are reversed, unless full marks it as a FULL JOIN.
-func (b *builder) joinOperands(j *ast.Join, full bool, sc *scope) (sides [2]operand, err error) {
+// RIGHT JOIN the roles are reversed.
+func (b *builder) joinOperands(j *ast.Join, sc *scope) (sides [2]operand, err error) {
 	refs, first := [2]ast.ResultSetNode{j.Left, j.Right}, 0
-	mirrored := j.Tp == ast.RightJoin && !full
+	mirrored := j.Tp == ast.RightJoin
 	if mirrored && hasLateral(j.Left) {
 		first = 1
 	}
@@ -34,15 +36,28 @@ func (b *builder) joinOperands(j *ast.Join, full bool, sc *scope) (sides [2]oper
 	return sides, err
 }
 
-// hasLateral reports whether a table reference is, or joins, a LATERAL derived table or a JSON_TABLE.
+// hasLateral reports whether a table reference is, or joins, a LATERAL derived table or a table function.
 func hasLateral(ref ast.ResultSetNode) bool {
 	switch r := ref.(type) {
 	case *ast.Join:
 		return hasLateral(r.Left) || hasLateral(r.Right)
 	case *ast.TableSource:
 		return r.Lateral || hasLateral(r.Source)
+	case *dialect.JSONTable, *dialect.Series:
+		return true
 	}
 	return false
+}
+
+// tableFunctionArguments builds the arguments of a table function, which may come from the tables to its left, as a single row.
+func (b *builder) tableFunctionArguments(nodes []ast.ExprNode, sc *scope) (*logical.Project, error) {
+	b.laterals++
+	p := &logical.Project{Child: &logical.Values{Rows: [][]*scalar.Expr{{}}}}
+	left := &scope{names: sc.before, parent: sc.parent, ctes: sc.ctes}
+	c := &clause{b: b, scope: &scope{parent: left, ctes: sc.ctes}, where: "a table function argument", plan: &p.Child}
+	var err error
+	p.Exprs, err = c.buildAll(nodes)
+	return p, err
 }
 
 // lateralJoin builds a dependent join (Apply): the right side refers to the left side, and runs once for each of its rows.

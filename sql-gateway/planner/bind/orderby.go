@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -45,34 +46,48 @@ func (q *selectBuilder) checkOrder() error {
 }
 
 // orderItems builds the items of ORDER BY that are not constant.
-func (q *selectBuilder) orderItems() (order []logical.OrderItem, err error) {
+func (q *selectBuilder) orderItems() ([]logical.OrderItem, error) {
 	c := q.clause("order clause")
 	c.aliases, c.windows = q.list, q.window
-	for i, it := range q.s.OrderBy.Items {
-		c.item = i + 1
-		nulls := dialect.NullOrder(it.Expr)
-		if nulls != nil {
-			it = &ast.ByItem{Expr: nulls, Desc: it.Desc}
-		}
+	order, err := c.sortKeys(q.s.OrderBy.Items, func(it *ast.ByItem) (*scalar.Expr, error) {
 		_, name := astutil.Unparen(it.Expr).(*ast.ColumnNameExpr)
 		c.columnsFirst = !name
+		c.item++
 		e, err := c.build(byItem(it))
 		if err != nil {
 			return nil, err
 		}
-		if e, err = c.finish(e); err != nil {
+		return c.finish(e)
+	})
+	return withoutConstants(order), err
+}
+
+// sortKeys builds the items of any ORDER BY. An item whose NULLs are greatest gets a preceding key that tests for NULL.
+func (c *clause) sortKeys(items []*ast.ByItem, build func(*ast.ByItem) (*scalar.Expr, error)) ([]logical.OrderItem, error) {
+	var keys []logical.OrderItem
+	for _, it := range items {
+		nulls, greatest := it.Expr.(*dialect.NullsGreatest)
+		if greatest {
+			it = &ast.ByItem{Expr: nulls.Key, Desc: nulls.Desc}
+		}
+		e, err := build(it)
+		if err != nil {
 			return nil, err
 		}
-		if nulls != nil {
-			if e, err = q.b.IsNull(e); err != nil {
+		if greatest {
+			isNull, err := c.b.IsNull(e)
+			if err != nil {
 				return nil, err
 			}
+			keys = append(keys, logical.OrderItem{Expr: isNull, Desc: it.Desc})
 		}
-		if !e.IsConst() {
-			order = append(order, logical.OrderItem{Expr: e, Desc: it.Desc})
-		}
+		keys = append(keys, logical.OrderItem{Expr: e, Desc: it.Desc})
 	}
-	return order, nil
+	return keys, nil
+}
+
+func withoutConstants(keys []logical.OrderItem) []logical.OrderItem {
+	return slices.DeleteFunc(keys, func(o logical.OrderItem) bool { return o.Expr.IsConst() })
 }
 
 // aggregateInOrder returns the error for an aggregate function in the ORDER BY of a query that is not aggregated.

@@ -112,7 +112,7 @@ func (q *selectBuilder) aggregates() (bool, error) {
 		astutil.Inspect(&q.s.WindowSpecs[i], list.visit)
 	}
 	if q.s.Having != nil {
-		astutil.Inspect(q.s.Having.Expr, having.visit)
+		astutil.Inspect(q.s.Having.Expr, having.visit) // includes QUALIFY
 	}
 	for i, n := range slices.Concat(list.aggregates, having.aggregates) {
 		c := q.clause("field list")
@@ -164,7 +164,7 @@ func (f *argumentFinder) visit(n ast.Node) (descend bool) {
 	case *ast.SubqueryExpr:
 		f.subqueries = append(f.subqueries, n)
 		return false
-	case *ast.AggregateFuncExpr, *ast.FuncCallExpr:
+	case *ast.AggregateFuncExpr, *ast.FuncCallExpr, *dialect.AggregateCall:
 		return !f.enterCall(n)
 	case *ast.ColumnNameExpr:
 		f.names = append(f.names, n.Name)
@@ -175,13 +175,11 @@ func (f *argumentFinder) visit(n ast.Node) (descend bool) {
 // enterCall reports whether n is an aggregate function, or one that is used as a window function. The operands of the latter belong
 // to the surrounding expression.
 func (f *argumentFinder) enterCall(n ast.Node) bool {
-	over, windowed := dialect.InternalCall(n, dialect.Over, 1)
-	if windowed {
-		n = over[0]
-	}
+	modified, _ := n.(*dialect.AggregateCall)
 	call, ok, _ := f.b.aggregateCallOf(n) // an error is left to the binding of n
 	switch {
-	case ok && windowed:
+	case ok && modified != nil && modified.Over != nil:
+		astutil.Inspect(modified.Over, f.visit)
 		for _, operand := range call.operands().Args {
 			astutil.Inspect(operand, f.visit)
 		}

@@ -7,14 +7,14 @@ import (
 
 // qualify builds QUALIFY, which filters the rows after the window functions. A name is a column of FROM, or else an alias.
 func (q *selectBuilder) qualify() error {
-	spec := q.window.named[dialect.Qualify]
-	if spec == nil || spec.PartitionBy == nil {
+	_, condition := dialect.Conditions(q.s)
+	if condition == nil {
 		return nil
 	}
 	c := q.clause("qualify clause")
 	c.aliases, c.windows, c.columnsFirst = q.list, q.window, true
 	// clause.condition would turn subqueries into semi joins, which remove rows before the window functions see them.
-	e, err := c.build(spec.PartitionBy.Items[0].Expr)
+	e, err := c.build(condition)
 	if err != nil {
 		return err
 	}

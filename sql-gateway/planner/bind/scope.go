@@ -24,6 +24,7 @@ type name struct {
 	db, table, attr string // lower case; table is the alias
 	// What the client is told of the column.
 	label, tableLabel, origTable, origName, origDB string
+	origin                                         *schema.Table // that of origTable
 	// merged: the column of a USING or NATURAL join that its twin stands for; found only when qualified.
 	merged bool
 	// hidden columns are not in stars. The row id is found by its name, others are not.

@@ -17,6 +17,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -269,12 +270,13 @@ func (q *selectBuilder) fields() error {
 }
 
 func (q *selectBuilder) having() error {
-	if q.s.Having == nil {
+	having, _ := dialect.Conditions(q.s)
+	if having == nil {
 		return nil
 	}
 	c := q.clause("having clause")
 	c.aliases = q.list
-	conds, err := c.condition(q.s.Having.Expr)
+	conds, err := c.condition(having)
 	if err != nil {
 		return err
 	}
@@ -453,7 +455,7 @@ func (q *selectBuilder) distinct(exprs []*scalar.Expr) (node logical.Node, cols 
 func (it *selectItem) field(e *scalar.Expr) logical.Field {
 	f := logical.Field{Name: it.label, Type: e.Type, Hex: e.Hex}
 	if n := it.name; n != nil {
-		f.OrigName, f.Table, f.OrigTable, f.DB = n.origName, n.tableLabel, n.origTable, n.origDB
+		f.OrigName, f.Table, f.OrigTable, f.DB, f.Origin = n.origName, n.tableLabel, n.origTable, n.origDB, n.origin
 	}
 	return f
 }
@@ -527,16 +529,14 @@ func (b *builder) orderedBlock(r *rel, order *ast.OrderByClause, limit *ast.Limi
 		}
 		sort := &logical.Sort{Child: r.node}
 		c := &clause{b: b, scope: sc, where: "order clause", aliases: list, plan: &sort.Child}
-		for i, it := range order.Items {
-			c.item = i + 1
-			e, err := c.build(byItem(it))
-			if err != nil {
-				return nil, err
-			}
-			if !e.IsConst() {
-				sort.By = append(sort.By, logical.OrderItem{Expr: e, Desc: it.Desc})
-			}
+		by, err := c.sortKeys(order.Items, func(it *ast.ByItem) (*scalar.Expr, error) {
+			c.item++
+			return c.build(byItem(it))
+		})
+		if err != nil {
+			return nil, err
 		}
+		sort.By = withoutConstants(by)
 		switch {
 		case sort.Child != r.node: // subqueries have added columns
 			node, err := b.limit(sort, limit)

@@ -17,18 +17,6 @@ import (
 
 const generateSeries = "generate_series"
 
-// seriesCall returns the call by which the parser represents generate_series, or nil if ts is another table source.
-func seriesCall(ts *ast.TableSource) *ast.FuncCallExpr {
-	s, ok := ts.Source.(*ast.SelectStmt)
-	if !ok || !ts.Lateral || s.From != nil || s.Fields == nil || len(s.Fields.Fields) != 1 {
-		return nil
-	}
-	if call, ok := s.Fields.Fields[0].Expr.(*ast.FuncCallExpr); ok && call.FnName.L == dialect.Series {
-		return call
-	}
-	return nil
-}
-
 // seriesUnits are the units of a step.
 var seriesUnits = map[ast.TimeUnitType]value.Interval{
 	ast.TimeUnitMicrosecond: {Micros: 1}, ast.TimeUnitSecond: {Micros: 1e6}, ast.TimeUnitMinute: {Micros: 60e6},
@@ -36,27 +24,29 @@ var seriesUnits = map[ast.TimeUnitType]value.Interval{
 	ast.TimeUnitMonth: {Months: 1}, ast.TimeUnitQuarter: {Months: 3}, ast.TimeUnitYear: {Months: 12},
 }
 
-// series builds generate_series(start, stop[, step]). Its arguments may come from tables to its left.
-func (b *builder) series(call *ast.FuncCallExpr, ts *ast.TableSource, sc *scope) (logical.Node, []*name, error) {
-	node, nodes, err := seriesArguments(call)
+// series builds generate_series(start, stop[, step]).
+func (b *builder) series(call *dialect.Series, ts *ast.TableSource, sc *scope) (logical.Node, []*name, error) {
+	unit, known := seriesUnits[call.Unit]
+	switch timed := call.Unit != ast.TimeUnitInvalid; {
+	case len(call.Args) < 2 || len(call.Args) > 3:
+		return nil, nil, sqlerr.New(mysql.ErrWrongParamcountToNativeFct, generateSeries)
+	case timed && len(call.Args) == 2:
+		return nil, nil, sqlerr.New(mysql.ErrWrongArguments, generateSeries)
+	case timed && !known:
+		return nil, nil, sqlerr.NotSupported("generate_series with a step in %s", call.Unit)
+	}
+	project, err := b.tableFunctionArguments(call.Args, sc)
 	if err != nil {
 		return nil, nil, err
 	}
-	var plan logical.Node = &logical.Values{Rows: [][]*scalar.Expr{{}}}
-	left := &scope{names: sc.before, parent: sc.parent, ctes: sc.ctes}
-	c := &clause{b: b, scope: &scope{parent: left, ctes: sc.ctes}, where: "a table function argument", plan: &plan}
-	args, err := c.buildAll(nodes)
-	if err != nil {
-		return nil, nil, err
+	if len(project.Exprs) == 2 {
+		project.Exprs = append(project.Exprs, scalar.IntConst(1))
 	}
-	if len(args) == 2 {
-		args = append(args, scalar.IntConst(1))
-	}
+	node, args := &logical.Series{Unit: unit}, project.Exprs
 	ft, err := b.seriesType(args, node.Unit)
 	if err != nil {
 		return nil, nil, err
 	}
-	project := &logical.Project{Child: plan, Exprs: args}
 	for i, e := range args {
 		node.Args[i] = b.NewColumn(e.Type, "")
 		project.Out = append(project.Out, node.Args[i])
@@ -74,26 +64,6 @@ func (b *builder) series(call *ast.FuncCallExpr, ts *ast.TableSource, sc *scope)
 	byAlias := *names[0] // as in PostgreSQL, the alias of the table also names its column
 	byAlias.attr, byAlias.label, byAlias.invisible = strings.ToLower(ts.AsName.O), ts.AsName.O, true
 	return rows, append(names[:1:1], &byAlias), nil
-}
-
-// seriesArguments returns a node with the unit of the step, and the arguments without that unit.
-func seriesArguments(call *ast.FuncCallExpr) (*logical.Series, []ast.ExprNode, error) {
-	if len(call.Args) < 2 || len(call.Args) > 3 {
-		return nil, nil, sqlerr.New(mysql.ErrWrongParamcountToNativeFct, generateSeries)
-	}
-	step, ok := dialect.InternalCall(call.Args[len(call.Args)-1], dialect.SeriesStep, 1)
-	if !ok {
-		return new(logical.Series), call.Args, nil
-	}
-	if interval, ok := dialect.InternalCall(step[0], ast.DateAdd, 3); ok && len(call.Args) == 3 {
-		if unit, ok := interval[2].(*ast.TimeUnitExpr); ok {
-			if size, ok := seriesUnits[unit.Unit]; ok {
-				return &logical.Series{Unit: size}, []ast.ExprNode{call.Args[0], call.Args[1], interval[1]}, nil
-			}
-			return nil, nil, sqlerr.NotSupported("generate_series with a step in %s", unit.Unit)
-		}
-	}
-	return nil, nil, sqlerr.New(mysql.ErrWrongArguments, generateSeries)
 }
 
 // seriesType converts the start, stop and step of a series, and returns the type of its values.

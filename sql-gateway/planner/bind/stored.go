@@ -1,17 +1,14 @@
 package bind
 
 import (
-	"errors"
 	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // StoredFuncs resolves the stored functions that a session may call. The Vars of a Context may implement it.
@@ -73,10 +70,4 @@ func assignedTo(to *tipb.FieldType, e *scalar.Expr) *scalar.Expr {
 		return scalar.HexNumber(e)
 	}
 	return e
-}
-
-// isUnknownFunction reports whether err means that no built-in function has the name.
-func isUnknownFunction(err error) bool {
-	var e *sqlerr.Error
-	return errors.As(err, &e) && e.Code == mysql.ErrSpDoesNotExist
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
-	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -121,22 +120,19 @@ func (w *windowing) resolve(s *ast.WindowSpec, depth int) (*windowSpec, error) {
 	return out, nil
 }
 
-// WindowFunc builds a window function of the select list or of ORDER BY.
-func (c *clause) windowFunc(n *ast.WindowFuncExpr) (*scalar.Expr, error) {
+// windowFunc builds a window function of the select list or of ORDER BY. call builds the function itself.
+func (c *clause) windowFunc(name string, over *ast.WindowSpec, call func(*clause) (*logical.WindowFunc, error)) (*scalar.Expr, error) {
 	w := c.windows
-	switch {
-	case w == nil:
-		return nil, sqlerr.New(mysql.ErrWindowInvalidWindowFuncUse, strings.ToLower(n.Name))
-	case n.FromLast:
-		return nil, sqlerr.NotSupported("FROM LAST")
+	if w == nil {
+		return nil, sqlerr.New(mysql.ErrWindowInvalidWindowFuncUse, strings.ToLower(name))
 	}
-	spec, err := w.resolve(&n.Spec, 0)
+	spec, err := w.resolve(over, 0)
 	if err != nil {
 		return nil, err
 	}
 	inner := *c
 	inner.windows = nil
-	f, err := inner.windowCall(n)
+	f, err := call(&inner)
 	if err != nil {
 		return nil, err
 	}
@@ -151,11 +147,14 @@ func (c *clause) windowFunc(n *ast.WindowFuncExpr) (*scalar.Expr, error) {
 	return c.b.NumberFromName(e)
 }
 
-// windowCall builds the function itself.
+// windowCall builds a function that the parser knows as a window function.
 func (c *clause) windowCall(n *ast.WindowFuncExpr) (*logical.WindowFunc, error) {
 	f := &logical.WindowFunc{Name: strings.ToLower(n.Name), IgnoreNulls: n.IgnoreNull}
+	if n.FromLast {
+		return nil, sqlerr.NotSupported("FROM LAST")
+	}
 	if _, ok := aggTypes[f.Name]; ok {
-		return c.windowAggregate(n)
+		return c.windowAggregate(aggregateCall{AggregateFuncExpr: &ast.AggregateFuncExpr{F: f.Name, Args: n.Args, Distinct: n.Distinct}})
 	}
 	var err error
 	if f.Args, err = c.windowArgs(n.Args); err != nil {
@@ -252,18 +251,7 @@ func (b *builder) offsetType(f *logical.WindowFunc) (*tipb.FieldType, error) {
 }
 
 // windowAggregate builds an aggregate function that is used as a window function.
-func (c *clause) windowAggregate(n *ast.WindowFuncExpr) (*logical.WindowFunc, error) {
-	var node ast.Node = &ast.AggregateFuncExpr{F: n.Name, Args: n.Args, Distinct: n.Distinct}
-	if over, ok := dialect.InternalCall(n.Args[0], dialect.Over, 1); ok {
-		node = over[0]
-	}
-	call, ok, err := c.b.aggregateCallOf(node)
-	if err != nil {
-		return nil, err
-	}
-	if !ok {
-		return nil, sqlerr.NotSupported("OVER with %s", calledName(node))
-	}
+func (c *clause) windowAggregate(call aggregateCall) (*logical.WindowFunc, error) {
 	switch call.F {
 	case ast.AggFuncGroupConcat, ast.AggFuncJsonArrayagg, ast.AggFuncJsonObjectAgg, ast.AggFuncApproxCountDistinct:
 		return nil, sqlerr.NotSupported("%s as a window function", call.F)
@@ -301,19 +289,16 @@ func (c *clause) windowOver(s *windowSpec, framed bool) (*logical.Window, error)
 			n.Partition = append(n.Partition, e)
 		}
 	}
-	for _, it := range s.order {
-		e, err := c.windowItem(s, it)
-		if err != nil {
-			return nil, err
-		}
-		n.Order = append(n.Order, logical.OrderItem{Expr: e, Desc: it.Desc})
+	var err error
+	if n.Order, err = c.sortKeys(s.order, func(it *ast.ByItem) (*scalar.Expr, error) { return c.windowItem(s, it) }); err != nil {
+		return nil, err
 	}
 	frame, err := c.windowFrame(s, n)
 	if framed {
 		n.Frame = frame
 	}
 	if frame == nil || !frame.HasValues() || !framed {
-		n.Order = slices.DeleteFunc(n.Order, func(o logical.OrderItem) bool { return o.Expr.IsConst() })
+		n.Order = withoutConstants(n.Order)
 	}
 	return n, err
 }

@@ -510,6 +510,8 @@ func (n *Scan) Output() []*scalar.Column {
 type Field struct {
 	Name, OrigName, Table, OrigTable, DB string
 	Type                                 *tipb.FieldType
+	// Origin is the table that OrigTable has been resolved to, or nil.
+	Origin *schema.Table
 	// Hex: the value is a hexadecimal or bit literal, which a numeric column stores as a number.
 	Hex bool
 	// Guard is set for a column of the row that a statement writes. An expression that names the column must be allowed to read it.

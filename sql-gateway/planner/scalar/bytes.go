@@ -76,10 +76,6 @@ func (b *Builder) Introduced(raw []byte, charset string) (*Expr, error) {
 	return Const(datum.NewBytes(text), WithFlag(StringType(len(text), like), column.FlagNotNull, 0)), nil
 }
 
-func introduced(b *Builder, _ string, a []*Expr) (*Expr, error) {
-	return b.Introduced(a[1].Value().Bytes(), ConstText(a[0]))
-}
-
 func decode(raw []byte, name string) (text []byte, ok bool) {
 	set := charset.Find(name)
 	if set == nil || set.Native() {

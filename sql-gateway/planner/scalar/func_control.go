@@ -52,9 +52,6 @@ func controlFunctions() map[string]fnDef {
 		}},
 		"coalesce": {"xx*", func(b *Builder, name string, a []*Expr) (*Expr, error) { return b.family(name, coalesceSigs, a) }},
 		"greatest": {"xxx*", extreme(greatestSigs)}, "least": {"xxx*", extreme(leastSigs)},
-		"scree_introduced": {"xx", introduced},                                                                       // a literal behind an introducer that the parser does not know
-		"scree_null_order": {"x", func(b *Builder, name string, a []*Expr) (*Expr, error) { return b.IsNull(a[0]) }}, // what ORDER BY x NULLS LAST orders by first
-		"scree_value":      {"x", func(b *Builder, name string, a []*Expr) (*Expr, error) { return a[0], nil }},      // (e), where the parser needs a name
 		"any_value": {"x", func(b *Builder, name string, a []*Expr) (*Expr, error) {
 			if isPadded(a[0]) {
 				return b.family("coalesce", coalesceSigs, a)

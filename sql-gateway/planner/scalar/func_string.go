@@ -52,14 +52,13 @@ func stringFunctions() map[string]fnDef {
 		"format":       {"xi?s", format},
 		"format_bytes": {"x", amount(expr.SigFormatBytes)}, "format_pico_time": {"x", amount(expr.SigFormatPicoTime)},
 		"soundex": textual("s", expr.SigSoundex, lenAtLeast(len("A000"), lenOfFirst)), "weight_string": {"x?si", weightString},
-		"scree_like_pattern": textual("ss", expr.SigLikePattern, lenUnknown), // what LIKE ... ESCAPE becomes where that is no literal
-		"md5":                plainText("s", tipb.ScalarFuncSig_MD5, lenFixed(32)),
-		"sha1":               plainText("s", tipb.ScalarFuncSig_SHA1, lenFixed(40)),
-		"sha2":               plainText("si", tipb.ScalarFuncSig_SHA2, lenFixed(128)),
-		"regexp_like":        {"ss?s", regexpLike},
-		"regexp_substr":      textual("ss?iis", tipb.ScalarFuncSig_RegexpSubstrSig, lenOfFirst),
-		"regexp_instr":       {"ss?iiis", regexpInstr},
-		"regexp_replace":     textual("sss?iis", tipb.ScalarFuncSig_RegexpReplaceSig, lenUnknown),
+		"md5":            plainText("s", tipb.ScalarFuncSig_MD5, lenFixed(32)),
+		"sha1":           plainText("s", tipb.ScalarFuncSig_SHA1, lenFixed(40)),
+		"sha2":           plainText("si", tipb.ScalarFuncSig_SHA2, lenFixed(128)),
+		"regexp_like":    {"ss?s", regexpLike},
+		"regexp_substr":  textual("ss?iis", tipb.ScalarFuncSig_RegexpSubstrSig, lenOfFirst),
+		"regexp_instr":   {"ss?iiis", regexpInstr},
+		"regexp_replace": textual("sss?iis", tipb.ScalarFuncSig_RegexpReplaceSig, lenUnknown),
 	}
 }
 
@@ -284,4 +283,9 @@ func (b *Builder) exactField(a []*Expr) (*Expr, error) {
 		}
 	}
 	return out, nil
+}
+
+// LikePattern converts a LIKE pattern and its escape character to a pattern with backslash escapes.
+func (b *Builder) LikePattern(args []*Expr) (*Expr, error) {
+	return b.convertAndMake(textual("ss", expr.SigLikePattern, lenUnknown), "like_pattern", args)
 }

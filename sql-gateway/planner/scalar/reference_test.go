@@ -66,9 +66,7 @@ func TestReferenceScalarFunctions(t *testing.T) {
 	write := func(title string, family map[string]fnDef) {
 		b.WriteString("### " + title + "\n\n")
 		for _, name := range slices.Sorted(maps.Keys(family)) {
-			if !strings.HasPrefix(name, "scree_") { // internal to rewritten syntax
-				b.WriteString("- " + reference.Code(signature(t, name)) + "\n")
-			}
+			b.WriteString("- " + reference.Code(signature(t, name)) + "\n")
 			delete(remaining, name)
 		}
 		b.WriteString("\n")

@@ -64,7 +64,8 @@ func dropOnUpdate(n *ast.AlterTableStmt, t *schema.Table) {
 		}
 		def := spec.NewColumns[0]
 		c := t.Column(def.Name.Name.O)
-		if c == nil || !c.OnUpdateNow || c.DefaultExpr == "" {
+		setsVisibility := len(def.Options) > 0 && def.Options[0].Expr == nil
+		if c == nil || !c.OnUpdateNow || c.DefaultExpr == "" || setsVisibility {
 			continue
 		}
 		spec.Tp, spec.Position = ast.AlterTableModifyColumn, &ast.ColumnPosition{}
@@ -80,8 +81,7 @@ func dropOnUpdate(n *ast.AlterTableStmt, t *schema.Table) {
 			def.Options = append(def.Options, &ast.ColumnOption{Tp: ast.ColumnOptionNotNull})
 		}
 		if c.Invisible {
-			def.Options = append(def.Options,
-				&ast.ColumnOption{Tp: ast.ColumnOptionSecondaryEngineAttribute, StrValue: dialect.InvisibleMark})
+			def.Options = append(def.Options, &ast.ColumnOption{Tp: dialect.ColumnOptionInvisible})
 		}
 		def.Options = append(def.Options, &ast.ColumnOption{Tp: ast.ColumnOptionComment, Expr: ast.NewValueExpr(c.Comment, "", "")})
 	}

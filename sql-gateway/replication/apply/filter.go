@@ -51,7 +51,7 @@ func isReplicated(node ast.StmtNode, kind Kind, db string, to *databaseNames) bo
 		if name.Schema.O != "" {
 			name.Schema = ast.NewCIStr(to.rewrite(name.Schema.O, name.Name.O))
 		}
-		if _, view := node.(*ast.CreateViewStmt); !found || !view { // for a view, only its own name counts, which comes first
+		if _, view := node.(*dialect.CreateViewStmt); !found || !view { // for a view, only its own name counts, which comes first
 			passes = passes || f.HasTable(cmp.Or(name.Schema.O, db), name.Name.O)
 		}
 		found = true
@@ -116,12 +116,10 @@ func (a *Applier) checkDroppedDatabase(node ast.StmtNode, f *replica.Filter) err
 // routineName returns the name in DROP or ALTER of a stored program, or nil for other statements.
 func routineName(node ast.StmtNode) *ast.TableName {
 	switch n := node.(type) {
-	case *ast.DropProcedureStmt:
-		return n.ProcedureName
 	case *dialect.DropRoutineStmt:
-		return n.ProcedureName
+		return n.Name
 	case *dialect.AlterRoutineStmt:
-		return n.ProcedureName
+		return n.Name
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/types"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
@@ -123,13 +124,12 @@ func hasConstraint(t *schema.Table, name string) bool {
 // later. Scree logs the names of constraints, unless it is a release that has taken them from there.
 func nameForeignKey(c *ast.Constraint, st *replica.Statement) {
 	if c != nil && c.Tp == ast.ConstraintForeignKey && (st.Source.MariaDB || st.Source.Scree || !st.Source.AtLeast(8, 0)) {
-		_, c.Name = schema.ForeignKeyNames(c)
+		c.Name = dialect.IndexName(c)
 	}
 }
 
 func indexFor(f *ast.Constraint) *ast.Constraint {
-	_, name := schema.ForeignKeyNames(f)
-	return &ast.Constraint{Tp: ast.ConstraintIndex, Name: name, Keys: f.Keys}
+	return &ast.Constraint{Tp: ast.ConstraintIndex, Name: dialect.IndexName(f), Keys: f.Keys}
 }
 
 // createForeignKeys replaces the foreign keys of a new table by their indexes if its engine ignores them.

@@ -7,10 +7,11 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/meta/placement"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// changePolicy creates, alters or drops a placement policy.
-func (s *Statement) changePolicy(ctx context.Context) ([]schema.Warning, error) {
+// changeCluster runs the statements that name no database or object in one.
+func (s *Statement) changeCluster(ctx context.Context) ([]schema.Warning, error) {
 	read := func(name string, options []*ast.PlacementOption) (*schema.Policy, error) {
 		p, err := schema.NewPolicy(name, options)
 		if err == nil {
@@ -33,6 +34,14 @@ func (s *Statement) changePolicy(ctx context.Context) ([]schema.Warning, error) 
 		return s.Catalog.AlterPolicy(ctx, p, stmt.IfExists)
 	case *ast.DropPlacementPolicyStmt:
 		return s.Catalog.DropPolicy(ctx, stmt.PolicyName.O, stmt.IfExists)
+	case *ast.CreateResourceGroupStmt:
+		return s.Catalog.CreateResourceGroup(ctx, stmt)
+	case *ast.AlterResourceGroupStmt:
+		return s.Catalog.AlterResourceGroup(ctx, stmt)
+	case *ast.DropResourceGroupStmt:
+		return s.Catalog.DropResourceGroup(ctx, stmt)
+	case *ast.FlashBackToTimestampStmt:
+		return s.flashback(ctx, stmt)
 	}
-	return nil, nil
+	return nil, sqlerr.StatementNotSupported(s.Text)
 }

@@ -1,0 +1,132 @@
+package dialect
+
+import (
+	"bytes"
+	"unicode/utf8"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/format"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
+
+	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+)
+
+// PrintQuery prints a query in the syntax that ParseStored reads. Tables without a database get db, if it is not empty; names of
+// common table expressions do not.
+func PrintQuery(query ast.Node, db string) (string, error) {
+	var out bytes.Buffer
+	const flags = format.DefaultRestoreFlags | format.RestoreStringEscapeBackslash | format.RestoreStringWithoutCharset
+	ctx := format.NewRestoreCtx(flags, &out)
+	ctx.DefaultDB = db
+	defer eachHint(query, decodeViewHint) // the walk also removes the wrappers
+	err := astutil.Rewrite(query, nil, printable).Restore(ctx)
+	return showViewHints(out.String()), err
+}
+
+// ShowQuery returns the stored query of a view without the internal forms that earlier releases have stored.
+func ShowQuery(text string) string {
+	if !mayHaveInternalForm(text) {
+		return text
+	}
+	if stmt, err := ParseStored(text); err == nil {
+		if shown, err := PrintQuery(stmt, ""); err == nil {
+			return shown
+		}
+	}
+	return text
+}
+
+// printable corrects or wraps a node that the parser would print wrongly. Any walk removes the wrapper again.
+func printable(node ast.Node) ast.Node {
+	switch n := node.(type) {
+	case *driver.ValueExpr: // the parser prints either no introducers, or one before every string
+		if n.Type.GetFlag()&mysql.UnderScoreCharsetFlag != 0 {
+			return introducedLiteral{n}
+		}
+	case *ast.FuncCastExpr:
+		if n.Tp.GetType() == mysql.TypeTiDBVectorFloat32 && n.Tp.GetFlen() >= 0 {
+			return vectorCast{n}
+		}
+	case *ast.Join:
+		if n.Tp == FullJoin {
+			n.Left = fullJoinOperand{n.Left}
+		}
+	case *ast.TableSource:
+		if _, series := n.Source.(*Series); series && len(n.ColumnNames) > 0 {
+			return renamedSeries{n}
+		}
+	case *ast.TableOptimizerHint:
+		encodeViewHint(n)
+	case *ast.SetOprSelectList:
+		dropRepeatedWith(n)
+		encloseLockingOperand(n)
+	}
+	return node
+}
+
+// fullJoinOperand prints the left operand of a FullJoin, and the words before JOIN.
+type fullJoinOperand struct{ ast.ResultSetNode }
+
+// Restore implements ast.Node.
+func (n fullJoinOperand) Restore(ctx *format.RestoreCtx) error {
+	_, nested := n.ResultSetNode.(*ast.Join)
+	ctx.WritePlain(when(nested, "("))
+	defer ctx.WriteKeyWord(when(nested, ")") + " FULL OUTER")
+	return n.ResultSetNode.Restore(ctx)
+}
+
+// renamedSeries prints a Series with its column list, which the parser prints only for queries.
+type renamedSeries struct{ *ast.TableSource }
+
+// Restore implements ast.Node.
+func (n renamedSeries) Restore(ctx *format.RestoreCtx) error {
+	err := (&ast.TableSource{Source: n.Source, AsName: n.AsName}).Restore(ctx)
+	ctx.WritePlain("(" + sqlquote.Identifier(n.ColumnNames[0].O) + ")") // a series has one column
+	return err
+}
+
+// introducedLiteral prints a literal with its introducer.
+type introducedLiteral struct{ *driver.ValueExpr }
+
+// Restore implements ast.Node. Bytes that are not UTF-8 are printed in hexadecimal, because the catalog stores text.
+func (v introducedLiteral) Restore(r *format.RestoreCtx) error {
+	r.WritePlain("_" + v.Type.GetCharset())
+	if raw := v.GetBytes(); v.Kind() != driver.KindString || !utf8.Valid(raw) {
+		r.WritePlainf(" x'%x'", raw)
+		return nil
+	}
+	return v.ValueExpr.Restore(r)
+}
+
+// vectorCast prints a cast to VECTOR(n), which the parser prints without n.
+type vectorCast struct{ *ast.FuncCastExpr }
+
+// Restore implements ast.Node.
+func (c vectorCast) Restore(r *format.RestoreCtx) error {
+	r.WritePlain("CAST(")
+	err := c.Expr.Restore(r)
+	r.WritePlainf(" AS VECTOR(%d))", c.Tp.GetFlen())
+	return err
+}
+
+// dropRepeatedWith removes the second reference to the WITH clause of a parenthesized SELECT. The parser attaches the clause to the
+// SELECT and to its parentheses, so it would be printed twice.
+func dropRepeatedWith(list *ast.SetOprSelectList) {
+	if len(list.Selects) == 1 {
+		if only, ok := list.Selects[0].(*ast.SelectStmt); ok && only.With == list.With {
+			list.With = nil
+		}
+	}
+}
+
+// encloseLockingOperand puts the last operand of a set operation in parentheses if it has a locking clause. The parser prints that
+// clause before the operation's ORDER BY and LIMIT, where it is a syntax error otherwise.
+func encloseLockingOperand(list *ast.SetOprSelectList) {
+	if n := len(list.Selects); n > 1 {
+		if last, ok := list.Selects[n-1].(*ast.SelectStmt); ok && last.LockInfo != nil && last.LockInfo.LockType != ast.SelectLockNone {
+			last.IsInBraces = true
+		}
+	}
+}
