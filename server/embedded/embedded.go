@@ -26,7 +26,7 @@ import (
 	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/sqlgateway"
-	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/sqlserver"
 )
 
 const (
@@ -64,7 +64,7 @@ func Open(dir string) (*Cluster, error) {
 	}
 	c := &Cluster{nodes: nodes}
 	if err = nodes.WaitServing(ctx); err == nil {
-		c.gateway, err = sqlgateway.Start(nodes, session.Config{
+		c.gateway, err = sqlgateway.Start(nodes, sqlserver.Config{
 			Addr: "127.0.0.1:0", Version: "embedded", GatewayID: "embedded", Logger: slog.New(slog.DiscardHandler),
 		})
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/serverfiles"
 	"github.com/scree-db/scree/sql-gateway/protocol/console"
 	"github.com/scree-db/scree/sql-gateway/protocol/flightsql"
-	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/sqlserver"
 )
 
 // gateway is the SQL front of a cluster in this process.
@@ -63,7 +63,7 @@ func startGateway(
 	if err != nil {
 		return nil, errors.Join(err, audited.Close())
 	}
-	served, err := sqlgateway.Start(cluster, session.Config{
+	served, err := sqlgateway.Start(cluster, sqlserver.Config{
 		Addr: c.addr(MySQLPort), AdvertiseAddr: c.advertised(MySQLPort), Version: "v" + build.Version, Logger: log, GatewayID: c.gatewayID(),
 		StatusAddr: c.advertised(gatewayStatusPort), Revision: build.Revision, Instances: instances.New(cluster.PD(), secure),
 		MySQLCollations: c.DefaultCollations == mysqlCollations, TLS: encryption, SkipGrantTables: c.Security.SkipGrantTable, InsecureListen: c.Security.InsecureListen,

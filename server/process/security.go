@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/authz"
-	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/sqlserver"
 )
 
 // securityConfig is the [security] section. It uses TiDB's key names where they exist.
@@ -46,7 +46,7 @@ func (c *securityConfig) s3Policy() objectstore.Policy {
 }
 
 // insecureListen lists the valid values of security.insecure-listen.
-var insecureListen = []string{session.ListenRefuse, session.ListenWarn, session.ListenAllow}
+var insecureListen = []string{sqlserver.ListenRefuse, sqlserver.ListenWarn, sqlserver.ListenAllow}
 
 func (c *securityConfig) check() error {
 	var errs []error

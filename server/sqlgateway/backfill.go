@@ -16,7 +16,7 @@ func ServeBackfill(h node.TaskHost) {
 	})
 }
 
-// BackfillStores returns a session.Config.Backfill for a cluster. log may be nil.
+// BackfillStores returns a sqlserver.Config.Backfill for a cluster. log may be nil.
 func BackfillStores(cluster *node.Cluster, log *slog.Logger) *backfill.Stores {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)

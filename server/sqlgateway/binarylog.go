@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
-	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -20,7 +20,7 @@ import (
 // before it starts the only goroutine; close stops that goroutine.
 type binaryLog struct {
 	store   *changes.Store
-	server  *session.Server // set by run
+	server  *sqlserver.Server // set by run
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 }
@@ -54,7 +54,7 @@ func openBinaryLog(id string, cluster *node.Cluster, client *kvclient.Client, lo
 }
 
 // run starts a goroutine that writes the log whenever no other gateway does. The log settings come from server.
-func (b *binaryLog) run(server *session.Server) {
+func (b *binaryLog) run(server *sqlserver.Server) {
 	if b == nil {
 		return
 	}

@@ -11,14 +11,14 @@ import (
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
-	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // Gateway serves SQL until it is closed. The caller of Start owns it and must call Close once. Its fields do not change after
 // Start.
 type Gateway struct {
-	SQL    *session.Server
+	SQL    *sqlserver.Server
 	Client *kvclient.Client
 	// Traffic counts the bytes that the gateway reads from and writes to the stores.
 	Traffic *insight.Traffic
@@ -37,7 +37,7 @@ const (
 
 // Start starts a gateway for cluster, whose nodes are in this process or reachable from it. It fills in the fields of c that come
 // from the cluster: the clients, the placement driver, the memory budget and the spill directory.
-func Start(cluster *node.Cluster, c session.Config) (*Gateway, error) {
+func Start(cluster *node.Cluster, c sqlserver.Config) (*Gateway, error) {
 	etcd, err := cluster.PD().Etcd()
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func Start(cluster *node.Cluster, c session.Config) (*Gateway, error) {
 		}
 		c.Changes = g.changes.store
 	}
-	if g.SQL, err = session.NewServer(c); err != nil {
+	if g.SQL, err = sqlserver.New(c); err != nil {
 		return nil, errors.Join(fmt.Errorf("SQL gateway: %w", err), g.Client.Close(), etcd.Close())
 	}
 	g.changes.run(g.SQL)

@@ -3,8 +3,6 @@ package session
 import (
 	"time"
 
-	"github.com/pingcap/tidb/pkg/parser/mysql"
-
 	"github.com/scree-db/scree/sql-gateway/exec/accounts"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -23,13 +21,13 @@ func (e command) changeAccounts() error {
 	}
 	defer release()
 	logged := new(changes.SchemaChange)
-	warnings, err := s.srv.catalog.ChangeAccounts(
+	warnings, err := s.gw.Catalog.ChangeAccounts(
 		changes.WithChange(e.ctx, logged), s.accountContext(e.now),
 		func(d *account.Draft) (err error) {
 			if err := accounts.Edit(d, e.node); err != nil {
 				return err
 			}
-			if logged.Statement, err = accounts.Logged(d, e.node, e.text, s.srv.catalog.Current(), s.vars, s.parser.mode); err != nil {
+			if logged.Statement, err = accounts.Logged(d, e.node, e.text, s.gw.Catalog.Current(), s.vars, s.parser.mode); err != nil {
 				return err
 			}
 			return d.CheckSystemUsers(s.access())
@@ -40,8 +38,8 @@ func (e command) changeAccounts() error {
 	for _, w := range warnings {
 		s.warnOf(schema.Warning(w))
 	}
-	if a := s.srv.catalog.Accounts().Get(s.account); a != nil && s.passwordExpired {
-		s.passwordExpired = a.PasswordExpired(e.now, s.srv.globals.Int("default_password_lifetime"))
+	if a := s.gw.Catalog.Accounts().Get(s.account); a != nil && s.passwordExpired {
+		s.passwordExpired = a.PasswordExpired(e.now, s.gw.Globals.Int("default_password_lifetime"))
 	}
 	return nil
 }
@@ -57,19 +55,13 @@ func (s *Session) kill(id uint64, queryOnly bool) error {
 	if !s.access().Has(account.Super, account.ConnectionAdmin) {
 		owner = s.account.User
 	}
-	return s.srv.kill(id, queryOnly, owner)
-}
-
-// checkKillOwner returns an error unless owner may kill connection id, which belongs to user. An empty owner is an administrator,
-// who may kill any connection.
-func checkKillOwner(id uint64, user, owner string) error {
-	if owner != "" && owner != user {
-		return sqlError(mysql.ErrKillDenied, "You are not owner of thread %d", id)
+	if s.gw.Peers.Owns(id) {
+		return s.gw.Connections.Kill(id, queryOnly, owner)
 	}
-	return nil
+	return s.gw.Peers.Kill(s.gw.Tasks.Context(), id, queryOnly, owner)
 }
 
 // accountContext returns the settings and schema lookups that account management statements depend on.
 func (s *Session) accountContext(now time.Time) *account.Context {
-	return accounts.NewContext(s.srv.catalog, s.srv.globals, now, s.account, s.db)
+	return accounts.NewContext(s.gw.Catalog, s.gw.Globals, now, s.account, s.db)
 }

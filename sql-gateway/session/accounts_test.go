@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"context"
@@ -23,6 +23,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/parse/redact"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // login opens one connection as user. params holds DSN parameters, including the leading question mark.
@@ -213,14 +214,10 @@ func TestPasswordsAreRedacted(t *testing.T) {
 		"create user kept identified by 'hunter2'", "alter user kept identified with mysql_native_password as '" + hash + "'",
 		"set password for kept = 'hunter2'", "prepare p from 'alter user kept identified by ''hunter2'''",
 	} {
-		st := &statement{text: text}
-		node, err := new(sqlParser).parse(text, "utf8mb4", "")
-		require.NoError(t, err)
-		st.node = node
-		st.text = redact.Statement(st.node, st.text, 0)
-		require.NotContains(t, st.text, "hunter2")
-		require.NotContains(t, st.text, hash[1:])
-		require.Contains(t, st.text, "<secret>")
+		shown := redact.Statement(parseStatement(t, text), text, 0)
+		require.NotContains(t, shown, "hunter2")
+		require.NotContains(t, shown, hash[1:])
+		require.Contains(t, shown, "<secret>")
 		mustExec(t, db, "set long_query_time = 0")
 		mustExec(t, db, text)
 	}
@@ -300,16 +297,17 @@ func TestEncryption(t *testing.T) {
 	}
 
 	_, err = db.Exec("set global require_secure_transport = on")
-	requireCode(t, codeNoSecureTransport, err) // this gateway has no certificate
+	requireCode(t, 3160, err) // this gateway has no certificate
 	root, err := login(t, srv, "root", "", "", "?tls=server")
 	require.NoError(t, err)
 	require.NoError(t, tryExec(t, root, "set global require_secure_transport = on"))
 	defer func() {
 		require.NoError(t, tryExec(t, root, "set global require_secure_transport = off"))
-		require.Eventually(t, func() bool { return !serverOf(t).globals.On("require_secure_transport") }, time.Minute, time.Millisecond)
+		require.Eventually(t, func() bool { return !serverOf(t).gw.Globals.On("require_secure_transport") },
+			time.Minute, time.Millisecond)
 	}()
 	_, err = login(t, srv, "plain", "secret", "", "")
-	requireCode(t, codeInsecure, err)
+	requireCode(t, 3159, err)
 	_, err = login(t, srv, "plain", "secret", "", "?tls=server")
 	require.NoError(t, err)
 }
@@ -325,24 +323,6 @@ func TestSkipGrantTables(t *testing.T) {
 	conn := mustLogin(t, srv, "anybody", "wrong", "mysql")
 	require.NoError(t, tryExec(t, conn, "alter user lost identified by 'found'"))
 	mustLogin(t, serverOf(t), "lost", "found", "")
-}
-
-// If accounts without a password exist, Config.InsecureListen decides whether a gateway may listen on a non-loopback address.
-func TestInsecureListenPolicy(t *testing.T) {
-	parallel(t)
-	cfg := serverOf(t).cfg
-	cfg.GatewayID, cfg.SlowLog.Path, cfg.InsecureListen = t.Name(), "", ListenRefuse
-	s := &Server{cfg: cfg, catalog: serverOf(t).catalog, log: slog.New(slog.DiscardHandler)}
-	require.NoError(t, s.checkExposure("127.0.0.1:4000"))
-	require.NoError(t, s.checkExposure("[::1]:4000"))
-	for _, addr := range []string{"0.0.0.0:4000", "[::]:4000", ":4000", "10.0.0.1:4000"} {
-		require.ErrorIs(t, s.checkExposure(addr), errExposed, addr)
-	}
-	for _, policy := range []string{"", ListenWarn, ListenAllow} {
-		s.cfg.InsecureListen, s.exposure = policy, ""
-		require.NoError(t, s.checkExposure("0.0.0.0:4000"))
-		require.Equal(t, policy != ListenAllow, strings.Contains(s.Exposure(), "'root'@'%'"))
-	}
 }
 
 // An account without privileges may run the listed statements, but no administrative ones.
@@ -361,8 +341,7 @@ func TestStatementsWithoutPrivileges(t *testing.T) {
 	require.Equal(t, "information_schema,performance_schema",
 		queryString(t, conn, "select group_concat(schema_name) from information_schema.schemata"))
 	name := serverOf(t).catalog.Accounts().Match("nothing", "127.0.0.1").Name
-	s := &Session{srv: serverOf(t), principal: principal{account: name}}
-	c := s.checker()
+	c := serverOf(t).gw.Checker(name)
 	for _, node := range []ast.StmtNode{
 		&ast.AdminStmt{}, &ast.BRIEStmt{}, &ast.CreateResourceGroupStmt{}, &ast.ShutdownStmt{}, &ast.FlushStmt{},
 	} {
@@ -372,7 +351,7 @@ func TestStatementsWithoutPrivileges(t *testing.T) {
 
 func requireAccessDenied(t *testing.T, err error) {
 	t.Helper()
-	require.Equal(t, uint16(1227), toSQLError(context.Background(), err).Code)
+	require.Equal(t, uint16(1227), clienterr.Of(context.Background(), err).Code)
 }
 
 // Checking the privileges of a prepared statement again does not allocate, for administrators or other users.
@@ -384,17 +363,15 @@ func TestPrivilegeRecheckDoesNotAllocate(t *testing.T) {
 	var name string
 	require.NoError(t, db.QueryRow("select database()").Scan(&name))
 	mustExec(t, db, "grant select on "+name+".* to reader")
-	node, err := new(sqlParser).parse("select a from t where a = ?", "utf8mb4", "")
-	require.NoError(t, err)
+	node := parseStatement(t, "select a from t where a = ?")
 	for _, user := range []string{"root", "reader"} {
 		matched := serverOf(t).catalog.Accounts().Match(user, "127.0.0.1").Name
-		s := &Session{srv: serverOf(t), db: name, principal: principal{account: matched}}
-		st := &statement{node: node, cache: &planCache{}}
 		uses := new(privilege.List)
 		uses.Add(privilege.Use{DB: name, Table: "t", Need: account.Select})
-		require.NoError(t, s.checkPrivileges(st))
+		check := serverOf(t).gw.PrivilegeCheck(matched, name, node, uses)
+		require.NoError(t, check())
 		require.Zero(t, testing.AllocsPerRun(100, func() {
-			if s.checkPrivileges(st) != nil || s.authorizeAll(uses) != nil {
+			if check() != nil {
 				panic("privilege check failed")
 			}
 		}), user)

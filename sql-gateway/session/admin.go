@@ -11,7 +11,7 @@ import (
 
 // runAdmin runs the supported ADMIN statements: those that show or cancel DDL jobs, and those that check or repair tables.
 func (e *execution) runAdmin(stmt *ast.AdminStmt) (*result, error) {
-	c := e.s.srv.catalog
+	c := e.s.gw.Catalog
 	switch stmt.Tp {
 	case ast.AdminCheckTable:
 		return e.adminCheck(stmt)

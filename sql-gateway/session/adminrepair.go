@@ -21,7 +21,7 @@ func (e tableMaintenance) repairIndex(stmt *ast.AdminStmt) (*result, error) {
 	switch {
 	case txn.Inner():
 		return nil, errCode(mysql.ErrCommitNotAllowedInSfOrTrg)
-	case e.s.srv.readOnly():
+	case e.s.gw.ReadOnly():
 		return nil, transaction.ErrReadOnly
 	case txn.ReadOnly():
 		return nil, errCode(mysql.ErrCantExecuteInReadOnlyTransaction)
@@ -75,7 +75,7 @@ func (e tableMaintenance) checksumKeys(stmt *ast.AdminStmt) (*result, error) {
 		if err != nil {
 			return nil, err
 		}
-		sum, err := distsql.Checksum(e.ctx, e.s.srv.client, txn.Txn.Snapshot(), ranges)
+		sum, err := distsql.Checksum(e.ctx, e.s.gw.Client, txn.Txn.Snapshot(), ranges)
 		if err != nil {
 			return nil, err
 		}

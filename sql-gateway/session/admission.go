@@ -10,9 +10,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
-// memoryWaitState is the State in the process list of a statement that waits in the admission queue.
-const memoryWaitState = "Waiting for memory"
-
 // admissionState belongs to a statement that may have to wait for memory. The statements of its triggers and functions share it, so
 // they never wait for their caller. Its methods accept nil, which stands for a statement that does not queue.
 type admissionState struct {
@@ -26,7 +23,7 @@ func (s *Session) beginAdmission(st *statement, m *measurement) bool {
 	switch st.node.(type) {
 	case *ast.SelectStmt, *ast.SetOprStmt, *ast.ExplainStmt, *ast.InsertStmt, *ast.UpdateStmt, *ast.DeleteStmt:
 		if s.admission == nil && st.imports == nil {
-			m.admission.ticket.Init(s.srv.admission, s.vars.At(sysvar.ScreeMemoryWaitTimeout).Seconds())
+			m.admission.ticket.Init(s.gw.Admission, s.vars.At(sysvar.ScreeMemoryWaitTimeout).Seconds())
 			s.admission = &m.admission
 			return true
 		}
@@ -63,7 +60,7 @@ func (e *execution) retryWithMemory(err error) (bool, error) {
 		return false, err
 	}
 	refusal := admission.Refusal{Peak: e.env.Memory.Peak(), StoreBusy: executor.IsStoreBusy(err), HoldsLocks: e.s.txn.Underway()}
-	again, waitErr := e.admission.ticket.Retry(e.ctx, refusal, e.s.process.setWaitingForMemory)
+	again, waitErr := e.admission.ticket.Retry(e.ctx, refusal, e.s.process.SetWaitingForMemory)
 	switch {
 	case waitErr != nil:
 		return false, waitErr

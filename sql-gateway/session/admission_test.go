@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"fmt"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/connections"
 	"github.com/scree-db/scree/sql-gateway/exec/admission"
 )
 
@@ -58,7 +59,7 @@ func (a *admissionTest) connect(statements ...string) *client {
 func (a *admissionTest) reserve(n int) (release func()) {
 	tickets := make([]admission.Ticket, n)
 	for i := range tickets {
-		tickets[i].Init(a.srv.admission, time.Minute)
+		tickets[i].Init(a.srv.gw.Admission, time.Minute)
 		require.NoError(a, tickets[i].Wait(a.Context(), func(bool) {}))
 	}
 	return func() {
@@ -96,13 +97,14 @@ func TestLargeStatementsWaitForMemory(t *testing.T) {
 	requireCode(t, mysql.ErrMaxExecTimeExceeded, tryExec(t, a.connect("set max_execution_time = 50").Conn, largeQuery))
 
 	c := a.connect()
-	done := a.start(c, largeQuery, memoryWaitState)
+	done := a.start(c, largeQuery, connections.MemoryWaitState)
 	a.connect(fmt.Sprintf("kill query %d", c.id))
 	requireCode(t, mysql.ErrQueryInterrupted, <-done)
 
 	a.connect("create procedure large() " + largeQuery)
 	defer a.connect("drop procedure large")
-	query, call := a.start(c, largeQuery, memoryWaitState), a.start(a.connect(), "call large()", memoryWaitState)
+	query := a.start(c, largeQuery, connections.MemoryWaitState)
+	call := a.start(a.connect(), "call large()", connections.MemoryWaitState)
 	release()
 	require.NoError(t, <-query)
 	require.NoError(t, <-call)
@@ -140,7 +142,7 @@ func TestRefusedStatementRunsAgain(t *testing.T) {
 	fits := fmt.Sprintf(hungryQuery, 900)
 	others := a.memory.Query(0)
 	require.NoError(t, others.Grow(admissionLimit-2<<20))
-	done := a.start(c, strings.Replace(fits, "select 1", "select cast(@runs := @runs + 1 as signed)", 1), memoryWaitState)
+	done := a.start(c, strings.Replace(fits, "select 1", "select cast(@runs := @runs + 1 as signed)", 1), connections.MemoryWaitState)
 	requireCode(t, value.CodeMemoryQuota, tryExec(t, a.connect("begin", "select * from big where id = 1 for update").Conn, fits))
 	others.Shrink(others.Used())
 	require.NoError(t, <-done)
@@ -148,7 +150,7 @@ func TestRefusedStatementRunsAgain(t *testing.T) {
 
 	tooLarge := a.connect("set cte_max_recursion_depth = 100000")
 	requireCode(t, value.CodeMemoryQuota, tryExec(t, tooLarge.Conn, fmt.Sprintf(hungryQuery, 100_000)))
-	require.Zero(t, a.srv.admission.Stats().Timeouts)
+	require.Zero(t, a.srv.gw.Admission.Stats().Timeouts)
 }
 
 // A statement may use all the memory of a large gateway, until a quota is set.

@@ -1,6 +1,4 @@
-package session
-
-// These tests show that DDL finds every concurrent write, whatever commit timestamp the protocol allows a store to choose.
+package session_test
 
 import (
 	"bytes"
@@ -22,6 +20,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
+	"github.com/scree-db/scree/sql-gateway/session"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -143,34 +142,30 @@ func (s idleStore) commitPushed(ctx context.Context, req *kvrpcpb.CommitRequest)
 
 // stalledWriter is an autocommit statement that has its start timestamp but no metadata lock yet, like one that waits for DDL.
 type stalledWriter struct {
-	ses  *Session
+	ses  *session.Session
 	text string
 	// earlierRelease makes it commit as gateways did that ignored schema changes since the start timestamp.
 	earlierRelease bool
 }
 
 func (d *idleStores) stall(t *testing.T, srv *Server, mode transaction.Mode, p commitProtocol, text string) *stalledWriter {
-	w := &stalledWriter{ses: newSession(srv, nil), text: text}
+	w := &stalledWriter{ses: srv.gw.NewSession(), text: text}
 	t.Cleanup(w.ses.Close)
-	require.NoError(t, w.ses.use(databaseOf(t)))
-	txn, err := w.ses.txn.Open(t.Context(), mode)
+	require.NoError(t, w.ses.Use(t.Context(), databaseOf(t)))
+	txn, err := w.ses.Txn().Open(t.Context(), mode)
 	require.NoError(t, err)
 	d.protocols.Store(txn.StartTS(), p)
 	return w
 }
 
 func (w *stalledWriter) resume(t *testing.T) {
-	st, err := w.ses.prepareInternal(w.text)
-	require.NoError(t, err)
-	e := w.ses.newExecution(t.Context(), st.statement, new(measurement), nil, 1)
-	res, err := e.runOrUndo()
+	txn, affected, err := w.ses.RunUncommitted(t.Context(), w.text)
 	require.NoError(t, err, w.text)
-	require.Positive(t, res.ok.Affected, w.text)
-	e.txn.EndStatement()
+	require.Positive(t, affected, w.text)
 	if w.earlierRelease {
-		e.txn.Single()
+		txn.Single()
 	}
-	require.NoError(t, w.ses.txn.Commit(t.Context()), w.text)
+	require.NoError(t, w.ses.Txn().Commit(t.Context()), w.text)
 }
 
 // secondRegion is the first id of the rows that are not in the region of the change log.

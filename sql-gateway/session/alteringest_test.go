@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"bytes"
@@ -111,8 +111,7 @@ func TestIngestionSurvivesGatewayShutdown(t *testing.T) {
 	parallel(t)
 	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog.Path = t.Name(), ""
-	other, err := NewServer(cfg)
-	require.NoError(t, err)
+	other := newServer(t, cfg)
 	served := make(chan error, 1)
 	go func() { served <- other.Serve(t.Context()) }()
 	c := inDatabase(t)
@@ -128,7 +127,7 @@ func TestIngestionSurvivesGatewayShutdown(t *testing.T) {
 		}
 		flushesOf(t).afterIngest.Store(nil)
 		close(arrived)
-		<-other.tasks.Context().Done()
+		<-other.gw.Tasks.Context().Done()
 		return errors.New("response lost")
 	}
 	flushesOf(t).afterIngest.Store(&lost)
@@ -158,8 +157,7 @@ func TestAlterWithoutIngestion(t *testing.T) {
 	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog.Path = t.Name(), ""
 	cfg.Client = kvclient.New(olderPlacement{placementOf(t)}, flushesOf(t), kvclient.Options{})
-	other, err := NewServer(cfg)
-	require.NoError(t, err)
+	other := newServer(t, cfg)
 	served := make(chan error, 1)
 	go func() { served <- other.Serve(t.Context()) }()
 	c := inDatabase(t)

@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"database/sql"
@@ -115,8 +115,7 @@ func TestAlterSurvivesGatewayShutdown(t *testing.T) {
 	parallel(t)
 	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog.Path = t.Name(), ""
-	other, err := NewServer(cfg)
-	require.NoError(t, err)
+	other := newServer(t, cfg)
 	served := make(chan error, 1)
 	go func() { served <- other.Serve(t.Context()) }()
 	j := startJob(t, connect(t, other), "modify a varchar(20), add key (a)")

@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"context"
@@ -20,6 +20,7 @@ import (
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/jobs"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
@@ -254,40 +255,10 @@ func TestVectorIndexesAreAnnouncedRegularly(t *testing.T) {
 	f := startAnnounceFixture(t)
 	f.exec("create table t (id int primary key, e vector(2), vector index (e))")
 	g, id, now := f.gateway, f.table("t").ID, time.Now()
-	a := announcer{catalog: g.catalog, client: g.client, globals: g.globals, log: g.log, schema: g.catalog.Current()}
-	for n := 1; n <= 2; n, now = n+1, now.Add(announceRetry) {
-		a.announceIndexed(t.Context(), now)
+	a := jobs.NewAnnouncer(g.gw)
+	for n := 1; n <= 2; n, now = n+1, now.Add(jobs.AnnounceRetry) {
+		a.AnnounceIndexed(t.Context(), now)
 		require.GreaterOrEqual(t, len(f.find(dag.RequestColumns, id)), n)
 	}
 	require.Len(t, f.last(dag.RequestColumns, "t").UsedColumnarIndexes, 1)
-}
-
-func TestAnnouncementSchedule(t *testing.T) {
-	t.Parallel()
-	var g growth
-	var now time.Time
-	rows := int64(1_000_000)
-	// run adds n rows in each of some ticks, and returns the row counts of the announcements.
-	run := func(ticks int, n int64) (announced []int64) {
-		for range ticks {
-			if now = now.Add(announceTick); n > 0 {
-				rows, g.added, g.active = rows+n, g.added+n, now
-			}
-			if g.isDue(now) {
-				announced = append(announced, rows)
-				g.recordAnnouncement(rows, now)
-			}
-		}
-		return announced
-	}
-	require.Equal(t, []int64{1_100_000, 1_700_000, 2_600_000}, run(20, 100_000))
-	require.Equal(t, []int64{3_000_000}, run(100, 0), "once when the growth has stopped")
-	for range 100 {
-		require.Empty(t, append(run(1, 1), run(10, 0)...), "occasional inserts")
-	}
-	require.Empty(t, run(3, 10_000))
-	require.Equal(t, []int64{3_030_100}, run(100, 0), "significant growth has stopped again")
-	g = growth{retryAt: now.Add(10 * announceTick)}
-	require.Empty(t, run(9, 0))
-	require.Len(t, run(1, 0), 1)
 }

@@ -8,29 +8,12 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/observe/audit"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
-	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
-// auditLogin records the outcome of a login in the audit log. It omits successful logins of other gateways and of quiet
-// connections, such as the web console's, which polls every few seconds.
-func (au *authenticator) auditLogin(ctx context.Context, l *wire.Login, err error) {
-	if err == nil && (au.conns.isQuiet(l.Connection) || l.Account.User == peerUser) {
-		return
-	}
-	e := &audit.Event{
-		Time: time.Now(), Kind: audit.Login, Connection: l.Connection, User: l.User, Client: l.Addr.String(),
-		TLS: l.TLS != nil, Error: codeOf(ctx, err),
-	}
-	if l.Account.User != "" {
-		e.Account = l.Account.User + "@" + l.Account.Host
-	}
-	au.audit.Write(e)
-}
-
 // audit records a statement that ended with err in the audit log, if its kind is audited or it was denied.
 func (s *Session) audit(ctx context.Context, st *statement, err error) {
-	if s.srv.cfg.Audit == nil || s.conn == nil || s.isPeer() {
+	if s.gw.Audit == nil || s.conn == nil || s.isPeer() {
 		return
 	}
 	kind, code := auditKind(st), codeOf(ctx, err)
@@ -38,14 +21,14 @@ func (s *Session) audit(ctx context.Context, st *statement, err error) {
 		kind = audit.Refused
 	}
 	if kind != "" {
-		s.srv.cfg.Audit.Write(s.auditEvent(kind, s.auditText(st), code))
+		s.gw.Audit.Write(s.auditEvent(kind, s.auditText(st), code))
 	}
 }
 
 // auditCommand records a protocol command in the audit log. The command has no SQL text, so text describes it.
 func (s *Session) auditCommand(ctx context.Context, kind audit.Kind, text string, err error) {
-	if s.srv.cfg.Audit != nil && s.conn != nil && !s.isPeer() {
-		s.srv.cfg.Audit.Write(s.auditEvent(kind, text, codeOf(ctx, err)))
+	if s.gw.Audit != nil && s.conn != nil && !s.isPeer() {
+		s.gw.Audit.Write(s.auditEvent(kind, text, codeOf(ctx, err)))
 	}
 }
 
@@ -87,5 +70,5 @@ func (s *Session) auditText(st *statement) string {
 	if _, kill := st.node.(*ast.KillStmt); kill || effect.ChangesAccounts(st.node) {
 		return st.text
 	}
-	return s.srv.stats.insight.Digest(st.digestText(), s.parser.mode).Text
+	return s.gw.Insight.Digest(st.digestText(), s.parser.mode).Text
 }

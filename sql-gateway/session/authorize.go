@@ -1,6 +1,8 @@
 package session
 
 import (
+	"time"
+
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/safeguard"
@@ -50,20 +52,29 @@ func (s *Session) checkWrite(st *statement) error {
 		return nil
 	case s.conn.ForbidsWrites():
 		return errCode(mysql.ErrCantExecuteInReadOnlyTransaction)
-	case s.srv.readOnly() && !s.isPeer():
+	case s.gw.ReadOnly() && !s.isPeer():
 		return transaction.ErrReadOnly
-	case s.srv.globals.On("read_only") && !s.access().Has(account.Super, account.ConnectionAdmin):
+	case s.gw.Globals.On("read_only") && !s.access().Has(account.Super, account.ConnectionAdmin):
 		return errCode(mysql.ErrOptionPreventsStatement, "--read-only")
 	case accounts:
 		return nil
 	case st.readOnly && (st.effect != writesRows || !s.temporary.Exist()): // else tables.Table decides
 		return errCode(mysql.ErrCantExecuteInReadOnlyTransaction)
 	case s.vars.At(sysvar.SQLRequirePrimaryKey).On:
-		return safeguard.RequirePrimaryKey(st.node, s.srv.catalog.Current(), s.db)
+		return safeguard.RequirePrimaryKey(st.node, s.gw.Catalog.Current(), s.db)
 	}
 	return nil
 }
 
-// readOnly reports whether super_read_only forbids writes for all clients. By contrast, read_only exempts accounts with SUPER or
-// CONNECTION_ADMIN.
-func (s *Server) readOnly() bool { return s.globals.On("super_read_only") }
+// countStatement charges a statement to the hourly quotas of the session's account.
+func (s *Session) countStatement(st *statement) error {
+	a := s.access().Account
+	if a == nil || a.Hourly == (account.HourlyLimits{}) || s.unrestricted {
+		return nil
+	}
+	updates := int64(0)
+	if st.effect == writesRows || st.effect == definesSchema || effect.ChangesAccounts(st.node) {
+		updates = 1
+	}
+	return s.gw.Quotas.Use(a, time.Now(), 0, 1, updates)
+}

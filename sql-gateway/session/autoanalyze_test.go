@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"context"
@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/sql-gateway/jobs"
 )
 
 func TestAutoAnalyze(t *testing.T) {
@@ -25,7 +27,7 @@ func TestAutoAnalyze(t *testing.T) {
 	table, err := serverOf(t).catalog.Current().Table(name, "t")
 	require.NoError(t, err)
 	require.Equal(t, 10.0, serverOf(t).catalog.RowCount(table), "counted as they were written")
-	require.NoError(t, serverOf(t).jobs.analyze.analyzeQuietly(ctx, table))
+	require.NoError(t, jobs.AnalyzeQuietly(ctx, serverOf(t).gw, table))
 	require.Equal(t, 10.0, serverOf(t).catalog.RowCount(table))
 	st, _ := serverOf(t).catalog.Stats(table.ID)
 	b := st.Values.Column(table.Columns[1].ID)
@@ -62,7 +64,7 @@ func TestAutoAnalyzeVariables(t *testing.T) {
 	table, err := serverOf(t).catalog.Current().Table(name, "t")
 	require.NoError(t, err)
 	changed := func(at time.Time) int64 {
-		serverOf(t).jobs.analyze.analyzeStale(ctx, at)
+		jobs.AnalyzeStale(ctx, serverOf(t).gw, at)
 		st, _ := serverOf(t).catalog.Stats(table.ID)
 		return st.Changed
 	}

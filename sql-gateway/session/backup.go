@@ -18,7 +18,7 @@ func (e *execution) backUpOrRestore(stmt, as *ast.BRIEStmt) (*result, error) {
 	if stmt.Kind != ast.BRIEKindBackup && stmt.Kind != ast.BRIEKindRestore {
 		return nil, sqlerr.StatementNotSupported(e.text)
 	}
-	b, err := s.srv.backups.Open(stmt, s.location)
+	b, err := s.gw.Backups.Open(stmt, s.location)
 	if err != nil {
 		return nil, err
 	}

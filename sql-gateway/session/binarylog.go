@@ -16,7 +16,7 @@ func (s *Session) RegisterReplica(_ context.Context, r wire.Replica) error {
 	if !s.access().Has(account.ReplicationSlave) {
 		return privilege.Lacks("REPLICATION SLAVE")
 	}
-	s.process.setReplica(&binlog.Replica{
+	s.process.SetReplica(&binlog.Replica{
 		Server: r.Server, Host: r.Host, Port: r.Port, UUID: s.logClient().UUID(),
 	})
 	return nil
@@ -27,7 +27,7 @@ func (s *Session) DumpBinaryLog(ctx context.Context, req *wire.DumpRequest, w *w
 	if !s.access().Has(account.ReplicationSlave) {
 		return privilege.Lacks("REPLICATION SLAVE")
 	}
-	log := s.srv.replication.changes
+	log := s.gw.Changes
 	if log == nil {
 		return binlog.ForClient(binlog.Error("Binary log is not open: " + changes.ErrOff.Error()))
 	}
@@ -39,9 +39,9 @@ func (s *Session) DumpBinaryLog(ctx context.Context, req *wire.DumpRequest, w *w
 	if wanted.ByGTID {
 		command = "Binlog Dump GTID"
 	}
-	ctx = s.process.startDump(ctx, command)
-	defer s.process.end()
-	err = binlog.Serve(ctx, log, s.srv.replication.logSource(), wanted, w)
+	ctx = s.process.StartDump(ctx, command)
+	defer s.process.End()
+	err = binlog.Serve(ctx, log, s.gw.logSource(), wanted, w)
 	if cause := context.Cause(ctx); cause != nil {
 		return errors.Join(cause, wire.ErrNoAnswer) // the replica reconnects, to this gateway or another
 	}
@@ -49,9 +49,9 @@ func (s *Session) DumpBinaryLog(ctx context.Context, req *wire.DumpRequest, w *w
 }
 
 // logSource returns the server identity that binary log events carry.
-func (r *replication) logSource() binlog.Source {
-	out := binlog.Source{Server: uint32(r.globals.Int("server_id")), Version: r.version}
-	if log := r.changes; log != nil {
+func (g *Gateway) logSource() binlog.Source {
+	out := binlog.Source{Server: uint32(g.Globals.Int("server_id")), Version: g.Version}
+	if log := g.Changes; log != nil {
 		out.UUID = log.UUID()
 	}
 	return out
@@ -62,7 +62,7 @@ func (r *replication) logSource() binlog.Source {
 func (src source) LogMoment(ctx context.Context) (binlog.Moment, error) {
 	e, log := src.e, src.Changes()
 	if !e.s.txn.Underway() {
-		now, err := e.s.srv.client.TS(ctx)
+		now, err := e.s.gw.Client.TS(ctx)
 		if err != nil {
 			return binlog.Moment{}, err
 		}
@@ -80,22 +80,15 @@ func (src source) LogMoment(ctx context.Context) (binlog.Moment, error) {
 }
 
 // LogWriter implements show.Source.
-func (src source) LogWriter() binlog.Source { return src.e.s.srv.replication.logSource() }
+func (src source) LogWriter() binlog.Source { return src.e.s.gw.logSource() }
 
 // Replicas implements show.Source.
-func (src source) Replicas() (out []binlog.Replica) {
-	for _, s := range src.e.s.srv.conns.all() {
-		if r := s.process.dumpingReplica(); r != nil {
-			out = append(out, *r)
-		}
-	}
-	return out
-}
+func (src source) Replicas() []binlog.Replica { return src.e.s.gw.Connections.Replicas() }
 
 // logClient describes the session's client as a reader of the binary log.
 func (s *Session) logClient() binlog.Client {
 	return binlog.Client{
-		Library: s.conn.Attributes()["_client_name"], Registered: s.process.isRegisteredReplica(),
+		Library: s.conn.Attributes()["_client_name"], Registered: s.process.IsRegisteredReplica(),
 		Variable: func(name string) (string, bool) { return s.userVars[name].text() },
 	}
 }

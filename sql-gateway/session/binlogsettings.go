@@ -22,7 +22,7 @@ func (s *Session) checkLogBin(ctx context.Context, val string) error {
 	if val == s.vars.At(sysvar.SQLLogBin).Text {
 		return nil
 	}
-	exists, err := changes.Exists(ctx, s.srv.client)
+	exists, err := changes.Exists(ctx, s.gw.Client)
 	switch {
 	case err != nil || !exists:
 		return err
@@ -31,7 +31,7 @@ func (s *Session) checkLogBin(ctx context.Context, val string) error {
 	case s.txn.Underway():
 		return errCode(mysql.ErrInsideTransactionPreventsSwitchSQLLogBin)
 	case val == "OFF":
-		return s.srv.catalog.CheckGateways(ctx, schema.UnloggedProperty)
+		return s.gw.Catalog.CheckGateways(ctx, schema.UnloggedProperty)
 	}
 	return nil
 }
@@ -42,8 +42,8 @@ func (s *Session) withLogging(ctx context.Context) context.Context {
 }
 
 // isLogVar reports whether name is a GTID set variable whose value is read from the binary log.
-func (r *replication) isLogVar(name string) bool {
-	return r.changes != nil && (name == "gtid_executed" || name == "gtid_purged")
+func (g *Gateway) isLogVar(name string) bool {
+	return g.Changes != nil && (name == "gtid_executed" || name == "gtid_purged")
 }
 
 // logVar returns the value of gtid_purged or gtid_executed. gtid_executed is consistent with the session's snapshot.
@@ -69,7 +69,7 @@ func (e command) purgeLogs(stmt *dialect.PurgeLogsStmt) error {
 		return err
 	}
 	defer release()
-	log := e.s.srv.replication.changes
+	log := e.s.gw.Changes
 	if log == nil {
 		return errCode(mysql.ErrNoBinaryLogging)
 	}
@@ -89,7 +89,7 @@ func (e command) purgeLogs(stmt *dialect.PurgeLogsStmt) error {
 
 // rotateLog runs FLUSH LOGS and FLUSH BINARY LOGS. It does nothing without a binary log, because the other logs are not buffered.
 func (e command) rotateLog(stmt *ast.FlushStmt) error {
-	log := e.s.srv.replication.changes
+	log := e.s.gw.Changes
 	if log == nil || stmt.LogType != ast.LogTypeDefault && stmt.LogType != ast.LogTypeBinary {
 		return nil
 	}

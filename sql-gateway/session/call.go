@@ -71,7 +71,7 @@ func (e *execution) sendParams(stmt *ast.CallStmt, out []*interpreter.Value) err
 		if err := v.AppendTo(build); err != nil {
 			return err
 		}
-		r := e.s.srv.catalog.Current().Routine(schema.ProcedureKind, cmp.Or(stmt.Procedure.Schema.O, e.s.db), stmt.Procedure.FnName.O)
+		r := e.s.gw.Catalog.Current().Routine(schema.ProcedureKind, cmp.Or(stmt.Procedure.Schema.O, e.s.db), stmt.Procedure.FnName.O)
 		if r == nil || i >= len(r.Params) { // the procedure was dropped while it ran
 			return nil
 		}
@@ -143,7 +143,7 @@ func (s *Session) findRoutine(kind string, name program.Name) (*schema.Routine, 
 	if db == "" {
 		return nil, nil, errCode(mysql.ErrNoDB)
 	}
-	r := s.srv.catalog.Current().Routine(kind, db, name.Name)
+	r := s.gw.Catalog.Current().Routine(kind, db, name.Name)
 	if r == nil {
 		return nil, nil, errCode(mysql.ErrSpDoesNotExist, kind, db+"."+name.Name)
 	}

@@ -64,7 +64,7 @@ func (e *execution) change(p *plan) (wire.OK, error) {
 	}
 	if err != nil {
 		if c.env.Txn.Bulk() { // a flush fails as a commit does
-			err = e.s.srv.txns.NameDuplicate(e.ctx, c.env.Txn, err)
+			err = e.s.gw.Transactions.NameDuplicate(e.ctx, c.env.Txn, err)
 		}
 		return wire.OK{}, err
 	}
@@ -100,7 +100,7 @@ func (e *execution) insertID(res *dml.Result) uint64 {
 func newEnv(e *execution) *dml.Env {
 	alone := !e.s.txn.MultiStatement()
 	env := &dml.Env{
-		Plan: e.planContext(), Runtime: &e.reads, Txn: e.txn.Txn, IDs: e.s.srv.catalog, Strict: e.s.parser.mode.HasStrictMode(),
+		Plan: e.planContext(), Runtime: &e.reads, Txn: e.txn.Txn, IDs: e.s.gw.Catalog, Strict: e.s.parser.mode.HasStrictMode(),
 		CheckNow: !alone && !e.txn.Pessimistic, ForeignKeyChecks: e.s.vars.At(sysvar.ForeignKeyChecks).On, Usage: tables{e},
 		Related: tables{e},
 	}
@@ -185,7 +185,7 @@ func (c change) write() (_ *dml.Result, err error) {
 // because no other transaction can have those IDs. An INSERT into a table without unique keys therefore makes no request, unless
 // the transaction still needs its primary lock.
 func (c change) needsLock() func(key []byte) bool {
-	byID := c.s.srv.catalog.ByID
+	byID := c.s.gw.Catalog.ByID
 	needsLock := dml.NeedsLock(byID)
 	if !c.env.Txn.HoldsLocks() || !c.InsertsOnly() {
 		return needsLock
@@ -204,7 +204,7 @@ func (c change) load(stmt *ast.LoadDataStmt) (*dml.Result, error) {
 	if stmt.FileLocRef != ast.FileLocClient {
 		return c.serverFile(stmt)
 	}
-	if !c.s.srv.globals.On("local_infile") {
+	if !c.s.gw.Globals.On("local_infile") {
 		return nil, errCode(mysql.ErrNotAllowedCommand)
 	}
 	file, err := c.w.LocalFile(stmt.Path)
@@ -220,7 +220,7 @@ func (c change) load(stmt *ast.LoadDataStmt) (*dml.Result, error) {
 
 // serverFile runs LOAD DATA without LOCAL, or IMPORT INTO from files. The gateway reads the files itself.
 func (c change) serverFile(stmt *ast.LoadDataStmt) (res *dml.Result, err error) {
-	files, done, err := c.s.srv.files.Find(c.ctx, stmt.Path)
+	files, done, err := c.s.gw.Files.Find(c.ctx, stmt.Path)
 	if err != nil {
 		return nil, err
 	}
@@ -261,7 +261,7 @@ func (e *execution) runBatches(stmt *ast.NonTransactionalDMLStmt) (*result, erro
 			return st.node, nil
 		},
 		Execute: func(node ast.StmtNode, params ...wire.Param) ([][]datum.Datum, uint64, error) {
-			return s.runInternal(e.ctx, &internalStatement{s, &statement{node: node, text: e.text}}, params...)
+			return s.runInternal(e.ctx, &InternalStatement{s, &statement{node: node, text: e.text}}, params...)
 		},
 	}.Run(stmt)
 	if err != nil {

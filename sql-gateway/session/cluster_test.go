@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"context"
@@ -8,10 +8,15 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/server/node"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -44,7 +49,7 @@ func startCluster(t testing.TB) {
 	require.NoError(t, err)
 	kv := kvclient.New(c.placement, &c.flushes, kvclient.Options{FlushBytes: 32 << 10})
 	t.Cleanup(func() { require.NoError(t, errors.Join(etcd.Close(), kv.Close())) })
-	c.server = startGateway(t, Config{
+	c.server = startGateway(t, sqlserver.Config{
 		Addr: "127.0.0.1:0", Client: kv, Version: "test", SafePoints: nodes.PD(), Etcd: etcd, GatewayID: "test", Cluster: nodes.PD(),
 		Placement: nodes.PD(), SlowLog: insight.LogFile{Path: filepath.Join(dir, "slow.log")}, Files: serverFiles,
 	})
@@ -62,3 +67,36 @@ func clusterOf(t testing.TB) *testCluster {
 func serverOf(t testing.TB) *Server               { return clusterOf(t).server }
 func placementOf(t testing.TB) kvclient.Placement { return clusterOf(t).placement }
 func flushesOf(t testing.TB) *flushCounter        { return &clusterOf(t).flushes }
+
+// Server is a gateway's server together with the parts that tests inspect.
+type Server struct {
+	*sqlserver.Server
+	cfg     sqlserver.Config
+	gw      *session.Gateway
+	catalog *catalog.Catalog
+	client  *kvclient.Client
+}
+
+// newServer returns a server that does not serve yet.
+func newServer(t testing.TB, cfg sqlserver.Config) *Server {
+	t.Helper()
+	s, err := sqlserver.New(cfg)
+	require.NoError(t, err)
+	return &Server{Server: s, cfg: cfg, gw: s.Gateway(), catalog: s.Catalog(), client: cfg.Client}
+}
+
+func startGateway(t testing.TB, cfg sqlserver.Config) *Server {
+	t.Helper()
+	s := newServer(t, cfg)
+	served := make(chan error, 1)
+	go func() { served <- s.Serve(context.Background()) }()
+	t.Cleanup(func() { require.NoError(t, errors.Join(s.Close(), <-served)) })
+	return s
+}
+
+// parseStatement returns the syntax tree of text.
+func parseStatement(t *testing.T, text string) ast.StmtNode {
+	node, err := (&dialect.Parser{Charset: "utf8mb4"}).Parse(text)
+	require.NoError(t, err)
+	return node
+}

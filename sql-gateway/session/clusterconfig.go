@@ -15,7 +15,7 @@ import (
 
 // Configs implements show.Source.
 func (src source) Configs(ctx context.Context) ([]instances.Config, error) {
-	cluster := src.e.s.srv.cfg.Instances
+	cluster := src.e.s.gw.Instances
 	if cluster == nil {
 		return nil, errNotSupported("SHOW CONFIG in an embedded cluster")
 	}
@@ -24,7 +24,7 @@ func (src source) Configs(ctx context.Context) ([]instances.Config, error) {
 
 // setConfig runs SET CONFIG. As in TiDB, an instance that does not apply the change causes a warning.
 func (e command) setConfig(stmt *ast.SetConfigStmt) error {
-	cluster := e.s.srv.cfg.Instances
+	cluster := e.s.gw.Instances
 	if cluster == nil {
 		return errNotSupported("SET CONFIG in an embedded cluster")
 	}
@@ -52,18 +52,14 @@ func (e command) setConfig(stmt *ast.SetConfigStmt) error {
 	return err
 }
 
-// Administer runs action for the user of a connection if the user has the privilege SUPER, and records it in the audit log under
-// the given description. It is for actions that have no SQL statement. The connection must be idle, and must have just run a
-// statement, which has refreshed its privileges.
-func (s *Server) Administer(ctx context.Context, conn uint64, description string, action func() error) error {
-	ses := s.conns.find(conn)
-	if ses == nil {
-		return errNoSuchThread(conn)
-	}
+// Administer runs action if the session's user has the privilege SUPER, and records it in the audit log under the given
+// description. It is for actions that have no SQL statement. The connection must be idle, and must have just run a statement, which
+// has refreshed its privileges.
+func (s *Session) Administer(ctx context.Context, description string, action func() error) error {
 	err := privilege.Lacks("SUPER")
-	if access := ses.cachedAccess; access != nil && access.Has(account.Super) {
+	if access := s.cachedAccess; access != nil && access.Has(account.Super) {
 		err = action()
 	}
-	ses.auditCommand(ctx, audit.Admin, description, err)
+	s.auditCommand(ctx, audit.Admin, description, err)
 	return err
 }

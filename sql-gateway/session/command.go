@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/connections"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -22,7 +23,7 @@ func (e command) run() error {
 	case *ast.UseStmt:
 		return e.s.use(stmt.DBName)
 	case *ast.SetStmt:
-		return e.s.srv.globals.Set(e.ctx, stmt, e.text, e.s.parser.mode, setTarget{e.execution})
+		return e.s.gw.Globals.Set(e.ctx, stmt, e.text, e.s.parser.mode, setTarget{e.execution})
 	case *ast.SetConfigStmt:
 		return e.setConfig(stmt)
 	case *ast.DoStmt:
@@ -61,7 +62,7 @@ func (e command) run() error {
 		e.s.instanceLock.Unlock()
 		return nil
 	case *dialect.ReplicationStmt:
-		return e.s.srv.replication.channels.Control(e.ctx, stmt, e.now, e.s.warnOf)
+		return e.s.gw.Channels.Control(e.ctx, stmt, e.now, e.s.warnOf)
 	case *dialect.PurgeLogsStmt:
 		return e.purgeLogs(stmt)
 	case *ast.LockTablesStmt:
@@ -69,8 +70,8 @@ func (e command) run() error {
 	case *ast.UnlockTablesStmt:
 		return e.unlockTables()
 	case *ast.BeginStmt:
-		if !e.s.srv.tableLocks.HasGlobalReadLock(e.s.id) {
-			if err := e.s.srv.tableLocks.Unlock(e.ctx, e.s.id); err != nil {
+		if !e.s.gw.TableLocks.HasGlobalReadLock(e.s.id) {
+			if err := e.s.gw.TableLocks.Unlock(e.ctx, e.s.id); err != nil {
 				return err
 			}
 		}
@@ -121,11 +122,11 @@ func (e command) flush(stmt *ast.FlushStmt) error {
 	case stmt.Tp == ast.FlushTiDBPlugin:
 		return errNotSupported("FLUSH TIDB PLUGINS")
 	case stmt.Tp == ast.FlushPrivileges:
-		e.s.srv.auth.quotas.reset()
+		e.s.gw.Quotas.Reset()
 	case stmt.Tp == ast.FlushLogs:
 		return e.rotateLog(stmt)
 	case stmt.Tp == ast.FlushStatsDelta:
-		return e.s.srv.catalog.FlushStats(e.ctx)
+		return e.s.gw.Catalog.FlushStats(e.ctx)
 	}
 	return nil
 }
@@ -138,7 +139,7 @@ func (e command) kill(stmt *ast.KillStmt) error {
 			return err
 		}
 		if id, err = parseID(text); err != nil || null {
-			return errNoSuchThread(0)
+			return connections.NoSuchThread(0)
 		}
 	}
 	return e.s.kill(id, stmt.Query)

@@ -21,7 +21,7 @@ type cursorRows struct {
 
 // Buffer implements wire.Session.
 func (s *Session) Buffer(types []*tipb.FieldType) wire.RowBuffer {
-	return &cursorRows{executor.NewRowBuffer(types, s.memory(), s.srv.cfg.Spill), s}
+	return &cursorRows{executor.NewRowBuffer(types, s.memory(), s.gw.Spill), s}
 }
 
 // Next implements wire.RowBuffer.

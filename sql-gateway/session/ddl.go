@@ -25,8 +25,8 @@ var _ ddl.Session = schemaChange{}
 func (c schemaChange) run() (wire.OK, error) {
 	s := c.s
 	stmt := &ddl.Statement{
-		Session: c, Node: c.node, Text: c.text, Catalog: s.srv.catalog, Txn: s.txn, Temporary: &s.temporary, Vars: s.vars, Mode: s.parser.mode,
-		DB: s.db, Now: c.now, Conn: s.id, User: s.account, Log: s.srv.log, Wasm: &c.wasm, Views: materializer{s},
+		Session: c, Node: c.node, Text: c.text, Catalog: s.gw.Catalog, Txn: s.txn, Temporary: &s.temporary, Vars: s.vars, Mode: s.parser.mode,
+		DB: s.db, Now: c.now, Conn: s.id, User: s.account, Log: s.gw.Log, Wasm: &c.wasm, Views: materializer{s},
 		Privileges: s.checker(), Names: c.planContext(),
 	}
 	run, shared, err := stmt.Resolve()
@@ -43,7 +43,7 @@ func (c schemaChange) run() (wire.OK, error) {
 		}
 		defer release()
 	}
-	if err := s.srv.jobs.placement.checkSupported(c.ctx, c.node); err != nil {
+	if err := c.checkPlacement(); err != nil {
 		return wire.OK{}, err
 	}
 	if err := c.warnChannelsOfRemoval(); err != nil {
@@ -121,19 +121,19 @@ func (c schemaChange) GrantRoutine(ctx context.Context, r *schema.Routine) {
 
 // RevokeRoutine implements ddl.Session.
 func (c schemaChange) RevokeRoutine(ctx context.Context, r *schema.Routine) {
-	if c.s.srv.catalog.Accounts().GrantedOn(r.Kind, r.DB, r.Name) {
+	if c.s.gw.Catalog.Accounts().GrantedOn(r.Kind, r.DB, r.Name) {
 		c.changeGrants(ctx, mysql.ErrProcAutoRevokeFail, func(d *account.Draft) error { return d.ForgetRoutine(r.Kind, r.DB, r.Name) })
 	}
 }
 
 // changeGrants changes the privileges on a routine that is there, or gone, all the same: if it fails, a warning says so.
 func (c schemaChange) changeGrants(ctx context.Context, failed uint16, change func(*account.Draft) error) {
-	if !c.s.srv.globals.On("automatic_sp_privileges") {
+	if !c.s.gw.Globals.On("automatic_sp_privileges") {
 		return
 	}
 	ctx = changes.WithChange(ctx, nil) // replicas do the same by themselves
-	if _, err := c.s.srv.catalog.ChangeAccounts(ctx, c.s.accountContext(c.now), change); err != nil {
-		c.s.srv.log.Warn("cannot change the privileges on a routine", "err", err)
+	if _, err := c.s.gw.Catalog.ChangeAccounts(ctx, c.s.accountContext(c.now), change); err != nil {
+		c.s.gw.Log.Warn("cannot change the privileges on a routine", "err", err)
 		c.s.warn("Warning", failed, mysql.NewErr(failed).Message)
 	}
 }

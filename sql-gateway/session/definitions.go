@@ -75,7 +75,7 @@ func (t tables) definitionInSnapshot(def *schema.Table) (*schema.Table, error) {
 	if e.plainInsert() != nil && !def.InForeignKey() {
 		return def, nil // COMMIT finds the duplicates that the snapshot lacks
 	}
-	past, err := e.s.srv.catalog.At(e.ctx, txn.SnapshotTS())
+	past, err := e.s.gw.Catalog.At(e.ctx, txn.SnapshotTS())
 	if err != nil {
 		return nil, err
 	}

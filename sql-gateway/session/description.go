@@ -42,7 +42,7 @@ type authContext struct {
 }
 
 func (s *Session) authContext() authContext {
-	return authContext{s.access(), s.srv.catalog.Current(), s.db}
+	return authContext{s.access(), s.gw.Catalog.Current(), s.db}
 }
 
 // equivalent reports whether privilege checks have the same outcome in a and b, which may belong to different sessions.
@@ -74,7 +74,7 @@ func (p *prepared) share(by authContext, plan *planner.Reusable) {
 	d := &description{
 		into: p.into, markers: p.markers, limits: p.limits, digest: p.digest, columns: p.columns, plan: plan, authorized: by,
 	}
-	p.s.srv.caches.descriptions.update(p.kept.key, func(*description) *description { return d })
+	p.s.gw.caches.descriptions.update(p.kept.key, func(*description) *description { return d })
 }
 
 // validFor reports whether s would get the same description by preparing the text itself.

@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"context"
@@ -8,18 +8,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 )
-
-// descriptionsOf returns the shared descriptions of a text, one for each combination of parse settings.
-func descriptionsOf(t *testing.T, text string) (out []*description) {
-	serverOf(t).caches.descriptions.mu.RLock()
-	defer serverOf(t).caches.descriptions.mu.RUnlock()
-	for key, d := range serverOf(t).caches.descriptions.byText {
-		if key.text == text {
-			out = append(out, d)
-		}
-	}
-	return out
-}
 
 // A session that prepares the same text as another one reuses the description without planning, and still gets its own rows.
 // Different table columns, a different SQL mode or a different user prevent the reuse.
@@ -42,7 +30,7 @@ func TestSharedDescription(t *testing.T) {
 	const text = `SELECT *, "a" FROM d WHERE id = ? LIMIT ?`
 	_, one, err := prepare(db, "", text)
 	require.NoError(t, err)
-	shared := descriptionsOf(t, text)
+	shared := serverOf(t).gw.Descriptions(text)
 	require.Len(t, shared, 1)
 	conn, other, err := prepare(db, "", text)
 	require.NoError(t, err)
@@ -51,7 +39,7 @@ func TestSharedDescription(t *testing.T) {
 	_, err = conn.ExecContext(ctx, "SET sql_mode = 'ANSI'")
 	require.NoError(t, err)
 	require.Equal(t, "[id a a]\n[{2 true} {20 true} {a true}]\n<nil>", formatResult(other.Query(2, 5)))
-	require.Same(t, shared[0], descriptionsOf(t, text)[0], "the second session planned the statement")
+	require.Same(t, shared[0], serverOf(t).gw.Descriptions(text)[0], "the second session planned the statement")
 
 	_, ansi, err := prepare(db, "ANSI", text)
 	require.NoError(t, err)

@@ -1,20 +1,21 @@
-// Package session executes statements: it is the gateway behind the MySQL protocol.
+// Package session runs the statements of a client.
 //
-// A Server assembles the parts that connections share: listeners, connRegistry, authenticator, statementCaches, statementStats,
-// membership, replication and backgroundJobs, over the catalog, the transaction client and the global variables.
+// Each connection has a Session. The sessions of a gateway share a Gateway, which package sqlserver assembles. That package, the
+// background jobs and replication are above this one; the latter two run their statements in an Internal session.
 //
-// Each connection has a Session. Its statements, wherever they come from, take one way: pipeline.go shows it on one screen, and
-// has a file for each step. One attempt to run a statement is an execution. What is asked of it on the way has a type for each who asks:
+// Every statement takes one path: pipeline.go shows it on one screen, and each step has a file. One attempt to run a statement is
+// an execution. Each package that calls back into it has an adapter:
 //
-//	tables        the planner: which tables there are
+//	tables        the planner: name resolution and metadata locks
 //	functions     expressions: variables, the clock, functions about the session
-//	readSession   package read, which gives operators their rows: row locks and virtual tables
+//	readSession   package read: row locks and system tables
 //	source        SHOW and information_schema
-//	schemaChange  ddl: plans, values and rows of statements that change the schema
+//	schemaChange  package ddl: plans, values and rows for a schema change
+//	programHost   package interpreter: the statements of triggers, routines and events
 //
-// The work itself is done elsewhere: privilege has the rules of who may run what; planner plans and opens operators; record reads and locks records by their keys; dml encodes changed rows; load runs LOAD DATA; package transaction begins and ends
-// transactions; ddl changes the schema; show and infoschema answer questions about the schema; sysvar has the system variables.
+// The session decides in which transaction a statement runs, and with which privileges and locks. The packages below planner, exec
+// and replication implement the statements, and know nothing of sessions. A new statement belongs there too.
 //
-// A statement that fails undoes its own writes. One outside of a transaction is optimistic at first; if it is in others' way, it runs
-// again with locks (retry.go). DDL commits the open transaction first.
+// A statement that fails undoes its own writes. Autocommit DML is optimistic at first, and runs again with locks after a conflict
+// (retry.go). DDL commits the open transaction first.
 package session

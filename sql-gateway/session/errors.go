@@ -7,12 +7,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
-var errTooManyConnections = mysql.NewErr(mysql.ErrConCount)
-
-func errNoSuchThread(id uint64) error {
-	return sqlError(mysql.ErrNoSuchThread, "Unknown thread id: %d", id)
-}
-
 func errCode(code uint16, args ...any) error { return mysql.NewErr(code, args...) }
 
 var (

@@ -117,17 +117,17 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 		disabled := optimization.ParseKnown(list)
 		e.expr.Flags, e.expr.DisabledRules = e.expr.Flags|disabled.Flags, disabled.Rules
 	}
-	e.env = executor.Env{Expr: &e.expr, Memory: s.memory(), Spill: s.srv.cfg.Spill, Workers: runtime.GOMAXPROCS(0), Sorted: &m.sorted}
+	e.env = executor.Env{Expr: &e.expr, Memory: s.memory(), Spill: s.gw.Spill, Workers: runtime.GOMAXPROCS(0), Sorted: &m.sorted}
 	_, selects := st.node.(*ast.SelectStmt)
 	e.reads = read.Reader{
-		Gateway: s.srv.reads, Session: readSession{e}, Context: ctx, State: s.txn, Vars: &s.vars, Exec: &e.env, Group: &s.groups.running,
+		Gateway: s.gw.Reads, Session: readSession{e}, Context: ctx, State: s.txn, Vars: &s.vars, Exec: &e.env, Group: &s.groups.running,
 		Tally: &m.tally, StartTS: &m.startTS, Selects: selects, Writes: st.effect == writesRows,
 	}
 	if e.admission != nil {
 		e.reads.Ticket = &e.admission.ticket
 		e.env.Memory.Observe(&e.admission.ticket)
 	}
-	e.wasm = wasm.Env{Context: ctx, Cache: s.srv.cfg.Modules, Source: s.srv.readModule, Memory: e.env.Memory}
+	e.wasm = wasm.Env{Context: ctx, Cache: s.gw.Modules, Source: s.gw.ReadModule, Memory: e.env.Memory}
 	m.memory.Store(e.env.Memory)
 	return e
 }
@@ -140,7 +140,7 @@ func (s *Session) internalExecution(ctx context.Context) *execution {
 // memory returns a new memory account for the operators of one statement. It is limited by tidb_mem_quota_query and by the limit
 // that all statements share.
 func (s *Session) memory() *executor.Memory {
-	return s.srv.cfg.Memory.Query(s.vars.At(sysvar.TiDBMemQuotaQuery).Int)
+	return s.gw.Memory.Query(s.vars.At(sysvar.TiDBMemQuotaQuery).Int)
 }
 
 // clock returns the current time for a statement, or the time that SET timestamp has fixed.

@@ -149,7 +149,7 @@ func (s *Session) finish(ctx context.Context, st *statement, m *measurement, err
 	s.cachedPlan, s.programs.lasting = m.cached, nil
 	s.endGoverned(m)
 	s.record(ctx, st, m, err)
-	s.process.end()
+	s.process.End()
 	return err
 }
 
@@ -158,9 +158,9 @@ func (s *Session) report(ctx context.Context, err error) error {
 	s.rowCount = -1
 	e := toSQLError(ctx, err)
 	s.warn("Error", e.Code, e.Message)
-	s.srv.log.Log(ctx, clienterr.LogLevel(e), "statement failed", "connection", s.id, "code", e.Code, "err", s.srv.stats.loggable(err))
+	s.gw.Log.Log(ctx, clienterr.LogLevel(e), "statement failed", "connection", s.id, "code", e.Code, "err", s.gw.loggable(err))
 	if bug := new(executor.PanicError); errors.As(err, &bug) {
-		s.srv.log.Error("panic in a statement", "connection", s.id, "stack", string(bug.Stack))
+		s.gw.Log.Error("panic in a statement", "connection", s.id, "stack", string(bug.Stack))
 	}
 	if clienterr.IsUndetermined(err) {
 		return errors.Join(wire.ErrNoAnswer, err)

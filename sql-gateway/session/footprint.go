@@ -12,12 +12,12 @@ import (
 )
 
 func (s *Session) newFootprint() *interpreter.Footprint {
-	return interpreter.NewFootprint(s.srv.catalog.Current(), &s.programs.compiled)
+	return interpreter.NewFootprint(s.gw.Catalog.Current(), &s.programs.compiled)
 }
 
 // footprint returns the footprint of the targets and functions that the statement has resolved so far.
 func (e *execution) footprint() *interpreter.Footprint {
-	if e.reach == nil || e.reach.Schema != e.s.srv.catalog.Current() {
+	if e.reach == nil || e.reach.Schema != e.s.gw.Catalog.Current() {
 		if e.reach = e.s.newFootprint(); e.node != nil {
 			e.reach.AddCalls(e.s.db, e.syntax())
 		}

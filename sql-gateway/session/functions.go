@@ -25,7 +25,7 @@ var (
 )
 
 // StoresRunAnalytics implements planner.Stores. The release that added user-defined functions added these, too.
-func (f functions) StoresRunAnalytics() bool { return f.e.s.srv.client.CanRunFunctions(f.e.ctx) }
+func (f functions) StoresRunAnalytics() bool { return f.e.s.gw.Client.CanRunFunctions(f.e.ctx) }
 
 // SysVar implements planner.Vars.
 func (f functions) SysVar(name string, global bool) (string, bool) {
@@ -38,7 +38,7 @@ func (f functions) SysVar(name string, global bool) (string, bool) {
 	if name == sysvar.ExchangeStores {
 		return strconv.Itoa(f.e.reads.ExchangeStores()), true
 	}
-	if f.e.s.srv.replication.isLogVar(name) {
+	if f.e.s.gw.isLogVar(name) {
 		var val string
 		if f.e.variableErr == nil {
 			val, f.e.variableErr = source(f).logVar(f.e.ctx, name)
@@ -98,9 +98,9 @@ func (f functions) Info(name string) (datum.Datum, bool) {
 	case "CONNECTION_ID":
 		return datum.NewUint64(s.id), true
 	case "VERSION":
-		return datum.NewString(s.srv.Version()), true
+		return datum.NewString(s.gw.Version), true
 	case "TIDB_VERSION":
-		return datum.NewString("Release Version: " + s.srv.cfg.Version + "\nEdition: Scree"), true
+		return datum.NewString("Release Version: " + s.gw.Release + "\nEdition: Scree"), true
 	case "LAST_INSERT_ID":
 		return datum.NewUint64(f.insertID()), true
 	case "ROW_COUNT":

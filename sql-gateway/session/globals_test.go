@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"context"
@@ -66,15 +66,15 @@ func TestSetGlobal(t *testing.T) {
 func TestSetGlobalThreshold(t *testing.T) {
 	parallel(t)
 	other := secondGateway(t)
-	configured := other.stats.insight.SlowAfter()
+	configured := other.gw.Insight.SlowAfter()
 	resetLater(t, "long_query_time")
 	a := connect(t, serverOf(t))
 	for text, want := range map[string]time.Duration{
 		"set global long_query_time = 0.0025": 2500 * time.Microsecond, "set global tidb_slow_log_threshold = 7000": 7 * time.Second,
 	} {
 		a.exec(t, text)
-		require.Eventually(t, func() bool { return other.stats.insight.SlowAfter() == want }, time.Minute, time.Millisecond, text)
+		require.Eventually(t, func() bool { return other.gw.Insight.SlowAfter() == want }, time.Minute, time.Millisecond, text)
 	}
 	a.exec(t, "set global long_query_time = default")
-	require.Eventually(t, func() bool { return other.stats.insight.SlowAfter() == configured }, time.Minute, time.Millisecond)
+	require.Eventually(t, func() bool { return other.gw.Insight.SlowAfter() == configured }, time.Minute, time.Millisecond)
 }

@@ -92,7 +92,7 @@ func (a *hintScope) set(v hint.SetVar) error {
 	case "sql_mode":
 		s.setMode(val)
 	case "time_zone":
-		s.location = zoneOf(val)
+		s.location = sysvar.ZoneOrSystem(val)
 	}
 	return nil
 }

@@ -29,33 +29,33 @@ type principal struct {
 
 // initIdentity sets the session's principal and active roles from the connection's login.
 func (s *Session) initIdentity() {
-	if s.conn == nil || s.isPeer() || s.srv.cfg.SkipGrantTables {
+	if s.conn == nil || s.isPeer() || s.gw.SkipGrantTables {
 		s.account, s.unrestricted, s.cachedAccess = account.NewName(s.user(), ""), true, nil
 		return
 	}
 	a := s.conn.Account()
 	s.account, s.unrestricted, s.passwordExpired, s.cachedAccess = account.Name{User: a.User, Host: a.Host}, false, false, nil
-	set := s.srv.catalog.Accounts()
+	set := s.gw.Catalog.Accounts()
 	opt := ast.SetRoleDefault
-	if s.srv.globals.On("activate_all_roles_on_login") {
+	if s.gw.Globals.On("activate_all_roles_on_login") {
 		opt = ast.SetRoleAll
 	}
 	// ActiveRoles fails only for explicitly named roles.
-	s.roles, _ = set.ActiveRoles(s.account, accounts.MandatoryRoles(s.srv.globals), &ast.SetRoleStmt{SetRoleOpt: opt})
+	s.roles, _ = set.ActiveRoles(s.account, accounts.MandatoryRoles(s.gw.Globals), &ast.SetRoleStmt{SetRoleOpt: opt})
 	if found := set.Get(s.account); found != nil {
-		s.passwordExpired = found.PasswordExpired(time.Now(), s.srv.globals.Int("default_password_lifetime"))
+		s.passwordExpired = found.PasswordExpired(time.Now(), s.gw.Globals.Int("default_password_lifetime"))
 	}
 }
 
 // access returns the session's current privileges. Only the session's goroutine may call it. Other goroutines of a running
 // statement read cachedAccess instead.
 func (s *Session) access() *account.Access {
-	set := s.srv.catalog.Accounts()
+	set := s.gw.Catalog.Accounts()
 	if s.cachedAccess == nil || s.cachedAccess.Version != set.Version {
 		if s.unrestricted {
 			s.cachedAccess = account.Everything(s.account, set.Version)
 		} else {
-			s.cachedAccess = set.Access(s.account, set.Granted(s.account, accounts.MandatoryRoles(s.srv.globals), s.roles))
+			s.cachedAccess = set.Access(s.account, set.Granted(s.account, accounts.MandatoryRoles(s.gw.Globals), s.roles))
 		}
 		s.cachedAuthorizer = privilege.NewAuthorizer(s.cachedAccess, set, s.addr)
 	}
@@ -85,7 +85,7 @@ func (s *Session) currentRole() string {
 
 // setRole runs SET ROLE.
 func (s *Session) setRole(stmt *ast.SetRoleStmt) error {
-	roles, err := s.srv.catalog.Accounts().ActiveRoles(s.account, accounts.MandatoryRoles(s.srv.globals), stmt)
+	roles, err := s.gw.Catalog.Accounts().ActiveRoles(s.account, accounts.MandatoryRoles(s.gw.Globals), stmt)
 	if err == nil {
 		s.roles, s.cachedAccess = roles, nil
 	}

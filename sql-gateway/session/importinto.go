@@ -34,10 +34,10 @@ func (e *execution) importInto(p *plan) (*result, error) {
 		ok, err := e.change(p)
 		return &result{ok: ok}, err
 	}
-	job, err := s.srv.imports.Run(imp, e.imports, s.db, s.importUser(), func() (uint64, error) {
+	job, err := s.gw.imports.Run(imp, e.imports, s.db, s.importUser(), func() (uint64, error) {
 		ok, err := e.change(p)
 		if err != nil {
-			err = imp.WithRemainingRows(e.ctx, s.srv.client, err)
+			err = imp.WithRemainingRows(e.ctx, s.gw.Client, err)
 		}
 		return ok.Affected, err
 	})
@@ -53,7 +53,7 @@ func (s *Session) importUser() string { return s.account.User + "@" + s.account.
 // ImportJobs implements show.Source. Without the SUPER privilege, an account sees only its own jobs.
 func (src source) ImportJobs() []show.ImportJob {
 	s := src.e.s
-	return slices.DeleteFunc(s.srv.imports.List(), func(j show.ImportJob) bool {
+	return slices.DeleteFunc(s.gw.imports.List(), func(j show.ImportJob) bool {
 		return j.User != s.importUser() && !s.access().Has(account.Super)
 	})
 }

@@ -10,26 +10,21 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// wireBackend adapts Server to wire.Backend.
-type wireBackend struct {
-	*authenticator
-	srv *Server
-}
-
-// Version implements wire.Backend.
-func (b wireBackend) Version() string { return b.srv.Version() }
-
-// Open implements wire.Backend. It runs init_connect before the client's first statement.
-func (b wireBackend) Open(ctx context.Context, c *wire.Conn) (wire.Session, error) {
-	b.conns.pending.remove(c.ID())
-	ses := newSession(b.srv, c)
+// Open returns the session of a client that has logged in. It runs init_connect before the client's first statement.
+func (g *Gateway) Open(ctx context.Context, c *wire.Conn) (*Session, error) {
+	ses := newSession(g, g.Transactions, c)
 	if c.DB() != "" {
 		if err := ses.Use(ctx, c.DB()); err != nil {
 			ses.Close()
 			return nil, err
 		}
 	}
-	if err := b.conns.admit(ses, b.globals); err != nil {
+	ses.quiet = ses.isPeer() || g.Connections.IsQuiet(ses.id)
+	var ownLimit int64
+	if a := ses.access().Account; a != nil {
+		ownLimit = a.MaxConnections
+	}
+	if err := g.Connections.Admit(&ses.process, ses.account, ownLimit, g.Globals); err != nil {
 		ses.Close()
 		return nil, err
 	}
@@ -39,7 +34,7 @@ func (b wireBackend) Open(ctx context.Context, c *wire.Conn) (wire.Session, erro
 	}
 	if err != nil {
 		ses.Close()
-		b.srv.log.Warn("init_connect failed", "connection", c.ID(), "user", ses.user(), "err", err)
+		g.Log.Warn("init_connect failed", "connection", c.ID(), "user", ses.user(), "err", err)
 		db := "unconnected"
 		if ses.db != "" {
 			db = ses.db
@@ -54,7 +49,7 @@ func (b wireBackend) Open(ctx context.Context, c *wire.Conn) (wire.Session, erro
 // initConnect runs the statements in init_connect with the privileges of the client's account. It is skipped for administrators, so
 // that they can fix a broken value, and for other gateways and accounts with an expired password.
 func (s *Session) initConnect(ctx context.Context) error {
-	text, _ := s.srv.globals.Get("init_connect")
+	text, _ := s.gw.Globals.Get("init_connect")
 	if text == "" || s.isPeer() || s.passwordExpired || s.access().Has(account.Super, account.ConnectionAdmin) {
 		return nil
 	}

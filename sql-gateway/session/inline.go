@@ -25,7 +25,7 @@ func (f functions) EnterFunction(full string, bind func(*program.Program, uint64
 	if err != nil {
 		return err
 	}
-	if p.Formula != nil && !s.srv.client.CanRunFunctions(f.e.ctx) {
+	if p.Formula != nil && !s.gw.Client.CanRunFunctions(f.e.ctx) {
 		return sqlerr.NotSupported("inlining %s while a store runs an older release", full)
 	}
 	if err := s.enterRoutine(r); err != nil {

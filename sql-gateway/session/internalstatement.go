@@ -5,33 +5,48 @@ import (
 	"errors"
 	"io"
 
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// internalStatement is a statement that the server issues itself. Its result goes to the caller instead of a client.
-type internalStatement struct {
+// InternalStatement is a statement that the server issues itself. Its result goes to the caller instead of a client.
+type InternalStatement struct {
 	s *Session
 	*statement
 }
 
 // prepareInternal parses text, which may contain ? markers, as an internal statement. It returns nil if text contains only
 // comments.
-func (s *Session) prepareInternal(text string) (*internalStatement, error) {
+func (s *Session) prepareInternal(text string) (*InternalStatement, error) {
 	st, err := s.parseWithLiterals(text)
 	if err != nil || st == nil {
 		return nil, err
 	}
-	astutil.NumberMarkers(st.tree())
-	st.effect = effect.Of(st.syntax())
-	return &internalStatement{s, st}, nil
+	return s.newInternalStatement(st), nil
 }
 
-// run executes the statement and retries it after conflicts. It returns the rows of a query, or the number of rows that DML
-// affected. It does not check privileges; see Session.runInternal.
-func (o *internalStatement) run(ctx context.Context, params ...wire.Param) (rows [][]datum.Datum, affected uint64, err error) {
+func (s *Session) newInternalStatement(st *statement) *InternalStatement {
+	astutil.NumberMarkers(st.tree())
+	st.effect = effect.Of(st.syntax())
+	return &InternalStatement{s, st}
+}
+
+// Node returns the syntax tree, which the caller may modify before Run.
+func (o *InternalStatement) Node() ast.StmtNode { return o.node }
+
+// Effect classifies the statement.
+func (o *InternalStatement) Effect() effect.Effect { return o.effect }
+
+// SetText replaces the text that the binary log records for the statement.
+func (o *InternalStatement) SetText(text string) { o.text = text }
+
+// Run executes the statement and retries it after conflicts. It returns the rows of a query, or the number of rows that DML
+// affected. It does not check privileges.
+func (o *InternalStatement) Run(ctx context.Context, params ...wire.Param) (rows [][]datum.Datum, affected uint64, err error) {
 	st := *o.statement
 	st.params = params
 	for attempt := 1; ; attempt++ {

@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"encoding/json"
@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/sql-gateway/jobs"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -70,9 +71,9 @@ func TestLargeSchema(t *testing.T) {
 	start := time.Now()
 	s := secondGateway(t)
 	t.Log("start:", time.Since(start))
-	s.jobs.analyze.analyzeStale(ctx, time.Now())
-	require.Empty(t, s.jobs.ttl.expiringTables())
-	require.NoError(t, errors.Join(s.catalog.Purge(ctx, 1), s.jobs.placement.rules.Check(ctx, s.catalog.Current())))
+	jobs.AnalyzeStale(ctx, s.gw, time.Now())
+	require.Empty(t, jobs.TTLOptions(s.gw, time.Now).Tables())
+	require.NoError(t, errors.Join(s.catalog.Purge(ctx, 1), s.gw.Placement.Check(ctx, s.catalog.Current())))
 	require.Zero(t, s.catalog.Current().DecodedTables())
 
 	conn := connect(t, s)

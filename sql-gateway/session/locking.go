@@ -49,7 +49,7 @@ func (e *execution) guard(env *dml.Env) func(context.Context, [][]byte) (map[str
 		exist, err = env.Txn.Guard(ctx, keys, e.s.vars.At(sysvar.InnodbLockWaitTimeout).Seconds())
 		e.SetWaiting(false)
 		if _, load := e.node.(*ast.LoadDataStmt); load || !e.txn.Pessimistic { // else lockRows does so
-			e.s.srv.stats.deadlocks.record(err, e.s.srv.conns)
+			e.s.gw.Connections.RecordDeadlock(err)
 			err = e.s.txn.LockError(ctx, err)
 		}
 		return exist, err
@@ -70,14 +70,14 @@ func (e *execution) lockRows(lock record.Lock, q *planner.Query, try func() (rec
 	if e.skipsLocked { // its result is not serializable by definition, and the consumers of a queue would abort each other
 		st.ForgetReads(reads)
 	}
-	e.s.srv.stats.deadlocks.record(err, e.s.srv.conns)
+	e.s.gw.Connections.RecordDeadlock(err)
 	return e.s.txn.LockError(e.ctx, err)
 }
 
 var _ record.Session = (*execution)(nil)
 
 // TableByID implements record.Session.
-func (e *execution) TableByID(id int64) *schema.Table { return e.s.srv.catalog.ByID(id) }
+func (e *execution) TableByID(id int64) *schema.Table { return e.s.gw.Catalog.ByID(id) }
 
 // plainInsert returns the statement if it is an INSERT of values that fails on a duplicate key, and otherwise nil.
 func (e *execution) plainInsert() *ast.InsertStmt {
@@ -115,7 +115,7 @@ func (e *execution) Restart() {
 
 // SetWaiting implements record.Session: the process list shows it.
 func (e *execution) SetWaiting(waits bool) {
-	e.s.process.setWaitingForLocks(waits)
+	e.s.process.SetWaitingForLocks(waits)
 	e.admission.setPaused(waits)
 }
 

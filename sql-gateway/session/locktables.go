@@ -71,7 +71,7 @@ func (e command) flushWithReadLock(stmt *ast.FlushStmt) error {
 		return err
 	}
 	var wanted []catalog.WantedLock
-	for t := range e.s.srv.catalog.Current().StoredEntries() {
+	for t := range e.s.gw.Catalog.Current().StoredEntries() {
 		if !t.IsView {
 			wanted = append(wanted, catalog.WantedLock{DB: t.DB, Name: t.Name})
 		}
@@ -84,22 +84,22 @@ func (e command) commitAndUnlock() error {
 	if err := e.s.txn.Commit(e.ctx); err != nil {
 		return err
 	}
-	return e.s.srv.tableLocks.Unlock(e.ctx, e.s.id)
+	return e.s.gw.TableLocks.Unlock(e.ctx, e.s.id)
 }
 
 func (e command) lock(wanted []catalog.WantedLock, global bool) error {
 	s := e.s
 	s.txn.Rollback() // release the metadata locks taken while resolving the tables
-	return s.srv.tableLocks.Lock(e.ctx, s.id, wanted, global, s.vars.At(sysvar.LockWaitTimeout).Seconds())
+	return s.gw.TableLocks.Lock(e.ctx, s.id, wanted, global, s.vars.At(sysvar.LockWaitTimeout).Seconds())
 }
 
 // unlockTables runs UNLOCK TABLES. If the connection holds locks from LOCK TABLES, it also commits the open transaction.
 func (e command) unlockTables() error {
-	if !e.s.srv.tableLocks.Has(e.s.id) {
+	if !e.s.gw.TableLocks.Has(e.s.id) {
 		return nil
 	}
-	if e.s.srv.tableLocks.HasGlobalReadLock(e.s.id) {
-		return e.s.srv.tableLocks.Unlock(e.ctx, e.s.id)
+	if e.s.gw.TableLocks.HasGlobalReadLock(e.s.id) {
+		return e.s.gw.TableLocks.Unlock(e.ctx, e.s.id)
 	}
 	return e.commitAndUnlock()
 }
@@ -144,13 +144,13 @@ func selectAll(name *ast.TableName) *ast.SelectStmt {
 // itself does not wait, and may use only the tables that it has locked.
 func (t tables) checkLocks(def *schema.Table) error {
 	s := t.e.s
-	locked := s.srv.tableLocks.Has(s.id)
+	locked := s.gw.TableLocks.Has(s.id)
 	if len(def.Locks) == 0 && !locked || def.View != nil {
 		return nil
 	}
 	writes := t.e.writes(def.DB, def.Name)
 	if _, locks := t.e.node.(*ast.LockTablesStmt); locked && !locks {
-		return s.srv.catalog.Current().CheckLocked(def, s.id, writes)
+		return s.gw.Catalog.Current().CheckLocked(def, s.id, writes)
 	}
 	return t.awaitLocks(def, writes)
 }
@@ -166,7 +166,7 @@ func (t tables) awaitLocks(def *schema.Table, writes bool) error {
 	defer cancel()
 	t.e.admission.setPaused(true)
 	defer t.e.admission.setPaused(false)
-	err := s.srv.catalog.AwaitTableLock(ctx, def.ID, s.id, writes)
+	err := s.gw.Catalog.AwaitTableLock(ctx, def.ID, s.id, writes)
 	if codeOf(ctx, err) == mysql.ErrLockDeadlock {
 		s.blocksRename = def
 	}

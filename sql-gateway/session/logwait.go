@@ -14,7 +14,7 @@ import (
 // statement for the log's writer.
 func (src source) Changes() changes.Log {
 	s := src.e.s
-	log, limit := s.srv.replication.changes, time.Duration(s.vars.At(sysvar.MaxExecutionTime).Int)*time.Millisecond
+	log, limit := s.gw.Changes, time.Duration(s.vars.At(sysvar.MaxExecutionTime).Int)*time.Millisecond
 	if log == nil || limit == 0 {
 		return log
 	}

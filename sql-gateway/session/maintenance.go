@@ -129,7 +129,7 @@ func (e tableMaintenance) DigestIndex(ctx context.Context, t *schema.Table, inde
 func (e tableMaintenance) Analyze(ctx context.Context, t *schema.Table) error {
 	s := e.s
 	err := maintenance.Analyzer{
-		Client: s.srv.client, Catalog: s.srv.catalog, Plan: e.planContext(), Control: s.resourceControl,
+		Client: s.gw.Client, Catalog: s.gw.Catalog, Plan: e.planContext(), Control: s.resourceControl,
 		Concurrency: int(s.vars.At(sysvar.TiDBDistSQLScanConcurrency).Int),
 	}.Analyze(ctx, t)
 	if err != nil {
@@ -147,7 +147,7 @@ func (e tableMaintenance) Warn(err error) {
 // split runs SPLIT TABLE.
 func (e *execution) split(stmt *ast.SplitRegionStmt) (*result, error) {
 	res, err := maintenance.Split{
-		Client: e.s.srv.client, Placement: e.s.srv.cfg.Placement, Schema: e.s.txn.Schema(), Plan: e.planContext(), Vars: e.s.vars,
+		Client: e.s.gw.Client, Placement: e.s.gw.Placement.Driver, Schema: e.s.txn.Schema(), Plan: e.planContext(), Vars: e.s.vars,
 		Eval: evaluator{e}.Eval,
 	}.Run(e.ctx, stmt)
 	if err != nil {

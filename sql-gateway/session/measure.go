@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/connections"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
@@ -36,14 +37,14 @@ type measurement struct {
 // start adds a statement to the process list and begins to measure it. As in MySQL, max_execution_time applies only to queries.
 func (s *Session) start(ctx context.Context, st *statement) (context.Context, *measurement) {
 	s.beginDiagnostics(st.keepsWarnings())
-	s.srv.stats.queries.Add(1)
+	s.gw.queries.Add(1)
 	s.questions++
 	m := &measurement{begin: time.Now(), startTS: s.txn.StartTS()}
 	var limit time.Duration
 	if isQuery(st.node) {
 		limit = time.Duration(s.vars.At(sysvar.MaxExecutionTime).Int) * time.Millisecond
 	}
-	return s.process.start(ctx, st.text, s.parser.mode, m, limit), m
+	return s.process.Start(ctx, connections.Statement{Text: st.text, Mode: s.parser.mode, Since: m.begin, Memory: &m.memory}, limit), m
 }
 
 // setPlan records the statement's plan and the time taken to produce it.
@@ -71,9 +72,9 @@ func (s *Session) record(ctx context.Context, st *statement, m *measurement, err
 		}
 	}
 	if out.Digest == nil {
-		out.Digest = s.srv.stats.insight.Digest(st.digestText(), s.parser.mode)
+		out.Digest = s.gw.Insight.Digest(st.digestText(), s.parser.mode)
 	}
-	redact := s.srv.stats.redact.Load()
+	redact := s.gw.Redact.Load()
 	if redact {
 		out.Text = out.Digest.Text
 	}
@@ -83,12 +84,12 @@ func (s *Session) record(ctx context.Context, st *statement, m *measurement, err
 	if m.plan != nil && out.Took >= planRecordThreshold && !redact { // plans contain literals, too
 		out.Plan = func() string { return planText(m.plan.Query) }
 	}
-	slowAfter := s.srv.stats.insight.SlowAfter()
+	slowAfter := s.gw.Insight.SlowAfter()
 	if s.slowSet {
 		slowAfter = s.slow
 	}
 	s.counts[out.Type]++
-	s.srv.stats.insight.Observe(&out, slowAfter)
+	s.gw.Insight.Observe(&out, slowAfter)
 }
 
 // planText formats a plan like EXPLAIN, with tabs between the columns.

@@ -1,9 +1,8 @@
-package session
+package session_test
 
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -22,16 +21,6 @@ func secondGateway(t *testing.T) *Server {
 	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog = t.Name(), insight.LogFile{}
 	return startGateway(t, cfg)
-}
-
-func startGateway(t testing.TB, cfg Config) *Server {
-	t.Helper()
-	s, err := NewServer(cfg)
-	require.NoError(t, err)
-	served := make(chan error, 1)
-	go func() { served <- s.Serve(context.Background()) }()
-	t.Cleanup(func() { require.NoError(t, errors.Join(s.Close(), <-served)) })
-	return s
 }
 
 // client is a connection, with its id.
@@ -149,7 +138,7 @@ func TestLeaseLost(t *testing.T) {
 	holder, bystander := connect(t, other), connect(t, other)
 	require.Equal(t, int64(1), holder.ask(t, "select get_lock('lease', 0)"))
 	etcd := serverOf(t).cfg.Etcd
-	record, err := etcd.Get(t.Context(), fmt.Sprint("/scree/sql/gateway/", other.cluster.member.Number()))
+	record, err := etcd.Get(t.Context(), fmt.Sprint("/scree/sql/gateway/", other.gw.Peers.Member.Number()))
 	require.NoError(t, err)
 	_, err = etcd.Revoke(t.Context(), clientv3.LeaseID(record.Kvs[0].Lease))
 	require.NoError(t, err)
@@ -178,7 +167,7 @@ func TestKillElsewhere(t *testing.T) {
 	}, time.Minute, time.Millisecond)
 	_, err := killer.ExecContext(t.Context(), fmt.Sprint("kill ", victim.id))
 	requireCode(t, mysql.ErrNoSuchThread, err)
-	for _, id := range []uint64{5, uint64(other.cluster.member.Number()+1000) << localIDBits, 1 << 40} {
+	for _, id := range []uint64{5, uint64(other.gw.Peers.Member.Number()+1000) << 21, 1 << 40} {
 		_, err := killer.ExecContext(t.Context(), fmt.Sprint("kill ", id))
 		requireCode(t, mysql.ErrNoSuchThread, err)
 	}

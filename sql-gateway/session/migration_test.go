@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"fmt"
@@ -36,12 +36,9 @@ func TestCreateUserWithDefaultRoles(t *testing.T) {
 	conn := mustLogin(t, serverOf(t), "cast_member", "x", "")
 	require.Equal(t, "`lead_role`@`%`,`minor_role`@`%`", queryString(t, conn, "SELECT CURRENT_ROLE()"))
 
-	node, err := new(sqlParser).parse(text, "utf8mb4", "")
-	require.NoError(t, err)
-	st := newStatement(node)
-	st.text = redact.Statement(st.node, st.text, 0)
+	redacted := redact.Statement(parseStatement(t, text), text, 0)
 	require.Equal(t, "CREATE USER `cast_member`@`%` IDENTIFIED BY '<secret>' DEFAULT ROLE `lead_role`@`%`, `minor_role`@`%` "+
-		"ACCOUNT UNLOCK", st.text)
+		"ACCOUNT UNLOCK", redacted)
 }
 
 // Views from MySQL name root@localhost as their definer, where the cluster has root@%.

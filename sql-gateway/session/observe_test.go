@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"context"
@@ -104,10 +104,10 @@ func TestSlowThreshold(t *testing.T) {
 	defer query(t, conn, "SET GLOBAL tidb_slow_log_threshold = 300")
 	query(t, conn, "SET GLOBAL tidb_slow_log_threshold = 12345")
 	require.Equal(t, "12.345000\n", query(t, conn, "SELECT @@GLOBAL.long_query_time"))
-	require.Equal(t, 12345*time.Millisecond, serverOf(t).stats.insight.SlowAfter())
+	require.Equal(t, 12345*time.Millisecond, serverOf(t).gw.Insight.SlowAfter())
 	query(t, conn, "SET GLOBAL long_query_time = 23.5")
 	require.Equal(t, "23500\n", query(t, conn, "SELECT @@GLOBAL.tidb_slow_log_threshold"))
-	require.Equal(t, 23500*time.Millisecond, serverOf(t).stats.insight.SlowAfter())
+	require.Equal(t, 23500*time.Millisecond, serverOf(t).gw.Insight.SlowAfter())
 }
 
 // The process list shows what runs and since when; an open transaction is among TIDB_TRX.

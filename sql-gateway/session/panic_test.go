@@ -1,12 +1,10 @@
-package session
+package session_test
 
 import (
 	"context"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
 // A panic fails and undoes only its statement. The session continues with its transaction.
@@ -18,18 +16,13 @@ func TestPanicFailsStatement(t *testing.T) {
 	var name string
 	require.NoError(t, db.QueryRow("select database()").Scan(&name))
 	ctx := context.Background()
-	ses := newSession(serverOf(t), nil)
+	ses := serverOf(t).gw.NewSession()
 	defer ses.Close()
 	require.NoError(t, ses.Use(ctx, name))
-	run := func(text string, rows func(*result) error) error {
-		st, err := ses.parse(text)
-		require.NoError(t, err)
-		st.rowSink = rows
-		return ses.execute(ctx, st, wire.Inner(nil))
-	}
+	run := func(text string, onRows func()) error { return ses.Execute(ctx, text, onRows) }
 	require.NoError(t, run("begin", nil))
 	require.NoError(t, run("insert into t values (1)", nil))
-	err = run("select * from t", func(*result) error { panic("a bug") })
+	err = run("select * from t", func() { panic("a bug") })
 	require.ErrorContains(t, err, "internal error: a bug")
 	require.NoError(t, run("insert into t values (2)", nil))
 	require.NoError(t, run("commit", nil))

@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"errors"
@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/sql-gateway/connections"
 )
 
 // Clients that connect but never log in do not lock others out, and are disconnected after connect_timeout.
@@ -29,7 +31,7 @@ func TestHalfOpenConnections(t *testing.T) {
 		require.False(t, err != nil && errors.As(err, &timeout) && timeout.Timeout(), "the connection was not closed")
 	}
 	first := dial()
-	for range pendingMax {
+	for range connections.PendingMax {
 		dial()
 	}
 	ended(first)

@@ -3,15 +3,12 @@ package session
 import (
 	"cmp"
 	"context"
-	"database/sql"
-	"errors"
 	"slices"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/internal/sqlquote"
-	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
@@ -23,23 +20,23 @@ import (
 
 // MetadataLocks implements infoschema.Activity.
 func (src source) MetadataLocks() []catalog.MetadataLock {
-	return src.e.s.srv.catalog.Locks().List()
+	return src.e.s.gw.Catalog.Locks().List()
 }
 
 // OwnsConnection implements infoschema.Performance.
 func (src source) OwnsConnection(id uint64) bool {
-	return id == 0 || id>>localIDBits == uint64(src.e.s.srv.cluster.member.Number())
+	return id == 0 || src.e.s.gw.Peers.Owns(id)
 }
 
 // ForPeer implements infoschema.Performance.
 func (src source) ForPeer() bool { return src.e.s.isPeer() }
 
 // TableUsage implements infoschema.Performance.
-func (src source) TableUsage() *insight.TableUsage { return &src.e.s.srv.stats.tables }
+func (src source) TableUsage() *insight.TableUsage { return &src.e.s.gw.Tables }
 
 // Logins implements infoschema.Performance.
 func (src source) Logins() []infoschema.Logins {
-	return slices.DeleteFunc(src.e.s.srv.conns.loginCounts(), func(l infoschema.Logins) bool { return !src.sees(l.User) })
+	return slices.DeleteFunc(src.e.s.gw.Connections.LoginCounts(), func(l infoschema.Logins) bool { return !src.sees(l.User) })
 }
 
 // UserVariables implements infoschema.Performance.
@@ -69,7 +66,7 @@ func (e *execution) truncatedSummary() *schema.Table {
 	if !ok {
 		return nil
 	}
-	t, err := e.s.srv.catalog.Current().Table(cmp.Or(stmt.Table.Schema.O, e.s.db), stmt.Table.Name.O)
+	t, err := e.s.gw.Catalog.Current().Table(cmp.Or(stmt.Table.Schema.O, e.s.db), stmt.Table.Name.O)
 	if err != nil || !infoschema.CanReset(t) {
 		return nil
 	}
@@ -85,13 +82,8 @@ func (e *execution) resetSummary(t *schema.Table) error {
 	if e.s.isPeer() {
 		return nil
 	}
-	truncate := "TRUNCATE TABLE " + sqlquote.Identifier(t.DB) + "." + sqlquote.Identifier(t.Name)
-	failed, err := e.s.srv.cluster.askPeers(e.ctx, time.UTC, func(ctx context.Context, _ coordination.Gateway, conn *sql.Conn) error {
-		_, err := conn.ExecContext(ctx, truncate)
-		return err
-	})
-	return errors.Join(append(failed, err)...)
+	return e.s.gw.Peers.Exec(e.ctx, "TRUNCATE TABLE "+sqlquote.Identifier(t.DB)+"."+sqlquote.Identifier(t.Name))
 }
 
 // ResetStatements implements infoschema.Performance.
-func (src source) ResetStatements() { src.e.s.srv.stats.insight.ResetSummary() }
+func (src source) ResetStatements() { src.e.s.gw.Insight.ResetSummary() }

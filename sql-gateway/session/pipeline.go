@@ -176,10 +176,10 @@ func (s *Session) runProgramStatement(ctx context.Context, st *statement, w *wir
 
 // runInternal authorizes an internal statement as the session's user, and runs it.
 func (s *Session) runInternal(
-	ctx context.Context, o *internalStatement, params ...wire.Param,
+	ctx context.Context, o *InternalStatement, params ...wire.Param,
 ) (rows [][]datum.Datum, affected uint64, err error) {
 	if err := s.authorize(o.statement); err != nil {
 		return nil, 0, err
 	}
-	return o.run(ctx, params...)
+	return o.Run(ctx, params...)
 }

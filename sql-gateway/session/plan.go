@@ -120,7 +120,7 @@ func (e *execution) plan() (*plan, error) {
 		}
 	}
 	if explain, ok := e.node.(*ast.ExplainStmt); !ok || explain.Analyze {
-		p.usage = read.UsageOf(&e.s.srv.stats.tables, p.Plan)
+		p.usage = read.UsageOf(&e.s.gw.Tables, p.Plan)
 		e.m.fullScan = p.usage.Count()
 	}
 	cache.add(e, p)

@@ -48,7 +48,7 @@ func (k *pointPlan) bind(e *execution) *plan {
 	t := k.point.Table
 	e.uses = k.uses.Tables()
 	if !(tables{e}).useUnchanged(t, k.schema) {
-		k.schema = e.s.srv.catalog.Current()
+		k.schema = e.s.gw.Catalog.Current()
 		if now, err := (tables{e}).Table(t.DB, t.Name); err != nil || now != t {
 			k.point = nil
 			return nil // the planner reports the error, if any

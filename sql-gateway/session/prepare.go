@@ -57,7 +57,7 @@ func (s *Session) Prepare(ctx context.Context, text string) (wire.Statement, err
 
 func (s *Session) prepare(ctx context.Context, text string) (*prepared, error) {
 	key := planKey{text, s.parseSettings()}
-	if d := s.srv.caches.descriptions.get(key); d != nil && d.validFor(ctx, s) {
+	if d := s.gw.caches.descriptions.get(key); d != nil && d.validFor(ctx, s) {
 		return d.prepared(s, key), nil
 	}
 	node, err := s.parseNode(text)
@@ -72,7 +72,7 @@ func (s *Session) prepare(ctx context.Context, text string) (*prepared, error) {
 		return nil, errCode(mysql.ErrUnsupportedPs)
 	}
 	st := newStatement(node)
-	p := &prepared{s: s, node: st.tree(), text: text, into: st.into, digest: s.srv.stats.insight.Digest(text, s.parser.mode)}
+	p := &prepared{s: s, node: st.tree(), text: text, into: st.into, digest: s.gw.Insight.Digest(text, s.parser.mode)}
 	p.db, p.kept.key, p.markers = s.db, key, astutil.NumberMarkers(p.node)
 	if p.markers > math.MaxUint16 {
 		return nil, errCode(mysql.ErrPsManyParam)

@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"testing"
@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/sql-gateway/replication/apply"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
@@ -48,7 +49,7 @@ func TestPrimaryKeyOnNullDefault(t *testing.T) {
 func TestReplicaPrimaryKeyOnNullDefault(t *testing.T) {
 	parallel(t)
 	open(t, "")
-	s := serverOf(t).newReplicaSession()
+	s := apply.New(serverOf(t).gw)
 	defer s.Close()
 	for _, text := range []string{
 		"create table a (a int default null, primary key (a))",

@@ -56,7 +56,7 @@ func (s *Session) actAs(definer string) error {
 		return nil
 	}
 	if !s.unrestricted {
-		found := s.srv.catalog.Accounts().Definer(name)
+		found := s.gw.Catalog.Accounts().Definer(name)
 		if found == nil {
 			return errCode(mysql.ErrNoSuchUser, name.User, name.Host)
 		}

@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"context"
@@ -8,6 +8,8 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/sql-gateway/jobs"
 )
 
 // KILL QUERY stops a procedure in an infinite loop, even if the procedure has a handler for all errors.
@@ -122,7 +124,7 @@ func TestEvents(t *testing.T) {
 		{at(0, 0), at(0, 20)}, {at(0, 20), at(0, 40)}, {at(0, 20), at(0, 40)},
 		{at(0, 40), at(1, 10)}, {at(1, 10), at(1, 40)}, {at(3, 10), at(4, 0)},
 	} {
-		serverOf(t).jobs.events.runDue(context.Background(), step[0], step[1])
+		jobs.RunDueEvents(context.Background(), serverOf(t).gw, step[0], step[1])
 	}
 	count := func(query string) (n int) {
 		require.NoError(t, db.QueryRow(query).Scan(&n))
@@ -152,7 +154,7 @@ func TestEventDueAtCreation(t *testing.T) {
 		"create event past on schedule at now() - interval 1 second do insert into log values ('past')")
 	for range 2 {
 		now := time.Now()
-		serverOf(t).jobs.events.runDue(context.Background(), now, now)
+		jobs.RunDueEvents(context.Background(), serverOf(t).gw, now, now)
 	}
 	const query = "select what from log order by 1"
 	require.Eventually(t, func() bool { return len(lines(t, c, query)) >= 2 }, time.Minute, time.Millisecond)

@@ -52,7 +52,7 @@ func (h *programHost) bind(q *program.SQL, args []interpreter.Value) *statement 
 	p, ok := q.Kept.(*prepared)
 	if !ok {
 		p = &prepared{
-			s: h.s, node: q.Node, text: q.Text, markers: len(q.Reads), digest: h.s.srv.stats.insight.Digest(q.Text, h.s.parser.mode),
+			s: h.s, node: q.Node, text: q.Text, markers: len(q.Reads), digest: h.s.gw.Insight.Digest(q.Text, h.s.parser.mode),
 		}
 		p.kept.key = planKey{q.Key, h.s.parseSettings()}
 		q.Kept = p
@@ -140,7 +140,7 @@ func (r *programRows) fill(ctx context.Context, s *Session, res *result) (err er
 	for _, c := range res.columns {
 		r.types = append(r.types, c.Type)
 	}
-	r.buffer = executor.NewRowBuffer(r.types, s.memory(), s.srv.cfg.Spill)
+	r.buffer = executor.NewRowBuffer(r.types, s.memory(), s.gw.Spill)
 	n := uint64(0)
 	for {
 		b, err := rows.Next(ctx)

@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"context"
@@ -20,7 +20,7 @@ func TestPreparedColumns(t *testing.T) {
 	var name string
 	require.NoError(t, db.QueryRow("select database()").Scan(&name))
 	ctx := context.Background()
-	ses := newSession(serverOf(t), nil)
+	ses := serverOf(t).gw.NewSession()
 	defer ses.Close()
 	require.NoError(t, ses.Use(ctx, name))
 	for text, want := range map[string]string{
@@ -86,7 +86,7 @@ func TestFieldList(t *testing.T) {
 	var name string
 	require.NoError(t, db.QueryRow("select database()").Scan(&name))
 	ctx := context.Background()
-	ses := newSession(serverOf(t), nil)
+	ses := serverOf(t).gw.NewSession()
 	defer ses.Close()
 	require.NoError(t, ses.Use(ctx, name))
 	list := func(pattern string) string {

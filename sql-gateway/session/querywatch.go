@@ -14,7 +14,7 @@ import (
 )
 
 func (e *execution) queryWatch() resourcegroup.QueryWatch {
-	return resourcegroup.QueryWatch{Catalog: e.s.srv.catalog, Eval: evaluator{e}.valueText, Key: e.watchKey}
+	return resourcegroup.QueryWatch{Catalog: e.s.gw.Catalog, Eval: evaluator{e}.valueText, Key: e.watchKey}
 }
 
 // addWatch runs QUERY WATCH ADD.
@@ -37,7 +37,7 @@ func (e *execution) watchKey(text string, by ast.RunawayWatchType) (string, erro
 	case st == nil:
 		return "", errCode(mysql.ErrEmptyQuery)
 	case by == ast.WatchSimilar:
-		return e.s.srv.stats.insight.Digest(st.digestText(), e.s.parser.mode).Hash, nil
+		return e.s.gw.Insight.Digest(st.digestText(), e.s.parser.mode).Hash, nil
 	case by == ast.WatchPlan:
 		return e.s.planDigestOf(e.ctx, st)
 	}
@@ -73,5 +73,5 @@ func (s *Session) planDigestOf(ctx context.Context, st *statement) (string, erro
 
 func (s *Session) planDigest(q *planner.Query) string {
 	_, rows := q.ExplainRows(nil)
-	return resourcegroup.PlanDigest(s.srv.stats.insight, rows)
+	return resourcegroup.PlanDigest(s.gw.Insight, rows)
 }

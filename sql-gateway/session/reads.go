@@ -20,7 +20,7 @@ type readSession struct{ e *execution }
 func (r readSession) PlanContext() *planner.Context { return r.e.planContext() }
 
 // SetWaitingForMemory implements read.Session.
-func (r readSession) SetWaitingForMemory(waits bool) { r.e.s.process.setWaitingForMemory(waits) }
+func (r readSession) SetWaitingForMemory(waits bool) { r.e.s.process.SetWaitingForMemory(waits) }
 
 // Virtual implements read.Session.
 func (r readSession) Virtual(ctx context.Context, t *schema.Table, filter schema.NameFilter) (executor.Operator, error) {
@@ -49,9 +49,10 @@ type statementViews struct{ e *execution }
 var _ planner.Views = statementViews{}
 
 // Set implements planner.Views.
-func (v statementViews) Set() *materialize.Set { return v.e.s.srv.currentViews() }
+func (v statementViews) Set() *materialize.Set { return v.e.s.gw.CurrentViews() }
 
-func (s *Server) currentViews() *materialize.Set { return s.views.Of(s.catalog.Current()) }
+// CurrentViews returns the materialized views of the current schema.
+func (g *Gateway) CurrentViews() *materialize.Set { return g.Views.Of(g.Catalog.Current()) }
 
 // Generation implements planner.Views.
 func (v statementViews) Generation() uint64 { return v.Set().Generation }
@@ -75,8 +76,8 @@ func (v statementViews) Advance(view *materialize.View, extremes bool) bool {
 
 // viewReads returns the Views of the statement's reader, and creates them if necessary.
 func (e *execution) viewReads() *read.Views {
-	if srv := e.s.srv; e.reads.Views == nil {
-		e.reads.Views = &read.Views{Of: statementViews{e}, Etcd: srv.cfg.Etcd, Cache: srv.jobs.viewCache, Log: srv.log}
+	if gw := e.s.gw; e.reads.Views == nil {
+		e.reads.Views = &read.Views{Of: statementViews{e}, Etcd: gw.Etcd, Cache: gw.ViewCache, Log: gw.Log}
 	}
 	return e.reads.Views
 }

@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"context"
@@ -16,6 +16,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/replication/apply"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 	"github.com/scree-db/scree/sql-gateway/replication/replica/replicatest"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
@@ -148,7 +150,7 @@ func TestReplicaFindsItsJob(t *testing.T) {
 	db := open(t, "")
 	mustExec(t, db, "create table t (a int)")
 	mustExec(t, db, "insert into t values (1), (1)")
-	s := serverOf(t).newReplicaSession()
+	s := apply.New(serverOf(t).gw)
 	defer s.Close()
 	f := &replica.Filter{RewriteDB: [][2]string{{"awaited", to}}}
 	for _, text := range []string{"alter table awaited.t add unique (a)", "create unique index i on awaited.t (a)"} {
@@ -167,7 +169,7 @@ func TestReplicaIgnoresOtherJobs(t *testing.T) {
 	db := open(t, "")
 	mustExec(t, db, "create table t (a int)")
 	mustExec(t, db, "insert into t values (1), (1)")
-	s := serverOf(t).newReplicaSession()
+	s := apply.New(serverOf(t).gw)
 	defer s.Close()
 	failed, completed := replicaStatementOf(name, text), replicaStatementOf(name, text)
 	require.ErrorContains(t, s.Execute(t.Context(), failed, new(replica.Filter), noRecord), "Duplicate entry")
@@ -190,7 +192,7 @@ func TestReplicaRefusesStatements(t *testing.T) {
 	db := open(t, "")
 	mustExec(t, db, "create table t (a int)")
 	mustExec(t, db, "create table ignored (a int)")
-	s := serverOf(t).newReplicaSession()
+	s := apply.New(serverOf(t).gw)
 	defer s.Close()
 	f := &replica.Filter{IgnoreTable: []string{name + ".ignored"}}
 	execute := func(text string) error { return s.Execute(t.Context(), replicaStatementOf(name, text), f, noRecord) }
@@ -212,7 +214,7 @@ func TestReplicaTruncatesKeyPartitions(t *testing.T) {
 	mustExec(t, db, "create table t (a smallint not null) partition by key (a) partitions 3")
 	mustExec(t, db, "insert into t values (1), (2), (3), (4), (97), (98), (99), (-1), (-2), (8193), (8194), (8195), (8224), (288)")
 	mustExec(t, db, "create table s (a char(1)) partition by key (a) partitions 3")
-	s := serverOf(t).newReplicaSession()
+	s := apply.New(serverOf(t).gw)
 	defer s.Close()
 	f := new(replica.Filter)
 	execute := func(text string) error { return s.Execute(t.Context(), replicaStatementOf(name, text), f, noRecord) }
@@ -380,7 +382,7 @@ func TestReplicaTakenOver(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		m := replica.NewManager(replica.Options{
 			ID: id, Cluster: func(context.Context) (uint64, error) { return 5, nil },
-			Client: serverOf(t).client, Session: serverOf(t).newReplicaSession,
+			Client: serverOf(t).client, Session: func() replica.Session { return apply.New(serverOf(t).gw) },
 			Lead: func(context.Context, string) (bool, error) { return true, nil }, Leave: func(context.Context, string) {},
 			Workers: func() int { return 6 },
 			Dial: func(_ context.Context, _ *replica.Channel, from replica.Position) (replica.Stream, error) {
@@ -389,7 +391,10 @@ func TestReplicaTakenOver(t *testing.T) {
 				}
 				return &transferStream{db: "db_testreplicatakenover", count: count, next: int(from.Pos), rows: from.Rows, model: model}, nil
 			},
-			Table:   serverOf(t).replication.replicaTable,
+			Table: func(db, name string) *schema.Table {
+				table, _ := serverOf(t).catalog.Current().BaseTable(db, name)
+				return table
+			},
 			Failure: func(_ context.Context, err error) (uint16, string) { return 1, err.Error() },
 			Passing: clienterr.IsTransient, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
 		})
@@ -427,13 +432,13 @@ func TestInternalStatementKeepsLiterals(t *testing.T) {
 	db := open(t, "")
 	mustExec(t, db, "create table t (a int)")
 	mustExec(t, db, "insert into t values (1)")
-	s := newSessionIn(serverOf(t), serverOf(t).txns, nil)
+	s := serverOf(t).gw.NewSession()
 	defer s.Close()
-	replicaSession{s}.Configure(map[string]string{"tidb_enable_non_prepared_plan_cache": "ON"}, time.UTC)
+	s.SetVariable("tidb_enable_non_prepared_plan_cache", "ON")
 	for range 3 {
-		st, err := s.prepareInternal("select a from db_testinternalstatementkeepsliterals.t where a = 1")
+		st, err := s.PrepareInternal("select a from db_testinternalstatementkeepsliterals.t where a = 1")
 		require.NoError(t, err)
-		rows, _, err := st.run(t.Context())
+		rows, _, err := st.Run(t.Context())
 		require.NoError(t, err)
 		require.Len(t, rows, 1)
 	}

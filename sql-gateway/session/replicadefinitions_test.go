@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"strings"
@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/scree-db/scree/sql-gateway/replication/apply"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
@@ -16,7 +17,7 @@ func TestReplicaDoubtsDefinitions(t *testing.T) {
 	db := open(t, "")
 	mustExec(t, db, "create table Users (id int primary key)")
 	mustExec(t, db, "create table c (u int, foreign key (u) references Users (id))")
-	s := serverOf(t).newReplicaSession()
+	s := apply.New(serverOf(t).gw)
 	defer s.Close()
 	for _, c := range []struct {
 		text, warning, stop string

@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"testing"
@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/sql-gateway/replication/apply"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
@@ -41,7 +42,7 @@ func TestReplicaVerifiesPartitionChanges(t *testing.T) {
 	db := open(t, "")
 	mustExec(t, db, "create table t (a int primary key) partition by range (a) (partition p values less than (10))")
 	mustExec(t, db, "create table e (a int primary key)")
-	s := serverOf(t).newReplicaSession()
+	s := apply.New(serverOf(t).gw)
 	defer s.Close()
 	for _, scree := range []bool{false, true} {
 		mustExec(t, db, "insert into t values (1)")

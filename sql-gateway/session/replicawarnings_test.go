@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/sql-gateway/replication/apply"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 	"github.com/scree-db/scree/sql-gateway/replication/replica/replicatest"
 )
@@ -22,7 +23,7 @@ func TestReplicaVerifiesComputedValues(t *testing.T) {
 	db := open(t, "")
 	db.SetMaxOpenConns(1)
 	mustExec(t, db, "set time_zone = '+00:00'")
-	s := serverOf(t).newReplicaSession()
+	s := apply.New(serverOf(t).gw)
 	defer s.Close()
 	for i, c := range []struct {
 		table, text, zone string

@@ -2,17 +2,14 @@ package session
 
 import (
 	"context"
-	"log/slog"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/cluster/resourcegroup"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
-	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
@@ -33,7 +30,7 @@ func (s *Session) resourceGroup() string {
 	if s.groups.name != "" {
 		return s.groups.name
 	}
-	if a := s.srv.catalog.Accounts().Get(s.account); a != nil && a.ResourceGroup != "" {
+	if a := s.gw.Catalog.Accounts().Get(s.account); a != nil && a.ResourceGroup != "" {
 		return a.ResourceGroup
 	}
 	return schema.DefaultResourceGroup
@@ -47,17 +44,17 @@ func (s *Session) setResourceGroup(name string) error {
 	if err := s.checkResourceGroup(name); err != nil {
 		return err
 	}
-	s.groups.name = s.srv.catalog.Current().ResourceGroup(name).Name
+	s.groups.name = s.gw.Catalog.Current().ResourceGroup(name).Name
 	return nil
 }
 
 // checkResourceGroup returns an error if the group does not exist or the session may not select it.
 func (s *Session) checkResourceGroup(name string) error {
 	if !s.access().Has(account.Super, "RESOURCE_GROUP_ADMIN", "RESOURCE_GROUP_USER") &&
-		s.srv.globals.On("tidb_resource_control_strict_mode") {
+		s.gw.Globals.On("tidb_resource_control_strict_mode") {
 		return privilege.Lacks("SUPER or RESOURCE_GROUP_ADMIN or RESOURCE_GROUP_USER")
 	}
-	if s.srv.catalog.Current().ResourceGroup(name) == nil {
+	if s.gw.Catalog.Current().ResourceGroup(name) == nil {
 		return schema.NoSuchResourceGroup(name)
 	}
 	return nil
@@ -83,7 +80,7 @@ func (st *statement) backgroundTask() string {
 // govern subjects a statement that reads or writes rows to the limits of its resource group, which is the hinted group or else the
 // session's. If the group lists the statement's type as a background task, the statement runs at low priority instead.
 func (s *Session) govern(ctx context.Context, st *statement, m *measurement, hinted string) error {
-	now, task := s.srv.catalog.Current(), st.backgroundTask()
+	now, task := s.gw.Catalog.Current(), st.backgroundTask()
 	limited := st.effect == readsRows || st.effect == writesRows
 	if !now.HasResourceGroups() && !now.HasRunawayWatches() || !limited && task == "" {
 		return nil
@@ -97,7 +94,7 @@ func (s *Session) govern(ctx context.Context, st *statement, m *measurement, hin
 		group = now.ResourceGroup(schema.DefaultResourceGroup)
 	}
 	if slices.Contains(group.Background, task) {
-		s.groups.running.Store(s.srv.governor.Background())
+		s.groups.running.Store(s.gw.Governor.Background())
 		s.groups.watcher = nil
 		return nil
 	}
@@ -105,10 +102,10 @@ func (s *Session) govern(ctx context.Context, st *statement, m *measurement, hin
 		return nil
 	}
 	mode := s.parser.mode
-	digest := func() *insight.Digest { return s.srv.stats.insight.Digest(st.digestText(), mode) }
-	w := s.srv.watches.NewWatcher(now, group, st.text, func() string { return digest().Hash })
-	running, err := s.srv.governor.Begin(ctx, group, resourcegroup.Host{
-		Stores: m.tally.Stores, Interrupt: s.process.interrupt, Find: now.ResourceGroup,
+	digest := func() *insight.Digest { return s.gw.Insight.Digest(st.digestText(), mode) }
+	w := s.gw.Watches.NewWatcher(now, group, st.text, func() string { return digest().Hash })
+	running, err := s.gw.Governor.Begin(ctx, group, resourcegroup.Host{
+		Stores: m.tally.Stores, Interrupt: s.process.Interrupt, Find: now.ResourceGroup,
 		Log: func() []any {
 			return []any{"connection", s.id, "user", s.user(), "digest", digest().Text}
 		},
@@ -122,52 +119,10 @@ func (s *Session) govern(ctx context.Context, st *statement, m *measurement, hin
 	return err
 }
 
-// beginBackground runs an internal session at low priority if the default group lists task as a background task. The caller must
-// call endBackground.
-func (s *Session) beginBackground(task string) {
-	if slices.Contains(s.srv.catalog.Current().ResourceGroup(schema.DefaultResourceGroup).Background, task) {
-		s.groups.running.Store(s.srv.governor.Background())
-	}
-}
-
-func (s *Session) endBackground() { s.groups.running.Swap(nil).End(0) }
-
 // endGoverned undoes govern at the end of a statement.
 func (s *Session) endGoverned(m *measurement) {
 	if running := s.groups.running.Swap(nil); running != nil {
 		running.End(m.affected)
 		s.groups.watcher.Wait()
-	}
-}
-
-// shareInterval is how often a gateway counts the gateways among which the limits of resource groups are divided.
-const shareInterval = 5 * time.Second
-
-// resourceGroupJob keeps the governor informed of how many gateways share the resource groups, and removes expired runaway watches.
-type resourceGroupJob struct {
-	governor *resourcegroup.Governor
-	watches  *resourcegroup.Watches
-	catalog  *catalog.Catalog
-	log      *slog.Logger
-}
-
-// run performs the job every shareInterval until ctx ends.
-func (j *resourceGroupJob) run(ctx context.Context) {
-	tick := time.NewTicker(shareInterval)
-	defer tick.Stop()
-	for {
-		if j.catalog.Current().HasResourceGroups() {
-			if n, err := j.catalog.Gateways(ctx); err == nil {
-				j.governor.SetGateways(n)
-			} else if ctx.Err() == nil {
-				j.log.Warn("cannot count the gateways that share resource groups", "err", err)
-			}
-		}
-		j.watches.RemoveEnded(ctx)
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
 	}
 }

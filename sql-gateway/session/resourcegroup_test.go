@@ -1,7 +1,6 @@
-package session
+package session_test
 
 import (
-	"context"
 	"testing"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -14,7 +13,7 @@ func TestBackgroundStatements(t *testing.T) {
 	c := sessions(t, 1)[0]
 	do(t, c, "alter resource group `default` background = (task_types = 'br, lightning')")
 	defer do(t, c, "alter resource group `default` background = null")
-	s := newSession(serverOf(t), nil)
+	s := serverOf(t).gw.NewSession()
 	defer s.Close()
 	for text, priority := range map[string]uint64{
 		"backup database * to '/b'":         ast.LowPriorityValue,
@@ -24,12 +23,8 @@ func TestBackgroundStatements(t *testing.T) {
 		"insert into t values (1)":          ast.MediumPriorityValue,
 		"load data infile 'f' into table t": ast.MediumPriorityValue,
 	} {
-		st, err := s.parse(text)
-		require.NoError(t, err)
-		st.effect = writesRows
-		m := new(measurement)
-		require.NoError(t, s.govern(context.Background(), st, m, ""), text)
-		require.Equal(t, priority, s.resourceControl().OverridePriority, text)
-		s.endGoverned(m)
+		got, err := s.PriorityOf(t.Context(), text)
+		require.NoError(t, err, text)
+		require.Equal(t, priority, got, text)
 	}
 }

@@ -67,7 +67,7 @@ func (e *execution) writes(db, name string) bool {
 func (t tables) current(db, name string, checkLocks func(*schema.Table) error) (*schema.Table, error) {
 	s := t.e.s
 	for {
-		in := s.srv.catalog.Current()
+		in := s.gw.Catalog.Current()
 		def, err := in.Table(db, name)
 		if err != nil {
 			return nil, planError(err)
@@ -82,7 +82,7 @@ func (t tables) current(db, name string, checkLocks func(*schema.Table) error) (
 		if err := t.use(def); err != nil {
 			return nil, err
 		}
-		if now := s.srv.catalog.Current(); now != in {
+		if now := s.gw.Catalog.Current(); now != in {
 			if again, err := now.Table(db, name); err != nil || again != def {
 				if s.txn.TablesInUse() > inUse { // the change may be LOCK TABLES, whose holder must not wait for this statement
 					s.txn.ReleaseTable(def)
@@ -99,9 +99,9 @@ func (t tables) current(db, name string, checkLocks func(*schema.Table) error) (
 func (t tables) useUnchanged(def *schema.Table, in *schema.Snapshot) bool {
 	s := t.e.s
 	t.e.definitions.resolved = true
-	return s.srv.catalog.Current() == in && !s.temporary.Exist() && t.e.unlisted == nil &&
-		len(def.Locks) == 0 && !s.srv.tableLocks.Has(s.id) && s.txn.TryUse(def) &&
-		s.srv.catalog.Current() == in && t.inSnapshot(def)
+	return s.gw.Catalog.Current() == in && !s.temporary.Exist() && t.e.unlisted == nil &&
+		len(def.Locks) == 0 && !s.gw.TableLocks.Has(s.id) && s.txn.TryUse(def) &&
+		s.gw.Catalog.Current() == in && t.inSnapshot(def)
 }
 
 // historicalTable resolves a table name in the schema of a historical read.
@@ -116,7 +116,7 @@ func (t tables) historicalTable(schema *schema.Snapshot, db, name string) (*sche
 	if err := t.use(def); err != nil {
 		return nil, err
 	}
-	def, err = t.e.s.srv.catalog.Kept(t.e.ctx, def)
+	def, err = t.e.s.gw.Catalog.Kept(t.e.ctx, def)
 	return def, planError(err)
 }
 
@@ -144,7 +144,7 @@ const ownRowsMin = 1000
 
 // Stats implements planner.Schema. The rows that the transaction has added count as they will after its commit.
 func (t tables) Stats(table int64) (catalog.TableStats, bool) {
-	st, known := t.e.s.srv.catalog.Stats(table)
+	st, known := t.e.s.gw.Catalog.Stats(table)
 	if added := t.e.s.txn.Current().AddedRows(table); added >= ownRowsMin {
 		st.TableID, st.Rows, st.Changed, known = table, st.Rows+added, st.Changed+added, true
 	}
@@ -153,7 +153,7 @@ func (t tables) Stats(table int64) (catalog.TableStats, bool) {
 
 // LoadHistograms implements planner.Schema. The warning also keeps the plan out of the plan cache.
 func (t tables) LoadHistograms(table int64) *statistics.Table {
-	values, err := t.e.s.srv.catalog.LoadHistograms(t.e.ctx, table)
+	values, err := t.e.s.gw.Catalog.LoadHistograms(t.e.ctx, table)
 	if err != nil {
 		t.e.expr.Warnings.Add(value.Errorf(mysql.ErrUnknown, "%v", err))
 	}

@@ -8,12 +8,10 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/connections"
 	"github.com/scree-db/scree/sql-gateway/exec/ddl"
 	"github.com/scree-db/scree/sql-gateway/kv/tablelock"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
-	"github.com/scree-db/scree/sql-gateway/meta/account"
-	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/observe/audit"
@@ -23,14 +21,9 @@ import (
 
 // Session is the state of one connection. All of it but process belongs to the connection's goroutine.
 type Session struct {
-	// admittedAs is the account that logged in, which stored programs do not change. connRegistry.mu guards it.
-	admittedAs account.Name
-	// counted is the entry of connRegistry.origins that includes this connection, or nil. connRegistry.mu guards it.
-	counted *infoschema.Logins
-
 	clientInfo
 	principal
-	srv *Server
+	gw *Gateway
 	// quiet: what it executes is not recorded.
 	quiet bool
 	// replicates: it repeats what a replication source has done. Triggers have run there, and their changes come, too.
@@ -59,7 +52,7 @@ type Session struct {
 	blocksRename *schema.Table
 	instanceLock tablelock.Instance
 	diagnostics
-	process process
+	process connections.Process
 	// admission belongs to the outermost query or DML statement that is running, or is nil.
 	admission *admissionState
 
@@ -89,24 +82,20 @@ func (c clientInfo) user() string {
 }
 
 // isPeer reports whether the client is another gateway.
-func (c clientInfo) isPeer() bool { return c.conn != nil && c.conn.User() == peerUser }
+func (c clientInfo) isPeer() bool { return connections.IsPeer(c.conn) }
 
 var _ wire.Session = (*Session)(nil)
 
-// newSession makes a session; c is nil for the server's own work.
-func newSession(srv *Server, c *wire.Conn) *Session { return newSessionIn(srv, srv.txns, c) }
-
-// newSessionIn is newSession with transactions that are not those of all others.
-func newSessionIn(srv *Server, txns *transaction.Gateway, c *wire.Conn) *Session {
-	s := &Session{clientInfo: clientInfoOf(c), srv: srv, counts: make(map[string]uint64)}
+// newSession returns a session whose transactions come from txns. c is nil for the gateway's own work.
+func newSession(gw *Gateway, txns *transaction.Gateway, c *wire.Conn) *Session {
+	s := &Session{clientInfo: clientInfoOf(c), gw: gw, counts: make(map[string]uint64)}
 	s.txn = transaction.NewState(txns, s.id, txnVariables{s})
 	s.txn.Control = s.resourceControl
-	s.temporary = ddl.TemporaryTables{Shared: srv.catalog, Txn: s.txn}
-	s.instanceLock = tablelock.Instance{Catalog: srv.catalog, Conn: s.id}
-	s.process.since = time.Now()
+	s.temporary = ddl.TemporaryTables{Shared: gw.Catalog, Txn: s.txn}
+	s.instanceLock = tablelock.Instance{Catalog: gw.Catalog, Conn: s.id}
 	s.initIdentity()
 	s.setDefaults()
-	srv.conns.register(s)
+	gw.Connections.Register(&s.process, c, s.txn.StartTS)
 	return s
 }
 
@@ -119,43 +108,23 @@ func (v txnVariables) Location() *time.Location           { return v.s.location 
 
 // setDefaults brings everything that a client can set back to the server's values.
 func (s *Session) setDefaults() {
-	s.vars = s.srv.globals.Values()
+	s.vars = s.gw.Globals.Values()
 	if s.conn != nil && s.conn.Has(mysql.ClientInteractive) {
 		s.vars.Set("wait_timeout", s.vars.Text("interactive_timeout"))
 	}
 	s.userVars = make(map[string]userVar)
 	s.prepared = make(map[string]*prepared)
 	s.setMode(s.vars.Text("sql_mode"))
-	s.location = zoneOf(s.vars.Text("time_zone"))
+	s.location = sysvar.ZoneOrSystem(s.vars.Text("time_zone"))
 	s.diagnostics = diagnostics{}
 	s.slowSet = false
 	s.useHandshakeCharset()
-}
-
-// pinInternalDefaults overrides the global defaults that are meant for clients. In a session without a client they would roll back
-// writes, truncate results or hide warnings unnoticed.
-func (s *Session) pinInternalDefaults() {
-	for name, val := range map[string]string{
-		"autocommit": "ON", "completion_type": "NO_CHAIN", "sql_select_limit": "9223372036854775807",
-		"max_error_count": "1024", "sql_notes": "ON",
-	} {
-		s.vars.Set(name, val)
-	}
 }
 
 func (s *Session) setMode(text string) {
 	if _, mode, err := sysvar.ParseSQLMode(text); err == nil {
 		s.parser.mode = mode
 	}
-}
-
-// zoneOf reads a time_zone that was checked when it was set.
-func zoneOf(name string) *time.Location {
-	loc, err := sysvar.ParseZone(name)
-	if err != nil {
-		return value.SystemZone()
-	}
-	return loc
 }
 
 // warn adds a warning, unless the session does not want notes, or more of them.
@@ -207,15 +176,16 @@ func (s *Session) use(db string) error {
 
 func (s *Session) setDB(name string) {
 	s.db = name
-	s.process.setDB(name)
+	s.process.SetDB(name)
 }
 
 // Statistics implements wire.Session.
 func (s *Session) Statistics() string {
-	up := time.Since(s.srv.stats.started)
-	n := s.srv.stats.queries.Load()
+	up := time.Since(s.gw.Started)
+	n := s.gw.queries.Load()
+	connected, _ := s.gw.Connections.Load()
 	return fmt.Sprintf("Uptime: %d  Threads: %d  Questions: %d  Slow queries: %d  Opens: 0  Flush tables: 0  Open tables: 0  Queries per second avg: %.3f",
-		int(up.Seconds()), len(s.srv.conns.all()), n, s.srv.stats.insight.SlowCount(), float64(n)/max(up.Seconds(), 1))
+		int(up.Seconds()), connected, n, s.gw.Insight.SlowCount(), float64(n)/max(up.Seconds(), 1))
 }
 
 // Kill implements wire.Session.
@@ -229,11 +199,11 @@ func (s *Session) Kill(ctx context.Context, id uint64) error {
 func (s *Session) Reset(ctx context.Context) error {
 	s.txn.Reset()
 	s.dropTemporary()
-	s.srv.locks.ReleaseAll(s.id)
+	s.gw.UserLocks.ReleaseAll(s.id)
 	s.instanceLock.Unlock()
 	s.initIdentity()
 	s.setDefaults()
-	return errors.Join(ctx.Err(), s.srv.tableLocks.Unlock(ctx, s.id))
+	return errors.Join(ctx.Err(), s.gw.TableLocks.Unlock(ctx, s.id))
 }
 
 // Status implements wire.Session.
@@ -275,8 +245,8 @@ func (s *Session) MaxPacket() int { return int(s.vars.At(sysvar.MaxAllowedPacket
 func (s *Session) Close() {
 	s.txn.Rollback()
 	s.dropTemporary()
-	s.srv.locks.ReleaseAll(s.id)
+	s.gw.UserLocks.ReleaseAll(s.id)
 	s.instanceLock.Unlock()
-	s.srv.tableLocks.UnlockClosed(s.id)
-	s.srv.conns.unregister(s)
+	s.gw.TableLocks.UnlockClosed(s.id)
+	s.gw.Connections.Unregister(&s.process)
 }

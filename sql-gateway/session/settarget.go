@@ -2,7 +2,6 @@ package session
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"strconv"
 	"time"
@@ -56,7 +55,7 @@ func (t setTarget) SetNextTime(node ast.ExprNode) error { return txnControl{t.e}
 // Apply implements sysvar.Target.
 func (t setTarget) Apply(name, val string) error {
 	e, s := t.e, t.e.s
-	if err := binlog.CheckSetting(s.srv.cfg.Changes, name, val); err != nil {
+	if err := binlog.CheckSetting(s.gw.Changes, name, val); err != nil {
 		return err
 	}
 	if err := s.checkTextVariable(name, val); err != nil {
@@ -88,7 +87,7 @@ func (t setTarget) Apply(name, val string) error {
 		}
 		s.slow, s.slowSet = slow, true
 	case "time_zone":
-		s.location = zoneOf(val)
+		s.location = sysvar.ZoneOrSystem(val)
 		e.expr.Location = s.location
 	case "tidb_snapshot":
 		if err := (txnControl{e}).setSnapshot(val); err != nil {
@@ -112,7 +111,7 @@ func (s *Session) sysVar(name string, global bool) (string, bool) {
 		return "", false
 	}
 	if global || def.Scope == sysvar.Global {
-		val, _ := s.srv.globals.Get(name)
+		val, _ := s.gw.Globals.Get(name)
 		return val, true
 	}
 	switch name {
@@ -141,7 +140,7 @@ func (s *Session) sysVar(name string, global bool) (string, bool) {
 
 // variables returns the names and values of all system variables, sorted by name.
 func (s *Session) variables(global bool) [][2]string {
-	vals := s.srv.globals.All()
+	vals := s.gw.Globals.All()
 	if !global {
 		vals = s.vars.All()
 	}
@@ -151,35 +150,4 @@ func (s *Session) variables(global bool) [][2]string {
 	}
 	slices.SortFunc(out, func(a, b [2]string) int { return cmp.Compare(a[0], b[0]) })
 	return out
-}
-
-// globalStore stores global variables in the placement driver's etcd.
-type globalStore struct{ cluster *membership }
-
-// SetVariables implements sysvar.Store.
-func (g globalStore) SetVariables(ctx context.Context, values map[string]string) error {
-	return callPD(ctx, func(ctx context.Context) error { return g.cluster.member.SetVariables(ctx, values) })
-}
-
-// ResetVariables implements sysvar.Store.
-func (g globalStore) ResetVariables(ctx context.Context, names ...string) error {
-	return callPD(ctx, func(ctx context.Context) error { return g.cluster.member.ResetVariables(ctx, names...) })
-}
-
-// pdTimeout limits how long a statement waits for the placement driver's etcd.
-const pdTimeout = 10 * time.Second
-
-// callPD runs a statement's request to the placement driver's etcd with pdTimeout. It reports any failure as a PD timeout, unless
-// ctx has ended.
-func callPD(ctx context.Context, do func(context.Context) error) error {
-	bound, cancel := context.WithTimeout(ctx, pdTimeout)
-	defer cancel()
-	err := do(bound)
-	switch {
-	case err == nil:
-		return nil
-	case ctx.Err() != nil:
-		return context.Cause(ctx)
-	}
-	return sqlError(sqlerr.CodePDTimeout, "PD server timeout: %s", err)
 }

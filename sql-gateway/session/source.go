@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -11,6 +12,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
+	"github.com/scree-db/scree/sql-gateway/cluster/ttlworker"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
@@ -34,7 +37,7 @@ func (src source) Schema() *schema.Snapshot { return src.e.s.visibleSchema(src.e
 
 // Stats implements infoschema.Source.
 func (src source) Stats(table int64) (catalog.TableStats, bool) {
-	return src.e.s.srv.catalog.Stats(table)
+	return src.e.s.gw.Catalog.Stats(table)
 }
 
 // LoadHistograms implements infoschema.Source.
@@ -44,7 +47,7 @@ func (src source) LoadHistograms(table int64) *statistics.Table {
 
 // AutoIncs implements infoschema.Source.
 func (src source) AutoIncs(ctx context.Context, ids []int64) (next func(*schema.Table) uint64, err error) {
-	return src.e.s.srv.catalog.PeekAutoIncs(ctx, ids)
+	return src.e.s.gw.Catalog.PeekAutoIncs(ctx, ids)
 }
 
 // Processes implements infoschema.Source.
@@ -53,18 +56,13 @@ func (src source) Processes() []infoschema.Process {
 	for _, l := range src.MetadataLocks() {
 		waiting[l.Conn] = waiting[l.Conn] || !l.Granted
 	}
-	var out []infoschema.Process
-	for _, s := range src.e.s.srv.conns.all() {
-		if s.isPeer() || !src.sees(s.user()) {
-			continue
-		}
-		p := s.processInfo()
+	list := src.e.s.gw.Connections.Processes(src.sees)
+	for i, p := range list {
 		if waiting[p.ID] {
-			p.State = infoschema.MetadataLockState
+			list[i].State = infoschema.MetadataLockState
 		}
-		out = append(out, p)
 	}
-	return out
+	return list
 }
 
 // Variables implements infoschema.Source.
@@ -80,7 +78,7 @@ func (src source) Variables(global bool) [][2]string {
 
 // Statements implements infoschema.Activity.
 func (src source) Statements() []insight.Summary {
-	return slices.DeleteFunc(src.e.s.srv.stats.insight.Summaries(), func(s insight.Summary) bool { return !src.sees(s.User) })
+	return slices.DeleteFunc(src.e.s.gw.Insight.Summaries(), func(s insight.Summary) bool { return !src.sees(s.User) })
 }
 
 // slowLogRead is how much of the slow log a query reads, from its end, in bytes.
@@ -88,7 +86,7 @@ const slowLogRead = 32 << 20
 
 // Slow implements infoschema.Activity.
 func (src source) Slow() ([]insight.SlowQuery, error) {
-	list, err := src.e.s.srv.stats.insight.Slow(slowLogRead)
+	list, err := src.e.s.gw.Insight.Slow(slowLogRead)
 	return slices.DeleteFunc(list, func(q insight.SlowQuery) bool { return !src.sees(q.User) }), err
 }
 
@@ -96,11 +94,11 @@ func (src source) Slow() ([]insight.SlowQuery, error) {
 func (src source) Location() *time.Location { return src.e.s.location }
 
 // Cluster implements infoschema.Source.
-func (src source) Cluster() infoschema.Cluster { return src.e.s.srv.cfg.Cluster }
+func (src source) Cluster() infoschema.Cluster { return src.e.s.gw.Cluster }
 
 // StoreTable implements infoschema.Source.
 func (src source) StoreTable(ctx context.Context, store uint64, name string) ([]byte, error) {
-	return src.e.s.srv.client.SystemTable(ctx, store, name)
+	return src.e.s.gw.Client.SystemTable(ctx, store, name)
 }
 
 // WarnIncomplete implements infoschema.Source.
@@ -108,7 +106,7 @@ func (src source) WarnIncomplete(err error) { src.e.s.warn("Warning", mysql.ErrU
 
 // LockWaits implements infoschema.Source.
 func (src source) LockWaits(ctx context.Context) ([]*deadlock.WaitForEntry, error) {
-	return src.e.s.srv.client.LockWaits(ctx)
+	return src.e.s.gw.Client.LockWaits(ctx)
 }
 
 // rowLocksMax bounds the locks that are listed: a bulk write has as many as it has rows.
@@ -117,12 +115,12 @@ const rowLocksMax = 100_000
 // Locks implements infoschema.Source.
 func (src source) Locks(ctx context.Context) ([]*kvrpcpb.LockInfo, error) {
 	tables := kvclient.KeyRange{Start: []byte("t"), End: []byte("u")}
-	return src.e.s.srv.client.Locks(ctx, tables, math.MaxUint64, rowLocksMax)
+	return src.e.s.gw.Client.Locks(ctx, tables, math.MaxUint64, rowLocksMax)
 }
 
 // Committed implements infoschema.Source.
 func (src source) Committed(ctx context.Context, keys [][]byte) (map[string][]byte, error) {
-	client := src.e.s.srv.client
+	client := src.e.s.gw.Client
 	ts, err := client.TS(ctx)
 	if err != nil {
 		return nil, err
@@ -132,21 +130,25 @@ func (src source) Committed(ctx context.Context, keys [][]byte) (map[string][]by
 
 // Gateway implements infoschema.Activity.
 func (src source) Gateway() infoschema.Gateway {
-	s := src.e.s.srv
+	gw := src.e.s.gw
+	g := gatewayInfo(gw.Peers.Self)
+	g.Number = gw.Peers.Member.Number()
+	g.MemoryUsed, g.MemoryMax, g.MemoryLimit = gw.Memory.Used(), gw.Memory.Peak(), gw.Memory.Limit()
+	return g
+}
+
+func gatewayInfo(g coordination.Gateway) infoschema.Gateway {
 	return infoschema.Gateway{
-		Number: s.cluster.member.Number(), Addr: s.cluster.addr, StatusAddr: s.cfg.StatusAddr, Version: s.Version(), Revision: s.cfg.Revision, Started: s.stats.started,
-		MemoryUsed: s.cfg.Memory.Used(), MemoryMax: s.cfg.Memory.Peak(), MemoryLimit: s.cfg.Memory.Limit(),
+		Number: g.Number, Addr: g.Addr, StatusAddr: g.StatusAddr, Version: g.Version, Revision: g.Revision, Started: g.Started,
 	}
 }
 
 // Gateways implements infoschema.Source.
 func (src source) Gateways(ctx context.Context) ([]infoschema.Gateway, error) {
-	members, err := src.e.s.srv.cluster.gateways(ctx)
+	members, err := src.e.s.gw.Peers.Gateways(ctx)
 	out := make([]infoschema.Gateway, len(members))
 	for i, g := range members {
-		out[i] = infoschema.Gateway{
-			Number: g.Number, Addr: g.Addr, StatusAddr: g.StatusAddr, Version: g.Version, Revision: g.Revision, Started: g.Started,
-		}
+		out[i] = gatewayInfo(g)
 	}
 	return out, err
 }
@@ -168,7 +170,7 @@ func (src source) Warnings() []show.Warning {
 
 // NextAutoInc implements show.Source.
 func (src source) NextAutoInc(ctx context.Context, t *schema.Table) (uint64, error) {
-	return src.e.s.srv.catalog.PeekAutoInc(ctx, t)
+	return src.e.s.gw.Catalog.PeekAutoInc(ctx, t)
 }
 
 // PlanContext implements show.Source.
@@ -184,4 +186,23 @@ func (src source) CheckView(view *schema.Table) error {
 		return err
 	}
 	return nil
+}
+
+// Deadlocks implements infoschema.Activity.
+func (src source) Deadlocks() []infoschema.Deadlock { return src.e.s.gw.Connections.Deadlocks() }
+
+// TTLStates implements infoschema.Activity.
+func (src source) TTLStates(ctx context.Context) ([]ttlworker.State, error) {
+	states, err := ttlworker.Load(ctx, src.e.s.gw.Client)
+	return slices.Collect(maps.Values(states)), err
+}
+
+// PeerRows implements infoschema.Source.
+func (src source) PeerRows(ctx context.Context, t *schema.Table) ([]infoschema.Row, error) {
+	rows, failed, err := src.e.s.gw.Peers.Rows(ctx, t, src.e.s.location)
+	for _, err := range failed {
+		src.WarnIncomplete(err)
+	}
+	visible := src.visibleRows(t)
+	return slices.DeleteFunc(rows, func(row infoschema.Row) bool { return !visible(row) }), err
 }

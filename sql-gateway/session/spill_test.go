@@ -1,4 +1,4 @@
-package session
+package session_test
 
 // Statements run through a gateway whose transactions spill after a few rows, and through one where they never do.
 

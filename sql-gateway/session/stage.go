@@ -5,11 +5,9 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/load"
-	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // stage implements load.Stage. It is the staging area in which LOAD DATA collects the rows for an empty table before it publishes
@@ -23,30 +21,18 @@ type stage struct {
 // staging returns the options that let LOAD DATA fill an empty table through a stage.
 func (e *execution) staging() *load.Staging {
 	return &load.Staging{
-		Client: e.s.srv.client, Space: dml.SortSpace{Memory: e.env.Memory, Spill: e.env.Spill},
-		Begin: e.beginStage, BuildColumns: e.s.srv.buildColumns,
-	}
-}
-
-// buildColumns implements load.Staging.BuildColumns. A failure costs only time, because the table is announced after the load.
-func (s *Server) buildColumns(ctx context.Context, t *schema.Table, tableID int64, rows kvclient.KeyRange) {
-	if !usesColumns(s.globals) {
-		return
-	}
-	scan := t.StoredScans()[0]
-	scan.TableId = tableID
-	if err := distsql.BuildColumns(ctx, s.client, scan, rows); err != nil && ctx.Err() == nil {
-		s.log.Warn("cannot build a columnar replica during a load", "db", t.DB, "table", t.Name, "err", err)
+		Client: e.s.gw.Client, Space: dml.SortSpace{Memory: e.env.Memory, Spill: e.env.Spill},
+		Begin: e.beginStage, BuildColumns: e.s.gw.BuildColumns,
 	}
 }
 
 // beginStage creates a stage for t. It returns nil if the stores cannot ingest or t is not eligible.
 func (e *execution) beginStage(ctx context.Context, t *schema.Table) (load.Stage, error) {
-	can, err := e.s.srv.client.CanIngest(ctx)
+	can, err := e.s.gw.Client.CanIngest(ctx)
 	if err != nil || !can {
 		return nil, err
 	}
-	s, err := e.s.srv.catalog.Stage(ctx, t, e.s.id, e.text)
+	s, err := e.s.gw.Catalog.Stage(ctx, t, e.s.id, e.text)
 	if err != nil || s == nil {
 		return nil, err
 	}
@@ -55,7 +41,7 @@ func (e *execution) beginStage(ctx context.Context, t *schema.Table) (load.Stage
 
 // ingest implements dml.Env.Ingest.
 func (e *execution) ingest(ctx context.Context, t *dml.Table, write func(add func(dml.EncodedRow) error) error) (bool, error) {
-	if can, err := e.s.srv.client.CanIngest(ctx); err != nil || !can {
+	if can, err := e.s.gw.Client.CanIngest(ctx); err != nil || !can {
 		return false, err
 	}
 	return true, e.staging().Fill(ctx, t, write)

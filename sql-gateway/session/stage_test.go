@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"bufio"
@@ -252,8 +252,7 @@ func TestStagedLoadGatewayShutdown(t *testing.T) {
 	parallel(t)
 	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog.Path = t.Name(), ""
-	gateway, err := NewServer(cfg)
-	require.NoError(t, err)
+	gateway := newServer(t, cfg)
 	served := make(chan error, 1)
 	go func() { served <- gateway.Serve(t.Context()) }()
 	other, c := inDatabase(t), connect(t, gateway)

@@ -79,7 +79,7 @@ func (e staleRead) readTS(refs *tableRefs) (uint64, error) {
 
 // callsReader reports whether a call is that of a stored function without side effects. It reads at the query's timestamp.
 func (e staleRead) callsReader(call *ast.FuncCallExpr) bool {
-	r := e.s.srv.catalog.Current().Routine(schema.FunctionKind, cmp.Or(call.Schema.O, e.s.db), call.FnName.O)
+	r := e.s.gw.Catalog.Current().Routine(schema.FunctionKind, cmp.Or(call.Schema.O, e.s.db), call.FnName.O)
 	return r != nil && !functions{e.execution}.FunctionWrites(r.DB+"."+r.Name)
 }
 
@@ -141,7 +141,7 @@ const maxFsp = 6
 // safeTS returns the latest timestamp between low and high that replicas can serve without contacting their leaders, or low if
 // there is none.
 func (e staleRead) safeTS(low, high time.Time) uint64 {
-	return max(tso.At(low), min(e.s.srv.client.SafeTS(e.ctx), tso.At(high)))
+	return max(tso.At(low), min(e.s.gw.Client.SafeTS(e.ctx), tso.At(high)))
 }
 
 // boundedStaleness implements TIDB_BOUNDED_STALENESS.

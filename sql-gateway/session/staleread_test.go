@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"context"
@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/sql-gateway/session"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -117,26 +117,24 @@ func TestReadAsOf(t *testing.T) {
 func TestPastReadsFromReplicas(t *testing.T) {
 	parallel(t)
 	ctx := context.Background()
-	s := newSession(serverOf(t), nil)
+	s := serverOf(t).gw.NewSession()
 	defer s.Close()
 	now, err := serverOf(t).client.TS(ctx)
 	require.NoError(t, err)
-	replicas := func() kvclient.ReadFrom {
-		return s.newExecution(ctx, &statement{node: &ast.SelectStmt{}}, new(measurement), nil, 1).reads.Replicas(4096)
-	}
+	replicas := func() kvclient.ReadFrom { return s.Replicas(ctx) }
 	for text, want := range map[string]kvclient.ReadFrom{
 		"closest-adaptive": kvclient.FromClosest, "prefer-leader": kvclient.PreferLeader, "learner": kvclient.FromLearner, "leader": kvclient.FromLeader,
 	} {
-		s.vars.Set("tidb_replica_read", text)
+		s.SetVariable("tidb_replica_read", text)
 		require.Equal(t, want, replicas(), text)
 	}
-	s.vars.Set("tidb_replica_read", "closest-adaptive")
-	s.vars.Set("tidb_adaptive_closest_read_threshold", "4097")
+	s.SetVariable("tidb_replica_read", "closest-adaptive")
+	s.SetVariable("tidb_adaptive_closest_read_threshold", "4097")
 	require.Equal(t, kvclient.FromLeader, replicas(), "it is too little")
-	_, err = s.txn.OpenAt(ctx, now)
+	_, err = s.Txn().OpenAt(ctx, now)
 	require.NoError(t, err)
 	require.Equal(t, kvclient.FromAnyStale, replicas())
-	require.NoError(t, s.txn.Commit(ctx))
+	require.NoError(t, s.Txn().Commit(ctx))
 	require.Equal(t, kvclient.FromLeader, replicas())
 }
 
@@ -147,12 +145,12 @@ func TestReadAsOfRefuses(t *testing.T) {
 	then := moment(t)
 	at := "as of timestamp '" + then + "'"
 	const mixed = "can not set different time in the as of"
-	refused(t, conn, codeAsOf, mixed, "select * from t "+at+", u")
-	refused(t, conn, codeAsOf, mixed, "select * from t, u "+at)
-	refused(t, conn, codeAsOf, mixed, "select * from t "+at+", u as of timestamp now(3) - interval 1 second")
-	refused(t, conn, codeAsOf, mixed, "select * from (select * from t "+at+") d, u")
-	refused(t, conn, codeAsOf, mixed, "select * from t where id in (select id from u "+at+")")
-	refused(t, conn, codeAsOf, "cannot be NULL", "select * from t as of timestamp null")
+	refused(t, conn, session.CodeAsOf, mixed, "select * from t "+at+", u")
+	refused(t, conn, session.CodeAsOf, mixed, "select * from t, u "+at)
+	refused(t, conn, session.CodeAsOf, mixed, "select * from t "+at+", u as of timestamp now(3) - interval 1 second")
+	refused(t, conn, session.CodeAsOf, mixed, "select * from (select * from t "+at+") d, u")
+	refused(t, conn, session.CodeAsOf, mixed, "select * from t where id in (select id from u "+at+")")
+	refused(t, conn, session.CodeAsOf, "cannot be NULL", "select * from t as of timestamp null")
 	refused(t, conn, mysql.ErrTruncatedWrongValue, "Incorrect datetime value", "select * from t as of timestamp 'soon'")
 	refused(t, conn, sqlerr.CodeGCTooEarly, "cannot set read timestamp to a future time", "select * from t as of timestamp '2037-01-18 03:14:07'")
 	refused(t, conn, sqlerr.CodeGCTooEarly, "cannot set read timestamp to a future time", "select * from t as of timestamp now() + interval 1 hour")
@@ -160,7 +158,7 @@ func TestReadAsOfRefuses(t *testing.T) {
 	refused(t, conn, mysql.ErrNotSupportedYet, "AS OF TIMESTAMP", "insert into u select * from t "+at)
 	refused(t, conn, mysql.ErrNotSupportedYet, "AS OF TIMESTAMP", "create view v as select * from t "+at)
 	do(t, conn, "begin")
-	refused(t, conn, codeAsOf, "as of timestamp can't be set in transaction", "select * from t "+at)
+	refused(t, conn, session.CodeAsOf, "as of timestamp can't be set in transaction", "select * from t "+at)
 	do(t, conn, "rollback")
 	require.Empty(t, lines(t, conn, "select * from t "+at))
 }
@@ -197,7 +195,7 @@ func TestTransactionAsOf(t *testing.T) {
 	do(t, conn, "commit")
 	require.Equal(t, []string{"1", "2"}, lines(t, conn, all))
 	do(t, conn, set)
-	refused(t, conn, codeAsOf, "can't use select as of while already set transaction as of", "select * from t as of timestamp '"+then+"'")
+	refused(t, conn, session.CodeAsOf, "can't use select as of while already set transaction as of", "select * from t as of timestamp '"+then+"'")
 	do(t, conn, set)
 	refused(t, conn, mysql.ErrUnknown, "is forbidden after set transaction read only as of", "start transaction read only as of timestamp '"+then+"'")
 	refused(t, conn, mysql.ErrUnknown, forbidden, "insert into t values (3)")

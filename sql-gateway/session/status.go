@@ -1,12 +1,16 @@
 package session
 
 import (
+	"crypto/tls"
 	"maps"
 	"runtime/metrics"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
 // commandNames maps statement labels to the suffixes of MySQL's Com_* status variables. Labels without such a variable are omitted.
@@ -26,34 +30,34 @@ var commandNames = map[string]string{
 // for features that do not exist here.
 func (src source) Status(global bool) [][2]string {
 	s := src.e.s
-	srv := s.srv
+	gw := s.gw
 	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
-	traffic := &srv.conns.totals.traffic
-	counts, questions := srv.stats.insight.Counts(), srv.stats.queries.Load()
+	traffic := &gw.Connections.Totals.Traffic
+	counts, questions := gw.Insight.Counts(), gw.queries.Load()
 	if !global {
 		counts, questions = s.counts, s.questions
 		if s.conn != nil {
 			traffic = s.conn.Traffic()
 		}
 	}
-	connected, running := srv.conns.load()
+	connected, running := gw.Connections.Load()
 	cipher, version := s.encryption()
 	vars := map[string]string{
 		"Bytes_received":       number(traffic.Received.Load()),
 		"Bytes_sent":           number(traffic.Sent.Load()),
-		"Compression":          onOff(s.conn.Compression() != ""),
-		"Connections":          number(srv.conns.totals.connections.Load()),
-		"Max_used_connections": number(srv.conns.totals.maxConnected.Load()),
+		"Compression":          sysvar.OnOff(s.conn.Compression() != ""),
+		"Connections":          number(gw.Connections.Totals.Connections.Load()),
+		"Max_used_connections": number(gw.Connections.Totals.MaxConnected.Load()),
 		"Memory_used":          number(heapInUse()),
-		"Queries":              number(srv.stats.queries.Load()),
+		"Queries":              number(gw.queries.Load()),
 		"Questions":            number(questions),
-		"Slow_queries":         number(srv.stats.insight.SlowCount()),
+		"Slow_queries":         number(gw.Insight.SlowCount()),
 		"Ssl_cipher":           cipher,
 		"Ssl_cipher_list":      "",
 		"Ssl_version":          version,
 		"Threads_connected":    strconv.Itoa(connected),
 		"Threads_running":      strconv.Itoa(running),
-		"Uptime":               strconv.Itoa(int(time.Since(srv.stats.started).Seconds())),
+		"Uptime":               strconv.Itoa(int(time.Since(gw.Started).Seconds())),
 	}
 	vars["Compression_algorithm"] = s.conn.Compression()
 	for _, pages := range []string{"total", "free", "dirty"} { // there is no buffer pool, and tools compute with these
@@ -77,9 +81,16 @@ func heapInUse() uint64 {
 	return samples[0].Value.Uint64() + samples[1].Value.Uint64()
 }
 
-func onOff(on bool) string {
-	if on {
-		return "ON"
+// encryption returns the values of the status variables Ssl_cipher and Ssl_version. Both are empty if the connection does not use
+// TLS.
+func (s *Session) encryption() (cipher, version string) {
+	if s.conn == nil {
+		return "", ""
 	}
-	return "OFF"
+	state := s.conn.TLS()
+	if state == nil {
+		return "", ""
+	}
+	versions := map[uint16]string{tls.VersionTLS12: "TLSv1.2", tls.VersionTLS13: "TLSv1.3"}
+	return account.CipherName(state.CipherSuite), versions[state.Version]
 }

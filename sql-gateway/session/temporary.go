@@ -15,7 +15,7 @@ func (s *Session) temporaryTable(db, name string) (*schema.Table, error) {
 // dropTemporary drops the session's temporary tables.
 func (s *Session) dropTemporary() {
 	if err := s.temporary.Drop(); err != nil {
-		s.srv.log.Warn("cannot remove the rows of temporary tables; retrying after a restart", "connection", s.id, "err", err)
+		s.gw.Log.Warn("cannot remove the rows of temporary tables; retrying after a restart", "connection", s.id, "err", err)
 	}
 }
 

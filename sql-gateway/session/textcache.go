@@ -112,7 +112,7 @@ func (s *Session) prepareForm(form, text string, literals int) *prepared {
 	if st.into != nil || astutil.NumberMarkers(st.tree()) != literals {
 		return uncacheable
 	}
-	p := &prepared{s: s, node: st.tree(), text: form, markers: literals, digest: s.srv.stats.insight.Digest(text, s.parser.mode)}
+	p := &prepared{s: s, node: st.tree(), text: form, markers: literals, digest: s.gw.Insight.Digest(text, s.parser.mode)}
 	p.kept.key = planKey{form, s.parseSettings()}
 	return p
 }

@@ -1,4 +1,4 @@
-package session
+package session_test
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/sql-gateway/cluster/ttlworker"
+	"github.com/scree-db/scree/sql-gateway/jobs"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
@@ -22,7 +23,7 @@ func newTTLWorker(t *testing.T, now *time.Time) *ttlworker.Worker {
 		mustExec(t, db, "SET GLOBAL tidb_ttl_job_enable = DEFAULT")
 		mustExec(t, db, "SET GLOBAL tidb_ttl_delete_batch_size = DEFAULT")
 	})
-	o := serverOf(t).jobs.ttl.options(func() time.Time { return *now })
+	o := jobs.TTLOptions(serverOf(t).gw, func() time.Time { return *now })
 	o.Leads = func(context.Context) (bool, error) { return true, nil }
 	settings := o.Settings
 	o.Settings = func(now time.Time) ttlworker.Settings {
@@ -103,7 +104,7 @@ func TestTTLLeavesReplicatedRows(t *testing.T) {
 	w := newTTLWorker(t, &now)
 	remaining := func() []string {
 		now = now.Add(24 * time.Hour)
-		for range serverOf(t).jobs.ttl.expiringTables() { // each round starts at least one job
+		for range jobs.TTLOptions(serverOf(t).gw, time.Now).Tables() { // each round starts at least one job
 			require.NoError(t, w.Step(t.Context()))
 			w.Wait()
 		}

@@ -13,7 +13,7 @@ func (t tables) CountSearch(def *schema.Table, ix *schema.Index) {
 	if ix.Clustered {
 		key.Index = insight.PrimaryKey
 	}
-	t.e.s.srv.stats.tables.Of(key).Searches.Add(1)
+	t.e.s.gw.Tables.Of(key).Searches.Add(1)
 }
 
 // CountExamined implements dml.Usage.
@@ -21,11 +21,11 @@ func (t tables) CountExamined(rows int) { t.e.m.tally.Examine(uint64(rows)) }
 
 // RowCounts implements dml.Usage.
 func (t tables) RowCounts(def *schema.Table) *insight.RowCounts {
-	return t.e.s.srv.stats.tables.Rows(def.ID)
+	return t.e.s.gw.Tables.Rows(def.ID)
 }
 
 // recordWait records that the statement has waited for a metadata lock or table lock on def since begin.
 func (t tables) recordWait(def *schema.Table, begin time.Time) {
-	usage := t.e.s.srv.stats.tables.Of(insight.UsageKey{Table: def.ID, Index: insight.NoIndex})
+	usage := t.e.s.gw.Tables.Of(insight.UsageKey{Table: def.ID, Index: insight.NoIndex})
 	usage.AddWait(t.e.writes(def.DB, def.Name), time.Since(begin))
 }

@@ -14,7 +14,8 @@ import (
 
 // This file evaluates the query of a materialized view with the settings of its definition.
 
-func newViewRegistry() *materialize.Registry {
+// NewViewRegistry returns the registry for Gateway.Views.
+func NewViewRegistry() *materialize.Registry {
 	return &materialize.Registry{
 		Settings: func(view *schema.Table) *expr.Context {
 			x := &expr.Context{Warnings: new(expr.Warnings)}
@@ -38,7 +39,7 @@ func applyViewSettings(x *expr.Context, view *schema.Table) {
 	settings := view.View.Materialized
 	_, mode, _ := sysvar.ParseSQLMode(settings.Get("sql_mode"))
 	x.Flags = x.Flags&^(dag.FlagInInsert|dag.FlagInUpdateOrDelete|dag.FlagInLoadData) | exprFlags(nil, mode) | dag.FlagMySQLErrors
-	x.SQLMode, x.Location = planner.ExprMode(mode), zoneOf(settings.Get("time_zone"))
+	x.SQLMode, x.Location = planner.ExprMode(mode), sysvar.ZoneOrSystem(settings.Get("time_zone"))
 	x.DivPrecisionIncrement, _ = strconv.Atoi(settings.Get("div_precision_increment"))
 	x.MaxAllowedPacket, _ = strconv.ParseUint(settings.Get("max_allowed_packet"), 10, 64)
 }

@@ -80,4 +80,4 @@ func (src source) Access() *account.Access {
 }
 
 // AllAccounts implements infoschema.Source.
-func (src source) AllAccounts() *account.Set { return src.e.s.srv.catalog.Accounts() }
+func (src source) AllAccounts() *account.Set { return src.e.s.gw.Catalog.Accounts() }

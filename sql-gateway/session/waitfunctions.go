@@ -18,9 +18,9 @@ func (f functions) userLock(name string, args []datum.Datum) (datum.Datum, error
 	f.e.admission.setPaused(true)
 	defer f.e.admission.setPaused(false)
 	if name == "release_all_locks" {
-		return datum.NewInt64(int64(s.srv.locks.ReleaseAll(s.id))), nil
+		return datum.NewInt64(int64(s.gw.UserLocks.ReleaseAll(s.id))), nil
 	}
-	locks := s.srv.locks.Of(s.srv.cluster.member, s.id)
+	locks := s.gw.UserLocks.Of(s.gw.Peers.Member, s.id)
 	switch name {
 	case "get_lock":
 		return locks.Get(ctx, args[0], secondsOf(args[1]))

@@ -17,7 +17,7 @@ var _ planner.WasmFuncs = functions{}
 // WasmFunc implements planner.WasmFuncs.
 func (f functions) WasmFunc(db, name string) (*schema.Routine, error) {
 	s := f.e.s
-	r := s.srv.catalog.Current().Routine(schema.FunctionKind, cmp.Or(db, s.db), name)
+	r := s.gw.Catalog.Current().Routine(schema.FunctionKind, cmp.Or(db, s.db), name)
 	if r == nil || r.Module == "" {
 		return nil, nil
 	}
@@ -29,5 +29,5 @@ func (f functions) WasmFunc(db, name string) (*schema.Routine, error) {
 
 // Module implements show.Source.
 func (src source) Module(ctx context.Context, digest string) ([]byte, error) {
-	return src.e.s.srv.readModule(ctx, digest)
+	return src.e.s.gw.ReadModule(ctx, digest)
 }

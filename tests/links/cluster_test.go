@@ -19,7 +19,7 @@ import (
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/server/sqlgateway"
-	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/tests/ports"
 )
 
@@ -61,7 +61,7 @@ func startCluster(t *testing.T) *cluster {
 	}
 	front := c.nodes["gateway"]
 	require.NoError(t, front.WaitServing(t.Context()))
-	gateway, err := sqlgateway.Start(front, session.Config{Addr: "127.0.0.1:0", Version: "test", GatewayID: "test"})
+	gateway, err := sqlgateway.Start(front, sqlserver.Config{Addr: "127.0.0.1:0", Version: "test", GatewayID: "test"})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, gateway.Close()) })
 	c.etcd, err = front.PD().Etcd()

@@ -91,6 +91,7 @@ var describedCodes = map[int]string{
 	8148: "Field '%s' is of a not supported type for TTL config, expect DATETIME, DATE or TIMESTAMP",
 	8152: "Set TTL for a table referenced by foreign key is not allowed",
 	8175: "Your query has been cancelled due to exceeding the allowed memory limit %s",
+	8223: "data inconsistency: %s",
 	8253: "Query execution was interrupted, identified as runaway query [%s]",
 	8254: "Quarantined and interrupted because of being in runaway watch list",
 	9001: "PD server timeout: %s",

@@ -14,7 +14,7 @@ import (
 
 // metricRoles maps the packages that define metrics to the processes that serve them.
 var metricRoles = map[string]string{
-	"sql-gateway/observe/insight": "Gateway", "sql-gateway/session": "Gateway", "storage/kvclient": "Gateway",
+	"sql-gateway/observe/insight": "Gateway", "sql-gateway/sqlserver": "Gateway", "storage/kvclient": "Gateway",
 	"coprocessor": "Store", "raftstore": "Store", "server/consistency": "Store", "server/kvservice": "Store",
 	"server/node": "Store", "storage/txn": "Store", "storage/columnar/replicas": "Store",
 	"server/pd":            "Placement driver",

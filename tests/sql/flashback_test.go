@@ -18,7 +18,7 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
-	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/kvclient"
 	"github.com/scree-db/scree/tests/testcluster"
 )
@@ -26,7 +26,7 @@ import (
 // secondGateway is another gateway of the cluster, with a client of its own.
 func secondGateway(t *testing.T, c *testcluster.Cluster) *sql.DB {
 	client := kvclient.New(c.Nodes.Placement(), c.Nodes.Dialer(), kvclient.Options{})
-	gw, err := session.NewServer(session.Config{
+	gw, err := sqlserver.New(sqlserver.Config{
 		Addr: "127.0.0.1:0", Client: client, Version: "test", SafePoints: c.Nodes.PD(), Etcd: c.Etcd, GatewayID: "second",
 	})
 	require.NoError(t, err)

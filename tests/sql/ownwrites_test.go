@@ -18,7 +18,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
-	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/kvclient"
 	"github.com/scree-db/scree/tests/testcluster"
 )
@@ -120,7 +120,7 @@ func observedGateway(t *testing.T, c *testcluster.Cluster) (*sql.DB, *writeObser
 	dialer, pd := node.NewDialer(), c.Nodes.PD()
 	stores := &writeObserver{Dialer: dialer}
 	client := kvclient.New(c.Nodes.Placement(), stores, kvclient.Options{})
-	gateway, err := session.NewServer(session.Config{
+	gateway, err := sqlserver.New(sqlserver.Config{
 		Addr: "127.0.0.1:0", Client: client, Version: "test", SafePoints: pd, Placement: pd, Cluster: pd,
 		Etcd: c.Etcd, GatewayID: "observed",
 	})

@@ -26,7 +26,7 @@ import (
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
-	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/columnar/replicas"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -37,14 +37,14 @@ type Options struct {
 	Stores int
 	Raft   raftstore.Config
 	GC     garbage.Options
-	GCTick time.Duration // see session.Config
+	GCTick time.Duration // see sqlserver.Config
 	// ColumnsRowsMin is how many rows a scan must read for a store to copy them by columns, see replicas.Options.
 	ColumnsRowsMin int64
 	// Memory is what all statements draw on, in the gateway and in the stores; with it, they use files where there is too little.
 	Memory *executor.Memory
 	// StoreMemory is what the stores draw on, where that is not Memory.
 	StoreMemory *executor.Memory
-	// Changes is the binary log that the gateway serves; see session.Config.
+	// Changes is the binary log that the gateway serves; see sqlserver.Config.
 	Changes changes.Log
 	// TLS has the nodes prove who they are to each other.
 	TLS *certificate.Mutual
@@ -64,7 +64,7 @@ type Cluster struct {
 	Nodes   *node.Cluster
 	Client  *kvclient.Client
 	Etcd    *clientv3.Client
-	Gateway *session.Server
+	Gateway *sqlserver.Server
 	DB      *sql.DB
 	served  chan error
 }
@@ -88,14 +88,14 @@ func Start(t testing.TB, o Options) *Cluster {
 	c := &Cluster{t: t, tls: o.TLS, Nodes: nodes, Client: kvclient.New(nodes.Placement(), nodes.Dialer(), kvclient.Options{}), served: make(chan error, 1)}
 	c.Etcd, err = nodes.PD().Etcd()
 	require.NoError(t, err)
-	cfg := session.Config{
+	cfg := sqlserver.Config{
 		Addr: "127.0.0.1:0", Client: c.Client, Version: "test", SafePoints: nodes.PD(), Placement: nodes.PD(), Cluster: nodes.PD(), Etcd: c.Etcd, GatewayID: "test", GCTick: o.GCTick,
 		Changes: o.Changes, Modules: nodes.Modules(), ClusterID: nodes.PD().ClusterID(),
 	}
 	if o.Memory != nil {
 		cfg.Memory, cfg.Spill = o.Memory, nodes.Spill()
 	}
-	c.Gateway, err = session.NewServer(cfg)
+	c.Gateway, err = sqlserver.New(cfg)
 	require.NoError(t, err)
 	go func() { c.served <- c.Gateway.Serve(ctx) }()
 	c.DB, err = sql.Open("mysql", c.DSN("test"))
@@ -122,7 +122,7 @@ func (c *Cluster) RemoteThrough(wrap func(kvclient.Dialer) kvclient.Dialer) *sql
 	dialer := node.NewDialer()
 	dialer.UseTLS(c.tls)
 	client := kvclient.New(c.Nodes.Placement(), wrap(dialer), kvclient.Options{})
-	gateway, err := session.NewServer(session.Config{
+	gateway, err := sqlserver.New(sqlserver.Config{
 		Addr: "127.0.0.1:0", Client: client, Version: "test", SafePoints: c.Nodes.PD(), Placement: c.Nodes.PD(), Cluster: c.Nodes.PD(), Etcd: c.Etcd, GatewayID: "remote",
 		Spill: c.Nodes.Spill(), ClusterID: c.Nodes.PD().ClusterID(), Backfill: sqlgateway.BackfillStores(c.Nodes, nil),
 	})

@@ -24,7 +24,7 @@ import (
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
-	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -65,7 +65,7 @@ func newFixture(t *testing.T) *fixture {
 	etcd, err := cluster.PD().Etcd()
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, etcd.Close()) })
-	server, err := session.NewServer(session.Config{
+	server, err := sqlserver.New(sqlserver.Config{
 		Addr: "127.0.0.1:0", Client: r.client, Version: "test",
 		SafePoints: cluster.PD(), Placement: cluster.PD(), Etcd: etcd,
 		GatewayID: "test", Files: serverFiles(dir), Spill: cluster.Spill(), Backups: cluster.Backups(),

@@ -24,7 +24,7 @@ import (
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/exec/backfill"
-	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/kvclient"
 	"github.com/scree-db/scree/tests/testcluster"
 )
@@ -377,7 +377,7 @@ func TestStoresCopyInParts(t *testing.T) {
 func (f *fixture) startGateway(t *testing.T) (db *sql.DB, stop func()) {
 	dialer := node.NewDialer()
 	client := kvclient.New(f.Nodes.Placement(), dialer, kvclient.Options{})
-	gateway, err := session.NewServer(session.Config{
+	gateway, err := sqlserver.New(sqlserver.Config{
 		Addr: "127.0.0.1:0", Client: client, Etcd: f.Etcd, GatewayID: "stops", Backfill: sqlgateway.BackfillStores(f.Nodes, nil),
 	})
 	require.NoError(t, err)

@@ -197,3 +197,19 @@ func timeOfDay(val string) time.Duration {
 	t = t.UTC()
 	return time.Duration(t.Hour())*time.Hour + time.Duration(t.Minute())*time.Minute
 }
+
+// ZoneOrSystem returns the zone of a time_zone that was checked when it was set, or else the system's zone.
+func ZoneOrSystem(name string) *time.Location {
+	if zone, err := ParseZone(name); err == nil {
+		return zone
+	}
+	return value.SystemZone()
+}
+
+// OnOff returns the text of a boolean variable.
+func OnOff(on bool) string {
+	if on {
+		return "ON"
+	}
+	return "OFF"
+}

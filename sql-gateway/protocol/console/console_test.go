@@ -23,7 +23,7 @@ import (
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/protocol/console"
-	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -65,12 +65,12 @@ func withConsoles(run func() int) (code int, err error) {
 	}
 	defer func() { err = errors.Join(err, etcd.Close()) }()
 	for i, at := range []**httptest.Server{&open, &locked} {
-		cfg := session.Config{Addr: "127.0.0.1:0", Client: kv, Version: "test", Etcd: etcd, GatewayID: fmt.Sprint(i), Cluster: cluster.PD(), Placement: cluster.PD(),
+		cfg := sqlserver.Config{Addr: "127.0.0.1:0", Client: kv, Version: "test", Etcd: etcd, GatewayID: fmt.Sprint(i), Cluster: cluster.PD(), Placement: cluster.PD(),
 			SlowLog: insight.LogFile{Path: fmt.Sprintf("%s/slow-%d.log", dir, i)}}
 		if i == 1 {
 			cfg.RootPassword = password
 		}
-		server, err := session.NewServer(cfg)
+		server, err := sqlserver.New(cfg)
 		if err != nil {
 			return 1, err
 		}

@@ -30,7 +30,7 @@ import (
 	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/server/node"
 	scree "github.com/scree-db/scree/sql-gateway/protocol/flightsql"
-	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -74,7 +74,7 @@ func withService(run func() int) (code int, err error) {
 		return 1, err
 	}
 	defer func() { err = errors.Join(err, etcd.Close()) }()
-	server, err := session.NewServer(session.Config{
+	server, err := sqlserver.New(sqlserver.Config{
 		Addr: "127.0.0.1:0", Client: kv, Version: "test", Etcd: etcd, Cluster: cluster.PD(), Placement: cluster.PD(),
 		RootPassword: password, Spill: cluster.Spill(),
 	})

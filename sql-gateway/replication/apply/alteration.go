@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
+	"github.com/scree-db/scree/sql-gateway/session"
 )
 
 // alteration is an ALTER TABLE of a table with rows. The log does not have the values that it writes.
@@ -27,7 +28,7 @@ type alteration struct {
 var errUpdatesFirst = errors.New("rows must be updated before the table is altered")
 
 // repeat runs a statement of the source under the context recorded. It sets st.Unverified if that may change values.
-func (a *Applier) repeat(ctx, recorded context.Context, st *replica.Statement, s Statement, text string) error {
+func (a *Applier) repeat(ctx, recorded context.Context, st *replica.Statement, s *session.InternalStatement, text string) error {
 	repetition := catalog.Repetition{
 		TruncatesFractions: st.TruncatesFractions, RoundsLikeMySQL: !st.Source.Scree, KeepsGenerated: !st.Source.Scree,
 		Started: func(job int64) { st.Job = job },
@@ -38,9 +39,9 @@ func (a *Applier) repeat(ctx, recorded context.Context, st *replica.Statement, s
 		return run()
 	}
 	name := sqlquote.Identifier(schema.DatabaseOf(n.Table, st.DB)) + "." + sqlquote.Identifier(n.Table.Name.O)
-	if hasRows, err := a.ses.HasRows(ctx, "SELECT 1 FROM "+name+" LIMIT 1"); err != nil {
+	if rows, _, err := a.ses.Query(ctx, "SELECT 1 FROM "+name+" LIMIT 1"); err != nil {
 		return a.describeStatementError(ctx, st, text, err)
-	} else if !hasRows {
+	} else if len(rows) == 0 {
 		return run()
 	}
 	var updates []string
@@ -59,9 +60,9 @@ func (a *Applier) repeat(ctx, recorded context.Context, st *replica.Statement, s
 		return err
 	}
 	for _, update := range updates { // they need no record, because they are idempotent
-		execute, err := a.ses.Prepare(update)
+		prepared, err := a.ses.Prepare(update)
 		if err == nil {
-			_, err = execute(ctx, nil)
+			_, _, err = prepared.Run(ctx)
 		}
 		if err != nil {
 			return a.describeStatementError(ctx, st, text, err)

@@ -100,7 +100,7 @@ func (a *Applier) truncateKeyPartitions(
 		return false, err
 	}
 	a.configureForRows()
-	run, err := a.ses.Prepare(text)
+	prepared, err := a.ses.Prepare(text)
 	if err != nil {
 		return false, err
 	}
@@ -109,7 +109,7 @@ func (a *Applier) truncateKeyPartitions(
 		return false, err
 	}
 	defer txn.Rollback()
-	if _, err := run(ctx, nil); err != nil {
+	if _, _, err := prepared.Run(ctx); err != nil {
 		return false, err
 	}
 	open, err := txn.Open(ctx, transaction.Pessimistic)

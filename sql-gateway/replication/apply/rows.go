@@ -18,9 +18,12 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
+	"github.com/scree-db/scree/sql-gateway/session"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -37,7 +40,7 @@ type rowsKey struct {
 func (a *Applier) configureForRows() {
 	a.ses.Configure(map[string]string{
 		"sql_mode":  "STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES",
-		"time_zone": "+00:00", "foreign_key_checks": onOff(a.checks), "autocommit": "ON",
+		"time_zone": "+00:00", "foreign_key_checks": sysvar.OnOff(a.checks), "autocommit": "ON",
 		"sql_safe_updates": "OFF", "tidb_dml_type": "standard", "timestamp": "0",
 		"transaction_read_only": "OFF", "sql_require_primary_key": "OFF", "allow_auto_random_explicit_insert": "ON",
 	}, time.UTC)
@@ -58,7 +61,7 @@ func (a *Applier) Apply(ctx context.Context, t *replica.Transaction, record repl
 			return nil
 		}
 		a.ses.Txn().Rollback()
-		if attempt == maxAttempts || !a.ses.Retryable(err) || ctx.Err() != nil {
+		if attempt == maxAttempts || !clienterr.IsRetryable(err) || ctx.Err() != nil {
 			return err
 		}
 		mode = transaction.Pessimistic
@@ -147,7 +150,7 @@ func (a *Applier) applyBatch(ctx context.Context, changes []replica.Change) (fou
 	first := &changes[0]
 	if a.checks != first.ForeignKeyChecks {
 		a.checks = first.ForeignKeyChecks
-		a.ses.Configure(map[string]string{"foreign_key_checks": onOff(a.checks)}, time.UTC)
+		a.ses.Configure(map[string]string{"foreign_key_checks": sysvar.OnOff(a.checks)}, time.UTC)
 	}
 	st, err := a.statement(first, len(changes))
 	if err != nil {
@@ -162,16 +165,16 @@ func (a *Applier) applyBatch(ctx context.Context, changes []replica.Change) (fou
 			return false, err
 		}
 	}
-	affected, err := st.prepared(ctx, params)
+	_, affected, err := st.prepared.Run(ctx, params...)
 	return affected > 0 || first.Kind == replica.Insert, err
 }
 
 // describeRowError adds the failed change's position in the source's log to err, as MySQL does.
 func (a *Applier) describeRowError(ctx context.Context, t *replica.Transaction, c *replica.Change, err error) error {
-	if a.ses.Retryable(err) || isUndetermined(err) || ctx.Err() != nil {
+	if clienterr.IsRetryable(err) || clienterr.IsUndetermined(err) || ctx.Err() != nil {
 		return err
 	}
-	e := a.ses.SQLError(ctx, err)
+	e := clienterr.Of(ctx, err)
 	return errors.Join(sqlError(e.Code,
 		"Could not execute %s event on table %s.%s; %s, Error_code: %d; the event's source log %s, end_log_pos %d",
 		c.Kind, c.DB, c.Table, e.Message, e.Code, t.End.File, t.End.Pos), err)
@@ -181,7 +184,7 @@ func (a *Applier) describeRowError(ctx context.Context, t *replica.Transaction, 
 type rowsStatement struct {
 	table    *schema.Table
 	logged   []*schema.Column
-	prepared Prepared
+	prepared *session.InternalStatement
 	// after lists the columns that are written, and before the columns that identify the row. Both are positions in logged,
 	// one for each placeholder.
 	after, before []int

@@ -16,8 +16,12 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
+	"github.com/scree-db/scree/sql-gateway/parse/redact"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
+	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // Execute implements replica.Session.
@@ -54,12 +58,14 @@ func (a *Applier) Execute(ctx context.Context, st *replica.Statement, f *replica
 }
 
 // translate parses a text of st, and returns the statement to run here and its text. It returns nil if there is nothing to run.
-func (a *Applier) translate(ctx context.Context, st *replica.Statement, text string, f *replica.Filter) (Statement, string, error) {
+func (a *Applier) translate(
+	ctx context.Context, st *replica.Statement, text string, f *replica.Filter,
+) (*session.InternalStatement, string, error) {
 	s, err := a.ses.Parse(text)
-	if err != nil || s == nil {
+	if err != nil {
 		return nil, "", a.describeStatementError(ctx, st, text, err)
 	}
-	node, kind, names := s.Node(), s.Kind(), &databaseNames{filter: f}
+	node, kind, names := s.Node(), kindOf(s), &databaseNames{filter: f}
 	switch {
 	case kind == ChangesRows:
 		return nil, "", sqlError(mysql.ErrNotSupportedYet, "The source has logged a row change as a statement: "+
@@ -83,34 +89,33 @@ func (a *Applier) translate(ctx context.Context, st *replica.Statement, text str
 		(!create.Alters || create.Status != "") {
 		create.Status = "SLAVESIDE_DISABLED" // the event's effects are replicated from the source
 	}
-	_, mode := a.ses.SQLMode()
-	return s, names.rewriteText(text, mode), nil
+	return s, names.rewriteText(text, a.ses.SQLMode()), nil
 }
 
 // run runs a statement, and retries it if it times out waiting for a metadata lock.
-func (a *Applier) run(ctx context.Context, st *replica.Statement, s Statement, text string) error {
+func (a *Applier) run(ctx context.Context, st *replica.Statement, s *session.InternalStatement, text string) error {
+	s.SetText(text)
 	for attempt := 1; ; attempt++ {
-		err := s.Run(ctx, text)
+		_, _, err := s.Run(ctx)
 		if err == nil {
 			return nil
 		}
 		a.ses.Txn().Rollback()
-		if attempt == maxAttempts || a.ses.SQLError(ctx, err).Code != mysql.ErrLockWaitTimeout || ctx.Err() != nil {
-			return a.describeStatementError(ctx, st, s.Redacted(), err)
+		if attempt == maxAttempts || clienterr.Of(ctx, err).Code != mysql.ErrLockWaitTimeout || ctx.Err() != nil {
+			return a.describeStatementError(ctx, st, redact.Statement(s.Node(), text, a.ses.SQLMode()), err)
 		}
 	}
 }
 
-// describeStatementError adds the statement's text to err, as MySQL does. A nil err means that the text is not exactly one
-// statement.
+// describeStatementError adds the statement's text to err, as MySQL does.
 func (a *Applier) describeStatementError(ctx context.Context, st *replica.Statement, text string, err error) error {
-	if err == nil {
+	if errors.Is(err, dialect.ErrEmpty) || errors.Is(err, dialect.ErrMultipleStatements) {
 		return sqlError(mysql.ErrParse, "the source has logged several statements as one: %s", text)
 	}
-	if ctx.Err() != nil || isUndetermined(err) || errors.Is(err, replica.ErrTakenOver) {
+	if ctx.Err() != nil || clienterr.IsUndetermined(err) || errors.Is(err, replica.ErrTakenOver) {
 		return err
 	}
-	e := a.ses.SQLError(ctx, err)
+	e := clienterr.Of(ctx, err)
 	return sqlError(e.Code, "Error '%s' on query. Default database: '%s'. Query: '%s'", e.Message, st.DB, text)
 }
 
@@ -134,7 +139,7 @@ func (a *Applier) configureForStatement(st *replica.Statement) error {
 		return err
 	}
 	vars := map[string]string{
-		"sql_mode": mode, "time_zone": zone, "foreign_key_checks": onOff(st.ForeignKeyChecks),
+		"sql_mode": mode, "time_zone": zone, "foreign_key_checks": sysvar.OnOff(st.ForeignKeyChecks),
 		"timestamp":                fmt.Sprintf("%d.%06d", st.Time.Unix(), st.Time.Nanosecond()/1000),
 		"character_set_connection": set, "collation_connection": connection,
 		"character_set_server": serverSet, "collation_server": server,

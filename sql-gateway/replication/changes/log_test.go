@@ -25,7 +25,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
-	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -93,14 +93,14 @@ func startFixture(t *testing.T, stores int, via func(kvclient.Dialer) kvclient.D
 	etcd, err := cluster.PD().Etcd()
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, etcd.Close()) })
-	cfg := session.Config{
+	cfg := sqlserver.Config{
 		Addr: "127.0.0.1:0", Client: r.client, Version: "test",
 		SafePoints: cluster.PD(), Etcd: etcd, GatewayID: "test", Spill: cluster.Spill(),
 	}
 	if serves {
 		cfg.Changes = r.log
 	}
-	server, err := session.NewServer(cfg)
+	server, err := sqlserver.New(cfg)
 	require.NoError(t, err)
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(ctx) }()

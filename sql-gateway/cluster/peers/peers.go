@@ -1,0 +1,124 @@
+// Package peers is a gateway's Cluster in the cluster, and its client for the other gateways.
+//
+// Gateways are MySQL clients of each other, as the user connections.PeerUser (login.go). KILL of another gateway's connection is
+// passed on to it, and system tables about the whole cluster are assembled from the rows of each gateway (client.go).
+package peers
+
+import (
+	"context"
+	"crypto/ed25519"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+// Cluster is this gateway's registration in the cluster, and its client for the other gateways. Its fields do not change after
+// Join.
+type Cluster struct {
+	Member *coordination.Member // nil until Join
+	// Self describes this gateway. Its number is not set, because that may change; see Member.Number.
+	Self coordination.Gateway
+
+	peerKey ed25519.PrivateKey // what this gateway logs in to others with
+	log     *slog.Logger
+}
+
+// Join registers this gateway with the cluster's others, and passes the global variables to follow from now on.
+func (c *Cluster) Join(ctx context.Context, o coordination.Options, follow func(map[string]coordination.Variable)) error {
+	if o.Etcd == nil {
+		return errNoEtcd
+	}
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
+	defer cancel()
+	public, private, err := ed25519.GenerateKey(rand.Reader)
+	if err != nil {
+		return err
+	}
+	o.Gateway.PublicKey = public
+	c.Self, c.peerKey, c.log = o.Gateway, private, o.Logger
+	c.Member, err = coordination.Join(ctx, o)
+	if err != nil {
+		return err
+	}
+	if err := c.Member.FollowVariables(ctx, follow); err != nil {
+		c.Member.Close()
+		return fmt.Errorf("read global variables: %w", err)
+	}
+	return nil
+}
+
+var errNoEtcd = errors.New("the gateway has no client for the placement driver's etcd")
+
+// HadGateway reports whether a gateway has ever joined the cluster.
+func HadGateway(ctx context.Context, etcd *clientv3.Client) (bool, error) {
+	if etcd == nil {
+		return false, errNoEtcd
+	}
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
+	defer cancel()
+	return coordination.HadGateway(ctx, etcd)
+}
+
+// IsRegistered reports whether another gateway has registered with the placement driver.
+func (c *Cluster) IsRegistered(ctx context.Context, id string) (bool, error) {
+	if c.Member == nil {
+		return false, nil // this one is starting
+	}
+	gateways, err := c.Member.Gateways(ctx)
+	return slices.ContainsFunc(gateways, func(g coordination.Gateway) bool { return g.ID == id }), err
+}
+
+// NotifySchemaChange is catalog.Options.Notify.
+func (c *Cluster) NotifySchemaChange() {
+	if c.Member != nil { // else this gateway is starting
+		c.Member.NotifySchemaChange()
+	}
+}
+
+// joinTimeout bounds the wait for the placement driver at the start.
+const joinTimeout = 30 * time.Second
+
+// SetVariables implements sysvar.Store.
+func (c *Cluster) SetVariables(ctx context.Context, values map[string]string) error {
+	return callPD(ctx, func(ctx context.Context) error { return c.Member.SetVariables(ctx, values) })
+}
+
+// ResetVariables implements sysvar.Store.
+func (c *Cluster) ResetVariables(ctx context.Context, names ...string) error {
+	return callPD(ctx, func(ctx context.Context) error { return c.Member.ResetVariables(ctx, names...) })
+}
+
+// pdTimeout limits how long a statement waits for the placement driver's etcd.
+const pdTimeout = 10 * time.Second
+
+// callPD runs a statement's request to the placement driver's etcd with pdTimeout. It reports any failure as a PD timeout, unless
+// ctx has ended.
+func callPD(ctx context.Context, do func(context.Context) error) error {
+	bound, cancel := context.WithTimeout(ctx, pdTimeout)
+	defer cancel()
+	err := do(bound)
+	switch {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	}
+	return sqlerr.Errorf(sqlerr.CodePDTimeout, "PD server timeout: %s", err)
+}
+
+// Gateways lists the gateways of the cluster, including this one.
+func (c *Cluster) Gateways(ctx context.Context) (list []coordination.Gateway, err error) {
+	err = callPD(ctx, func(ctx context.Context) (err error) {
+		list, err = c.Member.Gateways(ctx)
+		return err
+	})
+	return list, err
+}

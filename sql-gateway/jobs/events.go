@@ -1,0 +1,90 @@
+package jobs
+
+import (
+	"context"
+	"time"
+
+	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/session"
+)
+
+// eventTick is the interval at which the scheduler checks for due events. Event times have a resolution of one second.
+const eventTick = time.Second
+
+// newEventAge is how long after the definition of an event the scheduler makes up for its first run.
+const newEventAge = 10 * time.Second
+
+// runEvents executes events on schedule until ctx ends.
+func (j *Jobs) runEvents(ctx context.Context) {
+	since := time.Now()
+	every(ctx, eventTick, func() {
+		now := time.Now()
+		if j.g.Globals.On("event_scheduler") {
+			RunDueEvents(ctx, j.g, since, now)
+		}
+		since = now
+	})
+}
+
+// RunDueEvents starts the events that became due in the interval (since, now]. Each run gets its own goroutine, on the gateway
+// that claims it first.
+func RunDueEvents(ctx context.Context, g *session.Gateway, since, now time.Time) {
+	for _, r := range g.Catalog.Current().Events() {
+		if r.Schedule.Status != "ENABLED" {
+			continue
+		}
+		zone := sysvar.ZoneOrSystem(r.Schedule.TimeZone)
+		// A run in the second of the event's definition was due before the scheduler could know of it.
+		if defined := time.UnixMicro(r.Modified).Truncate(time.Second); since.Sub(defined) < newEventAge {
+			if due, ok := r.Schedule.Next(defined.Add(-time.Microsecond), zone); ok && !due.After(since) {
+				startRun(ctx, g, r, due)
+			}
+		}
+		if due, ok := r.Schedule.Next(since, zone); ok && !due.After(now) {
+			startRun(ctx, g, r, due)
+		}
+	}
+}
+
+// startRun starts the run of an event that is scheduled for due, unless it has been claimed already.
+func startRun(ctx context.Context, g *session.Gateway, r *schema.Routine, due time.Time) {
+	claimed, err := g.Catalog.ClaimRun(ctx, r, due)
+	if err != nil {
+		g.Log.Warn("cannot run event", "db", r.DB, "event", r.Name, "err", err)
+	}
+	if !claimed {
+		return
+	}
+	g.Tasks.Go(func() {
+		if err := executor.Guarded(func() error { return runEvent(ctx, g, r, due) }); err != nil && ctx.Err() == nil {
+			g.Log.Warn("event failed", "db", r.DB, "event", r.Name, "err", err)
+		}
+	})
+}
+
+// runEvent runs an event with its definer's privileges. If this is the last run, it first drops or disables the event.
+func runEvent(ctx context.Context, g *session.Gateway, r *schema.Routine, due time.Time) error {
+	if _, again := r.Schedule.Next(due, sysvar.ZoneOrSystem(r.Schedule.TimeZone)); !again {
+		if err := endEvent(ctx, g, r); err != nil {
+			return err
+		}
+	}
+	ses := g.NewInternal()
+	defer ses.Close()
+	ses.Configure(map[string]string{"time_zone": r.Schedule.TimeZone}, nil)
+	return ses.RunEvent(ctx, r)
+}
+
+// endEvent drops an event that will not run again, or disables it if it has ON COMPLETION PRESERVE.
+func endEvent(ctx context.Context, g *session.Gateway, r *schema.Routine) error {
+	if !r.Schedule.Preserve {
+		return g.Catalog.DropRoutine(ctx, r.Kind, r.DB, r.Name)
+	}
+	return g.Catalog.AlterRoutine(ctx, r, func(now *schema.Routine) {
+		done := *now.Schedule
+		done.Status = "DISABLED"
+		now.Schedule = &done
+	})
+}

@@ -1,0 +1,122 @@
+// Package jobs has the work that a gateway does in the background. Jobs that run SQL use internal sessions.
+//
+//	analyze.go     refreshes stale statistics
+//	announce.go    sends the columns of large tables to the stores
+//	ddl.go         copies and validates rows for the catalog's DDL jobs
+//	events.go      runs the events of CREATE EVENT
+//	gc.go          takes part in garbage collection
+//	tablesplit.go  gives large tables their own regions
+//	ttl.go         deletes expired rows
+//
+// Every gateway runs all of them. Where only one may act at a time, they hold an election or claim the work in the catalog.
+package jobs
+
+import (
+	"context"
+	"time"
+
+	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
+	"github.com/scree-db/scree/sql-gateway/cluster/ttlworker"
+	"github.com/scree-db/scree/sql-gateway/exec/matview"
+	"github.com/scree-db/scree/sql-gateway/session"
+)
+
+// The names of the locks that elect the gateway that runs a job. They cannot collide with user-level locks, whose names are lower
+// case.
+const (
+	ttlLock  = "TTL"
+	viewLock = "MATERIALIZED VIEWS"
+)
+
+// Jobs are the periodic jobs of a gateway.
+type Jobs struct {
+	g         *session.Gateway
+	gc        gcworker.Options
+	announcer *Announcer
+	splitter  *TableSplitter
+}
+
+// New creates the jobs of a gateway that has joined the cluster, and sets the fields of g through which statements reach them. If
+// safePoints is nil, the gateway takes no part in garbage collection. gcTick is gcworker.Options.Tick.
+func New(g *session.Gateway, safePoints gcworker.SafePoints, gcTick time.Duration) *Jobs {
+	j := &Jobs{g: g, announcer: NewAnnouncer(g), splitter: NewTableSplitter(g.Client, g.Log), gc: gcworker.Options{
+		ID: g.Peers.Self.ID, Client: g.Client, SafePoints: safePoints, OldestTS: g.Connections.OldestTS, Purge: g.Catalog.Purge,
+		Apply: func(set gcworker.Settings) { showGC(g, set) }, Logger: g.Log, Tick: gcTick,
+	}}
+	g.Reads.NoteScan, g.BuildColumns = j.splitter.note, j.announcer.buildColumns
+	g.ViewCache = matview.NewCache(g.Etcd, g.OpenViewSource, g.Log)
+	g.ViewMaintainer = &matview.Maintainer{
+		Client: g.Client, Etcd: g.Etcd, Views: g.CurrentViews, Open: g.OpenViewSource, Log: g.Log, Leads: campaign(g, viewLock),
+	}
+	return j
+}
+
+// Start runs each job in its own goroutine, until the gateway's tasks stop.
+func (j *Jobs) Start() {
+	g := j.g
+	g.Tasks.Start(j.analyze, j.announcer.run, j.runEvents, j.checkPlacement, j.shareResourceGroups, j.splitter.run)
+	g.Tasks.Start(ttlworker.New(TTLOptions(g, time.Now)).Run, g.ViewMaintainer.Run, g.ViewCache.Run)
+	if j.gc.SafePoints != nil {
+		g.Tasks.Start(gcworker.New(j.gc).Run)
+	}
+}
+
+// campaign returns a function that reports whether this gateway holds a lock, and takes the lock if it is free.
+func campaign(g *session.Gateway, lock string) func(context.Context) (bool, error) {
+	election := g.Peers.Member.NewLockElection()
+	return func(ctx context.Context) (bool, error) { return election.Campaign(ctx, lock) }
+}
+
+// every calls step at the end of each interval, until ctx ends.
+func every(ctx context.Context, interval time.Duration, step func()) {
+	tick := time.NewTicker(interval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+			step()
+		}
+	}
+}
+
+// placementCheckInterval is how often a gateway compares the placement driver's rules with the schema. They can differ if a gateway
+// crashed after it changed the schema but before it sent the rules.
+const placementCheckInterval = 30 * time.Second
+
+// checkPlacement keeps the placement driver's rules consistent with the schema.
+func (j *Jobs) checkPlacement(ctx context.Context) {
+	g := j.g
+	if g.Placement.Driver == nil {
+		return
+	}
+	check := func() {
+		if err := g.Placement.Check(ctx, g.Catalog.Current()); err != nil && ctx.Err() == nil {
+			g.Log.Debug("cannot check placement rules", "err", err)
+		}
+	}
+	check()
+	every(ctx, placementCheckInterval, check)
+}
+
+// shareInterval is how often a gateway counts the gateways among which the limits of resource groups are divided.
+const shareInterval = 5 * time.Second
+
+// shareResourceGroups keeps the governor informed of how many gateways share the resource groups, and removes expired runaway
+// watches.
+func (j *Jobs) shareResourceGroups(ctx context.Context) {
+	g := j.g
+	update := func() {
+		if g.Catalog.Current().HasResourceGroups() {
+			if n, err := g.Catalog.Gateways(ctx); err == nil {
+				g.Governor.SetGateways(n)
+			} else if ctx.Err() == nil {
+				g.Log.Warn("cannot count the gateways that share resource groups", "err", err)
+			}
+		}
+		g.Watches.RemoveEnded(ctx)
+	}
+	update()
+	every(ctx, shareInterval, update)
+}

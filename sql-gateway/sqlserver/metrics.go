@@ -1,0 +1,63 @@
+package sqlserver
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
+)
+
+var (
+	connectionsDesc = prometheus.NewDesc("tidb_server_connections", "Number of connected clients.", nil, nil)
+	runningDesc     = prometheus.NewDesc("scree_gateway_running_statements", "Number of running statements.", nil, nil)
+	memoryDesc      = prometheus.NewDesc("scree_query_memory_bytes",
+		"Memory used by query operators, and its limit.", []string{"type"}, nil)
+	queueDesc = prometheus.NewDesc("scree_query_memory_statements",
+		"Number of large statements that are waiting for memory, or have been admitted.", []string{"state"}, nil)
+	waitedDesc = prometheus.NewDesc("scree_query_memory_wait_seconds_total",
+		"Time that statements have waited for memory.", nil, nil)
+	retriesDesc = prometheus.NewDesc("scree_query_memory_retries_total",
+		"Number of times that a statement was queued again because others held the memory that it needed.", nil, nil)
+	timeoutsDesc = prometheus.NewDesc("scree_query_memory_timeouts_total",
+		"Number of statements that failed after waiting for memory for scree_memory_wait_timeout.", nil, nil)
+	uptimeDesc = prometheus.NewDesc("scree_gateway_start_time_seconds",
+		"Start time of the gateway in seconds since the Unix epoch.", nil, nil)
+)
+
+var _ prometheus.Collector = (*Server)(nil)
+
+// Describe implements prometheus.Collector.
+func (s *Server) Describe(ch chan<- *prometheus.Desc) {
+	s.gw.Insight.Describe(ch)
+	for _, d := range []*prometheus.Desc{
+		connectionsDesc, runningDesc, memoryDesc, queueDesc, waitedDesc, retriesDesc, timeoutsDesc, uptimeDesc,
+	} {
+		ch <- d
+	}
+}
+
+// Collect implements prometheus.Collector.
+func (s *Server) Collect(ch chan<- prometheus.Metric) {
+	s.gw.Insight.Collect(ch)
+	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
+		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
+	}
+	connected, running := s.gw.Connections.Load()
+	gauge(connectionsDesc, float64(connected))
+	gauge(runningDesc, float64(running))
+	gauge(memoryDesc, float64(s.cfg.Memory.Used()), "used")
+	gauge(memoryDesc, float64(s.cfg.Memory.Limit()), "limit")
+	queue := s.gw.Admission.Stats()
+	gauge(queueDesc, float64(queue.Waiting), "waiting")
+	gauge(queueDesc, float64(queue.Admitted), "admitted")
+	ch <- prometheus.MustNewConstMetric(waitedDesc, prometheus.CounterValue, queue.Waited.Seconds())
+	ch <- prometheus.MustNewConstMetric(retriesDesc, prometheus.CounterValue, float64(queue.Retries))
+	ch <- prometheus.MustNewConstMetric(timeoutsDesc, prometheus.CounterValue, float64(queue.Timeouts))
+	gauge(uptimeDesc, float64(s.gw.Started.Unix()))
+}
+
+// Load returns the server's cumulative statement statistics, the number of connected clients, and the number of those that are
+// running a statement.
+func (s *Server) Load() (done insight.Load, connected, running int) {
+	connected, running = s.gw.Connections.Load()
+	return s.gw.Insight.Load(), connected, running
+}

@@ -1,0 +1,216 @@
+// Package sqlserver is the MySQL server of a gateway. It accepts clients, authenticates them and hands them to package session.
+//
+// New assembles the parts that sessions share (session.Gateway), joins the cluster, and creates the background jobs (package jobs)
+// and the replication channels. Serve starts those and accepts connections; Close drains the connections and stops everything.
+package sqlserver
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"log/slog"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/scree-db/scree/executor/wasm"
+	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/recoveryepoch"
+	"github.com/scree-db/scree/internal/taskgroup"
+	"github.com/scree-db/scree/sql-gateway/cluster/backup"
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
+	"github.com/scree-db/scree/sql-gateway/cluster/peers"
+	"github.com/scree-db/scree/sql-gateway/cluster/resourcegroup"
+	"github.com/scree-db/scree/sql-gateway/connections"
+	"github.com/scree-db/scree/sql-gateway/exec/admission"
+	"github.com/scree-db/scree/sql-gateway/exec/read"
+	"github.com/scree-db/scree/sql-gateway/exec/serverfiles"
+	"github.com/scree-db/scree/sql-gateway/jobs"
+	"github.com/scree-db/scree/sql-gateway/kv/tablelock"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
+	"github.com/scree-db/scree/sql-gateway/meta/placement"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/session"
+)
+
+// Server accepts MySQL clients and has sessions execute their statements. It assembles parts that each guard their own state, and
+// has no lock itself: its fields are set by New.
+type Server struct {
+	cfg       Config
+	gw        *session.Gateway
+	listeners listeners
+	jobs      *jobs.Jobs
+	exposure  string   // see Exposure
+	sessions  sync.Map // *session.Session by connection ID; see Administer
+	// interrupted is cancelled before the context of the gateway's tasks, when shutdown interrupts the remaining statements.
+	// Another gateway then takes over a running ALTER TABLE.
+	interrupted context.Context
+	interrupt   context.CancelFunc
+}
+
+// New opens the catalog and the listener, and joins the cluster. In a new cluster it creates the databases mysql and test.
+func New(cfg Config) (*Server, error) {
+	if cfg.Logger == nil {
+		cfg.Logger = slog.New(slog.DiscardHandler)
+	}
+	if cfg.Modules == nil {
+		cfg.Modules = new(wasm.Cache)
+	}
+	g, err := newGateway(cfg)
+	if err != nil {
+		return nil, err
+	}
+	s := &Server{cfg: cfg, gw: g, listeners: listeners{main: cfg.Listener, socket: cfg.Socket, log: g.Log}}
+	s.interrupted, s.interrupt = context.WithCancel(g.Tasks.Context())
+	if err := s.openCatalog(); err != nil {
+		return nil, err
+	}
+	if err := s.listen(); err != nil {
+		return nil, err
+	}
+	g.Globals = sysvar.NewGlobals(sysvar.Options{
+		Fixed: s.fixedVars(), Store: g.Peers, Check: s.checkGlobal, Changed: s.applyVariable,
+		SetGC: func(ctx context.Context, name, val string) error { return jobs.SetGC(ctx, g, name, val) },
+	})
+	if err := s.joinCluster(); err != nil {
+		return nil, errors.Join(err, s.listeners.main.Close())
+	}
+	g.Peers.Member.FollowSchemaChanges(g.Catalog.Wake)
+	s.addServices()
+	s.jobs = jobs.New(g, cfg.SafePoints, cfg.GCTick)
+	return s, nil
+}
+
+// newGateway creates the parts that need neither the catalog nor the cluster, and opens the slow log.
+func newGateway(cfg Config) (*session.Gateway, error) {
+	log := cfg.Logger
+	recorder, err := insight.New(insight.Options{
+		SlowLog: cfg.SlowLog, SlowAfter: cfg.SlowAfter, Failed: func(err error) { log.Warn("cannot write the slow log", "err", err) },
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &session.Gateway{
+		Release: cfg.Version, Version: mysqlVersion + "-Scree-" + cfg.Version, Started: time.Now(),
+		SkipGrantTables: cfg.SkipGrantTables, Log: log, Tasks: taskgroup.New(),
+		Client: cfg.Client, Views: session.NewViewRegistry(),
+		Memory: cfg.Memory, Spill: cfg.Spill, Modules: cfg.Modules, Admission: admission.NewQueue(cfg.Memory),
+		Governor:    resourcegroup.New(resourcegroup.Options{Now: time.Now, Sleep: clock.Sleep, Logger: log}),
+		Connections: connections.NewRegistry(recorder, log), Insight: recorder, Audit: cfg.Audit,
+		Peers: new(peers.Cluster), Etcd: cfg.Etcd, Cluster: cfg.Cluster, Instances: cfg.Instances,
+		Placement: &placement.Sync{Driver: cfg.Placement}, Changes: cfg.Changes,
+		Files: serverfiles.Access{Local: cfg.Files, S3: cfg.S3, Spill: cfg.Spill},
+	}, nil
+}
+
+// addServices creates the parts that need the catalog or the gateway's membership in the cluster.
+func (s *Server) addServices() {
+	g, cfg := s.gw, s.cfg
+	g.ReadModule = g.Catalog.Module
+	g.Tables.Exists = func(table int64) bool { return g.Catalog.Current().EntryByID(table) != nil }
+	g.Reads = &read.Gateway{Client: g.Client, Catalog: g.Catalog, Usage: &g.Tables}
+	g.Transactions = &transaction.Gateway{
+		Client: g.Client, Catalog: g.Catalog, SafePoints: cfg.SafePoints, Insight: g.Insight, ReadOnly: g.ReadOnly,
+	}
+	g.TableLocks = tablelock.NewHolders(g.Catalog, g.Tasks, g.Log)
+	g.Watches = &resourcegroup.Watches{Catalog: g.Catalog, Tasks: g.Tasks, Source: g.Peers.Self.Addr, Log: g.Log}
+	g.Backups = &backup.Gateway{
+		Client: g.Client, Catalog: g.Catalog, Etcd: g.Etcd, SafePoints: cfg.SafePoints, Keyspaces: cfg.Keyspaces,
+		ClusterID: cfg.ClusterID, Release: g.Release, Stores: cfg.Backups, Files: g.Files, Log: g.Log,
+	}
+	g.Channels = s.newChannels()
+}
+
+// openCatalog opens the catalog, and releases the table locks that an earlier process of this gateway has left.
+func (s *Server) openCatalog() (err error) {
+	bootstrapped, err := peers.HadGateway(s.gw.Tasks.Context(), s.cfg.Etcd)
+	if err != nil {
+		return err
+	}
+	ddl := &jobs.DDLRunner{Gateway: s.gw, Stores: s.cfg.Backfill}
+	s.gw.Catalog, err = catalog.Open(s.gw.Tasks.Context(), catalog.FromClient(s.gw.Client), catalog.Options{
+		ID: s.cfg.GatewayID, Logger: s.gw.Log, Virtual: infoschema.Tables(),
+		Copier: ddl.NewCopier, CheckRows: ddl.CheckForeignKeys, CheckPartition: ddl.CheckPartition,
+		TypeExpr: planner.ExprType, Stopping: s.interrupted, Now: time.Now,
+		RootPassword: s.cfg.RootPassword, Registered: s.gw.Peers.IsRegistered, Bootstrapped: bootstrapped,
+		Spread: s.spreadsTables, MySQLCollations: s.cfg.MySQLCollations, ScansDescending: s.gw.Client.CanScanDescendingKeys,
+		ComputesVectors: s.gw.Client.CanScanDescendingKeys, // stores got both in one release
+		CheckViews:      s.gw.Views.CheckAlteration, Notify: s.gw.Peers.NotifySchemaChange, HistogramBytes: s.cfg.Memory.Limit() / 4,
+		RecoveryEpoch: func(ctx context.Context) (recoveryepoch.Epoch, error) {
+			return coordination.RecoveryEpoch(ctx, s.cfg.Etcd)
+		},
+	})
+	if err != nil {
+		return err
+	}
+	return s.gw.Catalog.UnlockTables(s.gw.Tasks.Context(), func(l schema.TableLock) bool { return l.Gateway == s.cfg.GatewayID })
+}
+
+// joinCluster registers this gateway with the placement driver.
+func (s *Server) joinCluster() error {
+	return s.gw.Peers.Join(s.gw.Tasks.Context(), coordination.Options{
+		Etcd: s.cfg.Etcd, Logger: s.gw.Log,
+		Gateway: coordination.Gateway{
+			ID: s.cfg.GatewayID, Addr: cmp.Or(s.cfg.AdvertiseAddr, s.Addr().String()),
+			StatusAddr: s.cfg.StatusAddr, Version: s.gw.Version, Revision: s.cfg.Revision, Started: s.gw.Started,
+		},
+		LocksLost:  func() { s.gw.Connections.CloseAfterLeaseLoss(s.gw.UserLocks.Held) },
+		NumberLost: func() { s.gw.Connections.CloseAfterLeaseLoss(func(uint64) bool { return true }) },
+	}, s.gw.Globals.Follow)
+}
+
+// spreadsTables reports whether the cluster has more stores than Config.SharedRegionStores, or may have.
+func (s *Server) spreadsTables(ctx context.Context) bool {
+	if s.cfg.Cluster == nil {
+		return true
+	}
+	stores, err := s.cfg.Cluster.StoreInfos(ctx)
+	return err != nil || len(stores) == 0 || len(stores) > max(s.cfg.SharedRegionStores, 1)
+}
+
+// mysqlVersion is the MySQL whose behaviour clients may assume.
+const mysqlVersion = "8.0.11"
+
+// Version is the version of the protocol's greeting and of VERSION().
+func (s *Server) Version() string { return s.gw.Version }
+
+// Addr is where the server listens.
+func (s *Server) Addr() net.Addr { return s.listeners.main.Addr() }
+
+// TLS returns the configuration for encrypted client connections, or nil if there is none.
+func (s *Server) TLS() *tls.Config { return s.cfg.TLS }
+
+// Gateway returns the parts that the server's sessions share.
+func (s *Server) Gateway() *session.Gateway { return s.gw }
+
+// Catalog is the server's catalog.
+func (s *Server) Catalog() *catalog.Catalog { return s.gw.Catalog }
+
+// Serve accepts connections until ctx ends or Close is called; it then returns nil.
+func (s *Server) Serve(ctx context.Context) error {
+	s.gw.Tasks.Start(s.gw.Catalog.Run, s.gw.Channels.Run)
+	s.jobs.Start()
+	defer context.AfterFunc(ctx, func() { _ = s.listeners.close() })() // Close reports its error
+	s.listeners.serve(s.gw.Tasks, func(nc net.Conn) { s.serveConn(nc, false, nil) })
+	return nil
+}
+
+// Kill ends the statement that a connection of this gateway runs, if any.
+func (s *Server) Kill(id uint64) {
+	_ = s.gw.Connections.Kill(id, true, "") // it fails only if the connection has ended
+}
+
+// Administer runs an action that has no SQL statement for the user of a connection; see session.Session.Administer.
+func (s *Server) Administer(ctx context.Context, conn uint64, description string, action func() error) error {
+	ses, ok := s.sessions.Load(conn)
+	if !ok {
+		return connections.NoSuchThread(conn)
+	}
+	return ses.(*session.Session).Administer(ctx, description, action)
+}

@@ -1,0 +1,89 @@
+package sqlserver
+
+import (
+	"maps"
+	"net"
+	"os"
+	"runtime"
+	"strconv"
+	"time"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/replication/binlog"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+// fixedVars are the variables whose values are this server's alone.
+func (s *Server) fixedVars() map[string]string {
+	host, err := os.Hostname()
+	if err != nil {
+		host = "localhost"
+	}
+	zone, _ := time.Now().Zone()
+	vars := map[string]string{
+		"version": s.gw.Version, "hostname": host, "datadir": s.cfg.DataDir, "system_time_zone": zone,
+		"version_compile_os": runtime.GOOS, "version_compile_machine": runtime.GOARCH, "server_id": "1",
+		"max_connections": strconv.Itoa(s.cfg.ConnectionsMax), "slow_query_log_file": s.cfg.SlowLog.Path,
+		"slow_query_log": sysvar.OnOff(s.cfg.SlowLog.Path != ""), "tidb_enable_slow_log": sysvar.OnOff(s.cfg.SlowLog.Path != ""),
+		"long_query_time":         sysvar.FormatSeconds(s.gw.Insight.SlowAfter()),
+		"tidb_slow_log_threshold": strconv.FormatInt(s.gw.Insight.SlowAfter().Milliseconds(), 10),
+	}
+	if limit := s.cfg.Memory.Limit(); limit > sysvar.MemQuotaDefault {
+		vars["tidb_mem_quota_query"] = strconv.FormatInt(limit, 10)
+	}
+	if s.cfg.Files != nil {
+		vars["secure_file_priv"] = s.cfg.Files.Dir()
+	}
+	if s.gw.Catalog.Current().MySQLCollations {
+		maps.Copy(vars, schema.MySQLCollations())
+	} else if s.cfg.MySQLCollations {
+		s.gw.Log.Warn("the cluster keeps the default collations that it was created with", "default-collations", "binary")
+	}
+	if s.cfg.TLS != nil {
+		vars["have_ssl"], vars["have_openssl"], vars["tls_version"] = "YES", "YES", "TLSv1.2,TLSv1.3"
+	}
+	if s.cfg.Changes != nil {
+		maps.Copy(vars, binlog.Variables(s.cfg.Changes))
+	}
+	if addr, ok := s.listeners.main.Addr().(*net.TCPAddr); ok {
+		vars["port"] = strconv.Itoa(addr.Port)
+	}
+	if s.cfg.Socket != nil {
+		vars["socket"] = s.cfg.Socket.Addr().String()
+	}
+	return vars
+}
+
+// codeNoSecureTransport is ER_NO_SECURE_TRANSPORTS_CONFIGURED.
+const codeNoSecureTransport = 3160
+
+// checkGlobal rejects values of global variables that this server cannot support. For example, require_secure_transport without TLS
+// would lock out all clients.
+func (s *Server) checkGlobal(name, val string) error {
+	if name == "require_secure_transport" && val == "ON" && s.cfg.TLS == nil {
+		return sqlerr.Errorf(codeNoSecureTransport,
+			"No secure transports (SSL or Shared Memory) are configured, unable to set --require_secure_transport=ON.")
+	}
+	return binlog.CheckSetting(s.cfg.Changes, name, val)
+}
+
+// applyVariable applies a change of a global variable that controls recording. Aliases need no case, because they are linked to
+// these variables.
+func (s *Server) applyVariable(name, val string) {
+	switch name {
+	case "long_query_time":
+		if d, err := sysvar.ParseSeconds(val); err == nil { // SET has validated the value
+			s.gw.Insight.SetSlowAfter(d)
+		}
+	case "slow_query_log":
+		s.gw.Insight.LogSlow(val == "ON")
+	case "tidb_redact_log":
+		s.gw.Redact.Store(val == "ON")
+	case "tidb_enable_stmt_summary":
+		s.gw.Insight.Summarise(val == "ON")
+	case "tidb_stmt_summary_max_stmt_count", "tidb_stmt_summary_max_sql_length":
+		s.gw.Insight.LimitSummary(
+			s.gw.Globals.Int("tidb_stmt_summary_max_stmt_count"), s.gw.Globals.Int("tidb_stmt_summary_max_sql_length"))
+	}
+}
