@@ -165,6 +165,7 @@ func (g *generator) withSubquery(t source, form func(source, string) *draft) *dr
 		d = form(t, g.subquery(t, y)+g.orderAndLimit(t))
 	} else {
 		d = inAnyOrder(form(t, g.subquery(t, y)))
+		g.avoid(assignmentsOfSemijoin, g.judged && len(d.assigned) > 1)
 	}
 	d.sources = y.name
 	return d
@@ -178,6 +179,7 @@ func (g *generator) joinedUpdate(t source) *draft {
 	switch {
 	case len(y.key) == 1 && g.percent(60):
 		on, assignments = g.integer(x)+" = y.id", x.ref(c)+" = "+g.assignedValue(y, c)
+		g.avoid(nullFromJoin, g.judged && c.notNull && strings.Contains(assignments, "y."))
 	case y.query == "" && g.percent(50):
 		second := pick(g, y.attributes())
 		d.targets, d.assigned = d.targets|y.set, append(d.assigned, second)

@@ -144,12 +144,16 @@ func (r *replay) compareTables(s step, failed bool) {
 	if !r.agree(ours, theirs) || ours.err != nil { // shrinking may have removed a table
 		return
 	}
+	when := ""
+	if failed {
+		when = " after an error"
+	}
 	for i, name := range names {
 		now := ours.results[i].sorted()
 		if before, known := r.contents[name]; known && failed && s.kind != command {
 			r.compareRows("a failed statement has changed "+name, now, before)
 		}
-		r.compareRows("contents of "+name, now, theirs.results[i].sorted())
+		r.compareRows("contents of "+name+when, now, theirs.results[i].sorted())
 		r.contents[name] = now
 	}
 }

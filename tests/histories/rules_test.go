@@ -55,6 +55,10 @@ var (
 		"In UPDATE and DELETE, MySQL may sort by a virtual column that it has not computed, and so changes the wrong rows."}
 	joinOnGeneratedColumn = &rule{"join on a generated column",
 		"If a joined UPDATE changes a generated column of its join condition, MySQL looks for further matches with the new value."}
+	nullFromJoin = &rule{"NULL from a join",
+		"If MySQL buffers the rows of a joined UPDATE, it may store 0 for NULL in a NOT NULL column, even in strict mode."}
+	assignmentsOfSemijoin = &rule{"assignments of a semijoin",
+		"If MySQL turns the subquery of an UPDATE into a join, an assignment no longer sees the earlier ones."}
 	unlockedRead = &rule{"unlocked read before a wait",
 		"Documented: there are no gap locks, so a statement that waits need not see the rival's changes of rows that it only reads."}
 	waitUnderSerializable = &rule{"wait under SERIALIZABLE",
@@ -92,7 +96,7 @@ var statementRules = []struct {
 	}},
 	{&rule{"rollback in a function",
 		"After a function's ROLLBACK TO, MySQL keeps the earlier rows of a statement that then fails."},
-		func(g *generator, d *draft, _ usage) bool { return g.judged && d.targets != 0 && g.rollsBack(d) }},
+		func(g *generator, d *draft, u usage) bool { return g.judged && d.targets != 0 && g.rollsBack(d, u) }},
 	{&rule{"sorted rows that vanish",
 		"A DELETE of MySQL that has sorted its rows silently stops at the first one that its own cascades have removed."},
 		func(g *generator, d *draft, u usage) bool {
@@ -163,11 +167,11 @@ func (g *generator) writtenBeforeUpdate(tables tableSet) (all tableSet) {
 	return all
 }
 
-// rollsBack reports whether a statement, or a trigger of its targets, calls a function that has ROLLBACK TO.
-func (g *generator) rollsBack(d *draft) bool {
-	text := d.sql
-	for _, t := range g.tablesOf(d.targets) {
-		for _, tr := range filter(t.triggers, func(tr trigger) bool { return d.fires(tr.event) }) {
+// rollsBack reports whether a statement, or a trigger that it may fire, calls a function that has ROLLBACK TO.
+func (g *generator) rollsBack(d *draft, u usage) bool {
+	text, effects := d.sql, g.sideEffectsOf(d, u)
+	for _, t := range g.tablesOf(d.targets | effects) {
+		for _, tr := range filter(t.triggers, func(tr trigger) bool { return d.fires(tr.event) || t.set.overlaps(effects) }) {
 			text += " " + tr.body
 		}
 	}

@@ -61,8 +61,12 @@ type step struct {
 	failed bool // on both sides, when it last ran
 }
 
-// referenceSQL is the statement for the reference, which has plain views in place of materialized ones.
+// referenceSQL is the statement for the reference, which has plain views in place of materialized ones. It also rebuilds a table
+// that gets a unique key, because InnoDB would check that key after all others; see docs/reference/limitations.md.
 func (s step) referenceSQL() string {
+	if strings.Contains(s.sql, "ADD UNIQUE KEY i") {
+		return s.sql + ", FORCE"
+	}
 	return strings.Replace(s.sql, " MATERIALIZED VIEW ", " VIEW ", 1)
 }
 
