@@ -86,3 +86,23 @@ OK, 2 rows affected
 2
 OK, 1 rows affected
 0	2
+
+# After a SELECT, ON DUPLICATE KEY UPDATE refuses NULL in every sql_mode, unless the statement has IGNORE.
+sql
+SET sql_mode = '';
+CREATE TABLE upserted (id INT PRIMARY KEY, c INT NOT NULL, r INT);
+INSERT INTO upserted VALUES (1, 1, NULL);
+INSERT INTO upserted (id, c) SELECT 1, 2 ON DUPLICATE KEY UPDATE c = r;
+SELECT c FROM upserted;
+INSERT INTO upserted (id, c) SELECT 1, NULL ON DUPLICATE KEY UPDATE c = 5;
+INSERT IGNORE INTO upserted (id, c) SELECT 1, 2 ON DUPLICATE KEY UPDATE c = r;
+SELECT c FROM upserted
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 1 rows affected
+ERROR 1048
+1
+OK, 2 rows affected
+OK, 2 rows affected
+0

@@ -23,11 +23,13 @@ type dupUpdater struct {
 	exactSource map[int]bool
 	// readsAssigned is set if a value reads a variable that the statement assigns.
 	readsAssigned bool
+	// refusesNull is set after a SELECT without IGNORE. As in MySQL, NULL for a NOT NULL column is then an error in every sql_mode.
+	refusesNull bool
 }
 
 // newDupUpdater compiles the clause. source are columns beside those of the table: of the rows that a SELECT has read.
 func newDupUpdater(ctx context.Context, in *inserter, stmt *ast.InsertStmt, source []planner.Field) (*dupUpdater, error) {
-	u := &dupUpdater{in: in, eval: newEvaluator(ctx, in.tg, true)}
+	u := &dupUpdater{in: in, eval: newEvaluator(ctx, in.tg, true), refusesNull: stmt.Select != nil && !stmt.IgnoreErr}
 	u.set = assignments{tg: in.tg, conv: in.maker.conv, touched: make([]bool, len(in.tg.fields))}
 	u.eval.alias = in.alias
 	for _, f := range source {
@@ -95,7 +97,8 @@ func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, s
 		return err
 	}
 	conv := u.in.maker.conv
-	defer func(allowed bool) { conv.AllowNull = allowed }(conv.AllowNull)
+	defer func(allowed, single bool) { conv.AllowNull, conv.SingleRow = allowed, single }(conv.AllowNull, conv.SingleRow)
+	conv.SingleRow = conv.SingleRow || u.refusesNull
 	conv.AllowNull = conv.AllowNull || tg.triggers.fires(schema.Before, schema.OnUpdate) // they may replace a NULL
 	now, err := u.assign(was, r, source)
 	if err != nil {
