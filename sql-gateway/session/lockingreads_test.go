@@ -15,6 +15,9 @@ func TestSerializable(t *testing.T) {
 		"set session transaction isolation level serializable")
 	lines(t, c[0], "select * from q")
 	require.Len(t, lines(t, c[1], free), 6, "an autocommit query locks nothing")
+	do(t, c[1], "create function total() returns int reads sql data return (select sum(id) from q)", "begin", "delete from q")
+	require.Equal(t, []string{"21"}, lines(t, c[0], "select total()"), "nor do its functions wait")
+	do(t, c[1], "rollback")
 
 	do(t, c[0], "begin")
 	require.Equal(t, []string{"1"}, lines(t, c[0], "select * from q where id = 1"))

@@ -22,11 +22,11 @@ func (s *State) nextIsolation() string {
 }
 
 // LocksReads reports whether plain queries in the statement's transaction lock the rows that they read, as MySQL's do under
-// SERIALIZABLE. Writers of these rows then wait. All other conflicts, and all those of an optimistic transaction, are found by
-// validation; see kvclient.Txn.SetSerializable.
+// SERIALIZABLE. Writers of these rows then wait. All other conflicts, and all those of an optimistic transaction or of an
+// autocommit statement with its triggers and functions, are found by validation; see kvclient.Txn.SetSerializable.
 func (s *State) LocksReads() bool {
 	switch {
-	case !s.MultiStatement():
+	case s.autocommits():
 		return false
 	case s.txn != nil:
 		return s.serializable(s.isolation) && s.txn.Pessimistic

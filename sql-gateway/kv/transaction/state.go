@@ -109,9 +109,10 @@ func (s *State) Current() *Transaction { return s.txn }
 func (s *State) StartTS() uint64 { return s.startTS.Load() }
 
 // MultiStatement reports whether statements run in a multi-statement transaction instead of committing individually.
-func (s *State) MultiStatement() bool {
-	return s.begun || s.inner > 0 || !s.vars.At(sysvar.Autocommit).On
-}
+func (s *State) MultiStatement() bool { return s.inner > 0 || !s.autocommits() }
+
+// autocommits reports whether the outermost statement is a transaction of its own.
+func (s *State) autocommits() bool { return !s.begun && s.vars.At(sysvar.Autocommit).On }
 
 // Underway reports whether a multi-statement transaction is in progress.
 func (s *State) Underway() bool { return s.begun || s.txn != nil && s.MultiStatement() }
