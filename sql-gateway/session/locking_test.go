@@ -26,6 +26,8 @@ func TestLockingClauseOfEachQueryBlock(t *testing.T) {
 		"create view v as select * from p where id < 3", "create view vv as select * from v",
 		"create view joined as select p.id, c.id cid from p join c on c.pid = p.id",
 		"create view grouped as select a, count(*) n from p group by a", "create view limited as select * from p limit 1",
+		"create view counted as select * from p where (select count(*) from c where c.pid = p.id) = 1",
+		"create view extended as select p.id, n from p left join grouped g on g.a = p.a",
 		"create algorithm = temptable view copied as select * from p where id = 2")
 	for _, tc := range []struct {
 		query string
@@ -55,6 +57,8 @@ func TestLockingClauseOfEachQueryBlock(t *testing.T) {
 		{"select * from joined where id = 1 for update", []string{"2", "3"}, []string{"20", "30"}},
 		{"select * from v x, c where c.id = 20 and x.id = 1 for update of x", []string{"2", "3"}, nil},
 		{"select * from v, c where c.id = 20 for update of c", nil, []string{"10", "30"}},
+		{"select * from counted where id = 1 for update", []string{"2", "3"}, nil},
+		{"select * from extended where id = 1 for update", []string{"2", "3"}, nil},
 		{"select * from grouped for update", nil, nil},
 		{"select * from limited for update", nil, nil},
 		{"select * from copied for update", nil, nil},

@@ -242,7 +242,7 @@ func (b *builder) view(guard *privilege.Guard, alias string, sc *scope) (logical
 		return nil, nil, err
 	}
 	entered, restore := b.ctx.view, b.UseCollation(t.View.Collate)
-	r, err := b.shareView(t, func() (*rel, error) {
+	r, err := b.shareView(t, sc.locked, func() (*rel, error) {
 		if t.IsMaterialized() {
 			return b.materializedView(t, q, sc)
 		}

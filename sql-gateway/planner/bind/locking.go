@@ -188,7 +188,7 @@ func (s *source) lockedScans() []*logical.Scan {
 	case s.scan != nil && !s.table.Virtual:
 		return []*logical.Scan{s.scan}
 	case s.view != nil && (s.viewOf.IsMaterialized() || s.viewOf.View.AlgorithmName() != "TEMPTABLE"):
-		scans, _ := updatableScans(s.view)
+		scans, _ := sourceScans(s.view, true)
 		return scans
 	}
 	return nil

@@ -53,8 +53,10 @@ type scope struct {
 	// before are the names that a LATERAL derived table sees of its own FROM clause: those of the tables before it.
 	before []*name
 	// use gives the action on the tables of this FROM clause. nil means SELECT.
-	use   tableUse
-	index nameIndex
+	use tableUse
+	// locked is set if the query block has a locking clause.
+	locked bool
+	index  nameIndex
 }
 
 // nameIndex groups the names of a scope by their column names, so that a statement that names many columns binds in linear time.

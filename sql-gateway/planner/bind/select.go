@@ -75,7 +75,7 @@ func (b *builder) selectStmt(s *ast.SelectStmt, parent *scope, ctes *cteScope) (
 	}
 	outermost := b.queries == 1
 	return b.retryGrouped(s, func() (*rel, error) {
-		sc := &scope{parent: parent, ctes: ctes, use: selectUse(s.LockInfo)}
+		sc := &scope{parent: parent, ctes: ctes, use: selectUse(s.LockInfo), locked: s.LockInfo != nil}
 		node, err := b.from(s.From, sc)
 		if err != nil {
 			return nil, err

@@ -22,10 +22,15 @@ type sharedView struct {
 	definer string
 }
 
-// shareView builds the query of the view that has been entered, or refers to the one built before.
-func (b *builder) shareView(t *schema.Table, build func() (*rel, error)) (*rel, error) {
+// shareView builds the query of the view that has been entered, or refers to the one built before. A view that a locking
+// clause may apply to is not shared, nor are the views in it, because the lock needs scans of its own.
+func (b *builder) shareView(t *schema.Table, locked bool, build func() (*rel, error)) (*rel, error) {
 	key := sharedView{t, b.ctx.definer()}
-	if q := b.shared[key]; q != nil {
+	if locked {
+		defer func(was bool) { b.sharing = was }(b.sharing)
+		b.sharing = false
+	}
+	if q := b.shared[key]; q != nil && b.sharing {
 		return b.reference(q), nil
 	}
 	r, volatile, err := b.buildChecked(build)

@@ -87,7 +87,8 @@ func (c *clause) scalar(r *rel) ([]*scalar.Expr, error) {
 		return nil, sqlerr.NotSupported("correlated subquery in %s", c.where)
 	}
 	a := &logical.Apply{
-		Join: logical.Join{Kind: logical.JoinLeft, Right: r.node}, Single: !logical.AtMostOneRow(r.node), Keep: c.b.keeps[r.node],
+		Join: logical.Join{Kind: logical.JoinLeft, Right: r.node}, Keep: c.b.keeps[r.node],
+		Scalar: true, Single: !logical.AtMostOneRow(r.node),
 	}
 	for _, col := range withExact(r.cols) {
 		col.Type = scalar.Nullable(col.Type)

@@ -14,32 +14,40 @@ import (
 // its scan has only filters, joins, sorts and projections, and the view's plain columns are columns of the scan. The other side of
 // an inner join may be anything, such as a grouping.
 
-// updatableScans returns the scans of which each row of n has one row. all is false if n has other sources of rows.
-func updatableScans(n logical.Node) (scans []*logical.Scan, all bool) {
+// updatableScans returns the scans of which each row of n has one row. all is false if n has other sources of rows. As in MySQL,
+// an outer join with such a source has no updatable table.
+func updatableScans(n logical.Node) (scans []*logical.Scan, all bool) { return sourceScans(n, false) }
+
+// sourceScans is updatableScans that, if anyOuterJoin is set, also returns the tables of those outer joins.
+func sourceScans(n logical.Node, anyOuterJoin bool) (scans []*logical.Scan, all bool) {
+	var j *logical.Join
 	switch n := n.(type) {
 	case *logical.Scan:
 		if !n.Table.Virtual {
 			return []*logical.Scan{n}, true
 		}
 	case *logical.Select, *logical.Project, *logical.Sort:
-		return updatableScans(n.Inputs()[0])
+		return sourceScans(n.Inputs()[0], anyOuterJoin)
 	case *logical.Apply:
-		left, all := updatableScans(n.Left)
-		switch {
-		case n.Single || !n.Kind.RightColumns():
-			return left, all
-		case n.Kind == logical.JoinInner: // LATERAL
-			return left, false
+		if j = &n.Join; n.Scalar {
+			return sourceScans(n.Left, anyOuterJoin)
 		}
 	case *logical.Join:
-		left, allLeft := updatableScans(n.Left)
-		if !n.Kind.RightColumns() {
-			return left, allLeft
-		}
-		right, allRight := updatableScans(n.Right)
-		if all = allLeft && allRight; n.Kind == logical.JoinInner || n.Kind == logical.JoinLeft && all {
-			return append(left, right...), all
-		}
+		j = n
+	}
+	if j == nil {
+		return nil, false
+	}
+	if scans, all = sourceScans(j.Left, anyOuterJoin); !j.Kind.RightColumns() {
+		return scans, all
+	}
+	var right []*logical.Scan
+	allRight := false
+	if _, lateral := n.(*logical.Apply); !lateral || anyOuterJoin {
+		right, allRight = sourceScans(j.Right, anyOuterJoin)
+	}
+	if all = all && allRight; j.Kind == logical.JoinInner || j.Kind == logical.JoinLeft && all || anyOuterJoin {
+		return append(scans, right...), all
 	}
 	return nil, false
 }
@@ -101,7 +109,7 @@ func baseColumn(n logical.Node, col *scalar.Column) *scalar.Column {
 		}
 	}
 	inputs := n.Inputs()
-	if a, ok := n.(*logical.Apply); ok && a.Kind == logical.JoinLeft { // the result of a scalar subquery is computed
+	if a, ok := n.(*logical.Apply); ok && a.Scalar { // the result of a scalar subquery is computed
 		inputs = inputs[:1]
 	}
 	for _, in := range inputs {

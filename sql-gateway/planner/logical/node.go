@@ -146,6 +146,8 @@ type Join struct {
 // decorrelate turns what it can into joins.
 type Apply struct {
 	Join
+	// Scalar means that the right side is a scalar subquery, so that each left row is returned exactly once.
+	Scalar bool
 	// Single: the right side gives a scalar; more than one row is error 1242 (with JoinLeft).
 	Single bool
 	// Keep: no join is to be made of it (NO_DECORRELATE).
