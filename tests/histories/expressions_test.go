@@ -124,7 +124,9 @@ var subqueries = []feature[func(g *generator, x, y source) string]{
 	{"scalar subquery", 2, func(g *generator, x, y source) string {
 		a, b := g.matchingColumns(x, y)
 		g.require(!a.listed)
-		return fmt.Sprintf("%s %s (SELECT %s(%s) FROM %s)", x.ref(a), g.comparison(a), g.oneOf("MIN", "MAX"), y.ref(b), y)
+		operator := g.comparison(a)
+		g.avoid(nullInUniqueKey, g.judged && operator == "<=>" && (x.query != "" || x.isUnique(a)))
+		return fmt.Sprintf("%s %s (SELECT %s(%s) FROM %s)", x.ref(a), operator, g.oneOf("MIN", "MAX"), y.ref(b), y)
 	}},
 }
 

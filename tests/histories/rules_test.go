@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -49,8 +50,10 @@ var (
 		"MySQL passes a view's TIMESTAMP to UNIX_TIMESTAMP as local time, and so returns the first of two equal times."}
 )
 
-// The rules of changes.
+// The rules of changes and queries.
 var (
+	nullInUniqueKey = &rule{"NULL in a unique key",
+		"MySQL finds no rows for <=> with a subquery that returns NULL, if it reads them by a unique key."}
 	sortByVirtualColumn = &rule{"sort by a virtual column",
 		"In UPDATE and DELETE, MySQL may sort by a virtual column that it has not computed, and so changes the wrong rows."}
 	joinOnGeneratedColumn = &rule{"join on a generated column",
@@ -98,15 +101,21 @@ var statementRules = []struct {
 		"After a function's ROLLBACK TO, MySQL keeps the earlier rows of a statement that then fails."},
 		func(g *generator, d *draft, u usage) bool { return g.judged && d.targets != 0 && g.rollsBack(d, u) }},
 	{&rule{"sorted rows that vanish",
-		"A DELETE of MySQL that has sorted its rows silently stops at the first one that its own cascades have removed."},
+		"A change of MySQL that has sorted its rows silently stops at the first one that its own cascades have removed."},
 		func(g *generator, d *draft, u usage) bool {
-			sorts := strings.HasPrefix(d.sql, "DELETE") && strings.Contains(d.sql, "ORDER BY") && d.feature != deleteInKeyOrder
+			sorts := !d.inserts && strings.Contains(d.sql, "ORDER BY") && d.feature != deleteInKeyOrder
 			return g.judged && sorts && g.sideEffectsOf(d, u).overlaps(d.targets)
 		}},
 	{&rule{"upsert from its own view", "If an upsert into a view selects from the same table, MySQL loses rows without an error."},
 		func(g *generator, d *draft, _ usage) bool {
 			return d.inserts && d.fires("UPDATE") &&
 				strings.Contains(d.sql, "INTO v") && g.usageOf(d.sources).named.overlaps(d.targets)
+		}},
+	{&rule{"order across partitions", "If MySQL reads a partitioned table in an index's order, it may not sort ties by a unique key."},
+		func(g *generator, d *draft, u usage) bool {
+			unclustered := func(t *relation) bool { return t.partitioning != nil && !t.clustered }
+			return g.judged && strings.Contains(d.sql, "ORDER BY") && slices.ContainsFunc(g.tablesOf(u.named), unclustered) &&
+				sortsByTwoColumns.MatchString(d.sql)
 		}},
 	{&rule{"function below a limit", "The plan decides whether a select list is evaluated for the rows that LIMIT discards."},
 		func(_ *generator, d *draft, u usage) bool {
@@ -120,6 +129,8 @@ var statementRules = []struct {
 			return g.usageOf(d.sources).named.overlaps(g.sideEffectsOf(d, u))
 		}},
 }
+
+var sortsByTwoColumns = regexp.MustCompile(`ORDER BY [\w.]+( DESC)?,`)
 
 func (g *generator) dependsOnOrder(d *draft, u usage) bool {
 	effects := g.sideEffectsOf(d, u)
