@@ -140,6 +140,9 @@ func (e *execution) runSteps() (*result, error) {
 		return nil, err
 	}
 	p, err := e.plan()
+	if err == nil {
+		err = e.settleSnapshot(p)
+	}
 	if err != nil {
 		return nil, err
 	}

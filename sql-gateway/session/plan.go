@@ -153,7 +153,7 @@ func (e *execution) trial() planner.Trial {
 	}
 	return func(q *planner.Query, limit int) ([][]datum.Datum, error) {
 		sub := e.s.newExecution(e.ctx, e.statement, new(measurement), nil, e.attempt) // discard its warnings
-		sub.now, sub.reads.Mode, sub.reads.Locks = e.now, e.reads.Mode, e.reads.Locks
+		sub.now, sub.reads.Mode, sub.reads.Locks, sub.reads.MayLock = e.now, e.reads.Mode, e.reads.Locks, e.reads.MayLock
 		return q.First(e.ctx, &sub.reads, limit)
 	}
 }

@@ -8,9 +8,13 @@ func TestSnapshotIsFromFirstQuery(t *testing.T) {
 	parallel(t)
 	for _, first := range []string{
 		"savepoint s", "update other set n = 1", "select * from other for update", "insert into t (id) values (3)",
+		"select * from other where n = (select max(n) from other) for update", "select * from totals for update",
 	} {
-		for _, read := range []string{"select a from t where id = 2", "select max(a) from t"} {
+		for _, read := range []string{
+			"select a from t where id = 2", "select max(a) from t", "select * from (select max(a) from t) d for update",
+		} {
 			d := newDDLTest(t)
+			d.run(d.other, "create materialized view totals as select count(*) c from other")
 			d.run(d.txn, "begin;"+first)
 			d.run(d.other, "update t set a = 21 where id = 2")
 			d.want("21", read)

@@ -63,7 +63,7 @@ func (v statementViews) HasSettingsOf(view *schema.Table) bool {
 func (v statementViews) DefinitionContext(view *schema.Table) *planner.Context {
 	e := v.e
 	own := e.s.newExecution(e.ctx, e.statement, new(measurement), nil, e.attempt)
-	own.owner = e
+	own.owner, own.reads.MayLock = e, e.reads.MayLock
 	own.m, own.env.Memory, own.readsViews = e.m, e.env.Memory, e.readsViews
 	own.reads.Tally, own.reads.StartTS, own.reads.Mode, own.reads.Views = e.reads.Tally, e.reads.StartTS, e.reads.Mode, e.viewReads()
 	applyViewSettings(&own.expr, view)

@@ -68,6 +68,8 @@ type Reader struct {
 	Mode transaction.Mode
 	// Selects is set for SELECT, Writes for DML, and Locks once the plan is known to lock rows.
 	Selects, Writes, Locks bool
+	// MayLock is set if the statement has a locking clause, unless its plan has turned out to lock nothing.
+	MayLock bool
 
 	mu       sync.Mutex
 	warnings []*tipb.Error // from the stores, also of abandoned requests
@@ -91,7 +93,7 @@ func (r *Reader) Transaction(ctx context.Context) (*transaction.Transaction, err
 	txn, err := r.State.Open(ctx, r.Mode)
 	if err == nil {
 		*r.StartTS = txn.StartTS()
-		if !txn.Pessimistic || !r.Writes && !r.Locks {
+		if !txn.Pessimistic || !r.Writes && !r.Locks && !r.MayLock {
 			txn.FixSnapshot()
 		}
 	}
