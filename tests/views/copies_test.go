@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/server/sqlgateway"
-	gateway "github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
@@ -21,7 +21,7 @@ func startSource(t *testing.T) (_ *session, addr, dir string) {
 	files, err := sqlgateway.OpenFiles(t.TempDir())
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, files.Close()) })
-	g, err := sqlgateway.Start(testcluster.Start(t, testcluster.Options{}).Nodes, gateway.Config{
+	g, err := sqlgateway.Start(testcluster.Start(t, testcluster.Options{}).Nodes, sqlserver.Config{
 		Addr: "127.0.0.1:0", GatewayID: "logging", LogBin: true, Files: files, Logger: slog.New(slog.DiscardHandler),
 	})
 	require.NoError(t, err)
