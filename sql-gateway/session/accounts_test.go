@@ -473,3 +473,19 @@ func TestExtendedViewPrivileges(t *testing.T) {
 		require.NoError(t, err)
 	}
 }
+
+// sql_require_primary_key examines the table that LIKE resolves, and reveals nothing about one that the account may not read.
+func TestRequiredPrimaryKeyOfLike(t *testing.T) {
+	parallel(t)
+	const codePrimaryKeyRequired = 3750
+	db := openAdmin(t, "copier")
+	var name string
+	require.NoError(t, db.QueryRow("select database()").Scan(&name))
+	mustExec(t, db, "create table keyless (a int)")
+	mustExec(t, db, "create user copier")
+	mustExec(t, db, "grant create, create temporary tables on "+name+".* to copier")
+	conn := mustLogin(t, serverOf(t), "copier", "", name)
+	do(t, conn, "create temporary table own (a int)", "set sql_require_primary_key = 1")
+	requireCode(t, mysql.ErrTableaccessDenied, tryExec(t, conn, "create table u like keyless"))
+	requireCode(t, codePrimaryKeyRequired, tryExec(t, conn, "create table u like own"))
+}

@@ -5,10 +5,8 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/exec/safeguard"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
-	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -35,8 +33,7 @@ const (
 	definesSchema = effect.DefinesSchema
 )
 
-// checkWrite rejects a writing statement if the server or the transaction is read-only, or if the statement violates
-// sql_require_primary_key.
+// checkWrite rejects a writing statement if the server or the transaction is read-only.
 func (s *Session) checkWrite(st *statement) error {
 	accounts := effect.ChangesAccounts(st.node)
 	switch st.effect {
@@ -60,8 +57,6 @@ func (s *Session) checkWrite(st *statement) error {
 		return nil
 	case st.readOnly && (st.effect != writesRows || !s.temporary.Exist()): // else tables.Table decides
 		return errCode(mysql.ErrCantExecuteInReadOnlyTransaction)
-	case s.vars.At(sysvar.SQLRequirePrimaryKey).On:
-		return safeguard.RequirePrimaryKey(st.node, s.gw.Catalog.Current(), s.db)
 	}
 	return nil
 }

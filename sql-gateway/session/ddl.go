@@ -10,8 +10,10 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/ddl"
+	"github.com/scree-db/scree/sql-gateway/exec/safeguard"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
@@ -32,6 +34,11 @@ func (c schemaChange) run() (wire.OK, error) {
 	run, shared, err := stmt.Resolve()
 	if err != nil {
 		return wire.OK{}, err
+	}
+	if s.vars.At(sysvar.SQLRequirePrimaryKey).On && !s.replicates {
+		if err := safeguard.RequirePrimaryKey(c.unlockedContext(), c.node); err != nil {
+			return wire.OK{}, err
+		}
 	}
 	if t := c.truncatedSummary(); t != nil {
 		return wire.OK{}, c.resetSummary(t)

@@ -9,6 +9,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -21,9 +23,9 @@ import (
 
 const codePrimaryKeyRequired = 3750 // MySQL's code
 
-// RequirePrimaryKey rejects DDL that violates sql_require_primary_key. db is the current database.
-func RequirePrimaryKey(node ast.StmtNode, in *schema.Snapshot, db string) error {
-	if !losesPrimaryKey(node, in, db) {
+// RequirePrimaryKey rejects DDL that violates sql_require_primary_key.
+func RequirePrimaryKey(c *planner.Context, node ast.StmtNode) error {
+	if !losesPrimaryKey(c, node) {
 		return nil
 	}
 	return sqlerr.Errorf(codePrimaryKeyRequired, "Unable to create or change a table without a primary key, "+
@@ -32,15 +34,15 @@ func RequirePrimaryKey(node ast.StmtNode, in *schema.Snapshot, db string) error 
 }
 
 // losesPrimaryKey reports whether DDL creates a table without a primary key, or drops a primary key without adding another.
-func losesPrimaryKey(node ast.StmtNode, in *schema.Snapshot, db string) bool {
+func losesPrimaryKey(c *planner.Context, node ast.StmtNode) bool {
 	switch stmt := node.(type) {
 	case *ast.CreateTableStmt:
 		if stmt.ReferTable != nil { // CREATE TABLE ... LIKE
-			t, err := in.Table(schema.DatabaseOf(stmt.ReferTable, db), stmt.ReferTable.Name.O)
-			return err == nil && t.Index(mysql.PrimaryKeyName) == nil
+			g, err := c.Table(stmt.ReferTable, privilege.Use{Need: account.Select, Rule: privilege.WholeTable})
+			return err == nil && g.Table.Index(mysql.PrimaryKeyName) == nil
 		}
-		for _, c := range stmt.Cols {
-			for _, o := range c.Options {
+		for _, col := range stmt.Cols {
+			for _, o := range col.Options {
 				if o.Tp == ast.ColumnOptionPrimaryKey {
 					return false
 				}
