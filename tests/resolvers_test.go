@@ -75,3 +75,42 @@ func calledAndConstructed(f *ast.FuncDecl) (out []string) {
 	}
 	return out
 }
+
+// tableNameReaders are the functions of package session that may look into the table names of a syntax tree.
+var tableNameReaders = []string{
+	"readTS",                      // AS OF clauses choose the schema, so they are read before binding
+	"repairIndex", "checksumKeys", // ADMIN statements, which require SUPER
+	"existingBaseTables", "truncatedSummary", // names that DDL has resolved
+}
+
+// TestSessionReadsTheBindersList fails if package session takes a table name apart, or searches a syntax tree for table names. It
+// learns of a statement's tables from bind.Context.Table, and from the uses that the binder records.
+func TestSessionReadsTheBindersList(t *testing.T) {
+	var found []string
+	walkSource(t, func(file string, entry fs.DirEntry) {
+		if path.Dir(file) != "sql-gateway/session" || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
+			return
+		}
+		tree, err := parser.ParseFile(token.NewFileSet(), filepath.Join("..", file), nil, parser.SkipObjectResolution)
+		require.NoError(t, err)
+		for _, decl := range tree.Decls {
+			if f, ok := decl.(*ast.FuncDecl); ok && slices.ContainsFunc(slices.Collect(ast.Preorder(f.Body)), readsTableName) {
+				found = append(found, f.Name.Name)
+			}
+		}
+	})
+	require.ElementsMatch(t, tableNameReaders, found)
+}
+
+func readsTableName(n ast.Node) bool {
+	switch n := n.(type) {
+	case *ast.StarExpr: // in a type switch, a type assertion or a visitor
+		return types.ExprString(n) == "*ast.TableName"
+	case *ast.SelectorExpr:
+		text := types.ExprString(n)
+		qualifier := strings.HasSuffix(text, ".Schema.O") || strings.HasSuffix(text, ".Schema.L")
+		return qualifier && !strings.Contains(text, ".Procedure.") ||
+			slices.Contains([]string{"schema.DatabaseOf", "program.UsesOf", "astutil.Targets"}, text)
+	}
+	return false
+}

@@ -65,10 +65,6 @@ type execution struct {
 	viewDepth int
 	// unlisted is a table that is not in the schema but visible to this statement, which runs as part of DDL. It is usually nil.
 	unlisted *schema.Table
-	// fillsNewTable is set if the statement inserts into unlisted; see ddl.Insert.Unpublished.
-	fillsNewTable bool
-	// skipsLocked is set once the statement has opened a query with SKIP LOCKED.
-	skipsLocked bool
 	// txn is the transaction that open has opened, or nil if the statement writes nothing. undoTo is its savepoint at the start of
 	// the statement.
 	txn    *transaction.Transaction
@@ -87,10 +83,17 @@ type execution struct {
 	savedWarnings expr.Warnings
 	// savedUserVars holds the session's user variables from before the statement's first assignment, or nil.
 	savedUserVars map[string]userVar
-	// fresh is true if the transaction began with this statement, so that its snapshot is recent enough.
-	fresh bool
 	// importing is nil unless the statement is IMPORT INTO.
 	importing *importinto.Import
+
+	// fillsNewTable is set if the statement inserts into unlisted; see ddl.Insert.Unpublished.
+	fillsNewTable bool
+	// skipsLocked is set once the statement has opened a query with SKIP LOCKED.
+	skipsLocked bool
+	// fresh is true if the transaction began with this statement, so that its snapshot is recent enough.
+	fresh bool
+	// hasAsOf is set if the query has an AS OF clause.
+	hasAsOf bool
 	// rerunnable caches the result of isRerunnable.
 	rerunnable bool
 	// readsViews is set if the statement is a query that will run, so that it may read the stored rows of materialized views.
@@ -163,6 +166,9 @@ func (e *execution) planContext() *planner.Context {
 	}
 	if e.s.temporary.Exist() || e.unlisted != nil {
 		c.InView, c.IsPrivate = e.inView, e.isPrivate
+	}
+	if e.hasAsOf {
+		c.WithoutAsOf = errMixedAsOf
 	}
 	c.Params, c.ParamTypes = e.parameters()
 	c.ParamsAreVariables = e.inProgram

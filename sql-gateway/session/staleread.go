@@ -1,7 +1,7 @@
 package session
 
 import (
-	"cmp"
+	"errors"
 	"slices"
 	"time"
 
@@ -11,9 +11,11 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
 // staleRead determines whether a query is a historical read, and at which timestamp. transaction.Snapshot lists the ways to request
@@ -29,9 +31,7 @@ func (e staleRead) open() error {
 	if node == nil || !isQuery(node) || !e.enabledBySession() && !mayContainAsOf(e.text) {
 		return nil
 	}
-	var refs tableRefs
-	astutil.Each(node, refs.visit)
-	ts, err := e.readTS(&refs)
+	ts, err := e.readTS(node)
 	if err != nil || ts == 0 {
 		return err
 	}
@@ -59,14 +59,20 @@ func mayContainAsOf(text string) bool {
 }
 
 // readTS returns the query's historical timestamp, or 0 if the query reads current data or the open transaction's snapshot.
-func (e staleRead) readTS(refs *tableRefs) (uint64, error) {
+func (e staleRead) readTS(query ast.Node) (uint64, error) {
+	var asOf []ast.ExprNode
+	astutil.Each(query, func(name *ast.TableName) {
+		if name.AsOf != nil {
+			asOf = append(asOf, name.AsOf.TsExpr)
+		}
+	})
 	txn := e.s.txn
 	switch {
-	case txn.MultiStatement() && len(refs.asOf) > 0:
+	case txn.MultiStatement() && len(asOf) > 0:
 		return 0, errAsOf("as of timestamp can't be set in transaction.")
-	case len(refs.asOf) > 0:
-		return e.asOfTS(refs)
-	case txn.Current() != nil || refs.plain == 0 && !slices.ContainsFunc(refs.calls, e.callsReader):
+	case len(asOf) > 0:
+		return e.asOfTS(asOf)
+	case txn.Current() != nil || !e.enabledBySession() || !e.readsTables(query):
 		return 0, nil
 	}
 	ts := txn.TakeReadTS()
@@ -77,61 +83,45 @@ func (e staleRead) readTS(refs *tableRefs) (uint64, error) {
 	return ts, nil
 }
 
-// callsReader reports whether a call is that of a stored function without side effects. It reads at the query's timestamp.
-func (e staleRead) callsReader(call *ast.FuncCallExpr) bool {
-	r := e.s.gw.Catalog.Current().Routine(schema.FunctionKind, cmp.Or(call.Schema.O, e.s.db), call.FnName.O)
-	return r != nil && !functions{e.execution}.FunctionWrites(r.DB+"."+r.Name)
+// readsTables reports whether the binder finds a table in the query, or a stored function without side effects, which reads at the
+// query's timestamp.
+func (e staleRead) readsTables(query ast.Node) bool {
+	probe := e.s.newExecution(e.ctx, e.statement, new(measurement), nil, e.attempt) // discard its warnings
+	c := probe.unlockedContext()
+	c.Authorizer = firstTable{statementAuthorizer{probe}}
+	_, _ = planner.Optimize(c, query) // planning it again reports an error
+	return len(probe.uses) > 0 || slices.ContainsFunc(probe.calls, func(r *schema.Routine) bool {
+		return !functions{probe}.FunctionWrites(r.DB + "." + r.Name)
+	})
 }
 
-// asOfTS returns the timestamp of the query's AS OF clauses. Every table must have one, and all must agree.
-func (e staleRead) asOfTS(refs *tableRefs) (ts uint64, err error) {
+// firstTable ends binding at the first table, before it is looked up in a schema that may be the wrong one.
+type firstTable struct{ statementAuthorizer }
+
+// Authorize implements planner.Authorizer.
+func (f firstTable) Authorize(u privilege.Use) error {
+	f.record(u)
+	return errors.ErrUnsupported
+}
+
+// asOfTS returns the timestamp of the query's AS OF clauses, which must agree. The binder checks that every table has one.
+func (e staleRead) asOfTS(clauses []ast.ExprNode) (ts uint64, err error) {
 	if e.s.txn.ReadsNext() {
 		e.s.txn.TakeReadTS()
 		return 0, errAsOf("can't use select as of while already set transaction as of")
 	}
-	if refs.plain > 0 {
-		return 0, errAsOf("can not set different time in the as of")
-	}
-	for i, x := range refs.asOf {
+	e.hasAsOf = true
+	for i, x := range clauses {
 		at, err := evaluator(e).timestamp(x)
 		if err != nil {
 			return 0, err
 		}
 		if i > 0 && at != ts {
-			return 0, errAsOf("can not set different time in the as of")
+			return 0, errMixedAsOf
 		}
 		ts = at
 	}
 	return ts, nil
-}
-
-// tableRefs collects a query's AS OF expressions and function calls, and counts the table references without AS OF.
-type tableRefs struct {
-	asOf  []ast.ExprNode
-	plain int
-	calls []*ast.FuncCallExpr
-	ctes  map[string]bool // CTE names, which do not count as tables
-}
-
-func (v *tableRefs) visit(n ast.Node) {
-	switch n := n.(type) {
-	case *ast.WithClause:
-		for _, cte := range n.CTEs {
-			if v.ctes == nil {
-				v.ctes = make(map[string]bool)
-			}
-			v.ctes[cte.Name.L] = true
-		}
-	case *ast.FuncCallExpr:
-		v.calls = append(v.calls, n)
-	case *ast.TableName:
-		switch {
-		case n.AsOf != nil:
-			v.asOf = append(v.asOf, n.AsOf.TsExpr)
-		case n.Schema.L != "" || !v.ctes[n.Name.L]:
-			v.plain++
-		}
-	}
 }
 
 // maxFsp is the maximum fractional seconds precision of DATETIME. TSO timestamps have millisecond resolution, so finer digits are
@@ -162,6 +152,8 @@ func (e staleRead) boundedStaleness(low, high datum.Datum) (datum.Datum, error) 
 func errAsOf(cause string) error {
 	return sqlError(codeAsOf, "invalid as of timestamp: %s", cause)
 }
+
+var errMixedAsOf = errAsOf("can not set different time in the as of")
 
 // errStaleLock rejects a locking read at a historical timestamp. TiDB has no specific code for it either.
 var errStaleLock = sqlError(mysql.ErrUnknown, "select lock hasn't been supported in stale read yet")

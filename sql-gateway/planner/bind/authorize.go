@@ -89,6 +89,9 @@ func (c *Context) Table(name *ast.TableName, use privilege.Use) (*privilege.Guar
 	if err != nil {
 		return nil, err
 	}
+	if c.WithoutAsOf != nil && name.AsOf == nil && c.view == nil {
+		return nil, c.WithoutAsOf
+	}
 	t, err := c.Schema.Table(use.DB, use.Table)
 	if err != nil {
 		return nil, err

@@ -35,6 +35,8 @@ type Context struct {
 	LocksReads bool
 	// AsOf: the statement reads at the time that its AS OF clauses name. Without, they are refused.
 	AsOf bool
+	// WithoutAsOf, unless it is nil, is the error for a table outside of views that has no AS OF clause.
+	WithoutAsOf error
 	// Stored: the rows of the query are stored and not shown. Quotients and averages keep all digits that were computed.
 	Stored bool
 	// RowByRow keeps subqueries that defer errors other than 1242 from becoming joins.
