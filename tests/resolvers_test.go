@@ -19,8 +19,7 @@ import (
 // expression, or by the type that is constructed.
 var resolvers = map[string][]string{
 	// Tables of the planner's schema. The last one wraps that schema.
-	".Schema.Table": {"planner/bind.Table", "planner/bind.trustedTable", "planner.Table"},
-	".trustedTable": {"planner/bind.checksRows"},
+	".Schema.Table": {"planner/bind.Table", "planner.Table"},
 	// Columns of a scope.
 	".lookUp":     {"planner/bind.findColumn"},
 	".candidates": {"planner/bind.lookUp"},

@@ -91,12 +91,12 @@ type (
 )
 
 // InsertTarget resolves the target of an INSERT or REPLACE. See bind.InsertTarget.
-func InsertTarget(ctx *Context, stmt *ast.InsertStmt) (*Target, *ast.InsertStmt, error) {
+func InsertTarget(ctx *Context, stmt *ast.InsertStmt) (*Target, error) {
 	return bind.InsertTarget(ctx, stmt)
 }
 
 // LoadTarget resolves the target of LOAD DATA. See bind.LoadTarget.
-func LoadTarget(ctx *Context, stmt *ast.LoadDataStmt) (*Target, *ast.LoadDataStmt, error) {
+func LoadTarget(ctx *Context, stmt *ast.LoadDataStmt) (*Target, error) {
 	return bind.LoadTarget(ctx, stmt)
 }
 
@@ -113,7 +113,7 @@ func UpdateCheck(ctx *Context, view *schema.Table) (*ViewCheck, error) {
 func ResolveChange(ctx *Context, node ast.Node) (err error) {
 	switch stmt := node.(type) {
 	case *ast.InsertStmt:
-		if _, _, err = bind.InsertTarget(ctx, stmt); err == nil && stmt.Select != nil {
+		if _, err = bind.InsertTarget(ctx, stmt); err == nil && stmt.Select != nil {
 			_, _, err = bind.InsertSource(ctx, stmt)
 		}
 	case *ast.UpdateStmt:

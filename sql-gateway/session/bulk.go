@@ -23,7 +23,7 @@ func (e *execution) beginRequestedBulk() error {
 		return nil
 	}
 	if insert, ok := e.syntax().(*ast.InsertStmt); ok { // its plan, if it has one, is only that of the query
-		if _, _, err := planner.InsertTarget(e.planContext(), insert); err != nil {
+		if _, err := planner.InsertTarget(e.planContext(), insert); err != nil {
 			return err
 		}
 	}

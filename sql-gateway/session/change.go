@@ -37,7 +37,7 @@ func (e *execution) change(p *plan) (wire.OK, error) {
 		}
 	}
 	if stmt, ok := e.node.(*ast.LoadDataStmt); ok && e.importing == nil { // before its file is opened or sent
-		if _, _, err := planner.LoadTarget(e.planContext(), stmt); err != nil {
+		if _, err := planner.LoadTarget(e.planContext(), stmt); err != nil {
 			return wire.OK{}, err
 		}
 	}

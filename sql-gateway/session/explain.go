@@ -32,7 +32,7 @@ func (e explanation) run(stmt *ast.ExplainStmt) (*result, error) {
 		return nil, errNotSupported("EXPLAIN FORMAT='%s'", stmt.Format)
 	}
 	if insert, ok := stmt.Stmt.(*ast.InsertStmt); ok && !stmt.Analyze {
-		if _, _, err := planner.InsertTarget(e.planContext(), insert); err != nil {
+		if _, err := planner.InsertTarget(e.planContext(), insert); err != nil {
 			return nil, err
 		}
 		if insert.Select == nil {

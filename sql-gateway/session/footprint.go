@@ -22,7 +22,7 @@ func (e *execution) footprint() *interpreter.Footprint {
 			e.reach.AddCalls(e.s.db, e.syntax())
 		}
 		if insert, ok := e.node.(*ast.InsertStmt); ok && !e.definitions.running { // its query is bound before a view that it writes
-			_, _, _ = planner.InsertTarget(e.unlockedContext(), insert) // the execution reports an error
+			_, _ = planner.InsertTarget(e.unlockedContext(), insert) // the execution reports an error
 		}
 	}
 	for _, u := range e.uses {

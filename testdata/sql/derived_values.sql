@@ -128,7 +128,7 @@ OK, 1 rows affected
 OK, 1 rows affected
 16	16
 
-# Refused: the subquery would see another value than the one that is stored, or the name would mean another column.
+# Refused: the subquery would see another value than the one that is stored.
 ours
 UPDATE f2 SET j = '{"a":1}', o = (SELECT f2.j->>'$.a' FROM one);
 UPDATE f2 SET c = 'a  ', o = (SELECT LENGTH(f2.c) FROM one);
@@ -136,8 +136,6 @@ UPDATE f2 SET fl = 1.26, o = (SELECT f2.fl * 10 > 12.9 FROM one);
 UPDATE IGNORE f2 SET ti = 300, o = (SELECT f2.ti FROM one);
 UPDATE f2 SET ti = e, o = (SELECT f2.ti FROM one);
 UPDATE v3 SET x = 7, b = (SELECT v3.y FROM one);
-INSERT INTO v8(id,a,b) VALUES (1,5,6) ON DUPLICATE KEY UPDATE n = (SELECT a);
-INSERT INTO v8(id,a,b,n) VALUES (19,5,6,a);
 ----
 ERROR 1235
 ERROR 1235
@@ -145,5 +143,14 @@ ERROR 1235
 ERROR 1235
 ERROR 1235
 ERROR 1235
-ERROR 1235
-ERROR 1235
+
+# A name is that of the view, although the table has another column of that name.
+sql
+INSERT INTO v8(id,a,b) VALUES (1,5,6) ON DUPLICATE KEY UPDATE n = (SELECT a);
+INSERT INTO v8(id,a,b,n) VALUES (19,5,6,a);
+SELECT id, n = a, n = b FROM v8 WHERE id IN (1, 19) ORDER BY id;
+----
+OK, 2 rows affected
+OK, 1 rows affected
+1	1	0
+19	1	0

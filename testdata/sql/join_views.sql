@@ -108,3 +108,46 @@ OK, 1 rows affected
 92	\N
 93	\N
 96	\N
+
+# The expressions of an INSERT into a view name the columns of the view, also where the table has others of these names.
+sql
+CREATE TABLE swapped_rows (id INT PRIMARY KEY, a INT DEFAULT 5, b INT DEFAULT 6, g INT AS (a + b), tags JSON, KEY ((CAST(tags AS SIGNED ARRAY))));
+CREATE VIEW swapped AS SELECT id, a AS b, b AS a, tags FROM swapped_rows WHERE g < 100 AND 1 MEMBER OF (tags) WITH CHECK OPTION;
+INSERT INTO swapped (id, a, b, tags) VALUES (1, 10, a + 1, '[1]');
+INSERT INTO swapped (id, a, tags) VALUES (2, DEFAULT(b), '[1]');
+INSERT INTO swapped (id, a, tags) VALUES (1, 20, '[1]') ON DUPLICATE KEY UPDATE b = (SELECT swapped.a) + VALUES(a);
+INSERT INTO swapped (id, a, tags) VALUES (3, 99, '[1]');
+INSERT INTO swapped (id, tags) VALUES (3, '[2]');
+UPDATE swapped SET a = 99;
+SELECT id, a, b FROM swapped_rows ORDER BY id;
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 1 rows affected
+OK, 1 rows affected
+OK, 2 rows affected
+ERROR 1369
+ERROR 1369
+ERROR 1369
+1	30	10
+2	5	5
+
+# A subquery or MATCH in the condition of a view does not prevent changes.
+sql
+CREATE TABLE graded (id INT PRIMARY KEY, note TEXT, FULLTEXT (note));
+CREATE VIEW highest AS SELECT id FROM graded WHERE id >= (SELECT MAX(id) FROM swapped_rows s WHERE s.id <= graded.id);
+CREATE VIEW matching AS SELECT id, note FROM graded WHERE MATCH (note) AGAINST ('needle');
+INSERT INTO highest VALUES (1);
+INSERT INTO matching VALUES (2, 'needle');
+UPDATE highest SET id = 3 WHERE id = 1;
+DELETE FROM matching;
+SELECT id FROM graded;
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 1 rows affected
+OK, 1 rows affected
+OK, 1 rows affected
+OK, 1 rows affected
+3

@@ -41,16 +41,13 @@ func (ev *evaluator) describe() {
 		copies, ev.values = 2, map[string]int{}
 	}
 	for i := range copies * len(ev.tg.fields) {
-		f := ev.tg.fields[i%len(ev.tg.fields)]
-		name := f.Name
-		if i >= len(ev.tg.fields) {
-			name = "VALUES(" + name + ")" // not to be found by the column's own name
+		offset := i % len(ev.tg.fields)
+		f := ev.tg.bound.Field(offset)
+		if f.Type = ev.tg.fields[offset].ft; i > offset {
 			ev.values[f.Name] = i
+			f.Name = "VALUES(" + f.Name + ")" // not to be found by the column's own name
 		}
-		ev.fields = append(ev.fields, planner.Field{
-			Name: name, OrigName: f.Name, Table: ev.tg.table.Name, OrigTable: ev.tg.table.Name, DB: ev.tg.table.DB, Type: f.ft,
-			Guard: ev.tg.bound.Guard,
-		})
+		ev.fields = append(ev.fields, f)
 	}
 	ev.alias.bind(ev)
 	ev.fields = append(ev.fields, ev.more...)

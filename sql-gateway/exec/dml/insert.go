@@ -339,12 +339,12 @@ func insert(ctx context.Context, env *Env, stmt *ast.InsertStmt, plan *planner.P
 	if stmt.IgnoreErr {
 		env.Relax()
 	}
-	tg, own, err := insertTarget(env, stmt)
+	tg, err := insertTarget(env, stmt)
 	if err != nil {
 		return nil, err
 	}
-	if own != stmt { // a view's, with expressions that were made for this execution
-		stmt, env.Kept = own, nil
+	if tg.bound.View != nil { // expressions are kept by the base table, which does not tell what their names mean
+		env.Kept = nil
 	}
 	columns, rows := tg.bound.Columns, len(stmt.Lists)
 	if values != nil {
@@ -406,21 +406,20 @@ func handlingOf(stmt *ast.InsertStmt) onDuplicate {
 	return dupError
 }
 
-// insertTarget compiles the table that gets the rows. The statement that it returns names that table's columns, and not those of a
-// view.
-func insertTarget(env *Env, stmt *ast.InsertStmt) (*target, *ast.InsertStmt, error) {
-	bound, stmt, err := planner.InsertTarget(env.Plan, stmt)
+// insertTarget compiles the table that gets the rows.
+func insertTarget(env *Env, stmt *ast.InsertStmt) (*target, error) {
+	bound, err := planner.InsertTarget(env.Plan, stmt)
 	if err == nil {
 		err = env.checkWritable(bound.Table)
 	}
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	tg, err := newBoundTarget(env, bound)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	return tg, stmt, tg.selectPartitions(stmt.PartitionNames)
+	return tg, tg.selectPartitions(stmt.PartitionNames)
 }
 
 func (in *inserter) fromValues(ctx context.Context, lists [][]ast.ExprNode) error {

@@ -21,7 +21,7 @@ func rowAliasOf(tg *target, stmt *ast.InsertStmt, columns []int) (*rowAlias, err
 	if src == nil {
 		return nil, nil
 	}
-	if strings.EqualFold(src.Name.O, tg.table.Name) {
+	if strings.EqualFold(src.Name.O, tg.bound.Field(0).Table) {
 		return nil, errorf(mysql.ErrNonuniqTable, src.Name.O)
 	}
 	if len(src.Columns) > 0 && len(src.Columns) != len(columns) {
@@ -30,7 +30,7 @@ func rowAliasOf(tg *target, stmt *ast.InsertStmt, columns []int) (*rowAlias, err
 	a := &rowAlias{table: src.Name.O, names: make(map[int]string, len(columns))}
 	seen := make(map[string]bool, len(columns))
 	for i, col := range columns {
-		name := tg.fields[col].Name
+		name := tg.bound.Field(col).Name
 		if len(src.Columns) > 0 {
 			name = src.Columns[i].O
 		}

@@ -45,18 +45,17 @@ func OpenTable(env *Env, t *schema.Table) (*Table, error) {
 	return newTable(tg), nil
 }
 
-// OpenLoadTable compiles the table that a LOAD DATA statement writes to. If stmt names a view, the returned statement names the
-// columns of the base table.
-func OpenLoadTable(env *Env, stmt *ast.LoadDataStmt) (*Table, *ast.LoadDataStmt, error) {
-	bound, stmt, err := planner.LoadTarget(env.Plan, stmt)
+// OpenLoadTable compiles the table that a LOAD DATA statement writes to.
+func OpenLoadTable(env *Env, stmt *ast.LoadDataStmt) (*Table, error) {
+	bound, err := planner.LoadTarget(env.Plan, stmt)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	tg, err := newBoundTarget(env, bound)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	return newTable(tg), stmt, nil
+	return newTable(tg), nil
 }
 
 func newTable(tg *target) *Table {

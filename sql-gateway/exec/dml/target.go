@@ -39,7 +39,7 @@ type target struct {
 	// triggers is nil if there are none to run.
 	triggers *triggers
 	counts   *insight.RowCounts
-	// bound has the columns that an INSERT or LOAD DATA names. It is empty for other targets.
+	// bound has the columns that an INSERT or LOAD DATA names. It has only the table for other targets.
 	bound planner.Target
 }
 
@@ -49,6 +49,7 @@ func newTarget(env *Env, t *schema.Table) (*target, error) {
 		return nil, err
 	}
 	tg := &target{layout: l, env: env, table: t, indexes: l.indexes, prefix: l.prefix, alone: env.Txn.Len() == 0}
+	tg.bound.Table = t
 	if env.Usage != nil {
 		tg.counts = env.Usage.RowCounts(t)
 	} else {
@@ -91,7 +92,7 @@ func newBoundTarget(env *Env, bound *planner.Target) (*target, error) {
 	if tg.bound = *bound; bound.View == nil {
 		return tg, nil
 	}
-	return tg, tg.addViewCheck(bound.View.Check(env.Plan))
+	return tg, tg.addViewCheck(bound.View.Check())
 }
 
 // columnByName is the offset of a column, in any case; -1 if there is none.

@@ -112,7 +112,7 @@ func (u *updater) begin(env *Env, t *planner.DMLTable, res *Result, ignore, seve
 	}
 	u.set.input = u.input
 	u.set.conv.Row, u.set.conv.AllowNull = 0, tg.triggers.fires(schema.Before, schema.OnUpdate)
-	if err := tg.updateThroughView(t.View); err != nil {
+	if err := tg.updateThroughView(t.CheckedView); err != nil {
 		return err
 	}
 	for i := range t.Assign {

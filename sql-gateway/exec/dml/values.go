@@ -12,6 +12,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 )
 
 // rowMaker makes complete rows of the values that a statement gives for some of the columns.
@@ -109,10 +111,8 @@ func (m *rowMaker) set(r []datum.Datum, col int, e ast.ExprNode) error {
 func (m *rowMaker) setDefault(r []datum.Datum, col int, n *ast.DefaultExpr) error {
 	of := col
 	if n.Name != nil {
-		if of = m.tg.columnByName(n.Name.Name.O); of < 0 {
-			return errorf(mysql.ErrBadField, n.Name.Name.O, "field list")
-		}
-		if err := m.tg.env.Plan.AuthorizeRead(m.tg.bound.Guard, m.tg.fields[of].Name); err != nil {
+		var err error
+		if of, err = m.tg.bound.Column(m.tg.env.Plan, n.Name, account.Select, privilege.Named); err != nil {
 			return err
 		}
 		if m.tg.fields[of].isComputed() {

@@ -47,7 +47,7 @@ func (in *inserter) checkReplaceable(r []datum.Datum) error {
 		return nil
 	}
 	if in.filter == nil {
-		filter, err := tg.bound.View.Filter(tg.env.Plan)
+		filter, err := tg.bound.View.Filter()
 		if err != nil {
 			return err
 		}

@@ -100,7 +100,7 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.R
 	if err != nil {
 		return nil, err
 	}
-	table, stmt, err := dml.OpenLoadTable(env, stmt)
+	table, err := dml.OpenLoadTable(env, stmt)
 	if err != nil {
 		return nil, err
 	}

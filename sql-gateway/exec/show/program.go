@@ -2,11 +2,14 @@ package show
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -50,6 +53,9 @@ func createTrigger(_ context.Context, q *request, t *Result) error {
 	table, tr := q.Schema().Trigger(db, name)
 	if tr == nil {
 		return sqlerr.New(mysql.ErrTrgDoesNotExist)
+	}
+	if held, _ := q.Access().Table(strings.ToLower(table.DB), strings.ToLower(table.Name)); held&account.Trigger == 0 {
+		return privilege.Lacks("TRIGGER")
 	}
 	t.Add(tr.Name, tr.SQLMode, schema.CreateTriggerText(table, tr), tr.Charset, tr.Collate, tr.DBCollate, time.UnixMicro(tr.Created))
 	return nil

@@ -151,27 +151,10 @@ func indexes(_ context.Context, q *request, t *Result) error {
 	if err != nil {
 		return err
 	}
-	for _, ix := range tbl.Keys() {
-		for i, p := range ix.Columns {
-			c := tbl.Columns[p.Offset]
-			name, expression := infoschema.KeyPartOf(c)
-			t.Add(tbl.Name, infoschema.NonUnique(ix), ix.Name, int64(i+1), name,
-				infoschema.Order(ix, i+1), infoschema.Cardinality(q, tbl, ix, i+1),
-				infoschema.SubPart(tbl, ix, i+1), nil, infoschema.Nullable(c), "BTREE", "", ix.Comment,
-				infoschema.YesNo(!ix.Invisible), expression, infoschema.YesNo(ix.Clustered))
-		}
-	}
-	for _, ix := range tbl.Fulltext {
-		for i, off := range ix.Columns {
-			c := tbl.Columns[off]
-			t.Add(tbl.Name, int64(1), ix.Name, int64(i+1), c.Name, nil, int64(0), nil, nil, infoschema.Nullable(c),
-				"FULLTEXT", "", ix.Comment, "YES", nil, "NO")
-		}
-	}
-	for _, ix := range tbl.Vectors {
-		c := tbl.Columns[ix.Column]
-		t.Add(tbl.Name, int64(1), ix.Name, int64(1), c.Name, nil, int64(0), nil, nil, infoschema.Nullable(c),
-			"VECTOR", "", ix.Comment, infoschema.YesNo(!ix.Invisible), nil, "NO")
+	const table, nonUnique, index = 2, 3, 5
+	for _, r := range infoschema.IndexRows(q, tbl) {
+		clustered := slices.ContainsFunc(tbl.Keys(), func(ix *schema.Index) bool { return ix.Clustered && ix.Name == r[index] })
+		t.Add(slices.Concat(r[table:nonUnique+1], r[index:], []any{infoschema.YesNo(clustered)})...)
 	}
 	return nil
 }

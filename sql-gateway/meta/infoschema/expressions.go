@@ -33,8 +33,8 @@ func extraOfComputed(c *schema.Column) string {
 	}
 }
 
-// KeyPartOf returns the name of an index column. For the hidden column of a functional index it returns the expression instead.
-func KeyPartOf(c *schema.Column) (name, expression any) {
+// keyPartOf returns the name of an index column. For the hidden column of a functional index it returns the expression instead.
+func keyPartOf(c *schema.Column) (name, expression any) {
 	if c.Hidden {
 		return nil, exprText(c.Generated.Expr)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -416,75 +417,56 @@ func numericPrecision(ft *tipb.FieldType) (precision, scale any) {
 	}
 }
 
-// eachKeyPart calls f for every column of every index, with its place from 1.
-func eachKeyPart(src *scope, f func(t *schema.Table, ix *schema.Index, seq int, c *schema.Column)) {
-	src.eachTable(false, func(t *schema.Table) {
-		for _, ix := range t.Keys() {
-			for i, p := range ix.Columns {
-				f(t, ix, i+1, t.Columns[p.Offset])
-			}
-		}
-	})
-}
-
-func statisticsRows(src *scope) []Row {
-	var rows []Row
-	eachKeyPart(src, func(t *schema.Table, ix *schema.Index, seq int, c *schema.Column) {
-		name, expression := KeyPartOf(c)
-		rows = append(rows, Row{catalogName, t.DB, t.Name, NonUnique(ix), t.DB, ix.Name, int64(seq), name, Order(ix, seq),
-			Cardinality(src, t, ix, seq), SubPart(t, ix, seq), nil, Nullable(c), "BTREE", "", ix.Comment, YesNo(!ix.Invisible), expression})
-	})
-	src.eachTable(false, func(t *schema.Table) {
-		for _, ix := range t.Fulltext {
-			for i, off := range ix.Columns {
-				c := t.Columns[off]
-				rows = append(rows, Row{catalogName, t.DB, t.Name, int64(1), t.DB, ix.Name, int64(i + 1), c.Name, nil,
-					int64(0), nil, nil, Nullable(c), "FULLTEXT", "", ix.Comment, "YES", nil})
-			}
-		}
-		for _, ix := range t.Vectors {
-			c := t.Columns[ix.Column]
-			rows = append(rows, Row{catalogName, t.DB, t.Name, int64(1), t.DB, ix.Name, int64(1), c.Name, nil,
-				int64(0), nil, nil, Nullable(c), "VECTOR", "", ix.Comment, YesNo(!ix.Invisible), nil})
-		}
-	})
+func statisticsRows(src *scope) (rows []Row) {
+	src.eachTable(false, func(t *schema.Table) { rows = append(rows, IndexRows(src, t)...) })
 	return rows
 }
 
-// NonUnique is 0 or 1.
-func NonUnique(ix *schema.Index) int64 {
-	if ix.Unique {
-		return 0
+// IndexRows returns the rows of STATISTICS for a table.
+func IndexRows(src Source, t *schema.Table) (rows []Row) {
+	for _, ix := range t.Keys() {
+		for i, p := range ix.Columns {
+			c, nonUnique, order := t.Columns[p.Offset], int64(1), "A"
+			if ix.Unique {
+				nonUnique = 0
+			}
+			if p.Desc {
+				order = "D"
+			}
+			var prefix any
+			if n := t.PrefixLength(p); n >= 0 {
+				prefix = int64(n)
+			}
+			name, expression := keyPartOf(c)
+			rows = append(rows, Row{catalogName, t.DB, t.Name, nonUnique, t.DB, ix.Name, int64(i + 1), name, order,
+				cardinality(src, t, ix, i+1), prefix, nil, nullable(c), "BTREE", "", ix.Comment, YesNo(!ix.Invisible), expression})
+		}
 	}
-	return 1
+	unordered := func(kind, name, comment string, seq int, c *schema.Column, visible bool) {
+		rows = append(rows, Row{catalogName, t.DB, t.Name, int64(1), t.DB, name, int64(seq), c.Name, nil,
+			int64(0), nil, nil, nullable(c), kind, "", comment, YesNo(visible), nil})
+	}
+	for _, ix := range t.Fulltext {
+		for i, offset := range ix.Columns {
+			unordered("FULLTEXT", ix.Name, ix.Comment, i+1, t.Columns[offset], true)
+		}
+	}
+	for _, ix := range t.Vectors {
+		unordered("VECTOR", ix.Name, ix.Comment, 1, t.Columns[ix.Column], !ix.Invisible)
+	}
+	return rows
 }
 
-// SubPart is the prefix length of part seq (from 1), or nil.
-func SubPart(t *schema.Table, ix *schema.Index, seq int) any {
-	if n := t.PrefixLength(ix.Columns[seq-1]); n >= 0 {
-		return int64(n)
-	}
-	return nil
-}
-
-// Order is A for a part that was declared as ascending, D for others.
-func Order(ix *schema.Index, seq int) string {
-	if ix.Columns[seq-1].Desc {
-		return "D"
-	}
-	return "A"
-}
-
-// Nullable is "YES" or nothing.
-func Nullable(c *schema.Column) string {
+// nullable is "YES" or nothing.
+func nullable(c *schema.Column) string {
 	if c.Type.Flag&column.FlagNotNull == 0 {
 		return "YES"
 	}
 	return ""
 }
 
-// Cardinality estimates the distinct values of the first seq columns of an index.
-func Cardinality(src Source, t *schema.Table, ix *schema.Index, seq int) int64 {
+// cardinality estimates the distinct values of the first seq columns of an index.
+func cardinality(src Source, t *schema.Table, ix *schema.Index, seq int) int64 {
 	st, ok := src.Stats(t.ID)
 	if !ok {
 		return 0
@@ -503,13 +485,20 @@ func Cardinality(src Source, t *schema.Table, ix *schema.Index, seq int) int64 {
 
 func keyColumnUsage(src *scope) []Row {
 	var rows []Row
-	eachKeyPart(src, func(t *schema.Table, ix *schema.Index, seq int, c *schema.Column) {
-		if ix.Unique && !c.Hidden {
-			rows = append(rows, Row{catalogName, t.DB, ix.Name, catalogName, t.DB, t.Name, c.Name, int64(seq), nil, nil, nil, nil})
+	src.eachTable(false, func(t *schema.Table) {
+		for _, ix := range t.Keys() {
+			for i, p := range ix.Columns {
+				if c := t.Columns[p.Offset]; ix.Unique && !c.Hidden {
+					rows = append(rows, Row{catalogName, t.DB, ix.Name, catalogName, t.DB, t.Name, c.Name, int64(i + 1), nil, nil, nil, nil})
+				}
+			}
 		}
+		rows = append(rows, foreignKeyUsage(t)...)
 	})
-	src.eachTable(false, func(t *schema.Table) { rows = append(rows, foreignKeyUsage(t)...) })
-	return rows
+	return slices.DeleteFunc(rows, func(r Row) bool { // as in COLUMNS; STATISTICS shows all columns, as in MySQL
+		name := func(i int) string { return strings.ToLower(r[i].(string)) }
+		return src.Access().Column(name(4), name(5), name(6))&account.OnTable == 0
+	})
 }
 
 func tableConstraints(src *scope) []Row {

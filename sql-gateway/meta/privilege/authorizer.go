@@ -32,17 +32,13 @@ func (a *Authorizer) Authorize(u Use) error {
 	if u.View == nil {
 		return a.check(&u)
 	}
-	readsAll := a.access.Global()&account.Select != 0
-	if readsAll && u.Column != "" && u.Need == account.Select {
-		return nil // MySQL checks a definer only for the columns that the statement uses
-	}
 	actor := a
 	if u.View.Definer != "" {
 		actor = a.definer(u.View.Definer)
 	}
 	if actor == nil {
 		// An account that may read every table may also read views that were imported without their definers.
-		if !u.View.Use.Writes && readsAll {
+		if !u.View.Use.Writes && a.access.Global()&account.Select != 0 {
 			return nil
 		}
 		name := DefinerName(u.View.Definer)

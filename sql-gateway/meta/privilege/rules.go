@@ -125,8 +125,12 @@ func (c *Checker) checkAdmin(node ast.StmtNode) error {
 // resolved.
 func (c *Checker) show(n *ast.ShowStmt) error {
 	switch n.Tp {
-	case ast.ShowTables, ast.ShowTableStatus, ast.ShowOpenTables, ast.ShowTriggers, ast.ShowEvents, ast.ShowCreateDatabase:
+	case ast.ShowTables, ast.ShowTableStatus, ast.ShowOpenTables, ast.ShowTriggers, ast.ShowCreateDatabase:
 		return c.Visible(cmp.Or(strings.ToLower(n.DBName), c.db))
+	case ast.ShowEvents:
+		return c.RequireDatabase(n.DBName, account.Event)
+	case dialect.ShowCreateEvent:
+		return c.RequireDatabase(n.Procedure.Schema.O, account.Event)
 	case ast.ShowMasterStatus, ast.ShowBinlogStatus, ast.ShowReplicaStatus, dialect.ShowSlaveStatus, dialect.ShowBinaryLogs:
 		return c.requireGlobal(account.Super|account.ReplicationClient, "SUPER, REPLICATION CLIENT")
 	case dialect.ShowReplicas, dialect.ShowLogEvents:

@@ -82,12 +82,12 @@ type Guard struct {
 	Columns map[string]string
 }
 
-// BaseTable returns the table at the end of the chain.
-func (g *Guard) BaseTable() *schema.Table {
+// Innermost returns the guard of the table at the end of the chain.
+func (g *Guard) Innermost() *Guard {
 	for g.Base != nil {
 		g = g.Base
 	}
-	return g.Table
+	return g
 }
 
 // List is the uses of a statement, which its cached plan keeps. After the last Add it is safe for concurrent use.

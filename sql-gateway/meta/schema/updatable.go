@@ -7,9 +7,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
-// IsUpdatable reports whether each result row of the query maps to one row of each of its tables, so that a view on it is
-// updatable. isAggregate is called for stored functions.
-func IsUpdatable(query *ast.SelectStmt, isAggregate func(*ast.FuncCallExpr) bool) bool {
+// IsUpdatable reports whether MySQL considers the view updatable: each of its rows must come from one row of each of its tables,
+// and it must have no outer join or JSON_TABLE.
+func (v *View) IsUpdatable() bool {
+	stmt, err := dialect.ParseStored(v.Select)
+	query, ok := stmt.(*ast.SelectStmt)
+	if err != nil || !ok || v.Materialized != nil {
+		return false
+	}
 	if query.Kind != ast.SelectStmtKindSelect || query.From == nil || query.Distinct || query.GroupBy != nil || query.Having != nil ||
 		query.Limit != nil || query.With != nil || len(query.WindowSpecs) > 0 {
 		return false
@@ -19,7 +24,7 @@ func IsUpdatable(query *ast.SelectStmt, isAggregate func(*ast.FuncCallExpr) bool
 		switch n := n.(type) {
 		case *ast.FuncCallExpr: // a view qualifies the names of stored functions
 			_, builtin := AnalyticalAggregate(n.FnName.L)
-			aggregates = aggregates || builtin && n.Schema.L == "" || n.Schema.L != "" && isAggregate(n)
+			aggregates = aggregates || builtin && n.Schema.L == ""
 		case *ast.AggregateFuncExpr, *ast.WindowFuncExpr, *dialect.AggregateCall:
 			aggregates = true
 		case *ast.SubqueryExpr:
@@ -27,18 +32,7 @@ func IsUpdatable(query *ast.SelectStmt, isAggregate func(*ast.FuncCallExpr) bool
 		}
 		return !aggregates
 	})
-	return !aggregates
-}
-
-// IsUpdatable reports whether MySQL considers the view updatable: its query must be updatable and have no outer join or
-// JSON_TABLE.
-func (v *View) IsUpdatable() bool {
-	stmt, err := dialect.ParseStored(v.Select)
-	if err != nil || v.Materialized != nil {
-		return false
-	}
-	query, ok := stmt.(*ast.SelectStmt)
-	return ok && IsUpdatable(query, func(*ast.FuncCallExpr) bool { return false }) && !hasOuterJoin(query.From.TableRefs) &&
+	return !aggregates && !hasOuterJoin(query.From.TableRefs) &&
 		!astutil.Contains(query.From, func(*dialect.JSONTable) bool { return true })
 }
 

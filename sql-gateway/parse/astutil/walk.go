@@ -1,11 +1,7 @@
 // Package astutil traverses syntax trees. It has the only implementations of the parser's ast.Visitor.
 package astutil
 
-import (
-	"reflect"
-
-	"github.com/pingcap/tidb/pkg/parser/ast"
-)
+import "github.com/pingcap/tidb/pkg/parser/ast"
 
 // Inspect calls visit for root and the nodes below it, parents first. It skips the children of a node if visit returns false.
 func Inspect(root ast.Node, visit func(ast.Node) (descend bool)) { root.Accept(inspector(visit)) }
@@ -38,40 +34,16 @@ func Rewrite[T ast.Node](root T, enter func(ast.Node) (descend bool), leave func
 	return out.(T)
 }
 
-// RewriteCopy is like Rewrite, but copies the nodes into which it descends, so that root is unchanged.
-func RewriteCopy[T ast.Node](root T, enter func(ast.Node) (descend bool), leave func(ast.Node) ast.Node) T {
-	out, _ := root.Accept(&rewriter{enter: enter, leave: leave, copies: true})
-	return out.(T)
-}
-
 type inspector func(ast.Node) bool
 
 func (f inspector) Enter(n ast.Node) (ast.Node, bool) { return n, !f(n) }
 func (f inspector) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 type rewriter struct {
-	enter  func(ast.Node) bool
-	leave  func(ast.Node) ast.Node
-	copies bool
+	enter func(ast.Node) bool
+	leave func(ast.Node) ast.Node
 }
 
-func (r *rewriter) Enter(n ast.Node) (_ ast.Node, skip bool) {
-	if skip = r.enter != nil && !r.enter(n); r.copies && !skip {
-		n = shallowCopy(n)
-	}
-	return n, skip
-}
+func (r *rewriter) Enter(n ast.Node) (_ ast.Node, skip bool) { return n, r.enter != nil && !r.enter(n) }
 
 func (r *rewriter) Leave(n ast.Node) (ast.Node, bool) { return r.leave(n), true }
-
-// shallowCopy copies a node and its lists of children.
-func shallowCopy(n ast.Node) ast.Node {
-	out := reflect.New(reflect.TypeOf(n).Elem())
-	out.Elem().Set(reflect.ValueOf(n).Elem())
-	for i := range out.Elem().NumField() {
-		if f := out.Elem().Field(i); f.Kind() == reflect.Slice && f.CanSet() && f.Len() > 0 {
-			f.Set(reflect.AppendSlice(reflect.Zero(f.Type()), f))
-		}
-	}
-	return out.Interface().(ast.Node)
-}

@@ -9,9 +9,12 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -99,12 +102,6 @@ func (c *Context) Table(name *ast.TableName, use privilege.Use) (*privilege.Guar
 	return &privilege.Guard{Table: t, Use: use}, nil
 }
 
-// trustedTable finds a permanent table that the schema refers to. That needs no privilege.
-func (c *Context) trustedTable(db, name string) (*schema.Table, error) {
-	defer c.hideTemporary()()
-	return c.Schema.Table(db, name)
-}
-
 // enterView makes names resolve as in the query of a view, until leave is called.
 func (c *Context) enterView(g *privilege.Guard) (leave func(), err error) {
 	outer, view := c.view, privilege.EnterView(g)
@@ -153,11 +150,6 @@ func (c *Context) authorizeGuarded(g *privilege.Guard, column string, need accou
 	return nil
 }
 
-// AuthorizeRead authorizes reading a column of a resolved table, for DML that needs no expression to do so. g may be nil.
-func (c *Context) AuthorizeRead(g *privilege.Guard, column string) error {
-	return c.authorizeGuarded(g, column, account.Select, privilege.Named)
-}
-
 // findColumn resolves a column name in the scope s alone. It returns nil if the scope has no such column.
 func (b *builder) findColumn(s *scope, cn *ast.ColumnName, in string, need account.Privileges) (*name, error) {
 	n, err := s.lookUp(cn, in)
@@ -170,16 +162,61 @@ func (b *builder) findColumn(s *scope, cn *ast.ColumnName, in string, need accou
 	return n, nil
 }
 
-// useColumn authorizes an action on a resolved column.
+// useColumn authorizes an action on a resolved column. Reading a column of a view also reads those that it is computed from.
 func (b *builder) useColumn(n *name, need account.Privileges, rule privilege.Rule) error {
+	if b.inputs != nil && need == account.Select {
+		*b.inputs = append(*b.inputs, n)
+		return nil
+	}
 	if need&^n.authorized == 0 {
 		return nil
 	}
 	err := b.ctx.authorizeGuarded(n.guard, cmp.Or(n.guardedAs, n.label), need, rule)
+	if err == nil && need&account.Select != 0 {
+		err = b.readColumns(n.inputs)
+	}
 	if err == nil {
 		n.authorized |= need
 	}
 	return err
+}
+
+func (b *builder) readColumns(names []*name) error {
+	for _, n := range names {
+		if err := b.useColumn(n, account.Select, privilege.Named); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// deferInputs makes useColumn collect the columns of an item instead of authorizing them, until stop is called, if the item is in
+// the select list of a view. As in MySQL, they need privileges only if the statement reads that column of the view.
+func (q *selectBuilder) deferInputs(it *selectItem) (stop func()) {
+	if q.b.viewQuery == q.s && !HasSubquery(it.node) {
+		q.b.inputs = &it.inputs
+	}
+	return func() { q.b.inputs = nil }
+}
+
+// unreadInputs returns the deferred columns of each item. It authorizes those on which the rows of the view, their order, or
+// their errors and side effects may depend even if the statement does not read the item.
+func (q *selectBuilder) unreadInputs(r *rel) ([][]*name, error) {
+	all := r.stored || q.s.Having != nil || q.s.OrderBy != nil && astutil.Contains(q.s.OrderBy, isSubquery)
+	unread := make([][]*name, q.list.shown)
+	for i, it := range q.list.items[:q.list.shown] {
+		sorts := slices.ContainsFunc(it.inputs, func(n *name) bool {
+			return slices.ContainsFunc(q.order, func(o logical.OrderItem) bool { return o.Expr.Touches(scalar.ColumnSet{n.col: true}) })
+		})
+		pruned := it.isColumn() || q.b.Enabled(optimization.ColumnPruning) && !it.expr.HasEffect() && !it.expr.IsVolatile() &&
+			!astutil.Contains(it.node, func(*ast.MatchAgainst) bool { return true })
+		if !all && !sorts && pruned {
+			unread[i] = it.inputs
+		} else if err := q.b.readColumns(it.inputs); err != nil {
+			return nil, err
+		}
+	}
+	return unread, nil
 }
 
 // ignoreStar exempts the wildcard of EXISTS (SELECT * ...) from column privileges, as in MySQL, if no clause can refer to its
@@ -213,6 +250,17 @@ func selectUse(lock *ast.SelectLockInfo) tableUse {
 	}
 }
 
+// writesThrough reports whether the action on a view is also that on the tables of its query s, instead of SELECT. As in MySQL, an
+// INSERT is that on all tables of a join.
+func writesThrough(view *privilege.View, s *ast.SelectStmt) bool {
+	return view.Use.Writes && s.From != nil && (view.Use.Need&account.Insert != 0 || isSingleTable(s.From))
+}
+
+func isSingleTable(refs *ast.TableRefsClause) bool {
+	_, single := refs.TableRefs.Left.(*ast.TableSource)
+	return single && refs.TableRefs.Right == nil
+}
+
 // exclusiveLocks are the clauses that lock rows for writing.
 var exclusiveLocks = []ast.SelectLockType{
 	ast.SelectLockForUpdate, ast.SelectLockForUpdateNoWait, ast.SelectLockForUpdateSkipLocked, ast.SelectLockForUpdateWaitN,
@@ -223,18 +271,16 @@ func hasAlias(tables []*ast.TableName, alias string) bool {
 }
 
 // updateUse returns the tableUse of an UPDATE. Which of several tables it changes is known only when SET has been resolved; see
-// authorizeAssignment.
+// dmlBuilder.owner.
 func updateUse(stmt *ast.UpdateStmt) tableUse {
 	use := privilege.Use{Rule: privilege.SelectOrUpdate, Writes: true}
-	if refs := stmt.TableRefs.TableRefs; refs.Right == nil {
-		if _, single := refs.Left.(*ast.TableSource); single {
-			use = privilege.Use{Need: account.Update, Writes: true}
-		}
+	if isSingleTable(stmt.TableRefs) {
+		use = privilege.Use{Need: account.Update, Writes: true}
 	}
 	return func(string) privilege.Use { return use }
 }
 
-// deleteUse returns the tableUse of a DELETE. The multi-table form reads all of its tables, as in MySQL; see authorizeDelete.
+// deleteUse returns the tableUse of a DELETE. The multi-table form reads all of its tables, as in MySQL.
 func deleteUse(stmt *ast.DeleteStmt) tableUse {
 	return func(alias string) privilege.Use {
 		if !stmt.IsMultiTable || stmt.Tables == nil {
@@ -242,31 +288,4 @@ func deleteUse(stmt *ast.DeleteStmt) tableUse {
 		}
 		return privilege.Use{Need: account.Select, Writes: hasAlias(stmt.Tables.Tables, alias)}
 	}
-}
-
-// authorizeAssignment requires UPDATE on the column at an offset of the base table t, and on its copies in all views above.
-func (d *dmlBuilder) authorizeAssignment(t *source, offset int) error {
-	i := slices.Index(t.offsets, offset)
-	for v := t.guard.Use.View; v != nil && v.Use.View != nil; v = v.Use.View { // findColumn has authorized the outermost
-		view := d.b.viewSources[v]
-		for _, n := range view.names {
-			if baseColumn(view.view, n.col) != t.cols[i] {
-				continue
-			}
-			if err := d.b.useColumn(n, account.Update, privilege.Named); err != nil {
-				return err
-			}
-		}
-	}
-	return d.b.useColumn(t.names[i], account.Update, privilege.Named)
-}
-
-// authorizeDelete requires DELETE on the base table t, and on all views above it. The outermost comes first.
-func (d *dmlBuilder) authorizeDelete(t *privilege.Guard) error {
-	if v := t.Use.View; v != nil {
-		if err := d.authorizeDelete(v.Guard); err != nil {
-			return err
-		}
-	}
-	return d.b.ctx.authorizeGuarded(t, "", account.Delete, privilege.WholeTable)
 }

@@ -28,6 +28,8 @@ type builder struct {
 	fullGroupBy bool
 	// materializing is true while the query of a materialized view is bound. That must not depend on the tables' indexes.
 	materializing bool
+	// ignoresIndexes is true if the plan does not run, and so needs no conditions on multi-valued indexes.
+	ignoresIndexes bool
 	// shared are the queries that may be referred to more than once, by syntax node or view.
 	shared  map[any]*sharedRel
 	sharing bool
@@ -51,6 +53,9 @@ type builder struct {
 	scans  map[*logical.Scan]*source // the tables that are read, for changes through views
 	// unreadStars are the wildcards whose values nothing reads; see ignoreStar.
 	unreadStars []*ast.WildCardField
+	// viewQuery is the query of the view that is being bound. inputs is set while its select list is; see deferInputs.
+	viewQuery ast.Node
+	inputs    *[]*name
 	// viewSources are the views that have been bound.
 	viewSources map[*privilege.View]*source
 	hints       *logical.Hints
@@ -71,7 +76,8 @@ type rel struct {
 	fields []logical.Field
 	// stored: as a derived table, MySQL would put the rows into a temporary table, which has the digits that are shown.
 	stored bool
-	united *united // of a UNION; else nil
+	inputs [][]*name // of the query of a view, by column; see name.inputs
+	united *united   // of a UNION; else nil
 }
 
 // forgetExact leaves columns the digits that are shown.

@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -25,6 +26,8 @@ type DMLTable struct {
 	Table *schema.Table
 	// View is the view that the statement names for the table; nil: it names the table.
 	View *schema.Table
+	// CheckedView is View if it, or a view between it and the table, has a CHECK OPTION.
+	CheckedView *schema.Table
 	// First is the position of the table's first column in the query's output; all its columns follow in order, and after
 	// them, where the table has a hidden row id, that (BIGINT).
 	First int
@@ -201,7 +204,13 @@ func (d *dmlBuilder) change(s *source) (*DMLTable, error) {
 		return &d.plan.Tables[at], nil
 	}
 	d.first[s] = len(d.plan.Tables)
-	d.plan.Tables = append(d.plan.Tables, DMLTable{Table: s.table, View: s.viewOf, First: len(d.out), Partitions: s.scan.Partitions})
+	t := DMLTable{Table: s.table, View: s.viewOf, First: len(d.out), Partitions: s.scan.Partitions}
+	for g := s.guard; g.Base != nil; g = g.Base {
+		if g.Table.View.CheckOption != "" {
+			t.CheckedView = s.viewOf
+		}
+	}
+	d.plan.Tables = append(d.plan.Tables, t)
 	d.out = append(d.out, s.stored...)
 	return &d.plan.Tables[len(d.plan.Tables)-1], nil
 }
@@ -220,26 +229,29 @@ func (d *dmlBuilder) finish() (_ *Change, err error) {
 	return d.plan, err
 }
 
-// owner finds the source whose column a SET names.
-func (d *dmlBuilder) owner(cn *ast.ColumnName) (*source, int, error) {
-	n, err := d.b.findColumn(d.scope, cn, "field list", account.Update)
+// owner resolves a column that is written, and returns its base table and its offset there. It authorizes the action on that
+// table, and on all views above it.
+func (d *dmlBuilder) owner(cn *ast.ColumnName, need account.Privileges, rule privilege.Rule) (*source, int, error) {
+	n, err := d.b.findColumn(d.scope, cn, "field list", 0)
 	if err != nil {
 		return nil, 0, err
 	}
 	if n == nil || n.hidden {
 		return nil, 0, sqlerr.New(mysql.ErrBadField, columnText(cn), "field list")
 	}
+	if err := d.b.useColumn(n, need, rule); err != nil {
+		return nil, 0, err
+	}
 	for _, s := range d.scope.sources {
-		if s.scan == nil {
-			continue
-		}
-		for i, c := range s.cols {
-			if c == n.col {
-				return s, s.offsets[i], nil
-			}
+		if i := slices.Index(s.cols, n.col); i >= 0 {
+			return s, s.offsets[i], d.b.useColumn(s.names[i], need, rule)
 		}
 	}
-	return d.viewOwner(n)
+	s, offset, err := d.viewOwner(n)
+	if err == nil && need != 0 {
+		err = d.b.ctx.authorizeGuarded(s.guard.Base, s.table.Columns[offset].Name, need, rule)
+	}
+	return s, offset, err
 }
 
 // setItem is one item of SET; expr nil is DEFAULT.
@@ -328,14 +340,11 @@ func (d *dmlBuilder) setItems(list []*ast.Assignment) ([]setItem, error) {
 	items := make([]setItem, len(list))
 	c := d.clause("field list")
 	for i, a := range list {
-		s, off, err := d.owner(a.Column)
+		s, off, err := d.owner(a.Column, account.Update, privilege.Named)
 		if err != nil {
 			return nil, err
 		}
 		if _, err := d.change(s); err != nil {
-			return nil, err
-		}
-		if err := d.authorizeAssignment(s, off); err != nil {
 			return nil, err
 		}
 		items[i] = setItem{table: d.first[s], column: off}
@@ -439,7 +448,7 @@ func (b *builder) delete(stmt *ast.DeleteStmt) (*Change, error) {
 		if s, err = d.deleteTarget(s); err != nil {
 			return nil, err
 		}
-		if err := d.authorizeDelete(s.guard); err != nil {
+		if err := b.ctx.authorizeGuarded(s.guard, "", account.Delete, privilege.WholeTable); err != nil {
 			return nil, err
 		}
 		if _, err := d.change(s); err != nil {

@@ -241,13 +241,15 @@ func (b *builder) view(guard *privilege.Guard, alias string, sc *scope) (logical
 	if err != nil {
 		return nil, nil, err
 	}
-	entered, restore := b.ctx.view, b.UseCollation(t.View.Collate)
+	entered, restore, outer := b.ctx.view, b.UseCollation(t.View.Collate), b.viewQuery
+	b.viewQuery = q
 	r, err := b.shareView(t, sc.locked, func() (*rel, error) {
 		if t.IsMaterialized() {
 			return b.materializedView(t, q, sc)
 		}
 		return b.query(q, nil, nil)
 	})
+	b.viewQuery = outer
 	restore()
 	leave()
 	if err != nil {
@@ -265,8 +267,10 @@ func (b *builder) view(guard *privilege.Guard, alias string, sc *scope) (logical
 	}
 	src := sc.sources[len(sc.sources)-1]
 	src.view, src.viewOf, src.guard = node, t, guard
-	for _, n := range names {
-		n.guard = guard
+	for i, n := range names {
+		if n.guard = guard; r.inputs != nil {
+			n.inputs = r.inputs[i]
+		}
 	}
 	if b.viewSources == nil {
 		b.viewSources = map[*privilege.View]*source{}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -83,6 +84,9 @@ func (c *clause) funcCall(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 	}
 	if name == ast.LastInsertId && len(args) == 0 && c.where == "field list" && c.b.vars != nil && c.b.vars.isAssigned(insertIDVar) {
 		return c.b.SessionCall(name, nil)
+	}
+	if definer := c.b.ctx.definer(); name == ast.CurrentUser && len(args) == 0 && definer != "" {
+		return c.b.ConstOf(datum.NewString(definer), nil), nil
 	}
 	if e, ok, err := c.b.Session(name, args); ok || err != nil {
 		return e, err

@@ -42,6 +42,9 @@ func (q *selectBuilder) sourceColumns() ([]*scalar.Expr, error) {
 		if n == nil || seen[n] {
 			continue
 		}
+		if err := q.b.readColumns(n.inputs); err != nil {
+			return nil, err
+		}
 		seen[n] = true
 		out = append(out, scalar.Ref(n.col))
 		q.b.source = append(q.b.source, logical.Field{Name: n.label, Table: n.tableLabel, DB: n.db, Type: n.col.Type, Guard: n.guard})

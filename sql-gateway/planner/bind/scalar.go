@@ -59,7 +59,7 @@ func rowClause(b *builder, columns []logical.Field, values map[string]int) (*cla
 	if values != nil {
 		c.values = map[string]*name{}
 		for n, off := range values {
-			c.values[strings.ToLower(n)] = &name{col: cols[off], label: n, guard: columns[off].Guard}
+			c.values[strings.ToLower(n)] = &name{col: cols[off], label: n, guard: columns[off].Guard, guardedAs: columns[off].OrigName}
 		}
 	}
 	return c, cols

@@ -36,6 +36,8 @@ type name struct {
 	guard      *privilege.Guard
 	guardedAs  string
 	authorized account.Privileges
+	// inputs are the columns that a column of a view is computed from, if reading them has not been authorized.
+	inputs []*name
 }
 
 // listed reports whether * stands for the column, among others.

@@ -25,12 +25,13 @@ import (
 
 // selectItem is one item of a select list, stars expanded.
 type selectItem struct {
-	node  ast.ExprNode // nil: a column of a star
-	name  *name        // the column, where the item is one
-	label string
-	alias string       // lower case
-	expr  *scalar.Expr // built, in terms of what is below the projection
-	key   *scalar.Expr // what GROUP BY made of it
+	node   ast.ExprNode // nil: a column of a star
+	name   *name        // the column, where the item is one
+	label  string
+	alias  string       // lower case
+	expr   *scalar.Expr // built, in terms of what is below the projection
+	key    *scalar.Expr // what GROUP BY made of it
+	inputs []*name      // see deferInputs
 }
 
 // selectList is the select list while and after it is built.
@@ -76,6 +77,9 @@ func (b *builder) selectStmt(s *ast.SelectStmt, parent *scope, ctes *cteScope) (
 	outermost := b.queries == 1
 	return b.retryGrouped(s, func() (*rel, error) {
 		sc := &scope{parent: parent, ctes: ctes, use: selectUse(s.LockInfo), locked: s.LockInfo != nil}
+		if b.viewQuery == s && writesThrough(b.ctx.view, s) {
+			sc.use = func(string) privilege.Use { return privilege.Use{Need: b.ctx.view.Use.Need, Rule: b.ctx.view.Use.Rule} }
+		}
 		node, err := b.from(s.From, sc)
 		if err != nil {
 			return nil, err
@@ -249,6 +253,7 @@ func (q *selectBuilder) fields() error {
 		if it.node == nil {
 			it.expr, err = c.finish(scalar.Ref(it.name.col))
 		} else {
+			stop := q.deferInputs(it)
 			if it.expr = it.key; it.key == nil {
 				it.expr, err = c.build(it.node)
 			}
@@ -261,6 +266,7 @@ func (q *selectBuilder) fields() error {
 			if cn, ok := astutil.Unparen(it.node).(*ast.ColumnNameExpr); ok && err == nil {
 				it.name, err = q.b.findColumn(q.scope, cn.Name, "field list", account.Select)
 			}
+			stop()
 		}
 		if err != nil {
 			return err
@@ -315,7 +321,10 @@ func (q *selectBuilder) finish() (*rel, error) {
 	for i, it := range q.list.items[:q.list.shown] {
 		r.fields[i] = it.field(it.expr)
 	}
-	return r, nil
+	if q.b.viewQuery == q.s {
+		r.inputs, err = q.unreadInputs(r)
+	}
+	return r, err
 }
 
 // places are where expressions stand in a list, beginning with 1, by their keys.
@@ -564,8 +573,8 @@ func (c *clause) defaultOf(n *ast.DefaultExpr) (*scalar.Expr, error) {
 		if nm == nil {
 			continue
 		}
-		if len(s.sources) == 0 && nm.guard != nil && nm.guard.BaseTable().View == nil { // as for the row of rowClause
-			if tc := nm.guard.BaseTable().Column(nm.origName); tc != nil {
+		if len(s.sources) == 0 && nm.guard != nil && nm.guard.Innermost().Table.View == nil { // as for the row of rowClause
+			if tc := nm.guard.Innermost().Table.Column(nm.origName); tc != nil {
 				return c.columnDefault(tc)
 			}
 		}

@@ -34,7 +34,14 @@ func (b *builder) shareView(t *schema.Table, locked bool, build func() (*rel, er
 		return b.reference(q), nil
 	}
 	r, volatile, err := b.buildChecked(build)
-	if err != nil || volatile || !b.worthSharing(r.node) { // MySQL evaluates each reference to a view separately
+	if err != nil {
+		return nil, err
+	}
+	shares := !volatile && b.worthSharing(r.node) // MySQL evaluates each reference to a view separately
+	if shares || t.View.Algorithm == "TEMPTABLE" {
+		err = b.readColumns(slices.Concat(r.inputs...)) // all columns are computed
+	}
+	if err != nil || !shares {
 		return r, err
 	}
 	return b.reference(b.share(key, strings.ToLower(t.Name), r)), nil

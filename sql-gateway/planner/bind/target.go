@@ -1,12 +1,17 @@
 package bind
 
 import (
+	"cmp"
+	"slices"
+	"strings"
+
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -39,105 +44,128 @@ func insertUse(stmt *ast.InsertStmt) privilege.Use {
 	return use
 }
 
-// InsertTarget resolves the target of an INSERT or REPLACE. If that is a view, the returned statement names the columns of the base
-// table. Otherwise it is stmt.
-func InsertTarget(ctx *Context, stmt *ast.InsertStmt) (*Target, *ast.InsertStmt, error) {
-	g, err := ctx.Table(InsertedTable(stmt), insertUse(stmt))
+// InsertTarget resolves the target of an INSERT or REPLACE.
+func InsertTarget(ctx *Context, stmt *ast.InsertStmt) (*Target, error) {
+	t, err := newTarget(ctx, InsertedTable(stmt), insertUse(stmt), "INSERT")
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	t, rule := &Target{Table: g.Table, Guard: g}, privilege.Named
+	rule := privilege.Named
 	if len(stmt.Columns) == 0 {
 		rule = privilege.Wildcard
 	}
-	switch {
-	case g.Table.View != nil && len(stmt.PartitionNames) > 0:
-		err = sqlerr.New(mysql.ErrPartitionClauseOnNonpartitioned)
-	case g.Table.View != nil:
-		if t.View, err = findInsertTarget(ctx, g, stmt); err == nil {
-			stmt, err = t.View.insert(stmt)
+	if t.View == nil {
+		return t, t.resolve(ctx, stmt.Columns, rule, stmt.OnDuplicate, account.Update)
+	}
+	if len(stmt.PartitionNames) > 0 {
+		return nil, sqlerr.New(mysql.ErrPartitionClauseOnNonpartitioned)
+	}
+	if t.View.isInsertable() {
+		if err := t.View.checkJoin(stmt); err != nil {
+			return nil, err
 		}
-	case g.Table.Virtual:
-		err = sqlerr.New(mysql.ErrNonUpdatableTable, g.Use.Table, "INSERT")
+		if err := t.resolve(ctx, stmt.Columns, rule, stmt.OnDuplicate, account.Update); err != nil || t.View.hasPlainColumns() {
+			return t, err
+		}
 	}
-	if err == nil {
-		err = t.resolve(ctx, stmt.Columns, rule, stmt.OnDuplicate, account.Update)
-	}
-	return t, stmt, err
+	message := "The target table " + t.Guard.Table.Name + " of the INSERT is not insertable-into"
+	return nil, &sqlerr.Error{Code: errNotInsertable, Message: message}
 }
 
 // LoadTarget is InsertTarget for LOAD DATA.
-func LoadTarget(ctx *Context, stmt *ast.LoadDataStmt) (*Target, *ast.LoadDataStmt, error) {
+func LoadTarget(ctx *Context, stmt *ast.LoadDataStmt) (*Target, error) {
 	use := privilege.Use{Need: account.Insert, Writes: true}
 	if stmt.OnDuplicate == ast.OnDuplicateKeyHandlingReplace {
 		use.Need |= account.Delete
 	}
-	g, err := ctx.Table(stmt.Table, use)
+	t, err := newTarget(ctx, stmt.Table, use, "LOAD")
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	t := &Target{Table: g.Table, Guard: g}
-	switch {
-	case g.Table.Virtual:
-		err = sqlerr.New(mysql.ErrNonUpdatableTable, g.Table.Name, "LOAD")
-	case g.Table.View != nil:
-		if t.View, err = findViewTarget(ctx, g, "LOAD"); err == nil {
-			stmt, err = t.View.load(stmt)
-		}
-	}
-	if err != nil {
-		return nil, nil, err
+	if t.View != nil && (!t.View.isInsertable() || len(t.View.tables) > 1) {
+		return nil, sqlerr.New(mysql.ErrNonUpdatableTable, t.Table.Name, "LOAD")
 	}
 	columns := make([]*ast.ColumnName, len(stmt.ColumnsAndUserVars))
 	for i, c := range stmt.ColumnsAndUserVars {
 		columns[i] = c.ColumnName
 	}
-	return t, stmt, t.resolve(ctx, columns, privilege.Named, stmt.ColumnAssignments, account.Insert)
+	return t, t.resolve(ctx, columns, privilege.Named, stmt.ColumnAssignments, account.Insert)
+}
+
+// newTarget resolves the name of a target, for a statement of the given kind.
+func newTarget(ctx *Context, name *ast.TableName, use privilege.Use, kind string) (*Target, error) {
+	g, err := ctx.Table(name, use)
+	if err != nil {
+		return nil, err
+	}
+	t := &Target{Table: g.Table, Guard: g}
+	switch {
+	case g.Table.Virtual:
+		err = sqlerr.New(mysql.ErrNonUpdatableTable, g.Use.Table, kind)
+	case g.Table.View != nil:
+		t.View, err = bindViewTarget(ctx, g)
+	}
+	return t, err
 }
 
 // resolve resolves the column list, in which nil stands for a user variable, and the assignments, which require assignNeed.
 func (t *Target) resolve(
 	ctx *Context, columns []*ast.ColumnName, rule privilege.Rule, set []*ast.Assignment, assignNeed account.Privileges,
 ) (err error) {
-	if t.View != nil {
-		need := t.Guard.Use.Need
-		t.Table, t.Guard = t.View.Table, t.View.guard
-		if err := ctx.authorizeGuarded(t.Guard.Base, "", need, privilege.Named); err != nil {
-			return err
-		}
-	}
-	if len(columns) == 0 {
+	switch {
+	case len(columns) > 0:
+	case t.View != nil:
+		columns = t.View.d.scope.columnNames(t.View.view.names)
+	default:
 		t.Columns = t.Table.Listed()
 		for _, i := range t.Columns {
 			if err := ctx.authorizeGuarded(t.Guard, t.Table.Columns[i].Name, account.Insert, rule); err != nil {
 				return err
 			}
 		}
-	} else {
-		t.Columns = make([]int, len(columns))
 	}
-	for i, c := range columns {
-		if t.Columns[i], err = t.column(ctx, c, account.Insert, rule); err != nil {
+	t.Columns = slices.Grow(t.Columns, len(columns))
+	for _, c := range columns {
+		offset, err := t.Column(ctx, c, account.Insert, rule)
+		if err != nil {
 			return err
 		}
+		t.Columns = append(t.Columns, offset)
 	}
 	t.Assigned = make([]int, len(set))
 	for i, a := range set {
-		if t.Assigned[i], err = t.column(ctx, a.Column, assignNeed, privilege.Named); err != nil {
+		if t.Assigned[i], err = t.Column(ctx, a.Column, assignNeed, privilege.Named); err != nil {
 			return err
 		}
+	}
+	if t.View != nil {
+		base := cmp.Or(t.View.base, t.View.tables[0]) // a LOAD DATA may name only variables
+		t.View.base, t.Table, t.Guard = base, base.table, base.guard
 	}
 	return nil
 }
 
-// column returns the offset of a column that is written, or -1 if cn is nil.
-func (t *Target) column(ctx *Context, cn *ast.ColumnName, need account.Privileges, rule privilege.Rule) (int, error) {
+// Column resolves a column of the target, and returns its offset in the base table, or -1 if cn is nil.
+func (t *Target) Column(ctx *Context, cn *ast.ColumnName, need account.Privileges, rule privilege.Rule) (int, error) {
 	if cn == nil {
 		return -1, nil
+	}
+	if t.View != nil {
+		return t.View.column(cn, need, rule)
 	}
 	at := t.Table.ColumnOffset(cn.Name.O)
 	if at < 0 || t.Table.Columns[at].Hidden {
 		return 0, sqlerr.New(mysql.ErrBadField, cn.Name.O, "field list")
 	}
 	return at, ctx.authorizeGuarded(t.Guard, t.Table.Columns[at].Name, need, rule)
+}
+
+// Field returns a column of the base table as the statement's expressions see it. It has no name if the view lacks it.
+func (t *Target) Field(offset int) logical.Field {
+	c := t.Table.Columns[offset]
+	f := logical.Field{Name: c.Name, OrigName: c.Name, Table: t.Table.Name, OrigTable: t.Table.Name, DB: t.Table.DB, Guard: t.Guard}
+	if t.View != nil {
+		f.Name, f.Table, f.DB = t.Guard.Columns[strings.ToLower(c.Name)], t.Guard.Table.Name, t.Guard.Table.DB
+	}
+	return f
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -67,11 +68,26 @@ func (d *dmlBuilder) baseTables(s *source) []*source {
 	scans, _ := updatableScans(s.view)
 	for _, scan := range slices.DeleteFunc(scans, d.b.inMaterializedView) {
 		table := *d.b.scans[scan]
-		table.alias, table.db, table.viewOf = s.alias, s.db, s.viewOf
+		table.alias, table.db, table.viewOf, table.guard = s.alias, s.db, s.viewOf, d.guardThroughViews(&table)
 		out = append(out, &table)
 	}
 	d.views[s] = out
 	return out
+}
+
+// guardThroughViews returns the guard that leads from the outermost view to the base table t.
+func (d *dmlBuilder) guardThroughViews(t *source) *privilege.Guard {
+	g := t.guard
+	for v := g.Use.View; v != nil; v = v.Use.View {
+		view := d.b.viewSources[v]
+		g = &privilege.Guard{Table: v.Table, Use: v.Use, Base: g, Columns: map[string]string{}}
+		for _, n := range slices.Backward(view.names) {
+			if i := slices.Index(t.cols, baseColumn(view.view, n.col)); i >= 0 {
+				g.Columns[t.names[i].attr] = n.label
+			}
+		}
+	}
+	return g
 }
 
 // viewOwner returns the base table and the column offset for a view column that SET assigns.
@@ -83,14 +99,11 @@ func (d *dmlBuilder) viewOwner(n *name) (*source, int, error) {
 		tables := d.baseTables(s)
 		for _, t := range tables {
 			i := slices.Index(t.cols, baseColumn(s.view, n.col))
-			if i < 0 {
+			if i < 0 || t.offsets[i] < 0 {
 				continue
 			}
 			if slices.ContainsFunc(tables, func(other *source) bool { _, changed := d.first[other]; return changed && other != t }) {
-				return nil, 0, &sqlerr.Error{
-					Code:    errJoinUpdate,
-					Message: "Can not modify more than one base table through a join view '" + s.viewOf.DB + "." + s.viewOf.Name + "'",
-				}
+				return nil, 0, joinViewError(errJoinUpdate, "Can not modify more than one base table through a join view '%s'", s.viewOf)
 			}
 			return t, t.offsets[i], nil
 		}
@@ -158,14 +171,17 @@ func eachProjection(n logical.Node, visit func(*logical.Project)) {
 // maxViewValueGrowth is the number of nodes by which a level of nested views may inflate the expression of a column.
 const maxViewValueGrowth = 1 << 16
 
-// baseExpr expands a column that the projections of a view compute.
-func baseExpr(view logical.Node, n *name) (e *scalar.Expr, err error) {
-	e = scalar.Ref(n.col)
+// baseExpr expands the columns in e that the projections of a view compute, except for those in keep.
+func baseExpr(view logical.Node, e *scalar.Expr, keep []*scalar.Column) (_ *scalar.Expr, err error) {
 	eachProjection(view, func(p *logical.Project) {
-		if m := p.Mapping(); err == nil && !e.Inflates(m, maxViewValueGrowth) {
+		m := p.Mapping()
+		for _, c := range keep {
+			delete(m, c)
+		}
+		if err == nil && !e.Inflates(m, maxViewValueGrowth) {
 			e = e.Substitute(m)
 		} else {
-			err = sqlerr.NotSupported("reading the deeply nested view column %s after an assignment to its inputs", n.label)
+			err = sqlerr.NotSupported("evaluating a deeply nested view column for a changed row")
 		}
 	})
 	return e, err
@@ -187,7 +203,7 @@ func (d *dmlBuilder) withViewValues(value *scalar.Expr, available, assigned scal
 			if !complete || !changed {
 				continue
 			}
-			if values[n.col], err = baseExpr(s.view, n); err != nil {
+			if values[n.col], err = baseExpr(s.view, scalar.Ref(n.col), nil); err != nil {
 				return nil, err
 			}
 		}
@@ -207,10 +223,7 @@ func (d *dmlBuilder) deleteTarget(s *source) (*source, error) {
 	if _, all := updatableScans(s.view); all && len(tables) == 1 {
 		return tables[0], nil
 	}
-	return nil, &sqlerr.Error{
-		Code:    errJoinDelete,
-		Message: "Can not delete from join view '" + s.viewOf.DB + "." + s.viewOf.Name + "'",
-	}
+	return nil, joinViewError(errJoinDelete, "Can not delete from join view '%s'", s.viewOf)
 }
 
 // exposeColumns adds the base table columns cols to the output of the view projections in n.

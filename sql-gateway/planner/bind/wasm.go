@@ -81,11 +81,3 @@ func (c *clause) wasmAggregate(n *ast.FuncCallExpr, r *schema.Routine) (*scalar.
 	}
 	return scalar.Ref(home.group.enter(f, f.Key(), scalar.Nullable(function.Returns))), nil
 }
-
-// isUpdatable is schema.IsUpdatable with the user-defined aggregates. It fails safe.
-func (ctx *Context) isUpdatable(query *ast.SelectStmt) bool {
-	return schema.IsUpdatable(query, func(call *ast.FuncCallExpr) bool {
-		r, err := ctx.wasmFunc(call)
-		return err != nil || r != nil && r.Aggregate
-	})
-}
