@@ -85,6 +85,9 @@ var forbidden = []struct {
 	{from: "sql-gateway", to: "raftstore"},
 	{from: "sql-gateway", to: "coprocessor"},
 	{from: "sql-gateway", to: "server"},
+	// The server and its jobs are layers above session. These are the workers that only they may start.
+	{from: "sql-gateway/session", to: "sql-gateway/cluster/gcworker"},
+	{from: "sql-gateway/session", to: "sql-gateway/exec/backfill"},
 	{from: "internal", to: "server"},
 	{from: "cmd/scree/internal", to: "server"},
 }

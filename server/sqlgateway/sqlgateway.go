@@ -1,4 +1,4 @@
-// Package sqlgateway assembles a SQL gateway from the session server, the key-value client and the placement driver's client.
+// Package sqlgateway assembles a SQL gateway from package sqlserver, the key-value client and the placement driver's client.
 package sqlgateway
 
 import (

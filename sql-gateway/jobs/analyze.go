@@ -37,8 +37,8 @@ func AnalyzeStale(ctx context.Context, g *session.Gateway, now time.Time) {
 	}
 }
 
-// AnalyzeQuietly analyzes a table in an internal session, with one request to the stores at a time, so that
-// most of the machine is left to the clients.
+// AnalyzeQuietly analyzes a table in an internal session, with one request to the stores at a time, so that most of the machine
+// is left to the clients.
 func AnalyzeQuietly(ctx context.Context, g *session.Gateway, t *schema.Table) error {
 	ses := g.NewInternal()
 	defer ses.Close()

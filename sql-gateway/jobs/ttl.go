@@ -115,9 +115,8 @@ type ttlDeleter struct {
 func newTTLDeleter(ses *session.Internal, t *schema.Table, partition, expire string, batch uint64) *ttlDeleter {
 	x := &ttlDeleter{
 		ses: ses, table: sqlquote.Identifier(t.DB) + "." + sqlquote.Identifier(t.Name) + partition,
-		batch:   batch,
-		expired: sqlquote.Identifier(t.TTLColumn().Name) + " < " + expire,
-		key:     planner.RowIDName, keyType: &tipb.FieldType{Tp: column.TypeLongLong},
+		expired: sqlquote.Identifier(t.TTLColumn().Name) + " < " + expire, batch: batch,
+		key: planner.RowIDName, keyType: &tipb.FieldType{Tp: column.TypeLongLong},
 	}
 	if handles := t.HandleColumns(); len(handles) > 0 {
 		first := t.Columns[handles[0]]

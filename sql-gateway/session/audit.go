@@ -16,7 +16,7 @@ func (s *Session) audit(ctx context.Context, st *statement, err error) {
 	if s.gw.Audit == nil || s.conn == nil || s.isPeer() {
 		return
 	}
-	kind, code := auditKind(st), codeOf(ctx, err)
+	kind, code := auditKind(st), clienterr.Code(ctx, err)
 	if kind == "" && clienterr.IsAccessDenied(code) {
 		kind = audit.Refused
 	}
@@ -28,7 +28,7 @@ func (s *Session) audit(ctx context.Context, st *statement, err error) {
 // auditCommand records a protocol command in the audit log. The command has no SQL text, so text describes it.
 func (s *Session) auditCommand(ctx context.Context, kind audit.Kind, text string, err error) {
 	if s.gw.Audit != nil && s.conn != nil && !s.isPeer() {
-		s.gw.Audit.Write(s.auditEvent(kind, text, codeOf(ctx, err)))
+		s.gw.Audit.Write(s.auditEvent(kind, text, clienterr.Code(ctx, err)))
 	}
 }
 
@@ -56,7 +56,7 @@ func auditKind(st *statement) audit.Kind {
 	switch {
 	case effect.ChangesAccounts(st.node):
 		return audit.Account
-	case st.effect == definesSchema:
+	case st.effect == effect.DefinesSchema:
 		return audit.Schema
 	case st.effect == effect.Administers:
 		return audit.Admin

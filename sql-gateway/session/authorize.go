@@ -27,17 +27,11 @@ func (s *Session) authorize(st *statement) error {
 	return s.checkWrite(st)
 }
 
-const (
-	readsRows     = effect.ReadsRows
-	writesRows    = effect.WritesRows
-	definesSchema = effect.DefinesSchema
-)
-
 // checkWrite rejects a writing statement if the server or the transaction is read-only.
 func (s *Session) checkWrite(st *statement) error {
 	accounts := effect.ChangesAccounts(st.node)
 	switch st.effect {
-	case readsRows, writesRows, definesSchema:
+	case effect.ReadsRows, effect.WritesRows, effect.DefinesSchema:
 	default:
 		if !accounts {
 			return nil
@@ -45,18 +39,18 @@ func (s *Session) checkWrite(st *statement) error {
 	}
 	st.readOnly = s.txn.ReadOnly()
 	switch {
-	case st.effect == readsRows:
+	case st.effect == effect.ReadsRows:
 		return nil
 	case s.conn.ForbidsWrites():
-		return errCode(mysql.ErrCantExecuteInReadOnlyTransaction)
+		return mysql.NewErr(mysql.ErrCantExecuteInReadOnlyTransaction)
 	case s.gw.ReadOnly() && !s.isPeer():
 		return transaction.ErrReadOnly
 	case s.gw.Globals.On("read_only") && !s.access().Has(account.Super, account.ConnectionAdmin):
-		return errCode(mysql.ErrOptionPreventsStatement, "--read-only")
+		return mysql.NewErr(mysql.ErrOptionPreventsStatement, "--read-only")
 	case accounts:
 		return nil
-	case st.readOnly && (st.effect != writesRows || !s.temporary.Exist()): // else tables.Table decides
-		return errCode(mysql.ErrCantExecuteInReadOnlyTransaction)
+	case st.readOnly && (st.effect != effect.WritesRows || !s.temporary.Exist()): // else tables.Table decides
+		return mysql.NewErr(mysql.ErrCantExecuteInReadOnlyTransaction)
 	}
 	return nil
 }
@@ -68,7 +62,7 @@ func (s *Session) countStatement(st *statement) error {
 		return nil
 	}
 	updates := int64(0)
-	if st.effect == writesRows || st.effect == definesSchema || effect.ChangesAccounts(st.node) {
+	if st.effect == effect.WritesRows || st.effect == effect.DefinesSchema || effect.ChangesAccounts(st.node) {
 		updates = 1
 	}
 	return s.gw.Quotas.Use(a, time.Now(), 0, 1, updates)

@@ -1,6 +1,9 @@
 package session
 
-import "github.com/scree-db/scree/sql-gateway/kv/transaction"
+import (
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
+)
 
 // begin prepares the transaction for the statement. It opens the transaction for DML, and for a historical read at that read's
 // timestamp. Other statements open it lazily when they read their first row, or not at all if they read only one record.
@@ -8,7 +11,7 @@ func (e *execution) begin() error {
 	txn := e.s.txn
 	e.fresh, e.rerunnable = txn.Current() == nil, e.isRerunnable()
 	switch e.effect {
-	case writesRows:
+	case effect.WritesRows:
 		if err := txn.CheckWrite(); err != nil {
 			return err
 		}
@@ -16,7 +19,7 @@ func (e *execution) begin() error {
 			e.reads.Mode = transaction.Pessimistic
 		}
 		return e.open()
-	case definesSchema:
+	case effect.DefinesSchema:
 		return txn.CheckSnapshot()
 	}
 	if err := txn.Current().BeginStatement(e.ctx); err != nil {

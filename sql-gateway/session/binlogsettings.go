@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -12,6 +13,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // This file implements the variables and statements that manage the binary log.
@@ -27,9 +30,9 @@ func (s *Session) checkLogBin(ctx context.Context, val string) error {
 	case err != nil || !exists:
 		return err
 	case s.txn.Inner():
-		return errCode(mysql.ErrStoredFunctionPreventsSwitchSQLLogBin)
+		return mysql.NewErr(mysql.ErrStoredFunctionPreventsSwitchSQLLogBin)
 	case s.txn.Underway():
-		return errCode(mysql.ErrInsideTransactionPreventsSwitchSQLLogBin)
+		return mysql.NewErr(mysql.ErrInsideTransactionPreventsSwitchSQLLogBin)
 	case val == "OFF":
 		return s.gw.Catalog.CheckGateways(ctx, schema.UnloggedProperty)
 	}
@@ -71,7 +74,7 @@ func (e command) purgeLogs(stmt *dialect.PurgeLogsStmt) error {
 	defer release()
 	log := e.s.gw.Changes
 	if log == nil {
-		return errCode(mysql.ErrNoBinaryLogging)
+		return mysql.NewErr(mysql.ErrNoBinaryLogging)
 	}
 	if !stmt.Before {
 		name, _, err := evaluator(e).valueText(stmt.Bound)
@@ -94,4 +97,32 @@ func (e command) rotateLog(stmt *ast.FlushStmt) error {
 		return nil
 	}
 	return log.Rotate(e.ctx)
+}
+
+// Changes implements show.Source. Although max_execution_time otherwise applies only to queries, it bounds the wait of any
+// statement for the log's writer.
+func (src source) Changes() changes.Log {
+	s := src.e.s
+	log, limit := s.gw.Changes, time.Duration(s.vars.At(sysvar.MaxExecutionTime).Int)*time.Millisecond
+	if log == nil || limit == 0 {
+		return log
+	}
+	return timedLog{log, limit}
+}
+
+// timedLog is a log whose State waits for a limited time.
+type timedLog struct {
+	changes.Log
+	limit time.Duration
+}
+
+// State implements changes.Log.
+func (l timedLog) State(ctx context.Context) (changes.State, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, l.limit, sqlerr.ErrTimeout)
+	defer cancel()
+	state, err := l.Log.State(ctx)
+	if e := clienterr.Interrupted(ctx, err); e != nil {
+		return state, e
+	}
+	return state, err
 }

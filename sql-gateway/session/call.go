@@ -17,6 +17,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // call runs a client's CALL statement. The values of OUT and INOUT parameters are assigned to user variables, or sent to the client
@@ -99,11 +100,11 @@ func (s *Session) callProcedure(
 		return nil, err
 	}
 	if len(args) != len(p.Params) {
-		return nil, errCode(mysql.ErrSpWrongNoOfArgs, r.Kind, r.DB+"."+r.Name, len(p.Params), len(args))
+		return nil, mysql.NewErr(mysql.ErrSpWrongNoOfArgs, r.Kind, r.DB+"."+r.Name, len(p.Params), len(args))
 	}
 	for i, param := range p.Params {
 		if param.Out && !assignable(i) {
-			return nil, errCode(mysql.ErrSpNotVarArg, i+1, r.DB+"."+r.Name)
+			return nil, mysql.NewErr(mysql.ErrSpNotVarArg, i+1, r.DB+"."+r.Name)
 		}
 	}
 	if err := s.enterRoutine(r); err != nil {
@@ -141,14 +142,14 @@ func (s *Session) callProcedure(
 func (s *Session) findRoutine(kind string, name program.Name) (*schema.Routine, *program.Program, error) {
 	db := cmp.Or(name.DB, s.db)
 	if db == "" {
-		return nil, nil, errCode(mysql.ErrNoDB)
+		return nil, nil, mysql.NewErr(mysql.ErrNoDB)
 	}
 	r := s.gw.Catalog.Current().Routine(kind, db, name.Name)
 	if r == nil {
-		return nil, nil, errCode(mysql.ErrSpDoesNotExist, kind, db+"."+name.Name)
+		return nil, nil, mysql.NewErr(mysql.ErrSpDoesNotExist, kind, db+"."+name.Name)
 	}
 	if !privilege.OnRoutine(s.access(), r, account.Execute) {
-		return nil, nil, errCode(mysql.ErrProcaccessDenied, "execute", s.account.User, s.account.Host, r.DB+"."+r.Name)
+		return nil, nil, mysql.NewErr(mysql.ErrProcaccessDenied, "execute", s.account.User, s.account.Host, r.DB+"."+r.Name)
 	}
 	p, err := s.programs.compiled.Routine(r)
 	return r, p, err
@@ -160,9 +161,9 @@ func (s *Session) enterRoutine(r *schema.Routine) error {
 	depth := s.programs.running[r.ID]
 	switch limit := s.vars.Int("max_sp_recursion_depth"); {
 	case depth > 0 && r.Kind == schema.FunctionKind:
-		return errCode(mysql.ErrSpNoRecursion)
+		return mysql.NewErr(mysql.ErrSpNoRecursion)
 	case int64(depth) > limit:
-		return sqlError(mysql.ErrSpRecursionLimit,
+		return sqlerr.Errorf(mysql.ErrSpRecursionLimit,
 			"Recursive limit %d (as set by the max_sp_recursion_depth variable) was exceeded for routine %s", limit, r.Name)
 	}
 	if s.programs.running == nil {

@@ -205,7 +205,7 @@ func (c change) load(stmt *ast.LoadDataStmt) (*dml.Result, error) {
 		return c.serverFile(stmt)
 	}
 	if !c.s.gw.Globals.On("local_infile") {
-		return nil, errCode(mysql.ErrNotAllowedCommand)
+		return nil, mysql.NewErr(mysql.ErrNotAllowedCommand)
 	}
 	file, err := c.w.LocalFile(stmt.Path)
 	if err != nil {

@@ -47,15 +47,15 @@ func (e *execution) warnChannels(verb string, names []schema.TableName) error {
 }
 
 // WarnOfChannel implements show.Source.
-func (s source) WarnOfChannel(ctx context.Context, name string) error {
-	messages, err := replica.Warnings(ctx, s.e.s.gw.Client, name)
+func (src source) WarnOfChannel(ctx context.Context, name string) error {
+	messages, err := replica.Warnings(ctx, src.e.s.gw.Client, name)
 	for _, message := range messages {
-		s.e.s.warn("Warning", mysql.ErrBinlogUnsafeStatement, message)
+		src.e.s.warn("Warning", mysql.ErrBinlogUnsafeStatement, message)
 	}
 	return err
 }
 
 // Replication implements show.Source.
-func (s source) Replication(ctx context.Context) ([]replica.Status, error) {
-	return s.e.s.gw.Channels.Statuses(ctx)
+func (src source) Replication(ctx context.Context) ([]replica.Status, error) {
+	return src.e.s.gw.Channels.Statuses(ctx)
 }

@@ -11,13 +11,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/observe/audit"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // Configs implements show.Source.
 func (src source) Configs(ctx context.Context) ([]instances.Config, error) {
 	cluster := src.e.s.gw.Instances
 	if cluster == nil {
-		return nil, errNotSupported("SHOW CONFIG in an embedded cluster")
+		return nil, sqlerr.NotSupported("SHOW CONFIG in an embedded cluster")
 	}
 	return cluster.Configs(ctx)
 }
@@ -26,7 +27,7 @@ func (src source) Configs(ctx context.Context) ([]instances.Config, error) {
 func (e command) setConfig(stmt *ast.SetConfigStmt) error {
 	cluster := e.s.gw.Instances
 	if cluster == nil {
-		return errNotSupported("SET CONFIG in an embedded cluster")
+		return sqlerr.NotSupported("SET CONFIG in an embedded cluster")
 	}
 	change := setting.Override{Type: stmt.Type, Instance: stmt.Instance, Name: stmt.Name}
 	switch v := stmt.Value.(type) {
@@ -39,7 +40,7 @@ func (e command) setConfig(stmt *ast.SetConfigStmt) error {
 			return err
 		}
 		if null {
-			return sqlError(mysql.ErrUnknown, "cannot set %s to NULL; DEFAULT restores the value of the configuration file", stmt.Name)
+			return sqlerr.Errorf(mysql.ErrUnknown, "cannot set %s to NULL; DEFAULT restores the value of the configuration file", stmt.Name)
 		}
 		change.Value = &text
 	}

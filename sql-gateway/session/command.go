@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // command runs session, server, account and transaction-control statements. They have no result set and are answered with an OK
@@ -91,7 +92,7 @@ func (e command) prepare(stmt *ast.PrepareStmt) error {
 	if stmt.SQLVar != nil {
 		v := s.userVars[strings.ToLower(stmt.SQLVar.Name)]
 		if v.val.IsNull() {
-			return sqlError(mysql.ErrParse, "the text of a prepared statement is NULL")
+			return sqlerr.Errorf(mysql.ErrParse, "the text of a prepared statement is NULL")
 		}
 		text = string(v.val.AppendText(nil, v.ft))
 	}
@@ -120,7 +121,7 @@ func (e command) flush(stmt *ast.FlushStmt) error {
 	case stmt.ReadLock:
 		return e.flushWithReadLock(stmt)
 	case stmt.Tp == ast.FlushTiDBPlugin:
-		return errNotSupported("FLUSH TIDB PLUGINS")
+		return sqlerr.NotSupported("FLUSH TIDB PLUGINS")
 	case stmt.Tp == ast.FlushPrivileges:
 		e.s.gw.Quotas.Reset()
 	case stmt.Tp == ast.FlushLogs:

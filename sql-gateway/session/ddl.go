@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
@@ -27,9 +28,9 @@ var _ ddl.Session = schemaChange{}
 func (c schemaChange) run() (wire.OK, error) {
 	s := c.s
 	stmt := &ddl.Statement{
-		Session: c, Node: c.node, Text: c.text, Catalog: s.gw.Catalog, Txn: s.txn, Temporary: &s.temporary, Vars: s.vars, Mode: s.parser.mode,
-		DB: s.db, Now: c.now, Conn: s.id, User: s.account, Log: s.gw.Log, Wasm: &c.wasm, Views: materializer{s},
-		Privileges: s.checker(), Names: c.planContext(),
+		Session: c, Node: c.node, Text: c.text, Catalog: s.gw.Catalog, Txn: s.txn, Temporary: &s.temporary, Vars: s.vars,
+		Mode: s.parser.mode, DB: s.db, Now: c.now, Conn: s.id, User: s.account, Log: s.gw.Log, Wasm: &c.wasm,
+		Views: materializer{s}, Privileges: s.checker(), Names: c.planContext(),
 	}
 	run, shared, err := stmt.Resolve()
 	if err != nil {
@@ -83,7 +84,8 @@ func (c schemaChange) Plan(query ast.ResultSetNode, star func(*ast.WildCardField
 
 // Insert implements ddl.Session.
 func (c schemaChange) Insert(i ddl.Insert) (wire.OK, error) {
-	e := c.s.newExecution(c.ctx, &statement{node: i.InsertStmt, text: c.text, params: c.params, effect: writesRows}, c.m, c.w, 1)
+	st := &statement{node: i.InsertStmt, text: c.text, params: c.params, effect: effect.WritesRows}
+	e := c.s.newExecution(c.ctx, st, c.m, c.w, 1)
 	e.unlisted, e.fillsNewTable = i.Unlisted, i.Unpublished
 	if i.KeepZero {
 		e.expr.SQLMode |= uint64(mysql.ModeNoAutoValueOnZero)
@@ -142,5 +144,34 @@ func (c schemaChange) changeGrants(ctx context.Context, failed uint16, change fu
 	if _, err := c.s.gw.Catalog.ChangeAccounts(ctx, c.s.accountContext(c.now), change); err != nil {
 		c.s.gw.Log.Warn("cannot change the privileges on a routine", "err", err)
 		c.s.warn("Warning", failed, mysql.NewErr(failed).Message)
+	}
+}
+
+// checkPlacement rejects statements that define placement policies if the placement driver does not support them.
+func (c schemaChange) checkPlacement() error {
+	switch c.node.(type) {
+	case *ast.CreatePlacementPolicyStmt, *ast.AlterPlacementPolicyStmt:
+	default:
+		return nil
+	}
+	if c.s.gw.Placement.Driver == nil {
+		return schema.NotSupported("placement policies without a placement driver")
+	}
+	if _, err := c.s.gw.Placement.Driver.Placement(c.ctx); err != nil {
+		return schema.NotSupported("placement policies while the placement driver runs an older release or does not respond (%v)", err)
+	}
+	return nil
+}
+
+// syncPlacement sends the placement rules to the placement driver after a schema change. If that fails, a background job sends them
+// later.
+func (c schemaChange) syncPlacement() {
+	if c.s.gw.Placement.Driver == nil {
+		return
+	}
+	now := c.s.gw.Catalog.Current()
+	if err := c.s.gw.Placement.Do(c.ctx, now); err != nil && now.HasPlacement() {
+		c.s.gw.Log.Warn("cannot send placement rules", "err", err)
+		c.Warn(schema.Warnf(mysql.ErrUnknown, "placement policies take effect later: %v", err))
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -120,7 +121,7 @@ func formerDefinition(past *schema.Snapshot, def *schema.Table) *schema.Table {
 
 // changesOrLocks reports whether the statement changes or locks rows. Unlike e.reads.Locks, it is known before planning.
 func (e *execution) changesOrLocks() bool {
-	if e.effect == writesRows || e.reads.Locks || e.s.txn.LocksReads() {
+	if e.effect == effect.WritesRows || e.reads.Locks || e.s.txn.LocksReads() {
 		return true
 	}
 	return astutil.Contains(e.node, func(s *ast.SelectStmt) bool {
@@ -141,7 +142,7 @@ func checkOutdatedPlan(p *plan, err error) (*plan, error) {
 
 // checkAdvancedPlan fails a query that would read past its snapshot although its locking clause turned out to lock nothing.
 func (e *execution) checkAdvancedPlan(p *plan) error {
-	if _, explains := e.node.(*ast.ExplainStmt); e.definitions.advanced && e.effect != writesRows && !explains && !p.locks() {
+	if _, explains := e.node.(*ast.ExplainStmt); e.definitions.advanced && e.effect != effect.WritesRows && !explains && !p.locks() {
 		return errDefinitionChanged()
 	}
 	return nil

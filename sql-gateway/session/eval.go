@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // evaluator evaluates expressions outside of queries, such as those of SET, DO, KILL and AS OF TIMESTAMP.
@@ -101,7 +102,7 @@ func (e evaluator) timestamp(node ast.ExprNode) (uint64, error) {
 	if v.val.IsNull() {
 		if list := e.warnings.List; len(list) > len(warned) {
 			e.warnings.List = warned
-			return 0, sqlError(uint16(list[len(warned)].Code), "%s", list[len(warned)].Msg)
+			return 0, sqlerr.Errorf(uint16(list[len(warned)].Code), "%s", list[len(warned)].Msg)
 		}
 		return 0, errAsOf("as of timestamp cannot be NULL")
 	}

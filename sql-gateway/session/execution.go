@@ -25,6 +25,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
@@ -124,7 +125,7 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 	_, selects := st.node.(*ast.SelectStmt)
 	e.reads = read.Reader{
 		Gateway: s.gw.Reads, Session: readSession{e}, Context: ctx, State: s.txn, Vars: &s.vars, Exec: &e.env, Group: &s.groups.running,
-		Tally: &m.tally, StartTS: &m.startTS, Selects: selects, Writes: st.effect == writesRows,
+		Tally: &m.tally, StartTS: &m.startTS, Selects: selects, Writes: st.effect == effect.WritesRows,
 	}
 	if e.admission != nil {
 		e.reads.Ticket = &e.admission.ticket
@@ -161,8 +162,9 @@ func (s *Session) clock() time.Time {
 func (e *execution) planContext() *planner.Context {
 	c := &planner.Context{
 		Schema: tables{e}, Authorizer: statementAuthorizer{e}, DB: e.s.db, Vars: functions{e}, Expr: &e.expr,
-		KeepsLocks: e.effect == writesRows || e.s.txn.MultiStatement(), LocksReads: e.s.txn.LocksReads(), AsOf: e.s.txn.Historical(),
-		Records: e.reads.SampleRecords, Count: e.reads.CountKeys, Shows: e.s.seesColumn, Views: statementViews{e},
+		KeepsLocks: e.effect == effect.WritesRows || e.s.txn.MultiStatement(), LocksReads: e.s.txn.LocksReads(),
+		AsOf: e.s.txn.Historical(), Records: e.reads.SampleRecords, Count: e.reads.CountKeys,
+		Shows: e.s.seesColumn, Views: statementViews{e},
 	}
 	if e.s.temporary.Exist() || e.unlisted != nil {
 		c.InView, c.IsPrivate = e.inView, e.isPrivate

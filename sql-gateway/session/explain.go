@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // explanation runs EXPLAIN, EXPLAIN ANALYZE and, for DESCRIBE, SHOW COLUMNS.
@@ -29,7 +30,7 @@ func (e explanation) run(stmt *ast.ExplainStmt) (*result, error) {
 	format := e.explainFormat(stmt)
 	layout := explain.LayoutOf(stmt, format)
 	if layout == nil {
-		return nil, errNotSupported("EXPLAIN FORMAT='%s'", stmt.Format)
+		return nil, sqlerr.NotSupported("EXPLAIN FORMAT='%s'", stmt.Format)
 	}
 	if insert, ok := stmt.Stmt.(*ast.InsertStmt); ok && !stmt.Analyze {
 		if _, err := planner.InsertTarget(e.planContext(), insert); err != nil {
@@ -45,8 +46,8 @@ func (e explanation) run(stmt *ast.ExplainStmt) (*result, error) {
 	}
 	var stats *planner.RunStats
 	if stmt.Analyze {
-		if effect.Of(stmt.Stmt) == writesRows {
-			return nil, errNotSupported("EXPLAIN ANALYZE of a data change")
+		if effect.Of(stmt.Stmt) == effect.WritesRows {
+			return nil, sqlerr.NotSupported("EXPLAIN ANALYZE of a data change")
 		}
 		var err error
 		if stats, err = e.analyze(); err != nil {

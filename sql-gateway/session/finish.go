@@ -140,7 +140,7 @@ func (e *execution) collectLastWarnings() {
 // finish ends a statement after its last attempt. It records the statement's statistics and returns the error for the client.
 func (s *Session) finish(ctx context.Context, st *statement, m *measurement, err error) error {
 	if err != nil {
-		if s.blocksRename != nil && codeOf(ctx, err) == mysql.ErrLockDeadlock {
+		if s.blocksRename != nil && clienterr.Code(ctx, err) == mysql.ErrLockDeadlock {
 			s.txn.Rollback()
 		}
 		err = s.report(ctx, err)
@@ -156,7 +156,7 @@ func (s *Session) finish(ctx context.Context, st *statement, m *measurement, err
 // report records err for SHOW WARNINGS, logs it, and returns it joined with the corresponding MySQL error.
 func (s *Session) report(ctx context.Context, err error) error {
 	s.rowCount = -1
-	e := toSQLError(ctx, err)
+	e := clienterr.Of(ctx, err)
 	s.warn("Error", e.Code, e.Message)
 	s.gw.Log.Log(ctx, clienterr.LogLevel(e), "statement failed", "connection", s.id, "code", e.Code, "err", s.gw.loggable(err))
 	if bug := new(executor.PanicError); errors.As(err, &bug) {

@@ -10,6 +10,8 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner/hint"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // hintScope holds the effects of a statement's SET_VAR and RESOURCE_GROUP hints, and the session state to restore when the
@@ -71,9 +73,9 @@ func (a *hintScope) set(v hint.SetVar) error {
 	def, known := sysvar.Lookup(v.Name)
 	switch {
 	case !known:
-		return sqlError(codeUnresolvedHintName, "Unresolved name '%s' for SET_VAR hint", v.Name)
+		return sqlerr.Errorf(codeUnresolvedHintName, "Unresolved name '%s' for SET_VAR hint", v.Name)
 	case notHintable[v.Name] || def.CheckScope(false) != nil:
-		return sqlError(codeNotHintUpdatable, "Variable %s cannot be set using SET_VAR hint.", v.Name)
+		return sqlerr.Errorf(codeNotHintUpdatable, "Variable %s cannot be set using SET_VAR hint.", v.Name)
 	}
 	val, _, err := def.Check(v.Value)
 	if err != nil {
@@ -99,7 +101,7 @@ func (a *hintScope) set(v hint.SetVar) error {
 
 // addWarning records err as the reason why a hint is ignored.
 func (a *hintScope) addWarning(ctx context.Context, err error) {
-	e := toSQLError(ctx, err)
+	e := clienterr.Of(ctx, err)
 	a.warnings = append(a.warnings, warning{level: "Warning", code: e.Code, message: e.Message})
 }
 

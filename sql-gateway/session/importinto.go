@@ -7,13 +7,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // importInto runs IMPORT INTO. e.node is the INSERT or LOAD DATA that implements it.
 func (e *execution) importInto(p *plan) (*result, error) {
 	s := e.s
 	if s.txn.MultiStatement() {
-		return nil, errNotSupported("IMPORT INTO in a transaction")
+		return nil, sqlerr.NotSupported("IMPORT INTO in a transaction")
 	}
 	imp, err := importinto.New(e.imports, s.warnOf)
 	if err != nil {

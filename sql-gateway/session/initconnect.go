@@ -8,6 +8,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // Open returns the session of a client that has logged in. It runs init_connect before the client's first statement.
@@ -39,7 +40,7 @@ func (g *Gateway) Open(ctx context.Context, c *wire.Conn) (*Session, error) {
 		if ses.db != "" {
 			db = ses.db
 		}
-		return nil, sqlError(mysql.ErrNewAbortingConnection,
+		return nil, sqlerr.Errorf(mysql.ErrNewAbortingConnection,
 			"Aborted connection %d to db: '%s' user: '%s' host: '%s' (init_connect command failed)",
 			c.ID(), db, ses.user(), ses.addr)
 	}

@@ -11,10 +11,12 @@ import (
 	"github.com/scree-db/scree/sql-gateway/cluster/resourcegroup"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
+	"github.com/scree-db/scree/sql-gateway/exec/matview"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // Internal is a session for the gateway's own work, such as background jobs and replication. It has no client, and all privileges.
@@ -129,7 +131,7 @@ func (i *Internal) RunEvent(ctx context.Context, r *schema.Routine) error {
 	return s.runAs(&r.Origin, r.DB, true, func() error {
 		_, err := interpreter.Run(ctx, p, s.programHost(ctx, nil, nil), &interpreter.Frame{})
 		if err == nil && s.txn.Underway() {
-			return sqlError(mysql.ErrUnknown, "The event ended in an open transaction, which was rolled back")
+			return sqlerr.Errorf(mysql.ErrUnknown, "The event ended in an open transaction, which was rolled back")
 		}
 		return err
 	})
@@ -150,4 +152,28 @@ func (i *Internal) CopyEnv(ctx context.Context, now time.Time) (*dml.Env, dml.So
 	e := i.s.internalExecution(ctx)
 	e.now, e.txn = now.In(i.s.location), i.s.txn.Current()
 	return newEnv(e), dml.SortSpace{Memory: e.env.Memory, Spill: e.env.Spill}
+}
+
+// OpenViewSource opens a transaction in an internal session. It takes no metadata locks, so DDL never waits for maintenance: the
+// tables are those of the schema at its snapshot, whose data is kept until garbage collection.
+func (g *Gateway) OpenViewSource(ctx context.Context) (*matview.Source, error) {
+	ses := g.NewInternal().s
+	ses.vars.Set("transaction_isolation", "REPEATABLE-READ")
+	e := ses.internalExecution(ctx)
+	e.reads.Mode = transaction.Optimistic
+	txn, err := e.reads.Transaction(ctx)
+	var at *schema.Snapshot
+	if err == nil {
+		at, err = g.Catalog.At(ctx, txn.ReadTS())
+	}
+	if err != nil {
+		ses.Close()
+		return nil, err
+	}
+	return &matview.Source{
+		Snapshot: &matview.Snapshot{
+			Client: g.Client, TS: txn.ReadTS(), Context: statementViews{e}.DefinitionContext, Limits: matview.RefreshLimits,
+		},
+		Views: g.Views.Of(at), RowsRead: func() int64 { return int64(e.m.tally.Examined()) }, Close: ses.Close,
+	}, nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // lockTables runs LOCK TABLES. It first commits the open transaction and releases the connection's previous table locks. It
@@ -167,7 +168,7 @@ func (t tables) awaitLocks(def *schema.Table, writes bool) error {
 	t.e.admission.setPaused(true)
 	defer t.e.admission.setPaused(false)
 	err := s.gw.Catalog.AwaitTableLock(ctx, def.ID, s.id, writes)
-	if codeOf(ctx, err) == mysql.ErrLockDeadlock {
+	if clienterr.Code(ctx, err) == mysql.ErrLockDeadlock {
 		s.blocksRename = def
 	}
 	return err
@@ -179,7 +180,8 @@ func (t tables) awaitLocks(def *schema.Table, writes bool) error {
 func (e *execution) yieldToRename(err error) (bool, error) {
 	s := e.s
 	def := s.blocksRename
-	if def == nil || codeOf(e.ctx, err) != mysql.ErrLockDeadlock || s.txn.Inner() || !e.leftNoTrace() || !s.txn.ReleaseTables() {
+	if def == nil || clienterr.Code(e.ctx, err) != mysql.ErrLockDeadlock ||
+		s.txn.Inner() || !e.leftNoTrace() || !s.txn.ReleaseTables() {
 		return false, err
 	}
 	s.blocksRename = nil

@@ -13,6 +13,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // tableMaintenance runs ANALYZE, CHECK, CHECKSUM, OPTIMIZE and REPAIR TABLE.
@@ -140,7 +142,7 @@ func (e tableMaintenance) Analyze(ctx context.Context, t *schema.Table) error {
 
 // Warn implements maintenance.Session.
 func (e tableMaintenance) Warn(err error) {
-	known := toSQLError(e.ctx, err)
+	known := clienterr.Of(e.ctx, err)
 	e.s.warn("Error", known.Code, known.Message)
 }
 
@@ -159,7 +161,7 @@ func (e *execution) split(stmt *ast.SplitRegionStmt) (*result, error) {
 // checkAnalyze rejects the unsupported forms of ANALYZE TABLE.
 func (e *execution) checkAnalyze(stmt *ast.AnalyzeTableStmt) error {
 	if stmt.HistogramOperation != ast.HistogramOperationNop {
-		return errNotSupported("this form of ANALYZE TABLE")
+		return sqlerr.NotSupported("this form of ANALYZE TABLE")
 	}
 	if len(stmt.AnalyzeOpts) > 0 || len(stmt.IndexNames) > 0 || stmt.IndexFlag || stmt.Incremental ||
 		stmt.ColumnChoice == ast.ColumnList || stmt.ColumnChoice == ast.PredicateColumns {

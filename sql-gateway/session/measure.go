@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // measurement collects the statistics of a running statement for package insight. It belongs to the session's goroutine, except
@@ -79,7 +80,7 @@ func (s *Session) record(ctx context.Context, st *statement, m *measurement, err
 		out.Text = out.Digest.Text
 	}
 	if err != nil {
-		out.Code = toSQLError(ctx, err).Code
+		out.Code = clienterr.Of(ctx, err).Code
 	}
 	if m.plan != nil && out.Took >= planRecordThreshold && !redact { // plans contain literals, too
 		out.Plan = func() string { return planText(m.plan.Query) }

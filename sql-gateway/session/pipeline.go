@@ -172,7 +172,7 @@ func (s *Session) runProgramStatement(ctx context.Context, st *statement, w *wir
 		return err
 	}
 	if s.txn.Inner() && effect.EndsTransaction(st.node) {
-		return errCode(mysql.ErrCommitNotAllowedInSfOrTrg)
+		return mysql.NewErr(mysql.ErrCommitNotAllowedInSfOrTrg)
 	}
 	return s.runAttempts(ctx, st, &measurement{begin: time.Now()}, w, h.reportWarnings)
 }

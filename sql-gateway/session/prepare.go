@@ -22,6 +22,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
@@ -62,20 +63,20 @@ func (s *Session) prepare(ctx context.Context, text string) (*prepared, error) {
 	}
 	node, err := s.parseNode(text)
 	if isNotOneStatement(err) {
-		return nil, sqlError(mysql.ErrParse, "Can not prepare multiple statements")
+		return nil, sqlerr.Errorf(mysql.ErrParse, "Can not prepare multiple statements")
 	}
 	if err != nil {
 		return nil, err
 	}
 	switch node.(type) {
 	case *ast.PrepareStmt, *ast.ExecuteStmt, *ast.DeallocateStmt, *ast.LoadDataStmt:
-		return nil, errCode(mysql.ErrUnsupportedPs)
+		return nil, mysql.NewErr(mysql.ErrUnsupportedPs)
 	}
 	st := newStatement(node)
 	p := &prepared{s: s, node: st.tree(), text: text, into: st.into, digest: s.gw.Insight.Digest(text, s.parser.mode)}
 	p.db, p.kept.key, p.markers = s.db, key, astutil.NumberMarkers(p.node)
 	if p.markers > math.MaxUint16 {
-		return nil, errCode(mysql.ErrPsManyParam)
+		return nil, mysql.NewErr(mysql.ErrPsManyParam)
 	}
 	p.limits = limitParams(p.node)
 	return p, p.describe(ctx)
@@ -98,7 +99,7 @@ func (p *prepared) describe(ctx context.Context) error {
 	}
 	if err != nil {
 		unknown := []uint16{mysql.ErrNoSuchTable, mysql.ErrBadField, mysql.ErrBadDB, mysql.ErrNoDB}
-		if code := codeOf(ctx, err); clienterr.IsRefusal(code) || slices.Contains(unknown, code) {
+		if code := clienterr.Code(ctx, err); clienterr.IsRefusal(code) || slices.Contains(unknown, code) {
 			return err
 		}
 		return nil
@@ -237,7 +238,7 @@ func (s *Session) resolve(st *statement) (*statement, error) {
 		return st, err
 	}
 	if len(stmt.UsingVars) != p.markers {
-		return st, errCode(mysql.ErrWrongArguments, "EXECUTE")
+		return st, mysql.NewErr(mysql.ErrWrongArguments, "EXECUTE")
 	}
 	params := make([]wire.Param, p.markers)
 	for i, x := range stmt.UsingVars {
@@ -256,7 +257,7 @@ func (s *Session) resolve(st *statement) (*statement, error) {
 func (s *Session) findPrepared(name, command string) (*prepared, error) {
 	p := s.prepared[strings.ToLower(name)]
 	if p == nil {
-		return nil, errCode(mysql.ErrUnknownStmtHandler, name, command)
+		return nil, mysql.NewErr(mysql.ErrUnknownStmtHandler, name, command)
 	}
 	return p, nil
 }

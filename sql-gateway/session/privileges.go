@@ -8,6 +8,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
@@ -19,13 +20,13 @@ func (s *Session) checkPrivileges(st *statement) error {
 		return nil
 	}
 	if s.passwordExpired && !privilege.ChangesPassword(s.account, st.node) {
-		return sqlError(mysql.ErrMustChangePassword,
+		return sqlerr.Errorf(mysql.ErrMustChangePassword,
 			"You must reset your password using ALTER USER statement before executing this statement.")
 	}
 	if sel, ok := st.node.(*ast.SelectStmt); ok && sel.SelectIntoOpt == nil {
 		return nil // the most common case
 	}
-	if _, bulk := st.node.(*dml.BulkInsert); bulk || effect.Of(st.syntax()) == definesSchema { // see ddl.Statement.Resolve
+	if _, bulk := st.node.(*dml.BulkInsert); bulk || effect.Of(st.syntax()) == effect.DefinesSchema { // see ddl.Statement.Resolve
 		return nil
 	}
 	return s.checker().Check(st.node)
@@ -117,7 +118,7 @@ func (e *execution) isPrivate(db, name string) bool {
 // authorizeChange returns the error for a privilege that a DML statement lacks, without running it or taking locks. Other errors
 // are left to its execution.
 func (e *execution) authorizeChange() error {
-	if err := planner.ResolveChange(e.unlockedContext(), e.node); clienterr.IsRefusal(codeOf(e.ctx, err)) {
+	if err := planner.ResolveChange(e.unlockedContext(), e.node); clienterr.IsRefusal(clienterr.Code(e.ctx, err)) {
 		return err
 	}
 	return nil

@@ -58,7 +58,7 @@ func (s *Session) actAs(definer string) error {
 	if !s.unrestricted {
 		found := s.gw.Catalog.Accounts().Definer(name)
 		if found == nil {
-			return errCode(mysql.ErrNoSuchUser, name.User, name.Host)
+			return mysql.NewErr(mysql.ErrNoSuchUser, name.User, name.Host)
 		}
 		s.principal, name = principal{roles: found.DefaultRoles}, found.Name
 	}

@@ -16,9 +16,11 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
@@ -82,7 +84,7 @@ func (h *programHost) Run(ctx context.Context, q *program.SQL, args []interprete
 	}
 	if !h.s.conn.Has(mysql.ClientMultiResults) {
 		st.rowSink = func(res *result) error {
-			return errors.Join(errCode(mysql.ErrSpBadselect, h.routine), res.rows.Close())
+			return errors.Join(mysql.NewErr(mysql.ErrSpBadselect, h.routine), res.rows.Close())
 		}
 	}
 	more := h.w.More
@@ -98,7 +100,7 @@ func (h *programHost) Run(ctx context.Context, q *program.SQL, args []interprete
 // discard reads and drops a result set that has no recipient, as in an event. In a function or trigger, a result set is an error.
 func (h *programHost) discard(ctx context.Context, res *result) error {
 	if h.s.txn.Inner() {
-		return errors.Join(errCode(mysql.ErrSpNoRetset, h.s.programs.innermostKind), res.rows.Close())
+		return errors.Join(mysql.NewErr(mysql.ErrSpNoRetset, h.s.programs.innermostKind), res.rows.Close())
 	}
 	rows := &programRows{}
 	return errors.Join(rows.fill(ctx, h.s, res), rows.buffer.Close())
@@ -222,7 +224,7 @@ func (h *programHost) Evaluate(
 // do within a change, like that statement's own subqueries. The program's queries still read the snapshot.
 func (s *Session) expressionsReadLatest() bool {
 	txn := s.txn.Current()
-	return s.txn.Inner() && s.programs.enclosing[0].effect == writesRows && txn != nil && txn.Pessimistic && !txn.Serializable()
+	return s.txn.Inner() && s.programs.enclosing[0].effect == effect.WritesRows && txn != nil && txn.Pessimistic && !txn.Serializable()
 }
 
 func doStmt(x ast.ExprNode) *ast.DoStmt { return &ast.DoStmt{Exprs: []ast.ExprNode{x}} }
@@ -267,7 +269,7 @@ func (h *programHost) Diagnose(ctx context.Context, err error) (interpreter.Diag
 	if raised := (*interpreter.Raised)(nil); errors.As(err, &raised) {
 		return raised.Diagnostic, true
 	}
-	e := toSQLError(ctx, err)
+	e := clienterr.Of(ctx, err)
 	if ctx.Err() != nil || clienterr.IsUndetermined(err) || wire.IsBroken(err) || h.s.txn.Inner() && clienterr.IsRetryable(err) {
 		return interpreter.Diagnostic{}, false
 	}
@@ -282,7 +284,7 @@ func (h *programHost) Diagnostics() []interpreter.Diagnostic {
 	list := make([]interpreter.Diagnostic, len(h.s.warnings))
 	for i, w := range h.s.warnings {
 		if w.state == "" {
-			w.state = sqlError(w.code, "").State
+			w.state = sqlerr.Errorf(w.code, "").State
 		}
 		list[i] = interpreter.Diagnostic{Level: w.level, Code: w.code, State: w.state, Message: w.message, Items: w.items}
 	}

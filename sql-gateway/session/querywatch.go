@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 func (e *execution) queryWatch() resourcegroup.QueryWatch {
@@ -35,7 +36,7 @@ func (e *execution) watchKey(text string, by ast.RunawayWatchType) (string, erro
 	case err != nil:
 		return "", err
 	case st == nil:
-		return "", errCode(mysql.ErrEmptyQuery)
+		return "", mysql.NewErr(mysql.ErrEmptyQuery)
 	case by == ast.WatchSimilar:
 		return e.s.gw.Insight.Digest(st.digestText(), e.s.parser.mode).Hash, nil
 	case by == ast.WatchPlan:
@@ -50,7 +51,7 @@ func watchAddResult() *show.Result { return show.NewResult("#WATCH_ID") }
 // planDigestOf plans a statement and returns its plan digest.
 func (s *Session) planDigestOf(ctx context.Context, st *statement) (string, error) {
 	if len(st.params) == 0 && astutil.NumberMarkers(st.node) > 0 { // markers that replace literals already have values in params
-		return "", errNotSupported("watching the plan of a statement with parameters")
+		return "", sqlerr.NotSupported("watching the plan of a statement with parameters")
 	}
 	if err := s.checkPrivileges(st); err != nil {
 		return "", err
@@ -62,7 +63,7 @@ func (s *Session) planDigestOf(ctx context.Context, st *statement) (string, erro
 		return "", err
 	}
 	if node == nil {
-		return "", sqlError(mysql.ErrUnknown, "the statement has no plan")
+		return "", sqlerr.Errorf(mysql.ErrUnknown, "the statement has no plan")
 	}
 	p, err := e.optimize(e.planContext(), node)
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
@@ -81,7 +82,7 @@ func (st *statement) backgroundTask() string {
 // session's. If the group lists the statement's type as a background task, the statement runs at low priority instead.
 func (s *Session) govern(ctx context.Context, st *statement, m *measurement, hinted string) error {
 	now, task := s.gw.Catalog.Current(), st.backgroundTask()
-	limited := st.effect == readsRows || st.effect == writesRows
+	limited := st.effect == effect.ReadsRows || st.effect == effect.WritesRows
 	if !now.HasResourceGroups() && !now.HasRunawayWatches() || !limited && task == "" {
 		return nil
 	}

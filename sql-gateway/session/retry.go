@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
@@ -20,7 +21,7 @@ const (
 // its earlier statements.
 func (e *execution) isRerunnable() bool {
 	_, once := e.node.(*ast.LoadDataStmt)
-	return e.effect == writesRows && !once && !e.s.txn.MultiStatement()
+	return e.effect == effect.WritesRows && !once && !e.s.txn.MultiStatement()
 }
 
 // retry reports whether the statement should be retried after this attempt ended with err. If so, it first backs off and resets the

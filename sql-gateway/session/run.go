@@ -6,6 +6,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
@@ -61,11 +62,11 @@ func (e *execution) run(p *plan) (*result, error) {
 		err error
 	)
 	switch e.effect {
-	case writesRows:
+	case effect.WritesRows:
 		if ok, err = e.change(p); err == nil && e.returning != nil {
 			return &result{columns: wireColumns(e.returning.Columns), rows: e.returning, ok: ok}, nil
 		}
-	case definesSchema:
+	case effect.DefinesSchema:
 		ok, err = schemaChange{e}.run()
 	default:
 		err = command{e}.run()

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
@@ -45,7 +47,7 @@ func (t tables) Table(db, name string) (*schema.Table, error) {
 		return t.readable(own)
 	}
 	if t.e.readOnly && t.e.writes(db, name) {
-		return nil, errCode(mysql.ErrCantExecuteInReadOnlyTransaction)
+		return nil, mysql.NewErr(mysql.ErrCantExecuteInReadOnlyTransaction)
 	}
 	if historical := s.txn.Snapshot(); historical != nil {
 		return t.historicalTable(historical.Schema, db, name)
@@ -60,7 +62,8 @@ func (t tables) Related(name schema.TableName, writes bool) (*schema.Table, erro
 
 // writes reports whether the statement may change a table. The table must have been authorized, but need not have been looked up.
 func (e *execution) writes(db, name string) bool {
-	return e.effect == writesRows && slices.ContainsFunc(e.uses, func(u privilege.Use) bool { return u.Writes && u.Names(db, name) })
+	return e.effect == effect.WritesRows &&
+		slices.ContainsFunc(e.uses, func(u privilege.Use) bool { return u.Writes && u.Names(db, name) })
 }
 
 // current resolves a table name in the current schema. checkLocks applies the locks of LOCK TABLES.
@@ -188,4 +191,23 @@ func (t unlockedTables) Table(db, name string) (*schema.Table, error) {
 		def, err = t.e.s.txn.Schema().Table(db, name)
 	}
 	return def, planError(err)
+}
+
+// temporaryTable returns the session's temporary table with the given name, or nil. A temporary table hides a permanent table of
+// the same name.
+func (s *Session) temporaryTable(db, name string) (*schema.Table, error) {
+	return s.temporary.Find(cmp.Or(db, s.db), name)
+}
+
+// dropTemporary drops the session's temporary tables.
+func (s *Session) dropTemporary() {
+	if err := s.temporary.Drop(); err != nil {
+		s.gw.Log.Warn("cannot remove the rows of temporary tables; retrying after a restart", "connection", s.id, "err", err)
+	}
+}
+
+// inView hides the session's temporary tables from the planner until leave is called.
+func (e *execution) inView() (leave func()) {
+	e.viewDepth++
+	return func() { e.viewDepth-- }
 }

@@ -17,7 +17,7 @@ func (e *execution) assignRow(res *result) (err error) {
 	res.rows = nil
 	defer func() { err = errors.Join(err, rows.Close()) }()
 	if len(res.columns) != len(e.into) {
-		return errCode(mysql.ErrWrongNumberOfColumnsInSelect)
+		return mysql.NewErr(mysql.ErrWrongNumberOfColumnsInSelect)
 	}
 	found := 0
 	for {
@@ -32,7 +32,7 @@ func (e *execution) assignRow(res *result) (err error) {
 			e.setVariables(b, res.columns)
 		}
 		if found += b.Len(); found > 1 {
-			return errCode(mysql.ErrTooManyRows)
+			return mysql.NewErr(mysql.ErrTooManyRows)
 		}
 	}
 	if found == 0 {

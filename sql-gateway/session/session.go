@@ -146,7 +146,7 @@ func (s *Session) warnOf(w schema.Warning) {
 
 // refuse notes the error of a command that came to no statement.
 func (s *Session) refuse(ctx context.Context, err error) error {
-	e := toSQLError(ctx, err)
+	e := clienterr.Of(ctx, err)
 	s.warnings, s.rowCount = []warning{{level: "Error", code: e.Code, message: e.Message}}, -1
 	return e
 }
@@ -154,7 +154,7 @@ func (s *Session) refuse(ctx context.Context, err error) error {
 // Use implements wire.Session.
 func (s *Session) Use(ctx context.Context, db string) error {
 	err := s.use(s.nameFromClient(db))
-	if clienterr.IsAccessDenied(codeOf(ctx, err)) {
+	if clienterr.IsAccessDenied(clienterr.Code(ctx, err)) {
 		s.auditCommand(ctx, audit.Refused, "use", err)
 	}
 	return err

@@ -4,6 +4,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 )
 
 // As in MySQL, REPEATABLE READ takes its snapshot at the first plain query, so that it includes the commits of those whose locks
@@ -17,7 +18,7 @@ func (e *execution) renewSnapshot() error {
 	if state.Inner() || !state.MultiStatement() || txn != nil && !state.CanRenewSnapshot() {
 		return nil
 	}
-	reads := e.effect == readsRows || astutil.Contains(e.node, func(*ast.SubqueryExpr) bool { return true })
+	reads := e.effect == effect.ReadsRows || astutil.Contains(e.node, func(*ast.SubqueryExpr) bool { return true })
 	if e.reads.MayLock = reads && e.changesOrLocks(); !reads || e.reads.MayLock {
 		return nil
 	}

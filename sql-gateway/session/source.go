@@ -21,6 +21,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -182,7 +183,7 @@ func (src source) CheckView(view *schema.Table) error {
 	c.Authorizer = trustedTables{statementAuthorizer(src)}
 	defer src.e.inView()() // a temporary table may have the name
 	_, err := planner.Optimize(c, selectAll(&ast.TableName{Schema: ast.NewCIStr(view.DB), Name: ast.NewCIStr(view.Name)}))
-	if err != nil && codeOf(src.e.ctx, err) == mysql.ErrViewInvalid {
+	if err != nil && clienterr.Code(src.e.ctx, err) == mysql.ErrViewInvalid {
 		return err
 	}
 	return nil
@@ -205,4 +206,9 @@ func (src source) PeerRows(ctx context.Context, t *schema.Table) ([]infoschema.R
 	}
 	visible := src.visibleRows(t)
 	return slices.DeleteFunc(rows, func(row infoschema.Row) bool { return !visible(row) }), err
+}
+
+// MaterializedViews implements infoschema.Source.
+func (src source) MaterializedViews(ctx context.Context, views []*schema.Table) ([]infoschema.ViewStatus, error) {
+	return src.e.s.gw.ViewMaintainer.Statuses(ctx, src.e.s.gw.ViewCache, views)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // staleRead determines whether a query is a historical read, and at which timestamp. transaction.Snapshot lists the ways to request
@@ -150,13 +151,13 @@ func (e staleRead) boundedStaleness(low, high datum.Datum) (datum.Datum, error) 
 
 // errAsOf returns TiDB's error 8135.
 func errAsOf(cause string) error {
-	return sqlError(codeAsOf, "invalid as of timestamp: %s", cause)
+	return sqlerr.Errorf(codeAsOf, "invalid as of timestamp: %s", cause)
 }
 
 var errMixedAsOf = errAsOf("can not set different time in the as of")
 
 // errStaleLock rejects a locking read at a historical timestamp. TiDB has no specific code for it either.
-var errStaleLock = sqlError(mysql.ErrUnknown, "select lock hasn't been supported in stale read yet")
+var errStaleLock = sqlerr.Errorf(mysql.ErrUnknown, "select lock hasn't been supported in stale read yet")
 
 // codeAsOf is TiDB's error code for an invalid historical read.
 const codeAsOf = 8135

@@ -1,6 +1,8 @@
 package session
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -11,6 +13,8 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -47,7 +51,7 @@ func (f functions) CallStored(name string, args []datum.Datum, types []*tipb.Fie
 		return datum.Datum{}, nil, err
 	}
 	if len(args) != len(p.Params) {
-		return datum.Datum{}, nil, errCode(mysql.ErrSpWrongNoOfArgs, r.Kind, r.DB+"."+r.Name, len(p.Params), len(args))
+		return datum.Datum{}, nil, mysql.NewErr(mysql.ErrSpWrongNoOfArgs, r.Kind, r.DB+"."+r.Name, len(p.Params), len(args))
 	}
 	if err := s.enterRoutine(r); err != nil {
 		return datum.Datum{}, nil, err
@@ -75,4 +79,24 @@ func (f functions) CallStored(name string, args []datum.Datum, types []*tipb.Fie
 		err = errors.Join(ctx.Err(), err)
 	}
 	return out.Datum, r.Returns, err
+}
+
+var _ planner.WasmFuncs = functions{}
+
+// WasmFunc implements planner.WasmFuncs.
+func (f functions) WasmFunc(db, name string) (*schema.Routine, error) {
+	s := f.e.s
+	r := s.gw.Catalog.Current().Routine(schema.FunctionKind, cmp.Or(db, s.db), name)
+	if r == nil || r.Module == "" {
+		return nil, nil
+	}
+	if !privilege.OnRoutine(s.access(), r, account.Execute) {
+		return nil, mysql.NewErr(mysql.ErrProcaccessDenied, "execute", s.account.User, s.account.Host, r.DB+"."+r.Name)
+	}
+	return r, nil
+}
+
+// Module implements show.Source.
+func (src source) Module(ctx context.Context, digest string) ([]byte, error) {
+	return src.e.s.gw.ReadModule(ctx, digest)
 }

@@ -96,7 +96,7 @@ func (t triggerRunner) Writes(table *schema.Table) error {
 	}
 	for _, other := range t.e.s.programs.enclosing {
 		if other != t.e && slices.ContainsFunc(other.uses, names) {
-			return errCode(mysql.ErrCantUpdateUsedTableInSfOrTrg, table.Name)
+			return mysql.NewErr(mysql.ErrCantUpdateUsedTableInSfOrTrg, table.Name)
 		}
 	}
 	return nil

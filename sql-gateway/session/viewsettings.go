@@ -1,6 +1,7 @@
 package session
 
 import (
+	"context"
 	"strconv"
 
 	"github.com/scree-db/scree/codec/dag"
@@ -86,4 +87,23 @@ func (v definitionVars) SysVar(name string, global bool) (string, bool) {
 		return val, true
 	}
 	return v.functions.SysVar(name, global)
+}
+
+// materializer implements ddl.Materializer.
+type materializer struct{ s *Session }
+
+func (m materializer) Settings() (settings []schema.Setting) {
+	for _, name := range schema.DefinitionVariables {
+		settings = append(settings, schema.Setting{Name: name, Value: m.s.definitionSetting(name)})
+	}
+	return settings
+}
+
+func (m materializer) Check(view *schema.Table) error {
+	_, err := m.s.gw.Views.Compile(view, m.s.gw.Catalog.Current())
+	return err
+}
+
+func (m materializer) Refresh(ctx context.Context, view int64, complete bool) error {
+	return m.s.gw.ViewMaintainer.Refresh(ctx, view, complete)
 }

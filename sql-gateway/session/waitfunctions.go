@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // userLock calls a user-level lock function, such as GET_LOCK.
@@ -31,7 +32,7 @@ func (f functions) userLock(name string, args []datum.Datum) (datum.Datum, error
 	case "is_used_lock":
 		return locks.Holder(ctx, args[0])
 	default:
-		return datum.Datum{}, errNotSupported("%s()", strings.ToUpper(name))
+		return datum.Datum{}, sqlerr.NotSupported("%s()", strings.ToUpper(name))
 	}
 }
 
@@ -61,7 +62,7 @@ func secondsOf(d datum.Datum) float64 {
 func sleep(ctx context.Context, d datum.Datum) (datum.Datum, error) {
 	secs := secondsOf(d)
 	if d.IsNull() || secs < 0 {
-		return datum.Datum{}, errCode(mysql.ErrWrongArguments, "sleep")
+		return datum.Datum{}, mysql.NewErr(mysql.ErrWrongArguments, "sleep")
 	}
 	timer := time.NewTimer(time.Duration(secs * float64(time.Second)))
 	defer timer.Stop()

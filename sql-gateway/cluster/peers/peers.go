@@ -1,4 +1,4 @@
-// Package peers is a gateway's Cluster in the cluster, and its client for the other gateways.
+// Package peers is a gateway's membership in the cluster, and its client for the other gateways.
 //
 // Gateways are MySQL clients of each other, as the user connections.PeerUser (login.go). KILL of another gateway's connection is
 // passed on to it, and system tables about the whole cluster are assembled from the rows of each gateway (client.go).

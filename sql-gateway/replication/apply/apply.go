@@ -1,4 +1,4 @@
-// Package apply applies the events of a replication source to the cluster. It implements replica.Session on top of a SQL session.
+// Package apply applies the events of a replication source to the cluster. It implements replica.Session on session.Internal.
 //
 // Row events become prepared statements that find rows by their keys (rows.go). Schema and account changes run as the source's
 // statements, with the source's session variables (statement.go) and with database names rewritten by the filter (rename.go).
@@ -11,34 +11,9 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 	"github.com/scree-db/scree/sql-gateway/session"
-	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
-
-// Kind classifies a statement by what it changes.
-type Kind uint8
-
-// The kinds of statements.
-const (
-	Other Kind = iota
-	ChangesRows
-	ChangesSchema
-	ChangesAccounts
-)
-
-func kindOf(s *session.InternalStatement) Kind {
-	switch {
-	case s.Effect() == effect.WritesRows:
-		return ChangesRows
-	case effect.ChangesAccounts(s.Node()):
-		return ChangesAccounts
-	case s.Effect() == effect.DefinesSchema:
-		return ChangesSchema
-	}
-	return Other
-}
 
 // Applier applies transactions and statements for one worker of a replication channel. It is not safe for concurrent use.
 type Applier struct {
@@ -63,7 +38,3 @@ func (a *Applier) Schema() *schema.Snapshot { return a.catalog.Current() }
 
 // Close implements replica.Session.
 func (a *Applier) Close() { a.ses.Close() }
-
-func sqlError(code uint16, format string, args ...any) error {
-	return sqlerr.Errorf(code, format, args...)
-}

@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // deletedRows has the rows that the first changes of a transaction have deleted. It is filled only when a row is missing.
@@ -68,7 +69,7 @@ func (a *Applier) checkPaddedCascade(st *rowsStatement, c *replica.Change) error
 				return err
 			}
 			if to := child.Columns[child.ChildColumns(r.Key)[i]]; to.Type.Tp == column.TypeVarchar {
-				return sqlError(mysql.ErrNotSupportedYet, "The source cascades CHAR column %s with its padding to VARCHAR column %s of "+
+				return sqlerr.Errorf(mysql.ErrNotSupportedYet, "The source cascades CHAR column %s with its padding to VARCHAR column %s of "+
 					"%s.%s, and has not logged the values: give both columns one type, and copy the tables again",
 					key.Name, to.Name, child.DB, child.Name)
 			}

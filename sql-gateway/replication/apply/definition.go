@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // adjustDefinition changes CREATE TABLE and ALTER TABLE so that they have the effect here that they had at the source.
@@ -24,7 +25,7 @@ func (a *Applier) adjustDefinition(node ast.StmtNode, st *replica.Statement) err
 		}
 		a.adjustCreate(n, st)
 		if engineOf(n.Options, "") == "blackhole" && !st.Source.Scree && !st.Source.MariaDB {
-			return sqlError(mysql.ErrNotSupportedYet, "The source logs the rows of the BLACKHOLE table %s, and discards them: "+
+			return sqlerr.Errorf(mysql.ErrNotSupportedYet, "The source logs the rows of the BLACKHOLE table %s, and discards them: "+
 				"exclude the table by a filter, or create it here and skip the statement to keep them", n.Table.Name.O)
 		}
 		inherited := ""

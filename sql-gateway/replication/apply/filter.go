@@ -10,14 +10,16 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // isReplicated reports whether a statement passes the filter, and rewrites the database names in its syntax tree. Account
 // statements are filtered as changes to the database mysql. The stream has already dropped the statements whose tokens show that
 // they are excluded.
-func isReplicated(node ast.StmtNode, kind Kind, db string, to *databaseNames) bool {
+func isReplicated(node ast.StmtNode, db string, to *databaseNames) bool {
 	f := to.filter
 	switch n := node.(type) {
 	case *ast.CreateDatabaseStmt:
@@ -43,7 +45,7 @@ func isReplicated(node ast.StmtNode, kind Kind, db string, to *databaseNames) bo
 		name.Schema = ast.NewCIStr(to.rewrite(name.Schema.O, name.Name.O))
 		return f.HasDatabase(cmp.Or(name.Schema.O, db))
 	}
-	if kind == ChangesAccounts {
+	if effect.ChangesAccounts(node) {
 		return f.HasAccounts()
 	}
 	passes, found := false, false
@@ -65,7 +67,7 @@ func restrictToFilter(node ast.StmtNode, db string, f *replica.Filter) error {
 	qualified := func(t *ast.TableName) string { return cmp.Or(t.Schema.O, db) + "." + t.Name.O }
 	excluded := func(t *ast.TableName) bool { return !f.HasTable(cmp.Or(t.Schema.O, db), t.Name.O) }
 	missing := func(from, to *ast.TableName) error {
-		return sqlError(mysql.ErrNotSupportedYet, "Table %s receives the rows of %s, which the replication filter excludes",
+		return sqlerr.Errorf(mysql.ErrNotSupportedYet, "Table %s receives the rows of %s, which the replication filter excludes",
 			qualified(to), qualified(from))
 	}
 	switch n := node.(type) {
@@ -105,7 +107,7 @@ func (a *Applier) checkDroppedDatabase(node ast.StmtNode, f *replica.Filter) err
 	if n, ok := node.(*ast.DropDatabaseStmt); ok {
 		for _, t := range a.catalog.Current().Tables(n.Name.O) {
 			if !f.HasTable(t.DB, t.Name) {
-				return sqlError(mysql.ErrNotSupportedYet, "The source has dropped the database of %s.%s, which the replication filter "+
+				return sqlerr.Errorf(mysql.ErrNotSupportedYet, "The source has dropped the database of %s.%s, which the replication filter "+
 					"excludes: drop the replicated tables here, and skip the statement", t.DB, t.Name)
 			}
 		}

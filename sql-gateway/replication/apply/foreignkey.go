@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 func keyPart(column string) *ast.IndexPartSpecification {
@@ -166,7 +167,7 @@ func checkEngine(table *ast.TableName, assumed string, st *replica.Statement) er
 	if st.CurrentEngine == "" || lacksForeignKeys(st.CurrentEngine) == lacksForeignKeys(assumed) {
 		return nil
 	}
-	return sqlError(mysql.ErrNotSupportedYet, "The source now has table %s.%s in the engine %s, which the log does not name, "+
+	return sqlerr.Errorf(mysql.ErrNotSupportedYet, "The source now has table %s.%s in the engine %s, which the log does not name, "+
 		"and which decides whether its foreign keys exist: run the statement here with the ENGINE that the table had, and skip it",
 		schema.DatabaseOf(table, st.DB), table.Name.O, st.CurrentEngine)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // Scree has its own hash function for PARTITION BY KEY, so a partition has other rows here than at the source.
@@ -38,7 +39,7 @@ func keyPartitionDelete(n *ast.AlterTableStmt, t *schema.Table) (string, error) 
 			}
 		}
 		if truncates || spec.Tp == ast.AlterTableExchangePartition {
-			return "", sqlError(mysql.ErrNotSupportedYet, "The source has emptied or exchanged a KEY partition of %s.%s, which has "+
+			return "", sqlerr.Errorf(mysql.ErrNotSupportedYet, "The source has emptied or exchanged a KEY partition of %s.%s, which has "+
 				"other rows here, and has not logged the rows: copy the table again", t.DB, t.Name)
 		}
 	}

@@ -10,13 +10,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // Names are case-sensitive at a source with lower_case_table_names = 0, and not here. A name that is spelled differently here is
 // therefore that of another object.
 
 func errLetterCase(there, here string) error {
-	return sqlError(mysql.ErrNotSupportedYet, "The source distinguishes %s from %s, which are the same name here", there, here)
+	return sqlerr.Errorf(mysql.ErrNotSupportedYet, "The source distinguishes %s from %s, which are the same name here", there, here)
 }
 
 // checkSpelling returns an error unless t has exactly the names db and table. A database that the filter has renamed has no
@@ -107,8 +108,9 @@ func (a *Applier) checkParentSpelling(node ast.StmtNode, st *replica.Statement) 
 }
 
 func errParentSpelling(child, written, parent string) error {
-	return sqlError(mysql.ErrNotSupportedYet, "A foreign key of %s refers to %s. The source distinguishes that from %s, so the key "+
-		"would cascade only here: run the statement here, drop the key here, and skip the statement", child, written, parent)
+	return sqlerr.Errorf(mysql.ErrNotSupportedYet,
+		"A foreign key of %s refers to %s. The source distinguishes that from %s, so the key "+
+			"would cascade only here: run the statement here, drop the key here, and skip the statement", child, written, parent)
 }
 
 // checkParentName returns an error if the parent of a new foreign key has another spelling than name.

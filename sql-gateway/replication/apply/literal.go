@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // stringOf returns the value of a string literal, or "".
@@ -153,7 +154,7 @@ func checkBytes(c *ast.ColumnDef, set string, st *replica.Statement) error {
 	}
 	recoded := func(name string) bool { return name != "binary" && !strings.HasPrefix(name, "utf8") }
 	if client := value.CharsetOf(int32(st.Connection)); client == "binary" && recoded(set) || set == "binary" && recoded(client) {
-		return sqlError(mysql.ErrNotSupportedYet, "Column %s in the character set %s has a default or a member with bytes that a "+
+		return sqlerr.Errorf(mysql.ErrNotSupportedYet, "Column %s in the character set %s has a default or a member with bytes that a "+
 			"client has sent as %s: run the statement here with the intended values, and skip it", c.Name.Name.O, set, client)
 	}
 	return nil

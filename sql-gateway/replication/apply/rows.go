@@ -175,7 +175,7 @@ func (a *Applier) describeRowError(ctx context.Context, t *replica.Transaction, 
 		return err
 	}
 	e := clienterr.Of(ctx, err)
-	return errors.Join(sqlError(e.Code,
+	return errors.Join(sqlerr.Errorf(e.Code,
 		"Could not execute %s event on table %s.%s; %s, Error_code: %d; the event's source log %s, end_log_pos %d",
 		c.Kind, c.DB, c.Table, e.Message, e.Code, t.End.File, t.End.Pos), err)
 }
@@ -232,7 +232,7 @@ func (st *rowsStatement) buildText(c *replica.Change, rows int) (string, error) 
 			continue
 		}
 		if row.Len() > len(st.logged) {
-			return "", sqlError(codeTableMismatch,
+			return "", sqlerr.Errorf(codeTableMismatch,
 				"Table definition on source and replica does not match: %s.%s has %d columns on the source and %d on the replica",
 				c.DB, c.Table, row.Len(), len(st.logged))
 		}
@@ -280,10 +280,11 @@ func (st *rowsStatement) checkOmitted(c *replica.Change) error {
 		switch {
 		case c.After.Has(i) || col.Generated != nil:
 		case ambiguous:
-			return sqlError(mysql.ErrNotSupportedYet, "The log omits column %s, which an UPDATE keeps and a REPLACE resets, and does not "+
-				"show the statement: set binlog_row_image = FULL at the source, and copy the table again", col.Name)
+			return sqlerr.Errorf(mysql.ErrNotSupportedYet,
+				"The log omits column %s, which an UPDATE keeps and a REPLACE resets, and does not "+
+					"show the statement: set binlog_row_image = FULL at the source, and copy the table again", col.Name)
 		case usesDefaults(c) && hasLongFloatDefault(col):
-			return sqlError(mysql.ErrNotSupportedYet, "The log omits column %s, whose default the source may have cut to six digits: "+
+			return sqlerr.Errorf(mysql.ErrNotSupportedYet, "The log omits column %s, whose default the source may have cut to six digits: "+
 				"set binlog_row_image = FULL at the source, and copy the table again", col.Name)
 		}
 	}

@@ -17,10 +17,12 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/parse/redact"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
@@ -65,12 +67,12 @@ func (a *Applier) translate(
 	if err != nil {
 		return nil, "", a.describeStatementError(ctx, st, text, err)
 	}
-	node, kind, names := s.Node(), kindOf(s), &databaseNames{filter: f}
+	node, names := s.Node(), &databaseNames{filter: f}
 	switch {
-	case kind == ChangesRows:
-		return nil, "", sqlError(mysql.ErrNotSupportedYet, "The source has logged a row change as a statement: "+
+	case s.Effect() == effect.WritesRows:
+		return nil, "", sqlerr.Errorf(mysql.ErrNotSupportedYet, "The source has logged a row change as a statement: "+
 			"set its binlog_format to ROW, and copy the data again. The statement: %s", text)
-	case kind == Other, !isReplicated(node, kind, st.DB, names):
+	case s.Effect() != effect.DefinesSchema && !effect.ChangesAccounts(node), !isReplicated(node, st.DB, names):
 		return nil, "", nil
 	}
 	if err = restrictToFilter(node, st.DB, f); err == nil {
@@ -110,13 +112,13 @@ func (a *Applier) run(ctx context.Context, st *replica.Statement, s *session.Int
 // describeStatementError adds the statement's text to err, as MySQL does.
 func (a *Applier) describeStatementError(ctx context.Context, st *replica.Statement, text string, err error) error {
 	if errors.Is(err, dialect.ErrEmpty) || errors.Is(err, dialect.ErrMultipleStatements) {
-		return sqlError(mysql.ErrParse, "the source has logged several statements as one: %s", text)
+		return sqlerr.Errorf(mysql.ErrParse, "the source has logged several statements as one: %s", text)
 	}
 	if ctx.Err() != nil || clienterr.IsUndetermined(err) || errors.Is(err, replica.ErrTakenOver) {
 		return err
 	}
 	e := clienterr.Of(ctx, err)
-	return sqlError(e.Code, "Error '%s' on query. Default database: '%s'. Query: '%s'", e.Message, st.DB, text)
+	return sqlerr.Errorf(e.Code, "Error '%s' on query. Default database: '%s'. Query: '%s'", e.Message, st.DB, text)
 }
 
 // configureForStatement sets the session variables that the statement ran with on the source.
@@ -175,7 +177,7 @@ func (a *Applier) Await(ctx context.Context, st *replica.Statement) (done bool, 
 			}
 		}
 		if last == nil && st.Job > 0 {
-			return false, sqlError(mysql.ErrUnknown, "DDL job %d is no longer in the history, so its outcome is unknown: "+
+			return false, sqlerr.Errorf(mysql.ErrUnknown, "DDL job %d is no longer in the history, so its outcome is unknown: "+
 				"check the table, run the statement here if it had no effect, and skip it. The statement: %s", st.Job, st.Text)
 		}
 		if last == nil || last.State == catalog.JobSynced {
