@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/codec/kvbatch"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -70,12 +71,16 @@ func (c *Copier) sample(ctx context.Context, ranges []kvclient.KeyRange, rows in
 
 func (s *sample) isComplete() bool { return s.end != nil || s.invalid }
 
+// sampler is a distsql.Scanner whose scans are ascending samples.
+type sampler struct{ of *kvclient.Snapshot }
+
+func (s sampler) Scan(ctx context.Context, r kvclient.KeyRange, _ bool) kvclient.Iterator {
+	return s.of.Sample(ctx, r, uint32(sampleStep))
+}
+
 // sampleRegion samples ranges, until pairs exceeds sampleBytesMax.
 func (c *Copier) sampleRegion(ctx context.Context, ranges []kvclient.KeyRange, pairs *kvbatch.Pairs) error {
-	open := func(r kvclient.KeyRange) kvclient.Iterator {
-		return c.client.Snapshot(c.job.AsOf).Sample(ctx, r, uint32(sampleStep))
-	}
-	it := &sourceScan{open: open, ranges: ranges}
+	it := distsql.ScanRanges(ctx, sampler{c.client.Snapshot(c.job.AsOf)}, ranges, false)
 	defer it.Close()
 	for pairs.Bytes() <= sampleBytesMax() {
 		key, val, ok, err := it.Next()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -41,39 +42,7 @@ func (c *Copier) sourceRanges() (ranges []kvclient.KeyRange) {
 
 // scan iterates over ranges as of ts.
 func (c *Copier) scan(ctx context.Context, ranges []kvclient.KeyRange, ts uint64) kvclient.Iterator {
-	open := func(r kvclient.KeyRange) kvclient.Iterator { return c.client.Snapshot(ts).Scan(ctx, r, false) }
-	return &sourceScan{open: open, ranges: ranges}
-}
-
-// sourceScan concatenates the scans of several ranges.
-type sourceScan struct {
-	open    func(kvclient.KeyRange) kvclient.Iterator
-	ranges  []kvclient.KeyRange
-	current kvclient.Iterator
-}
-
-// Next implements kvclient.Iterator.
-func (s *sourceScan) Next() (key, val []byte, ok bool, err error) {
-	for {
-		if s.current == nil {
-			if len(s.ranges) == 0 {
-				return nil, nil, false, nil
-			}
-			s.current, s.ranges = s.open(s.ranges[0]), s.ranges[1:]
-		}
-		if key, val, ok, err = s.current.Next(); ok || err != nil {
-			return key, val, ok, err
-		}
-		s.Close()
-	}
-}
-
-// Close implements kvclient.Iterator.
-func (s *sourceScan) Close() {
-	if s.current != nil {
-		s.current.Close()
-		s.current = nil
-	}
+	return distsql.ScanRanges(ctx, c.client.Snapshot(ts), ranges, false)
 }
 
 // inSource reports whether the job copies the row with the given record key. A job may copy only some partitions.
