@@ -75,7 +75,8 @@ func (c *cluster) newSubject() (*database, error) { return c.newDatabase("", c.g
 
 func (c *cluster) newReference() (*database, error) {
 	if c.judge != nil {
-		return c.newDatabase("", c.judge)
+		// In an UPDATE that MySQL has turned into a semijoin, an assignment would not see the earlier ones.
+		return c.newDatabase(", optimizer_switch = 'semijoin=off'", c.judge)
 	}
 	return c.newDatabase(", scree_disabled_optimizations = 'all'", c.gateways[0])
 }

@@ -60,8 +60,6 @@ var (
 		"If a joined UPDATE changes a generated column of its join condition, MySQL looks for further matches with the new value."}
 	nullFromJoin = &rule{"NULL from a join",
 		"If MySQL buffers the rows of a joined UPDATE, it may store 0 for NULL in a NOT NULL column, even in strict mode."}
-	assignmentsOfSemijoin = &rule{"assignments of a semijoin",
-		"If MySQL turns the subquery of an UPDATE into a join, an assignment no longer sees the earlier ones."}
 	unlockedRead = &rule{"unlocked read before a wait",
 		"Documented: there are no gap locks, so a statement that waits need not see the rival's changes of rows that it only reads."}
 	waitUnderSerializable = &rule{"wait under SERIALIZABLE",

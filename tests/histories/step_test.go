@@ -61,13 +61,18 @@ type step struct {
 	failed bool // on both sides, when it last ran
 }
 
-// referenceSQL is the statement for the reference, which has plain views in place of materialized ones. It also rebuilds a table
-// that gets a unique key, because InnoDB would check that key after all others; see docs/reference/limitations.md.
+// simplifications keep the reference simple. It has plain views in place of materialized ones, and no multi-valued indexes, through
+// which MySQL loses rows on the inner side of a join.
+var simplifications = strings.NewReplacer(" MATERIALIZED VIEW ", " VIEW ", "'$.t' AS UNSIGNED ARRAY", "'$.none' AS UNSIGNED")
+
+// referenceSQL is the statement for the reference. It rebuilds a table that gets a unique key, because InnoDB would check that key
+// after all others; see docs/reference/limitations.md.
 func (s step) referenceSQL() string {
-	if strings.Contains(s.sql, "ADD UNIQUE KEY i") {
-		return s.sql + ", FORCE"
+	text := simplifications.Replace(s.sql)
+	if strings.Contains(text, "ADD UNIQUE KEY i") {
+		return text + ", FORCE"
 	}
-	return strings.Replace(s.sql, " MATERIALIZED VIEW ", " VIEW ", 1)
+	return text
 }
 
 // format prints steps as a script. Even sessions use the first gateway, and odd ones the second.
