@@ -97,17 +97,25 @@ var statementRules = []struct {
 	}},
 	{&rule{"rollback in a function",
 		"After a function's ROLLBACK TO, MySQL keeps the earlier rows of a statement that then fails."},
-		func(g *generator, d *draft, u usage) bool { return g.judged && d.targets != 0 && g.rollsBack(d, u) }},
+		func(g *generator, d *draft, u usage) bool {
+			return g.judged && d.targets != 0 && slices.ContainsFunc(g.programsOf(d, u), rollsBack)
+		}},
 	{&rule{"sorted rows that vanish",
 		"A change of MySQL that has sorted its rows silently stops at the first one that its own cascades have removed."},
 		func(g *generator, d *draft, u usage) bool {
 			sorts := !d.inserts && strings.Contains(d.sql, "ORDER BY") && d.feature != deleteInKeyOrder
-			return g.judged && sorts && g.sideEffectsOf(d, u).overlaps(d.targets)
+			return g.judged &&
+				(sorts && g.sideEffectsOf(d, u).overlaps(d.targets) || slices.ContainsFunc(g.programsOf(d, u), g.changesVanishingRows))
 		}},
 	{&rule{"upsert from its own view", "If an upsert into a view selects from the same table, MySQL loses rows without an error."},
 		func(g *generator, d *draft, _ usage) bool {
 			return d.inserts && d.fires("UPDATE") &&
 				strings.Contains(d.sql, "INTO v") && g.usageOf(d.sources).named.overlaps(d.targets)
+		}},
+	{&rule{"generated from a replaced NULL",
+		"After a BEFORE trigger, MySQL computes a stored column from the NULL that it then replaces by the implicit default."},
+		func(g *generator, d *draft, _ usage) bool {
+			return g.judged && d.inserts && d.sources != "" && slices.ContainsFunc(g.tablesOf(d.targets), computesFromPendingNull)
 		}},
 	{&rule{"order across partitions", "If MySQL reads a partitioned table in an index's order, it may not sort ties by a unique key."},
 		func(g *generator, d *draft, u usage) bool {
@@ -176,16 +184,33 @@ func (g *generator) writtenBeforeUpdate(tables tableSet) (all tableSet) {
 	return all
 }
 
-// rollsBack reports whether a statement, or a trigger that it may fire, calls a function that has ROLLBACK TO.
-func (g *generator) rollsBack(d *draft, u usage) bool {
-	text, effects := d.sql, g.sideEffectsOf(d, u)
+// programsOf returns the bodies of the triggers that a statement may fire, and of the routines that it or they call.
+func (g *generator) programsOf(d *draft, u usage) (bodies []string) {
+	effects := g.sideEffectsOf(d, u)
 	for _, t := range g.tablesOf(d.targets | effects) {
 		for _, tr := range filter(t.triggers, func(tr trigger) bool { return d.fires(tr.event) || t.set.overlaps(effects) }) {
-			text += " " + tr.body
+			bodies = append(bodies, tr.body)
 		}
 	}
-	return slices.ContainsFunc(g.routines, func(r routine) bool {
-		return strings.Contains(r.body, "ROLLBACK") && mentions(text, r.name)
+	callers := d.sql + " " + strings.Join(bodies, " ")
+	for _, r := range filter(g.routines, func(r routine) bool { return mentions(callers, r.name) }) {
+		bodies = append(bodies, r.body)
+	}
+	return bodies
+}
+
+func rollsBack(body string) bool { return strings.Contains(body, "ROLLBACK") }
+
+// changesVanishingRows reports whether a program changes a range of rows in a table that the side effects of that change reach.
+func (g *generator) changesVanishingRows(body string) bool {
+	_, written := g.effectsOf(body)
+	return strings.Contains(body, "id <= ") && g.sideEffects(written).overlaps(written)
+}
+
+func computesFromPendingNull(t *relation) bool {
+	before := slices.ContainsFunc(t.triggers, func(tr trigger) bool { return tr.timing == "BEFORE" && tr.event == "INSERT" })
+	return before && slices.ContainsFunc(t.columns, func(derived *column) bool {
+		return slices.ContainsFunc(t.columns, func(c *column) bool { return c.notNull && mentions(derived.expression, c.name) })
 	})
 }
 

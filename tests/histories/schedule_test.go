@@ -91,7 +91,8 @@ func (s *schedule) advance(next step) {
 		if next.rival != "" {
 			s.publish(next.writes)
 		}
-		own.started = own.started || next.locks == 0 || next.nested
+		// After a change, compareTables reads the snapshot.
+		own.started = own.started || next.locks == 0 || next.nested || next.writes != 0
 		own.hasSnapshot = own.hasSnapshot || next.feature == tableContents && own.outdated == 0
 	}
 }
