@@ -36,7 +36,7 @@ func TestBehavior(t *testing.T) {
 		"cancellation": cancellation, "failed build": failedBuild, "flashback": flashback, "renames": renames,
 		"range deletion": rangeDeletion, "ingestion": ingestion, "many versions": manyVersions, "lookups": lookups,
 		"cached rows": cachedRows, "cache saves scans": cacheSavesScans,
-		"reader's zone": readersZone, "locking reads": lockingReads, "array index": arrayIndex,
+		"reader's zone": readersZone, "locking reads": lockingReads, "array index": arrayIndex, "insert from own view": insertFromOwnView,
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := *shared
@@ -210,6 +210,16 @@ func readersZone(_ *testing.T, f *fixture) {
 		}
 		s.exec("DROP MATERIALIZED VIEW seen", "DROP MATERIALIZED VIEW newest")
 	}
+}
+
+// A query that reads the target of its INSERT runs to its end first, also if it reads it through a view of another zone.
+func insertFromOwnView(_ *testing.T, f *fixture) {
+	s := f.local
+	s.exec("SET time_zone = '+00:00'", "CREATE TABLE item (n INT, at TIMESTAMP NULL)", "INSERT INTO item (n) VALUES (0), (0), (0)",
+		"CREATE FUNCTION items() RETURNS INT READS SQL DATA RETURN (SELECT COUNT(*) FROM item)",
+		"CREATE MATERIALIZED VIEW listed AS SELECT n, at FROM item", "SET time_zone = '+09:00'",
+		"INSERT INTO item (n) SELECT items() FROM listed")
+	s.expect("SELECT n FROM item WHERE n > 0", "3", "3", "3")
 }
 
 // lockingReads shows that FOR UPDATE of a view locks the table rows behind it.

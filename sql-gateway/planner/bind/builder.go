@@ -98,7 +98,7 @@ type Bound struct {
 	Hints   *logical.Hints
 	Locks   bool // there are logical.Locks
 	Defers  bool // some logical.Apply has a Failure column, or the length of a GROUP_CONCAT is checked
-	// Reads are the IDs of the tables that the statement reads itself.
+	// Reads are the IDs of the tables that the statement reads itself or through views.
 	Reads []int64
 	// Isolated are the reads of materialized views whose settings differ from the statement's.
 	Isolated []IsolatedView
@@ -124,6 +124,9 @@ func (b *builder) bound(r *rel) (*Bound, error) {
 	var reads []int64
 	for scan := range b.scans {
 		reads = append(reads, scan.Table.ID)
+	}
+	for _, v := range b.isolated {
+		reads = append(reads, v.Query.Reads...)
 	}
 	return &Bound{
 		Context: b.ctx, Exprs: b.Builder, Node: r.node, Cols: r.cols, Fields: r.fields, Scalars: b.scalars, Hints: b.hints,
