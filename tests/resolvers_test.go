@@ -24,12 +24,14 @@ var resolvers = map[string][]string{
 	".lookUp":     {"planner/bind.findColumn"},
 	".candidates": {"planner/bind.lookUp"},
 	"findAttr":    {"planner/bind.usingPairs"},
+	// Temporary tables of DDL, whose names ddl.resolver decides on. The first caller refuses one; the second follows the decision.
+	"s.Temporary.Find": {"exec/ddl.createTrigger", "exec/ddl.createLikeTemporary"},
 	// Work without privileges.
 	".Trusted": {"planner/materialize.bindDefinition", "exec/dml/dmltest.Plan"},
 }
 
-// TestNamesHaveOneResolver fails if the planner or DML can look up a table or a column without authorizing it. See
-// sql-gateway/planner/bind/authorize.go.
+// TestNamesHaveOneResolver fails if the planner, a statement or a direct plan can look up a table or a column without authorizing
+// it. See sql-gateway/planner/bind/authorize.go.
 func TestNamesHaveOneResolver(t *testing.T) {
 	found := map[string][]string{}
 	walkSource(t, func(file string, entry fs.DirEntry) {
@@ -37,7 +39,7 @@ func TestNamesHaveOneResolver(t *testing.T) {
 		if !gateway || entry.IsDir() || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
 			return
 		}
-		resolves := within(pkg, "planner") || within(pkg, "exec/dml") || within(pkg, "exec/load")
+		resolves := within(pkg, "planner") || within(pkg, "exec") || pkg == "directplan"
 		tree, err := parser.ParseFile(token.NewFileSet(), filepath.Join("..", file), nil, parser.SkipObjectResolution)
 		require.NoError(t, err)
 		for _, decl := range tree.Decls {
@@ -47,7 +49,7 @@ func TestNamesHaveOneResolver(t *testing.T) {
 			}
 			for _, used := range calledAndConstructed(f) {
 				for lookup := range resolvers {
-					applies := pkg == "planner/bind" || lookup == ".Trusted" || resolves && lookup == ".Schema.Table"
+					applies := pkg == "planner/bind" || lookup == ".Trusted" || resolves && strings.Contains(lookup[1:], ".")
 					if caller := pkg + "." + f.Name.Name; applies && strings.HasSuffix(used, lookup) && !slices.Contains(found[lookup], caller) {
 						found[lookup] = append(found[lookup], caller)
 					}

@@ -4,12 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/paramtype"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -21,42 +18,22 @@ func (p *prepared) ParamTypes(ctx context.Context) []*tipb.FieldType {
 	if p.markers == 0 || p.parse() != nil {
 		return types // execution reports the parse error
 	}
-	c := p.s.internalExecution(ctx).unlockedContext()
-	paramtype.Infer(c, p.node, nil, types)
 	for _, i := range p.limits {
 		types[i] = intParam(0).Type
 	}
-	if slices.Contains(types, nil) {
-		paramtype.Infer(c, p.node, p.expressionTypes(ctx, types), types)
-	}
-	return types
-}
-
-// expressionTypes plans the statement to find the types of its expressions. known are the types of the parameters so far. If
-// planning fails, the result is incomplete, and execution reports the error.
-func (p *prepared) expressionTypes(ctx context.Context, known []*tipb.FieldType) map[ast.ExprNode]*tipb.FieldType {
 	params := placeholders(p.markers, p.limits)
-	for i, ft := range known {
-		if ft != nil && scalar.EvalOf(ft) == scalar.EvalInt { // with NULL, a + ? would not be an integer
-			params[i] = intParam(1)
+	for pass := 0; pass < 2 && slices.Contains(types, nil); pass++ {
+		for i, ft := range types {
+			if ft != nil && scalar.EvalOf(ft) == scalar.EvalInt { // with NULL, a + ? would not be an integer
+				params[i] = intParam(1)
+			}
 		}
-	}
-	types := map[ast.ExprNode]*tipb.FieldType{}
-	st := p.with(params)
-	c := p.s.newExecution(ctx, st, new(measurement), nil, 1).planContext()
-	c.AsOf = c.AsOf || mayContainAsOf(p.text)
-	c.Records, c.Count = nil, nil // the choice of a plan does not matter
-	c.Typed = func(n ast.ExprNode, ft *tipb.FieldType) {
-		if ft.Tp != column.TypeNull {
-			types[n] = ft
-		}
-	}
-	_ = executor.Guarded(func() error {
-		_, err := planner.Optimize(c, st.node)
-		return err
-	})
-	if !p.s.txn.Underway() {
-		p.s.txn.Rollback()
+		c := p.s.newExecution(ctx, p.with(params), new(measurement), nil, 1).unlockedContext()
+		c.AsOf = c.AsOf || mayContainAsOf(p.text)
+		_ = executor.Guarded(func() error {
+			paramtype.Infer(c, p.node, types, pass == 0)
+			return nil
+		})
 	}
 	return types
 }

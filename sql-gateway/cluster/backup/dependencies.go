@@ -1,8 +1,11 @@
 package backup
 
 import (
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
 // inDependencyOrder orders tables and views so that each follows its dependencies. Replicas need this order because they check
@@ -31,8 +34,7 @@ func inDependencyOrder(tables []chosenTable) []chosenTable {
 	return ordered
 }
 
-// dependencies returns the parents of a table's foreign keys, or the qualified names in a view's query other than function names.
-// The stored query qualifies every table with its database.
+// dependencies returns the parents of a table's foreign keys, or the tables in a view's query, which has their databases.
 func dependencies(t *schema.Table) (names []schema.TableName) {
 	for _, f := range t.ForeignKeys {
 		names = append(names, f.Parent())
@@ -40,15 +42,8 @@ func dependencies(t *schema.Table) (names []schema.TableName) {
 	if t.View == nil {
 		return names
 	}
-	parts := syntax.Parts(t.View.Select, 0)
-	for i := 1; i+1 < len(parts); i++ {
-		if parts[i].Word != "." || parts.Word(i+2) == "(" {
-			continue
-		}
-		db, qualified := parts[i-1].Identifier()
-		if name, ok := parts[i+1].Identifier(); ok && qualified {
-			names = append(names, schema.TableName{DB: db, Name: name})
-		}
+	if query, err := dialect.ParseStored(t.View.Select); err == nil { // else the view is invalid in any order
+		astutil.Each(query, func(n *ast.TableName) { names = append(names, schema.TableName{DB: n.Schema.O, Name: n.Name.O}) })
 	}
 	return names
 }

@@ -62,7 +62,7 @@ type Context struct {
 	Star func(*ast.WildCardField, []*ast.ColumnName)
 	// Views, if not nil, knows the materialized views. Otherwise they are read like ordinary views.
 	Views Views
-	// Typed, if not nil, is called with the type of each expression that has been bound.
+	// Typed, if not nil, is called with the type of each expression that has been bound, and of each column that UPDATE assigns.
 	Typed func(ast.ExprNode, *tipb.FieldType)
 
 	view *privilege.View // the view whose query is being bound, or nil

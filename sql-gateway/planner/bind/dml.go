@@ -242,6 +242,9 @@ func (d *dmlBuilder) owner(cn *ast.ColumnName, need account.Privileges, rule pri
 	if err := d.b.useColumn(n, need, rule); err != nil {
 		return nil, 0, err
 	}
+	if typed := d.b.ctx.Typed; typed != nil {
+		typed(&ast.ColumnNameExpr{Name: cn}, n.col.Type)
+	}
 	for _, s := range d.scope.sources {
 		if i := slices.Index(s.cols, n.col); i >= 0 {
 			return s, s.offsets[i], d.b.useColumn(s.names[i], need, rule)

@@ -163,7 +163,9 @@ func (t *Target) Column(ctx *Context, cn *ast.ColumnName, need account.Privilege
 // Field returns a column of the base table as the statement's expressions see it. It has no name if the view lacks it.
 func (t *Target) Field(offset int) logical.Field {
 	c := t.Table.Columns[offset]
-	f := logical.Field{Name: c.Name, OrigName: c.Name, Table: t.Table.Name, OrigTable: t.Table.Name, DB: t.Table.DB, Guard: t.Guard}
+	f := logical.Field{
+		Name: c.Name, OrigName: c.Name, Table: t.Table.Name, OrigTable: t.Table.Name, DB: t.Table.DB, Type: c.Type, Guard: t.Guard,
+	}
 	if t.View != nil {
 		f.Name, f.Table, f.DB = t.Guard.Columns[strings.ToLower(c.Name)], t.Guard.Table.Name, t.Guard.Table.DB
 	}

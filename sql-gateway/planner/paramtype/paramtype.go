@@ -3,68 +3,51 @@
 package paramtype
 
 import (
-	"cmp"
-	"strings"
-
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/sql-gateway/meta/privilege"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
-// Infer fills in the elements of types that are nil, where it can. types has one element for each parameter of stmt. c resolves
-// the statement's tables. expressions holds the types of its expressions; if it is nil, only columns are considered.
-func Infer(c *planner.Context, stmt ast.StmtNode, expressions map[ast.ExprNode]*tipb.FieldType, types []*tipb.FieldType) {
-	in := &statementTables{context: c}
-	astutil.Each(stmt, in.visit)
-	astutil.Each(stmt, (&paramColumns{in, expressions, types}).visit)
-}
-
-// statementTables collects all tables that a statement references.
-type statementTables struct {
-	context *planner.Context
-	list    []namedTable
-}
-
-type namedTable struct {
-	name string // the table's name or alias, in lower case
-	*schema.Table
-}
-
-func (v *statementTables) visit(source *ast.TableSource) {
-	named, ok := source.Source.(*ast.TableName)
-	if !ok {
-		return
-	}
-	if g, err := v.context.Table(named, privilege.Use{Rule: privilege.Describe}); err == nil {
-		v.list = append(v.list, namedTable{cmp.Or(source.AsName.L, named.Name.L), g.Table})
-	}
-}
-
-// typeOf returns the type of a column, or nil if none of the tables has it.
-func (v *statementTables) typeOf(c *ast.ColumnName) *tipb.FieldType {
-	for _, t := range v.list {
-		if c.Table.L != "" && c.Table.L != t.name {
-			continue
-		}
-		for _, column := range t.Named() {
-			if strings.EqualFold(column.Name, c.Name.O) {
-				return column.Type
-			}
+// Infer fills in the elements of types that are nil, where it can. types has one element for each parameter of stmt. It binds the
+// queries and changes in stmt with c. If that fails, the result is incomplete, and the execution reports the error.
+// onlyColumns ignores other expressions, whose types may depend on those of parameters.
+func Infer(c *bind.Context, stmt ast.StmtNode, types []*tipb.FieldType, onlyColumns bool) {
+	v := &paramColumns{operands: map[ast.Node]*tipb.FieldType{}, types: types}
+	c.Typed = func(n ast.ExprNode, ft *tipb.FieldType) {
+		if name, ok := n.(*ast.ColumnNameExpr); ok {
+			v.operands[n], v.operands[name.Name] = ft, ft
+		} else if !onlyColumns && ft.Tp != column.TypeNull {
+			v.operands[n] = ft
 		}
 	}
-	return nil
+	astutil.Inspect(stmt, func(n ast.Node) (descend bool) {
+		switch n := n.(type) {
+		case *ast.SelectStmt, *ast.SetOprStmt:
+			_, _ = bind.Query(c, n.(ast.ResultSetNode))
+		case *ast.UpdateStmt:
+			_, _ = bind.Update(c, n)
+		case *ast.DeleteStmt:
+			_, _ = bind.Delete(c, n)
+		case *ast.InsertStmt:
+			v.insert(c, n)
+			return true // to its queries
+		default:
+			return true
+		}
+		return false
+	})
+	astutil.Each(stmt, v.visit)
 }
 
 // paramColumns infers the types of parameters from the columns and expressions that they are used with.
 type paramColumns struct {
-	tables      *statementTables
-	expressions map[ast.ExprNode]*tipb.FieldType
-	types       []*tipb.FieldType
+	operands map[ast.Node]*tipb.FieldType // of expressions and of the names of columns
+	types    []*tipb.FieldType
 }
 
 func (v *paramColumns) visit(n ast.Node) {
@@ -80,9 +63,7 @@ func (v *paramColumns) visit(n ast.Node) {
 			v.inferAmong(n.Value, when.Expr)
 		}
 	case *ast.Assignment:
-		v.inferFromColumn(n.Column, n.Expr)
-	case *ast.InsertStmt:
-		v.insert(n)
+		v.infer(n.Expr, v.operands[n.Column])
 	}
 }
 
@@ -105,34 +86,36 @@ func (v *paramColumns) inferFromOperand(with, x ast.ExprNode) {
 				v.inferFromOperand(row.Values[i], value)
 			}
 		}
-	case *driver.ParamMarkerExpr:
-		if c, ok := with.(*ast.ColumnNameExpr); ok {
-			v.inferFromColumn(c.Name, x)
-		}
-		if v.types[x.Order] == nil {
-			v.types[x.Order] = v.expressions[with]
-		}
+	default:
+		v.infer(x, v.operands[with])
 	}
 }
 
-// inferFromColumn assigns the type of column c to x, if x is a parameter that has no type yet.
-func (v *paramColumns) inferFromColumn(c *ast.ColumnName, x ast.ExprNode) {
+// infer assigns a type to x, if x is a parameter that has none yet.
+func (v *paramColumns) infer(x ast.ExprNode, ft *tipb.FieldType) {
 	if m, ok := x.(*driver.ParamMarkerExpr); ok && v.types[m.Order] == nil {
-		v.types[m.Order] = v.tables.typeOf(c)
+		v.types[m.Order] = ft
 	}
 }
 
-func (v *paramColumns) insert(stmt *ast.InsertStmt) {
-	columns := stmt.Columns
-	if len(columns) == 0 && len(v.tables.list) > 0 {
-		t := v.tables.list[0].Table
-		for _, i := range t.Listed() {
-			columns = append(columns, &ast.ColumnName{Name: ast.NewCIStr(t.Columns[i].Name)})
-		}
+// insert binds the target of an INSERT and the values of ON DUPLICATE KEY UPDATE.
+func (v *paramColumns) insert(c *bind.Context, stmt *ast.InsertStmt) {
+	t, err := bind.InsertTarget(c, stmt)
+	if err != nil {
+		return
+	}
+	fields, values := make([]logical.Field, len(t.Table.Columns)), map[string]int{}
+	for i := range fields {
+		fields[i] = t.Field(i)
+		values[fields[i].Name] = i
 	}
 	for _, row := range stmt.Lists {
-		for i, x := range row[:min(len(row), len(columns))] {
-			v.inferFromColumn(columns[i], x)
+		for i, x := range row[:min(len(row), len(t.Columns))] {
+			v.infer(x, fields[t.Columns[i]].Type)
 		}
+	}
+	for i, a := range stmt.OnDuplicate {
+		v.infer(a.Expr, fields[t.Assigned[i]].Type)
+		_, _, _ = bind.RowQuery(c, a.Expr, fields, values)
 	}
 }
