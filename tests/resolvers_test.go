@@ -18,8 +18,8 @@ import (
 // resolvers lists the unauthorized lookups, and the only functions that may call each. A lookup is named by the end of the called
 // expression, or by the type that is constructed.
 var resolvers = map[string][]string{
-	// Tables of the planner's schema. The last one wraps that schema.
-	".Schema.Table": {"planner/bind.Table", "planner.Table"},
+	// Tables of the planner's schema. The second one wraps that schema. The last two only choose the tables to lock.
+	".Schema.Table": {"planner/bind.Table", "planner.Table", "exec/interpreter.AddTable", "exec/interpreter.addForeignKeys"},
 	// Columns of a scope.
 	".lookUp":     {"planner/bind.findColumn"},
 	".candidates": {"planner/bind.lookUp"},

@@ -149,7 +149,7 @@ func (e tableMaintenance) Warn(err error) {
 // split runs SPLIT TABLE.
 func (e *execution) split(stmt *ast.SplitRegionStmt) (*result, error) {
 	res, err := maintenance.Split{
-		Client: e.s.gw.Client, Placement: e.s.gw.Placement.Driver, Schema: e.s.txn.Schema(), Plan: e.planContext(), Vars: e.s.vars,
+		Client: e.s.gw.Client, Placement: e.s.gw.Placement.Driver, Plan: e.unlockedContext(), Vars: e.s.vars,
 		Eval: evaluator{e}.Eval,
 	}.Run(e.ctx, stmt)
 	if err != nil {

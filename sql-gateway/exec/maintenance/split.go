@@ -18,7 +18,9 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/placement"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -35,10 +37,9 @@ type Split struct {
 	Client *kvclient.Client
 	// Placement scatters the new regions. If it is nil, they stay where they are.
 	Placement placement.Driver
-	// Schema, Plan and Vars are those of the statement's session.
-	Schema *schema.Snapshot
-	Plan   *planner.Context
-	Vars   sysvar.Values
+	// Plan and Vars are those of the statement's session.
+	Plan *planner.Context
+	Vars sysvar.Values
 	// Eval evaluates an expression that references no columns.
 	Eval func(ast.ExprNode) (datum.Datum, *tipb.FieldType, error)
 }
@@ -48,11 +49,12 @@ func (s Split) Run(ctx context.Context, stmt *ast.SplitRegionStmt) (*show.Result
 	if stmt.IndexName.L != "" || len(stmt.PartitionNames) > 0 || stmt.SplitSyntaxOpt != nil && stmt.SplitSyntaxOpt.HasPartition {
 		return nil, sqlerr.NotSupported("SPLIT of an index or a partition")
 	}
-	def, err := s.Schema.Table(schema.DatabaseOf(stmt.Table, s.Plan.DB), stmt.Table.Name.O)
+	g, err := s.Plan.Table(stmt.Table, privilege.Use{Need: account.Alter, Rule: privilege.WholeTable})
 	if err != nil {
 		return nil, err
 	}
-	if def.Virtual || def.View != nil {
+	def := g.Table
+	if def.Virtual || def.View != nil || g.Use.Private {
 		return nil, mysql.NewErr(mysql.ErrWrongObject, def.DB, def.Name, "BASE TABLE")
 	}
 	if def.Partitioning != nil {
