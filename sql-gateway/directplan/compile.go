@@ -29,6 +29,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -117,7 +119,7 @@ func (q *Query) compileParsed(ctx context.Context, p *plan) error {
 		if err != nil {
 			return nil, err
 		}
-		names := &planner.Context{
+		names := &bind.Context{
 			Schema: source{q}, Authorizer: keyRights{q}, DB: q.table.DB, Vars: funcs, Expr: q.env.Expr, InlinesOnly: true,
 		}
 		return planner.Optimize(names, stmt)
@@ -143,9 +145,9 @@ func (q *Query) findSource(ctx context.Context, p *plan) (err error) {
 	if _, err := q.readSchema(ctx); err != nil {
 		return err
 	}
-	g, err := (&planner.Context{Schema: source{q}, Authorizer: keyRights{q}}).Table(name, privilege.Use{Need: account.Select})
+	g, err := (&bind.Context{Schema: source{q}, Authorizer: keyRights{q}}).Table(name, privilege.Use{Need: account.Select})
 	if missing, ok := errors.AsType[*mysql.SQLError](err); ok {
-		return &Error{"from", &planner.Error{Code: missing.Code, Message: missing.Message}}
+		return &Error{"from", &sqlerr.Error{Code: missing.Code, Message: missing.Message}}
 	}
 	if err != nil {
 		return err
@@ -243,7 +245,7 @@ func (source) LoadHistograms(int64) *statistics.Table { return nil }
 func (source) Stats(int64) (catalog.TableStats, bool) { return catalog.TableStats{}, false }
 func (source) Analyzed(*schema.Table) bool            { return false }
 
-// keyRights is the planner.Authorizer of a plan. No SQL account is involved: the client is a key-value client, and has rights to
+// keyRights is the bind.Authorizer of a plan. No SQL account is involved: the client is a key-value client, and has rights to
 // ranges of keys. A table requires all of its rows. Any other name requires all tables, so that a restricted client does not learn
 // which names exist. Key-value pairs are authorized for each request.
 type keyRights struct{ q *Query }

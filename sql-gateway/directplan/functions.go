@@ -14,6 +14,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -28,11 +30,11 @@ type functions struct {
 }
 
 var (
-	_ planner.Inliner = (*functions)(nil)
-	_ planner.Stores  = (*functions)(nil)
+	_ bind.StoredFuncs = (*functions)(nil)
+	_ physical.Stores  = (*functions)(nil)
 )
 
-// StoresRunAnalytics implements planner.Stores.
+// StoresRunAnalytics implements physical.Stores.
 func (f *functions) StoresRunAnalytics() bool { return f.supported() }
 
 func (q *Query) newFunctions(ctx context.Context, vars defaults) *functions {
@@ -47,7 +49,7 @@ func (q *Query) newFunctions(ctx context.Context, vars defaults) *functions {
 	return f
 }
 
-// SysVar implements planner.Vars. A body has the collation that its function was created with.
+// SysVar implements scalar.Vars. A body has the collation that its function was created with.
 func (f *functions) SysVar(name string, global bool) (string, bool) {
 	if n := len(f.entered); n > 0 && name == "collation_connection" && f.entered[n-1].Collate != "" {
 		return f.entered[n-1].Collate, true
@@ -70,7 +72,7 @@ func (f *functions) find(db, name string) (*schema.Routine, error) {
 	return r, nil
 }
 
-// StoredFunc implements planner.StoredFuncs.
+// StoredFunc implements bind.StoredFuncs.
 func (f *functions) StoredFunc(db, name string) (full string, returns *tipb.FieldType, err error) {
 	r, err := f.find(db, name)
 	if err != nil {
@@ -79,8 +81,8 @@ func (f *functions) StoredFunc(db, name string) (full string, returns *tipb.Fiel
 	return r.DB + "." + r.Name, r.Returns, nil
 }
 
-// EnterFunction implements planner.Inliner.
-func (f *functions) EnterFunction(full string, bind func(*program.Program, uint64) error) error {
+// EnterFunction implements bind.StoredFuncs.
+func (f *functions) EnterFunction(full string, enter func(*program.Program, uint64) error) error {
 	db, name, _ := strings.Cut(full, ".")
 	r, err := f.find(db, name)
 	switch {
@@ -102,5 +104,5 @@ func (f *functions) EnterFunction(full string, bind func(*program.Program, uint6
 	outer := f.db
 	f.db, f.entered = r.DB, append(f.entered, r)
 	defer func() { f.db, f.entered = outer, f.entered[:len(f.entered)-1] }()
-	return bind(p, planner.ExprMode(mode))
+	return enter(p, planner.ExprMode(mode))
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/scree-db/scree/executor/dagjson"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -78,11 +78,11 @@ func (q *Query) checkNotDropped(ctx context.Context) error {
 // runtime gives the planner's operators their rows, straight from the stores.
 type runtime struct{ q *Query }
 
-var _ planner.Runtime = runtime{}
+var _ exec.Runtime = runtime{}
 
 func (r runtime) Env() *executor.Env { return &r.q.env }
 
-func (r runtime) Read(ctx context.Context, req *planner.ReadRequest) (executor.Operator, error) {
+func (r runtime) Read(ctx context.Context, req *exec.ReadRequest) (executor.Operator, error) {
 	q := r.q
 	if len(req.Given) > 0 {
 		return nil, sqlerr.NotSupported("a join in a plan")
@@ -107,6 +107,6 @@ func (runtime) Virtual(context.Context, *schema.Table, schema.NameFilter) (execu
 	return nil, sqlerr.NotSupported("information_schema in a plan")
 }
 
-func (runtime) Lock(*planner.RowLock, executor.Operator) (executor.Operator, error) {
+func (runtime) Lock(*exec.RowLock, executor.Operator) (executor.Operator, error) {
 	return nil, sqlerr.NotSupported("locking rows in a plan")
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 )
 
 // clause is the kind of SQL text that a field holds.
@@ -115,7 +115,7 @@ func (r *restrictions) enter(n ast.Node) (descend bool) {
 	}
 	switch n := n.(type) {
 	case *ast.ColumnName:
-		if r.overKeys && n.Name.L == planner.RowIDName {
+		if r.overKeys && n.Name.L == bind.RowIDName {
 			r.err = errors.New("key-value pairs have no row ID")
 		}
 	case *ast.SubqueryExpr:

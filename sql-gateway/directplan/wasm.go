@@ -7,7 +7,7 @@ import (
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 )
 
 // clientModules serves all plans of a client program that bring no cache. Its entries are addressed by content.
@@ -18,9 +18,9 @@ func (q *Query) wasmEnv(ctx context.Context) *wasm.Env {
 	return &wasm.Env{Context: ctx, Cache: cmp.Or(q.opts.Modules, &clientModules), Source: source, Memory: q.opts.Memory}
 }
 
-var _ planner.WasmFuncs = (*functions)(nil)
+var _ bind.StoredFuncs = (*functions)(nil)
 
-// WasmFunc implements planner.WasmFuncs.
+// WasmFunc implements bind.StoredFuncs.
 func (f *functions) WasmFunc(db, name string) (*schema.Routine, error) {
 	if db = cmp.Or(db, f.db); db == "" {
 		return nil, nil

@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"github.com/scree-db/scree/codec/tablekey"
-	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -27,7 +27,7 @@ func NewTableSplitter(client *kvclient.Client, log *slog.Logger) *TableSplitter 
 }
 
 // note queues the table of a large scan, unless it has been split. It does not wait.
-func (s *TableSplitter) note(req *planner.ReadRequest) {
+func (s *TableSplitter) note(req *exec.ReadRequest) {
 	if req.Scanned < cost.SpreadRows || req.Index != nil || req.Table.Partitioning != nil {
 		return
 	}

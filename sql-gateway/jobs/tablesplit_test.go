@@ -6,12 +6,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 )
 
-func largeScan(table int64) *planner.ReadRequest {
-	return &planner.ReadRequest{Table: &schema.Table{ID: table}, Scanned: cost.SpreadRows}
+func largeScan(table int64) *exec.ReadRequest {
+	return &exec.ReadRequest{Table: &schema.Table{ID: table}, Scanned: cost.SpreadRows}
 }
 
 // Only large scans of the records of unpartitioned tables queue a table, and only once. One that finds the queue full is
@@ -23,7 +23,7 @@ func TestTableSplitterQueue(t *testing.T) {
 	small.Scanned--
 	index.Index = new(schema.Index)
 	partitioned.Table.Partitioning = new(schema.Partitioning)
-	for _, req := range []*planner.ReadRequest{small, index, partitioned} {
+	for _, req := range []*exec.ReadRequest{small, index, partitioned} {
 		s.note(req)
 	}
 	require.Empty(t, s.queue)

@@ -15,7 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/cluster/ttlworker"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 	"github.com/scree-db/scree/sql-gateway/session"
@@ -116,7 +116,7 @@ func newTTLDeleter(ses *session.Internal, t *schema.Table, partition, expire str
 	x := &ttlDeleter{
 		ses: ses, table: sqlquote.Identifier(t.DB) + "." + sqlquote.Identifier(t.Name) + partition,
 		expired: sqlquote.Identifier(t.TTLColumn().Name) + " < " + expire, batch: batch,
-		key: planner.RowIDName, keyType: &tipb.FieldType{Tp: column.TypeLongLong},
+		key: bind.RowIDName, keyType: &tipb.FieldType{Tp: column.TypeLongLong},
 	}
 	if handles := t.HandleColumns(); len(handles) > 0 {
 		first := t.Columns[handles[0]]

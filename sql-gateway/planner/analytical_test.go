@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
-// StoresRunAnalytics implements Stores.
+// StoresRunAnalytics implements physical.Stores.
 func (w *world) StoresRunAnalytics() bool { return w.vars["old stores"] == "" }
 
 // No plan sends an analytical aggregate to the stores while one of them runs an earlier release.

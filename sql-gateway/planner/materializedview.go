@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/materialize"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
@@ -27,7 +28,7 @@ type Views interface {
 	// only with extremes. It returns false if that is not possible.
 	Advance(v *materialize.View, extremes bool) bool
 	// Runtime runs plans with the settings of the context.
-	Runtime() Runtime
+	Runtime() exec.Runtime
 }
 
 // OpenBound plans and starts a query of package materialize.
@@ -168,7 +169,7 @@ func (r *viewRewriter) replaceAggregate(a *logical.Aggregate, named *materialize
 // budgetFor returns the cost of reading stored rows at which a view is no better than the plan p.
 func (r *viewRewriter) budgetFor(p physical.Node) float64 {
 	var rows, scanning float64
-	(&Query{Root: p}).EachScan(func(s *physical.Scan) {
+	(&exec.Query{Root: p}).EachScan(func(s *physical.Scan) {
 		rows, scanning = rows+s.Rows, scanning+s.Path.Cost
 	})
 	total := physical.Cost(p)
@@ -207,7 +208,7 @@ func (r *viewRewriter) replace(q *materialize.Query, candidates []*materialize.V
 
 // storedSizes adds the numbers of stored rows to the statistics of a schema.
 type storedSizes struct {
-	Schema
+	bind.Schema
 	rows map[int64]float64
 }
 

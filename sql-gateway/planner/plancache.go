@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -51,7 +52,7 @@ type planSettings struct {
 	views         uint64 // see bind.Views.Generation
 }
 
-func settingsOf(ctx *Context) planSettings {
+func settingsOf(ctx *bind.Context) planSettings {
 	s := planSettings{db: ctx.DB, keepsLocks: ctx.KeepsLocks, locksReads: ctx.LocksReads, stored: ctx.Stored, markers: len(ctx.Params)}
 	if ctx.Views != nil {
 		s.views = ctx.Views.Generation()
@@ -94,12 +95,12 @@ type varDep struct {
 func (w *planDeps) Uses() *privilege.List { return &w.uses }
 
 type recordingAuthorizer struct {
-	Authorizer
+	bind.Authorizer
 	uses *privilege.List
 }
 
 // recordUses makes ctx record what it authorizes.
-func (w *planDeps) recordUses(ctx *Context) {
+func (w *planDeps) recordUses(ctx *bind.Context) {
 	if ctx.Authorizer != nil {
 		ctx.Authorizer = recordingAuthorizer{ctx.Authorizer, &w.uses}
 	}
@@ -111,7 +112,7 @@ func (a recordingAuthorizer) Authorize(u privilege.Use) error {
 }
 
 type recordingSchema struct {
-	Schema
+	bind.Schema
 	deps *planDeps
 }
 
@@ -126,14 +127,14 @@ func (s recordingSchema) Table(db, name string) (*schema.Table, error) {
 }
 
 // analyzeTimeAndRows returns when a table was last analyzed, and its row count.
-func analyzeTimeAndRows(s Schema, t *schema.Table) (analyzed uint64, rows float64) {
+func analyzeTimeAndRows(s bind.Schema, t *schema.Table) (analyzed uint64, rows float64) {
 	st, _ := s.Stats(t.ID)
 	return uint64(st.Analyzed), float64(st.Rows)
 }
 
 // isCurrent reports whether the table has the same definition, the same ANALYZE time and a similar row count. The row count matters
 // because a plan made for a tiny table scans all of it.
-func (t *tableDep) isCurrent(s Schema) bool {
+func (t *tableDep) isCurrent(s bind.Schema) bool {
 	now, err := s.Table(t.db, t.name)
 	if err != nil || now != t.table {
 		return false
@@ -165,7 +166,7 @@ func recordingTrial(try Trial, w *planDeps) Trial {
 	if try == nil {
 		return nil
 	}
-	return func(q *Query, limit int) ([][]datum.Datum, error) {
+	return func(q *exec.Query, limit int) ([][]datum.Datum, error) {
 		w.singleUse = true
 		return try(q, limit)
 	}
@@ -175,14 +176,14 @@ func recordingTrial(try Trial, w *planDeps) Trial {
 // the session marks the plan single-use. Constants that each execution recomputes bypass the wrapper; see
 // scalar.Builder.FromSession.
 type recordingVars struct {
-	Vars
+	scalar.Vars
 	deps *planDeps
 }
 
-var _ SessionFuncs = recordingVars{}
+var _ scalar.SessionFuncs = recordingVars{}
 
 // Unwatched returns the wrapped session. scalar.Builder.FromSession finds this method by a type assertion.
-func (v recordingVars) Unwatched() Vars { return v.Vars }
+func (v recordingVars) Unwatched() scalar.Vars { return v.Vars }
 
 func (v recordingVars) SysVar(name string, global bool) (string, bool) {
 	text, ok := v.Vars.SysVar(name, global)
@@ -205,10 +206,10 @@ func (v recordingVars) UserVar(name string) (datum.Datum, *tipb.FieldType) {
 	return v.Vars.UserVar(name)
 }
 
-// Call implements SessionFuncs.
+// Call implements scalar.SessionFuncs.
 func (v recordingVars) Call(name string, args []datum.Datum) (datum.Datum, error) {
 	v.deps.singleUse = true
-	if s, ok := v.Vars.(SessionFuncs); ok {
+	if s, ok := v.Vars.(scalar.SessionFuncs); ok {
 		return s.Call(name, args)
 	}
 	return datum.Datum{}, sqlerr.NotSupported("%s()", name)
@@ -216,7 +217,7 @@ func (v recordingVars) Call(name string, args []datum.Datum) (datum.Datum, error
 
 // OptimizeReusable is like Optimize, but also returns a plan cache entry for later executions. The entry is nil if the plan is
 // valid for this execution only. try may be nil.
-func OptimizeReusable(ctx *Context, stmt ast.Node, try Trial) (*Plan, *Reusable, error) {
+func OptimizeReusable(ctx *bind.Context, stmt ast.Node, try Trial) (*Plan, *Reusable, error) {
 	if ctx.AsOf || ctx.Vars == nil {
 		p, err := optimize(ctx, stmt, try)
 		return p, nil, err
@@ -243,7 +244,7 @@ func OptimizeReusable(ctx *Context, stmt ast.Node, try Trial) (*Plan, *Reusable,
 	return &own, r, nil
 }
 
-func warningCount(ctx *Context) uint64 {
+func warningCount(ctx *bind.Context) uint64 {
 	if ctx.Expr == nil || ctx.Expr.Warnings == nil {
 		return 0
 	}
@@ -267,7 +268,7 @@ func (p *Plan) setContext(ctx *scalar.Context) {
 }
 
 // For returns the plan bound to another execution, or nil if the plan is not valid for that execution.
-func (r *Reusable) For(ctx *Context) (*Plan, error) {
+func (r *Reusable) For(ctx *bind.Context) (*Plan, error) {
 	if ctx.AsOf || r.settings != settingsOf(ctx) || !r.current(ctx) {
 		return nil, nil
 	}
@@ -284,7 +285,7 @@ func (r *Reusable) For(ctx *Context) (*Plan, error) {
 // current reports whether the recorded uses are still allowed, and the recorded tables and variables unchanged. It resolves each
 // table through the schema, as planning does, because the statement uses those tables. If a use is refused, binding the statement
 // again reports it.
-func (w *planDeps) current(ctx *Context) bool {
+func (w *planDeps) current(ctx *bind.Context) bool {
 	if ctx.Authorizer == nil || ctx.Authorizer.Reauthorize(&w.uses) != nil {
 		return false
 	}

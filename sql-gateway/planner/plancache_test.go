@@ -19,6 +19,8 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -198,7 +200,7 @@ func TestCachedPlanIsInvalidatedByDependencies(t *testing.T) {
 	ctx.Params, ctx.ParamTypes = []datum.Datum{datum.NewInt64(1)}, []*tipb.FieldType{intType(0)}
 	_, r, err := OptimizeReusable(ctx, stmt, nil)
 	require.NoError(t, err)
-	holds := func(change func(c *Context)) bool {
+	holds := func(change func(c *bind.Context)) bool {
 		c := *ctx
 		x := *ctx.Expr
 		c.Expr = &x
@@ -207,20 +209,20 @@ func TestCachedPlanIsInvalidatedByDependencies(t *testing.T) {
 		require.NoError(t, err)
 		return p != nil
 	}
-	require.True(t, holds(func(*Context) {}))
-	require.True(t, holds(func(c *Context) { c.Params = []datum.Datum{datum.NewInt64(500)} }))
-	require.False(t, holds(func(c *Context) { c.DB = "other" }))
-	require.False(t, holds(func(c *Context) { c.KeepsLocks = true }))
-	require.False(t, holds(func(c *Context) { c.AsOf = true }))
-	require.False(t, holds(func(c *Context) { c.Expr.SQLMode = 1 }))
-	require.False(t, holds(func(c *Context) { c.Params = []datum.Datum{{}} }))
+	require.True(t, holds(func(*bind.Context) {}))
+	require.True(t, holds(func(c *bind.Context) { c.Params = []datum.Datum{datum.NewInt64(500)} }))
+	require.False(t, holds(func(c *bind.Context) { c.DB = "other" }))
+	require.False(t, holds(func(c *bind.Context) { c.KeepsLocks = true }))
+	require.False(t, holds(func(c *bind.Context) { c.AsOf = true }))
+	require.False(t, holds(func(c *bind.Context) { c.Expr.SQLMode = 1 }))
+	require.False(t, holds(func(c *bind.Context) { c.Params = []datum.Datum{{}} }))
 	w.vars["version_comment"] = "other"
-	require.False(t, holds(func(*Context) {}))
+	require.False(t, holds(func(*bind.Context) {}))
 	w.vars["version_comment"] = "Scree"
-	require.True(t, holds(func(*Context) {}))
+	require.True(t, holds(func(*bind.Context) {}))
 	_, err = w.cat.DropTables(context.Background(), w.parse("DROP TABLE test.t").(*ast.DropTableStmt))
 	require.NoError(t, err)
-	require.False(t, holds(func(*Context) {}))
+	require.False(t, holds(func(*bind.Context) {}))
 }
 
 // A cached plan that was made for a narrow range is not reused for a range that covers most of the table.
@@ -239,14 +241,14 @@ func TestCachedPlanIsRejectedForOtherSelectivity(t *testing.T) {
 	}}
 	stmt := w.parse("SELECT * FROM analyzed WHERE a BETWEEN ? AND ?")
 	numberMarkers(stmt)
-	between := func(lo, hi int64) *Context {
+	between := func(lo, hi int64) *bind.Context {
 		ctx := w.context()
 		ctx.Params, ctx.ParamTypes = []datum.Datum{datum.NewInt64(lo), datum.NewInt64(hi)}, []*tipb.FieldType{intType(0), intType(0)}
 		return ctx
 	}
 	_, few, err := OptimizeReusable(between(5000, 5010), stmt, nil)
 	require.NoError(t, err)
-	holds := func(ctx *Context) bool {
+	holds := func(ctx *bind.Context) bool {
 		p, err := few.For(ctx)
 		require.NoError(t, err)
 		return p != nil
@@ -264,7 +266,7 @@ func TestCachedPlanIsRejectedForSkewedValues(t *testing.T) {
 	w.analyzeColumns(1_000_000, frequent(t, 1_000_000, common), frequent(t, 1_000_000, common))
 	stmt := w.parse("SELECT * FROM analyzed WHERE a = ? AND b = ?")
 	numberMarkers(stmt)
-	with := func(values [2]int64) *Context {
+	with := func(values [2]int64) *bind.Context {
 		ctx := w.context()
 		ctx.Params = []datum.Datum{datum.NewInt64(values[0]), datum.NewInt64(values[1])}
 		ctx.ParamTypes = []*tipb.FieldType{intType(0), intType(0)}
@@ -381,7 +383,7 @@ func TestCheapSubqueryIsRunDuringPlanning(t *testing.T) {
 	const bounded = "SELECT * FROM analyzed WHERE a > (SELECT last FROM job WHERE id = 1) + 5"
 	for last, byIndex := range map[int64]bool{99_950: true, 100: false} {
 		ran := 0
-		p, r, err := OptimizeReusable(w.context(), w.parse(bounded), func(*Query, int) ([][]datum.Datum, error) {
+		p, r, err := OptimizeReusable(w.context(), w.parse(bounded), func(*exec.Query, int) ([][]datum.Datum, error) {
 			ran++
 			return [][]datum.Datum{{datum.NewInt64(last)}}, nil
 		})
@@ -392,7 +394,7 @@ func TestCheapSubqueryIsRunDuringPlanning(t *testing.T) {
 		require.Len(t, p.Scalars, 1)
 	}
 	ran := 0
-	none := func(*Query, int) ([][]datum.Datum, error) { ran++; return nil, nil }
+	none := func(*exec.Query, int) ([][]datum.Datum, error) { ran++; return nil, nil }
 	ctx := w.context()
 	ctx.KeepsLocks = true
 	for _, sql := range []string{

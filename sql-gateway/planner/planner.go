@@ -7,20 +7,23 @@
 //
 // All of them speak of expressions (scalar), of logical nodes (logical), of estimates (cost) and of ways to read a table (access).
 //
-// Optimize plans a statement, Query.Open runs the plan. BuildScalar translates single expressions. Errors that a client should see are
-// *Error with MySQL's code.
+// Optimize plans a statement, exec.Query.Open runs the plan. bind.BuildScalar translates single expressions. Errors that a client
+// should see are *sqlerr.Error with MySQL's code.
 package planner
 
 import (
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/rewrite"
@@ -30,11 +33,11 @@ import (
 
 // Plan is a planned statement: the query that gives its rows, and what is to happen to them.
 type Plan struct {
-	*Query
+	*exec.Query
 	// Tables are those whose rows an UPDATE or DELETE changes.
-	Tables []DMLTable
+	Tables []bind.DMLTable
 	// Source are columns behind those of Fields: ON DUPLICATE KEY UPDATE of an INSERT ... SELECT reads them.
-	Source []Field
+	Source []logical.Field
 	// Instants locates the UTC values of the TIMESTAMPs that the statement may copy. They are the last columns.
 	Instants bind.Instants
 	// Reads are the IDs of the tables that a change reads itself, and Functions the stored functions that it calls.
@@ -50,10 +53,10 @@ func (p *Plan) HasInstants() bool {
 }
 
 // Optimize plans a statement that reads rows: a SELECT, set operation, VALUES or TABLE statement, an UPDATE, DELETE or INSERT ... SELECT.
-func Optimize(ctx *Context, stmt ast.Node) (*Plan, error) { return optimize(ctx, stmt, nil) }
+func Optimize(ctx *bind.Context, stmt ast.Node) (*Plan, error) { return optimize(ctx, stmt, nil) }
 
 // optimize plans a statement, and its fallback if it needs one.
-func optimize(ctx *Context, stmt ast.Node, try Trial) (*Plan, error) {
+func optimize(ctx *bind.Context, stmt ast.Node, try Trial) (*Plan, error) {
 	ctx.AssumesLowHandles = true
 	p, err := planStatement(ctx, stmt, try)
 	ctx.AssumesLowHandles = false
@@ -70,7 +73,7 @@ func optimize(ctx *Context, stmt ast.Node, try Trial) (*Plan, error) {
 	return p, nil
 }
 
-func planStatement(ctx *Context, stmt ast.Node, try Trial) (*Plan, error) {
+func planStatement(ctx *bind.Context, stmt ast.Node, try Trial) (*Plan, error) {
 	switch stmt := stmt.(type) {
 	case *ast.SelectStmt:
 		return planQuery(ctx, stmt, try)
@@ -92,7 +95,7 @@ func planStatement(ctx *Context, stmt ast.Node, try Trial) (*Plan, error) {
 	}
 }
 
-func planQuery(ctx *Context, stmt ast.ResultSetNode, try Trial) (*Plan, error) {
+func planQuery(ctx *bind.Context, stmt ast.ResultSetNode, try Trial) (*Plan, error) {
 	b, err := bind.Query(ctx, stmt)
 	if err != nil {
 		return nil, err
@@ -102,6 +105,26 @@ func planQuery(ctx *Context, stmt ast.ResultSetNode, try Trial) (*Plan, error) {
 	}
 	q, err := plan(b, try)
 	return &Plan{Query: q}, err
+}
+
+// planInsert plans the query of an INSERT ... SELECT. See bind.InsertSource.
+func planInsert(ctx *bind.Context, stmt *ast.InsertStmt, try Trial) (*Plan, error) {
+	b, source, err := bind.InsertSource(ctx, stmt)
+	if err != nil {
+		return nil, err
+	}
+	keepDigits(b)
+	positions := make([]int, len(b.Cols))
+	for i := range positions {
+		positions[i] = i
+	}
+	instants, calls := b.AddInstants(positions), b.Calls()
+	q, err := plan(b, try)
+	if err != nil {
+		return nil, err
+	}
+	q.KeepsKeyOrder = true
+	return &Plan{Query: q, Source: source, Instants: instants, Reads: b.Reads, Functions: b.Exprs.Functions, Calls: calls}, nil
 }
 
 // keepDigits has quotients and averages come with all digits that were computed.
@@ -171,7 +194,7 @@ func hasChoice(b *bind.Bound) bool {
 }
 
 // plan optimizes a bound statement and its subqueries.
-func plan(b *bind.Bound, try Trial) (*Query, error) {
+func plan(b *bind.Bound, try Trial) (*exec.Query, error) {
 	if err := useViews(b); err != nil {
 		return nil, err
 	}
@@ -179,14 +202,14 @@ func plan(b *bind.Bound, try Trial) (*Query, error) {
 }
 
 // planBound is plan without regard to materialized views.
-func planBound(b *bind.Bound, try Trial) (*Query, error) {
+func planBound(b *bind.Bound, try Trial) (*exec.Query, error) {
 	o := newOptimizer(b)
 	subqueries := newSubqueryTrials(try, b.Exprs)
 	if subqueries != nil && len(b.Scalars) > 0 {
 		o.Outer = subqueries
 	}
-	q := &Query{Fields: b.Fields, Ctx: b.Exprs.Ctx, Params: len(b.Context.Params), ParamTypes: b.Context.ParamTypes, Locks: b.Locks}
-	q.Defers = b.Defers
+	q := &exec.Query{Fields: b.Fields, Ctx: b.Exprs.Ctx, Params: len(b.Context.Params), ParamTypes: b.Context.ParamTypes}
+	q.Locks, q.Defers = b.Locks, b.Defers
 	o.restrictShared(b)
 	for _, s := range b.Scalars {
 		p, err := o.optimize(s.Node, s.Cols)
@@ -282,4 +305,14 @@ func (o *optimizer) planShared(q *logical.SharedQuery) error {
 	o.physical.Shared[q] = plan
 	o.shared = append(o.shared, plan)
 	return nil
+}
+
+// ExprMode converts the parser's SQL mode to the representation in DAG requests. The bits are the same except for
+// ALLOW_INVALID_DATES.
+func ExprMode(mode mysql.SQLMode) uint64 {
+	bits := uint64(mode) & (1<<32 - 1)
+	if mode.HasAllowInvalidDatesMode() {
+		bits |= dag.ModeAllowInvalidDates
+	}
+	return bits
 }

@@ -5,11 +5,10 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
-
-// RowRun evaluates an expression for the rows of one execution.
-type RowRun = scalar.Run
 
 // RowProgram is a cached expression over the columns of a row, such as a value of an INSERT or an assignment of ON DUPLICATE KEY
 // UPDATE. Like Reusable, it records its dependencies and serves every execution for which they are unchanged.
@@ -20,9 +19,11 @@ type RowProgram struct {
 	planDeps
 }
 
-// BuildRow binds an expression over the given columns, as BuildScalar does. It returns the program to cache and a run for this
-// execution.
-func BuildRow(ctx *Context, node ast.ExprNode, columns []Field, values map[string]int) (*RowProgram, *RowRun, error) {
+// BuildRow binds an expression over the given columns, as bind.BuildScalar does. It returns the program to cache and a run for
+// this execution.
+func BuildRow(
+	ctx *bind.Context, node ast.ExprNode, columns []logical.Field, values map[string]int,
+) (*RowProgram, *scalar.Run, error) {
 	p := &RowProgram{settings: settingsOf(ctx)}
 	recording := *ctx
 	if ctx.Vars != nil {
@@ -43,7 +44,7 @@ func BuildRow(ctx *Context, node ast.ExprNode, columns []Field, values map[strin
 }
 
 // Begin returns a run for another execution. It returns nil if the program is not valid for that execution and must be rebuilt.
-func (p *RowProgram) Begin(ctx *Context) (*RowRun, error) {
+func (p *RowProgram) Begin(ctx *bind.Context) (*scalar.Run, error) {
 	if p.singleUse || p.settings != settingsOf(ctx) || !p.current(ctx) {
 		return nil, nil
 	}
@@ -55,4 +56,17 @@ func (p *RowProgram) Begin(ctx *Context) (*RowRun, error) {
 		}
 	}
 	return p.program.Begin(ctx.Expr, values)
+}
+
+// PlanRow plans an expression with subqueries over the given columns. The arguments are those of bind.BuildScalar.
+func PlanRow(ctx *bind.Context, node ast.ExprNode, columns []logical.Field, values map[string]int) (*exec.RowQuery, error) {
+	b, given, err := bind.RowQuery(ctx, node, columns, values)
+	if err != nil {
+		return nil, err
+	}
+	q, err := plan(b, nil)
+	if err != nil {
+		return nil, err
+	}
+	return &exec.RowQuery{Query: q, Given: given}, nil
 }

@@ -14,6 +14,9 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 var rowExpressions = []string{
@@ -59,7 +62,7 @@ func TestCachedRowProgramsMatchFreshExpressions(t *testing.T) {
 	table, err := w.context().Schema.Table(w.context().DB, "t")
 	require.NoError(t, err)
 	var (
-		fields []Field
+		fields []logical.Field
 		types  []*tipb.FieldType
 	)
 	for i := range 2 * len(table.Columns) {
@@ -68,9 +71,9 @@ func TestCachedRowProgramsMatchFreshExpressions(t *testing.T) {
 		if i >= len(table.Columns) {
 			name = "new " + name
 		}
-		fields, types = append(fields, Field{Name: name, Type: c.Type}), append(types, c.Type)
+		fields, types = append(fields, logical.Field{Name: name, Type: c.Type}), append(types, c.Type)
 	}
-	show := func(d datum.Datum, ft *tipb.FieldType, ctx *Context, err error) string {
+	show := func(d datum.Datum, ft *tipb.FieldType, ctx *bind.Context, err error) string {
 		warned := ctx.Expr.Warnings.List
 		if err != nil {
 			return errorText(err)
@@ -90,7 +93,7 @@ func TestCachedRowProgramsMatchFreshExpressions(t *testing.T) {
 			base.Params, base.ParamTypes = append(base.Params, d), append(base.ParamTypes, ft)
 		}
 		row := append(drawRow(rt), drawRow(rt)...)
-		fresh := func() *Context { // with an empty warning list
+		fresh := func() *bind.Context { // with an empty warning list
 			ctx, x := *base, *base.Expr
 			x.Warnings = new(expr.Warnings)
 			ctx.Expr = &x
@@ -98,7 +101,7 @@ func TestCachedRowProgramsMatchFreshExpressions(t *testing.T) {
 		}
 		alone := func() string {
 			ctx := fresh()
-			e, err := BuildScalar(ctx, node, fields, map[string]int{"a": len(table.Columns) + 1})
+			e, err := bind.BuildScalar(ctx, node, fields, map[string]int{"a": len(table.Columns) + 1})
 			if err != nil {
 				return show(datum.Datum{}, nil, ctx, err)
 			}
@@ -112,7 +115,7 @@ func TestCachedRowProgramsMatchFreshExpressions(t *testing.T) {
 		}
 		want := alone()
 		ctx := fresh()
-		var run *RowRun
+		var run *scalar.Run
 		if p := cached[text]; p != nil {
 			run, err = p.Begin(ctx)
 			require.NoError(rt, err)

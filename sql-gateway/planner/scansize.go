@@ -7,7 +7,9 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -52,7 +54,7 @@ func sizesDiffer(a, b float64) bool {
 }
 
 // scanSizes returns the scans of a query whose estimates may depend on parameters.
-func scanSizes(ctx *Context, q *Query) (sizes []scanSize) {
+func scanSizes(ctx *bind.Context, q *exec.Query) (sizes []scanSize) {
 	if len(q.Parameters) == 0 {
 		return nil
 	}
@@ -79,7 +81,7 @@ func scanSizes(ctx *Context, q *Query) (sizes []scanSize) {
 
 // readsFirstRows reports whether q only reads the first rows in the order of one key, and no condition outside that key could use
 // another one. Such a plan, like that of a queue's consumer, suits ranges of any size.
-func readsFirstRows(q *Query) bool {
+func readsFirstRows(q *exec.Query) bool {
 	keys, rows := onlyRead(q.Root)
 	if keys == nil || len(q.Plans()) > 1 || keys.Path.First == 0 {
 		return false
@@ -158,7 +160,7 @@ func (s *scanSize) isNarrow(values []datum.Datum) bool {
 }
 
 // estimateScan estimates the rows of a scan for the parameter values of an execution.
-func estimateScan(ctx *Context, s *logical.Scan, values []datum.Datum) (e scanEstimate) {
+func estimateScan(ctx *bind.Context, s *logical.Scan, values []datum.Datum) (e scanEstimate) {
 	bound := *s
 	bound.Conds = make([]*scalar.Expr, len(s.Conds))
 	for i, c := range s.Conds {
@@ -173,7 +175,7 @@ func estimateScan(ctx *Context, s *logical.Scan, values []datum.Datum) (e scanEs
 }
 
 // estimatesMatch reports whether the scans of q have about the row estimates that the cached plan was made for.
-func (r *Reusable) estimatesMatch(ctx *Context, q *Query) bool {
+func (r *Reusable) estimatesMatch(ctx *bind.Context, q *exec.Query) bool {
 	r.sizesOnce.Do(func() { r.sizes = scanSizes(ctx, r.plan.Query) })
 	for i := range r.sizes {
 		s := &r.sizes[i]

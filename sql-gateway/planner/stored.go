@@ -6,29 +6,26 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// StoredFuncs is implemented by sessions that have stored functions.
-type StoredFuncs = bind.StoredFuncs
-
-// Stores is implemented by sessions that know the releases of the stores.
-type Stores = physical.Stores
-
-// StoresRunAnalytics implements Stores. A plan that was made during an upgrade is not cached.
+// StoresRunAnalytics implements physical.Stores. A plan that was made during an upgrade is not cached.
 func (v recordingVars) StoresRunAnalytics() bool {
-	stores, ok := v.Vars.(Stores)
+	stores, ok := v.Vars.(physical.Stores)
 	supported := ok && stores.StoresRunAnalytics()
 	v.deps.singleUse = v.deps.singleUse || !supported
 	return supported
 }
 
-// StoredFunc implements StoredFuncs. A plan that calls a stored function is not cached. One that calls a built-in function because
-// no stored function has the name is valid while that remains so.
+// StoredFunc implements bind.StoredFuncs. A plan that calls a stored function is not cached. One that calls a built-in function
+// because no stored function has the name is valid while that remains so.
 func (v recordingVars) StoredFunc(db, name string) (string, *tipb.FieldType, error) {
-	s, ok := v.Vars.(StoredFuncs)
+	s, ok := v.Vars.(bind.StoredFuncs)
 	if !ok {
 		return "", nil, sqlerr.New(mysql.ErrSpDoesNotExist, "FUNCTION", name)
 	}
@@ -54,10 +51,32 @@ func (v recordingVars) ProgramsAssign(variable string) bool {
 }
 
 // funcsStillAbsent reports whether none of absentFuncs has been created.
-func (w *planDeps) funcsStillAbsent(vars Vars) bool {
-	s, ok := vars.(StoredFuncs)
+func (w *planDeps) funcsStillAbsent(vars scalar.Vars) bool {
+	s, ok := vars.(bind.StoredFuncs)
 	return !ok || !slices.ContainsFunc(w.absentFuncs, func(name string) bool {
 		_, _, err := s.StoredFunc("", name)
 		return !bind.IsNoSuchFunction(err)
 	})
+}
+
+// EnterFunction implements bind.StoredFuncs. StoredFunc has already marked the plan single-use, so no cached plan contains a
+// body or outlives a privilege.
+func (v recordingVars) EnterFunction(full string, enter func(*program.Program, uint64) error) error {
+	if s, ok := v.Vars.(bind.StoredFuncs); ok {
+		return s.EnterFunction(full, enter)
+	}
+	return sqlerr.NotSupported("inlining %s", full)
+}
+
+// WasmFunc implements bind.StoredFuncs.
+func (v recordingVars) WasmFunc(db, name string) (*schema.Routine, error) {
+	funcs, ok := v.Vars.(bind.StoredFuncs)
+	if !ok {
+		return nil, nil
+	}
+	r, err := funcs.WasmFunc(db, name)
+	if r != nil {
+		v.deps.singleUse = true
+	}
+	return r, err
 }

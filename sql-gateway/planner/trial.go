@@ -4,13 +4,14 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 // Trial runs a query while another statement is being planned. It returns at most limit rows.
-type Trial func(q *Query, limit int) ([][]datum.Datum, error)
+type Trial func(q *exec.Query, limit int) ([][]datum.Datum, error)
 
 // subqueryTrials runs cheap uncorrelated scalar subqueries during planning, to estimate the scans that they bound. For example, ts
 // > (SELECT MAX(ts) FROM log) - INTERVAL 1 MINUTE may select a few rows or most of the table. The values serve only as estimates:
@@ -59,7 +60,7 @@ func (t *subqueryTrials) try(s *physical.ScalarPlan) {
 	for _, c := range s.Out {
 		delete(t.pending, c)
 	}
-	rows, err := t.run(&Query{Root: s.Plan, Ctx: t.exprs.Ctx, Parameters: t.exprs.Params}, 2)
+	rows, err := t.run(&exec.Query{Root: s.Plan, Ctx: t.exprs.Ctx, Parameters: t.exprs.Params}, 2)
 	if err != nil || len(rows) > 1 {
 		return // the statement reports the error when it runs
 	}

@@ -343,7 +343,9 @@ func (p *pairs) Next() (key, val []byte, ok bool, err error) {
 	return key, val, true, nil
 }
 
-func (w *world) Lock(_ *RowLock, rows executor.Operator) (executor.Operator, error) { return rows, nil }
+func (w *world) Lock(_ *exec.RowLock, rows executor.Operator) (executor.Operator, error) {
+	return rows, nil
+}
 
 func (w *world) Virtual(_ context.Context, t *schema.Table, _ schema.NameFilter) (executor.Operator, error) {
 	types := make([]*tipb.FieldType, len(t.Columns))

@@ -10,7 +10,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 )
 
 // The rows of a bulk write (pipelined DML) need not fit in memory; see kvclient.Txn.SwitchToBulk. A statement becomes one if
@@ -23,7 +23,7 @@ func (e *execution) beginRequestedBulk() error {
 		return nil
 	}
 	if insert, ok := e.syntax().(*ast.InsertStmt); ok { // its plan, if it has one, is only that of the query
-		if _, err := planner.InsertTarget(e.planContext(), insert); err != nil {
+		if _, err := bind.InsertTarget(e.planContext(), insert); err != nil {
 			return err
 		}
 	}
@@ -51,7 +51,7 @@ func (e *execution) bulkObstacle() string {
 		return "a table with triggers"
 	case f.Changes:
 		return "a stored function that changes tables"
-	case insert != nil && slices.ContainsFunc(insert.OnDuplicate, func(a *ast.Assignment) bool { return planner.HasSubquery(a.Expr) }):
+	case insert != nil && slices.ContainsFunc(insert.OnDuplicate, func(a *ast.Assignment) bool { return bind.HasSubquery(a.Expr) }):
 		return "ON DUPLICATE KEY UPDATE with a subquery"
 	}
 	return ""

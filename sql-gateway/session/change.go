@@ -19,6 +19,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -37,7 +39,7 @@ func (e *execution) change(p *plan) (wire.OK, error) {
 		}
 	}
 	if stmt, ok := e.node.(*ast.LoadDataStmt); ok && e.importing == nil { // before its file is opened or sent
-		if _, err := planner.LoadTarget(e.planContext(), stmt); err != nil {
+		if _, err := bind.LoadTarget(e.planContext(), stmt); err != nil {
 			return wire.OK{}, err
 		}
 	}
@@ -134,7 +136,7 @@ func (c change) run() (res *dml.Result, err error) {
 		return c.write()
 	}
 	needsLock := c.needsLock()
-	var reads *planner.Query
+	var reads *exec.Query
 	if _, insert := c.node.(*ast.InsertStmt); c.rows != nil && (!insert || c.rows.Locks) {
 		reads = c.rows.Query
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/executor/expr"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -21,10 +21,10 @@ type evaluator struct{ *execution }
 
 // value evaluates an expression that references no columns.
 func (e evaluator) value(node ast.ExprNode) (userVar, error) {
-	if planner.HasSubquery(node) {
+	if bind.HasSubquery(node) {
 		return e.query(node)
 	}
-	x, err := planner.BuildScalar(e.planContext(), node, nil, nil)
+	x, err := bind.BuildScalar(e.planContext(), node, nil, nil)
 	if err != nil {
 		return userVar{}, err
 	}

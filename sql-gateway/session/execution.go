@@ -27,6 +27,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
@@ -159,8 +160,8 @@ func (s *Session) clock() time.Time {
 }
 
 // planContext returns the session state that the planner needs.
-func (e *execution) planContext() *planner.Context {
-	c := &planner.Context{
+func (e *execution) planContext() *bind.Context {
+	c := &bind.Context{
 		Schema: tables{e}, Authorizer: statementAuthorizer{e}, DB: e.s.db, Vars: functions{e}, Expr: &e.expr,
 		KeepsLocks: e.effect == effect.WritesRows || e.s.txn.MultiStatement(), LocksReads: e.s.txn.LocksReads(),
 		AsOf: e.s.txn.Historical(), Records: e.reads.SampleRecords, Count: e.reads.CountKeys,
@@ -178,7 +179,7 @@ func (e *execution) planContext() *planner.Context {
 }
 
 // unlockedContext is planContext for a statement that does not run: it takes no locks and reads no rows.
-func (e *execution) unlockedContext() *planner.Context {
+func (e *execution) unlockedContext() *bind.Context {
 	c := e.planContext()
 	c.Schema, c.Records, c.Count = unlockedTables{tables{e}}, nil, nil
 	return c

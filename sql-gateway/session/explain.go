@@ -12,7 +12,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -33,7 +34,7 @@ func (e explanation) run(stmt *ast.ExplainStmt) (*result, error) {
 		return nil, sqlerr.NotSupported("EXPLAIN FORMAT='%s'", stmt.Format)
 	}
 	if insert, ok := stmt.Stmt.(*ast.InsertStmt); ok && !stmt.Analyze {
-		if _, err := planner.InsertTarget(e.planContext(), insert); err != nil {
+		if _, err := bind.InsertTarget(e.planContext(), insert); err != nil {
 			return nil, err
 		}
 		if insert.Select == nil {
@@ -44,7 +45,7 @@ func (e explanation) run(stmt *ast.ExplainStmt) (*result, error) {
 			return memoryResult(t)
 		}
 	}
-	var stats *planner.RunStats
+	var stats *exec.RunStats
 	if stmt.Analyze {
 		if effect.Of(stmt.Stmt) == effect.WritesRows {
 			return nil, sqlerr.NotSupported("EXPLAIN ANALYZE of a data change")
@@ -66,7 +67,7 @@ func (e explanation) run(stmt *ast.ExplainStmt) (*result, error) {
 }
 
 // describeExplain gives the columns of EXPLAIN and DESCRIBE.
-func (e *execution) describeExplain(c *planner.Context, stmt *ast.ExplainStmt) ([]wire.Column, error) {
+func (e *execution) describeExplain(c *bind.Context, stmt *ast.ExplainStmt) ([]wire.Column, error) {
 	if inner, ok := stmt.Stmt.(*ast.ShowStmt); ok {
 		fields, err := show.Fields(source{e}, inner)
 		return wireColumns(fields), err
@@ -80,9 +81,9 @@ func (e *execution) describeExplain(c *planner.Context, stmt *ast.ExplainStmt) (
 	if err != nil {
 		return nil, err
 	}
-	var stats *planner.RunStats
+	var stats *exec.RunStats
 	if stmt.Analyze {
-		stats = planner.NewRunStats(time.Now)
+		stats = exec.NewRunStats(time.Now)
 	}
 	t, err := layout(p.Query, stats)
 	if err != nil {
@@ -92,7 +93,7 @@ func (e *execution) describeExplain(c *planner.Context, stmt *ast.ExplainStmt) (
 }
 
 // analyze runs the query and drops its rows. If it locks some, they are locked.
-func (e explanation) analyze() (stats *planner.RunStats, err error) {
+func (e explanation) analyze() (stats *exec.RunStats, err error) {
 	if !e.of.locks() {
 		return e.measure()
 	}
@@ -105,8 +106,8 @@ func (e explanation) analyze() (stats *planner.RunStats, err error) {
 	})
 }
 
-func (e explanation) measure() (*planner.RunStats, error) {
-	stats := planner.NewRunStats(time.Now)
+func (e explanation) measure() (*exec.RunStats, error) {
+	stats := exec.NewRunStats(time.Now)
 	op, err := e.of.Analyze(e.ctx, &e.reads, stats)
 	if err != nil {
 		return nil, err

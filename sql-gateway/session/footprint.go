@@ -8,7 +8,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 )
 
 func (s *Session) newFootprint() *interpreter.Footprint {
@@ -22,7 +22,7 @@ func (e *execution) footprint() *interpreter.Footprint {
 			e.reach.AddCalls(e.s.db, e.syntax())
 		}
 		if insert, ok := e.node.(*ast.InsertStmt); ok && !e.definitions.running { // its query is bound before a view that it writes
-			_, _ = planner.InsertTarget(e.unlockedContext(), insert) // the execution reports an error
+			_, _ = bind.InsertTarget(e.unlockedContext(), insert) // the execution reports an error
 		}
 	}
 	for _, u := range e.uses {

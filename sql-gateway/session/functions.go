@@ -11,23 +11,24 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/physical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 // functions gives expressions access to the session: its variables, its clock, and information functions such as USER().
 type functions struct{ e *execution }
 
 var (
-	_ planner.Vars         = functions{}
-	_ planner.SessionFuncs = functions{}
-	_ expr.Session         = functions{}
-	_ planner.Stores       = functions{}
+	_ scalar.Vars         = functions{}
+	_ scalar.SessionFuncs = functions{}
+	_ expr.Session        = functions{}
+	_ physical.Stores     = functions{}
 )
 
-// StoresRunAnalytics implements planner.Stores. The release that added user-defined functions added these, too.
+// StoresRunAnalytics implements physical.Stores. The release that added user-defined functions added these, too.
 func (f functions) StoresRunAnalytics() bool { return f.e.s.gw.Client.CanRunFunctions(f.e.ctx) }
 
-// SysVar implements planner.Vars.
+// SysVar implements scalar.Vars.
 func (f functions) SysVar(name string, global bool) (string, bool) {
 	name = strings.ToLower(name)
 	if name == "tidb_current_ts" && f.e.s.txn.Underway() {
@@ -48,7 +49,7 @@ func (f functions) SysVar(name string, global bool) (string, bool) {
 	return f.e.s.sysVar(name, global)
 }
 
-// UserVar implements planner.Vars; an unset variable is NULL.
+// UserVar implements scalar.Vars; an unset variable is NULL.
 func (f functions) UserVar(name string) (datum.Datum, *tipb.FieldType) {
 	v := f.e.s.userVars[strings.ToLower(name)]
 	return v.val, v.ft
@@ -75,10 +76,10 @@ func (e *execution) undoAssignments() {
 	}
 }
 
-// Now implements planner.Vars.
+// Now implements scalar.Vars.
 func (f functions) Now() time.Time { return f.e.now }
 
-// Info implements planner.Vars.
+// Info implements scalar.Vars.
 func (f functions) Info(name string) (datum.Datum, bool) {
 	s := f.e.s
 	switch strings.ToUpper(name) {
@@ -133,7 +134,7 @@ func (f functions) setInsertID(id datum.Datum) datum.Datum {
 	return id
 }
 
-// Call implements planner.SessionFuncs and expr.Session.
+// Call implements scalar.SessionFuncs and expr.Session.
 func (f functions) Call(name string, args []datum.Datum) (datum.Datum, error) {
 	switch name {
 	case "tidb_bounded_staleness":

@@ -12,13 +12,13 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-var _ planner.Inliner = functions{}
-
-// EnterFunction implements planner.Inliner, with the checks and settings of CallStored.
-func (f functions) EnterFunction(full string, bind func(*program.Program, uint64) error) error {
+// EnterFunction implements bind.StoredFuncs, with the checks and settings of CallStored.
+func (f functions) EnterFunction(full string, enter func(*program.Program, uint64) error) error {
 	s := f.e.s
 	db, name, _ := strings.Cut(full, ".")
 	r, p, err := s.findRoutine(schema.FunctionKind, program.Name{DB: db, Name: name})
@@ -32,7 +32,7 @@ func (f functions) EnterFunction(full string, bind func(*program.Program, uint64
 		return err
 	}
 	defer s.leaveRoutine(r)
-	return s.runAs(&r.Origin, r.DB, r.Security == "DEFINER", func() error { return bind(p, planner.ExprMode(s.parser.mode)) })
+	return s.runAs(&r.Origin, r.DB, r.Security == "DEFINER", func() error { return enter(p, planner.ExprMode(s.parser.mode)) })
 }
 
 // programValue evaluates an expression of a stored program. In a formula the parameters have their declared types, as they do when
@@ -42,10 +42,10 @@ func (e evaluator) programValue(q *program.SQL, args []interpreter.Value) (userV
 	if q.Typed == nil {
 		return e.value(q.Expr)
 	}
-	fields, types := make([]planner.Field, len(args)), make([]*tipb.FieldType, len(args))
+	fields, types := make([]logical.Field, len(args)), make([]*tipb.FieldType, len(args))
 	row := column.Batch{Rows: 1, Cols: make([]arrow.Array, len(args))}
 	for i, v := range args {
-		fields[i], types[i] = planner.Field{Name: program.ArgumentName(i), Type: v.Type}, v.Type
+		fields[i], types[i] = logical.Field{Name: program.ArgumentName(i), Type: v.Type}, v.Type
 		b := column.NewBuilder(v.Type, 1)
 		if err := v.AppendTo(b); err != nil {
 			return userVar{}, err
@@ -53,7 +53,7 @@ func (e evaluator) programValue(q *program.SQL, args []interpreter.Value) (userV
 		row.Cols[i] = b.Array()
 	}
 	var compiled expr.Expr
-	x, err := planner.BuildScalar(e.planContext(), q.Typed, fields, nil)
+	x, err := bind.BuildScalar(e.planContext(), q.Typed, fields, nil)
 	if err == nil {
 		compiled, err = expr.Compile(x, types, &e.expr)
 	}

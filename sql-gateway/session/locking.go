@@ -15,18 +15,20 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
 // Lock implements read.Session.
-func (r readSession) Lock(l *planner.RowLock, rows executor.Operator) (executor.Operator, error) {
+func (r readSession) Lock(l *exec.RowLock, rows executor.Operator) (executor.Operator, error) {
 	locks := record.LockOf(l.Clause, r.e.s.vars)
 	for _, t := range l.Tables {
 		if err := (triggerRunner(r)).Writes(t.Table); err != nil && !locks.Shared {
 			return nil, errors.Join(err, rows.Close())
 		}
 	}
-	r.e.skipsLocked = r.e.skipsLocked || planner.SkipsLocked(l.Clause)
+	r.e.skipsLocked = r.e.skipsLocked || logical.Skips(l.Clause)
 	txn := r.e.s.txn.Current().Txn // r.e may be the execution of an isolated view, which opens none
 	env := &dml.Env{Plan: r.e.planContext(), Runtime: &r.e.reads, Txn: txn, SharesLocks: locks.Shared}
 	return dml.LockRows(env, l, rows, func(ctx context.Context, keys record.Keys) error {
@@ -57,7 +59,7 @@ func (e *execution) guard(env *dml.Env) func(context.Context, [][]byte) (map[str
 }
 
 // lockRows runs a statement that locks rows, see record.Statement. q, which may be nil, is the query that reads them.
-func (e *execution) lockRows(lock record.Lock, q *planner.Query, try func() (record.Keys, error)) error {
+func (e *execution) lockRows(lock record.Lock, q *exec.Query, try func() (record.Keys, error)) error {
 	e.savedWarnings = e.warnings
 	st := record.Statement{
 		Txn: e.txn.Txn, Pessimistic: e.txn.Pessimistic, Lock: lock, Fresh: e.fresh, UndoTo: e.undoTo, Inner: e.s.txn.Inner(), Session: e,
@@ -100,7 +102,7 @@ func (e *execution) InsertsOnly() bool {
 	if insert == nil {
 		return false
 	}
-	g, err := e.planContext().Table(planner.InsertedTable(insert), privilege.Use{Need: account.Insert, Writes: true})
+	g, err := e.planContext().Table(bind.InsertedTable(insert), privilege.Use{Need: account.Insert, Writes: true})
 	return err == nil && g.Table.View == nil && !g.Table.InForeignKey() && len(g.Table.Triggers) == 0
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
@@ -28,7 +29,7 @@ type measurement struct {
 	cached   bool // the plan came from the plan cache
 	fullScan bool // the plan reads a table without an index
 	// watchPlan checks a plan against the runaway query watches. It is nil if no watch needs the plan digest.
-	watchPlan func(*planner.Query) error
+	watchPlan func(*exec.Query) error
 	// rows counts the rows returned, and affected the rows changed.
 	rows, affected uint64
 	// admission is stored here to save an allocation; see Session.admission.
@@ -94,7 +95,7 @@ func (s *Session) record(ctx context.Context, st *statement, m *measurement, err
 }
 
 // planText formats a plan like EXPLAIN, with tabs between the columns.
-func planText(q *planner.Query) string {
+func planText(q *exec.Query) string {
 	header, rows := q.ExplainRows(nil)
 	var b strings.Builder
 	b.WriteString(strings.Join(header, "\t"))

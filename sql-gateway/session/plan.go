@@ -15,6 +15,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
@@ -128,7 +131,7 @@ func (e *execution) plan() (*plan, error) {
 }
 
 // optimize plans a query, or the reads of a DML statement. It is the session's only entry point to the optimizer.
-func (e *execution) optimize(c *planner.Context, node ast.Node) (*plan, error) {
+func (e *execution) optimize(c *bind.Context, node ast.Node) (*plan, error) {
 	p, reusable, err := planner.OptimizeReusable(c, node, e.trial())
 	if err != nil {
 		return nil, err
@@ -151,7 +154,7 @@ func (e *execution) trial() planner.Trial {
 	default:
 		return nil
 	}
-	return func(q *planner.Query, limit int) ([][]datum.Datum, error) {
+	return func(q *exec.Query, limit int) ([][]datum.Datum, error) {
 		sub := e.s.newExecution(e.ctx, e.statement, new(measurement), nil, e.attempt) // discard its warnings
 		sub.now, sub.reads.Mode, sub.reads.Locks, sub.reads.MayLock = e.now, e.reads.Mode, e.reads.Locks, e.reads.MayLock
 		return q.First(e.ctx, &sub.reads, limit)
@@ -207,7 +210,7 @@ func withSelectLimit(node ast.Node, limit int64) ast.Node {
 
 // nameLikeMySQL renames information_schema columns that are selected without an alias to their upper-case names, regardless of the
 // spelling in the statement. Clients that read results by column name rely on this.
-func nameLikeMySQL(fields []planner.Field, node ast.Node) {
+func nameLikeMySQL(fields []logical.Field, node ast.Node) {
 	stmt, ok := node.(*ast.SelectStmt)
 	if !ok || stmt.Fields == nil || len(stmt.Fields.Fields) != len(fields) {
 		return
@@ -220,7 +223,7 @@ func nameLikeMySQL(fields []planner.Field, node ast.Node) {
 	}
 }
 
-func wireColumns(fields []planner.Field) []wire.Column {
+func wireColumns(fields []logical.Field) []wire.Column {
 	out := make([]wire.Column, len(fields))
 	for i, f := range fields {
 		out[i] = wire.Column{DB: f.DB, Table: f.Table, OrigTable: f.OrigTable, Name: f.Name, OrigName: f.OrigName, Type: f.Type}

@@ -7,15 +7,15 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/read"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
 // pointPlan is the cached plan of a prepared point get: a query that reads columns of one record by its key. Most statements of
 // many applications have this form, and planning and building operators would dominate their cost. The zero value holds no plan.
 type pointPlan struct {
-	point   *planner.PointPlan // nil if the statement must be planned
-	db      string             // the current database at planning time, which resolves unqualified names
+	point   *exec.PointPlan // nil if the statement must be planned
+	db      string          // the current database at planning time, which resolves unqualified names
 	columns []wire.Column
 	schema  *schema.Snapshot // the last schema known to contain the plan's table
 	uses    *privilege.List

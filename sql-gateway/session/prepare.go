@@ -21,6 +21,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
@@ -121,7 +123,7 @@ func (e *execution) describe() ([]wire.Column, *planner.Reusable, error) {
 		err     error
 	)
 	if e.returns != nil {
-		fields, _, err := planner.BindReturning(c, e.syntax().(*ast.InsertStmt), e.returns)
+		fields, _, err := bind.Returning(c, e.syntax().(*ast.InsertStmt), e.returns)
 		return wireColumns(fields), nil, err
 	}
 	switch stmt := e.node.(type) {
@@ -132,7 +134,7 @@ func (e *execution) describe() ([]wire.Column, *planner.Reusable, error) {
 		}
 		return p.columns, p.reusable, nil
 	case *ast.ShowStmt:
-		var fields []planner.Field
+		var fields []logical.Field
 		fields, err = show.Fields(source{e}, stmt)
 		columns = wireColumns(fields)
 	case *ast.OptimizeTableStmt, *dialect.TableStmt, *ast.AnalyzeTableStmt:

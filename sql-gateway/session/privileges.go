@@ -7,7 +7,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
@@ -41,9 +41,9 @@ func (s *Session) checker() *privilege.Checker {
 // execution.uses.
 type statementAuthorizer struct{ e *execution }
 
-var _ planner.Authorizer = statementAuthorizer{}
+var _ bind.Authorizer = statementAuthorizer{}
 
-// Authorize implements planner.Authorizer.
+// Authorize implements bind.Authorizer.
 func (a statementAuthorizer) Authorize(u privilege.Use) error {
 	e := a.e
 	a.record(u)
@@ -59,7 +59,7 @@ func (a statementAuthorizer) Authorize(u privilege.Use) error {
 	return auth.Authorize(u)
 }
 
-// Reauthorize implements planner.Authorizer.
+// Reauthorize implements bind.Authorizer.
 func (a statementAuthorizer) Reauthorize(l *privilege.List) error {
 	if tables := l.Tables(); len(tables) > 0 { // a cached expression has none
 		a.e.uses = tables
@@ -67,7 +67,7 @@ func (a statementAuthorizer) Reauthorize(l *privilege.List) error {
 	return a.e.s.authorizeAll(l)
 }
 
-// ActAs implements planner.Authorizer. If the definer does not exist, the session's account keeps acting.
+// ActAs implements bind.Authorizer. If the definer does not exist, the session's account keeps acting.
 func (a statementAuthorizer) ActAs(definer string) (restore func()) {
 	s, invoker := a.e.s, a.e.s.principal
 	_ = s.actAs(definer) // Authorize has reported a missing definer, unless the account may do without
@@ -78,7 +78,7 @@ func (a statementAuthorizer) ActAs(definer string) (restore func()) {
 // see. Functions still need their privileges.
 type trustedTables struct{ statementAuthorizer }
 
-// Authorize implements planner.Authorizer.
+// Authorize implements bind.Authorizer.
 func (t trustedTables) Authorize(u privilege.Use) error {
 	t.record(u)
 	return nil
@@ -109,7 +109,7 @@ func (e *execution) authorizeTables(names []*ast.TableName, use privilege.Use) e
 	return nil
 }
 
-// isPrivate implements planner.Context.IsPrivate.
+// isPrivate implements bind.Context.IsPrivate.
 func (e *execution) isPrivate(db, name string) bool {
 	own, err := tables{e}.private(db, name)
 	return own != nil || err != nil // the lookup reports the error
@@ -118,7 +118,7 @@ func (e *execution) isPrivate(db, name string) bool {
 // authorizeChange returns the error for a privilege that a DML statement lacks, without running it or taking locks. Other errors
 // are left to its execution.
 func (e *execution) authorizeChange() error {
-	if err := planner.ResolveChange(e.unlockedContext(), e.node); clienterr.IsRefusal(clienterr.Code(e.ctx, err)) {
+	if err := bind.ResolveChange(e.unlockedContext(), e.node); clienterr.IsRefusal(clienterr.Code(e.ctx, err)) {
 		return err
 	}
 	return nil

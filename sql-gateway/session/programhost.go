@@ -18,7 +18,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
@@ -35,7 +36,7 @@ type programHost struct {
 	// convertExec and evalExec are executions that run no statement. convertExec converts values by the rules of INSERT, and
 	// evalExec evaluates expressions by the rules of a query.
 	convertExec, evalExec *execution
-	plan                  *planner.Context // of convertExec
+	plan                  *bind.Context // of convertExec
 }
 
 var _ interpreter.Host = (*programHost)(nil)
@@ -129,7 +130,7 @@ func (h *programHost) Query(ctx context.Context, q *program.SQL, args []interpre
 type programRows struct {
 	buffer *executor.RowBuffer
 	types  []*tipb.FieldType
-	fields []planner.Field // only of SELECT ... INTO: through a cursor, a hexadecimal literal is a string
+	fields []logical.Field // only of SELECT ... INTO: through a cursor, a hexadecimal literal is a string
 	batch  column.Batch
 	next   int
 }
@@ -196,7 +197,7 @@ func (h *programHost) Evaluate(
 		return v, err
 	}
 	st := &statement{node: doStmt(q.Expr), text: q.Text, params: programParams(args), inProgram: true}
-	if planner.HasSubquery(q.Expr) {
+	if bind.HasSubquery(q.Expr) {
 		txn := s.txn.Current()
 		begin := txn.BeginStatement
 		if s.expressionsReadLatest() {

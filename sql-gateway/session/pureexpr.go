@@ -12,7 +12,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
 // pureExpr is a compiled expression of a stored program that depends only on the program's variables. It is compiled on first use
@@ -105,12 +106,12 @@ func (k *pureExpr) validFor(settings exprSettings, args []interpreter.Value) boo
 func (h *programHost) compile(q *program.SQL, settings exprSettings, args []interpreter.Value) (*pureExpr, error) {
 	k := &pureExpr{settings: settings, ctx: h.evalExec.expr, warnings: expr.Warnings{Limit: maxWarnings}}
 	k.ctx.Warnings, k.ctx.Err = &k.warnings, nil
-	fields := make([]planner.Field, len(args))
+	fields := make([]logical.Field, len(args))
 	for i, v := range args {
-		fields[i] = planner.Field{Name: program.ArgumentName(i), Type: v.Type}
+		fields[i] = logical.Field{Name: program.ArgumentName(i), Type: v.Type}
 		k.types, k.builders = append(k.types, v.Type), append(k.builders, column.NewBuilder(v.Type, 1))
 	}
-	e, err := planner.BuildScalar(h.evalExec.planContext(), q.Expr, fields, nil)
+	e, err := bind.BuildScalar(h.evalExec.planContext(), q.Expr, fields, nil)
 	if err == nil {
 		k.compiled, err = expr.Compile(e, k.types, &k.ctx)
 	}

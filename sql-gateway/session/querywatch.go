@@ -10,7 +10,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -72,7 +72,7 @@ func (s *Session) planDigestOf(ctx context.Context, st *statement) (string, erro
 	return s.planDigest(p.Query), nil
 }
 
-func (s *Session) planDigest(q *planner.Query) string {
+func (s *Session) planDigest(q *exec.Query) string {
 	_, rows := q.ExplainRows(nil)
 	return resourcegroup.PlanDigest(s.gw.Insight, rows)
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/planner/materialize"
 )
 
@@ -17,7 +19,7 @@ import (
 type readSession struct{ e *execution }
 
 // PlanContext implements read.Session.
-func (r readSession) PlanContext() *planner.Context { return r.e.planContext() }
+func (r readSession) PlanContext() *bind.Context { return r.e.planContext() }
 
 // SetWaitingForMemory implements read.Session.
 func (r readSession) SetWaitingForMemory(waits bool) { r.e.s.process.SetWaitingForMemory(waits) }
@@ -58,7 +60,7 @@ func (g *Gateway) CurrentViews() *materialize.Set { return g.Views.Of(g.Catalog.
 func (v statementViews) Generation() uint64 { return v.Set().Generation }
 
 // Runtime implements planner.Views.
-func (v statementViews) Runtime() planner.Runtime { return &v.e.reads }
+func (v statementViews) Runtime() exec.Runtime { return &v.e.reads }
 
 // StoredRows implements planner.Views.
 func (v statementViews) StoredRows(view *materialize.View) (rows float64, ok bool) {

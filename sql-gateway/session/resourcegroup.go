@@ -15,7 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 )
 
 // resourceGroups is a session's resource control state. Any goroutine may load running; the other fields belong to the session's
@@ -115,7 +115,7 @@ func (s *Session) govern(ctx context.Context, st *statement, m *measurement, hin
 	s.groups.running.Store(running)
 	s.groups.watcher = w
 	if _, explains := st.node.(*ast.ExplainStmt); err == nil && !explains && w.NeedsPlan() {
-		m.watchPlan = func(q *planner.Query) error { return running.Meet(w.ByPlan(s.planDigest(q))) }
+		m.watchPlan = func(q *exec.Query) error { return running.Meet(w.ByPlan(s.planDigest(q))) }
 	}
 	return err
 }

@@ -16,15 +16,16 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // tables resolves a statement's table names for the planner.
 type tables struct{ e *execution }
 
-var _ planner.Schema = tables{}
+var _ bind.Schema = tables{}
 
-// Table implements planner.Schema. It takes a shared metadata lock, which blocks DDL on the table or view until the transaction
+// Table implements bind.Schema. It takes a shared metadata lock, which blocks DDL on the table or view until the transaction
 // ends.
 func (t tables) Table(db, name string) (*schema.Table, error) {
 	s := t.e.s
@@ -32,7 +33,7 @@ func (t tables) Table(db, name string) (*schema.Table, error) {
 		db = s.db
 	}
 	if db == "" {
-		return nil, &planner.Error{Code: mysql.ErrNoDB, Message: "No database selected"}
+		return nil, &sqlerr.Error{Code: mysql.ErrNoDB, Message: "No database selected"}
 	}
 	if own, err := t.private(db, name); own != nil || err != nil {
 		if own != nil && own == t.e.unlisted {
@@ -133,11 +134,11 @@ func (t tables) use(def *schema.Table) error {
 	return planError(t.e.s.txn.Use(t.e.ctx, def, wait))
 }
 
-// planError converts a catalog error to a *planner.Error, the error type that the planner's callers expect.
+// planError converts a catalog error to a *sqlerr.Error, the error type that the planner's callers expect.
 func planError(err error) error {
 	var e *mysql.SQLError
 	if errors.As(err, &e) {
-		return &planner.Error{Code: e.Code, Message: e.Message}
+		return &sqlerr.Error{Code: e.Code, Message: e.Message}
 	}
 	return err
 }
@@ -145,7 +146,7 @@ func planError(err error) error {
 // ownRowsMin is the number of rows that a transaction must have added to a table for its plans to take them into account.
 const ownRowsMin = 1000
 
-// Stats implements planner.Schema. The rows that the transaction has added count as they will after its commit.
+// Stats implements bind.Schema. The rows that the transaction has added count as they will after its commit.
 func (t tables) Stats(table int64) (catalog.TableStats, bool) {
 	st, known := t.e.s.gw.Catalog.Stats(table)
 	if added := t.e.s.txn.Current().AddedRows(table); added >= ownRowsMin {
@@ -154,7 +155,7 @@ func (t tables) Stats(table int64) (catalog.TableStats, bool) {
 	return st, known
 }
 
-// LoadHistograms implements planner.Schema. The warning also keeps the plan out of the plan cache.
+// LoadHistograms implements bind.Schema. The warning also keeps the plan out of the plan cache.
 func (t tables) LoadHistograms(table int64) *statistics.Table {
 	values, err := t.e.s.gw.Catalog.LoadHistograms(t.e.ctx, table)
 	if err != nil {
@@ -163,7 +164,7 @@ func (t tables) LoadHistograms(table int64) *statistics.Table {
 	return values
 }
 
-// Analyzed implements planner.Schema.
+// Analyzed implements bind.Schema.
 func (t tables) Analyzed(def *schema.Table) bool {
 	st, _ := t.Stats(def.ID)
 	return st.Analyzed > 0
@@ -184,7 +185,7 @@ func (t tables) private(db, name string) (*schema.Table, error) {
 // unlockedTables resolves names without metadata locks, for a plan that does not run.
 type unlockedTables struct{ tables }
 
-// Table implements planner.Schema.
+// Table implements bind.Schema.
 func (t unlockedTables) Table(db, name string) (*schema.Table, error) {
 	def, err := t.private(db, name)
 	if def == nil && err == nil {

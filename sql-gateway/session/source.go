@@ -21,6 +21,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -175,7 +176,7 @@ func (src source) NextAutoInc(ctx context.Context, t *schema.Table) (uint64, err
 }
 
 // PlanContext implements show.Source.
-func (src source) PlanContext() *planner.Context { return src.e.unlockedContext() }
+func (src source) PlanContext() *bind.Context { return src.e.unlockedContext() }
 
 // CheckView implements show.Source. It plans the view without locks or reads, and ignores errors other than 1356.
 func (src source) CheckView(view *schema.Table) error {

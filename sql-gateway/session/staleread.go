@@ -99,7 +99,7 @@ func (e staleRead) readsTables(query ast.Node) bool {
 // firstTable ends binding at the first table, before it is looked up in a schema that may be the wrong one.
 type firstTable struct{ statementAuthorizer }
 
-// Authorize implements planner.Authorizer.
+// Authorize implements bind.Authorizer.
 func (f firstTable) Authorize(u privilege.Use) error {
 	f.record(u)
 	return errors.ErrUnsupported

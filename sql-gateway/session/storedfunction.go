@@ -17,16 +17,16 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 var (
-	_ planner.StoredFuncs = functions{}
-	_ expr.StoredFuncs    = functions{}
+	_ bind.StoredFuncs = functions{}
+	_ expr.StoredFuncs = functions{}
 )
 
-// StoredFunc implements planner.StoredFuncs.
+// StoredFunc implements bind.StoredFuncs.
 func (f functions) StoredFunc(db, name string) (full string, returns *tipb.FieldType, err error) {
 	r, _, err := f.e.s.findRoutine(schema.FunctionKind, program.Name{DB: db, Name: name})
 	if err != nil {
@@ -81,9 +81,7 @@ func (f functions) CallStored(name string, args []datum.Datum, types []*tipb.Fie
 	return out.Datum, r.Returns, err
 }
 
-var _ planner.WasmFuncs = functions{}
-
-// WasmFunc implements planner.WasmFuncs.
+// WasmFunc implements bind.StoredFuncs.
 func (f functions) WasmFunc(db, name string) (*schema.Routine, error) {
 	s := f.e.s
 	r := s.gw.Catalog.Current().Routine(schema.FunctionKind, cmp.Or(db, s.db), name)

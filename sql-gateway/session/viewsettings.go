@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/materialize"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -61,7 +62,7 @@ func (v statementViews) HasSettingsOf(view *schema.Table) bool {
 }
 
 // DefinitionContext implements planner.Views. The warnings of its queries are dropped, because stored rows have none either.
-func (v statementViews) DefinitionContext(view *schema.Table) *planner.Context {
+func (v statementViews) DefinitionContext(view *schema.Table) *bind.Context {
 	e := v.e
 	own := e.s.newExecution(e.ctx, e.statement, new(measurement), nil, e.attempt)
 	own.owner, own.reads.MayLock = e, e.reads.MayLock
@@ -81,7 +82,7 @@ type definitionVars struct {
 	settings *schema.Materialization
 }
 
-// SysVar implements planner.Vars.
+// SysVar implements scalar.Vars.
 func (v definitionVars) SysVar(name string, global bool) (string, bool) {
 	if val, ok := v.settings.Lookup(name); ok {
 		return val, true

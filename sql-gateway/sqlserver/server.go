@@ -35,7 +35,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/session"
 )
 
@@ -137,7 +137,7 @@ func (s *Server) openCatalog() (err error) {
 	s.gw.Catalog, err = catalog.Open(s.gw.Tasks.Context(), catalog.FromClient(s.gw.Client), catalog.Options{
 		ID: s.cfg.GatewayID, Logger: s.gw.Log, Virtual: infoschema.Tables(),
 		Copier: ddl.NewCopier, CheckRows: ddl.CheckForeignKeys, CheckPartition: ddl.CheckPartition,
-		TypeExpr: planner.ExprType, Stopping: s.interrupted, Now: time.Now,
+		TypeExpr: bind.ExprType, Stopping: s.interrupted, Now: time.Now,
 		RootPassword: s.cfg.RootPassword, Registered: s.gw.Peers.IsRegistered, Bootstrapped: bootstrapped,
 		Spread: s.spreadsTables, MySQLCollations: s.cfg.MySQLCollations, ScansDescending: s.gw.Client.CanScanDescendingKeys,
 		ComputesVectors: s.gw.Client.CanScanDescendingKeys, // stores got both in one release

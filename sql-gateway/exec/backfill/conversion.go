@@ -14,7 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -81,7 +81,7 @@ func (v *conversion) newCopier(ctx context.Context, client *kvclient.Client, spa
 		Flags: v.Flags, SQLMode: v.SQLMode, Location: now.Location(), DivPrecisionIncrement: v.DivPrecisionIncrement,
 		MaxAllowedPacket: v.MaxAllowedPacket, Warnings: new(expr.Warnings), Now: vars.Now, Err: ctx.Err,
 	}
-	env := &dml.Env{Plan: &planner.Context{Vars: vars, Expr: e}, Txn: client.BeginAt(v.Job.AsOf), Strict: v.Strict}
+	env := &dml.Env{Plan: &bind.Context{Vars: vars, Expr: e}, Txn: client.BeginAt(v.Job.AsOf), Strict: v.Strict}
 	c, err := NewCopier(env, client, v.Old.Table, v.Job, space)
 	if err != nil {
 		return nil, err

@@ -19,7 +19,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -33,7 +33,7 @@ const (
 // Runner runs one statement in a session that has no open transaction.
 type Runner struct {
 	// Plan resolves the statement's table. It must take no locks.
-	Plan *planner.Context
+	Plan *bind.Context
 	// Parse parses a statement and numbers its parameter markers.
 	Parse func(text string) (ast.StmtNode, error)
 	// Execute authorizes a statement and runs it in its own transaction. It returns the rows of a query, or the number of rows that
@@ -119,7 +119,7 @@ func (r Runner) shardColumn(stmt *ast.NonTransactionalDMLStmt) (name string, ft 
 	def, alias := g.Table, cmp.Or(source.AsName.O, table.Name.O)
 	var col *schema.Column
 	switch handles := def.HandleColumns(); {
-	case stmt.ShardColumn != nil && !strings.EqualFold(stmt.ShardColumn.Name.O, planner.RowIDName):
+	case stmt.ShardColumn != nil && !strings.EqualFold(stmt.ShardColumn.Name.O, bind.RowIDName):
 		if col = def.Column(stmt.ShardColumn.Name.L); col == nil {
 			return "", nil, mysql.NewErr(mysql.ErrBadField, stmt.ShardColumn.Name.O, "batch clause")
 		}
@@ -127,7 +127,7 @@ func (r Runner) shardColumn(stmt *ast.NonTransactionalDMLStmt) (name string, ft 
 		col = def.Columns[handles[0]]
 	default:
 		rowID := &tipb.FieldType{Tp: column.TypeLongLong, Flag: column.FlagNotNull}
-		return sqlquote.Identifier(alias) + "." + planner.RowIDName, rowID, nil
+		return sqlquote.Identifier(alias) + "." + bind.RowIDName, rowID, nil
 	}
 	return sqlquote.Identifier(alias) + "." + sqlquote.Identifier(col.Name), col.Type, nil
 }

@@ -10,12 +10,12 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/dml/dmltest"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 )
 
 // conversions are a table with a column of every type, and texts that people put there.
 type conversions struct {
-	plan   *planner.Context
+	plan   *bind.Context
 	fields []*convert.Field
 }
 

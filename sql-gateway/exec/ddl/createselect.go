@@ -12,7 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -96,7 +96,7 @@ func checkDistinct(columns []*schema.Column) error {
 
 // columnFor returns the definition of the column that stores query field f. If f refers directly to a table column, the definition
 // is a copy of that column without its key flags. AUTO_INCREMENT columns and columns of virtual tables are not copied.
-func columnFor(f planner.Field) *schema.Column {
+func columnFor(f logical.Field) *schema.Column {
 	col := &schema.Column{Name: f.Name, Type: storedType(f.Type)}
 	if f.Origin != nil && !f.Origin.Virtual && f.OrigName != "" {
 		like := *f.Origin.Column(f.OrigName)

@@ -20,6 +20,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
@@ -39,7 +40,7 @@ type Statement struct {
 	Conn      uint64
 	User      account.Name
 	// Names resolves and authorizes the names of tables for User. Privileges checks everything else.
-	Names      *planner.Context
+	Names      *bind.Context
 	Privileges *privilege.Checker
 	Log        *slog.Logger
 	Wasm       *wasm.Env

@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
@@ -161,5 +161,5 @@ func (s *Statement) jobSettings() catalog.Settings {
 // collation of utf8mb4 and not the connection's: SHOW CREATE TABLE prints them as _utf8mb4'...', and a dump has to keep their
 // meaning.
 func (s *Statement) exprCollation(t *schema.Table, text string) (string, error) {
-	return planner.ExprCollation(t, text, s.Vars.Text(schema.UTF8MB4Collation))
+	return bind.ExprCollation(t, text, s.Vars.Text(schema.UTF8MB4Collation))
 }

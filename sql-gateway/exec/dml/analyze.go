@@ -7,16 +7,16 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 )
 
 // AnalyzeSubject describes the columns and indexes of t for ANALYZE. It includes the virtual columns, among them the hidden ones of
 // expression indexes. Their values are computed from the sampled rows.
-func AnalyzeSubject(ctx *planner.Context, t *schema.Table) (*statistics.Subject, error) {
+func AnalyzeSubject(ctx *bind.Context, t *schema.Table) (*statistics.Subject, error) {
 	if !t.HasVirtual() {
 		return t.AnalyzeSubject(nil), nil
 	}
-	exprs, err := planner.TableExprs(t)
+	exprs, err := bind.TableExprs(t)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func AnalyzeSubject(ctx *planner.Context, t *schema.Table) (*statistics.Subject,
 
 // virtualValues returns a function that evaluates the columns in computed for sampled rows.
 func virtualValues(
-	ctx *planner.Context, t *schema.Table, s *statistics.Subject, computed []int,
+	ctx *bind.Context, t *schema.Table, s *statistics.Subject, computed []int,
 ) (func([][]datum.Datum) ([][]datum.Datum, error), error) {
 	env := (&Env{Plan: ctx}).InZone(time.UTC)
 	l, err := layoutOf(t, time.UTC)

@@ -6,7 +6,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 )
 
 // assignments is the SET list of an UPDATE or of ON DUPLICATE KEY UPDATE for one table. It is applied row by row, from left to
@@ -27,10 +27,10 @@ type assignment struct {
 	isDefault    bool
 	constant     datum.Datum
 	constantType *fieldType // nil unless the value is a constant
-	counter      planner.Counter
+	counter      bind.Counter
 	isCounter    bool // counter yields the value (SET n = n + 1), unless the sum is out of range
 	expr         *rowExpr
-	planned      *planner.Assignment // the source of expr; nil if the caller compiled expr
+	planned      *bind.Assignment // the source of expr; nil if the caller compiled expr
 	// rebind, unless it is nil, compiles expr again for each row.
 	rebind func() (*rowExpr, error)
 	// batchable is set if expr is deterministic and reads no column that an earlier assignment sets. precomputed then holds its
@@ -99,7 +99,7 @@ func (as *assignments) apply(now []datum.Datum, rowIdx int, columns columnReader
 }
 
 // plannedAssignment prepares a SET item from the planner for execution.
-func plannedAssignment(env *Env, p *planner.Assignment) (assignment, error) {
+func plannedAssignment(env *Env, p *bind.Assignment) (assignment, error) {
 	a := assignment{column: p.Column, isDefault: p.Default, planned: p}
 	if a.isDefault {
 		return a, nil
@@ -151,7 +151,7 @@ func (a *assignment) compute(env *Env, rowIdx int, columns columnReader) (datum.
 
 // addCounter is the fast path for SET n = n + constant. ok is false if the sum is out of range. The caller then evaluates the
 // expression, which reports the error.
-func addCounter(c planner.Counter, was datum.Datum) (sum datum.Datum, ok bool) {
+func addCounter(c bind.Counter, was datum.Datum) (sum datum.Datum, ok bool) {
 	switch was.Kind() {
 	case datum.Null:
 		return was, true

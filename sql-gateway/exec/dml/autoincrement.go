@@ -4,7 +4,7 @@ import (
 	"context"
 	"strconv"
 
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 // autoIncSettings holds the session variables that control AUTO_INCREMENT. Generated values have the form offset + n*step.
@@ -14,7 +14,7 @@ type autoIncSettings struct {
 	next uint64
 }
 
-func readAutoIncSettings(vars planner.Vars) *autoIncSettings {
+func readAutoIncSettings(vars scalar.Vars) *autoIncSettings {
 	n := &autoIncSettings{step: 1, offset: 1}
 	if vars == nil {
 		return n

@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -38,7 +39,7 @@ func Delete(ctx context.Context, env *Env, stmt *ast.DeleteStmt, plan *planner.P
 }
 
 // deletedTables finds the tables' rows in the output of a plan. A table may be named twice: its rows are deleted once.
-func deletedTables(env *Env, list []planner.DMLTable, res *Result, several bool) (tables []*tableRows, err error) {
+func deletedTables(env *Env, list []bind.DMLTable, res *Result, several bool) (tables []*tableRows, err error) {
 	seen := map[int64]*kvclient.KeySet{}
 	for i := range list {
 		rows, err := newTableRows(env, &list[i], res, several)

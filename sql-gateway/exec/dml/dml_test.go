@@ -19,6 +19,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/dml/dmltest"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -97,7 +98,7 @@ func (w *fixture) run(f func(context.Context, *Env) (*Result, error)) string {
 	env := w.env(ctx)
 	res, err := f(ctx, env)
 	var out strings.Builder
-	if unbound, ok := errors.AsType[*planner.Error](err); ok {
+	if unbound, ok := errors.AsType[*sqlerr.Error](err); ok {
 		fmt.Fprintf(&out, "error: %v (%d)\n", err, unbound.Code)
 	} else if err != nil {
 		fmt.Fprintf(&out, "error: %v\n", err)

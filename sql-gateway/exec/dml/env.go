@@ -26,14 +26,15 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // Env is what a data-changing statement runs in.
 type Env struct {
-	Plan    *planner.Context
-	Runtime planner.Runtime
+	Plan    *bind.Context
+	Runtime exec.Runtime
 	Txn     *kvclient.Txn
 	IDs     IDs
 	// Strict: STRICT_TRANS_TABLES or STRICT_ALL_TABLES is set; a bad value is an error and not a warning.

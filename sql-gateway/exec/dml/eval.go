@@ -9,6 +9,10 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 // evaluator computes expressions over one row of a target, or over two: the row that is there and, behind it, the
@@ -18,10 +22,10 @@ type evaluator struct {
 	tg     *target
 	both   bool      // VALUES() is allowed
 	alias  *rowAlias // of the second row; nil: it has none
-	more   []planner.Field
-	fields []planner.Field // see describe
+	more   []logical.Field
+	fields []logical.Field // see describe
 	values map[string]int
-	runs   []*planner.RowRun
+	runs   []*scalar.Run
 }
 
 func newEvaluator(ctx context.Context, tg *target, withValues bool) *evaluator {
@@ -29,7 +33,7 @@ func newEvaluator(ctx context.Context, tg *target, withValues bool) *evaluator {
 }
 
 // add puts a column behind the others, before the first expression is compiled.
-func (ev *evaluator) add(f planner.Field) { ev.more = append(ev.more, f) }
+func (ev *evaluator) add(f logical.Field) { ev.more = append(ev.more, f) }
 
 // describe lists the columns by which expressions are translated.
 func (ev *evaluator) describe() {
@@ -56,9 +60,9 @@ func (ev *evaluator) describe() {
 // rowExpr is an expression over the columns of a row, compiled.
 type rowExpr struct {
 	ft    *tipb.FieldType
-	plain *planner.RowRun       // nil: query computes it
-	query *planner.RowEvaluator // of an expression with subqueries
-	width int                   // of the row that query reads
+	plain *scalar.Run        // nil: query computes it
+	query *exec.RowEvaluator // of an expression with subqueries
+	width int                // of the row that query reads
 }
 
 // compile translates an expression, unless an earlier execution has. Subqueries that no column decides run now, and see nothing of what the
@@ -71,7 +75,7 @@ func (ev *evaluator) compile(node ast.ExprNode) (*rowExpr, error) {
 	}
 	run, err := kept.begin(env.Plan, ev.tg.table, node)
 	if run == nil && err == nil {
-		if planner.HasSubquery(node) {
+		if bind.HasSubquery(node) {
 			return ev.compileQuery(node)
 		}
 		ev.describe()
@@ -91,7 +95,7 @@ func (ev *evaluator) compile(node ast.ExprNode) (*rowExpr, error) {
 // result is valid until the next call.
 func (ev *evaluator) rebinder(node ast.ExprNode) func() (*rowExpr, error) {
 	var program *planner.RowProgram
-	var run *planner.RowRun
+	var run *scalar.Run
 	return func() (_ *rowExpr, err error) {
 		if run != nil {
 			run.End()
@@ -169,7 +173,7 @@ type KeptExprs struct {
 const keptMost = 256
 
 // begin gives a kept expression for an execution, nil if there is none that holds.
-func (k *KeptExprs) begin(ctx *planner.Context, t *schema.Table, node ast.ExprNode) (*planner.RowRun, error) {
+func (k *KeptExprs) begin(ctx *bind.Context, t *schema.Table, node ast.ExprNode) (*scalar.Run, error) {
 	if k == nil || k.table != t || k.byNode[node] == nil {
 		return nil, nil
 	}

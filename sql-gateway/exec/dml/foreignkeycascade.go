@@ -13,7 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -52,7 +52,7 @@ func (c *cascade) add(tg *target) {
 // open returns the target for a table, or nil if the table does not exist. The lookup takes the table's metadata lock.
 func (c *cascade) open(name schema.TableName, writes bool) (*target, error) {
 	t, err := c.env.Related.Related(name, writes)
-	var missing *planner.Error
+	var missing *sqlerr.Error
 	if errors.As(err, &missing) && (missing.Code == mysql.ErrNoSuchTable || missing.Code == mysql.ErrBadDB) {
 		return nil, nil
 	}

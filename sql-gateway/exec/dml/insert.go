@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 )
 
 // onDuplicate is what happens to a row whose key is taken.
@@ -408,7 +409,7 @@ func handlingOf(stmt *ast.InsertStmt) onDuplicate {
 
 // insertTarget compiles the table that gets the rows.
 func insertTarget(env *Env, stmt *ast.InsertStmt) (*target, error) {
-	bound, err := planner.InsertTarget(env.Plan, stmt)
+	bound, err := bind.InsertTarget(env.Plan, stmt)
 	if err == nil {
 		err = env.checkWritable(bound.Table)
 	}

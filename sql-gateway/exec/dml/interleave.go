@@ -10,6 +10,8 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 )
 
 // A statement normally runs its query to the end before it writes. That cannot be told from MySQL's row-by-row execution, unless
@@ -35,11 +37,11 @@ func (in *inserter) interleaves(plan *planner.Plan) bool {
 
 // interleavesChange reports whether an UPDATE or DELETE of one table, without ORDER BY, is interleaved.
 func interleavesChange(tg *target, plan *planner.Plan) bool {
-	return slices.ContainsFunc(plan.Tables[0].Assign, planner.Assignment.HasEffect) || tg.interacts(plan)
+	return slices.ContainsFunc(plan.Tables[0].Assign, bind.Assignment.HasEffect) || tg.interacts(plan)
 }
 
 // interleaved returns the interleaved form of q, or nil if it has none.
-func interleaved(env *Env, q *planner.Query) *planner.Query {
+func interleaved(env *Env, q *exec.Query) *exec.Query {
 	return q.Interleaved(func(ctx context.Context, op executor.Operator) (executor.Operator, error) {
 		src, err := drain(ctx, env, op)
 		if err != nil {

@@ -13,13 +13,16 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
 // LockRows gives rows once the rows of tables that they come of are locked, as l wants it: take locks their records. Under SKIP LOCKED
 // it gives those that no other transaction holds. Unless l.OneByOne is set, all are there before the first is given; they are
 // charged to the statement's memory, and spill unless locked rows are skipped.
-func LockRows(env *Env, l *planner.RowLock, rows executor.Operator, take func(context.Context, record.Keys) error) (executor.Operator, error) {
+func LockRows(
+	env *Env, l *exec.RowLock, rows executor.Operator, take func(context.Context, record.Keys) error,
+) (executor.Operator, error) {
 	out := &lockedRows{Operator: rows, env: env, lock: l, take: take}
 	for _, t := range l.Tables {
 		reader, err := newKeyReader(env, t)
@@ -35,7 +38,7 @@ func LockRows(env *Env, l *planner.RowLock, rows executor.Operator, take func(co
 type lockedRows struct {
 	executor.Operator
 	env    *Env
-	lock   *planner.RowLock
+	lock   *exec.RowLock
 	take   func(context.Context, record.Keys) error
 	tables []*keyReader
 	found  *source // nil: nothing has been read
@@ -71,7 +74,7 @@ func (l *lockedRows) Close() (err error) {
 }
 
 func (l *lockedRows) find(ctx context.Context) error {
-	if planner.SkipsLocked(l.lock.Clause) {
+	if logical.Skips(l.lock.Clause) {
 		return l.free.read(ctx, l.Operator)
 	}
 	if err := l.found.fill(ctx, l.Operator, l.env.Runtime.Env().Spill); err != nil {
@@ -89,7 +92,7 @@ func (l *lockedRows) findNext(ctx context.Context) (err error) {
 		}
 		l.in, l.next = column.Compact(b), 0
 	}
-	if planner.SkipsLocked(l.lock.Clause) {
+	if logical.Skips(l.lock.Clause) {
 		l.next, err = l.free.keep(ctx, l.in, l.next, 1)
 		return err
 	}
@@ -129,7 +132,7 @@ func (l *lockedRows) lockFound(ctx context.Context) error {
 
 // ReadRows runs a query to its end. Its rows spill, or are charged to the statement's memory until they are read or the operator is
 // closed.
-func ReadRows(ctx context.Context, env *Env, q *planner.Query) (executor.Operator, error) {
+func ReadRows(ctx context.Context, env *Env, q *exec.Query) (executor.Operator, error) {
 	op, err := q.Open(ctx, env.Runtime)
 	if err != nil {
 		return nil, err
@@ -167,11 +170,11 @@ func (s *source) pop() (b column.Batch, ok bool) {
 // keyReader makes the record keys of one table's rows.
 type keyReader struct {
 	*target
-	at  []int // see planner.LockedTable
+	at  []int // see exec.LockedTable
 	row []datum.Datum
 }
 
-func newKeyReader(env *Env, t planner.LockedTable) (*keyReader, error) {
+func newKeyReader(env *Env, t exec.LockedTable) (*keyReader, error) {
 	tg, err := newTarget(env, t.Table)
 	if err != nil {
 		return nil, err

@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -30,7 +31,7 @@ type tableRows struct {
 	// seen holds the record keys of the rows so far. It is nil if the plan cannot return a row twice.
 	seen *kvclient.KeySet
 	// conditions and refills are set by followScan.
-	conditions []planner.Condition
+	conditions []bind.Condition
 	refills    bool
 	// skipped counts the matched rows that cascades have deleted or excluded. wanted is the number of rows yet to be extracted.
 	skipped, wanted int
@@ -39,14 +40,14 @@ type tableRows struct {
 // followScan is for a statement that MySQL runs as one scan, so that a cascade can affect the rows ahead. Such a row is changed
 // only if it still satisfies the conditions, and otherwise does not count towards LIMIT: the query runs again for as many further
 // rows. It does not if it has subqueries, whose results the statement may have changed.
-func (tr *tableRows) followScan(t *planner.DMLTable, where ast.ExprNode, limit *ast.Limit) {
+func (tr *tableRows) followScan(t *bind.DMLTable, where ast.ExprNode, limit *ast.Limit) {
 	tr.conditions = t.Conditions
-	if tr.refills = limit != nil && t.View == nil && (where == nil || !planner.HasSubquery(where)); tr.refills {
+	if tr.refills = limit != nil && t.View == nil && (where == nil || !bind.HasSubquery(where)); tr.refills {
 		tr.seen = tr.tg.env.Txn.NewKeySet()
 	}
 }
 
-func newTableRows(env *Env, t *planner.DMLTable, res *Result, multiTable bool) (tr tableRows, err error) {
+func newTableRows(env *Env, t *bind.DMLTable, res *Result, multiTable bool) (tr tableRows, err error) {
 	if err := env.checkWritable(t.Table); err != nil {
 		return tr, err
 	}

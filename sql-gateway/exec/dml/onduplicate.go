@@ -11,7 +11,8 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
 // dupUpdater runs ON DUPLICATE KEY UPDATE.
@@ -28,7 +29,7 @@ type dupUpdater struct {
 }
 
 // newDupUpdater compiles the clause. source are columns beside those of the table: of the rows that a SELECT has read.
-func newDupUpdater(ctx context.Context, in *inserter, stmt *ast.InsertStmt, source []planner.Field) (*dupUpdater, error) {
+func newDupUpdater(ctx context.Context, in *inserter, stmt *ast.InsertStmt, source []logical.Field) (*dupUpdater, error) {
 	u := &dupUpdater{in: in, eval: newEvaluator(ctx, in.tg, true), refusesNull: stmt.Select != nil && !stmt.IgnoreErr}
 	u.set = assignments{tg: in.tg, conv: in.maker.conv, touched: make([]bool, len(in.tg.fields))}
 	u.eval.alias = in.alias
@@ -52,7 +53,7 @@ func newDupUpdater(ctx context.Context, in *inserter, stmt *ast.InsertStmt, sour
 			}
 			to.isDefault, to.expr = false, e
 			switch {
-			case !planner.ReadsAssigned(a.Expr, stmt):
+			case !bind.ReadsAssigned(a.Expr, stmt):
 			case e.query != nil:
 				in.env.Plan.Expr.Warnings.Add(value.Errorf(mysql.ErrUnknown,
 					"The value for column '%s' has a subquery, and so does not see the variables that this statement assigns", a.Column.Name.O))

@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 )
 
 // partitionRouter maps the rows of a target to their partitions. The target encodes keys for one partition at a time: the partition
@@ -48,11 +48,11 @@ func newPartitionRouter(tg *target) (*partitionRouter, error) {
 	for _, c := range p.columns {
 		p.virtual = p.virtual || tg.fields[c].IsVirtual()
 	}
-	f, err := planner.PartitionFunction(tg.table)
+	f, err := bind.PartitionFunction(tg.table)
 	if err != nil || f == nil {
 		return p, err
 	}
-	p.function, p.exprs.tg = &tableExpr{RowExpr: f, ctx: sessionIndependent(tg.env.Plan.Expr), utc: true}, tg
+	p.function, p.exprs.tg = &tableExpr{RowExpr: f.RowExpr, ctx: sessionIndependent(tg.env.Plan.Expr), utc: true}, tg
 	return p, nil
 }
 
@@ -70,7 +70,7 @@ func (tg *target) selectPartitions(names []ast.CIStr) (err error) {
 	if len(names) == 0 {
 		return nil
 	}
-	selected, err := planner.SelectPartitions(tg.table, names)
+	selected, err := bind.SelectPartitions(tg.table, names)
 	if err == nil {
 		tg.partitions.selected = selected
 	}

@@ -11,7 +11,9 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 // returningBatchBytes is the size at which the rows of a Returning move to its buffer, even if they are fewer than ChunkRows.
@@ -20,9 +22,9 @@ const returningBatchBytes = 64 << 10
 // Returning collects the result of a RETURNING clause while a statement runs, and is then the operator that produces it. The rows
 // are charged to the statement's memory, and many go to a file. Its methods that add rows, and Close, accept nil.
 type Returning struct {
-	Columns []planner.Field
+	Columns []logical.Field
 	types   []*tipb.FieldType
-	exprs   []*planner.RowRun
+	exprs   []*scalar.Run
 	batch   []*column.Builder // the rows that are not in buffer yet
 	buffer  *executor.RowBuffer
 }
@@ -31,7 +33,7 @@ var _ executor.Operator = (*Returning)(nil)
 
 // NewReturning binds the RETURNING clause of stmt for one run. The caller stores the result in env.Returning, and closes it.
 func NewReturning(env *Env, insert *ast.InsertStmt, stmt *dialect.ReturningStmt) (*Returning, error) {
-	fields, exprs, err := planner.BindReturning(env.Plan, insert, stmt)
+	fields, exprs, err := bind.Returning(env.Plan, insert, stmt)
 	if err != nil {
 		return nil, err
 	}

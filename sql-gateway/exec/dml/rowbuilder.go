@@ -8,7 +8,8 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 // RowBuilder builds complete rows of a Table from values for some of its columns. It is not safe for concurrent use.
@@ -49,7 +50,7 @@ func (b *RowBuilder) CheckGenerated(column int, e ast.ExprNode) error {
 }
 
 // Compile compiles an expression over the table's columns followed by the extra ones, which must be the same in every call.
-func (b *RowBuilder) Compile(node ast.ExprNode, extra []planner.Field) (*Expr, error) {
+func (b *RowBuilder) Compile(node ast.ExprNode, extra []logical.Field) (*Expr, error) {
 	if b.eval == nil {
 		b.eval = newEvaluator(b.maker.ctx, b.maker.tg, false)
 		for _, f := range extra {
@@ -67,7 +68,7 @@ func (b *RowBuilder) Compile(node ast.ExprNode, extra []planner.Field) (*Expr, e
 type Expr struct {
 	Type *tipb.FieldType
 	// Plain evaluates the expression, also for batches of rows. It is nil if the expression has a subquery.
-	Plain *planner.RowRun
+	Plain *scalar.Run
 
 	compiled *rowExpr
 }

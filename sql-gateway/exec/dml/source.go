@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/spill"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 )
 
 // source is the rows of a query. All are read before the first is handed out: what the statement then writes must not show
@@ -44,7 +44,7 @@ func (b *rowBatch) datum(i, col int) datum.Datum {
 }
 
 // openPlan begins to run a query, and runs it to its end unless it is for a bulk write or is interleaved.
-func openPlan(ctx context.Context, env *Env, q *planner.Query, interleave bool) (*source, error) {
+func openPlan(ctx context.Context, env *Env, q *exec.Query, interleave bool) (*source, error) {
 	streams := env.Txn.Bulk()
 	if interleave && !streams {
 		if oneByOne := interleaved(env, q); oneByOne != nil {

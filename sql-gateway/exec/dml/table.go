@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 )
 
 // Table is a table compiled for one statement, for the packages that produce rows themselves. A row holds the values of all columns
@@ -47,7 +47,7 @@ func OpenTable(env *Env, t *schema.Table) (*Table, error) {
 
 // OpenLoadTable compiles the table that a LOAD DATA statement writes to.
 func OpenLoadTable(env *Env, stmt *ast.LoadDataStmt) (*Table, error) {
-	bound, err := planner.LoadTarget(env.Plan, stmt)
+	bound, err := bind.LoadTarget(env.Plan, stmt)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +83,7 @@ func newTable(tg *target) *Table {
 	return t
 }
 
-// NamedColumns returns the offsets of the columns that the statement of OpenLoadTable names; see planner.Target.
+// NamedColumns returns the offsets of the columns that the statement of OpenLoadTable names; see bind.Target.
 func (t *Table) NamedColumns() (list, assigned []int) { return t.tg.bound.Columns, t.tg.bound.Assigned }
 
 // Default returns the default of a column. It returns NULL for AUTO_INCREMENT and computed columns.

@@ -16,7 +16,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 )
 
 // tableExprs evaluates the expressions in a table's definition: expression defaults, generated columns and CHECK constraints.
@@ -34,18 +34,18 @@ type tableExprs struct {
 
 // tableExpr is one expression of a table's definition.
 type tableExpr struct {
-	*planner.RowExpr      // nil for a default until a row needs it
-	column           int  // the column that it computes
-	utc              bool // reads TIMESTAMPs in UTC
-	zoned            bool // a virtual column whose value may depend on the session's time zone
-	ctx              *expr.Context
-	compiled         expr.Expr
-	build            []*column.Builder
-	allRows          bool // a default that applies to all rows of the statement
+	*bind.RowExpr      // nil for a default until a row needs it
+	column        int  // the column that it computes
+	utc           bool // reads TIMESTAMPs in UTC
+	zoned         bool // a virtual column whose value may depend on the session's time zone
+	ctx           *expr.Context
+	compiled      expr.Expr
+	build         []*column.Builder
+	allRows       bool // a default that applies to all rows of the statement
 }
 
 func newTableExprs(tg *target) (*tableExprs, error) {
-	exprs, err := planner.TableExprs(tg.table)
+	exprs, err := bind.TableExprs(tg.table)
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +118,7 @@ func (te *tableExprs) eval(r *tableExpr, rows [][]datum.Datum) (arrow.Array, err
 
 func (te *tableExprs) compile(r *tableExpr) (err error) {
 	if r.RowExpr == nil {
-		if r.RowExpr, err = planner.DefaultExpr(te.tg.env.Plan, te.tg.table, te.tg.fields[r.column].Column); err != nil {
+		if r.RowExpr, err = bind.DefaultExpr(te.tg.env.Plan, te.tg.table, te.tg.fields[r.column].Column); err != nil {
 			return err
 		}
 	}

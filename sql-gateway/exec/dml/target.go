@@ -5,7 +5,7 @@ import (
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 )
 
 // target is a table compiled for writing, in one statement. A row is the datums of all columns in the table's order, TIMESTAMPs in the
@@ -40,7 +40,7 @@ type target struct {
 	triggers *triggers
 	counts   *insight.RowCounts
 	// bound has the columns that an INSERT or LOAD DATA names. It has only the table for other targets.
-	bound planner.Target
+	bound bind.Target
 }
 
 func newTarget(env *Env, t *schema.Table) (*target, error) {
@@ -84,7 +84,7 @@ func newTarget(env *Env, t *schema.Table) (*target, error) {
 }
 
 // newBoundTarget compiles the target of an INSERT or LOAD DATA.
-func newBoundTarget(env *Env, bound *planner.Target) (*target, error) {
+func newBoundTarget(env *Env, bound *bind.Target) (*target, error) {
 	tg, err := newTarget(env, bound.Table)
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 )
 
 // updater changes the rows of one table.
@@ -24,7 +25,7 @@ type updater struct {
 	from     rowBatch
 	columns  columnReader // of changing
 	instants map[int]int  // see planner.Plan.Instants
-	inUTC    map[int]int  // see planner.DMLTable.InUTC
+	inUTC    map[int]int  // see bind.DMLTable.InUTC
 	// exposed is set if a cascade may change a matched row before it is written. The UPDATE's own cascades cannot, unless they come
 	// from another of its tables. alone is set if it has no other tables.
 	exposed, alone bool
@@ -89,7 +90,7 @@ func Joins(stmt ast.StmtNode) bool {
 }
 
 // checkTwice refuses to change a table under two names: the second change of a row would be made to what it was before the first.
-func checkTwice(tables []planner.DMLTable) error {
+func checkTwice(tables []bind.DMLTable) error {
 	seen := map[int64]bool{}
 	for _, t := range tables {
 		if seen[t.Table.ID] {
@@ -101,7 +102,7 @@ func checkTwice(tables []planner.DMLTable) error {
 }
 
 // begin readies the updater for a statement.
-func (u *updater) begin(env *Env, t *planner.DMLTable, res *Result, ignore, several bool) (err error) {
+func (u *updater) begin(env *Env, t *bind.DMLTable, res *Result, ignore, several bool) (err error) {
 	if u.tableRows, err = newTableRows(env, t, res, several); err != nil {
 		return err
 	}

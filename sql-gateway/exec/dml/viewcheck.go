@@ -8,7 +8,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 )
 
 // viewCheck is the CHECK OPTION of a view that rows are written through.
@@ -18,7 +18,7 @@ type viewCheck struct {
 }
 
 // addViewCheck makes the target enforce a view's CHECK OPTION, if it has one. err is the error of binding it.
-func (tg *target) addViewCheck(check *planner.ViewCheck, err error) error {
+func (tg *target) addViewCheck(check *bind.ViewCheck, err error) error {
 	if check == nil || err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func (tg *target) updateThroughView(view *schema.Table) error {
 	if view == nil {
 		return nil
 	}
-	return tg.addViewCheck(planner.UpdateCheck(tg.env.Plan, view))
+	return tg.addViewCheck(bind.UpdateCheck(tg.env.Plan, view))
 }
 
 // codeReplaceInaccessible is MySQL's ER_REPLACE_INACCESSIBLE_ROWS.

@@ -6,13 +6,13 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 )
 
 // VirtualColumns returns a function that computes the virtual columns of stored rows, for callers that have no session. The
 // function is not safe for concurrent use.
 func VirtualColumns(t *schema.Table) (func(rows ...[]datum.Datum) error, error) {
-	env := (&Env{Plan: &planner.Context{Expr: new(expr.Context)}}).InZone(time.UTC)
+	env := (&Env{Plan: &bind.Context{Expr: new(expr.Context)}}).InZone(time.UTC)
 	l, err := layoutOf(t, time.UTC)
 	if err != nil {
 		return nil, err

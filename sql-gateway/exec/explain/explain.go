@@ -10,7 +10,8 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -39,10 +40,10 @@ func Target(stmt *ast.ExplainStmt) (ast.Node, error) {
 // InsertValues explains a statement that reads nothing.
 func InsertValues(stmt *ast.InsertStmt, format string) (*show.Result, error) {
 	if format == "traditional" {
-		return traditionalTable(planner.ExplainInsertTraditional(explainedChange(stmt))), nil
+		return traditionalTable(exec.ExplainInsertTraditional(explainedChange(stmt))), nil
 	}
 	if format == "json" {
-		text, err := planner.ExplainInsert(planner.InsertedTable(stmt).Name.O)
+		text, err := exec.ExplainInsert(bind.InsertedTable(stmt).Name.O)
 		if err != nil {
 			return nil, err
 		}
@@ -53,7 +54,7 @@ func InsertValues(stmt *ast.InsertStmt, format string) (*show.Result, error) {
 }
 
 // Layout shows a plan; stats is nil without ANALYZE.
-type Layout func(q *planner.Query, stats *planner.RunStats) (*show.Result, error)
+type Layout func(q *exec.Query, stats *exec.RunStats) (*show.Result, error)
 
 // Format returns the statement's format in lower case. Without a FORMAT clause it is setting, the value of explain_format. MySQL's
 // formats other than TREE have no place for measurements, so EXPLAIN ANALYZE keeps the default format under them.
@@ -79,14 +80,14 @@ func explainedChange(stmt ast.StmtNode) (change, into string) {
 		if change = "insert"; of.IsReplace {
 			change = "replace"
 		}
-		into = planner.InsertedTable(of).Name.O
+		into = bind.InsertedTable(of).Name.O
 	}
 	return change, into
 }
 
 // traditionalTable returns the result of EXPLAIN FORMAT=TRADITIONAL, with MySQL's column types.
 func traditionalTable(rows [][]any) *show.Result {
-	header := slices.Clone(planner.TraditionalColumns)
+	header := slices.Clone(exec.TraditionalColumns)
 	for _, name := range []string{"id", "rows"} {
 		header[slices.Index(header, name)] = "#" + name
 	}
@@ -101,14 +102,14 @@ func traditionalTable(rows [][]any) *show.Result {
 func LayoutOf(stmt *ast.ExplainStmt, format string) Layout {
 	change, into := explainedChange(stmt.Stmt)
 	if format == "traditional" && !stmt.Analyze {
-		return func(q *planner.Query, _ *planner.RunStats) (*show.Result, error) {
+		return func(q *exec.Query, _ *exec.RunStats) (*show.Result, error) {
 			return traditionalTable(q.ExplainTraditional(change, into)), nil
 		}
 	}
 	if format != "json" {
 		return layouts[format]
 	}
-	return func(q *planner.Query, stats *planner.RunStats) (*show.Result, error) {
+	return func(q *exec.Query, stats *exec.RunStats) (*show.Result, error) {
 		if stats != nil {
 			return nil, sqlerr.NotSupported("EXPLAIN ANALYZE FORMAT='json': FORMAT='tidb_json' shows what operators did")
 		}
@@ -120,23 +121,23 @@ func LayoutOf(stmt *ast.ExplainStmt, format string) Layout {
 // layouts are the formats of EXPLAIN, but for MySQL's json. traditional is here for EXPLAIN ANALYZE.
 var layouts = map[string]Layout{
 	"": explainRows, "row": explainRows, "brief": explainRows, "traditional": explainRows,
-	"verbose": func(q *planner.Query, stats *planner.RunStats) (*show.Result, error) {
+	"verbose": func(q *exec.Query, stats *exec.RunStats) (*show.Result, error) {
 		return explainTable(q.ExplainVerbose(stats)), nil
 	},
-	"named": func(q *planner.Query, stats *planner.RunStats) (*show.Result, error) {
+	"named": func(q *exec.Query, stats *exec.RunStats) (*show.Result, error) {
 		return explainTable(q.ExplainNamed(stats)), nil
 	},
 	"dag": explainDAG,
-	"tidb_json": func(q *planner.Query, stats *planner.RunStats) (*show.Result, error) {
+	"tidb_json": func(q *exec.Query, stats *exec.RunStats) (*show.Result, error) {
 		text, err := q.ExplainJSON(stats)
 		return explainText(text), err
 	},
-	"tree": func(q *planner.Query, stats *planner.RunStats) (*show.Result, error) {
+	"tree": func(q *exec.Query, stats *exec.RunStats) (*show.Result, error) {
 		return explainText(q.ExplainText(stats)), nil
 	},
 }
 
-func explainRows(q *planner.Query, stats *planner.RunStats) (*show.Result, error) {
+func explainRows(q *exec.Query, stats *exec.RunStats) (*show.Result, error) {
 	return explainTable(q.ExplainRows(stats)), nil
 }
 
@@ -158,7 +159,7 @@ func explainText(text string) *show.Result {
 	return t
 }
 
-func explainDAG(q *planner.Query, _ *planner.RunStats) (*show.Result, error) {
+func explainDAG(q *exec.Query, _ *exec.RunStats) (*show.Result, error) {
 	t := show.NewResult("DAG")
 	docs, err := q.ExplainDAG()
 	for _, d := range docs {

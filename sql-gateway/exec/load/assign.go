@@ -13,7 +13,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
 // loadAssigner runs the SET clause of LOAD DATA. The variables that fields go to are columns behind those of the table, so that
@@ -60,9 +60,9 @@ func (a *loadAssigner) compile(table *dml.Table, builder *dml.RowBuilder, clause
 		return nil
 	}
 	a.table, a.builder = table, builder
-	var variables []planner.Field
+	var variables []logical.Field
 	for _, name := range a.names {
-		variables = append(variables, planner.Field{Name: name, Type: loadVariable})
+		variables = append(variables, logical.Field{Name: name, Type: loadVariable})
 	}
 	for i, item := range clause {
 		next := loadAssignment{column: columns[i], copied: a.copyOf(item.Expr)}

@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -21,7 +21,7 @@ type Analyzer struct {
 	Client  *kvclient.Client
 	Catalog *catalog.Catalog
 	// Plan is the context in which the expressions of a table are compiled.
-	Plan *planner.Context
+	Plan *bind.Context
 	// Control and Concurrency are as in distsql.AnalyzeRequest.
 	Control     func() *kvrpcpb.ResourceControlContext
 	Concurrency int

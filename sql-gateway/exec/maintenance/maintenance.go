@@ -26,7 +26,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -99,7 +99,7 @@ var (
 )
 
 // Fields returns the result columns of a statement.
-func Fields(stmt ast.StmtNode) []planner.Field {
+func Fields(stmt ast.StmtNode) []logical.Field {
 	if t, ok := stmt.(*dialect.TableStmt); ok && t.Op == "checksum" {
 		return show.NewResult(checksumColumns...).Fields
 	}

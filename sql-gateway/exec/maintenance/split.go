@@ -23,7 +23,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -38,7 +38,7 @@ type Split struct {
 	// Placement scatters the new regions. If it is nil, they stay where they are.
 	Placement placement.Driver
 	// Plan and Vars are those of the statement's session.
-	Plan *planner.Context
+	Plan *bind.Context
 	Vars sysvar.Values
 	// Eval evaluates an expression that references no columns.
 	Eval func(ast.ExprNode) (datum.Datum, *tipb.FieldType, error)

@@ -20,7 +20,7 @@ type Snapshot struct {
 	Client *kvclient.Client
 	TS     uint64
 	// Context returns a context whose queries read at TS, with the settings of a view.
-	Context func(view *schema.Table) *planner.Context
+	Context func(view *schema.Table) *bind.Context
 	Limits  Limits
 
 	changes map[changesKey]*tableChanges
@@ -95,7 +95,7 @@ func (s *Snapshot) patch(ctx context.Context, v *materialize.View, rows batchGet
 
 // deltas returns the changes of the view's tables since a timestamp, and counts their versions in p.
 func (s *Snapshot) deltas(
-	ctx context.Context, c *planner.Context, v *materialize.View, from uint64, p *Patch,
+	ctx context.Context, c *bind.Context, v *materialize.View, from uint64, p *Patch,
 ) (deltas []*materialize.Delta, err error) {
 	tables, limit := v.Tables(), minChanges
 	for _, t := range tables {
@@ -123,7 +123,7 @@ func (s *Snapshot) deltas(
 
 // changedGroups returns the differences of the groups; see materialize.View.ChangedGroups.
 func (s *Snapshot) changedGroups(
-	ctx context.Context, c *planner.Context, codec *groupCodec, deltas []*materialize.Delta,
+	ctx context.Context, c *bind.Context, codec *groupCodec, deltas []*materialize.Delta,
 ) (groups, error) {
 	var changed []int
 	for i, d := range deltas {
@@ -187,7 +187,7 @@ func (c *groupCodec) merge(ctx context.Context, from batchGetter, to groups) (ma
 }
 
 // recompute replaces the groups that may have lost a minimum or maximum by the result of a query.
-func recompute(ctx context.Context, c *planner.Context, codec *groupCodec, all groups) error {
+func recompute(ctx context.Context, c *bind.Context, codec *groupCodec, all groups) error {
 	lost := maps.Clone(all)
 	maps.DeleteFunc(lost, func(_ string, g *group) bool { return !codec.lostExtreme(g) })
 	if len(lost) == 0 {

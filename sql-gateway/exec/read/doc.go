@@ -1,6 +1,6 @@
 // Package read supplies stored rows to the operators of a statement's plan. It lies between the planner and package distsql.
 //
-// A Reader is the planner.Runtime of one statement. It opens the transaction at the first read, chooses replicas, and waits for
+// A Reader is the exec.Runtime of one statement. It opens the transaction at the first read, chooses replicas, and waits for
 // admission. Records serves the cached plans that know their keys and need no operators.
 //
 // A scan sees the snapshot under an overlay (overlay.go), which has two layers:

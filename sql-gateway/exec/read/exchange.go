@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -29,8 +29,8 @@ func (r *Reader) ExchangeStores() int {
 	return n
 }
 
-// Exchange implements planner.Exchanger.
-func (r *Reader) Exchange(ctx context.Context, opts distsql.ExchangeOptions) (planner.Exchange, error) {
+// Exchange implements exec.Exchanger.
+func (r *Reader) Exchange(ctx context.Context, opts distsql.ExchangeOptions) (exec.Exchange, error) {
 	if err := r.Admit(ctx); err != nil {
 		return nil, err
 	}
@@ -59,10 +59,10 @@ type exchange struct {
 	r    *Reader
 	txn  *transaction.Transaction
 	from []*distsql.Stats
-	to   []*planner.ReaderStats
+	to   []*exec.ReaderStats
 }
 
-func (x *exchange) request(req *planner.ReadRequest) *distsql.Request {
+func (x *exchange) request(req *exec.ReadRequest) *distsql.Request {
 	out := x.r.request(x.txn.Txn, req)
 	out.Env = nil // the whole exchange falls back to the gateway, not a single request
 	if req.Stats != nil {
@@ -72,13 +72,13 @@ func (x *exchange) request(req *planner.ReadRequest) *distsql.Request {
 	return out
 }
 
-// Start implements planner.Exchange.
-func (x *exchange) Start(req *planner.ReadRequest, opts distsql.StageOptions, to *distsql.Destination) (*distsql.Stage, error) {
+// Start implements exec.Exchange.
+func (x *exchange) Start(req *exec.ReadRequest, opts distsql.StageOptions, to *distsql.Destination) (*distsql.Stage, error) {
 	return x.Exchange.Start(x.request(req), opts, to)
 }
 
-// Scan implements planner.Exchange.
-func (x *exchange) Scan(ctx context.Context, req *planner.ReadRequest, to *distsql.Destination) error {
+// Scan implements exec.Exchange.
+func (x *exchange) Scan(ctx context.Context, req *exec.ReadRequest, to *distsql.Destination) error {
 	if err := x.r.checkSchemaTS(req.Table); err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func (x *exchange) Scan(ctx context.Context, req *planner.ReadRequest, to *dists
 	return x.Exchange.Scan(dreq, to)
 }
 
-// Close implements planner.Exchange.
+// Close implements exec.Exchange.
 func (x *exchange) Close() error {
 	err := x.Exchange.Close()
 	for i, from := range x.from {

@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -22,7 +22,7 @@ import (
 // indexCorrections returns the entries, by key, that make the transaction's view of the index ranges of req agree with its view of
 // the records. A nil value hides an entry.
 func (r *Reader) indexCorrections(
-	ctx context.Context, txn *transaction.Transaction, req *planner.ReadRequest,
+	ctx context.Context, txn *transaction.Transaction, req *exec.ReadRequest,
 ) (map[string][]byte, error) {
 	if req.Index == nil || req.Index.Clustered || !txn.WritesAhead() {
 		return nil, nil

@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -29,7 +29,7 @@ type overlay struct {
 }
 
 // overlayOf returns the overlay for a scan in txn.
-func (r *Reader) overlayOf(ctx context.Context, txn *transaction.Transaction, req *planner.ReadRequest) (overlay, error) {
+func (r *Reader) overlayOf(ctx context.Context, txn *transaction.Transaction, req *exec.ReadRequest) (overlay, error) {
 	if view := r.Views.advanced(req.Table); view != nil {
 		return overlay{txn: txn.Txn, patch: newPatch(view.Patch.Writes, req.Ranges), cached: view.Cached}, nil
 	}
@@ -102,7 +102,7 @@ func checkWrites(writes []dag.Write, ranges []kvclient.KeyRange) {
 }
 
 // pairs returns the pairs in ranges with the overlay applied, for the gateway. It uses the buffer while it is read.
-func (o *overlay) pairs(ctx context.Context, req *planner.ReadRequest, ranges []kvclient.KeyRange) (below kvclient.Iterator) {
+func (o *overlay) pairs(ctx context.Context, req *exec.ReadRequest, ranges []kvclient.KeyRange) (below kvclient.Iterator) {
 	desc := distsql.ScansBackward(req.DAG)
 	switch {
 	case o.records != nil:

@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/sql-gateway/exec/dml/dmltest"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -49,7 +49,7 @@ func TestOverlayIsTheSameEverywhere(t *testing.T) {
 			}
 			want := drain(t, scanMap(model, ranges, desc))
 			require.Equal(t, want, got, "seed %d, descending %v, in the stores", seed, desc)
-			req := &planner.ReadRequest{DAG: &tipb.DAGRequest{Executors: []*tipb.Executor{{TblScan: &tipb.TableScan{Desc: desc}}}}}
+			req := &exec.ReadRequest{DAG: &tipb.DAGRequest{Executors: []*tipb.Executor{{TblScan: &tipb.TableScan{Desc: desc}}}}}
 			require.Equal(t, want, drain(t, o.pairs(ctx, req, ranges)), "seed %d, descending %v, in the gateway", seed, desc)
 		}
 		o.txn.Rollback()

@@ -18,7 +18,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -30,16 +30,16 @@ type Gateway struct {
 	Catalog *catalog.Catalog
 	Usage   *insight.TableUsage
 	// NoteScan is told of each scan that goes to the stores. It must not wait.
-	NoteScan func(*planner.ReadRequest)
+	NoteScan func(*exec.ReadRequest)
 }
 
 // Session provides the parts of a runtime that do not read stored rows.
 type Session interface {
-	// Virtual and Lock are those of planner.Runtime.
+	// Virtual and Lock are those of exec.Runtime.
 	Virtual(ctx context.Context, t *schema.Table, filter schema.NameFilter) (executor.Operator, error)
-	Lock(l *planner.RowLock, rows executor.Operator) (executor.Operator, error)
+	Lock(l *exec.RowLock, rows executor.Operator) (executor.Operator, error)
 	// PlanContext returns the context in which the expressions of an index are compiled.
-	PlanContext() *planner.Context
+	PlanContext() *bind.Context
 	// SetWaitingForMemory brackets a wait for admission.
 	SetWaitingForMemory(waits bool)
 }
@@ -76,14 +76,14 @@ type Reader struct {
 }
 
 var _ interface {
-	planner.Runtime
+	exec.Runtime
 	exec.RecordReader
 	exec.Finder
 	exec.Seeker
 	exec.Exchanger
 } = (*Reader)(nil)
 
-// Env implements planner.Runtime.
+// Env implements exec.Runtime.
 func (r *Reader) Env() *executor.Env { return r.Exec }
 
 func (r *Reader) enabled(id optimization.ID) bool { return r.Exec.Expr.Enabled(id) }

@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -36,7 +36,7 @@ func (r *Reader) OpenRecords(of *Records, keys [][]byte, retain bool) (executor.
 }
 
 // ReadRecord implements exec.RecordReader.
-func (r *Reader) ReadRecord(ctx context.Context, of *planner.StoredColumns, key []byte) (column.Batch, error) {
+func (r *Reader) ReadRecord(ctx context.Context, of *exec.StoredColumns, key []byte) (column.Batch, error) {
 	return r.readRecords(ctx, &Records{Table: of.Table, Columns: of.Columns}, [][]byte{key}, false, true)
 }
 
@@ -91,7 +91,7 @@ func (r *Reader) recordGetter(ctx context.Context, t *schema.Table, alone bool) 
 	return txn.Txn, nil
 }
 
-// SampleRecords reads columns of the given records for the planner; see planner.Context.
+// SampleRecords reads columns of the given records for the planner; see bind.Context.
 func (r *Reader) SampleRecords(t *schema.Table, keys [][]byte, columns []int) ([]column.Batch, error) {
 	of := &Records{Table: t, Columns: make([]row.Column, len(columns))}
 	for i, off := range columns {
@@ -112,7 +112,7 @@ func (r *Reader) SampleRecords(t *schema.Table, keys [][]byte, columns []int) ([
 }
 
 // CountKeys counts the keys in ranges at the latest version and those that the transaction has written, up to limit, for the
-// planner; see planner.Context. If the read fails it returns false, and leaves it to the execution to report the error.
+// planner; see bind.Context. If the read fails it returns false, and leaves it to the execution to report the error.
 func (r *Reader) CountKeys(ranges []kvclient.KeyRange, limit int) (n int, ok bool) {
 	own := 0
 	if txn := r.State.Current(); txn != nil {

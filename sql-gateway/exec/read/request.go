@@ -10,7 +10,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -18,7 +18,7 @@ import (
 const fewRows = 2000
 
 // request builds the request to the stores for req, and counts its ranges as read by txn.
-func (r *Reader) request(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.Request {
+func (r *Reader) request(txn *kvclient.Txn, req *exec.ReadRequest) *distsql.Request {
 	r.NoteScan(req)
 	txn.TrackRead(req.Ranges...)
 	out := &distsql.Request{
@@ -48,7 +48,7 @@ func (r *Reader) request(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.R
 }
 
 // resultSize estimates the size in bytes of the stores' response.
-func resultSize(req *planner.ReadRequest) float64 {
+func resultSize(req *exec.ReadRequest) float64 {
 	var width uint64
 	for _, ft := range req.Fields {
 		width += infoschema.AverageWidth(ft)
@@ -87,7 +87,7 @@ func (r *Reader) Replicas(size float64) kvclient.ReadFrom {
 }
 
 // pushDown sends a request to the stores. Its statistics are added to stats, unless that is nil.
-func (r *Reader) pushDown(ctx context.Context, dreq *distsql.Request, stats *planner.ReaderStats) (executor.Operator, error) {
+func (r *Reader) pushDown(ctx context.Context, dreq *distsql.Request, stats *exec.ReaderStats) (executor.Operator, error) {
 	if stats == nil {
 		return distsql.Select(ctx, r.Client, dreq)
 	}
@@ -103,7 +103,7 @@ func (r *Reader) pushDown(ctx context.Context, dreq *distsql.Request, stats *pla
 type measuredOperator struct {
 	executor.Operator
 	from *distsql.Stats
-	to   *planner.ReaderStats
+	to   *exec.ReaderStats
 }
 
 func (m *measuredOperator) Close() error {
@@ -113,12 +113,12 @@ func (m *measuredOperator) Close() error {
 }
 
 // addStats adds the execution statistics of one request to a reader's statistics.
-func addStats(to *planner.ReaderStats, from *distsql.Stats) {
+func addStats(to *exec.ReaderStats, from *distsql.Stats) {
 	to.Tasks += from.Tasks
 	to.Add(from.Executors)
 	if n := from.Tasks; n > 0 {
-		to.Detail = fmt.Sprintf("max: %s, min: %s, avg: %s, tot_proc_keys: %d, tot_keys: %d", planner.FormatTime(from.TaskMax),
-			planner.FormatTime(from.TaskMin), planner.FormatTime(from.TaskTotal/time.Duration(n)), from.ProcessedKeys, from.TotalKeys)
+		to.Detail = fmt.Sprintf("max: %s, min: %s, avg: %s, tot_proc_keys: %d, tot_keys: %d", exec.FormatTime(from.TaskMax),
+			exec.FormatTime(from.TaskMin), exec.FormatTime(from.TaskTotal/time.Duration(n)), from.ProcessedKeys, from.TotalKeys)
 	}
 	to.Shares.Merge(from.Shares)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -31,14 +31,14 @@ const (
 // scan is a read with its overlay.
 type scan struct {
 	r       *Reader
-	req     *planner.ReadRequest
+	req     *exec.ReadRequest
 	overlay overlay
 	budget  int              // see sendBudget
 	sent    *distsql.Request // the last request to the stores, or nil
 }
 
-// Read implements planner.Runtime.
-func (r *Reader) Read(ctx context.Context, req *planner.ReadRequest) (_ executor.Operator, err error) {
+// Read implements exec.Runtime.
+func (r *Reader) Read(ctx context.Context, req *exec.ReadRequest) (_ executor.Operator, err error) {
 	s := scan{r: r, req: req}
 	if s.overlay, err = r.begin(ctx, req); err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func (r *Reader) Read(ctx context.Context, req *planner.ReadRequest) (_ executor
 }
 
 // begin waits until req may be read, and returns its overlay. EXPLAIN ANALYZE scans single records too, for the stores' statistics.
-func (r *Reader) begin(ctx context.Context, req *planner.ReadRequest) (o overlay, err error) {
+func (r *Reader) begin(ctx context.Context, req *exec.ReadRequest) (o overlay, err error) {
 	if len(req.Records) > 0 && req.Stats == nil {
 		o.records, err = r.recordGetter(ctx, req.Table, req.Alone && len(req.Records) == 1)
 		return o, err
@@ -72,7 +72,7 @@ func (r *Reader) begin(ctx context.Context, req *planner.ReadRequest) (o overlay
 
 // sendBudget decides where an overlay is applied. A read runs in the stores if its overlay has at most the returned number of
 // bytes, and otherwise in the gateway.
-func (r *Reader) sendBudget(req *planner.ReadRequest, o *overlay) int {
+func (r *Reader) sendBudget(req *exec.ReadRequest, o *overlay) int {
 	few := req.Scanned <= localScanRows && len(req.Ranges) <= localScanRanges && !limitsGroups(req.DAG)
 	switch {
 	case o.records != nil || o.cached != nil:
@@ -139,7 +139,7 @@ func filtersBelowLimit(plan *tipb.DAGRequest) bool {
 }
 
 // Find implements exec.Finder. A store's lookup takes no overlay.
-func (r *Reader) Find(ctx context.Context, req *planner.FindRequest) (*distsql.Found, error) {
+func (r *Reader) Find(ctx context.Context, req *exec.FindRequest) (*distsql.Found, error) {
 	if err := r.checkSchemaTS(req.Table); err != nil {
 		return nil, err
 	}

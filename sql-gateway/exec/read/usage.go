@@ -6,6 +6,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 )
 
@@ -29,7 +30,7 @@ func UsageOf(all *insight.TableUsage, p *planner.Plan) *PlanUsage {
 		switch {
 		case scan.Path.Index != nil:
 			key.Index = scan.Path.Index.ID
-		case planner.UsesPrimaryKey(scan):
+		case exec.UsesPrimaryKey(scan):
 			key.Index = insight.PrimaryKey
 		default:
 			u.fullScan = true

@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
@@ -24,7 +25,7 @@ import (
 const codePrimaryKeyRequired = 3750 // MySQL's code
 
 // RequirePrimaryKey rejects DDL that violates sql_require_primary_key.
-func RequirePrimaryKey(c *planner.Context, node ast.StmtNode) error {
+func RequirePrimaryKey(c *bind.Context, node ast.StmtNode) error {
 	if !losesPrimaryKey(c, node) {
 		return nil
 	}
@@ -34,7 +35,7 @@ func RequirePrimaryKey(c *planner.Context, node ast.StmtNode) error {
 }
 
 // losesPrimaryKey reports whether DDL creates a table without a primary key, or drops a primary key without adding another.
-func losesPrimaryKey(c *planner.Context, node ast.StmtNode) bool {
+func losesPrimaryKey(c *bind.Context, node ast.StmtNode) bool {
 	switch stmt := node.(type) {
 	case *ast.CreateTableStmt:
 		if stmt.ReferTable != nil { // CREATE TABLE ... LIKE

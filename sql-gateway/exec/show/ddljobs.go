@@ -8,7 +8,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
 var (
@@ -20,7 +21,7 @@ var (
 
 // AdminFields returns the result columns of an ADMIN statement for DDL jobs. The list is empty for a statement that returns no
 // result set.
-func AdminFields(stmt *ast.AdminStmt) []planner.Field {
+func AdminFields(stmt *ast.AdminStmt) []logical.Field {
 	var columns []string
 	switch stmt.Tp {
 	case ast.AdminShowDDLJobs:
@@ -37,7 +38,7 @@ func AdminFields(stmt *ast.AdminStmt) []planner.Field {
 const defaultFinishedJobs int64 = 10
 
 // DDLJobs implements ADMIN SHOW DDL JOBS. rows returns the estimated row count of a table, or -1 if it is unknown.
-func DDLJobs(ctx *planner.Context, stmt *ast.AdminStmt, jobs []*catalog.Job, rows func(table int64) float64) *Result {
+func DDLJobs(ctx *bind.Context, stmt *ast.AdminStmt, jobs []*catalog.Job, rows func(table int64) float64) *Result {
 	ended, zone := cmp.Or(stmt.JobNumber, defaultFinishedJobs), ctx.Expr.Location
 	res := NewResult(ddlJobColumns...)
 	if stmt.Where != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -26,7 +26,7 @@ func regions(ctx context.Context, q *request, t *Result) error {
 	if err != nil {
 		return err
 	}
-	chosen, err := planner.SelectPartitions(tbl, q.stmt.Table.PartitionNames)
+	chosen, err := bind.SelectPartitions(tbl, q.stmt.Table.PartitionNames)
 	if err != nil {
 		return err
 	}

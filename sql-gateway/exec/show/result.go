@@ -11,23 +11,24 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
 // Result is a result set that is built in memory.
 type Result struct {
-	Fields []planner.Field
+	Fields []logical.Field
 	rows   []infoschema.Row
 	like   int // index of the column that LIKE matches
 	// conds are the filter conditions that Operator applies to the rows.
 	conds   []ast.ExprNode
-	context *planner.Context // used to plan conds
+	context *bind.Context // used to plan conds
 }
 
 // NewResult returns an empty result with the named columns. A prefix selects the column type: "#" for BIGINT, "~" for DOUBLE and
 // "@" for DATETIME. Other columns are VARCHAR.
 func NewResult(names ...string) *Result {
-	t := &Result{Fields: make([]planner.Field, len(names))}
+	t := &Result{Fields: make([]logical.Field, len(names))}
 	for i, name := range names {
 		ft := textType()
 		switch name[0] {
@@ -38,7 +39,7 @@ func NewResult(names ...string) *Result {
 		case '@':
 			name, ft = name[1:], numberType(column.TypeDatetime, 19)
 		}
-		t.Fields[i] = planner.Field{Name: name, OrigName: name, Type: ft}
+		t.Fields[i] = logical.Field{Name: name, OrigName: name, Type: ft}
 	}
 	return t
 }
@@ -60,7 +61,7 @@ func numberType(tp, flen int32) *tipb.FieldType {
 func (t *Result) Add(vals ...any) { t.rows = append(t.rows, vals) }
 
 // filter records the LIKE and WHERE clauses of stmt as filter conditions.
-func (t *Result) filter(ctx *planner.Context, stmt *ast.ShowStmt) {
+func (t *Result) filter(ctx *bind.Context, stmt *ast.ShowStmt) {
 	t.context = ctx
 	if p := stmt.Pattern; p != nil {
 		like := *p
@@ -96,7 +97,7 @@ func (t *Result) Operator() (executor.Operator, error) {
 }
 
 func (t *Result) apply(cond ast.ExprNode, types []*tipb.FieldType, b column.Batch) (column.Batch, error) {
-	e, err := planner.BuildScalar(t.context, cond, t.Fields, nil)
+	e, err := bind.BuildScalar(t.context, cond, t.Fields, nil)
 	if err != nil {
 		return b, err
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -36,7 +36,7 @@ func (q *request) withPattern(name string) (string, error) {
 // evalText evaluates a constant expression and formats the result as text.
 func (q *request) evalText(node ast.ExprNode) (text string, null bool, err error) {
 	c := q.PlanContext()
-	e, err := planner.BuildScalar(c, node, nil, nil)
+	e, err := bind.BuildScalar(c, node, nil, nil)
 	if err != nil {
 		return "", true, err
 	}

@@ -20,7 +20,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -50,7 +51,7 @@ type Source interface {
 	// CheckView returns error 1356 if a view refers to a table, column or function that no longer exists.
 	CheckView(view *schema.Table) error
 	// PlanContext returns the context for resolving the table, and for planning the LIKE and WHERE expressions. It takes no locks.
-	PlanContext() *planner.Context
+	PlanContext() *bind.Context
 }
 
 // Warning is a row of SHOW WARNINGS.
@@ -158,7 +159,7 @@ func Run(ctx context.Context, src Source, stmt *ast.ShowStmt) (*Result, error) {
 }
 
 // Fields returns the columns of the result that Run would return.
-func Fields(src Source, stmt *ast.ShowStmt) ([]planner.Field, error) {
+func Fields(src Source, stmt *ast.ShowStmt) ([]logical.Field, error) {
 	_, t, err := describe(src, stmt)
 	if err != nil {
 		return nil, err

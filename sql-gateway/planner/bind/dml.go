@@ -472,3 +472,19 @@ func (d *dmlBuilder) target(t *ast.TableName) *source {
 	}
 	return nil
 }
+
+// ResolveChange resolves and authorizes the names of an INSERT, UPDATE or DELETE without planning it. The values of an INSERT are
+// resolved only when it runs.
+func ResolveChange(ctx *Context, node ast.Node) (err error) {
+	switch stmt := node.(type) {
+	case *ast.InsertStmt:
+		if _, err = InsertTarget(ctx, stmt); err == nil && stmt.Select != nil {
+			_, _, err = InsertSource(ctx, stmt)
+		}
+	case *ast.UpdateStmt:
+		_, err = Update(ctx, stmt)
+	case *ast.DeleteStmt:
+		_, err = Delete(ctx, stmt)
+	}
+	return err
+}

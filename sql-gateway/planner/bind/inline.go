@@ -11,7 +11,6 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -22,14 +21,6 @@ import (
 // substituted into the body: the call remains one node (expr.SigInlinedCall), which evaluates each argument once, converts values
 // as the interpreter does, and runs the body in the function's own SQL mode. A call that cannot be inlined, for whatever reason, is
 // interpreted, and so raises its error only if a row needs it.
-
-// Inliner gives access to the bodies of stored functions. The Vars of a Context may implement it.
-type Inliner interface {
-	StoredFuncs
-	// EnterFunction calls bind with a function's program and SQL mode (dag.Mode bits). Until bind returns, the Vars have the
-	// function's database, collation and privileges. It fails if the function is already entered.
-	EnterFunction(full string, bind func(p *program.Program, mode uint64) error) error
-}
 
 const (
 	// maxNestedCalls bounds the calls that one call expands to, whose number may grow exponentially with the number of functions.
@@ -42,13 +33,13 @@ var errNotInlined = errors.New("function inlining is disabled")
 
 // inlinedCall builds a call of the stored function with the qualified name full. The error says why it cannot be inlined.
 func (c *clause) inlinedCall(full string, args []*scalar.Expr) (call *scalar.Expr, err error) {
-	inliner, ok := c.b.Ctx.Vars.(Inliner)
+	inliner, ok := c.b.Ctx.Vars.(StoredFuncs)
 	if !ok || c.b.Ctx.Expr == nil || !c.b.Enabled(optimization.FunctionInlining) {
 		return nil, errNotInlined
 	}
 	vars, nested := inliner.(*bodyVars)
 	if !nested {
-		vars = &bodyVars{Inliner: inliner, session: c.b.Ctx.Vars}
+		vars = &bodyVars{StoredFuncs: inliner, session: c.b.Ctx.Vars}
 	}
 	if vars.calls++; vars.calls > maxNestedCalls || c.b.depth > maxInlinedDepth {
 		return nil, notInlinable(full, "is nested too deeply")
@@ -125,7 +116,7 @@ func isDeeperThan(e *tipb.Expr, levels int) bool {
 // bodyVars wraps the session while a body and its nested calls are bound. Built-in functions may read settings, such as
 // lc_time_names. Any other access to the session sets readState.
 type bodyVars struct {
-	Inliner
+	StoredFuncs
 	session   scalar.Vars
 	calls     int
 	readState bool
@@ -133,13 +124,6 @@ type bodyVars struct {
 
 func (v *bodyVars) SysVar(name string, global bool) (string, bool) {
 	return v.session.SysVar(name, global)
-}
-
-func (v *bodyVars) WasmFunc(db, name string) (*schema.Routine, error) {
-	if funcs, ok := v.session.(WasmFuncs); ok {
-		return funcs.WasmFunc(db, name)
-	}
-	return nil, nil
 }
 
 func (v *bodyVars) UserVar(name string) (datum.Datum, *tipb.FieldType) {

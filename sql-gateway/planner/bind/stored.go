@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -16,6 +17,11 @@ type StoredFuncs interface {
 	// StoredFunc finds a function. An empty db means the current database. full is the name qualified with the database. An unknown
 	// function is error 1305.
 	StoredFunc(db, name string) (full string, returns *tipb.FieldType, err error)
+	// WasmFunc returns nil if the name is not that of a WebAssembly function. An empty db means the current database.
+	WasmFunc(db, name string) (*schema.Routine, error)
+	// EnterFunction calls bind with a function's program and SQL mode (dag.Mode bits). Until bind returns, the Vars have the
+	// function's database, collation and privileges. It fails if the function is already entered.
+	EnterFunction(full string, bind func(p *program.Program, mode uint64) error) error
 }
 
 // storedCall builds a call of a stored function. It returns the error unknown if the session does not implement StoredFuncs.
@@ -44,10 +50,10 @@ func (c *clause) storedCall(n *ast.FuncCallExpr, unknown error) (*scalar.Expr, e
 		return nil, err
 	}
 	defer c.b.ctx.actAsDefiner()()
-	if inliner, ok := funcs.(Inliner); ok && slices.ContainsFunc(args, func(a *scalar.Expr) bool { return a.Hex }) {
+	if slices.ContainsFunc(args, func(a *scalar.Expr) bool { return a.Hex }) {
 		var params []program.Param
 		readParams := func(p *program.Program, _ uint64) error { params = p.Params; return nil }
-		if inliner.EnterFunction(full, readParams) == nil { // otherwise the call is interpreted, and raises its own errors
+		if funcs.EnterFunction(full, readParams) == nil { // otherwise the call is interpreted, and raises its own errors
 			hexToNumbers(args, params)
 		}
 	}

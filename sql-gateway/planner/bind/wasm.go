@@ -11,14 +11,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// WasmFuncs resolves WebAssembly functions. The Vars of a Context may implement it.
-type WasmFuncs interface {
-	// WasmFunc returns nil if the name is not that of a WebAssembly function. An empty db means the current database.
-	WasmFunc(db, name string) (*schema.Routine, error)
-}
-
 func (ctx *Context) wasmFunc(n *ast.FuncCallExpr) (*schema.Routine, error) {
-	if funcs, ok := ctx.Vars.(WasmFuncs); ok {
+	if funcs, ok := ctx.Vars.(StoredFuncs); ok {
 		defer ctx.actAsDefiner()()
 		return funcs.WasmFunc(n.Schema.O, n.FnName.O)
 	}

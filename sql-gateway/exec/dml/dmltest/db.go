@@ -28,7 +28,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -158,7 +158,7 @@ func (w *DB) NextRowID(_ context.Context, _ *schema.Table, n uint64) (int64, err
 	return first, nil
 }
 
-// Table is for planner.Context.
+// Table is for bind.Context.
 func (w *DB) Table(_, name string) (*schema.Table, error) {
 	if t, ok := w.Tables[strings.ToLower(name)]; ok {
 		return t, nil
@@ -166,25 +166,25 @@ func (w *DB) Table(_, name string) (*schema.Table, error) {
 	return nil, convert.NewError(mysql.ErrNoSuchTable, "test", name)
 }
 
-// Stats is for planner.Context.
+// Stats is for bind.Context.
 func (w *DB) Stats(int64) (catalog.TableStats, bool) { return catalog.TableStats{}, false }
 
-// LoadHistograms implements planner.Schema.
+// LoadHistograms implements bind.Schema.
 func (w *DB) LoadHistograms(int64) *statistics.Table { return nil }
 
-// Analyzed is for planner.Context.
+// Analyzed is for bind.Context.
 func (w *DB) Analyzed(*schema.Table) bool { return false }
 
-// SysVar is for planner.Context.
+// SysVar is for bind.Context.
 func (w *DB) SysVar(string, bool) (string, bool) { return "", false }
 
-// UserVar is for planner.Context.
+// UserVar is for bind.Context.
 func (w *DB) UserVar(string) (d datum.Datum, _ *tipb.FieldType) { return d, nil }
 
-// Info is for planner.Context.
+// Info is for bind.Context.
 func (w *DB) Info(string) (d datum.Datum, ok bool) { return d, false }
 
-// Now is for planner.Context.
+// Now is for bind.Context.
 func (w *DB) Now() time.Time { return time.Date(2024, 2, 3, 4, 5, 6, 789_000_000, time.UTC) }
 
 // Begin begins a transaction.
@@ -195,10 +195,10 @@ func (w *DB) Begin(ctx context.Context) *kvclient.Txn {
 }
 
 // Plan returns the planner's context for a new statement, and resets Warnings.
-func (w *DB) Plan() *planner.Context {
+func (w *DB) Plan() *bind.Context {
 	w.Warnings = &expr.Warnings{}
 	e := &expr.Context{Location: w.Zone, Warnings: w.Warnings, SQLMode: dag.ModeNoZeroDate | dag.ModeNoZeroInDate}
-	return &planner.Context{Schema: w, Authorizer: planner.Trusted{}, DB: "test", Vars: w, Expr: e}
+	return &bind.Context{Schema: w, Authorizer: bind.Trusted{}, DB: "test", Vars: w, Expr: e}
 }
 
 // Commit applies a transaction's view to the store.

@@ -7,13 +7,13 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// NewRuntime returns a planner.Runtime that runs pushed DAGs here. current returns the statement's expression context and its
+// NewRuntime returns a exec.Runtime that runs pushed DAGs here. current returns the statement's expression context and its
 // transaction, both of which may change while it runs.
-func NewRuntime(current func() (*expr.Context, *kvclient.Txn)) planner.Runtime {
+func NewRuntime(current func() (*expr.Context, *kvclient.Txn)) exec.Runtime {
 	return memRuntime{current}
 }
 
@@ -26,7 +26,7 @@ func (r memRuntime) Env() *executor.Env {
 	return &executor.Env{Expr: e}
 }
 
-func (r memRuntime) Lock(_ *planner.RowLock, rows executor.Operator) (executor.Operator, error) {
+func (r memRuntime) Lock(_ *exec.RowLock, rows executor.Operator) (executor.Operator, error) {
 	return rows, nil
 }
 
@@ -34,7 +34,7 @@ func (r memRuntime) Virtual(context.Context, *schema.Table, schema.NameFilter) (
 	return nil, schema.NotSupported("virtual tables")
 }
 
-func (r memRuntime) Read(ctx context.Context, req *planner.ReadRequest) (executor.Operator, error) {
+func (r memRuntime) Read(ctx context.Context, req *exec.ReadRequest) (executor.Operator, error) {
 	_, txn := r.current()
 	local := &distsql.Request{DAG: req.DAG, Given: req.Given, Fields: req.Fields, Env: r.Env()}
 	return distsql.SelectLocally(local, distsql.ScanRanges(ctx, txn, req.Ranges, distsql.ScansBackward(req.DAG)))
