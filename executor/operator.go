@@ -12,6 +12,8 @@ package executor
 
 import (
 	"context"
+	"errors"
+	"io"
 	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -105,4 +107,25 @@ func (e *Env) workersFor(id optimization.ID) int {
 func (e *Env) lazyScan(op Operator) (Scan, bool) {
 	scan, ok := op.(Scan)
 	return scan, ok && e.Expr.Enabled(optimization.LateMaterialization)
+}
+
+// EachBatch calls f with each remaining batch of op, until one of them fails. It does not close op.
+func EachBatch(ctx context.Context, op Operator, f func(Batch) error) error {
+	for {
+		b, err := op.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err == nil {
+			err = f(b)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// Drain reads and drops the remaining batches of op. It does not close op.
+func Drain(ctx context.Context, op Operator) error {
+	return EachBatch(ctx, op, func(Batch) error { return nil })
 }

@@ -29,7 +29,7 @@ func (w *window) compile(d *tipb.Window, env *Env) (err error) {
 		if f == nil || f.FieldType == nil {
 			return &UnsupportedError{What: "window function without a type"}
 		}
-		if w.frame == nil && hasFrame(f.Tp) {
+		if w.frame == nil && HasFrame(f.Tp) {
 			if w.frame, err = w.newFrame(d.Frame); err != nil {
 				return err
 			}
@@ -55,7 +55,7 @@ func dependsOnPeers(tp tipb.ExprType, frame *tipb.WindowFrame) bool {
 	case tipb.ExprType_RowNumber, tipb.ExprType_Ntile, tipb.ExprType_Lead, tipb.ExprType_Lag:
 		return false
 	}
-	return !hasFrame(tp) || frame == nil || frame.Type != tipb.WindowFrameType_Rows
+	return !HasFrame(tp) || frame == nil || frame.Type != tipb.WindowFrameType_Rows
 }
 
 func (w *window) newKeys(items []*tipb.ByItem) ([]windowKey, error) {
@@ -73,8 +73,8 @@ func (w *window) newKeys(items []*tipb.ByItem) ([]windowKey, error) {
 	return keys, err
 }
 
-// hasFrame tells the functions of a frame from those of a partition.
-func hasFrame(tp tipb.ExprType) bool {
+// HasFrame tells the functions of a frame from those of a partition.
+func HasFrame(tp tipb.ExprType) bool {
 	switch tp {
 	case tipb.ExprType_RowNumber, tipb.ExprType_Rank, tipb.ExprType_DenseRank, tipb.ExprType_CumeDist, tipb.ExprType_PercentRank,
 		tipb.ExprType_Ntile, tipb.ExprType_Lead, tipb.ExprType_Lag:

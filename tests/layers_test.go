@@ -42,7 +42,7 @@ var layers = []string{
 	"server/admission server/resolvedts server/status server/consistency",
 	"server/node",
 
-	"@sqlerr @parse/astutil",
+	"@sqlerr @parse/astutil @kv/kvutil",
 	"@parse/syntax",
 	"@parse/program",
 	"@parse/dialect @kvclient @meta/account @meta/statistics @exec/fulltext @protocol/wire @cluster/coordination",

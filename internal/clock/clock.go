@@ -1,4 +1,4 @@
-// Package clock has the real-time default for code that takes its sleep function as an option.
+// Package clock waits in real time, until a context ends.
 package clock
 
 import (
@@ -15,5 +15,19 @@ func Sleep(ctx context.Context, d time.Duration) error {
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)
+	}
+}
+
+// Every calls step at the end of each interval, until ctx ends.
+func Every(ctx context.Context, interval time.Duration, step func()) {
+	tick := time.NewTicker(interval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+			step()
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/session"
 )
@@ -21,7 +22,7 @@ var errAnalyzeTime = errors.New("it took longer than tidb_max_auto_analyze_time"
 // analyze analyzes tables that changed much, one after another, until ctx ends. A table for which it fails waits for its next
 // write.
 func (j *Jobs) analyze(ctx context.Context) {
-	every(ctx, analyzeTick, func() { AnalyzeStale(ctx, j.g, time.Now()) })
+	clock.Every(ctx, analyzeTick, func() { AnalyzeStale(ctx, j.g, time.Now()) })
 }
 
 // AnalyzeStale analyzes the tables whose statistics are stale, if the variables allow it at this time of day.

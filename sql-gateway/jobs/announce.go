@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -83,7 +84,7 @@ func NewAnnouncer(g *session.Gateway) *Announcer {
 
 // run announces tables until ctx ends.
 func (a *Announcer) run(ctx context.Context) {
-	every(ctx, announceTick, func() { a.step(ctx, time.Now()) })
+	clock.Every(ctx, announceTick, func() { a.step(ctx, time.Now()) })
 }
 
 // step announces the tables that are due.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/session"
@@ -19,7 +20,7 @@ const newEventAge = 10 * time.Second
 // runEvents executes events on schedule until ctx ends.
 func (j *Jobs) runEvents(ctx context.Context) {
 	since := time.Now()
-	every(ctx, eventTick, func() {
+	clock.Every(ctx, eventTick, func() {
 		now := time.Now()
 		if j.g.Globals.On("event_scheduler") {
 			RunDueEvents(ctx, j.g, since, now)

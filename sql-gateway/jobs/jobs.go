@@ -15,6 +15,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
 	"github.com/scree-db/scree/sql-gateway/cluster/ttlworker"
 	"github.com/scree-db/scree/sql-gateway/exec/matview"
@@ -67,20 +68,6 @@ func campaign(g *session.Gateway, lock string) func(context.Context) (bool, erro
 	return func(ctx context.Context) (bool, error) { return election.Campaign(ctx, lock) }
 }
 
-// every calls step at the end of each interval, until ctx ends.
-func every(ctx context.Context, interval time.Duration, step func()) {
-	tick := time.NewTicker(interval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			step()
-		}
-	}
-}
-
 // placementCheckInterval is how often a gateway compares the placement driver's rules with the schema. They can differ if a gateway
 // crashed after it changed the schema but before it sent the rules.
 const placementCheckInterval = 30 * time.Second
@@ -97,7 +84,7 @@ func (j *Jobs) checkPlacement(ctx context.Context) {
 		}
 	}
 	check()
-	every(ctx, placementCheckInterval, check)
+	clock.Every(ctx, placementCheckInterval, check)
 }
 
 // shareInterval is how often a gateway counts the gateways among which the limits of resource groups are divided.
@@ -118,5 +105,5 @@ func (j *Jobs) shareResourceGroups(ctx context.Context) {
 		g.Watches.RemoveEnded(ctx)
 	}
 	update()
-	every(ctx, shareInterval, update)
+	clock.Every(ctx, shareInterval, update)
 }

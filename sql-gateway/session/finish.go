@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
@@ -162,7 +163,7 @@ func (s *Session) report(ctx context.Context, err error) error {
 	if bug := new(executor.PanicError); errors.As(err, &bug) {
 		s.gw.Log.Error("panic in a statement", "connection", s.id, "stack", string(bug.Stack))
 	}
-	if clienterr.IsUndetermined(err) {
+	if kvutil.IsUndetermined(err) {
 		return errors.Join(wire.ErrNoAnswer, err)
 	}
 	// Keep the cause in the chain: package wire uses it to detect a broken connection.

@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
@@ -271,7 +272,7 @@ func (h *programHost) Diagnose(ctx context.Context, err error) (interpreter.Diag
 		return raised.Diagnostic, true
 	}
 	e := clienterr.Of(ctx, err)
-	if ctx.Err() != nil || clienterr.IsUndetermined(err) || wire.IsBroken(err) || h.s.txn.Inner() && clienterr.IsRetryable(err) {
+	if ctx.Err() != nil || kvutil.IsUndetermined(err) || wire.IsBroken(err) || h.s.txn.Inner() && clienterr.IsRetryable(err) {
 		return interpreter.Diagnostic{}, false
 	}
 	return interpreter.Diagnostic{Level: "Error", Code: e.Code, State: e.State, Message: e.Message}, true

@@ -5,6 +5,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
@@ -32,15 +33,11 @@ func (e *execution) retry(err error) bool {
 	if err == nil || e.attempt == attemptsMax || !e.rerunnable || !clienterr.IsRetryable(err) || flushed {
 		return false
 	}
-	timer := time.NewTimer(retryPause << min(e.attempt, 6))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		e.resetForRetry()
-		return true
-	case <-e.ctx.Done():
+	if clock.Sleep(e.ctx, retryPause<<min(e.attempt, 6)) != nil {
 		return false
 	}
+	e.resetForRetry()
+	return true
 }
 
 // resetForRetry reverts what a failed attempt has changed in the session.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -64,12 +65,8 @@ func sleep(ctx context.Context, d datum.Datum) (datum.Datum, error) {
 	if d.IsNull() || secs < 0 {
 		return datum.Datum{}, mysql.NewErr(mysql.ErrWrongArguments, "sleep")
 	}
-	timer := time.NewTimer(time.Duration(secs * float64(time.Second)))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return datum.NewInt64(0), nil
-	case <-ctx.Done():
-		return datum.Datum{}, context.Cause(ctx)
+	if err := clock.Sleep(ctx, time.Duration(secs*float64(time.Second))); err != nil {
+		return datum.Datum{}, err
 	}
+	return datum.NewInt64(0), nil
 }

@@ -16,7 +16,9 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -109,10 +111,8 @@ func WriteLog(ctx context.Context, c *kvclient.Client, o LogOptions) (err error)
 		if failed = err != nil; failed {
 			wait = retryInterval
 		}
-		select {
-		case <-ctx.Done():
+		if clock.Sleep(ctx, wait) != nil {
 			return nil
-		case <-time.After(wait):
 		}
 	}
 }
@@ -202,10 +202,8 @@ func (l *logWriter) flush(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-time.After(lag):
+	if err := clock.Sleep(ctx, lag); err != nil {
+		return err
 	}
 	variables, err := l.Variables(ctx)
 	if err != nil {
@@ -341,14 +339,7 @@ func (w *segmentBuilder) addPublished(ctx context.Context, out io.Writer, ts uin
 
 func (w *segmentBuilder) addSnapshot(ctx context.Context, out io.Writer, r kvclient.KeyRange, ts uint64) error {
 	it := w.c.Snapshot(ts).Scan(ctx, r, false)
-	defer it.Close()
-	for {
-		key, val, ok, err := it.Next()
-		if err != nil || !ok {
-			return err
-		}
-		if err := w.add(out, key, ts, val); err != nil {
-			return err
-		}
-	}
+	return kvutil.Each(it, func(key, val []byte) error {
+		return w.add(out, key, ts, val)
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -267,7 +268,7 @@ func (r *tablesRestore) publish(ctx context.Context) error {
 	for len(r.tables) > 0 {
 		t := r.tables[0]
 		warnings, err := r.Catalog.PublishRestored(ctx, t)
-		if errors.As(err, new(*kvclient.UndeterminedError)) {
+		if kvutil.IsUndetermined(err) {
 			r.tables = r.tables[1:] // may be published; if not, its rows are swept with this gateway's reservations
 		}
 		if err != nil {

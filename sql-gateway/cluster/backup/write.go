@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
 	"github.com/scree-db/scree/internal/backuptask"
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -164,10 +165,8 @@ func (o *Options) holdGCBarrier(ctx context.Context) (release func(), err error)
 	go func() {
 		defer close(done)
 		for {
-			select {
-			case <-ctx.Done():
+			if clock.Sleep(ctx, barrierTTL/10) != nil {
 				return
-			case <-time.After(barrierTTL / 10):
 			}
 			if err := o.SafePoints.SetGCBarrier(ctx, id, ts, barrierTTL); err != nil { // reads fail if GC passes ts
 				o.Logger.Warn("cannot renew the backup's GC barrier; retrying", "err", err)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -97,11 +98,7 @@ func Load(ctx context.Context, c *kvclient.Client) (map[int64]State, error) {
 }
 
 func saveState(ctx context.Context, c *kvclient.Client, s State) error {
-	val, err := json.Marshal(s)
-	if err != nil {
-		return err
-	}
-	return runInTxn(ctx, c, func(txn *kvclient.Txn) error { return txn.Set(stateKey(s.Table), val) })
+	return runInTxn(ctx, c, func(txn *kvclient.Txn) error { return kvutil.SetJSON(txn, stateKey(s.Table), s) })
 }
 
 func deleteState(ctx context.Context, c *kvclient.Client, table int64) error {

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -84,19 +85,12 @@ func New(o Options) *Worker {
 
 // Run calls Step at every tick until ctx is done, and then waits for the running jobs.
 func (w *Worker) Run(ctx context.Context) {
-	tick := time.NewTicker(w.o.Tick)
-	defer tick.Stop()
 	defer w.Wait()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	clock.Every(ctx, w.o.Tick, func() {
 		if err := w.Step(ctx); err != nil && ctx.Err() == nil {
 			w.o.Logger.Warn("cannot schedule TTL jobs", "err", err)
 		}
-	}
+	})
 }
 
 // Wait waits until no job is running.

@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -206,16 +207,9 @@ func (v *verifier) readRows(ctx context.Context, ranges []kvclient.KeyRange, ts 
 // readWritten adds the written keys in ranges as of ts to found.
 func (v *verifier) readWritten(ctx context.Context, ranges []kvclient.KeyRange, ts uint64) error {
 	it := v.c.scan(ctx, ranges, ts)
-	defer it.Close()
-	for {
-		key, val, ok, err := it.Next()
-		if err != nil || !ok {
-			return err
-		}
-		if err := v.note(v.found, (*dml.EntryDigest).Add, key, val); err != nil {
-			return err
-		}
-	}
+	return kvutil.Each(it, func(key, val []byte) error {
+		return v.note(v.found, (*dml.EntryDigest).Add, key, val)
+	})
 }
 
 // readChangedRows advances want to the timestamp to.

@@ -11,11 +11,11 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
-	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // createSelect executes CREATE TABLE ... SELECT. The table becomes visible to other sessions only after its rows are committed.
@@ -44,7 +44,7 @@ func (s *Statement) createSelect(ctx context.Context, stmt *ast.CreateTableStmt)
 		err = s.Txn.Commit(ctx)
 	}
 	if err == nil {
-		if err = c.PublishTable(ctx, t); err == nil || errors.As(err, new(*kvclient.UndeterminedError)) {
+		if err = c.PublishTable(ctx, t); err == nil || kvutil.IsUndetermined(err) {
 			// If the outcome is undetermined, the table may exist, so its rows must stay. If it does not exist, they are deleted
 			// together with this gateway's other reservations.
 			return ok, err

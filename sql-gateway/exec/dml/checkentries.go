@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -100,17 +101,7 @@ func expectedEntries(ctx context.Context, env *Env, t *schema.Table) (map[int64]
 }
 
 func eachPair(ctx context.Context, txn *kvclient.Txn, r tablekey.Range, do func(key, val []byte) error) error {
-	pairs := txn.Scan(ctx, kvclient.KeyRange(r), false)
-	defer pairs.Close()
-	for {
-		key, val, ok, err := pairs.Next()
-		if err != nil || !ok {
-			return err
-		}
-		if err := do(key, val); err != nil {
-			return err
-		}
-	}
+	return kvutil.Each(txn.Scan(ctx, kvclient.KeyRange(r), false), do)
 }
 
 // DigestIndex returns the digest of the entries that an index has, and of those that the rows of t require. It covers the key of

@@ -61,7 +61,7 @@ func DuplicateError(t *schema.Table, key, val []byte, read RecordReader) *value.
 		return duplicateError(t, nil, assign.Printable(key))
 	}
 	if !k.Index {
-		ix := clusteredIndex(t)
+		ix := t.PrimaryKey()
 		text, err := recordText(t, k.Rest, val)
 		if err != nil {
 			text = assign.Printable(k.Rest)
@@ -84,15 +84,6 @@ func DuplicateError(t *schema.Table, key, val []byte, read RecordReader) *value.
 		return duplicateError(t, ix, text)
 	}
 	return duplicateError(t, nil, assign.Printable(key))
-}
-
-func clusteredIndex(t *schema.Table) *schema.Index {
-	for _, ix := range t.Indexes {
-		if ix.Primary {
-			return ix
-		}
-	}
-	return nil
 }
 
 // recordText shows the primary key of a record.

@@ -63,7 +63,7 @@ func layoutOf(t *schema.Table, zone *time.Location) (*layout, error) {
 
 func newLayout(t *schema.Table, utc bool) (*layout, error) {
 	l := &layout{
-		primary: primaryOf(t), handles: t.HandleColumns(), autoInc: -1,
+		primary: t.PrimaryKey(), handles: t.HandleColumns(), autoInc: -1,
 		prefix: tablekey.RecordPrefix(t.ID), changeLog: t.ChangeLogPrefix(),
 		cascadeTarget: t.IsCascadeTarget(),
 	}
@@ -150,15 +150,6 @@ func (l *layout) markKeyColumns(t *schema.Table) {
 		f := l.fields[part.Offset]
 		f.inRow = part.Length >= 0 && f.Collator != nil || !f.decodableFromKey()
 	}
-}
-
-func primaryOf(t *schema.Table) *schema.Index {
-	for _, ix := range t.Indexes {
-		if ix.Primary {
-			return ix
-		}
-	}
-	return nil
 }
 
 func (l *layout) newIndex(t *schema.Table, ix *schema.Index) *index {

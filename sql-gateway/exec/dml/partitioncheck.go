@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -22,12 +23,7 @@ func CheckPartition(ctx context.Context, env *Env, t *schema.Table, partition in
 		return err
 	}
 	it := env.Txn.Snapshot().Scan(ctx, kvclient.KeyRange(tablekey.RecordRange(rows.ID)), false)
-	defer it.Close()
-	for {
-		key, val, ok, err := it.Next()
-		if err != nil || !ok {
-			return err
-		}
+	return kvutil.Each(it, func(key, val []byte) error {
 		handle, err := tablekey.RecordHandle(key)
 		if err != nil {
 			return err
@@ -41,5 +37,6 @@ func CheckPartition(ctx context.Context, env *Env, t *schema.Table, partition in
 		} else if err != nil || at != partition {
 			return errorf(mysql.ErrRowDoesNotMatchPartition)
 		}
-	}
+		return nil
+	})
 }

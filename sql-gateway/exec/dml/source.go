@@ -118,18 +118,7 @@ const spillShare = 4
 
 // eachBatch calls f with the batches of op, made dense.
 func eachBatch(ctx context.Context, op executor.Operator, f func(column.Batch) error) error {
-	for {
-		b, err := op.Next(ctx)
-		switch {
-		case errors.Is(err, io.EOF):
-			return nil
-		case err == nil:
-			err = f(column.Compact(b))
-		}
-		if err != nil {
-			return err
-		}
-	}
+	return executor.EachBatch(ctx, op, func(b column.Batch) error { return f(column.Compact(b)) })
 }
 
 // batchBytes is the memory of a dense batch.

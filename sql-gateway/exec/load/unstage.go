@@ -8,6 +8,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/internal/files/pairsort"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -31,12 +32,7 @@ func (l *loader) unstage(ctx context.Context, s *stagedLoad) error {
 
 // insertStored decodes records and inserts their rows.
 func (l *loader) insertStored(ctx context.Context, records kvclient.Iterator) error {
-	defer records.Close()
-	for {
-		key, val, ok, err := records.Next()
-		if err != nil || !ok {
-			return err
-		}
+	return kvutil.Each(records, func(key, val []byte) error {
 		handle, err := tablekey.RecordHandle(key)
 		if err != nil {
 			return err
@@ -47,12 +43,10 @@ func (l *loader) insertStored(ctx context.Context, records kvclient.Iterator) er
 		}
 		copy(l.next(), r)
 		if !l.full() {
-			continue
+			return nil
 		}
-		if err := l.flush(ctx, false); err != nil {
-			return err
-		}
-	}
+		return l.flush(ctx, false)
+	})
 }
 
 // stagedRecords scans the records of a stage from the key next on, or from the start if next is nil.

@@ -3,11 +3,11 @@ package matview
 import (
 	"context"
 	"errors"
-	"io"
 	"maps"
 	"slices"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
@@ -267,14 +267,7 @@ func eachRow(ctx context.Context, query *bind.Bound, visit func([]datum.Datum) e
 	}
 	defer func() { err = errors.Join(err, op.Close()) }()
 	row := make([]datum.Datum, len(query.Fields))
-	for {
-		b, err := op.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
+	return executor.EachBatch(ctx, op, func(b executor.Batch) error {
 		for i := range b.Len() {
 			for k, f := range query.Fields {
 				row[k] = datum.FromColumn(b.Cols[k], b.Row(i), f.Type)
@@ -283,5 +276,6 @@ func eachRow(ctx context.Context, query *bind.Bound, visit func([]datum.Datum) e
 				return err
 			}
 		}
-	}
+		return nil
+	})
 }

@@ -2,7 +2,6 @@ package distsql
 
 import (
 	"errors"
-	"io"
 	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
@@ -95,17 +94,8 @@ func fieldsOf(list []*tipb.Executor, ctx *expr.Context) ([]*tipb.FieldType, erro
 // deliverAll puts the batches of op into a stream, reports the warnings of x, and closes op.
 func (s *selector) deliverAll(op executor.Operator, x *expr.Context, out *stream) (err error) {
 	defer func() { err = errors.Join(err, op.Close()) }()
-	for {
-		b, err := op.Next(s.ctx)
-		if errors.Is(err, io.EOF) {
-			s.warn(x.Warnings.List)
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		if err := s.deliver(b, out); err != nil {
-			return err
-		}
+	if err = executor.EachBatch(s.ctx, op, func(b executor.Batch) error { return s.deliver(b, out) }); err == nil {
+		s.warn(x.Warnings.List)
 	}
+	return err
 }

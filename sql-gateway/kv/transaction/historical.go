@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -159,12 +160,8 @@ func (g *Gateway) waitForTS(ctx context.Context, ts uint64) error {
 		if ahead > clockLagMax {
 			return tooEarly("cannot set read timestamp to a future time, readTS: %d, currentTS: %d", ts, now)
 		}
-		timer := time.NewTimer(max(ahead, time.Millisecond))
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
-			return context.Cause(ctx)
+		if err := clock.Sleep(ctx, max(ahead, time.Millisecond)); err != nil {
+			return err
 		}
 	}
 }

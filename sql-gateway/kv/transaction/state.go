@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -269,7 +270,7 @@ func (s *State) applyLogBin(ctx context.Context, txn *kvclient.Txn) error {
 
 // commitFailed handles the error of a commit and returns it for the client. The caller still holds the metadata locks.
 func (s *State) commitFailed(ctx context.Context, txn *kvclient.Txn, err error) error {
-	if unknown := new(kvclient.UndeterminedError); errors.As(err, &unknown) {
+	if kvutil.IsUndetermined(err) {
 		s.gateway.Catalog.RetainLocks(s.tables)
 	}
 	return s.gateway.NameDuplicate(ctx, txn, err)

@@ -1,10 +1,11 @@
 package account
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // MySQL error codes that package parser/mysql does not define.
@@ -28,14 +29,6 @@ type Warning struct {
 	Message string
 }
 
-func errorf(code uint16, format string, args ...any) error {
-	state, ok := mysql.MySQLState[code]
-	if !ok {
-		state = mysql.DefaultMySQLState
-	}
-	return &mysql.SQLError{Code: code, State: state, Message: fmt.Sprintf(format, args...)}
-}
-
 // errCannot returns MySQL's ER_CANNOT_USER. names are the accounts that caused the whole statement to fail.
 func errCannot(operation string, names []Name) error {
 	texts := make([]string, len(names))
@@ -46,5 +39,5 @@ func errCannot(operation string, names []Name) error {
 }
 
 func errNotSupported(format string, args ...any) error {
-	return errorf(mysql.ErrNotSupportedYet, "This version of Scree doesn't yet support '%s'", fmt.Sprintf(format, args...))
+	return sqlerr.Errorf(mysql.ErrNotSupportedYet, "%s", sqlerr.NotSupported(format, args...))
 }

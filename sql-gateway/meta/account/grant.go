@@ -7,6 +7,8 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // Grant is the subject of a GRANT or REVOKE: a set of privileges and the object to which they apply.
@@ -91,10 +93,10 @@ func (g *Grant) read(p *ast.PrivElem, limit Privileges) error {
 
 func (g *Grant) readDynamic(name string) error {
 	if !slices.Contains(dynamic, name) {
-		return errorf(codeUnknownDynamic, "Dynamic privilege '%s' is not registered with the server.", name)
+		return sqlerr.Errorf(codeUnknownDynamic, "Dynamic privilege '%s' is not registered with the server.", name)
 	}
 	if g.DB != "" {
-		return errorf(codeDynamicGlobal, "Illegal privilege level specified for %s", name)
+		return sqlerr.Errorf(codeDynamicGlobal, "Illegal privilege level specified for %s", name)
 	}
 	g.Dynamic = append(g.Dynamic, name)
 	return nil

@@ -7,6 +7,8 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/auth"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // HashPassword returns the hash that a plugin stores for a password, or "" for an empty password.
@@ -41,7 +43,7 @@ func checkHash(plugin, hash string) error {
 		ok = ok || len(hash) == 70 && strings.HasPrefix(hash, "$A$")
 	}
 	if !ok {
-		return errorf(mysql.ErrPasswordFormat, "The password hash doesn't have the expected format.")
+		return sqlerr.Errorf(mysql.ErrPasswordFormat, "The password hash doesn't have the expected format.")
 	}
 	return nil
 }
@@ -86,7 +88,7 @@ func (r *PasswordRules) Check(user, password string) error {
 		return nil
 	}
 	reject := func(reason string) error {
-		return errorf(mysql.ErrNotValidPassword, "Your password does not satisfy the current policy requirements (%s)", reason)
+		return sqlerr.Errorf(mysql.ErrNotValidPassword, "Your password does not satisfy the current policy requirements (%s)", reason)
 	}
 	if r.CheckUserName && user != "" && (strings.EqualFold(password, user) || strings.EqualFold(password, reversed(user))) {
 		return reject("Password Cannot Be the Same With User Name")
@@ -163,7 +165,7 @@ func (a *Account) setPassword(c *Context, password string) error {
 	}
 	for i, old := range recent { // most recent first
 		if password != "" && (int64(i) < history || days > 0 && old.Until >= since) && matches(old.Hash, password) {
-			return errorf(codePasswordReused,
+			return sqlerr.Errorf(codePasswordReused,
 				"Cannot use these credentials for '%s@%s' because they contradict the password history policy", a.User, a.Host)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/auth"
+
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // eachAccount calls f with a mutable copy of each account in users. It fails if one does not exist.
@@ -24,7 +26,7 @@ func (d *Draft) eachAccount(users []*auth.UserIdentity, f func(*Account) error) 
 }
 
 func errUnknownID(name Name) error {
-	return errorf(codeUnknownRole, "Unknown authorization ID %s", name.SQL())
+	return sqlerr.Errorf(codeUnknownRole, "Unknown authorization ID %s", name.SQL())
 }
 
 // GrantRoles executes GRANT for roles. admin is WITH ADMIN OPTION. An account that already has the option on a role keeps it.
@@ -36,7 +38,7 @@ func (d *Draft) GrantRoles(stmt *ast.GrantRoleStmt, admin bool) error {
 			case d.get(role) == nil:
 				return errUnknownID(role)
 			case role == a.Name || d.inherits(role, a.Name):
-				return errorf(codeRoleCycle,
+				return sqlerr.Errorf(codeRoleCycle,
 					"User account %s is directly or indirectly granted to the role %s. The GRANT would create a loop",
 					role.SQL(), a.Name.SQL())
 			}
@@ -88,7 +90,7 @@ func (d *Draft) RevokeRoles(stmt *ast.RevokeRoleStmt) error {
 }
 
 func errMandatoryRole(role Name) error {
-	return errorf(codeMandatoryRole, "The role %s is a mandatory role and can't be revoked or dropped. "+
+	return sqlerr.Errorf(codeMandatoryRole, "The role %s is a mandatory role and can't be revoked or dropped. "+
 		"The restriction can be lifted by excluding the role identifier from the global variable mandatory_roles.", role.SQL())
 }
 
@@ -124,7 +126,7 @@ func (d *Draft) grantDefaultRoles(name Name, roles []*auth.RoleIdentity) error {
 	}
 	for _, r := range roles {
 		if d.get(roleName(r)) == nil {
-			return errorf(codeUserMissing, "Authorization ID %s does not exist.", roleName(r).SQL())
+			return sqlerr.Errorf(codeUserMissing, "Authorization ID %s does not exist.", roleName(r).SQL())
 		}
 	}
 	users := []*auth.UserIdentity{identity(name)}
@@ -139,7 +141,7 @@ func resolveRoles(user Name, granted []Name, list []*auth.RoleIdentity) ([]Name,
 	roles := make([]Name, len(list))
 	for i, r := range list {
 		if roles[i] = roleName(r); !slices.Contains(granted, roles[i]) {
-			return nil, errorf(codeRoleNotGranted, "%s is not granted to %s", roles[i].SQL(), user.SQL())
+			return nil, sqlerr.Errorf(codeRoleNotGranted, "%s is not granted to %s", roles[i].SQL(), user.SQL())
 		}
 	}
 	slices.SortFunc(roles, compareNames)

@@ -10,6 +10,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/auth"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // CreateUsers executes CREATE USER and CREATE ROLE. It creates either all of the accounts or none.
@@ -81,7 +83,7 @@ func checkName(n Name) error {
 	case !utf8.ValidString(n.User) || !utf8.ValidString(n.Host) || strings.ContainsRune(n.User+n.Host, 0):
 		return errCannot("CREATE USER", []Name{n})
 	case strings.HasPrefix(n.User, internalPrefix):
-		return errorf(mysql.ErrCannotUser,
+		return sqlerr.Errorf(mysql.ErrCannotUser,
 			"Operation CREATE USER failed for %s: names that begin with %q are reserved for internal use", n, internalPrefix)
 	}
 	return nil
@@ -231,7 +233,7 @@ func (a *Account) setAttribute(o *ast.CommentOrAttributeOption) error {
 	if o.Type == ast.UserCommentType {
 		add["comment"] = o.Value
 	} else if err := json.Unmarshal([]byte(o.Value), &add); err != nil {
-		return errorf(codeInvalidJSON, "Invalid JSON text: a user attribute must be a JSON object")
+		return sqlerr.Errorf(codeInvalidJSON, "Invalid JSON text: a user attribute must be a JSON object")
 	}
 	maps.Copy(all, add)
 	maps.DeleteFunc(all, func(_ string, v any) bool { return v == nil })

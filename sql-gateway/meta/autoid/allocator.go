@@ -13,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -228,7 +229,7 @@ func (a *Allocator) ReleaseUnused(ctx context.Context) error {
 			}
 			return nil
 		})
-		if err == nil || !isRace(err) || attempt == idAttempts {
+		if err == nil || !kvutil.IsRace(err) || attempt == idAttempts {
 			clear(a.ranges)
 			return err
 		}

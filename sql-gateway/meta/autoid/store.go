@@ -2,7 +2,6 @@ package autoid
 
 import (
 	"context"
-	"errors"
 
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -36,13 +35,4 @@ func (a *Allocator) inTxn(ctx context.Context, do func(Txn) error) error {
 		return err
 	}
 	return txn.Commit(ctx)
-}
-
-// isRace reports whether a transaction failed because of a concurrent one, so that a retry may succeed.
-func isRace(err error) bool {
-	var (
-		conflict *kvclient.WriteConflictError
-		locked   *kvclient.LockTimeoutError
-	)
-	return errors.As(err, &conflict) || errors.As(err, &locked) || errors.Is(err, kvclient.ErrRolledBack)
 }

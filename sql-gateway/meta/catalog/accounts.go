@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"unicode/utf8"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
@@ -152,7 +153,7 @@ func (e *edit) storeAccounts(set *account.Set, changed map[account.Name]*account
 	}
 	if e.oldAccounts = set.Version; set.Version == 0 {
 		for _, a := range set.List() {
-			if err := e.setJSON(accountKey(a.Name), a); err != nil {
+			if err := kvutil.SetJSON(e.txn, accountKey(a.Name), a); err != nil {
 				return err
 			}
 		}
@@ -160,13 +161,13 @@ func (e *edit) storeAccounts(set *account.Set, changed map[account.Name]*account
 	for name, a := range changed {
 		err := e.txn.Delete(accountKey(name))
 		if a != nil {
-			err = e.setJSON(accountKey(name), a)
+			err = kvutil.SetJSON(e.txn, accountKey(name), a)
 		}
 		if err := errors.Join(err, e.txn.Delete(failuresKey(name))); err != nil {
 			return err
 		}
 	}
-	return e.setJSON(accountsVersionKey, version)
+	return kvutil.SetJSON(e.txn, accountsVersionKey, version)
 }
 
 // CountLogin applies change to the failed-login record of an account and returns the result. All gateways share the record. Any
@@ -191,9 +192,9 @@ func (a *accountCache) CountLogin(
 			if change(&f); f == before {
 				return nil
 			}
-			return setJSON(txn, key, f)
+			return kvutil.SetJSON(txn, key, f)
 		})
-		if err == nil || !isRace(err) || ctx.Err() != nil {
+		if err == nil || !kvutil.IsRace(err) || ctx.Err() != nil {
 			return f, err
 		}
 	}

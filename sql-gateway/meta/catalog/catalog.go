@@ -11,10 +11,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/autoid"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
-	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // Options of a Catalog.
@@ -157,22 +158,15 @@ func (c *Catalog) Run(ctx context.Context) {
 	if c.members != nil {
 		background.Go(func() { c.keepLease(ctx) })
 	}
-	tick := time.NewTicker(statsInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			if err := errors.Join(c.FlushStats(ctx), c.followStats(ctx), c.reserved.sweepAbandoned(ctx)); err != nil && ctx.Err() == nil {
-				c.log.Warn("cannot save table statistics; retrying", "err", err)
-			}
-			if err := c.adoptOrphans(ctx, &background); err != nil && ctx.Err() == nil {
-				c.log.Warn("cannot read the DDL jobs; retrying", "err", err)
-			}
-			c.buildDeferredIndexes(ctx, &background)
+	clock.Every(ctx, statsInterval, func() {
+		if err := errors.Join(c.FlushStats(ctx), c.followStats(ctx), c.reserved.sweepAbandoned(ctx)); err != nil && ctx.Err() == nil {
+			c.log.Warn("cannot save table statistics; retrying", "err", err)
 		}
-	}
+		if err := c.adoptOrphans(ctx, &background); err != nil && ctx.Err() == nil {
+			c.log.Warn("cannot read the DDL jobs; retrying", "err", err)
+		}
+		c.buildDeferredIndexes(ctx, &background)
+	})
 }
 
 // Close saves what this gateway alone knows. No statement may run any more.
@@ -269,17 +263,7 @@ func scanRecords[T any](ctx context.Context, txn Txn, prefix string, each func(k
 
 // scanPairs calls each for all keys and values under a prefix.
 func scanPairs(ctx context.Context, txn Txn, prefix string, each func(key, val []byte) error) error {
-	it := txn.Scan(ctx, keysOf(prefix), false)
-	defer it.Close()
-	for {
-		key, val, ok, err := it.Next()
-		if err != nil || !ok {
-			return err
-		}
-		if err := each(key, val); err != nil {
-			return err
-		}
-	}
+	return kvutil.Each(txn.Scan(ctx, keysOf(prefix), false), each)
 }
 
 // recordError adds the key to the error of decoding a record. It returns nil if err is nil.
@@ -311,15 +295,6 @@ type edit struct {
 	oldAccounts int64
 }
 
-// isRace reports whether a transaction on the meta keys failed because another one was faster.
-func isRace(err error) bool {
-	var (
-		conflict *kvclient.WriteConflictError
-		locked   *kvclient.LockTimeoutError
-	)
-	return errors.As(err, &conflict) || errors.As(err, &locked) || errors.Is(err, kvclient.ErrRolledBack)
-}
-
 // logTable has replicas create a table that comes with its rows.
 func (e *edit) logTable(t *schema.Table) error {
 	text, err := schema.CreateTableTextIn(t, 0, time.UTC)
@@ -349,7 +324,7 @@ func (e *edit) putDatabase(db *schema.Database) error {
 		e.needs = append(e.needs, schema.PolicyProperty)
 	}
 	e.next.PutDatabase(db)
-	return e.setJSON(metaKey(databasePrefix, db.ID), db)
+	return kvutil.SetJSON(e.txn, metaKey(databasePrefix, db.ID), db)
 }
 
 func (e *edit) putTable(t *schema.Table) error {
@@ -405,12 +380,4 @@ func (e *edit) forgetTable(t *schema.Table, prefixes ...string) error {
 		}
 	}
 	return nil
-}
-
-func (e *edit) setJSON(key []byte, v any) error {
-	b, err := json.Marshal(v)
-	if err != nil {
-		return err
-	}
-	return e.txn.Set(key, b)
 }

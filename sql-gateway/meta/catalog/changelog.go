@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -81,7 +82,7 @@ func (jr *jobRunner) deleteLog(ctx context.Context, r kvclient.KeyRange) error {
 			return err
 		})
 		switch {
-		case isRace(err): // another gateway deletes them too
+		case kvutil.IsRace(err): // another gateway deletes them too
 		case err != nil:
 			return fmt.Errorf("delete the change log of a DDL job: %w", err)
 		case len(keys) < logDeleteKeys:

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 )
 
 // A delayed cleanup deletes the change log of its own job, and keeps that of the next job on the table.
@@ -29,7 +31,8 @@ func TestCleanupKeepsLogOfNextJob(t *testing.T) {
 	}
 	first.State = JobSynced
 	require.NoError(t, f.inTxn(ctx, func(txn Txn) error {
-		return errors.Join(txn.Set(keys[0], []byte{1}), txn.Set(keys[1], []byte{1}), setJSON(txn, metaKey(jobPrefix, first.ID), first))
+		return errors.Join(txn.Set(keys[0], []byte{1}), txn.Set(keys[1], []byte{1}),
+			kvutil.SetJSON(txn, metaKey(jobPrefix, first.ID), first))
 	}))
 	require.NoError(t, f.cleanUpJob(ctx, first))
 	txn, err := f.store.Begin(ctx)

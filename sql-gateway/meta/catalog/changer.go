@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
-	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // schemaChanger runs schema changes: it waits for DDL jobs and table locks, acquires the metadata locks, commits the change
@@ -58,7 +58,7 @@ func (ch *schemaChanger) changeLocal(ctx context.Context, held *exclusive, fn fu
 	defer ch.schemas.unlockDDL()
 	for {
 		err := ch.tryChange(ctx, held, fn)
-		if err == nil || !errors.Is(err, errStale) && !isRace(err) {
+		if err == nil || !errors.Is(err, errStale) && !kvutil.IsRace(err) {
 			return err
 		}
 		if err := ch.schemas.load(ctx); err != nil {
@@ -163,8 +163,7 @@ func (ch *schemaChanger) tryChange(ctx context.Context, held *exclusive, fn func
 
 // afterFailedCommit reloads the schema if the outcome of a commit is undetermined.
 func (ch *schemaChanger) afterFailedCommit(ctx context.Context, err error) error {
-	var unknown *kvclient.UndeterminedError
-	if errors.As(err, &unknown) {
+	if kvutil.IsUndetermined(err) {
 		return errors.Join(err, ch.schemas.load(ctx))
 	}
 	return err

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 )
 
 // A job or load that is still running may publish an incomplete copy later, so its table is reported too.
@@ -18,7 +20,7 @@ func TestChangesSinceReportsRunningJobs(t *testing.T) {
 	require.NoError(t, err)
 	defer stage.Discard(ctx)
 	job := &Job{ID: 999, State: JobRunning, OldID: a.ID, Table: a}
-	require.NoError(t, inTxn(ctx, f.store, func(txn Txn) error { return setJSON(txn, metaKey(jobPrefix, job.ID), job) }))
+	require.NoError(t, inTxn(ctx, f.store, func(txn Txn) error { return kvutil.SetJSON(txn, metaKey(jobPrefix, job.ID), job) }))
 
 	changes, err := ChangesSince(ctx, f.store, then)
 	require.NoError(t, err)

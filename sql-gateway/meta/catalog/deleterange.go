@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 )
 
 // deleteQueue defers the deletion of data that DDL has made obsolete until the GC safe point has passed it. It covers dropped
@@ -41,7 +42,7 @@ func (q *deleteQueue) scheduleDelete(ctx context.Context, txn Txn, id int64, g d
 		return err
 	}
 	g.TS = tso.Add(now, commitMax)
-	return setJSON(txn, metaKey(garbagePrefix, id), g)
+	return kvutil.SetJSON(txn, metaKey(garbagePrefix, id), g)
 }
 
 // purgeRanges deletes the data of the records that are older than safePoint, and then the records. It skips the rows under the

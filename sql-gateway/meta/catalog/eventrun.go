@@ -5,22 +5,13 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 // EventRun is the record of the last run of a scheduled event.
 type EventRun struct {
 	Last int64 `json:"last"` // scheduled time in Unix microseconds
-}
-
-// LastRun returns the last run of an event, or the zero value if it has never run.
-func (c *Catalog) LastRun(ctx context.Context, r *schema.Routine) (run EventRun, err error) {
-	txn, err := c.store.Begin(ctx)
-	if err != nil {
-		return run, err
-	}
-	defer txn.Rollback()
-	return readRun(ctx, txn, r)
 }
 
 func readRun(ctx context.Context, txn Txn, r *schema.Routine) (run EventRun, err error) {
@@ -46,14 +37,10 @@ func (c *Catalog) ClaimRun(ctx context.Context, r *schema.Routine, due time.Time
 	if err != nil || run.Last >= due.UnixMicro() {
 		return false, err
 	}
-	b, err := json.Marshal(EventRun{Last: due.UnixMicro()})
-	if err != nil {
+	if err := kvutil.SetJSON(txn, metaKey(runPrefix, r.ID), EventRun{Last: due.UnixMicro()}); err != nil {
 		return false, err
 	}
-	if err := txn.Set(metaKey(runPrefix, r.ID), b); err != nil {
-		return false, err
-	}
-	if err := txn.Commit(ctx); isRace(err) {
+	if err := txn.Commit(ctx); kvutil.IsRace(err) {
 		return false, nil
 	} else if err != nil {
 		return false, err

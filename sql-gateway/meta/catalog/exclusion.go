@@ -13,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -246,7 +247,7 @@ func (x *exclusive) announce(ctx context.Context, waiting bool) error {
 			return nil
 		}
 		x.withdraw(ctx) // where it is not known whether they were written
-		if !errors.Is(err, errBusy) && !isRace(err) {
+		if !errors.Is(err, errBusy) && !kvutil.IsRace(err) {
 			return err
 		}
 		if err := pause(ctx, membersPoll); err != nil {
@@ -265,7 +266,7 @@ func (x *exclusive) tryAnnounce(ctx context.Context, waiting bool) error {
 			return errors.Join(err, errBusy)
 		}
 		for _, key := range keys {
-			if err := setJSON(txn, key, x.record); err != nil {
+			if err := kvutil.SetJSON(txn, key, x.record); err != nil {
 				return err
 			}
 		}
@@ -326,7 +327,7 @@ func (x *exclusive) guard(e *edit) error {
 		if now != x.record {
 			return errSchemaChanged
 		}
-		if err := e.setJSON(metaKey(exclusionPrefix, id), now); err != nil {
+		if err := kvutil.SetJSON(e.txn, metaKey(exclusionPrefix, id), now); err != nil {
 			return err
 		}
 	}

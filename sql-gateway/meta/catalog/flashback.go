@@ -11,8 +11,10 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -69,9 +71,9 @@ func (c *Catalog) Flashback(ctx context.Context, ts uint64, then *schema.Snapsho
 func checkNoJobAt(then *schema.Snapshot) (err error) {
 	then.SomeTable(func(t *schema.Table) bool {
 		if t.JobID != 0 {
-			err = &mysql.SQLError{Code: mysql.ErrUnknown, State: mysql.DefaultMySQLState, Message: fmt.Sprintf(
+			err = sqlerr.Errorf(mysql.ErrUnknown,
 				"FLASHBACK is not possible: DDL job %d was changing table %s.%s at that time; choose a time before or after it",
-				t.JobID, t.DB, t.Name)}
+				t.JobID, t.DB, t.Name)
 		}
 		return err != nil
 	})
@@ -113,10 +115,7 @@ func (c *Catalog) checkFlashback(ctx context.Context, ts uint64, then *schema.Sn
 	if deleted != "" {
 		advice = fmt.Sprintf("the data of %s is not kept", deleted)
 	}
-	return &mysql.SQLError{
-		Code: mysql.ErrUnknown, State: mysql.DefaultMySQLState,
-		Message: "FLASHBACK is not possible: " + what + " since that time; " + advice,
-	}
+	return sqlerr.Errorf(mysql.ErrUnknown, "FLASHBACK is not possible: %s since that time; %s", what, advice)
 }
 
 // lostSince says which table or index of a past schema is not there now, as its data may be gone; empty: all are. find gives the tables that
@@ -179,7 +178,7 @@ func PutBack(ctx context.Context, store Store, ts uint64) error {
 				record.Torn = last.tornUntil(now)
 			}
 			for attempt := 1; ; attempt++ {
-				if err := raiseVersion(ctx, store, record); !isRace(err) || attempt == raiseAttempts {
+				if err := raiseVersion(ctx, store, record); !kvutil.IsRace(err) || attempt == raiseAttempts {
 					return err
 				}
 				if err := pause(ctx, membersPoll); err != nil {
@@ -226,7 +225,7 @@ func raiseVersion(ctx context.Context, store Store, record lastFlashback) error 
 		return err
 	}
 	record.Version = version + 1
-	if err := setJSON(txn, lastFlashbackKey, record); err != nil {
+	if err := kvutil.SetJSON(txn, lastFlashbackKey, record); err != nil {
 		return err
 	}
 	return txn.Commit(ctx)

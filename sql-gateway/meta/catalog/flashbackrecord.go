@@ -7,6 +7,9 @@ import (
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // lastFlashback is the record of the most recent flashback that has begun to rewrite rows.
@@ -52,9 +55,9 @@ func (f *lastFlashback) tornUntil(now uint64) []tornPeriod {
 func checkNotTorn(periods []tornPeriod, ts uint64) error {
 	for _, p := range periods {
 		if ts > p.From && ts <= p.To {
-			return &mysql.SQLError{Code: mysql.ErrUnknown, State: mysql.DefaultMySQLState, Message: fmt.Sprintf(
+			return sqlerr.Errorf(mysql.ErrUnknown,
 				"FLASHBACK is not possible: at that time an interrupted flashback had rewritten only some rows; go to TSO %d to "+
-					"finish it, or to TSO %d for the state before it", p.Target, p.From)}
+					"finish it, or to TSO %d for the state before it", p.Target, p.From)
 		}
 	}
 	return nil
@@ -68,6 +71,6 @@ func finishLastFlashback(ctx context.Context, store Store, started uint64) error
 			return err
 		}
 		last.Finished = true
-		return setJSON(txn, lastFlashbackKey, last)
+		return kvutil.SetJSON(txn, lastFlashbackKey, last)
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -242,7 +243,7 @@ func (j *Job) Save(ctx context.Context, txn Txn) error {
 	if err := j.check(ctx, txn); err != nil {
 		return err
 	}
-	return setJSON(txn, metaKey(jobPrefix, j.ID), j)
+	return kvutil.SetJSON(txn, metaKey(jobPrefix, j.ID), j)
 }
 
 // check returns an error if the job has been taken over by another gateway or cancelled.

@@ -5,17 +5,18 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"log/slog"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"golang.org/x/sync/semaphore"
 
+	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/autoid"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -90,14 +91,7 @@ func (jr *jobRunner) watchJob(ctx context.Context, job *Job) (context.Context, f
 	var watching sync.WaitGroup
 	id, owner := job.ID, job.Owner
 	watching.Go(func() {
-		tick := time.NewTicker(jobsTick)
-		defer tick.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-tick.C:
-			}
+		clock.Every(ctx, jobsTick, func() {
 			var now *Job
 			err := inTxn(ctx, jr.store, func(txn Txn) (err error) {
 				now, err = readJob(ctx, txn, id)
@@ -110,7 +104,7 @@ func (jr *jobRunner) watchJob(ctx context.Context, job *Job) (context.Context, f
 			case now.State == JobCancelling:
 				cancel(errCancelledJob)
 			}
-		}
+		})
 	})
 	return ctx, func() {
 		cancel(nil)
@@ -173,9 +167,9 @@ func (jr *jobRunner) adoptJob(ctx context.Context, job *Job) error {
 		}
 		now.Owner = owner
 		*job = *now
-		return setJSON(txn, metaKey(jobPrefix, job.ID), job)
+		return kvutil.SetJSON(txn, metaKey(jobPrefix, job.ID), job)
 	})
-	if errors.Is(err, errJobLost) || isRace(err) {
+	if errors.Is(err, errJobLost) || kvutil.IsRace(err) {
 		return nil // another gateway adopted it first
 	}
 	if err != nil {
@@ -279,16 +273,16 @@ func (jr *jobRunner) CancelJob(ctx context.Context, id int64) error {
 				return errNoJob(id)
 			}
 			job.State = JobCancelling
-			return setJSON(txn, metaKey(jobPrefix, id), job)
+			return kvutil.SetJSON(txn, metaKey(jobPrefix, id), job)
 		})
-		if !isRace(err) {
+		if !kvutil.IsRace(err) {
 			return err
 		}
 	}
 }
 
 func errNoJob(id int64) error {
-	return &mysql.SQLError{Code: 8224, State: mysql.DefaultMySQLState, Message: fmt.Sprintf("DDL Job:%d not found", id)}
+	return sqlerr.Errorf(8224, "DDL Job:%d not found", id)
 }
 
 // Jobs lists the jobs of the cluster: the active ones first, then the finished ones from newest to oldest.
@@ -325,7 +319,7 @@ func addHistory(ctx context.Context, txn Txn, job *Job) error {
 			return err
 		}
 	}
-	return setJSON(txn, metaKey(historyPrefix, job.ID), &ended)
+	return kvutil.SetJSON(txn, metaKey(historyPrefix, job.ID), &ended)
 }
 
 // carryOverRowIDs sets the hidden row id counter of a rewritten table above the ids that its rows already have.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -26,7 +27,7 @@ func VitalRange() kvclient.KeyRange {
 // MarkLost prevents gateways from using or bootstrapping the catalog, permanently.
 func MarkLost(ctx context.Context, store Store) error {
 	for {
-		if err := inTxn(ctx, store, func(txn Txn) error { return txn.Set(versionKey, lostVersion) }); !isRace(err) {
+		if err := inTxn(ctx, store, func(txn Txn) error { return txn.Set(versionKey, lostVersion) }); !kvutil.IsRace(err) {
 			return err
 		}
 	}

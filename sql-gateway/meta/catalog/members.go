@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"maps"
 	"slices"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/internal/recoveryepoch"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -377,7 +377,7 @@ func (r member) equal(o member) bool {
 func (lm *leaseManager) writeMember(ctx context.Context, rec member, bound uint64) error {
 	err := inTxn(ctx, lm.store, func(txn Txn) error {
 		txn.SetFence(func(context.Context) (uint64, error) { return bound, nil })
-		return setJSON(txn, memberKey(lm.members.id), rec)
+		return kvutil.SetJSON(txn, memberKey(lm.members.id), rec)
 	})
 	if err == nil {
 		lm.members.written = rec
@@ -523,12 +523,4 @@ func (lm *leaseManager) sweep(ctx context.Context, txn Txn, changes map[exclusio
 		}
 	}
 	return nil
-}
-
-func setJSON(txn Txn, key []byte, v any) error {
-	b, err := json.Marshal(v)
-	if err != nil {
-		return err
-	}
-	return txn.Set(key, b)
 }

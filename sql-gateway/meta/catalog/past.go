@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // At is the schema as it was at a timestamp of the past: the records of the schema keep their versions as all others do, and
@@ -43,11 +44,8 @@ func (sc *schemaCache) Kept(ctx context.Context, t *schema.Table) (*schema.Table
 		return nil, err
 	}
 	if now == nil || !now.HasPartitionsOf(t) {
-		return nil, &mysql.SQLError{
-			Code: mysql.ErrNoSuchTable, State: mysql.MySQLState[mysql.ErrNoSuchTable],
-			Message: fmt.Sprintf("Table '%s.%s' cannot be read as of that time: it has been rebuilt, repartitioned or removed since",
-				t.DB, t.Name),
-		}
+		return nil, sqlerr.Errorf(mysql.ErrNoSuchTable,
+			"Table '%s.%s' cannot be read as of that time: it has been rebuilt, repartitioned or removed since", t.DB, t.Name)
 	}
 	if now == t {
 		return t, nil

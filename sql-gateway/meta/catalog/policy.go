@@ -3,6 +3,7 @@ package catalog
 import (
 	"context"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -19,7 +20,7 @@ func (e *edit) putPolicy(p *schema.Policy) error {
 	if err := e.storeTable(&schema.Table{ID: schema.PoliciesGuardID, Name: schema.PolicyProperty}); err != nil {
 		return err
 	}
-	return e.setJSON(metaKey(policyPrefix, p.ID), p)
+	return kvutil.SetJSON(e.txn, metaKey(policyPrefix, p.ID), p)
 }
 
 // CreatePolicy adds or replaces a placement policy.

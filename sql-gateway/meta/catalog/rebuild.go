@@ -8,6 +8,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -66,13 +67,7 @@ func (jr *jobRunner) rebuild(ctx context.Context, held *exclusive, job *Job) ([]
 // skipsRollback reports whether a job that stopped with err must be left unchanged for adoptOrphans or its new owner: it was taken
 // over, the outcome of a commit is undetermined, or this gateway is shutting down.
 func (jr *jobRunner) skipsRollback(err error) bool {
-	return errors.Is(err, errJobLost) || isUndetermined(err) || jr.stopping != nil && jr.stopping.Err() != nil
-}
-
-// isUndetermined reports whether the outcome of a commit is unknown.
-func isUndetermined(err error) bool {
-	var unknown *kvclient.UndeterminedError
-	return errors.As(err, &unknown)
+	return errors.Is(err, errJobLost) || kvutil.IsUndetermined(err) || jr.stopping != nil && jr.stopping.Err() != nil
 }
 
 // startJob assigns ids to a job and to the table that it may create, stores the job, and enables the change log. The table stays
@@ -113,7 +108,7 @@ func (jr *jobRunner) startJob(ctx context.Context, held *exclusive, job *Job) (u
 		if job.Exclusive == "" {
 			during.JobID, during.ChangeLog, during.JobDescending = job.ID, job.FirstSegment, job.Table.HasDescendingIndex()
 		}
-		return errors.Join(e.putTable(during), e.setJSON(metaKey(jobPrefix, job.ID), job))
+		return errors.Join(e.putTable(during), kvutil.SetJSON(e.txn, metaKey(jobPrefix, job.ID), job))
 	}
 	if err = jr.changer.changeLocal(ctx, held, start); isIncompatibleGateway(err) {
 		job.Exclusive = err.Error()
@@ -131,10 +126,10 @@ func (jr *jobRunner) runJob(ctx context.Context, held *exclusive, job *Job) (_ [
 	defer stop()
 	defer func() {
 		switch {
-		case err == nil || isUndetermined(err):
+		case err == nil || kvutil.IsUndetermined(err):
 		case ctx.Err() != nil:
 			err = context.Cause(ctx)
-		case isRace(err): // the conflict may be with a cancellation or takeover
+		case kvutil.IsRace(err): // the conflict may be with a cancellation or takeover
 			if ended := inTxn(ctx, jr.store, func(txn Txn) error { return job.check(ctx, txn) }); ended != nil {
 				err = ended
 			}
@@ -406,9 +401,9 @@ func (jr *jobRunner) failJob(ctx context.Context, job *Job, cause error) error {
 				return errJobLost
 			}
 			job.State, job.Error = JobCancelling, cause.Error()
-			return setJSON(txn, metaKey(jobPrefix, job.ID), job)
+			return kvutil.SetJSON(txn, metaKey(jobPrefix, job.ID), job)
 		})
-		if !isRace(err) {
+		if !kvutil.IsRace(err) {
 			return err
 		}
 	}
@@ -418,7 +413,7 @@ func (jr *jobRunner) failJob(ctx context.Context, job *Job, cause error) error {
 func (e *edit) storeFinalState(job *Job, state JobState, now time.Time) error {
 	ended := *job
 	ended.State, ended.Ended = state, now.UnixMilli()
-	return e.setJSON(metaKey(jobPrefix, job.ID), &ended)
+	return kvutil.SetJSON(e.txn, metaKey(jobPrefix, job.ID), &ended)
 }
 
 // cleanUpJob deletes the change log of a finished job and moves its record to the history. It deletes the output of a cancelled job

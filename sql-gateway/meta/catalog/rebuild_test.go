@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -30,7 +31,7 @@ func TestCleanupKeepsIndexOfNextJob(t *testing.T) {
 	require.NoError(t, err)
 
 	failed.State, f.store.deleted = JobCancelled, nil
-	require.NoError(t, f.inTxn(ctx, func(txn Txn) error { return setJSON(txn, metaKey(jobPrefix, failed.ID), &failed) }))
+	require.NoError(t, f.inTxn(ctx, func(txn Txn) error { return kvutil.SetJSON(txn, metaKey(jobPrefix, failed.ID), &failed) }))
 	require.NoError(t, f.cleanUpJob(ctx, &failed))
 	require.NotEmpty(t, f.store.deleted)
 	index := tablekey.IndexRange(f.table(t).ID, f.table(t).Key("i").ID)

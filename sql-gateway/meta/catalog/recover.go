@@ -12,7 +12,9 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -42,7 +44,7 @@ func (q *deleteQueue) retireTable(e *edit, t *schema.Table) error {
 	if err := e.forgetTable(t, tablePrefix, statsPrefix, valuesPrefix); err != nil {
 		return err
 	}
-	return e.setJSON(metaKey(droppedPrefix, t.ID), droppedTable{TS: ts, DB: t.DB, Table: schema.TableRecord{Table: t}})
+	return kvutil.SetJSON(e.txn, metaKey(droppedPrefix, t.ID), droppedTable{TS: ts, DB: t.DB, Table: schema.TableRecord{Table: t}})
 }
 
 // retainsRows reports whether the rows of t are retained until garbage collection when it is dropped.
@@ -152,10 +154,8 @@ func (q *deleteQueue) lastDropped(ctx context.Context, db, name string) (last *d
 }
 
 func errNotRecoverable(db, name string) error {
-	return &mysql.SQLError{
-		Code: mysql.ErrUnknown, State: mysql.DefaultMySQLState,
-		Message: fmt.Sprintf("Can't find dropped or truncated table '%s.%s': its rows are kept until garbage collection only", db, name),
-	}
+	return sqlerr.Errorf(mysql.ErrUnknown,
+		"Can't find dropped or truncated table '%s.%s': its rows are kept until garbage collection only", db, name)
 }
 
 // Purge deletes the rows of tables that were dropped before the GC safe point, and the data that other schema changes made obsolete

@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -34,7 +35,7 @@ func (rs *reservations) guardRoutines(ctx context.Context) error {
 			}
 			return txn.Set(sweepGuardKey, sweepGuard)
 		})
-		if !isRace(err) {
+		if !kvutil.IsRace(err) {
 			return err
 		}
 	}
@@ -136,9 +137,9 @@ func (rs *reservations) reserveIDs(ctx context.Context, count int64, choose func
 				return err
 			}
 			rs.add(first) // before the record becomes visible to a sweep
-			return setJSON(txn, metaKey(reservationPrefix, first), reservation{rs.gateway, count})
+			return kvutil.SetJSON(txn, metaKey(reservationPrefix, first), reservation{rs.gateway, count})
 		})
-		if err == nil || !isRace(err) {
+		if err == nil || !kvutil.IsRace(err) {
 			return first, err
 		}
 		rs.remove(first)
@@ -200,7 +201,7 @@ func (rs *reservations) removeReserved(ctx context.Context, prefix string, first
 		}
 		return nil
 	})
-	if isRace(err) {
+	if kvutil.IsRace(err) {
 		return nil // another gateway is deleting it too
 	}
 	rs.remove(first)

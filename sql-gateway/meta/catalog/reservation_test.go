@@ -13,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -110,8 +111,8 @@ func TestLegacyReservationsAreSwept(t *testing.T) {
 	require.NoError(t, err)
 	const used, abandoned = schema.TemporaryFirst, 5000
 	require.NoError(t, inTxn(ctx, c.store, func(txn Txn) error {
-		return errors.Join(setJSON(txn, metaKey(routinePrefix, used), reservation{"old", temporaryBlock}),
-			setJSON(txn, metaKey(routinePrefix, abandoned), reservation{"gone", 1}))
+		return errors.Join(kvutil.SetJSON(txn, metaKey(routinePrefix, used), reservation{"old", temporaryBlock}),
+			kvutil.SetJSON(txn, metaKey(routinePrefix, abandoned), reservation{"gone", 1}))
 	}))
 	left := func() (ids []int64) {
 		txn, err := store.Begin(ctx)

@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -17,7 +18,7 @@ func readResourceGroups(ctx context.Context, txn Txn, s *schema.Snapshot) error 
 func (e *edit) putResourceGroup(g *schema.ResourceGroup) error {
 	e.logged = nil // not in the binary log: replicas have their own limits
 	e.next.PutResourceGroup(g)
-	return e.setJSON(metaKey(resourceGroupPrefix, g.ID), g)
+	return kvutil.SetJSON(e.txn, metaKey(resourceGroupPrefix, g.ID), g)
 }
 
 // CreateResourceGroup adds a resource group.

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -24,7 +25,7 @@ var closedVersion = []byte("a backup is being restored, or was not restored to i
 func CloseSchema(ctx context.Context, store Store, begun *coordination.Restore) (opened bool, err error) {
 	for {
 		opened, err = tryClose(ctx, store, begun)
-		if !isRace(err) {
+		if !kvutil.IsRace(err) {
 			return opened, err
 		}
 	}
@@ -135,7 +136,7 @@ func restartJobs(ctx context.Context, txn Txn) error {
 			continue
 		}
 		j.Progress = Progress{}
-		if err := setJSON(txn, metaKey(jobPrefix, j.ID), j); err != nil {
+		if err := kvutil.SetJSON(txn, metaKey(jobPrefix, j.ID), j); err != nil {
 			return err
 		}
 	}

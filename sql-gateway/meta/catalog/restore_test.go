@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -120,8 +121,8 @@ func TestOpenRepairsReusedIDs(t *testing.T) {
 	require.Equal(t, first.ID, reused.ID)
 	dropped := droppedTable{DB: "test", Table: schema.TableRecord{Table: first}}
 	require.NoError(t, f.inTxn(ctx, func(txn Txn) error {
-		return errors.Join(setJSON(txn, metaKey(droppedPrefix, first.ID), dropped),
-			setJSON(txn, metaKey(reservationPrefix, first.ID), reservation{"gone", 1}))
+		return errors.Join(kvutil.SetJSON(txn, metaKey(droppedPrefix, first.ID), dropped),
+			kvutil.SetJSON(txn, metaKey(reservationPrefix, first.ID), reservation{"gone", 1}))
 	}))
 
 	var log strings.Builder

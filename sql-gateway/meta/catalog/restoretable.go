@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -264,7 +265,7 @@ func (c *Catalog) RestoreRoutine(ctx context.Context, from *Backup, old *schema.
 		e.logStatement(d.Name, text)
 		e.logged.Statement.SQLMode, e.logged.Statement.TimeZone = r.SQLMode, zone
 		e.next.PutRoutine(&r)
-		return e.setJSON(metaKey(routinePrefix, r.ID), &r)
+		return kvutil.SetJSON(e.txn, metaKey(routinePrefix, r.ID), &r)
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/internal/recoveryepoch"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/autoid"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
@@ -113,7 +114,7 @@ func (r rollbackRepair) run(ctx context.Context) error {
 			return r.repair(ctx, txn, s, current, steps)
 		})
 		switch {
-		case isRace(err):
+		case kvutil.IsRace(err):
 			continue
 		case err != nil:
 			return fmt.Errorf("check the catalog for an unsafe recovery: %w", err)
@@ -134,7 +135,7 @@ func (r rollbackRepair) repair(ctx context.Context, txn Txn, s *schema.Snapshot,
 		if err := r.advanceTable(ctx, txn, t, steps); err != nil {
 			return err
 		}
-		if err := setJSON(txn, metaKey(tablePrefix, id), schema.TableRecord{Table: t}); err != nil {
+		if err := kvutil.SetJSON(txn, metaKey(tablePrefix, id), schema.TableRecord{Table: t}); err != nil {
 			return err
 		}
 	}
@@ -145,7 +146,7 @@ func (r rollbackRepair) repair(ctx context.Context, txn Txn, s *schema.Snapshot,
 		if err := r.advanceTable(ctx, txn, d.Table.Table, steps); err != nil {
 			return err
 		}
-		return setJSON(txn, key, d)
+		return kvutil.SetJSON(txn, key, d)
 	})
 	if err != nil {
 		return err
@@ -156,7 +157,7 @@ func (r rollbackRepair) repair(ctx context.Context, txn Txn, s *schema.Snapshot,
 		advanceInt(ctx, txn, lastBlockKey, schema.TemporaryFirst, steps*temporaryGap),
 		txn.Set(versionKey, strconv.AppendInt(nil, (generation(s.Version)+steps)*versionGap, 10)),
 		changes.Note(ctx, txn, &changes.SchemaChange{Restart: true}), // replicas may have applied the lost history
-		setJSON(txn, recoveryEpochKey, epoch),
+		kvutil.SetJSON(txn, recoveryEpochKey, epoch),
 	)
 }
 
@@ -189,7 +190,7 @@ func abortUnfinishedDDL(ctx context.Context, txn Txn) error {
 			return nil
 		}
 		j.State, j.Error = JobCancelling, rolledBackReason
-		return setJSON(txn, key, j)
+		return kvutil.SetJSON(txn, key, j)
 	})
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/internal/recoveryepoch"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -149,7 +150,7 @@ func TestRollbackAbortsDDL(t *testing.T) {
 	f, ctx := newGateways(t, 1)[0], t.Context()
 	table := f.table(t)
 	job := &Job{ID: 500, State: JobRunning, OldID: table.ID, Table: table}
-	require.NoError(t, inTxn(ctx, f.store, func(txn Txn) error { return setJSON(txn, metaKey(jobPrefix, job.ID), job) }))
+	require.NoError(t, inTxn(ctx, f.store, func(txn Txn) error { return kvutil.SetJSON(txn, metaKey(jobPrefix, job.ID), job) }))
 	reserved, err := f.reserved.reserveIDs(ctx, 1, func(txn Txn) (int64, error) { return (&edit{ctx: ctx, txn: txn}).newID() })
 	require.NoError(t, err)
 	held, err := f.exclude(ctx, table.ID)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -69,7 +70,7 @@ func (c *Catalog) CreateRoutineWithModule(ctx context.Context, db string, r *sch
 		}
 		replay.createRoutine(made.WithModule(module))
 		e.next.PutRoutine(&made)
-		return e.setJSON(metaKey(routinePrefix, made.ID), &made)
+		return kvutil.SetJSON(e.txn, metaKey(routinePrefix, made.ID), &made)
 	})
 }
 
@@ -102,6 +103,6 @@ func (c *Catalog) AlterRoutine(ctx context.Context, old *schema.Routine, change 
 		e.replay().alterRoutine(now, &made)
 		e.next.DropRoutine(now) // from the snapshot only: its record and that of its last run remain
 		e.next.PutRoutine(&made)
-		return e.setJSON(metaKey(routinePrefix, made.ID), &made)
+		return kvutil.SetJSON(e.txn, metaKey(routinePrefix, made.ID), &made)
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -34,7 +35,7 @@ func (c *Catalog) AddRunawayWatch(ctx context.Context, w schema.RunawayWatch) (i
 		}
 		id = added.ID
 		e.next.SetRunawayWatches(append(e.next.RunawayWatches(), &added))
-		return e.setJSON(metaKey(watchPrefix, id), &added)
+		return kvutil.SetJSON(e.txn, metaKey(watchPrefix, id), &added)
 	})
 	return id, err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -66,7 +67,7 @@ func (jr *jobRunner) Stage(ctx context.Context, t *schema.Table, conn uint64, qu
 			return &Stage{jobs: jr, table: t, job: job, unregister: jr.running.register(job.ID)}, nil
 		case errors.Is(err, errStaged):
 			return nil, nil
-		case !isRace(err):
+		case !kvutil.IsRace(err):
 			return nil, err
 		}
 	}
@@ -90,7 +91,7 @@ func (e *edit) addStage(job *Job) (err error) {
 	if err = e.assignIDs(job.Table); err != nil {
 		return err
 	}
-	return e.setJSON(metaKey(jobPrefix, job.ID), job)
+	return kvutil.SetJSON(e.txn, metaKey(jobPrefix, job.ID), job)
 }
 
 // ID returns the table id under which the rows must be written.

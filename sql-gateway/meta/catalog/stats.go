@@ -14,6 +14,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/cdcpb"
 	"golang.org/x/sync/semaphore"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -247,7 +248,7 @@ func (s *statsCache) FlushStats(ctx context.Context) error {
 				return err
 			}
 			st.add(n)
-			if err := setJSON(txn, metaKey(statsPrefix, id), st); err != nil {
+			if err := kvutil.SetJSON(txn, metaKey(statsPrefix, id), st); err != nil {
 				return err
 			}
 			records[id] = st
@@ -255,7 +256,7 @@ func (s *statsCache) FlushStats(ctx context.Context) error {
 		return nil
 	})
 	switch {
-	case isRace(err):
+	case kvutil.IsRace(err):
 		return nil // another gateway counts too; the next time will do
 	case err != nil:
 		return err
@@ -338,12 +339,13 @@ func (s *statsCache) SetStats(ctx context.Context, before TableStats, found *sta
 				TableID: before.TableID, Rows: max(found.Rows+now.Rows-before.Rows, 0), Changed: max(now.Changed-before.Changed, 0),
 				Analyzed: s.now().Unix(), Values: found,
 			}
-			return errors.Join(setJSON(txn, metaKey(statsPrefix, st.TableID), st), setJSON(txn, metaKey(valuesPrefix, st.TableID), found))
+			return errors.Join(kvutil.SetJSON(txn, metaKey(statsPrefix, st.TableID), st),
+				kvutil.SetJSON(txn, metaKey(valuesPrefix, st.TableID), found))
 		})
 		if err == nil {
 			break
 		}
-		if !isRace(err) {
+		if !kvutil.IsRace(err) {
 			return err
 		}
 	}

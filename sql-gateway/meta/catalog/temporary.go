@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -140,7 +141,7 @@ func checkTemporary(t *schema.Table) error {
 		return schema.NewError(mysql.ErrCannotAddForeign)
 	}
 	if t.TTL != nil {
-		return schema.TTLError(schema.CodeTemporaryTTL, "Set TTL for temporary table is not allowed")
+		return sqlerr.Errorf(schema.CodeTemporaryTTL, "Set TTL for temporary table is not allowed")
 	}
 	return nil
 }

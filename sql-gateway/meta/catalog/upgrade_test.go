@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -45,7 +46,7 @@ func olderGateway(t *testing.T, f *fixture, id string, follows bool) {
 					}
 				}
 			}
-			return setJSON(txn, memberKey(id), rec)
+			return kvutil.SetJSON(txn, memberKey(id), rec)
 		})
 	}
 	require.NoError(t, renew())
@@ -112,7 +113,7 @@ func TestDescendingIndexNeedsAllProcesses(t *testing.T) {
 
 	older := member{Expires: math.MaxUint64, Version: math.MaxInt64}
 	older.Knows = slices.DeleteFunc(schema.Properties(), func(name string) bool { return name == schema.DescendingProperty })
-	require.NoError(t, f.inTxn(t.Context(), func(txn Txn) error { return setJSON(txn, memberKey("old"), older) }))
+	require.NoError(t, f.inTxn(t.Context(), func(txn Txn) error { return kvutil.SetJSON(txn, memberKey("old"), older) }))
 	requireAscending("create table u (a int, b int, key k (a, b desc))", "u", 1)
 	require.NoError(t, f.inTxn(t.Context(), func(txn Txn) error { return txn.Delete(memberKey("old")) }))
 
@@ -193,7 +194,7 @@ func TestVectorColumnNeedsAllProcesses(t *testing.T) {
 
 	older := member{Expires: math.MaxUint64, Version: math.MaxInt64}
 	older.Knows = slices.DeleteFunc(schema.Properties(), func(name string) bool { return name == schema.VectorProperty })
-	require.NoError(t, f.inTxn(t.Context(), func(txn Txn) error { return setJSON(txn, memberKey("old"), older) }))
+	require.NoError(t, f.inTxn(t.Context(), func(txn Txn) error { return kvutil.SetJSON(txn, memberKey("old"), older) }))
 	_, err = f.exec(create)
 	require.ErrorContains(t, err, schema.VectorProperty)
 	require.NoError(t, f.inTxn(t.Context(), func(txn Txn) error { return txn.Delete(memberKey("old")) }))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -121,7 +122,7 @@ func raiseID(ctx context.Context, txn Txn, id int64) (last int64, err error) {
 func (c *Catalog) repairIDs(ctx context.Context) error {
 	for {
 		err := c.tryRepairIDs(ctx)
-		if !isRace(err) {
+		if !kvutil.IsRace(err) {
 			return err
 		}
 	}

@@ -3,6 +3,8 @@ package placement
 import (
 	"context"
 	"time"
+
+	"github.com/scree-db/scree/internal/clock"
 )
 
 const (
@@ -51,10 +53,8 @@ func requestScatter(ctx context.Context, d Driver, regions []uint64, group strin
 			return failed, err
 		}
 		regions = failed
-		select {
-		case <-ctx.Done():
+		if clock.Sleep(ctx, scatterPoll) != nil {
 			return failed, nil
-		case <-time.After(scatterPoll):
 		}
 	}
 }
@@ -66,10 +66,8 @@ func awaitScattered(ctx context.Context, d Driver, region uint64) (ok bool, err 
 		if err != nil || !moves {
 			return err == nil, err
 		}
-		select {
-		case <-ctx.Done():
+		if clock.Sleep(ctx, scatterPoll) != nil {
 			return false, nil
-		case <-time.After(scatterPoll):
 		}
 	}
 }

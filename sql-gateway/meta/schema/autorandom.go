@@ -4,10 +4,10 @@ import (
 	"fmt"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tidb/pkg/parser/types"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // AutoRandom describes the bit layout of an AUTO_RANDOM column: random shard bits above an auto-increment number. The shard bits
@@ -30,9 +30,7 @@ const (
 
 // ErrAutoRandom returns the error for an invalid AUTO_RANDOM column or value.
 func ErrAutoRandom(format string, args ...any) error {
-	return &mysql.SQLError{
-		Code: codeAutoRandom, State: mysql.DefaultMySQLState, Message: "Invalid auto random: " + fmt.Sprintf(format, args...),
-	}
+	return sqlerr.Errorf(codeAutoRandom, "Invalid auto random: "+format, args...)
 }
 
 // NumberBits returns the width of the auto-increment number below the shard bits.

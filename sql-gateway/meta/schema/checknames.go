@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // CheckNames rejects a CHECK constraint of t whose name another table in the database uses, as MySQL does. old is the previous
@@ -27,5 +29,5 @@ func (s *Snapshot) CheckNames(old, t *Table) error {
 var mariaDBCheckName = regexp.MustCompile(`(?i)^constraint_\d+$`)
 
 func errDuplicateCheck(name string) error {
-	return errText(codeCheckDuplicate, "Duplicate check constraint name '%s'.", name)
+	return sqlerr.Errorf(codeCheckDuplicate, "Duplicate check constraint name '%s'.", name)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/internal/spelling"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // NewError makes MySQL's error of a code with its own text. All errors that a user caused are *mysql.SQLError.
@@ -15,9 +16,7 @@ func NewError(code uint16, args ...any) error { return mysql.NewErr(code, args..
 
 // NotSupported is error 1235.
 func NotSupported(format string, args ...any) error {
-	e := mysql.NewErr(mysql.ErrNotSupportedYet, "")
-	e.Message = fmt.Sprintf("This version of Scree doesn't yet support '%s'", fmt.Sprintf(format, args...))
-	return e
+	return sqlerr.Errorf(mysql.ErrNotSupportedYet, "%s", sqlerr.NotSupported(format, args...))
 }
 
 func errNoDatabase(name string) error { return NewError(mysql.ErrBadDB, name) }
@@ -44,14 +43,12 @@ func (s *Snapshot) noSuchTable(d *database, name string) error {
 
 // errNothingVisible is MySQL's ER_TABLE_WITH_NO_VISIBLE_COLUMNS.
 func errNothingVisible() error {
-	e := mysql.NewErr(4028)
-	e.Message = "A table must have at least one visible column."
-	return e
+	return sqlerr.Errorf(4028, "A table must have at least one visible column.")
 }
 
 // errPrimaryInvisible is MySQL's ER_PK_INDEX_CANT_BE_INVISIBLE.
 func errPrimaryInvisible() error {
-	return &mysql.SQLError{Code: 3522, State: "HY000", Message: "A primary key index cannot be invisible"}
+	return sqlerr.Errorf(3522, "A primary key index cannot be invisible")
 }
 
 // Warning is what a DDL statement did not do, or did otherwise than told.

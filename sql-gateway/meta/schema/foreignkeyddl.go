@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // A statement that writes a table finds the related tables through the foreign keys in that table's definition. DDL that changes a
@@ -57,8 +58,8 @@ func CheckUnreferenced(ctx context.Context, tables []*Table) error {
 	for _, t := range tables {
 		for _, r := range t.ReferencedBy {
 			if !slices.ContainsFunc(tables, func(x *Table) bool { return x.TableName() == r.Child }) {
-				return &mysql.SQLError{Code: 3730, State: "HY000", Message: fmt.Sprintf(
-					"Cannot drop table '%s' referenced by a foreign key constraint '%s' on table '%s'.", t.Name, r.Key.Name, r.Child.Name)}
+				return sqlerr.Errorf(3730,
+					"Cannot drop table '%s' referenced by a foreign key constraint '%s' on table '%s'.", t.Name, r.Key.Name, r.Child.Name)
 			}
 		}
 	}

@@ -2,7 +2,6 @@ package schema
 
 import (
 	"context"
-	"fmt"
 	"strconv"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 type uncheckedKeysKey struct{}
@@ -217,7 +217,7 @@ func checkParent(child, parent *Table, f *ForeignKey, collations bool) error {
 		return errPartitionedForeignKey()
 	}
 	if parent.TTL != nil {
-		return TTLError(codeReferencedTTL, messageReferredTTL)
+		return sqlerr.Errorf(codeReferencedTTL, messageReferredTTL)
 	}
 	for i, offset := range child.ChildColumns(f) {
 		col, ref := child.Columns[offset], parent.Column(f.RefColumns[i])
@@ -258,13 +258,13 @@ func isText(ft *tipb.FieldType) bool {
 
 // errMissingParentColumn is MySQL's ER_FK_NO_COLUMN_PARENT.
 func errMissingParentColumn(col, key, table string) error {
-	return &mysql.SQLError{Code: 3734, State: "HY000", Message: fmt.Sprintf(
+	return sqlerr.Errorf(3734,
 		"Failed to add the foreign key constraint. Missing column '%s' for constraint '%s' in the referenced table '%s'",
-		col, key, table)}
+		col, key, table)
 }
 
 // errIncompatibleColumns is MySQL's ER_FK_INCOMPATIBLE_COLUMNS.
 func errIncompatibleColumns(child, parent, key string) error {
-	return &mysql.SQLError{Code: 3780, State: "HY000", Message: fmt.Sprintf(
-		"Referencing column '%s' and referenced column '%s' in foreign key constraint '%s' are incompatible.", child, parent, key)}
+	return sqlerr.Errorf(3780,
+		"Referencing column '%s' and referenced column '%s' in foreign key constraint '%s' are incompatible.", child, parent, key)
 }

@@ -5,6 +5,8 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // partitionChanges describes the data changes that the partition clauses of an ALTER TABLE require.
@@ -278,10 +280,7 @@ func (t *Table) sameBound(a, b *Partition) bool {
 
 // errPartitionDependency is ER_DEPENDENT_BY_PARTITION_FUNC.
 func errPartitionDependency(name string) error {
-	return &mysql.SQLError{
-		Code: 3855, State: mysql.DefaultMySQLState,
-		Message: "Column '" + name + "' has a partitioning function dependency and cannot be dropped or renamed.",
-	}
+	return sqlerr.Errorf(3855, "Column '%s' has a partitioning function dependency and cannot be dropped or renamed.", name)
 }
 
 // checkPartitionColumnChanges rejects dropping or renaming a partitioning column, except with KEY (). It sets Moves if such a

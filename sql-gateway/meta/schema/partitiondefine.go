@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 const (
@@ -286,10 +287,7 @@ func (t *Table) checkPartitionColumns() error {
 
 // errPartitionedForeignKey returns ER_FOREIGN_KEY_ON_PARTITIONED with MySQL 8's message.
 func errPartitionedForeignKey() error {
-	return &mysql.SQLError{
-		Code: mysql.ErrForeignKeyOnPartitioned, State: mysql.DefaultMySQLState,
-		Message: "Foreign keys are not yet supported in conjunction with partitioning",
-	}
+	return sqlerr.Errorf(mysql.ErrForeignKeyOnPartitioned, "Foreign keys are not yet supported in conjunction with partitioning")
 }
 
 func (t *Table) checkPartitionColumn(c *Column) error {

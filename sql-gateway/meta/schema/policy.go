@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // Policy is a placement policy. It sets the number and location of a table's replicas and the location of their leaders. Package
@@ -46,26 +47,22 @@ const (
 
 // InvalidPolicy is TiDB's error 8237.
 func InvalidPolicy(format string, args ...any) error {
-	return tidbError(codePolicyOptions, "Placement options are not valid: "+format, args...)
+	return sqlerr.Errorf(codePolicyOptions, "Placement options are not valid: "+format, args...)
 }
 
 // PolicyExists is TiDB's error 8238.
 func PolicyExists(name string) error {
-	return tidbError(codePolicyExists, "Placement policy '%s' already exists", name)
+	return sqlerr.Errorf(codePolicyExists, "Placement policy '%s' already exists", name)
 }
 
 // NoSuchPolicy is TiDB's error 8239.
 func NoSuchPolicy(name string) error {
-	return tidbError(codePolicyMissing, "Unknown placement policy '%s'", name)
+	return sqlerr.Errorf(codePolicyMissing, "Unknown placement policy '%s'", name)
 }
 
 // PolicyInUse is TiDB's error 8241.
 func PolicyInUse(name string) error {
-	return tidbError(codePolicyInUse, "Placement policy '%s' is still in use", name)
-}
-
-func tidbError(code uint16, format string, args ...any) error {
-	return &mysql.SQLError{Code: code, State: mysql.DefaultMySQLState, Message: fmt.Sprintf(format, args...)}
+	return sqlerr.Errorf(codePolicyInUse, "Placement policy '%s' is still in use", name)
 }
 
 // NewPolicy builds a policy from the options of CREATE or ALTER PLACEMENT POLICY.

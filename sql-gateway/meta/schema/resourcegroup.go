@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // ResourceGroup limits the resources that the statements of its sessions may use, as in TiDB. It is immutable once published.
@@ -76,18 +77,18 @@ const (
 
 // ResourceGroupExists is TiDB's error 8248.
 func ResourceGroupExists(name string) error {
-	return tidbError(codeResourceGroupExists, "Resource group '%s' already exists", name)
+	return sqlerr.Errorf(codeResourceGroupExists, "Resource group '%s' already exists", name)
 }
 
 // NoSuchResourceGroup is TiDB's error 8249.
 func NoSuchResourceGroup(name string) error {
-	return tidbError(codeResourceGroupMissing, "Unknown resource group '%s'", name)
+	return sqlerr.Errorf(codeResourceGroupMissing, "Unknown resource group '%s'", name)
 }
 
 // NewResourceGroup returns a group without limits.
 func NewResourceGroup(name string) (*ResourceGroup, error) {
 	if name == "" || strings.HasSuffix(name, " ") || len(name) > resourceGroupNameMax {
-		return nil, tidbError(mysql.ErrUnknown,
+		return nil, sqlerr.Errorf(mysql.ErrUnknown,
 			"a resource group name must be 1 to %d bytes long and must not end with a space", resourceGroupNameMax)
 	}
 	return &ResourceGroup{Name: name, Priority: ast.MediumPriorityValue, Burstable: strings.EqualFold(name, DefaultResourceGroup)}, nil
@@ -100,7 +101,7 @@ func (g *ResourceGroup) With(options []*ast.ResourceGroupOption) (*ResourceGroup
 		switch o.Tp {
 		case ast.ResourceRURate:
 			if o.UintValue == 0 && o.Burstable != ast.BurstableUnlimited {
-				return nil, tidbError(mysql.ErrUnknown, "RU_PER_SEC must be positive, or UNLIMITED")
+				return nil, sqlerr.Errorf(mysql.ErrUnknown, "RU_PER_SEC must be positive, or UNLIMITED")
 			}
 			out.RUPerSec = o.UintValue
 		case ast.ResourcePriority:
@@ -117,7 +118,7 @@ func (g *ResourceGroup) With(options []*ast.ResourceGroupOption) (*ResourceGroup
 			}
 		case ast.ResourceGroupBackground:
 			if !strings.EqualFold(g.Name, DefaultResourceGroup) {
-				return nil, tidbError(mysql.ErrUnknown, "only the default resource group has BACKGROUND tasks")
+				return nil, sqlerr.Errorf(mysql.ErrUnknown, "only the default resource group has BACKGROUND tasks")
 			}
 			var err error
 			if out.Background, err = readBackground(o.BackgroundOptions); err != nil {
@@ -153,9 +154,9 @@ func newQueryLimit(options []*ast.ResourceGroupRunawayOption) (*QueryLimit, erro
 	}
 	switch {
 	case l.ExecElapsed == 0 && l.ProcessedKeys == 0 && l.RU == 0:
-		return nil, tidbError(mysql.ErrUnknown, "QUERY_LIMIT needs one of EXEC_ELAPSED, PROCESSED_KEYS and RU")
+		return nil, sqlerr.Errorf(mysql.ErrUnknown, "QUERY_LIMIT needs one of EXEC_ELAPSED, PROCESSED_KEYS and RU")
 	case l.Action == "":
-		return nil, tidbError(mysql.ErrUnknown, "QUERY_LIMIT needs an ACTION: DRYRUN, COOLDOWN, KILL or SWITCH_GROUP")
+		return nil, sqlerr.Errorf(mysql.ErrUnknown, "QUERY_LIMIT needs an ACTION: DRYRUN, COOLDOWN, KILL or SWITCH_GROUP")
 	}
 	return l, nil
 }
@@ -164,7 +165,7 @@ func (l *QueryLimit) setRule(o *ast.ResourceGroupRunawayRuleOption) (err error) 
 	switch o.Tp {
 	case ast.RunawayRuleExecElapsed:
 		if l.ExecElapsed, err = time.ParseDuration(o.ExecElapsed); err != nil || l.ExecElapsed <= 0 {
-			return tidbError(mysql.ErrUnknown, "EXEC_ELAPSED = %q is not a positive duration such as '60s'", o.ExecElapsed)
+			return sqlerr.Errorf(mysql.ErrUnknown, "EXEC_ELAPSED = %q is not a positive duration such as '60s'", o.ExecElapsed)
 		}
 	case ast.RunawayRuleProcessedKeys:
 		l.ProcessedKeys = o.ProcessedKeys
@@ -180,7 +181,7 @@ func (l *QueryLimit) setWatch(o *ast.ResourceGroupRunawayWatchOption) (err error
 		return nil
 	}
 	if l.WatchTime, err = time.ParseDuration(o.Duration); err != nil || l.WatchTime < time.Second {
-		return tidbError(mysql.ErrUnknown, "DURATION = %q of WATCH is not a duration of a second or more, such as '10m'", o.Duration)
+		return sqlerr.Errorf(mysql.ErrUnknown, "DURATION = %q of WATCH is not a duration of a second or more, such as '10m'", o.Duration)
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // TypeExpr infers the type of an expression in the definition of table t. The catalog receives it as a callback, because neither it
@@ -60,16 +61,11 @@ const (
 	codeConstraintNotFound  = 3940
 	codeDependentByCheck    = 3959
 	codeDefaultOfGenerated  = mysql.ErrWrongUsage
-	generalError            = "HY000"
 	hiddenPrefix            = "!hidden!"
 	functionalIndexName     = "functional_index"
 	checkNameInfix          = "_chk_"
 	maxDefinitionExprLength = 65535
 )
-
-func errText(code uint16, format string, args ...any) error {
-	return &mysql.SQLError{Code: code, State: generalError, Message: fmt.Sprintf(format, args...)}
-}
 
 // definitionText rejects an expression with constructs that are not allowed in its context, and otherwise returns its text for the
 // table definition. name is the column, constraint or index, for error messages.
@@ -77,15 +73,15 @@ func definitionText(node ast.ExprNode, where exprContext, name string) (string, 
 	e := contextErrors[where]
 	switch bad := usesOf(node, where).disallowed; {
 	case bad == useVariable && where == inCheck:
-		return "", errText(e.variable, "An expression of a check constraint '%s' cannot refer to a user or system variable.", name)
+		return "", sqlerr.Errorf(e.variable, "An expression of a check constraint '%s' cannot refer to a user or system variable.", name)
 	case bad == useVariable:
-		return "", errText(e.variable, "Default value expression of column '%s' cannot refer user or system variables.", name)
+		return "", sqlerr.Errorf(e.variable, "Default value expression of column '%s' cannot refer user or system variables.", name)
 	case bad == useArray:
 		return "", errArrayCast()
 	case bad == useSubquery || bad != "" && where == inIndex:
-		return "", errText(e.function, e.format+".", name)
+		return "", sqlerr.Errorf(e.function, e.format+".", name)
 	case bad != "":
-		return "", errText(e.named, e.format+": %s.", name, bad)
+		return "", sqlerr.Errorf(e.named, e.format+": %s.", name, bad)
 	}
 	text, err := ExprText(node)
 	if err == nil && len(text) > maxDefinitionExprLength {
@@ -161,10 +157,10 @@ func (b *tableBuilder) addCheck(c *ast.Constraint) error {
 	}
 	if c.InColumn &&
 		slices.ContainsFunc(usesOf(c.Expr, inCheck).columns, func(n *ast.ColumnName) bool { return n.Name.L != c.InColumnName }) {
-		return errText(codeCheckOtherColumn, "Column check constraint '%s' references other column.", name)
+		return sqlerr.Errorf(codeCheckOtherColumn, "Column check constraint '%s' references other column.", name)
 	}
 	if !isCondition(c.Expr) {
-		return errText(codeCheckNotBoolean, "An expression of non-boolean type specified to a check constraint '%s'.", name)
+		return sqlerr.Errorf(codeCheckNotBoolean, "An expression of non-boolean type specified to a check constraint '%s'.", name)
 	}
 	b.Table.Checks = append(b.Table.Checks, &Check{Name: name, Expr: text, Idle: !c.Enforced, InColumn: c.InColumn})
 	return nil
@@ -306,7 +302,8 @@ func (b *tableBuilder) checkForeignKeys() error {
 			switch {
 			case col.Generated == nil || !slices.Contains(f.Columns, col.ID):
 			case !col.Generated.Stored:
-				return errText(codeForeignKeyVirtual, "Foreign key '%s' uses virtual column '%s' which is not supported.", f.Name, col.Name)
+				return sqlerr.Errorf(codeForeignKeyVirtual,
+					"Foreign key '%s' uses virtual column '%s' which is not supported.", f.Name, col.Name)
 			case f.OnDelete == SetNull:
 				return NewError(mysql.ErrWrongFKOptionForGeneratedColumn, "ON DELETE SET NULL")
 			case f.OnUpdate == SetNull || f.OnUpdate == Cascade:
@@ -395,7 +392,7 @@ func (b *tableBuilder) checkColumns(u *exprUse, where exprContext, col *Column, 
 			}
 			return NewError(mysql.ErrGeneratedColumnNonPrior)
 		default:
-			return errText(codeDefaultNonPrior, "Default value expression of column '%s' cannot refer to a column "+
+			return sqlerr.Errorf(codeDefaultNonPrior, "Default value expression of column '%s' cannot refer to a column "+
 				"defined after it if that column is a generated column or has an expression as default value.", name)
 		}
 	}
@@ -407,9 +404,10 @@ func errAutoIncReference(where exprContext, name string) error {
 	case inGenerated:
 		return NewError(mysql.ErrGeneratedColumnRefAutoInc, name)
 	case inDefault:
-		return errText(codeDefaultAutoInc, "Default value expression of column '%s' cannot refer to an auto-increment column.", name)
+		return sqlerr.Errorf(codeDefaultAutoInc,
+			"Default value expression of column '%s' cannot refer to an auto-increment column.", name)
 	case inCheck:
-		return errText(codeCheckAutoInc, "Check constraint '%s' cannot refer to an auto-increment column.", name)
+		return sqlerr.Errorf(codeCheckAutoInc, "Check constraint '%s' cannot refer to an auto-increment column.", name)
 	default:
 		return NewError(mysql.ErrFunctionalIndexRefAutoIncrement, name)
 	}
@@ -424,17 +422,17 @@ func (b *tableBuilder) errMissingColumn(column string, where exprContext, name s
 		case b.old != nil:
 			return NewError(mysql.ErrBadField, column, fmt.Sprintf("check constraint %s expression", name))
 		}
-		return errText(codeCheckUnknownColumn, "Check constraint '%s' refers to non-existing column '%s'.", name, column)
+		return sqlerr.Errorf(codeCheckUnknownColumn, "Check constraint '%s' refers to non-existing column '%s'.", name, column)
 	}
 	switch where {
 	case inGenerated:
 		return NewError(mysql.ErrDependentByGeneratedColumn, column)
 	case inDefault:
-		return errText(codeDependentByDefault,
+		return sqlerr.Errorf(codeDependentByDefault,
 			"Column '%s' of table '%s' has a default value expression dependency and cannot be dropped or renamed.",
 			column, b.Table.Name)
 	case inCheck:
-		return errText(codeDependentByCheck,
+		return sqlerr.Errorf(codeDependentByCheck,
 			"Check constraint '%s' uses column '%s', hence column cannot be dropped or renamed.", name, column)
 	default:
 		return NewError(mysql.ErrDependentByFunctionalIndex, column)
@@ -474,14 +472,14 @@ func (a *Alteration) dropConstraint(name string) error {
 	if a.Table.Key(name) != nil {
 		return a.dropIndex(name, false)
 	}
-	return errText(codeConstraintNotFound, "Constraint '%s' does not exist.", name)
+	return sqlerr.Errorf(codeConstraintNotFound, "Constraint '%s' does not exist.", name)
 }
 
 // enforceCheck implements ALTER TABLE ... ALTER CHECK name [NOT] ENFORCED.
 func (a *Alteration) enforceCheck(name string, enforced bool) error {
 	i := a.Table.checkIndex(name)
 	if i < 0 {
-		return errText(codeCheckNotFound, "Check constraint '%s' is not found in the table.", name)
+		return sqlerr.Errorf(codeCheckNotFound, "Check constraint '%s' is not found in the table.", name)
 	}
 	if a.Table.Checks[i].Idle == enforced {
 		check := *a.Table.Checks[i]

@@ -358,18 +358,6 @@ func (s *Snapshot) AddVirtual(tables []*Table) {
 	}
 }
 
-// With is the schema with a temporary table in it, which hides another one of its name.
-func (s *Snapshot) With(t *Table) *Snapshot {
-	out := s.Clone()
-	if old := out.Entry(t.DB, t.Name); old != nil {
-		out.DropEntry(old)
-	}
-	if _, err := out.Database(t.DB); err == nil {
-		out.PutTable(t)
-	}
-	return out
-}
-
 // WithIndexesOf returns a copy of the table with only those indexes that another definition of it has, too.
 func (t *Table) WithIndexesOf(other *Table) *Table {
 	out := *t

@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // TTL is a table's time-to-live setting: a row expires a fixed interval after the time in one of its columns. Package ttl deletes
@@ -77,11 +78,6 @@ const (
 	messageReferredTTL = "Set TTL for a table referenced by foreign key is not allowed"
 )
 
-// TTLError returns one of TiDB's TTL errors.
-func TTLError(code uint16, text string, args ...any) error {
-	return &mysql.SQLError{Code: code, State: mysql.DefaultMySQLState, Message: fmt.Sprintf(text, args...)}
-}
-
 // ttlOptions collects the TTL options of one statement. finishTTL resolves the column once the table's columns are final.
 type ttlOptions struct {
 	ttl         *TTL
@@ -127,9 +123,9 @@ func (b *tableBuilder) finishTTL() error {
 	if b.Table.TTL == nil {
 		switch {
 		case o.enable != nil:
-			return TTLError(codeNoTTL, "Cannot set TTL_ENABLE on a table without TTL config")
+			return sqlerr.Errorf(codeNoTTL, "Cannot set TTL_ENABLE on a table without TTL config")
 		case o.jobInterval != nil:
-			return TTLError(codeNoTTL, "Cannot set TTL_JOB_INTERVAL on a table without TTL config")
+			return sqlerr.Errorf(codeNoTTL, "Cannot set TTL_JOB_INTERVAL on a table without TTL config")
 		}
 		return nil
 	}
@@ -143,13 +139,13 @@ func (b *tableBuilder) finishTTL() error {
 	b.Table.TTL = &ttl
 	c := b.Table.TTLColumn()
 	if c == nil {
-		return TTLError(codeTTLColumnDrop, "Cannot drop column '%s': needed by TTL config", b.old.TTLColumn().Name)
+		return sqlerr.Errorf(codeTTLColumnDrop, "Cannot drop column '%s': needed by TTL config", b.old.TTLColumn().Name)
 	}
 	if !isTime(c.Type) || c.Type.Tp == column.TypeDuration {
-		return TTLError(codeTTLColumnType, messageTTLColumn, c.Name)
+		return sqlerr.Errorf(codeTTLColumnType, messageTTLColumn, c.Name)
 	}
 	if o.ttl != nil && b.old != nil && len(b.old.ReferencedBy) > 0 {
-		return TTLError(codeReferencedTTL, messageReferredTTL)
+		return sqlerr.Errorf(codeReferencedTTL, messageReferredTTL)
 	}
 	return nil
 }

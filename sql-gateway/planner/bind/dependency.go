@@ -3,8 +3,6 @@ package bind
 import (
 	"slices"
 
-	"github.com/pingcap/tipb/go-tipb"
-
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -37,13 +35,8 @@ func (g *grouping) dropDetermined() {
 			continue
 		}
 		g.agg.Keys, g.agg.KeyCols = slices.Delete(g.agg.Keys, i, i+1), others
-		g.agg.Aggs = append(g.agg.Aggs, firstOf(col))
+		g.agg.Aggs = append(g.agg.Aggs, logical.FirstRow(col))
 	}
-}
-
-// firstOf passes on the value of a column that all rows of a group agree in.
-func firstOf(col *scalar.Column) *logical.AggFunc {
-	return &logical.AggFunc{Tp: tipb.ExprType_First, Name: "firstrow", Args: []*scalar.Expr{scalar.Ref(col)}, Out: col}
 }
 
 // determine reports whether rows that agree in the known columns, a set that grows, agree in another.

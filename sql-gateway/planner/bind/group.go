@@ -206,7 +206,7 @@ func (g *grouping) pass(col *scalar.Column, c *clause) error {
 		return sqlerr.New(mysql.ErrFieldNotInGroupBy, max(c.item, 1), where, col.Name)
 	}
 	g.above[col] = true
-	g.agg.Aggs = append(g.agg.Aggs, firstOf(col))
+	g.agg.Aggs = append(g.agg.Aggs, logical.FirstRow(col))
 	return nil
 }
 

@@ -151,7 +151,7 @@ func (b utcColumns) exposeGrouped(n *logical.Aggregate, c *scalar.Column) *scala
 	}
 	utc := b.expose(n.Child, from.Col)
 	if utc != nil && !slices.Contains(n.Columns(), utc) {
-		n.Aggs = append(n.Aggs, firstOf(utc))
+		n.Aggs = append(n.Aggs, logical.FirstRow(utc))
 	}
 	return utc
 }

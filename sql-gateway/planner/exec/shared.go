@@ -2,7 +2,6 @@ package exec
 
 import (
 	"context"
-	"errors"
 	"io"
 	"sync"
 
@@ -54,14 +53,7 @@ func (s *sharedRows) release(o *opener) {
 }
 
 func (s *sharedRows) drain(ctx context.Context, o *opener, op executor.Operator) error {
-	for {
-		b, err := op.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
+	return executor.EachBatch(ctx, op, func(b executor.Batch) error {
 		own := column.Compact(b)
 		size := column.Size(own)
 		if err := o.env.Memory.Grow(size); err != nil {
@@ -69,7 +61,8 @@ func (s *sharedRows) drain(ctx context.Context, o *opener, op executor.Operator)
 		}
 		s.held += size
 		s.batches = append(s.batches, own)
-	}
+		return nil
+	})
 }
 
 // sharedOp is one reader of shared rows.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"slices"
 
@@ -229,11 +228,7 @@ func (o *opener) exchangeKeys(
 // drain reads the rows that a merge with a limit has left, because tasks report their statistics after their last row.
 func (d *stageDriver) drain(ctx context.Context) error {
 	for _, op := range d.exchange.Results() {
-		var err error
-		for err == nil {
-			_, err = op.Next(ctx)
-		}
-		if !errors.Is(err, io.EOF) {
+		if err := executor.Drain(ctx, op); err != nil {
 			return err
 		}
 	}

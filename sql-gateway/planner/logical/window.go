@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
@@ -48,14 +49,7 @@ type Bound struct {
 }
 
 // HasFrame tells the functions of a frame from those of a partition.
-func (f *WindowFunc) HasFrame() bool {
-	switch f.Tp {
-	case tipb.ExprType_RowNumber, tipb.ExprType_Rank, tipb.ExprType_DenseRank, tipb.ExprType_CumeDist, tipb.ExprType_PercentRank,
-		tipb.ExprType_Ntile, tipb.ExprType_Lead, tipb.ExprType_Lag:
-		return false
-	}
-	return true
-}
+func (f *WindowFunc) HasFrame() bool { return executor.HasFrame(f.Tp) }
 
 // TakesAnyOrder tells functions whose result over a frame does not depend on the order of its rows.
 func (f *WindowFunc) TakesAnyOrder() bool {

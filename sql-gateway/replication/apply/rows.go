@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -171,7 +172,7 @@ func (a *Applier) applyBatch(ctx context.Context, changes []replica.Change) (fou
 
 // describeRowError adds the failed change's position in the source's log to err, as MySQL does.
 func (a *Applier) describeRowError(ctx context.Context, t *replica.Transaction, c *replica.Change, err error) error {
-	if clienterr.IsRetryable(err) || clienterr.IsUndetermined(err) || ctx.Err() != nil {
+	if clienterr.IsRetryable(err) || kvutil.IsUndetermined(err) || ctx.Err() != nil {
 		return err
 	}
 	e := clienterr.Of(ctx, err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -114,7 +115,7 @@ func (a *Applier) describeStatementError(ctx context.Context, st *replica.Statem
 	if errors.Is(err, dialect.ErrEmpty) || errors.Is(err, dialect.ErrMultipleStatements) {
 		return sqlerr.Errorf(mysql.ErrParse, "the source has logged several statements as one: %s", text)
 	}
-	if ctx.Err() != nil || clienterr.IsUndetermined(err) || errors.Is(err, replica.ErrTakenOver) {
+	if ctx.Err() != nil || kvutil.IsUndetermined(err) || errors.Is(err, replica.ErrTakenOver) {
 		return err
 	}
 	e := clienterr.Of(ctx, err)

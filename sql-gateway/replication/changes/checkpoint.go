@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -129,8 +130,7 @@ func tryUpdateCheckpoint(ctx context.Context, c *kvclient.Client, change coordin
 		return nil, err
 	}
 	err = txn.Commit(ctx)
-	var unknown *kvclient.UndeterminedError
-	if errors.As(err, &unknown) {
+	if kvutil.IsUndetermined(err) {
 		err = confirmCommit(ctx, c, val, err)
 	}
 	return next, err

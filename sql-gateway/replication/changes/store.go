@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -247,20 +248,13 @@ func (s *Store) rotate(ctx context.Context, txn *kvclient.Txn, c *checkpoint) er
 			return err
 		}
 		full.Size = c.Offset
-		if err := setJSON(txn, key, full); err != nil {
+		if err := kvutil.SetJSON(txn, key, full); err != nil {
 			return err
 		}
 	}
 	c.Position = Position{File: c.File + 1, Offset: s.Sizer.Header()}
-	return setJSON(txn, fileKey(c.File), File{Number: c.File, First: c.Next, Size: c.Offset, CommitTS: max(c.TS, c.Last.Commit)})
-}
-
-func setJSON(txn *kvclient.Txn, key []byte, v any) error {
-	val, err := json.Marshal(v)
-	if err != nil {
-		return err
-	}
-	return txn.Set(key, val)
+	file := File{Number: c.File, First: c.Next, Size: c.Offset, CommitTS: max(c.TS, c.Last.Commit)}
+	return kvutil.SetJSON(txn, fileKey(c.File), file)
 }
 
 // Purge implements Log.

@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/cdcpb"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -81,11 +82,7 @@ func Note(ctx context.Context, txn interface {
 	if err != nil || on == nil {
 		return err
 	}
-	val, err := json.Marshal(c)
-	if err != nil {
-		return err
-	}
-	return txn.Set(schemaChangeKey, val)
+	return kvutil.SetJSON(txn, schemaChangeKey, c)
 }
 
 // schemaVersionKey is written by package catalog on every schema change.

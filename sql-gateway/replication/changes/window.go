@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/cdcpb"
 
 	"github.com/scree-db/scree/internal/files/pairsort"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -207,15 +208,5 @@ func (win *window) replayedRows(ctx context.Context, s *schemaStep, r *Replay, y
 
 // scan yields the records of a physical table as of ts.
 func (w *writer) scan(ctx context.Context, id int64, ts uint64, yield func(key, val []byte) error) error {
-	it := w.Client.Snapshot(ts).Scan(ctx, kvclient.TableRange(id), false)
-	defer it.Close()
-	for {
-		key, val, ok, err := it.Next()
-		if err != nil || !ok {
-			return err
-		}
-		if err := yield(key, val); err != nil {
-			return err
-		}
-	}
+	return kvutil.Each(w.Client.Snapshot(ts).Scan(ctx, kvclient.TableRange(id), false), yield)
 }

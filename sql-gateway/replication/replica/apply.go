@@ -10,6 +10,7 @@ import (
 
 	binlog "github.com/go-mysql-org/go-mysql/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -88,7 +89,7 @@ func startApplier(
 			return err
 		}
 		for i := 1; i < len(sessions); i++ {
-			if err := setJSON(e.txn, progressKey(ch.Name, i), progress{Epoch: p.Epoch, Low: p.Low}); err != nil {
+			if err := kvutil.SetJSON(e.txn, progressKey(ch.Name, i), progress{Epoch: p.Epoch, Low: p.Low}); err != nil {
 				return err
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -116,15 +117,10 @@ func EditChannels(ctx context.Context, c *kvclient.Client, do func(*Edit) error)
 			err = txn.Commit(ctx)
 		}
 		txn.Rollback()
-		if !isConflict(err) || ctx.Err() != nil {
+		if !kvutil.IsRace(err) || ctx.Err() != nil {
 			return err
 		}
 	}
-}
-
-func isConflict(err error) bool {
-	return errors.As(err, new(*kvclient.WriteConflictError)) || errors.As(err, new(*kvclient.LockTimeoutError)) ||
-		errors.Is(err, kvclient.ErrRolledBack)
 }
 
 // Edit is a transaction that changes channels.
@@ -144,7 +140,7 @@ func (e *Edit) Get(name string) (*Channel, error) {
 }
 
 // Put stores a channel.
-func (e *Edit) Put(ch *Channel) error { return setJSON(e.txn, channelKey(ch.Name), ch) }
+func (e *Edit) Put(ch *Channel) error { return kvutil.SetJSON(e.txn, channelKey(ch.Name), ch) }
 
 // Drop deletes a channel with its progress, state and warnings.
 func (e *Edit) Drop(name string) error {
@@ -191,7 +187,7 @@ func (e *Edit) fence(name string) (progress, error) {
 }
 
 func (e *Edit) putProgress(name string, p progress) error {
-	return setJSON(e.txn, progressKey(name, 0), p)
+	return kvutil.SetJSON(e.txn, progressKey(name, 0), p)
 }
 
 // removeProgress deletes the progress records of all workers and returns their merged contents.
@@ -214,26 +210,14 @@ func getJSON(ctx context.Context, txn KV, key []byte, into any) (found bool, err
 	return true, nil
 }
 
-func setJSON(txn KV, key []byte, from any) error {
-	val, err := json.Marshal(from)
-	if err != nil {
-		return err
-	}
-	return txn.Set(key, val)
-}
-
 func scan(ctx context.Context, txn *kvclient.Txn, r kvclient.KeyRange, do func(key, val []byte) error) error {
 	it := txn.Scan(ctx, r, false)
-	defer it.Close()
-	for {
-		key, val, ok, err := it.Next()
-		if err != nil || !ok {
-			return err
-		}
+	return kvutil.Each(it, func(key, val []byte) error {
 		if err := do(key, val); err != nil {
 			return fmt.Errorf("decode replication channel record: %w", err)
 		}
-	}
+		return nil
+	})
 }
 
 // Names returns the names of all channels.

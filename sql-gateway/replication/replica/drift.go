@@ -12,6 +12,7 @@ import (
 	binlog "github.com/go-mysql-org/go-mysql/mysql"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/tablediff"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
@@ -97,7 +98,7 @@ func (d *driftCheck) write(e *Edit, key []byte, record any, warnings []string) e
 	if p.Epoch != d.epoch {
 		return ErrTakenOver
 	}
-	return errors.Join(setJSON(e.txn, key, record), addWarnings(e.ctx, e.txn, d.r.ch.Name, "", d.r.m.o.Now(), warnings))
+	return errors.Join(kvutil.SetJSON(e.txn, key, record), addWarnings(e.ctx, e.txn, d.r.ch.Name, "", d.r.m.o.Now(), warnings))
 }
 
 // hasReached reports whether the low-water mark is at or beyond a position that the source has reported.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -373,7 +374,7 @@ func (r *runner) report(ctx context.Context) {
 		if _, err := e.Get(r.ch.Name); err != nil {
 			return err
 		}
-		return setJSON(e.txn, stateKey(r.ch.Name), r.state)
+		return kvutil.SetJSON(e.txn, stateKey(r.ch.Name), r.state)
 	})
 	if err != nil && ctx.Err() == nil && !errors.Is(err, ErrNoChannel) {
 		r.m.o.Logger.Warn("cannot store the state of a replication channel", "channel", r.ch.Name, "err", err)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -50,7 +51,7 @@ func storeUnverified(ctx context.Context, txn KV, channel string, st *Statement)
 	for _, o := range st.tables {
 		record.put(schema.TableName{DB: o.db, Name: o.table}, "")
 	}
-	return setJSON(txn, verifyKey(channel), record)
+	return kvutil.SetJSON(txn, verifyKey(channel), record)
 }
 
 // accept forgets the table that has stopped the channel, if any, and returns a warning for it.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -51,7 +52,7 @@ func addWarnings(ctx context.Context, txn KV, channel, id string, at time.Time, 
 		}
 	}
 	excess := max(len(list.Latest)-maxWarnings, 0)
-	return setJSON(txn, warningsKey(channel), warningList{list.Latest[excess:], list.Discarded + excess})
+	return kvutil.SetJSON(txn, warningsKey(channel), warningList{list.Latest[excess:], list.Discarded + excess})
 }
 
 // Warn stores a warning about an operator's action, after which the cluster may differ from the source. It does nothing for a

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -13,9 +14,7 @@ import (
 
 // IsRetryable reports whether running the whole transaction again may succeed.
 func IsRetryable(err error) bool {
-	var locked *kvclient.LockTimeoutError
-	return isConflict(err) || errors.As(err, &locked) || errors.Is(err, kvclient.ErrRolledBack) ||
-		transaction.Aborts(err) || isSchemaChange(err)
+	return kvutil.IsRace(err) || transaction.Aborts(err) || isSchemaChange(err)
 }
 
 // IsTransient reports whether a replicated transaction failed for a reason unrelated to its contents: an undetermined commit, a
@@ -25,14 +24,8 @@ func IsTransient(ctx context.Context, err error) bool {
 	case sqlerr.CodeSchemaOutOfDate, mysql.ErrTableDefChanged, mysql.ErrLockWaitTimeout, mysql.ErrLockDeadlock:
 		return true
 	default:
-		return IsUndetermined(err) || code >= sqlerr.CodePDTimeout && code <= sqlerr.CodeWriteConflict
+		return kvutil.IsUndetermined(err) || code >= sqlerr.CodePDTimeout && code <= sqlerr.CodeWriteConflict
 	}
-}
-
-// IsUndetermined reports whether a transaction may or may not be committed.
-func IsUndetermined(err error) bool {
-	var unknown *kvclient.UndeterminedError
-	return errors.As(err, &unknown)
 }
 
 // isSchemaChange reports whether DDL came between the transaction's begin and its end.
@@ -41,9 +34,4 @@ func isSchemaChange(err error) bool {
 	var outOfDate *mysql.SQLError
 	return errors.Is(err, kvclient.ErrFenced) || errors.As(err, &plan) && plan.Code == mysql.ErrTableDefChanged ||
 		errors.As(err, &outOfDate) && outOfDate.Code == sqlerr.CodeSchemaOutOfDate
-}
-
-func isConflict(err error) bool {
-	var conflict *kvclient.WriteConflictError
-	return errors.As(err, &conflict)
 }
