@@ -44,11 +44,6 @@ func (e command) changeAccounts() error {
 	return nil
 }
 
-// checkVisible returns an error if the session's account has no privilege that lets it see db.
-func (s *Session) checkVisible(db string) error {
-	return s.authorizer().Visible(db)
-}
-
 // kill ends a connection, or only its running statement. Killing another user's connection requires SUPER or CONNECTION_ADMIN.
 func (s *Session) kill(id uint64, queryOnly bool) error {
 	owner := ""

@@ -35,7 +35,7 @@ func (s *Session) auditCommand(ctx context.Context, kind audit.Kind, text string
 func (s *Session) auditEvent(kind audit.Kind, text string, code uint16) *audit.Event {
 	return &audit.Event{
 		Time: time.Now(), Kind: kind, Connection: s.id, User: s.user(),
-		Account: s.account.User + "@" + s.account.Host, Client: s.conn.RemoteAddr(), TLS: s.conn.TLS() != nil,
+		Account: s.account.Plain(), Client: s.conn.RemoteAddr(), TLS: s.conn.TLS() != nil,
 		DB: s.db, Statement: text, Error: code,
 	}
 }

@@ -1,7 +1,10 @@
 package session
 
 import (
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 )
 
@@ -42,4 +45,38 @@ func (e *execution) open() (err error) {
 		e.txn.Impatient()
 	}
 	return nil
+}
+
+// As in MySQL, REPEATABLE READ takes its snapshot at the first plain query, so that it includes the commits of those whose locks
+// the transaction has waited for. A statement that fixes the snapshot has therefore renewed it. Whether a query is plain is known
+// only from its plan, but planning may read rows too. So a locking clause postpones the decision.
+
+// renewSnapshot moves the snapshot of an open pessimistic transaction to the present, if the statement may be its first plain
+// query.
+func (e *execution) renewSnapshot() error {
+	state, txn := e.s.txn, e.s.txn.Current()
+	if state.Inner() || !state.MultiStatement() || txn != nil && !state.CanRenewSnapshot() {
+		return nil
+	}
+	reads := e.effect == effect.ReadsRows || astutil.Contains(e.node, func(*ast.SubqueryExpr) bool { return true })
+	if e.reads.MayLock = reads && e.changesOrLocks(); !reads || e.reads.MayLock {
+		return nil
+	}
+	return e.renewOpenSnapshot()
+}
+
+// settleSnapshot treats a query as plain if its locking clause has turned out to lock nothing.
+func (e *execution) settleSnapshot(p *plan) error {
+	if !e.reads.MayLock || p != nil && p.locks() {
+		return nil
+	}
+	e.reads.MayLock = false
+	return e.renewOpenSnapshot()
+}
+
+func (e *execution) renewOpenSnapshot() error {
+	if txn := e.s.txn.Current(); txn == nil || !txn.Pessimistic || txn.ReadsCommitted() || !e.s.txn.CanRenewSnapshot() {
+		return nil
+	}
+	return e.s.txn.RenewSnapshot(e.ctx)
 }

@@ -30,7 +30,7 @@ func (c schemaChange) run() (wire.OK, error) {
 	stmt := &ddl.Statement{
 		Session: c, Node: c.node, Text: c.text, Catalog: s.gw.Catalog, Txn: s.txn, Temporary: &s.temporary, Vars: s.vars,
 		Mode: s.parser.mode, DB: s.db, Now: c.now, Conn: s.id, User: s.account, Log: s.gw.Log, Wasm: &c.wasm,
-		Views: materializer{s}, Privileges: s.checker(), Names: c.planContext(),
+		Views: s.gw.Views, Maintainer: s.gw.ViewMaintainer, Privileges: s.checker(), Names: c.planContext(),
 	}
 	run, shared, err := stmt.Resolve()
 	if err != nil {

@@ -74,7 +74,7 @@ func (p *prepared) share(by authContext, plan *planner.Reusable) {
 	d := &description{
 		into: p.into, markers: p.markers, limits: p.limits, digest: p.digest, columns: p.columns, plan: plan, authorized: by,
 	}
-	p.s.gw.caches.descriptions.update(p.kept.key, func(*description) *description { return d })
+	p.s.gw.descriptions.update(p.kept.key, func(*description) *description { return d })
 }
 
 // validFor reports whether s would get the same description by preparing the text itself.

@@ -6,12 +6,14 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 )
 
 // diagnostics is the state that a statement leaves for later SHOW WARNINGS, ROW_COUNT(), FOUND_ROWS() and LAST_INSERT_ID().
 type diagnostics struct {
-	warnings     []warning // of the last statement, not counting SHOW WARNINGS and the like
-	rowCount     int64     // -1 after an error or a query
+	warnings     []interpreter.Diagnostic // of the last statement, not counting SHOW WARNINGS and the like
+	rowCount     int64                    // -1 after an error or a query
 	foundRows    uint64
 	lastInsertID uint64
 	cachedPlan   bool // the last statement's plan came from the plan cache
@@ -29,24 +31,18 @@ func (d *diagnostics) beginDiagnostics(keepWarnings bool) {
 	}
 }
 
-type warning struct {
-	level   string // Note, Warning or Error
-	code    uint16
-	message string
-	state   string            // SQLSTATE; empty for the default of code
-	items   map[string]string // further condition information items set by SIGNAL
-}
-
 // maxWarnings is the maximum number of warnings stored for one statement.
 const maxWarnings = 1024
 
 func (d *diagnostics) warn(level string, code uint16, message string) {
 	if len(d.warnings) < maxWarnings {
-		d.warnings = append(d.warnings, warning{level: level, code: code, message: message})
+		d.warnings = append(d.warnings, interpreter.Diagnostic{Level: level, Code: code, Message: message})
 	}
 }
 
-func (w warning) equals(o warning) bool { return w.code == o.code && w.message == o.message }
+func hasWarning(list []interpreter.Diagnostic, w interpreter.Diagnostic) bool {
+	return slices.ContainsFunc(list, func(o interpreter.Diagnostic) bool { return w.Code == o.Code && w.Message == o.Message })
+}
 
 // maxLastingWarnings bounds programs.lasting, which is searched for each new one.
 const maxLastingWarnings = 16
@@ -55,13 +51,13 @@ const maxLastingWarnings = 16
 // a difference from MySQL last until the client's statement ends: Scree's own, which have code 1105 and which handlers do not see,
 // and those of a value that is assigned in strict mode, where MySQL fails.
 func (s *Session) warnInProgram(from *tipb.Error, assigned bool) {
-	w := warning{level: "Warning", code: uint16(from.Code), message: from.Msg}
-	own, p := w.code == mysql.ErrUnknown, &s.programs
+	w := interpreter.Diagnostic{Level: "Warning", Code: uint16(from.Code), Message: from.Msg}
+	own, p := w.Code == mysql.ErrUnknown, &s.programs
 	if !own {
-		s.warn(w.level, w.code, w.message)
+		s.warn(w.Level, w.Code, w.Message)
 	}
 	if (own || assigned && s.parser.mode.HasStrictMode()) &&
-		len(p.lasting) < maxLastingWarnings && !slices.ContainsFunc(p.lasting, w.equals) {
+		len(p.lasting) < maxLastingWarnings && !hasWarning(p.lasting, w) {
 		p.lasting = append(p.lasting, w)
 	}
 }
@@ -71,7 +67,7 @@ func (d *diagnostics) warningCount() uint16 { return uint16(min(len(d.warnings),
 
 func (d *diagnostics) errorCount() (n int) {
 	for _, w := range d.warnings {
-		if w.level == "Error" {
+		if w.Level == "Error" {
 			n++
 		}
 	}

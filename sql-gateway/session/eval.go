@@ -1,8 +1,7 @@
 package session
 
 import (
-	"errors"
-
+	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	parsertypes "github.com/pingcap/tidb/pkg/parser/types"
@@ -12,7 +11,10 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -59,7 +61,7 @@ func (e evaluator) do(stmt *ast.DoStmt) error {
 }
 
 // query evaluates an expression that contains subqueries, as in SET @n = (SELECT ...), by running it as a SELECT.
-func (e evaluator) query(node ast.ExprNode) (_ userVar, err error) {
+func (e evaluator) query(node ast.ExprNode) (userVar, error) {
 	stmt := &ast.SelectStmt{
 		Kind: ast.SelectStmtKindSelect, SelectStmtOpts: &ast.SelectStmtOpts{},
 		Fields: &ast.FieldList{Fields: []*ast.SelectField{{Expr: node}}},
@@ -77,17 +79,11 @@ func (e evaluator) query(node ast.ExprNode) (_ userVar, err error) {
 	if err != nil {
 		return userVar{}, err
 	}
-	op := res.rows
-	defer func() { err = errors.Join(err, op.Close()) }()
-	for {
-		b, err := op.Next(e.ctx)
-		if err != nil {
-			return userVar{}, err // not io.EOF: the query always returns one row
-		}
-		if b.Len() > 0 {
-			return varFromColumn(b.Cols[0], b.Row(0), p.columns[0].Type), nil
-		}
+	row, err := onlyRow(e.ctx, res)
+	if err != nil {
+		return userVar{}, err
 	}
+	return userVar{row[0], p.columns[0].Type}, nil
 }
 
 // timestamp evaluates the expression of an AS OF clause and converts it to a TSO timestamp.
@@ -117,4 +113,36 @@ func (e evaluator) timestamp(node ast.ExprNode) (uint64, error) {
 func (e evaluator) Eval(node ast.ExprNode) (datum.Datum, *tipb.FieldType, error) {
 	v, err := e.value(node)
 	return v.val, v.ft, err
+}
+
+// programValue evaluates an expression of a stored program. In a formula the parameters have their declared types, as they do when
+// it is inlined. If it does not compile in that form, for example because a built-in function requires a constant, they are
+// constants with the types of their values, as in all other expressions.
+func (e evaluator) programValue(q *program.SQL, args []interpreter.Value) (userVar, error) {
+	if q.Typed == nil {
+		return e.value(q.Expr)
+	}
+	fields, types := make([]logical.Field, len(args)), make([]*tipb.FieldType, len(args))
+	row := column.Batch{Rows: 1, Cols: make([]arrow.Array, len(args))}
+	for i, v := range args {
+		fields[i], types[i] = logical.Field{Name: program.ArgumentName(i), Type: v.Type}, v.Type
+		b := column.NewBuilder(v.Type, 1)
+		if err := v.AppendTo(b); err != nil {
+			return userVar{}, err
+		}
+		row.Cols[i] = b.Array()
+	}
+	var compiled expr.Expr
+	x, err := bind.BuildScalar(e.planContext(), q.Typed, fields, nil)
+	if err == nil {
+		compiled, err = expr.Compile(x, types, &e.expr)
+	}
+	if err != nil {
+		return e.value(q.Expr)
+	}
+	result, err := compiled.Eval(row)
+	if err != nil {
+		return userVar{}, err
+	}
+	return varFromColumn(result, 0, compiled.Type()), nil
 }

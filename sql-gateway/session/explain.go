@@ -2,12 +2,12 @@ package session
 
 import (
 	"errors"
-	"io"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/exec/explain"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
@@ -112,12 +112,7 @@ func (e explanation) measure() (*exec.RunStats, error) {
 	if err != nil {
 		return nil, err
 	}
-	for err == nil {
-		_, err = op.Next(e.ctx)
-	}
-	if errors.Is(err, io.EOF) {
-		err = nil
-	}
+	err = executor.Drain(e.ctx, op)
 	return stats, errors.Join(err, op.Close())
 }
 

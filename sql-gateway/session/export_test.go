@@ -23,9 +23,9 @@ func (g *Gateway) NewSession() *Session { return newSession(g, g.Transactions, n
 
 // Descriptions returns the shared descriptions of a text, one for each combination of parse settings.
 func (g *Gateway) Descriptions(text string) (out []any) {
-	g.caches.descriptions.mu.RLock()
-	defer g.caches.descriptions.mu.RUnlock()
-	for key, d := range g.caches.descriptions.byText {
+	g.descriptions.mu.RLock()
+	defer g.descriptions.mu.RUnlock()
+	for key, d := range g.descriptions.byText {
 		if key.text == text {
 			out = append(out, d)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
@@ -132,8 +133,8 @@ func (e *execution) collectLastWarnings() {
 		return
 	}
 	for _, w := range e.s.programs.lasting {
-		if !slices.ContainsFunc(e.s.warnings, w.equals) {
-			e.s.warn(w.level, w.code, w.message)
+		if !hasWarning(e.s.warnings, w) {
+			e.s.warn(w.Level, w.Code, w.Message)
 		}
 	}
 }
@@ -168,4 +169,42 @@ func (s *Session) report(ctx context.Context, err error) error {
 	}
 	// Keep the cause in the chain: package wire uses it to detect a broken connection.
 	return errors.Join(e, err)
+}
+
+// assignRow replaces send for SELECT ... INTO. It assigns the single row to user variables, and the client receives an OK packet.
+// As in MySQL, a second row raises an error after the first has been assigned.
+func (e *execution) assignRow(res *result) (err error) {
+	rows := res.rows
+	res.rows = nil
+	defer func() { err = errors.Join(err, rows.Close()) }()
+	if len(res.columns) != len(e.into) {
+		return mysql.NewErr(mysql.ErrWrongNumberOfColumnsInSelect)
+	}
+	found := 0
+	err = executor.EachBatch(e.ctx, rows, func(b executor.Batch) error {
+		if found == 0 && b.Len() > 0 {
+			e.setVariables(b, res.columns)
+		}
+		if found += b.Len(); found > 1 {
+			return mysql.NewErr(mysql.ErrTooManyRows)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if found == 0 {
+		e.s.warn("Warning", mysql.ErrSpFetchNoData, mysql.MySQLErrName[mysql.ErrSpFetchNoData].Raw)
+	}
+	res.ok = wire.OK{Affected: uint64(found)}
+	e.s.foundRows, e.m.rows = res.plan.foundRows(uint64(found)), uint64(found)
+	return nil
+}
+
+// setVariables assigns the first row of b to the INTO variables.
+func (e *execution) setVariables(b column.Batch, columns []wire.Column) {
+	for i, name := range e.into {
+		v := varFromColumn(b.Cols[i], b.Row(0), columns[i].Type)
+		functions{e}.SetUserVar(name, v.val, v.ft)
+	}
 }

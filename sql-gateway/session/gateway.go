@@ -95,9 +95,10 @@ type Gateway struct {
 	Files    serverfiles.Access
 	Backups  *backup.Gateway
 
-	caches  statementCaches
-	imports importinto.Jobs
-	queries atomic.Uint64
+	plans        sharedPlans
+	descriptions sharedCache[*description] // of prepared statements
+	imports      importinto.Jobs
+	queries      atomic.Uint64
 }
 
 // ReadOnly reports whether super_read_only forbids writes for all clients. By contrast, read_only exempts accounts with SUPER or

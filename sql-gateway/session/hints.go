@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tidb/pkg/parser/terror"
 
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner/hint"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -18,7 +19,7 @@ import (
 // statement ends.
 type hintScope struct {
 	s        *Session
-	warnings []warning
+	warnings []interpreter.Diagnostic
 	changed  bool // a variable was set, and vars, mode and location hold the previous state
 	vars     sysvar.Values
 	mode     mysql.SQLMode
@@ -52,7 +53,7 @@ func (s *Session) applyHints(ctx context.Context, st *statement) hintScope {
 	}
 	hints := hint.OfStatement(st.node)
 	for _, w := range hints.Warnings {
-		a.warnings = append(a.warnings, warning{level: "Warning", code: w.Code, message: w.Message})
+		a.warnings = append(a.warnings, interpreter.Diagnostic{Level: "Warning", Code: w.Code, Message: w.Message})
 	}
 	for _, v := range hints.Variables() {
 		if err := a.set(v); err != nil {
@@ -102,13 +103,13 @@ func (a *hintScope) set(v hint.SetVar) error {
 // addWarning records err as the reason why a hint is ignored.
 func (a *hintScope) addWarning(ctx context.Context, err error) {
 	e := clienterr.Of(ctx, err)
-	a.warnings = append(a.warnings, warning{level: "Warning", code: e.Code, message: e.Message})
+	a.warnings = append(a.warnings, interpreter.Diagnostic{Level: "Warning", Code: e.Code, Message: e.Message})
 }
 
 // reportWarnings adds the warnings about ignored hints to the session's diagnostics.
 func (a *hintScope) reportWarnings() {
 	for _, w := range a.warnings {
-		a.s.warn(w.level, w.code, w.message)
+		a.s.warn(w.Level, w.Code, w.Message)
 	}
 }
 

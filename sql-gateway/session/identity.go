@@ -1,6 +1,8 @@
 package session
 
 import (
+	"cmp"
+	"strings"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -70,17 +72,11 @@ func (s *Session) authorizer() *privilege.Authorizer {
 
 // currentRole implements CURRENT_ROLE().
 func (s *Session) currentRole() string {
-	out := ""
+	var names []string
 	for _, r := range s.access().Roles {
-		if out != "" {
-			out += ","
-		}
-		out += r.SQL()
+		names = append(names, r.SQL())
 	}
-	if out == "" {
-		return "NONE"
-	}
-	return out
+	return cmp.Or(strings.Join(names, ","), "NONE")
 }
 
 // setRole runs SET ROLE.

@@ -35,7 +35,7 @@ func (e *execution) importInto(p *plan) (*result, error) {
 		ok, err := e.change(p)
 		return &result{ok: ok}, err
 	}
-	job, err := s.gw.imports.Run(imp, e.imports, s.db, s.importUser(), func() (uint64, error) {
+	job, err := s.gw.imports.Run(imp, e.imports, s.db, s.account.Plain(), func() (uint64, error) {
 		ok, err := e.change(p)
 		if err != nil {
 			err = imp.WithRemainingRows(e.ctx, s.gw.Client, err)
@@ -48,13 +48,10 @@ func (e *execution) importInto(p *plan) (*result, error) {
 	return memoryResult(show.ImportJobs([]show.ImportJob{job}, nil, s.location))
 }
 
-// importUser returns the session's account as import jobs record it.
-func (s *Session) importUser() string { return s.account.User + "@" + s.account.Host }
-
 // ImportJobs implements show.Source. Without the SUPER privilege, an account sees only its own jobs.
 func (src source) ImportJobs() []show.ImportJob {
 	s := src.e.s
 	return slices.DeleteFunc(s.gw.imports.List(), func(j show.ImportJob) bool {
-		return j.User != s.importUser() && !s.access().Has(account.Super)
+		return j.User != s.account.Plain() && !s.access().Has(account.Super)
 	})
 }

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -36,13 +37,9 @@ func (g *Gateway) Open(ctx context.Context, c *wire.Conn) (*Session, error) {
 	if err != nil {
 		ses.Close()
 		g.Log.Warn("init_connect failed", "connection", c.ID(), "user", ses.user(), "err", err)
-		db := "unconnected"
-		if ses.db != "" {
-			db = ses.db
-		}
 		return nil, sqlerr.Errorf(mysql.ErrNewAbortingConnection,
 			"Aborted connection %d to db: '%s' user: '%s' host: '%s' (init_connect command failed)",
-			c.ID(), db, ses.user(), ses.addr)
+			c.ID(), cmp.Or(ses.db, "unconnected"), ses.user(), ses.addr)
 	}
 	return ses, nil
 }

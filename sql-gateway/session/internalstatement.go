@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -8,6 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
@@ -60,7 +62,7 @@ func (o *InternalStatement) Run(ctx context.Context, params ...wire.Param) (rows
 // runInternalAttempt makes one attempt to run an internal statement, and commits it in autocommit mode.
 func (e *execution) runInternalAttempt() (rows [][]datum.Datum, affected uint64, err error) {
 	e.rowSink = func(res *result) (err error) {
-		rows, err = e.collectRows(res)
+		rows, err = collectRows(e.ctx, res)
 		return err
 	}
 	res, err := e.runOrUndo()
@@ -75,16 +77,9 @@ func (e *execution) runInternalAttempt() (rows [][]datum.Datum, affected uint64,
 }
 
 // collectRows reads all rows of a result into memory and closes it.
-func (e *execution) collectRows(res *result) (rows [][]datum.Datum, err error) {
+func collectRows(ctx context.Context, res *result) (rows [][]datum.Datum, err error) {
 	defer func() { err = errors.Join(err, res.rows.Close()) }()
-	for {
-		b, err := res.rows.Next(e.ctx)
-		if errors.Is(err, io.EOF) {
-			return rows, nil
-		}
-		if err != nil {
-			return nil, err
-		}
+	err = executor.EachBatch(ctx, res.rows, func(b executor.Batch) error {
 		for i := range b.Len() {
 			row := make([]datum.Datum, len(b.Cols))
 			for k, c := range b.Cols {
@@ -92,5 +87,16 @@ func (e *execution) collectRows(res *result) (rows [][]datum.Datum, err error) {
 			}
 			rows = append(rows, row)
 		}
+		return nil
+	})
+	return rows, err
+}
+
+// onlyRow returns the row of a query that has exactly one, and closes the result.
+func onlyRow(ctx context.Context, res *result) ([]datum.Datum, error) {
+	rows, err := collectRows(ctx, res)
+	if err != nil || len(rows) == 0 {
+		return nil, cmp.Or(err, io.ErrUnexpectedEOF)
 	}
+	return rows[0], nil
 }

@@ -69,7 +69,7 @@ func (s *Session) record(ctx context.Context, st *statement, m *measurement, err
 		Prepared: st.prepared, FullScan: m.fullScan, Sorted: m.sorted.Load(),
 	}
 	for _, w := range s.warnings {
-		if w.level != "Error" && !st.keepsWarnings() {
+		if w.Level != "Error" && !st.keepsWarnings() {
 			out.Warnings++
 		}
 	}
@@ -80,9 +80,7 @@ func (s *Session) record(ctx context.Context, st *statement, m *measurement, err
 	if redact {
 		out.Text = out.Digest.Text
 	}
-	if err != nil {
-		out.Code = clienterr.Of(ctx, err).Code
-	}
+	out.Code = clienterr.Code(ctx, err)
 	if m.plan != nil && out.Took >= planRecordThreshold && !redact { // plans contain literals, too
 		out.Plan = func() string { return planText(m.plan.Query) }
 	}

@@ -57,7 +57,7 @@ func (c *planCache) find(e *execution, node ast.Node) (*plan, error) {
 	if p != nil || err != nil {
 		return p, err
 	}
-	if p, _, err = e.firstValidPlan(e.s.gw.caches.plans.get(c.key), node); p != nil {
+	if p, _, err = e.firstValidPlan(e.s.gw.plans.get(c.key), node); p != nil {
 		c.addToSession(e, p)
 	}
 	return p, err
@@ -91,7 +91,7 @@ func (c *planCache) add(e *execution, p *plan) {
 		return
 	}
 	if c.misses++; c.misses < missesMax {
-		e.s.gw.caches.plans.add(c.key, cachedPlan{p.reusable, p.columns, nil, p.usage})
+		e.s.gw.plans.add(c.key, cachedPlan{p.reusable, p.columns, nil, p.usage})
 		c.addToSession(e, p)
 	}
 }

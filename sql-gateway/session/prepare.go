@@ -23,6 +23,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/paramtype"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
@@ -60,7 +62,7 @@ func (s *Session) Prepare(ctx context.Context, text string) (wire.Statement, err
 
 func (s *Session) prepare(ctx context.Context, text string) (*prepared, error) {
 	key := planKey{text, s.parseSettings()}
-	if d := s.gw.caches.descriptions.get(key); d != nil && d.validFor(ctx, s) {
+	if d := s.gw.descriptions.get(key); d != nil && d.validFor(ctx, s) {
 		return d.prepared(s, key), nil
 	}
 	node, err := s.parseNode(text)
@@ -262,4 +264,31 @@ func (s *Session) findPrepared(name, command string) (*prepared, error) {
 		return nil, mysql.NewErr(mysql.ErrUnknownStmtHandler, name, command)
 	}
 	return p, nil
+}
+
+// ParamTypes implements wire.Statement. It infers each parameter's type from the column or expression that the parameter is
+// compared with or assigned to. Drivers of other protocols convert their values to these types; the statement accepts any type.
+func (p *prepared) ParamTypes(ctx context.Context) []*tipb.FieldType {
+	types := make([]*tipb.FieldType, p.markers)
+	if p.markers == 0 || p.parse() != nil {
+		return types // execution reports the parse error
+	}
+	for _, i := range p.limits {
+		types[i] = intParam(0).Type
+	}
+	params := placeholders(p.markers, p.limits)
+	for pass := 0; pass < 2 && slices.Contains(types, nil); pass++ {
+		for i, ft := range types {
+			if ft != nil && scalar.EvalOf(ft) == scalar.EvalInt { // with NULL, a + ? would not be an integer
+				params[i] = intParam(1)
+			}
+		}
+		c := p.s.newExecution(ctx, p.with(params), new(measurement), nil, 1).unlockedContext()
+		c.AsOf = c.AsOf || mayContainAsOf(p.text)
+		_ = executor.Guarded(func() error {
+			paramtype.Infer(c, p.node, types, pass == 0)
+			return nil
+		})
+	}
+	return types
 }

@@ -18,7 +18,7 @@ type programs struct {
 	// running counts the active calls of each routine, by routine id.
 	running map[int64]int
 	// lasting are the warnings that the client's statement reports when it ends; see warnInProgram.
-	lasting []warning
+	lasting []interpreter.Diagnostic
 }
 
 // runAs calls run with db as the current database, and with the sql_mode and connection collation that a stored program was created

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -146,20 +147,15 @@ func (r *programRows) fill(ctx context.Context, s *Session, res *result) (err er
 	}
 	r.buffer = executor.NewRowBuffer(r.types, s.memory(), s.gw.Spill)
 	n := uint64(0)
-	for {
-		b, err := rows.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			s.foundRows, res.ok.Affected = res.plan.foundRows(n), n
-			return r.buffer.Finish()
-		}
-		if err != nil {
-			return err
-		}
+	err = executor.EachBatch(ctx, rows, func(b executor.Batch) error {
 		n += uint64(b.Len())
-		if err := r.buffer.Append(b); err != nil {
-			return err
-		}
+		return r.buffer.Append(b)
+	})
+	if err != nil {
+		return err
 	}
+	s.foundRows, res.ok.Affected = res.plan.foundRows(n), n
+	return r.buffer.Finish()
 }
 
 // Next implements interpreter.Rows.
@@ -280,25 +276,18 @@ func (h *programHost) Diagnose(ctx context.Context, err error) (interpreter.Diag
 
 // Diagnostics implements interpreter.Host.
 func (h *programHost) Diagnostics() []interpreter.Diagnostic {
-	if len(h.s.warnings) == 0 {
-		return nil
-	}
-	list := make([]interpreter.Diagnostic, len(h.s.warnings))
-	for i, w := range h.s.warnings {
-		if w.state == "" {
-			w.state = sqlerr.Errorf(w.code, "").State
+	list := slices.Clone(h.s.warnings)
+	for i, w := range list {
+		if w.State == "" {
+			list[i].State = sqlerr.Errorf(w.Code, "").State
 		}
-		list[i] = interpreter.Diagnostic{Level: w.level, Code: w.code, State: w.state, Message: w.message, Items: w.items}
 	}
 	return list
 }
 
 // SetDiagnostics implements interpreter.Host.
 func (h *programHost) SetDiagnostics(list []interpreter.Diagnostic) {
-	h.s.warnings = nil
-	for _, d := range list {
-		h.s.warnings = append(h.s.warnings, warning{level: d.Level, code: d.Code, message: d.Message, state: d.State, items: d.Items})
-	}
+	h.s.warnings = slices.Clone(list)
 }
 
 // RowCount implements interpreter.Host.

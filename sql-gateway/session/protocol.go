@@ -7,15 +7,16 @@ import (
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/sql-gateway/exec/show"
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// This file implements wire.Session methods that do not execute statements, mainly COM_FIELD_LIST.
+// This file implements wire.Session methods that do not execute statements, mainly COM_FIELD_LIST and cursors.
 
 // Location implements wire.Session.
 func (s *Session) Location() *time.Location { return s.location }
@@ -56,27 +57,16 @@ func (s *Session) columnsLike(ctx context.Context, t *schema.Table, pattern stri
 		Tp: ast.ShowColumns, Table: &ast.TableName{Schema: ast.NewCIStr(t.DB), Name: ast.NewCIStr(t.Name)},
 		Pattern: &ast.PatternLikeOrIlikeExpr{Pattern: ast.NewValueExpr(pattern, "", ""), IsLike: true, Escape: '\\'},
 	}
-	res, err := show.Run(ctx, source{s.internalExecution(ctx)}, stmt)
+	res, err := s.internalExecution(ctx).show(stmt)
 	if err != nil {
 		return nil, err
 	}
-	op, err := res.Operator()
-	if err != nil {
-		return nil, err
-	}
+	rows, err := collectRows(ctx, res)
 	names := make(map[string]bool)
-	for {
-		b, err := op.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			return func(name string) bool { return names[name] }, op.Close()
-		}
-		if err != nil {
-			return nil, err
-		}
-		for i := range b.Len() {
-			names[textOf(datum.FromColumn(b.Cols[0], b.Row(i), res.Fields[0].Type))] = true
-		}
+	for _, row := range rows {
+		names[textOf(row[0])] = true
 	}
+	return func(name string) bool { return names[name] }, err
 }
 
 // protocolDefault returns a column's default as COM_FIELD_LIST sends it: the value that a row gets if it omits the column, or nil
@@ -91,4 +81,25 @@ func protocolDefault(c *schema.Column, zone *time.Location) ([]byte, error) {
 		return nil, err
 	}
 	return d.AppendText([]byte{}, c.Type), nil
+}
+
+// cursorRows is a result that the client fetches bit by bit. The statement that made it is over: its transaction and its memory
+// are released, and what the rows take is charged to the process.
+type cursorRows struct {
+	*executor.RowBuffer
+	s *Session
+}
+
+// Buffer implements wire.Session.
+func (s *Session) Buffer(types []*tipb.FieldType) wire.RowBuffer {
+	return &cursorRows{executor.NewRowBuffer(types, s.memory(), s.gw.Spill), s}
+}
+
+// Next implements wire.RowBuffer.
+func (c *cursorRows) Next() (column.Batch, error) {
+	b, err := c.RowBuffer.Next()
+	if err != nil && !errors.Is(err, io.EOF) {
+		err = c.s.refuse(context.Background(), err)
+	}
+	return b, err
 }

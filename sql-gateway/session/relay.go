@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
@@ -32,10 +33,8 @@ func (s *Session) startRelayed(ctx context.Context) error {
 
 // checkTextVariable refuses a value that would make a relayed session misread Arrow's text, which is always UTF-8.
 func (s *Session) checkTextVariable(name, val string) error {
-	for _, variable := range textVariables {
-		if s.utf8Only && name == variable && !isUTF8(val) {
-			return sqlerr.NotSupported("%s = %s in a Flight SQL session, whose text is always UTF-8", name, val)
-		}
+	if s.utf8Only && slices.Contains(textVariables, name) && !isUTF8(val) {
+		return sqlerr.NotSupported("%s = %s in a Flight SQL session, whose text is always UTF-8", name, val)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync/atomic"
@@ -39,9 +40,7 @@ func (s *Session) resourceGroup() string {
 
 // setResourceGroup runs SET RESOURCE GROUP. An empty name selects the default group.
 func (s *Session) setResourceGroup(name string) error {
-	if name == "" {
-		name = schema.DefaultResourceGroup
-	}
+	name = cmp.Or(name, schema.DefaultResourceGroup)
 	if err := s.checkResourceGroup(name); err != nil {
 		return err
 	}
@@ -86,11 +85,7 @@ func (s *Session) govern(ctx context.Context, st *statement, m *measurement, hin
 	if !now.HasResourceGroups() && !now.HasRunawayWatches() || !limited && task == "" {
 		return nil
 	}
-	name := hinted
-	if name == "" {
-		name = s.resourceGroup()
-	}
-	group := now.ResourceGroup(name)
+	group := now.ResourceGroup(cmp.Or(hinted, s.resourceGroup()))
 	if group == nil { // the group has been dropped
 		group = now.ResourceGroup(schema.DefaultResourceGroup)
 	}

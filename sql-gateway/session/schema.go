@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -29,10 +30,7 @@ var _ bind.Schema = tables{}
 // ends.
 func (t tables) Table(db, name string) (*schema.Table, error) {
 	s := t.e.s
-	if db == "" {
-		db = s.db
-	}
-	if db == "" {
+	if db = cmp.Or(db, s.db); db == "" {
 		return nil, &sqlerr.Error{Code: mysql.ErrNoDB, Message: "No database selected"}
 	}
 	if own, err := t.private(db, name); own != nil || err != nil {
@@ -179,7 +177,7 @@ func (t tables) private(db, name string) (*schema.Table, error) {
 	if b := t.e.unlisted; b != nil && strings.EqualFold(b.Name, name) && strings.EqualFold(b.DB, db) {
 		return b, nil
 	}
-	return t.e.s.temporaryTable(db, name)
+	return t.e.s.temporary.Find(cmp.Or(db, t.e.s.db), name)
 }
 
 // unlockedTables resolves names without metadata locks, for a plan that does not run.
@@ -194,12 +192,6 @@ func (t unlockedTables) Table(db, name string) (*schema.Table, error) {
 	return def, planError(err)
 }
 
-// temporaryTable returns the session's temporary table with the given name, or nil. A temporary table hides a permanent table of
-// the same name.
-func (s *Session) temporaryTable(db, name string) (*schema.Table, error) {
-	return s.temporary.Find(cmp.Or(db, s.db), name)
-}
-
 // dropTemporary drops the session's temporary tables.
 func (s *Session) dropTemporary() {
 	if err := s.temporary.Drop(); err != nil {
@@ -211,4 +203,27 @@ func (s *Session) dropTemporary() {
 func (e *execution) inView() (leave func()) {
 	e.viewDepth++
 	return func() { e.viewDepth-- }
+}
+
+// CountSearch implements dml.Usage.
+func (t tables) CountSearch(def *schema.Table, ix *schema.Index) {
+	key := insight.UsageKey{Table: def.ID, Index: ix.ID}
+	if ix.Clustered {
+		key.Index = insight.PrimaryKey
+	}
+	t.e.s.gw.Tables.Of(key).Searches.Add(1)
+}
+
+// CountExamined implements dml.Usage.
+func (t tables) CountExamined(rows int) { t.e.m.tally.Examine(uint64(rows)) }
+
+// RowCounts implements dml.Usage.
+func (t tables) RowCounts(def *schema.Table) *insight.RowCounts {
+	return t.e.s.gw.Tables.Rows(def.ID)
+}
+
+// recordWait records that the statement has waited for a metadata lock or table lock on def since begin.
+func (t tables) recordWait(def *schema.Table, begin time.Time) {
+	usage := t.e.s.gw.Tables.Of(insight.UsageKey{Table: def.ID, Index: insight.NoIndex})
+	usage.AddWait(t.e.writes(def.DB, def.Name), time.Since(begin))
 }

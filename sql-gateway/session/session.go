@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/connections"
 	"github.com/scree-db/scree/sql-gateway/exec/ddl"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/kv/tablelock"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -147,7 +148,7 @@ func (s *Session) warnOf(w schema.Warning) {
 // refuse notes the error of a command that came to no statement.
 func (s *Session) refuse(ctx context.Context, err error) error {
 	e := clienterr.Of(ctx, err)
-	s.warnings, s.rowCount = []warning{{level: "Error", code: e.Code, message: e.Message}}, -1
+	s.warnings, s.rowCount = []interpreter.Diagnostic{{Level: "Error", Code: e.Code, Message: e.Message}}, -1
 	return e
 }
 
@@ -161,7 +162,7 @@ func (s *Session) Use(ctx context.Context, db string) error {
 }
 
 func (s *Session) use(db string) error {
-	if err := s.checkVisible(db); err != nil {
+	if err := s.authorizer().Visible(db); err != nil {
 		return err
 	}
 	d, err := s.txn.Schema().Database(db)

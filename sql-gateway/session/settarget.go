@@ -1,8 +1,6 @@
 package session
 
 import (
-	"cmp"
-	"slices"
 	"strconv"
 	"time"
 
@@ -136,18 +134,4 @@ func (s *Session) sysVar(name string, global bool) (string, bool) {
 		return strconv.FormatUint(s.txn.StartTS(), 10), true
 	}
 	return s.vars.Text(name), true
-}
-
-// variables returns the names and values of all system variables, sorted by name.
-func (s *Session) variables(global bool) [][2]string {
-	vals := s.gw.Globals.All()
-	if !global {
-		vals = s.vars.All()
-	}
-	out := make([][2]string, 0, len(vals))
-	for name, v := range vals {
-		out = append(out, [2]string{name, v})
-	}
-	slices.SortFunc(out, func(a, b [2]string) int { return cmp.Compare(a[0], b[0]) })
-	return out
 }

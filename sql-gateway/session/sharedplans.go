@@ -46,12 +46,6 @@ func (s *sharedCache[T]) update(key planKey, change func(old T) T) {
 	s.byText[key] = change(have)
 }
 
-// statementCaches are the caches that all sessions of a gateway share.
-type statementCaches struct {
-	plans        sharedPlans
-	descriptions sharedCache[*description] // of prepared statements
-}
-
 // sharedPlans is the plan cache that all sessions share. Each plan checks its own validity for an execution; see planner.Reusable.
 type sharedPlans struct{ sharedCache[[]cachedPlan] }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/cluster/ttlworker"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
@@ -69,9 +70,15 @@ func (src source) Processes() []infoschema.Process {
 
 // Variables implements infoschema.Source.
 func (src source) Variables(global bool) [][2]string {
-	list := src.e.s.variables(global)
-	for i, v := range list {
-		if live, ok := src.e.s.sysVar(v[0], global); ok {
+	s := src.e.s
+	vals := s.gw.Globals.All()
+	if !global {
+		vals = s.vars.All()
+	}
+	list := make([][2]string, len(vals))
+	for i, name := range slices.Sorted(maps.Keys(vals)) {
+		list[i] = [2]string{name, vals[name]}
+		if live, ok := s.sysVar(name, global); ok {
 			list[i][1] = live
 		}
 	}
@@ -158,17 +165,8 @@ func (src source) Gateways(ctx context.Context) ([]infoschema.Gateway, error) {
 // DB implements show.Source.
 func (src source) DB() string { return src.e.s.db }
 
-// User implements show.Source.
-func (src source) User() string { return src.e.s.user() }
-
 // Warnings implements show.Source.
-func (src source) Warnings() []show.Warning {
-	out := make([]show.Warning, len(src.e.s.warnings))
-	for i, w := range src.e.s.warnings {
-		out[i] = show.Warning{Level: w.level, Code: w.code, Message: w.message}
-	}
-	return out
-}
+func (src source) Warnings() []interpreter.Diagnostic { return src.e.s.warnings }
 
 // NextAutoInc implements show.Source.
 func (src source) NextAutoInc(ctx context.Context, t *schema.Table) (uint64, error) {

@@ -17,8 +17,10 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
+	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 var (
@@ -97,4 +99,22 @@ func (f functions) WasmFunc(db, name string) (*schema.Routine, error) {
 // Module implements show.Source.
 func (src source) Module(ctx context.Context, digest string) ([]byte, error) {
 	return src.e.s.gw.ReadModule(ctx, digest)
+}
+
+// EnterFunction implements bind.StoredFuncs, with the checks and settings of CallStored.
+func (f functions) EnterFunction(full string, enter func(*program.Program, uint64) error) error {
+	s := f.e.s
+	db, name, _ := strings.Cut(full, ".")
+	r, p, err := s.findRoutine(schema.FunctionKind, program.Name{DB: db, Name: name})
+	if err != nil {
+		return err
+	}
+	if p.Formula != nil && !s.gw.Client.CanRunFunctions(f.e.ctx) {
+		return sqlerr.NotSupported("inlining %s while a store runs an older release", full)
+	}
+	if err := s.enterRoutine(r); err != nil {
+		return err
+	}
+	defer s.leaveRoutine(r)
+	return s.runAs(&r.Origin, r.DB, r.Security == "DEFINER", func() error { return enter(p, planner.ExprMode(s.parser.mode)) })
 }

@@ -1,7 +1,6 @@
 package session
 
 import (
-	"bytes"
 	"strconv"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -46,14 +45,7 @@ func newUserVar(val datum.Datum, ft *tipb.FieldType) userVar {
 
 // varFromColumn copies one value out of a result column, so that it does not alias the operator's memory.
 func varFromColumn(arr arrow.Array, row int, ft *tipb.FieldType) userVar {
-	d := datum.FromColumn(arr, row, ft)
-	switch d.Kind() {
-	case datum.Bytes:
-		d = datum.NewBytes(bytes.Clone(d.Bytes()))
-	case datum.JSON:
-		d = datum.NewJSON(bytes.Clone(d.Bytes()))
-	}
-	return userVar{d, ft}
+	return userVar{datum.FromColumn(arr, row, ft).Clone(), ft}
 }
 
 func textOf(d datum.Datum) string { return string(d.Bytes()) }

@@ -1,7 +1,6 @@
 package session
 
 import (
-	"context"
 	"strconv"
 
 	"github.com/scree-db/scree/codec/dag"
@@ -27,12 +26,12 @@ func NewViewRegistry() *materialize.Registry {
 	}
 }
 
-// definitionSetting returns the session's value of one of schema.DefinitionVariables.
-func (s *Session) definitionSetting(name string) string {
+// DefinitionSetting implements ddl.Session.
+func (e *execution) DefinitionSetting(name string) string {
 	if name == "time_zone" { // SYSTEM may differ between gateways
-		return scalar.ZoneName(s.location)
+		return scalar.ZoneName(e.s.location)
 	}
-	val, _ := s.sysVar(name, false)
+	val, _ := e.s.sysVar(name, false)
 	return val
 }
 
@@ -54,7 +53,7 @@ func (v statementViews) HasSettingsOf(view *schema.Table) bool {
 			if (planner.ExprMode(mode)^v.e.expr.SQLMode)&^uint64(materialize.NeutralModes) != 0 {
 				return false
 			}
-		} else if v.e.s.definitionSetting(want.Name) != want.Value {
+		} else if v.e.DefinitionSetting(want.Name) != want.Value {
 			return false
 		}
 	}
@@ -88,23 +87,4 @@ func (v definitionVars) SysVar(name string, global bool) (string, bool) {
 		return val, true
 	}
 	return v.functions.SysVar(name, global)
-}
-
-// materializer implements ddl.Materializer.
-type materializer struct{ s *Session }
-
-func (m materializer) Settings() (settings []schema.Setting) {
-	for _, name := range schema.DefinitionVariables {
-		settings = append(settings, schema.Setting{Name: name, Value: m.s.definitionSetting(name)})
-	}
-	return settings
-}
-
-func (m materializer) Check(view *schema.Table) error {
-	_, err := m.s.gw.Views.Compile(view, m.s.gw.Catalog.Current())
-	return err
-}
-
-func (m materializer) Refresh(ctx context.Context, view int64, complete bool) error {
-	return m.s.gw.ViewMaintainer.Refresh(ctx, view, complete)
 }

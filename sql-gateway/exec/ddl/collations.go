@@ -81,10 +81,7 @@ func (s *Statement) addColumnCollations(cols []*ast.ColumnDef) {
 		if c.Tp == nil || c.Tp.GetCharset() == "" || c.Tp.GetCollate() != "" || mysql.HasBinaryFlag(c.Tp.GetFlag()) {
 			continue
 		}
-		named := false // a COLLATE option follows the type
-		for _, o := range c.Options {
-			named = named || o.Tp == ast.ColumnOptionCollate
-		}
+		named := slices.ContainsFunc(c.Options, func(o *ast.ColumnOption) bool { return o.Tp == ast.ColumnOptionCollate })
 		if collate := s.collationOverride(c.Tp.GetCharset()); collate != "" && !named {
 			c.Tp.SetCollate(collate)
 		}

@@ -146,9 +146,7 @@ func (s *Statement) alterEvent(ctx context.Context, db string, h *program.Header
 		return sqlerr.NotSupported("ALTER EVENT ... RENAME TO another database")
 	}
 	schedule := *old.Schedule
-	if h.Status != "" {
-		schedule.Status = h.Status
-	}
+	schedule.Status = cmp.Or(h.Status, schedule.Status)
 	if h.Preserve != "" {
 		schedule.Preserve = h.Preserve == "PRESERVE"
 	}
@@ -173,9 +171,7 @@ func (s *Statement) alterEvent(ctx context.Context, db string, h *program.Header
 		r.Schedule, r.Origin, r.Modified = &schedule, origin, origin.Created
 		r.Created = created
 		r.Name = cmp.Or(h.RenameTo.Name, r.Name)
-		if h.Body != "" {
-			r.Body = h.Body
-		}
+		r.Body = cmp.Or(h.Body, r.Body)
 		if h.HasComment {
 			r.Comment = h.Comment
 		}

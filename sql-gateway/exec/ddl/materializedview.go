@@ -13,16 +13,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
-// Materializer checks materialized views and computes their stored rows.
-type Materializer interface {
-	// Settings returns the session's values of schema.DefinitionVariables.
-	Settings() []schema.Setting
-	// Check fails if the query of a view cannot be maintained.
-	Check(view *schema.Table) error
-	// Refresh brings the stored rows of a view up to the present. If complete is set, it computes all of them again.
-	Refresh(ctx context.Context, view int64, complete bool) error
-}
-
 // buildView builds the stored rows of a new materialized view. The view is readable during the build, and is dropped if that fails
 // or is cancelled, unless it has replaced another.
 func (s *Statement) buildView(ctx context.Context, name *ast.TableName, replaces bool) error {
@@ -30,7 +20,7 @@ func (s *Statement) buildView(ctx context.Context, name *ast.TableName, replaces
 	if err != nil {
 		return err
 	}
-	if err = s.Views.Refresh(ctx, view.ID, true); err != nil && !replaces {
+	if err = s.Maintainer.Refresh(ctx, view.ID, true); err != nil && !replaces {
 		err = errors.Join(err, s.abandonView(ctx, view))
 	}
 	return err
@@ -79,5 +69,5 @@ func (s *Statement) refreshView(ctx context.Context, stmt *dialect.RefreshViewSt
 	if err != nil {
 		return err
 	}
-	return s.Views.Refresh(ctx, view.ID, stmt.Complete)
+	return s.Maintainer.Refresh(ctx, view.ID, stmt.Complete)
 }

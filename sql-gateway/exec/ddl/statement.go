@@ -13,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/wasm"
+	"github.com/scree-db/scree/sql-gateway/exec/matview"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -21,6 +22,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/materialize"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
@@ -44,7 +46,8 @@ type Statement struct {
 	Privileges *privilege.Checker
 	Log        *slog.Logger
 	Wasm       *wasm.Env
-	Views      Materializer
+	Views      *materialize.Registry
+	Maintainer *matview.Maintainer
 
 	affected uint64 // the number of rows that the client is told
 }
@@ -62,6 +65,8 @@ type Session interface {
 	// Eval evaluates a constant expression. Timestamp evaluates one as a point in time and returns its TSO timestamp.
 	Eval(x ast.ExprNode) (datum.Datum, *tipb.FieldType, error)
 	Timestamp(x ast.ExprNode) (uint64, error)
+	// DefinitionSetting returns the session's value of one of schema.DefinitionVariables.
+	DefinitionSetting(name string) string
 	// GrantRoutine grants the session's account the privileges on a routine that it has created. RevokeRoutine revokes the
 	// privileges on a dropped routine from all accounts. Both do nothing if automatic_sp_privileges is off.
 	GrantRoutine(ctx context.Context, r *schema.Routine)

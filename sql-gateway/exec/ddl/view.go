@@ -37,7 +37,7 @@ func (s *Statement) createView(ctx context.Context, stmt *dialect.CreateViewStmt
 		return schema.NewError(mysql.ErrViewNonupdCheck, db, name)
 	}
 	if stmt.Materialized {
-		if err := s.Views.Check(&schema.Table{DB: db, Name: name, View: def}); err != nil {
+		if _, err := s.Views.Compile(&schema.Table{DB: db, Name: name, View: def}, s.Catalog.Current()); err != nil {
 			return err
 		}
 	}
@@ -98,7 +98,10 @@ func (s *Statement) viewOptions(stmt *dialect.CreateViewStmt) *schema.View {
 		def.Security = stmt.Security.String()
 	}
 	if stmt.Materialized { // for replicas and dumps, it is an ordinary view that cannot be updated
-		def.Algorithm, def.Materialized = "TEMPTABLE", &schema.Materialization{Settings: s.Views.Settings()}
+		def.Algorithm, def.Materialized = "TEMPTABLE", new(schema.Materialization)
+		for _, name := range schema.DefinitionVariables {
+			def.Materialized.Settings = append(def.Materialized.Settings, schema.Setting{Name: name, Value: s.DefinitionSetting(name)})
+		}
 	}
 	return def
 }

@@ -58,7 +58,7 @@ type Rows interface {
 type Diagnostic struct {
 	Level   string // Note, Warning or Error
 	Code    uint16
-	State   string
+	State   string // SQLSTATE; in a session's own list, empty for the default of Code
 	Message string
 	// Items holds the other condition information items that SIGNAL set, by name.
 	Items map[string]string

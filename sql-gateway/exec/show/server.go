@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -46,7 +47,7 @@ func warningsHeader(q *request) ([]string, error) {
 func warnings(_ context.Context, q *request, t *Result) error {
 	list := slices.Clone(q.Warnings())
 	if q.stmt.Tp == ast.ShowErrors {
-		list = slices.DeleteFunc(list, func(w Warning) bool { return w.Level != "Error" })
+		list = slices.DeleteFunc(list, func(w interpreter.Diagnostic) bool { return w.Level != "Error" })
 	}
 	if q.stmt.CountWarningsOrErrors {
 		t.Add(int64(len(list)))

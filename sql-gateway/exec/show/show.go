@@ -15,6 +15,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"
+	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
@@ -32,10 +33,8 @@ type Source interface {
 	LogSource
 	// DB returns the current database, or "" if none is selected.
 	DB() string
-	// User returns the session's user.
-	User() string
 	// Warnings returns the warnings of the last statement, ignoring statements that only inspect warnings.
-	Warnings() []Warning
+	Warnings() []interpreter.Diagnostic
 	// NextAutoInc returns the next AUTO_INCREMENT value of a table, or 0 if it has no such column.
 	NextAutoInc(ctx context.Context, t *schema.Table) (uint64, error)
 	// Replication returns the status of the channels from which the cluster replicates.
@@ -52,13 +51,6 @@ type Source interface {
 	CheckView(view *schema.Table) error
 	// PlanContext returns the context for resolving the table, and for planning the LIKE and WHERE expressions. It takes no locks.
 	PlanContext() *bind.Context
-}
-
-// Warning is a row of SHOW WARNINGS.
-type Warning struct {
-	Level   string // Note, Warning or Error
-	Code    uint16
-	Message string
 }
 
 // handler implements one type of SHOW statement.

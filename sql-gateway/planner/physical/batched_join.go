@@ -32,9 +32,6 @@ type Part struct {
 // Inputs implements Node.
 func (p *BatchedJoin) Inputs() []Node { return []Node{p.Outer, p.Joined} }
 
-// Children implements Plan.
-func (p *BatchedJoin) Children() []Plan { return plans(p.Inputs()...) }
-
 // Explain shows the order and the size of the first batch.
 func (p *BatchedJoin) Explain() Explain {
 	order := cmp.Or(orderText(p.By), "any order")
@@ -43,9 +40,6 @@ func (p *BatchedJoin) Explain() Explain {
 
 // Inputs implements Node.
 func (p *Part) Inputs() []Node { return nil }
-
-// Children implements Plan.
-func (p *Part) Children() []Plan { return nil }
 
 // Explain shows the table.
 func (p *Part) Explain() Explain {

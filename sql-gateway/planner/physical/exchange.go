@@ -35,10 +35,7 @@ type RangeKey struct {
 // Inputs implements Node.
 func (p *Exchange) Inputs() []Node { return nil }
 
-// Children implements Plan.
-func (p *Exchange) Children() []Plan { return plans(p.Reader.Child) }
-
-// Explain implements Plan.
+// Explain implements Node.
 func (p *Exchange) Explain() Explain {
 	if len(p.Keys) == 0 {
 		return p.line("ExchangeType: PassThrough")

@@ -16,22 +16,6 @@ import (
 
 func (p *Base) line(info string) Explain { return Explain{Name: p.name, Rows: p.Rows, Info: info} }
 
-func (p *Scan) Children() []Plan      { return nil }
-func (p *Select) Children() []Plan    { return plans(p.Inputs()...) }
-func (p *Project) Children() []Plan   { return plans(p.Inputs()...) }
-func (p *Aggregate) Children() []Plan { return plans(p.Inputs()...) }
-func (p *Sort) Children() []Plan      { return plans(p.Inputs()...) }
-func (p *Limit) Children() []Plan     { return plans(p.Inputs()...) }
-func (p *Join) Children() []Plan      { return plans(p.Inputs()...) }
-func (p *Reader) Children() []Plan    { return plans(p.Inputs()...) }
-func (p *Lookup) Children() []Plan    { return plans(p.Inputs()...) }
-func (p *Union) Children() []Plan     { return plans(p.Inputs()...) }
-func (p *Values) Children() []Plan    { return nil }
-func (p *Virtual) Children() []Plan   { return nil }
-func (p *Single) Children() []Plan    { return plans(p.Inputs()...) }
-func (p *Stepwise) Children() []Plan  { return plans(p.Inputs()...) }
-func (p *Apply) Children() []Plan     { return plans(p.Inputs()...) }
-
 // Explain tells table, index, ranges and order.
 func (p *Scan) Explain() Explain {
 	e := p.line("")
@@ -382,12 +366,4 @@ func ExplainID(p Node) string {
 		return "Gathered"
 	}
 	return p.Basics().name + "_" + strconv.Itoa(p.Basics().id)
-}
-
-func plans(list ...Node) []Plan {
-	out := make([]Plan, len(list))
-	for i, p := range list {
-		out[i] = p
-	}
-	return out
 }

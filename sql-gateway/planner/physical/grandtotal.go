@@ -19,10 +19,9 @@ type GrandTotal struct {
 	Places []int
 }
 
-func (p *GrandTotal) Inputs() []Node   { return []Node{p.Child} }
-func (p *GrandTotal) Children() []Plan { return plans(p.Child) }
+func (p *GrandTotal) Inputs() []Node { return []Node{p.Child} }
 
-// Explain implements Plan.
+// Explain implements Node.
 func (p *GrandTotal) Explain() Explain { return p.line("") }
 
 // withTotal puts a GrandTotal above groups if x has a grouping set without keys.

@@ -15,9 +15,6 @@ type JSONTable struct {
 // Inputs implements Node.
 func (p *JSONTable) Inputs() []Node { return []Node{p.Child} }
 
-// Children implements Plan.
-func (p *JSONTable) Children() []Plan { return plans(p.Child) }
-
 // Explain shows the document column.
 func (p *JSONTable) Explain() Explain {
 	info := "rows of JSON in " + p.Node.Doc.Name

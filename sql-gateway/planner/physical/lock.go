@@ -14,9 +14,6 @@ type Lock struct {
 // Inputs implements Node.
 func (p *Lock) Inputs() []Node { return []Node{p.Child} }
 
-// Children implements Plan.
-func (p *Lock) Children() []Plan { return plans(p.Child) }
-
 // Explain shows the locking clause.
 func (p *Lock) Explain() Explain { return p.line(p.Node.Clause.LockType.String()) }
 

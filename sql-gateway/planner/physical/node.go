@@ -19,7 +19,9 @@ import (
 
 // Node is a node of the physical plan: an operator, where it runs, and the columns it gives by position.
 type Node interface {
-	Plan
+	Types() []*tipb.FieldType
+	// Explain gives the operator's name ("HashJoin"), task, access object and info.
+	Explain() Explain
 	Basics() *Base
 	Inputs() []Node
 }
@@ -602,14 +604,6 @@ func OrderExprs(by []logical.OrderItem) []*scalar.Expr {
 // pushable reports whether stores may evaluate expressions: all but volatile ones, since both sides know the same
 // functions.
 func (pl *Planner) pushable(list []*scalar.Expr) bool { return !scalar.AnyVolatile(list) }
-
-// Plan is a node of the physical plan.
-type Plan interface {
-	Children() []Plan
-	Types() []*tipb.FieldType
-	// Explain gives the operator's name ("HashJoin"), task, access object and info.
-	Explain() Explain
-}
 
 // Explain is one line of EXPLAIN.
 type Explain struct {

@@ -24,9 +24,6 @@ type FirstGroups struct {
 // Inputs implements Node.
 func (p *FirstGroups) Inputs() []Node { return []Node{p.Ordered, p.Whole} }
 
-// Children implements Plan.
-func (p *FirstGroups) Children() []Plan { return plans(p.Inputs()...) }
-
 // Explain shows when the second plan runs.
 func (p *FirstGroups) Explain() Explain {
 	return p.line(fmt.Sprintf("fall back after %d rows", p.groups.MaxRows))

@@ -17,9 +17,6 @@ type Precompute struct {
 // Inputs implements Node.
 func (p *Precompute) Inputs() []Node { return []Node{p.Child} }
 
-// Children implements Plan.
-func (p *Precompute) Children() []Plan { return plans(p.Child) }
-
 // Explain shows the expression and its column.
 func (p *Precompute) Explain() Explain {
 	return p.line(p.Node.Expr.String() + "->" + p.Node.Value.Name)

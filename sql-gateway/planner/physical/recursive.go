@@ -23,10 +23,8 @@ type Working struct {
 	Of *logical.Recursive
 }
 
-func (p *Recursive) Inputs() []Node   { return []Node{p.Seed, p.Step} }
-func (p *Working) Inputs() []Node     { return nil }
-func (p *Recursive) Children() []Plan { return plans(p.Inputs()...) }
-func (p *Working) Children() []Plan   { return nil }
+func (p *Recursive) Inputs() []Node { return []Node{p.Seed, p.Step} }
+func (p *Working) Inputs() []Node   { return nil }
 
 // Explain shows the name of the CTE.
 func (p *Recursive) Explain() Explain {

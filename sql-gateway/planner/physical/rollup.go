@@ -26,8 +26,7 @@ type Expand struct {
 	groups  float64
 }
 
-func (p *Expand) Inputs() []Node   { return []Node{p.Child} }
-func (p *Expand) Children() []Plan { return plans(p.Child) }
+func (p *Expand) Inputs() []Node { return []Node{p.Child} }
 
 // Explain lists the keys, and the sets if they are not those of a ROLLUP.
 func (p *Expand) Explain() Explain {

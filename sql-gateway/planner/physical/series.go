@@ -12,9 +12,6 @@ type Series struct {
 // Inputs implements Node.
 func (p *Series) Inputs() []Node { return []Node{p.Child} }
 
-// Children implements Plan.
-func (p *Series) Children() []Plan { return plans(p.Child) }
-
 // Explain shows the columns of the arguments.
 func (p *Series) Explain() Explain {
 	args := p.Node.Args

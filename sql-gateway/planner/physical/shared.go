@@ -24,8 +24,7 @@ type Shared struct {
 	Q *SharedPlan
 }
 
-func (p *Shared) Inputs() []Node   { return nil }
-func (p *Shared) Children() []Plan { return nil }
+func (p *Shared) Inputs() []Node { return nil }
 
 // Explain names the query, whose plan stands behind the main one.
 func (p *Shared) Explain() Explain {

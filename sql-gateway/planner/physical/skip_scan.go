@@ -21,9 +21,6 @@ type GroupLimit struct {
 // Inputs implements Node.
 func (p *GroupLimit) Inputs() []Node { return []Node{p.Child} }
 
-// Children implements Plan.
-func (p *GroupLimit) Children() []Plan { return plans(p.Inputs()...) }
-
 // Explain shows the keys and the count.
 func (p *GroupLimit) Explain() Explain {
 	return p.line(fmt.Sprintf("partition by %s, offset:0, count:%d", orderText(p.By()), p.Count))

@@ -17,8 +17,7 @@ type Window struct {
 	Unsorted bool
 }
 
-func (p *Window) Inputs() []Node   { return []Node{p.Child} }
-func (p *Window) Children() []Plan { return plans(p.Child) }
+func (p *Window) Inputs() []Node { return []Node{p.Child} }
 
 // Explain lists the functions and their window.
 func (p *Window) Explain() Explain {
