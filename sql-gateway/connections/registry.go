@@ -8,7 +8,9 @@ package connections
 import (
 	"errors"
 	"log/slog"
+	"maps"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -251,11 +253,7 @@ func (r *Registry) find(id uint64) *Process {
 func (r *Registry) all() []*Process {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	out := make([]*Process, 0, len(r.clients))
-	for _, p := range r.clients {
-		out = append(out, p)
-	}
-	return out
+	return slices.Collect(maps.Values(r.clients))
 }
 
 // OldestTS returns the smallest start timestamp of an open transaction that is at least from, or 0 if there is none.

@@ -119,8 +119,7 @@ func WriteLog(ctx context.Context, c *kvclient.Client, o LogOptions) (err error)
 
 // isGCTooEarly reports whether a read failed because its timestamp is below the GC safe point.
 func isGCTooEarly(err error) bool {
-	var old *kvclient.GCTooEarlyError
-	return errors.As(err, &old)
+	return errors.As(err, new(*kvclient.GCTooEarlyError))
 }
 
 // resume finds the checkpoint of the existing log and sets the GC barrier there. If there is no checkpoint, if it cannot be

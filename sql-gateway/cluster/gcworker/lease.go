@@ -38,8 +38,7 @@ func (w *Worker) election() *coordination.Election[state] {
 // lead takes or renews the lease if it can be had.
 func (w *Worker) lead(ctx context.Context, now uint64) (s *state, leads bool, err error) {
 	s, _, err = w.election().Campaign(ctx, now)
-	var conflict *kvclient.WriteConflictError
-	if errors.Is(err, coordination.ErrNotLeader) || errors.As(err, &conflict) {
+	if errors.Is(err, coordination.ErrNotLeader) || errors.As(err, new(*kvclient.WriteConflictError)) {
 		return s, false, nil
 	}
 	return s, err == nil, err

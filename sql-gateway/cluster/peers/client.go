@@ -47,8 +47,7 @@ func (c *Cluster) withPeer(
 	if err == nil {
 		err = do(ctx, conn)
 	}
-	var answer *driver.MySQLError
-	if err != nil && !errors.As(err, &answer) {
+	if err != nil && !errors.As(err, new(*driver.MySQLError)) {
 		return fmt.Errorf("gateway %s does not respond: %w", g.Addr, err)
 	}
 	return err

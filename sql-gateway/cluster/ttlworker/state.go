@@ -98,21 +98,9 @@ func Load(ctx context.Context, c *kvclient.Client) (map[int64]State, error) {
 }
 
 func saveState(ctx context.Context, c *kvclient.Client, s State) error {
-	return runInTxn(ctx, c, func(txn *kvclient.Txn) error { return kvutil.SetJSON(txn, stateKey(s.Table), s) })
+	return kvutil.InTxn(ctx, c.Begin, func(txn *kvclient.Txn) error { return kvutil.SetJSON(txn, stateKey(s.Table), s) })
 }
 
 func deleteState(ctx context.Context, c *kvclient.Client, table int64) error {
-	return runInTxn(ctx, c, func(txn *kvclient.Txn) error { return txn.Delete(stateKey(table)) })
-}
-
-func runInTxn(ctx context.Context, c *kvclient.Client, do func(*kvclient.Txn) error) error {
-	txn, err := c.Begin(ctx)
-	if err != nil {
-		return err
-	}
-	defer txn.Rollback()
-	if err := do(txn); err != nil {
-		return err
-	}
-	return txn.Commit(ctx)
+	return kvutil.InTxn(ctx, c.Begin, func(txn *kvclient.Txn) error { return txn.Delete(stateKey(table)) })
 }

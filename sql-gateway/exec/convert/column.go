@@ -61,3 +61,29 @@ func NewError(code uint16, args ...any) *value.Error {
 	}
 	return value.Errorf(code, msg.Raw, args...)
 }
+
+// Variable converts v, of type from, to the type of a stored program's variable, as assigning it to a column does.
+func Variable(c *Converter, name string, to *tipb.FieldType, v datum.Datum, from *tipb.FieldType) (datum.Datum, error) {
+	f, err := assign.NewTarget(name, to)
+	if err != nil {
+		return datum.Datum{}, err
+	}
+	c.AllowNull = true
+	d, err := c.Converter.Assign(&f, v, from)
+	return d.Clone(), err
+}
+
+// assignVector is Assign for a VECTOR. Dump programs write its bytes as plain strings, and load them outside strict mode. There, a
+// string that is no text of a vector, but has exactly the column's size, counts as bytes even if all of them are printable.
+func (c *Converter) assignVector(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
+	v, err := c.Converter.Assign(&f.Target, d, src)
+	if err == nil || c.Strict || d.Kind() != datum.Bytes || len(d.Bytes()) != int(f.Type.Flen) {
+		return v, err
+	}
+	asBytes := &tipb.FieldType{Tp: column.TypeVarString, Flag: column.FlagMayBeBytes}
+	if v, err = c.Converter.Assign(&f.Target, d, asBytes); err != nil {
+		return v, err
+	}
+	return v, c.Report(value.Errorf(value.CodeIncorrectVector, "The string '%.64s' was read as the bytes of a vector at row %d",
+		d.Bytes(), c.Row))
+}

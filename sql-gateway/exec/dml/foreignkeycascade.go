@@ -125,12 +125,7 @@ func (k *foreignKeys) checkRemovalAtCommit(ref *reference, was []datum.Datum, ch
 
 // sameKey reports whether an update leaves the foreign key columns of a row unchanged.
 func sameKey(tg *target, ref *reference, was, now []datum.Datum) bool {
-	for _, col := range ref.from {
-		if !sameDatum(tg.fields[col], was[col], now[col]) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(ref.from, func(col int) bool { return !sameDatum(tg.fields[col], was[col], now[col]) })
 }
 
 // action returns the referential action for an update or a deletion of the parent.

@@ -12,9 +12,9 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/internal/files/tabular"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
@@ -48,30 +48,13 @@ type Import struct {
 }
 
 // Begin sets the target table. It returns an error if scan finds a row there.
-func (i *Import) Begin(ctx context.Context, t *schema.Table, scan Scanner) error {
+func (i *Import) Begin(ctx context.Context, t *schema.Table, scan catalog.Scanner) error {
 	i.table = t
-	found, err := hasRows(ctx, t, scan)
+	found, err := catalog.HasRows(ctx, t, scan)
 	if found {
 		return sqlerr.Errorf(codePrecheck, "PreCheck failed: target table is not empty")
 	}
 	return err
-}
-
-// Scanner is the Scan method of a transaction or a snapshot.
-type Scanner func(ctx context.Context, r kvclient.KeyRange, reverse bool) kvclient.Iterator
-
-// hasRows reports whether scan finds a row in the table.
-func hasRows(ctx context.Context, t *schema.Table, scan Scanner) (bool, error) {
-	for _, id := range t.PhysicalIDs() {
-		r := tablekey.RecordRange(id)
-		rows := scan(ctx, kvclient.KeyRange{Start: r.Start, End: r.End}, false)
-		_, _, found, err := rows.Next()
-		rows.Close()
-		if found || err != nil {
-			return found, err
-		}
-	}
-	return false, nil
 }
 
 // WithRemainingRows extends the error of a failed import if the table has committed rows. That can happen in a table that cannot be
@@ -81,7 +64,7 @@ func (i *Import) WithRemainingRows(ctx context.Context, client *kvclient.Client,
 	if err != nil {
 		return failure
 	}
-	if found, _ := hasRows(ctx, i.table, client.Snapshot(ts).Scan); !found {
+	if found, _ := catalog.HasRows(ctx, i.table, client.Snapshot(ts).Scan); !found {
 		return failure
 	}
 	extended := *clienterr.Of(ctx, failure)

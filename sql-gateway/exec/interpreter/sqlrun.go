@@ -143,7 +143,7 @@ func (r *interpreter) diagnostics(ctx context.Context, g *program.Diagnostics) e
 	}
 	n, err := strconv.Atoi(v.text())
 	if err != nil || n < 1 || n > len(list) {
-		return sqlerr.New(codeInvalidCondition)
+		return sqlerr.New(mysql.ErrDaInvalidConditionNumber)
 	}
 	for _, item := range g.Items {
 		if err := r.assign(ctx, item.To, list[n-1].item(item.Name)); err != nil {
@@ -153,11 +153,8 @@ func (r *interpreter) diagnostics(ctx context.Context, g *program.Diagnostics) e
 	return nil
 }
 
-// MySQL error codes of GET DIAGNOSTICS: an invalid condition number, and STACKED outside a handler.
-const (
-	codeInvalidCondition = 1758
-	codeNoStacked        = 1887
-)
+// codeNoStacked is MySQL's error code for GET STACKED DIAGNOSTICS outside a handler.
+const codeNoStacked = 1887
 
 // item returns the named condition information item of d.
 func (d *Diagnostic) item(name string) Value {

@@ -64,12 +64,7 @@ func losesPrimaryKey(c *bind.Context, node ast.StmtNode) bool {
 }
 
 func addsPrimaryKey(list []*ast.Constraint) bool {
-	for _, c := range list {
-		if c.Tp == ast.ConstraintPrimaryKey {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(list, func(c *ast.Constraint) bool { return c.Tp == ast.ConstraintPrimaryKey })
 }
 
 // CheckPlan rejects a plan that violates sql_safe_updates or max_join_size.
@@ -123,12 +118,7 @@ func usesKey(n physical.Node, t *schema.Table) bool {
 			return usesKey(outer, t)
 		}
 	}
-	for _, in := range n.Inputs() {
-		if !usesKey(in, t) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(n.Inputs(), func(in physical.Node) bool { return !usesKey(in, t) })
 }
 
 // hasKeyCondition reports whether the scan's conditions restrict the first column of a key. The branches of an OR may restrict

@@ -3,6 +3,7 @@ package show
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 
@@ -147,19 +148,14 @@ func placementLabels(ctx context.Context, q *request, t *Result) error {
 		return err
 	}
 	values := make(map[string][]string)
-	var keys []string
 	for _, s := range stores {
 		for _, l := range s.Store.Labels {
-			if values[l.Key] == nil {
-				keys = append(keys, l.Key)
-			}
 			if !slices.Contains(values[l.Key], l.Value) {
 				values[l.Key] = append(values[l.Key], l.Value)
 			}
 		}
 	}
-	slices.Sort(keys)
-	for _, key := range keys {
+	for _, key := range slices.Sorted(maps.Keys(values)) {
 		slices.Sort(values[key])
 		text, err := json.Marshal(values[key])
 		if err != nil {

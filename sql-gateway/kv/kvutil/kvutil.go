@@ -1,7 +1,8 @@
-// Package kvutil has the scans, records and error tests that users of the key-value client share.
+// Package kvutil has the scans, transactions, records and error tests that users of the key-value client share.
 package kvutil
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 
@@ -39,3 +40,22 @@ func IsRace(err error) bool {
 
 // IsUndetermined reports whether a transaction may or may not be committed.
 func IsUndetermined(err error) bool { return errors.As(err, new(*kvclient.UndeterminedError)) }
+
+// Committer is a transaction.
+type Committer interface {
+	Commit(ctx context.Context) error
+	Rollback()
+}
+
+// InTxn runs do in a new transaction, and commits it unless do fails.
+func InTxn[T Committer](ctx context.Context, begin func(context.Context) (T, error), do func(T) error) error {
+	txn, err := begin(ctx)
+	if err != nil {
+		return err
+	}
+	defer txn.Rollback()
+	if err := do(txn); err != nil {
+		return err
+	}
+	return txn.Commit(ctx)
+}

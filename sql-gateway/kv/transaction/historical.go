@@ -183,11 +183,8 @@ func (s *State) CheckSnapshot() error {
 	return nil
 }
 
-// codeGCTooEarly is TiDB's error code for a timestamp that cannot be read.
-const codeGCTooEarly = 9006
-
 func tooEarly(format string, args ...any) error {
-	return &sqlerr.Error{Code: codeGCTooEarly, Message: fmt.Sprintf(format, args...)}
+	return &sqlerr.Error{Code: sqlerr.CodeGCTooEarly, Message: fmt.Sprintf(format, args...)}
 }
 
 // TiDB's errors for writes during a historical read have no specific error code.

@@ -118,11 +118,10 @@ func (c Conn) holder(ctx context.Context, name datum.Datum) (conn uint64, used b
 	return conn, used, toSQLError(ctx, err)
 }
 
-// MySQL and TiDB error codes.
+// MySQL error codes.
 const (
-	codeName      = 3057
-	codeDeadlock  = 3058
-	codePDTimeout = 9001
+	codeName     = 3057
+	codeDeadlock = 3058
 )
 
 // nameMax is MySQL's limit on the name of a lock, in characters.
@@ -158,6 +157,6 @@ func toSQLError(ctx context.Context, err error) error {
 		return &sqlerr.Error{Code: codeDeadlock, Message: "Deadlock found when trying to get user-level lock; " +
 			"try rolling back transaction/releasing locks and restarting lock acquisition."}
 	default:
-		return &sqlerr.Error{Code: codePDTimeout, Message: "PD server timeout: user-level locks are not available: " + err.Error()}
+		return &sqlerr.Error{Code: sqlerr.CodePDTimeout, Message: "PD server timeout: user-level locks are not available: " + err.Error()}
 	}
 }

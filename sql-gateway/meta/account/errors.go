@@ -10,16 +10,12 @@ import (
 
 // MySQL error codes that package parser/mysql does not define.
 const (
-	codeRoleNotGranted = 3530
 	codeMandatoryRole  = 3628
-	codeUserMissing    = 3162
-	codeUserExists     = 3163 // a note
 	codeUnknownRole    = 3523
 	codeDynamicGlobal  = 3619
 	codePasswordReused = 3638
 	codeUnknownDynamic = 3929
 	codeRoleCycle      = 4027
-	codeInvalidJSON    = 3140
 )
 
 // Warning is a warning or note that a statement raises.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/auth"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -126,7 +127,7 @@ func (d *Draft) grantDefaultRoles(name Name, roles []*auth.RoleIdentity) error {
 	}
 	for _, r := range roles {
 		if d.get(roleName(r)) == nil {
-			return sqlerr.Errorf(codeUserMissing, "Authorization ID %s does not exist.", roleName(r).SQL())
+			return sqlerr.Errorf(mysql.ErrBadUser, "Authorization ID %s does not exist.", roleName(r).SQL())
 		}
 	}
 	users := []*auth.UserIdentity{identity(name)}
@@ -141,7 +142,7 @@ func resolveRoles(user Name, granted []Name, list []*auth.RoleIdentity) ([]Name,
 	roles := make([]Name, len(list))
 	for i, r := range list {
 		if roles[i] = roleName(r); !slices.Contains(granted, roles[i]) {
-			return nil, sqlerr.Errorf(codeRoleNotGranted, "%s is not granted to %s", roles[i].SQL(), user.SQL())
+			return nil, sqlerr.Errorf(mysql.ErrRoleNotGranted, "%s is not granted to %s", roles[i].SQL(), user.SQL())
 		}
 	}
 	slices.SortFunc(roles, compareNames)

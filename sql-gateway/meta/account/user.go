@@ -29,7 +29,7 @@ func (d *Draft) CreateUsers(stmt *ast.CreateUserStmt, defaultRoles ...*auth.Role
 		}
 		if d.get(name) != nil {
 			if stmt.IfNotExists {
-				d.addNote(codeUserExists, "Authorization ID %s already exists.", name)
+				d.addNote(mysql.ErrUserAlreadyExists, "Authorization ID %s already exists.", name)
 				continue
 			}
 			failed = append(failed, name)
@@ -233,7 +233,7 @@ func (a *Account) setAttribute(o *ast.CommentOrAttributeOption) error {
 	if o.Type == ast.UserCommentType {
 		add["comment"] = o.Value
 	} else if err := json.Unmarshal([]byte(o.Value), &add); err != nil {
-		return sqlerr.Errorf(codeInvalidJSON, "Invalid JSON text: a user attribute must be a JSON object")
+		return sqlerr.Errorf(mysql.ErrInvalidJSONText, "Invalid JSON text: a user attribute must be a JSON object")
 	}
 	maps.Copy(all, add)
 	maps.DeleteFunc(all, func(_ string, v any) bool { return v == nil })
@@ -257,7 +257,7 @@ func (d *Draft) AlterUsers(stmt *ast.AlterUserStmt) error {
 		a := d.edit(name)
 		if a == nil {
 			if stmt.IfExists {
-				d.addNote(codeUserMissing, "Authorization ID %s does not exist.", name)
+				d.addNote(mysql.ErrBadUser, "Authorization ID %s does not exist.", name)
 				continue
 			}
 			failed = append(failed, name)
@@ -309,7 +309,7 @@ func (d *Draft) DropUsers(stmt *ast.DropUserStmt) error {
 			d.changed[name] = nil
 			d.replaceRole(name, nil)
 		case stmt.IfExists:
-			d.addNote(codeUserMissing, "Authorization ID %s does not exist.", name)
+			d.addNote(mysql.ErrBadUser, "Authorization ID %s does not exist.", name)
 		default:
 			failed = append(failed, name)
 		}

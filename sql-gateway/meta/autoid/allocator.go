@@ -158,8 +158,7 @@ func spareIDs(prefix string, t *schema.Table) uint64 {
 func (a *Allocator) reserve(ctx context.Context, r *idRange, prefix string, t *schema.Table, n, least uint64) error {
 	for attempt := 1; ; attempt++ {
 		err := a.tryReserve(ctx, r, prefix, t, n, least)
-		var conflict *kvclient.WriteConflictError
-		if err == nil || attempt == idAttempts || !errors.As(err, &conflict) {
+		if err == nil || attempt == idAttempts || !errors.As(err, new(*kvclient.WriteConflictError)) {
 			return err
 		}
 	}
@@ -210,7 +209,7 @@ func (a *Allocator) ReleaseUnused(ctx context.Context) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for attempt := 1; ; attempt++ {
-		err := a.inTxn(ctx, func(txn Txn) error {
+		err := kvutil.InTxn(ctx, a.begin, func(txn Txn) error {
 			for key, r := range a.ranges {
 				if key.prefix != AutoIncPrefix || r.next == r.end {
 					continue

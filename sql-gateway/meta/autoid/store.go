@@ -23,16 +23,3 @@ type Txn interface {
 }
 
 func counterKey(prefix string, table int64) []byte { return memcmp.AppendInt64([]byte(prefix), table) }
-
-// inTxn runs do in a transaction and commits it.
-func (a *Allocator) inTxn(ctx context.Context, do func(Txn) error) error {
-	txn, err := a.begin(ctx)
-	if err != nil {
-		return err
-	}
-	defer txn.Rollback()
-	if err := do(txn); err != nil {
-		return err
-	}
-	return txn.Commit(ctx)
-}

@@ -60,13 +60,7 @@ func (jr *jobRunner) fenceSegment(ctx context.Context, segment kvclient.KeyRange
 		return err
 	}
 	defer txn.Rollback()
-	it := txn.Scan(ctx, segment, false)
-	defer it.Close()
-	for {
-		if _, _, ok, err := it.Next(); err != nil || !ok {
-			return err
-		}
-	}
+	return kvutil.Each(txn.Scan(ctx, segment, false), func(_, _ []byte) error { return nil })
 }
 
 // deleteLog deletes the log keys in r, in transactions. DeleteRange would also remove their commit records, which decide the

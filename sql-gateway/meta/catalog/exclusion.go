@@ -303,8 +303,7 @@ func (lm *leaseManager) removeExclusions(ctx context.Context, x exclusion, ids [
 		}
 		return nil
 	})
-	var conflict *kvclient.WriteConflictError
-	if errors.As(err, &conflict) {
+	if errors.As(err, new(*kvclient.WriteConflictError)) {
 		return nil // another gateway removes them
 	}
 	return err

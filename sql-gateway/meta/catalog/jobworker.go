@@ -153,10 +153,7 @@ func (jr *jobRunner) adoptOrphans(ctx context.Context, background *sync.WaitGrou
 
 // adoptJob makes this gateway the owner of a job, and then completes or rolls back the job.
 func (jr *jobRunner) adoptJob(ctx context.Context, job *Job) error {
-	owner := job.Owner
-	if jr.gateway != "" {
-		owner = jr.gateway
-	}
+	owner := cmp.Or(jr.gateway, job.Owner)
 	err := inTxn(ctx, jr.store, func(txn Txn) error {
 		now, err := readJob(ctx, txn, job.ID)
 		if err != nil {
@@ -202,8 +199,7 @@ var errAbandoned = errors.New("the gateway that ran it has ended")
 func (jr *jobRunner) resumeJob(ctx context.Context, job *Job) error {
 	if job.CanResume() {
 		_, err := jr.runJob(ctx, nil, job)
-		var old *kvclient.GCTooEarlyError
-		if !errors.As(err, &old) {
+		if !errors.As(err, new(*kvclient.GCTooEarlyError)) {
 			return err
 		}
 	}
@@ -296,9 +292,8 @@ func (jr *jobRunner) Jobs(ctx context.Context) (jobs []*Job, err error) {
 		if err := scanJSON(ctx, txn, historyPrefix, func(j *Job) { ended = append(ended, j) }); err != nil {
 			return err
 		}
-		for i := len(ended) - 1; i >= 0; i-- {
-			jobs = append(jobs, ended[i])
-		}
+		slices.Reverse(ended)
+		jobs = append(jobs, ended...)
 		return nil
 	})
 	return jobs, err

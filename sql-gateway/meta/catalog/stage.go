@@ -148,15 +148,7 @@ func hasRows(ctx context.Context, store Store, t *schema.Table) (bool, error) {
 	}
 	txn := store.BeginAt(ts)
 	defer txn.Rollback()
-	for _, id := range t.PhysicalIDs() {
-		rows := txn.Scan(ctx, kvclient.KeyRange(tablekey.RecordRange(id)), false)
-		_, _, some, err := rows.Next()
-		rows.Close()
-		if err != nil || some {
-			return some, err
-		}
-	}
-	return false, nil
+	return HasRows(ctx, t, txn.Scan)
 }
 
 // sameTable reports whether two definitions are equal. now may be nil.
@@ -170,4 +162,20 @@ func sameTable(was, now *schema.Table) (bool, error) {
 	}
 	b, err := json.Marshal(now)
 	return bytes.Equal(a, b), err
+}
+
+// Scanner is the Scan method of a transaction or a snapshot.
+type Scanner func(ctx context.Context, r kvclient.KeyRange, reverse bool) kvclient.Iterator
+
+// HasRows reports whether scan finds a row in the table.
+func HasRows(ctx context.Context, t *schema.Table, scan Scanner) (bool, error) {
+	for _, id := range t.PhysicalIDs() {
+		rows := scan(ctx, kvclient.KeyRange(tablekey.RecordRange(id)), false)
+		_, _, found, err := rows.Next()
+		rows.Close()
+		if found || err != nil {
+			return found, err
+		}
+	}
+	return false, nil
 }

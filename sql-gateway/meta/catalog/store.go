@@ -5,6 +5,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -54,13 +55,5 @@ func (s clientStore) BeginAt(ts uint64) Txn { return s.Client.BeginAt(ts) }
 
 // inTxn runs do in a transaction; of two that write the same, the other one counts.
 func inTxn(ctx context.Context, store Store, do func(Txn) error) error {
-	txn, err := store.Begin(ctx)
-	if err != nil {
-		return err
-	}
-	defer txn.Rollback()
-	if err := do(txn); err != nil {
-		return err
-	}
-	return txn.Commit(ctx)
+	return kvutil.InTxn(ctx, store.Begin, do)
 }

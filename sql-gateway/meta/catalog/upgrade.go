@@ -152,8 +152,7 @@ func CheckLogged(ctx context.Context, store Store, id string) error {
 
 // isIncompatibleGateway reports whether a change was rejected because of a gateway of an older release.
 func isIncompatibleGateway(err error) bool {
-	var older *incompatibleGatewayError
-	return errors.As(err, &older)
+	return errors.As(err, new(*incompatibleGatewayError))
 }
 
 // expiredLeases detects gateways that have permanently lost their schema lease. A gateway cannot load the schema if it came to need

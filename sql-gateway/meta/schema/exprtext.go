@@ -366,9 +366,7 @@ func (u *exprUse) visit(node ast.Node) {
 			found = name
 		}
 	}
-	if u.disallowed == "" {
-		u.disallowed = found
-	}
+	u.disallowed = cmp.Or(u.disallowed, found)
 	u.inside = true
 }
 

@@ -2,6 +2,7 @@ package schema
 
 import (
 	"bytes"
+	"cmp"
 	"encoding"
 	"encoding/json"
 	"reflect"
@@ -180,9 +181,7 @@ func fieldDecoders(t reflect.Type) (fields []fieldDecoder) {
 		if !f.IsExported() || f.Anonymous || name == "-" {
 			continue
 		}
-		if name == "" {
-			name = f.Name
-		}
+		name = cmp.Or(name, f.Name)
 		fields = append(fields, fieldDecoder{`"` + name + `":`, f.Index, decoderOf(f.Type)})
 	}
 	return fields

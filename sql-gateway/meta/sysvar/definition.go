@@ -3,6 +3,8 @@ package sysvar
 import (
 	_ "embed"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -64,11 +66,7 @@ func Lookup(name string) (*Definition, bool) {
 
 // Names returns the names of all variables, in no particular order.
 func Names() []string {
-	names := make([]string, 0, len(definitions))
-	for name := range definitions {
-		names = append(names, name)
-	}
-	return names
+	return slices.Collect(maps.Keys(definitions))
 }
 
 // NoEffect reports whether the variable is a no-op.

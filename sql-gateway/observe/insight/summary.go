@@ -2,6 +2,7 @@ package insight
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -138,11 +139,7 @@ func (k *Summary) add(st *Statement, sampleMax int) {
 
 // evict forgets the kinds that were not seen for longest.
 func (s *summary) evict() {
-	all := make([]kindKey, 0, len(s.kinds))
-	for key := range s.kinds {
-		all = append(all, key)
-	}
-	slices.SortFunc(all, func(a, b kindKey) int { return s.kinds[a].Last.Compare(s.kinds[b].Last) })
+	all := slices.SortedFunc(maps.Keys(s.kinds), func(a, b kindKey) int { return s.kinds[a].Last.Compare(s.kinds[b].Last) })
 	for _, key := range all[:max(len(all)/evicted, 1)] {
 		delete(s.kinds, key)
 	}

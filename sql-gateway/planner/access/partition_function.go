@@ -1,6 +1,7 @@
 package access
 
 import (
+	"maps"
 	"math"
 	"slices"
 
@@ -41,9 +42,7 @@ func (p *Pruning) markByFunction(out []bool) bool {
 					return false
 				}
 				with := map[*scalar.Column]*scalar.Expr{p.columns[i]: pt}
-				for c, e := range row {
-					with[c] = e
-				}
+				maps.Copy(with, row)
 				next = append(next, with)
 			}
 		}

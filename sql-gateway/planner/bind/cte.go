@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -55,9 +56,7 @@ func (b *builder) cte(s *cteScope, tn *ast.TableName, alias string, sc *scope) (
 	if err != nil {
 		return nil, nil, err
 	}
-	if alias == "" {
-		alias = tn.Name.O
-	}
+	alias = cmp.Or(alias, tn.Name.O)
 	return b.derived(r, alias, sc)
 }
 

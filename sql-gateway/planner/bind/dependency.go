@@ -63,12 +63,7 @@ type dependency struct {
 }
 
 func (d dependency) holds(known scalar.ColumnSet) bool {
-	for _, c := range d.from {
-		if !known[c] {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(d.from, func(c *scalar.Column) bool { return !known[c] })
 }
 
 // dependencies are those between the columns of a plan.

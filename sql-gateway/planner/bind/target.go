@@ -69,7 +69,7 @@ func InsertTarget(ctx *Context, stmt *ast.InsertStmt) (*Target, error) {
 		}
 	}
 	message := "The target table " + t.Guard.Table.Name + " of the INSERT is not insertable-into"
-	return nil, &sqlerr.Error{Code: errNotInsertable, Message: message}
+	return nil, &sqlerr.Error{Code: mysql.ErrNonInsertableTable, Message: message}
 }
 
 // LoadTarget is InsertTarget for LOAD DATA.

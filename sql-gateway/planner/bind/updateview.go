@@ -103,7 +103,8 @@ func (d *dmlBuilder) viewOwner(n *name) (*source, int, error) {
 				continue
 			}
 			if slices.ContainsFunc(tables, func(other *source) bool { _, changed := d.first[other]; return changed && other != t }) {
-				return nil, 0, joinViewError(errJoinUpdate, "Can not modify more than one base table through a join view '%s'", s.viewOf)
+				return nil, 0, joinViewError(mysql.ErrViewMultiupdate,
+					"Can not modify more than one base table through a join view '%s'", s.viewOf)
 			}
 			return t, t.offsets[i], nil
 		}
@@ -223,7 +224,7 @@ func (d *dmlBuilder) deleteTarget(s *source) (*source, error) {
 	if _, all := updatableScans(s.view); all && len(tables) == 1 {
 		return tables[0], nil
 	}
-	return nil, joinViewError(errJoinDelete, "Can not delete from join view '%s'", s.viewOf)
+	return nil, joinViewError(mysql.ErrViewDeleteMergeView, "Can not delete from join view '%s'", s.viewOf)
 }
 
 // exposeColumns adds the base table columns cols to the output of the view projections in n.

@@ -20,14 +20,6 @@ import (
 // INSERT and LOAD DATA bind a view as UPDATE does, but do not run its plan. They take from it the base table, the names that the
 // view has for its columns, and the conditions on its rows. See updateview.go.
 
-// MySQL error codes for changes through views that the parser's mysql package lacks.
-const (
-	errNotInsertable      = 1471
-	errJoinUpdate         = 1393
-	errJoinWithoutColumns = 1394
-	errJoinDelete         = 1395
-)
-
 // ViewTarget is a view that rows are written through.
 type ViewTarget struct {
 	d      *dmlBuilder
@@ -95,9 +87,9 @@ func (t *ViewTarget) checkJoin(stmt *ast.InsertStmt) error {
 	switch view := t.view.viewOf; {
 	case len(t.tables) == 1:
 	case len(stmt.Columns) == 0:
-		return joinViewError(errJoinWithoutColumns, "Can not insert into join view '%s' without fields list", view)
+		return joinViewError(mysql.ErrViewNoInsertFieldList, "Can not insert into join view '%s' without fields list", view)
 	case stmt.IsReplace:
-		return joinViewError(errJoinDelete, "Can not delete from join view '%s'", view)
+		return joinViewError(mysql.ErrViewDeleteMergeView, "Can not delete from join view '%s'", view)
 	default:
 		for _, cn := range slices.Concat(stmt.Columns, namedColumns(stmt.OnDuplicate)) {
 			// A name that the view lacks may be a column of an INSERT ... SELECT.

@@ -20,7 +20,6 @@ import (
 
 // windowing collects the windows of a SELECT while its list and its ORDER BY are built.
 type windowing struct {
-	q     *selectBuilder
 	named map[string]*ast.WindowSpec
 	nodes []*logical.Window
 	// outs are the results of the window functions, and the columns of the postponed joins.
@@ -41,7 +40,7 @@ type windowSpec struct {
 
 // windows enters the named windows.
 func (q *selectBuilder) windows() error {
-	w := &windowing{q: q, named: map[string]*ast.WindowSpec{}, outs: scalar.ColumnSet{}}
+	w := &windowing{named: map[string]*ast.WindowSpec{}, outs: scalar.ColumnSet{}}
 	for i := range q.s.WindowSpecs {
 		s := &q.s.WindowSpecs[i]
 		if w.named[s.Name.L] != nil {
@@ -82,9 +81,7 @@ func (w *windowing) resolve(s *ast.WindowSpec, depth int) (*windowSpec, error) {
 		return nil, sqlerr.New(mysql.ErrWindowCircularityInWindowGraph)
 	}
 	out := &windowSpec{name: s.Name.O, frame: s.Frame}
-	if out.name == "" {
-		out.name = "<unnamed window>"
-	}
+	out.name = cmp.Or(out.name, "<unnamed window>")
 	if s.PartitionBy != nil {
 		out.partition = s.PartitionBy.Items
 	}

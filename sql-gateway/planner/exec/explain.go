@@ -119,7 +119,6 @@ const copTask = "cop[scree]"
 
 // explainer lays out the rows of EXPLAIN.
 type explainer struct {
-	q     *Query
 	stats *RunStats
 	roles map[physical.Node]string
 	costs bool
@@ -140,7 +139,7 @@ func (q *Query) explain(analyze *RunStats, costs bool) (header []string, rows []
 	if analyze != nil && analyze.root == nil && q.measured != nil {
 		analyze = q.measured
 	}
-	x := &explainer{q: q, stats: analyze, roles: roles(q), costs: costs}
+	x := &explainer{stats: analyze, roles: roles(q), costs: costs}
 	x.node(q.Root, "", "", "root", nil)
 	for i, s := range q.Scalars {
 		x.scalar(i, s)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -163,9 +164,7 @@ func (o *opener) open(p physical.Node) (executor.Operator, error) {
 func (o *opener) with(binds map[*scalar.Column]*scalar.Expr) *opener {
 	sub := *o
 	sub.binds = make(map[*scalar.Column]*scalar.Expr, len(o.binds)+len(binds))
-	for c, e := range o.binds {
-		sub.binds[c] = e
-	}
+	maps.Copy(sub.binds, o.binds)
 	for c, e := range binds {
 		sub.binds[c] = e
 	}

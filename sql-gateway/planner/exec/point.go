@@ -12,7 +12,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
-	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -20,8 +19,7 @@ import (
 // PointPlan is what of a Query can be used again for other parameters: one that gives columns of a single record, whose key
 // columns equal a parameter each. It holds as long as Table is what the statement's table is. Read only.
 type PointPlan struct {
-	Table  *schema.Table
-	Fields []logical.Field
+	Table *schema.Table
 
 	path    *access.Path
 	types   []*tipb.FieldType // of the parameters, that the plan was made for
@@ -40,7 +38,7 @@ func (q *Query) Point() *PointPlan {
 	if !ok || scan.Order != nil || !scan.Path.IsRecord() {
 		return nil
 	}
-	p := &PointPlan{Table: scan.Path.Table, Fields: q.Fields, path: scan.Path, types: q.ParamTypes}
+	p := &PointPlan{Table: scan.Path.Table, path: scan.Path, types: q.ParamTypes}
 	for _, part := range scan.Path.Parts {
 		ft := p.path.PartType(part)
 		if part.Points[0] == nil {

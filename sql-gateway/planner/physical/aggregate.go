@@ -133,12 +133,7 @@ func passesRows(p Node) bool {
 }
 
 func (pl *Planner) pushableAggs(list []*logical.AggFunc) bool {
-	for _, f := range list {
-		if !pl.pushable(f.Args) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(list, func(f *logical.AggFunc) bool { return !pl.pushable(f.Args) })
 }
 
 func (pl *Planner) wholeAgg(n *logical.Aggregate, child Node, rows float64) Node {

@@ -440,12 +440,7 @@ func (p *Reader) IsScan() bool { return p.Child == Node(p.Scan) }
 // gives reports whether the pushed plan has all of cols.
 func (p *Reader) gives(cols []*scalar.Column) bool {
 	have := scalar.SetOf(p.Child.Basics().Cols)
-	for _, c := range cols {
-		if !have[c] {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(cols, func(c *scalar.Column) bool { return !have[c] })
 }
 
 func (pl *Planner) limited(n *logical.Limit) (Node, error) {

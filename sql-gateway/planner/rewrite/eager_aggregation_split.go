@@ -1,6 +1,8 @@
 package rewrite
 
 import (
+	"slices"
+
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/datum"
@@ -23,10 +25,7 @@ type aggregateSplit struct {
 // aggregation. If f references other, it must be a numeric SUM of a CASE or IF whose conditions use only other and cannot fail, and
 // whose results do not use other. Otherwise splitAggregate returns nil.
 func (r *Rewriter) splitAggregate(f *logical.AggFunc, other scalar.ColumnSet) *aggregateSplit {
-	touched := false
-	for _, arg := range f.Args {
-		touched = touched || arg.Touches(other)
-	}
+	touched := slices.ContainsFunc(f.Args, func(arg *scalar.Expr) bool { return arg.Touches(other) })
 	if !touched {
 		return &aggregateSplit{
 			partialArgs: f.Args[:1],

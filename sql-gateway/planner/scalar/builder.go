@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // Context is what expressions are built with.
@@ -91,3 +92,12 @@ type Vars interface {
 	Info(name string) (datum.Datum, bool)
 	Now() time.Time // the statement's time, in the session's zone
 }
+
+// Enabled reports whether the statement may use an optimizer rule.
+func (b *Builder) Enabled(rule optimization.ID) bool { return b.Ctx.Expr.Enabled(rule) }
+
+// Apply is Enabled for a rule whose other preconditions already hold: it also counts the application.
+func (b *Builder) Apply(rule optimization.ID) bool { return b.Ctx.Expr.Apply(rule) }
+
+// MinRows returns the number of rows from which a rule pays off: normal, or 1 if the statement has disabled size thresholds.
+func (b *Builder) MinRows(normal float64) float64 { return expr.Threshold(b.Ctx.Expr, normal, 1) }

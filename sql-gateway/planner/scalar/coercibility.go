@@ -60,7 +60,7 @@ func SameComparisons(a, b *Expr) bool {
 		return false
 	}
 	if _, compares := CmpOpOf(a.Sig); compares || usesCollation[a.Name] {
-		if !sameCollate(a.Type, b.Type) || !sameCollate(a.Args[0].Type, b.Args[0].Type) {
+		if !SameCollate(a.Type, b.Type) || !SameCollate(a.Args[0].Type, b.Args[0].Type) {
 			return false
 		}
 	}

@@ -556,7 +556,7 @@ func leadingString(op string, list []*Expr) (best *Expr, _ error) {
 		switch {
 		case best == nil || strength(e) < strength(best):
 			best = e
-		case strength(e) > strength(best) || sameCollate(e.Type, best.Type):
+		case strength(e) > strength(best) || SameCollate(e.Type, best.Type):
 		case IsBinaryString(e.Type):
 			best = e
 		case IsBinaryString(best.Type):
@@ -585,8 +585,6 @@ func errMixedCollations(op, coercibility string, a, b *Expr, operands int) error
 	}
 	return sqlerr.New(mysql.ErrCantAggregate2collations, collationName(a.Type.Collate), coercibility, collationName(b.Type.Collate), coercibility, op)
 }
-
-func sameCollate(a, b *tipb.FieldType) bool { return a.Collate == b.Collate || a.Collate == -b.Collate }
 
 // IsBinCollation reports whether strings are compared by their code points.
 func IsBinCollation(ft *tipb.FieldType) bool {
@@ -632,7 +630,7 @@ func WithCoercion(e *Expr, coercion uint8) *Expr {
 // HasOwnCollation reports whether a column is compared in the collation that it is stored with, which is the order of its keys. Other
 // expressions, and what is no text, always are.
 func (e *Expr) HasOwnCollation() bool {
-	return !e.IsCol() || EvalOf(e.Type) != EvalString || sameCollate(e.Type, e.Col.Type)
+	return !e.IsCol() || EvalOf(e.Type) != EvalString || SameCollate(e.Type, e.Col.Type)
 }
 
 // WithCollation is e outside of its comparison, as a join's key or a group's. A column that was compared in a collation other than its

@@ -1,6 +1,10 @@
 package scalar
 
-import "github.com/pingcap/tipb/go-tipb"
+import (
+	"slices"
+
+	"github.com/pingcap/tipb/go-tipb"
+)
 
 // HasEffect reports whether e has a side effect, or reads state that the statement changes while it runs. Examples are user
 // variables that the statement assigns, user-level locks, SLEEP and stored functions. Such an expression is evaluated in the
@@ -21,12 +25,7 @@ func (e *Expr) HasEffect() bool {
 
 // AnyEffect reports whether HasEffect is true for any of the expressions.
 func AnyEffect(list []*Expr) bool {
-	for _, e := range list {
-		if e.HasEffect() {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(list, (*Expr).HasEffect)
 }
 
 // ReadVar builds a read of a user variable that the statement also assigns. ft is the type of the variable's values.

@@ -77,7 +77,7 @@ func SameDomain(a, b *tipb.FieldType) bool {
 	case EvalInt:
 		return IsUnsigned(a) == IsUnsigned(b)
 	case EvalString:
-		return sameCollate(a, b)
+		return SameCollate(a, b)
 	case EvalDecimal:
 		return column.Scale(a) == column.Scale(b)
 	}
@@ -134,7 +134,7 @@ func Conform(e *Expr, ft *tipb.FieldType) *Expr {
 }
 
 // SameCollate reports whether two string types have the same collation.
-func SameCollate(a, b *tipb.FieldType) bool { return sameCollate(a, b) }
+func SameCollate(a, b *tipb.FieldType) bool { return a.Collate == b.Collate || a.Collate == -b.Collate }
 
 // SameValueType reports whether a value of type a behaves in every function like the same value of type b. Lengths and
 // nullability may differ.
@@ -157,7 +157,7 @@ func SameValueType(a, b *tipb.FieldType) bool {
 	case EvalDecimal:
 		return column.Scale(a) == column.Scale(b) && (a.Flag^b.Flag)&column.FlagZerofill == 0
 	case EvalString:
-		return sameCollate(a, b) && same(column.TypeEnum) && same(column.TypeSet) && sameElems(a, b)
+		return SameCollate(a, b) && same(column.TypeEnum) && same(column.TypeSet) && sameElems(a, b)
 	case EvalTime:
 		return same(column.TypeDate) && FspOf(a) == FspOf(b)
 	case EvalDuration:

@@ -3,6 +3,7 @@ package scalar
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -426,12 +427,7 @@ func IsFiniteFloat(f float64) bool { return !math.IsInf(f, 0) && !math.IsNaN(f) 
 
 // AnyVolatile reports whether one of the expressions is volatile.
 func AnyVolatile(list []*Expr) bool {
-	for _, e := range list {
-		if e.IsVolatile() {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(list, (*Expr).IsVolatile)
 }
 
 // CountConst is the value of a constant that counts rows.

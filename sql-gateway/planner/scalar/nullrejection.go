@@ -1,6 +1,8 @@
 package scalar
 
 import (
+	"slices"
+
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -51,10 +53,5 @@ func strictOn(e *Expr, s ColumnSet) bool {
 	if !strictFunctions[e.Name] && !(e.Name == "cast" && e.Type.Tp != column.TypeJSON) {
 		return false
 	}
-	for _, a := range e.Args {
-		if strictOn(a, s) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(e.Args, func(a *Expr) bool { return strictOn(a, s) })
 }

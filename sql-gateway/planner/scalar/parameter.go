@@ -139,12 +139,7 @@ func (e *Expr) hasParameter() bool {
 	if e.param != nil {
 		return true
 	}
-	for _, a := range e.Args {
-		if a.hasParameter() {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(e.Args, (*Expr).hasParameter)
 }
 
 // Plain returns e with its parameters replaced by ordinary constants of their current values.

@@ -202,8 +202,7 @@ func quiet(err error) error {
 		errors.Is(err, errIdle) {
 		return nil
 	}
-	var op *net.OpError
-	if errors.As(err, &op) {
+	if errors.As(err, new(*net.OpError)) {
 		return nil
 	}
 	return err

@@ -90,17 +90,9 @@ func (p *packets) readHeader() (int, error) {
 	return int(h[0]) | int(h[1])<<8 | int(h[2])<<16, nil
 }
 
-func (p *packets) readPayload(size int) error {
-	for size > 0 {
-		n := min(size, readChunk)
-		start := len(p.in)
-		p.in = append(p.in, make([]byte, n)...)
-		if _, err := io.ReadFull(p.r, p.in[start:]); err != nil {
-			return unexpected(err)
-		}
-		size -= n
-	}
-	return nil
+func (p *packets) readPayload(size int) (err error) {
+	p.in, err = readBounded(p.r, p.in, size)
+	return err
 }
 
 func unexpected(err error) error {

@@ -223,9 +223,6 @@ func (a *Applier) statement(c *replica.Change, rows int) (*rowsStatement, error)
 	return st, nil
 }
 
-// codeTableMismatch is MySQL's ER_BINLOG_ROW_WRONG_TABLE_DEF: the source's table has different columns.
-const codeTableMismatch = 1535
-
 // buildText returns the statement's SQL, and records which columns its placeholders stand for.
 func (st *rowsStatement) buildText(c *replica.Change, rows int) (string, error) {
 	for _, row := range []*replica.Row{c.Before, c.After} {
@@ -233,7 +230,7 @@ func (st *rowsStatement) buildText(c *replica.Change, rows int) (string, error) 
 			continue
 		}
 		if row.Len() > len(st.logged) {
-			return "", sqlerr.Errorf(codeTableMismatch,
+			return "", sqlerr.Errorf(mysql.ErrBinlogRowWrongTableDef,
 				"Table definition on source and replica does not match: %s.%s has %d columns on the source and %d on the replica",
 				c.DB, c.Table, row.Len(), len(st.logged))
 		}

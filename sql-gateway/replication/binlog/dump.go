@@ -219,8 +219,7 @@ func (d *dump) readAhead(ctx context.Context) (err error) {
 // toDumpError converts change log errors about an unavailable position to Error. It returns other errors unchanged.
 func toDumpError(err error) error {
 	var gone *changes.GoneError
-	var ahead *changes.AheadError
-	if errors.As(err, &gone) || errors.As(err, &ahead) || errors.Is(err, changes.ErrNoPosition) {
+	if errors.As(err, &gone) || errors.As(err, new(*changes.AheadError)) || errors.Is(err, changes.ErrNoPosition) {
 		return Error(err.Error())
 	}
 	return err

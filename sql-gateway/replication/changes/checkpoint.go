@@ -95,8 +95,7 @@ func readCheckpoint(ctx context.Context, r kvReader) (*checkpoint, error) {
 func updateCheckpoint(ctx context.Context, c *kvclient.Client, change coordination.Change[checkpoint]) (*checkpoint, error) {
 	for {
 		next, err := tryUpdateCheckpoint(ctx, c, change)
-		var conflict *kvclient.WriteConflictError
-		if !errors.As(err, &conflict) && !errors.Is(err, kvclient.ErrRolledBack) {
+		if !errors.As(err, new(*kvclient.WriteConflictError)) && !errors.Is(err, kvclient.ErrRolledBack) {
 			return next, err
 		}
 		if ctx.Err() != nil {

@@ -142,8 +142,7 @@ func (s *Store) campaign(ctx context.Context) (*writer, error) {
 	s.observe(c)
 	barrierErr := w.updateBarrier(ctx) // fails if GC has already passed the checkpoint
 	w.schema, err = s.Schema(ctx, c.TS)
-	var old *kvclient.GCTooEarlyError
-	if errors.As(err, &old) {
+	if errors.As(err, new(*kvclient.GCTooEarlyError)) {
 		return nil, s.reset(ctx, err)
 	}
 	if err := errors.Join(barrierErr, err); err != nil {

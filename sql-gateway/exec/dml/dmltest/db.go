@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -79,11 +80,7 @@ func (s *Store) KvScan(_ context.Context, r *kvrpcpb.ScanRequest) (*kvrpcpb.Scan
 
 // Keys returns all keys in order.
 func (s *Store) Keys() []string {
-	keys := make([]string, 0, len(s.Data))
-	for k := range s.Data {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
+	keys := slices.Sorted(maps.Keys(s.Data))
 	return keys
 }
 
