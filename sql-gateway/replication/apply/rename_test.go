@@ -29,7 +29,7 @@ func TestRewriteChangesOnlyDatabaseNames(t *testing.T) {
 		"DROP TABLE a":                   "DROP TABLE a",
 	} {
 		names := &databaseNames{filter: f}
-		require.True(t, isReplicated(parse(t, text), ChangesSchema, "shop", names), text)
+		require.True(t, isReplicated(parse(t, text), "shop", names), text)
 		require.Equal(t, want, names.rewriteText(text, 0))
 	}
 }
