@@ -184,6 +184,9 @@ func (g *generator) joinedUpdate(t source) *draft {
 		d.targets, d.assigned = d.targets|y.set, append(d.assigned, second)
 		assignments += ", " + y.ref(second) + " = " + g.value(second)
 	}
+	g.avoid(automaticColumnInTrigger, g.judged && slices.ContainsFunc(g.tablesOf(d.targets), func(t *relation) bool {
+		return t.hasAutomaticColumn() && t.assignsInTrigger()
+	}))
 	g.avoid(joinOnGeneratedColumn, g.judged && slices.ContainsFunc(slices.Concat(x.columns, y.columns), func(c *column) bool {
 		return mentions(on, c.name) && slices.ContainsFunc(d.assigned, func(a *column) bool { return mentions(c.expression, a.name) })
 	}))

@@ -160,8 +160,11 @@ func (g *generator) dependsOnOrder(d *draft, u usage) bool {
 }
 
 func (g *generator) miscountsUpsert(d *draft) bool {
-	return slices.ContainsFunc(d.assigned, (*column).isNullableWithDefault) ||
-		slices.ContainsFunc(g.tablesOf(d.targets)[0].triggers, func(tr trigger) bool { return strings.HasPrefix(tr.body, "SET NEW.") })
+	return slices.ContainsFunc(d.assigned, (*column).isNullableWithDefault) || g.tablesOf(d.targets)[0].assignsInTrigger()
+}
+
+func (r *relation) assignsInTrigger() bool {
+	return slices.ContainsFunc(r.triggers, func(tr trigger) bool { return strings.HasPrefix(tr.body, "SET NEW.") })
 }
 
 func (g *generator) cascadesIntoKey(parents tableSet) bool {
