@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -86,10 +87,11 @@ func (e evaluator) query(node ast.ExprNode) (userVar, error) {
 	return userVar{row[0], p.columns[0].Type}, nil
 }
 
-// timestamp evaluates the expression of an AS OF clause and converts it to a TSO timestamp.
+// timestamp evaluates the expression of an AS OF clause and converts it to a TSO timestamp. That has millisecond resolution, so
+// finer digits are truncated.
 func (e evaluator) timestamp(node ast.ExprNode) (uint64, error) {
 	ft := parsertypes.NewFieldType(mysql.TypeDatetime)
-	ft.SetDecimal(maxFsp)
+	ft.SetDecimal(scalar.MaxFsp)
 	warned := e.warnings.List
 	v, err := e.value(&ast.FuncCastExpr{Expr: node, Tp: ft, FunctionType: ast.CastFunction})
 	if err != nil {

@@ -95,7 +95,7 @@ type Gateway struct {
 	Files    serverfiles.Access
 	Backups  *backup.Gateway
 
-	plans        sharedPlans
+	plans        sharedCache[[]cachedPlan] // each plan checks its own validity; see planner.Reusable
 	descriptions sharedCache[*description] // of prepared statements
 	imports      importinto.Jobs
 	queries      atomic.Uint64

@@ -45,8 +45,7 @@ var notHintable = map[string]bool{
 func (s *Session) applyHints(ctx context.Context, st *statement) hintScope {
 	a := hintScope{s: s}
 	for _, err := range st.parseWarnings {
-		var known *terror.Error
-		if errors.As(err, &known) {
+		if known, ok := errors.AsType[*terror.Error](err); ok {
 			err = terror.ToSQLError(known)
 		}
 		a.addWarning(ctx, err)

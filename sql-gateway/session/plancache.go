@@ -91,7 +91,9 @@ func (c *planCache) add(e *execution, p *plan) {
 		return
 	}
 	if c.misses++; c.misses < missesMax {
-		e.s.gw.plans.add(c.key, cachedPlan{p.reusable, p.columns, nil, p.usage})
+		e.s.gw.plans.update(c.key, func(have []cachedPlan) []cachedPlan { // newest first; a full list loses the oldest
+			return slices.Concat([]cachedPlan{{p.reusable, p.columns, nil, p.usage}}, have[:min(len(have), plansMax-1)])
+		})
 		c.addToSession(e, p)
 	}
 }

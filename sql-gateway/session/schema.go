@@ -134,8 +134,7 @@ func (t tables) use(def *schema.Table) error {
 
 // planError converts a catalog error to a *sqlerr.Error, the error type that the planner's callers expect.
 func planError(err error) error {
-	var e *mysql.SQLError
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*mysql.SQLError](err); ok {
 		return &sqlerr.Error{Code: e.Code, Message: e.Message}
 	}
 	return err

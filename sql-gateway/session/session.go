@@ -90,7 +90,7 @@ var _ wire.Session = (*Session)(nil)
 // newSession returns a session whose transactions come from txns. c is nil for the gateway's own work.
 func newSession(gw *Gateway, txns *transaction.Gateway, c *wire.Conn) *Session {
 	s := &Session{clientInfo: clientInfoOf(c), gw: gw, counts: make(map[string]uint64)}
-	s.txn = transaction.NewState(txns, s.id, txnVariables{s})
+	s.txn = transaction.NewState(txns, s.id, &s.vars, s.Location)
 	s.txn.Control = s.resourceControl
 	s.temporary = ddl.TemporaryTables{Shared: gw.Catalog, Txn: s.txn}
 	s.instanceLock = tablelock.Instance{Catalog: gw.Catalog, Conn: s.id}
@@ -99,13 +99,6 @@ func newSession(gw *Gateway, txns *transaction.Gateway, c *wire.Conn) *Session {
 	gw.Connections.Register(&s.process, c, s.txn.StartTS)
 	return s
 }
-
-// txnVariables are the variables that transactions begin by.
-type txnVariables struct{ s *Session }
-
-func (v txnVariables) At(f sysvar.Frequent) *sysvar.Value { return v.s.vars.At(f) }
-func (v txnVariables) Text(name string) string            { return v.s.vars.Text(name) }
-func (v txnVariables) Location() *time.Location           { return v.s.location }
 
 // setDefaults brings everything that a client can set back to the server's values.
 func (s *Session) setDefaults() {

@@ -1,9 +1,6 @@
 package session
 
-import (
-	"slices"
-	"sync"
-)
+import "sync"
 
 // sharedCache is a per-statement cache that all sessions of a gateway share, so that work needed by hundreds of connections is done
 // once. It is safe for concurrent use: mu guards byText, and update replaces values instead of modifying them.
@@ -44,14 +41,4 @@ func (s *sharedCache[T]) update(key planKey, change func(old T) T) {
 		delete(s.byText, other)
 	}
 	s.byText[key] = change(have)
-}
-
-// sharedPlans is the plan cache that all sessions share. Each plan checks its own validity for an execution; see planner.Reusable.
-type sharedPlans struct{ sharedCache[[]cachedPlan] }
-
-// add inserts a plan at the front of a statement's list, and drops the oldest plan if the list is full.
-func (s *sharedPlans) add(key planKey, p cachedPlan) {
-	s.update(key, func(have []cachedPlan) []cachedPlan {
-		return slices.Concat([]cachedPlan{p}, have[:min(len(have), plansMax-1)])
-	})
 }

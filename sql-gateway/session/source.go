@@ -12,7 +12,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/cluster/ttlworker"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
@@ -140,16 +139,10 @@ func (src source) Committed(ctx context.Context, keys [][]byte) (map[string][]by
 // Gateway implements infoschema.Activity.
 func (src source) Gateway() infoschema.Gateway {
 	gw := src.e.s.gw
-	g := gatewayInfo(gw.Peers.Self)
+	g := infoschema.Gateway{Gateway: gw.Peers.Self}
 	g.Number = gw.Peers.Member.Number()
 	g.MemoryUsed, g.MemoryMax, g.MemoryLimit = gw.Memory.Used(), gw.Memory.Peak(), gw.Memory.Limit()
 	return g
-}
-
-func gatewayInfo(g coordination.Gateway) infoschema.Gateway {
-	return infoschema.Gateway{
-		Number: g.Number, Addr: g.Addr, StatusAddr: g.StatusAddr, Version: g.Version, Revision: g.Revision, Started: g.Started,
-	}
 }
 
 // Gateways implements infoschema.Source.
@@ -157,7 +150,7 @@ func (src source) Gateways(ctx context.Context) ([]infoschema.Gateway, error) {
 	members, err := src.e.s.gw.Peers.Gateways(ctx)
 	out := make([]infoschema.Gateway, len(members))
 	for i, g := range members {
-		out[i] = gatewayInfo(g)
+		out[i].Gateway = g
 	}
 	return out, err
 }

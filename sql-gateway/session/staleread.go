@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -125,10 +126,6 @@ func (e staleRead) asOfTS(clauses []ast.ExprNode) (ts uint64, err error) {
 	return ts, nil
 }
 
-// maxFsp is the maximum fractional seconds precision of DATETIME. TSO timestamps have millisecond resolution, so finer digits are
-// truncated.
-const maxFsp = 6
-
 // safeTS returns the latest timestamp between low and high that replicas can serve without contacting their leaders, or low if
 // there is none.
 func (e staleRead) safeTS(low, high time.Time) uint64 {
@@ -146,7 +143,7 @@ func (e staleRead) boundedStaleness(low, high datum.Datum) (datum.Datum, error) 
 		return datum.Datum{}, nil
 	}
 	safe := tso.Time(e.safeTS(from, to)).In(e.s.location)
-	return datum.NewTime(value.FromGoTime(safe, maxFsp)), nil
+	return datum.NewTime(value.FromGoTime(safe, scalar.MaxFsp)), nil
 }
 
 // errAsOf returns TiDB's error 8135.

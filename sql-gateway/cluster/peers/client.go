@@ -88,8 +88,7 @@ func (c *Cluster) Kill(ctx context.Context, id uint64, queryOnly bool, owner str
 			_, err := conn.ExecContext(ctx, fmt.Sprintf(command, id))
 			return err
 		})
-		var answer *driver.MySQLError
-		if errors.As(err, &answer) {
+		if answer, ok := errors.AsType[*driver.MySQLError](err); ok {
 			return sqlerr.Errorf(answer.Number, "%s", answer.Message)
 		}
 		return err

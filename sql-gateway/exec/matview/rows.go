@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -28,19 +29,15 @@ func (p *pair) size() int { return len(p.key) + len(p.val) + pairBytes }
 // loadRows reads the stored rows that a state of the same snapshot describes.
 func loadRows(ctx context.Context, at *kvclient.Snapshot, view int64, state *State) (*Rows, error) {
 	r := &Rows{ts: state.TS, build: state.build(), pairs: make([]*pair, 0, state.Rows)}
-	stored := at.Scan(ctx, kvclient.KeyRange(tablekey.RecordRange(view)), false)
-	defer stored.Close()
-	for {
-		key, val, ok, err := stored.Next()
-		if err != nil {
-			return nil, err
-		}
-		if !ok {
-			return r, nil
-		}
+	err := kvutil.Each(at.Scan(ctx, kvclient.KeyRange(tablekey.RecordRange(view)), false), func(key, val []byte) error {
 		both := slices.Concat(key, val)
 		r.append(&pair{both[:len(key):len(key)], both[len(key):]})
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
+	return r, nil
 }
 
 // size returns the memory of r, which may be nil.

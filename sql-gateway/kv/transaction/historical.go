@@ -121,7 +121,7 @@ func (s *State) SetSnapshot(ctx context.Context, ts uint64) (err error) {
 // At returns the snapshot at ts. It fails if ts is in the future or below the GC safe point. Afterwards, the versions at ts are
 // protected from garbage collection only if ts is a session's StartTS.
 func (s *State) At(ctx context.Context, ts uint64) (*Snapshot, error) {
-	return s.gateway.snapshot(ctx, ts, s.vars.Location())
+	return s.gateway.snapshot(ctx, ts, s.zone())
 }
 
 // snapshot implements State.At. Error messages show times in zone.

@@ -34,14 +34,6 @@ type Gateway struct {
 	ReadOnly func() bool
 }
 
-// Variables gives access to a session's system variables.
-type Variables interface {
-	At(sysvar.Frequent) *sysvar.Value
-	Text(name string) string
-	// Location returns the value of time_zone.
-	Location() *time.Location
-}
-
 // Characteristics holds the settings of SET TRANSACTION for the next transaction.
 type Characteristics struct {
 	Isolation string // empty means the value of transaction_isolation
@@ -55,7 +47,8 @@ type Characteristics struct {
 // open, and holds back garbage collection of the versions that the transaction reads.
 type State struct {
 	gateway *Gateway
-	vars    Variables
+	vars    *sysvar.Values
+	zone    func() *time.Location // the value of time_zone
 	// Control identifies the resource group of the running statement. It may be nil.
 	Control kvclient.ResourceControl
 	// tables holds the transaction's metadata locks. DDL on these tables waits until the transaction ends.
@@ -84,8 +77,8 @@ type txnOptions struct {
 }
 
 // NewState returns the state for a new session. conn is its connection ID.
-func NewState(g *Gateway, conn uint64, vars Variables) *State {
-	return &State{gateway: g, vars: vars, tables: g.Catalog.Locks().NewHolder(conn)}
+func NewState(g *Gateway, conn uint64, vars *sysvar.Values, zone func() *time.Location) *State {
+	return &State{gateway: g, vars: vars, zone: zone, tables: g.Catalog.Locks().NewHolder(conn)}
 }
 
 // Reset rolls back the open transaction and clears the SET TRANSACTION and tidb_snapshot settings.

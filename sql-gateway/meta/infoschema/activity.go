@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/cluster/ttlworker"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -39,9 +40,7 @@ type Activity interface {
 
 // Gateway describes a gateway. The memory is known of the own one only.
 type Gateway struct {
-	Number                              uint32 // in the cluster
-	Addr, StatusAddr, Version, Revision string
-	Started                             time.Time
+	coordination.Gateway
 	// MemoryUsed is what operators hold, MemoryMax the most that they held at one time, and MemoryLimit what they may; bytes.
 	MemoryUsed, MemoryMax, MemoryLimit int64
 }

@@ -118,8 +118,7 @@ func (e *sourceError) isPermanent() bool {
 const codeConnect = 2003
 
 func sourceFailure(err error, now time.Time) *Failure {
-	var answer *binlog.MyError
-	if errors.As(err, &answer) {
+	if answer, ok := errors.AsType[*binlog.MyError](err); ok {
 		return &Failure{Code: answer.Code, Message: answer.Message, Time: now}
 	}
 	return &Failure{Code: codeConnect, Message: err.Error(), Time: now}

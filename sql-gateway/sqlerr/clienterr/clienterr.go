@@ -27,8 +27,7 @@ type coded interface {
 
 // Of returns err as a client sees it. ctx is the context of the statement that failed.
 func Of(ctx context.Context, err error) *mysql.SQLError {
-	var known *mysql.SQLError
-	if errors.As(err, &known) {
+	if known, ok := errors.AsType[*mysql.SQLError](err); ok {
 		return known
 	}
 	if e := Interrupted(ctx, err); e != nil {
