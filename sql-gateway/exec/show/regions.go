@@ -39,7 +39,7 @@ func regions(ctx context.Context, q *request, t *Result) error {
 		return nil
 	}
 	for _, r := range keys {
-		if err := addRegions(ctx, cluster, r, t); err != nil {
+		if err := addRegions(ctx, cluster, tbl, r, t); err != nil {
 			return err
 		}
 	}
@@ -48,7 +48,7 @@ func regions(ctx context.Context, q *request, t *Result) error {
 
 // addRegions adds a row for each region that overlaps r. It skips a region that is already the last row, because one region can
 // span consecutive ranges.
-func addRegions(ctx context.Context, cluster infoschema.Cluster, r tablekey.Range, t *Result) error {
+func addRegions(ctx context.Context, cluster infoschema.Cluster, of *schema.Table, r tablekey.Range, t *Result) error {
 	list, err := infoschema.Regions(ctx, cluster, memcmp.AppendBytes(nil, r.Start), memcmp.AppendBytes(nil, r.End))
 	for _, g := range list {
 		if n := len(t.rows); n > 0 && t.rows[n-1][0] == any(g.ID) {
@@ -58,11 +58,22 @@ func addRegions(ctx context.Context, cluster infoschema.Cluster, r tablekey.Rang
 		for i, p := range g.Peers {
 			peers[i] = strconv.FormatInt(p.ID, 10)
 		}
-		t.Add(g.ID, infoschema.FormatBound(g.Start), infoschema.FormatBound(g.End),
+		t.Add(g.ID, formatBound(of, g.Start), formatBound(of, g.End),
 			g.Leader.ID, g.Leader.StoreID, strings.Join(peers, ", "),
 			int64(0), int64(g.WrittenBytes), int64(g.ReadBytes), g.ApproximateSize, g.ApproximateKeys, "", "")
 	}
 	return err
+}
+
+// formatBound formats a bound of one of a table's regions. A bound within another table is shown without its values, which the
+// account may not be allowed to read.
+func formatBound(of *schema.Table, encoded []byte) string {
+	if key, _, err := memcmp.DecodeBytes(encoded, nil); err == nil {
+		if id := tablekey.TableID(key); id != 0 && !slices.Contains(of.PhysicalIDs(), id) {
+			encoded = memcmp.AppendBytes(nil, tablekey.TableRange(id).Start)
+		}
+	}
+	return infoschema.FormatBound(encoded)
 }
 
 // keyRanges returns the key range of t, or of one of its indexes, for each selected partition. chosen selects partitions by
