@@ -30,3 +30,26 @@ ERROR 3059
 2	20
 3	\N
 4	4
+
+# A view that names partitions cannot write to the others.
+sql
+CREATE TABLE parted (id INT PRIMARY KEY, a INT) PARTITION BY HASH (id) PARTITIONS 3;
+INSERT INTO parted VALUES (1, 1), (2, 2), (3, 3);
+CREATE VIEW one_part AS SELECT id, a FROM parted PARTITION (p1);
+INSERT INTO one_part VALUES (8, 1);
+INSERT INTO one_part VALUES (3, 5) ON DUPLICATE KEY UPDATE a = 6;
+REPLACE INTO one_part VALUES (3, 5);
+REPLACE INTO one_part VALUES (1, 5), (4, 4);
+SELECT * FROM parted ORDER BY id
+----
+OK, 0 rows affected
+OK, 3 rows affected
+OK, 0 rows affected
+ERROR 1748
+ERROR 1748
+ERROR 1748
+OK, 3 rows affected
+1	5
+2	2
+3	3
+4	4

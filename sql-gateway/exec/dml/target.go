@@ -92,6 +92,9 @@ func newBoundTarget(env *Env, bound *bind.Target) (*target, error) {
 	if tg.bound = *bound; bound.View == nil {
 		return tg, nil
 	}
+	if selected := bound.View.Partitions(); selected != nil {
+		tg.partitions.selected = selected
+	}
 	return tg, tg.addViewCheck(bound.View.Check())
 }
 

@@ -105,6 +105,9 @@ func joinViewError(code uint16, format string, view *schema.Table) error {
 	return &sqlerr.Error{Code: code, Message: fmt.Sprintf(format, view.DB+"."+view.Name)}
 }
 
+// Partitions returns the partitions of the base table that the view selects, or nil for all.
+func (t *ViewTarget) Partitions() []bool { return t.base.scan.Partitions }
+
 // ViewCheck is a bound condition of a view.
 type ViewCheck struct {
 	*RowExpr
