@@ -103,6 +103,9 @@ func (s *Session) callProcedure(
 		return nil, mysql.NewErr(mysql.ErrSpWrongNoOfArgs, r.Kind, r.DB+"."+r.Name, len(p.Params), len(args))
 	}
 	for i, param := range p.Params {
+		if param.In && args[i].Denied != nil {
+			return nil, args[i].Denied
+		}
 		if param.Out && !assignable(i) {
 			return nil, mysql.NewErr(mysql.ErrSpNotVarArg, i+1, r.DB+"."+r.Name)
 		}

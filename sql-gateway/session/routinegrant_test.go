@@ -75,3 +75,24 @@ func TestRoutineGrants(t *testing.T) {
 	mustExec(t, db, "create function f() returns int deterministic return 5")
 	requireCode(t, 1370, caller.QueryRowContext(t.Context(), "select f()").Scan(new(string)))
 }
+
+// A trigger needs no SELECT on a column that it passes to an OUT parameter.
+func TestTriggerColumnAsArgument(t *testing.T) {
+	parallel(t)
+	db := openAdmin(t, "assigner")
+	for _, stmt := range []string{
+		"create user assigner", "create table t (a int)", "grant trigger, update (a) on t to assigner",
+		"create procedure sets(out x int) set x = 66", "create procedure adds(inout x int) set x = x + 1",
+		"grant execute on procedure sets to assigner", "grant execute on procedure adds to assigner",
+		"create definer = assigner trigger inserts before insert on t for each row call sets(new.a)",
+		"create definer = assigner trigger updates before update on t for each row call adds(new.a)",
+		"insert into t values (0)",
+	} {
+		mustExec(t, db, stmt)
+	}
+	_, err := db.Exec("update t set a = 1")
+	requireCode(t, 1143, err)
+	var a int
+	require.NoError(t, db.QueryRow("select a from t").Scan(&a))
+	require.Equal(t, 66, a)
+}

@@ -16,6 +16,8 @@ type Value struct {
 	Type *tipb.FieldType
 	// Hex marks the bytes of a hexadecimal or bit literal, which Host.Convert reads as a number for a numeric variable.
 	Hex bool
+	// Denied is set for an argument of CALL that the program may assign but not read. Only an OUT parameter accepts it.
+	Denied error
 }
 
 // Host is the session in which a program runs. Values passed in either direction are copies.

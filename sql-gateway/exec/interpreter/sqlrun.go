@@ -92,7 +92,8 @@ func (r *interpreter) call(ctx context.Context, c *program.Call) error {
 	for i, x := range c.Args {
 		var err error
 		if c.Out[i] != nil {
-			args[i], err = r.read(*c.Out[i]), r.authorize(*c.Out[i], false)
+			args[i] = r.read(*c.Out[i])
+			args[i].Denied = r.authorize(*c.Out[i], false)
 		} else {
 			args[i], err = r.evaluate(ctx, x, true)
 		}
