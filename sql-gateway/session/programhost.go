@@ -206,7 +206,7 @@ func (h *programHost) Evaluate(
 		}
 	}
 	e := s.newExecution(ctx, st, new(measurement), nil, 1)
-	e.expr.Assigns = assigned
+	e.expr.Assigns, e.reads.Writes = assigned, s.expressionsReadLatest() // such a read does not fix the snapshot
 	v, err := evaluator{e}.programValue(q, args)
 	if err != nil {
 		return interpreter.Value{}, e.undo(err)

@@ -24,3 +24,22 @@ func TestSnapshotIsFromFirstQuery(t *testing.T) {
 		}
 	}
 }
+
+// A trigger's expressions read the latest rows, and take no snapshot. Its queries take it no earlier than their statement reads.
+func TestSnapshotInTriggers(t *testing.T) {
+	parallel(t)
+	for body, afterwards := range map[string]string{
+		"set new.n = (select a from t where id = 2)":                      "22",
+		"begin select a into @a from t where id = 2; set new.n = @a; end": "21",
+	} {
+		d := newDDLTest(t)
+		d.other.exec(t, "create trigger copies before update on other for each row "+body)
+		d.run(d.txn, "begin; select * from other for update")
+		d.run(d.other, "update t set a = 21 where id = 2")
+		d.run(d.txn, "update other set n = 1 where n + 0 = 0")
+		d.run(d.other, "update t set a = 22 where id = 2")
+		d.want("21", "select n from other")
+		d.want(afterwards, "select a from t where id = 2")
+		d.run(d.txn, "commit")
+	}
+}

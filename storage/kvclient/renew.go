@@ -2,7 +2,7 @@ package kvclient
 
 import "context"
 
-// SnapshotTS returns the timestamp of the transaction's snapshot. It is StartTS unless RenewSnapshot or ReadNewest has moved it.
+// SnapshotTS returns the timestamp of the transaction's snapshot. It is StartTS unless RenewSnapshot or AdvanceSnapshot has moved it.
 func (t *Txn) SnapshotTS() uint64 { return max(t.startTS, t.renewedTS) }
 
 // RenewSnapshot moves the transaction's snapshot to the present. An optimistic transaction that has not written or locked anything
@@ -17,3 +17,6 @@ func (t *Txn) RenewSnapshot(ctx context.Context) error {
 	}
 	return nil
 }
+
+// AdvanceSnapshot moves the transaction's snapshot to its read timestamp. Unlike RenewSnapshot, it makes no request.
+func (t *Txn) AdvanceSnapshot() { t.renewedTS = max(t.renewedTS, t.snap.ts) }

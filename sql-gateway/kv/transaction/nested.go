@@ -43,6 +43,9 @@ func (s *State) Enter(first *Mark) (leave func()) {
 	if first.txn != txn {
 		*first = txn.mark()
 	}
+	if txn.Pessimistic && !txn.fixed.Load() && !txn.Serializable() {
+		txn.AdvanceSnapshot() // a nested query may fix it, and must see the commits that earlier statements have waited for
+	}
 	view := txn.View()
 	txn.EndStatement()
 	return func() {
