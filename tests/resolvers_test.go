@@ -8,18 +8,37 @@ import (
 	"io/fs"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
-// resolvers lists the unauthorized lookups, and the only functions that may call each. A lookup is named by the end of the called
-// expression, or by the type that is constructed.
+// tableLookup stands for any call x.Table(db, name). The resolver, bind.Context.Table, takes a privilege.Use instead.
+const tableLookup = ".Table(db, name)"
+
+// resolvers lists the unauthorized lookups, and the only functions that may call each, with the reason why they are trusted. A
+// lookup is named by the end of the called expression, or by the type that is constructed.
 var resolvers = map[string][]string{
-	// Tables of the planner's schema. The second one wraps that schema. The last two only choose the tables to lock.
-	".Schema.Table": {"planner/bind.Table", "planner.Table", "exec/interpreter.AddTable", "exec/interpreter.addForeignKeys"},
+	tableLookup: {
+		"planner/bind.Table", // the resolver, which has just authorized the name
+		// Implementations of bind.Schema and their helpers, which the resolver calls.
+		"session.Table", "session.current", "session.historicalTable", "planner.Table", "planner/materialize.Table", "directplan.Table",
+		// Cached plans compare the result with the definition that the resolver returned, and authorize their list again.
+		"planner.isCurrent", "session.bind",
+		// A footprint only chooses locks and execution strategies. The statements of its programs are authorized when they run.
+		"exec/interpreter.AddTable", "exec/interpreter.addForeignKeys",
+		// DDL reads the current definition of a name that ddl.resolver has authorized.
+		"exec/ddl.materializedView", "exec/ddl.createTrigger", "exec/ddl.createView", "session.truncatedSummary",
+		"exec/ddl.Shadow", // compares the session's temporary tables with the permanent ones
+		// GRANT and REVOKE have been checked by privilege.Checker. They need the spelling of a table, and the names of its columns.
+		"exec/accounts.withStoredNames", "exec/accounts.NewContext",
+		"exec/show.infoschema", // a fixed table of information_schema, whose rows are filtered for the account
+		"directplan.Authorize", // finds the key ranges that the client must have rights to
+	},
 	// Columns of a scope.
 	".lookUp":     {"planner/bind.findColumn"},
 	".candidates": {"planner/bind.lookUp"},
@@ -27,7 +46,16 @@ var resolvers = map[string][]string{
 	// Temporary tables of DDL, whose names ddl.resolver decides on. The first caller refuses one; the second follows the decision.
 	"s.Temporary.Find": {"exec/ddl.createTrigger", "exec/ddl.createLikeTemporary"},
 	// Work without privileges.
-	".Trusted": {"planner/materialize.bindDefinition", "exec/dml/dmltest.Plan"},
+	".Trusted": {
+		"planner/materialize.bindDefinition", // maintains a view; creating or reading it binds the query with privileges
+		"exec/dml/dmltest.Plan",              // has no accounts
+	},
+	"trustedTables": {
+		"session.Table",         // ADMIN statements, which require SUPER
+		"session.Row",           // examines a table that the resolver has returned
+		"session.CheckView",     // reports only whether a resolved view is valid
+		"session.resolveLocked", // lists the tables of a resolved view, and then authorizes them itself
+	},
 }
 
 // TestNamesHaveOneResolver fails if the planner, a statement or a direct plan can look up a table or a column without authorizing
@@ -39,7 +67,7 @@ func TestNamesHaveOneResolver(t *testing.T) {
 		if !gateway || entry.IsDir() || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
 			return
 		}
-		resolves := within(pkg, "planner") || within(pkg, "exec") || pkg == "directplan"
+		resolves := within(pkg, "planner") || within(pkg, "exec") || pkg == "directplan" || pkg == "session"
 		tree, err := parser.ParseFile(token.NewFileSet(), filepath.Join("..", file), nil, parser.SkipObjectResolution)
 		require.NoError(t, err)
 		for _, decl := range tree.Decls {
@@ -49,7 +77,8 @@ func TestNamesHaveOneResolver(t *testing.T) {
 			}
 			for _, used := range calledAndConstructed(f) {
 				for lookup := range resolvers {
-					applies := pkg == "planner/bind" || lookup == ".Trusted" || resolves && strings.Contains(lookup[1:], ".")
+					ofColumns := lookup == ".lookUp" || lookup == ".candidates" || lookup == "findAttr"
+					applies := pkg == "planner/bind" || lookup == ".Trusted" || resolves && !ofColumns
 					if caller := pkg + "." + f.Name.Name; applies && strings.HasSuffix(used, lookup) && !slices.Contains(found[lookup], caller) {
 						found[lookup] = append(found[lookup], caller)
 					}
@@ -58,16 +87,27 @@ func TestNamesHaveOneResolver(t *testing.T) {
 		}
 	})
 	for lookup, allowed := range resolvers {
-		require.ElementsMatch(t, allowed, found[lookup], "the callers of %s", lookup)
+		assert.ElementsMatch(t, allowed, found[lookup], "the callers of %s", lookup)
 	}
 }
+
+// passesUse matches the text of an argument that is a privilege.Use, and readsGrants that of account.Access.Table.
+var (
+	passesUse   = regexp.MustCompile(`^(use$|privilege\.Use\b)`)
+	readsGrants = regexp.MustCompile(`[aA]ccess(\(\))?\.Table$`)
+)
 
 // calledAndConstructed returns the text of each function that f calls, and of each type of which it has a literal.
 func calledAndConstructed(f *ast.FuncDecl) (out []string) {
 	for n := range ast.Preorder(f) {
 		switch n := n.(type) {
 		case *ast.CallExpr:
-			out = append(out, types.ExprString(n.Fun))
+			fun := types.ExprString(n.Fun)
+			out = append(out, fun)
+			if strings.HasSuffix(fun, ".Table") && len(n.Args) == 2 && !passesUse.MatchString(types.ExprString(n.Args[1])) &&
+				!readsGrants.MatchString(fun) {
+				out = append(out, tableLookup)
+			}
 		case *ast.CompositeLit:
 			if n.Type != nil {
 				out = append(out, types.ExprString(n.Type))
@@ -79,8 +119,7 @@ func calledAndConstructed(f *ast.FuncDecl) (out []string) {
 
 // tableNameReaders are the functions of package session that may look into the table names of a syntax tree.
 var tableNameReaders = []string{
-	"readTS",                      // AS OF clauses choose the schema, so they are read before binding
-	"repairIndex", "checksumKeys", // ADMIN statements, which require SUPER
+	"readTS",                                 // AS OF clauses choose the schema, so they are read before binding
 	"existingBaseTables", "truncatedSummary", // names that DDL has resolved
 }
 

@@ -77,7 +77,7 @@ func (e tableMaintenance) repairIndex(stmt *ast.AdminStmt) (*result, error) {
 		return nil, err
 	}
 	defer txn.Rollback() // releases the metadata lock, also without autocommit
-	t, err := e.Table(stmt.Tables[0].Schema.O, stmt.Tables[0].Name.O)
+	t, err := e.Table(stmt.Tables[0])
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +107,7 @@ func (e tableMaintenance) repairIndex(stmt *ast.AdminStmt) (*result, error) {
 func (e tableMaintenance) checksumKeys(stmt *ast.AdminStmt) (*result, error) {
 	res := maintenance.AdminResult(stmt)
 	for _, name := range stmt.Tables {
-		t, err := e.Table(name.Schema.O, name.Name.O)
+		t, err := e.Table(name)
 		if err != nil {
 			return nil, err
 		}

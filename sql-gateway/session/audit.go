@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/observe/audit"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
@@ -45,7 +46,7 @@ func auditKind(st *statement) audit.Kind {
 	switch n := st.node.(type) {
 	case *ast.KillStmt:
 		return audit.Kill
-	case *ast.SetStmt:
+	case *dialect.SetStmt:
 		for _, v := range n.Variables {
 			if v.IsSystem && (v.IsGlobal || v.IsInstance) {
 				return audit.Variable

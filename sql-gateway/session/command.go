@@ -23,8 +23,8 @@ func (e command) run() error {
 	switch stmt := e.node.(type) {
 	case *ast.UseStmt:
 		return e.s.use(stmt.DBName)
-	case *ast.SetStmt:
-		return e.s.gw.Globals.Set(e.ctx, stmt, e.text, e.s.parser.mode, setTarget{e.execution})
+	case *dialect.SetStmt:
+		return e.s.gw.Globals.Set(e.ctx, stmt, setTarget{e.execution})
 	case *ast.SetConfigStmt:
 		return e.setConfig(stmt)
 	case *ast.DoStmt:
@@ -70,7 +70,7 @@ func (e command) run() error {
 		return e.lockTables(stmt)
 	case *ast.UnlockTablesStmt:
 		return e.unlockTables()
-	case *ast.BeginStmt:
+	case *dialect.BeginStmt:
 		if !e.s.gw.TableLocks.HasGlobalReadLock(e.s.id) {
 			if err := e.s.gw.TableLocks.Unlock(e.ctx, e.s.id); err != nil {
 				return err

@@ -117,5 +117,5 @@ func (e explanation) measure() (*exec.RunStats, error) {
 }
 
 func (e *execution) explainFormat(stmt *ast.ExplainStmt) string {
-	return explain.Format(stmt, e.s.parser.mode, e.s.vars.Text("explain_format"))
+	return explain.Format(stmt, e.s.vars.Text("explain_format"))
 }

@@ -24,20 +24,24 @@ var _ maintenance.Session = tableMaintenance{}
 
 // run executes the statement. As in MySQL, all of them except CHECKSUM TABLE commit the open transaction first.
 func (e tableMaintenance) run() (*result, error) {
-	if err := e.authorizeTables(maintenance.Tables(e.node)); err != nil {
-		return nil, err
+	names, use := maintenance.Tables(e.node)
+	for _, name := range names { // a refused statement neither commits nor processes its first tables
+		if _, err := e.planContext().AuthorizeTable(name, use); err != nil {
+			return nil, err
+		}
 	}
 	if stmt, ok := e.node.(*ast.AnalyzeTableStmt); ok {
 		if err := e.checkAnalyze(stmt); err != nil {
 			return nil, err
 		}
 	}
-	if t, ok := e.node.(*dialect.TableStmt); !ok || t.Op != "checksum" {
+	t, _ := e.node.(*dialect.TableStmt)
+	if t == nil || t.Op != "checksum" {
 		if err := e.s.txn.Commit(e.ctx); err != nil {
 			return nil, err
 		}
 	}
-	if rebuildsTables(e.node) {
+	if t != nil && (t.Op == "optimize" || t.Op == "repair") { // they wait for LOCK INSTANCE FOR BACKUP, as in MySQL
 		release, err := e.shareInstance()
 		if err != nil {
 			return nil, err
@@ -51,22 +55,36 @@ func (e tableMaintenance) run() (*result, error) {
 	return memoryResult(res)
 }
 
-// rebuildsTables reports whether node is OPTIMIZE or REPAIR TABLE, which wait for LOCK INSTANCE FOR BACKUP as in MySQL.
-func rebuildsTables(node ast.StmtNode) bool {
-	if t, ok := node.(*dialect.TableStmt); ok {
-		return t.Op == "optimize" || t.Op == "repair"
+// Table implements maintenance.Session.
+func (e tableMaintenance) Table(name *ast.TableName) (*schema.Table, error) {
+	c := e.planContext()
+	if _, admin := e.node.(*ast.AdminStmt); admin { // it requires SUPER instead
+		c.Authorizer = trustedTables{statementAuthorizer{e.execution}}
 	}
-	_, optimizes := node.(*ast.OptimizeTableStmt)
-	return optimizes
+	_, use := maintenance.Tables(e.node)
+	g, err := c.Table(name, use)
+	if err != nil {
+		return nil, err
+	}
+	return g.Table, nil
 }
 
-// Table implements maintenance.Session.
-func (e tableMaintenance) Table(db, name string) (*schema.Table, error) {
-	return tables{e.execution}.Table(db, name)
+// resolvedTable is the schema of an internal query of def, whose name is not looked up again.
+type resolvedTable struct {
+	tables
+	def *schema.Table
+}
+
+// Table implements bind.Schema.
+func (t resolvedTable) Table(db, name string) (*schema.Table, error) {
+	if db == t.def.DB && name == t.def.Name {
+		return t.def, nil
+	}
+	return t.tables.Table(db, name)
 }
 
 // Row implements maintenance.Session.
-func (e tableMaintenance) Row(ctx context.Context, query string) (_ []string, err error) {
+func (e tableMaintenance) Row(ctx context.Context, t *schema.Table, query string) (_ []string, err error) {
 	node, err := e.s.parseNode(query)
 	if err != nil {
 		return nil, err
@@ -75,7 +93,7 @@ func (e tableMaintenance) Row(ctx context.Context, query string) (_ []string, er
 	defer hints.restore()
 	with := e.planContext()
 	with.LocksReads = false // it runs outside of lockRows
-	with.Authorizer = trustedTables{statementAuthorizer{e.execution}}
+	with.Schema, with.Authorizer = resolvedTable{tables{e.execution}, t}, trustedTables{statementAuthorizer{e.execution}}
 	p, err := e.optimize(with, node)
 	if err != nil {
 		return nil, err

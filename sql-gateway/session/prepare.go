@@ -139,7 +139,7 @@ func (e *execution) describe() ([]wire.Column, *planner.Reusable, error) {
 		var fields []logical.Field
 		fields, err = show.Fields(source{e}, stmt)
 		columns = wireColumns(fields)
-	case *ast.OptimizeTableStmt, *dialect.TableStmt, *ast.AnalyzeTableStmt:
+	case *dialect.TableStmt, *ast.AnalyzeTableStmt:
 		columns = wireColumns(maintenance.Fields(stmt))
 	case *ast.AdminStmt:
 		columns = wireColumns(show.AdminFields(stmt))

@@ -98,17 +98,6 @@ func (s *Session) authorizeAll(l *privilege.List) error {
 	return s.authorizer().AuthorizeAll(l)
 }
 
-// authorizeTables authorizes an action on each of the tables, for a statement that looks them up one by one.
-func (e *execution) authorizeTables(names []*ast.TableName, use privilege.Use) error {
-	c := e.planContext()
-	for _, name := range names {
-		if _, err := c.AuthorizeTable(name, use); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // isPrivate implements bind.Context.IsPrivate.
 func (e *execution) isPrivate(db, name string) bool {
 	own, err := tables{e}.private(db, name)

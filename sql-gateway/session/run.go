@@ -36,7 +36,7 @@ func (e *execution) run(p *plan) (*result, error) {
 		return e.show(stmt)
 	case *ast.ExplainStmt:
 		return explanation{e, p}.run(stmt)
-	case *ast.OptimizeTableStmt, *dialect.TableStmt, *ast.AnalyzeTableStmt:
+	case *dialect.TableStmt, *ast.AnalyzeTableStmt:
 		return tableMaintenance{e}.run()
 	case *ast.AdminStmt:
 		return e.runAdmin(stmt)

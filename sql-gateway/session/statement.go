@@ -49,7 +49,7 @@ type statement struct {
 	db *string
 }
 
-// newStatement wraps a syntax tree. It converts SELECT ... INTO, IMPORT INTO and partition maintenance to the nodes that execute
+// newStatement wraps a syntax tree. It converts SELECT ... INTO, IMPORT INTO and table maintenance to the nodes that execute
 // them.
 func newStatement(node ast.StmtNode) *statement {
 	st := &statement{text: node.Text()}
@@ -114,12 +114,7 @@ func (st *statement) digestText() string {
 }
 
 // label returns TiDB's name for the statement's type.
-func (st *statement) label() string {
-	if view, ok := st.node.(*dialect.CreateViewStmt); ok {
-		return ast.GetStmtLabel(view.CreateViewStmt)
-	}
-	return ast.GetStmtLabel(st.syntax())
-}
+func (st *statement) label() string { return dialect.Label(st.syntax()) }
 
 // syntax returns the statement's syntax tree, without the rows of a bulk INSERT.
 func (st *statement) syntax() ast.StmtNode {

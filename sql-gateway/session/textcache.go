@@ -32,7 +32,7 @@ const txnStmtsMax = 16
 // addTxnStmt caches node if it is BEGIN, COMMIT or ROLLBACK.
 func (c *textCache) addTxnStmt(text string, node ast.StmtNode) {
 	switch node.(type) {
-	case *ast.BeginStmt, *ast.CommitStmt, *ast.RollbackStmt:
+	case *dialect.BeginStmt, *ast.CommitStmt, *ast.RollbackStmt:
 		if c.txnStmts == nil {
 			c.txnStmts = make(map[string]ast.StmtNode)
 		}

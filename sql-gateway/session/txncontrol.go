@@ -6,7 +6,7 @@ import (
 	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
 
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
-	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -17,7 +17,7 @@ type txnControl struct{ *execution }
 func (e txnControl) run() error {
 	txn := e.s.txn
 	switch stmt := e.node.(type) {
-	case *ast.BeginStmt:
+	case *dialect.BeginStmt:
 		return e.begin(stmt)
 	case *ast.CommitStmt:
 		err := txn.Commit(e.ctx)
@@ -56,9 +56,6 @@ func (e txnControl) run() error {
 // RELEASE closes the connection. The variable completion_type provides the default.
 func (e txnControl) complete(how ast.CompletionType) {
 	setting := e.s.vars.Text("completion_type")
-	if e.hasWords("no", "chain") || e.hasWords("no", "release") {
-		setting = ""
-	}
 	switch {
 	case how == ast.CompletionTypeChain || how == ast.CompletionTypeDefault && setting == "CHAIN":
 		e.s.txn.Chain()
@@ -69,10 +66,10 @@ func (e txnControl) complete(how ast.CompletionType) {
 
 // begin runs BEGIN and START TRANSACTION. It opens the transaction immediately if a snapshot is requested. Otherwise the next
 // statement opens it.
-func (e txnControl) begin(stmt *ast.BeginStmt) error {
+func (e txnControl) begin(stmt *dialect.BeginStmt) error {
 	txn := e.s.txn
 	if stmt.AsOf != nil {
-		ts, err := evaluator(e).timestamp(stmt.AsOf.TsExpr)
+		ts, err := evaluator(e).timestamp(stmt.AsOf)
 		if err == nil {
 			err = txn.BeginAt(e.ctx, ts)
 		}
@@ -92,13 +89,13 @@ func (e txnControl) begin(stmt *ast.BeginStmt) error {
 	switch {
 	case stmt.ReadOnly:
 		access = "ON"
-	case e.hasWords("read", "write"):
+	case stmt.ReadWrite:
 		access = "OFF"
 	}
 	if err := txn.Begin(e.ctx, mode, access); err != nil {
 		return err
 	}
-	if !txn.ReadsNext() && !e.hasWords("consistent", "snapshot") {
+	if !txn.ReadsNext() && !stmt.ConsistentSnapshot {
 		return nil
 	}
 	opened, err := txn.Open(e.ctx, mode)
@@ -106,12 +103,6 @@ func (e txnControl) begin(stmt *ast.BeginStmt) error {
 		opened.FixSnapshot()
 	}
 	return err
-}
-
-// hasWords reports whether the statement's text contains words as consecutive tokens. It is needed because the parser drops AND NO
-// CHAIN, NO RELEASE, WITH CONSISTENT SNAPSHOT and READ WRITE.
-func (e txnControl) hasWords(words ...string) bool {
-	return syntax.HasWords(e.text, e.s.parser.mode, words...)
 }
 
 // setNextReadTS runs SET TRANSACTION READ ONLY AS OF TIMESTAMP. An empty string clears the timestamp.

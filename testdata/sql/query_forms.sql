@@ -334,3 +334,17 @@ OK, 1 rows affected
 2	1	11	b
 3	2	12	b
 4	\N	0	\N
+
+# Queries that the parser reads only after a rewrite have no other tables or columns than the text.
+sql
+SELECT 1 x, scree_dual FROM DUAL WHERE 1 HAVING x;
+SELECT *, 1 x FROM DUAL WHERE 1 HAVING x;
+WITH c AS (SELECT 1 a) (WITH d AS (SELECT 2 a) SELECT a, a FROM d);
+CREATE VIEW of_dual AS SELECT 1 x, ROW_NUMBER() OVER w n FROM DUAL WHERE 1 HAVING x WINDOW w AS ();
+SELECT * FROM of_dual;
+----
+ERROR 1054
+ERROR 1096
+2	2
+OK, 0 rows affected
+1	1

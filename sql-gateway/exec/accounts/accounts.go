@@ -84,8 +84,6 @@ func withStoredNames(node ast.StmtNode, s *schema.Snapshot, current string) ast.
 // Edit applies an account management statement to a draft of the accounts.
 func Edit(d *account.Draft, node ast.StmtNode) error {
 	switch n := node.(type) {
-	case *ast.CreateUserStmt:
-		return d.CreateUsers(n)
 	case *dialect.CreateUserStmt:
 		return d.CreateUsers(n.CreateUserStmt, n.DefaultRoles...)
 	case *ast.AlterUserStmt:

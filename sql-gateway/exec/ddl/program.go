@@ -1,6 +1,7 @@
 package ddl
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -46,8 +47,10 @@ func (r *resolver) routine(kind string, name *ast.TableName) (db string, found *
 	}
 	db = r.database(name.Schema.O, 0)
 	found = r.Catalog.Current().Routine(kind, db, name.Name.O)
-	if found != nil && !privilege.OnRoutine(r.Privileges.Access(), found, account.AlterRoutine) {
-		r.check(schema.NewError(mysql.ErrProcaccessDenied, "alter routine", r.User.User, r.User.Host, found.DB+"."+found.Name))
+	// As in MySQL, an account without the privilege does not learn whether the routine exists.
+	named := cmp.Or(found, &schema.Routine{Kind: kind, DB: db, Name: name.Name.O})
+	if !privilege.OnRoutine(r.Privileges.Access(), named, account.AlterRoutine) {
+		r.check(schema.NewError(mysql.ErrProcaccessDenied, "alter routine", r.User.User, r.User.Host, db+"."+name.Name.O))
 	}
 	return db, found
 }

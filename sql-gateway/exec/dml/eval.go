@@ -20,8 +20,7 @@ import (
 type evaluator struct {
 	ctx    context.Context // of the statement
 	tg     *target
-	both   bool      // VALUES() is allowed
-	alias  *rowAlias // of the second row; nil: it has none
+	both   bool // VALUES() is allowed
 	more   []logical.Field
 	fields []logical.Field // see describe
 	values map[string]int
@@ -40,20 +39,10 @@ func (ev *evaluator) describe() {
 	if ev.fields != nil {
 		return
 	}
-	copies := 1
-	if ev.both {
-		copies, ev.values = 2, map[string]int{}
+	ev.fields, ev.values = ev.tg.bound.Fields(ev.both)
+	for i := range ev.fields {
+		ev.fields[i].Type = ev.tg.fields[i%len(ev.tg.fields)].ft
 	}
-	for i := range copies * len(ev.tg.fields) {
-		offset := i % len(ev.tg.fields)
-		f := ev.tg.bound.Field(offset)
-		if f.Type = ev.tg.fields[offset].ft; i > offset {
-			ev.values[f.Name] = i
-			f.Name = "VALUES(" + f.Name + ")" // not to be found by the column's own name
-		}
-		ev.fields = append(ev.fields, f)
-	}
-	ev.alias.bind(ev)
 	ev.fields = append(ev.fields, ev.more...)
 }
 
@@ -82,6 +71,8 @@ func (ev *evaluator) compile(node ast.ExprNode) (*rowExpr, error) {
 		var program *planner.RowProgram
 		if program, run, err = planner.BuildRow(env.Plan, node, ev.fields, ev.values); err == nil {
 			kept.keep(ev.tg.table, node, program)
+		} else if ev.tg.bound.HasComputedColumns() { // it may name one
+			return ev.compileQuery(node)
 		}
 	}
 	if err != nil {

@@ -34,7 +34,6 @@ type inserter struct {
 	maker    *rowMaker
 	dup      onDuplicate
 	update   *dupUpdater // for dupUpdate
-	alias    *rowAlias   // by which update reads the new row; nil: VALUES() does
 	filter   *tableExpr  // for dupReplace: the condition of a view, once a row has needed it
 	res      *Result
 	rows     [][]datum.Datum // of the chunk
@@ -359,9 +358,6 @@ func insert(ctx context.Context, env *Env, stmt *ast.InsertStmt, plan *planner.P
 	}
 	in := newInserter(env, tg, maker, handlingOf(stmt), rows)
 	defer in.end()
-	if in.alias, err = rowAliasOf(tg, stmt, columns); err != nil {
-		return nil, err
-	}
 	if in.dup == dupUpdate && stmt.Select == nil {
 		if in.update, err = newDupUpdater(ctx, in, stmt, nil); err != nil {
 			return nil, err

@@ -32,7 +32,6 @@ type dupUpdater struct {
 func newDupUpdater(ctx context.Context, in *inserter, stmt *ast.InsertStmt, source []logical.Field) (*dupUpdater, error) {
 	u := &dupUpdater{in: in, eval: newEvaluator(ctx, in.tg, true), refusesNull: stmt.Select != nil && !stmt.IgnoreErr}
 	u.set = assignments{tg: in.tg, conv: in.maker.conv, touched: make([]bool, len(in.tg.fields))}
-	u.eval.alias = in.alias
 	for _, f := range source {
 		u.eval.add(f)
 	}

@@ -6,10 +6,8 @@ import (
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/show"
-	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -58,8 +56,8 @@ type Layout func(q *exec.Query, stats *exec.RunStats) (*show.Result, error)
 
 // Format returns the statement's format in lower case. Without a FORMAT clause it is setting, the value of explain_format. MySQL's
 // formats other than TREE have no place for measurements, so EXPLAIN ANALYZE keeps the default format under them.
-func Format(stmt *ast.ExplainStmt, mode mysql.SQLMode, setting string) string {
-	if dialect.HasExplainFormat(stmt, mode) {
+func Format(stmt *ast.ExplainStmt, setting string) string {
+	if stmt.Format != "" {
 		return strings.ToLower(stmt.Format)
 	}
 	format := strings.TrimSuffix(strings.ToLower(setting), "_strict")

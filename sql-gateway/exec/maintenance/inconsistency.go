@@ -9,7 +9,7 @@ import (
 // Inconsistency returns the first problem that CHECK TABLE finds in the named tables, or "" if there is none.
 func Inconsistency(ctx context.Context, s Session, names []*ast.TableName) (string, error) {
 	for _, name := range names {
-		t, err := s.Table(name.Schema.O, name.Name.O)
+		t, err := s.Table(name)
 		if err != nil {
 			return "", err
 		}

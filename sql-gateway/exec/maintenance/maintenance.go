@@ -32,11 +32,11 @@ import (
 
 // Session provides the operations that maintenance statements need from their session.
 type Session interface {
-	// Table resolves a table and locks it against DDL. An empty db means the current database.
-	Table(db, name string) (*schema.Table, error)
-	// Row runs a single-row query and returns its values as text. All queries of one statement read the same snapshot.
+	// Table resolves and authorizes a table of the statement, and locks it against DDL.
+	Table(name *ast.TableName) (*schema.Table, error)
+	// Row runs a single-row query of t and returns its values as text. All queries of one statement read the same snapshot.
 	// A SET_VAR hint applies to its query.
-	Row(ctx context.Context, query string) ([]string, error)
+	Row(ctx context.Context, t *schema.Table, query string) ([]string, error)
 	// CheckInverted returns a description of each FULLTEXT or multi-valued index that is inconsistent with the table's rows.
 	CheckInverted(ctx context.Context, t *schema.Table) ([]string, error)
 	// DigestIndex returns the digest of the entries that an index has, and of those that the table's rows require.
@@ -53,8 +53,6 @@ func Tables(stmt ast.StmtNode) ([]*ast.TableName, privilege.Use) {
 	switch stmt := stmt.(type) {
 	case *ast.AnalyzeTableStmt:
 		return stmt.TableNames, rewrites
-	case *ast.OptimizeTableStmt:
-		return stmt.Tables, rewrites
 	case *dialect.TableStmt:
 		switch stmt.Op {
 		case "check":
@@ -67,7 +65,7 @@ func Tables(stmt ast.StmtNode) ([]*ast.TableName, privilege.Use) {
 	return nil, rewrites
 }
 
-// Run executes a maintenance statement whose Tables have been authorized.
+// Run executes a maintenance statement.
 func Run(ctx context.Context, s Session, stmt ast.StmtNode) (*show.Result, error) {
 	switch stmt := stmt.(type) {
 	case *ast.AnalyzeTableStmt:
@@ -78,8 +76,6 @@ func Run(ctx context.Context, s Session, stmt ast.StmtNode) (*show.Result, error
 			analyze = onPartitions(stmt.PartitionNames, analyze)
 		}
 		return forEachTable(ctx, s, "analyze", stmt.TableNames, analyze)
-	case *ast.OptimizeTableStmt:
-		return forEachTable(ctx, s, "optimize", stmt.Tables, optimize)
 	case *dialect.TableStmt:
 		if stmt.Op == "checksum" {
 			return checksums(ctx, s, stmt)
@@ -135,7 +131,7 @@ func onPartitions(names []ast.CIStr, do operation) operation {
 func forEachTable(ctx context.Context, s Session, op string, names []*ast.TableName, do operation) (*show.Result, error) {
 	res := show.NewResult(messageColumns...)
 	for _, name := range names {
-		t, err := s.Table(name.Schema.O, name.Name.O)
+		t, err := s.Table(name)
 		var lines []message
 		switch {
 		case err != nil && !isNotFound(err):
@@ -182,7 +178,7 @@ func repair(context.Context, Session, *schema.Table) ([]message, error) {
 // handles. For a view, check verifies that its query can still be planned.
 func check(ctx context.Context, s Session, t *schema.Table) ([]message, error) {
 	if t.View != nil {
-		_, err := s.Row(ctx, fmt.Sprintf("SELECT COUNT(*) FROM (SELECT * FROM %s LIMIT 0) v", qualifiedName(t)))
+		_, err := s.Row(ctx, t, fmt.Sprintf("SELECT COUNT(*) FROM (SELECT * FROM %s LIMIT 0) v", qualifiedName(t)))
 		var broken *sqlerr.Error
 		if errors.As(err, &broken) {
 			return []message{{"Error", broken.Message}, {"error", "Corrupt"}}, nil
@@ -272,7 +268,7 @@ func digest(ctx context.Context, s Session, t *schema.Table, cols []*schema.Colu
 	if hint != "" {
 		useInvisible = "/*+ SET_VAR(tidb_opt_use_invisible_indexes = ON) */"
 	}
-	row, err := s.Row(ctx, fmt.Sprintf("SELECT %s COUNT(*), IFNULL(SUM(CRC32(CONCAT_WS('|', %s))), 0) FROM %s %s",
+	row, err := s.Row(ctx, t, fmt.Sprintf("SELECT %s COUNT(*), IFNULL(SUM(CRC32(CONCAT_WS('|', %s))), 0) FROM %s %s",
 		useInvisible, strings.Join(parts, ", "), qualifiedName(t), hint))
 	if err != nil {
 		return rowDigest{}, err
@@ -291,7 +287,7 @@ func checksums(ctx context.Context, s Session, stmt *dialect.TableStmt) (*show.R
 	quick := len(stmt.Options) > 0 && stmt.Options[0] == "quick"
 	res := show.NewResult(checksumColumns...)
 	for _, name := range stmt.Tables {
-		t, err := s.Table(name.Schema.O, name.Name.O)
+		t, err := s.Table(name)
 		if err != nil && !isNotFound(err) {
 			return nil, err
 		}

@@ -49,13 +49,13 @@ func (s Split) Run(ctx context.Context, stmt *ast.SplitRegionStmt) (*show.Result
 	if stmt.IndexName.L != "" || len(stmt.PartitionNames) > 0 || stmt.SplitSyntaxOpt != nil && stmt.SplitSyntaxOpt.HasPartition {
 		return nil, sqlerr.NotSupported("SPLIT of an index or a partition")
 	}
-	g, err := s.Plan.Table(stmt.Table, privilege.Use{Need: account.Alter, Rule: privilege.WholeTable})
+	g, err := s.Plan.PermanentTable(stmt.Table, privilege.Use{Need: account.Alter, Rule: privilege.WholeTable})
 	if err != nil {
 		return nil, err
 	}
 	def := g.Table
-	if def.Virtual || def.View != nil || g.Use.Private {
-		return nil, mysql.NewErr(mysql.ErrWrongObject, def.DB, def.Name, "BASE TABLE")
+	if err := requireBaseTable(def); err != nil {
+		return nil, err
 	}
 	if def.Partitioning != nil {
 		return nil, sqlerr.NotSupported("SPLIT of a partitioned table")

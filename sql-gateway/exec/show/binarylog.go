@@ -69,8 +69,8 @@ func logEvents(ctx context.Context, q *request, t *Result) error {
 	if log == nil {
 		return nil
 	}
-	offset, count := limitNumbers(q.stmt.ShowProfileLimit)
-	from := q.stmt.Where.(*dialect.ShowRange)
+	_, from := dialect.ShowClauses(q.stmt)
+	offset, count := from.Offset, from.Count
 	err := binlog.Describe(ctx, log, q.LogWriter(), from.File, from.Position, func(d binlog.Description) bool {
 		if offset > 0 {
 			offset--

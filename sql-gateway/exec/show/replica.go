@@ -48,7 +48,7 @@ const maxStatusAge = 10 * time.Second
 func replicaStatus(ctx context.Context, q *request, t *Result) error {
 	list, err := q.Replication(ctx)
 	for _, s := range list {
-		if only, ok := q.stmt.Where.(*dialect.ShowRange); !ok || !only.Named || only.Channel == s.Channel.Name {
+		if _, only := dialect.ShowClauses(q.stmt); !only.Named || only.Channel == s.Channel.Name {
 			t.Add(replicaRow(&s, time.Now())...)
 			err = cmp.Or(err, q.WarnOfChannel(ctx, s.Channel.Name))
 		}

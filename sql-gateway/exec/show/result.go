@@ -68,8 +68,8 @@ func (t *Result) filter(ctx *bind.Context, stmt *ast.ShowStmt) {
 		like.Expr = &ast.ColumnNameExpr{Name: &ast.ColumnName{Name: ast.NewCIStr(t.Fields[t.like].Name)}}
 		t.conds = append(t.conds, &like)
 	}
-	if _, applied := stmt.Where.(*dialect.ShowRange); stmt.Where != nil && !applied {
-		t.conds = append(t.conds, stmt.Where)
+	if where, _ := dialect.ShowClauses(stmt); where != nil {
+		t.conds = append(t.conds, where)
 	}
 }
 

@@ -2,7 +2,6 @@ package show
 
 import (
 	"context"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -53,31 +53,12 @@ func warnings(_ context.Context, q *request, t *Result) error {
 		t.Add(int64(len(list)))
 		return nil
 	}
-	for _, w := range applyLimit(list, q.stmt.ShowProfileLimit) {
+	_, limit := dialect.ShowClauses(q.stmt)
+	list = list[min(limit.Offset, uint64(len(list))):]
+	for _, w := range list[:min(limit.Count, uint64(len(list)))] {
 		t.Add(w.Level, int64(w.Code), w.Message)
 	}
 	return nil
-}
-
-// applyLimit returns the elements of list that limit selects.
-func applyLimit[T any](list []T, limit *ast.Limit) []T {
-	offset, count := limitNumbers(limit)
-	list = list[min(offset, uint64(len(list))):]
-	return list[:min(count, uint64(len(list)))]
-}
-
-// limitNumbers returns the offset and row count of a LIMIT clause, which are constants. If limit is nil, the count is unbounded.
-func limitNumbers(limit *ast.Limit) (offset, count uint64) {
-	if limit == nil {
-		return 0, math.MaxUint64
-	}
-	at := func(n ast.ExprNode) (rows uint64) {
-		if v, ok := n.(ast.ValueExpr); ok {
-			rows, _ = v.GetValue().(uint64)
-		}
-		return rows
-	}
-	return at(limit.Offset), at(limit.Count)
 }
 
 func charsets(_ context.Context, q *request, t *Result) error {

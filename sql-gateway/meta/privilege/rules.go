@@ -40,7 +40,7 @@ func (c *Checker) Check(node ast.StmtNode) error {
 		return c.show(n)
 	case *ast.UseStmt:
 		return c.Visible(n.DBName)
-	case *ast.SetStmt:
+	case *dialect.SetStmt:
 		return c.set(n)
 	case *ast.LockTablesStmt:
 		for _, l := range n.TableLocks {
@@ -49,7 +49,7 @@ func (c *Checker) Check(node ast.StmtNode) error {
 			}
 		}
 		return nil
-	case *ast.BeginStmt, *ast.CommitStmt, *ast.RollbackStmt, *ast.SavepointStmt, *ast.ReleaseSavepointStmt,
+	case *dialect.BeginStmt, *ast.CommitStmt, *ast.RollbackStmt, *ast.SavepointStmt, *ast.ReleaseSavepointStmt,
 		*ast.SetRoleStmt, *ast.PrepareStmt, *ast.KillStmt,
 		*ast.ExecuteStmt, *ast.DeallocateStmt, *ast.UnlockTablesStmt, *ast.HelpStmt, *ast.ExplainForStmt, *ast.SetSessionStatesStmt,
 		*ast.SetResourceGroupStmt: // see Session.setResourceGroup

@@ -19,11 +19,10 @@ func (c *Checker) isOther(u *auth.UserIdentity) bool {
 // checkAccountStmt checks account management statements. known is false for other statements.
 func (c *Checker) checkAccountStmt(node ast.StmtNode) (known bool, err error) {
 	switch n := node.(type) {
-	case *ast.CreateUserStmt:
+	case *dialect.CreateUserStmt:
 		if n.IsCreateRole {
 			return true, c.requireGlobal(account.CreateUser|account.CreateRole, "CREATE USER, CREATE ROLE")
 		}
-	case *dialect.CreateUserStmt:
 		if err := c.grantRoles(n.DefaultRoles); err != nil {
 			return true, err
 		}
@@ -131,7 +130,7 @@ func ChangesPassword(self account.Name, node ast.StmtNode) bool {
 var restrictedVariables = map[string]bool{"sql_log_bin": true, "gtid_next": true}
 
 // set checks SET. Global, instance and restricted session variables require administrative privileges.
-func (c *Checker) set(n *ast.SetStmt) error {
+func (c *Checker) set(n *dialect.SetStmt) error {
 	for _, v := range n.Variables {
 		name := strings.ToLower(v.Name)
 		switch {

@@ -66,7 +66,7 @@ func (b *tableBuilder) addVectorIndex(c *ast.Constraint) error {
 			return NotSupported("WHERE and WITH PARSER in a vector index")
 		}
 		ix.Comment, ix.Invisible = o.Comment, o.Visibility == ast.IndexVisibilityInvisible
-		if o.KeyBlockSize > 0 || o.Tp != ast.IndexTypeInvalid {
+		if o.Tp != ast.IndexTypeInvalid {
 			b.Warnings = append(b.Warnings, NoteOf(NotSupported("M and USING in a vector index: it always has inverted lists")))
 		}
 	}

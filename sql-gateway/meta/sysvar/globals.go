@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
 // Options configures Globals.
@@ -72,7 +73,7 @@ func (g *Globals) Int(name string) int64 { return toInt(g.text(name)) }
 func (g *Globals) All() map[string]string { return *g.vals.Load() }
 
 // set sets a validated value and its linked variables, either for all gateways or for this one only.
-func (g *Globals) set(ctx context.Context, d *Definition, val string, to target) error {
+func (g *Globals) set(ctx context.Context, d *Definition, val string, to dialect.Scope) error {
 	if d.gc {
 		return g.opts.SetGC(ctx, d.Name, val)
 	}
@@ -83,7 +84,7 @@ func (g *Globals) set(ctx context.Context, d *Definition, val string, to target)
 	}
 	vals := linked(d.Name, val, g.text)
 	vals[d.Name] = val
-	if to == forGlobal {
+	if to == dialect.ForGlobal {
 		return g.opts.Store.SetVariables(ctx, vals)
 	}
 	g.Show(vals)

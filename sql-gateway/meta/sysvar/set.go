@@ -12,7 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -36,15 +36,15 @@ type Target interface {
 }
 
 // Set executes SET. All values are computed and checked before the first one takes effect, as in MySQL.
-func (g *Globals) Set(ctx context.Context, stmt *ast.SetStmt, text string, mode mysql.SQLMode, to Target) error {
-	if syntax.HasWords(text, mode, "reset", "persist", "if", "exists") {
+func (g *Globals) Set(ctx context.Context, stmt *dialect.SetStmt, to Target) error {
+	if stmt.IfExists {
 		if _, known := Lookup(strings.ToLower(stmt.Variables[0].Name)); !known {
 			return nil
 		}
 	}
 	s := setExecution{globals: g, to: to}
-	for i, target := range targetsOf(stmt, text, mode) {
-		if err := s.assign(ctx, stmt.Variables[i], target); err != nil {
+	for i, scope := range stmt.Scopes {
+		if err := s.assign(ctx, stmt.Variables[i], scope); err != nil {
 			return err
 		}
 	}
@@ -65,7 +65,7 @@ type setExecution struct {
 
 func (s *setExecution) queue(effect func() error) { s.effects = append(s.effects, effect) }
 
-func (s *setExecution) assign(ctx context.Context, a *ast.VariableAssignment, to target) error {
+func (s *setExecution) assign(ctx context.Context, a *ast.VariableAssignment, to dialect.Scope) error {
 	switch {
 	case a.Name == ast.SetNames || a.Name == ast.SetCharset:
 		return s.names(a)
@@ -76,28 +76,28 @@ func (s *setExecution) assign(ctx context.Context, a *ast.VariableAssignment, to
 	}
 	name := strings.ToLower(a.Name)
 	if rest, ok := strings.CutPrefix(name, "persist."); ok {
-		name, to = rest, forGlobal
+		name, to = rest, dialect.ForGlobal
 	}
 	switch name {
 	case "tx_read_ts":
 		s.queue(func() error { return s.to.SetNextTime(a.Value) })
 		return nil
 	case "tx_isolation_one_shot":
-		name, to = "transaction_isolation", forNext
+		name, to = "transaction_isolation", dialect.ForNext
 	}
 	d, known := Lookup(name)
 	if !known {
 		return sqlerr.New(mysql.ErrUnknownSystemVariable, a.Name)
 	}
-	if err := d.CheckScope(to == forGlobal || to == forInstance); err != nil {
+	if err := d.CheckScope(to == dialect.ForGlobal || to == dialect.ForInstance); err != nil {
 		return err
 	}
 	return s.system(ctx, d, a.Value, to)
 }
 
 // system validates the value for a system variable and queues the assignment.
-func (s *setExecution) system(ctx context.Context, d *Definition, node ast.ExprNode, to target) error {
-	if _, isDefault := node.(*ast.DefaultExpr); isDefault && to == forGlobal && !d.gc {
+func (s *setExecution) system(ctx context.Context, d *Definition, node ast.ExprNode, to dialect.Scope) error {
+	if _, isDefault := node.(*ast.DefaultExpr); isDefault && to == dialect.ForGlobal && !d.gc {
 		s.queue(func() error { return s.globals.reset(ctx, d.Name) })
 		return nil
 	}
@@ -106,7 +106,7 @@ func (s *setExecution) system(ctx context.Context, d *Definition, node ast.ExprN
 		return err
 	}
 	if null {
-		if d.Name != "character_set_results" || to != forSession {
+		if d.Name != "character_set_results" || to != dialect.ForSession {
 			return WrongValue(d.Name, "NULL")
 		}
 		s.queue(func() error { return s.to.Apply(d.Name, "") }) // NULL disables the conversion of results
@@ -118,9 +118,9 @@ func (s *setExecution) system(ctx context.Context, d *Definition, node ast.ExprN
 	}
 	s.queue(func() error {
 		switch to {
-		case forNext:
+		case dialect.ForNext:
 			return s.to.SetNext(d.Name, out)
-		case forSession:
+		case dialect.ForSession:
 			return s.to.Apply(d.Name, out)
 		default:
 			if d.Name == "gtid_purged" { // dumps set it
@@ -156,10 +156,10 @@ func (s *setExecution) check(d *Definition, val string) (string, error) {
 }
 
 // value evaluates the right-hand side of an assignment: DEFAULT, a bare word such as ON or utf8mb4, or an expression.
-func (s *setExecution) value(d *Definition, node ast.ExprNode, to target) (val string, null bool, err error) {
+func (s *setExecution) value(d *Definition, node ast.ExprNode, to dialect.Scope) (val string, null bool, err error) {
 	switch n := node.(type) {
 	case *ast.DefaultExpr:
-		if to == forGlobal || to == forInstance {
+		if to == dialect.ForGlobal || to == dialect.ForInstance {
 			return d.Default, false, nil
 		}
 		val, _ = s.globals.Get(d.Name)

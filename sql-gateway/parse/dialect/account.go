@@ -37,8 +37,7 @@ func parseAlterDefaultRole(s *source) ast.StmtNode {
 	return parseAs[ast.StmtNode](s, "SET")
 }
 
-// CreateUserStmt is CREATE USER with a DEFAULT ROLE clause, which grants the roles to the new accounts and makes them their
-// default.
+// CreateUserStmt is CREATE USER or CREATE ROLE. DefaultRoles are granted to the new accounts, and become their default.
 type CreateUserStmt struct {
 	*ast.CreateUserStmt
 	DefaultRoles []*auth.RoleIdentity
@@ -62,13 +61,17 @@ func parseCreateUser(s *source) ast.StmtNode {
 		return nil
 	}
 	s.set(at, end, "")
-	return &CreateUserStmt{parseAs[*ast.CreateUserStmt](s, "CREATE USER"), set.RoleList}
+	stmt := parseAs[*CreateUserStmt](s, "CREATE USER")
+	if stmt != nil {
+		stmt.DefaultRoles = set.RoleList
+	}
+	return stmt
 }
 
 // Restore implements ast.Node.
 func (n *CreateUserStmt) Restore(ctx *format.RestoreCtx) error {
 	var users, whole strings.Builder
-	head := &ast.CreateUserStmt{IfNotExists: n.IfNotExists, Specs: n.Specs}
+	head := &ast.CreateUserStmt{IsCreateRole: n.IsCreateRole, IfNotExists: n.IfNotExists, Specs: n.Specs}
 	if err := head.Restore(format.NewRestoreCtx(ctx.Flags, &users)); err != nil {
 		return err
 	}

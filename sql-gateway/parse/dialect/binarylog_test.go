@@ -9,8 +9,9 @@ import (
 
 func TestBinaryLogStatements(t *testing.T) {
 	events := parseOrNil("SHOW BINLOG EVENTS IN 'binlog.000002' FROM 198 LIMIT 2, 5").(*ast.ShowStmt)
-	require.Equal(t, &ShowRange{File: "binlog.000002", Position: 198}, events.Where)
-	require.NotNil(t, events.ShowProfileLimit.Offset)
+	where, rows := ShowClauses(events)
+	require.Nil(t, where)
+	require.Equal(t, ShowRange{File: "binlog.000002", Position: 198, Offset: 2, Count: 5}, rows)
 	require.Equal(t, ShowLogEvents, parseOrNil("show binlog events").(*ast.ShowStmt).Tp)
 	require.False(t, parseOrNil("PURGE BINARY LOGS TO 'binlog.000002'").(*PurgeLogsStmt).Before)
 	require.True(t, parseOrNil("purge master logs before now() - interval 3 day;").(*PurgeLogsStmt).Before)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // The names of the internal forms to which the extensions rewrite their syntax. Views and tables of earlier releases are stored in
@@ -37,16 +38,19 @@ const (
 	defaultCall      = "scree_default"
 	invisibleMark    = "scree_invisible"
 	visibleMark      = "scree_visible"
+	dualTable        = "scree_dual"
+	notLateral       = "scree_not_lateral"
 	indexNameMark    = "scree_index:"
 )
 
 // mayHaveInternalForm reports whether a text may have an internal form, as the extensions write it or as the parser prints it.
 func mayHaveInternalForm(text string) bool {
-	markers := []string{"scree_", "SCREE_", "json_value", "JSON_VALUE"}
+	markers := []string{"scree_", "SCREE_", "json_value", "JSON_VALUE", noLimit}
 	return slices.ContainsFunc(markers, func(s string) bool { return strings.Contains(text, s) })
 }
 
-// decodeStatement replaces the internal forms in the parser's tree of a text by the nodes that they stand for.
+// decodeStatement replaces the internal forms in the parser's tree of a text by the nodes that they stand for, and adds the clauses
+// that the parser drops.
 func decodeStatement(stmt ast.StmtNode, text string, mode mysql.SQLMode) ast.StmtNode {
 	if mayHaveInternalForm(text) {
 		astutil.Rewrite(stmt, nil, decode)
@@ -55,9 +59,44 @@ func decodeStatement(stmt ast.StmtNode, text string, mode mysql.SQLMode) ast.Stm
 	case *ast.DropProcedureStmt:
 		return &DropRoutineStmt{Kind: string(program.Procedure), Name: n.ProcedureName, IfExists: n.IfExists}
 	case *ast.CreateViewStmt:
-		return &CreateViewStmt{CreateViewStmt: n, CheckOption: checkOptionOf(text, mode)}
+		return &CreateViewStmt{CreateViewStmt: n, CheckOption: checkOptionOf(syntax.Parts(text, mode))}
+	case *ast.CreateUserStmt:
+		return &CreateUserStmt{CreateUserStmt: n}
+	case *ast.SetStmt:
+		return &SetStmt{SetStmt: n, Scopes: scopesOf(n, text, mode)}
+	case *ast.BeginStmt:
+		return decodeBegin(n, syntax.Parts(text, mode))
+	case *ast.CommitStmt:
+		decodeCompletion(&n.CompletionType, syntax.Parts(text, mode))
+	case *ast.RollbackStmt:
+		decodeCompletion(&n.CompletionType, syntax.Parts(text, mode))
+	case *ast.ExplainStmt: // the parser reports the format "row" without a FORMAT clause
+		if words := syntax.Parts(text, mode); words.Match(1, "format =") || words.Match(1, "analyze format =") {
+			n.Format = cmp.Or(n.Format, "row")
+		} else {
+			n.Format = ""
+		}
 	}
 	return stmt
+}
+
+// Label returns TiDB's name for the type of a statement.
+func Label(stmt ast.StmtNode) string {
+	switch n := stmt.(type) {
+	case *CreateViewStmt:
+		stmt = n.CreateViewStmt
+	case *CreateUserStmt:
+		stmt = n.CreateUserStmt
+	case *SetStmt:
+		stmt = n.SetStmt
+	case *BeginStmt:
+		return "Begin"
+	case *TableStmt:
+		if n.Op == "optimize" {
+			return "Optimize"
+		}
+	}
+	return ast.GetStmtLabel(stmt)
 }
 
 // decode returns the node that n stands for. Its children have been decoded.
@@ -83,10 +122,18 @@ func decode(node ast.Node) ast.Node {
 		}
 	case *ast.SelectStmt:
 		decodeQualify(n)
+		decodeDual(n)
+	case *ast.SetOprStmt:
+		if hasNestedWith(n) && n.Limit != nil && n.Limit.Offset == nil && isNoLimit(n.Limit.Count) {
+			n.Limit = nil
+		}
 	case *ast.Join:
 		decodeFullJoin(n)
 	case *ast.TableSource:
 		decodeTableFunction(n)
+		if len(n.ColumnNames) > 0 && n.ColumnNames[0].L == notLateral {
+			n.Lateral, n.ColumnNames = false, n.ColumnNames[1:]
+		}
 	case *ast.ColumnOption:
 		decodeVisibility(n)
 	case *ast.Constraint:

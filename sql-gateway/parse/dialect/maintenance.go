@@ -2,7 +2,6 @@ package dialect
 
 import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
-	"github.com/pingcap/tidb/pkg/parser/format"
 )
 
 func init() {
@@ -13,8 +12,7 @@ func init() {
 	)
 }
 
-// TableStmt is a table maintenance statement: CHECK, CHECKSUM or REPAIR TABLE, or a partition maintenance statement that Upkeep has
-// converted.
+// TableStmt is a table maintenance statement: CHECK, CHECKSUM or REPAIR TABLE, or one that Upkeep has converted.
 type TableStmt struct {
 	ddlNode
 	Tables []*ast.TableName
@@ -37,26 +35,6 @@ func (n *TableStmt) Accept(v ast.Visitor) (ast.Node, bool) {
 		}
 		return true
 	})
-}
-
-// Restore implements ast.Node, except for statements on partitions.
-func (n *TableStmt) Restore(ctx *format.RestoreCtx) error {
-	if n.OfPartitions {
-		return errNotPrintable
-	}
-	ctx.WriteKeyWord(n.Op + " TABLE ")
-	for i, t := range n.Tables {
-		if i > 0 {
-			ctx.WritePlain(", ")
-		}
-		if err := t.Restore(ctx); err != nil {
-			return err
-		}
-	}
-	for _, option := range n.Options {
-		ctx.WriteKeyWord(" " + option)
-	}
-	return nil
 }
 
 // parseTableMaintenance parses CHECK, CHECKSUM or REPAIR TABLE. It parses the table names as those of an OPTIMIZE TABLE.
@@ -85,18 +63,23 @@ var partitionOps = map[ast.AlterTableType]string{
 	ast.AlterTableCheckPartitions: "check", ast.AlterTableOptimizePartition: "optimize", ast.AlterTableRepairPartition: "repair",
 }
 
-// Upkeep converts ALTER TABLE ... CHECK, OPTIMIZE or REPAIR PARTITION to a TableStmt, because the client expects the result set of
-// a table maintenance statement. It returns other statements unchanged.
+// Upkeep converts OPTIMIZE TABLE, and ALTER TABLE ... CHECK, OPTIMIZE or REPAIR PARTITION, to a TableStmt. It returns other
+// statements unchanged.
 func Upkeep(node ast.StmtNode) ast.StmtNode {
-	alter, ok := node.(*ast.AlterTableStmt)
-	if !ok || len(alter.Specs) != 1 || partitionOps[alter.Specs[0].Tp] == "" {
-		return node
+	stmt := node
+	switch n := node.(type) {
+	case *ast.OptimizeTableStmt:
+		stmt = &TableStmt{Tables: n.Tables, Op: "optimize"}
+	case *ast.AlterTableStmt:
+		if len(n.Specs) == 1 && partitionOps[n.Specs[0].Tp] != "" {
+			only := n.Specs[0]
+			op, tables := partitionOps[only.Tp], []*ast.TableName{n.Table}
+			stmt = &TableStmt{Tables: tables, Op: op, OfPartitions: true, Partitions: only.PartitionNames}
+		}
 	}
-	spec := alter.Specs[0]
-	stmt := &TableStmt{
-		Tables: []*ast.TableName{alter.Table}, Op: partitionOps[spec.Tp], OfPartitions: true, Partitions: spec.PartitionNames,
+	if stmt != node {
+		stmt.SetText(nil, node.Text())
 	}
-	stmt.SetText(nil, node.Text())
 	return stmt
 }
 

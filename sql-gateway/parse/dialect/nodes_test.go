@@ -30,6 +30,7 @@ var extendedQueries = []string{
 	"SELECT `a` LIKE `b` ESCAPE (`c`),_GBK X'B0A1',DATE_ADD(`a`, INTERVAL (1+2) DAY),DATE_ADD(`a`, INTERVAL ((SELECT 1)) DAY)",
 	"SELECT JSON_VALUE(`a`, '$.A' RETURNING DECIMAL(4, 2) DEFAULT 'x' ON EMPTY ERROR ON ERROR) FROM `t`",
 	"SELECT /*+ MV_REWRITE(`a`)*/ * FROM (SELECT 1) AS `d`(`a`)",
+	"SELECT 1 AS `x` FROM DUAL WHERE 1 HAVING `x` WINDOW `w` AS ()",
 }
 
 var extendedStatements = []string{
@@ -68,9 +69,7 @@ func TestInternalFormsDoNotLeave(t *testing.T) {
 		source, err := os.ReadFile(f.Name())
 		require.NoError(t, err)
 		for _, name := range regexp.MustCompile(`scree_\w+`).FindAllString(string(source), -1) {
-			if name != "scree_dual" && name != "scree_query" { // the aliases of ordinary derived tables
-				require.Contains(t, rewritten, name, "no statement of this test has the internal form of %s", f.Name())
-			}
+			require.Contains(t, rewritten, name, "no statement of this test has the internal form of %s", f.Name())
 		}
 	}
 }

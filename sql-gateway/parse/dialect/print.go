@@ -2,6 +2,7 @@ package dialect
 
 import (
 	"bytes"
+	"math"
 	"unicode/utf8"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -59,6 +60,10 @@ func printable(node ast.Node) ast.Node {
 		}
 	case *ast.TableOptimizerHint:
 		encodeViewHint(n)
+	case *ast.SetOprStmt:
+		if hasNestedWith(n) && n.Limit == nil { // see nestedWith, which ParseStored does not apply
+			n.Limit = &ast.Limit{Count: ast.NewValueExpr(uint64(math.MaxUint64), "", "")}
+		}
 	case *ast.SetOprSelectList:
 		dropRepeatedWith(n)
 		encloseLockingOperand(n)

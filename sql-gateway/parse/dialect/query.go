@@ -1,33 +1,44 @@
 package dialect
 
 import (
+	"math"
 	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/format"
 
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
-// nestedWith turns the parenthesized query of WITH c AS (...) (WITH ...) into a derived table. The parser has one field for both
-// clauses, and would keep only the outer one. Token i is the inner WITH.
-//
-//	WITH c AS (...) (WITH ...)  =>  WITH c AS (...) SELECT * FROM (WITH ...) AS scree_query
+// noLimit is the largest row count of a LIMIT.
+const noLimit = "18446744073709551615"
+
+// nestedWith adds a LIMIT without effect to WITH c AS (...) (WITH ...). Without a clause after the parentheses, the parser has one
+// field for both WITH clauses, and keeps only the outer one. Token i is the inner WITH.
 func (r *rewriter) nestedWith(i int) {
 	if !r.Match(i-2, ") (") || r.Word(r.PreviousOf(i-2, "(")-1) != "as" {
 		return
 	}
 	if end := r.ClosingParen(i-1) + 1; end > 0 && r.Match(end, ")|;|$") {
-		r.set(i-1, end, "SELECT * FROM "+r.span(i-1, end)+" AS scree_query")
+		r.set(end-1, end, ") LIMIT "+noLimit)
 	}
 }
 
-// notLateral is the first name of a column list whose table is LATERAL only for the parser.
-const notLateral = "scree_not_lateral"
+// hasNestedWith reports whether n is a WITH clause and one query in parentheses that has another, without ORDER BY.
+func hasNestedWith(n *ast.SetOprStmt) bool {
+	return n.With != nil && len(n.SelectList.Selects) == 1 && n.OrderBy == nil &&
+		astutil.Contains(n.SelectList, func(*ast.WithClause) bool { return true })
+}
+
+func isNoLimit(count ast.ExprNode) bool {
+	v, ok := count.(ast.ValueExpr)
+	return ok && v.GetValue() == uint64(math.MaxUint64)
+}
 
 // columnList adds LATERAL to a derived table with a column list, because the parser accepts the list only on lateral derived
-// tables. A fixup removes it again. Token i is the parenthesis that opens the query.
+// tables. The first name marks it for removal by decode. Token i is the parenthesis that opens the query.
 //
 //	FROM (SELECT ...) AS t (a, b)  =>  FROM LATERAL (SELECT ...) AS t (scree_not_lateral, a, b)
 func (r *rewriter) columnList(i int) {
@@ -48,14 +59,6 @@ func (r *rewriter) columnList(i int) {
 	}
 	r.insert(i, "LATERAL ")
 	r.insert(alias+2, notLateral+", ")
-	r.fixups = append(r.fixups, func(stmt ast.StmtNode) ast.StmtNode {
-		astutil.Each(stmt, func(t *ast.TableSource) {
-			if len(t.ColumnNames) > 0 && t.ColumnNames[0].L == notLateral {
-				t.Lateral, t.ColumnNames = false, t.ColumnNames[1:]
-			}
-		})
-		return stmt
-	})
 }
 
 // isReserved reports whether a word cannot be a name without quotes.
@@ -75,14 +78,30 @@ func (r *rewriter) booleanItem(i int) {
 	}
 }
 
-// oneRow is a table that takes the place of DUAL.
-const oneRow = "(SELECT 1 AS scree_dual) AS scree_dual"
+// Dual is the table DUAL, of a query that has a HAVING or WINDOW clause. Other queries without tables have no FROM clause.
+type Dual struct{ tableNode }
+
+func (n *Dual) Syntax() []any                         { return []any{"dual"} }
+func (n *Dual) Accept(v ast.Visitor) (ast.Node, bool) { return acceptComposite(n, v) }
+func (n *Dual) Restore(ctx *format.RestoreCtx) error  { return restore(ctx, n.Syntax()...) }
+
+// decodeDual reverses dual, unless a view of an earlier release has the table's column in place of a star.
+func decodeDual(s *ast.SelectStmt) {
+	if s.From == nil || s.From.TableRefs.Right != nil {
+		return
+	}
+	if t, ok := s.From.TableRefs.Left.(*ast.TableSource); ok && t.AsName.L == dualTable &&
+		!astutil.Contains(s.Fields, func(c *ast.ColumnName) bool { return c.Table.L == dualTable }) {
+		*t = ast.TableSource{Source: new(Dual)}
+	}
+}
 
 // dual gives a table to the SELECT at token i, if it has none and has a HAVING or WINDOW clause. The parser accepts those only
 // with a table, except for HAVING directly after the select list.
 //
-//	SELECT 1 AS x FROM DUAL HAVING x  =>  SELECT 1 AS x FROM (SELECT 1 AS scree_dual) AS scree_dual HAVING x
+//	SELECT 1 AS x FROM DUAL HAVING x  =>  SELECT 1 AS x FROM (SELECT 1) AS scree_dual HAVING x
 func (r *rewriter) dual(i int) {
+	const oneRow = "(SELECT 1) AS " + dualTable
 	first := -1 // the first clause after the select list
 	for k := i + 1; k < len(r.Tokens) && r.Tokens[k].Depth >= r.Tokens[i].Depth; k++ {
 		if r.Tokens[k].Depth > r.Tokens[i].Depth || r.Word(k-1) == "." {

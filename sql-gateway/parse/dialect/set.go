@@ -1,8 +1,12 @@
 package dialect
 
 import (
-	"github.com/pingcap/tidb/pkg/parser/ast"
+	"strings"
 
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -13,14 +17,64 @@ func init() {
 	)
 }
 
-// parseResetPersist parses RESET PERSIST [IF EXISTS] name as SET GLOBAL name = DEFAULT. SET finds the condition in the text.
+// SetStmt is SET. RESET PERSIST name is the same as SET GLOBAL name = DEFAULT.
+type SetStmt struct {
+	*ast.SetStmt
+	// Scopes has one element for each assignment.
+	Scopes []Scope
+	// IfExists is set for RESET PERSIST IF EXISTS.
+	IfExists bool
+}
+
+// Scope says for whom SET gives a variable its value.
+type Scope uint8
+
+// The values of Scope.
+const (
+	ForSession  Scope = iota
+	ForGlobal         // new sessions of all gateways, also after a restart
+	ForInstance       // new sessions of this gateway, until it ends or a global value is set
+	ForNext           // the session's next transaction
+)
+
+// scopesOf reads the scopes from the text. A variable without a keyword before it has that of the last keyword, as in MySQL, where
+// the parser reports the session. It also does so for SET TRANSACTION and @@transaction_isolation.
+func scopesOf(stmt *ast.SetStmt, text string, mode mysql.SQLMode) []Scope {
+	const characteristics = "@@transaction_isolation|@@transaction_read_only|@@tx_isolation|@@tx_read_only"
+	out, words, last, at := make([]Scope, len(stmt.Variables)), syntax.Parts(text, mode), ForSession, 1
+	for i, a := range stmt.Variables {
+		switch {
+		case a.IsGlobal:
+			out[i] = ForGlobal
+		case a.IsInstance:
+			out[i] = ForInstance
+		}
+		switch first := words.At(at); {
+		case first.Is("transaction"):
+			last, out[i] = ForNext, ForNext
+		case words.Match(at, "global|instance|session|local"):
+			last = out[i]
+		case a.IsSystem && first.Kind == syntax.Variable:
+			if syntax.IsOneOf(strings.ToLower(first.Text), characteristics) {
+				out[i] = ForNext
+			}
+		case a.IsSystem:
+			out[i] = last
+		}
+		at = words.NextOf(at, ",") + 1
+	}
+	return out
+}
+
+// parseResetPersist parses RESET PERSIST [IF EXISTS] name.
 func parseResetPersist(s *source) ast.StmtNode {
-	s.Accept("if", "exists")
+	ifExists := s.Accept("if", "exists")
 	name := s.Identifier()
 	if s.Accept(".") {
 		name += "." + s.Identifier()
 	}
-	return &ast.SetStmt{Variables: []*ast.VariableAssignment{{Name: name, Value: &ast.DefaultExpr{}, IsGlobal: true, IsSystem: true}}}
+	reset := &ast.VariableAssignment{Name: name, Value: &ast.DefaultExpr{}, IsGlobal: true, IsSystem: true}
+	return &SetStmt{&ast.SetStmt{Variables: []*ast.VariableAssignment{reset}}, []Scope{ForGlobal}, ifExists}
 }
 
 // persist rewrites the PERSIST after token i to GLOBAL, because SET GLOBAL persists.

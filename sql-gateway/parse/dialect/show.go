@@ -1,6 +1,7 @@
 package dialect
 
 import (
+	"math"
 	"strconv"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -34,7 +35,7 @@ func init() {
 	extend(
 		show("engine innodb status", ShowEngineStatus, nil),
 		show("binary|master logs", ShowBinaryLogs, nil),
-		show("binlog events", ShowLogEvents, showLogPosition),
+		show("binlog events", ShowLogEvents, showLimit),
 		show("replicas", ShowReplicas, nil),
 		show("slave hosts", ShowReplicas, nil),
 		show("replica status", ast.ShowReplicaStatus, showChannel),
@@ -63,51 +64,69 @@ func show(words string, tp ast.ShowStmtType, arguments func(*source, *ast.ShowSt
 
 func showProgram(s *source, stmt *ast.ShowStmt) { stmt.Procedure = s.programName() }
 
-// ShowRange is the clauses that select the rows of SHOW REPLICA STATUS and SHOW BINLOG EVENTS. It is the Where of these statements.
+// ShowRange is the clauses that select the rows of SHOW WARNINGS, SHOW REPLICA STATUS and SHOW BINLOG EVENTS.
 type ShowRange struct {
-	expressionNode
 	// Channel is the name in FOR CHANNEL, and Named reports whether the clause is present.
 	Channel string
 	Named   bool
 	// File and Position are those of IN and FROM, or zero.
 	File     string
 	Position uint64
+	// Offset and Count are those of LIMIT. Without one, Count is the largest number.
+	Offset, Count uint64
+}
+
+// showRange takes the place of the condition of WHERE, which these statements lack.
+type showRange struct {
+	expressionNode
+	ShowRange
 }
 
 // Accept implements ast.Node.
-func (n *ShowRange) Accept(v ast.Visitor) (ast.Node, bool) { return accept(n, v, nil) }
+func (n *showRange) Accept(v ast.Visitor) (ast.Node, bool) { return accept(n, v, nil) }
+
+// ShowClauses returns the condition of WHERE, which may be nil, and the other clauses that select the rows of a SHOW.
+func ShowClauses(stmt *ast.ShowStmt) (where ast.ExprNode, rows ShowRange) {
+	if n, ok := stmt.Where.(*showRange); ok {
+		return nil, n.ShowRange
+	}
+	return stmt.Where, ShowRange{Count: math.MaxUint64}
+}
 
 // showChannel parses [NONBLOCKING] [FOR CHANNEL 'name'].
 func showChannel(s *source, stmt *ast.ShowStmt) {
 	s.Accept("nonblocking")
 	name, named := s.channel()
-	stmt.Where = &ShowRange{Channel: name, Named: named}
+	stmt.Where = &showRange{ShowRange: ShowRange{Channel: name, Named: named, Count: math.MaxUint64}}
 }
 
-// showLogPosition parses [IN 'file'] [FROM position] [LIMIT ...].
-func showLogPosition(s *source, stmt *ast.ShowStmt) {
-	events := new(ShowRange)
-	stmt.Where = events
-	if s.Accept("in") {
-		events.File = s.StringValue()
-	}
-	if s.Accept("from") {
-		var err error
-		if events.Position, err = strconv.ParseUint(s.Peek(0).Text, 10, 63); err != nil {
-			s.Unexpected()
-		}
-		s.Next()
-	}
-	showLimit(s, stmt)
-}
-
-// showLimit parses an optional LIMIT without parameters as part of SHOW PROFILE, the only SHOW for which the parser accepts it.
+// showLimit parses an optional LIMIT without parameters, and for SHOW BINLOG EVENTS the [IN 'file'] [FROM position] before it.
 func showLimit(s *source, stmt *ast.ShowStmt) {
-	if s.Is("limit") && s.Word(s.NextOf(s.Pos, "?")) != "?" {
-		if profile := parseAs[*ast.ShowStmt](s, "SHOW PROFILE"); profile != nil {
-			stmt.ShowProfileLimit = profile.ShowProfileLimit
+	rows := ShowRange{Count: math.MaxUint64}
+	if stmt.Tp == ShowLogEvents && s.Accept("in") {
+		rows.File = s.StringValue()
+	}
+	if stmt.Tp == ShowLogEvents && s.Accept("from") {
+		rows.Position = s.unsigned(63)
+	}
+	if s.Accept("limit") {
+		if rows.Count = s.unsigned(64); s.Accept(",") {
+			rows.Offset, rows.Count = rows.Count, s.unsigned(64)
+		} else if s.Accept("offset") {
+			rows.Offset = s.unsigned(64)
 		}
 	}
+	stmt.Where = &showRange{ShowRange: rows}
+}
+
+// unsigned parses an integer of at most so many bits.
+func (s *source) unsigned(bits int) uint64 {
+	n, err := strconv.ParseUint(s.Peek(0).Text, 10, bits)
+	if err != nil {
+		s.Unexpected()
+	}
+	s.Next()
+	return n
 }
 
 // parseDescribePattern parses DESCRIBE t 'pattern' as SHOW COLUMNS FROM t LIKE 'pattern'.

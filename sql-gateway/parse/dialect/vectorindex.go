@@ -1,6 +1,7 @@
 package dialect
 
 import (
+	"strconv"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -13,10 +14,10 @@ var distanceFunctions = map[string]string{
 	"euclidean": "VEC_L2_DISTANCE", "cosine": "VEC_COSINE_DISTANCE", "dot": "VEC_NEGATIVE_INNER_PRODUCT",
 }
 
-// vectorIndex rewrites MariaDB's definition of a vector index to TiDB's. The parser has no place for M, so it becomes
-// KEY_BLOCK_SIZE.
+// vectorIndex rewrites MariaDB's definition of a vector index to TiDB's. M is a parameter of HNSW, which TiDB's
+// syntax requests without parameters.
 //
-//	VECTOR [KEY] k (e) M=8 DISTANCE=cosine  =>  VECTOR INDEX k ((VEC_COSINE_DISTANCE(e))) KEY_BLOCK_SIZE=8
+//	VECTOR [KEY] k (e) M=8 DISTANCE=cosine  =>  VECTOR INDEX k ((VEC_COSINE_DISTANCE(e))) USING HNSW
 func (r *rewriter) vectorIndex(i int) {
 	open := i + 1
 	for open < len(r.Tokens) && r.Word(open) != "(" && r.Word(open) != "," {
@@ -42,7 +43,9 @@ func (r *rewriter) vectorIndex(i int) {
 		value := strings.ToLower(strings.Trim(r.Tokens[at+2].Text, "'\"`"))
 		switch option, _ := r.At(at).Identifier(); strings.ToLower(option) {
 		case "m":
-			r.set(at, at+3, " KEY_BLOCK_SIZE="+value)
+			if _, err := strconv.ParseUint(value, 10, 64); err == nil {
+				r.set(at, at+3, " USING HNSW ")
+			}
 		case "distance":
 			if function = distanceFunctions[value]; function == "" {
 				r.err = sqlerr.New(mysql.ErrWrongArguments, "DISTANCE: want euclidean, cosine or dot")

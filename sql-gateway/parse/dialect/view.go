@@ -1,8 +1,9 @@
 package dialect
 
 import (
+	"strings"
+
 	"github.com/pingcap/tidb/pkg/parser/ast"
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
@@ -31,12 +32,9 @@ func parseAlterView(s *source) ast.StmtNode {
 func (r *rewriter) checkOption(i int) { r.insert(i+1, "CASCADED ") }
 
 // checkOptionOf finds the check option in the text of CREATE VIEW, because the parser reports a missing one as CASCADED.
-func checkOptionOf(text string, mode mysql.SQLMode) string {
-	switch {
-	case syntax.HasWords(text, mode, "local", "check", "option"):
-		return "LOCAL"
-	case syntax.HasWords(text, mode, "check", "option"):
-		return "CASCADED"
+func checkOptionOf(text syntax.Tokens) string {
+	if at := text.NextOf(0, "local|cascaded check option"); text.Match(at, "local|cascaded") {
+		return strings.ToUpper(text.Word(at))
 	}
 	return ""
 }

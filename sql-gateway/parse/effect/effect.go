@@ -29,8 +29,9 @@ const (
 // effects classifies every statement type that the parser can produce, including unsupported ones.
 var effects = effectsOf(map[Effect][]ast.StmtNode{
 	ControlsSession: {
-		&ast.BeginStmt{}, &ast.CommitStmt{}, &ast.RollbackStmt{}, &ast.SavepointStmt{}, &ast.ReleaseSavepointStmt{},
-		&ast.SetStmt{}, &ast.SetRoleStmt{}, &ast.SetResourceGroupStmt{}, &ast.SetSessionStatesStmt{}, &ast.UseStmt{},
+		&ast.BeginStmt{}, &dialect.BeginStmt{}, &ast.CommitStmt{}, &ast.RollbackStmt{}, &ast.SavepointStmt{},
+		&ast.ReleaseSavepointStmt{}, &ast.SetStmt{}, &dialect.SetStmt{},
+		&ast.SetRoleStmt{}, &ast.SetResourceGroupStmt{}, &ast.SetSessionStatesStmt{}, &ast.UseStmt{},
 		&ast.PrepareStmt{}, &ast.ExecuteStmt{}, &ast.DeallocateStmt{}, &ast.LockTablesStmt{}, &ast.UnlockTablesStmt{},
 		&program.ConditionStmt{},
 		&ast.CallStmt{}, // the procedure's statements are authorized individually
@@ -90,8 +91,7 @@ func Of(node ast.StmtNode) Effect { return effects[reflect.TypeOf(node)] }
 // ChangesAccounts reports whether node is an account management statement, such as CREATE USER or GRANT.
 func ChangesAccounts(node ast.StmtNode) bool {
 	switch node.(type) {
-	case *ast.CreateUserStmt, *ast.AlterUserStmt, *ast.DropUserStmt, *ast.RenameUserStmt, *ast.SetPwdStmt,
-		*dialect.CreateUserStmt,
+	case *dialect.CreateUserStmt, *ast.AlterUserStmt, *ast.DropUserStmt, *ast.RenameUserStmt, *ast.SetPwdStmt,
 		*ast.GrantStmt, *ast.RevokeStmt, *ast.GrantRoleStmt, *dialect.AdminGrantStmt, *ast.RevokeRoleStmt, *ast.SetDefaultRoleStmt:
 		return true
 	}
@@ -102,7 +102,7 @@ func ChangesAccounts(node ast.StmtNode) bool {
 // triggers and functions.
 func EndsTransaction(node ast.StmtNode) bool {
 	switch n := node.(type) {
-	case *ast.BeginStmt, *ast.CommitStmt:
+	case *dialect.BeginStmt, *ast.CommitStmt:
 		return true
 	case *ast.RollbackStmt:
 		return n.SavepointName == ""
@@ -118,7 +118,7 @@ func EndsTransaction(node ast.StmtNode) bool {
 // over to the next statement.
 func UsesNoTransaction(n ast.Node) bool {
 	switch stmt := n.(type) {
-	case *ast.SetStmt, *ast.ShowStmt, *ast.DoStmt, *ast.UseStmt, *ast.PrepareStmt, *ast.DeallocateStmt, *ast.SavepointStmt:
+	case *dialect.SetStmt, *ast.ShowStmt, *ast.DoStmt, *ast.UseStmt, *ast.PrepareStmt, *ast.DeallocateStmt, *ast.SavepointStmt:
 		return true
 	case *ast.SelectStmt:
 		return stmt.From == nil

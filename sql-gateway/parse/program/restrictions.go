@@ -32,11 +32,11 @@ func (p *parser) checkAllowed(node ast.StmtNode, into bool) error {
 		return p.checkCommit(n.TemporaryKeyword == ast.TemporaryNone)
 	case *ast.DropTableStmt:
 		return p.checkCommit(n.TemporaryKeyword == ast.TemporaryNone)
-	case *ast.BeginStmt, *ast.CommitStmt:
+	case *ast.CommitStmt:
 		return p.checkCommit(true)
 	case *ast.RollbackStmt:
 		return p.checkCommit(n.SavepointName == "")
-	case ast.DDLNode:
+	case ast.DDLNode: // including START TRANSACTION
 		return p.checkCommit(true)
 	}
 	return nil

@@ -20,8 +20,6 @@ const secret = "<secret>"
 func Statement(node ast.StmtNode, text string, mode mysql.SQLMode) string {
 	var shown ast.Node
 	switch n := node.(type) {
-	case *ast.CreateUserStmt:
-		shown = createUserWithoutSecrets(n)
 	case *dialect.CreateUserStmt:
 		shown = &dialect.CreateUserStmt{CreateUserStmt: createUserWithoutSecrets(n.CreateUserStmt), DefaultRoles: n.DefaultRoles}
 	case *ast.AlterUserStmt:
@@ -34,7 +32,7 @@ func Statement(node ast.StmtNode, text string, mode mysql.SQLMode) string {
 	case *ast.SetPwdStmt:
 		c := *n
 		c.Password, shown = secret, &c
-	case *ast.SetStmt: // a user variable may hold the text of a statement with a password
+	case *dialect.SetStmt: // a user variable may hold the text of a statement with a password
 		if mentionsSecret(text, mode) {
 			return replaceStrings(text, mode, func(syntax.Token) string { return "'" + secret + "'" })
 		}

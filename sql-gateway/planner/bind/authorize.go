@@ -102,6 +102,12 @@ func (c *Context) Table(name *ast.TableName, use privilege.Use) (*privilege.Guar
 	return &privilege.Guard{Table: t, Use: use}, nil
 }
 
+// PermanentTable is Table for a name that never denotes a temporary table.
+func (c *Context) PermanentTable(name *ast.TableName, use privilege.Use) (*privilege.Guard, error) {
+	defer c.hideTemporary()()
+	return c.Table(name, use)
+}
+
 // enterView makes names resolve as in the query of a view, until leave is called.
 func (c *Context) enterView(g *privilege.Guard) (leave func(), err error) {
 	outer, view := c.view, privilege.EnterView(g)

@@ -55,6 +55,9 @@ func (b *builder) tableSource(ts *ast.TableSource, sc *scope) (logical.Node, []*
 		return b.namedTable(s, ts.AsName.O, sc)
 	case *ast.Join:
 		return b.tableRef(s, sc)
+	case *dialect.Dual:
+		node, err := b.from(nil, sc)
+		return node, nil, err
 	case *dialect.JSONTable:
 		return b.jsonTable(s, ts.AsName.O, sc)
 	case *dialect.Series:

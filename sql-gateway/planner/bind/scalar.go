@@ -74,6 +74,11 @@ func RowQuery(ctx *Context, node ast.ExprNode, columns []logical.Field, values m
 		var c *clause
 		c, given = rowClause(b, columns, values)
 		c.plan = &plan
+		if len(columns) > 0 && columns[0].InComputingView {
+			if err := c.viewOfRow(columns[0].Guard, given); err != nil {
+				return nil, err
+			}
+		}
 		e, err := c.build(node)
 		if err != nil {
 			return nil, err

@@ -236,7 +236,7 @@ func (q *selectBuilder) star(w *ast.WildCardField) error {
 	if q.b.ctx.Star != nil {
 		q.b.ctx.Star(w, q.scope.columnNames(shown))
 	}
-	if len(shown) == 0 && q.s.From == nil {
+	if len(shown) == 0 && len(q.scope.sources) == 0 {
 		return sqlerr.New(mysql.ErrNoTablesUsed)
 	}
 	q.list.shown = len(q.list.items)

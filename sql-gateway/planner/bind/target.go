@@ -3,7 +3,6 @@ package bind
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -11,7 +10,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -26,6 +25,9 @@ type Target struct {
 	Columns []int
 	// Assigned are the offsets for ON DUPLICATE KEY UPDATE, or for the SET clause of LOAD DATA.
 	Assigned []int
+
+	rowAlias string
+	aliases  map[int]string // the names of the new row's columns under rowAlias, by offset
 }
 
 // InsertedTable returns the name of the table or view in an INSERT.
@@ -46,6 +48,14 @@ func insertUse(stmt *ast.InsertStmt) privilege.Use {
 
 // InsertTarget resolves the target of an INSERT or REPLACE.
 func InsertTarget(ctx *Context, stmt *ast.InsertStmt) (*Target, error) {
+	t, err := insertedColumns(ctx, stmt)
+	if err != nil {
+		return nil, err
+	}
+	return t, t.aliasRow(dialect.RowAliasOf(stmt))
+}
+
+func insertedColumns(ctx *Context, stmt *ast.InsertStmt) (*Target, error) {
 	t, err := newTarget(ctx, InsertedTable(stmt), insertUse(stmt), "INSERT")
 	if err != nil {
 		return nil, err
@@ -158,16 +168,4 @@ func (t *Target) Column(ctx *Context, cn *ast.ColumnName, need account.Privilege
 		return 0, sqlerr.New(mysql.ErrBadField, cn.Name.O, "field list")
 	}
 	return at, ctx.authorizeGuarded(t.Guard, t.Table.Columns[at].Name, need, rule)
-}
-
-// Field returns a column of the base table as the statement's expressions see it. It has no name if the view lacks it.
-func (t *Target) Field(offset int) logical.Field {
-	c := t.Table.Columns[offset]
-	f := logical.Field{
-		Name: c.Name, OrigName: c.Name, Table: t.Table.Name, OrigTable: t.Table.Name, DB: t.Table.DB, Type: c.Type, Guard: t.Guard,
-	}
-	if t.View != nil {
-		f.Name, f.Table, f.DB = t.Guard.Columns[strings.ToLower(c.Name)], t.Guard.Table.Name, t.Guard.Table.DB
-	}
-	return f
 }

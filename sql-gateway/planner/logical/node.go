@@ -518,6 +518,8 @@ type Field struct {
 	Hex bool
 	// Guard is set for a column of the row that a statement writes. An expression that names the column must be allowed to read it.
 	Guard *privilege.Guard
+	// InComputingView is set if Guard is that of a view that also has computed columns.
+	InComputingView bool
 }
 
 // Mapping has what the columns that are computed stand for.

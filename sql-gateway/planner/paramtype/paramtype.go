@@ -10,7 +10,6 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
-	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
 // Infer fills in the elements of types that are nil, where it can. types has one element for each parameter of stmt. It binds the
@@ -104,11 +103,7 @@ func (v *paramColumns) insert(c *bind.Context, stmt *ast.InsertStmt) {
 	if err != nil {
 		return
 	}
-	fields, values := make([]logical.Field, len(t.Table.Columns)), map[string]int{}
-	for i := range fields {
-		fields[i] = t.Field(i)
-		values[fields[i].Name] = i
-	}
+	fields, values := t.Fields(true)
 	for _, row := range stmt.Lists {
 		for i, x := range row[:min(len(row), len(t.Columns))] {
 			v.infer(x, fields[t.Columns[i]].Type)

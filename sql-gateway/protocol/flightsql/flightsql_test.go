@@ -508,6 +508,8 @@ func TestParameterTypesOfExpressions(t *testing.T) {
 		"UPDATE typed SET s = ? WHERE YEAR(d) = ?":                                          "utf8 int64",
 		"DELETE FROM typed WHERE d + INTERVAL 1 DAY < ?":                                    "date32",
 		"SELECT ?, ? = ?": "utf8 utf8 utf8",
+		"INSERT INTO typed (d, f) VALUES (?, 1) AS n ON DUPLICATE KEY UPDATE a = n.d > ?, s = n.f * ?":      "date32 date32 float64",
+		"INSERT INTO typed (d, f) VALUES (NULL, 1) AS n (x, y) ON DUPLICATE KEY UPDATE a = x > ? AND y > ?": "date32 float64",
 	} {
 		st, err := c.Prepare(c.ctx, text)
 		require.NoError(t, err, text)

@@ -1,0 +1,116 @@
+package bind
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+// This file has the names by which the expressions of an INSERT or LOAD DATA read the row that is written.
+
+// Fields returns the columns of the base table as the statement's expressions see them. A column has no name if the view lacks it.
+// withNew appends those of the new row of ON DUPLICATE KEY UPDATE, and values then has their positions for VALUES().
+func (t *Target) Fields(withNew bool) (fields []logical.Field, values map[string]int) {
+	computes := t.HasComputedColumns()
+	for _, c := range t.Table.Columns {
+		f := logical.Field{
+			Name: c.Name, OrigName: c.Name, Table: t.Table.Name, OrigTable: t.Table.Name, DB: t.Table.DB, Type: c.Type, Guard: t.Guard,
+		}
+		if t.View != nil {
+			f.Name, f.Table, f.DB = t.Guard.Columns[strings.ToLower(c.Name)], t.Guard.Table.Name, t.Guard.Table.DB
+			f.InComputingView = computes
+		}
+		fields = append(fields, f)
+	}
+	if !withNew {
+		return fields, nil
+	}
+	values = make(map[string]int, len(fields))
+	for offset, f := range fields {
+		values[f.Name] = len(fields)
+		f.Name = "VALUES(" + f.Name + ")" // not to be found by the column's own name
+		if alias, ok := t.aliases[offset]; ok {
+			f.Name, f.Table, f.DB = alias, t.rowAlias, ""
+		}
+		fields = append(fields, f)
+	}
+	return fields, values
+}
+
+// HasComputedColumns reports whether the target is a view with other columns than its Fields. Only RowQuery resolves those.
+func (t *Target) HasComputedColumns() bool { return t.View != nil && !t.View.hasPlainColumns() }
+
+// aliasRow applies the alias in INSERT ... VALUES ... AS name (columns), which may be nil.
+func (t *Target) aliasRow(alias *dialect.RowAlias) error {
+	switch {
+	case alias == nil:
+		return nil
+	case strings.EqualFold(alias.Name.O, t.Guard.Table.Name):
+		return sqlerr.New(mysql.ErrNonuniqTable, alias.Name.O)
+	case len(alias.Columns) > 0 && len(alias.Columns) != len(t.Columns):
+		return sqlerr.New(mysql.ErrViewWrongList)
+	}
+	t.rowAlias, t.aliases = alias.Name.O, make(map[int]string, len(t.Columns))
+	fields, _ := t.Fields(false)
+	seen := make(map[string]bool, len(t.Columns))
+	for i, offset := range t.Columns {
+		name := fields[offset].Name
+		if len(alias.Columns) > 0 {
+			name = alias.Columns[i].O
+		}
+		if _, twice := t.aliases[offset]; seen[strings.ToLower(name)] && !twice { // the execution reports a repeated column
+			return sqlerr.New(mysql.ErrDupFieldName, name)
+		}
+		seen[strings.ToLower(name)], t.aliases[offset] = true, name
+	}
+	return nil
+}
+
+// viewOfRow makes the clause c see the view that g guards, as if its only table consisted of the row. It replaces the first names
+// of c, which are the columns of that table.
+func (c *clause) viewOfRow(g *privilege.Guard, row []*scalar.Column) error {
+	c.b.ignoresIndexes = true
+	node, names, err := c.b.view(&privilege.Guard{Table: g.Table, Use: g.Use}, g.Use.Table, &scope{})
+	if err != nil {
+		return err
+	}
+	*c.plan = withoutFilters(node, func(scan *logical.Scan) logical.Node {
+		table := c.b.scans[scan]
+		width := len(table.table.Columns)
+		p := &logical.Project{Child: *c.plan, Out: slices.Clone(table.cols[:width])}
+		for _, col := range row[:width] {
+			p.Exprs = append(p.Exprs, scalar.Ref(col))
+		}
+		c.scope.names = slices.Concat(names, c.scope.names[width:])
+		return p
+	})
+	return nil
+}
+
+// withoutFilters removes the conditions and sorts from the plan of a view of one table, and replaces its scan.
+func withoutFilters(node logical.Node, replace func(*logical.Scan) logical.Node) logical.Node {
+	var j *logical.Join
+	switch n := node.(type) {
+	case *logical.Scan:
+		return replace(n)
+	case *logical.Project:
+		n.Child = withoutFilters(n.Child, replace)
+		return n
+	case *logical.Join:
+		j = n
+	case *logical.Apply:
+		j = &n.Join
+	}
+	if j == nil || !j.Kind.RightColumns() && j.Mark == nil {
+		return withoutFilters(node.Inputs()[0], replace)
+	}
+	j.Left = withoutFilters(j.Left, replace)
+	return node
+}
