@@ -150,7 +150,7 @@ func readsTableName(n ast.Node) bool {
 		text := types.ExprString(n)
 		qualifier := strings.HasSuffix(text, ".Schema.O") || strings.HasSuffix(text, ".Schema.L")
 		return qualifier && !strings.Contains(text, ".Procedure.") ||
-			slices.Contains([]string{"schema.DatabaseOf", "program.UsesOf", "astutil.Targets"}, text)
+			slices.Contains([]string{"schema.DatabaseOf", "program.UsesOf"}, text)
 	}
 	return false
 }

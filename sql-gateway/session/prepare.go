@@ -148,9 +148,7 @@ func (e *execution) describe() ([]wire.Column, *planner.Reusable, error) {
 		}
 	case *ast.AddQueryWatchStmt:
 		columns = wireColumns(watchAddResult().Fields)
-	case *ast.BRIEStmt:
-		columns = wireColumns(show.BackupResult(stmt.Kind).Fields)
-	case *dialect.RestoreStmt:
+	case *dialect.BackupStmt:
 		columns = wireColumns(show.BackupResult(stmt.Kind).Fields)
 	case *ast.ExplainStmt:
 		columns, err = e.describeExplain(c, stmt)

@@ -68,7 +68,7 @@ func (s *Session) resourceControl() *kvrpcpb.ResourceControlContext {
 // backgroundTask returns the statement's background task type. It is empty for all statements except backups, restores and imports.
 func (st *statement) backgroundTask() string {
 	switch st.node.(type) {
-	case *ast.BRIEStmt, *dialect.RestoreStmt:
+	case *dialect.BackupStmt:
 		return schema.TaskBackup
 	}
 	if st.imports != nil {

@@ -42,9 +42,7 @@ func (e *execution) run(p *plan) (*result, error) {
 		return e.runAdmin(stmt)
 	case *ast.AddQueryWatchStmt:
 		return e.addWatch(stmt)
-	case *ast.BRIEStmt:
-		return e.backUpOrRestore(stmt, stmt)
-	case *dialect.RestoreStmt:
+	case *dialect.BackupStmt:
 		return e.backUpOrRestore(stmt.BRIEStmt, stmt.As)
 	case *ast.SplitRegionStmt:
 		return e.split(stmt)

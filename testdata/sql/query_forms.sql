@@ -348,3 +348,11 @@ ERROR 1096
 2	2
 OK, 0 rows affected
 1	1
+
+# KILL takes any expression over the variables of a program.
+sql
+CREATE PROCEDURE kills(id BIGINT) KILL QUERY id + 1;
+CALL kills(2000000000);
+----
+OK, 0 rows affected
+ERROR 1094

@@ -58,10 +58,6 @@ func (c *Checker) Check(node ast.StmtNode) error {
 	return c.checkAdmin(node)
 }
 
-func (c *Checker) restore() error {
-	return c.requireGlobal(account.Super, "SUPER or RESTORE_ADMIN", "RESTORE_ADMIN")
-}
-
 // configure checks SHOW CONFIG and SET CONFIG. TiDB's static privilege CONFIG does not exist here: earlier releases cannot read an
 // account that has it.
 func (c *Checker) configure() error {
@@ -102,13 +98,11 @@ func (c *Checker) checkAdmin(node ast.StmtNode) error {
 		return c.configure()
 	case *ast.ShutdownStmt, *ast.RestartStmt:
 		return c.requireGlobal(account.Shutdown, "SHUTDOWN")
-	case *ast.BRIEStmt:
+	case *dialect.BackupStmt:
 		if n.Kind == ast.BRIEKindRestore {
-			return c.restore()
+			return c.requireGlobal(account.Super, "SUPER or RESTORE_ADMIN", "RESTORE_ADMIN")
 		}
 		return c.requireGlobal(account.Super, "SUPER or BACKUP_ADMIN", "BACKUP_ADMIN")
-	case *dialect.RestoreStmt:
-		return c.restore()
 	case *dialect.ReplicationStmt:
 		if n.Op == dialect.ResetReplica {
 			return c.requireGlobal(account.Reload, "RELOAD")

@@ -46,4 +46,9 @@ type rewriter struct {
 
 func (r *rewriter) Enter(n ast.Node) (_ ast.Node, skip bool) { return n, r.enter != nil && !r.enter(n) }
 
-func (r *rewriter) Leave(n ast.Node) (ast.Node, bool) { return r.leave(n), true }
+func (r *rewriter) Leave(n ast.Node) (ast.Node, bool) {
+	if kill, ok := n.(*ast.KillStmt); ok && kill.Expr != nil { // the parser's traversal skips it
+		kill.Expr = Rewrite(kill.Expr, r.enter, r.leave)
+	}
+	return r.leave(n), true
+}

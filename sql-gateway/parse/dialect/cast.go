@@ -18,7 +18,10 @@ func (r *rewriter) castTarget(i int) {
 	if start >= end {
 		return
 	}
-	if spelling := r.castSpelling(start, end); spelling != "" {
+	standard := castTypes[r.Word(start)]
+	if standard != "" && r.Word(i) == "cast" && (start+1 == end || r.Word(start+1) == "(" && r.ClosingParen(start+1)+1 == end) {
+		r.set(start, start+1, standard)
+	} else if spelling := r.castSpelling(start, end); spelling != "" {
 		r.set(start, end, spelling)
 	}
 }
@@ -65,17 +68,6 @@ func (r *rewriter) castSpelling(start, end int) string {
 // castTypes maps the standard SQL types that the parser does not accept in CAST to their MySQL equivalents.
 var castTypes = map[string]string{
 	"int": "SIGNED", "integer": "SIGNED INTEGER", "varchar": "CHAR", "numeric": "DECIMAL",
-}
-
-// castType replaces the type name after the AS at token i with its MySQL equivalent, if it is the target type of CAST.
-func (r *rewriter) castType(i int) {
-	end := i + 2
-	if r.Word(end) == "(" {
-		end = r.ClosingParen(end) + 1
-	}
-	if r.Word(end) == ")" && r.Word(r.OpeningParen(i)-1) == "cast" {
-		r.set(i+1, i+2, castTypes[r.Word(i+1)])
-	}
 }
 
 // atTimeZone rewrites AT TIME ZONE in a CAST to a conversion from the session's time zone.

@@ -68,7 +68,6 @@ func init() {
 		clause("true|false", (*rewriter).booleanItem),
 		clause("grouping sets (", (*rewriter).groupingSets),
 		clause("rollup (", (*rewriter).rollup),
-		clause("as int|integer|varchar|numeric", (*rewriter).castType),
 		clause("cast|convert (", (*rewriter).castTarget),
 		// Operators.
 		clause("escape", (*rewriter).likeEscape),

@@ -62,6 +62,8 @@ func decodeStatement(stmt ast.StmtNode, text string, mode mysql.SQLMode) ast.Stm
 		return &CreateViewStmt{CreateViewStmt: n, CheckOption: checkOptionOf(syntax.Parts(text, mode))}
 	case *ast.CreateUserStmt:
 		return &CreateUserStmt{CreateUserStmt: n}
+	case *ast.BRIEStmt:
+		return &BackupStmt{n, n}
 	case *ast.SetStmt:
 		return &SetStmt{SetStmt: n, Scopes: scopesOf(n, text, mode)}
 	case *ast.BeginStmt:
@@ -115,10 +117,6 @@ func decode(node ast.Node) ast.Node {
 	case *ast.ByItem:
 		if key, ok := n.Expr.(*NullsGreatest); ok && n.Desc {
 			key.Desc, n.Desc = true, false
-		}
-	case *ast.KillStmt:
-		if n.Expr != nil { // visitors skip it
-			n.Expr = astutil.Rewrite(n.Expr, nil, decode)
 		}
 	case *ast.SelectStmt:
 		decodeQualify(n)

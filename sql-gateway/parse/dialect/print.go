@@ -23,7 +23,7 @@ func PrintQuery(query ast.Node, db string) (string, error) {
 	ctx.DefaultDB = db
 	defer eachHint(query, decodeViewHint) // the walk also removes the wrappers
 	err := astutil.Rewrite(query, nil, printable).Restore(ctx)
-	return showViewHints(out.String()), err
+	return out.String(), err
 }
 
 // ShowQuery returns the stored query of a view without the internal forms that earlier releases have stored.
@@ -59,7 +59,9 @@ func printable(node ast.Node) ast.Node {
 			return renamedSeries{n}
 		}
 	case *ast.TableOptimizerHint:
-		encodeViewHint(n)
+		if isViewHint(n.HintName.L) { // the parser prints O as the name, and chooses the form of the arguments by L
+			n.HintName.L = viewHintCarrier
+		}
 	case *ast.SetOprStmt:
 		if hasNestedWith(n) && n.Limit == nil { // see nestedWith, which ParseStored does not apply
 			n.Limit = &ast.Limit{Count: ast.NewValueExpr(uint64(math.MaxUint64), "", "")}

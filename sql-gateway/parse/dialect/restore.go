@@ -4,10 +4,10 @@ import "github.com/pingcap/tidb/pkg/parser/ast"
 
 func init() { extend(statement("restore database|schema|table", parseRestoreAs)) }
 
-// RestoreStmt is a RESTORE DATABASE or RESTORE TABLE that renames objects: RESTORE TABLE a AS b, c FROM '...'.
-type RestoreStmt struct {
+// BackupStmt is BACKUP, RESTORE, or another statement of the parser's BRIEStmt.
+type BackupStmt struct {
 	*ast.BRIEStmt
-	// As lists the same databases or tables, in the same order, under their new names.
+	// As lists the same databases or tables, in the same order, under the names that RESTORE TABLE a AS b, c FROM '...' gives them.
 	As *ast.BRIEStmt
 }
 
@@ -22,9 +22,9 @@ func parseRestoreAs(s *source) ast.StmtNode {
 		}
 	}
 	words := "RESTORE " + s.Word(1)
-	stmt := &RestoreStmt{parseAs[*ast.BRIEStmt](s, words), parseAs[*ast.BRIEStmt](&renamed, words)}
-	if s.Fail(renamed.Err); s.Err != nil || len(stmt.Tables) != len(stmt.As.Tables) || len(stmt.Schemas) != len(stmt.As.Schemas) {
+	from, to := parseAs[*BackupStmt](s, words), parseAs[*BackupStmt](&renamed, words)
+	if s.Fail(renamed.Err); s.Err != nil || len(from.Tables) != len(to.Tables) || len(from.Schemas) != len(to.Schemas) {
 		return nil
 	}
-	return stmt
+	return &BackupStmt{from.BRIEStmt, to.BRIEStmt}
 }

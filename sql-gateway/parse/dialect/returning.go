@@ -73,7 +73,10 @@ func (s *source) splitAtReturning(i int) (ast.StmtNode, error) {
 	query.Fields.Fields = query.Fields.Fields[1:]
 	switch stmt := stmt.(type) {
 	case *ast.InsertStmt:
-		return newReturning(stmt, query.Fields), nil
+		last := 0 // parameters are numbered in the order of their offsets, and those of the list are from another text
+		astutil.Each(stmt, func(m *driver.ParamMarkerExpr) { last = max(last, m.Offset) })
+		astutil.Each(query.Fields, func(m *driver.ParamMarkerExpr) { m.Offset += last })
+		return &ReturningStmt{Insert: stmt, List: query.Fields}, nil
 	case *ast.UpdateStmt:
 		return nil, sqlerr.NotSupported("UPDATE ... RETURNING")
 	case *ast.DeleteStmt:
@@ -84,12 +87,4 @@ func (s *source) splitAtReturning(i int) (ast.StmtNode, error) {
 		return nil, sqlerr.NotSupported("EXPLAIN ... RETURNING")
 	}
 	return nil, errNoExtension
-}
-
-// newReturning joins a statement and a select list that have been parsed from different texts.
-func newReturning(stmt *ast.InsertStmt, list *ast.FieldList) *ReturningStmt {
-	last := 0 // parameters are numbered in the order of their offsets
-	astutil.Each(stmt, func(m *driver.ParamMarkerExpr) { last = max(last, m.Offset) })
-	astutil.Each(list, func(m *driver.ParamMarkerExpr) { m.Offset += last })
-	return &ReturningStmt{Insert: stmt, List: list}
 }

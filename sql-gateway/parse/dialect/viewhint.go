@@ -1,13 +1,11 @@
 package dialect
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
-	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // The names of the hints about materialized views. The views in MV_REWRITE(view, ...) are the hint's Tables.
@@ -16,8 +14,8 @@ const (
 	HintNoViewRewrite = "no_mv_rewrite"
 )
 
-// The parser neither reads nor prints these hints. For both, each becomes viewHintCarrier, whose first table is the hint's name
-// with viewHintPrefix. Views of earlier releases are stored in that form.
+// The parser does not know these hints. For it, each becomes viewHintCarrier, whose first table is the hint's name with
+// viewHintPrefix. Views of earlier releases are stored in that form.
 const (
 	viewHintCarrier = "shuffle_join"
 	viewHintPrefix  = "scree_"
@@ -56,35 +54,12 @@ func eachHint(root ast.Node, do func(*ast.TableOptimizerHint)) {
 	})
 }
 
-// decodeViewHint turns a carrier into the hint that it stands for.
+// decodeViewHint turns a carrier into the hint that it stands for. It also reverses printable.
 func decodeViewHint(h *ast.TableOptimizerHint) {
-	if h.HintName.L != viewHintCarrier || len(h.Tables) == 0 {
+	if h.HintName = ast.NewCIStr(h.HintName.O); h.HintName.L != viewHintCarrier || len(h.Tables) == 0 {
 		return
 	}
 	if name, ok := strings.CutPrefix(h.Tables[0].TableName.L, viewHintPrefix); ok && isViewHint(name) {
 		h.HintName, h.Tables = ast.NewCIStr(name), h.Tables[1:]
 	}
-}
-
-func encodeViewHint(h *ast.TableOptimizerHint) {
-	if isViewHint(h.HintName.L) {
-		h.Tables = slices.Concat([]ast.HintTable{{TableName: ast.NewCIStr(viewHintPrefix + h.HintName.L)}}, h.Tables)
-		h.HintName = ast.NewCIStr(viewHintCarrier)
-	}
-}
-
-// showViewHints replaces the carriers in a printed query.
-func showViewHints(text string) string {
-	var pairs []string
-	for _, name := range []string{HintViewRewrite, HintNoViewRewrite} {
-		carrier, shown := strings.ToUpper(viewHintCarrier)+"(`"+viewHintPrefix+name+"`", strings.ToUpper(name)+"("
-		pairs = append(pairs, carrier+", ", shown, carrier, shown)
-	}
-	out, s := editedText{text: text}, syntax.New(text, 0)
-	for t := s.Next(); t.Kind != syntax.End; t = s.Next() {
-		if t.Kind == syntax.Hint {
-			out.edits = append(out.edits, edit{t.From, t.To(), strings.NewReplacer(pairs...).Replace(t.Text)})
-		}
-	}
-	return out.String()
 }

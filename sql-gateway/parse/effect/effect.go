@@ -70,7 +70,7 @@ var effects = effectsOf(map[Effect][]ast.StmtNode{
 		&ast.SplitRegionStmt{}, &ast.CompactTableStmt{}, &ast.DistributeTableStmt{}, &ast.CancelDistributionJobStmt{},
 		&ast.CreateBindingStmt{}, &ast.DropBindingStmt{}, &ast.SetBindingStmt{}, &ast.RecommendIndexStmt{}, &ast.PlanReplayerStmt{},
 		&ast.CalibrateResourceStmt{}, &ast.AddQueryWatchStmt{}, &ast.DropQueryWatchStmt{},
-		&ast.BRIEStmt{}, &dialect.RestoreStmt{}, &ast.ImportIntoActionStmt{}, &ast.TrafficStmt{},
+		&ast.BRIEStmt{}, &dialect.BackupStmt{}, &ast.ImportIntoActionStmt{}, &ast.TrafficStmt{},
 		&ast.BinlogStmt{}, &dialect.ReplicationStmt{},
 	},
 })

@@ -134,7 +134,7 @@ func (p *parser) sql() Statement {
 	if p.Err != nil {
 		return nil
 	}
-	node, err := p.parseStatement(text, &counts)
+	node, err := p.Parse(text)
 	if err == nil {
 		err = p.checkAllowed(node, len(s.Into) > 0 || p.cursorQueries > 0)
 	}
@@ -146,27 +146,6 @@ func (p *parser) sql() Statement {
 	s.Node = node
 	p.Pos = end
 	return s
-}
-
-// parseStatement parses text with the SQL parser. That parser does not accept a variable as the operand of KILL, so parseStatement
-// replaces the variable with a parameter marker and stores it in *reads.
-func (p *parser) parseStatement(text string, reads *[]Place) (ast.StmtNode, error) {
-	parts := syntax.Parts(text, p.Mode)
-	last := len(parts) - 1
-	if last < 1 || parts[0].Word != "kill" {
-		return p.Parse(text)
-	}
-	name, _ := parts[last].Identifier()
-	v := p.findVariable(name)
-	if v == nil {
-		return p.Parse(text)
-	}
-	node, err := p.Parse(text[:parts[last].From] + "1")
-	if kill, ok := node.(*ast.KillStmt); ok {
-		kill.Expr = ast.NewParamMarkerExpr(0)
-		*reads = []Place{{Index: v.Slot}}
-	}
-	return node, err
 }
 
 // withoutVariables returns the text of the statement in tokens [start, end) without the variables that the SQL grammar does not

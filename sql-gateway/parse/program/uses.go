@@ -28,9 +28,15 @@ func (u *Uses) visit(n ast.Node) {
 	switch n := n.(type) {
 	case *ast.TableName:
 		u.Tables = append(u.Tables, Name{n.Schema.O, n.Name.O})
-	case *ast.InsertStmt, *ast.UpdateStmt, *ast.DeleteStmt, *ast.LoadDataStmt:
-		for _, t := range astutil.Targets(n) {
-			u.Targets = append(u.Targets, Name{t.Schema.O, t.Name.O})
+	case *ast.InsertStmt:
+		u.addTargets(n.Table)
+	case *ast.UpdateStmt:
+		u.addTargets(n.TableRefs)
+	case *ast.DeleteStmt:
+		if n.Tables != nil && !astutil.Contains(n.TableRefs, func(t *ast.TableSource) bool { return t.AsName.L != "" }) {
+			u.addTargets(n.Tables)
+		} else {
+			u.addTargets(n.TableRefs)
 		}
 	case *ast.VariableExpr:
 		if n.Value != nil {
@@ -43,4 +49,17 @@ func (u *Uses) visit(n ast.Node) {
 	case *ast.FuncCallExpr:
 		u.Functions = append(u.Functions, Name{n.Schema.O, n.FnName.O})
 	}
+}
+
+// addTargets adds the tables of a clause, except those in subqueries. For a join it may include some that are only read.
+func (u *Uses) addTargets(clause ast.Node) {
+	astutil.Inspect(clause, func(n ast.Node) (descend bool) {
+		switch n := n.(type) {
+		case *ast.TableName:
+			u.Targets = append(u.Targets, Name{n.Schema.O, n.Name.O})
+		case *ast.SelectStmt, *ast.SetOprStmt, *ast.SubqueryExpr:
+			return false
+		}
+		return true
+	})
 }

@@ -21,7 +21,9 @@ func Statement(node ast.StmtNode, text string, mode mysql.SQLMode) string {
 	var shown ast.Node
 	switch n := node.(type) {
 	case *dialect.CreateUserStmt:
-		shown = &dialect.CreateUserStmt{CreateUserStmt: createUserWithoutSecrets(n.CreateUserStmt), DefaultRoles: n.DefaultRoles}
+		c := *n.CreateUserStmt
+		c.Specs, c.CommentOrAttributeOption = withoutSecrets(n.Specs), withoutComment(n.CommentOrAttributeOption)
+		shown = &dialect.CreateUserStmt{CreateUserStmt: &c, DefaultRoles: n.DefaultRoles}
 	case *ast.AlterUserStmt:
 		c := *n
 		c.Specs, c.CurrentAuth, shown = withoutSecrets(n.Specs), withoutSecret(n.CurrentAuth), &c
@@ -55,12 +57,6 @@ func Statement(node ast.StmtNode, text string, mode mysql.SQLMode) string {
 		return "'" + secret + "'"
 	}
 	return b.String()
-}
-
-func createUserWithoutSecrets(n *ast.CreateUserStmt) *ast.CreateUserStmt {
-	c := *n
-	c.Specs, c.CommentOrAttributeOption = withoutSecrets(n.Specs), withoutComment(n.CommentOrAttributeOption)
-	return &c
 }
 
 func withoutSecrets(specs []*ast.UserSpec) []*ast.UserSpec {
@@ -131,13 +127,9 @@ func mentionsSecret(text string, mode mysql.SQLMode) bool {
 
 // withoutPassword redacts the values of SOURCE_PASSWORD and MASTER_PASSWORD.
 func withoutPassword(text string, mode mysql.SQLMode) string {
-	var before [2]syntax.Token
-	s := syntax.New(text, mode)
-	for t := s.Next(); t.Kind != syntax.End; t = s.Next() {
-		if before[1].Is("=") && (before[0].Is("source_password") || before[0].Is("master_password")) {
-			return text[:t.From] + "'" + secret + "'" + withoutPassword(text[t.To():], mode)
-		}
-		before[0], before[1] = before[1], t
+	parts := syntax.Parts(text, mode)
+	if i := parts.Index("source_password|master_password ="); i >= 0 && i+2 < len(parts) {
+		return text[:parts[i+2].From] + "'" + secret + "'" + withoutPassword(text[parts[i+2].To():], mode)
 	}
 	return text
 }
@@ -145,7 +137,7 @@ func withoutPassword(text string, mode mysql.SQLMode) string {
 // takesStorageURL reports whether a statement can contain an object store URL.
 func takesStorageURL(node ast.Node) bool {
 	switch n := node.(type) {
-	case *ast.BRIEStmt, *dialect.RestoreStmt, *ast.ImportIntoStmt, *ast.LoadDataStmt:
+	case *dialect.BackupStmt, *ast.ImportIntoStmt, *ast.LoadDataStmt:
 		return true
 	case *ast.ExplainStmt:
 		return takesStorageURL(n.Stmt)

@@ -26,8 +26,8 @@ type Target struct {
 	// Assigned are the offsets for ON DUPLICATE KEY UPDATE, or for the SET clause of LOAD DATA.
 	Assigned []int
 
-	rowAlias string
-	aliases  map[int]string // the names of the new row's columns under rowAlias, by offset
+	alias   *dialect.RowAlias
+	aliases map[int]string // the names of the new row's columns under alias, by offset
 }
 
 // InsertedTable returns the name of the table or view in an INSERT.
@@ -48,18 +48,11 @@ func insertUse(stmt *ast.InsertStmt) privilege.Use {
 
 // InsertTarget resolves the target of an INSERT or REPLACE.
 func InsertTarget(ctx *Context, stmt *ast.InsertStmt) (*Target, error) {
-	t, err := insertedColumns(ctx, stmt)
-	if err != nil {
-		return nil, err
-	}
-	return t, t.aliasRow(dialect.RowAliasOf(stmt))
-}
-
-func insertedColumns(ctx *Context, stmt *ast.InsertStmt) (*Target, error) {
 	t, err := newTarget(ctx, InsertedTable(stmt), insertUse(stmt), "INSERT")
 	if err != nil {
 		return nil, err
 	}
+	t.alias = dialect.RowAliasOf(stmt)
 	rule := privilege.Named
 	if len(stmt.Columns) == 0 {
 		rule = privilege.Wildcard
@@ -152,7 +145,7 @@ func (t *Target) resolve(
 		base := cmp.Or(t.View.base, t.View.tables[0]) // a LOAD DATA may name only variables
 		t.View.base, t.Table, t.Guard = base, base.table, base.guard
 	}
-	return nil
+	return t.aliasRow()
 }
 
 // Column resolves a column of the target, and returns its offset in the base table, or -1 if cn is nil.

@@ -7,7 +7,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
-	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -37,7 +36,7 @@ func (t *Target) Fields(withNew bool) (fields []logical.Field, values map[string
 		values[f.Name] = len(fields)
 		f.Name = "VALUES(" + f.Name + ")" // not to be found by the column's own name
 		if alias, ok := t.aliases[offset]; ok {
-			f.Name, f.Table, f.DB = alias, t.rowAlias, ""
+			f.Name, f.Table, f.DB = alias, t.alias.Name.O, ""
 		}
 		fields = append(fields, f)
 	}
@@ -47,8 +46,9 @@ func (t *Target) Fields(withNew bool) (fields []logical.Field, values map[string
 // HasComputedColumns reports whether the target is a view with other columns than its Fields. Only RowQuery resolves those.
 func (t *Target) HasComputedColumns() bool { return t.View != nil && !t.View.hasPlainColumns() }
 
-// aliasRow applies the alias in INSERT ... VALUES ... AS name (columns), which may be nil.
-func (t *Target) aliasRow(alias *dialect.RowAlias) error {
+// aliasRow applies the alias in INSERT ... VALUES ... AS name (columns), if there is one.
+func (t *Target) aliasRow() error {
+	alias := t.alias
 	switch {
 	case alias == nil:
 		return nil
@@ -57,7 +57,7 @@ func (t *Target) aliasRow(alias *dialect.RowAlias) error {
 	case len(alias.Columns) > 0 && len(alias.Columns) != len(t.Columns):
 		return sqlerr.New(mysql.ErrViewWrongList)
 	}
-	t.rowAlias, t.aliases = alias.Name.O, make(map[int]string, len(t.Columns))
+	t.aliases = make(map[int]string, len(t.Columns))
 	fields, _ := t.Fields(false)
 	seen := make(map[string]bool, len(t.Columns))
 	for i, offset := range t.Columns {
