@@ -2,7 +2,8 @@ package kvclient
 
 import "context"
 
-// SnapshotTS returns the timestamp of the transaction's snapshot. It is StartTS unless RenewSnapshot or AdvanceSnapshot has moved it.
+// SnapshotTS returns the timestamp of the transaction's snapshot. It is StartTS unless RenewSnapshot or AdvanceSnapshot has moved
+// it.
 func (t *Txn) SnapshotTS() uint64 { return max(t.startTS, t.renewedTS) }
 
 // RenewSnapshot moves the transaction's snapshot to the present. An optimistic transaction that has not written or locked anything
