@@ -7,8 +7,10 @@ import (
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/auth"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -27,6 +29,12 @@ func (s *Statement) createView(ctx context.Context, stmt *dialect.CreateViewStmt
 		return schema.NotSupported("ALTER VIEW of a materialized view: use CREATE OR REPLACE MATERIALIZED VIEW")
 	case stmt.Materialized && stmt.Algorithm != ast.AlgorithmUndefined:
 		return schema.NotSupported("ALGORITHM of a materialized view")
+	}
+	if stmt.Alters {
+		stmt = withOptionsOf(old.View, *stmt)
+		if err := s.Privileges.RequireDefiner(stmt.Definer); err != nil {
+			return err
+		}
 	}
 	columns, def, err := s.defineView(stmt)
 	if err != nil {
@@ -50,6 +58,23 @@ func (s *Statement) createView(ctx context.Context, stmt *dialect.CreateViewStmt
 		return err
 	}
 	return s.buildView(ctx, stmt.ViewName, missing == nil)
+}
+
+// withOptionsOf returns a copy of an ALTER VIEW with the view's options in place of the omitted ones. As in MySQL, ALGORITHM =
+// UNDEFINED counts as omitted.
+func withOptionsOf(old *schema.View, stmt dialect.CreateViewStmt) *dialect.CreateViewStmt {
+	stmt.CreateViewStmt = new(*stmt.CreateViewStmt)
+	if stmt.KeepsDefiner {
+		name := privilege.DefinerName(old.Definer)
+		stmt.Definer = &auth.UserIdentity{Username: name.User, Hostname: name.Host}
+	}
+	if stmt.KeepsSecurity && old.SecurityType() == "INVOKER" {
+		stmt.Security = ast.SecurityInvoker
+	}
+	if stmt.Algorithm == ast.AlgorithmUndefined {
+		stmt.Algorithm = map[string]ast.ViewAlgorithm{"MERGE": ast.AlgorithmMerge, "TEMPTABLE": ast.AlgorithmTemptable}[old.Algorithm]
+	}
+	return &stmt
 }
 
 // defineView plans the query of a view, to check it and to learn its columns. These are described as those of a table that is made

@@ -15,6 +15,8 @@ type CreateViewStmt struct {
 	*ast.CreateViewStmt
 	// Alters is set for ALTER VIEW, which is CREATE OR REPLACE VIEW for a view that must exist.
 	Alters, Materialized, IfNotExists bool
+	// KeepsDefiner and KeepsSecurity are set for an ALTER VIEW without that clause, for which the parser reports a default.
+	KeepsDefiner, KeepsSecurity bool
 	// CheckOption is "LOCAL", "CASCADED" or "".
 	CheckOption string
 }
@@ -23,7 +25,8 @@ type CreateViewStmt struct {
 func parseAlterView(s *source) ast.StmtNode {
 	stmt := parseAs[*CreateViewStmt](s, "CREATE OR REPLACE "+s.Word(1))
 	if stmt != nil {
-		stmt.Alters = true
+		stmt.Alters, stmt.KeepsSecurity = true, !s.Has("sql security")
+		stmt.KeepsDefiner = s.Word(1) != "definer" && (s.Word(1) != "algorithm" || s.Word(4) != "definer")
 	}
 	return stmt
 }
