@@ -34,7 +34,7 @@ func withInvoker(text string, mode mysql.SQLMode, invoker string) (_ string, ok 
 	case w.Is("definer"):
 		const longest = 5 // DEFINER = CURRENT_USER ( )
 		return replaceCurrentUser(text, w.Rest()[:min(len(w.Rest()), longest)], invoker)
-	case w.Is("sql|view|event"), verb == "create" && w.Is("trigger|procedure|function"):
+	case w.Is("event"), verb == "create" && w.Is("sql|view|trigger|procedure|function"): // ALTER VIEW keeps the definer
 		if invoker == "" {
 			return text, verb == "create" // sources add the definer to CREATE, unless they run without accounts
 		}

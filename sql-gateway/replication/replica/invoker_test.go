@@ -12,7 +12,7 @@ func TestStatementsNameTheirInvoker(t *testing.T) {
 	for text, want := range map[string]string{
 		"alter event e comment 'x'":                                   "alter DEFINER=`app`@`h` event e comment 'x'",
 		"ALTER DEFINER=CURRENT_USER() EVENT e DO SELECT current_user": "ALTER DEFINER=`app`@`h` EVENT e DO SELECT current_user",
-		"ALTER ALGORITHM = MERGE VIEW v AS SELECT 1":                  "ALTER ALGORITHM = MERGE DEFINER=`app`@`h` VIEW v AS SELECT 1",
+		"ALTER ALGORITHM = MERGE VIEW v AS SELECT 1":                  "",
 		"GRANT SELECT ON d.* TO CURRENT_USER, b":                      "GRANT SELECT ON d.* TO `app`@`h`, b",
 		"ALTER USER USER() ACCOUNT LOCK":                              "ALTER USER `app`@`h` ACCOUNT LOCK",
 		"ALTER DEFINER = a@b EVENT e ENABLE":                          "",
