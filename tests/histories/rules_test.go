@@ -115,7 +115,10 @@ var statementRules = []struct {
 	{&rule{"generated from a replaced NULL",
 		"After a BEFORE trigger, MySQL computes a stored column from the NULL that it then replaces by the implicit default."},
 		func(g *generator, d *draft, _ usage) bool {
-			return g.judged && d.inserts && d.sources != "" && slices.ContainsFunc(g.tablesOf(d.targets), computesFromPendingNull)
+			return g.judged && slices.ContainsFunc(g.tablesOf(d.targets), func(t *relation) bool {
+				return d.inserts && d.sources != "" && computesFromPendingNull(t, "INSERT", t.columns) ||
+					computesFromPendingNull(t, "UPDATE", d.assigned)
+			})
 		}},
 	{&rule{"order across partitions", "If MySQL reads a partitioned table in an index's order, it may not sort ties by a unique key."},
 		func(g *generator, d *draft, u usage) bool {
@@ -210,10 +213,10 @@ func (g *generator) changesVanishingRows(body string) bool {
 	return strings.Contains(body, "id <= ") && g.sideEffects(written).overlaps(written)
 }
 
-func computesFromPendingNull(t *relation) bool {
-	before := slices.ContainsFunc(t.triggers, func(tr trigger) bool { return tr.timing == "BEFORE" && tr.event == "INSERT" })
+func computesFromPendingNull(t *relation, event string, written []*column) bool {
+	before := slices.ContainsFunc(t.triggers, func(tr trigger) bool { return tr.timing == "BEFORE" && tr.event == event })
 	return before && slices.ContainsFunc(t.columns, func(derived *column) bool {
-		return slices.ContainsFunc(t.columns, func(c *column) bool { return c.notNull && mentions(derived.expression, c.name) })
+		return slices.ContainsFunc(written, func(c *column) bool { return c.notNull && mentions(derived.expression, c.name) })
 	})
 }
 
