@@ -291,5 +291,5 @@ func PrivilegesOn(access *account.Access, t *schema.Table, c *schema.Column) (li
 	}
 	p := access.Column(strings.ToLower(t.DB), strings.ToLower(t.Name), strings.ToLower(c.Name))
 	names := (p & (account.Select | account.Insert | account.Update | account.References)).Names()
-	return strings.ToLower(strings.Join(names, ",")), p&account.OnTable != 0
+	return strings.ToLower(strings.Join(names, ",")), len(names) > 0 || schema.IsTemporary(t.ID)
 }
