@@ -9,6 +9,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/zaplog"
 )
 
@@ -73,17 +74,10 @@ const membersPoll = 5 * time.Second
 // followMembers keeps the members up to date until ctx ends.
 func (c *Client) followMembers(ctx context.Context) {
 	c.watchMembers()
-	tick := time.NewTicker(membersPoll)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			c.reconnectOnCAChange(ctx)
-			c.lib().GetServiceDiscovery().ScheduleCheckMemberChanged()
-		}
-	}
+	clock.Every(ctx, membersPoll, func() {
+		c.reconnectOnCAChange(ctx)
+		c.lib().GetServiceDiscovery().ScheduleCheckMemberChanged()
+	})
 }
 
 // etcdClients are the open clients of the placement driver's etcd.
