@@ -200,7 +200,8 @@ func (g *generator) joinedDelete(t source) *draft {
 	if y.query == "" && g.percent(30) {
 		d.targets, targets = d.targets|y.set, "x, y"
 	}
-	d.sql = fmt.Sprintf("DELETE %s FROM %s %sJOIN %s ON %s WHERE %s",
-		targets, x, g.maybe(20, "LEFT "), y, g.joinCondition(x, y), g.condition(pick(g, []source{x, y})))
+	outer, on, where := g.maybe(20, "LEFT "), g.joinCondition(x, y), g.condition(pick(g, []source{x, y}))
+	g.avoid(antiJoinOfJoin, g.judged && outer != "" && strings.Contains(y.query, " JOIN ") && strings.Contains(where, " IS NULL"))
+	d.sql = fmt.Sprintf("DELETE %s FROM %s %sJOIN %s ON %s WHERE %s", targets, x, outer, y, on, where)
 	return d
 }

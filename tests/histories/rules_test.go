@@ -58,6 +58,8 @@ var (
 		"In UPDATE and DELETE, MySQL may sort by a virtual column that it has not computed, and so changes the wrong rows."}
 	joinOnGeneratedColumn = &rule{"join on a generated column",
 		"If a joined UPDATE changes a generated column of its join condition, MySQL looks for further matches with the new value."}
+	antiJoinOfJoin = &rule{"anti-join of a join",
+		"With LEFT JOIN to a view of a join and IS NULL, a DELETE of MySQL may remove rows that its own join matches."}
 	nullFromJoin = &rule{"NULL from a join",
 		"If MySQL buffers the rows of a joined UPDATE, it may store 0 for NULL in a NOT NULL column, even in strict mode."}
 	unlockedRead = &rule{"unlocked read before a wait",
