@@ -20,14 +20,14 @@ func walkPages(t *testing.T, dir string, visit func(name, text string)) {
 	})
 }
 
-// The manual stays short enough to read. Words are counted as by wc -w, without the generated sections.
-func TestManualLength(t *testing.T) {
-	generated := regexp.MustCompile(`(?s)<!-- generated .*?<!-- end of generated section -->`)
-	words := 0
-	walkPages(t, "docs", func(_, text string) { words += len(strings.Fields(generated.ReplaceAllString(text, ""))) })
-	t.Logf("%d words", words)
-	require.Positive(t, words)
-	require.LessOrEqual(t, words, 45_000)
+// A guide stays short enough to read at once. Words are counted as by wc -w.
+func TestGuideLength(t *testing.T) {
+	guides := 0
+	walkPages(t, "docs/guides", func(name, text string) {
+		guides++
+		assert.LessOrEqual(t, len(strings.Fields(text)), 1500, name)
+	})
+	require.Positive(t, guides)
 }
 
 // Each of the first three sections of a guide has an example that a test runs. tests/process runs sh and sql blocks. A block of Go
