@@ -158,7 +158,11 @@ var assignedValues = []feature[func(*generator, source, *column) string]{
 }
 
 func (g *generator) assignedValue(s source, c *column) (text string) {
-	g.retry(func() { text = choose(g, assignedValues).build(g, s, c) })
+	g.retry(func() {
+		text = choose(g, assignedValues).build(g, s, c)
+		g.avoid(zeroDate, g.judged && c.notNull && slices.Contains([]string{dates, datetimes, timestamps}, c.family) &&
+			slices.ContainsFunc(s.columns, func(from *column) bool { return !from.notNull && mentions(text, from.name) }))
+	})
 	return text
 }
 
