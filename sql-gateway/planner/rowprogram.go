@@ -60,13 +60,16 @@ func (p *RowProgram) Begin(ctx *bind.Context) (*scalar.Run, error) {
 
 // PlanRow plans an expression with subqueries over the given columns. The arguments are those of bind.BuildScalar.
 func PlanRow(ctx *bind.Context, node ast.ExprNode, columns []logical.Field, values map[string]int) (*exec.RowQuery, error) {
-	b, given, err := bind.RowQuery(ctx, node, columns, values)
+	return planRow(bind.RowQuery(ctx, node, columns, values))
+}
+
+// PlanInView plans bind.InViewQuery.
+func PlanInView(ctx *bind.Context, t *bind.Target) (*exec.RowQuery, error) { return planRow(bind.InViewQuery(ctx, t)) }
+
+func planRow(b *bind.Bound, given []*scalar.Column, err error) (*exec.RowQuery, error) {
 	if err != nil {
 		return nil, err
 	}
 	q, err := plan(b, nil)
-	if err != nil {
-		return nil, err
-	}
-	return &exec.RowQuery{Query: q, Given: given}, nil
+	return &exec.RowQuery{Query: q, Given: given}, err
 }

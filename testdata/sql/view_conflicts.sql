@@ -31,6 +31,52 @@ ERROR 3059
 3	\N
 4	4
 
+# That includes views whose conditions have subqueries or MATCH, and rows that the statement has written itself.
+sql
+CREATE TABLE allowed (n INT);
+INSERT INTO allowed VALUES (5), (4), (4), (7);
+CREATE VIEW listed AS SELECT id, n FROM t WHERE n IN (SELECT n FROM allowed) ORDER BY n;
+CREATE VIEW unlisted AS SELECT id, n FROM t WHERE NOT EXISTS (SELECT 1 FROM allowed a WHERE a.n = t.n) OR id = 1;
+REPLACE INTO listed VALUES (1, 7), (9, 4), (9, 5);
+REPLACE INTO listed VALUES (2, 7);
+REPLACE INTO listed VALUES (10, 1), (10, 5);
+REPLACE INTO unlisted VALUES (1, 7), (3, 30);
+REPLACE INTO unlisted VALUES (4, 40);
+SELECT * FROM t ORDER BY id;
+CREATE TABLE notes (id INT, body TEXT, tags JSON, UNIQUE KEY (id), FULLTEXT KEY (body), KEY ((CAST(tags AS UNSIGNED ARRAY))));
+INSERT INTO notes VALUES (1, 'apples', '[1]'), (2, 'pears', '[2]'), (3, 'plums', '[3]');
+CREATE VIEW apples AS SELECT id, body FROM notes WHERE MATCH (body) AGAINST ('apples' IN BOOLEAN MODE);
+CREATE VIEW tagged AS SELECT id, body FROM notes WHERE 3 MEMBER OF (tags);
+REPLACE INTO apples VALUES (1, 'green apples');
+REPLACE INTO tagged VALUES (2, 'cherries');
+REPLACE INTO tagged VALUES (3, 'cherries');
+SELECT id, body FROM notes ORDER BY id
+----
+OK, 0 rows affected
+OK, 4 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 5 rows affected
+ERROR 3059
+ERROR 3059
+OK, 3 rows affected
+ERROR 3059
+1	7
+2	20
+3	30
+4	4
+9	5
+OK, 0 rows affected
+OK, 3 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 2 rows affected
+ERROR 3059
+OK, 2 rows affected
+1	green apples
+2	pears
+3	cherries
+
 # A view that names partitions cannot write to the others.
 sql
 CREATE TABLE parted (id INT PRIMARY KEY, a INT) PARTITION BY HASH (id) PARTITIONS 3;

@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
 )
 
 // onDuplicate is what happens to a row whose key is taken.
@@ -33,8 +34,8 @@ type inserter struct {
 	tg       *target
 	maker    *rowMaker
 	dup      onDuplicate
-	update   *dupUpdater // for dupUpdate
-	filter   *tableExpr  // for dupReplace: the condition of a view, once a row has needed it
+	update   *dupUpdater        // for dupUpdate
+	inView   *exec.RowEvaluator // for dupReplace: finds a row in the view, once a row has needed it
 	res      *Result
 	rows     [][]datum.Datum // of the chunk
 	source   [][]datum.Datum // for update: what it reads of the rows of a SELECT, for each of rows
@@ -290,7 +291,7 @@ func (in *inserter) writeRow(ctx context.Context, known *lookup, i int) error {
 		}
 		was, old, err := known.row(c)
 		if err == nil {
-			err = in.checkReplaceable(was)
+			err = in.checkReplaceable(ctx, was, c.handle)
 		}
 		if err != nil {
 			return err

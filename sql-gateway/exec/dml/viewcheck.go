@@ -1,6 +1,7 @@
 package dml
 
 import (
+	"context"
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -8,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 )
 
@@ -41,29 +43,29 @@ func (tg *target) updateThroughView(view *schema.Table) error {
 const codeReplaceInaccessible = 3059
 
 // checkReplaceable returns an error if REPLACE names a view, and r, which it is about to delete, is not a row of that view.
-func (in *inserter) checkReplaceable(r []datum.Datum) error {
+func (in *inserter) checkReplaceable(ctx context.Context, r []datum.Datum, handle []byte) error {
 	tg := in.tg
 	if tg.bound.View == nil {
 		return nil
 	}
-	if in.filter == nil {
-		filter, err := tg.bound.View.Filter()
+	if in.inView == nil {
+		q, err := planner.PlanInView(tg.env.Plan, &tg.bound)
 		if err != nil {
 			return err
 		}
-		if in.filter = (&tableExpr{ctx: tg.env.Plan.Expr}); filter != nil {
-			in.filter.RowExpr = filter.RowExpr
+		if in.inView, err = q.Evaluator(ctx, tg.env.Runtime); err != nil {
+			return err
 		}
-	}
-	if in.filter.RowExpr == nil {
-		return nil
 	}
 	r, err := tg.inSessionZone(r)
 	if err != nil {
 		return err
 	}
-	holds, err := (&tableExprs{tg: tg}).eval(in.filter, [][]datum.Datum{r})
-	if err != nil || isTrue(datum.FromColumn(holds, 0, in.filter.compiled.Type())) {
+	var rowID int64
+	if len(tg.handles) == 0 {
+		rowID = intHandle(handle)
+	}
+	if found, err := in.inView.Eval(append(slices.Clip(r), datum.NewInt64(rowID))); err != nil || !found.IsNull() {
 		return err
 	}
 	return value.Errorf(codeReplaceInaccessible, "REPLACE cannot be executed as it requires deleting rows that are not in the view")

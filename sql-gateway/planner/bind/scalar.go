@@ -70,12 +70,11 @@ func rowClause(b *builder, columns []logical.Field, values map[string]int) (*cla
 func RowQuery(ctx *Context, node ast.ExprNode, columns []logical.Field, values map[string]int) (*Bound, []*scalar.Column, error) {
 	var given []*scalar.Column
 	row, err := bindToFixpoint(ctx, node, func(b *builder) (*Bound, error) {
-		var plan logical.Node = &logical.Values{Rows: [][]*scalar.Expr{{}}}
 		var c *clause
 		c, given = rowClause(b, columns, values)
-		c.plan = &plan
+		c.plan = singleRow()
 		if len(columns) > 0 && columns[0].InComputingView {
-			if err := c.viewOfRow(columns[0].Guard, given); err != nil {
+			if err := c.viewOfRow(columns[0].Guard, given, false); err != nil {
 				return nil, err
 			}
 		}
@@ -83,10 +82,21 @@ func RowQuery(ctx *Context, node ast.ExprNode, columns []logical.Field, values m
 		if err != nil {
 			return nil, err
 		}
-		p := b.newProject(plan, []*scalar.Expr{b.ExactQuotient(e)})
-		return b.bound(&rel{node: p, cols: p.Out, fields: make([]logical.Field, 1)})
+		return b.boundValue(*c.plan, b.ExactQuotient(e))
 	})
 	return row, given, err
+}
+
+// singleRow returns a plan of one row without columns.
+func singleRow() *logical.Node {
+	var plan logical.Node = &logical.Values{Rows: [][]*scalar.Expr{{}}}
+	return &plan
+}
+
+// boundValue completes a query that returns e for each row of plan.
+func (b *builder) boundValue(plan logical.Node, e *scalar.Expr) (*Bound, error) {
+	p := b.newProject(plan, []*scalar.Expr{e})
+	return b.bound(&rel{node: p, cols: p.Out, fields: make([]logical.Field, 1)})
 }
 
 // HasSubquery reports whether an expression has a subquery.

@@ -4,9 +4,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -74,43 +76,70 @@ func (t *Target) aliasRow() error {
 }
 
 // viewOfRow makes the clause c see the view that g guards, as if its only table consisted of the row. It replaces the first names
-// of c, which are the columns of that table.
-func (c *clause) viewOfRow(g *privilege.Guard, row []*scalar.Column) error {
+// of c, which are the columns of that table. Unless filtered is set, the view has the row even if it fails the view's conditions.
+func (c *clause) viewOfRow(g *privilege.Guard, row []*scalar.Column, filtered bool) error {
 	c.b.ignoresIndexes = true
 	node, names, err := c.b.view(&privilege.Guard{Table: g.Table, Use: g.Use}, g.Use.Table, &scope{})
 	if err != nil {
 		return err
 	}
-	*c.plan = withoutFilters(node, func(scan *logical.Scan) logical.Node {
+	*c.plan = replaceScan(node, filtered, func(scan *logical.Scan) logical.Node {
+		width := len(scan.Table.Columns)
+		c.scope.names = slices.Concat(names, c.scope.names[width:])
 		table := c.b.scans[scan]
-		width := len(table.table.Columns)
+		if filtered && len(table.offsets) > width && table.offsets[width] != schema.PhysicalID {
+			width++ // MATCH finds rows by their IDs
+		}
 		p := &logical.Project{Child: *c.plan, Out: slices.Clone(table.cols[:width])}
 		for _, col := range row[:width] {
 			p.Exprs = append(p.Exprs, scalar.Ref(col))
 		}
-		c.scope.names = slices.Concat(names, c.scope.names[width:])
 		return p
 	})
 	return nil
 }
 
-// withoutFilters removes the conditions and sorts from the plan of a view of one table, and replaces its scan.
-func withoutFilters(node logical.Node, replace func(*logical.Scan) logical.Node) logical.Node {
+// InViewQuery binds a query that returns a row if the view of t has the given row. Its outer references are the columns of the base
+// table, followed by the row ID.
+func InViewQuery(ctx *Context, t *Target) (query *Bound, given []*scalar.Column, err error) {
+	fields, _ := t.Fields(false)
+	fields = append(fields, logical.Field{Type: scalar.IntConst(0).Type})
+	query, err = bindToFixpoint(ctx, &ast.TableName{}, func(b *builder) (*Bound, error) {
+		var c *clause
+		c, given = rowClause(b, fields, nil)
+		c.plan = singleRow()
+		if err := c.viewOfRow(t.Guard, given, true); err != nil {
+			return nil, err
+		}
+		return b.boundValue(*c.plan, scalar.IntConst(1))
+	})
+	return query, given, err
+}
+
+// replaceScan replaces the scan in the plan of a view of one table. It removes the sorts, and unless filtered is set the conditions.
+func replaceScan(node logical.Node, filtered bool, replace func(*logical.Scan) logical.Node) logical.Node {
+	var input *logical.Node
 	var j *logical.Join
 	switch n := node.(type) {
 	case *logical.Scan:
 		return replace(n)
 	case *logical.Project:
-		n.Child = withoutFilters(n.Child, replace)
-		return n
+		input = &n.Child
+	case *logical.Select:
+		if filtered {
+			input = &n.Child
+		}
 	case *logical.Join:
 		j = n
 	case *logical.Apply:
 		j = &n.Join
 	}
-	if j == nil || !j.Kind.RightColumns() && j.Mark == nil {
-		return withoutFilters(node.Inputs()[0], replace)
+	if j != nil && (filtered || j.Kind.RightColumns() || j.Mark != nil) {
+		input = &j.Left
 	}
-	j.Left = withoutFilters(j.Left, replace)
+	if input == nil {
+		return replaceScan(node.Inputs()[0], filtered, replace)
+	}
+	*input = replaceScan(*input, filtered, replace)
 	return node
 }

@@ -114,24 +114,14 @@ type ViewCheck struct {
 	View *schema.Table
 }
 
-// Check binds the condition that written rows must satisfy. It returns nil if there is none.
+// Check binds the conditions of the view and of the nested ones that a CHECK OPTION enforces, as one over a row of the base table. It
+// returns nil if there are none. A new row has no matching rows in the other tables of a join yet, so their columns are NULL.
 func (t *ViewTarget) Check() (*ViewCheck, error) {
-	return t.condition(false, "changes through a view WITH CHECK OPTION")
-}
-
-// Filter binds the condition that the rows of the view satisfy. It returns nil if there is none.
-func (t *ViewTarget) Filter() (*ViewCheck, error) {
-	return t.condition(true, "replacing a row through a view")
-}
-
-// condition returns all conditions of the view and of the nested ones, or those that a CHECK OPTION enforces, as one over a row of
-// the base table. A new row has no matching rows in the other tables of a join yet, so their columns are NULL.
-func (t *ViewTarget) condition(all bool, purpose string) (*ViewCheck, error) {
 	f := &conditionFinder{options: map[logical.Node]string{}}
 	for _, s := range t.d.b.viewSources {
 		f.options[s.view] = s.viewOf.View.CheckOption
 	}
-	if f.visit(t.view.view, all, all); f.conds == nil && !f.semiJoin {
+	if f.visit(t.view.view, false, false); f.conds == nil && !f.semiJoin {
 		return nil, nil
 	}
 	e, err := t.d.b.LogicAll(tipb.ScalarFuncSig_LogicalAnd, "and", append(f.conds, scalar.IntConst(1)))
@@ -153,7 +143,7 @@ func (t *ViewTarget) condition(all bool, purpose string) (*ViewCheck, error) {
 		}
 	}
 	if f.semiJoin {
-		return nil, sqlerr.NotSupported("%s whose condition has a subquery or MATCH", purpose)
+		return nil, sqlerr.NotSupported("changes through a view WITH CHECK OPTION whose condition has a subquery or MATCH")
 	}
 	row, err := r.rowExpr(e.Substitute(nulls))
 	return &ViewCheck{row, t.view.viewOf}, err

@@ -28,7 +28,7 @@ func (q *RowQuery) Evaluator(ctx context.Context, rt Runtime) (*RowEvaluator, er
 	return &RowEvaluator{o: o, q: q}, nil
 }
 
-// Eval computes the expression for row, which holds the values of the Given columns.
+// Eval computes the expression for row, which holds the values of the Given columns. It returns NULL if the query has no row.
 func (e *RowEvaluator) Eval(row []datum.Datum) (datum.Datum, error) {
 	binds := make(map[*scalar.Column]*scalar.Expr, len(row))
 	for i, c := range e.q.Given {
@@ -37,6 +37,9 @@ func (e *RowEvaluator) Eval(row []datum.Datum) (datum.Datum, error) {
 	rows, err := e.o.with(binds).run(e.q.Root, 1)
 	if err != nil {
 		return datum.Datum{}, e.o.restore(err)
+	}
+	if len(rows) == 0 {
+		return datum.Datum{}, nil
 	}
 	return rows[0][0], nil
 }
