@@ -47,7 +47,10 @@ func (c *router) onRegionError(ctx context.Context, bo *Backoff, r *Region, e *e
 	case e.FlashbackNotPrepared != nil:
 		return fmt.Errorf("%w: %w", errNotInFlashback, cause)
 	case e.StaleCommand != nil, e.MaxTimestampNotSynced != nil, e.ReadIndexNotReady != nil,
-		e.ProposalInMergingMode != nil, e.DataIsNotReady != nil, e.RegionNotInitialized != nil:
+		e.ProposalInMergingMode != nil, e.DataIsNotReady != nil:
+		return bo.wait(ctx, backoffRegion, cause)
+	case e.RegionNotInitialized != nil: // a replica without data is not the leader, and may wait long for its snapshot
+		c.regions.nextPeer(r)
 		return bo.wait(ctx, backoffRegion, cause)
 	}
 	c.regions.drop(r)
