@@ -51,7 +51,7 @@ func newCtl() *cobra.Command {
 		f.recover(),
 		f.check(),
 		f.list("operators", "List the running changes of regions, with their reasons", (*ctl.Admin).Operators),
-		f.config(), f.scheduler(), f.evictLeaders(), f.diagnose(), f.ready(),
+		f.config(), f.scheduler(), f.evictLeaders(), f.diagnose(), f.ready(), f.canStop(),
 		f.command("label-store ID LABEL=VALUE...", "Set topology labels of a store; LABEL= removes one",
 			cobra.MinimumNArgs(2), labelStore),
 		f.ranged("regions [KEY]", "List the regions, or those of some keys", (*ctl.Admin).Regions),

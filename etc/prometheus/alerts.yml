@@ -22,6 +22,20 @@ groups:
         annotations:
           summary: No placement driver leads, so no transaction can begin.
           runbook: Start a majority of the placement drivers. If their data is gone, see "Lost majorities" in docs/operating/recovery.md.
+      - alert: ScreeTooFewPlacementDrivers
+        expr: min(min_over_time(scree_failures_tolerated{of="placement_drivers"}[1m])) < 1
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: Too few placement drivers work, so the failure of one more would stop all statements.
+          runbook: Stop no node. `scree ctl can-stop` names those that are missing. Start them, or add members until there are three.
+      - alert: ScreeTooFewReplicas
+        expr: min(min_over_time(scree_failures_tolerated{of="stores"}[1m])) < 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The failure of one more store would make a region unavailable.
+          runbook: Stop no node. `scree ctl can-stop` names the replicas that are missing or behind. Start their stores, or add one.
       - alert: ScreeStoreDisconnected
         expr: pd_cluster_status{type="store_disconnected_count"} > 0
         for: 5m

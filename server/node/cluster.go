@@ -21,6 +21,7 @@ import (
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/authz"
 	"github.com/scree-db/scree/server/pd"
+	"github.com/scree-db/scree/server/stopcheck"
 	"github.com/scree-db/scree/storage/engine"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -46,6 +47,8 @@ type Cluster struct {
 	cacheCut atomic.Int64 // see SetMemoryPressure
 	// stopRenewal ends the renewal of encryption keys.
 	stopRenewal func()
+	stop        stopcheck.Process
+	stopSurveys func()       // nil until the stores serve
 	closePlans  func() error // nil if the stores serve no JSON plans
 	// refused receives the reason why this process is no longer a member. Its capacity is 1.
 	refused chan error
@@ -84,6 +87,7 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 	c.dialer.UseTLS(o.TLS)
 	c.dialer.UseRouter(c.client.Router())
 	c.servePlans(o)
+	c.stopSurveys = c.startStopCheck(o)
 	return c, nil
 }
 
@@ -126,6 +130,7 @@ func (c *Cluster) startDriver(ctx context.Context, o ClusterOptions) error {
 		ServerOptions: append(channel.ServerKeepalive(), grpc.ForceServerCodecV2(channel.Codec())),
 		TLS:           o.TLS,
 		Guard:         guard,
+		StopCheck:     &c.stop,
 		PeerNames:     o.Access.AllowedCN,
 		Keys:          o.Keys,
 		Logger:        o.Logger.With("role", "pd"),
@@ -223,7 +228,7 @@ func (c *Cluster) storeOptions(o ClusterOptions, i int) StoreOptions {
 		NoColumns: o.NoColumns, NoFollowerColumns: o.NoFollowerColumns,
 		GC: o.GC, API: o.API, Load: o.Load, AdminPages: o.AdminPages, Consistency: o.Consistency,
 		ResolveInterval: o.ResolveInterval, AheadMax: o.AheadMax, TLS: o.TLS, Access: o.Access, BackupLocations: o.BackupLocations,
-		Backfill: o.Backfill, Release: o.Release, Logger: o.Logger.With("role", "store"), demand: c.demand,
+		Backfill: o.Backfill, Release: o.Release, Logger: o.Logger.With("role", "store"), demand: c.demand, stop: &c.stop,
 	}
 }
 
@@ -286,6 +291,9 @@ func (c *Cluster) allLed(ctx context.Context) error {
 // that is theirs to see to.
 func (c *Cluster) Close() error {
 	var err error
+	if c.stop.BeginStop(); c.stopSurveys != nil {
+		c.stopSurveys()
+	}
 	if c.dialer != nil {
 		err = c.dialer.Close()
 		if !c.whole && len(c.stores) == 1 { // others go on

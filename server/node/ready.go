@@ -19,6 +19,10 @@ import (
 // A store is ready if each of its voting replicas has applied what its region had committed at some time since the store started,
 // and has stayed in touch with that leader. A replica proves this with a read index. It does so once for each raft term, so the
 // probes of a settled store send no messages and wake no hibernating regions. Learners do not count: no majority depends on them.
+//
+// A store that has started is also not ready until it has its voters of the regions that tolerate no failure without them. So if
+// all stores are ready, any one may stop. Readiness does not depend on whether other stores are up: load balancers use it, and
+// would otherwise take the last two of three nodes out of service. Package stopcheck answers that question.
 
 // readyChecks is how many read indexes a store requests at a time.
 const readyChecks = 64
@@ -26,8 +30,9 @@ const readyChecks = 64
 // readiness is the progress of Store.Ready. A probe that runs out of time leaves the rest to the next one.
 type readiness struct {
 	probing sync.Mutex // serializes probes and guards the fields below
-	// expected holds the regions that the placement driver listed for this store at the first probe and that have not caught up.
-	// The store may not have a replica of them yet, if they were split off while it was down. It is nil before the first probe.
+	// expected holds the regions that the placement driver listed for this store and that have not caught up.
+	// The store may not have a replica of them yet, if they were split off while it was down. It is nil until a probe has found no
+	// replica missing.
 	expected map[uint64]bool
 	terms    map[uint64]uint64 // by region: the term in which the replica had caught up
 }
@@ -44,6 +49,12 @@ func (s *Store) Ready(ctx context.Context) error {
 	r.probing.Lock()
 	defer r.probing.Unlock()
 	if r.expected == nil {
+		switch missing, err := s.opts.PD.MissingReplicas(ctx, s.id); {
+		case err != nil:
+			return fmt.Errorf("count the missing replicas of the store: %w", err)
+		case missing > 0:
+			return fmt.Errorf("%d regions have too few replicas, and are yet to be copied to this store", missing)
+		}
 		expected, err := s.assignedRegions(ctx)
 		if err != nil {
 			return fmt.Errorf("list the regions of the store: %w", err)

@@ -53,6 +53,7 @@ import (
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/server/resolvedts"
 	"github.com/scree-db/scree/server/status"
+	"github.com/scree-db/scree/server/stopcheck"
 	"github.com/scree-db/scree/server/transport"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/engine"
@@ -119,7 +120,8 @@ type StoreOptions struct {
 	Access  authz.Config
 	Logger  *slog.Logger
 
-	demand *demandMeter // nil unless the store is part of a node
+	demand *demandMeter       // nil unless the store is part of a node
+	stop   *stopcheck.Process // nil unless the store is part of a Cluster
 }
 
 // wireVersion is the TiKV version whose protocols the store speaks: clients and placement drivers switch features by it. Since 8.5.1
@@ -461,7 +463,7 @@ func (s *Store) serve() error {
 	var err error
 	s.status, err = status.Start(status.Options{
 		Addr: s.opts.StatusAddr, Status: func() any { return s.Status() }, TLS: s.opts.TLS, Guard: s.guard, Logger: s.log,
-		Ready: s.Ready, Admin: s.opts.AdminPages,
+		Ready: s.Ready, StopCheck: s.opts.stop, Admin: s.opts.AdminPages,
 		Metrics: []prometheus.Collector{
 			s.service, s.endpoint, s.manager, s.raft, &engines{s.data, s.logs}, encryptionCollector{s}, checker, s.opts.PD.Router(),
 		},

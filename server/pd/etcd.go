@@ -31,6 +31,7 @@ import (
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/internal/net/mux"
 	"github.com/scree-db/scree/internal/net/zaplog"
+	"github.com/scree-db/scree/server/stopcheck"
 )
 
 // startEtcd starts the embedded etcd member. It rejoins the cluster recorded in the data directory, joins the cluster in
@@ -75,7 +76,7 @@ func (s *Server) startEtcd(ctx context.Context, share bool) error {
 	cfg.ServiceRegister = s.register
 	api := s.api(o.Guard)
 	s.mux = s.newMux()
-	cfg.UserHandlers = map[string]http.Handler{apiPrefix: api, readyPath: api, mux.Path: s.muxHandler()}
+	cfg.UserHandlers = map[string]http.Handler{apiPrefix: api, readyPath: api, stopcheck.Path: api, mux.Path: s.muxHandler()}
 	if len(o.Join) > 0 && !s.restarted {
 		return s.joinEtcd(ctx, cfg)
 	}

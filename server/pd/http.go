@@ -56,6 +56,7 @@ func (s *Server) api(guard *authz.Guard) http.Handler {
 	handle(authz.Known, "stores", func(c *Core, _ *http.Request) (any, error) { return c.storesInfo(), nil })
 	handle(authz.Known, "store/{id}", func(c *Core, r *http.Request) (any, error) { return c.storeInfo(r.PathValue("id")) })
 	handle(authz.Known, "store/{id}/removal", removalStatus)
+	handle(authz.Known, "store/{id}/missing-replicas", missingReplicas)
 	change := func(route, done string, do func(c *Core, r *http.Request) error) {
 		method, path, _ := strings.Cut(route, " ")
 		h := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

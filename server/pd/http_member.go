@@ -27,6 +27,7 @@ const gatewayRecords = "/scree/sql/gateway/"
 // handleMember adds the routes that each member answers itself, also while there is no leader.
 func (s *Server) handleMember(mux *http.ServeMux, guard *authz.Guard) {
 	mux.Handle("GET "+readyPath, guard.Handler(authz.Known, http.HandlerFunc(s.serveReady)))
+	s.o.StopCheck.Register(mux, guard)
 	admin := func(pattern string, h http.Handler) {
 		method, path, _ := strings.Cut(pattern, " ")
 		mux.Handle(method+" "+apiPrefix+path, guard.Handler(authz.Admin, http.StripPrefix(strings.TrimSuffix(apiPrefix, "/"), h)))
@@ -48,6 +49,10 @@ func (s *Server) handleMember(mux *http.ServeMux, guard *authz.Guard) {
 
 func (s *Server) serveReady(w http.ResponseWriter, r *http.Request) {
 	if !s.isLoaded(w) {
+		return
+	}
+	if s.o.StopCheck.Stopping() { // this is how other processes learn of it
+		http.Error(w, "this placement driver is about to stop", http.StatusServiceUnavailable)
 		return
 	}
 	if err := s.Ready(r.Context()); err != nil {

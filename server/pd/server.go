@@ -23,6 +23,7 @@ import (
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/internal/net/mux"
 	"github.com/scree-db/scree/server/authz"
+	"github.com/scree-db/scree/server/stopcheck"
 	"github.com/scree-db/scree/storage/engine/encryption"
 )
 
@@ -49,6 +50,8 @@ type Options struct {
 	TLS           *certificate.Mutual // nil: plain text
 	Guard         *authz.Guard        // nil: every client may do everything
 	Dial          channel.DialFunc    // opens the connections that this member relays; nil: TCP
+	// StopCheck serves /can-stop. It may be nil.
+	StopCheck *stopcheck.Process
 	// PeerNames are the common names of certificates that may speak for other members; none: all may.
 	PeerNames []string
 	Keys      *encryption.Keyring // for what of etcd's data is encrypted; nil: nothing

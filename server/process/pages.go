@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/authz"
 	"github.com/scree-db/scree/server/status"
+	"github.com/scree-db/scree/server/stopcheck"
 	"github.com/scree-db/scree/sql-gateway/protocol/console"
 )
 
@@ -40,13 +41,15 @@ func (g *gateway) startPages(c Config, files *spill.Dir, secure *certificate.Mut
 	}
 	for _, port := range []int{gatewayStatusPort, consolePort} {
 		var admin http.Handler
+		var stop *stopcheck.Process
 		if port == gatewayStatusPort { // the console's port is opened to users, whom SQL privileges keep from configuration and log
-			admin = g.admin
+			admin, stop = g.admin, g.cluster.StopCheck()
 		}
 		s, err := status.Start(status.Options{
 			Addr: c.addr(port), TLS: secure, Guard: guard, Logger: log,
 			Metrics: []prometheus.Collector{g.SQL, g.Client, g.cluster.PD().Router()}, Registry: true,
 			Handlers: map[string]http.Handler{"/": g.console}, Stopping: g.SQL.Stopping, Ready: g.ready, Admin: admin,
+			StopCheck: stop,
 			Status: func() any {
 				return map[string]string{"version": g.SQL.Version(), "git_hash": g.build.Revision, "address": g.SQL.Addr().String()}
 			},

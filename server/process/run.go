@@ -131,6 +131,7 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 		}
 	}
 	log.Info("stopping")
+	cluster.StopCheck().BeginStop()
 	notifySystemd(daemon.SdNotifyStopping, log)
 	if err == nil {
 		fmt.Fprintln(o.Out, "stopping ...")

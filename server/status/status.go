@@ -1,5 +1,5 @@
 // Package status serves what people and monitoring ask a process over HTTP: /status (JSON), /metrics (Prometheus),
-// /ready, /config, /debug/log and /debug/pprof.
+// /ready, /can-stop, /config, /debug/log and /debug/pprof.
 package status
 
 import (
@@ -21,6 +21,7 @@ import (
 
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/authz"
+	"github.com/scree-db/scree/server/stopcheck"
 )
 
 // Options say what to serve.
@@ -34,6 +35,8 @@ type Options struct {
 	// Ready returns the reason why /ready must answer with 503, or nil if the process serves and has caught up. If Ready is nil,
 	// there is no such path.
 	Ready func(context.Context) error
+	// StopCheck serves /can-stop. It may be nil.
+	StopCheck *stopcheck.Process
 	// Admin serves /config, the paths below it and /debug/log to administrators. It may be nil.
 	Admin http.Handler
 	// Metrics are gathered for /metrics beside those of the Go runtime and the process.
@@ -129,6 +132,7 @@ func newMux(o Options) (*http.ServeMux, error) {
 	if o.Ready != nil {
 		handle(authz.Known, "GET /ready", readyHandler(o.Ready))
 	}
+	o.StopCheck.Register(mux, o.Guard)
 	if o.Admin != nil {
 		for _, pattern := range []string{"GET /config", "GET /config/items", "POST /config/reload", "GET /debug/log"} {
 			handle(authz.Admin, pattern, o.Admin)

@@ -18,6 +18,7 @@ var metricRoles = map[string]string{
 	"coprocessor": "Store", "raftstore": "Store", "server/consistency": "Store", "server/kvservice": "Store",
 	"server/node": "Store", "storage/txn": "Store", "storage/columnar/replicas": "Store",
 	"server/pd":            "Placement driver",
+	"server/stopcheck":     "Placement driver",
 	"internal/net/channel": "Gateway and store",
 }
 

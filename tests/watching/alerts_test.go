@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/scree-db/scree/server/stopcheck"
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
@@ -18,7 +19,7 @@ import (
 func TestAlertsNameExistingMetrics(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{})
 	have := map[string]bool{"up": true} // Prometheus adds it
-	for _, collector := range []prometheus.Collector{c.Gateway, c.Client, c.Nodes.PD().Router()} {
+	for _, collector := range []prometheus.Collector{c.Gateway, c.Client, c.Nodes.PD().Router(), stopcheck.FailuresTolerated} {
 		described(collector, have)
 	}
 	listed(t, "http://"+c.Nodes.Stores()[0].StatusAddr()+"/metrics", have)

@@ -99,6 +99,16 @@ var ErrOldRelease = errors.New("its release does not support this")
 // ErrUnreachable is in the chain of the error if an instance sent no response.
 var ErrUnreachable = errors.New("no response")
 
+// StatusError is a response with a status other than 200.
+type StatusError struct {
+	Code int
+	Text string
+}
+
+func (e *StatusError) Error() string {
+	return fmt.Sprintf("%d %s: %s", e.Code, http.StatusText(e.Code), e.Text)
+}
+
 // answerMax bounds a response, in bytes.
 const answerMax = 256 << 20
 
@@ -127,7 +137,7 @@ func (c *Client) Fetch(ctx context.Context, in Instance, method, path string) ([
 	case resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusMethodNotAllowed:
 		return nil, ErrOldRelease
 	case resp.StatusCode != http.StatusOK:
-		return nil, fmt.Errorf("%s: %.500s", resp.Status, strings.TrimSpace(string(body)))
+		return nil, &StatusError{resp.StatusCode, fmt.Sprintf("%.1000s", strings.TrimSpace(string(body)))}
 	}
 	return body, nil
 }
