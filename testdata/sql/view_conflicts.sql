@@ -77,6 +77,23 @@ OK, 2 rows affected
 2	pears
 3	cherries
 
+# The same holds for a partitioned table with a virtual column.
+sql
+CREATE TABLE doubled (id INT PRIMARY KEY, n INT, twice INT AS (n * 2)) PARTITION BY HASH (id) PARTITIONS 3;
+INSERT INTO doubled (id, n) VALUES (1, 1), (2, 20);
+CREATE VIEW few AS SELECT id, n FROM doubled WHERE twice < 10;
+REPLACE INTO few VALUES (1, 2);
+REPLACE INTO few VALUES (2, 2);
+SELECT * FROM doubled ORDER BY id
+----
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 0 rows affected
+OK, 2 rows affected
+ERROR 3059
+1	2	4
+2	20	40
+
 # A view that names partitions cannot write to the others.
 sql
 CREATE TABLE parted (id INT PRIMARY KEY, a INT) PARTITION BY HASH (id) PARTITIONS 3;

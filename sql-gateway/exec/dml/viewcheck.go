@@ -57,10 +57,6 @@ func (in *inserter) checkReplaceable(ctx context.Context, r []datum.Datum, handl
 			return err
 		}
 	}
-	r, err := tg.inSessionZone(r)
-	if err != nil {
-		return err
-	}
 	var rowID int64
 	if len(tg.handles) == 0 {
 		rowID = intHandle(handle)

@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -86,13 +87,16 @@ func (c *clause) viewOfRow(g *privilege.Guard, row []*scalar.Column, filtered bo
 	*c.plan = replaceScan(node, filtered, func(scan *logical.Scan) logical.Node {
 		width := len(scan.Table.Columns)
 		c.scope.names = slices.Concat(names, c.scope.names[width:])
-		table := c.b.scans[scan]
-		if filtered && len(table.offsets) > width && table.offsets[width] != schema.PhysicalID {
-			width++ // MATCH finds rows by their IDs
-		}
-		p := &logical.Project{Child: *c.plan, Out: slices.Clone(table.cols[:width])}
-		for _, col := range row[:width] {
-			p.Exprs = append(p.Exprs, scalar.Ref(col))
+		p := &logical.Project{Child: *c.plan, Out: slices.Clone(scan.Cols)}
+		for i, offset := range scan.Offsets {
+			switch {
+			case offset >= 0:
+				p.Exprs = append(p.Exprs, scalar.Ref(row[offset]))
+			case filtered && offset != schema.PhysicalID: // MATCH finds rows by their IDs
+				p.Exprs = append(p.Exprs, scalar.Ref(row[width]))
+			default:
+				p.Exprs = append(p.Exprs, scalar.Const(datum.NewInt64(0), scan.Cols[i].Type))
+			}
 		}
 		return p
 	})
