@@ -97,10 +97,7 @@ func (e tableMaintenance) repairIndex(stmt *ast.AdminStmt) (*result, error) {
 	if errors.As(err, new(*kvclient.LockTimeoutError)) {
 		err = mysql.NewErr(mysql.ErrLockWaitTimeout)
 	}
-	if err != nil {
-		return nil, err
-	}
-	return memoryResult(res)
+	return resultOrError(res, err)
 }
 
 // checksumKeys runs ADMIN CHECKSUM TABLE at the transaction's snapshot.

@@ -1,7 +1,6 @@
 package session
 
 import (
-	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	parsertypes "github.com/pingcap/tidb/pkg/parser/types"
@@ -14,7 +13,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
-	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -124,27 +122,13 @@ func (e evaluator) programValue(q *program.SQL, args []interpreter.Value) (userV
 	if q.Typed == nil {
 		return e.value(q.Expr)
 	}
-	fields, types := make([]logical.Field, len(args)), make([]*tipb.FieldType, len(args))
-	row := column.Batch{Rows: 1, Cols: make([]arrow.Array, len(args))}
-	for i, v := range args {
-		fields[i], types[i] = logical.Field{Name: program.ArgumentName(i), Type: v.Type}, v.Type
-		b := column.NewBuilder(v.Type, 1)
-		if err := v.AppendTo(b); err != nil {
-			return userVar{}, err
-		}
-		row.Cols[i] = b.Array()
-	}
-	var compiled expr.Expr
-	x, err := bind.BuildScalar(e.planContext(), q.Typed, fields, nil)
-	if err == nil {
-		compiled, err = expr.Compile(x, types, &e.expr)
-	}
+	k, err := compileOverArguments(e.planContext(), q.Typed, args, &e.expr)
 	if err != nil {
 		return e.value(q.Expr)
 	}
-	result, err := compiled.Eval(row)
+	result, err := k.eval(args)
 	if err != nil {
 		return userVar{}, err
 	}
-	return varFromColumn(result, 0, compiled.Type()), nil
+	return varFromColumn(result, 0, k.compiled.Type()), nil
 }

@@ -150,11 +150,10 @@ func (s *Session) memory() *executor.Memory {
 
 // clock returns the current time for a statement, or the time that SET timestamp has fixed.
 func (s *Session) clock() time.Time {
-	if s.vars.At(sysvar.Timestamp).Text == "0" {
-		return time.Now().In(s.location)
-	}
-	if fixed := s.vars.Decimal("timestamp"); fixed > 0 {
-		return time.UnixMicro(int64(math.Round(fixed * 1e6))).In(s.location)
+	if s.vars.At(sysvar.Timestamp).Text != "0" {
+		if fixed := s.vars.Decimal("timestamp"); fixed > 0 {
+			return time.UnixMicro(int64(math.Round(fixed * 1e6))).In(s.location)
+		}
 	}
 	return time.Now().In(s.location)
 }

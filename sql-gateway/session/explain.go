@@ -38,11 +38,7 @@ func (e explanation) run(stmt *ast.ExplainStmt) (*result, error) {
 			return nil, err
 		}
 		if insert.Select == nil {
-			t, err := explain.InsertValues(insert, format)
-			if err != nil {
-				return nil, err
-			}
-			return memoryResult(t)
+			return resultOrError(explain.InsertValues(insert, format))
 		}
 	}
 	var stats *exec.RunStats

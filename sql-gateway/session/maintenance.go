@@ -2,12 +2,9 @@ package session
 
 import (
 	"context"
-	"errors"
-	"fmt"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
-	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/maintenance"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -48,11 +45,7 @@ func (e tableMaintenance) run() (*result, error) {
 		}
 		defer release()
 	}
-	res, err := maintenance.Run(e.ctx, e, e.node)
-	if err != nil {
-		return nil, err
-	}
-	return memoryResult(res)
+	return resultOrError(maintenance.Run(e.ctx, e, e.node))
 }
 
 // Table implements maintenance.Session.
@@ -84,7 +77,7 @@ func (t resolvedTable) Table(db, name string) (*schema.Table, error) {
 }
 
 // Row implements maintenance.Session.
-func (e tableMaintenance) Row(ctx context.Context, t *schema.Table, query string) (_ []string, err error) {
+func (e tableMaintenance) Row(ctx context.Context, t *schema.Table, query string) ([]string, error) {
 	node, err := e.s.parseNode(query)
 	if err != nil {
 		return nil, err
@@ -102,47 +95,21 @@ func (e tableMaintenance) Row(ctx context.Context, t *schema.Table, query string
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, op.Close()) }()
-	for {
-		b, err := op.Next(ctx)
-		if err != nil {
-			return nil, fmt.Errorf("read single-row query: %w", err)
-		}
-		if b.Len() == 0 {
-			continue
-		}
-		row := make([]string, len(b.Cols))
-		for i, c := range b.Cols {
-			ft := p.columns[i].Type
-			row[i] = string(datum.FromColumn(c, b.Row(0), ft).AppendText(nil, ft))
-		}
-		return row, nil
+	row, err := onlyRow(ctx, &result{columns: p.columns, rows: op})
+	texts := make([]string, len(row))
+	for i, d := range row {
+		texts[i] = string(d.AppendText(nil, p.columns[i].Type))
 	}
+	return texts, err
 }
 
-// CheckInverted implements maintenance.Session.
-func (e tableMaintenance) CheckInverted(ctx context.Context, t *schema.Table) ([]string, error) {
+// Env implements maintenance.Session.
+func (e tableMaintenance) Env(ctx context.Context) (*dml.Env, error) {
 	txn, err := e.reads.Transaction(ctx)
 	if err != nil {
 		return nil, err
 	}
-	env := &dml.Env{Plan: e.planContext(), Runtime: &e.reads, Txn: txn.Txn}
-	counts, err := dml.CheckInverted(ctx, env, t)
-	lines := make([]string, len(counts))
-	for i, c := range counts {
-		lines[i] = fmt.Sprintf("Index '%s' does not match the table's rows: %d entries, not %d", c.Index, c.Found, c.Want)
-	}
-	return lines, err
-}
-
-// DigestIndex implements maintenance.Session.
-func (e tableMaintenance) DigestIndex(ctx context.Context, t *schema.Table, index int64) (found, want dml.EntryDigest, err error) {
-	txn, err := e.reads.Transaction(ctx)
-	if err != nil {
-		return found, want, err
-	}
-	env := &dml.Env{Plan: e.planContext(), Runtime: &e.reads, Txn: txn.Txn}
-	return dml.DigestIndex(ctx, env, t, index)
+	return &dml.Env{Plan: e.planContext(), Runtime: &e.reads, Txn: txn.Txn}, nil
 }
 
 // Analyze implements maintenance.Session.
@@ -166,14 +133,10 @@ func (e tableMaintenance) Warn(err error) {
 
 // split runs SPLIT TABLE.
 func (e *execution) split(stmt *ast.SplitRegionStmt) (*result, error) {
-	res, err := maintenance.Split{
+	return resultOrError(maintenance.Split{
 		Client: e.s.gw.Client, Placement: e.s.gw.Placement.Driver, Plan: e.unlockedContext(), Vars: e.s.vars,
 		Eval: evaluator{e}.Eval,
-	}.Run(e.ctx, stmt)
-	if err != nil {
-		return nil, err
-	}
-	return memoryResult(res)
+	}.Run(e.ctx, stmt))
 }
 
 // checkAnalyze rejects the unsupported forms of ANALYZE TABLE.

@@ -10,18 +10,12 @@ import (
 
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
-	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
 // This file provides the session's and the gateway's state to the tables of performance_schema.
-
-// MetadataLocks implements infoschema.Activity.
-func (src source) MetadataLocks() []catalog.MetadataLock {
-	return src.e.s.gw.Catalog.Locks().List()
-}
 
 // OwnsConnection implements infoschema.Performance.
 func (src source) OwnsConnection(id uint64) bool {

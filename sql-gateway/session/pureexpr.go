@@ -1,9 +1,11 @@
 package session
 
 import (
+	"slices"
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -20,9 +22,14 @@ import (
 // and cached, because expressions such as loop conditions are evaluated many times.
 type pureExpr struct {
 	settings exprSettings
-	types    []*tipb.FieldType
 	ctx      expr.Context
 	warnings expr.Warnings
+	argumentExpr
+}
+
+// argumentExpr is a compiled expression whose columns are the arguments of a stored program's statement.
+type argumentExpr struct {
+	types    []*tipb.FieldType
 	compiled expr.Expr
 	builders []*column.Builder
 }
@@ -46,22 +53,16 @@ func (h *programHost) evalPure(q *program.SQL, args []interpreter.Value, assigne
 		}
 	}
 	k, ok := q.Kept.(*pureExpr)
-	if !ok || !k.validFor(settings, args) {
+	if !ok || k.settings != settings || !slices.EqualFunc(args, k.types, hasType) {
+		k = &pureExpr{settings: settings, ctx: h.evalExec.expr, warnings: expr.Warnings{Limit: maxWarnings}}
+		k.ctx.Warnings, k.ctx.Err = &k.warnings, nil
 		var err error
-		if k, err = h.compile(q, settings, args); err != nil {
+		if k.argumentExpr, err = compileOverArguments(h.evalExec.planContext(), q.Expr, args, &k.ctx); err != nil {
 			return interpreter.Value{}, err
 		}
 		q.Kept = k
 	}
-	b := column.Batch{Rows: 1, Cols: make([]arrow.Array, len(args))}
-	for i, v := range args {
-		k.builders[i].Reset()
-		if err := v.AppendTo(k.builders[i]); err != nil {
-			return interpreter.Value{}, err
-		}
-		b.Cols[i] = k.builders[i].Array()
-	}
-	arr, err := k.compiled.Eval(b)
+	arr, err := k.eval(args)
 	if err != nil {
 		return interpreter.Value{}, err
 	}
@@ -90,30 +91,30 @@ func withInstant(d datum.Datum, args []interpreter.Value) datum.Datum {
 // nullArgType is the type assigned to an untyped NULL argument.
 var nullArgType = &tipb.FieldType{Tp: column.TypeLongLong, Flag: column.FlagBinary, Charset: "binary", Collate: -63}
 
-// validFor reports whether k was compiled for these settings and argument types.
-func (k *pureExpr) validFor(settings exprSettings, args []interpreter.Value) bool {
-	if k.settings != settings {
-		return false
-	}
-	for i, v := range args {
-		if v.Type != k.types[i] {
-			return false
-		}
-	}
-	return true
-}
+func hasType(v interpreter.Value, ft *tipb.FieldType) bool { return v.Type == ft }
 
-func (h *programHost) compile(q *program.SQL, settings exprSettings, args []interpreter.Value) (*pureExpr, error) {
-	k := &pureExpr{settings: settings, ctx: h.evalExec.expr, warnings: expr.Warnings{Limit: maxWarnings}}
-	k.ctx.Warnings, k.ctx.Err = &k.warnings, nil
+func compileOverArguments(c *bind.Context, node ast.ExprNode, args []interpreter.Value, ctx *expr.Context) (argumentExpr, error) {
+	var k argumentExpr
 	fields := make([]logical.Field, len(args))
 	for i, v := range args {
 		fields[i] = logical.Field{Name: program.ArgumentName(i), Type: v.Type}
 		k.types, k.builders = append(k.types, v.Type), append(k.builders, column.NewBuilder(v.Type, 1))
 	}
-	e, err := bind.BuildScalar(h.evalExec.planContext(), q.Expr, fields, nil)
+	e, err := bind.BuildScalar(c, node, fields, nil)
 	if err == nil {
-		k.compiled, err = expr.Compile(e, k.types, &k.ctx)
+		k.compiled, err = expr.Compile(e, k.types, ctx)
 	}
 	return k, err
+}
+
+func (k *argumentExpr) eval(args []interpreter.Value) (arrow.Array, error) {
+	b := column.Batch{Rows: 1, Cols: make([]arrow.Array, len(args))}
+	for i, v := range args {
+		k.builders[i].Reset()
+		if err := v.AppendTo(k.builders[i]); err != nil {
+			return nil, err
+		}
+		b.Cols[i] = k.builders[i].Array()
+	}
+	return k.compiled.Eval(b)
 }

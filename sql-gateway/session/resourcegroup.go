@@ -67,8 +67,7 @@ func (s *Session) resourceControl() *kvrpcpb.ResourceControlContext {
 
 // backgroundTask returns the statement's background task type. It is empty for all statements except backups, restores and imports.
 func (st *statement) backgroundTask() string {
-	switch st.node.(type) {
-	case *dialect.BackupStmt:
+	if _, ok := st.node.(*dialect.BackupStmt); ok {
 		return schema.TaskBackup
 	}
 	if st.imports != nil {

@@ -48,12 +48,11 @@ func (e *execution) run(p *plan) (*result, error) {
 		return e.split(stmt)
 	case *ast.NonTransactionalDMLStmt:
 		return e.runBatches(stmt)
+	case *ast.CallStmt:
+		return e.call(stmt)
 	}
 	if e.imports != nil {
 		return e.importInto(p)
-	}
-	if stmt, ok := e.node.(*ast.CallStmt); ok {
-		return e.call(stmt)
 	}
 	var (
 		ok  wire.OK
@@ -74,7 +73,10 @@ func (e *execution) run(p *plan) (*result, error) {
 
 // show runs SHOW and DESCRIBE.
 func (e *execution) show(stmt *ast.ShowStmt) (*result, error) {
-	res, err := show.Run(e.ctx, source{e}, stmt)
+	return resultOrError(show.Run(e.ctx, source{e}, stmt))
+}
+
+func resultOrError(res *show.Result, err error) (*result, error) {
 	if err != nil {
 		return nil, err
 	}

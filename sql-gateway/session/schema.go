@@ -31,7 +31,7 @@ var _ bind.Schema = tables{}
 func (t tables) Table(db, name string) (*schema.Table, error) {
 	s := t.e.s
 	if db = cmp.Or(db, s.db); db == "" {
-		return nil, &sqlerr.Error{Code: mysql.ErrNoDB, Message: "No database selected"}
+		return nil, sqlerr.New(mysql.ErrNoDB)
 	}
 	if own, err := t.private(db, name); own != nil || err != nil {
 		if own != nil && own == t.e.unlisted {

@@ -3,19 +3,14 @@ package session
 import (
 	"context"
 	"maps"
-	"math"
 	"slices"
 	"time"
 
-	"github.com/pingcap/kvproto/pkg/deadlock"
-	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/cluster/ttlworker"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
-	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
@@ -37,25 +32,21 @@ var (
 // Schema implements infoschema.Source. It has what the session's account may see.
 func (src source) Schema() *schema.Snapshot { return src.e.s.visibleSchema(src.e.s.txn.Schema()) }
 
-// Stats implements infoschema.Source.
-func (src source) Stats(table int64) (catalog.TableStats, bool) {
-	return src.e.s.gw.Catalog.Stats(table)
-}
+// Catalog implements infoschema.Source.
+func (src source) Catalog() infoschema.Catalog { return src.e.s.gw.Catalog }
+
+// Client implements infoschema.Source.
+func (src source) Client() *kvclient.Client { return src.e.s.gw.Client }
 
 // LoadHistograms implements infoschema.Source.
 func (src source) LoadHistograms(table int64) *statistics.Table {
 	return tables(src).LoadHistograms(table)
 }
 
-// AutoIncs implements infoschema.Source.
-func (src source) AutoIncs(ctx context.Context, ids []int64) (next func(*schema.Table) uint64, err error) {
-	return src.e.s.gw.Catalog.PeekAutoIncs(ctx, ids)
-}
-
 // Processes implements infoschema.Source.
 func (src source) Processes() []infoschema.Process {
 	waiting := make(map[uint64]bool)
-	for _, l := range src.MetadataLocks() {
+	for _, l := range src.Catalog().Locks().List() {
 		waiting[l.Conn] = waiting[l.Conn] || !l.Granted
 	}
 	list := src.e.s.gw.Connections.Processes(src.sees)
@@ -104,37 +95,8 @@ func (src source) Location() *time.Location { return src.e.s.location }
 // Cluster implements infoschema.Source.
 func (src source) Cluster() infoschema.Cluster { return src.e.s.gw.Cluster }
 
-// StoreTable implements infoschema.Source.
-func (src source) StoreTable(ctx context.Context, store uint64, name string) ([]byte, error) {
-	return src.e.s.gw.Client.SystemTable(ctx, store, name)
-}
-
 // WarnIncomplete implements infoschema.Source.
 func (src source) WarnIncomplete(err error) { src.e.s.warn("Warning", mysql.ErrUnknown, err.Error()) }
-
-// LockWaits implements infoschema.Source.
-func (src source) LockWaits(ctx context.Context) ([]*deadlock.WaitForEntry, error) {
-	return src.e.s.gw.Client.LockWaits(ctx)
-}
-
-// rowLocksMax bounds the locks that are listed: a bulk write has as many as it has rows.
-const rowLocksMax = 100_000
-
-// Locks implements infoschema.Source.
-func (src source) Locks(ctx context.Context) ([]*kvrpcpb.LockInfo, error) {
-	tables := kvclient.KeyRange{Start: []byte("t"), End: []byte("u")}
-	return src.e.s.gw.Client.Locks(ctx, tables, math.MaxUint64, rowLocksMax)
-}
-
-// Committed implements infoschema.Source.
-func (src source) Committed(ctx context.Context, keys [][]byte) (map[string][]byte, error) {
-	client := src.e.s.gw.Client
-	ts, err := client.TS(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return client.Snapshot(ts).BatchGet(ctx, keys)
-}
 
 // Gateway implements infoschema.Activity.
 func (src source) Gateway() infoschema.Gateway {
@@ -183,12 +145,6 @@ func (src source) CheckView(view *schema.Table) error {
 
 // Deadlocks implements infoschema.Activity.
 func (src source) Deadlocks() []infoschema.Deadlock { return src.e.s.gw.Connections.Deadlocks() }
-
-// TTLStates implements infoschema.Activity.
-func (src source) TTLStates(ctx context.Context) ([]ttlworker.State, error) {
-	states, err := ttlworker.Load(ctx, src.e.s.gw.Client)
-	return slices.Collect(maps.Values(states)), err
-}
 
 // PeerRows implements infoschema.Source.
 func (src source) PeerRows(ctx context.Context, t *schema.Table) ([]infoschema.Row, error) {

@@ -78,6 +78,3 @@ func (src source) Access() *account.Access {
 	}
 	return src.e.s.access()
 }
-
-// AllAccounts implements infoschema.Source.
-func (src source) AllAccounts() *account.Set { return src.e.s.gw.Catalog.Accounts() }

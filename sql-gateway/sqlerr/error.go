@@ -25,19 +25,20 @@ func (e *Error) Error() string { return e.Message }
 
 // New makes the error of a code with MySQL's own text for it.
 func New(code uint16, args ...any) error {
-	msg, ok := mysql.MySQLErrName[code]
-	if !ok {
-		return &Error{Code: code, Message: fmt.Sprintf("error %d %v", code, args)}
+	if msg, ok := mysql.MySQLErrName[code]; ok {
+		return Newf(code, msg.Raw, args...)
 	}
-	return &Error{Code: code, Message: fmt.Sprintf(msg.Raw, args...)}
+	return Newf(code, "error %d %v", code, args)
+}
+
+// Newf makes the error of a code with a text of its own.
+func Newf(code uint16, format string, args ...any) error {
+	return &Error{Code: code, Message: fmt.Sprintf(format, args...)}
 }
 
 // NotSupported is error 1235 with the name of what is missing.
 func NotSupported(format string, args ...any) error {
-	return &Error{
-		Code:    mysql.ErrNotSupportedYet,
-		Message: fmt.Sprintf("This version of Scree doesn't yet support '%s'", fmt.Sprintf(format, args...)),
-	}
+	return Newf(mysql.ErrNotSupportedYet, "This version of Scree doesn't yet support '%s'", fmt.Sprintf(format, args...))
 }
 
 // StatementNotSupported is NotSupported for a whole statement, which it names by its first words.
@@ -48,7 +49,7 @@ func StatementNotSupported(text string) error {
 
 // TooDeep bounds the recursion of planning.
 func TooDeep() error {
-	return &Error{Code: mysql.ErrStackOverrunNeedMore, Message: fmt.Sprintf("Thread stack overrun: statements may nest %d levels deep", MaxDepth)}
+	return Newf(mysql.ErrStackOverrunNeedMore, "Thread stack overrun: statements may nest %d levels deep", MaxDepth)
 }
 
 // MaxDepth bounds the nesting of expressions and queries (views and CTEs included).

@@ -37,10 +37,8 @@ type Session interface {
 	// Row runs a single-row query of t and returns its values as text. All queries of one statement read the same snapshot.
 	// A SET_VAR hint applies to its query.
 	Row(ctx context.Context, t *schema.Table, query string) ([]string, error)
-	// CheckInverted returns a description of each FULLTEXT or multi-valued index that is inconsistent with the table's rows.
-	CheckInverted(ctx context.Context, t *schema.Table) ([]string, error)
-	// DigestIndex returns the digest of the entries that an index has, and of those that the table's rows require.
-	DigestIndex(ctx context.Context, t *schema.Table, index int64) (found, want dml.EntryDigest, err error)
+	// Env returns the environment in which package dml reads the snapshot of those queries.
+	Env(ctx context.Context) (*dml.Env, error)
 	// Analyze recomputes the statistics of a table.
 	Analyze(ctx context.Context, t *schema.Table) error
 	// Warn adds a warning to the statement's warnings.
@@ -205,11 +203,16 @@ func check(ctx context.Context, s Session, t *schema.Table) ([]message, error) {
 			lines = append(lines, message{"error", fmt.Sprintf("Index '%s' does not match the table's rows: %s", ix.Name, difference)})
 		}
 	}
-	wrong, err := s.CheckInverted(ctx, t)
+	env, err := s.Env(ctx)
 	if err != nil {
 		return nil, err
 	}
-	for _, text := range wrong {
+	wrong, err := dml.CheckInverted(ctx, env, t)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range wrong {
+		text := fmt.Sprintf("Index '%s' does not match the table's rows: %d entries, not %d", c.Index, c.Found, c.Want)
 		lines = append(lines, message{"error", text})
 	}
 	if len(lines) > 0 {
@@ -231,7 +234,11 @@ func digestIndex(ctx context.Context, s Session, t *schema.Table, ix *schema.Ind
 		c := t.Columns[p.Offset]
 		if c.IsVirtual() || p.Length > 0 {
 			// A query would take the value from the row, and skip an entry without one. So the keys are read directly.
-			found, want, err := s.DigestIndex(ctx, t, ix.ID)
+			env, err := s.Env(ctx)
+			if err != nil {
+				return entries, rows, err
+			}
+			found, want, err := dml.DigestIndex(ctx, env, t, ix.ID)
 			return digestText(found), digestText(want), err
 		}
 		cols = append(cols, c)

@@ -14,7 +14,7 @@ import (
 // engineStatus implements SHOW ENGINE INNODB STATUS. It lists the transactions of this gateway and the lock waits of the whole
 // cluster, in the InnoDB monitor format that existing tools expect.
 func engineStatus(ctx context.Context, q *request, t *Result) error {
-	waits, err := q.LockWaits(ctx)
+	waits, err := q.Client().LockWaits(ctx)
 	if err != nil {
 		return err
 	}

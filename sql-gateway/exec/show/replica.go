@@ -127,7 +127,7 @@ func replicaRow(s *replica.Status, now time.Time) []any {
 		until.File, int64(until.Pos), yesNo(ch.TLS), "", "", "", "", "",
 		behind, yesNo(ch.VerifyCert), ioCode, ioText, sqlCode, sqlText, list(ignored),
 		int64(state.ServerID), state.ServerUUID, "", int64(0), nil, ioState, int64(ch.RetryCount), "",
-		ioTime, sqlTime, "", "", "", s.Applied.GTIDs, boolInt(ch.AutoPosition),
+		ioTime, sqlTime, "", "", "", s.Applied.GTIDs, infoschema.Truth(ch.AutoPosition),
 		list(rewrites), ch.Name, "", "", int64(1), "",
 	}
 }
@@ -158,13 +158,6 @@ func yesNo(yes bool) string {
 		return "Yes"
 	}
 	return "No"
-}
-
-func boolInt(yes bool) int64 {
-	if yes {
-		return 1
-	}
-	return 0
 }
 
 func itoa(n int64) string { return strconv.FormatInt(n, 10) }

@@ -134,7 +134,7 @@ func columns(_ context.Context, q *request, t *Result) error {
 			extra = nil // as in MySQL
 		}
 		if q.stmt.Full {
-			t.Add(c.Name, typ, orNull(schema.CollationName(c.Type)), null, key, def, extra, privileges, c.Comment)
+			t.Add(c.Name, typ, infoschema.TextOrNull(schema.CollationName(c.Type)), null, key, def, extra, privileges, c.Comment)
 		} else {
 			t.Add(c.Name, typ, null, key, def, extra)
 		}

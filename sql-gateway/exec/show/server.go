@@ -81,16 +81,9 @@ func processList(_ context.Context, q *request, t *Result) error {
 		if !q.stmt.Full && len(info) > truncatedInfoBytes {
 			info = strings.ToValidUTF8(info[:truncatedInfoBytes], "")
 		}
-		t.Add(p.ID, p.User, p.Host, orNull(p.DB), p.Command, int64(time.Since(p.Since)/time.Second), p.State, orNull(info))
+		t.Add(p.ID, p.User, p.Host, infoschema.TextOrNull(p.DB), p.Command, int64(time.Since(p.Since)/time.Second), p.State, infoschema.TextOrNull(info))
 	}
 	return nil
-}
-
-func orNull(s string) any {
-	if s == "" {
-		return nil
-	}
-	return s
 }
 
 // account returns the account that SHOW GRANTS or SHOW CREATE USER refers to.
@@ -100,7 +93,7 @@ func (q *request) account() (account.Name, error) {
 		return q.Access().Account.Name, nil
 	}
 	name := account.NewName(u.Username, u.Hostname)
-	if q.AllAccounts().Get(name) == nil {
+	if q.Catalog().Accounts().Get(name) == nil {
 		if q.stmt.Tp == ast.ShowCreateUser {
 			return name, sqlerr.New(mysql.ErrCannotUser, "SHOW CREATE USER", name)
 		}
@@ -121,7 +114,7 @@ func grants(_ context.Context, q *request, t *Result) error {
 	if err != nil {
 		return err
 	}
-	set := q.AllAccounts()
+	set := q.Catalog().Accounts()
 	var using []account.Name
 	if u := q.stmt.User; u == nil || u.CurrentUser {
 		using = q.Access().Roles
@@ -148,7 +141,7 @@ func createUser(_ context.Context, q *request, t *Result) error {
 	if err != nil {
 		return err
 	}
-	if a := q.AllAccounts().Get(name); a != nil {
+	if a := q.Catalog().Accounts().Get(name); a != nil {
 		t.Add(a.ShowCreate(q.Access().Database(infoschema.SystemName)&account.Select != 0))
 	}
 	return nil

@@ -11,14 +11,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Accounts is the data source of the tables about users and privileges.
-type Accounts interface {
-	// AllAccounts returns the accounts of the cluster.
-	AllAccounts() *account.Set
-	// Access returns the privileges of the querying user.
-	Access() *account.Access
-}
-
 // systemProducers maps a table of the mysql database to the function that produces its rows for one account.
 var systemProducers = map[string]func(*schema.Table, *account.Account) []Row{
 	"user":          userRow,
@@ -64,7 +56,7 @@ func systemRows(t *schema.Table, src Source, filter schema.NameFilter) []Row {
 	}
 	var rows []Row
 	user := func(n account.Name) string { return n.User }
-	for _, a := range pruneAccounts(src.AllAccounts().All(), filter, user, "User", "USER", "TO_USER") {
+	for _, a := range pruneAccounts(src.Catalog().Accounts().All(), filter, user, "User", "USER", "TO_USER") {
 		rows = append(rows, produce(t, a)...)
 	}
 	return rows
@@ -273,7 +265,7 @@ func grantRows(p account.Privileges, usage bool, head ...any) []Row {
 func privilegeRows(name string, src Source, filter schema.NameFilter) []Row {
 	var visible []*account.Account
 	if access := src.Access(); access.Database(SystemName)&account.Select != 0 {
-		visible = src.AllAccounts().All()
+		visible = src.Catalog().Accounts().All()
 	} else if access.Account != nil {
 		visible = append(visible, access.Account)
 	}

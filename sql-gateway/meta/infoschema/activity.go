@@ -12,23 +12,16 @@ import (
 
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
-	"github.com/scree-db/scree/sql-gateway/cluster/ttlworker"
-	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
 // Activity is what a gateway does and has done.
 type Activity interface {
-	Accounts
 	Processes() []Process
-	// MetadataLocks are the locks of tables, and the requests for them.
-	MetadataLocks() []catalog.MetadataLock
 	Statements() []insight.Summary
 	// Deadlocks are the last that this gateway's transactions have met.
 	Deadlocks() []Deadlock
-	// TTLStates are the jobs that delete expired rows, by table.
-	TTLStates(ctx context.Context) ([]ttlworker.State, error)
 	// Slow reads the slow log.
 	Slow() ([]insight.SlowQuery, error)
 	Gateway() Gateway
@@ -96,8 +89,8 @@ func processList(src Source) ([]Row, error) {
 		if p.Digest != nil {
 			digest = p.Digest.Hash
 		}
-		rows = append(rows, Row{p.ID, p.User, p.Host, textOrNull(p.DB), p.Command, int64(time.Since(p.Since) / time.Second), p.State, textOrNull(p.Info),
-			digest, p.Memory, int64(0), textOrNull(txnStart(src, p.StartTS))})
+		rows = append(rows, Row{p.ID, p.User, p.Host, TextOrNull(p.DB), p.Command, int64(time.Since(p.Since) / time.Second), p.State, TextOrNull(p.Info),
+			digest, p.Memory, int64(0), TextOrNull(txnStart(src, p.StartTS))})
 	}
 	return rows, nil
 }
@@ -123,7 +116,7 @@ func transactions(src Source) ([]Row, error) {
 		if p.State == LockingState {
 			state = "LockWaiting"
 		}
-		rows = append(rows, Row{p.StartTS, tso.Time(p.StartTS).In(src.Location()), digest, text, state, p.Memory, p.ID, p.User, textOrNull(p.DB)})
+		rows = append(rows, Row{p.StartTS, tso.Time(p.StartTS).In(src.Location()), digest, text, state, p.Memory, p.ID, p.User, TextOrNull(p.DB)})
 	}
 	return rows, nil
 }
@@ -144,12 +137,12 @@ func statementRow(src Source, s *insight.Summary) Row {
 	mean := func(sum uint64) int64 { return clamp(sum / max(s.Count, 1)) }
 	ns := func(d time.Duration) int64 { return int64(d) }
 	avg := func(p insight.Spread) int64 { return int64(p.Sum) / int64(max(s.Count, 1)) }
-	return Row{in(s.Since), in(time.Now()), s.Type, textOrNull(s.DB), s.Digest.Hash, s.Digest.Text, s.User,
+	return Row{in(s.Since), in(time.Now()), s.Type, TextOrNull(s.DB), s.Digest.Hash, s.Digest.Text, s.User,
 		clamp(s.Count), clamp(s.Errors), clamp(s.Warnings), ns(s.Latency.Sum), ns(s.Latency.Max), ns(s.Latency.Min), avg(s.Latency),
 		avg(s.Parse), ns(s.Parse.Max), avg(s.Compile), ns(s.Compile.Max), clamp(s.Tasks.Sum), avg(s.Process), ns(s.Process.Max),
 		avg(s.Wait), ns(s.Wait.Max), mean(s.TotalKeys.Sum), clamp(s.TotalKeys.Max), mean(s.ProcessedKeys.Sum), clamp(s.ProcessedKeys.Max),
 		mean(s.Memory.Sum), clamp(s.Memory.Max), float64(s.Affected.Sum) / float64(max(s.Count, 1)), mean(s.Rows.Sum), clamp(s.Rows.Max),
-		truth(s.Prepared), in(s.First), in(s.Last), s.Sample, textOrNull(s.Plan)}
+		Truth(s.Prepared), in(s.First), in(s.Last), s.Sample, TextOrNull(s.Plan)}
 }
 
 func slowQueries(src Source) ([]Row, error) {
@@ -161,15 +154,15 @@ func slowQueries(src Source) ([]Row, error) {
 	for i := range list {
 		q := &list[i]
 		rows = append(rows, Row{q.Time.In(src.Location()), q.StartTS, q.User, q.Host, q.Connection, q.QueryTime, q.ParseTime, q.CompileTime,
-			q.ProcessTime, q.WaitTime, q.Requests, q.TotalKeys, q.ProcessKeys, textOrNull(q.DB), truth(q.Internal), q.Digest, q.CopTasks,
-			q.MemoryMax, q.Rows, q.Affected, truth(q.Prepared), truth(q.Succeeded), textOrNull(q.Plan), q.Query})
+			q.ProcessTime, q.WaitTime, q.Requests, q.TotalKeys, q.ProcessKeys, TextOrNull(q.DB), Truth(q.Internal), q.Digest, q.CopTasks,
+			q.MemoryMax, q.Rows, q.Affected, Truth(q.Prepared), Truth(q.Succeeded), TextOrNull(q.Plan), q.Query})
 	}
 	return rows, nil
 }
 
 // dataLockWaits has a row for each lock request that waits, with what its transaction runs, if that is this gateway's.
 func dataLockWaits(ctx context.Context, src Source) ([]Row, error) {
-	waits, err := src.LockWaits(ctx)
+	waits, err := src.Client().LockWaits(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -211,7 +211,7 @@ func regionPeers(ctx context.Context, _ Source, c Cluster) ([]Row, error) {
 	for _, r := range regions {
 		for _, p := range r.Peers {
 			state, down := peerState(&r, p)
-			rows = append(rows, Row{r.ID, p.ID, p.StoreID, truth(p.IsLearner), truth(p.ID == r.Leader.ID), state, down})
+			rows = append(rows, Row{r.ID, p.ID, p.StoreID, Truth(p.IsLearner), Truth(p.ID == r.Leader.ID), state, down})
 		}
 	}
 	return rows, nil
@@ -230,7 +230,8 @@ func peerState(r *Region, p pdhttp.RegionPeer) (state string, down any) {
 	return "NORMAL", nil
 }
 
-func truth(yes bool) int64 {
+// Truth returns a boolean as the value of an integer column.
+func Truth(yes bool) int64 {
 	if yes {
 		return 1
 	}

@@ -122,7 +122,7 @@ func readReplicaReports(ctx context.Context, src Source, c Cluster) (*replicaRep
 func readReplicas(ctx context.Context, src Source, store int64) (list []replicaStatus, err error) {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	data, err := src.StoreTable(ctx, uint64(store), dag.TableColumnarReplicas)
+	data, err := src.Client().SystemTable(ctx, uint64(store), dag.TableColumnarReplicas)
 	if err != nil {
 		return nil, err
 	}
@@ -150,7 +150,7 @@ func (p span) uncovered(regions []Region) map[int64]replicaStatus {
 		for _, peer := range r.Peers {
 			status := byStore[peer.StoreID]
 			status.Regions++
-			status.Leaders += truth(peer.ID == r.Leader.ID)
+			status.Leaders += Truth(peer.ID == r.Leader.ID)
 			byStore[peer.StoreID] = status
 		}
 	}

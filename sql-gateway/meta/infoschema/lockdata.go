@@ -91,7 +91,11 @@ func lockData(ctx context.Context, src Source, keys []*lockedKey) (texts []strin
 		}
 		var stored map[string][]byte
 		if len(wanted) > 0 {
-			if stored, err = src.Committed(ctx, wanted); err != nil {
+			ts, err := src.Client().TS(ctx)
+			if err == nil {
+				stored, err = src.Client().Snapshot(ts).BatchGet(ctx, wanted)
+			}
+			if err != nil {
 				return nil, err
 			}
 		}

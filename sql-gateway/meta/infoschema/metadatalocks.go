@@ -23,7 +23,7 @@ type metadataLock struct {
 // belong to a session on another gateway.
 func listMetadataLocks(src Source) (list []metadataLock) {
 	visible := src.Schema()
-	for _, l := range src.MetadataLocks() {
+	for _, l := range src.Catalog().Locks().List() {
 		lock := metadataLock{objectType: "TABLE", kind: "SHARED", status: "PENDING", conn: l.Conn}
 		if l.Exclusive {
 			lock.kind = "EXCLUSIVE"

@@ -34,7 +34,7 @@ func partitions(src *scope) []Row {
 
 func partitionRow(src *scope, t *schema.Table, id int64, name, position, method, expression, description, comment any) Row {
 	var count, width uint64
-	if st, ok := src.Stats(id); ok {
+	if st, ok := src.Catalog().Stats(id); ok {
 		count = uint64(max(st.Rows, 0))
 	}
 	for _, c := range t.Columns {

@@ -62,7 +62,7 @@ func channelRows(service func(*Channel) ChannelService) func(context.Context, *r
 			s := service(&c)
 			v := cells{
 				"CHANNEL_NAME": c.Name, "HOST": c.Host, "PORT": int64(c.Port), "USER": c.User, "GROUP_NAME": "", "WORKER_ID": uint64(0),
-				"AUTO_POSITION": strconv.FormatInt(truth(c.AutoPosition), 10), "SOURCE_UUID": c.SourceUUID, "SERVICE_STATE": s.State,
+				"AUTO_POSITION": strconv.FormatInt(Truth(c.AutoPosition), 10), "SOURCE_UUID": c.SourceUUID, "SERVICE_STATE": s.State,
 				"LAST_ERROR_NUMBER": s.ErrorCode, "LAST_ERROR_MESSAGE": s.ErrorMessage,
 			}
 			for _, column := range r.table.Columns {

@@ -65,9 +65,9 @@ func threads(_ context.Context, r *request) error {
 	for _, p := range r.Processes() {
 		r.add(cells{
 			"THREAD_ID": p.ID, "NAME": "thread/sql/one_connection", "TYPE": "FOREGROUND", "PROCESSLIST_ID": p.ID,
-			"PROCESSLIST_USER": p.User, "PROCESSLIST_HOST": p.Host, "PROCESSLIST_DB": textOrNull(p.DB), "PROCESSLIST_COMMAND": p.Command,
-			"PROCESSLIST_TIME": int64(time.Since(p.Since) / time.Second), "PROCESSLIST_STATE": textOrNull(p.State),
-			"PROCESSLIST_INFO": textOrNull(p.Info), "INSTRUMENTED": "YES", "HISTORY": "NO", "CONTROLLED_MEMORY": p.Memory,
+			"PROCESSLIST_USER": p.User, "PROCESSLIST_HOST": p.Host, "PROCESSLIST_DB": TextOrNull(p.DB), "PROCESSLIST_COMMAND": p.Command,
+			"PROCESSLIST_TIME": int64(time.Since(p.Since) / time.Second), "PROCESSLIST_STATE": TextOrNull(p.State),
+			"PROCESSLIST_INFO": TextOrNull(p.Info), "INSTRUMENTED": "YES", "HISTORY": "NO", "CONTROLLED_MEMORY": p.Memory,
 		})
 	}
 	return nil
@@ -76,8 +76,8 @@ func threads(_ context.Context, r *request) error {
 func processes(_ context.Context, r *request) error {
 	for _, p := range r.Processes() {
 		r.add(cells{
-			"ID": p.ID, "USER": p.User, "HOST": p.Host, "DB": textOrNull(p.DB), "COMMAND": p.Command,
-			"TIME": int64(time.Since(p.Since) / time.Second), "STATE": p.State, "INFO": textOrNull(p.Info), "EXECUTION_ENGINE": "PRIMARY",
+			"ID": p.ID, "USER": p.User, "HOST": p.Host, "DB": TextOrNull(p.DB), "COMMAND": p.Command,
+			"TIME": int64(time.Since(p.Since) / time.Second), "STATE": p.State, "INFO": TextOrNull(p.Info), "EXECUTION_ENGINE": "PRIMARY",
 		})
 	}
 	return nil
@@ -88,7 +88,7 @@ func runningStatements(_ context.Context, r *request) error {
 		if p.Digest != nil {
 			r.add(cells{
 				"THREAD_ID": p.ID, "EVENT_ID": uint64(1), "EVENT_NAME": statementInstrument, "TIMER_WAIT": picoseconds(time.Since(p.Since)),
-				"SQL_TEXT": p.Info, "DIGEST": p.Digest.Hash, "DIGEST_TEXT": p.Digest.Text, "CURRENT_SCHEMA": textOrNull(p.DB),
+				"SQL_TEXT": p.Info, "DIGEST": p.Digest.Hash, "DIGEST_TEXT": p.Digest.Text, "CURRENT_SCHEMA": TextOrNull(p.DB),
 			})
 		}
 	}
@@ -116,7 +116,7 @@ type Logins struct {
 
 func logins(_ context.Context, r *request) error {
 	for _, l := range r.Logins() {
-		r.add(cells{"USER": textOrNull(l.User), "HOST": textOrNull(l.Host), "CURRENT_CONNECTIONS": l.Current,
+		r.add(cells{"USER": TextOrNull(l.User), "HOST": TextOrNull(l.Host), "CURRENT_CONNECTIONS": l.Current,
 			"TOTAL_CONNECTIONS": l.Total})
 	}
 	return nil

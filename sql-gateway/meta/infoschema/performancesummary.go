@@ -64,7 +64,7 @@ func digests(_ context.Context, r *request) error {
 	zone := r.Location()
 	for _, s := range r.Statements() {
 		r.add(cells{
-			"SCHEMA_NAME": textOrNull(s.DB), "DIGEST": s.Digest.Hash, "DIGEST_TEXT": s.Digest.Text,
+			"SCHEMA_NAME": TextOrNull(s.DB), "DIGEST": s.Digest.Hash, "DIGEST_TEXT": s.Digest.Text,
 			"SUM_ERRORS": s.Errors, "SUM_WARNINGS": s.Warnings, "SUM_ROWS_AFFECTED": s.Affected.Sum, "SUM_ROWS_SENT": s.Rows.Sum,
 			"SUM_ROWS_EXAMINED": s.Examined.Sum, "SUM_SELECT_SCAN": s.FullScans, "SUM_NO_INDEX_USED": s.FullScans,
 			"SUM_SORT_ROWS":         s.Sorted.Sum,

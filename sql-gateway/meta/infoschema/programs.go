@@ -58,7 +58,7 @@ func routines(src *scope) []Row {
 	var rows []Row
 	src.eachRoutine(func(r *schema.Routine, shown bool) {
 		of := typeRow(r.Returns)
-		body := textOrNull(r.Body)
+		body := TextOrNull(r.Body)
 		if !shown {
 			body = nil
 		}
@@ -127,7 +127,7 @@ func events(src *scope) []Row {
 		}
 		rows = append(rows, Row{
 			catalogName, r.DB, r.Name, r.Definer, s.TimeZone, "SQL", r.Body, kind,
-			timeOrNull(s.At, zone), textOrNull(s.Every), textOrNull(s.Unit), r.SQLMode,
+			timeOrNull(s.At, zone), TextOrNull(s.Every), TextOrNull(s.Unit), r.SQLMode,
 			timeOrNull(s.Starts, zone), timeOrNull(s.Ends, zone), s.Status, completion,
 			time.UnixMicro(r.Created), time.UnixMicro(r.Modified), nil, r.Comment, int64(0),
 			r.Charset, r.Collate, r.DBCollate,

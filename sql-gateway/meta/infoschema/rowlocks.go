@@ -3,6 +3,7 @@ package infoschema
 import (
 	"context"
 	"encoding/hex"
+	"math"
 	"strconv"
 
 	"github.com/pingcap/kvproto/pkg/deadlock"
@@ -35,14 +36,17 @@ func lockTables() []performanceTable {
 // lockEngine is the storage engine name that MySQL reports for row locks.
 const lockEngine = "INNODB"
 
+// rowLocksMax bounds the locks that are listed: a bulk write has as many as it has rows.
+const rowLocksMax = 100_000
+
 // dataLocks returns one row per lock and one per waiting lock request.
 func dataLocks(ctx context.Context, r *request) error {
 	src := r.Source
-	locks, err := src.Locks(ctx)
+	locks, err := src.Client().Locks(ctx, kvclient.KeyRange{Start: []byte("t"), End: []byte("u")}, math.MaxUint64, rowLocksMax)
 	if err != nil {
 		return err
 	}
-	waits, err := src.LockWaits(ctx)
+	waits, err := src.Client().LockWaits(ctx)
 	if err != nil {
 		return err
 	}
@@ -97,7 +101,7 @@ func describeWait(src Source, w *deadlock.WaitForEntry) (mode, since any) {
 // dataLockPairs returns one row per pair of a waiting request and a transaction that blocks it.
 func dataLockPairs(ctx context.Context, r *request) error {
 	src := r.Source
-	waits, err := src.LockWaits(ctx)
+	waits, err := src.Client().LockWaits(ctx)
 	if err != nil {
 		return err
 	}
@@ -145,7 +149,7 @@ func innodbTransactions(ctx context.Context, t *schema.Table, src Source) ([]Row
 			state = "LOCK WAIT"
 		}
 		row := make(Row, 25)
-		row[0], row[1], row[2], row[6], row[7] = p.StartTS, state, tso.Time(p.StartTS).In(src.Location()), p.ID, textOrNull(p.Info)
+		row[0], row[1], row[2], row[6], row[7] = p.StartTS, state, tso.Time(p.StartTS).In(src.Location()), p.ID, TextOrNull(p.Info)
 		rows = append(rows, row)
 	}
 	if src.ForPeer() {

@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/pingcap/kvproto/pkg/deadlock"
-	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -23,16 +21,18 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // Source is what the tables tell about.
 type Source interface {
 	Schema() *schema.Snapshot
-	Stats(table int64) (catalog.TableStats, bool)
+	// Access returns the privileges of the querying user.
+	Access() *account.Access
+	Catalog() Catalog
+	Client() *kvclient.Client
 	// LoadHistograms returns the complete values of statistics that are evicted. If that fails, it warns and returns nil.
 	LoadHistograms(table int64) *statistics.Table
-	// AutoIncs tells the next AUTO_INCREMENT value of those tables among ids that have such a column.
-	AutoIncs(ctx context.Context, ids []int64) (next func(*schema.Table) uint64, err error)
 	Activity
 	Performance
 	// PeerRows returns the rows that the other gateways have for a table about the whole cluster, without those of users whom the
@@ -40,22 +40,22 @@ type Source interface {
 	PeerRows(ctx context.Context, t *schema.Table) ([]Row, error)
 	// MaterializedViews returns the status of each of the given materialized views.
 	MaterializedViews(ctx context.Context, views []*schema.Table) ([]ViewStatus, error)
-	// LockWaits are the lock requests that wait.
-	LockWaits(ctx context.Context) ([]*deadlock.WaitForEntry, error)
-	// Locks are those on keys of tables.
-	Locks(ctx context.Context) ([]*kvrpcpb.LockInfo, error)
-	// Committed returns the latest committed values of those keys that exist.
-	Committed(ctx context.Context, keys [][]byte) (map[string][]byte, error)
 	// Cluster is nil where nobody knows of stores and regions: their tables are empty then.
 	Cluster() Cluster
-	// StoreTable reads a system table of one store, as JSON.
-	StoreTable(ctx context.Context, store uint64, name string) ([]byte, error)
 	// WarnIncomplete adds a warning to the statement that rows are missing because of err.
 	WarnIncomplete(err error)
 	// Variables lists the system variables, by name.
 	Variables(global bool) [][2]string
 	// Status lists the status variables, of the server or of the session alone, by name.
 	Status(global bool) [][2]string
+}
+
+// Catalog is catalog.Catalog without the definitions of tables, which Source.Schema restricts to those that the reader may see.
+type Catalog interface {
+	Stats(table int64) (catalog.TableStats, bool)
+	PeekAutoIncs(ctx context.Context, ids []int64) (next func(*schema.Table) uint64, err error)
+	Accounts() *account.Set
+	Locks() *catalog.Locks
 }
 
 // Row is one row: nil, string, int64, uint64, float64 or time.Time by the column's type.
@@ -235,7 +235,7 @@ func tables(ctx context.Context, src *scope) ([]Row, error) {
 			ids = append(ids, e.ID)
 		}
 	}
-	autoInc, err := src.AutoIncs(ctx, ids)
+	autoInc, err := src.Catalog().PeekAutoIncs(ctx, ids)
 	if err != nil {
 		return nil, err
 	}
@@ -257,7 +257,7 @@ func tableRow(src Source, t *schema.Table, autoInc func(*schema.Table) uint64) R
 		engine, created = "InnoDB", time.Unix(t.Created, 0).UTC()
 	}
 	var count, width uint64
-	if st, ok := src.Stats(t.ID); ok {
+	if st, ok := src.Catalog().Stats(t.ID); ok {
 		count = uint64(st.Rows)
 	}
 	for _, c := range t.Columns {
@@ -467,7 +467,7 @@ func nullable(c *schema.Column) string {
 
 // cardinality estimates the distinct values of the first seq columns of an index.
 func cardinality(src Source, t *schema.Table, ix *schema.Index, seq int) int64 {
-	st, ok := src.Stats(t.ID)
+	st, ok := src.Catalog().Stats(t.ID)
 	if !ok {
 		return 0
 	}
@@ -548,7 +548,8 @@ func plugins(Source) []Row {
 	return rows
 }
 
-func textOrNull(s string) any {
+// TextOrNull returns the value of a column that is NULL instead of empty.
+func TextOrNull(s string) any {
 	if s == "" {
 		return nil
 	}

@@ -92,7 +92,7 @@ func (s *subject) row() Row { return Row{s.table.DB, s.table.Name, "", s.name, s
 func eachAnalyzed(src Source, do func(*schema.Table, catalog.TableStats)) {
 	for _, db := range src.Schema().Databases() {
 		for _, t := range slices.SortedFunc(src.Schema().Entries(db.Name), schema.CompareNames) {
-			if st, ok := src.Stats(t.ID); ok && !t.Virtual {
+			if st, ok := src.Catalog().Stats(t.ID); ok && !t.Virtual {
 				do(t.Table(), st)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"time"
 
@@ -31,13 +32,13 @@ var ttlProducers = map[string]func(ttlworker.State, *time.Location) []Row{
 }
 
 func ttlRows(ctx context.Context, t *schema.Table, src Source) (rows []Row, err error) {
-	states, err := src.TTLStates(ctx)
+	states, err := ttlworker.Load(ctx, src.Client())
 	if err != nil {
 		return nil, err
 	}
 	produce := ttlProducers[t.Name]
 	byTable := func(a, b ttlworker.State) int { return cmp.Compare(a.Table, b.Table) }
-	for _, s := range slices.SortedFunc(slices.Values(states), byTable) {
+	for _, s := range slices.SortedFunc(maps.Values(states), byTable) {
 		rows = append(rows, produce(s, src.Location())...)
 	}
 	return rows, nil

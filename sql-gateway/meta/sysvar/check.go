@@ -124,8 +124,3 @@ func (d *Definition) checkDuration(val string) (string, bool, error) {
 func WrongValue(name string, val any) error {
 	return sqlerr.New(mysql.ErrWrongValueForVar, name, fmt.Sprint(val))
 }
-
-// errorf returns an SQL error with a custom message.
-func errorf(code uint16, format string, args ...any) error {
-	return &sqlerr.Error{Code: code, Message: fmt.Sprintf(format, args...)}
-}

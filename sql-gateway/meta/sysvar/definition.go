@@ -84,9 +84,9 @@ func (d *Definition) CheckScope(global bool) error {
 	case d.Scope == ReadOnly:
 		return sqlerr.New(mysql.ErrIncorrectGlobalLocalVar, d.Name, "read only")
 	case d.Scope == Global && !global:
-		return errorf(mysql.ErrGlobalVariable, "Variable '%s' is a GLOBAL variable and should be set with SET GLOBAL", d.Name)
+		return sqlerr.Newf(mysql.ErrGlobalVariable, "Variable '%s' is a GLOBAL variable and should be set with SET GLOBAL", d.Name)
 	case d.Scope == Session && global:
-		return errorf(mysql.ErrLocalVariable, "Variable '%s' is a SESSION variable and can't be used with SET GLOBAL", d.Name)
+		return sqlerr.Newf(mysql.ErrLocalVariable, "Variable '%s' is a SESSION variable and can't be used with SET GLOBAL", d.Name)
 	}
 	return nil
 }

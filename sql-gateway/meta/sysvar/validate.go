@@ -97,7 +97,7 @@ func ParseZone(name string) (*time.Location, error) {
 	}
 	loc, err := value.LoadZone(name)
 	if err != nil {
-		return nil, errorf(mysql.ErrUnknownTimeZone, "Unknown or incorrect time zone: '%s'", name)
+		return nil, sqlerr.Newf(mysql.ErrUnknownTimeZone, "Unknown or incorrect time zone: '%s'", name)
 	}
 	return loc, nil
 }
@@ -127,7 +127,7 @@ func parseOffset(name string) (*time.Location, error) {
 		total = -total
 	}
 	if !ok || herr != nil || merr != nil || h < 0 || m < 0 || m > 59 || total < minOffset || total > maxOffset {
-		return nil, errorf(mysql.ErrUnknownTimeZone, "Unknown or incorrect time zone: '%s'", name)
+		return nil, sqlerr.Newf(mysql.ErrUnknownTimeZone, "Unknown or incorrect time zone: '%s'", name)
 	}
 	return time.FixedZone("", total*60), nil // for an unnamed zone, plans carry the offset
 }
@@ -223,7 +223,7 @@ func checkUTF8MB4Collation(name, val string) (string, error) {
 	if _, err := schema.CollationID(val); err != nil {
 		return "", err
 	}
-	return "", errorf(codeUTF8MB4Collation,
+	return "", sqlerr.Newf(codeUTF8MB4Collation,
 		"Invalid default collation %s: utf8mb4_bin, utf8mb4_general_ci or utf8mb4_0900_ai_ci expected", val)
 }
 

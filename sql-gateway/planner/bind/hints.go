@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner/hint"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -103,11 +104,8 @@ func (h hintResolver) apply(hint *ast.TableOptimizerHint) {
 
 // warn adds a hint warning. It adds each warning only once, because a statement may be bound several times.
 func (h hintResolver) warn(format string, args ...any) {
-	h.b.warn(inapplicableHint, fmt.Sprintf(format, args...))
+	h.b.warn(hint.CodeInapplicable, fmt.Sprintf(format, args...))
 }
-
-// inapplicableHint is the code of TiDB's warnings about hints.
-const inapplicableHint = 1815
 
 func (b *builder) warn(code uint16, message string) {
 	if b.ctx.Expr == nil || b.ctx.Expr.Warnings == nil {

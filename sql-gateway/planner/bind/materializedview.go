@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/planner/hint"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -138,15 +139,15 @@ func (b *builder) inMaterializedView(scan *logical.Scan) bool {
 }
 
 // viewHint applies MV_REWRITE or NO_MV_REWRITE, which hold for the whole statement. It returns false for other hints.
-func (b *builder) viewHint(hint *ast.TableOptimizerHint) bool {
-	switch hint.HintName.L {
+func (b *builder) viewHint(h *ast.TableOptimizerHint) bool {
+	switch h.HintName.L {
 	case dialect.HintNoViewRewrite:
-		if b.hints.NoViews = true; len(hint.Tables) > 0 {
-			b.warn(inapplicableHint, "NO_MV_REWRITE takes no names: it applies to all materialized views")
+		if b.hints.NoViews = true; len(h.Tables) > 0 {
+			b.warn(hint.CodeInapplicable, "NO_MV_REWRITE takes no names: it applies to all materialized views")
 		}
 	case dialect.HintViewRewrite:
 		b.hints.UseViews = true
-		for _, v := range hint.Tables {
+		for _, v := range h.Tables {
 			b.hints.ViewNames = append(b.hints.ViewNames, v.TableName.L)
 		}
 	default:
@@ -156,4 +157,4 @@ func (b *builder) viewHint(hint *ast.TableOptimizerHint) bool {
 }
 
 // Warn adds a warning about a hint of the statement.
-func (b *Bound) Warn(message string) { (&builder{ctx: b.Context}).warn(inapplicableHint, message) }
+func (b *Bound) Warn(message string) { (&builder{ctx: b.Context}).warn(hint.CodeInapplicable, message) }

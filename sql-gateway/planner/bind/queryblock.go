@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/planner/hint"
 )
 
 // A hint may target another query block with @name. The name is either declared by QB_NAME, or is the number of the block in text
@@ -50,7 +51,7 @@ func (f *blockFinder) assign(b *builder) map[*ast.SelectStmt][]*ast.TableOptimiz
 	for _, h := range f.hints {
 		s := f.blocks[h.QBName.L]
 		if s == nil {
-			b.warn(inapplicableHint, "Hint "+hintText(h)+" is ignored due to unknown query block name")
+			b.warn(hint.CodeInapplicable, "Hint "+hintText(h)+" is ignored due to unknown query block name")
 			continue
 		}
 		out[s] = append(out[s], h)

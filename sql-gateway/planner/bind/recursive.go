@@ -1,7 +1,6 @@
 package bind
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -36,7 +35,7 @@ func (b *builder) recursive(s *cteScope) (*rel, error) {
 	name := s.cte.Name.O
 	set, ok := s.cte.Query.Query.(*ast.SetOprStmt)
 	if !ok {
-		return nil, recursionError(errRecursionNoUnion, "Recursive Common Table Expression '%s' should contain a UNION", name)
+		return nil, sqlerr.Newf(errRecursionNoUnion, "Recursive Common Table Expression '%s' should contain a UNION", name)
 	}
 	if set.OrderBy != nil {
 		return nil, sqlerr.NotSupported("ORDER BY over UNION in a recursive common table expression")
@@ -51,7 +50,7 @@ func (b *builder) recursive(s *cteScope) (*rel, error) {
 	blocks := set.SelectList.Selects
 	first := slices.IndexFunc(blocks, func(n ast.Node) bool { return mentions(n, s.name) })
 	if first <= 0 {
-		return nil, recursionError(errRecursionNoSeed,
+		return nil, sqlerr.Newf(errRecursionNoSeed,
 			"Recursive Common Table Expression '%s' should have one or more non-recursive query blocks "+
 				"followed by one or more recursive ones", name)
 	}
@@ -79,10 +78,6 @@ func (b *builder) recursive(s *cteScope) (*rel, error) {
 	}
 	out.node, err = b.limit(rec, set.Limit)
 	return out, err
-}
-
-func recursionError(code uint16, format, name string) error {
-	return &sqlerr.Error{Code: code, Message: fmt.Sprintf(format, name)}
 }
 
 // recursiveType derives the type of a column from its type in the seed. It widens strings and numbers, because iterations may grow
@@ -170,13 +165,13 @@ func checkRecursion(n logical.Node, rec *logical.Recursive) error {
 	}
 	switch n := n.(type) {
 	case *logical.Aggregate, *logical.Window:
-		return recursionError(errRecursionAggregate,
+		return sqlerr.Newf(errRecursionAggregate,
 			"Recursive Common Table Expression '%s' can contain neither aggregation nor window functions in recursive query block", rec.Name)
 	case *logical.Apply:
 		return checkRecursion(&n.Join, rec)
 	case *logical.Join:
 		if n.Kind != logical.JoinInner && readsWorkingTable(n.Right, rec) {
-			return recursionError(errRecursionLeftJoin, "In recursive query block of Recursive Common Table Expression '%s', "+
+			return sqlerr.Newf(errRecursionLeftJoin, "In recursive query block of Recursive Common Table Expression '%s', "+
 				"the recursive table must neither be in the right argument of a LEFT JOIN, "+
 				"nor be forced to be non-first with join order hints", rec.Name)
 		}
@@ -201,7 +196,7 @@ func readsWorkingTable(n logical.Node, rec *logical.Recursive) bool {
 func (b *builder) workingRows(s *cteScope, sc *scope) (*rel, error) {
 	w := s.working
 	if w.uses++; w.uses > 1 || sc.parent != s.outer {
-		return nil, recursionError(errRecursionOnce, "In recursive query block of Recursive Common Table Expression '%s', "+
+		return nil, sqlerr.Newf(errRecursionOnce, "In recursive query block of Recursive Common Table Expression '%s', "+
 			"the recursive table must be referenced only once, and not in any subquery", w.of.Name)
 	}
 	n := &logical.Working{Of: w.of}

@@ -153,10 +153,8 @@ func (c *clause) unknownColumn(cn *ast.ColumnName) error {
 			}
 		}
 	}
-	return &sqlerr.Error{
-		Code:    mysql.ErrBadField,
-		Message: sqlerr.New(mysql.ErrBadField, columnText(cn), c.where).Error() + spelling.DidYouMean(cn.Name.O, names),
-	}
+	unknown := sqlerr.New(mysql.ErrBadField, columnText(cn), c.where)
+	return sqlerr.Newf(mysql.ErrBadField, "%s%s", unknown, spelling.DidYouMean(cn.Name.O, names))
 }
 
 func columnText(c *ast.ColumnName) string {

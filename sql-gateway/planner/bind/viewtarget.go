@@ -1,7 +1,6 @@
 package bind
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -102,7 +101,7 @@ func (t *ViewTarget) checkJoin(stmt *ast.InsertStmt) error {
 }
 
 func joinViewError(code uint16, format string, view *schema.Table) error {
-	return &sqlerr.Error{Code: code, Message: fmt.Sprintf(format, view.DB+"."+view.Name)}
+	return sqlerr.Newf(code, format, view.DB+"."+view.Name)
 }
 
 // Partitions returns the partitions of the base table that the view selects, or nil for all.

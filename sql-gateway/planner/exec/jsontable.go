@@ -128,10 +128,8 @@ func document(d datum.Datum) ([]byte, error) {
 		}
 		return doc, nil
 	}
-	return nil, &sqlerr.Error{
-		Code:    mysql.ErrInvalidTypeForJSON,
-		Message: "Invalid data type for JSON data in argument 1 to function json_table; a JSON string or JSON type is required.",
-	}
+	return nil, sqlerr.Newf(mysql.ErrInvalidTypeForJSON,
+		"Invalid data type for JSON data in argument 1 to function json_table; a JSON string or JSON type is required.")
 }
 
 // invalidDocument converts a parse error into MySQL's error for an invalid argument of JSON_TABLE.
@@ -140,10 +138,7 @@ func invalidDocument(err error) error {
 	if bad := new(value.Error); errors.As(err, &bad) {
 		cause = strings.TrimPrefix(bad.Message, "Invalid JSON text: ")
 	}
-	return &sqlerr.Error{
-		Code:    mysql.ErrInvalidJSONTextInParam,
-		Message: "Invalid JSON text in argument 1 to function json_table: " + cause,
-	}
+	return sqlerr.Newf(mysql.ErrInvalidJSONTextInParam, "Invalid JSON text in argument 1 to function json_table: %s", cause)
 }
 
 // rows calls emit for each row that r extracts from doc. It sets the columns of r and of its nested paths in row, and leaves the

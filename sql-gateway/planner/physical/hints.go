@@ -2,6 +2,7 @@ package physical
 
 import (
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/planner/hint"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
@@ -33,9 +34,6 @@ func (pl *Planner) buildsLeft(n *logical.Join, cheaper bool) bool {
 	return cheaper
 }
 
-// inapplicableHint is the code of TiDB's warnings about hints.
-const inapplicableHint = 1815
-
 // checkHints adds a warning for each join hint that j does not follow.
 func (pl *Planner) checkHints(j *Join, n *logical.Join) {
 	for _, side := range []logical.Node{n.Left, n.Right} {
@@ -48,13 +46,13 @@ func (pl *Planner) checkHints(j *Join, n *logical.Join) {
 	}
 }
 
-func (pl *Planner) warn(hint string, table logical.Node) {
+func (pl *Planner) warn(kind string, table logical.Node) {
 	name := ""
 	if s := plainScan(table); s != nil {
 		name = s.Alias
 	}
 	if pl.Ctx.Expr != nil {
-		message := "Optimizer Hint /*+ " + hint + "(" + name + ") */ is inapplicable"
-		pl.Ctx.Expr.Warnings.Add(&value.Error{Code: inapplicableHint, Message: message})
+		message := "Optimizer Hint /*+ " + kind + "(" + name + ") */ is inapplicable"
+		pl.Ctx.Expr.Warnings.Add(&value.Error{Code: hint.CodeInapplicable, Message: message})
 	}
 }
