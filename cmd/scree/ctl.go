@@ -49,7 +49,7 @@ func newCtl() *cobra.Command {
 		f.list("stores", "List the stores with their state and the number of regions that they hold and lead", (*ctl.Admin).Stores),
 		f.removeStore(),
 		f.recover(),
-		f.check(),
+		f.check(), f.upgrade(),
 		f.list("operators", "List the running changes of regions, with their reasons", (*ctl.Admin).Operators),
 		f.config(), f.scheduler(), f.evictLeaders(), f.diagnose(), f.ready(), f.canStop(),
 		f.command("label-store ID LABEL=VALUE...", "Set topology labels of a store; LABEL= removes one",

@@ -10,6 +10,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+
+	"github.com/scree-db/scree/internal/feature"
 )
 
 // Ident is the identity of a store, for the life of its directory. It is stored in the file IDENT.
@@ -20,14 +22,28 @@ type Ident struct {
 	API kvrpcpb.APIVersion `json:"api_version"`
 	// Format is that of everything in the directory, see storageFormat; the first release did not write it.
 	Format int `json:"format"`
+	// ClusterVersion is the latest one that the store has seen. Releases up to 0.5.0 do not write it.
+	ClusterVersion feature.Version `json:"cluster_version,omitempty"`
 	// AcceptOld is set from AcceptOldCopy until the next admission.
 	AcceptOld bool `json:"accept_old_copy,omitempty"`
 	// Removed is set once the store has been told that it is no longer a member.
 	Removed bool `json:"removed,omitempty"`
 }
 
-// storageFormat is the format that this release writes; it opens all earlier ones. docs/internals/storage-format.md lists them.
+// storageFormat is the last format; docs/internals/storage-format.md lists them. Later changes are features of a cluster version.
 const storageFormat = 6
+
+// at returns the identity with a cluster version, and with the format that keeps out releases which do not check that.
+func (id Ident) at(v feature.Version) Ident {
+	id.ClusterVersion = max(id.ClusterVersion, v)
+	switch {
+	case v >= feature.ValueDeltas.Version():
+		id.Format = storageFormat
+	case v >= feature.LongWriteRecords.Version():
+		id.Format = max(id.Format, 5)
+	}
+	return id
+}
 
 // LoadIdent reads the identity of the store in dir. It is zero for a new store.
 func LoadIdent(fs vfs.FS, dir string) (Ident, error) {
@@ -46,7 +62,7 @@ func LoadIdent(fs vfs.FS, dir string) (Ident, error) {
 		return id, fmt.Errorf("store in %s has storage format %d of a later release; this release supports formats up to %d",
 			dir, id.Format, storageFormat)
 	}
-	return id, nil
+	return id, id.ClusterVersion.CheckSupported("the store in " + dir)
 }
 
 // save makes the identity durable.

@@ -31,7 +31,14 @@ func (m *Member) Join(ctx context.Context, meta *metapb.Store) error {
 			return fmt.Errorf("bootstrap the cluster: %w", err)
 		}
 	}
-	return m.register(ctx, meta)
+	if err := m.register(ctx, meta); err != nil {
+		return err
+	}
+	if err := m.d.Features.Refresh(ctx); err != nil { // a new cluster has no version before its first store
+		return err
+	}
+	m.recordVersion()
+	return nil
 }
 
 // register has the placement driver admit the store.
@@ -87,7 +94,7 @@ func (m *Member) awaitAdmission(ctx context.Context, meta *metapb.Store) error {
 // fullClaim returns a claim with an inventory and with what the store knows of the others.
 func (m *Member) fullClaim() claim.Claim {
 	c := m.directory.FullClaim()
-	c.Peers = m.witness.Knowledge().Peers
+	c.Peers, c.ClusterVersion = m.witness.Knowledge().Peers, m.d.Features.Version()
 	return c
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/server/pd/claim"
 )
 
@@ -57,6 +58,8 @@ type Deps struct {
 	FS     vfs.FS
 	Dir    string
 	Driver Driver
+	// Features has the cluster version. The store records it, and reports it to a placement driver that may have lost it.
+	Features *feature.Gate
 	// API is the API version of a new store.
 	API kvrpcpb.APIVersion
 	// Embedded is set if a placement driver runs in the same process.
@@ -77,6 +80,7 @@ type Member struct {
 	d       Deps
 	log     *slog.Logger
 	ident   Ident
+	identMu sync.Mutex // guards the version and format in ident, and the file, once Join has returned
 	witness *claim.Witness
 
 	replicas  Replicas
@@ -115,7 +119,8 @@ func Open(ctx context.Context, d Deps) (*Member, error) {
 		if id.StoreID, err = d.Driver.AllocID(ctx, 1); err != nil {
 			return nil, fmt.Errorf("allocate a store id: %w", err)
 		}
-		id.ClusterID, id.API, id.Format = cluster, d.API, storageFormat
+		id.ClusterID, id.API = cluster, d.API
+		id = id.at(d.Features.Version())
 		if err := id.save(d.FS, d.Dir); err != nil {
 			return nil, err
 		}
@@ -125,6 +130,7 @@ func Open(ctx context.Context, d Deps) (*Member, error) {
 			"If all placement drivers are lost, stop this one and run: scree ctl recover pd NEW_DIRECTORY --cluster-id %[2]d",
 			d.Dir, id.ClusterID, cluster)
 	}
+	d.Features.Advance(id.ClusterVersion)
 	m := &Member{d: d, log: d.Logger.With("store", id.StoreID), ident: id, others: others, wake: make(chan struct{}, 1)}
 	m.witness = claim.NewWitness(id.StoreID, others.saved, func(store uint64) {
 		d.Exposed(store)
@@ -134,7 +140,11 @@ func Open(ctx context.Context, d Deps) (*Member, error) {
 }
 
 // Ident returns the identity of the store.
-func (m *Member) Ident() Ident { return m.ident }
+func (m *Member) Ident() Ident {
+	m.identMu.Lock()
+	defer m.identMu.Unlock()
+	return m.ident
+}
 
 // SetAPI records the API version of the data. It must come before Join.
 func (m *Member) SetAPI(version kvrpcpb.APIVersion) error {
@@ -142,13 +152,20 @@ func (m *Member) SetAPI(version kvrpcpb.APIVersion) error {
 	return m.ident.save(m.d.FS, m.d.Dir)
 }
 
-// UpgradeFormat records that earlier releases can no longer use the directory. It must come before Join.
-func (m *Member) UpgradeFormat() error {
-	if m.ident.Format >= storageFormat {
-		return nil
+// recordVersion writes a new cluster version to the directory. A later Step retries after a failure, such as that of a full disk.
+// Until then, only the placement driver refuses earlier releases.
+func (m *Member) recordVersion() {
+	m.identMu.Lock()
+	defer m.identMu.Unlock()
+	next := m.ident.at(m.d.Features.Version())
+	if next == m.ident {
+		return
 	}
-	m.ident.Format = storageFormat
-	return m.ident.save(m.d.FS, m.d.Dir)
+	if err := next.save(m.d.FS, m.d.Dir); err != nil {
+		m.log.Warn("cannot record the cluster version", "err", err)
+		return
+	}
+	m.ident.ClusterVersion, m.ident.Format = next.ClusterVersion, next.Format
 }
 
 // Witness returns the gate for the store's raft messages.

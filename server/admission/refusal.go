@@ -21,9 +21,10 @@ func (m *Member) refusal(err error) error {
 	id, dir := m.ident.StoreID, m.d.Dir
 	switch {
 	case pdclient.IsRemovedStore(err):
-		removed := m.ident
-		removed.Removed, removed.AcceptOld = true, false
-		if err := removed.save(m.d.FS, dir); err != nil {
+		m.identMu.Lock()
+		defer m.identMu.Unlock()
+		m.ident.Removed, m.ident.AcceptOld = true, false
+		if err := m.ident.save(m.d.FS, dir); err != nil {
 			m.log.Warn("cannot record the removal in the directory", "err", err)
 		}
 		return removedError(id, dir)

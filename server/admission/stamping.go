@@ -37,6 +37,7 @@ func (m *Member) Step(ctx context.Context, logChanges, safePoint uint64) error {
 	if err := m.checkPeers(); err != nil {
 		return m.refusal(err)
 	}
+	m.recordVersion()
 	if logChanges != m.stamped && !full {
 		if err := m.directory.Advance(m.d.Driver.LatestTS(), safePoint); err != nil {
 			m.log.Warn("cannot stamp the directory", "err", err)

@@ -53,7 +53,8 @@ func (s *Store) identify(ctx context.Context) (err error) {
 	}
 	s.member, err = admission.Open(ctx, admission.Deps{
 		FS: vfs.Default, Dir: s.opts.Dir, Driver: claimClient{s.opts.PD}, API: s.opts.API.Version, Embedded: s.opts.Embedded,
-		Waiting: s.opts.Waiting, Exposed: s.onExposed, Now: time.Now, Sleep: clock.Sleep, Logger: s.log,
+		Features: s.opts.PD.Features(), Waiting: s.opts.Waiting, Exposed: s.onExposed, Now: time.Now, Sleep: clock.Sleep,
+		Logger: s.log,
 	})
 	if err != nil {
 		return err

@@ -144,7 +144,7 @@ func (c *Cluster) startDriver(ctx context.Context, o ClusterOptions) error {
 
 // connect opens the client that all stores share. Timestamps of the own placement driver do not take the way over the network.
 func (c *Cluster) connect(ctx context.Context, o ClusterOptions) error {
-	opts := pdclient.Options{TLS: o.TLS, Dial: o.Dial, Logger: o.Logger.With("role", "pd-client")}
+	opts := pdclient.Options{TLS: o.TLS, Dial: o.Dial, Logger: o.Logger.With("role", "pd-client"), Outdated: c.refuse}
 	if c.pd != nil {
 		opts.TS = c.pd.TS
 		if o.NoStores {

@@ -13,7 +13,6 @@ import (
 	"runtime"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	arrowflight "github.com/apache/arrow/go/v17/arrow/flight"
@@ -33,6 +32,7 @@ import (
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/historytoken"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
@@ -114,7 +114,7 @@ type StoreOptions struct {
 	Backfill func(TaskHost)
 	// AdminPages is status.Options.Admin.
 	AdminPages http.Handler
-	// Version is the wire version that the store claims, see wireVersion; Release is our own.
+	// Release is the version of this binary. The store registers it beside a TiKV version; see feature.Version.TiKV.
 	Release string
 	TLS     *certificate.Mutual // nil: plain text
 	Access  authz.Config
@@ -123,12 +123,6 @@ type StoreOptions struct {
 	demand *demandMeter       // nil unless the store is part of a node
 	stop   *stopcheck.Process // nil unless the store is part of a Cluster
 }
-
-// wireVersion is the TiKV version whose protocols the store speaks: clients and placement drivers switch features by it. Since 8.5.1
-// stores merge regions, since 8.5.2 they ingest tables and read long write records, since 8.5.3 replicas take the place of others in one step, and
-// stores exchange the rows of queries, since 8.5.4 they evaluate user-defined functions, since 8.5.5 they decode descending
-// index columns, since 8.5.6 they read values that are stored as deltas, ingest locks and revoke history tokens.
-const wireVersion = "8.5.6"
 
 // logCacheBytes is small, as the log is read from memory, and from disk only by peers far behind.
 const logCacheBytes = 8 << 20
@@ -167,8 +161,6 @@ type Store struct {
 	reported    time.Time // last heartbeat with the load; heartbeats' own
 	service     *kvservice.Service
 	importer    *importer.Service
-	upgraded    atomic.Bool // all stores of the cluster know what this release writes
-	format6     versionGate // of mvcc.Delta and ingested locks
 	collector   *garbage.Collector
 	endpoint    *coprocessor.Endpoint
 	flight      *flight.Service
@@ -200,7 +192,6 @@ func prepareStore(ctx context.Context, o StoreOptions) (*Store, error) {
 		o.FS = hostFS()
 	}
 	s := &Store{opts: o, log: o.Logger, inFlight: newInFlight(), crowded: make(chan struct{}, 1)}
-	s.format6.version, s.format6.wanted = format6Version, make(chan struct{}, 1)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.scans = coprocessor.NewScanPriority(runtime.GOMAXPROCS(0), time.Now, clock.Sleep)
 	for _, step := range []func(context.Context) error{s.listen, s.identify, s.openEngines, s.openColumns, s.openRaft, s.checkAPI} {
@@ -266,7 +257,7 @@ func (s *Store) openEngines(context.Context) error {
 		return err
 	}
 	s.opened(s.logs.Close)
-	return s.member.UpgradeFormat() // there is space for it even on a full disk, as the engines have just been opened
+	return nil
 }
 
 func (s *Store) diskReserve() uint64 {
@@ -313,7 +304,7 @@ func (s *Store) openRaft(context.Context) error {
 		Gate:      s.member.Witness(),
 		Guard:     txn.NewReplicaGuard(s.locks),
 		Writes:    locks,
-		Ingests:   s.upgraded.Load, IngestsLocks: s.format6.isOpen,
+		Ingests:   s.isActive(feature.Ingestion), IngestsLocks: s.isActive(feature.IngestedLocks),
 		Clock: s.opts.RaftClock,
 		Rand:  rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), Logger: s.log,
 	})
@@ -333,7 +324,7 @@ func (s *Store) openRaft(context.Context) error {
 	s.endpoint = coprocessor.NewEndpoint(raft, s.locks, s.coprocessorOptions())
 	s.opened(s.endpoint.Close)
 	s.manager = txn.NewManager(raft, s.locks, txn.ManagerOptions{
-		Detector: s.deadlocks, LongRecords: s.upgraded.Load, Deltas: s.format6.isOpen, Logger: s.log,
+		Detector: s.deadlocks, LongRecords: s.isActive(feature.LongWriteRecords), Deltas: s.isActive(feature.ValueDeltas), Logger: s.log,
 		Defer: s.scans.AdmitCommit, AfterLargeWrite: s.endpoint.AfterLargeWrite,
 	})
 	observer.txn = s.manager
@@ -363,6 +354,11 @@ func (s *Store) openRaft(context.Context) error {
 		Collect: s.manager.GC, Data: s.data, Logger: s.log,
 	}, s.opts.GC)
 	return nil
+}
+
+// isActive returns a function that reports whether f is active, for the layers that do not know the placement driver.
+func (s *Store) isActive(f feature.Feature) func() bool {
+	return func() bool { return s.opts.PD.Features().Active(f) }
 }
 
 // resolve finds the address of another store.
@@ -408,7 +404,8 @@ func (s *Store) checkLeader(ctx context.Context, storeID uint64, req *kvrpcpb.Ch
 func (s *Store) describe() *metapb.Store {
 	return &metapb.Store{
 		Id: s.id, Address: s.opts.AdvertiseAddr, PeerAddress: s.opts.AdvertiseAddr,
-		StatusAddress: cmp.Or(s.opts.AdvertiseStatusAddr, s.opts.StatusAddr), Version: wireVersion, GitHash: s.opts.Release,
+		StatusAddress: cmp.Or(s.opts.AdvertiseStatusAddr, s.opts.StatusAddr), GitHash: s.opts.Release,
+		Version:        feature.Latest().TiKV(),
 		StartTimestamp: time.Now().Unix(), DeployPath: s.opts.Dir, Labels: pd.Labels(s.opts.Labels),
 	}
 }
@@ -446,8 +443,6 @@ func (s *Store) serve() error {
 	})
 	s.opened(func() error { s.stopServing(); return nil })
 	s.spawn(s.heartbeats)
-	s.spawn(s.awaitUpgrade)
-	s.spawn(func() { s.openOnDemand(&s.format6) })
 	s.spawn(s.watchRaft)
 	s.runOnData(s.keepStamping)
 	s.runOnData(s.maintainDisk)

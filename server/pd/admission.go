@@ -216,6 +216,9 @@ func (c *Core) ReportClaim(ctx context.Context, id uint64, cl claim.Claim) error
 	case !isRegistered(c.stores[id]):
 		return refuse(pdpb.ErrorType_ENTRY_NOT_FOUND, "store %d has not registered", id)
 	}
+	if err := c.learnVersion(ctx, c.stores[id].Meta, &cl); err != nil {
+		return err
+	}
 	if err := c.hearWitness(ctx, id, cl); err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/server/pd/claim"
 	"github.com/scree-db/scree/server/pd/cluster"
 )
@@ -102,6 +103,8 @@ type known struct {
 	state State
 	now   func() time.Time
 	log   *slog.Logger
+	// features has the cluster version. Only raiseVersion advances it once it is loaded.
+	features *feature.Gate
 
 	mu sync.Mutex // protects what follows
 	// cluster is nil until Bootstrap.
@@ -114,8 +117,6 @@ type known struct {
 	affinities *cluster.Affinities
 	// placement are the rules for ranges of keys.
 	placement placement
-	// minVersion is the least version that a store needs to read the cluster's data.
-	minVersion cluster.Version
 }
 
 // enter locks the cluster, unless there is none yet.
@@ -132,6 +133,7 @@ func (k *known) enter() error {
 func NewCore(ctx context.Context, cfg Config, state State, clock Clock, rng *rand.Rand) (*Core, error) {
 	k := &known{state: state, now: clock.Now, stores: make(map[uint64]*cluster.Store), regions: cluster.NewRegions(), loads: cluster.NewLoads()}
 	k.log, k.affinities = slog.New(slog.DiscardHandler), cluster.NewAffinities()
+	k.features = feature.NewGate(0, nil)
 	c := &Core{known: k, storeRegistry: storeRegistry{k}, regionCache: newRegionCache(k), cfg: cfg.withDefaults()}
 	c.copies.waiting = map[uint64]waitingCopy{}
 	c.scheduling = newScheduling(k, c.cfg, c.AllocID)
@@ -139,7 +141,7 @@ func NewCore(ctx context.Context, cfg Config, state State, clock Clock, rng *ran
 		func(ctx context.Context) error { return c.loadClusterID(ctx, rng) },
 		func(ctx context.Context) error { return c.loadAllocators(ctx, clock) },
 		c.loadCluster, c.loadStores, c.loadRegions, c.loadGC, c.loadKeyspaces, c.loadPlacement,
-		c.loadSteering, c.loadOverrides, c.loadMinVersion,
+		c.loadSteering, c.loadOverrides, c.loadVersion,
 		c.loadDirectories, c.loadRecovery, c.loadWitnesses, c.loadStarts, c.expectReports,
 	} {
 		if err := load(ctx); err != nil {
@@ -161,18 +163,16 @@ func (c *Core) AllocID(ctx context.Context, count uint32) (uint64, error) {
 }
 
 func (c *Core) loadClusterID(ctx context.Context, rng *rand.Rand) error {
-	id, err := loadInt(ctx, c.state, keyClusterID)
+	pairs, err := c.state.Load(ctx, keyClusterID)
 	if err != nil {
 		return err
 	}
-	if id == 0 {
-		id = newClusterID(c.now(), rng)
-		if err := c.state.Save(ctx, Pair{keyClusterID, strconv.AppendUint(nil, id, 10)}); err != nil {
-			return err
-		}
+	if len(pairs) > 0 {
+		c.clusterID, err = parseClusterID(string(pairs[0].Value))
+		return err
 	}
-	c.clusterID = id
-	return nil
+	c.clusterID = newClusterID(c.now(), rng)
+	return c.state.Save(ctx, Pair{keyClusterID, strconv.AppendUint(nil, c.clusterID, 10)})
 }
 
 // newClusterID makes up an id. Seconds in the upper half keep ids of clusters apart even where the random numbers agree.
@@ -233,7 +233,7 @@ func (c *Core) Bootstrap(ctx context.Context, store *metapb.Store, region *metap
 	if err != nil {
 		return err
 	}
-	if err := c.state.Save(ctx, pairs...); err != nil {
+	if err := c.raiseVersion(ctx, feature.OfTiKV(store.Version), pairs...); err != nil {
 		return err
 	}
 	c.cluster = described

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/server/pd"
 	_ "github.com/scree-db/scree/tests/seeded"
 )
@@ -45,7 +46,7 @@ func openCore(t require.TestingT, state pd.State, c *clock) *pd.Core {
 }
 
 func storeN(id uint64) *metapb.Store {
-	return &metapb.Store{Id: id, Address: fmt.Sprintf("127.0.0.1:%d", 20160+id), Version: "8.5.0"}
+	return &metapb.Store{Id: id, Address: fmt.Sprintf("127.0.0.1:%d", 20160+id), Version: feature.Latest().TiKV()}
 }
 
 // A timestamp is never handed out twice nor before an earlier one, with the clock going back and forth, batches of any
@@ -112,7 +113,9 @@ func TestPutStore(t *testing.T) {
 	require.Equal(t, pdpb.ErrorType_INVALID_VALUE, errorType(&metapb.Store{Address: "a"}))
 	require.Equal(t, pdpb.ErrorType_INVALID_VALUE, errorType(&metapb.Store{Id: 9, Address: "a", Version: "new"}))
 	require.Equal(t, pdpb.ErrorType_INCOMPATIBLE_VERSION, errorType(&metapb.Store{Id: 9, Address: "a", Version: "8.4.9"}))
-	require.Equal(t, pdpb.ErrorType_DUPLICATED_ENTRY, errorType(&metapb.Store{Id: 9, Address: storeN(2).Address, Version: "8.5.0"}))
+	twin := storeN(2)
+	twin.Id = 9
+	require.Equal(t, pdpb.ErrorType_DUPLICATED_ENTRY, errorType(twin))
 	moved := storeN(2)
 	moved.Address = "elsewhere:1"
 	require.NoError(t, core.PutStore(ctx, moved))

@@ -81,7 +81,7 @@ func (s *Server) api(guard *authz.Guard) http.Handler {
 	handle(authz.Admin, "regions/store/{id}", func(c *Core, r *http.Request) (any, error) { return c.regionsOfStore(r.PathValue("id")) })
 	handle(authz.Admin, "region/id/{id}", func(c *Core, r *http.Request) (any, error) { return c.regionInfoByID(r.PathValue("id")) })
 	handle(authz.Admin, "region/key/{key}", func(c *Core, r *http.Request) (any, error) { return c.regionInfoAt([]byte(r.PathValue("key"))) })
-	for _, rt := range slices.Concat(schedulingRoutes, configRoutes) {
+	for _, rt := range slices.Concat(schedulingRoutes, configRoutes, s.upgradeRoutes()) {
 		method, path, _ := strings.Cut(rt.pattern, " ")
 		h := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.answerLeading(w, r, rt.answer) })
 		mux.Handle(method+" "+apiPrefix+path, guard.Handler(rt.need, h))

@@ -12,8 +12,7 @@ import (
 	"github.com/scree-db/scree/server/authz"
 )
 
-// configRoutes read and change the configuration. config/overrides and config/min-store-version are Scree's; the others have PD's
-// paths and key names.
+// configRoutes read and change the configuration. config/overrides is Scree's; the others have PD's paths and key names.
 var configRoutes = []route{
 	{"GET config/overrides", authz.Admin, func(c *Core, _ *http.Request) (any, error) {
 		return append(setting.Overrides{}, c.Overrides()...), nil
@@ -21,7 +20,6 @@ var configRoutes = []route{
 	{"POST config/overrides", authz.Admin, changeOverrides},
 	{"GET config/schedule", authz.Known, func(c *Core, _ *http.Request) (any, error) { return c.Config().ScheduleSection(), nil }},
 	{"GET config/replicate", authz.Known, func(c *Core, _ *http.Request) (any, error) { return c.Config().ReplicationSection(), nil }},
-	{"POST config/min-store-version", authz.Member, raiseMinVersion},
 	{"POST config", authz.Admin, setDriverConfig},
 	{"POST config/schedule", authz.Admin, setDriverConfig},
 	{"POST config/replicate", authz.Admin, setDriverConfig},

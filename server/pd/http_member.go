@@ -81,7 +81,7 @@ func (s *Server) Ready(ctx context.Context) error {
 
 // listGateways answers with the gateways' records, for administrators, who may not read etcd.
 func (s *Server) listGateways(r *http.Request) (any, error) {
-	resp, err := s.client.Get(r.Context(), gatewayRecords, clientv3.WithPrefix())
+	resp, err := s.client.Get(r.Context(), gatewayRecords+"0", clientv3.WithRange(gatewayRecords+":")) // without gatewayGuard
 	if err != nil {
 		return nil, fmt.Errorf("list the gateways: %w", err)
 	}

@@ -14,13 +14,6 @@ import (
 	"github.com/scree-db/scree/server/pd"
 )
 
-// mergingStore is one that can merge regions.
-func mergingStore(id uint64) *metapb.Store {
-	s := storeN(id)
-	s.Version = "8.5.1"
-	return s
-}
-
 // merger is a cluster that does as it is told, at once.
 type merger struct {
 	*testing.T
@@ -34,7 +27,7 @@ type merger struct {
 func newMerger(t *testing.T, stores int, bounds ...[]byte) *merger {
 	core, c := newCore(t, 1)
 	for id := range uint64(stores) {
-		require.NoError(t, core.PutStore(context.Background(), mergingStore(id+1)))
+		require.NoError(t, core.PutStore(context.Background(), storeN(id+1)))
 	}
 	m := &merger{T: t, core: core, clock: c, regions: map[uint64]*pdpb.RegionHeartbeatRequest{}}
 	var start []byte
@@ -127,12 +120,10 @@ func TestRegionsThatDoNotMerge(t *testing.T) {
 		"written to":      func(m *merger) { m.regions[1].BytesWritten, m.regions[2].BytesWritten = 2<<20, 2<<20 },
 		"in flashback":    func(m *merger) { m.regions[2].Region.IsInFlashback = true },
 		"on two stores": func(m *merger) {
-			require.NoError(m, m.core.PutStore(context.Background(), mergingStore(2)))
+			require.NoError(m, m.core.PutStore(context.Background(), storeN(2)))
 			m.regions[2].Leader.StoreId = 2
 		},
-		"on a store that knows no merges": func(m *merger) {
-			require.NoError(m, m.core.PutStore(context.Background(), storeN(1)))
-		},
+		"in a cluster of version 0.1": func(m *merger) { m.core = coreOfVersion(m.T, m.clock, 1) },
 		"with a peer that is down": func(m *merger) {
 			m.regions[2].DownPeers = []*pdpb.PeerStats{{Peer: m.regions[2].Leader, DownSeconds: 1}}
 		},

@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/server/pd/cluster"
 	"github.com/scree-db/scree/server/pd/schedule"
 )
@@ -19,6 +20,7 @@ var (
 	pausedStatus  = prometheus.NewDesc("scree_pd_scheduler_paused", "1 if the scheduler or checker is paused.", []string{"name"}, nil)
 	evictedStores = prometheus.NewDesc("scree_pd_evicted_stores", "Number of stores whose leaders are evicted.", nil, nil)
 	withoutQuorum = prometheus.NewDesc("scree_pd_regions_without_quorum", "Regions whose majority is on silent stores.", nil, nil)
+	upgradeOpen   = prometheus.NewDesc("scree_pd_upgrade_pending", "1 until an upgrade is finalized.", nil, nil)
 	tsoPhysical   = prometheus.NewDesc("pd_tso_tso", "Physical part of the last timestamp, in milliseconds.", []string{"type"}, nil)
 	tsoCount      = prometheus.NewDesc("scree_pd_timestamps_total", "Number of timestamps allocated since the start.", nil, nil)
 )
@@ -32,6 +34,7 @@ func (c *Core) Describe(ch chan<- *prometheus.Desc) {
 	}
 	ch <- pausedStatus
 	ch <- evictedStores
+	ch <- upgradeOpen
 	ch <- withoutQuorum
 }
 
@@ -46,6 +49,7 @@ func (c *Core) Collect(ch chan<- prometheus.Metric) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	gauge(operatorCount, float64(c.scheduler.Len()))
+	gauge(upgradeOpen, oneIf(c.cluster != nil && c.features.Version() < feature.Latest()))
 	c.collectStores(gauge)
 	c.collectRegions(gauge)
 	steering := c.currentSteering()

@@ -231,39 +231,22 @@ func (g storeRegistry) saveMeta(ctx context.Context, metas ...*metapb.Store) err
 	return nil
 }
 
-// updateStoreStates applies the state changes that are due. An Offline store without replicas becomes a tombstone, and a dead store
-// of an outdated release is marked as destroyed.
+// updateStoreStates makes a tombstone of each Offline store without replicas.
 func (c *Core) updateStoreStates(ctx context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var changed []*metapb.Store
-	v := c.view()
 	for id, s := range c.stores {
-		meta := cloneStore(s.Meta)
-		switch {
-		case meta.State == metapb.StoreState_Offline && c.regions.Held(id).Count == 0 && c.regions.AllLed():
+		if s.Meta.State == metapb.StoreState_Offline && c.regions.Held(id).Count == 0 && c.regions.AllLed() {
+			meta := cloneStore(s.Meta)
 			meta.State, meta.NodeState = metapb.StoreState_Tombstone, metapb.NodeState_Removed
-		case meta.State != metapb.StoreState_Tombstone && !meta.PhysicallyDestroyed && v.DownTooLong(s) && c.isOutdated(s):
-			meta.PhysicallyDestroyed = true
-		default:
-			continue
+			changed = append(changed, meta)
 		}
-		changed = append(changed, meta)
 	}
 	if len(changed) == 0 {
 		return nil
 	}
 	return c.saveMeta(ctx, changed...)
-}
-
-// A store of an older release prevents the others from writing formats that it cannot read. If it is dead, they do not wait for it
-// indefinitely: it is marked as physically destroyed, and may then rejoin only with the release of the other stores.
-
-// isOutdated reports whether all other stores run a newer release than s.
-func (g storeRegistry) isOutdated(s *cluster.Store) bool {
-	own, err := cluster.ParseVersion(s.Meta.Version)
-	least := g.leastVersion(s.Meta.Id)
-	return err == nil && isRegistered(s) && least != (cluster.Version{}) && own.Compare(least) < 0
 }
 
 // RemoveTombstones deletes the records of tombstone stores, except those that an unsafe recovery still needs. Only their ids

@@ -91,32 +91,6 @@ func TestNewStoreReplacesDeadStore(t *testing.T) {
 	require.ErrorContains(t, m.KeepStore(ctx, 3), "store 9 has its address")
 }
 
-// A dead store of an old release does not block the cluster's upgrade indefinitely, and can rejoin only with the new release.
-func TestOutdatedStoreIsNotWaitedFor(t *testing.T) {
-	m, ctx := newMembers(t, 3), context.Background()
-	version := func(id uint64, version string) *metapb.Store {
-		s := storeN(id)
-		s.Version = version
-		return s
-	}
-	for id := uint64(1); id <= 2; id++ {
-		require.NoError(t, m.PutStore(ctx, version(id, "8.5.2")))
-	}
-	destroyed := func() bool {
-		s, _, err := m.Store(3)
-		require.NoError(t, err)
-		return s.PhysicallyDestroyed
-	}
-	m.report(time.Minute, 1, 2)
-	require.False(t, destroyed())
-	require.NoError(t, m.PutStore(ctx, version(3, "8.5.0")), "it is in the middle of an upgrade")
-	m.report(time.Hour, 1, 2)
-	require.True(t, destroyed())
-	require.ErrorContains(t, m.PutStore(ctx, version(3, "8.5.0")), "start it with the release of the others")
-	require.NoError(t, m.PutStore(ctx, version(3, "8.5.2")))
-	require.False(t, destroyed())
-}
-
 func TestRemovalNeedsStoreThatMayLead(t *testing.T) {
 	m, ctx := newMembers(t, 4), t.Context()
 	m.heartbeat(regionAt(1, 1))

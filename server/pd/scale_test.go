@@ -53,9 +53,7 @@ func newScaled(t *testing.T, state pd.State) *scaled {
 }
 
 func (s *scaled) join(id uint64) {
-	store := storeN(id)
-	store.Version = "8.5.3"
-	require.NoError(s, s.PutStore(s.Context(), store))
+	require.NoError(s, s.PutStore(s.Context(), storeN(id)))
 }
 
 // measure logs the mean duration of n calls.

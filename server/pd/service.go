@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/server/pd/claim"
 )
@@ -58,10 +59,10 @@ func (s *Service) GetMembers(context.Context, *pdpb.GetMembersRequest) (*pdpb.Ge
 }
 
 // GetClusterInfo implements pdpb.PDServer.
-func (s *Service) GetClusterInfo(context.Context, *pdpb.GetClusterInfoRequest) (*pdpb.GetClusterInfoResponse, error) {
+func (s *Service) GetClusterInfo(ctx context.Context, _ *pdpb.GetClusterInfoRequest) (*pdpb.GetClusterInfoResponse, error) {
 	return &pdpb.GetClusterInfoResponse{
 		Header: s.header(nil), ServiceModes: []pdpb.ServiceMode{pdpb.ServiceMode_PD_SVC_MODE},
-	}, nil
+	}, sendVersion(ctx, supportedHeader, feature.Latest())
 }
 
 // AllocID implements pdpb.PDServer.
@@ -141,13 +142,13 @@ func (s *Service) GetStore(_ context.Context, req *pdpb.GetStoreRequest) (*pdpb.
 }
 
 // GetAllStores implements pdpb.PDServer.
-func (s *Service) GetAllStores(_ context.Context, req *pdpb.GetAllStoresRequest) (*pdpb.GetAllStoresResponse, error) {
+func (s *Service) GetAllStores(ctx context.Context, req *pdpb.GetAllStoresRequest) (*pdpb.GetAllStoresResponse, error) {
 	lead, err := s.leading(req.GetHeader())
 	if err != nil {
 		return nil, err
 	}
 	stores, err := lead.Stores(req.ExcludeTombstoneStores)
-	return &pdpb.GetAllStoresResponse{Header: s.header(err), Stores: stores}, nil
+	return &pdpb.GetAllStoresResponse{Header: s.header(err), Stores: stores}, sendVersion(ctx, feature.Header, lead.features.Version())
 }
 
 // StoreHeartbeat implements pdpb.PDServer.

@@ -67,7 +67,7 @@ func (s *MemoryState) Save(_ context.Context, pairs ...Pair) error {
 // The keys. Everything is below one prefix, next to the keys that PD's clients keep in the same etcd.
 const (
 	keyRoot      = "/scree/pd/"
-	keyClusterID = keyRoot + "cluster_id" // decimal
+	keyClusterID = keyRoot + "cluster_id" // decimal, see parseClusterID
 	keyLeader    = keyRoot + "leader"     // the member that leads, see elections; under a lease
 	keyTSO       = keyRoot + "tso"        // decimal ms: the upper bound of timestamps handed out
 	keyIDs       = keyRoot + "ids"        // decimal: the upper bound of ids handed out
@@ -85,7 +85,7 @@ const (
 	keyIncomplete  = keyRoot + "incomplete" // present while the records of stores may be incomplete, see witnesses.go
 	keyMembers     = keyRoot + "member/"    // + member id: decimal, see memberFile.Stamp
 
-	keyMinVersion = keyRoot + "min_store_version" // text, see minversion.go
+	keyVersion = keyRoot + "min_store_version" // the cluster version as a TiKV version, see clusterversion.go
 
 	keyPlacementVersion = keyPlacement + "version" // decimal: of the schema that the rules follow from
 	keyPlacementGroups  = keyPlacement + "group/"  // + id: pdhttp.GroupBundle as JSON

@@ -59,5 +59,5 @@ func clusterID(ctx context.Context, etcd clientv3.KV, now time.Time, rng *rand.R
 	if !resp.Succeeded {
 		id = strings.TrimSuffix(string(resp.Responses[0].GetResponseRange().Kvs[0].Value), encryptedNote)
 	}
-	return strconv.ParseUint(id, 10, 64)
+	return parseClusterID(id)
 }

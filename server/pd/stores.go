@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/server/pd/claim"
 	"github.com/scree-db/scree/server/pd/cluster"
@@ -59,6 +60,9 @@ func (c *Core) Admit(ctx context.Context, store *metapb.Store, cl *claim.Claim) 
 		if err := c.adoptCluster(ctx); err != nil {
 			return err
 		}
+	}
+	if err := c.learnVersion(ctx, store, cl); err != nil {
+		return err
 	}
 	if err := c.checkStore(store); err != nil {
 		return err
@@ -121,21 +125,11 @@ func (g storeRegistry) checkStore(store *metapb.Store) error {
 	if err != nil {
 		return err
 	}
-	if mine.Compare(g.minVersion) < 0 {
-		return refuse(pdpb.ErrorType_INCOMPATIBLE_VERSION,
-			"version %s cannot read the cluster's data, which needs %s: start it with the release of the others",
-			store.Version, g.minVersion)
-	}
-	least := g.clusterVersion()
-	if old := g.stores[store.Id]; old != nil && old.Meta.PhysicallyDestroyed && mine.Compare(least) < 0 {
-		return refuse(pdpb.ErrorType_INCOMPATIBLE_VERSION,
-			"version %s is older than the cluster's, %s, which went on without this store: start it with the release of the others", store.Version, least)
-	}
-	if mine.CompareMinor(least) < 0 {
+	if least := g.leastStoreVersion(); mine.CompareMinor(least) < 0 {
 		return refuse(pdpb.ErrorType_INCOMPATIBLE_VERSION,
 			"version %s should be compatible with the cluster's, at least %d.%d", store.Version, least[0], least[1])
 	}
-	return nil
+	return g.checkStoreVersion(store)
 }
 
 func (g storeRegistry) saveStore(ctx context.Context, store *metapb.Store) error {
@@ -155,14 +149,11 @@ func (g storeRegistry) saveStore(ctx context.Context, store *metapb.Store) error
 	return nil
 }
 
-// clusterVersion is the least version of the stores that are waited for.
-func (g storeRegistry) clusterVersion() cluster.Version { return g.leastVersion(0) }
-
-// leastVersion is the least version of the stores that are waited for, but for one.
-func (g storeRegistry) leastVersion(except uint64) (least cluster.Version) {
-	for id, s := range g.stores {
+// leastStoreVersion is the least TiKV version of the stores, which PD's protocol calls the cluster version.
+func (g storeRegistry) leastStoreVersion() (least cluster.Version) {
+	for _, s := range g.stores {
 		v, err := cluster.ParseVersion(s.Meta.Version)
-		if err != nil || id == except || !isRegistered(s) || s.Meta.State == metapb.StoreState_Tombstone || s.Meta.PhysicallyDestroyed {
+		if err != nil || !isRegistered(s) || !feature.IsMember(s.Meta) {
 			continue
 		}
 		if least == (cluster.Version{}) || v.Compare(least) < 0 {
@@ -172,9 +163,9 @@ func (g storeRegistry) leastVersion(except uint64) (least cluster.Version) {
 	return least
 }
 
-// clusterVersionText is the cluster's version as heartbeats tell it.
+// clusterVersionText is leastStoreVersion as heartbeats tell it.
 func (g storeRegistry) clusterVersionText() string {
-	v := g.clusterVersion()
+	v := g.leastStoreVersion()
 	return fmt.Sprintf("%d.%d.0", v[0], v[1])
 }
 

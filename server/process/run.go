@@ -21,6 +21,7 @@ import (
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/backuptask"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/logfile"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/zaplog"
@@ -192,6 +193,9 @@ func greet(out io.Writer, cluster *node.Cluster, front *gateway, secure *certifi
 		line("Flight", "%s://%s", scheme, stores[0].Addr())
 	}
 	line("PD (TiKV client)", "%s", cluster.PDAddr())
+	if v := cluster.PD().Features().Version(); v != 0 && v < feature.Latest() {
+		line("Upgrade", "the cluster has version %s; to activate %s, %s", v, feature.Latest(), feature.FinalizeHint)
+	}
 	line("Data directory", "%s", cluster.Dir())
 	line("Stop", "Ctrl-C, or kill %d", os.Getpid())
 	_, err := fmt.Fprintf(out, "%sready in %d ms\n", text, ready.Milliseconds())

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -28,7 +29,7 @@ type binaryLog struct {
 // barrierTTL is how long unlogged changes are protected from garbage collection while no gateway writes the log.
 const barrierTTL = 24 * time.Hour
 
-// openTimeout bounds opening the log if the cluster does not respond.
+// openTimeout bounds each step of the start if the cluster does not respond.
 const openTimeout = time.Minute
 
 // openBinaryLog opens the cluster's binary log, creating it if it does not exist.
@@ -36,7 +37,7 @@ func openBinaryLog(id string, cluster *node.Cluster, client *kvclient.Client, lo
 	ctx, cancel := context.WithTimeout(context.Background(), openTimeout)
 	defer cancel()
 	meta := catalog.FromClient(client)
-	if err := catalog.CheckLogged(ctx, meta, id); err != nil {
+	if err := client.Features().Require(ctx, feature.BinaryLog); err != nil {
 		return nil, err
 	}
 	b := new(binaryLog)

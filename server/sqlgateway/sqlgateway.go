@@ -8,6 +8,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/scree-db/scree/internal/feature"
+	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
@@ -38,6 +40,9 @@ const (
 // Start starts a gateway for cluster, whose nodes are in this process or reachable from it. It fills in the fields of c that come
 // from the cluster: the clients, the placement driver, the memory budget and the spill directory.
 func Start(cluster *node.Cluster, c sqlserver.Config) (*Gateway, error) {
+	if err := checkVersion(cluster.PD().Features()); err != nil {
+		return nil, fmt.Errorf("SQL gateway: %w", err)
+	}
 	etcd, err := cluster.PD().Etcd()
 	if err != nil {
 		return nil, err
@@ -67,6 +72,16 @@ func Start(cluster *node.Cluster, c sqlserver.Config) (*Gateway, error) {
 	g.changes.run(g.SQL)
 	go func() { g.serving <- g.SQL.Serve(context.Background()) }()
 	return g, nil
+}
+
+// checkVersion reads the cluster version, which a new cluster has only after its first store, and fails if it is too new.
+func checkVersion(features *feature.Gate) error {
+	ctx, cancel := context.WithTimeout(context.Background(), openTimeout)
+	defer cancel()
+	if err := features.Refresh(pdclient.WaitForLeader(ctx)); err != nil {
+		return err
+	}
+	return features.Version().CheckSupported("the cluster")
 }
 
 // schemaKey is a key in the region that holds the schema. It need not exist.

@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -41,7 +42,7 @@ func (q *Query) newFunctions(ctx context.Context, vars defaults) *functions {
 	f := &functions{
 		defaults:   vars,
 		readSchema: func() (*schema.Snapshot, error) { return q.readSchema(ctx) },
-		supported:  func() bool { return q.client.CanRunFunctions(ctx) },
+		supported:  func() bool { return q.client.Features().Active(feature.StoreFunctions) },
 	}
 	if q.keys == nil {
 		f.db = q.table.DB
@@ -91,7 +92,7 @@ func (f *functions) EnterFunction(full string, enter func(*program.Program, uint
 	case slices.Contains(f.entered, r):
 		return sqlerr.New(mysql.ErrSpNoRecursion)
 	case !f.supported():
-		return sqlerr.NotSupported("function %s in a plan while a store runs an older release", full)
+		return sqlerr.NotSupported("function %s in a plan before the upgrade is finalized", full)
 	}
 	_, mode, err := sysvar.ParseSQLMode(r.SQLMode)
 	if err != nil {

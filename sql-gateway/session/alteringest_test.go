@@ -13,6 +13,8 @@ import (
 
 	"github.com/scree-db/scree/codec/kvbatch"
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/internal/feature"
+	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -145,10 +147,12 @@ func TestIngestionSurvivesGatewayShutdown(t *testing.T) {
 		c.ask(t, "select count(*) from information_schema.statistics where table_schema = database() and index_name <> 'PRIMARY'"))
 }
 
-// olderPlacement simulates a placement driver that does not report the stores' versions.
-type olderPlacement struct{ kvclient.Placement }
+// olderPlacement is the placement driver of a cluster of version 0.1.
+type olderPlacement struct{ *pdclient.Client }
 
-// If the stores may not support ingestion, the backfill uses transactions.
+func (olderPlacement) Features() *feature.Gate { return feature.NewGate(1, nil) }
+
+// If the cluster version does not allow ingestion, the backfill uses transactions.
 func TestAlterWithoutIngestion(t *testing.T) {
 	if testing.Short() {
 		t.Skip("fills large tables")
@@ -156,7 +160,7 @@ func TestAlterWithoutIngestion(t *testing.T) {
 	parallel(t)
 	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog.Path = t.Name(), ""
-	cfg.Client = kvclient.New(olderPlacement{placementOf(t)}, flushesOf(t), kvclient.Options{})
+	cfg.Client = kvclient.New(olderPlacement{placementOf(t).(*pdclient.Client)}, flushesOf(t), kvclient.Options{})
 	other := newServer(t, cfg)
 	served := make(chan error, 1)
 	go func() { served <- other.Serve(t.Context()) }()

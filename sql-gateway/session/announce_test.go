@@ -77,7 +77,7 @@ func (s scanRecordingStore) Coprocessor(ctx context.Context, req *coprocessor.Re
 		s.r.record(req)
 	}
 	if req.Tp == dag.RequestColumns && err == nil && resp.RegionError == nil {
-		resp = &coprocessor.Response{OtherError: "unsupported request type 902"}
+		resp = new(coprocessor.Response)
 	}
 	return resp, err
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
@@ -34,7 +34,7 @@ func (s *Session) checkLogBin(ctx context.Context, val string) error {
 	case s.txn.Underway():
 		return mysql.NewErr(mysql.ErrInsideTransactionPreventsSwitchSQLLogBin)
 	case val == "OFF":
-		return s.gw.Catalog.CheckGateways(ctx, schema.UnloggedProperty)
+		return s.gw.Client.Features().Require(ctx, feature.UnloggedChanges)
 	}
 	return nil
 }

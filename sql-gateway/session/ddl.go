@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/exec/ddl"
 	"github.com/scree-db/scree/sql-gateway/exec/safeguard"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
@@ -157,10 +158,7 @@ func (c schemaChange) checkPlacement() error {
 	if c.s.gw.Placement.Driver == nil {
 		return schema.NotSupported("placement policies without a placement driver")
 	}
-	if _, err := c.s.gw.Placement.Driver.Placement(c.ctx); err != nil {
-		return schema.NotSupported("placement policies while the placement driver runs an older release or does not respond (%v)", err)
-	}
-	return nil
+	return c.s.gw.Client.Features().Require(c.ctx, feature.PlacementPolicies)
 }
 
 // syncPlacement sends the placement rules to the placement driver after a schema change. If that fails, a background job sends them

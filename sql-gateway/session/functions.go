@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -25,8 +26,10 @@ var (
 	_ physical.Stores     = functions{}
 )
 
-// StoresRunAnalytics implements physical.Stores. The release that added user-defined functions added these, too.
-func (f functions) StoresRunAnalytics() bool { return f.e.s.gw.Client.CanRunFunctions(f.e.ctx) }
+// StoresRunAnalytics implements physical.Stores.
+func (f functions) StoresRunAnalytics() bool {
+	return f.e.s.gw.Client.Features().Active(feature.StoreFunctions)
+}
 
 // SysVar implements scalar.Vars.
 func (f functions) SysVar(name string, global bool) (string, bool) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
@@ -109,8 +110,8 @@ func (f functions) EnterFunction(full string, enter func(*program.Program, uint6
 	if err != nil {
 		return err
 	}
-	if p.Formula != nil && !s.gw.Client.CanRunFunctions(f.e.ctx) {
-		return sqlerr.NotSupported("inlining %s while a store runs an older release", full)
+	if p.Formula != nil && !s.gw.Client.Features().Active(feature.StoreFunctions) {
+		return sqlerr.NotSupported("inlining %s before the upgrade is finalized", full)
 	}
 	if err := s.enterRoutine(r); err != nil {
 		return err

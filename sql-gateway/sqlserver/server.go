@@ -139,10 +139,9 @@ func (s *Server) openCatalog() (err error) {
 		ID: s.cfg.GatewayID, Logger: s.gw.Log, Virtual: infoschema.Tables(),
 		Copier: ddl.NewCopier, CheckRows: ddl.CheckForeignKeys, CheckPartition: ddl.CheckPartition,
 		TypeExpr: bind.ExprType, Stopping: s.interrupted, Now: time.Now,
-		RootPassword: s.cfg.RootPassword, Registered: s.gw.Peers.IsRegistered, Bootstrapped: bootstrapped,
-		Spread: s.spreadsTables, MySQLCollations: s.cfg.MySQLCollations, ScansDescending: s.gw.Client.CanScanDescendingKeys,
-		ComputesVectors: s.gw.Client.CanScanDescendingKeys, // stores got both in one release
-		CheckViews:      s.gw.Views.CheckAlteration, Notify: s.gw.Peers.NotifySchemaChange, HistogramBytes: s.cfg.Memory.Limit() / 4,
+		RootPassword: s.cfg.RootPassword, Features: s.gw.Client.Features(), Bootstrapped: bootstrapped,
+		Spread: s.spreadsTables, MySQLCollations: s.cfg.MySQLCollations,
+		CheckViews: s.gw.Views.CheckAlteration, Notify: s.gw.Peers.NotifySchemaChange, HistogramBytes: s.cfg.Memory.Limit() / 4,
 		RecoveryEpoch: func(ctx context.Context) (recoveryepoch.Epoch, error) {
 			return coordination.RecoveryEpoch(ctx, s.cfg.Etcd)
 		},

@@ -82,9 +82,8 @@ type Client struct {
 	turn      atomic.Uint64 // of replicas to be read
 	exchange  exchangeStores
 	buffered  atomic.Int64 // the memory of the large buffers that can spill
-	functions functionSupport
-	plain     *router     // by raw keys of API V1
-	owned     []io.Closer // what Open has made
+	plain     *router      // by raw keys of API V1
+	owned     []io.Closer  // what Open has made
 
 	ingestSlots chan struct{} // has an element for each SSTable in flight
 
@@ -105,6 +104,7 @@ func New(p Placement, d Dialer, opts Options) *Client {
 	c := &Client{placement: p, ingestSlots: make(chan struct{}, max(opts.IngestBytes/opts.sstableBytes(), 1))}
 	c.router = &router{opts: opts, stores: newStores(p, d), regions: newRegionCache(p, txnKeys, opts.Now), metrics: newMetrics()}
 	c.plain = &router{opts: opts, stores: c.stores, regions: newRegionCache(p, plainKeys, opts.Now), metrics: c.metrics}
+	c.features, c.plain.features = featuresOf(p), featuresOf(p)
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())
 	c.beating, c.stopBeat = context.WithCancel(c.ctx)
 	c.resolver = newResolver(c)

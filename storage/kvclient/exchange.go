@@ -4,11 +4,11 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/scree-db/scree/internal/feature"
 )
 
 const (
-	// exchangeVersion is the wire version of the first release whose stores support the exchange of query rows.
-	exchangeVersion = "v8.5.3"
 	// exchangeAgeMax is how long the result of ExchangeStores is cached. exchangeWait is the timeout of a refresh, and the delay
 	// before a failed one is retried.
 	exchangeAgeMax = 30 * time.Second
@@ -42,11 +42,11 @@ func (c *Client) ExchangeStores(ctx context.Context) (n int, remote bool) {
 
 func (c *Client) findExchangeStores(ctx context.Context) (n int, remote bool, err error) {
 	lister, ok := c.placement.(storeLister)
-	if !ok {
+	if !ok || !c.features.Active(feature.RowExchange) {
 		return 0, false, nil
 	}
 	stores, err := lister.Stores(ctx)
-	if err != nil || !allAtLeastVersion(stores, exchangeVersion) {
+	if err != nil {
 		return 0, false, err
 	}
 	for _, meta := range stores {

@@ -26,7 +26,9 @@ func (t *Txn) Guard(ctx context.Context, keys [][]byte, wait time.Duration) (exi
 			fresh = append(fresh, k)
 		}
 	}
-	l := &lockCall{t: t, p: t.guard, mode: lockedWith, wait: wait, until: t.c.opts.Now().Add(wait), reads: true, onlyExisting: true}
+	l := &lockCall{
+		t: t, p: t.guard, mode: t.c.sharedMode(), wait: wait, until: t.c.opts.Now().Add(wait), reads: true, onlyExisting: true,
+	}
 	for len(fresh) > 0 {
 		l.partly = false
 		err := l.run(ctx, fresh)

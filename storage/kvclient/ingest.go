@@ -4,17 +4,16 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"slices"
 	"sync"
 	"sync/atomic"
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
-	"golang.org/x/mod/semver"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/codec/kvbatch"
+	"github.com/scree-db/scree/internal/feature"
 )
 
 // Importer is implemented by a Store that can ingest sorted pairs as SSTables.
@@ -28,11 +27,7 @@ type storeLister interface {
 	Stores(ctx context.Context) ([]*metapb.Store, error)
 }
 
-// ingestVersion is the wire version of the first release whose stores can apply the raft entries of Ingest.
-const ingestVersion = "v8.5.2"
-
-// CanIngest reports whether all stores of the cluster support Ingest. The result stays valid unless a store of an older release
-// joins, which does not happen during an upgrade.
+// CanIngest reports whether the cluster version and the stores of the Dialer support Ingest.
 func (c *Client) CanIngest(ctx context.Context) (bool, error) {
 	lister, ok := c.placement.(storeLister)
 	if !ok {
@@ -42,7 +37,7 @@ func (c *Client) CanIngest(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if !KnowIngestion(stores) {
+	if !c.features.Active(feature.Ingestion) {
 		return false, nil
 	}
 	for _, meta := range stores {
@@ -52,19 +47,6 @@ func (c *Client) CanIngest(ctx context.Context) (bool, error) {
 		}
 	}
 	return true, nil
-}
-
-// KnowIngestion reports whether stores is not empty and all of them run a release that supports Ingest. It ignores stores that the
-// placement driver marks as physically destroyed: they cannot rejoin with an older release than the others.
-func KnowIngestion(stores []*metapb.Store) bool { return allAtLeastVersion(stores, ingestVersion) }
-
-// allAtLeastVersion reports whether stores is not empty and all of them, except destroyed ones, have at least the given wire
-// version.
-func allAtLeastVersion(stores []*metapb.Store, version string) bool {
-	old := func(s *metapb.Store) bool {
-		return !s.PhysicallyDestroyed && semver.Compare("v"+s.Version, version) < 0
-	}
-	return len(stores) > 0 && !slices.ContainsFunc(stores, old)
 }
 
 const (

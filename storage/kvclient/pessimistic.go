@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -50,7 +49,7 @@ func (t *Txn) Lock(ctx context.Context, keys [][]byte, wait time.Duration) error
 // LockShared is Lock for keys that nobody is to change, but that others may lock so, too. Lock makes such a lock the transaction's own: at once if
 // nobody else has it, else once the others have ended. Two transactions that share a lock and both want that end in *DeadlockError.
 func (t *Txn) LockShared(ctx context.Context, keys [][]byte, wait time.Duration) error {
-	return t.lockAs(ctx, lockedWith, keys, wait)
+	return t.lockAs(ctx, t.c.sharedMode(), keys, wait)
 }
 
 func (t *Txn) lockAs(ctx context.Context, mode lockMode, keys [][]byte, wait time.Duration) error {
@@ -109,9 +108,6 @@ func (t *Txn) takeFresh(ctx context.Context, keys [][]byte, l *lockCall) error {
 		}
 		return err
 	}
-	if l.alone {
-		l.mode = lockedAlone
-	}
 	for _, k := range keys {
 		l.markLocked(k)
 		_ = t.spillIfFull() // the other locks have to be recorded, so that Rollback releases them
@@ -141,7 +137,7 @@ func (t *Txn) TryLock(ctx context.Context, keys [][]byte) (held [][]byte, err er
 
 // TryLockShared is TryLock for locks that others may share.
 func (t *Txn) TryLockShared(ctx context.Context, keys [][]byte) (held [][]byte, err error) {
-	return t.tryLock(ctx, lockedWith, keys)
+	return t.tryLock(ctx, t.c.sharedMode(), keys)
 }
 
 func (t *Txn) tryLock(ctx context.Context, mode lockMode, keys [][]byte) (held [][]byte, err error) {
@@ -207,7 +203,6 @@ type lockCall struct {
 	reads    bool
 	mu       sync.Mutex
 	conflict bool // some value is newer than forUpdateTS
-	alone    bool // a store has locked keys that were to be shared for the transaction alone
 	// partly: some locks may have been taken though the call failed. A request by itself takes all of its locks or none.
 	partly bool
 }
@@ -265,10 +260,6 @@ func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 		case !done:
 			return l.all(ctx, bo, b.keys)
 		}
-		if l.mode == lockedWith && refusesMutation(resp.Errors) {
-			l.lockAlone(req)
-			continue
-		}
 		locks, err := splitLocks(resp.Errors)
 		if err != nil {
 			return err
@@ -281,21 +272,6 @@ func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 			return err
 		}
 	}
-}
-
-// refusesMutation recognizes a store of an earlier release that does not know the kind of a lock request.
-func refusesMutation(errs []*kvrpcpb.KeyError) bool {
-	return len(errs) > 0 && strings.HasPrefix(errs[0].Abort, "pessimistic lock: mutation ") && strings.HasSuffix(errs[0].Abort, " is not supported")
-}
-
-// lockAlone changes a request for shared locks into one for locks that nobody else can have.
-func (l *lockCall) lockAlone(req *kvrpcpb.PessimisticLockRequest) {
-	for _, mu := range req.Mutations {
-		mu.Op = kvrpcpb.Op_PessimisticLock
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.alone = true
 }
 
 func (l *lockCall) request(keys [][]byte) *kvrpcpb.PessimisticLockRequest {

@@ -8,15 +8,18 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
+
+	"github.com/scree-db/scree/internal/feature"
 )
 
 // router routes requests to regions, and retries with back-off after region errors and connection failures. A Client has one router
 // per key encoding. It is safe for concurrent use: its fields do not change, and the caches have their own locks.
 type router struct {
-	opts    Options
-	stores  *stores
-	regions *regionCache
-	metrics *metrics
+	opts     Options
+	stores   *stores
+	regions  *regionCache
+	metrics  *metrics
+	features *feature.Gate
 }
 
 // onRegionError updates the region cache after a region error, and backs off if the error calls for it. If it returns nil, the

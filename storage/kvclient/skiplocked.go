@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/storage"
 )
 
@@ -19,7 +20,7 @@ func (t *Txn) LockFree(ctx context.Context, keys [][]byte, n int) (locked []bool
 
 // LockFreeShared is like LockFree, but takes shared locks.
 func (t *Txn) LockFreeShared(ctx context.Context, keys [][]byte, n int) (locked []bool, err error) {
-	return t.lockFree(ctx, lockedWith, keys, n)
+	return t.lockFree(ctx, t.c.sharedMode(), keys, n)
 }
 
 // freeValuesMax is the number of locks up to which LockFree also fetches the values, since a job that is taken is changed next.
@@ -32,7 +33,6 @@ type lockFreeCall struct {
 	tried, locked []bool
 	wanted        int      // locks that are still to be taken
 	alive         []uint64 // holders of expired or prewritten locks that were found alive
-	unsupported   bool     // a store does not know storage.OpTryLock
 }
 
 func (t *Txn) lockFree(ctx context.Context, mode lockMode, keys [][]byte, n int) ([]bool, error) {
@@ -59,7 +59,8 @@ func (t *Txn) lockFree(ctx context.Context, mode lockMode, keys [][]byte, n int)
 }
 
 func (f *lockFreeCall) needsPlainLock(i int) bool {
-	return f.p == nil || f.unsupported || f.t.buf.lockOf(f.keys[i]) != notLocked || f.t.buf.mustNotExist(f.keys[i])
+	return f.p == nil || !f.t.c.features.Active(feature.TryLocks) ||
+		f.t.buf.lockOf(f.keys[i]) != notLocked || f.t.buf.mustNotExist(f.keys[i])
 }
 
 // lockPlain tries a key with an ordinary lock request, if it needs any.
@@ -117,9 +118,6 @@ func (f *lockFreeCall) lockInRegion(ctx context.Context, bo *Backoff, first int)
 	if !done {
 		f.t.release(f.p, sortedSet(keys))
 		return unavailable(keys[0], err)
-	}
-	if f.unsupported = refusesMutation(resp.Errors); f.unsupported {
-		return nil
 	}
 	if n := len(resp.Results) + len(resp.Errors); n == 0 || n > len(keys) {
 		return errors.New("the results of a lock request do not match its keys")

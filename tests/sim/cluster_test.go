@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
 	"github.com/scree-db/scree/coprocessor"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/raftstore/raftsim"
 	"github.com/scree-db/scree/server/kvservice"
@@ -117,7 +118,7 @@ func (c *cluster) startDriver() (err error) {
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func meta(id uint64) *metapb.Store {
-	return &metapb.Store{Id: id, Address: fmt.Sprint(id), Version: "8.5.3"}
+	return &metapb.Store{Id: id, Address: fmt.Sprint(id), Version: feature.Latest().TiKV()}
 }
 
 // tick is what the placement driver and the stores do once a second.

@@ -51,11 +51,6 @@ func (c *Client) ChangeOverrides(ctx context.Context, changes []setting.Override
 	return stored, err
 }
 
-// RaiseMinStoreVersion has the placement driver refuse stores below a version. It fails while the cluster has one.
-func (c *Client) RaiseMinStoreVersion(ctx context.Context, version string) error {
-	return c.exchange(ctx, http.MethodPost, "config/min-store-version", nil, version, nil)
-}
-
 // GatewayRecords decodes the records of the registered gateways into the slice that list points to.
 func (c *Client) GatewayRecords(ctx context.Context, list any) error {
 	return c.exchange(ctx, http.MethodGet, "gateways", nil, nil, list)

@@ -26,6 +26,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/internal/net/mux"
@@ -41,6 +42,8 @@ type Options struct {
 	Dial   channel.DialFunc    // opens direct connections to placement drivers and stores; nil: TCP
 	// Driver is the value of DriverHeader, if the process runs a placement driver.
 	Driver string
+	// Outdated, if not nil, is called whenever the client finds that the cluster needs a later release. It must not block.
+	Outdated func(error)
 }
 
 // Client is safe for concurrent use.
@@ -52,6 +55,8 @@ type Client struct {
 	ts        func(ctx context.Context) (ts uint64, ok bool, err error) // nil: there is none in this process
 	dial      []grpc.DialOption
 	driver    string
+	features  *feature.Gate
+	outdated  func(error)
 	http      *http.Client
 	log       *slog.Logger
 	latest    atomic.Uint64 // the greatest timestamp returned
@@ -81,6 +86,7 @@ func Connect(ctx context.Context, addrs []string, o Options) (*Client, error) {
 	c := &Client{
 		tls: o.TLS, router: links, ts: o.TS, driver: o.Driver, http: newHTTPClient(o.TLS, links), log: o.Logger, opened: time.Now(),
 	}
+	c.features, c.outdated = feature.NewGate(0, c.refreshVersion), o.Outdated
 	codec := grpc.WithDefaultCallOptions(grpc.ForceCodecV2(channel.Codec()))
 	c.dial = []grpc.DialOption{grpc.WithTransportCredentials(o.TLS.Credentials()), channel.ConnectParams(), codec}
 	lib, err := c.openPatiently(ctx, addrs)
@@ -93,6 +99,7 @@ func Connect(ctx context.Context, addrs []string, o Options) (*Client, error) {
 	links.SetCluster(c.clusterID)
 	c.running, c.end = context.WithCancel(context.Background())
 	c.batcher.request, c.batcher.lifetime = c.requestTimestamps, c.running
+	c.awaitVersion(ctx)
 	c.wg.Go(func() { c.followMembers(c.running) })
 	c.wg.Go(func() { c.followStores(c.running) })
 	return c, nil

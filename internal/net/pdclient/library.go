@@ -46,7 +46,7 @@ func (c *Client) open(ctx context.Context, addrs []string) (*library, error) {
 	detach := context.AfterFunc(ctx, cancel)
 	// The library appends to the options from several goroutines, so the slice must have no spare capacity.
 	codec := grpc.WithDefaultCallOptions(grpc.ForceCodecV2(channel.Codec()))
-	dial := append(c.router.LivenessOptions(), codec)
+	dial := append(c.router.LivenessOptions(), codec, grpc.WithChainUnaryInterceptor(c.readVersion))
 	if c.driver != "" {
 		dial = append(dial, grpc.WithChainUnaryInterceptor(c.markDriver))
 	}

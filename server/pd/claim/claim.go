@@ -23,6 +23,8 @@ import (
 	"fmt"
 
 	"google.golang.org/grpc/metadata"
+
+	"github.com/scree-db/scree/internal/feature"
 )
 
 // Stamp identifies a point in the history of a store's directory. The zero Stamp is that of a directory that has never been
@@ -54,6 +56,8 @@ type Claim struct {
 	Embedded bool `json:"embedded,omitempty"`
 	// CanWait is set by a starting store that is alone in its process, so that no other store or placement driver waits for it.
 	CanWait bool `json:"can_wait,omitempty"`
+	// ClusterVersion is the latest one that the store has seen.
+	ClusterVersion feature.Version `json:"cluster_version,omitempty"`
 
 	// Peers accompanies an Inventory.
 	Peers Peers `json:"peers,omitzero"`

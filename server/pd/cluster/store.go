@@ -6,6 +6,8 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
+
+	"github.com/scree-db/scree/internal/feature"
 )
 
 // Store is the last reported state of a store.
@@ -68,20 +70,6 @@ func (s *Store) Available() bool { return !s.Stats.GetIsBusy() && !s.Stats.GetIs
 // removal, which would otherwise never end on overloaded machines, where all stores are slow.
 func (s *Store) Accepts() bool { return !s.Slow && s.Available() }
 
-// The first versions that support region merges and joint consensus.
-var mergeVersion, jointVersion = Version{8, 5, 1}, Version{8, 5, 3}
-
-// KnowsMerges reports whether the store can merge regions.
-func (s *Store) KnowsMerges() bool { return s.hasVersionAtLeast(mergeVersion) }
-
-// KnowsJoint reports whether the store supports joint consensus, which replaces a replica in one step.
-func (s *Store) KnowsJoint() bool { return s.hasVersionAtLeast(jointVersion) }
-
-func (s *Store) hasVersionAtLeast(least Version) bool {
-	v, err := ParseVersion(s.Meta.Version)
-	return err == nil && v.Compare(least) >= 0
-}
-
 // Describe returns the store's metadata, including the time of its last heartbeat.
 func (s *Store) Describe() *metapb.Store {
 	m := *s.Meta
@@ -106,6 +94,8 @@ type View struct {
 	Loads *Loads
 	// Affinities holds the regions that one node uses. It may be nil. Unlike the rest, a scheduler may drop an entry.
 	Affinities *Affinities
+	// Features reports which operators the stores support.
+	Features *feature.Gate
 }
 
 // DownTooLong reports whether the store has sent no heartbeat for longer than MaxStoreDownTime.

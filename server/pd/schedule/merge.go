@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
@@ -83,11 +84,11 @@ func (p planner) mayMerge(r *cluster.Region) bool {
 	}
 	for _, m := range r.Meta.Peers {
 		s := p.Stores[m.StoreId]
-		if !isVoter(m) || r.IsPending(m.Id) || s == nil || !p.Connected(s) || !s.KnowsMerges() {
+		if !isVoter(m) || r.IsPending(m.Id) || s == nil || !p.Connected(s) {
 			return false
 		}
 	}
-	return p.largeTableOf(r) == nil
+	return p.Features.Active(feature.RegionMerges) && p.largeTableOf(r) == nil
 }
 
 func onSameStores(a, b *metapb.Region) bool {

@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
@@ -60,7 +61,7 @@ func (p planner) checkLearner(r *cluster.Region, learner *metapb.Peer, replaces 
 	case r.IsPending(learner.Id):
 		return nil // still catching up
 	}
-	if replaces && p.supportsJointConsensus(r) {
+	if replaces && p.Features.Active(feature.JointConsensus) {
 		return p.replacePeer(r, learner, p.chooseSurplus(r))
 	}
 	for _, m := range r.Meta.Peers {
@@ -86,17 +87,6 @@ func (p planner) replacePeer(r *cluster.Region, learner, leaving *metapb.Peer) *
 			{Peer: leaving, ChangeType: eraftpb.ConfChangeType_RemoveNode},
 		}},
 	}}
-}
-
-// supportsJointConsensus reports whether all stores that have or may receive the region support joint consensus. The region may
-// move to any of them while its log contains such a change.
-func (p planner) supportsJointConsensus(r *cluster.Region) bool {
-	for _, s := range p.Stores {
-		if s.Meta.State != metapb.StoreState_Tombstone && !s.KnowsJoint() && (s.Serving() || r.PeerOn(s.Meta.Id) != nil) {
-			return false
-		}
-	}
-	return true
 }
 
 // keepsQuorumWithout reports whether a majority of the other voters is healthy.

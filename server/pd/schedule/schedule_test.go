@@ -14,6 +14,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/server/pd/cluster"
 	"github.com/scree-db/scree/server/pd/schedule"
 )
@@ -97,7 +98,8 @@ func (m *model) fill(n int, size func() uint64) {
 
 func (m *model) view() *cluster.View {
 	v := &cluster.View{Now: m.now, Stores: map[uint64]*cluster.Store{}, Regions: m.regions, MaxStoreDownTime: 30 * time.Minute,
-		LocationLabels: []string{"zone", "host"}, Places: m.places, Loads: m.loads, Affinities: m.affinities}
+		LocationLabels: []string{"zone", "host"}, Places: m.places, Loads: m.loads, Affinities: m.affinities,
+		Features: feature.NewGate(feature.OfTiKV(m.version), nil)}
 	for id, s := range m.stores {
 		if !s.dead {
 			s.lastHeartbeat = m.now

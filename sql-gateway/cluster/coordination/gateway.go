@@ -11,6 +11,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/scree-db/scree/internal/feature"
 )
 
 // NumberMax is the greatest number of a gateway: numbers have 11 bits, as TiDB's server ids have in 32-bit connection ids.
@@ -29,6 +31,8 @@ type Gateway struct {
 	Version    string    `json:"version"`
 	Revision   string    `json:"git_hash"`
 	Started    time.Time `json:"start_time"`
+	// Supports is the newest cluster version of its release. Join sets it, and the placement driver reads it.
+	Supports feature.Version `json:"supported_version,omitempty"`
 
 	lease clientv3.LeaseID
 }
@@ -38,7 +42,7 @@ func (m *Member) Gateways(ctx context.Context) ([]Gateway, error) { return ListG
 
 // ListGateways lists the members for a client that is not one of them.
 func ListGateways(ctx context.Context, etcd clientv3.KV) ([]Gateway, error) {
-	resp, err := etcd.Get(ctx, gatewayPrefix, clientv3.WithPrefix())
+	resp, err := etcd.Get(ctx, gatewaysStart, clientv3.WithRange(gatewaysEnd))
 	if err != nil {
 		return nil, err
 	}

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/feature"
 )
 
 const (
@@ -26,6 +27,10 @@ const (
 	lastKey       = prefix + "last"
 	lockPrefix    = prefix + "lock/"
 	fencePrefix   = prefix + "fence/"
+
+	// The range of the gateways' records, whose keys end in a number. The placement driver has another key under gatewayPrefix,
+	// which makes gateways of 0.5.0 and earlier fail.
+	gatewaysStart, gatewaysEnd = gatewayPrefix + "0", gatewayPrefix + ":"
 
 	variablePrefix = prefix + "variable/"
 	restoreKey     = prefix + "restore"
@@ -92,6 +97,7 @@ type lease struct {
 
 // Join makes a gateway a member until Close.
 func Join(ctx context.Context, o Options) (*Member, error) {
+	o.Gateway.Supports = feature.Latest()
 	m := &Member{o: o, etcd: o.Etcd, log: o.Logger, expired: make(chan struct{}, 1), notices: make(chan struct{}, 1)}
 	m.variables.reading = semaphore.NewWeighted(1)
 	m.ctx, m.stop = context.WithCancel(context.Background())

@@ -88,7 +88,7 @@ func BeginRestore(ctx context.Context, etcd *clientv3.Client, r Restore) error {
 	if err != nil {
 		return err
 	}
-	noGateway := clientv3.Compare(clientv3.CreateRevision(gatewayPrefix).WithPrefix(), "=", 0)
+	noGateway := clientv3.Compare(clientv3.CreateRevision(gatewaysStart).WithRange(gatewaysEnd), "=", 0)
 	resp, err := etcd.Txn(ctx).If(absent(restoreKey), noGateway).Then(clientv3.OpPut(restoreKey, string(text))).Commit()
 	if err == nil && !resp.Succeeded {
 		err = errors.New("a gateway is running: restore before the first one starts")

@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -65,15 +64,6 @@ func HadGateway(ctx context.Context, etcd *clientv3.Client) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	return coordination.HadGateway(ctx, etcd)
-}
-
-// IsRegistered reports whether another gateway has registered with the placement driver.
-func (c *Cluster) IsRegistered(ctx context.Context, id string) (bool, error) {
-	if c.Member == nil {
-		return false, nil // this one is starting
-	}
-	gateways, err := c.Member.Gateways(ctx)
-	return slices.ContainsFunc(gateways, func(g coordination.Gateway) bool { return g.ID == id }), err
 }
 
 // NotifySchemaChange is catalog.Options.Notify.

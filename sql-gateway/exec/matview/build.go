@@ -12,7 +12,6 @@ import (
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/historytoken"
 	"github.com/scree-db/scree/sql-gateway/planner/materialize"
-	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -80,13 +79,6 @@ func (m *Maintainer) build(ctx context.Context, w *writer) error {
 
 // acquireToken returns a history token for the stored rows of a view and its tables.
 func (m *Maintainer) acquireToken(ctx context.Context, v *materialize.View) (string, error) {
-	revokes, err := m.Client.StoresRevokeHistoryTokens(ctx)
-	if err != nil {
-		return "", err
-	}
-	if !revokes {
-		return "", sqlerr.NotSupported("materialized views while a store of an earlier release runs")
-	}
 	tables := []int64{v.Table.ID}
 	for _, t := range v.Tables() {
 		tables = append(tables, t.PhysicalIDs()...)

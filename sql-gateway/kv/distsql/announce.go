@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/tipb/go-tipb"
@@ -13,6 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -44,6 +44,9 @@ func BuildColumns(ctx context.Context, c *kvclient.Client, scan *tipb.TableScan,
 
 // sendColumns starts a dag.RequestColumns for each region of a range.
 func sendColumns(ctx context.Context, c *kvclient.Client, plan *tipb.DAGRequest, kr kvclient.KeyRange, g *errgroup.Group) error {
+	if !c.Features().Active(feature.ColumnRequests) {
+		return nil // the first query builds the replicas
+	}
 	data, err := plan.Marshal()
 	if err != nil {
 		return fmt.Errorf("encode DAG: %w", err)
@@ -58,7 +61,7 @@ func sendColumns(ctx context.Context, c *kvclient.Client, plan *tipb.DAGRequest,
 	}
 	r := &regionRequest{
 		client: c, snap: c.Snapshot(ts), tp: dag.RequestColumns, data: data,
-		call: callIfSupported, handle: func(*coprocessor.Response) error { return nil },
+		call: callCoprocessor, handle: func(*coprocessor.Response) error { return nil },
 	}
 	for _, t := range tasks {
 		g.Go(func() error { return executor.Guarded(func() error { return r.run(ctx, t) }) })
@@ -73,13 +76,4 @@ func scanPlan(scan *tipb.TableScan) *tipb.DAGRequest {
 		plan.OutputOffsets = append(plan.OutputOffsets, uint32(i))
 	}
 	return plan
-}
-
-// callIfSupported is callCoprocessor for a hint. A store of an earlier release that rejects the request type counts as a success.
-func callIfSupported(ctx context.Context, st kvclient.Store, req *coprocessor.Request) (*coprocessor.Response, bool, error) {
-	resp, delivered, err := callCoprocessor(ctx, st, req)
-	if strings.HasPrefix(resp.GetOtherError(), "unsupported request type") {
-		resp = new(coprocessor.Response)
-	}
-	return resp, delivered, err
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/autoid"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -37,10 +38,8 @@ type Options struct {
 	Copier func(ctx context.Context, job *Job) (Copier, error)
 	// Spread reports whether there are enough stores for tables to be spread over; nil: there are.
 	Spread func(ctx context.Context) bool
-	// ScansDescending reports whether all stores decode index keys with descending columns; nil: they do.
-	ScansDescending func(ctx context.Context) (bool, error)
-	// ComputesVectors reports whether all stores support the VECTOR type; nil: they do.
-	ComputesVectors func(ctx context.Context) (bool, error)
+	// Features reports which features the cluster version allows.
+	Features *feature.Gate
 	// Stopping ends when the gateway stops. ALTER TABLEs under way are left to other gateways then; nil: they are undone.
 	Stopping context.Context
 	// TypeExpr gives the types of expressions in definitions. Without, they are not looked at, and indexes cannot have any.
@@ -49,8 +48,6 @@ type Options struct {
 	HistogramBytes int64
 	// Now is the wall clock.
 	Now func() time.Time
-	// Registered reports whether a gateway has registered with the placement driver, which the first release does not; nil: none has.
-	Registered func(ctx context.Context, id string) (bool, error)
 	// Notify asks the other gateways to call Wake. It must not block. They also poll, so it may fail or be nil.
 	Notify func()
 	// Bootstrapped is set if the cluster is known, from before the call of Open, to have had a catalog.
@@ -96,7 +93,7 @@ func newCatalog(store Store, opts Options) *Catalog {
 		c.notify = func() {}
 	}
 	c.schemaChanger = &schemaChanger{
-		store: store, log: c.log, gateway: opts.ID, registered: opts.Registered, computesVectors: opts.ComputesVectors,
+		store: store, log: c.log, gateway: opts.ID, features: opts.Features,
 		schemas: c.schemaCache, accounts: c.accountCache, leases: c.leaseManager,
 	}
 	c.statsCache = newStatsCache(store, opts, c.schemaCache, func(table int64) *statsCache { return c.of(table).statsCache })
@@ -287,8 +284,8 @@ type edit struct {
 	ctx  context.Context
 	txn  Txn
 	next *schema.Snapshot
-	// needs is what other gateways have to know to read the tables that were written.
-	needs []string
+	// needs lists the features that the written records use.
+	needs []feature.Feature
 	// logged is what replicas have to do; nil: nothing.
 	logged *changes.SchemaChange
 	// oldAccounts is the version of the accounts that the change replaces; 0: it stores none, or the first.
@@ -321,7 +318,7 @@ const firstID = 100
 
 func (e *edit) putDatabase(db *schema.Database) error {
 	if db.Placement != "" {
-		e.needs = append(e.needs, schema.PolicyProperty)
+		e.needs = append(e.needs, feature.PlacementPolicies)
 	}
 	e.next.PutDatabase(db)
 	return kvutil.SetJSON(e.txn, metaKey(databasePrefix, db.ID), db)

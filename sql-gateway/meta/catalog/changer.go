@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
@@ -18,12 +19,10 @@ import (
 // It is safe for concurrent use. The DDL lock of the schema cache serializes the changes of this gateway. Changes of different
 // gateways conflict on the version key, and the loser reloads the schema and retries.
 type schemaChanger struct {
-	store      Store
-	log        *slog.Logger
-	gateway    string                                             // Options.ID
-	registered func(ctx context.Context, id string) (bool, error) // Options.Registered
-
-	computesVectors func(ctx context.Context) (bool, error) // Options.ComputesVectors
+	store    Store
+	log      *slog.Logger
+	gateway  string        // Options.ID
+	features *feature.Gate // Options.Features
 
 	schemas  *schemaCache
 	accounts *accountCache
@@ -135,10 +134,7 @@ func (ch *schemaChanger) tryChange(ctx context.Context, held *exclusive, fn func
 	if err := e.putTouched(); err != nil {
 		return err
 	}
-	if err := ch.checkCompatibility(ctx, txn, e.needs); err != nil {
-		return err
-	}
-	if err := ch.checkStores(ctx, e.needs); err != nil {
+	if err := ch.requireFeatures(ctx, e.needs); err != nil {
 		return err
 	}
 	if err := changes.Note(ctx, txn, e.logged); err != nil {

@@ -13,7 +13,6 @@ import (
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/internal/recoveryepoch"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -81,7 +80,7 @@ type member struct {
 	Drained map[int64]uint64 `json:"given,omitempty"` // tables without transactions, with the timestamps of their exclusions
 	// Blockers are the connections whose transactions use tables that others change.
 	Blockers map[int64][]uint64 `json:"blockers,omitempty"`
-	// Knows are the properties of tables that the gateway knows, see schema.Properties. Older releases do not tell.
+	// Knows is only for gateways of 0.3.0 to 0.5.0, which refuse a feature that another gateway does not list here.
 	Knows []string `json:"knows,omitempty"`
 }
 
@@ -339,7 +338,7 @@ func (lm *leaseManager) beginLease(ctx context.Context, ended lease, now uint64)
 func (m *membership) record(l lease, version int64) member {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	rec := member{Expires: l.until, Version: version, Knows: schema.Properties()}
+	rec := member{Expires: l.until, Version: version, Knows: advertised}
 	for x, w := range m.drains {
 		if !w.complete {
 			rec.block(w.locks)

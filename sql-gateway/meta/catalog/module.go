@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/scree-db/scree/executor/wasm"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -25,7 +26,7 @@ func (e *edit) putModule(r *schema.Routine, binary []byte) error {
 	if r.Module == "" {
 		return nil
 	}
-	e.needs = append(e.needs, schema.WasmProperty)
+	e.needs = append(e.needs, feature.WasmFunctions)
 	return e.txn.Set(moduleKey(r.Module), binary)
 }
 

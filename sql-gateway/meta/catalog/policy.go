@@ -3,6 +3,7 @@ package catalog
 import (
 	"context"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
@@ -15,9 +16,9 @@ func (e *edit) putPolicy(p *schema.Policy) error {
 	e.logged = nil // not in the binary log: replicas have their own placement
 	e.next.PutPolicy(p)
 	if p.NoFollowers {
-		e.needs = append(e.needs, schema.NoFollowersProperty)
+		e.needs = append(e.needs, feature.NoFollowers)
 	}
-	if err := e.storeTable(&schema.Table{ID: schema.PoliciesGuardID, Name: schema.PolicyProperty}); err != nil {
+	if err := e.storeTable(&schema.Table{ID: schema.PoliciesGuardID, Name: feature.PlacementPolicies.String()}); err != nil {
 		return err
 	}
 	return kvutil.SetJSON(e.txn, metaKey(policyPrefix, p.ID), p)

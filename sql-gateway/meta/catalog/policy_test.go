@@ -6,9 +6,9 @@ import (
 	"math"
 	"testing"
 
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -34,13 +34,12 @@ func TestPoliciesReachAllGateways(t *testing.T) {
 	require.Nil(t, guard())
 }
 
-// Creating a policy is rejected while a gateway runs that does not support policies.
-func TestPolicyIsRejectedWithOlderGateway(t *testing.T) {
+// Creating a policy is rejected before cluster version 0.3.
+func TestPolicyIsRejectedBeforeItsVersion(t *testing.T) {
 	f := newGateways(t, 1)[0]
 	keepsLease(t, f)
-	olderGateway(t, f, "old", true)
+	f.features = feature.NewGate(2, nil)
 	_, err := f.CreatePolicy(t.Context(), &schema.Policy{Name: "far"}, false, false)
-	requireSQLError(t, err, mysql.ErrNotSupportedYet)
-	require.ErrorContains(t, err, "gateway old")
+	require.ErrorContains(t, err, "cluster version 0.3 is required for placement policies")
 	require.Empty(t, f.Current().Policies())
 }

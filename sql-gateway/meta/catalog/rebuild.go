@@ -8,6 +8,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
@@ -110,7 +111,7 @@ func (jr *jobRunner) startJob(ctx context.Context, held *exclusive, job *Job) (u
 		}
 		return errors.Join(e.putTable(during), kvutil.SetJSON(e.txn, metaKey(jobPrefix, job.ID), job))
 	}
-	if err = jr.changer.changeLocal(ctx, held, start); isIncompatibleGateway(err) {
+	if err = jr.changer.changeLocal(ctx, held, start); feature.IsInactive(err) {
 		job.Exclusive = err.Error()
 		err = jr.changer.changeLocal(ctx, held, start)
 	}

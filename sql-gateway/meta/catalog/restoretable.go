@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -57,11 +56,8 @@ func (c *Catalog) PrepareRestored(
 		return nil, schema.NotSupported("RESTORE of %s.%s, whose partitions have no ids; restore the whole cluster instead",
 			old.DB, old.Name)
 	}
-	if old.HasDescendingIndex() {
-		if ok, err := c.supportsDescending(ctx); !ok {
-			return nil, cmp.Or(err, schema.NotSupported("RESTORE of %s.%s, which has a descending index, before all processes are upgraded",
-				old.DB, old.Name))
-		}
+	if err := c.requireFeatures(ctx, old.Needs()); err != nil {
+		return nil, err
 	}
 	for _, name := range old.PolicyNames() {
 		if err := c.restorePolicy(ctx, from, name); err != nil {

@@ -4,17 +4,15 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"math"
 	"slices"
 	"testing"
 	"time"
 
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 // olderGateway simulates a gateway of the first release until the test ends, by renewing a member record without a property list.
@@ -61,12 +59,13 @@ func olderGateway(t *testing.T, f *fixture, id string, follows bool) {
 	}()
 }
 
-// While a gateway of the first release runs, changes that it would fail to read or would misread are rejected. ALTER TABLE works
-// without a change log. A gateway of the next release, which registers with the placement driver, supports these changes.
+// At cluster version 0.1, changes that a gateway of the first release would fail to read or would misread are rejected. ALTER TABLE
+// works without a change log.
 func TestChangesUnreadableByOlderGatewayAreRejected(t *testing.T) {
 	f := newGateways(t, 1)[0]
 	keepsLease(t, f)
 	olderGateway(t, f, "old", true)
+	f.features = feature.NewGate(1, nil)
 	_, err := f.exec("create table plain (a int primary key, b varchar(10))")
 	require.NoError(t, err)
 	refused := []string{
@@ -76,21 +75,20 @@ func TestChangesUnreadableByOlderGatewayAreRejected(t *testing.T) {
 	}
 	for _, text := range refused {
 		_, err := f.exec(text)
-		requireSQLError(t, err, mysql.ErrNotSupportedYet)
-		require.ErrorContains(t, err, "gateway old", text)
+		require.ErrorContains(t, err, "cluster version 0.2 is required", text)
 	}
 	_, err = f.exec("alter table t add index (a)")
 	require.NoError(t, err)
 	requireReadable(t, f)
 
-	f.registered = func(context.Context, string) (bool, error) { return true, nil }
+	f.features.Advance(2)
 	for _, text := range refused {
 		_, err := f.exec(text)
 		require.NoError(t, err, text)
 	}
 }
 
-// Beside an older store or gateway, an index with mixed directions is stored in ascending order, and stays so afterwards.
+// Before cluster version 0.5, an index with mixed directions is stored in ascending order, and stays so afterwards.
 func TestDescendingIndexNeedsAllProcesses(t *testing.T) {
 	f := newGateways(t, 1)[0]
 	keepsLease(t, f)
@@ -99,7 +97,7 @@ func TestDescendingIndexNeedsAllProcesses(t *testing.T) {
 		require.NoError(t, err, text)
 		table, err := f.Current().Table("test", name)
 		require.NoError(t, err)
-		return slices.Contains(table.GuardedNeeds(), schema.DescendingProperty), len(warnings)
+		return slices.Contains(table.GuardedNeeds(), feature.DescendingIndexes.String()), len(warnings)
 	}
 	requireAscending := func(text, name string, notes int) {
 		descending, got := run(text, name)
@@ -107,15 +105,10 @@ func TestDescendingIndexNeedsAllProcesses(t *testing.T) {
 		require.Equal(t, notes, got, text)
 	}
 	const partitioned = " (a int, b int, key k (a desc, b)) partition by hash (a) partitions 2"
-	f.opts.ScansDescending = func(context.Context) (bool, error) { return false, nil }
+	f.features = feature.NewGate(4, nil)
 	requireAscending("create table p"+partitioned, "p", 1)
-	f.opts.ScansDescending = nil
-
-	older := member{Expires: math.MaxUint64, Version: math.MaxInt64}
-	older.Knows = slices.DeleteFunc(schema.Properties(), func(name string) bool { return name == schema.DescendingProperty })
-	require.NoError(t, f.inTxn(t.Context(), func(txn Txn) error { return kvutil.SetJSON(txn, memberKey("old"), older) }))
 	requireAscending("create table u (a int, b int, key k (a, b desc))", "u", 1)
-	require.NoError(t, f.inTxn(t.Context(), func(txn Txn) error { return txn.Delete(memberKey("old")) }))
+	f.features.Advance(5)
 
 	requireAscending("alter table u modify b varchar(20)", "u", 0)
 	requireAscending("create table v (a int, b int, primary key (a, b desc), key (b desc, a desc))", "v", 0)
@@ -148,7 +141,7 @@ func TestDescendingIndexJobIsGuarded(t *testing.T) {
 	}
 	_, err = f.exec("alter table t add index (a, extra desc)")
 	require.ErrorContains(t, err, "injected")
-	require.Contains(t, during, schema.DescendingProperty)
+	require.Contains(t, during, feature.DescendingIndexes.String())
 	require.Empty(t, f.table(t).GuardedNeeds())
 }
 
@@ -175,33 +168,19 @@ func TestStuckGatewayDoesNotBlockDDL(t *testing.T) {
 	require.Len(t, f.table(t).Indexes, 1)
 }
 
-// The list of table properties is append-only and has no duplicates.
-func TestPropertiesAreAppendOnly(t *testing.T) {
-	require.Len(t, schema.RegisteredProperties(), 18)
-	names := schema.Properties()
-	require.Len(t, slices.Compact(slices.Sorted(slices.Values(names))), len(names))
-}
-
-// A table cannot get a VECTOR column beside an older store or gateway.
+// A table cannot get a VECTOR column before cluster version 0.5.
 func TestVectorColumnNeedsAllProcesses(t *testing.T) {
 	f := newGateways(t, 1)[0]
 	keepsLease(t, f)
 	const create = "create table v (e vector(3))"
-	f.computesVectors = func(context.Context) (bool, error) { return false, nil }
+	f.features = feature.NewGate(4, nil)
 	_, err := f.exec(create)
-	require.ErrorContains(t, err, "VECTOR columns while a store runs an older release")
-	f.computesVectors = nil
-
-	older := member{Expires: math.MaxUint64, Version: math.MaxInt64}
-	older.Knows = slices.DeleteFunc(schema.Properties(), func(name string) bool { return name == schema.VectorProperty })
-	require.NoError(t, f.inTxn(t.Context(), func(txn Txn) error { return kvutil.SetJSON(txn, memberKey("old"), older) }))
-	_, err = f.exec(create)
-	require.ErrorContains(t, err, schema.VectorProperty)
-	require.NoError(t, f.inTxn(t.Context(), func(txn Txn) error { return txn.Delete(memberKey("old")) }))
+	require.ErrorContains(t, err, "cluster version 0.5 is required for VECTOR columns, but the cluster has version 0.4")
+	f.features.Advance(5)
 
 	_, err = f.exec(create)
 	require.NoError(t, err)
 	table, err := f.Current().Table("test", "v")
 	require.NoError(t, err)
-	require.Contains(t, table.GuardedNeeds(), schema.VectorProperty)
+	require.Contains(t, table.GuardedNeeds(), feature.VectorColumns.String())
 }

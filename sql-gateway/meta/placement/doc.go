@@ -18,7 +18,7 @@ type Driver interface {
 	// SetPlacement replaces all placement rules with those of a schema version. It has no effect if the driver has the rules of a
 	// newer version.
 	SetPlacement(ctx context.Context, version int64, groups []*pdhttp.GroupBundle) error
-	// Placement lists the placement rules. It fails on placement drivers of older releases.
+	// Placement lists the placement rules.
 	Placement(ctx context.Context) ([]*pdhttp.GroupBundle, error)
 	StoreInfos(ctx context.Context) ([]pdhttp.StoreInfo, error)
 }

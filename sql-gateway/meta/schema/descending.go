@@ -11,17 +11,14 @@ import (
 //
 //   - an index whose parts are all DESC, because a backward scan has its order;
 //   - a primary key, and a multi-valued index;
-//   - an index that was created by release 0.4.0 or earlier, or while such a process was in the cluster.
+//   - an index that was created by release 0.4.0 or earlier, or before cluster version 0.5.
 //
 // The stored order of an index never changes. To get the other one, the index is dropped and added again.
 
-// DescendingProperty is the name of the table property that a gateway must support to read and write StoredDesc parts.
-const DescendingProperty = "descending indexes"
-
 type descendingKey struct{}
 
-// WithDescending returns a context under which new indexes get StoredDesc parts, if supported reports that all processes of the
-// cluster support them. It is called only for indexes that would have such parts.
+// WithDescending returns a context under which new indexes get StoredDesc parts, if supported reports that the cluster version
+// allows them. It is called only for indexes that would have such parts.
 func WithDescending(ctx context.Context, supported func(context.Context) (bool, error)) context.Context {
 	return context.WithValue(ctx, descendingKey{}, func() (bool, error) { return supported(ctx) })
 }
@@ -44,7 +41,7 @@ func (b *tableBuilder) chooseStoredOrder(ix *Index) error {
 	}
 	if !supported {
 		b.Warnings = append(b.Warnings, Warning{Note: true, Code: CodeNoEffect, Message: fmt.Sprintf(
-			"Index '%s' is stored in ascending order, because a process runs an older release: create it again after the upgrade",
+			"Index '%s' is stored in ascending order, because the upgrade is not finalized: create it again afterwards",
 			ix.Name)})
 		return nil
 	}

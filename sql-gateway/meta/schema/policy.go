@@ -31,12 +31,6 @@ type Policy struct {
 	SurvivalPreferences string `json:"survival_preferences,omitempty"`
 }
 
-// PolicyProperty is the name of the table property that a gateway must support to read placement policies.
-const PolicyProperty = "placement policies"
-
-// NoFollowersProperty is the name of the property that a gateway must support to apply Policy.NoFollowers.
-const NoFollowersProperty = "FOLLOWERS=0"
-
 // TiDB's error codes.
 const (
 	codePolicyOptions = 8237

@@ -8,14 +8,15 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/invariants"
 )
 
 // property is a table feature that a release must support to read and write the table correctly. A release without it would drop
 // the feature in its next change of the table, or write rows that violate it.
 type property struct {
-	name string // stored and shown in errors, so it must never change
-	has  func(*Table) bool
+	feature feature.Feature // its name is stored
+	has     func(*Table) bool
 	// unguarded is true if the property does not cause the guarded format of TableRecord. Gateways of the first release misread
 	// such tables.
 	unguarded bool
@@ -23,49 +24,42 @@ type property struct {
 
 // properties lists the features added after the first release, oldest first. Entries must never be removed.
 var properties = []property{
-	{name: "DDL jobs", has: func(t *Table) bool { return t.JobID != 0 }},
-	{name: "CHECK OPTION of views", has: func(t *Table) bool { return t.View != nil && t.View.CheckOption != "" }},
-	{name: "foreign keys", has: (*Table).InForeignKey},
-	{name: "partitions", has: func(t *Table) bool { return t.Partitioning != nil }},
-	{name: "FULLTEXT indexes", has: func(t *Table) bool { return len(t.Fulltext) > 0 }},
-	{name: "generated columns", has: func(t *Table) bool { return t.anyColumn(func(c *Column) bool { return c.Generated != nil }) }},
-	{name: "expressions as defaults", has: func(t *Table) bool {
+	{feature: feature.DDLJobs, has: func(t *Table) bool { return t.JobID != 0 }},
+	{feature: feature.ViewCheckOption, has: func(t *Table) bool { return t.View != nil && t.View.CheckOption != "" }},
+	{feature: feature.ForeignKeys, has: (*Table).InForeignKey},
+	{feature: feature.Partitions, has: func(t *Table) bool { return t.Partitioning != nil }},
+	{feature: feature.FulltextIndexes, has: func(t *Table) bool { return len(t.Fulltext) > 0 }},
+	{feature: feature.GeneratedColumns, has: func(t *Table) bool {
+		return t.anyColumn(func(c *Column) bool { return c.Generated != nil })
+	}},
+	{feature: feature.DefaultExpressions, has: func(t *Table) bool {
 		return t.anyColumn(func(c *Column) bool { return c.DefaultGenerated != "" })
 	}},
-	{name: "CHECK constraints", has: func(t *Table) bool { return len(t.Checks) > 0 }},
-	{name: "LINEAR partitions", has: func(t *Table) bool { return t.Partitioning != nil && t.Partitioning.Linear }},
-	{name: "triggers", has: func(t *Table) bool { return len(t.Triggers) > 0 }},
-	{name: "AUTO_RANDOM", has: func(t *Table) bool { return t.anyColumn(func(c *Column) bool { return c.AutoRandom != nil }) }},
-	{name: "TTL", has: func(t *Table) bool { return t.TTL != nil }},
-	{name: "LOCK TABLES", has: func(t *Table) bool { return len(t.Locks) > 0 }},
-	{name: "DISABLE KEYS", has: func(t *Table) bool { return len(t.Deferred) > 0 }},
-	{name: "multi-valued indexes", has: func(t *Table) bool { return len(t.Arrays) > 0 }},
-	{name: "users", has: func(t *Table) bool { return t.ID == UsersGuardID }},
-	{name: "later character sets and collations", unguarded: true, has: func(t *Table) bool {
+	{feature: feature.CheckConstraints, has: func(t *Table) bool { return len(t.Checks) > 0 }},
+	{feature: feature.LinearPartitions, has: func(t *Table) bool { return t.Partitioning != nil && t.Partitioning.Linear }},
+	{feature: feature.Triggers, has: func(t *Table) bool { return len(t.Triggers) > 0 }},
+	{feature: feature.AutoRandom, has: func(t *Table) bool {
+		return t.anyColumn(func(c *Column) bool { return c.AutoRandom != nil })
+	}},
+	{feature: feature.RowTTL, has: func(t *Table) bool { return t.TTL != nil }},
+	{feature: feature.LockTables, has: func(t *Table) bool { return len(t.Locks) > 0 }},
+	{feature: feature.DisableKeys, has: func(t *Table) bool { return len(t.Deferred) > 0 }},
+	{feature: feature.MultiValuedIndexes, has: func(t *Table) bool { return len(t.Arrays) > 0 }},
+	{feature: feature.Users, has: func(t *Table) bool { return t.ID == UsersGuardID }},
+	{feature: feature.LaterCollations, unguarded: true, has: func(t *Table) bool {
 		return t.anyColumn(hasLaterCollation)
 	}},
-	{name: "binary defaults", unguarded: true, has: func(t *Table) bool {
+	{feature: feature.BinaryDefaults, unguarded: true, has: func(t *Table) bool {
 		return t.anyColumn(func(c *Column) bool { return !utf8.ValidString(c.Default) })
 	}},
-	{name: "binary log", has: func(*Table) bool { return false }, unguarded: true}, // gateways with it log their DDL statements
-	{name: PolicyProperty, has: func(t *Table) bool { return len(t.PolicyNames()) > 0 || t.ID == PoliciesGuardID }},
-	{name: "invisible columns", has: func(t *Table) bool { return t.anyColumn(func(c *Column) bool { return c.Invisible }) }},
-	{name: "collations of expressions", has: (*Table).hasExprCollation},
-	{name: NoFollowersProperty, has: func(*Table) bool { return false }, unguarded: true}, // of policies
-	{name: WasmProperty, has: func(*Table) bool { return false }, unguarded: true},        // of routines
-	{name: DescendingProperty, has: (*Table).HasDescendingIndex},
-	{name: UnloggedProperty, has: func(*Table) bool { return false }, unguarded: true}, // of transactions
-	{name: "subpartitions", has: func(t *Table) bool { return t.Partitioning != nil && t.Partitioning.Sub != nil }},
-	{name: VectorProperty, has: (*Table).HasVectorColumn},
-	{name: "materialized views", has: (*Table).IsMaterialized},
+	{feature: feature.PlacementPolicies, has: func(t *Table) bool { return len(t.PolicyNames()) > 0 || t.ID == PoliciesGuardID }},
+	{feature: feature.InvisibleColumns, has: func(t *Table) bool { return t.anyColumn(func(c *Column) bool { return c.Invisible }) }},
+	{feature: feature.ExpressionCollations, has: (*Table).hasExprCollation},
+	{feature: feature.DescendingIndexes, has: (*Table).HasDescendingIndex},
+	{feature: feature.Subpartitions, has: func(t *Table) bool { return t.Partitioning != nil && t.Partitioning.Sub != nil }},
+	{feature: feature.VectorColumns, has: (*Table).HasVectorColumn},
+	{feature: feature.MaterializedViews, has: (*Table).IsMaterialized},
 }
-
-// UnloggedProperty is supported by gateways that omit transactions from the binary log.
-const UnloggedProperty = "sql_log_bin = 0"
-
-// registeredPropertyCount is the number of properties supported by gateways that register in the cluster but do not advertise their
-// properties.
-const registeredPropertyCount = 18
 
 // firstCollations lists the IDs of the collations that the first release supports.
 var firstCollations = []int32{11, 28, 33, 45, 46, 47, 63, 65, 83, 87, 192, 224, 255, 309}
@@ -74,34 +68,21 @@ func hasLaterCollation(c *Column) bool {
 	return !slices.Contains(firstCollations, max(c.Type.Collate, -c.Type.Collate))
 }
 
-// Properties returns the names of the table features that this release supports beyond the first release. Gateways advertise them
-// to each other.
-func Properties() []string {
-	names := make([]string, len(properties))
-	for i, p := range properties {
-		names[i] = p.name
-	}
-	return names
-}
-
-// RegisteredProperties returns the properties assumed for a gateway that registers in the cluster but advertises none.
-func RegisteredProperties() []string { return Properties()[:registeredPropertyCount] }
-
-// Needs returns the properties that a gateway must support to read and write the table correctly.
-func (t *Table) Needs() (needs []string) {
+// Needs returns the features that must be active before the table is stored.
+func (t *Table) Needs() (needs []feature.Feature) {
 	for _, p := range properties {
 		if p.has(t) {
-			needs = append(needs, p.name)
+			needs = append(needs, p.feature)
 		}
 	}
 	return needs
 }
 
-// GuardedNeeds returns the subset of Needs without which a gateway fails to decode the table's record.
+// GuardedNeeds returns the names of those Needs without which a gateway fails to decode the table's record.
 func (t *Table) GuardedNeeds() (needs []string) {
 	for _, p := range properties {
 		if !p.unguarded && p.has(t) {
-			needs = append(needs, p.name)
+			needs = append(needs, p.feature.String())
 		}
 	}
 	return needs
@@ -167,7 +148,7 @@ func (r *TableRecord) unmarshalAny(b []byte) error {
 // unknownProperties returns those of names that this release does not support.
 func unknownProperties(names []string) (unknown []string) {
 	for _, name := range names {
-		if !slices.ContainsFunc(properties, func(p property) bool { return p.name == name }) {
+		if !slices.ContainsFunc(properties, func(p property) bool { return p.feature.String() == name }) {
 			unknown = append(unknown, name)
 		}
 	}

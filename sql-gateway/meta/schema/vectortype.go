@@ -10,9 +10,6 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// VectorProperty is the name of the table property that a gateway must support to read and write VECTOR columns.
-const VectorProperty = "VECTOR columns"
-
 // HasVectorColumn reports whether a column of the table is a VECTOR.
 func (t *Table) HasVectorColumn() bool {
 	return t.anyColumn(func(c *Column) bool { return column.IsVector(c.Type) })

@@ -11,8 +11,6 @@ import (
 )
 
 const (
-	// WasmProperty is advertised by gateways that support WebAssembly functions.
-	WasmProperty = "WebAssembly functions"
 	// DigestPrefix marks a reference to a stored module, in place of the module in base64.
 	DigestPrefix = "sha256:"
 )

@@ -13,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/cluster/resourcegroup"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -56,6 +57,8 @@ func Of(ctx context.Context, err error) *mysql.SQLError {
 			e.State = own.SQLState()
 		}
 		return e
+	case feature.IsInactive(err):
+		return sqlerr.Errorf(mysql.ErrNotSupportedYet, "%s", err)
 	case errors.As(err, &unsup):
 		return sqlerr.Errorf(mysql.ErrNotSupportedYet, "This version of Scree doesn't yet support '%s'", unsup.What)
 	}

@@ -1,0 +1,18 @@
+package main
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/scree-db/scree/cmd/scree/internal/ctl"
+)
+
+// upgrade returns the command `scree ctl upgrade`. Without a sub-command it shows the cluster version.
+func (f *ctlFlags) upgrade() *cobra.Command {
+	cmd := f.list("upgrade", "Show the cluster version, and finalize an upgrade", (*ctl.Admin).Upgrade)
+	cmd.Example = "  scree ctl upgrade\n  scree ctl upgrade finalize"
+	finalize := f.list("finalize", "Activate the features of this release; the upgrade can then not be undone", (*ctl.Admin).Finalize)
+	finalize.Long = "Raises the cluster version to that of the placement driver's release, which activates its features.\n" +
+		"Earlier releases are refused afterwards. It fails while a member of the cluster may run one."
+	cmd.AddCommand(finalize)
+	return cmd
+}

@@ -1,0 +1,52 @@
+package feature
+
+// The table of features. Each row has the cluster version from which all processes support the feature, and its name. Names are
+// shown to operators, and those of table properties are stored, so a released row never changes.
+var (
+	RegionMerges       = since(2, "region merges")
+	Ingestion          = since(2, "SSTable ingestion")
+	LongWriteRecords   = since(2, "long write records")
+	SharedLocks        = since(2, "shared locks")
+	DDLJobs            = since(2, "DDL jobs")
+	ViewCheckOption    = since(2, "CHECK OPTION of views")
+	ForeignKeys        = since(2, "foreign keys")
+	Partitions         = since(2, "partitions")
+	FulltextIndexes    = since(2, "FULLTEXT indexes")
+	GeneratedColumns   = since(2, "generated columns")
+	DefaultExpressions = since(2, "expressions as defaults")
+	CheckConstraints   = since(2, "CHECK constraints")
+	LinearPartitions   = since(2, "LINEAR partitions")
+	Triggers           = since(2, "triggers")
+	AutoRandom         = since(2, "AUTO_RANDOM")
+	RowTTL             = since(2, "TTL")
+	LockTables         = since(2, "LOCK TABLES")
+	DisableKeys        = since(2, "DISABLE KEYS")
+	MultiValuedIndexes = since(2, "multi-valued indexes")
+	Users              = since(2, "users")
+	LaterCollations    = since(2, "later character sets and collations")
+	BinaryDefaults     = since(2, "binary defaults")
+
+	JointConsensus    = since(3, "joint consensus")
+	RowExchange       = since(3, "exchange of rows between stores")
+	RawExport         = since(3, "backups of raw keys")
+	BinaryLog         = since(3, "binary log")
+	PlacementPolicies = since(3, "placement policies")
+	InvisibleColumns  = since(3, "invisible columns")
+
+	StoreFunctions       = since(4, "user-defined and analytical functions in stores")
+	ColumnRequests       = since(4, "columnar replicas ahead of queries")
+	ExpressionCollations = since(4, "collations of expressions")
+	NoFollowers          = since(4, "FOLLOWERS=0")
+	WasmFunctions        = since(4, "WebAssembly functions")
+
+	ValueDeltas       = since(5, "large values as deltas")
+	IngestedLocks     = since(5, "SSTables of locks")
+	TryLocks          = since(5, "SKIP LOCKED in stores")
+	DescendingIndexes = since(5, "descending indexes")
+	UnloggedChanges   = since(5, "sql_log_bin = 0")
+	Subpartitions     = since(5, "subpartitions")
+	VectorColumns     = since(5, "VECTOR columns")
+	MaterializedViews = since(5, "materialized views")
+
+	StoredSyntax = since(6, "the syntax of 0.6.0 in views and stored programs")
+)

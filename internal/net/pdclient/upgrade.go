@@ -1,0 +1,99 @@
+package pdclient
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/pingcap/kvproto/pkg/pdpb"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
+
+	"github.com/scree-db/scree/internal/feature"
+)
+
+// Features reports which features are active. The cluster version comes with each list of stores, which the client polls.
+func (c *Client) Features() *feature.Gate { return c.features }
+
+// firstVersionWait bounds the wait of Connect for the cluster version. Some clients have to work without a leader.
+const firstVersionWait = 2 * time.Second
+
+// awaitVersion makes one attempt to learn the cluster version. After a failure, no feature is active until a poll succeeds.
+func (c *Client) awaitVersion(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, firstVersionWait)
+	defer cancel()
+	if _, err := c.lib().GetAllStores(ctx); err != nil {
+		c.log.Debug("cannot read the cluster version; retrying", "err", err)
+	}
+}
+
+func (c *Client) refreshVersion(ctx context.Context) error {
+	_, err := c.Stores(ctx)
+	return err
+}
+
+// readVersion is an interceptor that takes the cluster version from the responses to GetAllStores.
+func (c *Client) readVersion(
+	ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption,
+) error {
+	resp, ok := reply.(*pdpb.GetAllStoresResponse)
+	if !ok {
+		return invoke(ctx, method, req, reply, cc, opts...)
+	}
+	var header metadata.MD
+	if err := invoke(ctx, method, req, reply, cc, append(opts[:len(opts):len(opts)], grpc.Header(&header))...); err != nil {
+		return err
+	}
+	var v feature.Version
+	if values := header.Get(feature.Header); len(values) > 0 {
+		if err := v.UnmarshalText([]byte(values[0])); err != nil {
+			return err
+		}
+	} else if c.features.Version() == 0 { // the leader runs 0.5.0 or earlier; later lists have the upgraded stores
+		v = feature.Implicit(resp.Stores)
+	}
+	c.features.Advance(v)
+	if err := v.CheckSupported("the cluster"); err != nil && c.outdated != nil {
+		c.outdated(err)
+	}
+	return nil
+}
+
+// Upgrade is the state of a cluster's upgrade.
+type Upgrade struct {
+	Version feature.Version `json:"cluster_version"`
+	// Latest is the version to which the placement driver that leads can raise it.
+	Latest    feature.Version `json:"latest_version"`
+	Finalized bool            `json:"finalized"`
+	// Inactive names the features that a finalization activates.
+	Inactive []string  `json:"inactive_features,omitempty"`
+	Blockers []Blocker `json:"blockers,omitempty"`
+}
+
+// Blocker is a process that prevents a finalization.
+type Blocker struct {
+	Process string `json:"process"`
+	Address string `json:"address"` // empty for a store that has not registered
+	Reason  string `json:"reason"`
+}
+
+func (b Blocker) String() string {
+	if b.Address == "" {
+		return b.Process + " " + b.Reason
+	}
+	return b.Process + " at " + b.Address + " " + b.Reason
+}
+
+// Upgrade returns the state of the upgrade.
+func (c *Client) Upgrade(ctx context.Context) (u Upgrade, err error) {
+	err = c.exchange(ctx, http.MethodGet, "upgrade", nil, nil, &u)
+	return u, err
+}
+
+// FinalizeUpgrade raises the cluster version, which cannot be undone. It fails while a member may run an earlier release.
+func (c *Client) FinalizeUpgrade(ctx context.Context) (u Upgrade, err error) {
+	if err = c.exchange(ctx, http.MethodPost, "upgrade/finalize", nil, nil, &u); err == nil {
+		c.features.Advance(u.Version)
+	}
+	return u, err
+}
