@@ -63,3 +63,21 @@ ERROR 1048
 5	5	0
 \N
 \N
+
+# A NULL that becomes the value which the row already has does not change the row.
+sql
+CREATE TABLE stamped (id INT PRIMARY KEY, c INT NOT NULL DEFAULT 7, r INT, u DATETIME DEFAULT '2020-01-01' ON UPDATE CURRENT_TIMESTAMP);
+INSERT INTO stamped (id, c) VALUES (1, 0), (2, 0), (3, 5);
+CREATE TRIGGER stamped_before BEFORE UPDATE ON stamped FOR EACH ROW SET @seen = NEW.c;
+INSERT IGNORE INTO stamped (id) VALUES (1) ON DUPLICATE KEY UPDATE c = r + 1;
+UPDATE IGNORE stamped SET c = r + 1 WHERE id > 1;
+SELECT id, c, u > '2020-01-01' FROM stamped ORDER BY id
+----
+OK, 0 rows affected
+OK, 3 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 1 rows affected
+1	0	0
+2	0	0
+3	0	1

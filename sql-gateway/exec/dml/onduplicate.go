@@ -105,10 +105,7 @@ func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, s
 		return err
 	}
 	u.in.res.Matched++
-	differs := !tg.sameRow(was, now)
-	if differs {
-		tg.touch(now, u.set.touched)
-	}
+	differs := tg.touchIfChanged(was, now, u.set.touched)
 	touched, err := tg.triggers.beforeUpdate(ctx, was, now, conv, u.set.touched)
 	if err != nil {
 		return err

@@ -151,12 +151,27 @@ func (tg *target) fillNulls(r []datum.Datum, conv *convert.Converter, named []bo
 	return nil
 }
 
+// touchIfChanged calls touch if the assignments have changed a row, and reports whether they have. It comes before the BEFORE
+// triggers. As in MySQL, a NULL that those may still replace counts as the implicit default.
+func (tg *target) touchIfChanged(was, now []datum.Datum, named []bool) bool {
+	filled := now
+	if pending := tg.pendingNulls(now); len(pending) > 0 {
+		filled = slices.Clone(now)
+		for _, i := range pending {
+			filled[i] = convert.ImplicitDefault(&tg.fields[i].Field)
+		}
+	}
+	changed := !tg.sameRow(was, filled)
+	if changed {
+		tg.touch(now, named)
+	}
+	return changed
+}
+
 // updateRow updates one row and runs its triggers. They also run for a row whose values do not change.
 func (u *updater) updateRow(ctx context.Context, c change) error {
 	tr := u.tg.triggers
-	if !u.tg.sameRow(c.was, c.now) {
-		u.tg.touch(c.now, u.set.touched)
-	}
+	u.tg.touchIfChanged(c.was, c.now, u.set.touched)
 	touched, err := tr.beforeUpdate(ctx, c.was, c.now, u.set.conv, u.set.touched)
 	if err != nil {
 		return err
