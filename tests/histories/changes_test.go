@@ -165,7 +165,6 @@ func (g *generator) withSubquery(t source, form func(source, string) *draft) *dr
 		d = form(t, g.subquery(t, y)+g.orderAndLimit(t))
 	} else {
 		d = inAnyOrder(form(t, g.subquery(t, y)))
-		g.avoid(assignmentsInSemiJoin, g.judged && len(d.assigned) > 1 && strings.Contains(d.sql, "= "+t.ref(d.assigned[0])))
 	}
 	d.sources = y.name
 	return d

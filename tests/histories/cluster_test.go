@@ -75,8 +75,8 @@ func (c *cluster) newSubject() (*database, error) { return c.newDatabase("", c.g
 
 func (c *cluster) newReference() (*database, error) {
 	if c.judge != nil {
-		// In an UPDATE that MySQL has turned into a semijoin, an assignment would not see the earlier ones.
-		return c.newDatabase(", optimizer_switch = 'semijoin=off'", c.judge)
+		// With either switch, MySQL runs an UPDATE with a subquery as a joined one, whose assignments do not see the earlier ones.
+		return c.newDatabase(", optimizer_switch = 'semijoin=off,materialization=off'", c.judge)
 	}
 	return c.newDatabase(", scree_disabled_optimizations = 'all'", c.gateways[0])
 }

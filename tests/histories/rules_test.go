@@ -60,8 +60,6 @@ var (
 		"If a joined UPDATE changes a generated column of its join condition, MySQL looks for further matches with the new value."}
 	antiJoinOfJoin = &rule{"anti-join of a join",
 		"With LEFT JOIN to a view of a join and IS NULL, a DELETE of MySQL may remove rows that its own join matches."}
-	assignmentsInSemiJoin = &rule{"assignments in a semi-join",
-		"MySQL may run an UPDATE with a subquery as a joined one, in which an assignment need not see the earlier ones."}
 	zeroDate = &rule{"zero date",
 		"Documented: ALTER TABLE keeps the zero date that IGNORE has stored for NULL, but MySQL refuses to copy it."}
 	nullFromJoin = &rule{"NULL from a join",
