@@ -81,7 +81,8 @@ func processList(_ context.Context, q *request, t *Result) error {
 		if !q.stmt.Full && len(info) > truncatedInfoBytes {
 			info = strings.ToValidUTF8(info[:truncatedInfoBytes], "")
 		}
-		t.Add(p.ID, p.User, p.Host, infoschema.TextOrNull(p.DB), p.Command, int64(time.Since(p.Since)/time.Second), p.State, infoschema.TextOrNull(info))
+		db, seconds := infoschema.TextOrNull(p.DB), int64(time.Since(p.Since)/time.Second)
+		t.Add(p.ID, p.User, p.Host, db, p.Command, seconds, p.State, infoschema.TextOrNull(info))
 	}
 	return nil
 }

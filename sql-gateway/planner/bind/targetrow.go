@@ -120,7 +120,8 @@ func InViewQuery(ctx *Context, t *Target) (query *Bound, given []*scalar.Column,
 	return query, given, err
 }
 
-// replaceScan replaces the scan in the plan of a view of one table. It removes the sorts, and unless filtered is set the conditions.
+// replaceScan replaces the scan in the plan of a view of one table. It removes the sorts, and unless filtered is set the
+// conditions.
 func replaceScan(node logical.Node, filtered bool, replace func(*logical.Scan) logical.Node) logical.Node {
 	var input *logical.Node
 	var j *logical.Join

@@ -113,8 +113,8 @@ type ViewCheck struct {
 	View *schema.Table
 }
 
-// Check binds the conditions of the view and of the nested ones that a CHECK OPTION enforces, as one over a row of the base table. It
-// returns nil if there are none. A new row has no matching rows in the other tables of a join yet, so their columns are NULL.
+// Check binds the conditions of the view and of the nested ones that a CHECK OPTION enforces, as one over a row of the base table.
+// It returns nil if there are none. A new row has no matching rows in the other tables of a join yet, so their columns are NULL.
 func (t *ViewTarget) Check() (*ViewCheck, error) {
 	f := &conditionFinder{options: map[logical.Node]string{}}
 	for _, s := range t.d.b.viewSources {

@@ -74,7 +74,8 @@ func describeDecodeError(err error, pos uint32) error {
 	if e, ok := errors.AsType[*replication.EventError](err); ok {
 		err = fmt.Errorf("%s: %s", e.Header.EventType, e.Err) // without the event's data
 	}
-	return sqlerr.Newf(mysql.ErrSlaveRelayLogReadFailure, "Cannot decode the event of the source that ends at position %d: %v", pos, err)
+	return sqlerr.Newf(mysql.ErrSlaveRelayLogReadFailure,
+		"Cannot decode the event of the source that ends at position %d: %v", pos, err)
 }
 
 // Lengths of the fixed fields of a QUERY event, and of those that an EXECUTE_LOAD_QUERY event has after them.
