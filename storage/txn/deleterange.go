@@ -3,6 +3,7 @@ package txn
 import (
 	"bytes"
 	"context"
+	"fmt"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
@@ -10,7 +11,8 @@ import (
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// DeleteRange serves KvDeleteRange: it deletes all versions and locks in a range, without regard to transactions.
+// DeleteRange serves KvDeleteRange: it deletes all versions and locks in a range, without regard to transactions. Each command on a
+// key of the range comes wholly before or after it; see rangeLatches.
 func (m *Manager) DeleteRange(ctx context.Context, req *kvrpcpb.DeleteRangeRequest) (*kvrpcpb.DeleteRangeResponse, error) {
 	if req.NotifyOnly {
 		return &kvrpcpb.DeleteRangeResponse{}, nil
@@ -33,14 +35,41 @@ func (m *Manager) DeleteRange(ctx context.Context, req *kvrpcpb.DeleteRangeReque
 	for _, cf := range []storage.CF{storage.CFLock, storage.CFWrite, storage.CFDefault} {
 		mods = append(mods, storage.Modify{Op: storage.OpDeleteRange, CF: cf, Key: start, EndKey: end})
 	}
-	if err := m.store.Write(ctx, at, mods, writeOptionsOf(req.Context)); err != nil {
+	release, err := m.ranges.acquire(ctx, bytes.Clone(req.StartKey), bytes.Clone(req.EndKey))
+	if err != nil {
 		return nil, err
 	}
-	gone, _ := m.memory.between(at.ID, start, end)
+	outcome, err := m.store.Submit(at, mods, writeOptionsOf(req.Context))
+	if err != nil {
+		release()
+		return nil, err
+	}
+	applied := func(err error) error {
+		defer release()
+		if err == nil {
+			m.dropMemoryLocks(at.ID, leads, start, end)
+		}
+		return err
+	}
+	select {
+	case err = <-outcome:
+		err = applied(err)
+	case <-ctx.Done():
+		go func() { _ = applied(<-outcome) }() // the caller has gone, but the range stays latched until the outcome is known
+		err = fmt.Errorf("%w: %w", storage.ErrUndetermined, ctx.Err())
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &kvrpcpb.DeleteRangeResponse{}, nil
+}
+
+// dropMemoryLocks removes the pessimistic locks of a region between two encoded keys from memory.
+func (m *Manager) dropMemoryLocks(region uint64, leads leadership, start, end []byte) {
+	gone, _ := m.memory.between(region, start, end)
 	for _, l := range gone {
 		m.memory.apply(leads, []memoryChange{{key: l.key}})
 	}
-	return &kvrpcpb.DeleteRangeResponse{}, nil
 }
 
 // clip encodes a range of user keys, empty bounds being open, and cuts it to a region. An open end stays nil.

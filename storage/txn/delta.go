@@ -2,6 +2,7 @@ package txn
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -36,5 +37,9 @@ func (p *prewrite) delta(c *command, k *prewriteKey) (mvcc.Delta, error) {
 	if !ok || !v.Exists() || v.CommitTS > max(p.req.StartVersion, p.req.ForUpdateTs) {
 		return nil, err
 	}
-	return c.reader.Delta(k.encoded, &v.Write, k.Value)
+	d, err := c.reader.Delta(k.encoded, &v.Write, k.Value)
+	if errors.Is(err, mvcc.ErrCorrupt) { // a whole value repairs the key
+		return nil, nil
+	}
+	return d, err
 }

@@ -59,6 +59,7 @@ type Manager struct {
 	deferring storage.DeferringStore // likewise
 	conc      *Concurrency
 	latches   *latches
+	ranges    rangeLatches
 	memory    *memoryLocks
 	recent    *recentWrites
 	waits     *lockWaits
@@ -75,7 +76,7 @@ func NewManager(store storage.Store, c *Concurrency, o ManagerOptions) *Manager 
 		store: store, regions: regions, conc: c, latches: newLatches(o.Now), memory: newMemoryLocks(o.LockMemory), recent: newRecentWrites(recentBits),
 		waits: newLockWaits(), opts: o, metrics: newMetrics(),
 	}
-	m.latches.resume = o.Resume
+	m.latches.resume, m.ranges.resume = o.Resume, o.Resume
 	if m.deferring, _ = store.(storage.DeferringStore); m.deferring != nil {
 		m.latches.onWait = m.deferring.FlushDeferred
 	}
@@ -138,6 +139,7 @@ type command struct {
 	guard  *guard // in-memory locks, to be withdrawn once mods are applied
 	latch  latchSet
 	claim  latchClaim
+	entry  rangeEntry
 	order  storage.WriteOrder
 
 	leads   leadership
@@ -170,12 +172,10 @@ func (m *Manager) write(ctx context.Context, pb *kvrpcpb.Context, keys [][]byte,
 
 // run runs a command, see write.
 func (m *Manager) run(ctx context.Context, c *command, keys [][]byte, build func(c *command) error) error {
-	c.latch = newLatchSet(c.latchRoom[:], keys)
-	waited, err := m.latches.acquire(ctx, c.latch, &c.claim)
+	err := c.acquire(ctx, keys, &c.claim)
 	if err != nil {
 		return err
 	}
-	m.metrics.latchWait.Observe(waited.Seconds())
 	if err = c.begin(ctx, keys); err == nil {
 		err = join(build(c), c.endReads())
 	}
@@ -191,6 +191,20 @@ func (m *Manager) run(ctx context.Context, c *command, keys [][]byte, build func
 		return err
 	}
 	return c.apply(ctx)
+}
+
+// acquire takes the latches of ascending user keys, which end releases. After an error the command has none.
+func (c *command) acquire(ctx context.Context, keys [][]byte, claim *latchClaim) error {
+	c.latch = newLatchSet(c.latchRoom[:], keys)
+	waited, err := c.m.latches.acquire(ctx, c.latch, claim)
+	if err != nil {
+		return err
+	}
+	c.m.metrics.latchWait.Observe(waited.Seconds())
+	if err = c.m.ranges.enter(ctx, &c.entry, c.latch[0], keys); err != nil {
+		c.end()
+	}
+	return err
 }
 
 // begin takes the snapshot of a command.
@@ -294,6 +308,7 @@ func (c *command) end() {
 	if c.guard != nil {
 		c.m.conc.withdraw(c.guard)
 	}
+	c.entry.leave()
 	c.m.latches.release(c.latch)
 	c.claim.joined, c.opts.After = nil, nil // or each command would keep the one before
 }

@@ -46,12 +46,9 @@ func (m *Manager) commitMultiRegion(ctx context.Context, p *prewrite) error {
 		return storage.ErrApart
 	}
 	first, claim := w.parts[0].c, latchClaim{heir: p.heir()}
-	first.latch = newLatchSet(nil, p.userKeys)
-	waited, err := m.latches.acquire(ctx, first.latch, &claim)
-	if err != nil {
+	if err := first.acquire(ctx, p.userKeys, &claim); err != nil {
 		return err
 	}
-	m.metrics.latchWait.Observe(waited.Seconds())
 	w.assignJoinedLatches(claim.joined)
 	writes, err := w.build(ctx)
 	if err != nil || len(writes) == 0 {
