@@ -74,6 +74,9 @@ func (p *PointReader) throughLock(key []byte) (val []byte, accessed bool, err er
 	if !accessed || err != nil || l.Type != LockPut {
 		return nil, accessed, err
 	}
+	if p.opts.NeedCommitTS {
+		return nil, false, &LockedError{l.Info(key)}
+	}
 	val, err = p.value(l.ShortValue, l.StartTS, l.Delta)
 	return val, true, err
 }

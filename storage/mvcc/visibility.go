@@ -23,6 +23,8 @@ type ReadOptions struct {
 	NoFillCache bool
 	// ReplicaRead: not at the leader, where the latest version needs more care.
 	ReplicaRead bool
+	// NeedCommitTS makes a point read fail on a lock whose value it could read through, because a lock has no commit timestamp.
+	NeedCommitTS bool
 }
 
 // TxnState is what can be known of a transaction without a look at its primary key.

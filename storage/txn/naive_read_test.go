@@ -49,9 +49,21 @@ func rcConflict(ts uint64, key, primary []byte, at, start uint64) *kvrpcpb.KeyEr
 	return conflict(ts, key, primary, at, naiveVersion{start: start}, kvrpcpb.WriteConflict_RcCheckTs)
 }
 
+// getPoint is get for a request that may need the commit timestamp, which a lock does not have.
+func (n *naive) getPoint(pb *kvrpcpb.Context, key []byte, ts uint64, needTS bool) ([]byte, uint64, *kvrpcpb.KeyError) {
+	value, commitTS, e := n.get(pb, key, ts, false)
+	switch {
+	case !needTS:
+		return value, 0, e
+	case value != nil && commitTS == 0:
+		return nil, 0, locked(key, n.at(key).lock)
+	}
+	return value, commitTS, e
+}
+
 func (n *naive) Get(req *kvrpcpb.GetRequest) *kvrpcpb.GetResponse {
 	resp := &kvrpcpb.GetResponse{}
-	resp.Value, resp.CommitTs, resp.Error = n.get(req.Context, req.Key, req.Version, false)
+	resp.Value, resp.CommitTs, resp.Error = n.getPoint(req.Context, req.Key, req.Version, req.NeedCommitTs)
 	resp.NotFound = resp.Value == nil && resp.Error == nil
 	return resp
 }
@@ -59,7 +71,7 @@ func (n *naive) Get(req *kvrpcpb.GetRequest) *kvrpcpb.GetResponse {
 func (n *naive) BatchGet(req *kvrpcpb.BatchGetRequest) *kvrpcpb.BatchGetResponse {
 	resp := &kvrpcpb.BatchGetResponse{}
 	for _, key := range req.Keys {
-		value, ts, e := n.get(req.Context, key, req.Version, false)
+		value, ts, e := n.getPoint(req.Context, key, req.Version, req.NeedCommitTs)
 		if value != nil || e != nil {
 			resp.Pairs = append(resp.Pairs, &kvrpcpb.KvPair{Key: key, Value: value, Error: e, CommitTs: ts})
 		}

@@ -64,7 +64,9 @@ func (m *Manager) Get(ctx context.Context, req *kvrpcpb.GetRequest) (*kvrpcpb.Ge
 	snap, err := m.snapshotForKeys(ctx, req.Context, req.Version, req.Key)
 	if err == nil {
 		var ts uint64
-		resp.Value, ts, err = mvcc.Get(snap, req.Key, m.readOptions(req.Context, req.Version))
+		o := m.readOptions(req.Context, req.Version)
+		o.NeedCommitTS = req.NeedCommitTs
+		resp.Value, ts, err = mvcc.Get(snap, req.Key, o)
 		err = join(err, snap.Close())
 		if req.NeedCommitTs {
 			resp.CommitTs = ts
@@ -88,7 +90,9 @@ func (m *Manager) BatchGet(ctx context.Context, req *kvrpcpb.BatchGetRequest) (*
 		resp.Pairs = []*kvrpcpb.KvPair{{Error: resp.Error}}
 		return resp, nil
 	}
-	p := mvcc.NewPointReader(snap, m.readOptions(req.Context, req.Version))
+	o := m.readOptions(req.Context, req.Version)
+	o.NeedCommitTS = req.NeedCommitTs
+	p := mvcc.NewPointReader(snap, o)
 	resp.Pairs, err = batchGet(ctx, p, req.Keys, req.NeedCommitTs, allowance{m.opts.ResponseBytesMax})
 	if err := join(err, join(p.Close(), snap.Close())); err != nil {
 		if resp.Error, err = keyError(err); err != nil {

@@ -98,7 +98,8 @@ func (s *script) run(t *testing.T, d *datadriven.TestData) string {
 		r, err := s.m.ScanLock(ctx, &kvrpcpb.ScanLockRequest{Context: pb, MaxVersion: a.ts("max"), Limit: uint32(a.ts("limit")), StartKey: []byte(a.str("from")), EndKey: []byte(a.str("to"))})
 		return s.answer(err, r.GetError(), "%d locks%s", len(r.GetLocks()), locks(r.GetLocks()))
 	case "get":
-		r, err := s.m.Get(ctx, &kvrpcpb.GetRequest{Context: pb, Key: []byte(a.str("key")), Version: a.ts("ts"), NeedCommitTs: true})
+		needTS := !d.HasArg("no-commit-ts")
+		r, err := s.m.Get(ctx, &kvrpcpb.GetRequest{Context: pb, Key: []byte(a.str("key")), Version: a.ts("ts"), NeedCommitTs: needTS})
 		if r.GetNotFound() {
 			return "not found\n"
 		}

@@ -341,11 +341,14 @@ func (tw *twins) reading() *kvrpcpb.Context {
 }
 
 func (tw *twins) get() {
-	same(tw, &kvrpcpb.GetRequest{Context: tw.reading(), Key: tw.key(), Version: tw.version(), NeedCommitTs: true}, tw.m.Get, tw.n.Get)
+	req := &kvrpcpb.GetRequest{Context: tw.reading(), Key: tw.key(), Version: tw.version(), NeedCommitTs: tw.coin("commit ts")}
+	same(tw, req, tw.m.Get, tw.n.Get)
 }
 
 func (tw *twins) batchGet() {
-	same(tw, &kvrpcpb.BatchGetRequest{Context: tw.reading(), Keys: tw.keys(), Version: tw.version(), NeedCommitTs: true}, tw.m.BatchGet, tw.n.BatchGet)
+	req := &kvrpcpb.BatchGetRequest{Context: tw.reading(), Keys: tw.keys(), Version: tw.version()}
+	req.NeedCommitTs = tw.coin("commit ts")
+	same(tw, req, tw.m.BatchGet, tw.n.BatchGet)
 }
 
 func (tw *twins) scan() {
