@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/storage"
+	"github.com/scree-db/scree/storage/mvcc"
 )
 
 type request interface{ GetContext() *kvrpcpb.Context }
@@ -73,6 +74,9 @@ func (s *Service) run(outer context.Context, c *command, req any) (resp any, err
 	}
 	if outer.Err() == nil {
 		s.d.Logger.Warn("request failed", "method", c.method, "access", c.access, "err", err)
+	}
+	if errors.Is(err, mvcc.ErrCorrupt) { // all replicas have the same records, so the client must not retry
+		return c.refuse(err.Error())
 	}
 	return nil, err
 }

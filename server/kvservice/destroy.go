@@ -5,14 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
+	"github.com/pingcap/kvproto/pkg/tikvpb"
 
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/raftstore"
-	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/txn"
 )
 
@@ -28,20 +30,28 @@ func (s *Service) deleteRange(ctx context.Context, req *kvrpcpb.DeleteRangeReque
 	return resp, err
 }
 
-// destroyTries is how often UnsafeDestroyRange lists the regions anew because one has split or moved meanwhile.
-const destroyTries = 5
+const (
+	// destroyPatience is how long UnsafeDestroyRange tries a region that has no working leader, and destroyRetry how often.
+	destroyPatience = 10 * time.Second
+	destroyRetry    = 100 * time.Millisecond
+	// forwardedSource marks an UnsafeDestroyRange that a follower sends to the leader of one region.
+	forwardedSource = "scree_forwarded"
+)
 
 // unsafeDestroyRange serves UnsafeDestroyRange: all versions and locks of a range go, without regard to transactions, and
 // so do raw pairs with keys in it.
-// Clients send it to every store. Each deletes what it leads, by replication: a deletion behind its back would come undone
-// when the log is replayed, or leave replicas that differ.
+//
+// Clients send it to every store, and a store succeeds only if the range is deleted in every region that it has a replica of. The
+// leader deletes it by replication: a deletion behind its back would come undone when the log is replayed, or leave replicas that
+// differ. A follower cannot count on the client's request to the leader, which may have come before the election.
 func (s *Service) unsafeDestroyRange(ctx context.Context, req *kvrpcpb.UnsafeDestroyRangeRequest) (*kvrpcpb.UnsafeDestroyRangeResponse, error) {
-	if len(req.EndKey) > 0 && bytes.Compare(req.StartKey, req.EndKey) >= 0 {
-		return &kvrpcpb.UnsafeDestroyRangeResponse{}, nil
-	}
-	err := s.destroyRange(ctx, req)
-	for try := 1; try < destroyTries && isRegionError(err); try++ {
-		err = s.destroyRange(ctx, req)
+	var err error
+	switch {
+	case len(req.EndKey) > 0 && bytes.Compare(req.StartKey, req.EndKey) >= 0:
+	case req.Context.GetRequestSource() == forwardedSource:
+		err = s.destroyAsLeader(ctx, req)
+	default:
+		err = s.destroyInAllRegions(ctx, req.StartKey, req.EndKey)
 	}
 	if err != nil && ctx.Err() == nil {
 		return &kvrpcpb.UnsafeDestroyRangeResponse{Error: err.Error()}, nil
@@ -49,44 +59,76 @@ func (s *Service) unsafeDestroyRange(ctx context.Context, req *kvrpcpb.UnsafeDes
 	return &kvrpcpb.UnsafeDestroyRangeResponse{}, ctx.Err()
 }
 
-func isRegionError(err error) bool {
-	var region *storage.RegionError
-	return errors.As(err, &region)
+// regionVersion identifies a region with its bounds.
+type regionVersion struct{ id, version uint64 }
+
+// destroyInAllRegions lists the regions again after each failure, because one may have split or moved.
+func (s *Service) destroyInAllRegions(ctx context.Context, start, end []byte) error {
+	done := map[regionVersion]bool{}
+	for deadline := time.Now().Add(destroyPatience); ; {
+		before := len(done)
+		err := s.destroyInRest(ctx, start, end, done)
+		if len(done) > before {
+			deadline = time.Now().Add(destroyPatience)
+		}
+		if err == nil || time.Now().After(deadline) || clock.Sleep(ctx, destroyRetry) != nil {
+			return err
+		}
+	}
 }
 
-func (s *Service) destroyRange(ctx context.Context, req *kvrpcpb.UnsafeDestroyRangeRequest) error {
+// destroyInRest deletes the range in the regions that are not done, up to the first that fails.
+func (s *Service) destroyInRest(ctx context.Context, start, end []byte, done map[regionVersion]bool) error {
 	for _, r := range s.d.Splitter.Regions() {
-		if !r.IsLeader {
+		id := regionVersion{r.Region.GetId(), r.Region.GetRegionEpoch().GetVersion()}
+		if r.Region == nil || done[id] || !overlaps(r.Region, start, end) && !s.d.Raw.Overlaps(r.Region, start, end) {
 			continue
 		}
-		err := s.destroyRaw(ctx, &r, req)
-		if err == nil && overlaps(r.Region, req.StartKey, req.EndKey) {
-			_, err = s.deleteRange(ctx, &kvrpcpb.DeleteRangeRequest{
-				Context: contextOf(&r), StartKey: req.StartKey, EndKey: req.EndKey,
-			})
+		if err := s.destroyInRegion(ctx, &r, start, end); err != nil {
+			return fmt.Errorf("region %d: %w", id.id, err)
 		}
-		if err != nil {
-			return fmt.Errorf("region %d: %w", r.Region.Id, err)
-		}
+		done[id] = true
 	}
 	return nil
 }
 
-// destroyRaw deletes the raw pairs of the range in a region.
-func (s *Service) destroyRaw(ctx context.Context, r *raftstore.RegionStatus, req *kvrpcpb.UnsafeDestroyRangeRequest) error {
-	if !s.d.Raw.Overlaps(r.Region, req.StartKey, req.EndKey) {
-		return nil
+func (s *Service) destroyInRegion(ctx context.Context, r *raftstore.RegionStatus, start, end []byte) error {
+	ctx, cancel := context.WithTimeout(ctx, destroyPatience)
+	defer cancel()
+	req := &kvrpcpb.UnsafeDestroyRangeRequest{StartKey: start, EndKey: end, Context: &kvrpcpb.Context{
+		RegionId: r.Region.Id, RegionEpoch: r.Region.RegionEpoch, RequestSource: forwardedSource,
+	}}
+	switch {
+	case r.IsLeader:
+		return s.destroyAsLeader(ctx, req)
+	case r.Leader == nil:
+		return errors.New("it has no leader")
 	}
-	return s.d.Raw.Destroy(ctx, txn.RegionOf(contextOf(r)), req.StartKey, req.EndKey)
+	conn, err := s.d.Peer(ctx, r.Leader.StoreId)
+	if err != nil {
+		return err
+	}
+	resp, err := tikvpb.NewTikvClient(conn).UnsafeDestroyRange(ctx, req)
+	if err == nil && resp.Error != "" {
+		err = errors.New(resp.Error)
+	}
+	if err != nil {
+		return fmt.Errorf("its leader on store %d: %w", r.Leader.StoreId, err)
+	}
+	return nil
+}
+
+// destroyAsLeader deletes the part of a range that is in the region of the request's context.
+func (s *Service) destroyAsLeader(ctx context.Context, req *kvrpcpb.UnsafeDestroyRangeRequest) error {
+	if err := s.d.Raw.Destroy(ctx, txn.RegionOf(req.Context), req.StartKey, req.EndKey); err != nil {
+		return err
+	}
+	_, err := s.deleteRange(ctx, &kvrpcpb.DeleteRangeRequest{Context: req.Context, StartKey: req.StartKey, EndKey: req.EndKey})
+	return err
 }
 
 // overlaps says whether a region has keys of a range of user keys.
 func overlaps(r *metapb.Region, start, end []byte) bool {
 	return (len(r.EndKey) == 0 || bytes.Compare(memcmp.AppendBytes(nil, start), r.EndKey) < 0) &&
 		(len(end) == 0 || bytes.Compare(r.StartKey, memcmp.AppendBytes(nil, end)) < 0)
-}
-
-// contextOf addresses a region of this store as it was listed.
-func contextOf(r *raftstore.RegionStatus) *kvrpcpb.Context {
-	return &kvrpcpb.Context{RegionId: r.Region.Id, RegionEpoch: r.Region.RegionEpoch, Term: r.Term}
 }

@@ -6,6 +6,7 @@
 //	wrong API version               the response's error, see apiversion.go
 //	wrong region, epoch, leader ... the response's region_error
 //	locks, conflicts ...            the response's error: the transaction layer's business
+//	unreadable records              the response's error
 //	outcome unknown, internal       gRPC status; for a commit clients take it as undetermined
 //
 // The table in table.go has an entry for each command, by which all of them run.
@@ -21,6 +22,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/tikvpb"
 	"github.com/prometheus/client_golang/prometheus"
+	"google.golang.org/grpc"
 
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/internal/historytoken"
@@ -53,6 +55,9 @@ type SafeTimestamps interface {
 	CheckLeaders(infos []*kvrpcpb.LeaderInfo) (agreed []uint64)
 }
 
+// Peer returns a connection to another store.
+type Peer func(ctx context.Context, storeID uint64) (*grpc.ClientConn, error)
+
 // Deps are what a Service stands on.
 type Deps struct {
 	ClusterID, StoreID uint64
@@ -64,6 +69,7 @@ type Deps struct {
 	Splitter           Splitter
 	SafeTimestamps     SafeTimestamps
 	Raft               RaftStreams
+	Peer               Peer
 	Load               *hotspot.Recorder // nil: requests are not counted by region
 	Oracle             Oracle            // nil: timestamps are not checked
 	AheadMax           time.Duration     // of timestamps, before those of the Oracle; 0: a minute

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -277,9 +278,13 @@ func TestSplitRegion(t *testing.T) {
 	}
 }
 
-// A range is destroyed in the regions led here, as far as they overlap it.
+// A range is destroyed in the regions of the store, as far as they overlap it. One without a leader is an error.
 func TestUnsafeDestroyRange(t *testing.T) {
 	s, split := newService(t)
+	synctest.Test(t, func(t *testing.T) { testUnsafeDestroyRange(t, s, split) })
+}
+
+func testUnsafeDestroyRange(t *testing.T, s *kvservice.Service, split *splitter) {
 	for i, k := range []string{"a", "b", "c"} {
 		put(t, s, k, "v", uint64(10*i+10))
 	}
@@ -298,8 +303,8 @@ func TestUnsafeDestroyRange(t *testing.T) {
 	}
 	here := raftstore.RegionStatus{Region: &metapb.Region{Id: storagetest.Context().RegionId}}
 	split.regions = []raftstore.RegionStatus{here}
-	require.Empty(t, destroy("a", "c"))
-	require.Equal(t, "abc", left(), "another store leads the region")
+	require.Contains(t, destroy("a", "c"), "has no leader")
+	require.Equal(t, "abc", left())
 	here.IsLeader = true
 	split.regions = []raftstore.RegionStatus{here, {IsLeader: true, Region: &metapb.Region{Id: 1234, StartKey: memcmp.AppendBytes(nil, []byte("c"))}}}
 	require.Empty(t, destroy("c", "b"))

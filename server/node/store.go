@@ -346,7 +346,7 @@ func (s *Store) openRaft(context.Context) error {
 	s.service = kvservice.New(kvservice.Deps{
 		ClusterID: s.clusterID, StoreID: s.id, API: s.opts.API.Version, Txn: s.manager, Locks: locks, Raw: s.raw,
 		Coprocessor: s.endpoint, Splitter: raft, SafeTimestamps: s.safe, Raft: s.transport, Load: s.load, Oracle: s.opts.PD, AheadMax: s.opts.AheadMax,
-		Guard: s.guard, History: history, Logger: s.log,
+		Guard: s.guard, History: history, Peer: s.transport.Conn, Logger: s.log,
 	})
 	s.importer = importer.New(raft, history, time.Now, s.log)
 	s.collector = garbage.New(garbage.Deps{

@@ -27,7 +27,8 @@ type Backoff struct {
 	c     *router
 	left  time.Duration
 	tries map[*backoffKind]int
-	hints int // followed
+	hints int   // followed
+	store error // of the last call to a store that has failed
 }
 
 func (c *router) newBackoff(budget time.Duration) *Backoff { return &Backoff{c: c, left: budget} }
@@ -82,7 +83,13 @@ func (b *Backoff) hint(ctx context.Context, k *backoffKind, cause error) error {
 
 // sleep waits d and takes it from the budget.
 func (b *Backoff) sleep(ctx context.Context, k *backoffKind, d time.Duration, cause error) error {
+	if k == backoffStore {
+		b.store = cause
+	}
 	if b.left <= 0 {
+		if b.store != nil && k != backoffStore { // the other replicas only point to the one that fails
+			cause = fmt.Errorf("%w; before that, a store has failed: %s", cause, b.store.Error())
+		}
 		return &budgetError{kind: k.name, cause: cause}
 	}
 	b.left -= d

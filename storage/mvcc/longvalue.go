@@ -2,6 +2,7 @@ package mvcc
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -47,10 +48,20 @@ func (l *longValues) whole(encoded []byte, startTS uint64) ([]byte, error) {
 	}
 	l.key = AppendVersion(l.key[:0], encoded, startTS)
 	if !l.it.SeekGE(l.key) || !bytes.Equal(l.it.Key(), l.key) {
-		return nil, errors.Join(l.it.Error(), fmt.Errorf("%w: key %x has no value of transaction %d", ErrCorrupt, encoded, startTS))
+		return nil, cmp.Or(l.it.Error(), errNoValue(encoded, startTS))
 	}
 	v := l.it.Value()
 	return v, l.it.Error()
+}
+
+// errNoValue is the error for a record whose long value is missing. It names the key as clients know it.
+func errNoValue(encoded []byte, startTS uint64) error {
+	key, err := DecodeKey(nil, encoded)
+	if err != nil {
+		return err
+	}
+	return fmt.Errorf("%w: key %x is unreadable: the value of transaction %d is missing; overwrite or delete the key",
+		ErrCorrupt, key, startTS)
 }
 
 func (l *longValues) close() error {
@@ -74,7 +85,7 @@ func loadValue(snap storage.Snapshot, encoded []byte, startTS uint64, delta Delt
 	}
 	v, err := snap.Get(storage.CFDefault, VersionKey(encoded, startTS))
 	if err == nil && v == nil {
-		err = fmt.Errorf("%w: key %x has no value of transaction %d", ErrCorrupt, encoded, startTS)
+		err = errNoValue(encoded, startTS)
 	}
 	return v, err
 }
