@@ -1,8 +1,10 @@
 package sql
 
 import (
+	"context"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -11,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/internal/tpch"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/placement"
 	"github.com/scree-db/scree/storage/kvclient"
 	"github.com/scree-db/scree/tests/testcluster"
 )
@@ -105,4 +108,23 @@ func TestChangesVisitRegionsInKeyOrder(t *testing.T) {
 	require.Equal(t, []string{"1000"}, query("SELECT COUNT(*) FROM copy WHERE id = n - 5"))
 	query("DELETE FROM t WHERE v = 0 LIMIT 400")
 	require.Equal(t, []string{"396"}, query("SELECT MIN(id) FROM t"))
+}
+
+// newLeader is a placement driver whose leader changes once it has accepted regions for scattering: the next knows none of them.
+type newLeader struct{ placement.Driver }
+
+func (d newLeader) IsScattering(ctx context.Context, region uint64) (bool, error) {
+	const unknown = 1 << 40
+	return d.Driver.IsScattering(ctx, region+unknown)
+}
+
+// The scattering of SPLIT TABLE does not fail when a new leader has not heard of the regions yet.
+func TestScatterAcrossLeaderChange(t *testing.T) {
+	t.Parallel()
+	c := testcluster.Start(t, testcluster.Options{})
+	regions, _, err := c.Client.SplitRegions(t.Context(), [][]byte{[]byte("a")})
+	require.NoError(t, err)
+	arrived, err := placement.Scatter(t.Context(), newLeader{c.Nodes.PD()}, regions, "group", time.Minute)
+	require.NoError(t, err)
+	require.Positive(t, arrived)
 }

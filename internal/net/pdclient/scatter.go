@@ -17,13 +17,17 @@ func (c *Client) Scatter(ctx context.Context, regions []uint64, group string) (f
 	return resp.GetFailedRegionsId(), c.check(resp, err)
 }
 
-// IsScattering reports whether a scatter operator is still running for a region.
+// IsScattering reports whether a scatter operator is still running for a region. None is for a region that the leader does not
+// know, because it was merged, or because the leader is new: operators end with their leader.
 func (c *Client) IsScattering(ctx context.Context, region uint64) (bool, error) {
 	rpc, err := c.leader()
 	if err != nil {
 		return false, err
 	}
 	resp, err := rpc.GetOperator(ctx, &pdpb.GetOperatorRequest{Header: c.header(), RegionId: region})
+	if resp.GetHeader().GetError().GetType() == pdpb.ErrorType_REGION_NOT_FOUND {
+		return false, nil
+	}
 	if err := c.check(resp, err); err != nil {
 		return false, err
 	}
