@@ -83,8 +83,7 @@ func (c *Core) catchUp(ctx context.Context, store uint64, cl claim.Claim) error 
 	if c.oracle.skip(Timestamp(latest), recoverAhead) {
 		c.log.Warn("a store has seen a later timestamp than this placement driver; continuing above it", "timestamp", latest)
 	}
-	_, _, err := c.UpdateGCSafePoint(ctx, cl.Stamp.SafePoint)
-	return err
+	return c.recoverGCSafePoint(ctx, cl.Stamp.SafePoint)
 }
 
 // skipIDs ensures that an id in use is never allocated.

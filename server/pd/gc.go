@@ -19,7 +19,9 @@ import (
 //
 // Versions below the gc safe point may be gone; transactions that start below the txn safe point are refused by their
 // clients; a barrier of a backup or a change feed keeps the txn safe point from passing it. The older calls know one
-// safe point and barriers named after services; they work on the same state.
+// safe point and barriers named after services; they work on the same state. There is one state for all keyspaces.
+//
+// Who raises the gc safe point has resolved all locks below it. Clients do not raise it themselves; see gcproposal.go.
 type gcState struct {
 	safePoint    uint64
 	txnSafePoint uint64
@@ -39,8 +41,10 @@ const (
 	keyGCBarriers     = keyGC + "barrier/" // + id: JSON
 	// keyClientSafePoint is where clients that know no txn safe point look for it, in decimal: TiDB keeps it there.
 	keyClientSafePoint = "/tidb/store/gcworker/saved_safe_point"
-	// gcWorker is the service whose safe point is the garbage collector's own: it never expires.
+	// gcWorker is the service whose safe point is the txn safe point. It is no barrier.
 	gcWorker = "gc_worker"
+	// endlessTTL is the time to live, in seconds, from which a caller means that a safe point never expires.
+	endlessTTL = math.MaxInt32
 	// barriersMax bounds what clients can make the placement driver remember.
 	barriersMax = 10_000
 )
@@ -65,6 +69,7 @@ func (c *Core) loadGC(ctx context.Context) error {
 		}
 		c.gc.barriers[strings.TrimPrefix(p.Key, keyGCBarriers)] = b
 	}
+	delete(c.gc.barriers, gcWorker) // release 0.5.0 and earlier stored it as a barrier that never expires
 	return nil
 }
 
@@ -75,20 +80,39 @@ func (c *Core) GCSafePoint() uint64 {
 	return c.gc.safePoint
 }
 
-// UpdateGCSafePoint raises the safe point and returns the effective one. It never goes down.
+// UpdateGCSafePoint raises both safe points as far as the barriers allow, and returns the effective gc safe point.
 func (c *Core) UpdateGCSafePoint(ctx context.Context, ts uint64) (old, effective uint64, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	old = c.gc.safePoint
-	if ts <= old {
-		return old, old, nil
+	_, least := c.leastBarrier()
+	err = c.saveSafePoints(ctx, min(ts, least), 0)
+	return old, c.gc.safePoint, err
+}
+
+// recoverGCSafePoint continues from a safe point that a store has collected up to. Barriers cannot protect what is gone.
+func (c *Core) recoverGCSafePoint(ctx context.Context, ts uint64) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.saveSafePoints(ctx, ts, 0)
+}
+
+// saveSafePoints raises the safe points to at least gc and txn. The caller holds the lock.
+func (c *Core) saveSafePoints(ctx context.Context, gc, txn uint64) error {
+	gc, txn = max(gc, c.gc.safePoint), max(gc, txn, c.gc.txnSafePoint)
+	if gc == c.gc.safePoint && txn == c.gc.txnSafePoint {
+		return nil
 	}
-	txn := max(ts, c.gc.txnSafePoint)
-	if err := c.saveInts(ctx, keyGCSafePoint, ts, keyGCTxnSafePoint, txn, keyClientSafePoint, txn); err != nil {
-		return old, old, err
+	decimal := func(key string, ts uint64) Pair { return Pair{key, strconv.AppendUint(nil, ts, 10)} }
+	err := c.state.Save(ctx, decimal(keyGCSafePoint, gc), decimal(keyGCTxnSafePoint, txn), decimal(keyClientSafePoint, txn))
+	if err == nil {
+		c.gc.safePoint, c.gc.txnSafePoint = gc, txn
 	}
-	c.gc.safePoint, c.gc.txnSafePoint = ts, txn
-	return old, ts, nil
+	return err
+}
+
+func errPastTxnSafePoint(ts, limit uint64) error {
+	return refuse(pdpb.ErrorType_INVALID_VALUE, "gc safe point %d exceeds the txn safe point %d", ts, limit)
 }
 
 // AdvanceGCSafePoint is UpdateGCSafePoint of the newer interface, which refuses to pass the txn safe point.
@@ -97,7 +121,7 @@ func (c *Core) AdvanceGCSafePoint(ctx context.Context, ts uint64) (old, effectiv
 	limit := c.gc.txnSafePoint
 	c.mu.Unlock()
 	if ts > limit {
-		return 0, 0, refuse(pdpb.ErrorType_INVALID_VALUE, "gc safe point %d exceeds the txn safe point %d", ts, limit)
+		return 0, 0, errPastTxnSafePoint(ts, limit)
 	}
 	return c.UpdateGCSafePoint(ctx, ts)
 }
@@ -110,17 +134,24 @@ func (c *Core) AdvanceTxnSafePoint(ctx context.Context, target uint64) (old, eff
 	if target < old {
 		return old, old, "", refuse(pdpb.ErrorType_INVALID_VALUE, "txn safe point %d cannot decrease to %d", old, target)
 	}
-	name, least := c.leastBarrier()
-	if least < target {
-		target, blocker = max(least, old), fmt.Sprintf("barrier %q at %d", name, least)
+	blocker, err = c.advanceTxn(ctx, target)
+	return old, c.gc.txnSafePoint, blocker, err
+}
+
+// raiseTxnSafePoint is AdvanceTxnSafePoint for a target that may have been passed already.
+func (c *Core) raiseTxnSafePoint(ctx context.Context, target uint64) (effective uint64, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	_, err = c.advanceTxn(ctx, target)
+	return c.gc.txnSafePoint, err
+}
+
+// advanceTxn raises the txn safe point as far as the barriers allow. The caller holds the lock.
+func (c *Core) advanceTxn(ctx context.Context, target uint64) (blocker string, err error) {
+	if name, least := c.leastBarrier(); least < target {
+		target, blocker = least, fmt.Sprintf("barrier %q at %d", name, least)
 	}
-	if target > old {
-		if err := c.saveInts(ctx, keyGCTxnSafePoint, target, keyClientSafePoint, target); err != nil {
-			return old, old, "", err
-		}
-		c.gc.txnSafePoint = target
-	}
-	return old, target, blocker, nil
+	return blocker, c.saveSafePoints(ctx, 0, target)
 }
 
 // leastBarrier is the lowest barrier that has not expired; MaxUint64 if there is none.
@@ -160,6 +191,9 @@ func (c *Core) SetGCBarrier(ctx context.Context, id string, ts uint64, ttl int64
 	if id == "" || ttl <= 0 {
 		return nil, refuse(pdpb.ErrorType_INVALID_VALUE, "barrier without id or positive TTL")
 	}
+	if id == gcWorker {
+		return nil, refuse(pdpb.ErrorType_INVALID_VALUE, "the barrier ID %q is reserved for the garbage collector", id)
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if ts < c.gc.txnSafePoint {
@@ -186,32 +220,32 @@ func (c *Core) DeleteGCBarrier(ctx context.Context, id string) (*pdpb.GCBarrierI
 	return b.info(id, c.now()), nil
 }
 
-// UpdateServiceGCSafePoint keeps versions from ts on for a service; ttl <= 0 releases them. It returns the service with
-// the least safe point of all and that safe point.
+// UpdateServiceGCSafePoint keeps versions from ts on for a service; ttl <= 0 releases them. It returns the service with the least
+// safe point, its time to live, and that safe point. A ts below the txn safe point is not kept: as the protocol has it, the caller
+// learns that from a result above ts. The service gcWorker advances the txn safe point instead.
 func (c *Core) UpdateServiceGCSafePoint(ctx context.Context, service string, ts uint64, ttl int64) (string, int64, uint64, error) {
 	if service == "" {
 		return "", 0, 0, refuse(pdpb.ErrorType_INVALID_VALUE, "service id is empty")
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	name, least := c.leastBarrier()
 	var err error
 	switch {
-	case ttl <= 0 && service != gcWorker:
+	case service == gcWorker && ttl < endlessTTL:
+		err = refuse(pdpb.ErrorType_INVALID_VALUE, "the service ID %q is reserved for garbage collection; its TTL is infinite", service)
+	case service == gcWorker:
+		_, err = c.advanceTxn(ctx, ts)
+	case ttl <= 0:
 		err = c.dropBarrier(ctx, service)
-	case name == "" || ts >= least || service == name && ts >= c.gc.txnSafePoint:
-		b := gcBarrier{TS: ts, Expires: c.expiry(ttl), Service: true}
-		if service == gcWorker {
-			b.Expires = 0
-		}
-		err = c.saveBarrier(ctx, service, b)
+	case ts >= c.gc.txnSafePoint:
+		err = c.saveBarrier(ctx, service, gcBarrier{TS: ts, Expires: c.expiry(ttl), Service: true})
 	}
 	if err != nil {
 		return "", 0, 0, err
 	}
-	name, least = c.leastBarrier()
-	if name == "" {
-		return gcWorker, math.MaxInt64, 0, nil
+	name, least := c.leastBarrier()
+	if name == "" || least < c.gc.txnSafePoint || service == gcWorker && least > c.gc.txnSafePoint {
+		return gcWorker, math.MaxInt64, c.gc.txnSafePoint, nil
 	}
 	return name, c.gc.barriers[name].info(name, c.now()).TtlSeconds, least, nil
 }
@@ -270,14 +304,4 @@ func (c *Core) GCState(withBarriers bool) *pdpb.GCState {
 	}
 	sort.Slice(out.GcBarriers, func(i, j int) bool { return out.GcBarriers[i].BarrierId < out.GcBarriers[j].BarrierId })
 	return out
-}
-
-// saveInts writes keys and decimals in turn.
-func (c *Core) saveInts(ctx context.Context, keysAndValues ...any) error {
-	var pairs []Pair
-	for i := 0; i+1 < len(keysAndValues); i += 2 {
-		v := strconv.AppendUint(nil, keysAndValues[i+1].(uint64), 10)
-		pairs = append(pairs, Pair{keysAndValues[i].(string), v})
-	}
-	return c.state.Save(ctx, pairs...)
 }

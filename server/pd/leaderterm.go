@@ -19,6 +19,8 @@ type leaderTerm struct {
 	*Core
 	leadership *leadership
 	over       chan struct{} // closed when the term ends
+	// gcProposals is unbuffered, and read by Server.followGCProposals.
+	gcProposals chan gcProposal
 
 	mu sync.Mutex
 	// streams holds each store's current region heartbeat stream, for sending operators that are not replies to a heartbeat.
@@ -26,7 +28,10 @@ type leaderTerm struct {
 }
 
 func newLeaderTerm(core *Core, o *leadership) *leaderTerm {
-	return &leaderTerm{Core: core, leadership: o, over: make(chan struct{}), streams: make(map[uint64]*heartbeatStream)}
+	return &leaderTerm{
+		Core: core, leadership: o, over: make(chan struct{}), gcProposals: make(chan gcProposal),
+		streams: make(map[uint64]*heartbeatStream),
+	}
 }
 
 // timestamps reserves count timestamps and returns the last. It checks the lease after the reservation: if the lease is still valid

@@ -212,7 +212,7 @@ func (s *Server) enter(ctx context.Context) (*leaderTerm, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.service = &Service{clusterID: id, members: s.announcedMembers}
+	s.service = &Service{clusterID: id, members: s.announcedMembers, etcd: s.client}
 	s.meta = &metaService{clusterID: id, etcd: s.client}
 	// etcd shows the process's registry at /metrics of the port that it serves. Several clusters may share a process.
 	labels := prometheus.Labels{"cluster_id": strconv.FormatUint(id, 10)}
@@ -285,6 +285,7 @@ func (s *Server) reign(ctx context.Context, lead *leaderTerm) error {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { lead.run(running, s.service.header, s.o.Logger) })
 	tasks.Go(func() { s.followWorkload(running, lead) })
+	tasks.Go(func() { s.followGCProposals(running, lead) })
 	lost := lead.leadership.keepAlive(ctx)
 	s.service.lead.Store(nil)
 	stop()

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -23,6 +24,7 @@ type Service struct {
 	pdpb.UnimplementedPDServer
 	clusterID uint64
 	members   func() members
+	etcd      clientv3.KV
 	lead      atomic.Pointer[leaderTerm] // nil: this member does not lead
 }
 

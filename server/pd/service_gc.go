@@ -21,7 +21,7 @@ func (s *Service) UpdateGCSafePoint(ctx context.Context, req *pdpb.UpdateGCSafeP
 	if err != nil {
 		return nil, err
 	}
-	_, ts, err := lead.UpdateGCSafePoint(ctx, req.SafePoint)
+	ts, err := s.proposeSafePoint(ctx, lead, req.SafePoint)
 	return &pdpb.UpdateGCSafePointResponse{Header: s.header(err), NewSafePoint: ts}, nil
 }
 
@@ -31,7 +31,13 @@ func (s *Service) UpdateServiceGCSafePoint(ctx context.Context, req *pdpb.Update
 	if err != nil {
 		return nil, err
 	}
-	service, ttl, least, err := lead.UpdateServiceGCSafePoint(ctx, string(req.ServiceId), req.SafePoint, req.TTL)
+	ts := req.SafePoint
+	if string(req.ServiceId) == gcWorker {
+		if ts, _, err = s.allowedByGateways(ctx, lead, ts); err != nil {
+			return &pdpb.UpdateServiceGCSafePointResponse{Header: s.header(err)}, nil
+		}
+	}
+	service, ttl, least, err := lead.UpdateServiceGCSafePoint(ctx, string(req.ServiceId), ts, req.TTL)
 	return &pdpb.UpdateServiceGCSafePointResponse{
 		Header: s.header(err), ServiceId: []byte(service), TTL: ttl, MinSafePoint: least,
 	}, nil
@@ -43,7 +49,11 @@ func (s *Service) AdvanceGCSafePoint(ctx context.Context, req *pdpb.AdvanceGCSaf
 	if err != nil {
 		return nil, err
 	}
-	old, ts, err := lead.AdvanceGCSafePoint(ctx, req.Target)
+	advance := lead.proposeGCSafePoint
+	if isOwn(req.Header) {
+		advance = lead.AdvanceGCSafePoint
+	}
+	old, ts, err := advance(ctx, req.Target)
 	return &pdpb.AdvanceGCSafePointResponse{Header: s.header(err), OldGcSafePoint: old, NewGcSafePoint: ts}, nil
 }
 
@@ -53,7 +63,13 @@ func (s *Service) AdvanceTxnSafePoint(ctx context.Context, req *pdpb.AdvanceTxnS
 	if err != nil {
 		return nil, err
 	}
-	old, ts, blocker, err := lead.AdvanceTxnSafePoint(ctx, req.Target)
+	var old, ts uint64
+	var blocker string
+	if isOwn(req.Header) {
+		old, ts, blocker, err = lead.AdvanceTxnSafePoint(ctx, req.Target)
+	} else {
+		old, ts, blocker, err = s.proposeTxnSafePoint(ctx, lead, req.Target)
+	}
 	return &pdpb.AdvanceTxnSafePointResponse{
 		Header: s.header(err), OldTxnSafePoint: old, NewTxnSafePoint: ts, BlockerDescription: blocker,
 	}, nil
@@ -88,4 +104,32 @@ func (s *Service) GetGCState(_ context.Context, req *pdpb.GetGCStateRequest) (*p
 	state := lead.GCState(!req.ExcludeGcBarriers)
 	state.KeyspaceScope = req.KeyspaceScope
 	return &pdpb.GetGCStateResponse{Header: s.header(nil), GcState: state}, nil
+}
+
+// Current clients of a keyspace send the following in place of the calls without V2. All keyspaces share the safe points.
+
+// UpdateGCSafePointV2 implements pdpb.PDServer.
+func (s *Service) UpdateGCSafePointV2(
+	ctx context.Context, req *pdpb.UpdateGCSafePointV2Request,
+) (*pdpb.UpdateGCSafePointV2Response, error) {
+	resp, err := s.UpdateGCSafePoint(ctx, &pdpb.UpdateGCSafePointRequest{Header: req.Header, SafePoint: req.SafePoint})
+	if err != nil {
+		return nil, err
+	}
+	return &pdpb.UpdateGCSafePointV2Response{Header: resp.Header, NewSafePoint: resp.NewSafePoint}, nil
+}
+
+// UpdateServiceSafePointV2 implements pdpb.PDServer.
+func (s *Service) UpdateServiceSafePointV2(
+	ctx context.Context, req *pdpb.UpdateServiceSafePointV2Request,
+) (*pdpb.UpdateServiceSafePointV2Response, error) {
+	resp, err := s.UpdateServiceGCSafePoint(ctx, &pdpb.UpdateServiceGCSafePointRequest{
+		Header: req.Header, ServiceId: req.ServiceId, TTL: req.Ttl, SafePoint: req.SafePoint,
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &pdpb.UpdateServiceSafePointV2Response{
+		Header: resp.Header, ServiceId: resp.ServiceId, Ttl: resp.TTL, MinSafePoint: resp.MinSafePoint,
+	}, nil
 }

@@ -58,7 +58,8 @@ func (j *Jobs) Start() {
 	g.Tasks.Start(j.analyze, j.announcer.run, j.runEvents, j.checkPlacement, j.shareResourceGroups, j.splitter.run)
 	g.Tasks.Start(ttlworker.New(TTLOptions(g, time.Now)).Run, g.ViewMaintainer.Run, g.ViewCache.Run)
 	if j.gc.SafePoints != nil {
-		g.Tasks.Start(gcworker.New(j.gc).Run)
+		gc := gcworker.New(j.gc)
+		g.Tasks.Start(gc.Run, func(ctx context.Context) { g.Peers.Member.AnswerGCQueries(ctx, gc.Answer) })
 	}
 }
 

@@ -250,8 +250,11 @@ func (c *Client) leaderConn() (*grpc.ClientConn, error) {
 	return conn, nil
 }
 
+// Component is the caller that the requests of all releases name in their header.
+const Component = "scree"
+
 func (c *Client) header() *pdpb.RequestHeader {
-	return &pdpb.RequestHeader{ClusterId: c.clusterID, CallerComponent: "scree"}
+	return &pdpb.RequestHeader{ClusterId: c.clusterID, CallerComponent: Component}
 }
 
 // Error is an application error of the placement driver.

@@ -9,11 +9,14 @@
 //	dropped tables   of the time below lose their rows
 //	gc safe point    is raised to the same: the stores follow it
 //
+// The placement driver takes the same steps when a TiKV client proposes a safe point, after it has asked each Worker for an Answer.
+//
 // The lease, the last run and the settings are records in the meta key space, under m_gc, written by transactions.
 // Timestamps of the cluster are the only clock.
 package gcworker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,6 +26,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/internal/gcquery"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -133,18 +137,12 @@ const (
 	barrierMin   = 10 * time.Second
 )
 
-// hold keeps safe points below the transactions of this gateway: of those that are not older than anyone waits for, nor below
-// the safe point already. Such a one is given up; its next request will tell the client.
+// hold keeps safe points below the transactions of this gateway. One that is younger than a tick needs no barrier, as no life time
+// is that short.
 func (w *Worker) hold(ctx context.Context, now uint64, s Settings) error {
-	oldest := w.endangered(now, tso.Sub(now, s.MaxWait))
-	if oldest != 0 {
-		state, err := w.o.SafePoints.GCState(ctx)
-		if err != nil {
-			return err
-		}
-		if oldest < state.TxnSafePoint {
-			oldest = w.endangered(now, state.TxnSafePoint)
-		}
+	oldest, err := w.oldest(ctx, tso.Sub(now, s.MaxWait), tso.Sub(now, w.o.Tick))
+	if err != nil {
+		return err
 	}
 	if oldest == 0 {
 		return w.letGo(ctx)
@@ -156,14 +154,39 @@ func (w *Worker) hold(ctx context.Context, now uint64, s Settings) error {
 	return nil
 }
 
-// endangered is the start timestamp of the oldest transaction at or above from, 0 if it is younger than a few ticks: it is in no
-// danger then, as no life time is that short.
-func (w *Worker) endangered(now, from uint64) uint64 {
-	oldest := w.o.OldestTS(from)
-	if oldest > tso.Sub(now, w.o.Tick) {
-		return 0
+// oldest returns the least start timestamp in [from, to] of the transactions of this gateway, or 0. A transaction that is below the
+// safe point already is given up; its next request will tell the client.
+func (w *Worker) oldest(ctx context.Context, from, to uint64) (uint64, error) {
+	if ts := w.o.OldestTS(from); ts == 0 || ts > to {
+		return 0, nil
 	}
-	return oldest
+	state, err := w.o.SafePoints.GCState(ctx)
+	if err != nil {
+		return 0, err
+	}
+	if ts := w.o.OldestTS(max(from, state.TxnSafePoint)); ts <= to {
+		return ts, nil
+	}
+	return 0, nil
+}
+
+// Answer says how far a client's proposal may move the safe points: up to the oldest transaction of this gateway. A life time that
+// was raised above the default binds clients too. It may be called concurrently with Run.
+func (w *Worker) Answer(ctx context.Context) (gcquery.Answer, error) {
+	s, err := LoadSettings(ctx, w.o.Client)
+	if err != nil {
+		return gcquery.Answer{}, err
+	}
+	now, err := w.o.Client.TS(ctx)
+	if err != nil {
+		return gcquery.Answer{}, err
+	}
+	limit := now
+	if s.LifeTime > DefaultSettings().LifeTime {
+		limit = tso.Sub(now, s.LifeTime)
+	}
+	oldest, err := w.oldest(ctx, tso.Sub(now, s.MaxWait), limit)
+	return gcquery.Answer{AsOf: now, Needs: cmp.Or(oldest, limit)}, err
 }
 
 // letGo takes the barrier away.
