@@ -54,7 +54,7 @@ NOINLINE  = $(addprefix github.com/scree-db/scree/,cmd internal/tpch internal/fi
 check dev lint api test test-short: export CHECKFLAGS = $(foreach p,$(NOINLINE),'-gcflags=$(p)/...=-dwarf=false -l')
 
 .DEFAULT_GOAL := help
-.PHONY: help build release package image run dev fmt reference lint api test test-short releases kills sim sim-txn differential contexts histories copies scale-pd explore race race-core pebble-invariants mysql check bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds
+.PHONY: help build release package image run dev fmt reference lint api test test-short releases kills node-tasks sim sim-txn differential contexts histories copies scale-pd explore race race-core pebble-invariants mysql check bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -123,6 +123,10 @@ releases: ## clusters of all earlier releases are replaced process by process (n
 
 kills: build ## 1,000 queries on three replicas while a store is killed every 10 s
 	$(BINARY) $(GO) test -count 1 -timeout 1h -v -run TestQueriesSurviveKills ./tests/process -args -kill-queries 1000
+
+node-tasks: build ## the operator's tasks for nodes in random order: make node-tasks TASKS=45 SEED=7
+	$(BINARY) $(GO) test -count 1 -timeout 4h -v -run TestNodeTasks ./tests/process -args \
+		-node-tasks $(or $(TASKS),45) -node-seed $(or $(SEED),$(shell date +%j | sed 's/^0*//'))
 
 sim: ## stores in a seeded simulation: make sim SEEDS=1000 FIRST=1 TESTS=.; make sim SEED=7 replays one and prints its trace
 	$(SIM) ./raftstore/raftsim $(SIMARGS)

@@ -26,6 +26,7 @@ jobs:
           - browser
           - releases
           - kills
+          - node-tasks
           - audit
           - test PKGS=./sql-gateway/planner SCREE_TPCH=1
     runs-on: ubuntu-latest # has Chrome

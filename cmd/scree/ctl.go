@@ -48,6 +48,8 @@ func newCtl() *cobra.Command {
 	cmd.AddCommand(
 		f.list("stores", "List the stores with their state and the number of regions that they hold and lead", (*ctl.Admin).Stores),
 		f.removeStore(),
+		f.list("nodes", "List the nodes with their state, their stores and their placement drivers", (*ctl.Admin).Nodes),
+		f.removeNode(),
 		f.recover(),
 		f.check(), f.upgrade(),
 		f.list("operators", "List the running changes of regions, with their reasons", (*ctl.Admin).Operators),

@@ -13,14 +13,15 @@ func newNode() *cobra.Command {
 	cmd := newRole(process.Roles{PD: true, Stores: true, Gateway: true, Node: true}, &cobra.Command{
 		Use:   "node",
 		Short: "Run a node of a cluster: gateway, store and placement driver",
-		Long: "Runs a gateway and a store in one process, and a placement driver if the node's own address is in --join. Give\n" +
-			"all nodes the same list, of three or five. A new cluster forms when all of these have started.",
+		Long: "Runs a gateway and a store in one process. The cluster keeps placement drivers on three of its nodes, or on five if\n" +
+			"--join lists five. A new cluster forms when all nodes in --join have started with the same list. A further node needs\n" +
+			"the address of any running one.",
 		Example: "  scree node --host 10.0.0.1 --join 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379",
 	})
 	storeFlags(cmd.Flags())
 	loginFlags(cmd.Flags())
 	collationFlags(cmd.Flags())
-	cmd.Flags().StringSlice("join", nil, "addresses of the cluster's placement drivers, comma-separated")
+	cmd.Flags().StringSlice("join", nil, "addresses of nodes of the cluster, or of all nodes of a new one, comma-separated")
 	return cmd
 }
 

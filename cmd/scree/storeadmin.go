@@ -34,6 +34,30 @@ func (f *ctlFlags) removeStore() *cobra.Command {
 	return cmd
 }
 
+// removeNode returns the command `scree ctl remove-node`.
+func (f *ctlFlags) removeNode() *cobra.Command {
+	var cancel bool
+	var cmd *cobra.Command
+	cmd = f.command("remove-node NODE", "Permanently remove a running or stopped node", cobra.ExactArgs(1),
+		func(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error) {
+			addr, store, err := a.FindNode(ctx, args[0])
+			if err != nil {
+				return nil, err
+			}
+			if cancel {
+				_, err = a.KeepStore(ctx, store)
+				return &ctl.Table{Columns: []string{"kept"}, Rows: [][]any{{addr}}}, err
+			}
+			_, err = waitRemoved(ctx, a, store, cmd.ErrOrStderr())
+			return &ctl.Table{Columns: []string{"removed"}, Rows: [][]any{{addr}}}, err
+		})
+	cmd.Long = "Permanently removes a node. NODE is its address in scree ctl nodes, its host, or the ID of its store.\n" +
+		"Its replicas and its placement driver move to other nodes, and then its process exits. If the command is\n" +
+		"interrupted, the removal continues; --cancel stops it."
+	cmd.Flags().BoolVar(&cancel, "cancel", false, "cancel the removal of a node")
+	return cmd
+}
+
 // labelStore implements `scree ctl label-store`.
 func labelStore(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error) {
 	id, err := parseStore(args[0])
@@ -76,6 +100,7 @@ func waitRemoved(ctx context.Context, a *ctl.Admin, id uint64, progress io.Write
 	case err == nil:
 		fmt.Fprintf(progress, "store %d is out: its process exits, if it runs. Unless a new store has replaced it there, "+
 			"disable its service and delete its directory\n", id)
+		a.WarnOfFewDrivers(ctx)
 	}
 	return t, err
 }

@@ -25,17 +25,26 @@ const (
 )
 
 // chooseDrivers returns the addresses to connect to: those of addrs that answer for one cluster. It prefers the cluster of the
-// store in the directory, and then one that is not empty.
-func chooseDrivers(ctx context.Context, o ClusterOptions, addrs []string) ([]string, error) {
-	if len(addrs) == 1 {
-		return addrs, nil
-	}
+// store in the directory, and then one that is not empty. If none answers, it returns those of the known cluster that do.
+func chooseDrivers(ctx context.Context, o ClusterOptions, addrs []string, known knownCluster) ([]string, error) {
 	own, err := admission.LoadIdent(vfs.Default, o.storeDir(0))
 	if err != nil {
 		return nil, err
 	}
+	var successors []string
+	if own.ClusterID == known.ID || own.ClusterID == 0 && slices.Equal(known.Configured, addrs) {
+		successors = slices.DeleteFunc(slices.Clone(known.Drivers), func(addr string) bool { return slices.Contains(addrs, addr) })
+	}
+	if len(addrs) == 1 && len(successors) == 0 {
+		return addrs, nil
+	}
 	for since := time.Now(); ; {
 		answers := identifyDrivers(ctx, o, addrs, own.ClusterID)
+		if len(answers) == 0 {
+			if found := leadingTo(identifyDrivers(ctx, o, successors, known.ID), known.ID); len(found) > 0 {
+				return found, nil
+			}
+		}
 		final := len(answers) > len(addrs)/2 || time.Since(since) > foundingWait
 		cluster, err := chooseCluster(answers, own.ClusterID, final)
 		if err != nil {
@@ -43,7 +52,7 @@ func chooseDrivers(ctx context.Context, o ClusterOptions, addrs []string) ([]str
 		}
 		if cluster != 0 {
 			// The client refuses a list with two clusters, and a silent address may be of another one. It discovers the other members.
-			return slices.DeleteFunc(addrs, func(addr string) bool { return answers[addr].ClusterID != cluster }), nil
+			return slices.DeleteFunc(slices.Clone(addrs), func(addr string) bool { return answers[addr].ClusterID != cluster }), nil
 		}
 		if clock.Sleep(ctx, connectRetry) != nil {
 			return addrs, nil // the attempt to connect reports the failure
@@ -82,6 +91,13 @@ func identifyDrivers(ctx context.Context, o ClusterOptions, addrs []string, own 
 	return answers
 }
 
+// leadingTo returns the addresses that answer for a cluster and know its leader.
+func leadingTo(answers map[string]pdclient.Identity, cluster uint64) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(answers)), func(addr string) bool {
+		return answers[addr].ClusterID != cluster || !answers[addr].HasLeader
+	})
+}
+
 // chooseCluster returns the cluster to join, or 0 to ask again. own is 0 if the process has no cluster yet. final is set if
 // further answers are not worth waiting for.
 func chooseCluster(answers map[string]pdclient.Identity, own uint64, final bool) (uint64, error) {
@@ -96,7 +112,7 @@ func chooseCluster(answers map[string]pdclient.Identity, own uint64, final bool)
 	used := slices.DeleteFunc(slices.Clone(all), func(id uint64) bool { return empty[id] })
 	switch {
 	case len(used) > 1 && own == 0:
-		return 0, fmt.Errorf("the placement drivers at %v belong to different clusters, %v: list only those of one cluster in --pd",
+		return 0, fmt.Errorf("the addresses %v belong to different clusters, %v: list only those of one cluster in --pd or --join",
 			slices.Sorted(maps.Keys(answers)), used)
 	case len(used) > 0 && (own == 0 || final):
 		return used[0], nil

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -30,7 +31,9 @@ import (
 type Cluster struct {
 	dir     string
 	lock    *DirLock
-	pd      *driver // nil where it is elsewhere
+	pd      *driver      // nil where it is elsewhere, and in a node
+	node    *nodeDriver  // nil unless the process is a node
+	book    *addressBook // nil unless the placement drivers may move away from the process
 	pdAddr  string
 	zone    string
 	release string
@@ -43,6 +46,11 @@ type Cluster struct {
 	memory  *executor.Memory
 	modules wasm.Cache
 	log     *slog.Logger
+
+	// tasks run in the background until running ends, at the start of Close.
+	tasks   sync.WaitGroup
+	running context.Context
+	end     context.CancelFunc
 
 	cacheCut atomic.Int64 // see SetMemoryPressure
 	// stopRenewal ends the renewal of encryption keys.
@@ -62,6 +70,7 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 	}
 	c := &Cluster{dir: o.Dir, lock: o.Lock, log: o.Logger, zone: o.Labels["zone"], whole: o.isWhole(), stopRenewal: func() {}}
 	c.refused, c.release = make(chan error, 1), o.Release
+	c.running, c.end = context.WithCancel(context.Background())
 	var err error
 	if c.lock == nil {
 		if c.lock, err = LockDir(o.Dir); err != nil {
@@ -78,7 +87,9 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 		return nil, errors.Join(err, c.Close())
 	}
 	o.Coprocessor.Spill, o.Coprocessor.Modules, c.memory = c.spill, &c.modules, o.Coprocessor.Memory
-	for _, step := range []func(context.Context, ClusterOptions) error{releaseReserves, c.startPD, c.connect, c.startStores} {
+	for _, step := range []func(context.Context, ClusterOptions) error{
+		checkCertificate, releaseReserves, c.startPD, c.connect, c.rememberDrivers, c.startStores, c.followOrders,
+	} {
 		if err := step(pdclient.WaitForLeader(ctx), o); err != nil {
 			return nil, errors.Join(err, c.Close())
 		}
@@ -91,6 +102,14 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 	return c, nil
 }
 
+// checkCertificate fails if other processes would refuse the certificate of this one's store or placement driver.
+func checkCertificate(_ context.Context, o ClusterOptions) error {
+	if o.Stores == 0 && len(o.PDAddrs) > 0 {
+		return nil
+	}
+	return o.TLS.CheckHost(o.AdvertiseHost)
+}
+
 // releaseReserves makes room for the start on a full disk: the placement driver's, too.
 func releaseReserves(_ context.Context, o ClusterOptions) error {
 	for i := range o.Stores {
@@ -101,7 +120,12 @@ func releaseReserves(_ context.Context, o ClusterOptions) error {
 	return nil
 }
 
-func (c *Cluster) startPD(ctx context.Context, o ClusterOptions) error {
+func (c *Cluster) startPD(ctx context.Context, o ClusterOptions) (err error) {
+	if o.Node || len(o.PDAddrs) > 0 {
+		if c.book, err = openAddressBook(o.Dir); err != nil {
+			return err
+		}
+	}
 	switch {
 	case o.Node:
 		return c.startNode(ctx, o)
@@ -113,7 +137,7 @@ func (c *Cluster) startPD(ctx context.Context, o ClusterOptions) error {
 }
 
 func (c *Cluster) startDriver(ctx context.Context, o ClusterOptions) error {
-	guard, err := authz.New(o.Access, nil, o.Logger)
+	options, err := c.driverOptions(o)
 	if err != nil {
 		return err
 	}
@@ -121,11 +145,20 @@ func (c *Cluster) startDriver(ctx context.Context, o ClusterOptions) error {
 	if o.NoStores {
 		reserve = o.Dir
 	}
-	c.pd, err = startDriver(ctx, pd.Options{
+	if c.pd, err = startDriver(ctx, options, reserve, c.refuse); err != nil {
+		return err
+	}
+	c.pdAddr = c.pd.current().Addr()
+	return nil
+}
+
+func (c *Cluster) driverOptions(o ClusterOptions) (pd.Options, error) {
+	guard, err := authz.New(o.Access, nil, o.Logger)
+	return pd.Options{
 		Config: o.PD, Etcd: o.Etcd, Dial: o.Dial, Dir: o.driverDir(),
 		ClientAddr: o.addr(o.Ports.PDClient, 0), PeerAddr: o.addr(o.Ports.PDPeer, 0),
 		AdvertiseAddr: o.advertise(o.Ports.PDClient, 0), AdvertisePeerAddr: o.advertise(o.Ports.PDPeer, 0),
-		Join: o.JoinPD, Symmetric: o.Node, Waiting: o.Waiting,
+		Join:          o.JoinPD,
 		SelfContained: c.whole,
 		ServerOptions: append(channel.ServerKeepalive(), grpc.ForceServerCodecV2(channel.Codec())),
 		TLS:           o.TLS,
@@ -134,32 +167,41 @@ func (c *Cluster) startDriver(ctx context.Context, o ClusterOptions) error {
 		PeerNames:     o.Access.AllowedCN,
 		Keys:          o.Keys,
 		Logger:        o.Logger.With("role", "pd"),
-	}, reserve, func(reason error) { c.refuse(explainRemoval(reason, o)) })
-	if err != nil {
-		return err
+	}, err
+}
+
+// runningDriver returns the placement driver that the process runs at the moment, or nil.
+func (c *Cluster) runningDriver() *pd.Server {
+	switch {
+	case c.node != nil:
+		return c.node.server()
+	case c.pd != nil:
+		return c.pd.current()
 	}
-	c.pdAddr = c.pd.current().Addr()
 	return nil
 }
 
 // connect opens the client that all stores share. Timestamps of the own placement driver do not take the way over the network.
 func (c *Cluster) connect(ctx context.Context, o ClusterOptions) error {
 	opts := pdclient.Options{TLS: o.TLS, Dial: o.Dial, Logger: o.Logger.With("role", "pd-client"), Outdated: c.refuse}
-	if c.pd != nil {
+	locate := func(context.Context) ([]string, error) { return []string{c.pdAddr}, nil }
+	switch {
+	case c.node != nil:
+		opts.TS, opts.Driver, locate = c.node.TS, c.node.report.Addr, c.node.enter
+	case c.pd == nil:
+		locate = func(ctx context.Context) ([]string, error) { return chooseDrivers(ctx, o, o.PDAddrs, c.book.get()) }
+	case o.NoStores:
+		opts.TS, opts.Driver = c.pd.TS, pdclient.DriverAlone
+	default:
 		opts.TS = c.pd.TS
-		if o.NoStores {
-			opts.Driver = pdclient.DriverAlone
-		} else if o.Node {
-			opts.Driver = c.pdAddr
-		}
 	}
 	for {
-		addrs, err := chooseDrivers(ctx, o, strings.Split(c.pdAddr, ","))
+		addrs, err := locate(ctx)
 		if err != nil {
 			return err
 		}
 		if c.client, err = pdclient.Connect(ctx, addrs, opts); err == nil {
-			return nil
+			return c.confirmCluster(ctx)
 		}
 		o.Logger.Info("waiting for the placement driver", "err", err)
 		select {
@@ -291,6 +333,8 @@ func (c *Cluster) allLed(ctx context.Context) error {
 // that is theirs to see to.
 func (c *Cluster) Close() error {
 	var err error
+	c.end()
+	c.tasks.Wait()
 	if c.stop.BeginStop(); c.stopSurveys != nil {
 		c.stopSurveys()
 	}
@@ -317,6 +361,9 @@ func (c *Cluster) Close() error {
 	if c.pd != nil {
 		err = errors.Join(err, c.pd.Close())
 	}
+	if c.node != nil {
+		err = errors.Join(err, c.node.Close())
+	}
 	c.stopRenewal()
 	return errors.Join(err, c.lock.Unlock())
 }
@@ -337,8 +384,8 @@ func (c *Cluster) PDAddr() string { return c.pdAddr }
 // Release returns ClusterOptions.Release.
 func (c *Cluster) Release() string { return c.release }
 
-// HasPD reports whether the process runs a placement driver.
-func (c *Cluster) HasPD() bool { return c.pd != nil }
+// HasPD reports whether the process runs a placement driver, or as a node may come to.
+func (c *Cluster) HasPD() bool { return c.pd != nil || c.node != nil }
 
 // Zone is the label zone of this process, "" if it has none.
 func (c *Cluster) Zone() string { return c.zone }

@@ -122,6 +122,10 @@ func (d *driver) run(ctx context.Context) {
 		}
 		d.log.Info("restarting the placement driver to load new CA certificates")
 		for err := d.restart(ctx); err != nil; err = d.restart(ctx) {
+			if errors.Is(err, pd.ErrRemoved) {
+				d.refused(err)
+				return
+			}
 			d.log.Error("cannot restart the placement driver with the new CA certificates; retrying", "err", err)
 			select {
 			case <-ctx.Done():

@@ -2,55 +2,72 @@ package node
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"slices"
 	"strings"
-
-	"github.com/scree-db/scree/server/pd"
+	"sync"
+	"time"
 )
 
 // This file has what is specific to a node: a store, a gateway and possibly a placement driver in one process, of which a cluster
 // has several.
 
-// startNode starts the node's placement driver, if it has one, and sets the addresses at which the node finds the cluster.
-func (c *Cluster) startNode(ctx context.Context, o ClusterOptions) error {
-	self := hostPort(o.AdvertiseHost, o.Ports.PDClient, 0)
-	listed := slices.Contains(o.JoinPD, self)
-	if listed || pd.HasData(o.driverDir()) {
-		switch err := c.startDriver(ctx, o); {
-		case err == nil:
-			c.demand = newDemandMeter(c.pdAddr)
-			return nil
-		case listed || !errors.Is(err, pd.ErrRemoved):
-			return explainRemoval(err, o)
-		}
+// startNode prepares the node's placement driver, which starts when the node connects or the leader orders it.
+func (c *Cluster) startNode(_ context.Context, o ClusterOptions) error {
+	options, err := c.driverOptions(o)
+	if err != nil {
+		return err
 	}
-	o.Logger.Info("this node runs no placement driver, because it is not in the list", "address", self, "join", o.JoinPD)
-	c.pdAddr, c.demand = strings.Join(o.JoinPD, ","), newDemandMeter("")
-	if o.Waiting != nil {
-		o.Waiting(fmt.Sprintf("the placement drivers at %s; this node runs none, because its address %s is not listed", c.pdAddr, self))
+	if c.node, err = newNodeDriver(o, options, c.book, c.refuse); err != nil {
+		return err
 	}
+	c.pdAddr = c.node.report.Addr
+	c.demand = newDemandMeter(c.pdAddr)
+	c.tasks.Go(func() { c.node.inviteAbsent(c.running) })
 	return nil
 }
 
-// explainRemoval replaces pd.ErrRemoved in a node, whose data directory has a store too.
-func explainRemoval(err error, o ClusterOptions) error {
-	if !o.Node || !errors.Is(err, pd.ErrRemoved) {
-		return err
+// confirmCluster fails if the process is a node whose --join also leads to another cluster than the one that it has connected to.
+func (c *Cluster) confirmCluster(ctx context.Context) error {
+	if c.node == nil {
+		return nil
 	}
-	return fmt.Errorf("the placement driver of this node was removed from the cluster: "+
-		"start the node without its own address in --join, or delete %s to add a new member", o.driverDir())
+	if c.node.report.PeerAddr == "" { // another process has the port
+		c.pdAddr = strings.Join(c.client.Drivers(), ",")
+	}
+	return c.node.connected(ctx, c.client)
+}
+
+// followOrders lets the leader decide whether the node runs a placement driver. If it is to run one, followOrders waits for that,
+// so that a cluster whose nodes are ready can lose one.
+func (c *Cluster) followOrders(ctx context.Context, _ ClusterOptions) error {
+	n := c.node
+	if n == nil {
+		return nil
+	}
+	n.report.Store = c.stores[0].id
+	n.waiting("the placement drivers to accept this node")
+	settled := make(chan struct{})
+	c.tasks.Go(func() { n.run(c.running, sync.OnceFunc(func() { close(settled) })) })
+	c.tasks.Go(func() { n.watchJoin(c.running) })
+	select {
+	case <-settled:
+	case <-time.After(driverTimeout):
+		c.log.Warn("this node serves before the placement drivers have settled")
+	case err := <-c.refused:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	return nil
 }
 
 // NodeReady returns nil if the process is no node, or its store and placement driver have caught up with the others, so that the
 // next node may be stopped. Otherwise it returns the reason.
 func (c *Cluster) NodeReady(ctx context.Context) error {
-	if c.demand == nil {
+	if c.node == nil {
 		return nil
 	}
-	if c.pd != nil {
-		if err := c.pd.current().Ready(ctx); err != nil {
+	if driver := c.runningDriver(); driver != nil {
+		if err := driver.Ready(ctx); err != nil {
 			return err
 		}
 	}

@@ -52,8 +52,8 @@ type ClusterOptions struct {
 	PDAddrs []string
 	// JoinPD are members that the placement driver of this process joins; empty: it is the cluster's first, or has joined before.
 	JoinPD []string
-	// Node makes the process one node of a cluster of several. It has one store, and a placement driver if JoinPD has its address
-	// or Dir has one already. JoinPD lists the placement drivers of the cluster, and PDAddrs is not used.
+	// Node makes the process one node of a cluster of several. It has one store, and a placement driver while the cluster wants
+	// one from it. JoinPD has addresses of any nodes, or all founders of a new cluster. PDAddrs is not used.
 	Node bool
 	// Host is where everything listens; default 127.0.0.1. AdvertiseHost is what others are told to dial; default Host.
 	Host, AdvertiseHost string

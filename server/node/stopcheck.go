@@ -28,7 +28,9 @@ func (c *Cluster) startStopCheck(o ClusterOptions) (stop func()) {
 }
 
 func (c *Cluster) stopTarget() (t stopcheck.Target) {
-	if c.pd != nil {
+	if c.node != nil {
+		t.Driver = c.node.options.AdvertiseAddr
+	} else if c.pd != nil {
 		t.Driver = c.pd.current().Addr()
 	}
 	for _, s := range c.stores {
@@ -40,7 +42,7 @@ func (c *Cluster) stopTarget() (t stopcheck.Target) {
 // measureTolerance sets stopcheck.FailuresTolerated if this process has the leader of the placement drivers, and otherwise
 // removes it. A playground is a single process and has no such metric.
 func (c *Cluster) measureTolerance(ctx context.Context, checker *stopcheck.Checker) {
-	if c.whole || c.pd == nil || c.pd.current().Core() == nil {
+	if driver := c.runningDriver(); c.whole || driver == nil || driver.Core() == nil {
 		stopcheck.FailuresTolerated.Reset()
 		return
 	}

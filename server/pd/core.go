@@ -92,6 +92,7 @@ type Core struct {
 	witnesses witnesses
 	copies    oldCopies
 	starts    map[uint64]claim.History // by store
+	nodes     nodeRegistry
 	// abandoned is set by preventBootstrap.
 	abandoned bool
 	// slewing is set from the warning that timestamps are ahead of the wall clock until they no longer are.
@@ -142,7 +143,7 @@ func NewCore(ctx context.Context, cfg Config, state State, clock Clock, rng *ran
 		func(ctx context.Context) error { return c.loadAllocators(ctx, clock) },
 		c.loadCluster, c.loadStores, c.loadRegions, c.loadGC, c.loadKeyspaces, c.loadPlacement,
 		c.loadSteering, c.loadOverrides, c.loadVersion,
-		c.loadDirectories, c.loadRecovery, c.loadWitnesses, c.loadStarts, c.expectReports,
+		c.loadDirectories, c.loadRecovery, c.loadWitnesses, c.loadStarts, c.loadNodes, c.expectReports,
 	} {
 		if err := load(ctx); err != nil {
 			return nil, fmt.Errorf("load the placement driver's state: %w", err)

@@ -39,13 +39,13 @@ import (
 func (s *Server) startEtcd(ctx context.Context, share bool) error {
 	o := s.o
 	cfg := embed.NewConfig()
-	client, peer := s.url(o.ClientAddr), s.url(o.PeerAddr)
+	client, peer := o.url(o.ClientAddr), o.url(o.PeerAddr)
 	cfg.Name, cfg.Dir = o.AdvertiseAddr, o.Dir
 	if share {
 		cfg.SocketOpts = reusePort
 	}
-	cfg.ListenClientUrls, cfg.AdvertiseClientUrls = []url.URL{client}, []url.URL{s.url(o.AdvertiseAddr)}
-	cfg.ListenPeerUrls, cfg.AdvertisePeerUrls = []url.URL{peer}, []url.URL{s.url(o.AdvertisePeerAddr)}
+	cfg.ListenClientUrls, cfg.AdvertiseClientUrls = []url.URL{client}, []url.URL{o.url(o.AdvertiseAddr)}
+	cfg.ListenPeerUrls, cfg.AdvertisePeerUrls = []url.URL{peer}, []url.URL{o.url(o.AdvertisePeerAddr)}
 	cfg.InitialCluster = cfg.InitialClusterFromName(cfg.Name)
 	cfg.InitialClusterToken = rand.Text() // or a second cluster at the same address would have the same cluster and member ids
 	s.restarted = HasData(o.Dir)
@@ -119,7 +119,7 @@ func (s *Server) joinEtcd(ctx context.Context, cfg *embed.Config) error {
 	}
 }
 
-func (s *Server) url(addr string) url.URL { return url.URL{Scheme: s.o.TLS.Scheme(), Host: addr} }
+func (o *Options) url(addr string) url.URL { return url.URL{Scheme: o.TLS.Scheme(), Host: addr} }
 
 // register is called by etcd before it starts serving. It blocks until the services are ready or startup has failed.
 func (s *Server) register(g *grpc.Server) {

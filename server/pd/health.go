@@ -23,7 +23,7 @@ type memberHealth struct {
 func (s *Server) health(ctx context.Context) []memberHealth {
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
-	client := s.httpClient()
+	client := s.o.httpClient()
 	all := s.listMembers().all
 	list := make([]memberHealth, len(all))
 	var checks sync.WaitGroup
@@ -38,8 +38,8 @@ func (s *Server) health(ctx context.Context) []memberHealth {
 }
 
 // httpClient returns a client for single requests to other members.
-func (s *Server) httpClient() *http.Client {
-	return &http.Client{Transport: &http.Transport{DialTLSContext: s.o.TLS.DialTLS, DisableKeepAlives: true}}
+func (o *Options) httpClient() *http.Client {
+	return &http.Client{Transport: &http.Transport{DialTLSContext: o.TLS.DialTLS, DisableKeepAlives: true}}
 }
 
 func isHealthy(ctx context.Context, client *http.Client, m *pdpb.Member) bool {

@@ -87,6 +87,7 @@ func (s *Server) api(guard *authz.Guard) http.Handler {
 		mux.Handle(method+" "+apiPrefix+path, guard.Handler(rt.need, h))
 	}
 	s.handleMember(mux, guard)
+	s.handleNodes(mux, guard)
 	return mux
 }
 

@@ -57,6 +57,24 @@ func loadMemberFile(dir string, log *slog.Logger) (f memberFile, err error) {
 	return f, err
 }
 
+// StoredIdentity returns the IDs of the cluster and the member whose data is in dir. Each is 0 if unknown.
+func StoredIdentity(dir string, log *slog.Logger) (cluster, member uint64, err error) {
+	f, err := loadMemberFile(dir, log)
+	return f.ClusterID, f.MemberID, err
+}
+
+// Discard deletes the directory of a member that was removed, if it exists. A crash leaves it whole or absent.
+func Discard(dir string) error {
+	trash := dir + ".removed"
+	if err := os.RemoveAll(trash); err != nil {
+		return err
+	}
+	if err := os.Rename(dir, trash); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return os.RemoveAll(trash)
+}
+
 // add records the address of a member.
 func (f *memberFile) add(id uint64, clientURLs []string) {
 	for _, text := range clientURLs {

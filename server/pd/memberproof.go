@@ -36,7 +36,7 @@ const (
 
 func memberKey(id uint64) string { return keyMembers + strconv.FormatUint(id, 16) }
 
-// checkOwnDirectory fails unless etcd may start on the directory.
+// checkOwnDirectory fails unless etcd may start on the directory, and prepares it for that.
 func (s *Server) checkOwnDirectory(ctx context.Context) (err error) {
 	if s.file, err = loadMemberFile(s.o.Dir, s.o.Logger); err != nil {
 		return err
@@ -52,11 +52,6 @@ func (s *Server) checkOwnDirectory(ctx context.Context) (err error) {
 		}
 	}
 	if !HasData(s.o.Dir) {
-		if s.o.Symmetric {
-			if s.o.Join, err = s.awaitFounders(ctx); err != nil {
-				return err
-			}
-		}
 		s.o.Join = slices.DeleteFunc(slices.Clone(s.o.Join), func(addr string) bool { return addr == s.o.AdvertiseAddr })
 		if len(s.o.Join) == 0 {
 			s.o.Join = slices.Concat(f.Join, f.Peers)
@@ -72,7 +67,10 @@ func (s *Server) checkOwnDirectory(ctx context.Context) (err error) {
 	if f.Addr != "" && f.Addr != s.o.AdvertiseAddr && (len(f.Peers) > 0 || !s.o.SelfContained) {
 		addrs = append(slices.Clone(addrs), f.Addr)
 	}
-	return f.judge(s.askWitnesses(ctx, addrs), s.o.Dir)
+	if err := f.judge(s.askWitnesses(ctx, addrs), s.o.Dir); err != nil {
+		return err
+	}
+	return s.adoptScheme()
 }
 
 // peerDialWait is long enough for a running member to dial a lost one several times.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -16,10 +17,12 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/channel"
+	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/internal/net/zaplog"
 )
 
@@ -71,6 +74,9 @@ func (s *Server) leaderID() uint64 {
 	return id
 }
 
+// MemberID identifies this member in its cluster.
+func (s *Server) MemberID() uint64 { return s.elections.member }
+
 // voters returns the number of voting members.
 func (s *Server) voters() (n int) {
 	for _, m := range s.etcd.Server.Cluster().Members() {
@@ -94,7 +100,10 @@ func (s *Server) join(ctx context.Context) (string, error) {
 		return "", err
 	}
 	defer etcd.Close()
-	peer := s.url(s.o.AdvertisePeerAddr)
+	if id := s.o.ClusterID; id != 0 {
+		ctx = metadata.AppendToOutgoingContext(ctx, pdclient.ClusterHeader, strconv.FormatUint(id, 10))
+	}
+	peer := s.o.url(s.o.AdvertisePeerAddr)
 	for {
 		var list *clientv3.MemberAddResponse
 		err := changeMembership(ctx, func(ctx context.Context) (err error) {
@@ -165,7 +174,7 @@ func (s *Server) updateMembership(ctx context.Context) error {
 	if self == nil {
 		return ErrRemoved
 	}
-	peer := s.url(s.o.AdvertisePeerAddr)
+	peer := s.o.url(s.o.AdvertisePeerAddr)
 	if want := []string{peer.String()}; !slices.Equal(self.PeerURLs, want) {
 		err := changeMembership(ctx, func(ctx context.Context) error {
 			_, err := s.client.MemberUpdate(ctx, uint64(id), want)

@@ -66,7 +66,7 @@ func (s *Server) claimAddress(ctx context.Context, to *pdpb.Member) error {
 	if err != nil {
 		return err
 	}
-	resp, err := s.httpClient().Do(req)
+	resp, err := s.o.httpClient().Do(req)
 	if err != nil {
 		return err
 	}
@@ -82,9 +82,8 @@ func (s *Server) serveClaim(w http.ResponseWriter, r *http.Request) {
 	if !s.isLoaded(w) {
 		return
 	}
-	var c addressClaim
-	if err := json.NewDecoder(io.LimitReader(r.Body, claimMax)).Decode(&c); err != nil || c.ClusterID == 0 || len(c.Members) == 0 {
-		http.Error(w, "want cluster_id and members", http.StatusBadRequest)
+	c, ok := readClaim(w, r)
+	if !ok {
 		return
 	}
 	handle := s.yield
@@ -97,6 +96,15 @@ func (s *Server) serveClaim(w http.ResponseWriter, r *http.Request) {
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 	}
+}
+
+// readClaim decodes the body of a request, or answers that it is invalid.
+func readClaim(w http.ResponseWriter, r *http.Request) (c addressClaim, ok bool) {
+	if err := json.NewDecoder(io.LimitReader(r.Body, claimMax)).Decode(&c); err != nil || c.ClusterID == 0 || len(c.Members) == 0 {
+		http.Error(w, "want cluster_id and members", http.StatusBadRequest)
+		return c, false
+	}
+	return c, true
 }
 
 // yield gives up this member's cluster, unless it has been bootstrapped.

@@ -10,7 +10,7 @@ import (
 // isMember reports whether a placement driver or a store has the address, and so may be the target of a tunnel. Only the leader
 // knows the stores.
 func (s *Server) isMember(_ context.Context, addr string) bool {
-	url := s.url(addr)
+	url := s.o.url(addr)
 	for _, m := range s.listMembers().all {
 		if slices.Contains(m.ClientUrls, url.String()) {
 			return true

@@ -191,7 +191,8 @@ func removalStatus(c *Core, r *http.Request) (any, error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return map[string]string{"obstacle": cmp.Or(c.placementObstacle(id), c.scheduler.RemovalObstacle(c.view(), id))}, nil
+	obstacle := cmp.Or(c.placementObstacle(id), c.memberObstacle(id), c.scheduler.RemovalObstacle(c.view(), id))
+	return map[string]string{"obstacle": obstacle}, nil
 }
 
 // serving returns the number of stores in state Up, whether or not they are running.
@@ -231,13 +232,13 @@ func (g storeRegistry) saveMeta(ctx context.Context, metas ...*metapb.Store) err
 	return nil
 }
 
-// updateStoreStates makes a tombstone of each Offline store without replicas.
+// updateStoreStates makes a tombstone of each Offline store without replicas, once its node has no member.
 func (c *Core) updateStoreStates(ctx context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var changed []*metapb.Store
 	for id, s := range c.stores {
-		if s.Meta.State == metapb.StoreState_Offline && c.regions.Held(id).Count == 0 && c.regions.AllLed() {
+		if s.Meta.State == metapb.StoreState_Offline && c.regions.Held(id).Count == 0 && c.regions.AllLed() && !c.runsMember(id) {
 			meta := cloneStore(s.Meta)
 			meta.State, meta.NodeState = metapb.StoreState_Tombstone, metapb.NodeState_Removed
 			changed = append(changed, meta)
@@ -262,13 +263,14 @@ func (c *Core) RemoveTombstones(ctx context.Context) error {
 			continue
 		}
 		err := c.state.Save(ctx, Pair{Key: storeKey(id)}, Pair{Key: directoryKey(id)}, Pair{Key: startsKey(id)},
-			Pair{removedKey(id), []byte{}})
+			Pair{Key: nodeKey(id)}, Pair{removedKey(id), []byte{}})
 		if err != nil {
 			return err
 		}
 		c.dirs.removed[id] = true
 		delete(c.stores, id)
 		delete(c.starts, id)
+		delete(c.nodes.byStore, id)
 		delete(c.dirs.records, id)
 		delete(c.dirs.unsaved, id)
 	}

@@ -39,10 +39,8 @@ type Options struct {
 	AdvertiseAddr, AdvertisePeerAddr string
 	// Join are addresses of members that run: this one joins them if Dir is new. None but its own: it is the first.
 	Join []string
-	// Symmetric is set if all members of a new cluster have the same Join, which includes themselves; see awaitFounders. Waiting,
-	// if not nil, is then called repeatedly with those that are missing.
-	Symmetric bool
-	Waiting   func(missing string)
+	// ClusterID, unless it is 0, is the only cluster that the member may join.
+	ClusterID uint64
 	// SelfContained is set if the process is a whole cluster. A copy of its directory may then run beside the original.
 	SelfContained bool
 	// ServerOptions are gRPC's: the codec above all.
@@ -286,6 +284,7 @@ func (s *Server) reign(ctx context.Context, lead *leaderTerm) error {
 	tasks.Go(func() { lead.run(running, s.service.header, s.o.Logger) })
 	tasks.Go(func() { s.followWorkload(running, lead) })
 	tasks.Go(func() { s.followGCProposals(running, lead) })
+	tasks.Go(func() { s.reconcileMembers(running, lead) })
 	lost := lead.leadership.keepAlive(ctx)
 	s.service.lead.Store(nil)
 	stop()

@@ -61,7 +61,7 @@ func (c *Core) preferredMember() string {
 func (s *Server) transferLeadership(ctx context.Context, term *leaderTerm, to *pdpb.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
-	if !isHealthy(ctx, s.httpClient(), to) {
+	if !isHealthy(ctx, s.o.httpClient(), to) {
 		return fmt.Errorf("member %s is not healthy", to.Name)
 	}
 	lease, err := s.client.Grant(ctx, int64(successorTTL/time.Second))

@@ -145,7 +145,7 @@ func startCluster(ctx context.Context, o node.ClusterOptions) (*node.Cluster, er
 	var notice *waitNotice
 	switch {
 	case o.Node:
-		notice = startWaitNotice("a majority of the placement drivers at %s", strings.Join(o.JoinPD, ", "))
+		notice = startWaitNotice("a majority of the placement drivers of the cluster at %s", strings.Join(o.JoinPD, ", "))
 	case len(o.PDAddrs) > 0:
 		notice = startWaitNotice("the placement driver at %s; --pd names another one", strings.Join(o.PDAddrs, ", "))
 	default:

@@ -74,7 +74,7 @@ func (c *nodeCluster) secure() (ctlFlags []string) {
 }
 
 // TestNodes forms a cluster of three nodes with TLS, restarts them one by one, and kills one. A node that has lost its disk must
-// not found a second cluster while the others are down.
+// not found a second cluster while the others are down, and then needs no command to return.
 func TestNodes(t *testing.T) {
 	parallel(t, light, 35)
 	c := newNodeCluster(t)
@@ -121,12 +121,8 @@ func TestNodes(t *testing.T) {
 	nodes[0] = c.launch(0)
 	c.awaitNotice(nodes[0], "waiting for "+c.addr(2379, 1))
 	nodes[1], nodes[2] = c.launch(1), c.launch(2)
-	c.await(nodes[1], nodes[2])
-	require.Equal(t, 1, nodes[0].wait(t))
-	require.Contains(t, nodes[0].Stderr(), "scree ctl remove-member "+c.addr(2379, 0))
-	ctl(t, nodes[1], append([]string{"remove-member", c.addr(2379, 0)}, tls...)...)
-	nodes[0] = c.launch(0)
-	c.await(nodes[0])
+	c.await(nodes...)
+	require.Len(t, ctl(t, nodes[0], append([]string{"members"}, tls...)...), 3)
 	insertAt(0)
 	for _, p := range nodes {
 		require.NoError(t, p.Signal(syscall.SIGTERM))
@@ -169,16 +165,81 @@ func TestNodeBesideSeparateRoles(t *testing.T) {
 	}
 	gateway := role("gateway", 0, "--pd", pd.pd).open(t)
 	ctl(t, pd, "remove-member", c.addr(2379, self))
-	require.Equal(t, 1, node.wait(t))
-	require.Contains(t, node.Stderr(), "without its own address in --join")
-	c.flags = []string{"--join", pd.pd}
-	node = c.launch(self)
-	c.await(node)
+	mustExec(t, db, "UPDATE t SET v = v + 1 WHERE id = 1") // the node goes on without its placement driver
+	updates++
 	ctl(t, pd, "remove-store", store)
+	require.Len(t, ctl(t, pd, "members"), 1)
 	require.Equal(t, 0, node.wait(t), "a node whose store was removed exits by itself")
 	var v int
 	require.NoError(t, gateway.QueryRow("SELECT v FROM t").Scan(&v))
 	require.Equal(t, updates, v)
+}
+
+// A node does not serve if its --join leads to another cluster, and its data stays usable.
+func TestNodesOfTwoClusters(t *testing.T) {
+	parallel(t, light, 8)
+	c := newNodeCluster(t)
+	launch := func(i int, join ...int) *process {
+		c.flags = nil
+		for _, other := range join {
+			c.flags = append(c.flags, "--join", c.addr(2379, other))
+		}
+		return c.launch(i)
+	}
+	first, second := launch(0, 0), launch(1, 1)
+	c.await(first, second)
+	mustExec(t, second.open(t), "CREATE TABLE t (v INT)")
+	empty := launch(2, 0, 1)
+	require.Equal(t, 1, empty.wait(t))
+	require.Contains(t, empty.Stderr(), "belong to different clusters")
+
+	require.Zero(t, second.stop(t))
+	second = launch(1, 0, 1)
+	require.Equal(t, 1, second.wait(t))
+	require.Contains(t, second.Stderr(), c.addr(2379, 0)+" in --join belongs to another cluster")
+
+	require.Zero(t, first.stop(t))
+	second = launch(1, 0, 1)
+	c.await(second)
+	mustExec(t, second.open(t), "INSERT INTO t VALUES (1)")
+	c.await(launch(0, 0))
+	require.Equal(t, 1, second.wait(t), "it finds the other cluster while it runs")
+	require.Contains(t, second.Stderr(), "belongs to another cluster")
+}
+
+// All nodes list only the first one in --join. When that loses its disk, it returns to their cluster and founds none. After it is
+// removed, a node, a store and a gateway restart although they were given no other address.
+func TestOnlyAddressIsLost(t *testing.T) {
+	parallel(t, light, 40)
+	c := newNodeCluster(t)
+	c.flags = []string{"--join", c.addr(2379, 0)}
+	nodes := []*process{c.launch(0), c.launch(1), c.launch(2)}
+	c.await(nodes...)
+	role := func(name string) *process {
+		return startRole(t, name, filepath.Join(c.dir, name), "--pd", c.addr(2379, 0), "--port-offset", strconv.Itoa(c.port(0, 3)))
+	}
+	store, gateway := role("store"), role("gateway")
+	mustExec(t, gateway.open(t), "CREATE TABLE t (v INT)")
+	_, stderr, code := scree(t, "ctl", "can-stop", "--wait", c.addr(10080, 0))
+	require.Zero(t, code, stderr)
+
+	nodes[0].kill(t)
+	require.NoError(t, os.RemoveAll(c.dirOf(0)))
+	nodes[0] = c.launch(0)
+	c.await(nodes[0])
+	mustExec(t, nodes[0].open(t), "INSERT INTO t VALUES (1)")
+
+	_, stderr, code = scree(t, "ctl", "remove-node", c.addr(2379, 0), "--pd", nodes[1].pd)
+	require.Zero(t, code, stderr)
+	require.Contains(t, stderr, "the cluster has 2 of three placement drivers")
+	require.Zero(t, nodes[0].wait(t))
+	for _, p := range []*process{gateway, store, nodes[2]} {
+		require.Zero(t, p.stop(t))
+	}
+	nodes[2] = c.launch(2)
+	c.await(nodes[2])
+	role("store")
+	mustExec(t, role("gateway").open(t), "INSERT INTO t VALUES (2)")
 }
 
 func TestNodeRefusals(t *testing.T) {
@@ -188,6 +249,17 @@ func TestNodeRefusals(t *testing.T) {
 		require.Equal(t, 1, code)
 		require.Contains(t, stderr, want)
 	}
+}
+
+// A node whose certificate lacks its host says so, instead of waiting for others that refuse it.
+func TestNodeChecksItsCertificate(t *testing.T) {
+	parallel(t, light, 1)
+	c := newNodeCluster(t)
+	c.flags = []string{"--join", c.addr(2379, 0), "--advertise-host", "localhost"}
+	c.secure()
+	node := c.launch(0)
+	require.Equal(t, 1, node.wait(t))
+	require.Contains(t, node.Stderr(), "scree cert NAME --host localhost")
 }
 
 // A node that cannot start must not become a member.

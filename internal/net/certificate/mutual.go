@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 
@@ -45,6 +46,18 @@ func (m *Mutual) Name() string {
 		return ""
 	}
 	return m.source.latest().Certificates[0].Leaf.Subject.CommonName
+}
+
+// CheckHost returns an error if clients that dial host would refuse this process's certificate.
+func (m *Mutual) CheckHost(host string) error {
+	if m == nil {
+		return nil
+	}
+	if err := m.source.latest().Certificates[0].Leaf.VerifyHostname(host); err != nil {
+		return fmt.Errorf("other processes would refuse %s: %w. Create a certificate with: scree cert NAME --host %s",
+			m.source.files.Cert, err, host)
+	}
+	return nil
 }
 
 // Check reloads the files if they have changed, and logs a warning if a certificate expires soon.

@@ -68,9 +68,12 @@ type Identity struct {
 	ClusterID uint64
 	// Empty is set if the placement driver leads a cluster that has never had a store.
 	Empty bool
+	// Members has the IDs of the voters that it knows, and HasLeader is set if one of them leads.
+	Members   []uint64
+	HasLeader bool
 }
 
-// Identify asks the placement driver at addr for its cluster.
+// Identify asks the placement driver or node at addr for its cluster.
 func Identify(ctx context.Context, addr string, secure *certificate.Mutual) (Identity, error) {
 	if host := hosts([]string{addr})[0]; host != "" {
 		addr = host
@@ -87,5 +90,10 @@ func Identify(ctx context.Context, addr string, secure *certificate.Mutual) (Ide
 	}
 	id := members.GetHeader().GetClusterId()
 	resp, err := rpc.IsBootstrapped(ctx, &pdpb.IsBootstrappedRequest{Header: &pdpb.RequestHeader{ClusterId: id}})
-	return Identity{ClusterID: id, Empty: err == nil && !resp.Bootstrapped}, nil // only the leader answers
+	identity := Identity{ClusterID: id, HasLeader: members.Leader != nil}
+	identity.Empty = err == nil && !resp.Bootstrapped // only the leader answers
+	for _, m := range members.Members {
+		identity.Members = append(identity.Members, m.MemberId)
+	}
+	return identity, nil
 }

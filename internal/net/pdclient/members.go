@@ -35,6 +35,9 @@ func (c *Client) knowsAll(members []*pdpb.Member) bool {
 	})
 }
 
+// ErrNoMember is wrapped by the error of RemoveMember for an address that no member has.
+var ErrNoMember = errors.New("no placement driver")
+
 // RemoveMember permanently removes a placement driver from the cluster, whether or not it is running. addr is its client address or
 // its peer address.
 func (c *Client) RemoveMember(ctx context.Context, addr string) error {
@@ -57,7 +60,7 @@ func (c *Client) RemoveMember(ctx context.Context, addr string) error {
 	}
 	switch {
 	case removed == nil:
-		return fmt.Errorf("no placement driver at %s; the members are %s", addr, strings.Join(known, ", "))
+		return fmt.Errorf("%w at %s; the members are %s", ErrNoMember, addr, strings.Join(known, ", "))
 	case len(others) == 0:
 		return fmt.Errorf("cannot remove the placement driver at %s: it is the only voting member", addr)
 	}

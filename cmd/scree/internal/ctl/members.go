@@ -2,7 +2,11 @@ package ctl
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"strings"
+
+	"github.com/scree-db/scree/internal/net/pdclient"
 )
 
 // Members lists the placement drivers.
@@ -20,7 +24,15 @@ func (a *Admin) Members(ctx context.Context) (*Table, error) {
 
 // RemoveMember removes a placement driver from the cluster. If it was the leader, the others elect a new one immediately.
 func (a *Admin) RemoveMember(ctx context.Context, addr string) (*Table, error) {
-	if err := a.PD.RemoveMember(ctx, addr); err != nil {
+	err := a.PD.RemoveMember(ctx, addr)
+	if errors.Is(err, pdclient.ErrNoMember) {
+		nodes, unknown := a.PD.Nodes(ctx)
+		if unknown == nil && slices.ContainsFunc(nodes, func(n pdclient.NodeInfo) bool { return n.Addr == addr && n.Removed }) {
+			a.Notify("the cluster has already removed the placement driver together with its node")
+			err = nil
+		}
+	}
+	if err != nil {
 		return nil, err
 	}
 	return &Table{Columns: []string{"removed"}, Rows: [][]any{{addr}}}, nil
