@@ -81,3 +81,19 @@ OK, 1 rows affected
 1	0	0
 2	0	0
 3	0	1
+
+# A BEFORE INSERT trigger does not postpone the checks of ON DUPLICATE KEY UPDATE.
+sql
+CREATE TABLE upserted (id INT PRIMARY KEY, c INT NOT NULL DEFAULT 7, r INT, s INT);
+INSERT INTO upserted (id) VALUES (1);
+CREATE TRIGGER upserted_before BEFORE INSERT ON upserted FOR EACH ROW SET @seen = NEW.c;
+INSERT INTO upserted (id) VALUES (1) ON DUPLICATE KEY UPDATE c = r, c = 8;
+INSERT IGNORE INTO upserted (id) VALUES (1) ON DUPLICATE KEY UPDATE c = r, s = c;
+SELECT * FROM upserted
+----
+OK, 0 rows affected
+OK, 1 rows affected
+OK, 0 rows affected
+ERROR 1048
+OK, 2 rows affected
+1	0	\N	0

@@ -99,7 +99,7 @@ func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, s
 	conv := u.in.maker.conv
 	defer func(allowed, single bool) { conv.AllowNull, conv.SingleRow = allowed, single }(conv.AllowNull, conv.SingleRow)
 	conv.SingleRow = conv.SingleRow || u.refusesNull
-	conv.AllowNull = conv.AllowNull || tg.triggers.fires(schema.Before, schema.OnUpdate) // they may replace a NULL
+	conv.AllowNull = tg.triggers.fires(schema.Before, schema.OnUpdate) // they may replace a NULL
 	now, err := u.assign(was, r, source)
 	if err != nil {
 		return err

@@ -194,9 +194,6 @@ func (tr *triggers) beforeUpdate(
 	ctx context.Context, was, now []datum.Datum, conv *convert.Converter, touched []bool,
 ) ([]bool, error) {
 	if !tr.fires(schema.Before, schema.OnUpdate) {
-		if conv.AllowNull { // ON DUPLICATE KEY UPDATE of an INSERT that deferred its NULL checks
-			return touched, tr.tg.fillNulls(now, conv, tr.allColumns, tr.tg.pendingNulls(now))
-		}
 		return touched, nil
 	}
 	if tr.tg.rules != nil {
