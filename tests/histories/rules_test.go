@@ -40,6 +40,8 @@ var (
 	cascadeUnderUpdate = &rule{"cascade under an update",
 		"InnoDB corrupts its indexes if a BEFORE UPDATE trigger or an assigned function cascades to the row that is being updated. " +
 			"These cases run only without MySQL."}
+	rankOfExpression = &rule{"unique expression that is never NULL",
+		"Documented: if a row conflicts on several unique keys, MySQL tries such a key earlier. Its manual leaves the order open."}
 	copiedInstant = &rule{"copied instant",
 		"Documented: when MySQL copies a table, it moves the second of two equal times to the first."}
 	partitionedArrayIndex = &rule{"partitioned array index",
@@ -123,6 +125,13 @@ var statementRules = []struct {
 				return d.inserts && d.sources != "" && computesFromPendingNull(t, "INSERT", t.columns) ||
 					computesFromPendingNull(t, "UPDATE", d.assigned)
 			})
+		}},
+	{&rule{"NULL in an upsert from a query",
+		"If a table has a BEFORE UPDATE trigger, MySQL's IGNORE skips an update that assigns NULL to a NOT NULL column."},
+		func(g *generator, d *draft, _ usage) bool {
+			return g.judged && strings.HasPrefix(d.sql, "INSERT IGNORE") && d.sources != "" &&
+				slices.ContainsFunc(d.assigned, func(c *column) bool { return c.notNull }) &&
+				slices.ContainsFunc(g.tablesOf(d.targets), func(t *relation) bool { return t.firesBefore("UPDATE") })
 		}},
 	{&rule{"order across partitions", "If MySQL reads a partitioned table in an index's order, it may not sort ties by a unique key."},
 		func(g *generator, d *draft, u usage) bool {
@@ -217,9 +226,12 @@ func (g *generator) changesVanishingRows(body string) bool {
 	return strings.Contains(body, "id <= ") && g.sideEffects(written).overlaps(written)
 }
 
+func (r *relation) firesBefore(event string) bool {
+	return slices.ContainsFunc(r.triggers, func(tr trigger) bool { return tr.timing == "BEFORE" && tr.event == event })
+}
+
 func computesFromPendingNull(t *relation, event string, written []*column) bool {
-	before := slices.ContainsFunc(t.triggers, func(tr trigger) bool { return tr.timing == "BEFORE" && tr.event == event })
-	return before && slices.ContainsFunc(t.columns, func(derived *column) bool {
+	return t.firesBefore(event) && slices.ContainsFunc(t.columns, func(derived *column) bool {
 		return slices.ContainsFunc(written, func(c *column) bool { return c.notNull && mentions(derived.expression, c.name) })
 	})
 }

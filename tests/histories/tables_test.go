@@ -164,6 +164,8 @@ func (g *generator) newIndex(t *relation) index {
 	if g.percent(12) {
 		expression, _ := g.derivation(t.writable())
 		ix.parts = "(" + expression + ")"
+		g.avoid(rankOfExpression, g.judged && ix.unique && (strings.Contains(expression, "IFNULL") || !slices.ContainsFunc(t.columns,
+			func(c *column) bool { return !c.notNull && mentions(expression, c.name) })))
 	}
 	if ix.unique && t.partitioning != nil {
 		ix.parts += ", id"
