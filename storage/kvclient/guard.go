@@ -22,6 +22,8 @@ func (t *Txn) Guard(ctx context.Context, keys [][]byte, wait time.Duration) (exi
 	for _, k := range sortedSet(keys) {
 		if _, held := t.guard.values[string(k)]; held || t.buf.spill.guarded(k) {
 			exist[string(k)] = true
+		} else if own, held := t.pess.lockedValue(k); held {
+			exist[string(k)] = own.val != nil // a second request would raise the for_update_ts that Commit expects; see lockTS
 		} else {
 			fresh = append(fresh, k)
 		}

@@ -102,11 +102,16 @@ func (l *lockCall) cacheValues(keys [][]byte, resp *kvrpcpb.PessimisticLockRespo
 // cachedLockValue returns the value that was cached when key was locked. ok is false if there is none, or if the transaction reads
 // at an earlier timestamp.
 func (t *Txn) cachedLockValue(key []byte) (val []byte, ok bool) {
-	if t.pess == nil || len(t.pess.values) == 0 {
-		return nil, false
-	}
-	v, ok := t.pess.values[string(key)]
+	v, ok := t.pess.lockedValue(key)
 	return v.val, ok && t.snap.ts >= v.ts
+}
+
+// lockedValue returns the value that came with the lock on key, if the transaction holds such a lock. p may be nil.
+func (p *pessimism) lockedValue(key []byte) (v lockedValue, ok bool) {
+	if p != nil {
+		v, ok = p.values[string(key)]
+	}
+	return v, ok
 }
 
 // lockTS returns the for_update_ts that the lock on a key must still have at prewrite, or 0 for any.

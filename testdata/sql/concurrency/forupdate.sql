@@ -245,3 +245,47 @@ sql a ours
 COMMIT;
 ----
 OK, 0 rows affected
+
+# A transaction that has waited for the lock of a parent can add a child.
+sql a
+CREATE TABLE parent (id INT PRIMARY KEY, n INT);
+CREATE TABLE child (id INT PRIMARY KEY, parent INT, FOREIGN KEY (parent) REFERENCES parent (id));
+INSERT INTO parent VALUES (1, 0), (2, 0);
+BEGIN;
+UPDATE parent SET n = 1
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 0 rows affected
+OK, 2 rows affected
+
+sql b
+BEGIN
+----
+OK, 0 rows affected
+
+start b
+SELECT n FROM parent WHERE id = 1 FOR UPDATE
+----
+waits
+
+sql a
+COMMIT
+----
+OK, 0 rows affected
+
+join b
+----
+1
+
+sql b
+UPDATE parent SET n = 2 WHERE id = 2;
+INSERT INTO child VALUES (1, 1);
+COMMIT;
+SELECT * FROM child
+----
+OK, 1 rows affected
+OK, 1 rows affected
+OK, 0 rows affected
+1	1
