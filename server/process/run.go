@@ -101,7 +101,10 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 			}
 		}
 		gracefulWait.Store(int64(c.GracefulWait))
-		if front, err = startGateway(cluster, c, o.Build, settings.pages(setting.Gateway), options.TLS, log); err != nil {
+		front, err = startAfterRestore(ctx, cluster, o.Roles, func() (*gateway, error) {
+			return startGateway(cluster, c, o.Build, settings.pages(setting.Gateway), options.TLS, log)
+		})
+		if err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, front.Close()) }()
