@@ -87,8 +87,8 @@ func newRestore() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore LOCATION",
 		Short: "Restore a backup into a new cluster",
-		Long: "Restores a backup into a cluster of placement drivers and stores in which no gateway has started yet. After an\n" +
-			"error, run the command again to resume. For a single-process cluster, use: scree playground --restore LOCATION",
+		Long: "Restores tables, accounts, global variables and keys of TiKV clients into a running cluster that is empty. After an\n" +
+			"error, run the command again to resume.",
 		Example: "  scree restore /backups/2026-12-22\n  scree restore /backups/shop --at '2026-12-22 10:15:00'",
 		Args:    cobra.ExactArgs(1),
 	}

@@ -48,5 +48,7 @@ var (
 	VectorColumns     = since(5, "VECTOR columns")
 	MaterializedViews = since(5, "materialized views")
 
-	StoredSyntax = since(6, "the syntax of 0.6.0 in views and stored programs")
+	StoredSyntax    = since(6, "the syntax of 0.6.0 in views and stored programs")
+	BackupSchedules = since(6, "backup schedules")
+	OnlineRestore   = since(6, "a restore into a cluster that has had a gateway")
 )

@@ -11,13 +11,14 @@ import (
 
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/files/pairsort"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 )
 
 // history iterates over the versions in a log up to timestamp at, in key order and newest first within a key.
 //
-// readHistory fills it from several goroutines. During that phase mu guards sorter, last, variables and tombstones. Afterwards a
+// readHistory fills it from several goroutines. During that phase mu guards the fields up to tombstones. Afterwards a
 // single goroutine iterates without locking.
 type history struct {
 	at        uint64
@@ -26,6 +27,7 @@ type history struct {
 	mu         sync.Mutex
 	sorter     *pairsort.Sorter
 	last       uint64                  // end of the newest segment
+	version    feature.Version         // greatest cluster version of the segments
 	tombstones map[catalog.Data]uint64 // per table or index: versions below this timestamp are deleted
 
 	it   *pairsort.Iterator
@@ -97,6 +99,7 @@ func (h *history) read(ctx context.Context, s *Source, seg segment) error {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	h.version = max(h.version, head.ClusterVersion)
 	if head.To > h.last {
 		h.last, h.variables = head.To, head.Variables
 	}

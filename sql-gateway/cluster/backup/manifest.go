@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/internal/backuptask"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
@@ -30,6 +31,10 @@ type Manifest struct {
 	TS      uint64    `json:"timestamp"`
 	Time    time.Time `json:"time"`
 	Release string    `json:"release"`
+	// ClusterVersion says which formats the pairs may have. Earlier releases did not record it.
+	ClusterVersion feature.Version `json:"cluster_version,omitempty"`
+	// Scheduled is set if a backup schedule has taken the backup, and may delete it.
+	Scheduled bool `json:"scheduled,omitempty"`
 	// Part is set if the backup contains only selected databases or tables.
 	Part bool `json:"part,omitempty"`
 	// Names lists what a partial backup was asked for. Earlier releases did not record it.

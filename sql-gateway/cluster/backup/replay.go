@@ -45,6 +45,21 @@ func (s *Source) newReplay(ctx context.Context, dir *spill.Dir) (_ *replay, err 
 	return r, err
 }
 
+// replayInto is newReplay for a restore into the cluster of c, which must support the formats that the pairs may have.
+func (s *Source) replayInto(ctx context.Context, c *kvclient.Client, dir *spill.Dir) (*replay, error) {
+	if err := c.Features().RequireVersion(ctx, s.ClusterVersion, "this backup"); err != nil {
+		return nil, err
+	}
+	r, err := s.newReplay(ctx, dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.Features().RequireVersion(ctx, r.history.version, "this backup's log"); err != nil {
+		return nil, errors.Join(err, r.close())
+	}
+	return r, nil
+}
+
 func (r *replay) close() error {
 	err := r.history.close()
 	for _, f := range r.files {

@@ -45,8 +45,8 @@ type Restored struct {
 	AnnounceErr error
 }
 
-// Restore restores a backup into a cluster that has no tables and no gateway yet. After an error, repeating the call resumes the
-// restore. No gateway can start until the restore has succeeded.
+// Restore restores a backup into an empty cluster. After an error, repeating the call resumes the restore. Until it has succeeded,
+// the schema cannot change. If the cluster has had no gateway yet, none can start either.
 func Restore(ctx context.Context, c *kvclient.Client, etcd *clientv3.Client, o RestoreOptions) (*Restored, error) {
 	contents, err := Inspect(ctx, o.From)
 	if err != nil {
@@ -73,7 +73,7 @@ func Restore(ctx context.Context, c *kvclient.Client, etcd *clientv3.Client, o R
 func restore(
 	ctx context.Context, c *kvclient.Client, etcd *clientv3.Client, contents *Contents, o *RestoreOptions,
 ) (_ *Restored, err error) {
-	known, err := coordination.FindRestore(ctx, etcd)
+	known, online, err := findRestore(ctx, c, etcd)
 	if err != nil {
 		return nil, err
 	}
@@ -93,28 +93,62 @@ func restore(
 		err := raw.write(ctx)
 		return raw.result(), err
 	}
-	store := catalog.FromClient(c)
-	marker, opened, err := beginRestore(ctx, c, store, etcd, known, s)
+	r := &clusterRestore{RestoreOptions: o, c: c, etcd: etcd, raw: raw, marker: known}
+	if online {
+		err = r.runOnline(ctx, s)
+	} else {
+		err = r.runOffline(ctx, s)
+	}
 	if err != nil {
-		return nil, err
-	}
-	r, err := s.newReplay(ctx, o.Spill)
-	if err != nil {
-		return nil, err
-	}
-	if !opened {
-		d := &dispatcher{Dispatch: o.Dispatch, c: c, location: r.filesLocation(), progress: raw.totals.add}
-		err = writeAll(ctx, d, r, raw, marker.TS)
-	}
-	if err = errors.Join(err, r.close()); err != nil {
-		return nil, err
-	}
-	if err := coordination.EndRestore(ctx, etcd, s.variablesOf(r.history)); err != nil {
 		return nil, err
 	}
 	done := raw.result()
 	done.AnnounceErr = announceTables(ctx, c)
 	return done, nil
+}
+
+// findRestore returns the marker of an interrupted restore, or nil, and whether gateways may be running.
+func findRestore(ctx context.Context, c *kvclient.Client, etcd *clientv3.Client) (_ *coordination.Restore, online bool, err error) {
+	if known, err := coordination.FindRestore(ctx, etcd); err != nil || known != nil {
+		return known, false, err
+	}
+	if api, err := c.APIVersion(ctx); err != nil || api == kvrpcpb.APIVersion_V1TTL {
+		return nil, false, err
+	}
+	return catalog.FindOnlineRestore(ctx, catalog.FromClient(c))
+}
+
+// clusterRestore holds the state of one Restore call.
+type clusterRestore struct {
+	*RestoreOptions
+	c    *kvclient.Client
+	etcd *clientv3.Client
+	raw  *rawRestore
+	// marker is that of an interrupted attempt, or nil until this one has stored one.
+	marker *coordination.Restore
+}
+
+// runOffline restores s into a cluster that has had no gateway.
+func (o *clusterRestore) runOffline(ctx context.Context, s *Source) error {
+	if err := o.c.Features().RequireVersion(ctx, s.ClusterVersion, "this backup"); err != nil { // before the schema is closed
+		return err
+	}
+	marker, opened, err := beginRestore(ctx, o.c, catalog.FromClient(o.c), o.etcd, o.marker, s)
+	if err != nil {
+		return err
+	}
+	r, err := s.replayInto(ctx, o.c, o.Spill)
+	if err != nil {
+		return err
+	}
+	if !opened {
+		d := &dispatcher{Dispatch: o.Dispatch, c: o.c, location: r.filesLocation(), progress: o.raw.totals.add}
+		err = writeAll(ctx, d, r, o.raw, marker.TS)
+	}
+	if err = errors.Join(err, r.close()); err != nil {
+		return err
+	}
+	return coordination.EndRestore(ctx, o.etcd, s.variablesOf(r.history))
 }
 
 // announceTables has the stores build the columnar replicas of the large tables. No gateway has seen their rows arrive.
@@ -165,18 +199,15 @@ func beginRestore(
 	ctx context.Context, c *kvclient.Client, store catalog.Store, etcd *clientv3.Client, known *coordination.Restore, s *Source,
 ) (*coordination.Restore, bool, error) {
 	if known != nil {
-		if known.ClusterID != s.ClusterID || known.Backup != s.At {
-			return nil, false, errors.New("the restore of another backup is unfinished: finish it, or start with new data directories")
+		if err := checkSameRestore(known, s); err != nil {
+			return nil, false, err
 		}
 		opened, err := catalog.CloseSchema(ctx, store, known)
 		return known, opened, err
 	}
-	now, err := c.TS(ctx)
+	_, err := timestampAfter(ctx, c, s)
 	if err != nil {
 		return nil, false, err
-	}
-	if now <= s.At {
-		return nil, false, errors.New("the placement driver's clock is behind the time of the backup")
 	}
 	if _, err := catalog.CloseSchema(ctx, store, nil); err != nil {
 		return nil, false, err
@@ -186,6 +217,23 @@ func beginRestore(
 		return nil, false, err
 	}
 	return marker, false, coordination.BeginRestore(ctx, etcd, *marker)
+}
+
+// checkSameRestore returns an error unless the interrupted restore with the marker known is one of s.
+func checkSameRestore(known *coordination.Restore, s *Source) error {
+	if known.ClusterID != s.ClusterID || known.Backup != s.At {
+		return errors.New("the restore of another backup is unfinished: finish it, or start with new data directories")
+	}
+	return nil
+}
+
+// timestampAfter returns a new timestamp of the cluster, which must be later than all those in s.
+func timestampAfter(ctx context.Context, c *kvclient.Client, s *Source) (uint64, error) {
+	now, err := c.TS(ctx)
+	if err == nil && now <= s.At {
+		err = errors.New("the placement driver's clock is behind the time of the backup")
+	}
+	return now, err
 }
 
 // wholeCluster is the selection of all pairs. It validates the keys of TiKV clients, and withholds the schema version.

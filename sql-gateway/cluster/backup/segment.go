@@ -12,6 +12,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/scree-db/scree/internal/backuptask"
+	"github.com/scree-db/scree/internal/feature"
 )
 
 // A log segment contains the versions committed in a span. They are unordered and may include duplicates. The layout is:
@@ -40,6 +41,8 @@ type segmentHead struct {
 	Format    int    `json:"format"`
 	ClusterID uint64 `json:"cluster_id"`
 	span
+	// ClusterVersion is as in Manifest.
+	ClusterVersion feature.Version `json:"cluster_version,omitempty"`
 	// Marked is set if the writer keeps an end marker after every segment, which earlier releases do not.
 	Marked bool `json:"marked,omitempty"`
 	// Variables holds the values set with SET GLOBAL, as of the end of the span.

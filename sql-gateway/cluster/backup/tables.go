@@ -77,7 +77,7 @@ func RestoreTables(ctx context.Context, c *kvclient.Client, o TablesOptions) (*R
 	if err != nil {
 		return nil, err
 	}
-	source, err := s.newReplay(ctx, o.Spill)
+	source, err := s.replayInto(ctx, c, o.Spill)
 	if err != nil {
 		return nil, err
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -89,7 +90,16 @@ func Write(ctx context.Context, c *kvclient.Client, o Options) (_ *Manifest, err
 			return nil, err
 		}
 	}
+	if m.ClusterVersion, err = clusterVersion(ctx, c); err != nil {
+		return nil, err
+	}
 	return m, m.write(ctx, o.To)
+}
+
+// clusterVersion returns a cluster version that covers the formats of everything that has been committed.
+func clusterVersion(ctx context.Context, c *kvclient.Client) (feature.Version, error) {
+	err := c.Features().Refresh(ctx)
+	return c.Features().Version(), err
 }
 
 // copySnapshot copies the transactional keys.
@@ -142,9 +152,9 @@ func requireEmpty(ctx context.Context, to objectstore.Store) error {
 	return nil
 }
 
-// deleteAll deletes every object in to.
+// deleteAll deletes every object in to, beginning with the manifest that a failed Put may have written.
 func deleteAll(ctx context.Context, to objectstore.Store) error {
-	var errs []error
+	errs := []error{to.Delete(ctx, manifestName)}
 	for o, err := range to.List(ctx, "") {
 		if err == nil {
 			err = to.Delete(ctx, o.Name)

@@ -12,7 +12,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// Restore is the marker of a restore in progress. No gateway can join the cluster while it exists.
+// Restore is the marker of a restore in progress. No gateway can join the cluster while etcd has one. An online restore keeps its
+// marker in the catalog instead.
 type Restore struct {
 	ClusterID uint64 `json:"cluster_id"` // the cluster that was backed up
 	Backup    uint64 `json:"backup"`     // the backup's timestamp
@@ -22,7 +23,7 @@ type Restore struct {
 	Closes bool `json:"closes,omitempty"`
 }
 
-// ErrRestoring is returned to a gateway that starts before a restore has completed.
+// ErrRestoring is returned to a gateway that starts, or changes the schema, before a restore has completed.
 var ErrRestoring = errors.New("a backup is being restored, or was not restored to its end: wait, or run scree restore again")
 
 // ErrRestoreRuns means that another restore is running.
@@ -91,7 +92,7 @@ func BeginRestore(ctx context.Context, etcd *clientv3.Client, r Restore) error {
 	noGateway := clientv3.Compare(clientv3.CreateRevision(gatewaysStart).WithRange(gatewaysEnd), "=", 0)
 	resp, err := etcd.Txn(ctx).If(absent(restoreKey), noGateway).Then(clientv3.OpPut(restoreKey, string(text))).Commit()
 	if err == nil && !resp.Succeeded {
-		err = errors.New("a gateway is running: restore before the first one starts")
+		err = errors.New("a gateway has just started: run scree restore again")
 	}
 	return err
 }

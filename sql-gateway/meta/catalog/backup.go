@@ -4,21 +4,23 @@ import (
 	"context"
 	"errors"
 
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// BackupRanges returns the key ranges of a full backup: definitions, accounts, statistics, id counters and rows. It excludes the
-// gateways' lease and metadata lock records. It also excludes the binary log, because a restored cluster starts its own.
+// BackupRanges returns the key ranges of a full backup: definitions, accounts, statistics, id counters and rows.
 func BackupRanges() []kvclient.KeyRange {
-	members, exclusions := keysOf(memberPrefix), keysOf(exclusionPrefix)
+	all := []kvclient.KeyRange{{Start: []byte("m"), End: []byte("n")}, {Start: []byte("t"), End: []byte("u")}}
+	return kvutil.Subtract(all, notBackedUp())
+}
+
+// notBackedUp returns the meta keys that must not reach a restored cluster: the gateways' leases and metadata locks, the binary
+// log, the backup schedules and the marker of a restore.
+func notBackedUp() []kvclient.KeyRange {
 	return []kvclient.KeyRange{
-		{Start: []byte("m"), End: members.Start},
-		{Start: members.End, End: exclusions.Start},
-		{Start: exclusions.End, End: changes.Keys().Start},
-		{Start: changes.Keys().End, End: []byte("n")},
-		{Start: []byte("t"), End: []byte("u")},
+		keysOf(memberPrefix), keysOf(exclusionPrefix), changes.Keys(), keysOf(BackupSchedulePrefix), singleKey(restoreKey),
 	}
 }
 

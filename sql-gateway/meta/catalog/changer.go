@@ -106,7 +106,7 @@ func (ch *schemaChanger) tryChange(ctx context.Context, held *exclusive, fn func
 		return err
 	}
 	defer plain.Rollback()
-	ahead, err := prefetch(ctx, plain, append(held.keys(), versionKey, recoveryEpochKey, globalIDKey)...)
+	ahead, err := prefetch(ctx, plain, append(held.keys(), versionKey, recoveryEpochKey, globalIDKey, restoreKey)...)
 	if err != nil {
 		return err
 	}
@@ -121,6 +121,9 @@ func (ch *schemaChanger) tryChange(ctx context.Context, held *exclusive, fn func
 	}
 	if version != e.next.Version {
 		return errStale
+	}
+	if err := checkNotRestoring(ctx, txn); err != nil {
+		return err
 	}
 	if err := held.guard(e); err != nil {
 		return err

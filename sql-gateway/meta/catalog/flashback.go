@@ -151,7 +151,7 @@ func PutBack(ctx context.Context, store Store, ts uint64) error {
 	var last lastFlashback
 	err := inTxn(ctx, store, func(txn Txn) (err error) {
 		last, err = readLastFlashback(ctx, txn)
-		return err
+		return errors.Join(err, checkNotRestoring(ctx, txn))
 	})
 	if err == nil {
 		err = checkNotTorn(last.Torn, ts)

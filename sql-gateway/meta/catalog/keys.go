@@ -20,6 +20,8 @@ var (
 
 	recoveryEpochKey = []byte("m_f")
 	lastFlashbackKey = []byte("m_vf")
+	restoreKey       = []byte("m_rr")
+	gcLeaseKey       = []byte("m_gc_lease")
 
 	// lastBlockKey shares its letter with runPrefix; an id follows there, and nothing here.
 	lastBlockKey = []byte("m_q")
@@ -58,6 +60,10 @@ const (
 
 	accountPrefix  = "m_ua"
 	failuresPrefix = "m_uf"
+
+	channelPrefix = "m_wc"
+	// BackupSchedulePrefix begins the keys of the backup schedules, which belong to package backup.
+	BackupSchedulePrefix = "m_rb"
 )
 
 // kind is a kind of records.
@@ -84,6 +90,8 @@ var kinds = []kind{
 	{string(collateKey), single, false},         // "mysql" in a cluster with MySQL's default collations
 	{string(recoveryEpochKey), single, false},   // recoveryepoch.Epoch of the last repair as JSON
 	{string(lastFlashbackKey), single, false},   // lastFlashback as JSON
+	{string(restoreKey), single, false},         // marker of an online restore: coordination.Restore as JSON
+	{BackupSchedulePrefix, byName, false},       // backup: Schedule as JSON
 	{diffPrefix, byName, false},                 // slot, decimal: schemaDiff as JSON
 	{databasePrefix, byID, true},                // Database as JSON
 	{tablePrefix, byID, true},                   // Table as JSON, see schema.TableRecord
@@ -109,7 +117,7 @@ var kinds = []kind{
 	{string(accountsVersionKey), single, false}, // schema version with which the accounts changed last, decimal; missing: there is root alone
 	{accountPrefix, byName, false},              // user 0 host: account.Account as JSON
 	{failuresPrefix, byName, false},             // user 0 host: account.Failures as JSON
-	{"m_gc_lease", single, false},               // gcworker: who collects garbage, as JSON
+	{string(gcLeaseKey), single, false},         // gcworker: who collects garbage, as JSON
 	{"m_gc_settings", single, false},            // gcworker: Settings as JSON
 	{"m_ttl_", byName, false},                   // ttlworker: u64be(table id): State as JSON
 	{"m_yc", single, false},                     // changes: checkpoint of the binary log as JSON
@@ -117,7 +125,7 @@ var kinds = []kind{
 	{"m_yf", byID, false},                       // changes: File as JSON
 	{"m_ys", byID, false},                       // changes: u64be(chunk): segment of the binary log
 	{"m_yu", byID, false},                       // changes: only deleted, to mark a transaction that is not logged
-	{"m_wc", byName, false},                     // replica: Channel as JSON
+	{channelPrefix, byName, false},              // replica: Channel as JSON
 	{"m_wp", byName, true},                      // replica: how far a channel is, which goes back with the rows
 	{"m_ws", byName, false},                     // replica: State and warnings as JSON
 }
@@ -126,12 +134,16 @@ var kinds = []kind{
 func (k kind) keys() kvclient.KeyRange {
 	switch k.form {
 	case single:
-		return kvclient.KeyRange{Start: []byte(k.name), End: []byte(k.name + "\x00")}
+		return singleKey([]byte(k.name))
 	case byID:
 		return kvclient.KeyRange{Start: []byte(k.name + "\x80"), End: []byte(k.name + "\x81")}
 	default:
 		return kvclient.KeyRange{Start: []byte(k.name), End: []byte(k.name + "\xff")}
 	}
+}
+
+func singleKey(key []byte) kvclient.KeyRange {
+	return kvclient.KeyRange{Start: key, End: append(slices.Clone(key), 0)}
 }
 
 // keysOf are all keys of the kind that has a prefix.

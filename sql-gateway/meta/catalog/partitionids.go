@@ -26,6 +26,9 @@ func idCount(t *schema.Table) int64 {
 // reserveTable assigns consecutive ids to a table that is not in the schema yet and to its partitions, and reserves them.
 func (rs *reservations) reserveTable(ctx context.Context, t *schema.Table) error {
 	_, err := rs.reserveIDs(ctx, idCount(t), func(txn Txn) (int64, error) {
+		if err := checkNotRestoring(ctx, txn); err != nil {
+			return 0, err
+		}
 		err := (&edit{ctx: ctx, txn: txn}).assignIDs(t)
 		return t.ID, err
 	})

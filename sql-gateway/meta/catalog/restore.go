@@ -12,9 +12,10 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// A full restore closes the schema before it writes anything, by replacing the schema version with a text that no release can parse
-// as a number. A gateway that is about to bootstrap the schema then either conflicts with the restore or finds the text and stops.
-// The restore opens the schema when all data is written.
+// A full restore into a cluster that has had no gateway closes the schema before it writes anything, by replacing the schema
+// version with a text that no release can parse as a number. A gateway that is about to bootstrap the schema then either conflicts
+// with the restore or finds the text and stops. The restore opens the schema when all data is written. For other clusters, see
+// onlinerestore.go.
 
 // closedVersion is the value of the version key while the schema is closed. Gateways of earlier releases log it.
 var closedVersion = []byte("a backup is being restored, or was not restored to its end: wait, or run scree restore again")
@@ -55,8 +56,8 @@ func tryClose(ctx context.Context, store Store, begun *coordination.Restore) (op
 	return false, txn.Commit(ctx)
 }
 
-// ErrNotEmpty is returned for a restore into a cluster that already has a schema.
-var ErrNotEmpty = errors.New("the cluster has tables or users already: restore into a new one, before its first gateway starts")
+// ErrNotEmpty is returned for a restore into a cluster that is in use.
+var ErrNotEmpty = errors.New("the cluster has tables or users already: restore into a new one")
 
 // requireEmpty returns ErrNotEmpty if any key exists in BackupRanges.
 func requireEmpty(ctx context.Context, txn Txn) error {
@@ -103,6 +104,14 @@ func OpenSchema(ctx context.Context, store Store, ts uint64, version []byte) err
 	if err := txn.Set(versionKey, version); err != nil {
 		return err
 	}
+	if err := resumeRestored(ctx, txn); err != nil {
+		return err
+	}
+	return txn.Commit(ctx)
+}
+
+// resumeRestored prepares the records of a backup in txn for further DDL.
+func resumeRestored(ctx context.Context, txn Txn) error {
 	restored, err := readFrom(ctx, txn, nil)
 	if err != nil {
 		return err
@@ -118,10 +127,7 @@ func OpenSchema(ctx context.Context, store Store, ts uint64, version []byte) err
 	if _, err := raiseID(ctx, txn, max(u.greatest, stored)); err != nil {
 		return err
 	}
-	if err := restartJobs(ctx, txn); err != nil {
-		return err
-	}
-	return txn.Commit(ctx)
+	return restartJobs(ctx, txn)
 }
 
 // restartJobs resets the checkpoints of the running DDL jobs in a backup. Their snapshots predate the restore, so they would find

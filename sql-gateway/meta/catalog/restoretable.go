@@ -306,7 +306,7 @@ type partRanges []kvclient.KeyRange
 
 func (p *partRanges) add(keys ...[]byte) {
 	for _, key := range keys {
-		*p = append(*p, kvclient.KeyRange{Start: key, End: append(slices.Clone(key), 0)})
+		*p = append(*p, singleKey(key))
 	}
 }
 

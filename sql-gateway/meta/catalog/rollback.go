@@ -34,7 +34,7 @@ const (
 	epochCheckMax = 5 * time.Second
 )
 
-// generation returns the part of a schema version that only a repair changes.
+// generation returns the part of a schema version that only a repair or an online restore changes.
 func generation(version int64) int64 { return version / versionGap }
 
 // EpochSource returns the placement driver's recovery epoch.

@@ -65,6 +65,8 @@ type statsCache struct {
 	follows bool            // another gateway has tables analyzed
 	share   float64         // of the last call of Stale
 	readTS  uint64          // at which the cluster's records were last read; 0: never
+	// generation is that of the schema when all records were last read.
+	generation int64
 
 	histograms *histogramCache // under mu
 }
@@ -364,13 +366,19 @@ func (s *statsCache) loadStats(ctx context.Context) error {
 	s.mu.Lock()
 	clear(s.tables)
 	s.histograms = newHistogramCache(s.histograms.limit)
-	s.readTS = 0
+	s.readTS, s.generation = 0, generation(s.schemas.Current().Version)
 	s.mu.Unlock()
 	return s.readStats(ctx)
 }
 
-// followStats reads what other gateways have changed, if there are any.
+// followStats reads what other gateways have changed, if there are any. It reads everything after a restore or a repair.
 func (s *statsCache) followStats(ctx context.Context) error {
+	s.mu.Lock()
+	replaced := s.generation != generation(s.schemas.Current().Version)
+	s.mu.Unlock()
+	if replaced {
+		return s.loadStats(ctx)
+	}
 	if s.gateway == "" {
 		return nil
 	}
@@ -393,8 +401,9 @@ func (s *statsCache) followStats(ctx context.Context) error {
 	}
 	s.mu.Lock()
 	s.follows = first != s.gateway
+	unread := s.readTS == 0 // loadStats has failed
 	s.mu.Unlock()
-	if !others {
+	if !others && !unread {
 		return nil
 	}
 	if err := s.flushing.Acquire(ctx, 1); err != nil {
