@@ -204,3 +204,20 @@ groups:
         annotations:
           summary: "A check led by {{ $labels.instance }} has found a region whose replicas have no majority that agrees."
           runbook: Nothing is rebuilt. Run `scree ctl check`, and see docs/operating/consistency-checks.md.
+
+  - name: scree-backup
+    rules:
+      - alert: ScreeBackupBehind
+        expr: time() - max by (schedule) (scree_backup_restorable_time_seconds) - max by (schedule) (scree_backup_log_interval_seconds) > 300
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "Backup schedule {{ $labels.schedule }} cannot restore the latest changes."
+          runbook: Run SHOW BACKUP SCHEDULES, and see docs/operating/backup.md. A new schedule has this alert until its first full backup ends.
+      - alert: ScreeBackupFailing
+        expr: max by (schedule) (scree_backup_failing) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Backup schedule {{ $labels.schedule }} keeps failing."
+          runbook: SHOW BACKUP SCHEDULES has the error. A failing log holds back garbage collection until the schedule's HOLD has passed.

@@ -2,6 +2,7 @@
 //
 //	analyze.go     refreshes stale statistics
 //	announce.go    sends the columns of large tables to the stores
+//	backup.go      runs the backup schedules
 //	ddl.go         copies and validates rows for the catalog's DDL jobs
 //	events.go      runs the events of CREATE EVENT
 //	gc.go          takes part in garbage collection
@@ -16,6 +17,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
 	"github.com/scree-db/scree/sql-gateway/cluster/ttlworker"
 	"github.com/scree-db/scree/sql-gateway/exec/matview"
@@ -35,15 +37,17 @@ type Jobs struct {
 	gc        gcworker.Options
 	announcer *Announcer
 	splitter  *TableSplitter
+	backups   *backup.Scheduler
 }
 
 // New creates the jobs of a gateway that has joined the cluster, and sets the fields of g through which statements reach them. If
-// safePoints is nil, the gateway takes no part in garbage collection. gcTick is gcworker.Options.Tick.
+// safePoints is nil, the gateway takes no part in garbage collection and backup schedules. gcTick is gcworker.Options.Tick.
 func New(g *session.Gateway, safePoints gcworker.SafePoints, gcTick time.Duration) *Jobs {
 	j := &Jobs{g: g, announcer: NewAnnouncer(g), splitter: NewTableSplitter(g.Client, g.Log), gc: gcworker.Options{
 		ID: g.Peers.Self.ID, Client: g.Client, SafePoints: safePoints, OldestTS: g.Connections.OldestTS, Purge: g.Catalog.Purge,
 		Apply: func(set gcworker.Settings) { showGC(g, set) }, Logger: g.Log, Tick: gcTick,
 	}}
+	j.backups = newBackupScheduler(g)
 	g.Reads.NoteScan, g.BuildColumns = j.splitter.note, j.announcer.buildColumns
 	g.ViewCache = matview.NewCache(g.Etcd, g.OpenViewSource, g.Log)
 	g.ViewMaintainer = &matview.Maintainer{
@@ -60,6 +64,7 @@ func (j *Jobs) Start() {
 	if j.gc.SafePoints != nil {
 		gc := gcworker.New(j.gc)
 		g.Tasks.Start(gc.Run, func(ctx context.Context) { g.Peers.Member.AnswerGCQueries(ctx, gc.Answer) })
+		g.Tasks.Start(j.backups.Run)
 	}
 }
 

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"context"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -81,4 +82,9 @@ func (e *execution) restore(b *backup.Statement, names []schema.TableName, as *a
 	}
 	res.Add(b.Location.String(), done.Bytes, int64(done.BackupTS), int64(done.ClusterTS), begin, begin)
 	return memoryResult(res)
+}
+
+// BackupSchedules implements show.Source.
+func (src source) BackupSchedules(ctx context.Context) ([]*backup.Schedule, uint64, error) {
+	return src.e.s.gw.Backups.Schedules(ctx)
 }

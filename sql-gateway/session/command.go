@@ -64,6 +64,8 @@ func (e command) run() error {
 		return nil
 	case *dialect.ReplicationStmt:
 		return e.s.gw.Channels.Control(e.ctx, stmt, e.now, e.s.warnOf)
+	case *dialect.BackupScheduleStmt:
+		return e.s.gw.Backups.ChangeSchedule(e.ctx, stmt, e.s.location, e.s.warnOf)
 	case *dialect.PurgeLogsStmt:
 		return e.purgeLogs(stmt)
 	case *ast.LockTablesStmt:

@@ -3,6 +3,7 @@ package sqlserver
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
@@ -21,6 +22,14 @@ var (
 		"Number of statements that failed after waiting for memory for scree_memory_wait_timeout.", nil, nil)
 	uptimeDesc = prometheus.NewDesc("scree_gateway_start_time_seconds",
 		"Start time of the gateway in seconds since the Unix epoch.", nil, nil)
+	restorableDesc = prometheus.NewDesc("scree_backup_restorable_time_seconds",
+		"Latest time that the backups of a schedule can restore, in seconds since the Unix epoch; 0 before its first full backup.",
+		[]string{"schedule"}, nil)
+	logIntervalDesc = prometheus.NewDesc("scree_backup_log_interval_seconds",
+		"Interval at which a backup schedule writes its log.", []string{"schedule"}, nil)
+	backupFailingDesc = prometheus.NewDesc("scree_backup_failing",
+		"1 if the last attempt of a schedule to write its log, take a full backup or delete expired backups has failed.",
+		[]string{"schedule"}, nil)
 )
 
 var _ prometheus.Collector = (*Server)(nil)
@@ -30,6 +39,7 @@ func (s *Server) Describe(ch chan<- *prometheus.Desc) {
 	s.gw.Insight.Describe(ch)
 	for _, d := range []*prometheus.Desc{
 		connectionsDesc, runningDesc, memoryDesc, queueDesc, waitedDesc, retriesDesc, timeoutsDesc, uptimeDesc,
+		restorableDesc, logIntervalDesc, backupFailingDesc,
 	} {
 		ch <- d
 	}
@@ -53,6 +63,15 @@ func (s *Server) Collect(ch chan<- prometheus.Metric) {
 	ch <- prometheus.MustNewConstMetric(retriesDesc, prometheus.CounterValue, float64(queue.Retries))
 	ch <- prometheus.MustNewConstMetric(timeoutsDesc, prometheus.CounterValue, float64(queue.Timeouts))
 	gauge(uptimeDesc, float64(s.gw.Started.Unix()))
+	for _, schedule := range s.jobs.BackupSchedules() {
+		failing := 0.0
+		if schedule.Failing() {
+			failing = 1
+		}
+		gauge(restorableDesc, float64(tso.Time(schedule.Latest()).Unix()), schedule.Name)
+		gauge(logIntervalDesc, schedule.LogEvery.Seconds(), schedule.Name)
+		gauge(backupFailingDesc, failing, schedule.Name)
+	}
 }
 
 // Load returns the server's cumulative statement statistics, the number of connected clients, and the number of those that are

@@ -26,6 +26,8 @@ type Contents struct {
 	raw  []rawCopy // oldest first; excludes the raw keys of full backups
 	// unfinished lists the directories that have data files but no manifest.
 	unfinished []string
+	// scheduled is set if the location is, or was, the destination of a schedule.
+	scheduled bool
 }
 
 // Full is a full backup in a backup location. Dir is its directory, or empty for the root of the location.
@@ -72,6 +74,11 @@ func parseSegment(name string) (s segment, ok bool) {
 
 // Inspect lists the contents of a backup location.
 func Inspect(ctx context.Context, location objectstore.Store) (*Contents, error) {
+	return inspect(ctx, location, func(string) bool { return true })
+}
+
+// inspect is Inspect for the objects that include accepts, and the end marker.
+func inspect(ctx context.Context, location objectstore.Store, include func(name string) bool) (*Contents, error) {
 	c := &Contents{location: location}
 	// A running log writes the end marker after its segments. In this order, the marker is never ahead of the listing.
 	if err := c.readEndMarker(ctx); err != nil {
@@ -82,6 +89,10 @@ func Inspect(ctx context.Context, location objectstore.Store) (*Contents, error)
 		if err != nil {
 			return nil, err
 		}
+		if !include(o.Name) {
+			continue
+		}
+		c.scheduled = c.scheduled || o.Name == claimName
 		if strings.HasSuffix(o.Name, fileSuffix) {
 			dir, _ := path.Split(o.Name)
 			files[dir] = true
@@ -91,9 +102,12 @@ func Inspect(ctx context.Context, location objectstore.Store) (*Contents, error)
 			continue
 		}
 		dir, name := path.Split(o.Name)
-		finished[dir] = finished[dir] || name == manifestName || name == rawManifestName
-		if err := c.readManifest(ctx, dir, name); err != nil {
+		switch err := c.readManifest(ctx, dir, name); {
+		case errors.Is(err, fs.ErrNotExist): // a schedule has deleted it since the listing
+		case err != nil:
 			return nil, err
+		case name == manifestName, name == rawManifestName:
+			finished[dir] = true
 		}
 	}
 	for dir := range files {
@@ -104,8 +118,18 @@ func Inspect(ctx context.Context, location objectstore.Store) (*Contents, error)
 	slices.Sort(c.unfinished)
 	slices.SortFunc(c.raw, func(a, b rawCopy) int { return cmp.Compare(a.TS, b.TS) })
 	slices.SortFunc(c.Full, func(a, b Full) int { return cmp.Compare(a.TS, b.TS) })
-	slices.SortFunc(c.log, func(a, b segment) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To)) })
+	c.sortLog()
 	return c, nil
+}
+
+func (c *Contents) sortLog() {
+	slices.SortFunc(c.log, func(a, b segment) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To)) })
+}
+
+// addEndMarker adds an end marker that is known from elsewhere.
+func (c *Contents) addEndMarker(s span) {
+	c.log = append(c.log, segment{span: s})
+	c.sortLog()
 }
 
 // readManifest records the object dir+name in c if it is the manifest of a full backup or of a raw key copy.

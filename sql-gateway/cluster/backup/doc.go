@@ -16,8 +16,15 @@
 //
 // A backup location can hold one log and several full backups, each in its own directory.
 //
+// A Schedule has the cluster write both by itself, and delete what has expired. The Scheduler of each gateway competes for its
+// lease, and the owner (owner.go) does the work. Its location also has these objects:
+//
+//	schedule.json                  claim
+//	full/2026-12-22T030000.000Z/   a full backup
+//
 // Restore merges the newest full backup before the target time with the log that follows it, and ingests the pairs as SST files.
-// Until it has succeeded, the schema version key holds an error text instead of a number, which prevents gateways from starting.
+// In a cluster whose gateways run, it then publishes the schema and the accounts in one transaction (onlinerestore.go). In a
+// cluster that has had none, the schema version key holds an error text until the end, which prevents gateways from starting.
 // RestoreTables restores selected tables into a running cluster, under new table IDs.
 //
 // Each data file is written or restored by one task. dispatch.go has the stores run them.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -56,3 +57,18 @@ func (s *Source) visitAll(ctx context.Context) (pairs []kvclient.Pair, variables
 
 // IsDataFile reports whether name is a data file of a full backup or of a raw key copy.
 func IsDataFile(name string) bool { return strings.HasSuffix(name, fileSuffix) }
+
+// ResumeAsFormerOwner has a gateway that believes to own stored write the log and apply the retention. It returns both errors.
+func ResumeAsFormerOwner(ctx context.Context, g *Gateway, stored *Schedule) (flushErr, retentionErr error) {
+	o := (&Scheduler{Gateway: g, ID: "former"}).newOwner(stored)
+	l, err := o.open(ctx)
+	if err != nil {
+		return err, err
+	}
+	o.barrier, l.segmentEnd, l.checkpoint = stored.LogEnd.To, stored.LogEnd.From, stored.LogEnd.To
+	if l.visible, err = catalog.VisibleAt(ctx, catalog.FromClient(g.Client), l.checkpoint); err != nil {
+		return err, err
+	}
+	_, retentionErr = o.maintain(ctx, l)
+	return o.flush(ctx, l), retentionErr
+}

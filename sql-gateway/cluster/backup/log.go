@@ -15,7 +15,6 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/zeebo/xxh3"
 
-	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
@@ -62,8 +61,13 @@ const retryInterval = 2 * time.Second
 // changes twice, and a restore ignores the duplicates.
 type logWriter struct {
 	*LogOptions
-	c          *kvclient.Client
-	api        kvrpcpb.APIVersion
+	c   *kvclient.Client
+	api kvrpcpb.APIVersion
+	// setBarrier protects the changes after a timestamp from garbage collection, and writeFull takes a full backup. A schedule
+	// replaces them.
+	setBarrier func(ctx context.Context, ts uint64) error
+	writeFull  func(context.Context, Options) error
+
 	raw        *RawKeys         // newest raw key copy in the location, or nil
 	tookFull   bool             // this writer took a full backup, which includes the raw keys
 	segmentEnd uint64           // end of the last segment
@@ -75,13 +79,10 @@ type logWriter struct {
 // WriteLog runs a log backup: it writes the committed changes of a cluster to o.To until ctx is done. It first takes a full backup
 // if the location has none that the log can continue. After startup, it logs errors from the cluster or the location and retries,
 // unless o.Once is set.
-func WriteLog(ctx context.Context, c *kvclient.Client, o LogOptions) (err error) {
-	l := &logWriter{LogOptions: &o, c: c}
-	if l.api, err = c.APIVersion(ctx); err != nil {
+func WriteLog(ctx context.Context, c *kvclient.Client, o LogOptions) error {
+	l, err := newLogWriter(ctx, c, &o)
+	if err != nil {
 		return err
-	}
-	if l.api == kvrpcpb.APIVersion_V1TTL {
-		return errors.New("the cluster has only raw keys, which log backup does not support: use full backups")
 	}
 	if err := l.resume(ctx); err != nil {
 		return err
@@ -117,13 +118,30 @@ func WriteLog(ctx context.Context, c *kvclient.Client, o LogOptions) (err error)
 	}
 }
 
+func newLogWriter(ctx context.Context, c *kvclient.Client, o *LogOptions) (_ *logWriter, err error) {
+	l := &logWriter{LogOptions: o, c: c}
+	if l.api, err = c.APIVersion(ctx); err != nil {
+		return nil, err
+	}
+	if l.api == kvrpcpb.APIVersion_V1TTL {
+		return nil, errors.New("the cluster has only raw keys, which log backup does not support: use full backups")
+	}
+	l.setBarrier = func(ctx context.Context, ts uint64) error {
+		return o.SafePoints.SetGCBarrier(ctx, l.barrierID(), ts, o.Hold)
+	}
+	l.writeFull = func(ctx context.Context, full Options) error {
+		_, err := Write(ctx, c, full)
+		return err
+	}
+	return l, nil
+}
+
 // isGCTooEarly reports whether a read failed because its timestamp is below the GC safe point.
 func isGCTooEarly(err error) bool {
 	return errors.As(err, new(*kvclient.GCTooEarlyError))
 }
 
-// resume finds the checkpoint of the existing log and sets the GC barrier there. If there is no checkpoint, if it cannot be
-// restored, or if garbage collection has passed it, resume takes a full backup.
+// resume is resumeFrom for the present contents of the location, which must not belong to another cluster or to a schedule.
 func (l *logWriter) resume(ctx context.Context) error {
 	c, err := Inspect(ctx, l.To)
 	if err != nil {
@@ -132,6 +150,15 @@ func (l *logWriter) resume(ctx context.Context) error {
 	if len(c.Full) > 0 && !c.isFromCluster(l.ClusterID) {
 		return fmt.Errorf("%s has backups of another cluster", l.To)
 	}
+	if c.scheduled {
+		return fmt.Errorf("%s is the destination of a backup schedule: choose another location", l.To)
+	}
+	return l.resumeFrom(ctx, c)
+}
+
+// resumeFrom finds the checkpoint of the log in c and sets the GC barrier there. If there is no checkpoint, if it cannot be
+// restored, or if garbage collection has passed it, resumeFrom takes a full backup.
+func (l *logWriter) resumeFrom(ctx context.Context, c *Contents) (err error) {
 	if whole := c.wholeCluster(); len(whole) > 0 {
 		l.raw, _ = c.rawAt(&whole[len(whole)-1], latest)
 	}
@@ -143,10 +170,10 @@ func (l *logWriter) resume(ctx context.Context) error {
 		l.segmentEnd, l.checkpoint = c.lastSegmentEnd(end), end
 		barrierErr := l.setGCBarrier(ctx) // fails if the GC safe point has passed end
 		l.visible, err = catalog.VisibleAt(ctx, catalog.FromClient(l.c), end)
-		if !isGCTooEarly(err) {
-			return errors.Join(barrierErr, err)
+		if err = errors.Join(barrierErr, err); !isGCTooEarly(err) && !errors.Is(err, errHoldPassed) {
+			return err
 		}
-		l.Logger.Warn("cannot resume the log backup: the changes were garbage collected", "since", formatTS(end))
+		l.Logger.Warn("cannot resume the log backup: the changes were released for garbage collection", "since", formatTS(end))
 	}
 	return l.takeBaseBackup(ctx)
 }
@@ -158,8 +185,7 @@ func (l *logWriter) barrierID() string {
 
 // setGCBarrier protects the changes after the checkpoint from garbage collection.
 func (l *logWriter) setGCBarrier(ctx context.Context) error {
-	err := l.SafePoints.SetGCBarrier(ctx, l.barrierID(), l.checkpoint, l.Hold)
-	if err != nil {
+	if err := l.setBarrier(ctx, l.checkpoint); err != nil {
 		return fmt.Errorf("set GC barrier at %s: %w", formatTS(l.checkpoint), err)
 	}
 	return nil
@@ -181,35 +207,56 @@ func (l *logWriter) takeBaseBackup(ctx context.Context) error {
 	if l.visible, err = catalog.VisibleAt(ctx, catalog.FromClient(l.c), ts); err != nil {
 		return err
 	}
-	dir := tso.Time(ts).UTC().Format("full/2006-01-02T150405.000Z/")
-	_, err = Write(ctx, l.c, Options{
-		To: objectstore.Below(l.To, dir), SafePoints: l.SafePoints, Keyspaces: l.Keyspaces, Progress: l.Progress, Logger: l.Logger,
-		Dispatch: l.Dispatch,
-		Manifest: Manifest{TS: ts, ClusterID: l.ClusterID, Release: l.Release, Variables: l.variables},
-	})
-	if err != nil {
+	if err := l.takeFullBackup(ctx, ts, l.variables); err != nil {
 		return fmt.Errorf("take the initial full backup for the log: %w", err)
 	}
 	l.segmentEnd = ts
 	return nil
 }
 
-// flush writes the changes committed since the checkpoint, and advances the checkpoint and the GC barrier. If nothing changed, it
-// only updates the end marker.
+// takeFullBackup writes a full backup at ts to a new directory. It may run concurrently with the log.
+func (l *logWriter) takeFullBackup(ctx context.Context, ts uint64, variables map[string]string) error {
+	return l.writeFull(ctx, Options{
+		To: objectstore.Below(l.To, fullDir(ts)), SafePoints: l.SafePoints, Keyspaces: l.Keyspaces, Dispatch: l.Dispatch,
+		Progress: l.Progress, Logger: l.Logger,
+		Manifest: Manifest{TS: ts, ClusterID: l.ClusterID, Release: l.Release, Variables: variables},
+	})
+}
+
+// flush calls writeChanges, and advances the GC barrier.
 func (l *logWriter) flush(ctx context.Context) error {
-	to, err := l.c.TS(ctx)
+	changes, err := l.writeChanges(ctx)
 	if err != nil {
 		return err
 	}
+	if l.Wrote != nil {
+		l.Wrote(l.checkpoint, changes)
+	}
+	return l.setGCBarrier(ctx)
+}
+
+// writeChanges writes the changes committed since the checkpoint, advances that, and returns their number. If nothing changed, it
+// only updates the end marker.
+func (l *logWriter) writeChanges(ctx context.Context) (int64, error) {
+	to, err := l.c.TS(ctx)
+	if err != nil {
+		return 0, err
+	}
 	if err := clock.Sleep(ctx, lag); err != nil {
-		return err
+		return 0, err
 	}
 	variables, err := l.Variables(ctx)
 	if err != nil {
-		return err
+		return 0, err
+	}
+	version, err := clusterVersion(ctx, l.c)
+	if err != nil {
+		return 0, err
 	}
 	w := &segmentBuilder{logWriter: l, to: to, visible: l.visible, changed: !maps.Equal(variables, l.variables)}
-	w.head = segmentHead{ClusterID: l.ClusterID, span: span{l.segmentEnd, to}, Marked: true, Variables: variables}
+	w.head = segmentHead{
+		ClusterID: l.ClusterID, ClusterVersion: version, span: span{l.segmentEnd, to}, Marked: true, Variables: variables,
+	}
 	err = l.To.Put(ctx, segmentName(w.head.span), func(out io.Writer) error { return w.write(ctx, out) })
 	switch {
 	case errors.Is(err, errNoPairs):
@@ -218,18 +265,13 @@ func (l *logWriter) flush(ctx context.Context) error {
 		l.segmentEnd = to
 	}
 	if err != nil {
-		return err
+		return 0, err
 	}
 	l.checkpoint, l.visible, l.variables = to, w.visible, variables
 	if l.segmentEnd == to {
-		if err := writeEndMarker(ctx, l.To, span{to, to}); err != nil {
-			return err
-		}
+		err = writeEndMarker(ctx, l.To, span{to, to})
 	}
-	if l.Wrote != nil {
-		l.Wrote(to, w.changes)
-	}
-	return l.setGCBarrier(ctx)
+	return w.changes, err
 }
 
 // segmentBuilder writes the segment of one flush.

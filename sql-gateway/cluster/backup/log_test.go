@@ -38,6 +38,7 @@ type fixture struct {
 	*testing.T
 	cluster  *node.Cluster
 	client   *kvclient.Client
+	server   *sqlserver.Server
 	db       *sql.DB
 	addr     string
 	location objectstore.Store
@@ -67,14 +68,14 @@ func newFixture(t *testing.T) *fixture {
 	t.Cleanup(func() { require.NoError(t, etcd.Close()) })
 	server, err := sqlserver.New(sqlserver.Config{
 		Addr: "127.0.0.1:0", Client: r.client, Version: "test",
-		SafePoints: cluster.PD(), Placement: cluster.PD(), Etcd: etcd,
+		SafePoints: cluster.PD(), Placement: cluster.PD(), Etcd: etcd, ClusterID: cluster.PD().ClusterID(),
 		GatewayID: "test", Files: serverFiles(dir), Spill: cluster.Spill(), Backups: cluster.Backups(),
 	})
 	require.NoError(t, err)
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(ctx) }()
 	t.Cleanup(func() { require.NoError(t, errors.Join(server.Close(), <-served)) })
-	r.addr = server.Addr().String()
+	r.server, r.addr = server, server.Addr().String()
 	r.db = r.connectAs("root")
 	r.location, err = objectstore.Open(filepath.Join(dir, "location"))
 	require.NoError(t, err)

@@ -22,7 +22,7 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Gateway has what the BACKUP and RESTORE statements of a gateway share.
+// Gateway has what the BACKUP and RESTORE statements and the backup schedules of a gateway share.
 type Gateway struct {
 	Client  *kvclient.Client
 	Catalog *catalog.Catalog
@@ -59,7 +59,7 @@ func (s *Statement) BackUp(
 	}
 	return Write(ctx, g.Client, Options{
 		To: s.Location, SafePoints: g.SafePoints, Keyspaces: g.Keyspaces, Logger: g.Log,
-		Names: names, Control: control, Dispatch: s.dispatch(),
+		Names: names, Control: control, Dispatch: g.dispatch(s.Location),
 		Manifest: Manifest{TS: s.At, ClusterID: g.ClusterID, Release: g.Release, Variables: variables},
 	})
 }
@@ -71,14 +71,15 @@ func (s *Statement) Restore(ctx context.Context, names, to []schema.TableName, w
 		renamed = append(renamed, Renamed{From: name, To: to[i]})
 	}
 	return RestoreTables(ctx, s.g.Client, TablesOptions{
-		From: s.Location, At: s.At, Names: renamed, Catalog: s.g.Catalog, Spill: s.g.Files.Spill, Warn: warn, Dispatch: s.dispatch(),
+		From: s.Location, At: s.At, Names: renamed, Catalog: s.g.Catalog, Spill: s.g.Files.Spill, Warn: warn,
+		Dispatch: s.g.dispatch(s.Location),
 	})
 }
 
-// dispatch has the stores do the work of a statement, and logs which way its files took.
-func (s *Statement) dispatch() Dispatch {
-	return Dispatch{Cluster: s.g.Stores, Report: func(sum Summary) {
-		s.g.Log.Info("data files of a backup or restore are done", "location", s.Location.String(),
+// dispatch has the stores do the work at a location, and logs which way the files took.
+func (g *Gateway) dispatch(location objectstore.Store) Dispatch {
+	return Dispatch{Cluster: g.Stores, Report: func(sum Summary) {
+		g.Log.Info("data files of a backup or restore are done", "location", location.String(),
 			"direct", sum.Direct, "relayed", sum.Relayed, "local", sum.Local, "notes", sum.Notes)
 	}}
 }
@@ -114,11 +115,7 @@ func (g *Gateway) Open(stmt *ast.BRIEStmt, zone *time.Location) (*Statement, err
 		case o.Tp == ast.BRIEOptionRateLimit && o.UintValue > 0:
 			location = objectstore.Limited(location, int64(o.UintValue))
 		case o.Tp == ast.BRIEOptionEncryptionKeyFile:
-			var file string
-			if file, err = g.Files.Path(o.StrValue); err == nil {
-				location, err = objectstore.EncryptedWith(location, file)
-			}
-			if err != nil {
+			if location, err = g.encrypted(location, o.StrValue); err != nil {
 				return nil, err
 			}
 		case o.Tp == ast.BRIEOptionBackupTimeAgo && !restores:
@@ -126,17 +123,34 @@ func (g *Gateway) Open(stmt *ast.BRIEStmt, zone *time.Location) (*Statement, err
 		case o.Tp == ast.BRIEOptionBackupTSO && !restores:
 			at = o.UintValue
 		case o.Tp == ast.BRIEOptionBackupTS && !restores, o.Tp == ast.BRIEOptionRestoredTS && restores:
-			if at, err = strconv.ParseUint(o.StrValue, 10, 64); err == nil && at > 0 {
-				continue
+			if at, err = parseTime(o.Tp.String(), o.StrValue, zone); err != nil {
+				return nil, err
 			}
-			t, err := time.ParseInLocation(time.DateTime, o.StrValue, zone)
-			if err != nil {
-				return nil, sqlerr.Errorf(mysql.ErrWrongValue, "Incorrect %s value: '%s'", o.Tp, o.StrValue)
-			}
-			at = tso.At(t)
 		default:
 			return nil, sqlerr.NotSupported("%s with %s", stmt.Kind, o.Tp)
 		}
 	}
 	return &Statement{g, location, at}, nil
+}
+
+// encrypted returns location with the encryption of a key file that a statement names.
+func (g *Gateway) encrypted(location objectstore.Store, keyFile string) (objectstore.Store, error) {
+	file, err := g.Files.Path(keyFile)
+	if err != nil {
+		return nil, err
+	}
+	return objectstore.EncryptedWith(location, file)
+}
+
+// parseTime parses the value of an option: a timestamp, a time in zone, or a time with its own offset.
+func parseTime(option, text string, zone *time.Location) (uint64, error) {
+	if ts, err := strconv.ParseUint(text, 10, 64); err == nil && ts > 0 {
+		return ts, nil
+	}
+	for _, layout := range []string{time.DateTime, time.RFC3339} {
+		if t, err := time.ParseInLocation(layout, text, zone); err == nil && t.UnixMilli() > 0 {
+			return tso.At(t), nil
+		}
+	}
+	return 0, sqlerr.Errorf(mysql.ErrWrongValue, "Incorrect %s value: '%s'", option, text)
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"path"
 	"runtime"
 	"slices"
 	"sync"
@@ -19,7 +21,9 @@ import (
 func (c *Contents) Verify(ctx context.Context, progress func(pairs, bytes int64)) error {
 	v := &verification{location: c.location, progress: progress, heads: make(map[string]segmentHead)}
 	for _, dir := range c.unfinished {
-		v.add(fmt.Errorf("%s is incomplete: the backup was not finished", objectstore.Below(c.location, dir)))
+		if _, inFull := parseFullDir(dir); !c.scheduled || !inFull { // a schedule finishes or deletes its own
+			v.add(fmt.Errorf("%s is incomplete: the backup was not finished", objectstore.Below(c.location, dir)))
+		}
 	}
 	if len(c.log) > 0 && len(c.wholeCluster()) == 0 {
 		v.add(fmt.Errorf("%s has a log, but no full backup that it continues", c.location))
@@ -34,19 +38,57 @@ func (c *Contents) Verify(ctx context.Context, progress func(pairs, bytes int64)
 	for _, full := range c.Full {
 		from := objectstore.Below(c.location, full.Dir)
 		for _, f := range full.Files {
-			g.Go(func() error { v.add(v.checkFile(ctx, from, f)); return nil })
+			g.Go(func() error { v.addOfFile(full.TS, v.checkFile(ctx, from, f)); return nil })
 		}
 	}
 	for _, f := range c.rawFiles() {
-		g.Go(func() error { v.add(v.checkFile(ctx, c.location, f.File)); return nil })
+		g.Go(func() error { v.addOfFile(c.timestampOf(f), v.checkFile(ctx, c.location, f.File)); return nil })
 	}
 	for _, seg := range c.log {
 		if seg.name != "" {
-			g.Go(func() error { v.add(v.checkSegment(ctx, seg)); return nil })
+			g.Go(func() error { v.addOfFile(seg.To-1, v.checkSegment(ctx, seg)); return nil })
 		}
 	}
-	err := g.Wait()
+	err := errors.Join(g.Wait(), c.withoutExpired(ctx, v.missing))
 	return errors.Join(err, context.Cause(ctx), errors.Join(v.errs...), c.checkClusters(v.heads), c.checkEndMarker(v.heads))
+}
+
+// missingFile is the error for a file that does not exist. The file expires once a schedule's oldest backup is later than ts.
+type missingFile struct {
+	ts  uint64
+	err error
+}
+
+// withoutExpired joins the errors of missing files, except for those that a schedule has deleted since c was listed.
+func (c *Contents) withoutExpired(ctx context.Context, missing []missingFile) error {
+	var errs []error
+	if c.scheduled && len(missing) > 0 {
+		now, err := Inspect(ctx, c.location)
+		if err != nil {
+			return err
+		}
+		oldest := uint64(0)
+		if i := slices.IndexFunc(now.Full, func(f Full) bool { return f.Scheduled }); i >= 0 {
+			oldest = now.Full[i].TS
+		}
+		// A backup that still has its manifest has not expired, whatever its age.
+		missing = slices.DeleteFunc(missing, func(m missingFile) bool {
+			return m.ts < oldest && !slices.ContainsFunc(now.Full, func(f Full) bool { return f.TS == m.ts })
+		})
+	}
+	for _, m := range missing {
+		errs = append(errs, m.err)
+	}
+	return errors.Join(errs...)
+}
+
+// timestampOf returns the timestamp of the full backup that has a file of rawFiles, or latest if none has it.
+func (c *Contents) timestampOf(f RawFile) uint64 {
+	dir, _ := path.Split(f.Name)
+	if i := slices.IndexFunc(c.Full, func(full Full) bool { return full.Dir == dir }); i >= 0 {
+		return c.Full[i].TS
+	}
+	return latest
 }
 
 // checkClusters names the full backups that a restore would continue with the log of another cluster. heads are those of the
@@ -79,7 +121,7 @@ func (c *Contents) checkEndMarker(heads map[string]segmentHead) error {
 	return fmt.Errorf("%s is missing in %s, and the last files of the log may be too", logEnd, c.location)
 }
 
-// verification collects the results of the concurrent checks of one Verify call. mu guards errs, heads and the counters, and
+// verification collects the results of the concurrent checks of one Verify call. mu guards the fields below it, and
 // serializes the calls to progress.
 type verification struct {
 	location objectstore.Store
@@ -87,6 +129,7 @@ type verification struct {
 
 	mu           sync.Mutex
 	errs         []error
+	missing      []missingFile
 	heads        map[string]segmentHead
 	pairs, bytes int64
 }
@@ -97,6 +140,17 @@ func (v *verification) add(err error) {
 		defer v.mu.Unlock()
 		v.errs = append(v.errs, err)
 	}
+}
+
+// addOfFile is add for the result of reading a file. ts is as in missingFile.
+func (v *verification) addOfFile(ts uint64, err error) {
+	if !errors.Is(err, fs.ErrNotExist) {
+		v.add(err)
+		return
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.missing = append(v.missing, missingFile{ts, err})
 }
 
 func (v *verification) addProgress(pairs, bytes int64) {

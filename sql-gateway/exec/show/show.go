@@ -14,6 +14,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
@@ -41,6 +42,8 @@ type Source interface {
 	Replication(ctx context.Context) ([]replica.Status, error)
 	// WarnOfChannel adds the stored warnings of a replication channel to those of the statement.
 	WarnOfChannel(ctx context.Context, name string) error
+	// BackupSchedules returns the backup schedules, and the timestamp at which they were read.
+	BackupSchedules(ctx context.Context) (_ []*backup.Schedule, now uint64, _ error)
 	// ImportJobs returns the file import jobs that the user may see.
 	ImportJobs() []ImportJob
 	// Configs returns the configuration of every instance of the cluster.
@@ -91,6 +94,7 @@ func init() { // assigned here to avoid an initialization cycle
 		ast.ShowOpenTables:      {columns: []string{"Database", "Table", "#In_use", "#Name_locked"}},
 
 		dialect.ShowCreateMaterializedView: {columns: createMaterializedViewColumns, rows: createMaterializedView},
+		dialect.ShowBackupSchedules:        {columns: backupScheduleColumns, rows: backupSchedules},
 
 		ast.ShowTriggers:        {columns: triggerColumns, rows: triggers},
 		ast.ShowEvents:          {columns: eventColumns, rows: events},

@@ -103,6 +103,8 @@ func (c *Checker) checkAdmin(node ast.StmtNode) error {
 			return c.requireGlobal(account.Super, "SUPER or RESTORE_ADMIN", "RESTORE_ADMIN")
 		}
 		return c.requireGlobal(account.Super, "SUPER or BACKUP_ADMIN", "BACKUP_ADMIN")
+	case *dialect.BackupScheduleStmt:
+		return c.requireGlobal(account.Super, "SUPER or BACKUP_ADMIN", "BACKUP_ADMIN")
 	case *dialect.ReplicationStmt:
 		if n.Op == dialect.ResetReplica {
 			return c.requireGlobal(account.Reload, "RELOAD")
@@ -129,6 +131,8 @@ func (c *Checker) show(n *ast.ShowStmt) error {
 		return c.requireGlobal(account.Super|account.ReplicationClient, "SUPER, REPLICATION CLIENT")
 	case dialect.ShowReplicas, dialect.ShowLogEvents:
 		return c.requireGlobal(account.ReplicationSlave, "REPLICATION SLAVE")
+	case dialect.ShowBackupSchedules:
+		return c.requireGlobal(account.Super, "SUPER or BACKUP_ADMIN", "BACKUP_ADMIN")
 	case ast.ShowConfig:
 		return c.configure()
 	case dialect.ShowEngineStatus:

@@ -29,12 +29,15 @@ const (
 	ShowLogEvents
 	// ShowCreateMaterializedView is SHOW CREATE MATERIALIZED VIEW.
 	ShowCreateMaterializedView
+	// ShowBackupSchedules is SHOW BACKUP SCHEDULES.
+	ShowBackupSchedules
 )
 
 func init() {
 	extend(
 		show("engine innodb status", ShowEngineStatus, nil),
 		show("binary|master logs", ShowBinaryLogs, nil),
+		show("backup schedules", ShowBackupSchedules, nil),
 		show("binlog events", ShowLogEvents, showLimit),
 		show("replicas", ShowReplicas, nil),
 		show("slave hosts", ShowReplicas, nil),

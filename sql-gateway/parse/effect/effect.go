@@ -71,7 +71,7 @@ var effects = effectsOf(map[Effect][]ast.StmtNode{
 		&ast.CreateBindingStmt{}, &ast.DropBindingStmt{}, &ast.SetBindingStmt{}, &ast.RecommendIndexStmt{}, &ast.PlanReplayerStmt{},
 		&ast.CalibrateResourceStmt{}, &ast.AddQueryWatchStmt{}, &ast.DropQueryWatchStmt{},
 		&ast.BRIEStmt{}, &dialect.BackupStmt{}, &ast.ImportIntoActionStmt{}, &ast.TrafficStmt{},
-		&ast.BinlogStmt{}, &dialect.ReplicationStmt{},
+		&ast.BinlogStmt{}, &dialect.ReplicationStmt{}, &dialect.BackupScheduleStmt{},
 	},
 })
 

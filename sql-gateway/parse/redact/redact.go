@@ -137,7 +137,7 @@ func withoutPassword(text string, mode mysql.SQLMode) string {
 // takesStorageURL reports whether a statement can contain an object store URL.
 func takesStorageURL(node ast.Node) bool {
 	switch n := node.(type) {
-	case *dialect.BackupStmt, *ast.ImportIntoStmt, *ast.LoadDataStmt:
+	case *dialect.BackupStmt, *dialect.BackupScheduleStmt, *ast.ImportIntoStmt, *ast.LoadDataStmt:
 		return true
 	case *ast.ExplainStmt:
 		return takesStorageURL(n.Stmt)

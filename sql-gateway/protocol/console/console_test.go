@@ -218,13 +218,13 @@ func TestMaterializedViews(t *testing.T) {
 func TestViews(t *testing.T) {
 	run(t, "SELECT 'counts'", 0)
 	for _, view := range []string{"cluster", "stores", "memory", "databases", "tables", "statements", "slow", "running", "jobs", "regions", "names",
-		"columnar", "matviews"} {
+		"columnar", "matviews", "backups"} {
 		status, answer := ask(t, open, "/api/"+view, "", nil)
 		require.Equal(t, http.StatusOK, status, answer)
 		var r result
 		require.NoError(t, json.Unmarshal([]byte(answer), &r))
 		require.NotEmpty(t, r.Columns, view)
-		if view != "slow" && view != "running" && view != "jobs" && view != "columnar" && view != "matviews" {
+		if view != "slow" && view != "running" && view != "jobs" && view != "columnar" && view != "matviews" && view != "backups" {
 			require.NotEmpty(t, r.Rows, view)
 		}
 	}

@@ -9,15 +9,17 @@ export function overview() {
   const cards = el("div.cards");
   const stores = el("div");
   const members = el("div");
+  const backups = el("div");
   const period = el("select", { "aria-label": "Period", change: () => fill() }, Object.keys(periods).map((name) => el("option", name)));
   const fill = async () => {
     const [load, memory] = await Promise.all([get(`load${periods[period.value]}`), view("memory")]);
     if (!cards.matches(":hover")) cards.replaceChildren(...tiles(load, memory[0])); // not under the pointer that reads them
   };
   return {
-    nodes: [el("div.bar.title", el("h1", "Overview"), el("label.soft.push", "The last ", period)), cards, el("section.card", el("h2", "Stores"), stores), el("section.card", el("h2", "Cluster"), members)],
+    nodes: [el("div.bar.title", el("h1", "Overview"), el("label.soft.push", "The last ", period)), cards, el("section.card", el("h2", "Stores"), stores), el("section.card", el("h2", "Backups"), backups), el("section.card", el("h2", "Cluster"), members)],
     async refresh() {
-      const [storeRows, memberRows] = await Promise.all([view("stores"), view("cluster"), fill()]);
+      const [storeRows, memberRows, schedules] = await Promise.all([view("stores"), view("cluster"), view("backups").then(backupGrid, note), fill()]);
+      backups.replaceChildren(schedules);
       stores.replaceChildren(storeGrid(storeRows));
       members.replaceChildren(memberGrid(memberRows));
     },
@@ -64,6 +66,22 @@ function disk(r) {
   const [all, free] = [size(r.CAPACITY), size(r.AVAILABLE)];
   if (!all) return el("span.soft", "not known yet");
   return el("div", { title: `${bytes(free)} of ${bytes(all)} are free` }, meter(1 - free / all), el("span.soft", `${Math.round((1 - free / all) * 100)} % of ${bytes(all)}`));
+}
+
+// note stands in for a part that the user may lack the privilege for.
+const note = (error) => el("div.empty", error.message);
+
+function backupGrid(rows) {
+  if (!rows.length) return el("div.empty", "The cluster takes no backups. CREATE BACKUP SCHEDULE starts them.");
+  return grid(rows, [
+    { name: "Schedule", get: (r) => r.Name },
+    { name: "Destination", get: (r) => r.Destination, clip: true },
+    { name: "State", get: (r) => r.State, show: (r) => el(`span.pill.${["running", "starting"].includes(r.State) ? "good" : "bad"}`, r.State) },
+    { name: "Latest restorable time", get: (r) => r.Latest_restorable || "none" },
+    { name: "Earliest", get: (r) => r.Earliest_restorable || "" },
+    { name: "Next full backup", get: (r) => r.Next_full || "" },
+    { name: "Error", get: (r) => r.Error, clip: true },
+  ]);
 }
 
 const roles = { tidb: "gateway", pd: "placement driver", tikv: "store" };
