@@ -1,12 +1,14 @@
 # A cluster of three nodes on one machine: docker compose -f deploy/compose.yaml up
 # Then: mysql --host 127.0.0.1 -u root, and the console at http://127.0.0.1:12321/
 # Clusters that were created with separate roles continue with compose-roles.yaml.
+# To upgrade, replace one container at a time, as docs/operating/containers.md shows. A plain `up` replaces all at once.
 name: scree-nodes
 
 x-process: &process
   image: scree
   restart: unless-stopped
   stop_grace_period: 1m
+  healthcheck: {test: ["CMD", "/scree", "ctl", "ready", "tidb", "localhost:10080"], interval: 5s, start_period: 24h}
 
 services:
   node-1:

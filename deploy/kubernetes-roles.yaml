@@ -42,6 +42,9 @@ spec:
     metadata: {labels: {app: scree, role: pd}}
     spec:
       securityContext: {runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
+      # Disruption budgets do not apply to scaling and updates, which delete pods even while others are down. The preStop hook keeps
+      # a deleted pod running until the others can do without it, which is usually at once, and for at most this time.
+      terminationGracePeriodSeconds: 86400
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -54,6 +57,8 @@ spec:
           env: [{name: NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
           resources: {requests: {cpu: "250m", memory: 1Gi}, limits: {memory: 1Gi}}
           readinessProbe: {httpGet: {path: /pd/api/v2/ready, port: 2379}, periodSeconds: 5, timeoutSeconds: 3}
+          lifecycle:
+            preStop: {exec: {command: ["/scree", "ctl", "can-stop", "localhost:2379", "--wait", "--reserve"]}}
           volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]
       volumes: [{name: tmp, emptyDir: {}}]
   volumeClaimTemplates:
@@ -65,6 +70,7 @@ kind: StatefulSet
 metadata: {name: scree-store}
 spec:
   serviceName: scree-store
+  # Change the number here and apply the file: the next apply would undo a kubectl scale. Do not delete the line, which means 1.
   replicas: 3
   podManagementPolicy: Parallel
   selector: {matchLabels: {app: scree, role: store}}
@@ -72,8 +78,8 @@ spec:
     metadata: {labels: {app: scree, role: store}}
     spec:
       securityContext: {runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
-      # A store hands over its leaders before it stops.
-      terminationGracePeriodSeconds: 60
+      # For the preStop hook, as above.
+      terminationGracePeriodSeconds: 86400
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -89,6 +95,8 @@ spec:
             - {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
           resources: {requests: {cpu: "1", memory: 4Gi}, limits: {memory: 4Gi}}
           readinessProbe: {httpGet: {path: /ready, port: 20180}, periodSeconds: 5, timeoutSeconds: 3}
+          lifecycle:
+            preStop: {exec: {command: ["/scree", "ctl", "can-stop", "localhost:20180", "--wait", "--reserve"]}}
           volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]
       volumes: [{name: tmp, emptyDir: {}}]
   volumeClaimTemplates:

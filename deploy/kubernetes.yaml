@@ -21,12 +21,13 @@ spec:
   selector: {app: scree, role: node}
   ports: [{name: pd, port: 2379}, {name: store, port: 20160}]
 ---
-# The three nodes in --join run the placement drivers. Further replicas add a store and a gateway each.
+# Every node has a store and a gateway, and the cluster keeps placement drivers on three of them. --join is only the way in.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: scree-node}
 spec:
   serviceName: scree-node
+  # Change the number here and apply the file: the next apply would undo a kubectl scale. Do not delete the line, which means 1.
   replicas: 3
   # A node is ready only with a majority, so none may wait for another to become ready.
   podManagementPolicy: Parallel
@@ -35,8 +36,9 @@ spec:
     metadata: {labels: {app: scree, role: node}}
     spec:
       securityContext: {runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
-      # Clients get 15 seconds to end their transactions, and then the node hands over its leaders.
-      terminationGracePeriodSeconds: 60
+      # Disruption budgets do not apply to scaling and updates, which delete pods even while others are down. The preStop hook keeps
+      # a deleted pod running until the others can do without it, which is usually at once, and for at most this time.
+      terminationGracePeriodSeconds: 86400
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -54,6 +56,8 @@ spec:
             - {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
           resources: {requests: {cpu: "2", memory: 6Gi}, limits: {memory: 6Gi}}
           readinessProbe: {httpGet: {path: /ready, port: 10080}, periodSeconds: 5, timeoutSeconds: 3}
+          lifecycle:
+            preStop: {exec: {command: ["/scree", "ctl", "can-stop", "localhost:10080", "--wait", "--reserve"]}}
           volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]
       volumes: [{name: tmp, emptyDir: {}}]
   volumeClaimTemplates:

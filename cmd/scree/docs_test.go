@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -111,12 +112,12 @@ func TestDocsNames(t *testing.T) {
 	}
 }
 
-var arguments = regexp.MustCompile(`(?s)(?:args: |command: |CMD )(\[.*?\])`)
+var arguments = regexp.MustCompile(`(?s)(?:args: |command: |test: |CMD )(\[.*?\])`)
 
 // Containers of the image, of compose and of Kubernetes are started with commands and flags that exist.
 func TestDeployedCommands(t *testing.T) {
 	for file, n := range map[string]int{
-		"Dockerfile": 1, "compose.yaml": 3, "kubernetes.yaml": 1, "compose-roles.yaml": 5, "kubernetes-roles.yaml": 3,
+		"Dockerfile": 1, "compose.yaml": 4, "kubernetes.yaml": 2, "compose-roles.yaml": 10, "kubernetes-roles.yaml": 5,
 	} {
 		text, err := os.ReadFile(filepath.Join("../../deploy", file))
 		require.NoError(t, err)
@@ -125,7 +126,7 @@ func TestDeployedCommands(t *testing.T) {
 		for _, m := range found {
 			var args []string
 			require.NoError(t, json.Unmarshal(m[1], &args), "%s: %s", file, m[1])
-			cmd, rest, err := newRoot().Find(args)
+			cmd, rest, err := newRoot().Find(args[slices.Index(args, "/scree")+1:]) // hooks and health checks name the binary
 			require.NoError(t, err, file)
 			require.True(t, cmd.HasParent(), "%s: %s", file, m[1])
 			require.NoError(t, cmd.ParseFlags(rest), "%s: %s", file, m[1])

@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -31,6 +32,7 @@ type kubernetesObject struct {
 		Template struct {
 			Spec struct {
 				Affinity   map[string]any
+				Grace      int `yaml:"terminationGracePeriodSeconds"`
 				Containers []struct {
 					Args      []string
 					Resources struct{ Requests, Limits map[string]string }
@@ -40,6 +42,9 @@ type kubernetesObject struct {
 							Port int
 						} `yaml:"httpGet"`
 					} `yaml:"readinessProbe"`
+					Lifecycle struct {
+						PreStop struct{ Exec struct{ Command []string } } `yaml:"preStop"`
+					}
 					Mounts []map[string]string `yaml:"volumeMounts"`
 				}
 			}
@@ -94,6 +99,11 @@ func checkKubernetes(t *testing.T, file, service string, wantBudgets map[string]
 		if w.Kind == "StatefulSet" { // members become ready together, so they must start and find each other while not ready
 			require.Equal(t, "Parallel", w.Spec.PodManagement, name)
 			require.True(t, publishesAll[w.Spec.ServiceName], name)
+			// The controller deletes such pods together when it scales down, and in an update while another one is down.
+			hook := []string{"/scree", "ctl", "can-stop", fmt.Sprint("localhost:", ports[role]), "--wait", "--reserve"}
+			require.Equal(t, hook, c.Lifecycle.PreStop.Exec.Command, name)
+			require.Greater(t, pod.Grace, 2*60*60, "%s must outlast pd.max-store-down-time and the repair after it", name)
+			require.GreaterOrEqual(t, w.Spec.Replicas, 3, name)
 		}
 		if types[role] == setting.Gateway {
 			require.Contains(t, strings.Split(c.Args[slices.Index(c.Args, "--console-hosts")+1], ","), service+".$(NAMESPACE).svc")
