@@ -92,7 +92,7 @@ func useTempFiles(f func(*spill.Dir) error) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(path)) }()
-	dir, err := node.OpenSpill(path, nil)
+	dir, err := node.OpenSpill(path, nil, 0)
 	if err != nil {
 		return err
 	}

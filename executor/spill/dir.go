@@ -37,6 +37,8 @@ type Dir struct {
 	fs    FS
 	path  string
 	limit int64
+	// room returns the space that further files may take; nil if the file system has no bound.
+	room  func() (int64, error)
 	names atomic.Uint64
 	used  atomic.Int64
 	// buffers has *frameBuffers.
@@ -45,6 +47,13 @@ type Dir struct {
 
 // NewDir uses fs, which is empty. path is what errors call it; limit bounds the bytes of all files together, 0 does not.
 func NewDir(fs FS, path string, limit int64) *Dir { return &Dir{fs: fs, path: path, limit: limit} }
+
+// Share bounds the files by the space of a disk that others need too. room returns how many more bytes may be written to it. The
+// files take at most half of what that would be without them. Share must be called before the first file is made.
+func (d *Dir) Share(room func() (int64, error)) { d.room = room }
+
+// roomInterval is after how many bytes the room is checked again.
+const roomInterval = 1 << 20
 
 // Used is the size of all files together in bytes.
 func (d *Dir) Used() int64 { return d.used.Load() }
@@ -56,10 +65,28 @@ func (d *Dir) nextName() string { return strconv.FormatUint(d.names.Add(1), 36) 
 
 // grow counts n bytes more.
 func (d *Dir) grow(n int64) error {
-	if used := d.used.Add(n); d.limit > 0 && used > d.limit {
+	err := d.admit(d.used.Add(n), n)
+	if err != nil {
 		d.used.Add(-n)
+	}
+	return err
+}
+
+// admit returns an error unless the files may have used bytes, of which n are yet to be written.
+func (d *Dir) admit(used, n int64) error {
+	if d.limit > 0 && used > d.limit {
 		return value.Errorf(value.CodeMemoryQuota, "Your query has been cancelled due to exceeding the allowed memory limit "+
 			"for a single SQL query, and the limit of %d bytes for temporary files in %s", d.limit, d.path)
+	}
+	if d.room == nil || used/roomInterval == (used-n)/roomInterval {
+		return nil
+	}
+	room, err := d.room()
+	if err == nil && used > room-n {
+		err = fmt.Errorf("they have reached their limit of %d MiB, which is half of the disk's spare space", max(room+used-n, 0)/2>>20)
+	}
+	if err != nil {
+		return d.failed(err)
 	}
 	return nil
 }

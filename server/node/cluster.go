@@ -83,7 +83,7 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 	if o.Keys != nil {
 		c.stopRenewal = renewKeys(o)
 	}
-	if c.spill, err = OpenSpill(filepath.Join(o.Dir, "spill"), o.Keys); err != nil {
+	if c.spill, err = OpenSpill(filepath.Join(o.Dir, "spill"), o.Keys, o.Raft.DiskReserveBytes); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 	o.Coprocessor.Spill, o.Coprocessor.Modules, c.memory = c.spill, &c.modules, o.Coprocessor.Memory

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -10,14 +11,16 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/storage/engine"
 	"github.com/scree-db/scree/storage/engine/encryption"
 )
 
 // spillFS is a directory for what queries cannot hold in memory.
 type spillFS string
 
-// OpenSpill makes the directory and removes what a process before has left there.
-func OpenSpill(path string, keys *encryption.Keyring) (*spill.Dir, error) {
+// OpenSpill makes the directory and removes what a process before has left there. reserve is storage.reserve-space, or 0
+// for its default.
+func OpenSpill(path string, keys *encryption.Keyring, reserve uint64) (*spill.Dir, error) {
 	if err := os.MkdirAll(path, 0o755); err != nil {
 		return nil, fmt.Errorf("directory of temporary files: %w", err)
 	}
@@ -33,10 +36,23 @@ func OpenSpill(path string, keys *encryption.Keyring) (*spill.Dir, error) {
 			return nil, fmt.Errorf("empty the directory of temporary files: %w", err)
 		}
 	}
+	var files spill.FS = spillFS(path)
 	if keys != nil {
-		return spill.NewDir(encryptedSpillFS{keys.FS(nil), path}, path, 0), nil
+		files = encryptedSpillFS{keys.FS(nil), path}
 	}
-	return spill.NewDir(spillFS(path), path, 0), nil
+	dir := spill.NewDir(files, path, 0)
+	dir.Share(func() (int64, error) { return spillRoom(hostFS(), path, reserve) })
+	return dir, nil
+}
+
+// spillRoom returns the free space of a disk beyond the reserve, below which stores refuse writes.
+func spillRoom(fs vfs.FS, path string, reserve uint64) (int64, error) {
+	usage, err := fs.GetDiskUsage(path)
+	if err != nil {
+		return 0, fmt.Errorf("determine the free space: %w", err)
+	}
+	reserve = engine.Space{Total: usage.TotalBytes}.Reserve(cmp.Or(reserve, engine.DefaultReserveBytes))
+	return int64(usage.AvailBytes) - int64(reserve), nil
 }
 
 func (s spillFS) Create(name string) (io.WriteCloser, error) {

@@ -16,7 +16,7 @@ import (
 // What a process left is gone when the next one opens the directory; what is not a run stays.
 func TestOpenSpill(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "spill")
-	dir, err := OpenSpill(path, nil)
+	dir, err := OpenSpill(path, nil, 0)
 	require.NoError(t, err)
 	bigint := &tipb.FieldType{Tp: column.TypeLongLong}
 	b := column.NewBuilder(bigint, 1)
@@ -35,7 +35,7 @@ func TestOpenSpill(t *testing.T) {
 	require.NoError(t, r.Close())
 
 	require.NoError(t, os.WriteFile(filepath.Join(path, "README"), nil, 0o600))
-	_, err = OpenSpill(path, nil)
+	_, err = OpenSpill(path, nil, 0)
 	require.NoError(t, err)
 	left, err := os.ReadDir(path)
 	require.NoError(t, err)
