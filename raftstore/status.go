@@ -46,10 +46,10 @@ func (rt *router) Regions() []RegionStatus {
 	return out
 }
 
-// SharedRegions lists the regions led here that other stores have peers of, in no order, without those that hibernate.
+// SharedRegions lists the regions led here that other stores have peers of, in no order.
 func (rt *router) SharedRegions() (out []RegionStatus) {
 	for _, p := range rt.regions.all() {
-		if r := p.role.Load(); r.isLeader && !r.alone && !p.hibernates.Load() {
+		if r := p.role.Load(); r.isLeader && !r.alone {
 			out = append(out, p.status())
 		}
 	}

@@ -109,7 +109,7 @@ func (s *Store) salvage(region *metapb.Region, newer []*metapb.Region, lost []ui
 		part.Id, part.Peers = id, []*metapb.Peer{{Id: id + 1, StoreId: s.id}}
 		part.RegionEpoch = &metapb.RegionEpoch{Version: region.RegionEpoch.GetVersion(), ConfVer: 1}
 	}
-	if err := s.member.ReportComplete(s.ctx, s.raft.CompleteTS([]*metapb.Region{region})); err != nil {
+	if err := s.reportComplete([]*metapb.Region{region}); err != nil {
 		return err
 	}
 	s.raft.Salvage(region, parts, lost)

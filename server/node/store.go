@@ -445,6 +445,7 @@ func (s *Store) serve() error {
 	s.spawn(s.heartbeats)
 	s.spawn(s.watchRaft)
 	s.runOnData(s.keepStamping)
+	s.runOnData(s.keepComplete)
 	s.runOnData(s.maintainDisk)
 	s.runOnData(s.shrinkCaches)
 	s.runOnData(s.collector.Run)

@@ -51,7 +51,7 @@ func (s *Store) forsake(regions []*metapb.Region, lost []uint64) error {
 	if len(regions) == 0 {
 		return nil
 	}
-	if err := s.member.ReportComplete(s.ctx, s.raft.CompleteTS(regions)); err != nil {
+	if err := s.reportComplete(regions); err != nil {
 		return err
 	}
 	for _, region := range regions {

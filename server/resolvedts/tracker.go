@@ -68,6 +68,11 @@ const noLocks = math.MaxUint64
 const patience = 10 * time.Second
 
 const (
+	// idleAge is the age of its timestamp at which a hibernating region is woken for a new one. An unsafe recovery returns to the
+	// oldest timestamp of all regions, which must not be older than garbage collection allows.
+	idleAge = 2 * time.Minute
+	// wakesMax bounds the hibernating regions of one look.
+	wakesMax = 256
 	// snapshotsMax bounds the regions looked at together: some wait for their followers.
 	snapshotsMax = 32
 	// snapshotTimeout bounds the look at one region, and the call of one store.
@@ -127,7 +132,14 @@ func (t *Tracker) look(ctx context.Context, ts uint64) map[uint64][]*kvrpcpb.Lea
 	news, known := map[uint64][]*kvrpcpb.LeaderInfo{}, map[uint64]bound{}
 	var looks errgroup.Group
 	looks.SetLimit(snapshotsMax)
+	wakes := 0
 	for _, r := range t.d.Regions.SharedRegions() {
+		if r.Hibernates {
+			if r.SafeTS > tso.Sub(ts, idleAge) || wakes == wakesMax {
+				continue
+			}
+			wakes++
+		}
 		looks.Go(func() error {
 			info, b, err := t.resolve(ctx, &r, ts)
 			if err != nil {

@@ -6,11 +6,13 @@ import (
 	"math"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/server/resolvedts"
 	"github.com/scree-db/scree/storage"
@@ -22,6 +24,7 @@ import (
 type regions struct {
 	*storagetest.Store
 	leads bool
+	idle  bool
 	index uint64
 	safe  uint64
 }
@@ -33,7 +36,7 @@ func (r *regions) SharedRegions() []raftstore.RegionStatus {
 	region := storagetest.Region()
 	region.Peers = append(region.Peers, &metapb.Peer{Id: 9, StoreId: 10})
 	return []raftstore.RegionStatus{{
-		Region: region, PeerID: storagetest.PeerID, IsLeader: true, Term: storagetest.Term,
+		Region: region, PeerID: storagetest.PeerID, IsLeader: true, Term: storagetest.Term, Hibernates: r.idle, SafeTS: r.safe,
 	}}
 }
 
@@ -201,4 +204,13 @@ func TestLockScanIsBounded(t *testing.T) {
 	resp, err := r.txn.Get(context.Background(), &kvrpcpb.GetRequest{Context: pb, Key: []byte("z"), Version: 89})
 	require.NoError(t, err)
 	require.NotNil(t, resp.Error.GetLocked())
+}
+
+// A hibernating region is left alone until its timestamp is two minutes old.
+func TestIdleRegionIsRenewed(t *testing.T) {
+	r, begin := newRig(t), time.Unix(1_700_000_000, 0)
+	first := r.resolved(tso.At(begin))
+	r.regions.idle = true
+	require.Equal(t, first, r.resolved(tso.At(begin.Add(time.Minute))))
+	require.Greater(t, r.resolved(tso.At(begin.Add(3*time.Minute))), tso.At(begin.Add(2*time.Minute)))
 }

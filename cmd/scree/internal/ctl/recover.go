@@ -27,6 +27,8 @@ const (
 	recoveryBarrier      = "recovery"
 	recoveryBarrierTTL   = 24 * time.Hour
 	recoveryPollInterval = 500 * time.Millisecond
+	// recoveryHold names the barrier of holdSafePoint. It expires if the command is interrupted.
+	recoveryHold, recoveryHoldTTL = "recovery-in-progress", 10 * time.Minute
 )
 
 // Recovery is the outcome of an unsafe recovery, which restores regions that have lost a majority of their replicas.
@@ -67,6 +69,7 @@ func (a *Admin) RecoverStores(ctx context.Context, ids []uint64) (*Table, Recove
 	if err != nil {
 		return nil, Recovery{}, err
 	}
+	a.holdSafePoint(ctx)
 	status, err := a.awaitRecovery(ctx)
 	if err != nil {
 		return nil, Recovery{}, err
@@ -76,6 +79,9 @@ func (a *Admin) RecoverStores(ctx context.Context, ids []uint64) (*Table, Recove
 	r.Complete = tso.At(tso.Time(status.Complete))
 	if r.Complete > 0 {
 		r.Unreadable = a.PD.SetGCBarrier(ctx, recoveryBarrier, r.Complete, recoveryBarrierTTL)
+	}
+	if err := a.PD.DeleteGCBarrier(ctx, recoveryHold); err != nil {
+		a.Notify(fmt.Sprintf("garbage collection stays paused for up to %v: %v", recoveryHoldTTL, err))
 	}
 	if r.Unreadable != nil {
 		state, err := a.PD.GCState(ctx)
@@ -102,6 +108,18 @@ func (a *Admin) RecoverStores(ctx context.Context, ids []uint64) (*Table, Recove
 	}
 	t, err := regionsTable(regions, names)
 	return t, r, err
+}
+
+// holdSafePoint keeps garbage collection where it is until the recovery knows its complete timestamp. A gateway that starts after
+// a long outage would otherwise pass that timestamp at once. The recovery does not depend on it.
+func (a *Admin) holdSafePoint(ctx context.Context) {
+	state, err := a.PD.GCState(ctx)
+	if err == nil {
+		err = a.PD.SetGCBarrier(ctx, recoveryHold, max(state.GetTxnSafePoint(), 1), recoveryHoldTTL)
+	}
+	if err != nil {
+		a.Notify(fmt.Sprintf("cannot hold back garbage collection during the recovery: %v", err))
+	}
 }
 
 // repairCatalog advances the id counters if the catalog may have been rolled back, and waits for the running gateways to load it.
