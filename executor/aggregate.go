@@ -248,7 +248,7 @@ func (a *aggregation) split(ctx context.Context, depth int) (err error) {
 	}
 	t := a.table
 	for from := 0; from < t.count; from += column.BatchSize {
-		if err := ctx.Err(); err != nil {
+		if err := checkpoint(ctx); err != nil {
 			return err
 		}
 		b, err := t.output(from, min(from+column.BatchSize, t.count), true)

@@ -31,7 +31,7 @@ func (o *overflow) drain(ctx context.Context, acc *account, depth int) (err erro
 		o.parts.frame /= o.among
 	}
 	return o.set.Drain(func(pairs []arrow.Array, rows int) error {
-		if err := ctx.Err(); err != nil {
+		if err := checkpoint(ctx); err != nil {
 			return err
 		}
 		return o.parts.add(Batch{Cols: pairs, Rows: rows}, pairs)

@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/internal/overload"
 )
 
 // evaluator reads the input of an aggregation and evaluates the group-by expressions and arguments of its groupPlan.
@@ -61,6 +62,7 @@ func newEvaluator(in Operator, exprs *exprSet, p *groupPlan) *evaluator {
 
 // next returns the next input batch.
 func (e *evaluator) next(ctx context.Context) (Batch, error) {
+	overload.Yield()
 	clear(e.computed)
 	if e.scan != nil {
 		return e.scan.NextRows(ctx)

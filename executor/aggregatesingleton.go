@@ -111,7 +111,7 @@ func (a *aggregation) addSingletons(ctx context.Context, cols []arrow.Array, row
 		}
 	}
 	for len(s.batches) > 0 {
-		if err := ctx.Err(); err != nil {
+		if err := checkpoint(ctx); err != nil {
 			return err
 		}
 		b := s.pop()
@@ -133,14 +133,14 @@ func (a *aggregation) nextSingletons(ctx context.Context) (Batch, error) {
 	if s.filter == nil {
 		s.filter = agg.NewRepeatFilter(s.rows, s.repeats())
 		for _, b := range s.batches {
-			if err := ctx.Err(); err != nil {
+			if err := checkpoint(ctx); err != nil {
 				return Batch{}, err
 			}
 			s.filter.Add(b.hashes)
 		}
 	}
 	for len(s.batches) > 0 {
-		if err := ctx.Err(); err != nil {
+		if err := checkpoint(ctx); err != nil {
 			return Batch{}, err
 		}
 		b := s.pop()

@@ -215,7 +215,7 @@ func (j *hashJoin) Next(ctx context.Context) (Batch, error) {
 		return j.split.nextBatch(ctx)
 	}
 	for !j.done {
-		if err := ctx.Err(); err != nil { // candidates without a pair can go on for long
+		if err := checkpoint(ctx); err != nil { // candidates without a pair can go on for long
 			return Batch{}, err
 		}
 		if !j.probe.active {

@@ -52,7 +52,7 @@ func mergeRuns(ctx context.Context, runs []*spill.Run, l runLayout) (run *spill.
 	}
 	w := l.dir.NewWriter(l.types)
 	for left := l.limit; ; {
-		if err = ctx.Err(); err != nil {
+		if err = checkpoint(ctx); err != nil {
 			break
 		}
 		var b Batch

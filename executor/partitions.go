@@ -203,7 +203,7 @@ func newRunSource(fields []*tipb.FieldType, run *spill.Run) (*runSource, error) 
 func (s *runSource) Fields() []*tipb.FieldType { return s.fields }
 
 func (s *runSource) Next(ctx context.Context) (Batch, error) {
-	if err := ctx.Err(); err != nil {
+	if err := checkpoint(ctx); err != nil {
 		return Batch{}, err
 	}
 	return s.Reader.Next()
@@ -217,7 +217,7 @@ func readRun(ctx context.Context, run *spill.Run, use func(Batch) error) error {
 	}
 	for err == nil {
 		var b Batch
-		if err = ctx.Err(); err != nil {
+		if err = checkpoint(ctx); err != nil {
 			break
 		}
 		if b, err = in.Next(); err == nil {

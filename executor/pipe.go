@@ -197,7 +197,7 @@ func (v *values) Fields() []*tipb.FieldType { return v.fields }
 func (v *values) Close() error              { return nil }
 
 func (v *values) Next(ctx context.Context) (Batch, error) {
-	if err := ctx.Err(); err != nil {
+	if err := checkpoint(ctx); err != nil {
 		return Batch{}, err
 	}
 	for len(v.batches) > 0 {

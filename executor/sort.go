@@ -226,7 +226,7 @@ func rowNumbers(n int) []int32 {
 // output puts out the next ordered rows.
 func (s *sorted) output(ctx context.Context) (Batch, error) {
 	if s.merge != nil {
-		if err := ctx.Err(); err != nil {
+		if err := checkpoint(ctx); err != nil {
 			return Batch{}, err
 		}
 		b, err := s.merge.nextBatch(min(batchRows(s.x), s.limit-s.next))

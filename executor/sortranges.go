@@ -254,7 +254,7 @@ func inParallel(ctx context.Context, n, workers int, f func(worker, task int) er
 	errs := make([]error, max(min(workers, n), 1))
 	work := func(worker int) {
 		for task := int(next.Add(1)) - 1; task < n && errs[worker] == nil; task = int(next.Add(1)) - 1 {
-			if errs[worker] = ctx.Err(); errs[worker] == nil {
+			if errs[worker] = checkpoint(ctx); errs[worker] == nil {
 				errs[worker] = Guarded(func() error { return f(worker, task) })
 			}
 		}

@@ -220,7 +220,7 @@ func (c *cursor) forget(row int64) {
 func (c *cursor) each(ctx context.Context, from, to int64, f func(b Batch, i, j int) error) error {
 	for from < to {
 		b, i, err := c.at(from)
-		if err = errors.Join(err, ctx.Err()); err != nil {
+		if err = errors.Join(err, checkpoint(ctx)); err != nil {
 			return err
 		}
 		n := min(int64(b.Rows-i), to-from)

@@ -13,6 +13,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 	"github.com/pingcap/kvproto/pkg/raft_serverpb"
 
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/raftstore/raftlog"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/engine"
@@ -112,6 +113,7 @@ type Deps struct {
 	// IngestsLocks reports whether they can all ingest locks too; nil: they cannot.
 	IngestsLocks func() bool
 	Clock        Clock        // nil: SystemClock
+	Slowdown     func() int   // by how much timeouts are stretched, see slowdown.go; nil: overload.Factor
 	Tasks        Tasks        // nil: goroutines; see Stepper
 	Rand         *rand.Rand   // spreads periodic work; nil: not spread
 	Logger       *slog.Logger // nil: slog.Default()
@@ -311,6 +313,9 @@ func (d Deps) withDefaults() Deps {
 	}
 	if d.Ingests == nil {
 		d.Ingests = func() bool { return false }
+	}
+	if d.Slowdown == nil {
+		d.Slowdown = overload.Factor
 	}
 	if d.Clock == nil {
 		d.Clock = SystemClock{}

@@ -127,7 +127,8 @@ func (l *writeLoop) checkSyncs() {
 	if len(l.inFlight) > 0 {
 		late = l.now.Sub(l.inFlight[0].begun)
 	}
-	stuck := late >= stuckSurely || late >= stuckAfter && (l.stuck || l.isBehind())
+	waited := late / time.Duration(l.slowdown) // a sync also waits for a CPU
+	stuck := waited >= stuckSurely || waited >= stuckAfter && (l.stuck || l.isBehind())
 	if stuck == l.stuck {
 		return
 	}

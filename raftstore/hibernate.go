@@ -195,7 +195,7 @@ func (l *writeLoop) tickRemoteStores() {
 		case c == nil:
 		case l.store.health.unfit():
 			l.wakeDependents(c)
-		case l.now.Sub(c.heard) > l.store.cfg.electionTime():
+		case l.now.Sub(c.heard) > l.store.cfg.electionTime()*time.Duration(l.slowdown):
 			for _, p := range l.wakeDependents(c) {
 				p.catchUpTicks()
 			}

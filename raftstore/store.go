@@ -36,6 +36,7 @@ type Store struct {
 
 	applyLoops []*applyLoop
 	openedAt   time.Time
+	slowdown   func() int
 
 	sup       *supervisor     // goroutines, background jobs, shutdown
 	disk      *regionStorage  // persistent state of regions
@@ -88,7 +89,7 @@ func assemble(config Config, d Deps) *Store {
 	log := d.Logger.With("store", config.StoreID)
 	s := &Store{
 		cfg: config, data: d.Data, raftLog: d.Log, transport: d.Transport, placement: d.Placement, observer: d.Observer,
-		writes: d.Writes, guard: d.Guard, clock: d.Clock, rand: d.Rand, log: log, metrics: newMetrics(),
+		writes: d.Writes, guard: d.Guard, clock: d.Clock, rand: d.Rand, log: log, metrics: newMetrics(), slowdown: d.Slowdown,
 	}
 	cfg := &s.cfg
 	s.sup = newSupervisor(cfg.StoreID, d.Tasks, log)

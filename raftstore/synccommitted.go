@@ -17,7 +17,7 @@ func (s *Store) SyncCommitted() error {
 		synced[i] = make(chan struct{})
 		l.post(func(l *writeLoop) { l.syncHardStates(synced[i]) })
 	}
-	timeout, stop := s.clock.NewTicker(syncCommittedWait)
+	timeout, stop := s.clock.NewTicker(syncCommittedWait * time.Duration(s.slowdown()))
 	defer stop()
 	for _, done := range synced {
 		select {

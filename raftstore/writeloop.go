@@ -64,6 +64,9 @@ type writeLoop struct {
 
 	companions map[uint64]*remoteStore // by store id, see hibernate.go
 	beats      int                     // ticks with companions
+
+	tickCount uint64
+	slowdown  int // at the last tick; see slowdown.go
 }
 
 // event is an item of a write loop's mailbox: a function to run in the loop, or the frequent kinds, spelled out.
@@ -86,14 +89,15 @@ const earlyMax = 1024
 
 func newWriteLoop(s *Store) *writeLoop {
 	return &writeLoop{
-		store:  s,
-		outbox: newOutbox(s.transport),
-		box:    newMailbox[event](),
-		peers:  map[uint64]*peer{},
-		batch:  s.raftLog.NewBatch(),
-		starts: newMailbox[*logWrite](),
-		syncs:  newMailbox[*logWrite](),
-		early:  map[uint64]*raft_serverpb.RaftMessage{},
+		store:    s,
+		slowdown: 1,
+		outbox:   newOutbox(s.transport),
+		box:      newMailbox[event](),
+		peers:    map[uint64]*peer{},
+		batch:    s.raftLog.NewBatch(),
+		starts:   newMailbox[*logWrite](),
+		syncs:    newMailbox[*logWrite](),
+		early:    map[uint64]*raft_serverpb.RaftMessage{},
 
 		deferred:   newMailbox[event](),
 		lastFirst:  map[uint64]uint64{},
@@ -352,9 +356,12 @@ func (l *writeLoop) setTicking(p *peer) {
 
 // tick ticks the peers that need it. None of them leaves or enters the list meanwhile: that takes messages, or a Ready.
 func (l *writeLoop) tick() {
+	l.tickCount, l.slowdown = l.tickCount+1, l.store.slowdown()
 	l.checkSyncs()
 	for _, p := range l.active {
-		p.tick()
+		if !l.skipsTick(p) {
+			p.tick()
+		}
 	}
 	if len(l.companions) > 0 {
 		l.tickRemoteStores()

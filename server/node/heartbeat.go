@@ -7,6 +7,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/raftstore"
 )
 
@@ -55,7 +56,7 @@ func (s *Store) term(regionID uint64) (term uint64, ok bool) {
 
 func (s *Store) heartbeat(ctx context.Context, health raftstore.Health) (*pdpb.RecoveryPlan, error) {
 	s.manager.Retain(s.term)
-	ctx, cancel := context.WithTimeout(ctx, heartbeatTimeout)
+	ctx, cancel := context.WithTimeout(ctx, overload.Stretch(heartbeatTimeout))
 	defer cancel()
 	disk, err := diskUsage(s.opts.FS, s.opts.Dir)
 	if err != nil {

@@ -3,6 +3,8 @@ package pd
 import (
 	"cmp"
 	"time"
+
+	"github.com/scree-db/scree/internal/overload"
 )
 
 // EtcdConfig tunes a member's embedded etcd and the election of the leader. Zero values select the defaults.
@@ -36,7 +38,11 @@ func (c EtcdConfig) withDefaults() EtcdConfig {
 const etcdTick = 50 * time.Millisecond
 
 // attemptTimeout bounds one attempt to acquire or renew the lease, because a request to an etcd leader that has stopped is lost.
-func (c EtcdConfig) attemptTimeout() time.Duration { return max(c.ElectionTimeout, time.Second) }
+func (c EtcdConfig) attemptTimeout() time.Duration {
+	return overload.Stretch(max(c.ElectionTimeout, time.Second))
+}
 
 // detachTimeout is how long a member may be without a quorum before it refuses clients. It exceeds the time of an election.
-func (c EtcdConfig) detachTimeout() time.Duration { return 2*c.ElectionTimeout + time.Second }
+func (c EtcdConfig) detachTimeout() time.Duration {
+	return overload.Stretch(2*c.ElectionTimeout + time.Second)
+}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/pdclient"
+	"github.com/scree-db/scree/internal/overload"
 )
 
 // This file moves the leadership away from a member that no client reaches, not even through a relay. Every client checks the
@@ -114,7 +115,7 @@ func (h *handover) lead(ctx context.Context, term *leaderTerm, request, offer st
 	if h.silent++; calls != h.calls || term != h.term {
 		h.term, h.calls, h.silent = term, calls, 0
 	}
-	switch cutOff := h.silent >= int(silenceMax/handoverPoll) && term.IsBootstrapped(); {
+	switch cutOff := h.silent >= int(overload.Stretch(silenceMax)/handoverPoll) && term.IsBootstrapped(); {
 	case !cutOff && request != "":
 		_, err = h.s.client.Delete(ctx, keyHandover, clientv3.WithPrefix())
 	case cutOff && request != record:

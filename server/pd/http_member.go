@@ -12,6 +12,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/server/authz"
 )
 
@@ -67,7 +68,7 @@ func (s *Server) Ready(ctx context.Context) error {
 	if s.etcd.Server.IsLearner() {
 		return errors.New("this placement driver is still joining")
 	}
-	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	ctx, cancel := context.WithTimeout(ctx, overload.Stretch(readyTimeout))
 	defer cancel()
 	resp, err := s.client.Get(ctx, keyLeader) // linearizable: it needs a quorum, and waits for this member to catch up
 	switch {

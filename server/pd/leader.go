@@ -14,6 +14,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/scree-db/scree/internal/overload"
 )
 
 // This file implements leader election among placement drivers. The leader is the member whose record is stored under keyLeader,
@@ -158,10 +160,10 @@ func (e *elections) awaitVacancy(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// ttl returns the lease TTL for the current number of voters.
+// ttl returns the lease TTL for the current number of voters and the current load.
 func (e *elections) ttl() time.Duration {
 	if e.voters() > 1 {
-		return e.config.Lease
+		return overload.Stretch(e.config.Lease)
 	}
 	return soleTTL
 }

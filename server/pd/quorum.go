@@ -119,9 +119,9 @@ func (s streamWithContext) Context() context.Context { return s.ctx }
 // watchQuorum keeps s.attachment up to date until ctx is done. A linearizable read needs a round trip to etcd's leader, and one
 // from there to a majority.
 func (s *Server) watchQuorum(ctx context.Context) {
-	limit := s.o.Etcd.detachTimeout()
 	for confirmed := time.Now(); clock.Sleep(ctx, quorumPoll) == nil; {
 		var err error
+		limit := s.o.Etcd.detachTimeout()
 		if s.voters() > 1 {
 			attempt, cancel := context.WithTimeout(ctx, limit)
 			err = s.etcd.Server.LinearizableReadNotify(attempt)

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
@@ -21,13 +22,14 @@ import (
 const certCheckInterval = time.Hour
 
 // startMaintenance starts a goroutine that checks the certificates periodically and on SIGHUP, until stop is called. SIGHUP also
-// reopens the log files, for external log rotation.
+// reopens the log files, for external log rotation. Another goroutine watches for a shortage of CPU time.
 func startMaintenance(secure *certificate.Mutual, log *slog.Logger) (stop func()) {
 	hangup := make(chan os.Signal, 1)
 	if !term.IsTerminal(int(os.Stdin.Fd())) { // on a terminal, SIGHUP keeps its default action and ends the process
 		signal.Notify(hangup, syscall.SIGHUP)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
+	go overload.Monitor(ctx, log)
 	go func() {
 		tick := time.NewTicker(certCheckInterval)
 		defer tick.Stop()

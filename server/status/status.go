@@ -20,6 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/server/authz"
 	"github.com/scree-db/scree/server/stopcheck"
 )
@@ -149,7 +150,7 @@ const readyTimeout = 2 * time.Second
 
 func readyHandler(check func(context.Context) error) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := context.WithTimeout(r.Context(), readyTimeout)
+		ctx, cancel := context.WithTimeout(r.Context(), overload.Stretch(readyTimeout))
 		defer cancel()
 		if err := check(ctx); err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)

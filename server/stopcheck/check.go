@@ -40,7 +40,7 @@ type Checker struct {
 // New returns a checker. secure is nil for a cluster without TLS.
 func New(cluster Cluster, secure *certificate.Mutual) *Checker {
 	transport := &http.Transport{DialTLSContext: secure.DialTLS, DisableKeepAlives: true}
-	return &Checker{cluster: cluster, scheme: secure.Scheme(), http: &http.Client{Transport: transport, Timeout: requestTimeout}}
+	return &Checker{cluster: cluster, scheme: secure.Scheme(), http: &http.Client{Transport: transport}}
 }
 
 // Check returns nil if the target may be stopped, and otherwise the reason why not.

@@ -14,6 +14,7 @@ import (
 	pdhttp "github.com/tikv/pd/client/http"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/raftstore"
 )
 
@@ -45,7 +46,7 @@ const (
 
 // surveyDrivers asks each voting placement driver whether it has caught up with a majority.
 func (c *Checker) surveyDrivers(ctx context.Context) (quorum, error) {
-	listing, cancel := context.WithTimeout(ctx, requestTimeout)
+	listing, cancel := context.WithTimeout(ctx, overload.Stretch(requestTimeout))
 	defer cancel()
 	addrs, err := c.cluster.Voters(listing)
 	if err != nil {
@@ -87,7 +88,7 @@ func (s *survey) name(id uint64) string {
 }
 
 func (c *Checker) newSurvey(ctx context.Context) (*survey, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, overload.Stretch(requestTimeout))
 	defer cancel()
 	infos, err := c.cluster.StoreInfos(ctx)
 	if err != nil {
@@ -148,6 +149,8 @@ func (s *survey) collectRegions() {
 
 // get requests a page, and decodes it into doc unless that is nil.
 func (c *Checker) get(ctx context.Context, addr, path string, doc any) error {
+	ctx, cancel := context.WithTimeout(ctx, overload.Stretch(requestTimeout))
+	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.scheme+"://"+addr+path, nil)
 	if err != nil {
 		return err

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/internal/net/direct"
+	"github.com/scree-db/scree/internal/overload"
 )
 
 const (
@@ -250,12 +251,12 @@ func (p *livePeer) watch() {
 			heard, quiet = now, 0
 			continue
 		}
-		switch quiet++; quiet {
-		case probeTicks:
+		switch quiet++; {
+		case quiet == probeTicks:
 			for range p.probes() {
 				go p.probe()
 			}
-		case silentTicks:
+		case quiet >= silentTicks*overload.Factor():
 			p.giveUp()
 			quiet = 0
 		}
@@ -295,7 +296,7 @@ func (p *livePeer) probes() (n int) {
 
 // probe makes the peer send something. What it answers does not matter.
 func (p *livePeer) probe() {
-	ctx, cancel := context.WithTimeout(context.Background(), (silentTicks-probeTicks)*p.tick)
+	ctx, cancel := context.WithTimeout(context.Background(), overload.Stretch((silentTicks-probeTicks)*p.tick))
 	defer cancel()
 	_, _ = grpc_health_v1.NewHealthClient(p.conn.Load()).Check(ctx, &grpc_health_v1.HealthCheckRequest{})
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/overload"
 )
 
 const (
@@ -198,7 +199,7 @@ func (r *Router) plan(addr string) (relays []string, restored <-chan struct{}, h
 		return nil, nil, 0
 	}
 	delete(r.searched, addr)
-	headStart, last := directHeadStart, ""
+	headStart, last := overload.Stretch(directHeadStart), ""
 	if link := r.broken[addr]; link != nil {
 		link.used, restored, last = time.Now(), link.restored, link.relay
 	}
@@ -313,7 +314,7 @@ func (r *Router) probe(ctx context.Context, addr string) error {
 		return err
 	}
 	defer conn.Close()
-	ctx, cancel := context.WithTimeout(ctx, linkProbeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, overload.Stretch(linkProbeTimeout))
 	defer cancel()
 	_, err = grpc_health_v1.NewHealthClient(conn).Check(ctx, &grpc_health_v1.HealthCheckRequest{})
 	switch status.Code(err) {

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/overload"
 )
 
 // Path is the HTTP path of the upgrade request.
@@ -118,7 +119,7 @@ func (c *Client) run() {
 }
 
 func (c *Client) connect() (*clientConn, error) {
-	ctx, cancel := context.WithTimeout(c.ctx, connectTimeout)
+	ctx, cancel := context.WithTimeout(c.ctx, overload.Stretch(connectTimeout))
 	defer cancel()
 	tcp, err := c.opts.Dial(ctx, c.addr)
 	if err != nil {

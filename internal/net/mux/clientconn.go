@@ -12,6 +12,8 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/scree-db/scree/internal/overload"
 )
 
 const (
@@ -112,7 +114,7 @@ func (c *clientConn) watch(ctx context.Context, o *ClientOptions) error {
 		if quiet++; c.heard.Swap(false) || quiet == 1 && !c.waits() {
 			quiet = 0
 		}
-		if quiet == silentTicks {
+		if quiet >= silentTicks*overload.Factor() {
 			return errSilent
 		}
 		if quiet == 1 && o.onQuiet != nil {

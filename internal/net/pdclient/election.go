@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/overload"
 )
 
 // DriverHeader is the gRPC metadata key that marks the calls of a process with a placement driver. Its value is DriverAlone, or the
@@ -45,7 +46,7 @@ func WaitForLeader(ctx context.Context) context.Context {
 // and an election if there are several members.
 func (c *Client) failoverTime() time.Duration {
 	if len(c.urls()) > 1 {
-		return 10 * time.Second
+		return overload.Stretch(10 * time.Second)
 	}
 	return time.Second
 }

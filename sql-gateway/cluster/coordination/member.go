@@ -144,7 +144,7 @@ func (m *Member) renew() {
 			return
 		}
 		sent := time.Now()
-		ctx, cancel := context.WithTimeout(m.ctx, renewEvery)
+		ctx, cancel := context.WithTimeout(m.ctx, min(renewEvery, abandonAfter-sent.Sub(renewed)))
 		_, err := m.etcd.KeepAliveOnce(ctx, m.lease.Load().id)
 		cancel()
 		switch {
@@ -152,7 +152,7 @@ func (m *Member) renew() {
 			renewed, wait = sent, renewEvery
 		case m.ctx.Err() != nil:
 			return
-		case errors.Is(err, rpctypes.ErrLeaseNotFound), time.Since(renewed) > abandonAfter-renewEvery:
+		case errors.Is(err, rpctypes.ErrLeaseNotFound), time.Since(renewed) > abandonAfter-retryEvery:
 			m.log.Warn("gateway lease lost; closing connections that hold user-level locks", "err", err)
 			m.rejoin()
 			renewed, wait = time.Now(), renewEvery

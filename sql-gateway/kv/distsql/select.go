@@ -18,6 +18,7 @@ import (
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -447,6 +448,7 @@ func (s *selector) Next(ctx context.Context) (executor.Batch, error) {
 			return executor.Batch{}, err
 		}
 	}
+	overload.Yield()
 	if s.req.Governor == nil {
 		return s.next(ctx)
 	}

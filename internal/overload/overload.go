@@ -1,0 +1,110 @@
+// Package overload measures how long the goroutines of this process wait for a CPU, and stretches timeouts accordingly.
+//
+// A process without enough CPU is late with its heartbeats, and reads the responses of others late. With fixed timeouts it would
+// give up leases, leaders and connections that work, and the elections and retries that follow need yet more CPU. Timeouts that
+// detect failures are therefore multiplied by Factor. Those on which correctness depends are not.
+//
+// The state belongs to the process, as the Go scheduler does. Factor is 1 unless Monitor runs, so tests and simulations are
+// unaffected.
+package overload
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/yield"
+)
+
+const (
+	// FactorMax bounds Factor, and so the time in which an overloaded process detects a failure.
+	FactorMax = 8
+	// delayUnit is the scheduling delay that the configured timeouts tolerate.
+	delayUnit = 100 * time.Millisecond
+	// yieldDelay is the scheduling delay from which Yield takes effect, and yieldInterval the least time between two yields.
+	yieldDelay, yieldInterval = 50 * time.Millisecond, 500 * time.Microsecond
+	// sampleInterval is the pause between measurements, and window the number of them that count.
+	sampleInterval, window = 100 * time.Millisecond, 100
+	// outliers is the number of longest delays in the window that are ignored. A single pause of the process is no overload.
+	outliers = 2
+	// calmSamples is for how many samples a factor must have been too high before it halves.
+	calmSamples = 2 * window
+)
+
+var (
+	shift     atomic.Int32 // the binary logarithm of Factor
+	yielding  atomic.Bool
+	started   = time.Now()
+	lastYield atomic.Int64 // since started
+)
+
+// Factor returns by how much timeouts are stretched: 1, 2, 4 or FactorMax.
+func Factor() int { return 1 << shift.Load() }
+
+// Stretch returns d multiplied by Factor.
+func Stretch(d time.Duration) time.Duration { return d << shift.Load() }
+
+// Monitor keeps Factor up to date until ctx is done. A process runs it once.
+//
+// One sample is the time that a message takes to reach its handler: from a timer, through the network poller, to a goroutine.
+func Monitor(ctx context.Context, log *slog.Logger) {
+	defer shift.Store(0)
+	defer yielding.Store(false)
+	var e estimator
+	for {
+		begin := time.Now()
+		if clock.Sleep(ctx, sampleInterval) != nil {
+			return
+		}
+		yield.Now()
+		before := shift.Swap(e.add(time.Since(begin) - sampleInterval))
+		yielding.Store(e.shift > 0 || slices.Max(e.delays[:]) > yieldDelay)
+		switch {
+		case e.shift > before:
+			log.Warn("the process lacks CPU time; stretching its timeouts", "factor", Factor())
+		case e.shift == 0 && before > 0:
+			log.Info("the process has enough CPU time again")
+		}
+	}
+}
+
+// estimator derives the factor from samples. The factor rises at once, and falls slowly.
+type estimator struct {
+	delays  [window]time.Duration // a ring
+	samples int
+	shift   int32
+	calm    int // consecutive samples after which a lower factor would have done
+}
+
+// add takes a sample and returns the binary logarithm of the factor.
+func (e *estimator) add(delay time.Duration) int32 {
+	e.delays[e.samples%window] = delay
+	e.samples++
+	sorted := e.delays
+	slices.Sort(sorted[:])
+	needed := int32(0)
+	for 1<<needed < FactorMax && sorted[window-1-outliers] > delayUnit<<needed {
+		needed++
+	}
+	if e.calm++; needed >= e.shift {
+		e.shift, e.calm = needed, 0
+	} else if e.calm == calmSamples {
+		e.shift, e.calm = e.shift-1, 0
+	}
+	return e.shift
+}
+
+// Yield lets goroutines that wait for the network run first, if the process is overloaded. Long computations call it between
+// batches. The Go scheduler has no priorities, and would otherwise let each of them run for 10 ms before a heartbeat is read.
+func Yield() {
+	if !yielding.Load() {
+		return
+	}
+	now, last := int64(time.Since(started)), lastYield.Load()
+	if now-last >= int64(yieldInterval) && lastYield.CompareAndSwap(last, now) {
+		yield.Now()
+	}
+}
