@@ -31,10 +31,12 @@ type Backoff struct {
 	store error // of the last call to a store that has failed
 }
 
-func (c *router) newBackoff(budget time.Duration) *Backoff { return &Backoff{c: c, left: budget} }
+func (c *router) newBackoff(budget time.Duration) *Backoff {
+	return &Backoff{c: c, left: c.stretch(budget)}
+}
 
 // Fork returns a Backoff with what is left of the budget.
-func (b *Backoff) Fork() *Backoff { return b.c.newBackoff(b.left) }
+func (b *Backoff) Fork() *Backoff { return &Backoff{c: b.c, left: b.left} }
 
 // wait sleeps as the kind's turn demands: doubling, with half of it random. When the budget is spent it returns cause
 // wrapped; when ctx ends, its error.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -226,7 +225,6 @@ type flush struct {
 	// head is the item of the primary, where its lock is not there yet: it goes first, with what lies around it, as locks
 	// without a primary look like those of a dead client. -1: it is there, or no lock is asked for.
 	head int32
-	age  time.Duration
 }
 
 // newFlush makes the buffer a generation, and a new buffer. Without items there is nothing to flush.
@@ -234,7 +232,7 @@ func (b *bulk) newFlush() *flush {
 	t := b.t
 	buf := new(buffer)
 	*buf, t.buf = t.buf, buffer{}
-	f := &flush{b: b, buf: buf, head: -1, age: t.c.opts.Now().Sub(t.began)}
+	f := &flush{b: b, buf: buf, head: -1}
 	for _, i := range buf.order() {
 		switch buf.entries[i].mutation() {
 		case absent:
@@ -284,7 +282,7 @@ func (f *flush) run(ctx context.Context) error {
 		if err := f.batch(ctx, bo, batches[i]); err != nil {
 			return err
 		}
-		f.b.stopBeat = c.keepAlive(f.b.t.startTS, f.primary, f.age, lockTTLMax, bulkLifeMax)
+		f.b.stopBeat = c.keepAlive(f.b.t.startTS, f.primary, c.opts.Now().Sub(f.b.t.began), lockTTLMax, bulkLifeMax)
 		if batches = slices.Delete(batches, i, i+1); len(batches) == 0 {
 			return nil
 		}
@@ -297,11 +295,11 @@ func (f *flush) batch(ctx context.Context, bo *Backoff, b itemBatch) error {
 	c := f.b.t.c
 	req := &kvrpcpb.FlushRequest{
 		PrimaryKey: f.primary, StartTs: f.b.t.startTS, MinCommitTs: f.b.t.startTS + 1, Generation: f.generation,
-		LockTtl: uint64((f.age + lockTTLMax) / time.Millisecond), Mutations: f.buf.mutations(b.items),
+		Mutations: f.buf.mutations(b.items),
 	}
 	through, err := c.takeLocks(ctx, bo, b.region, req.Mutations[0].Key, c.opts.WriteBudget,
 		func(st Store, r *Region) (*errorpb.Error, []*kvrpcpb.KeyError, error) {
-			req.Context = r.Context()
+			req.Context, req.LockTtl = r.Context(), c.ttlFromNow(f.b.t.began, lockTTLMax)
 			req.Context.DiskFullOpt = diskFullOpt(f.b.t.diskFull, req.Mutations)
 			resp, err := st.KvFlush(ctx, req)
 			return resp.GetRegionError(), resp.GetErrors(), err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/overload"
 )
 
 // Options tune a Client; the zero value is right for most.
@@ -37,6 +38,9 @@ type Options struct {
 	Now    func() time.Time
 	Rand   func() float64
 	Logger *slog.Logger
+	// Slowdown returns a factor of at least 1 for the budgets and for the time to live of locks. By default it follows the CPU
+	// shortage of a Scree server, and is 1 in other programs.
+	Slowdown func() int
 	// Zone is where the client is, as the label zone of stores says it; see FromClosest.
 	Zone string
 	// TLS has the certificates for a cluster that speaks TLS. Open uses them.
@@ -59,6 +63,9 @@ func (o *Options) fill() {
 	}
 	if o.Now == nil {
 		o.Now = time.Now
+	}
+	if o.Slowdown == nil {
+		o.Slowdown = overload.Factor
 	}
 	if o.Rand == nil {
 		o.Rand = rand.Float64

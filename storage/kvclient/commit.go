@@ -37,7 +37,7 @@ type committer struct {
 	item    [1]int32 // room for one
 	locks   int      // of the items; the others are checked only
 	primary []byte
-	age     time.Duration // since the transaction began
+	began   time.Time     // the transaction
 	life    time.Duration // of the locks, from now
 	// forUpdateTS is the newest ts that the transaction holds pessimistic locks at; 0: it is optimistic.
 	forUpdateTS uint64
@@ -119,7 +119,7 @@ func (t *Txn) newCommitter() *committer {
 		c: t.c, startTS: t.startTS, fence: t.fence, diskFull: t.diskFull, priority: t.priority, control: t.first.control, buf: &t.buf, onePC: true, async: true,
 		blockedMax: t.c.opts.WriteBudget, yields: t.yields,
 	}
-	cm.age, cm.life, cm.stopBeat = t.c.opts.Now().Sub(t.began), lockTTL(t.buf.bytes), func() {}
+	cm.began, cm.life, cm.stopBeat = t.began, lockTTL(t.buf.bytes), func() {}
 	if t.single {
 		cm.floor = t.SnapshotTS()
 	}

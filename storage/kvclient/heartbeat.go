@@ -17,6 +17,10 @@ const (
 	bulkLifeMax = 24 * time.Hour
 )
 
+// lockTTLStretched bounds the life of a lock under overload. The locks of a dead client then still expire within MySQL's default
+// lock timeout.
+const lockTTLStretched = 2 * lockTTLMax
+
 // heartbeats extend the lives of the locks of all transactions under way. Most transactions end before their first heartbeat is due, so one
 // goroutine looks after all of them, as long as there are any.
 type heartbeats struct {
@@ -31,6 +35,7 @@ type heartbeat struct {
 	primary     []byte
 	began, last time.Time          // the transaction, and what may be its last heartbeat
 	due         time.Time          // the next one; under heartbeats.mu
+	awaitsLock  bool               // the lock may be missing because its prewrite is still under way
 	cancel      context.CancelFunc // ends the one that is being sent; nil: none is. Under heartbeats.mu
 }
 
@@ -41,8 +46,26 @@ const heartbeatEvery = lockTTLMin / 8
 // on, again and again until the returned function is called, the lock is gone, or the transaction is ageMax old: then others may
 // resolve it.
 func (c *Client) keepAlive(startTS uint64, primary []byte, age, life, ageMax time.Duration) (stop func()) {
+	return c.startHeartbeat(&heartbeat{startTS: startTS, primary: primary}, age, life, ageMax)
+}
+
+// keepAliveOnceLocked is keepAlive for a primary lock that is yet to be written.
+func (c *Client) keepAliveOnceLocked(startTS uint64, primary []byte, age, life time.Duration) (stop func()) {
+	return c.startHeartbeat(&heartbeat{startTS: startTS, primary: primary, awaitsLock: true}, age, life, txnLifeMax)
+}
+
+// ttlFromNow returns the TTL, in milliseconds, of a lock that lives for life from now on. A TTL counts from the start of its
+// transaction, so each attempt of a request needs a new one: after a long wait, the lock would otherwise be expired from the start.
+func (c *Client) ttlFromNow(began time.Time, life time.Duration) uint64 {
+	return uint64((c.opts.Now().Sub(began) + min(c.stretch(life), lockTTLStretched)) / time.Millisecond)
+}
+
+// stretch lengthens a time by Options.Slowdown.
+func (c *router) stretch(d time.Duration) time.Duration { return d * time.Duration(c.opts.Slowdown()) }
+
+func (c *Client) startHeartbeat(h *heartbeat, age, life, ageMax time.Duration) (stop func()) {
 	now, b := c.opts.Now(), &c.heartbeats
-	h := &heartbeat{startTS: startTS, primary: primary, began: now.Add(-age), last: now.Add(ageMax - age), due: now.Add(life / 2)}
+	h.began, h.last, h.due = now.Add(-age), now.Add(ageMax-age), now.Add(life/2)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.of == nil {
@@ -95,7 +118,7 @@ func (c *Client) sendDue() bool {
 
 func (c *Client) sendHeartbeat(ctx context.Context, h *heartbeat) {
 	defer c.beats.Done()
-	alive, err := c.beat(ctx, h.startTS, h.primary, c.opts.Now().Sub(h.began)+lockTTLMax)
+	alive, err := c.beat(ctx, h.startTS, h.primary, func() uint64 { return c.ttlFromNow(h.began, lockTTLMax) })
 	if err != nil && ctx.Err() == nil { // the next one may get through
 		c.opts.Logger.Warn("transaction heartbeat failed", "start_ts", h.startTS, "err", err)
 	}
@@ -104,18 +127,22 @@ func (c *Client) sendHeartbeat(ctx context.Context, h *heartbeat) {
 	defer b.mu.Unlock()
 	h.cancel()
 	h.cancel, h.due = nil, now.Add(lockTTLMax/2)
-	if err == nil && !alive || h.due.After(h.last) {
+	h.awaitsLock = h.awaitsLock && !alive
+	if !alive { // the lock has not been extended, and may not last until the next regular heartbeat
+		h.due = now.Add(heartbeatEvery)
+	}
+	if err == nil && !alive && !h.awaitsLock || h.due.After(h.last) {
 		delete(b.of, h)
 	}
 }
 
-// beat makes a primary lock live until at least ttl after startTS, and reports whether it is there.
-func (c *Client) beat(ctx context.Context, startTS uint64, primary []byte, ttl time.Duration) (alive bool, err error) {
+// beat makes a primary lock live until at least ttl() milliseconds after startTS, and reports whether it is there.
+func (c *Client) beat(ctx context.Context, startTS uint64, primary []byte, ttl func() uint64) (alive bool, err error) {
 	var resp *kvrpcpb.TxnHeartBeatResponse
 	err = c.send(ctx, c.newBackoff(lockTTLMin), primary, func(st Store, r *Region) (*errorpb.Error, error) {
 		var err error
 		resp, err = st.KvTxnHeartBeat(ctx, &kvrpcpb.TxnHeartBeatRequest{Context: r.Context(), PrimaryLock: primary,
-			StartVersion: startTS, AdviseLockTtl: uint64(ttl / time.Millisecond)})
+			StartVersion: startTS, AdviseLockTtl: ttl()})
 		return resp.GetRegionError(), err
 	})
 	return err == nil && resp.Error == nil, err

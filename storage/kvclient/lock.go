@@ -274,6 +274,9 @@ func (r *resolver) finishAll(ctx context.Context, bo *Backoff, locks []*kvrpcpb.
 			r.finishLater(l, commitTS)
 		} else if i == 0 || l.TxnSize < bigTxn {
 			if err := r.finish(ctx, bo, l, commitTS); err != nil {
+				if ctx.Err() != nil && l.TxnSize >= bigTxn { // or callers with short timeouts might never get through
+					r.finishLater(l, commitTS)
+				}
 				return err
 			}
 		}

@@ -245,11 +245,12 @@ func (l *lockCall) all(ctx context.Context, bo *Backoff, keys [][]byte) error {
 func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 	c := l.t.c
 	req, tag := l.request(b.keys), LockRequest{Since: c.opts.Now(), Shared: l.mode == lockedWith}.tag()
+	var deadline time.Time // for resolving locks; zero until one is met
 	for {
 		var resp *kvrpcpb.PessimisticLockResponse
 		done, err := c.sendTo(ctx, bo, b.region, func(st Store, r *Region) (*errorpb.Error, error) {
 			req.Context, req.WaitTimeout = r.Context(), l.timeout()
-			req.Context.ResourceGroupTag = tag
+			req.Context.ResourceGroupTag, req.LockTtl = tag, c.ttlFromNow(l.t.began, lockTTLMax)
 			var err error
 			resp, err = st.KvPessimisticLock(ctx, req)
 			return resp.GetRegionError(), err
@@ -268,7 +269,10 @@ func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 			l.cacheValues(b.keys, resp)
 			return nil
 		}
-		if err := l.blocked(ctx, bo, b, locks); err != nil {
+		if deadline.IsZero() {
+			deadline = resolveDeadline(c.opts.Now(), l.until)
+		}
+		if err := l.blocked(ctx, bo, b, locks, deadline); err != nil {
 			return err
 		}
 	}
@@ -278,7 +282,7 @@ func (l *lockCall) request(keys [][]byte) *kvrpcpb.PessimisticLockRequest {
 	t := l.t
 	req := &kvrpcpb.PessimisticLockRequest{
 		PrimaryLock: l.p.primary, StartVersion: t.startTS, ForUpdateTs: cmp.Or(l.since, l.p.forUpdateTS), MinCommitTs: l.p.forUpdateTS + 1,
-		LockTtl:     uint64((t.c.opts.Now().Sub(t.began) + lockTTLMax) / time.Millisecond),
+		LockTtl:     t.c.ttlFromNow(t.began, lockTTLMax),
 		IsFirstLock: !t.pess.locks() && !t.guard.locks(), ReturnValues: l.reads, LockOnlyIfExists: l.onlyExisting,
 		Mutations: make([]*kvrpcpb.Mutation, len(keys)),
 	}
@@ -312,7 +316,7 @@ func (l *lockCall) timeout() int64 {
 }
 
 // blocked deals with locks that the store waited for in vain, or met while told not to wait.
-func (l *lockCall) blocked(ctx context.Context, bo *Backoff, b batch, locks []*kvrpcpb.LockInfo) error {
+func (l *lockCall) blocked(ctx context.Context, bo *Backoff, b batch, locks []*kvrpcpb.LockInfo, deadline time.Time) error {
 	c := l.t.c
 	// A lock that has changed hands while the store waited has a holder that lives. To look after it would hold up its commit.
 	since := time.Duration(locks[0].DurationToLastUpdateMs) * time.Millisecond
@@ -324,19 +328,24 @@ func (l *lockCall) blocked(ctx context.Context, bo *Backoff, b batch, locks []*k
 		return &lockHeldError{locks[0].Key}
 	}
 	if len(b.keys) >= awaitedLocksMin && locks[0].TxnSize >= hugeTxn {
-		if waited, err := c.resolver.awaitOwnCommit(ctx, locks[0]); waited {
+		if waited, err := c.awaitOwnCommitBy(ctx, deadline, locks[0]); waited {
 			return err
 		}
 	}
-	_, alive, err := c.resolver.resolve(ctx, bo, 0, locks, true)
-	switch {
-	case err != nil:
-		return err
-	case !alive:
+	var alive bool
+	err := c.resolveBy(ctx, deadline, func(ctx context.Context) (err error) {
+		if _, alive, err = c.resolver.resolve(ctx, bo, 0, locks, true); err != nil || alive {
+			return err
+		}
 		return c.resolver.sweep(ctx, bo, b, locks[0])
+	})
+	late := errors.Is(err, errResolveTimeout)
+	switch {
+	case !late && (err != nil || !alive):
+		return err
 	case l.wait < 0:
 		return &lockHeldError{locks[0].Key}
-	case !c.opts.Now().Before(l.until):
+	case late || !c.opts.Now().Before(l.until):
 		return &LockTimeoutError{Lock: locks[0]}
 	case locks[0].DurationToLastUpdateMs == 0: // the store did not wait
 		return c.opts.Sleep(ctx, backoffLock.first)
@@ -364,7 +373,7 @@ func (t *Txn) endLocks(ctx context.Context) error {
 		t.release(t.pess, keys)
 		return err
 	}
-	alive, err := t.c.beat(ctx, t.startTS, t.pess.primary, 0)
+	alive, err := t.c.beat(ctx, t.startTS, t.pess.primary, func() uint64 { return 0 })
 	t.release(t.pess, keys)
 	if err == nil && !alive {
 		err = ErrRolledBack

@@ -112,7 +112,7 @@ func (cm *committer) severalRequests() {
 	cm.onePC = false
 	if !cm.beating && cm.forUpdateTS == 0 {
 		cm.beating = true
-		cm.stopBeat = cm.c.keepAlive(cm.startTS, cm.primary, cm.age, cm.life, txnLifeMax)
+		cm.stopBeat = cm.c.keepAliveOnceLocked(cm.startTS, cm.primary, cm.c.opts.Now().Sub(cm.began), cm.life)
 	}
 }
 
@@ -129,7 +129,7 @@ func (cm *committer) prewrite(ctx context.Context, bo *Backoff, b itemBatch) err
 			if req.MaxCommitTs, err = cm.maxCommitTS(ctx); err != nil {
 				return nil, nil, err
 			}
-			req.Context = r.Context()
+			req.Context, req.LockTtl = r.Context(), cm.c.ttlFromNow(cm.began, cm.life)
 			req.Context.DiskFullOpt, req.Context.Priority = diskFullOpt(cm.diskFull, req.Mutations), cm.priority
 			cm.control.fill(req.Context)
 			cm.mark(req)
@@ -160,7 +160,7 @@ func (cm *committer) prewrite(ctx context.Context, bo *Backoff, b itemBatch) err
 // request makes the request of a batch, but for what changes from one try to the next.
 func (cm *committer) request(items []int32) *kvrpcpb.PrewriteRequest {
 	req := &kvrpcpb.PrewriteRequest{
-		PrimaryLock: cm.primary, StartVersion: cm.startTS, LockTtl: uint64((cm.age + cm.life) / time.Millisecond),
+		PrimaryLock: cm.primary, StartVersion: cm.startTS,
 		TxnSize: uint64(len(cm.items) + cm.otherKeys), ForUpdateTs: cm.forUpdateTS, Mutations: cm.buf.mutations(items),
 	}
 	if cm.forUpdateTS != 0 {
@@ -314,16 +314,24 @@ func eachHolder(locks []*kvrpcpb.LockInfo) []*kvrpcpb.LockInfo {
 
 // resolveForWrite deals with locks in the way of a request that has been blocked since then, and may be so up to most.
 func (c *Client) resolveForWrite(ctx context.Context, bo *Backoff, locks []*kvrpcpb.LockInfo, since time.Time, most time.Duration) error {
+	deadline := resolveDeadline(since, since.Add(max(most, c.opts.WriteBudget))) // a short bound is for live transactions only
 	if len(locks) >= awaitedLocksMin && locks[0].TxnSize >= hugeTxn {
-		if waited, err := c.resolver.awaitOwnCommit(ctx, locks[0]); waited {
+		if waited, err := c.awaitOwnCommitBy(ctx, deadline, locks[0]); waited {
 			return err
 		}
 	}
-	_, wait, err := c.resolver.resolve(ctx, bo, 0, locks, true)
+	var wait bool
+	err := c.resolveBy(ctx, deadline, func(ctx context.Context) (err error) {
+		_, wait, err = c.resolver.resolve(ctx, bo, 0, locks, true)
+		return err
+	})
+	timeout := &LockTimeoutError{Lock: locks[0]}
+	if errors.Is(err, errResolveTimeout) {
+		return timeout
+	}
 	if err != nil || !wait {
 		return err
 	}
-	timeout := &LockTimeoutError{Lock: locks[0]}
 	if c.opts.Now().Sub(since) >= most {
 		return timeout
 	}

@@ -167,7 +167,8 @@ func (f *lockFreeCall) resolve(ctx context.Context, bo *Backoff, r *Region, i in
 	if err != nil {
 		return err
 	}
-	if err := f.blocked(ctx, bo, batch{r, f.keys[i : i+1]}, locks); !errors.As(err, new(*lockHeldError)) {
+	deadline := resolveDeadline(f.t.c.opts.Now(), f.until)
+	if err := f.blocked(ctx, bo, batch{r, f.keys[i : i+1]}, locks, deadline); !errors.As(err, new(*lockHeldError)) {
 		return err
 	}
 	if len(locks) == 1 {

@@ -133,7 +133,7 @@ func (s *spill) commit(ctx context.Context) error {
 	cm := &committer{
 		c: t.c, startTS: t.startTS, fence: t.fence, diskFull: t.diskFull, priority: t.priority, control: t.first.control,
 		primary: primary.key, life: lockTTLMax, blockedMax: t.c.opts.WriteBudget, yields: t.yields, beating: true, stopBeat: func() {},
-		references: t.references, waived: t.waived, reads: t.readsToValidate(), spill: s,
+		references: t.references, waived: t.waived, reads: t.readsToValidate(), spill: s, began: t.began,
 	}
 	if t.impatient {
 		cm.blockedMax = impatientMax
@@ -162,7 +162,7 @@ func (e *ending) confirm(ctx context.Context) error {
 	if err := e.confirmLockedReads(ctx); err != nil {
 		return err
 	}
-	alive, err := t.c.beat(ctx, t.startTS, e.lockedPrimary, 0)
+	alive, err := t.c.beat(ctx, t.startTS, e.lockedPrimary, func() uint64 { return 0 })
 	if err == nil && !alive {
 		return ErrRolledBack
 	}
@@ -256,7 +256,7 @@ func isSecondary(primary []byte) func(*record) bool {
 }
 
 func (e *ending) prewrite(ctx context.Context, cm *committer, chunk *buffer) error {
-	cm.buf, cm.items, cm.age = chunk, chunk.order(), e.c.opts.Now().Sub(e.t.began)
+	cm.buf, cm.items = chunk, chunk.order()
 	cm.otherKeys = max(e.t.Len()-len(cm.items), 0)
 	for i := range chunk.entries {
 		if chunk.entries[i].mutation() != kvrpcpb.Op_CheckNotExists {
