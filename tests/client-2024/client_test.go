@@ -1,4 +1,4 @@
-// Package client runs the client of November 2024, the last one before it needed a newer placement driver.
+// Package client runs the client of November 2024.
 package client
 
 import (

@@ -67,6 +67,8 @@ func RunKeyspaces(t *testing.T, v Version) {
 		{"KeyspacesApart", func(t *testing.T) { one.apart(t, two) }},
 		{"BesideTables", one.besideTables},
 		{"WrongVersion", one.wrongVersion(kvrpcpb.APIVersion_V1)},
+		{"GC", func(t *testing.T) { one.gcBeside(t, two) }},
+		{"Barriers", one.barriers},
 		{"Backup", func(t *testing.T) { one.backup(t, config) }},
 	})
 	_, err := rawkv.NewClientWithOpts(ctx, []string{cluster.PD}, rawkv.WithAPIVersion(kvrpcpb.APIVersion_V2), rawkv.WithKeyspace("three"))

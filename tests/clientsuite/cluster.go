@@ -56,7 +56,7 @@ func (s *suite) replicaReads(t *testing.T) {
 		snap.SetReplicaRead(from)
 		v, err := snap.Get(ctx, []byte("replica/a"))
 		require.NoError(t, err)
-		require.Equal(t, "2", string(v))
+		require.Equal(t, "2", text(v))
 		it, err := snap.Iter([]byte("replica/"), []byte("replica0"))
 		require.NoError(t, err)
 		require.Equal(t, []string{"replica/a=2", "replica/b=1"}, drain(t, it, ""))
@@ -66,7 +66,7 @@ func (s *suite) replicaReads(t *testing.T) {
 	stale.SetIsStalenessReadOnly(true)
 	v, err := stale.Get(ctx, []byte("replica/a"))
 	require.NoError(t, err)
-	require.Equal(t, "1", string(v))
+	require.Equal(t, "1", text(v))
 	require.Eventually(t, func() bool { return s.txn.GetMinSafeTS("global") >= then }, patience, 10*time.Millisecond,
 		"the stores tell up to when they serve stale reads")
 	stale = s.txn.GetSnapshot(s.txn.GetMinSafeTS("global"))
@@ -94,12 +94,12 @@ func (s *suite) readsOfFollowersBind(t *testing.T) {
 			snap.SetReplicaRead(kv.ReplicaReadFollower)
 			v, err := snap.Get(ctx, k)
 			require.NoError(t, err)
-			require.Equal(t, "old", string(v))
+			require.Equal(t, "old", text(v))
 		}
 		require.NoError(t, writer.Commit(ctx))
 		v, err := s.txn.GetSnapshot(ts).Get(ctx, k)
 		require.NoError(t, err)
-		require.Equal(t, "old", string(v), mode)
+		require.Equal(t, "old", text(v), mode)
 		require.Equal(t, "new", s.get(t, string(k)))
 	}
 }
@@ -142,7 +142,7 @@ func (s *suite) gc(t *testing.T) {
 	snap := s.txn.GetSnapshot(safe)
 	v, err := snap.Get(ctx, []byte("gc/a"))
 	require.NoError(t, err)
-	require.Equal(t, "3", string(v))
+	require.Equal(t, "3", text(v))
 	_, err = s.txn.GetSnapshot(safe).Get(ctx, []byte("gc/none"))
 	require.True(t, tikverr.IsErrNotFound(err))
 }

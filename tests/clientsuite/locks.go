@@ -162,7 +162,7 @@ func (s *suite) deadClients(t *testing.T) {
 			found, err := s.begin(t).BatchGet(ctx, [][]byte{[]byte(keys[0]), []byte(keys[1]), []byte(keys[2])})
 			require.NoError(t, err)
 			for k, v := range found {
-				got[k] = string(v)
+				got[k] = text(v)
 			}
 			return got
 		},
@@ -189,7 +189,7 @@ func (s *suite) deadClients(t *testing.T) {
 				require.Equal(t, "over", s.get(t, k))
 				v, err := s.txn.GetSnapshot(txn.StartTS()).Get(ctx, []byte(k))
 				require.NoError(t, err)
-				got[k] = string(v)
+				got[k] = text(v)
 			}
 			return got
 		},

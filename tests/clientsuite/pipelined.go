@@ -72,12 +72,13 @@ func (s *suite) pipelinedLarge(t *testing.T) {
 
 	v, err := txn.Get(ctx, []byte(keys[7]))
 	require.NoError(t, err)
-	require.Equal(t, "again", string(v))
+	require.Equal(t, "again", text(v))
 	_, err = txn.Get(ctx, []byte(keys[9]))
 	require.True(t, tikverr.IsErrNotFound(err), "%v", err)
 	own, err := txn.BatchGet(ctx, [][]byte{[]byte(keys[0]), []byte(keys[9]), []byte(keys[n/2]), []byte(keys[n-1])})
 	require.NoError(t, err)
-	require.Equal(t, map[string][]byte{keys[0]: []byte("0"), keys[n/2]: key("%d", n/2)}, own)
+	require.Len(t, own, 2)
+	require.Equal(t, []string{"0", string(key("%d", n/2))}, []string{text(own[keys[0]]), text(own[keys[n/2]])})
 	require.Equal(t, []string{"", "old", "old"}, []string{s.get(t, keys[0]), s.get(t, keys[7]), s.get(t, keys[9])}, "nobody else sees it")
 
 	before := s.now(t)

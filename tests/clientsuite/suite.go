@@ -1,5 +1,5 @@
 // Package clientsuite runs TiKV's own Go client against a playground, as a stranger builds and uses it. The modules
-// client-2023 and client-2024 beside it each pin a version of the client and call its Run functions; where versions differ
+// client-YEAR beside it each pin a version of the client and call its Run functions; where versions differ
 // in their API, the Version says how.
 package clientsuite
 
@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/failpoint"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/stretchr/testify/require"
+	"github.com/tikv/client-go/v2/kv"
 	"github.com/tikv/client-go/v2/rawkv"
 	"github.com/tikv/client-go/v2/txnkv"
 	"github.com/tikv/client-go/v2/txnkv/transaction"
@@ -37,6 +38,10 @@ type Version struct {
 	// FlushWait waits for it. nil: the version has none.
 	BeginPipelined   func(c *txnkv.Client) (*Txn, error)
 	Flush, FlushWait func(txn *Txn) error
+	// CommitTS has the ways to read the commit timestamp of a key, by name.
+	CommitTS map[string]func(ctx context.Context, txn *Txn, key []byte) (uint64, error)
+	// Share makes a request for locks one for shared locks. nil: the version has none.
+	Share func(*kv.LockCtx)
 }
 
 // suite is what every test needs.
@@ -73,6 +78,8 @@ func Run(t *testing.T, v Version) {
 		{"ReplicaReads", s.replicaReads},
 		{"ReadsOfFollowersBind", s.readsOfFollowersBind},
 		{"DeleteRange", s.deleteRange},
+		{"DeleteRangeBesideEdits", s.deleteRangeBesideEdits},
+		{"CommitTSUnderLock", s.commitTSUnderLock},
 		{"Raw", s.rawCalls},
 		{"RawCompareAndSwap", s.rawCompareAndSwap},
 		{"RawApart", s.rawApart},
@@ -82,6 +89,7 @@ func Run(t *testing.T, v Version) {
 		{"DeadClientOnATable", s.deadClientOnATable},
 		{"Mixed", s.mixed},
 		{"GC", s.gc},
+		{"Barriers", s.barriers},
 	})
 }
 
@@ -158,7 +166,7 @@ func (s *suite) put(t require.TestingT, pairs ...string) {
 func (s *suite) get(t require.TestingT, key string) string {
 	found, err := s.begin(t).BatchGet(ctx, [][]byte{[]byte(key)})
 	require.NoError(t, err)
-	return string(found[key])
+	return text(found[key])
 }
 
 // drain reads an iterator to its end, or to the first key below lower.

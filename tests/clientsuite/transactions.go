@@ -34,7 +34,7 @@ func (s *suite) transactions(t *testing.T) {
 			require.NoError(t, txn.Set([]byte(b), bytes.Repeat([]byte("long"), 1000)))
 			v, err := txn.Get(ctx, []byte(a))
 			require.NoError(t, err)
-			require.Equal(t, "1", string(v), "a transaction reads its own writes")
+			require.Equal(t, "1", text(v), "a transaction reads its own writes")
 			require.Empty(t, s.get(t, a), "and nobody else does")
 			require.NoError(t, txn.Commit(ctx))
 
@@ -196,7 +196,7 @@ func (s *suite) transfer(t *testing.T, from, to []byte, set func(*Txn)) bool {
 	for k, by := range map[string]int{string(from): -1, string(to): 1} {
 		v, err := txn.Get(ctx, []byte(k))
 		require.NoError(t, err)
-		n, err := strconv.Atoi(string(v))
+		n, err := strconv.Atoi(text(v))
 		require.NoError(t, err)
 		require.NoError(t, txn.Set([]byte(k), []byte(strconv.Itoa(n+by))))
 	}
