@@ -107,11 +107,15 @@ var statementRules = []struct {
 			return g.judged && d.targets != 0 && slices.ContainsFunc(g.programsOf(d, u), rollsBack)
 		}},
 	{&rule{"sorted rows that vanish",
-		"A change of MySQL that has sorted its rows silently stops at the first one that its own cascades have removed."},
+		"If MySQL has sorted the rows of a change, or buffered them for a BEFORE UPDATE trigger, it silently stops at the first one " +
+			"that the statement's own cascades have removed."},
 		func(g *generator, d *draft, u usage) bool {
 			sorts := !d.inserts && strings.Contains(d.sql, "ORDER BY") && d.feature != deleteInKeyOrder
+			buffers := !d.inserts && d.fires("UPDATE") &&
+				slices.ContainsFunc(g.tablesOf(d.targets), func(t *relation) bool { return t.firesBefore("UPDATE") })
 			return g.judged &&
-				(sorts && g.sideEffectsOf(d, u).overlaps(d.targets) || slices.ContainsFunc(g.programsOf(d, u), g.changesVanishingRows))
+				((sorts || buffers) && g.sideEffectsOf(d, u).overlaps(d.targets) ||
+					slices.ContainsFunc(g.programsOf(d, u), g.changesVanishingRows))
 		}},
 	{&rule{"upsert from its own view", "If an upsert into a view selects from the same table, MySQL loses rows without an error."},
 		func(g *generator, d *draft, _ usage) bool {
