@@ -197,12 +197,30 @@ func (tr *tableRows) extract(ctx context.Context, b rowBatch) ([]matchedRow, err
 		}
 		if again, err := tr.markSeen(r); err != nil {
 			return nil, err
-		} else if !again {
-			rows = append(rows, r)
-			tr.wanted--
+		} else if again {
+			continue
 		}
+		if tr.tg.env.ignores { // the row may be skipped, which must not depend on a version that another transaction is changing
+			if err := tr.found(r.row, r.rowID); err != nil {
+				return nil, err
+			}
+		}
+		rows = append(rows, r)
+		tr.wanted--
 	}
 	return rows, nil
+}
+
+// found reports a row that has to be locked even if it stays as it is.
+func (tr *tableRows) found(r []datum.Datum, rowID int64) error {
+	if tr.tg.env.Found == nil {
+		return nil
+	}
+	handle, err := tr.tg.handleOf(r, rowID)
+	if err == nil {
+		tr.tg.env.found(tr.tg.recordKey(handle))
+	}
+	return err
 }
 
 // isNullExtended reports whether row i of an outer join has no match in this table.

@@ -96,6 +96,9 @@ func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, s
 	if err != nil {
 		return err
 	}
+	if tg.env.ignores { // the update may be skipped
+		tg.env.found(old.Record.Key)
+	}
 	conv := u.in.maker.conv
 	defer func(allowed, single bool) { conv.AllowNull, conv.SingleRow = allowed, single }(conv.AllowNull, conv.SingleRow)
 	conv.SingleRow = conv.SingleRow || u.refusesNull

@@ -287,18 +287,6 @@ func (u *updater) rebaseAll(changes []change) ([]change, error) {
 	return kept, nil
 }
 
-// found reports a row that stays as it is.
-func (u *updater) found(r []datum.Datum, rowID int64) error {
-	if u.tg.env.Found == nil {
-		return nil
-	}
-	handle, err := u.tg.handleOf(r, rowID)
-	if err == nil {
-		u.tg.env.found(u.tg.recordKey(handle))
-	}
-	return err
-}
-
 // touch sets the ON UPDATE CURRENT_TIMESTAMP columns that a statement does not name.
 func (tg *target) touch(r []datum.Datum, named []bool) {
 	for i, f := range tg.fields {

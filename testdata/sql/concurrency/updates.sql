@@ -168,3 +168,35 @@ SELECT id, n FROM t ORDER BY id;
 OK, 0 rows affected
 1	16
 2	7
+
+# IGNORE locks the rows that it skips.
+sql a
+CREATE TABLE owner (id INT PRIMARY KEY, n INT, CHECK (n < 10));
+CREATE TABLE pet (id INT PRIMARY KEY, owner INT, FOREIGN KEY (owner) REFERENCES owner (id));
+INSERT INTO owner VALUES (1, 1), (2, 2), (3, 3), (4, 4);
+INSERT INTO pet VALUES (1, 2);
+SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED;
+BEGIN;
+UPDATE IGNORE owner SET n = 10 WHERE n = 1;
+DELETE IGNORE FROM owner WHERE n = 2;
+INSERT IGNORE INTO owner VALUES (3, 0) ON DUPLICATE KEY UPDATE n = 10
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 4 rows affected
+OK, 1 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+
+sql b
+SELECT id FROM owner ORDER BY id FOR UPDATE SKIP LOCKED
+----
+4
+
+sql a
+COMMIT
+----
+OK, 0 rows affected
