@@ -10,7 +10,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	parsertypes "github.com/pingcap/tidb/pkg/parser/types"
 
-	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -32,7 +31,7 @@ func (s *Statement) createEvent(ctx context.Context, db string, h *program.Heade
 	if err != nil {
 		return err
 	}
-	if _, err := interpreter.Compile(h, &origin); err != nil {
+	if _, err := s.compileRoutine(ctx, h, &origin); err != nil {
 		return err
 	}
 	r := &schema.Routine{
@@ -162,7 +161,7 @@ func (s *Statement) alterEvent(ctx context.Context, db string, h *program.Header
 	}
 	if h.Body == "" {
 		origin.SQLMode = old.SQLMode // it belongs to the body
-	} else if _, err := interpreter.Compile(h, &origin); err != nil {
+	} else if _, err := s.compileRoutine(ctx, h, &origin); err != nil {
 		return err
 	}
 	s.warnOfEventZone(db, old.Name, &schedule)

@@ -8,7 +8,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -121,7 +120,7 @@ func (s *Statement) createRoutine(ctx context.Context, db string, h *program.Hea
 		return nil
 	}
 	h.Name.DB = db
-	p, err := interpreter.Compile(h, &origin)
+	p, err := s.compileRoutine(ctx, h, &origin)
 	if err != nil {
 		return err
 	}
@@ -206,7 +205,7 @@ func (s *Statement) createTrigger(ctx context.Context, db string, h *program.Hea
 	if tr.Origin, err = s.origin(h, db); err != nil {
 		return err
 	}
-	if _, err := interpreter.CompileTrigger(t, tr); err != nil {
+	if err := s.checkTrigger(ctx, t, tr); err != nil {
 		return err
 	}
 	return s.Catalog.CreateTrigger(ctx, db, t.Name, tr, schema.TriggerOrder{Precedes: h.Order == "PRECEDES", Other: h.Other})

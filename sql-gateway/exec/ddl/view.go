@@ -40,6 +40,9 @@ func (s *Statement) createView(ctx context.Context, stmt *dialect.CreateViewStmt
 	if err != nil {
 		return err
 	}
+	if err := s.checkStoredQuery(ctx, def.Select); err != nil {
+		return err
+	}
 	def.Collate = schema.ConnectionCollation(ctx)
 	if def.CheckOption != "" && !def.IsUpdatable() {
 		return schema.NewError(mysql.ErrViewNonupdCheck, db, name)

@@ -6,37 +6,43 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/types"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 )
 
-// Compile compiles the routine or event that a statement defines.
-func Compile(h *program.Header, o *schema.Origin) (*program.Program, error) {
-	return compile(h, o, nil)
+// Compile compiles the routine or event that a statement defines. features is dialect.Parser.Features.
+func Compile(h *program.Header, o *schema.Origin, features *feature.Gate) (*program.Program, error) {
+	return compile(h, o, nil, features)
 }
 
 // CompileRoutine compiles a routine or event of the schema.
 func CompileRoutine(r *schema.Routine) (*program.Program, error) {
 	return Compile(&program.Header{
 		Kind: program.Kind(r.Kind), Name: program.Name{DB: r.DB, Name: r.Name}, Params: r.ParamText, Returns: r.ReturnText, Body: r.Body,
-	}, &r.Origin)
+	}, &r.Origin, nil)
 }
 
 // CompileTrigger compiles trigger tr of table t.
 func CompileTrigger(t *schema.Table, tr *schema.Trigger) (*program.Program, error) {
+	return CompileNewTrigger(t, tr, nil)
+}
+
+// CompileNewTrigger compiles the trigger that a statement defines. features is dialect.Parser.Features.
+func CompileNewTrigger(t *schema.Table, tr *schema.Trigger, features *feature.Gate) (*program.Program, error) {
 	var columns []*program.Variable
 	for _, c := range t.Columns {
 		columns = append(columns, &program.Variable{Name: c.Name, Type: c.Type, Hidden: c.Hidden})
 	}
 	return compile(&program.Header{
 		Kind: program.Trigger, Name: program.Name{DB: t.DB, Name: tr.Name}, Timing: tr.Timing, On: tr.Event, Body: tr.Body,
-	}, &tr.Origin, columns)
+	}, &tr.Origin, columns, features)
 }
 
 // compile compiles a program with the settings that were in effect when it was created.
-func compile(h *program.Header, o *schema.Origin, columns []*program.Variable) (*program.Program, error) {
+func compile(h *program.Header, o *schema.Origin, columns []*program.Variable, features *feature.Gate) (*program.Program, error) {
 	_, mode, err := sysvar.ParseSQLMode(o.SQLMode)
 	if err != nil {
 		return nil, err
@@ -44,7 +50,7 @@ func compile(h *program.Header, o *schema.Origin, columns []*program.Variable) (
 	charset, _, _ := strings.Cut(o.DBCollate, "_")
 	return program.Compile(h, program.Options{
 		Mode: mode, Columns: columns,
-		Parse:    (&dialect.Parser{Mode: mode, Charset: o.Charset, Collation: o.Collate}).Parse,
+		Parse:    (&dialect.Parser{Mode: mode, Charset: o.Charset, Collation: o.Collate, Features: features}).Parse,
 		IsSystem: func(name string) bool { _, known := sysvar.Lookup(strings.ToLower(name)); return known },
 		ResolveType: func(name string, ft *types.FieldType) (*tipb.FieldType, error) {
 			return schema.FieldTypeOf(name, ft, charset, o.DBCollate)

@@ -11,6 +11,9 @@ import (
 // A gateway that cannot decode one schema record cannot load any later schema either, so it loses its lease and all its
 // transactions. A change therefore collects the features that its records need, and commits only if they are active.
 
+// Features reports which features the cluster version allows.
+func (ch *schemaChanger) Features() *feature.Gate { return ch.features }
+
 // requireFeatures returns an error unless all of needs are active.
 func (ch *schemaChanger) requireFeatures(ctx context.Context, needs []feature.Feature) error {
 	for _, f := range needs {

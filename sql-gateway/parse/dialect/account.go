@@ -6,12 +6,14 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/auth"
 	"github.com/pingcap/tidb/pkg/parser/format"
+
+	"github.com/scree-db/scree/internal/feature"
 )
 
 func init() {
 	extend(
 		statement("grant", parseAdminGrant),
-		statement("create user", parseCreateUser),
+		statement("create user", parseCreateUser).needs(feature.StoredSyntax),
 		statement("alter user", parseAlterDefaultRole),
 	)
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -33,6 +34,14 @@ type extension struct {
 	rewrite func(r *rewriter, i int)
 	// parse replaces rewrite for statements. It starts after the trigger, and returns nil if the statement is not its own.
 	parse func(s *source) ast.StmtNode
+	// feature is zero for the syntax of 0.5.0.
+	feature feature.Feature
+}
+
+// needs marks syntax that views and stored programs may use only once a feature is active.
+func (e extension) needs(f feature.Feature) extension {
+	e.feature = f
+	return e
 }
 
 var (
@@ -78,8 +87,8 @@ func init() {
 		clause("full outer join", (*rewriter).fullJoin),
 		clause("( select|with|values|table|(", (*rewriter).columnList),
 		clause("select", (*rewriter).dual),
-		clause("for update|share", (*rewriter).enclosedLock),
-		clause("lock in share mode", (*rewriter).enclosedLock),
+		clause("for update|share", (*rewriter).enclosedLock).needs(feature.StoredSyntax),
+		clause("lock in share mode", (*rewriter).enclosedLock).needs(feature.StoredSyntax),
 		clause("into", (*rewriter).into),
 		clause("as", (*rewriter).rowAlias),
 		clause("with check option", (*rewriter).checkOption),

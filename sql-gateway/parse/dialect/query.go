@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/format"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
@@ -49,12 +50,19 @@ func (r *rewriter) columnList(i int) {
 	if !r.Match(i-1, "from|join|straight_join|using|,|(") || !r.Match(query, "select|with|values|table") {
 		return
 	}
+	limited := !r.features.Active(feature.StoredSyntax) // to the places and the reserved words that 0.5.0 knows
+	if limited && (query > i+1 || !r.Match(i-1, "from|join|,")) {
+		return
+	}
 	alias := r.ClosingParen(i) + 1
 	if r.Word(alias) == "as" {
 		alias++
 	}
 	_, named := r.At(alias).Identifier()
-	if columns, _ := r.nameList(alias + 1); !named || columns == nil || isReserved(r.Word(alias)) {
+	if columns, _ := r.nameList(alias + 1); !named || columns == nil {
+		return
+	}
+	if isReserved(r.Word(alias)) && (!limited || r.Match(alias, "on|where|using|join|left|right|inner|union")) {
 		return
 	}
 	r.insert(i, "LATERAL ")

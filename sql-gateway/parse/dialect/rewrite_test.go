@@ -211,7 +211,7 @@ func TestMisread(t *testing.T) {
 
 // rewriteClauses returns the rewritten text, or "" if nothing was rewritten.
 func rewriteClauses(text string, mode mysql.SQLMode) (out string, changed bool, err error) {
-	r := rewrite(text, mode, clauses)
+	r := rewrite(text, mode, clauses, nil)
 	if len(r.edits) == 0 {
 		return "", false, r.err
 	}
