@@ -40,9 +40,10 @@ func buildRelease(t *testing.T, commit string) string {
 }
 
 // TestReleases performs the rolling upgrade of docs/operating/upgrade.md from the last release, with DML and DDL at both gateways
-// after each step. SCREE_ALL_RELEASES=1 does so from every release.
+// after each step. It then returns to that release, upgrades again and finalizes. A client writes throughout.
+// SCREE_ALL_RELEASES=1 does so from every release; only the last one is returned to.
 func TestReleases(t *testing.T) {
-	parallel(t, heavy, 60)
+	parallel(t, heavy, 80)
 	text, err := os.ReadFile("testdata/releases")
 	require.NoError(t, err)
 	commits := strings.Fields(string(text))
@@ -51,7 +52,7 @@ func TestReleases(t *testing.T) {
 	}
 	for i, commit := range commits {
 		t.Run(commit[:12], func(t *testing.T) {
-			u := &upgrade{t: t, old: buildRelease(t, commit), first: len(commits) > 1 && i == 0}
+			u := &upgrade{t: t, old: buildRelease(t, commit), first: len(commits) > 1 && i == 0, last: i == len(commits)-1}
 			u.run()
 		})
 	}
@@ -68,13 +69,16 @@ type upgrade struct {
 	t     *testing.T
 	old   string
 	first bool // old is the first release, which lacks many statements
+	last  bool // old is the latest release
 
-	dir      string
-	port     int
-	pd       *process
-	stores   []*process
-	gateways []*process
-	isNew    []bool // by gateway
+	dir       string
+	port      int
+	pd        *process
+	stores    []*process
+	gateways  []*process
+	isNew     []bool // by gateway
+	writer    *steadyWriter
+	finalized bool
 
 	phase        int
 	finalQueries []string // queries that must succeed after the upgrade
@@ -88,11 +92,27 @@ func (u *upgrade) start(release, role string, i int) *process {
 	return startRelease(u.t, release, role, filepath.Join(u.dir, role+strconv.Itoa(i)), flags...)
 }
 
-// replace stops a process, and starts the new binary on its directory.
-func (u *upgrade) replace(p **process, role string, i int) {
+// replace stops a process, and starts a binary on its directory.
+func (u *upgrade) replace(release string, p **process, role string, i int) {
 	u.t.Helper()
 	require.Equal(u.t, 0, (*p).stop(u.t))
-	*p = u.start(launch.Scree(u.t), role, i)
+	*p = u.start(release, role, i)
+}
+
+func (u *upgrade) replaceStores(release string) {
+	for i := range u.stores {
+		u.replace(release, &u.stores[i], "store", i)
+		require.Eventually(u.t, func() bool {
+			return !slices.ContainsFunc(ctl(u.t, u.pd, "stores"), func(s map[string]any) bool { return s["state"] != "Up" })
+		}, patience, commandTick)
+		u.transfer()
+	}
+}
+
+func (u *upgrade) replaceGateway(release string, i int) {
+	u.writer.use(u.gateways[1-i].open(u.t))
+	u.replace(release, &u.gateways[i], "gateway", i)
+	u.isNew[i] = release != u.old
 }
 
 func (u *upgrade) run() {
@@ -110,30 +130,42 @@ func (u *upgrade) run() {
 	awaitReplicas(t, u.pd)
 	mustExec(t, u.gateways[0].open(t), "CREATE TABLE account (id INT PRIMARY KEY, v INT NOT NULL)",
 		"INSERT INTO account VALUES (1, 1000), (2, 1000)")
-
 	u.runWorkload("all processes are old")
-	u.replace(&u.pd, "pd", 0)
-	u.runWorkload("the placement driver is new")
-	for i := range u.stores {
-		u.replace(&u.stores[i], "store", i)
-		require.Eventually(t, func() bool {
-			return !slices.ContainsFunc(ctl(t, u.pd, "stores"), func(s map[string]any) bool { return s["state"] != "Up" })
-		}, patience, commandTick)
-		u.transfer()
+	if !u.first { // its stores stop abruptly
+		u.writer = startSteadyWriter(t, u.gateways[0].open(t))
 	}
+
+	current := launch.Scree(t)
+	u.replace(current, &u.pd, "pd", 0)
+	u.runWorkload("the placement driver is new")
+	u.replaceStores(current)
 	u.runWorkload("the stores are new")
 	for i := range u.gateways {
-		u.replace(&u.gateways[i], "gateway", i)
-		u.isNew[i] = true
+		u.replaceGateway(current, i)
 		u.runWorkload(fmt.Sprintf("%d gateways are new", i+1))
 	}
-	for _, g := range u.gateways {
-		db := g.open(t)
-		for _, query := range u.finalQueries {
-			requireRows(t, db, query)
-		}
-		checkTables(t, db)
+	u.requireGated()
+	if u.last {
+		u.undo()
+		u.redo()
 	}
+	u.finalize()
+	if u.first {
+		u.runWorkload("the upgrade is finalized")
+	}
+	u.writer.finish()
+	for _, g := range u.gateways {
+		u.verify(g)
+	}
+}
+
+// verify uses all objects that the workloads have created.
+func (u *upgrade) verify(gateway *process) {
+	db := gateway.open(u.t)
+	for _, query := range u.finalQueries {
+		requireRows(u.t, db, query)
+	}
+	checkTables(u.t, db)
 }
 
 // transfer runs a transfer between two accounts at each gateway and checks the total.
@@ -188,6 +220,12 @@ var routines = []definition{
 	{"CREATE EVENT event# ON SCHEDULE EVERY 1 DAY DO SELECT 1", "SHOW CREATE EVENT event#"},
 }
 
+// printedViews use syntax that the last release stored in another form than this one does.
+var printedViews = []definition{
+	{"CREATE VIEW printed# AS SELECT a.id, COUNT(*) FILTER (WHERE b.n > 0) c FROM account a FULL OUTER JOIN (SELECT 1) b (n) " +
+		"ON a.id = b.n GROUP BY ALL QUALIFY RANK() OVER (ORDER BY a.id) < 3 ORDER BY c NULLS LAST", "SELECT * FROM printed#"},
+}
+
 // runWorkload runs all definitions at each gateway. An object created at one gateway must be usable at the other. A statement may
 // fail only because a gateway is too old for it, and transactions must keep working at both.
 func (u *upgrade) runWorkload(phase string) {
@@ -198,6 +236,9 @@ func (u *upgrade) runWorkload(phase string) {
 		list := definitions
 		if u.isNew[i] {
 			list = append(list[:len(list):len(list)], routines...)
+		}
+		if u.last {
+			list = slices.Concat(list, printedViews)
 		}
 		db := g.open(u.t)
 		for _, d := range list {
@@ -227,7 +268,7 @@ func (u *upgrade) runWorkload(phase string) {
 }
 
 // requireVersionError accepts only errors caused by the first release: an old gateway does not know the statement or its object, or
-// a new gateway refuses it because an old one is still running.
+// a new gateway refuses it because the upgrade is not finalized.
 func (u *upgrade) requireVersionError(gateway int, text string, err error) {
 	u.t.Helper()
 	var e *mysql.MySQLError
@@ -236,9 +277,9 @@ func (u *upgrade) requireVersionError(gateway int, text string, err error) {
 	if !u.isNew[gateway] {
 		return
 	}
-	require.NotEqual(u.t, []bool{true, true}, u.isNew, "%s: %v", text, err)
+	require.False(u.t, u.finalized, "%s: %v", text, err)
 	if e.Number != 1146 && e.Number != 1410 { // these refer to a table or user whose creation was refused
-		require.Contains(u.t, e.Message, "runs an older release", text)
+		require.Contains(u.t, e.Message, "scree ctl upgrade finalize", text)
 	}
 }
 

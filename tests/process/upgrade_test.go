@@ -3,8 +3,10 @@ package process
 import (
 	"archive/tar"
 	"database/sql"
+	"encoding/json"
 	"errors"
 	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -13,13 +15,16 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/internal/feature"
 )
 
 // TestUpgrade opens data directories that releases have left, killed while their last writes were in the log alone. Every
 // released storage format has one: testdata/format-N.tar.zst, made by running format-N.sql on that release. All answers are
-// those that the release gave (format.expected), and the data can be changed, and opened again.
+// those that the release gave (format.expected), and the data can be changed, and opened again. The directory keeps its
+// format until the upgrade is finalized.
 func TestUpgrade(t *testing.T) {
-	parallel(t, light, 8)
+	parallel(t, light, 28)
 	archives, err := filepath.Glob("testdata/format-*.tar.zst")
 	require.NoError(t, err)
 	require.NotEmpty(t, archives)
@@ -30,6 +35,7 @@ func TestUpgrade(t *testing.T) {
 			dir := t.TempDir()
 			unpack(t, archive, dir)
 			flags := []string{"--port-offset", freeOffset(t)}
+			format := storeIdent(t, dir).Format
 			p := start(t, dir, flags...)
 			db := p.open(t)
 			db.SetMaxOpenConns(1)
@@ -39,13 +45,40 @@ func TestUpgrade(t *testing.T) {
 
 			mustExec(t, db, "INSERT INTO shop.kinds (small, v) VALUES (7, 'after')", "ALTER TABLE shop.parts ADD INDEX (sku, added)",
 				"CREATE TABLE shop.later (id INT PRIMARY KEY)", "INSERT INTO shop.later VALUES (1)")
+			const vectors = "CREATE TABLE shop.vectors (v VECTOR(2))"
+			_, err := db.Exec(vectors)
+			require.ErrorContains(t, err, "cluster version 0.5 is required for VECTOR columns")
 			require.Equal(t, 0, p.stop(t))
-			db = start(t, dir, flags...).open(t)
+			require.Equal(t, format, storeIdent(t, dir).Format)
+
+			p = start(t, dir, flags...)
+			require.Eventually(t, func() bool { // the record of the killed gateway has to expire
+				resp, err := http.Post("http://"+p.pd+"/pd/api/v1/upgrade/finalize", "", nil)
+				return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
+			}, patience, commandTick)
+			db = p.open(t)
+			mustExec(t, db, vectors)
+			require.Eventually(t, func() bool { return storeIdent(t, dir).ClusterVersion == feature.Latest() }, patience, tick)
+			require.Equal(t, 6, storeIdent(t, dir).Format)
 			var ids string
 			require.NoError(t, db.QueryRow("SELECT GROUP_CONCAT(id) FROM (SELECT id FROM shop.kinds WHERE v = 'after' UNION SELECT id FROM shop.later) x").Scan(&ids))
 			require.Regexp(t, `^(1,90000000000\d+|90000000000\d+,1)$`, ids)
 		})
 	}
+}
+
+// storeIdent reads the identity of the only store in a data directory.
+func storeIdent(t *testing.T, dir string) (id struct {
+	Format         int             `json:"format"`
+	ClusterVersion feature.Version `json:"cluster_version"`
+}) {
+	files, err := filepath.Glob(filepath.Join(dir, "store-*", "IDENT"))
+	require.NoError(t, err)
+	require.Len(t, files, 1)
+	text, err := os.ReadFile(files[0])
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(text, &id))
+	return id
 }
 
 // answers runs the statements of a file, and prints each with its rows, one a line, cells separated by tabs.

@@ -1,0 +1,140 @@
+package process
+
+import (
+	"context"
+	"database/sql"
+	"path/filepath"
+	"strconv"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/tests/launch"
+)
+
+// This file has the steps of TestReleases that concern the cluster version.
+
+// newSyntax is a program that 0.5.0 cannot parse.
+const newSyntax = "CREATE PROCEDURE new_syntax() (SELECT v FROM account) FOR UPDATE"
+
+// requireGated checks that a cluster of new processes still has the old version.
+func (u *upgrade) requireGated() {
+	state := ctl(u.t, u.pd, "upgrade")[0]
+	require.Equal(u.t, false, state["finalized"])
+	require.Zero(u.t, state["blockers"])
+	_, err := u.gateways[0].open(u.t).Exec(newSyntax)
+	require.ErrorContains(u.t, err, "Error 1235")
+	require.ErrorContains(u.t, err, "scree ctl upgrade finalize")
+}
+
+// undo returns all processes to the old release, which must then read everything.
+func (u *upgrade) undo() {
+	u.t.Log("undoing the upgrade")
+	for i := range u.gateways {
+		u.replaceGateway(u.old, i)
+	}
+	u.replaceStores(u.old)
+	u.replace(u.old, &u.pd, "pd", 0)
+	u.verify(u.gateways[0])
+}
+
+// redo upgrades again. A finalization on the way names the processes that are still old.
+func (u *upgrade) redo() {
+	current := launch.Scree(u.t)
+	u.replace(current, &u.pd, "pd", 0)
+	_, stderr, code := scree(u.t, "ctl", "--pd", u.pd.pd, "upgrade", "finalize")
+	require.NotZero(u.t, code)
+	require.Regexp(u.t, `(store \d+ at \S+ runs an earlier release; ){3}gateway at \S+ runs an earlier release; gateway at`, stderr)
+	u.replaceStores(current)
+	for i := range u.gateways {
+		u.replaceGateway(current, i)
+	}
+}
+
+// finalize checks that the new features are active at once, and that processes of the old release are refused.
+func (u *upgrade) finalize() {
+	require.Equal(u.t, true, ctl(u.t, u.pd, "upgrade", "finalize")[0]["finalized"])
+	u.finalized = true
+	mustExec(u.t, u.gateways[1].open(u.t), newSyntax, "CALL new_syntax()")
+	u.requireRefused("store", 3, "--pd", u.pd.pd)
+	if !u.first { // its gateways do not register
+		u.requireRefused("gateway", 3, "--pd", u.pd.pd)
+	}
+	u.writer.pause(func() {
+		require.Equal(u.t, 0, u.pd.stop(u.t))
+		u.requireRefused("pd", 0)
+		u.pd = u.start(launch.Scree(u.t), "pd", 0)
+	})
+}
+
+func (u *upgrade) requireRefused(role string, i int, flags ...string) {
+	ctx, cancel := context.WithTimeout(u.t.Context(), patience)
+	defer cancel()
+	args := []string{role, "--data-dir", filepath.Join(u.dir, role+strconv.Itoa(i)), "--port-offset", strconv.Itoa(u.port + i)}
+	out, err := launch.CommandContext(ctx, u.old, append(args, flags...)...).CombinedOutput()
+	require.Error(u.t, err, role)
+	require.Regexp(u.t, `Scree 0\.\d+\.0 or later`, string(out), role)
+}
+
+// steadyWriter is a client whose statements must not fail. It edits a value that is large enough to be stored as deltas. The methods
+// of a nil steadyWriter do not write.
+type steadyWriter struct {
+	t    *testing.T
+	stop func()
+
+	mu      sync.Mutex // held during a statement
+	db      *sql.DB
+	written int
+	err     error
+}
+
+func startSteadyWriter(t *testing.T, db *sql.DB) *steadyWriter {
+	mustExec(t, db, "CREATE TABLE steady (id INT PRIMARY KEY, n INT, body TEXT)", "INSERT INTO steady VALUES (1, 0, REPEAT('x', 20000))")
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	w := &steadyWriter{t: t, db: db, stop: func() { cancel(); running.Wait() }}
+	running.Go(func() { clock.Every(ctx, 5*tick, w.write) })
+	t.Cleanup(w.stop)
+	return w
+}
+
+func (w *steadyWriter) write() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.err == nil {
+		_, w.err = w.db.Exec("UPDATE steady SET n = n + 1, body = CONCAT(body, 'y') WHERE id = 1")
+		w.written++
+	}
+}
+
+// pause runs f between two statements.
+func (w *steadyWriter) pause(f func()) {
+	if w != nil {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		require.NoError(w.t, w.err)
+	}
+	f()
+}
+
+// use moves the client to another gateway.
+func (w *steadyWriter) use(db *sql.DB) {
+	if w != nil {
+		w.pause(func() { w.db = db })
+	}
+}
+
+// finish stops the client, and checks that each of its statements has had its effect once.
+func (w *steadyWriter) finish() {
+	if w == nil {
+		return
+	}
+	w.stop()
+	require.NoError(w.t, w.err)
+	var n, added int
+	require.NoError(w.t, w.db.QueryRow("SELECT n, LENGTH(REPLACE(body, 'x', '')) FROM steady").Scan(&n, &added))
+	require.Positive(w.t, w.written)
+	require.Equal(w.t, []int{w.written, w.written}, []int{n, added})
+}
