@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/server/pd/claim"
@@ -98,6 +99,9 @@ func TestDriverWithoutItsState(t *testing.T) {
 		id, err := driver.PD().AllocID(testContext(t), 1)
 		require.NoError(t, err)
 		require.Greater(t, id, uint64(3), "store, region and peer have the first ids")
+		upgrade, err := driver.PD().Upgrade(testContext(t))
+		require.NoError(t, err)
+		require.Equal(t, feature.Latest(), upgrade.Version, "the store has recorded the cluster version")
 		require.NoError(t, driver.Close())
 	}
 }

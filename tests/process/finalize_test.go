@@ -78,8 +78,8 @@ func (u *upgrade) requireRefused(role string, i int, flags ...string) {
 	require.Regexp(u.t, `Scree 0\.\d+\.0 or later`, string(out), role)
 }
 
-// steadyWriter is a client whose statements must not fail. It edits a value that is large enough to be stored as deltas. The methods
-// of a nil steadyWriter do not write.
+// steadyWriter is a client whose statements must not fail. It edits a value that is large enough to be stored as deltas. The
+// methods of a nil steadyWriter do not write.
 type steadyWriter struct {
 	t    *testing.T
 	stop func()
@@ -91,7 +91,8 @@ type steadyWriter struct {
 }
 
 func startSteadyWriter(t *testing.T, db *sql.DB) *steadyWriter {
-	mustExec(t, db, "CREATE TABLE steady (id INT PRIMARY KEY, n INT, body TEXT)", "INSERT INTO steady VALUES (1, 0, REPEAT('x', 20000))")
+	mustExec(t, db, "CREATE TABLE steady (id INT PRIMARY KEY, n INT, body TEXT)",
+		"INSERT INTO steady VALUES (1, 0, REPEAT('x', 20000))")
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	w := &steadyWriter{t: t, db: db, stop: func() { cancel(); running.Wait() }}

@@ -14,6 +14,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/raftstore/raftsim"
 	"github.com/scree-db/scree/server/kvservice"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -48,6 +49,9 @@ func newClient(c *cluster, name string, tasks *raftsim.Tasks, rng *rand.Rand, le
 	})
 	return cl
 }
+
+// Features hides the method of the embedded client, which would ask its placement driver. All features are active.
+func (*client) Features() *feature.Gate { return nil }
 
 // travel is the way of a message.
 func (cl *client) travel(ctx context.Context, what string) error {

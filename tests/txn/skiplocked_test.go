@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -19,15 +20,15 @@ import (
 // tryLockProxy counts and disturbs the requests of LockFree, which are sent by one goroutine.
 type tryLockProxy struct {
 	kvclient.Dialer
-	requests int
-	plain    int    // ordinary lock requests
-	refuses  bool   // like a store of 0.4.0
-	onLoss   func() // if set, the next response is lost, and this is called
+	requests  int
+	plain     int // ordinary lock requests
+	placement kvclient.Placement
+	onLoss    func() // if set, the next response is lost, and this is called
 }
 
 func connectThroughProxy(t *testing.T) (*kvclient.Client, *tryLockProxy) {
 	c := startCluster(t, 1)
-	proxy := &tryLockProxy{Dialer: c.Dialer()}
+	proxy := &tryLockProxy{Dialer: c.Dialer(), placement: c.Placement()}
 	client := kvclient.New(c.Placement(), proxy, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
 	t.Cleanup(func() { require.NoError(t, client.Close()) })
 	return client, proxy
@@ -50,9 +51,7 @@ func (s tryLockStore) KvPessimisticLock(
 		s.p.plain++
 		return s.Store.KvPessimisticLock(ctx, req)
 	}
-	if s.p.requests++; s.p.refuses {
-		req.Mutations[0].Op = storage.OpSpareKey + 1
-	}
+	s.p.requests++
 	resp, err := s.Store.KvPessimisticLock(ctx, req)
 	if lost := s.p.onLoss; lost != nil {
 		s.p.onLoss = nil
@@ -112,16 +111,27 @@ func TestLockFreeGroups(t *testing.T) {
 	require.NoError(t, other.Lock(ctx, keys(unused...), kvclient.NoWait))
 }
 
-// LockFree locks exactly the first free keys, in any order over several regions, also at stores that do not know its request.
+type placementOf04 struct{ kvclient.Placement }
+
+func (placementOf04) Features() *feature.Gate { return feature.NewGate(4, nil) }
+
+// LockFree locks exactly the first free keys, in any order over several regions, also at cluster version 0.4, whose stores
+// do not know its request.
 func TestLockFreeAgainstModel(t *testing.T) {
 	t.Parallel()
 	ctx, r := t.Context(), rand.New(rand.NewPCG(1, 2))
 	client, proxy := connectThroughProxy(t)
+	older := kvclient.New(placementOf04{proxy.placement}, proxy, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
+	t.Cleanup(func() { require.NoError(t, older.Close()) })
 	regionsOfTen(t, client)
 	for round := range 60 {
-		txn, other := beginPessimistic(t, client), beginPessimistic(t, client)
+		locker := client
+		if round%4 == 0 {
+			locker = older
+		}
+		txn, other := beginPessimistic(t, locker), beginPessimistic(t, client)
 		lock, shares, n, regions := txn.LockFree, round%3 == 0, 1+r.IntN(8), 1+r.IntN(3)
-		if proxy.refuses = round%4 == 0; shares {
+		if shares {
 			lock = txn.LockFreeShared
 		}
 		var list, unheld []string
@@ -150,8 +160,12 @@ func TestLockFreeAgainstModel(t *testing.T) {
 				unheld = append(unheld, key)
 			}
 		}
+		before := proxy.requests
 		locked, err := lock(ctx, keys(list...), n)
 		require.NoError(t, err)
+		if locker == older {
+			require.Equal(t, before, proxy.requests)
+		}
 		require.Equal(t, want, locked, "round %d", round)
 		require.Equal(t, unheld, lockFree(t, beginPessimistic(t, client), len(list), list...), "round %d", round)
 		require.NoError(t, txn.Commit(ctx), "the primary lock is one that was granted")
