@@ -35,6 +35,7 @@ var (
 
 	StoreFunctions       = since(4, "user-defined and analytical functions in stores")
 	ColumnRequests       = since(4, "columnar replicas ahead of queries")
+	OwnWritesPushdown    = since(4, "uncommitted writes in scans of stores")
 	ExpressionCollations = since(4, "collations of expressions")
 	NoFollowers          = since(4, "FOLLOWERS=0")
 	WasmFunctions        = since(4, "WebAssembly functions")

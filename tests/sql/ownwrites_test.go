@@ -16,6 +16,8 @@ import (
 
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/feature"
+	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/sqlserver"
@@ -26,10 +28,9 @@ import (
 // writeObserver dials stores that count the requests with writes, and optionally disturb them.
 type writeObserver struct {
 	kvclient.Dialer
-	refuse    atomic.Bool // answer every second request like a store that predates them
 	interrupt atomic.Bool // break plain scans once they have returned the rows before the first write
 
-	requests, joins, sends, refused, interrupted atomic.Int64
+	requests, joins, sends, interrupted atomic.Int64
 	// bytes counts the data of requests with writes, and keys those of batch reads.
 	bytes, keys atomic.Int64
 }
@@ -57,10 +58,7 @@ func (s observedStore) Query(
 	if len(given) > 0 {
 		s.d.joins.Add(1)
 	}
-	if s.d.requests.Add(1)%2 == 0 && s.d.refuse.Load() {
-		s.d.refused.Add(1)
-		return &copb.Response{OtherError: "request type 903 has no batches"}, nil
-	}
+	s.d.requests.Add(1)
 	if s.d.interrupt.Load() {
 		return s.interrupted(ctx, req, sink)
 	}
@@ -104,25 +102,22 @@ func (s observedStore) RunSender(
 	return resp, err
 }
 
-func (s observedStore) RunStageTask(
-	ctx context.Context, req *copb.Request, given []*executor.Broadcast,
-	ready func(int64, int), complete <-chan int, sink func(executor.Batch) error,
-) (*copb.Response, error) {
-	if s.d.refuse.Load() { // an older store decodes the data as a plan, whatever the type
-		old := *req
-		old.Tp, req = dag.RequestSelect, &old
-	}
-	return s.Store.RunStageTask(ctx, req, given, ready, complete, sink)
-}
-
 // observedGateway starts a gateway that reaches the stores over Arrow Flight, through a writeObserver.
 func observedGateway(t *testing.T, c *testcluster.Cluster) (*sql.DB, *writeObserver) {
+	return observedGatewayOf(t, c, c.Nodes.Placement(), "observed")
+}
+
+type placementOf03 struct{ *pdclient.Client }
+
+func (placementOf03) Features() *feature.Gate { return feature.NewGate(3, nil) }
+
+func observedGatewayOf(t *testing.T, c *testcluster.Cluster, placement kvclient.Placement, id string) (*sql.DB, *writeObserver) {
 	dialer, pd := node.NewDialer(), c.Nodes.PD()
 	stores := &writeObserver{Dialer: dialer}
-	client := kvclient.New(c.Nodes.Placement(), stores, kvclient.Options{})
+	client := kvclient.New(placement, stores, kvclient.Options{})
 	gateway, err := sqlserver.New(sqlserver.Config{
 		Addr: "127.0.0.1:0", Client: client, Version: "test", SafePoints: pd, Placement: pd, Cluster: pd,
-		Etcd: c.Etcd, GatewayID: "observed",
+		Etcd: c.Etcd, GatewayID: id,
 	})
 	require.NoError(t, err)
 	served := make(chan error, 1)
@@ -164,14 +159,11 @@ func TestOwnWritesPushdown(t *testing.T) {
 		compareOwnWrites(t, connectWith(t, db, exchanged), 3)
 		require.Positive(t, stores.sends.Load())
 	})
-	t.Run("refused", func(t *testing.T) {
-		stores.refuse.Store(true)
-		defer stores.refuse.Store(false)
-		compareOwnWrites(t, remote, 4)
-		require.Positive(t, stores.refused.Load())
-		before := stores.sends.Load()
+	t.Run("cluster version 0.3", func(t *testing.T) {
+		db, stores := observedGatewayOf(t, c, placementOf03{c.Nodes.PD()}, "older")
+		compareOwnWrites(t, connectWith(t, db), 4)
 		compareOwnWrites(t, connectWith(t, db, exchanged), 5)
-		require.Equal(t, before, stores.sends.Load(), "the exchange must fail before it has sent rows")
+		require.Zero(t, stores.requests.Load()+stores.sends.Load())
 	})
 	t.Run("interrupted and split", func(t *testing.T) {
 		const query = "SELECT id, k FROM o IGNORE INDEX (k) ORDER BY id"
@@ -183,9 +175,6 @@ func TestOwnWritesPushdown(t *testing.T) {
 		defer stores.interrupt.Store(false)
 		require.Equal(t, want, rowsWithout(t, remote, "", query))
 		require.Positive(t, stores.interrupted.Load())
-		stores.refuse.Store(true)
-		defer stores.refuse.Store(false)
-		require.Equal(t, want, rowsWithout(t, remote, "", query))
 	})
 	t.Run("small reads stay in the gateway", func(t *testing.T) {
 		beginWith(t, remote, "UPDATE o SET s = 'own' WHERE id = 10")

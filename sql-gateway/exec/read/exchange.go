@@ -3,7 +3,6 @@ package read
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor/optimization"
@@ -42,9 +41,6 @@ func (r *Reader) Exchange(ctx context.Context, opts distsql.ExchangeOptions) (ex
 		return nil, distsql.ErrNoExchange
 	}
 	opts.OneStore, opts.TS = r.enforcesExchange(), txn.ReadTS()
-	for _, ranges := range opts.Ranges {
-		opts.HasWrites = opts.HasWrites || slices.ContainsFunc(ranges, txn.HasWrites)
-	}
 	x, err := distsql.NewExchange(ctx, r.Client, opts)
 	if err != nil {
 		return nil, err
@@ -86,7 +82,7 @@ func (x *exchange) Scan(ctx context.Context, req *exec.ReadRequest, to *distsql.
 	if err != nil {
 		return err
 	}
-	if len(o.patch) > 0 || o.cached != nil { // ExchangeOptions.HasWrites has announced only the buffer
+	if len(o.patch) > 0 || o.cached != nil {
 		return errOwnWrites
 	}
 	writes, ok := o.writes(req.Ranges, x.r.sendable(dag.MaxWriteBytes))
@@ -94,7 +90,7 @@ func (x *exchange) Scan(ctx context.Context, req *exec.ReadRequest, to *distsql.
 		return errOwnWrites
 	}
 	dreq := x.request(req)
-	if len(writes) > 0 { // only the leaders' stores run tasks, which shows that they accept writes
+	if len(writes) > 0 {
 		optimization.OwnWritesPushdown.Applied()
 		dreq.Writes, dreq.From = writes, kvclient.FromLeader
 	}

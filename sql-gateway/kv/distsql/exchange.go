@@ -54,8 +54,6 @@ type ExchangeOptions struct {
 	Rows, RowsPerTask float64
 	// Version is the dag.ExchangeVersion that the plan needs.
 	Version int
-	// HasWrites says that some scan will carry uncommitted writes.
-	HasWrites bool
 	// OneStore runs the exchange even if all rows are on one store.
 	OneStore bool
 	// Repeated says that an earlier Exchange of the query was interrupted. The leaders are then confirmed by a read at TS.
@@ -275,10 +273,6 @@ func (r *taskResult) done() {
 // runTask runs one task of a stage. It sends the store's version on ready when the task can receive rows.
 func (x *Exchange) runTask(s *selector, t *storeTask, ready chan<- int) error {
 	req := &coprocessor.Request{Tp: dag.RequestSelect, Data: s.data, StartTs: s.req.TS, Context: new(kvrpcpb.Context)}
-	if x.opts.HasWrites {
-		// A store that would refuse the writes refuses this task, and so fails the exchange before it has produced rows.
-		req.Tp, req.Data = dag.RequestSelectWithWrites, dag.EncodeWithWrites(s.data, nil)
-	}
 	if g := s.req.Governor; g != nil {
 		req.Context.ResourceControlContext = g.Control()
 	}

@@ -319,9 +319,6 @@ func (s *selector) ask(bo *kvclient.Backoff, t kvclient.Task, out *stream) (rest
 	}
 	copReq := &coprocessor.Request{Tp: dag.RequestSelect, Data: s.data}
 	resp, rest, err := s.snap.Query(s.ctx, bo, t, copReq, s.withWrites(s.call(out)))
-	if errors.Is(err, errWritesRefused) && s.req.Env != nil {
-		return nil, s.mergeLocally(copReq.Ranges, out) // without the ranges that another store has already answered
-	}
 	if errors.Is(err, executor.ErrNoRoom) && s.req.Env != nil {
 		return nil, s.joinHere(t, out)
 	}
