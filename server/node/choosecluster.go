@@ -25,7 +25,7 @@ const (
 )
 
 // chooseDrivers returns the addresses to connect to: those of addrs that answer for one cluster. It prefers the cluster of the
-// store in the directory, and then one that is not empty. If none answers, it returns those of the known cluster that do.
+// store in the directory, and then one that is not empty. If there is none, it tries the addresses of the known cluster.
 func chooseDrivers(ctx context.Context, o ClusterOptions, addrs []string, known knownCluster) ([]string, error) {
 	own, err := admission.LoadIdent(vfs.Default, o.storeDir(0))
 	if err != nil {
@@ -40,7 +40,7 @@ func chooseDrivers(ctx context.Context, o ClusterOptions, addrs []string, known 
 	}
 	for since := time.Now(); ; {
 		answers := identifyDrivers(ctx, o, addrs, own.ClusterID)
-		if len(answers) == 0 {
+		if !slices.ContainsFunc(slices.Collect(maps.Values(answers)), func(a pdclient.Identity) bool { return !a.Empty }) {
 			if found := leadingTo(identifyDrivers(ctx, o, successors, known.ID), known.ID); len(found) > 0 {
 				return found, nil
 			}

@@ -145,7 +145,7 @@ func (n *nodeDriver) run(ctx context.Context, settled func()) {
 				n.started <- n.startMember(ctx, join)
 			})
 		}
-		if err == nil && !n.report.Starting && (!orders.Pending || n.report.Failed) {
+		if err == nil && !n.report.Starting && (!orders.Pending || n.report.Failures > 0) {
 			settled()
 			pause = reportEvery
 		}
@@ -213,7 +213,7 @@ func (n *nodeDriver) decide(orders pdclient.NodeOrders) (join []string, start bo
 	if orders.Vacant {
 		if err := pd.Discard(n.options.Dir); err != nil {
 			n.log.Error("cannot delete the data of a removed placement driver", "err", err)
-			n.report.Failed = true
+			n.backOff()
 			return nil, false
 		}
 	}
@@ -225,10 +225,18 @@ func (n *nodeDriver) decide(orders pdclient.NodeOrders) (join []string, start bo
 }
 
 func (n *nodeDriver) afterStart(err error) {
-	if n.report.Starting, n.report.Failed = false, err != nil; err != nil {
-		n.log.Warn("cannot start a placement driver on this node", "err", err)
-		n.notBefore = time.Now().Add(memberRetryPause)
+	if n.report.Starting = false; err == nil {
+		n.report.Failures = 0
+		return
 	}
+	n.log.Warn("cannot start a placement driver on this node", "err", err)
+	n.backOff()
+}
+
+// backOff delays the next start, and makes the leader prefer other nodes.
+func (n *nodeDriver) backOff() {
+	n.report.Failures++
+	n.notBefore = time.Now().Add(min(time.Duration(n.report.Failures)*memberRetryPause, driverTimeout))
 }
 
 // afterRemoval closes a member that was removed. The node stops asking to be one, because the operator may have removed it.
@@ -237,7 +245,8 @@ func (n *nodeDriver) afterRemoval() {
 	if err := n.running.Swap(nil).Close(); err != nil {
 		n.log.Debug("the removed placement driver has not stopped in order", "err", err)
 	}
-	n.report.Listed, n.report.Failed, n.notBefore = false, true, time.Now().Add(memberRetryPause)
+	n.report.Listed = false
+	n.backOff()
 }
 
 // Close stops the member or the standby. run must have returned.

@@ -95,8 +95,9 @@ func (r *roster) standing(m memberView) standing {
 		return memberSeparate
 	}
 	disowned := n.live && !n.Starting && n.Member != m.id
+	abandoned := !n.live && r.complete && (n.Starting || n.down || !n.serving) // a node of release 0.5 joins without a report
 	switch {
-	case m.learner && (disowned || !n.live && r.complete):
+	case m.learner && (disowned || abandoned):
 		return memberLost
 	case m.learner, n.serving && !n.down && !disowned:
 		return memberStaying
@@ -164,14 +165,14 @@ func (r *roster) isChanging() bool {
 		slices.ContainsFunc(r.nodes, func(n nodeView) bool { return n.live && n.Starting })
 }
 
-// candidates returns the nodes that can start a member, the best first: one that has not failed, that is far from the members that
+// candidates returns the nodes that can start a member, the best first: one that has failed least, that is far from the members that
 // stay, and that is listed, because clients tend to know those addresses.
 func (r *roster) candidates(staying []memberView, listedOnly bool) []nodeView {
 	list := slices.DeleteFunc(slices.Clone(r.nodes), func(n nodeView) bool {
 		return !n.live || !n.serving || n.PeerAddr == "" || n.Member != 0 || n.Starting || listedOnly && !n.Listed
 	})
 	slices.SortFunc(list, func(a, b nodeView) int {
-		return cmp.Or(compareBool(a.Failed, b.Failed), cmp.Compare(r.closeness(a, staying), r.closeness(b, staying)),
+		return cmp.Or(cmp.Compare(a.Failures, b.Failures), cmp.Compare(r.closeness(a, staying), r.closeness(b, staying)),
 			compareBool(b.Listed, a.Listed), cmp.Compare(a.Store, b.Store))
 	})
 	return list

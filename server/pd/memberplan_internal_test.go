@@ -22,9 +22,12 @@ func rosterOf(machines ...string) *roster {
 		is := func(word string) bool { return slices.Contains(strings.Fields(text), word) }
 		n := nodeView{
 			NodeReport: pdclient.NodeReport{
-				Store: id, Addr: addr, PeerAddr: addr, Listed: is("listed"), JoinSize: 3, Starting: is("starting"), Failed: is("failed"),
+				Store: id, Addr: addr, PeerAddr: addr, Listed: is("listed"), JoinSize: 3, Starting: is("starting"),
 			},
 			live: !is("silent") && !is("down"), serving: !is("offline"), down: is("down"), location: []string{""},
+		}
+		if is("failed") {
+			n.Failures = 1
 		}
 		if is("five") {
 			n.JoinSize = 5
@@ -73,7 +76,8 @@ func TestMemberPlan(t *testing.T) {
 		"it stays while the majority needs it":  {machines: "voter, voter silent, voter offline"},
 		"and none joins while one is silent":    {machines: "voter, voter silent, voter offline, spare"},
 		"the only member stays":                 {machines: "voter offline"},
-		"an abandoned learner":                  {machines: "voter, voter, learner silent, spare", remove: 3},
+		"an abandoned learner":                  {machines: "voter, voter, learner starting silent, spare", remove: 3},
+		"a learner that nobody has ordered":     {machines: "voter, voter, learner silent, spare"},
 		"a learner that failed to start":        {machines: "voter, voter, learner failed, spare", remove: 3},
 		"four members":                          {machines: "voter, voter listed, voter, voter listed", remove: 3},
 		"four members of which one is silent":   {machines: "voter, voter, voter, voter silent"},
@@ -90,7 +94,7 @@ func TestMemberPlan(t *testing.T) {
 
 // A new leader takes no node for dead or for missing before all have had the time to report.
 func TestMemberPlanWaitsForReports(t *testing.T) {
-	for _, machines := range []string{"voter, voter, voter offline, silent", "voter, voter, learner silent"} {
+	for _, machines := range []string{"voter, voter, voter offline, silent", "voter, voter, learner starting silent"} {
 		r := rosterOf(strings.Split(machines, ",")...)
 		r.complete = false
 		require.Zero(t, r.plan().remove, machines)

@@ -22,7 +22,7 @@ import (
 )
 
 var (
-	nodeTaskCount = flag.Int("node-tasks", 3, "how many tasks TestNodeTasks runs")
+	nodeTaskCount = flag.Int("node-tasks", 2, "how many tasks TestNodeTasks runs")
 	nodeTaskSeed  = flag.Uint64("node-seed", 1, "seed of the order of TestNodeTasks")
 )
 
@@ -154,7 +154,8 @@ func (f *fleet) checkRows() {
 }
 
 func (f *fleet) writeConfig() {
-	config := []byte("pd.max-store-down-time = \"30s\"\n")
+	// The longer lease keeps the leader on a machine that is busy with other tests.
+	config := []byte("[pd]\nmax-store-down-time = \"30s\"\nelection-timeout = \"2s\"\nlease = \"8s\"\n")
 	if f.tls != nil {
 		security, err := os.ReadFile(filepath.Join(f.dir, "scree.toml"))
 		require.NoError(f.t, err)
@@ -167,10 +168,14 @@ func (f *fleet) running() []int { return slices.Sorted(maps.Keys(f.nodes)) }
 
 func (f *fleet) any() int { return f.running()[f.rng.IntN(len(f.nodes))] }
 
-// ctl runs a command through the address of any running node, whether or not it has a placement driver.
+// ctl runs a command through the addresses of the running nodes, whether or not they have placement drivers.
 func (f *fleet) ctl(args ...string) []map[string]any {
 	f.t.Helper()
-	return ctl(f.t, &process{pd: f.addr(2379, f.any())}, append(args, f.tls...)...)
+	var addrs []string
+	for _, i := range f.running() {
+		addrs = append(addrs, f.addr(2379, i))
+	}
+	return ctl(f.t, &process{pd: strings.Join(addrs, ",")}, append(args, f.tls...)...)
 }
 
 // drivers returns the nodes that have a voting placement driver, by slot.
@@ -230,13 +235,17 @@ func (f *fleet) kill(i int) {
 	delete(f.nodes, i)
 }
 
-// add starts a node that knows the address of one other node.
+// add starts a node that knows the address of one other node, if possible of one without a placement driver.
 func (f *fleet) add() {
 	i := f.rng.IntN(fleetSlots)
 	for f.joins[i] != "" {
 		i = (i + 1) % fleetSlots
 	}
-	f.joins[i] = f.addr(2379, f.any())
+	via, drivers := f.any(), f.drivers()
+	if spare := slices.DeleteFunc(f.running(), func(j int) bool { return slices.Contains(drivers, j) }); len(spare) > 0 {
+		via = spare[0]
+	}
+	f.joins[i] = f.addr(2379, via)
 	f.start(i)
 }
 

@@ -17,9 +17,10 @@ type NodeReport struct {
 	// Listed is set if Addr is in the node's --join, which has JoinSize addresses.
 	Listed   bool `json:"listed,omitempty"`
 	JoinSize int  `json:"join_size,omitempty"`
-	// Starting is set while a member starts. Failed is set if the last one did not start, or was removed.
+	// Starting is set while a member starts.
 	Starting bool `json:"starting,omitempty"`
-	Failed   bool `json:"failed,omitempty"`
+	// Failures counts the members that did not start, or were removed, since the last one started.
+	Failures int `json:"failures,omitempty"`
 }
 
 // NodeOrders is the leader's answer to a NodeReport.

@@ -10,6 +10,7 @@ import (
 	pdhttp "github.com/tikv/pd/client/http"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/net/pdclient"
 )
 
 // Stores lists the stores with their state and their region and leader counts.
@@ -65,6 +66,7 @@ func (a *Admin) RemoveStore(ctx context.Context, id uint64, progress func(Remova
 	if err := a.PD.RemoveStore(ctx, id); err != nil {
 		return nil, err
 	}
+	ctx = pdclient.WaitForLeader(ctx) // the removal of a node may itself cause an election
 	reported := Removal{Regions: -1}
 	for idle := 0; ; idle++ {
 		left, out, err := a.removalProgress(ctx, id)
