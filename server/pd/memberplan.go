@@ -165,8 +165,8 @@ func (r *roster) isChanging() bool {
 		slices.ContainsFunc(r.nodes, func(n nodeView) bool { return n.live && n.Starting })
 }
 
-// candidates returns the nodes that can start a member, the best first: one that has failed least, that is far from the members that
-// stay, and that is listed, because clients tend to know those addresses.
+// candidates returns the nodes that can start a member, the best first: one that has failed least, that is far from the members
+// that stay, and that is listed, because clients tend to know those addresses.
 func (r *roster) candidates(staying []memberView, listedOnly bool) []nodeView {
 	list := slices.DeleteFunc(slices.Clone(r.nodes), func(n nodeView) bool {
 		return !n.live || !n.serving || n.PeerAddr == "" || n.Member != 0 || n.Starting || listedOnly && !n.Listed
