@@ -64,7 +64,9 @@ func PlanRow(ctx *bind.Context, node ast.ExprNode, columns []logical.Field, valu
 }
 
 // PlanInView plans bind.InViewQuery.
-func PlanInView(ctx *bind.Context, t *bind.Target) (*exec.RowQuery, error) { return planRow(bind.InViewQuery(ctx, t)) }
+func PlanInView(ctx *bind.Context, t *bind.Target) (*exec.RowQuery, error) {
+	return planRow(bind.InViewQuery(ctx, t))
+}
 
 func planRow(b *bind.Bound, given []*scalar.Column, err error) (*exec.RowQuery, error) {
 	if err != nil {
