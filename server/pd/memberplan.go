@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/internal/net/pdclient"
+	"github.com/scree-db/scree/server/pd/schedule"
 )
 
 // This file decides which nodes run the placement drivers. The leader compares etcd's members with the nodes, and makes at most one
@@ -173,7 +174,7 @@ func (r *roster) candidates(staying []memberView, listedOnly bool) []nodeView {
 	})
 	slices.SortFunc(list, func(a, b nodeView) int {
 		return cmp.Or(cmp.Compare(a.Failures, b.Failures), cmp.Compare(r.closeness(a, staying), r.closeness(b, staying)),
-			compareBool(b.Listed, a.Listed), cmp.Compare(a.Store, b.Store))
+			schedule.CompareBool(b.Listed, a.Listed), cmp.Compare(a.Store, b.Store))
 	})
 	return list
 }
@@ -202,8 +203,8 @@ func (r *roster) surplus() []memberView {
 	list := slices.DeleteFunc(slices.Clone(r.members), func(m memberView) bool { return m.id == r.self })
 	slices.SortFunc(list, func(x, y memberView) int {
 		a, b := *r.owner(x), *r.owner(y)
-		return cmp.Or(cmp.Compare(r.closeness(b, r.members), r.closeness(a, r.members)), compareBool(a.Listed, b.Listed),
-			cmp.Compare(b.Store, a.Store))
+		return cmp.Or(cmp.Compare(r.closeness(b, r.members), r.closeness(a, r.members)),
+			schedule.CompareBool(a.Listed, b.Listed), cmp.Compare(b.Store, a.Store))
 	})
 	return list
 }
@@ -240,15 +241,4 @@ func (r *roster) countVoters(except uint64) (voters, healthy int) {
 		}
 	}
 	return voters, healthy
-}
-
-// compareBool orders false before true.
-func compareBool(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return 1
-	}
-	return -1
 }

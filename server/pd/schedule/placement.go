@@ -207,7 +207,7 @@ func (p planner) chooseStoreAmong(r *cluster.Region, from uint64, eligible func(
 			continue
 		}
 		n, f := p.cost(stats, spec, with), -stats.score(r.Weight(), p.weightOf(stats, id))
-		isBetter := cmp.Or(cmp.Compare(least, n), compareBool(room, roomy)) > 0 ||
+		isBetter := cmp.Or(cmp.Compare(least, n), CompareBool(room, roomy)) > 0 ||
 			n == least && room == roomy && better(f, id, fullness, best)
 		if best == 0 || isBetter {
 			best, least, fullness, roomy = id, n, f, room
@@ -216,7 +216,8 @@ func (p planner) chooseStoreAmong(r *cluster.Region, from uint64, eligible func(
 	return best
 }
 
-func compareBool(a, b bool) int {
+// CompareBool orders false before true.
+func CompareBool(a, b bool) int {
 	switch {
 	case a == b:
 		return 0
