@@ -56,7 +56,7 @@ type Server struct {
 }
 
 // New opens the catalog and the listener, and joins the cluster. In a new cluster it creates the databases mysql and test.
-func New(cfg Config) (*Server, error) {
+func New(cfg Config) (_ *Server, err error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
@@ -67,6 +67,11 @@ func New(cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
+	defer func() {
+		if err != nil { // a node repeats a start that has failed
+			err = errors.Join(err, g.Insight.Close())
+		}
+	}()
 	s := &Server{cfg: cfg, gw: g, listeners: listeners{main: cfg.Listener, socket: cfg.Socket, log: g.Log}}
 	s.interrupted, s.interrupt = context.WithCancel(g.Tasks.Context())
 	if err := s.openCatalog(); err != nil {
