@@ -22,5 +22,5 @@ func TestUnchangedExpressionsKeepTheirCollation(t *testing.T) {
 	require.Equal(t, collation, draft.Columns[1].Generated.Collation)
 	require.Equal(t, collation, draft.Checks[1].Collation)
 	require.True(t, draft.hasExprCollation())
-	require.Contains(t, Properties(), property)
+	require.Contains(t, draft.GuardedNeeds(), property)
 }
