@@ -77,7 +77,7 @@ func TestMemberPlan(t *testing.T) {
 		"and none joins while one is silent":    {machines: "voter, voter silent, voter offline, spare"},
 		"the only member stays":                 {machines: "voter offline"},
 		"an abandoned learner":                  {machines: "voter, voter, learner starting silent, spare", remove: 3},
-		"a learner that nobody has ordered":     {machines: "voter, voter, learner silent, spare"},
+		"a learner that was never ordered":      {machines: "voter, voter, learner silent, spare"},
 		"a learner that failed to start":        {machines: "voter, voter, learner failed, spare", remove: 3},
 		"four members":                          {machines: "voter, voter listed, voter, voter listed", remove: 3},
 		"four members of which one is silent":   {machines: "voter, voter, voter, voter silent"},
