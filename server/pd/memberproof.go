@@ -78,6 +78,10 @@ const peerDialWait = 400 * time.Millisecond
 
 // listenForPeers fails if members of this cluster dial the peer port. The directory is then from before they joined.
 func (s *Server) listenForPeers(ctx context.Context) error {
+	// The member file learns of a join only with its next stamp, so etcd's data decides whether there were other members.
+	if _, stored, err := readMembers(s.o.Dir, s.o.Logger); err != nil || len(stored) > 1 {
+		return err
+	}
 	l, err := net.Listen("tcp", s.o.PeerAddr)
 	if err != nil {
 		s.o.Logger.Debug("cannot listen for other members; etcd reports it if it cannot either", "err", err)

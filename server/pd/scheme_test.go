@@ -2,7 +2,9 @@ package pd_test
 
 import (
 	"context"
+	"encoding/json"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"sync"
 	"testing"
@@ -71,4 +73,43 @@ func TestMembersSwitchTLS(t *testing.T) {
 			require.NoError(t, s.Close())
 		}
 	}
+}
+
+// A founder that stops right after another member has joined is not taken for a copy from before that join.
+func TestFounderRestartsAfterJoin(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for elections")
+	}
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	founder := pd.Options{Dir: t.TempDir(), ClientAddr: ports.Addr(t), PeerAddr: ports.Addr(t)}
+	first, err := pd.Start(ctx, founder)
+	require.NoError(t, err)
+	path := filepath.Join(founder.Dir, "MEMBER")
+	beforeJoin, err := os.ReadFile(path)
+	require.NoError(t, err)
+	second, err := pd.Start(ctx, pd.Options{
+		Dir: t.TempDir(), ClientAddr: ports.Addr(t), PeerAddr: ports.Addr(t), Join: []string{founder.ClientAddr},
+	})
+	require.NoError(t, err)
+	defer func() { require.NoError(t, second.Close()) }()
+	require.NoError(t, first.Close())
+
+	// The file is written periodically. Keep its stamp, but let it miss the join.
+	current, err := os.ReadFile(path)
+	require.NoError(t, err)
+	var file, old map[string]json.RawMessage
+	require.NoError(t, json.Unmarshal(current, &file))
+	require.NoError(t, json.Unmarshal(beforeJoin, &old))
+	require.Contains(t, old, "solitary")
+	file["solitary"] = old["solitary"]
+	delete(file, "peers")
+	current, err = json.Marshal(file)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(path, current, 0o600))
+
+	first, err = pd.Start(ctx, founder)
+	require.NoError(t, err)
+	require.NoError(t, first.Close())
 }
