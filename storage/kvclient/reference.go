@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -27,8 +28,9 @@ type Reference struct {
 	Removes bool
 }
 
-// KeepReference makes Commit fail with *WriteConflictError if r would not hold after the commit. It cannot be used in a bulk
-// transaction (see Client.BeginBulk).
+// KeepReference makes Commit fail with *WriteConflictError if the commit would break r. A child that has no parent without this
+// transaction's writes does not count, so r need not be withdrawn if the write that needed it is rolled back. KeepReference cannot
+// be used in a bulk transaction (see Client.BeginBulk).
 func (t *Txn) KeepReference(r Reference) {
 	if t.references == nil {
 		t.references = make(map[string]Reference)
@@ -92,9 +94,10 @@ func (t *Txn) ConfirmRemovals(ctx context.Context) error {
 	was := t.snap
 	defer func() { t.snap = was }()
 	t.snap = t.c.Snapshot(ts)
-	orphan, err := findOrphan(ctx, removals, t.waived, t)
+	check := referenceCheck{before: t.snap, after: t, waived: t.waived}
+	orphan, err := check.findOrphan(ctx, removals)
 	if err == nil && orphan == nil && s != nil {
-		orphan, err = s.findOrphan(ctx, spilled, t)
+		orphan, err = s.findOrphan(ctx, spilled, check)
 	}
 	if err != nil || orphan == nil {
 		return err
@@ -112,11 +115,12 @@ func (cm *committer) checkReferences(ctx context.Context, bo *Backoff, ts uint64
 	if len(cm.references) == 0 && cm.spill == nil {
 		return nil
 	}
-	at := cm.c.Snapshot(ts)
-	at.seen.read = []uint64{cm.startTS}
-	orphan, err := findOrphan(ctx, cm.references, cm.waived, at)
+	before, after := cm.c.Snapshot(ts), cm.c.Snapshot(ts)
+	before.seen.ignore, after.seen.read = []uint64{cm.startTS}, []uint64{cm.startTS}
+	check := referenceCheck{before: before, after: after, waived: cm.waived}
+	orphan, err := check.findOrphan(ctx, cm.references)
 	if err == nil && orphan == nil && cm.spill != nil {
-		orphan, err = cm.spill.findOrphan(ctx, cm.spill.references, at)
+		orphan, err = cm.spill.findOrphan(ctx, cm.spill.references, check)
 	}
 	if err != nil || orphan == nil {
 		return err
@@ -139,47 +143,99 @@ type reader interface {
 	Scan(ctx context.Context, r KeyRange, reverse bool) Iterator
 }
 
-// findOrphan returns a child key that violates one of the references, or nil if there is none.
-func findOrphan(ctx context.Context, references map[string]Reference, waived *KeySet, at reader) (orphan []byte, err error) {
-	var exact, others [][]byte
-	byParent := make(map[string][]Reference, len(references))
-	for _, r := range references {
-		if byParent[string(r.Parent)] == nil && r.Exact {
-			exact = append(exact, r.Parent)
-		} else if byParent[string(r.Parent)] == nil {
-			others = append(others, r.Parent)
-		}
-		byParent[string(r.Parent)] = append(byParent[string(r.Parent)], r)
-	}
-	found, err := at.BatchGet(ctx, exact)
+// referenceCheck compares two states at one timestamp: before and after a transaction's writes.
+type referenceCheck struct {
+	before, after reader
+	waived        *KeySet // may be nil
+}
+
+// findOrphan returns a child key that the transaction has left without a parent, or nil if there is none.
+func (c referenceCheck) findOrphan(ctx context.Context, references map[string]Reference) ([]byte, error) {
+	parentless, err := withoutParent(ctx, c.after, slices.Collect(maps.Values(references)))
 	if err != nil {
 		return nil, err
 	}
-	for key := range found {
-		delete(byParent, key)
-	}
-	scan := func(r KeyRange) Iterator { return at.Scan(ctx, r, false) }
-	err = ScanPrefixes(scan, others, func(prefix, _, _ []byte) bool { delete(byParent, string(prefix)); return false })
-	if err != nil {
-		return nil, err
-	}
+	byChild := make(map[string][]Reference, len(parentless))
 	var children [][]byte
-	for _, list := range byParent {
-		for _, r := range list {
-			if exempt, err := r.isWaived(waived); err != nil {
+	for _, r := range parentless {
+		if exempt, err := r.isWaived(c.waived); err != nil {
+			return nil, err
+		} else if !exempt {
+			byChild[string(r.Child)], children = append(byChild[string(r.Child)], r), append(children, r.Child)
+		}
+	}
+	var broken []Reference
+	err = ScanPrefixes(forwardScans(ctx, c.after), sortedSet(children), func(prefix, _, _ []byte) bool {
+		broken = append(broken, byChild[string(prefix)]...)
+		return false
+	})
+	for i := 0; err == nil && i < len(broken); i++ {
+		var orphan []byte
+		if orphan, err = c.newOrphan(ctx, broken[i]); orphan != nil {
+			return orphan, err
+		}
+	}
+	return nil, err
+}
+
+// newOrphan returns a child that violates r only after the transaction's writes, or nil. r must have no parent after them.
+func (c referenceCheck) newOrphan(ctx context.Context, r Reference) (orphan []byte, err error) {
+	parentless, err := withoutParent(ctx, c.before, []Reference{r})
+	if err != nil {
+		return nil, err
+	}
+	now, earlier := c.after.Scan(ctx, PrefixRange(r.Child), false), c.before.Scan(ctx, PrefixRange(r.Child), false)
+	defer now.Close()
+	defer earlier.Close()
+	var old []byte
+	for more := len(parentless) > 0; ; {
+		key, _, ok, err := now.Next()
+		if err != nil || !ok {
+			return nil, err
+		}
+		for more && bytes.Compare(old, key) < 0 {
+			if old, _, more, err = earlier.Next(); err != nil {
 				return nil, err
-			} else if !exempt {
-				children = append(children, r.Child)
 			}
 		}
+		if !more || !bytes.Equal(old, key) {
+			return bytes.Clone(key), nil
+		}
 	}
-	err = ScanPrefixes(scan, children, func(_, key, _ []byte) bool { orphan = bytes.Clone(key); return false })
-	return orphan, err
+}
+
+// withoutParent returns the references whose parent does not exist. It overwrites its argument.
+func withoutParent(ctx context.Context, at reader, references []Reference) ([]Reference, error) {
+	var exact, prefixes [][]byte
+	for _, r := range references {
+		if r.Exact {
+			exact = append(exact, r.Parent)
+		} else {
+			prefixes = append(prefixes, r.Parent)
+		}
+	}
+	values, err := at.BatchGet(ctx, sortedSet(exact))
+	if err != nil {
+		return nil, err
+	}
+	scanned := make(map[string]bool, len(prefixes))
+	err = ScanPrefixes(forwardScans(ctx, at), sortedSet(prefixes), func(prefix, _, _ []byte) bool {
+		scanned[string(prefix)] = true
+		return false
+	})
+	return slices.DeleteFunc(references, func(r Reference) bool {
+		_, found := values[string(r.Parent)]
+		return found || scanned[string(r.Parent)]
+	}), err
+}
+
+func forwardScans(ctx context.Context, at reader) func(KeyRange) Iterator {
+	return func(r KeyRange) Iterator { return at.Scan(ctx, r, false) }
 }
 
 // ScanPrefixes calls the package-level function ScanPrefixes with forward scans of the snapshot.
 func (s *Snapshot) ScanPrefixes(ctx context.Context, prefixes [][]byte, found func(prefix, key, val []byte) (more bool)) error {
-	return ScanPrefixes(func(r KeyRange) Iterator { return s.Scan(ctx, r, false) }, prefixes, found)
+	return ScanPrefixes(forwardScans(ctx, s), prefixes, found)
 }
 
 // scanStepsMax is the maximum number of pairs that are read and discarded between two prefixes before a new scan is started.

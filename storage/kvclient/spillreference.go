@@ -19,8 +19,8 @@ func (s *spill) flushReferences(references *map[string]Reference, runs *sortedRu
 	return runs.addKeys(s.spillFiles, keys)
 }
 
-// findOrphan is the function of that name for the references in runs.
-func (s *spill) findOrphan(ctx context.Context, runs sortedRuns, at reader) (orphan []byte, err error) {
+// findOrphan is check.findOrphan for the references in runs.
+func (s *spill) findOrphan(ctx context.Context, runs sortedRuns, check referenceCheck) (orphan []byte, err error) {
 	searching := func(*record) bool { return orphan == nil }
 	err = runs.seek(KeyRange{}, false, false).eachKeys(s.chunkBytes()/4+1, searching, func(keys [][]byte) (err error) {
 		references := make(map[string]Reference, len(keys))
@@ -29,7 +29,7 @@ func (s *spill) findOrphan(ctx context.Context, runs sortedRuns, at reader) (orp
 			split := binary.BigEndian.Uint32(tail)
 			references[string(id)] = Reference{Parent: id[:split:split], Child: id[split:], Exact: tail[4] == 1}
 		}
-		orphan, err = findOrphan(ctx, references, s.t.waived, at)
+		orphan, err = check.findOrphan(ctx, references)
 		return err
 	})
 	return orphan, err

@@ -59,6 +59,28 @@ func TestReferenceSkew(t *testing.T) {
 	}
 }
 
+// A transaction is not to blame for orphans that exist without its writes. It may have kept their reference for a write that it has
+// rolled back.
+func TestReferenceWithEarlierOrphans(t *testing.T) {
+	t.Parallel()
+	ctx, c := context.Background(), start(t, 1)
+	put(t, c, "child/p/2", "1")
+	put(t, c, "child/p/4", "1")
+	writes := map[string]bool{"other": true, "child/p/4": true, "child/p/1": false, "child/p/3": false, "child/p/5": false}
+	for key, allowed := range writes {
+		txn := begin(t, c)
+		require.NoError(t, txn.Set([]byte(key), []byte("2")))
+		txn.KeepReference(reference("p"))
+		var conflict *kvclient.WriteConflictError
+		if err := txn.Commit(ctx); allowed {
+			require.NoError(t, err, key)
+		} else {
+			require.ErrorAs(t, err, &conflict, key)
+			require.Equal(t, key, string(conflict.Conflict.Key))
+		}
+	}
+}
+
 // A reader that pushes the primary lock past the commit timestamp hides that lock from the check of the references. The commit must
 // not take the deleted child for an orphan.
 func TestReferenceCheckAfterPush(t *testing.T) {
