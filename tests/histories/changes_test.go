@@ -190,6 +190,9 @@ func (g *generator) joinedUpdate(t source) *draft {
 	g.avoid(joinOnGeneratedColumn, g.judged && slices.ContainsFunc(slices.Concat(x.columns, y.columns), func(c *column) bool {
 		return mentions(on, c.name) && slices.ContainsFunc(d.assigned, func(a *column) bool { return mentions(c.expression, a.name) })
 	}))
+	g.avoid(indexUnderUpdate, g.judged && slices.ContainsFunc(g.tablesOf(d.targets), func(t *relation) bool {
+		return t.indexesDerivedFrom(d.assigned)
+	}))
 	d.sql = fmt.Sprintf("UPDATE %s %sJOIN %s ON %s SET %s WHERE %s", x, g.maybe(20, "LEFT "), y, on, assignments, g.condition(x))
 	return d
 }
@@ -201,7 +204,7 @@ func (g *generator) joinedDelete(t source) *draft {
 		d.targets, targets = d.targets|y.set, "x, y"
 	}
 	outer, on, where := g.maybe(20, "LEFT "), g.joinCondition(x, y), g.condition(pick(g, []source{x, y}))
-	g.avoid(antiJoinOfJoin, g.judged && outer != "" && strings.Contains(y.query, " JOIN ") && strings.Contains(where, " IS NULL"))
+	g.avoid(antiJoinOfView, g.judged && outer != "" && g.isJoinedOrPartitioned(y) && strings.Contains(where, " IS NULL"))
 	d.sql = fmt.Sprintf("DELETE %s FROM %s %sJOIN %s ON %s WHERE %s", targets, x, outer, y, on, where)
 	return d
 }

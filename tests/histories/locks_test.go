@@ -2,6 +2,7 @@ package histories
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -38,6 +39,8 @@ func (g *generator) contend() {
 	rival := &draft{targets: t.set, assigned: t.named("n")}
 	g.require(!t.hasTrigger("UPDATE") && !t.isUnique(rival.assigned[0]) && len(t.checks) == 0)
 	g.avoid(unlockedRead, d.sources != "" || u.called != 0)
+	g.avoid(waitForParent, !d.inserts && !d.deletes && t.set.overlaps(d.targets) && mentions(d.sql, "n") &&
+		slices.ContainsFunc(g.tablesOf(d.targets|g.sideEffectsOf(d, u)), func(child *relation) bool { return child.references(t.set) }))
 	g.avoid(waitUnderSerializable, g.schedule[g.session].isolation == serializable)
 	g.endTransactions()
 	g.command("BEGIN", begins)

@@ -47,7 +47,6 @@ var queries = []feature[func(g *generator, x, y source) *draft]{
 	}},
 	{"instants", 4, func(g *generator, x, _ source) *draft {
 		c := pick(g, x.ofFamily(timestamps, instants))
-		g.avoid(instantThroughView, g.judged && x.query != "" && g.inBerlin())
 		return selectRows("SELECT %s, UNIX_TIMESTAMP(%[1]s) FROM %s", x.ref(c), x)
 	}},
 	{"aggregate", 3, func(g *generator, x, _ source) *draft {

@@ -48,8 +48,6 @@ var (
 		"Documented: partitioned tables cannot have indexes on JSON arrays."}
 	zoneOfView = &rule{"zone of a view",
 		"Documented: a materialized view keeps the time zone of its creation, but the reference's plain view uses the reader's."}
-	instantThroughView = &rule{"instant through a view",
-		"MySQL passes a view's TIMESTAMP to UNIX_TIMESTAMP as local time, and so returns the first of two equal times."}
 )
 
 // The rules of changes and queries.
@@ -60,8 +58,12 @@ var (
 		"In UPDATE and DELETE, MySQL may sort by a virtual column that it has not computed, and so changes the wrong rows."}
 	joinOnGeneratedColumn = &rule{"join on a generated column",
 		"If a joined UPDATE changes a generated column of its join condition, MySQL looks for further matches with the new value."}
-	antiJoinOfJoin = &rule{"anti-join of a join",
-		"With LEFT JOIN to a view of a join and IS NULL, a DELETE of MySQL may remove rows that its own join matches."}
+	antiJoinOfView = &rule{"anti-join of a view",
+		"With LEFT JOIN to a view of a join or of partitions, MySQL's IS NULL may select rows that its own join matches."}
+	indexUnderUpdate = &rule{"index under a joined update",
+		"If a joined UPDATE scans an index on a generated column that it changes, MySQL meets rows again and repeats their triggers."}
+	waitForParent = &rule{"wait for a parent",
+		"Documented: a statement that waits only for a parent row goes on with the rows that it has selected before."}
 	zeroDate = &rule{"zero date",
 		"Documented: ALTER TABLE keeps the zero date that IGNORE has stored for NULL, but MySQL refuses to copy it."}
 	nullFromJoin = &rule{"NULL from a join",
@@ -88,6 +90,11 @@ var statementRules = []struct {
 		func(g *generator, d *draft, _ usage) bool {
 			return slices.ContainsFunc(d.assigned, (*column).isNullableWithDefault) &&
 				slices.ContainsFunc(g.tablesOf(d.targets), (*relation).hasAutomaticColumn)
+		}},
+	{&rule{"instant through a view",
+		"MySQL passes a view's TIMESTAMP to UNIX_TIMESTAMP as local time, and so returns the first of two equal times."},
+		func(g *generator, d *draft, u usage) bool {
+			return g.judged && u.usesView && strings.Contains(d.sql, "UNIX_TIMESTAMP(") && g.inBerlin()
 		}},
 	{&rule{"grouped times in a change",
 		"MySQL may store a NULL MIN or MAX of times as a zero date in a temporary table, and then fails."},
@@ -185,6 +192,22 @@ func (g *generator) miscountsUpsert(d *draft) bool {
 
 func (r *relation) assignsInTrigger() bool {
 	return slices.ContainsFunc(r.triggers, func(tr trigger) bool { return strings.HasPrefix(tr.body, "SET NEW.") })
+}
+
+func (g *generator) isJoinedOrPartitioned(view source) bool {
+	return strings.Contains(view.query, " JOIN ") ||
+		slices.ContainsFunc(g.tablesOf(g.usageOf(view.query).named), func(t *relation) bool { return t.partitioning != nil })
+}
+
+// indexesDerivedFrom reports whether an index has a generated column that depends on one of the columns.
+func (r *relation) indexesDerivedFrom(columns []*column) bool {
+	return slices.ContainsFunc(r.indexes, func(ix index) bool {
+		return slices.ContainsFunc(columns, func(c *column) bool {
+			return slices.ContainsFunc(r.columns, func(derived *column) bool {
+				return mentions(ix.parts, derived.name) && mentions(derived.expression, c.name)
+			})
+		})
+	})
 }
 
 func (g *generator) cascadesIntoKey(parents tableSet) bool {
