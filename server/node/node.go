@@ -66,10 +66,8 @@ func (c *Cluster) NodeReady(ctx context.Context) error {
 	if c.node == nil {
 		return nil
 	}
-	if driver := c.runningDriver(); driver != nil {
-		if err := driver.Ready(ctx); err != nil {
-			return err
-		}
+	if err := c.node.ready(ctx); err != nil {
+		return err
 	}
 	return c.stores[0].Ready(ctx)
 }

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -93,6 +95,27 @@ func (n *nodeDriver) connected(ctx context.Context, client *pdclient.Client) err
 func (n *nodeDriver) server() *pd.Server {
 	if d := n.running.Load(); d != nil {
 		return d.current()
+	}
+	return nil
+}
+
+// ready returns nil if the node's placement driver has caught up, or if the cluster counts on none at its address.
+func (n *nodeDriver) ready(ctx context.Context) error {
+	if s := n.server(); s != nil {
+		return s.Ready(ctx)
+	}
+	if n.report.PeerAddr == "" {
+		return nil
+	}
+	members, _, err := n.client.Members(ctx)
+	if err != nil {
+		return fmt.Errorf("list the placement drivers: %w", err)
+	}
+	for _, m := range members {
+		if slices.ContainsFunc(m.PeerUrls, func(url string) bool { return strings.HasSuffix(url, "//"+n.report.PeerAddr) }) {
+			return fmt.Errorf("the placement driver of this node is a member, but does not run; if its data is lost and a node of "+
+				"release 0.5 leads, run scree ctl remove-member %s", n.report.Addr)
+		}
 	}
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/tests/launch"
 	"github.com/scree-db/scree/tests/ports"
 )
 
@@ -40,10 +41,13 @@ func (c *nodeCluster) addr(standard, i int) string {
 func (c *nodeCluster) dirOf(i int) string { return filepath.Join(c.dir, fmt.Sprint("node", i)) }
 
 // launch starts a node without waiting for it.
-func (c *nodeCluster) launch(i int) *process {
+func (c *nodeCluster) launch(i int) *process { return c.launchRelease(launch.Scree(c.t), i) }
+
+// launchRelease is launch with the binary of any release.
+func (c *nodeCluster) launchRelease(release string, i int) *process {
 	args := []string{"node", "--data-dir", c.dirOf(i), "--port-offset", strconv.Itoa(c.port(0, i))}
 	args = append(args, "--graceful-wait-before-shutdown=0s")
-	return startCommand(c.t, append(args, c.flags...)...)
+	return &process{Process: launch.Run(c.t, launch.Command(release, append(args, c.flags...)...))}
 }
 
 func (c *nodeCluster) await(nodes ...*process) {

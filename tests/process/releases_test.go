@@ -53,9 +53,30 @@ func TestReleases(t *testing.T) {
 	for i, commit := range commits {
 		t.Run(commit[:12], func(t *testing.T) {
 			u := &upgrade{t: t, old: buildRelease(t, commit), first: len(commits) > 1 && i == 0, last: i == len(commits)-1}
+			if u.last {
+				t.Run("lost disk", func(t *testing.T) { loseDiskDuringUpgrade(t, u.old) })
+			}
 			u.run()
 		})
 	}
+}
+
+// loseDiskDuringUpgrade starts a node on an empty disk beside two nodes of release 0.5, whose leader does not replace its member.
+// The node must not be ready, and so allow the next one to stop, before the operator has done that.
+func loseDiskDuringUpgrade(t *testing.T, old string) {
+	c := newNodeCluster(t)
+	c.flags = []string{"--join", strings.Join([]string{c.addr(2379, 0), c.addr(2379, 1), c.addr(2379, 2)}, ",")}
+	nodes := []*process{c.launchRelease(old, 0), c.launchRelease(old, 1), c.launchRelease(old, 2)}
+	c.await(nodes...)
+	awaitReplicas(t, nodes[0])
+	nodes[2].kill(t)
+	require.NoError(t, os.RemoveAll(c.dirOf(2)))
+	c.await(c.launch(2))
+	stdout, stderr, code := scree(t, "ctl", "ready", "tidb", c.addr(10080, 2))
+	require.NotZero(t, code)
+	require.Contains(t, stdout+stderr, "scree ctl remove-member "+c.addr(2379, 2))
+	ctl(t, nodes[0], "remove-member", c.addr(2379, 2))
+	require.Eventually(t, func() bool { return len(ctl(t, nodes[0], "members")) == 3 }, patience, commandTick)
 }
 
 // tick is the polling interval of tests.
