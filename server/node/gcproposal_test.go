@@ -137,3 +137,28 @@ func TestProposedSafePoint(t *testing.T) {
 		require.Contains(t, refusal.GetMessage(), "in the future", name)
 	}
 }
+
+// A client can neither move nor remove a barrier of the cluster's own processes.
+func TestOwnBarriersAreReserved(t *testing.T) {
+	t.Parallel()
+	const id = "binary log"
+	p := newProposer(t)
+	barrier := p.now()
+	require.NoError(t, p.cluster.PD().SetGCBarrier(p.ctx, id, barrier, time.Hour))
+	requireRefused := func(resp interface{ GetHeader() *pdpb.ResponseHeader }, err error) {
+		require.NoError(t, err)
+		require.Contains(t, resp.GetHeader().GetError().GetMessage(), "reserved")
+	}
+	requireRefused(p.pd.SetGCBarrier(p.ctx, &pdpb.SetGCBarrierRequest{
+		Header: p.header, BarrierId: id, BarrierTs: p.now(), TtlSeconds: 1,
+	}))
+	requireRefused(p.pd.DeleteGCBarrier(p.ctx, &pdpb.DeleteGCBarrierRequest{Header: p.header, BarrierId: id}))
+	for _, ttl := range []int64{0, 60} {
+		requireRefused(p.pd.UpdateServiceGCSafePoint(p.ctx, &pdpb.UpdateServiceGCSafePointRequest{
+			Header: p.header, ServiceId: []byte(id), TTL: ttl, SafePoint: p.now(),
+		}))
+	}
+	reached, refusal := proposals["UpdateGCSafePoint"](p, p.now())
+	require.Nil(t, refusal)
+	require.Equal(t, barrier, reached)
+}

@@ -33,6 +33,8 @@ type gcBarrier struct {
 	Expires int64  `json:"expires"` // unix seconds; 0 = never
 	// Service marks barriers set with UpdateServiceGCSafePoint.
 	Service bool `json:"service,omitempty"`
+	// Own marks the barriers of the cluster's own processes. Clients can neither move nor remove them.
+	Own bool `json:"own,omitempty"`
 }
 
 const (
@@ -188,6 +190,19 @@ func (c *Core) expiry(ttl int64) int64 {
 
 // SetGCBarrier sets or moves a barrier, which must not lie below the txn safe point.
 func (c *Core) SetGCBarrier(ctx context.Context, id string, ts uint64, ttl int64) (*pdpb.GCBarrierInfo, error) {
+	return c.setBarrier(ctx, id, ts, ttl, false)
+}
+
+// checkClientBarrier returns an error if a client may not change the barrier with an ID. The caller holds the lock.
+func (c *Core) checkClientBarrier(id string) error {
+	if b := c.gc.barriers[id]; b.Own && !b.expired(c.now()) {
+		return refuse(pdpb.ErrorType_INVALID_VALUE, "the barrier ID %q is reserved: the cluster itself uses it", id)
+	}
+	return nil
+}
+
+// setBarrier is SetGCBarrier for a client, or for one of the cluster's own processes.
+func (c *Core) setBarrier(ctx context.Context, id string, ts uint64, ttl int64, own bool) (*pdpb.GCBarrierInfo, error) {
 	if id == "" || ttl <= 0 {
 		return nil, refuse(pdpb.ErrorType_INVALID_VALUE, "barrier without id or positive TTL")
 	}
@@ -196,10 +211,13 @@ func (c *Core) SetGCBarrier(ctx context.Context, id string, ts uint64, ttl int64
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if err := c.checkClientBarrier(id); err != nil && !own {
+		return nil, err
+	}
 	if ts < c.gc.txnSafePoint {
 		return nil, refuse(pdpb.ErrorType_INVALID_VALUE, "barrier %d is below the txn safe point %d", ts, c.gc.txnSafePoint)
 	}
-	b := gcBarrier{TS: ts, Expires: c.expiry(ttl)}
+	b := gcBarrier{TS: ts, Expires: c.expiry(ttl), Own: own}
 	if err := c.saveBarrier(ctx, id, b); err != nil {
 		return nil, err
 	}
@@ -208,8 +226,16 @@ func (c *Core) SetGCBarrier(ctx context.Context, id string, ts uint64, ttl int64
 
 // DeleteGCBarrier removes a barrier and returns what it was, nil if there was none.
 func (c *Core) DeleteGCBarrier(ctx context.Context, id string) (*pdpb.GCBarrierInfo, error) {
+	return c.deleteBarrier(ctx, id, false)
+}
+
+// deleteBarrier is DeleteGCBarrier for a client, or for one of the cluster's own processes.
+func (c *Core) deleteBarrier(ctx context.Context, id string, own bool) (*pdpb.GCBarrierInfo, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if err := c.checkClientBarrier(id); err != nil && !own {
+		return nil, err
+	}
 	b, ok := c.gc.barriers[id]
 	if !ok {
 		return nil, nil
@@ -229,8 +255,9 @@ func (c *Core) UpdateServiceGCSafePoint(ctx context.Context, service string, ts 
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var err error
+	err := c.checkClientBarrier(service)
 	switch {
+	case err != nil:
 	case service == gcWorker && ttl < endlessTTL:
 		err = refuse(pdpb.ErrorType_INVALID_VALUE, "the service ID %q is reserved for garbage collection; its TTL is infinite", service)
 	case service == gcWorker:
