@@ -72,9 +72,36 @@ func parseSegment(name string) (s segment, ok bool) {
 	return s, err == nil && s.From < s.To && strings.HasPrefix(name, logDir) && strings.HasSuffix(name, segmentSuffix)
 }
 
-// Inspect lists the contents of a backup location.
+// Inspect lists the contents of a backup location. In the destination of a schedule, it omits the backups of other clusters, so
+// that they cannot affect what the schedule reports as restorable.
 func Inspect(ctx context.Context, location objectstore.Store) (*Contents, error) {
-	return inspect(ctx, location, func(string) bool { return true })
+	c, err := inspect(ctx, location, func(string) bool { return true })
+	if err != nil {
+		return nil, err
+	}
+	if i := slices.IndexFunc(c.Full, func(f Full) bool { return f.Scheduled && f.Dir == fullDir(f.TS) }); i >= 0 && c.scheduled {
+		cluster := c.Full[i].ClusterID
+		c.Full = slices.DeleteFunc(c.Full, func(f Full) bool { return f.ClusterID != cluster })
+	}
+	return c, nil
+}
+
+// listObjects returns the names of the objects of a location. It omits subdirectories that are the destination of a schedule: those
+// are locations of their own.
+func listObjects(ctx context.Context, location objectstore.Store) (names []string, err error) {
+	var nested []string
+	for o, err := range location.List(ctx, "") {
+		if err != nil {
+			return nil, err
+		}
+		if dir, file := path.Split(o.Name); dir != "" && file == claimName {
+			nested = append(nested, dir)
+		}
+		names = append(names, o.Name)
+	}
+	return slices.DeleteFunc(names, func(name string) bool {
+		return slices.ContainsFunc(nested, func(dir string) bool { return strings.HasPrefix(name, dir) })
+	}), nil
 }
 
 // inspect is Inspect for the objects that include accepts, and the end marker.
@@ -85,23 +112,24 @@ func inspect(ctx context.Context, location objectstore.Store, include func(name 
 		return nil, err
 	}
 	files, finished := make(map[string]bool), make(map[string]bool) // directories with data files, and with a manifest
-	for o, err := range location.List(ctx, "") {
-		if err != nil {
-			return nil, err
-		}
-		if !include(o.Name) {
+	objects, err := listObjects(ctx, location)
+	if err != nil {
+		return nil, err
+	}
+	for _, object := range objects {
+		if !include(object) {
 			continue
 		}
-		c.scheduled = c.scheduled || o.Name == claimName
-		if strings.HasSuffix(o.Name, fileSuffix) {
-			dir, _ := path.Split(o.Name)
+		c.scheduled = c.scheduled || object == claimName
+		if strings.HasSuffix(object, fileSuffix) {
+			dir, _ := path.Split(object)
 			files[dir] = true
 		}
-		if s, ok := parseSegment(o.Name); ok {
+		if s, ok := parseSegment(object); ok {
 			c.log = append(c.log, s)
 			continue
 		}
-		dir, name := path.Split(o.Name)
+		dir, name := path.Split(object)
 		switch err := c.readManifest(ctx, dir, name); {
 		case errors.Is(err, fs.ErrNotExist): // a schedule has deleted it since the listing
 		case err != nil:

@@ -42,6 +42,8 @@ func (g *Gateway) claimDestination(ctx context.Context, s *Schedule, location ob
 		if err := requireEmpty(ctx, location); err != nil {
 			return false, err
 		}
+	case errors.Is(err, objectstore.ErrKey):
+		return false, fmt.Errorf("%w; another key needs another location", err)
 	case err != nil:
 		return false, err
 	case c.ClusterID != s.ClusterID:

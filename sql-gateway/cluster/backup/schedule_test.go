@@ -1,7 +1,9 @@
 package backup_test
 
 import (
+	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -178,7 +180,8 @@ func TestScheduleStatementsAreChecked(t *testing.T) {
 		"ALTER BACKUP SCHEDULE s RETENTION 999999999999 WEEK":          "want 1 second to 50 years",
 		"ALTER BACKUP SCHEDULE s LOG EVERY 1 DAY":                      "must be more than twice",
 		"ALTER BACKUP SCHEDULE s STARTS 'soon'":                        "Incorrect STARTS value",
-		"ALTER BACKUP SCHEDULE s ENCRYPTION_KEYFILE = 'key'":           "not encrypted",
+		"ALTER BACKUP SCHEDULE s STARTS '9999-01-01 03:00:00'":         "Incorrect STARTS value",
+		"ALTER BACKUP SCHEDULE s ENCRYPTION_KEYFILE = 'key'":           "another key needs another location",
 		"ALTER BACKUP SCHEDULE s ENCRYPTION_KEYFILE = '../ke'":         "is not below the directory",
 		create + "TO 'new'":                                            "needs a destination (TO) and a RETENTION",
 		create + "RETENTION 1 DAY":                                     "needs a destination (TO) and a RETENTION",
@@ -286,4 +289,23 @@ func TestFormerOwnerDoesNoHarm(t *testing.T) {
 	require.Len(t, c.Full, fulls)
 	require.Len(t, c.Ranges(), 1)
 	require.NoError(t, c.Verify(t.Context(), nil))
+}
+
+// What other clusters write below the destination of a schedule does not change what can be restored from it.
+func TestScheduleIgnoresOtherClustersBelowIt(t *testing.T) {
+	t.Parallel()
+	r := newFixture(t)
+	r.exec("CREATE TABLE t (id INT PRIMARY KEY)", "CREATE BACKUP SCHEDULE s TO 'location' LOG EVERY 1 SECOND RETENTION 1 DAY")
+	r.awaitLog()
+	foreign := *r.inspect().Full[0].Manifest
+	foreign.ClusterID, foreign.TS, foreign.Files = foreign.ClusterID+1, r.now(), nil
+	for name, content := range map[string]any{
+		"single/backup.json": foreign, "staging/schedule.json": "unreadable", "staging/full/1/backup.json": "unreadable",
+	} {
+		require.NoError(t, r.location.Put(t.Context(), name, func(w io.Writer) error { return json.NewEncoder(w).Encode(content) }))
+	}
+	r.exec("INSERT INTO t VALUES (7)")
+	r.awaitLog()
+	r.row("RESTORE TABLE t AS restored FROM 'location'")
+	require.Equal(t, "7", r.row("SELECT SUM(id) FROM restored"))
 }

@@ -148,7 +148,7 @@ func parseTime(option, text string, zone *time.Location) (uint64, error) {
 		return ts, nil
 	}
 	for _, layout := range []string{time.DateTime, time.RFC3339} {
-		if t, err := time.ParseInLocation(layout, text, zone); err == nil && t.UnixMilli() > 0 {
+		if t, err := time.ParseInLocation(layout, text, zone); err == nil && tso.Physical(tso.At(t)) == max(t.UnixMilli(), 1) {
 			return tso.At(t), nil
 		}
 	}
