@@ -65,7 +65,7 @@ func (c *Core) reportNode(ctx context.Context, report pdclient.NodeReport, self 
 	}
 	defer c.mu.Unlock()
 	if _, err := c.member(report.Store); err != nil {
-		return orders, err
+		return orders, errors.New(err.Error()) // not errNotFound: a node takes status 404 for a leader of release 0.5
 	}
 	n, err := c.recordNode(ctx, report)
 	if err != nil {
@@ -169,5 +169,6 @@ func (c *Core) memberObstacle(store uint64) string {
 	if c.regions.Held(store).Count > 0 || !c.runsMember(store) {
 		return ""
 	}
-	return "its placement driver is still a member; that needs another node to take over, or a majority of the others"
+	return "its placement driver is still a member; that needs another node to take over, and the other placement drivers to be up " +
+		"(see scree ctl nodes)"
 }
