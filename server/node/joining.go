@@ -117,10 +117,10 @@ func (n *nodeDriver) mayFound(ctx context.Context) bool {
 	invitation := n.standby.Invitation()
 	switch list := strings.Join(n.join, ", "); {
 	case n.cluster != 0:
-		n.waiting(fmt.Sprintf("a majority of the placement drivers of cluster %d, through %s. Only if all are permanently lost, "+
-			"stop this node and run: scree ctl recover pd %s --cluster-id %[1]d", n.cluster, list, n.o.Dir))
+		n.waiting(fmt.Sprintf("a majority of the placement drivers of cluster %d, through %s. Check that their TLS settings "+
+			"match. Only if all are permanently lost, stop this node and run: scree ctl recover pd %s --cluster-id %[1]d", n.cluster, list, n.o.Dir))
 	case len(invitation) > 0:
-		n.waiting("the cluster at " + strings.Join(invitation, ", ") + ", which has a node with this address")
+		n.waiting("the cluster at " + strings.Join(n.others(invitation), ", ") + ", which has a node with this address")
 	case !n.report.Listed:
 		n.waiting(fmt.Sprintf("a cluster at %s; this node founds none, because its address %s is not listed", list, n.report.Addr))
 	default:

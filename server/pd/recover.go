@@ -147,7 +147,8 @@ func lostMembers(ctx context.Context, dir string, log *slog.Logger) (lost []stri
 				return nil, fmt.Errorf("address of a placement driver: %w", err)
 			}
 			if isReachable(ctx, u.Host) {
-				return nil, fmt.Errorf("the placement driver at %s still runs: stop it first if the other members are permanently lost", u.Host)
+				return nil, fmt.Errorf("the placement driver or node at %s still runs: stop it first if the other members' data is "+
+					"permanently lost", u.Host)
 			}
 			lost = append(lost, u.Host)
 		}

@@ -84,7 +84,8 @@ func (a *Admin) FindNode(ctx context.Context, name string) (addr string, store u
 	case len(all) == 0:
 		return "", 0, fmt.Errorf("no node %s: the cluster has none; use scree ctl remove-store", name)
 	case len(matches) == 0:
-		return "", 0, fmt.Errorf("no node %s; the nodes are %s", name, strings.Join(all, ", "))
+		return "", 0, fmt.Errorf("no node %s; the nodes are %s. For a node of release 0.5, use scree ctl remove-store",
+			name, strings.Join(all, ", "))
 	case len(matches) > 1:
 		return "", 0, fmt.Errorf("%s has several nodes: want one of %s", name, strings.Join(matches, ", "))
 	}
