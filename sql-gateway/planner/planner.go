@@ -209,7 +209,7 @@ func planBound(b *bind.Bound, try Trial) (*exec.Query, error) {
 		o.Outer = subqueries
 	}
 	q := &exec.Query{Fields: b.Fields, Ctx: b.Exprs.Ctx, Params: len(b.Context.Params), ParamTypes: b.Context.ParamTypes}
-	q.Locks, q.Defers = b.Locks, b.Defers
+	q.Locks, q.SkipsLocked, q.Defers = b.Locks, b.SkipsLocked, b.Defers
 	o.restrictShared(b)
 	for _, s := range b.Scalars {
 		p, err := o.optimize(s.Node, s.Cols)

@@ -65,7 +65,7 @@ func (e *execution) lockRows(lock record.Lock, q *exec.Query, try func() (record
 		Txn: e.txn.Txn, Pessimistic: e.txn.Pessimistic, Lock: lock, Fresh: e.fresh, UndoTo: e.undoTo, Inner: e.s.txn.Inner(), Session: e,
 	}
 	if q != nil {
-		st.Query = q
+		st.Query, st.SkipsLocked = q, q.SkipsLocked
 	}
 	reads := e.txn.ReadSavepoint()
 	err := st.Run(e.ctx, try)

@@ -31,6 +31,8 @@ type Statement struct {
 	Pessimistic bool
 	Lock        Lock
 	Query       Query // may be nil
+	// SkipsLocked is true if the query skips rows that are locked. It also skips those that have changed since it read them.
+	SkipsLocked bool
 	// Fresh is true if the transaction began with this statement, so that its snapshot is already current.
 	Fresh bool
 	// UndoTo is the savepoint taken before the statement.
@@ -90,12 +92,13 @@ func (s *Statement) ForgetReads(savepoint int) {
 }
 
 // chooseSnapshot advances the read timestamp of a pessimistic transaction to the current time, unless that cannot affect the
-// result. A serializable transaction that could fail by advancing waits for a conflict that forces it to.
+// result. A serializable transaction that could fail by advancing waits for a conflict that forces it to. SKIP LOCKED meets no
+// such conflict, so it always advances.
 func (s *Statement) chooseSnapshot(ctx context.Context, attempt int) error {
 	switch {
 	case !s.Pessimistic || attempt == 1 && s.Fresh:
 		return nil
-	case attempt == 1 && (s.locksAllItReads() || s.Txn.HasUnlockedReads()):
+	case attempt == 1 && !s.SkipsLocked && (s.locksAllItReads() || s.Txn.HasUnlockedReads()):
 		s.Txn.ReadKnown() // locking the keys detects newer versions
 		return nil
 	default:

@@ -2,6 +2,7 @@
 package bind
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -97,7 +98,9 @@ type Bound struct {
 	Scalars []*logical.ScalarSubquery // in the order of evaluation
 	Hints   *logical.Hints
 	Locks   bool // there are logical.Locks
-	Defers  bool // some logical.Apply has a Failure column, or the length of a GROUP_CONCAT is checked
+	// SkipsLocked is set if one of them has SKIP LOCKED.
+	SkipsLocked bool
+	Defers      bool // some logical.Apply has a Failure column, or the length of a GROUP_CONCAT is checked
 	// Reads are the IDs of the tables that the statement reads itself or through views.
 	Reads []int64
 	// Isolated are the reads of materialized views whose settings differ from the statement's.
@@ -131,6 +134,7 @@ func (b *builder) bound(r *rel) (*Bound, error) {
 	return &Bound{
 		Context: b.ctx, Exprs: b.Builder, Node: r.node, Cols: r.cols, Fields: r.fields, Scalars: b.scalars, Hints: b.hints,
 		Locks: locks, Defers: len(b.failures) > 0 || b.checksConcat, Reads: reads, Isolated: b.isolated,
+		SkipsLocked: slices.ContainsFunc(b.locks, func(l *pendingLock) bool { return logical.Skips(l.clause) }),
 	}, nil
 }
 

@@ -40,6 +40,8 @@ type Query struct {
 	listed  bool
 	// Locks: it locks rows, and so has to run to its end before any of them is shown.
 	Locks bool
+	// SkipsLocked is set if it has a locking clause with SKIP LOCKED.
+	SkipsLocked bool
 	// Defers is set if correlated subqueries or GROUP_CONCAT defer their errors; see logical.Apply.
 	Defers bool
 	// Optimistic is set if the plan may raise the error of a subquery whose result no row needs. Fallback is the slower plan that

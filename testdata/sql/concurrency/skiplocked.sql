@@ -136,3 +136,33 @@ sql a
 ROLLBACK;
 ----
 OK, 0 rows affected
+
+# A row that has changed since the transaction's first read is not locked, and so is not skipped.
+
+sql a
+CREATE TABLE setting (id INT PRIMARY KEY);
+CREATE TABLE task (id INT PRIMARY KEY, n INT);
+INSERT INTO task VALUES (1, 0), (2, 0);
+SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE;
+BEGIN;
+SELECT * FROM setting;
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+no rows
+
+sql c
+UPDATE task SET n = 1 WHERE id = 1;
+----
+OK, 1 rows affected
+
+sql a
+SELECT * FROM task ORDER BY id FOR UPDATE SKIP LOCKED;
+COMMIT;
+----
+1	1
+2	0
+OK, 0 rows affected
