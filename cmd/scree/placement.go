@@ -49,7 +49,8 @@ func (f *clusterFlags) connect(ctx context.Context, secure *certificate.Mutual) 
 		if secure == nil {
 			hint = " If it speaks TLS, give --ca-path, --cert-path and --key-path."
 		}
-		return nil, fmt.Errorf("no placement driver responds at %s: is the cluster running, and --pd right?%s", f.pd, hint)
+		return nil, fmt.Errorf("no placement driver responds at %s, or none leads: is a majority running, and --pd right?%s",
+			f.pd, hint)
 	}
 	return pd, err
 }

@@ -52,7 +52,7 @@ func TestOnlineRestore(t *testing.T) {
 	target.refuses("SELECT * FROM shop.t", "shop")
 	for _, statement := range []string{
 		"CREATE TABLE t (id INT)", "CREATE TABLE t SELECT 1 AS id", "CREATE USER ann",
-		"CREATE BACKUP SCHEDULE s TO 'location' RETENTION 1 DAY",
+		"CREATE BACKUP SCHEDULE s TO 'location' RETENTION 1 DAY", "BACKUP DATABASE * TO 'partial'",
 	} {
 		target.refuses(statement, "run scree restore again")
 	}

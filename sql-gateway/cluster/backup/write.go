@@ -105,6 +105,9 @@ func clusterVersion(ctx context.Context, c *kvclient.Client) (feature.Version, e
 // copySnapshot copies the transactional keys.
 func (b *copier) copySnapshot(ctx context.Context) (err error) {
 	m, store := &b.o.Manifest, catalog.FromClient(b.c)
+	if err := catalog.CheckNotRestoringAt(ctx, store, m.TS); err != nil { // the backup would have no tables
+		return err
+	}
 	ranges := txnRanges(b.api)
 	if m.Part = b.o.Names != nil; m.Part {
 		if ranges, err = catalog.PartRanges(ctx, store, m.TS, b.o.Names); err != nil {

@@ -64,7 +64,8 @@ func HoldRestore(ctx context.Context, etcd *clientv3.Client) (_ context.Context,
 		for range alive {
 			continue // until the lease expires or ctx is done
 		}
-		cancel(errors.New("placement driver unreachable: run scree restore again"))
+		cancel(errors.New("this restore has lost its lock at the placement driver: run scree restore again, unless another run has " +
+			"succeeded since"))
 	}()
 	return ctx, func() { cancel(nil); revoke() }, nil
 }

@@ -68,6 +68,13 @@ func checkNotRestoring(ctx context.Context, txn Txn) error {
 	return coordination.ErrRestoring
 }
 
+// CheckNotRestoringAt returns coordination.ErrRestoring if an online restore was unfinished at a timestamp.
+func CheckNotRestoringAt(ctx context.Context, store Store, ts uint64) error {
+	txn := store.BeginAt(ts)
+	defer txn.Rollback()
+	return checkNotRestoring(ctx, txn)
+}
+
 // ExcludeRestore makes txn fail if an online restore is unfinished, or begins before txn commits.
 func ExcludeRestore(ctx context.Context, txn Txn) error {
 	if err := checkNotRestoring(ctx, txn); err != nil {
