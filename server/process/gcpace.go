@@ -184,11 +184,15 @@ type idleDetector struct {
 }
 
 // isIdle records a sample and reports whether the process has been idle for idleAfter. allocated is the cumulative allocation, and
-// surplus is the heap memory held beyond the live heap.
+// surplus is the heap memory held beyond the live heap. Each report begins a new period, because a release may leave a surplus.
 func (w *idleDetector) isIdle(now time.Time, allocated, surplus uint64) bool {
 	if w.since.IsZero() || surplus < minSurplus || allocated-w.allocated >= surplus/16 {
 		w.since = now
 	}
 	w.allocated = allocated
-	return now.Sub(w.since) >= idleAfter
+	if now.Sub(w.since) < idleAfter {
+		return false
+	}
+	w.since = now
+	return true
 }

@@ -46,6 +46,7 @@ func TestIsIdle(t *testing.T) {
 	require.False(t, after(0, 0, 1<<30), "first sample")
 	require.False(t, after(idleAfter/2, 1<<20, 1<<30), "not idle long enough")
 	require.True(t, after(idleAfter/2, 1<<20, 1<<30))
+	require.False(t, after(time.Millisecond, 0, 1<<30), "the release's own collection must not cause another")
 	require.False(t, after(time.Second, 1<<30, 1<<30), "busy")
 	require.False(t, after(idleAfter-time.Second, 0, 1<<30), "busy a moment ago")
 	require.False(t, after(time.Hour, 0, 1<<20), "surplus too small")
