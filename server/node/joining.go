@@ -118,7 +118,8 @@ func (n *nodeDriver) mayFound(ctx context.Context) bool {
 	switch list := strings.Join(n.join, ", "); {
 	case n.cluster != 0:
 		n.waiting(fmt.Sprintf("a majority of the placement drivers of cluster %d, through %s. Check that their TLS settings "+
-			"match. Only if all are permanently lost, stop this node and run: scree ctl recover pd %s --cluster-id %[1]d", n.cluster, list, n.o.Dir))
+			"match. Only if all are permanently lost, stop this node and run: scree ctl recover pd %s --cluster-id %[1]d",
+			n.cluster, list, n.o.Dir))
 	case len(invitation) > 0:
 		n.waiting("the cluster at " + strings.Join(n.others(invitation), ", ") + ", which has a node with this address")
 	case !n.report.Listed:
