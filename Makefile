@@ -186,6 +186,7 @@ bench: release tools bin/bench ## the benchmarks of docs/reference/performance.m
 	bin/bench $(OLTP) -topology nodes -spread -connections 8
 	bin/bench $(OLTP) -topology nodes -workloads serializable -connections 8
 	bin/bench $(OLTP) -topology production
+	bin/bench -beyond-memory 2000000
 	bin/bench -oltp -log-bin -workloads 'write_only|insert' -rows 20000 -connections 8 -time 5s -rounds 3
 	bin/bench -log-bin
 	bin/bench -bulk 200000 -topology nodes

@@ -3,8 +3,9 @@
 // DuckDB, with -mixed it runs TPC-H while TPC-C runs. With -changing it measures queries over rows that are being changed, with -ch
 // the CH-benCHmark, with -scaleout the work of each process of a cluster, with -bulk large transactions, with -shapes
 // how the cost of statements grows with size and history, with -soak whether it stays the same for an hour, with -vector
-// nearest-neighbour search beside pgvector. `make bench` runs it; docs/reference/performance.md keeps the figures of a named
-// machine. MariaDB (Debian: mariadb-server) and DuckDB (`make duckdb`) are left out if they are not installed.
+// nearest-neighbour search beside pgvector, with -beyond-memory transactions on more data than fits in memory. `make bench` runs it;
+// docs/reference/performance.md keeps the figures of a named machine.
+// MariaDB (Debian: mariadb-server) and DuckDB (`make duckdb`) are left out if they are not installed.
 package main
 
 import (
@@ -39,6 +40,7 @@ type options struct {
 	soak                    soakOptions
 	views                   viewOptions
 	vector                  vectorOptions
+	beyond                  beyondOptions
 	bulkRows                int
 	topology                topology
 	portOffset, mariadbPort int
@@ -59,6 +61,7 @@ func main() {
 	flag.Float64Var(&o.shapeScale, "shape-scale", 1, "multiplies the sizes of -shapes")
 	o.soak.register(flag.CommandLine)
 	o.vector.register(flag.CommandLine)
+	o.beyond.register(flag.CommandLine)
 	o.topology = playground
 	flag.Var(&o.topology, "topology",
 		"for -analytics, -oltp, -bulk, -changing, -ch, -vector and -shapes: playground, "+
@@ -113,6 +116,8 @@ func run(ctx context.Context, o *options) error {
 		return measureViews(ctx, o, os.Stdout, dir)
 	case o.vector.set != "":
 		return measureVectors(ctx, o, os.Stdout, dir)
+	case o.beyond.rows > 0:
+		return measureBeyondMemory(ctx, o, os.Stdout, dir)
 	case o.shapes:
 		return measureShapes(ctx, o, os.Stdout, dir)
 	case o.soak.enabled:

@@ -1,0 +1,221 @@
+package main
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"log"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// beyondOptions are the flags of the run with more data than memory.
+type beyondOptions struct {
+	rows, memoryMiB int
+}
+
+func (o *beyondOptions) register(fs *flag.FlagSet) {
+	fs.IntVar(&o.rows, "beyond-memory", 0, "run transactions on four tables of this many rows each; 2000000 are 2 GB in all")
+	fs.IntVar(&o.memoryMiB, "memory-mib", 512, "for -beyond-memory: Scree's memory-limit and MariaDB's buffer pool")
+}
+
+// measureBeyondMemory runs the stages of sparseTables on one server after the other, and prints what each operation costs.
+func measureBeyondMemory(ctx context.Context, o *options, w io.Writer, dir string) error {
+	d, err := newDeployment(o, playground, dir, "--memory-limit", fmt.Sprintf("%dMiB", o.beyond.memoryMiB))
+	if err != nil {
+		return err
+	}
+	runs := []*beyondRun{{server: d.process, dir: d.dir, metrics: "http://" + d.storeStatusAddresses()[0] + "/metrics"}}
+	peerDir := filepath.Join(dir, "mariadb")
+	if peer := newMariaDB(o.mariadbd, peerDir, o.mariadbPortAt(0)); peer != nil {
+		peer.args = append(peer.args, fmt.Sprintf("--innodb-buffer-pool-size=%dM", o.beyond.memoryMiB), "--innodb-log-file-size=512M")
+		runs = append(runs, &beyondRun{server: peer, dir: peerDir})
+	}
+	head := []string{fmt.Sprintf("%d × %d rows in %d MiB", sparseTableCount, o.beyond.rows, o.beyond.memoryMiB)}
+	for _, r := range runs {
+		if err := r.run(ctx, o.beyond.rows); err != nil {
+			return fmt.Errorf("%s: %w", r.name(), err)
+		}
+		head = append(head, r.name())
+	}
+	var t table
+	t.head(head...)
+	for i, f := range runs[0].figures {
+		cells := []string{f.name}
+		for _, r := range runs {
+			cells = append(cells, r.figures[i].value)
+		}
+		t.line(cells...)
+	}
+	_, err = io.WriteString(w, t.String())
+	return err
+}
+
+// beyondRun is the run of one server.
+type beyondRun struct {
+	server
+	dir     string
+	metrics string // URL; empty for MariaDB
+	db      *sql.DB
+	figures []struct{ name, value string }
+}
+
+func (r *beyondRun) note(name, value string) {
+	log.Printf("%s: %s: %s", r.name(), name, value)
+	r.figures = append(r.figures, struct{ name, value string }{name, value})
+}
+
+func (r *beyondRun) run(ctx context.Context, rows int) (err error) {
+	if err := r.start(); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, r.stop(), os.RemoveAll(r.dir)) }()
+	if r.db, err = connect(ctx, r.server); err != nil {
+		return err
+	}
+	defer r.db.Close()
+	t := &sparseTables{db: r.db, rows: rows}
+	reads, writes, inserts := rows/20, rows/64, rows/64
+	for _, step := range []func() error{
+		func() error {
+			return r.stage(ctx, "loaded row", sparseTableCount*rows, func() error { return t.load(ctx) })
+		},
+		func() error { return r.noteSpace("after the load") },
+		func() error { return t.run(ctx, reads/2, t.pointRead) },
+		func() error {
+			return r.stage(ctx, "point read", reads, func() error { return t.run(ctx, reads, t.pointRead) })
+		},
+		func() error { return t.run(ctx, writes/3, t.writeOnly) },
+		func() error {
+			return r.stage(ctx, "write_only", writes, func() error { return t.run(ctx, writes, t.writeOnly) })
+		},
+		func() error { return errors.Join(t.addIndex(ctx), r.settle()) },
+		func() error {
+			return r.stage(ctx, "inserted row", inserts*insertedRows, func() error { return t.run(ctx, inserts, t.insert) })
+		},
+		func() error {
+			return r.stage(ctx, "later point read", reads, func() error { return t.run(ctx, reads, t.pointRead) })
+		},
+		func() error { return r.noteSpace("at the end") },
+	} {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	peak, err := peakMemory(r.pid())
+	r.note("peak memory", mib(peak))
+	return err
+}
+
+// stage notes the costs of each of the n operations of work, including the compactions that follow.
+func (r *beyondRun) stage(ctx context.Context, name string, n int, work func() error) error {
+	before, err := r.counters(ctx)
+	if err == nil {
+		err = work()
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	busy, err := r.counters(ctx)
+	if err := errors.Join(err, r.settle()); err != nil {
+		return err
+	}
+	after, err := r.counters(ctx)
+	if err != nil {
+		return err
+	}
+	kib := func(bytes float64) string { return fixed(bytes/1024/float64(n), 1) }
+	r.note(name+": µs of CPU", fixed(float64((after.cpu-before.cpu).Microseconds())/float64(n), 0))
+	r.note(name+": KiB read; written", kib(after.read-before.read)+"; "+kib(after.written-before.written))
+	engine := "-"
+	if r.metrics != "" {
+		engine = fixed(busy.depth, 0) + "; " + fixed(after.stalls-before.stalls, 0)
+	}
+	r.note(name+": tables to search; write stalls", engine)
+	return nil
+}
+
+// beyondCounters are cumulative, except for depth. read counts all bytes from files, because the page cache of a machine that is as
+// small as the memory limit would not have them. written counts those that are sent to the disk.
+type beyondCounters struct {
+	cpu                          time.Duration
+	read, written, stalls, depth float64
+}
+
+func (r *beyondRun) counters(ctx context.Context) (c beyondCounters, err error) {
+	var errs [5]error
+	c.cpu, errs[0] = r.cpu()
+	c.written, errs[1] = r.ioCounter("write_bytes:")
+	if r.metrics == "" { // asynchronous reads are missing from /proc
+		errs[2] = r.db.QueryRowContext(ctx, "SHOW GLOBAL STATUS LIKE 'innodb_data_read'").Scan(new(string), &c.read)
+		return c, errors.Join(errs[:]...)
+	}
+	page, err := httpGet(ctx, r.metrics)
+	if err != nil {
+		return c, err
+	}
+	c.read, errs[2] = r.ioCounter("rchar:")
+	c.stalls, errs[3] = sumOfLines(page, "scree_engine_write_stalls_total")
+	c.depth, errs[4] = sumOfLines(page, `scree_engine_read_amplification{db="kv"`)
+	return c, errors.Join(errs[:]...)
+}
+
+func (r *beyondRun) ioCounter(name string) (float64, error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", r.pid()))
+	if err != nil {
+		return 0, err
+	}
+	return sumOfLines(string(text), name)
+}
+
+// sumOfLines adds the last fields of the lines with a prefix, of which there must be one.
+func sumOfLines(text, prefix string) (sum float64, err error) {
+	err = fmt.Errorf("no line begins with %s", prefix)
+	for line := range strings.Lines(text) {
+		if fields := strings.Fields(line); strings.HasPrefix(line, prefix) {
+			var n float64
+			if n, err = strconv.ParseFloat(fields[len(fields)-1], 64); err != nil {
+				return 0, err
+			}
+			sum += n
+		}
+	}
+	return sum, err
+}
+
+// settle waits until the server writes less than 1 MiB in five seconds, for two minutes at most.
+func (r *beyondRun) settle() error {
+	const window, windows, quietBytes = 5 * time.Second, 24, 1 << 20
+	before, err := r.ioCounter("write_bytes:")
+	for i := 0; i < windows && err == nil; i++ {
+		time.Sleep(window)
+		var after float64
+		if after, err = r.ioCounter("write_bytes:"); after-before < quietBytes {
+			break
+		}
+		before = after
+	}
+	return err
+}
+
+// noteSpace notes the size of the data directory, without files of a fixed size.
+func (r *beyondRun) noteSpace(when string) error {
+	var u processUsage
+	err := filepath.WalkDir(r.dir, func(path string, entry os.DirEntry, err error) error {
+		switch name := filepath.Base(path); {
+		case name == "pd":
+			return filepath.SkipDir
+		case name == "space_placeholder_file", strings.HasPrefix(name, "ib_logfile"):
+			return nil
+		}
+		return u.addFile(path, entry, err)
+	})
+	r.note("MiB on disk "+when+"; of that, columnar", fmt.Sprintf("%d; %d", u.disk>>20, u.columnar>>20))
+	return err
+}
