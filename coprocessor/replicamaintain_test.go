@@ -178,7 +178,7 @@ func TestScansAreReportedToScanPriority(t *testing.T) {
 	}, func(o *coprocessor.Options) { o.Scans = scans })
 }
 
-// A busy store merges a delta by its size, at a threshold that depends on scans. An idle store merges any.
+// A busy store merges a delta by its size, at a threshold that depends on scans. An idle store merges any that is being scanned.
 func TestDeltasAreMerged(t *testing.T) {
 	withTimedTable(t, 1000, 0, func(t *testing.T, c *columnTable) {
 		c.announce(scan(false))
@@ -252,7 +252,7 @@ func TestMemoryPressureMergesScannedSegments(t *testing.T) {
 	})
 }
 
-// A segment that is not scanned stays detached while the store is busy. An idle store attaches and merges it.
+// A segment that is not scanned is detached, not merged. An idle store tries to attach it once an hour, and a scan at once.
 func TestMemoryPressureDetachesOtherSegments(t *testing.T) {
 	withTimedTable(t, 1000, pressureBytes, func(t *testing.T, c *columnTable) {
 		c.announce(scan(false))
@@ -264,11 +264,29 @@ func TestMemoryPressureDetachesOtherSegments(t *testing.T) {
 		require.Zero(t, st.DeltaBytes)
 
 		stop()
-		st = c.pass(10 * time.Second)
-		require.EqualValues(t, 1, st.Detached)
+		st = c.pass(10 * time.Minute)
 		require.EqualValues(t, 1, st.Attached)
-		require.EqualValues(t, 1, st.Merged)
+		require.EqualValues(t, 2, st.Detached)
+		require.Zero(t, st.Merged)
+		require.Zero(t, st.Pending)
+
+		st = c.pass(3 * time.Hour)
+		require.Zero(t, st.Merged)
+		require.EqualValues(t, 4, st.Attached)
+
 		c.requireFromColumns(scan(false))
+		require.EqualValues(t, 1, c.pass(10*time.Second).Merged)
+	})
+}
+
+// An idle store does not rewrite a segment for a few changes until it is scanned.
+func TestIdleStoreLeavesUnscannedSegments(t *testing.T) {
+	withTimedTable(t, 1000, 0, func(t *testing.T, c *columnTable) {
+		c.announce(scan(false))
+		c.insert(0, 10)
+		require.Zero(t, c.pass(10*time.Minute).Merged)
+		c.requireFromColumns(scan(false))
+		require.EqualValues(t, 1, c.pass(10*time.Second).Merged)
 	})
 }
 

@@ -146,8 +146,8 @@ func (m *Manager) loadJobs(spaces map[KeySpace]*spaceState, proceed func() bool)
 		if len(segments) > 0 {
 			rowsMin = 1
 		}
-		// A key space that is not scanned may have been detached because of its writes. It stays so while they go on.
-		postponed := rank == rankLoad && m.isBusy() && slices.ContainsFunc(segments, isDetached)
+		// A key space that is not scanned may have been detached because of its writes. It stays so at least while they go on.
+		postponed := rank == rankLoad && (m.isBusy() || s.isSuspended(now)) && slices.ContainsFunc(segments, isDetached)
 		before := len(jobs)
 		for _, p := range m.partsOf(space) {
 			t := m.backgroundTask(p, s.columns, share)

@@ -66,6 +66,8 @@ type spaceState struct {
 	// scanned is the time of the last large scan here, and scannedElsewhere that of the last leader's report of one.
 	scanned, scannedElsewhere time.Time
 	followers                 followerState
+	// suspended is when the idle store last detached a segment for lack of memory; zero if a check has been requested since.
+	suspended time.Time
 }
 
 // ScannedFor is how long after a scan a key space counts as being scanned.
@@ -73,6 +75,21 @@ const ScannedFor = time.Hour
 
 func (s *spaceState) isScanned(now time.Time) bool {
 	return s != nil && (now.Sub(s.scanned) < ScannedFor || now.Sub(s.scannedElsewhere) < ScannedFor)
+}
+
+// suspendedFor is how long segments that are not being scanned stay detached. Attaching them reads the row store, and their
+// deltas would not fit.
+const suspendedFor = time.Hour
+
+func (s *spaceState) isSuspended(now time.Time) bool { return now.Sub(s.suspended) < suspendedFor }
+
+// suspend records that the idle store has detached a segment of a key space for lack of memory.
+func (m *Manager) suspend(space KeySpace) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if s := m.spaces[space]; s != nil {
+		s.suspended = m.host.Now()
+	}
 }
 
 const (
@@ -147,7 +164,7 @@ func (m *Manager) addColumns(space KeySpace, columns []columnar.ColumnKey, check
 // requestCheck has a key space's segments checked in the background. The caller holds m.mu.
 func (m *Manager) requestCheck(s *spaceState) {
 	s.version++
-	s.requested = m.host.Now()
+	s.requested, s.suspended = m.host.Now(), time.Time{}
 	m.wakeLocked()
 }
 

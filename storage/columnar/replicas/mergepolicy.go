@@ -20,12 +20,15 @@ import (
 //	urgent   deltas use half their memory; the largest go first               shareFull
 //	size     1/8 of its rows have changed, or 1/2 if it is not being scanned  shareScanned
 //	trickle  1/64 to 1/32 have changed, and it is being scanned               shareSpare
-//	idle     any have changed, none for quietTime, and the store is idle      shareSpare
+//	idle     it is being scanned, no change for quietTime, the store is idle  shareSpare
 //
-// The trickle threshold differs between segments, so that a steady writer does not make all of them due at once. The idle rule also
-// discards rows and columns that are no longer needed, converts old files, and joins small neighbours. Trickle and idle merges
-// share optionalMerges. Under memory pressure, a busy store detaches the segments that are not being scanned instead of merging
-// them. An idle store does not, because it attaches detached segments.
+// The trickle threshold differs between segments, so that a steady writer does not make all of them due at once. Whether or not a
+// segment is being scanned, the idle rule also discards rows and columns that are no longer needed, converts old files, and joins
+// small neighbours. Trickle and idle merges share optionalMerges.
+//
+// Changes cause a merge of a segment that is not being scanned only by the size rule. Under memory pressure such a segment is
+// detached instead, unless that rule applies and the store is idle. An idle store attaches it again, to find out. If the
+// deltas still do not fit, their key space stays detached for suspendedFor.
 const (
 	urgentLoad = 0.5
 
@@ -75,7 +78,7 @@ func (m *Manager) mergeJobs(spaces map[KeySpace]*spaceState) (jobs []job) {
 		}
 		s := spaces[space]
 		rank, share, due := p.classify(g, s)
-		if due && rank == rankUrgentMerge && !s.isScanned(now) && !p.idle {
+		if due && rank == rankDetach {
 			jobs = p.appendDetach(jobs, g, space)
 			continue
 		}
@@ -99,14 +102,16 @@ func (p *mergePolicy) classify(g *columnar.SegmentInfo, s *spaceState) (rank job
 	quiet, scanned := changed == 0 || p.isQuiet(g), s.isScanned(p.now)
 	stagger := 1 + float64(crc32.ChecksumIEEE(g.Start))/math.MaxUint32
 	switch {
-	case p.urgent && (changed > 0 || !scanned && !p.idle && g.DeltaLocks > 0):
+	case p.urgent && !scanned && !p.idle && changed+g.DeltaLocks > 0, p.urgent && !scanned && changed > 0 && part < unscannedSizeShare:
+		return rankDetach, shareFull, true
+	case p.urgent && changed > 0:
 		return rankUrgentMerge, shareFull, true
 	case scanned && part >= sizeShare, part >= unscannedSizeShare:
 		return rankMerge, shareScanned, true
 	case scanned && part >= trickleShare*stagger:
 		return rankOptionalMerge, shareSpare, p.optional
 	}
-	outdated := changed > 0 || g.Clipped || g.OldFormat || s != nil && len(missing(g.Columns, s.columns)) > 0
+	outdated := scanned && changed > 0 || g.Clipped || g.OldFormat || s != nil && len(missing(g.Columns, s.columns)) > 0
 	return rankOptionalMerge, shareSpare, outdated && quiet && p.idle && p.optional && g.DeltaLocks == 0
 }
 
@@ -146,6 +151,9 @@ func (p *mergePolicy) appendDetach(jobs []job, g *columnar.SegmentInfo, space Ke
 	work := func(context.Context) error {
 		if p.m.store.DeltaLoad() > urgentLoad {
 			p.m.store.Detach(g.Start, g.End)
+			if p.idle {
+				p.m.suspend(space)
+			}
 		}
 		return nil
 	}

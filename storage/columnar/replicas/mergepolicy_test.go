@@ -20,6 +20,7 @@ func TestMergeRules(t *testing.T) {
 		share int
 	}
 	urgent, optional := &merge{rankUrgentMerge, shareFull}, &merge{rankOptionalMerge, shareSpare}
+	detach := &merge{rankDetach, shareFull}
 	type segment = columnar.SegmentInfo
 	for name, c := range map[string]struct {
 		g                                 segment
@@ -29,6 +30,10 @@ func TestMergeRules(t *testing.T) {
 	}{
 		"unchanged":               {scanned: true, idle: true, pressure: true, quiet: time.Hour},
 		"urgent":                  {g: segment{DeltaRows: 1}, scanned: true, pressure: true, noBudget: true, want: urgent},
+		"urgent, not scanned":     {g: segment{DeltaRows: rows}, pressure: true, want: detach},
+		"urgent, idle":            {g: segment{DeltaRows: rows/2 - 1}, pressure: true, idle: true, want: detach},
+		"urgent, idle, size":      {g: segment{DeltaRows: rows / 2}, pressure: true, idle: true, want: urgent},
+		"idle, not scanned":       {g: segment{DeltaRows: rows/2 - 1}, idle: true, quiet: time.Hour},
 		"urgent, only locks":      {g: segment{DeltaLocks: 900, DeltaValues: 900}, scanned: true, pressure: true},
 		"size":                    {g: segment{DeltaRows: 800}, scanned: true, noBudget: true, want: &merge{rankMerge, shareScanned}},
 		"size, rolled back":       {g: segment{DeltaValues: 800}, scanned: true, want: &merge{rankMerge, shareScanned}},
@@ -38,11 +43,11 @@ func TestMergeRules(t *testing.T) {
 		"tiny segment":            {g: segment{Rows: 10, DeltaRows: 10}, scanned: true},
 		"trickle":                 {g: segment{DeltaRows: rows / 32}, scanned: true, want: optional},
 		"below trickle":           {g: segment{DeltaRows: rows/64 - 1}, scanned: true},
-		"idle":                    {g: segment{DeltaRows: 1}, idle: true, quiet: quietTime, want: optional},
-		"idle, changed recently":  {g: segment{DeltaRows: 1}, idle: true, quiet: quietTime - 1},
-		"idle, no budget":         {g: segment{DeltaRows: 1}, idle: true, quiet: quietTime, noBudget: true},
-		"idle, locked":            {g: segment{DeltaRows: 1, DeltaLocks: 1}, idle: true, quiet: quietTime},
-		"quiet, but busy":         {g: segment{DeltaRows: 1}, quiet: quietTime},
+		"idle":                    {g: segment{DeltaRows: 1}, scanned: true, idle: true, quiet: quietTime, want: optional},
+		"idle, changed recently":  {g: segment{DeltaRows: 1}, scanned: true, idle: true, quiet: quietTime - 1},
+		"idle, no budget":         {g: segment{DeltaRows: 1}, scanned: true, idle: true, quiet: quietTime, noBudget: true},
+		"idle, locked":            {g: segment{DeltaRows: 1, DeltaLocks: 1}, scanned: true, idle: true, quiet: quietTime},
+		"quiet, but busy":         {g: segment{DeltaRows: 1}, scanned: true, quiet: quietTime},
 		"idle, clipped":           {g: segment{Clipped: true}, idle: true, want: optional},
 		"idle, unused column":     {g: segment{Columns: []columnar.ColumnKey{"dropped"}}, idle: true, want: optional},
 	} {
