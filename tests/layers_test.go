@@ -30,7 +30,7 @@ var layers = []string{
 	"internal/net/channel internal/files/objectstore/objectstoretest server/certificate",
 	"internal/net/pdclient internal/net/checkrpc",
 
-	"storage storage/engine/encryption executor/expr executor/spill executor/priority",
+	"storage storage/cachebudget storage/engine/encryption executor/expr executor/spill executor/priority",
 	"executor/agg storage/engine",
 	"executor executor/dagjson storage/mvcc storage/storagetest raftstore/raftlog",
 	"storage/columnar/vectorindex",

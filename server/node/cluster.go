@@ -237,12 +237,9 @@ func (c *Cluster) startStores(ctx context.Context, o ClusterOptions) error {
 			if !own.Embedded && o.Stores == 1 { // stores of one process register in turn, and would wait for each other
 				own.Waiting = o.Waiting
 			}
-			if c.stores[i], err = prepareStore(ctx, own); err != nil {
-				return err
-			}
-			c.stores[i].operators = func() int64 { return (o.Coprocessor.Memory.Used() + c.cacheCut.Load()) / int64(o.Stores) }
-			c.stores[i].columns.GiveWay(c.stores[i].operators)
-			return nil
+			own.borrowed = func() int64 { return (o.Coprocessor.Memory.Used() + c.cacheCut.Load()) / int64(o.Stores) }
+			c.stores[i], err = prepareStore(ctx, own)
+			return err
 		})
 	}
 	if err := opening.Wait(); err != nil {
@@ -266,7 +263,7 @@ func (c *Cluster) storeOptions(o ClusterOptions, i int) StoreOptions {
 		Dir: o.storeDir(i), PD: c.client, FS: o.FS, RaftClock: o.RaftClock, Keys: o.Keys,
 		Labels: o.Labels, AdvertiseStatusAddr: o.advertise(o.Ports.StoreStatus, i),
 		Addr: o.addr(o.Ports.Store, i), StatusAddr: o.addr(o.Ports.StoreStatus, i), AdvertiseAddr: o.advertise(o.Ports.Store, i),
-		CacheBytes: o.CacheBytes / int64(o.Stores), MemTableBytes: o.MemTableBytes / int64(o.Stores), Raft: o.Raft, Coprocessor: o.Coprocessor,
+		CacheBytes: o.CacheBytes / int64(o.Stores), MemoryBytes: o.MemoryBytes / int64(o.Stores), Raft: o.Raft, Coprocessor: o.Coprocessor,
 		NoColumns: o.NoColumns, NoFollowerColumns: o.NoFollowerColumns,
 		GC: o.GC, API: o.API, Load: o.Load, AdminPages: o.AdminPages, Consistency: o.Consistency,
 		ResolveInterval: o.ResolveInterval, AheadMax: o.AheadMax, TLS: o.TLS, Access: o.Access, BackupLocations: o.BackupLocations,

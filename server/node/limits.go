@@ -17,22 +17,21 @@ type Limits struct {
 	Load    hotspot.Options
 	// RequestMemory is coprocessor.Options.MemoryMax.
 	RequestMemory int64
-	// BlockCacheCut and ColumnCacheCut are how many bytes the caches of all stores together must stay below their initial sizes.
-	BlockCacheCut, ColumnCacheCut int64
+	// MemoryCut is how many bytes the stores together must stay below ClusterOptions.MemoryBytes.
+	MemoryCut int64
 	// DisabledFastPaths is for the engines that hold the data.
 	DisabledFastPaths engine.FastPaths
 }
 
 // storeLimits holds the Limits that a Store applies itself.
-type storeLimits struct{ snapshotRate, blockCacheCut atomic.Int64 }
+type storeLimits struct{ snapshotRate, memoryCut atomic.Int64 }
 
 // SetLimits changes the limits of the stores in this process.
 func (c *Cluster) SetLimits(l Limits) {
 	stores := int64(len(c.stores))
 	for _, s := range c.stores {
 		s.limits.snapshotRate.Store(l.SnapshotRate)
-		s.limits.blockCacheCut.Store(l.BlockCacheCut / stores)
-		s.columns.GiveWay(func() int64 { return s.operators() + l.ColumnCacheCut/stores })
+		s.limits.memoryCut.Store(l.MemoryCut / stores)
 		s.collector.SetShare(l.GCShare)
 		s.load.SetOptions(l.Load)
 		s.endpoint.SetMemoryMax(l.RequestMemory)

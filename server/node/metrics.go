@@ -5,6 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/scree-db/scree/storage/cachebudget"
 	"github.com/scree-db/scree/storage/engine"
 )
 
@@ -12,6 +13,7 @@ import (
 // where they mean the same. They are read when somebody asks.
 type engines struct {
 	data, log *engine.Engine
+	budget    *cachebudget.Budget
 }
 
 var _ prometheus.Collector = (*engines)(nil)
@@ -34,13 +36,15 @@ var (
 	engineStalls      = desc("scree_engine_write_stalls_total", "Number of write stalls.", "db")
 	engineReadAmplify = desc("scree_engine_read_amplification", "Number of levels and sublevels that a point read may visit.", "db")
 	storeSize         = desc("tikv_store_size_bytes", "Capacity and free space of the disk, and space used by the store, in bytes.", "type")
+
+	cacheLimit = desc("scree_cache_limit_bytes", "Current limit of the cached blocks of rows and of columns, in bytes.", "cache")
 )
 
 // Describe implements prometheus.Collector.
 func (e *engines) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		engineSize, engineMemory, engineCache, engineCacheUse, engineFiles, engineDebt, engineCompacting, engineEvents, engineFlow,
-		engineSnapshots, engineStalls, engineReadAmplify, storeSize,
+		engineSnapshots, engineStalls, engineReadAmplify, cacheLimit, storeSize,
 	} {
 		ch <- d
 	}
@@ -51,6 +55,8 @@ func (e *engines) Collect(ch chan<- prometheus.Metric) {
 	data, log := e.data.Metrics(), e.log.Metrics()
 	collectEngine(ch, "kv", data)
 	collectEngine(ch, "raft", log)
+	ch <- prometheus.MustNewConstMetric(cacheLimit, prometheus.GaugeValue, float64(e.budget.Limit(cachebudget.Rows)), "rows")
+	ch <- prometheus.MustNewConstMetric(cacheLimit, prometheus.GaugeValue, float64(e.budget.Limit(cachebudget.Columns)), "columns")
 	put := func(kind string, v uint64) {
 		ch <- prometheus.MustNewConstMetric(storeSize, prometheus.GaugeValue, float64(v), kind)
 	}

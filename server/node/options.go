@@ -64,12 +64,10 @@ type ClusterOptions struct {
 	FS vfs.FS
 	// RaftClock drives the stores' raft groups; nil: the operating system's.
 	RaftClock raftstore.Clock
-	// CacheBytes is shared by the stores' block caches; 0 leaves each with the engine's default.
-	CacheBytes int64
-	// MemTableBytes is for the memtables of all stores together; 0 leaves their sizes to the engine.
-	MemTableBytes int64
-	Raft          raftstore.Config
-	Coprocessor   coprocessor.Options
+	// MemoryBytes and CacheBytes are those of StoreOptions, for all stores together.
+	MemoryBytes, CacheBytes int64
+	Raft                    raftstore.Config
+	Coprocessor             coprocessor.Options
 	// Plans returns the compiler of the JSON plans that Flight clients send to the stores; nil: such plans are refused.
 	Plans func(*Cluster, *kvclient.Client) flight.PlanCompiler
 	// Functions returns the catalog from which the stores load WebAssembly functions; nil: calls of them fail.

@@ -55,6 +55,7 @@ import (
 	"github.com/scree-db/scree/server/status"
 	"github.com/scree-db/scree/server/stopcheck"
 	"github.com/scree-db/scree/server/transport"
+	"github.com/scree-db/scree/storage/cachebudget"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/engine"
 	"github.com/scree-db/scree/storage/engine/encryption"
@@ -83,10 +84,10 @@ type StoreOptions struct {
 	FS vfs.FS
 	// Keys encrypt the files; nil: they are plain.
 	Keys *encryption.Keyring
-	// CacheBytes bounds the block cache of the data database; 0 is the engine's default.
+	// MemoryBytes is the budget of the store's caches, memtables and deltas; 0: each has its default size.
+	MemoryBytes int64
+	// CacheBytes fixes the size of the data database's caches, as Columns.CacheMax does for columns; 0: they share the budget.
 	CacheBytes int64
-	// MemTableBytes bounds the memtables of both databases together; 0: they have their usual sizes.
-	MemTableBytes int64
 	// RaftClock drives the raft groups; nil: the operating system's.
 	RaftClock raftstore.Clock
 	// Raft tunes replication; its ids are filled in.
@@ -120,8 +121,9 @@ type StoreOptions struct {
 	Access  authz.Config
 	Logger  *slog.Logger
 
-	demand *demandMeter       // nil unless the store is part of a node
-	stop   *stopcheck.Process // nil unless the store is part of a Cluster
+	demand   *demandMeter       // nil unless the store is part of a node
+	stop     *stopcheck.Process // nil unless the store is part of a Cluster
+	borrowed func() int64       // memory in the process that this store's caches make room for; nil: none
 }
 
 // logCacheBytes is small, as the log is read from memory, and from disk only by peers far behind.
@@ -147,7 +149,7 @@ type Store struct {
 	data, logs  *engine.Engine
 	columns     *columnar.Store
 	scans       *coprocessor.ScanPriority
-	operators   func() int64 // memory of operators in the process that this store's caches make room for; nil: none
+	budget      *cachebudget.Budget
 	crowded     chan struct{}
 	locks       *txn.Concurrency
 	manager     *txn.Manager
@@ -191,10 +193,15 @@ func prepareStore(ctx context.Context, o StoreOptions) (*Store, error) {
 	if o.FS == nil {
 		o.FS = hostFS()
 	}
+	if o.borrowed == nil {
+		o.borrowed = func() int64 { return 0 }
+	}
 	s := &Store{opts: o, log: o.Logger, inFlight: newInFlight(), crowded: make(chan struct{}, 1)}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.scans = coprocessor.NewScanPriority(runtime.GOMAXPROCS(0), time.Now, clock.Sleep)
-	for _, step := range []func(context.Context) error{s.listen, s.identify, s.openEngines, s.openColumns, s.openRaft, s.checkAPI} {
+	for _, step := range []func(context.Context) error{
+		s.listen, s.identify, s.openEngines, s.openColumns, s.openBudget, s.openRaft, s.checkAPI,
+	} {
 		if err := step(ctx); err != nil {
 			return nil, errors.Join(explainDamage(err, o.Dir), s.Close())
 		}
@@ -240,17 +247,17 @@ func (s *Store) openEngines(context.Context) error {
 	}
 	s.opened(s.disk.Close)
 	s.files = s.opts.Keys.FS(s.disk)
-	memTable := s.opts.memTableSize()
+	m := s.opts.memory()
 	s.data, err = engine.Open(filepath.Join(s.opts.Dir, "data"), engine.Options{
-		FS: s.files, CacheBytes: s.opts.CacheBytes, MemTableBytes: memTable, OpenTables: tableFiles(), DisableWAL: true, LateCompactions: true,
-		Pace: s.scans.PauseEngine, Logger: s.log,
+		CacheBytes: m.blocks + m.versions + maxMemTables*m.dataMemTable, VersionCacheBytes: m.versions, MemTableBytes: m.dataMemTable,
+		FS: s.files, OpenTables: tableFiles(), DisableWAL: true, LateCompactions: true, Pace: s.scans.PauseEngine, Logger: s.log,
 	})
 	if err != nil {
 		return err
 	}
 	s.opened(s.data.Close)
 	s.logs, err = engine.Open(filepath.Join(s.opts.Dir, "raft"), engine.Options{
-		FS: s.files, CacheBytes: logCacheBytes, MemTableBytes: memTable, Uncompressed: true,
+		FS: s.files, CacheBytes: logCacheBytes, MemTableBytes: m.logMemTable, Uncompressed: true,
 		LateCompactions: true, Pace: s.scans.PauseEngine, Logger: s.log,
 	})
 	if err != nil {
@@ -269,7 +276,8 @@ const columnsReserve = 2
 
 // openColumns makes the place for columnar segments, beside the engine that they are copies of.
 func (s *Store) openColumns(context.Context) error {
-	o := s.opts.Columns
+	o, m := s.opts.Columns, s.opts.memory()
+	o.CacheMax, o.DeltaMax = m.columns, m.deltas
 	s.columnFiles = s.opts.Keys.FS(s.opts.FS)
 	o.FS, o.Dir, o.Logger = s.columnFiles, filepath.Join(s.opts.Dir, "columns"), s.log
 	o.NewDecoder, o.Flush, o.Get = coprocessor.NewColumnDecoder, s.data.AsyncFlush, s.data.Get
@@ -447,7 +455,7 @@ func (s *Store) serve() error {
 	s.runOnData(s.keepStamping)
 	s.runOnData(s.keepComplete)
 	s.runOnData(s.maintainDisk)
-	s.runOnData(s.shrinkCaches)
+	s.runOnData(s.balanceCaches)
 	s.runOnData(s.collector.Run)
 	s.runOnData(checker.Run)
 	s.runOnData(s.rewriteStale)
@@ -461,7 +469,8 @@ func (s *Store) serve() error {
 		Addr: s.opts.StatusAddr, Status: func() any { return s.Status() }, TLS: s.opts.TLS, Guard: s.guard, Logger: s.log,
 		Ready: s.Ready, StopCheck: s.opts.stop, Admin: s.opts.AdminPages,
 		Metrics: []prometheus.Collector{
-			s.service, s.endpoint, s.manager, s.raft, &engines{s.data, s.logs}, encryptionCollector{s}, checker, s.opts.PD.Router(),
+			s.service, s.endpoint, s.manager, s.raft, &engines{s.data, s.logs, s.budget}, encryptionCollector{s}, checker,
+			s.opts.PD.Router(),
 		},
 	})
 	if err != nil {

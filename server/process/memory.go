@@ -44,15 +44,13 @@ func availableMemory(log *slog.Logger) int64 {
 	return int64(min(least, math.MaxInt64))
 }
 
-// memoryShares are what the parts of a process may hold of its memory limit. The rest, about a quarter, is for rows on their way, which no
+// memoryShares are what the parts of a process may hold of its memory limit. The rest is for rows on their way, which no
 // account sees, and for what is yet to be collected.
 type memoryShares struct {
-	// queries is for the operators of all queries together. columns is for columnar replicas, which give way to the operators: the two never
-	// have more than the larger of both and a little.
-	queries, columns int64
-	request          int64 // the operators of one pushed query
-	blocks           int64 // block caches, which give way, too
-	memTables        int64 // memtables of all databases
+	// stores is the budget for caches, memtables and deltas. queries is for the operators of all queries together, which take their
+	// memory from the caches.
+	stores, queries int64
+	request         int64 // the operators of one pushed query
 }
 
 // largeLimit is the memory limit from which on operators may have a greater part of it: what the process needs in any case is small then.
@@ -79,9 +77,6 @@ func (c *Config) shares(limit int64) memoryShares {
 	return memoryShares{
 		queries: queries,
 		request: cmp.Or(int64(c.Coprocessor.MemoryLimit), max(queries, requestMemoryMin)),
-		columns: cmp.Or(int64(c.Columnar.Cache), limit/2),
-		// The system's page cache has the same blocks compressed: so much memory of a large machine is better left to others.
-		blocks:    cmp.Or(int64(c.Storage.BlockCache), min(limit/8, max(limit/16, 256<<20))),
-		memTables: limit / 8,
+		stores:  limit / 10 * 7,
 	}
 }

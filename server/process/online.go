@@ -148,8 +148,7 @@ func (o *online) apply(list setting.Overrides) {
 	}
 	o.cluster.SetLimits(node.Limits{
 		SnapshotRate: int64(c.Server.SnapIOMaxBytesPerSec), GCShare: c.Storage.gcShare(), Load: c.Raft.load(),
-		RequestMemory: now.request, DisabledFastPaths: disabled,
-		BlockCacheCut: max(start.blocks-now.blocks, 0), ColumnCacheCut: max(start.columns-now.columns, 0),
+		RequestMemory: now.request, DisabledFastPaths: disabled, MemoryCut: max(start.stores-now.stores, 0),
 	})
 }
 
@@ -174,7 +173,8 @@ func (o *online) inForce() overridden {
 	start, now := o.file.shares(o.startLimit), c.shares(o.limit)
 	c.Config = c.withoutSecrets()
 	c.MemoryLimit, c.QueryMemoryLimit, c.Coprocessor.MemoryLimit = size(o.limit), size(now.queries), size(now.request)
-	c.Storage.BlockCache, c.Columnar.Cache = size(min(start.blocks, now.blocks)), size(min(start.columns, now.columns))
+	budget := size(min(start.stores, now.stores)) // which a cache without a fixed size may grow towards
+	c.Storage.BlockCache, c.Columnar.Cache = cmp.Or(c.Storage.BlockCache, budget), cmp.Or(c.Columnar.Cache, budget)
 	c.Coprocessor.Concurrency = cmp.Or(c.Coprocessor.Concurrency, runtime.GOMAXPROCS(0))
 	c.PD.MaxMergeRegionSize = size(c.PD.driver(c.Raft.RegionMaxSize).MaxMergeRegionSize)
 	return c

@@ -224,7 +224,7 @@ func (c *Config) cluster(p Roles, build Build, limit int64, log *slog.Logger) no
 			ElectionTimeout: time.Duration(c.PD.ElectionTimeout), Lease: time.Duration(c.PD.Lease),
 			QuotaBytes: int64(c.PD.QuotaBackendBytes),
 		},
-		CacheBytes: memory.blocks, MemTableBytes: memory.memTables,
+		MemoryBytes: memory.stores, CacheBytes: int64(c.Storage.BlockCache),
 		API: node.APIOptions{Version: c.Storage.api(), SweepEvery: time.Duration(c.Storage.TTLCheckPollInterval)},
 		Raft: raftstore.Config{
 			SplitBytes: uint64(c.Raft.RegionSplitSize), MaxBytes: uint64(c.Raft.RegionMaxSize),
@@ -239,7 +239,7 @@ func (c *Config) cluster(p Roles, build Build, limit int64, log *slog.Logger) no
 			Concurrency: c.Coprocessor.Concurrency, MemoryMax: memory.request, Memory: executor.NewMemory(memory.queries),
 			Columnar: replicas.Options{RowsMin: int64(c.Columnar.MinRows)},
 		},
-		Columns:   columnar.Options{CacheMax: memory.columns, DiskMax: int64(c.Columnar.Disk)},
+		Columns:   columnar.Options{CacheMax: int64(c.Columnar.Cache), DiskMax: int64(c.Columnar.Disk)},
 		NoColumns: !c.Columnar.Enabled, NoFollowerColumns: !c.Columnar.Followers,
 		Labels:  c.Server.Labels,
 		Release: build.Version, Logger: log,

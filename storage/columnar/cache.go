@@ -20,9 +20,10 @@ type cache struct {
 	deltas       atomic.Int64 // memory of deltas, which counts against max
 	borrowed     atomic.Int64 // memory of index builds, which does too
 	clock        atomic.Int64 // counts the calls of admits
+	crowded      atomic.Int64 // bytes of the extents that were offered when the budget had no room for them
 
 	mu     sync.Mutex
-	others func() int64 // bytes that others use, to whom the cache gives way; nil: nobody
+	budget func() int64 // a further limit for the extents; nil: none
 	pools  [extentClasses]pool
 }
 
@@ -111,16 +112,16 @@ func (c *cache) isFull(class extentClass, size int64) bool {
 
 func (c *cache) bytes() int64 { return c.pools[classGeneral].bytes + c.pools[classText].bytes }
 
-// cacheLeast is the part of its budget that the cache keeps whatever others use.
+// cacheLeast is the part of max that extents may use whatever deltas and index builds do.
 const cacheLeast = 8
 
 // limit is the budget of now.
 func (c *cache) limit() int64 {
-	limit := c.max - c.deltas.Load() - c.borrowed.Load()
-	if c.others != nil {
-		limit -= c.others()
+	limit := max(c.max-c.deltas.Load()-c.borrowed.Load(), c.max/cacheLeast)
+	if c.budget != nil {
+		return min(limit, c.budget())
 	}
-	return max(limit, c.max/cacheLeast)
+	return limit
 }
 
 // shrink evicts entries until there are no more than so many bytes.
@@ -163,10 +164,12 @@ func (c *cache) admits(class extentClass, size, previous int64) bool {
 	var victim *cached
 	switch limit := c.limit(); {
 	case size > limit:
+		c.crowded.Add(size)
 		return false
 	case c.isFull(class, size):
 		victim = c.pools[class].victim()
 	case c.bytes()+size > limit:
+		c.crowded.Add(size)
 		victim = c.victim()
 	default:
 		return true

@@ -169,15 +169,29 @@ func (s *Store) evict(keep *keyRange) bool {
 	return oldest != nil
 }
 
-// GiveWay reduces the budget of cached blocks by the memory that others use, down to an eighth of Options.CacheMax.
-func (s *Store) GiveWay(others func() int64) {
+// SetCacheLimit bounds the cached blocks by the result of limit, within Options.CacheMax. limit must not call the store.
+func (s *Store) SetCacheLimit(limit func() int64) {
 	s.cache.mu.Lock()
 	defer s.cache.mu.Unlock()
-	s.cache.others = others
+	s.cache.budget = limit
 }
 
-// GiveBlocks shrinks the cache to its current budget, see GiveWay. Call it periodically.
+// GiveBlocks shrinks the cache to its current limit, see SetCacheLimit. Call it periodically.
 func (s *Store) GiveBlocks() { s.cache.relieve() }
+
+// Memory describes the memory of a store, in bytes.
+type Memory struct {
+	Blocks int64 // in the cache
+	Held   int64 // by deltas and index builds
+	// Missed is the size of the blocks that were read repeatedly and found the cache full, since Open.
+	Missed int64
+}
+
+// Memory measures the store's memory. It does not require Store.mu.
+func (s *Store) Memory() Memory {
+	c := s.cache
+	return Memory{Blocks: c.size(), Held: c.deltas.Load() + c.borrowed.Load(), Missed: c.crowded.Load()}
+}
 
 // Relieve evicts segments while the disk has less free space than Options.DiskReserve. Call it periodically.
 func (s *Store) Relieve() {

@@ -355,13 +355,18 @@ func TestCloseWhileReading(t *testing.T) {
 func TestCacheGivesWay(t *testing.T) {
 	used := int64(0)
 	f := newTable(t, 100, Options{CacheMax: 4000, BlockRows: 5})
-	f.s.GiveWay(func() int64 { return used })
+	f.s.SetCacheLimit(func() int64 { return 4000 - used })
 	f.loadAll("value")
 	f.shape("value")
 	f.shape("value")
 	before := f.s.Stats().CacheBytes
+	require.Zero(t, f.s.Memory().Missed, "the first reads of blocks that fit")
 	used = 4000 - before/2
 	f.s.GiveBlocks()
 	require.LessOrEqual(t, f.s.Stats().CacheBytes, before/2)
 	require.Positive(t, f.s.Stats().CacheBytes)
+	f.shape("value")
+	f.shape("value")
+	require.Positive(t, f.s.Memory().Missed)
+	require.LessOrEqual(t, f.s.Memory().Blocks, before/2)
 }

@@ -14,10 +14,9 @@ import (
 // capacity is reserved so that the cache grows only by what other reads load. The blocks of scans then evict one another, because
 // Pebble prefers blocks that were used more than once.
 //
-// The cache also yields memory to other consumers in the process; see Engine.YieldCache.
+// The same reservation keeps the cache within the limit of its owner; see Engine.LimitCache.
 //
-// The Engine owns it, and all iterators share it. mu guards the non-atomic fields below it. scanReservation is nil while no scan
-// runs.
+// The Engine owns it, and all iterators share it. mu guards the non-atomic fields below it.
 type blockCache struct {
 	*pebble.Cache
 	// measureMemTables returns the bytes that memtables use or are about to use, which Pebble subtracts from the cache's size. It
@@ -25,38 +24,45 @@ type blockCache struct {
 	measureMemTables func() int64
 	memTables        atomic.Int64 // last result of measureMemTables
 
-	mu               sync.Mutex
-	scans            int
-	scanReservation  func()       // releases the capacity withheld from scans; nil if there is none
-	nonScanBytes     int64        // estimated cache size without the blocks of scans
-	sizeAfterScan    int64        // cache size when the last scan ended
-	missed           atomic.Int64 // bytes loaded by other reads and not yet added to nonScanBytes
-	yielded          int64        // bytes yielded to other consumers
-	yieldReservation func()       // releases the yielded capacity; nil if there is none
+	limit    atomic.Int64 // for blocks; changed with mu held
+	lookedUp atomic.Int64 // bytes that iterators have loaded for look-ups; see Memory.Missed
+
+	mu            sync.Mutex
+	scans         int
+	nonScanBytes  int64        // estimated cache size without the blocks of scans
+	sizeAfterScan int64        // cache size when the last scan ended
+	missed        atomic.Int64 // bytes loaded by other reads and not yet added to nonScanBytes
+	reserved      int64        // capacity that blocks must not use
+	release       func()       // of reserved; nil if that is 0
 }
 
 // newBlockCache returns a cache of the given size. It calls memTables only after the database is open.
 func newBlockCache(bytes int64, memTables func() int64) *blockCache {
-	return &blockCache{Cache: pebble.NewCache(bytes), measureMemTables: memTables}
+	c := &blockCache{Cache: pebble.NewCache(bytes), measureMemTables: memTables}
+	c.limit.Store(bytes)
+	return c
 }
 
 func (c *blockCache) refreshMemTables() { c.memTables.Store(c.measureMemTables()) }
 
 // memTableReserve returns the bytes that memtables use or are about to use. Memtables start small, and each is twice as large as
 // the previous one.
-func (e *Engine) memTableReserve() int64 {
+func (e *Engine) memTableReserve() int64 { return e.memTableReserveOf(e.db.Metrics()) }
+
+func (e *Engine) memTableReserveOf(m *pebble.Metrics) int64 {
 	const (
 		usual = 2 // memtables: the active one, and its predecessor or successor
 		next  = 4 // multiple of the current size, while memtables are still growing
 	)
-	m := e.db.Metrics().MemTable
-	return min(next*int64(m.Size+m.ZombieSize), usual*int64(e.options.MemTableSize))
+	size := int64(m.MemTable.Size + m.MemTable.ZombieSize)
+	return max(size, min(next*size, usual*int64(e.options.MemTableSize)))
 }
 
 const (
-	// Scans can always use 1/scanShare of the cache.
-	scanShare = 16
-	// Reservations are changed in steps of at least 1/resizeStep of the cache, because a change locks the cache.
+	// Scans can always use 1/scanShare of the limit. A small cache lets them have scanBytesMin, but at most a quarter.
+	scanShare    = 16
+	scanBytesMin = 32 << 20
+	// Misses change the reservation in steps of at least 1/resizeStep of the limit, because a change locks the cache.
 	resizeStep = 64
 )
 
@@ -71,33 +77,40 @@ func (c *blockCache) beginScan() {
 	now := c.Size()
 	c.missed.Store(0) // already included in now
 	c.nonScanBytes = max(min(c.nonScanBytes+now-c.sizeAfterScan, now), 0)
-	c.limitScans()
+	c.resize()
 }
 
-// limitScans reserves the capacity that scans must not use, which leaves the cache nonScanBytes or the minimum share of scans,
-// whichever is larger. The limit is not the current size, which includes blocks of earlier scans: consecutive scans would then fill
-// the cache. The caller holds c.mu.
-func (c *blockCache) limitScans() {
-	if c.scanReservation != nil {
-		c.scanReservation()
-		c.scanReservation = nil
+// resize reserves the capacity beyond the limit. While scans run, it leaves the cache only nonScanBytes or the minimum share of
+// scans, whichever is larger. It does not leave the current size, which includes blocks of earlier scans: consecutive scans would
+// then fill the cache. The caller holds c.mu.
+func (c *blockCache) resize() {
+	size := c.limit.Load()
+	if c.scans > 0 {
+		size = min(size, max(c.nonScanBytes, size/scanShare, min(scanBytesMin, size/4)))
 	}
-	size := c.MaxSize()
-	if spare := size - c.memTables.Load() - c.yielded - max(c.nonScanBytes, size/scanShare); spare > 0 {
-		c.scanReservation = c.Reserve(int(spare))
+	spare := max(c.MaxSize()-c.memTables.Load()-size, 0)
+	if spare == c.reserved {
+		return
+	}
+	if c.release != nil {
+		c.release()
+		c.release = nil
+	}
+	if c.reserved = spare; spare > 0 {
+		c.release = c.Reserve(int(spare))
 	}
 }
 
-// recordMiss records that an iterator other than a scan has read from a file, so that the cache makes room for the block.
-func (c *blockCache) recordMiss() {
-	if c.missed.Add(blockBytes) < c.MaxSize()/resizeStep {
+// recordMiss records that an iterator other than a scan has read from files, so that the cache makes room for the blocks.
+func (c *blockCache) recordMiss(bytes int64) {
+	if c.missed.Add(max(bytes, blockBytes)) < c.limit.Load()/resizeStep {
 		return
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if n := c.missed.Swap(0); c.scans > 0 {
-		c.nonScanBytes = min(c.nonScanBytes+n, c.MaxSize())
-		c.limitScans()
+		c.nonScanBytes = min(c.nonScanBytes+n, c.limit.Load())
+		c.resize()
 	}
 }
 
@@ -106,7 +119,7 @@ func (c *blockCache) updateScanLimit() {
 	c.refreshMemTables()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.limitScans()
+	c.resize()
 }
 
 func (c *blockCache) endScan() {
@@ -117,34 +130,43 @@ func (c *blockCache) endScan() {
 	}
 	c.nonScanBytes += c.missed.Swap(0)
 	c.sizeAfterScan = c.Size()
-	if c.scanReservation != nil {
-		c.scanReservation()
-		c.scanReservation = nil
-	}
+	c.resize()
 }
 
-// yield shrinks the cache by n bytes, but never below the minimum share of scans. It ignores small changes of n.
-func (c *blockCache) yield(n int64) {
+func (c *blockCache) setLimit(bytes int64) {
 	c.refreshMemTables()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	size := c.MaxSize()
-	n = max(min(n, size-c.memTables.Load()-size/scanShare), 0)
-	if diff := n - c.yielded; diff < size/resizeStep && -diff < size/resizeStep && (n > 0 || diff == 0) {
-		return
-	}
-	if c.yieldReservation != nil {
-		c.yieldReservation()
-		c.yieldReservation = nil
-	}
-	if c.yielded = n; n > 0 {
-		c.yieldReservation = c.Reserve(int(n))
-	}
+	c.limit.Store(bytes)
+	c.resize()
 }
 
-// YieldCache shrinks the block cache to n bytes less than its configured size, for memory that other components currently use. The
-// cache always keeps a small part.
-func (e *Engine) YieldCache(n int64) { e.cache.yield(n) }
+// LimitCache bounds the cached blocks from now on, and evicts those beyond the limit. Call it periodically: until the next call,
+// memtables that grow or shrink do so at the expense or in favour of the blocks.
+func (e *Engine) LimitCache(bytes int64) { e.cache.setLimit(bytes) }
+
+// Memory describes the memory of an engine, in bytes.
+type Memory struct {
+	Blocks, Versions int64 // in the two caches
+	MemTables        int64 // including those that are about to be allocated
+	// Missed counts the reads from files by look-ups and short scans, since Open. A larger cache would not have served long
+	// scans and compactions.
+	Missed int64
+}
+
+// Memory measures the engine's memory.
+func (e *Engine) Memory() Memory {
+	p := e.db.Metrics()
+	m := Memory{
+		Blocks: p.BlockCache.Size, Versions: e.versions.bytes.Load(), MemTables: e.memTableReserveOf(p), Missed: e.cache.lookedUp.Load(),
+	}
+	for _, c := range p.CategoryStats {
+		if c.Category.String() == "pebble-get" { // Get has no iterator to ask
+			m.Missed += int64(c.CategoryStats.BlockBytes - c.CategoryStats.BlockBytesInCache)
+		}
+	}
+	return m
+}
 
 // iterator returns an iterator over r. With NoFillCache, the iterator counts as a scan once it has read scanBytes from files.
 func (c *blockCache) iterator(r pebble.Reader, o storage.IterOptions, damaged error) (storage.Iterator, error) {
@@ -185,11 +207,15 @@ func (i *iterator) beginScan() {
 
 // reportToCache ends the iterator's scan, or records its cache miss. It is called when the iterator closes.
 func (i *iterator) reportToCache() {
+	loaded := int64(loadedBytes(i.it))
+	if loaded > 0 && (i.prefix || !i.scans && loaded < scanBytes) {
+		i.cache.lookedUp.Add(loaded)
+	}
 	switch {
 	case i.scans:
 		i.cache.endScan()
-	case loadedBytes(i.it) > 0:
-		i.cache.recordMiss()
+	case loaded > 0:
+		i.cache.recordMiss(loaded)
 	}
 }
 

@@ -91,24 +91,37 @@ func readShort(t *testing.T, e *Engine, noFill bool) {
 	}
 }
 
-// Yielded memory leaves the cache immediately, and returns when it is no longer needed.
-func TestCacheYieldsMemory(t *testing.T) {
-	c := newBlockCache(64<<20, func() int64 { return 2 << 20 })
-	defer c.Unref()
-	free := func() int64 { // the capacity that is withheld from scans
-		c.beginScan()
-		defer c.endScan()
-		if c.scanReservation == nil {
-			return 0
-		}
-		return c.MaxSize() - c.measureMemTables() - c.yielded - c.MaxSize()/scanShare
+// A lower limit evicts blocks at once, and a higher one lets reads fill the cache again.
+func TestCacheKeepsToLimit(t *testing.T) {
+	const limit, slack = 4 << 20, 4 << 20 // memtables may not have taken what is reserved for them
+	e := cachedEngine(t)
+	readShort(t, e, false)
+	require.Greater(t, e.Memory().Blocks, int64(limit+slack))
+	e.LimitCache(limit)
+	require.LessOrEqual(t, e.Memory().Blocks, int64(limit+slack/2))
+	readShort(t, e, false)
+	require.InDelta(t, limit, e.Memory().Blocks, slack/2)
+	e.LimitCache(cachedBytes)
+	readShort(t, e, false)
+	require.Greater(t, e.Memory().Blocks, int64(limit+slack))
+}
+
+// Look-ups by iterator and by Get ask for a larger cache. Scans do not.
+func TestMissesOfLookUpsAreCounted(t *testing.T) {
+	e := cachedEngine(t)
+	e.LimitCache(1 << 20)
+	missed := func(read func()) int64 {
+		before := e.Memory().Missed
+		read()
+		return e.Memory().Missed - before
 	}
-	whole := free()
-	c.yield(20 << 20)
-	require.Equal(t, whole-20<<20, free())
-	c.yield(1 << 40)
-	require.Zero(t, free())
-	c.yield(0)
-	require.Equal(t, whole, free())
-	require.Nil(t, c.yieldReservation)
+	require.Zero(t, missed(func() { dump(t, e, storage.IterOptions{CF: storage.CFDefault, NoFillCache: true}) }))
+	require.Zero(t, missed(func() { dump(t, e, storage.IterOptions{CF: storage.CFDefault}) }))
+	require.Greater(t, missed(func() { readShort(t, e, false) }), int64(cachedBytes))
+	require.Greater(t, missed(func() {
+		for i := range cachedValues {
+			_, err := e.Get(storage.CFDefault, cachedKey(i))
+			require.NoError(t, err)
+		}
+	}), int64(cachedBytes))
 }

@@ -70,12 +70,10 @@ func openOnce(dir string, o Options) (*Engine, error) {
 		o.fitTo(space)
 	}
 	e := &Engine{flushed: make(chan struct{}, 1), fs: o.FS, dir: dir, disableWAL: o.DisableWAL, log: o.Logger.With("dir", dir), lock: lock}
-	forVersions := o.CacheBytes / versionCacheShare
-	o.CacheBytes -= forVersions
-	e.presence.views, e.versions = &e.views, newVersionCache(forVersions, &e.views)
+	e.presence.views, e.versions = &e.views, newVersionCache(o.VersionCacheBytes, &e.views)
 	e.dead.views = &e.views
 	e.options = o.pebbleOptions()
-	e.cache = newBlockCache(o.CacheBytes, e.memTableReserve)
+	e.cache = newBlockCache(o.CacheBytes-o.VersionCacheBytes, e.memTableReserve)
 	defer e.cache.Unref() // the database has a reference of its own
 	e.options.Cache = e.cache.Cache
 	e.options.EventListener = e.events()

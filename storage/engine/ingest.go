@@ -11,9 +11,7 @@ import (
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/objstorage"
 	"github.com/cockroachdb/pebble/v2/objstorage/objstorageprovider"
-	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/scree-db/scree/storage"
@@ -85,17 +83,11 @@ func (e *Engine) ingestName() string {
 	return e.fs.PathJoin(e.dir, fmt.Sprintf("%s%d.tmp", ingestPrefix, e.ingests.Add(1)))
 }
 
-// newTableWriter writes a table as compactions to the bottom level do.
-func (e *Engine) newTableWriter(to objstorage.Writable) *sstable.Writer {
-	bottom := len(e.options.Levels) - 1
-	return sstable.NewWriter(to, e.options.MakeWriterOptions(bottom, e.db.TableFormat()))
-}
-
 // rangeTables writes the tables of Ingest: one for each of spans with something in it, then or now, and others for what is put between them.
 type rangeTables struct {
 	e      *Engine
 	spans  []span // that are still to come; the first is that of w if inside
-	w      *sstable.Writer
+	w      *fittedWriter
 	inside bool
 	names  []string
 	key    []byte
@@ -131,9 +123,7 @@ func (t *rangeTables) begin(inside bool) error {
 	t.names, t.inside = append(t.names, name), inside
 	t.w = t.e.newTableWriter(objstorageprovider.NewFileWritable(f))
 	if inside {
-		if err := t.w.DeleteRange(t.spans[0].lower, t.spans[0].upper); err != nil {
-			return fmt.Errorf("write table to ingest: %w", err)
-		}
+		t.w.deleted = &t.spans[0]
 	}
 	return nil
 }

@@ -7,8 +7,6 @@ import (
 	"math"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/bloom"
-	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
@@ -16,8 +14,11 @@ import (
 type Options struct {
 	// FS is the file system, the operating system's by default.
 	FS vfs.FS
-	// CacheBytes bounds the cache of uncompressed blocks, 256 MiB by default. It fills as blocks are read.
+	// CacheBytes bounds the memtables and the caches together, 256 MiB by default. The cache of uncompressed blocks fills as they
+	// are read, up to Engine.LimitCache.
 	CacheBytes int64
+	// VersionCacheBytes is the part of CacheBytes that caches single rows, an eighth by default.
+	VersionCacheBytes int64
 	// MemTableBytes is the size at which a memtable is flushed, 64 MiB by default; the first ones are smaller. Two
 	// to four of them, of 256 MiB together, may be in memory before writers wait. On a small disk they are smaller.
 	MemTableBytes int64
@@ -42,11 +43,6 @@ const (
 
 	memTablesBytes = 256 << 20
 	memTablesMax   = 4
-	blockBytes     = 32 << 10 // large blocks: scans matter more here than cold point reads
-	indexBytes     = 256 << 10
-	filterBitsKey  = 10
-	fileBytes      = 16 << 20 // on the level below L0; doubling from level to level
-	levelBaseBytes = 128 << 20
 	compactionsMax = 2
 	memTableMin    = 1 << 20
 )
@@ -62,6 +58,7 @@ func (o *Options) fitTo(space Space) {
 
 func (o Options) withDefaults() Options {
 	o.CacheBytes = cmp.Or(o.CacheBytes, defaultCacheBytes)
+	o.VersionCacheBytes = cmp.Or(o.VersionCacheBytes, o.CacheBytes/versionCacheShare)
 	o.MemTableBytes = cmp.Or(o.MemTableBytes, defaultMemTableBytes)
 	if o.FS == nil {
 		o.FS = vfs.Default
@@ -82,40 +79,17 @@ func (o Options) pebbleOptions() *pebble.Options {
 		FormatMajorVersion:          pebble.FormatNewest,
 		MemTableSize:                uint64(o.MemTableBytes),
 		MemTableStopWritesThreshold: int(min(max(2, memTablesBytes/o.MemTableBytes), memTablesMax)),
-		LBaseMaxBytes:               levelBaseBytes,
-		L0CompactionThreshold:       2,
 		L0StopWritesThreshold:       1000,
-		FlushSplitBytes:             2 * o.MemTableBytes,
 		CompactionConcurrencyRange:  func() (int, int) { return 1, compactionsMax },
 		BlockPropertyCollectors:     []func() pebble.BlockPropertyCollector{newCommitTSCollector, newVersionCollector},
 		Logger:                      pebbleLogger{o.Logger},
 	}
-	// A flush makes one table of each family: a single table that overlaps with nothing moves down as it is, several are
-	// rewritten.
-	po.TargetFileSizes[0] = o.MemTableBytes
-	for i := 1; i < len(po.TargetFileSizes); i++ {
-		po.TargetFileSizes[i] = fileBytes << (i - 1)
-	}
+	o.shapeLevels(po)
 	po.Experimental.SpanPolicyFunc = splitAtFamilies
 	po.Experimental.EnableColumnarBlocks = func() bool { return true }
 	// An ingested table joins the queue of memtables only by way of the write-ahead log.
 	po.Experimental.DisableIngestAsFlushable = func() bool { return o.DisableWAL }
-	for i := range po.Levels {
-		po.Levels[i] = pebble.LevelOptions{
-			BlockSize:      blockBytes,
-			IndexBlockSize: indexBytes,
-			FilterPolicy:   bloom.FilterPolicy(filterBitsKey),
-			Compression:    o.compression,
-		}
-	}
 	return po
-}
-
-func (o Options) compression() *sstable.CompressionProfile {
-	if o.Uncompressed {
-		return sstable.NoCompression
-	}
-	return sstable.FastestCompression
 }
 
 // splitAtFamilies gives each family tables of its own. Families are written side by side, so tables that held several

@@ -41,7 +41,7 @@ type TableWriter struct {
 
 type familyTable struct {
 	cf   storage.CF
-	w    *sstable.Writer
+	w    *fittedWriter
 	file *memoryFile
 }
 
@@ -59,7 +59,7 @@ func (t *TableWriter) Put(cf storage.CF, key, value []byte) error {
 	return nil
 }
 
-func (t *TableWriter) family(cf storage.CF) *sstable.Writer {
+func (t *TableWriter) family(cf storage.CF) *fittedWriter {
 	for i := range t.byCF {
 		if t.byCF[i].cf == cf {
 			return t.byCF[i].w

@@ -67,7 +67,7 @@ type versionEntry struct {
 }
 
 const (
-	// The version cache may use 1/versionCacheShare of the cache memory.
+	// By default, the version cache may use 1/versionCacheShare of the cache memory.
 	versionCacheShare = 8
 	// versionBytes is the expected size of an entry, and versionBytesMax the maximum.
 	versionBytes     = 256
