@@ -256,6 +256,8 @@ func fromBuffers(k Kind, rows, nulls int, valid *memory.Buffer, data ...[]byte) 
 		return newNumbers[array.Uint64](k, rows, nulls, valid, data[0])
 	case Float64:
 		return newNumbers[array.Float64](k, rows, nulls, valid, data[0])
+	case Bytes:
+		return newBinary(rows, nulls, valid, data[0], data[1])
 	}
 	bufs := make([]*memory.Buffer, 1, 3)
 	bufs[0] = valid
@@ -286,6 +288,21 @@ func newNumbers[A any, P interface {
 	a.Reset(&n.data)
 	a.Retain() // it begins without a reference
 	return a
+}
+
+// newBinary makes a Bytes array. All that the array refers to is in one piece of memory.
+func newBinary(rows, nulls int, valid *memory.Buffer, offsets, values []byte) arrow.Array {
+	b := new(struct {
+		data            array.Data
+		buffers         [3]*memory.Buffer
+		offsets, values memory.Buffer
+	})
+	b.offsets.Reset(offsets)
+	b.values.Reset(values)
+	b.buffers = [3]*memory.Buffer{valid, &b.offsets, &b.values}
+	b.data.Reset(ArrowType(Bytes), rows, b.buffers[:], nil, nulls, 0)
+	b.data.Retain() // as array.NewData does
+	return array.NewBinaryData(&b.data)
 }
 
 // Primitive makes an array of kind Int64, Uint64, Float64 or a decimal kind from its values as bytes. valid is a

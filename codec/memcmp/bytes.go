@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"slices"
 )
 
 const (
@@ -18,6 +19,7 @@ func EncodedLen(n int) int { return (n/groupSize + 1) * (groupSize + 1) }
 // byte 0xFF minus its padding. A string whose length is a multiple of 8, the empty one included, ends with a group of
 // padding alone, so that no encoding is a prefix of another.
 func AppendBytes(dst, s []byte) []byte {
+	dst = slices.Grow(dst, EncodedLen(len(s)))
 	for len(s) >= groupSize {
 		dst = append(dst, s[:groupSize]...)
 		dst = append(dst, markerFull)
