@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -130,7 +131,7 @@ func (t *Txn) newCommitter() *committer {
 		cm.forUpdateTS, cm.primary, cm.pess = p.forUpdateTS, p.primary, p
 	}
 	keyBytes, shared := 0, false
-	cm.items = cm.item[:0]
+	cm.items = slices.Grow(cm.item[:0], len(t.buf.entries))
 	for _, i := range t.buf.order() {
 		e := &t.buf.entries[i]
 		op := e.mutation()

@@ -55,6 +55,9 @@ func (t *Txn) lockReadAs(ctx context.Context, mode lockMode, keys [][]byte, wait
 	if t.pess == nil {
 		return nil
 	}
+	if t.holdsAll(keys, mode) {
+		return t.Err()
+	}
 	l := &lockCall{t: t, p: t.pess, mode: mode, wait: wait, reads: true}
 	if t.early {
 		ctx = storage.WithEarlyLocks(ctx)

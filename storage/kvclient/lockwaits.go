@@ -43,8 +43,7 @@ type LockRequest struct {
 // A tag is a zero byte, with which no protobuf message of another client begins, a byte for Shared, and Since in microseconds.
 const lockTagLen = 10
 
-func (r LockRequest) tag() []byte {
-	tag := make([]byte, lockTagLen)
+func (r LockRequest) tag() (tag [lockTagLen]byte) {
 	if r.Shared {
 		tag[1] = 1
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/internal/inline"
 )
 
 // pessimism is what a pessimistic transaction has beside its buffer. Its locks are marked there.
@@ -53,6 +54,9 @@ func (t *Txn) LockShared(ctx context.Context, keys [][]byte, wait time.Duration)
 }
 
 func (t *Txn) lockAs(ctx context.Context, mode lockMode, keys [][]byte, wait time.Duration) error {
+	if t.pess != nil && t.holdsAll(keys, mode) {
+		return t.Err()
+	}
 	keys = sortedSet(keys)
 	if t.pess == nil { // Commit takes the locks: for a moment, in which there is no use in sharing them
 		for _, k := range keys {
@@ -64,6 +68,11 @@ func (t *Txn) lockAs(ctx context.Context, mode lockMode, keys [][]byte, wait tim
 		return nil
 	}
 	return t.takeLocks(ctx, keys, &lockCall{t: t, p: t.pess, mode: mode, wait: wait})
+}
+
+// holdsAll reports whether takeLocks has nothing to do: all keys are locked, and none is an insert that has yet to be checked.
+func (t *Txn) holdsAll(keys [][]byte, mode lockMode) bool {
+	return !slices.ContainsFunc(keys, func(k []byte) bool { return t.buf.lockOf(k) < mode || t.buf.mustNotExist(k) })
 }
 
 // takeLocks takes those locks of keys that the transaction does not hold.
@@ -244,13 +253,15 @@ func (l *lockCall) all(ctx context.Context, bo *Backoff, keys [][]byte) error {
 // batch locks the keys of one region.
 func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 	c := l.t.c
-	req, tag := l.request(b.keys), LockRequest{Since: c.opts.Now(), Shared: l.mode == lockedWith}.tag()
+	msg := l.message(b.keys)
+	req := &msg.req
 	var deadline time.Time // for resolving locks; zero until one is met
 	for {
 		var resp *kvrpcpb.PessimisticLockResponse
 		done, err := c.sendTo(ctx, bo, b.region, func(st Store, r *Region) (*errorpb.Error, error) {
-			req.Context, req.WaitTimeout = r.Context(), l.timeout()
-			req.Context.ResourceGroupTag, req.LockTtl = tag, c.ttlFromNow(l.t.began, lockTTLMax)
+			req.Context, req.WaitTimeout = msg.context.New(), l.timeout()
+			r.fill(req.Context)
+			req.Context.ResourceGroupTag, req.LockTtl = msg.tag[:], c.ttlFromNow(l.t.began, lockTTLMax)
 			var err error
 			resp, err = st.KvPessimisticLock(ctx, req)
 			return resp.GetRegionError(), err
@@ -278,13 +289,24 @@ func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 	}
 }
 
-func (l *lockCall) request(keys [][]byte) *kvrpcpb.PessimisticLockRequest {
+// lockMessage is a lock request and what it refers to. For one key it is one allocation.
+type lockMessage struct {
+	req       kvrpcpb.PessimisticLockRequest
+	context   inline.Value[kvrpcpb.Context]
+	tag       [lockTagLen]byte
+	mutation  [1]kvrpcpb.Mutation
+	mutations [1]*kvrpcpb.Mutation
+}
+
+func (l *lockCall) message(keys [][]byte) *lockMessage {
 	t := l.t
-	req := &kvrpcpb.PessimisticLockRequest{
+	msg := &lockMessage{tag: LockRequest{Since: t.c.opts.Now(), Shared: l.mode == lockedWith}.tag()}
+	req := &msg.req
+	*req = kvrpcpb.PessimisticLockRequest{
 		PrimaryLock: l.p.primary, StartVersion: t.startTS, ForUpdateTs: cmp.Or(l.since, l.p.forUpdateTS), MinCommitTs: l.p.forUpdateTS + 1,
 		LockTtl:     t.c.ttlFromNow(t.began, lockTTLMax),
 		IsFirstLock: !t.pess.locks() && !t.guard.locks(), ReturnValues: l.reads, LockOnlyIfExists: l.onlyExisting,
-		Mutations: make([]*kvrpcpb.Mutation, len(keys)),
+		Mutations: inline.Make(msg.mutations[:], len(keys)),
 	}
 	if t.Serializable() {
 		req.MinCommitTs = 0 // the prewrite would inherit it; see committer.mark
@@ -293,7 +315,7 @@ func (l *lockCall) request(keys [][]byte) *kvrpcpb.PessimisticLockRequest {
 	if l.mode == lockedWith {
 		op = kvrpcpb.Op_SharedPessimisticLock
 	}
-	all := make([]kvrpcpb.Mutation, len(keys))
+	all := inline.Make(msg.mutation[:], len(keys))
 	for i, k := range keys {
 		all[i] = kvrpcpb.Mutation{Op: op, Key: k}
 		if t.buf.mustNotExist(k) {
@@ -304,7 +326,7 @@ func (l *lockCall) request(keys [][]byte) *kvrpcpb.PessimisticLockRequest {
 	if l.reads && l.since == 0 && len(keys) == 1 && all[0].Assertion == kvrpcpb.Assertion_None {
 		req.WakeUpMode = kvrpcpb.PessimisticLockWakeUpMode_WakeUpModeForceLock
 	}
-	return req
+	return msg
 }
 
 // timeout is what is left to wait, in the protocol's terms: ms, negative for not at all.

@@ -132,7 +132,7 @@ func (f *lockFreeCall) lockInRegion(ctx context.Context, bo *Backoff, first int)
 }
 
 func (f *lockFreeCall) tryLockRequest(keys [][]byte, wanted int) *kvrpcpb.PessimisticLockRequest {
-	req, op := f.request(keys), storage.OpTryLock
+	req, op := &f.message(keys).req, storage.OpTryLock
 	if f.mode == lockedWith {
 		op = storage.OpTryLockShared
 	}

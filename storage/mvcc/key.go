@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/tso"
@@ -51,7 +52,7 @@ func DecodeKey(dst, encoded []byte) ([]byte, error) {
 
 // AppendVersion appends the key of one version: its place in CFWrite (commit_ts) or CFDefault (start_ts).
 func AppendVersion(dst, encoded []byte, ts uint64) []byte {
-	dst = append(dst, encoded...)
+	dst = append(slices.Grow(dst, len(encoded)+tsSize), encoded...)
 	return binary.BigEndian.AppendUint64(dst, ^ts)
 }
 

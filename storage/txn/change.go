@@ -162,7 +162,7 @@ func (c *command) deleteLock(key []byte, l *mvcc.Lock) {
 
 func (c *command) putWrite(key []byte, commitTS uint64, w *mvcc.Write) {
 	if invariants.Enabled {
-		assertWriteRecord(key, commitTS, w)
+		assertWriteRecord(key, commitTS, new(*w)) // a copy, so that w stays on the stack
 	}
 	c.m.recent.note(key, commitTS)
 	start := len(c.arena)

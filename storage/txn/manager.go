@@ -66,6 +66,8 @@ type Manager struct {
 	inherited priorityInheritance
 	opts      ManagerOptions
 	metrics   metrics
+	// known is conc.Known. Making that method value would be an allocation for each read.
+	known func(startTS uint64) (mvcc.TxnState, bool)
 }
 
 // NewManager returns a manager on store. All users of the store share c.
@@ -74,7 +76,7 @@ func NewManager(store storage.Store, c *Concurrency, o ManagerOptions) *Manager 
 	regions, _ := store.(storage.WholeStore)
 	m := &Manager{
 		store: store, regions: regions, conc: c, latches: newLatches(o.Now), memory: newMemoryLocks(o.LockMemory), recent: newRecentWrites(recentBits),
-		waits: newLockWaits(), opts: o, metrics: newMetrics(),
+		waits: newLockWaits(), opts: o, metrics: newMetrics(), known: c.Known,
 	}
 	m.latches.resume, m.ranges.resume = o.Resume, o.Resume
 	if m.deferring, _ = store.(storage.DeferringStore); m.deferring != nil {
@@ -226,19 +228,19 @@ func (c *command) begin(ctx context.Context, keys [][]byte) (err error) {
 // openReader makes the reader for keys, which must lie in the region.
 func (c *command) openReader(keys [][]byte) error {
 	least, most := keys[0], keys[len(keys)-1]
-	first := mvcc.EncodeKey(least)
-	last := first
-	if len(keys) > 1 {
-		last = mvcc.EncodeKey(most)
-	}
-	if err := join(inRegion(c.snap, least, first), inRegion(c.snap, most, last)); err != nil {
+	if err := keyInRegion(c.snap, least); err != nil {
 		return err
+	}
+	if len(keys) > 1 {
+		if err := keyInRegion(c.snap, most); err != nil {
+			return err
+		}
 	}
 	if len(keys) < sortedKeysMin {
 		c.readerRoom.Init(c.snap)
 		c.reader = &c.readerRoom
 	} else {
-		c.reader = mvcc.NewSortedReader(c.snap, first, last)
+		c.reader = mvcc.NewSortedReader(c.snap, mvcc.EncodeKey(least), mvcc.EncodeKey(most))
 	}
 	return nil
 }
@@ -347,13 +349,22 @@ func inRegion(snap storage.Snapshot, userKey, encoded []byte) error {
 	return &storage.RegionError{Pb: &errorpb.Error{
 		Message: fmt.Sprintf("key %x is not in region %d", userKey, r.Id),
 		KeyNotInRegion: &errorpb.KeyNotInRegion{
-			Key: encoded, RegionId: r.Id, StartKey: r.StartKey, EndKey: r.EndKey,
+			Key: bytes.Clone(encoded), RegionId: r.Id, StartKey: r.StartKey, EndKey: r.EndKey,
 		},
 	}}
 }
 
-// sortedKeys returns the keys in ascending order, without duplicates.
+// keyInRegion is inRegion for a caller that does not need the encoded key.
+func keyInRegion(snap storage.Snapshot, userKey []byte) error {
+	var room [128]byte
+	return inRegion(snap, userKey, mvcc.AppendKey(room[:0], userKey))
+}
+
+// sortedKeys returns the keys in ascending order, without duplicates. It does not modify keys, and may return that slice.
 func sortedKeys(keys [][]byte) [][]byte {
+	if len(keys) < 2 {
+		return keys
+	}
 	sorted := slices.Clone(keys)
 	slices.SortFunc(sorted, bytes.Compare)
 	return slices.CompactFunc(sorted, bytes.Equal)

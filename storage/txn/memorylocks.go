@@ -140,17 +140,24 @@ func (m *memoryLocks) account(r *regionLocks, l *mvcc.Lock, bytes int64) {
 
 // get returns a copy of the lock of an encoded key, nil if there is none in memory. stale is that of.
 func (m *memoryLocks) get(at leadership, key []byte) (l *mvcc.Lock, stale bool) {
+	if l, stale = m.find(at, key); l != nil {
+		l = new(*l)
+	}
+	return l, stale
+}
+
+// find is get without the copy. The caller must not change the lock.
+func (m *memoryLocks) find(at leadership, key []byte) (l *mvcc.Lock, stale bool) {
 	if m.known.Load() == 0 {
 		return nil, false
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	r, stale := m.of(at)
-	if r == nil || r.locks[string(key)] == nil {
+	if r == nil {
 		return nil, stale
 	}
-	found := *r.locks[string(key)]
-	return &found, false
+	return r.locks[string(key)], false
 }
 
 // hasLock tells whether a region has a lock of an encoded key, of whatever leadership.
@@ -166,7 +173,7 @@ func (m *memoryLocks) hasLock(region uint64, key []byte) bool {
 
 // holds tells whether the lock of an encoded key is in memory.
 func (m *memoryLocks) holds(at leadership, key []byte) bool {
-	l, _ := m.get(at, key)
+	l, _ := m.find(at, key)
 	return l != nil
 }
 

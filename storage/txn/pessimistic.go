@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
+	"github.com/scree-db/scree/internal/inline"
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
@@ -20,6 +22,8 @@ type lockRequest struct {
 	losses  uint64    // of lockWaits, before the last run
 	blocked error     // *mvcc.LockedError of the last run
 	wait    *lockWait // entered by the last run
+
+	keyRoom [1]lockKey
 }
 
 // lockKey is one key to lock and what it was found to hold.
@@ -72,6 +76,7 @@ func (r *lockRequest) init() error {
 	if r.forces() && len(r.req.Mutations) > 1 {
 		return &mvcc.AbortError{Reason: "pessimistic lock: a lock in spite of conflicts is for one key"}
 	}
+	r.keys = slices.Grow(r.keyRoom[:0], len(r.req.Mutations))
 	for _, mu := range r.req.Mutations {
 		if mu.Op != kvrpcpb.Op_PessimisticLock && mu.Op != kvrpcpb.Op_SharedPessimisticLock {
 			return &mvcc.AbortError{Reason: fmt.Sprintf("pessimistic lock: mutation %s is not supported", mu.Op)}
@@ -301,11 +306,19 @@ func (r *lockRequest) failed(e *kvrpcpb.KeyError) *kvrpcpb.PessimisticLockRespon
 }
 
 func (r *lockRequest) response() *kvrpcpb.PessimisticLockResponse {
-	resp := &kvrpcpb.PessimisticLockResponse{}
+	out := new(struct { // the response for one key is one allocation
+		resp    kvrpcpb.PessimisticLockResponse
+		result  inline.Value[kvrpcpb.PessimisticLockKeyResult]
+		results [1]*kvrpcpb.PessimisticLockKeyResult
+	})
+	resp := &out.resp
+	if r.forces() && len(r.keys) > 0 {
+		resp.Results = out.results[:0]
+	}
 	for i := range r.keys {
 		k := &r.keys[i]
 		if r.forces() {
-			resp.Results = append(resp.Results, k.result())
+			resp.Results = append(resp.Results, out.result.Of(k.result()))
 			continue
 		}
 		if r.req.ReturnValues {
@@ -318,8 +331,8 @@ func (r *lockRequest) response() *kvrpcpb.PessimisticLockResponse {
 	return resp
 }
 
-func (k *lockKey) result() *kvrpcpb.PessimisticLockKeyResult {
-	r := &kvrpcpb.PessimisticLockKeyResult{Value: k.value, Existence: k.exists, LockedWithConflictTs: k.conflictTS}
+func (k *lockKey) result() kvrpcpb.PessimisticLockKeyResult {
+	r := kvrpcpb.PessimisticLockKeyResult{Value: k.value, Existence: k.exists, LockedWithConflictTs: k.conflictTS}
 	if k.conflictTS > 0 {
 		r.Type = kvrpcpb.PessimisticLockKeyResultType_LockResultLockedWithConflict
 	}

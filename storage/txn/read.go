@@ -16,7 +16,7 @@ func (m *Manager) readOptions(pb *kvrpcpb.Context, ts uint64) mvcc.ReadOptions {
 		Isolation:   pb.GetIsolationLevel(),
 		BypassLocks: pb.GetResolvedLocks(),
 		AccessLocks: pb.GetCommittedLocks(),
-		Known:       m.conc.Known,
+		Known:       m.known,
 		NoFillCache: pb.GetNotFillCache(),
 		ReplicaRead: pb.GetReplicaRead(),
 	}
@@ -51,7 +51,7 @@ func (m *Manager) snapshotForKeys(ctx context.Context, pb *kvrpcpb.Context, ts u
 		return nil, err
 	}
 	for _, k := range keys {
-		if err := inRegion(snap, k, mvcc.EncodeKey(k)); err != nil {
+		if err := keyInRegion(snap, k); err != nil {
 			return nil, join(err, snap.Close())
 		}
 	}
