@@ -37,9 +37,15 @@ func NewMemory(limit int64) *Memory { return (*Memory)(nil).Query(limit) }
 // Query makes an account that draws on m and has a limit of its own; 0 or less is none. There is nothing to close: what is
 // charged to it must be given back.
 func (m *Memory) Query(limit int64) *Memory {
-	q := &Memory{within: m}
-	q.limit.Store(limit)
+	q := new(Memory)
+	q.Init(m, limit)
 	return q
+}
+
+// Init makes a zero Memory the account that within.Query returns.
+func (m *Memory) Init(within *Memory, limit int64) {
+	m.within = within
+	m.limit.Store(limit)
 }
 
 // SetLimit changes the limit. Memory that is already charged stays charged, even if it exceeds the new limit.

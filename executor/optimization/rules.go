@@ -95,6 +95,11 @@ const (
 	OwnWritesPushdown
 	OwnWritesPaging
 
+	// Execution of small statements.
+
+	DirectRecordKeys
+	WorkspaceReuse
+
 	// Exchanges between stores.
 
 	ExchangeStages
@@ -186,6 +191,8 @@ var ruleNames = [...]string{
 	TopNBelowJoin:               "top_n_below_join",
 	OwnWritesPushdown:           "own_writes_pushdown",
 	OwnWritesPaging:             "own_writes_paging",
+	DirectRecordKeys:            "direct_record_keys",
+	WorkspaceReuse:              "workspace_reuse",
 	ExchangeStages:              "exchange_stages",
 	ExchangeRuntimeFilter:       "exchange_runtime_filter",
 	ExchangeElimination:         "exchange_elimination",

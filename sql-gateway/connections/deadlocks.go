@@ -25,8 +25,8 @@ type deadlockHistory struct {
 // RecordDeadlock adds err to the history if it is a deadlock, along with the digests of the statements that the clients'
 // transactions are running.
 func (r *Registry) RecordDeadlock(err error) {
-	var found *kvclient.DeadlockError
-	if !errors.As(err, &found) {
+	found, ok := errors.AsType[*kvclient.DeadlockError](err)
+	if !ok {
 		return
 	}
 	d := infoschema.Deadlock{Time: time.Now(), Chain: found.Deadlock.GetWaitChain(), Digests: make(map[uint64]*insight.Digest)}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/internal/inline"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
@@ -146,18 +147,18 @@ func (t *tableDep) isCurrent(s bind.Schema) bool {
 // uncacheableKeyCount is the key count from which a plan that counted a range outside the statistics is not cached.
 const uncacheableKeyCount = 2000
 
-// recordingCount wraps Context.Count. The count for other parameter values is unknown until that execution. A plan made for few
+// recordingCounter wraps Context.Keys. The count for other parameter values is unknown until that execution. A plan made for few
 // keys inspects the rows before it joins them, so it can be cached. A plan made for many keys may be wrong by any factor, so it is
 // not cached, nor is one whose count did not finish. For the exception, see readsFirstRows.
-func recordingCount(count func([]kvclient.KeyRange, int) (int, bool), w *planDeps) func([]kvclient.KeyRange, int) (int, bool) {
-	if count == nil {
-		return nil
-	}
-	return func(ranges []kvclient.KeyRange, most int) (int, bool) {
-		n, ok := count(ranges, most)
-		w.countedMany = w.countedMany || !ok || n >= uncacheableKeyCount
-		return n, ok
-	}
+type recordingCounter struct {
+	bind.KeyCounter
+	deps *planDeps
+}
+
+func (c recordingCounter) CountKeys(ranges []kvclient.KeyRange, most int) (int, bool) {
+	n, ok := c.KeyCounter.CountKeys(ranges, most)
+	c.deps.countedMany = c.deps.countedMany || !ok || n >= uncacheableKeyCount
+	return n, ok
 }
 
 // recordingTrial wraps try so that running a subquery marks the plan single-use: the subquery may have another result in the next
@@ -226,7 +227,9 @@ func OptimizeReusable(ctx *bind.Context, stmt ast.Node, try Trial) (*Plan, *Reus
 	recording := *ctx
 	recording.Schema = recordingSchema{ctx.Schema, &r.planDeps}
 	recording.Vars = recordingVars{ctx.Vars, &r.planDeps}
-	recording.Count = recordingCount(ctx.Count, &r.planDeps)
+	if ctx.Keys != nil {
+		recording.Keys = recordingCounter{ctx.Keys, &r.planDeps}
+	}
 	r.recordUses(&recording)
 	warningsBefore := warningCount(ctx)
 	p, err := optimize(&recording, stmt, recordingTrial(try, &r.planDeps))
@@ -267,19 +270,30 @@ func (p *Plan) setContext(ctx *scalar.Context) {
 	p.Query = &q
 }
 
+// boundPlan holds the objects that For creates for an execution, in one allocation.
+type boundPlan struct {
+	plan    Plan
+	query   exec.Query
+	ctx     scalar.Context
+	builder scalar.Builder
+	values  [2]datum.Datum
+}
+
 // For returns the plan bound to another execution, or nil if the plan is not valid for that execution.
 func (r *Reusable) For(ctx *bind.Context) (*Plan, error) {
 	if ctx.AsOf || r.settings != settingsOf(ctx) || !r.current(ctx) {
 		return nil, nil
 	}
-	b := scalar.NewBuilder(&scalar.Context{DB: ctx.DB, Vars: ctx.Vars, Expr: ctx.Expr})
-	p := *r.plan
-	var ok bool
-	if p.Query, ok = r.plan.Query.For(b, ctx.Params, ctx.ParamTypes); !ok || !r.estimatesMatch(ctx, p.Query) {
+	b := &boundPlan{plan: *r.plan, query: *r.plan.Query, ctx: scalar.Context{DB: ctx.DB, Vars: ctx.Vars, Expr: ctx.Expr}}
+	b.builder.Init(&b.ctx)
+	p := &b.plan
+	p.Query = &b.query
+	values := inline.Make(b.values[:], len(p.Query.Parameters))
+	if !p.Query.Bind(&b.builder, values, ctx.Params, ctx.ParamTypes) || !r.estimatesMatch(ctx, p.Query) {
 		return nil, nil
 	}
-	p.Tables = bind.Assign(p.Tables, p.Query.Values())
-	return &p, nil
+	p.Tables = bind.Assign(p.Tables, values)
+	return p, nil
 }
 
 // current reports whether the recorded uses are still allowed, and the recorded tables and variables unchanged. It resolves each

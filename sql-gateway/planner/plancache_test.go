@@ -305,7 +305,7 @@ func TestPlanForManyCountedKeysIsNotCached(t *testing.T) {
 	for found, kept := range map[int]bool{10: true, 40_000: false} {
 		asked := 0
 		ctx := w.context()
-		ctx.Count = func(_ []kvclient.KeyRange, most int) (int, bool) { asked++; return min(found, most), true }
+		ctx.Keys = keyCounter(func(most int) int { asked++; return min(found, most) })
 		p, r, err := OptimizeReusable(ctx, w.parse("SELECT * FROM analyzed WHERE a > 60000"), nil)
 		require.NoError(t, err)
 		require.Equal(t, 1, asked)
@@ -328,7 +328,7 @@ func TestPlanForFirstCountedKeysIsCached(t *testing.T) {
 		"AND b = 1 ORDER BY a LIMIT 1": false, "ORDER BY b LIMIT 1": false, "ORDER BY a": false,
 	} {
 		asked, ctx := 0, w.context()
-		ctx.Count = func(_ []kvclient.KeyRange, most int) (int, bool) { asked++; return most, true }
+		ctx.Keys = keyCounter(func(most int) int { asked++; return most })
 		p, r, err := OptimizeReusable(ctx, w.parse("SELECT * FROM analyzed WHERE a > 1 "+rest), nil)
 		require.NoError(t, err)
 		require.Positive(t, asked, rest)
@@ -343,7 +343,7 @@ func TestDiveCorrectsOrderedScan(t *testing.T) {
 	w.analyzeColumns(1_000_000, frequent(t, 1_000_000, 1))
 	w.rows["analyzed"] = 1_300_000
 	ctx := w.context()
-	ctx.Count = func([]kvclient.KeyRange, int) (int, bool) { return 50, true }
+	ctx.Keys = keyCounter(func(int) int { return 50 })
 	p, err := Optimize(ctx, w.parse("SELECT * FROM analyzed WHERE a = 2 ORDER BY b LIMIT 1"))
 	require.NoError(t, err)
 	require.Contains(t, explainText(p.Query), "index:a(a)")
@@ -415,3 +415,8 @@ func histogramKey(t *testing.T, n int64) []byte {
 	require.NoError(t, err)
 	return key
 }
+
+// keyCounter is a bind.KeyCounter that ignores the ranges.
+type keyCounter func(most int) int
+
+func (f keyCounter) CountKeys(_ []kvclient.KeyRange, most int) (int, bool) { return f(most), true }

@@ -162,11 +162,14 @@ type optimizer struct {
 
 func newOptimizer(b *bind.Bound) *optimizer {
 	paths := access.NewFinder(cost.NewEstimator(b.Context.Schema), b.Context.Expr)
-	if hasChoice(b) {
-		paths.CountWith(b.Context.Count)
+	if b.Context.Keys != nil && hasChoice(b) {
+		paths.CountWith(b.Context.Keys.CountKeys)
 	}
 	paths.AssumesLowHandles = b.Context.AssumesLowHandles
-	r := &rewrite.Rewriter{Builder: b.Exprs, Finder: paths, Hints: b.Hints, Records: b.Context.Records}
+	r := &rewrite.Rewriter{Builder: b.Exprs, Finder: paths, Hints: b.Hints}
+	if b.Context.Records != nil {
+		r.Records = b.Context.Records.SampleRecords
+	}
 	if invariants.Enabled || !r.Enabled(optimization.SizeThresholds) {
 		r.Validator = new(logical.Validator)
 	}

@@ -50,8 +50,8 @@ func (p *RowProgram) Begin(ctx *bind.Context) (*scalar.Run, error) {
 	}
 	var values []datum.Datum
 	if len(p.params) > 0 {
-		b, ok := scalar.NewBuilder(&scalar.Context{DB: ctx.DB, Vars: ctx.Vars, Expr: ctx.Expr}), false
-		if values, ok = b.BindParameters(p.params, ctx.Params, ctx.ParamTypes); !ok {
+		b := scalar.NewBuilder(&scalar.Context{DB: ctx.DB, Vars: ctx.Vars, Expr: ctx.Expr})
+		if values = make([]datum.Datum, len(p.params)); !b.BindParameters(values, p.params, ctx.Params, ctx.ParamTypes) {
 			return nil, nil
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/exec/batchdml"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/load"
@@ -30,6 +29,11 @@ type change struct {
 	*execution
 	env  *dml.Env
 	rows *planner.Plan // those that it reads; nil for INSERT ... VALUES and LOAD DATA
+	// toLock are the keys that the current run of a pessimistic statement has to lock.
+	toLock record.Keys
+
+	envRoom     dml.Env
+	contextRoom bind.Context
 }
 
 func (e *execution) change(p *plan) (wire.OK, error) {
@@ -46,13 +50,15 @@ func (e *execution) change(p *plan) (wire.OK, error) {
 	if err := e.beginRequestedBulk(); err != nil {
 		return wire.OK{}, err
 	}
-	c := change{execution: e, env: newEnv(e)}
+	c := newChange(e)
 	if p != nil {
 		c.rows = p.Plan
 		if len(p.Functions) > 0 {
 			c.env.FunctionReads = e.functionReads
 		}
-		c.env.MayBulk = func() bool { return !e.txn.Pessimistic && e.bulkObstacle() == "" }
+		if _, inserts := e.node.(*ast.InsertStmt); inserts {
+			c.env.MayBulk = func() bool { return !e.txn.Pessimistic && e.bulkObstacle() == "" }
+		}
 		if e.fillsNewTable && !p.locks() { // a locking read is repeated after a conflict
 			c.env.Ingest = e.ingest
 		}
@@ -99,10 +105,14 @@ func (e *execution) insertID(res *dml.Result) uint64 {
 }
 
 // newEnv makes what dml works in, with the transaction that e has opened.
-func newEnv(e *execution) *dml.Env {
-	alone := !e.s.txn.MultiStatement()
-	env := &dml.Env{
-		Plan: e.planContext(), Runtime: &e.reads, Txn: e.txn.Txn, IDs: e.s.gw.Catalog, Strict: e.s.parser.mode.HasStrictMode(),
+func newEnv(e *execution) *dml.Env { return newChange(e).env }
+
+func newChange(e *execution) *change {
+	c, alone := &change{execution: e}, !e.s.txn.MultiStatement()
+	e.initPlanContext(&c.contextRoom)
+	env := &c.envRoom
+	c.env, *env = env, dml.Env{
+		Plan: &c.contextRoom, Runtime: &e.reads, Txn: e.txn.Txn, IDs: e.s.gw.Catalog, Strict: e.s.parser.mode.HasStrictMode(),
 		CheckNow: !alone && !e.txn.Pessimistic, ForeignKeyChecks: e.s.vars.At(sysvar.ForeignKeyChecks).On, Usage: tables{e},
 		Related: tables{e},
 	}
@@ -115,16 +125,18 @@ func newEnv(e *execution) *dml.Env {
 		}
 		env.Kept = e.cache.exprs
 	}
-	env.Guard = e.guard(env)
+	if alone || e.txn.Pessimistic { // an optimistic transaction does not wait before COMMIT
+		env.Guard = c
+	}
 	if alone && e.reads.Mode != transaction.Bulk {
 		e.s.txn.CommitInBatches(env, e.reads.Mode)
 	}
-	return env
+	return c
 }
 
 // run has dml run the statement. In a pessimistic transaction it locks the rows that it reads to change them. LOAD DATA, whose file
 // comes once, cannot be run again for that: what it writes is checked at COMMIT.
-func (c change) run() (res *dml.Result, err error) {
+func (c *change) run() (res *dml.Result, err error) {
 	if stmt, ok := c.node.(*ast.LoadDataStmt); ok {
 		c.env.CheckNow = c.env.CheckNow || c.txn.Pessimistic
 		if len(stmt.ColumnAssignments) > 0 && c.functionsUseTables() {
@@ -135,31 +147,33 @@ func (c change) run() (res *dml.Result, err error) {
 	if !c.txn.Pessimistic {
 		return c.write()
 	}
-	needsLock := c.needsLock()
+	// New rows with hidden row IDs need no locks, because no other transaction can have those IDs. An INSERT into a table without
+	// unique keys therefore makes no request, unless the transaction still needs its primary lock.
+	filter := dml.LockFilter{Tables: c.execution, SkipHiddenIDs: c.env.Txn.HoldsLocks() && c.InsertsOnly()}
 	var reads *exec.Query
 	if _, insert := c.node.(*ast.InsertStmt); c.rows != nil && (!insert || c.rows.Locks) {
 		reads = c.rows.Query
 	}
-	err = c.lockRows(record.ExclusiveLock(c.s.vars), reads, func() (keys record.Keys, err error) {
+	err = c.lockRows(record.ExclusiveLock(c.s.vars), reads, func() (_ record.Keys, err error) {
 		txn := c.env.Txn
-		c.env.Found = func(key []byte) { keys.Add(txn, key) }
+		c.toLock, c.env.Found = record.Keys{}, &c.toLock
 		if res, err = c.write(); err != nil {
-			return keys, err
+			return c.toLock, err
 		}
 		err = txn.EachWrittenSince(c.undoTo, func(written [][]byte) error {
 			for _, key := range written {
-				if needsLock(key) {
-					keys.Add(txn, key)
+				if filter.NeedsLock(key) {
+					c.toLock.Add(txn, key)
 				}
 			}
 			return c.ctx.Err()
 		})
-		return keys, err
+		return c.toLock, err
 	})
 	return res, err
 }
 
-func (c change) write() (_ *dml.Result, err error) {
+func (c *change) write() (_ *dml.Result, err error) {
 	if c.returns != nil {
 		if err := c.returning.Close(); err != nil { // the rows of a run that met a lock conflict
 			return nil, err
@@ -183,26 +197,8 @@ func (c change) write() (_ *dml.Result, err error) {
 	}
 }
 
-// needsLock returns the test for the written keys that the statement has to lock. New rows with hidden row IDs need no locks,
-// because no other transaction can have those IDs. An INSERT into a table without unique keys therefore makes no request, unless
-// the transaction still needs its primary lock.
-func (c change) needsLock() func(key []byte) bool {
-	byID := c.s.gw.Catalog.ByID
-	needsLock := dml.NeedsLock(byID)
-	if !c.env.Txn.HoldsLocks() || !c.InsertsOnly() {
-		return needsLock
-	}
-	return func(key []byte) bool {
-		if k, err := tablekey.Decode(key); err == nil && !k.Index {
-			t := byID(k.TableID)
-			return t == nil || t.IntHandle >= 0 || t.CommonHandle
-		}
-		return needsLock(key)
-	}
-}
-
 // load reads the file of LOAD DATA from the client, or without LOCAL from this machine.
-func (c change) load(stmt *ast.LoadDataStmt) (*dml.Result, error) {
+func (c *change) load(stmt *ast.LoadDataStmt) (*dml.Result, error) {
 	if stmt.FileLocRef != ast.FileLocClient {
 		return c.serverFile(stmt)
 	}
@@ -221,7 +217,7 @@ func (c change) load(stmt *ast.LoadDataStmt) (*dml.Result, error) {
 }
 
 // serverFile runs LOAD DATA without LOCAL, or IMPORT INTO from files. The gateway reads the files itself.
-func (c change) serverFile(stmt *ast.LoadDataStmt) (res *dml.Result, err error) {
+func (c *change) serverFile(stmt *ast.LoadDataStmt) (res *dml.Result, err error) {
 	files, done, err := c.s.gw.Files.Find(c.ctx, stmt.Path)
 	if err != nil {
 		return nil, err
@@ -241,7 +237,7 @@ func (c change) serverFile(stmt *ast.LoadDataStmt) (res *dml.Result, err error) 
 	return res, errors.Join(err, in.Close())
 }
 
-func (c change) loadFile(stmt *ast.LoadDataStmt, file io.Reader) (*dml.Result, error) {
+func (c *change) loadFile(stmt *ast.LoadDataStmt, file io.Reader) (*dml.Result, error) {
 	return load.Run(c.ctx, c.env, stmt, file, load.Options{Staging: c.staging()})
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/wasm"
+	"github.com/scree-db/scree/internal/inline"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/importinto"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
@@ -46,12 +47,15 @@ type execution struct {
 	// admission is Session.admission at the start of the attempt.
 	admission *admissionState
 
-	// values and types hold the statement's parameters after the first call of parameters.
-	values []datum.Datum
-	types  []*tipb.FieldType
+	// planning is nil until planInputs is called.
+	planning *planInputs
+	// planRoom and resultRoom save allocations.
+	planRoom   inline.Value[plan]
+	resultRoom inline.Value[result]
 
 	now      time.Time
-	env      executor.Env // the operators' environment; its Expr points to expr
+	env      executor.Env // the operators' environment; its Expr points to expr, and its Memory to memory
+	memory   executor.Memory
 	expr     expr.Context
 	wasm     wasm.Env
 	warnings expr.Warnings
@@ -90,6 +94,8 @@ type execution struct {
 
 	// fillsNewTable is set if the statement inserts into unlisted; see ddl.Insert.Unpublished.
 	fillsNewTable bool
+	// insertsOnly is set once InsertsOnly has returned true.
+	insertsOnly bool
 	// skipsLocked is set once the statement has opened a query with SKIP LOCKED.
 	skipsLocked bool
 	// fresh is true if the transaction began with this statement, so that its snapshot is recent enough.
@@ -103,7 +109,9 @@ type execution struct {
 }
 
 func (s *Session) newExecution(ctx context.Context, st *statement, m *measurement, w *wire.Writer, attempt int) *execution {
-	e := &execution{statement: st, s: s, ctx: ctx, w: w, m: m, attempt: attempt, admission: s.admission, now: s.clock()}
+	e := m.firstAttempt.New()
+	e.statement, e.s, e.ctx, e.w, e.m, e.attempt, e.admission, e.now = st, s, ctx, w, m, attempt, s.admission, s.clock()
+	s.initMemory(&e.memory)
 	e.warnings.Limit = maxWarnings
 	e.expr = expr.Context{
 		Flags:   exprFlags(st.node, s.parser.mode) | dag.FlagMySQLErrors,
@@ -114,7 +122,7 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 		Warnings:              &e.warnings,
 		Now:                   func() time.Time { return e.now },
 		Random:                rand.Uint64,
-		Err:                   ctx.Err,
+		Err:                   s.errFunc(ctx),
 		Wasm:                  &e.wasm,
 		Session:               functions{e},
 	}
@@ -122,7 +130,7 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 		disabled := optimization.ParseKnown(list)
 		e.expr.Flags, e.expr.DisabledRules = e.expr.Flags|disabled.Flags, disabled.Rules
 	}
-	e.env = executor.Env{Expr: &e.expr, Memory: s.memory(), Spill: s.gw.Spill, Workers: runtime.GOMAXPROCS(0), Sorted: &m.sorted}
+	e.env = executor.Env{Expr: &e.expr, Memory: &e.memory, Spill: s.gw.Spill, Workers: runtime.GOMAXPROCS(0), Sorted: &m.sorted}
 	_, selects := st.node.(*ast.SelectStmt)
 	e.reads = read.Reader{
 		Gateway: s.gw.Reads, Session: readSession{e}, Context: ctx, State: s.txn, Vars: &s.vars, Exec: &e.env, Group: &s.groups.running,
@@ -137,6 +145,14 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 	return e
 }
 
+// errFunc returns ctx.Err. That method value is an allocation, and consecutive statements usually have the same context.
+func (s *Session) errFunc(ctx context.Context) func() error {
+	if s.lastContext.ctx != ctx {
+		s.lastContext.ctx, s.lastContext.err = ctx, ctx.Err
+	}
+	return s.lastContext.err
+}
+
 // internalExecution returns an execution without a statement, for the server's internal work.
 func (s *Session) internalExecution(ctx context.Context) *execution {
 	return s.newExecution(ctx, &statement{}, new(measurement), nil, 1)
@@ -145,7 +161,14 @@ func (s *Session) internalExecution(ctx context.Context) *execution {
 // memory returns a new memory account for the operators of one statement. It is limited by tidb_mem_quota_query and by the limit
 // that all statements share.
 func (s *Session) memory() *executor.Memory {
-	return s.gw.Memory.Query(s.vars.At(sysvar.TiDBMemQuotaQuery).Int)
+	m := new(executor.Memory)
+	s.initMemory(m)
+	return m
+}
+
+// initMemory makes a zero account the one that memory returns.
+func (s *Session) initMemory(m *executor.Memory) {
+	m.Init(s.gw.Memory, s.vars.At(sysvar.TiDBMemQuotaQuery).Int)
 }
 
 // clock returns the current time for a statement, or the time that SET timestamp has fixed.
@@ -160,11 +183,19 @@ func (s *Session) clock() time.Time {
 
 // planContext returns the session state that the planner needs.
 func (e *execution) planContext() *bind.Context {
-	c := &bind.Context{
+	c := e.planInputs().context.New()
+	e.initPlanContext(c)
+	return c
+}
+
+// initPlanContext sets c to what planContext returns.
+func (e *execution) initPlanContext(c *bind.Context) {
+	in := e.planInputs()
+	*c = bind.Context{
 		Schema: tables{e}, Authorizer: statementAuthorizer{e}, DB: e.s.db, Vars: functions{e}, Expr: &e.expr,
 		KeepsLocks: e.effect == effect.WritesRows || e.s.txn.MultiStatement(), LocksReads: e.s.txn.LocksReads(),
-		AsOf: e.s.txn.Historical(), Records: e.reads.SampleRecords, Count: e.reads.CountKeys,
-		Shows: e.s.seesColumn, Views: statementViews{e},
+		AsOf: e.s.txn.Historical(), Records: &e.reads, Keys: &e.reads, Shows: e.s.showsColumn, Views: statementViews{e},
+		Params: in.values, ParamTypes: in.types, ParamsAreVariables: e.inProgram,
 	}
 	if e.s.temporary.Exist() || e.unlisted != nil {
 		c.InView, c.IsPrivate = e.inView, e.isPrivate
@@ -172,28 +203,39 @@ func (e *execution) planContext() *bind.Context {
 	if e.hasAsOf {
 		c.WithoutAsOf = errMixedAsOf
 	}
-	c.Params, c.ParamTypes = e.parameters()
-	c.ParamsAreVariables = e.inProgram
-	return c
 }
 
 // unlockedContext is planContext for a statement that does not run: it takes no locks and reads no rows.
 func (e *execution) unlockedContext() *bind.Context {
 	c := e.planContext()
-	c.Schema, c.Records, c.Count = unlockedTables{tables{e}}, nil, nil
+	c.Schema, c.Records, c.Keys = unlockedTables{tables{e}}, nil, nil
 	return c
 }
 
-// parameters returns the values and types of the statement's parameters as separate slices, for the planner.
-func (e *execution) parameters() (values []datum.Datum, types []*tipb.FieldType) {
-	if len(e.values) == len(e.params) {
-		return e.values, e.types
+// planInputs holds the inputs of the planner. An execution allocates it on first use.
+type planInputs struct {
+	// values and types are the statement's parameters.
+	values []datum.Datum
+	types  []*tipb.FieldType
+
+	context   inline.Value[bind.Context]
+	valueRoom [2]datum.Datum
+	typeRoom  [2]*tipb.FieldType
+}
+
+// planInputs returns e.planning, and creates it if necessary.
+func (e *execution) planInputs() *planInputs {
+	if e.planning == nil || len(e.planning.values) != len(e.params) {
+		in := new(planInputs)
+		if n := len(e.params); n > 0 {
+			in.values, in.types = inline.Make(in.valueRoom[:], n), inline.Make(in.typeRoom[:], n)
+		}
+		for i, p := range e.params {
+			in.values[i], in.types[i] = p.Value, p.Type
+		}
+		e.planning = in
 	}
-	e.values, e.types = make([]datum.Datum, len(e.params)), make([]*tipb.FieldType, len(e.params))
-	for i, p := range e.params {
-		e.values[i], e.types[i] = p.Value, p.Type
-	}
-	return e.values, e.types
+	return e.planning
 }
 
 // exprFlags returns the flags that decide how expressions handle truncation, overflow and division by zero. Queries and LOAD DATA

@@ -41,21 +41,17 @@ func (r readSession) Lock(l *exec.RowLock, rows executor.Operator) (executor.Ope
 	})
 }
 
-// guard keeps others from changing the parents of rows that the statement adds, in the transaction that env has by then.
-func (e *execution) guard(env *dml.Env) func(context.Context, [][]byte) (map[string]bool, error) {
-	if e.s.txn.MultiStatement() && !e.txn.Pessimistic {
-		return nil // it waits for nobody until COMMIT
+// GuardKeys implements dml.Guard, in the transaction that the Env has by then.
+func (c *change) GuardKeys(ctx context.Context, keys [][]byte) (exist map[string]bool, err error) {
+	e := c.execution
+	e.SetWaiting(true)
+	exist, err = c.env.Txn.Guard(ctx, keys, e.s.vars.At(sysvar.InnodbLockWaitTimeout).Seconds())
+	e.SetWaiting(false)
+	if _, load := e.node.(*ast.LoadDataStmt); load || !e.txn.Pessimistic { // else lockRows does so
+		e.s.gw.Connections.RecordDeadlock(err)
+		err = e.s.txn.LockError(ctx, err)
 	}
-	return func(ctx context.Context, keys [][]byte) (exist map[string]bool, err error) {
-		e.SetWaiting(true)
-		exist, err = env.Txn.Guard(ctx, keys, e.s.vars.At(sysvar.InnodbLockWaitTimeout).Seconds())
-		e.SetWaiting(false)
-		if _, load := e.node.(*ast.LoadDataStmt); load || !e.txn.Pessimistic { // else lockRows does so
-			e.s.gw.Connections.RecordDeadlock(err)
-			err = e.s.txn.LockError(ctx, err)
-		}
-		return exist, err
-	}
+	return exist, err
 }
 
 // lockRows runs a statement that locks rows, see record.Statement. q, which may be nil, is the query that reads them.
@@ -98,12 +94,16 @@ func (e *execution) plainInsert() *ast.InsertStmt {
 // InsertsOnly implements record.Session. Changes of tables with foreign keys read others, and those of tables with triggers
 // look for duplicates before they lock.
 func (e *execution) InsertsOnly() bool {
+	if e.insertsOnly { // the metadata lock keeps the table as it is
+		return true
+	}
 	insert := e.plainInsert()
 	if insert == nil {
 		return false
 	}
 	g, err := e.planContext().Table(bind.InsertedTable(insert), privilege.Use{Need: account.Insert, Writes: true})
-	return err == nil && g.Table.View == nil && !g.Table.InForeignKey() && len(g.Table.Triggers) == 0
+	e.insertsOnly = err == nil && g.Table.View == nil && !g.Table.InForeignKey() && len(g.Table.Triggers) == 0
+	return e.insertsOnly
 }
 
 // Restart implements record.Session.
@@ -142,7 +142,7 @@ func (e *execution) lockingRead(p *plan) (*result, error) {
 	if err := e.beginLocking(); err != nil {
 		return nil, err
 	}
-	env, locks := newEnv(e), record.ExclusiveLock(e.s.vars)
+	locks := record.ExclusiveLock(e.s.vars)
 	if stmt, ok := e.node.(*ast.SelectStmt); ok {
 		locks = record.LockOf(stmt.LockInfo, e.s.vars)
 	}
@@ -152,8 +152,8 @@ func (e *execution) lockingRead(p *plan) (*result, error) {
 			rows, err = e.reads.OpenRecords(p.stored, records, e.retainsRows())
 			return none, err
 		}
-		rows, err = dml.ReadRows(e.ctx, env, p.Query)
+		rows, err = dml.ReadRows(e.ctx, newEnv(e), p.Query)
 		return none, err
 	})
-	return &result{columns: p.columns, rows: rows, plan: p}, err
+	return e.resultRoom.Of(result{columns: p.columns, rows: rows, plan: p}), err
 }

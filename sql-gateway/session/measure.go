@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/inline"
 	"github.com/scree-db/scree/sql-gateway/connections"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -34,6 +35,8 @@ type measurement struct {
 	rows, affected uint64
 	// admission is stored here to save an allocation; see Session.admission.
 	admission admissionState
+	// firstAttempt is stored here for the same reason.
+	firstAttempt inline.Value[execution]
 }
 
 // start adds a statement to the process list and begins to measure it. As in MySQL, max_execution_time applies only to queries.

@@ -79,7 +79,8 @@ func (e *execution) firstValidPlan(list []cachedPlan, node ast.Node) (*plan, int
 		}
 		if p != nil {
 			e.m.setPlan(p)
-			return &plan{Plan: p, columns: cached.columns, reusable: cached.Reusable, stored: cached.stored, usage: cached.usage}, i, nil
+			bound := plan{Plan: p, columns: cached.columns, reusable: cached.Reusable, stored: cached.stored, usage: cached.usage}
+			return e.planRoom.Of(bound), i, nil
 		}
 	}
 	return nil, 0, nil

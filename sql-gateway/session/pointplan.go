@@ -55,5 +55,5 @@ func (k *pointPlan) bind(e *execution) *plan {
 		}
 	}
 	k.keys[0] = key
-	return &plan{columns: k.columns, stored: &k.rows, keys: k.keys[:], usage: k.usage}
+	return e.planRoom.Of(plan{columns: k.columns, stored: &k.rows, keys: k.keys[:], usage: k.usage})
 }

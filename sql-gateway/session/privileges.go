@@ -34,7 +34,11 @@ func (s *Session) checkPrivileges(st *statement) error {
 
 // checker returns a privilege checker for the session's account.
 func (s *Session) checker() *privilege.Checker {
-	return privilege.NewChecker(s.authorizer(), s.db)
+	last := &s.lastChecker
+	if a := s.authorizer(); last.Checker == nil || last.Authorizer != a || last.db != s.db {
+		last.Checker, last.db = privilege.NewChecker(a, s.db), s.db
+	}
+	return last.Checker
 }
 
 // statementAuthorizer authorizes the names that a statement resolves as the session's account, and records its tables in

@@ -24,7 +24,7 @@ func (e *execution) runQuery(p *plan) (*result, error) {
 		return e.lockingRead(p)
 	}
 	rows, err := p.open(e)
-	return &result{columns: p.columns, rows: rows, plan: p}, err
+	return e.resultRoom.Of(result{columns: p.columns, rows: rows, plan: p}), err
 }
 
 // run executes a planned statement; p is nil where there was nothing to plan.
@@ -68,7 +68,7 @@ func (e *execution) run(p *plan) (*result, error) {
 	default:
 		err = command{e}.run()
 	}
-	return &result{ok: ok}, err
+	return e.resultRoom.Of(result{ok: ok}), err
 }
 
 // show runs SHOW and DESCRIBE.

@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/kv/tablelock"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/observe/audit"
@@ -57,6 +58,17 @@ type Session struct {
 	// admission belongs to the outermost query or DML statement that is running, or is nil.
 	admission *admissionState
 
+	// showsColumn is seesColumn as a function value. lastContext belongs to errFunc, and lastChecker to checker.
+	showsColumn func(db, table, column string) bool
+	lastContext struct {
+		ctx context.Context
+		err func() error
+	}
+	lastChecker struct {
+		*privilege.Checker
+		db string
+	}
+
 	questions uint64            // statements so far
 	counts    map[string]uint64 // the same by type
 }
@@ -91,7 +103,7 @@ var _ wire.Session = (*Session)(nil)
 func newSession(gw *Gateway, txns *transaction.Gateway, c *wire.Conn) *Session {
 	s := &Session{clientInfo: clientInfoOf(c), gw: gw, counts: make(map[string]uint64)}
 	s.txn = transaction.NewState(txns, s.id, &s.vars, s.Location)
-	s.txn.Control = s.resourceControl
+	s.txn.Control, s.showsColumn = s.resourceControl, s.seesColumn
 	s.temporary = ddl.TemporaryTables{Shared: gw.Catalog, Txn: s.txn}
 	s.instanceLock = tablelock.Instance{Catalog: gw.Catalog, Conn: s.id}
 	s.initIdentity()

@@ -127,7 +127,7 @@ func (as *assignments) resolveCopy(a *assignment, d, was datum.Datum) datum.Datu
 	first, second, unknown := false, false, false
 	if a.expr != nil && a.expr.plain != nil {
 		a.expr.plain.IsFunctionOf(func(offset int) bool {
-			if in := as.input(offset); in.Kind() == datum.Time && in.Time() == d.Time() {
+			if in := as.inputs.input(offset); in.Kind() == datum.Time && in.Time() == d.Time() {
 				first, second, unknown = first || !in.ComesAgain(), second || in.ComesAgain(), unknown || !in.exact
 			}
 			return true

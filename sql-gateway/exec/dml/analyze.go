@@ -58,7 +58,7 @@ func virtualValues(
 	if err != nil {
 		return nil, err
 	}
-	tg := &target{layout: l, env: env, table: t}
+	tg := &target{layout: l, env: env, table: t, work: noWorkspace}
 	if tg.rules, err = newTableExprs(tg); err != nil {
 		return nil, err
 	}

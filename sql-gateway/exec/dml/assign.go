@@ -17,9 +17,19 @@ type assignments struct {
 	list []assignment
 	// touched marks the assigned columns.
 	touched []bool
-	// input returns an input of the expressions for the current row, as the columnReader of apply does.
-	input func(offset int) copiedTime
+	inputs  timeInputs
 }
+
+// timeInputs provides the inputs of expressions where ambiguous times matter.
+type timeInputs interface {
+	// input returns an input of the expressions for the current row, as the columnReader of apply does.
+	input(offset int) copiedTime
+}
+
+// timeInputFunc is a function that implements timeInputs.
+type timeInputFunc func(offset int) copiedTime
+
+func (f timeInputFunc) input(offset int) copiedTime { return f(offset) }
 
 // assignment sets a column to a constant, to an expression over the row, or to its DEFAULT.
 type assignment struct {

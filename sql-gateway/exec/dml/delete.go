@@ -7,7 +7,6 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
-	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
@@ -20,7 +19,7 @@ func Delete(ctx context.Context, env *Env, stmt *ast.DeleteStmt, plan *planner.P
 	if stmt.IgnoreErr {
 		env.Relax()
 	}
-	res := newResult()
+	res := new(Result)
 	tables, err := deletedTables(env, plan.Tables, res, stmt.IsMultiTable)
 	if err != nil {
 		return nil, err
@@ -95,7 +94,7 @@ func (tg *target) hasIndexFor(order *ast.OrderByClause) bool {
 
 // remove deletes rows.
 func (tr *tableRows) remove(ctx context.Context, rows []matchedRow, res *Result) error {
-	was, doomed := make([][]datum.Datum, len(rows)), make([]EncodedRow, len(rows))
+	was, doomed := tr.tg.work.rows.alloc(len(rows)), tr.tg.work.encoded.alloc(len(rows))
 	for i, r := range rows {
 		err := tr.tg.computeVirtual(r.row)
 		if err == nil {

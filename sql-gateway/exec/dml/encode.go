@@ -80,6 +80,9 @@ func (tg *target) recordKey(handle []byte) []byte {
 
 // record encodes the row's value.
 func (tg *target) record(r []datum.Datum) ([]byte, error) {
+	if tg.enc == nil {
+		tg.enc = new(row.Encoder)
+	}
 	tg.enc.Reset()
 	for i, f := range tg.fields {
 		if !f.inRow {
@@ -101,6 +104,7 @@ func (tg *target) record(r []datum.Datum) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	tg.largestRecord = max(tg.largestRecord, len(b))
 	return tg.mem.keep(b), nil
 }
 

@@ -24,6 +24,7 @@ import (
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
+	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
@@ -42,9 +43,9 @@ type Env struct {
 	// CheckNow makes a plain INSERT look for duplicates at once, as a transaction of several statements wants it.
 	// Otherwise the stores find them at COMMIT, in the same round trip; DuplicateError then tells the client.
 	CheckNow bool
-	// Found, when not nil, is told the record keys of rows that the statement met and did not write: UPDATE of a row to what it
+	// Found, when not nil, collects the record keys of rows that the statement met and did not write: UPDATE of a row to what it
 	// is, INSERT IGNORE over one. A pessimistic transaction locks them like others.
-	Found func(key []byte)
+	Found *record.Keys
 	// Progress, when not nil, is called with the rows done so far.
 	Progress func(rows uint64)
 	// Flush, when not nil, commits what is buffered and starts a new transaction (LOAD DATA in batches); it updates Txn.
@@ -59,9 +60,8 @@ type Env struct {
 	Ingest func(ctx context.Context, t *Table, write func(add func(EncodedRow) error) error) (bool, error)
 	// MayBulk, when not nil, reports whether INSERT ... SELECT may make Txn a bulk write.
 	MayBulk func() bool
-	// Guard keeps others from changing keys until the transaction ends, and tells which of them exist: those of parents that rows are about to refer to. It waits for
-	// transactions that change them. nil: nobody does, or COMMIT finds out.
-	Guard func(ctx context.Context, keys [][]byte) (exist map[string]bool, err error)
+	// Guard protects the parents that rows are about to refer to. nil: nobody changes them, or COMMIT finds out.
+	Guard Guard
 	// ForeignKeyChecks is foreign_key_checks: writes obey foreign keys.
 	ForeignKeyChecks bool
 	// Usage, when not nil, is told of reads that do not go through Runtime.
@@ -87,6 +87,13 @@ type Env struct {
 	cascade     *cascade // of the statement; nil: it has not met any foreign key
 	// ignores: the statement says IGNORE, or works as if it did.
 	ignores bool
+}
+
+// Guard protects the keys of parent rows.
+type Guard interface {
+	// GuardKeys keeps others from changing keys until the transaction ends, and tells which of them exist. It waits for
+	// transactions that change them.
+	GuardKeys(ctx context.Context, keys [][]byte) (exist map[string]bool, err error)
 }
 
 // RelatedTables resolves the tables that a statement uses only through foreign keys.
@@ -123,11 +130,17 @@ type Result struct {
 	// LastInsertID is the first AUTO_INCREMENT value that was generated, LastNumber the value in the last row that was written; 0 for none.
 	LastInsertID, LastNumber uint64
 	Info                     string // "Records: 3  Duplicates: 0  Warnings: 0"
-	// RowDelta is the change of the row count by table id, for statistics.
+	// RowDelta is the change of the row count by table id, for statistics. It is nil until deltas is called.
 	RowDelta map[int64]int64
 }
 
-func newResult() *Result { return &Result{RowDelta: map[int64]int64{}} }
+// deltas returns RowDelta for a change.
+func (r *Result) deltas() map[int64]int64 {
+	if r.RowDelta == nil {
+		r.RowDelta = map[int64]int64{}
+	}
+	return r.RowDelta
+}
 
 // Location returns the session's time zone.
 func (env *Env) Location() *time.Location {
@@ -163,10 +176,10 @@ func (env *Env) Fork(warnings *expr.Warnings) *Env {
 	return &out
 }
 
-// found tells Found.
+// found adds a key to Found.
 func (env *Env) found(key []byte) {
 	if env.Found != nil {
-		env.Found(key)
+		env.Found.Add(env.Txn, key)
 	}
 }
 

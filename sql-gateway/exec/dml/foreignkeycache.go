@@ -114,7 +114,7 @@ func (v *readCache) guardBatch(ctx context.Context, keys [][]byte) error {
 	if len(fresh) == 0 {
 		return nil
 	}
-	exist, err := v.env.Guard(ctx, fresh)
+	exist, err := v.env.Guard.GuardKeys(ctx, fresh)
 	if err != nil {
 		return err
 	}

@@ -62,8 +62,7 @@ func (tg *target) tryChange(change func() error) (done bool, err error) {
 
 // foreignKeyViolation returns err if it is a foreign key violation that IGNORE turns into a warning, and otherwise nil.
 func foreignKeyViolation(err error) *value.Error {
-	var e *value.Error
-	if errors.As(err, &e) && (e.Code == mysql.ErrRowIsReferenced2 || e.Code == mysql.ErrNoReferencedRow2) {
+	if e, ok := errors.AsType[*value.Error](err); ok && (e.Code == mysql.ErrRowIsReferenced2 || e.Code == mysql.ErrNoReferencedRow2) {
 		return e
 	}
 	return nil

@@ -56,8 +56,10 @@ func newInserter(env *Env, tg *target, maker *rowMaker, dup onDuplicate, rows in
 	if rows == 0 || rows > ChunkRows {
 		rows = ChunkRows
 	}
-	slab := make([]datum.Datum, 0, rows*len(tg.fields))
-	in := &inserter{env: env, tg: tg, maker: maker, dup: dup, res: newResult(), slab: slab}
+	in := &inserter{env: env, tg: tg, maker: maker, dup: dup, res: new(Result), slab: tg.work.datums.alloc(rows * len(tg.fields))[:0]}
+	if rows <= workspaceRows {
+		in.rows, in.numbered = tg.work.rows.alloc(rows)[:0], tg.work.flags.alloc(rows)[:0]
+	}
 	tg.trackPartitionDeltas(in.res)
 	return in
 }
@@ -189,7 +191,7 @@ func AutoIncrementValue(d datum.Datum) uint64 {
 
 func (in *inserter) count(affected uint64, delta int64) {
 	in.res.Affected += affected
-	in.res.RowDelta[in.tg.table.ID] += delta
+	in.res.deltas()[in.tg.table.ID] += delta
 }
 
 // writeChecked looks up all keys of the chunk first.
@@ -343,6 +345,10 @@ func insert(ctx context.Context, env *Env, stmt *ast.InsertStmt, plan *planner.P
 	tg, err := insertTarget(env, stmt)
 	if err != nil {
 		return nil, err
+	}
+	if plan == nil && values == nil {
+		tg.useWorkspace()
+		defer tg.done()
 	}
 	if tg.bound.View != nil { // expressions are kept by the base table, which does not tell what their names mean
 		env.Kept = nil

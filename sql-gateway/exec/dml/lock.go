@@ -205,22 +205,30 @@ func (k *keyReader) key(b rowBatch, i int) ([]byte, error) {
 	return k.recordKey(handle), nil
 }
 
-// NeedsLock returns a test for the keys that a pessimistic transaction locks when it writes them: those of records, and those
-// of unique indexes. The entries of other indexes are guarded by their row's.
-func NeedsLock(byID func(id int64) *schema.Table) func(key []byte) bool {
-	var (
-		table *schema.Table // of the index entry before
-		id    int64
-	)
-	return func(key []byte) bool {
-		k, err := tablekey.Decode(key)
-		if err != nil || !k.Index {
-			return true
-		}
-		if table == nil || id != k.TableID {
-			table, id = byID(k.TableID), k.TableID
-		}
-		isIt := func(ix *schema.Index) bool { return ix.ID == k.IndexID && ix.Unique }
-		return table != nil && (slices.ContainsFunc(table.Indexes, isIt) || slices.ContainsFunc(table.Arrays, isIt))
+// LockFilter selects the keys that a pessimistic transaction locks when it writes them: those of records, and those of unique
+// indexes. The entries of other indexes are guarded by their row's.
+type LockFilter struct {
+	Tables interface{ TableByID(id int64) *schema.Table }
+	// SkipHiddenIDs excludes the records of tables with hidden row IDs.
+	SkipHiddenIDs bool
+
+	table *schema.Table // of the key before
+	id    int64
+}
+
+// NeedsLock reports whether a written key has to be locked.
+func (f *LockFilter) NeedsLock(key []byte) bool {
+	k, err := tablekey.Decode(key)
+	if err != nil || !k.Index && !f.SkipHiddenIDs {
+		return true
 	}
+	if f.table == nil || f.id != k.TableID {
+		f.table, f.id = f.Tables.TableByID(k.TableID), k.TableID
+	}
+	t := f.table
+	if !k.Index {
+		return t == nil || t.IntHandle >= 0 || t.CommonHandle
+	}
+	isIt := func(ix *schema.Index) bool { return ix.ID == k.IndexID && ix.Unique }
+	return t != nil && (slices.ContainsFunc(t.Indexes, isIt) || slices.ContainsFunc(t.Arrays, isIt))
 }

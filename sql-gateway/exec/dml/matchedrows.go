@@ -55,6 +55,7 @@ func newTableRows(env *Env, t *bind.DMLTable, res *Result, multiTable bool) (tr 
 	if err != nil {
 		return tr, err
 	}
+	tg.useWorkspace()
 	tg.trackPartitionDeltas(res)
 	tr = tableRows{tg: tg, first: t.First, wanted: math.MaxInt}
 	if t.Partitions != nil {
@@ -152,7 +153,7 @@ func pointKeys(env *Env, plan *planner.Plan) [][]byte {
 
 // readRecords reads the rows with the given record keys, and skips those that do not exist.
 func (tg *target) readRecords(ctx context.Context, keys [][]byte) (rows []matchedRow, err error) {
-	rows = make([]matchedRow, 0, len(keys))
+	rows = tg.work.matched.alloc(len(keys))[:0]
 	for it := record.Read(ctx, tg.env.Txn, keys, false); ; {
 		key, val, ok, err := it.Next()
 		if err != nil || !ok {
@@ -179,8 +180,8 @@ func (tg *target) readRecords(ctx context.Context, keys [][]byte) (rows []matche
 
 // extract returns the table's rows in a batch. They alias the batch.
 func (tr *tableRows) extract(ctx context.Context, b rowBatch) ([]matchedRow, error) {
-	rows, width := make([]matchedRow, 0, b.rows), len(tr.tg.fields)
-	values := make([]datum.Datum, b.rows*width)
+	rows, width := tr.tg.work.matched.alloc(b.rows)[:0], len(tr.tg.fields)
+	values := tr.tg.work.datums.alloc(b.rows * width)
 	for i := 0; i < b.rows && tr.wanted > 0; i++ {
 		r := matchedRow{row: values[i*width : (i+1)*width : (i+1)*width], batchIdx: i}
 		if tr.isNullExtended(b, i) {

@@ -74,10 +74,10 @@ func (u *dupUpdater) assign(was, r, source []datum.Datum) ([]datum.Datum, error)
 	}
 	if err == nil {
 		columns := columnsOf(now, r, source)
-		u.set.input = func(offset int) copiedTime {
+		u.set.inputs = timeInputFunc(func(offset int) copiedTime {
 			n := len(tg.fields)
 			return copiedTime{columns(offset), offset < 2*n && tg.fields[offset%n].toUTC || u.exactSource[offset-2*n]}
-		}
+		})
 		err = u.set.apply(now, 0, columns)
 	}
 	if err != nil || tg.rules == nil {

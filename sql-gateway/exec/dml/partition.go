@@ -236,7 +236,7 @@ func (p *partitionRouter) addDelta(record []byte, n int64) {
 // trackPartitionDeltas makes the target record the row count delta of each partition in res.
 func (tg *target) trackPartitionDeltas(res *Result) {
 	if tg.partitions != nil {
-		tg.partitions.delta = res.RowDelta
+		tg.partitions.delta = res.deltas()
 	}
 }
 

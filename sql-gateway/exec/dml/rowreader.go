@@ -24,12 +24,11 @@ func newRowReader(t *schema.Table, zone *time.Location) (*rowReader, error) {
 	return &rowReader{zone, dec}, err
 }
 
-// read decodes one row, whose strings go to mem.
-func (rr *rowReader) read(handle, val []byte, fields []*field, mem *arena) ([]datum.Datum, error) {
+// read decodes one row into out, which is zero. Its strings go to mem.
+func (rr *rowReader) read(out []datum.Datum, handle, val []byte, fields []*field, mem *arena) ([]datum.Datum, error) {
 	if err := rr.Decode(handle, val); err != nil {
 		return nil, err
 	}
-	out := make([]datum.Datum, len(fields))
 	for i, f := range fields {
 		if f.IsVirtual() {
 			continue
@@ -70,7 +69,7 @@ func (tg *target) read(handle, val []byte) ([]datum.Datum, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := rr.read(handle, val, tg.fields, &tg.texts)
+	r, err := rr.read(tg.work.datums.alloc(len(tg.fields)), handle, val, tg.fields, &tg.texts)
 	if err != nil {
 		return nil, err
 	}
@@ -79,6 +78,7 @@ func (tg *target) read(handle, val []byte) ([]datum.Datum, error) {
 
 // done lets later statements have what this one does not need any more.
 func (tg *target) done() {
+	tg.releaseWorkspace()
 	if tg.reader != nil {
 		tg.readers.Put(tg.reader)
 		tg.reader = nil

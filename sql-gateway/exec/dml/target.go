@@ -3,6 +3,7 @@ package dml
 import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/row"
+	"github.com/scree-db/scree/internal/inline"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
@@ -18,7 +19,8 @@ type target struct {
 	numbers    *autoIncSettings // of autoInc, once it is needed
 	mem        arena            // of what is written
 	texts      arena            // of what is read
-	enc        row.Encoder
+	work       *workspace       // never nil
+	enc        *row.Encoder     // nil until it is needed
 	scratch    row.Encoder      // for restored data
 	prefix     []byte           // of record keys there
 	partitions *partitionRouter // nil: all keys have the table's id
@@ -35,7 +37,10 @@ type target struct {
 	// arrays are the multi-valued indexes.
 	arrays []*arrayIndex
 	// written has the greatest key that the statement may have written among records and, behind it, in each index.
-	written [][]byte
+	written     [][]byte
+	writtenRoom [3][]byte
+	// largestRecord is the greatest length of a record that was encoded.
+	largestRecord int
 	// triggers is nil if there are none to run.
 	triggers *triggers
 	counts   *insight.RowCounts
@@ -48,7 +53,7 @@ func newTarget(env *Env, t *schema.Table) (*target, error) {
 	if err != nil {
 		return nil, err
 	}
-	tg := &target{layout: l, env: env, table: t, indexes: l.indexes, prefix: l.prefix, alone: env.Txn.Len() == 0}
+	tg := &target{layout: l, env: env, table: t, indexes: l.indexes, prefix: l.prefix, alone: env.Txn.Len() == 0, work: noWorkspace}
 	tg.bound.Table = t
 	if env.Usage != nil {
 		tg.counts = env.Usage.RowCounts(t)
@@ -72,7 +77,7 @@ func newTarget(env *Env, t *schema.Table) (*target, error) {
 	if tg.partitions, err = newPartitionRouter(tg); err != nil {
 		return nil, err
 	}
-	tg.written = make([][]byte, 1+len(tg.indexes))
+	tg.written = inline.Make(tg.writtenRoom[:], 1+len(tg.indexes))
 	if t.Computes() {
 		if tg.rules, err = newTableExprs(tg); err != nil {
 			return nil, err

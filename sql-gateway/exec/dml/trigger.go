@@ -248,7 +248,7 @@ func (tg *target) removeWithTriggers(ctx context.Context, e *EncodedRow, res *Re
 		if !done || err != nil {
 			return false, err
 		}
-		res.RowDelta[tg.table.ID]--
+		res.deltas()[tg.table.ID]--
 	}
 	err = tg.triggers.run(ctx, schema.After, schema.OnDelete, e.row, nil)
 	return err == nil, err

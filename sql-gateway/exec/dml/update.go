@@ -23,9 +23,8 @@ type updater struct {
 	changing matchedRow
 	now      []datum.Datum
 	from     rowBatch
-	columns  columnReader // of changing
-	instants map[int]int  // see planner.Plan.Instants
-	inUTC    map[int]int  // see bind.DMLTable.InUTC
+	instants map[int]int // see planner.Plan.Instants
+	inUTC    map[int]int // see bind.DMLTable.InUTC
 	// exposed is set if a cascade may change a matched row before it is written. The UPDATE's own cascades cannot, unless they come
 	// from another of its tables. alone is set if it has no other tables.
 	exposed, alone bool
@@ -40,7 +39,7 @@ func Update(ctx context.Context, env *Env, stmt *ast.UpdateStmt, plan *planner.P
 	if err := checkTwice(plan.Tables); err != nil {
 		return nil, err
 	}
-	res := newResult()
+	res := new(Result)
 	before := env.WarningCount()
 	tables, rows := make([]updater, len(plan.Tables)), make([]*tableRows, len(plan.Tables))
 	defer func() {
@@ -71,7 +70,11 @@ func Update(ctx context.Context, env *Env, stmt *ast.UpdateStmt, plan *planner.P
 // updated completes the result of an UPDATE.
 func (r *Result) updated(warnings uint64) *Result {
 	r.Affected = r.Changed
-	r.Info = fmt.Sprintf("Rows matched: %d  Changed: %d  Warnings: %d", r.Matched, r.Changed, warnings)
+	if r.Matched == 1 && r.Changed == 1 && warnings == 0 {
+		r.Info = "Rows matched: 1  Changed: 1  Warnings: 0"
+	} else {
+		r.Info = fmt.Sprintf("Rows matched: %d  Changed: %d  Warnings: %d", r.Matched, r.Changed, warnings)
+	}
 	return r
 }
 
@@ -107,11 +110,11 @@ func (u *updater) begin(env *Env, t *bind.DMLTable, res *Result, ignore, several
 		return err
 	}
 	tg := u.tg
-	u.res, u.columns, u.inUTC = res, u.column, t.InUTC
+	u.res, u.inUTC = res, t.InUTC
 	u.set = assignments{
-		tg: tg, conv: newConverter(env, env.Strict && !ignore), touched: make([]bool, len(tg.fields)), list: make([]assignment, 0, len(t.Assign)),
+		tg: tg, conv: newConverter(env, env.Strict && !ignore), inputs: u,
+		touched: tg.work.flags.alloc(len(tg.fields)), list: tg.work.assignments.alloc(len(t.Assign))[:0],
 	}
-	u.set.input = u.input
 	u.set.conv.Row, u.set.conv.AllowNull = 0, tg.triggers.fires(schema.Before, schema.OnUpdate)
 	if err := tg.updateThroughView(t.CheckedView); err != nil {
 		return err
@@ -142,8 +145,8 @@ func (u *updater) assignsHandle() bool {
 
 // done lets later statements have what this one does not need any more.
 func (u *updater) done() {
+	u.set.end() // its list is in the workspace
 	u.tableRows.done()
-	u.set.end()
 }
 
 // change is a row before and after.
@@ -162,7 +165,7 @@ func (u *updater) change(ctx context.Context, rows []matchedRow, from rowBatch) 
 	}
 	byRow := rereads || u.hasTriggers() ||
 		slices.ContainsFunc(u.set.list, func(a assignment) bool { return a.expr.callsStoredFunction() })
-	changes := make([]change, 0, len(rows))
+	changes := u.tg.work.changes.alloc(len(rows))[:0]
 	for _, r := range rows {
 		if rereads {
 			if matches, err := u.reread(&r); err != nil {
@@ -211,9 +214,10 @@ func (u *updater) reread(r *matchedRow) (bool, error) {
 
 // assigned gives a row as the statement changes it.
 func (u *updater) assigned(r matchedRow) ([]datum.Datum, error) {
-	u.changing, u.now = r, slices.Clone(r.row)
+	u.changing, u.now = r, u.tg.work.datums.alloc(len(r.row))
+	copy(u.now, r.row)
 	u.set.conv.Row++
-	return u.now, u.set.apply(u.now, r.batchIdx, u.columns)
+	return u.now, u.set.apply(u.now, r.batchIdx, u.column)
 }
 
 // column is what an expression reads: a column of the row, its hidden id behind these, or one of another table.
@@ -239,7 +243,7 @@ func (u *updater) column(place int) datum.Datum {
 	return datum.NewTime(utc)
 }
 
-// input implements assignments.input.
+// input implements timeInputs.
 func (u *updater) input(place int) copiedTime {
 	if own := place - u.first; own >= 0 && own < len(u.now) {
 		return copiedTime{u.now[own], u.tg.fields[own].toUTC}

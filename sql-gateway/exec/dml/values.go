@@ -31,7 +31,8 @@ type rowMaker struct {
 
 // newRowMaker checks the column list; names nil stands for all columns.
 func newRowMaker(ctx context.Context, tg *target, conv *convert.Converter, columns []int) (*rowMaker, error) {
-	m := &rowMaker{ctx: ctx, tg: tg, conv: conv, columns: columns, isNamed: make([]bool, len(tg.fields)), defaults: make([]datum.Datum, len(tg.fields))}
+	m := &rowMaker{ctx: ctx, tg: tg, conv: conv, columns: columns}
+	m.isNamed, m.defaults = tg.work.flags.alloc(len(tg.fields)), tg.work.datums.alloc(len(tg.fields))
 	for _, c := range columns {
 		if m.isNamed[c] {
 			return nil, errorf(mysql.ErrFieldSpecifiedTwice, tg.fields[c].Name)

@@ -17,7 +17,7 @@ func VirtualColumns(t *schema.Table) (func(rows ...[]datum.Datum) error, error) 
 	if err != nil {
 		return nil, err
 	}
-	tg := &target{layout: l, env: env, table: t}
+	tg := &target{layout: l, env: env, table: t, work: noWorkspace}
 	if tg.rules, err = newTableExprs(tg); err != nil {
 		return nil, err
 	}

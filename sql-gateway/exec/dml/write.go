@@ -59,7 +59,7 @@ func (tg *target) encodeOld(r []datum.Datum, rowID int64) (e EncodedRow, err err
 	if len(tg.indexes) == 0 {
 		return e, nil
 	}
-	e.Indexes = make([]Entry, len(tg.indexes))
+	e.Indexes = tg.work.entries.alloc(len(tg.indexes))
 	for i, ix := range tg.indexes {
 		if e.Indexes[i], err = tg.indexEntry(ix, r, e.handle); err != nil {
 			return e, err
@@ -107,7 +107,7 @@ func (tg *target) insertEntry(x Entry, index int, r []datum.Datum) error {
 		return tg.env.Txn.Set(x.Key, x.Value)
 	}
 	err := tg.env.Txn.Insert(x.Key, x.Value)
-	if exists := (*kvclient.KeyExistsError)(nil); errors.As(err, &exists) {
+	if _, exists := errors.AsType[*kvclient.KeyExistsError](err); exists {
 		if index == posting {
 			index = tg.arrayAt(x.Key)
 		}

@@ -11,11 +11,17 @@ type Keys struct {
 // listMax is the number of keys up to which Keys has a list.
 const listMax = 1024
 
+// listFirst is the first capacity of the list: enough for a row with a few unique keys.
+const listFirst = 4
+
 // Add adds a key of a statement in txn.
 func (k *Keys) Add(txn *kvclient.Txn, key []byte) {
 	if k.set != nil {
 		k.set.Add(key)
 		return
+	}
+	if k.list == nil {
+		k.list = make([][]byte, 0, listFirst)
 	}
 	if k.list = append(k.list, key); len(k.list) > listMax {
 		k.set = txn.NewKeySet()

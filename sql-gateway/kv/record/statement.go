@@ -70,7 +70,7 @@ func (s *Statement) Run(ctx context.Context, try func() (Keys, error)) error {
 		}
 		reads := s.Txn.ReadSavepoint()
 		err := s.attempt(ctx, try)
-		outdated := errors.As(err, new(*kvclient.WriteConflictError)) || errors.Is(err, ErrOutdatedRead)
+		outdated := err != nil && (errors.As(err, new(*kvclient.WriteConflictError)) || errors.Is(err, ErrOutdatedRead))
 		if !s.Pessimistic || !outdated || attempt == maxAttempts {
 			return err
 		}

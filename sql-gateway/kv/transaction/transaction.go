@@ -66,7 +66,7 @@ func (t *Transaction) EndStatement() {
 
 // AddRows records a statement's change in row count, by table ID.
 func (t *Transaction) AddRows(delta map[int64]int64) {
-	if t.rows == nil {
+	if t.rows == nil && len(delta) > 0 {
 		t.rows = make(map[int64]int64, len(delta))
 	}
 	for id, n := range delta {
@@ -85,12 +85,11 @@ func (t *Transaction) AddedRows(table int64) int64 {
 // LockError converts the error of a locking statement to the corresponding MySQL error. After a deadlock or a serialization
 // failure, it rolls back a multi-statement transaction so that the other transactions can proceed.
 func (s *State) LockError(ctx context.Context, err error) error {
-	var timeout *kvclient.LockTimeoutError
 	txn := s.txn
 	switch {
 	case err == nil:
 		return nil
-	case errors.As(err, &timeout):
+	case errors.As(err, new(*kvclient.LockTimeoutError)):
 		return sqlerr.New(mysql.ErrLockWaitTimeout)
 	case Aborts(err) && s.MultiStatement():
 		s.Rollback()

@@ -47,6 +47,9 @@ func (v Values) Int(name string) int64 { return toInt(v.Text(name)) }
 
 func toInt(text string) int64 {
 	text, _, _ = strings.Cut(text, ".")
+	if text == "" || text[0] > '9' { // a word, for which ParseInt would allocate an error
+		return 0
+	}
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
 		return 0

@@ -24,6 +24,11 @@ type combinations struct {
 	values [][]*scalar.Expr
 }
 
+// has reports whether the tuples include part i. c may be nil.
+func (c *combinations) has(i int) bool {
+	return c != nil && c.first <= i && i < c.first+len(c.values[0])
+}
+
 // Steps returns the steps of the path in key order.
 func (p *Path) Steps() []Step { return stepsOf(p.Parts, p.combined) }
 

@@ -47,11 +47,9 @@ type Context struct {
 	InlinesOnly bool
 	// Expr evaluates constants while planning; its flags and modes go into the DAGs.
 	Expr *expr.Context
-	// Records, if not nil, reads columns of records by their keys. The planner looks at some before it orders a large join.
-	Records func(t *schema.Table, keys [][]byte, columns []int) ([]column.Batch, error)
-	// Count, if not nil, counts the keys in ranges, up to about most, where statistics cannot know how many there are; ok is false if that
-	// takes too long.
-	Count func(ranges []kvclient.KeyRange, most int) (n int, ok bool)
+	// Records and Keys let the planner look at stored data. Either may be nil.
+	Records RecordSampler
+	Keys    KeyCounter
 	// InView, if not nil, has Schema find tables as views do, to which temporary ones are unknown, until the function is called that it returns.
 	InView func() (leave func())
 	// IsPrivate, if not nil, reports whether Schema finds a table by this name that only the session sees.
@@ -66,6 +64,18 @@ type Context struct {
 	Typed func(ast.ExprNode, *tipb.FieldType)
 
 	view *privilege.View // the view whose query is being bound, or nil
+}
+
+// RecordSampler reads records for the planner, which looks at some before it orders a large join.
+type RecordSampler interface {
+	// SampleRecords reads columns of records by their keys.
+	SampleRecords(t *schema.Table, keys [][]byte, columns []int) ([]column.Batch, error)
+}
+
+// KeyCounter counts keys where statistics cannot know how many there are.
+type KeyCounter interface {
+	// CountKeys counts the keys in ranges, up to about most. ok is false if that takes too long.
+	CountKeys(ranges []kvclient.KeyRange, most int) (n int, ok bool)
 }
 
 func (c *Context) shows(n *name) bool {

@@ -3,12 +3,17 @@
 package exec
 
 import (
+	"bytes"
 	"context"
+	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/internal/inline"
+	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -18,7 +23,7 @@ import (
 )
 
 // Query is a planned SELECT (or a row source of UPDATE/DELETE/INSERT ... SELECT). It may be opened more than once, one
-// run at a time. Its plan is never changed: queries for other parameters share it, see With.
+// run at a time. Its plan is never changed: queries for other parameters share it, see Bind.
 type Query struct {
 	Fields []logical.Field
 	Root   physical.Node
@@ -38,6 +43,8 @@ type Query struct {
 	// records are what Records gives in this execution, if listed.
 	records [][]byte
 	listed  bool
+	// recordRoom is for the key of a single record.
+	recordRoom inline.Value[[1][]byte]
 	// Locks: it locks rows, and so has to run to its end before any of them is shown.
 	Locks bool
 	// SkipsLocked is set if it has a locking clause with SKIP LOCKED.
@@ -75,15 +82,18 @@ func (q *Query) IsOneDAG() bool {
 	return ok && len(q.Plans()) == 1 && len(r.Joins()) == 0 && r.Exchanges() == nil && !r.ReadsHalves() && q.LowHandles == nil
 }
 
-// For is the query for an execution with other values of the ? markers; ok is false if its plan does not hold for them.
-func (q *Query) For(b *scalar.Builder, markers []datum.Datum, types []*tipb.FieldType) (_ *Query, ok bool) {
-	out := *q
-	out.Ctx, out.measured, out.found, out.records, out.listed = b.Ctx, nil, nil, nil, false
-	out.values, ok = b.BindParameters(q.Parameters, markers, types)
-	if ok && q.Fallback != nil {
-		out.Fallback, ok = q.Fallback.For(b, markers, types)
+// Bind turns a copy of a cached query into the query of an execution with other values of the ? markers. It stores the values of
+// Parameters in values, which has their length. It returns false if the plan does not hold for them.
+func (q *Query) Bind(b *scalar.Builder, values, markers []datum.Datum, types []*tipb.FieldType) bool {
+	q.Ctx, q.values, q.measured, q.found, q.records, q.listed = b.Ctx, values, nil, nil, nil, false
+	if !b.BindParameters(values, q.Parameters, markers, types) {
+		return false
 	}
-	return &out, ok
+	if q.Fallback == nil {
+		return true
+	}
+	q.Fallback = new(*q.Fallback)
+	return q.Fallback.Bind(b, make([]datum.Datum, len(q.Fallback.Parameters)), markers, types)
 }
 
 // Records are the keys of the records that a query reads and gives, if it reads these alone: all of them, and by their keys. If it
@@ -103,7 +113,21 @@ func (q *Query) listRecords() [][]byte {
 	if !ok || !r.IsScan() {
 		return nil
 	}
-	keys, _ := (&opener{query: q}).bindPath(r.Scan.Path).Records()
+	bindAndList := func() [][]byte {
+		keys, _ := (&opener{query: q}).bindPath(r.Scan.Path).Records()
+		return keys
+	}
+	if q.Ctx == nil || !q.Ctx.Expr.Enabled(optimization.DirectRecordKeys) {
+		return bindAndList()
+	}
+	keys, ok := r.Scan.Path.IntegerRecords(q.recordRoom.New()[:], q.Values())
+	if !ok {
+		return bindAndList()
+	}
+	optimization.DirectRecordKeys.Applied()
+	if invariants.Enabled && !slices.EqualFunc(keys, bindAndList(), bytes.Equal) {
+		invariants.Failf("the record keys %x differ from those of the bound path, %x", keys, bindAndList())
+	}
 	return keys
 }
 

@@ -111,7 +111,7 @@ func Const(d datum.Datum, ft *tipb.FieldType) *Expr {
 
 // IntConst is a constant integer.
 func IntConst(v int64) *Expr {
-	return Const(datum.NewInt64(v), ConstIntType(len(strconv.FormatInt(v, 10))))
+	return Const(datum.NewInt64(v), ConstIntType(intLength(v)))
 }
 
 // NullConst is NULL.

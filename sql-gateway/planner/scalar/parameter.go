@@ -2,6 +2,7 @@ package scalar
 
 import (
 	"slices"
+	"strconv"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -181,12 +182,9 @@ func FirstValues(list []*Parameter) []datum.Datum {
 	return out
 }
 
-// BindParameters computes the values of the parameters in list for an execution with the given marker values. ok is false if the
-// plan that recorded list is not valid for them.
-func (b *Builder) BindParameters(
-	list []*Parameter, markers []datum.Datum, types []*tipb.FieldType,
-) (values []datum.Datum, ok bool) {
-	values = make([]datum.Datum, len(list))
+// BindParameters computes the values of the parameters in list for an execution with the given marker values, and stores them in
+// values, which has the length of list. It returns false if the plan that recorded list is not valid for them.
+func (b *Builder) BindParameters(values []datum.Datum, list []*Parameter, markers []datum.Datum, types []*tipb.FieldType) bool {
 	for i, p := range list {
 		if p.compute == nil && p.admitsInt(markers[p.marker]) {
 			values[i] = markers[p.marker]
@@ -203,17 +201,25 @@ func (b *Builder) BindParameters(
 			now = b.ConstOf(markers[p.marker], ft)
 		}
 		if now == nil || !now.IsConst() || !p.admits(now) {
-			return nil, false
+			return false
 		}
 		values[i] = now.val
 	}
-	return values, true
+	return true
 }
 
 // admitsInt is the fast path of admits for by far the most frequent case: one signed integer replaces another, and the plan depends
-// on neither the value nor its length. The types can then differ only in length, so no constant has to be built.
+// on its length at most. The types can differ only in length, so no constant has to be built.
 func (p *Parameter) admitsInt(d datum.Datum) bool {
-	return d.Kind() == datum.Int64 && p.first.val.Kind() == datum.Int64 && !p.fixed && !p.fixedLength && p.sameTestResults(d)
+	was := p.first.val
+	return d.Kind() == datum.Int64 && was.Kind() == datum.Int64 && !p.fixed &&
+		(!p.fixedLength || intLength(d.Int64()) == intLength(was.Int64())) && p.sameTestResults(d)
+}
+
+// intLength returns the length of the decimal text of v.
+func intLength(v int64) int {
+	var text [len("-9223372036854775808")]byte
+	return len(strconv.AppendInt(text[:0], v, 10))
 }
 
 // admits reports whether the plan is valid when the parameter has the value of now.

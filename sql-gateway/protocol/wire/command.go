@@ -83,7 +83,7 @@ var ErrNoAnswer = errors.New("the connection ends without an answer")
 // is one of the stream.
 func (c *Conn) answer(ctx context.Context, command byte, arg []byte) error {
 	err := c.guarded(ctx, command, arg)
-	var broken *streamError
+	broken, isBroken := errors.AsType[*streamError](err)
 	switch {
 	case err == nil:
 		return nil
@@ -91,7 +91,7 @@ func (c *Conn) answer(ctx context.Context, command byte, arg []byte) error {
 		return err
 	case errors.Is(err, ErrNoAnswer):
 		return errors.Join(err, c.io.flush()) // the answers to earlier statements of the same text
-	case errors.As(err, &broken):
+	case isBroken:
 		return broken.err
 	case errors.Is(err, errMalformed):
 		return c.sendError(mysql.NewErr(mysql.ErrMalformedPacket))

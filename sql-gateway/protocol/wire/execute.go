@@ -12,12 +12,13 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/inline"
 )
 
 // decodeParams reads the values of COM_STMT_EXECUTE: a bitmap of NULLs, a flag that says whether types follow, the
 // types, the values. Without types those of the last execution hold. No value aliases the packet, whose buffer the next
-// command overwrites: a cached plan or a variable may keep a value.
-func (st *statement) decodeParams(in *cursor, loc *time.Location) ([]Param, error) {
+// command overwrites: a cached plan or a variable may keep a value. The result is in room if it fits.
+func (st *statement) decodeParams(in *cursor, loc *time.Location, room []Param) ([]Param, error) {
 	n := st.sql.NumParams()
 	if n == 0 {
 		return nil, in.err()
@@ -29,7 +30,7 @@ func (st *statement) decodeParams(in *cursor, loc *time.Location) ([]Param, erro
 	if in.bad || len(st.types) != 2*n {
 		return nil, errMalformed
 	}
-	args := make([]Param, n)
+	args := inline.Make(room, n)
 	for i := range args {
 		typ, unsigned := st.types[2*i], st.types[2*i+1]&0x80 != 0
 		switch {

@@ -17,7 +17,7 @@ func FuzzParams(f *testing.F) {
 	f.Add([]byte{3, 0})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		st := &statement{sql: &fakeStatement{res: fakeResult{params: 2}}}
-		args, err := st.decodeParams(&cursor{b: b}, time.UTC)
+		args, err := st.decodeParams(&cursor{b: b}, time.UTC, nil)
 		if err != nil {
 			require.ErrorIs(t, err, errMalformed)
 			return

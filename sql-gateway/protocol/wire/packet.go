@@ -34,6 +34,8 @@ var (
 //
 // A packet that was begun and not sealed, as an error came in between, never leaves: the next one takes its place.
 type packets struct {
+	header [headerSize]byte // of the packet that is being read
+
 	r   *bufio.Reader
 	w   io.Writer
 	in  []byte
@@ -79,7 +81,7 @@ func (p *packets) read() ([]byte, error) {
 }
 
 func (p *packets) readHeader() (int, error) {
-	var h [headerSize]byte
+	h := &p.header
 	if _, err := io.ReadFull(p.r, h[:]); err != nil {
 		return 0, err
 	}

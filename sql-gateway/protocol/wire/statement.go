@@ -17,6 +17,8 @@ const (
 	// maxStatements bounds the prepared statements of a connection, as max_prepared_stmt_count does for MySQL's server.
 	maxStatements  = 16_382
 	cursorReadOnly = 1 // of the flags of COM_STMT_EXECUTE
+	// fewArgs is the number of parameters that need no allocation of their own.
+	fewArgs = 2
 )
 
 // statement is a prepared statement as the protocol sees it.
@@ -118,14 +120,19 @@ func (c *Conn) execute(ctx context.Context, arg []byte) error {
 	if st.longErr != nil {
 		return st.longErr
 	}
-	args, err := st.decodeParams(&in, c.session.Location())
+	call := new(struct { // in one allocation
+		w    Writer
+		args [fewArgs]Param
+	})
+	args, err := st.decodeParams(&in, c.session.Location(), call.args[:])
 	if err != nil {
 		return err
 	}
 	if c.relay != nil && c.relay.Bind != nil {
 		c.relay.Bind(args)
 	}
-	w := &Writer{c: c, binary: true}
+	w := &call.w
+	w.c, w.binary = c, true
 	if flags&cursorReadOnly != 0 {
 		w.cursorOf = st
 	}
