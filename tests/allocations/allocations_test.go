@@ -1,0 +1,102 @@
+//go:build !race
+
+// Package allocations bounds the heap objects that a transaction of cached statements allocates in a cluster of one process, from
+// the MySQL protocol to the storage engine. Unlike timings, these counts repeat on a busy machine. The race detector changes them,
+// because it empties pools at random.
+//
+// To see where the objects come from:
+//
+//	go test ./tests/allocations -run TestAllocations/write_only -v -profiles /tmp
+//	go tool pprof -sample_index alloc_objects -top -base /tmp/write_only.before /tmp/write_only.after
+package allocations
+
+import (
+	"flag"
+	"math"
+	"os"
+	"path/filepath"
+	"runtime"
+	"runtime/pprof"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/internal/invariants"
+	"github.com/scree-db/scree/tests/testcluster"
+)
+
+var profiles = flag.String("profiles", "", "write exact allocation profiles of 100 transactions to this directory")
+
+func TestMain(m *testing.M) {
+	invariants.Enabled = false // assertions allocate
+	os.Exit(m.Run())
+}
+
+const (
+	// A workload runs in rounds, and the round with the fewest allocations counts. The others include the planning of its statements,
+	// and background work of the cluster.
+	rounds, roundSize = 12, 10
+	profileSize       = 100
+	transactionsMax   = rounds*roundSize + profileSize
+)
+
+func TestAllocations(t *testing.T) {
+	cluster := testcluster.Start(t, testcluster.Options{})
+	cluster.Exec(setup...)
+	for _, w := range []struct {
+		name        string
+		transaction func(c *client, n int)
+		objectsMax  float64 // about a tenth above the measured count
+	}{
+		{"point_select", pointSelect, 33},
+		{"read_only", readOnly, 1750},
+		{"write_only", writeOnly, 310},
+		{"new_order", newOrder, 1800},
+		{"triggers", triggeredRows, 920},
+	} {
+		t.Run(w.name, func(t *testing.T) {
+			c, n := connect(t, cluster.Gateway.Addr().String()), 0
+			next := func() { w.transaction(c, n); n++ }
+			objects, bytes := leastAllocations(next)
+			t.Logf("%.0f objects and %.0f bytes for each transaction", objects, bytes)
+			if *profiles != "" {
+				profile(t, filepath.Join(*profiles, w.name), next)
+			}
+			require.LessOrEqual(t, objects, w.objectsMax)
+		})
+	}
+}
+
+// leastAllocations returns what the process allocates for each call of transaction, in the best round.
+func leastAllocations(transaction func()) (objects, bytes float64) {
+	objects, bytes = math.Inf(1), math.Inf(1)
+	var before, after runtime.MemStats
+	for range rounds {
+		runtime.ReadMemStats(&before)
+		for range roundSize {
+			transaction()
+		}
+		runtime.ReadMemStats(&after)
+		objects = min(objects, float64(after.Mallocs-before.Mallocs)/roundSize)
+		bytes = min(bytes, float64(after.TotalAlloc-before.TotalAlloc)/roundSize)
+	}
+	return objects, bytes
+}
+
+// profile writes the allocation profiles before and after profileSize transactions.
+func profile(t *testing.T, path string, transaction func()) {
+	defer func(rate int) { runtime.MemProfileRate = rate }(runtime.MemProfileRate)
+	runtime.MemProfileRate = 1
+	write := func(path string) {
+		runtime.GC() // a profile is as of the last collection
+		f, err := os.Create(path)
+		require.NoError(t, err)
+		require.NoError(t, pprof.Lookup("allocs").WriteTo(f, 0))
+		require.NoError(t, f.Close())
+	}
+	write(path + ".before")
+	for range profileSize {
+		transaction()
+	}
+	write(path + ".after")
+}
