@@ -116,3 +116,26 @@ OK, 3 rows affected
 2	2
 3	3
 4	4
+
+# An upsert that assigns a new value to a row outside the view fails, also if a trigger restores the row.
+sql
+CREATE TABLE pinned (id INT PRIMARY KEY, n INT);
+INSERT INTO pinned VALUES (1, 20), (2, 2);
+CREATE TRIGGER pin BEFORE UPDATE ON pinned FOR EACH ROW SET NEW.n = OLD.n;
+CREATE VIEW low AS SELECT id, n FROM pinned WHERE n < 10 WITH CHECK OPTION;
+INSERT INTO low VALUES (1, 1) ON DUPLICATE KEY UPDATE n = 3;
+INSERT IGNORE INTO low VALUES (1, 1) ON DUPLICATE KEY UPDATE n = 3;
+INSERT INTO low VALUES (1, 1) ON DUPLICATE KEY UPDATE n = 20;
+INSERT INTO low VALUES (2, 1) ON DUPLICATE KEY UPDATE n = 30;
+SELECT * FROM pinned ORDER BY id
+----
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+ERROR 1369
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 1 rows affected
+1	20
+2	2

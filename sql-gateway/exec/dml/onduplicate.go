@@ -114,10 +114,13 @@ func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, s
 		return err
 	}
 	if tg.sameRow(was, now) {
-		if differs { // as in MySQL, a row that a trigger has restored counts once
+		tg.env.found(old.Record.Key)
+		if differs { // as in MySQL, a row that a trigger has restored counts once, and must meet a view's CHECK OPTION
+			if holds, err := tg.completeRow(now, conv, touched); !holds || err != nil {
+				return err
+			}
 			u.in.count(1, 0)
 		}
-		tg.env.found(old.Record.Key)
 		return u.in.afterRow(ctx, schema.OnUpdate, was, now)
 	}
 	if tg.cascadeTarget {
