@@ -10,7 +10,6 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/exec/explain"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
-	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
@@ -47,7 +46,7 @@ func (e explanation) run(stmt *ast.ExplainStmt) (*result, error) {
 			return nil, sqlerr.NotSupported("EXPLAIN ANALYZE of a data change")
 		}
 		var err error
-		if stats, err = e.analyze(); err != nil {
+		if stats, err = e.analyze(stmt.Stmt); err != nil {
 			return nil, err
 		}
 	}
@@ -89,17 +88,15 @@ func (e *execution) describeExplain(c *bind.Context, stmt *ast.ExplainStmt) ([]w
 }
 
 // analyze runs the query and drops its rows. If it locks some, they are locked.
-func (e explanation) analyze() (stats *exec.RunStats, err error) {
+func (e explanation) analyze(query ast.Node) (stats *exec.RunStats, err error) {
 	if !e.of.locks() {
 		return e.measure()
 	}
-	if err := e.beginLocking(); err != nil {
-		return nil, err
-	}
-	return stats, e.lockRows(record.ExclusiveLock(e.s.vars), nil, func() (none record.Keys, err error) {
+	err = e.lockQuery(query, e.of, func() error {
 		stats, err = e.measure()
-		return none, err
+		return err
 	})
+	return stats, err
 }
 
 func (e explanation) measure() (*exec.RunStats, error) {

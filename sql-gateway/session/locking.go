@@ -137,23 +137,28 @@ func (e *execution) beginLocking() error {
 	return e.open()
 }
 
-// lockingRead runs a query that locks rows. All rows are there and locked before the first is sent.
-func (e *execution) lockingRead(p *plan) (*result, error) {
+// lockQuery calls read, which runs the plan of a query that locks rows, until the rows that it reads are the ones that it has locked.
+func (e *execution) lockQuery(query ast.Node, p *plan, read func() error) error {
 	if err := e.beginLocking(); err != nil {
-		return nil, err
+		return err
 	}
 	locks := record.ExclusiveLock(e.s.vars)
-	if stmt, ok := e.node.(*ast.SelectStmt); ok {
+	if stmt, ok := query.(*ast.SelectStmt); ok {
 		locks = record.LockOf(stmt.LockInfo, e.s.vars)
 	}
+	return e.lockRows(locks, p.Query, func() (none record.Keys, err error) { return none, read() })
+}
+
+// lockingRead runs a query that locks rows. All rows are there and locked before the first is sent.
+func (e *execution) lockingRead(p *plan) (*result, error) {
 	var rows executor.Operator
-	err := e.lockRows(locks, p.Query, func() (none record.Keys, err error) {
+	err := e.lockQuery(e.node, p, func() (err error) {
 		if records := p.recordKeys(); records != nil && e.txn.Pessimistic { // they are locked
 			rows, err = e.reads.OpenRecords(p.stored, records, e.retainsRows())
-			return none, err
+			return err
 		}
 		rows, err = dml.ReadRows(e.ctx, newEnv(e), p.Query)
-		return none, err
+		return err
 	})
 	return e.resultRoom.Of(result{columns: p.columns, rows: rows, plan: p}), err
 }
