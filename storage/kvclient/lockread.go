@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -39,11 +40,28 @@ func (t *Txn) LockRead(ctx context.Context, keys [][]byte, wait time.Duration) e
 }
 
 // ReadKnown makes reads use the timestamp of the last ReadNewest, or the transaction's snapshot if there was none. It needs no new
-// timestamp. That is sufficient for a statement that reads only keys that it locks, because LockRead detects newer versions.
+// timestamp, and the caller relies on locks or on validation to detect newer versions.
 func (t *Txn) ReadKnown() {
+	t.lazy = false
 	if p := t.pess; p != nil && t.snap.ts != p.forUpdateTS {
 		t.snap = t.snapshotAt(p.forUpdateTS)
 	}
+}
+
+// ReadNewestLazily is like ReadNewest, but defers the new timestamp until Get, BatchGet or Scan reads a key that is not locked. A
+// statement that reads only keys that it has locked never needs it. Because all earlier reads were of locked keys, they still hold
+// at the new timestamp. The caller must not read through Snapshot or at ReadTS meanwhile.
+func (t *Txn) ReadNewestLazily() {
+	t.ReadKnown()
+	t.lazy = t.pess != nil
+}
+
+// advanceFor fetches the timestamp that ReadNewestLazily has deferred, unless all keys are locked.
+func (t *Txn) advanceFor(ctx context.Context, keys ...[]byte) error {
+	if t.lazy && slices.ContainsFunc(keys, func(k []byte) bool { return t.buf.lockOf(k) == notLocked }) {
+		return t.ReadNewest(ctx)
+	}
+	return nil
 }
 
 // LockReadShared is like LockRead, but takes shared locks.

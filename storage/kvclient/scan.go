@@ -15,6 +15,12 @@ type Iterator interface {
 	Close()
 }
 
+// failedScan is a scan that could not start.
+type failedScan struct{ err error }
+
+func (s failedScan) Next() (key, val []byte, ok bool, err error) { return nil, nil, false, s.err }
+func (failedScan) Close()                                        {}
+
 const (
 	scanBatchFirst = 64
 	scanBatchMost  = 4096

@@ -9,6 +9,8 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/cdcpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+
+	"github.com/scree-db/scree/internal/invariants"
 )
 
 // A serializable transaction validates its reads, as in FoundationDB and CockroachDB. It behaves as if it ran at one timestamp:
@@ -44,7 +46,12 @@ func (t *Txn) SetSerializable() {
 func (t *Txn) Serializable() bool { return t.first.reads != nil }
 
 // TrackRead adds ranges that the caller reads at ReadTS to the reads of a serializable transaction. It may be called concurrently.
-func (t *Txn) TrackRead(ranges ...KeyRange) { t.first.reads.addRanges(t.snap.ts, ranges...) }
+func (t *Txn) TrackRead(ranges ...KeyRange) {
+	if invariants.Enabled && t.lazy {
+		invariants.Failf("a read at ReadTS after ReadNewestLazily could miss commits")
+	}
+	t.first.reads.addRanges(t.snap.ts, ranges...)
+}
 
 // HasUnlockedReads reports whether ReadNewest would have to validate reads, and so might fail.
 func (t *Txn) HasUnlockedReads() bool { return t.Serializable() && t.first.reads.hasUnlocked() }

@@ -34,6 +34,7 @@ type Txn struct {
 	single, impatient bool
 	yields            bool // see Yield
 	early             bool // see AcceptEarlyLocks
+	lazy              bool // see ReadNewestLazily
 	ended             bool // Commit or Rollback was called; the former may be going on in the background
 }
 
@@ -53,7 +54,7 @@ func (t *Txn) ReadNewest(ctx context.Context) error {
 	if err := t.refreshReads(ctx, ts); err != nil {
 		return err
 	}
-	t.snap = t.snapshotAt(ts)
+	t.snap, t.lazy = t.snapshotAt(ts), false
 	if t.pess != nil {
 		t.pess.forUpdateTS = ts
 	}
@@ -62,6 +63,7 @@ func (t *Txn) ReadNewest(ctx context.Context) error {
 
 // ReadSnapshot makes reads see the transaction's snapshot again.
 func (t *Txn) ReadSnapshot() {
+	t.lazy = false
 	if t.pess != nil {
 		t.pess.forUpdateTS = max(t.pess.forUpdateTS, t.pess.newestTS)
 	}
@@ -133,6 +135,9 @@ func (t *Txn) Get(ctx context.Context, key []byte) ([]byte, error) {
 	if val, ok := t.cachedLockValue(key); ok {
 		return val, nil
 	}
+	if err := t.advanceFor(ctx, key); err != nil {
+		return nil, err
+	}
 	if t.bulk == nil {
 		return t.snap.Get(ctx, key)
 	}
@@ -168,6 +173,9 @@ func (t *Txn) BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, e
 	if len(under) == 0 {
 		return own, nil
 	}
+	if err := t.advanceFor(ctx, under...); err != nil {
+		return nil, err
+	}
 	out, err := t.snap.BatchGet(ctx, under)
 	if err != nil {
 		return nil, err
@@ -181,6 +189,11 @@ func (t *Txn) BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, e
 // Scan iterates r forward, or backward from its end. The transaction must not write while the iterator is in use. In a bulk
 // write it shows the snapshot.
 func (t *Txn) Scan(ctx context.Context, r KeyRange, reverse bool) Iterator {
+	if t.lazy {
+		if err := t.ReadNewest(ctx); err != nil {
+			return failedScan{err}
+		}
+	}
 	if t.bulk != nil {
 		return t.snap.Scan(ctx, r, reverse)
 	}

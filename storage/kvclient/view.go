@@ -4,11 +4,12 @@ package kvclient
 type View struct {
 	snap        *Snapshot
 	forUpdateTS uint64
+	lazy        bool
 }
 
 // View returns the transaction's current read state, which SetView restores.
 func (t *Txn) View() View {
-	v := View{snap: t.snap}
+	v := View{snap: t.snap, lazy: t.lazy}
 	if t.pess != nil {
 		v.forUpdateTS = t.pess.forUpdateTS
 	}
@@ -18,7 +19,7 @@ func (t *Txn) View() View {
 // SetView restores a read state, so that a statement continues to read the same data after nested statements have run. These may
 // have taken locks with a newer for_update_ts. ReadSnapshot, which ends the statement, passes that timestamp on to Commit.
 func (t *Txn) SetView(v View) {
-	t.snap = v.snap
+	t.snap, t.lazy = v.snap, v.lazy
 	if p := t.pess; p != nil {
 		p.newestTS = max(p.newestTS, p.forUpdateTS)
 		p.forUpdateTS = v.forUpdateTS

@@ -98,12 +98,15 @@ func (s *Statement) chooseSnapshot(ctx context.Context, attempt int) error {
 	switch {
 	case !s.Pessimistic || attempt == 1 && s.Fresh:
 		return nil
-	case attempt == 1 && !s.SkipsLocked && (s.locksAllItReads() || s.Txn.HasUnlockedReads()):
+	case attempt > 1 || s.SkipsLocked:
+	case s.Txn.HasUnlockedReads():
 		s.Txn.ReadKnown() // locking the keys detects newer versions
 		return nil
-	default:
-		return s.Txn.ReadNewest(ctx)
+	case s.beginsWithLocks():
+		s.Txn.ReadNewestLazily()
+		return nil
 	}
+	return s.Txn.ReadNewest(ctx)
 }
 
 func (s *Statement) attempt(ctx context.Context, try func() (Keys, error)) error {
@@ -126,9 +129,9 @@ func (s *Statement) attempt(ctx context.Context, try func() (Keys, error)) error
 	return s.Txn.ConfirmRemovals(ctx)
 }
 
-// locksAllItReads reports whether the statement reads only keys that it locks. DML on a table with foreign keys also reads other
-// keys.
-func (s *Statement) locksAllItReads() bool {
+// beginsWithLocks reports whether the statement locks its rows before it reads them, and is unlikely to read other keys. DML on a
+// table with foreign keys does read others.
+func (s *Statement) beginsWithLocks() bool {
 	if s.Query != nil {
 		if records := s.Query.Records(); len(records) > 0 {
 			key, err := tablekey.Decode(records[0])

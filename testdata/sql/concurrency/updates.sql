@@ -200,3 +200,55 @@ sql a
 COMMIT
 ----
 OK, 0 rows affected
+
+# A key that was freed after the transaction's snapshot is no duplicate for an UPDATE by key.
+
+sql a
+CREATE TABLE seat (id INT PRIMARY KEY, code INT UNIQUE);
+INSERT INTO seat VALUES (1, 1), (2, 2), (3, 3), (4, 4), (11, 11), (12, 12), (13, 13), (14, 14), (15, 15);
+BEGIN;
+SELECT COUNT(*) FROM seat;
+----
+OK, 0 rows affected
+OK, 9 rows affected
+OK, 0 rows affected
+9
+
+sql b
+DELETE FROM seat WHERE id = 1;
+----
+OK, 1 rows affected
+
+sql a
+UPDATE seat SET id = 1 WHERE id = 11;
+----
+OK, 1 rows affected
+
+sql b
+DELETE FROM seat WHERE id = 2;
+----
+OK, 1 rows affected
+
+sql a
+UPDATE IGNORE seat SET code = 2 WHERE id = 12;
+----
+OK, 1 rows affected
+
+sql b
+DELETE FROM seat WHERE id = 3;
+----
+OK, 1 rows affected
+
+sql a
+UPDATE IGNORE seat SET id = 3 WHERE id IN (13, 14);
+COMMIT;
+SELECT * FROM seat ORDER BY id;
+----
+OK, 1 rows affected
+OK, 0 rows affected
+1	11
+3	13
+4	4
+12	2
+14	14
+15	15
