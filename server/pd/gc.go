@@ -188,11 +188,6 @@ func (c *Core) expiry(ttl int64) int64 {
 	return now + ttl
 }
 
-// SetGCBarrier sets or moves a barrier, which must not lie below the txn safe point.
-func (c *Core) SetGCBarrier(ctx context.Context, id string, ts uint64, ttl int64) (*pdpb.GCBarrierInfo, error) {
-	return c.setBarrier(ctx, id, ts, ttl, false)
-}
-
 // checkClientBarrier returns an error if a client may not change the barrier with an ID. The caller holds the lock.
 func (c *Core) checkClientBarrier(id string) error {
 	if b := c.gc.barriers[id]; b.Own && !b.expired(c.now()) {
@@ -201,8 +196,9 @@ func (c *Core) checkClientBarrier(id string) error {
 	return nil
 }
 
-// setBarrier is SetGCBarrier for a client, or for one of the cluster's own processes.
-func (c *Core) setBarrier(ctx context.Context, id string, ts uint64, ttl int64, own bool) (*pdpb.GCBarrierInfo, error) {
+// SetGCBarrier sets or moves a barrier, which must not lie below the txn safe point. own is true for the cluster's own processes,
+// whose barriers no client may change.
+func (c *Core) SetGCBarrier(ctx context.Context, id string, ts uint64, ttl int64, own bool) (*pdpb.GCBarrierInfo, error) {
 	if id == "" || ttl <= 0 {
 		return nil, refuse(pdpb.ErrorType_INVALID_VALUE, "barrier without id or positive TTL")
 	}
@@ -224,13 +220,8 @@ func (c *Core) setBarrier(ctx context.Context, id string, ts uint64, ttl int64, 
 	return b.info(id, c.now()), nil
 }
 
-// DeleteGCBarrier removes a barrier and returns what it was, nil if there was none.
-func (c *Core) DeleteGCBarrier(ctx context.Context, id string) (*pdpb.GCBarrierInfo, error) {
-	return c.deleteBarrier(ctx, id, false)
-}
-
-// deleteBarrier is DeleteGCBarrier for a client, or for one of the cluster's own processes.
-func (c *Core) deleteBarrier(ctx context.Context, id string, own bool) (*pdpb.GCBarrierInfo, error) {
+// DeleteGCBarrier removes a barrier and returns what it was, nil if there was none. own is as for SetGCBarrier.
+func (c *Core) DeleteGCBarrier(ctx context.Context, id string, own bool) (*pdpb.GCBarrierInfo, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err := c.checkClientBarrier(id); err != nil && !own {

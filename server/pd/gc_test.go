@@ -14,7 +14,7 @@ import (
 func TestSafePointsStopAtBarriers(t *testing.T) {
 	core, _ := newCore(t, 1)
 	ctx := t.Context()
-	_, err := core.SetGCBarrier(ctx, "backup", 200, 60)
+	_, err := core.SetGCBarrier(ctx, "backup", 200, 60, false)
 	require.NoError(t, err)
 	_, _, _, err = core.UpdateServiceGCSafePoint(ctx, "cdc", 300, 60)
 	require.NoError(t, err)
@@ -26,7 +26,7 @@ func TestSafePointsStopAtBarriers(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, ts)
 		require.Equal(t, want, core.GCState(false).TxnSafePoint)
-		_, err = core.DeleteGCBarrier(ctx, "backup")
+		_, err = core.DeleteGCBarrier(ctx, "backup", false)
 		require.NoError(t, err)
 	}
 }
@@ -39,7 +39,7 @@ func TestServiceSafePointIsKeptOrRefused(t *testing.T) {
 		_, _, err := core.UpdateGCSafePoint(ctx, 100)
 		require.NoError(t, err)
 		if others {
-			_, err = core.SetGCBarrier(ctx, "binary log", 500, 60)
+			_, err = core.SetGCBarrier(ctx, "binary log", 500, 60, false)
 			require.NoError(t, err)
 		}
 		kept := func() (ts uint64) {
@@ -66,7 +66,7 @@ func TestGCWorkerIsNoBarrier(t *testing.T) {
 	other := pd.Pair{Key: "/scree/pd/gc/barrier/cdc", Value: []byte(`{"ts":400,"expires":0,"service":true}`)}
 	require.NoError(t, state.Save(ctx, stored, other))
 	core := openCore(t, state, &clock{time.Unix(1_700_000_000, 0)})
-	_, err := core.SetGCBarrier(ctx, "gc_worker", 100, 60)
+	_, err := core.SetGCBarrier(ctx, "gc_worker", 100, 60, false)
 	require.ErrorContains(t, err, "reserved")
 	_, _, _, err = core.UpdateServiceGCSafePoint(ctx, "gc_worker", 100, 60)
 	require.ErrorContains(t, err, "reserved")

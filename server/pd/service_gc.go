@@ -81,7 +81,7 @@ func (s *Service) SetGCBarrier(ctx context.Context, req *pdpb.SetGCBarrierReques
 	if err != nil {
 		return nil, err
 	}
-	info, err := lead.setBarrier(ctx, req.BarrierId, req.BarrierTs, req.TtlSeconds, isOwn(req.Header))
+	info, err := lead.SetGCBarrier(ctx, req.BarrierId, req.BarrierTs, req.TtlSeconds, isOwn(req.Header))
 	return &pdpb.SetGCBarrierResponse{Header: s.header(err), NewBarrierInfo: info}, nil
 }
 
@@ -91,7 +91,7 @@ func (s *Service) DeleteGCBarrier(ctx context.Context, req *pdpb.DeleteGCBarrier
 	if err != nil {
 		return nil, err
 	}
-	info, err := lead.deleteBarrier(ctx, req.BarrierId, isOwn(req.Header))
+	info, err := lead.DeleteGCBarrier(ctx, req.BarrierId, isOwn(req.Header))
 	return &pdpb.DeleteGCBarrierResponse{Header: s.header(err), DeletedBarrierInfo: info}, nil
 }
 
