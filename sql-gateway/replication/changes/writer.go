@@ -56,8 +56,8 @@ func (w *writer) interval() time.Duration {
 	return min(max(tick, time.Duration(float64(w.readTime)/readShare)), tickMax)
 }
 
-// errFlashback means that the log cannot continue, because the schema has been reverted.
-var errFlashback = errors.New("FLASHBACK CLUSTER has reverted schema changes")
+// errFlashback means that the log cannot continue, because the schema has been replaced as a whole.
+var errFlashback = errors.New("FLASHBACK CLUSTER or a restore has replaced the schema")
 
 // errMoved means that the end of the log has moved since the writer's last write, because of a rotation or a reset.
 var errMoved = errors.New("the binary log has been rotated")
