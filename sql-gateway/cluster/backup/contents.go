@@ -72,22 +72,13 @@ func parseSegment(name string) (s segment, ok bool) {
 	return s, err == nil && s.From < s.To && strings.HasPrefix(name, logDir) && strings.HasSuffix(name, segmentSuffix)
 }
 
-// Inspect lists the contents of a backup location. In the destination of a schedule, it omits the backups of other clusters, so
-// that they cannot affect what the schedule reports as restorable.
+// Inspect lists the contents of a backup location.
 func Inspect(ctx context.Context, location objectstore.Store) (*Contents, error) {
-	c, err := inspect(ctx, location, func(string) bool { return true })
-	if err != nil {
-		return nil, err
-	}
-	if i := slices.IndexFunc(c.Full, func(f Full) bool { return f.Scheduled && f.Dir == fullDir(f.TS) }); i >= 0 && c.scheduled {
-		cluster := c.Full[i].ClusterID
-		c.Full = slices.DeleteFunc(c.Full, func(f Full) bool { return f.ClusterID != cluster })
-	}
-	return c, nil
+	return inspect(ctx, location, func(string) bool { return true })
 }
 
-// listObjects returns the names of the objects of a location. It omits subdirectories that are the destination of a schedule: those
-// are locations of their own.
+// listObjects returns the names of the objects of a location. The destination of a schedule consists of the schedule's own
+// directories, so that nothing else affects what it reports as restorable. Other locations exclude the destinations below them.
 func listObjects(ctx context.Context, location objectstore.Store) (names []string, err error) {
 	var nested []string
 	for o, err := range location.List(ctx, "") {
@@ -99,9 +90,18 @@ func listObjects(ctx context.Context, location objectstore.Store) (names []strin
 		}
 		names = append(names, o.Name)
 	}
+	scheduled := slices.Contains(names, claimName)
 	return slices.DeleteFunc(names, func(name string) bool {
-		return slices.ContainsFunc(nested, func(dir string) bool { return strings.HasPrefix(name, dir) })
+		return scheduled && !isScheduleObject(name) ||
+			slices.ContainsFunc(nested, func(dir string) bool { return strings.HasPrefix(name, dir) })
 	}), nil
+}
+
+// isScheduleObject reports whether a name is one of the places to which a schedule writes.
+func isScheduleObject(name string) bool {
+	dir, _ := path.Split(name)
+	_, isFull := parseFullDir(dir)
+	return isFull || name == claimName || strings.HasPrefix(name, logDir)
 }
 
 // inspect is Inspect for the objects that include accepts, and the end marker.

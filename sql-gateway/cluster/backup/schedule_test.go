@@ -301,6 +301,7 @@ func TestScheduleIgnoresOtherClustersBelowIt(t *testing.T) {
 	foreign.ClusterID, foreign.TS, foreign.Files = foreign.ClusterID+1, r.now(), nil
 	for name, content := range map[string]any{
 		"single/backup.json": foreign, "staging/schedule.json": "unreadable", "staging/full/1/backup.json": "unreadable",
+		"other-key/backup.json": "unreadable", "other-log/log/1/raw.json": "unreadable",
 	} {
 		require.NoError(t, r.location.Put(t.Context(), name, func(w io.Writer) error { return json.NewEncoder(w).Encode(content) }))
 	}
