@@ -55,6 +55,7 @@ var actions = []feature[func(*generator)]{
 	{"switch session", 70, func(g *generator) { g.session = g.random.IntN(sessions) }},
 	{"begin", 30, func(g *generator) { choose(g, beginnings).build(g) }},
 	{"old snapshot", 8, (*generator).leaveSnapshot},
+	{"change after an old snapshot", 25, (*generator).changeAfterSnapshot},
 	{"end", 50, (*generator).endTransaction},
 	{"end another transaction", 25, func(g *generator) { g.inSession(g.random.IntN(sessions), g.endTransaction) }},
 	{"savepoint", 50, (*generator).savepoint},
@@ -105,6 +106,24 @@ func (g *generator) leaveSnapshot() {
 	g.command("BEGIN", begins)
 	g.submit(contentsOf(g.table()), false)
 	g.session = (g.session + 1) % sessions
+}
+
+// changeAfterSnapshot changes a table that another session has changed since the snapshot. Whatever the change reads, including
+// duplicates, parents and the rows of materialized views, must be the newest version.
+func (g *generator) changeAfterSnapshot() {
+	t := g.table()
+	g.endTransactions()
+	g.command("BEGIN", begins)
+	g.submit(contentsOf(t), false)
+	g.inSession((g.session+1)%sessions, func() {
+		g.attempt(func() { g.submit(g.change(), false) })
+		for _, name := range []string{"", "DELETE in"} {
+			g.attempt(func() { g.submit(g.changeOf(t, changesNamed(name)), false) })
+		}
+	})
+	for _, name := range []string{g.oneOf("by key", ""), "by key", ""} { // a change by key tries to do without a new timestamp
+		g.attempt(func() { g.submitNew(g.changeOf(t, changesNamed(name))) })
+	}
 }
 
 func (g *generator) endTransaction() {

@@ -8,8 +8,10 @@ import (
 
 const deleteInKeyOrder = "DELETE in key order"
 
+type changeForm = feature[func(*generator, source) *draft]
+
 // changes are the forms of DML on a table or an updatable view.
-var changes = []feature[func(*generator, source) *draft]{
+var changes = []changeForm{
 	{"INSERT", 10, func(g *generator, t source) *draft { return g.insertValues("INSERT", t, g.between(1, 2)) }},
 	{"INSERT IGNORE", 6, func(g *generator, t source) *draft { return g.insertValues("INSERT IGNORE", t, g.between(1, 4)) }},
 	{"REPLACE", 7, func(g *generator, t source) *draft { return g.insertValues("REPLACE", t, g.between(1, 3)) }},
@@ -63,8 +65,15 @@ var changeTargets = []feature[func(*generator) *relation]{
 	}},
 }
 
-func (g *generator) change() *draft {
-	t, f := choose(g, changeTargets).build(g), choose(g, changes)
+func (g *generator) change() *draft { return g.changeOf(choose(g, changeTargets).build(g), changes) }
+
+// changesNamed returns the forms of DML whose names contain a text.
+func changesNamed(text string) []changeForm {
+	return filter(changes, func(f changeForm) bool { return strings.Contains(f.name, text) })
+}
+
+func (g *generator) changeOf(t *relation, forms []changeForm) *draft {
+	f := choose(g, forms)
 	d := f.build(g, unaliased(t))
 	d.feature = f.name
 	return d
