@@ -66,6 +66,7 @@ func writeLog(ctx context.Context, c connection, o *backup.LogOptions, out io.Wr
 	o.SafePoints, o.ClusterID, o.Release, o.Logger = c.pd, c.pd.ClusterID(), buildVersion(), slog.Default()
 	o.Keyspaces, o.Progress = c.pd.Keyspaces, full.showKeys
 	o.Variables = func(ctx context.Context) (map[string]string, error) { return coordination.Variables(ctx, etcd) }
+	o.HistoryID = func(ctx context.Context) (string, error) { return coordination.HistoryID(ctx, etcd) }
 	o.Wrote = func(at uint64, n int64) {
 		if last == 0 {
 			full.end()

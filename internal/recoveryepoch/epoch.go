@@ -10,6 +10,10 @@ import "time"
 // Key is the etcd key of the current Epoch, as JSON. It is absent until the first recovery.
 const Key = "/scree/pd/epoch"
 
+// RecordKey is the etcd key of the placement driver's record of the latest recovery from lost stores, whichever regions they had.
+// Its value changes before such a recovery takes effect, and again when it ends.
+const RecordKey = "/scree/pd/recovery"
+
 // SchemaLease is how long a gateway may commit after it has written its lease to the catalog. A gateway checks the Epoch before it
 // uses a new lease, so the placement driver lets the old leases expire before it restores the catalog's regions.
 const SchemaLease = 20 * time.Second

@@ -5,6 +5,8 @@ import (
 	"sort"
 	"strings"
 	"sync"
+
+	"github.com/scree-db/scree/internal/recoveryepoch"
 )
 
 // State is where the placement driver keeps what has to survive a restart: a map with ordered keys and atomic writes.
@@ -78,12 +80,12 @@ const (
 	keyGC        = keyRoot + "gc/"        // safe points and barriers, see gc.go
 	keyPlacement = keyRoot + "placement/" // rules of ranges, see placement.go
 
-	keyDirectories = keyRoot + "directory/" // + store id: directory as JSON
-	keyRemoved     = keyRoot + "removed/"   // + store id, for stores whose tombstone was deleted
-	keyRecovery    = keyRoot + "recovery"   // recoveryRecord as JSON
-	keyStarts      = keyRoot + "starts/"    // + store id: its latest starts as JSON, see forks.go
-	keyIncomplete  = keyRoot + "incomplete" // present while the records of stores may be incomplete, see witnesses.go
-	keyMembers     = keyRoot + "member/"    // + member id: decimal, see memberFile.Stamp
+	keyDirectories = keyRoot + "directory/"  // + store id: directory as JSON
+	keyRemoved     = keyRoot + "removed/"    // + store id, for stores whose tombstone was deleted
+	keyRecovery    = recoveryepoch.RecordKey // recoveryRecord as JSON
+	keyStarts      = keyRoot + "starts/"     // + store id: its latest starts as JSON, see forks.go
+	keyIncomplete  = keyRoot + "incomplete"  // present while the records of stores may be incomplete, see witnesses.go
+	keyMembers     = keyRoot + "member/"     // + member id: decimal, see memberFile.Stamp
 
 	keyVersion = keyRoot + "min_store_version" // the cluster version as a TiKV version, see clusterversion.go
 

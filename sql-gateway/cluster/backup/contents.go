@@ -28,6 +28,8 @@ type Contents struct {
 	unfinished []string
 	// scheduled is set if the location is, or was, the destination of a schedule.
 	scheduled bool
+	// historyID is that of the end marker.
+	historyID string
 }
 
 // Full is a full backup in a backup location. Dir is its directory, or empty for the root of the location.
@@ -54,8 +56,7 @@ type segment struct {
 
 const (
 	logDir = "log/"
-	// logEnd is the name of the end marker. It holds, as JSON, a span after the last segment in which nothing was committed.
-	// The span may be empty. Either way, it reveals the loss of the last segments.
+	// logEnd is the name of the end marker. It holds an endMarker as JSON.
 	logEnd        = logDir + "end.json"
 	segmentSuffix = ".log.zst"
 )
@@ -179,21 +180,29 @@ func (c *Contents) readManifest(ctx context.Context, dir, name string) error {
 	return nil
 }
 
+// endMarker has a span after the last segment in which nothing was committed. The span may be empty. Either way, it reveals the loss
+// of the last segments.
+type endMarker struct {
+	span
+	// HistoryID is LogOptions.HistoryID at the end of the span. Earlier releases did not record it.
+	HistoryID string `json:"history_id,omitempty"`
+}
+
 func (c *Contents) readEndMarker(ctx context.Context) error {
-	var s segment
-	err := readJSON(ctx, c.location, logEnd, &s.span)
+	var m endMarker
+	err := readJSON(ctx, c.location, logEnd, &m)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	c.log = append(c.log, s)
+	c.log, c.historyID = append(c.log, segment{span: m.span}), m.HistoryID
 	return nil
 }
 
-func writeEndMarker(ctx context.Context, location objectstore.Store, s span) error {
-	return location.Put(ctx, logEnd, func(w io.Writer) error { return json.NewEncoder(w).Encode(s) })
+func writeEndMarker(ctx context.Context, location objectstore.Store, m endMarker) error {
+	return location.Put(ctx, logEnd, func(w io.Writer) error { return json.NewEncoder(w).Encode(m) })
 }
 
 // contiguousSegments returns the segments that cover the timestamps from..to, stopping at the first gap, and the timestamp that

@@ -121,7 +121,7 @@ func TestReplayAppliesNewestVersions(t *testing.T) {
 	p.writeSegment(50, 60)
 	_, _, err := p.restore(at(55))
 	require.ErrorContains(t, err, "has a gap between 1970-01-01 00:00:40.000 UTC and 1970-01-01 00:00:50.000 UTC")
-	require.NoError(t, writeEndMarker(t.Context(), p, span{at(40), at(50)}))
+	require.NoError(t, writeEndMarker(t.Context(), p, endMarker{span: span{at(40), at(50)}}))
 	got, _, err := p.restore(at(55))
 	require.NoError(t, err)
 	require.Equal(t, []string{"x=1"}, got)
@@ -144,7 +144,7 @@ func TestLogResumePoints(t *testing.T) {
 	require.Equal(t, []uint64{at(20)}, ends())
 	p.writeFull("later/", 30)
 	require.Equal(t, []uint64{at(20), at(30)}, ends())
-	require.NoError(t, writeEndMarker(t.Context(), p, span{at(20), at(40)}))
+	require.NoError(t, writeEndMarker(t.Context(), p, endMarker{span: span{at(20), at(40)}}))
 	require.Equal(t, []uint64{at(40)}, ends())
 	c, err := Inspect(t.Context(), p)
 	require.NoError(t, err)
@@ -257,7 +257,7 @@ func TestLogGaps(t *testing.T) {
 				p.writeSegment(s[0], s[1])
 			}
 			if c.end != 0 {
-				require.NoError(t, writeEndMarker(t.Context(), p, span{at(c.end), at(c.end)}))
+				require.NoError(t, writeEndMarker(t.Context(), p, endMarker{span: span{at(c.end), at(c.end)}}))
 			}
 			contents, err := Inspect(t.Context(), p)
 			require.NoError(t, err)
@@ -293,7 +293,7 @@ func TestVerifyFindsForeignBackupAndLostEnd(t *testing.T) {
 		return w.close()
 	}))
 	require.ErrorContains(t, check(), "log/end.json is missing")
-	require.NoError(t, writeEndMarker(t.Context(), p, span{at(20), at(20)}))
+	require.NoError(t, writeEndMarker(t.Context(), p, endMarker{span: span{at(20), at(20)}}))
 	require.NoError(t, check())
 	require.NoError(t, (&Manifest{TS: at(15), ClusterID: 8}).write(t.Context(), objectstore.Below(p.Store, "other/")))
 	require.ErrorContains(t, check(), "other/ is a backup of another cluster")

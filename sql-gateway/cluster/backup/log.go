@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,6 +32,9 @@ type LogOptions struct {
 	Release    string
 	// Variables returns the values set with SET GLOBAL.
 	Variables func(ctx context.Context) (map[string]string, error)
+	// HistoryID returns coordination.HistoryID. A log cannot continue if that changes, because it may have commits that the cluster
+	// has lost.
+	HistoryID func(ctx context.Context) (string, error)
 	// Keyspaces is as in Options.
 	Keyspaces func(ctx context.Context) (map[string]uint32, error)
 	// Every is the interval at which changes are flushed to To.
@@ -74,6 +78,7 @@ type logWriter struct {
 	checkpoint uint64           // the log is complete up to here; nothing was committed after segmentEnd
 	visible    *catalog.Visible // tables and indexes in the schema at checkpoint
 	variables  map[string]string
+	historyID  string // of the cluster, as read before the checkpoint
 }
 
 // WriteLog runs a log backup: it writes the committed changes of a cluster to o.To until ctx is done. It first takes a full backup
@@ -97,6 +102,8 @@ func WriteLog(ctx context.Context, c *kvclient.Client, o LogOptions) error {
 			return l.copyRawKeys(ctx)
 		case o.Once:
 			return err
+		case errors.Is(err, errRecovered):
+			err = l.takeBaseBackupAfterRecovery(ctx)
 		case isGCTooEarly(err):
 			o.Logger.Error("changes after the log backup checkpoint were garbage collected; restarting with a full backup",
 				"from", formatTS(l.checkpoint), "err", err)
@@ -157,10 +164,16 @@ func (l *logWriter) resume(ctx context.Context) error {
 }
 
 // resumeFrom finds the checkpoint of the log in c and sets the GC barrier there. If there is no checkpoint, if it cannot be
-// restored, or if garbage collection has passed it, resumeFrom takes a full backup.
+// restored, or if garbage collection has passed it or an unsafe recovery has followed it, resumeFrom takes a full backup.
 func (l *logWriter) resumeFrom(ctx context.Context, c *Contents) (err error) {
 	if whole := c.wholeCluster(); len(whole) > 0 {
 		l.raw, _ = c.rawAt(&whole[len(whole)-1], latest)
+	}
+	if l.historyID, err = l.HistoryID(ctx); err != nil {
+		return err
+	}
+	if l.historyID != c.historyID && len(c.resumePoints()) > 0 {
+		return l.takeBaseBackupAfterRecovery(ctx)
 	}
 	if g, ok := c.gapAfterNewestFull(); ok {
 		l.Logger.Error("files of the log backup are missing; restarting with a full backup", "err", c.gapError(g))
@@ -168,7 +181,7 @@ func (l *logWriter) resumeFrom(ctx context.Context, c *Contents) (err error) {
 	}
 	for _, end := range c.resumePoints() {
 		l.segmentEnd, l.checkpoint = c.lastSegmentEnd(end), end
-		barrierErr := l.setGCBarrier(ctx) // fails if the GC safe point has passed end
+		barrierErr := l.setGCBarrier(ctx, end) // fails if the GC safe point has passed end
 		l.visible, err = catalog.VisibleAt(ctx, catalog.FromClient(l.c), end)
 		if err = errors.Join(barrierErr, err); !isGCTooEarly(err) && !errors.Is(err, errHoldPassed) {
 			return err
@@ -183,34 +196,58 @@ func (l *logWriter) barrierID() string {
 	return "backup-log-" + strconv.FormatUint(xxh3.HashString(l.To.String()), 36)
 }
 
-// setGCBarrier protects the changes after the checkpoint from garbage collection.
-func (l *logWriter) setGCBarrier(ctx context.Context) error {
-	if err := l.setBarrier(ctx, l.checkpoint); err != nil {
-		return fmt.Errorf("set GC barrier at %s: %w", formatTS(l.checkpoint), err)
+// setGCBarrier protects the changes after ts from garbage collection.
+func (l *logWriter) setGCBarrier(ctx context.Context, ts uint64) error {
+	if err := l.setBarrier(ctx, ts); err != nil {
+		return fmt.Errorf("set GC barrier at %s: %w", formatTS(ts), err)
 	}
 	return nil
 }
 
-// takeBaseBackup takes a full backup and restarts the log at its timestamp.
+// errRecovered means that the log cannot continue, because it may have commits that the cluster has lost.
+var errRecovered = errors.New("an unsafe recovery may have discarded commits that the log backup has")
+
+// checkHistory returns errRecovered if there has been an unsafe recovery since the checkpoint. A recovery is recorded before it takes
+// effect, so the check vouches for everything that was read before it.
+func (l *logWriter) checkHistory(ctx context.Context) error {
+	if id, err := l.HistoryID(ctx); err != nil || id == l.historyID {
+		return err
+	}
+	return errRecovered
+}
+
+func (l *logWriter) takeBaseBackupAfterRecovery(ctx context.Context) error {
+	l.Logger.Warn("the cluster has had an unsafe recovery; restarting the log backup with a full backup")
+	return l.takeBaseBackup(ctx)
+}
+
+// takeBaseBackup takes a full backup and restarts the log at its timestamp. If it fails, the checkpoint stays: a later segment would
+// otherwise claim changes that it lacks.
 func (l *logWriter) takeBaseBackup(ctx context.Context) error {
+	historyID, err := l.HistoryID(ctx)
+	if err != nil {
+		return err
+	}
 	ts, err := l.c.TS(ctx)
 	if err != nil {
 		return err
 	}
-	l.checkpoint, l.tookFull = ts, true
-	if err := l.setGCBarrier(ctx); err != nil {
+	if err := l.setGCBarrier(ctx, ts); err != nil {
 		return err
 	}
-	if l.variables, err = l.Variables(ctx); err != nil {
+	variables, err := l.Variables(ctx)
+	if err != nil {
 		return err
 	}
-	if l.visible, err = catalog.VisibleAt(ctx, catalog.FromClient(l.c), ts); err != nil {
+	visible, err := catalog.VisibleAt(ctx, catalog.FromClient(l.c), ts)
+	if err != nil {
 		return err
 	}
-	if err := l.takeFullBackup(ctx, ts, l.variables); err != nil {
+	if err := l.takeFullBackup(ctx, ts, variables); err != nil {
 		return fmt.Errorf("take the initial full backup for the log: %w", err)
 	}
-	l.segmentEnd = ts
+	l.segmentEnd, l.checkpoint, l.tookFull = ts, ts, true
+	l.historyID, l.variables, l.visible = historyID, variables, visible
 	return nil
 }
 
@@ -232,7 +269,7 @@ func (l *logWriter) flush(ctx context.Context) error {
 	if l.Wrote != nil {
 		l.Wrote(l.checkpoint, changes)
 	}
-	return l.setGCBarrier(ctx)
+	return l.setGCBarrier(ctx, l.checkpoint)
 }
 
 // writeChanges writes the changes committed since the checkpoint, advances that, and returns their number. If nothing changed, it
@@ -257,10 +294,13 @@ func (l *logWriter) writeChanges(ctx context.Context) (int64, error) {
 	w.head = segmentHead{
 		ClusterID: l.ClusterID, ClusterVersion: version, span: span{l.segmentEnd, to}, Marked: true, Variables: variables,
 	}
-	err = l.To.Put(ctx, segmentName(w.head.span), func(out io.Writer) error { return w.write(ctx, out) })
+	err = l.To.Put(ctx, segmentName(w.head.span), func(out io.Writer) error {
+		err := w.write(ctx, out)
+		return cmp.Or(l.checkHistory(ctx), err)
+	})
 	switch {
 	case errors.Is(err, errNoPairs):
-		err = writeEndMarker(ctx, l.To, w.head.span)
+		err = writeEndMarker(ctx, l.To, endMarker{w.head.span, l.historyID})
 	case err == nil:
 		l.segmentEnd = to
 	}
@@ -269,7 +309,7 @@ func (l *logWriter) writeChanges(ctx context.Context) (int64, error) {
 	}
 	l.checkpoint, l.visible, l.variables = to, w.visible, variables
 	if l.segmentEnd == to {
-		err = writeEndMarker(ctx, l.To, span{to, to})
+		err = writeEndMarker(ctx, l.To, endMarker{span{to, to}, l.historyID})
 	}
 	return w.changes, err
 }

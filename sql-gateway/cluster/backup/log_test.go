@@ -15,6 +15,7 @@ import (
 
 	_ "github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/internal/backuptask"
@@ -23,6 +24,7 @@ import (
 	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -38,6 +40,7 @@ type fixture struct {
 	*testing.T
 	cluster  *node.Cluster
 	client   *kvclient.Client
+	etcd     *clientv3.Client
 	server   *sqlserver.Server
 	db       *sql.DB
 	addr     string
@@ -66,6 +69,7 @@ func newFixture(t *testing.T) *fixture {
 	etcd, err := cluster.PD().Etcd()
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, etcd.Close()) })
+	r.etcd = etcd
 	server, err := sqlserver.New(sqlserver.Config{
 		Addr: "127.0.0.1:0", Client: r.client, Version: "test",
 		SafePoints: cluster.PD(), Placement: cluster.PD(), Etcd: etcd, ClusterID: cluster.PD().ClusterID(),
@@ -105,6 +109,7 @@ func (r *fixture) flushLog() {
 		To: r.location, SafePoints: r.cluster.PD(), ClusterID: 7,
 		Every: time.Second, Hold: time.Minute, Once: true, Logger: slog.New(slog.DiscardHandler),
 		Variables: func(context.Context) (map[string]string, error) { return nil, nil },
+		HistoryID: func(ctx context.Context) (string, error) { return coordination.HistoryID(ctx, r.etcd) },
 	}))
 }
 

@@ -119,6 +119,7 @@ func (o *owner) open(ctx context.Context) (l *logWriter, err error) {
 		To: o.location, SafePoints: o.g.SafePoints, Dispatch: o.g.dispatch(o.location), ClusterID: o.g.ClusterID,
 		Release: o.g.Release, Keyspaces: o.g.Keyspaces, Logger: o.log,
 		Variables: func(ctx context.Context) (map[string]string, error) { return coordination.Variables(ctx, o.g.Etcd) },
+		HistoryID: func(ctx context.Context) (string, error) { return coordination.HistoryID(ctx, o.g.Etcd) },
 	})
 	if err != nil {
 		return nil, err
@@ -221,7 +222,7 @@ func (o *owner) writeLog(ctx context.Context, l *logWriter) error {
 		switch err := o.flush(ctx, l); {
 		case err == nil:
 			failures, o.flushed = 0, true
-		case endsTerm(ctx, err), isGCTooEarly(err), errors.Is(err, errHoldPassed), failures+1 == flushAttempts:
+		case endsTerm(ctx, err), isGCTooEarly(err), errors.Is(err, errHoldPassed), errors.Is(err, errRecovered), failures+1 == flushAttempts:
 			return err
 		default:
 			o.report(ctx, err, func(p *Progress) *string { return &p.LogError })

@@ -88,6 +88,7 @@ func (b *kvCluster) flushLog(to objectstore.Store) {
 		To: to, SafePoints: b.PD(), Keyspaces: b.PD().Keyspaces, ClusterID: 7,
 		Every: time.Second, Hold: time.Minute, Once: true, Logger: slog.New(slog.DiscardHandler),
 		Variables: func(context.Context) (map[string]string, error) { return nil, nil },
+		HistoryID: func(context.Context) (string, error) { return "", nil },
 	}))
 }
 

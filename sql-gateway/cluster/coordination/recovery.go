@@ -4,8 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"strconv"
 	"time"
 
+	"github.com/zeebo/xxh3"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/scree-db/scree/internal/recoveryepoch"
@@ -25,4 +27,25 @@ func RecoveryEpoch(ctx context.Context, etcd clientv3.KV) (epoch recoveryepoch.E
 		return epoch, fmt.Errorf("read the recovery epoch from the placement driver: %w", err)
 	}
 	return epoch, nil
+}
+
+// HistoryID identifies the cluster's history of commits. It changes whenever an unsafe recovery may discard some, before it does so.
+// It is empty until the first recovery.
+func HistoryID(ctx context.Context, etcd clientv3.KV) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, epochTimeout)
+	defer cancel()
+	var records []byte
+	for _, key := range []string{recoveryepoch.Key, recoveryepoch.RecordKey} {
+		resp, err := etcd.Get(ctx, key)
+		if err != nil {
+			return "", fmt.Errorf("read the record of recoveries from the placement driver: %w", err)
+		}
+		for _, kv := range resp.Kvs {
+			records = append(records, kv.Value...)
+		}
+	}
+	if len(records) == 0 {
+		return "", nil
+	}
+	return strconv.FormatUint(xxh3.Hash(records), 36), nil
 }
