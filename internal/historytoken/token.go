@@ -25,6 +25,10 @@ import (
 // Prefix begins the etcd keys of all tokens. The holder's ID follows. A value is the token, a space, and the table IDs as JSON.
 const Prefix = "/scree/history/"
 
+// ClientKeysKey is the etcd key of a single token for all keys outside the tables and the catalog, which belong to TiKV clients.
+// Its holders only read it, so it is revoked by giving it a new value. It is absent until the first such change.
+const ClientKeysKey = "/scree/history-of-client-keys"
+
 // timeout bounds the wait for an unavailable placement driver.
 const timeout = 10 * time.Second
 
@@ -93,7 +97,7 @@ type Revoker struct {
 // Around runs a change of the user keys in r, whose empty end is open. It first revokes the tokens of the tables with rows there,
 // in case the store then fails. It does so again afterwards, even if ctx has ended, for the holders that have begun meanwhile.
 func (k Revoker) Around(ctx context.Context, r tablekey.Range, change func() error) error {
-	if k.Etcd == nil || !overlap(r, allTables) {
+	if k.Etcd == nil || !overlap(r, allTables) && !hasClientKeys(r) {
 		return change()
 	}
 	if err := k.revoke(ctx, r); err != nil {
@@ -104,6 +108,14 @@ func (k Revoker) Around(ctx context.Context, r tablekey.Range, change func() err
 }
 
 var allTables = tablekey.Range{Start: []byte("t"), End: []byte("u")}
+
+var catalogKeys = tablekey.Range{Start: []byte("m"), End: []byte("n")}
+
+func hasClientKeys(r tablekey.Range) bool { return !within(r, allTables) && !within(r, catalogKeys) }
+
+func within(r, bounded tablekey.Range) bool {
+	return bytes.Compare(bounded.Start, r.Start) <= 0 && len(r.End) > 0 && bytes.Compare(r.End, bounded.End) <= 0
+}
 
 func overlap(r, bounded tablekey.Range) bool {
 	return bytes.Compare(r.Start, bounded.End) < 0 && (len(r.End) == 0 || bytes.Compare(bounded.Start, r.End) < 0)
@@ -116,6 +128,11 @@ func (k Revoker) revoke(ctx context.Context, r tablekey.Range) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+	if hasClientKeys(r) {
+		if _, err := etcd.Put(ctx, ClientKeysKey, rand.Text()); err != nil {
+			return fmt.Errorf("record a range deletion at the placement driver: %w", err)
+		}
+	}
 	resp, err := etcd.Get(ctx, Prefix, clientv3.WithPrefix())
 	if err != nil {
 		return fmt.Errorf("list history tokens at the placement driver: %w", err)

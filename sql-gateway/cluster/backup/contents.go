@@ -180,8 +180,8 @@ func (c *Contents) readManifest(ctx context.Context, dir, name string) error {
 	return nil
 }
 
-// endMarker has a span after the last segment in which nothing was committed. The span may be empty. Either way, it reveals the loss
-// of the last segments.
+// endMarker has a span after the last segment in which nothing was committed. The span may be empty. Either way, it reveals the
+// loss of the last segments.
 type endMarker struct {
 	span
 	// HistoryID is LogOptions.HistoryID at the end of the span. Earlier releases did not record it.

@@ -20,6 +20,7 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -32,8 +33,7 @@ type LogOptions struct {
 	Release    string
 	// Variables returns the values set with SET GLOBAL.
 	Variables func(ctx context.Context) (map[string]string, error)
-	// HistoryID returns coordination.HistoryID. A log cannot continue if that changes, because it may have commits that the cluster
-	// has lost.
+	// HistoryID returns coordination.HistoryID. A log cannot continue if that changes.
 	HistoryID func(ctx context.Context) (string, error)
 	// Keyspaces is as in Options.
 	Keyspaces func(ctx context.Context) (map[string]uint32, error)
@@ -100,14 +100,15 @@ func WriteLog(ctx context.Context, c *kvclient.Client, o LogOptions) error {
 			return nil
 		case o.Once && err == nil:
 			return l.copyRawKeys(ctx)
-		case o.Once:
-			return err
-		case errors.Is(err, errRecovered):
-			err = l.takeBaseBackupAfterRecovery(ctx)
-		case isGCTooEarly(err):
+		case errors.Is(err, errDiscontinuity) && (!o.Once || !l.tookFull):
+			err = l.restart(ctx, err)
+		case isGCTooEarly(err) && !o.Once:
 			o.Logger.Error("changes after the log backup checkpoint were garbage collected; restarting with a full backup",
 				"from", formatTS(l.checkpoint), "err", err)
 			err = l.takeBaseBackup(ctx)
+		}
+		if err != nil && o.Once {
+			return err
 		}
 		if err != nil && !failed {
 			o.Logger.Warn("cannot write the log backup; retrying", "written_up_to", formatTS(l.checkpoint), "err", err)
@@ -164,7 +165,7 @@ func (l *logWriter) resume(ctx context.Context) error {
 }
 
 // resumeFrom finds the checkpoint of the log in c and sets the GC barrier there. If there is no checkpoint, if it cannot be
-// restored, or if garbage collection has passed it or an unsafe recovery has followed it, resumeFrom takes a full backup.
+// restored, or if garbage collection has passed it or the history has changed since, resumeFrom takes a full backup.
 func (l *logWriter) resumeFrom(ctx context.Context, c *Contents) (err error) {
 	if whole := c.wholeCluster(); len(whole) > 0 {
 		l.raw, _ = c.rawAt(&whole[len(whole)-1], latest)
@@ -173,7 +174,7 @@ func (l *logWriter) resumeFrom(ctx context.Context, c *Contents) (err error) {
 		return err
 	}
 	if l.historyID != c.historyID && len(c.resumePoints()) > 0 {
-		return l.takeBaseBackupAfterRecovery(ctx)
+		return l.restart(ctx, errHistoryChanged)
 	}
 	if g, ok := c.gapAfterNewestFull(); ok {
 		l.Logger.Error("files of the log backup are missing; restarting with a full backup", "err", c.gapError(g))
@@ -204,25 +205,8 @@ func (l *logWriter) setGCBarrier(ctx context.Context, ts uint64) error {
 	return nil
 }
 
-// errRecovered means that the log cannot continue, because it may have commits that the cluster has lost.
-var errRecovered = errors.New("an unsafe recovery may have discarded commits that the log backup has")
-
-// checkHistory returns errRecovered if there has been an unsafe recovery since the checkpoint. A recovery is recorded before it takes
-// effect, so the check vouches for everything that was read before it.
-func (l *logWriter) checkHistory(ctx context.Context) error {
-	if id, err := l.HistoryID(ctx); err != nil || id == l.historyID {
-		return err
-	}
-	return errRecovered
-}
-
-func (l *logWriter) takeBaseBackupAfterRecovery(ctx context.Context) error {
-	l.Logger.Warn("the cluster has had an unsafe recovery; restarting the log backup with a full backup")
-	return l.takeBaseBackup(ctx)
-}
-
-// takeBaseBackup takes a full backup and restarts the log at its timestamp. If it fails, the checkpoint stays: a later segment would
-// otherwise claim changes that it lacks.
+// takeBaseBackup takes a full backup and restarts the log at its timestamp. If it fails, the checkpoint stays: a later segment
+// would otherwise claim changes that it lacks.
 func (l *logWriter) takeBaseBackup(ctx context.Context) error {
 	historyID, err := l.HistoryID(ctx)
 	if err != nil {
@@ -320,7 +304,8 @@ type segmentBuilder struct {
 	to      uint64
 	visible *catalog.Visible
 	head    segmentHead
-	changed bool // global variables changed: write a segment even without changed keys
+	changed bool            // global variables changed: write a segment even without changed keys
+	reduced []*schema.Table // definitions from before the schema changes that removed rows or indexes
 	out     *segmentWriter
 	changes int64
 }
@@ -350,6 +335,9 @@ func (w *segmentBuilder) write(ctx context.Context, out io.Writer) error {
 		if err := w.addPublished(ctx, out, ts); err != nil {
 			return err
 		}
+	}
+	if err := w.checkRetained(ctx); err != nil {
+		return err
 	}
 	if w.out == nil {
 		if !w.changed {
@@ -396,7 +384,7 @@ func (w *segmentBuilder) addPublished(ctx context.Context, out io.Writer, ts uin
 		return err
 	}
 	fresh := now.Since(w.visible)
-	w.visible = now
+	w.visible, w.reduced = now, append(w.reduced, w.visible.Reduced(now)...)
 	for _, r := range fresh {
 		if err := w.add(out, r.Start, ts, nil); err != nil { // prefix tombstone: deletes all earlier versions in r
 			return err

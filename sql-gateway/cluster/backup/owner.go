@@ -222,7 +222,12 @@ func (o *owner) writeLog(ctx context.Context, l *logWriter) error {
 		switch err := o.flush(ctx, l); {
 		case err == nil:
 			failures, o.flushed = 0, true
-		case endsTerm(ctx, err), isGCTooEarly(err), errors.Is(err, errHoldPassed), errors.Is(err, errRecovered), failures+1 == flushAttempts:
+		case errors.Is(err, errDiscontinuity): // the next term continues from this flush, and records the new earliest time
+			if failure := l.restart(ctx, err); failure != nil {
+				return errors.Join(err, failure)
+			}
+			return errors.Join(err, o.flush(ctx, l))
+		case endsTerm(ctx, err), isGCTooEarly(err), errors.Is(err, errHoldPassed), failures+1 == flushAttempts:
 			return err
 		default:
 			o.report(ctx, err, func(p *Progress) *string { return &p.LogError })

@@ -10,6 +10,7 @@ import (
 	"github.com/zeebo/xxh3"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/scree-db/scree/internal/historytoken"
 	"github.com/scree-db/scree/internal/recoveryepoch"
 )
 
@@ -29,16 +30,16 @@ func RecoveryEpoch(ctx context.Context, etcd clientv3.KV) (epoch recoveryepoch.E
 	return epoch, nil
 }
 
-// HistoryID identifies the cluster's history of commits. It changes whenever an unsafe recovery may discard some, before it does so.
-// It is empty until the first recovery.
+// HistoryID identifies the cluster's history of commits. It changes whenever an unsafe recovery or a TiKV client's range deletion
+// may remove some, before it does so. It is empty until the first such event.
 func HistoryID(ctx context.Context, etcd clientv3.KV) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, epochTimeout)
 	defer cancel()
 	var records []byte
-	for _, key := range []string{recoveryepoch.Key, recoveryepoch.RecordKey} {
+	for _, key := range []string{recoveryepoch.Key, recoveryepoch.RecordKey, historytoken.ClientKeysKey} {
 		resp, err := etcd.Get(ctx, key)
 		if err != nil {
-			return "", fmt.Errorf("read the record of recoveries from the placement driver: %w", err)
+			return "", fmt.Errorf("read the cluster's history ID from the placement driver: %w", err)
 		}
 		for _, kv := range resp.Kvs {
 			records = append(records, kv.Value...)

@@ -30,6 +30,27 @@ func notBackedUp() []kvclient.KeyRange {
 // DDL normally retains such data until garbage collection passes it. The exceptions are gateways of earlier releases and full
 // disks.
 func LostSince(ctx context.Context, store Store, ts uint64) (string, error) {
+	before := store.BeginAt(ts)
+	defer before.Rollback()
+	then, err := readFrom(ctx, before, nil)
+	if err != nil {
+		return "", err
+	}
+	var tables []*schema.Table
+	then.SomeTable(func(t *schema.Table) bool {
+		if t.View == nil {
+			tables = append(tables, t)
+		}
+		return false
+	})
+	return FirstLost(ctx, store, tables)
+}
+
+// FirstLost is LostSince for earlier definitions of some tables.
+func FirstLost(ctx context.Context, store Store, tables []*schema.Table) (string, error) {
+	if len(tables) == 0 {
+		return "", nil
+	}
 	txn, err := store.Begin(ctx)
 	if err != nil {
 		return "", err
@@ -39,20 +60,12 @@ func LostSince(ctx context.Context, store Store, ts uint64) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	before := store.BeginAt(ts)
-	defer before.Rollback()
-	then, err := readFrom(ctx, before, nil)
-	if err != nil {
-		return "", err
-	}
-	name := ""
-	then.SomeTable(func(t *schema.Table) bool {
-		if t.View == nil && !kept.has(t) {
-			name = t.DB + "." + t.Name
+	for _, t := range tables {
+		if !kept.has(t) {
+			return t.DB + "." + t.Name, nil
 		}
-		return name != ""
-	})
-	return name, nil
+	}
+	return "", nil
 }
 
 // retainedData is the set of tables and indexes whose data is still stored.

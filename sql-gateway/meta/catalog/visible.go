@@ -154,6 +154,25 @@ func (v *Visible) Since(before *Visible) (fresh []kvclient.KeyRange) {
 	return fresh
 }
 
+// Reduced returns the tables of v that have lost rows or an index in a later schema. Both are results of VisibleAt or At.
+func (v *Visible) Reduced(later *Visible) (tables []*schema.Table) {
+	for id := range later.schema.ChangedSince(v.schema) {
+		t := v.schema.ByID(id)
+		if t == nil || t.View != nil {
+			continue
+		}
+		had := &retainedData{indexes: make(map[[2]int64]bool)}
+		had.addTable(t)
+		for d := range had.indexes {
+			if !later.has(d) {
+				tables = append(tables, t)
+				break
+			}
+		}
+	}
+	return tables
+}
+
 // IsPurge reports whether the deletion of the meta record key, whose value was val, means that garbage collection has deleted a
 // table or index. A restore from a log of versions recreates that data. It therefore keeps the record, so that garbage collection
 // deletes the data in the restored cluster too.
