@@ -279,9 +279,15 @@ type boundPlan struct {
 	values  [2]datum.Datum
 }
 
+// HasSettingsOf reports whether the plan was made under the settings of another execution, including the state of its transaction.
+// Every reuse of the plan, or of something derived from it, must check this.
+func (r *Reusable) HasSettingsOf(ctx *bind.Context) bool {
+	return !ctx.AsOf && r.settings == settingsOf(ctx) && r.varsUnchanged(ctx)
+}
+
 // For returns the plan bound to another execution, or nil if the plan is not valid for that execution.
 func (r *Reusable) For(ctx *bind.Context) (*Plan, error) {
-	if ctx.AsOf || r.settings != settingsOf(ctx) || !r.current(ctx) {
+	if !r.HasSettingsOf(ctx) || !r.objectsUnchanged(ctx) {
 		return nil, nil
 	}
 	b := &boundPlan{plan: *r.plan, query: *r.plan.Query, ctx: scalar.Context{DB: ctx.DB, Vars: ctx.Vars, Expr: ctx.Expr}}
@@ -296,17 +302,26 @@ func (r *Reusable) For(ctx *bind.Context) (*Plan, error) {
 	return p, nil
 }
 
-// current reports whether the recorded uses are still allowed, and the recorded tables and variables unchanged. It resolves each
-// table through the schema, as planning does, because the statement uses those tables. If a use is refused, binding the statement
-// again reports it.
+// current reports whether everything that was recorded still holds.
 func (w *planDeps) current(ctx *bind.Context) bool {
-	if ctx.Authorizer == nil || ctx.Authorizer.Reauthorize(&w.uses) != nil {
-		return false
-	}
+	return w.varsUnchanged(ctx) && w.objectsUnchanged(ctx)
+}
+
+func (w *planDeps) varsUnchanged(ctx *bind.Context) bool {
 	for _, v := range w.vars {
 		if text, ok := ctx.Vars.SysVar(v.name, v.global); text != v.text || ok != v.ok {
 			return false
 		}
+	}
+	return true
+}
+
+// objectsUnchanged reports whether the recorded uses are still allowed, and the recorded tables unchanged. It resolves each table
+// through the schema, as planning does, because the statement uses those tables. If a use is refused, binding the statement again
+// reports it.
+func (w *planDeps) objectsUnchanged(ctx *bind.Context) bool {
+	if ctx.Authorizer == nil || ctx.Authorizer.Reauthorize(&w.uses) != nil {
+		return false
 	}
 	return w.funcsStillAbsent(ctx.Vars) && !slices.ContainsFunc(w.tables, func(t tableDep) bool { return !t.isCurrent(ctx.Schema) })
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/read"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
@@ -15,7 +16,7 @@ import (
 // many applications have this form, and planning and building operators would dominate their cost. The zero value holds no plan.
 type pointPlan struct {
 	point   *exec.PointPlan // nil if the statement must be planned
-	db      string          // the current database at planning time, which resolves unqualified names
+	source  *planner.Reusable
 	columns []wire.Column
 	schema  *schema.Snapshot // the last schema known to contain the plan's table
 	uses    *privilege.List
@@ -25,8 +26,8 @@ type pointPlan struct {
 }
 
 // store caches p if it is a point get, and reports whether it is. Any previous plan is discarded.
-func (k *pointPlan) store(e *execution, p *plan) bool {
-	*k = pointPlan{db: e.s.db, uses: p.reusable.Uses(), usage: p.usage}
+func (k *pointPlan) store(p *plan) bool {
+	*k = pointPlan{source: p.reusable, uses: p.reusable.Uses(), usage: p.usage}
 	if !k.uses.HasViews() { // bind would not notice that a view has changed
 		k.point = p.Point()
 	}
@@ -38,7 +39,7 @@ func (k *pointPlan) store(e *execution, p *plan) bool {
 
 // bind returns the cached plan for the parameters of e, or nil if the statement must be planned.
 func (k *pointPlan) bind(e *execution) *plan {
-	if k.point == nil || k.db != e.s.db || e.s.txn.Snapshot() != nil {
+	if k.point == nil || e.s.txn.Snapshot() != nil || !k.source.HasSettingsOf(e.planContext()) {
 		return nil
 	}
 	key, ok := k.point.Key(len(e.params), func(i int) (datum.Datum, *tipb.FieldType) { return e.params[i].Value, e.params[i].Type })

@@ -109,10 +109,12 @@ func (g *generator) leaveSnapshot() {
 }
 
 // changeAfterSnapshot changes a table that another session has changed since the snapshot. Whatever the change reads, including
-// duplicates, parents and the rows of materialized views, must be the newest version.
+// duplicates, parents and the rows of materialized views, must be the newest version. A query comes first, whose plan was cached
+// outside the transaction.
 func (g *generator) changeAfterSnapshot() {
-	t := g.table()
+	t, cached := g.table(), g.query()
 	g.endTransactions()
+	g.submitNew(cached)
 	g.command("BEGIN", begins)
 	g.submit(contentsOf(t), false)
 	g.inSession((g.session+1)%sessions, func() {
@@ -121,6 +123,7 @@ func (g *generator) changeAfterSnapshot() {
 			g.attempt(func() { g.submit(g.changeOf(t, changesNamed(name)), false) })
 		}
 	})
+	g.attempt(func() { g.submit(cached, g.percent(50)) })
 	for _, name := range []string{g.oneOf("by key", ""), "by key", ""} { // a change by key tries to do without a new timestamp
 		g.attempt(func() { g.submitNew(g.changeOf(t, changesNamed(name))) })
 	}

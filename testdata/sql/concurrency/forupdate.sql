@@ -289,3 +289,72 @@ OK, 1 rows affected
 OK, 1 rows affected
 OK, 0 rows affected
 1	1
+
+# A point read whose plan was cached outside a transaction locks its row inside one.
+
+sql a
+CREATE TABLE purse (id INT PRIMARY KEY, n INT);
+INSERT INTO purse VALUES (1, 10), (2, 20);
+PREPARE locking FROM 'SELECT n FROM purse WHERE id = ? FOR UPDATE';
+PREPARE plain FROM 'SELECT n FROM purse WHERE id = ?';
+SET @one = 1, @two = 2;
+EXECUTE locking USING @one;
+EXECUTE locking USING @one;
+EXECUTE plain USING @two;
+EXECUTE plain USING @two;
+BEGIN;
+SELECT COUNT(*) FROM purse;
+----
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+10
+10
+20
+20
+OK, 0 rows affected
+2
+
+sql b
+UPDATE purse SET n = 11 WHERE id = 1;
+----
+OK, 1 rows affected
+
+sql a
+EXECUTE locking USING @one;
+----
+11
+
+sql b
+SELECT n FROM purse WHERE id = 1 FOR UPDATE NOWAIT;
+----
+ERROR 3572
+
+sql a
+COMMIT;
+SET TRANSACTION ISOLATION LEVEL SERIALIZABLE;
+BEGIN;
+EXECUTE plain USING @two;
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+20
+
+sql b
+SELECT n FROM purse WHERE id = 2 FOR UPDATE NOWAIT;
+----
+ERROR 3572
+
+sql a
+COMMIT;
+SET sql_select_limit = 0;
+EXECUTE plain USING @two;
+SET sql_select_limit = DEFAULT;
+----
+OK, 0 rows affected
+OK, 0 rows affected
+no rows
+OK, 0 rows affected
