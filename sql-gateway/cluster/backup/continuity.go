@@ -1,9 +1,11 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 )
@@ -37,11 +39,19 @@ func (w *segmentBuilder) checkRetained(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	lost, err := catalog.FirstLost(ctx, store, append(w.reduced, w.visible.Reduced(now)...))
+	reduced := slices.Concat(w.reduced, w.visible.Reduced(now))
+	if len(reduced) == 0 {
+		return nil
+	}
+	// A flashback also frees the IDs of the indexes that it removes, so an index with such an ID may be another one by now.
+	if flashback, err := catalog.HasFlashbackSince(ctx, store, w.checkpoint); err != nil || flashback {
+		return cmp.Or(err, fmt.Errorf("%w: FLASHBACK CLUSTER has removed tables or indexes", errDiscontinuity))
+	}
+	lost, err := catalog.FirstLost(ctx, store, reduced)
 	if err != nil || lost == "" {
 		return err
 	}
-	return fmt.Errorf("%w: data of table %s was removed by a flashback or because a disk was full", errDiscontinuity, lost)
+	return fmt.Errorf("%w: data of table %s was deleted early, as on a full disk", errDiscontinuity, lost)
 }
 
 // restart takes a new full backup after cause, an errDiscontinuity.

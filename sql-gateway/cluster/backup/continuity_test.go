@@ -28,7 +28,7 @@ var removals = map[string]func(*fixture){
 	},
 	"flashback of an index": func(r *fixture) {
 		past := r.now()
-		r.exec("ALTER TABLE t ADD INDEX k (v)", fmt.Sprintf("FLASHBACK CLUSTER TO TSO %d", past))
+		r.exec("ALTER TABLE t ADD INDEX k (v)", fmt.Sprintf("FLASHBACK CLUSTER TO TSO %d", past), "ALTER TABLE t ADD INDEX other (v, id)")
 	},
 	"range deletion of a client": func(r *fixture) {
 		require.NoError(r, r.client.DeleteRange(r.Context(), kvclient.KeyRange{Start: []byte("a"), End: []byte("b")}))

@@ -42,6 +42,22 @@ func readLastFlashback(ctx context.Context, txn Txn) (last lastFlashback, err er
 	return last, nil
 }
 
+// HasFlashbackSince reports whether a flashback has begun after a timestamp.
+func HasFlashbackSince(ctx context.Context, store Store, ts uint64) (has bool, err error) {
+	past := store.BeginAt(ts)
+	defer past.Rollback()
+	then, err := readLastFlashback(ctx, past)
+	if err != nil {
+		return false, err
+	}
+	err = inTxn(ctx, store, func(txn Txn) error {
+		last, err := readLastFlashback(ctx, txn)
+		has = last.Started != then.Started
+		return err
+	})
+	return has, err
+}
+
 // tornUntil returns the torn periods, given that the recorded flashback has left regions closed until now.
 func (f *lastFlashback) tornUntil(now uint64) []tornPeriod {
 	if f.Started == 0 || f.Finished { // a later attempt was interrupted before it rewrote anything
