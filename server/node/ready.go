@@ -53,7 +53,8 @@ func (s *Store) Ready(ctx context.Context) error {
 		case err != nil:
 			return fmt.Errorf("count the missing replicas of the store: %w", err)
 		case missing > 0:
-			return fmt.Errorf("%d regions have too few replicas, and are yet to be copied to this store", missing)
+			return fmt.Errorf("%d regions have too few replicas, and are yet to be copied to this store; "+
+				"if a region has lost all replicas, run scree ctl recover stores with the ID of the lost store", missing)
 		}
 		expected, err := s.assignedRegions(ctx)
 		if err != nil {

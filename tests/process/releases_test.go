@@ -76,7 +76,11 @@ func loseDiskDuringUpgrade(t *testing.T, old string) {
 	require.NotZero(t, code)
 	require.Contains(t, stdout+stderr, "scree ctl remove-member "+c.addr(2379, 2))
 	ctl(t, nodes[0], "remove-member", c.addr(2379, 2))
-	require.Eventually(t, func() bool { return len(ctl(t, nodes[0], "members")) == 3 }, patience, commandTick)
+	require.Eventually(t, func() bool {
+		_, _, code := scree(t, "ctl", "ready", "tidb", c.addr(10080, 2))
+		return code == 0
+	}, patience, commandTick)
+	require.Len(t, ctl(t, nodes[0], "members"), 3)
 }
 
 // tick is the polling interval of tests.
