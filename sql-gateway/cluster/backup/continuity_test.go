@@ -15,12 +15,14 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
+var allRows = kvclient.KeyRange{Start: []byte("t"), End: catalog.TemporaryRows().Start}
+
 // removals take data from the cluster without writing a version. Each begins with changes that the log has yet to read.
 var removals = map[string]func(*fixture){
 	"unsafe recovery": func(r *fixture) {
 		_, err := r.etcd.Put(r.Context(), recoveryepoch.RecordKey, fmt.Sprintf(`{"stores":[%d],"done":true}`, r.now()))
 		require.NoError(r, err)
-		require.NoError(r, r.client.DeleteRange(r.Context(), kvclient.KeyRange{Start: []byte("t"), End: catalog.TemporaryRows().Start}))
+		require.NoError(r, r.client.DeleteRange(r.Context(), allRows))
 	},
 	"purge on a full disk": func(r *fixture) {
 		r.exec("CREATE TABLE short (id INT PRIMARY KEY)", "INSERT INTO short VALUES (1)", "DROP TABLE short")
@@ -81,4 +83,20 @@ func TestLogContinuesPastSchemaChanges(t *testing.T) {
 	r.flushLog()
 	r.check()
 	require.Len(t, r.inspect().Full, 1)
+}
+
+// A schedule notices that the whole cluster has returned to an older copy, although nothing has recorded that.
+func TestScheduleRestartsAfterOlderCopy(t *testing.T) {
+	t.Parallel()
+	r := newFixture(t)
+	r.exec("CREATE TABLE t (id INT PRIMARY KEY)", "CREATE BACKUP SCHEDULE s TO 'location' LOG EVERY 1 HOUR RETENTION 1 DAY")
+	older := r.flushSchedule().Progress
+	r.exec("INSERT INTO t VALUES (1)")
+	r.flushSchedule()
+	require.NoError(t, r.client.DeleteRange(t.Context(), allRows))
+	require.NoError(t, backup.SetProgress(t.Context(), r.server.Gateway().Backups, "s", older))
+	r.exec("INSERT INTO t VALUES (2)")
+	r.flushSchedule()
+	r.check()
+	require.Len(t, r.inspect().Ranges(), 2)
 }

@@ -72,3 +72,13 @@ func ResumeAsFormerOwner(ctx context.Context, g *Gateway, stored *Schedule) (flu
 	_, retentionErr = o.maintain(ctx, l)
 	return o.flush(ctx, l), retentionErr
 }
+
+// SetProgress replaces the progress in the record of a schedule.
+func SetProgress(ctx context.Context, g *Gateway, name string, p Progress) error {
+	_, err := g.modifySchedule(ctx, name, func(_ *kvclient.Txn, stored *Schedule) (*Schedule, error) {
+		next := *stored
+		next.Progress = p
+		return &next, nil
+	})
+	return err
+}

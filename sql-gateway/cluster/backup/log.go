@@ -67,10 +67,11 @@ type logWriter struct {
 	*LogOptions
 	c   *kvclient.Client
 	api kvrpcpb.APIVersion
-	// setBarrier protects the changes after a timestamp from garbage collection, and writeFull takes a full backup. A schedule
-	// replaces them.
+	// setBarrier protects the changes after a timestamp from garbage collection, and writeFull takes a full backup. announce
+	// precedes each flush. A schedule replaces them.
 	setBarrier func(ctx context.Context, ts uint64) error
 	writeFull  func(context.Context, Options) error
+	announce   func(ctx context.Context, to uint64) error
 
 	raw        *RawKeys         // newest raw key copy in the location, or nil
 	tookFull   bool             // this writer took a full backup, which includes the raw keys
@@ -127,7 +128,7 @@ func WriteLog(ctx context.Context, c *kvclient.Client, o LogOptions) error {
 }
 
 func newLogWriter(ctx context.Context, c *kvclient.Client, o *LogOptions) (_ *logWriter, err error) {
-	l := &logWriter{LogOptions: o, c: c}
+	l := &logWriter{LogOptions: o, c: c, announce: func(context.Context, uint64) error { return nil }}
 	if l.api, err = c.APIVersion(ctx); err != nil {
 		return nil, err
 	}
@@ -261,6 +262,9 @@ func (l *logWriter) flush(ctx context.Context) error {
 func (l *logWriter) writeChanges(ctx context.Context) (int64, error) {
 	to, err := l.c.TS(ctx)
 	if err != nil {
+		return 0, err
+	}
+	if err := l.announce(ctx, to); err != nil {
 		return 0, err
 	}
 	if err := clock.Sleep(ctx, lag); err != nil {

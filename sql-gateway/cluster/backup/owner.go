@@ -124,7 +124,7 @@ func (o *owner) open(ctx context.Context) (l *logWriter, err error) {
 	if err != nil {
 		return nil, err
 	}
-	l.setBarrier, l.writeFull = o.setBarrier, o.writeFull
+	l.setBarrier, l.writeFull, l.announce = o.setBarrier, o.writeFull, o.announce
 	return l, nil
 }
 
@@ -140,7 +140,7 @@ func (o *owner) run(ctx context.Context) error {
 	if end := o.schedule.LogEnd; end.To != 0 {
 		own.addEndMarker(end)
 	}
-	if err := l.resumeFrom(ctx, own.Contents); err != nil {
+	if err := o.resume(ctx, l, own.Contents); err != nil {
 		return err
 	}
 	o.resumed = l.checkpoint

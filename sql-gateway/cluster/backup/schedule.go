@@ -49,6 +49,9 @@ type Schedule struct {
 type Progress struct {
 	// LogEnd is the end marker of the last flush. Unlike that in the location, a former owner cannot replace it with an older one.
 	LogEnd span `json:"log_end"`
+	// Announced is the end of the last flush that has begun. It is stored before that flush writes, so the log never ends after it,
+	// unless the cluster has returned to an older copy of its directories.
+	Announced uint64 `json:"announced,omitempty"`
 	// Earliest is the timestamp from which every one up to the end of the log can be restored.
 	Earliest uint64 `json:"earliest,omitempty"`
 	// LastFull is the timestamp of the newest full backup.
