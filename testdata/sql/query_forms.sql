@@ -356,3 +356,15 @@ CALL kills(2000000000);
 ----
 OK, 0 rows affected
 ERROR 1094
+
+# A locking clause after the parentheses does not hide the inner WITH clause.
+sql
+WITH c AS (SELECT 1 AS k) (WITH c AS (SELECT 2 AS k) SELECT k FROM c) FOR UPDATE;
+WITH c AS (SELECT 1 AS k) (WITH d AS (SELECT 3 AS k) SELECT k FROM d) LOCK IN SHARE MODE;
+WITH c AS (SELECT 1 AS k) (WITH c AS (SELECT 4 AS k) SELECT k FROM c) INTO @inner;
+SELECT @inner
+----
+2
+3
+no rows
+4

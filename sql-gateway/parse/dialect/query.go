@@ -22,7 +22,7 @@ func (r *rewriter) nestedWith(i int) {
 	if !r.Match(i-2, ") (") || r.Word(r.PreviousOf(i-2, "(")-1) != "as" {
 		return
 	}
-	if end := r.ClosingParen(i-1) + 1; end > 0 && r.Match(end, ")|;|$") {
+	if end := r.ClosingParen(i-1) + 1; end > 0 && r.Match(end, ")|;|$|for|lock|into") { // see enclosedLock
 		r.set(end-1, end, ") LIMIT "+noLimit)
 	}
 }
