@@ -130,7 +130,7 @@ var statementRules = []struct {
 				strings.Contains(d.sql, "INTO v") && g.usageOf(d.sources).named.overlaps(d.targets)
 		}},
 	{&rule{"generated from a replaced NULL",
-		"After a BEFORE trigger, MySQL computes a stored column from the NULL that it then replaces by the implicit default."},
+		"After a BEFORE trigger, MySQL computes a column or an index entry from the NULL that it then replaces by the default."},
 		func(g *generator, d *draft, _ usage) bool {
 			return g.judged && slices.ContainsFunc(g.tablesOf(d.targets), func(t *relation) bool {
 				return d.inserts && d.sources != "" && computesFromPendingNull(t, "INSERT", t.columns) ||
@@ -258,9 +258,11 @@ func (r *relation) firesBefore(event string) bool {
 }
 
 func computesFromPendingNull(t *relation, event string, written []*column) bool {
-	return t.firesBefore(event) && slices.ContainsFunc(t.columns, func(derived *column) bool {
-		return slices.ContainsFunc(written, func(c *column) bool { return c.notNull && mentions(derived.expression, c.name) })
-	})
+	readsPending := func(expression string) bool {
+		return slices.ContainsFunc(written, func(c *column) bool { return c.notNull && mentions(expression, c.name) })
+	}
+	return t.firesBefore(event) && (slices.ContainsFunc(t.columns, func(c *column) bool { return readsPending(c.expression) }) ||
+		slices.ContainsFunc(t.indexes, func(ix index) bool { return strings.HasPrefix(ix.parts, "(") && readsPending(ix.parts) }))
 }
 
 func sortsByVirtualColumn(t source, selection string) bool {
