@@ -20,6 +20,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
+	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
@@ -35,21 +36,29 @@ type programHost struct {
 	routine string // the qualified name of the running procedure
 	// outer is the statement that invoked the trigger or function. It is nil for procedures and events.
 	outer *execution
-	// convertExec and evalExec are executions that run no statement. convertExec converts values by the rules of INSERT, and
-	// evalExec evaluates expressions by the rules of a query.
-	convertExec, evalExec *execution
-	plan                  *bind.Context // of convertExec
+	ctx   context.Context
+	// converter is nil until a value is converted; see conversion.
+	converter *execution
 }
 
 var _ interpreter.Host = (*programHost)(nil)
 
 func (s *Session) programHost(ctx context.Context, w *wire.Writer, outer *execution) *programHost {
 	s.admission.markIrreversible() // a program may change variables and take user-level locks
-	h := &programHost{s: s, w: w, outer: outer}
-	h.convertExec = s.newExecution(ctx, &statement{node: &ast.InsertStmt{}}, new(measurement), nil, 1)
-	h.evalExec = s.newExecution(ctx, &statement{node: &ast.DoStmt{}}, new(measurement), nil, 1)
-	h.plan = h.convertExec.planContext()
-	return h
+	return &programHost{s: s, ctx: ctx, w: w, outer: outer}
+}
+
+// idleExecution returns an execution that runs no statement. It has the current settings and the rules of a statement like node.
+func (h *programHost) idleExecution(node ast.StmtNode) *execution {
+	return h.s.newExecution(h.ctx, &statement{node: node}, new(measurement), nil, 1)
+}
+
+// conversion returns the execution that converts values by the rules of INSERT, in the current SQL mode and time zone.
+func (h *programHost) conversion() *execution {
+	if e := h.converter; e == nil || e.expr.SQLMode != planner.ExprMode(h.s.parser.mode) || e.expr.Location != h.s.location {
+		h.converter = h.idleExecution(&ast.InsertStmt{})
+	}
+	return h.converter
 }
 
 // bind returns the statement for q, with the values of the variables that it reads as parameters. It prepares q on first use.
@@ -240,9 +249,10 @@ func (h *programHost) Convert(_ context.Context, to *program.Variable, v interpr
 	if v.Kind() == datum.Int64 && to.Type.Tp == column.TypeLongLong && to.Type.Flag&column.FlagUnsigned == 0 {
 		return interpreter.Value{Datum: v.Datum, Type: to.Type}, nil
 	}
-	converter := convert.New(h.plan.Expr, h.plan.Vars, h.s.parser.mode.HasStrictMode())
+	e := h.conversion()
+	converter := convert.New(&e.expr, functions{e}, h.s.parser.mode.HasStrictMode())
 	d, err := convert.Variable(converter, to.Name, to.Type, v.Datum, v.Type)
-	h.convertExec.collectWarnings()
+	e.collectWarnings()
 	return interpreter.Value{Datum: d, Type: to.Type}, err
 }
 

@@ -54,10 +54,11 @@ func (h *programHost) evalPure(q *program.SQL, args []interpreter.Value, assigne
 	}
 	k, ok := q.Kept.(*pureExpr)
 	if !ok || k.settings != settings || !slices.EqualFunc(args, k.types, hasType) {
-		k = &pureExpr{settings: settings, ctx: h.evalExec.expr, warnings: expr.Warnings{Limit: maxWarnings}}
+		e := h.idleExecution(&ast.DoStmt{})
+		k = &pureExpr{settings: settings, ctx: e.expr, warnings: expr.Warnings{Limit: maxWarnings}}
 		k.ctx.Warnings, k.ctx.Err = &k.warnings, nil
 		var err error
-		if k.argumentExpr, err = compileOverArguments(h.evalExec.planContext(), q.Expr, args, &k.ctx); err != nil {
+		if k.argumentExpr, err = compileOverArguments(e.planContext(), q.Expr, args, &k.ctx); err != nil {
 			return interpreter.Value{}, err
 		}
 		q.Kept = k

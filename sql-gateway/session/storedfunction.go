@@ -68,12 +68,8 @@ func (f functions) CallStored(name string, args []datum.Datum, types []*tipb.Fie
 		}
 	}
 	var out interpreter.Value
-	callerMode := s.parser.mode
 	err = f.e.runNested("function", func() error {
 		return s.runAs(&r.Origin, r.DB, r.Security == "DEFINER", func() (err error) {
-			if s.parser.mode != callerMode {
-				host = s.programHost(ctx, nil, f.e)
-			}
 			out, err = interpreter.Run(ctx, p, host, frame)
 			return err
 		})

@@ -11,3 +11,18 @@ OK, 0 rows affected
 OK, 0 rows affected
 OK, 0 rows affected
 2020-01-01 03:00:00, 2020-01-01 03:00:00, 2020-01-01 03:00:00, 2020-01-01 00:00:00
+
+# The variables and expressions of a procedure follow its own SQL mode, and the time zone that it has set.
+sql
+SET @mode = @@sql_mode, sql_mode = 'STRICT_TRANS_TABLES,NO_UNSIGNED_SUBTRACTION';
+CREATE PROCEDURE own_settings(u INT UNSIGNED) BEGIN DECLARE d DATE; DECLARE n INT; DECLARE v TEXT; SET
+  d = '0000-00-00', n = u - 5; SET time_zone = '+03:00'; SET v = FROM_UNIXTIME(u); SET @out = CONCAT_WS(' ', d, n, v); END;
+SET sql_mode = @mode;
+CALL own_settings('1');
+SELECT @out;
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+0000-00-00 -4 1970-01-01 03:00:01
