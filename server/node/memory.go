@@ -42,9 +42,9 @@ func (o *StoreOptions) memory() storeMemory {
 	}
 	m.dataMemTable, m.logMemTable = memTable(12), memTable(48)
 	// The garbage collector visits each entry of the version cache, so a large store gives it a smaller part.
-	m.versions = cmp.Or(m.fixed[cachebudget.Rows]/8, min(total/32, max(total/96, 32<<20)))
-	if m.fixed[cachebudget.Rows] > 0 {
-		m.fixed[cachebudget.Rows] -= m.versions
+	m.versions = min(total/32, max(total/96, 32<<20))
+	if size := m.fixed[cachebudget.Rows]; size > 0 {
+		m.versions = max(size/8, 1)
 	}
 	if m.deltas = o.Columns.DeltaMax; m.fixed[cachebudget.Columns] == 0 {
 		m.deltas = cmp.Or(m.deltas, total/5)
@@ -81,8 +81,10 @@ func (s *Store) balanceCaches(ctx context.Context) {
 // limitCaches measures the store's memory and applies the limits of its caches.
 func (s *Store) limitCaches(rebalance bool) {
 	data, log, columns := s.data.Memory(), s.logs.Memory(), s.columns.Memory()
-	held := data.MemTables + data.Versions + log.MemTables + log.Blocks + columns.Held
-	s.budget.SetHeld(held + s.limits.memoryCut.Load())
+	s.budget.SetHeld(cachebudget.Held{
+		Within: [2]int64{cachebudget.Rows: data.Versions, cachebudget.Columns: columns.Held},
+		Other:  data.MemTables + log.MemTables + log.Blocks + s.limits.memoryCut.Load(),
+	})
 	if rebalance {
 		s.budget.Rebalance([2]cachebudget.Usage{
 			cachebudget.Rows:    {Bytes: data.Blocks, Missed: data.Missed},

@@ -20,7 +20,8 @@ func TestStoreMemoryFitsBudget(t *testing.T) {
 
 func TestConfiguredCachesAreFixed(t *testing.T) {
 	m := (&StoreOptions{MemoryBytes: 1 << 30, CacheBytes: 80 << 20, Columns: columnar.Options{CacheMax: 40 << 20}}).memory()
-	require.EqualValues(t, 80<<20, m.fixed[cachebudget.Rows]+m.versions)
+	require.EqualValues(t, 80<<20, m.fixed[cachebudget.Rows])
+	require.EqualValues(t, 10<<20, m.versions)
 	require.EqualValues(t, 40<<20, m.fixed[cachebudget.Columns])
 	require.Equal(t, m.fixed, [2]int64{m.blocks, m.columns})
 }

@@ -5,7 +5,8 @@
 // Memory moves to the cache whose recent misses have cost more:
 //
 //   - never more than that cache has missed, so a store whose data fits does not grow;
-//   - at once if the other cache does not use it, and otherwise by 1/64 in each Rebalance, so a short burst evicts little.
+//   - at once if the other cache does not use it, and otherwise by at most 1/64 in each Rebalance, so a short burst evicts little;
+//   - in smaller steps as the costs approach each other. They follow a move with a delay, so equal steps would overshoot.
 //
 // When both caches are too small, the boundary settles where their misses cost the same. Any other division has at least that cost
 // in one cache, so the total is at most twice the optimum. No cache has to estimate its hit rate at another size.
@@ -15,6 +16,7 @@
 package cachebudget
 
 import (
+	"cmp"
 	"sync/atomic"
 
 	"github.com/scree-db/scree/internal/invariants"
@@ -50,7 +52,8 @@ var missCost = [2]float64{Rows: 4, Columns: 1}
 type Options struct {
 	// Total is the memory for both caches and for all that is taken first.
 	Total int64
-	// Fixed has the size of each cache that does not share, and 0 for the others. Such a cache yields only to Borrowed.
+	// Fixed has the size of each cache that does not share, and 0 for the others. Such a cache yields only to Borrowed, and to
+	// Held.Within.
 	Fixed [2]int64
 	// Borrowed returns the bytes that the rest of the process uses at the expense of the caches. It must not block.
 	Borrowed func() int64
@@ -67,7 +70,7 @@ type Usage struct {
 // Budget holds the limits of the caches. One goroutine calls Rebalance; the other methods are safe for concurrent use.
 type Budget struct {
 	opts     Options
-	held     atomic.Int64 // see SetHeld
+	held     atomic.Pointer[Held]
 	rowParts atomic.Int64 // within [leastParts, parts-leastParts]
 	demands  [2]demand    // owned by Rebalance
 }
@@ -83,18 +86,26 @@ type demand struct {
 func New(o Options) *Budget {
 	b := &Budget{opts: o}
 	b.rowParts.Store(startParts)
+	b.SetHeld(Held{})
 	return b
 }
 
-// SetHeld records the memory that the store itself holds outside the two caches.
-func (b *Budget) SetHeld(bytes int64) { b.held.Store(bytes) }
+// Held is the memory that the store itself holds besides the cached blocks.
+type Held struct {
+	// Within is what counts against the size of each cache if that is fixed, such as the deltas of columns.
+	Within [2]int64
+	Other  int64
+}
+
+// SetHeld records the memory that is taken first.
+func (b *Budget) SetHeld(h Held) { b.held.Store(&h) }
 
 // Limit returns how many bytes a cache may hold now.
 func (b *Budget) Limit(c Cache) int64 {
 	borrowed := b.opts.Borrowed()
 	switch size := b.opts.Fixed[c]; {
 	case size > 0:
-		return max(size-borrowed, size/leastShare)
+		return max(size-b.held.Load().Within[c]-borrowed, size/leastShare)
 	case b.opts.Fixed[c.other()] > 0:
 		return b.shared(borrowed)
 	}
@@ -103,8 +114,9 @@ func (b *Budget) Limit(c Cache) int64 {
 
 // shared returns the memory of the caches whose size is not fixed.
 func (b *Budget) shared(borrowed int64) int64 {
-	o := &b.opts
-	return max(o.Total-o.Fixed[Rows]-o.Fixed[Columns]-b.held.Load()-borrowed, o.Total/leastShare, 1)
+	o, h := &b.opts, b.held.Load()
+	taken := cmp.Or(o.Fixed[Rows], h.Within[Rows]) + cmp.Or(o.Fixed[Columns], h.Within[Columns]) + h.Other
+	return max(o.Total-taken-borrowed, o.Total/leastShare, 1)
 }
 
 func (b *Budget) partsOf(c Cache) int64 {
@@ -125,7 +137,9 @@ func (b *Budget) Rebalance(usage [2]Usage) {
 		limit := shared * float64(b.partsOf(c)) / parts
 		free[c] = max(limit-float64(usage[c].Bytes), 0)
 		// The block cache also misses while it has room, when it first reads a block. The columnar cache reports no such misses.
-		b.demands[c].record(usage[c].Missed, missCost[c], c == Columns || free[c] <= limit/8)
+		// Misses of more than the whole limit are not first reads: the block cache has shards, and refuses a larger block.
+		d := &b.demands[c]
+		d.record(usage[c].Missed, missCost[c], c == Columns || free[c] <= limit/8 || float64(usage[c].Missed-d.missed) > limit)
 	}
 	to := Rows
 	if b.demands[Columns].cost > b.demands[Rows].cost {
@@ -133,7 +147,8 @@ func (b *Budget) Rebalance(usage [2]Usage) {
 	}
 	from, d := to.other(), &b.demands[to]
 	d.wanted = min(d.wanted, shared)
-	moved := min(int64(d.wanted/shared*parts), max(int64(free[from]/shared*parts), stepParts), b.partsOf(from)-leastParts)
+	step := stepParts * (1 - b.demands[from].cost/max(d.cost, 1))
+	moved := min(int64(d.wanted/shared*parts), int64(max(free[from]/shared*parts, step)), b.partsOf(from)-leastParts)
 	d.wanted -= float64(moved) * shared / parts
 	if to == Columns {
 		moved = -moved

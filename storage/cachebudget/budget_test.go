@@ -76,12 +76,38 @@ func TestBurstEvictsLittle(t *testing.T) {
 	require.Equal(t, 0.875-1.0/64, m.share(Columns))
 }
 
+// The block cache grows if it reads a block again and again that is too large for its shards, although it stays empty.
+func TestRefusedBlocksGrowTheCache(t *testing.T) {
+	m := newModel([2]int64{})
+	m.Rebalance([2]Usage{Rows: {Missed: total / 4}})
+	require.Equal(t, 0.375, m.share(Rows))
+}
+
+// Under steady loads that do not fit, the boundary settles.
+func TestBoundarySettles(t *testing.T) {
+	for _, loads := range [][2]load{
+		{{2 * total, total / 16}, {2 * total, total / 4}},
+		{{total / 2, total}, {total, total}},
+		{{100 * total, total / 256}, {total / 2, total}},
+		{{total / 4, total / 4}, {100 * total, total / 64}},
+	} {
+		m := newModel([2]int64{})
+		m.run(600, loads[Rows], loads[Columns])
+		low, high := 1.0, 0.0
+		for range 600 {
+			m.run(1, loads[Rows], loads[Columns])
+			low, high = min(low, m.share(Rows)), max(high, m.share(Rows))
+		}
+		require.Less(t, high-low, 0.1, "%v: from %f to %f", loads, low, high)
+	}
+}
+
 func TestLimitsStayWithinTotal(t *testing.T) {
 	random, m := rand.New(rand.NewPCG(1, 2)), newModel([2]int64{})
 	anyLoad := func() load { return load{random.Int64N(2 * total), random.Int64N(total) >> random.IntN(20)} }
 	for range 2000 {
 		held := random.Int64N(total / 2)
-		m.SetHeld(held)
+		m.SetHeld(Held{Within: [2]int64{held / 4, held / 4}, Other: held - held/4*2})
 		m.borrowed = random.Int64N(total)
 		m.run(random.IntN(40), anyLoad(), anyLoad())
 		require.LessOrEqual(t, m.Limit(Rows)+m.Limit(Columns), max(total-held-m.borrowed, total/leastShare))
@@ -95,10 +121,15 @@ func TestFixedSize(t *testing.T) {
 		var fixed [2]int64
 		fixed[c] = total / 4
 		m, large := newModel(fixed), load{4 * total, total}
-		m.SetHeld(total / 4)
+		m.SetHeld(Held{Other: total / 4})
 		m.run(100, large, large)
 		require.Equal(t, [2]float64{0.25, 0.5}, [2]float64{m.share(c), m.share(c.other())})
 		m.borrowed = total / 8
 		require.Equal(t, [2]float64{0.125, 0.375}, [2]float64{m.share(c), m.share(c.other())})
+
+		held := Held{Other: total / 4}
+		held.Within[c] = total / 16
+		m.SetHeld(held)
+		require.Equal(t, [2]float64{0.0625, 0.375}, [2]float64{m.share(c), m.share(c.other())}, "only its own cache pays")
 	}
 }
