@@ -140,7 +140,7 @@ func (m *Manager) loadJobs(spaces map[KeySpace]*spaceState, proceed func() bool)
 		s, all := spaces[space], space.bounds()
 		segments := m.store.Segments(all.Start, all.End)
 		rank, share, rowsMin := rankLoad, shareSpare, m.opts.RowsMin
-		if s.isScanned(now) || len(s.indexes) > 0 {
+		if s.isInUse(now) {
 			rank, share = rankScannedLoad, shareScanned
 		}
 		if len(segments) > 0 {

@@ -77,6 +77,12 @@ func (s *spaceState) isScanned(now time.Time) bool {
 	return s != nil && (now.Sub(s.scanned) < ScannedFor || now.Sub(s.scannedElsewhere) < ScannedFor)
 }
 
+// isInUse reports whether the segments of a key space must stay attached and merged. Searches of a vector index count as scans at
+// all times, because only merged rows are in the index.
+func (s *spaceState) isInUse(now time.Time) bool {
+	return s != nil && (s.isScanned(now) || len(s.indexes) > 0)
+}
+
 // suspendedFor is how long segments that are not being scanned stay detached. Attaching them reads the row store, and their
 // deltas would not fit.
 const suspendedFor = time.Hour

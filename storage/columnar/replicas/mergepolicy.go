@@ -28,7 +28,8 @@ import (
 //
 // Changes cause a merge of a segment that is not being scanned only by the size rule. Under memory pressure such a segment is
 // detached instead, unless that rule applies and the store is idle. An idle store attaches it again, to find out. If the
-// deltas still do not fit, their key space stays detached for suspendedFor.
+// deltas still do not fit, their key space stays detached for suspendedFor. A key space with a vector index is never detached,
+// and the idle rule applies to it.
 const (
 	urgentLoad = 0.5
 
@@ -99,10 +100,10 @@ func (m *Manager) mergeJobs(spaces map[KeySpace]*spaceState) (jobs []job) {
 func (p *mergePolicy) classify(g *columnar.SegmentInfo, s *spaceState) (rank jobRank, share int, due bool) {
 	changed := max(g.DeltaRows, g.DeltaValues-g.DeltaLocks)
 	part := float64(changed) / float64(max(g.Rows, p.m.store.SegmentRows()/rowsMinDivisor, 1))
-	quiet, scanned := changed == 0 || p.isQuiet(g), s.isScanned(p.now)
+	quiet, scanned, inUse := changed == 0 || p.isQuiet(g), s.isScanned(p.now), s.isInUse(p.now)
 	stagger := 1 + float64(crc32.ChecksumIEEE(g.Start))/math.MaxUint32
 	switch {
-	case p.urgent && !scanned && !p.idle && changed+g.DeltaLocks > 0, p.urgent && !scanned && changed > 0 && part < unscannedSizeShare:
+	case p.urgent && !inUse && !p.idle && changed+g.DeltaLocks > 0, p.urgent && !inUse && changed > 0 && part < unscannedSizeShare:
 		return rankDetach, shareFull, true
 	case p.urgent && changed > 0:
 		return rankUrgentMerge, shareFull, true
@@ -111,7 +112,7 @@ func (p *mergePolicy) classify(g *columnar.SegmentInfo, s *spaceState) (rank job
 	case scanned && part >= trickleShare*stagger:
 		return rankOptionalMerge, shareSpare, p.optional
 	}
-	outdated := scanned && changed > 0 || g.Clipped || g.OldFormat || s != nil && len(missing(g.Columns, s.columns)) > 0
+	outdated := inUse && changed > 0 || g.Clipped || g.OldFormat || s != nil && len(missing(g.Columns, s.columns)) > 0
 	return rankOptionalMerge, shareSpare, outdated && quiet && p.idle && p.optional && g.DeltaLocks == 0
 }
 

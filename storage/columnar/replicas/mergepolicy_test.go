@@ -24,6 +24,7 @@ func TestMergeRules(t *testing.T) {
 	type segment = columnar.SegmentInfo
 	for name, c := range map[string]struct {
 		g                                 segment
+		indexed                           bool
 		scanned, pressure, idle, noBudget bool
 		quiet                             time.Duration
 		want                              *merge
@@ -48,12 +49,18 @@ func TestMergeRules(t *testing.T) {
 		"idle, no budget":         {g: segment{DeltaRows: 1}, scanned: true, idle: true, quiet: quietTime, noBudget: true},
 		"idle, locked":            {g: segment{DeltaRows: 1, DeltaLocks: 1}, scanned: true, idle: true, quiet: quietTime},
 		"quiet, but busy":         {g: segment{DeltaRows: 1}, scanned: true, quiet: quietTime},
+		"idle, indexed":           {g: segment{DeltaRows: 1}, indexed: true, idle: true, quiet: quietTime, want: optional},
+		"urgent, idle, indexed":   {g: segment{DeltaRows: 1}, indexed: true, pressure: true, idle: true, want: urgent},
+		"urgent, indexed":         {g: segment{DeltaRows: 1}, indexed: true, pressure: true, want: urgent},
 		"idle, clipped":           {g: segment{Clipped: true}, idle: true, want: optional},
 		"idle, unused column":     {g: segment{Columns: []columnar.ColumnKey{"dropped"}}, idle: true, want: optional},
 	} {
 		now, s := time.Unix(1e9, 0), new(spaceState)
 		if c.scanned {
 			s.scanned = now
+		}
+		if c.indexed {
+			s.indexes = make([]columnar.VectorIndex, 1)
 		}
 		if c.g.Rows == 0 {
 			c.g.Rows = rows
