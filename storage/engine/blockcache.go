@@ -208,13 +208,16 @@ func (i *iterator) beginScan() {
 // reportToCache ends the iterator's scan, or records its cache miss. It is called when the iterator closes.
 func (i *iterator) reportToCache() {
 	loaded := int64(loadedBytes(i.it))
-	if loaded > 0 && (i.prefix || !i.scans && loaded < scanBytes) {
-		i.cache.lookedUp.Add(loaded)
-	}
 	switch {
 	case i.scans:
+		if i.prefix { // only its first look-ups could fill the cache
+			i.cache.lookedUp.Add(min(loaded, scanBytes))
+		}
 		i.cache.endScan()
 	case loaded > 0:
+		if i.prefix || loaded < scanBytes {
+			i.cache.lookedUp.Add(loaded)
+		}
 		i.cache.recordMiss(loaded)
 	}
 }

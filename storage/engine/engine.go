@@ -78,6 +78,8 @@ func openOnce(dir string, o Options) (*Engine, error) {
 	e.options.Cache = e.cache.Cache
 	e.options.EventListener = e.events()
 	e.options.Lock = lock
+	policy := new(spanPolicy)
+	e.options.Experimental.SpanPolicyFunc = policy.at
 	e.compactions = newCompactions()
 	e.options.Experimental.CompactionScheduler = e.compactions
 	if err := e.removeIngestLeftovers(); err != nil {
@@ -85,6 +87,9 @@ func openOnce(dir string, o Options) (*Engine, error) {
 	}
 	if e.db, err = pebble.Open(dir, e.options); err != nil {
 		return nil, errors.Join(fmt.Errorf("open storage engine in %s: %w", dir, err), lock.Close())
+	}
+	if !o.Uncompressed {
+		policy.db.Store(e.db)
 	}
 	if !o.LateCompactions {
 		e.StartCompactions()

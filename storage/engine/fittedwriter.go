@@ -7,19 +7,18 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 )
 
-// fittedBlockBytes are the block sizes among which a fittedWriter chooses, in ascending order.
-var fittedBlockBytes = [...]int{8<<10 - blockOverhead, blockBytes, 32 << 10}
-
 const (
+	// largeBlockBytes is the size of the blocks of rows that need it to compress well.
+	largeBlockBytes = 32<<10 - blockOverhead
 	// fitAfterBytes is the size from which a table is worth the trials, each of which writes trialBytes of it.
-	fitAfterBytes = 512 << 10
-	trialBytes    = 64 << 10
-	// fitLossPercent is how much larger than with the largest blocks a table may become.
+	fitAfterBytes = 256 << 10
+	trialBytes    = 60 << 10
+	// fitLossPercent is how much larger than with large blocks a table may become.
 	fitLossPercent = 3
 )
 
-// fittedWriter writes a table to ingest with the smallest blocks that cost next to no space: small ones for rows that hardly
-// compress, large ones for rows that resemble their neighbours. It holds back the first pairs and tries each size on them.
+// fittedWriter writes a table to ingest with blocks that cost next to no space: the usual ones for rows that hardly compress,
+// large ones for rows that resemble their neighbours. It holds back the first pairs and tries both sizes on them.
 //
 // It is not safe for concurrent use. An error for keys that are out of order may come from a later call, at the latest from Close.
 type fittedWriter struct {
@@ -54,18 +53,12 @@ func (f *fittedWriter) Set(key, value []byte) error {
 
 // fit chooses the block size.
 func (f *fittedWriter) fit() error {
-	last := len(fittedBlockBytes) - 1
-	least, err := f.trial(fittedBlockBytes[last])
-	if err != nil {
-		return err
+	usual, usualErr := f.trial(blockBytes)
+	large, largeErr := f.trial(largeBlockBytes)
+	if usual*100 > large*(100+fitLossPercent) {
+		f.options.BlockSize = largeBlockBytes
 	}
-	for _, f.options.BlockSize = range fittedBlockBytes[:last] {
-		if size, err := f.trial(f.options.BlockSize); err != nil || size*100 <= least*(100+fitLossPercent) {
-			return err
-		}
-	}
-	f.options.BlockSize = fittedBlockBytes[last]
-	return nil
+	return errors.Join(usualErr, largeErr)
 }
 
 // trial returns the size of a table of the first pairs.

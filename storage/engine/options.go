@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"log/slog"
-	"math"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -69,7 +68,7 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// pebbleOptions are the options of the database; the caller adds the directory lock.
+// pebbleOptions are the options of the database; the caller adds the directory lock and the span policy.
 func (o Options) pebbleOptions() *pebble.Options {
 	po := &pebble.Options{
 		FS:                          frugalFS{&pacedFS{o.FS, o.Pace}},
@@ -85,21 +84,10 @@ func (o Options) pebbleOptions() *pebble.Options {
 		Logger:                      pebbleLogger{o.Logger},
 	}
 	o.shapeLevels(po)
-	po.Experimental.SpanPolicyFunc = splitAtFamilies
 	po.Experimental.EnableColumnarBlocks = func() bool { return true }
 	// An ingested table joins the queue of memtables only by way of the write-ahead log.
 	po.Experimental.DisableIngestAsFlushable = func() bool { return o.DisableWAL }
 	return po
-}
-
-// splitAtFamilies gives each family tables of its own. Families are written side by side, so tables that held several
-// would overlap with all others: rows that arrive in the order of their keys, whose tables can go down the levels as they
-// are, would be rewritten on each.
-func splitAtFamilies(start []byte) (policy pebble.SpanPolicy, end []byte, err error) {
-	if len(start) > 0 && start[0] < math.MaxUint8 {
-		end = []byte{start[0] + 1}
-	}
-	return policy, end, nil
 }
 
 // pebbleLogger passes Pebble's own messages on.

@@ -10,7 +10,8 @@ import (
 
 const (
 	// blockBytes is the size of the blocks that flushes and compactions write. A look-up that misses the cache reads and expands a
-	// whole block. Half the size would save it little more time, and would cost typical rows an eighth of their compression.
+	// whole block. Half the size would cost typical rows a tenth of their compression, and make a scan a quarter slower.
+	// Pebble allocates each block that a scan reads, and enters it in the cache.
 	blockBytes = 16<<10 - blockOverhead
 	// blockOverhead leaves room for Pebble's header of a cached block, within the same size class of Go's allocator.
 	blockOverhead = 512
@@ -18,12 +19,14 @@ const (
 	filterBitsKey = 10
 
 	// The base level is the first below level 0. It holds baseMemTables memtables, within these bounds.
-	baseMemTables              = 8
+	baseMemTables              = 4
 	baseBytesMin, baseBytesMax = 16 << 20, 128 << 20
 	// baseTables is the number of tables in a full base level. Their size doubles from level to level.
 	baseTables = 8
 	// sublevelsMax bounds the flushes that level 0 collects. A read may have to search each of them.
-	sublevelsMax = 4
+	sublevelsMax = 2
+	// sublevelsBehind is how many more it may have before a second compaction starts.
+	sublevelsBehind = 2
 )
 
 // shapeLevels sizes the levels in proportion to the memtables.
@@ -39,6 +42,7 @@ func (o Options) shapeLevels(po *pebble.Options) {
 	}
 	po.LBaseMaxBytes = base
 	po.L0CompactionThreshold = 2 * int(sublevels) // Pebble counts each sublevel twice
+	po.Experimental.L0CompactionConcurrency = int(sublevels) + sublevelsBehind
 	// A flush makes one table of each family: a single table that overlaps with nothing moves down as it is, several are
 	// rewritten.
 	po.FlushSplitBytes, po.TargetFileSizes[0] = 2*o.MemTableBytes, o.MemTableBytes
@@ -54,18 +58,4 @@ func (o Options) shapeLevels(po *pebble.Options) {
 			Compression:    func() *sstable.CompressionProfile { return compression },
 		}
 	}
-}
-
-// compression returns the profile of a level. The bottom level has most of the data and is rewritten least often, so it searches
-// longer for matches. That recovers the space that small blocks lose.
-func (o Options) compression(bottom bool) *sstable.CompressionProfile {
-	if o.Uncompressed {
-		return sstable.NoCompression
-	}
-	profile := *sstable.FastestCompression
-	if bottom && profile.UsesMinLZ() { // Snappy, on arm64, has no levels
-		const minLZBalanced = 2
-		profile.DataBlocks.Level, profile.ValueBlocks.Level = minLZBalanced, minLZBalanced
-	}
-	return &profile
 }

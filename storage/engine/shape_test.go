@@ -33,7 +33,7 @@ func TestIngestedBlocksFitTheRows(t *testing.T) {
 		_, err := random.Read(values[i][:])
 		require.NoError(t, err)
 	}
-	for distinct, want := range map[int]int{rows: fittedBlockBytes[0], 20: fittedBlockBytes[2]} {
+	for distinct, want := range map[int]int{rows: blockBytes, 20: largeBlockBytes} {
 		e := openTables(t, vfs.NewMem())
 		w := e.NewTableWriter()
 		for i := range rows {
