@@ -24,8 +24,8 @@ type blockCache struct {
 	measureMemTables func() int64
 	memTables        atomic.Int64 // last result of measureMemTables
 
-	limit    atomic.Int64 // for blocks; changed with mu held
-	lookedUp atomic.Int64 // bytes that iterators have loaded for look-ups; see Memory.Missed
+	limit  atomic.Int64 // for blocks; changed with mu held
+	wanted atomic.Int64 // the iterators' part of Memory.Missed
 
 	mu            sync.Mutex
 	scans         int
@@ -149,8 +149,8 @@ func (e *Engine) LimitCache(bytes int64) { e.cache.setLimit(bytes) }
 type Memory struct {
 	Blocks, Versions int64 // in the two caches
 	MemTables        int64 // including those that are about to be allocated
-	// Missed counts the reads from files by look-ups and short scans, since Open. A larger cache would not have served long
-	// scans and compactions.
+	// Missed counts the reads from files that a larger cache might have saved, since Open. It has all of those by look-ups and short
+	// scans, and a part of those by long scans. Compactions and scans that do not fill the cache do not count.
 	Missed int64
 }
 
@@ -158,7 +158,7 @@ type Memory struct {
 func (e *Engine) Memory() Memory {
 	p := e.db.Metrics()
 	m := Memory{
-		Blocks: p.BlockCache.Size, Versions: e.versions.bytes.Load(), MemTables: e.memTableReserveOf(p), Missed: e.cache.lookedUp.Load(),
+		Blocks: p.BlockCache.Size, Versions: e.versions.bytes.Load(), MemTables: e.memTableReserveOf(p), Missed: e.cache.wanted.Load(),
 	}
 	for _, c := range p.CategoryStats {
 		if c.Category.String() == "pebble-get" { // Get has no iterator to ask
@@ -208,18 +208,32 @@ func (i *iterator) beginScan() {
 // reportToCache ends the iterator's scan, or records its cache miss. It is called when the iterator closes.
 func (i *iterator) reportToCache() {
 	loaded := int64(loadedBytes(i.it))
+	if loaded > 0 {
+		i.cache.wanted.Add(i.wantedBytes(loaded))
+	}
 	switch {
 	case i.scans:
-		if i.prefix { // only its first look-ups could fill the cache
-			i.cache.lookedUp.Add(min(loaded, scanBytes))
-		}
 		i.cache.endScan()
 	case loaded > 0:
-		if i.prefix || loaded < scanBytes {
-			i.cache.lookedUp.Add(loaded)
-		}
 		i.cache.recordMiss(loaded)
 	}
+}
+
+// sequentialShare divides the misses of a long scan that fills the cache. They cost less than random ones, and one scan must not
+// claim room for a whole table.
+const sequentialShare = 8
+
+// wantedBytes returns how much of what the iterator has loaded counts for Memory.Missed.
+func (i *iterator) wantedBytes(loaded int64) int64 {
+	switch {
+	case i.scans && i.prefix: // only its first look-ups could fill the cache
+		return min(loaded, scanBytes)
+	case i.scans:
+		return 0
+	case i.prefix || loaded < scanBytes:
+		return loaded
+	}
+	return loaded / sequentialShare
 }
 
 // loadedBytes returns the number of bytes that an iterator has read from files.

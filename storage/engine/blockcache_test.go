@@ -106,7 +106,7 @@ func TestCacheKeepsToLimit(t *testing.T) {
 	require.Greater(t, e.Memory().Blocks, int64(limit+slack))
 }
 
-// Look-ups by iterator and by Get ask for a larger cache. Scans do not.
+// Look-ups by iterator and by Get ask for a larger cache. A long scan asks for less, and only if it fills the cache.
 func TestMissesOfLookUpsAreCounted(t *testing.T) {
 	e := cachedEngine(t)
 	e.LimitCache(1 << 20)
@@ -116,7 +116,8 @@ func TestMissesOfLookUpsAreCounted(t *testing.T) {
 		return e.Memory().Missed - before
 	}
 	require.Zero(t, missed(func() { dump(t, e, storage.IterOptions{CF: storage.CFDefault, NoFillCache: true}) }))
-	require.Zero(t, missed(func() { dump(t, e, storage.IterOptions{CF: storage.CFDefault}) }))
+	long := missed(func() { dump(t, e, storage.IterOptions{CF: storage.CFDefault}) })
+	require.InEpsilon(t, cachedValues*10_000/sequentialShare, long, 0.2)
 	require.Greater(t, missed(func() { readShort(t, e, false) }), int64(cachedBytes))
 	require.Greater(t, missed(func() {
 		for i := range cachedValues {
