@@ -44,12 +44,18 @@ func measureBeyondMemory(ctx context.Context, o *options, w io.Writer, dir strin
 		}
 		head = append(head, r.name())
 	}
+	if len(runs) > 1 {
+		head = append(head, "ratio")
+	}
 	var t table
 	t.head(head...)
 	for i, f := range runs[0].figures {
 		cells := []string{f.name}
 		for _, r := range runs {
-			cells = append(cells, r.figures[i].value)
+			cells = append(cells, r.figures[i].String())
+		}
+		if len(runs) > 1 {
+			cells = append(cells, f.ratio(runs[1].figures[i]))
 		}
 		t.line(cells...)
 	}
@@ -63,12 +69,38 @@ type beyondRun struct {
 	dir     string
 	metrics string // URL; empty for MariaDB
 	db      *sql.DB
-	figures []struct{ name, value string }
+	figures []beyondFigure
 }
 
-func (r *beyondRun) note(name, value string) {
-	log.Printf("%s: %s: %s", r.name(), name, value)
-	r.figures = append(r.figures, struct{ name, value string }{name, value})
+// beyondFigure is a line of the table for one server.
+type beyondFigure struct {
+	name     string
+	decimals int
+	values   []float64 // none if the server has no such figure
+}
+
+func (f beyondFigure) String() string {
+	parts := make([]string, len(f.values))
+	for i, v := range f.values {
+		parts[i] = fixed(v, f.decimals)
+	}
+	return strings.Join(parts, "; ")
+}
+
+// ratio divides the values by those of the peer, up to the first that the peer lacks or that is about 0.
+func (f beyondFigure) ratio(peer beyondFigure) string {
+	const least = 0.05
+	ratios := beyondFigure{decimals: 2}
+	for i := 0; i < len(peer.values) && peer.values[i] >= least; i++ {
+		ratios.values = append(ratios.values, f.values[i]/peer.values[i])
+	}
+	return ratios.String()
+}
+
+func (r *beyondRun) note(name string, decimals int, values ...float64) {
+	f := beyondFigure{name, decimals, values}
+	log.Printf("%s: %s: %s", r.name(), name, f)
+	r.figures = append(r.figures, f)
 }
 
 func (r *beyondRun) run(ctx context.Context, rows int) (err error) {
@@ -109,7 +141,7 @@ func (r *beyondRun) run(ctx context.Context, rows int) (err error) {
 		}
 	}
 	peak, err := peakMemory(r.pid())
-	r.note("peak memory", mib(peak))
+	r.note("peak memory, MiB", 0, float64(peak>>20))
 	return err
 }
 
@@ -130,14 +162,14 @@ func (r *beyondRun) stage(ctx context.Context, name string, n int, work func() e
 	if err != nil {
 		return err
 	}
-	kib := func(bytes float64) string { return fixed(bytes/1024/float64(n), 1) }
-	r.note(name+": µs of CPU", fixed(float64((after.cpu-before.cpu).Microseconds())/float64(n), 0))
-	r.note(name+": KiB read; written", kib(after.read-before.read)+"; "+kib(after.written-before.written))
-	engine := "-"
+	kib := func(bytes float64) float64 { return bytes / 1024 / float64(n) }
+	r.note(name+": µs of CPU", 0, float64((after.cpu-before.cpu).Microseconds())/float64(n))
+	r.note(name+": KiB read; written", 1, kib(after.read-before.read), kib(after.written-before.written))
+	var engine []float64
 	if r.metrics != "" {
-		engine = fixed(busy.depth, 0) + "; " + fixed(after.stalls-before.stalls, 0)
+		engine = []float64{busy.depth, after.stalls - before.stalls}
 	}
-	r.note(name+": tables to search; write stalls", engine)
+	r.note(name+": tables to search; write stalls", 0, engine...)
 	return nil
 }
 
@@ -216,6 +248,6 @@ func (r *beyondRun) noteSpace(when string) error {
 		}
 		return u.addFile(path, entry, err)
 	})
-	r.note("MiB on disk "+when+"; of that, columnar", fmt.Sprintf("%d; %d", u.disk>>20, u.columnar>>20))
+	r.note("MiB on disk "+when+"; of that, columnar", 0, float64(u.disk>>20), float64(u.columnar>>20))
 	return err
 }
