@@ -92,7 +92,7 @@ func New(o Options) *Budget {
 
 // Held is the memory that the store itself holds besides the cached blocks.
 type Held struct {
-	// Within is what counts against the size of each cache if that is fixed, such as the deltas of columns.
+	// Within counts against the size of each cache if that is fixed, such as the deltas of columns.
 	Within [2]int64
 	Other  int64
 }

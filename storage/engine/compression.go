@@ -26,7 +26,7 @@ func (o Options) compression(bottom bool) *sstable.CompressionProfile {
 // the longer search finds only short matches, which double the time to write and to read a block.
 const compressiblePercent = 66
 
-// spanPolicy tells flushes and compactions how to write their tables. It is safe for concurrent use.
+// spanPolicy decides how flushes and compactions write their tables. It is safe for concurrent use.
 type spanPolicy struct {
 	db atomic.Pointer[pebble.DB] // nil while the database is being opened, and if it is not compressed
 }
@@ -44,17 +44,25 @@ func (p *spanPolicy) at(start []byte) (policy pebble.SpanPolicy, end []byte, err
 	return pebble.SpanPolicy{PreferFastCompression: !compressible}, end, err
 }
 
-// isCompressible judges by the first table of the bottom level in a range, which is the one that a compaction rewrites. It reads no
-// file.
+// sampleBytesMin is the size from which a table says something about its neighbours. It also keeps a simulation's small tables
+// independent of their statistics, which Pebble loads in the background.
+const sampleBytesMin = 1 << 20
+
+// isCompressible judges by the first large table of the bottom level in a range, which a compaction from there rewrites. It reads
+// no file.
 func (p *spanPolicy) isCompressible(start, end []byte) (bool, error) {
 	db := p.db.Load()
 	if db == nil {
 		return false, nil
 	}
 	levels, err := db.SSTables(pebble.WithKeyRangeFilter(start, end))
-	if err != nil || len(levels[len(levels)-1]) == 0 {
+	if err != nil {
 		return false, err
 	}
-	t := &levels[len(levels)-1][0]
-	return t.Size*100 <= (t.TableStats.RawKeySize+t.TableStats.RawValueSize)*compressiblePercent, nil
+	for _, t := range levels[len(levels)-1] {
+		if t.Size >= sampleBytesMin {
+			return t.Size*100 <= (t.TableStats.RawKeySize+t.TableStats.RawValueSize)*compressiblePercent, nil
+		}
+	}
+	return false, nil
 }

@@ -19,7 +19,7 @@ func TestBottomLevelCompressionFollowsTheData(t *testing.T) {
 	if !sstable.FastestCompression.UsesMinLZ() {
 		return // there is only one level of compression
 	}
-	const rows, rowBytes = 2000, 192
+	const rows, rowBytes = 24_000, 192
 	for numbers, want := range map[int64]bool{1e11: false, 1e3: true} {
 		e, random := openTables(t, vfs.NewMem()), rand.New(rand.NewPCG(1, 2))
 		for range 2 { // the second compaction rewrites the table of the first
