@@ -204,3 +204,30 @@ OK, 1 rows affected
 ERROR 1452
 OK, 0 rows affected
 0
+
+# A change of the unique key that stands in for the primary key checks all foreign keys of the row, and so notices an orphan.
+sql
+CREATE TABLE keeper (id INT PRIMARY KEY);
+CREATE TABLE stray (id INT NOT NULL, code INT, keeper INT, UNIQUE (code), UNIQUE (id),
+  FOREIGN KEY (keeper) REFERENCES keeper (id));
+SET foreign_key_checks = 0;
+INSERT INTO stray VALUES (1, 1, 7);
+SET foreign_key_checks = 1;
+UPDATE stray SET code = 2;
+UPDATE stray SET id = 2;
+UPDATE IGNORE stray SET id = 2;
+INSERT INTO keeper VALUES (7);
+UPDATE stray SET id = 3;
+SELECT * FROM stray
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 1 rows affected
+OK, 0 rows affected
+OK, 1 rows affected
+ERROR 1452
+OK, 0 rows affected
+OK, 1 rows affected
+OK, 1 rows affected
+3	2	7

@@ -176,14 +176,26 @@ func (tg *target) replaceEntry(ctx context.Context, index int, old, now *Encoded
 	if err := tg.keys.applyToChildren(ctx, index, old, now); err != nil { // texts may differ where their keys do not
 		return err
 	}
+	var err error
 	if moved {
-		if err := tg.keys.checkNew(ctx, index, now, cause); err != nil {
-			return err
-		}
-	} else if bytes.Equal(was.Value, is.Value) {
-		return nil
+		err = tg.keys.checkNew(ctx, index, now, cause)
+	} else if tg.keys != nil && tg.movesImplicitKey(old, now) {
+		err = tg.keys.checkParents(ctx, index, now.row, cause)
+	}
+	if err != nil || !moved && bytes.Equal(was.Value, is.Value) {
+		return err
 	}
 	return tg.env.Txn.Set(is.Key, is.Value)
+}
+
+// movesImplicitKey reports whether a change affects the unique key that InnoDB takes for the primary key of a table without one.
+// InnoDB then writes all index entries again, and so checks all foreign keys of the row.
+func (tg *target) movesImplicitKey(old, now *EncodedRow) bool {
+	if len(tg.handles) > 0 || len(tg.order) < 2 {
+		return false
+	}
+	first := tg.order[1]
+	return tg.rank(tg.indexes[first]) <= 0 && !bytes.Equal(old.entryAt(first).Key, now.entryAt(first).Key)
 }
 
 // sameRow compares two rows value by value; text by bytes, so that a change of case is a change. Virtual columns are
