@@ -2,6 +2,7 @@ package engine
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/cockroachdb/pebble/v2/objstorage"
 	"github.com/cockroachdb/pebble/v2/sstable"
@@ -20,7 +21,7 @@ const (
 // fittedWriter writes a table to ingest with blocks that cost next to no space: the usual ones for rows that hardly compress,
 // large ones for rows that resemble their neighbours. It holds back the first pairs and tries both sizes on them.
 //
-// It is not safe for concurrent use. An error for keys that are out of order may come from a later call, at the latest from Close.
+// It is not safe for concurrent use.
 type fittedWriter struct {
 	to      objstorage.Writable
 	options sstable.WriterOptions
@@ -28,6 +29,7 @@ type fittedWriter struct {
 	w       *sstable.Writer // nil while pairs are held back
 	held    []byte          // keys and values
 	ends    [][2]int        // of each key and value in held
+	last    []byte          // the last key in held
 }
 
 // newTableWriter returns a writer of a table for the bottom level. Its compression is that of flushes, because a client waits.
@@ -37,11 +39,15 @@ func (e *Engine) newTableWriter(to objstorage.Writable) *fittedWriter {
 	return &fittedWriter{to: to, options: o}
 }
 
-// Set adds a pair. The caller may reuse the slices.
+// Set adds a pair, whose key must be greater than the previous one. The caller may reuse the slices.
 func (f *fittedWriter) Set(key, value []byte) error {
 	if f.w != nil {
 		return f.w.Set(key, value)
 	}
+	if len(f.ends) > 0 && f.options.Comparer.Compare(f.last, key) >= 0 {
+		return fmt.Errorf("keys must be added in strictly increasing order: %x, %x", f.last, key)
+	}
+	f.last = append(f.last[:0], key...)
 	f.held = append(append(f.held, key...), value...)
 	f.ends = append(f.ends, [2]int{len(f.held) - len(value), len(f.held)})
 	if len(f.held) < fitAfterBytes {
