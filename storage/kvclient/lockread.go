@@ -48,20 +48,33 @@ func (t *Txn) ReadKnown() {
 	}
 }
 
-// ReadNewestLazily is like ReadNewest, but defers the new timestamp until Get, BatchGet or Scan reads a key that is not locked. A
-// statement that reads only keys that it has locked never needs it. Because all earlier reads were of locked keys, they still hold
-// at the new timestamp. The caller must not read through Snapshot or at ReadTS meanwhile.
+// ReadNewestLazily is like ReadNewest, but defers the new timestamp until Get or BatchGet finds a key that is not locked, or until a
+// Scan. Because all earlier reads were of locked keys, they still hold at the new timestamp. Meanwhile the caller must not read
+// through Snapshot or at ReadTS, and must lock each key whose absence it relies on, as it does when it writes that key.
 func (t *Txn) ReadNewestLazily() {
 	t.ReadKnown()
 	t.lazy = t.pess != nil
 }
 
-// advanceFor fetches the timestamp that ReadNewestLazily has deferred, unless all keys are locked.
-func (t *Txn) advanceFor(ctx context.Context, keys ...[]byte) error {
-	if t.lazy && slices.ContainsFunc(keys, func(k []byte) bool { return t.buf.lockOf(k) == notLocked }) {
-		return t.ReadNewest(ctx)
+// batchGetLazily reads keys from the snapshot after ReadNewestLazily, and fetches the deferred timestamp if that is due.
+func (t *Txn) batchGetLazily(ctx context.Context, keys [][]byte) (found map[string][]byte, err error) {
+	// A serializable transaction cannot try the old timestamp first, because ReadNewest would fail on an outdated read.
+	tried := !t.Serializable()
+	if tried {
+		if found, err = t.snap.BatchGet(ctx, keys); err != nil {
+			return nil, err
+		}
 	}
-	return nil
+	due := slices.ContainsFunc(keys, func(k []byte) bool {
+		return t.buf.lockOf(k) == notLocked && (!tried || found[string(k)] != nil)
+	})
+	if due {
+		err = t.ReadNewest(ctx)
+	}
+	if err != nil || tried && !due {
+		return found, err
+	}
+	return t.snap.BatchGet(ctx, keys)
 }
 
 // LockReadShared is like LockRead, but takes shared locks.

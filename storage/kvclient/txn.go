@@ -135,10 +135,7 @@ func (t *Txn) Get(ctx context.Context, key []byte) ([]byte, error) {
 	if val, ok := t.cachedLockValue(key); ok {
 		return val, nil
 	}
-	if err := t.advanceFor(ctx, key); err != nil {
-		return nil, err
-	}
-	if t.bulk == nil {
+	if t.bulk == nil && !t.lazy {
 		return t.snap.Get(ctx, key)
 	}
 	found, err := t.BatchGet(ctx, [][]byte{key})
@@ -173,10 +170,11 @@ func (t *Txn) BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, e
 	if len(under) == 0 {
 		return own, nil
 	}
-	if err := t.advanceFor(ctx, under...); err != nil {
-		return nil, err
+	get := t.snap.BatchGet
+	if t.lazy {
+		get = t.batchGetLazily
 	}
-	out, err := t.snap.BatchGet(ctx, under)
+	out, err := get(ctx, under)
 	if err != nil {
 		return nil, err
 	}
