@@ -48,9 +48,9 @@ func (t *Txn) ReadKnown() {
 	}
 }
 
-// ReadNewestLazily is like ReadNewest, but defers the new timestamp until Get or BatchGet finds a key that is not locked, or until a
-// Scan. Because all earlier reads were of locked keys, they still hold at the new timestamp. Meanwhile the caller must not read
-// through Snapshot or at ReadTS, and must lock each key whose absence it relies on, as it does when it writes that key.
+// ReadNewestLazily is like ReadNewest, but defers the new timestamp until Get or BatchGet finds a key that is not locked, or
+// until a Scan. Because all earlier reads were of locked keys, they still hold at the new timestamp. Meanwhile the caller must
+// not read through Snapshot or at ReadTS, and must lock each key whose absence it relies on, as it does when it writes that key.
 func (t *Txn) ReadNewestLazily() {
 	t.ReadKnown()
 	t.lazy = t.pess != nil
