@@ -42,3 +42,21 @@ func TestSkipLockedOverJoin(t *testing.T) {
 		assert.Less(t, sumOf(t, scannedRows, got[1]), 2500, "%s\n%s", query, strings.Join(got[1], "\n"))
 	}
 }
+
+// TestExplainAnalyzeLocksRows checks that EXPLAIN ANALYZE locks the rows that the query would return, as its locking clause says.
+func TestExplainAnalyzeLocksRows(t *testing.T) {
+	parallel(t)
+	c := testcluster.Start(t, testcluster.Options{})
+	c.Exec("CREATE TABLE jobs (id INT PRIMARY KEY)", "INSERT INTO jobs VALUES (1), (2), (3), (4)")
+	const next = "SELECT id FROM jobs ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED"
+	var got [][]string
+	for _, query := range []string{next, "EXPLAIN ANALYZE " + next, next} {
+		conn, err := c.DB.Conn(t.Context())
+		require.NoError(t, err)
+		defer conn.Close()
+		got = answers(t, conn, "BEGIN PESSIMISTIC", []string{query})
+	}
+	assert.Equal(t, []string{"3"}, got[0])
+	_, err := c.DB.ExecContext(t.Context(), "EXPLAIN ANALYZE SELECT id FROM jobs FOR UPDATE NOWAIT")
+	require.ErrorContains(t, err, "3572")
+}
