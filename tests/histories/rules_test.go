@@ -150,6 +150,15 @@ var statementRules = []struct {
 			return g.judged && strings.Contains(d.sql, "ORDER BY") && slices.ContainsFunc(g.tablesOf(u.named), unclustered) &&
 				sortsByTwoColumns.MatchString(d.sql)
 		}},
+	{&rule{"virtual index in a snapshot",
+		"After a cascade has updated a row, InnoDB's index on a virtual column may have NULL for it in an older snapshot."},
+		func(g *generator, d *draft, u usage) bool {
+			outdated := g.tablesOf((u.named | u.called) & g.schedule[g.session].outdated)
+			return g.judged && d.kind == query && d.feature != tableContents && slices.ContainsFunc(outdated, func(t *relation) bool {
+				return len(t.foreignKeys) > 0 &&
+					slices.ContainsFunc(t.columns, func(c *column) bool { return c.isVirtual() && t.isIndexed(c) })
+			})
+		}},
 	{&rule{"function below a limit", "The plan decides whether a select list is evaluated for the rows that LIMIT discards."},
 		func(_ *generator, d *draft, u usage) bool {
 			return d.inserts && u.written != 0 && strings.Contains(d.sql, " LIMIT ")
