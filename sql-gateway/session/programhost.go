@@ -303,5 +303,8 @@ func (h *programHost) SetDiagnostics(list []interpreter.Diagnostic) {
 // RowCount implements interpreter.Host.
 func (h *programHost) RowCount() int64 { return h.s.rowCount }
 
+// ResetRowCount implements interpreter.Host.
+func (h *programHost) ResetRowCount() { h.s.rowCount = 0 }
+
 // Zone implements interpreter.Host.
 func (h *programHost) Zone() *time.Location { return h.s.location }

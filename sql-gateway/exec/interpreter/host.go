@@ -43,8 +43,9 @@ type Host interface {
 	// Diagnostics returns the conditions of the last statement, and SetDiagnostics replaces them.
 	Diagnostics() []Diagnostic
 	SetDiagnostics([]Diagnostic)
-	// RowCount returns the value of ROW_COUNT().
+	// RowCount returns the value of ROW_COUNT(), and ResetRowCount sets it to 0.
 	RowCount() int64
+	ResetRowCount()
 	// Zone returns the session's time zone.
 	Zone() *time.Location
 }

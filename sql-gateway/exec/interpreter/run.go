@@ -134,6 +134,9 @@ func (r *interpreter) executeSimple(ctx context.Context, s program.Statement) er
 		if err != nil {
 			return err
 		}
+		if s.To.Kind == program.UserVar { // as in MySQL, this is a SQL statement, and the assignment of a local variable is not
+			r.host.ResetRowCount()
+		}
 		return r.assign(ctx, s.To, v)
 	case *program.Call:
 		return r.call(ctx, s)
