@@ -34,7 +34,7 @@ type importFlags struct {
 // readFlags are the flags that tabular.Options.Set parses.
 var readFlags = []struct{ name, value, usage string }{
 	{"encoding", "", "encoding of the file, such as windows-1251 (default: detected)"},
-	{"separator", "", `field separator; "\t" is a tab, "spaces" any run of spaces (default: detected)`},
+	{"separator", "", `field separator, such as ; or ::, where "\t" is a tab and "spaces" any run of spaces (default: detected)`},
 	{"dialect", "", "quotes, backslashes and NULL: csv, tsv, escaped, outfile, copy or batch (default: detected)"},
 	{"header", "auto", "whether the file has a header row: auto, yes or no"},
 	{"skip-rows", "", "number of rows above the header (default: detected)"},

@@ -132,7 +132,7 @@ func (t *Table) notationFor(c *column, to sqlType) (notation, error) {
 	k := min(candidates.first(), text)
 	p := &c.profiles[k]
 	switch {
-	case to.isBinary() && c.possible.has(hexadecimal) && c.cells.traits&(hasValue|missing) == hasValue && d.separator != 0:
+	case to.isBinary() && c.possible.has(hexadecimal) && c.cells.traits&(hasValue|missing) == hasValue && d.separator != "":
 		return hexadecimal, nil
 	case to.notations == 0, bit && (c.cells.has(controlByte) || k == text && (c.cells.has(binaryString) || d.isDump())):
 		return text, nil // dumps and Parquet files have BIT values as raw bytes
@@ -144,7 +144,7 @@ func (t *Table) notationFor(c *column, to sqlType) (notation, error) {
 		return k, c.errorAt(p.with(hasClock), "%s is a time without a date", p.with(hasClock).example())
 	case k != text:
 		return t.choose(c, candidates)
-	case to.notations == times, to.name == "YEAR", t.options.Decimal == ',' && d.separator != 0: // the server has other rules
+	case to.notations == times, to.name == "YEAR", t.options.Decimal == ',' && d.separator != "": // the server has other rules
 		first := cmp.Or(c.outlier, c.values())
 		return k, c.errorAt(first, "%s is not a valid %s", first.example(), to.name)
 	}

@@ -27,7 +27,7 @@ func (t *Table) checkFiles(out *Column) error {
 			return c.errorAt(f.disputed, "to agree with the other files, %s, but %s has another %s; import the files separately",
 				out.reading(f.disputed), contrary, choices[k].about)
 		}
-		if k != pointNumber || f.dialect.separator != ',' || strings.Contains(f.disputed.value, ",") {
+		if k != pointNumber || f.dialect.separator != "," || strings.Contains(f.disputed.value, ",") {
 			undecided.add([]byte(f.disputed.value), &f.disputed.at)
 		}
 	}

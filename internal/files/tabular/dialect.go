@@ -9,7 +9,7 @@ import (
 
 // dialect holds the rules that split a text into records and cells.
 type dialect struct {
-	separator byte
+	separator string
 	gap       int    // if it is not 0, each run of at least so many spaces is one separator
 	comment   string // begins the lines that are not split
 	// crEnds is true if a carriage return alone ends a line, as in classic Mac OS files. crIsText is true if it is part of a cell
@@ -47,16 +47,16 @@ func (d dialect) isDump() bool { return d.escapes || d.null != "" }
 
 // impliesPoint reports whether the writers of such files use the decimal point.
 func (d dialect) impliesPoint() bool {
-	return d.separator == ',' || d.separator == 0 || d.gap > 0 || d.null == "NULL"
+	return d.separator == "," || d.separator == "" || d.gap > 0 || d.null == "NULL"
 }
 
 var dialects = map[Dialect]dialect{
 	CSV:     {},
-	TSV:     {separator: '\t', noQuotes: true},
+	TSV:     {separator: "\t", noQuotes: true},
 	Escaped: {escapes: true, allEscapes: true, null: `\N`},
-	Batch:   {separator: '\t', noQuotes: true, escapes: true, null: "NULL"},
-	Outfile: {separator: '\t', noQuotes: true, escapes: true, allEscapes: true, null: `\N`},
-	Copy:    {separator: '\t', noQuotes: true, escapes: true, allEscapes: true, null: `\N`, controlEscapes: true, byteEscapes: true},
+	Batch:   {separator: "\t", noQuotes: true, escapes: true, null: "NULL"},
+	Outfile: {separator: "\t", noQuotes: true, escapes: true, allEscapes: true, null: `\N`},
+	Copy:    {separator: "\t", noQuotes: true, escapes: true, allEscapes: true, null: `\N`, controlEscapes: true, byteEscapes: true},
 }
 
 // separatorLine matches a first line such as "sep=;", which Excel writes and reads.
@@ -69,15 +69,15 @@ func (l *layout) detectDialect(ctx context.Context, sample []byte) error {
 	dump, ending := d.noQuotes && d.escapes, sample[len(first):]
 	d.comment, d.crEnds, d.crIsText = o.Comment, !dump && endsLinesWithCR(sample), dump && !bytes.HasPrefix(ending, []byte("\r\n"))
 	if declared := separatorLine.FindSubmatch(first); declared != nil {
-		d.separator = declared[1][0]
+		d.separator = string(declared[1])
 	}
-	if d.separator = cmp.Or(o.Separator, d.separator); d.separator == 0 || o.Spaces {
+	if d.separator = cmp.Or(o.Separator, d.separator); d.separator == "" || o.Spaces {
 		l.detectSeparator(sample)
 	}
-	tabs := d.separator == '\t'
+	tabs := d.separator == "\t"
 	d.keepSpaces = dump || tabs && !bytes.Contains(first, []byte(" \t")) && !bytes.Contains(first, []byte("\t ")) &&
 		!bytes.HasSuffix(first, []byte(" "))
-	l.plain = l.charset == charset{} && (tabs || d.separator == ',') && bytes.HasPrefix(ending, []byte("\n"))
+	l.plain = l.charset == charset{} && (tabs || d.separator == ",") && bytes.HasPrefix(ending, []byte("\n"))
 	if d.keepControls = l.plain; o.Dialect != "" || d.gap > 0 {
 		return nil
 	}

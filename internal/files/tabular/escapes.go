@@ -38,7 +38,7 @@ const (
 // evidence summarizes the backslashes and quotes of a whole file.
 type evidence struct {
 	histogram
-	separator   byte
+	separator   string
 	at          position
 	lines, tabs int // the number of lines, and of tabs in the first
 }
@@ -46,7 +46,7 @@ type evidence struct {
 // detectEscapes reads the whole file to set the rules for backslashes, quotes and NULL, and reports them.
 func (l *layout) detectEscapes(ctx context.Context) error {
 	e := evidence{separator: l.dialect.separator}
-	if e.separator != '\t' && l.withText(ctx, nil, findBackslash) == nil {
+	if e.separator != "\t" && l.withText(ctx, nil, findBackslash) == nil {
 		return nil // the usual case; an error recurs below
 	}
 	err := l.withText(ctx, nil, func(text io.Reader) error {
@@ -81,7 +81,7 @@ func findBackslash(text io.Reader) error {
 
 func (e *evidence) addLine(line []byte) {
 	for i := bytes.Index(line, []byte(`""`)); i >= 0 && i+1 < len(line); i++ { // neither an empty cell nor an escaped quote
-		e.set(doubledQuote, i > 0 && line[i] == '"' && line[i+1] == '"' && line[i-1] != '\\' && line[i-1] != e.separator)
+		e.set(doubledQuote, i > 0 && line[i] == '"' && line[i+1] == '"' && line[i-1] != '\\' && !e.separates(line[i-1]))
 	}
 	for i := bytes.IndexByte(line, '\\'); i >= 0 && i < len(line); i++ {
 		if line[i] == '\\' {
@@ -89,7 +89,7 @@ func (e *evidence) addLine(line []byte) {
 			i++
 		}
 	}
-	if e.lines++; e.separator != '\t' {
+	if e.lines++; e.separator != "\t" {
 		return
 	}
 	tabs, first := bytes.Count(line, []byte("\t")), e.lines == 1
@@ -117,7 +117,7 @@ var networkPath = regexp.MustCompile(`^\\\\[^\\\t ,;]{2,}\\\pL\pL`)
 
 // backslashAt returns the traits of the backslash line[i].
 func (e *evidence) backslashAt(line []byte, i int) traits {
-	ends := func(at int) bool { return at < 0 || at >= len(line) || line[at] == e.separator }
+	ends := func(at int) bool { return at < 0 || at >= len(line) || e.separates(line[at]) }
 	next := func(set string) bool { return !ends(i+1) && strings.IndexByte(set, line[i+1]) >= 0 }
 	drive := i >= 2 && line[i-1] == ':' && isWordByte(line[i-2]) && (i == 2 || !isWordByte(line[i-3]))
 	switch {
@@ -140,7 +140,7 @@ func (e *evidence) backslashAt(line []byte, i int) traits {
 
 // apply sets the rules for backslashes, quotes and NULL. If expected is true, escapes apply unless there is evidence against them.
 func (e *evidence) apply(d *dialect, expected, plain bool) {
-	tabs := e.separator == '\t'
+	tabs := e.separator == "\t"
 	literalQuote := e.has(innerQuote) && !e.has(doubledQuote|escapedQuote)
 	unquoted := tabs && !e.has(unevenTabs) && (!e.has(quotedName) || literalQuote && e.has(bareName|nullEscape))
 	e.set(noEscape, e.has(controlEscape) && !(tabs && e.has(nullEscape)))
@@ -162,7 +162,7 @@ func (e *evidence) apply(d *dialect, expected, plain bool) {
 func (l *layout) reportEscapes(e *evidence) {
 	d, use := l.dialect, func(other Dialect) string { return l.options.spell("dialect", string(other)) }
 	escaped, literal, file := use(Escaped), "; "+use(CSV)+" reads such cells literally", tally{n: 1}
-	if d.separator == '\t' {
+	if d.separator == "\t" {
 		escaped = use(Outfile) + " (MySQL) or " + use(Copy) + " (PostgreSQL)"
 	}
 	for _, rule := range []loss{
@@ -172,7 +172,7 @@ func (l *layout) reportEscapes(e *evidence) {
 		{d.null != "" && !d.escapes, file, `the cell \N is read as NULL` + literal},
 		{d.null != "" && !d.escapes, e.with(sequence),
 			`backslashes other than that of \N are kept, such as {example}; ` + escaped + " reads them as escapes"},
-		{d.escapes && d.separator == '\t', e.with(octalEscape),
+		{d.escapes && d.separator == "\t", e.with(octalEscape),
 			"{example} is read as a zero byte before digits; " + use(Copy) + " reads it as an octal escape"},
 	} {
 		if rule.occurs() {
@@ -222,3 +222,6 @@ func (l *layout) checkQuotes(ctx context.Context, e *evidence) error {
 		first.example(), o.spell("dialect", string(enclosing)))
 	return nil
 }
+
+// separates reports whether c is one of the separator's characters.
+func (e *evidence) separates(c byte) bool { return strings.IndexByte(e.separator, c) >= 0 }

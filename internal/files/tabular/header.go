@@ -52,6 +52,7 @@ func (l *layout) sampleRecords(ctx context.Context) (records []*record, err erro
 	if l.detectsRows() && len(unmarked) > 0 {
 		byWidth := slices.SortedFunc(slices.Values(unmarked), func(a, b *record) int { return len(a.cells) - len(b.cells) })
 		l.usualCells, l.typedStart = len(byWidth[len(byWidth)/2].cells), sampleColumn(unmarked[1:], 0).shape > wordShape
+		l.commented = l.hasComments(records)
 	}
 	return slices.DeleteFunc(records, l.isComment), unlessEnough(err)
 }

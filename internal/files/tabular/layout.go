@@ -60,6 +60,7 @@ type layout struct {
 	// usualCells is the number of cells of a row, or 0 if comments are not detected. typedStart is true if the first is not text.
 	usualCells int
 	typedStart bool
+	commented  bool    // see hasComments
 	ruler      [][]int // the ranges of the first line's words, if the columns are aligned below them
 }
 
@@ -132,7 +133,7 @@ func (l *layout) detectText(ctx context.Context, head []byte) (err error) {
 	for o.Comment != "" && bytes.HasPrefix(start, []byte(o.Comment)) && len(firstLine(start)) > 0 {
 		start = bytes.TrimLeft(start[len(firstLine(start)):], jsonSpace)
 	}
-	if l.unit = "line"; o.Separator == 0 && o.Dialect == "" && isJSON(start) {
+	if l.unit = "line"; o.Separator == "" && o.Dialect == "" && isJSON(start) {
 		return l.detectJSON(ctx, start)
 	}
 	if err := l.detectDialect(ctx, sample); err != nil {
@@ -148,12 +149,12 @@ func (l *layout) detectText(ctx context.Context, head []byte) (err error) {
 
 // reportUnusedOptions names the options that were given and do not apply to the file's format.
 func (l *layout) reportUnusedOptions() {
-	o, text, delimited := l.options, l.unit == "line", l.dialect.separator != 0
+	o, text, delimited := l.options, l.unit == "line", l.dialect.separator != ""
 	for _, option := range []struct {
 		name   string
 		unused bool
 	}{
-		{"encoding", o.Encoding != "" && !text}, {"separator", o.Separator != 0 && !delimited},
+		{"encoding", o.Encoding != "" && !text}, {"separator", o.Separator != "" && !delimited},
 		{"dialect", o.Dialect != "" && !delimited}, {"sheet", o.Sheet != "" && (text || !l.grid)},
 		{"header", o.Header != AnyHeader && !l.grid}, {"skip-rows", o.Skip > 0 && !l.grid},
 		{"comment", o.Comment != "" && !text}, {"json-path", o.JSONPath != "" && !l.json},

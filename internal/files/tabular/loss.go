@@ -145,7 +145,7 @@ func (out *Column) numberLosses() []loss {
 	c, o, t, p := out.values, out.options, out.sql, &out.values.profiles[out.notation]
 	all, open, other, target := c.values(), c.disputed(out.notation), out.notation^1, o.Target.find(out.Name)
 	rounded, integers, year := out.requested && p.most.needed > t.scale, p.with(fractional).n < all.n, t.name == "YEAR"
-	labels := out.requested && !p.has(fractional) && (c.file().dialect.separator != 0 || c.cells.has(typedString))
+	labels := out.requested && !p.has(fractional) && (c.file().dialect.separator != "" || c.cells.has(typedString))
 	days := !out.requested && p.most.scale == 0 && dayName.MatchString(c.name)
 	return []loss{
 		{t.name == "BIT" && c.file().dialect.isDump(), all,

@@ -70,7 +70,7 @@ func TestNoSilentInterpretation(t *testing.T) {
 		for range 1 + random.IntN(4) {
 			value += pieces[random.IntN(len(pieces))]
 		}
-		o := Options{Separator: '|', Header: WithHeader, Dialect: CSV, KeepRows: true}
+		o := Options{Separator: "|", Header: WithHeader, Dialect: CSV, KeepRows: true}
 		o.Decimal, o.Order = ".,"[random.IntN(2)], []Order{DayFirst, MonthFirst, YearFirst}[random.IntN(3)]
 		value = strings.TrimSpace(value)
 		cells, warnings := summary(t, "v\n"+value+"\n", o)

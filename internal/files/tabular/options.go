@@ -10,8 +10,8 @@ import (
 type Options struct {
 	// Encoding is a WHATWG encoding name, such as windows-1251.
 	Encoding string
-	// Separator is the cell separator.
-	Separator byte
+	// Separator is the cell separator: one or more ASCII characters.
+	Separator string
 	// Spaces makes runs of spaces the separator.
 	Spaces bool
 	// Comment begins the lines that are left out. If it is empty, comments are detected.
@@ -111,10 +111,9 @@ func (o *Options) Set(name, value string) error {
 		if o.Spaces = value == "spaces"; o.Spaces {
 			value = " "
 		}
-		separator := strings.ReplaceAll(value, `\t`, "\t")
-		if want, valid = "one ASCII character, or spaces", len(separator) == 1 && !strings.ContainsAny(separator, "\r\n"); valid {
-			o.Separator = separator[0]
-		}
+		o.Separator = strings.ReplaceAll(value, `\t`, "\t")
+		want = `one ASCII character, up to 8 punctuation marks other than " and \, or spaces`
+		valid = validSeparator.MatchString(o.Separator)
 	case "decimal":
 		if want, valid = ". or ,", value == "." || value == ","; valid {
 			o.Decimal = value[0]

@@ -78,7 +78,7 @@ func closesQuote(c cell) bool {
 // checkRecord finds the faults of the reader's last record that depend on the options.
 func (l *layout) checkRecord(s *recordReader, r *record) {
 	o := l.options
-	if r.fault != nil && s.separator == '\t' {
+	if r.fault != nil && s.separator == "\t" {
 		r.fault = fmt.Errorf("%w; %s reads quotes as ordinary characters", r.fault, o.spell("dialect", string(s.withoutQuotes())))
 	}
 	if s.line > r.line && o.Dialect == "" {
@@ -97,7 +97,7 @@ func (l *layout) checkRecord(s *recordReader, r *record) {
 // mergesRows reports whether each line of the last record would be a complete row without quotes. That happens when two cells have
 // a single quote each, such as a ditto mark or the sign for inches. It is not likely in a narrow table or in prose.
 func (s *recordReader) mergesRows() (possible, likely bool) {
-	cells, sep := s.record.cells, []byte{s.separator}
+	cells, sep := s.record.cells, []byte(s.separator)
 	for i, c := range cells {
 		if c.form != quoted || !bytes.Contains(c.text, []byte("\n")) {
 			continue
@@ -110,7 +110,7 @@ func (s *recordReader) mergesRows() (possible, likely bool) {
 		}
 		if whole && have == i {
 			possible = true
-			likely = likely || len(cells) >= 3 && bytes.Count(c.text, []byte{s.separator, ' '}) < bytes.Count(c.text, sep)/2
+			likely = likely || len(cells) >= 3 && bytes.Count(c.text, []byte(s.separator+" ")) < bytes.Count(c.text, sep)/2
 		}
 	}
 	return possible, likely
@@ -211,7 +211,7 @@ func (s *recordReader) contentEnd(line []byte) int {
 // cell appends the cell that begins at s.text[from] to s.buf. It returns where the next cell begins, or -1. A cell may span lines.
 func (s *recordReader) cell(from int) (next int, _ form, err error) {
 	start := from
-	for start < len(s.text) && s.text[start] == ' ' && (s.separator != ' ' || s.gap > 0) {
+	for start < len(s.text) && s.text[start] == ' ' && (s.separator != " " || s.gap > 0) {
 		start++
 	}
 	if s.gap > 0 {
@@ -225,12 +225,12 @@ func (s *recordReader) cell(from int) (next int, _ form, err error) {
 
 func (s *recordReader) bareCell(from int) (next int, _ form, err error) {
 	end, next := s.contentEnd(s.text), -1
-	at := bytes.IndexByte(s.text[from:end], s.separator)
+	at := bytes.Index(s.text[from:end], []byte(s.separator))
 	if s.gap > 1 {
 		at = bytes.Index(s.text[from:end], []byte("  "))
 	}
 	if at >= 0 {
-		end, next = from+at, from+at+1
+		end, next = from+at, from+at+len(s.separator)
 	}
 	text, f := s.text[from:end], bare
 	switch {
@@ -253,8 +253,8 @@ func (s *recordReader) bareCell(from int) (next int, _ form, err error) {
 func (s *recordReader) escapedCell(from int) (next int, err error) {
 	for i, end := from, s.contentEnd(s.text); i < end; i++ {
 		switch c := s.text[i]; {
-		case c == s.separator:
-			return i + 1, nil
+		case s.separatorAt(i):
+			return i + len(s.separator), nil
 		case c != '\\' || i+1 == len(s.text) || i+1 == end && s.text[end] != '\n':
 			s.buf = append(s.buf, c)
 		case i+1 < end:
@@ -290,7 +290,7 @@ func (s *recordReader) unescape(text []byte) int {
 		c = '\f'
 	case s.controlEscapes && c == 'v':
 		c = '\v'
-	case c == s.separator, strings.IndexByte("0nrtb'\"\\\n", c) >= 0, c == 'Z' && !s.byteEscapes:
+	case c == s.separator[0], strings.IndexByte("0nrtb'\"\\\n", c) >= 0, c == 'Z' && !s.byteEscapes:
 		c = syntax.Unescaped(c)
 	case s.allEscapes:
 		r, _ := utf8.DecodeRune(text)
@@ -310,7 +310,7 @@ func (s *recordReader) quotedCell(from, quote int) (next int, _ form, err error)
 			switch c := text[i]; {
 			case c == '\\' && i+1 < len(text) && (s.escapes || s.escapedQuotes && (text[i+1] == '"' || text[i+1] == c)):
 				i += s.unescape(text[i+1:])
-			case stray && (c == s.separator || i >= s.contentEnd(text)): // "Hello" she said
+			case stray && (s.separatorAt(i) || i >= s.contentEnd(text)): // "Hello" she said
 				s.buf = s.buf[:begin]
 				return s.bareCell(from)
 			case c != '"':
@@ -327,7 +327,7 @@ func (s *recordReader) quotedCell(from, quote int) (next int, _ form, err error)
 						shorten(string(s.buf[begin:])))
 				}
 				return s.cellEnd(i + 1), quoted, nil
-			case s.line > line || bytes.IndexByte(s.buf[begin:], s.separator) >= 0:
+			case s.line > line || bytes.Contains(s.buf[begin:], []byte(s.separator)):
 				return 0, 0, fmt.Errorf("line %d: %w, or one in line %d should be doubled", line, errQuote, s.line)
 			default: // "a "big" one"
 				s.buf, stray = append(s.buf, c), true
@@ -350,14 +350,19 @@ func (s *recordReader) quotedCell(from, quote int) (next int, _ form, err error)
 // cellEnd checks whether only spaces are between s.text[at] and the end of a cell. It returns where the next cell begins, -1 at the
 // end of the line, and 0 if the cell continues.
 func (s *recordReader) cellEnd(at int) int {
-	for at < len(s.text) && s.text[at] == ' ' && s.separator != ' ' {
+	for at < len(s.text) && s.text[at] == ' ' && s.separator != " " {
 		at++
 	}
 	switch {
 	case at >= s.contentEnd(s.text):
 		return -1
-	case s.text[at] == s.separator:
-		return at + 1
+	case s.separatorAt(at):
+		return at + len(s.separator)
 	}
 	return 0
+}
+
+// separatorAt reports whether a separator begins at s.text[at].
+func (s *recordReader) separatorAt(at int) bool {
+	return s.text[at] == s.separator[0] && bytes.HasPrefix(s.text[at:], []byte(s.separator))
 }

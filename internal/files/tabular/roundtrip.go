@@ -39,7 +39,7 @@ func (t *Table) printLoss(c *column, k notation) string {
 	p, values, selected := &c.profiles[k], c.values().n, t.options.selected().has(k)
 	label, foreign := !p.has(quantity), k != t.decimalOf(c)
 	// Where commas separate cells, one within a cell may separate the items of a list.
-	list := k == commaNumber && foreign && c.file().dialect.separator == ','
+	list := k == commaNumber && foreign && c.file().dialect.separator == ","
 	pairs := (list || k == pointNumber && p.with(fractional).n == values) && max(p.most.digits, p.most.scale) <= 2
 	for _, l := range []loss{
 		{true, c.cells.with(ownSpaces), "{example} has spaces that are part of the value"},
@@ -75,7 +75,7 @@ func (t *Table) decimalOf(c *column) notation {
 	if known := cmp.Or(t.options.selected()&numbers, t.proven&numbers); known.isSingle() {
 		return known.first()
 	}
-	if slices.ContainsFunc(c.files, func(f columnFile) bool { return f.dialect.separator != ';' }) {
+	if slices.ContainsFunc(c.files, func(f columnFile) bool { return f.dialect.separator != ";" }) {
 		return pointNumber
 	}
 	return commaNumber
@@ -112,7 +112,7 @@ func (t *Table) choose(c *column, candidates notations) (notation, error) {
 		return (candidates & t.proven).first(), nil
 	case k == pointNumber && !p.has(thousands) && !slices.ContainsFunc(c.files, func(f columnFile) bool {
 		// SQL's own notation wins, except where the comma is usual. Between tabs, 1.234 beside 987 is still in doubt.
-		return f.disputed.n > 0 && (f.dialect.separator == ';' ||
+		return f.disputed.n > 0 && (f.dialect.separator == ";" ||
 			!f.dialect.impliesPoint() && o.Target == nil && !p.has(scientific) && p.with(fractional).n < c.values().n)
 	}):
 		return k, nil

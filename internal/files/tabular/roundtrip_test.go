@@ -26,12 +26,12 @@ func checkRule(t *testing.T, cells []string, option string, readings map[string]
 		require.Equal(t, want, rows, "%q as %s", cells, value)
 	}
 	if len(distinct) < 2 {
-		_, rows, _ := read(t, file, Options{Separator: ';'})
+		_, rows, _ := read(t, file, Options{Separator: ";"})
 		require.Equal(t, want, rows, "%q", cells)
 		return len(distinct)
 	}
 	var question *AmbiguousError
-	_, err := Survey(t.Context(), []File{inMemory(file)}, Options{Separator: ';'})
+	_, err := Survey(t.Context(), []File{inMemory(file)}, Options{Separator: ";"})
 	require.ErrorAs(t, err, &question, "%q", cells)
 	require.Equal(t, option, question.Option)
 	require.Len(t, question.Readings, len(readings), "%q", cells)

@@ -74,8 +74,17 @@ func (l *layout) isComment(r *record) bool {
 	if r.number <= l.skip {
 		return len(r.cells) != l.usualCells && (prose || len(r.cells) == 1)
 	}
-	divided := d.gap == 0 && bytes.Count(rest, []byte{d.separator}) > bytes.Count(rest, []byte{d.separator, ' '})
-	return len(r.cells) != l.usualCells && !divided && (prose || l.typedStart && shapeOf(r.at(0)) == wordShape)
+	divided := d.gap == 0 && bytes.Count(rest, []byte(d.separator)) > bytes.Count(rest, []byte(d.separator+" "))
+	return len(r.cells) != l.usualCells && (l.commented || !divided && (prose || l.typedStart && shapeOf(r.at(0)) == wordShape))
+}
+
+// hasComments reports whether a sample shows that the mark begins comments and no rows: the file begins with a comment, and no
+// marked record below the first unmarked one has the width of a row.
+func (l *layout) hasComments(records []*record) bool {
+	marked := func(r *record) bool { _, found := cutCommentMark(r.raw); return found }
+	below := slices.IndexFunc(records, func(r *record) bool { return !marked(r) && !r.isEmpty() })
+	return below > 0 && l.isComment(records[0]) &&
+		!slices.ContainsFunc(records[below:], func(r *record) bool { return marked(r) && len(r.cells) == l.usualCells })
 }
 
 // repeats reports whether r is another record again. Concatenated files may differ in case, quotes and byte-order marks.

@@ -21,10 +21,30 @@ func TestComments(t *testing.T) {
 		"many":         {text: strings.Repeat("# x, y\n", 12000) + "a;b\n1;2\n", cells: "a|b: 1|2", warning: "12000 comment lines"},
 		"one column":   {text: "a\n1\n# x\n2\n", cells: "a: 1;# x;2", warning: "--comment"},
 		"values":       {text: "a,b\n#fff,1\n# of days,2\nred,3\n", cells: "a|b: #fff|1;# of days|2;red|3", warning: "--comment"},
+		"divided":      {text: "# x\na,b,c\nu,v,w\n#@u,v\nx,y,z\n", cells: "a|b|c: u|v|w;x|y|z", warning: "2 comment lines"},
+		"colors":       {text: "# x\na,b\n#fff\n#eee,y\nred,z\n", cells: "a|b: #fff|NULL;#eee|y;red|z", warning: "kept 2 rows"},
 		"tags":         {text: "a\n#x\ny\n", cells: "a: #x;y"},
 		"prefix":       {"% x\na,b\n%y,\"z\nv,w\n", with(t, "comment", "%"), "a|b: v|w", "2 comment lines"},
 		"kept":         {"a,b\n# x\ny,2\n", Options{KeepRows: true}, "a|b: # x|NULL;y|2", "fewer cells"},
 		"JSON":         {"// x\n[\n// y\n{\"a\":1}]", with(t, "comment", "//"), "a: 1", "2 comment lines"},
+	})
+}
+
+func TestLongSeparators(t *testing.T) {
+	checkCases(t, map[string]lossCase{
+		"detected": {text: "1::a: b::x|y\n2::c::z|w\n", cells: "c1|c2|c3: 1|a: b|x|y;2|c|z|w", warning: "bars would divide"},
+		"names":    {text: "a\nx::y::z\nu::v::w\nu::v::x\n", cells: "a: x::y::z;u::v::w;u::v::x"},
+		"in cells": {text: "1,x::y::z\n2,u::v::w\n", cells: "c1|c2: 1|x::y::z;2|u::v::w"},
+		"option":   {"a~^b\n\"x~^y\"~^~\n~^^\n", with(t, "separator", "~^"), "a|b: x~^y|~;NULL|^", ""},
+	})
+	for _, invalid := range []string{"", "ab", `,"`, ", ", "\n", "é", ":::::::::"} {
+		require.Error(t, new(Options).Set("separator", invalid), invalid)
+	}
+}
+
+func TestEmptyColumnWithoutHeader(t *testing.T) {
+	checkCases(t, map[string]lossCase{
+		"between others": {text: "1,,x\n2,,y\n", cells: "c1|c3: 1|x;2|y", warning: "column c2 has no values and was left out"},
 	})
 }
 

@@ -10,10 +10,19 @@ import (
 )
 
 // separators are the candidate cell separators, most likely first.
-const separators = ",;\t|"
+var separators = []string{",", ";", "\t", "|"}
 
-func separatorName(c byte) string {
-	return cmp.Or(map[byte]string{',': "commas", ';': "semicolons", '\t': "tabs", '|': "bars", ' ': "spaces"}[c], fmt.Sprintf("%q", c))
+// doubleColon is a candidate only if it yields a column of numbers or dates, because names and addresses contain it too.
+const doubleColon = "::"
+
+var validSeparator = regexp.MustCompile(`^([^\r\n[:^ascii:]]|[!#-/:-@\[\]-\x60{-~]{2,8})$`)
+
+func separatorName(separator string) string {
+	names := map[string]string{",": "commas", ";": "semicolons", "\t": "tabs", "|": "bars", " ": "spaces"}
+	if len(separator) == 1 {
+		return cmp.Or(names[separator], fmt.Sprintf("%q", separator[0]))
+	}
+	return "'" + separator + "'"
 }
 
 // split is the result of reading a sample with one separator.
@@ -25,7 +34,7 @@ type split struct {
 }
 
 // splitSample reads the records of a sample that are neither empty nor malformed.
-func (l *layout) splitSample(sample []byte, separator byte, gap int) split {
+func (l *layout) splitSample(sample []byte, separator string, gap int) split {
 	s, widths := split{dialect: l.dialect}, make(map[int]int)
 	s.separator, s.gap = separator, gap
 	reader := newRecordReader(bytes.NewReader(sample), s.dialect)
@@ -46,7 +55,7 @@ func (l *layout) splitSample(sample []byte, separator byte, gap int) split {
 			s.even, s.width = widths[width], width
 		}
 	}
-	if s.even > 0 && len(s.records[0].cells) == 1 && separator != ',' && (s.even < 2 || s.even*2 < s.all) {
+	if s.even > 0 && len(s.records[0].cells) == 1 && separator != "," && (s.even < 2 || s.even*2 < s.all) {
 		s.even = 0 // an ordinary character of a single column
 	}
 	return s
@@ -71,20 +80,23 @@ func (l *layout) detectSeparator(sample []byte) {
 		sample = rest
 	}
 	var splits []split
-	for _, separator := range []byte(separators) {
+	for _, separator := range separators {
 		splits = append(splits, l.splitSample(sample, separator, 0))
+	}
+	if s := l.splitSample(sample, doubleColon, 0); s.width > 2 && s.hasTypedColumn() {
+		splits = append(splits, s)
 	}
 	best := splits[0]
 	for _, s := range splits[1:] {
 		if s.even > best.even || s.even == best.even && s.even > 0 &&
-			(s.width > best.width || s.separator == '\t' || best.separator == ',' && !separatingComma.Match(sample)) {
+			(s.width > best.width || s.separator == "\t" || best.separator == "," && !separatingComma.Match(sample)) {
 			best = s
 		}
 	}
 	undivided := !bytes.ContainsAny(firstLine(sample), ",;|")
 	oneColumn := len(o.Existing) == 1 || o.Target != nil && len(o.Target.Columns) == 1
 	if strings.Contains(strings.ToLower(l.file.Name)+".", ".tsv.") && !o.Spaces && (undivided || best.even == 0) {
-		best = splits[strings.IndexByte(separators, '\t')]
+		best = splits[slices.Index(separators, "\t")]
 	} else if o.Spaces || undivided && best.even < best.all && o.Dialect == "" && !oneColumn {
 		if s, columns := l.splitAtSpaces(sample); o.Spaces || columns && s.even > best.even {
 			best, l.ruler = s, s.ruler()
@@ -96,7 +108,7 @@ func (l *layout) detectSeparator(sample []byte) {
 	for _, s := range splits {
 		if s.separator != best.separator && s.even >= max(best.even, 1) && !o.Spaces {
 			l.report("%s would divide the lines too, into %d cells; %s does that",
-				separatorName(s.separator), s.width, o.spell("separator", strings.ReplaceAll(string(s.separator), "\t", `\t`)))
+				separatorName(s.separator), s.width, o.spell("separator", strings.ReplaceAll(s.separator, "\t", `\t`)))
 		}
 	}
 }
@@ -105,7 +117,7 @@ func (l *layout) detectSeparator(sample []byte) {
 // is true if the lines cannot be the values of one column. The first must then be a header by its own evidence: its names are
 // quoted, or there is one for each padded column and one stands above numbers or dates.
 func (l *layout) splitAtSpaces(sample []byte) (s split, columns bool) {
-	s, wide := l.splitSample(sample, ' ', 1), l.splitSample(sample, ' ', 2)
+	s, wide := l.splitSample(sample, " ", 1), l.splitSample(sample, " ", 2)
 	if bytes.Contains(firstLine(sample), []byte(`" "`)) {
 		return s, s.even > 0
 	}
@@ -113,6 +125,16 @@ func (l *layout) splitAtSpaces(sample []byte) (s split, columns bool) {
 		s = wide
 	}
 	return s, s.even > 1 && wide.even*2 > s.all && len(s.records[0].cells) == s.width && vote(s.records[0], s.records[1:]).isHeader()
+}
+
+// hasTypedColumn reports whether a column of the sample has numbers or dates.
+func (s split) hasTypedColumn() bool {
+	for i := range s.width {
+		if sampleColumn(s.records, i).shape > wordShape {
+			return true
+		}
+	}
+	return false
 }
 
 // digitGroups matches a code such as 030 123 4567.

@@ -220,7 +220,8 @@ func (p *partSurvey) addRow(r *record) error {
 	}
 	if slices.ContainsFunc(p.header, r.repeats) {
 		p.count(r, "kept {n} row{s} equal to the header, first in {at}", "")
-	} else if p.usualCells > 0 && p.options.Comment == "" && bytes.HasPrefix(r.raw, []byte("# ")) {
+	} else if p.usualCells > 0 && p.options.Comment == "" && (bytes.HasPrefix(r.raw, []byte("# ")) ||
+		p.omits && bytes.HasPrefix(r.raw, []byte("#"))) {
 		p.count(r, "kept {n} row{s} beginning with #, first in {at}; "+p.options.spell("comment", "#")+" leaves them out", "")
 	}
 	at := p.position(r)
@@ -316,11 +317,14 @@ func (p *partSurvey) describe() {
 // produces one.
 func (s *survey) dropUnusedColumns() {
 	var kept []*column
+	named := slices.ContainsFunc(s.columns, func(c *column) bool { return c.named })
 	for _, c := range s.columns {
 		if c.index = -1; c.named || c.cells.has(hasValue|missing|nullCell) {
 			c.index, kept = len(kept), append(kept, c)
 		} else if c.longest > 0 || c.cells.has(emptyString) {
 			s.report("column %s has no name and only white space or empty strings, and was left out", c.name)
+		} else if !named { // without names, the position of a column is all that identifies it
+			s.report("column %s has no values and was left out", c.name)
 		}
 	}
 	s.columns = kept
