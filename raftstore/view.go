@@ -13,7 +13,7 @@ import (
 // viewNow takes a view. Its index is read before, so that it never names a write that is not in the view.
 func (rr *reader) viewNow(p *peer, term uint64) *regionView {
 	index := p.applied.Load()
-	return &regionView{Snapshot: rr.data.NewSnapshot(), term: term, index: index}
+	return &regionView{Snapshot: *rr.data.NewSnapshot(), term: term, index: index}
 }
 
 // checkView gives the view its region, or closes it if that is not what the caller asked for.
@@ -55,7 +55,7 @@ func (rr *reader) regionFor(p *peer, at storage.Region, o storage.ReadOptions) (
 
 // regionView is a region's part of a view of the store.
 type regionView struct {
-	*engine.Snapshot
+	engine.Snapshot
 	region *metapb.Region
 	term   uint64
 	index  uint64

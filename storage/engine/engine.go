@@ -202,9 +202,13 @@ func familyKey(dst []byte, cf storage.CF, key []byte) []byte {
 
 // familyBounds returns the engine's form of [start, end) of a family; nil or an empty end stand for the family's ends.
 func familyBounds(cf storage.CF, start, end []byte) (lower, upper []byte) {
-	lower = familyKey(make([]byte, 0, 1+len(start)), cf, start)
+	return appendFamilyBounds(make([]byte, 0, 1+len(start)), make([]byte, 0, 1+len(end)), cf, start, end)
+}
+
+// appendFamilyBounds appends the results of familyBounds to lower and upper.
+func appendFamilyBounds(lower, upper []byte, cf storage.CF, start, end []byte) (_, _ []byte) {
 	if len(end) == 0 {
-		return lower, []byte{byte(cf) + 1}
+		return familyKey(lower, cf, start), append(upper, byte(cf)+1)
 	}
-	return lower, familyKey(make([]byte, 0, 1+len(end)), cf, end)
+	return familyKey(lower, cf, start), familyKey(upper, cf, end)
 }

@@ -3,7 +3,9 @@ package engine
 import (
 	"bytes"
 	"errors"
+	"sync"
 
+	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/storage"
 )
 
@@ -21,11 +23,14 @@ type pointIterator struct {
 
 var _ storage.Iterator = (*pointIterator)(nil)
 
+// pointIterators holds zero iterators.
+var pointIterators = sync.Pool{New: func() any { return new(pointIterator) }}
+
 func (s *Snapshot) newPointIterator(o storage.IterOptions) *pointIterator {
 	s.view.refs.Add(1)
 	o.NoFillCache = true // over many keys, cache only the versions and not their blocks
-	i := &pointIterator{s: *s, opts: o}
-	i.key = i.keyBuf[:0]
+	i := pointIterators.Get().(*pointIterator)
+	i.s, i.opts, i.key = *s, o, i.keyBuf[:0]
 	return i
 }
 
@@ -117,5 +122,9 @@ func (i *pointIterator) Close() (err error) {
 	if i.it != nil {
 		err = i.it.Close()
 	}
-	return errors.Join(err, i.s.view.release())
+	err = errors.Join(err, i.s.view.release())
+	if *i = (pointIterator{}); !invariants.Enabled { // otherwise it stays zero, so that a second Close panics
+		pointIterators.Put(i)
+	}
+	return err
 }

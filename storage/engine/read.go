@@ -3,6 +3,7 @@ package engine
 import (
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -27,10 +28,17 @@ func get(r pebble.Reader, cf storage.CF, key []byte, damaged error) ([]byte, err
 	return append([]byte{}, val...), closer.Close()
 }
 
+// iterOptions saves an allocation for each iterator. Pebble copies the options.
+var iterOptions = sync.Pool{New: func() any { return new(pebble.IterOptions) }}
+
 // newIterator makes an iterator over r, whose blocks go through c.
 func newIterator(r pebble.Reader, c *blockCache, o storage.IterOptions, damaged error) (*iterator, error) {
-	po := &pebble.IterOptions{UseL6Filters: o.Prefix}
-	po.LowerBound, po.UpperBound = familyBounds(o.CF, o.Lower, o.Upper)
+	i := &iterator{cf: o.CF, prefix: o.Prefix, damaged: damaged, cache: c}
+	i.key = i.room[0][:0]
+	i.bounds.lower, i.bounds.upper = appendFamilyBounds(i.room[1][:0], i.room[2][:0], o.CF, o.Lower, o.Upper)
+	po := iterOptions.Get().(*pebble.IterOptions)
+	defer iterOptions.Put(po)
+	*po = pebble.IterOptions{UseL6Filters: o.Prefix, LowerBound: i.bounds.lower, UpperBound: i.bounds.upper}
 	if o.MinTS > 0 && o.CF == storage.CFWrite {
 		po.PointKeyFilters = append(make([]pebble.BlockPropertyFilter, 0, 2), newCommitTSFilter(o.MinTS))
 	}
@@ -38,7 +46,7 @@ func newIterator(r pebble.Reader, c *blockCache, o storage.IterOptions, damaged 
 	if err != nil {
 		return nil, fmt.Errorf("iterate family %q: %w", byte(o.CF), readError(err, damaged))
 	}
-	i := &iterator{it: it, cf: o.CF, prefix: o.Prefix, bounds: span{po.LowerBound, po.UpperBound}, damaged: damaged, cache: c}
+	i.it = it
 	switch {
 	case o.Once:
 		i.beginScan()
@@ -74,6 +82,8 @@ type iterator struct {
 	cache      *blockCache
 	untilCheck int  // steps to the next check; 0 or less: there is none
 	scans      bool // see blockCache.beginScan
+
+	room [3][40]byte // for key and bounds, if they are no longer than a version of a record with an integer handle
 }
 
 var _ storage.Iterator = (*iterator)(nil)

@@ -31,8 +31,10 @@ type Backoff struct {
 	store error // of the last call to a store that has failed
 }
 
-func (c *router) newBackoff(budget time.Duration) *Backoff {
-	return &Backoff{c: c, left: c.stretch(budget)}
+func (c *router) newBackoff(budget time.Duration) *Backoff { return new(c.backoff(budget)) }
+
+func (c *router) backoff(budget time.Duration) Backoff {
+	return Backoff{c: c, left: c.stretch(budget)}
 }
 
 // Fork returns a Backoff with what is left of the budget.

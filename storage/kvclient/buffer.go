@@ -160,6 +160,13 @@ type smallBuffer struct {
 	undo, sorted [2]int32
 }
 
+// lockingBuffer is the same for a transaction that begins with a lock, and usually has several statements.
+type lockingBuffer struct {
+	entries      [8]entry
+	undo, sorted [16]int32
+	replaced     [4]replaced
+}
+
 // add makes an entry for a key that has none. at is where its place in key order is, as find says.
 func (b *buffer) add(key, val []byte, op kvrpcpb.Op, at int32) {
 	n := b.place(entry{key: key, val: val, op: op}, at)
@@ -219,6 +226,10 @@ func (b *buffer) rollbackTo(sp int) {
 
 // lock marks a key as locked. What its entry was to check has been checked under the lock.
 func (b *buffer) lock(key []byte, mode lockMode) {
+	if b.entries == nil && b.spill == nil {
+		room := new(lockingBuffer)
+		b.entries, b.undo, b.sorted, b.replaced = room.entries[:0], room.undo[:0], room.sorted[:0], room.replaced[:0]
+	}
 	i, ok := b.findForUpdate(key)
 	if !ok {
 		b.add(key, nil, absent, i)

@@ -89,7 +89,8 @@ func (t *Txn) lockReadAs(ctx context.Context, mode lockMode, keys [][]byte, wait
 	if t.holdsAll(keys, mode) {
 		return t.Err()
 	}
-	l := &lockCall{t: t, p: t.pess, mode: mode, wait: wait, reads: true}
+	p, l := t.pess, &t.pess.reading
+	*l = lockCall{t: t, p: p, mode: mode, wait: wait, reads: true}
 	if t.early {
 		ctx = storage.WithEarlyLocks(ctx)
 	}

@@ -28,6 +28,7 @@ type pessimism struct {
 	stop        func()                 // ends the heartbeat; nil while there is no lock
 	values      map[string]lockedValue // that came with locks, see LockRead
 	shared      map[string]uint64      // keys with a shared lock, by what was committed when it was taken: see upgrade
+	reading     lockCall               // the running or last LockRead
 }
 
 // NoWait makes Lock fail at once where another transaction holds a lock.
@@ -213,12 +214,14 @@ type lockCall struct {
 	mu       sync.Mutex
 	conflict bool // some value is newer than forUpdateTS
 	// partly: some locks may have been taken though the call failed. A request by itself takes all of its locks or none.
-	partly bool
+	partly  bool
+	backoff Backoff // of run
 }
 
 // run locks the keys of the primary's region before all others: a lock without a primary looks like one of a dead client.
 func (l *lockCall) run(ctx context.Context, keys [][]byte) error {
-	t, bo := l.t, l.t.c.newBackoff(l.t.c.opts.WriteBudget)
+	t, bo := l.t, &l.backoff
+	*bo = t.c.backoff(t.c.opts.WriteBudget)
 	if l.p.stop == nil {
 		r, err := t.c.regions.locate(ctx, bo, keys[0])
 		if err != nil {
@@ -247,6 +250,13 @@ func (l *lockCall) all(ctx context.Context, bo *Backoff, keys [][]byte) error {
 		return nil
 	}
 	l.partly = true
+	if len(keys) == 1 {
+		r, err := l.t.c.regions.locate(ctx, bo, keys[0])
+		if err != nil {
+			return err
+		}
+		return l.batch(ctx, bo, batch{r, keys})
+	}
 	return l.t.c.eachRegion(ctx, bo, keys, lockKeysMax, l.batch)
 }
 
@@ -254,6 +264,7 @@ func (l *lockCall) all(ctx context.Context, bo *Backoff, keys [][]byte) error {
 func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 	c := l.t.c
 	msg := l.message(b.keys)
+	defer msg.release()
 	req := &msg.req
 	var deadline time.Time // for resolving locks; zero until one is met
 	for {
@@ -261,6 +272,7 @@ func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 		done, err := c.sendTo(ctx, bo, b.region, func(st Store, r *Region) (*errorpb.Error, error) {
 			req.Context, req.WaitTimeout = msg.context.New(), l.timeout()
 			r.fill(req.Context)
+			msg.sent = msg.sent || !inProcess(st)
 			req.Context.ResourceGroupTag, req.LockTtl = msg.tag[:], c.ttlFromNow(l.t.began, lockTTLMax)
 			var err error
 			resp, err = st.KvPessimisticLock(ctx, req)
@@ -296,11 +308,24 @@ type lockMessage struct {
 	tag       [lockTagLen]byte
 	mutation  [1]kvrpcpb.Mutation
 	mutations [1]*kvrpcpb.Mutation
+	// sent is set once the request has gone to another process.
+	sent bool
+}
+
+// lockMessages holds zero messages.
+var lockMessages = sync.Pool{New: func() any { return new(lockMessage) }}
+
+func (m *lockMessage) release() {
+	if !m.sent {
+		*m = lockMessage{}
+		lockMessages.Put(m)
+	}
 }
 
 func (l *lockCall) message(keys [][]byte) *lockMessage {
 	t := l.t
-	msg := &lockMessage{tag: LockRequest{Since: t.c.opts.Now(), Shared: l.mode == lockedWith}.tag()}
+	msg := lockMessages.Get().(*lockMessage)
+	msg.tag = LockRequest{Since: t.c.opts.Now(), Shared: l.mode == lockedWith}.tag()
 	req := &msg.req
 	*req = kvrpcpb.PessimisticLockRequest{
 		PrimaryLock: l.p.primary, StartVersion: t.startTS, ForUpdateTs: cmp.Or(l.since, l.p.forUpdateTS), MinCommitTs: l.p.forUpdateTS + 1,

@@ -7,6 +7,8 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/kvproto/pkg/errorpb"
+
+	"github.com/scree-db/scree/internal/inline"
 )
 
 // Task is the part of a coprocessor request that one region answers.
@@ -133,8 +135,11 @@ func copError(resp *coprocessor.Response) error {
 }
 
 func copRanges(ranges []KeyRange) []*coprocessor.KeyRange {
-	all := make([]coprocessor.KeyRange, len(ranges))
-	out := make([]*coprocessor.KeyRange, len(ranges))
+	one := new(struct {
+		all [1]coprocessor.KeyRange
+		out [1]*coprocessor.KeyRange
+	})
+	all, out := inline.Make(one.all[:], len(ranges)), inline.Make(one.out[:], len(ranges))
 	for i, r := range ranges {
 		all[i] = coprocessor.KeyRange{Start: r.Start, End: r.End}
 		out[i] = &all[i]

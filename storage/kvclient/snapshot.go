@@ -134,18 +134,33 @@ type getCall struct {
 	req kvrpcpb.GetRequest
 	ctx kvrpcpb.Context
 	bo  Backoff
+	// sent is set once the request has gone to another process.
+	sent bool
+}
+
+// getCalls holds zero calls.
+var getCalls = sync.Pool{New: func() any { return new(getCall) }}
+
+func (c *getCall) release() {
+	if !c.sent {
+		*c = getCall{}
+		getCalls.Put(c)
+	}
 }
 
 // Get returns nil if the key does not exist.
 func (s *Snapshot) Get(ctx context.Context, key []byte) ([]byte, error) {
 	s.reads.addKeys(s.ts, key)
-	call := &getCall{bo: Backoff{c: s.c.router, left: s.c.opts.ReadBudget}}
+	call := getCalls.Get().(*getCall)
+	defer call.release()
+	call.bo = Backoff{c: s.c.router, left: s.c.opts.ReadBudget}
 	bo := &call.bo
 	call.req = kvrpcpb.GetRequest{Context: &call.ctx, Key: key, Version: s.ts}
 	for {
 		var resp *kvrpcpb.GetResponse
 		err := s.send(ctx, bo, key, func(st Store, r *Region) (*errorpb.Error, error) {
 			s.fill(&call.ctx, r)
+			call.sent = call.sent || !inProcess(st)
 			var err error
 			resp, err = st.KvGet(ctx, &call.req)
 			return resp.GetRegionError(), err

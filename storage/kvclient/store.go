@@ -54,6 +54,13 @@ type Store interface {
 	RawCoprocessor(context.Context, *kvrpcpb.RawCoprocessorRequest) (*kvrpcpb.RawCoprocessorResponse, error)
 }
 
+// inProcess reports whether st is called directly. Such a store keeps no pointer to a get or lock request after it has answered, so
+// the caller may reuse the request.
+func inProcess(st Store) bool {
+	locator, ok := st.(interface{ InProcess() bool })
+	return ok && locator.InProcess()
+}
+
 // Placement is what the client asks of the placement driver.
 type Placement interface {
 	// TS returns a new timestamp.

@@ -151,13 +151,7 @@ func (s *lockScan) close() error {
 // ceiling, if not nil, returns the first key at or after a key that the reader wants, or nil. The locks before it are not read, so
 // a lookup of scattered keys does not pay for all locks of a large transaction.
 func CheckLocks(snap storage.Snapshot, start, end []byte, ceiling func(userKey []byte) []byte, o ReadOptions) (err error) {
-	var lower, upper []byte
-	if len(start) > 0 {
-		lower = EncodeKey(start)
-	}
-	if len(end) > 0 {
-		upper = EncodeKey(end)
-	}
+	lower, upper := encodeBounds(start, end)
 	o.Desc = false
 	s, err := newLockScan(snap, lower, upper, &o)
 	if err != nil || s.it == nil {

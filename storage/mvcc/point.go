@@ -2,6 +2,7 @@ package mvcc
 
 import (
 	"errors"
+	"sync"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
@@ -24,13 +25,21 @@ func NewPointReader(snap storage.Snapshot, o ReadOptions) *PointReader {
 
 // Get reads one key of a snapshot; see PointReader.Get.
 func Get(snap storage.Snapshot, key []byte, o ReadOptions) (val []byte, commitTS uint64, err error) {
-	p := NewPointReader(snap, o)
+	p := pointReaders.Get().(*PointReader)
+	p.snap, p.opts = snap, o
 	val, commitTS, err = p.Get(key)
 	if closed := p.Close(); err == nil {
 		err = closed
 	}
+	if err == nil {
+		*p = PointReader{encoded: p.encoded, seek: p.seek}
+		pointReaders.Put(p)
+	}
 	return val, commitTS, err
 }
+
+// pointReaders holds readers that have only their buffers.
+var pointReaders = sync.Pool{New: func() any { return new(PointReader) }}
 
 // Get returns the visible value of a user key, nil if there is none, and its commit timestamp, which is 0 if the value was
 // read through a lock. The value is the caller's. Errors about the key itself are *LockedError and *ConflictError.

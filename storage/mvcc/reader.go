@@ -18,8 +18,9 @@ type Reader struct {
 	snap          storage.Snapshot
 	sorted        bool
 	first, upper  []byte // the bounds if sorted
-	locks, writes *cursor
+	locks, writes cursor
 	seek          []byte
+	seekRoom      [64]byte
 }
 
 // NewReader returns a reader for single keys. The snapshot must outlive it.
@@ -34,8 +35,8 @@ func NewSortedReader(snap storage.Snapshot, first, last []byte) *Reader {
 }
 
 // open sees to the iterator of a family.
-func (r *Reader) open(c **cursor, cf storage.CF) (err error) {
-	if *c == nil {
+func (r *Reader) open(c *cursor, cf storage.CF) (err error) {
+	if c.it == nil {
 		*c, err = newCursor(r.snap, storage.IterOptions{CF: cf, Lower: r.first, Upper: r.upper, Prefix: !r.sorted})
 	}
 	return err
@@ -81,6 +82,9 @@ type Version struct {
 func (r *Reader) Newest(key []byte, ts uint64) (v Version, ok bool, err error) {
 	if err := r.open(&r.writes, storage.CFWrite); err != nil {
 		return v, false, err
+	}
+	if r.seek == nil {
+		r.seek = r.seekRoom[:]
 	}
 	r.seek = AppendVersion(r.seek[:0], key, ts)
 	return r.version(key, r.writes.seek(r.seek))
@@ -210,19 +214,20 @@ type cursor struct {
 	jumps bool
 }
 
-func newCursor(snap storage.Snapshot, o storage.IterOptions) (*cursor, error) {
+func newCursor(snap storage.Snapshot, o storage.IterOptions) (cursor, error) {
 	it, err := snap.NewIterator(o)
 	if err != nil {
-		return nil, err
+		return cursor{}, err
 	}
-	return &cursor{it: it, jumps: o.Prefix}, nil
+	return cursor{it: it, jumps: o.Prefix}, nil
 }
 
 func (c *cursor) close() error {
-	if c == nil {
+	it := c.it
+	if c.it = nil; it == nil {
 		return nil
 	}
-	return c.it.Close()
+	return it.Close()
 }
 
 // seek is SeekGE, saved where the position is right already.

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"slices"
 
+	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/storage"
 )
 
@@ -71,11 +73,12 @@ func NewScanner(snap storage.Snapshot, start, end []byte, o ReadOptions) (*Scann
 // For a backward scan, spanEnd is the start of the lowest range.
 func NewSpanScanner(snap storage.Snapshot, start, end, spanEnd []byte, o ReadOptions) (*Scanner, error) {
 	s := &Scanner{opts: o}
-	iter := storage.IterOptions{CF: storage.CFWrite, NoFillCache: o.NoFillCache, Lower: encodeBound(start), Upper: encodeBound(end)}
+	iter := storage.IterOptions{CF: storage.CFWrite, NoFillCache: o.NoFillCache}
+	iter.Lower, iter.Upper = encodeBounds(start, end)
 	span := iter
 	if o.Desc {
 		span.Lower = encodeBound(spanEnd)
-	} else {
+	} else if !bytes.Equal(spanEnd, end) {
 		span.Upper = encodeBound(spanEnd)
 	}
 	s.long = longValues{snap: snap, opts: span}
@@ -369,4 +372,13 @@ func (s *Scanner) resolve(record []byte) (val []byte, v version, err error) {
 	default:
 		return w.ShortValue, versionPut, nil
 	}
+}
+
+// encodeBounds is encodeBound for two keys, in one allocation.
+func encodeBounds(start, end []byte) (lower, upper []byte) {
+	if len(start) == 0 || len(end) == 0 {
+		return encodeBound(start), encodeBound(end)
+	}
+	lower = AppendKey(make([]byte, 0, memcmp.EncodedLen(len(start))+memcmp.EncodedLen(len(end))), start)
+	return slices.Clip(lower), AppendKey(lower[len(lower):], end)
 }

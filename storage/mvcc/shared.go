@@ -92,13 +92,18 @@ func (l *Lock) Prewritten() bool {
 
 // Clone returns a copy of l whose primary keys do not alias the record or request that l was built from.
 func (l *Lock) Clone() *Lock {
-	c := *l
-	c.Primary = clone(l.Primary)
+	c := &struct {
+		Lock
+		primary [32]byte
+	}{Lock: *l}
+	if len(l.Primary) > 0 {
+		c.Primary = slices.Clip(append(c.primary[:0], l.Primary...))
+	}
 	c.Holders = slices.Clone(l.Holders)
 	for i := range c.Holders {
 		c.Holders[i].Primary = clone(c.Holders[i].Primary)
 	}
-	return &c
+	return &c.Lock
 }
 
 // sharedInfo returns the LockInfo of a shared lock. As in TiKV, SharedLockInfos lists the holders. The other fields describe the

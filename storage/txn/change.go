@@ -96,7 +96,7 @@ func (c *command) outcome(key []byte, startTS uint64) (mvcc.Outcome, error) {
 // takeLock locks a free key for a pessimistic transaction.
 func (c *command) takeLock(key []byte, l *mvcc.Lock) {
 	if c.m.memory.hasRoom(c.leads, l.StartTS, c.keeping) {
-		c.keeping += memoryLockBytes(string(key), l)
+		c.keeping += memoryLockBytes(key, l)
 		c.keepLock(key, l)
 		return
 	}
@@ -105,7 +105,14 @@ func (c *command) takeLock(key []byte, l *mvcc.Lock) {
 
 // keepLock keeps a lock in memory. It shares nothing with the request.
 func (c *command) keepLock(key []byte, l *mvcc.Lock) {
-	c.changes = append(c.changes, memoryChange{key, l.Clone()})
+	c.changeMemory(memoryChange{key, l.Clone()})
+}
+
+func (c *command) changeMemory(change memoryChange) {
+	if c.changes == nil {
+		c.changes = c.changeRoom[:0]
+	}
+	c.changes = append(c.changes, change)
 }
 
 // putLock writes a lock, in place of the transaction's own that may be there: among those of others if it is shared.
@@ -132,7 +139,7 @@ func (c *command) replaceLock(key []byte, l *mvcc.Lock) {
 		c.keepLock(key, l)
 		return
 	case inMemory:
-		c.changes = append(c.changes, memoryChange{key: key})
+		c.changeMemory(memoryChange{key: key})
 	}
 	c.storeLock(key, l)
 }
@@ -154,7 +161,7 @@ func (c *command) deleteLock(key []byte, l *mvcc.Lock) {
 		}
 	}
 	if c.m.memory.holds(c.leads, key) {
-		c.changes = append(c.changes, memoryChange{key: key})
+		c.changeMemory(memoryChange{key: key})
 		return
 	}
 	c.delete(storage.CFLock, key)

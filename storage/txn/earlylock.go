@@ -48,7 +48,7 @@ func (m *Manager) enqueueWithoutLatch(ctx context.Context, r *lockRequest) (queu
 		return false, nil
 	}
 	r.blocked = &mvcc.LockedError{Info: holder.Info(user)}
-	r.wait = newLockWait(at.region, r.req.StartVersion, user, holder, r.req.Context.GetResourceGroupTag())
+	r.wait = r.newWait(at.region, user, holder)
 	r.wait.request, r.wait.alone, r.wait.first = r, r.req, r.req.IsFirstLock
 	m.waits.add(r.wait, losses)
 	// A command wakes the waiters after it has removed the lock. So if the lock is still there, the wake-up cannot have been

@@ -79,6 +79,14 @@ func (m *Manager) waitLimit(ms int64) time.Duration {
 	}
 }
 
+// newWait returns a wait for the lock of holder. A wait may outlive the call, so r continues with a copy of the caller's request.
+func (r *lockRequest) newWait(region uint64, key []byte, holder *mvcc.Lock) *lockWait {
+	if !r.waited {
+		r.req, r.waited = new(*r.req), true
+	}
+	return newLockWait(region, r.req.StartVersion, key, holder, bytes.Clone(r.req.Context.GetResourceGroupTag()))
+}
+
 // enterWait queues behind another transaction's lock, still under the latch.
 func (r *lockRequest) enterWait(c *command, k *lockKey, holder *mvcc.Lock) {
 	r.blocked = &mvcc.LockedError{Info: holder.Info(k.user)}
@@ -86,7 +94,7 @@ func (r *lockRequest) enterWait(c *command, k *lockKey, holder *mvcc.Lock) {
 		return
 	}
 	c.m.inherited.blocks(holder.Transactions())
-	r.wait = newLockWait(c.at.ID, r.req.StartVersion, k.user, holder, r.req.Context.GetResourceGroupTag())
+	r.wait = r.newWait(c.at.ID, k.user, holder)
 	r.wait.first, r.wait.queues, r.wait.upgrade = r.req.IsFirstLock, k.queues, k.upgrades
 	if !k.shared {
 		r.wait.alone = r.req

@@ -160,6 +160,7 @@ type command struct {
 	// Room for what small commands need.
 	latchRoom  [1]uint64
 	modRoom    [1]storage.Modify
+	changeRoom [4]memoryChange
 	readerRoom mvcc.Reader
 }
 
@@ -169,7 +170,14 @@ const sortedKeysMin = 64
 // write runs build under the latches of keys (user keys, ascending, not empty) and writes the changes it collects. An
 // error of build is returned as it is, and nothing is written.
 func (m *Manager) write(ctx context.Context, pb *kvrpcpb.Context, keys [][]byte, build func(c *command) error) error {
-	return m.run(ctx, &command{m: m, at: RegionOf(pb), opts: writeOptionsOf(pb)}, keys, build)
+	c := new(command)
+	c.init(m, pb)
+	return m.run(ctx, c, keys, build)
+}
+
+// init makes a zero command that of a request.
+func (c *command) init(m *Manager, pb *kvrpcpb.Context) {
+	c.m, c.at, c.opts = m, RegionOf(pb), writeOptionsOf(pb)
 }
 
 // run runs a command, see write.

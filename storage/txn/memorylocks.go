@@ -53,7 +53,7 @@ func newMemoryLocks(bytesMax int64) *memoryLocks {
 	return &memoryLocks{bytesMax: bytesMax, regionMax: regionLocksMax, batch: resolveBatch, regions: make(map[uint64]*regionLocks)}
 }
 
-func memoryLockBytes(key string, l *mvcc.Lock) int64 {
+func memoryLockBytes[K string | []byte](key K, l *mvcc.Lock) int64 {
 	n := int64(len(key)+len(l.Primary)) + memoryLockFixed
 	for i := range l.Holders {
 		n += int64(len(l.Holders[i].Primary)) + memoryLockFixed

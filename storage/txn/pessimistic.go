@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
@@ -23,8 +24,22 @@ type lockRequest struct {
 	blocked error     // *mvcc.LockedError of the last run
 	wait    *lockWait // entered by the last run
 
-	keyRoom [1]lockKey
+	// waited is set once a lockWait refers to the request; see newWait.
+	waited bool
+	// wrote is set once a lock has gone to the store instead of to memory.
+	wrote bool
+
+	// Room for the first run of a request for one key.
+	keyRoom     [1]lockKey
+	userRoom    [1][]byte
+	encodedRoom [64]byte
+	commandRoom inline.Value[command]
+	lockRoom    inline.Value[mvcc.Lock]
 }
+
+// lockRequests holds zero requests. Only those return to it that have succeeded without a wait and without a write, because nothing
+// refers to them then.
+var lockRequests = sync.Pool{New: func() any { return new(lockRequest) }}
 
 // lockKey is one key to lock and what it was found to hold.
 type lockKey struct {
@@ -41,12 +56,13 @@ type lockKey struct {
 	lock       *mvcc.Lock          // that the key has now, perhaps with others; nil: it was not locked
 }
 
-// PessimisticLock serves KvPessimisticLock.
+// PessimisticLock serves KvPessimisticLock. After it returns, it refers to the keys of req but to nothing else of it.
 func (m *Manager) PessimisticLock(ctx context.Context, req *kvrpcpb.PessimisticLockRequest) (*kvrpcpb.PessimisticLockResponse, error) {
 	if skipsLocked(req) {
 		return m.lockFree(ctx, req)
 	}
-	r := &lockRequest{req: req}
+	r := lockRequests.Get().(*lockRequest)
+	r.req = req
 	err := r.init()
 	if err == nil {
 		m.conc.UpdateMaxTS(req.ForUpdateTs)
@@ -66,7 +82,12 @@ func (m *Manager) PessimisticLock(ctx context.Context, req *kvrpcpb.PessimisticL
 		}
 	}
 	m.spillLocks(ctx, req.Context.GetRegionId(), req.StartVersion)
-	return r.response(), nil
+	resp := r.response()
+	if !r.waited && !r.wrote {
+		*r = lockRequest{}
+		lockRequests.Put(r)
+	}
+	return resp, nil
 }
 
 func (r *lockRequest) init() error {
@@ -77,22 +98,24 @@ func (r *lockRequest) init() error {
 		return &mvcc.AbortError{Reason: "pessimistic lock: a lock in spite of conflicts is for one key"}
 	}
 	r.keys = slices.Grow(r.keyRoom[:0], len(r.req.Mutations))
+	room := r.encodedRoom[:0]
 	for _, mu := range r.req.Mutations {
 		if mu.Op != kvrpcpb.Op_PessimisticLock && mu.Op != kvrpcpb.Op_SharedPessimisticLock {
 			return &mvcc.AbortError{Reason: fmt.Sprintf("pessimistic lock: mutation %s is not supported", mu.Op)}
 		}
 		r.keys = append(r.keys, lockKey{
-			txnKey:       txnKey{mu.Key, mvcc.EncodeKey(mu.Key)},
+			txnKey:       txnKey{mu.Key, slices.Clip(mvcc.AppendKey(room, mu.Key))},
 			mustNotExist: mu.Assertion == kvrpcpb.Assertion_NotExist,
 			shared:       mu.Op == kvrpcpb.Op_SharedPessimisticLock,
 		})
+		room = nil
 	}
 	return nil
 }
 
 // tryLock runs the request once. A lock in the way is left in r.blocked, and if waiting makes sense r.wait is entered.
 func (m *Manager) tryLock(ctx context.Context, r *lockRequest) error {
-	keys := make([][]byte, len(r.keys))
+	keys := inline.Make(r.userRoom[:], len(r.keys))
 	for i := range r.keys {
 		keys[i] = r.keys[i].user
 	}
@@ -100,7 +123,10 @@ func (m *Manager) tryLock(ctx context.Context, r *lockRequest) error {
 		return nil
 	}
 	r.losses = m.waits.losses.Load()
-	return m.write(ctx, r.req.Context, sortedKeys(keys), func(c *command) error {
+	c := r.commandRoom.New()
+	c.init(m, r.req.Context)
+	defer func() { r.wrote = r.wrote || len(c.mods) > 0 }()
+	return m.run(ctx, c, sortedKeys(keys), func(c *command) error {
 		if err := m.conc.CheckSafePoint(r.req.StartVersion); err != nil {
 			return err
 		}
@@ -282,7 +308,7 @@ func renew(k *lockKey, held, l *mvcc.Lock) {
 }
 
 func (r *lockRequest) newLock(k *lockKey) *mvcc.Lock {
-	l := pessimisticLock(r.req)
+	l := r.lockRoom.Of(*pessimisticLock(r.req))
 	l.ForUpdateTS, l.LockedWithConflict = max(l.ForUpdateTS, k.conflictTS), k.conflictTS > 0
 	return l
 }
