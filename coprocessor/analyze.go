@@ -79,7 +79,7 @@ func (e *Endpoint) sample(ctx context.Context, req *coprocessor.Request, in *tip
 			s.beginHalf()
 		}
 		part := &coprocessor.Request{Context: req.Context, Tp: req.Tp, StartTs: req.StartTs, Ranges: ranges}
-		r := &dagRun{e: e, req: part, dag: analyzedRows(in, ranges), view: view, begin: e.opts.Now()}
+		r := &dagRun{e: e, req: part, dagPlan: dagPlan{dag: analyzedRows(in, ranges)}, view: view, begin: e.opts.Now()}
 		r.offsets = r.dag.OutputOffsets
 		if err := errors.Join(r.sampleAll(ctx, s), r.close()); err != nil {
 			return nil, err

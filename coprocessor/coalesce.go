@@ -19,7 +19,8 @@ import (
 // Precondition: the batch is small, see isSmall. The first small batch is sent unchanged, because the client may need only the
 // first rows. After that, the number of batches combined into one doubles each time, up to coalesceBatchesMax.
 type coalescer struct {
-	cols    []*column.Builder
+	fields  []*tipb.FieldType
+	cols    []*column.Builder // nil until a batch is buffered
 	rows    int
 	batches int // input batches buffered in cols
 	target  int // input batches per output batch
@@ -39,11 +40,7 @@ func newCoalescer(fields []*tipb.FieldType, x *expr.Context) *coalescer {
 	if !x.Enabled(optimization.BatchCoalescing) {
 		return nil
 	}
-	c := &coalescer{target: 1, smallRows: expr.Threshold(x, coalesceRows, 8)}
-	for _, ft := range fields {
-		c.cols = append(c.cols, column.NewBuilder(ft, 0))
-	}
-	return c
+	return &coalescer{fields: fields, target: 1, smallRows: expr.Threshold(x, coalesceRows, 8)}
 }
 
 // add buffers b and reports true, unless b is large or must be sent immediately.
@@ -54,6 +51,9 @@ func (c *coalescer) add(b executor.Batch) (ok bool) {
 	if c.target == 1 {
 		c.target = 2
 		return false
+	}
+	for _, ft := range c.fields[len(c.cols):] {
+		c.cols = append(c.cols, column.NewBuilder(ft, 0))
 	}
 	for i, a := range b.Cols {
 		c.cols[i].AppendRows(a, b.Sel)

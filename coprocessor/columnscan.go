@@ -81,7 +81,7 @@ func (r *dagRun) newColumnScan(e *tipb.Executor, reader *rangeReader) (executor.
 	if !ok {
 		return nil, nil
 	}
-	rows, err := newScan(e, reader, r.env.Expr)
+	rows, err := r.rowScan(e, reader)
 	if err != nil {
 		return nil, err
 	}
@@ -127,9 +127,15 @@ func (r *dagRun) readsFew(scan *tipb.Executor, reader *rangeReader) bool {
 
 // parentOf is the executor that reads from e, nil for the root.
 func parentOf(root, e *tipb.Executor) *tipb.Executor {
-	for _, x := range executor.PostOrder(root) {
-		if slices.Contains(executor.Children(x), e) {
-			return x
+	for _, child := range executor.Children(root) {
+		if child == e {
+			return root
+		}
+		if child == nil {
+			continue
+		}
+		if parent := parentOf(child, e); parent != nil {
+			return parent
 		}
 	}
 	return nil

@@ -19,6 +19,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/mvcc"
@@ -26,15 +27,13 @@ import (
 
 // dagRun is one DAG request under way. One goroutine.
 type dagRun struct {
-	e        *Endpoint
-	req      *coprocessor.Request
-	dag      *tipb.DAGRequest
+	e   *Endpoint
+	req *coprocessor.Request
+	dagPlan
 	view     *view
 	writes   []mvcc.Mutation // uncommitted writes of the reading transaction in the request's ranges, ascending
 	env      *executor.Env
-	root     *tipb.Executor
-	scans    int                   // that the request's ranges are for
-	readers  []*rangeReader        // of these, in the order of the plan
+	readers  []*rangeReader        // of the scans, in the order of the plan
 	columns  []*columnScan         // of the scans that may read columns
 	looked   looked                // beside them
 	given    []*executor.Broadcast // the rows of receivers that came beside the request
@@ -42,6 +41,7 @@ type dagRun struct {
 	channels []*channel
 	sink     *batchSink // nil: rows go into the response
 	op       executor.Operator
+	pipeline *executor.Pipeline // op, if its operators are reused
 	slot     *slot
 	crew     *parallelScan // nil: all is done in one goroutine
 	offsets  []uint32
@@ -58,15 +58,15 @@ type dagRun struct {
 
 // runDAG executes a DAG request, given the rows of its receivers or not. Rows go to sink, or into the response where that is nil.
 func (e *Endpoint) runDAG(ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast, sink *batchSink) (*coprocessor.Response, error) {
-	dag, err := DecodePlan(req)
+	plan, err := e.plans.get(req)
 	if err != nil {
 		return nil, err
 	}
-	r := &dagRun{e: e, req: req, dag: dag, given: given, sink: sink, offsets: dag.OutputOffsets, begin: e.opts.Now()}
+	r := &dagRun{e: e, req: req, dagPlan: plan, given: given, sink: sink, offsets: plan.dag.OutputOffsets, begin: e.opts.Now()}
 	if r.writes, err = decodeWrites(req); err != nil {
 		return nil, err
 	}
-	if r.view, err = e.openForDAG(ctx, req, dag); err != nil {
+	if r.view, err = e.openForDAG(ctx, req, plan.dag); err != nil {
 		return nil, err
 	}
 	resp, err := r.execute(ctx)
@@ -78,6 +78,9 @@ func (r *dagRun) close() error {
 	r.crew.stop()
 	r.slot.give()
 	var err error
+	if r.pipeline != nil && slices.ContainsFunc(r.columns, func(s *columnScan) bool { return s.served }) {
+		r.pipeline.Discard() // its expressions may refer to the dictionaries of blocks
+	}
 	if r.op != nil {
 		err = r.op.Close()
 	}
@@ -117,8 +120,8 @@ func (r *dagRun) execute(ctx context.Context) (*coprocessor.Response, error) {
 		r.crew.out = out
 	}
 	finished, err := r.pull(ctx, out)
-	evaluation := new(value.Error)
-	if err != nil && !errors.As(err, &evaluation) {
+	evaluation, isEvaluation := errors.AsType[*value.Error](err)
+	if err != nil && !isEvaluation {
 		return nil, err
 	}
 	if err != nil {
@@ -188,43 +191,42 @@ func (r *dagRun) checkLocks() error {
 }
 
 // newEnv makes what the operators share.
-func (r *dagRun) newEnv(ctx context.Context) error {
-	location, err := timeZone(r.dag.TimeZoneName, r.dag.TimeZoneOffset)
-	if err != nil {
-		return err
+func (r *dagRun) newEnv(ctx context.Context) {
+	all := new(struct { // in one allocation
+		env      executor.Env
+		memory   executor.Memory
+		expr     expr.Context
+		warnings expr.Warnings
+		wasm     wasm.Env
+	})
+	all.memory.Init(r.e.opts.Memory, r.e.memoryMax.Load())
+	all.warnings.Limit = int(min(r.dag.GetMaxWarningCount(), warningsMax))
+	all.wasm = r.e.wasmEnv(ctx, &all.memory)
+	all.expr = expr.Context{
+		Flags: r.dag.Flags, SQLMode: r.dag.GetSqlMode(), Location: r.location,
+		DivPrecisionIncrement: divPrecisionIncrement(r.dag), MaxAllowedPacket: r.dag.GetMaxAllowedPacket(),
+		Warnings: &all.warnings, Now: r.statementTime, Random: r.e.opts.Random, Err: ctx.Err, Wasm: &all.wasm,
 	}
-	r.env = &executor.Env{
-		Partial: true, Repeats: r.merges(), Memory: r.e.opts.Memory.Query(r.e.memoryMax.Load()), Spill: r.e.opts.Spill,
+	all.env = executor.Env{
+		Partial: true, Repeats: r.merges(), Memory: &all.memory, Spill: r.e.opts.Spill, Expr: &all.expr,
 		Help: func() func() { return r.slot.help() }, Withhold: func(delta int32) { r.withheld.Add(delta) },
-		Expr: &expr.Context{
-			Flags: r.dag.Flags, SQLMode: r.dag.GetSqlMode(), Location: location,
-			DivPrecisionIncrement: divPrecisionIncrement(r.dag), MaxAllowedPacket: r.dag.GetMaxAllowedPacket(),
-			Warnings: &expr.Warnings{Limit: int(min(r.dag.GetMaxWarningCount(), warningsMax))},
-			Now:      r.statementTime, Random: r.e.opts.Random, Err: ctx.Err,
-		},
 	}
-	r.env.Expr.Wasm = r.e.wasmEnv(ctx, r.env.Memory)
+	r.env = &all.env
 	if r.dag.GetCollectExecutionSummaries() {
 		r.env.Stats = executor.NewStats(r.e.opts.Now)
 	}
-	return nil
 }
 
 // build assembles the operators over the region's data.
 func (r *dagRun) build(ctx context.Context) (err error) {
-	if err := r.newEnv(ctx); err != nil {
+	if err := r.resolve(); err != nil {
 		return err
 	}
-	if r.root, err = executor.Tree(r.dag.Executors); err != nil {
-		return err
-	}
-	if err := checkCapabilities(r.root, r.dag.Flags); err != nil {
-		return err
-	}
-	if r.scans = scansOf(r.root); r.scans < 1 {
+	if r.scans < 1 {
 		return errors.New("a DAG without a scan is not supported")
 	}
-	if r.op, err = executor.BuildOutput(r.root, r.offsets, executor.WithGiven(r.given, r.leaf), r.env); err != nil {
+	r.newEnv(ctx)
+	if r.op, err = r.operators(); err != nil {
 		return err
 	}
 	if err := checkOffsets(r.offsets, len(r.op.Fields())); err != nil {
@@ -236,6 +238,22 @@ func (r *dagRun) build(ctx context.Context) (err error) {
 		}
 	}
 	return nil
+}
+
+// operators builds the plan's operators, or resets those of an earlier request.
+func (r *dagRun) operators() (executor.Operator, error) {
+	if r.pipelines == nil {
+		return executor.BuildOutput(r.root, r.offsets, executor.WithGiven(r.given, r.leaf), r.env)
+	}
+	r.pipeline = r.pipelines.Get(r.env)
+	in, err := r.leaf(r.pipelines.Input())
+	if err == nil {
+		err = r.pipeline.Start(in)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return r.pipeline, nil
 }
 
 // merges tells whether partial results go to a gateway, which merges them. Clients that ask for messages may count on one row for each group
@@ -376,16 +394,21 @@ func (r *dagRun) respond(out *output, finished bool) (*coprocessor.Response, err
 	}
 	took := uint64(max(r.e.opts.Now().Sub(r.begin), 0))
 	wait := uint64(max(r.view.wait, 0))
-	resp.ExecDetailsV2 = &kvrpcpb.ExecDetailsV2{
-		TimeDetailV2: &kvrpcpb.TimeDetailV2{WaitWallTimeNs: wait, ProcessWallTimeNs: took - min(took, wait), TotalRpcWallTimeNs: took},
-		ScanDetailV2: &kvrpcpb.ScanDetailV2{
+	d := &struct { // in one allocation
+		all    kvrpcpb.ExecDetailsV2
+		time   kvrpcpb.TimeDetail
+		timeV2 kvrpcpb.TimeDetailV2
+		scan   kvrpcpb.ScanDetailV2
+	}{
+		time:   kvrpcpb.TimeDetail{WaitWallTimeMs: wait / 1e6, ProcessWallTimeMs: took / 1e6, TotalRpcWallTimeNs: took},
+		timeV2: kvrpcpb.TimeDetailV2{WaitWallTimeNs: wait, ProcessWallTimeNs: took - min(took, wait), TotalRpcWallTimeNs: took},
+		scan: kvrpcpb.ScanDetailV2{
 			ProcessedVersions: uint64(stats.ProcessedKeys), ProcessedVersionsSize: bytes,
 			TotalVersions: uint64(stats.TotalKeys), GetSnapshotNanos: wait,
 		},
 	}
-	resp.ExecDetailsV2.TimeDetail = &kvrpcpb.TimeDetail{
-		WaitWallTimeMs: wait / 1e6, ProcessWallTimeMs: took / 1e6, TotalRpcWallTimeNs: took,
-	}
+	d.all.TimeDetail, d.all.TimeDetailV2, d.all.ScanDetailV2 = &d.time, &d.timeV2, &d.scan
+	resp.ExecDetailsV2 = &d.all
 	return resp, nil
 }
 

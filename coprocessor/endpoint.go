@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -67,6 +68,8 @@ type Endpoint struct {
 	replicas *replicas.Manager // nil where there are no columns
 	quiet    unchangedRegions
 	holders  memoryHolders
+	plans    planCache
+	wasm     wasm.Env // has the functions that all requests share
 	metrics
 
 	running   atomic.Int64
@@ -107,6 +110,7 @@ func NewEndpoint(store storage.Store, c *txn.Concurrency, o Options) *Endpoint {
 		o.Scans = NewScanPriority(o.Concurrency, o.Now, o.Sleep)
 	}
 	e := &Endpoint{store: store, locks: c, opts: o, slots: newSlots(o.Concurrency, o.Now, o.Sleep)}
+	e.wasm.Source, e.wasm.LongCall = e.module, e.slots.addSlot
 	e.metrics = newMetrics(e.Running)
 	e.SetMemoryMax(o.MemoryMax)
 	e.replicas = replicas.Start(o.Columnar, replicas.Host{
@@ -281,7 +285,11 @@ func (e *Endpoint) openAs(ctx context.Context, req *coprocessor.Request, ts uint
 	}}
 	var span *txn.Span
 	if rc.GetIsolationLevel() == kvrpcpb.IsolationLevel_SI {
-		span = spanOf(append(others, req.Ranges...))
+		ranges := req.Ranges
+		if len(others) > 0 {
+			ranges = slices.Concat(others, ranges)
+		}
+		span = spanOf(ranges)
 	}
 	if err := e.locks.AwaitSpan(ctx, ts, span, rc.GetResolvedLocks()); err != nil {
 		return nil, err

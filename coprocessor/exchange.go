@@ -59,7 +59,7 @@ func (e *Endpoint) Partition(
 	env := &executor.Env{Expr: &expr.Context{
 		Flags: below.Flags, SQLMode: below.GetSqlMode(), Location: location, DivPrecisionIncrement: divPrecisionIncrement(below),
 		MaxAllowedPacket: below.GetMaxAllowedPacket(), Warnings: &expr.Warnings{}, Random: e.opts.Random, Now: e.opts.Now, Err: ctx.Err,
-		Wasm: e.wasmEnv(ctx, e.opts.Memory.Query(e.memoryMax.Load())),
+		Wasm: new(e.wasmEnv(ctx, e.opts.Memory.Query(e.memoryMax.Load()))),
 	}}
 	rows, err := executor.NewPartitioner(sender, env, func(i int, b executor.Batch) error {
 		sent = true
@@ -119,20 +119,16 @@ func (e *Endpoint) newTask(ctx context.Context, req *coprocessor.Request, sink f
 		return nil, err
 	}
 	t := &exchangeTask{dagRun{
-		e: e, req: req, dag: d, offsets: d.OutputOffsets, begin: e.opts.Now(), view: &view{opts: mvcc.ReadOptions{TS: req.StartTs}},
+		e: e, req: req, dagPlan: dagPlan{dag: d}, offsets: d.OutputOffsets, begin: e.opts.Now(),
+		view: &view{opts: mvcc.ReadOptions{TS: req.StartTs}},
 		sink: &batchSink{take: func(b executor.Batch, _ *coprocessor.KeyRange) error { return sink(b) }},
 	}}
-	if err := t.newEnv(ctx); err != nil {
+	if err := t.resolve(); err != nil {
 		return nil, err
 	}
+	t.newEnv(ctx)
 	// A task may see all rows of a group, so the mode of each aggregate function decides whether its result is partial.
 	t.env.Partial, t.env.Repeats = false, false
-	if t.root, err = executor.Tree(d.Executors); err != nil {
-		return nil, err
-	}
-	if err := checkCapabilities(t.root, d.Flags); err != nil {
-		return nil, err
-	}
 	t.slot, err = e.slots.queue(req.GetContext())
 	return t, err
 }

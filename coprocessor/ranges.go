@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/codec/kvbatch"
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/inline"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
 	"github.com/scree-db/scree/storage/raw"
@@ -54,12 +55,14 @@ type rangeReader struct {
 	stopped bool
 	bytes   uint64 // of the pairs handed out
 	// counts has the pairs of each range, in reading order.
-	counts []int64
-	stats  mvcc.ScanStats // of closed scanners and gets
+	counts    []int64
+	countRoom [1]int64
+	stats     mvcc.ScanStats // of closed scanners and gets
 }
 
 func newRangeReader(snap storage.Snapshot, ranges []*coprocessor.KeyRange, keyLen int, o mvcc.ReadOptions) *rangeReader {
-	r := &rangeReader{snap: snap, opts: o, ranges: ranges, keyLen: keyLen, until: len(ranges), counts: make([]int64, len(ranges))}
+	r := &rangeReader{snap: snap, opts: o, ranges: ranges, keyLen: keyLen, until: len(ranges)}
+	r.counts = inline.Make(r.countRoom[:], len(ranges))
 	if o.Desc {
 		r.ranges = slices.Clone(ranges)
 		slices.Reverse(r.ranges)
@@ -384,19 +387,21 @@ func checkRanges(ranges []*coprocessor.KeyRange, region *metapb.Region) error {
 	if len(ranges) == 0 {
 		return nil
 	}
-	start := memcmp.AppendBytes(nil, ranges[0].Start)
+	var room [64]byte
+	start := memcmp.AppendBytes(room[:0], ranges[0].Start)
 	if bytes.Compare(start, region.StartKey) < 0 {
 		return outsideRegion(start, region)
 	}
 	last := ranges[len(ranges)-1].End
-	end := memcmp.AppendBytes(nil, last)
+	end := memcmp.AppendBytes(room[:0], last)
 	if len(region.EndKey) > 0 && (len(last) == 0 || bytes.Compare(end, region.EndKey) > 0) {
 		return outsideRegion(end, region)
 	}
 	return nil
 }
 
-func outsideRegion(key []byte, region *metapb.Region) error {
+func outsideRegion(encoded []byte, region *metapb.Region) error {
+	key := bytes.Clone(encoded)
 	return &storage.RegionError{Pb: &errorpb.Error{
 		Message: fmt.Sprintf("key %x is not in region %d", key, region.Id),
 		KeyNotInRegion: &errorpb.KeyNotInRegion{

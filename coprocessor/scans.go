@@ -84,16 +84,24 @@ func (r *dagRun) leaf(e *tipb.Executor) (executor.Operator, error) {
 	var op executor.Scan
 	var err error
 	if loose := r.newLooseReader(e, reader); loose != nil {
-		op, err = newScan(e, loose, r.env.Expr)
+		op, err = r.rowScan(e, loose)
 	} else if op, err = r.newColumnScan(e, reader); op != nil {
 		reader.opts.NoFillCache = true // many rows, which a copy will have next time
 	} else if err == nil {
-		op, err = newScan(e, reader, r.env.Expr)
+		op, err = r.rowScan(e, reader)
 	}
 	if err != nil {
 		return nil, err
 	}
 	return fairScan{op, r}, nil
+}
+
+// rowScan returns the operator that decodes the pairs of the scan e.
+func (r *dagRun) rowScan(e *tipb.Executor, pairs executor.KVIterator) (executor.ResumableScan, error) {
+	if r.pipeline != nil && !executor.IsKeyValueScan(e) {
+		return r.pipeline.RowScan(pairs, newScan)
+	}
+	return newScan(e, pairs, r.env.Expr)
 }
 
 // readsOnlyHandles reports whether e is a table scan of nothing but integer handles, as for COUNT(*). It need not load the rows.
@@ -185,11 +193,11 @@ func (r *dagRun) readStats() (stats mvcc.ScanStats, bytes uint64) {
 }
 
 func (r *dagRun) closeReaders() error {
-	var errs []error
+	var err error
 	for _, reader := range r.readers {
-		errs = append(errs, reader.close())
+		err = errors.Join(err, reader.close())
 	}
-	return errors.Join(errs...)
+	return err
 }
 
 // fairScan lets others go first between the batches of a scan, as an aggregation above may not give any for long.

@@ -32,8 +32,8 @@ func (e *Endpoint) module(ctx context.Context, digest string) ([]byte, error) {
 	return (*c).Module(ctx, digest)
 }
 
-func (e *Endpoint) wasmEnv(ctx context.Context, memory *executor.Memory) *wasm.Env {
-	return &wasm.Env{Context: ctx, Cache: e.opts.Modules, Source: e.module, Memory: memory, LongCall: e.slots.addSlot}
+func (e *Endpoint) wasmEnv(ctx context.Context, memory *executor.Memory) wasm.Env {
+	return wasm.Env{Context: ctx, Cache: e.opts.Modules, Source: e.wasm.Source, Memory: memory, LongCall: e.wasm.LongCall}
 }
 
 // RunPlugin answers RawCoprocessor. The request names an aggregate function of (key, value) or (key, value, data), which is applied
@@ -138,7 +138,7 @@ func (e *Endpoint) newPluginScan(
 		ft := &tipb.FieldType{Tp: column.TypeLongBlob}
 		types, s.args = append(types, ft), append(s.args, column.NewBuilder(ft, 0))
 	}
-	if s.state, err = wasm.NewAggregate(f, types, false, e.wasmEnv(ctx, e.opts.Memory.Query(e.memoryMax.Load()))); err != nil {
+	if s.state, err = wasm.NewAggregate(f, types, false, new(e.wasmEnv(ctx, e.opts.Memory.Query(e.memoryMax.Load())))); err != nil {
 		return nil, err
 	}
 	s.state.Resize(1)

@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/spill"
 )
@@ -66,22 +67,32 @@ func newAggregation(e *tipb.Executor, inputs []Operator, env *Env) (Operator, er
 	if err != nil {
 		return nil, err
 	}
-	a := &aggregation{in: inputs[0], eval: eval, plan: plan, order: newKeyOrder(plan), gain: newAggBypass(plan), account: newAccount(env)}
+	a := &aggregation{in: inputs[0], eval: eval, plan: plan}
+	return a, a.reset(env)
+}
+
+// reset prepares a new or closed aggregation for its input.
+func (a *aggregation) reset(env *Env) (err error) {
+	eval, plan, state := a.eval, a.plan, a.state
+	*a = aggregation{in: a.in, eval: eval, plan: plan, order: newKeyOrder(plan), gain: newAggBypass(plan), account: newAccount(env)}
 	if a.table, err = plan.newTable(); err != nil {
-		return nil, err
+		return err
 	}
+	eval.runs = agg.Runs{}
 	a.inRuns, eval.grouper = a.table.supportsRuns() && env.Expr.Enabled(optimization.RunAggregation), a.table.grouper
 	switch {
 	case plan.groupBy == 0 && len(a.table.divisible()) == 0:
 		a.dir = nil
 	case a.dir != nil && plan.groupBy > 0 && plan.spillsState():
-		a.state, err = plan.overState()
+		if a.state = state; state == nil {
+			a.state, err = plan.overState()
+		}
 	}
 	parallel := env.workersFor(optimization.ParallelAggregation) > 1
 	if parallel && plan.partitionable() && env.Memory.Share(spillShare, aggSampleBytes) >= aggSampleBytesMin {
 		a.trial = &groupSample{workers: env.Workers}
 	}
-	return a, err
+	return err
 }
 
 func (a *aggregation) Fields() []*tipb.FieldType { return a.plan.fields }
@@ -91,11 +102,11 @@ func (a *aggregation) Close() error {
 	a.spread.stop()
 	a.output.stop()
 	a.mergers.stop()
-	errs := []error{a.in.Close(), a.parts.abort(), removeAll(a.pending)}
+	err := errors.Join(a.in.Close(), a.parts.abort(), removeAll(a.pending))
 	for _, o := range a.overflows {
-		errs = append(errs, o.close())
+		err = errors.Join(err, o.close())
 	}
-	return errors.Join(errs...)
+	return err
 }
 
 func (a *aggregation) Next(ctx context.Context) (Batch, error) {

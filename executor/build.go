@@ -18,6 +18,9 @@ const FlagWholePlans uint64 = 1 << 32
 // record's lock may then be reported after other rows.
 const FlagLookUpInStore uint64 = 1 << 33
 
+// FlagRepeated tells a store that the same DAG will come again with other ranges, so that it may keep the DAG's operators.
+const FlagRepeated uint64 = 1 << 30
+
 // Build assembles the operator tree of root, whose children hang on the executors' Child and Children fields. leaf makes
 // the operator of a scan (or of any executor Build does not know a constructor for: exchange receivers and such). The
 // operator closes what leaf gave. What no operator can do is an *UnsupportedError or *expr.UnsupportedError.

@@ -161,6 +161,14 @@ func (c *collector) reset() {
 	c.rows = 0
 }
 
+// truncate forgets the rows and keeps their memory.
+func (c *collector) truncate() {
+	for _, b := range c.out {
+		b.Reset()
+	}
+	c.rows = 0
+}
+
 // filled estimates the bytes of the rows, without the spare capacity of the columns.
 func (c *collector) filled() (n int) {
 	for _, b := range c.out {

@@ -144,8 +144,8 @@ func evalAll(exprs []expr.Expr, b Batch, out []arrow.Array) error {
 // limit passes the first rows and then asks for no more.
 type limit struct {
 	Operator
-	left uint64
-	sel  []int32
+	count, left uint64
+	sel         []int32
 }
 
 func newLimit(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
@@ -155,7 +155,12 @@ func newLimit(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
 	if len(e.Limit.PartitionBy) > 0 {
 		return newPartitionLimit(e.Limit.PartitionBy, e.Limit.GetLimit(), inputs[0], env)
 	}
-	return &limit{Operator: inputs[0], left: e.Limit.GetLimit()}, nil
+	return &limit{Operator: inputs[0], count: e.Limit.GetLimit(), left: e.Limit.GetLimit()}, nil
+}
+
+func (l *limit) reset(*Env) error {
+	l.left = l.count
+	return nil
 }
 
 func (l *limit) Next(ctx context.Context) (Batch, error) {

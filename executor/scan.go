@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/internal/invariants"
 )
 
 // KVIterator yields the key-value pairs of a scan in order. Slices are valid until the next call.
@@ -125,7 +126,8 @@ func NewIndexScan(is *tipb.IndexScan, kv KVIterator, ctx *expr.Context) (Resumab
 }
 
 func newScan(infos []*tipb.ColumnInfo, kv KVIterator, sizeMax int) (*scan, []row.Column, error) {
-	s := &scan{kv: batched(kv), size: min(firstBatch(kv), sizeMax), sizeMax: sizeMax, table: make([]bool, len(infos))}
+	s := &scan{sizeMax: sizeMax, table: make([]bool, len(infos))}
+	s.reset(kv)
 	cols := make([]row.Column, len(infos))
 	for i, c := range infos {
 		ft := ColumnType(c)
@@ -142,6 +144,35 @@ func newScan(infos []*tipb.ColumnInfo, kv KVIterator, sizeMax int) (*scan, []row
 	}
 	s.cols = make([]arrow.Array, len(infos))
 	return s, cols, nil
+}
+
+// reset starts the scan over kv.
+func (s *scan) reset(kv KVIterator) {
+	s.kv, s.size, s.drained = batched(kv), min(firstBatch(kv), s.sizeMax), false
+}
+
+// bytes returns the memory of the scan's columns. s may be nil.
+func (s *scan) bytes() (n int64) {
+	if s != nil {
+		for _, b := range s.out {
+			n += b.Bytes()
+		}
+	}
+	return n
+}
+
+// release drops the iterator of a closed scan that is kept for reuse. s may be nil.
+func (s *scan) release() {
+	if s == nil {
+		return
+	}
+	if s.kv = nil; invariants.Enabled { // expose a reader that keeps a batch beyond Close
+		for _, b := range s.out {
+			clear(b.I64)
+			clear(b.U64)
+			clear(b.Data)
+		}
+	}
 }
 
 // firstBatch is the size of the first batch: all rows, where these are known to be few.

@@ -58,7 +58,15 @@ func newSorted(items []*tipb.ByItem, in Operator, env *Env) (*sorted, error) {
 		return nil, err
 	}
 	rows := newCollector(in.Fields(), compiled, columnRefs(exprs, len(in.Fields())))
-	s := &sorted{in: in, x: env.Expr, specs: specs, rows: rows, limit: math.MaxInt, count: env.Sorted, account: newAccount(env)}
+	s := &sorted{in: in, specs: specs, rows: rows, limit: math.MaxInt}
+	return s, s.reset(env)
+}
+
+// reset prepares a new or closed sort for its input.
+func (s *sorted) reset(env *Env) error {
+	specs, rows := s.specs, s.rows
+	rows.truncate()
+	*s = sorted{in: s.in, x: env.Expr, specs: specs, rows: rows, limit: s.limit, count: env.Sorted, account: newAccount(env)}
 	if env.Expr.Enabled(optimization.ParallelSort) {
 		s.workers, s.workersMax, s.help = env.Workers, max(env.Workers, 1), env.Help
 		if s.help != nil {
@@ -66,7 +74,7 @@ func newSorted(items []*tipb.ByItem, in Operator, env *Env) (*sorted, error) {
 		}
 		s.inChunks, s.large = len(specs) > 0, rangeSort{x: env.Expr, specs: specs, places: rows.places}
 	}
-	return s, nil
+	return nil
 }
 
 func itemExprs(items []*tipb.ByItem) ([]*tipb.Expr, error) {

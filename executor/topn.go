@@ -40,20 +40,28 @@ func newTopN(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
 		return nil, err
 	}
 	s.limit = int(min(e.TopN.GetLimit(), 1<<30))
-	t := &topN{sorted: s, pruneAt: 2*s.limit + expr.Threshold(env.Expr, topNSlack, 4), threshold: newTopNThreshold(s.limit)}
-	t.showKeys = env.SortKeys
+	t := &topN{sorted: s}
 	if scan, ok := env.lazyScan(s.in); ok {
 		t.scan = scan
 		for _, x := range s.rows.exprs {
 			x.LoadFrom(scan)
 		}
-		if len(s.specs) > 0 && s.rows.places[0] < s.rows.inputs {
-			TellTop(scan, s.rows.places[0], &TopRows{s.specs[0].desc, &t.threshold})
-		}
 	} else {
 		takeEncoded(s.in)
 	}
-	return t, nil
+	return t, t.reset(env)
+}
+
+// reset prepares a new or closed TopN for its input.
+func (t *topN) reset(env *Env) error {
+	*t = topN{
+		sorted: t.sorted, scan: t.scan, showKeys: env.SortKeys,
+		pruneAt: 2*t.limit + expr.Threshold(env.Expr, topNSlack, 4), threshold: newTopNThreshold(t.limit),
+	}
+	if t.scan != nil && len(t.specs) > 0 && t.rows.places[0] < t.rows.inputs {
+		TellTop(t.scan, t.rows.places[0], &TopRows{t.specs[0].desc, &t.threshold})
+	}
+	return t.sorted.reset(env)
 }
 
 // nextRows returns the next input batch with its sort columns loaded.

@@ -27,10 +27,10 @@ func Compact(b Batch) Batch {
 // clone copies all of a.
 func clone(a arrow.Array) arrow.Array {
 	rows, in := a.Len(), a.Data().Buffers()
-	buffers := make([]*memory.Buffer, len(in))
-	copied := func(i, size int) { buffers[i] = memory.NewBufferBytes(bytes.Clone(in[i].Bytes()[:size])) }
+	copied := func(i, size int) []byte { return bytes.Clone(in[i].Bytes()[:size]) }
+	var valid *memory.Buffer
 	if a.NullN() > 0 {
-		copied(0, int(bitutil.BytesForBits(int64(rows))))
+		valid = memory.NewBufferBytes(copied(0, int(bitutil.BytesForBits(int64(rows)))))
 	}
 	switch a := a.(type) {
 	case *array.Binary:
@@ -41,11 +41,13 @@ func clone(a arrow.Array) arrow.Array {
 		if offsets[0] != 0 {
 			panic("column: sliced binary array")
 		}
-		copied(1, arrow.Int32Traits.BytesRequired(rows+1))
-		buffers[2] = memory.NewBufferBytes(bytes.Clone(a.ValueBytes()))
-	default:
-		copied(1, rows*a.DataType().(arrow.FixedWidthDataType).Bytes())
+		return newBinary(rows, a.NullN(), valid, copied(1, arrow.Int32Traits.BytesRequired(rows+1)), bytes.Clone(a.ValueBytes()))
+	case *array.Int64:
+		return fromBuffers(Int64, rows, a.NullN(), valid, copied(1, 8*rows))
+	case *array.Uint64:
+		return fromBuffers(Uint64, rows, a.NullN(), valid, copied(1, 8*rows))
 	}
+	buffers := []*memory.Buffer{valid, memory.NewBufferBytes(copied(1, rows*a.DataType().(arrow.FixedWidthDataType).Bytes()))}
 	return array.MakeFromData(array.NewData(a.DataType(), rows, buffers, nil, a.NullN(), 0))
 }
 

@@ -82,6 +82,13 @@ func NewDecoder(cols []Column, primaryIDs []int64, loc *time.Location) (*Decoder
 // Decode appends one row to out, a builder for each column of NewDecoder. After an error the builders are to be thrown
 // away: some columns may have the row and others not.
 func (d *Decoder) Decode(handle, val []byte, out []*column.Builder) error {
+	return d.DecodeAliased(handle, val, out, nil)
+}
+
+// DecodeAliased is Decode, but does not copy the strings that val holds as they are. For such a column, it sets the element of
+// aliased to a part of val and appends nothing. The other elements become nil. aliased is nil or has an element for each column.
+func (d *Decoder) DecodeAliased(handle, val []byte, out []*column.Builder, aliased [][]byte) error {
+	clear(aliased)
 	d.layouts.forget()
 	l, err := d.layouts.of(val)
 	if err == nil && l == nil {
@@ -92,7 +99,12 @@ func (d *Decoder) Decode(handle, val []byte, out []*column.Builder) error {
 		case fromHandle:
 			err = appendIntHandle(handle, out[k])
 		case fromValue:
-			err = d.appendCell(k, l, handle, val, d.cells, out[k])
+			if aliased == nil || l == nil || l.places[k] < 0 || d.cols[k].form != formBytes {
+				err = d.appendCell(k, l, handle, val, d.cells, out[k])
+				continue
+			}
+			aliased[k], err = l.cell(val, int(l.places[k]))
+			err = d.cols[k].located(err)
 		}
 	}
 	return err

@@ -320,7 +320,7 @@ func (g *Grouper) Group(cols []arrow.Array, rows int, out []uint32) []uint32 {
 		g.promote(cols)
 		keys, ok = g.encode(cols, rows)
 	}
-	g.fresh = g.fresh[:0]
+	g.fresh = column.Grow(g.fresh[:0], min(rows, firstGroups))
 	out, g.fresh = g.table.insert(&keys, g.count, out[:0], g.fresh)
 	if len(g.fresh) > 0 {
 		g.recordUsage()
@@ -439,3 +439,6 @@ func (g *Grouper) Finder() *Grouper {
 		x: g.x, cols: g.cols, keys: g.keys, count: g.count, form: g.form, lanes: g.lanes, index: g.keyed().finder(), null: g.null,
 	}
 }
+
+// firstGroups is the number of groups for which the first batch makes room at once, if it has as many rows.
+const firstGroups = 128

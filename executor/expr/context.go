@@ -40,6 +40,25 @@ type Context struct {
 	DisabledRules optimization.Rules
 }
 
+// Settings are the values of a Context for which expressions and plans are compiled. They can be compared with ==.
+type Settings struct {
+	flags, mode, packet, group uint64
+	location                   *time.Location
+	divPrecision               int
+	assigns                    bool
+	disabledRules              optimization.Rules
+}
+
+// Settings returns the settings of c, which may be nil.
+func (c *Context) Settings() Settings {
+	if c == nil {
+		return Settings{}
+	}
+	return Settings{
+		c.Flags, c.SQLMode, c.MaxAllowedPacket, c.GroupConcatMaxLen, c.Location, c.DivPrecisionIncrement, c.Assigns, c.DisabledRules,
+	}
+}
+
 // Ended asks Err.
 func (c *Context) Ended() error {
 	if c == nil || c.Err == nil {
@@ -59,7 +78,8 @@ const defaultWarningLimit = 64
 
 func (w *Warnings) limit() int { return cmp.Or(w.Limit, defaultWarningLimit) }
 
-func (w *Warnings) count() uint64 {
+// Total returns Count, or 0 if w is nil.
+func (w *Warnings) Total() uint64 {
 	if w == nil {
 		return 0
 	}

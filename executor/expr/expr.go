@@ -1,6 +1,8 @@
 package expr
 
 import (
+	"slices"
+
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -53,3 +55,10 @@ func EvalConst(e *tipb.Expr, ctx *Context) (arrow.Array, error) {
 
 // Supported reports whether Compile knows the signature (for the planner's push-down and EXPLAIN).
 func Supported(sig tipb.ScalarFuncSig) bool { return registry()[sig] != nil }
+
+// IsSingleUse reports whether the compiled form of e belongs to one statement: it is volatile, or holds a WebAssembly instance.
+func IsSingleUse(e *tipb.Expr) bool { return IsVolatile(e) || callsWasm(e) }
+
+func callsWasm(e *tipb.Expr) bool {
+	return e.GetSig() == SigWasmCall || slices.ContainsFunc(e.GetChildren(), callsWasm)
+}

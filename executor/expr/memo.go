@@ -139,9 +139,9 @@ func (m *memo) lookup(f *frame, rows rowset, k int) int {
 
 // compute evaluates row i of a batch of n rows, and caches the result.
 func (m *memo) compute(f *frame, i, n int) error {
-	warned := f.ctx.Warnings.count()
+	warned := f.ctx.Warnings.Total()
 	m.one[0], m.credit = int32(i), m.credit-memoMissCost-1
-	if err := m.run(f, rowset{sel: m.one[:], n: n}); err != nil || f.out.null(i) || f.ctx.Warnings.count() > warned {
+	if err := m.run(f, rowset{sel: m.one[:], n: n}); err != nil || f.out.null(i) || f.ctx.Warnings.Total() > warned {
 		return err
 	}
 	key, ok := f.a[m.arg].keyAt(i)
