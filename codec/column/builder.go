@@ -290,9 +290,10 @@ func newNumbers[A any, P interface {
 	return a
 }
 
-// newBinary makes a Bytes array. All that the array refers to is in one piece of memory.
+// newBinary makes a Bytes array. The array and all that it refers to are in one piece of memory.
 func newBinary(rows, nulls int, valid *memory.Buffer, offsets, values []byte) arrow.Array {
 	b := new(struct {
+		array           array.Binary
 		data            array.Data
 		buffers         [3]*memory.Buffer
 		offsets, values memory.Buffer
@@ -302,7 +303,8 @@ func newBinary(rows, nulls int, valid *memory.Buffer, offsets, values []byte) ar
 	b.buffers = [3]*memory.Buffer{valid, &b.offsets, &b.values}
 	b.data.Reset(ArrowType(Bytes), rows, b.buffers[:], nil, nulls, 0)
 	b.data.Retain() // as array.NewData does
-	return array.NewBinaryData(&b.data)
+	b.array = *array.NewBinaryData(&b.data)
+	return &b.array
 }
 
 // Primitive makes an array of kind Int64, Uint64, Float64 or a decimal kind from its values as bytes. valid is a

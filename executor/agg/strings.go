@@ -98,8 +98,8 @@ func (t *stringTable) insert(keys *batchKeys, next int, out []uint32, fresh []in
 	rows := t.list(keys.strings, keys.valid)
 	t.hashAndPrefetch(keys.strings, rows)
 	out = resize(out, keys.rows)
-	if t.hashes == nil {
-		t.hashes = make([]uint64, 0, min(keys.rows, firstGroups))
+	if len(t.hashes) == 0 {
+		t.hashes = column.Grow(t.hashes, min(keys.rows, firstGroups))
 	}
 	for i := range out {
 		out[i] = t.empty - 1

@@ -40,6 +40,9 @@ func EncodeKey(userKey []byte) []byte {
 
 // DecodeKey appends the user key of an encoded key without timestamp to dst.
 func DecodeKey(dst, encoded []byte) ([]byte, error) {
+	if dst == nil {
+		dst = make([]byte, 0, len(encoded))
+	}
 	key, rest, err := memcmp.DecodeBytes(encoded, dst)
 	if err == nil && len(rest) > 0 {
 		err = fmt.Errorf("%d bytes follow", len(rest))
