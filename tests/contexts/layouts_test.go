@@ -33,6 +33,7 @@ var layouts = []layout{
 	{"key last", primaryKey, keyLast},
 	{"composite key", primaryKey, compositeKey},
 	{"string key", primaryKey, stringKey},
+	{"TIMESTAMP key", primaryKey, timestampKey},
 	{"nonclustered key", primaryKey, nonclusteredKey},
 	{"no key", primaryKey, noKey},
 
@@ -52,6 +53,7 @@ var layouts = []layout{
 		"PARTITION p1 VALUES IN (1, 2))")},
 	{"HASH partitions", placement, partitioned("HASH (%s) PARTITIONS 3")},
 	{"KEY partitions", placement, keyPartitions},
+	{"partitions by an instant", placement, instantPartitions},
 
 	{"new", history, func(*physicalTable) {}},
 	{"after ALTER TABLE", history, altered},
@@ -166,6 +168,24 @@ func stringKey(t *physicalTable) {
 	t.PrimaryKey, t.keyedWithoutID = "code", true
 }
 
+// addInstant adds a column whose values all have the same wall-clock time in Berlin, but are two instants.
+func (t *physicalTable) addInstant() {
+	t.setColumn(1, sqlgen.Column{Name: "instant", Type: "TIMESTAMP NOT NULL DEFAULT '2024-07-01 12:00:00'"},
+		func(int) string { return fmt.Sprintf("'2024-10-27 0%d:30:00+00:00'", t.IntN(2)) })
+}
+
+func timestampKey(t *physicalTable) {
+	t.addInstant()
+	t.PrimaryKey, t.Indexes = "id, instant", append(t.Indexes, "UNIQUE KEY by_id (id)")
+}
+
+// instantPartitions drops the unique keys, which would have to contain the new column.
+func instantPartitions(t *physicalTable) {
+	noKey(t)
+	t.addInstant()
+	t.forcible, t.unindexed, t.Options = nil, true, " PARTITION BY HASH (UNIX_TIMESTAMP(instant)) PARTITIONS 7"
+}
+
 func nonclusteredKey(t *physicalTable) {
 	t.PrimaryKey, t.Indexes = "", append(t.Indexes, "PRIMARY KEY (id) NONCLUSTERED")
 }
@@ -244,6 +264,8 @@ func severalRegions(t *physicalTable) {
 		bounds = "('K2'), ('K35')"
 	case "tenant, id":
 		bounds = "(1, 3), (2, 0)"
+	case "id, instant":
+		bounds = "(3, '2024-01-01'), (9, '2024-01-01')"
 	}
 	t.afterLoad = append(t.afterLoad, "SPLIT TABLE "+t.Name+" BY "+bounds)
 }

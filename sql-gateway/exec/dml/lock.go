@@ -189,7 +189,13 @@ func (k *keyReader) key(b rowBatch, i int) ([]byte, error) {
 	}
 	var rowID int64
 	for n, c := range k.handles {
-		k.row[c] = b.datum(i, k.at[n])
+		if k.row[c] = b.datum(i, k.at[n]); k.fields[c].toUTC && b.types[k.at[n]].Tp != column.TypeTimestamp { // read in UTC
+			local, again, err := k.row[c].Time().Local(k.env.Location())
+			if err != nil {
+				return nil, err
+			}
+			k.row[c] = datum.NewLocalTime(local, again)
+		}
 	}
 	if len(k.handles) == 0 {
 		rowID = b.datum(i, k.at[0]).Int64()

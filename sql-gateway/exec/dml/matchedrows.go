@@ -112,7 +112,7 @@ func eachQueriedChunk(
 	defer func() { err = errors.Join(err, src.close()) }()
 	for i, t := range tables {
 		chunk := func(b rowBatch) error {
-			rows, err := t.extract(ctx, b)
+			rows, err := t.extract(ctx, b, plan.Instants)
 			if err == nil {
 				err = do(i, rows, b)
 			}
@@ -179,7 +179,7 @@ func (tg *target) readRecords(ctx context.Context, keys [][]byte) (rows []matche
 }
 
 // extract returns the table's rows in a batch. They alias the batch.
-func (tr *tableRows) extract(ctx context.Context, b rowBatch) ([]matchedRow, error) {
+func (tr *tableRows) extract(ctx context.Context, b rowBatch, instants bind.Instants) ([]matchedRow, error) {
 	rows, width := tr.tg.work.matched.alloc(b.rows)[:0], len(tr.tg.fields)
 	values := tr.tg.work.datums.alloc(b.rows * width)
 	for i := 0; i < b.rows && tr.wanted > 0; i++ {
@@ -189,6 +189,11 @@ func (tr *tableRows) extract(ctx context.Context, b rowBatch) ([]matchedRow, err
 		}
 		for k := range r.row {
 			r.row[k] = b.datum(i, tr.first+k)
+		}
+		for at := range instants {
+			if k := at - tr.first; k >= 0 && k < width {
+				r.row[k] = withInstant(tr.tg.env, instants, &b, i, at).Datum
+			}
 		}
 		if len(tr.tg.handles) == 0 {
 			r.rowID = b.datum(i, tr.first+width).Int64()

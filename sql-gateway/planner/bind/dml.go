@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"maps"
 	"math"
 	"slices"
 	"sync"
@@ -138,7 +139,7 @@ func Assign(tables []DMLTable, values []datum.Datum) []DMLTable {
 type Change struct {
 	Rows   *Bound
 	Tables []DMLTable
-	// Instants has the TIMESTAMPs of other tables that assignments read.
+	// Instants has the TIMESTAMPs that identify the changed rows, and those of other tables that assignments read.
 	Instants Instants
 }
 
@@ -217,6 +218,7 @@ func (d *dmlBuilder) change(s *source) (*DMLTable, error) {
 
 func (d *dmlBuilder) finish() (_ *Change, err error) {
 	d.keepConditions()
+	d.outputIdentifyingTimes()
 	exposeColumns(d.node, d.out)
 	for _, s := range d.scope.sources { // a view is read like a table
 		d.b.dropImplicitLocks(s.lockedScans())
@@ -227,6 +229,20 @@ func (d *dmlBuilder) finish() (_ *Change, err error) {
 	}
 	d.plan.Rows, err = d.b.bound(r)
 	return d.plan, err
+}
+
+// outputIdentifyingTimes adds the UTC values of the TIMESTAMPs that identify the changed rows to the output.
+func (d *dmlBuilder) outputIdentifyingTimes() {
+	d.plan.Instants = Instants{}
+	for _, s := range slices.SortedFunc(maps.Keys(d.first), func(a, b *source) int { return d.first[a] - d.first[b] }) {
+		for _, offset := range d.b.ctx.identifyingTimes(s.table) {
+			utc := utcColumns{Builder: d.b.Builder}.expose(s.scan, s.scan.ColumnAt(offset))
+			if !slices.Contains(d.out, utc) {
+				d.out = append(d.out, utc)
+			}
+			d.plan.Instants[d.plan.Tables[d.first[s]].First+offset] = slices.Index(d.out, utc)
+		}
+	}
 }
 
 // owner resolves a column that is written, and returns its base table and its offset there. It authorizes the action on that
@@ -312,7 +328,7 @@ func (b *builder) update(stmt *ast.UpdateStmt) (*Change, error) {
 		}
 	}
 	if len(foreign) > 0 {
-		plan.Instants = plan.Rows.AddInstants(foreign)
+		maps.Copy(plan.Instants, plan.Rows.AddInstants(foreign))
 	}
 	return plan, nil
 }

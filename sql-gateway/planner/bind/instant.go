@@ -8,13 +8,14 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 // A plan has TIMESTAMPs as wall-clock times, which stand for two instants when clocks are set back. Where the instant matters, the
-// statement therefore reads the column a second time, in UTC: to store a copy, to sort, and for UNIX_TIMESTAMP and AT TIME ZONE.
-// Comparisons, grouping and all other functions use the wall-clock time, as in MySQL.
+// statement therefore reads the column a second time, in UTC: to identify a row, to store a copy, to sort, and for UNIX_TIMESTAMP
+// and AT TIME ZONE. Comparisons, grouping and all other functions use the wall-clock time, as in MySQL.
 
 // Instants maps the position of a TIMESTAMP in the output of a query to the position of the same value in UTC.
 type Instants map[int]int
@@ -38,6 +39,19 @@ func (b *Bound) AddInstants(positions []int) Instants {
 		}
 	}
 	return instants
+}
+
+// identifyingTimes returns the offsets of the TIMESTAMP columns that may decide the record key of a row, by its handle or its
+// partition. A plan that changes or locks rows reads them in UTC, because a wall-clock time can stand for two keys.
+func (ctx *Context) identifyingTimes(t *schema.Table) (offsets []int) {
+	handle := t.HandleColumns() // it includes the columns of the partitioning, unless it is a hidden row ID
+	for i, c := range t.Columns {
+		if c.Type.Tp == column.TypeTimestamp && !c.IsVirtual() && ctx.zoneShifts() &&
+			(slices.Contains(handle, i) || len(handle) == 0 && t.Partitioning != nil) {
+			offsets = append(offsets, i)
+		}
+	}
+	return offsets
 }
 
 // zoneShifts reports whether the session's time zone has ever changed its offset.

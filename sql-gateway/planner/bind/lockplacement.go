@@ -16,7 +16,7 @@ func (b *builder) placeLocks(r *rel) (found bool, err error) {
 	if len(b.locks) == 0 {
 		return false, nil
 	}
-	p := newLockPlacer(b.locks)
+	p := newLockPlacer(b)
 	r.node = p.visit(r.node)
 	for _, s := range b.scalars {
 		s.Node = p.visit(s.Node)
@@ -36,6 +36,7 @@ func (b *builder) placeLocks(r *rel) (found bool, err error) {
 
 // lockPlacer is the traversal of placeLocks.
 type lockPlacer struct {
+	b *builder
 	// above has the locks that are still to be placed.
 	above  map[logical.Node][]*pendingLock
 	placed int
@@ -44,11 +45,11 @@ type lockPlacer struct {
 	shared map[*logical.SharedQuery]bool
 }
 
-func newLockPlacer(locks []*pendingLock) *lockPlacer {
+func newLockPlacer(b *builder) *lockPlacer {
 	p := &lockPlacer{
-		above: map[logical.Node][]*pendingLock{}, scans: map[*logical.Scan]bool{}, shared: map[*logical.SharedQuery]bool{},
+		b: b, above: map[logical.Node][]*pendingLock{}, scans: map[*logical.Scan]bool{}, shared: map[*logical.SharedQuery]bool{},
 	}
-	for _, l := range locks {
+	for _, l := range b.locks {
 		p.above[l.above] = append(p.above[l.above], l)
 	}
 	return p
@@ -74,7 +75,7 @@ func (p *lockPlacer) visit(n logical.Node) logical.Node {
 	cols := slices.Clone(n.Columns())
 	logical.MapInputs(n, p.visit)
 	for _, l := range locks {
-		n = l.place(n)
+		n = l.place(p.b, n)
 	}
 	if slices.Equal(n.Columns(), cols) {
 		return n
@@ -83,10 +84,10 @@ func (p *lockPlacer) visit(n logical.Node) logical.Node {
 }
 
 // place returns the plan that locks the rows of n. It may have more columns.
-func (l *pendingLock) place(n logical.Node) logical.Node {
+func (l *pendingLock) place(b *builder, n logical.Node) logical.Node {
 	lock := &logical.Lock{Child: n, Clause: l.clause, Count: math.MaxUint64, Implicit: l.implicit}
 	for _, s := range l.scans {
-		lock.Tables = append(lock.Tables, logical.LockedTable{Table: s.Table, Handle: handle(s)})
+		lock.Tables = append(lock.Tables, logical.LockedTable{Table: s.Table, Handle: b.handle(s)})
 	}
 	exposeColumns(n, lock.Needed())
 	if l.order != nil {
@@ -116,8 +117,8 @@ func lockBelowLimit(lock *logical.Lock, limit *logical.Limit) logical.Node {
 	return lock
 }
 
-// handle are the columns of a scan that identify its rows.
-func handle(s *logical.Scan) []*scalar.Column {
+// handle are the columns of a scan that identify its rows. It may add columns in UTC to the scan.
+func (b *builder) handle(s *logical.Scan) []*scalar.Column {
 	offsets := s.Table.HandleColumns()
 	if len(offsets) == 0 {
 		offsets = []int{-1} // the hidden row id
@@ -125,9 +126,11 @@ func handle(s *logical.Scan) []*scalar.Column {
 	if s.Table.Partitioning != nil {
 		offsets = append(slices.Clone(offsets), schema.PhysicalID)
 	}
-	out := make([]*scalar.Column, len(offsets))
+	out, times := make([]*scalar.Column, len(offsets)), b.ctx.identifyingTimes(s.Table)
 	for i, off := range offsets {
-		out[i] = s.ColumnAt(off)
+		if out[i] = s.ColumnAt(off); slices.Contains(times, off) {
+			out[i] = utcColumns{Builder: b.Builder}.expose(s, out[i])
+		}
 	}
 	return out
 }
