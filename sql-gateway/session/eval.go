@@ -65,6 +65,15 @@ func (e evaluator) query(node ast.ExprNode) (userVar, error) {
 		Kind: ast.SelectStmtKindSelect, SelectStmtOpts: &ast.SelectStmtOpts{},
 		Fields: &ast.FieldList{Fields: []*ast.SelectField{{Expr: node}}},
 	}
+	txn := e.s.txn.Current()
+	begin := txn.BeginStatement
+	if e.reads.Latest = e.readsLatest(); e.reads.Latest && txn != nil {
+		begin = txn.ReadNewest
+		defer txn.EndStatement()
+	}
+	if err := begin(e.ctx); err != nil {
+		return userVar{}, err
+	}
 	c := e.planContext()
 	c.Stored = true
 	p, err := e.optimize(c, stmt)
@@ -83,6 +92,19 @@ func (e evaluator) query(node ast.ExprNode) (userVar, error) {
 		return userVar{}, err
 	}
 	return userVar{row[0], p.columns[0].Type}, nil
+}
+
+// readsLatest reports whether subqueries read the latest committed rows. As in MySQL, only queries and the expressions of the
+// functions that they call read the snapshot.
+func (e evaluator) readsLatest() bool {
+	outermost, txn := e.execution, e.s.txn.Current()
+	if e.s.txn.Inner() {
+		outermost = e.s.programs.enclosing[0]
+	}
+	if _, explains := outermost.node.(*ast.ExplainStmt); explains || isQuery(outermost.node) || e.s.txn.Historical() {
+		return false
+	}
+	return txn == nil || txn.Pessimistic && !txn.Serializable()
 }
 
 // timestamp evaluates the expression of an AS OF clause and converts it to a TSO timestamp. That has millisecond resolution, so

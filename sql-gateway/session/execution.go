@@ -134,7 +134,7 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 	_, selects := st.node.(*ast.SelectStmt)
 	e.reads = read.Reader{
 		Gateway: s.gw.Reads, Session: readSession{e}, Context: ctx, State: s.txn, Vars: &s.vars, Exec: &e.env, Group: &s.groups.running,
-		Tally: &m.tally, StartTS: &m.startTS, Selects: selects, Writes: st.effect == effect.WritesRows,
+		Tally: &m.tally, StartTS: &m.startTS, Selects: selects, Latest: st.effect == effect.WritesRows,
 	}
 	if e.admission != nil {
 		e.reads.Ticket = &e.admission.ticket

@@ -18,10 +18,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
-	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
-	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -203,19 +201,8 @@ func (h *programHost) Evaluate(
 		return v, err
 	}
 	st := &statement{node: doStmt(q.Expr), text: q.Text, params: programParams(args), inProgram: true}
-	if bind.HasSubquery(q.Expr) {
-		txn := s.txn.Current()
-		begin := txn.BeginStatement
-		if s.expressionsReadLatest() {
-			begin = txn.ReadNewest
-			defer txn.EndStatement()
-		}
-		if err := begin(ctx); err != nil {
-			return interpreter.Value{}, err
-		}
-	}
 	e := s.newExecution(ctx, st, new(measurement), nil, 1)
-	e.expr.Assigns, e.reads.Writes = assigned, s.expressionsReadLatest() // such a read does not fix the snapshot
+	e.expr.Assigns = assigned
 	v, err := evaluator{e}.programValue(q, args)
 	if err != nil {
 		return interpreter.Value{}, e.undo(err)
@@ -225,13 +212,6 @@ func (h *programHost) Evaluate(
 		err = s.txn.Commit(ctx)
 	}
 	return interpreter.Value{Datum: v.val, Type: v.ft, Hex: isHex}, err
-}
-
-// expressionsReadLatest reports whether the subqueries in a program's expressions read the latest committed rows. As in MySQL, they
-// do within a change, like that statement's own subqueries. The program's queries still read the snapshot.
-func (s *Session) expressionsReadLatest() bool {
-	txn := s.txn.Current()
-	return s.txn.Inner() && s.programs.enclosing[0].effect == effect.WritesRows && txn != nil && txn.Pessimistic && !txn.Serializable()
 }
 
 func doStmt(x ast.ExprNode) *ast.DoStmt { return &ast.DoStmt{Exprs: []ast.ExprNode{x}} }

@@ -66,8 +66,10 @@ type Reader struct {
 
 	// Mode is the mode of the transaction if the statement runs in autocommit mode.
 	Mode transaction.Mode
-	// Selects is set for SELECT, Writes for DML, and Locks once the plan is known to lock rows.
-	Selects, Writes, Locks bool
+	// Selects is set for SELECT, and Locks once the plan is known to lock rows.
+	Selects, Locks bool
+	// Latest is set if the statement reads the latest rows in a pessimistic transaction, as DML does.
+	Latest bool
 	// MayLock is set if the statement has a locking clause, unless its plan has turned out to lock nothing.
 	MayLock bool
 
@@ -93,7 +95,7 @@ func (r *Reader) Transaction(ctx context.Context) (*transaction.Transaction, err
 	txn, err := r.State.Open(ctx, r.Mode)
 	if err == nil {
 		*r.StartTS = txn.StartTS()
-		if !txn.Pessimistic || !r.Writes && !r.Locks && !r.MayLock {
+		if !txn.Pessimistic || !r.Latest && !r.Locks && !r.MayLock {
 			txn.FixSnapshot()
 		}
 	}
