@@ -99,6 +99,9 @@ func (k *foreignKeys) applyToChildren(ctx context.Context, index int, old, updat
 			return ref.refusal()
 		}
 		pairs, err := c.cache.scan(ctx, prefix)
+		if err == nil && !ref.restricts(now != nil) {
+			pairs, err = c.inImplicitKeyOrder(ctx, ref, pairs)
+		}
 		if err != nil {
 			return err
 		}
@@ -109,6 +112,38 @@ func (k *foreignKeys) applyToChildren(ctx context.Context, index int, old, updat
 		}
 	}
 	return nil
+}
+
+// inImplicitKeyOrder returns the entries of a parent's children in InnoDB's order, in which the implicit primary key takes the
+// place of the row ID. The order decides the outcome if the cascade of one child removes a row that restricts another.
+func (c *cascade) inImplicitKeyOrder(ctx context.Context, ref *reference, pairs []pair) ([]pair, error) {
+	tg := ref.other
+	index, ok := tg.implicitKey()
+	if !ok || len(pairs) < 2 || tg.keys == nil || len(tg.keys.children) == 0 {
+		return pairs, nil
+	}
+	sortKeys := make(map[string][]byte, len(pairs))
+	for _, p := range pairs {
+		handle, err := tg.handleOfPair(ref.otherIx, p)
+		if err != nil {
+			return nil, err
+		}
+		child, err := c.currentRow(ctx, tg, handle)
+		if err != nil {
+			return nil, err
+		}
+		if child == nil { // it is being deleted
+			continue
+		}
+		key := p.key
+		if !child.entryAt(ref.otherIx).Unique {
+			key = slices.Concat(key[:len(key)-len(handle)], child.entryAt(index).Key)
+		}
+		sortKeys[string(p.key)] = key
+	}
+	return slices.SortedFunc(slices.Values(pairs), func(a, b pair) int {
+		return bytes.Compare(sortKeys[string(a.key)], sortKeys[string(b.key)])
+	}), nil
 }
 
 // checkRemovalAtCommit makes COMMIT fail if another transaction has added a child to the parent that is being removed.

@@ -188,14 +188,19 @@ func (tg *target) replaceEntry(ctx context.Context, index int, old, now *Encoded
 	return tg.env.Txn.Set(is.Key, is.Value)
 }
 
-// movesImplicitKey reports whether a change affects the unique key that InnoDB takes for the primary key of a table without one.
-// InnoDB then writes all index entries again, and so checks all foreign keys of the row.
+// movesImplicitKey reports whether a change affects the implicitKey. InnoDB then writes all index entries again, and so checks
+// all foreign keys of the row.
 func (tg *target) movesImplicitKey(old, now *EncodedRow) bool {
+	index, ok := tg.implicitKey()
+	return ok && !bytes.Equal(old.entryAt(index).Key, now.entryAt(index).Key)
+}
+
+// implicitKey returns the unique key that InnoDB takes for the primary key of a table without one.
+func (tg *target) implicitKey() (index int, ok bool) {
 	if len(tg.handles) > 0 || len(tg.order) < 2 {
-		return false
+		return 0, false
 	}
-	first := tg.order[1]
-	return tg.rank(tg.indexes[first]) <= 0 && !bytes.Equal(old.entryAt(first).Key, now.entryAt(first).Key)
+	return tg.order[1], tg.rank(tg.indexes[tg.order[1]]) <= 0
 }
 
 // sameRow compares two rows value by value; text by bytes, so that a change of case is a change. Virtual columns are
