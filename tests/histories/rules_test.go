@@ -23,6 +23,8 @@ var (
 		"Documented: a SERIALIZABLE transaction may miss the rows that others have inserted since its first statement."}
 	partlyLockingRead = &rule{"partly locking read",
 		"Whether a view or subquery in a locking read sees the snapshot or the latest rows depends on whether MySQL merges it."}
+	changeInQuery = &rule{"change within a query",
+		"Documented: in MySQL, a change reads its other tables from the snapshot if a query calls it, and otherwise the latest rows."}
 )
 
 // The rules of definitions.

@@ -66,6 +66,8 @@ func (s *schedule) forbids(next step) *rule {
 		return uncertainSnapshot
 	case next.kind == query && next.reads.overlaps(own.outdated) && next.locks != 0 && next.nested:
 		return partlyLockingRead
+	case next.kind == query && next.writes != 0 && next.locks.overlaps(own.outdated):
+		return changeInQuery
 	}
 	return nil
 }
