@@ -99,6 +99,7 @@ const (
 
 	DirectRecordKeys
 	WorkspaceReuse
+	OperatorReuse
 
 	// Exchanges between stores.
 
@@ -193,6 +194,7 @@ var ruleNames = [...]string{
 	OwnWritesPaging:             "own_writes_paging",
 	DirectRecordKeys:            "direct_record_keys",
 	WorkspaceReuse:              "workspace_reuse",
+	OperatorReuse:               "operator_reuse",
 	ExchangeStages:              "exchange_stages",
 	ExchangeRuntimeFilter:       "exchange_runtime_filter",
 	ExchangeElimination:         "exchange_elimination",

@@ -1,7 +1,7 @@
 // Package inline places small values inside a larger object with the same lifetime, so that all of them take one allocation.
 //
-// Nothing is reused: memory is handed out once, and the garbage collector frees it together with the enclosing object. A pointer
-// into it keeps that whole object alive, so it must not be stored in a cache.
+// The memory is handed out once, unless its owner resets it. A pointer into it keeps that whole object alive, so it
+// must not be stored in a cache.
 package inline
 
 // Value is room for one value. It is not safe for concurrent use.
@@ -17,6 +17,13 @@ func (v *Value[T]) New() *T {
 	}
 	v.taken = true
 	return &v.value
+}
+
+// Reset makes the room zero and available again. Nothing may refer to it. An unused room costs nothing to reset.
+func (v *Value[T]) Reset() {
+	if v.taken {
+		*v = Value[T]{}
+	}
 }
 
 // Of is like New, but initializes the value.

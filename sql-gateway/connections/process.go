@@ -92,6 +92,16 @@ func (p *Process) Start(ctx context.Context, st Statement, limit time.Duration) 
 	return p.ctx
 }
 
+// KeepContext lets the next statement reuse the context of a running statement that has no time limit and has left nothing to
+// cancel.
+func (p *Process) KeepContext() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.timer == nil {
+		p.ctx.awaited.Store(false)
+	}
+}
+
 // End marks the session as idle after a statement or dump.
 func (p *Process) End() {
 	p.mu.Lock()

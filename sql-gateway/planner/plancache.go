@@ -9,7 +9,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/internal/inline"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -26,31 +26,28 @@ import (
 // and system variables that the planner reads and the privileges that it requires, and scalar.Parameter records which parameter
 // values decided something. An optimizer rule therefore needs no code of its own for the plan cache.
 //
-// A Reusable is safe for concurrent use. It is immutable after OptimizeReusable returns, except for sizes, which sizesOnce guards.
+// A Reusable is safe for concurrent use. It is immutable after OptimizeReusable returns, except for sizes and compiled.
 // Each execution gets its own copy of the Plan and Query structs.
 type Reusable struct {
 	plan     *Plan
 	settings planSettings
-	// sizes is computed when the plan is first reused.
-	sizesOnce sync.Once
-	sizes     []scanSize
+	connType *tipb.FieldType // see scalar.Builder; the variable that it follows from is among the dependencies
+	// sizes and compiled are set when the plan is first reused.
+	firstReuse sync.Once
+	compiled   *exec.Compiled
+	sizes      []scanSize
 	planDeps
 }
 
 // planSettings are the session settings, other than system variables, that a plan depends on.
 type planSettings struct {
-	db            string
-	keepsLocks    bool
-	locksReads    bool
-	stored        bool
-	markers       int
-	flags, mode   uint64
-	disabledRules optimization.Rules
-	location      *time.Location
-	divPrecision  int
-	packet, group uint64
-	assigns       bool
-	views         uint64 // see bind.Views.Generation
+	db         string
+	keepsLocks bool
+	locksReads bool
+	stored     bool
+	markers    int
+	expr       expr.Settings
+	views      uint64 // see bind.Views.Generation
 }
 
 func settingsOf(ctx *bind.Context) planSettings {
@@ -58,10 +55,7 @@ func settingsOf(ctx *bind.Context) planSettings {
 	if ctx.Views != nil {
 		s.views = ctx.Views.Generation()
 	}
-	if x := ctx.Expr; x != nil {
-		s.flags, s.mode, s.disabledRules, s.location = x.Flags, x.SQLMode, x.DisabledRules, x.Location
-		s.divPrecision, s.packet, s.group, s.assigns = x.DivPrecisionIncrement, x.MaxAllowedPacket, x.GroupConcatMaxLen, x.Assigns
-	}
+	s.expr = ctx.Expr.Settings()
 	return s
 }
 
@@ -188,7 +182,9 @@ func (v recordingVars) Unwatched() scalar.Vars { return v.Vars }
 
 func (v recordingVars) SysVar(name string, global bool) (string, bool) {
 	text, ok := v.Vars.SysVar(name, global)
-	v.deps.vars = append(v.deps.vars, varDep{name, global, text, ok})
+	if dep := (varDep{name, global, text, ok}); !slices.Contains(v.deps.vars, dep) {
+		v.deps.vars = append(v.deps.vars, dep)
+	}
 	return text, ok
 }
 
@@ -224,6 +220,7 @@ func OptimizeReusable(ctx *bind.Context, stmt ast.Node, try Trial) (*Plan, *Reus
 		return p, nil, err
 	}
 	r := &Reusable{settings: settingsOf(ctx)}
+	r.singleUse = areLarge(ctx.Params)
 	recording := *ctx
 	recording.Schema = recordingSchema{ctx.Schema, &r.planDeps}
 	recording.Vars = recordingVars{ctx.Vars, &r.planDeps}
@@ -239,12 +236,24 @@ func OptimizeReusable(ctx *bind.Context, stmt ast.Node, try Trial) (*Plan, *Reus
 	cached := *p
 	cached.setContext(&scalar.Context{}) // the cached plan must not retain the session
 	r.plan = &cached
+	r.connType = scalar.NewBuilder(&scalar.Context{Vars: recording.Vars}).ConnType
 	if r.singleUse || r.countedMany && !readsFirstRows(p.Query) || warningCount(ctx) != warningsBefore || r.readsVirtualTable() {
 		r = nil
 	}
 	own := *p
 	own.setContext(&scalar.Context{DB: ctx.DB, Vars: ctx.Vars, Expr: ctx.Expr})
 	return &own, r, nil
+}
+
+// cachedParamBytesMax bounds the parameter values that a cached plan keeps from its first execution.
+const cachedParamBytesMax = 64 << 10
+
+func areLarge(values []datum.Datum) bool {
+	size := 0
+	for _, d := range values {
+		size += len(d.Bytes())
+	}
+	return size > cachedParamBytesMax
 }
 
 func warningCount(ctx *bind.Context) uint64 {
@@ -270,13 +279,14 @@ func (p *Plan) setContext(ctx *scalar.Context) {
 	p.Query = &q
 }
 
-// boundPlan holds the objects that For creates for an execution, in one allocation.
-type boundPlan struct {
+// Binding is the memory of a cached plan that is bound to one execution.
+type Binding struct {
 	plan    Plan
 	query   exec.Query
 	ctx     scalar.Context
 	builder scalar.Builder
-	values  [2]datum.Datum
+	values  [8]datum.Datum
+	tables  bind.TableRoom
 }
 
 // HasSettingsOf reports whether the plan was made under the settings of another execution, including the state of its transaction.
@@ -285,20 +295,22 @@ func (r *Reusable) HasSettingsOf(ctx *bind.Context) bool {
 	return !ctx.AsOf && r.settings == settingsOf(ctx) && r.varsUnchanged(ctx)
 }
 
-// For returns the plan bound to another execution, or nil if the plan is not valid for that execution.
-func (r *Reusable) For(ctx *bind.Context) (*Plan, error) {
+// For returns the plan bound to another execution, or nil if the plan is not valid for that execution. It overwrites b, in which
+// the result lies.
+func (r *Reusable) For(ctx *bind.Context, b *Binding) (*Plan, error) {
 	if !r.HasSettingsOf(ctx) || !r.objectsUnchanged(ctx) {
 		return nil, nil
 	}
-	b := &boundPlan{plan: *r.plan, query: *r.plan.Query, ctx: scalar.Context{DB: ctx.DB, Vars: ctx.Vars, Expr: ctx.Expr}}
-	b.builder.Init(&b.ctx)
+	r.firstReuse.Do(func() { r.sizes, r.compiled = scanSizes(ctx, r.plan.Query), r.plan.Compile() })
+	*b = Binding{plan: *r.plan, query: *r.plan.Query, ctx: scalar.Context{DB: ctx.DB, Vars: ctx.Vars, Expr: ctx.Expr}}
+	b.builder.Ctx, b.builder.ConnType = &b.ctx, r.connType
 	p := &b.plan
 	p.Query = &b.query
 	values := inline.Make(b.values[:], len(p.Query.Parameters))
-	if !p.Query.Bind(&b.builder, values, ctx.Params, ctx.ParamTypes) || !r.estimatesMatch(ctx, p.Query) {
+	if !p.Query.Bind(&b.builder, r.compiled, values, ctx.Params, ctx.ParamTypes) || !r.estimatesMatch(ctx, p.Query) {
 		return nil, nil
 	}
-	p.Tables = bind.Assign(p.Tables, values)
+	p.Tables = bind.Assign(&b.tables, p.Tables, values)
 	return p, nil
 }
 

@@ -147,7 +147,7 @@ func TestCachedPlansMatchFreshPlans(t *testing.T) {
 		}
 		want := w.outcome(Optimize(ctx, stmt))
 		for _, r := range plans[sql] {
-			p, err := r.For(ctx)
+			p, err := r.For(ctx, new(Binding))
 			if p != nil || err != nil {
 				used[sql]++
 				require.Equal(rt, want, w.outcome(p, err), sql)
@@ -205,7 +205,7 @@ func TestCachedPlanIsInvalidatedByDependencies(t *testing.T) {
 		x := *ctx.Expr
 		c.Expr = &x
 		change(&c)
-		p, err := r.For(&c)
+		p, err := r.For(&c, new(Binding))
 		require.NoError(t, err)
 		return p != nil
 	}
@@ -249,7 +249,7 @@ func TestCachedPlanIsRejectedForOtherSelectivity(t *testing.T) {
 	_, few, err := OptimizeReusable(between(5000, 5010), stmt, nil)
 	require.NoError(t, err)
 	holds := func(ctx *bind.Context) bool {
-		p, err := few.For(ctx)
+		p, err := few.For(ctx, new(Binding))
 		require.NoError(t, err)
 		return p != nil
 	}
@@ -275,7 +275,7 @@ func TestCachedPlanIsRejectedForSkewedValues(t *testing.T) {
 	shares := func(first, second [2]int64) bool {
 		_, r, err := OptimizeReusable(with(first), stmt, nil)
 		require.NoError(t, err)
-		p, err := r.For(with(second))
+		p, err := r.For(with(second), new(Binding))
 		require.NoError(t, err)
 		return p != nil
 	}
@@ -358,7 +358,7 @@ func TestCachedPlanIsRejectedAfterTableGrows(t *testing.T) {
 	require.NoError(t, err)
 	for rows, holds := range map[float64]bool{2: true, 900: true, 200_000: false} {
 		w.rows["analyzed"] = rows
-		p, err := r.For(w.context())
+		p, err := r.For(w.context(), new(Binding))
 		require.NoError(t, err)
 		require.Equal(t, holds, p != nil, "%v rows", rows)
 	}

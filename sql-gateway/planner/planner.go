@@ -148,7 +148,7 @@ func planChange(c *bind.Change, err error, try Trial) (*Plan, error) {
 	}
 	q.KeepsKeyOrder = true
 	return &Plan{
-		Query: q, Tables: bind.Assign(c.Tables, q.Values()), Instants: c.Instants,
+		Query: q, Tables: bind.Assign(new(bind.TableRoom), c.Tables, q.Values()), Instants: c.Instants,
 		Reads: c.Rows.Reads, Functions: c.Rows.Exprs.Functions, Calls: calls,
 	}, nil
 }
@@ -211,7 +211,8 @@ func planBound(b *bind.Bound, try Trial) (*exec.Query, error) {
 	if subqueries != nil && len(b.Scalars) > 0 {
 		o.Outer = subqueries
 	}
-	q := &exec.Query{Fields: b.Fields, Ctx: b.Exprs.Ctx, Params: len(b.Context.Params), ParamTypes: b.Context.ParamTypes}
+	q := &exec.Query{Fields: b.Fields, Ctx: b.Exprs.Ctx, Params: len(b.Context.Params)}
+	q.ParamTypes = slices.Clone(b.Context.ParamTypes) // a cached plan must not keep the memory of its first execution alive
 	q.Locks, q.SkipsLocked, q.Defers = b.Locks, b.SkipsLocked, b.Defers
 	o.restrictShared(b)
 	for _, s := range b.Scalars {

@@ -39,9 +39,14 @@ func BuildRow(
 		return nil, nil, err
 	}
 	p.params, p.singleUse = t.Params, p.singleUse || ctx.Vars == nil || warningCount(ctx) != warningsBefore
-	run, err := p.program.Begin(ctx.Expr, scalar.FirstValues(p.params))
+	first := scalar.FirstValues(p.params)
+	p.singleUse = p.singleUse || areLarge(first)
+	run, err := p.program.Begin(ctx.Expr, first)
 	return p, run, err
 }
+
+// IsReusable reports whether the program may serve another execution.
+func (p *RowProgram) IsReusable() bool { return !p.singleUse }
 
 // Begin returns a run for another execution. It returns nil if the program is not valid for that execution and must be rebuilt.
 func (p *RowProgram) Begin(ctx *bind.Context) (*scalar.Run, error) {

@@ -176,7 +176,6 @@ func estimateScan(ctx *bind.Context, s *logical.Scan, values []datum.Datum) (e s
 
 // estimatesMatch reports whether the scans of q have about the row estimates that the cached plan was made for.
 func (r *Reusable) estimatesMatch(ctx *bind.Context, q *exec.Query) bool {
-	r.sizesOnce.Do(func() { r.sizes = scanSizes(ctx, r.plan.Query) })
 	for i := range r.sizes {
 		s := &r.sizes[i]
 		if s.isNarrow(q.Values()) {

@@ -34,6 +34,8 @@ type change struct {
 
 	envRoom     dml.Env
 	contextRoom bind.Context
+	room        dml.Room
+	keyRoom     [4][]byte // of toLock
 }
 
 func (e *execution) change(p *plan) (wire.OK, error) {
@@ -51,6 +53,9 @@ func (e *execution) change(p *plan) (wire.OK, error) {
 		return wire.OK{}, err
 	}
 	c := newChange(e)
+	if _, loads := e.node.(*ast.LoadDataStmt); !loads && e.imports == nil {
+		c.env.Room = &c.room
+	}
 	if p != nil {
 		c.rows = p.Plan
 		if len(p.Functions) > 0 {
@@ -108,13 +113,14 @@ func (e *execution) insertID(res *dml.Result) uint64 {
 func newEnv(e *execution) *dml.Env { return newChange(e).env }
 
 func newChange(e *execution) *change {
-	c, alone := &change{execution: e}, !e.s.txn.MultiStatement()
+	c, alone := e.m.frame.newChange(), !e.s.txn.MultiStatement()
+	c.execution = e
 	e.initPlanContext(&c.contextRoom)
 	env := &c.envRoom
 	c.env, *env = env, dml.Env{
 		Plan: &c.contextRoom, Runtime: &e.reads, Txn: e.txn.Txn, IDs: e.s.gw.Catalog, Strict: e.s.parser.mode.HasStrictMode(),
 		CheckNow: !alone && !e.txn.Pessimistic, ForeignKeyChecks: e.s.vars.At(sysvar.ForeignKeyChecks).On, Usage: tables{e},
-		Related: tables{e},
+		Related: tables{e}, Arena: &e.txn.Arena,
 	}
 	if env.Replicates = e.s.replicates; !e.s.replicates {
 		env.Triggers = triggerRunner{e}
@@ -156,7 +162,7 @@ func (c *change) run() (res *dml.Result, err error) {
 	}
 	err = c.lockRows(record.ExclusiveLock(c.s.vars), reads, func() (_ record.Keys, err error) {
 		txn := c.env.Txn
-		c.toLock, c.env.Found = record.Keys{}, &c.toLock
+		c.toLock, c.env.Found = record.KeysIn(c.keyRoom[:]), &c.toLock
 		if res, err = c.write(); err != nil {
 			return c.toLock, err
 		}

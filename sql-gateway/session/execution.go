@@ -49,7 +49,8 @@ type execution struct {
 
 	// planning is nil until planInputs is called.
 	planning *planInputs
-	// planRoom and resultRoom save allocations.
+	// These save allocations.
+	useRoom    inline.Value[[2]privilege.Use]
 	planRoom   inline.Value[plan]
 	resultRoom inline.Value[result]
 
@@ -109,7 +110,7 @@ type execution struct {
 }
 
 func (s *Session) newExecution(ctx context.Context, st *statement, m *measurement, w *wire.Writer, attempt int) *execution {
-	e := m.firstAttempt.New()
+	e, now := m.frame.newExecution()
 	e.statement, e.s, e.ctx, e.w, e.m, e.attempt, e.admission, e.now = st, s, ctx, w, m, attempt, s.admission, s.clock()
 	s.initMemory(&e.memory)
 	e.warnings.Limit = maxWarnings
@@ -120,7 +121,7 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 		MaxAllowedPacket:      uint64(s.vars.At(sysvar.MaxAllowedPacket).Int),
 		GroupConcatMaxLen:     uint64(s.vars.At(sysvar.GroupConcatMaxLen).Int),
 		Warnings:              &e.warnings,
-		Now:                   func() time.Time { return e.now },
+		Now:                   now,
 		Random:                rand.Uint64,
 		Err:                   s.errFunc(ctx),
 		Wasm:                  &e.wasm,
@@ -219,14 +220,14 @@ type planInputs struct {
 	types  []*tipb.FieldType
 
 	context   inline.Value[bind.Context]
-	valueRoom [2]datum.Datum
-	typeRoom  [2]*tipb.FieldType
+	valueRoom [8]datum.Datum
+	typeRoom  [8]*tipb.FieldType
 }
 
 // planInputs returns e.planning, and creates it if necessary.
 func (e *execution) planInputs() *planInputs {
 	if e.planning == nil || len(e.planning.values) != len(e.params) {
-		in := new(planInputs)
+		in := e.m.frame.newInputs()
 		if n := len(e.params); n > 0 {
 			in.values, in.types = inline.Make(in.valueRoom[:], n), inline.Make(in.typeRoom[:], n)
 		}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/column"
@@ -151,6 +152,9 @@ func (s *Session) finish(ctx context.Context, st *statement, m *measurement, err
 	s.cachedPlan, s.programs.lasting = m.cached, nil
 	s.endGoverned(m)
 	s.record(ctx, st, m, err)
+	if _, commit := st.node.(*ast.CommitStmt); commit && err == nil { // its secondary keys use the client's context
+		s.process.KeepContext()
+	}
 	s.process.End()
 	return err
 }

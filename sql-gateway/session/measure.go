@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/internal/inline"
 	"github.com/scree-db/scree/sql-gateway/connections"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -28,6 +27,7 @@ type measurement struct {
 	memory   atomic.Pointer[executor.Memory] // of the latest attempt; read for the process list
 	plan     *planner.Plan
 	cached   bool // the plan came from the plan cache
+	governed bool // a resource group reads tally
 	fullScan bool // the plan reads a table without an index
 	// watchPlan checks a plan against the runaway query watches. It is nil if no watch needs the plan digest.
 	watchPlan func(*exec.Query) error
@@ -35,8 +35,8 @@ type measurement struct {
 	rows, affected uint64
 	// admission is stored here to save an allocation; see Session.admission.
 	admission admissionState
-	// firstAttempt is stored here for the same reason.
-	firstAttempt inline.Value[execution]
+	// frame is the one that the measurement is part of, or nil.
+	frame *frame
 }
 
 // start adds a statement to the process list and begins to measure it. As in MySQL, max_execution_time applies only to queries.
@@ -44,7 +44,8 @@ func (s *Session) start(ctx context.Context, st *statement) (context.Context, *m
 	s.beginDiagnostics(st.keepsWarnings())
 	s.gw.queries.Add(1)
 	s.questions++
-	m := &measurement{begin: time.Now(), startTS: s.txn.StartTS()}
+	m := newMeasurement()
+	m.startTS = s.txn.StartTS()
 	var limit time.Duration
 	if isQuery(st.node) {
 		limit = time.Duration(s.vars.At(sysvar.MaxExecutionTime).Int) * time.Millisecond

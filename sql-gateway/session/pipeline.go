@@ -3,7 +3,6 @@ package session
 import (
 	"cmp"
 	"context"
-	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
@@ -79,7 +78,10 @@ func (s *Session) execute(ctx context.Context, st *statement, w *wire.Writer) er
 	if err == nil {
 		err = s.runAttempts(ctx, st, m, w, h.reportWarnings)
 	}
-	return s.finish(ctx, st, m, err)
+	if err = s.finish(ctx, st, m, err); err == nil {
+		m.frame.release()
+	}
+	return err
 }
 
 // runAttempts runs a statement until it succeeds or fails permanently. It calls before at the start of each attempt.
@@ -174,7 +176,11 @@ func (s *Session) runProgramStatement(ctx context.Context, st *statement, w *wir
 	if s.txn.Inner() && effect.EndsTransaction(st.node) {
 		return mysql.NewErr(mysql.ErrCommitNotAllowedInSfOrTrg)
 	}
-	return s.runAttempts(ctx, st, &measurement{begin: time.Now()}, w, h.reportWarnings)
+	m := newMeasurement()
+	if err = s.runAttempts(ctx, st, m, w, h.reportWarnings); err == nil {
+		m.frame.release()
+	}
+	return err
 }
 
 // runInternal authorizes an internal statement as the session's user, and runs it.

@@ -68,9 +68,9 @@ func (e *execution) firstValidPlan(list []cachedPlan, node ast.Node) (*plan, int
 	if len(list) == 0 {
 		return nil, 0, nil
 	}
-	ctx := e.planContext()
+	ctx, room := e.planContext(), e.m.frame.newBinding()
 	for i, cached := range list {
-		p, err := cached.For(ctx)
+		p, err := cached.For(ctx, room)
 		if err == nil && p != nil {
 			err = safeguard.CheckPlan(e.s.vars, node, p)
 		}

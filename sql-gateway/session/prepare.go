@@ -184,15 +184,18 @@ func limitParams(stmt ast.StmtNode) []int {
 }
 
 // with is the statement with values for its markers.
-func (p *prepared) with(params []wire.Param) *statement {
-	st := &statement{text: p.text, into: p.into, params: params, digest: p.digest, cache: &p.kept, prepared: true}
+func (p *prepared) with(params []wire.Param) *statement { return p.fill(new(statement), params) }
+
+// fill is with in the memory of st.
+func (p *prepared) fill(st *statement, params []wire.Param) *statement {
+	*st = statement{text: p.text, into: p.into, params: params, digest: p.digest, cache: &p.kept, prepared: true}
 	st.setTree(p.node)
 	return st
 }
 
-// forClient is with for an execution by the client, who may have changed the current database since the preparation.
-func (p *prepared) forClient(params []wire.Param) *statement {
-	st := p.with(params)
+// forClient is fill for an execution by the client, who may have changed the current database since the preparation.
+func (p *prepared) forClient(st *statement, params []wire.Param) *statement {
+	p.fill(st, params)
 	switch p.node.(type) {
 	case *ast.UseStmt, *ast.DropDatabaseStmt: // these act on the session's current database
 	default:
@@ -221,7 +224,8 @@ func (p *prepared) Execute(ctx context.Context, params []wire.Param, w *wire.Wri
 	if err := p.parse(); err != nil {
 		return p.s.refuse(ctx, err)
 	}
-	err := p.s.execute(ctx, p.forClient(params), w)
+	err := p.s.execute(ctx, p.forClient(&p.s.executing, params), w)
+	p.s.executing = statement{}
 	p.releaseTree()
 	return err
 }
@@ -253,7 +257,7 @@ func (s *Session) resolve(st *statement) (*statement, error) {
 	if err := p.parse(); err != nil {
 		return st, err
 	}
-	return p.forClient(params), nil
+	return p.forClient(new(statement), params), nil
 }
 
 func (s *Session) findPrepared(name, command string) (*prepared, error) {

@@ -90,6 +90,9 @@ func (t trustedTables) Authorize(u privilege.Use) error {
 
 func (a statementAuthorizer) record(u privilege.Use) {
 	if u.Column == "" {
+		if a.e.uses == nil {
+			a.e.uses = a.e.useRoom.New()[:0]
+		}
 		a.e.uses = append(a.e.uses, u)
 	}
 }

@@ -96,6 +96,7 @@ func (s *Session) govern(ctx context.Context, st *statement, m *measurement, hin
 	if !limited {
 		return nil
 	}
+	m.governed = true
 	mode := s.parser.mode
 	digest := func() *insight.Digest { return s.gw.Insight.Digest(st.digestText(), mode) }
 	w := s.gw.Watches.NewWatcher(now, group, st.text, func() string { return digest().Hash })

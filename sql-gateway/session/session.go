@@ -23,6 +23,9 @@ import (
 
 // Session is the state of one connection. All of it but process belongs to the connection's goroutine.
 type Session struct {
+	// executing is the statement of the running COM_STMT_EXECUTE.
+	executing statement
+
 	clientInfo
 	principal
 	gw *Gateway

@@ -48,11 +48,11 @@ func TestAllocations(t *testing.T) {
 		transaction func(c *client, n int)
 		objectsMax  float64 // about a tenth above the measured count
 	}{
-		{"point_select", pointSelect, 33},
-		{"read_only", readOnly, 1750},
-		{"write_only", writeOnly, 310},
-		{"new_order", newOrder, 1800},
-		{"triggers", triggeredRows, 920},
+		{"point_select", pointSelect, 12},
+		{"read_only", readOnly, 555},
+		{"write_only", writeOnly, 128},
+		{"new_order", newOrder, 925},
+		{"triggers", triggeredRows, 420},
 	} {
 		t.Run(w.name, func(t *testing.T) {
 			c, n := connect(t, cluster.Gateway.Addr().String()), 0

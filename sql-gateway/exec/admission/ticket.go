@@ -247,3 +247,6 @@ func (t *Ticket) Close() {
 	q.withdraw(t, closed)
 	q.dispatch()
 }
+
+// Used reports whether the queue has learned of the ticket.
+func (t *Ticket) Used() bool { return t.used.Load() }

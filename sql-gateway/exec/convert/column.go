@@ -32,7 +32,14 @@ type Converter struct{ assign.Converter }
 
 // New returns a Converter with the time zone, SQL mode and warnings of ctx.
 func New(ctx *expr.Context, clock assign.Clock, strict bool) *Converter {
-	return &Converter{assign.New(ctx.Location, ctx.SQLMode, ctx.Warnings, clock, strict)}
+	c := new(Converter)
+	c.Init(ctx, clock, strict)
+	return c
+}
+
+// Init makes c the Converter that New returns.
+func (c *Converter) Init(ctx *expr.Context, clock assign.Clock, strict bool) {
+	c.Converter = assign.New(ctx.Location, ctx.SQLMode, ctx.Warnings, clock, strict)
 }
 
 // Convert converts d, a value of type src, by the basic rules.

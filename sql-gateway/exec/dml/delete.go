@@ -19,7 +19,7 @@ func Delete(ctx context.Context, env *Env, stmt *ast.DeleteStmt, plan *planner.P
 	if stmt.IgnoreErr {
 		env.Relax()
 	}
-	res := new(Result)
+	res := newResult(env)
 	tables, err := deletedTables(env, plan.Tables, res, stmt.IsMultiTable)
 	if err != nil {
 		return nil, err

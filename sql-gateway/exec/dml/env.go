@@ -80,6 +80,10 @@ type Env struct {
 	FunctionReads func(name string, t *schema.Table) bool
 	// Kept has the expressions of earlier executions of the statement; nil: there are none, or it is not prepared.
 	Kept *KeptExprs
+	// Arena is that of Txn. If it is nil, each statement begins a block of its own.
+	Arena *Arena
+	// Room is nil if several goroutines use the Env or its copies.
+	Room *Room
 	// Returning, when not nil, receives the rows that INSERT or REPLACE stores, or that ON DUPLICATE KEY UPDATE leaves unchanged.
 	Returning *Returning
 	// SharesLocks: SKIP LOCKED locks rows so that others may lock them, too.
@@ -206,5 +210,7 @@ func (env *Env) withoutComplaint(try func() error, undo func()) {
 
 // newConverter returns a converter with the settings of the statement.
 func newConverter(env *Env, strict bool) *convert.Converter {
-	return convert.New(env.Plan.Expr, env.Plan.Vars, strict)
+	c := place(env, func(r *Room) *convert.Converter { return r.converter.New() })
+	c.Init(env.Plan.Expr, env.Plan.Vars, strict)
+	return c
 }

@@ -172,7 +172,7 @@ func (k *KeptExprs) begin(ctx *bind.Context, t *schema.Table, node ast.ExprNode)
 }
 
 func (k *KeptExprs) keep(t *schema.Table, node ast.ExprNode, p *planner.RowProgram) {
-	if k == nil {
+	if k == nil || !p.IsReusable() {
 		return
 	}
 	if k.table != t || k.byNode == nil {

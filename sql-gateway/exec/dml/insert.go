@@ -56,7 +56,8 @@ func newInserter(env *Env, tg *target, maker *rowMaker, dup onDuplicate, rows in
 	if rows == 0 || rows > ChunkRows {
 		rows = ChunkRows
 	}
-	in := &inserter{env: env, tg: tg, maker: maker, dup: dup, res: new(Result), slab: tg.work.datums.alloc(rows * len(tg.fields))[:0]}
+	in := place(env, func(r *Room) *inserter { return r.inserter.New() })
+	*in = inserter{env: env, tg: tg, maker: maker, dup: dup, res: newResult(env), slab: tg.work.datums.alloc(rows * len(tg.fields))[:0]}
 	if rows <= workspaceRows {
 		in.rows, in.numbered = tg.work.rows.alloc(rows)[:0], tg.work.flags.alloc(rows)[:0]
 	}

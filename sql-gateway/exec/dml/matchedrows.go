@@ -168,7 +168,7 @@ func (tg *target) readRecords(ctx context.Context, keys [][]byte) (rows []matche
 			return nil, err
 		}
 		r := matchedRow{}
-		if r.row, err = tg.read(handle, val); err != nil {
+		if r.row, err = tg.decode(handle, val, true); err != nil {
 			return nil, err
 		}
 		if len(tg.handles) == 0 {

@@ -24,8 +24,8 @@ func newRowReader(t *schema.Table, zone *time.Location) (*rowReader, error) {
 	return &rowReader{zone, dec}, err
 }
 
-// read decodes one row into out, which is zero. Its strings go to mem.
-func (rr *rowReader) read(out []datum.Datum, handle, val []byte, fields []*field, mem *arena) ([]datum.Datum, error) {
+// read decodes one row into out, which is zero. Its strings go to mem, or with inPlace may stay in val.
+func (rr *rowReader) read(out []datum.Datum, handle, val []byte, fields []*field, mem *arena, inPlace bool) ([]datum.Datum, error) {
 	if err := rr.Decode(handle, val); err != nil {
 		return nil, err
 	}
@@ -33,7 +33,9 @@ func (rr *rowReader) read(out []datum.Datum, handle, val []byte, fields []*field
 		if f.IsVirtual() {
 			continue
 		}
-		out[i] = mem.own(rr.Value(i))
+		if out[i] = rr.Value(i); !inPlace || !rr.InRecord(i) {
+			out[i] = mem.own(out[i])
+		}
 		if f.toUTC && !out[i].IsNull() {
 			local, again, err := out[i].Time().Local(rr.zone)
 			if err != nil {
@@ -65,11 +67,16 @@ func (tg *target) rowReader() (*rowReader, error) {
 
 // read decodes a stored row of the table.
 func (tg *target) read(handle, val []byte) ([]datum.Datum, error) {
+	return tg.decode(handle, val, false)
+}
+
+// decode is read. With inPlace, the result aliases val, which must never change.
+func (tg *target) decode(handle, val []byte, inPlace bool) ([]datum.Datum, error) {
 	rr, err := tg.rowReader()
 	if err != nil {
 		return nil, err
 	}
-	r, err := rr.read(tg.work.datums.alloc(len(tg.fields)), handle, val, tg.fields, &tg.texts)
+	r, err := rr.read(tg.work.datums.alloc(len(tg.fields)), handle, val, tg.fields, &tg.texts, inPlace)
 	if err != nil {
 		return nil, err
 	}

@@ -53,7 +53,8 @@ func newTarget(env *Env, t *schema.Table) (*target, error) {
 	if err != nil {
 		return nil, err
 	}
-	tg := &target{layout: l, env: env, table: t, indexes: l.indexes, prefix: l.prefix, alone: env.Txn.Len() == 0, work: noWorkspace}
+	tg := place(env, func(r *Room) *target { return r.target.New() })
+	*tg = target{layout: l, env: env, table: t, indexes: l.indexes, prefix: l.prefix, alone: env.Txn.Len() == 0, work: noWorkspace}
 	tg.bound.Table = t
 	if env.Usage != nil {
 		tg.counts = env.Usage.RowCounts(t)
@@ -125,57 +126,4 @@ func (tg *target) rowWritten(record []byte) error {
 	tg.env.Txn.Pin(tg.mem.allocated)
 	tg.mem.allocated = 0
 	return tg.logChange(record)
-}
-
-// arena hands out memory for keys and values that a transaction keeps: many small ones in one allocation. Blocks grow, so that
-// the statement of one row does not pay for those of thousands.
-type arena struct {
-	block []byte
-	used  int // bytes handed out since reset
-	// allocated is the size of the blocks that the transaction has not been told of.
-	allocated int
-}
-
-const (
-	arenaFirst = 512
-	arenaMost  = 256 << 10
-	arenaSpare = 4 // the part, 1/4, that a block has beyond what was used before
-)
-
-// take returns an empty slice to append to, with some room. Its result goes to keep before the next take.
-func (a *arena) take() []byte {
-	if room := cap(a.block) - len(a.block); room < cap(a.block)/16 || room == 0 {
-		a.block = make([]byte, 0, min(max(4*cap(a.block), arenaFirst), arenaMost))
-		a.allocated += cap(a.block)
-	}
-	return a.block[len(a.block):len(a.block)]
-}
-
-// keep ends a slice that began as take's result; one that grew beyond the block has memory of its own.
-func (a *arena) keep(b []byte) []byte {
-	if n := len(a.block); len(b) <= cap(a.block)-n && len(b) > 0 && &b[0] == &a.block[:n+1][n] {
-		a.block = a.block[:n+len(b)]
-		a.used += len(b)
-	}
-	return b[:len(b):len(b)]
-}
-
-// reset hands out the same memory again, in one block with room for as much as there was. Nobody may use what was taken.
-func (a *arena) reset() {
-	if oversized := cap(a.block) > max(2*a.used, arenaMost); oversized || a.used > cap(a.block) {
-		a.block = make([]byte, 0, a.used+a.used/arenaSpare)
-	}
-	a.block, a.used = a.block[:0], 0
-}
-
-// own gives a value memory of the arena.
-func (a *arena) own(d datum.Datum) datum.Datum {
-	switch d.Kind() {
-	case datum.Bytes:
-		return datum.NewBytes(a.keep(append(a.take(), d.Bytes()...)))
-	case datum.JSON:
-		return datum.NewJSON(a.keep(append(a.take(), d.Bytes()...)))
-	default:
-		return d
-	}
 }

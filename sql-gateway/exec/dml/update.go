@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/internal/inline"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
@@ -39,9 +40,10 @@ func Update(ctx context.Context, env *Env, stmt *ast.UpdateStmt, plan *planner.P
 	if err := checkTwice(plan.Tables); err != nil {
 		return nil, err
 	}
-	res := new(Result)
+	res := newResult(env)
 	before := env.WarningCount()
-	tables, rows := make([]updater, len(plan.Tables)), make([]*tableRows, len(plan.Tables))
+	one := place(env, func(r *Room) *[1]updater { return r.updater.New() })
+	tables, rows := inline.Make(one[:], len(plan.Tables)), make([]*tableRows, len(plan.Tables))
 	defer func() {
 		for i := range tables {
 			tables[i].done()

@@ -51,6 +51,7 @@ func (tg *target) useWorkspace() {
 		optimization.WorkspaceReuse.Applied()
 		tg.work = workspaces.Get().(*workspace)
 		tg.enc = &tg.work.encoder
+		tg.env.Arena.lend(&tg.mem)
 	}
 }
 
@@ -61,6 +62,7 @@ func (tg *target) releaseWorkspace() {
 		return
 	}
 	tg.work, tg.enc = noWorkspace, nil
+	tg.env.Arena.takeBack(&tg.mem)
 	w.datums.reset()
 	w.rows.reset()
 	w.entries.reset()

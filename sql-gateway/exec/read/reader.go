@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/internal/inline"
 	"github.com/scree-db/scree/sql-gateway/cluster/resourcegroup"
 	"github.com/scree-db/scree/sql-gateway/exec/admission"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
@@ -72,6 +73,8 @@ type Reader struct {
 	Latest bool
 	// MayLock is set if the statement has a locking clause, unless its plan has turned out to lock nothing.
 	MayLock bool
+
+	recordRoom inline.Value[recordRows]
 
 	mu       sync.Mutex
 	warnings []*tipb.Error // from the stores, also of abandoned requests

@@ -2,12 +2,16 @@ package read
 
 import (
 	"context"
+	"io"
 	"math"
+
+	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/invariants"
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -29,10 +33,21 @@ type Records struct {
 // that do not exist. Unless retain is set, the rows are valid only until of is used again.
 func (r *Reader) OpenRecords(of *Records, keys [][]byte, retain bool) (executor.Operator, error) {
 	b, err := r.readRecords(r.Context, of, keys, len(keys) == 1, retain)
-	if err != nil || b.Rows == 0 {
-		return executor.NewValues(nil), err
+	return r.recordRoom.Of(recordRows{b}), err
+}
+
+// recordRows returns one batch, unless that is empty.
+type recordRows struct{ batch column.Batch }
+
+func (*recordRows) Fields() []*tipb.FieldType { return nil }
+func (*recordRows) Close() error              { return nil }
+
+func (r *recordRows) Next(ctx context.Context) (b column.Batch, err error) {
+	if b, r.batch = r.batch, b; b.Rows == 0 {
+		return b, io.EOF
 	}
-	return executor.NewValues(nil, b), nil
+	overload.Yield()
+	return b, ctx.Err()
 }
 
 // ReadRecord implements exec.RecordReader.
@@ -63,8 +78,15 @@ func (r *Reader) decode(of *Records, pairs *record.Iterator, retain bool) (b col
 			return b, err
 		}
 	}
-	return of.decoder.Batch(pairs, retain)
+	b, err = of.decoder.Batch(pairs, retain)
+	if of.decoder.BatchBytes() > keptRecordBytesMax {
+		of.decoder = nil
+	}
+	return b, err
 }
+
+// keptRecordBytesMax bounds the records whose buffers a cached plan keeps. Each session has its own, and no account is charged.
+const keptRecordBytesMax = 16 << 10
 
 // recordGetter returns the source for point gets from t. alone means that the statement reads one record and nothing else. In
 // autocommit mode such a statement reads the latest version without fetching a timestamp, because a single value is always a

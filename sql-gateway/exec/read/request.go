@@ -24,7 +24,7 @@ func (r *Reader) request(txn *kvclient.Txn, req *exec.ReadRequest) *distsql.Requ
 	txn.TrackRead(req.Ranges...)
 	out := &distsql.Request{
 		DAG: req.DAG, Given: req.Given, Fields: req.Fields, Ranges: req.Ranges, TS: txn.ReadTS(), From: r.Replicas(resultSize(req)),
-		KeepOrder: req.KeepOrder, Desc: req.Desc, Few: req.Rows <= fewRows,
+		KeepOrder: req.KeepOrder, Desc: req.Desc, Few: req.Rows <= fewRows, Prepared: req.Prepared,
 		Concurrency: int(r.Vars.At(sysvar.TiDBDistSQLScanConcurrency).Int),
 		Memory:      r.Exec.Memory,
 		Admission:   r,

@@ -106,6 +106,7 @@ func (s *scan) open(ctx context.Context, ranges []kvclient.KeyRange) (executor.O
 		}
 		local := distsql.Request{
 			DAG: req.DAG, Given: req.Given, Fields: req.Fields, Env: r.Exec, Tally: r.tallyOf(req.Table), LookedUp: req.LookedUp,
+			Prepared: req.Prepared,
 		}
 		return distsql.SelectLocally(&local, s.overlay.pairs(ctx, req, ranges))
 	}

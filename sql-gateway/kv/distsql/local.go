@@ -16,20 +16,37 @@ import (
 )
 
 // SelectLocally runs the DAG of req in the gateway, as a store would. Its scan reads pairs, which must be in the order that
-// ScansBackward reports, and are closed with the result. It uses the fields DAG, Given, Fields, Env, Tally and LookedUp.
+// ScansBackward reports, and are closed with the result. It uses DAG, Prepared, Given, Fields, Env, Tally and LookedUp.
 func SelectLocally(req *Request, pairs kvclient.Iterator) (executor.Operator, error) {
 	if !req.LookedUp {
 		pairs = &examinedPairs{pairs, req.Tally}
 	}
-	x := req.Env.Expr
-	leaf := func(scan *tipb.Executor) (executor.Operator, error) { return newScan(scan, pairs, x) }
-	op, err := buildLocally(req, req.DAG.Executors, leaf)
+	op, err := openLocally(req, pairs)
 	if err != nil {
 		pairs.Close()
 		return nil, err
 	}
 	op.pairs = pairs
 	return op, nil
+}
+
+// openLocally builds the operators of the DAG over pairs, or resets those of an earlier request.
+func openLocally(req *Request, pairs kvclient.Iterator) (*localOperator, error) {
+	prepared := req.prepared()
+	if prepared == nil || prepared.pipelines == nil {
+		x := req.Env.Expr
+		return buildLocally(req, req.DAG.Executors, func(scan *tipb.Executor) (executor.Operator, error) {
+			return newScan(scan, pairs, x)
+		})
+	}
+	op := newLocalOperator(req)
+	pipeline := prepared.pipelines.Get(&op.env)
+	in, err := pipeline.RowScan(pairs, newScan)
+	if err != nil {
+		return nil, err
+	}
+	op.Operator = pipeline
+	return op, pipeline.Start(in)
 }
 
 // ScansBackward reports whether the scan of a DAG reads its keys in descending order.
@@ -45,18 +62,23 @@ func buildLocally(
 	if err != nil {
 		return nil, err
 	}
-	env := *req.Env
-	env.Sorted = nil   // a TopN here stands for that of a store, and is repeated above
-	env.Partial = true // the parent operators expect partial aggregates, as from a store
-	op, err := executor.BuildOutput(root, req.DAG.OutputOffsets, executor.WithGiven(req.Given, leaf), &env)
-	if err != nil {
+	op := newLocalOperator(req)
+	if op.Operator, err = executor.BuildOutput(root, op.offsets, executor.WithGiven(req.Given, leaf), &op.env); err != nil {
 		return nil, err
 	}
-	return &localOperator{Operator: op, offsets: req.DAG.OutputOffsets, fields: req.Fields}, nil
+	return op, nil
+}
+
+// newLocalOperator returns a localOperator that lacks only its input.
+func newLocalOperator(req *Request) *localOperator {
+	op := &localOperator{env: *req.Env, offsets: req.DAG.OutputOffsets, fields: req.Fields}
+	op.env.Sorted = nil   // a TopN here stands for that of a store, and is repeated above
+	op.env.Partial = true // the parent operators expect partial aggregates, as from a store
+	return op
 }
 
 // newScan builds the table scan or index scan at the leaf of a DAG.
-func newScan(scan *tipb.Executor, pairs executor.KVIterator, x *expr.Context) (executor.Operator, error) {
+func newScan(scan *tipb.Executor, pairs executor.KVIterator, x *expr.Context) (executor.ResumableScan, error) {
 	switch {
 	case scan.TblScan != nil:
 		return executor.NewTableScan(scan.TblScan, pairs, x)
@@ -70,6 +92,7 @@ func newScan(scan *tipb.Executor, pairs executor.KVIterator, x *expr.Context) (e
 type localOperator struct {
 	executor.Operator
 	pairs   kvclient.Iterator // nil if the leaf is not a scan
+	env     executor.Env
 	offsets []uint32
 	fields  []*tipb.FieldType
 	cols    []arrow.Array

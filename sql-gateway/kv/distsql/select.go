@@ -26,6 +26,8 @@ import (
 type Request struct {
 	// DAG is sent as it is. Executors are in list form.
 	DAG *tipb.DAGRequest
+	// Prepared is the result of Prepare for DAG, or nil.
+	Prepared *Prepared
 	// Given are the rows of the DAG's receivers, in their order.
 	Given []*executor.Broadcast
 	// Keyed lists those of Given that are joined with the first key column of the scan. In the scan's keys, that column follows
@@ -87,7 +89,7 @@ type Governor interface {
 // Select starts the request. After a region error, a lock or the death of a store, a task is repeated for the keys whose rows have
 // not been delivered; see attempt. Close cancels what is under way.
 func Select(ctx context.Context, c *kvclient.Client, req *Request) (executor.Operator, error) {
-	data, err := req.DAG.Marshal()
+	data, err := req.encodeDAG()
 	if err != nil {
 		return nil, fmt.Errorf("encode DAG: %w", err)
 	}
@@ -142,12 +144,18 @@ func (s *selector) awaitAdmission(ctx context.Context) error {
 // wake-up. If the rows turn out to be many it returns errNotFew, and the task starts anew.
 func (s *selector) runHere(ctx context.Context, t kvclient.Task) error {
 	s.ctx, s.cancel = ctx, func() {}
-	out := &stream{here: true}
+	room := new(struct { // in one allocation
+		out     stream
+		kept    [1]executor.Batch
+		streams [1]*stream
+	})
+	out := &room.out
+	out.here, out.kept = true, room.kept[:0]
 	if err := s.run(t, out); err != nil {
 		s.req.Memory.Shrink(out.bytes)
 		return err
 	}
-	s.streams = []*stream{out}
+	s.streams = append(room.streams[:0], out)
 	return nil
 }
 

@@ -49,21 +49,23 @@ func (s *selector) call(out *stream) kvclient.Call {
 			return (&attempt{s: s, out: out}).run(ctx, store, req)
 		}
 		// A store in this process does not die alone, so its rows are final at once.
-		var gotBatch atomic.Bool
-		var sinkErr atomic.Pointer[error]
+		var sink struct {
+			gotBatch atomic.Bool
+			err      atomic.Pointer[error]
+		}
 		resp, err = store.Query(ctx, req, s.given(req.Ranges), func(b executor.Batch) error {
-			gotBatch.Store(true)
+			sink.gotBatch.Store(true)
 			err := s.deliver(b, out)
 			if err != nil {
-				sinkErr.CompareAndSwap(nil, &err)
+				sink.err.CompareAndSwap(nil, new(err))
 			}
 			return err
 		})
 		var first error
-		if p := sinkErr.Load(); p != nil {
+		if p := sink.err.Load(); p != nil {
 			first = *p
 		}
-		return resp, gotBatch.Load(), permanentIf(first, err)
+		return resp, sink.gotBatch.Load(), permanentIf(first, err)
 	}
 }
 

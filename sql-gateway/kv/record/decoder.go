@@ -2,6 +2,7 @@ package record
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -17,10 +18,12 @@ import (
 // Decoder decodes the records of a table into values. Reusing one is faster, because it caches the layout of the stored rows. It is
 // not safe for concurrent use.
 type Decoder struct {
-	zone  *time.Location
-	dec   *row.Decoder
-	out   []*column.Builder
-	pairs kvbatch.Pairs
+	zone    *time.Location
+	dec     *row.Decoder
+	out     []*column.Builder
+	pairs   kvbatch.Pairs
+	aliased [][]byte      // see row.Decoder.DecodeAliased
+	cols    []arrow.Array // of the last batch that was not detached
 }
 
 // Column returns the storage description of the column of t at offset. Offset -1 is the hidden row ID.
@@ -43,16 +46,31 @@ func NewDecoder(columns []row.Column, primary []int64, zone *time.Location) (*De
 // Zone returns the time zone of decoded TIMESTAMP values.
 func (d *Decoder) Zone() *time.Location { return d.zone }
 
-// Decode decodes one record. Value returns its values until the decoder is used again.
+// Decode decodes one record. Value returns its values until the decoder is used again, or val changes.
 func (d *Decoder) Decode(handle, val []byte) error {
 	for _, b := range d.out {
 		b.Reset()
 	}
-	return d.dec.Decode(handle, val, d.out)
+	if d.aliased == nil {
+		d.aliased = make([][]byte, len(d.out))
+	}
+	return d.dec.DecodeAliased(handle, val, d.out, d.aliased)
 }
 
 // Value returns the value of a column of the last decoded record.
-func (d *Decoder) Value(column int) datum.Datum { return datum.FromBuilder(d.out[column], 0) }
+func (d *Decoder) Value(col int) datum.Datum {
+	switch cell := slices.Clip(d.aliased[col]); {
+	case cell == nil:
+		return datum.FromBuilder(d.out[col], 0)
+	case d.out[col].Type.Tp == column.TypeJSON:
+		return datum.NewJSON(cell)
+	default:
+		return datum.NewBytes(cell)
+	}
+}
+
+// InRecord reports whether the result of Value aliases the record instead of the decoder.
+func (d *Decoder) InRecord(col int) bool { return d.aliased[col] != nil }
 
 // Batch decodes all records of it into a dense batch. Unless detach is true, the batch is valid only until the decoder is used
 // again.
@@ -74,7 +92,12 @@ func (d *Decoder) Batch(it *Iterator, detach bool) (b column.Batch, err error) {
 	if err := d.dec.Start(&d.pairs); err != nil {
 		return b, fmt.Errorf("record %x: %w", d.pairs.Keys.At(0), err)
 	}
-	b.Cols = make([]arrow.Array, len(d.out))
+	if b.Cols = d.cols; b.Cols == nil || detach {
+		b.Cols = make([]arrow.Array, len(d.out))
+	}
+	if !detach {
+		d.cols = b.Cols
+	}
 	for i, out := range d.out {
 		out.Reset()
 		if err := d.dec.Load(i, nil, out); err != nil {
@@ -88,3 +111,6 @@ func (d *Decoder) Batch(it *Iterator, detach bool) (b column.Batch, err error) {
 	}
 	return b, nil
 }
+
+// BatchBytes returns the stored size of the records of the last batch.
+func (d *Decoder) BatchBytes() int { return d.pairs.Bytes() }

@@ -11,17 +11,14 @@ type Keys struct {
 // listMax is the number of keys up to which Keys has a list.
 const listMax = 1024
 
-// listFirst is the first capacity of the list: enough for a row with a few unique keys.
-const listFirst = 4
+// KeysIn returns an empty collection that keeps its first keys in room.
+func KeysIn(room [][]byte) Keys { return Keys{list: room[:0]} }
 
 // Add adds a key of a statement in txn.
 func (k *Keys) Add(txn *kvclient.Txn, key []byte) {
 	if k.set != nil {
 		k.set.Add(key)
 		return
-	}
-	if k.list == nil {
-		k.list = make([][]byte, 0, listFirst)
 	}
 	if k.list = append(k.list, key); len(k.list) > listMax {
 		k.set = txn.NewKeySet()

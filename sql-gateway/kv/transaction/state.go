@@ -272,7 +272,7 @@ func (s *State) commitFailed(ctx context.Context, txn *kvclient.Txn, err error) 
 // commit commits the writes of txn. After a panic the outcome is unknown, so it returns an UndeterminedError.
 func commit(ctx context.Context, txn *Transaction) error {
 	err := executor.Guarded(func() error { return txn.Commit(ctx) })
-	if bug := new(executor.PanicError); errors.As(err, &bug) {
+	if _, bug := errors.AsType[*executor.PanicError](err); bug {
 		return &kvclient.UndeterminedError{Cause: err}
 	}
 	return err

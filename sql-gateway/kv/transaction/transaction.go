@@ -35,6 +35,8 @@ type Transaction struct {
 	// Snapshot is the snapshot of a historical transaction, and nil for other transactions.
 	Snapshot    *Snapshot
 	Pessimistic bool
+	// Arena has the memory for the keys and records that its statements write.
+	Arena dml.Arena
 	// readCommitted is true if each statement reads the data committed when it starts. It is set only for pessimistic transactions.
 	readCommitted bool
 	fixed         atomic.Bool      // see FixSnapshot

@@ -95,7 +95,7 @@ func (a *Allocator) NextRowID(ctx context.Context, t *schema.Table, n uint64) (i
 // BumpAutoInc makes the AUTO_INCREMENT values of t that are yet to come greater than v.
 func (a *Allocator) BumpAutoInc(ctx context.Context, t *schema.Table, v uint64) error {
 	r := a.get(AutoIncPrefix, t.ID)
-	if err := r.use.Acquire(ctx, 1); err != nil {
+	if err := acquire(ctx, r.use); err != nil {
 		return err
 	}
 	defer r.use.Release(1)
@@ -117,7 +117,7 @@ func (a *Allocator) nextIDs(ctx context.Context, prefix string, t *schema.Table,
 		return 0, fmt.Errorf("%d ids at once", n)
 	}
 	r := a.get(prefix, t.ID)
-	if err := r.use.Acquire(ctx, 1); err != nil {
+	if err := acquire(ctx, r.use); err != nil {
 		return 0, err
 	}
 	defer r.use.Release(1)
@@ -250,7 +250,7 @@ func (a *Allocator) PeekAutoIncs(ctx context.Context, ids []int64) (next func(*s
 		if r == nil {
 			continue
 		}
-		if err := r.use.Acquire(ctx, 1); err != nil {
+		if err := acquire(ctx, r.use); err != nil {
 			return nil, err
 		}
 		own[id] = idRange{next: r.next, end: r.end, era: r.era}
@@ -295,7 +295,7 @@ func (a *Allocator) PeekAutoInc(ctx context.Context, t *schema.Table) (uint64, e
 		return 0, nil
 	}
 	r := a.get(AutoIncPrefix, t.ID)
-	if err := r.use.Acquire(ctx, 1); err != nil {
+	if err := acquire(ctx, r.use); err != nil {
 		return 0, err
 	}
 	defer r.use.Release(1)
@@ -318,7 +318,7 @@ func (a *Allocator) PeekAutoInc(ctx context.Context, t *schema.Table) (uint64, e
 // NextReserved returns the next AUTO_INCREMENT value of the range that this gateway has reserved for a table, or 0 if that is used up.
 func (a *Allocator) NextReserved(ctx context.Context, table int64) (uint64, error) {
 	r := a.get(AutoIncPrefix, table)
-	if err := r.use.Acquire(ctx, 1); err != nil {
+	if err := acquire(ctx, r.use); err != nil {
 		return 0, err
 	}
 	defer r.use.Release(1)
@@ -326,4 +326,12 @@ func (a *Allocator) NextReserved(ctx context.Context, table int64) (uint64, erro
 		return r.next, nil
 	}
 	return 0, nil
+}
+
+// acquire takes a semaphore. Unless it has to wait, it does not ask for ctx.Done, which costs a statement its reusable context.
+func acquire(ctx context.Context, s *semaphore.Weighted) error {
+	if ctx.Err() == nil && s.TryAcquire(1) {
+		return nil
+	}
+	return s.Acquire(ctx, 1)
 }

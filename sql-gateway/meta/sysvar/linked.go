@@ -12,7 +12,12 @@ import (
 // linked returns the other variables that change when name is set to the validated value val: its alias, and variables derived from
 // it. get reads current values.
 func linked(name, val string, get func(string) string) map[string]string {
-	out := make(map[string]string)
+	out := make(map[string]string) // on the caller's stack, because this function is inlined
+	addLinked(out, name, val, get)
+	return out
+}
+
+func addLinked(out map[string]string, name, val string, get func(string) string) {
 	if d, ok := definitions[name]; ok && d.alias != "" {
 		out[d.alias] = val
 	}
@@ -49,5 +54,4 @@ func linked(name, val string, get func(string) string) map[string]string {
 		}
 		out[strings.Replace(name, "collation", "character_set", 1)] = co.Charset
 	}
-	return out
 }

@@ -125,6 +125,9 @@ func (p *Path) points() (keys [][]byte, ok bool) {
 	if len(p.Parts) != p.keyWidth() {
 		return nil, false
 	}
+	if p.combined == nil && slices.ContainsFunc(p.Parts, func(part Part) bool { return !part.IsPoint() }) {
+		return nil, false
+	}
 	keys = [][]byte{p.KeyPrefix()}
 	for _, step := range p.Steps() {
 		if step.Points == nil || len(keys)*len(step.Points) > RecordsMost {

@@ -119,11 +119,15 @@ func (a *Assignment) Begin(ctx *expr.Context) (*scalar.Run, error) {
 }
 
 // Assign gives the assignments of a change the values that the plan's parameters have in an execution.
-func Assign(tables []DMLTable, values []datum.Datum) []DMLTable {
-	out := slices.Clone(tables)
+// The result may lie in room.
+func Assign(room *TableRoom, tables []DMLTable, values []datum.Datum) []DMLTable {
+	if len(tables) == 0 {
+		return nil
+	}
+	out, spare := append(room.table[:0], tables...), room.assignments[:0]
 	for i := range out {
 		t := &out[i]
-		t.Assign = slices.Clone(t.Assign)
+		t.Assign, spare = append(spare, t.Assign...), nil
 		for k := range t.Assign {
 			t.Assign[k].params = values
 		}
@@ -133,6 +137,12 @@ func Assign(tables []DMLTable, values []datum.Datum) []DMLTable {
 		}
 	}
 	return out
+}
+
+// TableRoom is memory for the result of Assign, if that is one table with few assignments.
+type TableRoom struct {
+	table       [1]DMLTable
+	assignments [4]Assignment
 }
 
 // Change is the row source of an UPDATE or DELETE.

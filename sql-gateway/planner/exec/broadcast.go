@@ -82,7 +82,7 @@ func (b *broadcastOp) start(ctx context.Context) error {
 // gatherAll gathers the build sides. The opener knows them, and cut is the part of the plan for the stores: less than all where a build side is too large.
 func (b *broadcastOp) gatherAll(ctx context.Context) (_ *opener, cut physical.Node, large map[*physical.Join]*gatherer, err error) {
 	sub := *b.o
-	sub.leaves = map[*tipb.Executor]func() (executor.Operator, error){}
+	sub.leaves = map[*tipb.Executor]leaf{}
 	sub.received = map[*physical.Join]*executor.Broadcast{}
 	large = map[*physical.Join]*gatherer{}
 	limits := physical.BroadcastLimitsOf(sub.plan.Vars) // the bytes are those of all sides together
@@ -153,7 +153,7 @@ func (o *opener) runPushed(p *physical.Reader, root *tipb.Executor, partial bool
 	env := *o.env
 	env.Partial = partial
 	places := placesOf(p.Cols, p.Child)
-	op, err := executor.BuildOutput(root, places, func(e *tipb.Executor) (executor.Operator, error) { return o.leaves[e]() }, &env)
+	op, err := executor.BuildOutput(root, places, func(e *tipb.Executor) (executor.Operator, error) { return o.leaves[e].open() }, &env)
 	if err != nil {
 		return nil, err
 	}

@@ -17,6 +17,7 @@ import (
 func (o *opener) conditions(p *physical.Select) []*scalar.Expr {
 	conds := p.Conds[:len(p.Conds):len(p.Conds)]
 	for _, f := range p.Filters {
+		o.noteVariation()
 		if e := o.filters[f]; e != nil {
 			conds = append(conds, e)
 		}

@@ -356,7 +356,7 @@ func (g *gatherer) rest() executor.Operator {
 // sub is an opener for the join, with leaves of its own.
 func (g *gatherer) sub() *opener {
 	sub := *g.o
-	sub.leaves = map[*tipb.Executor]func() (executor.Operator, error){}
+	sub.leaves = map[*tipb.Executor]leaf{}
 	return &sub
 }
 
@@ -375,7 +375,7 @@ func (g *gatherer) open(sub *opener, p *physical.Join, outerSide physical.Node, 
 		e.Join.InnerIdx = 1 - e.Join.InnerIdx
 	}
 	sub.stats.noteInner(p)
-	join, err := executor.Build(e, func(e *tipb.Executor) (executor.Operator, error) { return sub.leaves[e]() }, g.o.env)
+	join, err := executor.Build(e, func(e *tipb.Executor) (executor.Operator, error) { return sub.leaves[e].open() }, g.o.env)
 	g.join = join
 	return err
 }
@@ -423,7 +423,7 @@ func (l *lookupJoinOp) start(ctx context.Context) error {
 		return err
 	}
 	if l.single != nil && l.o.stats == nil && l.p.Lookup.Path.Index == nil && keyEnforcesJoin(l.p) {
-		op, err := sub.leaves[inner]()
+		op, err := sub.leaves[inner].open()
 		if err == nil {
 			l.join = &pointJoinOp{Operator: op, of: l}
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
@@ -51,8 +52,9 @@ type opener struct {
 	// received are the build sides of pushed joins, once they are known.
 	received map[*physical.Join]*executor.Broadcast
 	stats    *RunStats
-	leaves   map[*tipb.Executor]func() (executor.Operator, error)
-	size     *int // operators in the tree that is being made
+	leaves   map[*tipb.Executor]leaf
+	varies   *bool // see Compiled; usually nil
+	size     *int  // operators in the tree that is being made
 	deferred *deferredErrors
 	defers   bool // expressions may raise deferred errors
 	alone    bool // there is one reader in the plan
@@ -93,14 +95,26 @@ func (q *Query) Open(ctx context.Context, rt Runtime) (executor.Operator, error)
 }
 
 func (q *Query) opener(ctx context.Context, rt Runtime, stats *RunStats) *opener {
-	env := *rt.Env()
+	env := rt.Env()
 	if stats != nil {
+		env = new(*env)
 		env.Stats = stats.root
 	}
 	q.found = nil
 	o := &opener{
-		query: q, ctx: ctx, rt: rt, env: &env, plan: q.Ctx, binds: map[*scalar.Column]*scalar.Expr{}, stats: stats,
-		shared: map[*physical.SharedPlan]*sharedRows{}, alone: q.isAlone(), asRead: q.givesAsRead(), defers: q.Defers,
+		query: q, ctx: ctx, rt: rt, env: env, plan: q.Ctx, stats: stats,
+		shared: map[*physical.SharedPlan]*sharedRows{}, defers: q.Defers,
+	}
+	if len(q.Scalars) > 0 {
+		o.binds = map[*scalar.Column]*scalar.Expr{}
+	}
+	if q.compiled == nil && !env.Expr.Enabled(optimization.SizeThresholds) {
+		q.compiled = q.Compile() // without waiting for a second execution
+	}
+	if c := q.compiled; c != nil {
+		o.alone, o.asRead = c.alone, c.asRead
+	} else {
+		o.alone, o.asRead = q.isAlone(), q.givesAsRead()
 	}
 	if q.Defers || len(q.Scalars) > 0 {
 		o.deferred = new(deferredErrors)
@@ -124,7 +138,7 @@ func (o *opener) openRoot(q *Query) (executor.Operator, error) {
 	if err := o.scalars(q); err != nil {
 		return nil, err
 	}
-	op, err := o.open(q.Root)
+	op, err := o.openTop(q.Root)
 	if err != nil || !o.defers {
 		return op, o.restore(err)
 	}
@@ -145,19 +159,31 @@ func (o *opener) scalars(q *Query) error {
 
 // open builds the operators of p.
 func (o *opener) open(p physical.Node) (executor.Operator, error) {
-	sub := *o
-	sub.leaves, sub.size = map[*tipb.Executor]func() (executor.Operator, error){}, new(int)
+	sub := o.forTree()
 	tree, err := sub.tree(p)
 	if err != nil {
 		return nil, err
 	}
 	return executor.Build(tree, func(e *tipb.Executor) (executor.Operator, error) {
-		make := sub.leaves[e]
+		make := sub.leaves[e].open
 		if make == nil {
 			return nil, fmt.Errorf("planner: executor %s without an operator", e.Tp)
 		}
 		return make()
 	}, o.env)
+}
+
+// forTree returns a copy of o that begins a new tree.
+func (o *opener) forTree() *opener {
+	sub := *o
+	sub.leaves, sub.size = map[*tipb.Executor]leaf{}, new(int)
+	return &sub
+}
+
+// leaf is a node whose operator executor.Build gets from the opener.
+type leaf struct {
+	node physical.Node
+	open func() (executor.Operator, error)
 }
 
 // with opens further binds for the right side of an apply.
@@ -241,7 +267,11 @@ func rowOf(b executor.Batch, i int, fields []*tipb.FieldType) []datum.Datum {
 
 // bind gives an expression the values of parameters and outer references.
 func (o *opener) bind(e *scalar.Expr) *scalar.Expr {
-	return e.Bind(o.query.Values()).Substitute(o.binds)
+	bound := e.Bind(o.query.Values()).Substitute(o.binds)
+	if bound != e {
+		o.noteVariation()
+	}
+	return bound
 }
 
 func (o *opener) bindAll(list []*scalar.Expr) []*scalar.Expr {
@@ -313,6 +343,7 @@ func (o *opener) tree(p physical.Node) (*tipb.Executor, error) {
 			return o.leaf(p, func() (executor.Operator, error) { return executor.NewValues(p.Types()), nil }), nil
 		}
 		if v, ok := p.Child.(*physical.Virtual); ok {
+			o.noteVariation() // the leaf is not that of v alone
 			open := func() (executor.Operator, error) { return o.virtual(v, o.nameFilter(v, o.bindAll(p.Conds))) }
 			return o.describe(p, o.leaf(v, open))
 		}
@@ -367,7 +398,7 @@ func (o *opener) tree(p physical.Node) (*tipb.Executor, error) {
 // leaf enters an operator that Build gets from us.
 func (o *opener) leaf(p physical.Node, make func() (executor.Operator, error)) *tipb.Executor {
 	e := o.executor(p, tipb.ExecType_TypeExchangeReceiver)
-	o.leaves[e] = make
+	o.leaves[e] = leaf{p, make}
 	return e
 }
 
@@ -407,7 +438,7 @@ func (o *opener) ranked(p *physical.Sort, child *tipb.Executor) (*tipb.Executor,
 func (o *opener) over(p physical.Node, child *tipb.Executor, make func(executor.Operator) (executor.Operator, error)) *tipb.Executor {
 	sub := *o
 	return o.leaf(p, func() (executor.Operator, error) {
-		in, err := executor.Build(child, func(e *tipb.Executor) (executor.Operator, error) { return sub.leaves[e]() }, o.env)
+		in, err := executor.Build(child, func(e *tipb.Executor) (executor.Operator, error) { return sub.leaves[e].open() }, o.env)
 		if err != nil {
 			return nil, err
 		}
@@ -698,22 +729,28 @@ func (o *opener) dagRequest(list []*tipb.Executor, offsets []uint32) *tipb.DAGRe
 	mode := c.SQLMode
 	dag.SqlMode = &mode
 	if c.Location != nil {
-		dag.TimeZoneName = c.Location.String()
-		if o.plan.Vars != nil {
-			_, offset := o.plan.Vars.Now().In(c.Location).Zone()
-			dag.TimeZoneOffset = int64(offset)
-		}
+		dag.TimeZoneName, dag.TimeZoneOffset = c.Location.String(), o.zoneOffset()
 	}
 	if c.DivPrecisionIncrement > 0 {
 		n := uint32(c.DivPrecisionIncrement)
 		dag.DivPrecisionIncrement = &n
 	}
 	if c.MaxAllowedPacket > 0 {
-		dag.MaxAllowedPacket = &c.MaxAllowedPacket
+		dag.MaxAllowedPacket = new(c.MaxAllowedPacket)
 	}
 	if o.stats != nil {
 		yes := true
 		dag.CollectExecutionSummaries = &yes
 	}
 	return dag
+}
+
+// zoneOffset returns the offset of the statement's time zone at its time, in seconds.
+func (o *opener) zoneOffset() int64 {
+	c := o.plan.Expr
+	if c == nil || c.Location == nil || o.plan.Vars == nil {
+		return 0
+	}
+	_, offset := o.plan.Vars.Now().In(c.Location).Zone()
+	return int64(offset)
 }

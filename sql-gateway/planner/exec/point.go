@@ -8,6 +8,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/row"
+	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
@@ -78,7 +79,7 @@ func (p *PointPlan) Key(n int, param func(i int) (datum.Datum, *tipb.FieldType))
 	if n != len(p.markers) {
 		return nil, false
 	}
-	key = p.path.KeyPrefix()
+	key = tablekey.AppendRecordPrefix(make([]byte, 0, tablekey.RecordPrefixLen+9*n), p.Table.ID) // room for integers
 	for i, part := range p.path.Parts {
 		m := p.markers[i]
 		val, ft := param(m)

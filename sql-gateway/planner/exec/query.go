@@ -62,6 +62,8 @@ type Query struct {
 	KeepsKeyOrder bool
 	// buffer is set by Interleaved.
 	buffer Buffer
+	// compiled is nil unless the query shares DAGs and operators with other executions. It belongs to Root.
+	compiled *Compiled
 }
 
 // Plans are those of the query and of its subqueries.
@@ -83,8 +85,10 @@ func (q *Query) IsOneDAG() bool {
 }
 
 // Bind turns a copy of a cached query into the query of an execution with other values of the ? markers. It stores the values of
-// Parameters in values, which has their length. It returns false if the plan does not hold for them.
-func (q *Query) Bind(b *scalar.Builder, values, markers []datum.Datum, types []*tipb.FieldType) bool {
+// Parameters in values, which has their length. It returns false if the plan does not hold for them. shared is the result of Compile for the
+// cached query, or nil.
+func (q *Query) Bind(b *scalar.Builder, shared *Compiled, values, markers []datum.Datum, types []*tipb.FieldType) bool {
+	q.compiled = shared
 	q.Ctx, q.values, q.measured, q.found, q.records, q.listed = b.Ctx, values, nil, nil, nil, false
 	if !b.BindParameters(values, q.Parameters, markers, types) {
 		return false
@@ -93,7 +97,7 @@ func (q *Query) Bind(b *scalar.Builder, values, markers []datum.Datum, types []*
 		return true
 	}
 	q.Fallback = new(*q.Fallback)
-	return q.Fallback.Bind(b, make([]datum.Datum, len(q.Fallback.Parameters)), markers, types)
+	return q.Fallback.Bind(b, nil, make([]datum.Datum, len(q.Fallback.Parameters)), markers, types)
 }
 
 // Records are the keys of the records that a query reads and gives, if it reads these alone: all of them, and by their keys. If it
@@ -200,7 +204,9 @@ func (q *Query) FoundRows() (n uint64, counted bool) {
 type ReadRequest struct {
 	Table *schema.Table
 	Index *schema.Index // nil: record keys
-	DAG   *tipb.DAGRequest
+	// DAG and Fields must not be modified. Prepared is nil unless executions share them.
+	DAG      *tipb.DAGRequest
+	Prepared *distsql.Prepared
 	// Given are the rows of the DAG's receivers, in their order.
 	Given []*executor.Broadcast
 	// Keyed and KeyPrefix are those of distsql.Request.

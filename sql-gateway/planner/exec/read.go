@@ -76,7 +76,7 @@ func (o *opener) readPlan(p *physical.Reader, plan physical.Node, cols []*scalar
 
 // request describes what readPlan asks for.
 func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.Column, ranges []kvclient.KeyRange) (*ReadRequest, error) {
-	list, err := o.pushed(plan)
+	shared, err := o.sharedDAG(p, plan, cols)
 	if err != nil {
 		return nil, err
 	}
@@ -90,10 +90,31 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 		}
 	}
 	req := &ReadRequest{
-		Table: path.Table, Index: path.Index, DAG: o.dagRequest(list, placesOf(cols, plan)), Fields: physical.TypesOf(cols), Ranges: ranges,
+		Table: path.Table, Index: path.Index, Ranges: ranges,
 		Stats: o.stats.reader(p), Alone: o.alone, Rows: plan.Basics().Rows, Scanned: scannedRows(p.Scan, plan),
 		LookedUp: p.IsLookedUp(), Warn: o.warn,
 	}
+	if exact {
+		req.Records, _ = path.Records()
+	}
+	req.KeepOrder = o.asRead && o.query.KeepsKeyOrder
+	if p.Order != nil {
+		req.KeepOrder, req.Desc = true, p.Order.Desc
+	}
+	if shared != nil {
+		req.DAG, req.Prepared, req.Fields = shared.dag, shared.prepared, shared.fields
+		return req, nil
+	}
+	return req, o.addDAG(req, p, plan, cols, exact)
+}
+
+// addDAG completes a request with a DAG of its own, and the rows of its receivers. exact is that of the request's ranges.
+func (o *opener) addDAG(req *ReadRequest, p *physical.Reader, plan physical.Node, cols []*scalar.Column, exact bool) error {
+	list, err := o.pushed(plan)
+	if err != nil {
+		return err
+	}
+	req.DAG, req.Fields = o.dagRequest(list, placesOf(cols, plan)), physical.TypesOf(cols)
 	unfiltered := exact && hasEnforcedFilter(plan)
 	if unfiltered { // a store seeks the first rows only if the limit is directly above the scan
 		req.DAG.Executors = slices.Delete(list, 1, 2)
@@ -122,14 +143,7 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 			req.Given = append(req.Given, b)
 		}
 	}
-	if exact {
-		req.Records, _ = path.Records()
-	}
-	req.KeepOrder = o.asRead && o.query.KeepsKeyOrder
-	if p.Order != nil {
-		req.KeepOrder, req.Desc = true, p.Order.Desc
-	}
-	return req, nil
+	return nil
 }
 
 // hasEnforcedFilter reports whether plan is Limit(Select(Scan)) with a filter that exact ranges make redundant. The planner keeps

@@ -141,7 +141,7 @@ const residentMemoryDivisor = 4
 // residentJoin opens a join that builds its hash table from all rows of the invariant side, and probes with the working side.
 func (o *opener) residentJoin(p *physical.Join) (executor.Operator, error) {
 	sub := *o
-	sub.leaves = map[*tipb.Executor]func() (executor.Operator, error){}
+	sub.leaves = map[*tipb.Executor]leaf{}
 	side := func(n physical.Node) *tipb.Executor {
 		if p.Lookup != nil && p.Lookup.Inner == n {
 			n = p.Lookup.Whole
@@ -159,5 +159,5 @@ func (o *opener) residentJoin(p *physical.Join) (executor.Operator, error) {
 	env := *o.env
 	env.Workers, env.Help, env.Spill = 1, nil, nil // parallel probing and spilling read the probe side ahead
 	env.Memory = o.env.Memory.Query(o.env.Memory.Limit() / residentMemoryDivisor)
-	return executor.Build(e, func(e *tipb.Executor) (executor.Operator, error) { return sub.leaves[e]() }, &env)
+	return executor.Build(e, func(e *tipb.Executor) (executor.Operator, error) { return sub.leaves[e].open() }, &env)
 }

@@ -51,9 +51,11 @@ func (q *Query) Interleaved(buffer Buffer) *Query {
 		return nil
 	}
 	out := *q
+	out.compiled = nil
 	out.buffer = buffer
 	if q.LowHandles != nil {
 		fallback := *q.Fallback
+		fallback.compiled = nil
 		fallback.buffer, out.Fallback = buffer, &fallback
 	}
 	return &out

@@ -93,13 +93,18 @@ func lookUpDAG(index, table *tipb.DAGRequest, handle []int) *tipb.DAGRequest {
 		lookUp.IndexHandleOffsets = append(lookUp.IndexHandleOffsets, index.OutputOffsets[at])
 	}
 	at := uint32(len(index.Executors) + 1)
-	index.Executors[len(index.Executors)-1].ParentIdx = &at
+	last := len(index.Executors) - 1
+	top := *index.Executors[last] // a copy, because executions may share the DAG
+	top.ParentIdx = &at
 	dag := *table
+	if index.Flags&executor.FlagRepeated == 0 {
+		dag.Flags &^= executor.FlagRepeated
+	}
 	dag.Flags |= executor.FlagLookUpInStore
 	if filters := len(index.Executors) > 1; filters { // only the summaries tell how many entries were examined
 		dag.CollectExecutionSummaries = &filters
 	}
-	dag.Executors = slices.Concat(index.Executors, table.Executors[:1],
+	dag.Executors = slices.Concat(index.Executors[:last], []*tipb.Executor{&top}, table.Executors[:1],
 		[]*tipb.Executor{{Tp: tipb.ExecType_TypeIndexLookUp, IndexLookup: lookUp}}, table.Executors[1:])
 	dag.IntermediateOutputChannels = []*tipb.IntermediateOutputChannel{{ExecutorIdx: at, OutputOffsets: index.OutputOffsets}}
 	return &dag

@@ -102,7 +102,7 @@ func (p *Reader) Joins() []*Join { return JoinsOf(p.Child) }
 
 // JoinsOf lists the broadcast joins of a pushed plan, the one above first.
 func JoinsOf(pushed Node) (list []*Join) {
-	for p := pushed; len(p.Inputs()) > 0; p = p.Inputs()[0] {
+	for p := pushed; p != nil; p = firstInput(p) {
 		if j, ok := p.(*Join); ok {
 			if _, isShuffle := j.Right.(*Exchange); !isShuffle {
 				list = append(list, j)

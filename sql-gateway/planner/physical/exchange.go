@@ -79,8 +79,8 @@ func (p *Reader) IsAnalyticalStage() bool {
 
 // StageStart returns the operator that reads the exchanges of the reader's pushed plan, or nil if it has none.
 func (p *Reader) StageStart() Node {
-	for above := p.Child; len(above.Inputs()) > 0; above = above.Inputs()[0] {
-		if _, ok := above.Inputs()[0].(*Exchange); ok {
+	for above := p.Child; above != nil; above = firstInput(above) {
+		if _, ok := firstInput(above).(*Exchange); ok {
 			return above
 		}
 	}

@@ -605,3 +605,19 @@ type Explain struct {
 	Name, Task, Access, Info string
 	Rows, Cost               float64
 }
+
+// firstInput returns the first of p.Inputs, or nil. It does not allocate for the usual operators of a pushed plan.
+func firstInput(p Node) Node {
+	switch p := p.(type) {
+	case *Select:
+		return p.Child
+	case *Aggregate:
+		return p.Child
+	case *Limit:
+		return p.Child
+	}
+	if inputs := p.Inputs(); len(inputs) > 0 {
+		return inputs[0]
+	}
+	return nil
+}

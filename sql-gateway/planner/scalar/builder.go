@@ -41,20 +41,14 @@ type Builder struct {
 
 // NewBuilder makes one for a statement.
 func NewBuilder(ctx *Context) *Builder {
-	b := new(Builder)
-	b.Init(ctx)
-	return b
-}
-
-// Init makes a zero Builder the one that NewBuilder returns.
-func (b *Builder) Init(ctx *Context) {
-	b.Ctx, b.ConnType = ctx, &tipb.FieldType{Tp: column.TypeVarString, Collate: -collateUTF8, Charset: "utf8mb4"}
+	b := &Builder{Ctx: ctx, ConnType: &tipb.FieldType{Tp: column.TypeVarString, Collate: -collateUTF8, Charset: "utf8mb4"}}
 	if ctx.Vars == nil {
-		return
+		return b
 	}
 	if name, ok := ctx.Vars.SysVar("collation_connection", false); ok {
 		b.setCollation(name)
 	}
+	return b
 }
 
 func (b *Builder) setCollation(name string) {

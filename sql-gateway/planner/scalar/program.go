@@ -44,7 +44,7 @@ func NewProgram(e *Expr, offsets map[*Column]int) (*Program, error) {
 	if p.body, p.inputs, err = lower(e, offsets); err != nil {
 		return nil, err
 	}
-	p.singleUse.Store(expr.IsVolatile(p.body))
+	p.singleUse.Store(expr.IsSingleUse(p.body))
 	return p, nil
 }
 

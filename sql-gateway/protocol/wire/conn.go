@@ -111,6 +111,7 @@ type Conn struct {
 
 	stmts  map[uint32]*statement
 	nextID uint32
+	call   executeCall
 }
 
 // NewConn makes the server side of a connection. id must be unique among the server's connections.

@@ -118,13 +118,28 @@ func floatParam(v float64) Param { return Param{datum.NewFloat64(v), doubleType}
 // stringParam makes a string of the connection's character set, or of bytes. The type codes of blobs are what C clients
 // send for byte strings of any sort; text among them still compares as text because UTF-8 is what columns hold.
 func stringParam(b []byte, blob bool) Param {
-	ft := &tipb.FieldType{Tp: column.TypeVarString, Flen: int32(min(len(b), math.MaxInt32)), Decimal: column.UnspecifiedLength}
+	if !blob && len(b) < len(shortTextTypes) {
+		return Param{datum.NewBytes(b), shortTextTypes[len(b)]}
+	}
+	return Param{datum.NewBytes(b), stringParamType(len(b), blob)}
+}
+
+// shortTextTypes has the types of text parameters by their length. Like those of numbers, they are shared and never modified.
+var shortTextTypes = func() (types [256]*tipb.FieldType) {
+	for n := range types {
+		types[n] = stringParamType(n, false)
+	}
+	return types
+}()
+
+func stringParamType(length int, blob bool) *tipb.FieldType {
+	ft := &tipb.FieldType{Tp: column.TypeVarString, Flen: int32(min(length, math.MaxInt32)), Decimal: column.UnspecifiedLength}
 	if blob {
 		ft.Charset, ft.Collate, ft.Flag = "binary", -binaryCollation, column.FlagBinary
 	} else {
 		ft.Charset, ft.Collate, ft.Flag = "utf8mb4", -defaultCollation, column.FlagMayBeBytes
 	}
-	return Param{datum.NewBytes(b), ft}
+	return ft
 }
 
 // decimalParam reads a decimal from its text; what is none stays text, for the statement to complain of.

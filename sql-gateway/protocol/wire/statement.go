@@ -18,7 +18,7 @@ const (
 	maxStatements  = 16_382
 	cursorReadOnly = 1 // of the flags of COM_STMT_EXECUTE
 	// fewArgs is the number of parameters that need no allocation of their own.
-	fewArgs = 2
+	fewArgs = 8
 )
 
 // statement is a prepared statement as the protocol sees it.
@@ -105,6 +105,12 @@ func (c *Conn) find(in *cursor, command string) (*statement, error) {
 	return st, nil
 }
 
+// executeCall is the memory of a COM_STMT_EXECUTE. It is zero between commands.
+type executeCall struct {
+	w    Writer
+	args [fewArgs]Param
+}
+
 func (c *Conn) execute(ctx context.Context, arg []byte) error {
 	in := cursor{b: arg}
 	st, err := c.find(&in, "mysqld_stmt_execute")
@@ -120,10 +126,8 @@ func (c *Conn) execute(ctx context.Context, arg []byte) error {
 	if st.longErr != nil {
 		return st.longErr
 	}
-	call := new(struct { // in one allocation
-		w    Writer
-		args [fewArgs]Param
-	})
+	call := &c.call
+	defer func() { *call = executeCall{} }()
 	args, err := st.decodeParams(&in, c.session.Location(), call.args[:])
 	if err != nil {
 		return err

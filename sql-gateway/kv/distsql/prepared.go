@@ -1,0 +1,52 @@
+package distsql
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/invariants"
+)
+
+// Prepared is a DAG that many requests share. It is encoded once, and its operators are reused, in the stores and in the gateway.
+// It is safe for concurrent use.
+type Prepared struct {
+	dag       *tipb.DAGRequest
+	data      []byte
+	pipelines *executor.PipelinePool // may be nil
+}
+
+// Prepare sets executor.FlagRepeated in a DAG, which must not be modified afterwards.
+func Prepare(plan *tipb.DAGRequest) (*Prepared, error) {
+	plan.Flags |= executor.FlagRepeated
+	root, err := executor.Tree(plan.Executors)
+	if err != nil {
+		return nil, err
+	}
+	data, err := plan.Marshal()
+	return &Prepared{plan, slices.Clip(data), executor.NewPipelinePool(root)}, err
+}
+
+// prepared returns r.Prepared, or nil if that is of another DAG.
+func (r *Request) prepared() *Prepared {
+	p := r.Prepared
+	if p == nil || p.dag != r.DAG {
+		return nil
+	}
+	if invariants.Enabled {
+		if data, err := p.dag.Marshal(); err != nil || !bytes.Equal(data, p.data) {
+			invariants.Failf("a prepared DAG has been modified: %v", p.dag)
+		}
+	}
+	return p
+}
+
+// encodeDAG returns the encoding of r.DAG, which the caller must not modify.
+func (r *Request) encodeDAG() ([]byte, error) {
+	if p := r.prepared(); p != nil {
+		return p.data, nil
+	}
+	return r.DAG.Marshal()
+}
