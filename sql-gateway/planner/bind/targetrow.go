@@ -85,6 +85,11 @@ func (c *clause) viewOfRow(g *privilege.Guard, row []*scalar.Column, filtered bo
 		return err
 	}
 	*c.plan = replaceScan(node, filtered, func(scan *logical.Scan) logical.Node {
+		// The statement has locked the row, and a lock could not take its key from a scan that is no longer in the plan.
+		c.b.locks = slices.DeleteFunc(c.b.locks, func(l *pendingLock) bool {
+			l.scans = slices.DeleteFunc(l.scans, func(s *logical.Scan) bool { return s == scan })
+			return len(l.scans) == 0
+		})
 		width := len(scan.Table.Columns)
 		c.scope.names = slices.Concat(names, c.scope.names[width:])
 		p := &logical.Project{Child: *c.plan, Out: slices.Clone(scan.Cols)}

@@ -31,8 +31,8 @@ OK, 0 rows affected
 
 sql a
 COMMIT;
-CREATE FUNCTION always(x INT) RETURNS INT DETERMINISTIC BEGIN WHILE x > 0 DO SET x = x - 1; END WHILE; RETURN 1; END;
-UPDATE keyed SET n = n + 10 WHERE always(id) ORDER BY id;
+CREATE FUNCTION is_any(x INT) RETURNS INT DETERMINISTIC BEGIN WHILE x > 0 DO SET x = x - 1; END WHILE; RETURN 1; END;
+UPDATE keyed SET n = n + 10 WHERE is_any(id) ORDER BY id;
 UPDATE parted SET n = n + 10;
 SELECT id, UNIX_TIMESTAMP(ts), n FROM keyed ORDER BY 1, 2;
 SELECT id, UNIX_TIMESTAMP(ts), n FROM parted ORDER BY 1, 2;
@@ -43,19 +43,31 @@ SELECT COUNT(*) FROM parted;
 ----
 OK, 0 rows affected
 OK, 0 rows affected
-ERROR 1064
 OK, 3 rows affected
-1	1729992600	1
-2	1729989000	2
-2	1729992600	2
+OK, 3 rows affected
 1	1729992600	11
 2	1729989000	12
 2	1729992600	12
-OK, 0 rows affected
+1	1729992600	11
+2	1729989000	12
+2	1729992600	12
+OK, 4 rows affected
 1	1729992600	1729992600
-2	1729992600	1729992600
-2	1729989000	1729992600
-2	1729992600	1729989000
-2	1729989000	1729989000
-OK, 3 rows affected
+OK, 1 rows affected
 0
+
+# REPLACE evaluates a view for the old row, without locking that row again.
+sql a
+CREATE VIEW all_keyed AS SELECT * FROM keyed;
+SET TRANSACTION ISOLATION LEVEL SERIALIZABLE;
+BEGIN;
+REPLACE INTO all_keyed VALUES (3, '2024-01-01', 1), (3, '2024-01-01', 2);
+COMMIT;
+SELECT n FROM keyed WHERE id = 3;
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 3 rows affected
+OK, 0 rows affected
+2
