@@ -97,6 +97,33 @@ func TestSlowQuery(t *testing.T) {
 	requireCode(t, 1232, err)
 }
 
+// A cached plan is logged with the values of the slow execution, not with those that it was made for.
+func TestSlowQueryShowsItsOwnValues(t *testing.T) {
+	parallel(t)
+	conn := asRoot(t, open(t, ""))
+	query(t, conn, "CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT, KEY (a))")
+	query(t, conn, "INSERT INTO t VALUES (7001, 7001, 7001), (7002, 7002, 7002), (7003, 7003, 7003)")
+	query(t, conn, "CREATE TRIGGER slow BEFORE UPDATE ON t FOR EACH ROW DO SLEEP(0.002)")
+	query(t, conn, "SET long_query_time = 0.001")
+	for _, statement := range []string{
+		"UPDATE t SET b = b WHERE id = ?",
+		"UPDATE t SET b = b WHERE a >= ?",
+		"UPDATE t SET b = b WHERE b = ?",
+		"UPDATE t JOIN t u ON u.id = t.a SET t.b = t.b WHERE t.b + u.b > ?",
+	} {
+		query(t, conn, "PREPARE s FROM '"+statement+"'")
+		for _, v := range []string{"7001", "7002", "7003"} {
+			query(t, conn, "SET @v = "+v)
+			query(t, conn, "EXECUTE s USING @v")
+		}
+		require.Equal(t, "1\n", query(t, conn, "SELECT @@last_plan_from_cache"), statement)
+		plan := query(t, conn, `SELECT plan FROM information_schema.slow_query
+			WHERE conn_id = CONNECTION_ID() AND plan != '' AND query NOT LIKE 'SELECT%' ORDER BY time DESC LIMIT 1`)
+		require.Contains(t, plan, "7003", statement)
+		require.NotRegexp(t, "700[12]", plan, statement)
+	}
+}
+
 // SET GLOBAL of either name moves both, for all sessions.
 func TestSlowThreshold(t *testing.T) {
 	parallel(t)

@@ -119,10 +119,11 @@ const copTask = "cop[scree]"
 
 // explainer lays out the rows of EXPLAIN.
 type explainer struct {
-	stats *RunStats
-	roles map[physical.Node]string
-	costs bool
-	rows  [][]string
+	stats  *RunStats
+	roles  map[physical.Node]string
+	values physical.Bindings
+	costs  bool
+	rows   [][]string
 }
 
 // ExplainRows renders EXPLAIN (and, where analyze is not nil, EXPLAIN ANALYZE) in TiDB's shape: header and rows.
@@ -139,7 +140,7 @@ func (q *Query) explain(analyze *RunStats, costs bool) (header []string, rows []
 	if analyze != nil && analyze.root == nil && q.measured != nil {
 		analyze = q.measured
 	}
-	x := &explainer{stats: analyze, roles: roles(q), costs: costs}
+	x := &explainer{stats: analyze, roles: roles(q), values: q.Values(), costs: costs}
 	x.node(q.Root, "", "", "root", nil)
 	for i, s := range q.Scalars {
 		x.scalar(i, s)
@@ -171,7 +172,7 @@ type site struct {
 }
 
 func (x *explainer) node(p physical.Node, indent, branch, task string, where *site) {
-	e := p.Explain()
+	e := p.Explain(x.values)
 	e.Task, e.Cost = task, physical.Cost(p)
 	x.line(indent+branch+physical.ExplainID(p)+x.roles[p], e, x.execution(p, where), x.measured(p, where))
 	switch branch {

@@ -33,8 +33,8 @@ type Part struct {
 func (p *BatchedJoin) Inputs() []Node { return []Node{p.Outer, p.Joined} }
 
 // Explain shows the order and the size of the first batch.
-func (p *BatchedJoin) Explain() Explain {
-	order := cmp.Or(orderText(p.By), "any order")
+func (p *BatchedJoin) Explain(v Bindings) Explain {
+	order := cmp.Or(v.order(p.By), "any order")
 	return p.line(fmt.Sprintf("%s, %.0f rows of %s at first", order, p.Part.Rows, p.Part.Alias))
 }
 
@@ -42,7 +42,7 @@ func (p *BatchedJoin) Explain() Explain {
 func (p *Part) Inputs() []Node { return nil }
 
 // Explain shows the table.
-func (p *Part) Explain() Explain {
+func (p *Part) Explain(Bindings) Explain {
 	e := p.line("")
 	e.Access = "table:" + p.Of.Alias
 	return e

@@ -36,14 +36,14 @@ type RangeKey struct {
 func (p *Exchange) Inputs() []Node { return nil }
 
 // Explain implements Node.
-func (p *Exchange) Explain() Explain {
+func (p *Exchange) Explain(v Bindings) Explain {
 	if len(p.Keys) == 0 {
 		return p.line("ExchangeType: PassThrough")
 	}
 	if r := p.Range; r != nil {
-		return p.line("ExchangeType: RangePartition, Range Col: " + p.Keys[r.Key].String() + ", Regions: " + r.Scan.Scan.Alias)
+		return p.line("ExchangeType: RangePartition, Range Col: " + v.text(p.Keys[r.Key]) + ", Regions: " + r.Scan.Scan.Alias)
 	}
-	return p.line("ExchangeType: HashPartition, Hash Cols: [" + scalar.JoinStrings(p.Keys) + "]")
+	return p.line("ExchangeType: HashPartition, Hash Cols: [" + v.list(p.Keys) + "]")
 }
 
 // Exchanges returns the exchanges at the leaves of the reader's pushed plan: two for a join, otherwise one, or nil.

@@ -10,23 +10,22 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
-	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 func (p *Base) line(info string) Explain { return Explain{Name: p.name, Rows: p.Rows, Info: info} }
 
 // Explain tells table, index, ranges and order.
-func (p *Scan) Explain() Explain {
-	e := p.line("")
+func (p *Scan) Explain(v Bindings) Explain {
+	e, path := p.line(""), p.Path.Bind(v.bind)
 	e.Access = "table:" + p.Scan.Alias
-	if p.Path.Pruning != nil {
-		e.Access += ", partition:" + p.Path.Pruning.Text()
+	if path.Pruning != nil {
+		e.Access += ", partition:" + path.Pruning.Text()
 	}
-	if ix := p.Path.Index; ix != nil {
+	if ix := path.Index; ix != nil {
 		names := make([]string, len(ix.Columns))
 		for i, c := range ix.Columns {
-			col := p.Path.Table.Columns[c.Offset]
+			col := path.Table.Columns[c.Offset]
 			names[i] = strings.ToLower(col.Name)
 			if col.Hidden {
 				names[i] = col.Generated.Expr
@@ -35,15 +34,15 @@ func (p *Scan) Explain() Explain {
 		e.Access += ", index:" + ix.Name + "(" + strings.Join(names, ", ") + ")"
 	}
 	var parts []string
-	if v := p.Vector; v != nil {
-		e.Access += ", vector index:" + v.Index.Name + "(" + strings.ToLower(p.Path.Table.Columns[v.Index.Column].Name) + ")"
-		parts = append(parts, fmt.Sprintf("approximate, effort:%d", v.Effort))
+	if search := p.Vector; search != nil {
+		e.Access += ", vector index:" + search.Index.Name + "(" + strings.ToLower(path.Table.Columns[search.Index.Column].Name) + ")"
+		parts = append(parts, fmt.Sprintf("approximate, effort:%d", search.Effort))
 	}
-	if r := rangeText(p.Path); r != "" {
+	if r := rangeText(path, v); r != "" {
 		parts = append(parts, r)
 	}
-	if p.Path.Skip != nil {
-		parts = append(parts, skipText(p.Path.Skip))
+	if path.Skip != nil {
+		parts = append(parts, skipText(path.Skip, v))
 	}
 	if p.Order != nil {
 		parts = append(parts, "keep order:true")
@@ -53,7 +52,7 @@ func (p *Scan) Explain() Explain {
 	} else {
 		parts = append(parts, "keep order:false")
 	}
-	if p.Path.Loose {
+	if path.Loose {
 		parts = append(parts, "loose")
 	}
 	if p.Scan.Pseudo {
@@ -63,16 +62,16 @@ func (p *Scan) Explain() Explain {
 	return e
 }
 
-// rangeText says which conditions cut the ranges.
-func rangeText(p *access.Path) string {
+// rangeText says which conditions cut the ranges of a bound path. Path.Bind leaves out the conditions of From, which v binds.
+func rangeText(p *access.Path, v Bindings) string {
 	if !p.IsRestricted() {
 		return ""
 	}
 	if branches := p.Branches(); branches != nil {
 		if second := p.SecondBranches(); second != nil {
-			return "range:" + unionText(branches) + " within " + unionText(second)
+			return "range:" + unionText(branches, v) + " within " + unionText(second, v)
 		}
-		return "range:" + unionText(branches)
+		return "range:" + unionText(branches, v)
 	}
 	if access.AllConst(p) {
 		return "range:" + intervals(p)
@@ -80,24 +79,24 @@ func rangeText(p *access.Path) string {
 	var conds []string
 	for _, part := range p.Parts {
 		if part.Outer != nil {
-			conds = append(conds, "eq("+part.Col.Name+", "+part.Outer.String()+")")
+			conds = append(conds, "eq("+part.Col.Name+", "+v.text(part.Outer)+")")
 			continue
 		}
 		if part.From == nil && len(part.Points) == 1 && part.Points[0] != nil {
 			conds = append(conds, "eq("+part.Col.Name+", "+part.Points[0].String()+")")
 		}
 		for _, c := range part.From {
-			conds = append(conds, c.String())
+			conds = append(conds, v.text(c))
 		}
 	}
 	return "range: decided by [" + strings.Join(conds, " ") + "]"
 }
 
 // unionText lists the ranges of the branches of an OR.
-func unionText(branches []*access.Path) string {
+func unionText(branches []*access.Path, v Bindings) string {
 	var list []string
 	for _, b := range branches[:min(len(branches), maxShownRanges+1)] {
-		list = append(list, strings.TrimSpace(strings.TrimPrefix(rangeText(b), "range:")))
+		list = append(list, strings.TrimSpace(strings.TrimPrefix(rangeText(b, v), "range:")))
 	}
 	return strings.Join(shorten(list), ", ")
 }
@@ -208,58 +207,47 @@ func boundText(p *access.Path, part access.Part) (lo, hi string) {
 	return lo, hi
 }
 
-func (p *Select) Explain() Explain {
+func (p *Select) Explain(v Bindings) Explain {
 	var parts []string
 	if len(p.Conds) > 0 {
-		parts = append(parts, scalar.JoinStrings(p.Conds))
+		parts = append(parts, v.list(p.Conds))
 	}
 	for _, f := range p.Filters {
-		parts = append(parts, "in("+f.Column.Name+", "+f.Key.String()+" of "+ExplainID(f.join)+")")
+		parts = append(parts, "in("+f.Column.Name+", "+v.text(f.Key)+" of "+ExplainID(f.join)+")")
 	}
 	return p.line(strings.Join(parts, ", "))
 }
 
-func (p *Project) Explain() Explain { return p.line(computedText(p.Exprs, p.Cols)) }
+func (p *Project) Explain(v Bindings) Explain { return p.line(v.computed(p.Exprs, p.Cols)) }
 
 // Explain shows a projection and its conditions.
-func (p *Stepwise) Explain() Explain {
-	text := computedText(p.Exprs, p.Cols)
+func (p *Stepwise) Explain(v Bindings) Explain {
+	text := v.computed(p.Exprs, p.Cols)
 	if len(p.Conds) > 0 {
-		text = strings.TrimSpace(text + " where " + scalar.JoinStrings(p.Conds))
+		text = strings.TrimSpace(text + " where " + v.list(p.Conds))
 	}
 	return p.line(text)
 }
 
-func computedText(exprs []*scalar.Expr, cols []*scalar.Column) string {
-	parts := make([]string, len(exprs))
-	for i, e := range exprs {
-		parts[i] = e.String()
-		if !e.IsCol() || e.Col != cols[i] {
-			parts[i] += "->" + cols[i].Name
-		}
-	}
-	return strings.Join(parts, ", ")
-}
-
-func (p *Aggregate) Explain() Explain {
+func (p *Aggregate) Explain(v Bindings) Explain {
 	var parts []string
 	if len(p.Keys) > 0 {
-		parts = append(parts, "group by:"+scalar.JoinStrings(p.Keys))
+		parts = append(parts, "group by:"+v.list(p.Keys))
 	}
 	for _, f := range p.Aggs {
 		distinct := ""
 		if f.Distinct && p.Mode == tipb.AggFunctionMode_CompleteMode {
 			distinct = "distinct "
 		}
-		parts = append(parts, "funcs:"+f.Name+"("+distinct+scalar.JoinStrings(f.Args)+")->"+f.Out.Name)
+		parts = append(parts, "funcs:"+f.Name+"("+distinct+v.list(f.Args)+")->"+f.Out.Name)
 	}
 	return p.line(strings.Join(parts, ", "))
 }
 
-func (p *Sort) Explain() Explain {
-	info := orderText(p.By)
+func (p *Sort) Explain(v Bindings) Explain {
+	info := v.order(p.By)
 	if p.Keys > 0 {
-		info = "partition by " + orderText(p.By[:p.Keys]) + " order by " + orderText(p.By[p.Keys:])
+		info = "partition by " + v.order(p.By[:p.Keys]) + " order by " + v.order(p.By[p.Keys:])
 	}
 	if p.TopN {
 		info += fmt.Sprintf(", offset:0, count:%d", p.Count)
@@ -273,22 +261,11 @@ func (p *Sort) Explain() Explain {
 	return p.line(info)
 }
 
-func orderText(by []logical.OrderItem) string {
-	parts := make([]string, len(by))
-	for i, o := range by {
-		parts[i] = o.Expr.String()
-		if o.Desc {
-			parts[i] += ":desc"
-		}
-	}
-	return strings.Join(parts, ", ")
-}
-
-func (p *Limit) Explain() Explain {
+func (p *Limit) Explain(Bindings) Explain {
 	return p.line(fmt.Sprintf("offset:%d, count:%d", p.Offset, p.Count))
 }
 
-func (p *Join) Explain() Explain {
+func (p *Join) Explain(v Bindings) Explain {
 	kind := p.Kind.String()
 	if p.NullAware {
 		kind = "Null-aware " + kind
@@ -296,7 +273,7 @@ func (p *Join) Explain() Explain {
 	parts := []string{kind}
 	var eq []string
 	for i, l := range p.LeftKeys {
-		eq = append(eq, fmt.Sprintf("eq(%s, %s)", l, p.RightKeys[i]))
+		eq = append(eq, fmt.Sprintf("eq(%s, %s)", v.text(l), v.text(p.RightKeys[i])))
 	}
 	if len(eq) > 0 {
 		parts = append(parts, "equal:["+strings.Join(eq, " ")+"]")
@@ -304,15 +281,15 @@ func (p *Join) Explain() Explain {
 		parts = append([]string{"CARTESIAN " + kind}, parts[1:]...)
 	}
 	if len(p.InEq) > 0 {
-		parts = append(parts, "in:["+scalar.JoinStrings(p.InEq)+"]")
+		parts = append(parts, "in:["+v.list(p.InEq)+"]")
 	}
 	if len(p.Other) > 0 {
-		parts = append(parts, "other cond:"+scalar.JoinStrings(p.Other))
+		parts = append(parts, "other cond:"+v.list(p.Other))
 	}
 	return p.line(strings.Join(parts, ", "))
 }
 
-func (p *Reader) Explain() Explain {
+func (p *Reader) Explain(Bindings) Explain {
 	word := "data:"
 	if p.Scan.Path.Index != nil {
 		word = "index:"
@@ -327,7 +304,7 @@ func (p *Reader) Explain() Explain {
 	return p.line(info)
 }
 
-func (p *Lookup) Explain() Explain {
+func (p *Lookup) Explain(Bindings) Explain {
 	if p.Merged != nil {
 		return p.line("type: union")
 	}
@@ -336,23 +313,23 @@ func (p *Lookup) Explain() Explain {
 	}
 	return p.line("")
 }
-func (p *Union) Explain() Explain  { return p.line("") }
-func (p *Single) Explain() Explain { return p.line("") }
-func (p *Values) Explain() Explain { return p.line(fmt.Sprintf("rows:%d", len(p.Rows))) }
+func (p *Union) Explain(Bindings) Explain  { return p.line("") }
+func (p *Single) Explain(Bindings) Explain { return p.line("") }
+func (p *Values) Explain(Bindings) Explain { return p.line(fmt.Sprintf("rows:%d", len(p.Rows))) }
 
 // Alias is what the statement calls the table.
 func (p *Virtual) Alias() string { return p.alias }
 
-func (p *Virtual) Explain() Explain {
+func (p *Virtual) Explain(Bindings) Explain {
 	e := p.line("")
 	e.Access = "table:" + p.alias
 	return e
 }
 
-func (p *Apply) Explain() Explain {
+func (p *Apply) Explain(v Bindings) Explain {
 	info := "CARTESIAN " + p.Node.Kind.String()
 	if len(p.Node.NullAware) > 0 {
-		info += ", in:[" + scalar.JoinStrings(p.Node.NullAware) + "]"
+		info += ", in:[" + v.list(p.Node.NullAware) + "]"
 	}
 	if p.Batch != nil {
 		info += ", batched key access"

@@ -22,7 +22,7 @@ type GrandTotal struct {
 func (p *GrandTotal) Inputs() []Node { return []Node{p.Child} }
 
 // Explain implements Node.
-func (p *GrandTotal) Explain() Explain { return p.line("") }
+func (p *GrandTotal) Explain(Bindings) Explain { return p.line("") }
 
 // withTotal puts a GrandTotal above groups if x has a grouping set without keys.
 func (pl *Planner) withTotal(groups Node, x *logical.Expand) Node {

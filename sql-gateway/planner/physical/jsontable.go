@@ -16,7 +16,7 @@ type JSONTable struct {
 func (p *JSONTable) Inputs() []Node { return []Node{p.Child} }
 
 // Explain shows the document column.
-func (p *JSONTable) Explain() Explain {
+func (p *JSONTable) Explain(Bindings) Explain {
 	info := "rows of JSON in " + p.Node.Doc.Name
 	if p.Node.Outer {
 		info = logical.JoinLeft.String() + ", " + info

@@ -15,7 +15,7 @@ type Lock struct {
 func (p *Lock) Inputs() []Node { return []Node{p.Child} }
 
 // Explain shows the locking clause.
-func (p *Lock) Explain() Explain { return p.line(p.Node.Clause.LockType.String()) }
+func (p *Lock) Explain(Bindings) Explain { return p.line(p.Node.Clause.LockType.String()) }
 
 func (pl *Planner) lock(n *logical.Lock, child Node) Node {
 	return &Lock{pl.newBase("SelectLock", child.Basics().Cols, child.Basics().Rows), child, n}

@@ -21,7 +21,7 @@ import (
 type Node interface {
 	Types() []*tipb.FieldType
 	// Explain gives the operator's name ("HashJoin"), task, access object and info.
-	Explain() Explain
+	Explain(v Bindings) Explain
 	Basics() *Base
 	Inputs() []Node
 }

@@ -25,7 +25,7 @@ type FirstGroups struct {
 func (p *FirstGroups) Inputs() []Node { return []Node{p.Ordered, p.Whole} }
 
 // Explain shows when the second plan runs.
-func (p *FirstGroups) Explain() Explain {
+func (p *FirstGroups) Explain(Bindings) Explain {
 	return p.line(fmt.Sprintf("fall back after %d rows", p.groups.MaxRows))
 }
 

@@ -18,8 +18,8 @@ type Precompute struct {
 func (p *Precompute) Inputs() []Node { return []Node{p.Child} }
 
 // Explain shows the expression and its column.
-func (p *Precompute) Explain() Explain {
-	return p.line(p.Node.Expr.String() + "->" + p.Node.Value.Name)
+func (p *Precompute) Explain(v Bindings) Explain {
+	return p.line(v.text(p.Node.Expr) + "->" + p.Node.Value.Name)
 }
 
 func (pl *Planner) precompute(n *logical.Precompute, child Node) Node {

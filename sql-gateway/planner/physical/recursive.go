@@ -27,14 +27,14 @@ func (p *Recursive) Inputs() []Node { return []Node{p.Seed, p.Step} }
 func (p *Working) Inputs() []Node   { return nil }
 
 // Explain shows the name of the CTE.
-func (p *Recursive) Explain() Explain {
+func (p *Recursive) Explain(Bindings) Explain {
 	e := p.line("Recursive CTE")
 	e.Access = "CTE:" + p.Node.Name
 	return e
 }
 
 // Explain shows the name of the CTE.
-func (p *Working) Explain() Explain {
+func (p *Working) Explain(Bindings) Explain {
 	e := p.line("Scan on the rows of the last round")
 	e.Access = "CTE:" + p.Of.Name
 	return e

@@ -29,10 +29,10 @@ type Expand struct {
 func (p *Expand) Inputs() []Node { return []Node{p.Child} }
 
 // Explain lists the keys, and the sets if they are not those of a ROLLUP.
-func (p *Expand) Explain() Explain {
-	text := "grouping sets:" + setsText(p.Keys, p.Sets)
+func (p *Expand) Explain(v Bindings) Explain {
+	text := "grouping sets:" + setsText(p.Keys, p.Sets, v)
 	if p.isRollup() {
-		text = "rollup:" + scalar.JoinStrings(p.Keys)
+		text = "rollup:" + v.list(p.Keys)
 	}
 	if p.Steps != nil {
 		text += ", each from the one before"
@@ -53,14 +53,14 @@ func (p *Expand) isRollup() bool {
 	return len(p.Sets) == len(p.Keys)+1
 }
 
-func setsText(keys []*scalar.Expr, sets [][]int) string {
+func setsText(keys []*scalar.Expr, sets [][]int, v Bindings) string {
 	out := make([]string, len(sets))
 	for i, set := range sets {
 		var list []*scalar.Expr
 		for _, k := range set {
 			list = append(list, keys[k])
 		}
-		out[i] = "(" + scalar.JoinStrings(list) + ")"
+		out[i] = "(" + v.list(list) + ")"
 	}
 	return strings.Join(out, ", ")
 }

@@ -13,7 +13,7 @@ type Series struct {
 func (p *Series) Inputs() []Node { return []Node{p.Child} }
 
 // Explain shows the columns of the arguments.
-func (p *Series) Explain() Explain {
+func (p *Series) Explain(Bindings) Explain {
 	args := p.Node.Args
 	return p.line("from " + args[0].Name + " to " + args[1].Name + " by " + args[2].Name)
 }

@@ -27,7 +27,7 @@ type Shared struct {
 func (p *Shared) Inputs() []Node { return nil }
 
 // Explain names the query, whose plan stands behind the main one.
-func (p *Shared) Explain() Explain {
+func (p *Shared) Explain(Bindings) Explain {
 	e := p.line("data:" + SharedID(p.Q))
 	e.Access = "CTE:" + p.Q.Name
 	return e

@@ -22,8 +22,8 @@ type GroupLimit struct {
 func (p *GroupLimit) Inputs() []Node { return []Node{p.Child} }
 
 // Explain shows the keys and the count.
-func (p *GroupLimit) Explain() Explain {
-	return p.line(fmt.Sprintf("partition by %s, offset:0, count:%d", orderText(p.By()), p.Count))
+func (p *GroupLimit) Explain(v Bindings) Explain {
+	return p.line(fmt.Sprintf("partition by %s, offset:0, count:%d", v.order(p.By()), p.Count))
 }
 
 // By returns the keys as the items of an order.
@@ -85,10 +85,10 @@ func (pl *Planner) prefixReader(path *access.Path) *Reader {
 }
 
 // skipText says which predicates a skip scan uses.
-func skipText(skip *access.Skip) string {
+func skipText(skip *access.Skip, v Bindings) string {
 	var conds []*scalar.Expr
 	for _, part := range skip.Parts {
 		conds = append(conds, part.From...)
 	}
-	return "skip scan:[" + scalar.JoinStrings(conds) + "]"
+	return "skip scan:[" + v.list(conds) + "]"
 }

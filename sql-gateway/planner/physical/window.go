@@ -20,10 +20,10 @@ type Window struct {
 func (p *Window) Inputs() []Node { return []Node{p.Child} }
 
 // Explain lists the functions and their window.
-func (p *Window) Explain() Explain {
+func (p *Window) Explain(v Bindings) Explain {
 	parts := make([]string, len(p.Node.Funcs))
 	for i, f := range p.Node.Funcs {
-		args := scalar.JoinStrings(f.Args)
+		args := v.list(f.Args)
 		if f.Distinct {
 			args = "distinct " + args
 		}
@@ -34,10 +34,10 @@ func (p *Window) Explain() Explain {
 	}
 	var over []string
 	if len(p.Node.Partition) > 0 {
-		over = append(over, "partition by "+scalar.JoinStrings(p.Node.Partition))
+		over = append(over, "partition by "+v.list(p.Node.Partition))
 	}
 	if len(p.Node.Order) > 0 {
-		over = append(over, "order by "+orderText(p.Node.Order))
+		over = append(over, "order by "+v.order(p.Node.Order))
 	}
 	if p.Node.Frame != nil {
 		over = append(over, p.Node.Frame.Text)
