@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/pingcap/tipb/go-tipb"
@@ -48,4 +49,17 @@ func TestAllocations(t *testing.T) {
 		require.Equal(t, second, first, name)
 		require.Less(t, first, 16.0, name)
 	}
+}
+
+// A constant takes memory for the selected rows, not for all rows of the batch.
+func TestConstantFillsSelectedRows(t *testing.T) {
+	text, wide := ft(t, "varchar"), strings.Repeat("x", 40_000)
+	x, err := Compile(strConst(wide, text), nil, &Context{})
+	require.NoError(t, err)
+	a, err := x.Eval(column.Batch{Rows: 1024, Sel: []int32{3, 900}})
+	require.NoError(t, err)
+	require.Equal(t, 1024, a.Len())
+	require.Contains(t, show(a, text, 3), wide)
+	require.Contains(t, show(a, text, 900), wide)
+	require.Equal(t, 2*len(wide), a.Data().Buffers()[2].Len())
 }

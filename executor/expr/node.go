@@ -392,7 +392,7 @@ func (p *program) Eval(b column.Batch) (arrow.Array, error) {
 		return b.Cols[c.offset], nil
 	}
 	if v.isConst() {
-		if err := p.spread(v, b.Rows); err != nil {
+		if err := p.spread(v, p.in.rowset); err != nil {
 			return nil, err
 		}
 		v = &p.flat
@@ -400,16 +400,16 @@ func (p *program) Eval(b column.Batch) (arrow.Array, error) {
 	return v.array(b.Rows, &p.row), nil
 }
 
-// spread repeats a constant for n rows.
-func (p *program) spread(v *vec, n int) error {
-	if len(v.data) > 0 && n > maxBatchBytes/len(v.data) {
+// spread repeats a constant at the selected rows only: a wide projection evaluates one batch many times, a few rows at a time.
+func (p *program) spread(v *vec, rows rowset) error {
+	if len(v.data) > 0 && rows.len() > maxBatchBytes/len(v.data) {
 		return tooLarge()
 	}
-	p.flat.reset(v.kind, n)
+	p.flat.reset(v.kind, rows.n)
 	p.flat.scale = v.scale
-	for i := range n {
-		p.flat.copyRow(i, v)
+	for k := range rows.len() {
+		p.flat.copyRow(rows.at(k), v)
 	}
-	p.flat.finish(n)
+	p.flat.finish(rows.n)
 	return nil
 }
