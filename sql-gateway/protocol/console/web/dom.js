@@ -106,11 +106,14 @@ export const several = (n, noun) => `${count(n)} ${noun}${Number(n) === 1 ? "" :
 // compact is a number for where there is little room.
 export const compact = (n) => Number(n).toLocaleString("en-US", { notation: "compact", maximumFractionDigits: 2 });
 
+// significant rounds to three digits, but never writes an exponent.
+const significant = (n) => (n < 100 ? n.toPrecision(3) : n.toFixed(0));
+
 export function duration(ms) {
   ms = Number(ms || 0);
   if (ms < 1) return `${(ms * 1000).toFixed(0)} µs`;
-  if (ms < 1000) return `${ms.toPrecision(3)} ms`;
-  if (ms < 60_000) return `${(ms / 1000).toPrecision(3)} s`;
+  if (ms < 1000) return `${significant(ms)} ms`;
+  if (ms < 60_000) return `${significant(ms / 1000)} s`;
   return `${Math.floor(ms / 60_000)} min ${Math.round((ms % 60_000) / 1000)} s`;
 }
 
@@ -119,5 +122,5 @@ export function bytes(n) {
   const units = ["B", "KiB", "MiB", "GiB", "TiB"];
   let i = 0;
   for (; n >= 1024 && i < units.length - 1; i++) n /= 1024;
-  return `${i ? n.toPrecision(3) : n} ${units[i]}`;
+  return `${i ? significant(n) : n} ${units[i]}`;
 }
