@@ -75,7 +75,10 @@ func runHistory(t *testing.T, c *cluster, seed uint64, excluded *regexp.Regexp, 
 		return
 	}
 	script, found, err := shrink(c, r.script, r.failure, *shrinkTime)
-	require.NoError(t, err)
+	if err != nil {
+		t.Errorf("cannot shrink the history: %v", err)
+		script, found = r.script, r.failure
+	}
 	require.NoError(t, os.WriteFile(filepath.Join(t.ArtifactDir(), "script.sql"), []byte(format(script)), 0o644))
 	t.Errorf("%s\nThe last of %d steps, shrunk from %d:\n%s", found, len(script), len(r.script),
 		format(script[max(0, len(script)-printedSteps):]))
