@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A subquery in an expression of a stored program reads what a query in its place would.
+// A subquery in a function reads what the calling query does. One in a procedure's expression reads the latest rows, as in MySQL.
 func TestProgramExpressionsFollowIsolation(t *testing.T) {
 	parallel(t)
 	c := sessions(t, 2)
@@ -18,7 +18,7 @@ func TestProgramExpressionsFollowIsolation(t *testing.T) {
 		require.Equal(t, []string{"1"}, lines(t, c[0], "select total()"))
 		do(t, c[1], "update q set v = 2")
 		do(t, c[0], "call p()")
-		require.Equal(t, []string{want + "|" + want}, lines(t, c[0], "select total(), @n"), level)
+		require.Equal(t, []string{want + "|2"}, lines(t, c[0], "select total(), @n"), level)
 		do(t, c[0], "commit")
 	}
 }

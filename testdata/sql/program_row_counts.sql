@@ -11,7 +11,8 @@ CALL user_last();
 CALL diagnostics_last();
 CALL into_last();
 INSERT INTO t VALUES (1), (2), (3);
-SELECT ROW_COUNT(), assigns(), @x, @y
+SET @before = CONCAT(ROW_COUNT(), ' ', assigns());
+SELECT @before, @x, @y
 ----
 OK, 0 rows affected
 OK, 0 rows affected
@@ -24,4 +25,5 @@ OK, 0 rows affected
 OK, 2 rows affected
 OK, 1 rows affected
 OK, 3 rows affected
-3	1	2	2
+OK, 0 rows affected
+3 1	2	2

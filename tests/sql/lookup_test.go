@@ -113,8 +113,8 @@ func TestLookUpByTimestamp(t *testing.T) {
 	}
 	answers(t, conn, "SET time_zone = '+00:00'; INSERT INTO t VALUES ('2024-10-27 01:30', 1, 5, 1); "+
 		"SET time_zone = 'Europe/Berlin'", nil)
-	_, err = conn.ExecContext(context.Background(), "UPDATE t SET v = 0")
-	require.ErrorContains(t, err, "1235", "both primary keys have the same local time")
+	require.Equal(t, [][]string{{"2", "2"}}, answers(t, conn, "UPDATE t SET v = v + 1", []string{"SELECT v FROM t"}),
+		"both primary keys have the same local time")
 	require.Equal(t, [][]string{{"0", "0"}}, answers(t, conn, "SET time_zone = '+00:00'; UPDATE t SET v = 0",
 		[]string{"SELECT v FROM t"}))
 }

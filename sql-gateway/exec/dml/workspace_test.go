@@ -24,7 +24,7 @@ func TestSlabHandsOutSeparateZeroSlices(t *testing.T) {
 // A released workspace has nothing left in any slab, and its target no longer uses it.
 func TestReleaseEmptiesWorkspace(t *testing.T) {
 	w := workspaces.New().(*workspace)
-	tg := &target{work: w, enc: &w.encoder, largestRecord: arenaMost + 1} // which keeps it out of the pool
+	tg := &target{env: &Env{}, work: w, enc: &w.encoder, largestRecord: arenaMost + 1} // which keeps it out of the pool
 	row := w.datums.alloc(1)
 	row[0] = datum.NewInt64(1)
 	_, _, _, _ = w.rows.alloc(1), w.entries.alloc(1), w.encoded.alloc(1), w.matched.alloc(1)
