@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/executor"
 )
 
-// dagPlan is what follows from the DAG of a request alone. It is immutable, so requests can share it.
+// dagPlan holds the state that depends only on the DAG of a request. It is immutable, so requests can share it.
 type dagPlan struct {
 	dag      *tipb.DAGRequest
 	location *time.Location

@@ -18,7 +18,7 @@ const FlagWholePlans uint64 = 1 << 32
 // record's lock may then be reported after other rows.
 const FlagLookUpInStore uint64 = 1 << 33
 
-// FlagRepeated tells a store that the same DAG will come again with other ranges, so that it may keep the DAG's operators.
+// FlagRepeated announces that the same DAG will come again with other ranges, so that a store may keep the DAG's operators.
 const FlagRepeated uint64 = 1 << 30
 
 // Build assembles the operator tree of root, whose children hang on the executors' Child and Children fields. leaf makes

@@ -104,7 +104,7 @@ func settingsOf(env *Env) pipelineSettings {
 	return pipelineSettings{env.Expr.Settings(), env.Partial, env.Repeats}
 }
 
-// pipelineState is what passes from one run to the next. The operators point to its env, x and input, which each run overwrites.
+// pipelineState passes from one run to the next. The operators point to its env, x and input, which each run overwrites.
 type pipelineState struct {
 	settings pipelineSettings
 	env      Env

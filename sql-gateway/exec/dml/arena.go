@@ -19,8 +19,8 @@ const (
 	arenaSpare = 4 // the part, 1/4, that a block has beyond what was used before
 )
 
-// take returns an empty slice to append to, with some room. Its result goes to keep before the next take.
-func (a *arena) take() []byte {
+// buffer returns an empty slice to append to, with some room. Its result goes to keep before the next call.
+func (a *arena) buffer() []byte {
 	if room := cap(a.block) - len(a.block); room < cap(a.block)/16 || room == 0 {
 		a.block = make([]byte, 0, min(max(4*cap(a.block), arenaFirst), arenaMost))
 		a.allocated += cap(a.block)
@@ -28,7 +28,7 @@ func (a *arena) take() []byte {
 	return a.block[len(a.block):len(a.block)]
 }
 
-// keep ends a slice that began as take's result; one that grew beyond the block has memory of its own.
+// keep ends a slice that began as buffer's result; one that grew beyond the block has memory of its own.
 func (a *arena) keep(b []byte) []byte {
 	if n := len(a.block); len(b) <= cap(a.block)-n && len(b) > 0 && &b[0] == &a.block[:n+1][n] {
 		a.block = a.block[:n+len(b)]
@@ -37,7 +37,7 @@ func (a *arena) keep(b []byte) []byte {
 	return b[:len(b):len(b)]
 }
 
-// reset hands out the same memory again, in one block with room for as much as there was. Nobody may use what was taken.
+// reset hands out the same memory again, in one block with room for as much as there was. Earlier slices become invalid.
 func (a *arena) reset() {
 	if oversized := cap(a.block) > max(2*a.used, arenaMost); oversized || a.used > cap(a.block) {
 		a.block = make([]byte, 0, a.used+a.used/arenaSpare)
@@ -49,9 +49,9 @@ func (a *arena) reset() {
 func (a *arena) own(d datum.Datum) datum.Datum {
 	switch d.Kind() {
 	case datum.Bytes:
-		return datum.NewBytes(a.keep(append(a.take(), d.Bytes()...)))
+		return datum.NewBytes(a.keep(append(a.buffer(), d.Bytes()...)))
 	case datum.JSON:
-		return datum.NewJSON(a.keep(append(a.take(), d.Bytes()...)))
+		return datum.NewJSON(a.keep(append(a.buffer(), d.Bytes()...)))
 	default:
 		return d
 	}

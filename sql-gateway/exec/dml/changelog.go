@@ -10,7 +10,7 @@ func (tg *target) logChange(record []byte) error {
 	if tg.changeLog == nil {
 		return nil
 	}
-	return tg.env.Txn.Set(tg.mem.keep(tg.appendRowName(append(tg.mem.take(), tg.changeLog...), record)), changeLogValue)
+	return tg.env.Txn.Set(tg.mem.keep(tg.appendRowName(append(tg.mem.buffer(), tg.changeLog...), record)), changeLogValue)
 }
 
 // appendRowName appends the name that identifies a row within its table: the handle, preceded by the partition's id if the table is
@@ -28,6 +28,6 @@ func (tg *target) recordKeyOfName(name []byte) []byte {
 		return tg.recordKey(name)
 	}
 	const id = tablekey.TablePrefixLen - 1
-	key := append(tg.mem.take(), 't')
+	key := append(tg.mem.buffer(), 't')
 	return tg.mem.keep(append(append(append(key, name[:id]...), "_r"...), name[id:]...))
 }

@@ -39,11 +39,11 @@ func (tg *target) encodeHandle(r []datum.Datum, rowID int64) ([]byte, error) {
 	if tg.table.IntHandle >= 0 {
 		rowID = r[tg.table.IntHandle].Int64()
 	}
-	return tg.mem.keep(memcmp.AppendInt64(tg.mem.take(), rowID)), nil
+	return tg.mem.keep(memcmp.AppendInt64(tg.mem.buffer(), rowID)), nil
 }
 
 func (tg *target) commonHandle(r []datum.Datum) (_ []byte, err error) {
-	b := tg.mem.take()
+	b := tg.mem.buffer()
 	for _, part := range tg.primary.Columns {
 		if b, err = tg.appendKeyPart(b, r, part); err != nil {
 			return nil, err
@@ -75,7 +75,7 @@ func appendKeyDatum(b []byte, d datum.Datum, f *field, desc bool) ([]byte, error
 }
 
 func (tg *target) recordKey(handle []byte) []byte {
-	return tg.mem.keep(append(append(tg.mem.take(), tg.prefix...), handle...))
+	return tg.mem.keep(append(append(tg.mem.buffer(), tg.prefix...), handle...))
 }
 
 // record encodes the row's value.
@@ -100,7 +100,7 @@ func (tg *target) record(r []datum.Datum) ([]byte, error) {
 			return nil, err
 		}
 	}
-	b, err := tg.enc.Encode(tg.mem.take())
+	b, err := tg.enc.Encode(tg.mem.buffer())
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +110,7 @@ func (tg *target) record(r []datum.Datum) ([]byte, error) {
 
 // indexKey encodes the key of the row's entry; distinct tells that the handle is not in it.
 func (tg *target) indexKey(ix *index, r []datum.Datum, handle []byte) (key []byte, distinct bool, err error) {
-	b := append(tg.mem.take(), ix.prefix...)
+	b := append(tg.mem.buffer(), ix.prefix...)
 	distinct = ix.Unique
 	for _, part := range ix.Columns {
 		if r[part.Offset].IsNull() {
@@ -139,7 +139,7 @@ func (tg *target) indexEntry(ix *index, r []datum.Datum, handle []byte) (e Entry
 	if err != nil {
 		return e, err
 	}
-	b := tg.mem.take()
+	b := tg.mem.buffer()
 	if !tg.table.CommonHandle {
 		e.Value = tg.mem.keep(row.AppendIndexValue(b, e.Unique, intHandle(handle), restored))
 		return e, nil

@@ -242,6 +242,6 @@ func (tg *target) trackPartitionDeltas(res *Result) {
 
 // recordKeyForEntry returns the key of the record that an index entry points to. The record is in the same partition as the entry.
 func (tg *target) recordKeyForEntry(entry, handle []byte) []byte {
-	b := append(tg.mem.take(), entry[:tablekey.TablePrefixLen]...)
+	b := append(tg.mem.buffer(), entry[:tablekey.TablePrefixLen]...)
 	return tg.mem.keep(append(append(b, tg.prefix[tablekey.TablePrefixLen:]...), handle...))
 }

@@ -153,7 +153,8 @@ func (o *opener) runPushed(p *physical.Reader, root *tipb.Executor, partial bool
 	env := *o.env
 	env.Partial = partial
 	places := placesOf(p.Cols, p.Child)
-	op, err := executor.BuildOutput(root, places, func(e *tipb.Executor) (executor.Operator, error) { return o.leaves[e].open() }, &env)
+	openLeaf := func(e *tipb.Executor) (executor.Operator, error) { return o.leaves[e].open() }
+	op, err := executor.BuildOutput(root, places, openLeaf, &env)
 	if err != nil {
 		return nil, err
 	}
