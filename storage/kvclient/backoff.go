@@ -2,8 +2,13 @@ package kvclient
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
+
+	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+
+	"github.com/scree-db/scree/internal/waits"
 )
 
 // backoffKind is a reason to wait: its first wait and its longest.
@@ -57,6 +62,7 @@ func (b *Backoff) wait(ctx context.Context, k *backoffKind, cause error) error {
 // askPD repeats a question to the placement driver until it is answered. The time that it takes to fail counts, too: a placement driver that is
 // not there lets each try wait for seconds.
 func (b *Backoff) askPD(ctx context.Context, ask func() error) error {
+	defer waits.Enter(ctx, waits.Timestamp).Leave()
 	for {
 		begin := b.c.opts.Now()
 		err := ask()
@@ -98,7 +104,20 @@ func (b *Backoff) sleep(ctx context.Context, k *backoffKind, d time.Duration, ca
 	}
 	b.left -= d
 	b.c.metrics.waits[k].Observe(d.Seconds())
+	defer enterPause(ctx, cause).Leave()
 	return b.c.opts.Sleep(ctx, d)
+}
+
+// enterPause opens the span of a pause before a retry.
+func enterPause(ctx context.Context, cause error) waits.Span {
+	if blocked, ok := errors.AsType[*LockTimeoutError](cause); ok {
+		return enterLockWait(ctx, blocked.Lock)
+	}
+	return waits.Enter(ctx, waits.Backoff)
+}
+
+func enterLockWait(ctx context.Context, l *kvrpcpb.LockInfo) waits.Span {
+	return waits.EnterLock(ctx, waits.Lock{Key: l.GetKey(), Holder: l.GetLockVersion()})
 }
 
 // budgetError says that the back-off budget is spent, and on what.

@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/overload"
+	"github.com/scree-db/scree/internal/waits"
 )
 
 // Options tune a Client; the zero value is right for most.
@@ -154,6 +155,7 @@ func (c *Client) spawn(f func(ctx context.Context)) {
 // TS returns a new timestamp.
 func (c *Client) TS(ctx context.Context) (uint64, error) {
 	defer c.took(c.metrics.timestamps, c.opts.Now())
+	defer waits.Enter(ctx, waits.Timestamp).Leave()
 	ts, err := c.placement.TS(ctx)
 	if err == nil {
 		return ts, nil

@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
+	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/storage"
 )
 
@@ -94,6 +95,7 @@ const (
 // Commit writes the buffer. After an error nothing is written, unless it is *UndeterminedError. Pessimistic locks are
 // gone afterwards whatever comes of it, soon if not at once. The transaction is not to be used any more.
 func (t *Txn) Commit(ctx context.Context) error {
+	defer waits.Enter(ctx, waits.Commit).Leave()
 	defer t.countMemory(0)
 	if s := t.buf.spill; s != nil {
 		return s.commit(ctx)

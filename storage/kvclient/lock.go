@@ -359,7 +359,9 @@ func (r *resolver) awaitOwnCommit(ctx context.Context, l *kvrpcpb.LockInfo) (wai
 		if _, own := r.ownCommit(l); !own {
 			break
 		}
+		span := enterLockWait(ctx, l)
 		waited, err = true, r.c.opts.Sleep(ctx, ownCommitPoll)
+		span.Leave()
 	}
 	return waited, err
 }

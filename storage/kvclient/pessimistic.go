@@ -14,6 +14,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/internal/inline"
+	"github.com/scree-db/scree/internal/waits"
 )
 
 // pessimism is what a pessimistic transaction has beside its buffer. Its locks are marked there.
@@ -284,6 +285,7 @@ func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 		case !done:
 			return l.all(ctx, bo, b.keys)
 		}
+		waits.QueuedFor(ctx, time.Duration(resp.ExecDetailsV2.GetWriteDetail().GetPessimisticLockWaitNanos()))
 		locks, err := splitLocks(resp.Errors)
 		if err != nil {
 			return err
@@ -364,6 +366,7 @@ func (l *lockCall) timeout() int64 {
 
 // blocked deals with locks that the store waited for in vain, or met while told not to wait.
 func (l *lockCall) blocked(ctx context.Context, bo *Backoff, b batch, locks []*kvrpcpb.LockInfo, deadline time.Time) error {
+	defer enterLockWait(ctx, locks[0]).Leave()
 	c := l.t.c
 	// A lock that has changed hands while the store waited has a holder that lives. To look after it would hold up its commit.
 	since := time.Duration(locks[0].DurationToLastUpdateMs) * time.Millisecond

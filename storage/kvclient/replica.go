@@ -7,6 +7,8 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
+
+	"github.com/scree-db/scree/internal/waits"
 )
 
 // ReadFrom says which replicas a snapshot reads from.
@@ -118,6 +120,7 @@ var errBusy = errors.New("the store is busy")
 
 // tryReplica asks one peer. The error says that its store is to be left alone; one that answers with another region error has not served.
 func (s *Snapshot) tryReplica(ctx context.Context, r *Region, do func(Store, *Region) (*errorpb.Error, error)) (served bool, err error) {
+	defer waits.EnterStore(ctx, r.Leader.StoreId).Leave()
 	st, err := s.c.stores.get(ctx, r.Leader.StoreId)
 	if err != nil {
 		return false, err

@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 
 	"github.com/scree-db/scree/internal/feature"
+	"github.com/scree-db/scree/internal/waits"
 )
 
 // router routes requests to regions, and retries with back-off after region errors and connection failures. A Client has one router
@@ -115,6 +116,7 @@ func (c *router) send(ctx context.Context, bo *Backoff, key []byte, do func(Stor
 func (c *router) sendTo(
 	ctx context.Context, bo *Backoff, r *Region, do func(Store, *Region) (*errorpb.Error, error),
 ) (done bool, err error) {
+	defer waits.EnterStore(ctx, r.Leader.GetStoreId()).Leave()
 	st, err := c.stores.get(ctx, r.Leader.GetStoreId())
 	if err != nil {
 		return false, c.onStoreError(ctx, bo, r, err)

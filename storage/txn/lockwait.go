@@ -108,7 +108,9 @@ func (r *lockRequest) enterWait(c *command, k *lockKey, holder *mvcc.Lock) {
 // await returns nil once the request is woken.
 func (m *Manager) await(ctx context.Context, r *lockRequest, timeout <-chan time.Time) error {
 	waits := m.detect(r)
+	begin := m.opts.Now()
 	err := m.awaitEvents(ctx, r, timeout, &waits)
+	r.queued += m.opts.Now().Sub(begin)
 	m.opts.Resume(ctx)
 	m.detected(waits)
 	if err == nil || !m.waits.remove(r.wait) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
@@ -26,6 +27,8 @@ type lockRequest struct {
 
 	// waited is set once a lockWait refers to the request; see newWait.
 	waited bool
+	// queued is the time spent waiting for the locks of other transactions.
+	queued time.Duration
 	// wrote is set once a lock has gone to the store instead of to memory.
 	wrote bool
 
@@ -321,8 +324,16 @@ func pessimisticLock(req *kvrpcpb.PessimisticLockRequest) *mvcc.Lock {
 	}
 }
 
+// details reports the time spent waiting for locks, as TiKV does. It returns nil if there was no wait.
+func (r *lockRequest) details() *kvrpcpb.ExecDetailsV2 {
+	if r.queued <= 0 {
+		return nil
+	}
+	return &kvrpcpb.ExecDetailsV2{WriteDetail: &kvrpcpb.WriteDetail{PessimisticLockWaitNanos: uint64(r.queued)}}
+}
+
 func (r *lockRequest) failed(e *kvrpcpb.KeyError) *kvrpcpb.PessimisticLockResponse {
-	resp := &kvrpcpb.PessimisticLockResponse{Errors: []*kvrpcpb.KeyError{e}}
+	resp := &kvrpcpb.PessimisticLockResponse{Errors: []*kvrpcpb.KeyError{e}, ExecDetailsV2: r.details()}
 	if r.forces() {
 		for range r.req.Mutations {
 			resp.Results = append(resp.Results, &kvrpcpb.PessimisticLockKeyResult{Type: kvrpcpb.PessimisticLockKeyResultType_LockResultFailed})
@@ -338,6 +349,7 @@ func (r *lockRequest) response() *kvrpcpb.PessimisticLockResponse {
 		results [1]*kvrpcpb.PessimisticLockKeyResult
 	})
 	resp := &out.resp
+	resp.ExecDetailsV2 = r.details()
 	if r.forces() && len(r.keys) > 0 {
 		resp.Results = out.results[:0]
 	}
