@@ -7,12 +7,16 @@
 // This does nothing if the context has no account, and it never allocates.
 package waits
 
-import "time"
+import (
+	"slices"
+	"strings"
+	"time"
+)
 
 // State is the activity of a statement at an instant. If spans of several states are open, the greatest state counts.
 type State uint8
 
-// The states, in ascending precedence.
+// The states, in ascending precedence. The activity history stores their numbers.
 const (
 	Running   State = iota // no span is open
 	Planning               // parsing and planning
@@ -35,6 +39,9 @@ var names = [States]string{
 
 func (s State) String() string { return names[s] }
 
+// Identifier returns the name with underscores, for the names of columns and fields.
+func (s State) Identifier() string { return strings.ReplaceAll(names[s], " ", "_") }
+
 // Times holds a duration for each state.
 type Times [States]time.Duration
 
@@ -44,6 +51,9 @@ func (t *Times) Add(other *Times) {
 		t[s] += d
 	}
 }
+
+// Greatest returns the state with the most time.
+func (t *Times) Greatest() State { return State(slices.Index(t[:], slices.Max(t[:]))) }
 
 // Total returns the sum of all states.
 func (t *Times) Total() (sum time.Duration) {
