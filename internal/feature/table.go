@@ -52,4 +52,5 @@ var (
 	StoredSyntax    = since(6, "the syntax of 0.6.0 in views and stored programs")
 	BackupSchedules = since(6, "backup schedules")
 	OnlineRestore   = since(6, "a restore into a cluster that has had a gateway")
+	PlanBindings    = since(6, "plan bindings")
 )

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -60,6 +61,7 @@ type viewRewriter struct {
 	set     *materialize.Set
 	rows    map[int64]float64 // of the views that the plan reads
 	visited map[*logical.SharedQuery]bool
+	reasons []string // why MV_REWRITE has not applied
 }
 
 // useViews applies the rule to b, and plans its isolated views.
@@ -84,9 +86,47 @@ func useViews(b *bind.Bound) error {
 		r.rewriteStatement()
 	}
 	if b.Hints.UseViews && len(r.rows) == 0 {
-		b.Warn("Optimizer Hint MV_REWRITE is inapplicable: no materialized view can answer the query")
+		b.Warn("Optimizer Hint MV_REWRITE is inapplicable: " + r.whyUnused(allowed))
 	}
 	return nil
+}
+
+// reject records a reason for the warning about MV_REWRITE.
+func (r *viewRewriter) reject(words ...string) {
+	if r.Hints.UseViews {
+		r.reasons = append(r.reasons, strings.Join(words, " "))
+	}
+}
+
+func (r *viewRewriter) whyUnused(allowed bool) string {
+	switch {
+	case r.Hints.NoViews:
+		return "the statement also has NO_MV_REWRITE"
+	case !allowed:
+		return "the statement locks rows or has side effects"
+	case !r.Exprs.Enabled(optimization.MaterializedViewRewrite):
+		return "scree_disabled_optimizations has materialized_view_rewrite"
+	case len(r.set.Entries) == 0:
+		return "there is no materialized view"
+	}
+	return cmp.Or(strings.Join(slices.Compact(r.reasons), "; "), "the query has neither GROUP BY nor an aggregate function")
+}
+
+// query returns nil if no view can replace n.
+func (r *viewRewriter) query(n logical.Node) *materialize.Query {
+	q, obstacle := materialize.NewQuery(n)
+	if q == nil {
+		r.reject("materialized views do not support", obstacle)
+	}
+	return q
+}
+
+// nameOf names a view only if the hint does, because the user may have no privilege on it.
+func (r *viewRewriter) nameOf(v *materialize.View) string {
+	if slices.Contains(r.Hints.ViewNames, strings.ToLower(v.Table.Name)) {
+		return "the view " + v.Table.Name
+	}
+	return "a view of these tables"
 }
 
 func planIsolated(v bind.IsolatedView) error {
@@ -125,7 +165,7 @@ func (r *viewRewriter) rewrite(n logical.Node, named *materialize.View) logical.
 	var by logical.Node
 	if e := r.set.ByID(r.Hints.Views[n]); e != nil && e.View != nil {
 		if named = e.View; !named.Grouped {
-			by = r.replace(materialize.NewQuery(n), []*materialize.View{named}, math.Inf(1))
+			by = r.replace(r.query(n), []*materialize.View{named}, math.Inf(1))
 		}
 	}
 	switch n := n.(type) {
@@ -146,15 +186,18 @@ func (r *viewRewriter) rewrite(n logical.Node, named *materialize.View) logical.
 
 func (r *viewRewriter) replaceAggregate(a *logical.Aggregate, named *materialize.View) logical.Node {
 	if named != nil {
-		return r.replace(materialize.NewQuery(a), []*materialize.View{named}, math.Inf(1))
+		return r.replace(r.query(a), []*materialize.View{named}, math.Inf(1))
 	}
 	candidates := slices.DeleteFunc(r.set.Candidates(a), func(v *materialize.View) bool {
 		return len(r.Hints.ViewNames) > 0 && !slices.Contains(r.Hints.ViewNames, strings.ToLower(v.Table.Name))
 	})
 	if len(candidates) == 0 {
+		if r.Hints.UseViews && r.query(a) != nil {
+			r.reject("no view that the hint allows groups the same tables as the query")
+		}
 		return nil
 	}
-	q, budget := materialize.NewQuery(a), math.Inf(1)
+	q, budget := r.query(a), math.Inf(1)
 	if q != nil && !r.Hints.UseViews && r.Exprs.Enabled(optimization.SizeThresholds) {
 		own := q.Copy(r.Bound)
 		p, err := newOptimizer(own).optimize(own.Node, own.Cols)
@@ -192,13 +235,19 @@ func (r *viewRewriter) replace(q *materialize.Query, candidates []*materialize.V
 	)
 	fewest := budget / storedRowCost
 	for _, v := range candidates {
-		if p := q.Match(v, r.Exprs); p != nil {
-			if rows, ok := r.views.StoredRows(v); ok && rows < fewest {
-				best, plan, fewest = v, p, rows
-			}
+		if p, reason := q.Match(v, r.Exprs); p == nil {
+			r.reject(r.nameOf(v), "does not match:", reason)
+		} else if rows, ok := r.views.StoredRows(v); !ok {
+			r.reject(r.nameOf(v), "is not ready, or the statement is DML, historical or serializable, or follows own writes to its tables")
+		} else if rows < fewest {
+			best, plan, fewest = v, p, rows
 		}
 	}
-	if best == nil || !r.views.Advance(best, plan.Extremes) {
+	if best == nil {
+		return nil
+	}
+	if !r.views.Advance(best, plan.Extremes) {
+		r.reject(r.nameOf(best), "cannot catch up with the changes of its tables within the limits of a read")
 		return nil
 	}
 	optimization.MaterializedViewRewrite.Applied()

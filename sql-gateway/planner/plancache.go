@@ -48,6 +48,7 @@ type planSettings struct {
 	markers    int
 	expr       expr.Settings
 	views      uint64 // see bind.Views.Generation
+	outline    *schema.Outline
 }
 
 func settingsOf(ctx *bind.Context) planSettings {
@@ -55,7 +56,7 @@ func settingsOf(ctx *bind.Context) planSettings {
 	if ctx.Views != nil {
 		s.views = ctx.Views.Generation()
 	}
-	s.expr = ctx.Expr.Settings()
+	s.expr, s.outline = ctx.Expr.Settings(), ctx.Outline
 	return s
 }
 

@@ -230,6 +230,11 @@ func planBound(b *bind.Bound, try Trial) (*exec.Query, error) {
 	}
 	q.Shared, q.Root, q.Parameters = o.shared, p, b.Exprs.Params
 	q.Optimistic, q.LowHandles = o.JoinedFallible, o.LowHandles
+	for _, p := range q.Plans() {
+		for _, warning := range o.physical.UnusedVectorIndexes(p) {
+			b.Warn(warning)
+		}
+	}
 	q.Values() // before others share the plan
 	return q, nil
 }

@@ -236,10 +236,11 @@ func readFrom(ctx context.Context, txn Txn, virtual []*schema.Table) (s *schema.
 	return s, errors.Join(readRoutines(ctx, txn, s), readSettings(ctx, txn, s))
 }
 
-// readSettings replaces the placement policies, resource groups and runaway watches of s with the stored ones.
+// readSettings replaces the placement policies, resource groups, runaway watches and plan bindings of s with the stored ones.
 func readSettings(ctx context.Context, txn Txn, s *schema.Snapshot) error {
 	s.ClearSettings()
-	return errors.Join(readPolicies(ctx, txn, s), readResourceGroups(ctx, txn, s), readRunawayWatches(ctx, txn, s))
+	return errors.Join(readPolicies(ctx, txn, s), readResourceGroups(ctx, txn, s), readRunawayWatches(ctx, txn, s),
+		readBindings(ctx, txn, s))
 }
 
 // scanJSON decodes all values under a prefix.

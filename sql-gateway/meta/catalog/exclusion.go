@@ -13,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -46,6 +47,7 @@ type exclusive struct {
 // exclude takes tables from all transactions of the cluster. It waits as long as ctx and WithLockWait allow; then the error
 // is 1205, with the connections that were in the way. The caller must release them.
 func (lm *leaseManager) exclude(ctx context.Context, ids ...int64) (*exclusive, error) {
+	defer waits.Enter(ctx, waits.MetadataLock).Leave()
 	wait, ok := ctx.Value(lockWaitKey{}).(lockWait)
 	if ok {
 		var cancel context.CancelFunc

@@ -6,11 +6,14 @@ import (
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/internal/waits"
 )
 
 // excludeIdle acquires exclusive metadata locks for a DDL statement. Unlike exclude, it first waits for DDL jobs on the tables and
 // for the table locks of other connections, as long as WithLockWait allows.
 func (ch *schemaChanger) excludeIdle(ctx context.Context, ids ...int64) (*exclusive, error) {
+	defer waits.Enter(ctx, waits.MetadataLock).Leave()
 	bounded := ctx
 	if wait, ok := ctx.Value(lockWaitKey{}).(lockWait); ok {
 		var cancel context.CancelFunc

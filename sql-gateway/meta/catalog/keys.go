@@ -44,7 +44,8 @@ const (
 	// resourceGroupPrefix is unknown to earlier releases, which run all statements without limits.
 	resourceGroupPrefix = "m_e"
 	// watchPrefix is unknown to earlier releases, too: they neither follow watches nor touch them.
-	watchPrefix = "m_ew"
+	watchPrefix   = "m_ew"
+	bindingPrefix = "m_eb"
 
 	routinePrefix = "m_p"
 	runPrefix     = "m_q"
@@ -104,6 +105,7 @@ var kinds = []kind{
 	{policyPrefix, byID, true},                  // schema.Policy as JSON
 	{resourceGroupPrefix, byID, false},          // schema.ResourceGroup as JSON
 	{watchPrefix, byID, false},                  // schema.RunawayWatch as JSON
+	{bindingPrefix, byID, false},                // schema.Binding as JSON
 	{string(sweepGuardKey), single, false},      // keeps earlier releases from deleting routines
 	{runPrefix, byID, true},                     // of an event: EventRun as JSON
 	{string(lastBlockKey), single, false},       // greatest first id of a block for temporary tables, decimal

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/internal/waits"
 )
 
 // Locks are metadata locks by table id. Transactions share a table from its first use to their end; a change of the schema
@@ -310,6 +312,7 @@ func (t *tableLock) leave(r *lockRequest) {
 
 // wait releases the mutex until something of t is released.
 func (l *Locks) wait(ctx context.Context, t *tableLock) error {
+	defer waits.Enter(ctx, waits.MetadataLock).Leave()
 	if t.changed == nil {
 		t.changed = make(chan struct{})
 	}

@@ -32,7 +32,9 @@ type schemaDiff struct {
 }
 
 // diffKinds are the prefixes of the records from which the schema and the accounts are loaded.
-var diffKinds = []string{databasePrefix, tablePrefix, routinePrefix, policyPrefix, resourceGroupPrefix, watchPrefix, accountPrefix}
+var diffKinds = []string{
+	databasePrefix, tablePrefix, routinePrefix, policyPrefix, resourceGroupPrefix, watchPrefix, bindingPrefix, accountPrefix,
+}
 
 // diffKindOf returns the element of diffKinds that a key belongs to, or "".
 func diffKindOf(key []byte) string {

@@ -124,7 +124,7 @@ func (p *patch) apply(keys keySet) error {
 		}
 	}
 	p.s.Publish()
-	if len(byKind[policyPrefix])+len(byKind[resourceGroupPrefix])+len(byKind[watchPrefix]) == 0 {
+	if len(byKind[policyPrefix])+len(byKind[resourceGroupPrefix])+len(byKind[watchPrefix])+len(byKind[bindingPrefix]) == 0 {
 		return nil
 	}
 	return readSettings(p.ctx, p.txn, p.s)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
@@ -107,6 +108,7 @@ func (ch *schemaChanger) awaitUnlocked(
 		}
 		if polls == 0 {
 			defer ch.leases.locks.listWaiting(request)()
+			defer waits.Enter(ctx, waits.MetadataLock).Leave()
 		}
 		if l.Pending && ch.leases.locks.waitsFor(l.Conn, request.Conn) {
 			return schema.NewError(mysql.ErrLockDeadlock)

@@ -39,6 +39,8 @@ type Snapshot struct {
 	resourceGroups map[string]*ResourceGroup
 	// watches are by text. The maps are replaced when one changes.
 	watches map[WatchList]map[string]*RunawayWatch
+	// bindings is replaced when one changes.
+	bindings map[BindingKey]*Binding
 	// touched are tables that changed because others did, since the snapshot was cloned.
 	touched []int64
 	// unlinked are the tables whose ReferencedBy Publish must refresh.
@@ -378,8 +380,10 @@ func (s *Snapshot) TakeTouched() []int64 {
 	return ids
 }
 
-// ClearSettings removes all placement policies, resource groups and runaway watches.
-func (s *Snapshot) ClearSettings() { s.policies, s.resourceGroups, s.watches = nil, nil, nil }
+// ClearSettings removes all placement policies, resource groups, runaway watches and plan bindings.
+func (s *Snapshot) ClearSettings() {
+	s.policies, s.resourceGroups, s.watches, s.bindings = nil, nil, nil, nil
+}
 
 // Publish ends the changes of a draft.
 func (s *Snapshot) Publish() {

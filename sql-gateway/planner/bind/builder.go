@@ -52,6 +52,8 @@ type builder struct {
 	source []logical.Field
 	vars   *userVars
 	scans  map[*logical.Scan]*source // the tables that are read, for changes through views
+	// references are the same in the order of binding.
+	references []*source
 	// unreadStars are the wildcards whose values nothing reads; see ignoreStar.
 	unreadStars []*ast.WildCardField
 	// viewQuery is the query of the view that is being bound. inputs is set while its select list is; see deferInputs.
@@ -108,6 +110,9 @@ type Bound struct {
 }
 
 func (b *builder) bound(r *rel) (*Bound, error) {
+	if err := b.applyOutline(); err != nil {
+		return nil, err
+	}
 	if err := b.useInstants(r.node); err != nil {
 		return nil, err
 	}

@@ -60,6 +60,8 @@ type Context struct {
 	Star func(*ast.WildCardField, []*ast.ColumnName)
 	// Views, if not nil, knows the materialized views. Otherwise they are read like ordinary views.
 	Views Views
+	// Outline, if not nil, replaces the hints about indexes and joins.
+	Outline *schema.Outline
 	// Typed, if not nil, is called with the type of each expression that has been bound, and of each column that UPDATE assigns.
 	Typed func(ast.ExprNode, *tipb.FieldType)
 

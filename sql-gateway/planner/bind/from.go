@@ -204,6 +204,7 @@ func (b *builder) namedTable(tn *ast.TableName, alias string, sc *scope) (logica
 		b.scans = map[*logical.Scan]*source{}
 	}
 	b.scans[scan] = src
+	b.addReference(src)
 	return rows, src.names, sc.addSource(src)
 }
 

@@ -19,6 +19,9 @@ import (
 
 // RunStats collects what a run of a plan did: Query.Analyze fills it, ExplainRows shows it.
 type RunStats struct {
+	// Statement is appended to the execution info of the first operator.
+	Statement string
+
 	root    *executor.Stats
 	execs   map[physical.Node][]*tipb.Executor
 	inner   map[physical.Node][]*tipb.Executor // within what execs has: only their memory counts
@@ -123,6 +126,7 @@ type explainer struct {
 	roles  map[physical.Node]string
 	values physical.Bindings
 	costs  bool
+	shape  bool // omit all values
 	rows   [][]string
 }
 
@@ -140,7 +144,16 @@ func (q *Query) explain(analyze *RunStats, costs bool) (header []string, rows []
 	if analyze != nil && analyze.root == nil && q.measured != nil {
 		analyze = q.measured
 	}
-	x := &explainer{stats: analyze, roles: roles(q), values: q.Values(), costs: costs}
+	return (&explainer{stats: analyze, values: q.Values(), costs: costs}).query(q)
+}
+
+// ExplainShape is ExplainRows without the values of the statement.
+func (q *Query) ExplainShape() (header []string, rows [][]string) {
+	return (&explainer{shape: true}).query(q)
+}
+
+func (x *explainer) query(q *Query) (header []string, rows [][]string) {
+	x.roles = roles(q)
 	x.node(q.Root, "", "", "root", nil)
 	for i, s := range q.Scalars {
 		x.scalar(i, s)
@@ -150,10 +163,10 @@ func (q *Query) explain(analyze *RunStats, costs bool) (header []string, rows []
 		x.node(s.Plan, "", "└─", "root", nil)
 	}
 	header = []string{"id", "estRows", "task", "access object", "operator info"}
-	if analyze != nil {
+	if x.stats != nil {
 		header = []string{"id", "estRows", "actRows", "task", "access object", "execution info", "operator info", "memory", "disk"}
 	}
-	if costs {
+	if x.costs {
 		header = slices.Insert(header, costColumn, "estCost")
 	}
 	return header, x.rows
@@ -172,7 +185,12 @@ type site struct {
 }
 
 func (x *explainer) node(p physical.Node, indent, branch, task string, where *site) {
-	e := p.Explain(x.values)
+	var e physical.Explain
+	if x.shape {
+		e = physical.ExplainShape(p)
+	} else {
+		e = p.Explain(x.values)
+	}
 	e.Task, e.Cost = task, physical.Cost(p)
 	x.line(indent+branch+physical.ExplainID(p)+x.roles[p], e, x.execution(p, where), x.measured(p, where))
 	switch branch {
@@ -307,6 +325,9 @@ func (x *explainer) line(id string, e physical.Explain, execution string, sum *e
 	if x.stats == nil {
 		x.add([]string{id, est, e.Task, e.Access, e.Info}, e.Cost)
 		return
+	}
+	if len(x.rows) == 0 {
+		execution += x.stats.Statement
 	}
 	act, mem := "0", "N/A"
 	if sum != nil {

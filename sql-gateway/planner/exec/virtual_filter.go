@@ -1,9 +1,12 @@
 package exec
 
 import (
+	"time"
+
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -31,7 +34,13 @@ func (o *opener) nameFilter(p *physical.Virtual, conds []*scalar.Expr) schema.Na
 			}
 			b := column.NewBuilder(def.Type, len(values))
 			for _, v := range values {
-				b.AppendBytes([]byte(v))
+				if def.Type.Tp != column.TypeDatetime {
+					b.AppendBytes([]byte(v))
+				} else if t, err := time.Parse(time.DateTime, v); err == nil {
+					b.AppendUint64(uint64(value.FromGoTime(t, 0)))
+				} else {
+					return // nothing is pruned
+				}
 			}
 			cols, types, batch.Cols = append(cols, col), append(types, def.Type), append(batch.Cols, b.Array())
 		}

@@ -6,6 +6,8 @@ import "github.com/scree-db/scree/sql-gateway/planner/scalar"
 type Hints struct {
 	// Leading has one list per LEADING hint: the tables to join first, in order.
 	Leading [][]scalar.ColumnSet
+	// Tree has both sides of each join of a pinned plan, innermost first. It replaces Leading.
+	Tree [][2]scalar.ColumnSet
 	// Joins are the join method hints.
 	Joins []JoinHint
 	// Views maps the root of each materialized view's query to the view's ID.

@@ -31,7 +31,9 @@ type Scan struct {
 	Conds   []*scalar.Expr
 	Out     []*scalar.Column // those that somebody above the scan wants; nil before pruning
 	Hints   IndexHints
-	Pseudo  bool // nobody has counted the table's values: estimates are guesses
+	// Reference names the scan in a schema.Outline. It is empty for a scan that the statement does not spell out.
+	Reference string
+	Pseudo    bool // nobody has counted the table's values: estimates are guesses
 	// Partitions are those that PARTITION (...) names, by place; nil: all. PartitionFunction decides about them where columns do not.
 	Partitions        []bool
 	PartitionFunction *PartitionFunction

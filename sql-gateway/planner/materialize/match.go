@@ -21,12 +21,16 @@ type Query struct {
 	root logical.Node
 }
 
-// NewQuery returns n as a Query, or nil if no view can replace it.
-func NewQuery(n logical.Node) *Query {
-	if q, obstacle := newQuery(n); obstacle == "" && !logical.IsVolatile(n) {
-		return q
+// NewQuery returns n as a Query, or else the feature because of which no view can replace it.
+func NewQuery(n logical.Node) (_ *Query, obstacle string) {
+	q, obstacle := newQuery(n)
+	switch {
+	case obstacle != "":
+		return nil, obstacle
+	case logical.IsVolatile(n):
+		return nil, "nondeterministic functions"
 	}
-	return nil
+	return q, ""
 }
 
 func newQuery(n logical.Node) (_ *Query, obstacle string) {
@@ -68,17 +72,20 @@ type Replacement struct {
 	Extremes bool
 }
 
-// Match returns the replacement of q by v, or nil if there is none. b is the builder of q's statement.
+// Match returns the replacement of q by v, or else the reason why there is none. b is the builder of q's statement.
 //
 // Precondition: both join the same tables, and q has all conditions of v. Its other conditions and its keys are functions of v's
 // keys, and its aggregates follow from v's measures. Any function of a key qualifies, because the rows of a stored group have
 // identical keys, not just equal ones.
 //
 //	Aggregate[f(k); SUM(x)](Select[c, p(k)](tables))  =>  Aggregate[f(k); SUM(sum)](Select[p(k)](stored rows))
-func (q *Query) Match(v *View, b *scalar.Builder) *Replacement {
+func (q *Query) Match(v *View, b *scalar.Builder) (_ *Replacement, reason string) {
 	a, grouped := q.root.(*logical.Aggregate)
-	if grouped != v.Grouped || !q.alignWith(v) || !v.evaluatesLike(b.Ctx.Expr) {
-		return nil
+	if grouped != v.Grouped || !q.alignWith(v) {
+		return nil, "it reads other tables"
+	}
+	if !v.evaluatesLike(b.Ctx.Expr) {
+		return nil, "it was created with another sql_mode, time_zone, div_precision_increment or max_allowed_packet"
 	}
 	m := newMatcher(q, v, b)
 	rows := logical.NewSelect(m.stored, m.furtherConditions())
@@ -94,10 +101,10 @@ func (q *Query) Match(v *View, b *scalar.Builder) *Replacement {
 	for i, c := range p.Out {
 		p.Exprs[i] = m.conform(p.Exprs[i], c.Type)
 	}
-	if m.failed {
-		return nil
+	if m.failure != "" {
+		return nil, m.failure
 	}
-	return &Replacement{p, m.extremes}
+	return &Replacement{p, m.extremes}, ""
 }
 
 // alignWith orders the scans like those of v. It returns false unless they read the same versions of the same tables.
@@ -159,8 +166,14 @@ type matcher struct {
 	scan *logical.Scan
 	// stored projects the keys and measures. A key that is a column has the query's own column, so that references remain valid.
 	stored   *logical.Project
-	failed   bool
+	failure  string // the reason of the first one
 	extremes bool
+}
+
+func (m *matcher) require(ok bool, reason string) {
+	if !ok && m.failure == "" {
+		m.failure = reason
+	}
 }
 
 func newMatcher(q *Query, v *View, b *scalar.Builder) *matcher {
@@ -201,7 +214,7 @@ func (m *matcher) furtherConditions() (further []*scalar.Expr) {
 		}
 	}
 	for _, ok := range found {
-		m.failed = m.failed || !ok
+		m.require(ok, "it has a condition that the query lacks")
 	}
 	return further
 }
@@ -209,7 +222,9 @@ func (m *matcher) furtherConditions() (further []*scalar.Expr) {
 // overKeys translates an inlined expression that must be a function of the view's keys.
 func (m *matcher) overKeys(e *scalar.Expr) *scalar.Expr {
 	out, ok := m.tryOverKeys(e)
-	m.failed = m.failed || !ok
+	if !ok {
+		m.require(false, e.String()+" does not follow from its GROUP BY columns")
+	}
 	return out
 }
 
@@ -276,7 +291,7 @@ func (m *matcher) function(f *logical.AggFunc, again *logical.Aggregate) *scalar
 	arg := m.q.inline(f.Args[0])
 	measure := func(tp tipb.ExprType, kind MeasureKind) *scalar.Expr {
 		at, ok := m.v.measureAt[m.q.measureKey(kind, arg)]
-		m.failed = m.failed || !ok
+		m.require(ok, "it does not store what "+strings.ToUpper(f.Name)+" needs in this query")
 		return combine(tp, scalar.Ref(m.scan.Cols[m.v.Measures[at].Offset]))
 	}
 	switch {
@@ -298,13 +313,13 @@ func (m *matcher) function(f *logical.AggFunc, again *logical.Aggregate) *scalar
 	case f.Tp == tipb.ExprType_Avg:
 		return m.mean(measure(tipb.ExprType_Sum, sumKind(arg)), measure(tipb.ExprType_Sum, Count), f.Out.Type)
 	}
-	m.failed = true
+	m.require(false, strings.ToUpper(f.Name)+" cannot be computed from stored groups")
 	return scalar.NullConst()
 }
 
 // distinctCount translates COUNT(DISTINCT) of keys, to which the number of rows in a stored group does not matter.
 func (m *matcher) distinctCount(f *logical.AggFunc, again *logical.Aggregate) *scalar.Expr {
-	m.failed = m.failed || f.Tp != tipb.ExprType_Count
+	m.require(f.Tp == tipb.ExprType_Count, "only COUNT may have DISTINCT")
 	own := &logical.AggFunc{Tp: f.Tp, Name: f.Name, Distinct: true, Out: m.b.NewColumn(f.Out.Type, "")}
 	for _, arg := range f.Args {
 		own.Args = append(own.Args, m.overKeys(m.q.inline(arg)))
@@ -319,7 +334,7 @@ func (m *matcher) mean(sum, count *scalar.Expr, ft *tipb.FieldType) *scalar.Expr
 	e := m.check(m.b.Arithmetic(opcode.Div, sum, divisor))
 	if scalar.EvalOf(ft) == scalar.EvalDecimal && column.Scale(e.Type) != column.Scale(ft) {
 		e = m.b.ExactQuotient(e)
-		m.failed = m.failed || column.Scale(e.Type) != column.Scale(ft)
+		m.require(column.Scale(e.Type) == column.Scale(ft), "the average would have another scale")
 	}
 	return e
 }
@@ -334,7 +349,7 @@ func (m *matcher) conform(e *scalar.Expr, ft *tipb.FieldType) *scalar.Expr {
 
 func (m *matcher) check(e *scalar.Expr, err error) *scalar.Expr {
 	if err != nil {
-		m.failed = true
+		m.require(false, err.Error())
 		return scalar.NullConst()
 	}
 	return e

@@ -113,7 +113,7 @@ func compile(view *schema.Table, s *schema.Snapshot, x *expr.Context) (*View, er
 		return nil, err
 	}
 	v.describeStorage()
-	if q.Match(v, v.builder(bound.Context)) == nil {
+	if p, _ := q.Match(v, v.builder(bound.Context)); p == nil {
 		return nil, unsupported("AVG of decimals with so many digits")
 	}
 	return v, nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -23,15 +24,7 @@ func (p *Scan) Explain(v Bindings) Explain {
 		e.Access += ", partition:" + path.Pruning.Text()
 	}
 	if ix := path.Index; ix != nil {
-		names := make([]string, len(ix.Columns))
-		for i, c := range ix.Columns {
-			col := path.Table.Columns[c.Offset]
-			names[i] = strings.ToLower(col.Name)
-			if col.Hidden {
-				names[i] = col.Generated.Expr
-			}
-		}
-		e.Access += ", index:" + ix.Name + "(" + strings.Join(names, ", ") + ")"
+		e.Access += indexText(path.Table, ix)
 	}
 	var parts []string
 	if search := p.Vector; search != nil {
@@ -60,6 +53,18 @@ func (p *Scan) Explain(v Bindings) Explain {
 	}
 	e.Info = strings.Join(parts, ", ")
 	return e
+}
+
+func indexText(t *schema.Table, ix *schema.Index) string {
+	names := make([]string, len(ix.Columns))
+	for i, c := range ix.Columns {
+		col := t.Columns[c.Offset]
+		names[i] = strings.ToLower(col.Name)
+		if col.Hidden {
+			names[i] = col.Generated.Expr
+		}
+	}
+	return ", index:" + ix.Name + "(" + strings.Join(names, ", ") + ")"
 }
 
 // rangeText says which conditions cut the ranges of a bound path. Path.Bind leaves out the conditions of From, which v binds.

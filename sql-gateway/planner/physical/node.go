@@ -247,6 +247,8 @@ type Planner struct {
 	first map[*logical.Scan]*access.Path
 	// limits are the numbers of rows that a LIMIT without an order needs of scans.
 	limits map[*logical.Scan]uint64
+	// readsVectors is set once a table with a vector index has been planned.
+	readsVectors bool
 }
 
 // NewPlanner makes one for a statement.
@@ -266,6 +268,7 @@ func (pl *Planner) newBase(name string, cols []*scalar.Column, rows float64) Bas
 func (pl *Planner) Plan(n logical.Node) (Node, error) {
 	switch n := n.(type) {
 	case *logical.Scan:
+		pl.readsVectors = pl.readsVectors || len(n.Table.Vectors) > 0
 		return pl.reader(n), nil
 	case *logical.Select:
 		child, err := pl.Plan(n.Child)

@@ -131,7 +131,7 @@ func (pl *Planner) mergedReader(s *logical.Scan, paths []*access.Path) *Lookup {
 
 // indexScan reads whole index entries: all columns in the index's order, then the handle.
 func (pl *Planner) indexScan(s *logical.Scan, ix *schema.Index, handle []*scalar.Column) *logical.Scan {
-	is := &logical.Scan{Table: s.Table, Alias: s.Alias, Out: s.Output(), Pseudo: s.Pseudo, Hints: s.Hints}
+	is := &logical.Scan{Table: s.Table, Alias: s.Alias, Out: s.Output(), Pseudo: s.Pseudo, Hints: s.Hints, Reference: s.Reference}
 	for _, c := range ix.Columns {
 		col := s.ColumnAt(c.Offset)
 		if col == nil || c.Length >= 0 {

@@ -31,20 +31,54 @@ func isDistance(e *scalar.Expr) bool { return e.Kind == scalar.KindFunc && dista
 
 // vectorIndexFor returns an index of s that finds the first rows of the order by, or nil. input are the columns of the sorted rows.
 func (pl *Planner) vectorIndexFor(s *logical.Scan, by []logical.OrderItem, input []*scalar.Column) *schema.VectorIndex {
-	if len(s.Table.Vectors) == 0 || len(by) == 0 || by[0].Desc || !isDistance(by[0].Expr) || by[0].Expr.IsVolatile() ||
-		!pl.Enabled(optimization.VectorIndex) {
-		return nil
-	}
-	distance := by[0].Expr
 	for _, ix := range s.Table.Vectors {
-		at := slices.IndexFunc(distance.Args, func(e *scalar.Expr) bool { return e.IsCol() && e.Col == s.ColumnAt(ix.Column) })
-		named := &schema.Index{Name: ix.Name}
-		if ordered, _ := s.Hints.Orders(named); at >= 0 && ix.Distance == distanceNames[distance.Sig] &&
-			ordered && s.Hints.Allow(named) && !distance.Args[1-at].Touches(scalar.SetOf(input)) {
+		if searches, obstacle := pl.matchVectorIndex(s, ix, by, input); searches && obstacle == "" {
 			return ix
 		}
 	}
 	return nil
+}
+
+// matchVectorIndex reports whether an order begins with a distance from the column of an index that the statement may use. If so,
+// obstacle is empty or says why the index cannot find the first rows.
+func (pl *Planner) matchVectorIndex(
+	s *logical.Scan, ix *schema.VectorIndex, by []logical.OrderItem, input []*scalar.Column,
+) (searches bool, obstacle string) {
+	if len(by) == 0 {
+		return false, ""
+	}
+	named, col := &schema.Index{Name: ix.Name}, s.ColumnAt(ix.Column)
+	ordered, _ := s.Hints.Orders(named)
+	if !ordered || !s.Hints.Allow(named) || !pl.Enabled(optimization.VectorIndex) {
+		return false, ""
+	}
+	distance, other := findDistance(by[0].Expr, col)
+	switch {
+	case distance == nil:
+		return false, ""
+	case distance != by[0].Expr:
+		return true, "ORDER BY has an expression of the distance instead of the distance itself"
+	case ix.Distance != distanceNames[distance.Sig]:
+		return true, "it is for the " + ix.Distance + " distance, and the query uses the " + distanceNames[distance.Sig] + " distance"
+	case by[0].Desc:
+		return true, "the order is descending"
+	case distance.IsVolatile() || other.Touches(scalar.SetOf(input)):
+		return true, "the other vector is not the same for all rows"
+	}
+	return true, ""
+}
+
+// findDistance returns a distance from col within e, and its other argument. Both are nil if there is none.
+func findDistance(e *scalar.Expr, col *scalar.Column) (distance, other *scalar.Expr) {
+	for i, arg := range e.Args {
+		if isDistance(e) && arg.IsCol() && arg.Col == col {
+			return e, e.Args[1-i]
+		}
+		if distance, other = findDistance(arg, col); distance != nil {
+			return distance, other
+		}
+	}
+	return nil, nil
 }
 
 // vectorLookupsMax is the number of row look-ups that cost about as much as a search of a vector index under a selective filter.
