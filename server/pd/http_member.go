@@ -42,7 +42,7 @@ func (s *Server) handleMember(mux *http.ServeMux, guard *authz.Guard) {
 		}
 	}))
 	if p := s.o.Process; p != nil {
-		for _, pattern := range []string{"GET config", "GET config/items", "POST config/reload", "GET debug/log"} {
+		for _, pattern := range []string{"GET config", "GET config/items", "POST config/reload", "GET debug/log", "GET debug/history"} {
 			admin(pattern, p)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/internal/setting"
 	"github.com/scree-db/scree/server/pd"
+	"github.com/scree-db/scree/sql-gateway/observe/diagnosis"
 )
 
 // adminPages serves the configuration and the log of a process on the HTTP port of one of its instances:
@@ -19,6 +20,7 @@ import (
 //	GET  /config/items   the same as a list of setting.Item
 //	POST /config/reload  applies the overrides that the placement driver has, and answers like /config/items
 //	GET  /debug/log      the end of the log
+//	GET  /debug/history  the activity history
 //
 // Only the placement driver accepts new values, so that every change is stored.
 type adminPages struct {
@@ -41,6 +43,7 @@ func (o *online) pages(instanceType string) adminPages {
 		reply(w, o.items(instanceType), o.log)
 	})
 	p.Handle("GET /debug/log", newLogPage(&o.file, o.log))
+	p.Handle("GET "+diagnosis.Route, &o.activity)
 	return p
 }
 

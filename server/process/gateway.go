@@ -45,7 +45,7 @@ const sharedRegionStores = 3
 
 // startGateway serves MySQL and HTTP for a cluster.
 func startGateway(
-	cluster *node.Cluster, c Config, build Build, admin http.Handler, secure *certificate.Mutual, log *slog.Logger,
+	cluster *node.Cluster, c Config, build Build, admin adminPages, secure *certificate.Mutual, log *slog.Logger,
 ) (*gateway, error) {
 	encryption, err := c.Security.tls(log)
 	if err != nil {
@@ -69,7 +69,7 @@ func startGateway(
 		MySQLCollations: c.DefaultCollations == mysqlCollations, TLS: encryption, SkipGrantTables: c.Security.SkipGrantTable, InsecureListen: c.Security.InsecureListen,
 		SlowLog: c.Log.slowLog(c.DataDir), SlowAfter: time.Duration(c.Log.SlowThreshold), Audit: audited,
 		GracefulWait: time.Duration(c.GracefulWait), LogBin: c.LogBin, Files: files, Socket: socket, S3: c.Security.s3Policy(),
-		SharedRegionStores: sharedRegionStores,
+		SharedRegionStores: sharedRegionStores, History: admin.online.activity.recorder.Load(),
 	})
 	if err != nil {
 		if socket != nil {
@@ -77,6 +77,7 @@ func startGateway(
 		}
 		return nil, errors.Join(err, audited.Close())
 	}
+	admin.online.activity.peers.Store(served.SQL.Gateway().Peers)
 	g := &gateway{Gateway: served, build: build, admin: admin, cluster: cluster}
 	if err := g.startDoors(c, cluster.Spill(), secure, log); err != nil {
 		return nil, errors.Join(err, g.Close())

@@ -18,6 +18,7 @@ import (
 	"github.com/scree-db/scree/internal/setting"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/pd"
+	"github.com/scree-db/scree/sql-gateway/observe/history"
 	"github.com/scree-db/scree/storage/engine"
 )
 
@@ -35,6 +36,8 @@ type online struct {
 	level *slog.LevelVar
 	pacer *gcPacer
 	log   *slog.Logger
+	// activity records the changes.
+	activity activity
 	// startLimit is the memory limit at the start, by which the caches were sized.
 	startLimit int64
 
@@ -158,6 +161,9 @@ func (o *online) logChanges(before, after overridden) {
 	for _, key := range dynamicKeys {
 		if from, to := formatValue(old[key]), formatValue(fields[key]); from != to {
 			o.log.Warn("configuration changed", "key", key, "from", from, "to", to)
+			if h := o.activity.recorder.Load(); h != nil {
+				h.Event(history.Setting, "The configuration key %s changed from %s to %s.", key, from, to)
+			}
 		}
 	}
 	for key, problem := range after.problems {

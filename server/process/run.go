@@ -90,6 +90,7 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 	defer func() { err = errors.Join(err, cluster.Close()) }()
 	settings.pacer.onPressure(cluster.SetMemoryPressure)
 	defer settings.follow(cluster, o.Roles)()
+	defer settings.activity.start(&c, o, dir, cluster, log)()
 	var front *gateway
 	if o.Roles.Gateway && c.Storage.sql() {
 		if err := waitServing(starting, cluster); err != nil {

@@ -9,8 +9,10 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
+	"github.com/scree-db/scree/sql-gateway/observe/history"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
@@ -19,6 +21,9 @@ import (
 
 // Process is the part of a session that other connections can inspect and interrupt. It is safe for concurrent use.
 type Process struct {
+	// Waits measures the running statement, whose context carries it.
+	Waits waits.Account
+
 	// Registry.Register sets these.
 	conn    *wire.Conn // nil for the server's own work
 	startTS func() uint64
@@ -36,6 +41,8 @@ type Process struct {
 	replica   *binlog.Replica         // the replica that registered on this connection, or nil
 	dump      string                  // the name of the running binary log dump command, or empty
 	running   *atomic.Int64           // counts this process while cancel is set; nil unless it is a client's
+	shape     *history.Shape          // of the running or last statement; nil if that is not recorded
+	blockers  blockers                // of the same
 }
 
 // Statement describes a running statement for the process list.
@@ -45,6 +52,8 @@ type Statement struct {
 	Since time.Time
 	// Memory points to the memory account of the latest attempt. It must not be nil.
 	Memory *atomic.Pointer[executor.Memory]
+	// Shape is nil if the statement is not recorded.
+	Shape *history.Shape
 }
 
 // MemoryWaitState is the State in the process list of a statement that waits in the admission queue.
@@ -57,11 +66,20 @@ type statementContext struct {
 	parent  context.Context
 	cancel  context.CancelCauseFunc
 	awaited atomic.Bool
+	waits   *waits.Account
 }
 
-func newStatementContext(parent context.Context) *statementContext {
+func newStatementContext(parent context.Context, account *waits.Account) *statementContext {
 	ctx, cancel := context.WithCancelCause(parent)
-	return &statementContext{Context: ctx, parent: parent, cancel: cancel}
+	return &statementContext{Context: ctx, parent: parent, cancel: cancel, waits: account}
+}
+
+// Value implements context.Context. Work that has detached itself from an ended statement gets no account.
+func (c *statementContext) Value(key any) any {
+	if _, ok := key.(waits.Key); ok && c.Err() == nil {
+		return c.waits
+	}
+	return c.Context.Value(key)
 }
 
 // Done implements context.Context.
@@ -80,10 +98,11 @@ func (p *Process) Start(ctx context.Context, st Statement, limit time.Duration) 
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.ctx.reusableFor(ctx) {
-		p.ctx = newStatementContext(ctx)
+		p.ctx = newStatementContext(ctx, &p.Waits)
 	}
 	cancel := p.ctx.cancel
-	p.statement = st
+	p.statement, p.shape, p.blockers = st, st.Shape, blockers{}
+	p.Waits.Begin(st.Since.Sub(epoch))
 	p.setCancel(cancel)
 	if limit > 0 {
 		p.ctx.awaited.Store(true) // prevent reuse: the timer may fire after the statement has ended
@@ -238,6 +257,7 @@ func (p *Process) info(digests *insight.Recorder) infoschema.Process {
 	if p.dump != "" {
 		out.Command, out.State = p.dump, "Source has sent all binlog to replica; waiting for more updates"
 	}
+	p.describeWaits(&out)
 	if p.waiting != "" {
 		out.State = p.waiting
 	}

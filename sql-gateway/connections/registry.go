@@ -220,6 +220,7 @@ func (r *Registry) checkLimits(p *Process, as account.Name, ownLimit int64, glob
 // session's open transaction, or 0; any goroutine may call it.
 func (r *Registry) Register(p *Process, conn *wire.Conn, startTS func() uint64) {
 	p.conn, p.startTS, p.statement.Since = conn, startTS, time.Now()
+	p.Waits.Clock = sinceEpoch
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.live[p] = struct{}{}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/observe/history"
 	"github.com/scree-db/scree/sql-gateway/session"
 )
 
@@ -55,6 +56,7 @@ func AnalyzeQuietly(ctx context.Context, g *session.Gateway, t *schema.Table) er
 		return errors.Join(context.Cause(ctx), err)
 	}
 	st, _ := g.Catalog.Stats(t.ID)
+	g.History.Local.Event(history.Admin, "The statistics of %s.%s were refreshed automatically.", t.DB, t.Name)
 	g.Log.Info("table analyzed", "db", t.DB, "table", t.Name, "rows", st.Rows, "took", time.Since(start))
 	return nil
 }

@@ -215,7 +215,7 @@ func (c *change) load(stmt *ast.LoadDataStmt) (*dml.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	res, err := c.loadFile(stmt, file)
+	res, err := c.loadFile(stmt, clientFile{c.ctx, file})
 	if cerr := file.Close(); cerr != nil {
 		return nil, cerr // the stream is broken: nothing else matters
 	}

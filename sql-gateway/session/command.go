@@ -44,6 +44,10 @@ func (e command) run() error {
 		return e.s.setResourceGroup(stmt.Name.O)
 	case *ast.DropQueryWatchStmt:
 		return e.queryWatch().Remove(e.ctx, stmt)
+	case *ast.CreateBindingStmt:
+		return e.bindings().Create(e.ctx, stmt)
+	case *ast.DropBindingStmt:
+		return e.dropBinding(stmt)
 	case *ast.SetRoleStmt:
 		e.s.stateChanges++
 		return e.s.setRole(stmt)

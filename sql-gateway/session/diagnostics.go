@@ -17,6 +17,7 @@ type diagnostics struct {
 	foundRows    uint64
 	lastInsertID uint64
 	cachedPlan   bool // the last statement's plan came from the plan cache
+	boundPlan    bool // it followed a binding
 	// previous has the values of @@warning_count and @@error_count, which describe the statement before the running one.
 	previous conditionCounts
 }

@@ -50,6 +50,9 @@ func (e explanation) run(stmt *ast.ExplainStmt) (*result, error) {
 			return nil, err
 		}
 	}
+	if stats != nil {
+		stats.Statement = e.describeWaits()
+	}
 	t, err := layout(e.of.Query, stats)
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
@@ -83,7 +84,9 @@ func (e *execution) send(res *result) (err error) {
 	}
 	for ; err == nil; b, err = res.rows.Next(e.ctx) {
 		e.admission.setPaused(true)
+		span := waits.Enter(e.ctx, waits.Client)
 		err := e.w.Rows(b)
+		span.Leave()
 		if e.admission.setPaused(false); err != nil {
 			return err
 		}
@@ -149,7 +152,7 @@ func (s *Session) finish(ctx context.Context, st *statement, m *measurement, err
 		err = s.report(ctx, err)
 	}
 	s.blocksRename = nil
-	s.cachedPlan, s.programs.lasting = m.cached, nil
+	s.cachedPlan, s.boundPlan, s.programs.lasting = m.cached, m.outline != nil, nil
 	s.endGoverned(m)
 	s.record(ctx, st, m, err)
 	if _, commit := st.node.(*ast.CommitStmt); commit && err == nil { // its secondary keys use the client's context

@@ -31,6 +31,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/observe/audit"
+	"github.com/scree-db/scree/sql-gateway/observe/diagnosis"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner/materialize"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
@@ -79,8 +80,9 @@ type Gateway struct {
 	Connections *connections.Registry
 	Insight     *insight.Recorder // statement summaries, metrics and the slow log
 	Tables      insight.TableUsage
-	Audit       *audit.Log  // nil if there is no audit log
-	Redact      atomic.Bool // tidb_redact_log: logs show ? in place of literals
+	History     *diagnosis.Cluster // its Local is never nil
+	Audit       *audit.Log         // nil if there is no audit log
+	Redact      atomic.Bool        // tidb_redact_log: logs show ? in place of literals
 
 	// The rest of the cluster.
 	Peers     *peers.Cluster

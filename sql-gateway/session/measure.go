@@ -2,14 +2,17 @@ package session
 
 import (
 	"context"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/connections"
+	"github.com/scree-db/scree/sql-gateway/exec/binding"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/observe/history"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
@@ -29,6 +32,9 @@ type measurement struct {
 	cached   bool // the plan came from the plan cache
 	governed bool // a resource group reads tally
 	fullScan bool // the plan reads a table without an index
+	// shape is nil unless the statement is a client's and is recorded. outline is that of its binding, or nil.
+	shape   *history.Shape
+	outline *schema.Outline
 	// watchPlan checks a plan against the runaway query watches. It is nil if no watch needs the plan digest.
 	watchPlan func(*exec.Query) error
 	// rows counts the rows returned, and affected the rows changed.
@@ -50,7 +56,11 @@ func (s *Session) start(ctx context.Context, st *statement) (context.Context, *m
 	if isQuery(st.node) {
 		limit = time.Duration(s.vars.At(sysvar.MaxExecutionTime).Int) * time.Millisecond
 	}
-	return s.process.Start(ctx, connections.Statement{Text: st.text, Mode: s.parser.mode, Since: m.begin, Memory: &m.memory}, limit), m
+	if m.outline = s.pinnedOutline(st); !s.quiet {
+		m.shape = s.shapeOf(st)
+	}
+	listed := connections.Statement{Text: st.text, Mode: s.parser.mode, Since: m.begin, Memory: &m.memory, Shape: m.shape}
+	return s.process.Start(ctx, listed, limit), m
 }
 
 // setPlan records the statement's plan and the time taken to produce it.
@@ -63,12 +73,12 @@ const planRecordThreshold = time.Millisecond
 // record passes a statement that ended with err to the audit log and to package insight.
 func (s *Session) record(ctx context.Context, st *statement, m *measurement, err error) {
 	s.audit(ctx, st, err)
-	if s.quiet {
+	if m.shape == nil {
 		return
 	}
 	out := insight.Statement{
 		Type: st.label(), Text: st.text, Digest: st.digest, DB: s.db, User: s.user(), Host: s.addr, Connection: s.id, StartTS: m.startTS,
-		Begin: m.begin.Add(-st.parseTime), Took: time.Since(m.begin) + st.parseTime, Parse: st.parseTime, Compile: m.compile,
+		Begin: m.begin.Add(-st.parseTime), Waits: s.waitTimes(st), Parse: st.parseTime, Compile: m.compile,
 		Stores: m.tally.Stores(), MemoryMax: m.memory.Load().Peak(), Rows: m.rows, Affected: m.affected, Examined: m.tally.Examined(),
 		Prepared: st.prepared, FullScan: m.fullScan, Sorted: m.sorted.Load(),
 	}
@@ -77,8 +87,8 @@ func (s *Session) record(ctx context.Context, st *statement, m *measurement, err
 			out.Warnings++
 		}
 	}
-	if out.Digest == nil {
-		out.Digest = s.gw.Insight.Digest(st.digestText(), s.parser.mode)
+	if out.Took = out.Waits.Total(); out.Waits[waits.RowLock]+out.Waits[waits.MetadataLock] > 0 {
+		out.Blocker = s.process.Blocker()
 	}
 	redact := s.gw.Redact.Load()
 	if redact {
@@ -86,23 +96,13 @@ func (s *Session) record(ctx context.Context, st *statement, m *measurement, err
 	}
 	out.Code = clienterr.Code(ctx, err)
 	if m.plan != nil && out.Took >= planRecordThreshold && !redact { // plans contain literals, too
-		out.Plan = func() string { return planText(m.plan.Query) }
+		out.Plan = func() string { return binding.PlanText(m.plan.ExplainRows(nil)) }
 	}
 	slowAfter := s.gw.Insight.SlowAfter()
 	if s.slowSet {
 		slowAfter = s.slow
 	}
 	s.counts[out.Type]++
+	s.recordHistory(st, m, &out)
 	s.gw.Insight.Observe(&out, slowAfter)
-}
-
-// planText formats a plan like EXPLAIN, with tabs between the columns.
-func planText(q *exec.Query) string {
-	header, rows := q.ExplainRows(nil)
-	var b strings.Builder
-	b.WriteString(strings.Join(header, "\t"))
-	for _, row := range rows {
-		b.WriteString("\n" + strings.Join(row, "\t"))
-	}
-	return b.String()
 }

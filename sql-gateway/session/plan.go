@@ -8,6 +8,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/exec/explain"
 	"github.com/scree-db/scree/sql-gateway/exec/read"
 	"github.com/scree-db/scree/sql-gateway/exec/safeguard"
@@ -90,6 +91,7 @@ func (e *execution) plan() (*plan, error) {
 	if node == nil || err != nil {
 		return nil, err
 	}
+	defer waits.Enter(e.ctx, waits.Planning).Leave()
 	cache := e.planCache(node)
 	if e.m.watchPlan != nil {
 		cache = nil // the watch needs a full plan, which a cached point get lacks
@@ -99,14 +101,14 @@ func (e *execution) plan() (*plan, error) {
 		return nil, err
 	}
 	if p != nil {
-		e.m.fullScan = p.usage.Count()
+		e.countPlan(p.usage)
 		return p, e.checkAdvancedPlan(p)
 	}
 	if query, ok := node.(ast.StmtNode); ok {
 		e.readsViews = isQuery(query)
 	}
 	e.uses = nil // those of cached plans that were not valid
-	if p, err = e.optimize(e.planContext(), node); e.definitions.outdated {
+	if p, err = e.optimize(e.pinnedContext(), node); e.definitions.outdated {
 		cache = nil
 		p, err = checkOutdatedPlan(p, err)
 	}
@@ -124,7 +126,10 @@ func (e *execution) plan() (*plan, error) {
 	}
 	if explain, ok := e.node.(*ast.ExplainStmt); !ok || explain.Analyze {
 		p.usage = read.UsageOf(&e.s.gw.Tables, p.Plan)
-		e.m.fullScan = p.usage.Count()
+		if e.m.shape != nil || cache != nil { // a recorded statement may find the plan in the shared cache
+			p.usage.Shape = e.s.identify(e.statement).Shape(&e.s.gw.History.Local.Shapes, p.Query)
+		}
+		e.countPlan(p.usage)
 	}
 	cache.add(e, p)
 	return p, nil

@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/read"
 	"github.com/scree-db/scree/sql-gateway/exec/safeguard"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/observe/history"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
@@ -20,6 +21,9 @@ type planCache struct {
 	plans []cachedPlan // most recently used first
 	exprs *dml.KeptExprs
 	key   planKey // the statement's key in the shared caches
+	// shape is that of the statement without a plan, in the database shapeDB. It is nil before the first execution.
+	shape   *history.Shape
+	shapeDB string
 	// misses counts the cacheable plans that were built since the last hit in plans.
 	misses int
 }
@@ -68,7 +72,7 @@ func (e *execution) firstValidPlan(list []cachedPlan, node ast.Node) (*plan, int
 	if len(list) == 0 {
 		return nil, 0, nil
 	}
-	ctx, room := e.planContext(), e.m.frame.newBinding()
+	ctx, room := e.pinnedContext(), e.m.frame.newBinding()
 	for i, cached := range list {
 		p, err := cached.For(ctx, room)
 		if err == nil && p != nil {

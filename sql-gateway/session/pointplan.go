@@ -39,7 +39,7 @@ func (k *pointPlan) store(p *plan) bool {
 
 // bind returns the cached plan for the parameters of e, or nil if the statement must be planned.
 func (k *pointPlan) bind(e *execution) *plan {
-	if k.point == nil || e.s.txn.Snapshot() != nil || !k.source.HasSettingsOf(e.planContext()) {
+	if k.point == nil || e.s.txn.Snapshot() != nil || !k.source.HasSettingsOf(e.pinnedContext()) {
 		return nil
 	}
 	key, ok := k.point.Key(len(e.params), func(i int) (datum.Datum, *tipb.FieldType) { return e.params[i].Value, e.params[i].Type })

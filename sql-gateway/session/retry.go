@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
@@ -33,6 +34,7 @@ func (e *execution) retry(err error) bool {
 	if err == nil || e.attempt == attemptsMax || !e.rerunnable || !clienterr.IsRetryable(err) || flushed {
 		return false
 	}
+	defer waits.Enter(e.ctx, waits.Backoff).Leave()
 	if clock.Sleep(e.ctx, retryPause<<min(e.attempt, 6)) != nil {
 		return false
 	}

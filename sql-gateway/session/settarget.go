@@ -123,6 +123,11 @@ func (s *Session) sysVar(name string, global bool) (string, bool) {
 		return strconv.Itoa(s.previous.warnings), true
 	case "error_count":
 		return strconv.Itoa(s.previous.errors), true
+	case "last_plan_from_binding":
+		if s.boundPlan {
+			return "1", true
+		}
+		return "0", true
 	case "last_plan_from_cache":
 		if s.cachedPlan {
 			return "1", true

@@ -31,7 +31,7 @@ type statement struct {
 	parseWarnings []error
 	// parseTime is the time spent on parsing.
 	parseTime time.Duration
-	// digest is set for prepared and cached statements. The digest of other statements is computed when they end.
+	// digest is set for prepared and cached statements. The digest of other statements is computed by Session.identify.
 	digest *insight.Digest
 	// into lists the user variables that receive the row of SELECT ... INTO. It is nil for other statements.
 	into []string

@@ -5,6 +5,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
 
+	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -32,7 +33,9 @@ func (e txnControl) run() error {
 		if err := txn.Confirm(e.ctx); err != nil {
 			e.s.warn("Warning", mysql.ErrUnknown, err.Error())
 		}
+		span := waits.Enter(e.ctx, waits.Commit)
 		txn.Rollback()
+		span.Leave()
 		e.complete(stmt.CompletionType)
 		return nil
 	case *ast.SavepointStmt:

@@ -57,7 +57,7 @@ func (src source) visibleRows(t *schema.Table) func(infoschema.Row) bool {
 var needProcess = map[string]bool{
 	"metadata_locks": true, "cluster_metadata_locks": true, "memory_usage": true, "cluster_memory_usage": true, "cluster_info": true,
 	"tikv_store_status": true, "tikv_region_status": true, "tikv_region_peers": true,
-	"tidb_hot_regions": true, "data_lock_waits": true,
+	"tidb_hot_regions": true, "data_lock_waits": true, "cluster_metric_history": true, "cluster_event_history": true,
 }
 
 // checkProcess returns an error if t requires PROCESS or another global privilege, and the account lacks it.

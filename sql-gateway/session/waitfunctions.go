@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -25,6 +26,7 @@ func (f functions) userLock(name string, args []datum.Datum) (datum.Datum, error
 	locks := s.gw.UserLocks.Of(s.gw.Peers.Member, s.id)
 	switch name {
 	case "get_lock":
+		defer waits.Enter(ctx, waits.MetadataLock).Leave()
 		return locks.Get(ctx, args[0], secondsOf(args[1]))
 	case "release_lock":
 		return locks.Release(ctx, args[0])

@@ -21,6 +21,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/placement"
 	"github.com/scree-db/scree/sql-gateway/observe/audit"
+	"github.com/scree-db/scree/sql-gateway/observe/history"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -82,6 +83,8 @@ type Config struct {
 	// SlowLog is where statements that took SlowAfter or longer are written down; without a path they are not.
 	SlowLog   insight.LogFile
 	SlowAfter time.Duration
+	// History is that of the process, which runs it. If it is nil, the server keeps its recent history in memory.
+	History *history.Recorder
 	// Audit has logins and what changes users, schema and server; nil: it is not written down.
 	Audit *audit.Log
 	// GracefulWait is how long Close lets clients end their transactions.

@@ -130,7 +130,7 @@ func (s *Server) addServices() {
 		Client: g.Client, Catalog: g.Catalog, Etcd: g.Etcd, SafePoints: cfg.SafePoints, Keyspaces: cfg.Keyspaces,
 		ClusterID: cfg.ClusterID, Release: g.Release, Stores: cfg.Backups, Files: g.Files, Log: g.Log,
 	}
-	g.Channels = s.newChannels()
+	g.Channels, g.History = s.newChannels(), s.newHistory()
 }
 
 // openCatalog opens the catalog, and releases the table locks that an earlier process of this gateway has left.
@@ -201,6 +201,7 @@ func (s *Server) Catalog() *catalog.Catalog { return s.gw.Catalog }
 func (s *Server) Serve(ctx context.Context) error {
 	s.gw.Tasks.Start(s.gw.Catalog.Run, s.gw.Channels.Run)
 	s.jobs.Start()
+	s.startRecording()
 	defer context.AfterFunc(ctx, func() { _ = s.listeners.close() })() // Close reports its error
 	s.listeners.serve(s.gw.Tasks, func(nc net.Conn) { s.serveConn(nc, false, nil) })
 	return nil

@@ -49,6 +49,8 @@ func run(t *testing.T, rows tpch.Source, o testcluster.Options) {
 	c.WaitColumns()
 	if o.Stores >= 2 {
 		t.Run("stores of another process", func(t *testing.T) { askBoth(ctx, t, c.Remote(), false) })
+	} else {
+		t.Run("pinned plans", func(t *testing.T) { askPinned(t, c) })
 	}
 }
 

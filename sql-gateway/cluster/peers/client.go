@@ -126,6 +126,25 @@ func (c *Cluster) Exec(ctx context.Context, statement string) error {
 	return errors.Join(append(failed, err)...)
 }
 
+// Query runs a query at all other gateways, and calls scan for one row at a time. Some gateways may have answered despite an error.
+func (c *Cluster) Query(ctx context.Context, query string, scan func(*sql.Rows) error) error {
+	var mu sync.Mutex
+	failed, err := c.askPeers(ctx, time.UTC, func(ctx context.Context, _ coordination.Gateway, conn *sql.Conn) error {
+		rows, err := conn.QueryContext(ctx, query)
+		if err != nil {
+			return err
+		}
+		defer rows.Close()
+		for err == nil && rows.Next() {
+			mu.Lock()
+			err = scan(rows)
+			mu.Unlock()
+		}
+		return cmp.Or(err, rows.Err())
+	})
+	return errors.Join(append(failed, err)...)
+}
+
 // Rows returns the other gateways' rows of a table about the cluster, in the order of their numbers, with times in loc. failed has
 // the errors of those whose rows are missing.
 func (c *Cluster) Rows(ctx context.Context, t *schema.Table, loc *time.Location) (out []infoschema.Row, failed []error, err error) {

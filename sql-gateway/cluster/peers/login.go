@@ -41,8 +41,23 @@ func (c *Cluster) Account(ctx context.Context) wire.Account {
 	}
 }
 
+// historyPurpose extends the address in a signature for the activity history, so that it cannot serve as a password.
+const historyPurpose = " for its history"
+
+// SignHistoryRequest returns the proof that a request for the history of the gateway at addr comes from a gateway.
+func (c *Cluster) SignHistoryRequest(addr string) string { return c.Password(addr + historyPurpose) }
+
+// IsHistoryRequest checks the result of SignHistoryRequest.
+func (c *Cluster) IsHistoryRequest(ctx context.Context, signature string) bool {
+	return c.isSigned(ctx, signature, c.Self.Addr+historyPurpose)
+}
+
 // isPeerPassword reports whether password is a recent, valid signature of a registered gateway for this gateway's address.
 func (c *Cluster) isPeerPassword(ctx context.Context, password string) bool {
+	return c.isSigned(ctx, password, c.Self.Addr)
+}
+
+func (c *Cluster) isSigned(ctx context.Context, password, addr string) bool {
 	var (
 		number uint32
 		at     int64
@@ -62,7 +77,7 @@ func (c *Cluster) isPeerPassword(ctx context.Context, password string) bool {
 	}
 	for _, g := range gateways {
 		if g.Number == number && len(g.PublicKey) == ed25519.PublicKeySize {
-			return ed25519.Verify(g.PublicKey, peerMessage(number, c.Self.Addr, at), signature)
+			return ed25519.Verify(g.PublicKey, peerMessage(number, addr, at), signature)
 		}
 	}
 	return false

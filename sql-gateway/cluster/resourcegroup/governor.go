@@ -16,6 +16,7 @@ import (
 
 	"github.com/scree-db/scree/executor/priority"
 	"github.com/scree-db/scree/internal/ratelimit"
+	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -114,7 +115,9 @@ func (g *Governor) charge(group *schema.ResourceGroup, units float64) {
 // await waits until the group may use request units.
 func (g *Governor) await(ctx context.Context, group *schema.ResourceGroup) error {
 	for d := g.delay(group); d > 0; d = g.delay(group) {
-		if err := g.opts.Sleep(ctx, min(d, waitStep)); err != nil {
+		span := waits.Enter(ctx, waits.Admission)
+		err := g.opts.Sleep(ctx, min(d, waitStep))
+		if span.Leave(); err != nil {
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/waits"
 )
 
 type state uint8
@@ -83,6 +84,7 @@ func (t *Ticket) Wait(ctx context.Context, notify func(waits bool)) error {
 
 // block releases the queue's mutex until done is closed, d has passed or ctx ends.
 func (t *Ticket) block(ctx context.Context, done <-chan struct{}, d time.Duration, notify func(waits bool)) error {
+	defer waits.Enter(ctx, waits.Admission).Leave()
 	t.queue.mu.Unlock()
 	defer t.queue.mu.Lock()
 	notify(true)

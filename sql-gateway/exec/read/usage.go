@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/scree-db/scree/sql-gateway/observe/history"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
@@ -13,6 +14,9 @@ import (
 // PlanUsage lists the counters of the indexes and tables that a plan uses; see insight.TableUsage. It is computed with the plan and
 // cached with it, and never changes afterwards.
 type PlanUsage struct {
+	// Shape is the plan in the activity history. The session sets it before it caches the plan.
+	Shape *history.Shape
+
 	counters []*atomic.Uint64
 	fullScan bool
 }

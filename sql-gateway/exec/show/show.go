@@ -118,6 +118,7 @@ func init() { // assigned here to avoid an initialization cycle
 		ast.ShowBinlogStatus:  {columns: logStatusColumns, rows: logStatus},
 		ast.ShowReplicaStatus: {columns: replicaColumns, rows: replicaStatus},
 		ast.ShowImportJobs:    {columns: importJobColumns, rows: importJobs},
+		ast.ShowBindings:      {columns: bindingColumns, rows: bindings},
 		ast.ShowProfiles:      {columns: []string{"#Query_ID", "Duration", "Query"}},
 		ast.ShowProfile:       {columns: []string{"Status", "Duration"}},
 

@@ -19,6 +19,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/overload"
+	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -125,7 +126,7 @@ func Select(ctx context.Context, c *kvclient.Client, req *Request) (executor.Ope
 			return nil, err
 		}
 	}
-	s.ctx, s.cancel = context.WithCancel(ctx)
+	s.ctx, s.cancel = context.WithCancel(waits.ReadAhead(ctx))
 	s.taken = make(chan struct{}, 1)
 	s.start(tasks)
 	return s, nil
@@ -474,8 +475,10 @@ func (s *selector) next(ctx context.Context) (executor.Batch, error) {
 			st.kept, s.held = st.kept[1:], column.Size(b)
 			return b, nil
 		}
+		span := waits.Enter(ctx, waits.Store)
 		select {
 		case b, ok := <-s.streams[0].batches:
+			span.Leave()
 			if ok {
 				s.leave(s.streams[0])
 				s.held = column.Size(b)
@@ -486,6 +489,7 @@ func (s *selector) next(ctx context.Context) (executor.Batch, error) {
 			}
 			s.streams = s.streams[1:]
 		case <-ctx.Done():
+			span.Leave()
 			return executor.Batch{}, context.Cause(ctx)
 		}
 	}

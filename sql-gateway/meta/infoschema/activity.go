@@ -7,12 +7,16 @@ import (
 	"math"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/observe/diagnosis"
+	"github.com/scree-db/scree/sql-gateway/observe/history"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
@@ -27,6 +31,9 @@ type Activity interface {
 	Gateway() Gateway
 	// Gateways are those of the cluster, this one among them.
 	Gateways(ctx context.Context) ([]Gateway, error)
+	// History reads the activity history of the cluster, and Viewer says how much of it the reader may see.
+	History() *diagnosis.Cluster
+	Viewer() history.Viewer
 	// Location is the zone that times are shown in.
 	Location() *time.Location
 }
@@ -49,6 +56,10 @@ type Process struct {
 	Digest               *insight.Digest
 	Memory               int64             // bytes that the statement's operators hold
 	Attributes           map[string]string // sent by the client when it connected; read-only
+	// AsHolder is zero unless the session has run a recorded statement. Waits and Blocker are those of a running one.
+	AsHolder history.Holder
+	Waits    waits.Times
+	Blocker  history.Blocker
 }
 
 // activityProducers make the rows of tables about the gateway. Each has a twin for the whole cluster, whose rows begin with the
@@ -151,11 +162,13 @@ func slowQueries(src Source) ([]Row, error) {
 		return nil, err
 	}
 	var rows []Row
+	viewer := src.Viewer()
 	for i := range list {
 		q := &list[i]
 		rows = append(rows, Row{q.Time.In(src.Location()), q.StartTS, q.User, q.Host, q.Connection, q.QueryTime, q.ParseTime, q.CompileTime,
 			q.ProcessTime, q.WaitTime, q.Requests, q.TotalKeys, q.ProcessKeys, TextOrNull(q.DB), Truth(q.Internal), q.Digest, q.CopTasks,
 			q.MemoryMax, q.Rows, q.Affected, Truth(q.Prepared), Truth(q.Succeeded), TextOrNull(q.Plan), q.Query})
+		rows[i] = slices.Concat(rows[i], loggedWaitCells(q.Waits), blockerCells(viewer.Restrict(q.Blocker)))
 	}
 	return rows, nil
 }

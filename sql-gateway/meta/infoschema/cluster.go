@@ -15,6 +15,8 @@ import (
 
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/internal/setting"
+	"github.com/scree-db/scree/sql-gateway/cluster/instances"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -58,15 +60,26 @@ func clusterInfo(ctx context.Context, src Source, c Cluster) ([]Row, error) {
 	up := func(t time.Time) string { return time.Since(t).Truncate(time.Second).String() }
 	var rows []Row
 	for _, g := range gateways {
-		rows = append(rows, Row{"tidb", g.Addr, g.StatusAddr, g.Version, g.Revision, at(g.Started), up(g.Started), uint64(g.Number)})
+		_, release, _ := strings.Cut(g.Version, "-Scree-")
+		rows = append(rows, Row{"tidb", g.Addr, g.StatusAddr, g.Version, g.Revision, at(g.Started), up(g.Started), uint64(g.Number),
+			strings.TrimPrefix(release, "v")})
 	}
+	var list []instances.Instance
 	for _, m := range drivers {
 		_, addr, _ := strings.Cut(m.ClientUrls[0], "://")
-		rows = append(rows, Row{"pd", addr, addr, nil, nil, nil, nil, nil})
+		list = append(list, instances.Instance{Type: setting.PD, Addr: addr, StatusAddr: addr})
+	}
+	processes, errs := src.History().Identify(ctx, list)
+	for i, p := range processes {
+		if addr := list[i].Addr; errs[i] == nil {
+			rows = append(rows, Row{"pd", addr, addr, p.Release, nil, at(p.Started), up(p.Started), nil, p.Release})
+		} else { // it is down, or of a release that does not say
+			rows = append(rows, Row{"pd", addr, addr, nil, nil, nil, nil, nil, nil})
+		}
 	}
 	for _, s := range stores {
 		rows = append(rows, Row{"tikv", s.Store.Address, s.Store.StatusAddress, s.Store.Version, s.Store.GitHash,
-			at(s.Status.StartTS), up(s.Status.StartTS), uint64(s.Store.ID)})
+			at(s.Status.StartTS), up(s.Status.StartTS), uint64(s.Store.ID), s.Store.GitHash}) // Version is the one that TiKV clients check
 	}
 	return rows, nil
 }

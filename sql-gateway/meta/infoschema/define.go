@@ -20,7 +20,8 @@ const caseless = -45
 // Tables makes the definitions, for catalog.Options.Virtual.
 func Tables() []*schema.Table {
 	out := slices.Concat(
-		define(Name, definitions+absentDefinitions+materializedViewDefinition), define(SystemName, systemDefinitions),
+		define(Name, definitions+absentDefinitions+materializedViewDefinition+historyDefinitions),
+		define(SystemName, systemDefinitions),
 		performanceDefinitions(), sysViews())
 	for i, t := range out {
 		t.ID = -int64(i) - 1 // below all others that the catalog gives out, and never 0

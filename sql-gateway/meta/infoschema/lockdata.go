@@ -17,6 +17,8 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/observe/history"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // lockedKey is the key of a record or an index entry that is locked or waited for.
@@ -81,7 +83,7 @@ const lockDataBatch = 256
 
 // lockData returns LOCK_DATA for each key: its values as literals, separated by commas. Strings of case-insensitive collations come
 // from the committed record or index entry. If there is none, their sort keys are shown in hexadecimal.
-func lockData(ctx context.Context, src Source, keys []*lockedKey) (texts []string, err error) {
+func lockData(ctx context.Context, client *kvclient.Client, zone *time.Location, keys []*lockedKey) (texts []string, err error) {
 	for batch := range slices.Chunk(keys, lockDataBatch) {
 		var wanted [][]byte
 		for _, k := range batch {
@@ -91,19 +93,42 @@ func lockData(ctx context.Context, src Source, keys []*lockedKey) (texts []strin
 		}
 		var stored map[string][]byte
 		if len(wanted) > 0 {
-			ts, err := src.Client().TS(ctx)
+			ts, err := client.TS(ctx)
 			if err == nil {
-				stored, err = src.Client().Snapshot(ts).BatchGet(ctx, wanted)
+				stored, err = client.Snapshot(ts).BatchGet(ctx, wanted)
 			}
 			if err != nil {
 				return nil, err
 			}
 		}
 		for _, k := range batch {
-			texts = append(texts, k.text(stored[string(k.raw)], src.Location()))
+			texts = append(texts, k.text(stored[string(k.raw)], zone))
 		}
 	}
 	return texts, nil
+}
+
+// DescribeLocks returns the table and the row of each key, with times in UTC. With an error, the result has only the tables.
+func DescribeLocks(
+	ctx context.Context, client *kvclient.Client, tables *schema.Snapshot, keys [][]byte,
+) ([]history.Blocker, error) {
+	const rowTextMax = 200
+	out := make([]history.Blocker, len(keys))
+	var known []*lockedKey
+	var into []*history.Blocker
+	for i, key := range keys {
+		if k := newLockedKey(tables, key); k != nil {
+			out[i].DB, out[i].Table = k.table.DB, k.table.Name
+			known, into = append(known, k), append(into, &out[i])
+		}
+	}
+	texts, err := lockData(ctx, client, time.UTC, known)
+	for i, text := range texts {
+		if into[i].Row = history.Clip(text, rowTextMax); known[i].Index {
+			into[i].Row += " of key " + known[i].indexName()
+		}
+	}
+	return out, err
 }
 
 // text formats the key, whose stored value may be nil. A key that is not a list of values is shown in hexadecimal.

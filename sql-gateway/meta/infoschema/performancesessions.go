@@ -50,6 +50,9 @@ func sessionTables() []performanceTable {
 		name: "events_statements_current", rows: runningStatements, gathered: true, owner: "THREAD_ID",
 		columns: "THREAD_ID u, EVENT_ID u, EVENT_NAME s, TIMER_WAIT u, SQL_TEXT t, DIGEST s, DIGEST_TEXT t, CURRENT_SCHEMA s",
 	}, {
+		name: "session_waits", rows: sessionWaits, gathered: true,
+		columns: "THREAD_ID u, USER s, STATE s, SINCE m, TXN_START_TS u, DIGEST_TEXT t, " + waitColumns + ", " + blockerColumns,
+	}, {
 		name: "session_connect_attrs", rows: connectAttributes, gathered: true, owner: "PROCESSLIST_ID",
 		columns: "PROCESSLIST_ID u, ATTR_NAME s, ATTR_VALUE l, ORDINAL_POSITION i",
 	}, {

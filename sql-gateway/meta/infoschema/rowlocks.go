@@ -75,7 +75,7 @@ func dataLocks(ctx context.Context, r *request) error {
 			last = id
 		}
 	}
-	texts, err := lockData(ctx, src, keys)
+	texts, err := lockData(ctx, src.Client(), src.Location(), keys)
 	for i, text := range texts {
 		r.rows[i] = append(r.rows[i], text)
 	}

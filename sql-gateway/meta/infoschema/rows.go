@@ -78,6 +78,9 @@ func Rows(ctx context.Context, t *schema.Table, src Source, filter schema.NameFi
 	if privilegeTables[t.Name] != nil {
 		return privilegeRows(t.Name, src, filter), nil
 	}
+	if h, ok := historyTables[t.Name]; ok {
+		return h.read(ctx, src, filter)
+	}
 	if t.Name == "TABLES" {
 		return tables(ctx, &scope{src, filter})
 	}

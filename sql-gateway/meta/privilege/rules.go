@@ -133,6 +133,8 @@ func (c *Checker) show(n *ast.ShowStmt) error {
 		return c.requireGlobal(account.ReplicationSlave, "REPLICATION SLAVE")
 	case dialect.ShowBackupSchedules:
 		return c.requireGlobal(account.Super, "SUPER or BACKUP_ADMIN", "BACKUP_ADMIN")
+	case ast.ShowBindings:
+		return c.requireGlobal(account.Super|account.Process, "SUPER, PROCESS")
 	case ast.ShowConfig:
 		return c.configure()
 	case dialect.ShowEngineStatus:

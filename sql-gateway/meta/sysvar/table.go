@@ -210,6 +210,8 @@ var computed = []*Definition{
 	text("datadir", "").only(ReadOnly),
 	text("enforce_gtid_consistency", "OFF").only(ReadOnly),
 	number("error_count", 0, 0, maxInt63).only(ReadOnly),
+	onOff("tidb_use_plan_baselines", "ON"),
+	onOff("last_plan_from_binding", "OFF").only(ReadOnly),
 	onOff("last_plan_from_cache", "OFF").only(ReadOnly),
 	text("gtid_executed", "").only(ReadOnly),
 	text("gtid_mode", "OFF").only(ReadOnly),

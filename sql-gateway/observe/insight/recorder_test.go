@@ -2,6 +2,7 @@ package insight_test
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/internal/waits"
+	"github.com/scree-db/scree/sql-gateway/observe/history"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
@@ -149,6 +152,7 @@ func TestSummaryIsBounded(t *testing.T) {
 func FuzzParseSlowLog(f *testing.F) {
 	f.Add("# Time: 2026-11-20T10:00:00Z\n# User@Host: root[root] @ localhost [127.0.0.1]\n# Query_time: 1.5\n# DB: test\nuse test;\nSELECT 1;\n")
 	f.Add("# Time: x\n# Plan: tidb_decode_plan('!!')\n;\n")
+	f.Add("# Time: 2026-01-01T00:00:00Z\n# Row_lock_time: 1\n# Blocker_conn_ID: 7\n# Locked_row: \"1\"\nDO 1;\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		list, err := insight.ParseSlowLog(strings.NewReader(text))
 		require.NoError(t, err)
@@ -166,5 +170,41 @@ func BenchmarkObserve(b *testing.B) {
 	for b.Loop() {
 		st.Digest = r.Digest(st.Text, 0)
 		r.Observe(st, r.SlowAfter())
+	}
+}
+
+// Wait states and the blocker are read back, whatever their texts contain.
+func TestSlowLogHasWaits(t *testing.T) {
+	r := newRecorder(t, insight.Options{SlowLog: insight.LogFile{Path: filepath.Join(t.TempDir(), "slow.log")}})
+	st := statement(r, "SELECT 1", 3*time.Second)
+	st.Waits = waits.Times{waits.Store: time.Second, waits.RowLock: 2 * time.Second}
+	st.Blocker = &history.Blocker{Table: "t", Row: "';\n# Query_time: 9'", Holder: history.Holder{Connection: 5, User: "a b"}}
+	r.Observe(st, 0)
+	got, err := r.Slow(1 << 20)
+	require.NoError(t, err)
+	require.Equal(t, *st.Blocker, got[0].Blocker)
+	require.Equal(t, [waits.States]float64{waits.Store: 1, waits.RowLock: 2}, got[0].Waits)
+}
+
+// pipeFiles is a disk that hangs until the pipe is read.
+type pipeFiles struct {
+	insight.Files
+	*io.PipeWriter
+}
+
+func (f pipeFiles) Append(string) (io.WriteCloser, int64, error) { return f, 0, nil }
+
+func TestHangingSlowLogReleasesStatements(t *testing.T) {
+	written, disk := io.Pipe()
+	r := newRecorder(t, insight.Options{SlowLog: insight.LogFile{Path: "slow.log", Files: pipeFiles{PipeWriter: disk}}})
+	const statements = 20
+	for range statements {
+		r.Observe(statement(r, "SELECT 1", time.Second), 0)
+	}
+	for range statements {
+		entry := make([]byte, 4096)
+		n, err := written.Read(entry)
+		require.NoError(t, err)
+		require.Contains(t, string(entry[:n]), "SELECT 1;")
 	}
 }

@@ -2,13 +2,17 @@ package insight
 
 import (
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"net"
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/klauspost/compress/s2"
+
+	"github.com/scree-db/scree/sql-gateway/observe/history"
 )
 
 // SlowLog writes statements as TiDB does, in the form of MySQL's slow log:
@@ -28,6 +32,8 @@ type SlowLog struct {
 	log    *Log
 	failed func(error)
 	broken atomic.Bool // writing has failed; told once
+	// pending counts the writes in progress, and overdue those among them whose statements have stopped waiting.
+	pending, overdue atomic.Int64
 }
 
 func openSlowLog(file LogFile, failed func(error)) (*SlowLog, error) {
@@ -43,8 +49,35 @@ func openSlowLog(file LogFile, failed func(error)) (*SlowLog, error) {
 
 func (l *SlowLog) close() error { return l.log.Close() }
 
+// A statement waits up to writeWait for its entry, and not at all while the disk is known to hang. Beyond pendingMax, entries are
+// dropped.
+const writeWait, pendingMax = 250 * time.Millisecond, 4096
+
 func (l *SlowLog) write(st *Statement) {
-	err := l.log.Append(appendEntry(nil, st))
+	if l.pending.Add(1) > pendingMax {
+		l.finish(errors.New("the disk is too slow; entries are dropped"))
+		return
+	}
+	entry, released := appendEntry(nil, st), make(chan struct{})
+	late := time.AfterFunc(writeWait, func() {
+		l.overdue.Add(1)
+		close(released)
+	})
+	go func() {
+		if l.finish(l.log.Append(entry)); late.Stop() {
+			close(released)
+		} else {
+			l.overdue.Add(-1)
+		}
+	}()
+	if l.overdue.Load() <= 0 {
+		<-released
+	}
+}
+
+// finish ends a pending write.
+func (l *SlowLog) finish(err error) {
+	l.pending.Add(-1)
 	if broken := l.broken.Swap(err != nil); err != nil && !broken {
 		l.failed(fmt.Errorf("slow log: %w", err))
 	}
@@ -65,6 +98,7 @@ func appendEntry(b []byte, st *Statement) []byte {
 	user := oneLine.Replace(st.User)
 	b = fmt.Appendf(b, "# User@Host: %s[%s] @ %s [%s]\n# Conn_ID: %d\n", user, user, hostName(st.Host), st.Host, st.Connection)
 	b = fmt.Appendf(b, "# Query_time: %s\n# Parse_time: %s\n# Compile_time: %s\n", seconds(st.Took.Seconds()), seconds(st.Parse.Seconds()), seconds(st.Compile.Seconds()))
+	b = appendWaits(b, st)
 	if s := &st.Stores; s.Tasks > 0 {
 		b = fmt.Appendf(b, "# Process_time: %s Wait_time: %s Request_count: %d Total_keys: %d Process_keys: %d\n",
 			seconds(s.Process.Seconds()), seconds(s.Wait.Seconds()), s.Tasks, s.TotalKeys, s.ProcessedKeys)
@@ -80,7 +114,7 @@ func appendEntry(b []byte, st *Statement) []byte {
 	if st.DB != "" {
 		b = fmt.Appendf(b, "use %s;\n", oneLine.Replace(st.DB))
 	}
-	text := strings.TrimRight(clip(st.Text, sampleMax), "; \n\t\r")
+	text := strings.TrimRight(history.Clip(st.Text, sampleMax), "; \n\t\r")
 	b = append(b, strings.ReplaceAll("\n"+text, "\n#", "\n #")[1:]...)
 	return append(b, ";\n"...)
 }

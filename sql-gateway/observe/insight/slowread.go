@@ -5,9 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/scree-db/scree/internal/waits"
+	"github.com/scree-db/scree/sql-gateway/observe/history"
 )
 
 // SlowQuery is an entry of the slow log. Times are seconds.
@@ -26,6 +30,8 @@ type SlowQuery struct {
 	Rows, Affected                uint64
 	Internal, Prepared, Succeeded bool
 	Query                         string
+	Waits                         [waits.States]float64
+	Blocker                       history.Blocker
 }
 
 // read reads the last entries of the file, as many as begin within maxBytes of its end.
@@ -112,6 +118,9 @@ func (p *slowParser) field(line string) {
 		p.q.DB = db
 		return
 	}
+	if p.q.setBlockerText(line) {
+		return
+	}
 	words := strings.Fields(line)
 	for i := 0; i+1 < len(words); i += 2 {
 		p.set(strings.TrimSuffix(words[i], ":"), words[i+1])
@@ -156,6 +165,8 @@ func (q *SlowQuery) number(name string) *uint64 {
 	switch name {
 	case "Txn_start_ts":
 		return &q.StartTS
+	case blockerConnectionField:
+		return &q.Blocker.Connection
 	case "Conn_ID":
 		return &q.Connection
 	case "Request_count":
@@ -189,6 +200,9 @@ func (q *SlowQuery) seconds(name string) *float64 {
 		return &q.ProcessTime
 	case "Wait_time":
 		return &q.WaitTime
+	}
+	if s := slices.Index(waitFields[:], name); s >= 0 {
+		return &q.Waits[s]
 	}
 	return nil
 }

@@ -1,6 +1,11 @@
 package insight
 
-import "time"
+import (
+	"time"
+
+	"github.com/scree-db/scree/internal/waits"
+	"github.com/scree-db/scree/sql-gateway/observe/history"
+)
 
 // Statement is what is known of one that has ended.
 type Statement struct {
@@ -19,6 +24,10 @@ type Statement struct {
 	// Took is all of its time, Parse and Compile included.
 	Took, Parse, Compile time.Duration
 	Stores               Stores
+	// Waits divides Took among the wait states.
+	Waits waits.Times
+	// Blocker is the lock for which it has waited longest, or nil.
+	Blocker *history.Blocker
 	// MemoryMax is the most that its operators held at one time, in bytes.
 	MemoryMax int64
 	// Rows were returned, Affected changed, and Examined read from tables or indexes.

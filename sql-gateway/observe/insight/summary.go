@@ -7,6 +7,9 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/scree-db/scree/internal/waits"
+	"github.com/scree-db/scree/sql-gateway/observe/history"
 )
 
 // Summary is what is known of the statements of one kind in one database. Sums, and Max beside them, are over Count executions.
@@ -18,6 +21,7 @@ type Summary struct {
 	Errors, Warnings uint64
 	FullScans        uint64 // executions that read a table without an index
 	Latency          Spread
+	Waits            waits.Times
 	Parse, Compile   Spread
 	Process, Wait    Spread
 	Tasks            Total
@@ -107,7 +111,7 @@ func (s *summary) add(st *Statement) {
 func (k *Summary) add(st *Statement, sampleMax int) {
 	first := k.Count == 0
 	if first || st.Took > k.Latency.Max {
-		k.Sample, k.User, k.Sampled = clip(st.Text, sampleMax), strings.Clone(st.User), st.Begin
+		k.Sample, k.User, k.Sampled = history.Clip(st.Text, sampleMax), strings.Clone(st.User), st.Begin
 		if st.Plan != nil && st.Took >= planAfter && st.Took > 2*k.Latency.Max {
 			k.Plan = st.Plan()
 		}
@@ -121,6 +125,7 @@ func (k *Summary) add(st *Statement, sampleMax int) {
 	}
 	k.Warnings += uint64(st.Warnings)
 	k.Latency.add(st.Took, first)
+	k.Waits.Add(&st.Waits)
 	k.Parse.add(st.Parse, first)
 	k.Compile.add(st.Compile, first)
 	k.Process.add(st.Stores.Process, first)
@@ -156,12 +161,4 @@ func (s *summary) list() []Summary {
 		return cmp.Or(cmp.Compare(b.Latency.Sum, a.Latency.Sum), cmp.Compare(a.Digest.Hash, b.Digest.Hash))
 	})
 	return out
-}
-
-// clip copies a text, as far as most bytes go.
-func clip(text string, most int) string {
-	if len(text) > most {
-		return strings.ToValidUTF8(text[:most], "") + " ..."
-	}
-	return strings.Clone(text)
 }

@@ -61,7 +61,7 @@ func (p *Parser) Parse(text string) (stmt ast.StmtNode, err error) {
 	}
 	stmt.SetText(nil, text)
 	if strings.Contains(text, "/*+") {
-		eachHint(stmt, decodeViewHint)
+		EachHint(stmt, decodeViewHint)
 	}
 	if p.Mode.HasNoBackslashEscapesMode() {
 		astutil.Each(stmt, disableLikeEscape)

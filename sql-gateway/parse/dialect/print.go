@@ -21,7 +21,7 @@ func PrintQuery(query ast.Node, db string) (string, error) {
 	const flags = format.DefaultRestoreFlags | format.RestoreStringEscapeBackslash | format.RestoreStringWithoutCharset
 	ctx := format.NewRestoreCtx(flags, &out)
 	ctx.DefaultDB = db
-	defer eachHint(query, decodeViewHint) // the walk also removes the wrappers
+	defer EachHint(query, decodeViewHint) // the walk also removes the wrappers
 	err := astutil.Rewrite(query, nil, printable).Restore(ctx)
 	return out.String(), err
 }

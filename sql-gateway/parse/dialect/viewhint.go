@@ -34,8 +34,8 @@ func viewHintStart(name, rest string) string {
 	return start + ","
 }
 
-// eachHint calls do for the hints of all query blocks and DML statements in root.
-func eachHint(root ast.Node, do func(*ast.TableOptimizerHint)) {
+// EachHint calls do for the hints of all query blocks and DML statements in root.
+func EachHint(root ast.Node, do func(*ast.TableOptimizerHint)) {
 	astutil.Each(root, func(n ast.Node) {
 		var list []*ast.TableOptimizerHint
 		switch n := n.(type) {

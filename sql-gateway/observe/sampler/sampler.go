@@ -1,0 +1,98 @@
+// Package sampler records the activity of a gateway's sessions in its history, and finds the holders of the locks they wait for.
+//
+// Statements do nothing for this. One goroutine inspects them, and asks stores and other gateways with short timeouts. Without an
+// answer, a sample only lacks details.
+package sampler
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/sql-gateway/cluster/peers"
+	"github.com/scree-db/scree/sql-gateway/connections"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/observe/history"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// interval is shorter than the default threshold of the slow log, so that its entries name their blockers.
+const interval = 200 * time.Millisecond
+
+// Sampler belongs to the goroutine that calls Run.
+type Sampler struct {
+	History     *history.Recorder
+	Connections *connections.Registry
+	Insight     *insight.Recorder
+	Client      *kvclient.Client
+	Catalog     *catalog.Catalog
+	Peers       *peers.Cluster
+	// Redacts reports whether the keys of rows must not be recorded.
+	Redacts func() bool
+	Now     func() time.Time
+	Log     *slog.Logger
+
+	transactions question[map[uint64]history.Holder] // by start timestamp; zero if no gateway has it
+	tableLocks   question[[]remoteTableLock]
+	// measured is the time of the last metrics, and load the statements up to then.
+	measured time.Time
+	load     insight.Load
+	longest  time.Duration // of the statements that were seen since
+}
+
+// Run samples until ctx ends. Each sample stands for the time since the previous one.
+func (s *Sampler) Run(ctx context.Context) {
+	defer s.transactions.running.Wait()
+	defer s.tableLocks.running.Wait()
+	last := s.Now()
+	s.measured = last
+	clock.Every(ctx, interval, func() {
+		now := s.Now()
+		s.sample(ctx, now, now.Sub(last))
+		if last = now; now.Sub(s.measured) >= time.Second {
+			s.measure(now)
+		}
+	})
+}
+
+func (s *Sampler) sample(ctx context.Context, now time.Time, elapsed time.Duration) {
+	running := s.Connections.Sessions(true)
+	if len(running) == 0 {
+		return
+	}
+	s.findQueued(ctx, running)
+	blockers := s.findBlockers(ctx, running, now)
+	for i, ses := range running {
+		age := now.Sub(ses.Since)
+		s.longest = max(s.longest, age)
+		// After a pause of the process, a new statement must not be charged for it.
+		sample := history.Sample{Time: min(elapsed, max(age, time.Second)), Connection: ses.ID}
+		sample.User, sample.State = ses.User, ses.State
+		if b := blockers[i]; b != (history.Blocker{}) {
+			sample.Blocker = b
+			ses.SetBlocker(b)
+		} else if len(ses.Stores) > 0 {
+			sample.Store = ses.Stores[0]
+		}
+		s.History.Sample(ses.Shape, sample)
+	}
+}
+
+func (s *Sampler) measure(now time.Time) {
+	load, h := s.Insight.Load(), s.History
+	done, seconds := load.Since(s.load), now.Sub(s.measured).Seconds()
+	connected, running := s.Connections.Load()
+	h.Metric(history.StatementRate, float64(done.Count)/seconds)
+	h.Metric(history.ErrorRate, float64(done.Errors)/seconds)
+	h.Metric(history.Connections, float64(connected))
+	h.Metric(history.Running, float64(running))
+	h.Metric(history.Longest, max(s.longest, done.Quantile(1)/2).Seconds()) // the lower bound of the last bucket
+	if done.Count > 0 {
+		h.Metric(history.LatencyP50, done.Quantile(0.5).Seconds())
+		h.Metric(history.LatencyP95, done.Quantile(0.95).Seconds())
+		h.Metric(history.LatencyP99, done.Quantile(0.99).Seconds())
+	}
+	s.measured, s.load, s.longest = now, load, 0
+}
