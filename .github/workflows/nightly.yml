@@ -41,6 +41,8 @@ jobs:
           check-latest: true
       - if: matrix.target == 'race' || startsWith(matrix.target, 'copies')
         run: sudo apt-get -q update && sudo apt-get -qy install mariadb-server
+      - if: matrix.target == 'browser' # strace stalls the disk of a node
+        run: sudo apt-get -q update && sudo apt-get -qy install strace && sudo sysctl kernel.yama.ptrace_scope=0
       - run: make ${{ matrix.target }}
 
   mysql:

@@ -23,6 +23,11 @@ func open(t *testing.T, width, height int64, dark bool) context.Context {
 	if address == "" {
 		address = clientsuite.Start(t, "--load", "tpch:0.01").Console
 	}
+	return openAt(t, address, width, height, dark)
+}
+
+func openAt(t *testing.T, address string, width, height int64, dark bool) context.Context {
+	t.Helper()
 	flags := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.NoSandbox, chromedp.WindowSize(int(width), int(height)))
 	if dark {
 		flags = append(flags, chromedp.Flag("force-dark-mode", true), chromedp.Flag("blink-settings", "preferredColorScheme=0"))
@@ -209,8 +214,10 @@ func TestPages(t *testing.T) {
 	for name, width := range map[string]int64{"desktop": 1280, "phone": 390} {
 		t.Run(name, func(t *testing.T) {
 			ctx := open(t, width, 800, name == "phone")
-			for _, page := range []string{"overview", "sql", "statements", "slow", "running", "jobs", "regions", "columnar", "matviews",
-				"scheduling"} {
+			for _, page := range []string{
+				"overview", "activity", "sql", "statements", "slow", "running", "jobs", "regions", "columnar", "matviews",
+				"scheduling",
+			} {
 				navigate(t, ctx, "#"+page)
 				until(t, ctx, `document.querySelector("nav [aria-current]")?.hash === "#`+page+`" &&
 					document.querySelector("main h1")`)

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"context"
 	"embed"
 	"encoding/json"
 	"errors"
@@ -13,6 +14,8 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/sql-gateway/observe/diagnosis"
+	"github.com/scree-db/scree/sql-gateway/observe/history"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
@@ -25,6 +28,10 @@ type Server interface {
 	Kill(id uint64)
 	// Load is what was executed so far, and the connections that there are and that run a statement.
 	Load() (done insight.Load, connected, running int)
+	// History returns the activity history of the gateway's process.
+	History() *history.Recorder
+	// Diagnose explains a period to the user of an idle connection that has run a statement.
+	Diagnose(ctx context.Context, id uint64, p history.Period) (*diagnosis.Report, error)
 }
 
 // Options configure a Console.
@@ -46,7 +53,7 @@ type Console struct {
 	guard
 	server  Server
 	log     *slog.Logger
-	history *history
+	recent  *recent
 	uploads *uploads
 	links   sync.Map // of downloads: ticket to chan receiver
 	mux     *http.ServeMux
@@ -64,10 +71,12 @@ func New(o Options) (*Console, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Console{guard: newGuard(o.Hosts), server: o.Server, log: o.Logger, history: newHistory(o.Server, o.Traffic), mux: http.NewServeMux()}
+	c := &Console{guard: newGuard(o.Hosts), server: o.Server, log: o.Logger, recent: newRecent(o.Server, o.Traffic), mux: http.NewServeMux()}
 	c.uploads = &uploads{dir: o.Files, log: o.Logger, files: make(map[string]*upload)}
 	c.mux.Handle("GET /", http.FileServerFS(web))
 	c.mux.HandleFunc("GET /api/load", c.load)
+	c.mux.HandleFunc("GET /api/activity", c.activity)
+	c.mux.HandleFunc("GET /api/activity/slow", c.slowInPeriod)
 	c.mux.HandleFunc("GET /api/heat", c.heat)
 	c.mux.HandleFunc("GET /api/{view}", c.view)
 	c.mux.HandleFunc("POST /api/query", c.query)
@@ -84,7 +93,7 @@ func New(o Options) (*Console, error) {
 
 // Close ends what goes on in the background, and removes files that were sent.
 func (c *Console) Close() {
-	c.history.close()
+	c.recent.close()
 	c.uploads.close()
 }
 
@@ -103,7 +112,7 @@ func (c *Console) load(w http.ResponseWriter, r *http.Request) {
 		c.fail(w, err)
 		return
 	}
-	c.reply(w, http.StatusOK, c.history.points(r.URL.Query().Get("period")))
+	c.reply(w, http.StatusOK, c.recent.points(r.URL.Query().Get("period")))
 }
 
 func (c *Console) heat(w http.ResponseWriter, r *http.Request) {
@@ -111,7 +120,7 @@ func (c *Console) heat(w http.ResponseWriter, r *http.Request) {
 		c.fail(w, err)
 		return
 	}
-	c.reply(w, http.StatusOK, c.history.heat.forPeriod(r.URL.Query().Get("period")))
+	c.reply(w, http.StatusOK, c.recent.heat.forPeriod(r.URL.Query().Get("period")))
 }
 
 // reply sends a document.
@@ -141,7 +150,7 @@ func problemOf(err error) (p problem, status int) {
 		return problem{Code: known.Number, Message: known.Message}, http.StatusUnauthorized
 	case errors.As(err, &known):
 		return problem{known.Number, string(known.SQLState[:]), known.Message}, http.StatusUnprocessableEntity
-	case errors.Is(err, errBadRequest):
+	case errors.Is(err, errBadRequest), errors.Is(err, diagnosis.ErrPeriod):
 		return problem{Message: err.Error()}, http.StatusBadRequest
 	}
 	return problem{Message: err.Error()}, http.StatusInternalServerError

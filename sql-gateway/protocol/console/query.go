@@ -53,6 +53,20 @@ func (c *Console) open(r *http.Request, db string, quiet bool, attributes ...str
 	return s, nil
 }
 
+// openAuthorized opens a session for an action without SQL. Its statement loads the privileges, and fails if the password has
+// expired.
+func (c *Console) openAuthorized(r *http.Request) (*session, error) {
+	ses, err := c.open(r, "", true)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := ses.conn.ExecContext(r.Context(), "DO 0"); err != nil {
+		ses.close()
+		return nil, err
+	}
+	return ses, nil
+}
+
 // mayLogIn is for what needs no privileges.
 func (c *Console) mayLogIn(r *http.Request) error {
 	ses, err := c.open(r, "", true)

@@ -1,9 +1,11 @@
 package console
 
 import (
+	"context"
 	"sync"
 	"time"
 
+	"github.com/scree-db/scree/sql-gateway/observe/history"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
@@ -16,7 +18,7 @@ const (
 	dayMax = 24 * 60
 )
 
-// point is what happened in an interval. Times are milliseconds.
+// point describes an interval. Times are milliseconds.
 type point struct {
 	At        int64   `json:"at"` // the end, in milliseconds since 1970
 	Queries   float64 `json:"qps"`
@@ -26,10 +28,11 @@ type point struct {
 	P99       float64 `json:"p99"`
 	Connected int     `json:"connected"`
 	Running   int     `json:"running"`
+	Longest   float64 `json:"longest"` // at least
 }
 
-// history looks at the load again and again, so that a page that is opened has a past to show.
-type history struct {
+// recent reads the load again and again, so that a page that is opened has a past to show.
+type recent struct {
 	server  Server
 	traffic *insight.Traffic
 	heat    heat
@@ -47,21 +50,23 @@ type mark struct {
 	load insight.Load
 }
 
-func newHistory(s Server, t *insight.Traffic) *history {
-	h := &history{server: s, traffic: t, stop: make(chan struct{}), done: make(chan struct{})}
+func newRecent(s Server, t *insight.Traffic) *recent {
+	h := &recent{server: s, traffic: t, stop: make(chan struct{}), done: make(chan struct{})}
 	go h.run()
 	return h
 }
 
-func (h *history) close() {
+func (h *recent) close() {
 	close(h.stop)
 	<-h.done
 }
 
-func (h *history) run() {
+func (h *recent) run() {
 	defer close(h.done)
 	ticker := time.NewTicker(historyStep)
 	defer ticker.Stop()
+	h.restore(&h.list, historyMax, historyMax*historyStep, history.FineStep)
+	h.restore(&h.day, dayMax, dayMax*time.Minute, history.MinuteStep)
 	first, _, _ := h.server.Load()
 	last := mark{time.Now(), first}
 	begun := last // of the minute
@@ -84,17 +89,39 @@ func (h *history) run() {
 	}
 }
 
+// restoreTimeout bounds the time for which restore can delay close.
+const restoreTimeout = 5 * time.Second
+
+// restore fills a list with the time before the process started. The page Activity reports what cannot be read.
+func (h *recent) restore(list *[]point, most int, span time.Duration, step int64) {
+	ctx, cancel := context.WithTimeout(context.Background(), restoreTimeout)
+	defer cancel()
+	now := time.Now()
+	period := history.Period{Begin: now.Add(-span).Unix(), End: now.Unix()}
+	x, _ := h.server.History().Read(ctx, history.Query{Part: history.Metrics, Period: period, Step: step})
+	for _, f := range x.Frames {
+		if m := f.Metrics; m[history.StatementRate].Count > 0 {
+			ms := func(name string) float64 { return 1000 * m[name].Mean() }
+			h.add(list, most, point{
+				At: 1000 * min(f.End, period.End), Queries: m[history.StatementRate].Mean(), Errors: m[history.ErrorRate].Mean(),
+				P50: ms(history.LatencyP50), P95: ms(history.LatencyP95), P99: ms(history.LatencyP99),
+				Longest: 1000 * m[history.Longest].Max, Connected: int(m[history.Connections].Max), Running: int(m[history.Running].Max),
+			})
+		}
+	}
+}
+
 func newPoint(from, to mark, connected, running int) point {
 	done := to.load.Since(from.load)
 	ms := func(q float64) float64 { return float64(done.Quantile(q).Microseconds()) / 1000 }
 	seconds := max(to.at.Sub(from.at).Seconds(), 1e-3)
 	return point{
 		At: to.at.UnixMilli(), Queries: float64(done.Count) / seconds, Errors: float64(done.Errors) / seconds,
-		P50: ms(0.5), P95: ms(0.95), P99: ms(0.99), Connected: connected, Running: running,
+		Longest: ms(1) / 2, P50: ms(0.5), P95: ms(0.95), P99: ms(0.99), Connected: connected, Running: running,
 	}
 }
 
-func (h *history) add(list *[]point, most int, p point) {
+func (h *recent) add(list *[]point, most int, p point) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if len(*list) == most {
@@ -104,7 +131,7 @@ func (h *history) add(list *[]point, most int, p point) {
 }
 
 // points are those of the last ten minutes; of an hour or a day by minutes.
-func (h *history) points(period string) []point {
+func (h *recent) points(period string) []point {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	switch period {

@@ -84,14 +84,11 @@ func (c *Console) steer(r *http.Request, s *Scheduling) error {
 	if action == nil {
 		return fmt.Errorf("%w: want pause with name and seconds, resume with name, or evict or admit with store", errBadRequest)
 	}
-	ses, err := c.open(r, "", true)
+	ses, err := c.openAuthorized(r)
 	if err != nil {
 		return err
 	}
 	defer ses.close()
-	if _, err := ses.conn.ExecContext(r.Context(), "DO 0"); err != nil { // fails if the password has expired
-		return err
-	}
 	err = s.Administer(r.Context(), ses.id, description, action)
 	if denied := new(parsermysql.SQLError); errors.As(err, &denied) {
 		problem := &mysql.MySQLError{Number: denied.Code, Message: denied.Message}

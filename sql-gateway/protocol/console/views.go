@@ -4,7 +4,8 @@ import "net/http"
 
 // views are the queries that the page is made of. They show the costliest or the newest first, as many as people look at.
 var views = map[string]string{
-	"cluster": `SELECT TYPE, INSTANCE, STATUS_ADDRESS, VERSION, GIT_HASH, START_TIME, UPTIME FROM information_schema.CLUSTER_INFO`,
+	"cluster": `SELECT TYPE, INSTANCE, STATUS_ADDRESS, VERSION, GIT_HASH, START_TIME, UPTIME, SCREE_VERSION
+		FROM information_schema.CLUSTER_INFO`,
 	"stores": `SELECT STORE_ID, ADDRESS, STORE_STATE_NAME, CAPACITY, AVAILABLE, LEADER_COUNT, REGION_COUNT, REGION_SIZE, UPTIME
 		FROM information_schema.TIKV_STORE_STATUS ORDER BY STORE_ID`,
 	"memory":    `SELECT * FROM information_schema.MEMORY_USAGE`,

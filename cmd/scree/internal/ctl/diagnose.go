@@ -19,6 +19,7 @@ import (
 
 	"github.com/scree-db/scree/internal/setting"
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"
+	"github.com/scree-db/scree/sql-gateway/observe/diagnosis"
 )
 
 // Diagnosis describes an archive of the logs, configuration, metrics and profiles of a cluster. The processes remove secrets from
@@ -32,8 +33,10 @@ type Diagnosis struct {
 	Name string
 	// CPUProfile is the length of the CPU profiles. 0 omits them.
 	CPUProfile time.Duration
-	// LogBytes is how much of the end of each log is collected.
+	// LogBytes is how much of the end of each log is collected. 0 omits the logs, whose errors may quote users' values.
 	LogBytes int64
+	// Activity is the report of the period in question.
+	Activity *diagnosis.Report
 }
 
 // Timeouts of the first request to an instance, and of the others.
@@ -78,6 +81,9 @@ func (d *Diagnosis) Write(ctx context.Context, out io.Writer) (missing []string,
 			c.fetch(ctx, *c.driver, "cluster/"+f[0], f[1])
 		}
 	}
+	c.add("activity.txt", d.Activity.Text(time.UTC))
+	activity, err := json.Marshal(d.Activity)
+	c.record("activity.json", activity, err)
 	slices.Sort(c.missing)
 	c.add("missing.txt", []byte(strings.Join(append(slices.Clone(c.missing), ""), "\n")))
 	if len(c.processes) == 0 {
@@ -118,7 +124,7 @@ func (c *collector) collect(ctx context.Context, in instances.Instance) {
 		c.add(dir+"process.txt", []byte("The log and the profiles of this process are in "+directoryOf(first)+".\n"))
 		return
 	}
-	if c.fetch(ctx, in, dir+"scree.log", fmt.Sprintf("/debug/log?bytes=%d", c.LogBytes)) != nil {
+	if c.LogBytes > 0 && c.fetch(ctx, in, dir+"scree.log", fmt.Sprintf("/debug/log?bytes=%d", c.LogBytes)) != nil {
 		crash, err := c.get(ctx, in, fmt.Sprintf("/debug/log?crash=1&bytes=%d", c.LogBytes))
 		if err != nil || len(crash) > 0 {
 			c.record(dir+"scree-crash.log", crash, err)

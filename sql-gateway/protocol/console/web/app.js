@@ -2,7 +2,10 @@
 import { el } from "./dom.js";
 import { overview } from "./overview.js";
 import { editor } from "./editor.js";
-import { statements, slow, running, jobs, matviews } from "./lists.js";
+import { activity } from "./activity.js";
+import { statements } from "./statements.js";
+import { slow } from "./slow.js";
+import { running, jobs, matviews } from "./lists.js";
 import { regions } from "./regions.js";
 import { columnar } from "./columnar.js";
 import { scheduling } from "./scheduling.js";
@@ -10,6 +13,7 @@ import { scheduling } from "./scheduling.js";
 // A part builds its elements and has them filled by refresh, every so many seconds; 0 is once. One that is kept stays as it was left.
 const parts = {
   overview: { make: overview, every: 2 },
+  activity: { make: activity, every: 0 },
   sql: { make: editor, every: 0, kept: true },
   statements: { make: statements, every: 0 },
   slow: { make: slow, every: 0 },
@@ -49,7 +53,7 @@ async function show() {
 // keep fills the part now, and again as long as it is shown. A tab that nobody looks at asks nothing.
 async function keep(mine, refresh, every) {
   try {
-    if (!document.hidden) await refresh();
+    if (!document.hidden || !every) await refresh();
     if (mine === turn) tell(every ? "live" : "");
   } catch (err) {
     if (mine === turn) tell(err instanceof TypeError ? "the gateway does not answer" : err.message, true);

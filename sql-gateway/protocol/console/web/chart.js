@@ -100,7 +100,7 @@ const text = (x, y, content, anchor, name) => svg("text", { x, y, "text-anchor":
 const short = (label) => (String(label).length > 16 ? `${String(label).slice(0, 15)}…` : String(label));
 
 // ticks are round values that span a range: two to five steps.
-function ticks(low, high) {
+export function ticks(low, high) {
   if (high === low) high = low + 1;
   const rough = (high - low) / 4;
   const unit = 10 ** Math.floor(Math.log10(rough));

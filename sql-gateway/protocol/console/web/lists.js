@@ -1,10 +1,10 @@
 import { view, post } from "./api.js";
 import { el, grid, count, duration, bytes } from "./dom.js";
-import { planText } from "./plan.js";
 
 // list is a part that consists of one table, with what is asked for behind it. filtered says in which columns the database and the text are that
-// rows are chosen by.
-function list(title, about, name, make, filtered) {
+// rows are chosen by. source names a view, or is a function that returns {rows, warnings}.
+export function list(title, about, source, make, filtered, controls) {
+  const notes = el("div");
   const out = el("div");
   let rows = [];
   const db = el("select", { "aria-label": "Database", change: draw });
@@ -15,7 +15,9 @@ function list(title, about, name, make, filtered) {
     out.replaceChildren(make(filtered ? rows.filter(fits) : rows, refresh));
   }
   async function refresh() {
-    rows = await view(name);
+    const found = typeof source === "string" ? { rows: await view(source) } : await source();
+    rows = found.rows;
+    notes.replaceChildren(...(found.warnings || []).map((text) => el("p.warning", text)));
     if (filtered) {
       const [now, names] = [db.value, new Set(rows.map((r) => r[filtered.db]).filter(Boolean))];
       db.replaceChildren(el("option", { value: "" }, "all databases"), ...[...names].sort().map((n) => el("option", n)));
@@ -24,56 +26,15 @@ function list(title, about, name, make, filtered) {
     draw();
   }
   const again = el("button.act.small", { type: "button", click: refresh }, "Refresh");
-  return { nodes: [el("h1", title), el("section.card", el("div.bar", el("span.soft", about), el("span.push"), filtered && [db, text], again), el("br"), out)], refresh };
+  return { nodes: [el("div.bar.title", el("h1", title), controls), notes, el("section.card", el("div.bar", el("span.soft", about), el("span.push"), filtered && [db, text], again), el("br"), out)], refresh };
 }
 
 const one = (text) => (text || "").replace(/\s+/g, " ");
 
 // telling leaves out long lists behind SELECT: what follows them tells statements apart.
-const telling = (text) => one(text).replace(/^(select )(.{24,}?)( from )/i, (all, select, list, from) => `${select}${list.slice(0, 16)}…${from}`);
-
-function details(sql, planned, ...facts) {
-  return el("div", el("p.soft", facts.filter(Boolean).join(" · ")), el("pre", sql), planned ? [el("br"), planText(planned)] : null);
-}
-
-const ns = (n) => duration(n / 1e6);
-
-export function statements() {
-  return list("Statements", "What this gateway has executed since it started, by kind: literals are taken out. The costliest come first.", "statements", (rows) => {
-    const total = rows.reduce((sum, r) => sum + Number(r.SUM_LATENCY), 0) || 1;
-    return grid(rows, [
-      { name: "Statement", get: (r) => telling(r.DIGEST_TEXT), clip: true },
-      { name: "Database", get: (r) => r.SCHEMA_NAME || "" },
-      { name: "Times", get: (r) => Number(r.EXEC_COUNT), num: true, show: (r) => count(r.EXEC_COUNT) },
-      { name: "Failed", get: (r) => Number(r.SUM_ERRORS), num: true, show: (r) => (r.SUM_ERRORS > 0 ? el("span.bad", count(r.SUM_ERRORS)) : "") },
-      { name: "Mean", get: (r) => Number(r.AVG_LATENCY), num: true, show: (r) => ns(r.AVG_LATENCY) },
-      { name: "Longest", get: (r) => Number(r.MAX_LATENCY), num: true, show: (r) => ns(r.MAX_LATENCY) },
-      { name: "All", get: (r) => Number(r.SUM_LATENCY), num: true, show: (r) => ns(r.SUM_LATENCY) },
-      { name: "Share", get: (r) => Number(r.SUM_LATENCY), num: true, show: (r) => `${((r.SUM_LATENCY / total) * 100).toFixed(1)} %` },
-      { name: "Keys read", get: (r) => Number(r.AVG_TOTAL_KEYS), num: true, show: (r) => count(r.AVG_TOTAL_KEYS) },
-      { name: "Memory", get: (r) => Number(r.MAX_MEM), num: true, show: (r) => (r.MAX_MEM > 0 ? bytes(r.MAX_MEM) : "") },
-    ], (r) => details(r.QUERY_SAMPLE_TEXT, r.PLAN, `digest ${r.DIGEST.slice(0, 16)}`, `last seen ${r.LAST_SEEN}`,
-      `${count(r.AVG_RESULT_ROWS)} rows returned`, Number(r.AVG_AFFECTED_ROWS) ? `${count(r.AVG_AFFECTED_ROWS)} changed` : "", "the slowest of its kind:"));
-  }, { db: "SCHEMA_NAME", text: "DIGEST_TEXT" });
-}
+export const telling = (text) => one(text).replace(/^(select )(.{24,}?)( from )/i, (all, select, list, from) => `${select}${list.slice(0, 16)}…${from}`);
 
 const seconds = (s) => duration(s * 1000);
-
-export function slow() {
-  return list("Slow queries", "From the slow log, the newest first. SET GLOBAL long_query_time says what is slow.", "slow", (rows) =>
-    grid(rows, [
-      { name: "Ended", get: (r) => r.TIME, show: (r) => el("span.mono", r.TIME.slice(0, 19)) },
-      { name: "Statement", get: (r) => telling(r.QUERY), clip: true },
-      { name: "Database", get: (r) => r.DB || "" },
-      { name: "User", get: (r) => r.USER },
-      { name: "Time", get: (r) => Number(r.QUERY_TIME), num: true, show: (r) => seconds(r.QUERY_TIME) },
-      { name: "In stores", get: (r) => Number(r.PROCESS_TIME), num: true, show: (r) => (r.PROCESS_TIME > 0 ? seconds(r.PROCESS_TIME) : "") },
-      { name: "Keys read", get: (r) => Number(r.TOTAL_KEYS), num: true, show: (r) => count(r.TOTAL_KEYS) },
-      { name: "Memory", get: (r) => Number(r.MEM_MAX), num: true, show: (r) => (r.MEM_MAX > 0 ? bytes(r.MEM_MAX) : "") },
-      { name: "Outcome", get: (r) => r.SUCC, show: (r) => (r.SUCC === "1" ? el("span.pill.good", "done") : el("span.pill.bad", "failed")) },
-    ], (r) => details(r.QUERY, r.PLAN, `connection ${r.CONN_ID} from ${r.HOST}`, `parsed in ${seconds(r.PARSE_TIME)}`, `planned in ${seconds(r.COMPILE_TIME)}`,
-      `${r.COP_TASKS} requests to stores`, `${count(r.ROWS_SENT)} rows returned`)), { db: "DB", text: "QUERY" });
-}
 
 export function running() {
   return list("Running", "Connections of this gateway and what they do.", "running", (rows, refresh) =>

@@ -37,7 +37,7 @@ function tiles(load, memory) {
     el("section.card", el("h2", title), el("div.big", big, small && el("small", small)), drawn.length ? (load.length > 1 ? chart({ labels, places, axis, series: drawn, format }) : el("div.empty", "No past to show yet.")) : null);
   return [
     tile("Statements a second", count(last.qps), last.errors ? `${count(last.errors)} failed` : "", count, series("all", "qps"), series("failed", "errors")),
-    tile("Latency", last.qps ? duration(last.p95) : "–", last.qps ? `p95 · p50 ${duration(last.p50)}` : "no statements now", duration, series("p95", "p95"), series("p50", "p50"), series("p99", "p99")),
+    tile("Latency", last.qps ? duration(last.p95) : "–", last.qps ? `p95 · p50 ${duration(last.p50)}` : "no statements now", duration, series("p95", "p95"), series("p50", "p50"), series("p99", "p99"), series("longest", "longest")),
     tile("Connections", count(last.connected), `${count(last.running)} running`, count, series("all", "connected"), series("running", "running")),
     tile("Memory of queries", bytes(memory?.QUERY_MEMORY_CURRENT), `at most ${bytes(memory?.QUERY_MEMORY_MAX)} · process ${bytes(memory?.MEMORY_TOTAL)}`),
   ];
@@ -91,7 +91,7 @@ function memberGrid(rows) {
     { name: "Role", get: (r) => roles[r.TYPE] || r.TYPE },
     { name: "Address", get: (r) => r.INSTANCE },
     { name: "Status", get: (r) => r.STATUS_ADDRESS },
-    { name: "Version", get: (r) => r.VERSION },
+    { name: "Version", get: (r) => r.SCREE_VERSION },
     { name: "Started", get: (r) => (r.START_TIME || "").replace("T", " ").slice(0, 19) },
     { name: "Up for", get: (r) => r.UPTIME },
   ]);
