@@ -29,7 +29,7 @@ type BindingKey struct {
 // alias in lower case, followed by #2, #3 and so on if earlier references have the same alias.
 type Outline struct {
 	Tables []OutlineTable `json:"tables"`
-	// Joins has the table references on both sides of each join, innermost first.
+	// Joins has the table references on the build side and on the probe side of each join, innermost first.
 	Joins [][2][]string `json:"joins,omitempty"`
 }
 

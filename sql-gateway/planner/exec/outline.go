@@ -96,6 +96,9 @@ func (o *outliner) addJoin(j *physical.Join) []string {
 			t.Join = schema.ProbeSide
 		}
 	}
+	if !j.BuildLeft {
+		sides[0], sides[1] = sides[1], sides[0]
+	}
 	if len(sides[0]) > 0 && len(sides[1]) > 0 {
 		o.Joins = append(o.Joins, sides)
 	}

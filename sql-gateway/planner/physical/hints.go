@@ -25,6 +25,11 @@ func (pl *Planner) wantsHash(n *logical.Join) bool {
 // buildsLeft reports whether the left side is the build side of a hash join. cheaper is the cost-based choice, which hints
 // override.
 func (pl *Planner) buildsLeft(n *logical.Join, cheaper bool) bool {
+	if pl.hints.IsPinned() {
+		if side, builds := pl.hints.PinnedJoin(n.Left.Columns(), n.Right.Columns()); side != nil {
+			return builds
+		}
+	}
 	switch {
 	case pl.hints.For(logical.HintBuild, n.Left), pl.hints.For(logical.HintProbe, n.Right):
 		return true

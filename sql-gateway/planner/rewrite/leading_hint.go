@@ -12,7 +12,7 @@ func (g *joinGroup) applyLeadingHint(sets []*joinSet) []*joinSet {
 	if g.b.Hints == nil {
 		return nil
 	}
-	if len(g.b.Hints.Tree) > 0 {
+	if g.b.Hints.IsPinned() {
 		return g.applyPinnedTree(sets)
 	}
 	for _, order := range g.b.Hints.Leading {

@@ -1,7 +1,9 @@
 package rewrite
 
 import (
+	"maps"
 	"math"
+	"slices"
 
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -38,11 +40,42 @@ func (r *Rewriter) pushSemiJoin(n *logical.Join) logical.Node {
 	if len(used) == 0 {
 		return nil
 	}
-	out, ok := r.attachSemiJoin(n.Left, n, used, r.largestTableRows(n.Left)/semiJoinPushdownRatio, false)
+	out, ok := r.attachSemiJoin(n.Left, n, used, r.semiJoinTargetRows(n, used), false)
 	if !ok {
 		return nil
 	}
 	return out
+}
+
+// semiJoinTargetRows returns the size up to which a table receives the semi join n. A pinned plan decides regardless of sizes.
+func (r *Rewriter) semiJoinTargetRows(n *logical.Join, used scalar.ColumnSet) float64 {
+	if r.Hints.IsPinned() {
+		side, _ := r.Hints.PinnedJoin(slices.Collect(maps.Keys(used)), n.Right.Columns())
+		if tables := countScansIn(n.Left, side); tables == 1 {
+			return math.Inf(1)
+		} else if tables > 1 {
+			return -1
+		}
+	}
+	return r.largestTableRows(n.Left) / semiJoinPushdownRatio
+}
+
+// countScansIn returns the number of scans that contribute rows to n and have one of the columns.
+func countScansIn(n logical.Node, cols scalar.ColumnSet) (count int) {
+	switch n := n.(type) {
+	case *logical.Scan:
+		if overlap(cols, scalar.SetOf(n.Cols)) {
+			return 1
+		}
+	case *logical.Join:
+		if !n.Kind.RightColumns() {
+			return countScansIn(n.Left, cols)
+		}
+	}
+	for _, in := range n.Inputs() {
+		count += countScansIn(in, cols)
+	}
+	return count
 }
 
 // attachSemiJoin places semi on the scan in n that produces all columns in used, and returns the new plan. The scan's table must
