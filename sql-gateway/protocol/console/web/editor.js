@@ -130,7 +130,7 @@ export function editor() {
       el("div.bench",
         el("aside", panel("Tables", innerWidth > 800, side.node, el("div.bar", button("Import a file", () => picker.click(), "wide"), picker)), panel("Saved", false, kept.saved), panel("History", false, kept.history)),
         el("div",
-          el("section.card", area.node, el("div.bar", button("Run", () => run(""), "first"), button("Explain", () => run("EXPLAIN FORMAT='row' ")), button("Explain analyze", () => run("EXPLAIN ANALYZE FORMAT='row' ")), cancel, db, limit, button("Save", save), button("Link", link), note)),
+          el("section.card", area.node, el("div.bar", button("Run", () => run(""), "first"), button("Explain", () => run("EXPLAIN FORMAT='named' ")), button("Explain analyze", () => run("EXPLAIN ANALYZE FORMAT='named' ")), cancel, db, limit, button("Save", save), button("Link", link), note)),
           files, out)),
     ],
     // shown takes over the statements of a link: they are not run.
