@@ -28,7 +28,7 @@ func (w *memberWatch) poll(ctx context.Context) {
 	if w.failures++; err == nil && leader != nil {
 		w.failures = 0
 	}
-	w.leaderless.set(w.History, w.failures > 1,
+	w.leaderless.set(w.History, history.Fault, w.failures > 1,
 		"The process reaches no leading placement driver.", "The process reaches a leading placement driver again.")
 	own, led := w.Cluster.PDAddr(), w.leads
 	w.leads = slices.ContainsFunc(leader.GetClientUrls(), func(url string) bool { return strings.HasSuffix(url, "://"+own) })
@@ -48,7 +48,7 @@ func (w *memberWatch) poll(ctx context.Context) {
 		if w.silent[s.ID] == nil {
 			w.silent[s.ID] = new(condition)
 		}
-		w.silent[s.ID].set(w.History, s.StateName == "Disconnected" || s.StateName == "Down",
+		w.silent[s.ID].set(w.History, history.Fault, s.StateName == "Disconnected" || s.StateName == "Down",
 			"Store %d at %s is down or unreachable.", "Store %d at %s is up again.", s.ID, s.Address)
 	}
 }

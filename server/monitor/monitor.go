@@ -56,11 +56,11 @@ type condition struct{ since time.Time } // of its last event; zero while there 
 const repeatAfter = time.Minute
 
 // set records the beginning or the end of a fault. Both formats take args.
-func (c *condition) set(h *history.Recorder, faulty bool, begins, ends string, args ...any) {
+func (c *condition) set(h *history.Recorder, kind history.EventKind, faulty bool, begins, ends string, args ...any) {
 	switch {
 	case faulty && time.Since(c.since) >= repeatAfter:
 		c.since = time.Now()
-		h.Event(history.Fault, begins, args...)
+		h.Event(kind, begins, args...)
 	case !faulty && !c.since.IsZero():
 		c.since = time.Time{}
 		h.Event(history.Recovery, ends, args...)
@@ -95,5 +95,5 @@ func (w *processWatch) poll() {
 	if elapsed >= pauseMin {
 		h.Event(history.Fault, "The process did not run for the last %s: it or its machine was paused.", elapsed.Round(time.Second))
 	}
-	w.starved.set(h, overload.Factor() > 1, "The process lacks CPU time.", "The process has enough CPU time again.")
+	w.starved.set(h, history.Pressure, overload.Factor() > 1, "The process lacks CPU time.", "The process has enough CPU time again.")
 }

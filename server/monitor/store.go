@@ -3,6 +3,7 @@ package monitor
 import (
 	"fmt"
 
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/sql-gateway/observe/history"
@@ -18,8 +19,10 @@ type diskWatch struct {
 
 func (w *diskWatch) poll() {
 	health, name := w.store.Health(), nameOf(w.store)
-	w.hangs.set(w.History, health.SlowScore == raftstore.SlowScoreMax, "The disk of %s hangs.", "The disk of %s responds again.", name)
-	w.full.set(w.History, health.DiskFull, "The disk of %s is full.", "The disk of %s has free space again.", name)
+	w.hangs.set(w.History, history.Fault, health.SlowScore == raftstore.SlowScoreMax,
+		"The disk of %s hangs.", "The disk of %s responds again.", name)
+	w.full.set(w.History, history.Fault, health.DiskFull,
+		"The disk of %s is full.", "The disk of %s has free space again.", name)
 }
 
 // slowSyncSeconds is the mean time of a sync from which a disk counts as slow.
@@ -45,9 +48,10 @@ func (w *storeWatch) poll() {
 	if syncs := v.LogSyncs - w.last.LogSyncs; syncs > 0 {
 		mean := (v.LogSyncSeconds - w.last.LogSyncSeconds) / float64(syncs)
 		h.Metric(history.LogSync, mean)
-		w.slow.set(h, mean >= slowSyncSeconds, "The disk of %s is slow to sync.", "The disk of %s syncs quickly again.", name)
+		w.slow.set(h, history.Pressure, mean >= slowSyncSeconds*float64(overload.Factor()), // a sync also waits for a CPU
+			"The disk of %s is slow to sync.", "The disk of %s syncs quickly again.", name)
 	}
-	w.stalled.set(h, v.WriteStalls > w.last.WriteStalls,
+	w.stalled.set(h, history.Pressure, v.WriteStalls > w.last.WriteStalls,
 		"Writes to %s stall, because flushes or compactions are behind.", "Writes to %s no longer stall.", name)
 	w.recordRegions(v.Regions)
 	w.last, w.last.Regions = v, nil

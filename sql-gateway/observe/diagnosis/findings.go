@@ -14,7 +14,7 @@ import (
 // Finding is a likely cause of slowness.
 type Finding struct {
 	history.Period
-	Kind string `json:"kind"` // "fault", "plan change", "heavy statement" or a wait state
+	Kind string `json:"kind"` // "fault", "pressure", "plan change", "heavy statement" or a wait state
 	Text string `json:"text"`
 	// Statement is the ID of the statement that is affected most, if there is one.
 	Statement string `json:"statement,omitempty"`
@@ -32,14 +32,15 @@ const (
 	briefMax = 20 * time.Millisecond
 )
 
-// find returns the faults by time, then the findings that name a session or a statement, and then the waits, which are often
-// their consequences.
+// find returns the faults by time, then the findings that name a session or a statement, and then pressure and waits, which
+// are often their consequences.
 func (r *Report) find() []Finding {
 	byCost := func(list []Finding) []Finding {
 		return slices.SortedStableFunc(slices.Values(list), func(a, b Finding) int { return cmp.Compare(b.cost, a.cost) })
 	}
-	all := append(byCost(append(r.findBlockers(), r.findStatements()...)), byCost(r.findWaits())...)
-	found, counts := r.findFaults(), map[string]int{}
+	causes := byCost(append(r.findBlockers(), r.findStatements()...))
+	all := slices.Concat(causes, r.findEvents(history.Pressure), byCost(r.findWaits()))
+	found, counts := r.findEvents(history.Fault), map[string]int{}
 	for _, f := range all {
 		if counts[f.Kind]++; counts[f.Kind] <= findingsOfKind {
 			found = append(found, f)
@@ -48,10 +49,10 @@ func (r *Report) find() []Finding {
 	return found
 }
 
-// findFaults reports a fault that recurs once.
-func (r *Report) findFaults() (found []Finding) {
+// findEvents reports the events of a kind, and those that recur only once.
+func (r *Report) findEvents(kind history.EventKind) (found []Finding) {
 	for _, e := range r.Events {
-		if e.Kind != history.Fault {
+		if e.Kind != kind {
 			continue
 		}
 		f := Finding{Period: history.Period{Begin: e.At / 1000, End: e.At/1000 + 1}, Kind: string(e.Kind)}
@@ -67,7 +68,11 @@ func (r *Report) findFaults() (found []Finding) {
 
 func (r *Report) findBlockers() (found []Finding) {
 	for _, b := range r.Blockers {
-		if cost := b.weight(); cost >= costMin {
+		// The first samples of a wait may precede the answer of the holder's gateway.
+		namedLater := b.Lock.Connection == 0 && slices.ContainsFunc(r.Blockers, func(o *Blocker) bool {
+			return o.Lock.DB == b.Lock.DB && o.Lock.Table == b.Lock.Table && o.weight() > b.weight()
+		})
+		if cost := b.weight(); cost >= costMin && !namedLater {
 			text := fmt.Sprintf("Statements waited %s in all. %s", formatTime(cost), b.Lock)
 			found = append(found, Finding{b.Period, b.Load.Greatest().String(), text, greatest(b.Statements), cost})
 		}

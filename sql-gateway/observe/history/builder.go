@@ -74,7 +74,7 @@ func (b *builder) foldEvents() {
 		return
 	}
 	slices.SortStableFunc(b.events, CompareEvents)
-	kinds := map[EventKind]int{Election: 1, Setting: 2, Admin: 3, DDL: 3, Omitted: 10}
+	kinds := map[EventKind]int{Election: 1, Pressure: 1, Setting: 2, Admin: 3, DDL: 3, Omitted: 10}
 	rank, seen := map[Event]int{}, map[string]bool{}
 	for _, e := range b.events {
 		if rank[e] = kinds[e.Kind]; seen[e.Text] {

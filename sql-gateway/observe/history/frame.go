@@ -116,6 +116,8 @@ const (
 	Setting  EventKind = "setting"
 	DDL      EventKind = "ddl"
 	Admin    EventKind = "admin"
+	// Pressure is a shortage of CPU time or disk speed. Unlike a fault, it is often the consequence of a load.
+	Pressure EventKind = "pressure"
 	// Omitted marks the time from which a window lacks some events, because it had too many.
 	Omitted EventKind = "omitted"
 )

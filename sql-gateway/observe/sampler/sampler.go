@@ -40,6 +40,8 @@ type Sampler struct {
 	measured time.Time
 	load     insight.Load
 	longest  time.Duration // of the statements that were seen since
+	// longestBefore is its previous value. A statement may have ended without another sample.
+	longestBefore time.Duration
 }
 
 // Run samples until ctx ends. Each sample stands for the time since the previous one.
@@ -88,11 +90,15 @@ func (s *Sampler) measure(now time.Time) {
 	h.Metric(history.ErrorRate, float64(done.Errors)/seconds)
 	h.Metric(history.Connections, float64(connected))
 	h.Metric(history.Running, float64(running))
-	h.Metric(history.Longest, max(s.longest, done.Quantile(1)/2).Seconds()) // the lower bound of the last bucket
-	if done.Count > 0 {
-		h.Metric(history.LatencyP50, done.Quantile(0.5).Seconds())
-		h.Metric(history.LatencyP95, done.Quantile(0.95).Seconds())
-		h.Metric(history.LatencyP99, done.Quantile(0.99).Seconds())
+	longest := max(s.longest, done.Quantile(1)/2) // the lower bound of the last bucket
+	quantile := func(q float64) float64 {         // the buckets are wider than the sampling interval
+		return min(done.Quantile(q), max(longest, s.longestBefore)+interval).Seconds()
 	}
-	s.measured, s.load, s.longest = now, load, 0
+	h.Metric(history.Longest, longest.Seconds())
+	if done.Count > 0 {
+		h.Metric(history.LatencyP50, quantile(0.5))
+		h.Metric(history.LatencyP95, quantile(0.95))
+		h.Metric(history.LatencyP99, quantile(0.99))
+	}
+	s.measured, s.load, s.longestBefore, s.longest = now, load, s.longest, 0
 }

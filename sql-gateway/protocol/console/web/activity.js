@@ -89,7 +89,7 @@ const eventColumns = [
 ];
 
 const seconds = (s) => duration(1000 * s);
-const size = (n) => bytes(Math.round(n));
+const size = (n) => bytes(Number(n.toFixed(1)));
 
 // The charts: title, metric, format, and whether a step shows its maximum instead of its mean.
 const charts = [

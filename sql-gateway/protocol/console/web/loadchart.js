@@ -57,6 +57,7 @@ export function loadChart(report, choose) {
 
   new ResizeObserver(([entry]) => {
     width = Math.round(entry.contentRect.width);
+    if (width <= left + right) return; // also when the chart is removed
     canvas.replaceChildren(svg("svg", { width, height }, ...axes(), ...states.map((_, i) => area(i)), selection, ...[...events].map(marker)));
     mark(marked);
   }).observe(canvas);
