@@ -10,20 +10,20 @@ import (
 func TestBindings(t *testing.T) {
 	parallel(t)
 	root := mustLogin(t, serverOf(t), "root", "", "test")
-	execAll(t, root, "create table t (id int primary key, a int, b int, key ka (a), key kb (b))", "create user app",
+	runAll(t, root, "create table t (id int primary key, a int, b int, key ka (a), key kb (b))", "create user app",
 		"grant all on test.* to app", "insert into t select generate_series, generate_series, 1 from generate_series(1, 500)",
 		"analyze table t", "create database other", "create table other.t like t")
 	app := mustLogin(t, secondGateway(t), "app", "", "test")
 	const query = "select id from t where a = 7 and b = 1"
 	require.Equal(t, "7", queryString(t, root, query))
-	execAll(t, root, "set @plan = (select max(plan_digest) "+
+	runAll(t, root, "set @plan = (select max(plan_digest) "+
 		"from information_schema.cluster_statement_history where plan like '%:ka(%')")
 	prepared, err := app.PrepareContext(t.Context(), "SELECT id FROM t WHERE a = ? AND b = ?")
 	require.NoError(t, err)
 	defer prepared.Close()
 	requireIndex := func(index, bound string) {
 		t.Helper()
-		execAll(t, root, "truncate performance_schema.table_io_waits_summary_by_index_usage")
+		runAll(t, root, "truncate performance_schema.table_io_waits_summary_by_index_usage")
 		for a := 1; a <= 3; a++ {
 			var id int
 			require.Equal(t, "7", queryString(t, app, query))
@@ -35,24 +35,26 @@ func TestBindings(t *testing.T) {
 			from performance_schema.table_io_waits_summary_by_index_usage where count_fetch > 0`))
 	}
 	requireIndex("ka", "0")
-	execAll(t, root, "create global binding for "+query+" using select id from t force index (kb) where a = 1 and b = 1")
+	runAll(t, root, "create global binding for "+query+" using select id from t force index (kb) where a = 1 and b = 1")
 	requireIndex("kb", "1")
-	execAll(t, app, "set tidb_use_plan_baselines = off")
+	runAll(t, app, "set tidb_use_plan_baselines = off")
 	requireIndex("ka", "0")
-	execAll(t, app, "set tidb_use_plan_baselines = on")
-	third, _, _, _ := startLoggingGateway(t)
+	runAll(t, app, "set tidb_use_plan_baselines = on")
+	cfg := serverOf(t).cfg
+	cfg.GatewayID = "third"
+	third := startGateway(t, cfg)
 	require.Contains(t, queryString(t, mustLogin(t, third, "app", "", "test"), "explain format=tree "+query), "kb")
-	execAll(t, root, "use other", query)
+	runAll(t, root, "use other", query)
 	require.Equal(t, "0", queryString(t, root, "select @@last_plan_from_binding"))
-	execAll(t, root, "create global binding from history using plan digest @plan", "use test")
+	runAll(t, root, "create global binding from history using plan digest @plan", "use test")
 	requireIndex("ka", "1")
-	execAll(t, root, "alter table t alter index ka invisible", query)
+	runAll(t, root, "alter table t alter index ka invisible", query)
 	require.Contains(t, firstWarning(t, root), "has no key 'ka'")
 	refused(t, root, 1176, "index ka of test.t", "create global binding from history using plan digest @plan")
-	execAll(t, root, "alter table t alter index ka visible", "drop global binding for "+query)
+	runAll(t, root, "alter table t alter index ka visible", "drop global binding for "+query)
 	requireIndex("ka", "0")
 
-	execAll(t, root, "create global binding using update /*+ use_index(t, kb) */ test.t set b = 2 where a = 1", "use other")
+	runAll(t, root, "create global binding using update /*+ use_index(t, kb) */ test.t set b = 2 where a = 1", "use other")
 	require.Contains(t, queryString(t, root, "explain format=tree update test.t set b = 3 where a = 9"), "kb")
 
 	for _, text := range []string{"create global binding using " + query, "drop global binding for " + query, "show global bindings"} {
@@ -75,7 +77,7 @@ func TestBindings(t *testing.T) {
 func TestWarningsSayWhyAShortcutIsUnused(t *testing.T) {
 	parallel(t)
 	root := mustLogin(t, serverOf(t), "root", "", "test")
-	execAll(t, root, "create table v (id int primary key, e vector(2) not null, f vector(2), vector index near (e))",
+	runAll(t, root, "create table v (id int primary key, e vector(2) not null, f vector(2), vector index near (e))",
 		"create table t (g int, x int)", "create materialized view m as select g, sum(x) from t where x > 0 group by g")
 	const search, hinted = "select id from v order by ", "select /*+ MV_REWRITE(m) */ "
 	for query, want := range map[string]string{
@@ -94,7 +96,7 @@ func TestWarningsSayWhyAShortcutIsUnused(t *testing.T) {
 		hinted + "x from t":                                 "neither GROUP BY nor",
 		hinted + "count(*) from v":                          "the same tables",
 	} {
-		execAll(t, root, query)
+		runAll(t, root, query)
 		require.Regexp(t, want, firstWarning(t, root), query)
 	}
 }

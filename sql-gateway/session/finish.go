@@ -11,7 +11,6 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
@@ -84,7 +83,7 @@ func (e *execution) send(res *result) (err error) {
 	}
 	for ; err == nil; b, err = res.rows.Next(e.ctx) {
 		e.admission.setPaused(true)
-		span := waits.Enter(e.ctx, waits.Client)
+		span := e.enterSending(b)
 		err := e.w.Rows(b)
 		span.Leave()
 		if e.admission.setPaused(false); err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func execAll(t *testing.T, conn *sql.Conn, statements ...string) {
+func runAll(t *testing.T, conn *sql.Conn, statements ...string) {
 	t.Helper()
 	for _, text := range statements {
 		require.NoError(t, tryExec(t, conn, text), text)
@@ -25,7 +25,7 @@ func whileBlocked(t *testing.T, root, waiter *sql.Conn, text string, holder *sql
 	done := make(chan error, 1)
 	go func() { done <- tryExec(t, waiter, text) }()
 	require.Eventually(t, func() bool { return queryString(t, root, seen) == "1" }, time.Minute, 50*time.Millisecond, text)
-	execAll(t, holder, release)
+	runAll(t, holder, release)
 	require.NoError(t, <-done)
 }
 
@@ -35,13 +35,14 @@ func TestLockWaitsNameTheHolder(t *testing.T) {
 	first := serverOf(t)
 	second, _, _, _ := startLoggingGateway(t)
 	root := mustLogin(t, second, "root", "", "test")
-	execAll(t, root, "create table t (id varchar(9) collate utf8mb4_general_ci primary key, n int)", "insert into t values ('Ann', 0)",
+	runAll(t, root, "create table t (id varchar(9) collate utf8mb4_general_ci primary key, n int)", "insert into t values ('Ann', 0)",
 		"create user batch, app, watcher, guest", "grant all on test.* to batch, app", "grant process on *.* to watcher",
 		"grant select (n) on test.t to watcher", "set time_zone = 'Asia/Kolkata'")
 	holder, app := mustLogin(t, first, "batch", "", "test"), mustLogin(t, second, "app", "", "test")
-	execAll(t, root, "set @holder = "+queryString(t, holder, "select connection_id()"))
-	execAll(t, holder, "begin", "update t set n = 4711")
-	whileBlocked(t, root, app, "delete from t where id = 'ann' and n < 0", holder, "commit")
+	runAll(t, root, "set @holder = "+queryString(t, holder, "select connection_id()"))
+	runAll(t, holder, "begin", "update t set n = 4711")
+	whileBlocked(t, root, app, "delete from t where id = 'ann'", holder, "commit")
+	runAll(t, holder, "insert into t values ('Ann', 0)")
 
 	const blocker = "select coalesce(max(concat_ws('|', blocker_user, blocker_statement, locked_table, locked_row)), 'none') " +
 		"from information_schema."
@@ -69,15 +70,16 @@ func TestLockWaitsNameTheHolder(t *testing.T) {
 		refused(t, app, 1227, "PROCESS", "select * from information_schema."+table)
 	}
 
-	execAll(t, holder, "begin", "update t set n = 1")
+	runAll(t, holder, "begin", "update t set n = 1")
+	runAll(t, app, "begin")
 	whileBlocked(t, root, app, "explain analyze select * from t for update", holder, "commit")
 	require.Contains(t, firstWarning(t, app), "held a lock on test.t, row 'Ann'.")
 	require.Regexp(t, `statement:\{total:.*, planning:.*, store:`, queryString(t, app, "explain analyze format=tree select * from t"))
 
-	execAll(t, holder, "begin", "select * from t")
+	runAll(t, holder, "begin", "select * from t")
 	whileBlocked(t, root, app, "alter table t add m int", holder, "commit")
 	require.Equal(t, "batch|select * from `t`|t", queryString(t, root, blocker+"slow_query where query like 'alter%'"))
-	execAll(t, holder, "lock tables t write")
+	runAll(t, holder, "lock tables t write")
 	whileBlocked(t, root, app, "select m from t", holder, "unlock tables")
 }
 

@@ -91,7 +91,6 @@ func (e *execution) plan() (*plan, error) {
 	if node == nil || err != nil {
 		return nil, err
 	}
-	defer waits.Enter(e.ctx, waits.Planning).Leave()
 	cache := e.planCache(node)
 	if e.m.watchPlan != nil {
 		cache = nil // the watch needs a full plan, which a cached point get lacks
@@ -104,6 +103,7 @@ func (e *execution) plan() (*plan, error) {
 		e.countPlan(p.usage)
 		return p, e.checkAdvancedPlan(p)
 	}
+	defer waits.Enter(e.ctx, waits.Planning).Leave() // a hit in the cache is too short to be worth two readings of the clock
 	if query, ok := node.(ast.StmtNode); ok {
 		e.readsViews = isQuery(query)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
 )
@@ -34,6 +35,15 @@ func (e *execution) describeWaits() string {
 		}
 	}
 	return text + "}"
+}
+
+// enterSending opens the span of sending a batch. A small first batch only goes to the connection's buffer, and gets none.
+func (e *execution) enterSending(b column.Batch) waits.Span {
+	const bufferedBytes = 4 << 10
+	if e.w.Sent == 0 && column.Size(b) < bufferedBytes {
+		return waits.Span{}
+	}
+	return waits.Enter(e.ctx, waits.Client)
 }
 
 // clientFile is the file of LOAD DATA LOCAL.
