@@ -25,9 +25,15 @@ type buffer struct {
 	keyOrder
 }
 
+// entry is the only record of a key that a transaction has written or locked.
+//
+// Invariant: lockedSince is set if and only if a store has granted a lock, and grant is nil otherwise.
 type entry struct {
 	key, val []byte
-	op       kvrpcpb.Op // Put, Del, Insert, CheckNotExists; absent: not written
+	// lockedSince is the timestamp after which no other transaction has changed the key, unless a crash has lost the lock.
+	lockedSince uint64
+	grant       *lockGrant // nil if the lock request did not read
+	op          kvrpcpb.Op // Put, Del, Insert, CheckNotExists; absent: not written
 	// locked says how a pessimistic transaction holds the key's lock, or an optimistic one is to take it at Commit even if it does not
 	// write the key. Undoing writes leaves locks.
 	locked lockMode
@@ -224,8 +230,8 @@ func (b *buffer) rollbackTo(sp int) {
 	}
 }
 
-// lock marks a key as locked. What its entry was to check has been checked under the lock.
-func (b *buffer) lock(key []byte, mode lockMode) {
+// lock marks a key as locked, and returns its entry.
+func (b *buffer) lock(key []byte, mode lockMode) *entry {
 	if b.entries == nil && b.spill == nil {
 		room := new(lockingBuffer)
 		b.entries, b.undo, b.sorted, b.replaced = room.entries[:0], room.undo[:0], room.sorted[:0], room.replaced[:0]
@@ -236,6 +242,7 @@ func (b *buffer) lock(key []byte, mode lockMode) {
 		i = int32(len(b.entries) - 1)
 	}
 	b.entries[i].locked = max(b.entries[i].locked, mode)
+	return &b.entries[i]
 }
 
 // checked notes that a key is locked and known not to exist: an insert is a put then.

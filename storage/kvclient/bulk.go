@@ -3,7 +3,6 @@ package kvclient
 import (
 	"bytes"
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
@@ -30,6 +29,7 @@ type bulk struct {
 	err        error              // why a flush failed: the transaction cannot go on
 
 	keys     int      // in all generations
+	locks    int      // those of keys that leave a lock
 	span     KeyRange // from the least to the greatest key of all generations
 	primary  []byte   // nil: no lock was asked for yet
 	stopBeat func()   // ends the heartbeat; nil while the primary's lock is not there
@@ -145,37 +145,23 @@ func (b *bulk) batchGet(ctx context.Context, keys [][]byte, found map[string][]b
 	return rest, nil
 }
 
-// commit sends what is left and makes the commit point.
-func (b *bulk) commit(ctx context.Context) error {
-	t := b.t
-	err := t.Flush(ctx)
+// prewrite implements mutationSource. It flushes the last generation.
+func (b *bulk) prewrite(ctx context.Context, cm *committer) error {
+	err := b.t.Flush(ctx)
 	if err == nil {
 		err = b.await()
 	}
-	if err != nil {
-		b.rollback()
-		return err
-	}
-	if b.primary == nil {
-		return nil // there was nothing but to check
-	}
-	cm := &committer{c: t.c, startTS: t.startTS, fence: t.fence, primary: b.primary, reads: t.readsToValidate()}
-	commitTS, err := cm.commitPrimary(ctx, t.c.newBackoff(t.c.opts.WriteBudget))
-	if err != nil {
-		commitTS, err = cm.outcome(ctx, err)
-	}
-	var unknown *UndeterminedError
-	switch {
-	case err == nil:
-		b.stop()
-		b.resolveLater(commitTS)
-	case errors.As(err, &unknown):
-		b.stop()
-	default:
-		b.rollback()
-	}
+	cm.primary, cm.keys, cm.locks = b.primary, b.keys, b.locks
 	return err
 }
+
+func (b *bulk) commitLocks(ctx context.Context, cm *committer, commitTS uint64) error {
+	return cm.c.resolveSpan(ctx, cm.startTS, commitTS, b.span)
+}
+
+func (b *bulk) rollbackLocks(ctx context.Context, _ *committer) error { return b.removeLocks(ctx) }
+
+func (*bulk) inBackground(cm *committer, f func(context.Context) error) { cm.c.cleanUp(cm.startTS, f) }
 
 // stop ends the heartbeat.
 func (b *bulk) stop() {
@@ -193,35 +179,28 @@ func (b *bulk) rollback() {
 	}
 	b.stop()
 	if b.primary != nil {
-		b.resolveLater(0)
+		b.t.c.cleanUp(b.t.startTS, b.removeLocks)
 	}
 }
 
-// resolveLater commits the locks in the background, or rolls them back if commitTS is 0. Whatever fails is left to those
-// who meet the locks.
-func (b *bulk) resolveLater(commitTS uint64) {
-	c, startTS, primary, span := b.t.c, b.t.startTS, b.primary, b.span
-	c.spawn(func(ctx context.Context) {
-		var err error
-		if commitTS == 0 {
-			err = c.rollbackPrimary(ctx, startTS, primary)
-		}
-		if err == nil {
-			err = c.resolveSpan(ctx, startTS, commitTS, span)
-		}
-		if err != nil {
-			c.opts.Logger.Warn("cannot resolve all locks of a bulk write; readers will", "start_ts", startTS, "commit_ts", commitTS, "err", err)
-		}
-	})
+// removeLocks rolls back the primary, and then all other locks.
+func (b *bulk) removeLocks(ctx context.Context) error {
+	if b.primary == nil {
+		return nil
+	}
+	if err := b.t.c.rollbackPrimary(ctx, b.t.startTS, b.primary); err != nil {
+		return err
+	}
+	return b.t.c.resolveSpan(ctx, b.t.startTS, 0, b.span)
 }
 
 // flush is one generation on its way.
 type flush struct {
 	b          *bulk
 	generation uint64
-	buf        *buffer
-	items      []int32 // by key
-	primary    []byte
+	chunk
+	writeOptions
+	primary []byte
 	// head is the item of the primary, where its lock is not there yet: it goes first, with what lies around it, as locks
 	// without a primary look like those of a dead client. -1: it is there, or no lock is asked for.
 	head int32
@@ -232,25 +211,18 @@ func (b *bulk) newFlush() *flush {
 	t := b.t
 	buf := new(buffer)
 	*buf, t.buf = t.buf, buffer{}
-	f := &flush{b: b, buf: buf, head: -1}
-	for _, i := range buf.order() {
-		switch buf.entries[i].mutation() {
-		case absent:
-			continue
-		case kvrpcpb.Op_CheckNotExists:
-		default:
-			if b.primary == nil {
-				b.primary, f.head = bytes.Clone(buf.entries[i].key), i // apart from the memory of the buffer
-			}
-		}
-		f.items = append(f.items, i)
+	f := &flush{b: b, writeOptions: t.writeOptions(), head: -1}
+	f.init(buf)
+	if at := f.firstLock(f.items); at >= 0 && b.primary == nil {
+		f.head = f.items[at]
+		b.primary = bytes.Clone(buf.entries[f.head].key) // apart from the memory of the buffer
 	}
 	if len(f.items) == 0 {
 		return f
 	}
 	b.generation++
 	b.flushing = buf
-	b.keys += len(f.items)
+	b.keys, b.locks = b.keys+len(f.items), b.locks+f.countLocks()
 	first, last := buf.entries[f.items[0]].key, buf.entries[f.items[len(f.items)-1]].key
 	b.span.extend(first, last)
 	f.generation, f.primary = b.generation, b.primary
@@ -299,8 +271,7 @@ func (f *flush) batch(ctx context.Context, bo *Backoff, b itemBatch) error {
 	}
 	through, err := c.takeLocks(ctx, bo, b.region, req.Mutations[0].Key, c.opts.WriteBudget,
 		func(st Store, r *Region) (*errorpb.Error, []*kvrpcpb.KeyError, error) {
-			req.Context, req.LockTtl = r.Context(), c.ttlFromNow(f.b.t.began, lockTTLMax)
-			req.Context.DiskFullOpt = diskFullOpt(f.b.t.diskFull, req.Mutations)
+			req.Context, req.LockTtl = f.requestContext(r, req.Mutations), c.ttlFromNow(f.b.t.began, lockTTLMax)
 			resp, err := st.KvFlush(ctx, req)
 			return resp.GetRegionError(), resp.GetErrors(), err
 		})

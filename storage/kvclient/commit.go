@@ -1,77 +1,105 @@
 package kvclient
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"math"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
+	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/internal/waits"
-	"github.com/scree-db/scree/storage"
 )
 
-// committer runs the commit protocol of one transaction. Keys are prewritten by region, concurrently; what the prewrites
-// ask of the stores, and what these answer, decides how it goes on:
+// committer is the commit driver: the only code that decides whether a transaction is committed, rolled back or undetermined. Its
+// mutationSource writes the locks, and the stores' responses select one of three protocols:
 //
-//	one phase     all keys went in one request, and the store chose a commit ts and wrote them: done. They are of one region, or of several that
-//	              one store has to itself
-//	async commit  few keys: each store chose the least commit ts that its reads allow, and the primary's lock lists the
-//	              other keys. With the last lock in place the transaction is committed, at the greatest of those
-//	              timestamps; turning locks into commits follows in the background
-//	two phases    take a commit ts and commit the primary key: the commit point; the other keys follow in the background
+//	one phase     all keys went in one request, and the store chose a commit timestamp and wrote them. They are of one region, or
+//	              of several that have no replica on another store
+//	async commit  few keys: each store chose the least commit timestamp that its reads allow, and the primary lock lists the
+//	              other keys. The last lock commits the transaction, at the greatest of those timestamps
+//	two phases    the driver gets a commit timestamp and commits the primary key
 //
-// Whoever meets a lock meanwhile learns the outcome from the primary. Until the commit point a failure rolls back. Where
-// the answer to a request that may have made the commit point is missing, the committer asks the primary, too (outcome).
+// The remaining locks are committed in the background. A reader that meets one learns the outcome from the primary.
 //
-// Memory: beside the transaction's buffer, four bytes a key, and the requests under way, Options.Concurrency times
-// PrewriteBytesMax.
+// Invariants, which checkOutcome asserts:
+//   - The commit timestamp exceeds startTS, and the floor if a store has chosen it.
+//   - A transaction that validates reads or references takes two phases.
+//   - The outcome is undetermined only after a request that could commit has lost its response.
+//   - A transaction that a store has committed in one phase is never reported as failed.
 type committer struct {
-	c       *Client
+	c *Client
+	writeOptions
 	startTS uint64
-	buf     *buffer
-	items   []int32  // entries to send, by key
-	item    [1]int32 // room for one
-	locks   int      // of the items; the others are checked only
-	primary []byte
-	began   time.Time     // the transaction
-	life    time.Duration // of the locks, from now
-	// forUpdateTS is the newest ts that the transaction holds pessimistic locks at; 0: it is optimistic.
+	// forUpdateTS is the newest timestamp of the pessimistic locks, or 0 in an optimistic transaction.
 	forUpdateTS uint64
-	pess        *pessimism
-	fence       Fence // nil: none
-	diskFull    kvrpcpb.DiskFullOpt
-	priority    kvrpcpb.CommandPri
-	control     ResourceControl
-	references  map[string]Reference // they need two phases: their check comes in between
+	began       time.Time
+	fence       Fence                // may be nil
+	references  map[string]Reference // checked between the two phases
 	waived      *KeySet              // see Txn.WaiveReferences
-	reads       []*read              // likewise; see Txn.SetSerializable
+	spill       *spill               // has further references; may be nil
+	reads       []*read              // validated between the two phases; see Txn.SetSerializable
 	validations int
-	// floor is what the commit ts has to exceed where stores choose it.
-	floor uint64
-	// blockedMax is how long a prewrite waits for others' locks.
+	// blockedMax is how long a prewrite waits for the locks of other transactions.
 	blockedMax time.Duration
 	yields     bool // see Txn.Yield
-	// spill is set if buf is one chunk of a spilled transaction, which has otherKeys beside items.
-	spill     *spill
-	otherKeys int
 
-	mu    sync.Mutex
+	// The source sets these before it prewrites.
+	primary []byte
+	keys    int           // the mutations; an estimate unless they are in memory
+	locks   int           // the mutations that leave a lock; the others only check a key
+	life    time.Duration // of the locks, from now
+	chunk                 // the mutations that prewriteAll sends
+
+	// mu guards the rest while requests are in flight.
+	mu sync.Mutex
+	// floor is a timestamp from after the call of Commit. A commit timestamp that stores choose must exceed it, so that the
+	// transaction is ordered after all that were acknowledged before.
+	floor uint64
 	onePC bool // all keys may go in one request, which commits
 	async bool
 	apart bool // a store has refused to commit keys of several regions in one request
-	// open: the answer to a request that may have made the commit point did not come back.
+	// open is set once a request that could commit the transaction has lost its response.
 	open        bool
-	lost        bool // some answer did not come back
+	lost        bool // some response was lost
 	minCommitTS uint64
 	onePCTS     uint64
-	beating     bool
-	stopBeat    func() // ends the heartbeat
+	stopBeat    func() // ends the driver's heartbeat; nil if it has none
+}
+
+// mutationSource holds a transaction's writes: in memory (memorySource), in temporary files (ending), or already as locks in the
+// stores (bulk). It moves keys, and decides nothing.
+type mutationSource interface {
+	// prewrite writes the locks of all mutations.
+	prewrite(ctx context.Context, cm *committer) error
+	// commitLocks commits the locks that remain after the commit point.
+	commitLocks(ctx context.Context, cm *committer, commitTS uint64) error
+	// rollbackLocks removes all locks, after a complete or partial prewrite.
+	rollbackLocks(ctx context.Context, cm *committer) error
+	// inBackground runs f later, while the mutations are still readable.
+	inBackground(cm *committer, f func(context.Context) error)
+}
+
+// writeOptions are the settings that accompany a transaction's writes up to its commit point.
+type writeOptions struct {
+	diskFull kvrpcpb.DiskFullOpt
+	priority kvrpcpb.CommandPri
+	control  ResourceControl
+}
+
+// requestContext returns the context of a request that writes muts to r.
+func (o *writeOptions) requestContext(r *Region, muts []*kvrpcpb.Mutation) *kvrpcpb.Context {
+	ctx := r.Context()
+	ctx.DiskFullOpt, ctx.Priority = diskFullOpt(o.diskFull, muts), o.priority
+	o.control.fill(ctx)
+	return ctx
+}
+
+func (t *Txn) writeOptions() writeOptions {
+	return writeOptions{t.diskFull, t.priority, t.first.control}
 }
 
 const (
@@ -103,26 +131,22 @@ func (t *Txn) Commit(ctx context.Context) error {
 	defer t.releaseGuards()
 	defer t.pess.stopHeartbeat()
 	t.ended = true
-	if t.Flushed() {
-		return t.bulk.commit(ctx)
+	switch {
+	case t.Flushed():
+		defer t.bulk.stop()
+		return t.newCommitter().run(ctx, t.bulk)
+	case t.buf.writes():
+		return t.newCommitter().run(ctx, memorySource{&t.buf})
 	}
-	if !t.buf.writes() {
-		return t.endLocks(ctx)
-	}
-	defer t.c.took(t.c.metrics.commits, t.c.opts.Now())
-	cm := t.newCommitter()
-	defer func() { cm.stopBeat() }()
-	err := cm.run(ctx)
-	t.c.metrics.committed(cm, err)
-	return err
+	defer t.release(t.pess, t.locked())
+	return t.confirmLocks(ctx)
 }
 
 func (t *Txn) newCommitter() *committer {
 	cm := &committer{
-		c: t.c, startTS: t.startTS, fence: t.fence, diskFull: t.diskFull, priority: t.priority, control: t.first.control, buf: &t.buf, onePC: true, async: true,
-		blockedMax: t.c.opts.WriteBudget, yields: t.yields,
+		c: t.c, writeOptions: t.writeOptions(), startTS: t.startTS, began: t.began, fence: t.fence, references: t.references,
+		waived: t.waived, spill: t.buf.spill, reads: t.readsToValidate(), blockedMax: t.c.opts.WriteBudget, yields: t.yields,
 	}
-	cm.began, cm.life, cm.stopBeat = t.began, lockTTL(t.buf.bytes), func() {}
 	if t.single {
 		cm.floor = t.SnapshotTS()
 	}
@@ -130,70 +154,79 @@ func (t *Txn) newCommitter() *committer {
 		cm.blockedMax = impatientMax
 	}
 	if p := t.pess; p != nil {
-		cm.forUpdateTS, cm.primary, cm.pess = p.forUpdateTS, p.primary, p
-	}
-	keyBytes, shared := 0, false
-	cm.items = slices.Grow(cm.item[:0], len(t.buf.entries))
-	for _, i := range t.buf.order() {
-		e := &t.buf.entries[i]
-		op := e.mutation()
-		if op == absent {
-			continue
+		cm.forUpdateTS = p.forUpdateTS
+		if p.locks() {
+			cm.primary = p.primary
 		}
-		cm.items = append(cm.items, i)
-		keyBytes += len(e.key)
-		shared = shared || op == kvrpcpb.Op_SharedLock
-		if op == kvrpcpb.Op_CheckNotExists {
-			continue
-		}
-		if cm.locks++; cm.primary == nil {
-			cm.primary = e.key // the first key that will hold a lock
-		}
-	}
-	if cm.primary == nil {
-		cm.primary = t.buf.entries[cm.items[0]].key
-	}
-	cm.async = len(cm.items) <= asyncKeysMax && keyBytes <= asyncBytesMax
-	cm.references, cm.waived, cm.reads = t.references, t.waived, t.readsToValidate()
-	if len(cm.references)+len(cm.reads) > 0 || shared { // of those who share a lock, no two may commit at the same time
-		cm.onePC, cm.async = false, false
 	}
 	return cm
+}
+
+// run commits the mutations of source, or rolls them back. If the outcome is undetermined, it leaves the locks to readers.
+func (cm *committer) run(ctx context.Context, source mutationSource) error {
+	defer cm.c.took(cm.c.metrics.commits, cm.c.opts.Now())
+	defer cm.stopHeartbeat()
+	commitTS, err := cm.commit(ctx, source)
+	if err != nil {
+		commitTS, err = cm.outcome(ctx, err)
+	}
+	_, undetermined := errors.AsType[*UndeterminedError](err)
+	if invariants.Enabled {
+		cm.checkOutcome(commitTS, err, undetermined)
+	}
+	cm.c.metrics.committed(cm, err)
+	switch {
+	case undetermined:
+	case err != nil:
+		source.inBackground(cm, func(ctx context.Context) error { return source.rollbackLocks(ctx, cm) })
+	case cm.onePCTS == 0 && (cm.locks > 1 || cm.locks == 1 && cm.async):
+		cm.commitLocksLater(source, commitTS)
+	}
+	return err
+}
+
+// commit runs the protocol up to the commit point. It returns 0 if the mutations only check keys.
+func (cm *committer) commit(ctx context.Context, source mutationSource) (commitTS uint64, err error) {
+	switch err := source.prewrite(ctx, cm); {
+	case err != nil:
+		return 0, err
+	case cm.onePCTS != 0, cm.locks == 0:
+		return cm.onePCTS, nil
+	case cm.async:
+		return cm.minCommitTS, nil
+	}
+	return cm.commitPrimary(ctx, cm.c.newBackoff(cm.c.opts.WriteBudget))
+}
+
+func (cm *committer) checkOutcome(commitTS uint64, err error, undetermined bool) {
+	chosen := cm.onePCTS != 0 || cm.async
+	switch {
+	case err == nil && cm.locks > 0 && commitTS <= cm.startTS:
+		invariants.Failf("transaction %d commits at %d", cm.startTS, commitTS)
+	case err == nil && cm.locks > 0 && chosen && commitTS <= cm.floor:
+		invariants.Failf("transaction %d commits at %d, not above its floor %d", cm.startTS, commitTS, cm.floor)
+	case chosen && cm.validates():
+		invariants.Failf("transaction %d skips its validation", cm.startTS)
+	case undetermined && !cm.open:
+		invariants.Failf("transaction %d is undetermined, but cannot have committed", cm.startTS)
+	case err != nil && cm.onePCTS != 0:
+		invariants.Failf("transaction %d has committed at %d, but fails with %v", cm.startTS, cm.onePCTS, err)
+	}
+}
+
+// validates reports whether a check comes between the two phases.
+func (cm *committer) validates() bool { return len(cm.references)+len(cm.reads) > 0 }
+
+func (cm *committer) stopHeartbeat() {
+	if cm.stopBeat != nil {
+		cm.stopBeat()
+	}
 }
 
 // lockTTL gives larger transactions more time before others may think their client dead.
 func lockTTL(size int) time.Duration {
 	ttl := time.Duration(math.Sqrt(float64(size)/(1<<20)) * float64(6*time.Second))
 	return min(max(ttl, lockTTLMin), lockTTLMax)
-}
-
-func (cm *committer) run(ctx context.Context) error {
-	if cm.floor == 0 && (cm.onePC || cm.async) {
-		// The commit ts has to exceed every ts handed out before Commit was called: a transaction that another one was
-		// seen to precede is not to commit below it.
-		ts, err := cm.c.TS(ctx)
-		if err != nil {
-			return cm.failed(ctx, err)
-		}
-		cm.floor = ts
-	}
-	bo := cm.c.newBackoff(cm.c.opts.WriteBudget)
-	if err := cm.prewriteAll(ctx, bo, cm.items); err != nil {
-		return cm.failed(ctx, err)
-	}
-	switch {
-	case cm.onePCTS != 0, cm.locks == 0:
-		return nil
-	case cm.async && cm.minCommitTS != 0:
-		cm.commitLater(cm.minCommitTS, true)
-		return nil
-	}
-	commitTS, err := cm.commitPrimary(ctx, bo)
-	if err != nil {
-		return cm.failed(ctx, err)
-	}
-	cm.commitLater(commitTS, false)
-	return nil
 }
 
 // newCommitTS takes a commit ts that the fence lets pass.
@@ -221,20 +254,6 @@ func (cm *committer) maxCommitTS(ctx context.Context) (uint64, error) {
 	return last, nil
 }
 
-// failed ends a transaction whose commit did not go through: it rolls back, unless the transaction turns out to be committed, or
-// may be.
-func (cm *committer) failed(ctx context.Context, err error) error {
-	commitTS, err := cm.outcome(ctx, err)
-	var unknown *UndeterminedError
-	switch {
-	case err == nil:
-		cm.commitLater(commitTS, false)
-	case !errors.As(err, &unknown):
-		cm.rollbackLater()
-	}
-	return err
-}
-
 // commitPrimary makes the commit point of two phases.
 func (cm *committer) commitPrimary(ctx context.Context, bo *Backoff) (commitTS uint64, err error) {
 	for {
@@ -253,7 +272,7 @@ func (cm *committer) commitPrimary(ctx context.Context, bo *Backoff) (commitTS u
 		var resp *kvrpcpb.CommitResponse
 		err := cm.c.send(ctx, bo, cm.primary, func(st Store, r *Region) (*errorpb.Error, error) {
 			var err error
-			resp, err = st.KvCommit(ctx, &kvrpcpb.CommitRequest{Context: r.Context(), StartVersion: cm.startTS,
+			resp, err = st.KvCommit(ctx, &kvrpcpb.CommitRequest{Context: cm.requestContext(r, nil), StartVersion: cm.startTS,
 				Keys: [][]byte{cm.primary}, CommitVersion: commitTS})
 			cm.open = cm.open || maybeApplied(resp.GetRegionError(), err)
 			return resp.GetRegionError(), err
@@ -269,102 +288,25 @@ func (cm *committer) commitPrimary(ctx context.Context, bo *Backoff) (commitTS u
 	}
 }
 
-// commitLater turns locks into commits in the background, the primary's where that is still to be done. Whatever fails is
-// left to the readers who meet the locks.
-func (cm *committer) commitLater(commitTS uint64, primary bool) {
-	if cm.locks == 1 && !primary {
-		return
-	}
-	priority := kvrpcpb.CommandPri_Normal
-	if len(cm.items) >= hugeTxn {
-		priority = kvrpcpb.CommandPri_Low
-	}
-	announced := priority == kvrpcpb.CommandPri_Low && cm.c.resolver.beginFinishing(cm.startTS)
-	cm.c.resolver.beginCommitting(cm.startTS, commitTS)
-	cm.c.spawn(func(ctx context.Context) {
-		defer cm.c.resolver.endCommitting(cm.startTS)
+// commitLocksLater commits the remaining locks in the background. Meanwhile this client's readers pass them without a request.
+func (cm *committer) commitLocksLater(source mutationSource, commitTS uint64) {
+	resolver := cm.c.resolver
+	announced := cm.keys >= hugeTxn && resolver.beginFinishing(cm.startTS)
+	resolver.beginCommitting(cm.startTS, commitTS)
+	source.inBackground(cm, func(ctx context.Context) error {
+		defer resolver.endCommitting(cm.startTS)
 		if announced {
-			defer cm.c.resolver.endFinishing(cm.startTS)
+			defer resolver.endFinishing(cm.startTS)
 		}
-		err := cm.eachLock(ctx, func(key []byte) bool { return primary || !bytes.Equal(key, cm.primary) },
-			func(ctx context.Context, st Store, r *Region, keys [][]byte) (*errorpb.Error, *kvrpcpb.KeyError, error) {
-				req := &kvrpcpb.CommitRequest{Context: r.Context(), StartVersion: cm.startTS, Keys: keys, CommitVersion: commitTS}
-				req.Context.Priority, req.Context.RequestSource = priority, storage.BackgroundCommitSource
-				resp, err := st.KvCommit(ctx, req)
-				return resp.GetRegionError(), resp.GetError(), err
-			})
-		if err != nil {
-			cm.c.opts.Logger.Warn("cannot commit all secondary keys; readers will", "start_ts", cm.startTS, "err", err)
-		}
+		return source.commitLocks(ctx, cm, commitTS)
 	})
 }
 
-// rollbackLater removes the locks of a failed transaction in the background.
-func (cm *committer) rollbackLater() {
-	cm.c.spawn(func(ctx context.Context) {
-		err := cm.eachLock(ctx, func([]byte) bool { return true },
-			func(ctx context.Context, st Store, r *Region, keys [][]byte) (*errorpb.Error, *kvrpcpb.KeyError, error) {
-				resp, err := st.KvBatchRollback(ctx, &kvrpcpb.BatchRollbackRequest{Context: r.Context(), StartVersion: cm.startTS, Keys: keys})
-				return resp.GetRegionError(), resp.GetError(), err
-			})
-		if err != nil {
-			cm.c.opts.Logger.Warn("cannot roll back all locks; they will expire", "start_ts", cm.startTS, "err", err)
+// cleanUp runs the removal of a transaction's locks in the background. Readers resolve the locks that it leaves.
+func (c *Client) cleanUp(startTS uint64, remove func(context.Context) error) {
+	c.spawn(func(ctx context.Context) {
+		if err := remove(ctx); err != nil {
+			c.opts.Logger.Warn("cannot remove all locks of a transaction; readers will", "start_ts", startTS, "err", err)
 		}
 	})
-}
-
-// eachLock runs do, by region, on the keys that hold locks and that keep accepts.
-func (cm *committer) eachLock(ctx context.Context, keep func([]byte) bool, do sendKeys) error {
-	const most = 128 * commitKeysMax // at a time, so that memory stays bounded
-	limit := commitKeysMax
-	if len(cm.items) >= hugeTxn {
-		limit = min(max(hugeCommitBytes/(cm.buf.bytes/len(cm.items)+1), limit), hugeCommitKeysMax)
-	}
-	for rest := cm.items; len(rest) > 0; {
-		n := min(len(rest), most)
-		keys := make([][]byte, 0, n)
-		for _, i := range rest[:n] {
-			if e := &cm.buf.entries[i]; e.mutation() != kvrpcpb.Op_CheckNotExists && keep(e.key) {
-				keys = append(keys, e.key)
-			}
-		}
-		rest = rest[n:]
-		if err := cm.c.sendKeysBy(ctx, cm.c.newBackoff(cm.c.opts.WriteBudget), keys, limit, do); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// sendKeys is one request about keys of a region.
-type sendKeys func(context.Context, Store, *Region, [][]byte) (*errorpb.Error, *kvrpcpb.KeyError, error)
-
-// sendKeys runs do for ascending keys by region until each got through.
-func (c *Client) sendKeys(ctx context.Context, bo *Backoff, keys [][]byte, do sendKeys) error {
-	return c.sendKeysBy(ctx, bo, keys, commitKeysMax, do)
-}
-
-// sendKeysBy is sendKeys with at most limit keys in a request.
-func (c *Client) sendKeysBy(ctx context.Context, bo *Backoff, keys [][]byte, limit int, do sendKeys) error {
-	var each func(context.Context, *Backoff, batch) error
-	each = func(ctx context.Context, bo *Backoff, b batch) error {
-		var refused *kvrpcpb.KeyError
-		done, err := c.sendTo(ctx, bo, b.region, func(st Store, r *Region) (regionErr *errorpb.Error, err error) {
-			regionErr, refused, err = do(ctx, st, r, b.keys)
-			return regionErr, err
-		})
-		switch {
-		case err != nil:
-			return err
-		case !done:
-			return c.eachRegion(ctx, bo, b.keys, limit, each)
-		case refused != nil:
-			return keyError(refused)
-		}
-		return nil
-	}
-	if len(keys) == 0 {
-		return nil
-	}
-	return c.eachRegion(ctx, bo, keys, limit, each)
 }

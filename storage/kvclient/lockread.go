@@ -9,16 +9,40 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
+	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/storage"
 )
 
-// lockedValue is the value that a lock request returned for its key. val is nil if the key does not exist.
-type lockedValue struct {
-	val []byte
+// lockGrant is what a lock request has read of its key.
+type lockGrant struct {
+	val []byte // nil if the key does not exist
 	ts  uint64 // val is the newest version as of this timestamp
+	// cached is false if val is unknown, as after a spill.
+	cached bool
 	// conflict means that val is newer than the request's for_update_ts; ts is then its commit timestamp. If the lock was granted
 	// early, that commit may still be lost.
 	conflict bool
+}
+
+// grantBytes is the size of a lockGrant.
+const grantBytes = 40
+
+// conflictTS returns the for_update_ts that the lock must still have at prewrite, or 0 for any. g may be nil.
+func (g *lockGrant) conflictTS() uint64 {
+	if g == nil || !g.conflict {
+		return 0
+	}
+	return g.ts
+}
+
+// newGrants returns n zero grants. Those of small requests share an allocation.
+func (p *pessimism) newGrants(n int) []lockGrant {
+	if len(p.spareGrants) < n {
+		p.spareGrants = make([]lockGrant, max(n, 4))
+	}
+	grants := p.spareGrants[:n:n]
+	p.spareGrants = p.spareGrants[n:]
+	return grants
 }
 
 // ErrCommitLost means that the transaction read a commit before it was durable (see Txn.AcceptEarlyLocks), and that commit was then
@@ -101,85 +125,69 @@ func (t *Txn) lockReadAs(ctx context.Context, mode lockMode, keys [][]byte, wait
 	return err
 }
 
-// cacheValues caches the values that a store has returned with the locks on keys.
-func (l *lockCall) cacheValues(keys [][]byte, resp *kvrpcpb.PessimisticLockResponse) {
+// setGrants records the values that a store has returned for keys, which are consecutive in l.keys. Concurrent calls have different
+// keys.
+func (l *lockCall) setGrants(keys [][]byte, resp *kvrpcpb.PessimisticLockResponse) {
 	if !l.reads {
 		return
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	p := l.p
-	if p.values == nil {
-		p.values = make(map[string]lockedValue, len(keys))
+	first, found := slices.BinarySearchFunc(l.keys, keys[0], bytes.Compare)
+	if invariants.Enabled && !found {
+		invariants.Failf("key %x is not among the ascending keys of its lock call", keys[0])
 	}
-	switch {
+	switch grants := l.grants[first:]; {
 	case len(keys) == 1 && len(resp.Results) == 1:
-		r := resp.Results[0]
-		v := lockedValue{ts: max(p.forUpdateTS, r.LockedWithConflictTs), conflict: r.LockedWithConflictTs > 0}
-		if r.Existence {
-			v.val = r.Value
-		}
-		p.values[string(keys[0])] = v
-		l.t.buf.held += len(keys[0]) + len(v.val) + mapEntryBytes
-		l.conflict = l.conflict || v.conflict
+		grants[0] = l.grantOf(resp.Results[0])
 	case len(resp.Values) == len(keys) && len(resp.NotFounds) == len(keys):
-		for i, k := range keys {
-			v := lockedValue{ts: p.forUpdateTS}
-			if !resp.NotFounds[i] {
-				v.val = resp.Values[i]
-			}
-			p.values[string(k)] = v
-			l.t.buf.held += len(k) + len(v.val) + mapEntryBytes
+		for i := range keys {
+			grants[i] = l.grantOf(&kvrpcpb.PessimisticLockKeyResult{Value: resp.Values[i], Existence: !resp.NotFounds[i]})
 		}
 	}
+}
+
+func (l *lockCall) grantOf(r *kvrpcpb.PessimisticLockKeyResult) lockGrant {
+	g := lockGrant{ts: max(l.p.forUpdateTS, r.LockedWithConflictTs), cached: true, conflict: r.LockedWithConflictTs > 0}
+	if r.Existence {
+		g.val = r.Value
+	}
+	return g
 }
 
 // cachedLockValue returns the value that was cached when key was locked. ok is false if there is none, or if the transaction reads
 // at an earlier timestamp.
 func (t *Txn) cachedLockValue(key []byte) (val []byte, ok bool) {
-	v, ok := t.pess.lockedValue(key)
-	return v.val, ok && t.snap.ts >= v.ts
-}
-
-// lockedValue returns the value that came with the lock on key, if the transaction holds such a lock. p may be nil.
-func (p *pessimism) lockedValue(key []byte) (v lockedValue, ok bool) {
-	if p != nil {
-		v, ok = p.values[string(key)]
+	if !t.pess.locks() {
+		return nil, false
 	}
-	return v, ok
-}
-
-// lockTS returns the for_update_ts that the lock on a key must still have at prewrite, or 0 for any.
-func (p *pessimism) lockTS(key []byte) uint64 {
-	if v := p.values[string(key)]; v.conflict {
-		return v.ts
+	if i, found := t.buf.find(key); found {
+		if g := t.buf.entries[i].grant; g != nil && g.cached && t.snap.ts >= g.ts {
+			return g.val, true
+		}
 	}
-	return 0
+	return nil, false
 }
 
 // Confirm waits until all values that the transaction has read with its locks are durable. It returns ErrCommitLost if any of them
 // was lost. It does nothing without AcceptEarlyLocks.
 func (t *Txn) Confirm(ctx context.Context) error {
-	if t.pess == nil || !t.early {
+	if t.pess == nil || len(t.pess.unconfirmed) == 0 {
 		return nil
 	}
-	var keys [][]byte
-	for k, v := range t.pess.values {
-		if v.conflict {
-			keys = append(keys, []byte(k))
-		}
-	}
-	if len(keys) == 0 {
-		return nil
+	keys := make([][]byte, len(t.pess.unconfirmed))
+	for i, read := range t.pess.unconfirmed {
+		keys[i] = read.key
 	}
 	found, err := t.c.Snapshot(t.pess.forUpdateTS).BatchGet(ctx, keys)
 	if err != nil {
 		return err
 	}
-	for _, k := range keys {
-		if !bytes.Equal(found[string(k)], t.pess.values[string(k)].val) {
+	for _, read := range t.pess.unconfirmed {
+		if !bytes.Equal(found[string(read.key)], read.val) {
 			return ErrCommitLost
 		}
 	}
 	return nil
 }
+
+// earlyRead is a value that may have been read before its commit was durable.
+type earlyRead struct{ key, val []byte }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/internal/inline"
+	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/internal/waits"
 )
 
@@ -26,10 +27,12 @@ type pessimism struct {
 	forUpdateTS uint64
 	newestTS    uint64 // of the locks that statements inside of the running one have taken, see SetView
 	primary     []byte
-	stop        func()                 // ends the heartbeat; nil while there is no lock
-	values      map[string]lockedValue // that came with locks, see LockRead
-	shared      map[string]uint64      // keys with a shared lock, by what was committed when it was taken: see upgrade
-	reading     lockCall               // the running or last LockRead
+	stop        func()      // ends the heartbeat; nil while there is no lock
+	conflictTS  uint64      // the greatest of the grants; above forUpdateTS if ReadNewest has failed since
+	hasShared   bool        // some lock may need an upgrade
+	unconfirmed []earlyRead // see Txn.Confirm
+	spareGrants []lockGrant
+	reading     lockCall // the running or last LockRead
 }
 
 // NoWait makes Lock fail at once where another transaction holds a lock.
@@ -86,12 +89,11 @@ func (t *Txn) takeLocks(ctx context.Context, keys [][]byte, l *lockCall) error {
 	if err := t.checkInserts(ctx, keys, len(fresh)); err != nil {
 		return err
 	}
-	t.buf.spill.recallSharedLocks(fresh)
 	if err := t.Err(); err != nil || len(fresh) == 0 {
 		return err
 	}
 	l.until = t.c.opts.Now().Add(l.wait)
-	if l.mode != lockedAlone || l.p != t.pess || len(l.p.shared) == 0 {
+	if l.mode != lockedAlone || !l.p.hasShared {
 		return t.takeFresh(ctx, fresh, l)
 	}
 	changed, err := t.upgrade(ctx, fresh, l)
@@ -119,26 +121,39 @@ func (t *Txn) takeFresh(ctx context.Context, keys [][]byte, l *lockCall) error {
 		}
 		return err
 	}
-	for _, k := range keys {
-		l.markLocked(k)
+	defer t.dropLockedReads()
+	for i, k := range keys {
+		var g *lockGrant
+		if l.reads {
+			g = &l.grants[i]
+		}
+		l.markLocked(k, g)
 		_ = t.spillIfFull() // the other locks have to be recorded, so that Rollback releases them
 	}
 	return t.Err()
 }
 
-// markLocked records a lock that a store has granted.
-func (l *lockCall) markLocked(key []byte) {
-	l.t.buf.lock(key, l.mode)
-	l.t.buf.checked(key)
-	if l.t.Serializable() {
-		l.t.first.reads.addLock(key, max(l.p.forUpdateTS, l.p.values[string(key)].ts))
-		l.t.buf.held += len(key) + mapEntryBytes
+// markLocked records a lock that a store has granted. g is nil if the request did not read.
+func (l *lockCall) markLocked(key []byte, g *lockGrant) {
+	t, p := l.t, l.p
+	e := t.buf.lock(key, l.mode)
+	if invariants.Enabled && (!p.locks() || e.lockedSince == 0 && e.grant != nil) {
+		invariants.Failf("the lock on key %x has no primary, or a grant without a timestamp", key)
 	}
-	if l.mode == lockedWith {
-		l.p.recordSharedLock(key)
-		l.t.buf.held += len(key) + mapEntryBytes
+	e.lockedSince = cmp.Or(e.lockedSince, max(p.forUpdateTS, g.conflictTS()))
+	if g != nil {
+		e.grant, l.conflict = g, l.conflict || g.conflict
+		t.buf.held += len(g.val) + grantBytes
+		if g.conflict && t.early {
+			p.unconfirmed = append(p.unconfirmed, earlyRead{key, g.val})
+		}
 	}
+	t.buf.checked(key)
+	p.hasShared = p.hasShared || l.mode == lockedWith
 }
+
+// releaseTS returns a timestamp that is not below the for_update_ts of any lock.
+func (p *pessimism) releaseTS() uint64 { return max(p.forUpdateTS, p.newestTS, p.conflictTS) }
 
 // TryLock takes the locks of those keys that no other transaction holds, and returns the others. Errors are those of Lock but for
 // ErrLockNoWait; what had been locked by then stays locked.
@@ -210,9 +225,10 @@ type lockCall struct {
 	onlyExisting bool
 	// since is what the request accepts in place of forUpdateTS; 0: that.
 	since uint64
-	// reads: the stores are to send the values, too. mu guards what has come.
+	// reads: the stores are to send the values, too. grants then has an element for each of keys.
 	reads    bool
-	mu       sync.Mutex
+	keys     [][]byte // of run, ascending
+	grants   []lockGrant
 	conflict bool // some value is newer than forUpdateTS
 	// partly: some locks may have been taken though the call failed. A request by itself takes all of its locks or none.
 	partly  bool
@@ -223,6 +239,10 @@ type lockCall struct {
 func (l *lockCall) run(ctx context.Context, keys [][]byte) error {
 	t, bo := l.t, &l.backoff
 	*bo = t.c.backoff(t.c.opts.WriteBudget)
+	if l.reads {
+		l.keys, l.grants = keys, l.p.newGrants(len(keys))
+		defer l.recordConflicts()
+	}
 	if l.p.stop == nil {
 		r, err := t.c.regions.locate(ctx, bo, keys[0])
 		if err != nil {
@@ -237,6 +257,13 @@ func (l *lockCall) run(ctx context.Context, keys [][]byte) error {
 		keys, l.partly = keys[len(first):], true
 	}
 	return l.all(ctx, bo, keys)
+}
+
+// recordConflicts lets a release find the locks that were granted above forUpdateTS.
+func (l *lockCall) recordConflicts() {
+	for i := range l.grants {
+		l.p.conflictTS = max(l.p.conflictTS, l.grants[i].conflictTS())
+	}
 }
 
 // startHeartbeat keeps the primary lock alive.
@@ -291,7 +318,7 @@ func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 			return err
 		}
 		if len(locks) == 0 {
-			l.cacheValues(b.keys, resp)
+			l.setGrants(b.keys, resp)
 			return nil
 		}
 		if deadline.IsZero() {
@@ -332,7 +359,7 @@ func (l *lockCall) message(keys [][]byte) *lockMessage {
 	*req = kvrpcpb.PessimisticLockRequest{
 		PrimaryLock: l.p.primary, StartVersion: t.startTS, ForUpdateTs: cmp.Or(l.since, l.p.forUpdateTS), MinCommitTs: l.p.forUpdateTS + 1,
 		LockTtl:     t.c.ttlFromNow(t.began, lockTTLMax),
-		IsFirstLock: !t.pess.locks() && !t.guard.locks(), ReturnValues: l.reads, LockOnlyIfExists: l.onlyExisting,
+		IsFirstLock: !t.pess.locks() && (t.guard == nil || !t.guard.locks()), ReturnValues: l.reads, LockOnlyIfExists: l.onlyExisting,
 		Mutations: inline.Make(msg.mutations[:], len(keys)),
 	}
 	if t.Serializable() {
@@ -411,22 +438,18 @@ func (l *lockCall) isLivePrimary(lock *kvrpcpb.LockInfo) bool {
 		now < tso.Physical(lock.LockVersion)+int64(lock.LockTtl)
 }
 
-// endLocks is Commit without writes. What was read under the locks is as good as a snapshot only if they were held all the time:
-// the primary's is the first to go, for whoever finds the transaction dead.
-func (t *Txn) endLocks(ctx context.Context) error {
-	keys := t.locked()
-	err := t.Confirm(ctx)
-	if err == nil {
-		err = t.confirmReads(ctx)
+// confirmLocks is the commit of a transaction without writes. What it has read under its locks is consistent only if it has held
+// them all the time. A reader that finds the transaction dead removes the primary lock first.
+func (t *Txn) confirmLocks(ctx context.Context) error {
+	if err := t.Confirm(ctx); err != nil {
+		return err
 	}
-	if err != nil || len(keys) == 0 {
-		t.release(t.pess, keys)
+	if err := t.confirmReads(ctx); err != nil || !t.pess.locks() {
 		return err
 	}
 	alive, err := t.c.beat(ctx, t.startTS, t.pess.primary, func() uint64 { return 0 })
-	t.release(t.pess, keys)
 	if err == nil && !alive {
-		err = ErrRolledBack
+		return ErrRolledBack
 	}
 	return err
 }
@@ -454,17 +477,11 @@ func (t *Txn) release(p *pessimism, keys [][]byte) {
 	if p == nil || len(keys) == 0 {
 		return
 	}
-	newest := p.forUpdateTS
-	for _, k := range keys {
-		newest = max(newest, p.values[string(k)].ts) // ReadNewest may have failed after a lock with a conflict
-		delete(p.values, string(k))
-		delete(p.shared, string(k))
-	}
 	if slices.ContainsFunc(keys, func(k []byte) bool { return bytes.Equal(k, p.primary) }) {
 		p.stopHeartbeat() // the next lock is the first one, and chooses the primary
 	}
 	c, startTS := t.c, t.startTS
-	release := pessimisticRollback(startTS, newest)
+	release := pessimisticRollback(startTS, p.releaseTS())
 	err := c.sendKeys(c.ctx, c.newBackoff(releaseMax), keys, release)
 	if err == nil {
 		return

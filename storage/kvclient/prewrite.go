@@ -110,8 +110,7 @@ func (cm *committer) severalRequests() {
 	cm.mu.Lock()
 	defer cm.mu.Unlock()
 	cm.onePC = false
-	if !cm.beating && cm.forUpdateTS == 0 {
-		cm.beating = true
+	if cm.stopBeat == nil && cm.forUpdateTS == 0 {
 		cm.stopBeat = cm.c.keepAliveOnceLocked(cm.startTS, cm.primary, cm.c.opts.Now().Sub(cm.began), cm.life)
 	}
 }
@@ -120,7 +119,7 @@ func (cm *committer) severalRequests() {
 func (cm *committer) prewrite(ctx context.Context, bo *Backoff, b itemBatch) error {
 	req := cm.request(b.items)
 	var resp *kvrpcpb.PrewriteResponse
-	blockedMax, yields := cm.blockedMax, cm.yields && len(b.items) < len(cm.items)+cm.otherKeys
+	blockedMax, yields := cm.blockedMax, cm.yields && len(b.items) < cm.keys
 	if yields {
 		blockedMax = min(blockedMax, holdingWaitMax)
 	}
@@ -129,9 +128,7 @@ func (cm *committer) prewrite(ctx context.Context, bo *Backoff, b itemBatch) err
 			if req.MaxCommitTs, err = cm.maxCommitTS(ctx); err != nil {
 				return nil, nil, err
 			}
-			req.Context, req.LockTtl = r.Context(), cm.c.ttlFromNow(cm.began, cm.life)
-			req.Context.DiskFullOpt, req.Context.Priority = diskFullOpt(cm.diskFull, req.Mutations), cm.priority
-			cm.control.fill(req.Context)
+			req.Context, req.LockTtl = cm.requestContext(r, req.Mutations), cm.c.ttlFromNow(cm.began, cm.life)
 			cm.mark(req)
 			if resp, err = st.KvPrewrite(ctx, req); maybeApplied(resp.GetRegionError(), err) {
 				cm.noteLost(req)
@@ -161,14 +158,14 @@ func (cm *committer) prewrite(ctx context.Context, bo *Backoff, b itemBatch) err
 func (cm *committer) request(items []int32) *kvrpcpb.PrewriteRequest {
 	req := &kvrpcpb.PrewriteRequest{
 		PrimaryLock: cm.primary, StartVersion: cm.startTS,
-		TxnSize: uint64(len(cm.items) + cm.otherKeys), ForUpdateTs: cm.forUpdateTS, Mutations: cm.buf.mutations(items),
+		TxnSize: uint64(cm.keys), ForUpdateTs: cm.forUpdateTS, Mutations: cm.buf.mutations(items),
 	}
 	if cm.forUpdateTS != 0 {
 		req.PessimisticActions = make([]kvrpcpb.PrewriteRequest_PessimisticAction, len(items))
 		for i, at := range items {
 			e := &cm.buf.entries[at]
 			req.PessimisticActions[i] = pessimisticAction(e)
-			if ts := cm.pess.lockTS(e.key); ts != 0 {
+			if ts := e.grant.conflictTS(); ts != 0 {
 				req.ForUpdateTsConstraints = append(req.ForUpdateTsConstraints,
 					&kvrpcpb.PrewriteRequest_ForUpdateTSConstraint{Index: uint32(i), ExpectedForUpdateTs: ts})
 			}
@@ -240,14 +237,8 @@ func (cm *committer) mark(req *kvrpcpb.PrewriteRequest) {
 	if len(cm.reads) > 0 {
 		req.MinCommitTs = 0 // readers wait for such a lock instead of pushing it
 	}
-	if !cm.async || cm.locks == 1 || !hasKey(req.Mutations, cm.primary) {
-		return
-	}
-	req.Secondaries = make([][]byte, 0, cm.locks-1)
-	for _, i := range cm.items {
-		if e := &cm.buf.entries[i]; e.mutation() != kvrpcpb.Op_CheckNotExists && !bytes.Equal(e.key, cm.primary) {
-			req.Secondaries = append(req.Secondaries, e.key)
-		}
+	if cm.async && cm.locks > 1 && hasKey(req.Mutations, cm.primary) {
+		req.Secondaries = cm.lockedKeys(cm.items, cm.primary)
 	}
 }
 

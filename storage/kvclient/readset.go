@@ -12,12 +12,10 @@ import (
 // readSet holds the keys and ranges that a serializable transaction has read. Its methods are safe for concurrent use, and those
 // that add a read do nothing on a nil set.
 type readSet struct {
-	mu    sync.Mutex
-	reads []*read // by seq
-	seq   int     // of the next read
-	// lockedSince has the keys that the transaction has locked, each with the timestamp after which no other transaction has
-	// changed it.
-	lockedSince map[string]uint64
+	mu      sync.Mutex
+	reads   []*read // by seq
+	seq     int     // of the next read
+	dropped int     // seq at the last Txn.dropLockedReads
 }
 
 // read is a range that is known to be unchanged between the time when it was read and ts.
@@ -61,42 +59,47 @@ func (s *readSet) add(r *read) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.reads) == readsMax {
-		s.reads = condense(slices.DeleteFunc(s.reads, s.isLocked), readsMax/2)
+		s.reads = condense(s.reads, readsMax/2)
 	}
 	r.seq = s.seq
 	s.reads, s.seq = append(s.reads, r), s.seq+1
 }
 
-func (s *readSet) addLock(key []byte, since uint64) {
+// protects reports whether a lock protects the read, which then needs no validation.
+func (b *buffer) protects(r *read) bool {
+	if !r.point {
+		return false
+	}
+	since := b.peek(r.Start).lockedSince
+	return since != 0 && since <= r.ts
+}
+
+// dropLockedReads removes the reads that need no validation, so that they do not count towards readsMax. Its cost is amortized.
+func (t *Txn) dropLockedReads() {
+	s := t.first.reads
 	if s == nil {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if _, held := s.lockedSince[string(key)]; !held {
-		s.lockedSince[string(key)] = since
+	if s.seq-s.dropped >= readsMax/4 {
+		s.reads, s.dropped = slices.DeleteFunc(s.reads, t.buf.protects), s.seq
 	}
 }
 
-// isLocked reports whether a lock protects the read, which then needs no validation. The caller holds s.mu.
-func (s *readSet) isLocked(r *read) bool {
-	since, held := s.lockedSince[string(r.Start)]
-	return r.point && held && since <= r.ts
-}
-
 // hasUnlocked reports whether some read needs validation. It drops the locked reads that it passes.
-func (s *readSet) hasUnlocked() bool {
+func (s *readSet) hasUnlocked(locks *buffer) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for len(s.reads) > 0 && s.isLocked(s.reads[0]) {
+	for len(s.reads) > 0 && locks.protects(s.reads[0]) {
 		s.reads = s.reads[1:]
 	}
 	return len(s.reads) > 0
 }
 
 // unlocked returns the reads that need validation. The caller holds s.mu while it uses them, unless the transaction has ended.
-func (s *readSet) unlocked() []*read {
-	s.reads = slices.DeleteFunc(s.reads, s.isLocked)
+func (s *readSet) unlocked(locks *buffer) []*read {
+	s.reads = slices.DeleteFunc(s.reads, locks.protects)
 	return slices.Clone(s.reads)
 }
 

@@ -39,7 +39,7 @@ func (e *SerializationError) Error() string {
 // SetSerializable makes the transaction serializable: ReadNewest and Commit may then fail with *SerializationError. It must be
 // called before the first read or lock. Reads through Snapshot count too; for others, see TrackRead.
 func (t *Txn) SetSerializable() {
-	t.first.reads = &readSet{lockedSince: map[string]uint64{}}
+	t.first.reads = new(readSet)
 }
 
 // Serializable reports whether SetSerializable has been called.
@@ -54,7 +54,7 @@ func (t *Txn) TrackRead(ranges ...KeyRange) {
 }
 
 // HasUnlockedReads reports whether ReadNewest would have to validate reads, and so might fail.
-func (t *Txn) HasUnlockedReads() bool { return t.Serializable() && t.first.reads.hasUnlocked() }
+func (t *Txn) HasUnlockedReads() bool { return t.Serializable() && t.first.reads.hasUnlocked(&t.buf) }
 
 // ReadSavepoint marks the reads of a serializable transaction for ForgetReads.
 func (t *Txn) ReadSavepoint() int {
@@ -80,7 +80,7 @@ func (t *Txn) refreshReads(ctx context.Context, ts uint64) error {
 	set := t.first.reads
 	set.mu.Lock()
 	defer set.mu.Unlock()
-	if err := t.c.newValidation(t.startTS, ts).check(ctx, set.unlocked()); err != nil {
+	if err := t.c.newValidation(t.startTS, ts).check(ctx, set.unlocked(&t.buf)); err != nil {
 		return err
 	}
 	t.renewedTS = ts
@@ -94,17 +94,26 @@ func (t *Txn) confirmReads(ctx context.Context) error {
 		return nil
 	}
 	set, v := t.first.reads, t.c.newValidation(t.startTS, t.SnapshotTS())
-	if err := v.check(ctx, set.unlocked()); err != nil {
+	if err := v.check(ctx, set.unlocked(&t.buf)); err != nil {
 		return err
 	}
-	var locked []*read
+	if err := v.checkLocked(ctx, &t.buf); err != nil || t.buf.spill == nil {
+		return err
+	}
+	spilled := t.buf.spill.entries.seek(KeyRange{}, false, false)
+	return spilled.eachChunk(t.buf.spill.chunkBytes(), nil, func(buf *buffer) error { return v.checkLocked(ctx, buf) })
+}
+
+// checkLocked validates that the locked keys of buf have not changed since they were locked.
+func (v *validation) checkLocked(ctx context.Context, buf *buffer) error {
+	var ranges []KeyRange
 	from := v.to
-	for key, since := range set.lockedSince {
-		if since < v.to {
-			locked, from = append(locked, &read{KeyRange: pointRange([]byte(key))}), min(from, since)
+	for _, i := range buf.order() {
+		if e := &buf.entries[i]; e.lockedSince != 0 && e.lockedSince < v.to {
+			ranges, from = append(ranges, pointRange(e.key)), min(from, e.lockedSince)
 		}
 	}
-	return v.scan(ctx, union(locked), from, func(c *cdcpb.Event_Row) bool { return c.CommitTs > set.lockedSince[string(c.Key)] })
+	return v.scan(ctx, ranges, from, func(c *cdcpb.Event_Row) bool { return c.CommitTs > buf.peek(c.Key).lockedSince })
 }
 
 // readsToValidate returns the reads that Commit has to validate. The prewrite of an optimistic transaction does that for its keys.
@@ -112,7 +121,7 @@ func (t *Txn) readsToValidate() []*read {
 	if !t.Serializable() {
 		return nil
 	}
-	return slices.DeleteFunc(t.first.reads.unlocked(), func(r *read) bool {
+	return slices.DeleteFunc(t.first.reads.unlocked(&t.buf), func(r *read) bool {
 		i, buffered := t.buf.find(r.Start)
 		if t.pess != nil || !r.point || !buffered {
 			return false

@@ -157,8 +157,11 @@ func (f *lockFreeCall) accept(i int, result *kvrpcpb.PessimisticLockKeyResult) {
 		f.p.primary = f.keys[i]
 		f.startHeartbeat()
 	}
-	f.markLocked(f.keys[i])
-	f.cacheValues(f.keys[i:i+1], &kvrpcpb.PessimisticLockResponse{Results: []*kvrpcpb.PessimisticLockKeyResult{result}})
+	var g *lockGrant
+	if f.reads {
+		g = new(f.grantOf(result))
+	}
+	f.markLocked(f.keys[i], g)
 }
 
 // resolve handles the key at which a store has stopped. The key is skipped if its holder is alive, and tried again otherwise.

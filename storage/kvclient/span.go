@@ -44,10 +44,7 @@ func (s *Snapshot) flushed(ctx context.Context, keys [][]byte) (map[string][]byt
 
 // rollbackPrimary rolls back the key that decides a transaction.
 func (c *Client) rollbackPrimary(ctx context.Context, startTS uint64, primary []byte) error {
-	return c.sendKeys(ctx, c.newBackoff(c.opts.WriteBudget), [][]byte{primary}, func(ctx context.Context, st Store, r *Region, keys [][]byte) (*errorpb.Error, *kvrpcpb.KeyError, error) {
-		resp, err := st.KvBatchRollback(ctx, &kvrpcpb.BatchRollbackRequest{Context: r.Context(), StartVersion: startTS, Keys: keys})
-		return resp.GetRegionError(), resp.GetError(), err
-	})
+	return c.sendKeys(ctx, c.newBackoff(c.opts.WriteBudget), [][]byte{primary}, rollbackRequest(startTS))
 }
 
 // resolveSpan commits all locks of a decided transaction in a range, or rolls them back if commitTS is 0, in the regions of the

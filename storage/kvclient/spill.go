@@ -3,7 +3,6 @@ package kvclient
 import (
 	"bytes"
 	"errors"
-	"maps"
 	"runtime"
 	"slices"
 )
@@ -14,9 +13,8 @@ import (
 // The buffer is then a write-back cache. An entry is loaded from the tables before it is written or locked, so the newest record of
 // a key has its whole state, and writes, locks and undo work as they do in memory. RollbackTo applies the log backward.
 //
-// What else a transaction has for each key moves along: the timestamps of locks into the records, references and guards into
-// tables of their own. What remains in memory is 2 bytes for each key, an index entry for each block, and the values of locks that
-// were taken in spite of a conflict.
+// References and guards move into tables of their own. What remains in memory is 2 bytes for each key, an index entry for each
+// block, and the values that Txn.Confirm has to check.
 //
 // Any failure is final, so no operation has to be atomic. But tables are only replaced by complete ones, so the locks can still be
 // found and released after a failed write.
@@ -24,9 +22,8 @@ type spill struct {
 	*spillFiles
 	t *Txn
 
-	entries        sortedRuns
-	keys           int // the number of keys that are not in the buffer
-	hasSharedLocks bool
+	entries sortedRuns
+	keys    int // the number of keys that are not in the buffer
 	// generation counts how often the buffer has been emptied.
 	generation int
 	log        []logSegment
@@ -40,7 +37,7 @@ const (
 	// buffers together have spillingBuffers times that option.
 	spillSteps, spillingBuffers = 16, 2
 	// entryBytes is the memory of an entry beside its key and value, with its share of the buffer's index, order and undo log.
-	entryBytes = 128
+	entryBytes = 144
 	// mapEntryBytes is the same for the maps of a transaction.
 	mapEntryBytes = 160
 	// chunkBytesMax bounds the entries that are read from files and sent to the stores together.
@@ -122,7 +119,6 @@ func (s *spill) flush() error {
 	s.keys, s.logged = s.keys+len(b.entries), s.logged+len(b.undo)
 	s.generation++
 	*b = buffer{bytes: b.bytes, spill: s}
-	s.forgetLocks()
 	err := errors.Join(s.flushReferences(&s.t.references, &s.references), s.flushReferences(&s.t.removals, &s.removals))
 	return errors.Join(err, s.flushGuards())
 }
@@ -132,39 +128,11 @@ func (s *spill) flushEntries() error {
 	w := s.newSortedWriter(len(t.buf.entries))
 	for _, n := range t.buf.order() {
 		r := record{entry: t.buf.entries[n]}
-		if r.locked != notLocked && t.pess != nil {
-			r.sharedTS, r.lockedTS = t.pess.shared[string(r.key)], t.first.reads.lockTS(r.key)
-		}
-		s.hasSharedLocks = s.hasSharedLocks || r.locked == lockedWith
 		if r.matters() {
 			w.add(&r)
 		}
 	}
 	return s.entries.add(w)
-}
-
-// forgetLocks drops what the transaction has in maps about the locks that are now in tables.
-func (s *spill) forgetLocks() {
-	if p := s.t.pess; p != nil {
-		p.shared = nil
-		maps.DeleteFunc(p.values, func(_ string, v lockedValue) bool { return !v.conflict }) // the others are only a cache
-	}
-	if set := s.t.first.reads; set != nil {
-		set.mu.Lock()
-		defer set.mu.Unlock()
-		set.reads = slices.DeleteFunc(set.reads, set.isLocked) // later reads of these keys are validated, and pass
-		clear(set.lockedSince)
-	}
-}
-
-// lockTS returns the value of key in lockedSince, or 0. s may be nil.
-func (s *readSet) lockTS(key []byte) uint64 {
-	if s == nil {
-		return 0
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.lockedSince[string(key)]
 }
 
 // find returns the record of a key that is not in the buffer. It aliases a block. After a failure it finds nothing.
@@ -180,35 +148,8 @@ func (s *spill) load(key []byte, at int32) (n int32, found bool) {
 		return at, false
 	}
 	s.keys--
-	s.recallSharedLock(&r)
-	if r.lockedTS != 0 {
-		s.t.first.reads.addLock(key, r.lockedTS)
-	}
 	r.key, r.val, r.hides = bytes.Clone(key), bytes.Clone(r.val), r.affectsReader()
 	return s.t.buf.place(r.entry, at), true
-}
-
-func (s *spill) recallSharedLock(r *record) {
-	if p := s.t.pess; r.sharedTS != 0 && r.locked == lockedWith {
-		if p.shared == nil {
-			p.shared = make(map[string]uint64)
-		}
-		p.shared[string(r.key)] = r.sharedTS
-	}
-}
-
-// recallSharedLocks puts the shared locks on keys into pessimism.shared, for an upgrade. s may be nil.
-func (s *spill) recallSharedLocks(keys [][]byte) {
-	if s == nil || !s.hasSharedLocks {
-		return
-	}
-	for _, key := range keys {
-		if _, buffered := s.t.buf.find(key); !buffered {
-			if r, found := s.find(key); found {
-				s.recallSharedLock(&r)
-			}
-		}
-	}
 }
 
 // hasKeyOutside reports whether a table has a key that is not in r. s may be nil.

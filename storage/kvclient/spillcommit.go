@@ -5,15 +5,11 @@ import (
 	"context"
 	"errors"
 
-	"github.com/pingcap/kvproto/pkg/cdcpb"
-	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
-
-	"github.com/scree-db/scree/storage"
 )
 
-// ending commits or rolls back a spilled transaction. It always takes two phases, and reads the entries once for each, in chunks
-// that a committer handles like the buffer of a small transaction. The primary key goes first in both.
+// ending holds the entries of a spilled transaction while it commits or rolls back. As a mutationSource, it reads them once for
+// each of the two phases, in chunks. The primary key goes first in both.
 //
 // A file that fails before the commit point rolls the transaction back. The locks that cannot be found after that, or after the
 // commit point, are left to those who meet them: the primary decides.
@@ -25,6 +21,8 @@ type ending struct {
 	releaseTS uint64
 	// lockedPrimary is the primary of the pessimistic locks, or nil if there are none.
 	lockedPrimary []byte
+	primary       entry  // of the commit
+	sent          []byte // the greatest secondary key that may be prewritten
 	// later has the work to do in the background before the files are removed.
 	later []func(context.Context) error
 }
@@ -36,10 +34,7 @@ func (s *spill) end() *ending {
 	t.buf.order()
 	e := &ending{spill: s, startTS: t.startTS, buf: &buffer{entries: t.buf.entries, keyOrder: t.buf.keyOrder}}
 	if p := t.pess; p.locks() {
-		e.releaseTS, e.lockedPrimary = max(p.forUpdateTS, p.newestTS), p.primary
-		for _, v := range p.values {
-			e.releaseTS = max(e.releaseTS, v.ts)
-		}
+		e.releaseTS, e.lockedPrimary = p.releaseTS(), p.primary
 	}
 	return e
 }
@@ -58,19 +53,18 @@ func (e *ending) finish() {
 	t.pess.stopHeartbeat()
 	if g := t.guard; g != nil {
 		t.releaseGuards()
-		e.release(g.forUpdateTS, func(from []byte) *mergeCursor { return e.guards.seek(KeyRange{Start: from}, false, false) }, nil)
+		e.release(g.releaseTS(), func(from []byte) *mergeCursor { return e.guards.seek(KeyRange{Start: from}, false, false) }, nil)
 	}
 	if len(e.later) == 0 {
 		e.removeAll()
 		return
 	}
-	e.c.spawn(func(ctx context.Context) {
+	e.c.cleanUp(e.startTS, func(ctx context.Context) (err error) {
 		defer e.removeAll()
 		for _, f := range e.later {
-			if err := f(ctx); err != nil {
-				e.c.opts.Logger.Warn("cannot remove all locks; readers will", "start_ts", e.startTS, "err", err)
-			}
+			err = errors.Join(err, f(ctx))
 		}
+		return err
 	})
 }
 
@@ -117,79 +111,21 @@ func (s *spill) commit(ctx context.Context) error {
 	writes := t.HasWrites(KeyRange{})
 	e := s.end()
 	defer e.finish()
-	if err := s.err(); err != nil || !writes {
-		if err == nil {
-			err = e.confirm(ctx)
-		}
+	err := s.err()
+	if err == nil && writes {
+		e.primary, err = e.choosePrimary()
+	} else if err == nil {
+		err = t.confirmLocks(ctx)
+	}
+	if err != nil || !writes {
 		e.releaseLocks()
 		return err
 	}
-	primary, err := e.choosePrimary()
-	if err != nil {
-		e.releaseLocks()
-		return err
-	}
-	defer t.c.took(t.c.metrics.commits, t.c.opts.Now())
-	cm := &committer{
-		c: t.c, startTS: t.startTS, fence: t.fence, diskFull: t.diskFull, priority: t.priority, control: t.first.control,
-		primary: primary.key, life: lockTTLMax, blockedMax: t.c.opts.WriteBudget, yields: t.yields, beating: true, stopBeat: func() {},
-		references: t.references, waived: t.waived, reads: t.readsToValidate(), spill: s, began: t.began,
-	}
-	if t.impatient {
-		cm.blockedMax = impatientMax
-	}
-	if t.pess != nil {
-		cm.forUpdateTS, cm.pess = t.pess.forUpdateTS, t.pess
-	}
-	defer func() { cm.stopBeat() }()
-	err = e.run(ctx, cm, primary)
-	t.c.metrics.committed(cm, err)
+	err = t.newCommitter().run(ctx, e)
 	if exists, ok := errors.AsType[*KeyExistsError](err); ok {
 		t.buf.findForUpdate(exists.Key) // the caller may want to name its value after the files are gone
 	}
 	return err
-}
-
-// confirm makes the checks of Txn.endLocks, for a transaction without writes.
-func (e *ending) confirm(ctx context.Context) error {
-	t := e.t
-	if err := t.Confirm(ctx); err != nil {
-		return err
-	}
-	if err := t.confirmReads(ctx); err != nil || e.lockedPrimary == nil {
-		return err
-	}
-	if err := e.confirmLockedReads(ctx); err != nil {
-		return err
-	}
-	alive, err := t.c.beat(ctx, t.startTS, e.lockedPrimary, func() uint64 { return 0 })
-	if err == nil && !alive {
-		return ErrRolledBack
-	}
-	return err
-}
-
-// confirmLockedReads is Txn.confirmReads for the locks in tables.
-func (e *ending) confirmLockedReads(ctx context.Context) error {
-	if !e.t.Serializable() {
-		return nil
-	}
-	v, since := e.c.newValidation(e.startTS, e.t.SnapshotTS()), map[string]uint64{}
-	needsCheck := func(r *record) bool {
-		if r.lockedTS == 0 || r.lockedTS >= v.to {
-			return false
-		}
-		since[string(r.key)] = r.lockedTS
-		return true
-	}
-	return e.entries.seek(KeyRange{}, false, false).eachKeys(e.chunkBytes(), needsCheck, func(keys [][]byte) error {
-		defer clear(since)
-		ranges, from := make([]KeyRange, len(keys)), v.to
-		for i, key := range keys {
-			ranges[i], from = pointRange(key), min(from, since[string(key)])
-		}
-		return v.scan(ctx, ranges, from, func(c *cdcpb.Event_Row) bool { return c.CommitTs > since[string(c.Key)] })
-	})
 }
 
 // choosePrimary returns the entry of the pessimistic primary, or else the first one that will hold a lock, or else the first one
@@ -209,36 +145,20 @@ func (e *ending) choosePrimary() (primary entry, err error) {
 	return primary, e.fail(c.err)
 }
 
-// run is committer.run.
-func (e *ending) run(ctx context.Context, cm *committer, primary entry) error {
-	var sent []byte // the greatest secondary key that may be prewritten
+// prewrite implements mutationSource.
+func (e *ending) prewrite(ctx context.Context, cm *committer) error {
+	cm.primary, cm.keys, cm.life = e.primary.key, e.t.Len(), lockTTLMax
 	first := new(buffer)
-	first.append(primary)
-	err := e.prewrite(ctx, cm, first)
-	if err == nil {
-		age := e.c.opts.Now().Sub(e.t.began)
-		cm.stopBeat = e.c.keepAlive(e.startTS, cm.primary, age, 0, age+txnLifeMax)
-		err = e.all(nil).eachChunk(e.chunkBytes(), isSecondary(cm.primary), func(chunk *buffer) error {
-			sent = chunk.entries[len(chunk.entries)-1].key
-			return e.prewrite(ctx, cm, chunk)
-		})
+	first.append(e.primary)
+	if err := e.prewriteChunk(ctx, cm, first); err != nil {
+		return err
 	}
-	if err == nil && cm.locks == 0 {
-		return nil
-	}
-	var commitTS uint64
-	if err == nil {
-		commitTS, err = cm.commitPrimary(ctx, e.c.newBackoff(e.c.opts.WriteBudget))
-	}
-	if err != nil {
-		commitTS, err = cm.outcome(ctx, err)
-	}
-	if err == nil {
-		e.commitLater(cm.primary, commitTS)
-	} else if !errors.As(err, new(*UndeterminedError)) {
-		e.rollbackLater(cm.primary, sent)
-	}
-	return err
+	age := e.c.opts.Now().Sub(e.t.began)
+	cm.stopBeat = e.c.keepAlive(e.startTS, cm.primary, age, 0, age+txnLifeMax)
+	return e.all(nil).eachChunk(e.chunkBytes(), isSecondary(cm.primary), func(buf *buffer) error {
+		e.sent = buf.entries[len(buf.entries)-1].key
+		return e.prewriteChunk(ctx, cm, buf)
+	})
 }
 
 // isSecondary accepts the entries that are sent after the primary. It copies them, as they may be a small part of their blocks.
@@ -255,57 +175,36 @@ func isSecondary(primary []byte) func(*record) bool {
 	}
 }
 
-func (e *ending) prewrite(ctx context.Context, cm *committer, chunk *buffer) error {
-	cm.buf, cm.items = chunk, chunk.order()
-	cm.otherKeys = max(e.t.Len()-len(cm.items), 0)
-	for i := range chunk.entries {
-		if chunk.entries[i].mutation() != kvrpcpb.Op_CheckNotExists {
-			cm.locks++
-		}
-	}
+func (e *ending) prewriteChunk(ctx context.Context, cm *committer, buf *buffer) error {
+	cm.chunk.init(buf)
+	cm.locks += cm.countLocks()
 	return cm.prewriteAll(ctx, e.c.newBackoff(e.c.opts.WriteBudget), cm.items)
 }
 
-// commitLater is committer.commitLater.
-func (e *ending) commitLater(primary []byte, commitTS uint64) {
-	c := e.c
-	announced := c.resolver.beginFinishing(e.startTS)
-	c.resolver.beginCommitting(e.startTS, commitTS)
-	request := func(ctx context.Context, st Store, r *Region, keys [][]byte) (*errorpb.Error, *kvrpcpb.KeyError, error) {
-		req := &kvrpcpb.CommitRequest{Context: r.Context(), StartVersion: e.startTS, Keys: keys, CommitVersion: commitTS}
-		req.Context.Priority, req.Context.RequestSource = kvrpcpb.CommandPri_Low, storage.BackgroundCommitSource
-		resp, err := st.KvCommit(ctx, req)
-		return resp.GetRegionError(), resp.GetError(), err
-	}
-	e.later = append(e.later, func(ctx context.Context) error {
-		defer c.resolver.endCommitting(e.startTS)
-		if announced {
-			defer c.resolver.endFinishing(e.startTS)
-		}
-		return e.all(nil).eachChunk(e.chunkBytes(), isSecondary(primary), func(chunk *buffer) error {
-			cm := &committer{c: c, buf: chunk, items: chunk.order()}
-			return cm.eachLock(ctx, func([]byte) bool { return true }, request)
-		})
+func (e *ending) commitLocks(ctx context.Context, cm *committer, commitTS uint64) error {
+	request := backgroundCommitRequest(e.startTS, commitTS, kvrpcpb.CommandPri_Low)
+	return e.all(nil).eachChunk(e.chunkBytes(), isSecondary(cm.primary), func(buf *buffer) error {
+		var ch chunk
+		ch.init(buf)
+		return ch.eachLock(ctx, e.c, nil, request)
 	})
 }
 
-// rollbackLater rolls back the primary and the secondary keys up to sent, and releases the pessimistic locks of the others.
-func (e *ending) rollbackLater(primary, sent []byte) {
-	request := func(ctx context.Context, st Store, r *Region, keys [][]byte) (*errorpb.Error, *kvrpcpb.KeyError, error) {
-		resp, err := st.KvBatchRollback(ctx, &kvrpcpb.BatchRollbackRequest{Context: r.Context(), StartVersion: e.startTS, Keys: keys})
-		return resp.GetRegionError(), resp.GetError(), err
-	}
+// rollbackLocks rolls back the primary and the secondary keys up to sent, and releases the pessimistic locks of the others.
+func (e *ending) rollbackLocks(ctx context.Context, cm *committer) error {
 	prewritten := func(r *record) bool {
 		op := r.mutation()
-		return op != absent && op != kvrpcpb.Op_CheckNotExists && bytes.Compare(r.key, sent) <= 0
+		return op != absent && op != kvrpcpb.Op_CheckNotExists && bytes.Compare(r.key, e.sent) <= 0
 	}
-	e.later = append(e.later, func(ctx context.Context) error {
-		if err := e.c.rollbackPrimary(ctx, e.startTS, primary); err != nil {
-			return err
-		}
-		if err := e.sendAll(ctx, e.all(nil), prewritten, request); err != nil || e.lockedPrimary == nil {
-			return err
-		}
-		return e.sendAll(ctx, e.all(sent), isLocked, pessimisticRollback(e.startTS, e.releaseTS))
-	})
+	if err := e.c.rollbackPrimary(ctx, e.startTS, cm.primary); err != nil {
+		return err
+	}
+	if err := e.sendAll(ctx, e.all(nil), prewritten, rollbackRequest(e.startTS)); err != nil || e.lockedPrimary == nil {
+		return err
+	}
+	return e.sendAll(ctx, e.all(e.sent), isLocked, pessimisticRollback(e.startTS, e.releaseTS))
+}
+
+func (e *ending) inBackground(_ *committer, f func(context.Context) error) {
+	e.later = append(e.later, f)
 }

@@ -42,7 +42,7 @@ func (s *spill) flushGuards() error {
 		return nil
 	}
 	var keys [][]byte
-	for key := range g.values {
+	for key := range g.keys {
 		if key != string(g.primary) {
 			keys = append(keys, []byte(key))
 		}
@@ -51,7 +51,7 @@ func (s *spill) flushGuards() error {
 		return err
 	}
 	for _, key := range keys {
-		delete(g.values, string(key))
+		delete(g.keys, string(key))
 	}
 	return nil
 }

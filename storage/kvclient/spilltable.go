@@ -19,7 +19,7 @@ import (
 // Its index and its filter are in memory only, so no other process can read it. The file is a sequence of blocks:
 //
 //	block    records, the offset of each (4 bytes), CRC-32C of both (4 bytes)
-//	record   op+1, lock mode, hides (1 byte each); sharedTS, lockedTS, length of the key (uvarints); key; value
+//	record   op+1, lock mode, hides (1 byte each); conflictTS, lockedSince, length of the key (uvarints); key; value
 type table struct {
 	files   *spillFiles
 	file    SpillFile
@@ -37,12 +37,8 @@ type table struct {
 	removed bool
 }
 
-// record is an entry in a table.
-type record struct {
-	entry
-	// sharedTS and lockedTS are the key's values in pessimism.shared and readSet.lockedSince, or 0.
-	sharedTS, lockedTS uint64
-}
+// record is an entry in a table. Of its grant, a table keeps only the timestamp of a conflict.
+type record struct{ entry }
 
 type blockHandle struct {
 	key           []byte // the first one, in a sorted table
@@ -82,7 +78,10 @@ func (b *block) record(n int) (r record) {
 		numbers[i], size = binary.Uvarint(data)
 		data = data[size:]
 	}
-	r.sharedTS, r.lockedTS, r.key = numbers[0], numbers[1], data[:numbers[2]:numbers[2]]
+	if numbers[0] != 0 {
+		r.grant = &lockGrant{ts: numbers[0], conflict: true}
+	}
+	r.lockedSince, r.key = numbers[1], data[:numbers[2]:numbers[2]]
 	if len(data) > len(r.key) {
 		r.val = data[len(r.key):len(data):len(data)]
 	}
@@ -95,7 +94,7 @@ func appendRecord(dst []byte, r *record) []byte {
 		hides = 1
 	}
 	dst = append(dst, byte(r.op+1), byte(r.locked), hides)
-	dst = binary.AppendUvarint(binary.AppendUvarint(dst, r.sharedTS), r.lockedTS)
+	dst = binary.AppendUvarint(binary.AppendUvarint(dst, r.grant.conflictTS()), r.lockedSince)
 	return append(append(binary.AppendUvarint(dst, uint64(len(r.key))), r.key...), r.val...)
 }
 

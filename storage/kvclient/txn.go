@@ -23,7 +23,7 @@ type Txn struct {
 	counted   int        // the part of Client.buffered that is buf
 	pess      *pessimism // nil: optimistic
 	bulk      *bulk      // nil: all writes are in buf
-	guard     *pessimism // has the locks of Guard; nil: there are none
+	guard     *guards    // has the locks of Guard; nil: there are none
 
 	references        map[string]Reference // those that Commit checks
 	removals          map[string]Reference // those that ConfirmRemovals checks

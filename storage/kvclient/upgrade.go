@@ -14,22 +14,14 @@ import (
 // has changed such a key since. An upgrade from a shared to an exclusive lock would hide that, because the new lock is valid in
 // itself. So the upgrade request uses the timestamp of the shared lock as its for_update_ts, and conflicts with any newer commit.
 
-// recordSharedLock records the timestamp as of which the transaction holds a shared lock on key.
-func (p *pessimism) recordSharedLock(key []byte) {
-	if p.shared == nil {
-		p.shared = make(map[string]uint64)
-	}
-	p.shared[string(key)] = max(p.forUpdateTS, p.values[string(key)].ts)
-}
-
 // upgrade converts the transaction's shared locks on keys to exclusive locks, where nothing has been committed since they were
 // taken. It returns the other keys, grouped by the timestamp of their shared lock. Their values need not have changed: the newer
 // commit may be the lock record of another holder.
 func (t *Txn) upgrade(ctx context.Context, keys [][]byte, l *lockCall) (changed map[uint64][][]byte, err error) {
 	bySince := make(map[uint64][][]byte)
 	for _, k := range keys {
-		if since, ok := l.p.shared[string(k)]; ok {
-			bySince[since] = append(bySince[since], k)
+		if e := t.buf.peek(k); e.locked == lockedWith {
+			bySince[e.lockedSince] = append(bySince[e.lockedSince], k)
 		}
 	}
 	for _, since := range slices.Sorted(maps.Keys(bySince)) {

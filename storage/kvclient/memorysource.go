@@ -1,0 +1,54 @@
+package kvclient
+
+import (
+	"context"
+
+	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+)
+
+// memorySource is the mutationSource of a transaction that is all in its buffer. Only such a transaction may commit in one phase or
+// by async commit. Beside the buffer, it needs four bytes for each key, and the requests in flight.
+type memorySource struct{ buf *buffer }
+
+func (m memorySource) prewrite(ctx context.Context, cm *committer) error {
+	cm.chunk.init(m.buf)
+	cm.keys, cm.locks, cm.life = len(cm.items), cm.countLocks(), lockTTL(m.buf.bytes)
+	if cm.primary == nil {
+		cm.primary = m.buf.entries[cm.items[max(cm.firstLock(cm.items), 0)]].key
+	}
+	keyBytes, shared := 0, false
+	for _, i := range cm.items {
+		e := &m.buf.entries[i]
+		keyBytes += len(e.key)
+		shared = shared || e.mutation() == kvrpcpb.Op_SharedLock
+	}
+	cm.onePC = !cm.validates() && !shared // the holders of a shared lock need distinct commit timestamps
+	cm.async = cm.onePC && cm.keys <= asyncKeysMax && keyBytes <= asyncBytesMax
+	if cm.floor == 0 && cm.onePC {
+		ts, err := cm.c.TS(ctx)
+		if err != nil {
+			return err
+		}
+		cm.floor = ts
+	}
+	return cm.prewriteAll(ctx, cm.c.newBackoff(cm.c.opts.WriteBudget), cm.items)
+}
+
+func (memorySource) commitLocks(ctx context.Context, cm *committer, commitTS uint64) error {
+	priority, committed := kvrpcpb.CommandPri_Normal, cm.primary
+	if cm.keys >= hugeTxn {
+		priority = kvrpcpb.CommandPri_Low
+	}
+	if cm.async {
+		committed = nil
+	}
+	return cm.eachLock(ctx, cm.c, committed, backgroundCommitRequest(cm.startTS, commitTS, priority))
+}
+
+func (memorySource) rollbackLocks(ctx context.Context, cm *committer) error {
+	return cm.eachLock(ctx, cm.c, nil, rollbackRequest(cm.startTS))
+}
+
+func (memorySource) inBackground(cm *committer, f func(context.Context) error) {
+	cm.c.cleanUp(cm.startTS, f)
+}
