@@ -132,7 +132,7 @@ sim: ## stores in a seeded simulation: make sim SEEDS=1000 FIRST=1 TESTS=.; make
 	$(SIM) ./raftstore/raftsim $(SIMARGS)
 
 sim-txn: ## whole clusters with transactions in a seeded simulation, with the same variables
-	$(SIM) -run 'TestSeeds|TestSerializable|TestColumns|TestDirectories|TestRecovery' ./tests/sim $(SIMARGS) -column-seeds $(SEEDS)
+	$(SIM) -run 'TestSeeds|TestNodes$$|TestSerializable|TestColumns|TestDirectories|TestRecovery' ./tests/sim $(SIMARGS) -column-seeds $(SEEDS)
 
 differential: ## generated statements with and without optimizations: make differential SEEDS=20 STATEMENTS=2000, or SEED=7; JUDGE adds MySQL
 	$(GO) test -count 1 -timeout 24h -v ./tests/differential -args -first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS)) \
@@ -143,7 +143,7 @@ contexts: build ## scripts and generated statements in every context and layout:
 		-first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS))
 
 histories: build ## generated schemas and concurrent sessions: make histories SEEDS=20, or SEED=7; JUDGE compares with MySQL
-	$(BINARY) $(GO) test -count 1 -timeout 24h -v ./tests/histories -args -steps 1000 -judge '$(JUDGE)' \
+	$(BINARY) $(GO) test -count 1 -timeout 24h -v ./tests/histories -args -steps 1000 -judge '$(JUDGE)' $(if $(NODES),-nodes) \
 		-first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS))
 
 copies: build ## random databases through replication, import and backup: make copies SEEDS=20, or SEED=7; MYSQL=127.0.0.1:3306 adds MySQL

@@ -294,7 +294,7 @@ func (e *Endpoint) openAs(ctx context.Context, req *coprocessor.Request, ts uint
 	if err := e.locks.AwaitSpan(ctx, ts, span, rc.GetResolvedLocks()); err != nil {
 		return nil, err
 	}
-	o, err := txn.ReadOptions(rc, ts, span)
+	o, err := txn.ReadOptions(ctx, rc, ts, span)
 	if err != nil {
 		return nil, err
 	}

@@ -116,8 +116,15 @@ func (p *peer) admitPart(pr *proposal) error {
 	if err := p.admit(pr); err != nil {
 		return err
 	}
-	if st := p.raftState(); !p.sole || st.RaftState != raft.StateLeader || st.LeadTransferee != raft.None ||
-		!p.adminCommandsApplied() {
+	if st := p.raftState(); !p.sole || st.RaftState != raft.StateLeader || st.LeadTransferee != raft.None {
+		return storage.ErrApart
+	}
+	return p.appliesForCertain(pr)
+}
+
+// appliesForCertain returns nil if an admitted write cannot be rejected when it is applied.
+func (p *peer) appliesForCertain(pr *proposal) error {
+	if !p.adminCommandsApplied() {
 		return storage.ErrApart
 	}
 	if p.merge.Load() != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -320,4 +321,38 @@ func TestAppliedWritesAreReported(t *testing.T) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	require.Equal(t, append(want, "z=v stored=v ingested=false"), reported)
+}
+
+// A snapshot replaces a follower's data before its descriptor, and may cover fewer keys. The follower serves no read in between.
+func TestNoReadOfReplacedData(t *testing.T) {
+	c := replicated(t, raftstore.Config{LogKeepBytes: 64 << 10, LogBytesMax: 64 << 10})
+	c.write(1, put("a", "1"))
+	_, peer := c.successor()
+	follower := c.live[peer.StoreId].store
+	staleRead := func() error {
+		snap, err := follower.Snapshot(context.Background(), storage.Region{ID: 1}, storage.ReadOptions{StaleReadTS: 7})
+		if err != nil {
+			return err
+		}
+		return snap.Close()
+	}
+	c.peersAgree(1, "a", "1")
+	follower.AdvanceSafeTS(1, 1, 7)
+	require.NoError(t, staleRead())
+	outcomes := make(chan error, 100)
+	c.watch.mu.Lock()
+	c.watch.onErase = func([]storage.Modify) func() { return func() { outcomes <- staleRead() } }
+	c.watch.mu.Unlock()
+	c.net.isolate(peer.StoreId, true)
+	for range 300 {
+		c.write(1, put("b", strings.Repeat("v", 1<<10)))
+	}
+	away, _ := follower.Region(1)
+	c.eventually("the log is cut", func() bool {
+		r, _ := c.awaitLeader(1).store.Region(1)
+		return r.FirstIndex > away.LastIndex+1
+	})
+	c.net.isolate(peer.StoreId, false)
+	require.NotNil(t, regionError(t, <-outcomes).Pb.RegionNotInitialized)
+	c.eventually("reads resume", func() bool { return staleRead() == nil })
 }

@@ -64,6 +64,12 @@ type peer struct {
 	born atomic.Uint64
 	// safe is what stale reads are served by.
 	safe safeTS
+	// acks tracks the entries that the peer has acknowledged as a follower. Write loop.
+	acks acknowledgements
+	// overdue is the last index for which a read has waited in vain; see reader.catchUp.
+	overdue atomic.Uint64
+	// replacing is set from before a snapshot replaces the data, until region describes the new data. Apply loop.
+	replacing atomic.Bool
 	// damaged: some of the data is in a table that cannot be read, see damage.go.
 	damaged atomic.Bool
 	// diverged: the data differs from that of the other replicas, see consistency.go. It implies damaged.

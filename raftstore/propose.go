@@ -39,6 +39,8 @@ type proposal struct {
 	whole     *atomicWrite // that it is a part of, and which gets the outcome instead; nil: none
 	order     *storage.WriteOrder
 	after     []*storage.WriteOrder
+	synced    chan<- storage.LogPosition // see storage.WriteOptions
+	follower  uint64
 	result    []*metapb.Region
 }
 
@@ -140,6 +142,7 @@ func (wr *writer) newWrite(at storage.Region, mods []storage.Modify, o storage.W
 	}
 	return p, &proposal{
 		payload: payload, kind: kind, version: version, wanted: at.Term, charged: wr.admission, size: charged, order: o.Order, after: o.After,
+		synced: o.Synced, follower: o.Follower,
 	}, nil
 }
 
@@ -239,6 +242,11 @@ func (p *peer) proposeEntry(group []*proposal) {
 		}
 		finishAll(group, p.dropped(err))
 		return
+	}
+	for _, pr := range group {
+		if pr.synced != nil {
+			p.expectSync(pr)
+		}
 	}
 	p.proposals = append(p.proposals, group...)
 	p.store.metrics.proposals[first.kind].Inc()

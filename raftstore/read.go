@@ -29,6 +29,7 @@ type read struct {
 	isOwn    bool       // of the store itself, see ReadOptions.Background
 	question []byte     // for the leader's store; nil: none
 	index    uint64     // to be applied before; 0: raft is to be asked
+	term     uint64     // of the entry at index, if the peer may not know that it is committed; else 0
 	done     chan error // of capacity 1
 }
 
@@ -57,6 +58,9 @@ func (rr *reader) Snapshot(ctx context.Context, at storage.Region, o storage.Rea
 	r := p.role.Load()
 	if o.StaleReadTS > 0 && o.StaleReadTS <= p.safeTS() {
 		return rr.checkView(p, rr.viewNow(p, r.term), at, o)
+	}
+	if o.Position != nil && !r.isLeader {
+		return rr.snapshotAtPosition(ctx, p, r, at, o)
 	}
 	replica := o.ReplicaRead && !r.isLeader
 	if !replica {
@@ -168,6 +172,10 @@ func (p *peer) confirmKnown() {
 	for _, rd := range p.reads {
 		if rd.index == 0 {
 			asking = append(asking, rd)
+			continue
+		}
+		if rd.term != 0 && !p.learnCommit(rd.term, rd.index) {
+			rd.done <- errDataIsNotReady(p.regionID, p.id, p.safeTS())
 			continue
 		}
 		p.confirmed = append(p.confirmed, &readRound{index: rd.index, reads: []*read{rd}})

@@ -216,6 +216,7 @@ func (l *applyLoop) startSnapshot(a *applier, in *receivedSnapshot) error {
 	}
 	a.paused = true
 	p, old := a.p, a.current
+	p.replacing.Store(true)
 	l.store.sup.enqueue(func() {
 		if err := l.store.disk.replaceData(in.region, old, in.receipt, in.at); err != nil {
 			l.store.sup.fail(err)
@@ -253,6 +254,7 @@ func (l *applyLoop) resume(a *applier, in *receivedSnapshot) error {
 	p := a.p
 	l.store.regions.publish(shaped{p: p, region: in.region})
 	p.applied.Store(in.at.index)
+	p.replacing.Store(false)
 	p.loop.box.put(event{p: p, applied: &appliedEvent{at: in.at, reshaped: true, snapshot: true}})
 	return l.unpause(a)
 }

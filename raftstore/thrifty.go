@@ -1,6 +1,8 @@
 package raftstore
 
 import (
+	"slices"
+
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"go.etcd.io/raft/v3/raftpb"
 )
@@ -30,6 +32,7 @@ type leaderState struct {
 	followers      map[uint64]*follower // by peer ID
 	lastCheckpoint uint64               // index of the last committed checkpoint
 	acknowledged   uint64               // the greatest index that a follower has acknowledged
+	syncReports    []syncReport         // in log order
 }
 
 func (p *peer) follower(id uint64) *follower {
@@ -105,15 +108,14 @@ func (p *peer) noteAcknowledgement(from *metapb.Peer, m *raftpb.Message) {
 // mayDelay reports whether m is an append that the quorum is not expected to need. The ranking of stores is shared by the regions
 // of a write loop, so that they delay appends to the same store.
 func (p *peer) mayDelay(m *raftpb.Message, to *metapb.Peer) bool {
-	peers := p.descriptor().GetPeers()
-	if m.Type != raftpb.MsgApp || len(m.Entries) == 0 || len(peers) != 3 {
+	if m.Type != raftpb.MsgApp || len(m.Entries) == 0 || !hasThreeVoters(p.descriptor()) {
+		return false
+	}
+	if slices.ContainsFunc(p.syncReports, func(r syncReport) bool { return r.follower == m.To }) { // a client waits for it
 		return false
 	}
 	overtaken := false
-	for _, other := range peers {
-		if other.Role != metapb.PeerRole_Voter {
-			return false
-		}
+	for _, other := range p.descriptor().GetPeers() {
 		overtaken = overtaken || other.Id != p.id && p.loop.lastFirst[other.StoreId] > p.loop.lastFirst[to.StoreId]
 	}
 	return overtaken

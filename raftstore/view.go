@@ -34,6 +34,9 @@ func (rr *reader) checkView(p *peer, view *regionView, at storage.Region, o stor
 // regionFor is the descriptor of what the caller asked for. It is read after the view was taken: what the view holds beyond the
 // descriptor's time belongs to the keys it had then, too.
 func (rr *reader) regionFor(p *peer, at storage.Region, o storage.ReadOptions) (*metapb.Region, error) {
+	if p.replacing.Load() { // before the descriptor, which is published before this is reset
+		return nil, errRegionNotInitialized(p.regionID)
+	}
 	region := p.region.Load()
 	if err := rr.router.regions.checkEpoch(region, at); err != nil {
 		return nil, err

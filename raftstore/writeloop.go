@@ -258,6 +258,7 @@ func (l *writeLoop) deliver(p *peer, msgs []raftpb.Message) {
 		return
 	}
 	for i := range msgs {
+		p.noteDurable(&msgs[i])
 		if msgs[i].To == p.id {
 			p.step(msgs[i])
 		} else {
@@ -328,6 +329,7 @@ func (l *writeLoop) append(p *peer, m *raftpb.Message) error {
 	}
 	if len(m.Entries) > 0 || m.Snapshot != nil {
 		p.publishLog()
+		p.noteAppended(p.logEnd.Load())
 	}
 	if len(m.Responses) > 0 {
 		l.waiting = append(l.waiting, delivery{p, m.Responses})

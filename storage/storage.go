@@ -46,6 +46,8 @@ type ReadOptions struct {
 	Lazy             bool   // of a command that writes: what it sees may be of any time up to its first look
 	Flashback        bool   // a step of a flashback: for regions in that state, where nothing else passes
 	Background       bool   // of the store itself: a region that is read by nobody else is idle
+	// Position, if not nil, lets a follower serve once it has applied that entry; see ReadBarrier.
+	Position *LogPosition
 }
 
 // WriteOptions say under which conditions a write is accepted.
@@ -59,6 +61,10 @@ type WriteOptions struct {
 	Order *WriteOrder
 	// After are writes submitted before. If one of them may not be applied, this one is refused.
 	After []*WriteOrder
+	// Synced, if not nil, may receive a position before the outcome. The write is then certain to be applied if the replica on the
+	// store Follower acknowledges that entry. The channel needs a capacity of 1.
+	Synced   chan LogPosition
+	Follower uint64
 }
 
 // Op is what a Modify does.

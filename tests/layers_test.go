@@ -20,7 +20,7 @@ const module = "github.com/scree-db/scree/"
 // dir; "sql-gateway/" is abbreviated to "@".
 var layers = []string{
 	"internal/invariants internal/spelling internal/yield internal/logfile internal/clock internal/sqlquote internal/sqlclient",
-	"internal/overload internal/inline internal/waits",
+	"internal/overload internal/coalesce internal/inline internal/waits",
 	"internal/hamt internal/taskgroup internal/setting internal/files/durable internal/simd internal/tpch internal/feature",
 	"codec/* executor/optimization internal/ratelimit internal/recoveryepoch executor/wasm/meter executor/wasm/guest",
 	"executor/wasm executor/wasm/guest/example executor/wasm/wasmtest",
@@ -31,7 +31,7 @@ var layers = []string{
 	"internal/net/pdclient internal/net/checkrpc",
 
 	"storage storage/cachebudget storage/engine/encryption executor/expr executor/spill executor/priority",
-	"executor/agg storage/engine",
+	"executor/agg storage/engine internal/net/txnrpc",
 	"executor executor/dagjson storage/mvcc storage/storagetest raftstore/raftlog",
 	"storage/columnar/vectorindex",
 	"storage/txn storage/raw storage/columnar raftstore storage/kvclient",

@@ -111,6 +111,13 @@ const (
 	ExchangeSort
 	ExchangeRollup
 	ExchangePercentile
+
+	// Transactions across nodes.
+
+	PiggybackedTimestamps
+	DeferredSnapshot
+	LocalReads
+	FollowerAcknowledgement
 )
 
 var ruleNames = [...]string{
@@ -203,4 +210,14 @@ var ruleNames = [...]string{
 	ExchangeSort:                "exchange_sort",
 	ExchangeRollup:              "exchange_rollup",
 	ExchangePercentile:          "exchange_percentile",
+	PiggybackedTimestamps:       "piggybacked_timestamps",
+	DeferredSnapshot:            "deferred_snapshot",
+	LocalReads:                  "local_reads",
+	FollowerAcknowledgement:     "follower_acknowledgement",
+}
+
+// SavesRoundTrips reports whether the optimization is one of the transaction protocol between processes. The transaction client
+// counts these in its metrics, instead of calling [ID.Applied].
+func (id ID) SavesRoundTrips() bool {
+	return id >= PiggybackedTimestamps && id <= FollowerAcknowledgement
 }

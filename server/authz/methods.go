@@ -45,6 +45,7 @@ var methods = byMethod(map[string]map[Need]string{
 	"scree.Backfill":    {Member: `Run`},
 	"scree.Backup":      {Member: `Run`},
 	"scree.Consistency": {Admin: `Check`, Member: `Digest Discard VerifyColumns`},
+	"scree.Txn":         {Member: `ReadBarrier Prewrite PessimisticLock`},
 	"deadlock.Deadlock": {Admin: `GetWaitForEntries`, Member: `Detect`},
 	"arrow.flight.protocol.FlightService": {
 		Keys:   `DoGet GetFlightInfo GetSchema`,

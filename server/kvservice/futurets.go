@@ -29,10 +29,13 @@ type Oracle interface {
 
 // checkFutureTS rejects a request with a timestamp that the placement driver cannot have issued.
 func (s *Service) checkFutureTS(ctx context.Context, req any) error {
+	return s.checkIssued(ctx, greatestTS(req))
+}
+
+func (s *Service) checkIssued(ctx context.Context, ts uint64) error {
 	if s.d.Oracle == nil { // stale reads are checked too: above the safe timestamp, a leader serves them like any other read
 		return nil
 	}
-	ts := greatestTS(req)
 	// The estimate keeps a store serving that cannot reach the placement driver.
 	if ts <= tso.Add(s.d.Oracle.LatestTS(), s.d.AheadMax) || ts <= tso.Add(s.d.Oracle.EstimateTS(), s.d.AheadMax) {
 		return nil

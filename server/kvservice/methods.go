@@ -30,6 +30,9 @@ func (s *Service) KvScan(ctx context.Context, req *kvrpcpb.ScanRequest) (*kvrpcp
 
 // KvPrewrite implements tikvpb.TikvServer.
 func (s *Service) KvPrewrite(ctx context.Context, req *kvrpcpb.PrewriteRequest) (*kvrpcpb.PrewriteResponse, error) {
+	if p := storage.PiggybackOf(ctx); p != nil {
+		return s.prewriteWithTimestamps(ctx, req, p)
+	}
 	return call[kvrpcpb.PrewriteResponse](ctx, s, req)
 }
 
@@ -88,6 +91,9 @@ func (s *Service) KvPessimisticLock(
 ) (*kvrpcpb.PessimisticLockResponse, error) {
 	if len(metadata.ValueFromIncomingContext(ctx, storage.EarlyLocksHeader)) > 0 {
 		ctx = storage.WithEarlyLocks(ctx)
+	}
+	if p := storage.PiggybackOf(ctx); p != nil {
+		defer func() { p.TS = s.localTS(ctx) }()
 	}
 	return call[kvrpcpb.PessimisticLockResponse](ctx, s, req)
 }

@@ -76,6 +76,8 @@ type Deps struct {
 	Guard              *authz.Guard      // nil: every client may do everything
 	History            historytoken.Revoker
 	Logger             *slog.Logger // nil: discard
+	// LocalTS returns a new timestamp if the leading placement driver is in this process. It may be nil.
+	LocalTS func(context.Context) (ts uint64, ok bool, err error)
 }
 
 // Service is safe for concurrent use. Methods of tikvpb.Tikv that it does not have answer Unimplemented.

@@ -68,3 +68,11 @@ func (d *Dialer) UseRouter(r *channel.Router) { d.conns.Router = r }
 
 // Close closes connections.
 func (d *Dialer) Close() error { return d.conns.Close() }
+
+// LocalStore returns the store in this process, or the zero value unless there is exactly one.
+func (c *Cluster) LocalStore() kvclient.LocalStore {
+	if len(c.stores) != 1 {
+		return kvclient.LocalStore{}
+	}
+	return kvclient.LocalStore{ID: c.stores[0].id, AwaitAcknowledged: c.stores[0].raft.AwaitAcknowledged}
+}

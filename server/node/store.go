@@ -39,6 +39,7 @@ import (
 	"github.com/scree-db/scree/internal/net/checkrpc"
 	"github.com/scree-db/scree/internal/net/mux"
 	"github.com/scree-db/scree/internal/net/pdclient"
+	"github.com/scree-db/scree/internal/net/txnrpc"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/raftstore/raftlog"
 	"github.com/scree-db/scree/server/admission"
@@ -354,7 +355,8 @@ func (s *Store) openRaft(context.Context) error {
 	s.service = kvservice.New(kvservice.Deps{
 		ClusterID: s.clusterID, StoreID: s.id, API: s.opts.API.Version, Txn: s.manager, Locks: locks, Raw: s.raw,
 		Coprocessor: s.endpoint, Splitter: raft, SafeTimestamps: s.safe, Raft: s.transport, Load: s.load, Oracle: s.opts.PD, AheadMax: s.opts.AheadMax,
-		Guard: s.guard, History: history, Peer: s.transport.Conn, Logger: s.log,
+		LocalTS: s.opts.PD.LocalTS,
+		Guard:   s.guard, History: history, Peer: s.transport.Conn, Logger: s.log,
 	})
 	s.importer = importer.New(raft, history, time.Now, s.log)
 	s.collector = garbage.New(garbage.Deps{
@@ -437,6 +439,7 @@ func (s *Store) serve() error {
 	s.serveTasks()
 	checker := s.newChecker()
 	checkrpc.Register(s.grpc, checker)
+	txnrpc.Register(s.grpc, s.mux, s.service)
 	debugpb.RegisterDebugServer(s.grpc, &debugService{s: s})
 	deadlockpb.RegisterDeadlockServer(s.grpc, deadlock.NewService(s.deadlocks, s.manager.LockWaits))
 	arrowflight.RegisterFlightServiceServer(s.grpc, s.flight)

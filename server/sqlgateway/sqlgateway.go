@@ -50,7 +50,7 @@ func Start(cluster *node.Cluster, c sqlserver.Config) (*Gateway, error) {
 	g := &Gateway{etcd: etcd, Traffic: new(insight.Traffic), serving: make(chan error, 1)}
 	dialer := countingDialer{cluster.Dialer(), g.Traffic, cluster.Demand()}
 	g.Client = kvclient.New(cluster.Placement(), dialer, kvclient.Options{
-		Logger: c.Logger, Zone: cluster.Zone(),
+		Logger: c.Logger, Zone: cluster.Zone(), LocalStore: cluster.LocalStore(),
 		IngestBytes: int(cluster.Memory().Share(ingestShare, ingestBytesMax)),
 		FlushBytes:  int(cluster.Memory().Share(flushShare, flushBytesMax)),
 		SpillBytes:  int(cluster.Memory().Share(spillShare, spillBytesMax)),

@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/kvbatch"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/net/txnrpc"
 	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
@@ -34,6 +35,7 @@ type countedStore struct {
 type store interface {
 	distsql.Store
 	kvclient.Importer
+	txnrpc.Barriers
 	GetLockWaitInfo(context.Context, *kvrpcpb.GetLockWaitInfoRequest) (*kvrpcpb.GetLockWaitInfoResponse, error)
 	GetTiFlashSystemTable(context.Context, *kvrpcpb.TiFlashSystemTableRequest) (*kvrpcpb.TiFlashSystemTableResponse, error)
 }

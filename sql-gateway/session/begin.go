@@ -12,6 +12,9 @@ import (
 // timestamp. Other statements open it lazily when they read their first row, or not at all if they read only one record.
 func (e *execution) begin() error {
 	txn := e.s.txn
+	if err := e.confirmEnclosing(); err != nil {
+		return err
+	}
 	e.fresh, e.rerunnable = txn.Current() == nil, e.isRerunnable()
 	switch e.effect {
 	case effect.WritesRows:
@@ -36,7 +39,11 @@ func (e *execution) begin() error {
 
 // open opens the transaction and sets the savepoint to which a failed statement rolls back.
 func (e *execution) open() (err error) {
-	if e.txn, err = e.s.txn.Open(e.ctx, e.reads.Mode); err != nil {
+	open := e.s.txn.Open
+	if e.s.txn.MultiStatement() || e.plainInsert() != nil || e.updatesOrDeletes() {
+		open = e.s.txn.OpenDeferred
+	}
+	if e.txn, err = open(e.ctx, e.reads.Mode); err != nil {
 		return err
 	}
 	e.m.startTS, e.undoTo = e.txn.StartTS(), e.txn.Savepoint()

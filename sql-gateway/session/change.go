@@ -151,6 +151,9 @@ func (c *change) run() (res *dml.Result, err error) {
 		return c.load(stmt)
 	}
 	if !c.txn.Pessimistic {
+		if err := c.readSpeculatively(); err != nil {
+			return res, err
+		}
 		return c.write()
 	}
 	// New rows with hidden row IDs need no locks, because no other transaction can have those IDs. An INSERT into a table without

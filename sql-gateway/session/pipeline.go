@@ -132,7 +132,7 @@ func (e *execution) runOrUndo() (res *result, err error) {
 		return err
 	})
 	if err != nil {
-		return nil, e.undo(cmp.Or(e.variableErr, err))
+		return nil, e.undo(e.confirmFailure(cmp.Or(e.variableErr, err)))
 	}
 	return res, nil
 }

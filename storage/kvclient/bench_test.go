@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"sync/atomic"
 	"testing"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -19,7 +20,8 @@ type stubCluster struct {
 	Store
 	regions []*metapb.Region
 	value   kvrpcpb.GetResponse
-	asked   int // questions about regions
+	issued  atomic.Uint64 // timestamps
+	asked   int           // questions about regions
 }
 
 func newStub(n int) *stubCluster {
@@ -43,7 +45,7 @@ func (s *stubCluster) KvGet(context.Context, *kvrpcpb.GetRequest) (*kvrpcpb.GetR
 	return &s.value, nil
 }
 
-func (s *stubCluster) TS(context.Context) (uint64, error) { return 1 << 18, nil }
+func (s *stubCluster) TS(context.Context) (uint64, error) { return 1<<18 + s.issued.Add(1), nil }
 
 func (s *stubCluster) Dial(context.Context, string) (Store, error) { return s, nil }
 

@@ -93,7 +93,7 @@ func TestInsertRemembersTheCheck(t *testing.T) {
 		for _, s := range steps {
 			require.NoError(t, s(txn))
 		}
-		muts := txn.newCommitter().request([]int32{0}).Mutations
+		muts := txn.buf.mutations([]int32{0})
 		require.Len(t, muts, 1)
 		return muts[0].Op
 	}

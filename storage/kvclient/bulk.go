@@ -80,6 +80,9 @@ func (t *Txn) Flush(ctx context.Context) error {
 	if err := b.await(); err != nil {
 		return err
 	}
+	if err := t.EnsureSnapshot(ctx); err != nil {
+		return err
+	}
 	f := b.newFlush()
 	if len(f.items) == 0 {
 		return nil

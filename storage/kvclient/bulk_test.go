@@ -15,8 +15,9 @@ import (
 // sink is a cluster that takes all flushes and forgets them.
 type sink struct {
 	*stubCluster
-	flushes, bytes atomic.Int64
-	generation     atomic.Uint64
+	flushes, bytes        atomic.Int64
+	generation            atomic.Uint64
+	lastFlush, lastCommit atomic.Pointer[kvrpcpb.Context]
 }
 
 func (s *sink) Dial(context.Context, string) (Store, error) { return s, nil }
@@ -26,11 +27,13 @@ func (s *sink) KvFlush(_ context.Context, req *kvrpcpb.FlushRequest) (*kvrpcpb.F
 		s.bytes.Add(int64(len(m.Key) + len(m.Value)))
 	}
 	s.flushes.Add(1)
+	s.lastFlush.Store(req.Context)
 	s.generation.Store(req.Generation)
 	return &kvrpcpb.FlushResponse{}, nil
 }
 
 func (s *sink) KvCommit(_ context.Context, req *kvrpcpb.CommitRequest) (*kvrpcpb.CommitResponse, error) {
+	s.lastCommit.Store(req.Context)
 	return &kvrpcpb.CommitResponse{CommitVersion: req.CommitVersion}, nil
 }
 
@@ -86,4 +89,24 @@ func TestBulkThatIsSmall(t *testing.T) {
 	require.Zero(t, s.flushes.Load())
 	require.Equal(t, 1, txn.Len())
 	txn.Rollback()
+}
+
+// Flushes and the commit of the primary key carry the transaction's priority and resource group.
+func TestBulkKeepsWriteOptions(t *testing.T) {
+	s, ctx := &sink{stubCluster: newStub(1)}, t.Context()
+	c := New(stubPlacement{s.stubCluster}, s, Options{})
+	defer func() { require.NoError(t, c.Close()) }()
+	txn, err := c.BeginBulk(ctx)
+	require.NoError(t, err)
+	txn.SetPriority(kvrpcpb.CommandPri_High)
+	txn.SetResourceControl(func() *kvrpcpb.ResourceControlContext {
+		return &kvrpcpb.ResourceControlContext{ResourceGroupName: "etl"}
+	})
+	require.NoError(t, txn.Set([]byte("a"), []byte("1")))
+	require.NoError(t, txn.Flush(ctx))
+	require.NoError(t, txn.Commit(ctx))
+	for _, sent := range []*kvrpcpb.Context{s.lastFlush.Load(), s.lastCommit.Load()} {
+		require.Equal(t, kvrpcpb.CommandPri_High, sent.Priority)
+		require.Equal(t, "etl", sent.GetResourceControlContext().GetResourceGroupName())
+	}
 }

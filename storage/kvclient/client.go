@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/internal/waits"
+	"github.com/scree-db/scree/storage"
 )
 
 // Options tune a Client; the zero value is right for most.
@@ -44,8 +45,17 @@ type Options struct {
 	Slowdown func() int
 	// Zone is where the client is, as the label zone of stores says it; see FromClosest.
 	Zone string
+	// LocalStore is the store in the same process, if there is one; see TxnOptions.
+	LocalStore LocalStore
 	// TLS has the certificates for a cluster that speaks TLS. Open uses them.
 	TLS TLSFiles
+}
+
+// LocalStore describes the store of a Scree node to the client in its process.
+type LocalStore struct {
+	ID uint64 // 0 if there is none
+	// AwaitAcknowledged is that of storage.ReplicatedStore.
+	AwaitAcknowledged func(context.Context, storage.LogPosition) error
 }
 
 // TLSFiles are the paths of the client's certificate and key, and of the certificate of the cluster's authority.
@@ -89,9 +99,13 @@ type Client struct {
 	resolver  *resolver
 	turn      atomic.Uint64 // of replicas to be read
 	exchange  exchangeStores
-	buffered  atomic.Int64 // the memory of the large buffers that can spill
-	plain     *router      // by raw keys of API V1
-	owned     []io.Closer  // what Open has made
+	oracle    oracle
+	barriers  sync.Map // *leaderBarriers by store ID
+
+	followerAcks, speculation suspension
+	buffered                  atomic.Int64 // the memory of the large buffers that can spill
+	plain                     *router      // by raw keys of API V1
+	owned                     []io.Closer  // what Open has made
 
 	ingestSlots chan struct{} // has an element for each SSTable in flight
 
@@ -169,26 +183,6 @@ func (c *Client) TS(ctx context.Context) (uint64, error) {
 		return 0, &PlacementTimeoutError{Cause: spent.cause}
 	}
 	return ts, err
-}
-
-// Begin starts an optimistic transaction.
-func (c *Client) Begin(ctx context.Context) (*Txn, error) {
-	ts, err := c.TS(ctx)
-	if err != nil {
-		return nil, err
-	}
-	t := &Txn{c: c, startTS: ts, began: c.opts.Now(), first: Snapshot{c: c, ts: ts}}
-	t.snap = &t.first
-	return t, nil
-}
-
-// BeginPessimistic starts a transaction that takes locks when Lock is called, and not at Commit alone.
-func (c *Client) BeginPessimistic(ctx context.Context) (*Txn, error) {
-	t, err := c.Begin(ctx)
-	if err == nil {
-		t.pess = &pessimism{forUpdateTS: t.startTS}
-	}
-	return t, err
 }
 
 // Snapshot reads at ts. math.MaxUint64 is "latest" and allowed for single keys only.

@@ -46,6 +46,9 @@ type committer struct {
 	// blockedMax is how long a prewrite waits for the locks of other transactions.
 	blockedMax time.Duration
 	yields     bool // see Txn.Yield
+	opts       *TxnOptions
+	// wantsBarrier asks for a read barrier at the unused timestamp, because the next transaction may speculate too.
+	wantsBarrier bool
 
 	// The source sets these before it prewrites.
 	primary []byte
@@ -53,12 +56,14 @@ type committer struct {
 	locks   int           // the mutations that leave a lock; the others only check a key
 	life    time.Duration // of the locks, from now
 	chunk                 // the mutations that prewriteAll sends
-
-	// mu guards the rest while requests are in flight.
-	mu sync.Mutex
 	// floor is a timestamp from after the call of Commit. A commit timestamp that stores choose must exceed it, so that the
 	// transaction is ordered after all that were acknowledged before.
 	floor uint64
+	// floorKey is set instead of floor if the request with this key is to get it; see chooseFloor.
+	floorKey []byte
+
+	// mu guards the rest while requests are in flight.
+	mu    sync.Mutex
 	onePC bool // all keys may go in one request, which commits
 	async bool
 	apart bool // a store has refused to commit keys of several regions in one request
@@ -136,7 +141,7 @@ func (t *Txn) Commit(ctx context.Context) error {
 		defer t.bulk.stop()
 		return t.newCommitter().run(ctx, t.bulk)
 	case t.buf.writes():
-		return t.newCommitter().run(ctx, memorySource{&t.buf})
+		return t.commitBuffer(ctx)
 	}
 	defer t.release(t.pess, t.locked())
 	return t.confirmLocks(ctx)
@@ -146,8 +151,9 @@ func (t *Txn) newCommitter() *committer {
 	cm := &committer{
 		c: t.c, writeOptions: t.writeOptions(), startTS: t.startTS, began: t.began, fence: t.fence, references: t.references,
 		waived: t.waived, spill: t.buf.spill, reads: t.readsToValidate(), blockedMax: t.c.opts.WriteBudget, yields: t.yields,
+		opts: &t.opts, wantsBarrier: t.speculates,
 	}
-	if t.single {
+	if t.single && !t.first.deferred {
 		cm.floor = t.SnapshotTS()
 	}
 	if t.impatient {

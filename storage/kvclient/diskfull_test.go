@@ -19,7 +19,7 @@ func (fullStore) KvPrewrite(_ context.Context, req *kvrpcpb.PrewriteRequest) (*k
 	if req.Context.DiskFullOpt < kvrpcpb.DiskFullOpt_AllowedOnAlmostFull {
 		return &kvrpcpb.PrewriteResponse{RegionError: &errorpb.Error{DiskFull: &errorpb.DiskFull{StoreId: []uint64{1}}}}, nil
 	}
-	return &kvrpcpb.PrewriteResponse{OnePcCommitTs: req.StartVersion + 1}, nil
+	return &kvrpcpb.PrewriteResponse{OnePcCommitTs: req.MinCommitTs}, nil
 }
 
 func (fullStore) KvBatchRollback(context.Context, *kvrpcpb.BatchRollbackRequest) (*kvrpcpb.BatchRollbackResponse, error) {

@@ -22,6 +22,9 @@ type guards struct {
 // throughout; they are lost if a region's leader fails. Use them only for conditions that Commit checks anyway, such as those of
 // KeepReference, so that a conflicting transaction waits instead of failing.
 func (t *Txn) Guard(ctx context.Context, keys [][]byte, wait time.Duration) (exist map[string]bool, err error) {
+	if err := t.EnsureSnapshot(ctx); err != nil {
+		return nil, err
+	}
 	t.beginGuard()
 	exist = make(map[string]bool, len(keys))
 	var fresh [][]byte

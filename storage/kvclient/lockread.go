@@ -13,7 +13,7 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// lockGrant is what a lock request has read of its key.
+// lockGrant is the value that a lock request has returned for its key.
 type lockGrant struct {
 	val []byte // nil if the key does not exist
 	ts  uint64 // val is the newest version as of this timestamp
@@ -118,11 +118,13 @@ func (t *Txn) lockReadAs(ctx context.Context, mode lockMode, keys [][]byte, wait
 	if t.early {
 		ctx = storage.WithEarlyLocks(ctx)
 	}
-	err := t.takeLocks(ctx, sortedSet(keys), l)
-	if err == nil && l.conflict {
-		err = t.ReadNewest(ctx)
+	switch err := t.retryWithSnapshot(ctx, func() error { return t.takeLocks(ctx, sortedSet(keys), l) }); {
+	case err != nil || !l.conflict:
+		return err
+	case l.piggyback.TS < p.releaseTS():
+		return t.ReadNewest(ctx)
 	}
-	return err
+	return t.readAt(ctx, l.piggyback.TS)
 }
 
 // setGrants records the values that a store has returned for keys, which are consecutive in l.keys. Concurrent calls have different
@@ -153,9 +155,12 @@ func (l *lockCall) grantOf(r *kvrpcpb.PessimisticLockKeyResult) lockGrant {
 	return g
 }
 
-// cachedLockValue returns the value that was cached when key was locked. ok is false if there is none, or if the transaction reads
-// at an earlier timestamp.
-func (t *Txn) cachedLockValue(key []byte) (val []byte, ok bool) {
+// cachedValue returns the value that came with the lock on key, or that was read speculatively. ok is false if there is none, or if
+// the transaction reads at an earlier timestamp.
+func (t *Txn) cachedValue(key []byte) (val []byte, ok bool) {
+	if s := t.speculation; s != nil && bytes.Equal(key, s.key) {
+		return s.val, true
+	}
 	if !t.pess.locks() {
 		return nil, false
 	}
@@ -168,8 +173,11 @@ func (t *Txn) cachedLockValue(key []byte) (val []byte, ok bool) {
 }
 
 // Confirm waits until all values that the transaction has read with its locks are durable. It returns ErrCommitLost if any of them
-// was lost. It does nothing without AcceptEarlyLocks.
+// was lost. It also validates a speculative read. It does nothing without AcceptEarlyLocks or ReadSpeculatively.
 func (t *Txn) Confirm(ctx context.Context) error {
+	if t.speculation != nil {
+		return t.EnsureSnapshot(ctx)
+	}
 	if t.pess == nil || len(t.pess.unconfirmed) == 0 {
 		return nil
 	}

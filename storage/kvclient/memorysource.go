@@ -24,14 +24,15 @@ func (m memorySource) prewrite(ctx context.Context, cm *committer) error {
 	}
 	cm.onePC = !cm.validates() && !shared // the holders of a shared lock need distinct commit timestamps
 	cm.async = cm.onePC && cm.keys <= asyncKeysMax && keyBytes <= asyncBytesMax
-	if cm.floor == 0 && cm.onePC {
-		ts, err := cm.c.TS(ctx)
-		if err != nil {
-			return err
-		}
-		cm.floor = ts
+	bo := cm.c.newBackoff(cm.c.opts.WriteBudget)
+	batches, err := cm.c.cut(ctx, bo, cm.buf, cm.items)
+	if err == nil {
+		err = cm.chooseFloor(ctx, batches)
 	}
-	return cm.prewriteAll(ctx, cm.c.newBackoff(cm.c.opts.WriteBudget), cm.items)
+	if err != nil {
+		return err
+	}
+	return cm.prewriteBatches(ctx, bo, cm.items, batches)
 }
 
 func (memorySource) commitLocks(ctx context.Context, cm *committer, commitTS uint64) error {

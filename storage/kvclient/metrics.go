@@ -9,6 +9,12 @@ import (
 
 // metrics are those of a Client, under the names that TiDB has for its own.
 type metrics struct {
+	localReads                                *prometheus.CounterVec
+	localServed, localUncovered, localRefused prometheus.Counter
+
+	shortcuts                                             *prometheus.CounterVec
+	deferredSnapshots, speculations, floors, followerAcks prometheus.Counter
+
 	requests     prometheus.Histogram
 	timestamps   prometheus.Histogram
 	commits      prometheus.Histogram
@@ -48,8 +54,17 @@ func newMetrics() *metrics {
 		regionErrors: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "tidb_tikvclient_region_err_total", Help: "Number of region errors by type.",
 		}, []string{"type"}),
-		waits: make(map[*backoffKind]prometheus.Observer),
+		localReads: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "scree_local_reads_total", Help: "Number of reads for which a node has tried its own follower, by result.",
+		}, []string{"result"}),
+		shortcuts: transactions("scree_txn_optimizations_total", "Number of uses of the optimizations that save a round trip, by type."),
+		waits:     make(map[*backoffKind]prometheus.Observer),
 	}
+	result := m.localReads.WithLabelValues
+	m.localServed, m.localUncovered, m.localRefused = result("served"), result("no_barrier"), result("refused")
+	shortcut := m.shortcuts.WithLabelValues
+	m.deferredSnapshots, m.speculations = shortcut("deferred_snapshot"), shortcut("speculative_read")
+	m.floors, m.followerAcks = shortcut("piggybacked_commit_timestamp"), shortcut("follower_acknowledgement")
 	for k, name := range backoffNames {
 		m.waits[k] = m.backoffs.WithLabelValues(name)
 	}
@@ -57,7 +72,10 @@ func newMetrics() *metrics {
 }
 
 func (m *metrics) collectors() []prometheus.Collector {
-	return []prometheus.Collector{m.requests, m.timestamps, m.commits, m.onePhase, m.async, m.twoPhase, m.locks, m.backoffs, m.regionErrors}
+	return []prometheus.Collector{
+		m.requests, m.timestamps, m.commits, m.onePhase, m.async, m.twoPhase, m.locks, m.backoffs, m.regionErrors, m.localReads,
+		m.shortcuts,
+	}
 }
 
 // committed counts a transaction whose Commit has ended with err.

@@ -43,7 +43,7 @@ func (s *slowStore) KvPessimisticLock(
 }
 
 func (s *slowStore) KvPrewrite(_ context.Context, r *kvrpcpb.PrewriteRequest) (*kvrpcpb.PrewriteResponse, error) {
-	return &kvrpcpb.PrewriteResponse{Errors: s.locks(r.LockTtl), OnePcCommitTs: r.StartVersion + 1}, nil
+	return &kvrpcpb.PrewriteResponse{Errors: s.locks(r.LockTtl), OnePcCommitTs: r.MinCommitTs}, nil
 }
 
 func (s *slowStore) KvBatchRollback(context.Context, *kvrpcpb.BatchRollbackRequest) (*kvrpcpb.BatchRollbackResponse, error) {

@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/internal/inline"
 	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/internal/waits"
+	"github.com/scree-db/scree/storage"
 )
 
 // pessimism is what a pessimistic transaction has beside its buffer. Its locks are marked there.
@@ -72,7 +73,8 @@ func (t *Txn) lockAs(ctx context.Context, mode lockMode, keys [][]byte, wait tim
 		}
 		return nil
 	}
-	return t.takeLocks(ctx, keys, &lockCall{t: t, p: t.pess, mode: mode, wait: wait})
+	l := &lockCall{t: t, p: t.pess, mode: mode, wait: wait}
+	return t.retryWithSnapshot(ctx, func() error { return t.takeLocks(ctx, keys, l) })
 }
 
 // holdsAll reports whether takeLocks has nothing to do: all keys are locked, and none is an insert that has yet to be checked.
@@ -196,6 +198,9 @@ func (t *Txn) checkInserts(ctx context.Context, keys [][]byte, fresh int) error 
 	if len(held) == 0 {
 		return nil
 	}
+	if err := t.EnsureSnapshot(ctx); err != nil {
+		return err
+	}
 	found, err := t.snap.BatchGet(ctx, held)
 	if err != nil {
 		return err
@@ -233,6 +238,8 @@ type lockCall struct {
 	// partly: some locks may have been taken though the call failed. A request by itself takes all of its locks or none.
 	partly  bool
 	backoff Backoff // of run
+	// piggyback has a timestamp from after the last request, or 0; see sendLock.
+	piggyback storage.Piggyback
 }
 
 // run locks the keys of the primary's region before all others: a lock without a primary looks like one of a dead client.
@@ -303,7 +310,7 @@ func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 			msg.sent = msg.sent || !inProcess(st)
 			req.Context.ResourceGroupTag, req.LockTtl = msg.tag[:], c.ttlFromNow(l.t.began, lockTTLMax)
 			var err error
-			resp, err = st.KvPessimisticLock(ctx, req)
+			resp, err = l.sendLock(ctx, st, r, req)
 			return resp.GetRegionError(), err
 		})
 		switch {

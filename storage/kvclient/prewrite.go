@@ -82,6 +82,11 @@ func (cm *committer) prewriteAll(ctx context.Context, bo *Backoff, items []int32
 	if err != nil {
 		return err
 	}
+	return cm.prewriteBatches(ctx, bo, items, batches)
+}
+
+// prewriteBatches is prewriteAll for items that are already cut into batches.
+func (cm *committer) prewriteBatches(ctx context.Context, bo *Backoff, items []int32, batches []itemBatch) error {
 	switch {
 	case len(batches) == 1:
 	case cm.mayBeWhole(batches):
@@ -130,7 +135,7 @@ func (cm *committer) prewrite(ctx context.Context, bo *Backoff, b itemBatch) err
 			}
 			req.Context, req.LockTtl = cm.requestContext(r, req.Mutations), cm.c.ttlFromNow(cm.began, cm.life)
 			cm.mark(req)
-			if resp, err = st.KvPrewrite(ctx, req); maybeApplied(resp.GetRegionError(), err) {
+			if resp, err = cm.sendPrewrite(ctx, st, r, req); !isPermanent(err) && maybeApplied(resp.GetRegionError(), err) {
 				cm.noteLost(req)
 			}
 			if b.whole && resp.GetRegionError().GetKeyNotInRegion() != nil {
@@ -229,7 +234,7 @@ func (cm *committer) mark(req *kvrpcpb.PrewriteRequest) {
 	req.TryOnePc, req.UseAsyncCommit, req.Secondaries = cm.onePC, cm.async, nil
 	req.MinCommitTs = cm.startTS + 1
 	if cm.onePC || cm.async {
-		req.MinCommitTs = cm.floor + 1
+		req.MinCommitTs = max(cm.floor, cm.startTS) + 1
 	}
 	if cm.forUpdateTS != 0 {
 		req.MinCommitTs = max(req.MinCommitTs, cm.forUpdateTS+1)

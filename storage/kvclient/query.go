@@ -69,7 +69,7 @@ func (s *Snapshot) Query(ctx context.Context, bo *Backoff, t Task, req *coproces
 		req.Ranges = copRanges(rest)
 		var delivered bool
 		var err error
-		resp, delivered, err = call(ctx, st, req)
+		resp, delivered, err = call(r.readContext(ctx), st, req)
 		broken := brokenBy(resp, err)
 		switch {
 		case isPermanent(err):
@@ -81,7 +81,7 @@ func (s *Snapshot) Query(ctx context.Context, bo *Backoff, t Task, req *coproces
 		case broken != nil && delivered:
 			rest = without(rest, resp.Range)
 		}
-		return resp.GetRegionError(), err
+		return r.refusal(resp.GetRegionError(), resp.GetLocked() != nil && !delivered), err
 	})
 	switch {
 	case err != nil:

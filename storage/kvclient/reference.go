@@ -87,6 +87,9 @@ func (t *Txn) ConfirmRemovals(ctx context.Context) error {
 	if t.removals = nil; len(removals)+len(spilled) == 0 {
 		return nil
 	}
+	if err := t.EnsureSnapshot(ctx); err != nil {
+		return err
+	}
 	ts, err := t.c.TS(ctx)
 	if err != nil {
 		return err

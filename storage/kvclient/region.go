@@ -13,6 +13,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 
 	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/storage"
 )
 
 // KeyRange is [Start, End) of plain user keys; an empty End is unbounded.
@@ -31,8 +32,9 @@ type Region struct {
 	Range KeyRange
 	// Leader is another replica, which is to serve a read; see ReadFrom. Regions in the cache are not such.
 	replicaRead, staleRead bool
-	since                  time.Time // when the cache learned of it
-	guesses                int       // calls of nextPeer since a store or the placement driver named the leader
+	barrier                *storage.ReadBarrier // of a local read
+	since                  time.Time            // when the cache learned of it
+	guesses                int                  // calls of nextPeer since a store or the placement driver named the leader
 }
 
 // errNoKeys is for a region without keys of the form: its bounds cut other keys.

@@ -9,16 +9,27 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
+	"github.com/scree-db/scree/internal/net/txnrpc"
 	"github.com/scree-db/scree/storage"
 )
 
 // Remote is a Store in another process, reached over gRPC.
-type Remote struct{ rpc tikvpb.TikvClient }
+type Remote struct {
+	rpc      tikvpb.TikvClient
+	extended txnrpc.Client
+}
 
 var _ Store = Remote{}
 
 // NewRemote returns a Remote that sends its requests over conn.
-func NewRemote(conn *grpc.ClientConn) Remote { return Remote{tikvpb.NewTikvClient(conn)} }
+func NewRemote(conn *grpc.ClientConn) Remote {
+	return Remote{tikvpb.NewTikvClient(conn), txnrpc.Client{Conn: conn}}
+}
+
+// ReadBarrier asks the store for a read barrier; see TxnOptions.LocalReads.
+func (r Remote) ReadBarrier(ctx context.Context, req *storage.BarrierRequest) (*storage.BarrierResponse, error) {
+	return r.extended.ReadBarrier(ctx, req)
+}
 
 // KvGet implements Store.
 func (r Remote) KvGet(ctx context.Context, req *kvrpcpb.GetRequest) (*kvrpcpb.GetResponse, error) {
@@ -37,6 +48,9 @@ func (r Remote) KvScan(ctx context.Context, req *kvrpcpb.ScanRequest) (*kvrpcpb.
 
 // KvPrewrite implements Store.
 func (r Remote) KvPrewrite(ctx context.Context, req *kvrpcpb.PrewriteRequest) (*kvrpcpb.PrewriteResponse, error) {
+	if storage.PiggybackOf(ctx) != nil {
+		return r.extended.KvPrewrite(ctx, req)
+	}
 	return r.rpc.KvPrewrite(ctx, req)
 }
 
@@ -64,6 +78,9 @@ func (r Remote) KvBatchRollback(ctx context.Context, req *kvrpcpb.BatchRollbackR
 func (r Remote) KvPessimisticLock(
 	ctx context.Context, req *kvrpcpb.PessimisticLockRequest,
 ) (*kvrpcpb.PessimisticLockResponse, error) {
+	if storage.PiggybackOf(ctx) != nil {
+		return r.extended.KvPessimisticLock(ctx, req)
+	}
 	if storage.EarlyLocks(ctx) {
 		ctx = metadata.AppendToOutgoingContext(ctx, storage.EarlyLocksHeader, "1")
 	}

@@ -13,8 +13,9 @@ func (t *Txn) RenewSnapshot(ctx context.Context) error {
 		return err
 	}
 	t.renewedTS = t.snap.ts
+	t.snap.from = t.Replicas()
 	if t.pess == nil && t.guard == nil && t.Len() == 0 && !t.Flushed() {
-		t.startTS, t.began = t.renewedTS, t.c.opts.Now()
+		t.setStart(issuedTS{t.renewedTS, t.c.opts.Now()})
 	}
 	return nil
 }

@@ -30,6 +30,10 @@ const (
 	FromLearner
 	// PreferLeader reads at the leader, and elsewhere while its store cannot be reached or is too busy.
 	PreferLeader
+
+	// fromLocal reads at Options.LocalStore. fromLocalIfCovered does so only if that needs no request for a barrier.
+	fromLocal
+	fromLocalIfCovered
 )
 
 // From makes reads go to other replicas than leaders, where these can serve them. To be called before the first read.
@@ -95,6 +99,15 @@ func (s *Snapshot) isNear(ctx context.Context, p *metapb.Peer) bool {
 // sendTo sends a read to r: to the replica whose turn it is, to the next one at once where a store cannot be reached, and to
 // the leader where replicas cannot serve it. done is that of Client.sendTo.
 func (s *Snapshot) sendTo(ctx context.Context, bo *Backoff, r *Region, do func(Store, *Region) (*errorpb.Error, error)) (done bool, err error) {
+	if s.deferred {
+		return false, errDeferredSnapshot
+	}
+	if s.from >= fromLocal {
+		if served, err := s.sendLocally(ctx, r, do); served || err != nil {
+			return served, err
+		}
+		return s.c.sendTo(ctx, bo, r, do)
+	}
 	for range r.Meta.Peers {
 		other := s.replica(ctx, r)
 		if other == nil {

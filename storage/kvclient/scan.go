@@ -145,8 +145,8 @@ func (it *scanner) fetch() error {
 			req.StartKey, req.EndKey, req.Reverse = part.End, part.Start, true
 		}
 		var err error
-		resp, err = st.KvScan(it.ctx, req)
-		return resp.GetRegionError(), err
+		resp, err = st.KvScan(r.readContext(it.ctx), req)
+		return r.refusal(resp.GetRegionError(), hasLock(resp.GetPairs())), err
 	})
 	if err != nil {
 		return err

@@ -40,6 +40,7 @@ func (e *SerializationError) Error() string {
 // called before the first read or lock. Reads through Snapshot count too; for others, see TrackRead.
 func (t *Txn) SetSerializable() {
 	t.first.reads = new(readSet)
+	t.snap.reads = t.first.reads
 }
 
 // Serializable reports whether SetSerializable has been called.
@@ -47,8 +48,8 @@ func (t *Txn) Serializable() bool { return t.first.reads != nil }
 
 // TrackRead adds ranges that the caller reads at ReadTS to the reads of a serializable transaction. It may be called concurrently.
 func (t *Txn) TrackRead(ranges ...KeyRange) {
-	if invariants.Enabled && t.lazy {
-		invariants.Failf("a read at ReadTS after ReadNewestLazily could miss commits")
+	if invariants.Enabled && (t.lazy || t.first.deferred) {
+		invariants.Failf("a read at ReadTS before the deferred timestamp is fetched could miss commits")
 	}
 	t.first.reads.addRanges(t.snap.ts, ranges...)
 }

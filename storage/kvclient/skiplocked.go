@@ -36,6 +36,9 @@ type lockFreeCall struct {
 }
 
 func (t *Txn) lockFree(ctx context.Context, mode lockMode, keys [][]byte, n int) ([]bool, error) {
+	if err := t.EnsureSnapshot(ctx); err != nil {
+		return nil, err
+	}
 	f := &lockFreeCall{
 		lockCall: lockCall{t: t, p: t.pess, mode: mode, wait: NoWait, reads: n <= freeValuesMax},
 		keys:     keys, tried: make([]bool, len(keys)), locked: make([]bool, len(keys)), wanted: n,

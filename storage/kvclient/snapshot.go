@@ -15,6 +15,8 @@ type Snapshot struct {
 	c    *Client
 	ts   uint64
 	from ReadFrom
+	// deferred means that ts is too old to be read; see TxnOptions.DeferSnapshot.
+	deferred bool
 	// control says which resource group requests belong to; nil: none.
 	control ResourceControl
 	api     kvrpcpb.APIVersion
@@ -162,8 +164,8 @@ func (s *Snapshot) Get(ctx context.Context, key []byte) ([]byte, error) {
 			s.fill(&call.ctx, r)
 			call.sent = call.sent || !inProcess(st)
 			var err error
-			resp, err = st.KvGet(ctx, &call.req)
-			return resp.GetRegionError(), err
+			resp, err = st.KvGet(r.readContext(ctx), &call.req)
+			return r.refusal(resp.GetRegionError(), resp.GetError().GetLocked() != nil), err
 		})
 		switch {
 		case err != nil:
@@ -218,8 +220,8 @@ func (s *Snapshot) batchGet(ctx context.Context, bo *Backoff, b batch, found fun
 	var resp *kvrpcpb.BatchGetResponse
 	done, err := s.sendTo(ctx, bo, b.region, func(st Store, r *Region) (*errorpb.Error, error) {
 		var err error
-		resp, err = st.KvBatchGet(ctx, &kvrpcpb.BatchGetRequest{Context: s.context(r), Keys: b.keys, Version: s.ts})
-		return resp.GetRegionError(), err
+		resp, err = st.KvBatchGet(r.readContext(ctx), &kvrpcpb.BatchGetRequest{Context: s.context(r), Keys: b.keys, Version: s.ts})
+		return r.refusal(resp.GetRegionError(), hasLock(resp.GetPairs())), err
 	})
 	if err != nil {
 		return unavailable(b.keys[0], err)

@@ -2,6 +2,7 @@ package kvclient
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 
@@ -108,10 +109,10 @@ func (s *spill) rollback() {
 // commit is Txn.Commit.
 func (s *spill) commit(ctx context.Context) error {
 	t := s.t
-	writes := t.HasWrites(KeyRange{})
+	writes, deferredErr := t.HasWrites(KeyRange{}), t.EnsureSnapshot(ctx)
 	e := s.end()
 	defer e.finish()
-	err := s.err()
+	err := cmp.Or(s.err(), deferredErr)
 	if err == nil && writes {
 		e.primary, err = e.choosePrimary()
 	} else if err == nil {

@@ -13,6 +13,7 @@ import (
 // before; that of a bulk write (BeginBulk) sends what it writes on the way.
 type Txn struct {
 	c       *Client
+	opts    TxnOptions
 	startTS uint64
 	// renewedTS is the timestamp to which the snapshot has been moved, or 0.
 	renewedTS uint64
@@ -32,10 +33,12 @@ type Txn struct {
 	diskFull          kvrpcpb.DiskFullOpt
 	priority          kvrpcpb.CommandPri
 	single, impatient bool
-	yields            bool // see Yield
-	early             bool // see AcceptEarlyLocks
-	lazy              bool // see ReadNewestLazily
-	ended             bool // Commit or Rollback was called; the former may be going on in the background
+	yields            bool         // see Yield
+	early             bool         // see AcceptEarlyLocks
+	lazy              bool         // see ReadNewestLazily
+	speculates        bool         // see ReadSpeculatively
+	speculation       *speculation // nil once it is validated
+	ended             bool         // Commit or Rollback was called; the former may be going on in the background
 }
 
 // StartTS identifies the transaction.
@@ -47,9 +50,20 @@ func (t *Txn) ReadTS() uint64 { return t.snap.ts }
 // ReadNewest makes reads see what has been committed by now, and Lock accept it. Statements that change or lock rows read
 // so in a pessimistic transaction. In a serializable one it validates the reads so far, and also moves the snapshot.
 func (t *Txn) ReadNewest(ctx context.Context) error {
-	ts, err := t.c.TS(ctx)
+	ts, err := t.newReadTS(ctx)
 	if err != nil {
 		return err
+	}
+	return t.readAt(ctx, ts)
+}
+
+// readAt is ReadNewest with a timestamp that the caller has just got.
+func (t *Txn) readAt(ctx context.Context, ts uint64) error {
+	if t.first.deferred {
+		if err := t.validateSpeculation(ctx, ts); err != nil {
+			return err
+		}
+		t.setDeferredSnapshot(ts)
 	}
 	if err := t.refreshReads(ctx, ts); err != nil {
 		return err
@@ -73,12 +87,16 @@ func (t *Txn) ReadSnapshot() {
 }
 
 func (t *Txn) snapshotAt(ts uint64) *Snapshot {
-	return &Snapshot{c: t.c, ts: ts, control: t.first.control, reads: t.first.reads}
+	return &Snapshot{c: t.c, ts: ts, from: t.replicasAt(ts), control: t.first.control, reads: t.first.reads}
 }
 
 // Single says that the transaction began with the one statement that it runs. Its start ts then exceeds the commit ts of
 // whatever was finished before the statement came, and Commit needs no other.
-func (t *Txn) Single() { t.single = true }
+func (t *Txn) Single() {
+	if t.single = true; t.first.from == fromLocal {
+		t.first.from = fromLocalIfCovered
+	}
+}
 
 // CommitAfterNow makes the commit timestamp exceed every timestamp issued so far. It cancels Single, for a transaction that depends
 // on an event after its start.
@@ -132,10 +150,10 @@ func (t *Txn) Get(ctx context.Context, key []byte) ([]byte, error) {
 		}
 		return nil, nil
 	}
-	if val, ok := t.cachedLockValue(key); ok {
+	if val, ok := t.cachedValue(key); ok {
 		return val, nil
 	}
-	if t.bulk == nil && !t.lazy {
+	if t.bulk == nil && !t.lazy && !t.first.deferred {
 		return t.snap.Get(ctx, key)
 	}
 	found, err := t.BatchGet(ctx, [][]byte{key})
@@ -149,7 +167,7 @@ func (t *Txn) BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, e
 	for _, k := range keys {
 		switch e := t.buf.get(k); {
 		case e == nil:
-			if val, ok := t.cachedLockValue(k); !ok {
+			if val, ok := t.cachedValue(k); !ok {
 				under = append(under, k)
 			} else if val != nil {
 				own[string(k)] = val
@@ -170,6 +188,9 @@ func (t *Txn) BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, e
 	if len(under) == 0 {
 		return own, nil
 	}
+	if err := t.EnsureSnapshot(ctx); err != nil {
+		return nil, err
+	}
 	get := t.snap.BatchGet
 	if t.lazy {
 		get = t.batchGetLazily
@@ -187,7 +208,7 @@ func (t *Txn) BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, e
 // Scan iterates r forward, or backward from its end. The transaction must not write while the iterator is in use. In a bulk
 // write it shows the snapshot.
 func (t *Txn) Scan(ctx context.Context, r KeyRange, reverse bool) Iterator {
-	if t.lazy {
+	if t.lazy || t.first.deferred {
 		if err := t.ReadNewest(ctx); err != nil {
 			return failedScan{err}
 		}

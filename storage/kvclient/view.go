@@ -22,6 +22,6 @@ func (t *Txn) SetView(v View) {
 	t.snap, t.lazy = v.snap, v.lazy
 	if p := t.pess; p != nil {
 		p.newestTS = max(p.newestTS, p.forUpdateTS)
-		p.forUpdateTS = v.forUpdateTS
+		p.forUpdateTS = max(v.forUpdateTS, t.first.ts) // the snapshot may have been deferred
 	}
 }

@@ -60,7 +60,7 @@ func (p *prewrite) replace(c *command, k *prewriteKey) {
 // BufferBatchGet serves KvBufferBatchGet: what the transaction that began at version has flushed of the keys. A deleted key
 // comes with an empty value. Locks of others do not matter, nor does what is committed.
 func (m *Manager) BufferBatchGet(ctx context.Context, req *kvrpcpb.BufferBatchGetRequest) (*kvrpcpb.BufferBatchGetResponse, error) {
-	o, err := ReadOptions(req.Context, req.Version, nil)
+	o, err := ReadOptions(ctx, req.Context, req.Version, nil)
 	if err != nil {
 		return nil, err
 	}

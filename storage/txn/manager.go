@@ -274,6 +274,8 @@ func (c *command) apply(ctx context.Context) error {
 	select {
 	case err := <-outcome:
 		return c.applied(err)
+	case at := <-c.opts.Synced:
+		return &syncedOnlyError{at, outcome}
 	case <-ctx.Done():
 		go func() { _ = c.applied(<-outcome) }() // nobody is left to tell
 		return fmt.Errorf("%w: %w", storage.ErrUndetermined, ctx.Err())

@@ -45,6 +45,8 @@ type prewrite struct {
 
 	released [][]byte // user keys whose locks others have got before the write was applied
 
+	piggyback *storage.Piggyback // may be nil
+
 	userKeys [][]byte // those of keys
 	// Room for a single key.
 	keyRoom  [1]prewriteKey
@@ -111,7 +113,11 @@ func (m *Manager) prewrite(ctx context.Context, req *kvrpcpb.PrewriteRequest, ge
 	if err == nil {
 		c := &command{m: m, at: RegionOf(req.Context), opts: writeOptionsOf(req.Context)}
 		c.claim.heir = p.heir()
+		p.piggyback = storage.PiggybackOf(ctx)
 		err = m.run(ctx, c, p.userKeys, p.run)
+		if synced, ok := errors.AsType[*syncedOnlyError](err); ok {
+			return p.answerSynced(c, synced), nil
+		}
 	}
 	return p.answer(m, err)
 }
@@ -229,6 +235,7 @@ func (p *prewrite) run(c *command) error {
 		return err
 	}
 	p.write(c)
+	p.offerToFollower(c)
 	return nil
 }
 

@@ -31,7 +31,7 @@ func (m *Manager) snapshotFor(ctx context.Context, pb *kvrpcpb.Context, ts uint6
 	if err := m.conc.AwaitSpan(ctx, ts, span, pb.GetResolvedLocks()); err != nil {
 		return nil, err
 	}
-	o, err := ReadOptions(pb, ts, span)
+	o, err := ReadOptions(ctx, pb, ts, span)
 	if err != nil {
 		return nil, err
 	}

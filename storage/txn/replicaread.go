@@ -25,7 +25,7 @@ type Span struct {
 }
 
 // ReadOptions returns which replicas may serve a read of span at ts. A nil span is for reads that ignore locks.
-func ReadOptions(pb *kvrpcpb.Context, ts uint64, span *Span) (o storage.ReadOptions, err error) {
+func ReadOptions(ctx context.Context, pb *kvrpcpb.Context, ts uint64, span *Span) (o storage.ReadOptions, err error) {
 	o.ReadTS = ts
 	switch {
 	case pb.GetStaleRead():
@@ -33,6 +33,8 @@ func ReadOptions(pb *kvrpcpb.Context, ts uint64, span *Span) (o storage.ReadOpti
 	case pb.GetReplicaRead():
 		o.ReplicaRead = true
 		o.ReadIndexContext, err = question(pb, ts, span)
+	default:
+		o.Position = barrierPosition(storage.ReadBarrierOf(ctx), pb.GetRegionId(), ts, span)
 	}
 	return o, err
 }

@@ -26,7 +26,7 @@ func TestQuestions(t *testing.T) {
 	lock := mvcc.Lock{Type: mvcc.LockPut, Primary: []byte("b"), StartTS: 10, OnePC: true}
 	c.publish([][]byte{[]byte("b"), []byte("d")}, lock, 10)
 	ask := func(pb *kvrpcpb.Context, ts uint64, span *Span) error {
-		o, err := ReadOptions(pb, ts, span)
+		o, err := ReadOptions(t.Context(), pb, ts, span)
 		require.NoError(t, err)
 		require.True(t, o.ReplicaRead)
 		answer, err := guard.Ask(o.ReadIndexContext)

@@ -27,7 +27,7 @@ type cluster struct {
 
 func startCluster(t *testing.T) *cluster {
 	offset := ports.Offset(t)
-	start := func(role string, offset int, flags ...string) launch.Endpoints {
+	start := func(role string, offset int, flags ...string) *launch.Process {
 		flags = append([]string{role, "--data-dir", t.TempDir(), "--port-offset", strconv.Itoa(offset)}, flags...)
 		p, err := launch.Start(launch.Command(launch.Scree(t), flags...))
 		require.NoError(t, err)
@@ -39,12 +39,22 @@ func startCluster(t *testing.T) *cluster {
 				require.NoError(t, p.Kill())
 			}
 		})
+		return p
+	}
+	ready := func(p *launch.Process) launch.Endpoints {
 		endpoints, err := p.Ready()
 		require.NoError(t, err)
 		return endpoints
 	}
-	first := start("playground", offset)
-	second := start("gateway", offset+1, "--pd", first.PD)
+	var first, second launch.Endpoints
+	if *onNodes {
+		join := fmt.Sprintf("--join=127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d", 2379+offset, 2381+offset, 2383+offset)
+		nodes := []*launch.Process{start("node", offset, join), start("node", offset+2, join), start("node", offset+4, join)}
+		first, second = ready(nodes[1]), ready(nodes[2]) // the founder leads at first
+	} else {
+		first = ready(start("playground", offset))
+		second = ready(start("gateway", offset+1, "--pd", first.PD))
+	}
 	c := &cluster{gateways: [2]*sql.DB{open(t, "root@tcp("+first.MySQL+")/"), open(t, "root@tcp("+second.MySQL+")/")}}
 	if *judgeDSN != "" {
 		c.judge = open(t, *judgeDSN)

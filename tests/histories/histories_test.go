@@ -34,6 +34,7 @@ var (
 	steps      = flag.Int("steps", 400, "generated statements per seed")
 	judgeDSN   = flag.String("judge", "", "DSN of the MySQL server that is the reference; empty compares with a simpler configuration")
 	without    = flag.String("without", "", "regular expression for the names of features to leave out")
+	onNodes    = flag.Bool("nodes", false, "run on three nodes instead of one process and a second gateway")
 	shrinkTime = flag.Duration("shrink", time.Minute, "how long each failure is shrunk at most")
 )
 

@@ -17,6 +17,7 @@ import (
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/raftstore/raftsim"
 	"github.com/scree-db/scree/server/kvservice"
+	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -28,7 +29,8 @@ type client struct {
 	name  string
 	tasks *raftsim.Tasks
 	rng   *rand.Rand
-	left  int // requests to live; negative: for ever
+	left  int    // requests to live; negative: for ever
+	home  uint64 // the store in its process, or 0
 	lossy bool
 	dead  bool
 	// scanned is the context of the last row scan request, which lists the locks whose outcome the client knows.
@@ -44,8 +46,12 @@ var (
 
 func newClient(c *cluster, name string, tasks *raftsim.Tasks, rng *rand.Rand, left int) *client {
 	cl := &client{c: c, name: name, tasks: tasks, rng: rng, left: left, lossy: left >= 0}
+	if rng != nil {
+		cl.home = 1 + rng.Uint64N(uint64(c.machines))
+	}
 	cl.Client = kvclient.New(cl, cl, kvclient.Options{
 		Sleep: cl.sleep, Rand: func() float64 { return 0.5 }, Concurrency: 4, Logger: quiet,
+		LocalStore: kvclient.LocalStore{ID: cl.home, AwaitAcknowledged: cl.awaitAcknowledged},
 	})
 	return cl
 }
@@ -197,6 +203,9 @@ func (r *remote) KvScan(ctx context.Context, q *kvrpcpb.ScanRequest) (*kvrpcpb.S
 }
 
 func (r *remote) KvPrewrite(ctx context.Context, q *kvrpcpb.PrewriteRequest) (*kvrpcpb.PrewriteResponse, error) {
+	if p := storage.PiggybackOf(ctx); p != nil && r.cl.c.omitted == commitFloor {
+		p.Floor = false
+	}
 	return call(r, ctx, "prewrite", q, (*kvservice.Service).KvPrewrite)
 }
 

@@ -37,6 +37,7 @@ type cluster struct {
 	joined map[uint64]bool // stores that the placement driver knows
 	silent bool            // nothing gets to the placement driver, and nothing from it
 	links  linkFaults
+	oracle uint64 // the store that shares its process with the placement driver
 }
 
 // node is what stands on a machine's store, from boot to crash.
@@ -56,12 +57,13 @@ const machines = 4
 // size is that of a cluster.
 type size struct {
 	machines int
-	joined   int           // machines whose stores are in the cluster from the beginning
-	replicas int           // of a region
-	regions  int           // at most
-	down     time.Duration // until a store is given up; 0: the usual time
-	columns  *columnSetup  // nil: stores have no columnar replicas
-	watcher  watcher       // may be nil
+	joined   int             // machines whose stores are in the cluster from the beginning
+	replicas int             // of a region
+	regions  int             // at most
+	down     time.Duration   // until a store is given up; 0: the usual time
+	columns  *columnSetup    // nil: stores have no columnar replicas
+	omitted  safetyCondition // removed on purpose; usually none
+	watcher  watcher         // may be nil
 
 	gate func(*cluster, *raftsim.Machine) raftstore.Gate // called at each boot; may be nil
 }
@@ -74,7 +76,7 @@ type watcher interface {
 
 // newCluster starts machines, of which the first has the first region, and the placement driver that gives it replicas.
 func newCluster(w *raftsim.World, sz size) (*cluster, error) {
-	c := &cluster{w: w, nodes: map[uint64]*node{}, size: sz, joined: map[uint64]bool{}}
+	c := &cluster{w: w, nodes: map[uint64]*node{}, size: sz, joined: map[uint64]bool{}, oracle: 1}
 	ctx := context.Background()
 	c.state = pd.NewMemoryState()
 	if err := c.startDriver(); err != nil {
@@ -187,7 +189,7 @@ func (c *cluster) booted(m *raftsim.Machine) {
 	n.manager = txn.NewManager(store{n.m.Raft, n.m.Tasks}, n.locks, options)
 	n.service = kvservice.New(kvservice.Deps{
 		ClusterID: c.pd.ClusterID(), StoreID: m.ID, API: kvrpcpb.APIVersion_V1, Txn: n.manager, Splitter: m.Raft, Logger: quiet,
-		Coprocessor: endpoint,
+		Coprocessor: endpoint, LocalTS: n.localTS,
 	})
 	if c.watcher != nil {
 		c.watcher.booted(c, m)

@@ -23,7 +23,7 @@ const (
 func (c *cluster) breakLinks() (end func()) {
 	c.links.clients, c.links.drivers = map[uint64]fate{}, map[uint64]bool{}
 	over, rng := false, c.w.Fork()
-	acts := []func(*rand.Rand, uint64){c.cutClients, c.cutDriver, c.jumpDriverClock}
+	acts := []func(*rand.Rand, uint64){c.cutClients, c.cutDriver, c.jumpDriverClock, c.moveOracle}
 	c.w.Every(func() time.Duration { return upTo(rng, 2*cutMax) }, func() {
 		if !over {
 			acts[rng.IntN(len(acts))](rng, 1+rng.Uint64N(uint64(c.machines)))

@@ -75,6 +75,9 @@ func (wl *setWorkload) run(cl *client, rng *rand.Rand) {
 	defer txn.Rollback()
 	reads, inserts := rng.IntN(3), rng.IntN(3)
 	if wl.serializable && reads > 0 { // blind writers may have any isolation level
+		if txn.EnsureSnapshot(ctx) != nil {
+			return
+		}
 		txn.SetSerializable()
 	}
 	for i := range reads + inserts {

@@ -132,7 +132,7 @@ func (wl *workload) anyTransaction(cl *client, rng *rand.Rand) {
 func begin(ctx context.Context, cl *client, rng *rand.Rand) (txn *kvclient.Txn, pessimistic bool, err error) {
 	switch rng.IntN(4) {
 	case 0:
-		if txn, err = cl.BeginPessimistic(ctx); err == nil {
+		if txn, err = cl.BeginWith(ctx, anyOptions(rng, true)); err == nil {
 			txn.AcceptEarlyLocks()
 		}
 		return txn, true, err
@@ -140,7 +140,7 @@ func begin(ctx context.Context, cl *client, rng *rand.Rand) (txn *kvclient.Txn, 
 		txn, err = cl.BeginBulk(ctx)
 		return txn, false, err
 	}
-	txn, err = cl.Begin(ctx)
+	txn, err = cl.BeginWith(ctx, anyOptions(rng, false))
 	return txn, false, err
 }
 
@@ -201,9 +201,7 @@ func step(ctx context.Context, txn *kvclient.Txn, op listappend.Op, pessimistic 
 // get reads a key. A pessimistic transaction locks it first, and reads what is newest then. It shares the lock if it only reads.
 func get(ctx context.Context, txn *kvclient.Txn, key string, pessimistic, shares bool) ([]byte, error) {
 	for pessimistic {
-		if err := txn.ReadNewest(ctx); err != nil {
-			return nil, err
-		}
+		txn.ReadNewestLazily()
 		lock := txn.LockRead
 		if shares {
 			lock = txn.LockReadShared
@@ -215,6 +213,12 @@ func get(ctx context.Context, txn *kvclient.Txn, key string, pessimistic, shares
 		if conflict := (*kvclient.WriteConflictError)(nil); !errors.As(err, &conflict) {
 			return nil, err
 		}
+		if err := txn.ReadNewest(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if err := txn.ReadSpeculatively(ctx, []byte(key)); err != nil {
+		return nil, err
 	}
 	return txn.Get(ctx, []byte(key))
 }

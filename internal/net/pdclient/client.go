@@ -26,6 +26,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/internal/coalesce"
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
@@ -62,7 +63,7 @@ type Client struct {
 	latest    atomic.Uint64 // the greatest timestamp returned
 	opened    time.Time
 	origin    atomic.Int64 // the placement driver's clock at opened, in milliseconds, as derived from latest
-	batcher   timestampBatcher
+	batcher   coalesce.Group[uint64]
 	etcds     etcdClients
 	shared    sharedEtcd
 	running   context.Context // done when the client is closed
@@ -98,7 +99,7 @@ func Connect(ctx context.Context, addrs []string, o Options) (*Client, error) {
 	c.clusterID = lib.GetClusterID(ctx)
 	links.SetCluster(c.clusterID)
 	c.running, c.end = context.WithCancel(context.Background())
-	c.batcher.request, c.batcher.lifetime = c.requestTimestamps, c.running
+	c.batcher.Request, c.batcher.Lifetime = c.requestTimestamps, c.running
 	c.awaitVersion(ctx)
 	c.wg.Go(func() { c.followMembers(c.running) })
 	c.wg.Go(func() { c.followStores(c.running) })
@@ -153,13 +154,11 @@ func (c *Client) EstimateTS() uint64 {
 }
 
 func (c *Client) newTS(ctx context.Context) (uint64, error) {
-	if c.ts != nil {
-		if ts, ok, err := c.ts(ctx); ok || err != nil {
-			return ts, err
-		}
+	if ts, ok, err := c.LocalTS(ctx); ok || err != nil {
+		return ts, err
 	}
-	if ts, err := c.batcher.get(ctx); err == nil { // otherwise the library finds the leader, or reports the error
-		return ts, nil
+	if first, position, err := c.batcher.Do(ctx); err == nil { // otherwise the library finds the leader, or reports the error
+		return first + uint64(position), nil
 	}
 	physical, logical, err := c.lib().GetTS(ctx)
 	if err != nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
@@ -18,71 +17,9 @@ const TimestampMethod = "/pdpb.PD/Tso"
 // errNoMux means that a timestamp has to be requested over gRPC.
 var errNoMux = errors.New("no multiplexed connection to the leading placement driver")
 
-// timestampBatcher gets timestamps with one request in flight. Callers that arrive meanwhile share the next request, so each
-// timestamp is issued after its caller has asked for it. It is safe for concurrent use.
-type timestampBatcher struct {
-	// request reserves count consecutive timestamps and returns the last.
-	request func(ctx context.Context, count uint32) (last uint64, err error)
-	// lifetime is the context of requests that several callers share.
-	lifetime context.Context
-
-	mu   sync.Mutex
-	busy bool
-	next *timestampBatch // nil if no caller waits
-}
-
-type timestampBatch struct {
-	count uint32
-	done  chan struct{} // closed when last and err are set
-	last  uint64
-	err   error
-}
-
-func (b *timestampBatcher) get(ctx context.Context) (uint64, error) {
-	b.mu.Lock()
-	if !b.busy {
-		b.busy = true
-		b.mu.Unlock()
-		ts, err := b.request(ctx, 1)
-		if batch := b.advance(); batch != nil {
-			go b.serve(batch)
-		}
-		return ts, err
-	}
-	if b.next == nil {
-		b.next = &timestampBatch{done: make(chan struct{})}
-	}
-	batch := b.next
-	batch.count++
-	position := batch.count
-	b.mu.Unlock()
-	select {
-	case <-batch.done:
-		return batch.last - uint64(batch.count-position), batch.err
-	case <-ctx.Done():
-		return 0, ctx.Err()
-	}
-}
-
-// advance returns the batch to request next, or nil if the batcher is idle now.
-func (b *timestampBatcher) advance() *timestampBatch {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	batch := b.next
-	b.next, b.busy = nil, batch != nil
-	return batch
-}
-
-// serve requests batches for as long as callers wait.
-func (b *timestampBatcher) serve(batch *timestampBatch) {
-	for ; batch != nil; batch = b.advance() {
-		batch.last, batch.err = b.request(b.lifetime, batch.count)
-		close(batch.done)
-	}
-}
-
-// requestTimestamps asks the leader over the multiplexed connection.
-func (c *Client) requestTimestamps(ctx context.Context, count uint32) (last uint64, err error) {
+// requestTimestamps asks the leader for consecutive timestamps, over the multiplexed connection.
+func (c *Client) requestTimestamps(ctx context.Context, callers int) (first uint64, err error) {
+	count := uint32(callers)
 	method, ok := c.timestampMethod()
 	if !ok {
 		return 0, errNoMux
@@ -95,7 +32,7 @@ func (c *Client) requestTimestamps(ctx context.Context, count uint32) (last uint
 	if resp.Count != count || resp.Timestamp == nil {
 		return 0, fmt.Errorf("the placement driver has returned %d timestamps instead of %d", resp.Count, count)
 	}
-	return tso.Compose(resp.Timestamp.Physical, uint64(resp.Timestamp.Logical)), nil
+	return tso.Compose(resp.Timestamp.Physical, uint64(resp.Timestamp.Logical)) - uint64(count-1), nil
 }
 
 func (c *Client) timestampMethod() (m mux.Method, ok bool) {
@@ -118,4 +55,12 @@ func (c *Client) closeMux() {
 	if c.mux != nil {
 		c.mux.Close()
 	}
+}
+
+// LocalTS returns a new timestamp if the leading placement driver is in this process. It never uses the network.
+func (c *Client) LocalTS(ctx context.Context) (ts uint64, ok bool, err error) {
+	if c.ts == nil {
+		return 0, false, nil
+	}
+	return c.ts(ctx)
 }

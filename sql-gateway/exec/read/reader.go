@@ -95,6 +95,16 @@ func (r *Reader) enabled(id optimization.ID) bool { return r.Exec.Expr.Enabled(i
 
 // Transaction returns the statement's transaction for a read, and opens it if necessary.
 func (r *Reader) Transaction(ctx context.Context) (*transaction.Transaction, error) {
+	if txn := r.State.Current(); txn != nil {
+		if err := txn.EnsureSnapshot(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return r.transactionForGets(ctx)
+}
+
+// transactionForGets is Transaction for reads by Get and BatchGet, which need no snapshot for locked keys.
+func (r *Reader) transactionForGets(ctx context.Context) (*transaction.Transaction, error) {
 	txn, err := r.State.Open(ctx, r.Mode)
 	if err == nil {
 		*r.StartTS = txn.StartTS()

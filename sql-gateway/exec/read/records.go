@@ -101,14 +101,15 @@ func (r *Reader) recordGetter(ctx context.Context, t *schema.Table, alone bool) 
 	if alone && r.State.Current() == nil && !r.State.MultiStatement() {
 		return r.Client.Snapshot(math.MaxUint64).From(r.Replicas(0)), nil
 	}
-	txn, err := r.Transaction(ctx)
+	txn, err := r.transactionForGets(ctx)
 	if err != nil {
 		return nil, err
 	}
 	// A bulk write runs its query while it writes, and the query must not see those rows. The statements of a stored function that
 	// it calls have another mode, and do see them.
 	if r.Mode == transaction.Bulk && txn.Bulk() {
-		return txn.Txn.Snapshot(), nil
+		err := txn.EnsureSnapshot(ctx)
+		return txn.Txn.Snapshot(), err
 	}
 	return txn.Txn, nil
 }

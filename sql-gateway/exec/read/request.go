@@ -48,6 +48,16 @@ func (r *Reader) request(txn *kvclient.Txn, req *exec.ReadRequest) *distsql.Requ
 	return out
 }
 
+// scanRequest is request for a read whose rows return to the gateway. The node's own replicas may serve a small one. Large ones
+// stay with the leaders, which spreads them over the stores.
+func (r *Reader) scanRequest(txn *kvclient.Txn, req *exec.ReadRequest) *distsql.Request {
+	out := r.request(txn, req)
+	if out.From == kvclient.FromLeader && max(req.Rows, req.Scanned) <= largeReadRows {
+		out.From = txn.Replicas()
+	}
+	return out
+}
+
 // resultSize estimates the size in bytes of the stores' response.
 func resultSize(req *exec.ReadRequest) float64 {
 	var width uint64

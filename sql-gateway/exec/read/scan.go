@@ -114,7 +114,7 @@ func (s *scan) open(ctx context.Context, ranges []kvclient.KeyRange) (executor.O
 		optimization.OwnWritesPushdown.Applied()
 	}
 	if s.sent == nil {
-		s.sent = r.request(s.overlay.txn, req)
+		s.sent = r.scanRequest(s.overlay.txn, req)
 	} else { // all pages have one timestamp, and the tasks of the last one may still use its request
 		s.sent = new(*s.sent)
 	}
@@ -155,7 +155,7 @@ func (r *Reader) Find(ctx context.Context, req *exec.FindRequest) (*distsql.Foun
 	if writesRecords(txn, req.Table) || slices.ContainsFunc(req.Ranges, txn.HasWrites) {
 		return nil, nil
 	}
-	dreq := r.request(txn.Txn, &req.ReadRequest)
+	dreq := r.scanRequest(txn.Txn, &req.ReadRequest)
 	if req.Stats != nil {
 		dreq.Stats = new(distsql.Stats)
 		defer addStats(req.Stats, dreq.Stats)

@@ -99,6 +99,9 @@ func entriesRead(sel *tipb.SelectResponse, resp *coprocessor.Response, elsewhere
 func withoutRetry(call kvclient.Call) kvclient.Call {
 	return func(ctx context.Context, st kvclient.Store, req *coprocessor.Request) (*coprocessor.Response, bool, error) {
 		resp, delivered, err := call(ctx, st, req)
+		if err == nil && !delivered && kvclient.IsLocalRead(ctx) && (resp.RegionError != nil || resp.Locked != nil) {
+			return resp, false, nil
+		}
 		if err != nil || resp.RegionError != nil || resp.Locked != nil || resp.OtherError != "" || resp.Range != nil {
 			return nil, delivered, kvclient.Permanent(errNotFew)
 		}

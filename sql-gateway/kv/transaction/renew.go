@@ -33,6 +33,5 @@ func (s *State) RenewSnapshot(ctx context.Context) error {
 		return s.LockError(ctx, err)
 	}
 	s.txn.known = known
-	s.startTS.Store(s.txn.StartTS())
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -116,17 +117,28 @@ func (s *State) Uncommitted() bool { return s.begun || s.txn != nil && s.txn.Len
 
 // Open returns the transaction for a statement, starting one if none is open. single is the mode of an autocommit transaction.
 func (s *State) Open(ctx context.Context, single Mode) (*Transaction, error) {
+	return s.open(ctx, single, false)
+}
+
+// OpenDeferred is Open for a statement that may read only rows that it locks. The transaction's snapshot may be deferred; see
+// kvclient.TxnOptions.DeferSnapshot.
+func (s *State) OpenDeferred(ctx context.Context, single Mode) (*Transaction, error) {
+	return s.open(ctx, single, true)
+}
+
+func (s *State) open(ctx context.Context, single Mode, mayDefer bool) (*Transaction, error) {
 	if s.txn != nil {
 		return s.txn, nil
 	}
 	if !s.MultiStatement() {
-		return s.start(ctx, single, s.nextIsolation())
+		return s.start(ctx, single, s.nextIsolation(), mayDefer && single == Optimistic)
 	}
 	s.isolation = s.nextIsolation()
 	if next := s.consumeNext(); next.ReadTS != 0 {
 		return s.OpenAt(ctx, next.ReadTS)
 	}
-	return s.start(ctx, s.nextMode(), s.isolation)
+	mode := s.nextMode()
+	return s.start(ctx, mode, s.isolation, mayDefer && mode == Pessimistic)
 }
 
 // nextMode returns the mode of a multi-statement transaction that starts now.
@@ -137,16 +149,12 @@ func (s *State) nextMode() Mode {
 	return s.mode
 }
 
-func (s *State) start(ctx context.Context, mode Mode, isolation string) (*Transaction, error) {
+func (s *State) start(ctx context.Context, mode Mode, isolation string, mayDefer bool) (*Transaction, error) {
 	if s.snapshot != nil {
 		return s.OpenAt(ctx, s.snapshot.TS)
 	}
-	begin := s.gateway.Client.Begin
-	if mode == Pessimistic {
-		begin = s.gateway.Client.BeginPessimistic
-	}
 	known := s.gateway.Catalog.Current()
-	kv, err := begin(ctx)
+	kv, err := s.gateway.Client.BeginWith(ctx, s.clientOptions(mode, mayDefer && !s.serializable(isolation)))
 	if err != nil {
 		return nil, err
 	}
@@ -167,8 +175,21 @@ func (s *State) start(ctx context.Context, mode Mode, isolation string) (*Transa
 		Txn: kv, Pessimistic: mode == Pessimistic, since: time.Now(), known: known,
 		readCommitted: s.MultiStatement() && mode == Pessimistic && readsCommitted(isolation),
 	}
-	s.startTS.Store(kv.StartTS())
 	return s.txn, nil
+}
+
+// clientOptions returns the options of a transaction that starts now.
+func (s *State) clientOptions(mode Mode, mayDefer bool) kvclient.TxnOptions {
+	var disabled optimization.Set
+	if list := s.vars.At(sysvar.ScreeDisabledOptimizations).Text; list != "" {
+		disabled = optimization.ParseKnown(list)
+	}
+	return kvclient.TxnOptions{
+		Pessimistic: mode == Pessimistic, StartTS: &s.startTS, LocalReads: !disabled.Has(optimization.LocalReads),
+		PiggybackTimestamps:     !disabled.Has(optimization.PiggybackedTimestamps),
+		DeferSnapshot:           mayDefer && !disabled.Has(optimization.DeferredSnapshot),
+		FollowerAcknowledgement: !disabled.Has(optimization.FollowerAcknowledgement),
+	}
 }
 
 // BeginSeparate starts a pessimistic transaction that the caller ends. It relies on the session's metadata locks.
@@ -240,7 +261,7 @@ func (s *State) Commit(ctx context.Context) error {
 		return nil
 	}
 	s.temporaryPrimaries = s.temporaryPrimaries || txn.DependsOn(temporaryKeys)
-	if txn.Len() == 0 && !txn.Serializable() {
+	if txn.Len() == 0 && !txn.Serializable() && !txn.Speculates() {
 		txn.Txn.Rollback()
 	} else if err := commit(ctx, txn); err != nil {
 		s.recordEnd(txn, insight.Abort)

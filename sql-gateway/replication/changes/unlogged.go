@@ -45,5 +45,8 @@ func Omit(ctx context.Context, c *kvclient.Client, txn *kvclient.Txn) error {
 	if exists, err := Exists(ctx, c); err != nil || !exists {
 		return err
 	}
+	if err := txn.EnsureSnapshot(ctx); err != nil { // the start timestamp could change
+		return err
+	}
 	return txn.Delete(unloggedMarker(txn.StartTS()))
 }

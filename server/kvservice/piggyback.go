@@ -1,0 +1,64 @@
+package kvservice
+
+import (
+	"context"
+
+	"github.com/pingcap/kvproto/pkg/errorpb"
+	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+
+	"github.com/scree-db/scree/internal/net/txnrpc"
+	"github.com/scree-db/scree/storage"
+)
+
+var _ txnrpc.Service = (*Service)(nil)
+
+// localTS returns a new timestamp, or 0 if this process cannot issue one. The client then asks the placement driver, which reports
+// any error.
+func (s *Service) localTS(ctx context.Context) uint64 {
+	if s.d.LocalTS == nil {
+		return 0
+	}
+	if ts, ok, err := s.d.LocalTS(ctx); ok && err == nil {
+		return ts
+	}
+	return 0
+}
+
+// prewriteWithTimestamps serves a prewrite that has a storage.Piggyback.
+func (s *Service) prewriteWithTimestamps(
+	ctx context.Context, req *kvrpcpb.PrewriteRequest, p *storage.Piggyback,
+) (*kvrpcpb.PrewriteResponse, error) {
+	if p.Floor {
+		floor := s.localTS(ctx)
+		if floor == 0 {
+			return &kvrpcpb.PrewriteResponse{RegionError: &errorpb.Error{
+				Message: "the leading placement driver is in another process", MaxTimestampNotSynced: &errorpb.MaxTimestampNotSynced{},
+			}}, nil
+		}
+		req = new(*req)
+		req.MinCommitTs = max(req.MinCommitTs, floor+1)
+	}
+	resp, err := call[kvrpcpb.PrewriteResponse](ctx, s, req)
+	if p.TS = s.localTS(ctx); p.TS != 0 && len(p.Regions) > 0 {
+		p.Barrier = new(s.d.Txn.ReadBarrier(p.TS, p.Regions))
+	}
+	return resp, err
+}
+
+// ReadBarrier implements txnrpc.Service.
+func (s *Service) ReadBarrier(ctx context.Context, req *storage.BarrierRequest) (*storage.BarrierResponse, error) {
+	if err := s.checkIssued(ctx, req.TS); err != nil {
+		return nil, err
+	}
+	resp, ts := new(storage.BarrierResponse), req.TS
+	for range req.Timestamps {
+		issued := s.localTS(ctx)
+		if issued == 0 {
+			resp.Timestamps = nil
+			break
+		}
+		resp.Timestamps, ts = append(resp.Timestamps, issued), max(ts, issued)
+	}
+	resp.Barrier = s.d.Txn.ReadBarrier(ts, req.Regions)
+	return resp, nil
+}

@@ -1,0 +1,71 @@
+package kvclient
+
+import (
+	"context"
+	"sync/atomic"
+
+	"github.com/scree-db/scree/internal/feature"
+)
+
+// TxnOptions are the settings of a transaction that cannot change once it has begun. All but Pessimistic only save round trips.
+// They are for the processes of a Scree cluster, and have no effect until the cluster version supports them.
+type TxnOptions struct {
+	// Pessimistic makes Lock acquire locks at once, and not at Commit.
+	Pessimistic bool
+	// PiggybackTimestamps gets timestamps along with other requests, from the store that shares its process with the leading
+	// placement driver.
+	PiggybackTimestamps bool
+	// LocalReads lets the replicas of Options.LocalStore serve reads, with the same results as their leaders.
+	LocalReads bool
+	// FollowerAcknowledgement lets a small commit return once its leaders and the followers on Options.LocalStore have synced it.
+	FollowerAcknowledgement bool
+	// DeferSnapshot lets the transaction begin without a request, if PiggybackTimestamps has left an unused timestamp. It then has
+	// no snapshot until it reads a key that it has not locked, and may never need one. The caller must call EnsureSnapshot before
+	// it reads through Snapshot or at ReadTS, stores StartTS, or calls SetSerializable.
+	DeferSnapshot bool
+	// StartTS, if not nil, receives the start timestamp whenever that is set.
+	StartTS *atomic.Uint64
+}
+
+// Begin starts an optimistic transaction.
+func (c *Client) Begin(ctx context.Context) (*Txn, error) { return c.BeginWith(ctx, TxnOptions{}) }
+
+// BeginPessimistic starts a transaction that takes locks when Lock is called, and not at Commit alone.
+func (c *Client) BeginPessimistic(ctx context.Context) (*Txn, error) {
+	return c.BeginWith(ctx, TxnOptions{Pessimistic: true})
+}
+
+// BeginWith starts a transaction with options.
+func (c *Client) BeginWith(ctx context.Context, o TxnOptions) (*Txn, error) {
+	o.PiggybackTimestamps = o.PiggybackTimestamps && c.features.Active(feature.PiggybackedTimestamps)
+	o.LocalReads = o.LocalReads && c.opts.LocalStore.ID != 0 && c.features.Active(feature.ReadBarriers)
+	o.FollowerAcknowledgement = o.FollowerAcknowledgement && c.opts.LocalStore.ID != 0 &&
+		c.features.Active(feature.FollowerAcknowledgement)
+	t := &Txn{c: c, opts: o, first: Snapshot{c: c}}
+	var start issuedTS
+	if o.DeferSnapshot && o.PiggybackTimestamps {
+		start, t.first.deferred = c.oracle.popUnused(c.opts.Now)
+	}
+	if !t.first.deferred {
+		ts, err := t.newReadTS(ctx)
+		if err != nil {
+			return nil, err
+		}
+		start = issuedTS{ts, c.opts.Now()}
+	} else {
+		c.metrics.deferredSnapshots.Inc()
+	}
+	t.setStart(start)
+	t.first.ts, t.first.from, t.snap = start.ts, t.replicasAt(start.ts), &t.first
+	if o.Pessimistic {
+		t.pess = &pessimism{forUpdateTS: start.ts}
+	}
+	return t, nil
+}
+
+func (t *Txn) setStart(start issuedTS) {
+	t.startTS, t.began = start.ts, start.received
+	if t.opts.StartTS != nil {
+		t.opts.StartTS.Store(start.ts)
+	}
+}

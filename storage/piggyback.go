@@ -1,0 +1,40 @@
+package storage
+
+import (
+	"context"
+)
+
+// Piggyback travels along with a prewrite or a pessimistic lock request, to save the client round trips. A store has
+// timestamps if the leading placement driver is in its process.
+type Piggyback struct {
+	// Floor makes the store raise a prewrite's min_commit_ts above a new timestamp. A store that has none writes nothing, and
+	// returns the region error MaxTimestampNotSynced.
+	Floor bool
+	// Follower is the ID of the store in the client's process, or 0. It lets a prewrite return with Synced.
+	Follower uint64
+	// Regions are those for Barrier, ascending.
+	Regions []uint64
+
+	// The store sets the rest.
+
+	// TS is a timestamp from after the request has run, which belongs to the client. It is 0 if the store has none.
+	TS uint64
+	// Barrier is at TS. It is nil without TS or without Regions.
+	Barrier *ReadBarrier
+	// Synced, unless zero, means that the write is durable only at the leader so far. The response holds once the Follower has
+	// acknowledged this entry; see ReplicatedStore.
+	Synced LogPosition
+}
+
+type piggybackKey struct{}
+
+// WithPiggyback attaches p to the context of one request.
+func WithPiggyback(ctx context.Context, p *Piggyback) context.Context {
+	return context.WithValue(ctx, piggybackKey{}, p)
+}
+
+// PiggybackOf returns what WithPiggyback has attached to ctx, or nil.
+func PiggybackOf(ctx context.Context) *Piggyback {
+	p, _ := ctx.Value(piggybackKey{}).(*Piggyback)
+	return p
+}
