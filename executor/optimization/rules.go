@@ -112,12 +112,13 @@ const (
 	ExchangeRollup
 	ExchangePercentile
 
-	// Transactions across nodes.
+	// Transactions.
 
 	PiggybackedTimestamps
 	DeferredSnapshot
 	LocalReads
 	FollowerAcknowledgement
+	NativeLock
 )
 
 var ruleNames = [...]string{
@@ -214,10 +215,9 @@ var ruleNames = [...]string{
 	DeferredSnapshot:            "deferred_snapshot",
 	LocalReads:                  "local_reads",
 	FollowerAcknowledgement:     "follower_acknowledgement",
+	NativeLock:                  "native_lock",
 }
 
-// SavesRoundTrips reports whether the optimization is one of the transaction protocol between processes. The transaction client
-// counts these in its metrics, instead of calling [ID.Applied].
-func (id ID) SavesRoundTrips() bool {
-	return id >= PiggybackedTimestamps && id <= FollowerAcknowledgement
-}
+// InTransactionClient reports whether the transaction client applies the optimization. It counts that in its metrics, and does not
+// call [ID.Applied].
+func (id ID) InTransactionClient() bool { return id >= PiggybackedTimestamps && id <= NativeLock }

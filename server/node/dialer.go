@@ -8,7 +8,9 @@ import (
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/server/flight"
+	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/server/kvservice"
+	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -74,5 +76,12 @@ func (c *Cluster) LocalStore() kvclient.LocalStore {
 	if len(c.stores) != 1 {
 		return kvclient.LocalStore{}
 	}
-	return kvclient.LocalStore{ID: c.stores[0].id, AwaitAcknowledged: c.stores[0].raft.AwaitAcknowledged}
+	s, demand := c.stores[0], c.Demand()
+	lock := func(ctx context.Context, l storage.KeyLock) (value []byte, ok bool) {
+		if value, ok = s.service.LockAndRead(ctx, l); ok && demand != nil {
+			demand.Record(hotspot.Access{Region: l.At.ID, Keys: 1, Bytes: len(l.Key)})
+		}
+		return value, ok
+	}
+	return kvclient.LocalStore{ID: s.id, AwaitAcknowledged: s.raft.AwaitAcknowledged, LockAndRead: lock}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/scree-db/scree/internal/feature"
 )
 
-// TxnOptions are the settings of a transaction that cannot change once it has begun. All but Pessimistic only save round trips.
+// TxnOptions are the settings of a transaction that cannot change once it has begun. All but Pessimistic are optimizations.
 // They are for the processes of a Scree cluster, and have no effect until the cluster version supports them.
 type TxnOptions struct {
 	// Pessimistic makes Lock acquire locks at once, and not at Commit.
@@ -19,6 +19,8 @@ type TxnOptions struct {
 	LocalReads bool
 	// FollowerAcknowledgement lets a small commit return once its leaders and the followers on Options.LocalStore have synced it.
 	FollowerAcknowledgement bool
+	// NativeLocks lets LockRead of a single key try LocalStore.LockAndRead before it builds a request.
+	NativeLocks bool
 	// DeferSnapshot lets the transaction begin without a request, if PiggybackTimestamps has left an unused timestamp. It then has
 	// no snapshot until it reads a key that it has not locked, and may never need one. The caller must call EnsureSnapshot before
 	// it reads through Snapshot or at ReadTS, stores StartTS, or calls SetSerializable.
@@ -41,6 +43,7 @@ func (c *Client) BeginWith(ctx context.Context, o TxnOptions) (*Txn, error) {
 	o.LocalReads = o.LocalReads && c.opts.LocalStore.ID != 0 && c.features.Active(feature.ReadBarriers)
 	o.FollowerAcknowledgement = o.FollowerAcknowledgement && c.opts.LocalStore.ID != 0 &&
 		c.features.Active(feature.FollowerAcknowledgement)
+	o.NativeLocks = o.NativeLocks && c.opts.LocalStore.ID != 0
 	t := &Txn{c: c, opts: o, first: Snapshot{c: c}}
 	var start issuedTS
 	if o.DeferSnapshot && o.PiggybackTimestamps {

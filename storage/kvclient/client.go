@@ -56,6 +56,8 @@ type LocalStore struct {
 	ID uint64 // 0 if there is none
 	// AwaitAcknowledged is that of storage.ReplicatedStore.
 	AwaitAcknowledged func(context.Context, storage.LogPosition) error
+	// LockAndRead locks a key that has neither a lock nor a new version, and returns its value. Otherwise it returns false.
+	LockAndRead func(context.Context, storage.KeyLock) (value []byte, ok bool)
 }
 
 // TLSFiles are the paths of the client's certificate and key, and of the certificate of the cluster's authority.

@@ -12,8 +12,8 @@ type metrics struct {
 	localReads                                *prometheus.CounterVec
 	localServed, localUncovered, localRefused prometheus.Counter
 
-	shortcuts                                             *prometheus.CounterVec
-	deferredSnapshots, speculations, floors, followerAcks prometheus.Counter
+	shortcuts                                                          *prometheus.CounterVec
+	deferredSnapshots, speculations, floors, followerAcks, nativeLocks prometheus.Counter
 
 	requests     prometheus.Histogram
 	timestamps   prometheus.Histogram
@@ -57,7 +57,7 @@ func newMetrics() *metrics {
 		localReads: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "scree_local_reads_total", Help: "Number of reads for which a node has tried its own follower, by result.",
 		}, []string{"result"}),
-		shortcuts: transactions("scree_txn_optimizations_total", "Number of uses of the optimizations that save a round trip, by type."),
+		shortcuts: transactions("scree_txn_optimizations_total", "Number of uses of the optimizations of transactions, by type."),
 		waits:     make(map[*backoffKind]prometheus.Observer),
 	}
 	result := m.localReads.WithLabelValues
@@ -65,6 +65,7 @@ func newMetrics() *metrics {
 	shortcut := m.shortcuts.WithLabelValues
 	m.deferredSnapshots, m.speculations = shortcut("deferred_snapshot"), shortcut("speculative_read")
 	m.floors, m.followerAcks = shortcut("piggybacked_commit_timestamp"), shortcut("follower_acknowledgement")
+	m.nativeLocks = shortcut("native_lock")
 	for k, name := range backoffNames {
 		m.waits[k] = m.backoffs.WithLabelValues(name)
 	}

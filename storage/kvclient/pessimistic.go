@@ -298,6 +298,9 @@ func (l *lockCall) all(ctx context.Context, bo *Backoff, keys [][]byte) error {
 // batch locks the keys of one region.
 func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 	c := l.t.c
+	if l.lockNatively(ctx, b.region) {
+		return nil
+	}
 	msg := l.message(b.keys)
 	defer msg.release()
 	req := &msg.req
@@ -364,13 +367,10 @@ func (l *lockCall) message(keys [][]byte) *lockMessage {
 	msg.tag = LockRequest{Since: t.c.opts.Now(), Shared: l.mode == lockedWith}.tag()
 	req := &msg.req
 	*req = kvrpcpb.PessimisticLockRequest{
-		PrimaryLock: l.p.primary, StartVersion: t.startTS, ForUpdateTs: cmp.Or(l.since, l.p.forUpdateTS), MinCommitTs: l.p.forUpdateTS + 1,
+		PrimaryLock: l.p.primary, StartVersion: t.startTS, ForUpdateTs: cmp.Or(l.since, l.p.forUpdateTS), MinCommitTs: l.minCommitTS(),
 		LockTtl:     t.c.ttlFromNow(t.began, lockTTLMax),
 		IsFirstLock: !t.pess.locks() && (t.guard == nil || !t.guard.locks()), ReturnValues: l.reads, LockOnlyIfExists: l.onlyExisting,
 		Mutations: inline.Make(msg.mutations[:], len(keys)),
-	}
-	if t.Serializable() {
-		req.MinCommitTs = 0 // the prewrite would inherit it; see committer.mark
 	}
 	op := kvrpcpb.Op_PessimisticLock
 	if l.mode == lockedWith {
@@ -388,6 +388,13 @@ func (l *lockCall) message(keys [][]byte) *lockMessage {
 		req.WakeUpMode = kvrpcpb.PessimisticLockWakeUpMode_WakeUpModeForceLock
 	}
 	return msg
+}
+
+func (l *lockCall) minCommitTS() uint64 {
+	if l.t.Serializable() {
+		return 0 // the prewrite would inherit it; see committer.mark
+	}
+	return l.p.forUpdateTS + 1
 }
 
 // timeout is what is left to wait, in the protocol's terms: ms, negative for not at all.

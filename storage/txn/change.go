@@ -82,7 +82,12 @@ func (c *command) noteShared(key []byte, l *mvcc.Lock) {
 // unwritten tells that no write record at or above ts is under an encoded key: nobody has written there since. False
 // says nothing.
 func (c *command) unwritten(key []byte, ts uint64) bool {
-	return c.synced && ts > c.syncedTS && c.m.recent.unwritten(key, ts)
+	return c.synced && c.m.unwritten(key, ts, c.syncedTS)
+}
+
+// unwritten is command.unwritten under a leadership whose predecessors have written nothing above syncedTS.
+func (m *Manager) unwritten(key []byte, ts, syncedTS uint64) bool {
+	return ts > syncedTS && m.recent.unwritten(key, ts)
 }
 
 // outcome looks for the trace of the transaction that began at startTS. What it left is at or above that.

@@ -74,7 +74,7 @@ const extraSeeds = 3
 
 func (f *fixture) unapplied() (names []string) {
 	for _, id := range optimization.All() {
-		if id.Applications() == 0 && !id.SavesRoundTrips() { // tests/sim and TestRoundTrips apply those
+		if id.Applications() == 0 && !id.InTransactionClient() { // tests/sim and TestRoundTrips apply those
 			names = append(names, id.String())
 		}
 	}

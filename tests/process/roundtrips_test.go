@@ -45,7 +45,7 @@ func TestRoundTrips(t *testing.T) {
 		require.True(t, time.Now().Before(deadline), "some optimization is never used: %v", c.optimizationUses())
 	}
 	for _, db := range r.sessions {
-		mustExec(t, db, "SET scree_disabled_optimizations = 'piggybacked_timestamps,local_reads,follower_acknowledgement'")
+		mustExec(t, db, "SET scree_disabled_optimizations = 'piggybacked_timestamps,local_reads,follower_acknowledgement,native_lock'")
 	}
 	before := c.optimizationUses()
 	for range nodes {
@@ -56,7 +56,7 @@ func TestRoundTrips(t *testing.T) {
 
 // optimizationUses returns the counters of optimizationUse, summed over the nodes.
 func (c *nodeCluster) optimizationUses() []float64 {
-	sums := make([]float64, 5)
+	sums := make([]float64, 6)
 	for node := range 3 {
 		resp, err := http.Get("http://" + c.addr(10080, node) + "/metrics")
 		require.NoError(c.t, err)

@@ -85,7 +85,8 @@ func Start(t testing.TB, o Options) *Cluster {
 		Coprocessor: coprocessor.Options{Memory: cmp.Or(o.StoreMemory, o.Memory), Columnar: replicas.Options{RowsMin: o.ColumnsRowsMin}}})
 	require.NoError(t, err)
 	require.NoError(t, nodes.WaitReady(ctx))
-	c := &Cluster{t: t, tls: o.TLS, Nodes: nodes, Client: kvclient.New(nodes.Placement(), nodes.Dialer(), kvclient.Options{}), served: make(chan error, 1)}
+	client := kvclient.New(nodes.Placement(), nodes.Dialer(), kvclient.Options{LocalStore: nodes.LocalStore()})
+	c := &Cluster{t: t, tls: o.TLS, Nodes: nodes, Client: client, served: make(chan error, 1)}
 	c.Etcd, err = nodes.PD().Etcd()
 	require.NoError(t, err)
 	cfg := sqlserver.Config{
