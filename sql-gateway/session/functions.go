@@ -34,8 +34,9 @@ func (f functions) StoresRunAnalytics() bool {
 // SysVar implements scalar.Vars.
 func (f functions) SysVar(name string, global bool) (string, bool) {
 	name = strings.ToLower(name)
-	if name == "tidb_current_ts" && f.e.s.txn.Underway() {
-		if _, err := f.e.reads.Transaction(f.e.ctx); err != nil { // BEGIN defers opening the transaction to the first read
+	if name == "tidb_current_ts" && (f.e.s.txn.Underway() || f.e.s.txn.Current() != nil) {
+		if _, err := f.e.reads.Transaction(f.e.ctx); err != nil { // the transaction or its snapshot may be deferred
+			f.e.variableErr = err
 			return "", false
 		}
 	}

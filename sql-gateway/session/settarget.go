@@ -136,6 +136,9 @@ func (s *Session) sysVar(name string, global bool) (string, bool) {
 	case "pseudo_thread_id":
 		return strconv.FormatUint(s.id, 10), true
 	case "tidb_current_ts":
+		if txn := s.txn.Current(); txn != nil && txn.Snapshot == nil {
+			return strconv.FormatUint(txn.FirstSnapshotTS(), 10), true
+		}
 		return strconv.FormatUint(s.txn.StartTS(), 10), true
 	}
 	return s.vars.Text(name), true

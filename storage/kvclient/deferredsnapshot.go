@@ -30,6 +30,10 @@ func (t *Txn) EnsureSnapshot(ctx context.Context) error {
 	return t.ReadNewest(ctx)
 }
 
+// FirstSnapshotTS is StartTS, or the timestamp that a deferred snapshot has got. After EnsureSnapshot, it covers all commits that
+// were acknowledged before the transaction began.
+func (t *Txn) FirstSnapshotTS() uint64 { return max(t.startTS, t.first.ts) }
+
 // setDeferredSnapshot makes a new timestamp the snapshot, also in saved views. It becomes the start timestamp too, unless a store
 // may have a lock with the old one.
 func (t *Txn) setDeferredSnapshot(ts uint64) {

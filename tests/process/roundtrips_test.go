@@ -101,13 +101,16 @@ func (r *alternation) round() {
 	}
 
 	after("UPDATE t SET v = 5 WHERE id = ?")
-	mustExec(t, b, "BEGIN", "UPDATE t SET v = v + 1 WHERE id = 0")
+	mustExec(t, b, "BEGIN", "UPDATE t SET v = v + 1 WHERE id = 0", "SET @began = @@tidb_current_ts")
 	r.expect(b, 5)
 	r.change(a, "UPDATE t SET v = 7 WHERE id = ?")
 	r.expect(b, 5)
 	r.change(b, "UPDATE t SET v = v + 1 WHERE id = ?")
 	mustExec(t, b, "COMMIT")
 	r.expect(a, 8)
+	mustExec(t, b, "SET tidb_snapshot = @began")
+	r.expect(b, 5)
+	mustExec(t, b, "SET tidb_snapshot = ''")
 }
 
 func (r *alternation) change(db *sql.DB, statement string) {
