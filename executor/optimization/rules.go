@@ -42,6 +42,8 @@ const (
 	HashJoin
 	IndexJoin
 	BatchedJoin
+	FirstRowsJoin
+	JoinPredicatePushdown
 	BroadcastJoin
 	RangeBroadcast
 	ExchangeJoin
@@ -154,6 +156,8 @@ var ruleNames = [...]string{
 	HashJoin:                    "hash_join",
 	IndexJoin:                   "index_join",
 	BatchedJoin:                 "batched_join",
+	FirstRowsJoin:               "first_rows_join",
+	JoinPredicatePushdown:       "join_predicate_pushdown",
 	BroadcastJoin:               "broadcast_join",
 	RangeBroadcast:              "range_broadcast",
 	ExchangeJoin:                "exchange_join",

@@ -37,6 +37,8 @@ var shapes = map[string]func(*Generator) relation{
 	"first groups":               (*Generator).firstGroups,
 	"later key columns":          (*Generator).laterKeyColumns,
 	"first rows of each key":     (*Generator).firstRowsOfEachKey,
+	"any joined rows":            (*Generator).anyJoinedRows,
+	"groups of keys":             (*Generator).groupsOfKeys,
 	"next row":                   (*Generator).nextRow,
 	"point join":                 (*Generator).pointJoin,
 	"page by index":              (*Generator).pageByIndex,

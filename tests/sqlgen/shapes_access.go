@@ -226,3 +226,32 @@ func (g *Generator) firstGroups() relation {
 	r.sql, r.ordered = r.sql+" ORDER BY "+strings.Join(order, ", ")+limit, true
 	return r
 }
+
+// anyJoinedRows counts the rows of a join up to a limit, which may exceed their number.
+func (g *Generator) anyJoinedRows() relation {
+	l, r := g.table(pick(g, tables[:3]...)), g.table(tables[2])
+	s := join(l.source, pick(g, "JOIN", "LEFT JOIN"), r.source, l.col("p3").sql+" = "+r.col(pick(g, "id", "p3")).sql)
+	rest := pick(g, "", " WHERE "+g.predicate(s.cols, 0)) + fmt.Sprintf(" LIMIT %d, %d", pick(g, 0, 0, 2), pick(g, 1, 3, 40))
+	return project([]value{exactValue("COUNT(*)")}, g.derived(project([]value{l.col("id"), r.col("id")}, s, rest)), "")
+}
+
+// groupsOfKeys joins a few rows with the groups or window partitions of a leading key column.
+func (g *Generator) groupsOfKeys() relation {
+	t, key := g.compositeKey()
+	outer := g.table(pick(g, tables[1:3]...))
+	other := outer.col(strings.TrimPrefix(key[0].sql, t.alias+"."))
+	if similar, ok := g.comparableWith(key[0], outer.cols); ok && g.oneIn(3) {
+		other = similar
+	}
+	where := pick(g, "", " WHERE "+g.predicate(t.cols, 0))
+	r := groupBy(key[:1+g.IntN(len(key))], []value{exactValue("COUNT(*)")}, t.source, where)
+	if g.oneIn(3) {
+		rank := exactValue("RANK() OVER (PARTITION BY " + pick(g, key...).sql + " ORDER BY " + t.col("id").sql + ")")
+		r = project([]value{key[0], rank}, t.source, where)
+	}
+	groups := g.derived(r)
+	s := join(outer.source, pick(g, "JOIN", "LEFT JOIN"), groups, groups.cols[0].sql+" = "+other.sql)
+	id := outer.col("id")
+	few := fmt.Sprintf(" WHERE %s IN (%d, %d)", id.sql, g.IntN(9), g.IntN(20))
+	return project([]value{id, groups.cols[len(groups.cols)-1]}, s, few)
+}

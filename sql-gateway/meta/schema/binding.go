@@ -53,6 +53,8 @@ const (
 	LookupSide JoinRole = "INL_JOIN"
 	BuildSide  JoinRole = "HASH_JOIN_BUILD"
 	ProbeSide  JoinRole = "HASH_JOIN_PROBE"
+	// DerivedLookup is a table in a derived table, which an index join reads by the keys of its other side.
+	DerivedLookup JoinRole = "PUSH_PRED"
 )
 
 // String describes the outline in the style of hints.

@@ -66,6 +66,7 @@ func (b *builder) pinTable(src *source, t schema.OutlineTable) error {
 	}
 	h, err := b.indexClauses(src.table, src.alias, nil)
 	h.Only, h.Merge, h.NoMerge, h.Lookup = slices.Clone(t.Indexes), t.Merge, !t.Merge, t.Join == schema.LookupSide
+	h.Push, h.NoPush = t.Join == schema.DerivedLookup, t.Join != schema.DerivedLookup
 	if t.Ordered {
 		h.Ordered = h.Only
 	}

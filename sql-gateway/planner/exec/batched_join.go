@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"maps"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -78,11 +77,7 @@ func (j *batchedJoinOp) beginPart(ctx context.Context) error {
 		return err
 	}
 	sub := *j.o
-	sub.parts = maps.Clone(j.o.parts)
-	if sub.parts == nil {
-		sub.parts = map[*logical.Part][]executor.Batch{}
-	}
-	sub.parts[j.p.Part] = rows
+	sub.setPart(j.p.Part, rows)
 	join, err := sub.open(j.p.Joined)
 	if err != nil {
 		return err

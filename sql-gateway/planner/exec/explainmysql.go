@@ -273,6 +273,9 @@ func (b *mysqlBlock) tables(p physical.Node, f filter) []jsonObject {
 	case *physical.BatchedJoin:
 		return append(b.tables(p.Outer, f), b.tables(p.Joined, filter{})...)
 	case *physical.Part:
+		if p.Fetch != nil {
+			return b.tables(p.Fetch, f)
+		}
 		if p.Of.Open != nil {
 			return []jsonObject{b.addEstimates(jsonObject{{"table_name", p.Of.Alias}, {"access_type", "ALL"}}, rows, 0, f)}
 		}

@@ -457,6 +457,9 @@ func (l *lookupJoinOp) lookedUp(ctx context.Context, sub *opener) (*tipb.Executo
 	if len(ranges) == 0 {
 		return sub.leaf(side.Inner, func() (executor.Operator, error) { return executor.NewValues(side.Inner.Types()), nil }), nil
 	}
+	if side.Part != nil {
+		return l.derived(ctx, sub, ranges)
+	}
 	if l.joinsSingleRows(ranges) {
 		l.single = l.batches[0].Cols
 	}
@@ -467,14 +470,10 @@ func (l *lookupJoinOp) lookedUp(ctx context.Context, sub *opener) (*tipb.Executo
 		}
 		return sub.leaf(r, func() (executor.Operator, error) { return read(r, ranges) }), nil
 	}
-	rows, err := sub.lookup(side.Inner.(*physical.Lookup), ranges)
-	if err != nil {
-		return nil, err
-	}
-	few, err := rows.lookAhead(ctx, side.EntriesMax)
-	if err != nil || !few {
+	rows, err := sub.fetch(ctx, side.Inner, ranges, side.EntriesMax)
+	if err != nil || rows == nil {
 		l.single = nil
-		return nil, errors.Join(err, rows.Close())
+		return nil, err
 	}
 	return sub.leaf(side.Inner, func() (executor.Operator, error) { return rows, nil }), nil
 }

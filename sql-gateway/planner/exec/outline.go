@@ -43,7 +43,13 @@ func (o *outliner) visit(p physical.Node) (names []string) {
 		defer func() { o.batch = nil }()
 		return o.visit(p.Joined)
 	case *physical.Part:
-		return o.batch
+		if p.Fetch == nil {
+			return o.batch
+		}
+		if names = o.visit(p.Fetch); len(names) == 1 {
+			o.table(names[0]).Join = schema.DerivedLookup
+		}
+		return names
 	case *physical.Join:
 		return o.addJoin(p)
 	}

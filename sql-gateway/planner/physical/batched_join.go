@@ -23,10 +23,12 @@ type BatchedJoin struct {
 	By     []logical.OrderItem // empty for any order
 }
 
-// Part is the leaf of BatchedJoin.Joined that returns the current batch of outer rows.
+// Part is the leaf of BatchedJoin.Joined that returns the current batch of outer rows. In the derived table of an index join,
+// it returns the rows that the join has read with Fetch.
 type Part struct {
 	Base
-	Of *logical.Part
+	Of    *logical.Part
+	Fetch Node // nil in a batched join
 }
 
 // Inputs implements Node.
@@ -39,7 +41,12 @@ func (p *BatchedJoin) Explain(v Bindings) Explain {
 }
 
 // Inputs implements Node.
-func (p *Part) Inputs() []Node { return nil }
+func (p *Part) Inputs() []Node {
+	if p.Fetch == nil {
+		return nil
+	}
+	return []Node{p.Fetch}
+}
 
 // Explain shows the table.
 func (p *Part) Explain(Bindings) Explain {
@@ -148,19 +155,33 @@ func drivingScans(n logical.Node) []*logical.Scan {
 	return nil
 }
 
-// withPart returns a copy of plan n in which part replaces scan s.
+// withPart returns a copy of plan n in which part replaces scan s. It shares the subtrees without s.
 func withPart(n logical.Node, s *logical.Scan, part *logical.Part) logical.Node {
-	switch n := n.(type) {
+	var own logical.Node
+	switch x := n.(type) {
 	case *logical.Scan:
-		if n == s {
+		if x == s {
 			return part
 		}
+		return n
 	case *logical.Select:
-		return &logical.Select{Child: withPart(n.Child, s, part), Conds: n.Conds}
+		own = new(*x)
+	case *logical.Project:
+		own = new(*x)
+	case *logical.Aggregate:
+		own = new(*x)
+	case *logical.Sort:
+		own = new(*x)
+	case *logical.Window:
+		own = new(*x)
 	case *logical.Join:
-		own := *n
-		own.Left, own.Right = withPart(n.Left, s, part), withPart(n.Right, s, part)
-		return &own
+		own = new(*x)
+	default:
+		return n
 	}
-	return n
+	logical.MapInputs(own, func(in logical.Node) logical.Node { return withPart(in, s, part) })
+	if slices.Equal(own.Inputs(), n.Inputs()) {
+		return n
+	}
+	return own
 }

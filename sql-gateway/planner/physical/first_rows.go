@@ -2,6 +2,7 @@ package physical
 
 import (
 	"math"
+	"slices"
 
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -50,15 +51,14 @@ func (pl *Planner) rowsInOrder(n logical.Node, s *logical.Scan, by []logical.Ord
 }
 
 // firstJoinedRows plans the joins of n in batches of one table (rule batched_join). Without an order, any table may drive them.
-// whole is the plan of all rows.
-func (pl *Planner) firstJoinedRows(n logical.Node, by []logical.OrderItem, count uint64, whole Node) (Node, error) {
+func (pl *Planner) firstJoinedRows(n logical.Node, by []logical.OrderItem, count uint64, budget float64) (Node, error) {
 	if logical.IsVolatile(n) {
 		return nil, nil
 	}
 	return pl.throughRows(n, by, float64(count), func(n logical.Node, by []logical.OrderItem, count float64) (best Node, _ error) {
 		for _, s := range drivingScans(n) {
 			if orderingScan(s, by) != nil {
-				p, err := pl.joinInBatches(n, s, by, count, pl.budgetFor(whole), nil)
+				p, err := pl.joinInBatches(n, s, by, count, budget, nil)
 				if err != nil {
 					return nil, err
 				}
@@ -67,6 +67,33 @@ func (pl *Planner) firstJoinedRows(n logical.Node, by []logical.OrderItem, count
 		}
 		return best, nil
 	})
+}
+
+// firstRowsOfJoin returns a batched join for count rows of n in any order (rule first_rows_join), or whole if its first rows cost
+// no more. whole is the plan of all rows.
+//
+//	Limit(HashJoin(a, b))  =>  Limit(BatchedJoin(scan of a, IndexJoin(Part of a, b)))
+func (pl *Planner) firstRowsOfJoin(n logical.Node, count uint64, whole Node) (Node, error) {
+	// Each candidate plans the join again, so nested ones would take exponential time.
+	if !pl.Enabled(optimization.FirstRowsJoin) || !hasJoin(n) || hasOtherOperator(n) || pl.hintsHash(n) {
+		return whole, nil
+	}
+	budget := math.Inf(1)
+	if pl.Enabled(optimization.SizeThresholds) {
+		budget = firstRowsCost(whole, batchedJoinMargin*float64(count)/math.Max(pl.Estimate(n).Rows, 1))
+	}
+	first, err := pl.firstJoinedRows(n, nil, count, budget)
+	if first == nil {
+		return whole, err
+	}
+	optimization.FirstRowsJoin.Applied()
+	return first, err
+}
+
+// hintsHash reports whether a hint asks for a hash join in n.
+func (pl *Planner) hintsHash(n logical.Node) bool {
+	j, joins := n.(*logical.Join)
+	return joins && pl.wantsHash(j) || slices.ContainsFunc(n.Inputs(), pl.hintsHash)
 }
 
 // budgetFor returns the cost that an alternative to whole has to stay below.
@@ -83,4 +110,9 @@ func cheaper(a, b Node) Node {
 		return b
 	}
 	return a
+}
+
+func hasJoin(n logical.Node) bool {
+	_, joins := n.(*logical.Join)
+	return joins || slices.ContainsFunc(n.Inputs(), hasJoin)
 }

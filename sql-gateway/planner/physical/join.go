@@ -48,6 +48,10 @@ func (pl *Planner) hashJoin(n *logical.Join) (Node, error) {
 		j.Lookup = pl.lookupSide(n.Right, j.Right, lookRight)
 	case lookLeft != nil:
 		j.Lookup = pl.lookupSide(n.Left, j.Left, lookLeft)
+	default:
+		if err := pl.pushJoinPredicates(j, n); err != nil {
+			return nil, err
+		}
 	}
 	name := "HashJoin"
 	if j.Lookup != nil {
@@ -86,11 +90,18 @@ func hopedRows(e *cost.Estimate) float64 {
 func (pl *Planner) lookupSide(n logical.Node, inner Node, path *access.Path) *lookupSide {
 	s := plainScan(n)
 	whole := pl.readerOn(s, pl.ChoosePath(s, true))
+	return &lookupSide{
+		Inner: inner, Fetch: inner, Path: path, Whole: pl.Arrange(whole, inner.Basics().Cols), EntriesMax: pl.entriesMax(s),
+	}
+}
+
+// entriesMax returns the lookupSide.EntriesMax of a table.
+func (pl *Planner) entriesMax(s *logical.Scan) int {
 	most := math.Max(entriesTimes*pl.ScanCost(s)/cost.LookupCost, pl.MinRows(entriesLeast))
 	if s.Hints.Lookup {
 		most = math.MaxInt32
 	}
-	return &lookupSide{Inner: inner, Path: path, Whole: pl.Arrange(whole, inner.Basics().Cols), EntriesMax: int(math.Min(most, math.MaxInt32))}
+	return int(math.Min(most, math.MaxInt32))
 }
 
 const (

@@ -196,7 +196,10 @@ type (
 
 // lookupSide says how the inner side of an index join is read.
 type lookupSide struct {
-	Inner Node // left or right of the join: a reader or look-up
+	Inner Node // left or right of the join
+	// Fetch is the reader or look-up that gets the keys. It is Inner, unless Inner is a derived table that reads its rows as Part.
+	Fetch Node
+	Part  *logical.Part
 	Path  *access.Path
 	// Whole reads all of the side: what is done if there are more keys than Path.Limit, or if these have more than EntriesMax entries in an index that
 	// leads to the rows.
@@ -247,6 +250,9 @@ type Planner struct {
 	first map[*logical.Scan]*access.Path
 	// limits are the numbers of rows that a LIMIT without an order needs of scans.
 	limits map[*logical.Scan]uint64
+	// fetches has the Part.Fetch of parts, and inDerivedLookup is set while they are planned; see pushJoinPredicates.
+	fetches         map[*logical.Part]Node
+	inDerivedLookup bool
 	// readsVectors is set once a table with a vector index has been planned.
 	readsVectors bool
 }
@@ -343,7 +349,7 @@ func (pl *Planner) rootOnly(n logical.Node) (Node, error) {
 	case *logical.JSONTable:
 		return pl.jsonTable(n, kids[0]), nil
 	case *logical.Part:
-		return &Part{pl.newBase("BatchScan", n.Out, n.Rows), n}, nil
+		return &Part{pl.newBase("BatchScan", n.Out, n.Rows), n, pl.fetches[n]}, nil
 	case *logical.Lock:
 		return pl.lock(n, kids[0]), nil
 	case *logical.Stepwise:
@@ -472,6 +478,9 @@ func (pl *Planner) limited(n *logical.Limit) (Node, error) {
 	pl.noteLimit(n.Child, total)
 	child, err := pl.under(true, n.Child)
 	if err != nil {
+		return nil, err
+	}
+	if child, err = pl.firstRowsOfJoin(n.Child, total, child); err != nil {
 		return nil, err
 	}
 	if child, err = pl.firstGroups(n.Child, nil, total, pl.pushLimit(child, total)); err != nil {

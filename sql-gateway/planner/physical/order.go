@@ -285,7 +285,7 @@ func (pl *Planner) planFirstRows(n, child logical.Node) (Node, error) {
 	if err != nil || sorts && pl.useScanOrder(p, s.By, true) {
 		return p, err
 	}
-	first, err := pl.firstJoinedRows(s.Child, s.By, count, p)
+	first, err := pl.firstJoinedRows(s.Child, s.By, count, pl.budgetFor(p))
 	if first == nil && !sorts {
 		return p, err
 	}
