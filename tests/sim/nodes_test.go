@@ -44,7 +44,7 @@ func TestNodesNeedEachSafetyCondition(t *testing.T) {
 	}
 	const searched = 40
 	for condition, start := range map[safetyCondition]uint64{
-		barrierMaxTS: 1, barrierPending: 1, barrierPosition: 1, commitFloor: 1, followerSync: 4, readValidation: 2,
+		barrierMaxTS: 1, barrierPending: 1, barrierPosition: 1, commitFloor: 1, followerSync: 7, readValidation: 2,
 	} {
 		t.Run(string(condition), func(t *testing.T) {
 			var found *listappend.Anomaly
