@@ -314,6 +314,9 @@ func (j *hashJoin) nextProbe(ctx context.Context) error {
 	if j.probe.walk = walkAll; j.cond != nil && !j.kind.pairs && !j.buildKept() && j.env.Expr.Enabled(optimization.RangeJoin) {
 		j.probe.walk, j.probe.long, j.probe.state = walkSample, false, j.probedState
 	}
+	if j.cond == nil && !j.kind.pairs && j.builtState != nil && !j.probeNoted() {
+		j.probe.walk, j.probe.state = walkUnmatched, j.builtState
+	}
 	return j.index.probe(ctx)
 }
 

@@ -34,7 +34,7 @@ type probeSide struct {
 	short  *rangeJoin // that are ready for the batch; nil: there are none
 	walk   walk
 	long   bool       // the sample has left out candidates
-	state  []rowState // of the rows, for the walk after the sample
+	state  []rowState // of the rows, for the walk after the sample; of the build rows for walkUnmatched
 	// unknown: the candidates are those that compare as unknown, of a null-aware join.
 	unknown bool
 	lists   [][]int32 // candidates of each selected row in that case
@@ -48,6 +48,9 @@ const (
 	walkAll walk = iota
 	walkSample
 	walkRest
+	// walkUnmatched is for a semi or anti join that returns build rows and has no further condition. The rows of a key then match
+	// together, so they are met only once.
+	walkUnmatched
 )
 
 // fewCandidates are met at once.
@@ -247,7 +250,8 @@ func (p *probeSide) candidates(i int, build *buildSide) []int32 {
 	case p.walk == walkSample && len(list) > fewCandidates:
 		p.long = true
 		return list[len(list)/2:][:1] // the least likely to be at the edge of a range
-	case p.walk == walkRest && len(list) <= fewCandidates:
+	case p.walk == walkRest && len(list) <= fewCandidates,
+		p.walk == walkUnmatched && len(list) > 0 && p.state[list[len(list)-1]]&rowMatched != 0:
 		return nil
 	}
 	return list
