@@ -30,13 +30,16 @@ var selectiveJoins = []string{
 	"SELECT SUM(n) FROM (SELECT (SELECT COUNT(*) FROM items WHERE order_id = o.id) n FROM orders o ORDER BY id DESC LIMIT 5) x",
 }
 
-// wholeJoins have a derived table that the keys must not restrict, or a key with too many rows to look up.
+// wholeJoins have a derived table that the keys must not restrict, too few matches to stop early, or a key with too many rows to
+// look up.
 var wholeJoins = []string{
 	"SELECT SUM(n) FROM customers c JOIN (SELECT customer, RANK() OVER (PARTITION BY state ORDER BY id) n FROM orders) t" +
 		fewCustomers,
 	"SELECT SUM(n) FROM customers c JOIN (SELECT MIN(customer) + 0 customer, COUNT(*) n FROM orders WHERE customer > 0 " +
 		"GROUP BY total) t" + fewCustomers,
 	"SELECT COUNT(*) FROM " + byCustomer + " LEFT JOIN customers c ON t.customer = c.id AND c.phone = 'p7'",
+	"SELECT EXISTS (SELECT 1 FROM orders o JOIN items i ON i.order_id = o.id WHERE i.id + o.id > 79990)",
+	"SELECT COUNT(*) FROM (SELECT 1 FROM orders o JOIN items i ON i.order_id = o.id WHERE (i.id + o.id) % 39999 = 0 LIMIT 900) x",
 	"SELECT s FROM customers c JOIN " + byCustomer + " ON t.customer = c.id WHERE c.phone = 'p0'",
 }
 

@@ -65,8 +65,9 @@ func (b *builder) pinTable(src *source, t schema.OutlineTable) error {
 		return nil
 	}
 	h, err := b.indexClauses(src.table, src.alias, nil)
+	unpinned := h
 	h.Only, h.Merge, h.NoMerge, h.Lookup = slices.Clone(t.Indexes), t.Merge, !t.Merge, t.Join == schema.LookupSide
-	h.Push, h.NoPush = t.Join == schema.DerivedLookup, t.Join != schema.DerivedLookup
+	h.NoPush = true
 	if t.Ordered {
 		h.Ordered = h.Only
 	}
@@ -85,6 +86,9 @@ func (b *builder) pinTable(src *source, t schema.OutlineTable) error {
 	}
 	src.scan.Hints = h
 	switch t.Join {
+	case schema.DerivedLookup:
+		h.Lookup, unpinned.Push = true, &h
+		src.scan.Hints = unpinned
 	case schema.BuildSide:
 		b.hints.Joins = append(b.hints.Joins, logical.JoinHint{Kind: logical.HintBuild, Table: src.columns()})
 	case schema.ProbeSide:

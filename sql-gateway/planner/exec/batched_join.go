@@ -25,6 +25,7 @@ type batchedJoinOp struct {
 	outer executor.Operator
 	join  executor.Operator // the join of the current part; nil between parts
 	next  executor.Batch    // the outer batch that is being split into parts
+	used  int               // the outer rows of the parts so far
 	at    int               // the first unused row of next
 	size  int               // the number of rows in the next part
 	held  int64             // the bytes of the current part, charged to the query
@@ -72,6 +73,10 @@ func (j *batchedJoinOp) Next(ctx context.Context) (executor.Batch, error) {
 
 // beginPart reads the next part and opens its join. It returns io.EOF if there are no more outer rows.
 func (j *batchedJoinOp) beginPart(ctx context.Context) error {
+	if j.p.MaxRows > 0 && j.used >= j.p.MaxRows {
+		return errTooManyRows
+	}
+	j.used += j.size
 	rows, err := j.readPart(ctx)
 	if err != nil {
 		return err

@@ -17,7 +17,7 @@ type firstGroupsOp struct {
 	whole physical.Node
 }
 
-// errTooManyRows ends an ordered aggregation that has exceeded its MaxRows.
+// errTooManyRows ends an ordered aggregation or a batched join that has exceeded its MaxRows.
 var errTooManyRows = errors.New("planner: the first groups have too many rows")
 
 func (o *opener) firstGroups(p *physical.FirstGroups) (executor.Operator, error) {

@@ -64,9 +64,11 @@ type IndexHints struct {
 	Ordered, NotOrdered []string
 	// Merge: the branches of a disjunction are to be read by an index each, and NoMerge: they are not.
 	Merge, NoMerge bool
-	// Push and NoPush are set by a binding: join_predicate_pushdown has to reach this table, or must not.
-	Push, NoPush bool
-	Lookup       bool // joins are to read the table by the keys of their other side (INL_JOIN)
+	// A binding sets Push if join_predicate_pushdown has to reach this table, and otherwise NoPush. Push has the hints for that
+	// look-up, which do not restrict its fallback.
+	Push   *IndexHints
+	NoPush bool
+	Lookup bool // joins are to read the table by the keys of their other side (INL_JOIN)
 }
 
 // Add takes in a clause. One that is about ORDER BY or GROUP BY alone does not say how rows are found.

@@ -70,12 +70,12 @@ func (pl *Planner) firstJoinedRows(n logical.Node, by []logical.OrderItem, count
 }
 
 // firstRowsOfJoin returns a batched join for count rows of n in any order (rule first_rows_join), or whole if its first rows cost
-// no more. whole is the plan of all rows.
+// no more. whole is the plan of all rows, and stays as the fallback for far fewer matches than estimated.
 //
 //	Limit(HashJoin(a, b))  =>  Limit(BatchedJoin(scan of a, IndexJoin(Part of a, b)))
 func (pl *Planner) firstRowsOfJoin(n logical.Node, count uint64, whole Node) (Node, error) {
 	// Each candidate plans the join again, so nested ones would take exponential time.
-	if !pl.Enabled(optimization.FirstRowsJoin) || !hasJoin(n) || hasOtherOperator(n) || pl.hintsHash(n) {
+	if count > maxPushedTopN || !pl.Enabled(optimization.FirstRowsJoin) || !hasJoin(n) || hasOtherOperator(n) || pl.hintsHash(n) {
 		return whole, nil
 	}
 	budget := math.Inf(1)
@@ -87,7 +87,17 @@ func (pl *Planner) firstRowsOfJoin(n logical.Node, count uint64, whole Node) (No
 		return whole, err
 	}
 	optimization.FirstRowsJoin.Applied()
-	return first, err
+	join := batchedJoinIn(first)
+	join.MaxRows = int(math.Min(join.Part.Rows*math.Max(minRowsMargin, maxWastedShare*Cost(whole)/Cost(first)), math.MaxInt32))
+	return pl.withFallback("FirstRows", first, pl.pushLimit(whole, count), count, join.MaxRows), nil
+}
+
+// batchedJoinIn returns the join below the projections and filters of a result of firstJoinedRows.
+func batchedJoinIn(p Node) *BatchedJoin {
+	if join, ok := p.(*BatchedJoin); ok {
+		return join
+	}
+	return batchedJoinIn(p.Inputs()[0])
 }
 
 // hintsHash reports whether a hint asks for a hash join in n.

@@ -46,11 +46,13 @@ func (pl *Planner) derivedLookup(n *logical.Join, outer, inner logical.Node, who
 		return nil, nil
 	}
 	s, on := traceKeys(inner, innerKeys(n.On, scalar.SetOf(outer.Columns()), scalar.SetOf(inner.Columns())))
-	if s == nil || s.Hints.NoPush || !s.Hints.Push && pl.wantsHash(n) {
+	if s == nil || s.Hints.NoPush || s.Hints.Push == nil && pl.wantsHash(n) {
 		return nil, nil
 	}
 	outerRows, hinted := pl.Estimate(outer).Rows, *s
-	hinted.Hints.Lookup = s.Hints.Push
+	if s.Hints.Push != nil {
+		hinted.Hints = *s.Hints.Push
+	}
 	path := pl.lookupInto(&hinted, on, outerRows)
 	if path == nil {
 		return nil, nil
@@ -62,7 +64,7 @@ func (pl *Planner) derivedLookup(n *logical.Join, outer, inner logical.Node, who
 	part := &logical.Part{Alias: s.Alias, Out: fetch.Basics().Cols, Rows: max(fetch.Basics().Rows, 1)}
 	pl.fetches = map[*logical.Part]Node{part: fetch}
 	derived, err := pl.under(false, withPart(inner, s, part))
-	if err != nil || !s.Hints.Push && derivedLookupMargin*Cost(derived) >= pl.budgetFor(whole) {
+	if err != nil || s.Hints.Push == nil && derivedLookupMargin*Cost(derived) >= pl.budgetFor(whole) {
 		return nil, err
 	}
 	optimization.JoinPredicatePushdown.Applied()

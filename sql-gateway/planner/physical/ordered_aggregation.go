@@ -14,11 +14,12 @@ import (
 )
 
 // FirstGroups returns the rows of Ordered, which computes groups one after another up to a limit. If that needs far more rows than
-// estimated, because the first groups are large or HAVING rejects them, it returns those of Whole instead.
+// estimated, because the first groups are large or HAVING rejects them, it returns those of Whole instead. With the name
+// FirstRows, it does the same for a batched join.
 type FirstGroups struct {
 	Base
 	Ordered, Whole Node
-	groups         *Aggregate // the one in Ordered
+	maxRows        int // the bound in Ordered
 }
 
 // Inputs implements Node.
@@ -26,7 +27,7 @@ func (p *FirstGroups) Inputs() []Node { return []Node{p.Ordered, p.Whole} }
 
 // Explain shows when the second plan runs.
 func (p *FirstGroups) Explain(Bindings) Explain {
-	return p.line(fmt.Sprintf("fall back after %d rows", p.groups.MaxRows))
+	return p.line(fmt.Sprintf("fall back after %d rows", p.maxRows))
 }
 
 // An ordered aggregation is abandoned once it has read minRowsMargin times the estimated rows, and has also spent maxWastedShare of
@@ -64,10 +65,15 @@ func (pl *Planner) firstGroups(n logical.Node, by []logical.OrderItem, count uin
 	optimization.OrderedAggregation.Applied()
 	margin := math.Max(minRowsMargin, maxWastedShare*Cost(whole)/Cost(p))
 	groups.MaxRows = int(math.Min(float64(groups.MaxRows)*margin, math.MaxInt32))
+	return pl.withFallback("FirstGroups", p, whole, count, groups.MaxRows), nil
+}
+
+// withFallback returns count rows of p, or the rows of whole if p exceeds its bound of maxRows.
+func (pl *Planner) withFallback(name string, p, whole Node, count uint64, maxRows int) Node {
 	have, rows := scalar.SetOf(p.Basics().Cols), math.Min(whole.Basics().Rows, float64(count))
 	cols := slices.DeleteFunc(slices.Clone(whole.Basics().Cols), func(c *scalar.Column) bool { return !have[c] })
 	first := &Limit{Base: pl.newBase("Limit", cols, rows), Child: pl.Arrange(p, cols), Count: count}
-	return &FirstGroups{pl.newBase("FirstGroups", cols, rows), first, pl.Arrange(whole, cols), groups}, nil
+	return &FirstGroups{pl.newBase(name, cols, rows), first, pl.Arrange(whole, cols), maxRows}
 }
 
 // isGrouped reports whether n is an aggregation with keys, possibly below filters and projections.
