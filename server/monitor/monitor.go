@@ -93,7 +93,8 @@ func (w *processWatch) poll() {
 	h.Metric(history.DiskWrites, blockBytes*float64(w.usage.Oublock-before.Oublock)/elapsed.Seconds())
 	h.Metric(history.Memory, float64(w.Memory()))
 	if elapsed >= pauseMin {
-		h.Event(history.Fault, "The process did not run for the last %s: it or its machine was paused.", elapsed.Round(time.Second))
+		h.EventEnded(history.Fault, elapsed, "The process did not run for %s: it or its machine was paused.",
+			elapsed.Round(time.Second))
 	}
 	w.starved.set(h, history.Pressure, overload.Factor() > 1, "The process lacks CPU time.", "The process has enough CPU time again.")
 }

@@ -53,6 +53,14 @@ func TestLockWaitsNameTheHolder(t *testing.T) {
 			require.Equal(t, want, queryString(t, mustLogin(t, at, user, "", ""), blocker+table+" where blocker_conn_id"), user+" "+table)
 		}
 	}
+	for table, at := range map[string]*Server{
+		"slow_query": second, "cluster_slow_query": first, "cluster_statement_history": second,
+	} {
+		for user, want := range map[string]string{"watcher": "1", "app": "0"} { // a plan could show the definition of a view
+			query := "select count(plan) > 0 from information_schema." + table + " where user = 'app'"
+			require.Equal(t, want, queryString(t, mustLogin(t, at, user, "", ""), query), user+" "+table)
+		}
+	}
 	for _, query := range []string{
 		`select min(abs(running_time + planning_time + store_time + client_time + commit_time + timestamp_time + backoff_time +
 			admission_time + metadata_lock_time + row_lock_time - query_time) < 1e-6) from information_schema.slow_query`,

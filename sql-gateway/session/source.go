@@ -152,7 +152,7 @@ func (src source) PeerRows(ctx context.Context, t *schema.Table) ([]infoschema.R
 	for _, err := range failed {
 		src.WarnIncomplete(err)
 	}
-	infoschema.RestrictBlockers(t, rows, src.Viewer())
+	infoschema.Restrict(t, rows, src.Viewer())
 	visible := src.visibleRows(t)
 	return slices.DeleteFunc(rows, func(row infoschema.Row) bool { return !visible(row) }), err
 }

@@ -153,7 +153,7 @@ func statementRow(src Source, s *insight.Summary) Row {
 		avg(s.Parse), ns(s.Parse.Max), avg(s.Compile), ns(s.Compile.Max), clamp(s.Tasks.Sum), avg(s.Process), ns(s.Process.Max),
 		avg(s.Wait), ns(s.Wait.Max), mean(s.TotalKeys.Sum), clamp(s.TotalKeys.Max), mean(s.ProcessedKeys.Sum), clamp(s.ProcessedKeys.Max),
 		mean(s.Memory.Sum), clamp(s.Memory.Max), float64(s.Affected.Sum) / float64(max(s.Count, 1)), mean(s.Rows.Sum), clamp(s.Rows.Max),
-		Truth(s.Prepared), in(s.First), in(s.Last), s.Sample, TextOrNull(s.Plan)}
+		Truth(s.Prepared), in(s.First), in(s.Last), s.Sample, TextOrNull(src.Viewer().Plan(s.Plan))}
 }
 
 func slowQueries(src Source) ([]Row, error) {
@@ -167,7 +167,7 @@ func slowQueries(src Source) ([]Row, error) {
 		q := &list[i]
 		rows = append(rows, Row{q.Time.In(src.Location()), q.StartTS, q.User, q.Host, q.Connection, q.QueryTime, q.ParseTime, q.CompileTime,
 			q.ProcessTime, q.WaitTime, q.Requests, q.TotalKeys, q.ProcessKeys, TextOrNull(q.DB), Truth(q.Internal), q.Digest, q.CopTasks,
-			q.MemoryMax, q.Rows, q.Affected, Truth(q.Prepared), Truth(q.Succeeded), TextOrNull(q.Plan), q.Query})
+			q.MemoryMax, q.Rows, q.Affected, Truth(q.Prepared), Truth(q.Succeeded), TextOrNull(viewer.Plan(q.Plan)), q.Query})
 		rows[i] = slices.Concat(rows[i], loggedWaitCells(q.Waits), blockerCells(viewer.Restrict(q.Blocker)))
 	}
 	return rows, nil

@@ -65,8 +65,14 @@ func blockerCells(b history.Blocker) Row {
 	}
 }
 
-// RestrictBlockers removes what v may not see from the blockers in other gateways' rows of t.
-func RestrictBlockers(t *schema.Table, rows []Row, v history.Viewer) {
+// Restrict removes what v may not see from the plans and blockers in other gateways' rows of t.
+func Restrict(t *schema.Table, rows []Row, v history.Viewer) {
+	if plan := t.Column("PLAN"); plan != nil {
+		for _, row := range rows {
+			text, _ := row[plan.Offset].(string)
+			row[plan.Offset] = TextOrNull(v.Plan(text))
+		}
+	}
 	first := t.Column("BLOCKER_CONN_ID")
 	if first == nil {
 		return

@@ -55,7 +55,7 @@ func (r *Report) findEvents(kind history.EventKind) (found []Finding) {
 		if e.Kind != kind {
 			continue
 		}
-		f := Finding{Period: history.Period{Begin: e.At / 1000, End: e.At/1000 + 1}, Kind: string(e.Kind)}
+		f := Finding{Period: history.Period{Begin: (e.At - e.Lasted) / 1000, End: e.At/1000 + 1}, Kind: string(e.Kind)}
 		f.Text = strings.Replace(e.Text, "The process", "The process "+e.Process, 1)
 		if i := slices.IndexFunc(found, func(old Finding) bool { return old.Text == f.Text }); i >= 0 {
 			found[i].Extend(f.Period)
@@ -63,6 +63,7 @@ func (r *Report) findEvents(kind history.EventKind) (found []Finding) {
 			found = append(found, f)
 		}
 	}
+	slices.SortStableFunc(found, func(a, b Finding) int { return cmp.Compare(a.Begin, b.Begin) })
 	return found
 }
 
@@ -130,8 +131,11 @@ func (r *Report) findPlanChange(s *Statement) (f Finding, ok bool) {
 				before.Ended.Begin > now.Ended.Begin || now.meanWork() <= slowdownMin*before.meanWork() {
 				continue
 			}
-			text := fmt.Sprintf("A statement takes %s with its new plan, and took %s with the earlier plan %s.",
-				formatTime(now.meanWork()), formatTime(before.meanWork()), before.Shape.ID)
+			format := "A statement takes %s with its new plan, and took %s with the earlier plan %s."
+			if before.Ended.Begin == now.Ended.Begin && now.Ended.End <= before.Ended.End { // their order is unknown
+				format = "A statement takes %s with one plan, and %s with the plan %s."
+			}
+			text := fmt.Sprintf(format, formatTime(now.meanWork()), formatTime(before.meanWork()), before.Shape.ID)
 			period := history.Period{Begin: max(now.Ended.Begin, r.Begin), End: min(now.Ended.End, r.End)}
 			f, ok = Finding{period, "plan change", text, s.ID, now.InPeriod}, true
 		}

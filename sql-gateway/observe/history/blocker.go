@@ -77,3 +77,12 @@ func (b Blocker) String() string {
 	}
 	return s.String()
 }
+
+// Plan returns the text of a recorded plan, or "" unless v sees everything. A plan shows the definitions of views and functions,
+// which the user who has run it may not be allowed to read.
+func (v Viewer) Plan(text string) string {
+	if !v.All {
+		return ""
+	}
+	return text
+}

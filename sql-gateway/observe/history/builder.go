@@ -84,7 +84,7 @@ func (b *builder) foldEvents() {
 	}
 	slices.SortStableFunc(b.events, func(x, y Event) int { return cmp.Or(rank[x]-rank[y], CompareEvents(y, x)) })
 	first := slices.MinFunc(b.events[eventsMax:], CompareEvents)
-	b.events = append(b.events[:eventsMax], Event{first.At, Omitted, "Some events are omitted, because there were too many."})
+	b.events = append(b.events[:eventsMax], Event{first.At, Omitted, "Some events are omitted, because there were too many.", 0})
 }
 
 // folded returns a copy in which only the largest samples and statements keep their details.

@@ -98,6 +98,8 @@ type Event struct {
 	At   int64     `json:"at"` // Unix milliseconds
 	Kind EventKind `json:"kind"`
 	Text string    `json:"text"`
+	// Lasted is the number of milliseconds before At for which the event went on, if it was noticed only at its end.
+	Lasted int64 `json:"lasted,omitempty"`
 }
 
 // CompareEvents orders events by time.

@@ -100,8 +100,12 @@ func (x *Extract) allFrames() []*Frame {
 	return append(slices.Clip(x.Frames), x.Total)
 }
 
-// Restrict removes what v may not know about blockers.
+// Restrict removes what v may not know about blockers and plans.
 func (x *Extract) Restrict(v Viewer) {
+	for id, shape := range x.Shapes {
+		shape.Plan, shape.Outline = v.Plan(shape.Plan), v.Plan(shape.Outline)
+		x.Shapes[id] = shape
+	}
 	for _, f := range x.allFrames() {
 		for i := range f.Samples {
 			f.Samples[i].Blocker = v.Restrict(f.Samples[i].Blocker)

@@ -93,7 +93,7 @@ func (r *Recorder) resume() error {
 		r.tiers[0].open = newBuilder(windowAt(end, FineStep))
 		if !stopped {
 			r.tiers[0].open.addEvents(Event{
-				end * 1000, Fault, "The process ended without a shutdown: it was killed or crashed, or its machine failed.",
+				end * 1000, Fault, "The process ended without a shutdown: it was killed or crashed, or its machine failed.", 0,
 			})
 		}
 	}
@@ -145,8 +145,13 @@ const eventTextMax = 400
 
 // Event records an event. Its text must not contain values of users.
 func (r *Recorder) Event(kind EventKind, format string, args ...any) {
+	r.EventEnded(kind, 0, format, args...)
+}
+
+// EventEnded records an event that has lasted until now.
+func (r *Recorder) EventEnded(kind EventKind, lasted time.Duration, format string, args ...any) {
 	r.advance()
-	e := Event{r.opts.Now().UnixMilli(), kind, Clip(fmt.Sprintf(format, args...), eventTextMax)}
+	e := Event{r.opts.Now().UnixMilli(), kind, Clip(fmt.Sprintf(format, args...), eventTextMax), lasted.Milliseconds()}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.tiers[0].open.addEvents(e)
