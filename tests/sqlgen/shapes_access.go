@@ -240,9 +240,6 @@ func (g *Generator) groupsOfKeys() relation {
 	t, key := g.compositeKey()
 	outer := g.table(pick(g, tables[1:3]...))
 	other := outer.col(strings.TrimPrefix(key[0].sql, t.alias+"."))
-	if similar, ok := g.comparableWith(key[0], outer.cols); ok && g.oneIn(3) {
-		other = similar
-	}
 	where := pick(g, "", " WHERE "+g.predicate(t.cols, 0))
 	r := groupBy(key[:1+g.IntN(len(key))], []value{exactValue("COUNT(*)")}, t.source, where)
 	if g.oneIn(3) {
@@ -250,6 +247,9 @@ func (g *Generator) groupsOfKeys() relation {
 		r = project([]value{key[0], rank}, t.source, where)
 	}
 	groups := g.derived(r)
+	if similar, ok := g.comparableWith(groups.cols[0], outer.cols); ok && g.oneIn(3) {
+		other = similar
+	}
 	s := join(outer.source, pick(g, "JOIN", "LEFT JOIN"), groups, groups.cols[0].sql+" = "+other.sql)
 	id := outer.col("id")
 	few := fmt.Sprintf(" WHERE %s IN (%d, %d)", id.sql, g.IntN(9), g.IntN(20))
