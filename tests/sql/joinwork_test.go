@@ -3,6 +3,7 @@ package sql
 import (
 	"database/sql"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -65,6 +66,10 @@ func TestJoinsReadFewRows(t *testing.T) {
 			assert.Less(t, examined, 5000, query)
 		}
 	}
+	c.Exec("CREATE GLOBAL BINDING USING " + selectiveJoins[0])
+	var plan string
+	require.NoError(t, conn.QueryRowContext(t.Context(), "EXPLAIN FORMAT=TREE "+selectiveJoins[0]).Scan(&plan))
+	require.Equal(t, 1, strings.Count(plan, "IndexHashJoin"), "the binding must pin the batches, but not the fallback:\n%s", plan)
 }
 
 // valueAndWork returns the value of a query, and the number of rows that it has examined.

@@ -65,6 +65,7 @@ func (b *builder) pinTable(src *source, t schema.OutlineTable) error {
 		return nil
 	}
 	h, err := b.indexClauses(src.table, src.alias, nil)
+	h.Unpinned = new(h)
 	unpinned := h
 	h.Only, h.Merge, h.NoMerge, h.Lookup = slices.Clone(t.Indexes), t.Merge, !t.Merge, t.Join == schema.LookupSide
 	h.NoPush = true

@@ -68,7 +68,9 @@ type IndexHints struct {
 	// look-up, which do not restrict its fallback.
 	Push   *IndexHints
 	NoPush bool
-	Lookup bool // joins are to read the table by the keys of their other side (INL_JOIN)
+	// Unpinned are the hints without the binding, or nil if there is none.
+	Unpinned *IndexHints
+	Lookup   bool // joins are to read the table by the keys of their other side (INL_JOIN)
 }
 
 // Add takes in a clause. One that is about ORDER BY or GROUP BY alone does not say how rows are found.

@@ -157,15 +157,22 @@ func drivingScans(n logical.Node) []*logical.Scan {
 	return nil
 }
 
-// withPart returns a copy of plan n in which part replaces scan s. It shares the subtrees without s.
+// withPart returns a copy of plan n in which part replaces scan s.
 func withPart(n logical.Node, s *logical.Scan, part *logical.Part) logical.Node {
+	return replaceScans(n, func(scan *logical.Scan) logical.Node {
+		if scan == s {
+			return part
+		}
+		return scan
+	})
+}
+
+// replaceScans returns a copy of plan n with the results of replace for its scans. It shares the unchanged subtrees.
+func replaceScans(n logical.Node, replace func(*logical.Scan) logical.Node) logical.Node {
 	var own logical.Node
 	switch x := n.(type) {
 	case *logical.Scan:
-		if x == s {
-			return part
-		}
-		return n
+		return replace(x)
 	case *logical.Select:
 		own = new(*x)
 	case *logical.Project:
@@ -181,7 +188,7 @@ func withPart(n logical.Node, s *logical.Scan, part *logical.Part) logical.Node 
 	default:
 		return n
 	}
-	logical.MapInputs(own, func(in logical.Node) logical.Node { return withPart(in, s, part) })
+	logical.MapInputs(own, func(in logical.Node) logical.Node { return replaceScans(in, replace) })
 	if slices.Equal(own.Inputs(), n.Inputs()) {
 		return n
 	}

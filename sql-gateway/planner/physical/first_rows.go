@@ -75,7 +75,8 @@ func (pl *Planner) firstJoinedRows(n logical.Node, by []logical.OrderItem, count
 //	Limit(HashJoin(a, b))  =>  Limit(BatchedJoin(scan of a, IndexJoin(Part of a, b)))
 func (pl *Planner) firstRowsOfJoin(n logical.Node, count uint64, whole Node) (Node, error) {
 	// Each candidate plans the join again, so nested ones would take exponential time.
-	if count > maxPushedTopN || !pl.Enabled(optimization.FirstRowsJoin) || !hasJoin(n) || hasOtherOperator(n) || pl.hintsHash(n) {
+	if count > maxPushedTopN || !pl.Enabled(optimization.FirstRowsJoin) || !hasJoin(n) ||
+		hasOtherOperator(n) || pl.hintsHash(n) || selectsUnmatched(n, false) {
 		return whole, nil
 	}
 	budget := math.Inf(1)
@@ -87,9 +88,38 @@ func (pl *Planner) firstRowsOfJoin(n logical.Node, count uint64, whole Node) (No
 		return whole, err
 	}
 	optimization.FirstRowsJoin.Applied()
+	if free := replaceScans(n, unpinned); free != n { // a binding describes the batches, and would make the fallback slow
+		if whole, err = pl.under(true, free); err != nil {
+			return nil, err
+		}
+	}
 	join := batchedJoinIn(first)
 	join.MaxRows = int(math.Min(join.Part.Rows*math.Max(minRowsMargin, maxWastedShare*Cost(whole)/Cost(first)), math.MaxInt32))
 	return pl.withFallback("FirstRows", first, pl.pushLimit(whole, count), count, join.MaxRows), nil
+}
+
+// selectsUnmatched reports whether n may keep only rows that have no match. No statistics estimate these, and often there are none.
+// filtered says that a filter is above n.
+func selectsUnmatched(n logical.Node, filtered bool) bool {
+	switch n := n.(type) {
+	case *logical.Select:
+		filtered = true
+	case *logical.Join:
+		if n.Kind == logical.JoinAnti || filtered && n.Kind != logical.JoinInner && n.Kind != logical.JoinSemi {
+			return true
+		}
+	}
+	return slices.ContainsFunc(n.Inputs(), func(in logical.Node) bool { return selectsUnmatched(in, filtered) })
+}
+
+// unpinned returns s without the hints of a binding.
+func unpinned(s *logical.Scan) logical.Node {
+	if s.Hints.Unpinned == nil {
+		return s
+	}
+	free := *s
+	free.Hints = *s.Hints.Unpinned
+	return &free
 }
 
 // batchedJoinIn returns the join below the projections and filters of a result of firstJoinedRows.

@@ -84,7 +84,7 @@ func groupsTables(n logical.Node) bool {
 	return false
 }
 
-// hasOtherOperator reports whether n has an operator that withPart does not copy.
+// hasOtherOperator reports whether n has an operator that replaceScans does not copy.
 func hasOtherOperator(n logical.Node) bool {
 	switch n.(type) {
 	case *logical.Scan, *logical.Project, *logical.Select, *logical.Aggregate, *logical.Window, *logical.Sort, *logical.Join:
