@@ -89,6 +89,12 @@ func TestLockWaitsNameTheHolder(t *testing.T) {
 	require.Equal(t, "batch|select * from `t`|t", queryString(t, root, blocker+"slow_query where query like 'alter%'"))
 	runAll(t, holder, "lock tables t write")
 	whileBlocked(t, root, app, "select m from t", holder, "unlock tables")
+
+	runAll(t, root, "create view v as select n from t", "grant select, update on test.v to guest")
+	guest := mustLogin(t, second, "guest", "", "test")
+	runAll(t, holder, "begin", "update t set n = 2")
+	whileBlocked(t, root, guest, "update v set n = 3", holder, "commit")
+	require.Empty(t, queryString(t, guest, blocker+"cluster_session_history where blocker_conn_id"))
 }
 
 func firstWarning(t *testing.T, conn *sql.Conn) (message string) {

@@ -40,8 +40,10 @@ func (v Viewer) Sees(user string) bool { return v.All || user != "" && user == v
 
 // Restrict returns the part of b that v may see.
 func (v Viewer) Restrict(b Blocker) Blocker {
-	if b.Row != "" && (v.Reads == nil || !v.Reads(b.DB, b.Table)) {
-		b.Row = ""
+	if v.Reads == nil || !v.Reads(b.DB, b.Table) {
+		if b.Row = ""; !v.All { // the table may be hidden behind a view
+			b.DB, b.Table = "", ""
+		}
 	}
 	if !v.Sees(b.User) {
 		b.Holder = Holder{Connection: b.Connection}
