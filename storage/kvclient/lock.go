@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"math"
 	"slices"
 	"sync"
 	"time"
@@ -147,8 +146,6 @@ const (
 	// hugeTxn is the number of keys from which a transaction's locks are resolved at low priority, and readers pass them without
 	// waiting for that.
 	hugeTxn = 4096
-	// sizeUnknown is the size in the locks of bulk writes.
-	sizeUnknown = math.MaxUint64
 )
 
 func (r *resolver) status(ctx context.Context, bo *Backoff, callerTS uint64, l *kvrpcpb.LockInfo) (txnStatus, error) {

@@ -243,7 +243,7 @@ func (g *Generator) groupsOfKeys() relation {
 	where := pick(g, "", " WHERE "+g.predicate(t.cols, 0))
 	r := groupBy(key[:1+g.IntN(len(key))], []value{exactValue("COUNT(*)")}, t.source, where)
 	if g.oneIn(3) {
-		rank := exactValue("RANK() OVER (PARTITION BY " + pick(g, key...).sql + " ORDER BY " + t.col("id").sql + ")")
+		rank := exactValue("RANK() OVER (PARTITION BY %s ORDER BY %s)", pick(g, key...).sql, t.col("id").sql)
 		r = project([]value{key[0], rank}, t.source, where)
 	}
 	groups := g.derived(r)

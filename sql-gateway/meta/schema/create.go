@@ -237,10 +237,6 @@ func (b *tableBuilder) rareOption(col *Column, o *ast.ColumnOption) error {
 	return nil
 }
 
-func (b *tableBuilder) ignored(what string) {
-	b.Warnings = append(b.Warnings, Warnf(mysql.ErrNotSupportedYet, "%s constraints are accepted and not enforced", what))
-}
-
 func setOnUpdate(col *Column, expr ast.ExprNode) error {
 	fn, ok := expr.(*ast.FuncCallExpr)
 	if !ok {
