@@ -32,7 +32,7 @@ func login(t *testing.T, s *Server, user, password, db, params string) (*sql.Con
 	pool, err := sql.Open("mysql", fmt.Sprintf("%s:%s@tcp(%s)/%s%s", user, password, s.Addr(), db, params))
 	require.NoError(t, err)
 	conn, err := pool.Conn(t.Context())
-	t.Cleanup(func() {
+	cleanup(t, func() {
 		if conn != nil {
 			conn.Close() // the test may have killed it
 		}
@@ -53,7 +53,7 @@ func openAdmin(t *testing.T, users ...string) *sql.DB {
 	db := open(t, "")
 	list := strings.Join(users, ", ")
 	mustExec(t, db, "drop user if exists "+list)
-	t.Cleanup(func() {
+	cleanup(t, func() {
 		root, err := sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/", serverOf(t).Addr()))
 		require.NoError(t, err)
 		mustExec(t, root, "drop user if exists "+list)
@@ -430,7 +430,7 @@ func TestInitConnect(t *testing.T) {
 	db := open(t, "")
 	mustExec(t, db, "create user initiated")
 	mustExec(t, db, "set global init_connect = 'set @a = 5; set sql_safe_updates = 1'")
-	t.Cleanup(func() {
+	cleanup(t, func() {
 		mustExec(t, db, "set global init_connect = default")
 		mustExec(t, db, "drop user initiated")
 	})
@@ -460,7 +460,7 @@ func TestExtendedViewPrivileges(t *testing.T) {
 	db, name := open(t, ""), "db_testextendedviewprivileges"
 	execAll(t, db, "create table secret (a int)", "create view v as select 1 a",
 		"create user extended_user", "grant select on "+name+".v to extended_user")
-	t.Cleanup(func() { mustExec(t, db, "drop user extended_user") })
+	cleanup(t, func() { mustExec(t, db, "drop user extended_user") })
 	user := mustLogin(t, serverOf(t), "extended_user", "", name)
 	for _, from := range []string{
 		"secret, json_table('[1]', '$[*]' columns (i int path '$')) j", "secret full outer join secret s using (a)",

@@ -40,7 +40,7 @@ func newAdmissionTest(t *testing.T) *admissionTest {
 	}
 	a := &admissionTest{T: t, memory: executor.NewMemory(admissionLimit)}
 	require.NoError(t, db.QueryRow("select database()").Scan(&a.db))
-	t.Cleanup(func() { mustExec(t, db, "drop table big") })
+	cleanup(t, func() { mustExec(t, db, "drop table big") })
 	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog.Path, cfg.Memory = t.Name(), "", a.memory
 	a.srv = startGateway(t, cfg)

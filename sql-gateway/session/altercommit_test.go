@@ -53,7 +53,7 @@ func (d *idleStores) Dial(ctx context.Context, addr string) (kvclient.Store, err
 
 func (d *idleStores) startGateway(t *testing.T, name string) *Server {
 	client := kvclient.New(placementOf(t), d, kvclient.Options{})
-	t.Cleanup(func() { require.NoError(t, client.Close()) })
+	cleanup(t, func() { require.NoError(t, client.Close()) })
 	cfg := serverOf(t).cfg
 	cfg.Client, cfg.GatewayID, cfg.SlowLog = client, t.Name()+name, insight.LogFile{}
 	return startGateway(t, cfg)
@@ -150,7 +150,7 @@ type stalledWriter struct {
 
 func (d *idleStores) stall(t *testing.T, srv *Server, mode transaction.Mode, p commitProtocol, text string) *stalledWriter {
 	w := &stalledWriter{ses: srv.gw.NewSession(), text: text}
-	t.Cleanup(w.ses.Close)
+	cleanup(t, w.ses.Close)
 	require.NoError(t, w.ses.Use(t.Context(), databaseOf(t)))
 	txn, err := w.ses.Txn().Open(t.Context(), mode)
 	require.NoError(t, err)

@@ -105,7 +105,7 @@ func startAnnounceFixture(t *testing.T) *announceFixture {
 	f := &announceFixture{scanRecorder: &scanRecorder{Dialer: flushesOf(t)}, t: t}
 	require.NoError(t, open(t, "").QueryRow("select database()").Scan(&f.db))
 	kv := kvclient.New(placementOf(t), f.scanRecorder, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
-	t.Cleanup(func() { require.NoError(t, kv.Close()) })
+	cleanup(t, func() { require.NoError(t, kv.Close()) })
 	cfg := serverOf(t).cfg
 	cfg.Client, cfg.GatewayID, cfg.SlowLog = kv, t.Name(), insight.LogFile{}
 	f.gateway = startGateway(t, cfg)

@@ -155,7 +155,7 @@ func TestSecretsNeverReachLogs(t *testing.T) {
 
 	// With tidb_redact_log, other literals are redacted too.
 	require.NoError(t, tryExec(t, conn, "set global tidb_redact_log = on"))
-	t.Cleanup(func() { mustExec(t, db, "set global tidb_redact_log = default") })
+	cleanup(t, func() { mustExec(t, db, "set global tidb_redact_log = default") })
 	require.NoError(t, tryExec(t, conn, "do aes_encrypt('text', '"+password+"')"))
 
 	require.Error(t, tryExec(t, conn, "select cast('"+password+"' as json)"))

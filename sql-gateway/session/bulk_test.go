@@ -80,7 +80,7 @@ func newBulkPair(t *testing.T) *bulkPair {
 	for _, name := range pairTables {
 		conn, err := db.Conn(context.Background())
 		require.NoError(t, err)
-		t.Cleanup(func() { conn.Close() })
+		cleanup(t, func() { conn.Close() })
 		p.conn[name] = conn
 		p.must(name, "drop table if exists "+name)
 		p.must(name, "create table "+name+" (id int primary key, k int, v varchar(200), unique key k (k), key v (v))")

@@ -37,24 +37,33 @@ func parallel(t *testing.T) {
 	startCluster(t)
 }
 
+// cleanup is t.Cleanup, but drops f after the call. Package testing keeps the cleanup functions of parallel tests until all tests
+// have ended, and with them every closed cluster: several gigabytes here.
+func cleanup(t testing.TB, f func()) {
+	t.Cleanup(func() {
+		f()
+		f = nil
+	})
+}
+
 // startCluster starts the cluster of a top-level test or benchmark, until that ends.
 func startCluster(t testing.TB) {
 	ctx, dir := context.Background(), t.TempDir()
 	nodes, err := node.StartCluster(ctx, node.ClusterOptions{Dir: dir, Stores: 1})
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, nodes.Close()) })
+	cleanup(t, func() { require.NoError(t, nodes.Close()) })
 	require.NoError(t, nodes.WaitReady(ctx))
 	c := &testCluster{placement: nodes.Placement(), flushes: flushCounter{Dialer: nodes.Dialer()}}
 	etcd, err := nodes.PD().Etcd()
 	require.NoError(t, err)
 	kv := kvclient.New(c.placement, &c.flushes, kvclient.Options{FlushBytes: 32 << 10})
-	t.Cleanup(func() { require.NoError(t, errors.Join(etcd.Close(), kv.Close())) })
+	cleanup(t, func() { require.NoError(t, errors.Join(etcd.Close(), kv.Close())) })
 	c.server = startGateway(t, sqlserver.Config{
 		Addr: "127.0.0.1:0", Client: kv, Version: "test", SafePoints: nodes.PD(), Etcd: etcd, GatewayID: "test", Cluster: nodes.PD(),
 		Placement: nodes.PD(), SlowLog: insight.LogFile{Path: filepath.Join(dir, "slow.log")}, Files: serverFiles,
 	})
 	testClusters.Store(t.Name(), c)
-	t.Cleanup(func() { testClusters.Delete(t.Name()) })
+	cleanup(t, func() { testClusters.Delete(t.Name()) })
 }
 
 func clusterOf(t testing.TB) *testCluster {
@@ -90,7 +99,7 @@ func startGateway(t testing.TB, cfg sqlserver.Config) *Server {
 	s := newServer(t, cfg)
 	served := make(chan error, 1)
 	go func() { served <- s.Serve(context.Background()) }()
-	t.Cleanup(func() { require.NoError(t, errors.Join(s.Close(), <-served)) })
+	cleanup(t, func() { require.NoError(t, errors.Join(s.Close(), <-served)) })
 	return s
 }
 

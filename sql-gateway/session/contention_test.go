@@ -82,7 +82,7 @@ func TestStatementBesideHotRows(t *testing.T) {
 	parallel(t)
 	stores := &contendingStores{Dialer: flushesOf(t).Dialer}
 	client := kvclient.New(placementOf(t), stores, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
-	t.Cleanup(func() { require.NoError(t, client.Close()) })
+	cleanup(t, func() { require.NoError(t, client.Close()) })
 	cfg := serverOf(t).cfg
 	cfg.Client, cfg.GatewayID, cfg.SlowLog = client, t.Name(), insight.LogFile{}
 	db, conn := open(t, ""), connect(t, startGateway(t, cfg))

@@ -20,7 +20,7 @@ func TestSharedDescription(t *testing.T) {
 	prepare := func(db *sql.DB, mode, text string) (*sql.Conn, *sql.Stmt, error) {
 		conn, err := db.Conn(ctx)
 		require.NoError(t, err)
-		t.Cleanup(func() { _ = conn.Close() })
+		cleanup(t, func() { _ = conn.Close() })
 		_, err = conn.ExecContext(ctx, "SET sql_mode = ?", mode)
 		require.NoError(t, err)
 		stmt, err := conn.PrepareContext(ctx, text)
@@ -62,7 +62,7 @@ func TestSharedDescription(t *testing.T) {
 	mustExec(t, db, "GRANT SELECT ON db_testshareddescription.* TO describer")
 	limited, err := sql.Open("mysql", fmt.Sprintf("describer@tcp(%s)/db_testshareddescription", serverOf(t).Addr()))
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, limited.Close()) })
+	cleanup(t, func() { require.NoError(t, limited.Close()) })
 	_, _, err = prepare(limited, "", change)
 	requireCode(t, 1142, err)
 	_, _, err = prepare(limited, "", text)

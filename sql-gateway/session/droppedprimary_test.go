@@ -48,7 +48,7 @@ func TestCommitOutlivesItsPrimaryKey(t *testing.T) {
 	parallel(t)
 	stores := &lockLeaver{Dialer: flushesOf(t).Dialer}
 	client := kvclient.New(placementOf(t), stores, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
-	t.Cleanup(func() { require.NoError(t, client.Close()) })
+	cleanup(t, func() { require.NoError(t, client.Close()) })
 	cfg := serverOf(t).cfg
 	cfg.Client, cfg.GatewayID, cfg.SlowLog = client, t.Name(), insight.LogFile{}
 	gateway, db := startGateway(t, cfg), open(t, "")

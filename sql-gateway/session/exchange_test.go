@@ -95,7 +95,7 @@ func TestStoreDiesDuringExchange(t *testing.T) {
 	stores := &failingStores{Dialer: flushesOf(t).Dialer}
 	stores.taskBytes.Store(math.MaxInt64)
 	client := kvclient.New(placementOf(t), stores, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
-	t.Cleanup(func() { require.NoError(t, client.Close()) })
+	cleanup(t, func() { require.NoError(t, client.Close()) })
 	cfg := serverOf(t).cfg
 	cfg.Client, cfg.GatewayID, cfg.SlowLog = client, t.Name(), insight.LogFile{}
 	gateway := startGateway(t, cfg)

@@ -12,7 +12,7 @@ import (
 // resetLater brings global variables back to their defaults at the end of a test.
 func resetLater(t *testing.T, names ...string) {
 	c := connect(t, serverOf(t))
-	t.Cleanup(func() {
+	cleanup(t, func() {
 		for _, name := range names {
 			_, err := c.ExecContext(context.Background(), "set global "+name+" = default")
 			require.NoError(t, err)

@@ -119,7 +119,7 @@ func TestCommitWithoutAnswer(t *testing.T) {
 	client := kvclient.New(placementOf(t), stores, kvclient.Options{
 		FlushBytes: 32 << 10, ReadBudget: 10 * time.Second, WriteBudget: 5 * time.Second, Sleep: briefly, Logger: slog.New(slog.DiscardHandler),
 	})
-	t.Cleanup(func() { require.NoError(t, client.Close()) })
+	cleanup(t, func() { require.NoError(t, client.Close()) })
 	cfg := serverOf(t).cfg
 	cfg.Client, cfg.GatewayID, cfg.SlowLog = client, t.Name(), insight.LogFile{}
 	gateway := startGateway(t, cfg)
@@ -131,7 +131,7 @@ func TestCommitWithoutAnswer(t *testing.T) {
 		mustExec(t, db, fmt.Sprintf("insert into source select id + %d, v from source", n))
 	}
 	driver.RegisterReaderHandler("two", func() io.Reader { return strings.NewReader("1\ta\n1999\tb\n") })
-	t.Cleanup(func() { driver.DeregisterReaderHandler("two") })
+	cleanup(t, func() { driver.DeregisterReaderHandler("two") })
 	for i, w := range writes {
 		for f, name := range map[fault]string{requestsLost: "requests lost", answersLost: "answers lost", outcomesLost: "outcomes lost"} {
 			t.Run(w.name+"/"+name, func(t *testing.T) {

@@ -36,7 +36,7 @@ func connect(t *testing.T, s *Server) *client {
 	db.SetMaxIdleConns(-1) // Close ends the connection
 	conn, err := db.Conn(t.Context())
 	require.NoError(t, err)
-	t.Cleanup(func() {
+	cleanup(t, func() {
 		conn.Close() // a test may have killed it
 		require.NoError(t, db.Close())
 	})

@@ -19,7 +19,7 @@ func TestAlterWaitsForTransaction(t *testing.T) {
 	conn := func() (c *sql.Conn, id uint64) {
 		c, err := db.Conn(ctx)
 		require.NoError(t, err)
-		t.Cleanup(func() { require.NoError(t, c.Close()) })
+		cleanup(t, func() { require.NoError(t, c.Close()) })
 		require.NoError(t, c.QueryRowContext(ctx, "SELECT CONNECTION_ID()").Scan(&id))
 		return c, id
 	}

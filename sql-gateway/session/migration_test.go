@@ -27,7 +27,7 @@ func TestCreateUserWithDefaultRoles(t *testing.T) {
 	parallel(t)
 	db := openAdmin(t, "cast_member")
 	execAll(t, db, "CREATE ROLE lead_role, minor_role")
-	t.Cleanup(func() { mustExec(t, db, "DROP ROLE lead_role, minor_role") })
+	cleanup(t, func() { mustExec(t, db, "DROP ROLE lead_role, minor_role") })
 	const text = "CREATE USER cast_member IDENTIFIED BY 'x' DEFAULT ROLE lead_role, `minor_role`@`%` ACCOUNT UNLOCK"
 	mustExec(t, db, text)
 	shown := queryString(t, mustLogin(t, serverOf(t), "root", "", ""), "SHOW CREATE USER cast_member")

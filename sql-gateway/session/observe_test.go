@@ -16,7 +16,7 @@ func asRoot(t *testing.T, db *sql.DB) *sql.Conn {
 	t.Helper()
 	conn, err := db.Conn(context.Background())
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, conn.Close()) })
+	cleanup(t, func() { require.NoError(t, conn.Close()) })
 	return conn
 }
 

@@ -19,7 +19,7 @@ func TestHalfOpenConnections(t *testing.T) {
 	dial := func() net.Conn {
 		conn, err := net.Dial("tcp", serverOf(t).Addr().String())
 		require.NoError(t, err)
-		t.Cleanup(func() { conn.Close() })
+		cleanup(t, func() { conn.Close() })
 		_, err = conn.Read(make([]byte, 1)) // the greeting shows that the server has accepted the connection
 		require.NoError(t, err)
 		return conn

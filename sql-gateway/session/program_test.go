@@ -92,7 +92,7 @@ func TestProgramPrivileges(t *testing.T) {
 		"create trigger tr after insert on t for each row insert into secret values (new.a)",
 		"create procedure d() select count(*) from secret", "create procedure i() sql security invoker select count(*) from secret",
 		"create user programs_user", "grant insert on "+name+".t to programs_user")
-	t.Cleanup(func() { mustExec(t, db, "drop user programs_user") })
+	cleanup(t, func() { mustExec(t, db, "drop user programs_user") })
 	user := mustLogin(t, serverOf(t), "programs_user", "", name)
 	do := func(text string) error {
 		_, err := user.ExecContext(t.Context(), text)

@@ -14,7 +14,7 @@ func clientsIn(t *testing.T, name string, gateways ...*Server) (clients []*clien
 	t.Helper()
 	admin := connect(t, serverOf(t))
 	admin.exec(t, "create database "+name)
-	t.Cleanup(func() { do(t, admin.Conn, "drop database "+name) })
+	cleanup(t, func() { do(t, admin.Conn, "drop database "+name) })
 	for _, g := range gateways {
 		c := connect(t, g)
 		c.exec(t, "use "+name)

@@ -107,7 +107,7 @@ func followRecorded(t *testing.T, db *sql.DB, s *replicatest.Source) (channel st
 	mustExec(t, db, "change replication source to source_host='127.0.0.1', source_port="+s.Port+
 		", source_user='repl', source_password='secret', source_log_file='"+replicatest.File+"', source_log_pos=4"+suffix)
 	mustExec(t, db, "change replication filter replicate_rewrite_db=((rec, "+channel+")), replicate_do_db=("+channel+")"+suffix)
-	t.Cleanup(func() {
+	cleanup(t, func() {
 		mustExec(t, db, "stop replica"+suffix)
 		mustExec(t, db, "reset replica all"+suffix)
 	})

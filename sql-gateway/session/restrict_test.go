@@ -51,7 +51,7 @@ func TestRestrictReadsFewChildren(t *testing.T) {
 		"select a.i * 60 + b.i, 5000 from s a, s b")
 	stores := &scanCounter{Dialer: flushesOf(t).Dialer}
 	client := kvclient.New(placementOf(t), stores, kvclient.Options{})
-	t.Cleanup(func() { require.NoError(t, client.Close()) })
+	cleanup(t, func() { require.NoError(t, client.Close()) })
 	cfg := serverOf(t).cfg
 	cfg.Client, cfg.GatewayID, cfg.SlowLog = client, t.Name(), insight.LogFile{}
 	d.txn = connect(t, startGateway(t, cfg))

@@ -32,7 +32,7 @@ func open(t *testing.T, params string) *sql.DB {
 	require.NoError(t, admin.Close())
 	db, err := sql.Open("mysql", dsn+name+params)
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, db.Close()) })
+	cleanup(t, func() { require.NoError(t, db.Close()) })
 	return db
 }
 

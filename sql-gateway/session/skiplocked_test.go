@@ -22,7 +22,7 @@ func sessions(t *testing.T, n int) []*sql.Conn {
 	for i := range out {
 		conn, err := db.Conn(context.Background())
 		require.NoError(t, err)
-		t.Cleanup(func() { require.NoError(t, conn.Close()) })
+		cleanup(t, func() { require.NoError(t, conn.Close()) })
 		out[i] = conn
 	}
 	return out

@@ -27,7 +27,7 @@ func startSpillingGateway(t *testing.T, fs *spill.MemFS) *Server {
 	cfg.Client = kvclient.New(placementOf(t), flushesOf(t), kvclient.Options{
 		TxnBytesMax: 10_000, SpillBytes: 48 << 10, Spill: transaction.NewSpillSpace(cfg.Spill, nil),
 	})
-	t.Cleanup(func() { require.NoError(t, cfg.Client.Close()) })
+	cleanup(t, func() { require.NoError(t, cfg.Client.Close()) })
 	return startGateway(t, cfg)
 }
 

@@ -34,7 +34,7 @@ func startLoad(t *testing.T, c *client, into string) (*bufio.Writer, io.Closer, 
 	r, w := io.Pipe()
 	name := fmt.Sprint(databaseOf(t), into, c.id)
 	driver.RegisterReaderHandler(name, func() io.Reader { return r })
-	t.Cleanup(func() { driver.DeregisterReaderHandler(name) })
+	cleanup(t, func() { driver.DeregisterReaderHandler(name) })
 	failed := make(chan error, 1)
 	go func() {
 		_, err := c.ExecContext(t.Context(), "load data local infile 'Reader::"+name+"' into table "+into)

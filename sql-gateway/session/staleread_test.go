@@ -62,7 +62,7 @@ func pastConn(t *testing.T) *sql.Conn {
 	t.Helper()
 	conn, err := open(t, "").Conn(context.Background())
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, conn.Close()) })
+	cleanup(t, func() { require.NoError(t, conn.Close()) })
 	do(t, conn, "create table mark (a int)")
 	return conn
 }

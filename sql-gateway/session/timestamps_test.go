@@ -29,7 +29,7 @@ func TestLocksNeedNoTimestamps(t *testing.T) {
 	parallel(t)
 	placement := &countingPlacement{Placement: placementOf(t)}
 	client := kvclient.New(placement, flushesOf(t), kvclient.Options{})
-	t.Cleanup(func() { require.NoError(t, client.Close()) })
+	cleanup(t, func() { require.NoError(t, client.Close()) })
 	cfg := serverOf(t).cfg
 	cfg.Client, cfg.GatewayID, cfg.SlowLog.Path = client, t.Name(), ""
 	c, other := connect(t, startGateway(t, cfg)), connect(t, serverOf(t))

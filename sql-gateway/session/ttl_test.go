@@ -19,7 +19,7 @@ func newTTLWorker(t *testing.T, now *time.Time) *ttlworker.Worker {
 	db := open(t, "")
 	mustExec(t, db, "SET GLOBAL tidb_ttl_job_enable = OFF")
 	mustExec(t, db, "SET GLOBAL tidb_ttl_delete_batch_size = 3")
-	t.Cleanup(func() {
+	cleanup(t, func() {
 		mustExec(t, db, "SET GLOBAL tidb_ttl_job_enable = DEFAULT")
 		mustExec(t, db, "SET GLOBAL tidb_ttl_delete_batch_size = DEFAULT")
 	})
