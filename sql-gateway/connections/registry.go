@@ -17,6 +17,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
@@ -328,24 +329,26 @@ const stopWait = 3 * time.Second
 const drainPoll = 10 * time.Millisecond
 
 // Drain closes all sessions in three phases. It first disconnects sessions once they are idle outside a transaction, then once they
-// are idle at all, and finally interrupts their statements.
+// are idle at all, and finally interrupts their statements. These need CPU time to notice that and to send their errors, so the
+// last wait stretches under overload.
 func (r *Registry) Drain(gracefulWait time.Duration, beforeInterrupt func()) {
+	stretched := func() time.Duration { return overload.Stretch(stopWait) }
 	for _, step := range []struct {
 		end  func(*Process)
-		wait time.Duration
+		wait func() time.Duration
 	}{
-		{func(p *Process) { p.conn.Leave(); p.endDump(sqlerr.ErrShutdown) }, gracefulWait},
-		{func(p *Process) { p.conn.Dismiss() }, stopWait},
-		{func(p *Process) { beforeInterrupt(); p.Interrupt(sqlerr.ErrShutdown) }, stopWait},
+		{func(p *Process) { p.conn.Leave(); p.endDump(sqlerr.ErrShutdown) }, func() time.Duration { return gracefulWait }},
+		{func(p *Process) { p.conn.Dismiss() }, func() time.Duration { return stopWait }},
+		{func(p *Process) { beforeInterrupt(); p.Interrupt(sqlerr.ErrShutdown) }, stretched},
 	} {
 		all := r.all()
 		for _, p := range all {
 			step.end(p)
 		}
-		if len(all) > 0 && step.wait > 0 {
-			r.log.Info("waiting for connections to end", "connections", len(all), "for", step.wait)
+		if len(all) > 0 && step.wait() > 0 {
+			r.log.Info("waiting for connections to end", "connections", len(all), "for", step.wait())
 		}
-		for end := time.Now().Add(step.wait); len(r.all()) > 0 && time.Now().Before(end); {
+		for begin := time.Now(); len(r.all()) > 0 && time.Since(begin) < step.wait(); {
 			time.Sleep(drainPoll)
 		}
 	}
