@@ -1,6 +1,8 @@
 package process
 
 import (
+	"context"
+	"database/sql"
 	"fmt"
 	"net"
 	"os"
@@ -13,6 +15,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/tests/launch"
@@ -157,6 +160,7 @@ func TestNodeBesideSeparateRoles(t *testing.T) {
 	mustExec(t, db, "CREATE TABLE t (id INT PRIMARY KEY, v INT)", "INSERT INTO t VALUES (1, 0)")
 	store, updates := storeAt(t, pd, c.port(20160, self)), 0
 	leads := func(m map[string]any) bool { return m["address"] == c.addr(2379, self) && m["leads"] == true }
+	stopReaders := startReaders(t, db, "SELECT v FROM t WHERE id = 1")
 	for deadline := time.Now().Add(patience); ; {
 		for pace, end := time.Tick(5*time.Millisecond), time.Now().Add(3*commandTick); (<-pace).Before(end); updates++ {
 			mustExec(t, db, "UPDATE t SET v = v + 1 WHERE id = 1")
@@ -167,6 +171,7 @@ func TestNodeBesideSeparateRoles(t *testing.T) {
 		}
 		require.True(t, time.Now().Before(deadline), "store %s leads the table; members: %v", leader, ctl(t, pd, "members"))
 	}
+	stopReaders()
 	gateway := role("gateway", 0, "--pd", pd.pd).open(t)
 	ctl(t, pd, "remove-member", c.addr(2379, self))
 	mustExec(t, db, "UPDATE t SET v = v + 1 WHERE id = 1") // the node goes on without its placement driver
@@ -177,6 +182,29 @@ func TestNodeBesideSeparateRoles(t *testing.T) {
 	var v int
 	require.NoError(t, gateway.QueryRow("SELECT v FROM t").Scan(&v))
 	require.Equal(t, updates, v)
+}
+
+// startReaders repeats a query on several connections, until stop is called. The leading placement driver follows a node only from
+// 100 requests a second, which one connection does not reach on a busy machine.
+func startReaders(t *testing.T, db *sql.DB, query string) (stop func()) {
+	const readers = 8
+	db.SetMaxIdleConns(readers + 1)
+	ctx, cancel := context.WithCancel(t.Context())
+	var group errgroup.Group
+	for range readers {
+		group.Go(func() error {
+			for pace := time.Tick(loadInterval); ctx.Err() == nil; <-pace {
+				if _, err := db.Exec(query); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+	}
+	return func() {
+		cancel()
+		require.NoError(t, group.Wait())
+	}
 }
 
 // A node does not serve if its --join leads to another cluster, and its data stays usable.
