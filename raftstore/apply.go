@@ -24,8 +24,9 @@ func (l *applyLoop) applyEntries(a *applier, t *applyTask) error {
 		if e.Index != a.at.index+1 {
 			return fmt.Errorf("region %d: entry %d follows %d", a.p.regionID, e.Index, a.at.index)
 		}
-		h, outcome, regions, err := l.applyEntry(a, e)
-		rest := applyTask{p: a.p, entries: t.entries[i:], proposals: claimed, responses: t.responses}
+		h, outcome, regions, err := l.applyEntry(a, e, t.aborted)
+		rest := *t
+		rest.entries, rest.proposals = t.entries[i:], claimed
 		switch {
 		case errors.Is(err, errSourceBehind):
 			return l.awaitSource(a, rest)
@@ -35,7 +36,7 @@ func (l *applyLoop) applyEntries(a *applier, t *applyTask) error {
 		if err != nil {
 			return fmt.Errorf("region %d, entry %d: %w", a.p.regionID, e.Index, err)
 		}
-		a.at = applied{e.Index, e.Term}
+		a.at = applied{e.Index, e.Term, t.atomic}
 		claimed = l.settle(claimed, e.Term, h, outcome, regions)
 		if outcome == nil && h.isCheckpoint() {
 			l.checkpoint = a.p
@@ -73,8 +74,10 @@ func (l *applyLoop) settle(claimed []*proposal, term uint64, h header, outcome e
 	return claimed
 }
 
-// applyEntry applies one entry. outcome is the answer to its proposals.
-func (l *applyLoop) applyEntry(a *applier, e *raftpb.Entry) (h header, outcome error, regions []*metapb.Region, err error) {
+// applyEntry applies one entry, unless it is an aborted part. outcome is the answer to its proposals.
+func (l *applyLoop) applyEntry(
+	a *applier, e *raftpb.Entry, aborted indexRange,
+) (h header, outcome error, regions []*metapb.Region, err error) {
 	if e.Type != raftpb.EntryNormal {
 		return l.applyChange(a, e)
 	}
@@ -87,7 +90,13 @@ func (l *applyLoop) applyEntry(a *applier, e *raftpb.Entry) (h header, outcome e
 	}
 	epoch := a.current.RegionEpoch
 	switch {
-	case h.version != epoch.Version, !h.kind.isWrite() && h.confVer != epoch.ConfVer:
+	case h.kind == kindDecision:
+		return h, nil, nil, nil
+	case h.kind == kindPart && aborted.contains(e.Index):
+		return h, errStaleCommand(), nil, nil
+	case h.kind == kindPart:
+		return h, nil, nil, l.applyPart(a, h, body)
+	case h.version != epoch.Version, h.kind.isAdmin() && h.confVer != epoch.ConfVer:
 		return h, l.rejected(a, h.version), nil, nil
 	}
 	if refusal := a.refuses(h.kind); refusal != nil {
@@ -115,6 +124,19 @@ func (l *applyLoop) applyEntry(a *applier, e *raftpb.Entry) (h header, outcome e
 		return h, nil, nil, l.applyRollbackMerge(a, body)
 	}
 	return h, nil, nil, fmt.Errorf("%w: kind %d", errBadCommand, h.kind)
+}
+
+// applyPart applies a committed part. It cannot be rejected, because its other parts may be applied; see peer.appliesForCertain.
+func (l *applyLoop) applyPart(a *applier, h header, body []byte) error {
+	if h.version != a.current.RegionEpoch.Version || a.refuses(h.kind) != nil {
+		return fmt.Errorf("part of an atomic write for version %d meets a changed region", h.version)
+	}
+	changes, _, err := splitPartBody(body)
+	if err != nil {
+		return err
+	}
+	l.noteApplied(a, nil, changes)
+	return l.applyWrite(a, changes)
 }
 
 // refuses is the error of a command that does not go with the region's state, nil if it does.

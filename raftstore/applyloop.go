@@ -45,6 +45,8 @@ type applyTask struct {
 	p         *peer
 	entries   []raftpb.Entry
 	proposals []*proposal // settled by the entries, in order
+	aborted   indexRange  // the parts among the entries that are not applied
+	atomic    string      // the encoded atomicState after the entries
 	responses []raftpb.Message
 	snapshot  *receivedSnapshot // replace the data by it; entries wait until it is done
 	resume    *receivedSnapshot // it is done
@@ -193,10 +195,12 @@ func (l *applyLoop) do(t *applyTask) error {
 // takes effect. A peer that forgot the one might hold elections among the former members, or wait for them. One that forgot the
 // other, a split, might be removed before it learns of it again: of the new region it would leave a log, whose entries are
 // acknowledged, without the data that the log begins with.
-func (p *peer) handToApply(m *raftpb.Message) {
-	p.handed = m.Entries[len(m.Entries)-1].Index
-	t := applyTask{p: p, entries: m.Entries, proposals: p.claim(m.Entries), responses: m.Responses}
-	if slices.ContainsFunc(m.Entries, reshapes) {
+func (p *peer) handToApply(t applyTask) {
+	t.proposals = p.claim(t.entries)
+	for _, pr := range t.proposals {
+		pr.whole.markResolved()
+	}
+	if slices.ContainsFunc(t.entries, reshapes) {
 		p.log.RequireSync(p.loop.batch)
 		p.reshaped = p.handed
 		p.hold(t)
@@ -223,7 +227,7 @@ func (p *peer) toApply(t applyTask) {
 // reshapes tells whether an entry does more than write.
 func reshapes(e raftpb.Entry) bool {
 	h, ok := entryHeader(&e)
-	return e.Type != raftpb.EntryNormal || ok && !h.kind.isWrite()
+	return e.Type != raftpb.EntryNormal || ok && h.kind.isAdmin()
 }
 
 // handOver puts the task into the apply loop's mailbox.

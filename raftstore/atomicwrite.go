@@ -1,35 +1,52 @@
 package raftstore
 
 import (
-	"cmp"
+	"errors"
 	"fmt"
 	"sync"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"go.etcd.io/raft/v3"
 
+	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/storage"
 )
 
 // atomicWrite is a write to several regions that is applied in all of them or in none. Its parts are entries in different raft
-// logs, which a crash or a leader change could normally truncate independently. That cannot happen if this store has the only
-// replica of each region: an entry commits when it is durable here, and the entries of one log batch become durable together. No
-// part can be rejected at apply time either, because none is proposed while a command that changes a region's epoch or state is
+// logs, and go into one log batch. No part can be rejected at apply time, because none is proposed while an admin command is
 // unapplied.
 //
-// parts is fixed once the write is submitted. The write loop and the apply loops finish the parts concurrently.
+// If this store has the only replica of each region, the parts are plain writes: an entry commits when it is durable here, and the
+// entries of one batch become durable together. Otherwise the write is replicated, and needs the protocol of atomicresolve.go.
+//
+// The set of parts is fixed once the write is submitted. The write loop and the apply loops finish them concurrently.
 type atomicWrite struct {
-	parts []atomicWritePart
-	done  chan error // capacity 1; receives the outcome once
+	parts      []atomicWritePart // the first one is the coordinator
+	replicated bool
+	done       chan error // capacity 1; receives the outcome once
 
-	mu   sync.Mutex // guards left and err
-	left int        // number of unfinished parts
-	err  error
+	// The write loop owns these.
+	resolved bool
+	visited  uint64 // see writeLoop.visits
+
+	mu               sync.Mutex // guards the rest
+	left             int        // number of unfinished parts
+	err              error
+	applied, refused bool // some part is
 }
 
 type atomicWritePart struct {
 	p  *peer
 	pr *proposal
+
+	// The write loop sets these for a replicated write.
+	at          link
+	predecessor *atomicWrite // the last unresolved write before it in the log, until this one is resolved; may be nil
+}
+
+// inDoubt reports whether a proposed part may have been truncated or aborted.
+func (part atomicWritePart) inDoubt() bool {
+	return part.p.stopped || !part.p.isLeader || part.p.term != part.at.term || part.p.lastAbort > part.at.index
 }
 
 var _ storage.WholeStore = (*Store)(nil)
@@ -39,19 +56,21 @@ func (rt *router) Locate(key []byte) *metapb.Region { return rt.regions.at(key) 
 
 // SubmitWhole implements storage.WholeStore.
 func (wr *writer) SubmitWhole(writes []storage.RegionWrite) (outcome <-chan error, err error) {
-	w := &atomicWrite{done: make(chan error, 1), left: len(writes)}
-	for i := range writes {
-		p, pr, err := wr.newWrite(writes[i].At, writes[i].Mods, writes[i].WriteOptions)
-		if err == nil {
-			pr.whole = w
-			w.parts = append(w.parts, atomicWritePart{p, pr})
-			if !p.role.Load().alone || p.loop != w.parts[0].p.loop {
-				err = storage.ErrApart
-			}
+	w := &atomicWrite{done: make(chan error, 1), left: len(writes), parts: make([]atomicWritePart, 0, len(writes))}
+	if first := wr.router.regions.get(writes[0].At.ID); first != nil && !first.role.Load().alone {
+		if len(writes) == 1 {
+			return wr.Submit(writes[0].At, writes[0].Mods, writes[0].WriteOptions)
 		}
-		if err != nil {
+		if len(writes) > partsMax || len(wr.router.writeLoops) > 1 || !wr.replicatesAtomic() {
+			return nil, storage.ErrApart
+		}
+		w.replicated = true
+	}
+	for i := range writes {
+		if err := wr.addPart(w, &writes[i]); err != nil {
 			for _, part := range w.parts {
 				part.pr.uncharge()
+				part.p.submittedParts.Add(-1)
 			}
 			return nil, err
 		}
@@ -62,11 +81,50 @@ func (wr *writer) SubmitWhole(writes []storage.RegionWrite) (outcome <-chan erro
 	return w.done, nil
 }
 
-// finish records the outcome of one part, and delivers the result after the last. The outcomes differ only if the store stops.
+// addPart makes the proposal of one region. It detects most refusals here, before the caller releases locks early.
+func (wr *writer) addPart(w *atomicWrite, write *storage.RegionWrite) error {
+	links := 0
+	if w.replicated {
+		if links = 1; len(w.parts) == 0 {
+			links = w.left - 1
+		}
+	}
+	p, pr, err := wr.newWrite(write.At, write.Mods, write.WriteOptions, links)
+	if err != nil {
+		return err
+	}
+	pr.whole = w
+	w.parts = append(w.parts, atomicWritePart{p: p, pr: pr})
+	p.submittedParts.Add(1)
+	fits := p.role.Load().alone
+	if w.replicated {
+		fits = !fits && pr.kind == kindWrite && p.acceptsParts.Load()
+	}
+	if !fits || !w.sharesStores(p) {
+		return storage.ErrApart
+	}
+	return nil
+}
+
+// sharesStores reports whether p has the write loop of the first part, and its voters on the same stores.
+func (w *atomicWrite) sharesStores(p *peer) bool {
+	first := w.parts[0].p
+	return p.loop == first.loop && haveSameStores(p.region.Load(), first.region.Load())
+}
+
+// finish records the outcome of one part, and delivers the result after the last. Some outcomes may be unknown while
+// others are known. The result is then unknown, because the caller could not tell which parts are applied.
 func (w *atomicWrite) finish(err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.err = cmp.Or(w.err, err)
+	unknown := errors.Is(err, storage.ErrUndetermined)
+	if w.err == nil || unknown {
+		w.err = err
+	}
+	w.applied, w.refused = w.applied || err == nil, w.refused || err != nil && !unknown
+	if invariants.Enabled && w.applied && w.refused {
+		invariants.Failf("an atomic write is applied in one region and refused in another: %v", w.err)
+	}
 	if w.left--; w.left > 0 {
 		return
 	}
@@ -88,13 +146,17 @@ func (w *atomicWrite) reject(err error) {
 func (l *writeLoop) proposeAtomic(w *atomicWrite) {
 	for _, part := range w.parts {
 		part.p.propose()
+		part.p.submittedParts.Add(-1)
 		l.touch(part.p)
 	}
 	for _, part := range w.parts {
-		if err := part.p.admitPart(part.pr); err != nil {
+		if err := part.p.admitPart(w, part.pr); err != nil {
 			w.reject(err)
 			return
 		}
+	}
+	if w.replicated {
+		w.linkParts()
 	}
 	for _, part := range w.parts {
 		part.p.proposeEntry([]*proposal{part.pr})
@@ -104,19 +166,51 @@ func (l *writeLoop) proposeAtomic(w *atomicWrite) {
 	}
 }
 
+// linkParts gives each part the positions of the others that it needs. They must be the next entries of their logs.
+func (w *atomicWrite) linkParts() {
+	var room [partsMax]link
+	links := room[:0]
+	for i := range w.parts {
+		part, p := &w.parts[i], w.parts[i].p
+		if p.hasPreparedPart() {
+			part.predecessor = p.lastWrite
+		}
+		part.at = link{p.regionID, p.term, p.nextIndex()}
+		p.lastWrite, p.lastLinked, links = w, part.at.index, append(links, part.at)
+	}
+	for i, part := range w.parts {
+		h := partHeader{links: links[:1]}
+		if i == 0 {
+			h = partHeader{coordinator: true, links: links[1:]}
+		}
+		part.pr.kind, part.pr.payload = kindPart, asPart(part.pr.payload, h)
+	}
+}
+
+// markResolved notes that a write, which may be nil, has an outcome. Otherwise each write would keep all earlier ones alive.
+func (w *atomicWrite) markResolved() {
+	if w == nil || w.resolved {
+		return
+	}
+	w.resolved = true
+	for i := range w.parts {
+		w.parts[i].predecessor = nil
+	}
+}
+
 func (w *atomicWrite) failure() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.err
 }
 
-// admitPart returns nil if a part of an atomic write is certain to be applied once it is durable. Otherwise it returns the reason
-// why the part cannot be proposed.
-func (p *peer) admitPart(pr *proposal) error {
+// admitPart returns nil if a part of an atomic write can be proposed, and cannot be rejected afterwards.
+func (p *peer) admitPart(w *atomicWrite, pr *proposal) error {
 	if err := p.admit(pr); err != nil {
 		return err
 	}
-	if st := p.raftState(); !p.sole || st.RaftState != raft.StateLeader || st.LeadTransferee != raft.None {
+	st := p.raftState()
+	if p.sole == w.replicated || !w.sharesStores(p) || st.RaftState != raft.StateLeader || st.LeadTransferee != raft.None {
 		return storage.ErrApart
 	}
 	return p.appliesForCertain(pr)

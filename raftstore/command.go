@@ -14,7 +14,7 @@ import (
 //	offset  bytes
 //	0       1      format, 1
 //	1       1      kind: 1 write, 2 split, 3 membership, 4 write of a flashback, 5 begin of one, 6 end of one, 7 prepare a merge,
-//	               8 commit it, 9 roll it back, 10 fence one off, 11 ingest tables
+//	               8 commit it, 9 roll it back, 10 fence one off, 11 ingest tables, 12 part of an atomic write, 13 decision
 //	2       4      count of the proposals merged into the entry
 //	6       8      version of the region's epoch at the proposal
 //	14      8      conf_ver of the region's epoch at the proposal
@@ -60,6 +60,8 @@ import (
 //	uvarint size of the pairs in the tables, uvarint count of tables
 //	uvarint length of table, table   (for each)
 //	changes, as in a write
+//
+// The bodies of parts and decisions are in atomicstate.go.
 const (
 	commandFormat = 1
 	headerBytes   = 30
@@ -83,13 +85,19 @@ const (
 
 	kindIngest commandKind = 11
 
-	kindEnd commandKind = 12 // behind the last
+	kindPart     commandKind = 12
+	kindDecision commandKind = 13
+
+	kindEnd commandKind = 14 // behind the last
 )
 
-// isWrite tells whether the body is changes of data.
-func (k commandKind) isWrite() bool {
-	return k == kindWrite || k == kindFlashbackWrite || k == kindIngest
+// isAdmin reports whether a command changes the region's epoch or state.
+func (k commandKind) isAdmin() bool {
+	return k != kindWrite && k != kindFlashbackWrite && k != kindIngest && k != kindPart && k != kindDecision
 }
+
+// mayRemoveReplicas reports whether a store can lose its replica of the region after the command.
+func (k commandKind) mayRemoveReplicas() bool { return k == kindMember || k == kindPrepareMerge }
 
 // errBadCommand is in the chain of errors about payloads that cannot be decoded.
 var errBadCommand = errors.New("malformed raft command")

@@ -114,7 +114,7 @@ func TestMarkRoundTrip(t *testing.T) {
 	for _, m := range []mark{
 		{state: markTombstone, peerID: 5, confVer: 6},
 		{state: markMerged, peerID: 5, confVer: 6, born: 7, region: testRegion()},
-		{state: markApplying, receipt: 1, at: applied{2, 3}, region: childRegion(testRegion(), splitPart{key: []byte("m"), regionID: 9, peerIDs: []uint64{8}})},
+		{state: markApplying, receipt: 1, at: applied{index: 2, term: 3}, region: childRegion(testRegion(), splitPart{key: []byte("m"), regionID: 9, peerIDs: []uint64{8}})},
 	} {
 		raw, err := m.encode()
 		require.NoError(t, err)

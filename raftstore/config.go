@@ -112,6 +112,8 @@ type Deps struct {
 	Ingests   func() bool   // tells whether all stores of the cluster know ingestions; nil: they do not
 	// IngestsLocks reports whether they can all ingest locks too; nil: they cannot.
 	IngestsLocks func() bool
+	// AtomicWrites reports whether they all know replicated atomic writes; nil: they do not.
+	AtomicWrites func() bool
 	Clock        Clock        // nil: SystemClock
 	Slowdown     func() int   // by how much timeouts are stretched, see slowdown.go; nil: overload.Factor
 	Tasks        Tasks        // nil: goroutines; see Stepper
@@ -310,6 +312,9 @@ func (d Deps) withDefaults() Deps {
 	}
 	if d.IngestsLocks == nil {
 		d.IngestsLocks = func() bool { return false }
+	}
+	if d.AtomicWrites == nil {
+		d.AtomicWrites = func() bool { return false }
 	}
 	if d.Ingests == nil {
 		d.Ingests = func() bool { return false }

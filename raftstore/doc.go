@@ -29,7 +29,8 @@
 //   - Data, applied index and region descriptor move in one batch. A crash takes the data back to an earlier batch; the
 //     log has all that came after, for it is cut only below what the data has flushed.
 //   - An entry made for another epoch of its region is rejected when it is applied, by all replicas alike.
-//   - A write to several regions (Store.SubmitWhole) is applied in all of them or in none. Only regions without peers on other stores take one.
+//   - A write to several regions (Store.SubmitWhole) is applied in all of them or in none. They must have the same leader store,
+//     and their replicas on the same stores.
 //   - A read sees all that was acknowledged before it: the view is taken while this leader cannot have been replaced (the
 //     only voter; a lease), or after a quorum has confirmed it (read index).
 //

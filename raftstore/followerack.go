@@ -18,14 +18,16 @@ import (
 //
 // Invariants:
 //   - A position is reported only for a write that no replica can reject; see peer.appliesForCertain.
+//   - A part of an atomic write is reported with all entries that its outcome depends on; see writeLoop.withDependencies.
 //   - No replica applies the write earlier than usual. Until the leader has, the writer must keep readers waiting, as the in-memory
 //     locks of storage/txn do.
 
 // syncReport is a proposal whose position is to be reported.
 type syncReport struct {
-	to       chan<- storage.LogPosition
-	follower uint64 // peer ID
-	index    uint64 // at or after its entry; 0 until that is appended
+	to       chan<- []storage.LogPosition
+	after    *atomicWrite // that the outcome depends on; may be nil
+	follower uint64       // peer ID
+	index    uint64       // at or after its entry; 0 until that is appended
 }
 
 // expectSync arranges the report for a write that raft has just accepted, if its conditions hold.
@@ -35,7 +37,11 @@ func (p *peer) expectSync(pr *proposal) {
 	if to == nil || to.Id == p.id || !hasThreeVoters(region) || !p.isStable() || p.appliesForCertain(pr) != nil {
 		return
 	}
-	p.syncReports = append(p.syncReports, syncReport{to: pr.synced, follower: to.Id})
+	report := syncReport{to: pr.synced, follower: to.Id}
+	if pr.kind == kindPart {
+		report.after = p.lastWrite
+	}
+	p.syncReports = append(p.syncReports, report)
 }
 
 // hasThreeVoters reports whether a region has exactly three peers, all of them plain voters.
@@ -65,8 +71,42 @@ func (p *peer) noteDurable(m *raftpb.Message) {
 		if r.index == 0 || r.index > m.Index {
 			break
 		}
-		r.to <- storage.LogPosition{Region: p.regionID, Term: m.Term, Index: r.index}
+		own := storage.LogPosition{Region: p.regionID, Term: m.Term, Index: r.index}
+		if all, ok := p.loop.withDependencies(own, r.after); ok {
+			r.to <- all
+		}
 	}
+}
+
+// withDependencies returns own and the last entries of each region that must be committed for w to commit: its parts, and those of
+// the unresolved writes before them. They were proposed no later than own, so they are durable if own is. ok is false if one of
+// them may be lost or aborted.
+func (l *writeLoop) withDependencies(own storage.LogPosition, w *atomicWrite) (all []storage.LogPosition, ok bool) {
+	all = []storage.LogPosition{own}
+	l.visits++
+	var room [16]*atomicWrite
+	for todo := append(room[:0], w); len(todo) > 0; {
+		w, todo = todo[len(todo)-1], todo[:len(todo)-1]
+		if w == nil || w.visited == l.visits {
+			continue
+		}
+		w.visited = l.visits
+		if slices.ContainsFunc(w.parts, atomicWritePart.inDoubt) {
+			return nil, false
+		}
+		if w.resolved {
+			continue
+		}
+		for _, part := range w.parts {
+			todo = append(todo, part.predecessor)
+			if at := slices.IndexFunc(all, func(p storage.LogPosition) bool { return p.Region == part.at.region }); at >= 0 {
+				all[at].Index = max(all[at].Index, part.at.index)
+			} else {
+				all = append(all, storage.LogPosition{Region: part.at.region, Term: part.at.term, Index: part.at.index})
+			}
+		}
+	}
+	return all, true
 }
 
 // acknowledgements tracks the last entry that a follower has acknowledged. It is safe for concurrent use.

@@ -61,7 +61,8 @@ func (p *peer) isIdle() bool {
 		p.appliedIndex == last && p.committed.Load() == last &&
 		!isJoint(region) && p.merge.Load() == nil && p.barrier.Load() == 0 &&
 		p.inbound == nil && p.applying == nil && len(p.outbound) == 0 &&
-		len(p.queue)+len(p.proposals)+len(p.reads)+len(p.asked)+len(p.confirmed)+len(p.replications) == 0
+		p.lastPart <= p.recorded &&
+		len(p.queue)+len(p.delayed)+len(p.proposals)+len(p.reads)+len(p.asked)+len(p.confirmed)+len(p.replications) == 0
 }
 
 // isStable reports whether a leader has no leader transfer, membership change or unsafe recovery in progress.

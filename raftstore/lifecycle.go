@@ -64,10 +64,16 @@ func (s *Store) Unapplied(fn func(m storage.Modify) error) error {
 			return nil
 		}
 		h, ok := entryHeader(e)
-		if !ok || h.kind != kindWrite && h.kind != kindIngest {
+		if !ok || h.kind != kindWrite && h.kind != kindIngest && h.kind != kindPart {
 			return nil
 		}
 		changes := e.Data[headerBytes:]
+		if h.kind == kindPart {
+			var err error
+			if changes, _, err = splitPartBody(changes); err != nil {
+				return fmt.Errorf("region %d, entry %d: %w", region, e.Index, err)
+			}
+		}
 		if h.kind == kindIngest {
 			in, err := decodeIngest(changes)
 			if err == nil {
@@ -264,7 +270,7 @@ func (l *writeLoop) onTombstone(p *peer, msg *raft_serverpb.RaftMessage) {
 // dismiss destroys a peer that was removed, by what others say, unless it has still to apply what it knows to be committed: as
 // after a restart, which may have taken a split back. Others will say it again.
 func (l *writeLoop) dismiss(p *peer, confVer uint64) {
-	if !p.initialized() || p.appliedIndex >= p.log.HardState().Commit {
+	if !p.initialized() || !p.hasUnapplied() {
 		l.destroy(p, confVer)
 	}
 }

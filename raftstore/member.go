@@ -125,6 +125,7 @@ func (p *peer) finishPreparing() {
 func (p *peer) offer(to uint64) {
 	p.noLeaseTerm = p.term
 	p.publishRole(p.loop.now)
+	p.loop.announceParts()
 	p.rn.TransferLeader(to)
 	p.offered = true
 }
@@ -203,20 +204,26 @@ func (p *peer) proposeChange(region *metapb.Region, c memberChange) {
 	epoch := region.RegionEpoch
 	pr := &proposal{
 		payload: encodeMember(c, epoch.Version, epoch.ConfVer), kind: kindMember, version: epoch.Version, done: make(chan error, 1),
-		change: c.toConfChange(),
+		change: c.toConfChange(), confVer: epoch.ConfVer,
 	}
 	p.queue = append(p.queue, pr)
 	p.propose()
 }
 
 // admitChange lets one membership change be under way: raft would put an empty entry in place of a second one. It must have heard that
-// the last one is applied, which takes longer than that if an ingestion follows.
-func (p *peer) admitChange() error {
-	if p.appliedTerm != p.term || p.changing == p.term || p.raftState().Applied < p.appliedIndex {
-		return fmt.Errorf("raftstore: a membership change of region %d is under way", p.regionID)
+// the last one is applied, which takes longer than that if an ingestion follows. Raft would also replace a delayed change
+// that no longer fits the configuration.
+func (p *peer) admitChange(confVer uint64) error {
+	if p.appliedTerm != p.term || p.changing == p.term || p.raftState().Applied < p.appliedIndex ||
+		confVer != p.region.Load().RegionEpoch.ConfVer {
+		return p.errChangeUnderWay()
 	}
 	p.changing = p.term
 	return nil
+}
+
+func (p *peer) errChangeUnderWay() error {
+	return fmt.Errorf("raftstore: a membership change of region %d is under way", p.regionID)
 }
 
 // tickLeader looks after the other peers.

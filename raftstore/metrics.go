@@ -21,7 +21,7 @@ var proposalNames = [...]string{
 	kindWrite: "normal", kindSplit: "split", kindMember: "conf_change",
 	kindFlashbackWrite: "flashback_write", kindPrepareFlashback: "prepare_flashback", kindFinishFlashback: "finish_flashback",
 	kindPrepareMerge: "prepare_merge", kindCommitMerge: "commit_merge", kindRollbackMerge: "rollback_merge",
-	kindFenceMerge: "fence_merge", kindIngest: "ingest",
+	kindFenceMerge: "fence_merge", kindIngest: "ingest", kindPart: "atomic_part", kindDecision: "atomic_decision",
 }
 
 func newMetrics() *metrics {

@@ -41,6 +41,12 @@ type peer struct {
 	traffic atomic.Uint64
 	// committed is what other peers may have applied: it is raised before they hear of it. Write loop.
 	committed atomic.Uint64
+	// resolved is the greatest resolved index that the peer has reached, and at least applied; see atomicresolve.go. Write loop.
+	resolved atomic.Uint64
+	// acceptsParts is false if an atomic write would probably be refused. Write loop.
+	acceptsParts atomic.Bool
+	// submittedParts counts the parts that are on their way to the write loop. They are counted before acceptsParts is read.
+	submittedParts atomic.Int32
 	// role is what the peer is to its group. Write loop.
 	role atomic.Pointer[role]
 	// logEnd and logStart bracket the log for the housekeeper, logBytes is its size: it looks only where something can be
@@ -119,6 +125,7 @@ type core struct {
 	sole     bool // the only voter, and no learners: needs no ticks while it leads
 
 	queue     []*proposal // not yet proposed
+	delayed   []delayedProposal
 	proposals []*proposal // in the log, by (term, sequence number)
 	seq       uint64
 	lastAdmin uint64 // sequence number of the last proposal that was no write
@@ -133,9 +140,8 @@ type core struct {
 	offered      bool      // leadership is offered to another peer
 	offerIn      int       // ticks until an unfit store offers it again
 	yielded      int       // votes that an unfit store has not asked for since it knew a leader
-	handed       uint64    // index of the last entry meant for the apply loop
 	held         int       // tasks for the apply loop that wait for the disk, see hold
-	reshaped     uint64    // the same, of entries that did more than write
+	reshaped     uint64    // index of the last admin command that was passed to the apply loop
 	splitIndex   uint64    // applied index at which a split was seen, or made the region, that may not be durable; 0: none
 	appliedIndex uint64
 	appliedTerm  uint64
@@ -154,6 +160,7 @@ type core struct {
 	replications []*replication
 	hibernation
 	leaderState
+	resolver
 
 	inbound  *receivedSnapshot   // received whole, not yet accepted by raft
 	applying *metapb.Region      // of the snapshot accepted last, until it is the data
@@ -184,6 +191,9 @@ func (p *peer) initCore(log *raftlog.Storage) error {
 	if last, _ := log.LastIndex(); last < p.appliedIndex {
 		return fmt.Errorf("%w: region %d: applied index %d is beyond the log, which ends at %d", raftlog.ErrCorrupt, p.regionID,
 			p.appliedIndex, last)
+	}
+	if err := p.resetResolver(p.at); err != nil {
+		return err
 	}
 	cfg := &p.store.cfg
 	rn, err := raft.NewRawNode(&raft.Config{

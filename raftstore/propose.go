@@ -21,6 +21,8 @@ type writer struct {
 	admission *admission
 	health    *health
 	ingester  *ingester
+	// replicatesAtomic is Deps.AtomicWrites.
+	replicatesAtomic func() bool
 }
 
 // proposal is a command on its way through the log.
@@ -28,6 +30,7 @@ type proposal struct {
 	payload []byte
 	kind    commandKind
 	version uint64 // of the epoch it was made for
+	confVer uint64 // likewise, for a membership change
 	wanted  uint64 // the term the caller believes in, 0: any
 	alone   bool   // it is not merged with other writes
 	change  *raftpb.ConfChangeV2
@@ -39,7 +42,7 @@ type proposal struct {
 	whole     *atomicWrite // that it is a part of, and which gets the outcome instead; nil: none
 	order     *storage.WriteOrder
 	after     []*storage.WriteOrder
-	synced    chan<- storage.LogPosition // see storage.WriteOptions
+	synced    chan<- []storage.LogPosition // see storage.WriteOptions
 	follower  uint64
 	result    []*metapb.Region
 }
@@ -93,7 +96,7 @@ func (wr *writer) Write(ctx context.Context, at storage.Region, mods []storage.M
 
 // Submit implements storage.Store.
 func (wr *writer) Submit(at storage.Region, mods []storage.Modify, o storage.WriteOptions) (outcome <-chan error, err error) {
-	p, pr, err := wr.newWrite(at, mods, o)
+	p, pr, err := wr.newWrite(at, mods, o, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -106,8 +109,9 @@ func (wr *writer) Submit(at storage.Region, mods []storage.Modify, o storage.Wri
 	return pr.done, nil
 }
 
-// newWrite makes the proposal of a write that may enter, which is charged for from then on.
-func (wr *writer) newWrite(at storage.Region, mods []storage.Modify, o storage.WriteOptions) (*peer, *proposal, error) {
+// newWrite makes the proposal of a write that may enter, which is charged for from then on. links is the number of other
+// parts that it will name, if it becomes a part of a replicated atomic write.
+func (wr *writer) newWrite(at storage.Region, mods []storage.Modify, o storage.WriteOptions, links int) (*peer, *proposal, error) {
 	p, region, err := wr.router.leaderFor(at)
 	if err != nil {
 		return nil, nil, err
@@ -133,6 +137,8 @@ func (wr *writer) newWrite(at storage.Region, mods []storage.Modify, o storage.W
 	var payload []byte
 	if o.Flashback {
 		kind = kindFlashbackWrite
+	} else if links > 0 || len(o.After) > 0 { // it may become a part, which has no SSTables
+		size += (links + 1) * linkBytes
 	} else if t, rest := wr.ingester.extractTables(mods, size); t != nil {
 		kind, payload = kindIngest, encodeIngest(t, rest, version)
 		t.Recycle()
@@ -173,13 +179,15 @@ func coversEnd(region *metapb.Region, end []byte) bool {
 
 // propose puts the queued proposals into the log, merging neighbours that are small writes.
 func (p *peer) propose() {
-	queue := p.queue
-	if len(queue) == 0 {
-		return
-	}
-	for len(queue) > 0 {
+	p.proposeDelayed()
+	for queue := p.queue; len(queue) > 0; {
 		n := mergeable(queue)
-		p.proposeEntry(queue[:n])
+		if queue[0].kind.isAdmin() {
+			p.delay(queue[0])
+			p.proposeDelayed()
+		} else {
+			p.proposeEntry(queue[:n])
+		}
 		queue = queue[n:]
 	}
 	clear(p.queue)
@@ -212,6 +220,9 @@ func (p *peer) proposeEntry(group []*proposal) {
 		finishAll(group, err)
 		return
 	}
+	if len(first.after) > 0 && first.kind == kindWrite && p.hasPreparedPart() { // it must be aborted with that part
+		first.kind, first.payload = kindPart, asPart(first.payload, partHeader{coordinator: true})
+	}
 	payload := first.payload
 	if len(group) > 1 {
 		payload = merge(group)
@@ -226,7 +237,7 @@ func (p *peer) proposeEntry(group []*proposal) {
 		}
 	}
 	p.seq += uint64(len(group) - 1)
-	if !first.kind.isWrite() {
+	if first.kind.isAdmin() {
 		p.lastAdmin = p.seq
 	}
 	var err error
@@ -243,6 +254,7 @@ func (p *peer) proposeEntry(group []*proposal) {
 		finishAll(group, p.dropped(err))
 		return
 	}
+	p.unappended++
 	for _, pr := range group {
 		if pr.synced != nil {
 			p.expectSync(pr)
@@ -278,7 +290,7 @@ func (p *peer) admit(pr *proposal) error {
 	case pr.version != region.RegionEpoch.Version:
 		return p.epochNotMatch(pr.version)
 	case pr.change != nil:
-		return p.admitChange()
+		return p.admitChange(pr.confVer)
 	}
 	// What decides whether an entry is applied, the epoch and the region's state, changes by other commands than writes. With none of
 	// them between two writes for the same epoch, the later is applied only if the earlier is.
@@ -374,6 +386,7 @@ func (p *peer) tickProposals() {
 func (p *peer) failQueue(err error) {
 	finishAll(p.queue, err)
 	p.queue = nil
+	p.failDelayed(err)
 }
 
 func finishAll(proposals []*proposal, err error) {

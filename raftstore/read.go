@@ -178,6 +178,10 @@ func (p *peer) confirmKnown() {
 			rd.done <- errDataIsNotReady(p.regionID, p.id, p.safeTS())
 			continue
 		}
+		if rd.term != 0 {
+			p.learnResolved(rd.index)
+			p.loop.scheduleResolve(p)
+		}
 		p.confirmed = append(p.confirmed, &readRound{index: rd.index, reads: []*read{rd}})
 	}
 	p.reads = asking

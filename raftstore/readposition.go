@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// Reads at a log position. The leader names its last committed entry (CommitPosition), and a follower serves reads once it has
+// Reads at a log position. The leader names its last resolved entry (CommitPosition), and a follower serves reads once it has
 // applied that entry. The follower sends no request for it. If it cannot serve soon it refuses, and the client asks the leader.
 
 var _ storage.ReplicatedStore = (*Store)(nil)
@@ -33,7 +33,7 @@ func (rr *reader) CommitPosition(id uint64) (at storage.LogPosition, ok bool) {
 	// The version is read before the index, so it may be too old, which followers refuse. A newer one could include merged keys
 	// whose writes are behind the index.
 	region, err := rr.regionFor(p, storage.Region{}, storage.ReadOptions{})
-	at = storage.LogPosition{Region: id, Version: region.GetRegionEpoch().GetVersion(), Term: r.term, Index: p.committed.Load()}
+	at = storage.LogPosition{Region: id, Version: region.GetRegionEpoch().GetVersion(), Term: r.term, Index: p.resolved.Load()}
 	return at, err == nil && rr.holds(p, r)
 }
 

@@ -69,7 +69,14 @@ func (sn *snapshotter) checkSnapshot(msg *raft_serverpb.RaftMessage) (*receivedS
 	if sn.router.regions.overlaps(region.StartKey, region.EndKey, region.Id) {
 		return nil, fmt.Errorf("the range of region %d is still part of another one here", region.Id)
 	}
-	return &receivedSnapshot{at: applied{snap.Metadata.Index, snap.Metadata.Term}, region: region}, nil
+	at := applied{index: snap.Metadata.Index, term: snap.Metadata.Term}
+	if len(head.Data) > 0 {
+		at.atomic = string(head.Data[0].GetValue())
+	}
+	if _, err := decodeAtomicState(at.atomic); err != nil {
+		return nil, fmt.Errorf("%w: %w", errBadSnapshot, err)
+	}
+	return &receivedSnapshot{at: at, region: region}, nil
 }
 
 // storeChunks checks the chunks, so that nothing later can fail by them, and stores them.
@@ -198,6 +205,9 @@ func (l *writeLoop) acceptSnapshot(p *peer, snap *raftpb.Snapshot) error {
 	}
 	raw, err := mark{state: markApplying, receipt: in.receipt, at: in.at, region: in.region}.encode()
 	if err != nil {
+		return err
+	}
+	if err := p.resetResolver(in.at); err != nil {
 		return err
 	}
 	p.log.Reset(l.batch, in.at.index, in.at.term)

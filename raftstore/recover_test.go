@@ -66,7 +66,7 @@ func TestOpenFinishesSnapshot(t *testing.T) {
 	chunk = appendBytes(appendBytes(chunk, []byte("k")), []byte("new"))
 	region := cloneRegion(testRegion())
 	region.RegionEpoch.Version = 9
-	in := &receivedSnapshot{receipt: 3, at: applied{100, 7}, region: region}
+	in := &receivedSnapshot{receipt: 3, at: applied{index: 100, term: 7}, region: region}
 	chunks := [][]byte{chunk}
 	require.NoError(t, s.storeChunks(in, func() ([]byte, error) {
 		if len(chunks) == 0 {
@@ -184,7 +184,7 @@ func TestOpenBeginsLog(t *testing.T) {
 	d := openDisk(t, vfs.NewMem())
 	defer d.close(t)
 	b := d.data.NewBatch()
-	require.NoError(t, putRegion(b, testRegion(), applied{initialIndex, initialTerm}))
+	require.NoError(t, putRegion(b, testRegion(), initialApplied))
 	require.NoError(t, b.Commit(false))
 	require.NoError(t, b.Close())
 	s := d.open(t)

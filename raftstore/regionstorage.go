@@ -32,7 +32,7 @@ func (rs *regionStorage) createDurably(region *metapb.Region) (*raftlog.Storage,
 		return nil, err
 	}
 	b := rs.data.NewBatch()
-	if err := putRegion(b, region, applied{initialIndex, initialTerm}); err != nil {
+	if err := putRegion(b, region, initialApplied); err != nil {
 		return nil, errors.Join(err, b.Close())
 	}
 	return log, errors.Join(b.Commit(false), b.Close(), rs.data.Flush())
@@ -132,7 +132,7 @@ func (rs *regionStorage) finishMarks() (receipt uint64, err error) {
 // initSplitLog initializes the log of a region created by a split. This is needed after a crash between the flush of the data and
 // the first sync of the new region's log.
 func (rs *regionStorage) initSplitLog(log *raftlog.Storage, at applied) error {
-	if last, _ := log.LastIndex(); last > 0 || at != (applied{initialIndex, initialTerm}) {
+	if last, _ := log.LastIndex(); last > 0 || at != initialApplied {
 		return nil
 	}
 	b := rs.raftLog.NewBatch()

@@ -47,8 +47,7 @@ func (s *Store) Salvage(region *metapb.Region, parts []*metapb.Region, lost []ui
 		return
 	}
 	p.loop.post(func(l *writeLoop) {
-		if p.stopped || p.applying != nil || p.region.Load() != region || !p.isSoleSurvivor(lost) ||
-			p.appliedIndex < p.log.HardState().Commit {
+		if p.stopped || p.applying != nil || p.region.Load() != region || !p.isSoleSurvivor(lost) || p.hasUnapplied() {
 			return
 		}
 		s.log.Warn("unsafe recovery: replacing an outdated replica by regions for the keys that no other store has",
@@ -105,7 +104,7 @@ func (rs *regionStorage) replaceRegion(old *metapb.Region, parts []*metapb.Regio
 		b.Delete(r.CF, r.Start)
 	}
 	for _, part := range parts {
-		err = errors.Join(err, putRegion(b, part, applied{initialIndex, initialTerm}))
+		err = errors.Join(err, putRegion(b, part, initialApplied))
 	}
 	if err != nil {
 		return nil, errors.Join(err, b.Close())
@@ -136,7 +135,7 @@ func Uncovered(region *metapb.Region, others []*metapb.Region) (rest []*metapb.R
 
 // startCreated starts the peer of a new region whose state is durable and whose range is reserved.
 func (s *Store) startCreated(region *metapb.Region, log *raftlog.Storage) {
-	state := regionState{RegionLocalState: raft_serverpb.RegionLocalState{Region: region}, at: applied{initialIndex, initialTerm}}
+	state := regionState{RegionLocalState: raft_serverpb.RegionLocalState{Region: region}, at: initialApplied}
 	s.router.loopOf(region.Id).post(func(l *writeLoop) {
 		if err := s.load(state, log); err != nil {
 			s.sup.fail(err)

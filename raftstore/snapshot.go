@@ -17,7 +17,8 @@ import (
 )
 
 // A snapshot travels as a raft message, whose data is a raft_serverpb.RaftSnapshotData with the region, and chunks of
-// about 1 MiB. A chunk is records, ascending by family and key over all chunks:
+// about 1 MiB. Its only pair, if it has one, holds the encoded atomicState. A chunk is records, ascending by family and key over
+// all chunks:
 //
 //	1 family, uvarint length of key, key, uvarint length of value, value
 
@@ -74,6 +75,9 @@ func (p *peer) describe(view *engine.Snapshot) (raftpb.Snapshot, error) {
 		return raftpb.Snapshot{}, errMergingMode(region)
 	}
 	head := raft_serverpb.RaftSnapshotData{Region: region}
+	if at.atomic != "" {
+		head.Data = []*raft_serverpb.KeyValue{{Value: []byte(at.atomic)}}
+	}
 	data, err := head.Marshal()
 	if err != nil {
 		return raftpb.Snapshot{}, err

@@ -173,7 +173,7 @@ func childRegion(parent *metapb.Region, part splitPart) *metapb.Region {
 
 // createChild puts a new region into the batch and its peer among those to be made.
 func (l *applyLoop) createChild(a *applier, child *metapb.Region) error {
-	start := applied{initialIndex, initialTerm}
+	start := initialApplied
 	if err := putRegion(l.batch, child, start); err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 // cfLocal is the family of the data engine that holds what belongs to no region's data. In one batch with the data it
 // describes:
 //
-//	'a' region u64 -> applied index u64, its term u64
+//	'a' region u64 -> applied index u64, its term u64, the encoded atomicState
 //	'r' region u64 -> raft_serverpb.RegionLocalState, the region as of the applied index; when the peer here has left it, with
 //	                  that peer among the removed ones; in state Merging while it is prepared for a merge, and Tombstone once
 //	                  another region has its keys, see merge.go; tablet_index is that of the snapshot it began with
@@ -38,17 +38,23 @@ func regionStateKey(region uint64) []byte {
 }
 
 // applied is how far a region's log is in its data.
-type applied struct{ index, term uint64 }
+type applied struct {
+	index, term uint64
+	atomic      string // the encoded atomicState
+}
+
+// initialApplied is the state of a new region.
+var initialApplied = applied{index: initialIndex, term: initialTerm}
 
 func encodeApplied(dst []byte, a applied) []byte {
-	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(dst, a.index), a.term)
+	return append(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(dst, a.index), a.term), a.atomic...)
 }
 
 func decodeApplied(b []byte) (applied, error) {
-	if len(b) != 16 {
+	if len(b) < 16 {
 		return applied{}, fmt.Errorf("applied state of %d bytes", len(b))
 	}
-	return applied{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:])}, nil
+	return applied{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:]), string(b[16:])}, nil
 }
 
 func encodeRegionState(region *metapb.Region) ([]byte, error) {
@@ -144,6 +150,8 @@ func peerByID(r *metapb.Region, id uint64) *metapb.Peer {
 //	               behind it, but the data may not be replaced yet
 //	merged    (3): peer id u64, conf_ver u64, index u64 of the snapshot that the peer's data began with, region descriptor of the
 //	               target: the region's end
+//
+// Format 2 is an applying mark with the snapshot's atomicState, as uvarint length and bytes, before the region descriptor.
 type mark struct {
 	state   markState
 	peerID  uint64 // tombstone, merged
@@ -162,7 +170,7 @@ const (
 	markMerged    markState = 3
 )
 
-const markFormat = 1
+const markFormat, markFormatAtomic = 1, 2
 
 // buries tells whether a peer of the region must not come back.
 func (m *mark) buries(peerID uint64) bool {
@@ -181,6 +189,10 @@ func (m mark) encode() ([]byte, error) {
 	for _, n := range numbers {
 		b = binary.BigEndian.AppendUint64(b, n)
 	}
+	if m.at.atomic != "" {
+		b[0] = markFormatAtomic
+		b = appendBytes(b, []byte(m.at.atomic))
+	}
 	if m.region == nil {
 		return b, nil
 	}
@@ -189,7 +201,7 @@ func (m mark) encode() ([]byte, error) {
 }
 
 func decodeMark(b []byte) (m mark, err error) {
-	if len(b) < 2+16 || b[0] != markFormat {
+	if len(b) < 2+16 || b[0] != markFormat && (b[0] != markFormatAtomic || markState(b[1]) != markApplying) {
 		return m, fmt.Errorf("mark of %d bytes", len(b))
 	}
 	m.state = markState(b[1])
@@ -199,13 +211,20 @@ func decodeMark(b []byte) (m mark, err error) {
 	case m.state == markTombstone:
 		m.peerID, m.confVer = at(0), at(1)
 	case m.state == markApplying && len(b) > 2+24:
-		m.receipt, m.at = at(0), applied{at(1), at(2)}
+		m.receipt, m.at = at(0), applied{index: at(1), term: at(2)}
 		rest = b[2+24:]
 	case m.state == markMerged && len(b) > 2+24:
 		m.peerID, m.confVer, m.born = at(0), at(1), at(2)
 		rest = b[2+24:]
 	default:
 		return m, fmt.Errorf("mark of %d bytes in state %d", len(b), m.state)
+	}
+	if b[0] == markFormatAtomic {
+		var state []byte
+		if state, rest, err = takeBytes(rest); err != nil {
+			return m, err
+		}
+		m.at.atomic = string(state)
 	}
 	if len(rest) > 0 {
 		m.region = new(metapb.Region)

@@ -101,7 +101,10 @@ func assemble(config Config, d Deps) *Store {
 	s.repairs = &repairs{log: log, data: d.Data, sup: s.sup, regions: s.regions}
 	s.ingester = &ingester{cfg: cfg, log: log, data: d.Data, ingests: d.Ingests, ingestsLocks: d.IngestsLocks}
 	s.reader = &reader{cfg: cfg, clock: d.Clock, data: d.Data, sup: s.sup, router: s.router}
-	s.writer = &writer{cfg: cfg, sup: s.sup, router: s.router, admission: s.admission, health: s.health, ingester: s.ingester}
+	s.writer = &writer{
+		cfg: cfg, sup: s.sup, router: s.router, admission: s.admission, health: s.health, ingester: s.ingester,
+		replicatesAtomic: d.AtomicWrites,
+	}
 	s.snapshotter = &snapshotter{cfg: cfg, raftLog: d.Log, sup: s.sup, router: s.router, sending: make(chan struct{}, snapshotsOut)}
 	s.splitter = &splitter{
 		cfg: cfg, log: log, data: d.Data, placement: d.Placement, observer: d.Observer,
@@ -131,7 +134,7 @@ func (s *Store) Bootstrap(region *metapb.Region) error {
 	if err != nil {
 		return fmt.Errorf("raftstore: bootstrap: %w", err)
 	}
-	return s.load(regionState{RegionLocalState: raft_serverpb.RegionLocalState{Region: region}, at: applied{initialIndex, initialTerm}}, log)
+	return s.load(regionState{RegionLocalState: raft_serverpb.RegionLocalState{Region: region}, at: initialApplied}, log)
 }
 
 // Bootstrapped returns the region that Bootstrap has made, as long as the store has never been started with it; nil otherwise. Such a

@@ -13,7 +13,7 @@ import (
 // Commit indexes. Raft sends each follower an empty append whenever the commit index advances, and the follower responds. That
 // doubles the messages of a write. The leader holds such an append back until the next tick, and drops it if an append with entries
 // carries the index first. A follower therefore applies a write up to a tick late. It learns at once of commands other than writes,
-// and of the index that one of its reads waits for.
+// and of the index that one of its reads waits for. A part of an atomic write also needs the commit indexes of other regions.
 //
 // Thrifty appends. Of three voters, one follower completes the quorum. The leader sends its appends at once to the follower that
 // was last the first to acknowledge an entry. The transport may delay those of the other by a few milliseconds, so that it receives
@@ -33,6 +33,7 @@ type leaderState struct {
 	lastCheckpoint uint64               // index of the last committed checkpoint
 	acknowledged   uint64               // the greatest index that a follower has acknowledged
 	syncReports    []syncReport         // in log order
+	atomicLeader
 }
 
 func (p *peer) follower(id uint64) *follower {
@@ -57,9 +58,13 @@ func (p *peer) deferCommit(m *raftpb.Message) bool {
 	case m.Type == raftpb.MsgReadIndexResp:
 		f.readIndex = max(f.readIndex, m.Index)
 		p.sendDeferred(f)
+		if p.lastLinked > p.recorded {
+			p.loop.announceParts()
+		}
 	case len(m.Entries) == 0 && m.Commit > f.commitSent && p.adminCommandsApplied() &&
 		f.commitSent >= max(p.reshaped, p.lastCheckpoint, f.readIndex):
 		f.room, f.deferred = *m, &f.room
+		p.loop.defersParts = p.loop.defersParts || p.lastLinked > p.recorded
 		return true
 	default:
 		f.commitSent, f.deferred = m.Commit, nil
@@ -79,6 +84,19 @@ func (p *peer) sendDeferredCommits() {
 	for _, m := range p.descriptor().GetPeers() { // in a deterministic order
 		if f := p.followers[m.Id]; f != nil {
 			p.sendDeferred(f)
+		}
+	}
+}
+
+// announceParts sends the deferred commit indexes that followers need to resolve atomic writes.
+func (l *writeLoop) announceParts() {
+	if !l.defersParts {
+		return
+	}
+	l.defersParts = false
+	for _, p := range l.active {
+		if p.lastLinked > p.recorded {
+			p.sendDeferredCommits()
 		}
 	}
 }

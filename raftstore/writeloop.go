@@ -10,6 +10,7 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
+	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/raftstore/raftlog"
 )
 
@@ -43,6 +44,10 @@ type writeLoop struct {
 	spare   []*peer
 	waiting []delivery // for the sync of this round
 	outbox  outbox
+
+	visits      uint64  // counts the traversals of atomic writes
+	resolvable  []*peer // peers whose pending entries are examined at the end of the round
+	defersParts bool    // a deferred commit index may keep a follower from resolving a part; see thrifty.go
 
 	inFlight    []*logWrite // batches that are not known to be durable, in the order of their start
 	spareWrites []*logWrite
@@ -137,6 +142,7 @@ func (l *writeLoop) abandon() {
 	}
 	for _, p := range l.peers {
 		abandonAll(p.queue, err)
+		p.failDelayed(err)
 		abandonAll(p.proposals, err)
 	}
 	held := l.held // if the turn has failed
@@ -171,7 +177,7 @@ func (l *writeLoop) turn(now time.Time, events []event) error {
 	proposes := false
 	for i := range events {
 		l.dispatch(&events[i])
-		proposes = proposes || events[i].proposal != nil
+		proposes = proposes || events[i].proposal != nil || events[i].whole != nil
 	}
 	if proposes || l.ticks.Load() {
 		l.queueDeferred()
@@ -246,8 +252,12 @@ func (l *writeLoop) round() error {
 			l.dropInbound(p)
 		}
 		p.checkReplications()
+		p.publishAcceptance()
 	}
 	l.spare = peers
+	if err := l.resolveAll(); err != nil {
+		return err
+	}
 	l.write()
 	return nil
 }
@@ -289,7 +299,7 @@ func (l *writeLoop) handleReady(p *peer, rd raft.Ready) error {
 		case raft.LocalAppendThread:
 			err = l.append(p, m)
 		case raft.LocalApplyThread:
-			p.handToApply(m)
+			err = p.onCommitted(m)
 		default:
 			p.send(m)
 		}
@@ -328,7 +338,12 @@ func (l *writeLoop) append(p *peer, m *raftpb.Message) error {
 		p.log.SetHardState(l.batch, hs)
 	}
 	if len(m.Entries) > 0 || m.Snapshot != nil {
+		next := p.nextIndex()
 		p.publishLog()
+		if invariants.Enabled && p.unappended > 0 && p.logEnd.Load()+1 != next {
+			invariants.Failf("region %d: the log ends at %d, but the next proposal expects index %d", p.regionID, p.logEnd.Load(), next)
+		}
+		p.unappended = 0
 		p.noteAppended(p.logEnd.Load())
 	}
 	if len(m.Responses) > 0 {
@@ -420,6 +435,7 @@ func (p *peer) tick() {
 	p.rn.Tick()
 	p.tickReads()
 	p.tickProposals()
+	p.tickResolver()
 	if p.isLeader {
 		p.sendDeferredCommits()
 		p.tickLeader()

@@ -21,9 +21,9 @@ type Piggyback struct {
 	TS uint64
 	// Barrier is at TS. It is nil without TS or without Regions.
 	Barrier *ReadBarrier
-	// Synced, unless zero, means that the write is durable only at the leader so far. The response holds once the Follower has
-	// acknowledged this entry; see ReplicatedStore.
-	Synced LogPosition
+	// Synced, unless empty, means that the write is durable only at the leader so far. The response holds once the Follower has
+	// acknowledged these entries; see ReplicatedStore.
+	Synced []LogPosition
 }
 
 type piggybackKey struct{}

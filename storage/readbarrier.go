@@ -13,7 +13,7 @@ import (
 // up to the position, or the key is pending. txn.Manager.ReadBarrier establishes it.
 type ReadBarrier struct {
 	TS        uint64
-	Positions []LogPosition // committed; ascending by region
+	Positions []LogPosition // from CommitPosition; ascending by region
 	Pending   []PendingWrite
 }
 
@@ -49,7 +49,8 @@ type BarrierResponse struct {
 // ReplicatedStore is a Store whose followers support ReadOptions.Position and WriteOptions.Follower.
 type ReplicatedStore interface {
 	Store
-	// CommitPosition returns the last committed entry of a region, if this store holds its lease. It does not block.
+	// CommitPosition returns a committed entry of a region that no applied one follows, if this store holds its lease. No
+	// atomic write up to that entry is unresolved. It does not block.
 	CommitPosition(region uint64) (LogPosition, bool)
 	// AwaitAcknowledged waits until this store's follower has synced an entry and acknowledged it, in the entry's term.
 	AwaitAcknowledged(ctx context.Context, at LogPosition) error

@@ -61,9 +61,9 @@ type WriteOptions struct {
 	Order *WriteOrder
 	// After are writes submitted before. If one of them may not be applied, this one is refused.
 	After []*WriteOrder
-	// Synced, if not nil, may receive a position before the outcome. The write is then certain to be applied if the replica on the
-	// store Follower acknowledges that entry. The channel needs a capacity of 1.
-	Synced   chan LogPosition
+	// Synced, if not nil, may receive positions before the outcome. The write is then certain to be applied if the replicas on the
+	// store Follower acknowledge these entries. The channel needs a capacity of 1. In SubmitWhole, the first write has it.
+	Synced   chan []LogPosition
 	Follower uint64
 }
 
@@ -118,8 +118,8 @@ type Store interface {
 	FinishFlashback(ctx context.Context, at Region) error
 }
 
-// WholeStore is a Store that can make writes to several regions one atomic change, while no other store has a replica of them: their logs then
-// lose the same writes in a crash, or none.
+// WholeStore is a Store that can make writes to several regions one atomic change, if it leads them all and their replicas
+// are on the same stores.
 type WholeStore interface {
 	Store
 	// Locate returns the region here that has an encoded key, nil if there is none.

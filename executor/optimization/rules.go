@@ -120,6 +120,7 @@ const (
 	DeferredSnapshot
 	LocalReads
 	FollowerAcknowledgement
+	MultiRegionCommit
 	NativeLock
 )
 
@@ -219,6 +220,7 @@ var ruleNames = [...]string{
 	DeferredSnapshot:            "deferred_snapshot",
 	LocalReads:                  "local_reads",
 	FollowerAcknowledgement:     "follower_acknowledgement",
+	MultiRegionCommit:           "multi_region_commit",
 	NativeLock:                  "native_lock",
 }
 

@@ -56,4 +56,5 @@ var (
 	PiggybackedTimestamps   = since(6, "timestamps from stores")
 	ReadBarriers            = since(6, "reads of a node's own replicas")
 	FollowerAcknowledgement = since(6, "commits acknowledged by followers")
+	AtomicWrites            = since(6, "one-phase commits across replicated regions")
 )

@@ -194,7 +194,7 @@ func (m *Machine) open(first *metapb.Region) (err error) {
 		d = m.c.o.Deps(m)
 	}
 	m.Log = raftlog.New(m.log)
-	d.Data, d.Log = m.Data, m.Log
+	d.Data, d.Log, d.AtomicWrites = m.Data, m.Log, func() bool { return true }
 	d.Transport, d.Clock, d.Tasks, d.Logger = &port{m.c.net, m, m.life}, m.clock, m.Tasks, quiet
 	cfg := m.c.o.Raft
 	cfg.StoreID = m.ID

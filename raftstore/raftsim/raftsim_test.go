@@ -134,6 +134,7 @@ type size struct {
 	// encrypted has the machines encrypt their files.
 	encrypted bool
 	ingests   bool // clients write some pairs as tables
+	atomic    bool // further clients write to several regions at once
 	audited   bool // replicas are compared all the time, and one is corrupted in the end
 }
 
@@ -154,10 +155,19 @@ func run(w *raftsim.World, s size) (err error) {
 		return err
 	}
 	cs := raftsim.NewClients(c, clients, keys)
+	var writers *raftsim.AtomicWriters
 	defer func() {
 		err = errors.Join(err, c.Close())
-		cs.Quit()
+		if cs.Quit(); writers != nil {
+			writers.Quit()
+		}
 	}()
+	finishWriters := func() error { return nil }
+	if s.atomic {
+		if writers, finishWriters, err = startAtomicWriters(w, c); err != nil {
+			return err
+		}
+	}
 	mischief := raftsim.Mischief{Replicas: s.replicas, RegionsMax: 5, Pause: 500 * time.Millisecond, SplitKey: func(rng *rand.Rand) []byte {
 		return []byte(keys[rng.IntN(len(keys))])
 	}}
@@ -187,6 +197,9 @@ func run(w *raftsim.World, s size) (err error) {
 	}
 	cs.Stop()
 	if err := w.Run("the clients", time.Minute, func() bool { return cs.Running() == 0 }); err != nil {
+		return err
+	}
+	if err := finishWriters(); err != nil {
 		return err
 	}
 	if err := w.Run("the last reads", time.Minute, cs.ReadAll()); err != nil {

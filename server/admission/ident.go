@@ -30,15 +30,17 @@ type Ident struct {
 	Removed bool `json:"removed,omitempty"`
 }
 
-// storageFormat is the last format; docs/internals/storage-format.md lists them. Later changes are features of a cluster version.
-const storageFormat = 6
+// storageFormat is the last format; docs/internals/storage-format.md lists them.
+const storageFormat = 7
 
 // at returns the identity with a cluster version, and with the format that keeps out releases which do not check that.
 func (id Ident) at(v feature.Version) Ident {
 	id.ClusterVersion = max(id.ClusterVersion, v)
 	switch {
-	case v >= feature.ValueDeltas.Version():
+	case v >= feature.AtomicWrites.Version():
 		id.Format = storageFormat
+	case v >= feature.ValueDeltas.Version():
+		id.Format = max(id.Format, 6)
 	case v >= feature.LongWriteRecords.Version():
 		id.Format = max(id.Format, 5)
 	}

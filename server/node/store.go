@@ -314,8 +314,9 @@ func (s *Store) openRaft(context.Context) error {
 		Guard:     txn.NewReplicaGuard(s.locks),
 		Writes:    locks,
 		Ingests:   s.isActive(feature.Ingestion), IngestsLocks: s.isActive(feature.IngestedLocks),
-		Clock: s.opts.RaftClock,
-		Rand:  rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), Logger: s.log,
+		AtomicWrites: s.isActive(feature.AtomicWrites),
+		Clock:        s.opts.RaftClock,
+		Rand:         rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), Logger: s.log,
 	})
 	if err != nil {
 		return fmt.Errorf("open store %d: %w", s.id, err)

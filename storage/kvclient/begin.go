@@ -19,6 +19,9 @@ type TxnOptions struct {
 	LocalReads bool
 	// FollowerAcknowledgement lets a small commit return once its leaders and the followers on Options.LocalStore have synced it.
 	FollowerAcknowledgement bool
+	// MultiRegionCommit lets a transaction commit in one phase if its regions have the same leader store and replica stores. Regions
+	// with a single replica do so without it.
+	MultiRegionCommit bool
 	// NativeLocks lets LockRead of a single key try LocalStore.LockAndRead before it builds a request.
 	NativeLocks bool
 	// DeferSnapshot lets the transaction begin without a request, if PiggybackTimestamps has left an unused timestamp. It then has
@@ -43,6 +46,7 @@ func (c *Client) BeginWith(ctx context.Context, o TxnOptions) (*Txn, error) {
 	o.LocalReads = o.LocalReads && c.opts.LocalStore.ID != 0 && c.features.Active(feature.ReadBarriers)
 	o.FollowerAcknowledgement = o.FollowerAcknowledgement && c.opts.LocalStore.ID != 0 &&
 		c.features.Active(feature.FollowerAcknowledgement)
+	o.MultiRegionCommit = o.MultiRegionCommit && c.features.Active(feature.AtomicWrites)
 	o.NativeLocks = o.NativeLocks && c.opts.LocalStore.ID != 0
 	t := &Txn{c: c, opts: o, first: Snapshot{c: c}}
 	var start issuedTS

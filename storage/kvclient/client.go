@@ -58,6 +58,8 @@ type LocalStore struct {
 	AwaitAcknowledged func(context.Context, storage.LogPosition) error
 	// LockAndRead locks a key that has neither a lock nor a new version, and returns its value. Otherwise it returns false.
 	LockAndRead func(context.Context, storage.KeyLock) (value []byte, ok bool)
+	// NoteMultiRegionCommit, if set, is called for each region of a commit that takes one phase if one store leads them all.
+	NoteMultiRegionCommit func(region uint64)
 }
 
 // TLSFiles are the paths of the client's certificate and key, and of the certificate of the cluster's authority.

@@ -18,7 +18,7 @@ import (
 // mutationSource writes the locks, and the stores' responses select one of three protocols:
 //
 //	one phase     all keys went in one request, and the store chose a commit timestamp and wrote them. They are of one region, or
-//	              of several that have no replica on another store
+//	              of several that share their leader store and their replica stores
 //	async commit  few keys: each store chose the least commit timestamp that its reads allow, and the primary lock lists the
 //	              other keys. The last lock commits the transaction, at the greatest of those timestamps
 //	two phases    the driver gets a commit timestamp and commits the primary key

@@ -14,6 +14,7 @@ type metrics struct {
 
 	shortcuts                                                          *prometheus.CounterVec
 	deferredSnapshots, speculations, floors, followerAcks, nativeLocks prometheus.Counter
+	multiRegionCommits                                                 prometheus.Counter
 
 	requests     prometheus.Histogram
 	timestamps   prometheus.Histogram
@@ -65,7 +66,7 @@ func newMetrics() *metrics {
 	shortcut := m.shortcuts.WithLabelValues
 	m.deferredSnapshots, m.speculations = shortcut("deferred_snapshot"), shortcut("speculative_read")
 	m.floors, m.followerAcks = shortcut("piggybacked_commit_timestamp"), shortcut("follower_acknowledgement")
-	m.nativeLocks = shortcut("native_lock")
+	m.nativeLocks, m.multiRegionCommits = shortcut("native_lock"), shortcut("multi_region_commit")
 	for k, name := range backoffNames {
 		m.waits[k] = m.backoffs.WithLabelValues(name)
 	}

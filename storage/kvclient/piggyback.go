@@ -122,7 +122,7 @@ func (cm *committer) sendPrewrite(
 	}
 	begin := c.opts.Now()
 	resp, err := cm.sendPiggybacked(ctx, st, r, req, p)
-	if err != nil || p.Synced.Index == 0 || c.awaitFollower(ctx, p.Synced, c.opts.Now().Sub(begin)) {
+	if err != nil || len(p.Synced) == 0 || c.awaitFollower(ctx, p.Synced, c.opts.Now().Sub(begin)) {
 		return resp, err
 	}
 	cm.noteLost(req) // the leader responds to the repetition once it knows the outcome
@@ -157,13 +157,15 @@ const (
 	followerPause = 5 * time.Second
 )
 
-// awaitFollower reports whether the local follower acknowledges an entry that its leader has synced, which commits it.
-func (c *Client) awaitFollower(ctx context.Context, at storage.LogPosition, leaderTook time.Duration) bool {
+// awaitFollower reports whether the local follower acknowledges entries that their leader has synced, which commits them.
+func (c *Client) awaitFollower(ctx context.Context, entries []storage.LogPosition, leaderTook time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, leaderTook+followerSlack)
 	defer cancel()
-	if c.opts.LocalStore.AwaitAcknowledged(ctx, at) != nil {
-		c.followerAcks.begin(c.opts.Now().Add(followerPause))
-		return false
+	for _, at := range entries {
+		if c.opts.LocalStore.AwaitAcknowledged(ctx, at) != nil {
+			c.followerAcks.begin(c.opts.Now().Add(followerPause))
+			return false
+		}
 	}
 	c.metrics.followerAcks.Inc()
 	return true

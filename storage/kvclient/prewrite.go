@@ -9,6 +9,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"github.com/pingcap/kvproto/pkg/metapb"
 )
 
 // itemBatch is the part of a transaction that goes to one region in one request.
@@ -97,17 +98,41 @@ func (cm *committer) prewriteBatches(ctx context.Context, bo *Backoff, items []i
 	return cm.c.sendBatches(ctx, bo, batches, cm.prewrite)
 }
 
-// wholeBytesMax bounds a transaction that is written to several regions as one.
-const wholeBytesMax = 1 << 20
+const (
+	// wholeBytesMax bounds a transaction that is written to several regions as one.
+	wholeBytesMax = 1 << 20
+	// wholeRegionsMax bounds its regions if they are replicated, as the stores do.
+	wholeRegionsMax = 64
+)
 
-// mayBeWhole reports whether one store has the regions of all batches, and no other has a replica: it can commit them in one phase.
+// mayBeWhole reports whether one store can commit all batches in one phase. It must lead their regions, and these must have their
+// replicas on the same stores.
 func (cm *committer) mayBeWhole(batches []itemBatch) bool {
 	cm.mu.Lock()
 	defer cm.mu.Unlock()
-	store := batches[0].region.Leader.GetStoreId()
-	return cm.onePC && !cm.apart && cm.buf.bytes <= wholeBytesMax && !slices.ContainsFunc(batches, func(b itemBatch) bool {
-		return len(b.region.Meta.Peers) != 1 || b.region.Leader.GetStoreId() != store
-	})
+	first := batches[0].region
+	if !cm.onePC || cm.apart || cm.buf.bytes > wholeBytesMax {
+		return false
+	}
+	if len(first.Meta.Peers) > 1 {
+		if !cm.opts.MultiRegionCommit || len(batches) > wholeRegionsMax {
+			return false
+		}
+		if note := cm.c.opts.LocalStore.NoteMultiRegionCommit; note != nil {
+			for _, b := range batches {
+				note(b.region.Meta.Id)
+			}
+		}
+	}
+	return !slices.ContainsFunc(batches, func(b itemBatch) bool { return !b.region.sharesStores(first) })
+}
+
+// sharesStores reports whether two regions have their leaders on one store, and only voters on the same stores.
+func (r *Region) sharesStores(other *Region) bool {
+	return r.Leader.GetStoreId() == other.Leader.GetStoreId() && len(r.Meta.Peers) == len(other.Meta.Peers) &&
+		!slices.ContainsFunc(r.Meta.Peers, func(p *metapb.Peer) bool {
+			return p.Role != metapb.PeerRole_Voter || leaderOn(other.Meta, p.StoreId) == nil
+		})
 }
 
 // severalRequests rules one phase out, and keeps alive the locks that will be there before the last request is through.
@@ -154,6 +179,8 @@ func (cm *committer) prewrite(ctx context.Context, bo *Backoff, b itemBatch) err
 		return err
 	case !through || b.whole && cm.apart:
 		return cm.prewriteAll(ctx, bo, b.items)
+	case b.whole && len(b.region.Meta.Peers) > 1 && resp.OnePcCommitTs != 0:
+		cm.c.metrics.multiRegionCommits.Inc()
 	}
 	cm.accept(req, resp)
 	return nil

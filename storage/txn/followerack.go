@@ -11,32 +11,32 @@ import (
 // storage.Piggyback. The client can then be acknowledged before the write is applied here. No request notices that, because the
 // command keeps its latches and its in-memory locks until then.
 
-// syncedOnlyError interrupts command.apply while the command is still running. Its receiver must pass the outcome to
-// command.applied.
+// syncedOnlyError interrupts a command that is still running. Its receiver must pass the outcome to applied.
 type syncedOnlyError struct {
-	at      storage.LogPosition
+	at      []storage.LogPosition
 	outcome <-chan error
+	applied func(error) error
 }
 
 func (*syncedOnlyError) Error() string { return "the write is synced only at the leader" }
 
-// offerToFollower lets the write of c respond early, if the client has asked for that and readers wait for the write.
-func (p *prewrite) offerToFollower(c *command) {
-	if p.piggyback != nil && p.piggyback.Follower != 0 && c.guard != nil {
-		c.opts.Synced, c.opts.Follower = make(chan storage.LogPosition, 1), p.piggyback.Follower
+// offerToFollower lets a write respond early, if the client has asked for that and readers wait for the in-memory locks g.
+func (p *prewrite) offerToFollower(g *guard, o *storage.WriteOptions) {
+	if p.piggyback != nil && p.piggyback.Follower != 0 && g != nil {
+		o.Synced, o.Follower = make(chan []storage.LogPosition, 1), p.piggyback.Follower
 	}
 }
 
 // answerSynced returns the early response, and finishes the command in the background. If the write fails, the follower does not
 // acknowledge it, and the client repeats its request.
-func (p *prewrite) answerSynced(c *command, synced *syncedOnlyError) *kvrpcpb.PrewriteResponse {
-	if invariants.Enabled && (c.guard == nil || p.minCommitTS+p.onePCTS == 0) {
+func (p *prewrite) answerSynced(m *Manager, synced *syncedOnlyError) *kvrpcpb.PrewriteResponse {
+	if invariants.Enabled && p.minCommitTS+p.onePCTS == 0 {
 		invariants.Failf("transaction %d is acknowledged early without in-memory locks", p.req.StartVersion)
 	}
 	p.piggyback.Synced = synced.at
 	go func() {
-		if c.applied(<-synced.outcome) == nil {
-			p.tellWaiting(c.m)
+		if synced.applied(<-synced.outcome) == nil {
+			p.tellWaiting(m)
 		}
 	}()
 	return &kvrpcpb.PrewriteResponse{MinCommitTs: p.minCommitTS, OnePcCommitTs: p.onePCTS}

@@ -275,7 +275,7 @@ func (c *command) apply(ctx context.Context) error {
 	case err := <-outcome:
 		return c.applied(err)
 	case at := <-c.opts.Synced:
-		return &syncedOnlyError{at, outcome}
+		return &syncedOnlyError{at, outcome, c.applied}
 	case <-ctx.Done():
 		go func() { _ = c.applied(<-outcome) }() // nobody is left to tell
 		return fmt.Errorf("%w: %w", storage.ErrUndetermined, ctx.Err())

@@ -3,6 +3,7 @@ package txn
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -12,8 +13,8 @@ import (
 )
 
 // multiRegionCommit is the one-phase commit of a transaction that spans several regions. It requires a store that can write to
-// these regions atomically (storage.WholeStore), which the only store of a cluster can. The client requests it with a one-phase
-// prewrite that has keys outside its region. If the commit is not possible, the response is the usual KeyNotInRegion.
+// these regions atomically (storage.WholeStore). The client requests it with a one-phase prewrite that has keys outside its
+// region. If the commit is not possible, the response is the usual KeyNotInRegion.
 //
 // It runs one command per region. The first command holds the latches and the in-memory locks for all of them.
 type multiRegionCommit struct {
@@ -41,7 +42,16 @@ func (m *Manager) spansRegions(p *prewrite) bool {
 // commitMultiRegion commits a transaction whose keys are in several regions. It returns storage.ErrApart if that is not possible in
 // one phase.
 func (m *Manager) commitMultiRegion(ctx context.Context, p *prewrite) error {
-	w := &multiRegionCommit{m: m, p: p}
+	err := (&multiRegionCommit{m: m, p: p}).run(ctx)
+	// The client would take a region error for one of its request's region. Only StaleCommand can follow a write.
+	if refusal, ok := errors.AsType[*storage.RegionError](err); ok && refusal.Pb.StaleCommand == nil {
+		return storage.ErrApart
+	}
+	return err
+}
+
+func (w *multiRegionCommit) run(ctx context.Context) error {
+	p := w.p
 	if !w.splitByRegion() {
 		return storage.ErrApart
 	}
@@ -124,6 +134,7 @@ func (w *multiRegionCommit) build(ctx context.Context) (writes []storage.RegionW
 
 // apply submits the writes and waits for the outcome, like command.apply.
 func (w *multiRegionCommit) apply(ctx context.Context, writes []storage.RegionWrite) error {
+	w.p.offerToFollower(w.parts[0].c.guard, &writes[0].WriteOptions)
 	outcome, err := w.m.regions.SubmitWhole(writes)
 	if err != nil {
 		return w.applied(err)
@@ -136,6 +147,8 @@ func (w *multiRegionCommit) apply(ctx context.Context, writes []storage.RegionWr
 	select {
 	case err := <-outcome:
 		return w.applied(err)
+	case at := <-writes[0].Synced:
+		return &syncedOnlyError{at, outcome, w.applied}
 	case <-ctx.Done():
 		go func() { _ = w.applied(<-outcome) }() // the caller has gone, but the commands must still finish
 		return fmt.Errorf("%w: %w", storage.ErrUndetermined, ctx.Err())

@@ -99,13 +99,13 @@ func (m *Manager) prewrite(ctx context.Context, req *kvrpcpb.PrewriteRequest, ge
 	if len(req.Mutations) >= largeWriteKeys && m.opts.AfterLargeWrite != nil {
 		defer m.opts.AfterLargeWrite()
 	}
-	p, err := m.newPrewrite(req, generation)
+	p, err := m.newPrewrite(ctx, req, generation)
 	if err == nil && p.reads() {
 		m.conc.UpdateMaxTS(req.StartVersion)
 	}
 	if err == nil && m.spansRegions(p) {
 		if err = m.commitMultiRegion(ctx, p); errors.Is(err, storage.ErrApart) {
-			p, err = m.newPrewrite(req, generation) // for its region alone, which will say what the client is to do
+			p, err = m.newPrewrite(ctx, req, generation) // for its region alone, which will say what the client is to do
 		} else {
 			return p.answer(m, err)
 		}
@@ -113,17 +113,16 @@ func (m *Manager) prewrite(ctx context.Context, req *kvrpcpb.PrewriteRequest, ge
 	if err == nil {
 		c := &command{m: m, at: RegionOf(req.Context), opts: writeOptionsOf(req.Context)}
 		c.claim.heir = p.heir()
-		p.piggyback = storage.PiggybackOf(ctx)
 		err = m.run(ctx, c, p.userKeys, p.run)
-		if synced, ok := errors.AsType[*syncedOnlyError](err); ok {
-			return p.answerSynced(c, synced), nil
-		}
 	}
 	return p.answer(m, err)
 }
 
 // answer makes the response, err being how the command ended.
 func (p *prewrite) answer(m *Manager, err error) (*kvrpcpb.PrewriteResponse, error) {
+	if synced, ok := errors.AsType[*syncedOnlyError](err); ok {
+		return p.answerSynced(m, synced), nil
+	}
 	failed, err := keyError(err)
 	if err != nil {
 		return nil, err
@@ -170,9 +169,9 @@ func (p *prewrite) tellWaiting(m *Manager) {
 	}
 }
 
-func (m *Manager) newPrewrite(req *kvrpcpb.PrewriteRequest, generation uint64) (*prewrite, error) {
+func (m *Manager) newPrewrite(ctx context.Context, req *kvrpcpb.PrewriteRequest, generation uint64) (*prewrite, error) {
 	n := len(req.Mutations)
-	p := &prewrite{req: req, generation: generation, deltaMin: m.deltaMin(req.Mutations)}
+	p := &prewrite{req: req, generation: generation, deltaMin: m.deltaMin(req.Mutations), piggyback: storage.PiggybackOf(ctx)}
 	p.keys, p.userKeys = slices.Grow(p.keyRoom[:0], n)[:n], slices.Grow(p.userRoom[:0], n)[:n]
 	if n := len(req.PessimisticActions); n > 0 && n != len(p.keys) {
 		return p, &mvcc.AbortError{Reason: "prewrite: as many pessimistic actions as mutations are needed"}
@@ -235,7 +234,7 @@ func (p *prewrite) run(c *command) error {
 		return err
 	}
 	p.write(c)
-	p.offerToFollower(c)
+	p.offerToFollower(c.guard, &c.opts)
 	return nil
 }
 

@@ -33,7 +33,8 @@ func TestRoundTrips(t *testing.T) {
 		db.SetMaxOpenConns(1)
 		r.sessions = append(r.sessions, db)
 	}
-	mustExec(t, r.sessions[0], "CREATE TABLE t (id INT PRIMARY KEY, v INT CHECK (v >= 0), KEY (v))", "INSERT INTO t VALUES (0, 0)")
+	mustExec(t, r.sessions[0], "CREATE TABLE t (id INT PRIMARY KEY, v INT CHECK (v >= 0), KEY (v))", "INSERT INTO t VALUES (0, 0)",
+		"SPLIT TABLE t BY (0)") // the rows and the index are in two regions
 	for _, m := range ctl(t, nodes[0], "members") { // the node with the timestamps gets all regions
 		for i := range nodes {
 			if m["address"] == c.addr(2379, i) && m["leads"] != true {
@@ -45,7 +46,8 @@ func TestRoundTrips(t *testing.T) {
 		require.True(t, time.Now().Before(deadline), "some optimization is never used: %v", c.optimizationUses())
 	}
 	for _, db := range r.sessions {
-		mustExec(t, db, "SET scree_disabled_optimizations = 'piggybacked_timestamps,local_reads,follower_acknowledgement,native_lock'")
+		mustExec(t, db, "SET scree_disabled_optimizations = 'piggybacked_timestamps,local_reads,follower_acknowledgement,"+
+			"multi_region_commit,native_lock'")
 	}
 	before := c.optimizationUses()
 	for range nodes {
@@ -56,7 +58,7 @@ func TestRoundTrips(t *testing.T) {
 
 // optimizationUses returns the counters of optimizationUse, summed over the nodes.
 func (c *nodeCluster) optimizationUses() []float64 {
-	sums := make([]float64, 6)
+	sums := make([]float64, 7)
 	for node := range 3 {
 		resp, err := http.Get("http://" + c.addr(10080, node) + "/metrics")
 		require.NoError(c.t, err)

@@ -59,7 +59,7 @@ func TestUpgrade(t *testing.T) {
 			db = p.open(t)
 			mustExec(t, db, vectors)
 			require.Eventually(t, func() bool { return storeIdent(t, dir).ClusterVersion == feature.Latest() }, patience, tick)
-			require.Equal(t, 6, storeIdent(t, dir).Format)
+			require.Equal(t, 7, storeIdent(t, dir).Format)
 			var ids string
 			require.NoError(t, db.QueryRow("SELECT GROUP_CONCAT(id) FROM (SELECT id FROM shop.kinds WHERE v = 'after' UNION SELECT id FROM shop.later) x").Scan(&ids))
 			require.Regexp(t, `^(1,90000000000\d+|90000000000\d+,1)$`, ids)

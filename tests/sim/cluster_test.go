@@ -1,10 +1,12 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -186,7 +188,7 @@ func (c *cluster) booted(m *raftsim.Machine) {
 		endpoint, options.LongRecords = n.startColumns(), func() bool { return c.columns.longRecords }
 		options.Defer, options.AfterLargeWrite = n.admitCommit, n.afterLargeWrite
 	}
-	n.manager = txn.NewManager(store{n.m.Raft, n.m.Tasks}, n.locks, options)
+	n.manager = txn.NewManager(committingStore{store{n.m.Raft, n.m.Tasks}, c.omitted}, n.locks, options)
 	n.service = kvservice.New(kvservice.Deps{
 		ClusterID: c.pd.ClusterID(), StoreID: m.ID, API: kvrpcpb.APIVersion_V1, Txn: n.manager, Splitter: m.Raft, Logger: quiet,
 		Coprocessor: endpoint, LocalTS: n.localTS,
@@ -285,8 +287,6 @@ type store struct {
 	tasks *raftsim.Tasks
 }
 
-var _ storage.WholeStore = store{}
-
 // Snapshot implements storage.Store. The name includes the region, because one caller may read several, in the order of a map.
 func (s store) Snapshot(ctx context.Context, at storage.Region, o storage.ReadOptions) (storage.Snapshot, error) {
 	ctx = raftsim.WithName(ctx, fmt.Sprintf("%s reads region %d", raftsim.Name(ctx), at.ID))
@@ -302,16 +302,10 @@ func (s store) Write(ctx context.Context, at storage.Region, mods []storage.Modi
 
 // Submit implements storage.Store. The name is what the write says, as it is not told who asks.
 func (s store) Submit(at storage.Region, mods []storage.Modify, o storage.WriteOptions) (<-chan error, error) {
-	return s.submit("write"+names(mods), func() (<-chan error, error) { return s.Store.Submit(at, mods, o) })
-}
-
-// SubmitWhole implements storage.WholeStore.
-func (s store) SubmitWhole(writes []storage.RegionWrite) (<-chan error, error) {
-	name := "write"
-	for _, w := range writes {
-		name += names(w.Mods)
-	}
-	return s.submit(name, func() (<-chan error, error) { return s.Store.SubmitWhole(writes) })
+	return s.submit("write"+names(mods), func() ([]<-chan error, error) {
+		outcome, err := s.Store.Submit(at, mods, o)
+		return []<-chan error{outcome}, err
+	})
 }
 
 func names(mods []storage.Modify) (name string) {
@@ -321,14 +315,22 @@ func names(mods []storage.Modify) (name string) {
 	return name
 }
 
-func (s store) submit(name string, submit func() (<-chan error, error)) (<-chan error, error) {
+// submit makes a step of the submission of writes, and another of their joint outcome.
+func (s store) submit(name string, submit func() ([]<-chan error, error)) (<-chan error, error) {
 	s.tasks.Await(raftsim.WithName(context.Background(), name), always)
-	outcome, err := submit()
+	outcomes, err := submit()
 	if err != nil {
 		return nil, err
 	}
 	told := make(chan error, 1)
-	s.tasks.Then(name, func() bool { return len(outcome) > 0 }, func() { told <- <-outcome })
+	finished := func() bool { return !slices.ContainsFunc(outcomes, func(o <-chan error) bool { return len(o) == 0 }) }
+	s.tasks.Then(name, finished, func() {
+		var err error
+		for _, outcome := range outcomes {
+			err = cmp.Or(err, <-outcome)
+		}
+		told <- err
+	})
 	return told, nil
 }
 

@@ -34,6 +34,7 @@ const (
 	commitFloor     safetyCondition = "a store commits above a new timestamp"
 	followerSync    safetyCondition = "a commit waits for the follower"
 	readValidation  safetyCondition = "a speculative read is validated"
+	atomicParts     safetyCondition = "a part of a commit waits for the other parts"
 )
 
 // TestNodesNeedEachSafetyCondition shows that the checker of TestNodes fails when a condition is removed. Each search begins at a
@@ -44,16 +45,21 @@ func TestNodesNeedEachSafetyCondition(t *testing.T) {
 	}
 	const searched = 40
 	for condition, start := range map[safetyCondition]uint64{
-		barrierMaxTS: 1, barrierPending: 1, barrierPosition: 1, commitFloor: 1, followerSync: 7, readValidation: 2,
+		barrierMaxTS: 1, barrierPending: 1, barrierPosition: 1, commitFloor: 1, followerSync: 7, readValidation: 2, atomicParts: 6,
 	} {
 		t.Run(string(condition), func(t *testing.T) {
+			run := runNodes
+			if condition == atomicParts {
+				run = runMultiRegion
+			}
 			var found *listappend.Anomaly
 			for n := start; n < start+searched && found == nil; n++ {
 				runSeed(t, n, func(w *raftsim.World) error {
-					if err := runNodes(w, condition); !errors.As(err, &found) {
+					if err := run(w, condition); errors.As(err, &found) {
+						t.Logf("seed %d: %s", n, found.Kind)
+					} else if condition != atomicParts { // a partial commit can fail other checks first
 						return err
 					}
-					t.Logf("seed %d: %s", n, found.Kind)
 					return nil
 				})
 			}
@@ -98,7 +104,7 @@ func (wl *workload) onNode(cl *client, rng *rand.Rand, n int, appends bool) {
 	defer cancel()
 	o := kvclient.TxnOptions{
 		Pessimistic: appends && rng.IntN(2) == 0, PiggybackTimestamps: true, FollowerAcknowledgement: true,
-		LocalReads: rng.IntN(3) > 0, DeferSnapshot: n < lists, NativeLocks: true,
+		LocalReads: rng.IntN(3) > 0, DeferSnapshot: n < lists, NativeLocks: true, MultiRegionCommit: true,
 	}
 	txn, err := cl.BeginWith(ctx, o)
 	if err != nil {
@@ -134,7 +140,7 @@ func anyOptions(rng *rand.Rand, pessimistic bool) kvclient.TxnOptions {
 	on := func() bool { return rng.IntN(4) > 0 }
 	return kvclient.TxnOptions{
 		Pessimistic: pessimistic, PiggybackTimestamps: on(), LocalReads: on(), FollowerAcknowledgement: on(), DeferSnapshot: on(),
-		NativeLocks: on(),
+		NativeLocks: on(), MultiRegionCommit: on(),
 	}
 }
 

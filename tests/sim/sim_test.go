@@ -68,6 +68,7 @@ func TestSameSeedSameRun(t *testing.T) {
 	for name, run := range map[string]func(*raftsim.World) error{
 		"transactions": run, "stores": runStores, "directories": runDirectories, "recovery": runRecovery, "log": runLog,
 		"nodes":        func(w *raftsim.World) error { return runNodes(w, "") },
+		"multi-region": func(w *raftsim.World) error { return runMultiRegion(w, "") },
 		"serializable": func(w *raftsim.World) error { return runSets(w, true) },
 		"columns":      func(w *raftsim.World) error { return runColumns(t, w) },
 	} {

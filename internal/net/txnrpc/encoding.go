@@ -12,7 +12,7 @@ import (
 //
 //	envelope          length of the header (4 bytes, big-endian), header, TiKV's message
 //	request header    floor, early locks, follower, list of regions
-//	response header   timestamp, synced position, whether a barrier follows, barrier
+//	response header   timestamp, list of synced positions, whether a barrier follows, barrier
 //	barrier request   timestamp, number of new timestamps, list of regions
 //	barrier response  list of new timestamps, barrier
 //	barrier           timestamp, list of positions, list of (whether it is a range, list of keys)
@@ -115,7 +115,7 @@ func decodeRequestHeader(m blob) (p *storage.Piggyback, earlyLocks bool, err err
 func encodeResponseHeader(p *storage.Piggyback) blob {
 	m := make(blob, 0, 32)
 	m.add(p.TS)
-	m.addPosition(p.Synced)
+	m.addPositions(p.Synced)
 	if m.add(flag(p.Barrier != nil)); p.Barrier != nil {
 		m.addBarrier(p.Barrier)
 	}
@@ -124,7 +124,7 @@ func encodeResponseHeader(p *storage.Piggyback) blob {
 
 func decodeResponseHeader(m blob, p *storage.Piggyback) error {
 	d := decoder{rest: m}
-	if p.TS, p.Synced = d.number(), d.position(); d.flag() {
+	if p.TS, p.Synced = d.number(), list(&d, d.position); d.flag() {
 		p.Barrier = new(d.barrier())
 	}
 	return d.end()
@@ -137,13 +137,16 @@ func flag(set bool) uint64 {
 	return 0
 }
 
-func (m *blob) addPosition(p storage.LogPosition) { m.add(p.Region, p.Version, p.Term, p.Index) }
+func (m *blob) addPositions(positions []storage.LogPosition) {
+	m.add(uint64(len(positions)))
+	for _, p := range positions {
+		m.add(p.Region, p.Version, p.Term, p.Index)
+	}
+}
 
 func (m *blob) addBarrier(b *storage.ReadBarrier) {
-	m.add(b.TS, uint64(len(b.Positions)))
-	for _, p := range b.Positions {
-		m.addPosition(p)
-	}
+	m.add(b.TS)
+	m.addPositions(b.Positions)
 	m.add(uint64(len(b.Pending)))
 	for _, w := range b.Pending {
 		m.add(flag(w.Range), uint64(len(w.Keys)))

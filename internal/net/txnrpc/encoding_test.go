@@ -38,7 +38,7 @@ func TestPiggybackEncoding(t *testing.T) {
 	store, earlyLocks, err := decodeRequestHeader(encodeRequestHeader(client, true))
 	require.NoError(t, err)
 	require.True(t, earlyLocks)
-	store.TS, store.Barrier, store.Synced = 9, &response.Barrier, response.Barrier.Positions[0]
+	store.TS, store.Barrier, store.Synced = 9, &response.Barrier, response.Barrier.Positions
 	require.NoError(t, decodeResponseHeader(encodeResponseHeader(store), client))
 	require.Equal(t, store, client)
 }

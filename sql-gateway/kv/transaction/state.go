@@ -189,6 +189,7 @@ func (s *State) clientOptions(mode Mode, mayDefer bool) kvclient.TxnOptions {
 		PiggybackTimestamps:     !disabled.Has(optimization.PiggybackedTimestamps),
 		DeferSnapshot:           mayDefer && !disabled.Has(optimization.DeferredSnapshot),
 		FollowerAcknowledgement: !disabled.Has(optimization.FollowerAcknowledgement),
+		MultiRegionCommit:       !disabled.Has(optimization.MultiRegionCommit),
 		NativeLocks:             !disabled.Has(optimization.NativeLock),
 	}
 }
