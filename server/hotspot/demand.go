@@ -23,6 +23,8 @@ type RegionDemand struct {
 	ID      uint64  `json:"id"`
 	Queries float32 `json:"queries"`
 	Bytes   float32 `json:"bytes"`
+	// Commits counts the small transactions that have written this region and others.
+	Commits float32 `json:"commits,omitempty"`
 }
 
 const (
@@ -34,12 +36,17 @@ const (
 	demandKey = "scree-demand"
 )
 
+// RecordCommit counts a commit that spans a region and others, for Demand. A node records all its requests as reads, so commits
+// use the counter of writes.
+func (r *Recorder) RecordCommit(region uint64) { r.region(region).write.queries.Add(1) }
+
 // Demand returns the traffic of the hottest regions since the last call, which was the given number of seconds ago. A Recorder is
 // used either for this or for Report.
 func (r *Recorder) Demand(seconds float64) (out []RegionDemand) {
 	for _, e := range r.hottest(DemandMin*seconds, func(uint64) bool { return true }) {
-		total := e.Total()
-		out = append(out, RegionDemand{e.id, float32(total.Queries / seconds), float32(total.Bytes / seconds)})
+		commits := e.Write.Queries
+		queries := max(e.Read.Queries, commits) // a one-phase commit is a request to only one of its regions
+		out = append(out, RegionDemand{e.id, float32(queries / seconds), float32(e.Read.Bytes / seconds), float32(commits / seconds)})
 	}
 	return out
 }

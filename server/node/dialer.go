@@ -83,5 +83,9 @@ func (c *Cluster) LocalStore() kvclient.LocalStore {
 		}
 		return value, ok
 	}
-	return kvclient.LocalStore{ID: s.id, AwaitAcknowledged: s.raft.AwaitAcknowledged, LockAndRead: lock}
+	local := kvclient.LocalStore{ID: s.id, AwaitAcknowledged: s.raft.AwaitAcknowledged, LockAndRead: lock}
+	if demand != nil {
+		local.NoteMultiRegionCommit = demand.RecordCommit
+	}
+	return local
 }

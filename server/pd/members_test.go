@@ -224,7 +224,7 @@ func TestLeadershipFollowsTheWorkload(t *testing.T) {
 		from := leaderOf(t, servers)
 		to, core := (from+step)%3, servers[from].Core()
 		for range 3 {
-			core.ReportDemand(1, &hotspot.Demand{Member: servers[to].Addr(), Regions: []hotspot.RegionDemand{{ID: 2, Queries: 1000}}})
+			core.ReportDemand(1, &hotspot.Demand{Member: servers[to].Addr(), Regions: []hotspot.RegionDemand{{ID: 2, Queries: 1000}}}, false)
 		}
 		require.Eventually(t, func() bool { return servers[from].Core() != core }, time.Minute, time.Millisecond)
 		require.Equal(t, to, leaderOf(t, servers))

@@ -210,7 +210,7 @@ func (s *Server) enter(ctx context.Context) (*leaderTerm, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.service = &Service{clusterID: id, members: s.announcedMembers, etcd: s.client}
+	s.service = &Service{clusterID: id, addr: s.o.AdvertiseAddr, members: s.announcedMembers, etcd: s.client}
 	s.meta = &metaService{clusterID: id, etcd: s.client}
 	// etcd shows the process's registry at /metrics of the port that it serves. Several clusters may share a process.
 	labels := prometheus.Labels{"cluster_id": strconv.FormatUint(id, 10)}

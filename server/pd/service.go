@@ -23,6 +23,7 @@ import (
 type Service struct {
 	pdpb.UnimplementedPDServer
 	clusterID uint64
+	addr      string // of this member
 	members   func() members
 	etcd      clientv3.KV
 	lead      atomic.Pointer[leaderTerm] // nil: this member does not lead
@@ -165,7 +166,7 @@ func (s *Service) StoreHeartbeat(ctx context.Context, req *pdpb.StoreHeartbeatRe
 	}
 	resp, err := lead.StoreHeartbeat(req.Stats)
 	if err == nil && demand != nil {
-		lead.ReportDemand(req.Stats.StoreId, demand)
+		lead.ReportDemand(req.Stats.StoreId, demand, demand.Member == s.addr)
 	}
 	if err != nil {
 		resp = &pdpb.StoreHeartbeatResponse{}

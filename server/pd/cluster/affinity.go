@@ -13,15 +13,20 @@ import (
 // A region gets an affinity when one node has sent hotspot.DominantShare of its requests in affinityReports reports in a row. It
 // keeps it down to keepShare, and through pauses of affinityTTL. A region that serves mostly scans or loads has none, since their
 // work is worth spreading.
+//
+// A region that several nodes write together with other regions gets a shared affinity, to the hub. Its transactions then commit in
+// one phase.
 type Affinities struct {
 	nodes   map[uint64]*nodeDemand // by store
 	regions map[uint64]affinity
+	hub     uint64
 }
 
 type affinity struct {
 	store   uint64
 	expires time.Time
 	minor   int // consecutive reports in which the node had less than keepShare
+	shared  bool
 }
 
 // nodeDemand holds the moving averages of one node's reports.
@@ -37,7 +42,8 @@ type nodeDemand struct {
 
 type regionDemand struct {
 	hotspot.Flow
-	dominant int // consecutive reports in which the node had the dominant share
+	dominant int     // consecutive reports in which the node had the dominant share
+	commits  float64 // that span several regions, per second
 }
 
 const (
@@ -51,6 +57,10 @@ const (
 	// smallRequestBytes: for those, a remote call would cost it more than serving them does.
 	overloadedCPU, relievedCPU = 0.9, 0.7
 	smallRequestBytes          = 2 << 10
+
+	// A region gets a shared affinity if it has sharedCommitsMin commits a second that span regions, and these are at least
+	// sharedCommitShare of its requests.
+	sharedCommitsMin, sharedCommitShare = 5, 0.02
 
 	// A node is dominant in the cluster after dominantReports reports in a row with at least dominantQueries requests a second.
 	dominantReports, dominantQueries = 3, 100
@@ -79,12 +89,15 @@ func (a *Affinities) Drop(region uint64) {
 // Split passes the affinity of a region to the parts that it was split into.
 func (a *Affinities) Split(now time.Time, parts []uint64) {
 	var store uint64
+	var shared bool
 	for _, id := range parts {
-		store = max(store, a.Of(now, id))
+		if own := a.Of(now, id); own > store {
+			store, shared = own, a.regions[id].shared
+		}
 	}
 	for _, id := range parts {
 		if store != 0 {
-			a.regions[id] = affinity{store: store, expires: now.Add(inheritedTTL)}
+			a.regions[id] = affinity{store: store, expires: now.Add(inheritedTTL), shared: shared}
 		}
 	}
 }
@@ -97,6 +110,14 @@ func (a *Affinities) Dominant(now time.Time) (store uint64, member string) {
 		}
 	}
 	return 0, ""
+}
+
+// SetHub names the node that leads the regions with a shared affinity, or none with 0.
+func (a *Affinities) SetHub(store uint64) {
+	if a.hub != store {
+		a.hub = store
+		maps.DeleteFunc(a.regions, func(_ uint64, r affinity) bool { return r.shared })
+	}
 }
 
 // Report records the demand of a node. loads adds the requests of clients other than nodes.
@@ -112,9 +133,12 @@ func (a *Affinities) Report(now time.Time, store uint64, d *hotspot.Demand, load
 	for id, own := range n.regions {
 		own.dominant = streak(own.dominant, own.Queries >= hotspot.DominantShare*a.total(id, loads).Queries)
 		n.regions[id] = own
-		if own.dominant >= affinityReports && a.regions[id].store != store {
+		if r := a.regions[id]; own.dominant >= affinityReports && (r.store != store || r.shared) {
 			a.regions[id] = affinity{store: store}
 		}
+	}
+	if store == a.hub {
+		a.gather(now, loads)
 	}
 	for id, r := range a.regions {
 		if r.store == store {
@@ -122,6 +146,23 @@ func (a *Affinities) Report(now time.Time, store uint64, d *hotspot.Demand, load
 		}
 	}
 	a.rank(n, loads)
+}
+
+// gather gives or renews the shared affinities.
+func (a *Affinities) gather(now time.Time, loads *Loads) {
+	commits, claimed := map[uint64]float64{}, map[uint64]bool{}
+	for _, n := range a.nodes {
+		for id, own := range n.regions {
+			commits[id] += own.commits
+			claimed[id] = claimed[id] || own.dominant > 0
+		}
+	}
+	for id, rate := range commits {
+		if r, has := a.regions[id]; (r.shared || !has && !claimed[id]) &&
+			rate >= max(sharedCommitsMin, sharedCommitShare*a.total(id, loads).Queries) {
+			a.regions[id] = affinity{store: a.hub, expires: now.Add(affinityTTL), shared: true}
+		}
+	}
 }
 
 func streak(n int, continues bool) int {
@@ -144,7 +185,7 @@ func (n *nodeDemand) update(now time.Time, d *hotspot.Demand) {
 		if known {
 			flow = own.Add(own.Flow, -part).Add(flow, part)
 		}
-		n.regions[r.ID] = regionDemand{flow, own.dominant}
+		n.regions[r.ID] = regionDemand{flow, own.dominant, float64(r.Commits)}
 		n.queries += flow.Queries
 	}
 }
@@ -164,11 +205,12 @@ func (a *Affinities) total(region uint64, loads *Loads) (sum hotspot.Flow) {
 // nodes report the end of a workload at different times.
 func (a *Affinities) review(now time.Time, region uint64, n *nodeDemand, loads *Loads) {
 	r, total := a.regions[region], a.total(region, loads)
-	own, used := n.regions[region]
-	if used {
-		r.expires = now.Add(affinityTTL)
+	if own, used := n.regions[region]; !r.shared {
+		if used {
+			r.expires = now.Add(affinityTTL)
+		}
+		r.minor = streak(r.minor, own.Queries < keepShare*total.Queries)
 	}
-	r.minor = streak(r.minor, own.Queries < keepShare*total.Queries)
 	if r.minor >= affinityReports || total.IsBulk() || n.overloaded && total.Bytes > smallRequestBytes*total.Queries {
 		delete(a.regions, region)
 	} else {
