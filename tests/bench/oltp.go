@@ -28,6 +28,7 @@ type oltpOptions struct {
 	connections []int
 	rounds      int
 	spread      bool   // clients connect to all nodes
+	split       bool   // the tables have at least 16 regions
 	galera      string // path of the wsrep provider
 }
 
@@ -41,6 +42,8 @@ func (o *oltpOptions) register(fs *flag.FlagSet) {
 	fs.StringVar(&o.galera, "galera", "/usr/lib/galera/libgalera_smm.so", "Galera's library, for -oltp -topology production")
 	fs.IntVar(&o.rounds, "rounds", 1, "alternating runs of each workload of -oltp, whose medians count")
 	fs.BoolVar(&o.spread, "spread", false, "with -oltp -topology nodes, connect to all nodes of Scree and Galera")
+	fs.BoolVar(&o.split, "split", false,
+		"with -oltp, split sysbench's tables into 17 regions, and TPC-C's into one for each table and warehouse")
 	listVar(fs, &o.rows, "rows", []int{20_000, 100_000, 500_000}, "rows in each of sysbench's four tables")
 	listVar(fs, &o.warehouses, "warehouses", []int{1, 2, 10}, "warehouses of TPC-C; of -mixed, -ch and -soak the first counts")
 	listVar(fs, &o.connections, "connections", []int{1, 8, 64}, "connections of the runs of -oltp")
@@ -81,6 +84,8 @@ type suite struct {
 	names   []string
 	prepare func(ctx context.Context, o *options, s server, size int) error
 	run     func(ctx context.Context, o *options, s server, size, connections int, name string) (result, error)
+	// splits returns the statements that divide the tables into regions.
+	splits func(size int) []string
 	// check verifies the consistency of the data after a run. It is nil if the suite has no such check.
 	check func(ctx context.Context, o *options, s server, size int) error
 }
@@ -215,6 +220,13 @@ func (l *suite) measure(ctx context.Context, o *options, w io.Writer, servers []
 		}
 		log.Printf("%s: tables with %d %s loaded in %.1f s", s.name(), size, l.size, time.Since(begin).Seconds())
 	}
+	if o.oltp.split {
+		for _, statement := range l.splits(size) {
+			if err := execute(ctx, servers[0], statement); err != nil {
+				return err
+			}
+		}
+	}
 	for _, name := range l.names {
 		if err := l.warmUp(ctx, o, servers[0], name, size); err != nil {
 			return fmt.Errorf("warm-up of %s: %w", name, err)
@@ -238,7 +250,7 @@ const followTime = 40 * time.Second
 
 // warmUp runs a workload on nodes until their leaders have followed it. The alternating runs are too short for that.
 func (l *suite) warmUp(ctx context.Context, o *options, s server, name string, size int) error {
-	if o.topology != nodes || o.oltp.spread {
+	if o.topology != nodes {
 		return nil
 	}
 	long, connections := *o, slices.Max(o.oltp.connections)

@@ -10,7 +10,7 @@ import (
 
 // sysbench is the suite of OLTP scripts that come with Debian's sysbench package.
 var sysbench = suite{
-	size: "rows", unit: "tx/s", prepare: prepareSysbench, run: runSysbench,
+	size: "rows", unit: "tx/s", prepare: prepareSysbench, run: runSysbench, splits: splitSysbench,
 	names: []string{"oltp_point_select", "oltp_read_only", "oltp_read_write", "oltp_update_index", "oltp_write_only",
 		"oltp_insert"},
 }
@@ -27,6 +27,13 @@ func prepareSysbench(ctx context.Context, _ *options, s server, rows int) error 
 	_, err := command(ctx, runMax+time.Duration(rows)*time.Millisecond, "sysbench",
 		sysbenchArgs(s, rows, 1, "oltp_read_write", "prepare")...)
 	return err
+}
+
+func splitSysbench(rows int) (statements []string) {
+	for table := range 4 {
+		statements = append(statements, fmt.Sprintf("SPLIT TABLE oltp.sbtest%d BETWEEN (0) AND (%d) REGIONS 5", table+1, rows))
+	}
+	return statements
 }
 
 var sysbenchResult = regexp.MustCompile(`transactions: +([0-9]+) +\(([0-9.]+) per sec`)

@@ -19,7 +19,7 @@ import (
 
 // tpcc is the TPC-C suite, run by go-tpc.
 var tpcc = suite{size: "warehouses", unit: "new orders/s", prepare: prepareTPCC, run: runTPCC, check: checkTPCC,
-	names: []string{"tpcc", tpccSerializable}}
+	splits: splitTPCC, names: []string{"tpcc", tpccSerializable}}
 
 // tpccSerializable is the workload that runs TPC-C at the isolation level SERIALIZABLE.
 const tpccSerializable = "serializable"
@@ -61,6 +61,15 @@ func prepareTPCC(ctx context.Context, o *options, s server, warehouses int) erro
 		}
 	}
 	return nil
+}
+
+func splitTPCC(warehouses int) (statements []string) {
+	for _, table := range []string{"warehouse", "district", "customer", "new_order", "orders", "order_line", "stock"} {
+		for w := range warehouses {
+			statements = append(statements, fmt.Sprintf("SPLIT TABLE oltp.%s BY (%d)", table, w+1))
+		}
+	}
+	return append(statements, "SPLIT TABLE oltp.item BY (1), (50000)")
 }
 
 const newOrderFigures = ` NEW_ORDER - .*Count: ([0-9]+), TPM: ([0-9.]+), ` +
