@@ -24,12 +24,16 @@ type Weather struct {
 // SetWeather changes how bad the network is.
 func (c *Cluster) SetWeather(w Weather) { c.net.weather = w }
 
+// DropMessages loses the messages for which drop returns true, or none if it is nil. Snapshots are not affected.
+func (c *Cluster) DropMessages(drop func(*raft_serverpb.RaftMessage) bool) { c.net.drop = drop }
+
 // network carries messages between machines, as bytes. What a step sends is sorted by receiver and region before chance
 // decides about it: the order of regions among each other is the one thing that a step may leave open.
 type network struct {
 	c       *Cluster
 	weather Weather
 	cut     map[link]bool
+	drop    func(*raft_serverpb.RaftMessage) bool // may be nil
 	outbox  []parcel
 	backlog map[link]time.Duration // when a stalled machine will have read what has come over a link
 }
@@ -63,7 +67,9 @@ func (p *port) Bind(raftstore.Receiver) {}
 
 // Send implements raftstore.Transport.
 func (p *port) Send(msg *raft_serverpb.RaftMessage) {
-	p.put(msg, parcel{kind: kindOf(msg)})
+	if p.n.drop == nil || !p.n.drop(msg) {
+		p.put(msg, parcel{kind: kindOf(msg)})
+	}
 }
 
 func kindOf(msg *raft_serverpb.RaftMessage) string {
