@@ -40,10 +40,12 @@ func (t *topology) Set(text string) error {
 }
 
 const (
-	productionStores = 3
-	pdPort           = 2379
-	storeStatusPort  = 20180
-	nodeStep         = 2 // between the port offsets of nodes, whose placement drivers have two adjacent ports
+	productionStores  = 3
+	pdPort            = 2379
+	storePort         = 20160
+	gatewayStatusPort = 10080
+	storeStatusPort   = 20180
+	nodeStep          = 2 // between the port offsets of nodes, whose placement drivers have two adjacent ports
 	// serverZone has daylight saving time, so that TIMESTAMP values need a real conversion.
 	serverZone = "Europe/Berlin"
 )
@@ -89,10 +91,15 @@ func deploymentIn(o *options, t topology, dir string, storeArgs ...string) (*dep
 		d.process = member("playground", "Scree", offset, append([]string{noWait}, storeArgs...)...)
 	case nodes:
 		// The clients' node does not found the cluster, so the leaders have to follow them.
-		join := fmt.Sprintf("--join=%s,%s,%s", d.address(pdPort), d.address(pdPort+nodeStep), d.address(pdPort+2*nodeStep))
+		host, first := o.oltp.peerHost(), offset+pdPort
+		join := fmt.Sprintf("--join=%[1]s:%[2]d,%[1]s:%[3]d,%[1]s:%[4]d", host, first, first+nodeStep, first+2*nodeStep)
 		for i, name := range []string{"node1", "node2", "Scree"} {
-			d.process = member("node", name, offset+i*nodeStep, append([]string{noWait, join, "--labels=host=" + name}, storeArgs...)...)
-			d.mysql = mysqlPort + offset + i*nodeStep
+			own, flags := offset+i*nodeStep, []string{noWait, join, "--labels=host=" + name, "--advertise-host=" + host}
+			d.process = member("node", name, own, append(flags, storeArgs...)...)
+			d.mysql = mysqlPort + own
+			if err := o.oltp.proxy(own+pdPort, own+pdPort+1, own+storePort, own+storeStatusPort, own+gatewayStatusPort); err != nil {
+				return nil, err
+			}
 			d.gateways = append(d.gateways, d.process)
 		}
 		d.gateways = d.gateways[:productionStores-1]

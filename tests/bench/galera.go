@@ -20,8 +20,9 @@ const (
 // galera is a throwaway MariaDB Galera cluster. As a server it is the first node, which receives all statements.
 type galera struct {
 	*process
-	nodes []*process
-	dirs  []string
+	nodes            []*process
+	dirs             []string
+	replicationPorts []int
 }
 
 // newGalera prepares a cluster under parent, or returns nil if MariaDB or Galera is not installed. Every node syncs each commit.
@@ -33,11 +34,13 @@ func newGalera(o *options, parent string) *galera {
 	for i := range ports {
 		ports[i] = o.mariadbPortAt(i)
 	}
-	for i := range addresses {
-		addresses[i] = fmt.Sprintf("127.0.0.1:%d", ports[i*galeraPorts+1])
-	}
 	g := new(galera)
-	for i, address := range addresses {
+	for i := range addresses {
+		addresses[i] = fmt.Sprintf("%s:%d", o.oltp.peerHost(), ports[i*galeraPorts+1])
+		g.replicationPorts = append(g.replicationPorts, ports[i*galeraPorts+1])
+	}
+	for i, port := range g.replicationPorts {
+		address := fmt.Sprint("127.0.0.1:", port)
 		dir := filepath.Join(parent, fmt.Sprintf("galera%d", i+1))
 		node := newMariaDB(o.mariadbd, dir, ports[i*galeraPorts])
 		if node == nil {
@@ -48,7 +51,7 @@ func newGalera(o *options, parent string) *galera {
 			"--wsrep-on=ON", "--wsrep-provider="+o.oltp.galera, "--wsrep-slave-threads=4", "--wsrep-sst-method=skip",
 			"--wsrep-auto-increment-control=OFF", // sysbench expects consecutive IDs
 			"--wsrep-node-name="+filepath.Base(dir), "--wsrep-node-address="+address,
-			"--wsrep-cluster-address=gcomm://"+strings.Join(addresses, ","),
+			"--wsrep-cluster-address=gcomm://"+strings.Join(slices.Concat(addresses[:i], addresses[i+1:]), ","),
 			fmt.Sprintf("--wsrep-provider-options=gmcast.listen_addr=tcp://%s;ist.recv_addr=127.0.0.1:%d",
 				address, ports[i*galeraPorts+2]))
 		g.nodes, g.dirs = append(g.nodes, node), append(g.dirs, dir)

@@ -88,6 +88,9 @@ func main() {
 	if o.topology == nodes && !o.oltp.enabled && o.bulkRows == 0 {
 		log.Fatal("-topology nodes needs -oltp or -bulk")
 	}
+	if o.oltp.delay > 0 && (o.topology != nodes || !o.oltp.enabled) {
+		log.Fatal("-delay needs -oltp -topology nodes")
+	}
 	if err := run(context.Background(), &o); err != nil {
 		log.Fatal(err)
 	}

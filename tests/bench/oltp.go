@@ -27,9 +27,10 @@ type oltpOptions struct {
 	only        string // a regular expression for the names of workloads
 	connections []int
 	rounds      int
-	spread      bool   // clients connect to all nodes
-	split       bool   // the tables have at least 16 regions
-	galera      string // path of the wsrep provider
+	spread      bool          // clients connect to all nodes
+	split       bool          // the tables have at least 16 regions
+	delay       time.Duration // of a round trip between nodes
+	galera      string        // path of the wsrep provider
 }
 
 func (o *oltpOptions) register(fs *flag.FlagSet) {
@@ -44,6 +45,7 @@ func (o *oltpOptions) register(fs *flag.FlagSet) {
 	fs.BoolVar(&o.spread, "spread", false, "with -oltp -topology nodes, connect to all nodes of Scree and Galera")
 	fs.BoolVar(&o.split, "split", false,
 		"with -oltp, split sysbench's tables into 17 regions, and TPC-C's into one for each table and warehouse")
+	fs.DurationVar(&o.delay, "delay", 0, "with -oltp -topology nodes, the time added to a round trip between nodes")
 	listVar(fs, &o.rows, "rows", []int{20_000, 100_000, 500_000}, "rows in each of sysbench's four tables")
 	listVar(fs, &o.warehouses, "warehouses", []int{1, 2, 10}, "warehouses of TPC-C; of -mixed, -ch and -soak the first counts")
 	listVar(fs, &o.connections, "connections", []int{1, 8, 64}, "connections of the runs of -oltp")
@@ -176,6 +178,9 @@ func measureReplicatedOLTP(ctx context.Context, o *options, w io.Writer, dir str
 		servers[0] = cluster.replicated
 	}
 	if peer := newGalera(o, dir); peer != nil {
+		if err := o.oltp.proxy(peer.replicationPorts...); err != nil {
+			return err
+		}
 		servers = append(servers, peer)
 	} else {
 		log.Printf("Galera is left out, as there is no program %q or no library %q", o.mariadbd, o.oltp.galera)
