@@ -14,9 +14,15 @@ type Piggyback struct {
 	Follower uint64
 	// Regions are those for Barrier, ascending.
 	Regions []uint64
+	// Validate lets the store commit a two-phase prewrite in one phase, at a new timestamp, if it finds Reads unchanged up to that.
+	// The request must have all keys of its transaction.
+	Validate bool
+	Reads    []ReadRange
 
 	// The store sets the rest.
 
+	// NewTS is set for Validate. It returns a new timestamp, or 0. It stays in the store.
+	NewTS func(context.Context) uint64
 	// TS is a timestamp from after the request has run, which belongs to the client. It is 0 if the store has none.
 	TS uint64
 	// Barrier is at TS. It is nil without TS or without Regions.
@@ -24,6 +30,12 @@ type Piggyback struct {
 	// Synced, unless empty, means that the write is durable only at the leader so far. The response holds once the Follower has
 	// acknowledged these entries; see ReplicatedStore.
 	Synced []LogPosition
+}
+
+// ReadRange is the user keys [Start, End) as a transaction has read them at TS. An empty End is no bound.
+type ReadRange struct {
+	Start, End []byte
+	TS         uint64
 }
 
 type piggybackKey struct{}

@@ -121,6 +121,7 @@ const (
 	LocalReads
 	FollowerAcknowledgement
 	MultiRegionCommit
+	OnePhaseValidation
 	NativeLock
 )
 
@@ -221,6 +222,7 @@ var ruleNames = [...]string{
 	LocalReads:                  "local_reads",
 	FollowerAcknowledgement:     "follower_acknowledgement",
 	MultiRegionCommit:           "multi_region_commit",
+	OnePhaseValidation:          "one_phase_validation",
 	NativeLock:                  "native_lock",
 }
 

@@ -57,4 +57,5 @@ var (
 	ReadBarriers            = since(6, "reads of a node's own replicas")
 	FollowerAcknowledgement = since(6, "commits acknowledged by followers")
 	AtomicWrites            = since(6, "one-phase commits across replicated regions")
+	OnePhaseValidation      = since(6, "one-phase commits of SERIALIZABLE transactions")
 )

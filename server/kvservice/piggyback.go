@@ -38,6 +38,9 @@ func (s *Service) prewriteWithTimestamps(
 		req = new(*req)
 		req.MinCommitTs = max(req.MinCommitTs, floor+1)
 	}
+	if p.Validate && s.localTS(ctx) != 0 {
+		p.NewTS = s.localTS
+	}
 	resp, err := call[kvrpcpb.PrewriteResponse](ctx, s, req)
 	if p.TS = s.localTS(ctx); p.TS != 0 && len(p.Regions) > 0 {
 		p.Barrier = new(s.d.Txn.ReadBarrier(p.TS, p.Regions))

@@ -22,6 +22,9 @@ type TxnOptions struct {
 	// MultiRegionCommit lets a transaction commit in one phase if its regions have the same leader store and replica stores. Regions
 	// with a single replica do so without it.
 	MultiRegionCommit bool
+	// OnePhaseValidation lets a transaction with shared locks or serializable reads commit in one phase, if the store beside the
+	// leading placement driver leads all that it has read and written.
+	OnePhaseValidation bool
 	// NativeLocks lets LockRead of a single key try LocalStore.LockAndRead before it builds a request.
 	NativeLocks bool
 	// DeferSnapshot lets the transaction begin without a request, if PiggybackTimestamps has left an unused timestamp. It then has
@@ -47,6 +50,7 @@ func (c *Client) BeginWith(ctx context.Context, o TxnOptions) (*Txn, error) {
 	o.FollowerAcknowledgement = o.FollowerAcknowledgement && c.opts.LocalStore.ID != 0 &&
 		c.features.Active(feature.FollowerAcknowledgement)
 	o.MultiRegionCommit = o.MultiRegionCommit && c.features.Active(feature.AtomicWrites)
+	o.OnePhaseValidation = o.OnePhaseValidation && c.features.Active(feature.OnePhaseValidation)
 	o.NativeLocks = o.NativeLocks && c.opts.LocalStore.ID != 0
 	t := &Txn{c: c, opts: o, first: Snapshot{c: c}}
 	var start issuedTS

@@ -27,7 +27,7 @@ import (
 //
 // Invariants, which checkOutcome asserts:
 //   - The commit timestamp exceeds startTS, and the floor if a store has chosen it.
-//   - A transaction that validates reads or references takes two phases.
+//   - A transaction that validates reads or references takes two phases, unless a store has validated it.
 //   - The outcome is undetermined only after a request that could commit has lost its response.
 //   - A transaction that a store has committed in one phase is never reported as failed.
 type committer struct {
@@ -61,6 +61,9 @@ type committer struct {
 	floor uint64
 	// floorKey is set instead of floor if the request with this key is to get it; see chooseFloor.
 	floorKey []byte
+	// storeValidates is like onePC, for a transaction that would take two phases; see storevalidation.go. It changes only while no
+	// request is in flight.
+	storeValidates bool
 
 	// mu guards the rest while requests are in flight.
 	mu    sync.Mutex
@@ -211,7 +214,7 @@ func (cm *committer) checkOutcome(commitTS uint64, err error, undetermined bool)
 		invariants.Failf("transaction %d commits at %d", cm.startTS, commitTS)
 	case err == nil && cm.locks > 0 && chosen && commitTS <= cm.floor:
 		invariants.Failf("transaction %d commits at %d, not above its floor %d", cm.startTS, commitTS, cm.floor)
-	case chosen && cm.validates():
+	case chosen && cm.validates() && !cm.storeValidates:
 		invariants.Failf("transaction %d skips its validation", cm.startTS)
 	case undetermined && !cm.open:
 		invariants.Failf("transaction %d is undetermined, but cannot have committed", cm.startTS)

@@ -29,6 +29,9 @@ func (m memorySource) prewrite(ctx context.Context, cm *committer) error {
 	if err == nil {
 		err = cm.chooseFloor(ctx, batches)
 	}
+	if err == nil {
+		cm.storeValidates, err = cm.mayValidateInStore(ctx, bo, batches)
+	}
 	if err != nil {
 		return err
 	}

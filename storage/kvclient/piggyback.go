@@ -101,6 +101,9 @@ func (cm *committer) chooseFloor(ctx context.Context, batches []itemBatch) error
 func (cm *committer) sendPrewrite(
 	ctx context.Context, st Store, r *Region, req *kvrpcpb.PrewriteRequest,
 ) (*kvrpcpb.PrewriteResponse, error) {
+	if cm.storeValidates {
+		return cm.sendValidating(ctx, st, r, req)
+	}
 	c, chooses := cm.c, req.TryOnePc || req.UseAsyncCommit
 	if invariants.Enabled && chooses && cm.floor == 0 && cm.floorKey == nil {
 		invariants.Failf("transaction %d lets a store choose its commit timestamp without a floor", cm.startTS)
@@ -116,8 +119,15 @@ func (cm *committer) sendPrewrite(
 	if !needsFloor && (!cm.opts.PiggybackTimestamps && !cm.opts.FollowerAcknowledgement || inProcess(st)) {
 		return st.KvPrewrite(ctx, req)
 	}
-	p := &storage.Piggyback{Floor: needsFloor}
-	if cm.opts.FollowerAcknowledgement && req.UseAsyncCommit && !c.followerAcks.active(c.opts.Now) {
+	return cm.sendAcknowledged(ctx, st, r, req, storage.Piggyback{Floor: needsFloor}, req.UseAsyncCommit)
+}
+
+// sendAcknowledged sends a prewrite to another process. If it is small, the local follower may complete its quorum.
+func (cm *committer) sendAcknowledged(
+	ctx context.Context, st Store, r *Region, req *kvrpcpb.PrewriteRequest, base storage.Piggyback, small bool,
+) (*kvrpcpb.PrewriteResponse, error) {
+	c, p := cm.c, new(base)
+	if cm.opts.FollowerAcknowledgement && small && !c.followerAcks.active(c.opts.Now) {
 		p.Follower = c.opts.LocalStore.ID
 	}
 	begin := c.opts.Now()
@@ -126,7 +136,7 @@ func (cm *committer) sendPrewrite(
 		return resp, err
 	}
 	cm.noteLost(req) // the leader responds to the repetition once it knows the outcome
-	return cm.sendPiggybacked(ctx, st, r, req, &storage.Piggyback{Floor: needsFloor})
+	return cm.sendPiggybacked(ctx, st, r, req, new(base))
 }
 
 // sendPiggybacked sends a prewrite with p, and keeps the timestamp of the response for a later transaction.

@@ -111,20 +111,24 @@ func (cm *committer) mayBeWhole(batches []itemBatch) bool {
 	cm.mu.Lock()
 	defer cm.mu.Unlock()
 	first := batches[0].region
-	if !cm.onePC || cm.apart || cm.buf.bytes > wholeBytesMax {
+	if !cm.onePC && !cm.storeValidates || cm.apart || cm.buf.bytes > wholeBytesMax {
 		return false
 	}
 	if len(first.Meta.Peers) > 1 {
 		if !cm.opts.MultiRegionCommit || len(batches) > wholeRegionsMax {
 			return false
 		}
-		if note := cm.c.opts.LocalStore.NoteMultiRegionCommit; note != nil {
-			for _, b := range batches {
-				note(b.region.Meta.Id)
-			}
+		for _, b := range batches {
+			cm.c.noteMultiRegionCommit(b.region)
 		}
 	}
 	return !slices.ContainsFunc(batches, func(b itemBatch) bool { return !b.region.sharesStores(first) })
+}
+
+func (c *Client) noteMultiRegionCommit(r *Region) {
+	if note := c.opts.LocalStore.NoteMultiRegionCommit; note != nil {
+		note(r.Meta.Id)
+	}
 }
 
 // sharesStores reports whether two regions have their leaders on one store, and only voters on the same stores.
@@ -139,7 +143,9 @@ func (r *Region) sharesStores(other *Region) bool {
 func (cm *committer) severalRequests() {
 	cm.mu.Lock()
 	defer cm.mu.Unlock()
-	cm.onePC = false
+	if cm.onePC = false; cm.storeValidates { // later calls must not write it
+		cm.storeValidates = false
+	}
 	if cm.stopBeat == nil && cm.forUpdateTS == 0 {
 		cm.stopBeat = cm.c.keepAliveOnceLocked(cm.startTS, cm.primary, cm.c.opts.Now().Sub(cm.began), cm.life)
 	}
@@ -288,14 +294,16 @@ func (cm *committer) noteLost(req *kvrpcpb.PrewriteRequest) {
 	cm.mu.Lock()
 	defer cm.mu.Unlock()
 	cm.lost = true
-	cm.open = cm.open || req.TryOnePc || req.UseAsyncCommit
+	cm.open = cm.open || req.TryOnePc || req.UseAsyncCommit || cm.storeValidates
 }
 
 // accept takes over what a store answered: one that does not choose a commit ts makes it two phases.
 func (cm *committer) accept(req *kvrpcpb.PrewriteRequest, resp *kvrpcpb.PrewriteResponse) {
 	cm.mu.Lock()
 	defer cm.mu.Unlock()
-	cm.onePCTS = resp.OnePcCommitTs
+	if cm.onePCTS = resp.OnePcCommitTs; cm.onePCTS != 0 && cm.storeValidates {
+		cm.c.metrics.storeValidations.Inc()
+	}
 	cm.minCommitTS = max(cm.minCommitTS, resp.MinCommitTs)
 	checksOnly := true
 	for _, m := range req.Mutations {

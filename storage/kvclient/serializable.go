@@ -18,7 +18,8 @@ import (
 //
 //   - It tracks the keys and ranges that it reads. A key that it has locked needs no validation.
 //   - Its read timestamp advances (ReadNewest) only if all reads are unchanged up to the new one, so it never sees a phantom.
-//   - Commit prewrites, takes the commit timestamp, and checks that no other transaction has changed the reads up to it.
+//   - Commit prewrites, takes the commit timestamp, and checks that no other transaction has changed the reads up to it. A
+//     store may do all that in one request; see storevalidation.go.
 //
 // Validation is a snapshot read of changes. It meets the locks of all transactions that may still commit at or below its timestamp,
 // and makes later ones commit above it. So it needs no state in the stores, and holds against writers of any kind, through splits

@@ -79,7 +79,7 @@ func (p *prewrite) releaseEarly(c *command) {
 	}
 	for i := range p.keys {
 		k := &p.keys[i]
-		if k.own == nil || k.own.Shared || k.Op == kvrpcpb.Op_Lock { // Op_Lock does not carry the key's value
+		if k.own == nil || k.own.Shared || k.passed() { // a mere lock does not carry the key's value
 			continue
 		}
 		at := slices.IndexFunc(c.changes, func(ch memoryChange) bool { return bytes.Equal(ch.key, k.encoded) })

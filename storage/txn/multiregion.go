@@ -119,11 +119,17 @@ func (w *multiRegionCommit) build(ctx context.Context) (writes []storage.RegionW
 	if cleared, err := p.cleared(); !cleared {
 		return nil, err
 	}
-	if p.heldAsync || p.heldPlain || slices.ContainsFunc(p.keys, prewriteKey.shares) || !p.publish(first, true) {
+	if p.heldAsync || p.heldPlain || !p.validates && slices.ContainsFunc(p.keys, prewriteKey.shares) || !p.publish(first, true) {
 		return nil, storage.ErrApart
 	}
+	commitTS := first.guard.lock.MinCommitTS
+	if p.validates {
+		if commitTS, err = w.m.validate(ctx, p, first.guard); err != nil {
+			return nil, err
+		}
+	}
 	for _, part := range w.parts {
-		p.commitAtOnce(part.c, part.keys, first.guard.lock.MinCommitTS)
+		p.commitAtOnce(part.c, part.keys, commitTS)
 		part.c.setOrder()
 		if len(part.c.mods) > 0 {
 			writes = append(writes, storage.RegionWrite{At: part.c.at, Mods: part.c.mods, WriteOptions: part.c.opts})

@@ -46,6 +46,7 @@ type prewrite struct {
 	released [][]byte // user keys whose locks others have got before the write was applied
 
 	piggyback *storage.Piggyback // may be nil
+	validates bool               // the commit timestamp is to come from Manager.validate
 
 	userKeys [][]byte // those of keys
 	// Room for a single key.
@@ -103,7 +104,11 @@ func (m *Manager) prewrite(ctx context.Context, req *kvrpcpb.PrewriteRequest, ge
 	if err == nil && p.reads() {
 		m.conc.UpdateMaxTS(req.StartVersion)
 	}
-	if err == nil && m.spansRegions(p) {
+	if err == nil && m.asksValidation(p) {
+		p.validates, p.req = true, new(*req)
+		p.req.TryOnePc = true
+	}
+	if err == nil && (p.validates || m.spansRegions(p)) {
 		if err = m.commitMultiRegion(ctx, p); errors.Is(err, storage.ErrApart) {
 			p, err = m.newPrewrite(ctx, req, generation) // for its region alone, which will say what the client is to do
 		} else {
@@ -155,7 +160,7 @@ func (p *prewrite) heir() uint64 {
 func (p *prewrite) tellWaiting(m *Manager) {
 	switch {
 	case p.committedTS > 0:
-	case p.onePCTS > 0 && p.pessimistic():
+	case p.onePCTS > 0 && (p.pessimistic() || p.validates): // an optimistic transaction can hold shared locks
 		m.wake(p.stillHeld())
 	case p.onePCTS == 0 && m.waits.waiting.Load() > 0:
 		for i := range p.keys {
@@ -256,7 +261,7 @@ func (p *prewrite) checkAll(c *command, keys []prewriteKey) error {
 	for i := range keys {
 		k := &keys[i]
 		err := p.check(c, k)
-		if err == nil && k.Op == kvrpcpb.Op_Lock && p.req.TryOnePc {
+		if err == nil && (k.Op == kvrpcpb.Op_Lock || k.shares()) && p.req.TryOnePc {
 			k.lastChangeTS, k.lastChangeVersions, err = c.lastChange(k.encoded, mvcc.TSMax)
 		}
 		if err == nil && p.deltaMin > 0 {

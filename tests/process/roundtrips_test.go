@@ -47,7 +47,7 @@ func TestRoundTrips(t *testing.T) {
 	}
 	for _, db := range r.sessions {
 		mustExec(t, db, "SET scree_disabled_optimizations = 'piggybacked_timestamps,local_reads,follower_acknowledgement,"+
-			"multi_region_commit,native_lock'")
+			"multi_region_commit,one_phase_validation,native_lock'")
 	}
 	before := c.optimizationUses()
 	for range nodes {
@@ -58,7 +58,7 @@ func TestRoundTrips(t *testing.T) {
 
 // optimizationUses returns the counters of optimizationUse, summed over the nodes.
 func (c *nodeCluster) optimizationUses() []float64 {
-	sums := make([]float64, 7)
+	sums := make([]float64, 8)
 	for node := range 3 {
 		resp, err := http.Get("http://" + c.addr(10080, node) + "/metrics")
 		require.NoError(c.t, err)
@@ -101,6 +101,11 @@ func (r *alternation) round() {
 		r.change(b, "UPDATE t SET "+updates[(i+r.id)%3]+" id = ?")
 		r.expect(a, 0)
 	}
+
+	mustExec(t, b, "BEGIN", "SELECT v FROM t WHERE id = 0 FOR SHARE")
+	r.change(b, "UPDATE t SET v = 4 WHERE id = ?")
+	mustExec(t, b, "COMMIT")
+	r.expect(a, 4)
 
 	after("UPDATE t SET v = 5 WHERE id = ?")
 	mustExec(t, b, "BEGIN", "UPDATE t SET v = v + 1 WHERE id = 0", "SET @began = @@tidb_current_ts")

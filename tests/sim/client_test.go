@@ -205,6 +205,8 @@ func (r *remote) KvScan(ctx context.Context, q *kvrpcpb.ScanRequest) (*kvrpcpb.S
 func (r *remote) KvPrewrite(ctx context.Context, q *kvrpcpb.PrewriteRequest) (*kvrpcpb.PrewriteResponse, error) {
 	if p := storage.PiggybackOf(ctx); p != nil && r.cl.c.omitted == commitFloor {
 		p.Floor = false
+	} else if p != nil && r.cl.c.omitted == storeValidation {
+		p.Reads = nil
 	}
 	return call(r, ctx, "prewrite", q, (*kvservice.Service).KvPrewrite)
 }

@@ -35,6 +35,7 @@ const (
 	followerSync    safetyCondition = "a commit waits for the follower"
 	readValidation  safetyCondition = "a speculative read is validated"
 	atomicParts     safetyCondition = "a part of a commit waits for the other parts"
+	storeValidation safetyCondition = "a store validates the reads"
 )
 
 // TestNodesNeedEachSafetyCondition shows that the checker of TestNodes fails when a condition is removed. Each search begins at a
@@ -46,11 +47,15 @@ func TestNodesNeedEachSafetyCondition(t *testing.T) {
 	const searched = 40
 	for condition, start := range map[safetyCondition]uint64{
 		barrierMaxTS: 1, barrierPending: 1, barrierPosition: 1, commitFloor: 1, followerSync: 7, readValidation: 2, atomicParts: 6,
+		storeValidation: 1,
 	} {
 		t.Run(string(condition), func(t *testing.T) {
 			run := runNodes
-			if condition == atomicParts {
+			switch condition {
+			case atomicParts:
 				run = runMultiRegion
+			case storeValidation:
+				run = runValidatingStores
 			}
 			var found *listappend.Anomaly
 			for n := start; n < start+searched && found == nil; n++ {
@@ -140,7 +145,7 @@ func anyOptions(rng *rand.Rand, pessimistic bool) kvclient.TxnOptions {
 	on := func() bool { return rng.IntN(4) > 0 }
 	return kvclient.TxnOptions{
 		Pessimistic: pessimistic, PiggybackTimestamps: on(), LocalReads: on(), FollowerAcknowledgement: on(), DeferSnapshot: on(),
-		NativeLocks: on(), MultiRegionCommit: on(),
+		NativeLocks: on(), MultiRegionCommit: on(), OnePhaseValidation: on(),
 	}
 }
 

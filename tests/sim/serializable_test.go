@@ -40,9 +40,32 @@ func runSets(w *raftsim.World, serializable bool) error {
 	if err != nil {
 		return err
 	}
+	return runSetsOn(c, serializable, func() {})
+}
+
+// TestValidatingStores is TestSerializable on three nodes whose leaders gather, so that stores validate many transactions.
+func TestValidatingStores(t *testing.T) {
+	eachOfSeeds(t, max(*seeds/8, 1), func(w *raftsim.World) error { return runValidatingStores(w, "") })
+}
+
+func runValidatingStores(w *raftsim.World, omitted safetyCondition) error {
+	c, err := newCluster(w, size{machines: 3, joined: 3, replicas: 3, regions: 6, omitted: omitted})
+	if err != nil {
+		return err
+	}
+	w.Every(func() time.Duration { return time.Second }, func() {
+		if led := c.Led(); len(led) > 0 {
+			hub, _ := c.Leader(led[0].Region.Id)
+			c.moveOracle(nil, hub.ID)
+		}
+	})
+	return runSetsOn(c, true, c.GatherLeaders(time.Second))
+}
+
+func runSetsOn(c *cluster, serializable bool, calm func()) error {
 	sets := &setWorkload{workload: newWorkload(c), serializable: serializable}
 	sets.transact = sets.run
-	if err := sets.runChaos(func() {}, func() error { return nil }); err != nil {
+	if err := sets.runChaos(calm, func() error { return nil }); err != nil {
 		return err
 	}
 	if sets.dependent == 0 {

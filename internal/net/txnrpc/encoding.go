@@ -11,7 +11,7 @@ import (
 // The messages. Numbers are uvarints, and a list or a key begins with its length.
 //
 //	envelope          length of the header (4 bytes, big-endian), header, TiKV's message
-//	request header    floor, early locks, follower, list of regions
+//	request header    floor, early locks, follower, list of regions, validate, list of (start, end, timestamp)
 //	response header   timestamp, list of synced positions, whether a barrier follows, barrier
 //	barrier request   timestamp, number of new timestamps, list of regions
 //	barrier response  list of new timestamps, barrier
@@ -103,12 +103,19 @@ func decodeResponse(m blob) (*storage.BarrierResponse, error) {
 func encodeRequestHeader(p *storage.Piggyback, earlyLocks bool) (m blob) {
 	m.add(flag(p.Floor), flag(earlyLocks), p.Follower, uint64(len(p.Regions)))
 	m.add(p.Regions...)
+	m.add(flag(p.Validate), uint64(len(p.Reads)))
+	for _, r := range p.Reads {
+		m.addKey(r.Start)
+		m.addKey(r.End)
+		m.add(r.TS)
+	}
 	return m
 }
 
 func decodeRequestHeader(m blob) (p *storage.Piggyback, earlyLocks bool, err error) {
 	d, p := decoder{rest: m}, new(storage.Piggyback)
 	p.Floor, earlyLocks, p.Follower, p.Regions = d.flag(), d.flag(), d.number(), list(&d, d.number)
+	p.Validate, p.Reads = d.flag(), list(&d, d.readRange)
 	return p, earlyLocks, d.end()
 }
 
@@ -137,6 +144,11 @@ func flag(set bool) uint64 {
 	return 0
 }
 
+func (m *blob) addKey(key []byte) {
+	m.add(uint64(len(key)))
+	*m = append(*m, key...)
+}
+
 func (m *blob) addPositions(positions []storage.LogPosition) {
 	m.add(uint64(len(positions)))
 	for _, p := range positions {
@@ -151,8 +163,7 @@ func (m *blob) addBarrier(b *storage.ReadBarrier) {
 	for _, w := range b.Pending {
 		m.add(flag(w.Range), uint64(len(w.Keys)))
 		for _, key := range w.Keys {
-			m.add(uint64(len(key)))
-			*m = append(*m, key...)
+			m.addKey(key)
 		}
 	}
 }
@@ -197,6 +208,10 @@ func (d *decoder) flag() bool { return d.upTo(1) == 1 }
 
 func (d *decoder) position() storage.LogPosition {
 	return storage.LogPosition{Region: d.number(), Version: d.number(), Term: d.number(), Index: d.number()}
+}
+
+func (d *decoder) readRange() storage.ReadRange {
+	return storage.ReadRange{Start: d.key(), End: d.key(), TS: d.number()}
 }
 
 // barrier returns one whose keys alias the message.

@@ -190,6 +190,7 @@ func (s *State) clientOptions(mode Mode, mayDefer bool) kvclient.TxnOptions {
 		DeferSnapshot:           mayDefer && !disabled.Has(optimization.DeferredSnapshot),
 		FollowerAcknowledgement: !disabled.Has(optimization.FollowerAcknowledgement),
 		MultiRegionCommit:       !disabled.Has(optimization.MultiRegionCommit),
+		OnePhaseValidation:      !disabled.Has(optimization.OnePhaseValidation),
 		NativeLocks:             !disabled.Has(optimization.NativeLock),
 	}
 }

@@ -1,0 +1,57 @@
+package kvclient
+
+import (
+	"context"
+
+	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+
+	"github.com/scree-db/scree/storage"
+)
+
+// A transaction with reads to validate or with shared locks takes two phases, unless one store leads all that it has read and
+// written, and has the timestamps (TxnOptions.OnePhaseValidation). Its prewrite is the same in both cases. A store that does not
+// commit it treats it as the first of two phases, so nothing here affects correctness.
+
+// storeReadsMax bounds the reads that a store is asked to validate.
+const storeReadsMax = 256
+
+// mayValidateInStore reports whether the leader of the first batch is likely to commit the transaction in one phase.
+func (cm *committer) mayValidateInStore(ctx context.Context, bo *Backoff, batches []itemBatch) (bool, error) {
+	if cm.onePC || !cm.opts.OnePhaseValidation || len(cm.references) > 0 || len(cm.reads) > storeReadsMax ||
+		cm.buf.bytes > wholeBytesMax || cm.locks == 0 {
+		return false, nil
+	}
+	c, first := cm.c, batches[0].region
+	store := first.Leader.GetStoreId()
+	likely, noted := store == c.opts.LocalStore.ID || c.oracle.leads(first), uint64(0)
+	for _, read := range cm.reads {
+		r, err := c.regions.locateFirst(ctx, bo, read.KeyRange)
+		if err != nil {
+			return false, err
+		}
+		if likely = likely && r.Leader.GetStoreId() == store; r.Meta.Id != noted {
+			noted = r.Meta.Id
+			c.noteMultiRegionCommit(r)
+		}
+	}
+	if !likely { // or else mayBeWhole notes them
+		for _, b := range batches {
+			c.noteMultiRegionCommit(b.region)
+		}
+	}
+	return likely, nil
+}
+
+// sendValidating makes one attempt of a prewrite that the store may validate and commit.
+func (cm *committer) sendValidating(
+	ctx context.Context, st Store, r *Region, req *kvrpcpb.PrewriteRequest,
+) (*kvrpcpb.PrewriteResponse, error) {
+	p := storage.Piggyback{Validate: true, Reads: make([]storage.ReadRange, len(cm.reads))}
+	for i, read := range cm.reads {
+		p.Reads[i] = storage.ReadRange{Start: read.Start, End: read.End, TS: read.ts}
+	}
+	if inProcess(st) {
+		return st.KvPrewrite(storage.WithPiggyback(ctx, &p), req)
+	}
+	return cm.sendAcknowledged(ctx, st, r, req, p, cm.keys <= asyncKeysMax)
+}
