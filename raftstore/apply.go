@@ -90,6 +90,8 @@ func (l *applyLoop) applyEntry(
 	}
 	epoch := a.current.RegionEpoch
 	switch {
+	case h.kind >= kindEnd:
+		return h, nil, nil, fmt.Errorf("%w: kind %d", errBadCommand, h.kind)
 	case h.kind == kindDecision:
 		return h, nil, nil, nil
 	case h.kind == kindPart && aborted.contains(e.Index):

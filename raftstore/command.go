@@ -141,6 +141,10 @@ func seal(payload []byte, count int, seq uint64) {
 	binary.BigEndian.PutUint64(payload[22:], seq)
 }
 
+// setConfVer completes the epoch in a header. Earlier builds check it before the kind, so without it they would reject a write of
+// an unknown kind and go on, instead of stopping.
+func setConfVer(payload []byte, confVer uint64) { binary.BigEndian.PutUint64(payload[14:], confVer) }
+
 // writeBytes is the length of the payload of mods.
 func writeBytes(mods []storage.Modify) int {
 	n := headerBytes

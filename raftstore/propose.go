@@ -229,6 +229,9 @@ func (p *peer) proposeEntry(group []*proposal) {
 	}
 	p.seq++
 	seal(payload, len(group), p.seq)
+	if first.kind == kindPart {
+		setConfVer(payload, p.region.Load().RegionEpoch.ConfVer)
+	}
 	for i, pr := range group {
 		pr.payload = nil // raft has it now
 		pr.term, pr.seq = p.term, p.seq+uint64(i)

@@ -37,6 +37,9 @@ type Options struct {
 
 // Cluster is machines on a network. It belongs to the goroutine of its World.
 type Cluster struct {
+	// BeforeAtomicWrites simulates a cluster version without replicated atomic writes.
+	BeforeAtomicWrites bool
+
 	w        *World
 	o        Options
 	net      *network
@@ -194,7 +197,7 @@ func (m *Machine) open(first *metapb.Region) (err error) {
 		d = m.c.o.Deps(m)
 	}
 	m.Log = raftlog.New(m.log)
-	d.Data, d.Log, d.AtomicWrites = m.Data, m.Log, func() bool { return true }
+	d.Data, d.Log, d.AtomicWrites = m.Data, m.Log, func() bool { return !m.c.BeforeAtomicWrites }
 	d.Transport, d.Clock, d.Tasks, d.Logger = &port{m.c.net, m, m.life}, m.clock, m.Tasks, quiet
 	cfg := m.c.o.Raft
 	cfg.StoreID = m.ID

@@ -45,11 +45,7 @@ func withPartners(t *testing.T, f func(*raftsim.Cluster, *raftsim.World, *partne
 			}
 			return p.rightIsCut && m.ToPeer.StoreId == p.behind.ID
 		})
-		part := func(region *metapb.Region, key string) storage.RegionWrite {
-			put := storage.Modify{Op: storage.OpPut, CF: storage.CFRaw, Key: []byte(key), Value: []byte{1}}
-			return storage.RegionWrite{At: storage.Region{ID: region.Id}, Mods: []storage.Modify{put}}
-		}
-		outcome, err := p.leader.Raft.SubmitWhole([]storage.RegionWrite{part(p.left, "a"), part(p.right, "z")})
+		outcome, err := p.submit()
 		if err == nil {
 			err = w.Run("the write", time.Second, func() bool { return len(outcome) > 0 })
 		}
@@ -57,6 +53,25 @@ func withPartners(t *testing.T, f func(*raftsim.Cluster, *raftsim.World, *partne
 			return err
 		}
 		return errors.Join(<-outcome, f(c, w, p))
+	})
+}
+
+func (p *partners) submit() (outcome <-chan error, err error) {
+	part := func(region *metapb.Region, key string) storage.RegionWrite {
+		put := storage.Modify{Op: storage.OpPut, CF: storage.CFRaw, Key: []byte(key), Value: []byte{1}}
+		return storage.RegionWrite{At: storage.Region{ID: region.Id}, Mods: []storage.Modify{put}}
+	}
+	return p.leader.Raft.SubmitWhole([]storage.RegionWrite{part(p.left, "a"), part(p.right, "z")})
+}
+
+// No part reaches a log before the cluster version allows it, whatever clients ask for.
+func TestAtomicWritesNeedTheClusterVersion(t *testing.T) {
+	withPartners(t, func(c *raftsim.Cluster, _ *raftsim.World, p *partners) error {
+		c.BeforeAtomicWrites = true
+		if _, err := p.submit(); !errors.Is(err, storage.ErrApart) {
+			return errors.Join(errors.New("the write is not refused"), err)
+		}
+		return nil
 	})
 }
 
