@@ -182,9 +182,9 @@ bench: release tools bin/bench ## the benchmarks of docs/reference/performance.m
 	-$(MAKE) tpcds && bin/bench -analytics -set tpcds -scale 1 -runs 3
 	bin/bench -analytics -set tpch -scale 1 -runs 3 -topology production
 	bin/bench $(OLTP)
-	bin/bench $(OLTP) -topology nodes
-	bin/bench $(OLTP) -topology nodes -spread -connections 8
-	bin/bench $(OLTP) -topology nodes -workloads serializable -connections 8
+	bin/bench $(OLTP) -topology nodes -spread -split -workloads 'point_select|read_only|write_only|tpcc|serializable'
+	bin/bench $(OLTP) -topology nodes -spread -split -delay 1ms -workloads 'write_only|tpcc' -connections 8
+	bin/bench $(OLTP) -topology nodes -spread -workloads write_only
 	bin/bench $(OLTP) -topology production
 	bin/bench -beyond-memory 2000000
 	bin/bench -oltp -log-bin -workloads 'write_only|insert' -rows 20000 -connections 8 -time 5s -rounds 3
