@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/storage"
@@ -148,4 +150,43 @@ func TestAtomicWriteRequiresOneWriteLoop(t *testing.T) {
 	splitInThree(t, m)
 	require.ErrorIs(t, m.putAtomic("", "1"), storage.ErrApart)
 	require.Equal(t, []string{"", "", ""}, m.values(""))
+}
+
+// Concurrent atomic writes to replicated regions reach all replicas. Unlike the simulation, this has real goroutines for the race
+// detector.
+func TestReplicatedAtomicWrites(t *testing.T) {
+	c := replicated(t, raftstore.Config{})
+	c.eventually("a split", func() bool {
+		if m := c.leader(1); m != nil && m.store.Locate(mce("a")).GetId() == 1 {
+			_, err := m.store.SplitRegion(t.Context(), storage.Region{ID: 1}, [][]byte{mce("h"), mce("p")})
+			t.Log("split:", err)
+		}
+		return c.led() == len(atomicKeys) && c.live[1].store.Locate(mce("a")).GetId() != 1
+	})
+	const hubID = 1
+	hub := c.live[hubID]
+	gather := func() {
+		for _, key := range atomicKeys {
+			if m, r := c.regionOf(string(mce(key))); m != nil && m != hub {
+				to := r.Peers[slices.IndexFunc(r.Peers, func(p *metapb.Peer) bool { return p.StoreId == hubID })]
+				m.store.Operator(&pdpb.RegionHeartbeatResponse{RegionId: r.Id, TransferLeader: &pdpb.TransferLeader{Peer: to}})
+			}
+		}
+	}
+	const writers, writes = 4, 20
+	for n := range writes {
+		c.eventually("a round of writes", func() bool {
+			gather()
+			var round errgroup.Group
+			for w := range writers {
+				round.Go(func() error { return hub.putAtomic(fmt.Sprint(w), fmt.Sprint(n)) })
+			}
+			return round.Wait() == nil
+		})
+	}
+	for _, key := range atomicKeys {
+		for w := range writers {
+			c.peersAgree(hub.store.Locate(mce(key)).Id, string(mce(fmt.Sprint(key, w))), fmt.Sprint(writes-1))
+		}
+	}
 }

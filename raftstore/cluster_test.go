@@ -181,7 +181,9 @@ func newCluster(t testing.TB, stores int, cfg raftstore.Config) *cluster {
 func (c *cluster) start(id uint64) {
 	cfg := c.cfg
 	cfg.StoreID = id
-	m := boot(c.t, c.fs[id], cfg, raftstore.Deps{Transport: c.net.port(id), Placement: c.pd, Guard: c.guards[id], Observer: c.watch})
+	m := boot(c.t, c.fs[id], cfg, raftstore.Deps{
+		Transport: c.net.port(id), Placement: c.pd, Guard: c.guards[id], Observer: c.watch, AtomicWrites: func() bool { return true },
+	})
 	if id == 1 && !c.bootstrapped {
 		c.bootstrapped = true
 		require.NoError(c.t, m.store.Bootstrap(firstRegion()))
