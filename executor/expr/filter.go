@@ -106,6 +106,10 @@ func (c condition) cost() int {
 		if isColumn(n.arg) {
 			return 0
 		}
+	case *inNode: // such as the keys of a runtime filter
+		if c.sel != nil && evalType(n.nums[0].typ()) == etInt {
+			return 1
+		}
 	case *compareNode:
 		if col, _, _ := n.sides(); c.sel != nil && col != nil && n.kindOfArgs() != column.Bytes {
 			return 0

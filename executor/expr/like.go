@@ -183,16 +183,8 @@ func compileLike(pattern []byte, escape int64, c *chars) stringTest {
 	for _, p := range parts {
 		plain = plain && p.any == nil
 	}
-	if classes := newASCIILike(parts, c); !plain && classes != nil {
-		return func(s []byte) bool {
-			if isASCII(s) {
-				return classes.match(s)
-			}
-			return matchParts(s, parts, c)
-		}
-	}
 	if !plain {
-		return func(s []byte) bool { return matchParts(s, parts, c) }
+		return compileWildcards(parts, c)
 	}
 	first, last := parts[0].text, parts[len(parts)-1].text
 	if len(parts) == 1 {
@@ -213,6 +205,29 @@ func compileLike(pattern []byte, escape int64, c *chars) stringTest {
 		return func(s []byte) bool { return bytes.Contains(s, middle[0]) }
 	}
 	return func(s []byte) bool { return matchPlain(s, first, middle, last) }
+}
+
+// compileWildcards returns the test for a pattern that has a '_', or whose characters are not compared by their bytes. In the first
+// case, a search for the pattern's longest literal text rejects most strings.
+func compileWildcards(parts []likePart, c *chars) stringTest {
+	var literal []byte
+	for _, p := range parts {
+		for text := range bytes.SplitSeq(p.text, []byte("_")) {
+			if c.exact && len(text) > len(literal) {
+				literal = text
+			}
+		}
+	}
+	classes := newASCIILike(parts, c)
+	return func(s []byte) bool {
+		switch {
+		case len(literal) > 0 && !bytes.Contains(s, literal):
+			return false
+		case classes != nil && isASCII(s):
+			return classes.match(s)
+		}
+		return matchParts(s, parts, c)
+	}
 }
 
 func matchPlain(s, first []byte, middle [][]byte, last []byte) bool {
