@@ -38,10 +38,12 @@ func (r *run) spill(dir *spill.Dir) (err error) {
 			continue
 		}
 		b := column.Batch{Rows: keys.Len()}
-		b.Cols = append(b.Cols, keys.Detach(), values.Detach())
+		b.Cols = append(b.Cols, keys.Array(), values.Array())
 		if err := w.Write(b); err != nil {
 			return errors.Join(err, w.Abort())
 		}
+		keys.Reset()
+		values.Reset()
 		size = 0
 	}
 	r.file, err = w.Finish()

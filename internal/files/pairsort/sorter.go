@@ -14,7 +14,6 @@ package pairsort
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"slices"
@@ -195,6 +194,9 @@ func (r *run) bytes() int64 { return int64(len(r.data) + refBytes*len(r.refs)) }
 
 func (r *run) add(key, value []byte, unique bool) {
 	at := ref{at: uint32(len(r.data))}
+	if size := len(key) + len(value) + 2*binary.MaxVarintLen32; cap(r.data)-len(r.data) < size {
+		r.data = slices.Grow(r.data, size+len(r.data)) // append would grow a large slice by only a quarter
+	}
 	r.data = binary.AppendUvarint(r.data, uint64(len(key)))
 	r.data = append(r.data, key...)
 	flag := uint64(0)
@@ -256,12 +258,43 @@ func (r *run) sortRefs() {
 	for i := range r.refs {
 		r.refs[i].abbrev = abbreviate(r.key(r.refs[i]), offsets)
 	}
-	slices.SortFunc(r.refs, func(a, b ref) int {
-		if a.abbrev != b.abbrev || whole {
-			return cmp.Compare(a.abbrev, b.abbrev)
+	r.refs = radixSort(r.refs, len(offsets))
+	for from, to := 0, 0; from < len(r.refs) && !whole; from = to {
+		for to < len(r.refs) && r.refs[to].abbrev == r.refs[from].abbrev {
+			to++
 		}
-		return bytes.Compare(r.key(a)[r.common:], r.key(b)[r.common:])
-	})
+		if to-from > 1 {
+			slices.SortFunc(r.refs[from:to], func(a, b ref) int { return bytes.Compare(r.key(a)[r.common:], r.key(b)[r.common:]) })
+		}
+	}
+}
+
+// scratchRefs pools the second buffer of radixSort.
+var scratchRefs = sync.Pool{New: func() any { return new([]ref) }}
+
+// radixSort sorts refs by their abbreviated keys, which have the given number of bytes. The result replaces refs.
+func radixSort(refs []ref, digits int) []ref {
+	scratch := scratchRefs.Get().(*[]ref)
+	defer scratchRefs.Put(scratch)
+	other := slices.Grow((*scratch)[:0], len(refs))[:len(refs)]
+	for shift := 0; shift < 8*digits; shift += 8 {
+		var next [256]int
+		for _, at := range refs {
+			next[byte(at.abbrev>>shift)]++
+		}
+		start := 0
+		for digit, count := range next {
+			next[digit], start = start, start+count
+		}
+		for _, at := range refs {
+			digit := byte(at.abbrev >> shift)
+			other[next[digit]] = at
+			next[digit]++
+		}
+		refs, other = other, refs
+	}
+	*scratch = other
+	return refs
 }
 
 // abbrevBytes is the length of an abbreviated key. Its bytes are chosen from the first comparedMax bytes after the common prefix.
