@@ -116,12 +116,9 @@ func (r *dagRun) initParallelScan(ctx context.Context) {
 	r.sink = &sink
 }
 
-// shareBlocks moves the scan's blocks to the queue of the parallel scan, if there is one and the blocks are numerous enough.
+// shareBlocks moves the scan's blocks to the queue of the parallel scan, if there is one and the blocks are numerous enough. Either
+// way their order is then final, and they are read ahead.
 func (s *columnScan) shareBlocks() {
-	c := s.run.crew
-	if c == nil {
-		return
-	}
 	var rows []piece
 	var blocks []*columnar.Block
 	for _, p := range s.pieces {
@@ -131,13 +128,17 @@ func (s *columnScan) shareBlocks() {
 			blocks = append(blocks, p.block)
 		}
 	}
-	if len(blocks) >= c.workerThreshold() {
-		s.top.sort(blocks)
-		s.pieces = rows
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.blocks = blocks
+	c := s.run.crew
+	if c == nil || len(blocks) < c.workerThreshold() {
+		columnar.ReadAhead(blocks)
+		return
 	}
+	s.top.sort(blocks)
+	columnar.ReadAhead(blocks)
+	s.pieces = rows
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.blocks = blocks
 }
 
 // refill moves the next morsel, if any, from the queue to the scan.
