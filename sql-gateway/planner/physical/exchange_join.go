@@ -158,6 +158,11 @@ func (d *distributor) shuffleJoin(j *Join, by *RangeKey, left, right shuffled) *
 	s.build = func() *Reader {
 		optimization.ExchangeJoin.Applied()
 		l, r := d.exchange(left.from, left.want, left.keys, by), d.exchange(right.from, right.want, right.keys, by)
+		if f := j.impliedFilter; f != nil && d.Enabled(optimization.ExchangeRuntimeFilter) {
+			d.addFilter(l.Reader, f) // the cost does not rely on it: a broadcast join is the safer choice if it passes more rows
+			j.Filters = append(j.Filters, f)
+			reduce(l, l.Reader.Scan, j.impliedShare)
+		}
 		return d.newStage(j.over(l, r), l)
 	}
 	return s

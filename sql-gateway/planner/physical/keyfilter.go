@@ -52,9 +52,6 @@ func (pl *Planner) filterKeys(j *Join, n *logical.Join) {
 			continue
 		}
 		for _, at := range filterPlaces(filtered, targets[i].Col) {
-			if j.broadcast && len(keys) == 1 && Node(at.reader) == filtered && len(at.reader.Joins()) == 0 { // the join itself comes next
-				continue
-			}
 			share := pl.passing(at.reader, at.column, key.Col, small)
 			if pl.ValuesOf([]*scalar.Column{at.column}) > 0 {
 				share = math.Min(share, joined)
@@ -63,6 +60,10 @@ func (pl *Planner) filterKeys(j *Join, n *logical.Join) {
 				continue
 			}
 			f := &KeyFilter{join: j, Key: key, Column: at.column}
+			if j.broadcast && len(keys) == 1 && Node(at.reader) == filtered && len(at.reader.Joins()) == 0 {
+				j.impliedFilter, j.impliedShare = f, share // the join itself comes next
+				continue
+			}
 			pl.addFilter(at.reader, f)
 			if at.beside == nil {
 				at.beside = filtered

@@ -118,6 +118,10 @@ type (
 		Gathered Node
 		// broadcast: an operator of a reader's pushed plan, with the right side as its build side, see broadcastOp.
 		broadcast bool
+		// impliedFilter is a runtime filter that a broadcast join does not need, because it directly follows the scan. A shuffle join
+		// does. impliedShare is its selectivity.
+		impliedFilter *KeyFilter
+		impliedShare  float64
 	}
 )
 
