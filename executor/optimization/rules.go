@@ -31,6 +31,7 @@ const (
 	// Joins.
 
 	JoinReorder
+	JoinSampling
 	OuterJoinSimplification
 	OuterToAntiJoin
 	SemiToInnerJoin
@@ -148,6 +149,7 @@ var ruleNames = [...]string{
 	EarlyProjection:             "early_projection",
 	FunctionInlining:            "function_inlining",
 	JoinReorder:                 "join_reorder",
+	JoinSampling:                "join_sampling",
 	OuterJoinSimplification:     "outer_join_simplification",
 	OuterToAntiJoin:             "outer_to_anti_join",
 	SemiToInnerJoin:             "semi_to_inner_join",

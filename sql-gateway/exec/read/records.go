@@ -115,23 +115,19 @@ func (r *Reader) recordGetter(ctx context.Context, t *schema.Table, alone bool) 
 }
 
 // SampleRecords reads columns of the given records for the planner; see bind.Context.
-func (r *Reader) SampleRecords(t *schema.Table, keys [][]byte, columns []int) ([]column.Batch, error) {
+func (r *Reader) SampleRecords(t *schema.Table, keys [][]byte, columns []int) (column.Batch, error) {
 	of := &Records{Table: t, Columns: make([]row.Column, len(columns))}
 	for i, off := range columns {
 		of.Columns[i] = record.Column(t, off)
 	}
 	from, err := r.recordGetter(r.Context, t, len(keys) == 1)
 	if err != nil {
-		return nil, err
+		return column.Batch{}, err
 	}
 	if txn, ok := from.(*kvclient.Txn); ok && txn.Serializable() { // no result depends on the rows, so it need not validate them
 		from = r.Client.Snapshot(txn.ReadTS())
 	}
-	b, err := r.decode(of, record.Read(r.Context, from, keys, false), false)
-	if err != nil || b.Rows == 0 {
-		return nil, err
-	}
-	return []column.Batch{b}, nil
+	return r.decode(of, record.Read(r.Context, from, keys, false), false)
 }
 
 // CountKeys counts the keys in ranges at the latest version and those that the transaction has written, up to limit, for the

@@ -119,3 +119,13 @@ func (h *Histogram) Rows() float64 {
 	}
 	return sum
 }
+
+// Collision estimates the probability that two random rows have the same value.
+func (h *Histogram) Collision() float64 {
+	rows, pairs := h.Rows(), 0.0
+	for i := range h.Buckets {
+		b := &h.Buckets[i]
+		pairs += b.Rows * b.Rows / math.Max(b.Distinct, 1)
+	}
+	return pairs / math.Max(rows*rows, 1)
+}

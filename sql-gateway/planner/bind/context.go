@@ -71,7 +71,7 @@ type Context struct {
 // RecordSampler reads records for the planner, which looks at some before it orders a large join.
 type RecordSampler interface {
 	// SampleRecords reads columns of records by their keys.
-	SampleRecords(t *schema.Table, keys [][]byte, columns []int) ([]column.Batch, error)
+	SampleRecords(t *schema.Table, keys [][]byte, columns []int) (column.Batch, error)
 }
 
 // KeyCounter counts keys where statistics cannot know how many there are.

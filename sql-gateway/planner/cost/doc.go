@@ -21,7 +21,8 @@
 // # Joins and aggregations
 //
 // A join whose equalities cover a unique key is estimated as a foreign-key join (unique.go). Other equi-joins and aggregations are
-// estimated from NDVs (estimate.go), which propagation.go carries through projections and unions.
+// estimated from NDVs (estimate.go), which propagation.go carries through projections and unions. Package rewrite corrects the
+// estimates of inner joins by sampling them (join_sampling.go).
 //
 // # Costs
 //

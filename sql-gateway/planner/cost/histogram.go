@@ -38,6 +38,16 @@ func (est *Estimator) histogramOf(col *scalar.Column) *columnValues {
 	return w
 }
 
+// Skew returns how many more rows have the value of a random row of col than a random one of its values. It is 1 for a uniform or
+// unknown column.
+func (est *Estimator) Skew(col *scalar.Column) float64 {
+	v := est.histogramOf(col)
+	if v == nil {
+		return 1
+	}
+	return math.Max(v.Collision()*v.Distinct, 1)
+}
+
 // PrefixShare returns a lower bound on the fraction of the rows that an index of the first n characters of col cannot tell from
 // the values and patterns of r.
 func (est *Estimator) PrefixShare(col *scalar.Column, n int, r keyrange.Restriction) (share float64) {

@@ -12,7 +12,8 @@
 //
 //	pass                  rules
 //	decorrelation         decorrelation, json_table_unnesting
-//	predicate pushdown    the predicate rules, join_reorder, the outer and semi join rules, subquery_unnesting, window_top_n
+//	predicate pushdown    the predicate rules, join_reorder, join_sampling, the outer and semi join rules, subquery_unnesting,
+//	                      window_top_n
 //	column pruning        column_pruning, group_key_elimination
 //	projection merge      projection_merge, late_projection, group_key_deferral
 //	aggregation rewrites  the rules that aggregation_rules.go applies, such as eager_aggregation

@@ -29,7 +29,7 @@ type joinGroup struct {
 	classes  []*eqClass
 	memberOf []uint64       // by leaf, the set of those of the first 64 classes that have a column of it
 	floating []*scalar.Expr // conditions without columns of the group, or volatile ones: they stay on top
-	related  []correlation  // of leaves whose conditions have to do with each other
+	synopses *joinSynopses  // nil: no join was sampled
 }
 
 const (
@@ -60,7 +60,10 @@ func (r *Rewriter) orderJoins(n *logical.Join, preds []*scalar.Expr) (logical.No
 	}
 	g.all = r.Joined(math.Inf(1), g.est...)
 	g.domains()
-	if err := g.sampleCorrelations(); err != nil {
+	for _, s := range g.leafSets() {
+		g.memberOf = append(g.memberOf, s.classes)
+	}
+	if err := g.sampleJoins(); err != nil {
 		return nil, err
 	}
 	return logical.NewSelect(g.solve(), g.floating), nil
@@ -76,10 +79,12 @@ type joinSet struct {
 	neighbors   uint64 // the leaves that share a class with one of them
 	rows        float64
 	cost        float64
+	hasProduct  bool    // one of its joins has no condition
+	factor      float64 // joinSynopses.setFactor, which rows includes
 }
 
 func (g *joinGroup) leafSet(i int) *joinSet {
-	s := &joinSet{node: g.leaves[i], mask: 1 << i, rows: g.est[i].Rows, cost: g.est[i].Rows}
+	s := &joinSet{node: g.leaves[i], mask: 1 << i, rows: g.est[i].Rows, cost: g.est[i].Rows, factor: 1}
 	if scan, ok := g.leaves[i].(*logical.Scan); ok {
 		s.cost = g.b.ScanCost(scan)
 	}
@@ -91,13 +96,17 @@ func (g *joinGroup) leafSet(i int) *joinSet {
 	return s
 }
 
-// solve joins all leaves: connected parts first, then those with each other.
-func (g *joinGroup) solve() logical.Node {
+func (g *joinGroup) leafSets() []*joinSet {
 	sets := make([]*joinSet, len(g.leaves))
 	for i := range g.leaves {
 		sets[i] = g.leafSet(i)
-		g.memberOf = append(g.memberOf, sets[i].classes)
 	}
+	return sets
+}
+
+// solve joins all leaves: connected parts first, then those with each other.
+func (g *joinGroup) solve() logical.Node {
+	sets := g.leafSets()
 	if led := g.applyLeadingHint(sets); led != nil {
 		return g.tree(g.greedy(led))
 	}
@@ -131,12 +140,24 @@ func (g *joinGroup) dynamic(leaves []*joinSet) *joinSet {
 }
 
 func (g *joinGroup) improve(best **joinSet, l, r *joinSet, cross bool) {
-	if l == nil || r == nil || !cross && !g.connected(l, r) {
+	if l == nil || r == nil || *best != nil && leastCost(l, r) >= (*best).cost || !cross && !g.connected(l, r) {
 		return
 	}
 	if s := g.cheapest(l, r); *best == nil || s.cost < (*best).cost {
 		*best = s
 	}
+}
+
+// leastCost is a lower bound on the cost of joining two sets. It rules out most pairs before their join is estimated.
+func leastCost(l, r *joinSet) float64 {
+	least := l.cost + r.cost + cost.HashJoinCost(max(l.rows, r.rows), min(l.rows, r.rows), 0)
+	if l.node != nil {
+		least = min(least, r.cost+cost.LookupJoinCost(r.rows, 0, 1))
+	}
+	if r.node != nil {
+		least = min(least, l.cost+cost.LookupJoinCost(l.rows, 0, 1))
+	}
+	return least
 }
 
 // greedy joins the pair with the fewest rows until one set is left. Each pair is looked at once.
@@ -190,7 +211,9 @@ func (g *joinGroup) cheapest(l, r *joinSet) *joinSet {
 	}
 	conds := g.conditions(l.mask, r.mask)
 	s := &joinSet{mask: l.mask | r.mask, classes: l.classes | r.classes, neighbors: l.neighbors | r.neighbors}
-	s.rows = math.Max(l.rows*r.rows*g.share(l, r, conds)*g.correlationFactor(l.mask, r.mask), 1)
+	s.hasProduct = l.hasProduct || r.hasProduct || len(conds) == 0
+	s.factor = g.synopses.setFactor(s.mask)
+	s.rows = math.Max(l.rows*r.rows*g.share(l, r, conds)*s.factor/(l.factor*r.factor), 1)
 	s.cost = l.cost + r.cost + cost.HashJoinCost(l.rows, r.rows, s.rows)
 	if len(conds) == 0 {
 		s.cost += cost.ProductCost(s.rows)
@@ -228,8 +251,13 @@ func (g *joinGroup) share(l, r *joinSet, conds []*scalar.Expr) float64 {
 	for parts := len(conds); parts > 0; parts-- {
 		for rest := l.mask | r.mask; rest != 0 && len(used) < len(conds); rest &= rest - 1 {
 			i := bits.TrailingZeros64(rest)
+			closesCycle := len(used) > 0 && !l.hasProduct && !r.hasProduct
 			if u := g.uniqueLeaf(i, parts, l, r); u.rows > 0 && g.bothSides(u.classes, conds, used) {
-				share /= g.referred(i, u, l.mask|r.mask)
+				records := g.referred(i, u, l.mask|r.mask)
+				if closesCycle && g.synopses.isSkewed() { // a backoff, as for predicates
+					records = math.Sqrt(records)
+				}
+				share /= records
 				repeated |= g.repeated(i, u, l.mask|r.mask)
 			}
 		}

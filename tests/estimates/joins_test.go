@@ -1,0 +1,61 @@
+package estimates
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/testcluster"
+)
+
+// TestSkewedJoins checks the estimates of joins whose foreign keys are skewed, and whose predicates are correlated across tables. A
+// few movies have most of the roles, and these movies are of one genre and one studio.
+func TestSkewedJoins(t *testing.T) {
+	t.Parallel()
+	db := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: math.MaxInt64}).DB
+	for _, ddl := range []string{
+		`CREATE TABLE genre (id INT PRIMARY KEY, name VARCHAR(20))`,
+		`CREATE TABLE studio (id INT PRIMARY KEY, name VARCHAR(20))`,
+		`CREATE TABLE movie (id INT PRIMARY KEY, genre INT, studio INT, title VARCHAR(20))`,
+		`CREATE TABLE part (id INT PRIMARY KEY, movie INT, language INT)`,
+	} {
+		run(t, db, ddl)
+	}
+	const names, movies, blockbusters, parts = 100, 5000, 20, 20_000
+	random := rand.New(rand.NewPCG(1, 1))
+	var name, movie, part []string
+	for i := range names {
+		name = append(name, fmt.Sprintf("(%d,'name %d')", i, i))
+	}
+	for i := range movies {
+		genre, studio := 1+random.IntN(names-1), 1+random.IntN(names-1)
+		if i < blockbusters {
+			genre, studio = 0, 0
+		}
+		movie = append(movie, fmt.Sprintf("(%d,%d,%d,'title %d')", i, genre, studio, i))
+	}
+	for i := range parts {
+		of := random.IntN([]int{blockbusters, movies}[i%2])
+		part = append(part, fmt.Sprintf("(%d,%d,%d)", i, of, of*names/movies))
+	}
+	fill(t, db, map[string][]string{"genre": name, "studio": name, "movie": movie, "part": part})
+	const joined = "part p JOIN movie m ON m.id = p.movie"
+	for _, from := range []string{
+		joined + " WHERE m.title = 'title 7'",
+		joined + " JOIN genre g ON g.id = m.genre WHERE g.name = 'name 0'",
+		joined + " JOIN genre g ON g.id = m.genre JOIN studio s ON s.id = m.studio WHERE g.name = 'name 0' AND s.name = 'name 0'",
+		joined + " JOIN studio s ON s.id = p.language WHERE s.name = 'name 0' AND m.genre = 0",
+	} {
+		lastJoin := func(hint string) node {
+			plan := explain(t, db, "SELECT "+hint+" p.id FROM "+from)
+			return plan[slices.IndexFunc(plan, func(n node) bool { return strings.Contains(n.id, "Join") })]
+		}
+		require.LessOrEqual(t, lastJoin("").qError(), 3.0, from)
+		require.Greater(t, lastJoin("/*+ SET_VAR(scree_disabled_optimizations = 'join_sampling') */").qError(), 30.0, from)
+	}
+}
