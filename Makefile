@@ -18,6 +18,7 @@ STATEMENTS ?= 700
 ROWS     ?= 50000
 STORES   ?= 1000
 REGIONS  ?= 1000000
+DEBIAN    ?= http://deb.debian.org/debian
 TPCDS_KIT ?= https://github.com/gregrahn/tpcds-kit
 # Code that is older than the linters, which the first release has, is left as it is.
 LINTED_SINCE = $(firstword $(shell cat tests/process/testdata/releases))
@@ -54,7 +55,7 @@ NOINLINE  = $(addprefix github.com/scree-db/scree/,cmd internal/tpch internal/fi
 check dev lint api test test-short: export CHECKFLAGS = $(foreach p,$(NOINLINE),'-gcflags=$(p)/...=-dwarf=false -l')
 
 .DEFAULT_GOAL := help
-.PHONY: help build release package image run dev fmt reference lint api test test-short releases kills node-tasks sim sim-txn differential contexts histories copies scale-pd explore race race-core pebble-invariants mysql check bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds
+.PHONY: help build release package image run dev fmt reference lint api test test-short releases kills node-tasks sim sim-txn differential contexts histories copies scale-pd explore race race-core pebble-invariants mysql check bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds debian
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -180,7 +181,8 @@ bench: release tools bin/bench ## the benchmarks of docs/reference/performance.m
 	-$(MAKE) duckdb
 	for set in tpch ssb hits h2o events reports; do bin/bench -analytics -set $$set -scale 1 -runs 3 || exit 1; done
 	-$(MAKE) tpcds && bin/bench -analytics -set tpcds -scale 1 -runs 3
-	bin/bench -analytics -set tpch -scale 1 -runs 3 -topology production
+	-$(MAKE) debian && bin/bench -analytics -set debian -runs 3
+	for topology in nodes production; do bin/bench -analytics -set tpch -scale 1 -runs 3 -topology $$topology || exit 1; done
 	bin/bench $(OLTP)
 	bin/bench $(OLTP) -topology nodes -spread -split -workloads 'point_select|read_only|write_only|tpcc|serializable'
 	bin/bench $(OLTP) -topology nodes -spread -split -delay 1ms -workloads 'write_only|tpcc' -connections 8
@@ -232,6 +234,10 @@ duckdb: ## build bin/duckdb, which `make bench` compares with (needs a C compile
 tpcds: ## fetch and build the generators of TPC-DS, which `make bench` runs (needs git, a C compiler and yacc)
 	test -d bin/tpcds-kit || git clone --depth 1 $(TPCDS_KIT) bin/tpcds-kit
 	$(MAKE) -C bin/tpcds-kit/tools dsdgen dsqgen CFLAGS="-O2 -fcommon -w -DLINUX -D_FILE_OFFSET_BITS=64 -D_LARGEFILE_SOURCE"
+
+debian: ## download the package indexes of Debian 12, which `make bench` loads as skewed, correlated tables (70 MB)
+	for index in binary-amd64/Packages source/Sources Contents-amd64 Contents-all; do \
+		curl -fsSL --create-dirs --output-dir bin/debian -O $(DEBIAN)/dists/bookworm/main/$$index.gz || exit 1; done
 
 kernels: ## operators in memory beside the machine's bandwidth and DuckDB (needs a C compiler)
 	cd tools/kernels && CGO_ENABLED=1 $(GO) run .

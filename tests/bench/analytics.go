@@ -21,6 +21,7 @@ import (
 // analyticsOptions are the flags of -analytics and -mixed.
 type analyticsOptions struct {
 	enabled, mixed bool
+	evict          bool   // the restart also empties the page cache of the data
 	scaleOut       string // numbers of stores to compare; empty: none
 	stores         int    // of a production deployment; 0 means productionStores
 	duckdb         string // path of the program built from tools/duckdb
@@ -28,15 +29,19 @@ type analyticsOptions struct {
 	config         string // Scree's configuration file
 	set, queries   string
 	tpcds          string // directory of the TPC-DS kit
+	debian         string // directory of Debian's package indexes
 }
 
 func (o *analyticsOptions) register(fs *flag.FlagSet) {
 	fs.BoolVar(&o.enabled, "analytics", false,
 		"run the queries of -set on Scree and DuckDB in turn, and compare answers, times, CPU and memory")
 	fs.StringVar(&o.set, "set", "tpch", "for -analytics: tpch, reports and heavy (other queries over its tables), tpcds, "+
-		"ssb (Star Schema Benchmark), hits (a wide table of web hits), events (dashboards) or h2o (groupings and joins by random keys)")
+		"ssb (Star Schema Benchmark), hits (a wide table of web hits), events (dashboards), h2o (groupings and joins by random keys) "+
+		"or debian (joins of skewed, correlated data)")
 	fs.StringVar(&o.queries, "queries", "", "for -analytics: a pattern of the names of queries to run; empty: all")
+	fs.BoolVar(&o.evict, "evict", false, "for -analytics: remove the data from the page cache before each query after the restart")
 	fs.StringVar(&o.tpcds, "tpcds", "bin/tpcds-kit", "for -set tpcds: its generators, from `make tpcds`")
+	fs.StringVar(&o.debian, "debian", "bin/debian", "for -set debian: the package indexes, from `make debian`")
 	fs.BoolVar(&o.mixed, "mixed", false, "run the queries of TPC-H while TPC-C runs, "+
 		"and compare the speed of both with that of each alone")
 	fs.StringVar(&o.scaleOut, "scaleout", "", "run TPC-H and large joins and groupings in one process and on clusters with these "+
@@ -78,6 +83,8 @@ type sqlEngine interface {
 	// query runs a query and discards its rows. answer returns them in the format of tpch.Rows.
 	query(ctx context.Context, text string) error
 	answer(ctx context.Context, text string) ([]string, error)
+	// joinEstimate returns the rows that the planner expects of a query's last join.
+	joinEstimate(ctx context.Context, text string) (float64, error)
 }
 
 // engineStats holds the measurements of one engine.
@@ -111,7 +118,7 @@ func measureAnalytics(ctx context.Context, o *options, w io.Writer, dir string) 
 		return err
 	}
 	var scree sqlEngine
-	if o.topology == production {
+	if o.topology != playground {
 		scree, err = newReplicatedEngine(o, s.name, dir)
 	} else {
 		scree, err = newScreeEngine(o, s.name, filepath.Join(dir, "scree"))
@@ -145,7 +152,7 @@ func measureAnalytics(ctx context.Context, o *options, w io.Writer, dir string) 
 	if err := runInterleaved(ctx, o, s, all); err != nil {
 		return err
 	}
-	return errors.Join(reportAnalytics(w, o, s, all), compareResults(ctx, s, all))
+	return errors.Join(reportAnalytics(w, o, s, all), reportEstimates(ctx, w, s, all), compareResults(ctx, s, all))
 }
 
 func (a *engineStats) measureLoad(ctx context.Context, s *querySet, rows func() (rowFiles, error)) error {
@@ -199,7 +206,7 @@ func runInterleaved(ctx context.Context, o *options, s *querySet, all []*engineS
 		}
 	}
 	for _, a := range all {
-		if err := a.runRestarted(ctx, s); err != nil {
+		if err := a.runRestarted(ctx, s, o.analytics.evict); err != nil {
 			return fmt.Errorf("%s after a restart: %w", a.name(), err)
 		}
 	}
@@ -240,8 +247,8 @@ func (a *engineStats) finishUsage() error {
 	return err
 }
 
-// runRestarted restarts the engine, and runs each query once.
-func (a *engineStats) runRestarted(ctx context.Context, s *querySet) (err error) {
+// runRestarted restarts the engine, and runs each query once. With evict, the queries read from the disk.
+func (a *engineStats) runRestarted(ctx context.Context, s *querySet, evict bool) (err error) {
 	if err := a.stop(); err != nil {
 		return err
 	}
@@ -249,6 +256,11 @@ func (a *engineStats) runRestarted(ctx context.Context, s *querySet) (err error)
 		return err
 	}
 	for _, q := range s.queries {
+		if evict {
+			if err := evictData(a.members()); err != nil {
+				return err
+			}
+		}
 		begin := time.Now()
 		if err := a.query(ctx, q.Text); err != nil {
 			return fmt.Errorf("%s: %w", q.Name, err)

@@ -105,6 +105,10 @@ func (s *screeEngine) loadTable(ctx context.Context, table, file string) error {
 		file, name)); err != nil {
 		return fmt.Errorf("load %s: %w", table, err)
 	}
+	analyzed := fmt.Sprintf("SHOW STATS_HEALTHY WHERE Db_name = '%s' AND Table_name = '%s'", s.database, table)
+	if err := s.db.QueryRowContext(ctx, analyzed).Scan(new(any), new(any), new(any), new(any)); !errors.Is(err, sql.ErrNoRows) {
+		return err // a large load has computed the statistics itself
+	}
 	if _, err := s.db.ExecContext(ctx, "ANALYZE TABLE "+name); err != nil {
 		return fmt.Errorf("analyze %s: %w", table, err)
 	}

@@ -65,7 +65,8 @@ func main() {
 	o.topology = playground
 	flag.Var(&o.topology, "topology",
 		"for -analytics, -oltp, -bulk, -changing, -ch, -vector and -shapes: playground, "+
-			"or production (placement driver, three stores and gateway; two gateways for -shapes); for -oltp and -bulk also nodes (three)")
+			"or production (placement driver, three stores and gateway; two gateways for -shapes); "+
+			"for -analytics, -oltp and -bulk also nodes (three)")
 	flag.IntVar(&o.portOffset, "port-offset", 0, "of the cluster of -topology production; 0: a free one")
 	flag.IntVar(&o.mariadbPort, "mariadb-port", 0, "MariaDB's port, or the first of Galera's nine; 0: free ones")
 	o.changing.register(flag.CommandLine)
@@ -85,8 +86,8 @@ func main() {
 	if err := errors.Join(o.oltp.validate(), o.soak.validate()); err != nil {
 		log.Fatal(err)
 	}
-	if o.topology == nodes && !o.oltp.enabled && o.bulkRows == 0 {
-		log.Fatal("-topology nodes needs -oltp or -bulk")
+	if o.topology == nodes && !o.oltp.enabled && !o.analytics.enabled && o.bulkRows == 0 {
+		log.Fatal("-topology nodes needs -oltp, -analytics or -bulk")
 	}
 	if o.oltp.delay > 0 && (o.topology != nodes || !o.oltp.enabled) {
 		log.Fatal("-delay needs -oltp -topology nodes")

@@ -18,6 +18,8 @@ type querySet struct {
 	queries []tpch.Query
 	// forDuckDB maps the texts of the queries that DuckDB does not accept to its own spelling.
 	forDuckDB map[string]string
+	// countsJoin means that the first column of each query is the COUNT(*) of its last join.
+	countsJoin bool
 	// write generates one file per table, with fields separated by | and NULL as \N.
 	write func(files rowFiles) error
 }
@@ -28,7 +30,7 @@ var querySetFiles embed.FS
 // querySets maps the values of -set to their constructors.
 var querySets = map[string]func(o *options) (*querySet, error){
 	"tpch": newTPCH, "reports": overTPCH("reports"), "heavy": overTPCH("heavy"), "tpcds": newTPCDS, "ssb": newSSB, "hits": newHits,
-	"h2o": newH2O, "events": newEvents,
+	"h2o": newH2O, "events": newEvents, "debian": newDebian,
 }
 
 func newTPCH(o *options) (*querySet, error) {

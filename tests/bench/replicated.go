@@ -8,14 +8,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// replicatedEngine is the engine of -analytics -topology production. Its CPU time and memory are those of all its processes.
+// replicatedEngine is the engine of -analytics on three replicas. Its CPU time and memory are those of all its processes.
 type replicatedEngine struct {
 	*screeEngine
 	cluster *deployment
 }
 
 func newReplicatedEngine(o *options, database, parent string) (*replicatedEngine, error) {
-	d, err := newDeployment(o, production, parent)
+	d, err := newDeployment(o, o.topology, parent)
 	return &replicatedEngine{screeEngine: &screeEngine{server: d, database: database}, cluster: d}, err
 }
 

@@ -88,6 +88,7 @@ func (d rowFiles) Generate(group []string, out map[string]io.Writer) error {
 type rowWriter struct {
 	out  *bufio.Writer
 	line []byte
+	rows int // written so far
 	err  error
 }
 
@@ -111,7 +112,7 @@ func (w *rowWriter) row(values ...any) {
 
 func (w *rowWriter) end() {
 	_, err := w.out.Write(append(w.line, '\n'))
-	w.line, w.err = w.line[:0], cmp.Or(w.err, err)
+	w.line, w.rows, w.err = w.line[:0], w.rows+1, cmp.Or(w.err, err)
 }
 
 // writeTable makes the file of a table, and leaves nothing of it to be written to the disk later.
