@@ -11,13 +11,8 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/executor/analyze"
 	"github.com/scree-db/scree/storage/columnar/replicas"
-)
-
-const (
-	// samplesMax bounds the rows of a sample, and sketchMax the hashes that one sketch keeps.
-	samplesMax = 1 << 20
-	sketchMax  = 1 << 20
 )
 
 // analyze answers an analyze request with full sampling: in one walk over the rows a sample of them, and for each column
@@ -58,7 +53,7 @@ func (e *Endpoint) prepareAnalysis(ctx context.Context, req *coprocessor.Request
 }
 
 // sample reads the rows of a request's ranges, or, where it has a rate beside the size of its sample, about that part of them. The parts come in two
-// halves, see sampler.
+// halves, see analyze.Sampler.
 func (e *Endpoint) sample(ctx context.Context, req *coprocessor.Request, in *tipb.AnalyzeReq) (*tipb.RowSampleCollector, error) {
 	view, err := e.open(ctx, req, in.GetStartTsFallback())
 	if err != nil {
@@ -70,13 +65,13 @@ func (e *Endpoint) sample(ctx context.Context, req *coprocessor.Request, in *tip
 			return nil, errors.Join(err, view.snap.Close())
 		}
 	}
-	s := newSampler(in.ColReq, req.StartTs^req.GetContext().GetRegionId(), e.opts.ResponseMax)
+	s := analyze.NewSampler(in.ColReq, req.StartTs^req.GetContext().GetRegionId(), e.opts.ResponseMax)
 	for i, ranges := range chosen.halves() {
 		if i > 0 {
 			if view, err = e.open(ctx, req, in.GetStartTsFallback()); err != nil {
 				return nil, err
 			}
-			s.beginHalf()
+			s.BeginHalf()
 		}
 		part := &coprocessor.Request{Context: req.Context, Tp: req.Tp, StartTs: req.StartTs, Ranges: ranges}
 		r := &dagRun{e: e, req: part, dagPlan: dagPlan{dag: analyzedRows(in, ranges)}, view: view, begin: e.opts.Now()}
@@ -85,7 +80,7 @@ func (e *Endpoint) sample(ctx context.Context, req *coprocessor.Request, in *tip
 			return nil, err
 		}
 	}
-	return s.collector(chosen.scaleFactor()), nil
+	return s.Result(chosen.scaleFactor()), nil
 }
 
 // analyzedRows is the plan that reads the rows: the same scan as a query's, which may have them from a copy by columns.
@@ -109,11 +104,11 @@ func analyzedRows(in *tipb.AnalyzeReq, ranges []*coprocessor.KeyRange) *tipb.DAG
 }
 
 // sampleAll reads all rows of a run's ranges into a sampler.
-func (r *dagRun) sampleAll(ctx context.Context, s *sampler) (err error) {
+func (r *dagRun) sampleAll(ctx context.Context, s *analyze.Sampler) (err error) {
 	if err := r.build(ctx); err != nil {
 		return err
 	}
-	if err := s.use(r.op.Fields()); err != nil {
+	if err := s.Use(r.op.Fields()); err != nil {
 		return err
 	}
 	if r.slot, err = r.e.slots.queue(r.req.GetContext()); err != nil {
@@ -128,7 +123,7 @@ func (r *dagRun) sampleAll(ctx context.Context, s *sampler) (err error) {
 			return nil
 		}
 		if err == nil {
-			err = s.add(b)
+			err = s.Add(b)
 		}
 		if err != nil {
 			return err

@@ -58,7 +58,8 @@ const (
 	ColumnsInUse = 2
 	// ColumnsScanned means that queries have scanned the columns recently.
 	ColumnsScanned = 4
-	// ColumnsNow asks for the segments of the request's ranges alone, and the response waits for them.
+	// ColumnsNow asks for the segments of the request's ranges alone, and the response waits for them. Gateways of
+	// release 0.5.0 send it during a load.
 	ColumnsNow = 8
 )
 

@@ -11,8 +11,10 @@ import (
 	"github.com/pingcap/kvproto/pkg/import_sstpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 
 	"github.com/scree-db/scree/codec/kvbatch"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // Client calls the Service of a store in another process.
@@ -26,7 +28,14 @@ const messageBytes = 1 << 20
 
 // ImportPairs implements kvclient.Importer.
 func (c *Client) ImportPairs(ctx context.Context, at *kvrpcpb.Context, ts uint64, pairs *kvbatch.Pairs) (*errorpb.Error, error) {
-	metas, regionErr, err := c.write(ctx, at, ts, pairs)
+	return c.ImportRows(ctx, at, ts, pairs, kvclient.Segments{})
+}
+
+// ImportRows implements kvclient.RowImporter.
+func (c *Client) ImportRows(
+	ctx context.Context, at *kvrpcpb.Context, ts uint64, pairs *kvbatch.Pairs, segments kvclient.Segments,
+) (*errorpb.Error, error) {
+	metas, regionErr, err := c.write(ctx, at, ts, pairs, segments)
 	if regionErr != nil || err != nil || len(metas) == 0 {
 		return regionErr, err
 	}
@@ -36,10 +45,15 @@ func (c *Client) ImportPairs(ctx context.Context, at *kvrpcpb.Context, ts uint64
 
 // write sends the pairs to the store, which builds SSTables from them and stages those.
 func (c *Client) write(
-	ctx context.Context, at *kvrpcpb.Context, ts uint64, pairs *kvbatch.Pairs,
+	ctx context.Context, at *kvrpcpb.Context, ts uint64, pairs *kvbatch.Pairs, segments kvclient.Segments,
 ) ([]*import_sstpb.SSTMeta, *errorpb.Error, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // aborts the stream on an early return
+	var keys *import_sstpb.Range
+	if segments.Scan != nil {
+		ctx = metadata.AppendToOutgoingContext(ctx, columnsHeader, string(segments.Scan))
+		keys = &import_sstpb.Range{Start: segments.Range.Start, End: segments.Range.End}
+	}
 	stream, err := c.rpc.Write(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -48,7 +62,9 @@ func (c *Client) write(
 	if _, err := rand.Read(uuid); err != nil {
 		return nil, nil, err
 	}
-	meta := &import_sstpb.SSTMeta{Uuid: uuid, CfName: "write", RegionId: at.GetRegionId(), RegionEpoch: at.GetRegionEpoch()}
+	meta := &import_sstpb.SSTMeta{
+		Uuid: uuid, CfName: "write", RegionId: at.GetRegionId(), RegionEpoch: at.GetRegionEpoch(), Range: keys,
+	}
 	err = stream.Send(&import_sstpb.WriteRequest{Chunk: &import_sstpb.WriteRequest_Meta{Meta: meta}, Context: at})
 	for from := 0; from < pairs.Len() && err == nil; {
 		var batch *import_sstpb.WriteBatch

@@ -53,7 +53,7 @@ func newFixture(t *testing.T) *fixture {
 	}))
 	require.NoError(t, raft.Start())
 	f := &fixture{data: data, now: time.Now()}
-	f.service = New(raft, historytoken.Revoker{}, func() time.Time { return f.now }, quiet)
+	f.service = New(raft, historytoken.Revoker{}, nil, func() time.Time { return f.now }, quiet)
 	listener, server := bufconn.Listen(1<<20), grpc.NewServer()
 	import_sstpb.RegisterImportSSTServer(server, f.service)
 	served := make(chan error, 1)

@@ -9,7 +9,12 @@ import (
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/import_sstpb"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
+
+	"github.com/scree-db/scree/codec/kvbatch"
+	"github.com/scree-db/scree/storage/columnar/replicas"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // Write implements import_sstpb.ImportSSTServer. The stream holds an SSTMeta, followed by batches of pairs in key order.
@@ -22,7 +27,11 @@ func (s *Service) Write(stream import_sstpb.ImportSST_WriteServer) error {
 	if len(meta.GetUuid()) == 0 {
 		return status.Error(codes.InvalidArgument, "the first message of Write must be an SSTMeta with a UUID")
 	}
-	t, pairs, err := s.receive(stream)
+	source, err := s.requestedSegments(stream.Context(), meta)
+	if err != nil {
+		return status.Error(codes.InvalidArgument, err.Error())
+	}
+	t, pairs, err := s.receive(stream, source)
 	if err != nil {
 		return err
 	}
@@ -39,10 +48,26 @@ func (s *Service) Write(stream import_sstpb.ImportSST_WriteServer) error {
 	return stream.SendAndClose(resp)
 }
 
+// columnsHeader is the gRPC header with kvclient.Segments.Scan.
+const columnsHeader = "scree-columns-bin"
+
+// requestedSegments returns the request for segments that accompanies a Write stream, without its pairs yet, or nil.
+func (s *Service) requestedSegments(ctx context.Context, meta *import_sstpb.SSTMeta) (*replicas.Ingestion, error) {
+	scans := metadata.ValueFromIncomingContext(ctx, columnsHeader)
+	if len(scans) == 0 {
+		return nil, nil
+	}
+	keys := kvclient.KeyRange{Start: meta.GetRange().GetStart(), End: meta.GetRange().GetEnd()}
+	return s.segmentSource(kvclient.Segments{Scan: []byte(scans[0]), Range: keys}, new(kvbatch.Pairs))
+}
+
 // pairsBytesMax limits the size of the pairs in one Write stream.
 const pairsBytesMax = 128 << 20
 
-func (s *Service) receive(stream import_sstpb.ImportSST_WriteServer) (t *tables, pairs uint64, err error) {
+// receive builds the SSTables of a stream. It also collects the pairs in source, unless that is nil.
+func (s *Service) receive(
+	stream import_sstpb.ImportSST_WriteServer, source *replicas.Ingestion,
+) (t *tables, pairs uint64, err error) {
 	var b *builder
 	defer func() {
 		if b != nil {
@@ -55,7 +80,7 @@ func (s *Service) receive(stream import_sstpb.ImportSST_WriteServer) (t *tables,
 		case errors.Is(err, io.EOF) && b == nil:
 			return nil, 0, nil
 		case errors.Is(err, io.EOF):
-			t, err := b.finish()
+			t, err := b.finish(source)
 			return t, pairs, err
 		case err != nil:
 			return nil, 0, err
@@ -72,16 +97,26 @@ func (s *Service) receive(stream import_sstpb.ImportSST_WriteServer) (t *tables,
 		if size += batch.Size(); size > pairsBytesMax {
 			return nil, 0, status.Errorf(codes.InvalidArgument, "the pairs of an SST exceed %d bytes", pairsBytesMax)
 		}
-		for _, p := range batch.Pairs {
-			if p.Op != import_sstpb.Pair_Put {
-				return nil, 0, status.Errorf(codes.Unimplemented, "pair operation %s is not supported", p.Op)
-			}
-			if err := b.add(p.Key, p.Value); err != nil {
-				return nil, 0, status.Error(codes.InvalidArgument, err.Error())
-			}
-			pairs++
+		if err := addBatch(b, batch, source); err != nil {
+			return nil, 0, err
+		}
+		pairs += uint64(len(batch.Pairs))
+	}
+}
+
+func addBatch(b *builder, batch *import_sstpb.WriteBatch, source *replicas.Ingestion) error {
+	for _, p := range batch.Pairs {
+		if p.Op != import_sstpb.Pair_Put {
+			return status.Errorf(codes.Unimplemented, "pair operation %s is not supported", p.Op)
+		}
+		if err := b.add(p.Key, p.Value); err != nil {
+			return status.Error(codes.InvalidArgument, err.Error())
+		}
+		if source != nil {
+			source.Pairs.Append(p.Key, p.Value)
 		}
 	}
+	return nil
 }
 
 // Ingest implements import_sstpb.ImportSSTServer.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/raftstore"
+	"github.com/scree-db/scree/storage/columnar/replicas"
 )
 
 // tables are the SSTables of one request.
@@ -15,6 +16,16 @@ type tables struct {
 	*raftstore.Tables
 	// rows reaches from the first to the last table with rows among the pairs. It is zero if there are none.
 	rows tablekey.Range
+	// source has the pairs of the SSTables, if columnar segments are to be made from them.
+	source *replicas.Ingestion
+}
+
+// size returns the memory of the SSTables and the pairs.
+func (t *tables) size() int {
+	if t.source == nil {
+		return t.Bytes()
+	}
+	return t.Bytes() + t.source.Pairs.Bytes()
 }
 
 // staging holds, by UUID, the SSTables that were written but not yet ingested. Abandoned entries expire after stagedTTL.
@@ -51,20 +62,20 @@ func (s *staging) put(uuid []byte, t *tables) (busy *errorpb.Error) {
 			s.removeLocked(id)
 		}
 	}
-	if s.bytes > 0 && s.bytes+t.Bytes() > stagedBytesMax {
+	if s.bytes > 0 && s.bytes+t.size() > stagedBytesMax {
 		const reason = "too many tables are waiting to be ingested"
 		return &errorpb.Error{
 			Message: reason, ServerIsBusy: &errorpb.ServerIsBusy{Reason: reason, BackoffMs: uint64(busyBackoff.Milliseconds())},
 		}
 	}
 	s.tables[string(uuid)] = stagedTables{t, now}
-	s.bytes += t.Bytes()
+	s.bytes += t.size()
 	return nil
 }
 
 func (s *staging) removeLocked(id string) {
 	if t, ok := s.tables[id]; ok {
-		s.bytes -= t.Bytes()
+		s.bytes -= t.size()
 		delete(s.tables, id)
 	}
 }

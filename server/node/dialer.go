@@ -25,7 +25,7 @@ var _ kvclient.Dialer = (*Dialer)(nil)
 // ownStore is a store in this process. Exchanges go through its port, as its rows for other stores do.
 type ownStore struct {
 	*kvservice.Service
-	kvclient.Importer
+	rowImporter
 	flight.Exchanger
 }
 
@@ -88,4 +88,10 @@ func (c *Cluster) LocalStore() kvclient.LocalStore {
 		local.NoteMultiRegionCommit = demand.RecordCommit
 	}
 	return local
+}
+
+// rowImporter has the methods for bulk loads that both kinds of stores offer.
+type rowImporter interface {
+	kvclient.Importer
+	kvclient.RowImporter
 }

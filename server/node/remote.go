@@ -13,7 +13,7 @@ type remote struct {
 	kvclient.Remote
 	*flight.Client
 	flight.Exchanger
-	kvclient.Importer
+	rowImporter
 }
 
 // InProcess reports that the store is not in the caller's process.

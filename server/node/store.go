@@ -359,7 +359,7 @@ func (s *Store) openRaft(context.Context) error {
 		LocalTS: s.opts.PD.LocalTS,
 		Guard:   s.guard, History: history, Peer: s.transport.Conn, Logger: s.log,
 	})
-	s.importer = importer.New(raft, history, time.Now, s.log)
+	s.importer = importer.New(raft, history, s.endpoint.Replicas(), time.Now, s.log)
 	s.collector = garbage.New(garbage.Deps{
 		SafePoint: s.opts.PD.GCSafePoint, Refuse: s.locks.RaiseSafePoint, Regions: raft.Regions,
 		Collect: s.manager.GC, Data: s.data, Logger: s.log,

@@ -35,6 +35,7 @@ type countedStore struct {
 type store interface {
 	distsql.Store
 	kvclient.Importer
+	kvclient.RowImporter
 	txnrpc.Barriers
 	GetLockWaitInfo(context.Context, *kvrpcpb.GetLockWaitInfoRequest) (*kvrpcpb.GetLockWaitInfoResponse, error)
 	GetTiFlashSystemTable(context.Context, *kvrpcpb.TiFlashSystemTableRequest) (*kvrpcpb.TiFlashSystemTableResponse, error)
@@ -143,12 +144,24 @@ func (s countedStore) KvFlush(ctx context.Context, req *kvrpcpb.FlushRequest) (*
 func (s countedStore) ImportPairs(
 	ctx context.Context, at *kvrpcpb.Context, ts uint64, pairs *kvbatch.Pairs,
 ) (*errorpb.Error, error) {
+	s.countImport(at, pairs)
+	return s.store.ImportPairs(ctx, at, ts, pairs)
+}
+
+// ImportRows implements kvclient.RowImporter.
+func (s countedStore) ImportRows(
+	ctx context.Context, at *kvrpcpb.Context, ts uint64, pairs *kvbatch.Pairs, segments kvclient.Segments,
+) (*errorpb.Error, error) {
+	s.countImport(at, pairs)
+	return s.store.ImportRows(ctx, at, ts, pairs, segments)
+}
+
+func (s countedStore) countImport(at *kvrpcpb.Context, pairs *kvbatch.Pairs) {
 	if pairs.Len() > 0 {
 		t := s.writeTally(at)
 		t.addKey(pairs.Keys.At(0), pairs.Bytes())
 		t.flush()
 	}
-	return s.store.ImportPairs(ctx, at, ts, pairs)
 }
 
 func (s countedStore) countScan(req *coprocessor.Request, resp *coprocessor.Response) {

@@ -179,16 +179,3 @@ func (a *Announcer) announce(ctx context.Context, t *schema.Table) error {
 	defer cancel()
 	return distsql.Announce(ctx, a.client, t.StoredScans())
 }
-
-// buildColumns implements load.Staging.BuildColumns. Any goroutine may call it. A failure costs only time, because the table is
-// announced after the load.
-func (a *Announcer) buildColumns(ctx context.Context, t *schema.Table, tableID int64, rows kvclient.KeyRange) {
-	if !usesColumns(a.globals) {
-		return
-	}
-	scan := t.StoredScans()[0]
-	scan.TableId = tableID
-	if err := distsql.BuildColumns(ctx, a.client, scan, rows); err != nil && ctx.Err() == nil {
-		a.log.Warn("cannot build a columnar replica during a load", "db", t.DB, "table", t.Name, "err", err)
-	}
-}

@@ -48,7 +48,7 @@ func New(g *session.Gateway, safePoints gcworker.SafePoints, gcTick time.Duratio
 		Apply: func(set gcworker.Settings) { showGC(g, set) }, Logger: g.Log, Tick: gcTick,
 	}}
 	j.backups = newBackupScheduler(g)
-	g.Reads.NoteScan, g.BuildColumns = j.splitter.note, j.announcer.buildColumns
+	g.Reads.NoteScan = j.splitter.note
 	g.ViewCache = matview.NewCache(g.Etcd, g.OpenViewSource, g.Log)
 	g.ViewMaintainer = &matview.Maintainer{
 		Client: g.Client, Etcd: g.Etcd, Views: g.CurrentViews, Open: g.OpenViewSource, Log: g.Log, Leads: campaign(g, viewLock),

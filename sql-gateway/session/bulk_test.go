@@ -53,8 +53,15 @@ func (s countedStore) GetLockWaitInfo(ctx context.Context, req *kvrpcpb.GetLockW
 
 // ImportPairs implements kvclient.Importer.
 func (s countedStore) ImportPairs(ctx context.Context, at *kvrpcpb.Context, ts uint64, pairs *kvbatch.Pairs) (*errorpb.Error, error) {
+	return s.ImportRows(ctx, at, ts, pairs, kvclient.Segments{})
+}
+
+// ImportRows implements kvclient.RowImporter.
+func (s countedStore) ImportRows(
+	ctx context.Context, at *kvrpcpb.Context, ts uint64, pairs *kvbatch.Pairs, segments kvclient.Segments,
+) (*errorpb.Error, error) {
 	s.c.ingested.Add(int64(pairs.Len()))
-	regionErr, err := s.Store.(kvclient.Importer).ImportPairs(ctx, at, ts, pairs)
+	regionErr, err := s.Store.(kvclient.RowImporter).ImportRows(ctx, at, ts, pairs, segments)
 	if after := s.c.afterIngest.Load(); after != nil && regionErr == nil && err == nil {
 		err = (*after)(pairs)
 	}

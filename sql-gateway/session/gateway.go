@@ -1,7 +1,6 @@
 package session
 
 import (
-	"context"
 	"log/slog"
 	"sync/atomic"
 	"time"
@@ -29,7 +28,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/placement"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/observe/audit"
 	"github.com/scree-db/scree/sql-gateway/observe/diagnosis"
@@ -61,8 +59,6 @@ type Gateway struct {
 	UserLocks    userlock.Locks
 	Modules      *wasm.Cache
 	ReadModule   wasm.Source // Catalog.Module, bound once rather than for each statement
-	// BuildColumns is load.Staging.BuildColumns.
-	BuildColumns func(ctx context.Context, t *schema.Table, tableID int64, rows kvclient.KeyRange)
 
 	// Materialized views.
 	Views          *materialize.Registry

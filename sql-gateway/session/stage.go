@@ -2,11 +2,15 @@ package session
 
 import (
 	"context"
+	"time"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/load"
+	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
@@ -22,7 +26,8 @@ type stage struct {
 func (e *execution) staging() *load.Staging {
 	return &load.Staging{
 		Client: e.s.gw.Client, Space: dml.SortSpace{Memory: e.env.Memory, Spill: e.env.Spill},
-		Begin: e.beginStage, BuildColumns: e.s.gw.BuildColumns,
+		Begin: e.beginStage, BuildsColumns: e.env.Expr.Enabled(optimization.ColumnarReplica),
+		Analyzes: e.s.gw.Globals.On("tidb_enable_auto_analyze"),
 	}
 }
 
@@ -49,12 +54,39 @@ func (e *execution) ingest(ctx context.Context, t *dml.Table, write func(add fun
 
 // Publish implements load.Stage. It rolls back the statement's transaction, whose metadata lock would block the replacement of the
 // table. If the rows are not published, it takes the lock again, and the caller continues in a new transaction.
-func (s *stage) Publish(ctx context.Context, rows int64) (bool, error) {
+func (s *stage) Publish(ctx context.Context, rows int64, found *statistics.Table) (bool, error) {
 	txn := s.e.s.txn
 	txn.Rollback()
 	done, err := s.Stage.Publish(ctx, rows)
-	if err != nil || done {
-		return done, err
+	if err != nil {
+		return false, err
+	}
+	if done {
+		if err := s.adopt(ctx, found); err != nil { // the rows are loaded, and automatic ANALYZE makes up for it
+			s.e.s.gw.Log.Warn("cannot save the statistics of a load", "db", s.table.DB, "table", s.table.Name, "err", err)
+		}
+		return true, nil
 	}
 	return false, txn.Use(ctx, s.table, s.e.s.vars.At(sysvar.LockWaitTimeout).Seconds())
+}
+
+// adoptTimeout bounds how long a load that has been published waits for adopt.
+const adoptTimeout = 10 * time.Second
+
+// adopt does for a published table what ANALYZE would: it saves the statistics, and has the stores maintain the columns.
+func (s *stage) adopt(ctx context.Context, found *statistics.Table) error {
+	if found == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, adoptTimeout)
+	defer cancel()
+	gw, t := s.e.s.gw, s.Table()
+	before, err := gw.Catalog.BeginAnalyze(ctx, t)
+	if err != nil {
+		return err
+	}
+	if err := gw.Catalog.SetStats(ctx, before, found); err != nil || !s.e.env.Expr.Enabled(optimization.ColumnarReplica) {
+		return err
+	}
+	return distsql.AnnounceInUse(ctx, gw.Client, t.LoadedScan(t.ID))
 }

@@ -70,13 +70,21 @@ func TestStagedLoad(t *testing.T) {
 	mixed := slices.Clone(rows)
 	random.Shuffle(len(mixed), func(i, j int) { mixed[i], mixed[j] = mixed[j], mixed[i] })
 	duplicates := []string{"5\tnew\t1\n", "900000\tm77\t1\n", "900001\tfresh\t1\n", "900001\tlater\t2\n"}
+	kv := kvclient.New(placementOf(t), flushesOf(t), kvclient.Options{IngestBytes: 4 << 20}) // a file has several batches
+	cleanup(t, func() { require.NoError(t, kv.Close()) })
+	cfg := serverOf(t).cfg
+	cfg.Client, cfg.GatewayID, cfg.SlowLog.Path = kv, t.Name(), ""
+	gateway := startGateway(t, cfg)
 	for name, file := range map[string][]string{
 		"sorted": rows, "mixed": mixed, "late": append(rows[stagedRows/2:len(rows):len(rows)], rows[:stagedRows/2]...),
 		"dups_at_end": append(rows[:len(rows):len(rows)], duplicates...),
 		"dups_mixed":  append(mixed[:len(rows):len(rows)], duplicates...),
+		"dups_of_key": append(mixed[:len(rows):len(rows)], "69999\tnew\t1\n"),
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := inDatabase(t)
+			c := connect(t, gateway)
+			c.exec(t, "create database "+databaseOf(t))
+			c.exec(t, "use "+databaseOf(t))
 			createStaged(t, c, "t")
 			createStaged(t, c, "plain")
 			c.exec(t, "insert into plain values (-1, 'there', 0)")
@@ -91,12 +99,25 @@ func TestStagedLoad(t *testing.T) {
 			require.GreaterOrEqual(t, want, int64(stagedRows))
 			require.Equal(t, want, c.ask(t, "select count(*) from t"))
 			require.Equal(t, want, c.ask(t, "select count(*) from t natural join plain"))
+			if !strings.HasPrefix(name, "dups") {
+				requireStatisticsOfAnalyze(t, c)
+			}
 			c.exec(t, "insert into t (mail) values ('next')")
 			require.Equal(t, c.ask(t, "select max(id) from t"), c.ask(t, "select id from t where mail = 'next'"))
 			require.Equal(t, want+1,
 				c.ask(t, "select table_rows from information_schema.tables where table_schema = database() and table_name = 't'"))
 		})
 	}
+}
+
+// requireStatisticsOfAnalyze checks that a load has given t the distinct counts that ANALYZE finds.
+func requireStatisticsOfAnalyze(t *testing.T, c *client) {
+	const cardinalities = "select cast(sum(cardinality) as signed) from information_schema.statistics " +
+		"where table_schema = database() and table_name = 't'"
+	loaded := c.ask(t, cardinalities)
+	require.Greater(t, loaded, int64(2*stagedRows))
+	c.exec(t, "analyze table t")
+	require.Equal(t, c.ask(t, cardinalities), loaded)
 }
 
 // A load from server files is staged from the first row, including when duplicates are errors.

@@ -23,7 +23,7 @@ func (s *Store) Applied(w storage.AppliedWrite) {
 	s.logCommits(w.Committed())
 	o := writeObserver{s: s, segments: s.between(lower, upper), ingested: w.Ingested()}
 	for b := range s.builds {
-		if b.overlaps(lower, upper) && !b.doomed.Load() {
+		if b.overlaps(lower, upper) && !b.doomed.Load() && !b.isExpected(w, lower, upper) {
 			o.builds = append(o.builds, b)
 		}
 	}

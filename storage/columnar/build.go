@@ -31,8 +31,8 @@ type Pacer interface {
 	Spare() (release func())
 }
 
-// Build replaces the segments of a range by one call of Load or Merge. It logs the range's changes meanwhile, and passes them on to
-// the new segments. It is not safe for concurrent use.
+// Build replaces the segments of a range by one call of Load, LoadIngested or Merge. It logs the range's changes meanwhile, and
+// passes them on to the new segments. It is not safe for concurrent use.
 type Build struct {
 	keyRange
 	s      *Store
@@ -46,6 +46,8 @@ type Build struct {
 	charged     int64
 	collectedTS uint64 // see segment.collectedTS
 	ingestedTS  uint64 // lowest timestamp of an ingested version
+	// expectsIngestion is set from ExpectIngestion until an ingestion is applied, and sawIngestion afterwards.
+	expectsIngestion, sawIngestion bool
 
 	files    []*segmentFile // created by the build
 	reserved int64          // bytes on disk

@@ -13,6 +13,8 @@
 // result is a dense block in key order, so that operators cannot distinguish it from an unchanged one. A merge writes the same
 // patched blocks to a new base.
 //
+// A bulk load writes its bases from the pairs that it ingests (ingest.go).
+//
 // A column of vectors may have indexes (indexfile.go). A Search returns candidates from them, and a Gatherer reads their values.
 //
 // Replicas are derived data and may be dropped at any time. A plan leaves to the row store whatever no segment can serve.

@@ -167,25 +167,17 @@ func (l *loader) read(columns []ColumnKey) (end []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	w, err := l.newFileWriter(schema, true)
+	r, err := l.newBaseReader(schema)
 	if err != nil {
 		return nil, err
 	}
-	blockRows := cmp.Or(l.opts.SmallBlocks, schema.blockRows(l.s.opts.BlockRows))
-	r := rowReader{loader: l, schema: schema, w: w, small: l.opts.SmallBlocks > 0, blockRows: func(block int) int {
-		if block == l.s.opts.SegmentBlocks || w.size >= segmentBytesMax {
-			return 0
-		}
-		return blockRows
-	}}
 	if end, err = r.read(ts); err != nil {
 		return nil, err
 	}
-	if err := w.finish(); err != nil {
+	g, err := r.finishBase(newKeyRange(l.start, end), ts)
+	if err != nil {
 		return nil, err
 	}
-	g := &segment{keyRange: newKeyRange(l.start, end), base: base{ts: ts, blocks: w.index, smallRows: l.opts.SmallBlocks}}
-	g.addFile(w.file)
 	c, err := l.newCatchUp(g, schema)
 	if err == nil && r.metNewer {
 		err = c.readVersions()
@@ -200,6 +192,31 @@ func (l *loader) read(columns []ColumnKey) (end []byte, err error) {
 		l.s.flushIngested()
 	}
 	return end, err
+}
+
+// newBaseReader returns a reader that writes the base of a new segment.
+func (l *loader) newBaseReader(schema *schema) (*rowReader, error) {
+	w, err := l.newFileWriter(schema, true)
+	if err != nil {
+		return nil, err
+	}
+	blockRows := cmp.Or(l.opts.SmallBlocks, schema.blockRows(l.s.opts.BlockRows))
+	return &rowReader{loader: l, schema: schema, w: w, small: l.opts.SmallBlocks > 0, blockRows: func(block int) int {
+		if block == l.s.opts.SegmentBlocks || w.size >= segmentBytesMax {
+			return 0
+		}
+		return blockRows
+	}}, nil
+}
+
+// finishBase completes the file, and returns a detached segment with it as the base at ts.
+func (r *rowReader) finishBase(keys keyRange, ts uint64) (*segment, error) {
+	if err := r.w.finish(); err != nil {
+		return nil, err
+	}
+	g := &segment{keyRange: keys, base: base{ts: ts, blocks: r.w.index, smallRows: r.opts.SmallBlocks}}
+	g.addFile(r.w.file)
+	return g, nil
 }
 
 // resolvedTS lowers the build's timestamp below the locks in its range, and reports whether there are any. It fails early if they

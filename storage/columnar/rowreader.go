@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// rowReader converts rows of the row store to blocks. The build's goroutine reads and writes in order, and shares decoding and
+// rowReader converts rows to blocks. The build's goroutine reads and writes in order, and shares decoding and
 // encoding with a helper for each free CPU:
 //
 //	read ──► queue ──► decode, encode ──► write
@@ -51,23 +51,47 @@ const (
 	undecodedBytesMax = 4 << 20
 )
 
+// rowSource returns rows in key order.
+type rowSource interface {
+	// NextBatch appends rows to b until it has that many or is full. more is false at the end.
+	NextBatch(b *kvbatch.Pairs, rows int) (more bool, err error)
+	// nextKey returns the key of the next row, or nil at the end. It may consume the row.
+	nextKey() ([]byte, error)
+}
+
+// storedRows reads the row store.
+type storedRows struct{ *mvcc.Scanner }
+
+func (s storedRows) nextKey() ([]byte, error) {
+	key, _, found, err := s.Next()
+	if err != nil || !found {
+		return nil, err
+	}
+	return key, nil
+}
+
 // read writes the rows that are visible at ts, and returns the key at which it stopped.
 func (r *rowReader) read(ts uint64) (end []byte, err error) {
 	rows, err := mvcc.NewScanner(r.snap, r.start, r.end, *committedAt(ts))
 	if err != nil {
 		return nil, err
 	}
-	r.models = make([]compress.TextModel, 1+len(r.schema.columns))
 	defer func() {
-		r.helpers.Wait()
 		r.metNewer = rows.Stats().MetNewer
 		err = errors.Join(err, rows.Close())
 	}()
+	return r.convert(storedRows{rows})
+}
+
+// convert writes rows until they end or the segment is full, and returns the key at which it stopped.
+func (r *rowReader) convert(rows rowSource) (end []byte, err error) {
+	r.models = make([]compress.TextModel, 1+len(r.schema.columns))
+	defer r.helpers.Wait()
 	for block, more := 0, true; more; block++ {
 		size := r.blockRows(block)
 		if size == 0 {
-			next, _, found, err := rows.Next()
-			if err != nil || !found {
+			next, err := rows.nextKey()
+			if next == nil {
 				return r.end, errors.Join(err, r.write(0))
 			}
 			return bytes.Clone(next), r.write(0)
@@ -98,7 +122,7 @@ func (r *rowReader) newBlock() *rowBlock {
 }
 
 // fill reads up to size rows into a block. more is false at the end of the range.
-func (r *rowReader) fill(k *rowBlock, rows *mvcc.Scanner, size int) (more bool, err error) {
+func (r *rowReader) fill(k *rowBlock, rows rowSource, size int) (more bool, err error) {
 	for pending := 0; k.keys.Len() < size; {
 		if k.undecoded == len(k.batches) {
 			k.batches = append(k.batches, new(kvbatch.Pairs))

@@ -2,8 +2,10 @@ package kvclient
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -20,6 +22,20 @@ import (
 type Importer interface {
 	// ImportPairs atomically writes pairs as versions committed at ts. The user keys must be in strictly ascending order.
 	ImportPairs(ctx context.Context, at *kvrpcpb.Context, ts uint64, pairs *kvbatch.Pairs) (*errorpb.Error, error)
+}
+
+// RowImporter is an Importer that can also make columnar segments of the pairs.
+type RowImporter interface {
+	// ImportRows is ImportPairs for rows of one table, whose segments it builds as far as it can.
+	ImportRows(ctx context.Context, at *kvrpcpb.Context, ts uint64, pairs *kvbatch.Pairs, segments Segments) (*errorpb.Error, error)
+}
+
+// Segments asks for the columnar segments of ingested rows.
+type Segments struct {
+	// Scan is an encoded tipb.TableScan with the columns to build.
+	Scan []byte
+	// Range contains the rows. It gets no segments if it has others.
+	Range KeyRange
 }
 
 // storeLister is a Placement that can list all stores.
@@ -71,7 +87,11 @@ var errCannotIngest = errors.New("the store does not support ingestion")
 // After an error some of the pairs may have been written; repeating the call with the same ts completes the load. No pair is
 // written after Ingest has returned, unless a store failed to respond.
 func (c *Client) Ingest(ctx context.Context, ts uint64, pairs Iterator) error {
-	in := c.NewIngestion(ctx, ts)
+	return c.NewIngestion(ctx, ts).AddAll(pairs)
+}
+
+// AddAll adds the pairs of an iterator, and then calls End.
+func (in *Ingestion) AddAll(pairs Iterator) error {
 	for {
 		key, val, ok, err := pairs.Next()
 		if err != nil || !ok {
@@ -95,6 +115,8 @@ type Ingestion struct {
 	// sent lists the batches after the last one that Written has reported, in key order.
 	sent    []*sentBatch
 	written []byte
+	// segments has the range that is left for the following batches. Its Scan is nil if no segments are wanted.
+	segments Segments
 }
 
 type sentBatch struct {
@@ -113,10 +135,23 @@ func (c *Client) NewIngestion(ctx context.Context, ts uint64) *Ingestion {
 	return in
 }
 
+// BuildSegments has the stores make columnar segments from the pairs. Call it before Add.
+func (in *Ingestion) BuildSegments(s Segments) { in.segments = s }
+
+// Withdraw returns all pairs that have been added, and forgets them. It returns nil if some have already been sent.
+func (in *Ingestion) Withdraw() *kvbatch.Pairs {
+	if len(in.sent) > 0 || in.written != nil {
+		return nil
+	}
+	pairs := cmp.Or(in.batch, new(kvbatch.Pairs))
+	in.batch = nil
+	return pairs
+}
+
 // Add adds a copy of a pair. Keys must be added in strictly ascending order.
 func (in *Ingestion) Add(key, val []byte) error {
 	if in.batch != nil && (in.batch.Bytes() >= in.c.opts.sstableBytes() || len(in.end) > 0 && bytes.Compare(key, in.end) >= 0) {
-		in.send()
+		in.send(bytes.Clone(key))
 		if in.ctx.Err() != nil {
 			return context.Cause(in.ctx)
 		}
@@ -128,8 +163,24 @@ func (in *Ingestion) Add(key, val []byte) error {
 		}
 		in.batch, in.end = ingestBatches.Get().(*kvbatch.Pairs), r.Range.End
 	}
+	if in.batch.Len() == reserveAfter {
+		reserve(in.batch, in.c.opts.sstableBytes())
+	}
 	in.batch.Append(key, val)
 	return nil
+}
+
+// reserveAfter is the number of pairs from which a batch is expected to become full.
+const reserveAfter = 8 << 10
+
+// reserve makes room for pairs like those in the batch, up to the given size. Growing by append would copy them four times.
+func reserve(batch *kvbatch.Pairs, size int) {
+	more := max(float64(size)/float64(batch.Bytes())-1, 0)
+	for _, s := range []*kvbatch.Strings{&batch.Keys, &batch.Values} {
+		if wanted := int(float64(len(s.Data)) * more); cap(s.Data) < wanted {
+			s.Data, s.Ends = slices.Grow(s.Data, wanted+wanted/8), slices.Grow(s.Ends, int(float64(len(s.Ends))*more*9/8))
+		}
+	}
 }
 
 // Written returns the greatest key up to which all pairs have been written, or nil if there is none yet.
@@ -144,7 +195,7 @@ func (in *Ingestion) Written() []byte {
 // pairs are discarded. End returns the error of the first failed write, or else err.
 func (in *Ingestion) End(err error) error {
 	if err == nil && in.batch != nil {
-		in.send()
+		in.send(in.segments.Range.End)
 	}
 	if failed := in.g.Wait(); failed != nil {
 		return failed
@@ -152,9 +203,11 @@ func (in *Ingestion) End(err error) error {
 	return err
 }
 
-// send ingests the batch in the background. It first waits until the client has room for it.
-func (in *Ingestion) send() {
-	batch := in.batch
+// send ingests the batch in the background. It first waits until the client has room for it. next is the key at which the
+// range of the following batch starts.
+func (in *Ingestion) send(next []byte) {
+	batch, segments := in.batch, in.segments
+	segments.Range.End, in.segments.Range.Start = next, next
 	sent := &sentBatch{last: bytes.Clone(batch.Keys.At(batch.Len() - 1))}
 	in.batch, in.sent = nil, append(in.sent, sent)
 	select {
@@ -165,7 +218,7 @@ func (in *Ingestion) send() {
 	}
 	in.g.Go(func() error {
 		defer func() { <-in.c.ingestSlots }()
-		if err := in.c.ingestBatch(in.ctx, in.c.newBackoff(in.c.opts.WriteBudget), in.ts, batch); err != nil {
+		if err := in.c.ingestBatch(in.ctx, in.c.newBackoff(in.c.opts.WriteBudget), in.ts, batch, segments); err != nil {
 			return err
 		}
 		sent.done.Store(true)
@@ -177,7 +230,7 @@ func (in *Ingestion) send() {
 }
 
 // ingestBatch writes pairs, region by region.
-func (c *Client) ingestBatch(ctx context.Context, bo *Backoff, ts uint64, pairs *kvbatch.Pairs) error {
+func (c *Client) ingestBatch(ctx context.Context, bo *Backoff, ts uint64, pairs *kvbatch.Pairs, segments Segments) error {
 	for from := 0; from < pairs.Len(); {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
@@ -197,6 +250,9 @@ func (c *Client) ingestBatch(ctx context.Context, bo *Backoff, ts uint64, pairs 
 			// Ignore the caller's cancellation, so that a request in flight finishes before Ingest returns.
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.opts.WriteBudget)
 			defer cancel()
+			if rows, ok := st.(RowImporter); ok && segments.Scan != nil {
+				return rows.ImportRows(ctx, at, ts, part, segments)
+			}
 			return importer.ImportPairs(ctx, at, ts, part)
 		})
 		if err != nil {

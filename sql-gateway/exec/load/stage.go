@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/internal/files/pairsort"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -19,6 +20,9 @@ import (
 // files. Records are ingested as they arrive while their keys ascend; other records and all index entries are sorted first. The
 // stage then replaces the empty table atomically. If it cannot, because duplicate keys are to be ignored or replaced, or because
 // the table is no longer empty, the rows are inserted into the table normally, in file order.
+//
+// The records are not read again. The stores make the columnar segments from the batches that they ingest, and the load computes
+// the statistics from a sample of the same batches (statistics.go).
 
 // Staging provides what LOAD DATA needs to fill an empty table through a Stage.
 type Staging struct {
@@ -26,17 +30,17 @@ type Staging struct {
 	Space  dml.SortSpace
 	// Begin creates a stage for t. It returns nil if t cannot be loaded through one.
 	Begin func(ctx context.Context, t *schema.Table) (Stage, error)
-	// BuildColumns has the columnar replica built for a range of t's rows, which are stored under tableID.
-	BuildColumns func(ctx context.Context, t *schema.Table, tableID int64, rows kvclient.KeyRange)
+	// BuildsColumns and Analyzes say whether the table gets columnar segments and statistics.
+	BuildsColumns, Analyzes bool
 }
 
 // Stage holds the rows of a table, invisible to queries, until they are published.
 type Stage interface {
-	// ID returns the table id of the staged keys.
-	ID() int64
+	// Table returns the table's definition with the ids of the staged keys.
+	Table() *schema.Table
 	// Publish replaces the table's data with the stage. It returns false if the table is no longer empty, or is in use. It ends
-	// Env.Txn.
-	Publish(ctx context.Context, rows int64) (bool, error)
+	// Env.Txn. found are the statistics of the rows, or nil.
+	Publish(ctx context.Context, rows int64, found *statistics.Table) (bool, error)
 	// Discard deletes the staged rows unless they were published.
 	Discard(ctx context.Context)
 }
@@ -49,10 +53,12 @@ type stagedLoad struct {
 	ts      uint64
 	rows    int64
 	key     []byte // reusable buffer
-	// records ingests the records for as long as their keys ascend. last is the greatest key that it has received.
+	// records ingests the records for as long as their keys ascend. last is the greatest key that it has received, or
+	// nil if it has none.
 	records *kvclient.Ingestion
 	last    []byte
-	columns *columnPipeline // follows records
+	columns []byte        // see kvclient.Segments.Scan
+	sample  *recordSample // of the ingested records; nil if no statistics are wanted
 	// unordered sorts all records from the first out-of-order one on. Each value is prefixed with its row number.
 	unordered *pairsort.Sorter
 	val       []byte // reusable buffer
@@ -82,7 +88,7 @@ func (l *loader) startStage(ctx context.Context) error {
 	if err != nil || stage == nil {
 		return err
 	}
-	s := &stagedLoad{Staging: l.opts.Staging, stage: stage, tableID: stage.ID()}
+	s := &stagedLoad{Staging: l.opts.Staging, stage: stage, tableID: stage.Table().ID}
 	l.staged = s
 	l.inserter.Redirect(s.add)
 	if err := s.begin(ctx, l.table); err != nil {
@@ -104,15 +110,31 @@ func (s *stagedLoad) begin(ctx context.Context, t *dml.Table) (err error) {
 	if s.ts, err = s.Client.TS(ctx); err != nil {
 		return err
 	}
-	s.records = s.Client.NewIngestion(ctx, s.ts)
-	s.columns = startColumnPipeline(ctx, s.tableID, func(ctx context.Context, rows kvclient.KeyRange) {
-		s.BuildColumns(ctx, t.Schema, s.tableID, rows)
-	})
+	if s.BuildsColumns {
+		if s.columns, err = t.Schema.LoadedScan(s.tableID).Marshal(); err != nil {
+			return err
+		}
+	}
+	s.records = s.newRecordIngestion(ctx)
+	s.resetSample()
 	s.indexes = make([]*pairsort.Sorter, len(t.Indexes))
 	for i := range s.indexes {
 		s.indexes[i] = s.newSorter()
 	}
 	return nil
+}
+
+// newRecordIngestion starts an ingestion of records. The stores make segments for those of its batches that meet no other records.
+func (s *stagedLoad) newRecordIngestion(ctx context.Context) *kvclient.Ingestion {
+	in := s.Client.NewIngestion(ctx, s.ts)
+	in.BuildSegments(kvclient.Segments{Scan: s.columns, Range: kvclient.KeyRange(tablekey.RecordRange(s.tableID))})
+	return in
+}
+
+func (s *stagedLoad) resetSample() {
+	if s.Analyzes && s.stage != nil {
+		s.sample = newRecordSample(s.ts, int(s.Space.Memory.Share(sampleShare, sampleBytesMax)))
+	}
 }
 
 // newSorter returns a sorter for an index or for the records.
@@ -143,22 +165,45 @@ func (s *stagedLoad) stageKey(key []byte) []byte {
 func (s *stagedLoad) addRecord(key, val []byte) error {
 	if s.unordered == nil && bytes.Compare(key, s.last) > 0 {
 		s.last = append(s.last[:0], key...)
-		s.columns.add(key, s.records)
+		s.sample.add(key, val)
 		return s.records.Add(key, val)
 	}
 	if s.unordered == nil {
-		s.columns.stop() // these records will invalidate the segments
-		s.unordered = s.newSorter()
+		if err := s.startSorting(); err != nil {
+			return err
+		}
 	}
-	s.val = append(binary.BigEndian.AppendUint64(s.val[:0], uint64(s.rows)), val...)
+	return s.addUnordered(s.rows, key, val)
+}
+
+// startSorting is called at the first record that is out of order. If the earlier ones have not been sent yet, they are sorted too.
+// All records are then ingested in one pass, which also finds their duplicates.
+func (s *stagedLoad) startSorting() error {
+	s.unordered = s.newSorter()
+	earlier := s.records.Withdraw()
+	if earlier == nil {
+		return nil
+	}
+	s.last = nil
+	s.resetSample()
+	for i := range earlier.Len() {
+		if err := s.addUnordered(int64(i+1), earlier.Keys.At(i), earlier.Values.At(i)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *stagedLoad) addUnordered(number int64, key, val []byte) error {
+	s.val = append(binary.BigEndian.AppendUint64(s.val[:0], uint64(number)), val...)
 	return s.unordered.Add(key, s.val, true)
 }
 
 // numberBytes is the length of the row number that precedes the value of an unordered record.
 const numberBytes = 8
 
-// finish ingests the sorted index entries and records. It returns a *pairsort.DuplicateError for a duplicate key. The stage then
-// holds only the records that arrived in order.
+// finish ingests the sorted index entries and records. It returns a *pairsort.DuplicateError for a duplicate key. If s.last is set,
+// the stage then holds exactly the records that arrived in order; otherwise it may hold any.
 func (s *stagedLoad) finish(ctx context.Context) error {
 	records := s.records
 	s.records = nil
@@ -166,26 +211,29 @@ func (s *stagedLoad) finish(ctx context.Context) error {
 		return err
 	}
 	for _, x := range s.indexes {
-		if err := s.ingest(ctx, x, func(p *pairsort.Iterator) kvclient.Iterator { return sortedPairs{p} }); err != nil {
+		sorted, err := x.Sorted()
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(s.Client.Ingest(ctx, s.ts, sortedPairs{sorted}), sorted.Close()); err != nil {
 			return err
 		}
 	}
 	if s.unordered == nil {
 		return nil
 	}
-	if err := s.checkUnordered(ctx); err != nil {
-		return err
+	if s.last != nil {
+		if err := s.checkUnordered(ctx); err != nil {
+			return err
+		}
 	}
-	s.complete = true
-	return s.ingest(ctx, s.unordered, func(p *pairsort.Iterator) kvclient.Iterator { return numberedPairs{sortedPairs{p}} })
-}
-
-func (s *stagedLoad) ingest(ctx context.Context, from *pairsort.Sorter, pairs func(*pairsort.Iterator) kvclient.Iterator) error {
-	sorted, err := from.Sorted()
+	sorted, err := s.unordered.Sorted()
 	if err != nil {
 		return err
 	}
-	return errors.Join(s.Client.Ingest(ctx, s.ts, pairs(sorted)), sorted.Close())
+	err = errors.Join(s.newRecordIngestion(ctx).AddAll(numberedPairs{sortedPairs{sorted}, s.sample}), sorted.Close())
+	s.complete = err == nil
+	return err
 }
 
 // checkUnordered checks the unordered records for duplicate keys, among themselves and against the records already ingested.
@@ -210,14 +258,18 @@ type sortedPairs struct{ *pairsort.Iterator }
 // Close implements kvclient.Iterator. It does nothing: the creator of the underlying iterator closes it.
 func (sortedPairs) Close() {}
 
-// numberedPairs strips the row numbers from the values of unordered records.
-type numberedPairs struct{ sortedPairs }
+// numberedPairs strips the row numbers from the values of unordered records, and offers the records to a sample.
+type numberedPairs struct {
+	sortedPairs
+	sample *recordSample
+}
 
 // Next implements kvclient.Iterator.
 func (p numberedPairs) Next() (key, val []byte, ok bool, err error) {
 	key, val, ok, err = p.sortedPairs.Next()
 	if ok {
 		val = val[numberBytes:]
+		p.sample.add(key, val)
 	}
 	return key, val, ok, err
 }
@@ -233,9 +285,6 @@ func (s *stagedLoad) close(ctx context.Context, published bool) error {
 
 // release waits for the ingestion in flight, and frees the memory and the files of the sorters.
 func (s *stagedLoad) release() (err error) {
-	if s.columns != nil {
-		s.columns.stop()
-	}
 	if s.records != nil {
 		err = s.records.End(errAbandoned)
 		if errors.Is(err, errAbandoned) {
@@ -257,8 +306,12 @@ var errAbandoned = errors.New("load aborted")
 func (l *loader) publish(ctx context.Context) error {
 	s, published := l.staged, false
 	err := s.finish(ctx)
+	var found *statistics.Table
+	if err == nil && s.sample != nil {
+		found, err = s.sample.statistics(s.stage.Table())
+	}
 	if err == nil {
-		if published, err = s.stage.Publish(ctx, s.rows); err == nil {
+		if published, err = s.stage.Publish(ctx, s.rows, found); err == nil {
 			err = l.env.Settle(ctx)
 		}
 	}

@@ -15,8 +15,10 @@ import (
 // unstage inserts the rows of a stage into the table. It keeps the file order if that can matter, which is when there may be
 // duplicate keys.
 func (l *loader) unstage(ctx context.Context, s *stagedLoad) error {
-	if err := l.insertStored(ctx, &stagedRecords{ctx: ctx, s: s}); err != nil {
-		return err
+	if s.last != nil || s.complete {
+		if err := l.insertStored(ctx, &stagedRecords{ctx: ctx, s: s}); err != nil {
+			return err
+		}
 	}
 	if s.unordered != nil && !s.complete {
 		rest, err := s.unorderedInFileOrder()

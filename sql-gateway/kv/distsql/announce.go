@@ -32,13 +32,13 @@ func Announce(ctx context.Context, c *kvclient.Client, scans []*tipb.TableScan) 
 	return workers.Wait()
 }
 
-// BuildColumns has the columnar replicas of a range of scan's table built, and waits for that.
-func BuildColumns(ctx context.Context, c *kvclient.Client, scan *tipb.TableScan, rows kvclient.KeyRange) error {
+// AnnounceInUse has the stores keep the columns of scan, also those that an announcement would omit for their size.
+func AnnounceInUse(ctx context.Context, c *kvclient.Client, scan *tipb.TableScan) error {
 	var workers errgroup.Group
-	workers.SetLimit(1)
+	workers.SetLimit(c.Concurrency())
 	plan := scanPlan(scan)
-	plan.Flags = dag.ColumnsNow
-	err := sendColumns(ctx, c, plan, rows, &workers)
+	plan.Flags = dag.ColumnsInUse
+	err := sendColumns(ctx, c, plan, kvclient.KeyRange(tablekey.RecordRange(scan.TableId)), &workers)
 	return errors.Join(err, workers.Wait())
 }
 

@@ -94,8 +94,8 @@ func (e *edit) addStage(job *Job) (err error) {
 	return kvutil.SetJSON(e.txn, metaKey(jobPrefix, job.ID), job)
 }
 
-// ID returns the table id under which the rows must be written.
-func (s *Stage) ID() int64 { return s.job.Table.ID }
+// Table returns the table's definition with the ids under which the rows must be written.
+func (s *Stage) Table() *schema.Table { return s.job.Table }
 
 // publishWait bounds how long Publish waits for transactions that use the table.
 const publishWait = 10 * time.Second

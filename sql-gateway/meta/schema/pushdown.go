@@ -69,6 +69,18 @@ func (t *Table) StoredScans() []*tipb.TableScan {
 	return scans
 }
 
+// LoadedScan returns a scan of the columns that a bulk load builds segments of, for rows that are stored under tableID. These are
+// all that ANALYZE would build, and vectors. A table with a vector index needs all of its columns.
+func (t *Table) LoadedScan(tableID int64) *tipb.TableScan {
+	scan := &tipb.TableScan{TableId: tableID, PrimaryColumnIds: t.PrimaryIDs()}
+	for off, c := range t.Columns {
+		if !c.IsVirtual() && (!IsLong(c.Type) || column.IsVector(c.Type) || len(t.Vectors) > 0) {
+			scan.Columns = append(scan.Columns, t.ColumnInfo(off))
+		}
+	}
+	return scan
+}
+
 // AnalyzeSubject returns what ANALYZE collects statistics on: all stored columns except long ones (see IsLong), and the
 // multi-column indexes. inputs are the offsets of the columns that generated columns are computed from. Long columns among them are
 // read too, and come after the others.

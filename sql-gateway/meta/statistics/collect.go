@@ -1,6 +1,7 @@
 package statistics
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -20,6 +21,8 @@ type Subject struct {
 	Keys    []KeySubject
 	// Rows is the approximate row count of the table, or 0 if it is unknown.
 	Rows int64
+	// Scanned is the number of those rows that are read. 0 means about ScanRowsMax.
+	Scanned int64
 	// Computed describes the columns that are not stored in the rows, or is nil.
 	Computed *Computed
 }
@@ -48,18 +51,19 @@ const (
 	SampleRows = 16 << 10
 	// sketchHashes is the size of an FM sketch. It gives distinct counts an error of about 3 percent.
 	sketchHashes = 1024
-	// scanRowsMax is the approximate number of rows that the stores scan. For a larger table they extrapolate.
-	scanRowsMax = 256 << 10
+	// ScanRowsMax is the approximate number of rows that the stores scan. For a larger table they extrapolate.
+	ScanRowsMax = 256 << 10
 	// wideSampleRows replaces SampleRows if the rows include long values as inputs of computed columns.
 	wideSampleRows = 4 << 10
 )
 
 // rate returns the fraction of the rows that the stores scan, or 0 for all rows.
 func (s *Subject) rate() float64 {
-	if s.Rows <= scanRowsMax {
+	scanned := cmp.Or(s.Scanned, ScanRowsMax)
+	if s.Rows <= scanned {
 		return 0
 	}
-	return scanRowsMax / float64(s.Rows)
+	return float64(scanned) / float64(s.Rows)
 }
 
 // analyzedColumns returns the number of leading Columns that get statistics.

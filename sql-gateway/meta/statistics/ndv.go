@@ -74,7 +74,7 @@ func Distinct(columns []arrow.Array, types []*tipb.FieldType, sampled int, rows 
 			complete.hashes = append(complete.hashes, hash)
 		}
 	}
-	scanned, distinct := math.Min(float64(rows), scanRowsMax), 0.0
+	scanned, distinct := math.Min(float64(rows), ScanRowsMax), 0.0
 	for _, r := range []ndvEstimator{complete, withNull} {
 		if len(r.hashes) > 0 {
 			share := float64(len(r.hashes)) / float64(sampled)

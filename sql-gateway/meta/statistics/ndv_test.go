@@ -44,7 +44,7 @@ func TestDistinctExtrapolatesClusteredValues(t *testing.T) {
 	estimate := func(value func(row int64) int64) float64 {
 		b := array.NewInt64Builder(memory.DefaultAllocator)
 		for range sampled {
-			b.Append(value(random.Int64N(scanRowsMax)))
+			b.Append(value(random.Int64N(ScanRowsMax)))
 		}
 		long := &tipb.FieldType{Tp: 8}
 		return Distinct([]arrow.Array{b.NewArray()}, []*tipb.FieldType{long}, sampled, rows)

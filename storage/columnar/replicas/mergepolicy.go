@@ -40,8 +40,9 @@ const (
 	rowsMinDivisor = 8
 
 	quietTime = 3 * time.Second
-	// joinedBytesMax bounds the size of neighbours that are joined.
-	joinedBytesMax = 32 << 20
+	// joinedBytesMax bounds the size of neighbours that are joined. It is less than two segments of a load have, however wide their
+	// rows.
+	joinedBytesMax = 4 << 20
 )
 
 // optionalMerges limits the bytes that trickle and idle merges write.

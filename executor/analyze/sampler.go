@@ -1,4 +1,6 @@
-package coprocessor
+// Package analyze computes the input of table statistics from batches of rows: a row sample, and the NULLs, bytes and an FM sketch
+// of each column and group of columns. The stores use it for ANALYZE, and a bulk load for its own rows.
+package analyze
 
 import (
 	"bytes"
@@ -15,15 +17,20 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/agg"
 )
 
-// sampler collects the statistics of rows. Columns come first, groups of columns after them.
+const (
+	// samplesMax bounds the rows of a sample, and sketchMax the hashes that one sketch keeps.
+	samplesMax = 1 << 20
+	sketchMax  = 1 << 20
+)
+
+// Sampler collects the statistics of rows. Columns come first, then groups of columns.
 //
-// Where it sees a part of the rows only, that comes in two halves, of which the values are counted apart. How many both have in common tells how many
-// there are in all rows.
-type sampler struct {
+// If it sees only some of a table's rows, they come in two halves with separate sketches. The overlap of the halves gives an
+// estimate of the distinct values in all rows.
+type Sampler struct {
 	in     *tipb.AnalyzeColumnsReq
 	fields []*tipb.FieldType
 	parts  []samplerPart
@@ -51,13 +58,14 @@ type samplerPart struct {
 	bytes   int64
 }
 
-// newSampler makes one for a request. Equal seeds draw equal samples of equal rows.
-func newSampler(in *tipb.AnalyzeColumnsReq, seed uint64, bytesMax int) *sampler {
-	return &sampler{in: in, random: rand.New(rand.NewPCG(seed, 0)), size: int(in.SampleSize), rate: in.GetSampleRate(), max: bytesMax}
+// NewSampler returns a sampler for a request. Equal seeds draw equal samples of equal rows.
+func NewSampler(in *tipb.AnalyzeColumnsReq, seed uint64, bytesMax int) *Sampler {
+	random := rand.New(rand.NewPCG(seed, 0))
+	return &Sampler{in: in, random: random, size: int(in.SampleSize), rate: in.GetSampleRate(), max: bytesMax}
 }
 
-// use prepares for rows of the given columns, and checks the request's bounds. It is called again for the second half.
-func (s *sampler) use(fields []*tipb.FieldType) error {
+// Use prepares for rows of the given columns, and checks the request's bounds. It is called again for the second half.
+func (s *Sampler) Use(fields []*tipb.FieldType) error {
 	if s.fields != nil {
 		return nil
 	}
@@ -85,15 +93,15 @@ func (s *sampler) use(fields []*tipb.FieldType) error {
 	return nil
 }
 
-// beginHalf ends the first half.
-func (s *sampler) beginHalf() {
+// BeginHalf ends the first half.
+func (s *Sampler) BeginHalf() {
 	for i := range s.parts {
 		s.first = append(s.first, s.parts[i].sketch)
 		s.parts[i].sketch = agg.NewSketch(int(s.in.SketchSize))
 	}
 }
 
-func (s *sampler) addPart(sketchSize int64, columns ...int) error {
+func (s *Sampler) addPart(sketchSize int64, columns ...int) error {
 	types := make([]*tipb.FieldType, len(columns))
 	for i, c := range columns {
 		types[i] = s.fields[c]
@@ -103,8 +111,8 @@ func (s *sampler) addPart(sketchSize int64, columns ...int) error {
 	return err
 }
 
-// add takes a batch.
-func (s *sampler) add(b executor.Batch) error {
+// Add counts and samples a batch.
+func (s *Sampler) Add(b column.Batch) error {
 	if b.Sel != nil {
 		b = column.Compact(b)
 	}
@@ -116,7 +124,7 @@ func (s *sampler) add(b executor.Batch) error {
 }
 
 // add counts the rows of a dense batch. A NULL is no value of a column, but it is part of those of a group.
-func (p *samplerPart) add(b executor.Batch, hashes []uint64) []uint64 {
+func (p *samplerPart) add(b column.Batch, hashes []uint64) []uint64 {
 	cols := make([]arrow.Array, len(p.columns))
 	for i, c := range p.columns {
 		cols[i] = b.Cols[c]
@@ -146,7 +154,7 @@ func valueBytes(a arrow.Array) int64 {
 }
 
 // choose decides which rows of a dense batch belong to the sample.
-func (s *sampler) choose(b executor.Batch) error {
+func (s *Sampler) choose(b column.Batch) error {
 	for row := range b.Rows {
 		weight := s.random.Int64()
 		switch {
@@ -167,7 +175,7 @@ func (s *sampler) choose(b executor.Batch) error {
 	return nil
 }
 
-func (s *sampler) keep(b executor.Batch, row int, weight int64) error {
+func (s *Sampler) keep(b column.Batch, row int, weight int64) error {
 	one := &tipb.RowSample{Weight: weight, Row: make([][]byte, len(s.fields))}
 	data, ends := s.data[:0], s.ends[:0]
 	for i, ft := range s.fields {
@@ -184,7 +192,7 @@ func (s *sampler) keep(b executor.Batch, row int, weight int64) error {
 	}
 	heap.Push(&s.samples, one)
 	s.held += sampleBytes(one)
-	for s.held > s.max && s.size > 0 && len(s.samples) > 1 { // what has the greatest weights of a sample is one, too
+	for s.held > s.max && s.size > 0 && len(s.samples) > 1 { // the rows with the greatest weights are a sample too
 		s.held -= sampleBytes(heap.Pop(&s.samples).(*tipb.RowSample))
 		s.size = len(s.samples)
 	}
@@ -217,9 +225,9 @@ func sampleBytes(r *tipb.RowSample) (n int) {
 	return n
 }
 
-// collector is what was found, as if there were so many times the rows that were seen; but a sketch has the values of those that were. Requests that
-// know of halves get the sketches of both, one half after the other; where all rows were seen, these are equal.
-func (s *sampler) collector(times float64) *tipb.RowSampleCollector {
+// Result returns the sample, and the counts multiplied by times. The sketches describe only the rows that were seen. A request of
+// version dag.AnalyzeHalves gets those of both halves, one after the other; they are equal if there was no second half.
+func (s *Sampler) Result(times float64) *tipb.RowSampleCollector {
 	all := func(n int64) int64 { return int64(math.Round(float64(n) * times)) }
 	out := &tipb.RowSampleCollector{Samples: s.samples, Count: all(s.rows)}
 	var second []*tipb.FMSketch
