@@ -58,4 +58,15 @@ func TestSkewedJoins(t *testing.T) {
 		require.LessOrEqual(t, lastJoin("").qError(), 3.0, from)
 		require.Greater(t, lastJoin("/*+ SET_VAR(scree_disabled_optimizations = 'join_sampling') */").qError(), 30.0, from)
 	}
+
+	// Sampling for a locking read does not fix the transaction's snapshot.
+	tx, err := db.BeginTx(t.Context(), nil)
+	require.NoError(t, err)
+	_, err = tx.ExecContext(t.Context(), "SELECT p.id FROM "+joined+" WHERE m.title = 'title 7' FOR UPDATE")
+	require.NoError(t, err)
+	run(t, db, "UPDATE genre SET name = 'changed' WHERE id = 1")
+	var seen string
+	require.NoError(t, tx.QueryRowContext(t.Context(), "SELECT name FROM genre WHERE id = 1").Scan(&seen))
+	require.NoError(t, tx.Rollback())
+	require.Equal(t, "changed", seen)
 }

@@ -114,20 +114,20 @@ func (r *Reader) recordGetter(ctx context.Context, t *schema.Table, alone bool) 
 	return txn.Txn, nil
 }
 
-// SampleRecords reads columns of the given records for the planner; see bind.Context.
-func (r *Reader) SampleRecords(t *schema.Table, keys [][]byte, columns []int) (column.Batch, error) {
+// SampleRecords reads columns of the latest committed records for the planner; see bind.Context. It does not use the transaction,
+// whose snapshot a locking read must not fix. If the read fails it returns false, and leaves it to the execution to report the
+// error.
+func (r *Reader) SampleRecords(t *schema.Table, keys [][]byte, columns []int) (_ column.Batch, ok bool) {
 	of := &Records{Table: t, Columns: make([]row.Column, len(columns))}
 	for i, off := range columns {
 		of.Columns[i] = record.Column(t, off)
 	}
-	from, err := r.recordGetter(r.Context, t, len(keys) == 1)
+	ts, err := r.Client.TS(r.Context)
 	if err != nil {
-		return column.Batch{}, err
+		return column.Batch{}, false
 	}
-	if txn, ok := from.(*kvclient.Txn); ok && txn.Serializable() { // no result depends on the rows, so it need not validate them
-		from = r.Client.Snapshot(txn.ReadTS())
-	}
-	return r.decode(of, record.Read(r.Context, from, keys, false), false)
+	b, err := r.decode(of, record.Read(r.Context, r.Client.Snapshot(ts), keys, false), false)
+	return b, err == nil
 }
 
 // CountKeys counts the keys in ranges at the latest version and those that the transaction has written, up to limit, for the

@@ -1,5 +1,5 @@
-// Package bind resolves the names of a statement and infers its types: it makes the logical plan. A Context has what that takes of the
-// session. The files are named for the parts of a statement.
+// Package bind resolves the names of a statement and infers its types: it makes the logical plan. A Context has what that takes of
+// the session. The files are named for the parts of a statement.
 package bind
 
 import (
@@ -50,7 +50,8 @@ type Context struct {
 	// Records and Keys let the planner look at stored data. Either may be nil.
 	Records RecordSampler
 	Keys    KeyCounter
-	// InView, if not nil, has Schema find tables as views do, to which temporary ones are unknown, until the function is called that it returns.
+	// InView, if not nil, has Schema find tables as views do, to which temporary ones are unknown, until the function is called
+	// that it returns.
 	InView func() (leave func())
 	// IsPrivate, if not nil, reports whether Schema finds a table by this name that only the session sees.
 	IsPrivate func(db, name string) bool
@@ -70,8 +71,8 @@ type Context struct {
 
 // RecordSampler reads records for the planner, which looks at some before it orders a large join.
 type RecordSampler interface {
-	// SampleRecords reads columns of records by their keys.
-	SampleRecords(t *schema.Table, keys [][]byte, columns []int) (column.Batch, error)
+	// SampleRecords reads columns of records by their keys. ok is false if that fails.
+	SampleRecords(t *schema.Table, keys [][]byte, columns []int) (_ column.Batch, ok bool)
 }
 
 // KeyCounter counts keys where statistics cannot know how many there are.

@@ -333,7 +333,7 @@ func (r *joinedRows) keys(t *schema.Table, columns []*scalar.Column) ([]string, 
 }
 
 // readMatches reads the records of a leaf whose keys are in positions, and sets the position of those that satisfy its predicates.
-// ok is false if these cannot be evaluated.
+// ok is false if the records cannot be read or the predicates not be evaluated.
 func (s *joinSampler) readMatches(leaf int, positions map[string]int) (rows joinedRows, ok bool, err error) {
 	to, handle := scanBelow(s.g.leaves[leaf]), []*scalar.Column(nil)
 	for _, off := range to.Table.HandleColumns() {
@@ -354,8 +354,8 @@ func (s *joinSampler) readMatches(leaf int, positions map[string]int) (rows join
 		return rows, true, nil
 	}
 	s.budget -= float64(len(keys))
-	if rows.Batch, err = s.g.b.Records(to.Table, keys, offsets); err != nil || rows.Rows == 0 {
-		return rows, true, err
+	if rows.Batch, ok = s.g.b.Records(to.Table, keys, offsets); !ok || rows.Rows == 0 {
+		return rows, ok, nil
 	}
 	found, ok := s.g.b.FilterRows(rows.columns, rows.Batch, to.Conds)
 	for i, recordKeys := 0, rows.pick(handle); ok && i < found.Len(); i++ {

@@ -19,7 +19,7 @@ type Rewriter struct {
 	// JoinedFallible is set once a subquery has become a join that cannot defer all of its errors; see pushFallible.
 	JoinedFallible bool
 	// Records reads columns of records by their keys; nil: no records are read while planning.
-	Records func(t *schema.Table, keys [][]byte, columns []int) (column.Batch, error)
+	Records func(t *schema.Table, keys [][]byte, columns []int) (_ column.Batch, ok bool)
 	// Validator checks the result of each rule; nil: plans are not checked.
 	Validator *logical.Validator
 	// factored are the long disjunctions that factorOr has returned and would leave unchanged.
