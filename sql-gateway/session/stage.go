@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/scree-db/scree/executor/optimization"
@@ -54,7 +55,8 @@ func (e *execution) ingest(ctx context.Context, t *dml.Table, write func(add fun
 
 // Publish implements load.Stage. It rolls back the statement's transaction, whose metadata lock would block the replacement of the
 // table. If the rows are not published, it takes the lock again, and the caller continues in a new transaction.
-func (s *stage) Publish(ctx context.Context, rows int64, found *statistics.Table) (bool, error) {
+func (s *stage) Publish(ctx context.Context, rows int64, analyze func() (*statistics.Table, error)) (bool, error) {
+	found, failed := analyze() // first, so that automatic ANALYZE has no time to start
 	txn := s.e.s.txn
 	txn.Rollback()
 	done, err := s.Stage.Publish(ctx, rows)
@@ -62,8 +64,9 @@ func (s *stage) Publish(ctx context.Context, rows int64, found *statistics.Table
 		return false, err
 	}
 	if done {
-		if err := s.adopt(ctx, found); err != nil { // the rows are loaded, and automatic ANALYZE makes up for it
-			s.e.s.gw.Log.Warn("cannot save the statistics of a load", "db", s.table.DB, "table", s.table.Name, "err", err)
+		// The rows are loaded in any case, and automatic ANALYZE makes up for a failure.
+		if err := errors.Join(failed, s.adopt(ctx, found)); err != nil {
+			s.e.s.gw.Log.Warn("a loaded table has no statistics yet", "db", s.table.DB, "table", s.table.Name, "err", err)
 		}
 		return true, nil
 	}

@@ -39,8 +39,8 @@ type Stage interface {
 	// Table returns the table's definition with the ids of the staged keys.
 	Table() *schema.Table
 	// Publish replaces the table's data with the stage. It returns false if the table is no longer empty, or is in use. It ends
-	// Env.Txn. found are the statistics of the rows, or nil.
-	Publish(ctx context.Context, rows int64, found *statistics.Table) (bool, error)
+	// Env.Txn. analyze computes the statistics of the rows, and may return nil.
+	Publish(ctx context.Context, rows int64, analyze func() (*statistics.Table, error)) (bool, error)
 	// Discard deletes the staged rows unless they were published.
 	Discard(ctx context.Context)
 }
@@ -306,12 +306,9 @@ var errAbandoned = errors.New("load aborted")
 func (l *loader) publish(ctx context.Context) error {
 	s, published := l.staged, false
 	err := s.finish(ctx)
-	var found *statistics.Table
-	if err == nil && s.sample != nil {
-		found, err = s.sample.statistics(s.stage.Table())
-	}
 	if err == nil {
-		if published, err = s.stage.Publish(ctx, s.rows, found); err == nil {
+		analyze := func() (*statistics.Table, error) { return s.sample.statistics(s.stage.Table()) }
+		if published, err = s.stage.Publish(ctx, s.rows, analyze); err == nil {
 			err = l.env.Settle(ctx)
 		}
 	}

@@ -91,9 +91,12 @@ func (s *recordSample) dropRun() {
 	s.spare = r
 }
 
-// statistics computes the statistics of t, which has exactly the records that were offered. It returns nil if the rows are so large
-// that too few of them fit in the sample.
+// statistics computes the statistics of t, which has exactly the records that were offered. It returns nil if s is nil, or if the
+// rows are so large that too few of them fit in the sample.
 func (s *recordSample) statistics(t *schema.Table) (*statistics.Table, error) {
+	if s == nil {
+		return nil, nil
+	}
 	subject := t.AnalyzeSubject(nil)
 	subject.Rows, subject.Scanned = s.seen, int64(s.rows)
 	isPartial := subject.Scanned < subject.Rows
