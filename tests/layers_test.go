@@ -95,13 +95,14 @@ var forbidden = []struct {
 
 // reservedLibraries maps a library to the parts of the project that may import it.
 var reservedLibraries = map[string]string{
-	"github.com/cockroachdb/pebble/v2":   "storage/engine",
-	"go.etcd.io/raft/v3":                 "raftstore server/pd",
-	"github.com/pingcap/tidb/pkg/parser": "sql-gateway cmd/scree/internal/shell",
-	"go.etcd.io/etcd/server/v3":          "server/pd",
-	"github.com/pingcap/go-tpc":          "internal/tpch",
-	"github.com/tetratelabs/wazero":      "executor/wasm",
-	"github.com/minio/minio-go/v7":       "internal/files/objectstore",
+	"github.com/cockroachdb/pebble/v2":     "storage/engine",
+	"go.etcd.io/raft/v3":                   "raftstore server/pd",
+	"github.com/pingcap/tidb/pkg/parser":   "sql-gateway cmd/scree/internal/shell",
+	"go.etcd.io/etcd/server/v3":            "server/pd",
+	"github.com/pingcap/go-tpc":            "internal/tpch",
+	"github.com/peterstace/simplefeatures": "codec/spatial",
+	"github.com/tetratelabs/wazero":        "executor/wasm",
+	"github.com/minio/minio-go/v7":         "internal/files/objectstore",
 }
 
 // sharedFileSystem is the part of Pebble that any package may import: the file system interface.

@@ -74,9 +74,8 @@ func formOf(ft *tipb.FieldType) cellForm {
 
 // Supports reports whether all of the types have a layout in TypeChunk.
 func Supports(fields []*tipb.FieldType) bool {
-	const typeGeometry = 0xff
 	return !slices.ContainsFunc(fields, func(ft *tipb.FieldType) bool {
-		return ft.GetTp() == column.TypeVector || ft.GetTp() == typeGeometry
+		return ft.GetTp() == column.TypeVector || column.IsGeometry(ft)
 	})
 }
 

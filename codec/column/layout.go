@@ -15,6 +15,7 @@
 //	DECIMAL, wider or of unknown width  Decimal256  array.Decimal256       value × 10^scale, two's complement
 //	strings, blobs, BINARY              Bytes       array.Binary           the bytes
 //	VECTOR                              Bytes       array.Binary           little-endian float32
+//	GEOMETRY, POINT ...                 Bytes       array.Binary           SRID, then WKB (package spatial)
 //	JSON                                Bytes       array.Binary           type byte, then the binary JSON value
 //
 // A receiver that asks for it gets columns as columnar replicas have them, see Encoded; all others see the arrays of the table.
@@ -57,6 +58,7 @@ const (
 	TypeBlob      = 0xfc
 	TypeVarString = 0xfd
 	TypeString    = 0xfe
+	TypeGeometry  = 0xff
 
 	// TypeMySQLVector is SQL's VECTOR: a binary string of little-endian float32. See VectorType.
 	TypeMySQLVector = 0xf2
@@ -160,6 +162,9 @@ func Precision(ft *tipb.FieldType) int {
 
 // IsUnsigned reports whether an integer type has the unsigned flag.
 func IsUnsigned(ft *tipb.FieldType) bool { return ft.Flag&FlagUnsigned != 0 }
+
+// IsGeometry reports whether a type is one of the geometry types. ft may be nil.
+func IsGeometry(ft *tipb.FieldType) bool { return ft.GetTp() == TypeGeometry }
 
 var arrowTypes = [...]arrow.DataType{
 	Int64:      arrow.PrimitiveTypes.Int64,
