@@ -15,7 +15,7 @@ import (
 func (c *Converter) Assign(f *Target, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
 	switch d.Kind() {
 	case datum.Float64:
-		if column.EvalOf(f.ft) == column.EvalString && !isEnumSet(f.ft) && !column.IsVector(f.ft) {
+		if column.EvalOf(f.ft) == column.EvalString && !isEnumSet(f.ft) && !column.IsVector(f.ft) && !column.IsGeometry(f.ft) {
 			return c.floatAsString(f, d.Float64(), typeOf(d, src))
 		}
 	case datum.Uint64:

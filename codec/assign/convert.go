@@ -71,6 +71,9 @@ func (c *Converter) Convert(f *Target, d datum.Datum, src *tipb.FieldType) (datu
 	if d.IsNull() {
 		return c.null(f)
 	}
+	if column.IsGeometry(f.ft) {
+		return geometry(f, d)
+	}
 	if d.Kind() == datum.JSON && !f.acceptsJSON() {
 		var err error
 		if d, err = c.scalarOf(f, d); err != nil || d.Kind() != datum.Bytes && d.Kind() != datum.Int64 {
@@ -124,6 +127,10 @@ func (c *Converter) null(f *Target) (datum.Datum, error) {
 // ReportNull is Report for a NULL that may not be.
 func (c *Converter) ReportNull(f *Target) error {
 	err := columnError(value.CodeBadNull, f, c.Row)
+	if !f.HasImplicitDefault() {
+		const codeBadNullNotIgnored = 3673
+		return value.Errorf(codeBadNullNotIgnored, "Column '%s' cannot be null", f.name)
+	}
 	if c.SingleRow {
 		return err
 	}

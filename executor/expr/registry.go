@@ -35,7 +35,7 @@ func families() []functions {
 		stringFunctions(), searchFunctions(), likeFunctions(), regexpFunctions(), reportFunctions(),
 		timeFunctions(), dateAddFunctions(), timeAddFunctions(), timeMakers(), extremeFunctions(),
 		jsonFunctions(), jsonChangers(), jsonReports(), vectorFunctions(), cryptoFunctions(), miscFunctions(), randomFunctions(),
-		sessionFunctions(), extensionFunctions(), assignFunctions(), vectorTypeFunctions(),
+		sessionFunctions(), extensionFunctions(), assignFunctions(), vectorTypeFunctions(), spatialSignatures(),
 	}
 }
 

@@ -92,6 +92,7 @@ const (
 	SkipScan
 	LateRowLookup
 	VectorIndex
+	SpatialIndex
 	LimitPushdown
 	TopNPushdown
 	TopNBelowJoin
@@ -204,6 +205,7 @@ var ruleNames = [...]string{
 	SkipScan:                    "skip_scan",
 	LateRowLookup:               "late_row_lookup",
 	VectorIndex:                 "vector_index",
+	SpatialIndex:                "spatial_index",
 	LimitPushdown:               "limit_pushdown",
 	TopNPushdown:                "top_n_pushdown",
 	TopNBelowJoin:               "top_n_below_join",

@@ -61,4 +61,5 @@ var (
 	AtomicWrites            = since(6, "one-phase commits across replicated regions")
 	OnePhaseValidation      = since(6, "one-phase commits of SERIALIZABLE transactions")
 	WritePrepared           = since(6, "write-prepared transactions")
+	SpatialTypes            = since(6, "spatial types")
 )

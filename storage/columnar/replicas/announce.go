@@ -68,7 +68,7 @@ func (m *Manager) Announce(ctx context.Context, plan *tipb.DAGRequest, ranges []
 func withoutLargeObjects(scan *tipb.Executor, columns []columnar.ColumnKey) (out []columnar.ColumnKey) {
 	for i, c := range ScannedColumns(scan) {
 		switch c.Tp {
-		case column.TypeJSON, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob:
+		case column.TypeJSON, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob, column.TypeGeometry:
 		default:
 			out = append(out, columns[i])
 		}
