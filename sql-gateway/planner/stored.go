@@ -22,6 +22,9 @@ func (v recordingVars) StoresRunAnalytics() bool {
 	return supported
 }
 
+// RequireSpatial implements scalar.SpatialGate.
+func (v recordingVars) RequireSpatial() error { return scalar.RequireSpatial(v.Vars) }
+
 // StoredFunc implements bind.StoredFuncs. A plan that calls a stored function is not cached. One that calls a built-in function
 // because no stored function has the name is valid while that remains so.
 func (v recordingVars) StoredFunc(db, name string) (string, *tipb.FieldType, error) {

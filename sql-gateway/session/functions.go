@@ -23,12 +23,18 @@ var (
 	_ scalar.Vars         = functions{}
 	_ scalar.SessionFuncs = functions{}
 	_ expr.Session        = functions{}
+	_ scalar.SpatialGate  = functions{}
 	_ physical.Stores     = functions{}
 )
 
 // StoresRunAnalytics implements physical.Stores.
 func (f functions) StoresRunAnalytics() bool {
 	return f.e.s.gw.Client.Features().Active(feature.StoreFunctions)
+}
+
+// RequireSpatial implements scalar.SpatialGate.
+func (f functions) RequireSpatial() error {
+	return f.e.s.gw.Client.Features().Require(f.e.ctx, feature.SpatialTypes)
 }
 
 // SysVar implements scalar.Vars.

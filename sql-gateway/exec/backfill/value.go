@@ -22,6 +22,8 @@ func (c *rowCopier) value(j int, r storedRow) (datum.Datum, error) {
 		return datum.Datum{}, nil
 	case col.numbered && (col.from < 0 || lacksNumber(r.vals[col.from])):
 		return autoIncDatum(f, r.number), nil
+	case col.from < 0 && f.LacksInitial():
+		return datum.Datum{}, convert.NewError(mysql.ErrInvalidUseOfNull)
 	case col.from < 0:
 		return col.value, nil
 	case col.same:
@@ -103,6 +105,8 @@ func (c *rowCopier) null(j int) (datum.Datum, error) {
 	switch {
 	case !f.NotNull:
 		return datum.Datum{}, nil
+	case !f.HasImplicitDefault():
+		return zero, convert.NewError(mysql.ErrInvalidUseOfNull)
 	case !c.retyped:
 		return zero, c.conv.Report(convert.NewError(mysql.ErrInvalidUseOfNull))
 	case f.Type.Tp == column.TypeTimestamp:

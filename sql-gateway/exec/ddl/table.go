@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
@@ -92,6 +93,7 @@ func (r *resolver) resolveAlterTable(stmt *ast.AlterTableStmt, need account.Priv
 var indexTypes = map[ast.IndexKeyType]ast.ConstraintType{
 	ast.IndexKeyTypeNone: ast.ConstraintIndex, ast.IndexKeyTypeUnique: ast.ConstraintUniq,
 	ast.IndexKeyTypeFulltext: ast.ConstraintFulltext, ast.IndexKeyTypeVector: ast.ConstraintVector,
+	ast.IndexKeyTypeSpatial: dialect.ConstraintSpatial,
 }
 
 func (r *resolver) resolveCreateIndex(stmt *ast.CreateIndexStmt) action {

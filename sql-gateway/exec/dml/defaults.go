@@ -27,8 +27,18 @@ func (tg *target) defaultValue(c *convert.Converter, f *field) (datum.Datum, err
 		return convert.ImplicitDefault(&f.Field), nil
 	case c.AllowNull:
 		return datum.Datum{}, nil
+	case !f.HasImplicitDefault():
+		return datum.Datum{}, errorf(mysql.ErrNoDefaultForField, f.Name)
 	}
 	return convert.ImplicitDefault(&f.Field), c.Report(errorf(mysql.ErrNoDefaultForField, f.Name))
+}
+
+// provisionalValue is what expressions read from a column that the statement has yet to assign.
+func (tg *target) provisionalValue(c *convert.Converter, f *field) (datum.Datum, error) {
+	lenient := *c
+	lenient.Strict, lenient.Warnings = false, nil
+	lenient.AllowNull = lenient.AllowNull || !f.HasImplicitDefault()
+	return tg.defaultValue(&lenient, f)
 }
 
 // textDefault reads the text of a DEFAULT clause, which was checked when the column was made.

@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/codec/assign"
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/row"
+	"github.com/scree-db/scree/codec/spatial"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
@@ -52,14 +54,20 @@ func (tg *target) commonHandle(r []datum.Datum) (_ []byte, err error) {
 	return tg.mem.keep(b), nil
 }
 
-// appendKeyPart appends a column, or its prefix, in key form.
+// appendKeyPart appends a column, its prefix or its spatial key, in key form.
 func (tg *target) appendKeyPart(b []byte, r []datum.Datum, part schema.IndexColumn) ([]byte, error) {
 	f := tg.fields[part.Offset]
 	d, err := tg.stored(f, r[part.Offset])
 	if err != nil {
 		return nil, err
 	}
-	if part.Length >= 0 && d.Kind() == datum.Bytes {
+	if column.IsGeometry(f.ft) {
+		key, err := spatial.AppendIndexKey(nil, d.Bytes())
+		if err != nil {
+			return nil, err
+		}
+		d = datum.NewBytes(key)
+	} else if part.Length >= 0 && d.Kind() == datum.Bytes {
 		d = datum.NewBytes(assign.Prefix(f.ft, d.Bytes(), part.Length))
 	}
 	return appendKeyDatum(b, d, f, part.StoredDesc)

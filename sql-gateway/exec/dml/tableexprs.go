@@ -395,14 +395,12 @@ func (m *rowMaker) startWithDefaults() error {
 	if m.tg.rules == nil {
 		return nil
 	}
-	lenient := *m.conv
-	lenient.Strict, lenient.Warnings = false, nil
 	for i, f := range m.tg.fields {
 		if !m.isNamed[i] {
 			continue
 		}
 		var err error
-		if m.defaults[i], err = m.tg.defaultValue(&lenient, f); err != nil {
+		if m.defaults[i], err = m.tg.provisionalValue(m.conv, f); err != nil {
 			return err
 		}
 	}

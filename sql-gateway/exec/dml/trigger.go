@@ -141,6 +141,8 @@ func (tg *target) fillNulls(r []datum.Datum, conv *convert.Converter, named []bo
 			return errorf(mysql.ErrBadNull, f.Name) // a trigger's NULL is an error in every sql_mode
 		case named[i]:
 			err = conv.ReportNull(&f.Target)
+		case !f.HasImplicitDefault():
+			err = errorf(mysql.ErrNoDefaultForField, f.Name)
 		default:
 			err = conv.Report(errorf(mysql.ErrNoDefaultForField, f.Name))
 		}

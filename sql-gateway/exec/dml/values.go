@@ -160,9 +160,7 @@ func (m *rowMaker) read(r []datum.Datum, place, col int) (datum.Datum, error) {
 	case place == m.tg.autoInc:
 		return convert.ImplicitDefault(&f.Field), nil
 	case slices.Index(m.columns, place) >= slices.Index(m.columns, col):
-		lenient := *m.conv
-		lenient.Strict, lenient.Warnings = false, nil
-		return m.tg.defaultValue(&lenient, f)
+		return m.tg.provisionalValue(m.conv, f)
 	}
 	return r[place], nil
 }

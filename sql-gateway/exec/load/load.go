@@ -345,6 +345,9 @@ func (l *loader) missing(r []datum.Datum, rest []loadColumn) error {
 		if err := conv.Report(convert.NewError(mysql.ErrWarnTooFewRecords, conv.Row)); err != nil {
 			return err
 		}
+		if f := l.table.Fields[to.column]; f.NotNull && !f.HasImplicitDefault() {
+			return conv.ReportNull(&f.Target)
+		}
 		r[to.column] = l.missingValue(to.column)
 	}
 	return nil

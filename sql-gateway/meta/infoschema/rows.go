@@ -15,6 +15,7 @@ import (
 
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/spatial"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -156,6 +157,7 @@ var schemaProducers = map[string]func(*scope) []Row{
 	"PARAMETERS":              parameters,
 	"PARTITIONS":              partitions,
 	"REFERENTIAL_CONSTRAINTS": referentialConstraints,
+	"ST_GEOMETRY_COLUMNS":     geometryColumns,
 	"CHECK_CONSTRAINTS":       checkConstraints,
 }
 
@@ -314,10 +316,26 @@ func columns(src *scope) []Row {
 	return rows
 }
 
+func geometryColumns(src *scope) (rows []Row) {
+	src.eachTable(true, func(t *schema.Table) {
+		for _, c := range t.Named() {
+			if _, visible := PrivilegesOn(src.Access(), t, c); !visible || !column.IsGeometry(c.Type) {
+				continue
+			}
+			var name, srid any
+			if id, ok := spatial.SRIDOf(c.Type); ok {
+				name, srid = map[uint32]any{spatial.Plane: "", spatial.WGS84: "WGS 84"}[id], int64(id)
+			}
+			rows = append(rows, Row{catalogName, t.DB, t.Name, c.Name, name, srid, schema.TypeName(c.Type)})
+		}
+	})
+	return rows
+}
+
 func columnRow(t *schema.Table, c *schema.Column, privileges string, mode compat.Mode) Row {
 	chars, octets := textLengths(c.Type)
 	precision, scale := numericPrecision(c.Type)
-	var fsp, cs, collation any
+	var fsp, cs, collation, srid any
 	switch c.Type.Tp {
 	case column.TypeDatetime, column.TypeTimestamp, column.TypeDuration:
 		fsp = int64(max(c.Type.Decimal, 0))
@@ -325,9 +343,12 @@ func columnRow(t *schema.Table, c *schema.Column, privileges string, mode compat
 	if schema.HasCollation(c.Type) {
 		cs, collation = c.Type.Charset, schema.CollationName(c.Type)
 	}
+	if id, ok := spatial.SRIDOf(c.Type); ok {
+		srid = int64(id)
+	}
 	return Row{catalogName, t.DB, t.Name, c.Name, int64(c.Offset + 1), DefaultOf(c), YesNo(c.Type.Flag&column.FlagNotNull == 0),
 		schema.TypeName(c.Type), chars, octets, precision, scale, fsp, cs, collation, schema.TypeStringIn(c.Type, mode),
-		KeyOf(c), ExtraOf(c), privileges, c.Comment, GenerationOf(c), nil}
+		KeyOf(c), ExtraOf(c), privileges, c.Comment, GenerationOf(c), srid}
 }
 
 // YesNo spells a truth value.
@@ -393,7 +414,8 @@ func ExtraOf(c *schema.Column) string {
 }
 
 func textLengths(ft *tipb.FieldType) (chars, octets any) {
-	if ft.Tp == column.TypeJSON || column.KindOf(ft) != column.Bytes && ft.Tp != column.TypeEnum && ft.Tp != column.TypeSet {
+	if ft.Tp == column.TypeJSON || column.IsGeometry(ft) ||
+		column.KindOf(ft) != column.Bytes && ft.Tp != column.TypeEnum && ft.Tp != column.TypeSet {
 		return nil, nil
 	}
 	if ft.Tp == column.TypeLongBlob {
@@ -448,6 +470,10 @@ func statisticsRows(src *scope) (rows []Row) {
 // IndexRows returns the rows of STATISTICS for a table.
 func IndexRows(src Source, t *schema.Table) (rows []Row) {
 	for _, ix := range t.Keys() {
+		kind := "BTREE"
+		if t.IsSpatial(ix) {
+			kind = "SPATIAL"
+		}
 		for i, p := range ix.Columns {
 			c, nonUnique, order := t.Columns[p.Offset], int64(1), "A"
 			if ix.Unique {
@@ -462,7 +488,7 @@ func IndexRows(src Source, t *schema.Table) (rows []Row) {
 			}
 			name, expression := keyPartOf(c)
 			rows = append(rows, Row{catalogName, t.DB, t.Name, nonUnique, t.DB, ix.Name, int64(i + 1), name, order,
-				cardinality(src, t, ix, i+1), prefix, nil, nullable(c), "BTREE", "", ix.Comment, YesNo(!ix.Invisible), expression})
+				cardinality(src, t, ix, i+1), prefix, nil, nullable(c), kind, "", ix.Comment, YesNo(!ix.Invisible), expression})
 		}
 	}
 	unordered := func(kind, name, comment string, seq int, c *schema.Column, visible bool) {

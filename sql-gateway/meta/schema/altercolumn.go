@@ -114,7 +114,7 @@ func fillOrigDefault(col *Column) error {
 func (c *Column) Initial() (datum.Datum, error) {
 	notNull := c.Type.Flag&column.FlagNotNull != 0
 	switch {
-	case c.DefaultExpr != "" || c.DefaultGenerated != "" || c.Generated != nil:
+	case c.DefaultExpr != "" || c.DefaultGenerated != "" || c.Generated != nil || c.LacksInitial():
 		return datum.Datum{}, nil
 	case c.HasDefault && !c.DefaultNull:
 		return ParseText(c.Type, c.Default)

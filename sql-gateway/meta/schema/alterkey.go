@@ -100,6 +100,9 @@ func (a *Alteration) inheritPart(ix *Index, p IndexColumn, col *Column) (IndexCo
 		p.Offset = col.Offset
 		return p, nil
 	}
+	if err := checkSpatialChange(was, col); err != nil {
+		return p, err
+	}
 	if ix.Primary {
 		if slices.ContainsFunc(def.Options, func(o *ast.ColumnOption) bool { return o.Tp == ast.ColumnOptionNull }) {
 			return p, NewError(mysql.ErrPrimaryCantHaveNull)

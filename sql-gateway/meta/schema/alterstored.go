@@ -44,7 +44,7 @@ func (a *Alteration) Rewrites(old *Table) (bool, error) {
 		i := slices.IndexFunc(old.Columns, func(c *Column) bool { return c.ID == col.ID })
 		if i < 0 {
 			if col.Type.Flag&column.FlagAutoIncr != 0 || col.DefaultExpr != "" || col.DefaultGenerated != "" ||
-				col.Generated != nil && col.Generated.InRow {
+				col.Generated != nil && col.Generated.InRow || col.LacksInitial() {
 				return true, nil
 			}
 			continue
@@ -143,6 +143,8 @@ func sameEncoding(old, fresh *Column) bool {
 	switch {
 	case f.Flag&column.FlagNotNull != 0 && o.Flag&column.FlagNotNull == 0:
 		return false
+	case column.IsGeometry(o) || column.IsGeometry(f):
+		return sameGeometries(o, f)
 	case (o.Flag^f.Flag)&column.FlagUnsigned != 0 || o.Decimal != f.Decimal && !isIntegerType(o.Tp):
 		return false
 	case isIntegerType(o.Tp) && isIntegerType(f.Tp):

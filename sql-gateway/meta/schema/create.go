@@ -231,6 +231,8 @@ func (b *tableBuilder) rareOption(col *Column, o *ast.ColumnOption) error {
 		return NotSupported("FULLTEXT as an option of a column")
 	case dialect.ColumnOptionInvisible:
 		col.Invisible = true
+	case dialect.ColumnOptionSRID:
+		return setSRID(col, o.StrValue)
 	case ast.ColumnOptionReference:
 		b.Warnings = append(b.Warnings, Warnf(mysql.ErrNotSupportedYet, "REFERENCES behind a column is ignored, as by MySQL 8: use FOREIGN KEY"))
 	}
@@ -308,6 +310,8 @@ func (b *tableBuilder) addConstraint(c *ast.Constraint) (*Index, error) {
 		return nil, b.addCheck(c)
 	case ast.ConstraintFulltext:
 		return nil, b.addFulltext(c)
+	case dialect.ConstraintSpatial:
+		return b.addSpatialIndex(c)
 	case ast.ConstraintVector:
 		return nil, b.addVectorIndex(c)
 	default:
@@ -393,6 +397,9 @@ func (b *tableBuilder) addIndex(name string, keys []*ast.IndexPartSpecification,
 			return nil, errPrimaryInvisible()
 		}
 	}
+	if err := b.Table.checkSpatialOption(ix, opt); err != nil {
+		return nil, err
+	}
 	if array, err := b.addArray(ix); array {
 		return nil, err
 	}
@@ -446,6 +453,9 @@ func keyPart(col *Column, length int) (IndexColumn, int, error) {
 	}
 	if column.IsVector(ft) {
 		return part, 0, errVectorKey(col.Name)
+	}
+	if column.IsGeometry(ft) {
+		return spatialKeyPart(col, length)
 	}
 	blob := ft.Tp >= column.TypeTinyBlob && ft.Tp <= column.TypeBlob
 	text := blob || ft.Tp == column.TypeVarchar || ft.Tp == column.TypeString || ft.Tp == column.TypeVarString
@@ -513,6 +523,9 @@ func (b *tableBuilder) finish() error {
 		return err
 	}
 	if err := b.Table.checkVectorIndexes(); err != nil {
+		return err
+	}
+	if err := b.Table.checkSpatial(); err != nil {
 		return err
 	}
 	return b.Table.checkPartitioning()

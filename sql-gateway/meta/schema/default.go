@@ -60,6 +60,8 @@ func (b *tableBuilder) setConstantDefault(col *Column, expr ast.ExprNode, lit li
 		return nil
 	}
 	switch col.Type.Tp {
+	case column.TypeGeometry:
+		return NewError(mysql.ErrBlobCantHaveDefault, col.Name)
 	case column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob, column.TypeJSON, column.TypeMySQLVector:
 		return setDefaultExpr(col, expr)
 	}

@@ -253,7 +253,7 @@ func comparableKeys(a, b *tipb.FieldType, collations bool) bool {
 }
 
 func isText(ft *tipb.FieldType) bool {
-	return column.KindOf(ft) == column.Bytes && ft.Tp != column.TypeJSON
+	return column.KindOf(ft) == column.Bytes && ft.Tp != column.TypeJSON && !column.IsGeometry(ft)
 }
 
 // errMissingParentColumn is MySQL's ER_FK_NO_COLUMN_PARENT.

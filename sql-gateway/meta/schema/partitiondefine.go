@@ -260,6 +260,9 @@ func (t *Table) checkPartitioning() error {
 	if len(t.Fulltext) > 0 {
 		return NewError(mysql.ErrTableCantHandleFt)
 	}
+	if t.anyColumn(isGeometryColumn) {
+		return NewError(mysql.ErrCheckNotImplemented, "GEOMETRY")
+	}
 	if len(t.Arrays) > 0 {
 		return NotSupported("multi-valued indexes of partitioned tables")
 	}

@@ -108,7 +108,7 @@ func columnText(t *Table, c *Column, mode compat.Mode) string {
 	case c.Type.Tp == column.TypeTimestamp:
 		b.WriteString(" NULL")
 	}
-	b.WriteString(defaultText(c, notNull))
+	b.WriteString(sridText(c) + defaultText(c, notNull))
 	if c.OnUpdateNow {
 		b.WriteString(" ON UPDATE " + nowText(int(max(c.Type.Decimal, 0))))
 	}
@@ -188,7 +188,7 @@ func indexText(t *Table, ix *Index) string {
 	parts := make([]string, len(ix.Columns))
 	for i, p := range ix.Columns {
 		parts[i] = t.Columns[p.Offset].Reference()
-		if n := t.PrefixLength(p); n >= 0 {
+		if n := t.PrefixLength(p); n >= 0 && !t.IsSpatial(ix) {
 			parts[i] += fmt.Sprintf("(%d)", n)
 		}
 		if p.Desc {
@@ -202,6 +202,8 @@ func indexText(t *Table, ix *Index) string {
 		text = "PRIMARY KEY " + cols
 	case ix.Primary:
 		text = "PRIMARY KEY " + cols + " /*T![clustered_index] NONCLUSTERED */"
+	case t.IsSpatial(ix):
+		text = "SPATIAL KEY " + sqlquote.Identifier(ix.Name) + " " + cols
 	case ix.Unique:
 		text = "UNIQUE KEY " + sqlquote.Identifier(ix.Name) + " " + cols
 	default:

@@ -121,7 +121,7 @@ func (t *Table) AnalyzeSubject(inputs []int) *statistics.Subject {
 // TEXT is not skipped, because many tables use it for titles and addresses.
 func IsLong(ft *tipb.FieldType) bool {
 	switch ft.Tp {
-	case column.TypeJSON, column.TypeMedBlob, column.TypeLongBlob, column.TypeMySQLVector:
+	case column.TypeJSON, column.TypeMedBlob, column.TypeLongBlob, column.TypeMySQLVector, column.TypeGeometry:
 		return true
 	case column.TypeBlob:
 		return ft.Collate == binaryCollation || ft.Collate == -binaryCollation

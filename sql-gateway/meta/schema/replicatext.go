@@ -54,12 +54,15 @@ func (s *Snapshot) forReplica(t *Table) (_ *Table, err error) {
 
 // withMariaDBAlternatives adapts a table definition to MariaDB. It hides the introducer of a literal with an escape sequence,
 // which MariaDB would store unescaped and then fail to parse, and the NULL or NOT NULL of a generated column, which it rejects.
+// It also spells out GEOMCOLLECTION.
 func withMariaDBAlternatives(text string) string {
 	parts := syntax.Parts(text, 0)
-	for i := len(parts) - 2; i >= 0; i-- {
-		switch p, next := parts[i], parts[i+1]; {
+	for i := len(parts) - 1; i >= 0; i-- {
+		switch p, next := parts[i], parts.At(i+1); {
 		case p.Word == "_utf8mb4" && isEscapedLiteral(next):
 			text = text[:p.From] + "/*!80000 _utf8mb4 */" + text[p.To():]
+		case p.Word == "geomcollection":
+			text = text[:p.From] + "geometrycollection" + text[p.To():]
 		case p.Word != "stored" && p.Word != "virtual":
 		case next.Word == "null":
 			text = text[:next.From] + "/*!50700 NULL */" + text[next.To():]

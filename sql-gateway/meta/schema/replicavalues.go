@@ -141,7 +141,7 @@ func convertsAlike(was, c *Column) bool {
 		return exact(to.Tp)
 	case from.Tp == column.TypeEnum, from.Tp == column.TypeSet:
 		return from.Tp == to.Tp
-	case column.IsVector(from) || column.IsVector(to):
+	case column.IsVector(from) || column.IsVector(to), column.IsGeometry(from) || column.IsGeometry(to):
 		return from.Tp == to.Tp
 	case isText(from) && isText(to):
 		shrinks := !isBlob(to) && to.Flen < from.Flen // Scree cuts off spaces where strict mode stops a replica

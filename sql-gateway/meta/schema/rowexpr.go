@@ -98,10 +98,11 @@ func setGenerated(col *Column, o *ast.ColumnOption) error {
 }
 
 // castsAsStored reports whether CAST yields the value that a column of this type would store. CAST does not pad BINARY, map ENUM
-// elements to ordinals or expand a two-digit YEAR. Virtual columns of such types are therefore stored in the row.
+// elements to ordinals, expand a two-digit YEAR or check a geometry. Virtual columns of such types are therefore stored in the row.
 func castsAsStored(ft *tipb.FieldType) bool {
 	switch ft.Tp {
-	case column.TypeString, column.TypeEnum, column.TypeSet, column.TypeBit, column.TypeYear, column.TypeFloat, column.TypeTimestamp:
+	case column.TypeString, column.TypeEnum, column.TypeSet, column.TypeBit, column.TypeYear, column.TypeFloat, column.TypeTimestamp,
+		column.TypeGeometry:
 		return false
 	}
 	return true
@@ -262,7 +263,7 @@ func toColumnType(col *Column) error {
 	ft := *col.Type
 	ft.Flag &= column.FlagUnsigned | column.FlagBinary
 	switch ft.Tp {
-	case column.TypeJSON:
+	case column.TypeJSON, column.TypeGeometry:
 		return NewError(mysql.ErrFunctionalIndexOnJsonOrGeometryFunction)
 	case column.TypeVarString, column.TypeString:
 		ft.Tp = column.TypeVarchar

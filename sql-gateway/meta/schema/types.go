@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/spatial"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
 )
@@ -43,6 +44,9 @@ func FieldTypeOf(name string, ft *types.FieldType, cs, collate string) (*tipb.Fi
 	}
 	if ft.GetType() == mysql.TypeTiDBVectorFloat32 {
 		return vectorType(name, ft)
+	}
+	if column.IsGeometry(out) {
+		return geometryType(ft)
 	}
 	if err := setCharset(out, ft, cs, collate); err != nil {
 		return nil, err
@@ -150,13 +154,6 @@ func setLength(name string, out *tipb.FieldType, ft *types.FieldType) error {
 		return checkElems(name, out)
 	case column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob:
 		setBlob(out, given)
-	}
-	return supported(out)
-}
-
-func supported(out *tipb.FieldType) error {
-	if byte(out.Tp) == mysql.TypeGeometry {
-		return NotSupported("spatial types")
 	}
 	return nil
 }
@@ -305,6 +302,9 @@ func TypeString(ft *tipb.FieldType) string {
 		}
 		return TypeName(ft) + "(" + strings.Join(elems, ",") + ")"
 	}
+	if column.IsGeometry(ft) {
+		return TypeName(ft)
+	}
 	s := parserType(ft).InfoSchemaStr()
 	if ft.Decimal == 0 && (ft.Tp == column.TypeFloat || ft.Tp == column.TypeDouble) { // the parser leaves out (n,0)
 		s = fmt.Sprintf("%s(%d,0)%s", TypeName(ft), ft.Flen, strings.TrimPrefix(s, TypeName(ft)))
@@ -328,6 +328,9 @@ func TypeStringIn(ft *tipb.FieldType, mode compat.Mode) string {
 
 // TypeName is the bare name of a type: "bigint".
 func TypeName(ft *tipb.FieldType) string {
+	if column.IsGeometry(ft) {
+		return spatial.KindOf(ft).String()
+	}
 	return types.TypeToStr(parserType(ft).GetType(), ft.Charset)
 }
 

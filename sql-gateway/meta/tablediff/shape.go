@@ -205,6 +205,8 @@ func (c Column) comparedType(item syntax.Tokens) string {
 	switch text {
 	case "vector(2048)": // how MySQL shows a VECTOR without dimensions
 		text = "vector"
+	case "geometrycollection": // as MariaDB spells it
+		text = "geomcollection"
 	case "uuid": // MariaDB's type, as the cluster creates it
 		text = "char(36) ascii_general_ci"
 	}

@@ -2,8 +2,10 @@ package dialect
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // charsetShorthands maps the keywords that may follow CHAR to the character sets that they stand for.
@@ -17,6 +19,9 @@ func (r *rewriter) castTarget(i int) {
 	start := r.NextOf(i+2, "as|,") + 1
 	if start >= end {
 		return
+	}
+	if r.Match(start, geometryTypes) {
+		r.err = sqlerr.NotSupported("CAST to %s", strings.ToUpper(r.Word(start)))
 	}
 	standard := castTypes[r.Word(start)]
 	if standard != "" && r.Word(i) == "cast" && (start+1 == end || r.Word(start+1) == "(" && r.ClosingParen(start+1)+1 == end) {

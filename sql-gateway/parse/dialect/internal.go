@@ -41,6 +41,9 @@ const (
 	dualTable        = "scree_dual"
 	notLateral       = "scree_not_lateral"
 	indexNameMark    = "scree_index:"
+	geometryMark     = "scree_geometry:"
+	sridMark         = "scree_srid:"
+	spatialMark      = "scree_spatial"
 )
 
 // mayHaveInternalForm reports whether a text may have an internal form, as the extensions write it or as the parser prints it.
@@ -132,9 +135,13 @@ func decode(node ast.Node) ast.Node {
 		if len(n.ColumnNames) > 0 && n.ColumnNames[0].L == notLateral {
 			n.Lateral, n.ColumnNames = false, n.ColumnNames[1:]
 		}
+	case *ast.ColumnDef:
+		decodeGeometryType(n)
 	case *ast.ColumnOption:
 		decodeVisibility(n)
+		decodeSRID(n)
 	case *ast.Constraint:
+		decodeSpatialIndex(n)
 		if name, ok := strings.CutPrefix(n.Name, indexNameMark); ok && n.Tp == ast.ConstraintForeignKey {
 			n.Name, n.Expr = "", &indexName{name: name}
 		}

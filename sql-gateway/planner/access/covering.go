@@ -33,7 +33,7 @@ func (p *Path) hasColumns(s *logical.Scan, need scalar.ColumnSet) bool {
 // Residual returns the residual predicates: conds without those that the path's key ranges enforce exactly. It returns all of conds
 // unless all values of the path are constants.
 func (p *Path) Residual(conds []*scalar.Expr) []*scalar.Expr {
-	if !AllConst(p) {
+	if !AllConst(p) || p.Window() != nil {
 		return conds
 	}
 	if !p.isExact() {

@@ -21,6 +21,7 @@
 //
 // The predicates that the ranges do not enforce are residual; see [Path.Residual]. Predicates on an expression can use an index on
 // an equal generated column (generated.go). An OR narrows the ranges to the union of those of its branches (disjunction.go).
+// A spatial index is restricted to the cells around a geometry (spatial.go).
 //
 // A path stores expressions rather than keys, so that a cached plan or a correlated subquery can run with other values. At
 // execution time, [Path.Bind] substitutes the values. [Path.Ranges] then encodes the key ranges, or [Path.Records] the keys for

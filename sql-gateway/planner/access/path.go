@@ -173,6 +173,10 @@ func (f *Finder) pathFor(s *logical.Scan, ix *schema.Index, conds []*scalar.Expr
 	if !s.Table.Inverted && !f.ctx.Enabled(optimization.IndexAccess) {
 		conds = nil
 	}
+	if s.Table.IsSpatial(ix) {
+		f.matchWindow(s, p, conds)
+		return p
+	}
 	f.matchKey(s, p, f.withGeneratedEquivalents(s, conds), scalar.SetOf(s.Cols))
 	have := map[int]bool{}
 	for _, part := range p.Parts {

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -45,7 +46,7 @@ func (b *builder) aggregateFunc(n aggregateCall, build argumentBuilder) (*logica
 	}
 	args, err := build(nodes)
 	if err == nil {
-		err = scalar.CheckVectorArguments(n.F, args)
+		err = cmp.Or(scalar.CheckVectorArguments(n.F, args), scalar.CheckGeometryArguments(strings.ToLower(n.F), args))
 	}
 	if err != nil {
 		return nil, err

@@ -269,7 +269,7 @@ func (c *clause) funcCast(n *ast.FuncCastExpr) (*scalar.Expr, error) {
 		ft.Flag |= column.FlagParseToJSON
 		if scalar.IsEnumSet(e.Type) { // its names are strings
 			ft.Flag &^= column.FlagParseToJSON
-		} else if scalar.IsBinaryString(e.Type) && !e.IsNull() {
+		} else if scalar.IsBinaryString(e.Type) && !e.IsNull() && !column.IsGeometry(e.Type) {
 			c.b.warn(mysql.ErrUnknown, "CAST(... AS JSON) parses a binary string, whereas MySQL makes an opaque value of it; "+
 				"CONVERT(... USING utf8mb4) makes both parse it")
 		}

@@ -126,6 +126,8 @@ func (v *bodyVars) SysVar(name string, global bool) (string, bool) {
 	return v.session.SysVar(name, global)
 }
 
+func (v *bodyVars) RequireSpatial() error { return scalar.RequireSpatial(v.session) }
+
 func (v *bodyVars) UserVar(name string) (datum.Datum, *tipb.FieldType) {
 	v.readState = true
 	return v.session.UserVar(name)

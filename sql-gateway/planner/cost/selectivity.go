@@ -190,6 +190,9 @@ func (e *Estimate) anyShare(branches []*scalar.Expr) (share float64) {
 	return 1 - math.Pow(1-share, float64(len(branches))/float64(n))
 }
 
+// IntersectingShare is the assumed selectivity of a predicate that needs two geometries to intersect.
+const IntersectingShare = 0.001
+
 // defaultShare estimates the selectivity of c from its operator, and for equalities from the number of distinct values.
 func (e *Estimate) defaultShare(c *scalar.Expr) float64 {
 	if info, ok := scalar.CmpOpOf(c.Sig); ok {
@@ -202,6 +205,8 @@ func (e *Estimate) defaultShare(c *scalar.Expr) float64 {
 		return rangeSelect
 	}
 	switch {
+	case c.Intersecting() != nil:
+		return IntersectingShare
 	case c.Sig == tipb.ScalarFuncSig_UnaryNotInt:
 		return math.Max(1-e.Share(c.Args[0]), 0.1)
 	case c.Sig == tipb.ScalarFuncSig_LikeSig:

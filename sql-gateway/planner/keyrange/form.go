@@ -45,7 +45,8 @@ type Form struct {
 
 // IsSearchable reports whether the keys of a value can be computed.
 func (f Form) IsSearchable() bool {
-	return f.Type.Tp != column.TypeSet && f.Type.Tp != column.TypeJSON && (!f.IsLossy() || value.HasPrefixKeys(collatorOf(f.Type)))
+	return f.Type.Tp != column.TypeSet && f.Type.Tp != column.TypeJSON && !column.IsGeometry(f.Type) &&
+		(!f.IsLossy() || value.HasPrefixKeys(collatorOf(f.Type)))
 }
 
 // Supports reports whether r can be converted to key ranges.

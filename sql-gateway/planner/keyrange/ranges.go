@@ -13,6 +13,9 @@ import (
 
 // AppendRanges appends the ranges of the keys that begin with pre and satisfy r, which has bounds. exact is that of Between.
 func (f Form) AppendRanges(list []kvclient.KeyRange, pre []byte, r Restriction) (_ []kvclient.KeyRange, exact bool) {
+	if column.IsGeometry(f.Type) {
+		return f.appendWindowRanges(list, pre, r), false
+	}
 	if f.Suffix {
 		pre = append(slices.Clip(pre), datum.FlagInt)
 	}

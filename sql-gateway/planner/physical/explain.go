@@ -72,6 +72,9 @@ func rangeText(p *access.Path, v Bindings) string {
 	if !p.IsRestricted() {
 		return ""
 	}
+	if window := p.Window(); window != nil {
+		return "range: cells around " + window.String()
+	}
 	if branches := p.Branches(); branches != nil {
 		if second := p.SecondBranches(); second != nil {
 			return "range:" + unionText(branches, v) + " within " + unionText(second, v)

@@ -98,11 +98,20 @@ func (pl *Planner) lookupReader(s *logical.Scan, path *access.Path, rows float64
 	is := pl.indexScan(s, path.Index, handle)
 	is.Out = handle
 	found := math.Max(path.Entries(total)*pl.Selectivity(early), 1)
-	index := pl.newReader(is, path, early, found)
+	index := pl.newReader(is, path, append(windowFilter(is, path), early...), found)
 	record := &access.Path{Table: s.Table, Pruning: path.Pruning, Share: found / math.Max(total, 1)}
 	table := pl.newReader(s, record, late, rows)
 	table.Scan.name, table.Scan.Rows = "TableRowIDScan", found
 	return &Lookup{Base: pl.newBase("IndexLookUp", s.Output(), rows), Index: index, Table: table, Handle: handle}
+}
+
+// windowFilter returns the filter for the entries of a spatial index, and nil for other paths.
+func windowFilter(is *logical.Scan, path *access.Path) []*scalar.Expr {
+	if path.Window() == nil {
+		return nil
+	}
+	optimization.SpatialIndex.Applied()
+	return []*scalar.Expr{scalar.InWindow(is.Cols[0], path.Window())}
 }
 
 // IsLookedUp reports whether r is the table side of a Lookup.
@@ -117,7 +126,7 @@ func (pl *Planner) mergedReader(s *logical.Scan, paths []*access.Path) *Lookup {
 	for _, path := range paths {
 		is := pl.indexScan(s, path.Index, handle)
 		is.Out = handle
-		l.Merged = append(l.Merged, pl.newReader(is, path, nil, path.Entries(total)))
+		l.Merged = append(l.Merged, pl.newReader(is, path, windowFilter(is, path), path.Entries(total)))
 		found += path.Entries(total)
 	}
 	found = math.Min(found, total)

@@ -15,7 +15,7 @@ import (
 // fnDef describes a SQL function by the signature it becomes.
 type fnDef struct {
 	// args has one letter per argument, the class it is converted to: i, r, d, s, t (time), p (a time that may lack its day or month),
-	// u (TIME), j, b (a condition), x (as it is); after
+	// u (TIME), j, g (a geometry), b (a condition), x (as it is); after
 	// '?' arguments may be missing, the letter before '*' stands any number of times, also none.
 	args string
 	make func(b *Builder, name string, a []*Expr) (*Expr, error)
@@ -43,15 +43,15 @@ func (d fnDef) arity() (least, most int) {
 	return least, most
 }
 
-var letterClass = map[byte]EvalType{'i': EvalInt, 'r': EvalReal, 'd': EvalDecimal, 's': EvalString, 't': EvalTime, 'u': EvalDuration, 'j': EvalJSON}
+var letterClass = map[byte]EvalType{
+	'i': EvalInt, 'r': EvalReal, 'd': EvalDecimal, 's': EvalString, 'g': EvalString, 't': EvalTime, 'u': EvalDuration, 'j': EvalJSON,
+}
 
 // missing are the functions of MySQL 8 that there are not, besides those that begin with ST_ or MBR.
 var missing = map[string]bool{
 	"icu_version": true, "roles_graphml": true,
 	"wait_for_executed_gtid_set": true,
 	"source_pos_wait":            true, "master_pos_wait": true, "sm3": true, "translate": true,
-	"point": true, "linestring": true, "polygon": true, "multipoint": true, "multilinestring": true, "multipolygon": true,
-	"geomcollection": true, "geometrycollection": true,
 }
 
 func isMissing(name string) bool {
@@ -59,11 +59,12 @@ func isMissing(name string) bool {
 }
 
 // IsBuiltin reports whether a call of name with n arguments is that of a built-in function, which hides a stored one.
+// Spatial functions do not hide WebAssembly functions, which release 0.5.0 has let have their names.
 func IsBuiltin(name string, n int) bool {
 	_, isInfo := sessionInfo[name]
 	_, isCall := sessionCalls[name]
 	_, ok := functions[name]
-	return ok || isInfo && n == 0 || isCall || slices.Contains(clockFunctions, name)
+	return ok && !isSpatialFunction(name) || isInfo && n == 0 || isCall || slices.Contains(clockFunctions, name)
 }
 
 // clockFunctions are the remaining functions that Builder.Session builds.

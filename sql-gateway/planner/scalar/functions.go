@@ -17,7 +17,7 @@ func init() {
 	functions = map[string]fnDef{}
 	for _, family := range []map[string]fnDef{
 		stringFunctions(), mathFunctions(), timeFunctions(), controlFunctions(), jsonFunctions(), otherFunctions(), cryptoFunctions(),
-		serverFunctions(), vectorFunctions(),
+		serverFunctions(), vectorFunctions(), spatialFunctions(),
 	} {
 		maps.Copy(functions, family)
 	}

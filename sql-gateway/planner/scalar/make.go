@@ -23,6 +23,9 @@ func (b *Builder) Call(sig tipb.ScalarFuncSig, name string, ft *tipb.FieldType, 
 		if err := CheckVectorArguments(name, args); err != nil {
 			return nil, err
 		}
+		if err := CheckGeometryArguments(name, args); err != nil {
+			return nil, err
+		}
 	}
 	e := &Expr{Kind: KindFunc, Type: ft, Sig: sig, Name: name, Args: b.exactQuotients(sig, args), Coercion: 4}
 	if EvalOf(ft) != EvalString {
@@ -184,6 +187,9 @@ func (b *Builder) CastTo(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 func (b *Builder) Cast(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 	if isVector(e) || column.IsVector(ft) {
 		return b.castVector(e, ft)
+	}
+	if isGeometry(e) && EvalOf(ft) != EvalString {
+		return b.castGeometry(e, ft)
 	}
 	if e.padded != nil && EvalOf(ft) == EvalString {
 		e = e.padded

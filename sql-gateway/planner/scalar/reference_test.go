@@ -13,7 +13,7 @@ import (
 
 var argumentTypes = map[rune]string{
 	'i': "integer", 'r': "double", 'd': "decimal", 's': "string", 't': "datetime", 'p': "datetime", 'u': "time",
-	'j': "json", 'b': "boolean", 'x': "any",
+	'j': "json", 'b': "boolean", 'x': "any", 'g': "geometry",
 }
 
 // sqlSyntax has the functions whose calls in SQL differ from their entries in the function table.
@@ -77,6 +77,7 @@ func TestReferenceScalarFunctions(t *testing.T) {
 	write("Comparison and control flow", controlFunctions())
 	write("JSON", jsonFunctions())
 	write("Vectors", vectorFunctions())
+	write("Geometries", spatialFunctions())
 	write("Encryption and UUIDs", cryptoFunctions())
 	write("Synonyms and other functions", remaining)
 	reference.Check(t, "functions.md", "scalar functions", b.String())

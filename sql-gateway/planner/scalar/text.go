@@ -29,13 +29,17 @@ func (e *Expr) String() string {
 		if isVector(e) && !e.IsNull() {
 			return string(value.AppendVectorAbbreviated(nil, e.val.Bytes()))
 		}
+		if isGeometry(e) && !e.IsNull() {
+			return geometryText(e.val.Bytes())
+		}
 		text := textOf(e.val, e.Type)
 		if e.val.Kind() == datum.Bytes {
 			return `"` + text + `"`
 		}
 		return text
 	}
-	if e.Sig == tipb.ScalarFuncSig_Lock || e.Sig == expr.SigWasmCall { // the first argument identifies the function
+	if e.Sig == tipb.ScalarFuncSig_Lock || e.Sig == expr.SigWasmCall || e.Sig == expr.SigSpatial {
+		// The first argument identifies the function.
 		return e.Name + "(" + JoinStrings(e.Args[1:]) + ")"
 	}
 	if e.body != nil {

@@ -329,6 +329,8 @@ func mergeNonNull(a, b *tipb.FieldType) *tipb.FieldType {
 	switch {
 	case column.IsVector(a) || column.IsVector(b):
 		return mergeVectors(a, b)
+	case column.IsGeometry(a) && column.IsGeometry(b):
+		return mergeGeometries(a, b)
 	case ea == EvalInt && eb == EvalInt:
 		return mergeInts(a, b)
 	case IsNumeric(a) && IsNumeric(b):

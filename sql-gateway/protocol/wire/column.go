@@ -123,7 +123,7 @@ func (f textForm) collationOf(ft *tipb.FieldType) uint16 {
 
 // displayLength is the greatest length of a value in bytes of the connection's character set.
 func (f textForm) displayLength(ft *tipb.FieldType) uint32 {
-	if ft.Tp == column.TypeJSON || ft.Tp == column.TypeLongBlob {
+	if ft.Tp == column.TypeJSON || ft.Tp == column.TypeLongBlob || column.IsGeometry(ft) {
 		return 1<<32 - 1
 	}
 	flen := int64(ft.Flen)
@@ -189,7 +189,7 @@ func (c *Column) flags() uint16 {
 		flags |= uint16(mysql.EnumFlag)
 	case column.TypeSet:
 		flags |= uint16(mysql.SetFlag)
-	case column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob, column.TypeMySQLVector:
+	case column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob, column.TypeMySQLVector, column.TypeGeometry:
 		flags |= uint16(mysql.BlobFlag)
 	}
 	if !isText(ft) {

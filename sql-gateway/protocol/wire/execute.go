@@ -80,7 +80,8 @@ func (c *cursor) param(typ byte, unsigned bool, loc *time.Location) Param {
 func (c *cursor) bytesParam(typ byte) Param {
 	switch typ {
 	case column.TypeVarchar, column.TypeVarString, column.TypeString, column.TypeEnum, column.TypeSet, column.TypeJSON,
-		column.TypeBit, column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob, column.TypeMySQLVector, 0xff:
+		column.TypeBit, column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob, column.TypeMySQLVector,
+		column.TypeGeometry:
 		return stringParam(bytes.Clone(c.lenencBytes()), isBlob(typ))
 	default:
 		c.bad = true
@@ -89,7 +90,8 @@ func (c *cursor) bytesParam(typ byte) Param {
 }
 
 func isBlob(typ byte) bool {
-	return typ >= column.TypeTinyBlob && typ <= column.TypeBlob || typ == column.TypeBit || typ == column.TypeMySQLVector
+	return typ >= column.TypeTinyBlob && typ <= column.TypeBlob || typ == column.TypeBit || typ == column.TypeMySQLVector ||
+		typ == column.TypeGeometry
 }
 
 const maxIntDigits = 20

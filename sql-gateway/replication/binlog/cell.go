@@ -53,7 +53,7 @@ func newField(offset int, ft *tipb.FieldType) field {
 	case column.TypeEnum, column.TypeSet:
 		f.prefix = enumOrSetSize(ft)
 		f.typ, f.meta = column.TypeString, []byte{byte(ft.Tp), byte(f.prefix)}
-	case column.TypeJSON, column.TypeMySQLVector:
+	case column.TypeJSON, column.TypeMySQLVector, column.TypeGeometry:
 		f.meta, f.prefix = []byte{4}, 4
 	case column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob:
 		f.prefix = map[int32]int{column.TypeTinyBlob: 1, column.TypeBlob: 2, column.TypeMedBlob: 3, column.TypeLongBlob: 4}[ft.Tp]
@@ -139,7 +139,7 @@ func (f *field) append(dst []byte, d datum.Datum) ([]byte, error) {
 		}
 		return appendJSON(dst, d.Bytes())
 	case column.TypeString, column.TypeVarchar, column.TypeVarString,
-		column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob, column.TypeMySQLVector:
+		column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob, column.TypeMySQLVector, column.TypeGeometry:
 		return f.appendText(dst, d.Bytes()), nil
 	default:
 		return nil, fmt.Errorf("column type %d is not supported in the binary log", f.ft.Tp)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/spatial"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
@@ -19,6 +20,7 @@ const (
 	metaNames              = 4
 	metaSetElements        = 5
 	metaEnumElements       = 6
+	metaGeometryKinds      = 7
 	metaPrimaryKey         = 8
 	metaPrimaryKeyPrefixes = 9
 	metaListCollation      = 10 // 10 and 11 correspond to 2 and 3, for ENUM and SET
@@ -113,6 +115,7 @@ func (f *tableMap) appendOptional(dst []byte) []byte {
 	}
 	dst = appendCollations(dst, f.filterFields(isText), metaDefaultCollation, metaCollations)
 	dst = appendDimensions(dst, f.filterFields(func(c field) bool { return c.typ == column.TypeMySQLVector }))
+	dst = appendGeometryKinds(dst, f.filterFields(func(c field) bool { return c.typ == column.TypeGeometry }))
 	var names []byte
 	for _, c := range f.fields {
 		names = appendString(names, f.table.Columns[c.offset].Name)
@@ -156,6 +159,18 @@ func appendDimensions(dst []byte, vectors []field) []byte {
 		b = appendLength(b, uint64(cmp.Or(column.Dimensions(c.ft), value.DefaultVectorDimensions)))
 	}
 	return appendMeta(dst, metaVectorDimensions, b)
+}
+
+// appendGeometryKinds appends the kinds of the geometry columns, if there are any.
+func appendGeometryKinds(dst []byte, geometries []field) []byte {
+	if len(geometries) == 0 {
+		return dst
+	}
+	var b []byte
+	for _, c := range geometries {
+		b = appendLength(b, uint64(spatial.KindOf(c.ft)))
+	}
+	return appendMeta(dst, metaGeometryKinds, b)
 }
 
 func appendMeta(dst []byte, kind byte, b []byte) []byte {

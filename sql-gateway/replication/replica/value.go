@@ -119,6 +119,8 @@ func (r *Row) text(i int, v []byte, c *schema.Column) (datum.Datum, *tipb.FieldT
 			v = make([]byte, 4*max(column.Dimensions(c.Type), 1))
 		}
 		return datum.NewBytes(v), c.Type, nil // as a string, it might be read as text
+	case column.IsGeometry(c.Type):
+		return datum.NewBytes(v), bytesType, nil
 	case r.isUUID(i, c):
 		var id uuid.UUID
 		copy(id[:], v) // the log omits trailing zero bytes

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/scree-db/scree/codec/spatial"
 	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/tablediff"
@@ -233,6 +234,11 @@ func (c column) selectExpr() string {
 // copiedAsNumber reports whether values are copied as numbers. As text, the error value of an ENUM is the same as an empty member.
 func (c column) copiedAsNumber() bool { return c.Kind == "bit" || c.Kind == "enum" || c.Kind == "set" }
 
+func (c column) isGeometry() bool {
+	_, ok := spatial.KindNamed(c.Kind)
+	return ok
+}
+
 // literal returns the SQL literal for a value of selectExpr.
 func (c column) literal(v []byte) string {
 	switch {
@@ -242,7 +248,7 @@ func (c column) literal(v []byte) string {
 		return string(v)
 	case c.Kind == "vector":
 		return "x'" + string(v) + "'"
-	case strings.HasSuffix(c.Kind, "binary") || strings.HasSuffix(c.Kind, "blob"):
+	case strings.HasSuffix(c.Kind, "binary") || strings.HasSuffix(c.Kind, "blob") || c.isGeometry():
 		return fmt.Sprintf("x'%x'", v)
 	}
 	return quoteText(string(v))
