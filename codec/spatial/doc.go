@@ -4,8 +4,8 @@
 // reference system, x is the longitude, whatever the axis order of its texts.
 //
 // Shapes, WKT, WKB, measures and topological predicates are those of the library simplefeatures. It recurses and allocates as its
-// input says, so it only gets bytes that [Parse] has checked. This package adds MySQL's rules: which inputs are valid, how numbers are
-// printed, and the error codes.
+// input says, so it only gets bytes that [Parse] has checked. This package adds MySQL's rules: which inputs are valid, how
+// numbers are printed, and the error codes.
 //
 // Values of any SRID can be stored. Functions whose result depends on the reference system accept [Plane] and [WGS84], or only the
 // first, and refuse others.

@@ -94,7 +94,8 @@ func (r *geoJSONReader) require(members []value.JSONMember, name string, want by
 	case doc[0] == want || want == value.JSONObject && isJSONNull(doc):
 		return doc, nil
 	}
-	return nil, r.errType(name, map[byte]string{value.JSONObject: "object", value.JSONArray: "array", value.JSONString: "string"}[want])
+	typeNames := map[byte]string{value.JSONObject: "object", value.JSONArray: "array", value.JSONString: "string"}
+	return nil, r.errType(name, typeNames[want])
 }
 
 func (r *geoJSONReader) text(members []value.JSONMember, name string) (string, error) {

@@ -93,7 +93,8 @@ func FuzzWKT(f *testing.F) {
 }
 
 func FuzzGeoJSON(f *testing.F) {
-	f.Add(`{"type":"FeatureCollection","features":[{"type":"Feature","properties":{},"geometry":{"type":"Point","coordinates":[1,2]}}]}`)
+	f.Add(`{"type":"FeatureCollection","features":[
+		{"type":"Feature","properties":{},"geometry":{"type":"Point","coordinates":[1,2]}}]}`)
 	for _, text := range sampleTexts {
 		doc, err := mustValue(f, text).GeoJSON(3, WithLongCRS)
 		require.NoError(f, err)

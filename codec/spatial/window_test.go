@@ -19,7 +19,8 @@ func inRanges(ranges []KeyRange, key []byte) bool {
 
 // cornerCoordinates returns numbers around a centre, at distances of many sizes, and those at the bounds of shells and cells.
 func cornerCoordinates(r *rand.Rand) []float64 {
-	centre := math.Ldexp(float64(r.IntN(9)-4)+r.Float64()*float64(r.IntN(2)), []int{0, 20, -1074, 1020, r.IntN(2000) - 1000}[r.IntN(5)])
+	scales := []int{0, 20, -1074, 1020, r.IntN(2000) - 1000}
+	centre := math.Ldexp(float64(r.IntN(9)-4)+r.Float64()*float64(r.IntN(2)), scales[r.IntN(len(scales))])
 	list := []float64{centre, math.Nextafter(centre, math.Inf(1)), math.Nextafter(centre, math.Inf(-1))}
 	_, exponent := math.Frexp(centre)
 	exponent -= r.IntN(50) * r.IntN(2)

@@ -31,8 +31,8 @@ var wktWords = map[string]bool{
 	"GEOMETRYCOLLECTION": true, "EMPTY": true,
 }
 
-// standardWKT translates MySQL's WKT to the library's, which has no plus signs, no "()" for EMPTY, and the number syntax of Go. ok is
-// false for a token that MySQL does not know, and for a text that is nested too deeply.
+// standardWKT translates MySQL's WKT to the library's, which has no plus signs, no "()" for EMPTY, and the number syntax of Go.
+// ok is false for a token that MySQL does not know, and for a text that is nested too deeply.
 func standardWKT(text []byte) (_ string, ok bool) {
 	const shapeDepth = 3 // of the parentheses in a MULTIPOLYGON
 	out, depth := make([]byte, 0, len(text)+len(text)/2), 0

@@ -4,7 +4,7 @@
 sql
 CREATE TABLE t (id INT PRIMARY KEY, g GEOMETRY, p POINT SRID 4326, c GEOMETRYCOLLECTION,
   n POINT NOT NULL /*!80003 SRID 0 */ DEFAULT (POINT(1, 1)) COMMENT 'x', v POINT AS (POINT(id, id)) STORED NOT NULL SRID 0,
-  KEY (n), SPATIAL INDEX s (v) COMMENT 'c');
+  KEY (n), SPATIAL INDEX s (v) COMMENT 'c') COLLATE utf8mb4_bin;
 INSERT INTO t (id, g, p, c) VALUES (1, 0x000000000101000000000000000000F03F0000000000000040, ST_GeomFromText('POINT(50 8)', 4326),
   ST_GeomFromText('MULTIPOINT(1 1, 2 2)')), (2, ST_GeomFromText(' linestring ( +1e3 -.5 , 08 1e-20 )'), NULL, GEOMCOLLECTION());
 INSERT INTO t (id, g) VALUES (3, 0x110F00000101000000000000000000F03F0000000000000040);
@@ -184,6 +184,8 @@ CREATE VIEW near AS SELECT id, g FROM places WHERE MBRIntersects(g, ST_MakeEnvel
 SELECT id, ST_AsText(g) FROM near ORDER BY id;
 SELECT id FROM places WHERE ST_Contains(ST_GeomFromText('POLYGON((-1 -1, 9 0, 9 9, -1 9, -1 -1))'), g) ORDER BY id;
 SELECT id FROM places WHERE MBRIntersects(g, POINT(1e300, -1e300)) OR MBREquals(POINT(0, 2), g) ORDER BY id;
+SELECT id FROM places WHERE MBRIntersects(g, POINT(1, 1)) = 1 ORDER BY id;
+SELECT id FROM places WHERE MBRIntersects(g, POINT(1, 1)) = 0 ORDER BY id;
 SELECT id FROM places WHERE MBRDisjoint(g, POINT(1, 1)) ORDER BY id;
 SELECT id FROM places WHERE NOT MBRIntersects(g, POINT(1, 1)) AND id < 4 ORDER BY id;
 SELECT id FROM places WHERE MBRIntersects(g, NULL);
@@ -212,6 +214,13 @@ OK, 0 rows affected
 7
 2
 3
+5
+7
+1
+2
+3
+4
+6
 1
 2
 3
@@ -274,7 +283,7 @@ sql
 SELECT ST_AsText(POINT(1e15, 1.2345678901234567e-7)), ST_AsText(ST_GeomFromText('GEOMETRYCOLLECTION(GEOMETRYCOLLECTION())'));
 SELECT ST_AsText(ST_GeomFromWKB(0x00000000013FF00000000000004000000000000000));
 SELECT ST_AsText(ST_GeomFromGeoJSON('{"type":"FeatureCollection","features":[{"type":"Feature","geometry":null,"properties":{}},
-  {"type":"Feature","geometry":{"type":"Point","coordinates":[1,2,3]},"properties":null}]}', 2));
+  {"type":"Feature","geometry":{"type":"Point","coordinates":[1,2,3]},"properties":null}]}', 2)) AS shapes;
 SELECT JSON_EXTRACT(JSON_ARRAY(POINT(1, 2)), '$[0].coordinates'), POINT(1, 1) = POINT(1, 1), ST_GeomFromGeoJSON('null');
 SELECT ST_GeomFromText('POINT(1 2 3)');
 SELECT ST_GeomFromText('POINT EMPTY');
@@ -353,6 +362,7 @@ SELECT ST_Area(ST_GeomFromText('POLYGON((0 0, 1 1, 1 0, 0 0))', 4326));
 SELECT id FROM cities WHERE MBRContains(ST_GeomFromText('LINESTRING(0 170, 10 -170)', 4326), p);
 SELECT ST_AsText(g) FROM t WHERE id = 3;
 SELECT ST_GeomFromText('POINT(1 2)', 3857);
+SELECT * FROM JSON_TABLE('[1]', '$[*]' COLUMNS (g POINT PATH '$')) j;
 SELECT ST_Buffer(POINT(1, 1), 1);
 SELECT ST_Collect(p) FROM cities;
 SELECT CAST(p AS MULTIPOINT) FROM cities;
@@ -360,6 +370,7 @@ INSERT INTO t (id, g) VALUES (9, 0x000000000101000000000000000000F07F00000000000
 ----
 ERROR 3033
 ERROR 3753
+ERROR 1235
 ERROR 1235
 ERROR 1235
 ERROR 1235

@@ -33,7 +33,7 @@ func (tg *target) defaultValue(c *convert.Converter, f *field) (datum.Datum, err
 	return convert.ImplicitDefault(&f.Field), c.Report(errorf(mysql.ErrNoDefaultForField, f.Name))
 }
 
-// provisionalValue is what expressions read from a column that the statement has yet to assign.
+// provisionalValue returns the value that expressions read from a column that the statement has yet to assign.
 func (tg *target) provisionalValue(c *convert.Converter, f *field) (datum.Datum, error) {
 	lenient := *c
 	lenient.Strict, lenient.Warnings = false, nil

@@ -73,6 +73,9 @@ func (f *Finder) OffsetPath(s *logical.Scan, by []logical.OrderItem, offset, cou
 	if offset > 0 {
 		costToBeat += cost.BuildCost * math.Min(offset, f.Estimate(s).Rows)
 	}
+	if best.Window() != nil { // the rows in a window are not estimated well enough to bet on meeting them early
+		costToBeat = 0
+	}
 	var found *Path
 	for _, ix := range append([]*schema.Index{nil}, s.Table.Indexes...) {
 		if ix != nil && (ix.Clustered || !s.Hints.Allow(ix)) || ix == nil && len(s.Hints.Only) > 0 {

@@ -4,6 +4,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -73,6 +74,9 @@ func (t *jsonTableBuilder) column(c dialect.JSONColumn) (*logical.JSONColumn, er
 		}
 		if ft, err = schema.FieldTypeOf(c.Name, c.Type, mysql.DefaultCharset, collation); err != nil {
 			return nil, err
+		}
+		if column.IsGeometry(ft) {
+			return nil, sqlerr.NotSupported("a geometry column of JSON_TABLE")
 		}
 	}
 	out := &logical.JSONColumn{Name: c.Name, Offset: len(t.node.Out), Exists: c.Exists}

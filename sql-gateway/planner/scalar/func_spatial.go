@@ -77,8 +77,17 @@ func (b *Builder) spatialCall(name string, args []*Expr) (*Expr, error) {
 // Intersecting returns the arguments of a predicate that only holds if their bounding rectangles intersect, or both are empty. It
 // returns nil for any other expression.
 func (e *Expr) Intersecting() []*Expr {
-	if e.Kind == KindFunc && e.Sig == expr.SigSpatial && expr.SpatialFunctions()[e.Name].Intersecting {
+	isOne := func(d datum.Datum) bool { return d.Kind() == datum.Int64 && d.Int64() == 1 }
+	switch {
+	case e.Kind != KindFunc:
+	case e.Sig == expr.SigSpatial && expr.SpatialFunctions()[e.Name].Intersecting:
 		return e.Args[1:]
+	case e.Name == "istrue":
+		return e.Args[0].Intersecting()
+	case e.Sig == tipb.ScalarFuncSig_EQInt && e.Args[1].IsConst():
+		if args := e.Args[0].Intersecting(); args != nil && e.Args[1].Is(isOne) {
+			return args
+		}
 	}
 	return nil
 }

@@ -158,7 +158,11 @@ func testVerification(t *testing.T, f *fixture) {
 }
 
 func testUnsupportedTables(t *testing.T, f *fixture) {
-	o := f.database(t, "scree_refused", "CREATE TABLE good (a INT); CREATE TABLE places (p POINT)")
+	unsupported := "CHAR(1) COLLATE utf8mb3_tolower_ci"
+	if f.mariaDB {
+		unsupported = "INET6"
+	}
+	o := f.database(t, "scree_refused", "CREATE TABLE good (a INT); CREATE TABLE places (p "+unsupported+")")
 	run(t, f.cluster, "CREATE DATABASE scree_refused; CREATE PROCEDURE scree_refused.mine() SELECT 1")
 	_, err := mysqlimport.Copy(t.Context(), o)
 	require.ErrorContains(t, err, "table scree_refused.places")
