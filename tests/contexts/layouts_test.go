@@ -58,6 +58,7 @@ var layouts = []layout{
 	{"new", history, func(*physicalTable) {}},
 	{"after ALTER TABLE", history, altered},
 	{"after a table copy", history, copied},
+	{"after ADD SPATIAL INDEX", history, spatiallyIndexed},
 	{"after deletes", history, afterDeletes},
 
 	{"statistics", access, func(t *physicalTable) { t.analyze = true }},
@@ -328,6 +329,19 @@ func altered(t *physicalTable) {
 func copied(t *physicalTable) {
 	t.setColumn(1, sqlgen.Column{Name: "converted", Type: "VARCHAR(9)"}, func(int) string { return "'7'" })
 	t.alter("MODIFY converted INT")
+}
+
+// spatiallyIndexed adds a column of geometries and its index, unless the table has partitions, which cannot have any.
+func spatiallyIndexed(t *physicalTable) {
+	if strings.Contains(t.Options, "PARTITION") {
+		return
+	}
+	t.setColumn(1, sqlgen.Column{Name: "place", Type: "GEOMETRY NOT NULL SRID 0 DEFAULT (POINT(0, 0))"},
+		func(row int) string {
+			return fmt.Sprintf("ST_MakeEnvelope(POINT(%d, %d), POINT(2, 2))", row%5, t.IntN(9)-4)
+		})
+	t.alter("ADD SPATIAL INDEX by_place (place)")
+	t.forcible = append(t.forcible, "by_place")
 }
 
 // afterDeletes leaves old versions and tombstones of the rows, and of others behind them.

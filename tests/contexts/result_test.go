@@ -32,7 +32,7 @@ const textDigits = 13
 
 func (c column) binary() bool {
 	return strings.HasSuffix(c.typeName, "BINARY") || strings.HasSuffix(c.typeName, "BLOB") || c.typeName == "BIT" ||
-		c.typeName == "VECTOR"
+		c.typeName == "VECTOR" || c.typeName == "GEOMETRY"
 }
 
 // canonical removes the differences between the protocols' notations of a value: of floating-point numbers, and of leading zeros.

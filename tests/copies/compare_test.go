@@ -53,6 +53,7 @@ func (r reader) table(name string) (c tableContents) {
 		column, scale := "`"+row[0]+"`", row[5]
 		row = row[:5]
 		row[2] = strings.Replace(row[2], "utf8mb3_", "utf8_", 1)
+		row[1] = strings.Replace(row[1], "geometrycollection", "geomcollection", 1)
 		if row[1] == "json" && r.textJSON {
 			row[1], row[2] = "longtext", "utf8mb4_bin"
 		}

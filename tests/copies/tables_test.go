@@ -39,6 +39,7 @@ func (w *workload) newName(prefix string) string {
 func (w *workload) newColumn(t columnType, nullable bool) *column {
 	nullable = nullable || t.family == documents && w.mariaDB // MariaDB fills a NOT NULL column with "", which is not JSON
 	nullable = nullable || t.family == vectors                // and so does MySQL
+	nullable = nullable || t.family == geometries             // MariaDB fills it with "" too
 	c := &column{columnType: t, name: w.newName("c"), nullable: nullable, optional: nullable, options: " NOT NULL"}
 	if nullable {
 		c.options = pick(w.random, " NULL", "")
@@ -83,7 +84,7 @@ func (w *workload) keyParts(columns []*column) string {
 	var parts []string
 	for _, i := range w.Perm(len(columns))[:min(len(columns), pick(w.random, 1, 1, 2, 3))] {
 		c := columns[i]
-		if c.family == documents || c.family == vectors {
+		if c.family == documents || c.family == vectors || c.family == geometries {
 			continue
 		}
 		part := c.name
@@ -102,6 +103,9 @@ func (w *workload) newTable() (*table, string) {
 	keys, partitions := w.addKey(t)
 	for range 2 + w.IntN(6) {
 		t.columns = append(t.columns, w.newColumn(w.anyType(), !w.oneIn(3)))
+	}
+	if partitions == "" && w.oneIn(3) { // partitioned tables cannot have geometries
+		t.columns = append(t.columns, w.newColumn(w.typeOf(geometries), true))
 	}
 	if w.oneIn(3) {
 		t.columns = append(t.columns, w.newGenerated(t.columns[len(t.columns)-1]))

@@ -25,6 +25,7 @@ const (
 	documents
 	families // the number of families that MariaDB 10 has too
 	vectors
+	geometries
 )
 
 // conversions lists the other families to which ALTER TABLE converts a column.
@@ -39,7 +40,7 @@ type columnType struct {
 	family family
 	sql    string
 	value  func() string
-	large  bool   // TEXT, BLOB, JSON or VECTOR: it has no literal default, and no index on the whole value
+	large  bool   // TEXT, BLOB, JSON, VECTOR or a geometry: it has no literal default, and no index on the whole value
 	size   int    // the capacity of a string
 	now    string // the CURRENT_TIMESTAMP of the type's precision, if it can be a default
 }
@@ -105,6 +106,11 @@ func (r *random) typeOf(f family) columnType {
 		r.stringType(&t)
 	case enums, sets:
 		r.memberType(&t)
+	case geometries:
+		t.sql, t.large = pick(r, "GEOMETRY", "LINESTRING", "GEOMETRY /*!80003 SRID 0 */"), true
+		t.value = func() string {
+			return "LINESTRING(POINT(" + r.float(300) + ", " + r.float(5) + "), POINT(" + r.integer(8, false) + ", 0))"
+		}
 	case vectors:
 		t.sql, t.large = pick(r, "VECTOR(2)", "VECTOR"), true
 		t.value = func() string { return "TO_VECTOR('[" + r.float(30) + "," + r.float(5) + "]')" }

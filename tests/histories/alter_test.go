@@ -98,6 +98,7 @@ var alterations = []feature[func(*generator, *relation) (string, func())]{
 	{"PARTITION BY", 2, func(g *generator, t *relation) (string, func()) {
 		g.require(!g.hasForeignKeys(t))
 		g.avoid(partitionedArrayIndex, slices.ContainsFunc(t.indexes, func(ix index) bool { return strings.Contains(ix.parts, "ARRAY") }))
+		g.avoid(partitionedGeometry, len(t.ofFamily(geometries)) > 0)
 		var changed relation
 		return g.partition(&changed), func() { t.partitioning, g.prepared = changed.partitioning, nil }
 	}},
@@ -151,6 +152,7 @@ func (g *generator) replaceTable() {
 }
 
 func (g *generator) addColumn(t *relation, c *column) (string, func()) {
+	g.avoid(partitionedGeometry, t.partitioning != nil && c.family == geometries)
 	position := ""
 	if c.expression == "" {
 		position = g.oneOf("", " FIRST", " AFTER n")

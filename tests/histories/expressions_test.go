@@ -53,6 +53,10 @@ var predicates = []feature[func(*generator, source) string]{
 	{"MEMBER OF", 4, func(g *generator, s source) string {
 		return fmt.Sprintf("%s MEMBER OF (%s->'$.t')", g.hole(intType), s.ref(pick(g, s.ofFamily(documents))))
 	}},
+	{"spatial predicate", 4, func(g *generator, s source) string {
+		name := g.oneOf("MBRIntersects", "MBRCoveredBy", "ST_Intersects")
+		return fmt.Sprintf("%s(%s, %s)", name, s.ref(pick(g, s.ofFamily(geometries))), g.hole(geometryType))
+	}},
 	{"two columns", 2, func(g *generator, s source) string {
 		c := pick(g, s.comparable())
 		return fmt.Sprintf("%s %s %s", s.ref(c), g.comparison(c), s.ref(pick(g, s.ofFamily(c.family))))

@@ -48,6 +48,8 @@ var (
 		"Documented: when MySQL copies a table, it moves the second of two equal times to the first."}
 	partitionedArrayIndex = &rule{"partitioned array index",
 		"Documented: partitioned tables cannot have indexes on JSON arrays."}
+	partitionedGeometry = &rule{"partitioned geometry",
+		"Documented: as in MySQL, partitioned tables cannot have geometry columns."}
 	zoneOfView = &rule{"zone of a view",
 		"Documented: a materialized view keeps the time zone of its creation, but the reference's plain view uses the reader's."}
 )

@@ -49,7 +49,7 @@ func (g *generator) createTable() {
 		g.attempt(func() { t.columns = append(t.columns, g.newGeneratedColumn(t, g.newName("g"))) })
 	}
 	options := ""
-	if len(t.foreignKeys) == 0 && g.percent(20) {
+	if len(t.foreignKeys) == 0 && len(t.ofFamily(geometries)) == 0 && g.percent(20) {
 		options = " " + g.partition(t)
 	}
 	for t.partitioning == nil && len(t.foreignKeys) < 2 && g.percent(min(25+30*len(g.tables), 65)) {
@@ -76,7 +76,7 @@ func (g *generator) createTable() {
 
 func (g *generator) newColumn() *column {
 	t := pick(g, columnTypes)
-	c := &column{columnType: t, name: g.newName("c"), notNull: !t.opaque && g.percent(25)}
+	c := &column{columnType: t, name: g.newName("c"), notNull: !t.opaque && g.percent(25) || t == geometryType && g.percent(75)}
 	c.automatic = t == timestampType && g.percent(30)
 	return c
 }
@@ -96,6 +96,8 @@ func (g *generator) columnDefinition(t *relation, c *column) string {
 			text += " NOT"
 		}
 		return text + " NULL DEFAULT CURRENT_TIMESTAMP ON UPDATE CURRENT_TIMESTAMP"
+	case c.notNull && c.family == geometries:
+		return text + " NOT NULL DEFAULT (POINT(1, 2))"
 	case c.notNull:
 		return text + " NOT NULL DEFAULT " + g.hole(c.columnType)
 	case !c.opaque && !c.foreign && g.percent(20):
@@ -150,6 +152,9 @@ func (g *generator) newIndex(t *relation) index {
 	if arrays := t.ofFamily(documents); len(arrays) > 0 && g.percent(40) {
 		g.avoid(partitionedArrayIndex, t.partitioning != nil)
 		return index{name: ix.name, parts: "(CAST(" + pick(g, arrays).name + "->'$.t' AS UNSIGNED ARRAY))"}
+	}
+	if shapes := filter(t.ofFamily(geometries), func(c *column) bool { return c.notNull }); len(shapes) > 0 && g.percent(60) {
+		return index{name: ix.name, parts: pick(g, shapes).name} // an index on a geometry is spatial
 	}
 	// No index begins with id, so that a condition on id alone reads the rows in the order of the key.
 	columns := some(g, filter(t.comparable(), func(c *column) bool { return c.name != "id" && !c.foreign }), 2)

@@ -1,9 +1,12 @@
 package histories
 
 import (
+	"encoding/hex"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/scree-db/scree/codec/spatial"
 )
 
 // columnType is a type and the few values that its columns get, so that rows often match and collide.
@@ -23,6 +26,7 @@ const (
 	timestamps = "timestamp"
 	documents  = "json"
 	instants   = "instant"
+	geometries = "geometry"
 )
 
 var (
@@ -41,12 +45,14 @@ var (
 	dateType      = &columnType{sql: "DATE", family: dates, values: quoted("2025-12-31", "2026-03-28", "2026-03-29", "2026-10-25")}
 	timestampType = &columnType{sql: "TIMESTAMP", family: timestamps, values: clockTimes}
 	patternType   = &columnType{values: quoted("a%", "%b", "A_", "b%", "ab", "á%")}
-	binaryText    = textType("VARCHAR(8)", "utf8mb4_bin")
+	geometryType  = &columnType{sql: "GEOMETRY SRID 0", family: geometries, opaque: true, values: shapes("POINT(0 0)", "POINT(1 2)",
+		"POINT(-3 1e9)", "LINESTRING(0 0,4 4)", "POLYGON((-1 -1,2 -1,2 3,-1 -1))", "MULTIPOINT(3 3,5 4)")}
+	binaryText = textType("VARCHAR(8)", "utf8mb4_bin")
 )
 
 // columnTypes are the types of columns outside keys.
 var columnTypes = []*columnType{
-	intType, intType, bigintType, decimalType, dateType, timestampType, timestampType, binaryText,
+	intType, intType, bigintType, decimalType, dateType, timestampType, timestampType, binaryText, geometryType,
 	{sql: "TINYINT", family: integers, values: append(strings.Fields("-3 0 127"), smallNumbers[:6]...)},
 	textType("VARCHAR(8)", "utf8mb4_general_ci"),
 	textType("VARCHAR(8)", "utf8mb4_0900_ai_ci"),
@@ -89,6 +95,19 @@ func quoted(texts ...string) []string {
 	return literals
 }
 
+// shapes returns the stored forms of well-known texts as hexadecimal literals.
+func shapes(texts ...string) []string {
+	literals := make([]string, len(texts))
+	for i, text := range texts {
+		data, err := spatial.Function("shapes").FromWKT([]byte(text), spatial.Input{})
+		if err != nil {
+			panic(err)
+		}
+		literals[i] = "0x" + hex.EncodeToString(data)
+	}
+	return literals
+}
+
 // argument converts a literal to the argument of a prepared statement.
 func argument(literal string) any {
 	if literal == "NULL" {
@@ -96,6 +115,9 @@ func argument(literal string) any {
 	}
 	if n, err := strconv.ParseInt(literal, 10, 64); err == nil {
 		return n
+	}
+	if data, err := hex.DecodeString(strings.TrimPrefix(literal, "0x")); err == nil && strings.HasPrefix(literal, "0x") {
+		return data
 	}
 	return strings.Trim(literal, "'")
 }

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	kernels "github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/tests/sqlgen/corner"
 )
@@ -38,6 +40,7 @@ func TestEveryFunctionHasTemplate(t *testing.T) {
 	for _, names := range functionsWithoutTemplate {
 		excluded = append(excluded, strings.Fields(names)...)
 	}
+	excluded = slices.AppendSeq(excluded, maps.Keys(kernels.SpatialFunctions())) // see shapeQueries
 	text, names := strings.Join(all, "\n"), scalar.FunctionNames()
 	require.Subset(t, names, excluded)
 	var missing []string

@@ -53,7 +53,7 @@ func TestRecordedQueries(t *testing.T) {
 	if *record {
 		recordQueries(ctx, t)
 	}
-	compareRecorded(ctx, t, func(statements []string) []string { return statements })
+	compareRecorded(ctx, t, recordedQueriesFile, func(statements []string) []string { return statements })
 }
 
 // TestRecordedQueriesPartitioned does the same on partitioned tables, which must return the same results.
@@ -61,7 +61,7 @@ func TestRecordedQueriesPartitioned(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	compareRecorded(context.Background(), t, func(statements []string) []string {
+	compareRecorded(context.Background(), t, recordedQueriesFile, func(statements []string) []string {
 		out := slices.Clone(statements)
 		for i, s := range out {
 			if strings.HasPrefix(s, "CREATE TABLE ") {
@@ -79,9 +79,9 @@ var partitionings = []string{
 	"KEY (id) PARTITIONS 4",
 }
 
-// compareRecorded runs all recorded queries. rewrite transforms the recorded statements that create the tables.
-func compareRecorded(ctx context.Context, t *testing.T, rewrite func(statements []string) []string) {
-	file, err := os.Open(recordedQueriesFile)
+// compareRecorded runs the recorded queries of a file. rewrite transforms the recorded statements that create the tables.
+func compareRecorded(ctx context.Context, t *testing.T, path string, rewrite func(statements []string) []string) {
+	file, err := os.Open(path)
 	require.NoError(t, err)
 	defer file.Close()
 	ours := openOurs(t)

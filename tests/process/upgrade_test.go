@@ -48,6 +48,11 @@ func TestUpgrade(t *testing.T) {
 			const vectors = "CREATE TABLE shop.vectors (v VECTOR(2))"
 			_, err := db.Exec(vectors)
 			require.ErrorContains(t, err, "cluster version 0.5 is required for VECTOR columns")
+			spatial := []string{"CREATE TABLE shop.places (p POINT)", "SELECT ST_X(POINT(id, 1)) FROM shop.later"}
+			for _, statement := range spatial {
+				_, err = db.Exec(statement)
+				require.ErrorContains(t, err, "cluster version 0.6 is required for spatial types", statement)
+			}
 			require.Equal(t, 0, p.stop(t))
 			require.Equal(t, format, storeIdent(t, dir).Format)
 
@@ -57,7 +62,7 @@ func TestUpgrade(t *testing.T) {
 				return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
 			}, patience, commandTick)
 			db = p.open(t)
-			mustExec(t, db, vectors)
+			mustExec(t, db, append(spatial, vectors)...)
 			require.Eventually(t, func() bool { return storeIdent(t, dir).ClusterVersion == feature.Latest() }, patience, tick)
 			require.Equal(t, 7, storeIdent(t, dir).Format)
 			var ids string

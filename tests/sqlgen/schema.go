@@ -97,8 +97,10 @@ func (g *Generator) Tables() (list []Table) {
 	return list
 }
 
-// OtherObjects returns the statements that create a table of vectors and stored functions.
-func OtherObjects() []string { return append(vectorTable(), storedFunctions...) }
+// OtherObjects returns the statements that create tables of vectors and of geometries, and stored functions.
+func OtherObjects() []string {
+	return append(append(vectorTable(), spatialTable()...), storedFunctions...)
+}
 
 // row generates a row. Some references are NULL, and some dangle.
 func (g *Generator) row(id int) []string {

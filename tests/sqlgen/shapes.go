@@ -47,6 +47,7 @@ var shapes = map[string]func(*Generator) relation{
 	"schema names":               (*Generator).schemaNames,
 	"view rollup":                (*Generator).viewRollup,
 	"nearest points":             (*Generator).nearestPoints,
+	"shapes in a window":         (*Generator).shapesInWindow,
 	"json table":                 (*Generator).jsonTable,
 	"aggregation above union":    (*Generator).aggregationAboveUnion,
 }

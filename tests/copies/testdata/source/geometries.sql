@@ -1,0 +1,14 @@
+-- MariaDB knows neither SRID nor the name GEOMCOLLECTION. It finds no row to change in a table whose only index is spatial.
+CREATE TABLE keyed (id INT PRIMARY KEY, a VARCHAR(9) CHARACTER SET latin1, g GEOMETRY NOT NULL SRID 0,
+  b VARCHAR(9) CHARACTER SET cp1251, p POINT SRID 4326, c GEOMCOLLECTION, KEY (g));
+INSERT INTO keyed VALUES (1, 'é', POINT(1, 2), 'ж', ST_GeomFromText('POINT(50 8)', 4326), GEOMCOLLECTION(POINT(1, 1))),
+  (2, NULL, ST_GeomFromText('POLYGON((0 0,1e300 0,0 -1e-300,0 0))'), 'ё', NULL, NULL);
+UPDATE keyed SET g = LINESTRING(POINT(0, 0), POINT(9, 10)) WHERE id = 1;
+CREATE TABLE keyless (g GEOMETRY NOT NULL, n INT);
+INSERT INTO keyless SELECT g, 0 FROM keyed;
+ALTER TABLE keyless ADD c GEOMCOLLECTION;
+UPDATE keyless SET n = 1 WHERE ST_NumPoints(g) = 2;
+DELETE FROM keyless WHERE n = 0;
+ALTER TABLE keyless MODIFY g LINESTRING NOT NULL;
+CREATE SPATIAL INDEX by_g ON keyless (g);
+ALTER TABLE keyed DROP INDEX g, MODIFY p GEOMETRY;
