@@ -317,13 +317,18 @@ func (g *Generator) specialAggregates() relation {
 	keys := pick(g, nil, []value{t.col("id")}, []value{t.col("i"), exactValue("%s + 1", t.col("i").sql)},
 		[]value{label.withSQL("CASE WHEN %s THEN 'x' WHEN %s THEN 'y' END", g.comparison(t.cols), g.comparison(t.cols))},
 		[]value{label.withSQL("DATE_FORMAT(%s, '%%m %%H')", pick(g, t.cols.ofKind(temporal)...).sql)})
-	r := groupBy(keys, pick(g,
+	aggregates := pick(g,
 		[]value{exactValue("SUM(%s + 1)", t.col("i").sql), exactValue("SUM(%s - 2)", t.col("i").sql)},
 		[]value{exactValue("COUNT(DISTINCT %s)", v.sql), exactValue("COUNT(DISTINCT %s)", number)},
 		[]value{exactValue("COUNT(*)"), exactValue("SUM(%s)", number)},
 		[]value{exactValue("COUNT(*)"), value{kind: double}.withSQL("%s(%s)", pick(g, "VAR_POP", "STDDEV_SAMP"), number)},
-	), t.source, "")
-	if len(keys) > 0 && g.oneIn(2) {
+	)
+	having := len(keys) > 0 && g.oneIn(2)
+	if !having && strings.Contains(aggregates[0].sql, "DISTINCT") { // for distinct_aggregate_split
+		keys = nil
+	}
+	r := groupBy(keys, aggregates, t.source, "")
+	if having {
 		r.sql += fmt.Sprintf(" HAVING c%d > 0", len(keys))
 	}
 	return r
