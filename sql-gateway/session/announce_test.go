@@ -2,7 +2,6 @@ package session_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -14,10 +13,13 @@ import (
 
 	driver "github.com/go-sql-driver/mysql"
 	"github.com/pingcap/kvproto/pkg/coprocessor"
+	"github.com/pingcap/kvproto/pkg/errorpb"
+	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/tipb/go-tipb"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/dag"
+	"github.com/scree-db/scree/codec/kvbatch"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/jobs"
@@ -87,6 +89,23 @@ func (s scanRecordingStore) Query(
 ) (*coprocessor.Response, error) {
 	s.r.record(req)
 	return s.countedStore.Query(ctx, req, given, sink)
+}
+
+// ingestedSegments is the recordedScan.tp of the segments that an ingestion asks for.
+const ingestedSegments = -1
+
+func (s scanRecordingStore) ImportRows(
+	ctx context.Context, at *kvrpcpb.Context, ts uint64, pairs *kvbatch.Pairs, segments kvclient.Segments,
+) (*errorpb.Error, error) {
+	keys := &coprocessor.KeyRange{Start: segments.Range.Start, End: segments.Range.End}
+	scan := recordedScan{new(tipb.TableScan), ingestedSegments, []*coprocessor.KeyRange{keys}}
+	if err := scan.Unmarshal(segments.Scan); err != nil {
+		return nil, err
+	}
+	s.r.mu.Lock()
+	s.r.scans = append(s.r.scans, scan)
+	s.r.mu.Unlock()
+	return s.countedStore.ImportRows(ctx, at, ts, pairs, segments)
 }
 
 // announceFixture is a gateway of its own whose requests are recorded.
@@ -221,29 +240,29 @@ func TestAnnouncementsMatchQueriesAndFollowDDL(t *testing.T) {
 	require.NoError(t, distsql.Announce(t.Context(), f.gateway.client, f.table("t").StoredScans()), "old stores are no error")
 }
 
-// The columnar replica of a staged load is built while the client is still sending.
-func TestLoadBuildsColumnsOfCompletedRanges(t *testing.T) {
+// The ingestions of a staged load ask for the segments of adjacent ranges, which cover the table.
+func TestLoadBuildsColumnsFromItsBatches(t *testing.T) {
 	parallel(t)
-	const segmentRows = 256 << 10
+	const rows = 100_000
 	f := startAnnounceFixture(t)
-	f.exec("create table t (id int primary key, note varchar(40))")
-	w, end, failed := startLoad(t, f.conn, "t")
-	built := func() (scans []recordedScan) {
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		return slices.DeleteFunc(slices.Clone(f.scans), func(s recordedScan) bool { return s.tp != dag.RequestColumns })
+	f.exec("create table t (id int primary key, note text, doc json)")
+	file := make([]string, rows)
+	for i := range file {
+		file[i] = fmt.Sprintf("%d\t%0200d\t1\n", i, i)
 	}
-	rows := 0
-	for ; len(built()) == 0; rows++ {
-		require.Less(t, rows, 40*segmentRows)
-		_, err := fmt.Fprintf(w, "%d\t%040d\n", rows, rows)
-		require.NoError(t, err)
+	loadRows(t, f.conn, "t", file)
+	id := f.table("t").ID
+	next := map[string]string{} // a retried ingestion repeats its range
+	for _, s := range f.find(ingestedSegments, id) {
+		require.Len(t, s.Columns, 2, "documents are built on demand")
+		next[string(s.ranges[0].Start)] = string(s.ranges[0].End)
 	}
-	require.NoError(t, errors.Join(w.Flush(), end.Close(), <-failed))
-	id, first := f.table("t").ID, built()[0]
-	require.Equal(t, id, first.TableId)
-	require.Equal(t, []byte(tablekey.RecordRange(id).Start), first.ranges[0].Start)
-	require.LessOrEqual(t, string(first.ranges[0].End), string(tablekey.AppendRecordKey(nil, id, tablekey.IntHandle(segmentRows))))
+	require.Greater(t, len(next), 1)
+	at := string(tablekey.RecordRange(id).Start)
+	for range next {
+		at = next[at]
+	}
+	require.Equal(t, string(tablekey.RecordRange(id).End), at)
 	var count, sum int
 	require.NoError(t, f.conn.QueryRowContext(t.Context(), "select count(*), sum(note) + 0 = sum(id) from t").Scan(&count, &sum))
 	require.Equal(t, []int{rows, 1}, []int{count, sum})

@@ -117,8 +117,9 @@ func TestFailedCreateSelectLeavesNothing(t *testing.T) {
 		require.NoError(t, err)
 		require.False(t, some)
 	}
-	requireFails("(primary key (id))", "Duplicate entry '7' for key 't.PRIMARY'")
-	requireFails("(primary key (mail))", "Duplicate entry 'M7' for key 't.PRIMARY'")
+	// The entries of an index are ingested before the duplicate among the records is found.
+	requireFails("(primary key (id), key (mail))", "Duplicate entry '7' for key 't.PRIMARY'")
+	requireFails("(primary key (mail), key (id))", "Duplicate entry 'M7' for key 't.PRIMARY'")
 	requireFails("(unique (mail))", "Duplicate entry 'M7' for key 't.mail'")
 	failure = kvclient.Permanent(errors.New("disk on fire"))
 	requireFails("", "disk on fire")

@@ -77,9 +77,10 @@ func TestStagedLoad(t *testing.T) {
 	gateway := startGateway(t, cfg)
 	for name, file := range map[string][]string{
 		"sorted": rows, "mixed": mixed, "late": append(rows[stagedRows/2:len(rows):len(rows)], rows[:stagedRows/2]...),
-		"dups_at_end": append(rows[:len(rows):len(rows)], duplicates...),
-		"dups_mixed":  append(mixed[:len(rows):len(rows)], duplicates...),
-		"dups_of_key": append(mixed[:len(rows):len(rows)], "69999\tnew\t1\n"),
+		"dups_at_end":  append(rows[:len(rows):len(rows)], duplicates...),
+		"dups_mixed":   append(mixed[:len(rows):len(rows)], duplicates...),
+		"dups_of_sent": append(rows[:len(rows):len(rows)], "5\tnew\t1\n"),
+		"dups_of_key":  append(mixed[:len(rows):len(rows)], "69999\tnew\t1\n"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := connect(t, gateway)

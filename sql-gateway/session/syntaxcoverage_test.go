@@ -61,7 +61,7 @@ var harmlessSyntax = map[string]string{
 	"it is an option of MySQL's storage engines": `
 		ColumnOption.SecondaryEngineAttr ColumnOptionType.ColumnOptionColumnFormat
 		ColumnOptionType.ColumnOptionStorage
-		IndexOption.KeyBlockSize IndexOption.SecondaryEngineAttr
+		IndexOption.KeyBlockSize
 		TableOptionType.TableOptionAutoextendSize
 		TableOptionType.TableOptionAvgRowLength TableOptionType.TableOptionCheckSum
 		TableOptionType.TableOptionDelayKeyWrite
