@@ -22,6 +22,7 @@ func TestRecordSampleIsBoundedAndUniform(t *testing.T) {
 		rows, early := 0, 0
 		for _, r := range s.runs {
 			require.Equal(t, runRows, r.Len())
+			require.Less(t, r.priority, s.bound)
 			if rows += r.Len(); binary.BigEndian.Uint32(r.Keys.At(0)) < records/2 {
 				early += r.Len()
 			}
