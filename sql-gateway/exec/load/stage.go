@@ -21,8 +21,8 @@ import (
 // stage then replaces the empty table atomically. If it cannot, because duplicate keys are to be ignored or replaced, or because
 // the table is no longer empty, the rows are inserted into the table normally, in file order.
 //
-// The records are not read again. The stores make the columnar segments from the batches that they ingest, and the load computes
-// the statistics from a sample of the same batches (statistics.go).
+// The stores make the columnar segments from the batches that they ingest, and the load computes the statistics from a sample of
+// the same batches (statistics.go).
 
 // Staging provides what LOAD DATA needs to fill an empty table through a Stage.
 type Staging struct {

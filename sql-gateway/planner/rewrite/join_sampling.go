@@ -281,7 +281,8 @@ func (s *joinSampler) follow(leaf int, rows joinedRows) (branches []*synopsisBra
 	return branches, nil
 }
 
-// join reads the records that rows reference. It follows no rows if the parent's predicates cannot be evaluated during planning.
+// join reads the records that rows reference. For a rare reference it reads only those that several rows share, and counts the
+// others as mismatches. It follows no rows if the parent's predicates cannot be evaluated during planning.
 func (s *joinSampler) join(rows joinedRows, r reference) (joinedRows, error) {
 	keys, err := rows.keys(scanBelow(s.g.leaves[r.parent]).Table, r.columns)
 	if err != nil {

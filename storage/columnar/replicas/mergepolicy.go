@@ -40,8 +40,8 @@ const (
 	rowsMinDivisor = 8
 
 	quietTime = 3 * time.Second
-	// joinedBytesMax bounds the size of neighbours that are joined. It is less than two segments of a load have, however wide their
-	// rows.
+	// joinedBytesMax bounds the size of neighbours that are joined. It is small, because a load of wide rows makes segments with
+	// few rows, which are not worth rewriting.
 	joinedBytesMax = 4 << 20
 )
 
