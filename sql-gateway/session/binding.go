@@ -69,7 +69,9 @@ func (e *execution) planHinted(text string) (*history.Shape, error) {
 	}
 	st.text, st.effect = text, effect.Of(st.node)
 	hinted := e.s.newExecution(e.ctx, st, new(measurement), nil, 1)
-	p, err := hinted.optimize(hinted.unlockedContext(), st.node)
+	c := hinted.unlockedContext()
+	c.Records, c.Keys = &hinted.reads, &hinted.reads // the estimates must be those of the statement's executions
+	p, err := hinted.optimize(c, st.node)
 	if err != nil {
 		return nil, err
 	}

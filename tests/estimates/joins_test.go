@@ -57,6 +57,18 @@ func TestSkewedJoins(t *testing.T) {
 		}
 		require.LessOrEqual(t, lastJoin("").qError(), 3.0, from)
 		require.Greater(t, lastJoin("/*+ SET_VAR(scree_disabled_optimizations = 'join_sampling') */").qError(), 30.0, from)
+
+		// A binding pins the plan that sampling has chosen.
+		operators := func() (ids []string) {
+			for _, n := range explain(t, db, "SELECT p.id FROM "+from) {
+				ids = append(ids, n.id)
+			}
+			return ids
+		}
+		sampled := operators()
+		run(t, db, "CREATE GLOBAL BINDING USING SELECT p.id FROM "+from)
+		require.Equal(t, sampled, operators(), from)
+		run(t, db, "DROP GLOBAL BINDING FOR SELECT p.id FROM "+from)
 	}
 
 	// Sampling for a locking read does not fix the transaction's snapshot.
