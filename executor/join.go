@@ -349,13 +349,10 @@ func (j *hashJoin) needsPairs() bool { return j.kind.pairs || j.buildKept() || j
 // usePairs evaluates the conditions on the candidates at hand and uses those that hold.
 func (j *hashJoin) usePairs() (Batch, error) {
 	p := &j.probe.pairs
-	if j.cond != nil {
-		verdicts, err := j.cond.judge(j, p)
-		if err != nil {
+	if j.cond != nil && !j.probe.candidatesMatch(j.build) {
+		if err := j.cond.apply(j, p); err != nil {
 			return Batch{}, err
 		}
-		j.noteUnknown(p, verdicts)
-		p.keepTrue(verdicts)
 	}
 	j.noteMatched(p)
 	if !j.kind.pairs {

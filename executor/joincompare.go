@@ -18,6 +18,9 @@ import (
 type sideComparison struct {
 	order        int // the build value must be less than (-1), equal to (0) or greater than (1) the probe value
 	build, probe normalizedKeys
+	strict       bool // equal values do not satisfy it
+	// exact means that it compares two columns whose keys are equal only if their values are. Evaluating it has no side effect.
+	exact bool
 }
 
 // normalizedKeys computes the normalized keys of an expression over one side of a join.
@@ -62,11 +65,16 @@ func comparisonOrder(e *tipb.Expr) (order int, ok bool) {
 		return 0, false
 	}
 	for first, order := range comparisonOrders {
-		if e.Sig >= first && e.Sig-first <= tipb.ScalarFuncSig_LTDuration-tipb.ScalarFuncSig_LTInt {
+		if hasOperator(e, first) {
 			return order, true
 		}
 	}
 	return 0, false
+}
+
+// hasOperator reports whether e is the comparison whose integer signature is first, for any of the types that follow it.
+func hasOperator(e *tipb.Expr, first tipb.ScalarFuncSig) bool {
+	return e.Sig >= first && e.Sig-first <= tipb.ScalarFuncSig_LTDuration-tipb.ScalarFuncSig_LTInt
 }
 
 // joinSides extracts sideComparisons from join conditions. The conditions see the left side's columns followed by the right side's.
@@ -157,7 +165,23 @@ func (s *joinSides) comparison(e *tipb.Expr, order int) *sideComparison {
 	for i := range sides {
 		sides[i].cols, sides[i].first = make([]arrow.Array, len(s.fields)), firsts[i]
 	}
-	return &sideComparison{order: order, build: sides[0], probe: sides[1]}
+	return &sideComparison{order: order, build: sides[0], probe: sides[1], strict: isStrict(e), exact: s.comparesWords(args)}
+}
+
+// isStrict reports whether the comparison e is < or >.
+func isStrict(e *tipb.Expr) bool {
+	return hasOperator(e, tipb.ScalarFuncSig_LTInt) || hasOperator(e, tipb.ScalarFuncSig_GTInt)
+}
+
+// comparesWords reports whether args are two columns of 64-bit integers, times or decimals with the same representation.
+func (s *joinSides) comparesWords(args []*tipb.Expr) bool {
+	refs := columnRefs(args, len(s.fields))
+	if slices.Min(refs) < 0 {
+		return false
+	}
+	a, b := s.fields[refs[0]], s.fields[refs[1]]
+	kind := column.KindOf(a)
+	return samePhysical(a, b) && (kind == column.Int64 || kind == column.Uint64 || kind == column.Decimal64)
 }
 
 const (

@@ -11,7 +11,17 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 )
 
-// verdict is what the conditions say of a candidate.
+// pairConditions are the conditions of a join over the columns of both sides, left ones first.
+type pairConditions struct {
+	filter *expr.Filter
+	fromIn []expr.Expr // equality conditions of an IN, whose NULLs count; only for the kinds that tell false from NULL
+	needed neededColumns
+	cols   []arrow.Array
+	copies []*column.Builder // memory of cols, by column; made on first use
+	out    []verdict
+}
+
+// verdict is the result of the conditions for a candidate.
 type verdict uint8
 
 const (
@@ -19,15 +29,6 @@ const (
 	verdictTrue
 	verdictUnknown
 )
-
-// pairConditions are the conditions of a join over the columns of both sides, left ones first.
-type pairConditions struct {
-	filter *expr.Filter
-	fromIn []expr.Expr // equality conditions of an IN, whose NULLs count; only for the kinds that tell false from NULL
-	needed neededColumns
-	cols   []arrow.Array
-	out    []verdict
-}
 
 // newPairConditions returns nil for a join without such conditions.
 func newPairConditions(d *tipb.Join, j *hashJoin, env *Env) (*pairConditions, error) {
@@ -37,6 +38,7 @@ func newPairConditions(d *tipb.Join, j *hashJoin, env *Env) (*pairConditions, er
 	}
 	input := slices.Concat(j.left.Fields(), j.right.Fields())
 	c := &pairConditions{needed: neededColumns{some: true}.with(others, fromIn), cols: make([]arrow.Array, len(input))}
+	c.copies = make([]*column.Builder, len(input))
 	if !j.kind.anti && !j.kind.mark {
 		others, fromIn = slices.Concat(others, fromIn), nil
 	}
@@ -48,24 +50,15 @@ func newPairConditions(d *tipb.Join, j *hashJoin, env *Env) (*pairConditions, er
 	return c, err
 }
 
-// judge evaluates the conditions on candidates. Only the columns that they read are gathered. The result is valid until
-// the next call.
-func (c *pairConditions) judge(j *hashJoin, p *pairs) ([]verdict, error) {
-	left, right := j.sideRows(p)
-	n := len(j.left.Fields())
-	for i := range c.cols {
-		switch {
-		case !c.needed.needs(i):
-		case i < n:
-			c.cols[i] = column.Take(j.columnsOf(true)[i], left)
-		default:
-			c.cols[i] = column.Take(j.columnsOf(false)[i-n], right)
-		}
-	}
-	b := Batch{Cols: c.cols, Rows: len(left)}
-	var err error
+// apply drops the candidates that do not satisfy the conditions, and notes the rows for which these were NULL.
+func (c *pairConditions) apply(j *hashJoin, p *pairs) (err error) {
+	b := c.gather(j, p)
 	if b.Sel, err = c.filter.Apply(b); err != nil {
-		return nil, err
+		return err
+	}
+	if len(c.fromIn) == 0 {
+		p.keep(b.Sel)
+		return nil
 	}
 	c.out = append(c.out[:0], make([]verdict, b.Rows)...)
 	for i := range b.Len() {
@@ -77,11 +70,46 @@ func (c *pairConditions) judge(j *hashJoin, p *pairs) ([]verdict, error) {
 		}
 		a, err := x.Eval(b)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		c.and(b, a)
 	}
-	return c.out, nil
+	j.noteUnknown(p, c.out)
+	p.keepTrue(c.out)
+	return nil
+}
+
+// gather returns the candidates as a batch that has only the columns that the conditions read. It is valid until the next call.
+func (c *pairConditions) gather(j *hashJoin, p *pairs) Batch {
+	at := 0
+	for _, left := range [2]bool{true, false} {
+		side, rows, inPlace := j.build.joinSide, p.build, false
+		if left != j.buildLeft {
+			side, rows, inPlace = j.probe.joinSide, p.probe, j.probe.allPaired()
+		}
+		for i, ft := range side.in.Fields() {
+			if c.needed.needs(at) {
+				if c.cols[at] = j.columnsOf(left)[i]; !inPlace {
+					c.cols[at] = c.copyRows(at, ft, rows)
+				}
+			}
+			at++
+		}
+	}
+	return Batch{Cols: c.cols, Rows: len(p.probe)}
+}
+
+// copyRows returns some rows of c.cols[at], which has the type ft.
+func (c *pairConditions) copyRows(at int, ft *tipb.FieldType, rows []int32) arrow.Array {
+	if column.IsEncoded(c.cols[at]) {
+		return column.Take(c.cols[at], rows)
+	}
+	if c.copies[at] == nil {
+		c.copies[at] = column.NewBuilder(ft, 0)
+	}
+	c.copies[at].Reset()
+	c.copies[at].AppendRows(c.cols[at], rows)
+	return c.copies[at].Array()
 }
 
 // and combines the verdicts of the selected rows with a boolean column: false wins over unknown over true.

@@ -278,10 +278,7 @@ func (p *probeSide) fill(build *buildSide, max int) (more bool) {
 		list = list[min(p.within, len(list)):]
 		room := max - len(p.pairs.probe)
 		take := min(len(list), room)
-		row := int32(p.batch.Row(p.at))
-		for range take {
-			p.pairs.probe = append(p.pairs.probe, row)
-		}
+		p.pairs.probe = appendRepeated(p.pairs.probe, int32(p.batch.Row(p.at)), take)
 		p.pairs.build = append(p.pairs.build, list[:take]...)
 		if take < len(list) {
 			p.within += take
@@ -290,6 +287,21 @@ func (p *probeSide) fill(build *buildSide, max int) (more bool) {
 		p.within = 0
 	}
 	return false
+}
+
+// appendRepeated appends row n times. It writes eight at a time, into spare capacity.
+func appendRepeated(rows []int32, row int32, n int) []int32 {
+	eight, end := [8]int32{row, row, row, row, row, row, row, row}, len(rows)+n
+	out := slices.Grow(rows, n+len(eight))[:end+len(eight)]
+	for at := len(rows); at < end; at += len(eight) {
+		*(*[8]int32)(out[at:]) = eight
+	}
+	return out[:end]
+}
+
+// candidatesMatch reports whether the current candidates are known to satisfy the join's conditions.
+func (p *probeSide) candidatesMatch(build *buildSide) bool {
+	return p.short != nil && !p.unknown && p.short.isExact(build.shortcut)
 }
 
 // fillUnique is fill where no key comes twice: a row has one candidate or none.
@@ -351,6 +363,17 @@ func (p *probeSide) startUnknown(build *buildSide, state []rowState) bool {
 		found = found || len(p.lists[i]) > 0
 	}
 	return found
+}
+
+// keep drops the candidates that are not in sel, which ascends. nil selects all.
+func (p *pairs) keep(sel []int32) {
+	if sel == nil {
+		return
+	}
+	for n, i := range sel {
+		p.probe[n], p.build[n] = p.probe[i], p.build[i]
+	}
+	p.probe, p.build = p.probe[:len(sel)], p.build[:len(sel)]
 }
 
 // keepTrue drops the candidates that are no pairs.

@@ -14,7 +14,7 @@ import (
 
 // rangeJoin implements the range join and the disjunctive join (optimization.RangeJoin). It finds the candidates of a probe row by
 // binary search, instead of pairing the row with all build rows of its key. The join still evaluates its conditions on those
-// candidates.
+// candidates, unless the search is exact.
 //
 //	Join[cond](probe, all build rows of the key)  =>  Join[cond](probe, binary search in the sorted build rows)
 //
@@ -29,8 +29,10 @@ import (
 type rangeJoin struct {
 	list        []*sideComparison
 	disjunctive bool
-	found       []int32 // cached result of unionCandidates
-	foundRow    int     // the probe row that found belongs to; -1 if none
+	// sole means that the only condition of the join is an inequality of two columns whose normalized keys are exact.
+	sole     bool
+	found    []int32 // cached result of unionCandidates
+	foundRow int     // the probe row that found belongs to; -1 if none
 }
 
 // rangeIndex is the build-side index of a rangeJoin. keys has one ascending list per comparison. For a disjunction, rows holds the
@@ -38,6 +40,8 @@ type rangeJoin struct {
 type rangeIndex struct {
 	keys [][]uint64
 	rows [][]int32
+	// hasNulls means that the operand of some comparison is NULL in a build row. Such rows may lie within the ranges.
+	hasNulls bool
 }
 
 const (
@@ -62,7 +66,8 @@ func newRangeJoin(j *hashJoin) *rangeJoin {
 		}
 	}
 	if list := sides.comparisons(conds, false); len(list) > 0 {
-		return &rangeJoin{list: list[:min(len(list), rangeComparisonsMax)]}
+		sole := len(operands(conds, tipb.ScalarFuncSig_LogicalAnd)) == 1 && len(j.desc.OtherEqConditionsFromIn) == 0
+		return &rangeJoin{list: list[:min(len(list), rangeComparisonsMax)], sole: sole && list[0].exact}
 	}
 	return nil
 }
@@ -105,6 +110,7 @@ func (s *rangeJoin) index(ctx context.Context, t *joinTable) error {
 		s.indexRanges(t, sorter)
 	}
 	for _, c := range s.list {
+		t.shortcut.hasNulls = t.shortcut.hasNulls || c.build.valid != nil
 		c.build = normalizedKeys{} // release the keys of all build rows
 	}
 	return sorter.stop.err
@@ -190,6 +196,9 @@ func (s *rangeJoin) start(b Batch) bool {
 	return !slices.ContainsFunc(s.list, func(c *sideComparison) bool { return !c.probe.eval(b) })
 }
 
+// isExact reports whether all candidates that the index finds satisfy the join's conditions.
+func (s *rangeJoin) isExact(index *rangeIndex) bool { return s.sole && !index.hasNulls }
+
 // candidates returns the build rows of key number g that may match the probe row. The result is valid until the next call.
 func (s *rangeJoin) candidates(t *joinTable, g int32, row int) []int32 {
 	if s.disjunctive {
@@ -200,9 +209,16 @@ func (s *rangeJoin) candidates(t *joinTable, g int32, row int) []int32 {
 		if !column.IsValid(c.probe.valid, row) {
 			return nil
 		}
-		if bounds, key := t.shortcut.keys[k][from:to], c.probe.keys[row]; c.order > 0 {
+		// Where keys are exact, a build row with the probe row's key cannot satisfy a strict comparison.
+		bounds, key, skipsEqual := t.shortcut.keys[k][from:to], c.probe.keys[row], c.exact && c.strict
+		switch {
+		case c.order > 0 && skipsEqual:
+			from += upperBound(bounds, key)
+		case c.order > 0:
 			from += lowerBound(bounds, key)
-		} else {
+		case skipsEqual:
+			to = from + lowerBound(bounds, key)
+		default:
 			to = from + upperBound(bounds, key)
 		}
 	}

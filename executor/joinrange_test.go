@@ -77,6 +77,37 @@ func TestRangeJoinMatchesNestedLoop(t *testing.T) {
 	})
 }
 
+// A join by one inequality of two columns does not evaluate it, and still returns the same rows as a join that tests all pairs.
+func TestExactRangeJoin(t *testing.T) {
+	for _, sig := range []tipb.ScalarFuncSig{
+		tipb.ScalarFuncSig_LTInt, tipb.ScalarFuncSig_LEInt, tipb.ScalarFuncSig_GTInt, tipb.ScalarFuncSig_GEInt,
+	} {
+		for at, exact := range map[int]bool{4: true, 0: false} { // column 0 has NULLs
+			left, right := randomTable(1, 120, 9), randomTable(2, 90, 9)
+			cond := call(sig, col(at, bigint), col(5+at, bigint))
+			root := joinOf(tipb.JoinType_TypeLeftOuterJoin, nil, nil)
+			run := func(build int64, cond *tipb.Expr) []string {
+				root.Join.InnerIdx, root.Join.OtherConditions = build, exprs(cond)
+				rows, err := rowsUnder(t, testEnv(), root, left, right)
+				require.NoError(t, err)
+				slices.Sort(rows)
+				return rows
+			}
+			want := run(0, call(tipb.ScalarFuncSig_IntIsTrue, cond))
+			require.True(t, slices.Equal(want, run(0, cond)), "%v of column %d", sig, at)
+			require.True(t, slices.Equal(want, run(1, cond)), "%v of column %d", sig, at)
+
+			inputs := []Operator{NewValues(spillFields, left...), NewValues(spillFields, right...)}
+			j, err := newHashJoin(root.Join, inputs, testEnv())
+			require.NoError(t, err)
+			require.NoError(t, j.prepare(t.Context()))
+			require.NoError(t, j.nextProbe(t.Context()))
+			require.Equal(t, exact, j.probe.candidatesMatch(j.build))
+			require.NoError(t, j.Close())
+		}
+	}
+}
+
 // A probe row has few candidates besides its matches.
 func TestRangeJoinLeavesFewCandidates(t *testing.T) {
 	rows := randomTable(1, 1000, 1000)
