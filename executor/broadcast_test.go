@@ -125,6 +125,27 @@ func TestBroadcastAgainstNestedLoops(t *testing.T) {
 	})
 }
 
+// The bitmap filter of a selective join drops NULL keys, although the number in their place in the packed column is a key.
+func TestPrefilterDropsNullKeys(t *testing.T) {
+	var left []pair
+	for i := range int64(2 * prefilterSampleRows) {
+		left = append(left, pair{new(i % 16), new(i)}, pair{nil, new(i)})
+	}
+	right, s := []pair{{new(int64(0)), nil}}, joinSpec{tp: tipb.JoinType_TypeSemiJoin, innerIdx: 1}
+	op, err := Build(s.plan(), func(e *tipb.Executor) (Operator, error) {
+		if e.TblScan.TableId == 1 {
+			return newSource(t, tbl(types(bigint, bigint), text(right)...), shapes[0]), nil
+		}
+		return &lateSource{source: newSource(t, tbl(types(bigint, bigint), text(left)...), shape{size: 1024})}, nil
+	}, testEnv())
+	require.NoError(t, err)
+	got, err := drain(t, op)
+	require.NoError(t, err)
+	require.NotNil(t, op.(*hashJoin).probe.few.members)
+	require.Equal(t, s.nestedLoops(left, right), got)
+	require.NoError(t, op.Close())
+}
+
 func broadcastFrom(t *testing.T, in table, memory *Memory) *Broadcast {
 	src := newSource(t, in, shape{3, true})
 	var batches []Batch

@@ -6,6 +6,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // probePrefilter is a runtime bitmap filter on the probe side of a hash join. It tests the bit-packed keys of a scan against the
@@ -58,10 +59,13 @@ func (f *probePrefilter) next(ctx context.Context, scan Scan, build *buildSide) 
 			}
 		}
 		numbers, ok := b.Cols[f.key].(*column.Packed)
-		if !ok || numbers.NullN() > 0 {
+		if !ok {
 			return b, nil
 		}
-		if f.sel = f.members.Among(numbers, b.Sel, f.sel[:0]); len(f.sel) > 0 {
+		if f.sel = f.members.Among(numbers, b.Sel, f.sel[:0]); numbers.NullN() > 0 {
+			f.sel = simd.SelectSetBits(f.sel, column.NullBits(numbers), f.sel)
+		}
+		if len(f.sel) > 0 {
 			b.Sel, f.skipLookup = f.sel, f.existenceOnly
 			return b, nil
 		}

@@ -109,8 +109,8 @@ func (g *Grouper) Members() *Members {
 	return nil
 }
 
-// Among appends to dst the rows of p whose values are keys. It considers the rows in sel, or all rows if sel is nil. p must have no
-// NULLs. Among is a runtime filter on the packed representation, so rows without a match need not be decoded.
+// Among appends to dst the rows of p whose values are keys. It considers the rows in sel, or all rows if sel is nil. It may also
+// append NULLs. Among is a runtime filter on the packed representation, so rows without a match need not be decoded.
 func (m *Members) Among(p *column.Packed, sel, dst []int32) []int32 {
 	switch p.Width {
 	case 0:
