@@ -90,7 +90,7 @@ func (w *window) newFrameAgg(f *tipb.Expr, env *Env) (windowFunc, error) {
 	}
 	a.foldMin, a.leavesMax = math.MaxInt64, math.MaxInt64 // one tree covers all frames of a span
 	if env.Expr.Enabled(optimization.IncrementalWindow) {
-		a.runs = a.running(leaves)
+		a.runs = a.running(leaves, len(w.edges.order) > 0)
 		_, a.moves = leaves.(agg.Runner)
 		a.foldMin = expr.Threshold[int64](env.Expr, foldMin, 4)
 		a.leavesMax = expr.Threshold[int64](env.Expr, leavesMax, 2*loweredBatchRows)

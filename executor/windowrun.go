@@ -17,10 +17,10 @@ type runningTotal struct {
 }
 
 // running reports whether frames only grow from row to row of a partition, and the function can go on from one to the next.
-// Frames of whole partitions are all the same, and better made once.
-func (a *frameAgg) running(acc agg.Accumulator) bool {
+// Frames of whole partitions are all the same, and better made once. Without an order, all rows of a partition are peers.
+func (a *frameAgg) running(acc agg.Accumulator, ordered bool) bool {
 	_, runs := acc.(agg.Runner)
-	return runs && a.frame.fixedStart() && a.frame.end.tp != boundUnbounded
+	return runs && a.frame.fixedStart() && a.frame.end.tp != boundUnbounded && (ordered || a.frame.end.tp != boundPeers)
 }
 
 // run aggregates growing frames in one pass: each row of the input belongs to the group of the first row that has it in its
