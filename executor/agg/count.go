@@ -32,9 +32,7 @@ func (c *count) Update(groups []uint32, args []arrow.Array) error {
 		}
 	default:
 		for i, g := range groups {
-			if bitutil.BitIsSet(bits, i) {
-				c.counts[g]++
-			}
+			c.counts[g] += int64(bits[i>>3] >> (i & 7) & 1)
 		}
 	}
 	return nil

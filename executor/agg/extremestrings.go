@@ -130,12 +130,27 @@ func (e *extremeBytes) updateRun(run Run, a arrow.Array) {
 			}
 			rows = e.rows
 		}
-		if run.N > 0 {
-			e.updateRun(Run{Group: run.Group, Rows: rows, N: run.N}, source)
+		if rows = rows[:run.N]; source.Len() <= column.EntriesMax && minRowsPerCode*source.Len() <= len(rows) {
+			rows = e.distinctRows(rows)
+		}
+		if len(rows) > 0 {
+			e.updateRun(Run{Group: run.Group, Rows: rows, N: len(rows)}, source)
 		}
 	case *array.Binary:
 		e.offerRows(run, a)
 	}
+}
+
+// distinctRows returns the first occurrence of each row. All must be below column.EntriesMax. rows may be e.rows.
+func (e *extremeBytes) distinctRows(rows []int32) []int32 {
+	var seen [column.EntriesMax]bool
+	e.rows = e.rows[:0]
+	for _, r := range rows {
+		if !seen[r] {
+			seen[r], e.rows = true, append(e.rows, r)
+		}
+	}
+	return e.rows
 }
 
 // offerRows offers the strings of a run without NULLs.

@@ -46,7 +46,7 @@ func TestStringExtremeRunsMatchRows(t *testing.T) {
 					a = columntest.Encode(a)
 				}
 				if rapid.Bool().Draw(t, "picked") {
-					a = column.NewPicked(a, rapid.SliceOfN(rapid.Int32Range(-1, int32(a.Len()-1)), 1, 8).Draw(t, "picks"))
+					a = column.NewPicked(a, rapid.SliceOfN(rapid.Int32Range(-1, int32(a.Len()-1)), 1, 40).Draw(t, "picks"))
 				}
 				run, rows := Run{N: a.Len()}, column.Ascending(a.Len())
 				if rapid.Bool().Draw(t, "selection") {
