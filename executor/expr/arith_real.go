@@ -22,6 +22,23 @@ func bindReal(symbol byte, row rowFn) func(*frame) (kernel, error) {
 	}
 }
 
+// bindUnaryReal is bindReal for a function of one argument. fn must return an infinity or NaN wherever row fails or returns NULL.
+func bindUnaryReal(fn func(float64) float64, row rowFn) func(*frame) (kernel, error) {
+	return func(*frame) (kernel, error) {
+		slow := eachRow(row)
+		return func(f *frame, rows rowset) error {
+			a, out := f.a[0], f.out.f64
+			for k := range rows.len() {
+				i := rows.at(k)
+				if out[i] = fn(a.real(i)); !isFinite(out[i]) {
+					return slow(f, rows)
+				}
+			}
+			return nil
+		}, nil
+	}
+}
+
 // repeatMinRows is the batch size from which repeating a constant pays off.
 const repeatMinRows = 16
 

@@ -80,6 +80,7 @@ func newCompare(s *callSite, op compareOp) (node, error) {
 	cmp := &compareNode{callNode: *n.(*callNode), op: op}
 	cmp.frame.out = &cmp.res
 	cmp.sel = bindSelect(cmp)
+	cmp.bindNarrow()
 	return cmp, nil
 }
 
@@ -89,6 +90,12 @@ func (c *compareNode) eval(in *input) (*vec, error) {
 		if ok, err := c.evalEncoded(in, col, c.sel); ok || err != nil {
 			return &c.res, err
 		}
+	}
+	if v, ok, err := c.evalNarrow(in); err != nil {
+		return nil, err
+	} else if ok {
+		v.kind = c.kind
+		return v, nil
 	}
 	return c.callNode.eval(in)
 }

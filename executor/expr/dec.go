@@ -109,8 +109,12 @@ func (q quotient) of(x, y int64) (_ int64, ok bool) {
 func (q quotient) ofLong(x, y int64) decimal128.Num {
 	den := absWord(y)
 	hi, lo := bits.Mul64(absWord(x), q.factor)
-	low, rest := bits.Div64(hi%den, lo, den)
-	z := decimal128.New(int64(hi/den), low)
+	var high uint64
+	if hi >= den {
+		high, hi = hi/den, hi%den
+	}
+	low, rest := bits.Div64(hi, lo, den)
+	z := decimal128.New(int64(high), low)
 	if rest >= den-rest && !q.cut {
 		z = add128(z, decimal128.FromI64(1))
 	}

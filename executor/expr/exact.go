@@ -1,9 +1,6 @@
 package expr
 
-import (
-	"math"
-	"sync"
-)
+import "math"
 
 // MySQL's POW, EXP and LN come from a C library whose error is barely above 0.5 ulp, whereas package math may be off by 1 ulp:
 // POW(9, 1.5) would be 27.000000000000004, and its ceiling 28. This file therefore computes them in double-double arithmetic.
@@ -88,20 +85,18 @@ func seriesExp(x doubleDouble) doubleDouble {
 const steps = 128
 
 var (
-	stepLogs = sync.OnceValue(func() *[2 * steps]doubleDouble {
-		var logs [2 * steps]doubleDouble
+	stepLogs = func() (logs [2 * steps]doubleDouble) {
 		for j := steps / 2; j < len(logs); j++ {
 			logs[j] = seriesLog(float64(j) / steps)
 		}
-		return &logs
-	})
-	stepPowers = sync.OnceValue(func() *[steps]doubleDouble {
-		var powers [steps]doubleDouble
+		return logs
+	}()
+	stepPowers = func() (powers [steps]doubleDouble) {
 		for j := range powers {
 			powers[j] = seriesExp(ln2.mul(doubleDouble{float64(j) / steps, 0}))
 		}
-		return &powers
-	})
+		return powers
+	}()
 )
 
 // tableExp returns e^x for x between minExponent and maxExponent.
@@ -109,7 +104,7 @@ func tableExp(x doubleDouble) float64 {
 	k := math.RoundToEven(x.hi * (steps / math.Ln2))
 	r := x.add(ln2.mul(doubleDouble{-k / steps, 0}))
 	rest := r.hi * r.hi * (1.0/2 + r.hi*(1.0/6+r.hi*(1.0/24+r.hi*(1.0/120+r.hi*(1.0/720)))))
-	power := stepPowers()[int(k)&(steps-1)]
+	power := stepPowers[int(k)&(steps-1)]
 	whole := int(k) >> 7 // steps is 2^7
 	return power.add(power.mul(fastTwoSum(r.hi, r.lo+rest))).hi * math.Float64frombits(uint64(whole+1023)<<52)
 }
@@ -124,10 +119,16 @@ func exactExp(x float64) float64 {
 	if !(x > minExponent && x < maxExponent) {
 		return math.Exp(x)
 	}
+	if y, ok := approximateExp(x); ok {
+		return y
+	}
 	return tableExp(doubleDouble{x, 0})
 }
 
 func exactLog(x float64) float64 {
+	if y, ok := approximateLog(x); ok {
+		return y
+	}
 	if !(x > 0) || math.IsInf(x, 1) {
 		return math.Log(x)
 	}
@@ -160,7 +161,7 @@ func tableLog(x float64) doubleDouble {
 	q := r.hi
 	rest := q * q * q * (1.0/3 - q*(1.0/4-q*(1.0/5-q*(1.0/6-q*(1.0/7-q*(1.0/8-q*(1.0/9)))))))
 	near := r.add(r.mul(r).scale(-0.5)).add(doubleDouble{rest, 0})
-	return ln2.mul(doubleDouble{float64(exp), 0}).add(stepLogs()[j]).add(near)
+	return ln2.mul(doubleDouble{float64(exp), 0}).add(stepLogs[j]).add(near)
 }
 
 func exactPow(x, y float64) float64 {

@@ -3,6 +3,7 @@ package expr
 import (
 	"math"
 	"math/big"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -44,4 +45,26 @@ func TestLookupTablesMatchSeries(t *testing.T) {
 		y := rapid.Float64Range(-0.7, 0.7).Draw(t, "y")
 		require.Equal(t, seriesExp(doubleDouble{y, 0}).hi, exactExp(y))
 	})
+}
+
+// The first phase of LN and EXP decides for nearly all arguments, and never differs from the second.
+func TestApproximationsAreCorrectlyRounded(t *testing.T) {
+	random, undecided := rand.New(rand.NewPCG(1, 2)), 0
+	const count = 200_000
+	for i := range count {
+		x := []float64{math.Float64frombits(random.Uint64N(math.Float64bits(math.MaxFloat64))), 0.5 + 1.5*random.Float64()}[i%2]
+		if y, ok := approximateLog(x); !ok {
+			undecided++
+		} else if y != tableLog(x).hi {
+			t.Fatalf("ln(%v) = %v, want %v", x, y, tableLog(x).hi)
+		}
+		x = []float64{minExponent + (maxExponent-minExponent)*random.Float64(), random.NormFloat64()}[i%2]
+		if y, ok := approximateExp(x); !ok {
+			undecided++
+		} else if want := tableExp(doubleDouble{x, 0}); y != want {
+			t.Fatalf("exp(%v) = %v, want %v", x, y, want)
+		}
+	}
+	require.Positive(t, undecided)
+	require.Less(t, undecided, count/50)
 }

@@ -14,9 +14,9 @@ import (
 
 func mathFunctions() functions {
 	return functions{
-		tipb.ScalarFuncSig_Sqrt:      {spec: "r:r", row: domainRow(math.Sqrt, func(x float64) bool { return x >= 0 })},
-		tipb.ScalarFuncSig_Exp:       {spec: "r:r", row: finiteRow("exp", exactExp)},
-		tipb.ScalarFuncSig_Log1Arg:   {spec: "r:r", row: logRow(exactLog)},
+		tipb.ScalarFuncSig_Sqrt:      {spec: "r:r", bind: bindUnaryReal(math.Sqrt, domainRow(math.Sqrt, isNotNegative))},
+		tipb.ScalarFuncSig_Exp:       {spec: "r:r", bind: bindUnaryReal(exactExp, finiteRow("exp", exactExp))},
+		tipb.ScalarFuncSig_Log1Arg:   {spec: "r:r", bind: bindUnaryReal(exactLog, logRow(exactLog))},
 		tipb.ScalarFuncSig_Log2:      {spec: "r:r", row: logRow(exactLog2)},
 		tipb.ScalarFuncSig_Log10:     {spec: "r:r", row: logRow(exactLog10)},
 		tipb.ScalarFuncSig_Log2Args:  {spec: "rr:r", row: logBaseRow},
@@ -42,7 +42,7 @@ func mathFunctions() functions {
 		tipb.ScalarFuncSig_AbsInt:     {spec: "i:i", row: absIntRow},
 		tipb.ScalarFuncSig_AbsUInt:    {spec: "i:i", row: castIntAsInt},
 		tipb.ScalarFuncSig_AbsReal:    {spec: "r:r", row: finiteRow("abs", math.Abs)},
-		tipb.ScalarFuncSig_AbsDecimal: {spec: "d:d", row: absDecimalRow},
+		tipb.ScalarFuncSig_AbsDecimal: {spec: "d:d", bind: bindAbsDecimal},
 
 		tipb.ScalarFuncSig_CeilReal:      {spec: "r:r", row: finiteRow("ceil", math.Ceil)},
 		tipb.ScalarFuncSig_CeilIntToInt:  {spec: "i:i", row: castIntAsInt},
@@ -114,6 +114,8 @@ func domainRow(fn func(float64) float64, within func(float64) bool) rowFn {
 		return f.real(i, fn(x))
 	}
 }
+
+func isNotNegative(x float64) bool { return x >= 0 }
 
 func withinOne(x float64) bool { return x >= -1 && x <= 1 }
 

@@ -8,9 +8,9 @@ import (
 )
 
 // This file implements narrow decimals: speculative 64-bit arithmetic for wide DECIMAL types. By MySQL's rules, price * discount *
-// tax has up to 53 digits and needs 256 bits, although actual values have about 12. Sums, differences and products are therefore
-// computed in int64 first, provided that the operands are 64-bit columns or constants and the consumer accepts a 64-bit result. If
-// a value overflows, the batch is computed again at the full width of the type.
+// tax has up to 53 digits and needs 256 bits, although actual values have about 12. Sums, differences, products, absolute values
+// and comparisons are therefore computed in int64 first, provided that the operands are columns or constants whose values fit, and
+// the consumer accepts a 64-bit result. If a value overflows, the batch is computed again at the full width of the type.
 
 // narrowOp is a decimal operation on int64 coefficients.
 type narrowOp struct {
@@ -88,17 +88,42 @@ func (o *narrowOp) run(args []*vec, rows rowset) (ok bool) {
 func evalNarrow(n node, in *input) (v *vec, ok bool, err error) {
 	switch n := n.(type) {
 	case *columnNode:
-		if n.kind != column.Decimal64 {
-			return nil, false, nil
-		}
-		v, err = n.eval(in)
-		return v, err == nil, err
+		return n.evalNarrow(in)
 	case *constNode:
 		return n.narrowed()
 	case *callNode:
 		return n.evalNarrow(in)
 	}
 	return nil, false, nil
+}
+
+// narrowColumn holds the values of a 128-bit column in 64 bits.
+type narrowColumn struct {
+	vec
+	overflows int
+}
+
+func (c *columnNode) evalNarrow(in *input) (v *vec, ok bool, err error) {
+	if c.kind == column.Decimal128 && c.narrow == nil {
+		c.narrow = new(narrowColumn)
+	}
+	if c.kind != column.Decimal64 && (c.narrow == nil || c.narrow.overflows > maxOverflows || in.sparse()) {
+		return nil, false, nil
+	}
+	if v, err = c.eval(in); err != nil || c.kind == column.Decimal64 {
+		return v, err == nil, err
+	}
+	out, lost := c.narrow, int64(0)
+	out.reset(column.Decimal64, in.n)
+	out.scale, out.valid = v.scale, v.valid
+	for i, x := range v.d128[:in.n] {
+		out.i64[i] = int64(x.LowBits())
+		lost |= x.HighBits() ^ int64(x.LowBits())>>63
+	}
+	if lost != 0 {
+		out.overflows++
+	}
+	return &out.vec, lost == 0, nil
 }
 
 // narrowed returns a decimal constant as a Decimal64. ok is false if it is NULL or does not fit.
@@ -160,4 +185,35 @@ func (o *narrowOp) mergeValidity(a, b []byte) {
 		}
 		o.out.valid = o.out.bits
 	}
+}
+
+// bindAbsDecimal adds a narrow form to ABS.
+func bindAbsDecimal(f *frame) (kernel, error) {
+	if scaleOf(f.args[0]) == scaleOf(f.expr.FieldType) && f.ctx.Enabled(optimization.NarrowDecimals) {
+		f.words = newNarrowOp(denseAbs, 1, 1)
+	}
+	return eachRow(absDecimalRow), nil
+}
+
+func denseAbs(a, _, out []int64) (overflows uint64) {
+	out = out[:len(a)]
+	for i, x := range a {
+		out[i] = max(x, -x)
+		overflows |= uint64(out[i]) >> 63
+	}
+	return overflows
+}
+
+// bindNarrow adds a narrow form to a comparison of decimals that differ in scale or have more than 64 bits.
+func (c *compareNode) bindNarrow() {
+	a, b := c.args[0], c.args[1]
+	scale := max(scaleOf(a), scaleOf(b))
+	if evalType(a) != etDecimal || compareAsInts(a, b) || scale-min(scaleOf(a), scaleOf(b)) > 18 ||
+		!c.ctx.Enabled(optimization.NarrowDecimals) {
+		return
+	}
+	c.words = newNarrowOp(func(x, y, out []int64) uint64 {
+		denseCompareInts(c.op, 1<<63, x, y, out)
+		return 0
+	}, pow10(scale-scaleOf(a)), pow10(scale-scaleOf(b)))
 }

@@ -90,6 +90,7 @@ type columnNode struct {
 	offset int
 	out    vec
 	buf    *column.Buffer // of encoded columns' values; nil: there was none yet
+	narrow *narrowColumn  // of a 128-bit decimal; made on first use
 }
 
 func (c *columnNode) typ() *tipb.FieldType { return c.ft }
