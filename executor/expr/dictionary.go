@@ -63,22 +63,57 @@ func (s *callSite) withDictionary(n node, offset int) node {
 }
 
 func (e *dictionaryNode) eval(in *input) (*vec, error) {
-	if e.disabled || in.len() < minRowsPerEntry {
-		return e.node.eval(in)
-	}
-	encoded, err := in.encoded(e.offset)
+	c, results, err := e.entryResults(in)
 	if err != nil {
 		return nil, err
 	}
-	if c, ok := encoded.(*column.Coded); ok && c.Len() >= in.n && Threshold(e.ctx, minRowsPerEntry, 1)*c.Entries() <= in.len() {
-		if results := e.evalEntries(c); results != nil {
-			e.usage.Record(optimization.DictionaryEvaluation)
-			e.gather(results, c, in.rowset)
-			return &e.out, nil
-		}
-		e.disabled = true
+	if results == nil {
+		return e.node.eval(in)
 	}
-	return e.node.eval(in)
+	e.gather(results, c, in.rowset)
+	return &e.out, nil
+}
+
+// selector selects the rows of a condition by their codes, without a result for each row.
+func (e *dictionaryNode) selector() selectFn {
+	if evalType(e.typ()) != etInt {
+		return nil
+	}
+	return func(in *input, dst []int32) ([]int32, error) {
+		c, results, err := e.entryResults(in)
+		v := &e.out
+		switch {
+		case err != nil:
+		case results == nil:
+			v, err = e.node.eval(in)
+		case c.NullN() > 0 && truthAt(results, c.Entries()):
+			e.gather(results, c, in.rowset)
+		default:
+			return selectCodes(c, func(code int) bool { return truthAt(results, code) }, in.rowset, dst), nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		return selectTrue(v, in.rowset, dst), nil
+	}
+}
+
+// entryResults returns the column and the result of evalEntries, or no results if the batch must be evaluated row by row.
+func (e *dictionaryNode) entryResults(in *input) (c *column.Coded, results *vec, err error) {
+	if e.disabled || in.len() < minRowsPerEntry {
+		return nil, nil, nil
+	}
+	encoded, err := in.encoded(e.offset)
+	c, ok := encoded.(*column.Coded)
+	if !ok || c.Len() < in.n || Threshold(e.ctx, minRowsPerEntry, 1)*c.Entries() > in.len() {
+		return nil, nil, err
+	}
+	if results = e.evalEntries(c); results == nil {
+		e.disabled = true
+	} else {
+		e.usage.Record(optimization.DictionaryEvaluation)
+	}
+	return c, results, nil
 }
 
 // evalEntries evaluates the expression for each dictionary entry, followed by NULL if the column has NULLs. It returns nil if that

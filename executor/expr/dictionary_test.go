@@ -51,3 +51,29 @@ func TestDictionaryEvaluationMatchesPlainColumn(t *testing.T) {
 		require.Equal(t, wanted.Count == 0, byEntries, name)
 	}
 }
+
+// A condition selects the same rows by dictionary codes as over a plain column, also if it holds for NULL.
+func TestDictionarySelectionMatchesPlainColumn(t *testing.T) {
+	rng := rand.New(rand.NewPCG(3, 4))
+	text, number := ft(t, "varchar"), ft(t, "bigint")
+	cells := make([]string, 500)
+	for i := range cells {
+		cells[i] = []string{"Air", "RAIL", "", "NULL"}[rng.IntN(4)]
+	}
+	plain := buildColumn(t, text, cells)
+	lower := call(tipb.ScalarFuncSig_LowerUTF8, text, colRef(0))
+	for _, arg := range []*tipb.Expr{lower, call(tipb.ScalarFuncSig_IfNullString, text, lower, strConst("air", text))} {
+		for _, sel := range [][]int32{nil, column.Ascending(400)[100:]} {
+			selected := func(a arrow.Array) []int32 {
+				cond := call(tipb.ScalarFuncSig_InString, number, arg, strConst("air", text), strConst("", text))
+				f, err := NewFilter([]*tipb.Expr{cond}, []*tipb.FieldType{text}, &Context{})
+				require.NoError(t, err)
+				rows, err := f.Apply(column.Batch{Cols: []arrow.Array{a}, Rows: len(cells), Sel: sel})
+				require.NoError(t, err)
+				return rows
+			}
+			require.NotEmpty(t, selected(plain))
+			require.Equal(t, selected(plain), selected(columntest.Encode(plain)))
+		}
+	}
+}

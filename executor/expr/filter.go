@@ -178,8 +178,8 @@ func (c *condition) rows(in *input, dst []int32) ([]int32, error) {
 
 // selectTrue lists the rows where a value is neither NULL nor 0.
 func selectTrue(v *vec, rows rowset, dst []int32) []int32 {
-	if rows.sel == nil && v.valid == nil && v.isInt() {
-		return simd.SelectRange(dst, v.i64[:rows.n], nil, 0, 0, true)
+	if v.isInt() {
+		return dropNulls(v.valid, simd.SelectRange(dst, batchValues(v.i64, rows), rows.sel, 0, 0, true))
 	}
 	k := 0
 	for j := range rows.len() {
