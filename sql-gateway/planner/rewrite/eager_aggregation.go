@@ -103,6 +103,11 @@ func (l *postponedJoin) stringKeys(a *logical.Aggregate) (n int) {
 	return n
 }
 
+// hasWideJoinKeys reports whether a table whose join can be postponed supplies at least wideStringKeys keys of a.
+func (r *Rewriter) hasWideJoinKeys(a *logical.Aggregate) bool {
+	return slices.ContainsFunc(r.postponableJoins(a), func(l *postponedJoin) bool { return l.stringKeys(a) >= wideStringKeys })
+}
+
 // countGroups estimates the groups of a in input. It improves on the estimate of a by following keys to their foreign keys.
 func (r *Rewriter) countGroups(a *logical.Aggregate, input logical.Node) float64 {
 	groups := r.Estimate(a).Rows

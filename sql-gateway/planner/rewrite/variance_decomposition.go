@@ -26,7 +26,8 @@ const (
 // stores and eager aggregation can compute them in parts.
 //
 // Precondition: the function is not DISTINCT, and its argument is a non-volatile integer or decimal whose squares cannot overflow.
-// The input is large, and the groups are not tiny. Small inputs keep the original function, whose last digits agree with MySQL's.
+// The input is large. The groups are not tiny, or eager aggregation can keep many string keys out of them. Small inputs keep the
+// original function, whose last digits agree with MySQL's.
 //
 //	Aggregate[k; VAR_POP(x)](t)
 //	=>  Project[k, (n*q - s*s) / (n*n)](Aggregate[k; COUNT(x) AS n, SUM(x) AS s, SUM(x*x) AS q](t))
@@ -37,7 +38,7 @@ func (r *Rewriter) decomposeVariances(a *logical.Aggregate) *logical.Project {
 		return nil
 	}
 	below := r.Estimate(a.Child).Rows
-	if below < r.MinRows(largeAggregationRows) || below < varianceMinGroupRows*r.countGroups(a, a.Child) {
+	if below < r.MinRows(largeAggregationRows) || below < varianceMinGroupRows*r.countGroups(a, a.Child) && !r.hasWideJoinKeys(a) {
 		return nil
 	}
 	made, kept := map[*scalar.Column]*scalar.Expr{}, logical.Aggregate{}
