@@ -66,7 +66,7 @@ type KeyRange struct{ Start, End [cellKeyLen]byte }
 // maxWaste times its area. A range costs a seek, and an entry outside the window far less.
 const (
 	compactCells = 9
-	maxCells     = 128
+	maxCells     = 512
 	maxWaste     = 8
 )
 

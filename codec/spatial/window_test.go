@@ -48,7 +48,7 @@ func TestWindowFindsEveryIntersectingBox(t *testing.T) {
 		}
 		w := newWindow(box(r.IntN(4) == 0), r.IntN(4) == 0)
 		ranges := w.Ranges()
-		require.Less(t, len(ranges), 1000, "%v", w.box)
+		require.Less(t, len(ranges), 4*maxCells, "%v", w.box)
 		var bounds [][]byte
 		for i := range ranges {
 			bounds = append(bounds, ranges[i].Start[:], ranges[i].End[:])

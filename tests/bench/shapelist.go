@@ -64,6 +64,8 @@ var shapes = []shape{
 	{name: "offset_by_key", size: 50_000, linear: true, prepare: deepOffset("* FROM events ORDER BY id", 2)},
 	{name: "offset_covering", size: 50_000, linear: true, prepare: deepOffset("id, at FROM events WHERE tenant = 3 ORDER BY at", 40)},
 	{name: "offset_lookup", size: 50_000, linear: true, prepare: deepOffset("* FROM events ORDER BY tenant, at", 10)},
+	{name: "spatial_square", size: 100_000, linear: true, prepare: pointsIn("500 500, 510 510")},
+	{name: "spatial_narrow", size: 100_000, linear: true, prepare: pointsIn("50 500, 950 500.1")},
 
 	// Large definitions and values.
 	{name: "partition_point", size: 819, prepare: then(hashPartitions, "SELECT SUM(v) FROM t WHERE id BETWEEN 700 AND 703")},
@@ -259,6 +261,14 @@ func typedKeys(c *shapeClient, n int) {
 	c.load("t", "(id BIGINT UNSIGNED PRIMARY KEY, at TIMESTAMP NULL, state ENUM('new', 'done'), url TEXT, "+
 		"name VARCHAR(40) COLLATE utf8mb4_unicode_ci, KEY (at), KEY (state), KEY (url(16)), KEY (name))",
 		"i, '2020-01-01' + INTERVAL i SECOND, IF(i = 7, 'new', 'done'), MD5(i), MD5(i)", n)
+}
+
+// pointsIn searches uniform points in a square of side 1,000 for those in the rectangle that has the given diagonal.
+func pointsIn(diagonal string) preparation {
+	return then(func(c *shapeClient, n int) {
+		c.load("t", "(id INT PRIMARY KEY, p POINT NOT NULL, SPATIAL KEY (p))",
+			"i, POINT(CONV(LEFT(MD5(i), 6), 16, 10) / 16777.216, CONV(RIGHT(MD5(i), 6), 16, 10) / 16777.216)", n)
+	}, "SELECT id FROM t WHERE MBRContains(ST_GeomFromText('LINESTRING("+diagonal+")'), p) ORDER BY id")
 }
 
 // readings has the times of 20 sensors, in a session outside UTC.

@@ -62,9 +62,16 @@ func (l *lookupOp) pushToStore(ranges []kvclient.KeyRange) error {
 	return err
 }
 
+// compactWindowRangesMax is the number of key ranges above which a spatial window is long and narrow. Most of its entries are then
+// outside of it, so the store would exceed its limit of entries, and the index would be read twice.
+const compactWindowRangesMax = 128
+
 // findInStore is pushToStore, given the request for the index entries.
 func (l *lookupOp) findInStore(rt Finder, index *ReadRequest) error {
 	o, p := l.o, l.p
+	if p.Index.Scan.Path.Window() != nil && len(index.Ranges) > compactWindowRangesMax {
+		return nil
+	}
 	table, err := o.request(p.Table, p.Table.Child, p.Table.Cols, []kvclient.KeyRange{})
 	if err != nil || len(index.Ranges) == 0 || len(index.Given)+len(table.Given) > 0 {
 		return err
