@@ -32,6 +32,7 @@ const (
 
 	JoinReorder
 	JoinSampling
+	AdaptiveReoptimization
 	OuterJoinSimplification
 	OuterToAntiJoin
 	SemiToInnerJoin
@@ -151,6 +152,7 @@ var ruleNames = [...]string{
 	FunctionInlining:            "function_inlining",
 	JoinReorder:                 "join_reorder",
 	JoinSampling:                "join_sampling",
+	AdaptiveReoptimization:      "adaptive_reoptimization",
 	OuterJoinSimplification:     "outer_join_simplification",
 	OuterToAntiJoin:             "outer_to_anti_join",
 	SemiToInnerJoin:             "semi_to_inner_join",

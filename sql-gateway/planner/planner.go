@@ -166,7 +166,7 @@ func newOptimizer(b *bind.Bound) *optimizer {
 		paths.CountWith(b.Context.Keys.CountKeys)
 	}
 	paths.AssumesLowHandles = b.Context.AssumesLowHandles
-	r := &rewrite.Rewriter{Builder: b.Exprs, Finder: paths, Hints: b.Hints}
+	r := &rewrite.Rewriter{Builder: b.Exprs, Finder: paths, Hints: b.Hints, Underestimate: b.Context.Underestimate}
 	if b.Context.Records != nil {
 		r.Records = b.Context.Records.SampleRecords
 	}
@@ -230,6 +230,7 @@ func planBound(b *bind.Bound, try Trial) (*exec.Query, error) {
 	}
 	q.Shared, q.Root, q.Parameters = o.shared, p, b.Exprs.Params
 	q.Optimistic, q.LowHandles = o.JoinedFallible, o.LowHandles
+	q.Restartable = !b.Locks && !b.Exprs.Acts && len(b.Exprs.Functions) == 0 && exec.ChecksBeforeFirstRow(p)
 	for _, p := range q.Plans() {
 		for _, warning := range o.physical.UnusedVectorIndexes(p) {
 			b.Warn(warning)

@@ -34,7 +34,7 @@ func (s *Session) pinnedOutline(st *statement) *schema.Outline {
 // pinnedContext is planContext for the statement's own plan, as opposed to those of its cascades and assignments.
 func (e *execution) pinnedContext() *bind.Context {
 	c := e.planContext()
-	c.Outline = e.m.outline
+	c.Outline, c.Underestimate = e.m.outline, e.m.underestimate
 	return c
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
@@ -37,6 +38,8 @@ type measurement struct {
 	outline *schema.Outline
 	// watchPlan checks a plan against the runaway query watches. It is nil if no watch needs the plan digest.
 	watchPlan func(*exec.Query) error
+	// underestimate, if not nil, stopped an earlier attempt for a better plan.
+	underestimate *logical.UnderestimateError
 	// rows counts the rows returned, and affected the rows changed.
 	rows, affected uint64
 	// admission is stored here to save an allocation; see Session.admission.

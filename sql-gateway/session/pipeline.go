@@ -105,11 +105,16 @@ func (s *Session) runAttempts(ctx context.Context, st *statement, m *measurement
 		if first {
 			s.blocksRename = nil // a stored program may have handled an earlier deadlock
 		}
+		if outermost {
+			e.allowReoptimization()
+		}
 		err := e.runAttempt()
 		again := e.retry(err)
 		switch {
 		case again:
 			attempt++ // only conflicts count
+		case e.reoptimizes(err):
+			again = true
 		case first && s.blocksRename != nil:
 			again, err = e.yieldToRename(err)
 		case outermost:

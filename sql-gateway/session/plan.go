@@ -95,6 +95,9 @@ func (e *execution) plan() (*plan, error) {
 	if e.m.watchPlan != nil {
 		cache = nil // the watch needs a full plan, which a cached point get lacks
 	}
+	if e.m.underestimate != nil {
+		cache = nil // the new plan may suit only these parameter values
+	}
 	p, err := cache.find(e, node)
 	if e.m.cached = p != nil; err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"errors"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -9,6 +10,7 @@ import (
 	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
@@ -36,6 +38,26 @@ func (e *execution) retry(err error) bool {
 	}
 	defer waits.Enter(e.ctx, waits.Backoff).Leave()
 	if clock.Sleep(e.ctx, retryPause<<min(e.attempt, 6)) != nil {
+		return false
+	}
+	e.resetForRetry()
+	return true
+}
+
+// allowReoptimization lets a query stop for a better plan, once. Its rows must go straight to the client, so that it cannot stop
+// after this attempt has ended.
+func (e *execution) allowReoptimization() {
+	if e.effect != effect.WritesRows && e.m.underestimate == nil && !e.retainsRows() {
+		e.reads.Irreversible = &e.admission.irreversible
+	}
+}
+
+// reoptimizes reports whether err has stopped this attempt for a better plan. If so, it prepares the next attempt.
+func (e *execution) reoptimizes(err error) bool {
+	if err == nil || !e.reads.CanRestart() {
+		return false
+	}
+	if e.m.underestimate, _ = errors.AsType[*logical.UnderestimateError](err); e.m.underestimate == nil {
 		return false
 	}
 	e.resetForRetry()

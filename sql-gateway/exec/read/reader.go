@@ -73,6 +73,8 @@ type Reader struct {
 	Latest bool
 	// MayLock is set if the statement has a locking clause, unless its plan has turned out to lock nothing.
 	MayLock bool
+	// Irreversible is nil unless the session restarts the statement for a better plan. It is set once that is too late.
+	Irreversible *atomic.Bool
 
 	recordRoom inline.Value[recordRows]
 
@@ -86,10 +88,14 @@ var _ interface {
 	exec.Finder
 	exec.Seeker
 	exec.Exchanger
+	exec.Restarter
 } = (*Reader)(nil)
 
 // Env implements exec.Runtime.
 func (r *Reader) Env() *executor.Env { return r.Exec }
+
+// CanRestart implements exec.Restarter.
+func (r *Reader) CanRestart() bool { return r.Irreversible != nil && !r.Irreversible.Load() }
 
 func (r *Reader) enabled(id optimization.ID) bool { return r.Exec.Expr.Enabled(id) }
 

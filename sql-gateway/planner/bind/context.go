@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -63,6 +64,8 @@ type Context struct {
 	Views Views
 	// Outline, if not nil, replaces the hints about indexes and joins.
 	Outline *schema.Outline
+	// Underestimate, if not nil, stopped the previous plan of the statement.
+	Underestimate *logical.UnderestimateError
 	// Typed, if not nil, is called with the type of each expression that has been bound, and of each column that UPDATE assigns.
 	Typed func(ast.ExprNode, *tipb.FieldType)
 

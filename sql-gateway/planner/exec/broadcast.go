@@ -110,7 +110,10 @@ func (b *broadcastOp) gather(ctx context.Context, sub *opener, j *physical.Join,
 	}
 	side = &gatherer{o: b.o, outer: &onceOp{Operator: op}, fields: j.Right.Types(), padding: wirePadding(j.Right.Types()), yields: true}
 	b.sides = append(b.sides, side)
-	if all, err = side.gather(ctx, limits.Rows, limits.Bytes); err != nil || !all {
+	if all, err = side.gather(ctx, limits.Rows, limits.Bytes); err == nil {
+		err = side.checkpoint(j.Right)
+	}
+	if err != nil || !all {
 		return side, false, err
 	}
 	rows, err := executor.NewBroadcast(side.fields, side.batches, b.o.env.Memory)

@@ -57,6 +57,9 @@ func (f *filterJoinOp) Next(ctx context.Context) (executor.Batch, error) {
 
 func (f *filterJoinOp) start(ctx context.Context) error {
 	all, err := f.gather(ctx, physical.MaxFilterRows, math.MaxInt64)
+	if err == nil {
+		err = f.checkpoint(f.p.Gathered)
+	}
 	if err != nil {
 		return err
 	}

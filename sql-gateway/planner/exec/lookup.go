@@ -441,6 +441,9 @@ func (l *lookupJoinOp) whole(ctx context.Context, sub *opener, all bool) (_ *tip
 			return nil, err
 		}
 	}
+	if err := l.checkpoint(l.p.Outer()); err != nil {
+		return nil, err
+	}
 	if all {
 		l.keys = sub.addKeys(side.Filters, l.batches, l.p.Outer().Basics().Cols)
 	}

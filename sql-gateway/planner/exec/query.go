@@ -55,6 +55,8 @@ type Query struct {
 	// does not; see fallbackOp.
 	Optimistic bool
 	Fallback   *Query
+	// Restartable is set if the query has no side effects, and passes all its checkpoints before its first row.
+	Restartable bool
 	// LowHandles are tables that must have no handle of 2^63 or more. Otherwise Fallback runs.
 	LowHandles []*schema.Table
 	// KeepsKeyOrder is set for the query of a change, whose result can depend on the order of its rows: by unique keys, LIMIT,

@@ -150,6 +150,7 @@ type Join struct {
 	Mark        *scalar.Column   // of JoinMark
 	Straight    bool             // STRAIGHT_JOIN: keep the order
 	Needed      scalar.ColumnSet // what is looked at above; known after prune
+	Subset      *JoinSubset      // nil unless a misestimate of this join may justify a new plan
 }
 
 // Apply is a join whose right side refers to columns of the left: it is run once for each left row. Rule

@@ -13,7 +13,7 @@ import (
 
 // hashJoin plans a join: a hash join, whose inner side is read by key where the outer side is small.
 func (pl *Planner) hashJoin(n *logical.Join) (Node, error) {
-	j := &Join{Kind: n.Kind}
+	j := &Join{Kind: n.Kind, Subset: n.Subset}
 	if err := pl.joinKeys(j, n); err != nil {
 		return nil, err
 	}

@@ -116,6 +116,8 @@ type (
 		// Filters: the keys of the side gathered go into readers below the other one.
 		Filters  []*KeyFilter
 		Gathered Node
+		// Subset is that of the logical join.
+		Subset *logical.JoinSubset
 		// broadcast: an operator of a reader's pushed plan, with the right side as its build side, see broadcastOp.
 		broadcast bool
 		// impliedFilter is a runtime filter that a broadcast join does not need, because it directly follows the scan. A shuffle join

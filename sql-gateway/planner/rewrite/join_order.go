@@ -30,6 +30,8 @@ type joinGroup struct {
 	memberOf []uint64       // by leaf, the set of those of the first 64 classes that have a column of it
 	floating []*scalar.Expr // conditions without columns of the group, or volatile ones: they stay on top
 	synopses *joinSynopses  // nil: no join was sampled
+
+	adaptiveName string // see name; empty if hints fix the order
 }
 
 const (
@@ -78,13 +80,14 @@ type joinSet struct {
 	classes     uint64 // joinGroup.memberOf of all its leaves
 	neighbors   uint64 // the leaves that share a class with one of them
 	rows        float64
+	rawRows     float64 // see logical.JoinSubset.Raw
 	cost        float64
 	hasProduct  bool    // one of its joins has no condition
-	factor      float64 // joinSynopses.setFactor, which rows includes
+	factor      float64 // joinSynopses.setFactor times joinGroup.correction, which rows includes
 }
 
 func (g *joinGroup) leafSet(i int) *joinSet {
-	s := &joinSet{node: g.leaves[i], mask: 1 << i, rows: g.est[i].Rows, cost: g.est[i].Rows, factor: 1}
+	s := &joinSet{node: g.leaves[i], mask: 1 << i, rows: g.est[i].Rows, rawRows: g.est[i].Rows, cost: g.est[i].Rows, factor: 1}
 	if scan, ok := g.leaves[i].(*logical.Scan); ok {
 		s.cost = g.b.ScanCost(scan)
 	}
@@ -108,12 +111,13 @@ func (g *joinGroup) leafSets() []*joinSet {
 func (g *joinGroup) solve() logical.Node {
 	sets := g.leafSets()
 	if led := g.applyLeadingHint(sets); led != nil {
-		return g.tree(g.greedy(led))
+		return g.tree(g.greedy(led), 0)
 	}
+	g.adaptiveName = g.name()
 	if len(sets) <= expr.Threshold(g.b.Ctx.Expr, dpRelations, 2) {
-		return g.tree(g.dynamic(sets))
+		return g.tree(g.dynamic(sets), 0)
 	}
-	return g.tree(g.greedy(sets))
+	return g.tree(g.greedy(sets), 0)
 }
 
 // dynamic finds the cheapest tree over all subsets.
@@ -212,8 +216,10 @@ func (g *joinGroup) cheapest(l, r *joinSet) *joinSet {
 	conds := g.conditions(l.mask, r.mask)
 	s := &joinSet{mask: l.mask | r.mask, classes: l.classes | r.classes, neighbors: l.neighbors | r.neighbors}
 	s.hasProduct = l.hasProduct || r.hasProduct || len(conds) == 0
-	s.factor = g.synopses.setFactor(s.mask)
-	s.rows = math.Max(l.rows*r.rows*g.share(l, r, conds)*s.factor/(l.factor*r.factor), 1)
+	s.factor = g.synopses.setFactor(s.mask) * g.correction(s.mask)
+	share := g.share(l, r, conds)
+	s.rows = math.Max(l.rows*r.rows*share*s.factor/(l.factor*r.factor), 1)
+	s.rawRows = l.rawRows * r.rawRows * share * s.factor / (l.factor * r.factor)
 	s.cost = l.cost + r.cost + cost.HashJoinCost(l.rows, r.rows, s.rows)
 	if len(conds) == 0 {
 		s.cost += cost.ProductCost(s.rows)
@@ -232,12 +238,13 @@ func (g *joinGroup) cheapest(l, r *joinSet) *joinSet {
 	return s
 }
 
-// tree makes the join nodes of a set.
-func (g *joinGroup) tree(s *joinSet) logical.Node {
+// tree makes the join nodes of a set. peak is the size of the largest join above it.
+func (g *joinGroup) tree(s *joinSet, peak float64) logical.Node {
 	if s.left == nil {
 		return s.node
 	}
-	n := &logical.Join{Kind: logical.JoinInner, Left: g.tree(s.left), Right: g.tree(s.right), On: s.conds}
+	n := &logical.Join{Kind: logical.JoinInner, On: s.conds, Subset: g.subset(s, peak)}
+	n.Left, n.Right = g.tree(s.left, max(peak, s.rows)), g.tree(s.right, max(peak, s.rows))
 	g.b.Known[n] = g.b.JoinedOn(s.rows, n)
 	return n
 }

@@ -20,6 +20,8 @@ type Rewriter struct {
 	JoinedFallible bool
 	// Records reads columns of records by their keys; nil: no records are read while planning.
 	Records func(t *schema.Table, keys [][]byte, columns []int) (_ column.Batch, ok bool)
+	// Underestimate stopped the previous plan of the statement. It may be nil.
+	Underestimate *logical.UnderestimateError
 	// Validator checks the result of each rule; nil: plans are not checked.
 	Validator *logical.Validator
 	// factored are the long disjunctions that factorOr has returned and would leave unchanged.
