@@ -29,7 +29,8 @@ func TestClassify(t *testing.T) {
 	require.Equal(t, "Apache-2.0", classify(string(own)))
 }
 
-// A module without a licence, and one with a licence below its root that may not be linked, are refused.
+// A module without a licence, and one with a licence below its root that may not be linked, are refused. A README counts only
+// where there is no licence file.
 func TestModule(t *testing.T) {
 	root := t.TempDir()
 	sub := filepath.Join(root, "copied")
@@ -39,9 +40,17 @@ func TestModule(t *testing.T) {
 	require.ErrorContains(t, err, "no licence file")
 
 	write := func(file, text string) { require.NoError(t, os.WriteFile(file, []byte(text), 0o644)) }
+	write(filepath.Join(root, "README.md"), "A library.")
+	_, err = m.licences()
+	require.ErrorContains(t, err, "README.md is unknown")
+	write(filepath.Join(root, "README.md"), "A library. Permission is hereby granted, free of charge, to any person obtaining a copy")
+	names, err := m.licences()
+	require.NoError(t, err)
+	require.Equal(t, []string{"MIT"}, names)
+
 	write(filepath.Join(root, "LICENSE.md"), "Apache License Version 2.0")
 	write(filepath.Join(root, "license.go"), "package license")
-	names, err := m.licences()
+	names, err = m.licences()
 	require.NoError(t, err)
 	require.Equal(t, []string{"Apache-2.0"}, names)
 

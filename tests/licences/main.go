@@ -4,7 +4,8 @@
 //	go run ./tests/licences ./cmd/scree
 //
 // It asks `go list` for the packages, and reads the licence files at the root of each module and in every directory
-// between there and a package that is linked: code taken over from elsewhere often brings its own.
+// between there and a package that is linked: code taken over from elsewhere often brings its own. Of a module without
+// such a file it reads the README.
 //
 // With -texts it writes these files themselves, and notices, as whoever hands on a binary has to.
 package main
@@ -71,20 +72,19 @@ func writeTexts(packages []string, out io.Writer) error {
 	}
 	golang := strings.TrimSpace(string(root))
 	for _, m := range append([]*module{{path: "Go", root: golang, dirs: map[string]struct{}{golang: {}}}}, modules...) {
-		for _, dir := range slices.Sorted(maps.Keys(m.dirs)) {
-			files, err := filesLike(dir, "LICENSE", "LICENCE", "COPYING", "NOTICE")
+		licences, err := m.licenceFiles()
+		notices, noticeErr := m.files("NOTICE")
+		if err := errors.Join(err, noticeErr); err != nil {
+			return err
+		}
+		for _, file := range append(licences, notices...) {
+			text, err := os.ReadFile(file)
 			if err != nil {
 				return err
 			}
-			for _, file := range files {
-				text, err := os.ReadFile(file)
-				if err != nil {
-					return err
-				}
-				name := strings.TrimPrefix(file, m.root)
-				if _, err := fmt.Fprintf(out, "==== %s %s%s\n\n%s\n\n", m.path, m.version, name, strings.TrimSpace(string(text))); err != nil {
-					return err
-				}
+			name := strings.TrimPrefix(file, m.root)
+			if _, err := fmt.Fprintf(out, "==== %s %s%s\n\n%s\n\n", m.path, m.version, name, strings.TrimSpace(string(text))); err != nil {
+				return err
 			}
 		}
 	}
@@ -145,19 +145,16 @@ func linked(packages []string) ([]*module, error) {
 
 // licences are the names of a module's licences, with an error if one may not be linked or none is there.
 func (m *module) licences() (names []string, err error) {
-	for dir := range m.dirs {
-		files, readErr := filesLike(dir, "LICENSE", "LICENCE", "COPYING")
+	files, err := m.licenceFiles()
+	for _, file := range files {
+		text, readErr := os.ReadFile(file)
 		err = errors.Join(err, readErr)
-		for _, file := range files {
-			text, readErr := os.ReadFile(file)
-			err = errors.Join(err, readErr)
-			name := classify(string(text))
-			if !permitted[name] {
-				err = errors.Join(err, fmt.Errorf("%s is %s", file, name))
-			}
-			if !slices.Contains(names, name) {
-				names = append(names, name)
-			}
+		name := classify(string(text))
+		if !permitted[name] {
+			err = errors.Join(err, fmt.Errorf("%s is %s", file, name))
+		}
+		if !slices.Contains(names, name) {
+			names = append(names, name)
 		}
 	}
 	if len(names) == 0 && err == nil {
@@ -165,6 +162,24 @@ func (m *module) licences() (names []string, err error) {
 	}
 	slices.Sort(names)
 	return names, err
+}
+
+// licenceFiles are the files that state a module's licences: the README only if there is no other.
+func (m *module) licenceFiles() ([]string, error) {
+	files, err := m.files("LICENSE", "LICENCE", "COPYING")
+	if len(files) > 0 || err != nil {
+		return files, err
+	}
+	return filesLike(m.root, "README")
+}
+
+// files are those of filesLike in all linked directories.
+func (m *module) files(words ...string) (files []string, err error) {
+	for _, dir := range slices.Sorted(maps.Keys(m.dirs)) {
+		found, readErr := filesLike(dir, words...)
+		files, err = append(files, found...), errors.Join(err, readErr)
+	}
+	return files, err
 }
 
 // filesLike are the files of a directory whose names begin with one of the words, in any case, but for Go's own.
