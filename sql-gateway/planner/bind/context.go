@@ -58,7 +58,7 @@ type Context struct {
 	IsPrivate func(db, name string) bool
 	// Shows, if not nil, reports whether the user may know of a table's column.
 	Shows func(db, table, column string) bool
-	// Star, if not nil, is told which columns each star in a select list stands for.
+	// Star, if not nil, is told which columns each star in a select list stands for. It is set to create a view.
 	Star func(*ast.WildCardField, []*ast.ColumnName)
 	// Views, if not nil, knows the materialized views. Otherwise they are read like ordinary views.
 	Views Views

@@ -154,7 +154,7 @@ func (q *selectBuilder) expand() error {
 			}
 			continue
 		}
-		if utf8.RuneCountInString(f.AsName.O) > maxAliasLength {
+		if utf8.RuneCountInString(f.AsName.O) > maxAliasLength && !q.b.inViewDefinition() {
 			return sqlerr.New(mysql.ErrTooLongIdent, f.AsName.O)
 		}
 		it := &selectItem{node: f.Expr, label: fieldLabel(f)}
@@ -166,6 +166,12 @@ func (q *selectBuilder) expand() error {
 		return sqlerr.New(mysql.ErrTooManyFields)
 	}
 	return nil
+}
+
+// inViewDefinition reports whether the query of a view is being bound, to read or to create the view. There the text of an expression
+// is its alias, however long it is.
+func (b *builder) inViewDefinition() bool {
+	return b.viewQuery != nil || b.materializing || b.ctx.Star != nil
 }
 
 // Limits of a result's columns, as many as the protocol can count for a prepared statement, and of their aliases, in characters.
