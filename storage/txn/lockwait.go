@@ -163,13 +163,9 @@ func (m *Manager) awaitEvents(ctx context.Context, r *lockRequest, timeout <-cha
 	}
 }
 
-// detect reports whom the request waits for, and returns what it reported. A transaction that holds nothing yet is in no circle, and not
-// reported.
+// detect reports whom the request waits for, and returns what it reported.
 func (m *Manager) detect(r *lockRequest) []*deadlock.WaitForEntry {
-	if r.req.IsFirstLock {
-		return nil
-	}
-	w, waits := r.wait, m.waits.describe(r.wait)
+	w, waits := r.wait, m.waits.reports(r.wait)
 	for _, wait := range waits {
 		m.opts.Detector.Detect(wait, func(chain []*deadlock.WaitForEntry) {
 			select {

@@ -115,7 +115,7 @@ func TestLockPassedOnWakesOnlyWhoMayDeadlock(t *testing.T) {
 		info := l.takenOver(w, now.Add(time.Second))
 		require.Equal(t, uint64(15), info.LockVersion)
 		require.Equal(t, uint64(1000), info.DurationToLastUpdateMs)
-		require.Equal(t, uint64(15), l.describe(w)[0].WaitForTxn)
+		require.Equal(t, uint64(15), w.entries()[0].WaitForTxn)
 	}
 }
 

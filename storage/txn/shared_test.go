@@ -166,6 +166,41 @@ func TestDeadlockThroughSharedLock(t *testing.T) {
 	})
 }
 
+// A deadlock cycle can pass through a transaction that holds no lock, if a shared request queues behind it. The lock may have been
+// shared from the start, or only since that transaction began to wait.
+func TestDeadlockThroughQueue(t *testing.T) {
+	for _, sharedLater := range []bool{false, true} {
+		runWaitTest(t, func(w waitTest) {
+			if sharedLater {
+				require.Nil(w, w.lock(5, -1, "a"))
+			} else {
+				require.Nil(w, w.lockShared(5, -1, "a"))
+			}
+			holder := make(chan *kvrpcpb.KeyError, 1)
+			go func() { holder <- w.lockShared(10, 60_000, "a") }()
+			synctest.Wait()
+			exclusive := w.background(func() *kvrpcpb.KeyError {
+				req := w.request(20, 60_000, "a")
+				req.IsFirstLock = true
+				resp, err := w.m.PessimisticLock(context.Background(), req)
+				require.NoError(w, err)
+				require.Empty(w, resp.Errors)
+				return nil
+			})
+			w.unlock(5, "a")
+			require.Nil(w, <-holder)
+			time.Sleep(reportDelayMax)
+			require.Nil(w, w.lock(30, -1, "b"))
+			queued := w.startShared(30, 60_000, "a")
+			require.NotNil(w, w.lock(10, 60_000, "b").GetDeadlock())
+			w.unlock(10, "a")
+			<-exclusive
+			w.unlock(20, "a")
+			require.Nil(w, <-queued)
+		})
+	}
+}
+
 // An upgrade conflicts with a version committed between the transaction's read and its shared lock.
 func TestUpgradeDetectsWriteConflict(t *testing.T) {
 	runWaitTest(t, func(w waitTest) {

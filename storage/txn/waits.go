@@ -50,7 +50,7 @@ type lockWait struct {
 	woken  chan struct{} // closed on wake-up
 	// moved holds a token while the lock has a new holder that await has not looked at, if the Detector is to know.
 	moved chan struct{}
-	// first: the transaction holds no lock yet, and so is in no circle.
+	// first: the transaction holds no lock yet; see awaited.
 	first bool
 	// circle receives the error that the Detector's finding makes of the wait.
 	circle chan *mvcc.DeadlockError
@@ -95,6 +95,10 @@ func (w *lockWait) behind(lock *mvcc.Lock, holders []uint64) (news bool) {
 	w.shared, w.holders = lock.Type == mvcc.LockShared, holders
 	return true
 }
+
+// awaited reports whether others may wait for the transaction: for its locks, or in the queue behind this request. Only then can it
+// be in a circle.
+func (w *lockWait) awaited() bool { return !w.first || w.shared && w.alone != nil }
 
 // add enters w, or wakes it at once if regions have been lost since losses was read, which is to be before the request's
 // snapshot, or if the request that it queues behind has gone.
@@ -266,7 +270,7 @@ func (l *lockWaits) hold(key []byte, lock *mvcc.Lock, now time.Time) {
 	for _, w := range queue {
 		if w.behind(lock, holders) {
 			w.since, w.lock = now, lock
-			if !w.first {
+			if w.awaited() {
 				w.move()
 			}
 		}
@@ -294,10 +298,13 @@ func (w *lockWait) move() {
 	}
 }
 
-// describe describes the wait as it is now.
-func (l *lockWaits) describe(w *lockWait) []*deadlock.WaitForEntry {
+// reports describes the wait as it is now for the Detector, which need not know of one that cannot be in a circle.
+func (l *lockWaits) reports(w *lockWait) []*deadlock.WaitForEntry {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if !w.awaited() {
+		return nil
+	}
 	return w.entries()
 }
 
