@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the test suites that MySQL's drivers and ORMs bring along against bin/scree, and fails for a test that fails here and is not in
-# the list of known ones. Usage: tests/drivers/run.sh DIRECTORY [SUITE...]
+# the list of known ones. A suite's output is kept in DIRECTORY/SUITE.log. Usage: tests/drivers/run.sh DIRECTORY [SUITE...]
 #
 # DIRECTORY holds checkouts of the suites, as clone.sh makes them. Python's need pytest and PyMySQL, Django's
 # what Debian's python3-django and python3-mysqldb need, Node's get their packages from npm. The last three take about 20 minutes on two cores.
@@ -9,7 +9,8 @@ set -euo pipefail
 # packages has npm install what a suite needs: what its package.json lists for development are databases and linters, too.
 packages() { # CHECKOUT PACKAGE...
   [ -d "$1" ] && [ ! -e "$1/node_modules/.complete" ] || return 0
-  (cd "$1" && npm install --omit=dev --ignore-scripts --no-save --no-package-lock --no-audit --no-fund "${@:2}" && touch node_modules/.complete)
+  [ ! -e "$1/package.json" ] || (cd "$1" && npm pkg delete devDependencies) # --omit=dev would omit the named ones too
+  (cd "$1" && npm install --ignore-scripts --no-save --no-package-lock --no-audit --no-fund "${@:2}" && touch node_modules/.complete)
 }
 
 # LangChain has no checkout: its released package is tested. Its peers are the clients of all services that it supports.
@@ -41,13 +42,11 @@ trap 'stop; rm -rf "$work"' EXIT
 
 sql() { "$scree" sql --port "$port" -e "$1"; }
 
-# start begins a cluster for a suite. Some expect that comparisons ignore case.
+# start begins a new cluster for a suite.
 start() {
-  local flags=()
-  case $1 in mysql2 | sequelize | django) flags=(--default-collations mysql) ;; esac
   stop
   rm -rf "$work/data"
-  "$scree" playground --port-offset 700 --data-dir "$work/data" "${flags[@]}" >"$work/scree.log" 2>&1 &
+  "$scree" playground --port-offset 700 --compatibility mysql --data-dir "$work/data" >"$work/scree.log" 2>&1 &
   server=$!
   until sql 'SELECT 1' >/dev/null 2>&1; do
     kill -0 "$server" || { cat "$work/scree.log"; exit 1; }
@@ -88,18 +87,17 @@ mysql2() {
 sequelize() {
   local others=()
   for dialect in postgres sqlite mssql db2 oracle snowflake; do others+=(--ignore "test/integration/dialects/$dialect/**/*"); done
-  sql "SET GLOBAL default_collation_for_utf8mb4 = utf8mb4_general_ci; CREATE USER sequelize_test IDENTIFIED BY 'sequelize_test'; GRANT ALL ON *.* TO sequelize_test" >/dev/null
+  sql "CREATE USER sequelize_test IDENTIFIED BY 'sequelize_test'; GRANT ALL ON *.* TO sequelize_test" >/dev/null
   { [ -d lib ] || node build.js; } >"$work/out" 2>&1
   DIALECT=mysql SEQ_PORT=$port npx mocha -r ./test/registerEsbuild --reporter json "${others[@]}" 'test/integration/**/*.test.[tj]s' >"$work/json" 2>>"$work/out" || true
   node -e '
     const text = require("fs").readFileSync(process.argv[1], "utf8"), { stats, failures } = JSON.parse(text.slice(text.indexOf("{\n  \"stats\"")));
-    require("fs").writeFileSync(process.argv[2], `${stats.passes} passed, ${stats.failures} failed\n`);
+    require("fs").writeFileSync(process.argv[2], `${JSON.stringify(failures, null, 1)}\n${stats.passes} passed, ${stats.failures} failed\n`);
     for (const f of failures) console.log(f.fullTitle);' "$work/json" "$work/out"
 }
 
 # The parts of the suite that are about databases.
 django() {
-  sql "SET GLOBAL default_collation_for_utf8mb4 = utf8mb4_general_ci" >/dev/null
   # shellcheck disable=SC2046 # one word a part
   (cd tests && PORT=$port PYTHONPATH=..:$here/django /usr/bin/python3 runtests.py --settings settings --noinput --parallel 1 $(cat "$here/django/labels")) >"$work/out" 2>&1 || true
   sed -nE 's/^(FAIL|ERROR): ([^ ]+) \(([^)]+)\).*/\3.\2/p' "$work/out" | sed -E 's/\.([^.]+)\.\1$/.\1/' | sort -u >"$work/failed"
@@ -120,11 +118,15 @@ langchain() {
 unexpected=0
 for suite in "${@:-go-sql-driver pymysql sqlalchemy mysql2 sequelize django langchain}"; do
   for name in $suite; do
-    start "$name"
+    start
     failed=$(cd "$checkouts/$name" && "$name" | sort -u) || { tail -n 20 "$work/out"; echo "$name did not run"; exit 1; }
-    new=$(comm -23 <(echo "$failed") <(sed 's/  *#.*//' "$here/known/$name" | sort -u))
+    known=$(sed 's/  *#.*//' "$here/known/$name" | sort -u)
+    new=$(comm -23 <(echo "$failed") <(echo "$known"))
+    passing=$(comm -13 <(echo "$failed") <(echo "$known"))
+    cp "$work/out" "$checkouts/$name.log"
     summary=$(grep -E ' passed|^(ok|FAIL)' "$work/out" | tail -n 1)
     echo "$name: $summary; not known before: ${new:-none}"
+    [ -z "$passing" ] || echo "$name: known, but did not fail: $passing"
     [ -z "$new" ] || unexpected=1
   done
 done
