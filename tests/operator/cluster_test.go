@@ -72,7 +72,7 @@ func startCluster(t *testing.T) *cluster {
 	}
 	c := &cluster{}
 	for i := range c.gateways {
-		addr := start("gateway", i, "--pd", pd, "--log-bin", "--default-collations", "mysql").MySQL
+		addr := start("gateway", i, "--pd", pd, "--log-bin", "--compatibility", "mysql").MySQL
 		db, err := sql.Open("mysql", "root@tcp("+addr+")/test?interpolateParams=true")
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, db.Close()) })
@@ -86,8 +86,8 @@ func startCluster(t *testing.T) *cluster {
 		var replicas int
 		return c.gateways[0].QueryRow(query).Scan(&replicas) == nil && replicas == 3
 	}, launch.Patience, 10*pollInterval)
-	// These are the settings of docs/guides/migrate-from-mysql.md.
-	c.exec(t, "SET GLOBAL explain_format = TRADITIONAL, GLOBAL max_connections = 10000",
+	// This is the setting of docs/guides/migrate-from-mysql.md.
+	c.exec(t, "SET GLOBAL max_connections = 10000",
 		"CREATE USER "+user+" IDENTIFIED BY '"+password+"'", "GRANT ALL ON *.* TO "+user+" WITH GRANT OPTION")
 	return c
 }
