@@ -3,50 +3,15 @@
 # same and to end with the same schema. Then the database is dumped, loaded into an empty one and dumped again, and loaded into MariaDB:
 # all are to be equal. Usage: tests/applications/run.sh DIRECTORY [APPLICATION...]
 #
-# DIRECTORY takes the downloads (install.sh), about 1.5 GB. It needs root, Debian 12's apt-get, node, npm and go. The applications run in a network of
+# DIRECTORY takes the downloads (install.sh), about 1.5 GB, and each application's output on Scree (APPLICATION.log).
+# It needs root, Debian 12's apt-get, node, npm and go. The applications run in a network of
 # their own, with nothing but loopback, and in a root directory made of their packages: nothing is installed on this machine. Prisma is
 # missing: its package downloads the program that migrates, and its engine in WebAssembly knows no MySQL.
 set -euo pipefail
-here=$(cd "$(dirname "$0")" && pwd)
-if [ -z "${OWN_NETWORK:-}" ]; then
-  [ "$(id -u)" = 0 ] || { echo "applications need root, for a network and a root directory of their own" >&2; exit 1; }
-  "$here/install.sh" "${1:?the directory for the applications}"
-  exec env OWN_NETWORK=1 unshare --net --mount bash -c 'ip link set lo up && exec "$0" "$@"' "$0" "$@"
-fi
-
-scree=$(cd "$here/../.." && pwd)/bin/scree
-cd "$1"
-shift
-downloads=$PWD root=$PWD/debian work=$(mktemp -d)
+source "$(dirname "$0")/common.sh"
 copy=loaded_again
-declare -A port=([scree]=4700 [mariadb]=3306)
 
-# in_root runs a command among the applications' packages.
-in_root() { chroot "$root" /usr/bin/env -i PATH=/usr/sbin:/usr/bin HOME=/tmp "$@"; }
-client() { # SERVER ARGUMENT...
-  local server=$1
-  shift
-  in_root mariadb --no-defaults -h127.0.0.1 -P"${port[$server]}" -uroot "$@"
-}
 dump() { in_root mariadb-dump --no-defaults -h127.0.0.1 -P"${port[$1]}" -uroot --skip-dump-date --routines "${@:2}"; }
-
-start() {
-  mkdir -p "$root"/{applications,run/data,dev,proc,tmp}
-  mount --bind "$here" "$root/applications"
-  mount --bind "$work" "$root/run/data"
-  mount --bind /dev "$root/dev"
-  mount -t proc proc "$root/proc"
-  in_root mariadb-install-db --no-defaults --force --user=root --auth-root-authentication-method=normal --datadir=/run/data/mariadb >"$work/install.log" 2>&1 || { cat "$work/install.log"; exit 1; }
-  chroot "$root" mariadbd --no-defaults --user=root --datadir=/run/data/mariadb --socket=/run/data/socket --bind-address=127.0.0.1 \
-    --character-set-server=utf8mb4 --collation-server=utf8mb4_general_ci >"$work/mariadb.log" 2>&1 &
-  mariadb=$!
-  "$scree" playground --port-offset 700 --default-collations mysql --data-dir "$work/scree" >"$work/scree.log" 2>&1 &
-  playground=$!
-  trap 'kill $playground $mariadb; wait 2>/dev/null || true; rm -rf "$work"' EXIT
-  until client scree -e 'SET GLOBAL default_collation_for_utf8mb4 = utf8mb4_general_ci' >/dev/null 2>&1 && client mariadb -e 'SELECT 1' >/dev/null 2>&1; do
-    kill -0 $playground $mariadb || { cat "$work"/*.log; exit 1; }
-  done
-}
 
 fail() { # WHAT FILE: prints the end of an output, or the beginning of a diff
   echo "$name: $1"
@@ -80,7 +45,8 @@ dumps() {
   same "rows differ in MariaDB" "$work/rows.mariadb" "$work/rows.scree"
   schema mariadb $copy >"$work/loaded.mariadb"
   same "the schema differs that is loaded into MariaDB" "$work/loaded.mariadb" "$work/schema.scree"
-  if command -v in_root >/dev/null && [ -x "$root/usr/bin/mydumper" ]; then mydumper; fi
+  # mydumper 0.10 leaves out columns whose default is an expression, as with MySQL 8.4. Slurm has them in a unique key.
+  if [ "$name" != slurm ]; then mydumper; fi
 }
 
 # mydumper does the same with a directory of files.
@@ -141,6 +107,9 @@ cacti() {
   mkdir -p "$root/etc/cacti" "$root/var/log/cacti"
   sed "s/_DBC_DBNAME_/$3/; s/_DBC_DBSERVER_/127.0.0.1/; s/_DBC_DBUSER_/root/; s/_DBC_DBPASS_//; s/_DBC_DBPORT_/$2/" \
     "$root/usr/share/cacti/conf_templates/debian.php.dist" >"$root/etc/cacti/debian.php"
+  # This upgrade recognizes a type by its display width, which MySQL 8.4 does not show. It would then do other work than on MariaDB.
+  sed -i "s|strpos(\(.attribs\['Type'\]\), 'int(10) unsigned') !== false|preg_match('/^int(.10.)? unsigned/', \1)|" \
+    "$root/usr/share/cacti/site/install/upgrades/1_2_17.php"
   $cli/install_cacti.php --accept-eula --install --force | sed -E 's/(20[0-9-]+ )?[0-9]+:[0-9]+:[0-9]+//g'
   $cli/add_device.php --description=one --ip=127.0.0.1 --template=1 --version=0 --avail=none
   $cli/add_tree.php --type=tree --name=Trees --sort-method=alpha
@@ -154,21 +123,29 @@ statements() { # SERVER PORT DATABASE FILE...
 }
 
 django() { in_root /usr/bin/python3 /applications/django/operations.py "$2" "$3"; }
+activerecord() { in_root LANG=C.UTF-8 ruby3.1 /applications/activerecord.rb "$2" "$3"; }
+slurm() { in_root /applications/slurm.sh "$2" "$3"; }
 golang() { "$downloads/golang" "$2" "$3"; }
 javascript() { SERVER=$1 NODE_PATH=$downloads/node/node_modules node "$here/node/$name.js" "$2" "$3"; }
 knex() { javascript "$@"; }
 sequelize() { javascript "$@"; }
 typeorm() { javascript "$@"; }
 
-start
+serve_mariadb
+serve scree 4700 "$scree" playground --port-offset 700 --compatibility mysql --data-dir "$work/scree"
+await_servers
+# MariaDB's default, so that schemas can be compared and dumps load there. It lacks MySQL's utf8mb4_0900_ai_ci.
+client scree -e 'SET GLOBAL default_collation_for_utf8mb4 = utf8mb4_general_ci'
 passed=0 failures=0
-for name in ${*:-wordpress mediawiki phpmyadmin roundcube cacti django golang knex sequelize typeorm}; do
+for name in ${*:-wordpress mediawiki phpmyadmin roundcube cacti slurm django activerecord golang knex sequelize typeorm}; do
   failed=0
   for server in mariadb scree; do
     fill "$server" "$name"
     "$name" "$server" "${port[$server]}" "$name" >"$work/output.$server" 2>&1 || fail "failed on $server" "$work/output.$server"
     schema "$server" "$name" >"$work/schema.$server"
   done
+  cp "$work/output.scree" "$downloads/$name.log"
+  sed -i -E 's/\b((small|medium|big)?int)\([0-9]+\)/\1/gI' "$work"/output.* # MySQL 8.4 has no display widths
   same "prints something else" "$work/output.mariadb" "$work/output.scree"
   same "schemas differ" "$work/schema.mariadb" "$work/schema.scree"
   dumps
