@@ -279,6 +279,7 @@ drivers: build ## test suites of MySQL's drivers and ORMs: make drivers DRIVERS=
 
 applications: build ## installs WordPress, MediaWiki, ... here and on MariaDB, and compares: make applications APPLICATIONS=directory
 	tests/applications/run.sh $(APPLICATIONS)
+	tests/applications/concurrent.sh $(APPLICATIONS)
 
 operator: build ## the tools of a MySQL operator on a cluster of processes: make operator ROWS=1000000 GH_OST=path (Debian 12, root)
 	tests/operator/install.sh
