@@ -168,8 +168,8 @@ func (q *selectBuilder) expand() error {
 	return nil
 }
 
-// inViewDefinition reports whether the query of a view is being bound, to read or to create the view. There the text of an expression
-// is its alias, however long it is.
+// inViewDefinition reports whether the query of a view is being bound, to read or to create the view. There the text of an
+// expression is its alias, however long it is.
 func (b *builder) inViewDefinition() bool {
 	return b.viewQuery != nil || b.materializing || b.ctx.Star != nil
 }
