@@ -87,7 +87,8 @@ mysql2() {
 sequelize() {
   local others=()
   for dialect in postgres sqlite mssql db2 oracle snowflake; do others+=(--ignore "test/integration/dialects/$dialect/**/*"); done
-  sql "CREATE USER sequelize_test IDENTIFIED BY 'sequelize_test'; GRANT ALL ON *.* TO sequelize_test" >/dev/null
+  # Without TLS, mysql2 does not fetch the public key that caching_sha2_password needs.
+  sql "CREATE USER sequelize_test IDENTIFIED WITH mysql_native_password BY 'sequelize_test'; GRANT ALL ON *.* TO sequelize_test" >/dev/null
   { [ -d lib ] || node build.js; } >"$work/out" 2>&1
   DIALECT=mysql SEQ_PORT=$port npx mocha -r ./test/registerEsbuild --reporter json "${others[@]}" 'test/integration/**/*.test.[tj]s' >"$work/json" 2>>"$work/out" || true
   node -e '
