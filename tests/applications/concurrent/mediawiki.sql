@@ -1,6 +1,6 @@
 SELECT 'an edit has one revision', COUNT(*) - @done FROM revision JOIN page ON page_id = rev_page WHERE page_namespace = 4;
 SELECT 'revisions form a chain', COUNT(*)
-  FROM (SELECT rev_parent_id, LAG(rev_id, 1, 0) OVER (PARTITION BY rev_page ORDER BY rev_id) previous FROM revision) r WHERE rev_parent_id <> previous;
+  FROM (SELECT rev_parent_id, IFNULL(LAG(rev_id) OVER (PARTITION BY rev_page ORDER BY rev_id), 0) previous FROM revision) r WHERE rev_parent_id <> previous;
 SELECT 'a page shows its last revision', COUNT(*) FROM page WHERE page_latest <> (SELECT MAX(rev_id) FROM revision WHERE rev_page = page_id);
 SELECT 'no line is lost', SUM(LENGTH(old_text) - LENGTH(REPLACE(old_text, '\n', '')) + 1) - @done
   FROM page JOIN slots ON slot_revision_id = page_latest JOIN content ON content_id = slot_content_id
