@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 )
 
 // useMySQLMode switches the cluster to MySQL compatibility until the test ends.
@@ -94,4 +96,34 @@ func TestAdoptCompatibility(t *testing.T) {
 		_, err := old.ExecContext(t.Context(), text)
 		requireCode(t, code, err)
 	}
+}
+
+// With the mode, an insert gets a greater id than those that have returned before it, also at other gateways and under contention.
+func TestAutoIncrementIncreasesAcrossGateways(t *testing.T) {
+	parallel(t)
+	root := mustLogin(t, serverOf(t), "root", "", "test")
+	servers := []*Server{serverOf(t), secondGateway(t)}
+	runAll(t, root, "create table t (id int primary key auto_increment)", "insert into t values ()")
+	runAll(t, mustLogin(t, servers[1], "root", "", "test"), "insert into t values ()", "set global scree_compatibility = 'mysql'")
+	var returned atomic.Int64
+	var clients errgroup.Group
+	for i := range 6 {
+		db := mustLogin(t, servers[i%2], "root", "", "test")
+		clients.Go(func() error {
+			for range 25 {
+				before := returned.Load()
+				res, err := db.ExecContext(t.Context(), "insert into t values ()")
+				if err != nil {
+					return err
+				}
+				id, err := res.LastInsertId()
+				if err != nil || id <= before {
+					return errors.Join(err, fmt.Errorf("the id %d follows %d", id, before))
+				}
+				returned.Store(id)
+			}
+			return nil
+		})
+	}
+	require.NoError(t, clients.Wait())
 }

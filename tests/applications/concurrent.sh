@@ -59,9 +59,6 @@ run() { # TITLE SERVER...
 failed=0
 for name in ${*:-activerecord mediawiki}; do
   run $reference $reference || failed=1
-  case $name in
-  mediawiki) run scree node1 ;; # it needs AUTO_INCREMENT values that increase, which they do only within a gateway
-  *) run scree node0 node1 node2 ;;
-  esac || failed=1
+  run scree node0 node1 node2 || failed=1
 done
 exit $failed

@@ -30,6 +30,9 @@ const (
 // mu guards the map, and each range has its own lock, so a slow reservation blocks only the users of one counter. Every value in a
 // range is below the stored counter: the counter is committed before the first value is returned.
 type Allocator struct {
+	// Ordered, if not nil, reports whether AUTO_INCREMENT values must increase across gateways; see ordered.go. Set it before use.
+	Ordered func() bool
+
 	begin func(context.Context) (Txn, error)
 
 	mu     sync.Mutex
@@ -52,6 +55,7 @@ type idRange struct {
 	use       *semaphore.Weighted
 	next, end uint64
 	era       int64 // Table.AutoIncEra of the range
+	order     rangeOrder
 }
 
 // enter forgets what was reserved before ALTER TABLE set the counter anew.
@@ -117,6 +121,7 @@ func (a *Allocator) nextIDs(ctx context.Context, prefix string, t *schema.Table,
 		return 0, fmt.Errorf("%d ids at once", n)
 	}
 	r := a.get(prefix, t.ID)
+	arrival := r.order.arrivals.Add(n)
 	if err := acquire(ctx, r.use); err != nil {
 		return 0, err
 	}
@@ -125,7 +130,8 @@ func (a *Allocator) nextIDs(ctx context.Context, prefix string, t *schema.Table,
 		r.enter(t.AutoIncEra)
 	}
 	r.next = max(r.next, min(start, r.end)) // ALTER TABLE may have raised it since the range was reserved
-	if r.end-r.next < n {
+	r.order.served = max(r.order.served, arrival)
+	if r.end-r.next < n || arrival > r.order.confirmed && a.isOrdered(prefix, t) {
 		if err := a.reserve(ctx, r, prefix, t, n, start); err != nil {
 			return 0, err
 		}
@@ -154,17 +160,28 @@ func spareIDs(prefix string, t *schema.Table) uint64 {
 	}
 }
 
-// reserve persists a new range of n values and some more, none of them less than least.
+// reserve persists a new range of n values and some more, none of them less than least. For ordered values it keeps the range
+// instead if that is the newest, and has n more.
 func (a *Allocator) reserve(ctx context.Context, r *idRange, prefix string, t *schema.Table, n, least uint64) error {
+	ordered, attempts := a.isOrdered(prefix, t), idAttempts
+	if ordered {
+		attempts = orderedAttempts
+	}
 	for attempt := 1; ; attempt++ {
-		err := a.tryReserve(ctx, r, prefix, t, n, least)
-		if err == nil || attempt == idAttempts || !errors.As(err, new(*kvclient.WriteConflictError)) {
+		arrivals := r.order.arrivals.Load()
+		err := a.tryReserve(ctx, r, prefix, t, n, least, ordered)
+		if err == nil {
+			r.order.confirmed = arrivals
+		}
+		if err == nil || attempt == attempts || !errors.As(err, new(*kvclient.WriteConflictError)) {
 			return err
 		}
 	}
 }
 
-func (a *Allocator) tryReserve(ctx context.Context, r *idRange, prefix string, t *schema.Table, n, least uint64) error {
+func (a *Allocator) tryReserve(
+	ctx context.Context, r *idRange, prefix string, t *schema.Table, n, least uint64, ordered bool,
+) error {
 	txn, err := a.begin(ctx)
 	if err != nil {
 		return err
@@ -175,17 +192,25 @@ func (a *Allocator) tryReserve(ctx context.Context, r *idRange, prefix string, t
 	if err != nil {
 		return err
 	}
-	first := least
+	first, isNewest := least, false
 	if old != nil {
 		if len(old) != 8 {
 			return fmt.Errorf("meta key %q: %d bytes", key, len(old))
 		}
-		first = max(first, binary.BigEndian.Uint64(old))
+		stored := binary.BigEndian.Uint64(old)
+		first, isNewest = max(first, stored), stored == r.end
+	}
+	spare := spareIDs(prefix, t)
+	if ordered {
+		if isNewest && n > 0 && r.end-r.next >= n {
+			return nil
+		}
+		spare = min(spare, r.order.nextSpare(isNewest, n))
 	}
 	if first > math.MaxInt64-n {
 		return schema.NewError(mysql.ErrAutoincReadFailed)
 	}
-	end := min(first+n+spareIDs(prefix, t), math.MaxInt64)
+	end := min(first+n+spare, math.MaxInt64)
 	if err := txn.Set(key, binary.BigEndian.AppendUint64(nil, end)); err != nil {
 		return err
 	}
@@ -242,7 +267,7 @@ func (a *Allocator) PeekAutoIncs(ctx context.Context, ids []int64) (next func(*s
 	if err != nil {
 		return nil, err
 	}
-	own := make(map[int64]idRange)
+	own := make(map[int64]*idRange)
 	for _, id := range ids {
 		a.mu.Lock()
 		r := a.ranges[idKey{prefix: AutoIncPrefix, table: id}]
@@ -253,11 +278,12 @@ func (a *Allocator) PeekAutoIncs(ctx context.Context, ids []int64) (next func(*s
 		if err := acquire(ctx, r.use); err != nil {
 			return nil, err
 		}
-		own[id] = idRange{next: r.next, end: r.end, era: r.era}
+		own[id] = &idRange{next: r.next, end: r.end, era: r.era}
 		r.use.Release(1)
 	}
 	return func(t *schema.Table) uint64 {
-		if r := own[t.ID]; r.next < r.end && r.era == t.AutoIncEra {
+		r := own[t.ID]
+		if r != nil && r.next < r.end && r.era == t.AutoIncEra && (r.end == stored[t.ID] || !a.isOrdered(AutoIncPrefix, t)) {
 			return max(r.next, t.AutoIncStart)
 		}
 		return max(stored[t.ID], t.AutoIncStart)
@@ -300,7 +326,7 @@ func (a *Allocator) PeekAutoInc(ctx context.Context, t *schema.Table) (uint64, e
 	}
 	defer r.use.Release(1)
 	r.enter(t.AutoIncEra)
-	if r.next < r.end {
+	if r.next < r.end && !a.isOrdered(AutoIncPrefix, t) {
 		return max(r.next, t.AutoIncStart), nil
 	}
 	txn, err := a.begin(ctx)
@@ -312,7 +338,10 @@ func (a *Allocator) PeekAutoInc(ctx context.Context, t *schema.Table) (uint64, e
 	if err != nil || len(b) != 8 {
 		return t.AutoIncStart, err
 	}
-	return max(binary.BigEndian.Uint64(b), t.AutoIncStart), nil
+	if stored := binary.BigEndian.Uint64(b); stored != r.end {
+		return max(stored, t.AutoIncStart), nil
+	}
+	return max(r.next, t.AutoIncStart), nil
 }
 
 // NextReserved returns the next AUTO_INCREMENT value of the range that this gateway has reserved for a table, or 0 if that is used up.

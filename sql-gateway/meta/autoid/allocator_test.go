@@ -4,10 +4,13 @@ import (
 	"context"
 	"encoding/binary"
 	"maps"
+	"math/rand/v2"
 	"testing"
 
+	"github.com/pingcap/tipb/go-tipb"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -62,5 +65,41 @@ func TestWaitForRangeEndsWithContext(t *testing.T) {
 		go func() { ended <- wait(ctx) }()
 		cancel()
 		require.ErrorIs(t, <-ended, context.Canceled, name)
+	}
+}
+
+// Ordered values exceed all earlier ones, generated or explicit, at whichever gateway. Few are lost, and none if there is only one.
+func TestOrderedValuesIncreaseAcrossGateways(t *testing.T) {
+	id := &tipb.FieldType{Tp: column.TypeLongLong, Flag: column.FlagAutoIncr}
+	table := &schema.Table{ID: 100, Columns: []*schema.Column{{Type: id}}}
+	for _, count := range []int{1, 3} {
+		store, random := make(counters), rand.New(rand.NewPCG(1, 2))
+		var gateways []*Allocator
+		for range count {
+			a := New(store.begin)
+			a.Ordered = func() bool { return true }
+			gateways = append(gateways, a)
+		}
+		var greatest, used uint64
+		a := gateways[0]
+		for range 5000 {
+			if random.IntN(8) == 0 {
+				a = gateways[random.IntN(count)]
+			}
+			n := 1 + random.Uint64N(3)
+			if used += n; random.IntN(5) == 0 {
+				greatest += n
+				require.NoError(t, a.BumpAutoInc(t.Context(), table, greatest))
+				continue
+			}
+			next, err := a.PeekAutoInc(t.Context(), table)
+			require.NoError(t, err)
+			first, err := a.NextAutoInc(t.Context(), table, n)
+			require.NoError(t, err)
+			require.Greater(t, first, greatest)
+			require.Equal(t, max(next, 1), first)
+			greatest = first + n - 1
+		}
+		require.LessOrEqual(t, greatest, min(uint64(count), 2)*used)
 	}
 }

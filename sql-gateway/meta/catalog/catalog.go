@@ -88,6 +88,7 @@ func newCatalog(store Store, opts Options) *Catalog {
 	c.ids = autoid.New(func(ctx context.Context) (autoid.Txn, error) { return store.Begin(ctx) })
 	c.accountCache = &accountCache{store: store, rootPassword: opts.RootPassword}
 	c.schemaCache = newSchemaCache(store, opts.Virtual, c.accountCache)
+	c.ids.Ordered = func() bool { return c.Current().Compatibility.Mode.OrdersAutoIncrement() }
 	c.leaseManager = newLeaseManager(store, c.log, opts.ID, c.schemaCache, c.loseReservations)
 	c.repair, c.onRepair = rollbackRepair{store, c.log, opts.RecoveryEpoch}, c.ids.Reset
 	if c.notify = opts.Notify; c.notify == nil {

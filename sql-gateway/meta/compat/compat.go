@@ -107,3 +107,6 @@ func (m Mode) GreetingCollation() uint8 {
 
 // AnalyzesAsTree reports whether EXPLAIN ANALYZE has the format TREE while explain_format is one of MySQL's other formats.
 func (m Mode) AnalyzesAsTree() bool { return m == MySQL }
+
+// OrdersAutoIncrement reports whether AUTO_INCREMENT values increase across gateways.
+func (m Mode) OrdersAutoIncrement() bool { return m == MySQL }

@@ -24,7 +24,7 @@ if worker == 'install'
     end
     create_table :entries do |t|
       t.references :account, null: false, foreign_key: true
-      t.integer :amount, :balance_after, :version, null: false
+      t.integer :amount, :balance_after, null: false
     end
     create_table :tags do |t|
       t.string :name, index: { unique: true }
@@ -45,7 +45,7 @@ def transfer(**options)
   Account.transaction(**options) do
     yield(ACCOUNTS.sample(2)).zip([-amount, amount]) do |account, change|
       account.update!(balance: account.balance + change)
-      account.entries.create!(amount: change, balance_after: account.balance, version: account.lock_version)
+      account.entries.create!(amount: change, balance_after: account.balance)
     end
   end
 end
