@@ -311,7 +311,11 @@ func (b *Builder) Negate(v *Expr) (*Expr, error) {
 func negatedConst(v *Expr) (*Expr, bool) {
 	switch v.val.Kind() {
 	case datum.Int64:
-		if n := v.Value().Int64(); n != math.MinInt64 && EvalOf(v.Type) == EvalInt {
+		switch n := v.Value().Int64(); {
+		case EvalOf(v.Type) != EvalInt:
+		case n == math.MinInt64:
+			return WithNotNull(DecimalConst(value.DecimalFromUint64(1 << 63))), true
+		default:
 			return WithNotNull(IntConst(-n)), true
 		}
 	case datum.Uint64:
