@@ -383,3 +383,16 @@ ERROR 1235
 ERROR 1235
 ERROR 1235
 ERROR 1416
+
+# A correlated subquery searches the index for each outer row.
+sql
+CREATE TABLE marks (id INT PRIMARY KEY, g GEOMETRY NOT NULL SRID 0, SPATIAL KEY (g));
+INSERT INTO marks VALUES (1, POINT(1, 1)), (2, ST_GeomFromText('LINESTRING(0 0, 2 2)')), (3, POINT(5, 0));
+SELECT id FROM marks a WHERE EXISTS (SELECT 1 FROM marks b WHERE ST_Intersects(b.g, a.g) AND b.id <> a.id) ORDER BY id;
+SELECT id FROM marks a WHERE NOT EXISTS (SELECT 1 FROM marks b WHERE ST_Intersects(b.g, a.g) AND b.id <> a.id);
+----
+OK, 0 rows affected
+OK, 3 rows affected
+1
+2
+3

@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -39,6 +40,9 @@ func (r *Rewriter) Decorrelate(n logical.Node) (logical.Node, error) {
 	if !r.Enabled(optimization.Decorrelation) || logical.IsRandom(a.Right) { // each outer row gets its own random values
 		return n, nil
 	}
+	if a.Keep = r.searchesSpatialIndex(a.Right, scalar.SetOf(a.Left.Columns())); a.Keep {
+		return n, nil
+	}
 	decorrelate := r.decorrelateApply
 	if a.Failure != nil {
 		decorrelate = r.decorrelateDeferring
@@ -48,6 +52,26 @@ func (r *Rewriter) Decorrelate(n logical.Node) (logical.Node, error) {
 		return n, err
 	}
 	return r.applied(optimization.Decorrelation, joined), nil
+}
+
+// searchesSpatialIndex reports whether a subquery can search a spatial index around a value of the outer row, and has no equality
+// with that row. As a join it would compare all pairs.
+func (r *Rewriter) searchesSpatialIndex(n logical.Node, outer scalar.ColumnSet) bool {
+	sel, ok := n.(*logical.Select)
+	if !ok || scanBelow(sel.Child) == nil {
+		return len(n.Inputs()) == 1 && r.searchesSpatialIndex(n.Inputs()[0], outer)
+	}
+	scan := scanBelow(sel.Child)
+	own := scalar.SetOf(scan.Cols)
+	isKey := func(c *scalar.Expr) bool { _, _, ok := cost.EquiPair(c, outer, own); return ok }
+	return slices.ContainsFunc(scan.Table.Indexes, func(ix *schema.Index) bool {
+		if !scan.Table.IsSpatial(ix) || !scan.Hints.Allow(ix) {
+			return false
+		}
+		conds := r.normalize(sel.Conds)
+		_, window, ok := r.WindowOn(scan, ix, conds)
+		return ok && window.Part.Touches(outer) && !slices.ContainsFunc(conds, isKey)
+	})
 }
 
 // decorrelateApply returns the join that replaces a, or a itself.
