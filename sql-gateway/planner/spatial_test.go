@@ -26,6 +26,7 @@ func TestSpatialIndexIsChosen(t *testing.T) {
 		"EXISTS (SELECT 1 FROM t u WHERE ST_Intersects(u.g, t.g))":                 1,
 		"id NOT IN (SELECT u.id + 1 FROM t u WHERE MBRWithin(u.g, t.g))":           1,
 		"EXISTS (SELECT 1 FROM t u WHERE MBRWithin(u.g, t.g) AND u.id = t.id + 1)": 0,
+		"EXISTS (SELECT 1 FROM t u WHERE MBRWithin(u.g, t.g) AND u.id % 2 = t.id)": 1,
 		"g = POINT(1, 1)": 0,
 	} {
 		q, err := w.plan("SELECT id FROM t WHERE " + condition)

@@ -10,9 +10,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// windowRows is the most rows that are expected in a window. There are no statistics of geometries, and a cached plan serves
+// WindowRows is the most rows that are expected in a window. There are no statistics of geometries, and a cached plan serves
 // windows of all sizes.
-const windowRows = 100
+const WindowRows = 100
 
 // matchWindow restricts a path on a spatial index to the cells around a geometry (rule spatial_index).
 //
@@ -23,7 +23,7 @@ func (f *Finder) matchWindow(s *logical.Scan, p *Path, conds []*scalar.Expr) {
 	if col, r, ok := f.WindowOn(s, p.Index, conds); ok {
 		rows, _ := f.TableRows(s.Table)
 		p.Parts = []Part{{Col: col, offset: p.Index.Columns[0].Offset, Restriction: r}}
-		p.Share = min(cost.IntersectingShare, windowRows/max(rows, 1))
+		p.Share = min(cost.IntersectingShare, WindowRows/max(rows, 1))
 	}
 }
 

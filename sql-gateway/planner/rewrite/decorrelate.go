@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+	"github.com/scree-db/scree/sql-gateway/planner/access"
 )
 
 // Decorrelate turns applies into joins where it can, innermost first. A correlated subquery mostly refers to the outer
@@ -54,8 +55,8 @@ func (r *Rewriter) Decorrelate(n logical.Node) (logical.Node, error) {
 	return r.applied(optimization.Decorrelation, joined), nil
 }
 
-// searchesSpatialIndex reports whether a subquery can search a spatial index around a value of the outer row, and has no equality
-// with that row. As a join it would compare all pairs.
+// searchesSpatialIndex reports whether a subquery can search a spatial index around a value of the outer row, and has no selective
+// equality with that row. As a join it would compare all pairs, or all with equal keys.
 func (r *Rewriter) searchesSpatialIndex(n logical.Node, outer scalar.ColumnSet) bool {
 	sel, ok := n.(*logical.Select)
 	if !ok || scanBelow(sel.Child) == nil {
@@ -63,7 +64,10 @@ func (r *Rewriter) searchesSpatialIndex(n logical.Node, outer scalar.ColumnSet) 
 	}
 	scan := scanBelow(sel.Child)
 	own := scalar.SetOf(scan.Cols)
-	isKey := func(c *scalar.Expr) bool { _, _, ok := cost.EquiPair(c, outer, own); return ok }
+	isKey := func(c *scalar.Expr) bool {
+		_, key, ok := cost.EquiPair(c, outer, own)
+		return ok && key.IsCol() && r.Estimate(scan).Rows <= access.WindowRows*r.Estimate(scan).NdvOf(key.Col)
+	}
 	return slices.ContainsFunc(scan.Table.Indexes, func(ix *schema.Index) bool {
 		if !scan.Table.IsSpatial(ix) || !scan.Hints.Allow(ix) {
 			return false
