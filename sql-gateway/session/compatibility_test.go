@@ -126,4 +126,13 @@ func TestAutoIncrementIncreasesAcrossGateways(t *testing.T) {
 		})
 	}
 	require.NoError(t, clients.Wait())
+
+	// A rebuilt table does not reuse the ids of deleted rows, whichever gateway has generated them.
+	for i, server := range servers {
+		runAll(t, mustLogin(t, server, "root", "", "test"), "insert into t values ()")
+		last := queryString(t, root, "select max(id) from t")
+		runAll(t, root, "delete from t", fmt.Sprint("alter table t partition by hash (id) partitions ", i+2),
+			"insert into t values ()")
+		require.Equal(t, "1", queryString(t, root, "select id > "+last+" from t"))
+	}
 }

@@ -329,28 +329,39 @@ func (a *Allocator) PeekAutoInc(ctx context.Context, t *schema.Table) (uint64, e
 	if r.next < r.end && !a.isOrdered(AutoIncPrefix, t) {
 		return max(r.next, t.AutoIncStart), nil
 	}
+	next, err := a.nextUnused(ctx, r, t.ID)
+	return max(next, t.AutoIncStart), err
+}
+
+// nextUnused returns the next AUTO_INCREMENT value of r if that is the newest range of a table, and otherwise the stored counter or
+// 0. The caller holds r.
+func (a *Allocator) nextUnused(ctx context.Context, r *idRange, table int64) (uint64, error) {
 	txn, err := a.begin(ctx)
 	if err != nil {
 		return 0, err
 	}
 	defer txn.Rollback()
-	b, err := txn.Get(ctx, counterKey(AutoIncPrefix, t.ID))
+	b, err := txn.Get(ctx, counterKey(AutoIncPrefix, table))
 	if err != nil || len(b) != 8 {
-		return t.AutoIncStart, err
+		return 0, err
 	}
 	if stored := binary.BigEndian.Uint64(b); stored != r.end {
-		return max(stored, t.AutoIncStart), nil
+		return stored, nil
 	}
-	return max(r.next, t.AutoIncStart), nil
+	return r.next, nil
 }
 
-// NextReserved returns the next AUTO_INCREMENT value of the range that this gateway has reserved for a table, or 0 if that is used up.
-func (a *Allocator) NextReserved(ctx context.Context, table int64) (uint64, error) {
+// NextAfterRebuild returns the least AUTO_INCREMENT value for t, the rebuilt copy of the table with the given id, so that the values
+// of deleted rows are not used again. Unless values are ordered, it knows only this gateway's range, and returns 0 if that is used up.
+func (a *Allocator) NextAfterRebuild(ctx context.Context, table int64, t *schema.Table) (uint64, error) {
 	r := a.get(AutoIncPrefix, table)
 	if err := acquire(ctx, r.use); err != nil {
 		return 0, err
 	}
 	defer r.use.Release(1)
+	if a.isOrdered(AutoIncPrefix, t) {
+		return a.nextUnused(ctx, r, table)
+	}
 	if r.next < r.end {
 		return r.next, nil
 	}

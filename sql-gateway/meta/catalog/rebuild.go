@@ -288,7 +288,7 @@ func (jr *jobRunner) finishJob(ctx context.Context, held *exclusive, job *Job) e
 	}
 	if fresh.AutoColumn() != nil && (job.Renumber || job.Rewrites()) {
 		if !job.Renumber {
-			next, err := jr.ids.NextReserved(ctx, job.OldID)
+			next, err := jr.ids.NextAfterRebuild(ctx, job.OldID, fresh)
 			if err != nil {
 				return err
 			}
