@@ -65,6 +65,8 @@ func TestApproximationsAreCorrectlyRounded(t *testing.T) {
 			t.Fatalf("exp(%v) = %v, want %v", x, y, want)
 		}
 	}
-	require.Positive(t, undecided)
+	// The approximation alone would round these the wrong way.
+	require.Equal(t, seriesLog(0.753906522407179).hi, exactLog(0.753906522407179))
+	require.Equal(t, tableExp(doubleDouble{-7.106931487988469, 0}), exactExp(-7.106931487988469))
 	require.Less(t, undecided, count/50)
 }
