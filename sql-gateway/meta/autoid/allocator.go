@@ -352,7 +352,8 @@ func (a *Allocator) nextUnused(ctx context.Context, r *idRange, table int64) (ui
 }
 
 // NextAfterRebuild returns the least AUTO_INCREMENT value for t, the rebuilt copy of the table with the given id, so that the values
-// of deleted rows are not used again. Unless values are ordered, it knows only this gateway's range, and returns 0 if that is used up.
+// of deleted rows are not used again. Unless values are ordered, it knows only this gateway's range, and returns 0 if that is used
+// up.
 func (a *Allocator) NextAfterRebuild(ctx context.Context, table int64, t *schema.Table) (uint64, error) {
 	r := a.get(AutoIncPrefix, table)
 	if err := acquire(ctx, r.use); err != nil {

@@ -9,9 +9,9 @@ import (
 // Ordered AUTO_INCREMENT values increase across gateways, as in MySQL: a request gets a greater value than any that was returned
 // before the request began.
 //
-// Only the newest range may be used. A gateway therefore reads the counter after a request has arrived. If the counter is the end of
-// its range, no other gateway has reserved values since. Otherwise it drops the range and reserves a new one. A gateway that inserts
-// alone pays a read for each group of concurrent requests, and gateways that take turns pay a commit.
+// Only the newest range may be used. A gateway therefore reads the counter after a request has arrived. If the counter is the end
+// of its range, no other gateway has reserved values since. Otherwise it drops the range and reserves a new one. A gateway that
+// inserts alone pays a read for each group of concurrent requests, and gateways that take turns pay a commit.
 
 // orderedAttempts replaces idAttempts for ordered values, whose reservations conflict often. One of the conflicting ones succeeds.
 const orderedAttempts = 1000
@@ -21,7 +21,7 @@ type rangeOrder struct {
 	// arrivals counts the values that have been requested, and so numbers the requests. served is the latest one to have its turn.
 	arrivals atomic.Uint64
 	served   uint64
-	// confirmed is what arrivals was before the counter last showed that the range is the newest.
+	// confirmed is the value of arrivals before the counter last showed that the range is the newest.
 	confirmed uint64
 	growth    uint64 // the spare values of the last reservation
 }
@@ -35,8 +35,8 @@ func (a *Allocator) isOrdered(prefix string, t *schema.Table) bool {
 	return col != nil && col.AutoRandom == nil
 }
 
-// nextSpare returns how many values to reserve beyond the n that are needed. They are lost if another gateway reserves next, so they
-// double only while none does. They include those of the waiting requests.
+// nextSpare returns how many values to reserve beyond the n that are needed. They are lost if another gateway reserves next, so
+// they double only while none does. They include those of the waiting requests.
 //
 // A reservation for an explicit value, with n = 0, still has to move the counter. That value may be in another gateway's range.
 func (o *rangeOrder) nextSpare(isNewest bool, n uint64) uint64 {
