@@ -7,10 +7,10 @@ import (
 
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/access"
 )
 
 // Decorrelate turns applies into joins where it can, innermost first. A correlated subquery mostly refers to the outer
