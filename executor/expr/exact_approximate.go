@@ -4,7 +4,7 @@ import "math"
 
 // This file has the first phase of EXP and LN (A. Ziv, "Fast evaluation of elementary mathematical functions with correctly rounded
 // last bit", TOMS 1991). It computes about 66 bits at a fraction of the cost of exact.go. If all values within the error bound
-// round to the same float64, that is the result. Otherwise, for about one argument in 4,000, exact.go decides.
+// round to the same float64, that is the result. Otherwise exact.go decides, which is rare.
 //
 // Conversions to float64 keep the compiler from fusing a product whose rounding error is computed or assumed.
 
