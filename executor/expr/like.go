@@ -208,12 +208,15 @@ func compileLike(pattern []byte, escape int64, c *chars) stringTest {
 }
 
 // compileWildcards returns the test for a pattern that has a '_', or whose characters are not compared by their bytes. In the first
-// case, a search for the pattern's longest literal text rejects most strings.
+// case, the pattern's literal prefix and a search for its longest literal text reject most strings.
 func compileWildcards(parts []likePart, c *chars) stringTest {
-	var literal []byte
+	var prefix, literal []byte
+	if c.exact {
+		prefix, _, _ = bytes.Cut(parts[0].text, []byte("_"))
+	}
 	for _, p := range parts {
 		for text := range bytes.SplitSeq(p.text, []byte("_")) {
-			if c.exact && len(text) > len(literal) {
+			if c.exact && len(text) > max(len(literal), len(prefix)) {
 				literal = text
 			}
 		}
@@ -221,7 +224,7 @@ func compileWildcards(parts []likePart, c *chars) stringTest {
 	classes := newASCIILike(parts, c)
 	return func(s []byte) bool {
 		switch {
-		case len(literal) > 0 && !bytes.Contains(s, literal):
+		case !bytes.HasPrefix(s, prefix), len(literal) > 0 && !bytes.Contains(s, literal):
 			return false
 		case classes != nil && isASCII(s):
 			return classes.match(s)

@@ -27,6 +27,20 @@ func TestLikeASCIIMatchesGeneralMatcher(t *testing.T) {
 	}
 }
 
+// The literal prefix and the search that reject strings early agree with the general matcher.
+func TestLikeWildcardsMatchGeneralMatcher(t *testing.T) {
+	coll, err := value.CollatorByID(-46) // utf8mb4_bin
+	require.NoError(t, err)
+	c := newChars(coll, false)
+	rapid.Check(t, func(t *rapid.T) {
+		pattern := []byte(rapid.StringMatching(`([aé_%]|\\_){0,5}`).Draw(t, "pattern"))
+		match, parts := compileLike(pattern, '\\', c), parseLike(pattern, '\\', c)
+		for _, text := range rapid.SliceOfN(rapid.StringMatching(`[aé_]{0,5}`), 30, 30).Draw(t, "texts") {
+			require.Equal(t, matchParts([]byte(text), parts, c), match([]byte(text)), "%q LIKE %q", text, pattern)
+		}
+	})
+}
+
 func BenchmarkLikeIgnoresCase(b *testing.B) {
 	coll, err := value.CollatorByID(-255)
 	require.NoError(b, err)
