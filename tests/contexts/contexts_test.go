@@ -1,6 +1,7 @@
 package contexts
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -325,9 +326,12 @@ var comparedLiteral = regexp.MustCompile(`( (?:=|<=>|<>|<=?|>=?) )(-?\d+|'[a-zA-
 func extractParameters(text string, distance int) (_ string, args []any) {
 	text = comparedLiteral.ReplaceAllStringFunc(text, func(match string) string {
 		parts := comparedLiteral.FindStringSubmatch(match)
-		if n, err := strconv.Atoi(parts[2]); err == nil {
+		switch n, err := strconv.Atoi(parts[2]); {
+		case err == nil:
 			args = append(args, n+distance)
-		} else {
+		case errors.Is(err, strconv.ErrRange): // as a string, the number would compare differently
+			return match
+		default:
 			args = append(args, strings.Repeat("b", distance)+strings.Trim(parts[2], "'"))
 		}
 		return parts[1] + "?" + parts[3]

@@ -2,7 +2,9 @@ package contexts
 
 import (
 	"database/sql"
+	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -40,7 +42,11 @@ func (c column) canonical(field string) string {
 	switch {
 	case c.typeName == "DOUBLE" || c.typeName == "FLOAT":
 		bits := map[string]int{"DOUBLE": 64, "FLOAT": 32}[c.typeName]
-		if f, err := strconv.ParseFloat(field, bits); err == nil && c.scale <= maxScale {
+		f, err := strconv.ParseFloat(field, bits)
+		if errors.Is(err, strconv.ErrRange) && bits == 64 { // in 22 characters, the least DOUBLE is rounded out of the range
+			f, err = math.Copysign(math.MaxFloat64, f), nil
+		}
+		if err == nil && c.scale <= maxScale {
 			return strconv.FormatFloat(f+0, 'f', c.scale, bits)
 		} else if err == nil {
 			return strconv.FormatFloat(f+0, 'g', textDigits, bits) // adding zero turns -0 into 0
