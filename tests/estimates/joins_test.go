@@ -82,3 +82,26 @@ func TestSkewedJoins(t *testing.T) {
 	require.NoError(t, tx.Rollback())
 	require.Equal(t, "changed", seen)
 }
+
+// TestCyclicJoinOfSkewedData checks the estimate of a join with a second equality, which holds for nearly all rows: a book cites
+// books of its own publisher.
+func TestCyclicJoinOfSkewedData(t *testing.T) {
+	t.Parallel()
+	db := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: math.MaxInt64}).DB
+	const books, classics, publishers, citations = 4000, 10, 2000, 20_000
+	rows := map[string][]string{}
+	for i := range books {
+		rows["book"] = append(rows["book"], fmt.Sprintf("(%d,%d,%d)", i, i%publishers, i%2))
+	}
+	for i := range citations {
+		cited := i / 2 % []int{classics, books}[i%2]
+		rows["citation"] = append(rows["citation"], fmt.Sprintf("(%d,%d,%d)", i, (cited+publishers)%books, cited))
+	}
+	run(t, db, "CREATE TABLE book (id INT PRIMARY KEY, publisher INT, language INT)")
+	run(t, db, "CREATE TABLE citation (id INT PRIMARY KEY, book INT, cited INT)")
+	fill(t, db, rows)
+	plan := explain(t, db, `SELECT /*+ LEADING(c, a, b) */ c.id FROM citation c, book a, book b
+		WHERE a.id = c.book AND b.id = c.cited AND a.publisher = b.publisher AND b.language = 0`)
+	join := plan[slices.IndexFunc(plan, func(n node) bool { return strings.Contains(n.id, "Join") })]
+	require.LessOrEqual(t, join.qError(), 3.0, text(plan))
+}

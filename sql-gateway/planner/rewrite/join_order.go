@@ -254,14 +254,16 @@ func (g *joinGroup) share(l, r *joinSet, conds []*scalar.Expr) float64 {
 	share := 1.0
 	var repeated uint64
 	used := map[*scalar.Expr]bool{}
+	// In real data, an equality beside the key that joins two sides is rarely independent of it.
+	closesSkewedCycle := func() bool { return len(used) > 0 && !l.hasProduct && !r.hasProduct && g.synopses.isSkewed() }
 	// A composite key says more than the single ones that share its columns.
 	for parts := len(conds); parts > 0; parts-- {
 		for rest := l.mask | r.mask; rest != 0 && len(used) < len(conds); rest &= rest - 1 {
 			i := bits.TrailingZeros64(rest)
-			closesCycle := len(used) > 0 && !l.hasProduct && !r.hasProduct
+			isDependent := closesSkewedCycle()
 			if u := g.uniqueLeaf(i, parts, l, r); u.rows > 0 && g.bothSides(u.classes, conds, used) {
 				records := g.referred(i, u, l.mask|r.mask)
-				if closesCycle && g.synopses.isSkewed() { // a backoff, as for predicates
+				if isDependent { // a backoff, as for predicates
 					records = math.Sqrt(records)
 				}
 				share /= records
@@ -279,7 +281,7 @@ func (g *joinGroup) share(l, r *joinSet, conds []*scalar.Expr) float64 {
 			share *= g.shareLeft(c)
 			continue
 		}
-		if g.inClasses(repeated, c) {
+		if g.inClasses(repeated, c) || closesSkewedCycle() {
 			share *= repeatedShare
 			continue
 		}
