@@ -55,7 +55,7 @@ func newEvaluator(in Operator, exprs *exprSet, p *groupPlan) *evaluator {
 			x.LoadFrom(scan)
 		}
 	} else {
-		takeEncoded(in)
+		AllowEncoded(in)
 	}
 	return e
 }

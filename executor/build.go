@@ -55,6 +55,9 @@ func (b *builder) build(e *tipb.Executor, need neededColumns) (Operator, error) 
 		if err != nil {
 			return nil, err
 		}
+		if p, ok := op.(Prunable); ok && need.some {
+			p.Prune(need.needs)
+		}
 		return b.env.Stats.observe(e, op), nil
 	}
 	inputs, err := b.buildInputs(e, need)

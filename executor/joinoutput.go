@@ -206,26 +206,26 @@ func (j *hashJoin) nextTail() (Batch, error) {
 	return Batch{Cols: cols, Rows: len(rows)}, nil
 }
 
-// encodes is an operator that can give encoded columns to a receiver that takes them.
-type encodes interface{ giveEncoded() }
+// encodes is an operator that can return encoded columns, such as column.Picked.
+type encodes interface{ AllowEncoded() }
 
-// takeEncoded tells op that its receiver takes encoded columns.
-func takeEncoded(op Operator) {
+// AllowEncoded declares that the consumer of op accepts encoded columns. Call it before the first batch.
+func AllowEncoded(op Operator) {
 	if e, ok := op.(encodes); ok {
-		e.giveEncoded()
+		e.AllowEncoded()
 	}
 }
 
-func (o *observed) giveEncoded()  { takeEncoded(o.Operator) }
-func (s *selection) giveEncoded() { takeEncoded(s.Operator) }
+func (o *observed) AllowEncoded()  { AllowEncoded(o.Operator) }
+func (s *selection) AllowEncoded() { AllowEncoded(s.Operator) }
 
-// giveEncoded leaves strings where they are. Those of a join below stay there, too, if its rows neither go to files nor to other goroutines.
-func (j *hashJoin) giveEncoded() {
+// AllowEncoded leaves strings where they are. Those of a join below stay there, too, if its rows neither go to files nor to other goroutines.
+func (j *hashJoin) AllowEncoded() {
 	if !j.env.Expr.Enabled(optimization.LateMaterialization) {
 		return
 	}
 	j.output.lazy = true
 	if j.split == nil && j.env.Workers < 2 && j.probe.scan == nil {
-		takeEncoded(j.probe.in)
+		AllowEncoded(j.probe.in)
 	}
 }

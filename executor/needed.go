@@ -17,6 +17,12 @@ type neededColumns struct {
 
 func (n neededColumns) needs(i int) bool { return !n.some || i < len(n.at) && n.at[i] }
 
+// Prunable is implemented by leaves that save work if they know which of their columns are used. [Build] calls Prune before the
+// first batch, unless all are. The other columns may then hold any values of their types.
+type Prunable interface {
+	Prune(isUsed func(column int) bool)
+}
+
 // with adds the columns that expressions read.
 func (n neededColumns) with(lists ...[]*tipb.Expr) neededColumns {
 	n.at = slices.Clone(n.at)

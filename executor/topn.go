@@ -47,7 +47,7 @@ func newTopN(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
 			x.LoadFrom(scan)
 		}
 	} else {
-		takeEncoded(s.in)
+		AllowEncoded(s.in)
 	}
 	return t, t.reset(env)
 }

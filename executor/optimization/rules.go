@@ -33,6 +33,7 @@ const (
 	JoinReorder
 	JoinSampling
 	AdaptiveReoptimization
+	RoleReversal
 	OuterJoinSimplification
 	OuterToAntiJoin
 	SemiToInnerJoin
@@ -153,6 +154,7 @@ var ruleNames = [...]string{
 	JoinReorder:                 "join_reorder",
 	JoinSampling:                "join_sampling",
 	AdaptiveReoptimization:      "adaptive_reoptimization",
+	RoleReversal:                "role_reversal",
 	OuterJoinSimplification:     "outer_join_simplification",
 	OuterToAntiJoin:             "outer_to_anti_join",
 	SemiToInnerJoin:             "semi_to_inner_join",

@@ -110,7 +110,12 @@ func (b *broadcastOp) gather(ctx context.Context, sub *opener, j *physical.Join,
 	}
 	side = &gatherer{o: b.o, outer: &onceOp{Operator: op}, fields: j.Right.Types(), padding: wirePadding(j.Right.Types()), yields: true}
 	b.sides = append(b.sides, side)
-	if all, err = side.gather(ctx, limits.Rows, limits.Bytes); err == nil {
+	if b.p.Order != nil || b.p.Scan.Order != nil { // the rows must keep the order of the probe side
+		all, err = side.gather(ctx, limits.Rows, limits.Bytes)
+	} else {
+		all, err = side.gatherBuildSide(ctx, j, limits.Rows, limits.Bytes)
+	}
+	if err == nil {
 		err = side.checkpoint(j.Right)
 	}
 	if err != nil || !all {
@@ -187,7 +192,11 @@ func (o *opener) fragment(plan, cut physical.Node, p *physical.Reader, large map
 		}
 		return o.received[j].Source(), nil
 	})
-	return o.joinOf(j, child, build)
+	e, err := o.joinOf(j, child, build)
+	if side := large[j]; err == nil && side != nil && side.reversed {
+		e.Join.InnerIdx = 0
+	}
+	return e, err
 }
 
 // addKeyed lets the next broadcast of req, which has the columns cols, be split among the stores. That needs a join on probe =

@@ -34,7 +34,7 @@
 //	Apply(a, subquery(a.x))  =>  Apply(a, Cache[a.x](subquery(a.x)))
 //
 // Several operators adapt at run time if an estimate was wrong. Index joins fall back to a scan, and broadcast joins and exchanges
-// to a join in the gateway.
+// to a join in the gateway. A build side that outgrows the probe side changes roles with it (role_reversal.go).
 //
 // # Errors of subqueries
 //

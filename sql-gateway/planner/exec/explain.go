@@ -26,6 +26,8 @@ type RunStats struct {
 	execs   map[physical.Node][]*tipb.Executor
 	inner   map[physical.Node][]*tipb.Executor // within what execs has: only their memory counts
 	readers map[*physical.Reader]*ReaderStats
+	// reversed has the joins whose sides have changed roles.
+	reversed map[physical.Node]bool
 }
 
 // ReaderStats is what the stores did for one reader. The session fills it, summing up where it reads more than once.
@@ -70,7 +72,10 @@ func (r *ReaderStats) place(at int) int {
 
 // NewRunStats makes a collector that takes times from now.
 func NewRunStats(now func() time.Time) *RunStats {
-	return &RunStats{root: executor.NewStats(now), execs: map[physical.Node][]*tipb.Executor{}, inner: map[physical.Node][]*tipb.Executor{}, readers: map[*physical.Reader]*ReaderStats{}}
+	return &RunStats{
+		root: executor.NewStats(now), execs: map[physical.Node][]*tipb.Executor{}, inner: map[physical.Node][]*tipb.Executor{},
+		readers: map[*physical.Reader]*ReaderStats{}, reversed: map[physical.Node]bool{},
+	}
 }
 
 // Analyze is Open with statistics: hand stats to ExplainRows when the operator is drained.
@@ -370,6 +375,9 @@ func (x *explainer) execution(p physical.Node, where *site) string {
 	sum := x.measured(p, where)
 	if sum == nil {
 		return ""
+	}
+	if x.stats.reversed[p] { // it has run in the gateway
+		return fmt.Sprintf("time:%s, loops:%d, role_reversal:true", FormatTime(sum.Time), sum.Batches)
 	}
 	if where != nil {
 		tasks := 0

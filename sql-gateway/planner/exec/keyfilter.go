@@ -30,17 +30,8 @@ func (o *opener) conditions(p *physical.Select) []*scalar.Expr {
 
 // filterJoinOp gathers one side of a join, hands its keys to the filters, and joins.
 type filterJoinOp struct {
-	gatherer
-	p    *physical.Join
+	gatheredJoin
 	done bool
-}
-
-func (o *opener) filterJoin(p *physical.Join) (executor.Operator, error) {
-	op, err := o.open(p.Gathered)
-	if err != nil {
-		return nil, err
-	}
-	return &filterJoinOp{gatherer: gatherer{o: o, outer: &onceOp{Operator: op}, fields: p.Types(), yields: true}, p: p}, nil
 }
 
 func (f *filterJoinOp) Next(ctx context.Context) (executor.Batch, error) {
@@ -56,7 +47,11 @@ func (f *filterJoinOp) Next(ctx context.Context) (executor.Batch, error) {
 }
 
 func (f *filterJoinOp) start(ctx context.Context) error {
-	all, err := f.gather(ctx, physical.MaxFilterRows, math.MaxInt64)
+	if err := f.openOuter(f.p.Gathered); err != nil {
+		return err
+	}
+	f.yields = true
+	all, err := f.gatherBuildSide(ctx, f.p, physical.MaxFilterRows, math.MaxInt64)
 	if err == nil {
 		err = f.checkpoint(f.p.Gathered)
 	}
@@ -79,7 +74,7 @@ func (f *filterJoinOp) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return f.open(sub, f.p, f.p.Gathered, filtered)
+	return f.open(sub, f.p.Gathered, filtered)
 }
 
 // addKeys tells filters the keys that were gathered, in columns cols. Others that know of o's filters do not see it. What it returns is

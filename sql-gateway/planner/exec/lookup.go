@@ -252,6 +252,8 @@ type gatherer struct {
 	// single holds the columns of the only outer row, if the inner side has at most one row too. The outer side is then the probe
 	// side, whose columns the join passes on without copying them.
 	single []arrow.Array
+	// reversed is set if the outer side has so many rows that it is the probe side.
+	reversed bool
 }
 
 func (g *gatherer) Fields() []*tipb.FieldType { return g.fields }
@@ -267,6 +269,9 @@ func (g *gatherer) Close() error {
 	}()
 	if g.join != nil {
 		return g.join.Close() // closes the outer side, too
+	}
+	if g.outer == nil { // a join that has not started
+		return nil
 	}
 	return g.outer.Close()
 }
@@ -360,41 +365,10 @@ func (g *gatherer) sub() *opener {
 	return &sub
 }
 
-// open builds the join of the outer side, gathered rows first, and the inner one.
-func (g *gatherer) open(sub *opener, p *physical.Join, outerSide physical.Node, inner *tipb.Executor) error {
-	outer := sub.leaf(nil, func() (executor.Operator, error) { return g.rest(), nil })
-	left, right := outer, inner
-	if outerSide == p.Right {
-		left, right = inner, outer
-	}
-	e, err := sub.joinOf(p, left, right)
-	if err != nil {
-		return err
-	}
-	if g.single != nil {
-		e.Join.InnerIdx = 1 - e.Join.InnerIdx
-	}
-	sub.stats.noteInner(p)
-	join, err := executor.Build(e, func(e *tipb.Executor) (executor.Operator, error) { return sub.leaves[e].open() }, g.o.env)
-	g.join = join
-	return err
-}
-
 // lookupJoinOp is an index join: the outer side is gathered, its keys become ranges of the inner side, and an ordinary hash
 // join joins the gathered rows with what the ranges give. If the outer side has more rows than was thought, the inner
 // side is read as a whole instead.
-type lookupJoinOp struct {
-	gatherer
-	p *physical.Join
-}
-
-func (o *opener) lookupJoin(p *physical.Join) (executor.Operator, error) {
-	op, err := o.open(p.Outer())
-	if err != nil {
-		return nil, err
-	}
-	return &lookupJoinOp{gatherer{o: o, outer: &onceOp{Operator: op}, fields: p.Types()}, p}, nil
-}
+type lookupJoinOp struct{ gatheredJoin }
 
 func (l *lookupJoinOp) Next(ctx context.Context) (executor.Batch, error) {
 	if l.join == nil {
@@ -407,6 +381,9 @@ func (l *lookupJoinOp) Next(ctx context.Context) (executor.Batch, error) {
 
 // start gathers the outer rows and opens the join.
 func (l *lookupJoinOp) start(ctx context.Context) error {
+	if err := l.openOuter(l.p.Outer()); err != nil {
+		return err
+	}
 	all, err := l.gather(ctx, max(int(l.p.Lookup.Path.Limit), 1), math.MaxInt64)
 	if err != nil {
 		return err
@@ -429,17 +406,18 @@ func (l *lookupJoinOp) start(ctx context.Context) error {
 		}
 		return err
 	}
-	return l.open(sub, l.p, l.p.Outer(), inner)
+	return l.open(sub, l.p.Outer(), inner)
 }
 
 // whole reads all of the inner side, but for what filters by the outer keys drop. all tells that the outer rows have been gathered.
 func (l *lookupJoinOp) whole(ctx context.Context, sub *opener, all bool) (_ *tipb.Executor, err error) {
 	side := l.p.Lookup
-	if len(side.Filters) > 0 && !all {
+	if limit := max(side.FilterRows, l.p.ReversalRows); limit > 0 && !all {
 		l.yields = true
-		if all, err = l.gather(ctx, side.FilterRows, math.MaxInt64); err != nil {
+		if all, err = l.gatherBuildSide(ctx, l.p, limit, math.MaxInt64); err != nil {
 			return nil, err
 		}
+		all = all && l.rows <= side.FilterRows
 	}
 	if err := l.checkpoint(l.p.Outer()); err != nil {
 		return nil, err

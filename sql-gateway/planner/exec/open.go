@@ -158,19 +158,31 @@ func (o *opener) scalars(q *Query) error {
 }
 
 // open builds the operators of p.
-func (o *opener) open(p physical.Node) (executor.Operator, error) {
+func (o *opener) open(p physical.Node) (executor.Operator, error) { return o.openColumns(p, nil) }
+
+// openColumns is open for a consumer that uses only the columns at some offsets, or all if used is nil.
+func (o *opener) openColumns(p physical.Node, used []uint32) (executor.Operator, error) {
 	sub := o.forTree()
 	tree, err := sub.tree(p)
 	if err != nil {
 		return nil, err
 	}
-	return executor.Build(tree, func(e *tipb.Executor) (executor.Operator, error) {
-		make := sub.leaves[e].open
-		if make == nil {
+	return sub.build(tree, used)
+}
+
+// build makes the operators of a tree whose leaves o has; see openColumns for used.
+func (o *opener) build(tree *tipb.Executor, used []uint32) (executor.Operator, error) {
+	openLeaf := func(e *tipb.Executor) (executor.Operator, error) {
+		open := o.leaves[e].open
+		if open == nil {
 			return nil, fmt.Errorf("planner: executor %s without an operator", e.Tp)
 		}
-		return make()
-	}, o.env)
+		return open()
+	}
+	if used == nil {
+		return executor.Build(tree, openLeaf, o.env)
+	}
+	return executor.BuildOutput(tree, used, openLeaf, o.env)
 }
 
 // forTree returns a copy of o that begins a new tree.
@@ -332,12 +344,12 @@ func (o *opener) tree(p physical.Node) (*tipb.Executor, error) {
 			return o.leaf(p, func() (executor.Operator, error) { return o.residentJoin(p) }), nil
 		}
 		if len(p.Filters) > 0 {
-			return o.leaf(p, func() (executor.Operator, error) { return o.filterJoin(p) }), nil
+			return o.leaf(p, func() (executor.Operator, error) { return &filterJoinOp{gatheredJoin: o.gatheredJoin(p)}, nil }), nil
 		}
 		if p.Lookup == nil {
 			return o.join(p)
 		}
-		return o.leaf(p, func() (executor.Operator, error) { return o.lookupJoin(p) }), nil
+		return o.leaf(p, func() (executor.Operator, error) { return &lookupJoinOp{o.gatheredJoin(p)}, nil }), nil
 	case *physical.Select:
 		if physical.NeverHolds(o.bindAll(p.Conds)) { // a scalar subquery has decided for all rows
 			return o.leaf(p, func() (executor.Operator, error) { return executor.NewValues(p.Types()), nil }), nil

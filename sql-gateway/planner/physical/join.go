@@ -63,6 +63,7 @@ func (pl *Planner) hashJoin(n *logical.Join) (Node, error) {
 		j.BuildLeft = j.Lookup.Inner == j.Right // the outer side is in memory anyway
 	}
 	j.Base = pl.newBase(name, joinColumns(j, n.Mark), pl.Estimate(n).Rows)
+	j.ReversalRows = pl.reversalRows(j, n)
 	pl.checkHints(j, n)
 	if j.Lookup != nil {
 		pl.filterWhole(j)

@@ -225,7 +225,16 @@ func filterPlaces(p Node, c *scalar.Column) (places []filterPlace) {
 			}
 		}
 	case *Join:
-		return filterSides(p, c, func(left Node, c *scalar.Column) []filterPlace { return filterPlaces(left, c) })
+		return filterSides(p, c, p.placesInSide)
+	}
+	return places
+}
+
+// placesInSide is filterPlaces for a side of the join. It includes the plan by which an index join reads all of its inner side.
+func (p *Join) placesInSide(side Node, c *scalar.Column) []filterPlace {
+	places := filterPlaces(side, c)
+	if p.Lookup != nil && p.Lookup.Inner == side {
+		places = append(places, filterPlaces(p.Lookup.Whole, c)...)
 	}
 	return places
 }
@@ -245,7 +254,7 @@ func filterSides(p *Join, c *scalar.Column, onLeft func(Node, *scalar.Column) []
 		own, other = p.LeftKeys, p.RightKeys
 		places = onLeft(p.Left, c)
 	} else {
-		places = filterPlaces(p.Right, c)
+		places = p.placesInSide(p.Right, c)
 	}
 	if p.NullAware || len(p.InEq) > 0 { // which rows there are matters also to those that do not find them
 		return places
@@ -256,7 +265,7 @@ func filterSides(p *Join, c *scalar.Column, onLeft func(Node, *scalar.Column) []
 		}
 		side, more := p.Right, []filterPlace(nil)
 		if inLeft {
-			more = filterPlaces(side, other[i].Col)
+			more = p.placesInSide(side, other[i].Col)
 		} else {
 			side, more = p.Left, onLeft(p.Left, other[i].Col)
 		}

@@ -116,6 +116,8 @@ type (
 		// Filters: the keys of the side gathered go into readers below the other one.
 		Filters  []*KeyFilter
 		Gathered Node
+		// ReversalRows is the size of the build side above which it becomes the probe side, or 0; see role_reversal.go.
+		ReversalRows int
 		// Subset is that of the logical join.
 		Subset *logical.JoinSubset
 		// broadcast: an operator of a reader's pushed plan, with the right side as its build side, see broadcastOp.
