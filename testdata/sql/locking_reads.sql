@@ -134,3 +134,21 @@ OK, 0 rows affected
 OK, 1 rows affected
 3
 OK, 0 rows affected
+
+# A locking read of an outer join that becomes an anti join locks no row of the missing side, also below an expression that may fail.
+sql
+CREATE TABLE wanted (id BIGINT PRIMARY KEY, part INT);
+CREATE TABLE stocked (part INT NOT NULL);
+INSERT INTO wanted VALUES (1, 1), (2, 2);
+INSERT INTO stocked VALUES (1);
+BEGIN;
+SELECT w.id + 1, s.part FROM wanted w LEFT JOIN stocked s ON s.part = w.part WHERE s.part IS NULL FOR UPDATE;
+COMMIT;
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 1 rows affected
+OK, 0 rows affected
+3	NULL
+OK, 0 rows affected

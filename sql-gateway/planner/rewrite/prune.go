@@ -249,12 +249,20 @@ func (r *Rewriter) HoistProjections(n logical.Node) logical.Node {
 		}
 	case *logical.Lock: // as without the lock, an operator above may guard an expression that can fail
 		p, ok := n.Child.(*logical.Project)
-		if ok && !r.CanSpeculateAll(p.Exprs) && !scalar.AnyVolatile(p.Exprs) && r.Apply(optimization.ProjectionMerge) {
+		if ok && !r.CanSpeculateAll(p.Exprs) && !scalar.AnyVolatile(p.Exprs) && !computesAny(p, n.Needed()) &&
+			r.Apply(optimization.ProjectionMerge) {
 			n.Child, p.Child = p.Child, n
 			return p
 		}
 	}
 	return n
+}
+
+// computesAny reports whether p computes one of cols instead of passing it on. An anti join that has replaced an outer join
+// computes the NULL handles of its right side.
+func computesAny(p *logical.Project, cols []*scalar.Column) bool {
+	computed := p.Mapping()
+	return slices.ContainsFunc(cols, func(c *scalar.Column) bool { return computed[c] != nil })
 }
 
 func restateAgg(n *logical.Aggregate, p *logical.Project) {
