@@ -11,60 +11,92 @@ import (
 func (f *Target) ParseFast(dst *datum.Datum, s []byte) bool {
 	switch f.ft.Tp {
 	case column.TypeTiny, column.TypeShort, column.TypeInt24, column.TypeLong, column.TypeLongLong:
-		return f.quickInt(dst, s)
+		v, ok := f.quickInt(s)
+		if ok && column.IsUnsigned(f.ft) {
+			*dst = datum.NewUint64(uint64(v))
+		} else if ok {
+			*dst = datum.NewInt64(v)
+		}
+		return ok
 	case column.TypeDecimal:
-		return f.quickDecimal(dst, s)
-	case column.TypeVarchar, column.TypeVarString, column.TypeString, column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob:
-		return f.quickText(dst, s)
-	case column.TypeDate:
-		return quickTime(dst, s, value.ParsePlainDate)
-	case column.TypeDatetime:
-		return quickTime(dst, s, value.ParsePlainDatetime)
+		coef, ok := f.quickDecimal(s)
+		if ok {
+			*dst = datum.NewDecimalInt64(coef, int8(column.Scale(f.ft)))
+		}
+		return ok
+	case column.TypeDate, column.TypeDatetime:
+		t, ok := f.quickTime(s)
+		if ok {
+			*dst = datum.NewTime(t)
+		}
+		return ok
 	}
-	return false
-}
-
-func quickTime(dst *datum.Datum, s []byte, parse func([]byte) (value.Time, bool)) bool {
-	t, ok := parse(s)
-	if ok = ok && t.IsValid(); ok {
-		*dst = datum.NewTime(t)
+	s, ok := f.quickText(s)
+	if ok {
+		*dst = datum.NewBytes(s)
 	}
 	return ok
 }
 
-func (f *Target) quickInt(dst *datum.Datum, s []byte) bool {
-	v, ok := ParseInt(s)
-	switch {
-	case !ok:
-		return false
-	case !column.IsUnsigned(f.ft):
-		if v < f.lo || v > f.hi {
-			return false
+// AppendFast is ParseFast with a column of the target's type as the destination. It also returns false for wide decimals.
+func (f *Target) AppendFast(out *column.Builder, s []byte) bool {
+	switch f.ft.Tp {
+	case column.TypeTiny, column.TypeShort, column.TypeInt24, column.TypeLong, column.TypeLongLong:
+		v, ok := f.quickInt(s)
+		if ok && out.Kind == column.Uint64 {
+			out.AppendUint64(uint64(v))
+		} else if ok {
+			out.AppendInt64(v)
 		}
-		*dst = datum.NewInt64(v)
-	case v < 0 || uint64(v) > f.uhi:
-		return false
-	default:
-		*dst = datum.NewUint64(uint64(v))
+		return ok
+	case column.TypeDecimal:
+		coef, ok := f.quickDecimal(s)
+		if ok = ok && out.Kind == column.Decimal64; ok {
+			out.AppendInt64(coef)
+		}
+		return ok
+	case column.TypeDate, column.TypeDatetime:
+		t, ok := f.quickTime(s)
+		if ok {
+			out.AppendUint64(uint64(t))
+		}
+		return ok
 	}
-	return true
+	s, ok := f.quickText(s)
+	if ok {
+		out.AppendBytes(s)
+	}
+	return ok
 }
 
-// quickDecimal takes up to 18 digits of which no more stand behind the point than the column keeps.
-func (f *Target) quickDecimal(dst *datum.Datum, s []byte) bool {
+func (f *Target) quickTime(s []byte) (t value.Time, ok bool) {
+	if f.ft.Tp == column.TypeDate {
+		t, ok = value.ParsePlainDate(s)
+	} else {
+		t, ok = value.ParsePlainDatetime(s)
+	}
+	return t, ok && t.IsValid()
+}
+
+func (f *Target) quickInt(s []byte) (v int64, ok bool) {
+	if v, ok = ParseInt(s); column.IsUnsigned(f.ft) {
+		return v, ok && v >= 0 && uint64(v) <= f.uhi
+	}
+	return v, ok && v >= f.lo && v <= f.hi
+}
+
+// quickDecimal takes up to 18 digits of which no more stand behind the point than the column keeps. It returns the coefficient at
+// the column's scale.
+func (f *Target) quickDecimal(s []byte) (coef int64, ok bool) {
 	precision, scale := column.Precision(f.ft), column.Scale(f.ft)
 	coef, frac, ok := parseFixed(s)
 	if !ok || frac > scale || scale-frac+len(s) > 18 || coef < 0 && column.IsUnsigned(f.ft) {
-		return false
+		return 0, false
 	}
 	for ; frac < scale; frac++ {
 		coef *= 10
 	}
-	if !value.Int64FitsIn(coef, precision) {
-		return false
-	}
-	*dst = datum.NewDecimalInt64(coef, int8(scale))
-	return true
+	return coef, value.Int64FitsIn(coef, precision)
 }
 
 // parseFixed reads plain digits with or without a point among them; frac counts those behind it.
@@ -98,13 +130,19 @@ func parseFixed(s []byte) (coef int64, frac int, ok bool) {
 	return coef, frac, digits > 0
 }
 
-func (f *Target) quickText(dst *datum.Datum, s []byte) bool {
+// quickText returns the value of a string column. ok is false for all other types.
+func (f *Target) quickText(s []byte) (_ []byte, ok bool) {
+	switch f.ft.Tp {
+	case column.TypeVarchar, column.TypeVarString, column.TypeString, column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob,
+		column.TypeLongBlob:
+	default:
+		return nil, false
+	}
 	if f.ft.Flen >= 0 && (len(s) > int(f.ft.Flen) || f.mayGrowBeyondLimit(s)) || f.IsBinary() || !IsASCII(s) {
-		return false
+		return nil, false
 	}
 	if f.ft.Tp == column.TypeString {
 		s = value.TrimSpaces(s)
 	}
-	*dst = datum.NewBytes(s)
-	return true
+	return s, true
 }

@@ -38,18 +38,27 @@ func (e *Encoder) AppendNull(id int64) { e.nulls = append(e.nulls, id) }
 
 // AppendInt64 adds a signed integer, a YEAR, or the nanoseconds of a TIME.
 func (e *Encoder) AppendInt64(id, v int64) {
-	e.appendInteger(id, uint64(v), bits.Len64(uint64(v^v>>63))+1)
+	from := len(e.data)
+	e.data = appendSigned(e.data, v)
+	e.close(id, from)
 }
 
 // AppendUint64 adds an unsigned integer, BIT, ENUM, SET, or a packed time (TIMESTAMP: in UTC).
-func (e *Encoder) AppendUint64(id int64, v uint64) { e.appendInteger(id, v, bits.Len64(v)) }
-
-// appendInteger writes as many bytes as the significant bits take. Sizes follow no pattern that a processor could foresee: there is no branch.
-func (e *Encoder) appendInteger(id int64, v uint64, significant int) {
+func (e *Encoder) AppendUint64(id int64, v uint64) {
 	from := len(e.data)
-	b := binary.LittleEndian.AppendUint64(e.data, v)
-	e.data = b[:from+int(integerBytes[significant])]
+	e.data = appendUnsigned(e.data, v)
 	e.close(id, from)
+}
+
+func appendSigned(dst []byte, v int64) []byte {
+	return appendLowBytes(dst, uint64(v), bits.Len64(uint64(v^v>>63))+1)
+}
+
+func appendUnsigned(dst []byte, v uint64) []byte { return appendLowBytes(dst, v, bits.Len64(v)) }
+
+// appendLowBytes appends as many bytes as the significant bits need. It has no branch, because the sizes are unpredictable.
+func appendLowBytes(dst []byte, v uint64, significant int) []byte {
+	return binary.LittleEndian.AppendUint64(dst, v)[:len(dst)+int(integerBytes[significant])]
 }
 
 // integerBytes are the bytes of an integer by its number of bits.

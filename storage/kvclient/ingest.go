@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
@@ -36,6 +37,9 @@ type Segments struct {
 	Scan []byte
 	// Range contains the rows. It gets no segments if it has others.
 	Range KeyRange
+	// Columns is nil, or has the columns of Scan for exactly the ingested rows, with TIMESTAMPs in UTC. A store in the same process
+	// uses them instead of decoding the rows. They are not sent to other stores.
+	Columns []arrow.Array
 }
 
 // storeLister is a Placement that can list all stores.
@@ -117,6 +121,7 @@ type Ingestion struct {
 	written []byte
 	// segments has the range that is left for the following batches. Its Scan is nil if no segments are wanted.
 	segments Segments
+	columns  ingestedColumns
 }
 
 type sentBatch struct {
@@ -145,6 +150,7 @@ func (in *Ingestion) Withdraw() *kvbatch.Pairs {
 	}
 	pairs := cmp.Or(in.batch, new(kvbatch.Pairs))
 	in.batch = nil
+	in.columns.detach()
 	return pairs
 }
 
@@ -167,6 +173,7 @@ func (in *Ingestion) Add(key, val []byte) error {
 		reserve(in.batch, in.c.opts.sstableBytes())
 	}
 	in.batch.Append(key, val)
+	in.columns.added++
 	return nil
 }
 
@@ -208,6 +215,8 @@ func (in *Ingestion) End(err error) error {
 func (in *Ingestion) send(next []byte) {
 	batch, segments := in.batch, in.segments
 	segments.Range.End, in.segments.Range.Start = next, next
+	builders := in.columns.detach()
+	segments.Columns = arraysOf(builders, batch.Len())
 	sent := &sentBatch{last: bytes.Clone(batch.Keys.At(batch.Len() - 1))}
 	in.batch, in.sent = nil, append(in.sent, sent)
 	select {
@@ -225,6 +234,9 @@ func (in *Ingestion) send(next []byte) {
 		batch.Keys.Reset()
 		batch.Values.Reset()
 		ingestBatches.Put(batch)
+		if builders != nil {
+			in.columns.spare.Put(&builders)
+		}
 		return nil
 	})
 }
@@ -240,6 +252,9 @@ func (c *Client) ingestBatch(ctx context.Context, bo *Backoff, ts uint64, pairs 
 			return err
 		}
 		part, to := pairsInRegion(r, pairs, from)
+		if part.Len() < pairs.Len() { // the region has split
+			segments.Columns = nil
+		}
 		done, err := c.sendTo(ctx, bo, r, func(st Store, r *Region) (*errorpb.Error, error) {
 			importer, ok := st.(Importer)
 			if !ok {

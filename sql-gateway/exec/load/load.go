@@ -278,19 +278,30 @@ func (l *loader) record(fields []loadField) error {
 			}
 			break
 		}
-		if to.column >= 0 && quickField(l.table.Fields[to.column], &r[to.column], &fields[i]) {
-			continue
-		}
-		if err := l.field(r, to, fields[i]); err != nil {
+		if err := l.convertField(r, to, &fields[i]); err != nil {
 			return err
 		}
 	}
-	if more := fields[min(len(l.into), len(fields)):]; len(more) > 1 || len(more) == 1 && (more[0].null || len(more[0].text) > 0) { // a separator may end the line
+	if l.hasExcess(fields) {
 		if err := conv.Report(convert.NewError(mysql.ErrWarnTooManyRecords, conv.Row)); err != nil {
 			return err
 		}
 	}
 	return l.assign.run(r)
+}
+
+// hasExcess reports whether a record has too many fields. A separator at the end of the line does not count.
+func (l *loader) hasExcess(fields []loadField) bool {
+	more := fields[min(len(l.into), len(fields)):]
+	return len(more) > 1 || len(more) == 1 && (more[0].null || len(more[0].text) > 0)
+}
+
+// convertField stores a field in r, or in its variable.
+func (l *loader) convertField(r []datum.Datum, to loadColumn, from *loadField) error {
+	if to.column >= 0 && quickField(l.table.Fields[to.column], &r[to.column], from) {
+		return nil
+	}
+	return l.field(r, to, *from)
 }
 
 // quickField is Field.ParseFast for a field, which may be NULL.

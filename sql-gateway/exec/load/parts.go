@@ -23,17 +23,20 @@ import (
 // built is closed, it belongs to the statement's goroutine, which writes it and returns it to the free list.
 type loadPart struct {
 	*loader
-	text      []byte // the raw records; rows alias it
-	warnings  *expr.Warnings
-	rowID     int64 // hidden row id of the first row
-	canEncode bool
-	reuseRow  bool             // rows are not needed once encoded, so they all share one buffer
-	encoding  bool             // still encoding this chunk: no row so far needs an AUTO_INCREMENT value
-	keys      []dml.EncodedRow // the encoded rows, if encoding is set
-	readErr   error            // the error that follows the part's text: io.EOF, a read error, or nil
-	built     chan struct{}
-	err       error // valid once built is closed, like panicked
-	panicked  any
+	text       []byte // the raw records; rows alias it
+	warnings   *expr.Warnings
+	rowID      int64 // hidden row id of the first row
+	canEncode  bool
+	reuseRow   bool             // rows are not needed once encoded, so they all share one buffer
+	encoding   bool             // still encoding this chunk: no row so far needs an AUTO_INCREMENT value
+	keys       []dml.EncodedRow // the encoded rows, if encoding is set
+	columns    *columnParser    // may be nil
+	isStaged   bool             // the rows go to a stage
+	hasColumns bool             // columns has all values, and rows only those of the keys
+	readErr    error            // the error that follows the part's text: io.EOF, a read error, or nil
+	built      chan struct{}
+	err        error // valid once built is closed, like panicked
+	panicked   any
 }
 
 // maxPartsInFlight bounds the number of parts, regardless of the number of cores.
@@ -59,6 +62,9 @@ func (l *loader) newPart(ctx context.Context, env *dml.Env, stmt *ast.LoadDataSt
 	}
 	p.assign.group.bindFields(p.into, len(p.table.Fields))
 	p.canEncode = !l.table.HasPartitions && !l.table.HasForeignKeys && !l.table.HasPostings
+	if p.canEncode {
+		p.columns = p.newColumnParser()
+	}
 	return p, nil
 }
 
@@ -90,7 +96,7 @@ func (l *loader) runParts(ctx context.Context, env *dml.Env, stmt *ast.LoadDataS
 		if p.err != nil {
 			return p.err
 		}
-		if err := l.write(ctx, p.rows, p.keys, false); err != nil {
+		if err := l.writePart(ctx, p); err != nil {
 			return err
 		}
 		if l.staged != nil { // the stage has copied all rows so far
@@ -100,6 +106,15 @@ func (l *loader) runParts(ctx context.Context, env *dml.Env, stmt *ast.LoadDataS
 		free <- p
 	}
 	return l.flush(ctx, true)
+}
+
+// writePart writes the rows of a part that has been built.
+func (l *loader) writePart(ctx context.Context, p *loadPart) error {
+	write := func() error { return l.write(ctx, p.rows, p.keys, false) }
+	if !p.hasColumns {
+		return write()
+	}
+	return l.staged.withColumns(p.columns.Arrays(), write)
 }
 
 // readParts splits the file into parts and starts building each, until the file ends or stop is closed. staged is set once rows go
@@ -115,7 +130,8 @@ func (l *loader) readParts(
 			return
 		case p = <-free:
 		}
-		p.built, p.reuseRow = make(chan struct{}), p.canEncode && !l.table.HasAutoIncrement && staged.Load()
+		p.built, p.isStaged = make(chan struct{}), staged.Load()
+		p.reuseRow = p.canEncode && !l.table.HasAutoIncrement && p.isStaged
 		p.capture(func() error {
 			records := 0
 			p.text, records, p.readErr = l.scan.cut(p.text[:0], dml.ChunkRows)
@@ -143,9 +159,6 @@ func (p *loadPart) build() {
 	if p.err != nil || p.panicked != nil {
 		return
 	}
-	p.warnings.List, p.warnings.Count = nil, 0
-	p.rows, p.slab, p.keys = p.rows[:0], p.slab[:0], p.keys[:0]
-	p.scan.open(p.text)
 	p.capture(func() error {
 		if err := p.convert(); err != nil {
 			return err
@@ -157,7 +170,19 @@ func (p *loadPart) build() {
 	})
 }
 
+// rewind returns to the first record, and discards the results so far.
+func (p *loadPart) rewind() {
+	p.warnings.List, p.warnings.Count = nil, 0
+	p.rows, p.slab, p.keys = p.rows[:0], p.slab[:0], p.keys[:0]
+	p.scan.open(p.text)
+}
+
 func (p *loadPart) convert() error {
+	p.rewind()
+	if p.hasColumns = p.isStaged && p.columns != nil && p.columns.failures < failuresMax && p.convertColumns(); p.hasColumns {
+		return nil
+	}
+	p.rewind()
 	group := &p.assign.group
 	p.encoding, group.rowsRetained = p.canEncode, !p.reuseRow
 	for {

@@ -69,14 +69,22 @@ func (t *Table) StoredScans() []*tipb.TableScan {
 	return scans
 }
 
-// LoadedScan returns a scan of the columns that a bulk load builds segments of, for rows that are stored under tableID. These are
-// all that ANALYZE would build, and vectors. A table with a vector index needs all of its columns.
-func (t *Table) LoadedScan(tableID int64) *tipb.TableScan {
-	scan := &tipb.TableScan{TableId: tableID, PrimaryColumnIds: t.PrimaryIDs()}
+// LoadedColumns returns the offsets of the columns that a bulk load builds segments of. These are all that ANALYZE would build, and
+// vectors. A table with a vector index needs all of its columns.
+func (t *Table) LoadedColumns() (offsets []int) {
 	for off, c := range t.Columns {
 		if !c.IsVirtual() && (!IsLong(c.Type) || column.IsVector(c.Type) || len(t.Vectors) > 0) {
-			scan.Columns = append(scan.Columns, t.ColumnInfo(off))
+			offsets = append(offsets, off)
 		}
+	}
+	return offsets
+}
+
+// LoadedScan returns a scan of the LoadedColumns, for rows that are stored under tableID.
+func (t *Table) LoadedScan(tableID int64) *tipb.TableScan {
+	scan := &tipb.TableScan{TableId: tableID, PrimaryColumnIds: t.PrimaryIDs()}
+	for _, off := range t.LoadedColumns() {
+		scan.Columns = append(scan.Columns, t.ColumnInfo(off))
 	}
 	return scan
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/kvbatch"
@@ -22,6 +23,8 @@ type Ingestion struct {
 	Start, End []byte
 	// Scan has the columns to build.
 	Scan *tipb.TableScan
+	// Columns is nil, or has these columns of Pairs.
+	Columns []arrow.Array
 }
 
 // errNoSegments means that an ingestion does not qualify for segments.
@@ -44,7 +47,7 @@ func (m *Manager) BuildFrom(ctx context.Context, in Ingestion, ingest func() err
 	if failed == nil {
 		failed = m.guarded(func() error {
 			defer t.pacer.release()
-			return b.LoadIngested(ctx, in.Pairs, columnar.LoadOptions{Columns: t.columns, Pacer: &t.pacer})
+			return b.LoadIngested(ctx, in.Pairs, in.Columns, columnar.LoadOptions{Columns: t.columns, Pacer: &t.pacer})
 		})
 	}
 	if failed != nil {
