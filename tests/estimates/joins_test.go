@@ -105,3 +105,21 @@ func TestCyclicJoinOfSkewedData(t *testing.T) {
 	join := plan[slices.IndexFunc(plan, func(n node) bool { return strings.Contains(n.id, "Join") })]
 	require.LessOrEqual(t, join.qError(), 3.0, text(plan))
 }
+
+// TestJoinOfSignedAndUnsigned checks that the estimate of a join uses the distinct values of keys that differ in their types.
+func TestJoinOfSignedAndUnsigned(t *testing.T) {
+	t.Parallel()
+	db := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: math.MaxInt64}).DB
+	const parents, children = 3000, 9000
+	rows := map[string][]string{}
+	for i := range children {
+		rows["child"] = append(rows["child"], fmt.Sprintf("(%d,%d)", i, i%parents))
+	}
+	rows["parent"] = rows["child"][:parents]
+	run(t, db, "CREATE TABLE parent (id INT PRIMARY KEY, v INT)")
+	run(t, db, "CREATE TABLE child (id INT PRIMARY KEY, parent INT UNSIGNED)")
+	fill(t, db, rows)
+	plan := explain(t, db, "SELECT c.id + p.v FROM child c JOIN parent p ON p.id = c.parent")
+	join := plan[slices.IndexFunc(plan, func(n node) bool { return strings.Contains(n.id, "Join") })]
+	require.LessOrEqual(t, join.qError(), 1.5, text(plan))
+}

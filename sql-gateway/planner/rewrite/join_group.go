@@ -220,14 +220,19 @@ func (g *joinGroup) inClasses(classes uint64, c *scalar.Expr) bool {
 	return false
 }
 
-// domainOf is the number of values that a column of a class draws from, and whether that is known of all columns of the class.
-func (g *joinGroup) domainOf(c *scalar.Column) (values float64, known bool) {
+// domainOf returns the number of values that two equated columns draw from, and whether that is known of all columns of their
+// class. Columns of different types, such as a signed and an unsigned integer, have no common class.
+func (g *joinGroup) domainOf(a, b *scalar.Column) (values float64, known bool) {
 	for _, cl := range g.classes {
-		if slices.Contains(cl.cols, c) {
+		if slices.Contains(cl.cols, a) && slices.Contains(cl.cols, b) {
 			return cl.domain, cl.known
 		}
 	}
-	return 0, false
+	var ofA, ofB float64
+	for _, e := range g.est {
+		ofA, ofB = max(ofA, e.Ndv[a]), max(ofB, e.Ndv[b])
+	}
+	return max(ofA, ofB), ofA > 0 && ofB > 0
 }
 
 // conditions are those that a join of two sets applies: one equality of each class they share, and what touches both.

@@ -285,7 +285,7 @@ func (g *joinGroup) share(l, r *joinSet, conds []*scalar.Expr) float64 {
 			share *= repeatedShare
 			continue
 		}
-		d, known := g.domainOf(c.Args[0].Col)
+		d, known := g.domainOf(c.Args[0].Col, c.Args[1].Col)
 		if len(used) > 0 && !known {
 			share *= cost.EqSelectivity
 			continue
