@@ -150,5 +150,5 @@ OK, 0 rows affected
 OK, 2 rows affected
 OK, 1 rows affected
 OK, 0 rows affected
-3	NULL
+3	\N
 OK, 0 rows affected

@@ -21,7 +21,7 @@ func TestRoleReversal(t *testing.T) {
 	const accounts, payments, shops = 1000, 24_000, 5000
 	rows, sum := map[string][]string{}, 0
 	for i := range accounts {
-		rows["account"] = append(rows["account"], fmt.Sprintf("(%d,'name %d')", i, i))
+		rows["account"] = append(rows["account"], fmt.Sprintf("(%d,'name %d',%d)", i, i, shops))
 	}
 	for i := range shops {
 		rows["shop"] = append(rows["shop"], fmt.Sprintf("(%d,%d,'shop %d')", i, i, i))
@@ -36,17 +36,19 @@ func TestRoleReversal(t *testing.T) {
 		}
 		rows["payment"] = append(rows["payment"], fmt.Sprintf("(%d,%d,%d)", i, account, i%shops))
 	}
-	run(t, db, "CREATE TABLE account (id INT PRIMARY KEY, name VARCHAR(20))")
+	run(t, db, "CREATE TABLE account (id INT PRIMARY KEY, name VARCHAR(20), shops INT)")
 	run(t, db, "CREATE TABLE shop (id INT PRIMARY KEY, code INT, name VARCHAR(20))")
 	run(t, db, "CREATE TABLE payment (id INT PRIMARY KEY, account INT, shop INT)")
 	fill(t, db, rows)
 
-	const from = " FROM account a, payment p, shop s WHERE a.name = 'name 0' AND p.account = a.id AND "
+	// Only the condition of the last join uses a.shops, which the join below must not prune.
+	const from = " FROM account a, payment p, shop s WHERE a.name = 'name 0' AND p.account = a.id AND s.code < a.shops AND "
 	want := fmt.Sprintf("%d %d name 0 shop 999", payments-accounts+1, sum)
 	check := func(disabled, hint, key, operator string, reverses bool) {
 		t.Helper()
 		run(t, db, "SET scree_disabled_optimizations = 'join_sampling"+disabled+"'")
-		query := "SELECT /*+ LEADING(a, p, s) " + hint + " */ CONCAT_WS(' ', COUNT(*), SUM(s.code), MIN(a.name), MAX(s.name))" + from + key
+		query := "SELECT /*+ LEADING(a, p, s) " + hint + " */ CONCAT_WS(' ', COUNT(*), SUM(s.code), MIN(a.name), MAX(s.name))" +
+			from + key
 		var got string
 		require.NoError(t, db.QueryRowContext(t.Context(), query).Scan(&got))
 		require.Equal(t, want, got, query)

@@ -27,7 +27,8 @@ func (pl *Planner) reversalRows(j *Join, n *logical.Join) int {
 	if j.BuildLeft {
 		probe = plainScan(n.Right)
 	}
-	if probe == nil || j.Kind != logical.JoinInner || len(j.LeftKeys) == 0 || pl.wantsHash(n) || !pl.Enabled(optimization.RoleReversal) {
+	if probe == nil || j.Kind != logical.JoinInner || len(j.LeftKeys) == 0 || pl.wantsHash(n) ||
+		!pl.Enabled(optimization.RoleReversal) {
 		return 0
 	}
 	scanned, _ := pl.TableRows(probe.Table)
