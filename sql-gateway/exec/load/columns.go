@@ -33,6 +33,8 @@ type columnParser struct {
 const (
 	// parsedRecords is the number of records that are split before their fields are converted. They fit in the processor's cache.
 	parsedRecords = 128
+	// parsedBytesMax bounds the text of a part, and so the memory of its columns and their 32-bit offsets.
+	parsedBytesMax = 16 << 20
 	// failuresMax is the number of consecutive failures after which a parser is no longer used.
 	failuresMax = 4
 )
@@ -63,7 +65,7 @@ func (l *loader) newColumnParser() *columnParser {
 // Errors are dropped here, because that conversion meets them again.
 func (p *loadPart) convertColumns() bool {
 	c := p.columns
-	if !p.parseColumns() || !c.EncodeRecords() || !p.encodeKeys() {
+	if len(p.text) > parsedBytesMax || !p.parseColumns() || !c.EncodeRecords() || !p.encodeKeys() {
 		c.failures++
 		return false
 	}

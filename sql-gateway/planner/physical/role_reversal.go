@@ -1,7 +1,6 @@
 package physical
 
 import (
-	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
@@ -32,6 +31,5 @@ func (pl *Planner) reversalRows(j *Join, n *logical.Join) int {
 		return 0
 	}
 	scanned, _ := pl.TableRows(probe.Table)
-	rows := max(reversalRatio*pl.Estimate(probe).Rows, scanned/reversalScanRatio, reversalRowsMin)
-	return expr.Threshold(pl.Ctx.Expr, int(rows), 1)
+	return int(max(reversalRatio*pl.Estimate(probe).Rows, scanned/reversalScanRatio, pl.MinRows(reversalRowsMin)))
 }
