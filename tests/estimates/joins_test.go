@@ -97,13 +97,18 @@ func TestCyclicJoinOfSkewedData(t *testing.T) {
 		cited := i / 2 % []int{classics, books}[i%2]
 		rows["citation"] = append(rows["citation"], fmt.Sprintf("(%d,%d,%d)", i, (cited+publishers)%books, cited))
 	}
+	rows["shelf"] = []string{"(1)"}
+	run(t, db, "CREATE TABLE shelf (id INT PRIMARY KEY)")
 	run(t, db, "CREATE TABLE book (id INT PRIMARY KEY, publisher INT, language INT)")
 	run(t, db, "CREATE TABLE citation (id INT PRIMARY KEY, book INT, cited INT)")
 	fill(t, db, rows)
-	plan := explain(t, db, `SELECT /*+ LEADING(c, a, b) */ c.id FROM citation c, book a, book b
-		WHERE a.id = c.book AND b.id = c.cited AND a.publisher = b.publisher AND b.language = 0`)
-	join := plan[slices.IndexFunc(plan, func(n node) bool { return strings.Contains(n.id, "Join") })]
-	require.LessOrEqual(t, join.qError(), 3.0, text(plan))
+	const from = ` FROM citation c, book a, book b, shelf s
+		WHERE a.id = c.book AND b.id = c.cited AND a.publisher = b.publisher AND b.language = 0`
+	for _, order := range []string{"c, a, b, s", "c, a, s, b"} { // the second has a Cartesian product below the cycle
+		plan := explain(t, db, "SELECT /*+ LEADING("+order+") */ c.id, s.id"+from)
+		join := plan[slices.IndexFunc(plan, func(n node) bool { return strings.Contains(n.id, "Join") })]
+		require.LessOrEqual(t, join.qError(), 3.0, text(plan))
+	}
 }
 
 // TestJoinOfSignedAndUnsigned checks that the estimate of a join uses the distinct values of keys that differ in their types.

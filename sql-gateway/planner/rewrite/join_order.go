@@ -3,6 +3,7 @@ package rewrite
 import (
 	"math"
 	"math/bits"
+	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
@@ -255,13 +256,20 @@ func (g *joinGroup) share(l, r *joinSet, conds []*scalar.Expr) float64 {
 	var repeated uint64
 	used := map[*scalar.Expr]bool{}
 	// In real data, an equality beside the key that joins two sides is rarely independent of it.
-	closesSkewedCycle := func() bool { return len(used) > 0 && !l.hasProduct && !r.hasProduct && g.synopses.isSkewed() }
+	closesSkewedCycle := func(c *scalar.Expr) bool {
+		return !used[c] && g.synopses.isSkewed() &&
+			slices.ContainsFunc(conds, func(key *scalar.Expr) bool { return used[key] && g.joinSameParts(c, key, l, r) })
+	}
 	// A composite key says more than the single ones that share its columns.
 	for parts := len(conds); parts > 0; parts-- {
 		for rest := l.mask | r.mask; rest != 0 && len(used) < len(conds); rest &= rest - 1 {
 			i := bits.TrailingZeros64(rest)
-			isDependent := closesSkewedCycle()
-			if u := g.uniqueLeaf(i, parts, l, r); u.rows > 0 && g.bothSides(u.classes, conds, used) {
+			u := g.uniqueLeaf(i, parts, l, r)
+			if u.rows == 0 {
+				continue
+			}
+			isDependent := slices.ContainsFunc(conds, func(c *scalar.Expr) bool { return closesSkewedCycle(c) && g.inClasses(u.classes, c) })
+			if g.bothSides(u.classes, conds, used) {
 				records := g.referred(i, u, l.mask|r.mask)
 				if isDependent { // a backoff, as for predicates
 					records = math.Sqrt(records)
@@ -281,7 +289,7 @@ func (g *joinGroup) share(l, r *joinSet, conds []*scalar.Expr) float64 {
 			share *= g.shareLeft(c)
 			continue
 		}
-		if g.inClasses(repeated, c) || closesSkewedCycle() {
+		if g.inClasses(repeated, c) || closesSkewedCycle(c) {
 			share *= repeatedShare
 			continue
 		}
@@ -297,6 +305,27 @@ func (g *joinGroup) share(l, r *joinSet, conds []*scalar.Expr) float64 {
 		most = math.Max(most, d)
 	}
 	return share / math.Sqrt(most)
+}
+
+// joinSameParts reports whether two conditions connect the same parts of l and r, and so form a cycle. A side has several parts if
+// it contains a Cartesian product. A product elsewhere must not change the estimate, or the optimizer would prefer such plans.
+func (g *joinGroup) joinSameParts(a, b *scalar.Expr, l, r *joinSet) bool {
+	isSamePart := func(s *joinSet) bool {
+		if !s.hasProduct {
+			return true
+		}
+		part := g.maskOf(a) & s.mask
+		for before := uint64(0); part != before; {
+			before = part
+			for _, cl := range g.classes {
+				if cl.mask&part != 0 {
+					part |= cl.mask & s.mask
+				}
+			}
+		}
+		return part&g.maskOf(b) != 0
+	}
+	return isSamePart(l) && isSamePart(r)
 }
 
 // repeatedShare is the part of the rows that agree with the record that they refer to in one more column.
