@@ -28,6 +28,8 @@ type Converter struct {
 	AllowNull bool
 	// SingleRow: the statement gives one row, whose NULL for a column that takes none is an error in every mode.
 	SingleRow bool
+	// tolerated is the date mode whose zero date rules only warn. It is empty in strict mode.
+	tolerated value.TimeMode
 	buf       []byte
 }
 
@@ -45,7 +47,8 @@ func New(zone *time.Location, mode uint64, warnings Warnings, clock Clock, stric
 		NoZeroDate:        mode&dag.ModeNoZeroDate != 0,
 		AllowInvalidDates: mode&dag.ModeAllowInvalidDates != 0,
 	}
-	if !strict { // bad dates become zero dates with a warning, whatever the mode forbids
+	if !strict { // zero dates and incomplete dates are stored as they are, whatever the mode forbids
+		c.tolerated = c.Mode
 		c.Mode.NoZeroDate, c.Mode.NoZeroInDate = false, false
 	}
 	return c

@@ -26,11 +26,11 @@ func (c *Converter) time(f *Target, d datum.Datum, src *tipb.FieldType) (datum.D
 		if flaw != nil {
 			t, err = 0, flaw
 		}
-		if err == nil {
+		if err == nil && !c.warnsOf(t) {
 			return datum.NewLocalTime(t, c.isSecondPass(f, d, src, t)), nil
 		}
 	}
-	if err == nil {
+	if err == nil && !c.warnsOf(t) {
 		return datum.NewTime(t), nil
 	}
 	kind := "datetime"
@@ -38,6 +38,11 @@ func (c *Converter) time(f *Target, d datum.Datum, src *tipb.FieldType) (datum.D
 		kind = "date"
 	}
 	return datum.NewTime(t), c.Report(incorrectValue(value.CodeTruncatedWrong, kind, c.text(d, src), f, c.Row))
+}
+
+// warnsOf reports whether t is a zero date or an incomplete date that the SQL mode forbids, but that is stored with a warning.
+func (c *Converter) warnsOf(t value.Time) bool {
+	return !c.Strict && t.HasZeroInDate() && !c.tolerated.Check(t)
 }
 
 // isSecondPass reports whether d, whose wall clock is t, names the later of two moments with that wall clock.

@@ -64,7 +64,7 @@ func TestAssignMatchesConverter(t *testing.T) {
 		}
 		for _, to := range assignTypes() {
 			for _, d := range values {
-				mode := uint64(rng.IntN(2)) * (dag.ModeStrictAllTables | dag.ModeNoZeroDate | dag.ModeNoZeroInDate)
+				mode := uint64(rng.IntN(2))*dag.ModeStrictAllTables | uint64(rng.IntN(2))*(dag.ModeNoZeroDate|dag.ModeNoZeroInDate)
 				checkAssign(t, from, to, mode, []datum.Datum{d, values[rng.IntN(len(values))], d})
 			}
 		}
@@ -75,7 +75,7 @@ func checkAssign(t *testing.T, from, to *tipb.FieldType, mode uint64, rows []dat
 	target, err := assign.NewTarget("x", to)
 	require.NoError(t, err)
 	input, want, warnings := column.NewBuilder(from, len(rows)), []string(nil), &Warnings{Limit: 1}
-	converter := assign.New(nil, mode, warnings, nil, mode != 0)
+	converter := assign.New(nil, mode, warnings, nil, mode&dag.ModeStrictAllTables != 0)
 	var failure error
 	for _, d := range rows {
 		require.NoError(t, d.AppendTo(input))

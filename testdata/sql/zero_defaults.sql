@@ -32,3 +32,33 @@ b	0000-00-00
 c	0000-00-00 00:00:00
 d	0000-00-00 00:00:00
 ERROR 1067
+
+# With IGNORE and outside strict mode, a date that NO_ZERO_IN_DATE or NO_ZERO_DATE forbids gives a warning, as in MySQL.
+# Scree stores it unchanged, while MySQL stores the zero date.
+sql
+CREATE TABLE incomplete (id INT PRIMARY KEY, d DATE, dt DATETIME, ts TIMESTAMP NULL);
+SET sql_mode = 'STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE';
+INSERT IGNORE INTO incomplete VALUES (1, '2024-00-01', 20240100100000, 0), (2, '0000-00-00', '2024-01-01', NULL);
+SELECT @@warning_count;
+SET sql_mode = 'NO_ZERO_IN_DATE';
+INSERT INTO incomplete VALUES (3, '2024-00-01', '0000-00-00', 0);
+SELECT @@warning_count;
+SET sql_mode = 'NO_ZERO_DATE';
+INSERT INTO incomplete VALUES (4, '2024-00-01', '0000-00-00', NULL);
+SELECT @@warning_count;
+SELECT d, dt FROM incomplete ORDER BY id
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 2 rows affected
+4
+OK, 0 rows affected
+OK, 1 rows affected
+1
+OK, 0 rows affected
+OK, 1 rows affected
+1
+2024-00-01	2024-01-00 10:00:00
+0000-00-00	2024-01-01 00:00:00
+2024-00-01	0000-00-00 00:00:00
+2024-00-01	0000-00-00 00:00:00

@@ -120,3 +120,25 @@ func TestAppendKeepsFirstCellAndTypes(t *testing.T) {
 	require.NoError(t, c.DB.QueryRow("SELECT GROUP_CONCAT(HEX(b) ORDER BY b) FROM test.t").Scan(&rows))
 	require.Equal(t, "EFBBBF68,FFFE6800", rows)
 }
+
+// A new table stores dates that the session's sql_mode forbids. An append rejects them, as INSERT does.
+func TestZeroDates(t *testing.T) {
+	c := testcluster.Start(t, testcluster.Options{})
+	server := mysql.NewConfig()
+	server.Net, server.Addr, server.User = "tcp", c.Gateway.Addr().String(), "root"
+	path := filepath.Join(t.TempDir(), "t.csv")
+	require.NoError(t, os.WriteFile(path, []byte("d\n2026-12-31\n0000-00-00\n"), 0o600))
+	load := func(mode fileimport.Mode) error {
+		o := fileimport.Options{Server: server, Database: "test", Mode: mode, Files: []tabular.File{tabular.OnDisk(path)}}
+		o.Survey.Types = map[string]string{"d": "DATE"}
+		plan, err := fileimport.Plan(t.Context(), o)
+		require.NoError(t, err)
+		return plan.Import(t.Context(), o)
+	}
+	require.NoError(t, load(fileimport.Create))
+	require.NoError(t, load(fileimport.Replace))
+	require.ErrorContains(t, load(fileimport.Append), "Incorrect date value: '0000-00-00'")
+	var rows string
+	require.NoError(t, c.DB.QueryRow("SELECT GROUP_CONCAT(d ORDER BY d) FROM test.t").Scan(&rows))
+	require.Equal(t, "0000-00-00,2026-12-31", rows)
+}

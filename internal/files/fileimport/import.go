@@ -236,6 +236,9 @@ func (l *loader) run(ctx context.Context) error {
 	if l.Mode != Append && !l.plan.HasLocalTimes() { // an existing table computes defaults and more in the session's zone
 		setup = append(setup, useUTC)
 	}
+	if l.Mode != Append { // an append is subject to the session's mode, like an INSERT
+		setup = append(setup, allowZeroDates)
+	}
 	if err := l.exec(ctx, setup...); err != nil {
 		return err
 	}
@@ -282,6 +285,10 @@ func (l *loader) run(ctx context.Context) error {
 
 // useUTC selects the one time zone in which no hour occurs twice, so that instants stay distinct.
 const useUTC = "SET time_zone = '+00:00'"
+
+// allowZeroDates lets a new table store the file's zero dates and incomplete dates without a warning.
+const allowZeroDates = "SET sql_mode = TRIM(LEADING ',' FROM " +
+	"REPLACE(REPLACE(CONCAT(',', @@sql_mode), ',NO_ZERO_IN_DATE', ''), ',NO_ZERO_DATE', ''))"
 
 // stagedTable returns the table that the rows are loaded into. For an append it has text in place of ENUM and SET, whose members
 // depend on the collation of the existing column. It also has text in place of TIMESTAMP: INSERT ... SELECT passes on wall-clock
