@@ -8,6 +8,7 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/load"
+	"github.com/scree-db/scree/sql-gateway/exec/maintenance"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -32,7 +33,8 @@ func (e *execution) staging() *load.Staging {
 	}
 }
 
-// beginStage creates a stage for t. It returns nil if the stores cannot ingest or t is not eligible.
+// beginStage creates a stage for t. The stage has the same region boundaries as t. It returns nil if the stores cannot ingest or
+// t is not eligible.
 func (e *execution) beginStage(ctx context.Context, t *schema.Table) (load.Stage, error) {
 	can, err := e.s.gw.Client.CanIngest(ctx)
 	if err != nil || !can {
@@ -40,6 +42,12 @@ func (e *execution) beginStage(ctx context.Context, t *schema.Table) (load.Stage
 	}
 	s, err := e.s.gw.Catalog.Stage(ctx, t, e.s.id, e.text)
 	if err != nil || s == nil {
+		return nil, err
+	}
+	// Catalog.Stage has scanned t's records, to see that there are none.
+	split := maintenance.Split{Client: e.s.gw.Client, Placement: e.s.gw.Placement.Driver, Vars: e.s.vars}
+	if err := split.CopyRegions(ctx, t.ID, s.Table().ID); err != nil {
+		s.Discard(ctx)
 		return nil, err
 	}
 	return &stage{Stage: s, e: e, table: t}, nil

@@ -3,9 +3,12 @@ package sql
 import (
 	"context"
 	"fmt"
+	"io"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/go-sql-driver/mysql"
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/stretchr/testify/require"
@@ -59,6 +62,22 @@ func TestSplitTableByClusteredKey(t *testing.T) {
 		_, err := conn.ExecContext(t.Context(), "SPLIT TABLE t0 "+split)
 		require.ErrorContains(t, err, want)
 	}
+}
+
+// A large load replaces the empty table, and keeps its region boundaries even if another gateway has made them.
+func TestLargeLoadKeepsRegions(t *testing.T) {
+	c := testcluster.Start(t, testcluster.Options{})
+	var file strings.Builder
+	for i := range 66_000 {
+		fmt.Fprintf(&file, "%d\n", i)
+	}
+	mysql.RegisterReaderHandler("split", func() io.Reader { return strings.NewReader(file.String()) })
+	defer mysql.DeregisterReaderHandler("split")
+	c.Exec("CREATE TABLE test.t (id INT PRIMARY KEY)", "SELECT * FROM test.t") // caches the region
+	_, err := c.Remote().ExecContext(t.Context(), "SPLIT TABLE t BY (1000), (61000), (65000)")
+	require.NoError(t, err)
+	c.Exec("LOAD DATA LOCAL INFILE 'Reader::split' INTO TABLE test.t")
+	require.Equal(t, []int{1000, 60_000, 4000, 1000}, rowsByRegion(t, c, "t"))
 }
 
 // rowsByRegion counts the rows of a table in each region that has some, in key order.
