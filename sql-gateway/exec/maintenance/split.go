@@ -81,22 +81,22 @@ func (s Split) Run(ctx context.Context, stmt *ast.SplitRegionStmt) (*show.Result
 	return t, nil
 }
 
-// CopyRegions splits the records of the table id to at the boundaries between the records of from, and scatters the new regions. It
-// reads the client's region cache, so the caller must have scanned all records of from just before.
-func (s Split) CopyRegions(ctx context.Context, from, to int64) error {
-	parts, err := s.Client.Tasks(ctx, s.Client.NewBackoff(), []kvclient.KeyRange{kvclient.KeyRange(tablekey.RecordRange(from))})
+// CopyRegions gives the records of the target table the region boundaries of the source table, and scatters the new regions. The
+// boundaries come from the client's region cache. The caller must have refreshed it by a full scan of the source's records.
+func (s Split) CopyRegions(ctx context.Context, source, target int64) error {
+	parts, err := s.Client.Tasks(ctx, s.Client.NewBackoff(), []kvclient.KeyRange{kvclient.KeyRange(tablekey.RecordRange(source))})
 	if err != nil || len(parts) < 2 {
 		return err
 	}
 	keys := make([][]byte, len(parts)-1)
 	for i, p := range parts[1:] {
-		keys[i] = append(tablekey.AppendTablePrefix(nil, to), p.Ranges[0].Start[tablekey.TablePrefixLen:]...)
+		keys[i] = append(tablekey.AppendTablePrefix(nil, target), p.Ranges[0].Start[tablekey.TablePrefixLen:]...)
 	}
 	regions, _, err := s.Client.SplitRegions(ctx, keys)
 	if err != nil {
 		return err
 	}
-	_, err = s.scatter(ctx, regions, to)
+	_, err = s.scatter(ctx, regions, target)
 	return err
 }
 
