@@ -46,13 +46,8 @@ SIMARGS   = -args -first $(FIRST) -seeds $(SEEDS) $(if $(SEED),-seed $(SEED))
 export CGO_ENABLED ?= 0
 # With the same flags everywhere, builds, linters and tests share their compiled packages. Omitting DWARF and collecting garbage less
 # often halves the compiler's CPU time. Stack traces and profiles do not need DWARF; for a debugger, use go build.
-export GOFLAGS += -trimpath -gcflags=all=-dwarf=false $(CHECKFLAGS)
+export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 export GOGC ?= 400
-# Tests spend little time in these packages, and without inlining they compile a quarter faster.
-NOINLINE  = $(addprefix github.com/scree-db/scree/,cmd internal/tpch internal/files server sql-gateway/planner tests) go.etcd.io/etcd \
-            go.opentelemetry.io google.golang.org/grpc github.com/apache/arrow/go/v17/parquet github.com/apache/arrow/go/v17/arrow/compute \
-            $(addprefix github.com/,go-mysql-org minio parquet-go pingcap prometheus reeflective tikv xuri)
-check dev lint api test test-short: export CHECKFLAGS = $(foreach p,$(NOINLINE),'-gcflags=$(p)/...=-dwarf=false -l')
 
 .DEFAULT_GOAL := help
 .PHONY: help build release package image run dev fmt reference lint api test test-short releases kills node-tasks sim sim-txn differential contexts histories copies scale-pd explore race race-core pebble-invariants mysql check bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds debian
