@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
 	"github.com/scree-db/scree/internal/invariants"
@@ -42,7 +41,6 @@ type committer struct {
 	waived      *KeySet              // see Txn.WaiveReferences
 	spill       *spill               // has further references; may be nil
 	reads       []*read              // validated between the two phases; see Txn.SetSerializable
-	validations int
 	// blockedMax is how long a prewrite waits for the locks of other transactions.
 	blockedMax time.Duration
 	yields     bool // see Txn.Yield
@@ -229,6 +227,13 @@ func (cm *committer) checkOutcome(commitTS uint64, err error, undetermined bool)
 // validates reports whether a check comes between the two phases.
 func (cm *committer) validates() bool { return len(cm.references)+len(cm.reads) > 0 }
 
+// keepLocksAlive starts the heartbeat of an optimistic transaction. A pessimistic one has its own.
+func (cm *committer) keepLocksAlive() {
+	if cm.stopBeat == nil && cm.forUpdateTS == 0 {
+		cm.stopBeat = cm.c.keepAliveOnceLocked(cm.startTS, cm.primary, cm.c.opts.Now().Sub(cm.began), cm.life)
+	}
+}
+
 func (cm *committer) stopHeartbeat() {
 	if cm.stopBeat != nil {
 		cm.stopBeat()
@@ -264,40 +269,6 @@ func (cm *committer) maxCommitTS(ctx context.Context) (uint64, error) {
 		return 0, permanent{err}
 	}
 	return last, nil
-}
-
-// commitPrimary makes the commit point of two phases.
-func (cm *committer) commitPrimary(ctx context.Context, bo *Backoff) (commitTS uint64, err error) {
-	for {
-		// A reader may have pushed min_commit_ts beyond the last one: a later one will do.
-		if commitTS, err = cm.newCommitTS(ctx); err != nil {
-			return 0, err
-		}
-		if err := cm.checkReferences(ctx, bo, commitTS); errors.Is(err, errPushed) {
-			continue
-		} else if err != nil {
-			return 0, err
-		}
-		if err := cm.validateReads(ctx, commitTS); err != nil {
-			return 0, err
-		}
-		var resp *kvrpcpb.CommitResponse
-		err := cm.c.send(ctx, bo, cm.primary, func(st Store, r *Region) (*errorpb.Error, error) {
-			var err error
-			resp, err = st.KvCommit(ctx, &kvrpcpb.CommitRequest{Context: cm.requestContext(r, nil), StartVersion: cm.startTS,
-				Keys: [][]byte{cm.primary}, CommitVersion: commitTS})
-			cm.open = cm.open || maybeApplied(resp.GetRegionError(), err)
-			return resp.GetRegionError(), err
-		})
-		switch {
-		case err != nil:
-			return 0, err
-		case resp.Error == nil:
-			return commitTS, nil
-		case resp.Error.CommitTsExpired == nil:
-			return 0, keyError(resp.Error)
-		}
-	}
 }
 
 // commitLocksLater commits the remaining locks in the background. Meanwhile this client's readers pass them without a request.

@@ -190,8 +190,10 @@ var errTwoPhase = errors.New("a lock is not one of an async commit")
 // expired: the prewrite of a primary that is missing can no longer be under way.
 func (r *resolver) checkPrimary(ctx context.Context, bo *Backoff, req *kvrpcpb.CheckTxnStatusRequest) (txnStatus, error) {
 	var resp *kvrpcpb.CheckTxnStatusResponse
+	source := req.Context.GetRequestSource()
 	err := r.c.send(ctx, bo, req.PrimaryKey, func(st Store, reg *Region) (*errorpb.Error, error) {
 		req.Context = reg.Context()
+		req.Context.RequestSource = source
 		var err error
 		resp, err = st.KvCheckTxnStatus(ctx, req)
 		return resp.GetRegionError(), err

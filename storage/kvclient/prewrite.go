@@ -146,9 +146,7 @@ func (cm *committer) severalRequests() {
 	if cm.onePC = false; cm.storeValidates { // later calls must not write it
 		cm.storeValidates = false
 	}
-	if cm.stopBeat == nil && cm.forUpdateTS == 0 {
-		cm.stopBeat = cm.c.keepAliveOnceLocked(cm.startTS, cm.primary, cm.c.opts.Now().Sub(cm.began), cm.life)
-	}
+	cm.keepLocksAlive()
 }
 
 // prewrite sends one batch until its locks are there.

@@ -3,7 +3,6 @@ package kvclient
 import (
 	"bytes"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 
@@ -108,9 +107,6 @@ func (t *Txn) ConfirmRemovals(ctx context.Context) error {
 	return &WriteConflictError{Conflict: &kvrpcpb.WriteConflict{StartTs: t.startTS, ConflictCommitTs: ts, Key: orphan}}
 }
 
-// errPushed says that a reader has moved the transaction's min_commit_ts above the commit timestamp that it has chosen.
-var errPushed = errors.New("the commit timestamp is below min_commit_ts")
-
 // checkReferences checks the references against the state that a commit at ts would produce. It reads the transaction's own locks
 // as if they were committed. Stores ignore a primary lock that has been pushed above ts, so an orphan counts only if it has not
 // been.
@@ -128,12 +124,8 @@ func (cm *committer) checkReferences(ctx context.Context, bo *Backoff, ts uint64
 	if err != nil || orphan == nil {
 		return err
 	}
-	status, err := cm.c.resolver.checkPrimary(ctx, bo, &kvrpcpb.CheckTxnStatusRequest{PrimaryKey: cm.primary, LockTs: cm.startTS})
-	if err != nil {
+	if err := cm.checkPushed(ctx, bo, ts, false); err != nil {
 		return err
-	}
-	if status.minCommitTS > ts {
-		return errPushed
 	}
 	return &WriteConflictError{Conflict: &kvrpcpb.WriteConflict{
 		StartTs: cm.startTS, ConflictCommitTs: ts, Key: orphan, Primary: cm.primary,

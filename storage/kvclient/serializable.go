@@ -133,16 +133,10 @@ func (t *Txn) readsToValidate() []*read {
 	})
 }
 
-// validationsMax bounds how often a commit validates. Only the locks of a bulk write can be pushed, which makes it repeat that.
-const validationsMax = 8
-
 // validateReads checks that the transaction can be serialized at ts.
 func (cm *committer) validateReads(ctx context.Context, ts uint64) error {
 	if len(cm.reads) == 0 {
 		return nil
-	}
-	if cm.validations++; cm.validations > validationsMax {
-		return &SerializationError{Key: cm.primary}
 	}
 	v := cm.c.newValidation(cm.startTS, ts)
 	v.committing = true

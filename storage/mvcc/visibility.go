@@ -30,6 +30,7 @@ type ReadOptions struct {
 // TxnState is what can be known of a transaction without a look at its primary key.
 type TxnState struct {
 	MinCommitTS uint64 // if it commits, then at or above this
+	Pinned      bool   // readers must not push its commit timestamp
 	CommitTS    uint64 // 0: not committed, as far as is known
 	RolledBack  bool
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
+	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
@@ -41,15 +42,16 @@ func (m *Manager) TxnHeartBeat(ctx context.Context, req *kvrpcpb.TxnHeartBeatReq
 
 // statusCheck is the state of one CheckTxnStatus.
 type statusCheck struct {
-	req  *kvrpcpb.CheckTxnStatusRequest
-	key  txnKey
-	resp *kvrpcpb.CheckTxnStatusResponse
+	req    *kvrpcpb.CheckTxnStatusRequest
+	key    txnKey
+	resp   *kvrpcpb.CheckTxnStatusResponse
+	states *txnStates
 }
 
 // CheckTxnStatus serves KvCheckTxnStatus: what became of a transaction, told by its primary key. An expired transaction is
 // rolled back, and so, if asked, is one that has left no trace.
 func (m *Manager) CheckTxnStatus(ctx context.Context, req *kvrpcpb.CheckTxnStatusRequest) (*kvrpcpb.CheckTxnStatusResponse, error) {
-	s := &statusCheck{req: req, resp: &kvrpcpb.CheckTxnStatusResponse{}}
+	s := &statusCheck{req: req, resp: &kvrpcpb.CheckTxnStatusResponse{}, states: &m.conc.txnStates}
 	for _, ts := range []uint64{req.LockTs, req.CallerStartTs, req.CurrentTs} {
 		m.conc.UpdateMaxTS(ts)
 	}
@@ -124,10 +126,15 @@ func (s *statusCheck) alive(lock *mvcc.Lock) {
 
 // push moves a living transaction's commit above the caller's timestamp, if its client is prepared for that
 // (min_commit_ts is set), so that the caller may read past its locks. A caller that reads the latest version gets
-// the same answer without a push: it may read what is committed at this moment.
+// the same answer without a push: it may read what is committed at this moment. Once the transaction has pinned
+// min_commit_ts, only its own requests move it.
 func (s *statusCheck) push(c *command, lock *mvcc.Lock) {
-	caller := s.req.CallerStartTs
-	if lock.MinCommitTS > 0 && caller != mvcc.TSMax && caller >= lock.MinCommitTS {
+	caller, own := s.req.CallerStartTs, s.req.Context.GetRequestSource() == storage.PinCommitSource
+	if own {
+		s.states.pin(lock.StartTS)
+	}
+	state, _ := s.states.Known(lock.StartTS)
+	if lock.MinCommitTS > 0 && caller != mvcc.TSMax && caller >= lock.MinCommitTS && (own || !state.Pinned) {
 		lock.MinCommitTS = max(caller+1, s.req.CurrentTs)
 		c.putLock(s.key.encoded, lock)
 	}

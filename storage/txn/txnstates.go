@@ -48,7 +48,7 @@ func (t *txnStates) Learn(told []*kvrpcpb.TxnStatus) {
 
 // learn never takes back what was known: messages may overtake each other.
 func (t *txnStates) learn(told *kvrpcpb.TxnStatus) {
-	s, known := t.states[told.StartTs]
+	s := t.states[told.StartTs]
 	switch {
 	case s.RolledBack || s.CommitTS > 0:
 		return
@@ -62,11 +62,24 @@ func (t *txnStates) learn(told *kvrpcpb.TxnStatus) {
 	default:
 		s.MinCommitTS = max(s.MinCommitTS, told.MinCommitTs)
 	}
-	if !known {
+	t.put(told.StartTs, s)
+}
+
+// pin records that readers must not push a transaction any more; see storage.PinCommitSource.
+func (t *txnStates) pin(startTS uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s := t.states[startTS]
+	s.Pinned = true
+	t.put(startTS, s)
+}
+
+func (t *txnStates) put(startTS uint64, s mvcc.TxnState) {
+	if _, known := t.states[startTS]; !known {
 		t.makeRoom()
-		t.order = append(t.order, told.StartTs)
+		t.order = append(t.order, startTS)
 	}
-	t.states[told.StartTs] = s
+	t.states[startTS] = s
 }
 
 func (t *txnStates) makeRoom() {
