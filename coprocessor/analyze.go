@@ -9,6 +9,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/tipb/go-tipb"
+	"github.com/zeebo/xxh3"
 
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor/analyze"
@@ -52,6 +53,16 @@ func (e *Endpoint) prepareAnalysis(ctx context.Context, req *coprocessor.Request
 	return e.replicas.PrepareAnalysis(ctx, read, slices.Compact(spaces))
 }
 
+// sampleSeed differs between the regions of a table. It depends on neither the time nor an ID, so that the same rows in the same
+// regions give the same plans.
+func sampleSeed(ranges []*coprocessor.KeyRange) uint64 {
+	if len(ranges) == 0 {
+		return 0
+	}
+	start := ranges[0].Start
+	return xxh3.Hash(start[min(len(start), tablekey.TablePrefixLen):])
+}
+
 // sample reads the rows of a request's ranges, or, where it has a rate beside the size of its sample, about that part of them. The parts come in two
 // halves, see analyze.Sampler.
 func (e *Endpoint) sample(ctx context.Context, req *coprocessor.Request, in *tipb.AnalyzeReq) (*tipb.RowSampleCollector, error) {
@@ -65,7 +76,7 @@ func (e *Endpoint) sample(ctx context.Context, req *coprocessor.Request, in *tip
 			return nil, errors.Join(err, view.snap.Close())
 		}
 	}
-	s := analyze.NewSampler(in.ColReq, req.StartTs^req.GetContext().GetRegionId(), e.opts.ResponseMax)
+	s := analyze.NewSampler(in.ColReq, sampleSeed(req.Ranges), e.opts.ResponseMax)
 	for i, ranges := range chosen.halves() {
 		if i > 0 {
 			if view, err = e.open(ctx, req, in.GetStartTsFallback()); err != nil {

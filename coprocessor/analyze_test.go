@@ -67,6 +67,16 @@ func TestAnalyze(t *testing.T) {
 	require.InDelta(t, rows/10, len(some.Samples), rows/20)
 }
 
+// The sample of unchanged rows does not depend on the timestamp.
+func TestAnalyzeRepeats(t *testing.T) {
+	tb := newTable(t, 100)
+	first, _ := tb.analyze(0, 100, &tipb.AnalyzeColumnsReq{SampleSize: 10})
+	tb.ts++
+	second, _ := tb.analyze(0, 100, &tipb.AnalyzeColumnsReq{SampleSize: 10})
+	require.Len(t, first.Samples, 10)
+	require.Equal(t, first.Samples, second.Samples)
+}
+
 // A request that knows of halves gets two sketches of each column. Where all rows are read, because there are few, they are the same.
 func TestAnalyzeHalves(t *testing.T) {
 	const rows = 3000

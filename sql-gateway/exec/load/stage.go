@@ -138,7 +138,7 @@ func (s *stagedLoad) newRecordIngestion(ctx context.Context) *kvclient.Ingestion
 
 func (s *stagedLoad) resetSample() {
 	if s.Analyzes && s.stage != nil {
-		s.sample = newRecordSample(s.ts, int(s.Space.Memory.Share(sampleShare, sampleBytesMax)))
+		s.sample = newRecordSample(int(s.Space.Memory.Share(sampleShare, sampleBytesMax)))
 	}
 }
 

@@ -49,8 +49,9 @@ const (
 	sampleBytesMax = 64 << 20
 )
 
-func newRecordSample(seed uint64, bytesMax int) *recordSample {
-	return &recordSample{bytesMax: bytesMax, random: rand.New(rand.NewPCG(seed, 0)), bound: math.MaxUint64}
+// newRecordSample has a fixed seed, so that loading the same file gives the same plans.
+func newRecordSample(bytesMax int) *recordSample {
+	return &recordSample{bytesMax: bytesMax, random: rand.New(rand.NewPCG(1, 0)), bound: math.MaxUint64}
 }
 
 // add offers the next record. s may be nil.

@@ -13,7 +13,7 @@ import (
 func TestRecordSampleIsBoundedAndUniform(t *testing.T) {
 	const records, recordBytes = 8 * statistics.ScanRowsMax, 4
 	for _, bytesMax := range []int{sampleBytesMax, recordBytes * statistics.ScanRowsMax / 2} {
-		s := newRecordSample(1, bytesMax)
+		s := newRecordSample(bytesMax)
 		var key [recordBytes]byte
 		for i := range uint32(records) {
 			binary.BigEndian.PutUint32(key[:], i)
